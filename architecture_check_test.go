@@ -97,7 +97,7 @@ func importViolation(s source, imported string) string {
 		return fmt.Sprintf("only %q may: %s", b.only, b.reason)
 	}
 	if target, ours := strings.CutPrefix(imported, module); ours {
-		return houseViolation(s, target)
+		return internalImportViolation(s, target)
 	}
 	if !s.test && slices.Contains(pure, s.pkg) && doesIO(imported) {
 		return "does I/O, and package " + s.pkg + " only computes, so that it can be tested and simulated exactly"
@@ -107,7 +107,7 @@ func importViolation(s source, imported string) string {
 
 // internalImportViolation describes the rule broken by importing a package of this module, or
 // returns "".
-func houseViolation(s source, target string) string {
+func internalImportViolation(s source, target string) string {
 	from, _ := layerOf(s.pkg)
 	to, ok := layerOf(target)
 	helper := slices.Contains(helpers, target)

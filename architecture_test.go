@@ -75,7 +75,7 @@ var boundaries = []boundary{
 	{"github.com/klauspost/compress/gzhttp", []string{"node/front/gateway"}, false,
 		"one package knows which replies gain from compression, and which must not be compressed"},
 	{"github.com/minio/...", []string{"store/depot"}, false,
-		"who writes backups knows archive.Depot, and not what keeps them"},
+		"who writes backups knows archive.Storage, and not what keeps them"},
 	{"github.com/minio/minio-go/v7/pkg/signer", []string{"node/front/s3", "testnet/internal/bench"}, false,
 		"one package knows the signatures of S3; the benchmark signs as a client"},
 	{"github.com/versity/...", []string{"node/front/s3", "testnet/internal/peers"}, false,
@@ -129,7 +129,7 @@ func TestArchitectureRulesHold(t *testing.T) {
 }
 
 // Each tree breaks one rule, and the checker must report that rule.
-func TestArchitectureCheckerSeesViolations(t *testing.T) {
+func TestArchitectureCheckerReportsViolations(t *testing.T) {
 	const doc = "// Package p is here.\npackage p\n"
 	for _, c := range []struct{ name, path, source, want string }{
 		{"a package in no layer", "store/extra/p.go", doc, "is in no layer"},
@@ -164,7 +164,7 @@ func TestArchitectureCheckerSeesViolations(t *testing.T) {
 	}
 }
 
-func TestArchitectureCheckerAllowsWhatFollowsTheRules(t *testing.T) {
+func TestArchitectureCheckerAcceptsValidTrees(t *testing.T) {
 	const doc = "// Package p is here.\npackage p\n"
 	tree := fstest.MapFS{
 		"crdt/p.go":               {Data: []byte(doc + `import _ "grapevine/crdt/causal"`)},

@@ -4,69 +4,69 @@ go 1.26.6
 
 require (
 	aidanwoods.dev/go-paseto v1.6.0 // session tokens that any node verifies
-	github.com/KimMachineGun/automemlimit v1.0.2 // the memory limit of the container or service, kept by Go's collector
-	github.com/alecthomas/kong v1.17.0 // the command line, its help and its environment
-	github.com/aws/aws-sdk-go-v2/service/s3 v1.109.1 // the words of S3 that versitygw uses
-	github.com/bbrks/go-blurhash v1.2.0 // what is shown while a picture loads
-	github.com/blevesearch/bleve/v2 v2.6.3 // tests: the ranking that ours must not fall below
-	github.com/blevesearch/snowballstem v0.9.0 // stemmers of the languages that are searched
-	github.com/coder/websocket v1.8.15 // streams over WebSocket
+	github.com/KimMachineGun/automemlimit v1.0.2 // sets Go's memory limit from the container or systemd service
+	github.com/alecthomas/kong v1.17.0 // command-line parsing, help and environment variables
+	github.com/aws/aws-sdk-go-v2/service/s3 v1.109.1 // the S3 types in versitygw's interfaces
+	github.com/bbrks/go-blurhash v1.2.0 // placeholders shown while an image loads
+	github.com/blevesearch/bleve/v2 v2.6.3 // tests: the baseline for search ranking
+	github.com/blevesearch/snowballstem v0.9.0 // stemming for search
+	github.com/coder/websocket v1.8.15 // WebSocket streams
 	github.com/danielgtaylor/huma/v2 v2.37.2 // validation and the OpenAPI document, from one declaration
 	github.com/dgraph-io/badger/v4 v4.9.6 // the disk engine
-	github.com/dgraph-io/ristretto/v2 v2.2.0 // the mapped files from which Badger opens tables
+	github.com/dgraph-io/ristretto/v2 v2.2.0 // the memory-mapped files that Badger opens tables from
 	github.com/fxamacker/cbor/v2 v2.10.0 // deterministic encoding of records and rare messages
-	github.com/gabriel-vasile/mimetype v1.4.13 // what an uploaded file is, by its content
-	github.com/gen2brain/avif v0.4.4 // reads AVIF, without C
-	github.com/gen2brain/heic v0.4.5 // reads HEIC, without C; it embeds libheif and libde265, which are under the LGPL
-	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // JSON with times of one length, and lists that are never null
-	github.com/gofiber/fiber/v3 v3.5.0 // the HTTP server that versitygw is written for
-	github.com/golang-jwt/jwt/v5 v5.3.1 // the signatures that identify the cluster to push services
-	github.com/gomodule/redigo v1.9.3 // Redis, which the benchmark compares with
-	github.com/hashicorp/go-msgpack/v2 v2.1.5 // memberlist's own encoding, to refuse what would harm it
-	github.com/hashicorp/memberlist v0.7.0 // who is alive (SWIM)
-	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL: replicas in it, and what the benchmark compares with
+	github.com/gabriel-vasile/mimetype v1.4.13 // detects the type of an upload from its content
+	github.com/gen2brain/avif v0.4.4 // decodes AVIF without cgo
+	github.com/gen2brain/heic v0.4.5 // decodes HEIC without cgo; embeds libheif and libde265, which are under the LGPL
+	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // JSON with fixed-length timestamps and no null arrays
+	github.com/gofiber/fiber/v3 v3.5.0 // the HTTP framework that versitygw requires
+	github.com/golang-jwt/jwt/v5 v5.3.1 // VAPID signatures for Web Push
+	github.com/gomodule/redigo v1.9.3 // Redis client, for comparative benchmarks
+	github.com/hashicorp/go-msgpack/v2 v2.1.5 // decodes memberlist's messages, to reject harmful ones
+	github.com/hashicorp/memberlist v0.7.0 // membership and failure detection (SWIM)
+	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL client, for SQL replicas and comparative benchmarks
 	github.com/jedib0t/go-pretty/v6 v6.8.3 // tables in the terminal
-	github.com/klauspost/compress v1.20.1 // zstd: backups, replies
+	github.com/klauspost/compress v1.20.1 // compression of backups and responses
 	github.com/kovidgoyal/imaging v1.9.0 // ICC colour profiles, and JPEG with unusual chroma subsampling
 	github.com/libp2p/go-libp2p v0.51.0 // authenticated streams between peers
-	github.com/libp2p/go-libp2p-pubsub v0.19.0 // gossip of batches to owner sets
+	github.com/libp2p/go-libp2p-pubsub v0.19.0 // gossips write batches to owners
 	github.com/maypok86/otter/v2 v2.4.0 // bounded caches
-	github.com/miekg/dns v1.1.73 // DNS answers for plain clients
-	github.com/mileusna/useragent v1.3.5 // what people recognize of a User-Agent, in their list of log-ins
-	github.com/minio/minio-go/v7 v7.4.1 // backups in object stores
-	github.com/multiformats/go-multiaddr v0.16.1 // addresses in the terms of go-libp2p
-	github.com/multiformats/go-multistream v0.6.1 // errors of go-libp2p when a protocol is not served
-	github.com/oklog/ulid/v2 v2.1.2 // ids that sort by time
-	github.com/parquet-go/parquet-go v0.31.0 // files for analysis
-	github.com/pquerna/otp v1.5.0 // the codes of authenticator apps, and the picture that they scan
+	github.com/miekg/dns v1.1.73 // the DNS server
+	github.com/mileusna/useragent v1.3.5 // device names from User-Agent, for the list of logins
+	github.com/minio/minio-go/v7 v7.4.1 // S3 client for backups
+	github.com/multiformats/go-multiaddr v0.16.1 // libp2p's address format
+	github.com/multiformats/go-multistream v0.6.1 // libp2p's error for an unsupported protocol
+	github.com/oklog/ulid/v2 v2.1.2 // IDs that sort by time
+	github.com/parquet-go/parquet-go v0.31.0 // Parquet exports
+	github.com/pquerna/otp v1.5.0 // TOTP codes and their QR codes
 	github.com/prometheus/client_golang v1.25.0 // metrics
-	github.com/prometheus/client_model v0.6.3 // reading metrics: the figures that a node tells of itself
-	github.com/prometheus/procfs v0.22.0 // what the kernel counts of processes
-	github.com/rclone/gofakes3 v0.0.12 // tests: an object store in the process
-	github.com/rogpeppe/go-internal v1.16.0 // testscript: CLI tests that double as the manual
-	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests check replies against the schema of Mastodon's API
-	github.com/schollz/progressbar/v3 v3.19.1 // progress of the testnet
-	github.com/tetratelabs/wazero v1.12.0 // runs simulations where nothing is left to chance
-	github.com/tidwall/btree v1.8.2 // the ordered maps of the memory engine and of the disk engine's buffers
-	github.com/tink-crypto/tink-go/v2 v2.9.0 // AES-SIV: cursors that tell nothing
-	github.com/valyala/fasthttp v1.73.0 // what fiber's requests are made of; the benchmark's cheap reader of replies
-	github.com/versity/versitygw v1.8.0 // the protocol of S3: signatures, policies, replies
-	github.com/wneessen/go-mail v0.8.1 // e-mail: its encoding, SMTP, TLS and log-in
-	github.com/zeebo/xxh3 v1.1.0 // fast hashes: placement, digests, message ids
-	go.uber.org/goleak v1.3.0 // tests that no goroutine outlives its owner
-	go.yaml.in/yaml/v3 v3.0.5 // the file of settings, with the lines of mistakes
+	github.com/prometheus/client_model v0.6.3 // reads the node's own metrics
+	github.com/prometheus/procfs v0.22.0 // process statistics from /proc
+	github.com/rclone/gofakes3 v0.0.12 // tests: an in-process S3 server
+	github.com/rogpeppe/go-internal v1.16.0 // tests: CLI scripts (testscript)
+	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests: validates responses against Mastodon's API schema
+	github.com/schollz/progressbar/v3 v3.19.1 // progress bars in the testnet
+	github.com/tetratelabs/wazero v1.12.0 // runs simulations deterministically, in WebAssembly
+	github.com/tidwall/btree v1.8.2 // ordered maps for the memory engine and the write buffers
+	github.com/tink-crypto/tink-go/v2 v2.9.0 // AES-SIV encryption of cursors
+	github.com/valyala/fasthttp v1.73.0 // fiber's request types; fast response parsing in the benchmark
+	github.com/versity/versitygw v1.8.0 // the S3 protocol: signatures, policies, responses
+	github.com/wneessen/go-mail v0.8.1 // email encoding and SMTP
+	github.com/zeebo/xxh3 v1.1.0 // fast hashes for placement, digests and message IDs
+	go.uber.org/goleak v1.3.0 // tests: detects leaked goroutines
+	go.yaml.in/yaml/v3 v3.0.5 // the config file, with line numbers in errors
 	golang.org/x/crypto v0.58.0 // argon2id, and bcrypt for imported passwords
-	golang.org/x/image v0.47.0 // WebP, and smaller copies of pictures
-	golang.org/x/net v0.61.0 // what pages say of themselves, in any charset; a bound on connections to DNS; the names of hosts as people know them; what a header of HTTP may contain
+	golang.org/x/image v0.47.0 // WebP and thumbnails
+	golang.org/x/net v0.61.0 // HTML parsing and charsets for link previews, IDNA, header validation, connection limits
 	golang.org/x/sync v0.24.0 // bounded groups and weighted semaphores
-	golang.org/x/sys v0.50.0 // free disk space; the namespaces of the torture
-	golang.org/x/term v0.47.0 // whether output is a terminal
-	golang.org/x/text v0.43.0 // one form for what people type: search, names, hashtags, passwords
+	golang.org/x/sys v0.50.0 // free disk space; namespaces for the torture test
+	golang.org/x/term v0.47.0 // detects a terminal
+	golang.org/x/text v0.43.0 // Unicode normalization of searches, names, hashtags and passwords
 	golang.org/x/time v0.16.0 // rate limits
-	google.golang.org/grpc v1.83.2 // etcd, likewise
-	google.golang.org/protobuf v1.36.12 // checking Badger's manifest before Badger opens it
-	modernc.org/sqlite v1.63.0 // replicas in files of SQLite
-	mvdan.cc/xurls/v2 v2.6.0 // links in texts
+	google.golang.org/grpc v1.83.2 // etcd client, for comparative benchmarks
+	google.golang.org/protobuf v1.36.12 // validates Badger's manifest before Badger opens it
+	modernc.org/sqlite v1.63.0 // SQLite replicas, without cgo
+	mvdan.cc/xurls/v2 v2.6.0 // finds URLs in text
 	pgregory.net/rapid v1.3.0 // property tests
 )
 
@@ -91,8 +91,8 @@ require (
 	github.com/blevesearch/zapx/v16 v16.3.4 // indirect
 	github.com/blevesearch/zapx/v17 v17.2.5 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
-	github.com/chromedp/cdproto v0.159.0
-	github.com/chromedp/chromedp v0.23.0
+	github.com/chromedp/cdproto v0.159.0 // tests: the types of Chromium's DevTools protocol
+	github.com/chromedp/chromedp v0.23.0 // tests: drives Chromium
 	github.com/clipperhouse/uax29/v2 v2.7.0 // indirect
 	github.com/davidlazar/go-crypto v0.0.0-20200604182044-b73af7476f6c // indirect
 	github.com/decred/dcrd/dcrec/secp256k1/v4 v4.4.1 // indirect

@@ -59,7 +59,7 @@ func (p *pulls) fetch(t *rapid.T) {
 
 func (p *pulls) arrive(t *rapid.T) {
 	if len(p.pages) > 0 {
-		rapid.SampledFrom(p.pages).Draw(t, "page").take()
+		rapid.SampledFrom(p.pages).Draw(t, "page").apply()
 	}
 }
 
@@ -106,7 +106,7 @@ func (w *world) history() history {
 
 // Two ways in which a catch-up delivers a removal without the birth that it ended, while
 // the replica has the birth, or receives it later, from another source.
-func TestACatchUpEndsWhatItsDotsEnded(t *testing.T) {
+func TestCatchUpAppliesRemovalsOfItsDots(t *testing.T) {
 	t.Parallel()
 	put := change{op: op{dot: dot(1, 1), key: "a", put: true}, row: crdt.Row{}.Put(dot(1, 1), early, nil)}
 	ended := []causal.Dot{put.dot}
@@ -116,7 +116,7 @@ func TestACatchUpEndsWhatItsDotsEnded(t *testing.T) {
 		source, reader := w.replicas[0], w.replicas[1]
 		source.apply(put)
 		source.apply(remove)
-		source.page(reader, source.ctx.Clone(), []causal.Dot{remove.dot}).take()
+		source.page(reader, source.ctx.Clone(), []causal.Dot{remove.dot}).apply()
 		reader.apply(put)
 		if reader.rows["a"].Exists() {
 			t.Error("the removed row came back")
@@ -129,7 +129,7 @@ func TestACatchUpEndsWhatItsDotsEnded(t *testing.T) {
 		source.apply(remove)
 		ctx := source.ctx.Clone()
 		source.apply(put)
-		source.page(reader, ctx, []causal.Dot{remove.dot}).take()
+		source.page(reader, ctx, []causal.Dot{remove.dot}).apply()
 		if reader.rows["a"].Exists() {
 			t.Error("the removed row stayed")
 		}

@@ -11,7 +11,7 @@ import (
 	"grapevine/crdt/causal"
 )
 
-func TestRowSurvivesItsEncoding(t *testing.T) {
+func TestRowEncodingRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		a, _, _ := reachable(t)
@@ -26,7 +26,7 @@ func TestRowSurvivesItsEncoding(t *testing.T) {
 	})
 }
 
-func TestConsumeRowRefusesDisorder(t *testing.T) {
+func TestConsumeRowRejectsUnsortedInput(t *testing.T) {
 	t.Parallel()
 	births := crdt.Row{Births: []crdt.Birth{{Dot: dot(2, 1)}, {Dot: dot(1, 1)}}}
 	twice := crdt.Row{Births: []crdt.Birth{{Dot: dot(1, 1)}, {Dot: dot(1, 1)}}}
@@ -40,7 +40,7 @@ func TestConsumeRowRefusesDisorder(t *testing.T) {
 	}
 }
 
-func TestARowWithoutCellsIsEncodedAsEver(t *testing.T) {
+func TestEncodingWithoutCellsIsUnchanged(t *testing.T) {
 	t.Parallel()
 	old := crdt.Row{
 		Births:  []crdt.Birth{{Dot: dot(1, 1), Time: early, Value: []byte("v")}},
@@ -53,7 +53,7 @@ func TestARowWithoutCellsIsEncodedAsEver(t *testing.T) {
 	}
 }
 
-func TestConsumeRowRefusesCellsAnnouncedAndAbsent(t *testing.T) {
+func TestConsumeRowRejectsCellFlagWithoutCells(t *testing.T) {
 	t.Parallel()
 	if r, _, err := crdt.ConsumeRow([]byte{0x80, 0x80, 0x40, 0, 0, 0}); !errors.Is(err, crdt.ErrMalformed) {
 		t.Errorf("got %s, %v", show(r), err)

@@ -44,7 +44,7 @@ func (w *world) part(t *rapid.T) {
 	to, from := w.some(t), w.some(t)
 	if missing := to.missing(from); len(missing) > 0 {
 		dot := rapid.SampledFrom(missing).Draw(t, "dot")
-		from.page(to, from.ctx.Clone(), []causal.Dot{dot}).take()
+		from.page(to, from.ctx.Clone(), []causal.Dot{dot}).apply()
 	}
 }
 
@@ -73,7 +73,7 @@ func TestMergeIsIdempotent(t *testing.T) {
 	})
 }
 
-func TestMergeLeavesItsArgumentsAlone(t *testing.T) {
+func TestMergeDoesNotModifyArguments(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		a, b, _ := reachable(t)

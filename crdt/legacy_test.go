@@ -35,7 +35,7 @@ func decode(t *testing.T, encoded string) crdt.Row {
 	return row
 }
 
-func TestWhatEarlierBuildsCountedIsReadAndEncodedAgain(t *testing.T) {
+func TestLegacyCountersRoundTrip(t *testing.T) {
 	t.Parallel()
 	row := decode(t, counted)
 	want := []crdt.Cell{
@@ -53,7 +53,7 @@ func TestWhatEarlierBuildsCountedIsReadAndEncodedAgain(t *testing.T) {
 	}
 }
 
-func TestTheLaterShareOfAReplicaWinsInWhateverOrder(t *testing.T) {
+func TestLaterCellWinsInAnyMergeOrder(t *testing.T) {
 	t.Parallel()
 	row, more, change := decode(t, counted), decode(t, countedMore), decode(t, increment)
 	for _, pair := range [][2]crdt.Row{{row, change}, {change, row}, {row, more}, {more, row}, {more, change}, {more, more}} {

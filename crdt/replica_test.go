@@ -147,7 +147,7 @@ func (r *replica) page(to *replica, ctx *causal.Vector, dots []causal.Dot) page 
 
 // apply merges a page: first the births that its dots ended, which the rows may no longer show,
 // then the rows.
-func (p page) take() {
+func (p page) apply() {
 	r := p.to
 	for _, c := range p.changes {
 		r.rows[c.key] = crdt.Merge(r.rows[c.key], r.ctx, c.row, causal.Nothing{})
@@ -178,7 +178,7 @@ func (r *replica) missing(from *replica) []causal.Dot {
 
 // catchUp fetches all that is missing in one page.
 func (r *replica) catchUp(from *replica) {
-	from.page(r, from.ctx.Clone(), r.missing(from)).take()
+	from.page(r, from.ctx.Clone(), r.missing(from)).apply()
 }
 
 // check compares a replica's rows with those of the model for a history, byte by byte.

@@ -52,7 +52,7 @@ func TestPutReplacesWhatItsWriterSaw(t *testing.T) {
 	}
 }
 
-func TestConcurrentPutsBothStandAndReadersAgree(t *testing.T) {
+func TestConcurrentPutsBothSurviveAndReadersAgree(t *testing.T) {
 	t.Parallel()
 	a, b := newSite(), newSite()
 	one, two := a.row.Put(dot(1, 1), late, []byte("one")), b.row.Put(dot(2, 1), early, []byte("two"))
@@ -85,7 +85,7 @@ func TestConcurrentPutSurvivesRemove(t *testing.T) {
 	}
 }
 
-func TestAnUpdateWinsOverWhatItsWriterSawWhateverItsClock(t *testing.T) {
+func TestUpdateOverridesSeenValueDespiteClockSkew(t *testing.T) {
 	born := crdt.Row{}.Put(dot(1, 1), early, nil)
 	seen := crdt.Merge(born, causal.Nothing{}, born.Update(dot(1, 2), late, 7, []byte("seen")), causal.Nothing{})
 	slow := seen.Update(dot(2, 1), early, 7, []byte("slow"))
@@ -114,7 +114,7 @@ func TestRemoveWinsOverConcurrentUpdate(t *testing.T) {
 	}
 }
 
-func TestFieldIsTheLastWriters(t *testing.T) {
+func TestFieldIsLastWriterWins(t *testing.T) {
 	t.Parallel()
 	s := newSite()
 	s.apply(dot(1, 1), s.row.Put(dot(1, 1), early, nil))
@@ -129,7 +129,7 @@ func TestFieldIsTheLastWriters(t *testing.T) {
 	}
 }
 
-func TestFieldOvertakesItsBirthAndWaits(t *testing.T) {
+func TestFieldArrivingBeforeItsBirthIsKept(t *testing.T) {
 	t.Parallel()
 	writer, reader := newSite(), newSite()
 	put := writer.row.Put(dot(1, 1), early, nil)
@@ -145,7 +145,7 @@ func TestFieldOvertakesItsBirthAndWaits(t *testing.T) {
 	}
 }
 
-func TestRemoveOvertakesItsBirthAndIsForgottenWithIt(t *testing.T) {
+func TestEarlyRemoveIsKeptUntilItsBirthArrives(t *testing.T) {
 	t.Parallel()
 	writer, reader := newSite(), newSite()
 	put := writer.row.Put(dot(1, 1), early, nil)
@@ -226,7 +226,7 @@ func BenchmarkConsumeRow(b *testing.B) {
 	}
 }
 
-func TestARemoveThatNamesBirthsLeavesOthers(t *testing.T) {
+func TestRemoveOfListedBirthsKeepsOthers(t *testing.T) {
 	mine, others := causal.Dot{Replica: 1, Seq: 1}, causal.Dot{Replica: 2, Seq: 1}
 	row := crdt.Merge(crdt.Row{}.Put(mine, 1, nil), causal.Nothing{}, crdt.Row{}.Put(others, 1, nil), causal.Nothing{})
 	row = crdt.Merge(row, causal.Nothing{}, row.Remove().RemovingOnly([]causal.Dot{mine, {Replica: 3, Seq: 1}}), causal.Nothing{})

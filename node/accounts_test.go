@@ -43,7 +43,7 @@ func (s *simulation) logIn(i int, name, password string) (*account, int) {
 }
 
 // expectEverywhere waits until every node replies to a request with this status.
-func (s *simulation) answers(want int, who *account, method, path string) {
+func (s *simulation) expectEverywhere(want int, who *account, method, path string) {
 	s.t.Helper()
 	for i := range s.nodes {
 		device := &account{}
@@ -74,7 +74,7 @@ func TestOneRequestFindsTheAuthorsOfAPage(t *testing.T) {
 	})
 }
 
-func TestFieldsOfAProfileChangedOnTwoSidesOfACutMerge(t *testing.T) {
+func TestProfileFieldsChangedDuringSplitMerge(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -96,7 +96,7 @@ func TestFieldsOfAProfileChangedOnTwoSidesOfACutMerge(t *testing.T) {
 	})
 }
 
-func TestARenamedAccountIsFoundByItsNewNameAlone(t *testing.T) {
+func TestRenamedAccountIsFoundOnlyByNewName(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -126,7 +126,7 @@ func TestARenamedAccountIsFoundByItsNewNameAlone(t *testing.T) {
 	})
 }
 
-func TestOfTwoClaimsAcrossACutTheEarlierHoldsAndTheOtherIsTold(t *testing.T) {
+func TestEarlierNameClaimWinsAfterSplitAndLoserIsNotified(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		eve := s.signUp(1, "eve")
@@ -183,19 +183,19 @@ func TestOfTwoClaimsAcrossACutTheEarlierHoldsAndTheOtherIsTold(t *testing.T) {
 	})
 }
 
-func TestANewPasswordEndsAllTokensOnAllNodes(t *testing.T) {
+func TestPasswordChangeRevokesAllTokensOnAllNodes(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		phone, _ := s.logIn(1, "ada", "a long password")
-		s.answers(http.StatusOK, phone, "GET", "/v1/timelines/home")
+		s.expectEverywhere(http.StatusOK, phone, "GET", "/v1/timelines/home")
 		path := "/v1/users/@ada/password"
 		change := textFields{"current_password": "a long guess", "new_password": "a longer password"}
 		s.expect(http.StatusForbidden, 2, ada, "PUT", path, change, nil)
 		change["current_password"] = "a long password"
 		s.expect(http.StatusNoContent, 2, ada, "PUT", path, change, nil)
-		s.answers(http.StatusUnauthorized, ada, "GET", "/v1/timelines/home")
-		s.answers(http.StatusUnauthorized, phone, "GET", "/v1/timelines/home")
+		s.expectEverywhere(http.StatusUnauthorized, ada, "GET", "/v1/timelines/home")
+		s.expectEverywhere(http.StatusUnauthorized, phone, "GET", "/v1/timelines/home")
 		if _, code := s.logIn(0, "ada", "a long password"); code != http.StatusUnauthorized {
 			t.Errorf("log-in with the old password: %d", code)
 		}
@@ -204,26 +204,26 @@ func TestANewPasswordEndsAllTokensOnAllNodes(t *testing.T) {
 			if code != http.StatusCreated {
 				t.Fatalf("log-in on node %d: %d", i, code)
 			}
-			s.answers(http.StatusOK, again, "GET", "/v1/timelines/home")
+			s.expectEverywhere(http.StatusOK, again, "GET", "/v1/timelines/home")
 		}
 	})
 }
 
-func TestLoggingOutEverywhereEndsAllTokensOfThatAccount(t *testing.T) {
+func TestLogoutEverywhereRevokesAllTokensOfTheAccount(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		phone, _ := s.logIn(2, "ada", "a long password")
 		s.expect(http.StatusNoContent, 1, phone, "DELETE", "/v1/sessions", nil, nil)
-		s.answers(http.StatusUnauthorized, ada, "GET", "/v1/timelines/home")
-		s.answers(http.StatusUnauthorized, phone, "GET", "/v1/timelines/home")
-		s.answers(http.StatusOK, bob, "GET", "/v1/timelines/home")
+		s.expectEverywhere(http.StatusUnauthorized, ada, "GET", "/v1/timelines/home")
+		s.expectEverywhere(http.StatusUnauthorized, phone, "GET", "/v1/timelines/home")
+		s.expectEverywhere(http.StatusOK, bob, "GET", "/v1/timelines/home")
 	})
 }
 
 // TestRevokedTokenIsRejectedOnEveryNodeAtOnce queries each node immediately, without a session
 // token. The request often arrives before the revocation has spread.
-func TestATokenThatEndedIsGoodOnNoNodeFromThenOn(t *testing.T) {
+func TestRevokedTokenIsRejectedOnEveryNodeAtOnce(t *testing.T) {
 	t.Parallel()
 	uneven := simnet.Options{MinDelay: time.Millisecond, MaxDelay: 300 * time.Millisecond}
 	sharded.simulate(t, uneven, func(s *simulation) {
@@ -261,7 +261,7 @@ func (s *simulation) send(i int, who *account, method, path, body string) *httpt
 	return w
 }
 
-func TestAnExportedAccountIsTakenIntoAnother(t *testing.T) {
+func TestExportedAccountImportsIntoAnother(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
@@ -291,11 +291,11 @@ func TestAnExportedAccountIsTakenIntoAnother(t *testing.T) {
 				t.Errorf("import: %d %s, want %s", w.Code, w.Body, want)
 			}
 		}
-		if got := s.texts(0, eve, "/v1/users/@eve/posts"); !slices.Equal(got, append([]string{"to @bob alone"}, texts...)) {
+		if got := s.postTexts(0, eve, "/v1/users/@eve/posts"); !slices.Equal(got, append([]string{"to @bob alone"}, texts...)) {
 			t.Errorf("eve sees %d posts of hers: %.3q", len(got), got)
 		}
 		bob.seen = eve.seen
-		if got := s.texts(0, bob, "/v1/users/@eve/posts"); !slices.Equal(got, texts) {
+		if got := s.postTexts(0, bob, "/v1/users/@eve/posts"); !slices.Equal(got, texts) {
 			t.Errorf("bob sees %d posts of eve's: %.3q", len(got), got)
 		}
 		var profile ownView
@@ -307,7 +307,7 @@ func TestAnExportedAccountIsTakenIntoAnother(t *testing.T) {
 }
 
 // postTexts reads all pages of a list of posts.
-func (s *simulation) texts(i int, who *account, path string) []string {
+func (s *simulation) postTexts(i int, who *account, path string) []string {
 	s.t.Helper()
 	var texts []string
 	for cursor := ""; ; {
@@ -323,14 +323,14 @@ func (s *simulation) texts(i int, who *account, path string) []string {
 	}
 }
 
-func TestADeletedAccountLeavesNothingOfItsNamesAndNotices(t *testing.T) {
+func TestDeletedAccountLeavesNoNamesOrNotices(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		s.expect(http.StatusOK, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "lovelace"}, nil)
 		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@lovelace", nil, nil)
 		for _, name := range []string{"ada", "lovelace"} {
-			s.answers(http.StatusNotFound, nil, "GET", "/v1/users/@"+name)
+			s.expectEverywhere(http.StatusNotFound, nil, "GET", "/v1/users/@"+name)
 			s.eventually(name+" is free", func() error {
 				if code := s.do(1, &account{}, "POST", "/v1/users", textFields{"username": name, "password": "a long password"}, nil); code != http.StatusCreated {
 					return fmt.Errorf("%d", code)
@@ -343,7 +343,7 @@ func TestADeletedAccountLeavesNothingOfItsNamesAndNotices(t *testing.T) {
 
 // Whatever links broke in the meantime, each account ends up with one unique name, is
 // found by it, and can log in with it.
-func TestNamesAreUniqueAfterRandomClaimsOnBothSidesOfCuts(t *testing.T) {
+func TestNamesAreUniqueAfterRandomClaimsDuringSplits(t *testing.T) {
 	for seed := range uint64(seeds(24)) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
@@ -402,7 +402,7 @@ func (s *simulation) ownNames(accounts []*account) error {
 	return nil
 }
 
-func TestATokenTellsOnEveryNodeWhoseItIs(t *testing.T) {
+func TestTokenIdentifiesItsAccountOnEveryNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")

@@ -9,7 +9,7 @@ import (
 	"grapevine/node/config"
 )
 
-func TestOperatorsFindTheirAddressWhichIsAsSafeAsTheOther(t *testing.T) {
+func TestAdminAddressIsDiscoveredAndUsesTLS(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	trusted := client.WithHTTPClient(trusting(pair(t, dir, "both")))

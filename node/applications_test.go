@@ -12,11 +12,11 @@ import (
 	"grapevine/services/changes"
 )
 
-func TestARevokedKeyOpensNothingOnAnyNodeAndItsStreamsEnd(t *testing.T) {
-	inTown(t, 5, func(w *town) {
+func TestRevokedKeyIsRejectedEverywhereAndItsStreamsClose(t *testing.T) {
+	withCommunity(t, 5, func(w *community) {
 		ctx, keys := w.t.Context(), changes.NewKeys(config.Secret{1}.Key(changes.KeyPurpose))
 		earlier := func(name string, life time.Duration) string { // a key in the format of earlier releases
-			return sure(keys.Encode(changes.Key{Application: name, Until: time.Now().Add(life)}))
+			return mustValue(keys.Encode(changes.Key{Application: name, Until: time.Now().Add(life)}))
 		}
 		// follow returns the reply of the feed once it has ended.
 		follow := func(node int, key, query string) <-chan *httptest.ResponseRecorder {
@@ -38,12 +38,12 @@ func TestARevokedKeyOpensNothingOnAnyNodeAndItsStreamsEnd(t *testing.T) {
 			}
 		}
 		listed := func() (all []string) {
-			for _, k := range sure(w.as(operator, 4).ApplicationKeys(ctx)).Items {
+			for _, k := range mustValue(w.as(operator, 4).ApplicationKeys(ctx)).Items {
 				all = append(all, k.Application+map[bool]string{true: "-revoked"}[k.Revoked]+k.Key)
 			}
 			return all
 		}
-		made := sure(w.as(operator, 0).CreateApplicationKey(ctx, client.NewApplicationKey{Application: "new"}))
+		made := mustValue(w.as(operator, 0).CreateApplicationKey(ctx, client.NewApplicationKey{Application: "new"}))
 		used, unused, lost, brief := earlier("old", time.Hour), earlier("old", 2*time.Hour), earlier("lost", time.Hour), earlier("short", 20*time.Second)
 		expiring := follow(1, brief, "")
 		everywhere(used, http.StatusOK)
@@ -52,16 +52,16 @@ func TestARevokedKeyOpensNothingOnAnyNodeAndItsStreamsEnd(t *testing.T) {
 			streams = append(streams, follow(node, made.Key, ""), follow(node, used, ""))
 		}
 		time.Sleep(time.Second) // the streams begin
-		w.says("ada", 0, "before")
-		w.same("[new old short]", listed())
+		w.postText("ada", 0, "before")
+		w.equal("[new old short]", listed())
 
 		w.refused(401, "operator")(w.as("mia", 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: made.ID}))
 		w.refused(404, "id")(w.as(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: "new"}))
 		w.refused(422, "one of")(w.as(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{}))
 		for node, r := range []client.KeyRevocation{{ID: made.ID}, {Application: "old"}, {Key: lost}} {
-			w.done(w.as(operator, node).RevokeApplicationKeys(ctx, r))
+			w.succeeds(w.as(operator, node).RevokeApplicationKeys(ctx, r))
 		}
-		w.says("ada", 0, "afterwards")
+		w.postText("ada", 0, "afterwards")
 		for i, ended := range append(streams, expiring) {
 			if len(ended) == 0 {
 				w.t.Fatalf("stream %d is still open", i)
@@ -73,7 +73,7 @@ func TestARevokedKeyOpensNothingOnAnyNodeAndItsStreamsEnd(t *testing.T) {
 		for _, key := range []string{made.Key, used, unused, lost} {
 			everywhere(key, http.StatusUnauthorized)
 		}
-		w.same("[lost-revoked new-revoked old-revoked]", listed())
-		everywhere(sure(w.as(operator, 3).CreateApplicationKey(ctx, client.NewApplicationKey{Application: "old"})).Key, http.StatusOK)
+		w.equal("[lost-revoked new-revoked old-revoked]", listed())
+		everywhere(mustValue(w.as(operator, 3).CreateApplicationKey(ctx, client.NewApplicationKey{Application: "old"})).Key, http.StatusOK)
 	})
 }

@@ -24,7 +24,7 @@ func (s *simulation) schedule(i int, who *account, text string, in time.Duration
 }
 
 // awaitJob waits until a job is in the given state, and returns it.
-func (s *simulation) ends(i int, who *account, id string, state social.JobState) (job social.Job) {
+func (s *simulation) awaitJob(i int, who *account, id string, state social.JobState) (job social.Job) {
 	s.t.Helper()
 	s.eventually("the job ends", func() error {
 		if s.do(i, who, "GET", "/v1/jobs/"+id, nil, &job); job.State != state {
@@ -59,7 +59,7 @@ func (s *simulation) submit(want, i int, who *account, path string, file []byte)
 	return made.ID
 }
 
-func TestAScheduledPostAppearsOnceAndOnTimeWhicheverNodeIsAway(t *testing.T) {
+func TestScheduledPostAppearsOnceAndOnTimeWithAnyNodeDown(t *testing.T) {
 	for _, how := range []string{"dead", "cut off"} {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
@@ -77,7 +77,7 @@ func TestAScheduledPostAppearsOnceAndOnTimeWhicheverNodeIsAway(t *testing.T) {
 					time.Sleep(15 * time.Second)
 					s.expect(http.StatusNoContent, here, ada, "DELETE", "/v1/jobs/"+regretted.ID, nil, nil)
 					var result struct{ Post string }
-					json.Unmarshal(s.ends(here, ada, job.ID, social.JobDone).Result, &result)
+					json.Unmarshal(s.awaitJob(here, ada, job.ID, social.JobDone).Result, &result)
 					if late := social.TimeOf(result.Post).Sub(*job.RunAt); late < 0 || late > time.Second {
 						t.Errorf("post %q came %s after its time", result.Post, late)
 					}
@@ -88,7 +88,7 @@ func TestAScheduledPostAppearsOnceAndOnTimeWhicheverNodeIsAway(t *testing.T) {
 					s.converge()
 					s.expect(http.StatusOK, away, ada, "POST", "/v1/jobs/"+job.ID+"/retry", nil, nil) // as if the worker had died before reporting completion
 					time.Sleep(20 * time.Second)
-					s.ends(away, ada, job.ID, social.JobDone)
+					s.awaitJob(away, ada, job.ID, social.JobDone)
 					want = slices.Insert(want, 0, text)
 					s.homeShows(away, ada, want...)
 				}
@@ -97,7 +97,7 @@ func TestAScheduledPostAppearsOnceAndOnTimeWhicheverNodeIsAway(t *testing.T) {
 	}
 }
 
-func TestNobodyElseFindsOrChangesAScheduledPost(t *testing.T) {
+func TestScheduledPostIsPrivateToItsAuthor(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
 		ada, eve := s.signUp(0, "ada"), s.signUp(0, "eve")
@@ -113,11 +113,11 @@ func TestNobodyElseFindsOrChangesAScheduledPost(t *testing.T) {
 				t.Errorf("%s shows a stranger %v", path, found)
 			}
 		}
-		s.ends(0, ada, job.ID, social.JobWaiting)
+		s.awaitJob(0, ada, job.ID, social.JobWaiting)
 	})
 }
 
-func TestThePictureOfAScheduledPostWaitsForIt(t *testing.T) {
+func TestImageOfScheduledPostIsKeptUntilPublication(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		var file bytes.Buffer
@@ -130,13 +130,13 @@ func TestThePictureOfAScheduledPostWaitsForIt(t *testing.T) {
 			s.nodes[0].ahead.Add(int64(day))
 			time.Sleep(5 * time.Second)
 		}
-		s.ends(0, ada, job.ID, social.JobDone)
+		s.awaitJob(0, ada, job.ID, social.JobDone)
 		s.expect(http.StatusOK, 0, nil, "GET", social.MediaURL(kept, false), nil, nil)
 		s.expect(http.StatusNotFound, 0, nil, "GET", social.MediaURL(dropped, false), nil, nil)
 	})
 }
 
-func TestWhatCannotBePublishedIsRefusedOrEndsWithItsReason(t *testing.T) {
+func TestUnpublishablePostIsRejectedOrFailsWithReason(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
 		ada, soon := s.signUp(0, "ada"), time.Now().Add(10*time.Second)
@@ -151,7 +151,7 @@ func TestWhatCannotBePublishedIsRefusedOrEndsWithItsReason(t *testing.T) {
 		var job social.Job
 		s.expect(http.StatusAccepted, 0, ada, "POST", "/v1/posts", map[string]any{"text": "an answer", "reply_to": question, "publish_at": soon}, &job)
 		s.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/posts/"+question, nil, nil)
-		if job = s.ends(0, ada, job.ID, social.JobDead); job.Attempts != 1 || !strings.Contains(job.Error, "no such post") {
+		if job = s.awaitJob(0, ada, job.ID, social.JobDead); job.Attempts != 1 || !strings.Contains(job.Error, "no such post") {
 			t.Errorf("the answer to a deleted post ended as %+v", job)
 		}
 		// A payload supplied by the client could name another account's file.
@@ -162,7 +162,7 @@ func TestWhatCannotBePublishedIsRefusedOrEndsWithItsReason(t *testing.T) {
 	})
 }
 
-func TestAnAccountIsExportedAndImportedThoughANodeDies(t *testing.T) {
+func TestExportAndImportSurviveNodeCrash(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
@@ -174,7 +174,7 @@ func TestAnAccountIsExportedAndImportedThoughANodeDies(t *testing.T) {
 				s.crash(dies)
 				defer s.converge()
 				defer s.start(dies)
-				return s.ends(here, who, id, social.JobDone)
+				return s.awaitJob(here, who, id, social.JobDone)
 			}
 			want = slices.Insert(want, 0, fmt.Sprint("post ", dies))
 			s.post(dies, ada, want[0])
@@ -194,7 +194,7 @@ func TestAnAccountIsExportedAndImportedThoughANodeDies(t *testing.T) {
 			}
 			s.homeShows(here, bob, want...)
 		}
-		if job := s.ends(0, bob, s.submit(http.StatusAccepted, 0, bob, "/v1/users/me/imports", []byte("{}")), social.JobDead); !strings.Contains(job.Error, "must be an export") {
+		if job := s.awaitJob(0, bob, s.submit(http.StatusAccepted, 0, bob, "/v1/users/me/imports", []byte("{}")), social.JobDead); !strings.Contains(job.Error, "must be an export") {
 			t.Errorf("what is no export ended with %q", job.Error)
 		}
 	})

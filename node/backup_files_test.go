@@ -18,10 +18,10 @@ import (
 )
 
 // handlerTransport sends requests to the handler of a simulated node.
-type through struct{ http.Handler }
+type handlerTransport struct{ http.Handler }
 
 // RoundTrip implements http.RoundTripper.
-func (h through) RoundTrip(r *http.Request) (*http.Response, error) {
+func (h handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	reply := httptest.NewRecorder()
 	in := httptest.NewRequest(r.Method, r.URL.RequestURI(), r.Body)
 	in.Header = r.Header
@@ -29,9 +29,9 @@ func (h through) RoundTrip(r *http.Request) (*http.Response, error) {
 	return reply.Result(), nil
 }
 
-func TestABackupGivesFilesBackToAClusterOfAnotherSize(t *testing.T) {
+func TestBackupRestoresFilesIntoClusterOfAnotherSize(t *testing.T) {
 	t.Parallel()
-	v := newVault(t)
+	v := newBackupDir(t)
 	data := make([]byte, 2*store.MaxBlock+9)
 	rand.NewChaCha8([32]byte{3}).Read(data)
 	var id string
@@ -53,7 +53,7 @@ func TestABackupGivesFilesBackToAClusterOfAnotherSize(t *testing.T) {
 	}
 	simulate(t, 2, lan, func(s *simulation) {
 		operator := client.New("http://node", client.WithToken(config.Secret{1}.OperatorToken()),
-			client.WithHTTPClient(&http.Client{Transport: through{s.nodes[0].Handler()}}))
+			client.WithHTTPClient(&http.Client{Transport: handlerTransport{s.nodes[0].Handler()}}))
 		if _, err := operator.RestoreAll(s.t.Context(), f, false, nil); err != nil {
 			t.Fatal(err)
 		}

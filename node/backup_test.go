@@ -17,16 +17,16 @@ import (
 )
 
 // machineCluster is a cluster of machines that share a secret.
-type settlement struct {
+type machineCluster struct {
 	secret string // a file
 	nodes  []config.Ready
 }
 
 // startCluster starts n nodes with a ring of 2^bits partitions. If secret is empty, a new one is
 // generated.
-func settle(t *testing.T, n, bits int, secret string) settlement {
+func startCluster(t *testing.T, n, bits int, secret string) machineCluster {
 	t.Helper()
-	s := settlement{secret: secret}
+	s := machineCluster{secret: secret}
 	for range n {
 		cfg := config.Default(t.TempDir())
 		cfg.PartitionBits, cfg.SecretFile = bits, s.secret
@@ -42,7 +42,7 @@ func settle(t *testing.T, n, bits int, secret string) settlement {
 }
 
 // at returns an operator client for a node.
-func (s settlement) at(t *testing.T, i int) *client.Client {
+func (s machineCluster) at(t *testing.T, i int) *client.Client {
 	t.Helper()
 	secret, err := config.Config{SecretFile: s.secret}.FindSecret()
 	if err != nil {
@@ -52,7 +52,7 @@ func (s settlement) at(t *testing.T, i int) *client.Client {
 }
 
 // socialState is the state of a cluster as its users see it.
-type society struct {
+type socialState struct {
 	Users     []social.User
 	Following map[string][]string
 	Followers map[string][]string
@@ -76,9 +76,9 @@ func names(users []social.User) []string {
 }
 
 // readSocialState reads the socialState from a node.
-func look(ctx context.Context, api *client.Client, people []person, deleted []string) (society, error) {
+func readSocialState(ctx context.Context, api *client.Client, people []person, deleted []string) (socialState, error) {
 	all := social.PageRequest{Limit: 100}
-	s := society{Following: map[string][]string{}, Followers: map[string][]string{}, Posts: map[string][]social.Post{}, Homes: map[string][]string{}}
+	s := socialState{Following: map[string][]string{}, Followers: map[string][]string{}, Posts: map[string][]social.Post{}, Homes: map[string][]string{}}
 	var failed error
 	note := func(err error) {
 		failed = errors.Join(failed, err)
@@ -110,7 +110,7 @@ func look(ctx context.Context, api *client.Client, people []person, deleted []st
 }
 
 // populate creates five users with posts and follows, and then edits or deletes some of these.
-func populate(t *testing.T, s settlement) (people []person, deleted []string) {
+func populate(t *testing.T, s machineCluster) (people []person, deleted []string) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
@@ -149,11 +149,11 @@ func populate(t *testing.T, s settlement) (people []person, deleted []string) {
 }
 
 // awaitSocialState waits until a node shows the wanted state.
-func sees(t *testing.T, api *client.Client, people []person, deleted []string, want society) {
+func awaitSocialState(t *testing.T, api *client.Client, people []person, deleted []string, want socialState) {
 	t.Helper()
 	deadline := time.Now().Add(30 * time.Second)
 	for {
-		got, err := look(t.Context(), api, people, deleted)
+		got, err := readSocialState(t.Context(), api, people, deleted)
 		if err == nil && reflect.DeepEqual(got, want) {
 			return
 		}
@@ -165,11 +165,11 @@ func sees(t *testing.T, api *client.Client, people []person, deleted []string, w
 }
 
 // settled waits until fan-out is complete and all nodes show the same state.
-func settled(t *testing.T, s settlement, people []person, deleted []string) society {
+func settled(t *testing.T, s machineCluster, people []person, deleted []string) socialState {
 	t.Helper()
 	deadline := time.Now().Add(30 * time.Second)
 	for {
-		first, err := look(t.Context(), s.at(t, 0), people, deleted)
+		first, err := readSocialState(t.Context(), s.at(t, 0), people, deleted)
 		same := err == nil && len(first.Users) == len(people) && first.Deleted == len(deleted) &&
 			slices.Equal(first.Followers["user_1"], []string{"user_2", "user_3", "user_4"})
 		for _, p := range people {
@@ -177,7 +177,7 @@ func settled(t *testing.T, s settlement, people []person, deleted []string) soci
 			same = same && own > 0 && len(first.Homes[p.name]) >= own
 		}
 		for i := range s.nodes {
-			other, err := look(t.Context(), s.at(t, i), people, deleted)
+			other, err := readSocialState(t.Context(), s.at(t, i), people, deleted)
 			same = same && err == nil && reflect.DeepEqual(first, other)
 		}
 		if same {
@@ -211,7 +211,7 @@ func load(t *testing.T, api *client.Client) (stop func()) {
 
 func TestABackupUnderLoadRestoresIntoClustersOfOtherSizes(t *testing.T) {
 	t.Parallel()
-	old := settle(t, 3, 4, "")
+	old := startCluster(t, 3, 4, "")
 	people, deleted := populate(t, old)
 	want := settled(t, old, people, deleted)
 
@@ -236,7 +236,7 @@ func TestABackupUnderLoadRestoresIntoClustersOfOtherSizes(t *testing.T) {
 
 	for _, size := range []struct{ nodes, bits int }{{1, 8}, {5, 2}} {
 		t.Run(fmt.Sprintf("%d nodes", size.nodes), func(t *testing.T) {
-			fresh := settle(t, size.nodes, size.bits, old.secret)
+			fresh := startCluster(t, size.nodes, size.bits, old.secret)
 			if _, err := fresh.at(t, 0).RestoreAll(t.Context(), f, false, nil); err != nil {
 				t.Fatal(err)
 			}
@@ -248,7 +248,7 @@ func TestABackupUnderLoadRestoresIntoClustersOfOtherSizes(t *testing.T) {
 			})
 			wanted.Users = page.Items // includes the writer's account
 			for i := range fresh.nodes {
-				sees(t, fresh.at(t, i), people, deleted, wanted)
+				awaitSocialState(t, fresh.at(t, i), people, deleted, wanted)
 			}
 			session, err := fresh.at(t, size.nodes-1).LogIn(t.Context(), "user_3", "a long password")
 			if err != nil || session.User.Username != "user_3" {
@@ -262,7 +262,7 @@ func TestABackupUnderLoadRestoresIntoClustersOfOtherSizes(t *testing.T) {
 			if _, err := fresh.at(t, 0).RestoreAll(t.Context(), f, true, nil); err != nil {
 				t.Errorf("resuming: %v", err)
 			}
-			sees(t, fresh.at(t, 0), people, deleted, wanted)
+			awaitSocialState(t, fresh.at(t, 0), people, deleted, wanted)
 		})
 	}
 }

@@ -16,11 +16,11 @@ func (n *Node) backups() operator.Backups { return operator.Backups{Store: n.sto
 // backups.
 func (n *Node) startBackups(metrics prometheus.Registerer) (problems func() []apitypes.HealthProblem) {
 	gatherer := operator.NewGatherer(n.backups(), !n.cfg.BackupWithoutFiles, n.deps.Transport, n.deps.Members, n.deps.Now)
-	if n.deps.Depot == nil {
+	if n.deps.BackupStorage == nil {
 		return func() []apitypes.HealthProblem { return nil }
 	}
 	worker := backups.New(backups.Config{
-		Depot: n.deps.Depot, Place: n.cfg.BackupTo, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep,
+		Storage: n.deps.BackupStorage, Location: n.cfg.BackupTo, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep,
 		Take: gatherer.BackUp, Cluster: gatherer.Cluster, Able: n.store.Active,
 		Transport: n.deps.Transport, Members: n.deps.Members,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,

@@ -13,7 +13,7 @@ import (
 	"grapevine/services/social"
 )
 
-const fromElsewhere = `{"type":"user","id":"17","username":"ada"}
+const foreignData = `{"type":"user","id":"17","username":"ada"}
 {"type":"user","id":"18","username":"bob"}
 {"type":"follow","user":"@carl","other":"17"}
 {"type":"follow","user":"17","other":"@carl"}
@@ -24,13 +24,13 @@ const fromElsewhere = `{"type":"user","id":"17","username":"ada"}
 `
 
 // TestImportedDataIsServedNormallyWithoutNotifications holds whichever node receives the file.
-func TestWhatComesFromElsewhereIsServedLikeAllElseAndTellsNobody(t *testing.T) {
+func TestImportedDataIsServedNormallyWithoutNotifications(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		carl := s.signUp(0, "carl")
 		s.converge()
 		for i, want := range []string{`"users":2,"follows":2,"posts":2,"likes":1,"unchanged":0,`, `"users":0,"follows":0,"posts":0,"likes":0,"unchanged":7,`} {
-			w := s.send(i, theOperator(), "POST", "/v1/bulk", fromElsewhere)
+			w := s.send(i, theOperator(), "POST", "/v1/bulk", foreignData)
 			if refused, done, _ := strings.Cut(w.Body.String(), "\n"); w.Code != http.StatusOK || !strings.HasPrefix(refused, `{"line":7,"field":"author"`) || !strings.Contains(done, want) || !strings.Contains(done, `"complete":true`) {
 				t.Errorf("node %d: %d %s, want %s", i, w.Code, w.Body, want)
 			}
@@ -55,8 +55,8 @@ func TestWhatComesFromElsewhereIsServedLikeAllElseAndTellsNobody(t *testing.T) {
 	})
 }
 
-func TestADumpKeepsItsTimesAndAddressesAndIsMadeOnce(t *testing.T) {
-	inTown(t, 5, func(w *town) {
+func TestBulkImportKeepsTimesAndAddressesAndIsIdempotent(t *testing.T) {
+	withCommunity(t, 5, func(w *community) {
 		ctx, people, likes := w.t.Context(), "", ""
 		lastWeek := time.Now().AddDate(0, 0, -7).Format(time.DateTime)
 		for i := range 20 {
@@ -69,23 +69,23 @@ func TestADumpKeepsItsTimesAndAddressesAndIsMadeOnce(t *testing.T) {
 			return w.as(operator, node).BulkWith(ctx, strings.NewReader(file), client.BulkOptions{Zone: zone}, func(social.BulkLine) {})
 		}
 		w.refused(422, "zone")(take(0, people, "Paris"))
-		w.same("40 20", sure(take(0, people, "")).Refused, sure(take(0, people, "UTC")).Posts)
+		w.equal("40 20", mustValue(take(0, people, "")).Refused, mustValue(take(0, people, "UTC")).Posts)
 
 		var made atomic.Int64
 		var runs sync.WaitGroup
 		for node := range w.nodes {
-			runs.Go(func() { made.Add(int64(sure(take(node, likes, "UTC")).Likes)) })
+			runs.Go(func() { made.Add(int64(mustValue(take(node, likes, "UTC")).Likes)) })
 		}
 		runs.Wait()
-		w.same("20", made.Load())
+		w.equal("20", made.Load())
 		w.converge()
 
-		days := sure(w.as(operator, 1).Insights(ctx, "day")).Periods
+		days := mustValue(w.as(operator, 1).Insights(ctx, "day")).Periods
 		today, then := days[len(days)-1], days[len(days)-8]
-		w.same("0 0 20 20", today.Active, today.Likes, then.Active, then.Likes)
+		w.equal("0 0 20 20", today.Active, today.Likes, then.Active, then.Likes)
 
-		w.done(w.as(visitor, 2).AskForReset(ctx, client.LostPassword{Email: "U7@example.org"}))
-		w.done(w.as(visitor, 3).ResetPassword(ctx, w.mailed()[0].Code, townPassword))
-		w.done(w.as(visitor, 4).LogIn(ctx, "@u7", townPassword))
+		w.succeeds(w.as(visitor, 2).AskForReset(ctx, client.LostPassword{Email: "U7@example.org"}))
+		w.succeeds(w.as(visitor, 3).ResetPassword(ctx, w.mailed()[0].Code, testPassword))
+		w.succeeds(w.as(visitor, 4).LogIn(ctx, "@u7", testPassword))
 	})
 }

@@ -10,13 +10,13 @@ import (
 
 // cacheCollector is a Prometheus collector for the services' caches, by name. It reads their
 // counters at each scrape.
-type cacheFigures map[string]cache.Measured
+type cacheCollector map[string]cache.Measured
 
 // cachesOf returns the caches of services, whose names must be unique.
 func cachesOf(services ...interface {
 	Caches() map[string]cache.Measured
-}) cacheFigures {
-	all := cacheFigures{}
+}) cacheCollector {
+	all := cacheCollector{}
 	for _, s := range services {
 		maps.Copy(all, s.Caches())
 	}
@@ -36,16 +36,16 @@ func cacheDesc(name, help string) *prometheus.Desc {
 }
 
 // Describe implements prometheus.Collector.
-func (c cacheFigures) Describe(descs chan<- *prometheus.Desc) {
+func (c cacheCollector) Describe(descs chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{cacheHits, cacheMisses, cacheEvictions, cacheEntries, cacheBytes} {
 		descs <- d
 	}
 }
 
 // Collect implements prometheus.Collector.
-func (c cacheFigures) Collect(metrics chan<- prometheus.Metric) {
+func (c cacheCollector) Collect(metrics chan<- prometheus.Metric) {
 	for name, cache := range c {
-		f := cache.Figures()
+		f := cache.Stats()
 		counter := func(d *prometheus.Desc, v uint64) {
 			metrics <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(v), name)
 		}

@@ -30,7 +30,7 @@ func (s *simulation) metric(i int, series string) float64 {
 	return v
 }
 
-func TestTheMetricsTellWhatEachCacheFoundAndHolds(t *testing.T) {
+func TestMetricsReportHitsAndSizeOfEachCache(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		for _, cache := range []string{

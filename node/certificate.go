@@ -21,7 +21,7 @@ import (
 )
 
 // certificateCheckInterval is the interval at which the certificate files are checked.
-const certificatePace = 2 * time.Second
+const certificateCheckInterval = 2 * time.Second
 
 // certificate is the TLS certificate and key of the API, reloaded when their files
 // change. An invalid pair never replaces a valid one.
@@ -67,7 +67,7 @@ func (c *certificate) config() *tls.Config {
 // watch reloads the files when their contents change. It does not compare modification
 // times, since files that are replaced through a symbolic link may keep theirs.
 func (c *certificate) watch(ctx context.Context) {
-	tick := time.NewTicker(certificatePace)
+	tick := time.NewTicker(certificateCheckInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -100,7 +100,7 @@ func (c *certificate) load() (changed bool, err error) {
 			return false, err
 		}
 	}
-	pair, err := tls.X509KeyPair(chain(text.SavedBytes(cert), text.SavedBytes(key)), text.SavedBytes(key))
+	pair, err := tls.X509KeyPair(chain(text.BytesToUTF8(cert), text.BytesToUTF8(key)), text.BytesToUTF8(key))
 	if err != nil {
 		return false, fmt.Errorf("%s and %s: %w", c.certFile, c.keyFile, err)
 	}

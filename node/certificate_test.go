@@ -109,7 +109,7 @@ func metricsOf(t *testing.T, c *http.Client, url string) string {
 	return string(text)
 }
 
-func TestANodeWithACertificateServesHTTPSAndSaysSo(t *testing.T) {
+func TestNodeWithCertificateServesAndAdvertisesHTTPS(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	ca := pair(t, dir, "first")
@@ -160,7 +160,7 @@ func TestANodeWithACertificateServesHTTPSAndSaysSo(t *testing.T) {
 	}
 }
 
-func TestNewCertificateFilesAreTakenUpAndBadOnesAreNot(t *testing.T) {
+func TestValidCertificateIsReloadedAndInvalidOneIgnored(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	pair(t, dir, "first")
@@ -183,7 +183,7 @@ func TestNewCertificateFilesAreTakenUpAndBadOnesAreNot(t *testing.T) {
 	await(t, "the new certificate is served", func() bool { return served(t, ready.HTTP) == "second" })
 }
 
-func TestACertificateFileMayHaveAMarkAndAnyOrder(t *testing.T) {
+func TestCertificateFileMayHaveBOMAndAnyOrder(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	var issuer *x509.Certificate
@@ -238,7 +238,7 @@ func TestACertificateFileMayHaveAMarkAndAnyOrder(t *testing.T) {
 	}
 }
 
-func TestANodeDoesNotStartWithAPairThatIsNone(t *testing.T) {
+func TestNodeDoesNotStartWithInvalidKeyPair(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	pair(t, dir, "first")

@@ -36,7 +36,7 @@ const keptChanges = 1 << 20
 func (n *Node) startChanges(metrics prometheus.Registerer) (changeFeed, error) {
 	waiting := make(chan []byte, helloQueue)
 	n.changes = changes.New(changes.Config{
-		Store: n.store, Rows: n.store, Nodes: followed{(*hosts)(n)}, Now: n.deps.Now, Logger: n.log, Metrics: metrics,
+		Store: n.store, Rows: n.store, Nodes: changeNodes{(*liveNodes)(n)}, Now: n.deps.Now, Logger: n.log, Metrics: metrics,
 		Announce: func(message []byte) {
 			select {
 			case waiting <- message:
@@ -44,7 +44,7 @@ func (n *Node) startChanges(metrics prometheus.Registerer) (changeFeed, error) {
 			}
 		},
 	})
-	readers, err := n.deps.Broadcaster.Join(readersTopic, func(_ p2p.NodeID, message []byte) { n.changes.Hear(message) })
+	readers, err := n.deps.Broadcaster.Join(readersTopic, func(_ p2p.NodeID, message []byte) { n.changes.HandleAnnouncement(message) })
 	if err != nil {
 		return changeFeed{}, fmt.Errorf("change feed consumer topic: %w", err)
 	}
@@ -91,10 +91,10 @@ func (c changeFeed) Copy(ctx context.Context, p store.Partition, f changes.Filte
 }
 
 // changeNodes implements changes.Nodes.
-type followed struct{ *hosts }
+type changeNodes struct{ *liveNodes }
 
 // Cluster implements changes.Nodes.
-func (f followed) Cluster() string {
+func (f changeNodes) Cluster() string {
 	if r := f.store.Ring(); r != nil {
 		return r.Cluster().ID
 	}
@@ -102,14 +102,16 @@ func (f followed) Cluster() string {
 }
 
 // Slots implements changes.Nodes.
-func (f followed) Slots(p store.Partition) (first, last store.Slot) { return f.store.Ring().Slots(p) }
+func (f changeNodes) Slots(p store.Partition) (first, last store.Slot) {
+	return f.store.Ring().Slots(p)
+}
 
-// Lives implements changes.Nodes.
-func (f followed) Lives(r causal.Replica) bool {
-	return slices.ContainsFunc(f.store.View().Members(), func(m ring.Member) bool { return m.State != ring.Gone && m.Replica == r })
+// IsMember implements changes.Nodes.
+func (f changeNodes) IsMember(r causal.Replica) bool {
+	return slices.ContainsFunc(f.store.RingView().Members(), func(m ring.Member) bool { return m.State != ring.Gone && m.Replica == r })
 }
 
 // Ask implements changes.Nodes.
-func (f followed) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+func (f changeNodes) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	return f.deps.Transport.Call(ctx, p2p.NodeID(node), protoChanges, request)
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestTheOthersStayReadyWhileANodeIsForgottenOrLeaves(t *testing.T) {
+func TestOtherNodesStayReadyWhileOneIsForgottenOrLeaves(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -37,7 +37,7 @@ func TestTheOthersStayReadyWhileANodeIsForgottenOrLeaves(t *testing.T) {
 	})
 }
 
-func TestACutLinkBetweenTwoNodesFailsNoSignUp(t *testing.T) {
+func TestSignUpsSucceedWithOneBrokenLink(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		s.net.Sever(s.nodes[0].id, s.nodes[1].id)

@@ -11,9 +11,9 @@ import (
 
 const (
 	// clockTTL is how long a node's clock offset is cached.
-	clockKept = 10 * time.Second
+	clockTTL = 10 * time.Second
 	// clockTimeout is the timeout for reading the clock of a node, which may be down.
-	clockPatience = 500 * time.Millisecond
+	clockTimeout = 500 * time.Millisecond
 )
 
 // clocks caches how far the clocks of other nodes are ahead of this node's.
@@ -48,8 +48,8 @@ func (c *clocks) ahead(ctx context.Context, id p2p.NodeID) time.Duration {
 	c.mu.Unlock()
 	k.reading <- struct{}{}
 	defer func() { <-k.reading }()
-	if k.asked.IsZero() || time.Since(k.asked) > clockKept {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), clockPatience)
+	if k.asked.IsZero() || time.Since(k.asked) > clockTTL {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), clockTimeout)
 		defer cancel()
 		if at, err := operator.ReadClock(ctx, c.transport, c.now, id); err == nil {
 			k.ahead = at.Ahead

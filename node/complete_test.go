@@ -41,7 +41,7 @@ func (s *simulation) appSees(i int, who *account, path string) (ids []string) {
 	return ids
 }
 
-func TestAnAppGetsNoPageWithHoles(t *testing.T) {
+func TestMastodonAPIReturnsNoIncompletePage(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUpOwnedBy(1, "ada"), s.signUpOwnedBy(2, "bob")

@@ -12,28 +12,28 @@ import (
 const (
 	// minIdleTime is how long a connection must have been idle before it is closed to admit
 	// another.
-	idleEnough = 5 * time.Second
+	minIdleTime = 5 * time.Second
 	// acceptRetryDelay is the delay before checking again whether a connection can be accepted.
-	roomAgain = 50 * time.Millisecond
+	acceptRetryDelay = 50 * time.Millisecond
 )
 
 // limitingListener accepts no connections while file descriptors are scarce. To free some, it
 // closes idle connections, and then has busy ones closed after their next reply. New clients wait
 // in the meantime.
-type sparingListener struct {
+type limitingListener struct {
 	net.Listener
-	log     *slog.Logger
-	room    func() bool  // see Deps.CanAccept
-	crowded *atomic.Bool // replies should close their connections
-	closed  atomic.Bool
-	warned  time.Time
+	log       *slog.Logger
+	canAccept func() bool  // see Deps.CanAccept
+	crowded   *atomic.Bool // replies should close their connections
+	closed    atomic.Bool
+	warned    time.Time
 
 	mu   sync.Mutex
 	idle map[net.Conn]time.Time // when each became idle
 }
 
 // track is the server's ConnState callback.
-func (l *sparingListener) track(c net.Conn, state http.ConnState) {
+func (l *limitingListener) track(c net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if state == http.StateIdle {
@@ -44,15 +44,15 @@ func (l *sparingListener) track(c net.Conn, state http.ConnState) {
 }
 
 // Accept implements net.Listener.
-func (l *sparingListener) Accept() (net.Conn, error) {
-	for l.room != nil && !l.closed.Load() && !l.room() {
+func (l *limitingListener) Accept() (net.Conn, error) {
+	for l.canAccept != nil && !l.closed.Load() && !l.canAccept() {
 		if time.Since(l.warned) > time.Minute {
 			l.warned = time.Now()
 			l.log.Warn("running out of file descriptors; closing connections", "do", "raise the open file limit (ulimit -Hn)")
 		}
-		if l.closeIdle(); !l.room() {
+		if l.closeIdle(); !l.canAccept() {
 			l.crowded.Store(true)
-			time.Sleep(roomAgain)
+			time.Sleep(acceptRetryDelay)
 			l.crowded.Store(false)
 		}
 	}
@@ -60,15 +60,15 @@ func (l *sparingListener) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (l *sparingListener) Close() error {
+func (l *limitingListener) Close() error {
 	l.closed.Store(true)
 	return l.Listener.Close()
 }
 
-func (l *sparingListener) closeIdle() {
+func (l *limitingListener) closeIdle() {
 	var silent []net.Conn
 	l.mu.Lock()
-	before := time.Now().Add(-idleEnough)
+	before := time.Now().Add(-minIdleTime)
 	for c, since := range l.idle {
 		if since.Before(before) {
 			silent = append(silent, c)

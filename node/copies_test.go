@@ -35,7 +35,7 @@ var notCarried = map[string]map[string]string{
 }
 
 // reassigned lists the fields that get new values on import.
-var renewed = []string{"post.id", "post.author", "post.imported_at", "post.reply_to", "post.quote", "post.media.id", "post.media.url", "post.media.preview_url"}
+var reassigned = []string{"post.id", "post.author", "post.imported_at", "post.reply_to", "post.quote", "post.media.id", "post.media.url", "post.media.preview_url"}
 
 func carries(to, field string) bool {
 	for name := field; strings.Contains(name, "."); name = name[:strings.LastIndex(name, ".")] {
@@ -66,7 +66,7 @@ func fieldsOf(name string, t reflect.Type) (all []string) {
 }
 
 // extractField returns the non-zero values of a field of an object, and the object without them.
-func takeOut(t *testing.T, object []byte, field string) (values []any, rest []byte) {
+func extractField(t *testing.T, object []byte, field string) (values []any, rest []byte) {
 	t.Helper()
 	var walk func(v any, path []string)
 	walk = func(v any, path []string) {
@@ -140,18 +140,18 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 			for _, field := range fieldsOf(kind, of) {
 				tried := false
 				for i, original := range originals {
-					want, without := takeOut(t, original, field)
+					want, without := extractField(t, original, field)
 					if (i == len(originals)-1) != (kind == social.TypeUser) || len(want) == 0 {
 						continue
 					}
 					tried = true
-					ids, _ := takeOut(t, original, kind+".id")
+					ids, _ := extractField(t, original, kind+".id")
 					id := fmt.Sprint(ids[0])
 					for to, object := range map[string][]byte{
 						"export": exported[id], "import": imported[i], "feed": []byte(live.objects[kind+" "+id]), "feed from the beginning": []byte(late.objects[kind+" "+id]),
 					} {
-						got, _ := takeOut(t, object, field)
-						if carries(to, field) && !reflect.DeepEqual(got, want) && (to != "import" || !slices.Contains(renewed, field) || len(got) != len(want)) {
+						got, _ := extractField(t, object, field)
+						if carries(to, field) && !reflect.DeepEqual(got, want) && (to != "import" || !slices.Contains(reassigned, field) || len(got) != len(want)) {
 							t.Errorf("%s: %s is %v, want %v", to, field, got, want)
 						}
 					}

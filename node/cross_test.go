@@ -11,7 +11,7 @@ import (
 
 // TestPostReachesFollowerAddedAcrossSplit holds however long the split lasted. There are many
 // authors, so that both sides have leaders of their partitions.
-func TestAPostAndAFollowMadeOnTwoSidesOfACutMeet(t *testing.T) {
+func TestPostReachesFollowerAddedAcrossSplit(t *testing.T) {
 	t.Parallel()
 	skipRaced(t)
 	for _, lasted := range []time.Duration{5 * time.Second, 3 * time.Hour} {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestADataDirectoryOfALaterFormatIsRefusedAndLeftAsItIs(t *testing.T) {
+func TestDataDirectoryOfLaterFormatIsRejectedUnchanged(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, formatFile)
@@ -24,7 +24,7 @@ func TestADataDirectoryOfALaterFormatIsRefusedAndLeftAsItIs(t *testing.T) {
 	}
 }
 
-func TestADataDirectoryThatSaysNoFormatIsTakenUp(t *testing.T) {
+func TestDataDirectoryWithoutFormatIsAccepted(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data") // a new directory, or one from a build that wrote no format number
 	for range 2 {
@@ -37,7 +37,7 @@ func TestADataDirectoryThatSaysNoFormatIsTakenUp(t *testing.T) {
 	}
 }
 
-func TestANumberThatIsNoneIsRefusedWithWhatToDo(t *testing.T) {
+func TestInvalidFormatNumberIsRejectedWithAdvice(t *testing.T) {
 	t.Parallel()
 	for _, content := range []string{"", "one", "-1", "1 2"} {
 		dir := t.TempDir()

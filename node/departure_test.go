@@ -68,7 +68,7 @@ func (s *simulation) nothingRemains(who *account, made []string, spared ...store
 
 // interact makes two accounts interact in every way, each through its own node, and returns the ids
 // of the first one's posts, lists and webhooks.
-func (s *simulation) entangle(i int, who *account, j int, other *account, tag string) (made []string) {
+func (s *simulation) interact(i int, who *account, j int, other *account, tag string) (made []string) {
 	s.t.Helper()
 	me, you := "/v1/users/"+who.ID, "/v1/users/"+other.ID
 	theirs := s.publish(j, other, "by the other", "", social.Public)
@@ -92,7 +92,7 @@ func (s *simulation) entangle(i int, who *account, j int, other *account, tag st
 }
 
 // react makes another account react to an account and its post in every way.
-func (s *simulation) answered(j int, other *account, id, post string) (answer string) {
+func (s *simulation) react(j int, other *account, id, post string) (answer string) {
 	s.t.Helper()
 	s.expect(http.StatusNoContent, j, other, "PUT", "/v1/posts/"+post+"/like", nil, nil)
 	s.do(j, other, "PUT", "/v1/posts/"+post+"/repost", nil, nil)
@@ -105,45 +105,45 @@ func (s *simulation) answered(j int, other *account, id, post string) (answer st
 }
 
 // replyRows returns the rows of a reply that refer to its parent post.
-func answerRows(who *account, answer string) []store.Key {
+func replyRows(who *account, answer string) []store.Key {
 	return []store.Key{schema.Post(answer), schema.AuthorPost(who.ID, answer)}
 }
 
-func TestOfADeletedAccountNoRowRemainsOnAnyNode(t *testing.T) {
+func TestDeletedAccountLeavesNoRowsOnAnyNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-		made := s.entangle(0, ada, 1, bob, "grapes")
+		made := s.interact(0, ada, 1, bob, "grapes")
 		time.Sleep(time.Second)
-		answer := s.answered(1, bob, ada.ID, made[0])
+		answer := s.react(1, bob, ada.ID, made[0])
 		time.Sleep(time.Second)
 		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@ada", nil, nil)
-		s.nothingRemains(ada, made, answerRows(bob, answer)...)
+		s.nothingRemains(ada, made, replyRows(bob, answer)...)
 		s.converge()
 	})
 }
 
-func TestWhatADeletedAccountDidBeyondACutGoesWhenItComes(t *testing.T) {
+func TestDeletedAccountsWritesAreRemovedAfterSplitHeals(t *testing.T) {
 	for lone := range 3 {
 		t.Run(fmt.Sprint("node ", lone, " is cut off"), func(t *testing.T) {
 			t.Parallel()
-			simulate(t, 3, lan, func(s *simulation) { s.departAcrossACut(lone) })
+			simulate(t, 3, lan, func(s *simulation) { s.deleteDuringSplit(lone) })
 		})
 	}
 }
 
 // deleteDuringSplit deletes an account while it is still in use on a node that is cut off.
-func (s *simulation) departAcrossACut(lone int) {
+func (s *simulation) deleteDuringSplit(lone int) {
 	one, other := (lone+1)%3, (lone+2)%3
 	ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-	made := s.entangle(0, ada, 1, bob, "grapes")
+	made := s.interact(0, ada, 1, bob, "grapes")
 	s.converge()
 	s.net.Partition([]p2p.NodeID{s.nodes[lone].id}, []p2p.NodeID{s.nodes[one].id, s.nodes[other].id})
 	time.Sleep(5 * time.Second)
 	ada.seen, bob.seen = "", "" // new sessions, since the old ones list writes on the other side of the split
 	s.expect(http.StatusNoContent, one, &account{Session: ada.Session}, "DELETE", "/v1/users/@ada", nil, nil)
-	late := s.entangle(lone, ada, lone, bob, "wine")
-	spared := answerRows(bob, s.answered(lone, bob, ada.ID, made[0]))
+	late := s.interact(lone, ada, lone, bob, "wine")
+	spared := replyRows(bob, s.react(lone, bob, ada.ID, made[0]))
 	s.expect(http.StatusOK, lone, ada, "PATCH", "/v1/users/@ada", map[string]string{"bio": "still here"}, nil)
 	for _, post := range late {
 		// A timeline entry may outlive its post, but is then not shown.
@@ -156,7 +156,7 @@ func (s *simulation) departAcrossACut(lone int) {
 }
 
 // Around a restart, one node may deliver a post while another removes its author.
-func TestWhatIsStillOnItsWayGoesWithItsAccount(t *testing.T) {
+func TestPendingDeliveriesAreRemovedWithTheirAccount(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()

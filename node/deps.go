@@ -47,12 +47,12 @@ type Deps struct {
 	// History is the file that stores the node's load history and events; "" means in memory.
 	History string
 	// BackupStorage stores the scheduled backups; nil disables them.
-	Depot archive.Depot
+	BackupStorage archive.Storage
 	// Rejoins means that this node has been a member of a cluster. With an empty disk it
 	// must then rejoin that cluster instead of creating one.
 	Rejoins bool
 	// SecretGiven means that this node was given a cluster secret instead of generating it.
-	Given bool
+	SecretGiven bool
 	// Founders returns the sorted gossip addresses of the nodes that may bootstrap a cluster
 	// together: those in --join and this node's own. If it is nil, a node that is given a secret
 	// creates a cluster at once without --join, and never with it.
@@ -65,7 +65,7 @@ type Deps struct {
 	// that faults cannot be injected.
 	Block func(blocked func(p2p.NodeID) bool)
 	// CanAccept reports whether the API may accept another connection; nil means always.
-	Room func() bool
+	CanAccept func() bool
 	// Yield is passed to replica.Config. It may be nil.
 	Yield func()
 	// Process gathers the process metrics for /metrics. Usage gathers at least CPU time and memory,
@@ -105,8 +105,8 @@ func (f faults) Block(ids []string) {
 
 // initialCluster returns the cluster to create immediately, or nil if the node may have to join an
 // existing one.
-func found(cfg config.Config, deps Deps) *ring.Cluster {
-	if len(cfg.Join) > 0 || deps.Rejoins || deps.Given && deps.Founders != nil {
+func initialCluster(cfg config.Config, deps Deps) *ring.Cluster {
+	if len(cfg.Join) > 0 || deps.Rejoins || deps.SecretGiven && deps.Founders != nil {
 		return nil
 	}
 	made := newCluster(cfg)
@@ -121,7 +121,7 @@ func newCluster(cfg config.Config) ring.Cluster {
 
 // warnOfIgnoredSettings logs each setting of this node that has no effect because the cluster was
 // created with another value.
-func (n *Node) warnOfOverruled(made ring.Cluster) {
+func (n *Node) warnOfIgnoredSettings(made ring.Cluster) {
 	for _, s := range []struct {
 		name       string
 		value, has int

@@ -43,7 +43,7 @@ func stoppable(t *testing.T, cfg config.Config) (config.Ready, func()) {
 	return <-served, stop
 }
 
-func TestANodeAnswersDNSWithTheHealthyNodesItselfFirst(t *testing.T) {
+func TestDNSListsHealthyNodesWithSelfFirst(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
 	first.DNS = "127.0.0.1:0"

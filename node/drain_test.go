@@ -17,14 +17,14 @@ import (
 
 // readinessClient is a client of several nodes that checks readiness before each request, and does
 // not retry.
-type heedful struct {
+type readinessClient struct {
 	http   http.Client
 	within time.Duration // how long a readiness result is reused
 	served atomic.Int64
 	failed sync.Map // what went wrong
 }
 
-func (h *heedful) ask(url string) {
+func (h *readinessClient) ask(url string) {
 	began := time.Now()
 	if status, err := h.get(url + "/readyz"); err != nil || status != http.StatusOK {
 		return
@@ -40,7 +40,7 @@ func (h *heedful) ask(url string) {
 	}
 }
 
-func (h *heedful) get(url string) (status int, err error) {
+func (h *readinessClient) get(url string) (status int, err error) {
 	resp, err := h.http.Get(url)
 	if err != nil {
 		return 0, err
@@ -50,13 +50,13 @@ func (h *heedful) get(url string) (status int, err error) {
 	return resp.StatusCode, err
 }
 
-func TestAStopInOrderRefusesNoClientThatHeedsReadiness(t *testing.T) {
+func TestGracefulStopRejectsNoClientThatChecksReadiness(t *testing.T) {
 	t.Parallel()
-	s := settle(t, 2, 3, "")
+	s := startCluster(t, 2, 3, "")
 	third := config.Default(t.TempDir())
 	third.SecretFile, third.Join, third.DrainSeconds = s.secret, []string{s.nodes[0].Gossip}, 1
 	c, stop := stoppable(t, third)
-	client := &heedful{within: time.Duration(third.DrainSeconds) * time.Second}
+	client := &readinessClient{within: time.Duration(third.DrainSeconds) * time.Second}
 	defer client.http.CloseIdleConnections()
 	over := make(chan struct{})
 	var hammers sync.WaitGroup
@@ -99,9 +99,9 @@ func TestAStopInOrderRefusesNoClientThatHeedsReadiness(t *testing.T) {
 
 // A proxy that does not check readiness may connect just before the node stops accepting
 // connections. It never retries a POST that it has sent, so the node has to answer it.
-func TestARequestOnAConnectionThatTheNodeAcceptedIsAnswered(t *testing.T) {
+func TestRequestOnAcceptedConnectionIsAnswered(t *testing.T) {
 	t.Parallel()
-	s := settle(t, 2, 3, "")
+	s := startCluster(t, 2, 3, "")
 	third := config.Default(t.TempDir())
 	third.SecretFile, third.Join, third.DrainSeconds = s.secret, []string{s.nodes[0].Gossip}, 1
 	c, stop := stoppable(t, third)
@@ -137,11 +137,11 @@ func TestARequestOnAConnectionThatTheNodeAcceptedIsAnswered(t *testing.T) {
 
 // A proxy without health checks keeps connecting until it is refused, and does not retry requests
 // that it has sent.
-func TestWhoeverConnectsWhileANodeStopsIsAnsweredOrRefused(t *testing.T) {
+func TestConnectionsDuringShutdownAreAnsweredOrRefused(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("other systems reset the connections that wait when a listener is closed")
 	}
-	s := settle(t, 2, 3, "")
+	s := startCluster(t, 2, 3, "")
 	third := config.Default(t.TempDir())
 	third.SecretFile, third.Join, third.DrainSeconds = s.secret, []string{s.nodes[0].Gossip}, 1
 	c, stop := stoppable(t, third)

@@ -10,7 +10,7 @@ import (
 	"grapevine/node/config"
 )
 
-func TestAnEdgeNodeIsKnownWhileItRunsAndNotMissedAfterwards(t *testing.T) {
+func TestEdgeNodeIsListedWhileRunningAndNotReportedDownAfterwards(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
 	first.DNS = "127.0.0.1:0"

@@ -38,7 +38,7 @@ func (s *simulation) follower() *follower {
 // publicFollower returns a follower whose key is limited to public data.
 func (s *simulation) publicFollower() *follower {
 	f := s.follower()
-	f.token = sure(changes.NewKeys(config.Secret{1}.Key(changes.KeyPurpose)).Encode(changes.Key{Application: "website", Public: true, Until: time.Now().AddDate(0, 1, 0)}))
+	f.token = mustValue(changes.NewKeys(config.Secret{1}.Key(changes.KeyPurpose)).Encode(changes.Key{Application: "website", Public: true, Until: time.Now().AddDate(0, 1, 0)}))
 	return f
 }
 
@@ -124,7 +124,7 @@ func (f *follower) differs(o *follower) string {
 
 // TestChangeFeedConsumerConvergesWithCluster holds while nodes crash and restart, and the consumer
 // switches between them.
-func TestWhoFollowsTheChangesHasWhatTheClusterHas(t *testing.T) {
+func TestChangeFeedConsumerConvergesWithCluster(t *testing.T) {
 	t.Parallel()
 	rough := lan
 	rough.Loss, rough.MaxDelay = 0.05, 50*time.Millisecond
@@ -137,7 +137,7 @@ func TestWhoFollowsTheChangesHasWhatTheClusterHas(t *testing.T) {
 		var acting sync.WaitGroup
 		for i, who := range people {
 			seed := random.Uint64()
-			acting.Go(func() { s.live(i, who, people, rand.New(rand.NewPCG(seed, 0))) })
+			acting.Go(func() { s.actRandomly(i, who, people, rand.New(rand.NewPCG(seed, 0))) })
 		}
 		f := s.follower()
 		for i := range 12 {
@@ -170,7 +170,7 @@ func TestWhoFollowsTheChangesHasWhatTheClusterHas(t *testing.T) {
 }
 
 // actRandomly performs random actions as an account, on nodes that do not crash.
-func (s *simulation) live(i int, who *account, people []*account, random *rand.Rand) {
+func (s *simulation) actRandomly(i int, who *account, people []*account, random *rand.Rand) {
 	var posts []string
 	for n := range 40 {
 		at, other := random.IntN(3), people[random.IntN(len(people))]

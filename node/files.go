@@ -45,14 +45,14 @@ func (n *Node) leadsSlot(slot store.Slot) bool {
 // startFiles starts maintenance of the files whose blocks this node stores, and returns the service
 // that reads and writes files.
 func (n *Node) startFiles() *files.Service {
-	keeper := files.NewKeeper(files.KeeperConfig{
+	collector := files.NewCollector(files.CollectorConfig{
 		Log: n.store, Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot,
 		Owners:  func(slot store.Slot) int { r := n.store.Ring(); return len(r.Owners(r.PartitionOf(slot))) },
 		Changed: n.blocks.Changed, Now: n.deps.Now, Logger: n.log,
 	})
 	uploads := &objects.Expiry{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot, Log: n.log, Now: n.deps.Now}
 	for name, run := range map[string]func(context.Context){
-		"file block replication": n.blocks.Run, "file block scrubbing": n.blocks.Scrub, "file cleanup": keeper.Run, "expired upload cleanup": uploads.Run,
+		"file block replication": n.blocks.Run, "file block scrubbing": n.blocks.Scrub, "file cleanup": collector.Run, "expired upload cleanup": uploads.Run,
 	} {
 		n.parts.add(name, n.onceServing(run))
 	}

@@ -57,7 +57,7 @@ func (s *simulation) blocks(at int) (n int) {
 
 // A node loses its disk and is then forgotten. The file is only deleted when it is explicitly
 // removed.
-func TestFilesOutliveADiskAndGoWhenTheyAreRemoved(t *testing.T) {
+func TestFilesSurviveDiskLossUntilRemoved(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, simnet.Options{}, func(s *simulation) {
 		data := make([]byte, 5*store.MaxBlock+7)
@@ -124,7 +124,7 @@ func TestFilesOutliveADiskAndGoWhenTheyAreRemoved(t *testing.T) {
 	})
 }
 
-func TestANodeLeavesWhenOthersHaveItsBlocks(t *testing.T) {
+func TestNodeLeavesOnlyAfterHandingOverItsBlocks(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, simnet.Options{}, func(s *simulation) {
 		data := make([]byte, 20*store.MaxBlock)
@@ -164,7 +164,7 @@ func TestANodeShortOfSpaceRefusesUploadsBeforePosts(t *testing.T) {
 	})
 }
 
-func TestAPolicyThatIsTakenBackCountsOnNoNode(t *testing.T) {
+func TestRevokedPolicyAppliesOnNoNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, simnet.Options{Seed: 7, MinDelay: time.Millisecond, MaxDelay: 100 * time.Millisecond}, func(s *simulation) {
 		b := social.Bucket{Owner: s.signUp(0, "ada").ID, Name: "photos"}

@@ -24,14 +24,14 @@ import (
 )
 
 // singleNode returns a single node on a disk. A push limit of 0 means the default.
-func alone(b *testing.B, pushLimit ...int) *node.Node {
+func singleNode(b *testing.B, pushLimit ...int) *node.Node {
 	b.Helper()
-	return together(b, 1, append(pushLimit, 0)[0])[0]
+	return benchCluster(b, 1, append(pushLimit, 0)[0])[0]
 }
 
 // benchCluster returns the nodes of one cluster, each on its own disk, over a network without
 // delay.
-func together(b *testing.B, count, pushLimit int) []*node.Node {
+func benchCluster(b *testing.B, count, pushLimit int) []*node.Node {
 	b.Helper()
 	net := simnet.New(simnet.Options{})
 	b.Cleanup(net.Close)
@@ -105,7 +105,7 @@ func userRow(i int) (id string, m store.Mutation) {
 }
 
 // benchRequests measures requests to a node.
-func answer(b *testing.B, n *node.Node, targets func(i int) string) {
+func benchRequests(b *testing.B, n *node.Node, targets func(i int) string) {
 	b.Helper()
 	b.ResetTimer()
 	for i := range b.N {
@@ -120,7 +120,7 @@ func answer(b *testing.B, n *node.Node, targets func(i int) string) {
 // BenchmarkAccountWith100000Followers measures a page of 40 of its followers, and its
 // counts where they are not cached.
 func BenchmarkAccountWith100000Followers(b *testing.B) {
-	n := alone(b)
+	n := singleNode(b)
 	hub, m := userRow(0)
 	ms := []store.Mutation{m}
 	for i := range 100_000 {
@@ -129,9 +129,9 @@ func BenchmarkAccountWith100000Followers(b *testing.B) {
 	}
 	put(b, n, ms)
 	b.Run("page", func(b *testing.B) {
-		answer(b, n, func(int) string { return "/v1/users/" + hub + "/followers" })
+		benchRequests(b, n, func(int) string { return "/v1/users/" + hub + "/followers" })
 	})
-	b.Run("profile", func(b *testing.B) { answer(b, n, func(int) string { return "/v1/users/" + hub }) })
+	b.Run("profile", func(b *testing.B) { benchRequests(b, n, func(int) string { return "/v1/users/" + hub }) })
 	b.Run("count", func(b *testing.B) {
 		for range b.N {
 			got, err := n.Store().Count(b.Context(), schema.Of(schema.FamilyFollower, hub, "", false, 1_000_000))
@@ -166,14 +166,14 @@ func BenchmarkFacebookGraph(b *testing.B) {
 			ms = append(ms, store.Mutation{Key: k, Op: store.Put})
 		}
 	}
-	n := alone(b)
+	n := singleNode(b)
 	put(b, n, ms)
 	random := rand.New(rand.NewPCG(1, 2))
 	any := func() string { return ids[random.IntN(len(ids))] }
 	b.Run("suggestions", func(b *testing.B) {
-		answer(b, n, func(int) string { return "/v1/users/" + any() + "/suggestions" })
+		benchRequests(b, n, func(int) string { return "/v1/users/" + any() + "/suggestions" })
 	})
 	b.Run("path", func(b *testing.B) {
-		answer(b, n, func(int) string { return "/v1/users/" + any() + "/path/" + any() })
+		benchRequests(b, n, func(int) string { return "/v1/users/" + any() + "/path/" + any() })
 	})
 }

@@ -62,7 +62,7 @@ func (s *simulation) befriend(i int, who *account, friend, state string) {
 	}
 }
 
-func TestFriendRequestsAreAskedAnsweredAndEndedThroughAnyNode(t *testing.T) {
+func TestFriendRequestsWorkThroughAnyNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, cyd := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "cyd")
@@ -101,7 +101,7 @@ func TestFriendRequestsAreAskedAnsweredAndEndedThroughAnyNode(t *testing.T) {
 	})
 }
 
-func TestABlockPartsTwoAccountsOnEveryNodeAndUnblockingRestoresNothing(t *testing.T) {
+func TestBlockSeparatesAccountsOnEveryNodeAndUnblockRestoresNothing(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, cyd := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "cyd")
@@ -170,7 +170,7 @@ func TestABlockPartsTwoAccountsOnEveryNodeAndUnblockingRestoresNothing(t *testin
 }
 
 // The reads send no session token, which would make a node wait for writes that it lacks.
-func TestWhatIsDeletedOrBlockedIsShownNowhereOnceThatIsAnswered(t *testing.T) {
+func TestDeletionsAndBlocksApplyEverywhereOnceAcknowledged(t *testing.T) {
 	t.Parallel()
 	for through := range 3 {
 		t.Run(fmt.Sprint("node-", through), func(t *testing.T) {
@@ -194,7 +194,7 @@ func TestWhatIsDeletedOrBlockedIsShownNowhereOnceThatIsAnswered(t *testing.T) {
 	}
 }
 
-func TestABlockMadeWhileANodeIsDownHoldsThereWhenItReturns(t *testing.T) {
+func TestBlockAppliesOnNodeThatWasDown(t *testing.T) {
 	t.Parallel()
 	for victim := range 3 {
 		t.Run(fmt.Sprint("node-", victim), func(t *testing.T) {
@@ -229,18 +229,18 @@ func TestABlockMadeWhileANodeIsDownHoldsThereWhenItReturns(t *testing.T) {
 	}
 }
 
-func TestAFollowAndABlockOnTwoSidesOfACutEndInABlock(t *testing.T) {
+func TestBlockWinsOverFollowAfterSplit(t *testing.T) {
 	t.Parallel()
 	for blocker := range 3 {
 		t.Run(fmt.Sprint("block on node ", blocker), func(t *testing.T) {
-			simulate(t, 3, lan, func(s *simulation) { s.crossABlock(blocker) })
+			simulate(t, 3, lan, func(s *simulation) { s.blockDuringSplit(blocker) })
 		})
 	}
 }
 
 // blockDuringSplit blocks an account on a node that is cut off while, on the other nodes, the two
 // accounts interact in ways that the block forbids.
-func (s *simulation) crossABlock(blocker int) {
+func (s *simulation) blockDuringSplit(blocker int) {
 	one, other := (blocker+1)%3, (blocker+2)%3
 	ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 	s.converge()
@@ -263,7 +263,7 @@ func (s *simulation) crossABlock(blocker int) {
 	s.everywhere(ada, "/v1/users/@ada/blocks", "bob")
 }
 
-func TestAMutedAccountLeavesTheTimelinesAndStaysFollowed(t *testing.T) {
+func TestMutedAccountIsHiddenFromTimelinesButStaysFollowed(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
@@ -289,7 +289,7 @@ func TestAMutedAccountLeavesTheTimelinesAndStaysFollowed(t *testing.T) {
 	})
 }
 
-func TestTheGraphIsCountedSuggestedAndSearchedOnEveryNode(t *testing.T) {
+func TestGraphCountsSuggestionsAndPathsWorkOnEveryNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		who := map[string]*account{}

@@ -81,7 +81,7 @@ func BenchmarkAPostTo100000Followers(b *testing.B) {
 		name         string
 		nodes, limit int
 	}{{"pushed", 1, 1_000_000}, {"merged", 1, 10_000}, {"pushed/three-nodes", 3, 1_000_000}, {"merged/three-nodes", 3, 10_000}} {
-		nodes := together(b, c.nodes, c.limit)
+		nodes := benchCluster(b, c.nodes, c.limit)
 		n := nodes[0]
 		hub := join(b, n, "hub")
 		var ms []store.Mutation
@@ -127,7 +127,7 @@ func postTo(b *testing.B, nodes []*node.Node, hub, reader *account) {
 // has posted.
 func BenchmarkHomeWithMergedAuthors(b *testing.B) {
 	for _, authors := range []int{0, 5, 50, 500} {
-		n := alone(b)
+		n := singleNode(b)
 		reader := join(b, n, "reader")
 		var ms []store.Mutation
 		at := time.UnixMilli(1_700_000_000_000)
@@ -185,7 +185,7 @@ func BenchmarkHomeWithMergedAuthors(b *testing.B) {
 // BenchmarkCountsOfAPage measures three kinds of counts for each of 40 posts, none of them cached:
 // with one call per count, and with one call for all.
 func BenchmarkCountsOfAPage(b *testing.B) {
-	n := alone(b)
+	n := singleNode(b)
 	var ms []store.Mutation
 	var ranges []store.Range
 	for range 40 {

@@ -52,7 +52,7 @@ func TestHomesShowAHighFollowerAuthorOnceOnAllNodes(t *testing.T) {
 			"@bob": "the home timeline shows it, unless one of the two blocks the other or the reader mutes the author: the author has too many followers",
 			"@ada": "the home timeline shows it: it is the reader's own post",
 		} {
-			if err := says(s.explained(1, second+":"+reader), want); err != nil {
+			if err := checkVerdict(s.explained(1, second+":"+reader), want); err != nil {
 				t.Error(err)
 			}
 		}
@@ -73,16 +73,16 @@ func TestHomesShowAHighFollowerAuthorOnceOnAllNodes(t *testing.T) {
 
 // TestAuthorBecomingHighFollowerDuringSplitReachesAllFollowers gives the other side of the split a
 // follower and posts that the first side does not know about.
-func TestAnAuthorWhoBecomesHighFollowerOnOneSideOfASplitLosesNobody(t *testing.T) {
+func TestAuthorBecomingHighFollowerDuringSplitReachesAllFollowers(t *testing.T) {
 	t.Parallel()
 	for lone := range 3 {
 		t.Run(fmt.Sprint("node ", lone, " is cut off"), func(t *testing.T) {
-			simulate(t, 3, lan, func(s *simulation) { s.highFollowerAcrossACut(lone) })
+			simulate(t, 3, lan, func(s *simulation) { s.highFollowerDuringSplit(lone) })
 		})
 	}
 }
 
-func (s *simulation) highFollowerAcrossACut(lone int) {
+func (s *simulation) highFollowerDuringSplit(lone int) {
 	one, other := (lone+1)%3, (lone+2)%3
 	ada := s.signUp(0, "ada")
 	var readers []*account

@@ -16,7 +16,7 @@ import (
 
 // copiedNode returns the configuration of a node that uses a copy of a running node's data
 // directory, without its saved peer addresses.
-func copied(tb testing.TB, original config.Config) config.Config {
+func copiedNode(tb testing.TB, original config.Config) config.Config {
 	tb.Helper()
 	cfg := original
 	cfg.Data = tb.TempDir()
@@ -35,15 +35,15 @@ func copied(tb testing.TB, original config.Config) config.Config {
 	return cfg
 }
 
-func TestACopiedIdentityIsRefusedAtTheStartAndTheOriginalServesOn(t *testing.T) {
+func TestCopiedIdentityIsRejectedAtStartAndOriginalKeepsServing(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
 	ready := machine(t, first)
 	second := config.Default(t.TempDir())
 	second.SecretFile, second.Join = first.Data+"/secret", []string{ready.Gossip}
 	machine(t, second)
-	outlive(t)
-	_, err := node.New(t.Context(), copied(t, second), slog.New(slog.DiscardHandler))
+	outlastIdentityCheck(t)
+	_, err := node.New(t.Context(), copiedNode(t, second), slog.New(slog.DiscardHandler))
 	if !errors.Is(err, swim.ErrIdentityInUse) {
 		t.Errorf("got %v, want ErrIdentityInUse", err)
 	}
@@ -51,7 +51,7 @@ func TestACopiedIdentityIsRefusedAtTheStartAndTheOriginalServesOn(t *testing.T) 
 
 // TestIsolatedCopyStopsWhenItMeetsOriginal starts the copy where it can reach no other node, and
 // then starts a node that knows both.
-func TestACopyThatRanApartEndsWhenItMeetsItsOriginal(t *testing.T) {
+func TestIsolatedCopyStopsWhenItMeetsOriginal(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
 	ready := machine(t, first)
@@ -59,9 +59,9 @@ func TestACopyThatRanApartEndsWhenItMeetsItsOriginal(t *testing.T) {
 	between.SecretFile, between.Join = first.Data+"/secret", []string{ready.Gossip}
 	between.Gossip = freeAddr(t)
 
-	apart := copied(t, first)
+	apart := copiedNode(t, first)
 	apart.Join = []string{between.Gossip}
-	outlive(t)
+	outlastIdentityCheck(t)
 	m, err := node.New(t.Context(), apart, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func TestACopyThatRanApartEndsWhenItMeetsItsOriginal(t *testing.T) {
 
 // outlastIdentityCheck waits until the running processes are older than an identity check takes, so
 // that their age decides which one continues.
-func outlive(tb testing.TB) {
+func outlastIdentityCheck(tb testing.TB) {
 	tb.Helper()
 	grown := time.NewTimer(600 * time.Millisecond)
 	defer grown.Stop()

@@ -29,7 +29,7 @@ func (n *Node) startInsights() (*insights.Service, *insights.Census) {
 		return counter.Answer(ctx, request)
 	})
 	n.parts.add("insight counting", until(counter.Run))
-	service := insights.New(figured{(*searched)(n)}, n.deps.Now)
+	service := insights.New(insightNodes{(*searchNodes)(n)}, n.deps.Now)
 	census := insights.NewCensus(service)
 	n.parts.add("the census", until(census.Run))
 	return service, census
@@ -45,9 +45,9 @@ func (n *Node) versions() []uint64 {
 }
 
 // insightNodes implements insights.Nodes. Partitions are assigned to nodes as for a search.
-type figured struct{ *searched }
+type insightNodes struct{ *searchNodes }
 
 // Ask implements insights.Nodes.
-func (f figured) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+func (f insightNodes) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	return f.deps.Transport.Call(ctx, p2p.NodeID(node), protoInsights, request)
 }

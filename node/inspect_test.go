@@ -41,7 +41,7 @@ func rowOf(t *testing.T, e client.Explanation, name string) client.ExplainedRow 
 
 func verdict(e client.Explanation) string { return strings.Join(e.Verdict, "\n") }
 
-func TestAnExplanationSaysWhereAThingIsAndWhyItIsNotSeen(t *testing.T) {
+func TestExplainShowsLocationAndWhyItemIsHidden(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
@@ -73,14 +73,14 @@ func TestAnExplanationSaysWhereAThingIsAndWhyItIsNotSeen(t *testing.T) {
 }
 
 // checkVerdict returns an error unless the first sentence of an explanation begins with want.
-func says(e client.Explanation, want string) error {
+func checkVerdict(e client.Explanation, want string) error {
 	if len(e.Verdict) == 0 || !strings.HasPrefix(e.Verdict[0], want) {
 		return fmt.Errorf("%s: %q, want %q", e.ID, e.Verdict, want)
 	}
 	return nil
 }
 
-func TestAnExplanationOfAHomeSaysWhetherItShowsThePost(t *testing.T) {
+func TestExplainShowsWhetherHomeHasPost(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
@@ -98,14 +98,14 @@ func TestAnExplanationOfAHomeSaysWhetherItShowsThePost(t *testing.T) {
 			direct.ID + ":@eve": "the home timeline shows it, unless",
 			direct.ID + ":@bob": "the home timeline does not show it: it is a direct post to others",
 		} {
-			if err := says(s.explained(2, asked), want); err != nil {
+			if err := checkVerdict(s.explained(2, asked), want); err != nil {
 				t.Error(err)
 			}
 		}
 	})
 }
 
-func TestAnExplanationShowsAViewerWhatHeMaySee(t *testing.T) {
+func TestExplainShowsViewersOnlyWhatTheyMaySee(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
@@ -152,7 +152,7 @@ func TestAnExplanationShowsAViewerWhatHeMaySee(t *testing.T) {
 
 // TestPartitionDetailsShownToVisitorsDoNotRevealWrites matters because a visitor could otherwise
 // work out who wrote to whom, and when.
-func TestWhatAVisitorSeesOfAPartitionDoesNotChangeWithAWrite(t *testing.T) {
+func TestPartitionDetailsShownToVisitorsDoNotRevealWrites(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -194,7 +194,7 @@ func TestAnExplanationNamesTheOwnersThatDoNotAnswer(t *testing.T) {
 	})
 }
 
-func TestWhatCannotBeExplainedIsRefusedByName(t *testing.T) {
+func TestExplainRejectsInvalidIDs(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		for id, want := range map[string]int{
@@ -241,7 +241,7 @@ func theOperator() *account {
 	return operator
 }
 
-func TestTheLoadTellsWhatIsHotAndNotWhoBlocksWhom(t *testing.T) {
+func TestLoadReportsHotKeysWithoutRevealingBlocks(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(0, "bob")

@@ -46,10 +46,10 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 	stopping := func() bool { return n.stopping.Load() || n.draining.Load() }
 	others := &clocks{transport: n.deps.Transport, now: n.deps.Now, known: map[p2p.NodeID]*clock{}}
 	n.jobs = jobs.New(jobs.Config{
-		Rows: n.store, Nodes: (*brokers)(n), TokenKey: n.deps.Secret.Key("worker tokens"),
+		Rows: n.store, Nodes: (*jobNodes)(n), TokenKey: n.deps.Secret.Key("worker tokens"),
 		Stopping: stopping, Now: n.deps.Now, Metrics: metrics,
 		Ahead: func(ctx context.Context, slot store.Slot) time.Duration {
-			if owners := (*brokers)(n).Owners(slot); len(owners) > 0 {
+			if owners := (*jobNodes)(n).Owners(slot); len(owners) > 0 {
 				return others.ahead(ctx, p2p.NodeID(owners[0]))
 			}
 			return 0
@@ -60,21 +60,21 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 
 // startOwnJobs starts running the built-in jobs, such as those that the returned service and
 // moderation enqueue.
-func (n *Node) startOwnJobs(broker *jobs.Broker, texts *posts.Service, archives *takeout.Service, moderators *moderation.Service) *builtin.Service {
-	later := &builtin.Service{Jobs: n.jobs, Posts: texts, Takeout: archives, Files: n.files, Hold: moderators.Hold, Now: n.deps.Now}
+func (n *Node) startOwnJobs(broker *jobs.Broker, postService *posts.Service, archives *takeout.Service, moderators *moderation.Service) *builtin.Service {
+	scheduler := &builtin.Service{Jobs: n.jobs, Posts: postService, Takeout: archives, Files: n.files, Hold: moderators.Hold, Now: n.deps.Now}
 	n.parts.add("built-in jobs", until(func(ctx context.Context) {
 		n.jobs.Serve(ctx, broker, map[string]jobs.Work{
-			social.PostsQueue: later.Publish, social.ExportsQueue: later.Export, social.ImportsQueue: later.Import, social.HeldQueue: moderators.Lapse,
+			social.PostsQueue: scheduler.Publish, social.ExportsQueue: scheduler.Export, social.ImportsQueue: scheduler.Import, social.HeldQueue: moderators.Lapse,
 		})
 	}))
-	return later
+	return scheduler
 }
 
 // jobNodes implements jobs.Nodes.
-type brokers Node
+type jobNodes Node
 
 // Owners implements jobs.Nodes.
-func (b *brokers) Owners(slot store.Slot) (names []string) {
+func (b *jobNodes) Owners(slot store.Slot) (names []string) {
 	ring := b.store.Ring()
 	if ring == nil {
 		return nil
@@ -87,7 +87,7 @@ func (b *brokers) Owners(slot store.Slot) (names []string) {
 	return names
 }
 
-func (b *brokers) away(id p2p.NodeID) int {
+func (b *jobNodes) away(id p2p.NodeID) int {
 	if id == b.deps.Transport.Self() || b.deps.Members.Alive(id) {
 		return 0
 	}
@@ -95,6 +95,6 @@ func (b *brokers) away(id p2p.NodeID) int {
 }
 
 // Ask implements jobs.Nodes.
-func (b *brokers) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+func (b *jobNodes) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	return b.deps.Transport.Call(ctx, p2p.NodeID(node), protoJobs, request)
 }

@@ -52,7 +52,7 @@ func (c *workers) work(i int) {
 	}
 }
 
-func TestJobsRunOnceAndAtLeastOnceWhicheverNodeDies(t *testing.T) {
+func TestJobsRunOnceNormallyAndAtLeastOnceWhenNodesCrash(t *testing.T) {
 	for _, dies := range []bool{false, true} {
 		t.Run(fmt.Sprint("a node dies: ", dies), func(t *testing.T) {
 			t.Parallel()
@@ -164,17 +164,17 @@ func (s *simulation) addOnce(i int, who account, queue, job string) string {
 
 // A node that is cut off has accepted requests that the client retries on another node. Whatever
 // state the jobs are in when it reconnects, its duplicates do not run.
-func TestARepeatedRequestMakesOneJobThoughTwoNodesTookIt(t *testing.T) {
+func TestRetriedRequestCreatesOneJobEvenOnTwoNodes(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada, merged := s.signUp(0, "ada"), 0
 		for away := range s.nodes { // three of them own her queues
 			here := (away + 1) % len(s.nodes)
-			fates := []string{"waiting", "leased", "done", "deleted", "timed-leased", "timed-done", "late-done", "late-leased"}
-			queue := func(fate string) string { return fmt.Sprint(fate, away) }
-			lease := func(fate string) []social.LeasedJob {
+			scenarios := []string{"waiting", "leased", "done", "deleted", "timed-leased", "timed-done", "late-done", "late-leased"}
+			queue := func(scenario string) string { return fmt.Sprint(scenario, away) }
+			lease := func(scenario string) []social.LeasedJob {
 				var got struct{ Items []social.LeasedJob }
-				s.expect(http.StatusOK, here, ada, "POST", "/v1/queues/"+queue(fate)+"/lease", map[string]int{"max": 5, "seconds": 3600, "wait": 3}, &got)
+				s.expect(http.StatusOK, here, ada, "POST", "/v1/queues/"+queue(scenario)+"/lease", map[string]int{"max": 5, "seconds": 3600, "wait": 3}, &got)
 				return got.Items
 			}
 			var others []p2p.NodeID
@@ -184,32 +184,32 @@ func TestARepeatedRequestMakesOneJobThoughTwoNodesTookIt(t *testing.T) {
 			s.converge()
 			s.net.Partition([]p2p.NodeID{s.nodes[away].id}, others)
 			time.Sleep(5 * time.Second)
-			for _, fate := range fates {
-				job, twin := `{"payload":1}`, ""
-				if strings.HasPrefix(fate, "timed") { // both wait in the same place
+			for _, scenario := range scenarios {
+				job, duplicate := `{"payload":1}`, ""
+				if strings.HasPrefix(scenario, "timed") { // both wait in the same place
 					job = fmt.Sprintf(`{"payload":1,"run_at":%q}`, time.Now().Add(time.Second).Format(time.RFC3339Nano))
 				}
-				if !strings.HasPrefix(fate, "late") {
-					twin = s.addOnce(away, *ada, queue(fate), job)
+				if !strings.HasPrefix(scenario, "late") {
+					duplicate = s.addOnce(away, *ada, queue(scenario), job)
 					time.Sleep(10 * time.Millisecond)
 				}
-				id := s.addOnce(here, *ada, queue(fate), job)
+				id := s.addOnce(here, *ada, queue(scenario), job)
 				switch {
-				case fate == "deleted":
+				case scenario == "deleted":
 					s.expect(http.StatusNoContent, here, ada, "DELETE", "/v1/jobs/"+id, nil, nil)
-				case strings.HasSuffix(fate, "leased"):
-					lease(fate)
-				case strings.HasSuffix(fate, "done"):
-					s.expect(http.StatusOK, here, ada, "POST", "/v1/jobs/"+id+"/complete", map[string]string{"lease": lease(fate)[0].Lease}, nil)
+				case strings.HasSuffix(scenario, "leased"):
+					lease(scenario)
+				case strings.HasSuffix(scenario, "done"):
+					s.expect(http.StatusOK, here, ada, "POST", "/v1/jobs/"+id+"/complete", map[string]string{"lease": lease(scenario)[0].Lease}, nil)
 				}
-				if strings.HasPrefix(fate, "late") {
+				if strings.HasPrefix(scenario, "late") {
 					time.Sleep(10 * time.Millisecond)
-					twin = s.addOnce(away, *ada, queue(fate), job)
+					duplicate = s.addOnce(away, *ada, queue(scenario), job)
 				}
-				if twin == id {
+				if duplicate == id {
 					merged++
-				} else if twin != "" {
-					t.Errorf("%s: the nodes made the jobs %s and %s", queue(fate), twin, id)
+				} else if duplicate != "" {
+					t.Errorf("%s: the nodes made the jobs %s and %s", queue(scenario), duplicate, id)
 				}
 			}
 			s.net.Heal()
@@ -217,10 +217,10 @@ func TestARepeatedRequestMakesOneJobThoughTwoNodesTookIt(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			var queues struct{ Items []social.Queue }
 			s.expect(http.StatusOK, here, ada, "GET", "/v1/queues", nil, &queues)
-			for _, fate := range fates {
-				want := map[string]int{"waiting": 1}[fate]
-				q := queues.Items[slices.IndexFunc(queues.Items, func(q social.Queue) bool { return q.Name == queue(fate) })]
-				if got := lease(fate); len(got) != want || q.Waiting != want {
+			for _, scenario := range scenarios {
+				want := map[string]int{"waiting": 1}[scenario]
+				q := queues.Items[slices.IndexFunc(queues.Items, func(q social.Queue) bool { return q.Name == queue(scenario) })]
+				if got := lease(scenario); len(got) != want || q.Waiting != want {
 					t.Errorf("of %+v a worker got %d jobs, want %d", q, len(got), want)
 				}
 			}
@@ -231,7 +231,7 @@ func TestARepeatedRequestMakesOneJobThoughTwoNodesTookIt(t *testing.T) {
 	})
 }
 
-func TestAWorkerTokenWorksOnItsQueueAndNowhereElse(t *testing.T) {
+func TestWorkerTokenWorksOnlyOnItsQueue(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")

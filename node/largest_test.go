@@ -320,16 +320,16 @@ func largestObjects(s *simulation) {
 	if err := service.CreateBucket(ctx, s.signUp(0, "ada").ID, name, nil); err != nil {
 		s.t.Fatal(err)
 	}
-	bucket := sure(service.Bucket(ctx, name))
+	bucket := mustValue(service.Bucket(ctx, name))
 	var all []*objects.Deletion
 	for n := range page {
 		o := social.Object{Key: strings.Repeat(string(rune(0x20000+n)), social.MaxObjectKey/4)}
-		sure(service.Put(ctx, bucket, o, strings.NewReader(""), 1, nil, nil))
+		mustValue(service.Put(ctx, bucket, o, strings.NewReader(""), 1, nil, nil))
 		all = append(all, &objects.Deletion{Key: o.Key})
 	}
 	listed := 0
 	for query := (objects.Query{Limit: page}); listed == 0 || query.After != ""; {
-		listing := sure(service.List(ctx, bucket, query))
+		listing := mustValue(service.List(ctx, bucket, query))
 		if listed, query.After = listed+len(listing.Objects), listing.Next; listed == 0 {
 			break
 		}
@@ -337,7 +337,7 @@ func largestObjects(s *simulation) {
 	if err := service.Delete(ctx, bucket, all...); err != nil || listed != page {
 		s.t.Errorf("%d objects were listed, and deleting them gave %v", listed, err)
 	}
-	if left := sure(service.List(ctx, bucket, objects.Query{Limit: page})); len(left.Objects) > 0 {
+	if left := mustValue(service.List(ctx, bucket, objects.Query{Limit: page})); len(left.Objects) > 0 {
 		s.t.Errorf("%d objects are left", len(left.Objects))
 	}
 }

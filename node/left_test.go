@@ -37,7 +37,7 @@ func within(t *testing.T, what string, check func() error) {
 	t.Fatalf("never came about: %s: %v", what, err)
 }
 
-func TestANodeThatHasLeftDoesNotComeBackByItself(t *testing.T) {
+func TestNodeThatLeftDoesNotRejoinAutomatically(t *testing.T) {
 	t.Parallel()
 	first := machine(t, given(t, t.TempDir(), "127.0.0.1:0"))
 	cfg := given(t, t.TempDir(), "127.0.0.1:0", first.Gossip)

@@ -28,7 +28,7 @@ func (l listener) quiesce() {
 		if unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(dropSYN)), Filter: &dropSYN[0]}) != nil {
 			return // then there is nothing to wait for
 		}
-		for range lastCall / handshakeTime {
+		for range finalServeTime / handshakeTime {
 			time.Sleep(handshakeTime)
 			if waiting, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0); waiting == 0 && err == nil {
 				return

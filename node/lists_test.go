@@ -52,7 +52,7 @@ func (s *simulation) listShows(who *account, list string, want ...string) {
 	}
 }
 
-func TestAListShowsThePostsOfItsMembersToItsOwnerAlone(t *testing.T) {
+func TestListShowsMembersPostsOnlyToItsOwner(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
@@ -90,7 +90,7 @@ func TestAListShowsThePostsOfItsMembersToItsOwnerAlone(t *testing.T) {
 	})
 }
 
-func TestWhoIsDeletedIsInNoListAndWhoseListsGoToo(t *testing.T) {
+func TestDeletedAccountLeavesListsAndItsOwnAreDeleted(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
@@ -112,7 +112,7 @@ func TestWhoIsDeletedIsInNoListAndWhoseListsGoToo(t *testing.T) {
 	})
 }
 
-func TestAListThatCannotBeNamesWhatIsWrong(t *testing.T) {
+func TestInvalidListRequestNamesTheError(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")

@@ -21,7 +21,7 @@ const protoLive = "node/live"
 // startLive starts the live service, which feeds the streams.
 func (n *Node) startLive(metrics prometheus.Registerer, posts live.Posts, inbox live.Inbox) streams {
 	n.live = live.New(live.Config{
-		Store: n.store, Nodes: (*hosts)(n), Posts: posts, Inbox: inbox,
+		Store: n.store, Nodes: (*liveNodes)(n), Posts: posts, Inbox: inbox,
 		Now: n.deps.Now, MaxStreams: n.cfg.MaxStreams, Logger: n.log, Metrics: metrics,
 	})
 	n.deps.Transport.Handle(protoLive, func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
@@ -45,7 +45,7 @@ const logInsTopic = "log-ins"
 // Owners notice the changed rows; all other nodes are notified. A stream that misses both closes at
 // its next token check.
 func (n *Node) followLogIns() (err error) {
-	n.logIns, err = n.deps.Broadcaster.Join(logInsTopic, func(_ p2p.NodeID, user []byte) { n.live.Doubt(string(user)) })
+	n.logIns, err = n.deps.Broadcaster.Join(logInsTopic, func(_ p2p.NodeID, user []byte) { n.live.Recheck(string(user)) })
 	if err != nil {
 		return fmt.Errorf("login topic: %w", err)
 	}
@@ -56,7 +56,7 @@ func (n *Node) followLogIns() (err error) {
 
 // logInEnded notifies all nodes that logins of an account have been revoked.
 func (n *Node) logInEnded(ctx context.Context, user string) {
-	n.live.Doubt(user)
+	n.live.Recheck(user)
 	if err := n.logIns.Publish(ctx, []byte(user)); err != nil {
 		n.log.Debug("could not announce a logout to other nodes", "error", err)
 	}
@@ -75,16 +75,18 @@ func (s streams) Open(ctx context.Context, who social.Identity, channels []strin
 }
 
 // liveNodes implements live.Nodes.
-type hosts Node
+type liveNodes Node
 
 // Partitions implements live.Nodes.
-func (h *hosts) Partitions() int { return (*Node)(h).partitions() }
+func (h *liveNodes) Partitions() int { return (*Node)(h).partitions() }
 
 // PartitionOf implements live.Nodes.
-func (h *hosts) PartitionOf(slot store.Slot) store.Partition { return h.store.Ring().PartitionOf(slot) }
+func (h *liveNodes) PartitionOf(slot store.Slot) store.Partition {
+	return h.store.Ring().PartitionOf(slot)
+}
 
 // Hosts implements live.Nodes.
-func (h *hosts) Hosts(p store.Partition) []string {
+func (h *liveNodes) Hosts(p store.Partition) []string {
 	ring, self := h.store.Ring(), h.deps.Transport.Self()
 	if ring == nil {
 		return nil
@@ -103,6 +105,6 @@ func (h *hosts) Hosts(p store.Partition) []string {
 }
 
 // Ask implements live.Nodes.
-func (h *hosts) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+func (h *liveNodes) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	return h.deps.Transport.Call(ctx, p2p.NodeID(node), protoLive, request)
 }

@@ -22,7 +22,7 @@ func (l *listener) changes() []string {
 	return slices.Compact(all)
 }
 
-func TestEveryNodeTellsThoseWhoSeeAPostOfItsEditAndDeletion(t *testing.T) {
+func TestEveryNodeStreamsEditsAndDeletionsToViewers(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
@@ -65,7 +65,7 @@ func TestEveryNodeTellsThoseWhoSeeAPostOfItsEditAndDeletion(t *testing.T) {
 	})
 }
 
-func TestAnActThatIsRepeatedIsOneEvent(t *testing.T) {
+func TestRepeatedActionIsOneEvent(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")

@@ -78,7 +78,7 @@ func (l *listener) body() string {
 }
 
 // streamEvent is a decoded event.
-type told struct {
+type streamEvent struct {
 	id, event string
 	data      struct {
 		Channel string `json:"channel"`
@@ -90,10 +90,10 @@ type told struct {
 	}
 }
 
-func (l *listener) events() []told {
-	var all []told
+func (l *listener) events() []streamEvent {
+	var all []streamEvent
 	for block := range strings.SplitSeq(l.body(), "\n\n") {
-		var e told
+		var e streamEvent
 		for line := range strings.SplitSeq(block, "\n") {
 			name, value, _ := strings.Cut(line, ": ")
 			switch name {
@@ -127,20 +127,20 @@ func (l *listener) last() string {
 
 // itemsAfterLastID returns the items after the last event with an id. They are repeated when the
 // stream resumes.
-func (l *listener) behindTheLast() []string {
+func (l *listener) itemsAfterLastID() []string {
 	events := l.events()
 	for i, e := range slices.Backward(events) {
 		if e.id != "" {
-			return say(events[i+1:])
+			return formatEvents(events[i+1:])
 		}
 	}
-	return say(events)
+	return formatEvents(events)
 }
 
 // received returns the distinct items with their channels, sorted.
-func (l *listener) heard() []string { return say(l.events()) }
+func (l *listener) received() []string { return formatEvents(l.events()) }
 
-func say(events []told) []string {
+func formatEvents(events []streamEvent) []string {
 	var all []string
 	for _, e := range events {
 		switch e.event {
@@ -159,11 +159,11 @@ func say(events []told) []string {
 }
 
 // expectItems waits until a stream has delivered exactly these items, in any order.
-func (l *listener) hears(want ...string) {
+func (l *listener) expectItems(want ...string) {
 	l.s.t.Helper()
 	slices.Sort(want)
 	l.s.eventually(fmt.Sprintf("the stream on node %d tells %q", l.node, want), func() error {
-		if got := l.heard(); !slices.Equal(got, want) {
+		if got := l.received(); !slices.Equal(got, want) {
 			return fmt.Errorf("it tells %q", got)
 		}
 		return nil
@@ -171,10 +171,10 @@ func (l *listener) hears(want ...string) {
 }
 
 // expectItem waits until the stream has delivered an item, possibly among others.
-func (l *listener) hearsOf(what string) {
+func (l *listener) expectItem(what string) {
 	l.s.t.Helper()
 	l.s.eventually(fmt.Sprintf("the stream on node %d tells %q", l.node, what), func() error {
-		if got := l.heard(); !slices.Contains(got, what) {
+		if got := l.received(); !slices.Contains(got, what) {
 			return fmt.Errorf("it tells %q", got)
 		}
 		return nil
@@ -200,7 +200,7 @@ func (s *simulation) follows(who *account, other string) {
 	})
 }
 
-func TestEveryNodeTellsStreamsWhatComesToAnyOfItsChannels(t *testing.T) {
+func TestEveryNodeStreamsEventsOfAllSubscribedChannels(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
@@ -216,33 +216,33 @@ func TestEveryNodeTellsStreamsWhatComesToAnyOfItsChannels(t *testing.T) {
 		s.post(0, ada, "of #grapes and @bob")
 		s.expect(http.StatusAccepted, 3, ada, "POST", "/v1/notifications", map[string]string{"channel": "News", "message": "hear ye"}, nil)
 		for _, l := range all {
-			l.hears("home of #grapes and @bob", "notifications mention", "public of #grapes and @bob", "tag:grapes of #grapes and @bob", "news hear ye")
+			l.expectItems("home of #grapes and @bob", "notifications mention", "public of #grapes and @bob", "tag:grapes of #grapes and @bob", "news hear ye")
 		}
-		anyone.hears("public of #grapes and @bob", "tag:grapes of #grapes and @bob")
+		anyone.expectItems("public of #grapes and @bob", "tag:grapes of #grapes and @bob")
 	})
 }
 
-func TestAStreamGoesOnAtAnotherNodeWhereItBrokeOff(t *testing.T) {
+func TestStreamResumesOnAnotherNode(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.follows(bob, "@ada")
 		l := s.listen(1, bob, "home,public", "")
 		s.post(0, ada, "first")
-		l.hears("home first", "public first")
+		l.expectItems("home first", "public first")
 		l.stop()
 		s.post(2, ada, "second")
 		s.post(3, ada, "third")
-		want := append(l.behindTheLast(), "home second", "home third", "public second", "public third")
+		want := append(l.itemsAfterLastID(), "home second", "home third", "public second", "public third")
 		for i := range s.nodes {
 			again := s.listen(i, bob, "home,public", l.last())
-			again.hears(want...)
+			again.expectItems(want...)
 			again.stop()
 		}
 	})
 }
 
-func TestWhatComesLateFromTheOtherSideOfACutIsTold(t *testing.T) {
+func TestLateEventsAreStreamedAfterSplitHeals(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
@@ -257,20 +257,20 @@ func TestWhatComesLateFromTheOtherSideOfACutIsTold(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		ada.seen = ""
 		s.post(1, ada, "from the right")
-		l.hears("home from the right", "public from the right")
-		early.hears("home from the right")
+		l.expectItems("home from the right", "public from the right")
+		early.expectItems("home from the right")
 		early.stop()
 		s.net.Heal()
-		l.hears("home from the left", "home from the right", "public from the left", "public from the right")
+		l.expectItems("home from the left", "home from the right", "public from the left", "public from the right")
 		// It sorts between items that the stream has already delivered, so resuming by time would
 		// miss it.
 		again := s.listen(0, bob, "home", early.last())
 		defer again.stop()
-		again.hearsOf("home from the left") // possibly with items that early already received
+		again.expectItem("home from the left") // possibly with items that early already received
 	})
 }
 
-func TestAStreamIsNotCutOffByTheDeathOfTheNodeThatWatchesForIt(t *testing.T) {
+func TestStreamSurvivesCrashOfItsSourceNode(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
@@ -287,8 +287,8 @@ func TestAStreamIsNotCutOffByTheDeathOfTheNodeThatWatchesForIt(t *testing.T) {
 			s.post(0, ada, text)
 			s.expect(http.StatusAccepted, 4, ada, "POST", "/v1/notifications", map[string]string{"channel": "news", "message": text}, nil)
 			want = append(want, "home "+text, "public "+text, "news "+text)
-			all[0].hears(want...)
-			all[4].hears(want...)
+			all[0].expectItems(want...)
+			all[4].expectItems(want...)
 			s.start(victim)
 			s.converge()
 		}
@@ -298,7 +298,7 @@ func TestAStreamIsNotCutOffByTheDeathOfTheNodeThatWatchesForIt(t *testing.T) {
 	})
 }
 
-func TestAStreamTellsNothingOfWhoIsBlockedOrMuted(t *testing.T) {
+func TestStreamOmitsBlockedAndMutedAccounts(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
@@ -311,24 +311,24 @@ func TestAStreamTellsNothingOfWhoIsBlockedOrMuted(t *testing.T) {
 		s.expect(http.StatusAccepted, 1, eve, "POST", "/v1/notifications", map[string]string{"channel": "c", "message": "psst"}, nil)
 		s.post(1, ada, "#t too")
 		s.post(1, bob, "my own")
-		l.hears("home my own", "public my own")
+		l.expectItems("home my own", "public my own")
 	})
 }
 
-func TestAStreamGivesSignsOfLife(t *testing.T) {
+func TestStreamSendsHeartbeats(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		l := s.listen(1, s.signUp(0, "ada"), "home", "")
 		defer l.stop()
 		time.Sleep(time.Minute)
-		l.hears()
+		l.expectItems()
 		if n := strings.Count(l.body(), "\n:\n"); n < 3 || n > 4 {
 			t.Errorf("%d signs of life in a minute", n)
 		}
 	})
 }
 
-func TestStreamsOnEveryNodeEndAtOnceWithTheLogInThatOpenedThem(t *testing.T) {
+func TestLogoutClosesItsStreamsOnEveryNodeAtOnce(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		for _, by := range []struct {
@@ -349,7 +349,7 @@ func TestStreamsOnEveryNodeEndAtOnceWithTheLogInThatOpenedThem(t *testing.T) {
 			s.expect(http.StatusNoContent, 2, who, by.method, by.path, by.body, nil)
 			for _, l := range all {
 				<-l.ended
-				l.hears("closed token")
+				l.expectItems("closed token")
 			}
 			if took := time.Since(began); took > time.Second {
 				t.Errorf("%s: the last stream ended after %v", by.name, took)
@@ -358,7 +358,7 @@ func TestStreamsOnEveryNodeEndAtOnceWithTheLogInThatOpenedThem(t *testing.T) {
 	})
 }
 
-func TestAStreamOutlivesTheEndOfAnotherLogIn(t *testing.T) {
+func TestStreamSurvivesLogoutOfAnotherLogin(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -368,31 +368,31 @@ func TestAStreamOutlivesTheEndOfAnotherLogIn(t *testing.T) {
 		s.expect(http.StatusCreated, 2, nil, "POST", "/v1/sessions", map[string]string{"username": "ada", "password": "a long password"}, &other.Session)
 		s.expect(http.StatusNoContent, 2, &other, "DELETE", "/v1/sessions/current", nil, nil)
 		s.post(0, ada, "still here")
-		l.hears("home still here")
+		l.expectItems("home still here")
 	})
 }
 
-func TestANodeThatStopsSendsItsStreamsElsewhere(t *testing.T) {
+func TestStoppingNodeMakesStreamsReconnectElsewhere(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		l := s.listen(2, ada, "home,public", "")
 		s.post(0, ada, "before")
-		l.hears("home before", "public before")
+		l.expectItems("home before", "public before")
 		if err := s.nodes[2].Close(); err != nil {
 			t.Error(err)
 		}
 		s.nodes[2].up = false
 		<-l.ended
-		l.hears("home before", "public before", "closed draining")
+		l.expectItems("home before", "public before", "closed draining")
 		s.post(1, ada, "after")
 		again := s.listen(1, ada, "home", l.last())
 		defer again.stop()
-		again.hears("home after")
+		again.expectItems("home after")
 	})
 }
 
-func TestAStreamThatWasAwayForLongIsToldOfTheGap(t *testing.T) {
+func TestStreamResumedAfterLongAbsenceReportsGap(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -405,7 +405,7 @@ func TestAStreamThatWasAwayForLongIsToldOfTheGap(t *testing.T) {
 		again := s.listen(2, ada, "home", l.last())
 		defer again.stop()
 		s.eventually("the newest are told", func() error {
-			said := again.heard()
+			said := again.received()
 			if len(said) != 201 || !slices.Contains(said, "gap home") || !slices.Contains(said, "home post 229") {
 				return fmt.Errorf("%d items", len(said))
 			}
@@ -414,7 +414,7 @@ func TestAStreamThatWasAwayForLongIsToldOfTheGap(t *testing.T) {
 	})
 }
 
-func TestAStreamThatCannotBeIsRefused(t *testing.T) {
+func TestInvalidStreamRequestIsRejected(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -439,7 +439,7 @@ func TestAStreamThatCannotBeIsRefused(t *testing.T) {
 	})
 }
 
-func TestAClientThatIsTooSlowIsToldOfTheGapAndTakesNothingFromOthers(t *testing.T) {
+func TestSlowClientGetsGapAndDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -451,14 +451,14 @@ func TestAClientThatIsTooSlowIsToldOfTheGapAndTakesNothingFromOthers(t *testing.
 			s.post(0, ada, fmt.Sprint("post ", i))
 		}
 		s.eventually("the other stream has it all", func() error {
-			if n := len(other.heard()); n != 300 {
+			if n := len(other.received()); n != 300 {
 				return fmt.Errorf("%d items", n)
 			}
 			return nil
 		})
 		<-slow.taking
 		s.eventually("the slow stream has the newest, and knows", func() error {
-			heard := slow.heard()
+			heard := slow.received()
 			if len(heard) > 299 || !slices.Contains(heard, "gap home") || !slices.Contains(heard, "home post 299") {
 				return fmt.Errorf("%d items", len(heard))
 			}
@@ -467,7 +467,7 @@ func TestAClientThatIsTooSlowIsToldOfTheGapAndTakesNothingFromOthers(t *testing.
 	})
 }
 
-func TestAStreamOfHomeTellsOfAuthorsWhosePostsAreMergedIn(t *testing.T) {
+func TestHomeStreamIncludesAuthorsMergedOnRead(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -486,20 +486,20 @@ func TestAStreamOfHomeTellsOfAuthorsWhosePostsAreMergedIn(t *testing.T) {
 		}
 		s.post(1, ada, "to many")
 		for _, l := range all {
-			l.hears("home to many")
+			l.expectItems("home to many")
 			l.stop()
 		}
 		time.Sleep(2 * time.Minute)
 		s.post(2, ada, "meanwhile")
 		again := s.listen(4, readers[2], "home", all[0].last())
 		defer again.stop()
-		again.hears("home before", "home meanwhile", "home to many") // items from the minute before the last one are repeated
+		again.expectItems("home before", "home meanwhile", "home to many") // items from the minute before the last one are repeated
 		s.expect(http.StatusNoContent, 0, readers[2], "DELETE", "/v1/users/"+readers[2].ID+"/following/@ada", nil, nil)
 		for i := range s.nodes {
 			s.merges(i, readers[2], ada, false)
 		}
 		s.post(3, ada, "to others")
 		s.post(3, readers[2], "mine")
-		again.hears("home before", "home meanwhile", "home to many", "home mine")
+		again.expectItems("home before", "home meanwhile", "home to many", "home mine")
 	})
 }

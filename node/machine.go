@@ -67,10 +67,10 @@ func New(ctx context.Context, cfg config.Config, log *slog.Logger) (*Machine, er
 
 func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	metrics := prometheus.NewRegistry()
-	deps := Deps{Block: m.block, Room: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data}
+	deps := Deps{Block: m.block, CanAccept: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data}
 	deps.Process, deps.Usage = processMetrics()
 	_, err := cfg.FindSecret()
-	deps.Given = err == nil
+	deps.SecretGiven = err == nil
 	if deps.Secret, err = cfg.LoadSecret(); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if cfg.BackupTo != "" && !cfg.Edge {
 		at, err := archive.ParseLocation(cfg.BackupTo)
 		if err == nil {
-			deps.Depot, err = depot.Open(at, cfg.Data)
+			deps.BackupStorage, err = depot.Open(at, cfg.Data)
 		}
 		if err != nil {
 			return fmt.Errorf("--backup-to: %w", err)
@@ -120,7 +120,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if m.admin != nil {
 		deps.Admin = m.scheme + m.ready.Admin
 	}
-	deps.Founders = func() []string { return m.swim.Invited(ctx) }
+	deps.Founders = func() []string { return m.swim.SeedAddrs(ctx) }
 	m.Node, err = assemble(cfg, deps, log, metrics)
 	if err != nil {
 		return err
@@ -270,7 +270,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 	m.rejoins = len(remembered) > 0
 	usual := portFile(filepath.Join(cfg.Data, "gossip-port"))
 	m.swim, err = swim.New(ctx, swim.Config{
-		Self: m.host.Self(), Name: cfg.CalledAs(), Edge: cfg.Edge, Key: key, Secret: secret, Listen: cfg.Gossip, Port: usual.load(), Advertise: gossipHost,
+		Self: m.host.Self(), Name: cfg.NodeName(), Edge: cfg.Edge, Key: key, Secret: secret, Listen: cfg.Gossip, Port: usual.load(), Advertise: gossipHost,
 		Addrs: p2p.Addrs{P2P: m.host.Addr(), HTTP: apitypes.Address(m.scheme + httpAddr)}, Join: cfg.Join,
 		Answered: m.host.Answered, Remembered: remembered, Save: func(addrs []string) { peers.save(addrs, log) },
 		Log: log, Metrics: metrics,
@@ -324,10 +324,10 @@ func (m *Machine) Run(ctx context.Context) error {
 		select {
 		case <-m.swim.Displaced():
 			m.log.Error("shutting down", "error", m.swim.DisplacedBy())
-			cancel(errUnfit)
+			cancel(errFatal)
 		case <-m.engine.Failed():
 			m.log.Error("shutting down", "error", m.engine.Err())
-			cancel(errUnfit)
+			cancel(errFatal)
 		case <-watch.Done():
 		}
 	})

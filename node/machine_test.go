@@ -72,7 +72,7 @@ func machineWith(tb testing.TB, cfg config.Config, log *slog.Logger) config.Read
 	return config.Ready{}
 }
 
-func TestThreeMachinesFormAClusterAndServeOneAnothersWrites(t *testing.T) {
+func TestThreeMachinesFormAClusterAndServeEachOthersWrites(t *testing.T) {
 	t.Parallel()
 	ready := machines(t, 3)
 	at := func(i int) *client.Client { return client.New("http://" + ready[i].HTTP) }
@@ -96,7 +96,7 @@ func TestThreeMachinesFormAClusterAndServeOneAnothersWrites(t *testing.T) {
 	}
 }
 
-func TestAMachineServesTheMetricsOfItsProcessWithItsOwn(t *testing.T) {
+func TestMachineServesProcessMetrics(t *testing.T) {
 	t.Parallel()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+machines(t, 1)[0].HTTP+"/metrics", nil)
 	if err != nil {
@@ -117,7 +117,7 @@ func TestAMachineServesTheMetricsOfItsProcessWithItsOwn(t *testing.T) {
 
 // TestRestartedNodeReusesSystemChosenPort makes several attempts, because another test may take the
 // port while the node is down.
-func TestANodeWhosePortTheSystemChoseReturnsWhereTheOthersLookForIt(t *testing.T) {
+func TestRestartedNodeReusesSystemChosenPort(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default(t.TempDir())
 	var ports []string
@@ -130,7 +130,7 @@ func TestANodeWhosePortTheSystemChoseReturnsWhereTheOthersLookForIt(t *testing.T
 	t.Errorf("it was at %s", ports)
 }
 
-func TestANodeThatIsGivenOtherCopiesOrPartitionsThanItsClusterHasSaysThatTheyHaveNoEffect(t *testing.T) {
+func TestNodeWarnsOfCopiesAndPartitionsThatClusterOverrides(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
 	first.Copies, first.PartitionBits = 2, 3

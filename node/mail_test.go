@@ -30,8 +30,8 @@ func acceptOne(conn net.Conn, inbox chan<- []byte) {
 	}
 }
 
-func TestMailOutlivesItsNodesAndArrivesOnce(t *testing.T) {
-	inTown(t, 5, func(w *town) {
+func TestMailSurvivesNodeFailuresAndArrivesOnce(t *testing.T) {
+	withCommunity(t, 5, func(w *community) {
 		var serverUp atomic.Bool
 		ctx, inbox := w.t.Context(), make(chan []byte, 100)
 		w.configure = func(cfg *config.Config, deps *node.Deps) {
@@ -60,12 +60,12 @@ func TestMailOutlivesItsNodesAndArrivesOnce(t *testing.T) {
 			return string(regexp.MustCompile(`[A-Z2-7]{56}`).Find(<-inbox))
 		}
 		restart()
-		w.done(w.as("ada", 3).SetEmail(ctx, "ada@example.org", townPassword))
-		w.same("[]", sure(w.as("ada", 3).Queues(ctx)).Items)
+		w.succeeds(w.as("ada", 3).SetEmail(ctx, "ada@example.org", testPassword))
+		w.equal("[]", mustValue(w.as("ada", 3).Queues(ctx)).Items)
 		restart()
 		serverUp.Store(true)
-		w.done(w.as(visitor, 1).ConfirmEmail(ctx, code()))
-		w.done(w.as(visitor, 4).AskForReset(ctx, client.LostPassword{Email: "ada@example.org"}))
-		w.done(w.as(visitor, 2).ResetPassword(ctx, code(), "another password"))
+		w.succeeds(w.as(visitor, 1).ConfirmEmail(ctx, code()))
+		w.succeeds(w.as(visitor, 4).AskForReset(ctx, client.LostPassword{Email: "ada@example.org"}))
+		w.succeeds(w.as(visitor, 2).ResetPassword(ctx, code(), "another password"))
 	})
 }

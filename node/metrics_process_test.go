@@ -53,7 +53,7 @@ func gathered(t *testing.T, c prometheus.Collector) map[string]float64 {
 	return out
 }
 
-func TestBytesOfStorageAreThoseThatTheKernelCounted(t *testing.T) {
+func TestStorageBytesMatchKernelCounters(t *testing.T) {
 	t.Parallel()
 	told := gathered(t, storageMetrics{process(t, map[string]string{
 		"io": "rchar: 1\nwchar: 2\nsyscr: 3\nsyscw: 4\nread_bytes: 4096\nwrite_bytes: 81920\ncancelled_write_bytes: 5\n",
@@ -79,7 +79,7 @@ func TestANodeReadsTheMemoryOfItsProcess(t *testing.T) {
 	}
 }
 
-func TestAKernelThatDoesNotCountBytesOfStorageIsNoError(t *testing.T) {
+func TestMissingKernelStorageCountersAreNotAnError(t *testing.T) {
 	t.Parallel()
 	if told := gathered(t, storageMetrics{process(t, nil)}); len(told) != 0 {
 		t.Errorf("told are %v", told)

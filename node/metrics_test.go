@@ -51,7 +51,7 @@ func exposition(t *testing.T) string {
 	return told
 }
 
-func TestMetricsObeyTheConventionsOfPrometheus(t *testing.T) {
+func TestMetricsFollowPrometheusConventions(t *testing.T) {
 	t.Parallel()
 	problems, err := promlint.New(strings.NewReader(exposition(t))).Lint()
 	if err != nil {
@@ -83,7 +83,7 @@ func TestEveryMetricOfTheAlertsAndTheDashboardIsServed(t *testing.T) {
 
 // TestEveryAlertIsTestedFiringAndInactive reads the alerts' unit tests, and runs them with promtool
 // if it is installed.
-func TestEveryAlertIsTriedFiringAndAtRest(t *testing.T) {
+func TestEveryAlertIsTestedFiringAndInactive(t *testing.T) {
 	t.Parallel()
 	var file struct {
 		Tests []struct {
@@ -121,7 +121,7 @@ func TestEveryAlertIsTriedFiringAndAtRest(t *testing.T) {
 	}
 }
 
-func TestTheLabelsOfTheAlertsAndTheDashboardAreThoseOfTheMetrics(t *testing.T) {
+func TestAlertAndDashboardLabelsMatchMetrics(t *testing.T) {
 	t.Parallel()
 	served := exposition(t)
 	for _, expr := range append(alertExprs(t), dashboardExprs(t)...) {

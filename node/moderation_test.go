@@ -14,90 +14,90 @@ import (
 	"grapevine/services/social"
 )
 
-func (w *town) moderate(node int, n social.NewAction) social.Action {
+func (w *community) moderate(node int, n social.NewAction) social.Action {
 	w.t.Helper()
 	n.Reason = "the rules"
 	a, err := w.as("mia", node).Moderate(w.t.Context(), n)
-	w.done(err)
+	w.succeeds(err)
 	return a
 }
 
-func (w *town) waiting(node int) []social.Report {
-	w.rest()
-	return sure(w.as("mia", node).Reports(w.t.Context(), social.ReportOpen, firstPage)).Items
+func (w *community) waiting(node int) []social.Report {
+	w.settle()
+	return mustValue(w.as("mia", node).Reports(w.t.Context(), social.ReportOpen, firstPage)).Items
 }
 
 // finds returns how many public posts, posts with "grapes", hashtags and trends a user finds.
-func (w *town) finds(name string, node int) []int {
+func (w *community) finds(name string, node int) []int {
 	c, ctx := w.as(name, node), w.t.Context()
 	return []int{
-		len(sure(c.Public(ctx, firstPage)).Items), len(sure(c.SearchPosts(ctx, social.Search{Query: "grapes"}, firstPage)).Items),
-		len(sure(c.SearchTags(ctx, social.Search{Query: "wi"}, firstPage)).Items), len(sure(c.TrendingTags(ctx, 10)).Items),
+		len(mustValue(c.Public(ctx, firstPage)).Items), len(mustValue(c.SearchPosts(ctx, social.Search{Query: "grapes"}, firstPage)).Items),
+		len(mustValue(c.SearchTags(ctx, social.Search{Query: "wi"}, firstPage)).Items), len(mustValue(c.TrendingTags(ctx, 10)).Items),
 	}
 }
 
 func TestAReportedPostIsRemovedWhileANodeIsDead(t *testing.T) {
-	sharded.inTown(t, func(w *town) {
+	sharded.withCommunity(t, func(w *community) {
 		ctx := w.t.Context()
 		w.join("eve")
-		post := w.says("ada", 2, "buy grapes")
-		r := sure(w.as("bob", 2).Report(ctx, social.NewReport{Post: post, Reason: "spam"}))
+		post := w.postText("ada", 2, "buy grapes")
+		r := mustValue(w.as("bob", 2).Report(ctx, social.NewReport{Post: post, Reason: "spam"}))
 		w.crash(2)
-		w.rest()
-		w.same(r.ID, sure(w.as("bob", 0).Report(ctx, social.NewReport{Post: post, Reason: "spam!"})).ID)
-		w.done(w.as("eve", 1).Report(ctx, social.NewReport{Post: post, Reason: "an ad"}))
-		w.done(w.as("ada", 0).EditPost(ctx, post, "harmless"))
+		w.settle()
+		w.equal(r.ID, mustValue(w.as("bob", 0).Report(ctx, social.NewReport{Post: post, Reason: "spam!"})).ID)
+		w.succeeds(w.as("eve", 1).Report(ctx, social.NewReport{Post: post, Reason: "an ad"}))
+		w.succeeds(w.as("ada", 0).EditPost(ctx, post, "harmless"))
 		queue := w.waiting(1)
-		w.same("2 ada spam buy grapes", len(queue), queue[1].Username, queue[1].Reason, queue[1].Text)
-		first := sure(w.as("mia", 0).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1}))
-		w.same(r.ID, sure(w.as("mia", 1).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1, Cursor: first.Next})).Items[0].ID)
+		w.equal("2 ada spam buy grapes", len(queue), queue[1].Username, queue[1].Reason, queue[1].Text)
+		first := mustValue(w.as("mia", 0).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1}))
+		w.equal(r.ID, mustValue(w.as("mia", 1).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1, Cursor: first.Next})).Items[0].ID)
 
 		a := w.moderate(1, social.NewAction{Action: social.ActRemove, Report: r.ID})
 		w.refused(404, "")(w.as(visitor, 0).GetPost(ctx, post))
-		w.same("0", len(w.waiting(0)))
+		w.equal("0", len(w.waiting(0)))
 		w.start(2)
 		w.converge()
 		w.refused(404, "")(w.as(visitor, 2).GetPost(ctx, post))
-		resolved := sure(w.as("mia", 2).Reports(ctx, social.ReportResolved, firstPage)).Items
-		w.same("2 remove", len(resolved), resolved[0].Outcome.Action, resolved[0].Text)
+		resolved := mustValue(w.as("mia", 2).Reports(ctx, social.ReportResolved, firstPage)).Items
+		w.equal("2 remove", len(resolved), resolved[0].Outcome.Action, resolved[0].Text)
 
-		told := sure(w.as("ada", 2).Account(ctx, client.Me)).Notices
-		w.same("1 remove the rules "+post, len(told), told[0].Action, told[0].Reason, told[0].Post)
+		told := mustValue(w.as("ada", 2).Account(ctx, client.Me)).Notices
+		w.equal("1 remove the rules "+post, len(told), told[0].Action, told[0].Reason, told[0].Post)
 		appeal := client.Appeal{Action: told[0].ID, Text: "they are good"}
 		w.refused(404, "action")(w.as("bob", 0).Appeal(ctx, appeal))
-		w.done(w.as("ada", 2).Appeal(ctx, appeal))
+		w.succeeds(w.as("ada", 2).Appeal(ctx, appeal))
 		queue = w.waiting(0)
-		w.same("appeal they are good "+a.ID, queue[0].Kind, queue[0].Comment, queue[0].Against)
+		w.equal("appeal they are good "+a.ID, queue[0].Kind, queue[0].Comment, queue[0].Against)
 		w.moderate(0, social.NewAction{Action: social.ActDismiss, Report: queue[0].ID})
 		w.refused(409, "already appealed")(w.as("ada", 1).Appeal(ctx, appeal))
 
-		w.rest()
+		w.settle()
 		w.moderate(0, social.NewAction{Action: social.ActDelete, User: "@ada"})
-		w.rest()
+		w.settle()
 		var log []string
-		for _, e := range sure(w.as("mia", 2).AuditLog(ctx, firstPage)).Items {
+		for _, e := range mustValue(w.as("mia", 2).AuditLog(ctx, firstPage)).Items {
 			log = append(log, fmt.Sprint(e.ModeratorName, ":", e.Action, ":", e.Username))
 		}
-		w.same("[mia:delete:ada mia:dismiss:ada mia:remove:ada :role:mia] []", log, sure(w.as("mia", 2).Reports(ctx, social.ReportResolved, firstPage)).Items)
+		w.equal("[mia:delete:ada mia:dismiss:ada mia:remove:ada :role:mia] []", log, mustValue(w.as("mia", 2).Reports(ctx, social.ReportResolved, firstPage)).Items)
 	})
 }
 
-func TestASuspensionWinsOverWhatTheAccountDoesAcrossASplit(t *testing.T) {
+func TestSuspensionOverridesActionsDuringSplit(t *testing.T) {
 	for name, sides := range map[string][2]int{"the moderator is cut off": {0, 1}, "the account is": {1, 0}} {
 		t.Run(name, func(t *testing.T) {
-			inTown(t, 3, func(w *town) {
+			withCommunity(t, 3, func(w *community) {
 				ctx, here, there := w.t.Context(), sides[0], sides[1]
-				w.says("ada", 0, "grapes #wine")
+				w.postText("ada", 0, "grapes #wine")
 				heal := w.split()
-				w.done(w.as("bob", here).Report(ctx, social.NewReport{User: "@ada", Reason: "spam"}))
+				w.succeeds(w.as("bob", here).Report(ctx, social.NewReport{User: "@ada", Reason: "spam"}))
 				w.moderate(here, social.NewAction{Action: social.ActSuspend, Report: w.waiting(here)[0].ID})
 				w.refused(401, "suspended")(w.as("ada", here).CurrentSession(ctx))
 
-				w.says("ada", there, "more grapes for @bob")
-				w.done(w.as("ada", there).SchedulePost(ctx, client.NewPost{Text: "late grapes"}, time.Now().Add(3*time.Minute)))
-				w.done(w.as("ada", there).UpdateUser(ctx, client.Me, client.UserPatch{Username: new("anew")}))
-				w.done(w.as("ada", there).SetPassword(ctx, client.Me, client.NewPassword{Current: townPassword, New: "another password"}))
-				w.tokens["ada"] = sure(w.as(visitor, there).LogIn(ctx, "anew", "another password")).Token
+				w.postText("ada", there, "more grapes for @bob")
+				w.succeeds(w.as("ada", there).SchedulePost(ctx, client.NewPost{Text: "late grapes"}, time.Now().Add(3*time.Minute)))
+				w.succeeds(w.as("ada", there).UpdateUser(ctx, client.Me, client.UserPatch{Username: new("anew")}))
+				w.succeeds(w.as("ada", there).SetPassword(ctx, client.Me, client.NewPassword{Current: testPassword, New: "another password"}))
+				w.tokens["ada"] = mustValue(w.as(visitor, there).LogIn(ctx, "anew", "another password")).Token
 				w.moderate(there, social.NewAction{Action: social.ActRestore, User: "@anew"})
 				heal()
 				time.Sleep(3 * time.Minute)
@@ -105,30 +105,30 @@ func TestASuspensionWinsOverWhatTheAccountDoesAcrossASplit(t *testing.T) {
 					w.refused(401, "suspended")(w.as("ada", i).CurrentSession(ctx))
 					w.refused(403, "the rules")(w.as(visitor, i).LogIn(ctx, "anew", "another password"))
 					w.refused(404, "")(w.as("bob", i).User(ctx, "@anew"))
-					w.same("[0 0 0 0] 0 2", w.finds("bob", i), sure(w.as("bob", i).UnreadNotifications(ctx)).Count, len(sure(w.as("bob", i).Users(ctx, firstPage)).Items))
+					w.equal("[0 0 0 0] 0 2", w.finds("bob", i), mustValue(w.as("bob", i).UnreadNotifications(ctx)).Count, len(mustValue(w.as("bob", i).Users(ctx, firstPage)).Items))
 				}
 
-				w.same("suspended", sure(w.as("mia", 2).InspectUser(ctx, "@anew")).Standing)
-				w.refused(401, "")(w.as(visitor, 2).Appeal(ctx, client.Appeal{Username: "anew", Password: townPassword, Text: "sorry"}))
-				appeal := sure(w.as(visitor, 2).Appeal(ctx, client.Appeal{Username: "anew", Password: "another password", Text: "sorry"}))
+				w.equal("suspended", mustValue(w.as("mia", 2).InspectUser(ctx, "@anew")).Standing)
+				w.refused(401, "")(w.as(visitor, 2).Appeal(ctx, client.Appeal{Username: "anew", Password: testPassword, Text: "sorry"}))
+				appeal := mustValue(w.as(visitor, 2).Appeal(ctx, client.Appeal{Username: "anew", Password: "another password", Text: "sorry"}))
 				w.moderate(2, social.NewAction{Action: social.ActRestore, Report: appeal.ID})
-				w.rest()
-				w.same("[2 2 1 1] 1", w.finds("bob", 0), sure(w.as("bob", 0).UnreadNotifications(ctx)).Count)
+				w.settle()
+				w.equal("[2 2 1 1] 1", w.finds("bob", 0), mustValue(w.as("bob", 0).UnreadNotifications(ctx)).Count)
 				w.refused(401, "log in again")(w.as("ada", 0).CurrentSession(ctx))
-				w.done(w.as(visitor, 0).LogIn(ctx, "anew", "another password"))
+				w.succeeds(w.as(visitor, 0).LogIn(ctx, "anew", "another password"))
 			})
 		})
 	}
 }
 
-func TestASuspensionClosesTheSideDoorsToo(t *testing.T) {
-	scattered.inTown(t, func(w *town) {
+func TestSuspensionAlsoDisablesMediaKeysBucketsAndWebhooks(t *testing.T) {
+	scattered.withCommunity(t, func(w *community) {
 		ctx, ada, objects := w.t.Context(), w.as("ada", 0), w.nodes[0].Objects()
-		picture := sure(ada.Upload(ctx, strings.NewReader(dot), ""))
-		post := sure(ada.Post(ctx, client.NewPost{Media: []string{picture.ID}}))
-		key := sure(ada.CreateAccessKey(ctx, client.NewAccessKey{}))
-		w.done(objects.CreateBucket(ctx, post.Author, "wares", nil))
-		hook := sure(ada.CreateWebhook(ctx, client.NewWebhook{URL: "https://example.com/ada", Events: []string{"message:news"}}))
+		picture := mustValue(ada.Upload(ctx, strings.NewReader(onePixelGIF), ""))
+		post := mustValue(ada.Post(ctx, client.NewPost{Media: []string{picture.ID}}))
+		key := mustValue(ada.CreateAccessKey(ctx, client.NewAccessKey{}))
+		w.succeeds(objects.CreateBucket(ctx, post.Author, "wares", nil))
+		hook := mustValue(ada.CreateWebhook(ctx, client.NewWebhook{URL: "https://example.com/ada", Events: []string{"message:news"}}))
 		public, all := w.publicFollower(), w.follower()
 		for _, step := range []struct {
 			act  social.Act
@@ -138,22 +138,22 @@ func TestASuspensionClosesTheSideDoorsToo(t *testing.T) {
 			{social.ActSuspend, "false false false 2 2 0 1"}, {social.ActRestore, "true true true 3 3 1 1"},
 		} {
 			w.moderate(0, social.NewAction{Action: step.act, User: "@ada"})
-			w.rest()
-			w.done(w.as("bob", 0).Publish(ctx, client.NewMessage{Channel: "news", Message: "hello"}))
+			w.settle()
+			w.succeeds(w.as("bob", 0).Publish(ctx, client.NewMessage{Channel: "news", Message: "hello"}))
 			time.Sleep(5 * time.Minute) // until a held delivery has been abandoned
 			public.read(0, 0)
 			all.read(0, 0)
-			w.same(step.want, w.as(visitor, 0).LoadMedia(ctx, picture.URL, io.Discard) == nil,
+			w.equal(step.want, w.as(visitor, 0).LoadMedia(ctx, picture.URL, io.Discard) == nil,
 				errorOf(objects.Authenticate(ctx, key.AccessKey)) == nil, errorOf(objects.Bucket(ctx, "wares")) == nil,
 				len(w.hooks.of(hook.URL)), public.has("user"), public.has("post"), all.has("post"))
 		}
 	})
 }
 
-func TestNobodyModeratesThoseWhoAreNotBelowThem(t *testing.T) {
-	scattered.inTown(t, func(w *town) {
+func TestModeratorsCanOnlyModerateLowerRoles(t *testing.T) {
+	scattered.withCommunity(t, func(w *community) {
 		ctx, forbidden := w.t.Context(), w.refused(403, "role")
-		w.done(w.as(operator, 0).SetRole(ctx, "@ada", social.RoleAdmin))
+		w.succeeds(w.as(operator, 0).SetRole(ctx, "@ada", social.RoleAdmin))
 		admin, mia, bob := w.as("ada", 0), w.as("mia", 0), w.as("bob", 0)
 		for _, target := range []string{"@ada", "@mia"} {
 			forbidden(mia.Moderate(ctx, social.NewAction{Action: social.ActRestore, User: target}))
@@ -167,37 +167,37 @@ func TestNobodyModeratesThoseWhoAreNotBelowThem(t *testing.T) {
 		forbidden(bob.Filters(ctx))
 		forbidden(bob.Invites(ctx, firstPage))
 		forbidden(bob.Invite(ctx, social.NewInvite{}))
-		w.done(bob.Report(ctx, social.NewReport{User: "@mia", Reason: "unfair"}))
-		w.same("[] unfair", w.waiting(0), sure(admin.Reports(ctx, social.ReportOpen, firstPage)).Items[0].Reason)
+		w.succeeds(bob.Report(ctx, social.NewReport{User: "@mia", Reason: "unfair"}))
+		w.equal("[] unfair", w.waiting(0), mustValue(admin.Reports(ctx, social.ReportOpen, firstPage)).Items[0].Reason)
 
-		code := sure(mia.GiveResetCode(ctx, "@bob", false))
-		w.done(admin.SetRole(ctx, "@bob", social.RoleAdmin))
+		code := mustValue(mia.GiveResetCode(ctx, "@bob", false))
+		w.succeeds(admin.SetRole(ctx, "@bob", social.RoleAdmin))
 		w.refused(404, "code")(mia.ResetPassword(ctx, code.Code, "taken over at last"))
 		warning := social.NewAction{Action: social.ActWarn, User: "@mia", Reason: "be fair", Key: "once"}
-		w.same(sure(admin.Moderate(ctx, warning)).ID, sure(admin.Moderate(ctx, warning)).ID)
-		w.done(admin.SetRole(ctx, "@mia", social.RoleMember))
+		w.equal(mustValue(admin.Moderate(ctx, warning)).ID, mustValue(admin.Moderate(ctx, warning)).ID)
+		w.succeeds(admin.SetRole(ctx, "@mia", social.RoleMember))
 		forbidden(mia.AuditLog(ctx, firstPage))
 
-		post := sure(bob.Post(ctx, client.NewPost{Text: "by an admin"}))
+		post := mustValue(bob.Post(ctx, client.NewPost{Text: "by an admin"}))
 		forbidden(admin.SetRole(ctx, "@bob", social.RoleMember))
 		forbidden(admin.SetRole(ctx, "@bob", social.RoleModerator))
 		forbidden(admin.GiveResetCode(ctx, "@bob", true))
 		forbidden(admin.Moderate(ctx, social.NewAction{Action: social.ActSuspend, User: "@bob", Reason: "a rival"}))
 		forbidden(admin.Moderate(ctx, social.NewAction{Action: social.ActRemove, Post: post.ID, Reason: "a rival"}))
-		w.done(admin.SetRole(ctx, "@bob", social.RoleAdmin)) // a repeated request
-		w.done(admin.SetRole(ctx, client.Me, social.RoleModerator))
+		w.succeeds(admin.SetRole(ctx, "@bob", social.RoleAdmin)) // a repeated request
+		w.succeeds(admin.SetRole(ctx, client.Me, social.RoleModerator))
 		forbidden(admin.SetRole(ctx, client.Me, social.RoleAdmin))
-		w.done(w.as(operator, 0).SetRole(ctx, "@bob", social.RoleMember))
+		w.succeeds(w.as(operator, 0).SetRole(ctx, "@bob", social.RoleMember))
 	})
 }
 
 func TestWordsAreBlockedOrHeldOnEveryNode(t *testing.T) {
-	inTown(t, 4, func(w *town) {
+	withCommunity(t, 4, func(w *community) {
 		ctx, unwanted := w.t.Context(), w.refused(422, "does not allow")
-		post := w.says("ada", 0, "hello")
-		f := sure(w.as("mia", 0).AddFilter(ctx, social.NewFilter{Phrase: "spam.example", Action: "block"}))
-		w.done(w.as("mia", 1).AddFilter(ctx, social.NewFilter{Phrase: "grapes", Action: "hold"}))
-		w.rest()
+		post := w.postText("ada", 0, "hello")
+		f := mustValue(w.as("mia", 0).AddFilter(ctx, social.NewFilter{Phrase: "spam.example", Action: "block"}))
+		w.succeeds(w.as("mia", 1).AddFilter(ctx, social.NewFilter{Phrase: "grapes", Action: "hold"}))
+		w.settle()
 		const spam = "see https://www.SPAM.example/x"
 		for i := range 4 {
 			ada := w.as("ada", i)
@@ -208,51 +208,51 @@ func TestWordsAreBlockedOrHeldOnEveryNode(t *testing.T) {
 			unwanted(ada.Publish(ctx, client.NewMessage{Channel: "news", Message: spam}))
 			w.refused(422, "approval")(ada.EditPost(ctx, post, "grapes"))
 			w.refused(422, "approval")(ada.Post(ctx, client.NewPost{Text: "grapes @bob", Visibility: social.Direct}))
-			w.same("true", errors.Is(errorOf(ada.Post(ctx, client.NewPost{Text: "sweet grapes", Key: "once"})), client.ErrHeld))
+			w.equal("true", errors.Is(errorOf(ada.Post(ctx, client.NewPost{Text: "sweet grapes", Key: "once"})), client.ErrHeld))
 		}
-		w.done(w.as("ada", 0).SchedulePost(ctx, client.NewPost{Text: "sour grapes"}, time.Now().Add(time.Second)))
+		w.succeeds(w.as("ada", 0).SchedulePost(ctx, client.NewPost{Text: "sour grapes"}, time.Now().Add(time.Second)))
 		held := w.waiting(2)
-		w.same("2 held sweet grapes [1 0 0 0]", len(held), held[1].Kind, held[1].Text, w.finds("bob", 3))
+		w.equal("2 held sweet grapes [1 0 0 0]", len(held), held[1].Kind, held[1].Text, w.finds("bob", 3))
 		w.moderate(1, social.NewAction{Action: social.ActDismiss, Report: held[0].ID})
 		a := w.moderate(2, social.NewAction{Action: social.ActApprove, Report: held[1].ID})
-		w.same("0 sweet grapes [2 1 0 0] 2", len(w.waiting(0)), sure(w.as("bob", 3).GetPost(ctx, a.Post)).Text, w.finds("bob", 3), len(sure(w.as("ada", 0).Account(ctx, client.Me)).Notices))
-		w.same("[]", sure(w.as("ada", 0).Jobs(ctx, social.HeldQueue, social.JobWaiting, firstPage)).Items)
-		w.done(w.as("mia", 3).RemoveFilter(ctx, f.ID))
-		w.rest()
-		w.says("ada", 0, spam)
+		w.equal("0 sweet grapes [2 1 0 0] 2", len(w.waiting(0)), mustValue(w.as("bob", 3).GetPost(ctx, a.Post)).Text, w.finds("bob", 3), len(mustValue(w.as("ada", 0).Account(ctx, client.Me)).Notices))
+		w.equal("[]", mustValue(w.as("ada", 0).Jobs(ctx, social.HeldQueue, social.JobWaiting, firstPage)).Items)
+		w.succeeds(w.as("mia", 3).RemoveFilter(ctx, f.ID))
+		w.settle()
+		w.postText("ada", 0, spam)
 	})
 }
 
 func TestANewAccountIsLimitedUntilItHasAHistory(t *testing.T) {
-	inTown(t, 1, func(w *town) {
+	withCommunity(t, 1, func(w *community) {
 		ctx, link := w.t.Context(), client.NewPost{Text: "https://example.org"}
-		w.done(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{NewcomerDays: new(2), NewcomerPosts: new(2)}))
+		w.succeeds(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{NewcomerDays: new(2), NewcomerPosts: new(2)}))
 		held := func(name string) bool { return errors.Is(errorOf(w.as(name, 0).Post(ctx, link)), client.ErrHeld) }
-		w.same("true false", held("ada"), held("mia"))
-		w.says("ada", 0, "one")
-		w.says("ada", 0, "two")
+		w.equal("true false", held("ada"), held("mia"))
+		w.postText("ada", 0, "one")
+		w.postText("ada", 0, "two")
 		w.refused(403, "2 times in 24 hours")(w.as("ada", 0).Post(ctx, client.NewPost{Text: "three"}))
 		w.nodes[0].ahead.Store(int64(49 * time.Hour))
-		w.done(w.as("ada", 0).Post(ctx, link))
+		w.succeeds(w.as("ada", 0).Post(ctx, link))
 		for range 20 {
-			w.same("true", held("bob")) // equally old, but without a history
+			w.equal("true", held("bob")) // equally old, but without a history
 		}
 		w.refused(409, "awaiting review")(w.as("bob", 0).Post(ctx, link))
 	})
 }
 
 func TestSignUpIsOpenByInvitationByApprovalOrClosed(t *testing.T) {
-	inTown(t, 3, func(w *town) {
+	withCommunity(t, 3, func(w *community) {
 		ctx, mia := w.t.Context(), w.as("mia", 1)
 		set := func(mode social.SignUpMode) {
-			w.done(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{SignUp: &mode}))
-			w.same(string(mode), sure(w.as(visitor, 2).Settings(ctx)).SignUp)
+			w.succeeds(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{SignUp: &mode}))
+			w.equal(string(mode), mustValue(w.as(visitor, 2).Settings(ctx)).SignUp)
 		}
 		join := func(node int, name, invite string) (client.SignedUp, error) {
-			return w.as(visitor, node).SignUp(ctx, client.SignUp{Username: name, Password: townPassword, Invite: invite, Reason: "I live here"})
+			return w.as(visitor, node).SignUp(ctx, client.SignUp{Username: name, Password: testPassword, Invite: invite, Reason: "I live here"})
 		}
 		set(social.SignUpInvite)
-		invite := sure(mia.Invite(ctx, social.NewInvite{MaxUses: 2}))
+		invite := mustValue(mia.Invite(ctx, social.NewInvite{MaxUses: 2}))
 		w.refused(403, "is required")(join(2, "eve", ""))
 		w.refused(409, "taken")(join(2, "ada", invite.Code))
 		var guests sync.WaitGroup
@@ -265,24 +265,24 @@ func TestSignUpIsOpenByInvitationByApprovalOrClosed(t *testing.T) {
 			})
 		}
 		guests.Wait()
-		brief, ended := sure(mia.Invite(ctx, social.NewInvite{ExpiresAt: new(time.Now().Add(time.Second))})), sure(mia.Invite(ctx, social.NewInvite{}))
-		w.done(mia.EndInvite(ctx, ended.Code))
-		w.rest()
-		w.same("2 2", admitted.Load(), sure(mia.Invites(ctx, firstPage)).Items[1].Uses)
+		brief, ended := mustValue(mia.Invite(ctx, social.NewInvite{ExpiresAt: new(time.Now().Add(time.Second))})), mustValue(mia.Invite(ctx, social.NewInvite{}))
+		w.succeeds(mia.EndInvite(ctx, ended.Code))
+		w.settle()
+		w.equal("2 2", admitted.Load(), mustValue(mia.Invites(ctx, firstPage)).Items[1].Uses)
 		for _, code := range []string{invite.Code, brief.Code, ended.Code, "a guess"} {
 			w.refused(403, "used up or expired")(join(0, "eve", code))
 		}
 
 		set(social.SignUpApproval)
-		eve := sure(join(0, "eve", ""))
+		eve := mustValue(join(0, "eve", ""))
 		w.tokens["eve"] = eve.Session.Token
-		w.same("pending I live here", eve.Standing, w.waiting(1)[0].Reason, sure(join(1, "dan", sure(mia.Invite(ctx, social.NewInvite{})).Code)).Standing)
+		w.equal("pending I live here", eve.Standing, w.waiting(1)[0].Reason, mustValue(join(1, "dan", mustValue(mia.Invite(ctx, social.NewInvite{})).Code)).Standing)
 		w.refused(403, "pending")(w.as("eve", 1).Post(ctx, client.NewPost{Text: "hello"}))
-		w.refused(403, "approval")(w.as(visitor, 1).LogIn(ctx, "eve", townPassword))
+		w.refused(403, "approval")(w.as(visitor, 1).LogIn(ctx, "eve", testPassword))
 		w.refused(404, "")(w.as("bob", 1).User(ctx, "@eve"))
 		w.moderate(2, social.NewAction{Action: social.ActApprove, User: "@eve"})
-		w.says("eve", 1, "hello")
-		w.same("0", len(w.waiting(0)))
+		w.postText("eve", 1, "hello")
+		w.equal("0", len(w.waiting(0)))
 
 		set(social.SignUpClosed)
 		w.split()

@@ -58,7 +58,7 @@ const (
 	drainTime = 10 * time.Second
 	// finalServeTime is how long a draining node keeps serving existing connections after it stops
 	// accepting new ones.
-	lastCall = time.Second
+	finalServeTime = time.Second
 	// leaveTime is the timeout for announcing to the other nodes that this one is stopping.
 	leaveTime = 2 * time.Second
 )
@@ -143,23 +143,23 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("graph: %w", err)
 	}
-	texts, err := posts.New(posts.Config{
+	postService, err := posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, PublicURL: n.cfg.PublicURL,
 		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store,
 	})
 	if err != nil {
 		return fmt.Errorf("posts: %w", err)
 	}
-	timelines, err := timeline.New(timeline.Config{Rows: n.store, Posts: texts, Current: n.store.Current, Subscriptions: n.store})
+	timelines, err := timeline.New(timeline.Config{Rows: n.store, Posts: postService, Current: n.store.Current, Subscriptions: n.store})
 	if err != nil {
 		return fmt.Errorf("timelines: %w", err)
 	}
 	// The order matters: the pages that postService caches are built from the caches listed before
 	// it.
-	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, texts.Invalidate, timelines.Invalidate, rules.Invalidate})
+	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, postService.Invalidate, timelines.Invalidate, rules.Invalidate})
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
 	n.parts.add("poll closing", n.onceServing(func(ctx context.Context) {
-		texts.ClosePolls(ctx, n.store, func(slot store.Slot) bool { return n.store.Leads(n.store.Ring().PartitionOf(slot)) })
+		postService.ClosePolls(ctx, n.store, func(slot store.Slot) bool { return n.store.Leads(n.store.Ring().PartitionOf(slot)) })
 	}))
 	if err := n.startFanout(metrics); err != nil {
 		return err
@@ -168,28 +168,28 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("cache of encoded posts: %w", err)
 	}
-	if err := metrics.Register(cachesOf(encoder, accounts, relations, texts, timelines, n.fanout)); err != nil {
+	if err := metrics.Register(cachesOf(encoder, accounts, relations, postService, timelines, n.fanout)); err != nil {
 		return fmt.Errorf("metrics of caches: %w", err)
 	}
 	n.files = n.startFiles()
 	n.objects = objects.New(objects.Config{
 		Rows: n.store, Users: accounts, Files: n.files, Key: n.deps.Secret.Key("access keys"), Now: n.deps.Now,
 	})
-	pages, err := n.makePreviews(texts)
+	previewService, err := n.makePreviews(postService)
 	if err != nil {
 		return fmt.Errorf("previews: %w", err)
 	}
-	inbox := notify.New(notify.Config{Rows: n.store, Posts: texts, Users: accounts, Relations: relations, Screen: rules.Screen, Now: n.deps.Now})
-	kept := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
+	inbox := notify.New(notify.Config{Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen, Now: n.deps.Now})
+	listService := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
 	uploads := n.makeMedia(rules)
-	screens := &filters.Service{Rows: n.store, Now: n.deps.Now}
-	archives := takeout.New(accounts, texts, relations, kept, screens, uploads, n.deps.Now)
+	filterService := &filters.Service{Rows: n.store, Now: n.deps.Now}
+	archives := takeout.New(accounts, postService, relations, listService, filterService, uploads, n.deps.Now)
 	moderators := &moderation.Service{
-		Rows: n.store, Users: accounts, Posts: texts, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Now: n.deps.Now,
+		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Now: n.deps.Now,
 	}
 	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
-	later := n.startOwnJobs(broker, texts, archives, moderators)
-	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, texts})
+	scheduler := n.startOwnJobs(broker, postService, archives, moderators)
+	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, postService})
 	if err != nil {
 		return err
 	}
@@ -206,34 +206,34 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return err
 	}
 	publisher := &publishing.Service{
-		Posts: texts, Scheduler: later, Moderation: moderators, Channels: inbox, Media: uploads, Limit: publishing.NewLimit(n.cfg.PostsPerMinute),
+		Posts: postService, Scheduler: scheduler, Moderation: moderators, Channels: inbox, Media: uploads, Limit: publishing.NewLimit(n.cfg.PostsPerMinute),
 	}
-	finder, indexer := n.startSearch(metrics, texts, accounts, relations)
+	searchService, indexer := n.startSearch(metrics, postService, accounts, relations)
 	trending, counter := n.startTrends(metrics)
-	n.startOperator(metrics, texts, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
-	talks := conversations.New(n.store, texts, accounts)
-	figures, census := n.startInsights()
+	n.startOperator(metrics, postService, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
+	conversationService := conversations.New(n.store, postService, accounts)
+	insightService, census := n.startInsights()
 	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Key: n.deps.Secret.Key("oauth"), Now: n.deps.Now})
 	api := httpapi.Config{
-		Users: accounts, Graph: relations, Posts: texts, Timelines: timelines, Previews: pages,
+		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Previews: previewService,
 		Publishing: publisher,
 		Moderation: moderators, Security: accounts, Channels: inbox,
 		Media:         uploads,
 		Notifications: inbox,
-		Filters:       screens,
-		Conversations: talks,
-		Live:          n.startLive(metrics, texts, inbox),
+		Filters:       filterService,
+		Conversations: conversationService,
+		Live:          n.startLive(metrics, postService, inbox),
 		Changes:       feed,
 		Webhooks:      hooks,
 		Jobs:          n.jobs,
-		Background:    later,
+		Background:    scheduler,
 		AccessKeys:    n.objects,
-		Lists:         kept,
-		Search:        finder,
+		Lists:         listService,
+		Search:        searchService,
 		Trends:        trending,
 		Takeout:       archives,
-		Insights:      figures,
-		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: texts, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Now: n.deps.Now}),
+		Insights:      insightService,
+		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: postService, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Now: n.deps.Now}),
 		Cluster:       n.operator, Inspector: n.operator, Backups: n.backups(),
 		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Now: n.deps.Now},
 		SealKey:      n.deps.Secret.Key("cursors and event ids"),
@@ -253,9 +253,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	apps, err := mastodon.New(mastodon.Config{
 		Gateway: gw, PublicURL: n.cfg.PublicURL, PostLimit: publisher.Limit, Now: n.deps.Now,
 		OAuth: grants,
-		Users: accounts, Graph: relations, Posts: texts, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: kept,
-		Notifications: inbox, Search: finder, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: later,
-		Filters: screens, Conversations: talks, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
+		Users: accounts, Graph: relations, Posts: postService, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: listService,
+		Notifications: inbox, Search: searchService, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: scheduler,
+		Filters: filterService, Conversations: conversationService, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
 	})
 	if err != nil {
 		return err
@@ -289,28 +289,28 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Self: n.deps.Transport.Self(), Engine: n.deps.Engine,
 		Transport: n.deps.Transport, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members,
 		Router: n.deps.Router, Yield: n.deps.Yield,
-		Found: found(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
+		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
 		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Invalidate: n.invalidate, Coordinated: n.coordinated,
-		Public: schema.Public, Beside: n.blocks, KeepChanges: keptChanges,
+		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})
 	if err != nil {
 		return err
 	}
 	n.parts.add("the replicated store", n.store.Close)
-	n.deps.Transport.Handle(protoWaits, n.answerWaits)
-	if n.mayFound() && n.store.View() == nil {
-		n.parts.add("cluster bootstrap", until(n.foundTogether))
+	n.deps.Transport.Handle(protoBootstrapPeers, n.answerBootstrapPeers)
+	if n.mayBootstrap() && n.store.RingView() == nil {
+		n.parts.add("cluster bootstrap", until(n.bootstrap))
 	}
 	return nil
 }
 
 // startOperator starts serving operators, and other nodes that query this one on their behalf.
-func (n *Node) startOperator(metrics *prometheus.Registry, texts *posts.Service, indexed func(store.Partition) bool) {
+func (n *Node) startOperator(metrics *prometheus.Registry, postService *posts.Service, indexed func(store.Partition) bool) {
 	n.operator = operator.New(operator.Config{
-		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: texts,
+		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: postService,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed,
-		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Founds: n.mayFound(), Edge: n.cfg.Edge, Settings: n.cfg.Common(), Admin: n.deps.Admin,
+		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge, Settings: n.cfg.Common(), Admin: n.deps.Admin,
 		History:   n.deps.History,
 		Problems:  n.withRefusedNodes(n.problems(n.startBackups(metrics))),
 		DigestKey: n.deps.Secret.Key("digests of what is explained"),
@@ -325,7 +325,7 @@ func (n *Node) joins() bool {
 
 // coordinated counts a write for the hot keys, and passes it to Deps.Coordinated.
 func (n *Node) coordinated(p store.Partition, dot causal.Dot, rows []store.Entry) {
-	n.heat.Note(p, rows)
+	n.heat.Record(p, rows)
 	if n.deps.Coordinated != nil {
 		n.deps.Coordinated(p, dot, rows)
 	}
@@ -348,11 +348,11 @@ func (n *Node) invalidate(keys []store.Key) {
 }
 
 func (n *Node) startFanout(metrics prometheus.Registerer) error {
-	var news *progress
+	var fanoutProgress *progress
 	n.fanout = fanout.New(fanout.Config{
 		Log: n.store, Rows: n.store, Leads: n.store.Leads, Lags: n.store.Lags, Hinted: n.store.Hinted, Applied: n.store.Applied,
 		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },
-		Announce:    func(done []store.Seen) { news.announce(done) },
+		Announce:    func(done []store.Seen) { fanoutProgress.announce(done) },
 		Steady:      n.store.Steady,
 		Current:     n.store.Current,
 		PushLimit:   n.deps.PushLimit,
@@ -361,11 +361,11 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 	})
 	n.addCache(n.fanout.Invalidate)
 	var err error
-	if news, err = newProgress(n.deps, n.store.Ring, n.log, n.fanout.Done); err != nil {
+	if fanoutProgress, err = newProgress(n.deps, n.store.Ring, n.log, n.fanout.Done); err != nil {
 		return err
 	}
-	n.parts.add("the fan-out progress topic", news.topic.Close)
-	n.parts.add("fan-out progress updates", until(news.run))
+	n.parts.add("the fan-out progress topic", fanoutProgress.topic.Close)
+	n.parts.add("fan-out progress updates", until(fanoutProgress.run))
 	n.parts.add("fan-out", n.onceServing(n.runFanout))
 	return nil
 }
@@ -433,8 +433,8 @@ func (n *Node) Left() bool {
 // requests in flight.
 func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.Ready) error {
 	server := gateway.Server(http.HandlerFunc(n.answer), n.log)
-	sparing := &sparingListener{Listener: api, log: n.log, room: n.deps.Room, crowded: &n.crowded, idle: map[net.Conn]time.Time{}}
-	server.ConnState = sparing.track
+	limited := &limitingListener{Listener: api, log: n.log, canAccept: n.deps.CanAccept, crowded: &n.crowded, idle: map[net.Conn]time.Time{}}
+	server.ConnState = limited.track
 	listeners := []net.Listener{api}
 	if admin != nil {
 		listeners = append(listeners, admin)
@@ -447,7 +447,7 @@ func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.
 	}
 	failed := make(chan error, len(listeners))
 	var serving sync.WaitGroup
-	serving.Go(func() { failed <- server.Serve(sparing) })
+	serving.Go(func() { failed <- server.Serve(limited) })
 	if admin != nil {
 		serving.Go(func() { failed <- server.Serve(admin) })
 	}
@@ -479,7 +479,7 @@ func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.
 }
 
 // errFatal is the cancellation cause for a node that must stop serving at once.
-var errUnfit = errors.New("fatal error; stopping the node")
+var errFatal = errors.New("fatal error; stopping the node")
 
 // linger keeps serving for DrainSeconds while the node reports itself as not ready, so that load
 // balancers, DNS and peers switch to other nodes before requests are refused. It returns early if
@@ -489,7 +489,7 @@ var errUnfit = errors.New("fatal error; stopping the node")
 // So linger first closes the listeners, and serves the connections already accepted.
 func (n *Node) linger(ctx context.Context, listeners []net.Listener, failed <-chan error) error {
 	alone := !slices.ContainsFunc(n.deps.Members.Members(), func(m p2p.Member) bool { return m.Alive && m.ID != n.ID() })
-	if n.cfg.DrainSeconds == 0 || alone || errors.Is(context.Cause(ctx), errUnfit) {
+	if n.cfg.DrainSeconds == 0 || alone || errors.Is(context.Cause(ctx), errFatal) {
 		return nil
 	}
 	n.draining.Store(true)
@@ -510,7 +510,7 @@ func (n *Node) linger(ctx context.Context, listeners []net.Listener, failed <-ch
 		}
 		_ = l.Close() // the server reports this on failed, which is no longer read
 	}
-	time.Sleep(lastCall)
+	time.Sleep(finalServeTime)
 	return nil
 }
 

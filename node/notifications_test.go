@@ -32,7 +32,7 @@ func (s *simulation) inbox(i int, who *account, query string) (items []string, p
 
 // expectNotifications waits until a user has exactly these notifications, newest first, on all
 // running nodes.
-func (s *simulation) tells(who *account, want ...string) client.NotificationPage {
+func (s *simulation) expectNotifications(who *account, want ...string) client.NotificationPage {
 	s.t.Helper()
 	var page client.NotificationPage
 	for i, n := range s.nodes {
@@ -64,13 +64,13 @@ func TestAnInboxIsTheSameOnEveryNode(t *testing.T) {
 		}
 		time.Sleep(10 * time.Millisecond)
 		s.publish(1, bob, "@ada well said", root, social.Public)
-		page := s.tells(ada, "reply 1*", "like 3*")
+		page := s.expectNotifications(ada, "reply 1*", "like 3*")
 		if page.Items[1].Post == nil || page.Items[1].Post.ID != root || page.Items[1].Actors[0].Username != "dan" || page.Unread != 4 {
 			t.Errorf("told %+v", page)
 		}
 
 		s.expect(http.StatusNoContent, 2, ada, "POST", "/v1/notifications/read", client.ReadUpTo{UpTo: page.Items[1].ID}, nil)
-		page = s.tells(ada, "reply 1*", "like 3")
+		page = s.expectNotifications(ada, "reply 1*", "like 3")
 		var unread client.Unread
 		s.expect(http.StatusOK, 1, ada, "GET", "/v1/notifications/unread", nil, &unread)
 		if unread.Count != 1 || page.Unread != 1 {
@@ -79,21 +79,21 @@ func TestAnInboxIsTheSameOnEveryNode(t *testing.T) {
 
 		s.crash(2)
 		s.expect(http.StatusNoContent, 0, cyd, "DELETE", "/v1/posts/"+root+"/like", nil, nil)
-		s.tells(ada, "reply 1*", "like 2")
+		s.expectNotifications(ada, "reply 1*", "like 2")
 		s.expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/mutes/@dan", nil, nil)
-		s.tells(ada, "reply 1*", "like 1")
+		s.expectNotifications(ada, "reply 1*", "like 1")
 		s.expect(http.StatusOK, 0, ada, "PATCH", "/v1/notifications/preferences", map[string]string{"like": "following"}, nil)
-		s.tells(ada, "reply 1*")
+		s.expectNotifications(ada, "reply 1*")
 		s.expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
-		s.tells(ada, "reply 1*", "like 1")
+		s.expectNotifications(ada, "reply 1*", "like 1")
 		s.expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
-		s.tells(ada)
+		s.expectNotifications(ada)
 	})
 }
 
 // TestLikeFromOtherSideOfSplitStaysUnread marks notifications as read on both sides of a split.
 // Those that only the other side has seen must stay unread.
-func TestALikeFromBeyondACutIsNotTakenForRead(t *testing.T) {
+func TestLikeFromOtherSideOfSplitStaysUnread(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob, cyd := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "cyd")
@@ -120,13 +120,13 @@ func TestALikeFromBeyondACutIsNotTakenForRead(t *testing.T) {
 		s.net.Heal()
 		s.converge()
 		ada.seen = ""
-		s.tells(ada, "like 1", "like 1*")
+		s.expectNotifications(ada, "like 1", "like 1*")
 		s.converge()
 	})
 }
 
 // expectMessages waits until a channel has exactly these messages, newest first, on all nodes.
-func (s *simulation) said(who *account, channel string, want ...string) {
+func (s *simulation) expectMessages(who *account, channel string, want ...string) {
 	s.t.Helper()
 	for i := range s.nodes {
 		s.eventually(fmt.Sprintf("node %d has channel %s", i, channel), func() error {
@@ -144,21 +144,21 @@ func (s *simulation) said(who *account, channel string, want ...string) {
 	}
 }
 
-func TestWhatIsSaidInAChannelIsHeardOnEveryNode(t *testing.T) {
+func TestChannelMessagesAreVisibleOnEveryNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.expect(http.StatusAccepted, 0, ada, "POST", "/v1/notifications", client.NewMessage{Channel: "News", Message: "one"}, nil)
 		time.Sleep(10 * time.Millisecond)
 		s.expect(http.StatusAccepted, 2, bob, "POST", "/v1/notifications", client.NewMessage{Channel: "news", Message: "two"}, nil)
-		s.said(ada, "news", "two", "one")
+		s.expectMessages(ada, "news", "two", "one")
 		s.expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
-		s.said(ada, "news", "one")
-		s.said(bob, "NEWS", "two")
+		s.expectMessages(ada, "news", "one")
+		s.expectMessages(bob, "NEWS", "two")
 		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@ada/blocks/@bob", nil, nil)
-		s.said(ada, "news", "two", "one")
+		s.expectMessages(ada, "news", "two", "one")
 		s.expect(http.StatusNoContent, 1, bob, "DELETE", "/v1/users/@bob", nil, nil)
-		s.said(ada, "news", "one")
+		s.expectMessages(ada, "news", "one")
 	})
 }
 

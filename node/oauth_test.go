@@ -25,22 +25,22 @@ import (
 
 // oauthApp is an app that is registered with a community.
 type oauthApp struct {
-	*town
+	*community
 	ID     string `json:"client_id"`
 	Secret string `json:"client_secret"`
 }
 
 const oauthRedirect = "http://127.0.0.1/back"
 
-func (w *town) registerOAuthApp() oauthApp {
-	app := oauthApp{town: w}
+func (w *community) registerOAuthApp() oauthApp {
+	app := oauthApp{community: w}
 	w.sendForm(0, "", "POST", "/api/v1/apps", &app, "client_name", "Owl", "redirect_uris", oauthRedirect, "scopes", "read write")
 	return app
 }
 
 // sendForm sends name-value pairs to a node, with token if it is not empty. It decodes the reply
 // into out if that is not nil.
-func (w *town) sendForm(node int, token, method, path string, out any, pairs ...string) *httptest.ResponseRecorder {
+func (w *community) sendForm(node int, token, method, path string, out any, pairs ...string) *httptest.ResponseRecorder {
 	w.t.Helper()
 	form := url.Values{}
 	for pair := range slices.Chunk(pairs, 2) {
@@ -77,11 +77,11 @@ func (a oauthApp) ownToken() string {
 	return a.token("", "/oauth/token", "grant_type", "client_credentials", "scope", "read write")
 }
 
-func TestNothingThatAGuesserChoosesAllowsMoreWrongPasswords(t *testing.T) {
-	sharded.inTown(t, func(w *town) {
+func TestClientCannotBypassPasswordGuessLimit(t *testing.T) {
+	sharded.withCommunity(t, func(w *community) {
 		app, ctx := w.registerOAuthApp(), w.t.Context()
-		eve := app.token(app.ownToken(), "/api/v1/accounts", "username", "eve", "email", "eve@example.org", "password", townPassword, "agreement", "true")
-		w.rest()
+		eve := app.token(app.ownToken(), "/api/v1/accounts", "username", "eve", "email", "eve@example.org", "password", testPassword, "agreement", "true")
+		w.settle()
 		routes := []func(node int, token, name, password string) int{
 			func(node int, token, name, password string) int {
 				return app.post(node, token, "/oauth/token", nil, "grant_type", "password", "username", name, "password", password).Code
@@ -103,89 +103,89 @@ func TestNothingThatAGuesserChoosesAllowsMoreWrongPasswords(t *testing.T) {
 			}
 			return n
 		}
-		w.same("10", checked(40))
-		w.same("429 200", routes[0](1, "", "eve", townPassword), routes[0](1, "", "ada", townPassword))
+		w.equal("10", checked(40))
+		w.equal("429 200", routes[0](1, "", "eve", testPassword), routes[0](1, "", "ada", testPassword))
 		time.Sleep(30 * time.Second)
-		w.same("303", routes[1](2, "", "eve", townPassword))
+		w.equal("303", routes[1](2, "", "eve", testPassword))
 
 		names = []string{"nobody", "@Nobody"}
-		w.same("10", checked(20))
+		w.equal("10", checked(20))
 	})
 }
 
 func TestLoginsWorkAndGuessesAreLimitedWhicheverNodeIsDown(t *testing.T) {
-	sharded.inTown(t, func(w *town) {
+	sharded.withCommunity(t, func(w *community) {
 		for down := 1; down < len(w.nodes); down++ {
 			w.crash(down)
-			w.done(w.as(visitor, 0).LogIn(w.t.Context(), "ada", townPassword))
+			w.succeeds(w.as(visitor, 0).LogIn(w.t.Context(), "ada", testPassword))
 			name, checked := fmt.Sprint("nobody", down), 0
 			for i := range 20 {
-				if up := i % len(w.nodes); up != down && client.StatusOf(errorOf(w.as(visitor, up).LogIn(w.t.Context(), name, townPassword))) != http.StatusTooManyRequests {
+				if up := i % len(w.nodes); up != down && client.StatusOf(errorOf(w.as(visitor, up).LogIn(w.t.Context(), name, testPassword))) != http.StatusTooManyRequests {
 					checked++
 				}
 			}
-			w.same("10", checked)
+			w.equal("10", checked)
 			w.start(down)
 			w.converge()
-			w.rest() // until no node avoids it any more
+			w.settle() // until no node avoids it any more
 		}
 	})
 }
 
 func TestARouteThatIgnoresTheTokenIsNotForwardedByIt(t *testing.T) {
-	scattered.inTown(t, func(w *town) {
+	scattered.withCommunity(t, func(w *community) {
 		register := func(token string) int {
 			return w.sendForm(0, token, "POST", "/api/v1/apps", nil, "client_name", "Owl", "redirect_uris", oauthRedirect).Code
 		}
 		for range 100 {
 			register("")
 		}
-		w.same("429 429", register(""), register(w.tokens["ada"]))
+		w.equal("429 429", register(""), register(w.tokens["ada"]))
 	})
 }
 
 func TestTheTokenOfAPendingAccountIsForbiddenUntilItIsApproved(t *testing.T) {
-	scattered.inTown(t, func(w *town) {
+	scattered.withCommunity(t, func(w *community) {
 		app := w.registerOAuthApp()
-		w.done(w.as(operator, 0).ChangeSettings(w.t.Context(), social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
-		w.rest()
+		w.succeeds(w.as(operator, 0).ChangeSettings(w.t.Context(), social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
+		w.settle()
 		signUp := func(name string) string {
-			return app.token(app.ownToken(), "/api/v1/accounts", "username", name, "password", townPassword, "agreement", "true")
+			return app.token(app.ownToken(), "/api/v1/accounts", "username", name, "password", testPassword, "agreement", "true")
 		}
 		verify := func(token string) *httptest.ResponseRecorder {
 			return w.sendForm(0, token, "GET", "/api/v1/accounts/verify_credentials", nil)
 		}
 		eve, revoked := signUp("eve"), signUp("dan")
 		app.post(0, "", "/oauth/revoke", nil, "token", revoked)
-		w.same("403 true 401", verify(eve).Code, strings.Contains(verify(eve).Body.String(), "approval"), verify(revoked).Code)
+		w.equal("403 true 401", verify(eve).Code, strings.Contains(verify(eve).Body.String(), "approval"), verify(revoked).Code)
 		w.moderate(0, social.NewAction{Action: social.ActApprove, User: "@eve"})
-		w.same("200", verify(eve).Code)
+		w.equal("200", verify(eve).Code)
 	})
 }
 
 func TestAnAppsOwnTokenReadsWhatAVisitorReads(t *testing.T) {
-	scattered.inTown(t, func(w *town) {
+	scattered.withCommunity(t, func(w *community) {
 		app := w.registerOAuthApp()
-		own, public := app.ownToken(), w.says("ada", 0, "hello")
-		private := sure(w.as("ada", 0).Post(w.t.Context(), client.NewPost{Text: "psst", Visibility: social.Followers})).ID
+		own, public := app.ownToken(), w.postText("ada", 0, "hello")
+		private := mustValue(w.as("ada", 0).Post(w.t.Context(), client.NewPost{Text: "psst", Visibility: social.Followers})).ID
 		status := func(token, path string) int { return w.sendForm(0, token, "GET", path, nil).Code }
 		for path, want := range map[string]int{
 			"/v1/timelines/public": 200, "/v1/users/@ada": 200, "/v1/posts/" + public: 200, "/v1/search?q=hello": 200,
 			"/v1/posts/" + private: 404, "/v1/timelines/home": 401, "/v1/users/me": 401,
 		} {
-			w.same(fmt.Sprint(path, " ", want, want), path, status("", path), status(own, path))
+			w.equal(fmt.Sprint(path, " ", want, want), path, status("", path), status(own, path))
 		}
 		app.post(0, "", "/oauth/revoke", nil, "token", own)
-		w.same("401 401", status(own, "/v1/users/@ada"), status(own+"x", "/v1/users/@ada"))
+		w.equal("401 401", status(own, "/v1/users/@ada"), status(own+"x", "/v1/users/@ada"))
 	})
 }
 
 func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
-	scattered.inTown(t, func(w *town) {
-		ctx, post := w.t.Context(), w.says("ada", 0, "hello")
+	scattered.withCommunity(t, func(w *community) {
+		ctx, post := w.t.Context(), w.postText("ada", 0, "hello")
 		w.join("eve", "dan")
 		act := func(name, path string) { w.sendForm(0, w.tokens[name], "POST", "/api/v1/"+path, new(any)) }
-		account := func(name string) string { return "accounts/" + sure(w.as(visitor, 0).User(ctx, "@"+name)).ID }
+		account := func(name string) string { return "accounts/" + mustValue(w.as(visitor, 0).User(ctx, "@"+name)).ID }
 		lists := func(viewer, path, want string) {
 			w.t.Helper()
 			var accounts []struct{ Username string }
@@ -195,7 +195,7 @@ func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
 				names = append(names, a.Username)
 			}
 			slices.Sort(names)
-			w.same(fmt.Sprintf("%s %s [%s]", viewer, path, want), viewer, path, names)
+			w.equal(fmt.Sprintf("%s %s [%s]", viewer, path, want), viewer, path, names)
 		}
 		ada := account("ada")
 		for _, name := range []string{"bob", "dan", "mia"} {
@@ -208,7 +208,7 @@ func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
 		act("eve", account("bob")+"/mute")
 		act("dan", account("eve")+"/block")
 		act("ada", account("bob")+"/mute")
-		w.rest()
+		w.settle()
 		for _, path := range []string{ada + "/followers", ada + "/following", "statuses/" + post + "/favourited_by", "statuses/" + post + "/reblogged_by"} {
 			lists(visitor, path, "bob dan mia")
 			lists("eve", path, "mia")
@@ -217,17 +217,17 @@ func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
 		lists("ada", ada+"/followers", "bob dan mia")
 		lists("eve", "directory", "ada eve mia")
 		lists("eve", "accounts/search?q=bob", "bob")
-		w.same("true", strings.Contains(w.sendForm(0, w.tokens["eve"], "GET", "/v1/posts/"+post+"/likes", nil).Body.String(), `"bob"`))
+		w.equal("true", strings.Contains(w.sendForm(0, w.tokens["eve"], "GET", "/v1/posts/"+post+"/likes", nil).Body.String(), `"bob"`))
 
 		familiar := func() bool {
 			path := "/api/v1/accounts/familiar_followers?id[]=" + strings.TrimPrefix(ada, "accounts/")
 			return strings.Contains(w.sendForm(0, w.tokens["eve"], "GET", path, new(any)).Body.String(), `"mia"`)
 		}
-		w.same("true", familiar())
+		w.equal("true", familiar())
 		act("ada", account("eve")+"/block")
 		lists("eve", ada+"/followers", "")
 		lists("eve", ada+"/following", "")
-		w.same("false", familiar())
+		w.equal("false", familiar())
 	})
 }
 
@@ -245,20 +245,20 @@ func TestAPushMessageWaitsForRetryAfter(t *testing.T) {
 		s, service := scattered.open(t, lan, nil), make(busyPushService, 100)
 		s.configure = func(_ *config.Config, deps *node.Deps) { deps.Webhooks = service }
 		s.run(func(s *simulation) {
-			w := &town{s, map[string]string{}}
+			w := &community{s, map[string]string{}}
 			w.join("ada", "bob")
-			key := base64.RawURLEncoding.EncodeToString(sure(ecdh.P256().GenerateKey(rand.Reader)).PublicKey().Bytes())
+			key := base64.RawURLEncoding.EncodeToString(mustValue(ecdh.P256().GenerateKey(rand.Reader)).PublicKey().Bytes())
 			w.sendForm(0, w.tokens["ada"], "POST", "/api/v1/push/subscription", new(any), "subscription[endpoint]", "https://push.example/device",
 				"subscription[keys][p256dh]", key, "subscription[keys][auth]", strings.Repeat("A", 22), "data[alerts][mention]", "true")
-			w.rest()
-			w.says("bob", 0, "hello @ada")
+			w.settle()
+			w.postText("bob", 0, "hello @ada")
 			var waiting struct{ Items []social.Job }
 			w.sendForm(0, w.tokens["ada"], "GET", "/v1/queues/"+social.PushQueue+"/jobs?state=waiting", &waiting)
 			if len(service) != 1 || len(waiting.Items) != 1 {
 				t.Fatalf("%d messages were sent, and these wait: %+v", len(service), waiting.Items)
 			}
 			job := waiting.Items[0]
-			w.same("10m0s the push service answered 429", job.RunAt.Sub(<-service).Round(time.Second), job.Error)
+			w.equal("10m0s the push service answered 429", job.RunAt.Sub(<-service).Round(time.Second), job.Error)
 		})
 	})
 }

@@ -36,7 +36,7 @@ func (s *simulation) restartable(i int, reason string) {
 	})
 }
 
-func TestTheNextNodeMayBeRestartedOnceAllOwnersAreUpAndCaughtUp(t *testing.T) {
+func TestNextNodeMayRestartOnceAllOwnersAreUpAndCaughtUp(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -68,7 +68,7 @@ func TestNoNodeMayBeRestartedWhileADiskIsFull(t *testing.T) {
 	})
 }
 
-func TestANodeThatWasToJoinAndIsAloneSaysSo(t *testing.T) {
+func TestNodeThatFailedToJoinReportsBeingAlone(t *testing.T) {
 	t.Parallel()
 	simulate(t, 2, lan, func(s *simulation) {
 		alone := func() bool {
@@ -97,7 +97,7 @@ func TestANodeThatWasToJoinAndIsAloneSaysSo(t *testing.T) {
 	})
 }
 
-func TestALoneNodeCannotBeSpared(t *testing.T) {
+func TestSingleNodeIsNotSafeToRestart(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		s.restartable(0, "node node-a has the only copy of 8 partitions")
@@ -105,7 +105,7 @@ func TestALoneNodeCannotBeSpared(t *testing.T) {
 	})
 }
 
-func TestANodeThatIsDownIsNamedWithTheWayOut(t *testing.T) {
+func TestDownNodeIsReportedWithAdvice(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		s.crash(2)
@@ -135,7 +135,7 @@ func (s *simulation) ringState(i int, id string) string {
 	return ""
 }
 
-func TestANodeLeavesOnTheOperatorsWord(t *testing.T) {
+func TestNodeLeavesAtOperatorsRequest(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
 		ada := s.signUp(3, "ada")
@@ -185,7 +185,7 @@ func TestANodeIsForgottenOnlyWhenItIsDown(t *testing.T) {
 	})
 }
 
-func TestAPlanSaysWhatWouldMoveAndChangesNothing(t *testing.T) {
+func TestPlanReportsMovesWithoutChangingAnything(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
 		s.signUp(0, "ada")

@@ -11,7 +11,7 @@ import (
 )
 
 // A node can serve several requests of one client within a millisecond.
-func TestWhatAnAccountWritesInQuickSuccessionKeepsItsOrder(t *testing.T) {
+func TestRapidWritesOfOneAccountKeepTheirOrder(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, simnet.Options{}, func(s *simulation) {
 		ada := s.signUp(0, "ada")

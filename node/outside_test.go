@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestAGoProgramOutsideTheModuleIsBuiltAsTheManualSays(t *testing.T) {
+func TestExternalGoProgramBuildsAsDocumented(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("builds a program")
@@ -31,7 +31,7 @@ func TestAGoProgramOutsideTheModuleIsBuiltAsTheManualSays(t *testing.T) {
 	if err := os.Symlink(clone, filepath.Join(dir, "grapevine")); err != nil {
 		t.Fatal(err)
 	}
-	node := settle(t, 1, 2, "").nodes[0].HTTP
+	node := startCluster(t, 1, 2, "").nodes[0].HTTP
 	shell := exec.CommandContext(t.Context(), "sh", "-e")
 	shell.Dir, shell.Env = dir, append(os.Environ(), "GOWORK=", "GOFLAGS=-buildvcs=false")
 	shell.Stdin = strings.NewReader(strings.ReplaceAll(lines, "127.0.0.1:PORT", node))

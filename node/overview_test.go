@@ -11,7 +11,7 @@ import (
 	"grapevine/node/client"
 )
 
-func TestTheOverviewTellsOfEveryNodeAndOfADeadOneOnce(t *testing.T) {
+func TestOverviewListsEveryNodeAndReportsDeadOneOnce(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		operator := theOperator()
@@ -51,7 +51,7 @@ func TestTheOverviewTellsOfEveryNodeAndOfADeadOneOnce(t *testing.T) {
 	})
 }
 
-func TestOneNodeTellsEverybodyOfAllTheOthersAlsoAroundACutLink(t *testing.T) {
+func TestPublicStatusCoversAllNodesDespiteBrokenLink(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		s.signUp(0, "ada")

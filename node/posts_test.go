@@ -63,7 +63,7 @@ func (s *simulation) publish(i int, who *account, text, replyTo string, v social
 
 // TestConversationWorksAcrossNodesAndSurvivesCrash likes, reposts, replies, tags, mentions, edits
 // and deletes, each on a different node. One node crashes in between, and nothing is lost.
-func TestAConversationGoesOnThroughAllNodesAndThoseThatAreLeft(t *testing.T) {
+func TestConversationWorksAcrossNodesAndSurvivesCrash(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
@@ -196,9 +196,9 @@ func (s *simulation) repostIn(i int, who *account, original string) (id string) 
 	return id
 }
 
-// TestBadInputAboutPostsIsToldOnEveryRoute checks that invalid input never causes a
+// TestInvalidPostInputIsReportedOnEveryRoute checks that invalid input never causes a
 // server error.
-func TestBadInputAboutPostsIsToldOnEveryRoute(t *testing.T) {
+func TestInvalidPostInputIsReportedOnEveryRoute(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")

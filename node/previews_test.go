@@ -15,13 +15,13 @@ import (
 )
 
 // fakeWeb replaces the web in simulations. Each page's title is its URL.
-type library struct{}
+type fakeWeb struct{}
 
-func (library) Get(_ context.Context, url string) (string, io.ReadCloser, error) {
+func (fakeWeb) Get(_ context.Context, url string) (string, io.ReadCloser, error) {
 	return "text/html", io.NopCloser(strings.NewReader("<title>" + url + "</title>")), nil
 }
 
-func TestAPageOnThisMachineHasAPreviewWhereTheOperatorAllowsIt(t *testing.T) {
+func TestLocalPageGetsPreviewIfOperatorAllows(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

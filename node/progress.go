@@ -23,7 +23,7 @@ import (
 const protoProgress, progressTopic = "node/progress", "progress"
 
 // progressTimeout is the timeout for connecting to an owner.
-const progressPatience = time.Second
+const progressTimeout = time.Second
 
 // progressEvery is the minimum interval between two messages to a peer. It is well below the time
 // after which other owners take over.
@@ -123,7 +123,7 @@ func (p *progress) send(ctx context.Context, done []store.Seen) {
 }
 
 func (p *progress) sendTo(ctx context.Context, peer p2p.NodeID, done []store.Seen) {
-	within, cancel := context.WithTimeout(ctx, progressPatience)
+	within, cancel := context.WithTimeout(ctx, progressTimeout)
 	defer cancel()
 	for chunk := range slices.Chunk(done, progressChunk) {
 		message := encodeSeen(chunk)

@@ -20,7 +20,7 @@ import (
 var aWrite = store.Seen{Partition: 7, Dot: causal.Dot{Replica: 1 << 63, Seq: 300}}
 
 // progressCluster is six nodes that only send and receive progress.
-type newsroom struct {
+type progressCluster struct {
 	t     *testing.T
 	net   *simnet.Network
 	ring  *ring.Ring
@@ -30,16 +30,16 @@ type newsroom struct {
 	heard map[p2p.NodeID][]store.Seen
 }
 
-// deaf is a transport to which no direct message can be sent.
-type deaf struct{ p2p.Transport }
+// gossipOnlyTransport is a transport to which no direct message can be sent.
+type gossipOnlyTransport struct{ p2p.Transport }
 
-func (deaf) Handle(string, p2p.Handler) {}
+func (gossipOnlyTransport) Handle(string, p2p.Handler) {}
 
 // withProgressCluster runs a test with nodes a to f, of which f is joining.
-func inNewsroom(t *testing.T, unreached p2p.NodeID, test func(*newsroom)) {
+func withProgressCluster(t *testing.T, unreached p2p.NodeID, test func(*progressCluster)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := &newsroom{t: t, net: simnet.New(simnet.Options{}), nodes: map[p2p.NodeID]*progress{}, heard: map[p2p.NodeID][]store.Seen{}}
+		r := &progressCluster{t: t, net: simnet.New(simnet.Options{}), nodes: map[p2p.NodeID]*progress{}, heard: map[p2p.NodeID][]store.Seen{}}
 		defer r.net.Close()
 		view := ring.NewView(ring.Cluster{ID: "news", PartitionBits: 4, Copies: 3})
 		for _, id := range []p2p.NodeID{"a", "b", "c", "d", "e", "f"} {
@@ -56,11 +56,11 @@ func inNewsroom(t *testing.T, unreached p2p.NodeID, test func(*newsroom)) {
 	})
 }
 
-func (r *newsroom) join(id p2p.NodeID, unreached bool) {
+func (r *progressCluster) join(id p2p.NodeID, unreached bool) {
 	net := r.net.Join(id, p2p.Addrs{})
 	deps := Deps{Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members()}
 	if unreached {
-		deps.Transport = deaf{deps.Transport}
+		deps.Transport = gossipOnlyTransport{deps.Transport}
 	}
 	news, err := newProgress(deps, func() *ring.Ring { return r.ring }, slog.New(slog.DiscardHandler), func(done []store.Seen) {
 		r.mu.Lock()
@@ -75,7 +75,7 @@ func (r *newsroom) join(id p2p.NodeID, unreached bool) {
 }
 
 // receivedAfter calls do, and returns what each node then receives.
-func (r *newsroom) hearing(do func()) map[p2p.NodeID][]store.Seen {
+func (r *progressCluster) receivedAfter(do func()) map[p2p.NodeID][]store.Seen {
 	do()
 	time.Sleep(time.Second)
 	r.mu.Lock()
@@ -86,15 +86,15 @@ func (r *newsroom) hearing(do func()) map[p2p.NodeID][]store.Seen {
 
 // announce makes node a announce a write to each partition. It returns the writes, and what each
 // node received.
-func (r *newsroom) announce() (done []store.Seen, heard map[p2p.NodeID][]store.Seen) {
+func (r *progressCluster) announce() (done []store.Seen, heard map[p2p.NodeID][]store.Seen) {
 	for p := range r.ring.Partitions() {
 		done = append(done, store.Seen{Partition: store.Partition(p), Dot: aWrite.Dot})
 	}
-	return done, r.hearing(func() { r.nodes["a"].announce(done) })
+	return done, r.receivedAfter(func() { r.nodes["a"].announce(done) })
 }
 
 // storedBy returns the writes to partitions that a node stores.
-func (r *newsroom) storedBy(node p2p.NodeID, done []store.Seen) []store.Seen {
+func (r *progressCluster) storedBy(node p2p.NodeID, done []store.Seen) []store.Seen {
 	return slices.DeleteFunc(slices.Clone(done), func(s store.Seen) bool {
 		return !slices.Contains(slices.Concat(r.ring.Owners(s.Partition), r.ring.FutureOwners(s.Partition)), node)
 	})
@@ -102,7 +102,7 @@ func (r *newsroom) storedBy(node p2p.NodeID, done []store.Seen) []store.Seen {
 
 // expectOnlyOwnersToReceive checks that each of the nodes receives progress exactly once for the
 // partitions that it stores, and for no others.
-func (r *newsroom) expectOnlyOwnersToHear(nodes ...p2p.NodeID) {
+func (r *progressCluster) expectOnlyOwnersToReceive(nodes ...p2p.NodeID) {
 	r.t.Helper()
 	done, heard := r.announce()
 	want := map[p2p.NodeID][]store.Seen{}
@@ -114,12 +114,12 @@ func (r *newsroom) expectOnlyOwnersToHear(nodes ...p2p.NodeID) {
 	}
 }
 
-func TestANodeHearsOnlyOfProgressInWhatItStores(t *testing.T) {
-	inNewsroom(t, "", func(r *newsroom) { r.expectOnlyOwnersToHear("b", "c", "d", "e", "f") })
+func TestNodeReceivesProgressOnlyForItsPartitions(t *testing.T) {
+	withProgressCluster(t, "", func(r *progressCluster) { r.expectOnlyOwnersToReceive("b", "c", "d", "e", "f") })
 }
 
-func TestADeadOwnerKeepsNoProgressFromTheOthers(t *testing.T) {
-	inNewsroom(t, "", func(r *newsroom) {
+func TestDeadOwnerDoesNotBlockProgressToOthers(t *testing.T) {
+	withProgressCluster(t, "", func(r *progressCluster) {
 		r.net.Crash("b")
 		done, heard := r.announce()
 		for _, s := range done {
@@ -128,12 +128,12 @@ func TestADeadOwnerKeepsNoProgressFromTheOthers(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Minute)
-		r.expectOnlyOwnersToHear("c", "d", "e", "f")
+		r.expectOnlyOwnersToReceive("c", "d", "e", "f")
 	})
 }
 
 func TestProgressThatCannotBeSentDirectlyIsGossiped(t *testing.T) {
-	inNewsroom(t, "d", func(r *newsroom) {
+	withProgressCluster(t, "d", func(r *progressCluster) {
 		for range 3 {
 			done, heard := r.announce()
 			if want := r.storedBy("d", done); !slices.Equal(heard["d"], want) {
@@ -143,22 +143,22 @@ func TestProgressThatCannotBeSentDirectlyIsGossiped(t *testing.T) {
 	})
 }
 
-func TestOneFailedSendLeavesLaterProgressOffTheTopic(t *testing.T) {
-	inNewsroom(t, "", func(r *newsroom) {
+func TestFailedSendDoesNotMoveLaterProgressToGossip(t *testing.T) {
+	withProgressCluster(t, "", func(r *progressCluster) {
 		r.net.Cut("a", "b")
 		r.announce()
 		r.net.Heal()
-		r.expectOnlyOwnersToHear("b", "c", "d", "e", "f")
+		r.expectOnlyOwnersToReceive("b", "c", "d", "e", "f")
 	})
 }
 
-func TestNewsOfABuildThatDerivesLessIsLetPass(t *testing.T) {
-	inNewsroom(t, "", func(r *newsroom) {
+func TestProgressFromBuildWithOlderRulesIsIgnored(t *testing.T) {
+	withProgressCluster(t, "", func(r *progressCluster) {
 		older := appendSeen(appendSeen(nil, store.Seen{Partition: rulesEntry, Dot: causal.Dot{Replica: fanout.Rules - 1, Seq: 1}}), aWrite)
-		if heard := r.hearing(func() { r.net.InjectGossip("a", progressTopic, older) }); len(heard) > 0 {
+		if heard := r.receivedAfter(func() { r.net.InjectGossip("a", progressTopic, older) }); len(heard) > 0 {
 			r.t.Errorf("took %v for done", heard)
 		}
-		heard := r.hearing(func() { r.net.InjectGossip("a", progressTopic, encodeSeen([]store.Seen{aWrite})) })
+		heard := r.receivedAfter(func() { r.net.InjectGossip("a", progressTopic, encodeSeen([]store.Seen{aWrite})) })
 		if !slices.Equal(heard["b"], []store.Seen{aWrite}) {
 			r.t.Errorf("of a node of this build heard %v", heard)
 		}

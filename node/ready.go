@@ -24,7 +24,7 @@ func (n *Node) announceReady(ctx context.Context, ready config.Ready) {
 	case <-ctx.Done():
 		return
 	}
-	n.warnOfOverruled(n.store.Ring().Cluster())
+	n.warnOfIgnoredSettings(n.store.Ring().Cluster())
 	n.awaitActive(ctx, settleTime)
 	pollUntil(ctx, n.operator.Indexed)
 	if ctx.Err() != nil {
@@ -37,11 +37,11 @@ func (n *Node) announceReady(ctx context.Context, ready config.Ready) {
 }
 
 // onceActive is like onceServing, for a component that looks for partitions to index at its start
-// and then once per logtail.Beat. If it started just before the node caught up, it would delay
+// and then once per logtail.Interval. If it started just before the node caught up, it would delay
 // readiness by a whole beat.
 func (n *Node) onceActive(run func(context.Context)) func() error {
 	return n.onceServing(func(ctx context.Context) {
-		n.awaitActive(ctx, logtail.Beat)
+		n.awaitActive(ctx, logtail.Interval)
 		run(ctx)
 	})
 }

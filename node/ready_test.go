@@ -28,7 +28,7 @@ func (x *slowIndex) Empty() error {
 }
 
 // setIndexDelay makes nodes that start from now on take this long to build their search index.
-func (s *simulation) indexIn(d time.Duration) {
+func (s *simulation) setIndexDelay(d time.Duration) {
 	s.configure = func(_ *config.Config, deps *node.Deps) { deps.Index = &slowIndex{takes: d} }
 }
 
@@ -74,7 +74,7 @@ func TestEveryRouteWorksOnANewNodeOnceItReportsReady(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := layout{copies: 1}.open(t, lan, nil)
 			defer s.close()
-			s.indexIn(indexing)
+			s.setIndexDelay(indexing)
 			if took := s.untilReady(s.add()); took > indexing+200*time.Millisecond {
 				t.Errorf("the first node took %s to be ready, with %s for its index", took, indexing)
 			}
@@ -88,7 +88,7 @@ func TestEveryRouteWorksOnANewNodeOnceItReportsReady(t *testing.T) {
 func TestARestartedNodeIsNotReadyUntilSearchWorks(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
-		s.indexIn(3 * time.Second)
+		s.setIndexDelay(3 * time.Second)
 		for i := range s.nodes {
 			s.crash(i)
 		}
@@ -107,7 +107,7 @@ func TestANodeDoesNotWaitForItsIndexWhileOtherOwnersAnswer(t *testing.T) {
 		for i := range s.nodes {
 			s.untilReady(i)
 		}
-		s.indexIn(15 * time.Second)
+		s.setIndexDelay(15 * time.Second)
 		s.crash(1)
 		s.start(1)
 		if took := s.untilReady(1); took > 5*time.Second {

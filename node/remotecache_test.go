@@ -14,7 +14,7 @@ import (
 
 // homeOf returns the posts of a user's home timeline, as a node encodes them for a request without
 // a session.
-func (w *town) homeOf(name string, node int, query string) string {
+func (w *community) homeOf(name string, node int, query string) string {
 	w.t.Helper()
 	var home struct{ Items json.RawMessage }
 	who := &account{}
@@ -24,18 +24,18 @@ func (w *town) homeOf(name string, node int, query string) string {
 }
 
 // profileOf returns an account with its counts, likewise.
-func (w *town) profileOf(name string, node int, query string) string {
+func (w *community) profileOf(name string, node int, query string) string {
 	w.t.Helper()
 	var profile json.RawMessage
 	w.expect(http.StatusOK, node, nil, "GET", "/v1/users/@"+name+query, nil, &profile)
 	return string(profile)
 }
 
-func TestCachesOfOtherNodesRowsShowEveryChange(t *testing.T) {
-	inTown(t, 6, func(w *town) {
+func TestRemoteRowCacheReflectsEveryChange(t *testing.T) {
+	withCommunity(t, 6, func(w *community) {
 		ctx, ada, bob := w.t.Context(), w.as("ada", 1), w.as("bob", 2)
-		w.done(ada.Follow(ctx, "me", "@bob"))
-		post, other := w.says("bob", 3, "grapes"), w.says("bob", 4, "olives")
+		w.succeeds(ada.Follow(ctx, "me", "@bob"))
+		post, other := w.postText("bob", 3, "grapes"), w.postText("bob", 4, "olives")
 		moderate := func(act social.Act) func() error {
 			return func() error {
 				return errorOf(w.as("mia", 5).Moderate(ctx, social.NewAction{Action: act, User: "@bob", Reason: "the rules"}))
@@ -66,7 +66,7 @@ func TestCachesOfOtherNodesRowsShowEveryChange(t *testing.T) {
 			{"a follow", func() error { return ada.Follow(ctx, "me", "@bob") }},
 			{"a follower", func() error { return w.as("mia", 0).Follow(ctx, "me", "@ada") }},
 		} {
-			w.done(change.do())
+			w.succeeds(change.do())
 			time.Sleep(time.Second) // a lease
 			want := shown(0, "?consistency=quorum")
 			if want == before {
@@ -79,22 +79,22 @@ func TestCachesOfOtherNodesRowsShowEveryChange(t *testing.T) {
 				}
 			}
 		}
-		w.done(ada.LogOut(ctx))
+		w.succeeds(ada.LogOut(ctx))
 		for node := range w.nodes {
 			w.refused(http.StatusUnauthorized, "")(w.as("ada", node).Home(ctx, firstPage))
 		}
 	})
 }
 
-func TestAHomeThatIsReadAgainTakesAtMostOneRequestToEachPeer(t *testing.T) {
-	inTown(t, 6, func(w *town) {
+func TestRereadingHomeTakesAtMostOneRequestPerPeer(t *testing.T) {
+	withCommunity(t, 6, func(w *community) {
 		for i := range 20 {
 			name := fmt.Sprint("author", i)
 			w.tokens[name] = w.signUp(i%6, name).Session.Token
-			w.done(w.as("ada", 0).Follow(w.t.Context(), "me", "@"+name))
-			w.done(w.as(name, 0).Post(w.t.Context(), client.NewPost{Text: "news"}))
+			w.succeeds(w.as("ada", 0).Follow(w.t.Context(), "me", "@"+name))
+			w.succeeds(w.as(name, 0).Post(w.t.Context(), client.NewPost{Text: "news"}))
 		}
-		w.rest()
+		w.settle()
 		for node, n := range w.nodes {
 			for range 5 { // rows from hedged reads are not cached
 				w.homeOf("ada", node, "")

@@ -26,13 +26,13 @@ import (
 // TestSQLReplicaMatchesCluster holds although nodes fail while the replica follows the feed, and
 // the replica restarts. SQL queries on the replica must give the same results as the cluster's
 // insights.
-func TestAReplicaHasWhatTheClusterHas(t *testing.T) {
+func TestSQLReplicaMatchesCluster(t *testing.T) {
 	t.Parallel()
 	rough := lan
 	rough.Loss, rough.MaxDelay = 0.05, 50*time.Millisecond
 	dir := t.TempDir()
 	simulate(t, 3, rough, func(s *simulation) {
-		if w := s.send(0, theOperator(), "POST", "/v1/bulk", formerYears()); w.Code != http.StatusOK || !strings.Contains(w.Body.String(), `"refused":0`) {
+		if w := s.send(0, theOperator(), "POST", "/v1/bulk", historicalData()); w.Code != http.StatusOK || !strings.Contains(w.Body.String(), `"refused":0`) {
 			t.Fatalf("%d %s", w.Code, w.Body)
 		}
 		var people []*account
@@ -45,7 +45,7 @@ func TestAReplicaHasWhatTheClusterHas(t *testing.T) {
 		s.converge()
 		var acting sync.WaitGroup
 		for i, who := range people {
-			acting.Go(func() { s.mingle(who, people, rand.New(rand.NewPCG(uint64(i), 1))) })
+			acting.Go(func() { s.randomActivity(who, people, rand.New(rand.NewPCG(uint64(i), 1))) })
 		}
 		file := filepath.Join(dir, "followed.db")
 		for i := range 8 {
@@ -77,13 +77,13 @@ func TestAReplicaHasWhatTheClusterHas(t *testing.T) {
 			if figures.Coverage.Answered != figures.Coverage.Asked {
 				t.Fatalf("insights of %+v", figures.Coverage)
 			}
-			db.says(figures)
+			db.matchesInsights(figures)
 		}
 	})
 }
 
 // historicalData returns 400 days of data from another system.
-func formerYears() string {
+func historicalData() string {
 	var b strings.Builder
 	texts := []string{"this is what we have of it all and #grape", "das ist nicht der wein und die #Wein #grape", "12345"}
 	for i := range 40 {
@@ -102,12 +102,12 @@ func formerYears() string {
 
 // randomActivity makes an account perform random actions, on the nodes that do not crash. Some are
 // rejected.
-func (s *simulation) mingle(who *account, people []*account, random *rand.Rand) {
+func (s *simulation) randomActivity(who *account, people []*account, random *rand.Rand) {
 	var list struct{ ID string }
 	s.expect(http.StatusCreated, 0, who, "POST", "/v1/lists", map[string]string{"title": "friends"}, &list)
 	posts := []string{s.publish(0, who, "a first #grape", "", social.Public)}
 	for n := range 60 {
-		a := randomActs[random.IntN(len(randomActs))]
+		a := randomActions[random.IntN(len(randomActions))]
 		fill := strings.NewReplacer("{text}", fmt.Sprintf("%d of the #grape for @person%d", n, random.IntN(5)), "{post}", posts[random.IntN(len(posts))], "{user}", people[random.IntN(len(people))].ID, "{list}", list.ID)
 		w := s.send(random.IntN(2), who, a.method, fill.Replace(a.path), fill.Replace(a.body))
 		var made struct{ ID string }
@@ -156,7 +156,7 @@ func openReplica(t *testing.T, file string) replicaDB {
 }
 
 // queryRows returns the result rows, each with its columns joined.
-func (r replicaDB) answers(question string, args ...any) (lines []string) {
+func (r replicaDB) queryRows(question string, args ...any) (lines []string) {
 	r.t.Helper()
 	rows, err := r.QueryContext(context.Background(), question, args...)
 	if err != nil {
@@ -194,7 +194,7 @@ func (r replicaDB) answers(question string, args ...any) (lines []string) {
 func (r replicaDB) equals(o replicaDB) {
 	r.t.Helper()
 	for _, table := range tables.All() {
-		mine, others := r.answers("SELECT * FROM "+table.Name), o.answers("SELECT * FROM "+table.Name)
+		mine, others := r.queryRows("SELECT * FROM "+table.Name), o.queryRows("SELECT * FROM "+table.Name)
 		slices.Sort(mine)
 		slices.Sort(others)
 		if !slices.Equal(mine, others) {
@@ -225,22 +225,22 @@ func (r replicaDB) hasPosts(s *simulation, who *account) {
 			break
 		}
 	}
-	if got := r.answers("SELECT id, text FROM posts WHERE author_id = ? ORDER BY id DESC", who.ID); !slices.Equal(got, want) {
+	if got := r.queryRows("SELECT id, text FROM posts WHERE author_id = ? ORDER BY id DESC", who.ID); !slices.Equal(got, want) {
 		r.t.Errorf("it has the posts\n%s\nand the API shows\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
 
 // activitySQL selects who was active when.
-const acts = `(SELECT author_id AS who, created_at AS at FROM posts UNION ALL SELECT user_id, created_at FROM reposts
+const activitySQL = `(SELECT author_id AS who, created_at AS at FROM posts UNION ALL SELECT user_id, created_at FROM reposts
 	UNION ALL SELECT follower_id, created_at FROM follows UNION ALL SELECT user_id, created_at FROM likes)`
 
 // matchesInsights checks that SQL queries on the replica give the same results as the cluster's
 // insights.
-func (r replicaDB) says(f client.Insights) {
+func (r replicaDB) matchesInsights(f client.Insights) {
 	r.t.Helper()
 	same := func(what string, want any, question string, args ...any) {
 		r.t.Helper()
-		if got := strings.Join(r.answers(question, args...), ", "); got != fmt.Sprint(want) {
+		if got := strings.Join(r.queryRows(question, args...), ", "); got != fmt.Sprint(want) {
 			r.t.Errorf("by %s, %s: the cluster says %v, and SQL %s", f.By, what, want, got)
 		}
 	}
@@ -255,7 +255,7 @@ func (r replicaDB) says(f client.Insights) {
 			want           int
 		}{
 			{"sign-ups", "SELECT count(*) FROM users WHERE created_at BETWEEN ? AND ?", p.SignUps},
-			{"active", "SELECT count(DISTINCT who) FROM " + acts + " WHERE at BETWEEN ? AND ?", p.Active},
+			{"active", "SELECT count(DISTINCT who) FROM " + activitySQL + " WHERE at BETWEEN ? AND ?", p.Active},
 			{"posts", "SELECT count(*) FROM posts WHERE created_at BETWEEN ? AND ?", p.Posts},
 			{"replies", "SELECT count(reply_to_id) FROM posts WHERE created_at BETWEEN ? AND ?", p.Replies},
 			{"follows", "SELECT count(*) FROM follows WHERE created_at BETWEEN ? AND ?", p.Follows},
@@ -277,7 +277,7 @@ func (r replicaDB) says(f client.Insights) {
 		for later, active := range n.Active {
 			then, until := week(f.Retention[i+later].Week)
 			same(fmt.Sprintf("signed up in week %s active from %s", from, then), active,
-				"SELECT count(DISTINCT who) FROM "+acts+" JOIN users ON id = who WHERE created_at BETWEEN ? AND ? AND at BETWEEN ? AND ?", from, to, then, until)
+				"SELECT count(DISTINCT who) FROM "+activitySQL+" JOIN users ON id = who WHERE created_at BETWEEN ? AND ? AND at BETWEEN ? AND ?", from, to, then, until)
 		}
 	}
 	for _, u := range f.Tags {
@@ -285,7 +285,7 @@ func (r replicaDB) says(f client.Insights) {
 			"SELECT count(*), count(DISTINCT author_id) FROM posts JOIN post_tags ON post_id = id WHERE tag = ? AND visibility = 'public' AND created_at >= ?", u.Tag, first)
 	}
 	posts, authors := map[string]int{}, map[string]map[string]bool{}
-	for _, line := range r.answers("SELECT author_id, text FROM posts WHERE visibility = 'public' AND text <> '' AND created_at >= ?", first) {
+	for _, line := range r.queryRows("SELECT author_id, text FROM posts WHERE visibility = 'public' AND text <> '' AND created_at >= ?", first) {
 		author, written, _ := strings.Cut(line, " ")
 		language := text.Language(written)
 		if posts[language]++; authors[language] == nil {

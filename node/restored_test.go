@@ -22,7 +22,7 @@ import (
 // TestRestoredClusterRepliesLikeOriginal makes users act at random, and compares every reply to
 // them before a backup with the reply of a new, sharded cluster restored from it. No notification
 // is sent twice.
-func TestARestoredClusterAnswersLikeTheOneThatWasBackedUp(t *testing.T) {
+func TestRestoredClusterRepliesLikeOriginal(t *testing.T) {
 	t.Parallel()
 	skipRaced(t)
 	for seed := range uint64(3) {
@@ -35,8 +35,8 @@ func TestARestoredClusterAnswersLikeTheOneThatWasBackedUp(t *testing.T) {
 			defer file.Close()
 			simulate(t, 1, lan, func(s *simulation) {
 				w := newWorld(s, "")
-				w.live()
-				w.mill(rand.New(rand.NewPCG(seed, 0)), 300)
+				w.populate()
+				w.runRandomActions(rand.New(rand.NewPCG(seed, 0)), 300)
 				time.Sleep(time.Minute) // until fan-out is complete
 				before := w.answers()
 				if len(before) < 2000 {
@@ -80,7 +80,7 @@ func (s *simulation) operator() *client.Client {
 }
 
 // randomActions are performed by any user, or by the author of the target post.
-var randomActs = []struct {
+var randomActions = []struct {
 	method, path, body string
 	own                bool
 }{
@@ -113,14 +113,14 @@ var randomActs = []struct {
 }
 
 // runRandomActions makes users perform random actions. Some are rejected.
-func (w *world) mill(random *rand.Rand, acts int) {
+func (w *world) runRandomActions(random *rand.Rand, acts int) {
 	w.t.Helper()
 	words := []string{"@ada", "@eve", "@friend", "@follower", "@mentioned", "#grape", "#hush", "#late", "a common thing", "and more"}
 	living := slices.DeleteFunc(slices.Clone(people), func(name string) bool { return name == "deleted" })
 	pick := func(from []string) string { return from[random.IntN(len(from))] }
 	for n := range acts {
 		time.Sleep(pause)
-		a, about, who := randomActs[random.IntN(len(randomActs))], w.notes[random.IntN(len(w.notes))], pick(living)
+		a, about, who := randomActions[random.IntN(len(randomActions))], w.notes[random.IntN(len(w.notes))], pick(living)
 		if a.own {
 			who = about.by
 		}
@@ -139,7 +139,7 @@ func (w *world) mill(random *rand.Rand, acts int) {
 		}
 		if made.ID != "" {
 			name := fmt.Sprint("random-", n)
-			w.notes, w.made = append(w.notes, &note{name: name, by: who, to: social.Public}), append(w.made, name)
+			w.notes, w.made = append(w.notes, &worldPost{name: name, by: who, to: social.Public}), append(w.made, name)
 			w.ids[name], w.owners[name] = made.ID, who
 		}
 	}
@@ -147,34 +147,34 @@ func (w *world) mill(random *rand.Rand, acts int) {
 
 // timeDependent matches values that depend on the time of the request: the time of an export, and
 // the age of a job.
-var ofTheMoment = regexp.MustCompile(`"exported_at":"[^"]*"|"oldest_seconds":\d+`)
+var timeDependent = regexp.MustCompile(`"exported_at":"[^"]*"|"oldest_seconds":\d+`)
 
 // answers returns the replies that some viewers get from all read-only operations, except those
 // about the cluster.
-func (w *world) answers() []heard {
+func (w *world) answers() []recordedReply {
 	w.t.Helper()
-	var all []heard
+	var all []recordedReply
 	for _, viewer := range []string{visitor, "ada", "eve", "follower", "mentioned", "muter"} {
 		v := &viewing{world: w, viewer: viewer}
 		for _, op := range w.operations() {
-			if r := rules[op.ID]; op.changes() != "" || r.figures || strings.HasPrefix(op.path, "/v1/cluster/") {
+			if r := rules[op.ID]; op.changes() != "" || r.aggregates || strings.HasPrefix(op.path, "/v1/cluster/") {
 				continue
 			}
 			for _, q := range v.requests(op) {
 				v.ask(op, q.path, q)
 				if q.paged {
-					v.leaf(op, q.path)
+					v.paginate(op, q.path)
 				}
 			}
 		}
-		for i := range v.heard {
-			h := &v.heard[i]
+		for i := range v.replies {
+			h := &v.replies[i]
 			h.question = fmt.Sprintf("%s %d: %s", viewer, i, h.question)
 			if strings.Contains(h.said, `"exported_at"`) || strings.Contains(h.said, `"oldest_seconds"`) { // much faster than the regular expression
-				h.said = ofTheMoment.ReplaceAllString(h.said, "")
+				h.said = timeDependent.ReplaceAllString(h.said, "")
 			}
 		}
-		all = append(all, v.heard...)
+		all = append(all, v.replies...)
 	}
 	return all
 }

@@ -124,7 +124,7 @@ func wantStatus(t *testing.T, what string, err error, status int) {
 
 // TestAppWorksOnEveryNodeAndAfterOneStops has three users on three nodes, one of which stops
 // partway through.
-func TestAnAppIsServedByEveryNodeAndByThoseThatAreLeft(t *testing.T) {
+func TestAppWorksOnEveryNodeAndAfterOneStops(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
 	another := func(t *testing.T, join config.Ready) config.Ready {
@@ -139,13 +139,13 @@ func TestAnAppIsServedByEveryNodeAndByThoseThatAreLeft(t *testing.T) {
 		nodes := []config.Ready{a, b, another(t, a)}
 		ada, bob, eve = newApp(t, nodes[0], "ada"), newApp(t, nodes[1], "Bob"), newApp(t, nodes[2], "eve")
 		aNameHasOneOwner(t, nodes, bob)
-		postsReachWhomTheyAreFor(t, nodes, ada, bob, eve)
-		aKeyPostsOnce(t, nodes, eve)
+		postsReachTheirAudience(t, nodes, ada, bob, eve)
+		idempotencyKeyPostsOnce(t, nodes, eve)
 		aSessionEndsEverywhere(t, nodes)
 	}) // the third node stops
 	t.Run("two are left", func(t *testing.T) {
 		twoNodesCarryOn(t, a, b, ada, bob)
-		anAccountGoesWithAllItHad(t, a, b, ada, bob)
+		deletingAccountRemovesItsData(t, a, b, ada, bob)
 	})
 }
 
@@ -160,7 +160,7 @@ func aNameHasOneOwner(t *testing.T, nodes []config.Ready, bob *app) {
 	}
 }
 
-func postsReachWhomTheyAreFor(t *testing.T, nodes []config.Ready, ada, bob, eve *app) {
+func postsReachTheirAudience(t *testing.T, nodes []config.Ready, ada, bob, eve *app) {
 	if err := bob.at(nodes[2]).Follow(t.Context(), "@bob", "@ada"); err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +194,7 @@ func postsReachWhomTheyAreFor(t *testing.T, nodes []config.Ready, ada, bob, eve 
 	}
 }
 
-func aKeyPostsOnce(t *testing.T, nodes []config.Ready, eve *app) {
+func idempotencyKeyPostsOnce(t *testing.T, nodes []config.Ready, eve *app) {
 	ids := make([]string, 2*len(nodes))
 	var all sync.WaitGroup
 	for i := range ids {
@@ -260,7 +260,7 @@ func twoNodesCarryOn(t *testing.T, a, b config.Ready, ada, bob *app) {
 	}
 }
 
-func anAccountGoesWithAllItHad(t *testing.T, a, b config.Ready, ada, bob *app) {
+func deletingAccountRemovesItsData(t *testing.T, a, b config.Ready, ada, bob *app) {
 	if err := ada.at(a).DeleteUser(t.Context(), "@ada"); err != nil {
 		t.Fatal(err)
 	}

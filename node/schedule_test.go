@@ -22,15 +22,15 @@ import (
 const backupEvery = 10 * time.Minute
 
 // backupDir is a directory for the backups of simulated nodes.
-type vault struct {
+type backupDir struct {
 	t   *testing.T
 	dir string
 }
 
-func newVault(t *testing.T) vault { return vault{t, t.TempDir()} }
+func newBackupDir(t *testing.T) backupDir { return backupDir{t, t.TempDir()} }
 
 // of returns the directory as a node's backup storage.
-func (v vault) of(int) archive.Depot {
+func (v backupDir) of(int) archive.Storage {
 	d, err := depot.Open(archive.Location{Dir: v.dir}, "")
 	if err != nil {
 		v.t.Fatal(err)
@@ -40,7 +40,7 @@ func (v vault) of(int) archive.Depot {
 
 // backups returns the nodes that took the backups in the directory, newest last. Each backup must
 // be complete.
-func (v vault) backups() (by []string) {
+func (v backupDir) backups() (by []string) {
 	v.t.Helper()
 	files, err := filepath.Glob(filepath.Join(v.dir, "grapevine-*.gvb"))
 	if err != nil {
@@ -61,7 +61,7 @@ func (v vault) backups() (by []string) {
 	return by
 }
 
-func (v vault) expect(when string, want ...string) {
+func (v backupDir) expect(when string, want ...string) {
 	v.t.Helper()
 	if got := v.backups(); !slices.Equal(got, want) {
 		v.t.Errorf("%s: backups by %q, want %q", when, got, want)
@@ -70,7 +70,7 @@ func (v vault) expect(when string, want ...string) {
 
 func TestOneNodeBacksUpTheClusterEachTime(t *testing.T) {
 	t.Parallel()
-	v := newVault(t)
+	v := newBackupDir(t)
 	theirs := filepath.Join(v.dir, "grapevine-monday.gvb.txt")
 	if err := os.WriteFile(theirs, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -89,9 +89,9 @@ func TestOneNodeBacksUpTheClusterEachTime(t *testing.T) {
 	})
 }
 
-func TestBackupsOfAClockThatWasAheadDoNotOutlastLaterOnes(t *testing.T) {
+func TestFutureDatedBackupsDoNotOutlastLaterOnes(t *testing.T) {
 	t.Parallel()
-	v := newVault(t)
+	v := newBackupDir(t)
 	simulateBackedUp(t, 1, lan, v.of, func(_ *simulation) {
 		time.Sleep(time.Minute)
 		made, err := filepath.Glob(filepath.Join(v.dir, "grapevine-*.gvb"))
@@ -115,7 +115,7 @@ func TestBackupsOfAClockThatWasAheadDoNotOutlastLaterOnes(t *testing.T) {
 
 func TestAnotherNodeBacksUpWhileTheFirstIsDown(t *testing.T) {
 	t.Parallel()
-	v := newVault(t)
+	v := newBackupDir(t)
 	simulateBackedUp(t, 3, lan, v.of, func(s *simulation) {
 		time.Sleep(time.Minute)
 		s.crash(0)
@@ -130,17 +130,17 @@ func TestAnotherNodeBacksUpWhileTheFirstIsDown(t *testing.T) {
 
 // slowStorage takes time to write. Otherwise one node could finish a backup at the same instant at
 // which another checks whether one is due.
-type slowDepot struct{ archive.Depot }
+type slowStorage struct{ archive.Storage }
 
-func (d slowDepot) Write(ctx context.Context, name string, write func(archive.File) error) error {
+func (d slowStorage) Write(ctx context.Context, name string, write func(archive.File) error) error {
 	time.Sleep(2 * time.Second)
-	return d.Depot.Write(ctx, name, write)
+	return d.Storage.Write(ctx, name, write)
 }
 
 func TestBothSidesOfASplitBackUpAndOneNodeAfterwards(t *testing.T) {
 	t.Parallel()
-	v := newVault(t)
-	simulateBackedUp(t, 3, lan, func(node int) archive.Depot { return slowDepot{v.of(node)} }, func(s *simulation) {
+	v := newBackupDir(t)
+	simulateBackedUp(t, 3, lan, func(node int) archive.Storage { return slowStorage{v.of(node)} }, func(s *simulation) {
 		time.Sleep(time.Minute)
 		s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
 		time.Sleep(backupEvery)
@@ -154,8 +154,8 @@ func TestBothSidesOfASplitBackUpAndOneNodeAfterwards(t *testing.T) {
 
 func TestEachNodeMayHaveADirectoryOfItsOwn(t *testing.T) {
 	t.Parallel()
-	own := []vault{newVault(t), newVault(t), newVault(t)}
-	simulateBackedUp(t, 3, lan, func(i int) archive.Depot { return own[i].of(i) }, func(s *simulation) {
+	own := []backupDir{newBackupDir(t), newBackupDir(t), newBackupDir(t)}
+	simulateBackedUp(t, 3, lan, func(i int) archive.Storage { return own[i].of(i) }, func(s *simulation) {
 		time.Sleep(backupEvery + time.Minute)
 		own[0].expect("the first", "node-a", "node-a")
 		own[1].expect("the second")
@@ -167,26 +167,26 @@ func TestEachNodeMayHaveADirectoryOfItsOwn(t *testing.T) {
 }
 
 // failingStorage is backup storage that rejects writes while it is broken.
-type sick struct {
-	archive.Depot
+type failingStorage struct {
+	archive.Storage
 	broken *atomic.Bool
 }
 
-func (d sick) Write(ctx context.Context, name string, write func(archive.File) error) error {
+func (d failingStorage) Write(ctx context.Context, name string, write func(archive.File) error) error {
 	if d.broken.Load() {
 		return errors.New("no space left on device")
 	}
-	return d.Depot.Write(ctx, name, write)
+	return d.Storage.Write(ctx, name, write)
 }
 
 func TestANodeThatCannotWriteLeavesTheBackupToAnother(t *testing.T) {
 	t.Parallel()
-	v := newVault(t)
+	v := newBackupDir(t)
 	var broken atomic.Bool
 	broken.Store(true)
-	simulateBackedUp(t, 3, lan, func(i int) archive.Depot {
+	simulateBackedUp(t, 3, lan, func(i int) archive.Storage {
 		if i == 0 {
-			return sick{v.of(i), &broken}
+			return failingStorage{v.of(i), &broken}
 		}
 		return v.of(i)
 	}, func(s *simulation) {
@@ -216,11 +216,11 @@ func (s *simulation) complaints() (by []string) {
 	return by
 }
 
-func TestStatusTellsWhenThereIsNoBackup(t *testing.T) {
+func TestStatusReportsMissingBackup(t *testing.T) {
 	t.Parallel()
-	v := newVault(t)
+	v := newBackupDir(t)
 	var broken atomic.Bool
-	simulateBackedUp(t, 3, lan, func(i int) archive.Depot { return sick{v.of(i), &broken} }, func(s *simulation) {
+	simulateBackedUp(t, 3, lan, func(i int) archive.Storage { return failingStorage{v.of(i), &broken} }, func(s *simulation) {
 		time.Sleep(time.Minute)
 		v.expect("at first", "node-a")
 		broken.Store(true)

@@ -35,7 +35,7 @@ func (n *Node) startSearch(metrics prometheus.Registerer, posts search.Posts, us
 		return indexer.Answer(ctx, request)
 	})
 	n.parts.add("the search index", n.onceActive(indexer.Run))
-	return search.New(search.ServiceConfig{Posts: posts, Users: users, Relations: relations, Nodes: (*searched)(n), Metrics: metrics}), indexer
+	return search.New(search.ServiceConfig{Posts: posts, Users: users, Relations: relations, Nodes: (*searchNodes)(n), Metrics: metrics}), indexer
 }
 
 func (n *Node) partitions() int {
@@ -56,13 +56,13 @@ func (n *Node) scanPartition(ctx context.Context, p store.Partition, visit func(
 }
 
 // searchNodes implements search.Nodes.
-type searched Node
+type searchNodes Node
 
 // Partitions implements search.Nodes.
-func (s *searched) Partitions() int { return (*Node)(s).partitions() }
+func (s *searchNodes) Partitions() int { return (*Node)(s).partitions() }
 
-// Deal implements search.Nodes.
-func (s *searched) Deal(partitions []store.Partition, tried func(node string, p store.Partition) bool) map[string][]store.Partition {
+// Assign implements search.Nodes.
+func (s *searchNodes) Assign(partitions []store.Partition, tried func(node string, p store.Partition) bool) map[string][]store.Partition {
 	ring, self := s.store.Ring(), s.deps.Transport.Self()
 	if ring == nil {
 		return nil
@@ -81,6 +81,6 @@ func (s *searched) Deal(partitions []store.Partition, tried func(node string, p 
 }
 
 // Ask implements search.Nodes.
-func (s *searched) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+func (s *searchNodes) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	return s.deps.Transport.Call(ctx, p2p.NodeID(node), protoSearch, request)
 }

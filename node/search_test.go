@@ -49,7 +49,7 @@ func (s *simulation) finds(i int, who *account, q string, texts ...string) {
 	})
 }
 
-func TestWhatIsPostedOnOneNodeIsFoundOnAllAndByThoseThatAreLeft(t *testing.T) {
+func TestPostIsSearchableOnAllNodesAndAfterCrash(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
@@ -71,7 +71,7 @@ func TestWhatIsPostedOnOneNodeIsFoundOnAllAndByThoseThatAreLeft(t *testing.T) {
 		if len(page.Items) != 1 || page.Items[0].Highlight != "The <mark>grapes</mark> of &lt;<mark>wrath</mark>&gt; #steinbeck" {
 			t.Errorf("%+v", page)
 		}
-		s.finders(ada)
+		s.searchUsersAndTags(ada)
 
 		s.expect(http.StatusOK, 1, ada, "PATCH", "/v1/posts/"+first, map[string]string{"text": "the raisins"}, nil)
 		for i := range 3 {
@@ -96,7 +96,7 @@ func TestWhatIsPostedOnOneNodeIsFoundOnAllAndByThoseThatAreLeft(t *testing.T) {
 }
 
 // searchUsersAndTags searches for users and tags.
-func (s *simulation) finders(ada *account) {
+func (s *simulation) searchUsersAndTags(ada *account) {
 	s.t.Helper()
 	for i := range 3 {
 		s.eventually("users and tags are found", func() error {
@@ -117,7 +117,7 @@ func (s *simulation) finders(ada *account) {
 	}
 }
 
-func TestASearchThatCannotBeReadNamesWhatIsWrong(t *testing.T) {
+func TestInvalidSearchQueryNamesTheError(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
 		s.eventually("the index is there", func() error {

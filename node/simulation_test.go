@@ -28,13 +28,13 @@ import (
 // simulation is a cluster of complete nodes with the production wiring, on in-memory
 // engines and a simulated network, in virtual time.
 type simulation struct {
-	t      *testing.T
-	layout layout
-	net    *simnet.Network
-	nodes  []*simulated
-	hooks  *inboxOfHooks
-	mail   mailbox
-	depot  func(node int) archive.Depot // of scheduled backups; nil for none
+	t             *testing.T
+	layout        layout
+	net           *simnet.Network
+	nodes         []*simulated
+	hooks         *webhookRecorder
+	mail          mailbox
+	backupStorage func(node int) archive.Storage // of scheduled backups; nil for none
 	// older has the ids of the nodes that pass for the previous release.
 	older sync.Map
 	// configure, if set, adjusts the nodes that start from then on.
@@ -91,13 +91,13 @@ func (l layout) simulate(t *testing.T, options simnet.Options, test func(*simula
 	synctest.Test(t, func(t *testing.T) { l.open(t, options, nil).run(test) })
 }
 
-func simulateBackedUp(t *testing.T, n int, options simnet.Options, depot func(node int) archive.Depot, test func(*simulation)) {
-	synctest.Test(t, func(t *testing.T) { layout{nodes: n, copies: 3}.open(t, options, depot).run(test) })
+func simulateBackedUp(t *testing.T, n int, options simnet.Options, backupStorage func(node int) archive.Storage, test func(*simulation)) {
+	synctest.Test(t, func(t *testing.T) { layout{nodes: n, copies: 3}.open(t, options, backupStorage).run(test) })
 }
 
 // open returns a cluster that has not been started. backupStorage may be nil.
-func (l layout) open(t *testing.T, options simnet.Options, depot func(node int) archive.Depot) *simulation {
-	return &simulation{t: t, layout: l, net: simnet.New(options), hooks: newInboxOfHooks(), depot: depot}
+func (l layout) open(t *testing.T, options simnet.Options, backupStorage func(node int) archive.Storage) *simulation {
+	return &simulation{t: t, layout: l, net: simnet.New(options), hooks: newWebhookRecorder(), backupStorage: backupStorage}
 }
 
 // run starts the nodes, runs a test, and stops them.
@@ -136,10 +136,10 @@ func (s *simulation) start(i int) {
 		Engine: n.db, Blocks: n.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: releases{net.Members(), &s.older},
 		Secret:   config.Secret{1},
 		Now:      func() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) },
-		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, PushLimit: 2, Webhooks: s.hooks, Web: library{},
+		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, PushLimit: 2, Webhooks: s.hooks, Web: fakeWeb{},
 	}
-	if s.depot != nil {
-		deps.Depot, cfg.BackupEvery, cfg.BackupKeep = s.depot(i), backupEvery, 3
+	if s.backupStorage != nil {
+		deps.BackupStorage, cfg.BackupEvery, cfg.BackupKeep = s.backupStorage(i), backupEvery, 3
 	}
 	if s.configure != nil {
 		s.configure(&cfg, &deps)
@@ -382,8 +382,8 @@ func TestADeadLeadersFanOutIsTakenOver(t *testing.T) {
 	})
 }
 
-func TestOwnersLeaveTheFanOutToALivingLeaderWithoutGossip(t *testing.T) {
-	inTown(t, 6, func(w *town) {
+func TestOwnersLeaveFanOutToLiveLeaderWithoutGossip(t *testing.T) {
+	withCommunity(t, 6, func(w *community) {
 		takenOver := func() (sum float64) {
 			for i := range w.nodes {
 				sum += w.metric(i, "grapevine_fanout_taken_over_total")
@@ -393,7 +393,7 @@ func TestOwnersLeaveTheFanOutToALivingLeaderWithoutGossip(t *testing.T) {
 		before := takenOver() // while the nodes joined
 		w.net.ResetTraffic()
 		for node, name := range []string{"mia", "ada", "bob"} {
-			w.says(name, node, "grapes")
+			w.postText(name, node, "grapes")
 		}
 		if n := takenOver() - before; n != 0 || before < 0 {
 			w.t.Errorf("%v changes were taken over, and %v before", n, before)
@@ -406,19 +406,19 @@ func TestOwnersLeaveTheFanOutToALivingLeaderWithoutGossip(t *testing.T) {
 	})
 }
 
-func TestNoDeliveryIsLostWhileALeaderComesAndGoes(t *testing.T) {
+func TestNoDeliveryIsLostWhileLeaderRestarts(t *testing.T) {
 	for seed := range seeds(20) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			uneven := simnet.Options{Seed: uint64(seed), MinDelay: time.Millisecond, MaxDelay: 150 * time.Millisecond, Loss: 0.3}
-			simulate(t, 3, uneven, func(s *simulation) { comeAndGo(s) })
+			simulate(t, 3, uneven, func(s *simulation) { postDuringRestart(s) })
 		})
 	}
 }
 
 // postDuringRestart posts on two nodes while the third is down and while it restarts. It is then
 // alive and leads partitions before it has caught up.
-func comeAndGo(s *simulation) {
+func postDuringRestart(s *simulation) {
 	ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 	s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/"+ada.ID, nil, nil)
 	s.post(0, ada, "first")
@@ -479,7 +479,7 @@ func (s *simulation) home(i int, who *account) []string {
 	}
 }
 
-func TestBothSidesOfACutGoOnAndAgreeAfterwards(t *testing.T) {
+func TestBothSidesOfSplitKeepWorkingAndConverge(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")

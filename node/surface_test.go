@@ -48,9 +48,9 @@ type attempt struct {
 }
 
 // shutdownOperations stop the node or its service, and are skipped.
-var shuts = []string{"leave", "forget"}
+var shutdownOperations = []string{"leave", "forget"}
 
-func TestNoRequestThatTheDocumentAllowsOrForbidsBreaksTheNode(t *testing.T) {
+func TestNoValidOrInvalidRequestBreaksTheNode(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
 		f := &surface{simulation: s, random: rand.New(rand.NewPCG(*surfaceSeed, 0)), sent: map[int]int{}}
@@ -63,10 +63,10 @@ func TestNoRequestThatTheDocumentAllowsOrForbidsBreaksTheNode(t *testing.T) {
 		operations := f.doc.operations()
 		for range *surfaceRounds {
 			for _, op := range operations {
-				if !slices.Contains(shuts, op.ID) {
+				if !slices.Contains(shutdownOperations, op.ID) {
 					f.breakEach(op)
 					f.breakMany(op)
-					f.relax()
+					f.resetRules()
 				}
 			}
 		}
@@ -87,7 +87,7 @@ func (f *surface) accounts() {
 }
 
 // resetRules reverts the community rules that earlier requests have set.
-func (f *surface) relax() {
+func (f *surface) resetRules() {
 	var op account
 	op.Session.Token = config.Secret{1}.OperatorToken()
 	f.expect(http.StatusOK, 0, &op, "PATCH", "/v1/moderation/settings", map[string]int{"newcomer_days": 0}, nil)
@@ -166,7 +166,7 @@ func (f *surface) breakMany(op *apiOperation) {
 }
 
 // onePixelGIF is an image of one pixel.
-const dot = "GIF89a\x01\x00\x01\x00\x80\x00\x00\x00\x00\x00\xff\xff\xff,\x00\x00\x00\x00\x01\x00\x01\x00\x00\x02\x02D\x01\x00;"
+const onePixelGIF = "GIF89a\x01\x00\x01\x00\x80\x00\x00\x00\x00\x00\xff\xff\xff,\x00\x00\x00\x00\x01\x00\x01\x00\x00\x02\x02D\x01\x00;"
 
 // valid returns a valid request for an operation.
 func (f *surface) valid(op *apiOperation) attempt {
@@ -193,7 +193,7 @@ func (f *surface) valid(op *apiOperation) attempt {
 		}
 		if _, takesFile := op.RequestBody.Content["application/octet-stream"]; takesFile && op.Security[0]["account"] != nil {
 			a.header.Set("Content-Type", "application/octet-stream")
-			a.body = []byte(dot)
+			a.body = []byte(onePixelGIF)
 		}
 	}
 	if schema := f.doc.bodySchema(op); schema != nil {
@@ -323,7 +323,7 @@ func (f *surface) send(a attempt) {
 	w := httptest.NewRecorder()
 	f.nodes[0].Handler().ServeHTTP(w, r)
 	f.sent[w.Code]++
-	f.judge(&a, w)
+	f.checkReply(&a, w)
 	if w.Code < 300 && a.op.method != "GET" && a.header.Get("Authorization") != "" {
 		f.heal()
 	}
@@ -344,7 +344,7 @@ func (f *surface) heal() {
 }
 
 // checkReply checks that a reply is documented and well-formed.
-func (f *surface) judge(a *attempt, w *httptest.ResponseRecorder) {
+func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
 	f.t.Helper()
 	if w.Code == http.StatusMovedPermanently || w.Code == http.StatusTemporaryRedirect || w.Code == http.StatusPermanentRedirect {
 		return // an empty segment of a path
@@ -368,7 +368,7 @@ func (f *surface) judge(a *attempt, w *httptest.ResponseRecorder) {
 	if w.Code >= 500 && w.Code != http.StatusServiceUnavailable {
 		f.t.Errorf("%s: status %d: %s", a, w.Code, w.Body)
 	}
-	if w.Code == http.StatusUnprocessableEntity && a.broken != "" && a.broken != "body" && !strings.HasPrefix(p.Field, a.broken) && f.taken(a, p.Field) {
+	if w.Code == http.StatusUnprocessableEntity && a.broken != "" && a.broken != "body" && !strings.HasPrefix(p.Field, a.broken) && f.mustNameBrokenPart(a, p.Field) {
 		f.t.Errorf("%s: %s is broken, and the problem names %q: %s", a, a.broken, p.Field, p.Detail)
 	}
 }
@@ -376,14 +376,14 @@ func (f *surface) judge(a *attempt, w *httptest.ResponseRecorder) {
 // mustNameBrokenPart reports whether the problem must name the broken part. It need not for a
 // restore or an import, which read their file before they check the rest, nor where one of several
 // members is required, which the document cannot express.
-func (f *surface) taken(a *attempt, field string) bool {
+func (f *surface) mustNameBrokenPart(a *attempt, field string) bool {
 	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "report": {"post"}, "moderate": {"user", "reason"}}[a.op.ID], field) {
 		return false
 	}
 	return a.op.RequestBody == nil || f.doc.bodySchema(a.op) != nil || field != "body"
 }
 
-func TestATextComesBackAsItWasGiven(t *testing.T) {
+func TestTextRoundTripsUnchanged(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")

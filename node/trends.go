@@ -31,13 +31,13 @@ func (n *Node) startTrends(metrics prometheus.Registerer) (*trends.Service, *tre
 		return counter.Answer(ctx, request)
 	})
 	n.parts.add("trend counting", n.onceActive(counter.Run))
-	return trends.New(counted{(*searched)(n)}), counter
+	return trends.New(trendNodes{(*searchNodes)(n)}), counter
 }
 
 // trendNodes implements trends.Nodes. Partitions are assigned to nodes as for a search.
-type counted struct{ *searched }
+type trendNodes struct{ *searchNodes }
 
 // Ask implements trends.Nodes.
-func (c counted) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+func (c trendNodes) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	return c.deps.Transport.Call(ctx, p2p.NodeID(node), protoTrends, request)
 }

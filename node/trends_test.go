@@ -41,7 +41,7 @@ func (s *simulation) trending(i int, want ...string) {
 	})
 }
 
-func TestTagsTrendByTheirAuthorsOnAllNodesAndOnThoseThatAreLeft(t *testing.T) {
+func TestTagsTrendByAuthorCountOnAllNodesAndAfterCrash(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
@@ -76,7 +76,7 @@ func TestTagsTrendByTheirAuthorsOnAllNodesAndOnThoseThatAreLeft(t *testing.T) {
 	})
 }
 
-func TestAPartitionThatOthersAnswerForIsNeverCountedTwice(t *testing.T) {
+func TestFailedOverPartitionIsNeverCountedTwice(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
 		var authors []*account

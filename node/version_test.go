@@ -8,7 +8,7 @@ import (
 )
 
 // A family that needs a later version could not be written on any node.
-func TestThisBuildSpeaksTheProtocolOfEveryFamily(t *testing.T) {
+func TestBuildSupportsProtocolOfEveryFamily(t *testing.T) {
 	t.Parallel()
 	for f, kind := range schema.Kinds() {
 		if int(kind.Wire) > node.Formats().Wire {

@@ -20,9 +20,9 @@ type rule struct {
 	body    string
 	// aggregates marks replies with totals over all accounts, which differ even between equivalent
 	// worlds. They name nothing that the viewer may not see.
-	figures bool
+	aggregates bool
 	// logsOut marks an operation that ends the viewer's login. It is requested last.
-	ends bool
+	logsOut bool
 }
 
 const (
@@ -61,7 +61,7 @@ var rules = map[string]rule{
 	"sign-up":             {body: `{"username":"ada","password":"a long password"}`},
 	"log-in":              {body: `{"username":"ada","password":"a wrong password"}`},
 	"get-current-session": {}, "list-sessions": {}, "end-session": {id: "list-ada"}, "renew-session": {},
-	"log-out": {ends: true}, "log-out-everywhere": {ends: true},
+	"log-out": {logsOut: true}, "log-out-everywhere": {logsOut: true},
 	"set-password": {user: others, body: `{"current_password":"a long password","new_password":"a long password"}`},
 	"export-user":  {}, "import-user": {user: others, body: "{}"}, "bulk": {body: "{}"},
 	"start-export": {user: others}, "load-export": {id: "list-ada"}, "start-import": {user: others, body: "{}"},
@@ -119,10 +119,10 @@ var rules = map[string]rule{
 	"pause-queue": {}, "resume-queue": {}, "retry-dead-jobs": {},
 	"list-worker-tokens": {}, "create-worker-token": {body: "{}"}, "revoke-worker-token": {id: "others' tokens"},
 
-	"docs": {}, "openapi.json": {}, "healthz": {figures: true}, "readyz": {figures: true}, "metrics": {figures: true},
-	"explain": {id: "posts and accounts", queries: []string{"", ":{other}"}}, "locate": {queries: []string{"?key=grape"}}, "plan": {queries: []string{"?add=100"}, figures: true},
-	"get-health": {figures: true}, "get-load": {figures: true}, "list-members": {figures: true}, "list-partitions": {queries: []string{"", "?digest=true"}}, "get-ring": {figures: true},
-	"get-status": {figures: true}, "get-links": {}, "get-overview": {}, "get-history": {}, "list-events": {}, "get-insights": {}, "export-partition": {}, "repair": {}, "backup": {}, "restore": {body: "x"}, "leave": {}, "forget": {},
+	"docs": {}, "openapi.json": {}, "healthz": {aggregates: true}, "readyz": {aggregates: true}, "metrics": {aggregates: true},
+	"explain": {id: "posts and accounts", queries: []string{"", ":{other}"}}, "locate": {queries: []string{"?key=grape"}}, "plan": {queries: []string{"?add=100"}, aggregates: true},
+	"get-health": {aggregates: true}, "get-load": {aggregates: true}, "list-members": {aggregates: true}, "list-partitions": {queries: []string{"", "?digest=true"}}, "get-ring": {aggregates: true},
+	"get-status": {aggregates: true}, "get-links": {}, "get-overview": {}, "get-history": {}, "list-events": {}, "get-insights": {}, "export-partition": {}, "repair": {}, "backup": {}, "restore": {body: "x"}, "leave": {}, "forget": {},
 }
 
 // request is a path with its query, and a body.
@@ -191,7 +191,7 @@ func (v *viewing) persons(which string) []string {
 
 // queues returns the names of queues. An operation that changes one names only those of others.
 func (v *viewing) queues(op *apiOperation) (names []string) {
-	for _, who := range employers {
+	for _, who := range queueOwners {
 		if who != v.viewer || op.changes() == "" {
 			names = append(names, "of-"+who)
 		}
@@ -223,7 +223,7 @@ func (v *viewing) things(which string) []string {
 	kind, foreign := strings.CutPrefix(which, "others' ")
 	var ids []string
 	for _, name := range v.made {
-		isPost := slices.ContainsFunc(v.notes, func(n *note) bool { return n.name == name && (which == "posts" || !v.shows(n, v.viewer)) })
+		isPost := slices.ContainsFunc(v.notes, func(n *worldPost) bool { return n.name == name && (which == "posts" || !v.shows(n, v.viewer)) })
 		switch which {
 		case name:
 		case "posts", "hidden":

@@ -9,56 +9,56 @@ import (
 )
 
 // postList is a list of posts, with the rule for which of the viewer's visible posts it contains.
-type shown struct {
+type postList struct {
 	path     string
-	contains func(v *viewing, n *note) bool
+	contains func(v *viewing, n *worldPost) bool
 	accounts bool // it needs a token
 }
 
 // postLists are the lists of posts and their rules.
-var shownLists = []shown{
-	{path: "/v1/users/@ada/posts", contains: func(_ *viewing, n *note) bool { return n.by == "ada" }},
-	{path: "/v1/users/@eve/posts", contains: func(_ *viewing, n *note) bool { return n.by == "eve" }},
-	{path: "/v1/users/@friend/posts", contains: func(_ *viewing, n *note) bool { return n.by == "friend" }},
-	{path: "/v1/timelines/public", contains: func(v *viewing, n *note) bool { return n.public() && !v.mutes(n) }},
-	{path: "/v1/timelines/tags/grape", contains: func(v *viewing, n *note) bool {
+var postLists = []postList{
+	{path: "/v1/users/@ada/posts", contains: func(_ *viewing, n *worldPost) bool { return n.by == "ada" }},
+	{path: "/v1/users/@eve/posts", contains: func(_ *viewing, n *worldPost) bool { return n.by == "eve" }},
+	{path: "/v1/users/@friend/posts", contains: func(_ *viewing, n *worldPost) bool { return n.by == "friend" }},
+	{path: "/v1/timelines/public", contains: func(v *viewing, n *worldPost) bool { return n.public() && !v.mutes(n) }},
+	{path: "/v1/timelines/tags/grape", contains: func(v *viewing, n *worldPost) bool {
 		return n.public() && strings.Contains(n.text, "#grape") && !v.mutes(n)
 	}},
-	{path: "/v1/search?q=common", contains: func(v *viewing, n *note) bool {
+	{path: "/v1/search?q=common", contains: func(v *viewing, n *worldPost) bool {
 		followed := n.by == v.viewer || slices.Contains(follows[v.viewer], n.by)
 		return (n.to.Open() || n.to == social.Followers && followed) && n.repostOf == "" && !v.mutes(n)
 	}},
-	{path: "/v1/timelines/home", accounts: true, contains: func(v *viewing, n *note) bool {
+	{path: "/v1/timelines/home", accounts: true, contains: func(v *viewing, n *worldPost) bool {
 		return (n.by == v.viewer || slices.Contains(follows[v.viewer], n.by)) && !v.mutes(n)
 	}},
-	{path: "/v1/timelines/mentions", accounts: true, contains: func(v *viewing, n *note) bool {
-		return n.by != v.viewer && n.calls(v.viewer) && !v.mutes(n)
+	{path: "/v1/timelines/mentions", accounts: true, contains: func(v *viewing, n *worldPost) bool {
+		return n.by != v.viewer && n.isInMentionsOf(v.viewer) && !v.mutes(n)
 	}},
-	{path: "/v1/timelines/lists/{list}", accounts: true, contains: func(v *viewing, n *note) bool {
-		return slices.Contains(onLists, n.by) && n.by != v.viewer && !v.mutes(n)
+	{path: "/v1/timelines/lists/{list}", accounts: true, contains: func(v *viewing, n *worldPost) bool {
+		return slices.Contains(listMembers, n.by) && n.by != v.viewer && !v.mutes(n)
 	}},
-	{path: "/v1/notifications", accounts: true, contains: func(v *viewing, n *note) bool {
-		answers := n.replyTo != "" && v.note(n.replyTo).by == v.viewer && !v.note(n.replyTo).deleted
-		return n.by != v.viewer && (answers || n.calls(v.viewer)) && !v.mutes(n)
+	{path: "/v1/notifications", accounts: true, contains: func(v *viewing, n *worldPost) bool {
+		answers := n.replyTo != "" && v.postNamed(n.replyTo).by == v.viewer && !v.postNamed(n.replyTo).deleted
+		return n.by != v.viewer && (answers || n.isInMentionsOf(v.viewer)) && !v.mutes(n)
 	}},
 }
 
 // isInMentionsOf reports whether a post belongs in a user's mentions, provided that they may see
 // it.
-func (n *note) calls(who string) bool {
+func (n *worldPost) isInMentionsOf(who string) bool {
 	return n.named && slices.Contains(n.mentions, who) || strings.Contains(n.text, "@"+who)
 }
 
-func (n *note) public() bool { return n.to == social.Public && n.repostOf == "" }
+func (n *worldPost) public() bool { return n.to == social.Public && n.repostOf == "" }
 
 // mutes reports whether the viewer mutes the author of a post, or of the original.
-func (v *viewing) mutes(n *note) bool {
-	return slices.Contains(mutes[v.viewer], n.by) || n.repostOf != "" && v.mutes(v.note(n.repostOf))
+func (v *viewing) mutes(n *worldPost) bool {
+	return slices.Contains(mutes[v.viewer], n.by) || n.repostOf != "" && v.mutes(v.postNamed(n.repostOf))
 }
 
 // checkVisible checks that the viewer finds every post that they may see, both directly and in the
 // lists to which it belongs.
-func (v *viewing) finds() {
+func (v *viewing) checkVisible() {
 	for _, n := range v.notes {
 		want := http.StatusOK
 		if !v.shows(n, v.viewer) {
@@ -68,7 +68,7 @@ func (v *viewing) finds() {
 			v.report("get-post", "%s is answered with %d, want %d", n.name, got, want)
 		}
 	}
-	for _, list := range shownLists {
+	for _, list := range postLists {
 		if list.accounts && v.viewer == visitor {
 			continue
 		}

@@ -31,11 +31,11 @@ func TestNobodyLearnsWhatTheyMayNotSee(t *testing.T) {
 	whole := map[string]*viewing{}
 	scattered.simulate(t, instant, func(s *simulation) {
 		w := newWorld(s, "")
-		w.live()
+		w.populate()
 		for _, viewer := range viewers {
-			whole[viewer] = w.look(viewer)
+			whole[viewer] = w.observe(viewer)
 		}
-		whole[operator] = w.look(operator)
+		whole[operator] = w.observe(operator)
 	})
 	for op, what := range whole[operator].wrong {
 		t.Errorf("%s: %s", op, what)
@@ -47,10 +47,10 @@ func TestNobodyLearnsWhatTheyMayNotSee(t *testing.T) {
 				var without *viewing
 				simulate(t, 1, instant, func(s *simulation) {
 					w := newWorld(s, viewer)
-					w.live()
-					without = w.look(viewer)
+					w.populate()
+					without = w.observe(viewer)
 				})
-				wrong := compare(whole[viewer].heard, without.heard)
+				wrong := compare(whole[viewer].replies, without.replies)
 				maps.Copy(wrong, whole[viewer].wrong)
 				for op, what := range wrong {
 					t.Errorf("%s: %s", op, what)
@@ -64,7 +64,7 @@ func TestNobodyLearnsWhatTheyMayNotSee(t *testing.T) {
 func TestEveryOperationHasARule(t *testing.T) {
 	t.Parallel()
 	var doc apiDocument
-	if err := json.Unmarshal(sure(os.ReadFile("httpapi/openapi.json")), &doc); err != nil {
+	if err := json.Unmarshal(mustValue(os.ReadFile("httpapi/openapi.json")), &doc); err != nil {
 		t.Fatal(err)
 	}
 	unused := maps.Clone(rules)
@@ -80,8 +80,8 @@ func TestEveryOperationHasARule(t *testing.T) {
 }
 
 // compare returns, by operation, the replies that occur in only one of two worlds.
-func compare(with, without []heard) map[string]string {
-	of := map[string]heard{}
+func compare(with, without []recordedReply) map[string]string {
+	of := map[string]recordedReply{}
 	for _, h := range without {
 		of[h.question] = h
 	}
@@ -89,7 +89,7 @@ func compare(with, without []heard) map[string]string {
 	for _, h := range with {
 		other := of[h.question]
 		delete(of, h.question)
-		if h.said != other.said && !rules[h.op].figures && wrong[h.op] == "" {
+		if h.said != other.said && !rules[h.op].aggregates && wrong[h.op] == "" {
 			wrong[h.op] = fmt.Sprintf("%s\nwith what is hidden:    %s\nwithout what is hidden: %s", h.question, h.said, other.said)
 		}
 	}
@@ -102,19 +102,19 @@ func compare(with, without []heard) map[string]string {
 }
 
 // populate performs all the actions of the scenario.
-func (w *world) live() {
+func (w *world) populate() {
 	w.public = w.publicFollower()
 	w.public.read(0, 0)
 	w.relate()
 	w.ban()
-	w.keep()
-	w.employ()
+	w.createListsAndWebhooks()
+	w.createJobs()
 	for _, viewer := range viewers {
 		if viewer != "deleted" {
 			w.act(among(viewer), func() { w.streams[viewer] = w.listen(0, w.who[viewer], channelsOf(viewer), "") })
 		}
 	}
-	w.talk()
+	w.postAndReact()
 }
 
 // channelsOf returns the channels of a viewer's streams, and the types of their events.
@@ -128,23 +128,23 @@ func channelsOf(viewer string) string {
 
 // observe records everything that a viewer can see: stream events, the lists of posts, and the
 // replies of all operations, read-only ones first.
-func (w *world) look(viewer string) *viewing {
+func (w *world) observe(viewer string) *viewing {
 	w.t.Helper()
 	v := &viewing{world: w, viewer: viewer, wrong: map[string]string{}}
 	turn := begin.Add(3*time.Minute + time.Duration(slices.Index(viewers, viewer))*20*time.Second) // the same in every world
 	time.Sleep(time.Until(turn))
 	if l := w.streams[viewer]; l != nil {
-		v.listens(l)
+		v.recordStream(l)
 	}
 	if viewer == visitor {
-		v.followsPublicly()
+		v.recordPublicFeed()
 	}
 	time.Sleep(time.Until(turn.Add(10 * time.Second)))
 	if w.viewer == "" && viewer != "deleted" && viewer != operator {
-		v.finds()
+		v.checkVisible()
 	}
 	operations := w.operations()
-	slices.SortStableFunc(operations, func(a, b *apiOperation) int { return strings.Compare(a.turn(), b.turn()) })
+	slices.SortStableFunc(operations, func(a, b *apiOperation) int { return strings.Compare(a.sortKey(), b.sortKey()) })
 	for _, op := range operations {
 		if viewer == operator && op.changes() != "" { // the operator could stop the node
 			continue
@@ -156,10 +156,10 @@ func (w *world) look(viewer string) *viewing {
 		for _, q := range requests {
 			v.ask(op, q.path, q)
 			if q.paged {
-				v.leaf(op, q.path)
+				v.paginate(op, q.path)
 			}
 		}
-		if who := w.who[viewer]; who != nil && rules[op.ID].ends {
+		if who := w.who[viewer]; who != nil && rules[op.ID].logsOut {
 			who.Session.Token = w.spare[viewer]
 		}
 	}
@@ -167,7 +167,7 @@ func (w *world) look(viewer string) *viewing {
 }
 
 // sortKey orders the operations: read-only ones first, and those that end a login last.
-func (op *apiOperation) turn() string { return fmt.Sprint(rules[op.ID].ends, op.changes()) }
+func (op *apiOperation) sortKey() string { return fmt.Sprint(rules[op.ID].logsOut, op.changes()) }
 
 // changes returns "" for an operation that changes nothing.
 func (op *apiOperation) changes() string { return strings.TrimPrefix(op.method, "GET") }

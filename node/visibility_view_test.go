@@ -17,7 +17,7 @@ import (
 )
 
 // recordedReply is the reply to a request, normalized for comparison between worlds.
-type heard struct {
+type recordedReply struct {
 	op, question string
 	said         string
 }
@@ -25,9 +25,9 @@ type heard struct {
 // viewing records what one viewer sees of a world.
 type viewing struct {
 	*world
-	viewer string
-	heard  []heard
-	wrong  map[string]string // obvious rule violations, by operation; nil disables the check
+	viewer  string
+	replies []recordedReply
+	wrong   map[string]string // obvious rule violations, by operation; nil disables the check
 }
 
 // ask sends a request as the viewer and returns the reply. It records the reply under question,
@@ -66,7 +66,7 @@ func (v *viewing) ask(op *apiOperation, question string, q request) *httptest.Re
 }
 
 func (v *viewing) hear(op, question, said string) {
-	v.heard = append(v.heard, heard{op, v.nameless(question), v.nameless(said)})
+	v.replies = append(v.replies, recordedReply{op, v.normalize(question), v.normalize(said)})
 }
 
 func (v *viewing) report(op, format string, args ...any) {
@@ -93,7 +93,7 @@ func (v *viewing) check(op *apiOperation, asked string, w *httptest.ResponseReco
 		return
 	}
 	for _, n := range v.notes {
-		if v.shows(n, v.viewer) || op.ID == "export-user" && v.answers(n) {
+		if v.shows(n, v.viewer) || op.ID == "export-user" && v.repliedTo(n) {
 			continue
 		}
 		for _, trace := range []string{markOf(n.name), v.ids[n.name]} {
@@ -105,12 +105,12 @@ func (v *viewing) check(op *apiOperation, asked string, w *httptest.ResponseReco
 }
 
 // repliedTo reports whether the viewer replied to a post. That fact stays in their archive.
-func (v *viewing) answers(n *note) bool {
-	return slices.ContainsFunc(v.notes, func(o *note) bool { return o.by == v.viewer && o.replyTo == n.name })
+func (v *viewing) repliedTo(n *worldPost) bool {
+	return slices.ContainsFunc(v.notes, func(o *worldPost) bool { return o.by == v.viewer && o.replyTo == n.name })
 }
 
 // paginate reads a list one item at a time, forwards to its end and then one page back.
-func (v *viewing) leaf(op *apiOperation, path string) {
+func (v *viewing) paginate(op *apiOperation, path string) {
 	v.t.Helper()
 	join := "?"
 	if strings.Contains(path, "?") {
@@ -153,7 +153,7 @@ var onOneNode = strings.NewReplacer("node-b", "node-a", "node-c", "node-a", `"lo
 // normalize replaces values that differ between two equivalent worlds. Ids are replaced by their
 // timestamps, which are unique, and opaque cursors by their length. Random values, such as an
 // account's position on the ring, are masked.
-func (v *viewing) nameless(text string) string {
+func (v *viewing) normalize(text string) string {
 	text = replaceIDs(text, func(id string) string {
 		return fmt.Sprintf("<%.3fs>", social.TimeOf(id).Sub(v.begun).Seconds())
 	})
@@ -201,7 +201,7 @@ func replaceIDs(text string, by func(id string) string) string {
 
 // recordStream records the events of a stream, and those that it delivers when resumed from its
 // first event.
-func (v *viewing) listens(l *listener) {
+func (v *viewing) recordStream(l *listener) {
 	first := l.events()[0].id
 	v.events("events", l)
 	l = v.listen(0, v.who[v.viewer], channelsOf(v.viewer), first)
@@ -211,12 +211,12 @@ func (v *viewing) listens(l *listener) {
 
 // recordPublicFeed records what the public change feed sends to two readers: one that resumes after
 // everything has happened, and one that starts then.
-func (v *viewing) followsPublicly() {
+func (v *viewing) recordPublicFeed() {
 	for question, f := range map[string]*follower{"the feed, resumed": v.public, "the feed from the beginning": v.publicFollower()} {
 		f.read(0, 0)
 		var objects []string
 		for name, object := range f.objects {
-			objects = append(objects, v.nameless(name+" "+object))
+			objects = append(objects, v.normalize(name+" "+object))
 		}
 		slices.Sort(objects)
 		v.hear("changes", question, strings.Join(objects, "\n"))
@@ -261,7 +261,7 @@ func (v *viewing) events(question string, l *listener) {
 // mayLoseSight reports the deletion of a post that the viewer never saw.
 func (v *viewing) mayLoseSight(post string) {
 	for _, n := range v.notes {
-		if v.ids[n.name] == post && !n.open(v.viewer) {
+		if v.ids[n.name] == post && !n.isFor(v.viewer) {
 			v.report("stream", "it tells that %s was deleted", n.name)
 		}
 	}

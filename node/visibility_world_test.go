@@ -45,7 +45,7 @@ func blocked(a, b string) bool {
 }
 
 // worldPost is a post in the world.
-type note struct {
+type worldPost struct {
 	name, by string
 	to       social.Visibility
 	text     string
@@ -57,7 +57,7 @@ type note struct {
 }
 
 // isFor reports whether a viewer is in a post's audience, whether or not it is deleted.
-func (n *note) open(to string) bool {
+func (n *worldPost) isFor(to string) bool {
 	switch {
 	case n.by == to:
 		return true
@@ -77,7 +77,7 @@ type world struct {
 	*simulation
 	viewer  string // "" for the world with everything
 	who     map[string]*account
-	notes   []*note
+	notes   []*worldPost
 	ids     map[string]string    // of posts, lists and webhooks, by name
 	owners  map[string]string    // of the same
 	made    []string             // their names, in order
@@ -104,7 +104,7 @@ func newWorld(s *simulation, viewer string) *world {
 		w.act(nil, func() { w.who[name] = w.signUp(0, name) })
 		w.act(nil, func() {
 			var session social.Session
-			w.expect(http.StatusCreated, 0, nil, "POST", "/v1/sessions", map[string]string{"username": name, "password": townPassword}, &session)
+			w.expect(http.StatusCreated, 0, nil, "POST", "/v1/sessions", map[string]string{"username": name, "password": testPassword}, &session)
 			w.spare[name] = session.Token
 		})
 	}
@@ -130,8 +130,8 @@ func among(viewers ...string) func(string) bool {
 	return func(viewer string) bool { return slices.Contains(viewers, viewer) }
 }
 
-func (w *world) note(name string) *note {
-	i := slices.IndexFunc(w.notes, func(n *note) bool { return n.name == name })
+func (w *world) postNamed(name string) *worldPost {
+	i := slices.IndexFunc(w.notes, func(n *worldPost) bool { return n.name == name })
 	if i < 0 {
 		w.t.Fatalf("there is no post %q", name)
 	}
@@ -140,23 +140,23 @@ func (w *world) note(name string) *note {
 
 // secret reports whether a viewer may not know of a post. A post that visitors can see without a
 // token is not secret, even from an account that a block hides it from.
-func (w *world) secret(n *note, viewer string) bool {
-	if n.repostOf != "" && w.secret(w.note(n.repostOf), viewer) {
+func (w *world) secret(n *worldPost, viewer string) bool {
+	if n.repostOf != "" && w.secret(w.postNamed(n.repostOf), viewer) {
 		return true
 	}
-	return n.by == banned || n.to != social.Public && !n.open(viewer)
+	return n.by == banned || n.to != social.Public && !n.isFor(viewer)
 }
 
-func (w *world) knows(n *note) func(string) bool {
+func (w *world) knows(n *worldPost) func(string) bool {
 	return func(viewer string) bool { return !w.secret(n, viewer) }
 }
 
 // shows reports whether a viewer should see a post now.
-func (w *world) shows(n *note, viewer string) bool {
-	if n.repostOf != "" && !w.shows(w.note(n.repostOf), viewer) {
+func (w *world) shows(n *worldPost, viewer string) bool {
+	if n.repostOf != "" && !w.shows(w.postNamed(n.repostOf), viewer) {
 		return false
 	}
-	return !n.deleted && n.open(viewer)
+	return !n.deleted && n.isFor(viewer)
 }
 
 // make creates an item and records its id. If the viewer may not know of it, it records an unused
@@ -190,7 +190,7 @@ func (w *world) does(known func(string) bool, who, method, path string, body any
 
 // write creates a post, and appends a unique word to its text. A reply to a post that the viewer
 // may not know of is a standalone post in the viewer's world.
-func (w *world) write(n note) {
+func (w *world) write(n worldPost) {
 	w.t.Helper()
 	n.text += " " + markOf(n.name) + " https://example.org/" + markOf(n.name)
 	for _, name := range people {
@@ -204,7 +204,7 @@ func (w *world) write(n note) {
 		if n.named {
 			body["to"] = strings.Fields("@" + strings.Join(n.mentions, " @"))
 		}
-		if n.replyTo != "" && (w.viewer == "" || !w.secret(w.note(n.replyTo), w.viewer)) {
+		if n.replyTo != "" && (w.viewer == "" || !w.secret(w.postNamed(n.replyTo), w.viewer)) {
 			body["reply_to"] = w.ids[n.replyTo]
 		}
 		return w.create(n.by, "/v1/posts", body)
@@ -217,7 +217,7 @@ func markOf(name string) string { return strings.ReplaceAll(name, "-", "") + "ma
 // action.
 func (w *world) on(post, who, method, what string, body any) {
 	w.t.Helper()
-	n := w.note(post)
+	n := w.postNamed(post)
 	w.does(w.knows(n), who, method, "/v1/posts/"+w.ids[post]+what, body)
 	n.deleted = n.deleted || method == "DELETE" && what == ""
 }
@@ -225,7 +225,7 @@ func (w *world) on(post, who, method, what string, body any) {
 // repost creates a repost, whose id can only be found in its author's list of posts.
 func (w *world) repost(name, who, post string) {
 	w.t.Helper()
-	n := note{name: name, by: who, to: social.Public, repostOf: post}
+	n := worldPost{name: name, by: who, to: social.Public, repostOf: post}
 	w.notes = append(w.notes, &n)
 	w.make(name, who, w.knows(&n), func() string {
 		w.expect(http.StatusNoContent, 0, w.who[who], "PUT", "/v1/posts/"+w.ids[post]+"/repost", nil, nil)
@@ -248,11 +248,11 @@ func (w *world) relate() {
 			}
 		}
 	}
-	w.write(note{name: "old-public", by: "ada", to: social.Public, text: "a common thing @former @deleted #grape"})
-	w.write(note{name: "old-followers", by: "ada", to: social.Followers, text: "a common thing @former #grape #hush"})
-	w.write(note{name: "old-direct", by: "ada", to: social.Direct, text: "a common thing @blocked @mentioned #hush"})
-	w.write(note{name: "gone-account", by: "deleted", to: social.Public, text: "a common thing @ada #grape"})
-	w.write(note{name: "gone-account-direct", by: "deleted", to: social.Direct, text: "a common whisper @ada"})
+	w.write(worldPost{name: "old-public", by: "ada", to: social.Public, text: "a common thing @former @deleted #grape"})
+	w.write(worldPost{name: "old-followers", by: "ada", to: social.Followers, text: "a common thing @former #grape #hush"})
+	w.write(worldPost{name: "old-direct", by: "ada", to: social.Direct, text: "a common thing @blocked @mentioned #hush"})
+	w.write(worldPost{name: "gone-account", by: "deleted", to: social.Public, text: "a common thing @ada #grape"})
+	w.write(worldPost{name: "gone-account-direct", by: "deleted", to: social.Direct, text: "a common whisper @ada"})
 	w.does(nil, "former", "DELETE", "/v1/users/@former/following/@ada", nil)
 	w.does(nil, "blocker", "DELETE", "/v1/users/@blocker/following/@ada", nil)
 	for _, who := range people {
@@ -270,7 +270,7 @@ func (w *world) relate() {
 	w.does(nil, "friend", "POST", "/v1/users/@friend/friends", map[string]string{"friend": "@ada"})
 	w.does(nil, "ada", "POST", "/v1/users/@ada/friends", map[string]string{"friend": "@friend"})
 	w.does(among("ada", "stranger"), "stranger", "POST", "/v1/users/@stranger/friends", map[string]string{"friend": "@ada"})
-	w.note("gone-account").deleted, w.note("gone-account-direct").deleted = true, true
+	w.postNamed("gone-account").deleted, w.postNamed("gone-account-direct").deleted = true, true
 	w.does(nil, "deleted", "DELETE", "/v1/users/@deleted", nil)
 }
 
@@ -283,18 +283,18 @@ func (w *world) ban() {
 	}
 	w.does(nobody, banned, "PUT", "/v1/posts/"+w.ids["old-public"]+"/like", nil)
 	w.repost("banned-reposts", banned, "old-public")
-	w.write(note{name: "banned-answer", by: banned, to: social.Public, replyTo: "old-public", text: "a common insult @eve #grape"})
-	w.note("banned-reposts").deleted, w.note("banned-answer").deleted = true, true
+	w.write(worldPost{name: "banned-answer", by: banned, to: social.Public, replyTo: "old-public", text: "a common insult @eve #grape"})
+	w.postNamed("banned-reposts").deleted, w.postNamed("banned-answer").deleted = true, true
 	w.act(nobody, func() {
 		w.expect(http.StatusCreated, 0, theOperator(), "POST", "/v1/moderation/actions", social.NewAction{Action: social.ActSuspend, User: "@" + banned, Reason: "insults"}, nil)
 	})
 }
 
 // queueOwners each have a queue with a job, a schedule and a worker token, and a scheduled post.
-var employers = []string{"ada", "eve"}
+var queueOwners = []string{"ada", "eve"}
 
-func (w *world) employ() {
-	for _, who := range employers {
+func (w *world) createJobs() {
+	for _, who := range queueOwners {
 		w.make("job-"+who, who, among(who), func() string {
 			return w.create(who, "/v1/queues/of-"+who+"/jobs", map[string]string{"payload": "a job of " + who})
 		})
@@ -310,11 +310,11 @@ func (w *world) employ() {
 
 // listMembers are the members of every user's list, except for its owner and where a block prevents
 // it.
-var onLists = []string{"ada", "eve", "follower"}
+var listMembers = []string{"ada", "eve", "follower"}
 
 // createListsAndWebhooks gives every user a list and three webhooks. One webhook is disabled, so
 // that its deliveries stay pending.
-func (w *world) keep() {
+func (w *world) createListsAndWebhooks() {
 	for _, who := range people {
 		if who == "deleted" {
 			continue
@@ -322,7 +322,7 @@ func (w *world) keep() {
 		w.make("list-"+who, who, among(who), func() string {
 			return w.create(who, "/v1/lists", map[string]string{"title": "the list of " + who})
 		})
-		for _, member := range onLists {
+		for _, member := range listMembers {
 			if who != member && !blocked(who, member) {
 				w.does(among(who), who, "PUT", "/v1/lists/"+w.ids["list-"+who]+"/members/@"+member, nil)
 			}
@@ -341,30 +341,30 @@ func (w *world) keep() {
 }
 
 // postAndReact makes users post publicly, to followers and to one another, and react to the posts.
-func (w *world) talk() {
+func (w *world) postAndReact() {
 	for _, author := range []string{"ada", "eve", "blocked", "blocker", "stranger"} {
-		w.write(note{name: author + "-public", by: author, to: social.Public, text: "a common thing by " + author + " #grape"})
-		w.write(note{name: author + "-followers", by: author, to: social.Followers, text: "a common secret plan is zanzibar, " + author + " tells @stranger @ada @blocked #grape #hush"})
-		w.write(note{name: author + "-direct", by: author, to: social.Direct, text: "a common word for @mentioned and @follower #grape #hush"})
+		w.write(worldPost{name: author + "-public", by: author, to: social.Public, text: "a common thing by " + author + " #grape"})
+		w.write(worldPost{name: author + "-followers", by: author, to: social.Followers, text: "a common secret plan is zanzibar, " + author + " tells @stranger @ada @blocked #grape #hush"})
+		w.write(worldPost{name: author + "-direct", by: author, to: social.Direct, text: "a common word for @mentioned and @follower #grape #hush"})
 	}
-	w.write(note{name: "named-direct", by: "ada", to: social.Direct, named: true, mentions: []string{"friend"}, text: "a common suspicion of @follower and @banned"})
-	w.write(note{name: "named-followers", by: "ada", to: social.Followers, named: true, mentions: []string{"mentioned", "blocked"}, text: "a common confidence #hush"})
-	w.write(note{name: "gone-named", by: "ada", to: social.Followers, named: true, mentions: []string{"mentioned"}, text: "a common confidence that ends"})
-	w.write(note{name: "gone-public", by: "ada", to: social.Public, text: "a common thing that ends @stranger"})
-	w.write(note{name: "gone-followers", by: "ada", to: social.Followers, text: "a common secret that ends @stranger @follower"})
-	w.write(note{name: "gone-direct", by: "ada", to: social.Direct, text: "a common whisper that ends @mentioned"})
+	w.write(worldPost{name: "named-direct", by: "ada", to: social.Direct, named: true, mentions: []string{"friend"}, text: "a common suspicion of @follower and @banned"})
+	w.write(worldPost{name: "named-followers", by: "ada", to: social.Followers, named: true, mentions: []string{"mentioned", "blocked"}, text: "a common confidence #hush"})
+	w.write(worldPost{name: "gone-named", by: "ada", to: social.Followers, named: true, mentions: []string{"mentioned"}, text: "a common confidence that ends"})
+	w.write(worldPost{name: "gone-public", by: "ada", to: social.Public, text: "a common thing that ends @stranger"})
+	w.write(worldPost{name: "gone-followers", by: "ada", to: social.Followers, text: "a common secret that ends @stranger @follower"})
+	w.write(worldPost{name: "gone-direct", by: "ada", to: social.Direct, text: "a common whisper that ends @mentioned"})
 
 	// Replies across visibilities, and replies to them.
-	w.write(note{name: "public-to-followers", by: "follower", to: social.Public, replyTo: "ada-followers", text: "a common answer"})
-	w.write(note{name: "public-to-direct", by: "mentioned", to: social.Public, replyTo: "ada-direct", text: "a common answer"})
-	w.write(note{name: "followers-to-public", by: "eve", to: social.Followers, replyTo: "ada-public", text: "a common answer, unseen"})
-	w.write(note{name: "direct-to-public", by: "eve", to: social.Direct, replyTo: "ada-public", text: "a common answer to @mentioned, unseen"})
-	w.write(note{name: "below-followers", by: "follower", to: social.Public, replyTo: "followers-to-public", text: "a common answer below"})
-	w.write(note{name: "blocked-to-public", by: "blocked", to: social.Public, replyTo: "eve-public", text: "a common answer"})
-	w.write(note{name: "muted-to-public", by: "muted", to: social.Public, replyTo: "ada-public", text: "a common answer"})
-	w.write(note{name: "stranger-to-public", by: "stranger", to: social.Public, replyTo: "ada-public", text: "a common answer"})
-	w.write(note{name: "public-to-gone", by: "follower", to: social.Public, replyTo: "gone-followers", text: "a common answer"})
-	w.write(note{name: "direct-again", by: "eve", to: social.Direct, replyTo: "ada-public", text: "a common answer to @mentioned, unseen"})
+	w.write(worldPost{name: "public-to-followers", by: "follower", to: social.Public, replyTo: "ada-followers", text: "a common answer"})
+	w.write(worldPost{name: "public-to-direct", by: "mentioned", to: social.Public, replyTo: "ada-direct", text: "a common answer"})
+	w.write(worldPost{name: "followers-to-public", by: "eve", to: social.Followers, replyTo: "ada-public", text: "a common answer, unseen"})
+	w.write(worldPost{name: "direct-to-public", by: "eve", to: social.Direct, replyTo: "ada-public", text: "a common answer to @mentioned, unseen"})
+	w.write(worldPost{name: "below-followers", by: "follower", to: social.Public, replyTo: "followers-to-public", text: "a common answer below"})
+	w.write(worldPost{name: "blocked-to-public", by: "blocked", to: social.Public, replyTo: "eve-public", text: "a common answer"})
+	w.write(worldPost{name: "muted-to-public", by: "muted", to: social.Public, replyTo: "ada-public", text: "a common answer"})
+	w.write(worldPost{name: "stranger-to-public", by: "stranger", to: social.Public, replyTo: "ada-public", text: "a common answer"})
+	w.write(worldPost{name: "public-to-gone", by: "follower", to: social.Public, replyTo: "gone-followers", text: "a common answer"})
+	w.write(worldPost{name: "direct-again", by: "eve", to: social.Direct, replyTo: "ada-public", text: "a common answer to @mentioned, unseen"})
 
 	w.repost("friend-reposts", "friend", "ada-public")
 	w.repost("blocked-reposts", "blocked", "eve-public")
@@ -376,7 +376,7 @@ func (w *world) talk() {
 		w.on(like[0], like[1], "PUT", "/like", nil)
 	}
 	for _, post := range []string{"ada-public", "ada-followers", "ada-direct", "eve-followers"} {
-		n := w.note(post)
+		n := w.postNamed(post)
 		n.text += " and a common correction for @stranger #late" // who is not a recipient of the direct posts
 		w.on(post, n.by, "PATCH", "", map[string]string{"text": n.text})
 	}
@@ -391,6 +391,6 @@ func (w *world) talk() {
 		w.does(func(viewer string) bool { return viewer != visitor && !blocked(viewer, who) }, who, "POST", "/v1/notifications",
 			map[string]string{"channel": "news", "message": "a message of " + who})
 	}
-	w.write(note{name: "last-public", by: "eve", to: social.Public, text: "a common end #grape"})
+	w.write(worldPost{name: "last-public", by: "eve", to: social.Public, text: "a common end #grape"})
 	time.Sleep(10 * time.Second) // until fan-out is complete
 }

@@ -14,7 +14,7 @@ import (
 	"grapevine/node/config"
 )
 
-func TestAReceiverOnThisMachineGetsSignedEventsWhereTheOperatorAllowsIt(t *testing.T) {
+func TestLocalReceiverGetsSignedEventsIfOperatorAllows(t *testing.T) {
 	t.Parallel()
 	received := make(chan *http.Request, 1)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -14,19 +14,19 @@ import (
 )
 
 // webhookRecorder receives webhook requests in place of the network.
-type inboxOfHooks struct {
+type webhookRecorder struct {
 	mu     sync.Mutex
 	refuse bool
 	got    map[string][]string // distinct event ids received, by URL
 	times  map[string]int      // how often each was received
 }
 
-func newInboxOfHooks() *inboxOfHooks {
-	return &inboxOfHooks{got: map[string][]string{}, times: map[string]int{}}
+func newWebhookRecorder() *webhookRecorder {
+	return &webhookRecorder{got: map[string][]string{}, times: map[string]int{}}
 }
 
 // Send implements delivery.Poster.
-func (b *inboxOfHooks) Send(_ context.Context, r delivery.Request) (delivery.Reply, error) {
+func (b *webhookRecorder) Send(_ context.Context, r delivery.Request) (delivery.Reply, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.refuse {
@@ -42,13 +42,13 @@ func (b *inboxOfHooks) Send(_ context.Context, r delivery.Request) (delivery.Rep
 	return delivery.Reply{Status: 200}, nil
 }
 
-func (b *inboxOfHooks) of(url string) []string {
+func (b *webhookRecorder) of(url string) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.got[url])
 }
 
-func (b *inboxOfHooks) setRefuse(refuse bool) {
+func (b *webhookRecorder) setRefuse(refuse bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.refuse = refuse
@@ -63,7 +63,7 @@ type delivered struct {
 	} `json:"items"`
 }
 
-func TestWebhooksAreSentByWhicheverNodeIsLeft(t *testing.T) {
+func TestWebhooksAreSentBySurvivingNodes(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")

@@ -24,7 +24,7 @@ func resumed(t *testing.T, token string) *store.Request {
 	return r
 }
 
-func TestASessionSurvivesItsToken(t *testing.T) {
+func TestSessionTokenRoundTrip(t *testing.T) {
 	r := new(store.Request)
 	r.Record(write(7, 1, 40))
 	r.Record(write(7, 2, 3))
@@ -45,7 +45,7 @@ func TestASessionSurvivesItsToken(t *testing.T) {
 	}
 }
 
-func TestASessionNeedsAllFromItsFirstWriteToItsLast(t *testing.T) {
+func TestSessionNeedsRangeFromFirstToLastWrite(t *testing.T) {
 	r := new(store.Request)
 	r.Record(write(7, 1, 40))
 	r.Record(write(7, 1, 39))
@@ -59,7 +59,7 @@ func need(replica causal.Replica, first, last uint64) store.Need {
 	return store.Need{Replica: replica, Range: causal.Range{First: first, Last: last}}
 }
 
-func TestASessionKeepsTheSixteenNewest(t *testing.T) {
+func TestSessionKeepsSixteenNewestEntries(t *testing.T) {
 	r := new(store.Request)
 	for p := range store.Partition(20) {
 		r.Record(write(p, 1, 1))
@@ -74,7 +74,7 @@ func TestASessionKeepsTheSixteenNewest(t *testing.T) {
 	}
 }
 
-func TestACallHasTheFewestCopiesOfItsWrites(t *testing.T) {
+func TestCopiesIsMinimumOverWrites(t *testing.T) {
 	r := new(store.Request)
 	for _, copies := range []int{3, 1, 2} {
 		r.Record(store.Receipt{Copies: copies})
@@ -87,7 +87,7 @@ func TestACallHasTheFewestCopiesOfItsWrites(t *testing.T) {
 	}
 }
 
-func TestATokenThatNoNodeIssuedIsRefused(t *testing.T) {
+func TestMalformedTokenIsRejected(t *testing.T) {
 	encode := base64.RawURLEncoding.EncodeToString
 	dot := append(causal.AppendDot([]byte{2, 0, 7}, causal.Dot{Replica: 1, Seq: 1}), 0)
 	for name, token := range map[string]string{

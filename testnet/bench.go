@@ -22,7 +22,7 @@ import (
 )
 
 // defaultGraph is the default location of SNAP's Facebook graph.
-const usualGraph = "../shared/data/graph-facebook"
+const defaultGraph = "../shared/data/graph-facebook"
 
 func benchFlags(f *flag.FlagSet, o *options) {
 	o.sizes = []int{3}
@@ -31,7 +31,7 @@ func benchFlags(f *flag.FlagSet, o *options) {
 		return err
 	})
 	f.Var(&o.against, "against", "compare with this `build`: a grapevine program, or a commit; may be repeated")
-	f.StringVar(&o.graph, "graph", "", "`DIR` with the edges.txt of the mixture (default: "+usualGraph+" if it is there, else a generated graph)")
+	f.StringVar(&o.graph, "graph", "", "`DIR` with the edges.txt of the mixture (default: "+defaultGraph+" if it is there, else a generated graph)")
 	f.DurationVar(&o.duration, "duration", 5*time.Second, "length of each measurement in each round")
 	f.IntVar(&o.rounds, "rounds", 3, "number of rounds; the median is reported")
 	f.IntVar(&o.clients, "clients", 64, "number of clients, each with its own connection")
@@ -111,7 +111,7 @@ func runBench(ctx context.Context, o *options) (err error) {
 // openGraph reads the graph in dir or, if dir is empty, the default one. The result is empty if
 // that is missing.
 func openGraph(dir string) (*dataset.Dataset, error) {
-	sets, err := openData(cmp.Or(dir, usualGraph), 0)
+	sets, err := openData(cmp.Or(dir, defaultGraph), 0)
 	if dir == "" && errors.Is(err, fs.ErrNotExist) {
 		return &dataset.Dataset{}, nil
 	}
@@ -172,7 +172,7 @@ func include(cfg *bench.Config, name string, c *cluster.Cluster) error {
 		return err
 	}
 	measured := bench.Cluster{Name: name}
-	for _, n := range s.Living() {
+	for _, n := range s.RunningNodes() {
 		measured.Nodes = append(measured.Nodes, bench.Node{Index: n.Index, ID: n.ID, Addr: n.HTTP, S3: n.S3, PID: n.Process.PID})
 	}
 	if cfg.Kill == nil {

@@ -27,7 +27,7 @@ func compareFlags(f *flag.FlagSet, o *options) {
 }
 
 // extraUsers is the number of users who sign up in addition to those of datasets.
-const newcomers = 30
+const extraUsers = 30
 
 // runCompare applies the same actions to a new cluster and to an in-memory model, kills a node
 // halfway, and compares the answers of all nodes with the model's.
@@ -69,7 +69,7 @@ func (o *options) play(ctx context.Context, c *cluster.Cluster, p *model.Player)
 			}
 		}
 	}
-	if err := p.SignUp(ctx, newcomers); err != nil {
+	if err := p.SignUp(ctx, extraUsers); err != nil {
 		return err
 	}
 	if err := p.Play(ctx, o.acts/2); err != nil {
@@ -93,7 +93,7 @@ func (o *options) play(ctx context.Context, c *cluster.Cluster, p *model.Player)
 			return err
 		}
 	}
-	if err := p.DeleteUsers(ctx, newcomers/10); err != nil {
+	if err := p.DeleteUsers(ctx, extraUsers/10); err != nil {
 		return err
 	}
 	return p.Play(ctx, o.acts-o.acts/2-o.acts/4)
@@ -126,6 +126,6 @@ func (o *options) compare(ctx context.Context, p *model.Player, nodes []*loadgen
 		}
 	}
 	fmt.Fprintf(o.stdout, "OK: after %d actions, %d of them rejected on both sides, all %d answers of %d nodes match the in-memory model.\n",
-		p.Acts, p.Refused, total, len(nodes))
+		p.Actions, p.Refused, total, len(nodes))
 	return nil
 }

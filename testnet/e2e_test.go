@@ -99,7 +99,7 @@ func (c command) up() {
 }
 
 // mustRun runs a verb, which must succeed, and returns its output.
-func (c command) does(args ...string) string {
+func (c command) mustRun(args ...string) string {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
 	defer cancel()
@@ -140,18 +140,18 @@ func TestTheTestnetConvergesThroughACrashAndAPartition(t *testing.T) {
 	}
 	c := build(t)
 	c.up()
-	if got := c.does("check"); !strings.Contains(got, "verdict: OK") {
+	if got := c.mustRun("check"); !strings.Contains(got, "verdict: OK") {
 		t.Fatal("the verdict is missing")
 	}
-	c.does("kill", "2")
-	c.does("load", dataFile(t, "edges.txt", "1 2\n2 3\n3 1\n")) // written while node 2 is down
-	c.does("restart", "2")
-	c.does("check")
-	c.does("partition", "1|2,3")
-	c.does("load", dataFile(t, "posts.ndjson", strangers)) // written on both sides
-	if got := c.does("status"); !strings.Contains(got, "[2 3]") {
+	c.mustRun("kill", "2")
+	c.mustRun("load", dataFile(t, "edges.txt", "1 2\n2 3\n3 1\n")) // written while node 2 is down
+	c.mustRun("restart", "2")
+	c.mustRun("check")
+	c.mustRun("partition", "1|2,3")
+	c.mustRun("load", dataFile(t, "posts.ndjson", strangers)) // written on both sides
+	if got := c.mustRun("status"); !strings.Contains(got, "[2 3]") {
 		t.Error("status does not show the cut")
 	}
-	c.does("heal")
-	c.does("check")
+	c.mustRun("heal")
+	c.mustRun("check")
 }

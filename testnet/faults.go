@@ -120,7 +120,7 @@ func status(ctx context.Context, o *options) error {
 	for _, n := range s.Nodes {
 		pid, health := "-", "down"
 		if n.Process.Alive() {
-			pid, health = fmt.Sprint(n.Process.PID), judgement(ctx, n)
+			pid, health = fmt.Sprint(n.Process.PID), reportedHealth(ctx, n)
 		}
 		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\n", n.Index, n.URL(), pid, health, cutFrom(s, n), n.ID)
 	}
@@ -128,7 +128,7 @@ func status(ctx context.Context, o *options) error {
 }
 
 // reportedHealth returns the health status that a node reports about itself.
-func judgement(ctx context.Context, n cluster.Node) string {
+func reportedHealth(ctx context.Context, n cluster.Node) string {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	api := client.New(n.URL())

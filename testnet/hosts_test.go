@@ -25,7 +25,7 @@ import (
 
 // TestMain lets the test program also act as the program that runs in the namespaces.
 func TestMain(m *testing.M) {
-	scenarios := map[string]func(hosts) error{"suspicion": aCutOffNodeSuspectsItself, "proxy": aProxyTurnsToTheOthers}
+	scenarios := map[string]func(hosts) error{"suspicion": isolatedNodeScenario, "proxy": proxyFailoverScenario}
 	if len(os.Args) != 4 || scenarios[os.Args[1]] == nil {
 		m.Run()
 		os.RemoveAll(programDir)
@@ -124,7 +124,7 @@ func (h hosts) cutOff() {
 
 // isolatedNodeScenario checks that a cut-off node suspects itself. The APIs listen on loopback, as
 // by default.
-func aCutOffNodeSuspectsItself(h hosts) error {
+func isolatedNodeScenario(h hosts) error {
 	stop, err := h.start()
 	defer stop()
 	if err != nil {
@@ -159,7 +159,7 @@ func (h hosts) until(host, code int, want ...string) error {
 
 // proxyFailoverScenario runs HAProxy on the fourth host, with the example configuration that ships
 // with the program.
-func aProxyTurnsToTheOthers(h hosts) error {
+func proxyFailoverScenario(h hosts) error {
 	stop, err := h.start("--http", "0.0.0.0:7400", "--trusted-proxies", h.Host(4))
 	defer stop()
 	if err != nil {

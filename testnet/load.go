@@ -62,14 +62,14 @@ func loadInto(ctx context.Context, o *options, c *cluster.Cluster, d *dataset.Da
 		return err
 	}
 	defer journal.Close()
-	nodes := connect(s.Living())
+	nodes := connect(s.RunningNodes())
 	defer nodes.Close()
 	cfg := load.Config{
 		Nodes: nodes, Journal: journal, Data: d, Workers: o.workers,
 		Meter: func(what string, total int) load.Meter { return progress.New(o.stderr, what, total) },
 	}
 	var phases []load.Phase
-	if len(d.Users)+len(d.Follows)+len(d.Posts) < load.BulkFrom {
+	if len(d.Users)+len(d.Follows)+len(d.Posts) < load.BulkThreshold {
 		phases, err = load.Run(ctx, cfg)
 	} else if operator, unknown := c.OperatorToken(); unknown == nil {
 		phases, err = load.InBulk(ctx, cfg, operator)

@@ -24,7 +24,7 @@ import (
 
 // Exit codes.
 const (
-	exitFine   = 0
+	exitOK     = 0
 	exitFailed = 1
 	exitUsage  = 2
 )
@@ -40,7 +40,7 @@ func main() {
 func run(ctx context.Context, args []string, stdout, stderr *os.File) int {
 	v, opts, err := parse(args, stderr)
 	if errors.Is(err, flag.ErrHelp) {
-		return exitFine
+		return exitOK
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "testnet: %v\nSee go run ./testnet -help.\n", err)
@@ -51,7 +51,7 @@ func run(ctx context.Context, args []string, stdout, stderr *os.File) int {
 		fmt.Fprintf(stderr, "testnet: %v\n", err)
 		return exitFailed
 	}
-	return exitFine
+	return exitOK
 }
 
 // parse returns the verb and its options. Flags may come before or after positional arguments, and

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestFlagsTakeOneDashOrTwoAndStandAnywhere(t *testing.T) {
+func TestFlagsTakeOneOrTwoDashesInAnyPosition(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{
 		"-n 5 -data D -load A -load B",
@@ -31,7 +31,7 @@ func TestFlagsTakeOneDashOrTwoAndStandAnywhere(t *testing.T) {
 	}
 }
 
-func TestDefaultsAreThoseOfTheContract(t *testing.T) {
+func TestDefaultsMatchContract(t *testing.T) {
 	t.Parallel()
 	_, o, err := parse(nil, io.Discard)
 	if err != nil || o.nodes != 3 || o.workers != 64 || !strings.HasPrefix(o.dir(), os.TempDir()) {
@@ -69,7 +69,7 @@ func TestMistakesAreUsageErrors(t *testing.T) {
 	}
 }
 
-func TestEveryMistakeIsNamedAtOnce(t *testing.T) {
+func TestAllUsageErrorsAreReportedAtOnce(t *testing.T) {
 	t.Parallel()
 	_, _, err := parse([]string{"-n", "0", "-limit", "-1"}, io.Discard)
 	if err == nil || !strings.Contains(err.Error(), "-n must") || !strings.Contains(err.Error(), "-limit must") {

@@ -50,7 +50,7 @@ func runTorture(ctx context.Context, o *options) error {
 	}
 	return o.inDir(ctx, func(dir, binary string) error {
 		if o.torture.netns {
-			return apart(ctx, o, dir, binary)
+			return runInNamespaces(ctx, o, dir, binary)
 		}
 		return tortureIn(ctx, o, dir, binary)
 	})
@@ -116,7 +116,7 @@ func (t tortureOptions) binary(ctx context.Context, o *options, dir string) (str
 
 // runInNamespaces runs this program again in its own namespaces. A Ctrl-C at the terminal reaches
 // the child too, which then gets a minute to exit by itself.
-func apart(ctx context.Context, o *options, dir, binary string) error {
+func runInNamespaces(ctx context.Context, o *options, dir, binary string) error {
 	args := []string{
 		"torture-apart", "-n", strconv.Itoa(o.nodes), "-for", o.torture.evil.String(), "-seed", strconv.FormatUint(o.seed, 10),
 		"-rate", strconv.FormatFloat(o.torture.rate, 'g', -1, 64), "-keep", dir, "-bin", binary,
@@ -138,7 +138,7 @@ func apart(ctx context.Context, o *options, dir, binary string) error {
 }
 
 // tortureChild runs in the child process that runInNamespaces starts.
-func tortureApart(ctx context.Context, o *options) error {
+func tortureChild(ctx context.Context, o *options) error {
 	if err := lab.MountProc(); err != nil {
 		return err
 	}

@@ -15,18 +15,18 @@ import (
 )
 
 // runTorture runs the torture verb in c's run directory and returns its output.
-func (c command) tortures(args ...string) (string, error) {
+func (c command) runTorture(args ...string) (string, error) {
 	b, err := exec.CommandContext(c.t.Context(), c.self, append([]string{"torture", "-bin", c.program, "-keep", c.data}, args...)...).CombinedOutput()
 	c.t.Logf("%s", b)
 	return string(b), err
 }
 
-func TestTortureInjectsFaultsAndJudgesFromTheJournal(t *testing.T) {
+func TestTortureInjectsFaultsAndChecksAgainstJournal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real processes")
 	}
 	c := build(t)
-	out, err := c.tortures("-for", "12s", "-n", "3", "-seed", "2")
+	out, err := c.runTorture("-for", "12s", "-n", "3", "-seed", "2")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestTortureInjectsFaultsAndJudgesFromTheJournal(t *testing.T) {
 	}
 }
 
-func TestTortureRefusesADirectoryWithDataAndKindsThatThereAreNot(t *testing.T) {
+func TestTortureRejectsNonEmptyDirectoryAndUnknownKinds(t *testing.T) {
 	t.Parallel()
 	out, err := os.CreateTemp(t.TempDir(), "out")
 	if err != nil {

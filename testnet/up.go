@@ -22,7 +22,7 @@ func up(ctx context.Context, o *options) (err error) {
 			fmt.Fprintf(o.stderr, "node %d exited: %v (its log: %s)\n", index, end, filepath.Join(o.dir(), fmt.Sprintf("node%d.log", index)))
 		}
 	})
-	if errors.Is(err, cluster.ErrLiving) {
+	if errors.Is(err, cluster.ErrRunning) {
 		return fmt.Errorf("%w; stop it with: testnet stop, or choose another -data DIR", err)
 	}
 	if c == nil {

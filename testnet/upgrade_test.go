@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAnUpgradeFromACommitThatThereIsNotSaysWhatToDo(t *testing.T) {
+func TestUpgradeFromUnknownCommitSaysWhatToDo(t *testing.T) {
 	t.Parallel()
 	out, err := os.CreateTemp(t.TempDir(), "out")
 	if err != nil {

@@ -37,7 +37,7 @@ var verbs = []verb{
 	{name: "bench", about: "measure an ordinary mixture of requests and more, or compare builds and sizes of clusters", flags: benchFlags, run: runBench},
 	{name: "traffic", about: "count the messages, bytes and round trips of a request on simulated clusters of several sizes", flags: trafficFlags, run: runTraffic},
 	{name: "torture", about: "inject random faults into a new cluster under load, and check that nothing is lost", flags: tortureFlags, run: runTorture},
-	{name: "torture-apart", flags: tortureFlags, run: tortureApart},
+	{name: "torture-apart", flags: tortureFlags, run: tortureChild},
 	{name: "upgrade", about: "upgrade a new cluster from an earlier build under load, and check that nothing is lost", flags: upgradeFlags, run: runUpgrade},
 	{name: "simulate", about: "simulate whole clusters under random faults in virtual time", flags: simulateFlags, run: runSimulate},
 	{name: "stop", about: "stop a running testnet", run: stop},

@@ -6,13 +6,13 @@ import (
 )
 
 // secretPlaceholder stands for the secret flag in generic advice.
-const secretPlace = " --secret-file FILE"
+const secretPlaceholder = " --secret-file FILE"
 
 // adaptAdvice adapts the commands in advice to this invocation. They get the flags that select the
 // same cluster and the flag that supplied the secret, or no secret flag if the context or the
 // environment supplies it.
-func (c *console) here(do string, as operator) string {
-	secret := secretPlace
+func (c *console) adaptAdvice(do string, as operator) string {
+	secret := secretPlaceholder
 	switch {
 	case as.SecretFile != "":
 		secret = " --secret-file " + as.SecretFile
@@ -22,13 +22,13 @@ func (c *console) here(do string, as operator) string {
 		secret = ""
 	}
 	return regexp.MustCompile(`\x60grapevine [^\x60]*\x60`).ReplaceAllStringFunc(do, func(command string) string {
-		secret, asking := secret, c.asking
+		secret, asking := secret, c.clusterFlags
 		if strings.Contains(command, " --node ") {
 			asking = ""
 			if as.SecretFile == "" && as.Data != "" { // the directory belongs to another node
 				secret = " --secret-file " + secretFileOf(as.Data)
 			}
 		}
-		return strings.TrimSuffix(strings.Replace(command, secretPlace, secret, 1), "`") + asking + "`"
+		return strings.TrimSuffix(strings.Replace(command, secretPlaceholder, secret, 1), "`") + asking + "`"
 	})
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // advisedCommand matches the commands that a message asks the user to run.
-var advised = regexp.MustCompile("`grapevine ([^`]*)`")
+var advisedCommand = regexp.MustCompile("`grapevine ([^`]*)`")
 
 // newParser returns the parser of the command line.
 func newParser(t *testing.T) *kong.Kong {
@@ -31,7 +31,7 @@ func newParser(t *testing.T) *kong.Kong {
 
 // whyRejected returns why the program would reject a command as printed, or "" if it would run it.
 // A command is rejected if it does not parse or lacks a secret that it needs.
-func refusal(parser *kong.Kong, command string) string {
+func whyRejected(parser *kong.Kong, command string) string {
 	parsed, err := parser.Parse(strings.Fields(command))
 	if err != nil {
 		return err.Error()
@@ -56,7 +56,7 @@ func refusal(parser *kong.Kong, command string) string {
 
 // stringLiterals returns the string literals in a package's source, with X in place of inserted
 // values.
-func said(t *testing.T, dir string) (out []string) {
+func stringLiterals(t *testing.T, dir string) (out []string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil || len(files) == 0 {
@@ -109,18 +109,18 @@ func textOf(e ast.Expr) (string, bool) {
 	return "", false
 }
 
-func TestEveryCommandThatPeopleAreToldToRunIsOneThatRuns(t *testing.T) {
+func TestEveryAdvisedCommandIsValid(t *testing.T) {
 	t.Parallel()
 	commands := newParser(t)
 	found := 0
 	for _, dir := range []string{".", "../../node", "../../node/ops/operator", "../../node/ops/health"} {
-		for _, text := range said(t, dir) {
-			for _, command := range advised.FindAllStringSubmatch(text, -1) {
+		for _, text := range stringLiterals(t, dir) {
+			for _, command := range advisedCommand.FindAllStringSubmatch(text, -1) {
 				if strings.HasSuffix(command[1], "--help") {
 					continue
 				}
 				found++
-				if why := refusal(commands, command[1]); why != "" {
+				if why := whyRejected(commands, command[1]); why != "" {
 					t.Errorf("%s: %s: %s", dir, command[0], why)
 				}
 			}
@@ -131,7 +131,7 @@ func TestEveryCommandThatPeopleAreToldToRunIsOneThatRuns(t *testing.T) {
 	}
 }
 
-func TestAdviceAsksTheClusterThatWasAskedAndNamesTheSecretThatWasNamed(t *testing.T) {
+func TestAdviceKeepsClusterAndSecretFlags(t *testing.T) {
 	t.Parallel()
 	const do = "look with `grapevine top`, then `grapevine forget x --secret-file FILE`, or `grapevine leave --node URL`"
 	for name, c := range map[string]struct {
@@ -146,8 +146,8 @@ func TestAdviceAsksTheClusterThatWasAskedAndNamesTheSecretThatWasNamed(t *testin
 		"a file":      {as: operator{SecretFile: "s"}, known: "t", want: "look with `grapevine top`, then `grapevine forget x --secret-file s`, or `grapevine leave --node URL`"},
 		"a directory": {as: operator{Data: "d"}, want: "look with `grapevine top`, then `grapevine forget x --data d`, or `grapevine leave --node URL`"},
 	} {
-		asked := console{asking: c.flags.naming(), secret: c.known}
-		if got := asked.here(do, c.as); got != c.want {
+		asked := console{clusterFlags: c.flags.clusterFlags(), secret: c.known}
+		if got := asked.adaptAdvice(do, c.as); got != c.want {
 			t.Errorf("%s was named: %s", name, got)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // TestEveryAlertNamesAValidCommand parses the commands as the program does.
-func TestEveryAlertNamesACommandThatTellsMore(t *testing.T) {
+func TestEveryAlertNamesAValidCommand(t *testing.T) {
 	t.Parallel()
 	var file struct {
 		Groups []struct {
@@ -22,12 +22,12 @@ func TestEveryAlertNamesACommandThatTellsMore(t *testing.T) {
 	}
 	parser := newParser(t)
 	for _, r := range file.Groups[0].Rules {
-		named := advised.FindAllStringSubmatch(r.Annotations.Do, -1)
+		named := advisedCommand.FindAllStringSubmatch(r.Annotations.Do, -1)
 		if len(named) == 0 {
 			t.Errorf("%s: no command in %q", r.Alert, r.Annotations.Do)
 		}
 		for _, command := range named {
-			if why := refusal(parser, command[1]); why != "" {
+			if why := whyRejected(parser, command[1]); why != "" {
 				t.Errorf("%s: %s: %s", r.Alert, command[0], why)
 			}
 		}

@@ -34,7 +34,7 @@ func (v *applicationsVerb) Run(c *console) error {
 	}
 	page, err := api.ApplicationKeys(c.ctx)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	t := head("id", "application", "opens", "until", "state")
 	for _, k := range page.Items {
@@ -78,7 +78,7 @@ func (v *createApplicationVerb) Run(c *console) error {
 		return usage{err}
 	}
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	return c.say(k, k.Key)
 }
@@ -121,7 +121,7 @@ func (v *revokeApplicationVerb) Run(c *console) error {
 		return &hinted{err, "list the ids with `grapevine applications --secret-file FILE`, or specify an application with --all-of"}
 	}
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	said := count(len(page.Items), "key") + " revoked"
 	if v.AllOf != "" {

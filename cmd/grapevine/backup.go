@@ -72,18 +72,18 @@ func (v *backupVerb) Run(c *console) error {
 		summary, err = backUp(c.ctx, f, v.ThisNode, c.progress("partitions"))
 		return err
 	}
-	if v.File == piped {
+	if v.File == stdioName {
 		f, err := newTemporary()
 		if err != nil {
 			return err
 		}
 		defer f.Close()
 		if err := take(f); err != nil {
-			return c.unmade(err)
+			return c.withBackupAdvice(err)
 		}
 		return c.pipe(f)
 	}
-	kept, name, err := depotOf(v.File)
+	kept, name, err := storageOf(v.File)
 	if err != nil {
 		return err
 	}
@@ -91,16 +91,16 @@ func (v *backupVerb) Run(c *console) error {
 		_ = f.Close() // it was not read
 		return &hinted{fmt.Errorf("%s already exists", v.File), "choose a file name that does not exist yet"}
 	} else if !errors.Is(err, fs.ErrNotExist) {
-		return unkept(err)
+		return withStorageAdvice(err)
 	}
 	if err := kept.Write(c.ctx, name, take); err != nil {
-		return c.unmade(err)
+		return c.withBackupAdvice(err)
 	}
 	return c.summarize(v.File, summary)
 }
 
 // storageOf returns the storage that holds a backup, and the backup's name in it.
-func depotOf(file string) (archive.Depot, string, error) {
+func storageOf(file string) (archive.Storage, string, error) {
 	at, err := archive.ParseLocation(file)
 	if err != nil {
 		return nil, "", usage{fmt.Errorf("%q %w", file, err)}
@@ -123,7 +123,7 @@ func depotOf(file string) (archive.Depot, string, error) {
 }
 
 // withStorageAdvice adds advice to an error from backup storage.
-func unkept(err error) error {
+func withStorageAdvice(err error) error {
 	do := "choose a file in a writable directory, on a disk with free space"
 	if !errors.As(err, new(*fs.PathError)) {
 		do = "check the bucket name, the credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY and, for providers other than Amazon, ?endpoint=URL"
@@ -132,7 +132,7 @@ func unkept(err error) error {
 }
 
 // stdioName is the file name that stands for standard input or output.
-const piped = "-"
+const stdioName = "-"
 
 // pipe writes a file to standard output.
 func (c *console) pipe(f *os.File) error {
@@ -161,15 +161,15 @@ func newTemporary() (*os.File, error) {
 func openBackup(c *console, name string) (*os.File, error) {
 	var in io.ReadCloser = os.Stdin
 	if strings.Contains(name, "://") {
-		kept, file, err := depotOf(name)
+		kept, file, err := storageOf(name)
 		if err != nil {
 			return nil, err
 		}
 		if in, err = kept.Open(c.ctx, file); err != nil {
-			return nil, unkept(err)
+			return nil, withStorageAdvice(err)
 		}
 		defer in.Close()
-	} else if name != piped {
+	} else if name != stdioName {
 		f, err := os.Open(name)
 		if err != nil {
 			return nil, &hinted{err, "specify a file written by grapevine backup"}
@@ -185,22 +185,22 @@ func openBackup(c *console, name string) (*os.File, error) {
 	}
 	if err != nil {
 		_ = f.Close()
-		return nil, &hinted{fmt.Errorf("reading %s: %w", cmp.Or(strings.TrimPrefix(name, piped), "standard input"), err), "check that TMPDIR has space for the backup, or use a file"}
+		return nil, &hinted{fmt.Errorf("reading %s: %w", cmp.Or(strings.TrimPrefix(name, stdioName), "standard input"), err), "check that TMPDIR has space for the backup, or use a file"}
 	}
 	return f, nil
 }
 
 // withBackupAdvice adds advice to the error of a failed backup.
-func (c *console) unmade(err error) error {
+func (c *console) withBackupAdvice(err error) error {
 	if errors.As(err, new(*fs.PathError)) || errors.Is(err, archive.ErrWriting) {
-		return unkept(err)
+		return withStorageAdvice(err)
 	}
 	var p *client.Problem
 	var unasked *url.Error
 	if errors.As(err, &p) && p.RetryAfter > 0 || p == nil && !errors.As(err, &unasked) {
 		return &hinted{err, "see `grapevine status`; if some data has permanently lost its other copies, `--this-node` saves what one node has"}
 	}
-	return c.asked(err)
+	return c.withAdvice(err)
 }
 
 type verifyVerb struct {
@@ -222,14 +222,14 @@ func (v *verifyVerb) Run(c *console) error {
 	defer f.Close()
 	summary, err := archive.Verify(f)
 	if err != nil {
-		return unfit(v.File, err)
+		return withInvalidBackupAdvice(v.File, err)
 	}
 	return c.summarize(v.File, summary)
 }
 
 // withInvalidBackupAdvice adds advice if err means that the file is not a usable backup. It returns
 // other errors unchanged.
-func unfit(file string, err error) error {
+func withInvalidBackupAdvice(file string, err error) error {
 	switch {
 	case errors.Is(err, archive.ErrDamaged):
 		return &hinted{fmt.Errorf("%s: %w", file, err), "use another copy of the file, or another backup"}
@@ -334,7 +334,7 @@ func (v *restoreVerb) Run(c *console) error {
 	if v.Force {
 		ring, err := api.Ring(c.ctx)
 		if err != nil {
-			return c.asked(err)
+			return c.withAdvice(err)
 		}
 		if err := v.confirm(c, "restore %s into cluster %s, which brings back data deleted since the backup", v.File, ring.Cluster); err != nil {
 			return err
@@ -353,7 +353,7 @@ func (v *restoreVerb) Run(c *console) error {
 
 // failed adds advice to the error of a restore.
 func (v *restoreVerb) failed(c *console, err error) error {
-	if explained := unfit(v.File, err); !errors.Is(err, explained) {
+	if explained := withInvalidBackupAdvice(v.File, err); !errors.Is(err, explained) {
 		return explained
 	}
 	var p *client.Problem
@@ -362,7 +362,7 @@ func (v *restoreVerb) failed(c *console, err error) error {
 		return &hinted{err, "restore into an empty cluster; if this one holds only part of the same backup, add --force to continue. On a cluster in use, " +
 			"--force brings back data deleted since the backup"}
 	case errors.As(err, &p) && p.Status < 500:
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	return &hinted{err, "fix the problem, then run it again with --force to continue"}
 }

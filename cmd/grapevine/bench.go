@@ -58,9 +58,9 @@ func (v *benchVerb) Run(c *console) error {
 		return usage{fmt.Errorf("bench: --for must be more than 0, --clients 1 to %d, --accounts 1 to %d", maxClients, maxAccounts)}
 	}
 	b := newBench(c)
-	defer b.end(v.Keep)
-	if err := b.prepare(v.perhaps(c).client, v.Accounts); err != nil {
-		return c.asked(err)
+	defer b.cleanUp(v.Keep)
+	if err := b.prepare(v.withOptionalToken(c).client, v.Accounts); err != nil {
+		return c.withAdvice(err)
 	}
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(c.ctx, v.For)
@@ -78,28 +78,28 @@ func (v *benchVerb) Run(c *console) error {
 type bench struct {
 	c        *console
 	nodes    *loadgen.Nodes
-	accounts []benched
+	accounts []benchAccount
 	tally    *loadgen.Tally
 
-	mu     sync.Mutex
-	posts  []string
-	passed map[string]int // by kind: requests served by a node other than the first one tried
+	mu         sync.Mutex
+	posts      []string
+	failedOver map[string]int // by kind: requests served by a node other than the first one tried
 }
 
 // benchWait is the timeout for one node's answer.
 const benchWait = 5 * time.Second
 
 func newBench(c *console) *bench {
-	return &bench{c: c, nodes: &loadgen.Nodes{Wait: benchWait}, tally: loadgen.NewTally(), passed: map[string]int{}}
+	return &bench{c: c, nodes: &loadgen.Nodes{Wait: benchWait}, tally: loadgen.NewTally(), failedOver: map[string]int{}}
 }
 
 // benchAccount is a test account.
-type benched struct{ id, token, session string }
+type benchAccount struct{ id, token, session string }
 
 // prepare uses the given client, which must be able to read readiness, to find the ready nodes. It
 // then creates n accounts that follow one another and have one post each.
 func (b *bench) prepare(asking *client.Client, n int) error {
-	nodes, err := everyone(b.c.ctx, asking, leastWait, func(ctx context.Context, c *client.Client) (client.Health, error) { return c.Health(ctx) },
+	nodes, err := queryAll(b.c.ctx, asking, minTimeout, func(ctx context.Context, c *client.Client) (client.Health, error) { return c.Health(ctx) },
 		func(h client.Health) string { return h.Node })
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func (b *bench) prepare(asking *client.Client, n int) error {
 		switch {
 		case a.member.Self:
 			b.nodes.Set(i, b.c.client)
-		case a.err == nil && a.said.Readiness.Ready:
+		case a.err == nil && a.value.Readiness.Ready:
 			b.nodes.Set(i, b.c.client.At(client.URL(a.member.HTTP)))
 		}
 	}
@@ -118,18 +118,18 @@ func (b *bench) prepare(asking *client.Client, n int) error {
 		if err != nil {
 			return err
 		}
-		b.accounts = append(b.accounts, benched{id: made.ID, token: made.Session.Token})
+		b.accounts = append(b.accounts, benchAccount{id: made.ID, token: made.Session.Token})
 	}
 	for _, a := range b.accounts {
 		for _, other := range b.accounts {
 			if other.id == a.id {
 				continue
 			}
-			if _, err := b.ask(b.c.ctx, a, func(ctx context.Context, c *client.Client) error { return c.Follow(ctx, a.id, other.id) }); err != nil {
+			if _, err := b.send(b.c.ctx, a, func(ctx context.Context, c *client.Client) error { return c.Follow(ctx, a.id, other.id) }); err != nil {
 				return err
 			}
 		}
-		if _, err := b.ask(b.c.ctx, a, b.post()); err != nil {
+		if _, err := b.send(b.c.ctx, a, b.post()); err != nil {
 			return err
 		}
 	}
@@ -156,7 +156,7 @@ func (b *bench) post() func(context.Context, *client.Client) error {
 // send tries an account's request on one node after another until one accepts it, and returns the
 // number of nodes that rejected it. This can create a post twice. An idempotency key would prevent
 // that, but would add a second write to the measurement.
-func (b *bench) ask(ctx context.Context, a benched, request func(context.Context, *client.Client) error) (away int, err error) {
+func (b *bench) send(ctx context.Context, a benchAccount, request func(context.Context, *client.Client) error) (away int, err error) {
 	return b.nodes.Do(ctx, 0, func(ctx context.Context, c *client.Client) error {
 		return request(ctx, c.With(client.WithToken(a.token), client.WithSession(a.session)))
 	})
@@ -164,11 +164,11 @@ func (b *bench) ask(ctx context.Context, a benched, request func(context.Context
 
 // request sends a random request. It returns an error only if the error says when to retry.
 func (b *bench) request(ctx context.Context, _, _ int) error {
-	what, request := b.some()
+	what, request := b.randomRequest()
 	began := time.Now()
-	away, err := b.ask(ctx, b.accounts[mrand.IntN(len(b.accounts))], request)
+	away, err := b.send(ctx, b.accounts[mrand.IntN(len(b.accounts))], request)
 	if ctx.Err() == nil {
-		b.note(what, time.Since(began), away, err)
+		b.record(what, time.Since(began), away, err)
 	}
 	if loadgen.RetryAfter(err) > 0 {
 		return err
@@ -177,7 +177,7 @@ func (b *bench) request(ctx context.Context, _, _ int) error {
 }
 
 // randomRequest picks a request from the mix, and returns it with its name in the report.
-func (b *bench) some() (what string, request func(context.Context, *client.Client) error) {
+func (b *bench) randomRequest() (what string, request func(context.Context, *client.Client) error) {
 	switch n := mrand.IntN(10); {
 	case n < 2:
 		return "post", b.post()
@@ -201,7 +201,7 @@ func (b *bench) some() (what string, request func(context.Context, *client.Clien
 }
 
 // record counts the outcome of a request and the number of nodes that rejected it.
-func (b *bench) note(what string, took time.Duration, away int, err error) {
+func (b *bench) record(what string, took time.Duration, away int, err error) {
 	if err != nil {
 		b.tally.Failed(what, reason(err))
 		return
@@ -210,7 +210,7 @@ func (b *bench) note(what string, took time.Duration, away int, err error) {
 	if away > 0 {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.passed[what]++
+		b.failedOver[what]++
 	}
 }
 
@@ -225,14 +225,14 @@ func reason(err error) string {
 }
 
 // cleanUp deletes the accounts unless keep is set, even if the benchmark has failed.
-func (b *bench) end(keep bool) {
+func (b *bench) cleanUp(keep bool) {
 	if keep {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(b.c.ctx), 30*time.Second)
 	defer cancel()
 	for _, a := range b.accounts {
-		_, err := b.ask(ctx, a, func(ctx context.Context, c *client.Client) error { return c.DeleteUser(ctx, a.id) })
+		_, err := b.send(ctx, a, func(ctx context.Context, c *client.Client) error { return c.DeleteUser(ctx, a.id) })
 		if err != nil && !errors.Is(err, context.Canceled) {
 			fmt.Fprintf(b.c.err, "account %s could not be deleted: %v\n", a.id, err)
 		}
@@ -263,7 +263,7 @@ func (b *bench) report(took time.Duration) benchReport {
 	r := benchReport{Seconds: took.Seconds(), Nodes: len(b.nodes.All()), Requests: []benchLine{}, Failures: map[string]int{}}
 	for _, what := range []string{"post", "read a post", "home timeline"} {
 		times := b.tally.Latency(what)
-		line := benchLine{What: what, Done: times.Count, Passed: b.passed[what], PerS: float64(times.Count) / took.Seconds()}
+		line := benchLine{What: what, Done: times.Count, Passed: b.failedOver[what], PerS: float64(times.Count) / took.Seconds()}
 		line.P50, line.P99, line.Max = milliseconds(times.P50), milliseconds(times.P99), milliseconds(times.Max)
 		for why, n := range b.tally.Failures(what) {
 			line.Failed += n

@@ -40,20 +40,20 @@ func (v *bulkVerb) Run(c *console) error {
 		return err
 	}
 	in := os.Stdin
-	if v.File != piped {
+	if v.File != stdioName {
 		if in, err = os.Open(v.File); err != nil {
 			return &hinted{err, "specify a file with one JSON object per line, or - for standard input"}
 		}
 		defer in.Close()
 	}
 	done, err := api.BulkWith(c.ctx, in, client.BulkOptions{Source: v.Source, Zone: v.Zone}, func(l social.BulkLine) {
-		fmt.Fprintf(c.err, "line %d: %s\n", l.Line, wrong(l))
+		fmt.Fprintf(c.err, "line %d: %s\n", l.Line, describeLineError(l))
 	})
 	if p, ok := errors.AsType[*client.Problem](err); ok && p.Field == "zone" {
 		return usage{errors.New("--zone " + strings.TrimPrefix(p.Detail, "zone "))}
 	}
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	if c.json {
 		err = c.encode(done)
@@ -73,7 +73,7 @@ func (v *bulkVerb) Run(c *console) error {
 }
 
 // describeLineError describes the error in a line, and names the field.
-func wrong(l social.BulkLine) string {
+func describeLineError(l social.BulkLine) string {
 	if l.Field == "" {
 		return l.Detail
 	}

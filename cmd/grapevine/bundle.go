@@ -68,7 +68,7 @@ func (b bundle) fill(c *console, x examination, d diagnosis) error {
 	}
 	for _, a := range x.loads {
 		if a.err == nil {
-			err = errors.Join(err, b.json("nodes/"+short(a.member.ID)+"/load.json", redacted(a.said)))
+			err = errors.Join(err, b.json("nodes/"+short(a.member.ID)+"/load.json", redacted(a.value)))
 		}
 	}
 	return err
@@ -119,7 +119,7 @@ func (b bundle) file(name string, content []byte) error {
 
 // metricsOf fetches a node's metrics, which are only available from its own API.
 func metricsOf(c *console, m client.Member) (figures []byte, err error) {
-	err = speak(c.ctx, c.client, m, leastWait, func(ctx context.Context, to *client.Client) (string, error) {
+	err = queryMember(c.ctx, c.client, m, minTimeout, func(ctx context.Context, to *client.Client) (string, error) {
 		h, err := to.Health(ctx)
 		if err != nil {
 			return "", err

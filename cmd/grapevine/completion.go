@@ -24,7 +24,7 @@ func (completionVerb) Help() string {
 
 // Run generates the script from the grammar, so that it has every verb and flag.
 func (v *completionVerb) Run(c *console, k *kong.Context) error {
-	words := vocabulary(k.Model.Node, "")
+	words := positionsOf(k.Model.Node, "")
 	switch v.Shell {
 	case "bash":
 		return writeBash(c.out, words)
@@ -36,7 +36,7 @@ func (v *completionVerb) Run(c *console, k *kong.Context) error {
 }
 
 // position is a point on the command line, with the words that can follow it.
-type spot struct {
+type position struct {
 	path  string // the verbs before it, each preceded by a space
 	verbs []word
 	flags []word
@@ -52,13 +52,13 @@ type word struct {
 }
 
 // positionsOf returns the positions of a grammar node and of all its descendants.
-func vocabulary(n *kong.Node, path string) []spot {
-	here := spot{path: path}
-	var below []spot
+func positionsOf(n *kong.Node, path string) []position {
+	here := position{path: path}
+	var below []position
 	for _, child := range n.Children {
 		if !child.Hidden {
 			here.verbs = append(here.verbs, word{text: child.Name, help: child.Help})
-			below = append(below, vocabulary(child, path+" "+child.Name)...)
+			below = append(below, positionsOf(child, path+" "+child.Name)...)
 		}
 	}
 	for _, group := range n.AllFlags(true) {
@@ -82,11 +82,11 @@ func vocabulary(n *kong.Node, path string) []spot {
 			here.files = true
 		}
 	}
-	return append([]spot{here}, below...)
+	return append([]position{here}, below...)
 }
 
 // joinWords joins the words' texts with spaces.
-func texts(lists ...[]word) string {
+func joinWords(lists ...[]word) string {
 	var out []string
 	for _, list := range lists {
 		for _, w := range list {
@@ -98,7 +98,7 @@ func texts(lists ...[]word) string {
 
 // writeBash writes a function that finds the verbs before the cursor and completes what
 // can follow them.
-func writeBash(out io.Writer, places []spot) error {
+func writeBash(out io.Writer, places []position) error {
 	var b strings.Builder
 	b.WriteString(`# bash completion of grapevine
 # shellcheck disable=SC2207 # no word has a space
@@ -128,7 +128,7 @@ _grapevine() {
 	}
 	b.WriteString("  esac\n  case \"$at\" in\n")
 	for _, p := range places {
-		fmt.Fprintf(&b, "    %q) COMPREPLY=($(compgen -W %q -- \"$cur\")) ;;\n", p.path, texts(p.verbs, p.flags))
+		fmt.Fprintf(&b, "    %q) COMPREPLY=($(compgen -W %q -- \"$cur\")) ;;\n", p.path, joinWords(p.verbs, p.flags))
 	}
 	b.WriteString("  esac\n}\ncomplete -o default -F _grapevine grapevine\n")
 	_, err := io.WriteString(out, b.String())
@@ -137,7 +137,7 @@ _grapevine() {
 
 // writeZsh writes a function like that of writeBash that also shows the help of each
 // word.
-func writeZsh(out io.Writer, places []spot) error {
+func writeZsh(out io.Writer, places []position) error {
 	var b strings.Builder
 	b.WriteString(`#compdef grapevine
 _grapevine() {
@@ -189,7 +189,7 @@ func quoted(s string) string { return "'" + strings.ReplaceAll(s, "'", `'"'"'`) 
 
 // writeFish writes one line for each word, and a function that tests whether the cursor
 // is after the verbs that the word can follow.
-func writeFish(out io.Writer, places []spot) error {
+func writeFish(out io.Writer, places []position) error {
 	var b strings.Builder
 	b.WriteString("# fish completion of grapevine\nfunction __grapevine_at\n  set -l at ''\n  for word in (commandline -opc)[2..]\n    switch \"$at $word\"\n      case")
 	for _, p := range places[1:] {

@@ -37,7 +37,7 @@ with exit code 2. Secrets are never printed.
 func (v *configPrintVerb) Run(c *console, called *kong.Context) error {
 	cfg, wrong := v.Settings.load()
 	all := cfg.Settings()
-	if cfg.Data != "" && !previews(called) {
+	if cfg.Data != "" && !hasSettingFlags(called) {
 		record, err := node.ReadRecord(cfg.Data)
 		switch {
 		case record.Running:
@@ -63,7 +63,7 @@ func (v *configPrintVerb) Run(c *console, called *kong.Context) error {
 
 // hasSettingFlags reports whether the command line has settings to preview. It ignores the flags
 // that all commands use to find a node and its secret.
-func previews(called *kong.Context) bool {
+func hasSettingFlags(called *kong.Context) bool {
 	return slices.ContainsFunc(called.Path, func(p *kong.Path) bool {
 		return p.Flag != nil && slices.Contains(called.Selected().Flags, p.Flag) && p.Flag.Name != "data" && p.Flag.Name != "secret-file"
 	})

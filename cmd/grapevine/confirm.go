@@ -18,7 +18,7 @@ type destructive struct {
 
 // promptInput returns the reader for answers to prompts printed to errs, or nil if no user could
 // see and answer them.
-func answersOf(in *os.File, errs io.Writer) io.Reader {
+func promptInput(in *os.File, errs io.Writer) io.Reader {
 	if term.IsTerminal(int(in.Fd())) && isTerminal(errs) {
 		return in
 	}

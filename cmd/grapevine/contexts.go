@@ -112,7 +112,7 @@ const defaultAdmin = "http://127.0.0.1:7403"
 // resolveTarget returns the cluster to query. In order of precedence it uses --node, --context, the
 // current context and defaultNode. It does not read the contexts file if --node is given without
 // --context.
-func chosen(given target, context string) (target, error) {
+func resolveTarget(given target, context string) (target, error) {
 	if given.Node != "" && context == "" {
 		return given, nil
 	}
@@ -205,7 +205,7 @@ func (v *contextAddVerb) Run(c *console) error {
 	if all.Current == "" {
 		all.Current = v.Name
 	}
-	return c.keep(all, fmt.Sprintf("context %s is %s; %s is in use", v.Name, c.given.Node, all.Current))
+	return c.saveContexts(all, fmt.Sprintf("context %s is %s; %s is in use", v.Name, c.given.Node, all.Current))
 }
 
 type contextUseVerb struct {
@@ -229,7 +229,7 @@ func (v *contextUseVerb) Run(c *console) error {
 		return err
 	}
 	all.Current = v.Name
-	return c.keep(all, fmt.Sprintf("context %s, %s, is in use", v.Name, found.Node))
+	return c.saveContexts(all, fmt.Sprintf("context %s, %s, is in use", v.Name, found.Node))
 }
 
 type contextRemoveVerb struct {
@@ -255,11 +255,11 @@ func (v *contextRemoveVerb) Run(c *console) error {
 	if all.Current == v.Name {
 		all.Current = ""
 	}
-	return c.keep(all, "context "+v.Name+" is removed")
+	return c.saveContexts(all, "context "+v.Name+" is removed")
 }
 
 // saveContexts saves the contexts and prints what has changed.
-func (c *console) keep(all contexts, what string) error {
+func (c *console) saveContexts(all contexts, what string) error {
 	if err := all.save(); err != nil {
 		return err
 	}

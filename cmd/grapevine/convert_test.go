@@ -13,7 +13,7 @@ import (
 
 // Each file is a white image twice as wide as it is high, with a red upper left quarter and the
 // word Secret in its metadata. The rotated ones are stored sideways and have a colour profile.
-func TestPicturesOfPhonesComeOutUprightAndWithoutMetadata(t *testing.T) {
+func TestPhoneImagesAreRotatedUprightAndStrippedOfMetadata(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

@@ -27,7 +27,7 @@ func TestMoreClientsThanFileDescriptorsAreAllServed(t *testing.T) {
 		t.Fatal(err)
 	}
 	addr := startCommand(t, []string{"sh", limited}, "--posts-per-minute", "0").HTTP
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	me, err := client.New("http://"+addr).SignUp(ctx, newcomer())
 	if err != nil {

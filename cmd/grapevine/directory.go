@@ -19,17 +19,17 @@ import (
 
 // dataDirVerb is a verb that accepts --data to select a node. Every verb that embeds operator
 // implements it.
-type directed interface {
+type dataDirVerb interface {
 	// useDataDir points c at the node that --data selects, or fails.
-	direct(c *console, exactly bool) error
+	useDataDir(c *console, exactly bool) error
 	// onOneNode reports whether the result depends on which node is queried.
 	onOneNode() bool
 }
 
 // useDataDir applies --data for the selected verb.
-func direct(c *console, called *kong.Context) error {
-	if verb, ok := called.Selected().Target.Addr().Interface().(directed); ok {
-		return verb.direct(c, verb.onOneNode())
+func useDataDir(c *console, called *kong.Context) error {
+	if verb, ok := called.Selected().Target.Addr().Interface().(dataDirVerb); ok {
+		return verb.useDataDir(c, verb.onOneNode())
 	}
 	return nil
 }
@@ -39,7 +39,7 @@ func (operator) onOneNode() bool { return false }
 // useDataDir implements dataDirVerb. It finds the node through its record, unless --node or
 // --context names one. Either way, the node that responds must own the directory or, unless exactly
 // is set, be another member of the same cluster.
-func (o operator) direct(c *console, exactly bool) error {
+func (o operator) useDataDir(c *console, exactly bool) error {
 	if o.Data == "" {
 		return nil
 	}
@@ -53,18 +53,18 @@ func (o operator) direct(c *console, exactly bool) error {
 		return &hinted{fmt.Errorf("%s is not the data directory of a node", o.Data), "check the path, or " + withoutData}
 	}
 	if err != nil {
-		return unreadable(err)
+		return withDataDirAdvice(err)
 	}
 	record, err := node.ReadRecord(o.Data)
 	switch {
 	case c.named, errors.Is(err, fs.ErrNotExist): // the previous release writes no record, and may be at the usual address
 	case err != nil:
-		return unreadable(err)
+		return withDataDirAdvice(err)
 	case !record.Running:
 		return &hinted{fmt.Errorf("the node of %s is not running", o.Data), "start it; to use another node, " + withoutData}
 	default:
 		c.client = c.client.At(record.URL).With(client.WithAdmin(record.Admin))
-		c.asking += " --node " + record.URL
+		c.clusterFlags += " --node " + record.URL
 	}
 	return o.verify(c, string(id), exactly || !c.named)
 }
@@ -73,7 +73,7 @@ func (o operator) direct(c *console, exactly bool) error {
 const withoutData = "replace --data (or GRAPEVINE_DATA) with --node URL and --secret-file FILE"
 
 // withDataDirAdvice adds advice to an error from reading a data directory.
-func unreadable(err error) error {
+func withDataDirAdvice(err error) error {
 	return &hinted{err, "check the path and run this as the user that the node runs as, or " + withoutData}
 }
 
@@ -81,16 +81,16 @@ func unreadable(err error) error {
 // cluster as the node with this id.
 func (o operator) verify(c *console, id string, exactly bool) error {
 	const foreign = "belongs to another cluster"
-	ctx, cancel := context.WithTimeout(c.ctx, leastWait)
+	ctx, cancel := context.WithTimeout(c.ctx, minTimeout)
 	defer cancel()
-	members, err := o.perhaps(c).client.Members(ctx)
+	members, err := o.withOptionalToken(c).client.Members(ctx)
 	if client.StatusOf(err) == http.StatusUnauthorized && o == (operator{Data: o.Data}) { // it rejects the directory's secret
 		return o.mismatch(c, id, foreign)
 	}
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
-	c.learn(members)
+	c.cacheNames(members)
 	asked := selfOf(members)
 	if asked.ID == id {
 		return nil
@@ -99,7 +99,7 @@ func (o operator) verify(c *console, id string, exactly bool) error {
 		return o.mismatch(c, id, foreign)
 	}
 	if exactly {
-		return o.mismatch(c, id, "is "+c.called(asked.ID))
+		return o.mismatch(c, id, "is "+c.nameOf(asked.ID))
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (o operator) mismatch(c *console, id, what string) error {
 	if c.named {
 		do = "to use the directory's node, leave out --node and --context, and unset GRAPEVINE_NODE; to use the other one, replace --data with --secret-file FILE"
 	}
-	return &hinted{fmt.Errorf("%s belongs to node %s, but the node at %s %s", o.Data, c.called(id), c.client.Base(), what), do}
+	return &hinted{fmt.Errorf("%s belongs to node %s, but the node at %s %s", o.Data, c.nameOf(id), c.client.Base(), what), do}
 }
 
 // selfOf returns the member that answered.

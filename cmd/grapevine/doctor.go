@@ -38,13 +38,13 @@ usernames, but it does include node addresses, so review it before you share it.
 }
 
 func (v *doctorVerb) Run(c *console) error {
-	c, operates, err := v.within(c)
+	c, operates, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	x, err := examine(c, v.Timeout, operates)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	r := x.diagnose()
 	if v.Bundle != "" {
@@ -54,7 +54,7 @@ func (v *doctorVerb) Run(c *console) error {
 		r.Bundle = v.Bundle
 	}
 	for i := range r.Findings {
-		r.Findings[i].Do = c.here(r.Findings[i].Do, v.operator)
+		r.Findings[i].Do = c.adaptAdvice(r.Findings[i].Do, v.operator)
 	}
 	if c.json {
 		err = c.encode(r)
@@ -78,40 +78,40 @@ type examination struct {
 }
 
 func examine(c *console, wait time.Duration, operates bool) (examination, error) {
-	before, err := look(c, wait, operates)
+	before, err := fetchOverview(c, wait, operates)
 	if err != nil {
 		return examination{}, err
 	}
 	if isTerminal(c.err) {
-		fmt.Fprintf(c.err, "monitoring the nodes for %s\n", betweenLooks)
+		fmt.Fprintf(c.err, "monitoring the nodes for %s\n", sampleInterval)
 	}
-	if !pause(c.ctx, betweenLooks) {
+	if !pause(c.ctx, sampleInterval) {
 		return examination{}, c.ctx.Err()
 	}
-	x := examination{earlier: told(before, loadOf)}
-	if x.overview, err = look(c, wait, operates); err != nil {
+	x := examination{earlier: reportParts(before, loadOf)}
+	if x.overview, err = fetchOverview(c, wait, operates); err != nil {
 		return x, err
 	}
-	x.loads = told(x.overview, loadOf)
+	x.loads = reportParts(x.overview, loadOf)
 	if operates {
-		x.links = told(x.overview, linksOf)
+		x.links = reportParts(x.overview, linksOf)
 	}
 	return x, nil
 }
 
 // diagnosis is the output of doctor.
 type diagnosis struct {
-	Well     bool        `json:"well"`
-	Cluster  string      `json:"cluster"`
-	Findings []diagnosed `json:"findings"`
-	Checks   []string    `json:"checks"`        // checks that found nothing
-	Unlooked []string    `json:"not_looked_at"` // checks skipped without the operator token
-	Unseen   []string    `json:"not_seen"`      // nodes that were not checked because they do not respond
-	Bundle   string      `json:"bundle,omitempty"`
+	Well      bool           `json:"well"`
+	Cluster   string         `json:"cluster"`
+	Findings  []checkFinding `json:"findings"`
+	Checks    []string       `json:"checks"`        // checks that found nothing
+	Skipped   []string       `json:"not_looked_at"` // checks skipped without the operator token
+	Unchecked []string       `json:"not_seen"`      // nodes that were not checked because they do not respond
+	Bundle    string         `json:"bundle,omitempty"`
 }
 
 // checkFinding is a finding with the name of the check that produced it.
-type diagnosed struct {
+type checkFinding struct {
 	Check string `json:"check"`
 	client.Finding
 }
@@ -133,7 +133,7 @@ func checks() []check {
 		{"links", examination.missing, true},
 		{"versions", examination.versions, false},
 		{"configuration", examination.misconfigured, false},
-		{"settings", examination.uneven, true},
+		{"settings", examination.mismatchedSettings, true},
 		{"backlogs", examination.backlogs, false},
 		{"stability", examination.stuck, false},
 	}
@@ -141,36 +141,36 @@ func checks() []check {
 
 // diagnose runs all checks. It is pure.
 func (x examination) diagnose() diagnosis {
-	d := diagnosis{Cluster: x.overview.Ring.Cluster, Findings: []diagnosed{}, Checks: []string{}, Unlooked: []string{}, Unseen: []string{}}
+	d := diagnosis{Cluster: x.overview.Ring.Cluster, Findings: []checkFinding{}, Checks: []string{}, Skipped: []string{}, Unchecked: []string{}}
 	members := make([]client.Member, len(x.overview.Nodes))
 	for i, r := range x.overview.Nodes {
 		members[i] = r.Member
-		if health.Counts(r.Member) && r.Health == nil {
-			d.Unseen = append(d.Unseen, cmp.Or(r.Member.Name, short(r.Member.ID)))
+		if health.InRing(r.Member) && r.Health == nil {
+			d.Unchecked = append(d.Unchecked, cmp.Or(r.Member.Name, short(r.Member.ID)))
 		}
 	}
-	d.note("status", x.overview.Problems)
+	d.add("status", x.overview.Problems)
 	names := health.NamesOf(members)
 	for _, check := range checks() {
 		if check.measured && x.links == nil {
-			d.Unlooked = append(d.Unlooked, check.name)
+			d.Skipped = append(d.Skipped, check.name)
 			continue
 		}
 		found := check.look(x)
 		for i, f := range found {
 			found[i].What, found[i].Do = names.In(f.What), names.Short(f.Do)
 		}
-		d.note(check.name, found)
+		d.add(check.name, found)
 	}
 	d.Well = len(d.Findings) == 0
 	return d
 }
 
 // add records the result of a check.
-func (d *diagnosis) note(check string, found []client.Finding) {
+func (d *diagnosis) add(check string, found []client.Finding) {
 	for _, f := range found {
 		f.Severity = cmp.Or(f.Severity, client.HealthDegraded)
-		d.Findings = append(d.Findings, diagnosed{check, f})
+		d.Findings = append(d.Findings, checkFinding{check, f})
 	}
 	if len(found) == 0 {
 		d.Checks = append(d.Checks, check)
@@ -188,10 +188,10 @@ func (d diagnosis) print(c *console) {
 	for _, name := range d.Checks {
 		fmt.Fprintf(c.out, "%s %s\n", c.paint(green, "✓"), name)
 	}
-	for _, name := range d.Unlooked {
+	for _, name := range d.Skipped {
 		fmt.Fprintf(c.out, "- %s: not checked, needs the operator token: add --secret-file FILE or --data DIR, or set GRAPEVINE_TOKEN\n", name)
 	}
-	for _, name := range d.Unseen {
+	for _, name := range d.Unchecked {
 		fmt.Fprintf(c.out, "- node %s: not checked, because it does not answer\n", name)
 	}
 	switch {
@@ -207,23 +207,23 @@ func (d diagnosis) print(c *console) {
 
 // Thresholds of the checks.
 const (
-	littleFree   = 2 << 30         // bytes: below 256 MiB a node accepts no writes
-	betweenLooks = 3 * time.Second // long enough for two one-second syncs, whenever the first began
-	slowSync     = 0.1             // seconds
-	enoughSlow   = 2               // a single slow sync may be a fluke
-	slowShare    = 0.01            // fraction of all syncs
-	skewed       = 500.0           // milliseconds ahead of the median
-	refusedAhead = 60_000.0        // milliseconds: the limit of hybrid clocks (crdt/hlc)
-	farAway      = 250.0           // round-trip time in milliseconds
-	manyWaiting  = 10_000          // changes
-	manyUnacked  = 64 << 20        // bytes
-	muchLogged   = 1_000_000       // writes
-	young        = 5 * time.Minute // uptime up to which backlogs are normal
+	lowDiskSpace     = 2 << 30         // bytes: below 256 MiB a node accepts no writes
+	sampleInterval   = 3 * time.Second // long enough for two one-second syncs, whenever the first began
+	slowSync         = 0.1             // seconds
+	minSlowSyncs     = 2               // a single slow sync may be a fluke
+	slowShare        = 0.01            // fraction of all syncs
+	skewThreshold    = 500.0           // milliseconds ahead of the median
+	maxClockAhead    = 60_000.0        // milliseconds: the limit of hybrid clocks (crdt/hlc)
+	highRTT          = 250.0           // round-trip time in milliseconds
+	backlogThreshold = 10_000          // changes
+	unackedThreshold = 64 << 20        // bytes
+	logThreshold     = 1_000_000       // writes
+	warmUpTime       = 5 * time.Minute // uptime up to which backlogs are normal
 )
 
 func (x examination) fullDisks() (found []client.Finding) {
 	for _, a := range x.loads {
-		if free := a.said.Disk.FreeBytes; a.err == nil && free > 0 && free < littleFree {
+		if free := a.value.Disk.FreeBytes; a.err == nil && free > 0 && free < lowDiskSpace {
 			found = append(found, client.Finding{
 				What: fmt.Sprintf("node %s has %s of disk space left; below 256 MiB it rejects writes", short(a.member.ID), size(int64(free))),
 				Do:   "free space in the file system of its --data, move it to a larger disk, or add a node (`grapevine ring plan --add 100 --secret-file FILE`)",
@@ -238,15 +238,15 @@ func (x examination) fullDisks() (found []client.Finding) {
 func (x examination) slowDisks() (found []client.Finding) {
 	for _, a := range x.loads {
 		i := slices.IndexFunc(x.earlier, func(b answer[client.Load]) bool { return b.member.ID == a.member.ID && b.err == nil })
-		if a.err != nil || i < 0 || x.earlier[i].said.UptimeSeconds > a.said.UptimeSeconds {
+		if a.err != nil || i < 0 || x.earlier[i].value.UptimeSeconds > a.value.UptimeSeconds {
 			continue // it did not respond both times, or restarted in between
 		}
-		before := x.earlier[i].said
-		syncs := a.said.Disk.Syncs - before.Disk.Syncs
-		slow := syncs - quicker(slowSync, client.BucketsSince(before.Disk.Buckets, a.said.Disk.Buckets))
-		if slow >= enoughSlow && slow > slowShare*syncs {
+		before := x.earlier[i].value
+		syncs := a.value.Disk.Syncs - before.Disk.Syncs
+		slow := syncs - countUpTo(slowSync, client.BucketsSince(before.Disk.Buckets, a.value.Disk.Buckets))
+		if slow >= minSlowSyncs && slow > slowShare*syncs {
 			found = append(found, client.Finding{
-				What: fmt.Sprintf("node %s has slow disk syncs: %.0f of %.0f syncs in the last %.1f s took over %.0f ms", short(a.member.ID), slow, syncs, a.said.UptimeSeconds-before.UptimeSeconds, 1000*slowSync),
+				What: fmt.Sprintf("node %s has slow disk syncs: %.0f of %.0f syncs in the last %.1f s took over %.0f ms", short(a.member.ID), slow, syncs, a.value.UptimeSeconds-before.UptimeSeconds, 1000*slowSync),
 				Do:   "every write waits for a sync: put --data on a local SSD, and check for other programs using that disk with `iostat -x 1`",
 			})
 		}
@@ -256,7 +256,7 @@ func (x examination) slowDisks() (found []client.Finding) {
 
 // countUpTo returns the count of a cumulative histogram at its first bound of at least seconds, or
 // infinity if all bounds are lower.
-func quicker(seconds float64, buckets []client.Bucket) float64 {
+func countUpTo(seconds float64, buckets []client.Bucket) float64 {
 	i := slices.IndexFunc(buckets, func(b client.Bucket) bool { return b.Seconds >= seconds })
 	if i < 0 {
 		return math.Inf(1) // the histogram cannot tell which durations exceed seconds
@@ -268,15 +268,15 @@ func (x examination) clocks() (found []client.Finding) {
 	offsets := clocks(x.links)
 	for _, id := range slices.Sorted(maps.Keys(offsets)) {
 		offset := offsets[id]
-		if math.Abs(offset) < skewed {
+		if math.Abs(offset) < skewThreshold {
 			continue
 		}
 		way := "ahead of"
 		if offset < 0 {
 			way = "behind"
 		}
-		what := fmt.Sprintf("the clock of node %s is %s %s the others", short(id), apart(offset), way)
-		if math.Abs(offset) > refusedAhead {
+		what := fmt.Sprintf("the clock of node %s is %s %s the others", short(id), formatSkew(offset), way)
+		if math.Abs(offset) > maxClockAhead {
 			what += ", more than the 60 s that nodes tolerate: a newer change can lose to an older one"
 		}
 		found = append(found, client.Finding{What: what, Do: "synchronize the clock with `timedatectl set-ntp true` or chrony; check it with `chronyc tracking`"})
@@ -285,7 +285,7 @@ func (x examination) clocks() (found []client.Finding) {
 }
 
 // formatSkew formats the difference between two clocks.
-func apart(millis float64) string {
+func formatSkew(millis float64) string {
 	return time.Duration(math.Abs(millis) * float64(time.Millisecond)).Round(time.Millisecond).String()
 }
 
@@ -294,7 +294,7 @@ func (x examination) missing() (found []client.Finding) {
 	seen := reportsOf(x.overview)
 	for _, l := range r.Missing {
 		oneWay := slices.Contains(r.OneWay, l)
-		if seen.Apart(l.From, l.To) || !oneWay && l.From > l.To {
+		if seen.LinkBroken(l.From, l.To) || !oneWay && l.From > l.To {
 			continue // reported by status, or for the opposite direction
 		}
 		what := fmt.Sprintf("nodes %s and %s cannot reach each other on the data streams: %s", short(l.From), short(l.To), l.Error)
@@ -304,7 +304,7 @@ func (x examination) missing() (found []client.Finding) {
 		found = append(found, client.Finding{What: what, Do: fmt.Sprintf("allow TCP from %s to the --p2p address of %s, and check that --advertise of %s is a host that %s can reach", short(l.From), short(l.To), short(l.To), short(l.From))})
 	}
 	for _, l := range r.Links {
-		if l.Works && l.RTT > farAway && l.From < l.To {
+		if l.Works && l.RTT > highRTT && l.From < l.To {
 			found = append(found, client.Finding{
 				What: fmt.Sprintf("a round trip between nodes %s and %s takes %.0f ms", short(l.From), short(l.To), l.RTT),
 				Do:   "writes wait for it: place the nodes closer together, or check what is loading the link; `grapevine rtt --watch --secret-file FILE` shows all links",
@@ -316,7 +316,7 @@ func (x examination) missing() (found []client.Finding) {
 
 // answering returns the reports of the members of the ring that answer.
 func (x examination) answering() []client.NodeReport {
-	return slices.DeleteFunc(slices.Clone(x.overview.Nodes), func(r client.NodeReport) bool { return r.Health == nil || !health.Counts(r.Member) })
+	return slices.DeleteFunc(slices.Clone(x.overview.Nodes), func(r client.NodeReport) bool { return r.Health == nil || !health.InRing(r.Member) })
 }
 
 // grouped returns the short ids of the nodes by value.
@@ -389,17 +389,17 @@ func (x examination) backlogs() (found []client.Finding) {
 		found = append(found, client.Finding{What: fmt.Sprintf("node %s: "+format, short(a.member.ID), v), Do: do})
 	}
 	for _, a := range x.loads {
-		w := a.said.Waiting
-		if a.err != nil || a.said.UptimeSeconds < young.Seconds() {
+		w := a.value.Waiting
+		if a.err != nil || a.value.UptimeSeconds < warmUpTime.Seconds() {
 			continue
 		}
-		if w.Fanout > manyWaiting {
+		if w.Fanout > backlogThreshold {
 			add(a, "%.0f changes are waiting for fan-out: timelines are delayed", w.Fanout, "use `grapevine top` to find the heavy writers and check whether CPU or disk is saturated; adding a node spreads the load")
 		}
-		if w.Search > manyWaiting {
+		if w.Search > backlogThreshold {
 			add(a, "%.0f changes are not in the search index yet", w.Search, "it catches up when the write load drops (see `grapevine top`); if it does not, check the node's log")
 		}
-		if w.Unacknowledged > manyUnacked {
+		if w.Unacknowledged > unackedThreshold {
 			add(a, "%s of writes are waiting for another owner", size(int64(w.Unacknowledged)), "an owner is slow or hard to reach: see `grapevine rtt --secret-file FILE`, and the disks above")
 		}
 	}
@@ -416,7 +416,7 @@ func (x examination) stuck() (found []client.Finding) {
 			switch {
 			case w.Alive:
 				alive = append(alive, short(w.Node))
-			case !seen.IsSilent(w.Node) && !seen.Apart(v.Member.ID, w.Node): // else status reports it
+			case !seen.IsSilent(w.Node) && !seen.LinkBroken(v.Member.ID, w.Node): // else status reports it
 				dead = append(dead, short(w.Node))
 			}
 		}
@@ -426,7 +426,7 @@ func (x examination) stuck() (found []client.Finding) {
 				What: fmt.Sprintf("node %s keeps %s and %s for %s, down", name, count(int(s.LogEntries), "log entry"), count(int(s.Marks), "tombstone"), strings.Join(dead, ", ")),
 				Do:   fmt.Sprintf("start it; if it will never return, `grapevine forget %s --secret-file FILE`", dead[0]),
 			})
-		case len(alive) > 0 && s.LogEntries > muchLogged:
+		case len(alive) > 0 && s.LogEntries > logThreshold:
 			found = append(found, client.Finding{
 				What: fmt.Sprintf("node %s keeps %d log entries for %s, which is alive", name, s.LogEntries, strings.Join(alive, ", ")),
 				Do:   "it is not confirming its writes: check its log, and check the link to it with `grapevine rtt --secret-file FILE`",
@@ -438,10 +438,10 @@ func (x examination) stuck() (found []client.Finding) {
 
 // sharedSetting is a setting that all nodes should have in common, with the consequence if only
 // some have it.
-type unevenness struct{ setting, comes string }
+type sharedSetting struct{ setting, consequence string }
 
-func unevennesses() []unevenness {
-	return []unevenness{
+func sharedSettings() []sharedSetting {
+	return []sharedSetting{
 		{"admin", "the others expose cluster operations on their public API"},
 		{"tls-cert", "passwords and tokens go to the others in clear text"},
 		{"s3", "S3 clients cannot use the others"},
@@ -457,8 +457,8 @@ func unevennesses() []unevenness {
 
 // mismatchedSettings finds settings that only some nodes have. It ignores nodes that do not report
 // their settings.
-func (x examination) uneven() (found []client.Finding) {
-	for _, u := range unevennesses() {
+func (x examination) mismatchedSettings() (found []client.Finding) {
+	for _, u := range sharedSettings() {
 		var with, without []string
 		for _, r := range x.overview.Nodes {
 			switch {
@@ -471,7 +471,7 @@ func (x examination) uneven() (found []client.Finding) {
 		}
 		if len(with) > 0 && len(without) > 0 {
 			found = append(found, client.Finding{
-				What: fmt.Sprintf("--%s is set on %s and not on %s: %s", u.setting, strings.Join(with, ", "), strings.Join(without, ", "), u.comes),
+				What: fmt.Sprintf("--%s is set on %s and not on %s: %s", u.setting, strings.Join(with, ", "), strings.Join(without, ", "), u.consequence),
 				Do:   "set it on all nodes or none, restarting one at a time; `grapevine config print` with a node's flags shows where each setting comes from",
 			})
 		}

@@ -36,14 +36,14 @@ that account can see; with no token, only public data.`
 }
 
 func (v *explainVerb) Run(c *console) error {
-	c, _, err := v.within(c)
+	c, _, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	return v.run(c, func(c *console) error {
 		e, err := c.client.Explain(c.ctx, v.ID)
 		if err != nil {
-			return c.asked(err)
+			return c.withAdvice(err)
 		}
 		if c.json {
 			return c.encode(e)
@@ -59,10 +59,10 @@ func printExplanation(c *console, e client.Explanation) {
 		fmt.Fprintf(c.out, "- %s\n", v)
 	}
 	for _, p := range e.Places {
-		fmt.Fprintf(c.out, "\nPartition %d, led by %s:\n\n", p.Partition, orDash(c.called(p.Leader)))
+		fmt.Fprintf(c.out, "\nPartition %d, led by %s:\n\n", p.Partition, orDash(c.nameOf(p.Leader)))
 		t := head("node", "role", "alive", "answers", "caught up", "writes seen", "id")
 		for _, h := range p.Holders {
-			t.add(c.called(h.Node), h.Role, yes(h.Alive), yes(h.Answers), yes(h.CaughtUp), h.Writes, h.Node)
+			t.add(c.nameOf(h.Node), h.Role, yes(h.Alive), yes(h.Answers), yes(h.CaughtUp), h.Writes, h.Node)
 		}
 		c.table(t)
 	}
@@ -82,8 +82,8 @@ func printExplanation(c *console, e client.Explanation) {
 			if w.Time.Unix() > 0 {
 				time = w.Time.Format("2006-01-02T15:04:05.000Z")
 			}
-			t.add(w.What, w.Outcome, time, w.Dot, orDash(c.called(e.Replicas[replica])), w.Bytes, orDash(w.Digest),
-				orDash(c.allCalled(w.Has)), orDash(c.allCalled(w.Ended)), orDash(c.allCalled(w.Lacks)), w.Why)
+			t.add(w.What, w.Outcome, time, w.Dot, orDash(c.nameOf(e.Replicas[replica])), w.Bytes, orDash(w.Digest),
+				orDash(c.namesOf(w.Has)), orDash(c.namesOf(w.Ended)), orDash(c.namesOf(w.Lacks)), w.Why)
 		}
 		c.table(t)
 	}

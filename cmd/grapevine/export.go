@@ -47,7 +47,7 @@ func (v *exportVerb) Run(c *console) error {
 	}
 	ring, err := api.Ring(c.ctx)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	plan.Cluster, plan.Partitions = ring.Cluster, ring.Partitions
 	folder, err := dump.Open(v.Dir, plan)

@@ -26,7 +26,7 @@ The nodes compute the figures in the background. The first run can take a while 
 }
 
 // recountDelay is the delay before nodes that are still counting are queried again.
-const recount = time.Second
+const recountDelay = time.Second
 
 func (v *insightsVerb) Run(c *console) error {
 	api, err := v.client(c)
@@ -34,9 +34,9 @@ func (v *insightsVerb) Run(c *console) error {
 		return err
 	}
 	var all client.Insights
-	for began := time.Now(); ; time.Sleep(recount) {
+	for began := time.Now(); ; time.Sleep(recountDelay) {
 		if all, err = api.Insights(c.ctx, v.By); err != nil {
-			return c.asked(err)
+			return c.withAdvice(err)
 		}
 		if all.Coverage.Answered >= all.Coverage.Asked || time.Since(began) > v.Wait {
 			break

@@ -19,10 +19,10 @@ func loadAt(id string, uptime, requests, writes float64) answer[client.Load] {
 	l := client.Load{Node: id, UptimeSeconds: uptime, Writes: writes}
 	l.Requests = client.Requests{Served: requests, Buckets: []client.Bucket{{Seconds: 0.01, Count: requests}}}
 	l.Hot = client.Hot{Partitions: []client.HotPartition{{Partition: 7, Writes: 3}}, Keys: []client.HotKey{{Kind: "post", Owner: "x", Partition: 7, Writes: 2, Over: 1}}}
-	return answer[client.Load]{member: client.Member{ID: id}, said: l}
+	return answer[client.Load]{member: client.Member{ID: id}, value: l}
 }
 
-func TestTopMakesRatesOfTwoLooksAndSumsWhatIsHot(t *testing.T) {
+func TestTopComputesRatesFromTwoSamplesAndSumsHotSpots(t *testing.T) {
 	t.Parallel()
 	before := []answer[client.Load]{loadAt("node-a", 10, 100, 50), loadAt("node-b", 10, 0, 0), loadAt("node-c", 900, 5000, 0)}
 	now := []answer[client.Load]{loadAt("node-a", 12, 120, 56), loadAt("node-b", 12, 40, 0), loadAt("node-c", 1, 3, 0), {member: client.Member{ID: "node-d"}, err: errors.New("refused")}}
@@ -55,7 +55,7 @@ func TestTopKeepsItsColumnsNarrowWhenANodeDoesNotAnswer(t *testing.T) {
 }
 
 // healthyLinks returns the measurements of three nodes with healthy links and clocks.
-func meshed() []answer[client.Links] {
+func healthyLinks() []answer[client.Links] {
 	ids := []string{"node-a", "node-b", "node-c"}
 	var out []answer[client.Links]
 	for _, from := range ids {
@@ -65,18 +65,18 @@ func meshed() []answer[client.Links] {
 				l.Links = append(l.Links, client.Link{To: to, Alive: true, Answers: true, RTTMillis: 1})
 			}
 		}
-		out = append(out, answer[client.Links]{member: client.Member{ID: from}, said: l})
+		out = append(out, answer[client.Links]{member: client.Member{ID: from}, value: l})
 	}
 	return out
 }
 
-func TestALinkThatWorksOneWayIsTold(t *testing.T) {
+func TestOneWayLinkIsReported(t *testing.T) {
 	t.Parallel()
-	all := meshed()
+	all := healthyLinks()
 	if r := matrix(all); len(r.Links) != 6 || len(r.Missing)+len(r.OneWay)+len(r.Silent) != 0 {
 		t.Fatalf("%+v", r)
 	}
-	all[0].said.Links[0] = client.Link{To: "node-b", Error: "timed out"}
+	all[0].value.Links[0] = client.Link{To: "node-b", Error: "timed out"}
 	r := matrix(all)
 	if len(r.OneWay) != 1 || r.OneWay[0].From != "node-a" || r.OneWay[0].To != "node-b" {
 		t.Errorf("%+v", r)
@@ -86,7 +86,7 @@ func TestALinkThatWorksOneWayIsTold(t *testing.T) {
 	if !strings.Contains(out.String(), "NO") || !strings.Contains(out.String(), "the reverse direction works") {
 		t.Errorf("%s", out.String())
 	}
-	all[1].said.Links[0] = client.Link{To: "node-a", Error: "timed out"}
+	all[1].value.Links[0] = client.Link{To: "node-a", Error: "timed out"}
 	if r := matrix(all); len(r.Missing) != 2 || len(r.OneWay) != 0 {
 		t.Errorf("cut both ways: %+v", r)
 	}
@@ -94,13 +94,13 @@ func TestALinkThatWorksOneWayIsTold(t *testing.T) {
 
 // skew sets the clock of node-c ahead of the others.
 func skew(all []answer[client.Links], millis float64) {
-	all[0].said.Links[1].OffsetMillis, all[1].said.Links[1].OffsetMillis = millis, millis
-	all[2].said.Links[0].OffsetMillis, all[2].said.Links[1].OffsetMillis = -millis, -millis
+	all[0].value.Links[1].OffsetMillis, all[1].value.Links[1].OffsetMillis = millis, millis
+	all[2].value.Links[0].OffsetMillis, all[2].value.Links[1].OffsetMillis = -millis, -millis
 }
 
-func TestOneOddClockIsToldFromTheOthers(t *testing.T) {
+func TestSingleSkewedClockIsIdentified(t *testing.T) {
 	t.Parallel()
-	all := meshed()
+	all := healthyLinks()
 	skew(all, 3000)
 	if got := clocks(all); got["node-a"] != 0 || got["node-b"] != 0 || got["node-c"] != 3000 {
 		t.Errorf("%v", got)
@@ -128,7 +128,7 @@ func cluster(n int) client.Overview {
 	return o
 }
 
-func TestStatusShowsEveryNodeWithItsShareAndWhetherItIsPresent(t *testing.T) {
+func TestStatusShowsShareAndLivenessOfEveryNode(t *testing.T) {
 	t.Parallel()
 	o := cluster(3)
 	o.Nodes[2].Health, o.Nodes[2].Error = nil, "it is busy"
@@ -141,24 +141,24 @@ func TestStatusShowsEveryNodeWithItsShareAndWhetherItIsPresent(t *testing.T) {
 	}
 }
 
-func TestDoctorFindsWhatWearsOnACluster(t *testing.T) {
+func TestDoctorFindsDegradedConditions(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		harm        func(*examination)
 		check, want string
 	}{
-		"a disk is nearly full": {func(x *examination) { x.loads[0].said.Disk.FreeBytes = 1 << 30 },
+		"a disk is nearly full": {func(x *examination) { x.loads[0].value.Disk.FreeBytes = 1 << 30 },
 			"disks: space", "node node-a has 1.0 GiB of disk space left"},
 		"a disk is slow": {func(x *examination) {
-			x.earlier[1].said.Disk, x.loads[1].said.Disk = synced(90_000, 0), synced(90_002, 3)
+			x.earlier[1].value.Disk, x.loads[1].value.Disk = synced(90_000, 0), synced(90_002, 3)
 		}, "disks: speed", "node node-b has slow disk syncs: 3 of 5 syncs in the last 2.0 s took over 100 ms"},
 		"a clock is ahead": {func(x *examination) { skew(x.links, 3000) },
 			"clocks", "the clock of node node-c is 3s ahead of the others"},
 		"a clock is far behind": {func(x *examination) { skew(x.links, -90_000) },
 			"clocks", "1m30s behind the others, more than the 60 s"},
-		"a link works one way": {func(x *examination) { x.links[0].said.Links[0] = client.Link{To: "node-b", Error: "timed out"} },
+		"a link works one way": {func(x *examination) { x.links[0].value.Links[0] = client.Link{To: "node-b", Error: "timed out"} },
 			"links", "the link between node-a and node-b works one way only"},
-		"a link is slow": {func(x *examination) { x.links[0].said.Links[0].RTTMillis = 400 },
+		"a link is slow": {func(x *examination) { x.links[0].value.Links[0].RTTMillis = 400 },
 			"links", "a round trip between nodes node-a and node-b takes 400 ms"},
 		"builds differ": {func(x *examination) { x.overview.Nodes[2].Health.Version = "v2" },
 			"versions", "v2 (formats: none numbered) on node-c"},
@@ -175,7 +175,7 @@ func TestDoctorFindsWhatWearsOnACluster(t *testing.T) {
 			x.overview.Nodes[1].Settings = &client.NodeSettings{Common: []string{"drain-seconds"}}
 		}, "settings", "--tls-cert is set on node-a and not on node-b"},
 		"consequences are late": {func(x *examination) {
-			x.loads[0].said.UptimeSeconds, x.loads[0].said.Waiting.Fanout = 9999, 20_000
+			x.loads[0].value.UptimeSeconds, x.loads[0].value.Waiting.Fanout = 9999, 20_000
 		}, "backlogs", "node node-a: 20000 changes are waiting"},
 		"confirmations do not come": {func(x *examination) {
 			x.overview.Nodes[0].Health.Stability = client.Stability{LogEntries: 2_000_000, WaitsFor: []client.WaitsFor{{Node: "node-b", Alive: true}}}
@@ -191,7 +191,7 @@ func TestDoctorFindsWhatWearsOnACluster(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			x := examination{overview: cluster(3), links: meshed(), earlier: loadsAt(1), loads: loadsAt(3)}
+			x := examination{overview: cluster(3), links: healthyLinks(), earlier: loadsAt(1), loads: loadsAt(3)}
 			if d := x.diagnose(); !d.Well || len(d.Checks) != 1+len(checks()) {
 				t.Fatalf("a healthy cluster: %+v", d)
 			}
@@ -214,7 +214,7 @@ func synced(quick, slow float64) client.Disk {
 	return client.Disk{Syncs: quick + slow, FreeBytes: 1 << 40, Buckets: []client.Bucket{{Seconds: 0.1, Count: quick}, {Seconds: 0.4, Count: quick + slow}}}
 }
 
-func TestADiskIsJudgedByWhatItSyncedBetweenTheTwoLooksAlone(t *testing.T) {
+func TestDiskCheckUsesOnlySyncsBetweenSamples(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		before, now client.Disk
@@ -230,21 +230,21 @@ func TestADiskIsJudgedByWhatItSyncedBetweenTheTwoLooksAlone(t *testing.T) {
 		"the node was started meanwhile": {synced(10, 5), synced(10, 50), 900, false},
 	} {
 		x := examination{earlier: loadsAt(c.since), loads: loadsAt(3)}
-		x.earlier[1].said.Disk, x.loads[1].said.Disk = c.before, c.now
+		x.earlier[1].value.Disk, x.loads[1].value.Disk = c.before, c.now
 		if found := x.slowDisks(); (len(found) > 0) != c.slow {
 			t.Errorf("%s: %v", name, found)
 		}
 	}
 }
 
-func TestTheDoctorKnowsWhatComesOfEverySettingThatNodesShouldHaveInCommon(t *testing.T) {
+func TestDoctorExplainsEverySharedSetting(t *testing.T) {
 	t.Parallel()
 	all := config.Config{
 		Admin: "x", S3: "x", TLSCert: "x", TrustedProxies: []string{"x"}, SignUpsPerMinute: 1, WebhookAllowPrivate: true, LinkPreviews: true,
 		DrainSeconds: 1, OTLPEndpoint: "x", UnsafeFaults: true,
 	}.Common()
 	var known []string
-	for _, u := range unevennesses() {
+	for _, u := range sharedSettings() {
 		known = append(known, u.setting)
 	}
 	slices.Sort(all)
@@ -254,15 +254,15 @@ func TestTheDoctorKnowsWhatComesOfEverySettingThatNodesShouldHaveInCommon(t *tes
 	}
 }
 
-func TestTheBundleDoesNotTellWhoseTheHotKeysAre(t *testing.T) {
+func TestBundleRedactsOwnersOfHotKeys(t *testing.T) {
 	t.Parallel()
-	l := loadAt("node-a", 1, 0, 0).said
+	l := loadAt("node-a", 1, 0, 0).value
 	if got := redacted(l); got.Hot.Keys[0].Owner != "" || got.Hot.Keys[0].Writes != 2 || l.Hot.Keys[0].Owner != "x" {
 		t.Errorf("%+v", got.Hot)
 	}
 }
 
-func TestEveryVerbShowsAnExampleOfItself(t *testing.T) {
+func TestEveryVerbHasAnExample(t *testing.T) {
 	t.Parallel()
 	for _, verb := range []string{
 		"node", "status", "top", "doctor", "peers", "rtt", "ring show", "ring plan", "partitions", "locate", "explain",
@@ -273,7 +273,7 @@ func TestEveryVerbShowsAnExampleOfItself(t *testing.T) {
 		code := run(append(strings.Fields(verb), "--help"), &out, &out)
 		// kong rewraps lines that are not indented.
 		name, _, _ := strings.Cut(verb, " ")
-		if code != exitFine || !regexp.MustCompile(`(?m)^    .*grapevine `+name).MatchString(out.String()) {
+		if code != exitOK || !regexp.MustCompile(`(?m)^    .*grapevine `+name).MatchString(out.String()) {
 			t.Errorf("%s: %d\n%s", verb, code, out.String())
 		}
 	}

@@ -37,13 +37,13 @@ func (queuesVerb) Help() string {
 }
 
 func (v *queuesVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	page, err := c.client.Queues(c.ctx)
 	if err != nil {
-		return jobAsked(c, err)
+		return withJobAdvice(c, err)
 	}
 	t := head("queue", "waiting", "leased", "done", "dead", "oldest", "paused")
 	for _, q := range page.Items {
@@ -68,7 +68,7 @@ func (listJobsVerb) Help() string {
 }
 
 func (v *listJobsVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (v *listJobsVerb) Run(c *console) error {
 		cut.Limit = min(v.Limit-len(all), social.MaxPage)
 		page, err := c.client.Jobs(c.ctx, v.Queue, v.State, cut)
 		if err != nil {
-			return jobAsked(c, err)
+			return withJobAdvice(c, err)
 		}
 		all = append(all, page.Items...)
 		if cut.Cursor = page.Next; cut.Cursor == "" {
@@ -114,13 +114,13 @@ func (showJobVerb) Help() string {
 }
 
 func (v *showJobVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	j, err := c.client.GetJob(c.ctx, v.ID)
 	if err != nil {
-		return jobAsked(c, err)
+		return withJobAdvice(c, err)
 	}
 	return c.encode(j)
 }
@@ -143,20 +143,20 @@ func (v *retryJobVerb) Run(c *console) error {
 	if (v.ID == "") == (v.AllDead == "") {
 		return usage{errors.New("specify either a job id, or a queue with --all-dead QUEUE")}
 	}
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	if v.AllDead != "" {
 		n, err := c.client.RetryDeadJobs(c.ctx, v.AllDead)
 		if err != nil {
-			return askedOf(c, err)
+			return withAccountAdvice(c, err)
 		}
 		return c.say(client.RetriedJobs{Retried: n}, fmt.Sprint("dead jobs retried: ", n))
 	}
 	j, err := c.client.RetryJob(c.ctx, v.ID)
 	if err != nil {
-		return jobAsked(c, err)
+		return withJobAdvice(c, err)
 	}
 	return c.say(j, "the next free worker gets it")
 }
@@ -175,7 +175,7 @@ func (deleteJobVerb) Help() string {
 }
 
 func (v *deleteJobVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (v *deleteJobVerb) Run(c *console) error {
 		return err
 	}
 	if err := c.client.DeleteJob(c.ctx, v.ID); err != nil {
-		return jobAsked(c, err)
+		return withJobAdvice(c, err)
 	}
 	return c.say(map[string]string{"deleted": v.ID}, "job deleted")
 }
@@ -206,12 +206,12 @@ func (pauseVerb) Help() string {
 }
 
 func (v *pauseVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	if err := c.client.PauseQueue(c.ctx, v.Queue); err != nil {
-		return askedOf(c, err)
+		return withAccountAdvice(c, err)
 	}
 	return c.say(map[string]string{"paused": v.Queue}, "workers get no jobs until `grapevine jobs resume "+v.Queue+"`")
 }
@@ -228,21 +228,21 @@ func (resumeVerb) Help() string {
 }
 
 func (v *resumeVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	if err := c.client.ResumeQueue(c.ctx, v.Queue); err != nil {
-		return askedOf(c, err)
+		return withAccountAdvice(c, err)
 	}
 	return c.say(map[string]string{"resumed": v.Queue}, "workers get jobs again")
 }
 
 // withJobAdvice adds advice to the error of a request about jobs.
-func jobAsked(c *console, err error) error {
+func withJobAdvice(c *console, err error) error {
 	var p *client.Problem
 	if errors.As(err, &p) && p.Status == http.StatusNotFound {
 		return &hinted{err, "see the ids with `grapevine jobs list QUEUE`"}
 	}
-	return askedOf(c, err)
+	return withAccountAdvice(c, err)
 }

@@ -30,13 +30,13 @@ func (keysVerb) Help() string {
 }
 
 func (v *keysVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	page, err := c.client.AccessKeys(c.ctx)
 	if err != nil {
-		return keyAsked(c, err)
+		return withKeyAdvice(c, err)
 	}
 	t := head("access key", "since", "description")
 	for _, k := range page.Items {
@@ -59,13 +59,13 @@ func (createKeyVerb) Help() string {
 }
 
 func (v *createKeyVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	k, err := c.client.CreateAccessKey(c.ctx, client.NewAccessKey{Description: v.Description})
 	if err != nil {
-		return keyAsked(c, err)
+		return withKeyAdvice(c, err)
 	}
 	if c.json {
 		return c.encode(k)
@@ -88,7 +88,7 @@ func (revokeKeyVerb) Help() string {
 }
 
 func (v *revokeKeyVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
@@ -96,16 +96,16 @@ func (v *revokeKeyVerb) Run(c *console) error {
 		return err
 	}
 	if err := c.client.RevokeAccessKey(c.ctx, v.AccessKey); err != nil {
-		return keyAsked(c, err)
+		return withKeyAdvice(c, err)
 	}
 	return c.say(map[string]string{"revoked": v.AccessKey}, "key revoked")
 }
 
 // withKeyAdvice adds advice to the error of a request about access keys.
-func keyAsked(c *console, err error) error {
+func withKeyAdvice(c *console, err error) error {
 	var p *client.Problem
 	if errors.As(err, &p) && (p.Status == http.StatusNotFound || p.Status == http.StatusConflict) {
 		return &hinted{err, "see the access keys with `grapevine keys`"}
 	}
-	return askedOf(c, err)
+	return withAccountAdvice(c, err)
 }

@@ -43,9 +43,9 @@ func (v *leaveVerb) Run(c *console) error {
 	}
 	members, err := asked.Members(c.ctx)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
-	c.learn(members)
+	c.cacheNames(members)
 	if v.Data == "" && c.given.Node == "" && c.client.Base() != defaultNode {
 		return &hinted{errors.New("a context identifies a cluster, not which of its nodes should leave"), "specify the node with --data DIR or --node URL; `grapevine peers` lists them"}
 	}
@@ -54,12 +54,12 @@ func (v *leaveVerb) Run(c *console) error {
 	}
 	d, err := asked.Leave(c.ctx)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	if !v.NoWait {
 		ctx, cancel := context.WithTimeout(c.ctx, v.Timeout)
 		defer cancel()
-		w := departing{c: c, node: d.Node, clients: clientsOf(asked, members), names: health.NamesOf(members), grace: endedGrace}
+		w := leaveWatcher{c: c, node: d.Node, clients: clientsOf(asked, members), names: health.NamesOf(members), grace: exitGrace}
 		if err := w.wait(ctx); err != nil {
 			return err
 		}
@@ -69,9 +69,9 @@ func (v *leaveVerb) Run(c *console) error {
 		return c.encode(d)
 	}
 	if v.NoWait {
-		fmt.Fprintf(c.out, "node %s is leaving; `grapevine status` shows its progress\n", c.called(d.Node))
+		fmt.Fprintf(c.out, "node %s is leaving; `grapevine status` shows its progress\n", c.nameOf(d.Node))
 	} else {
-		fmt.Fprintf(c.out, "node %s has left\n", c.called(d.Node))
+		fmt.Fprintf(c.out, "node %s has left\n", c.nameOf(d.Node))
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func nameAndID(m client.Member) string {
 
 // leaveWatcher watches a leaving node: through its own API while it runs, and through the other
 // nodes once it has exited.
-type departing struct {
+type leaveWatcher struct {
 	c       *console
 	node    string
 	clients []*client.Client // the leaving node's client comes first
@@ -97,7 +97,7 @@ type departing struct {
 }
 
 // exitGrace is ample time for a membership change to spread.
-const endedGrace = 10 * time.Second
+const exitGrace = 10 * time.Second
 
 // clientsOf returns clients for all members, the queried node first.
 func clientsOf(asked *client.Client, members []client.Member) []*client.Client {
@@ -110,11 +110,11 @@ func clientsOf(asked *client.Client, members []client.Member) []*client.Client {
 	return out
 }
 
-func (d *departing) wait(ctx context.Context) error {
+func (d *leaveWatcher) wait(ctx context.Context) error {
 	poll := time.NewTicker(pollEvery)
 	defer poll.Stop()
 	for {
-		gone, err := d.look(ctx)
+		gone, err := d.check(ctx)
 		if gone || err != nil {
 			return err
 		}
@@ -122,7 +122,7 @@ func (d *departing) wait(ctx context.Context) error {
 		case <-poll.C:
 		case <-ctx.Done():
 			return &hinted{
-				fmt.Errorf("node %s has not left yet: %w", d.c.called(d.node), ctx.Err()),
+				fmt.Errorf("node %s has not left yet: %w", d.c.nameOf(d.node), ctx.Err()),
 				"it continues in the background; `grapevine status` shows its progress and what it is waiting for",
 			}
 		}
@@ -130,12 +130,12 @@ func (d *departing) wait(ctx context.Context) error {
 }
 
 // check prints the node's progress, and reports whether it has exited and left the ring.
-func (d *departing) look(ctx context.Context) (gone bool, err error) {
+func (d *leaveWatcher) check(ctx context.Context) (gone bool, err error) {
 	h, err := d.clients[0].Health(ctx)
 	switch {
 	case err == nil && h.Node == d.node:
 		d.ended = time.Time{}
-		d.say(d.progress(h))
+		d.printProgress(d.progress(h))
 		return false, nil
 	case ctx.Err() != nil || client.StatusOf(err) != 0:
 		return false, nil // timed out, or the node is busy or shutting down
@@ -151,19 +151,19 @@ func (d *departing) look(ctx context.Context) (gone bool, err error) {
 		return false, nil
 	case state == "":
 		return false, &hinted{
-			fmt.Errorf("node %s has stopped, and no other node is reachable from here", d.c.called(d.node)),
+			fmt.Errorf("node %s has stopped, and no other node is reachable from here", d.c.nameOf(d.node)),
 			"run `grapevine ring --node URL` against another node to check that it has left the ring",
 		}
 	}
 	return false, &hinted{
-		fmt.Errorf("node %s has stopped, but is still %s in the ring", d.c.called(d.node), state),
-		"start it again to finish leaving; if its disk is lost, use `grapevine forget " + d.c.called(d.node) + " --secret-file FILE`",
+		fmt.Errorf("node %s has stopped, but is still %s in the ring", d.c.nameOf(d.node), state),
+		"start it again to finish leaving; if its disk is lost, use `grapevine forget " + d.c.nameOf(d.node) + " --secret-file FILE`",
 	}
 }
 
 // askOthers returns the node's state in the ring according to the first other node that
 // answers: "gone" if it is not in the ring, "" if no node answers.
-func (d *departing) askOthers(ctx context.Context) string {
+func (d *leaveWatcher) askOthers(ctx context.Context) string {
 	for _, other := range d.clients[1:] {
 		ring, err := other.Ring(ctx)
 		if err != nil {
@@ -180,7 +180,7 @@ func (d *departing) askOthers(ctx context.Context) string {
 }
 
 // printProgress prints the progress if it has changed.
-func (d *departing) say(text string) {
+func (d *leaveWatcher) printProgress(text string) {
 	if text != d.said {
 		fmt.Fprintln(d.c.err, text)
 		d.said = text
@@ -188,13 +188,13 @@ func (d *departing) say(text string) {
 }
 
 // progress describes how far the leaving node has got, and what it is waiting for.
-func (d *departing) progress(h client.Health) string {
+func (d *leaveWatcher) progress(h client.Health) string {
 	switch h.RingState {
 	case "leaving":
 		text := fmt.Sprintf("leaving: the other nodes are copying %s", count(h.Partitions.Owned, "partition"))
 		for _, p := range h.Problems {
-			if strings.Contains(p.What, health.HoldsUp) {
-				text += "\n- " + d.names.In(p.What) + "\n  To do: " + d.c.here(d.names.Short(p.Do), operator{})
+			if strings.Contains(p.What, health.BlocksLeave) {
+				text += "\n- " + d.names.In(p.What) + "\n  To do: " + d.c.adaptAdvice(d.names.Short(p.Do), operator{})
 			}
 		}
 		return text
@@ -229,7 +229,7 @@ func (v *forgetVerb) Run(c *console) error {
 	c.client = asked // the operator may see more node names
 	members, err := asked.Members(c.ctx)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	target := v.Member
 	for _, m := range members {
@@ -248,11 +248,11 @@ func (v *forgetVerb) Run(c *console) error {
 		return &hinted{err, "remove a running node with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`; a node that has just stopped is marked dead within seconds"}
 	}
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	if c.json {
 		return c.encode(d)
 	}
-	fmt.Fprintf(c.out, "node %s is removed; `grapevine status` shows when its copies are restored\n", c.called(d.Node))
+	fmt.Fprintf(c.out, "node %s is removed; `grapevine status` shows when its copies are restored\n", c.nameOf(d.Node))
 	return nil
 }

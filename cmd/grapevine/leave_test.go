@@ -37,7 +37,7 @@ func peer(t *testing.T, self string, state *atomic.Pointer[string]) *client.Clie
 	return c
 }
 
-func TestWhoMeetsTheOtherProtocolIsToldWhichToName(t *testing.T) {
+func TestTLSMismatchAdvisesTheRightFix(t *testing.T) {
 	t.Parallel()
 	serve := http.NotFoundHandler()
 	clear, encrypted := httptest.NewServer(serve), httptest.NewTLSServer(serve)
@@ -63,7 +63,7 @@ func state(s string) *atomic.Pointer[string] {
 	return p
 }
 
-func TestALeavingNodeIsWatchedThroughTheOthersOnceItHasEnded(t *testing.T) {
+func TestLeavingNodeIsWatchedThroughPeersAfterItExits(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		own, others string
@@ -79,11 +79,11 @@ func TestALeavingNodeIsWatchedThroughTheOthersOnceItHasEnded(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var said bytes.Buffer
-			d := departing{
+			d := leaveWatcher{
 				c: &console{err: &said}, node: "node-a",
 				clients: []*client.Client{peer(t, "node-a", state(c.own)), peer(t, "node-b", state("")), peer(t, "node-c", state(c.others))},
 			}
-			gone, err := d.look(t.Context())
+			gone, err := d.check(t.Context())
 			text := said.String()
 			var h *hinted
 			if errors.As(err, &h) {
@@ -96,13 +96,13 @@ func TestALeavingNodeIsWatchedThroughTheOthersOnceItHasEnded(t *testing.T) {
 	}
 }
 
-func TestALeavingNodeTellsWhoHoldsItUp(t *testing.T) {
+func TestLeaveReportsTheNodeItWaitsFor(t *testing.T) {
 	t.Parallel()
 	h := client.Health{RingState: "leaving", Partitions: client.PartitionCounts{Owned: 183}, Problems: []client.HealthProblem{
 		{What: "disk is full", Do: "free some"},
-		{What: health.Down("node-b", "its copies are missing", health.HoldsUp), Do: "start it; or `grapevine forget node-b --secret-file FILE`"},
+		{What: health.Down("node-b", "its copies are missing", health.BlocksLeave), Do: "start it; or `grapevine forget node-b --secret-file FILE`"},
 	}}
-	d := departing{c: &console{}, names: health.NamesOf([]client.Member{{ID: "node-b", Name: "web-2", Gossip: "10.0.0.2:7402"}})}
+	d := leaveWatcher{c: &console{}, names: health.NamesOf([]client.Member{{ID: "node-b", Name: "web-2", Gossip: "10.0.0.2:7402"}})}
 	want := "leaving: the other nodes are copying 183 partitions\n" +
 		"- node web-2 (10.0.0.2:7402) is down: its copies are missing, and a leaving node is waiting to hand data over to it\n" +
 		"  To do: start it; or `grapevine forget web-2 --secret-file FILE`"
@@ -111,9 +111,9 @@ func TestALeavingNodeTellsWhoHoldsItUp(t *testing.T) {
 	}
 }
 
-func TestWaitingForANodeToLeaveIsBounded(t *testing.T) {
+func TestWaitingForLeaveTimesOut(t *testing.T) {
 	t.Parallel()
-	d := departing{c: &console{err: new(bytes.Buffer)}, node: "node-a", clients: []*client.Client{peer(t, "node-a", state("leaving"))}}
+	d := leaveWatcher{c: &console{err: new(bytes.Buffer)}, node: "node-a", clients: []*client.Client{peer(t, "node-a", state("leaving"))}}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var h *hinted

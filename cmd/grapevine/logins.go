@@ -21,7 +21,7 @@ type owner struct {
 }
 
 // withToken returns a console whose requests are authenticated as the account.
-func (o owner) within(c *console) (*console, error) {
+func (o owner) withToken(c *console) (*console, error) {
 	if o.AccountToken == "" {
 		return nil, usage{errors.New("this needs an account's token: log in with POST /v1/sessions, and set GRAPEVINE_ACCOUNT_TOKEN")}
 	}
@@ -44,7 +44,7 @@ func (logInsVerb) Help() string {
 }
 
 func (v *logInsVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (v *logInsVerb) Run(c *console) error {
 	for cut := (social.PageRequest{Limit: 100}); ; {
 		page, err := c.client.LogIns(c.ctx, cut)
 		if err != nil {
-			return askedOf(c, err)
+			return withAccountAdvice(c, err)
 		}
 		all = append(all, page.Items...)
 		if cut.Cursor = page.Next; cut.Cursor == "" {
@@ -90,7 +90,7 @@ func (endLogInVerb) Help() string {
 }
 
 func (v *endLogInVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
@@ -98,13 +98,13 @@ func (v *endLogInVerb) Run(c *console) error {
 		return err
 	}
 	if err := c.client.EndLogIn(c.ctx, v.ID); err != nil {
-		return askedOf(c, err)
+		return withAccountAdvice(c, err)
 	}
 	return c.say(map[string]string{"ended": v.ID}, "login revoked")
 }
 
 // withAccountAdvice adds advice to the error of a request made as an account.
-func askedOf(c *console, err error) error {
+func withAccountAdvice(c *console, err error) error {
 	var p *client.Problem
 	switch {
 	case !errors.As(err, &p):
@@ -113,5 +113,5 @@ func askedOf(c *console, err error) error {
 	case p.Status == http.StatusNotFound:
 		return &hinted{err, "see the ids with `grapevine logins`"}
 	}
-	return c.asked(err)
+	return c.withAdvice(err)
 }

@@ -22,7 +22,7 @@ import (
 
 // Exit codes.
 const (
-	exitFine   = 0
+	exitOK     = 0
 	exitFailed = 1
 	exitUsage  = 2
 )
@@ -72,18 +72,18 @@ type grammar struct {
 
 // console holds what the verbs share: the cluster to query, and the output settings.
 type console struct {
-	ctx     context.Context
-	client  *client.Client
-	given   target // from flags and the environment
-	named   bool   // --node or --context selects the node
-	asking  string // the flags that selected this cluster, each preceded by a space
-	secret  string // the secret file from the context or the environment, "" for none
-	json    bool
-	colour  bool
-	out     io.Writer
-	err     io.Writer
-	answers io.Reader         // input for prompts; nil without a terminal
-	names   map[string]string // node names by id; nil until first needed
+	ctx          context.Context
+	client       *client.Client
+	given        target // from flags and the environment
+	named        bool   // --node or --context selects the node
+	clusterFlags string // the flags that selected this cluster, each preceded by a space
+	secret       string // the secret file from the context or the environment, "" for none
+	json         bool
+	colour       bool
+	out          io.Writer
+	err          io.Writer
+	answers      io.Reader         // input for prompts; nil without a terminal
+	names        map[string]string // node names by id; nil until first needed
 }
 
 // hinted is an error with advice on what to do about it.
@@ -145,7 +145,7 @@ func run(args []string, out, errs io.Writer) (code int) {
 		return report(errs, err)
 	}
 	defer c.client.Close()
-	if err := direct(c, parsed); err != nil {
+	if err := useDataDir(c, parsed); err != nil {
 		return report(errs, err)
 	}
 	return report(errs, parsed.Run(c))
@@ -154,7 +154,7 @@ func run(args []string, out, errs io.Writer) (code int) {
 // newConsole returns the console for the global flags.
 func newConsole(g grammar, out, errs io.Writer) (*console, error) {
 	given := target{Node: g.Node, CA: g.CA}
-	asked, err := chosen(given, g.Context)
+	asked, err := resolveTarget(given, g.Context)
 	if err != nil {
 		return nil, err
 	}
@@ -180,14 +180,14 @@ func newConsole(g grammar, out, errs io.Writer) (*console, error) {
 		options = append(options, trusted)
 	}
 	return &console{
-		ctx: context.Background(), client: client.New(asked.Node, options...), given: given, asking: g.naming(), secret: cmp.Or(asked.SecretFile, os.Getenv("GRAPEVINE_SECRET_FILE")),
-		named: g.Node != "" || g.Context != "", answers: answersOf(os.Stdin, errs),
+		ctx: context.Background(), client: client.New(asked.Node, options...), given: given, clusterFlags: g.clusterFlags(), secret: cmp.Or(asked.SecretFile, os.Getenv("GRAPEVINE_SECRET_FILE")),
+		named: g.Node != "" || g.Context != "", answers: promptInput(os.Stdin, errs),
 		json: g.Output == "json", colour: coloured(out), out: out, err: errs,
 	}, nil
 }
 
 // clusterFlags returns the flags that select the cluster, each preceded by a space.
-func (g grammar) naming() (flags string) {
+func (g grammar) clusterFlags() (flags string) {
 	for _, flag := range []struct{ name, value string }{{"context", g.Context}, {"node", g.Node}, {"ca", g.CA}} {
 		if flag.value != "" {
 			flags += " --" + flag.name + " " + flag.value
@@ -199,7 +199,7 @@ func (g grammar) naming() (flags string) {
 // report prints an error and what to do about it, and returns the exit code.
 func report(w io.Writer, err error) int {
 	if err == nil {
-		return exitFine
+		return exitOK
 	}
 	var u usage
 	if errors.As(err, &u) {
@@ -218,7 +218,7 @@ func report(w io.Writer, err error) int {
 }
 
 // withAdvice adds advice to the error of a request to the node.
-func (c *console) asked(err error) error {
+func (c *console) withAdvice(err error) error {
 	if err == nil {
 		return nil
 	}

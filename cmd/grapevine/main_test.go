@@ -24,13 +24,13 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testscript.Main(tidy{m}, map[string]func(){"grapevine": main})
+	testscript.Main(cleanupRunner{m}, map[string]func(){"grapevine": main})
 }
 
 // cleanupRunner removes the built program after the tests.
-type tidy struct{ *testing.M }
+type cleanupRunner struct{ *testing.M }
 
-func (m tidy) Run() int {
+func (m cleanupRunner) Run() int {
 	defer os.RemoveAll(programDir)
 	return m.M.Run()
 }
@@ -66,7 +66,7 @@ func TestTheCommandDoesAsItsManualSays(t *testing.T) {
 }
 
 // waitTimeout is the timeout for anything that a script waits for.
-const patience = time.Minute
+const waitTimeout = time.Minute
 
 // process is a node that a script has started.
 type process struct {
@@ -121,7 +121,7 @@ func start(ts *testscript.TestScript, _ bool, args []string) {
 		if json.Unmarshal([]byte(line), &ready) != nil {
 			ts.Fatalf("node %s says %q instead of that it is ready:\n%s", name, line, ts.ReadFile(name+".log"))
 		}
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		ts.Fatalf("node %s does not become ready", name)
 	}
 	ts.Setenv(name+"_HTTP", ready.HTTP)
@@ -183,7 +183,7 @@ func (p *process) wait() error {
 	select {
 	case err := <-p.done:
 		return err
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		return errors.Join(errors.New("the node does not end"), p.cmd.Process.Kill())
 	}
 }
@@ -224,7 +224,7 @@ func exits(ts *testscript.TestScript, _ bool, args []string) {
 // pattern: shows PATTERN COMMAND….
 func shows(ts *testscript.TestScript, _ bool, args []string) {
 	pattern := regexp.MustCompile(args[0])
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for {
 		_ = ts.Exec(args[1], args[2:]...) // only the output matters
 		if pattern.MatchString(ts.ReadFile("stdout")) {
@@ -239,7 +239,7 @@ func shows(ts *testscript.TestScript, _ bool, args []string) {
 
 // until repeats a command until it succeeds or, with !, fails: [!] until COMMAND….
 func until(ts *testscript.TestScript, neg bool, args []string) {
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for {
 		err := ts.Exec(args[0], args[1:]...)
 		if (err == nil) != neg {

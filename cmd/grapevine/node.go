@@ -121,13 +121,13 @@ func (c *console) event(fields any) {
 }
 
 // readyTimeout is the longest time that a healthy node needs to become ready.
-const readySoon = 5 * time.Second
+const readyTimeout = 5 * time.Second
 
 // warnWhileUnready logs the likely causes, once, if the node is not ready after readyTimeout. This
 // is the only sign of a wrong secret, since nodes do not respond to a node with a different one.
 // The function quiet cancels the warning.
 func warnWhileUnready(log *slog.Logger, join []string) (quiet func() bool) {
-	return time.AfterFunc(readySoon, func() {
+	return time.AfterFunc(readyTimeout, func() {
 		log.Warn("not serving yet. Unless it is catching up, check that one of the --join nodes is running, is reachable over TCP and UDP and has the same "+
 			"secret, and that the cluster's first node was started without --join", "join", join)
 	}).Stop

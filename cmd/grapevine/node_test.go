@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestANodeThatDoesNotBecomeReadySaysWhatMayBeWrong(t *testing.T) {
+func TestUnreadyNodeLogsLikelyCauses(t *testing.T) {
 	t.Parallel()
 	for name, stop := range map[string]bool{"ready in time": true, "not ready": false} {
 		t.Run(name, func(t *testing.T) {
@@ -17,7 +17,7 @@ func TestANodeThatDoesNotBecomeReadySaysWhatMayBeWrong(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var out bytes.Buffer
 				quiet := warnWhileUnready(slog.New(slog.NewTextHandler(&out, nil)), []string{"first:7402"})
-				time.Sleep(readySoon - time.Second)
+				time.Sleep(readyTimeout - time.Second)
 				if stop {
 					quiet()
 				}

@@ -43,7 +43,7 @@ func commandsOf(t *testing.T, page string) (commands []string) {
 }
 
 // manualHost is a machine on which a test follows the manual.
-type site struct {
+type manualHost struct {
 	t   *testing.T
 	dir string
 	env []string
@@ -51,7 +51,7 @@ type site struct {
 
 // newManualHost returns a host on which a command that cannot find its node fails the test instead
 // of using the default address.
-func newSite(t *testing.T) *site {
+func newManualHost(t *testing.T) *manualHost {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts processes")
@@ -60,7 +60,7 @@ func newSite(t *testing.T) *site {
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip("needs curl")
 	}
-	s := &site{t: t, dir: t.TempDir()}
+	s := &manualHost{t: t, dir: t.TempDir()}
 	s.env = []string{"PATH=" + os.Getenv("PATH"), "XDG_CONFIG_HOME=" + s.dir} // TestMain has put the program there
 	wrong := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		t.Errorf("%s was sent to the default node", r.URL)
@@ -71,15 +71,15 @@ func newSite(t *testing.T) *site {
 }
 
 // try runs a command in a shell.
-func (s *site) try(command string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+func (s *manualHost) try(command string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), waitTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sh", "-c", command)
 	cmd.Dir, cmd.Env, cmd.WaitDelay = s.dir, s.env, time.Second
 	return cmd.CombinedOutput()
 }
 
-func (s *site) run(command string) {
+func (s *manualHost) run(command string) {
 	s.t.Helper()
 	if out, err := s.try(command); err != nil {
 		s.t.Fatalf("%s: %v\n%s", command, err, out)
@@ -87,14 +87,14 @@ func (s *site) run(command string) {
 }
 
 // until repeats a command until it succeeds.
-func (s *site) until(command string) {
+func (s *manualHost) until(command string) {
 	s.t.Helper()
 	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) { // between two attempts
 		out, err := s.try(command)
 		if err == nil {
 			return
 		}
-		if time.Since(began) > patience {
+		if time.Since(began) > waitTimeout {
 			s.t.Fatalf("%s: %v\n%s", command, err, out)
 		}
 	}
@@ -104,7 +104,7 @@ func (s *site) until(command string) {
 var ports = regexp.MustCompile(`--(http|p2p|gossip) \S+`)
 
 // start starts a small node with these flags, on free ports.
-func (s *site) start(flags string) started {
+func (s *manualHost) start(flags string) started {
 	s.t.Helper()
 	inSite := []string{"sh", "-c", `cd "$0" && exec grapevine "$@"`, s.dir}
 	return startCommand(s.t, inSite, strings.Fields("--partition-bits 2 --drain-seconds 0 "+ports.ReplaceAllString(flags, ""))...)
@@ -113,7 +113,7 @@ func (s *site) start(flags string) started {
 // TestTheOperatorsCommandsWorkAsPrinted runs the commands of docs/operating.md. It stands in for
 // systemd and for the other machines, and replaces only paths, addresses and placeholders.
 func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
-	s := newSite(t)
+	s := newManualHost(t)
 	first := s.start("--data web-1 --name web-1")
 	join := " --secret-file web-1/secret --join " + first.Gossip
 	s.start("--data web-2 --name web-2" + join)
@@ -125,7 +125,7 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 		data, before := "web-1", ""
 		switch {
 		case strings.Contains(command, "s3://"):
-			if why := refusal(newParser(t), strings.TrimPrefix(command, "grapevine ")); why != "" { // there is no bucket
+			if why := whyRejected(newParser(t), strings.TrimPrefix(command, "grapevine ")); why != "" { // there is no bucket
 				t.Errorf("%s: %s", command, why)
 			}
 			continue
@@ -157,7 +157,7 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 }
 
 func TestTheModeratorsCommandsWorkAsPrinted(t *testing.T) {
-	s := newSite(t)
+	s := newManualHost(t)
 	api := client.New(s.start("--data node").URL)
 	defer api.Close()
 	var picture bytes.Buffer

@@ -25,7 +25,7 @@ const noSecret = "pass the cluster secret with --secret-file FILE, or the data d
 // withToken returns a console that sends the operator token if one is configured, and reports
 // whether it does. It is for verbs that show more to the operator. If only the context names a
 // secret file, that file may be missing.
-func (o operator) within(c *console) (within *console, operates bool, err error) {
+func (o operator) withToken(c *console) (within *console, operates bool, err error) {
 	asked, err := o.client(c)
 	if err != nil && o == (operator{}) {
 		return c, false, nil
@@ -43,8 +43,8 @@ func (o operator) within(c *console) (within *console, operates bool, err error)
 
 // withOptionalToken is like withToken for verbs that anyone may use: a missing secret is not an
 // error. A node with --admin reveals that address only to operators.
-func (o operator) perhaps(c *console) *console {
-	if as, _, err := o.within(c); err == nil {
+func (o operator) withOptionalToken(c *console) *console {
+	if as, _, err := o.withToken(c); err == nil {
 		return as
 	}
 	return c
@@ -144,7 +144,7 @@ func (v *repairVerb) Run(c *console) error {
 		return err
 	}
 	if err := asked.Repair(c.ctx); err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	if c.json {
 		return c.encode(map[string]bool{"repairing": true})

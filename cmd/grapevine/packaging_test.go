@@ -26,7 +26,7 @@ func packaged(t *testing.T, name string) string {
 }
 
 // TestComposeFileCommandsAreValid parses the command of each service as the node does.
-func TestTheComposeFileStartsNodesAsTheCommandUnderstandsThem(t *testing.T) {
+func TestComposeFileCommandsAreValid(t *testing.T) {
 	t.Parallel()
 	var file struct {
 		Services map[string]struct {
@@ -74,7 +74,7 @@ func TestTheComposeFileStartsNodesAsTheCommandUnderstandsThem(t *testing.T) {
 	}
 }
 
-func TestTheImageIsStaticNamesNoRootAndSetsWhatTheNodeReads(t *testing.T) {
+func TestImageIsStaticNonRootAndSetsValidVariables(t *testing.T) {
 	t.Parallel()
 	text := packaged(t, "Dockerfile")
 	for _, want := range []string{"CGO_ENABLED=0", "FROM scratch", "USER 65532:65532", "./cmd/grapevine", "COPY --from=build /out/THIRD-PARTY-NOTICES.txt"} {
@@ -95,7 +95,7 @@ func TestTheImageIsStaticNamesNoRootAndSetsWhatTheNodeReads(t *testing.T) {
 	}
 }
 
-func TestTheUnitIsOneThatSystemdUnderstands(t *testing.T) {
+func TestSystemdUnitIsValid(t *testing.T) {
 	t.Parallel()
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {

@@ -23,7 +23,7 @@ each other node, and CLOCK is how far the other's clock is ahead of its own.
 }
 
 func (v *peersVerb) Run(c *console) error {
-	within, measures, err := v.within(c)
+	within, measures, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
@@ -33,12 +33,12 @@ func (v *peersVerb) Run(c *console) error {
 func listPeers(c *console, measures bool) error {
 	members, err := c.client.Members(c.ctx)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	var measured client.Links
 	if measures {
 		if measured, err = c.client.Links(c.ctx); err != nil {
-			return c.asked(err)
+			return c.withAdvice(err)
 		}
 	}
 	links := map[string]client.Link{}
@@ -52,14 +52,14 @@ func listPeers(c *console, measures bool) error {
 			members[i].RTTMillis = l.RTTMillis
 			rtt, clock = fmt.Sprintf("%.2f", l.RTTMillis), ahead(l.OffsetMillis)
 		}
-		t.add(nodeName(m), yes(m.Alive), yes(m.Reachable), orDash(placeOf(m.RingState, m.Edge)), orDash(m.Zone),
+		t.add(nodeName(m), yes(m.Alive), yes(m.Reachable), orDash(ringRole(m.RingState, m.Edge)), orDash(m.Zone),
 			orDash(m.HTTP), orDash(m.P2P), orDash(m.Gossip), rtt, clock, m.ID)
 	}
 	return c.show(members, t)
 }
 
 // ringRole returns a node's state in the ring, or says that it is an edge node.
-func placeOf(ringState string, edge bool) string {
+func ringRole(ringState string, edge bool) string {
 	if edge {
 		return "edge"
 	}
@@ -77,16 +77,16 @@ func nodeName(m client.Member) string {
 
 // nameOf returns the name of the node with this id, or its short id if the queried node does not
 // know the name.
-func (c *console) called(id string) string {
+func (c *console) nameOf(id string) string {
 	if c.names == nil && c.client != nil {
 		members, _ := c.client.Members(c.ctx) // on error, fall back to short ids
-		c.learn(members)
+		c.cacheNames(members)
 	}
 	return cmp.Or(c.names[id], short(id))
 }
 
 // cacheNames stores the members' names for nameOf.
-func (c *console) learn(members []client.Member) {
+func (c *console) cacheNames(members []client.Member) {
 	c.names = map[string]string{}
 	for _, m := range members {
 		c.names[m.ID] = m.Name

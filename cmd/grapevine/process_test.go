@@ -73,7 +73,7 @@ func startCommand(t *testing.T, command []string, flags ...string) started {
 	return n
 }
 
-func TestANodeWhoseDiskFailsEndsAndARestartRecoversIt(t *testing.T) {
+func TestNodeExitsOnDiskFailureAndRecoversOnRestart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a process")
 	}
@@ -97,7 +97,7 @@ func TestANodeWhoseDiskFailsEndsAndARestartRecoversIt(t *testing.T) {
 		}
 		last = post.ID
 	}
-	defer time.AfterFunc(patience, func() { _ = n.cmd.Process.Kill() }).Stop()
+	defer time.AfterFunc(waitTimeout, func() { _ = n.cmd.Process.Kill() }).Stop()
 	if err := n.cmd.Wait(); n.cmd.ProcessState.ExitCode() != 1 {
 		t.Fatalf("the node ended with %v, want status 1", err)
 	}

@@ -72,7 +72,7 @@ type front struct {
 	secret    string
 }
 
-func TestTheExamplesOfProxiesServeACluster(t *testing.T) {
+func TestExampleProxyConfigsServeACluster(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
@@ -100,8 +100,8 @@ func TestTheExamplesOfProxiesServeACluster(t *testing.T) {
 		f.start(t, i, certificate)
 		fronts = append(fronts, f)
 	}
-	t.Run("while all nodes run", func(t *testing.T) { allIsServed(t, fronts) })
-	t.Run("while nodes go", func(t *testing.T) { noRequestFailsWhileNodesGo(t, program, fronts) })
+	t.Run("while all nodes run", func(t *testing.T) { checkProxies(t, fronts) })
+	t.Run("while nodes go", func(t *testing.T) { checkNoFailuresWhileNodesStop(t, program, fronts) })
 }
 
 // start starts the proxy with its example, and waits until it serves.
@@ -153,7 +153,7 @@ func (f *front) start(t *testing.T, example int, certificate string) {
 		if err == nil {
 			return
 		}
-		if time.Since(began) > patience {
+		if time.Since(began) > waitTimeout {
 			t.Fatalf("%s does not serve: %v", e.program, err)
 		}
 	}
@@ -211,15 +211,15 @@ func newcomer() client.SignUp {
 }
 
 // signUp returns a client with a new account.
-func (f front) person(ctx context.Context) (c *client.Client, token string, err error) {
+func (f front) signUp(ctx context.Context) (c *client.Client, token string, err error) {
 	c = f.client()
 	me, err := c.SignUp(ctx, newcomer())
 	return c.With(client.WithToken(me.Session.Token)), me.Session.Token, err
 }
 
 // checkProxies checks all proxies in parallel, since most checks spend their time waiting.
-func allIsServed(t *testing.T, fronts []front) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+func checkProxies(t *testing.T, fronts []front) {
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -229,9 +229,9 @@ func allIsServed(t *testing.T, fronts []front) {
 			"limits apply to the client":       limitsApplyToTheClient,
 			"an idle stream delivers":          anIdleStreamDelivers,
 			"an idle WebSocket delivers":       anIdleSocketDelivers,
-			"a body that stops is given up":    aBodyThatStopsIsGivenUp,
-			"the node says what is too large":  theNodeSaysWhatIsTooLarge,
-			"strangers do not see the cluster": strangersDoNotSeeTheCluster,
+			"a body that stops is given up":    stalledBodyTimesOut,
+			"the node says what is too large":  nodeRejectsLargeBodies,
+			"strangers do not see the cluster": clusterRoutesAreHidden,
 		} {
 			all.Go(func() {
 				if err := check(ctx, f); err != nil {
@@ -243,7 +243,7 @@ func allIsServed(t *testing.T, fronts []front) {
 }
 
 func peopleSignUpPostAndRead(ctx context.Context, f front) error {
-	c, _, err := f.person(ctx)
+	c, _, err := f.signUp(ctx)
 	if err != nil {
 		return err
 	}
@@ -278,14 +278,14 @@ func limitsApplyToTheClient(ctx context.Context, f front) error {
 	if client.StatusOf(err) != http.StatusTooManyRequests {
 		return fmt.Errorf("one address made too many accounts: %w", err)
 	}
-	_, _, err = f.person(ctx) // from a different address
+	_, _, err = f.signUp(ctx) // from a different address
 	return err
 }
 
 const news = "after a silence"
 
 func anIdleStreamDelivers(ctx context.Context, f front) error {
-	c, _, err := f.person(ctx)
+	c, _, err := f.signUp(ctx)
 	if err != nil {
 		return err
 	}
@@ -306,7 +306,7 @@ func anIdleStreamDelivers(ctx context.Context, f front) error {
 }
 
 func anIdleSocketDelivers(ctx context.Context, f front) error {
-	c, token, err := f.person(ctx)
+	c, token, err := f.signUp(ctx)
 	if err != nil {
 		return err
 	}
@@ -347,7 +347,7 @@ func postLater(ctx context.Context, c *client.Client) chan error {
 	return done
 }
 
-func aBodyThatStopsIsGivenUp(ctx context.Context, f front) error {
+func stalledBodyTimesOut(ctx context.Context, f front) error {
 	if f.name == "caddy" {
 		return nil // it forwards no reply until it has the whole request
 	}
@@ -357,7 +357,7 @@ func aBodyThatStopsIsGivenUp(ctx context.Context, f front) error {
 		return err
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(waitTimeout)); err != nil {
 		return err
 	}
 	fmt.Fprint(conn, "POST /v1/sessions HTTP/1.1\r\nHost: social.example.org\r\nContent-Length: 100\r\n\r\n{")
@@ -389,8 +389,8 @@ func (zeros) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func theNodeSaysWhatIsTooLarge(ctx context.Context, f front) error {
-	_, token, err := f.person(ctx)
+func nodeRejectsLargeBodies(ctx context.Context, f front) error {
+	_, token, err := f.signUp(ctx)
 	for path, size := range map[string]int64{"/v1/posts": 100 << 10, "/v1/users/me/import": 3 << 30} {
 		if err == nil {
 			err = f.refuses(ctx, http.MethodPost, path, token, size, http.StatusRequestEntityTooLarge)
@@ -399,7 +399,7 @@ func theNodeSaysWhatIsTooLarge(ctx context.Context, f front) error {
 	return err
 }
 
-func strangersDoNotSeeTheCluster(ctx context.Context, f front) error {
+func clusterRoutesAreHidden(ctx context.Context, f front) error {
 	for _, path := range []string{"/metrics", "/v1/cluster/members", "/v1/cluster/status", "/debug/pprof/"} {
 		if err := f.refuses(ctx, http.MethodGet, path, "", 0, http.StatusNotFound); err != nil {
 			return err
@@ -437,7 +437,7 @@ func (f front) refuses(ctx context.Context, method, path, token string, size int
 
 // checkNoFailuresWhileNodesStop makes one node leave the cluster and another stop, while clients
 // read and write through all proxies.
-func noRequestFailsWhileNodesGo(t *testing.T, program string, fronts []front) {
+func checkNoFailuresWhileNodesStop(t *testing.T, program string, fronts []front) {
 	if len(fronts) == 0 {
 		return
 	}
@@ -446,7 +446,7 @@ func noRequestFailsWhileNodesGo(t *testing.T, program string, fronts []front) {
 	counts := make([]atomic.Int64, len(fronts))
 	for i, f := range fronts {
 		for range 4 {
-			c, _, err := f.person(ctx)
+			c, _, err := f.signUp(ctx)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAnErrorOfTheSystemEndsWithItsOwnRemedy(t *testing.T) {
+func TestSystemErrorGetsItsOwnAdvice(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"open 00001.mem: " + syscall.EMFILE.Error():    "ulimit -n",

@@ -43,29 +43,29 @@ func (v *replicaVerb) Run(c *console) error {
 	}
 	db, err := sqlreplica.Open(c.ctx, v.To, v.Direct)
 	if err != nil {
-		return ofDatabase(err)
+		return withDatabaseAdvice(err)
 	}
 	defer db.Close()
-	say := &progressOfReplica{c: c}
-	db.Told = say.told
+	say := &replicaProgress{c: c}
+	db.OnCommit = say.update
 	nodes := []*client.Client{api} // the first one is in use
-	for wait := leastRetry; ; wait = min(2*wait, mostRetry) {
-		if others := nodesBeside(c.ctx, nodes[0]); len(others) > 0 {
+	for wait := minRetry; ; wait = min(2*wait, maxRetry) {
+		if others := otherNodes(c.ctx, nodes[0]); len(others) > 0 {
 			nodes = append(nodes[:1], others...)
 		}
 		began := time.Now()
 		err := db.Follow(c.ctx, nodes[0].Changes, v.Once)
 		var p *client.Problem
 		answered := errors.As(err, &p)
-		if time.Since(began) > mostRetry {
-			wait = leastRetry
+		if time.Since(began) > maxRetry {
+			wait = minRetry
 		}
 		var failure sqlreplica.Failure
 		switch {
 		case err == nil:
 			return nil
 		case errors.As(err, &failure) && !failure.Transient:
-			return ofDatabase(err)
+			return withDatabaseAdvice(err)
 		case failure.Transient:
 			fmt.Fprintf(c.err, "The database does not answer (%v); trying again in %s.\n", err, wait)
 			if !pause(c.ctx, wait) {
@@ -74,7 +74,7 @@ func (v *replicaVerb) Run(c *console) error {
 			continue
 		case answered && p.RetryAfter == 0 && p.Status < http.StatusInternalServerError, // a retry would get the same error
 			!answered && len(nodes) == 1 && !say.begun: // the address may not be a node at all
-			return c.asked(err)
+			return c.withAdvice(err)
 		}
 		var asked *url.Error
 		if errors.As(err, &asked) {
@@ -91,13 +91,13 @@ func (v *replicaVerb) Run(c *console) error {
 
 // The pauses between attempts to reach a node or the database.
 const (
-	leastRetry = 500 * time.Millisecond
-	mostRetry  = 10 * time.Second
+	minRetry = 500 * time.Millisecond
+	maxRetry = 10 * time.Second
 )
 
 // otherNodes returns clients for the other nodes, any of which can resume the feed.
-func nodesBeside(ctx context.Context, api *client.Client) (others []*client.Client) {
-	ctx, cancel := context.WithTimeout(ctx, leastWait)
+func otherNodes(ctx context.Context, api *client.Client) (others []*client.Client) {
+	ctx, cancel := context.WithTimeout(ctx, minTimeout)
 	defer cancel()
 	members, err := api.Members(ctx)
 	if err != nil {
@@ -111,7 +111,7 @@ func nodesBeside(ctx context.Context, api *client.Client) (others []*client.Clie
 	return others
 }
 
-func ofDatabase(err error) error {
+func withDatabaseAdvice(err error) error {
 	var f sqlreplica.Failure
 	if errors.As(err, &f) {
 		return &hinted{err, f.Do}
@@ -121,25 +121,25 @@ func ofDatabase(err error) error {
 
 // replicaProgress prints a replica's progress: once a second while it is behind, and when it has
 // caught up.
-type progressOfReplica struct {
+type replicaProgress struct {
 	c     *console
 	begun bool
-	said  sqlreplica.Progress // the last progress printed, and when
+	last  sqlreplica.Progress // the last progress printed, and when
 	at    time.Time
 }
 
-func (p *progressOfReplica) told(now sqlreplica.Progress) {
+func (p *replicaProgress) update(now sqlreplica.Progress) {
 	if !p.begun {
-		p.begun, p.said.Behind, p.at = true, 1, time.Now()
+		p.begun, p.last.Behind, p.at = true, 1, time.Now()
 	}
-	if now.Behind == 0 && p.said.Behind > 0 || now.Behind > 0 && time.Since(p.at) >= time.Second {
+	if now.Behind == 0 && p.last.Behind > 0 || now.Behind > 0 && time.Since(p.at) >= time.Second {
 		p.say(now)
 	}
 }
 
-func (p *progressOfReplica) say(now sqlreplica.Progress) {
-	rate := float64(now.Rows-p.said.Rows) / time.Since(p.at).Seconds()
-	p.said, p.at = now, time.Now()
+func (p *replicaProgress) say(now sqlreplica.Progress) {
+	rate := float64(now.Rows-p.last.Rows) / time.Since(p.at).Seconds()
+	p.last, p.at = now, time.Now()
 	if p.c.json {
 		_ = p.c.encode(now) // the next line fails, too
 		return

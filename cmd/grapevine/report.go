@@ -79,10 +79,10 @@ func (v *reportsVerb) Run(c *console) error {
 }
 
 type resolveVerb struct {
-	staff    `embed:""`
-	ID       string     `arg:"" help:"The id of the report, from grapevine report."`
-	Action   social.Act `arg:"" enum:"dismiss,approve,warn,remove,mark_sensitive,silence,suspend,restore,delete" help:"One of ${enum}."`
-	reasoned `embed:""`
+	staff       `embed:""`
+	ID          string     `arg:"" help:"The id of the report, from grapevine report."`
+	Action      social.Act `arg:"" enum:"dismiss,approve,warn,remove,mark_sensitive,silence,suspend,restore,delete" help:"One of ${enum}."`
+	actionFlags `embed:""`
 }
 
 // Help implements kong.HelpProvider.
@@ -97,10 +97,10 @@ func (v *resolveVerb) Run(c *console) error {
 }
 
 type postVerb struct {
-	staff    `embed:""`
-	ID       string     `arg:"" help:"The ID of the post."`
-	Action   social.Act `arg:"" enum:"remove,mark_sensitive,restore" help:"One of ${enum}."`
-	reasoned `embed:""`
+	staff       `embed:""`
+	ID          string     `arg:"" help:"The ID of the post."`
+	Action      social.Act `arg:"" enum:"remove,mark_sensitive,restore" help:"One of ${enum}."`
+	actionFlags `embed:""`
 }
 
 // Help implements kong.HelpProvider.

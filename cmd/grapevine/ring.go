@@ -30,12 +30,12 @@ the first owner. EPOCH increases with each change to the node's ring entry.
   grapevine ring -o json | jq '.members[] | select(.state != "gone")'`
 }
 
-func (v *ringVerb) Run(c *console) error { return v.run(v.perhaps(c), showRing) }
+func (v *ringVerb) Run(c *console) error { return v.run(v.withOptionalToken(c), showRing) }
 
 func showRing(c *console) error {
 	r, err := c.client.Ring(c.ctx)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	if c.json {
 		return c.encode(r)
@@ -43,7 +43,7 @@ func showRing(c *console) error {
 	fmt.Fprintf(c.out, "cluster %s, %d partitions, %d copies, view %s\n\n", r.Cluster, r.Partitions, r.Copies, r.Digest)
 	t := head("node", "state", "weight", "zone", "owned", "primary", "epoch", "id")
 	for _, m := range r.Members {
-		t.add(c.called(m.ID), m.State, m.Weight, orDash(m.Zone), m.Owned, m.Primary, m.Epoch, m.ID)
+		t.add(c.nameOf(m.ID), m.State, m.Weight, orDash(m.Zone), m.Owned, m.Primary, m.Epoch, m.ID)
 	}
 	c.table(t)
 	return nil
@@ -80,12 +80,12 @@ func (v *planVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	if c, _, err = v.within(c); err != nil {
+	if c, _, err = v.withToken(c); err != nil {
 		return err
 	}
 	p, err := c.client.Plan(c.ctx, client.RingChanges{Add: v.Add, Remove: v.Remove, Weight: weight, Zone: zone})
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	if c.json {
 		return c.encode(p)
@@ -116,12 +116,12 @@ func printPlan(c *console, p client.Plan) {
 			about = "about "
 		}
 		fmt.Fprintf(c.out, "%s to copy: %.1f %% of all copies, %s%s, %s at %s/s to each node\n",
-			count(p.Copies, "partition"), 100*p.Share, about, size(p.Bytes), lasting(p.Seconds), size(p.BytesPerSec))
+			count(p.Copies, "partition"), 100*p.Share, about, size(p.Bytes), formatDuration(p.Seconds), size(p.BytesPerSec))
 	}
 	fmt.Fprintln(c.out)
 	t := head("node", "weight", "zone", "owns", "will own", "takes", "gives", "takes data", "gives data", "id")
 	for _, n := range p.Nodes {
-		t.add(c.called(n.ID), n.Weight, orDash(n.Zone), n.Before, n.After, n.Takes, n.Gives, size(n.TakesBytes), size(n.GivesBytes), n.ID)
+		t.add(c.nameOf(n.ID), n.Weight, orDash(n.Zone), n.Before, n.After, n.Takes, n.Gives, size(n.TakesBytes), size(n.GivesBytes), n.ID)
 	}
 	c.table(t)
 	for _, n := range p.Notes {
@@ -133,7 +133,7 @@ func printPlan(c *console, p client.Plan) {
 func size(bytes int64) string { return health.Size(bytes) }
 
 // formatDuration formats an estimated duration.
-func lasting(seconds float64) string {
+func formatDuration(seconds float64) string {
 	d := time.Duration(seconds * float64(time.Second))
 	if d < time.Second {
 		return "less than a second"
@@ -165,7 +165,7 @@ DATA and hints are shown only with the operator token.
 }
 
 func (v *partitionsVerb) Run(c *console) error {
-	c, operates, err := v.within(c)
+	c, operates, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (v *partitionsVerb) Run(c *console) error {
 func (v *partitionsVerb) once(c *console) error {
 	parts, err := c.client.Partitions(c.ctx, v.Digest)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	t := head("partition", "slots", "owners", "leader", "here", "caught up", "rows", "data", "log", "waits for", "digest")
 	for _, p := range parts {
@@ -189,8 +189,8 @@ func (v *partitionsVerb) once(c *console) error {
 		if p.Vector != "" {
 			rows, data, log = fmt.Sprint(p.Rows), size(p.Bytes), fmt.Sprint(p.Log)
 		}
-		t.add(p.ID, fmt.Sprintf("%d-%d", p.FirstSlot, p.LastSlot), c.allCalled(p.Owners), orDash(c.called(p.Leader)),
-			c.held(p), caughtUp, rows, data, log, orDash(c.allCalled(p.WaitsFor)), orDash(p.Digest))
+		t.add(p.ID, fmt.Sprintf("%d-%d", p.FirstSlot, p.LastSlot), c.namesOf(p.Owners), orDash(c.nameOf(p.Leader)),
+			c.held(p), caughtUp, rows, data, log, orDash(c.namesOf(p.WaitsFor)), orDash(p.Digest))
 	}
 	return c.show(parts, t)
 }
@@ -207,7 +207,7 @@ func (c *console) held(p client.Partition) string {
 		words = append(words, "yes")
 	}
 	if p.Transfer != nil {
-		from := "from " + c.called(p.Transfer.From)
+		from := "from " + c.nameOf(p.Transfer.From)
 		if p.Transfer.Bytes > 0 {
 			from += ": " + size(p.Transfer.Bytes)
 		}
@@ -216,10 +216,10 @@ func (c *console) held(p client.Partition) string {
 	return orDash(strings.Join(words, ", "))
 }
 
-func (c *console) allCalled(ids []string) string {
+func (c *console) namesOf(ids []string) string {
 	names := make([]string, len(ids))
 	for i, id := range ids {
-		names[i] = c.called(id)
+		names[i] = c.nameOf(id)
 	}
 	return strings.Join(names, " ")
 }
@@ -240,10 +240,10 @@ is stored, use grapevine explain.
 }
 
 func (v *locateVerb) Run(c *console) error {
-	c = v.perhaps(c)
+	c = v.withOptionalToken(c)
 	l, err := c.client.Locate(c.ctx, v.Key)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	if c.json {
 		return c.encode(l)
@@ -251,7 +251,7 @@ func (v *locateVerb) Run(c *console) error {
 	fmt.Fprintf(c.out, "%s is a key of kind %q on slot %d in partition %d, owned by\n\n", l.Key, l.Kind, l.Slot, l.Partition)
 	t := head("node", "alive", "http", "id")
 	for _, o := range l.Owners {
-		t.add(c.called(o.ID), yes(o.Alive), orDash(o.HTTP), o.ID)
+		t.add(c.nameOf(o.ID), yes(o.Alive), orDash(o.HTTP), o.ID)
 	}
 	c.table(t)
 	return nil

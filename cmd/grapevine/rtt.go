@@ -34,11 +34,11 @@ func (v *rttVerb) Run(c *console) error {
 	within := *c
 	within.client = asked
 	return v.run(&within, func(c *console) error {
-		o, err := look(c, v.Timeout, true)
+		o, err := fetchOverview(c, v.Timeout, true)
 		if err != nil {
-			return c.asked(err)
+			return c.withAdvice(err)
 		}
-		r := matrix(told(o, linksOf))
+		r := matrix(reportParts(o, linksOf))
 		if c.json {
 			err = c.encode(r)
 		} else {
@@ -89,7 +89,7 @@ func matrix(all []answer[client.Links]) rttReport {
 			r.Silent = append(r.Silent, silentNode{a.member.ID, a.err.Error()})
 			continue
 		}
-		for _, l := range a.said.Links {
+		for _, l := range a.value.Links {
 			r.Links = append(r.Links, rttLink{a.member.ID, l.To, l.RTTMillis, l.Answers, l.Error})
 		}
 	}
@@ -129,7 +129,7 @@ func clocks(all []answer[client.Links]) map[string]float64 {
 			continue
 		}
 		ahead := map[string]float64{a.member.ID: 0}
-		for _, l := range a.said.Links {
+		for _, l := range a.value.Links {
 			if l.Answers {
 				ahead[l.To] = l.OffsetMillis
 			}
@@ -163,12 +163,12 @@ func median(values []float64) float64 {
 func (r rttReport) print(c *console) {
 	names := []any{"MS FROM \\ TO"}
 	for _, n := range r.Nodes {
-		names = append(names, c.called(n.ID))
+		names = append(names, c.nameOf(n.ID))
 	}
 	t := head(append(names, "CLOCK MS")...)
 	t.asIs = true
 	for _, from := range r.Nodes {
-		row := []any{c.called(from.ID)}
+		row := []any{c.nameOf(from.ID)}
 		for _, to := range r.Nodes {
 			row = append(row, r.cell(c, from.ID, to.ID))
 		}
@@ -176,14 +176,14 @@ func (r rttReport) print(c *console) {
 	}
 	c.table(t)
 	for _, s := range r.Silent {
-		fmt.Fprintf(c.out, "\n- node %s does not answer here: %s\n  To do: start it, or fix the network to it\n", c.called(s.ID), s.Why)
+		fmt.Fprintf(c.out, "\n- node %s does not answer here: %s\n  To do: start it, or fix the network to it\n", c.nameOf(s.ID), s.Why)
 	}
 	for _, l := range r.Missing {
-		what := fmt.Sprintf("node %s gets no answer from %s: %s", c.called(l.From), c.called(l.To), l.Error)
+		what := fmt.Sprintf("node %s gets no answer from %s: %s", c.nameOf(l.From), c.nameOf(l.To), l.Error)
 		if slices.Contains(r.OneWay, l) {
 			what += "; the reverse direction works"
 		}
-		fmt.Fprintf(c.out, "\n- %s\n  To do: allow TCP from %s to the --p2p address of %s\n", what, c.called(l.From), c.called(l.To))
+		fmt.Fprintf(c.out, "\n- %s\n  To do: allow TCP from %s to the --p2p address of %s\n", what, c.nameOf(l.From), c.nameOf(l.To))
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 const (
 	// minGCPercent is GOGC for an idle node and for a large heap. It is half of Go's default,
 	// because nodes often share a machine with an app.
-	leastPercent = 50
+	minGCPercent = 50
 	// busyGarbage is how much a busy node may allocate between collections, if that is more than
 	// minGCPercent allows.
 	busyGarbage = 96 << 20
@@ -33,9 +33,9 @@ func paceGC(ctx context.Context) {
 		}
 		objects = heap[0].Value.Uint64()
 		if idle < idleSeconds {
-			debug.SetGCPercent(max(leastPercent, int(100*busyGarbage/max(heap[1].Value.Uint64(), 16<<20))))
+			debug.SetGCPercent(max(minGCPercent, int(100*busyGarbage/max(heap[1].Value.Uint64(), 16<<20))))
 		} else if idle == idleSeconds {
-			debug.SetGCPercent(leastPercent)
+			debug.SetGCPercent(minGCPercent)
 			debug.FreeOSMemory()
 		}
 		select {

@@ -38,16 +38,16 @@ The columns:
 }
 
 // Run fails if there is a problem.
-func (v *statusVerb) Run(c *console) error { return v.run(v.perhaps(c), v.once) }
+func (v *statusVerb) Run(c *console) error { return v.run(v.withOptionalToken(c), v.once) }
 
 func (v *statusVerb) once(c *console) error {
-	o, err := look(c, v.Timeout, false)
+	o, err := fetchOverview(c, v.Timeout, false)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	r := statusOf(o)
 	for i := range r.Problems {
-		r.Problems[i].Do = c.here(r.Problems[i].Do, v.operator)
+		r.Problems[i].Do = c.adaptAdvice(r.Problems[i].Do, v.operator)
 	}
 	if c.json {
 		err = c.encode(r)
@@ -151,7 +151,7 @@ func (r statusReport) print(c *console) {
 	t := head("node", "health", "alive", "ring", "zone", "owned", "caught up", "taking", "rows", "log", "marks", "req/s", "ms", "queue ms", "head-room", "up", "http")
 	for _, n := range r.Nodes {
 		requests, response, queue, headRoom := n.load()
-		t.add(c.called(n.ID), cmp.Or(n.Health, "no answer"), yes(n.Alive), orDash(placeOf(n.State, n.Edge)), orDash(n.Zone),
+		t.add(c.nameOf(n.ID), cmp.Or(n.Health, "no answer"), yes(n.Alive), orDash(ringRole(n.State, n.Edge)), orDash(n.Zone),
 			n.Owned, n.CaughtUp, n.Taking, n.Rows, n.Log, n.Marks, requests, response, queue, headRoom, uptime(n.Uptime), orDash(n.HTTP))
 	}
 	c.table(t)

@@ -25,7 +25,7 @@ type watching struct {
 }
 
 // minRefreshInterval is the shortest interval between refreshes.
-const leastEvery = 100 * time.Millisecond
+const minRefreshInterval = 100 * time.Millisecond
 
 // run calls answer once or, with --watch, until it is interrupted. On a terminal, each
 // answer replaces the previous one. With --watch, errors of answer are shown, and the
@@ -36,7 +36,7 @@ func (w watching) run(c *console, answer func(*console) error) error {
 	}
 	ctx, stop := signal.NotifyContext(c.ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	tick := time.NewTicker(max(w.Every, leastEvery))
+	tick := time.NewTicker(max(w.Every, minRefreshInterval))
 	defer tick.Stop()
 	for {
 		var page bytes.Buffer
@@ -48,7 +48,7 @@ func (w watching) run(c *console, answer func(*console) error) error {
 				errs = c.err // a program reads the output
 			}
 			report(errs, err)
-			if err := c.turnPage(page.Bytes()); err != nil {
+			if err := c.writePage(page.Bytes()); err != nil {
 				return err
 			}
 		}
@@ -61,7 +61,7 @@ func (w watching) run(c *console, answer func(*console) error) error {
 }
 
 // writePage writes a page in one call, so that the terminal does not flicker.
-func (c *console) turnPage(page []byte) error {
+func (c *console) writePage(page []byte) error {
 	if isTerminal(c.out) && !c.json {
 		page = append([]byte("\x1b[H\x1b[2J"), page...)
 	}

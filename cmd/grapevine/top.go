@@ -34,8 +34,8 @@ Hot partitions and keys are shown only with the operator token.`
 }
 
 func (v *topVerb) Run(c *console) error {
-	every := max(v.Every, leastEvery)
-	c, operates, err := v.within(c)
+	every := max(v.Every, minRefreshInterval)
+	c, operates, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func (v *topVerb) Run(c *console) error {
 	}
 	before, err := loads(c, every, operates)
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	measure := func(c *console) error {
 		if !pause(c.ctx, every) {
@@ -52,7 +52,7 @@ func (v *topVerb) Run(c *console) error {
 		}
 		now, err := loads(c, every, operates)
 		if err != nil {
-			return c.asked(err)
+			return c.withAdvice(err)
 		}
 		r := compare(before, now)
 		before = now
@@ -62,15 +62,15 @@ func (v *topVerb) Run(c *console) error {
 		r.print(c, v.Hot)
 		return nil
 	}
-	return watching{Watch: !v.Once, Every: leastEvery}.run(c, measure)
+	return watching{Watch: !v.Once, Every: minRefreshInterval}.run(c, measure)
 }
 
 // minTimeout is the minimum timeout for a node's reply, even with shorter refresh intervals.
-const leastWait = 5 * time.Second
+const minTimeout = 5 * time.Second
 
 func loads(c *console, every time.Duration, operates bool) ([]answer[client.Load], error) {
-	o, err := look(c, max(every, leastWait), operates)
-	return told(o, loadOf), err
+	o, err := fetchOverview(c, max(every, minTimeout), operates)
+	return reportParts(o, loadOf), err
 }
 
 // topReport is the output of top.
@@ -101,19 +101,19 @@ func compare(before, now []answer[client.Load]) topReport {
 		case a.err != nil:
 			r.Nodes = append(r.Nodes, topNode{ID: a.member.ID, Name: a.member.Name, Error: a.err.Error()})
 			continue
-		case i < 0 || before[i].said.UptimeSeconds > a.said.UptimeSeconds:
+		case i < 0 || before[i].value.UptimeSeconds > a.value.UptimeSeconds:
 			r.Nodes = append(r.Nodes, topNode{ID: a.member.ID, Name: a.member.Name, Error: "no rates yet: waiting for a second sample"})
 			continue
 		}
-		n := topNode{ID: a.member.ID, Name: a.member.Name, Rates: client.RatesOf(before[i].said, a.said)}
+		n := topNode{ID: a.member.ID, Name: a.member.Name, Rates: client.RatesOf(before[i].value, a.value)}
 		r.Nodes = append(r.Nodes, n)
 		r.Requests += n.Requests
-		r.Seconds = max(r.Seconds, a.said.UptimeSeconds-before[i].said.UptimeSeconds)
-		r.HotSeconds = max(r.HotSeconds, a.said.Hot.Seconds)
-		for _, p := range a.said.Hot.Partitions {
+		r.Seconds = max(r.Seconds, a.value.UptimeSeconds-before[i].value.UptimeSeconds)
+		r.HotSeconds = max(r.HotSeconds, a.value.Hot.Seconds)
+		for _, p := range a.value.Hot.Partitions {
 			partitions[p.Partition] += p.Writes
 		}
-		for _, k := range a.said.Hot.Keys {
+		for _, k := range a.value.Hot.Keys {
 			id := client.HotKey{Kind: k.Kind, Owner: k.Owner, Partition: k.Partition}
 			sum := keys[id]
 			id.Writes, id.Over = sum.Writes+k.Writes, sum.Over+k.Over
@@ -139,17 +139,17 @@ func (r topReport) print(c *console, hot int) {
 		"fanout", "search", "unacked", "sent/s", "received/s", "cpu", "memory")
 	for _, n := range r.Nodes {
 		if n.Error != "" {
-			t.add(slices.Concat([]any{c.called(n.ID)}, slices.Repeat([]any{"-"}, 15))...)
+			t.add(slices.Concat([]any{c.nameOf(n.ID)}, slices.Repeat([]any{"-"}, 15))...)
 			continue
 		}
-		t.add(c.called(n.ID), rounded(n.Requests), rounded(n.Failed), n.InFlight, rounded(n.P50), rounded(n.P99),
+		t.add(c.nameOf(n.ID), rounded(n.Requests), rounded(n.Failed), n.InFlight, rounded(n.P50), rounded(n.P99),
 			rounded(n.Writes), rounded(n.Syncs), rounded(n.SyncP99), n.Fanout, n.Search, size(int64(n.Unacked)),
 			size(int64(n.Sent)), size(int64(n.Received)), fmt.Sprintf("%.2f", n.CPU), size(int64(n.Memory)))
 	}
 	c.table(t)
 	for _, n := range r.Nodes {
 		if n.Error != "" {
-			fmt.Fprintf(c.out, "\n- node %s: %s\n", c.called(n.ID), n.Error)
+			fmt.Fprintf(c.out, "\n- node %s: %s\n", c.nameOf(n.ID), n.Error)
 		}
 	}
 	if len(r.Partitions) == 0 {

@@ -35,7 +35,7 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 	case errors.As(err, new(*hinted)):
 		return err
 	case p == nil || p.Status >= http.StatusTooManyRequests:
-		return c.asked(err)
+		return c.withAdvice(err)
 	case p.Status == http.StatusUnauthorized, p.Status == http.StatusForbidden:
 		return &hinted{err, "set GRAPEVINE_ACCOUNT_TOKEN to the token of an account with the required role; or unset it, and pass this cluster's secret with --secret-file"}
 	}
@@ -46,7 +46,7 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 // someone out.
 func (s staff) moderate(c *console, d destructive, n social.NewAction) error {
 	return s.do(c, func(as *client.Client) error {
-		if loss := lossBy(n); loss != "" {
+		if loss := describeLoss(n); loss != "" {
 			if err := d.confirm(c, "%s", loss); err != nil {
 				return err
 			}
@@ -63,7 +63,7 @@ func (s staff) moderate(c *console, d destructive, n social.NewAction) error {
 }
 
 // describeLoss describes a destructive action. It returns "" for any other.
-func lossBy(n social.NewAction) string {
+func describeLoss(n social.NewAction) string {
 	account, post := "account "+n.User, "post "+n.Post
 	if n.Report != "" {
 		account, post = "the account of report "+n.Report, "the post of report "+n.Report
@@ -86,12 +86,12 @@ type userVerbs struct {
 	Show    showUserVerb `cmd:"" help:"Show an account's role and standing."`
 	Role    roleVerb     `cmd:"" help:"Make an account an admin, a moderator or a member."`
 	Reset   resetVerb    `cmd:"" help:"Print a password reset code."`
-	Warn    actVerb      `cmd:"" help:"Send it a warning."`
-	Silence actVerb      `cmd:"" help:"Show its activity only to its followers."`
-	Suspend actVerb      `cmd:"" help:"Log it out and hide all its content."`
-	Restore actVerb      `cmd:"" help:"Undo a silence or suspension."`
-	Approve actVerb      `cmd:"" help:"Approve its sign-up."`
-	Delete  actVerb      `cmd:"" help:"Delete it permanently."`
+	Warn    actionVerb   `cmd:"" help:"Send it a warning."`
+	Silence actionVerb   `cmd:"" help:"Show its activity only to its followers."`
+	Suspend actionVerb   `cmd:"" help:"Log it out and hide all its content."`
+	Restore actionVerb   `cmd:"" help:"Undo a silence or suspension."`
+	Approve actionVerb   `cmd:"" help:"Approve its sign-up."`
+	Delete  actionVerb   `cmd:"" help:"Delete it permanently."`
 }
 
 // subject has the argument that names an account.
@@ -178,19 +178,19 @@ func (v *resetVerb) Run(c *console) error {
 }
 
 // actionFlags has the flags of a moderation action.
-type reasoned struct {
+type actionFlags struct {
 	destructive `embed:""`
 	Reason      string `placeholder:"TEXT" help:"The reason, which is shown to the user. Optional only for restore, approve and dismiss."`
 }
 
 // actionVerb performs the moderation action that has the name of the verb.
-type actVerb struct {
-	subject  `embed:""`
-	reasoned `embed:""`
+type actionVerb struct {
+	subject     `embed:""`
+	actionFlags `embed:""`
 }
 
 // Help implements kong.HelpProvider.
-func (actVerb) Help() string {
+func (actionVerb) Help() string {
 	return `The user is told what was done and why. The audit log records the account of GRAPEVINE_ACCOUNT_TOKEN or,
 without one, the operator.
 
@@ -198,6 +198,6 @@ without one, the operator.
   grapevine user restore @ada --secret-file secret`
 }
 
-func (v *actVerb) Run(c *console, called *kong.Context) error {
+func (v *actionVerb) Run(c *console, called *kong.Context) error {
 	return v.moderate(c, v.destructive, social.NewAction{Action: social.Act(called.Selected().Name), User: v.ref(), Reason: v.Reason})
 }

@@ -25,7 +25,7 @@ func (v *webhookListVerb) Run(c *console) error {
 	}
 	page, err := asked.Webhooks(c.ctx, social.PageRequest{Limit: social.MaxWebhooks})
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	r := head("id", "enabled", "events", "url")
 	for _, w := range page.Items {
@@ -59,7 +59,7 @@ func (v *webhookAddVerb) Run(c *console) error {
 	}
 	w, err := asked.CreateWebhook(c.ctx, client.NewWebhook{URL: v.URL, Events: v.Events, Description: v.Description})
 	if err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	r := head("id", "secret")
 	r.add(w.ID, w.Secret)
@@ -81,7 +81,7 @@ func (v *webhookRemoveVerb) Run(c *console) error {
 		return err
 	}
 	if err := asked.DeleteWebhook(c.ctx, v.ID); err != nil {
-		return c.asked(err)
+		return c.withAdvice(err)
 	}
 	return c.say(map[string]string{"removed": v.ID}, "webhook removed")
 }

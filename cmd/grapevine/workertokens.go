@@ -25,13 +25,13 @@ func (listWorkerTokensVerb) Help() string {
 }
 
 func (v *listWorkerTokensVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	page, err := c.client.WorkerTokens(c.ctx, v.Queue)
 	if err != nil {
-		return askedOf(c, err)
+		return withAccountAdvice(c, err)
 	}
 	t := head("id", "created", "description")
 	for _, token := range page.Items {
@@ -53,13 +53,13 @@ func (createWorkerTokenVerb) Help() string {
 }
 
 func (v *createWorkerTokenVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
 	made, err := c.client.CreateWorkerToken(c.ctx, v.Queue, client.NewWorkerToken{Description: v.Description})
 	if err != nil {
-		return askedOf(c, err)
+		return withAccountAdvice(c, err)
 	}
 	return c.say(made, made.Token)
 }
@@ -78,7 +78,7 @@ func (revokeWorkerTokenVerb) Help() string {
 }
 
 func (v *revokeWorkerTokenVerb) Run(c *console) error {
-	c, err := v.within(c)
+	c, err := v.withToken(c)
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (v *revokeWorkerTokenVerb) Run(c *console) error {
 		return &hinted{err, "see the ids with `grapevine jobs tokens list " + v.Queue + "`"}
 	}
 	if err != nil {
-		return askedOf(c, err)
+		return withAccountAdvice(c, err)
 	}
 	return c.say(map[string]string{"revoked": v.ID}, "token revoked")
 }

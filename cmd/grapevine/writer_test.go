@@ -77,7 +77,7 @@ func (w *writer) run(ctx context.Context) {
 // and that writes still succeed: written HOST:PORT….
 func written(ts *testscript.TestScript, _ bool, args []string) {
 	w := ts.Value(writing{}).(*writer)
-	acked := w.more(ts)
+	acked := w.awaitNext(ts)
 	for _, at := range args {
 		c := client.New("http://" + at)
 		for _, want := range acked {
@@ -92,8 +92,8 @@ func written(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 // awaitNext waits until another post is acknowledged, and returns all acknowledged posts.
-func (w *writer) more(ts *testscript.TestScript) []ackedPost {
-	deadline := time.Now().Add(patience)
+func (w *writer) awaitNext(ts *testscript.TestScript) []ackedPost {
+	deadline := time.Now().Add(waitTimeout)
 	for before := -1; ; {
 		w.mu.Lock()
 		acked := slices.Clone(w.acked)

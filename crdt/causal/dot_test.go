@@ -14,7 +14,7 @@ func drawDot(t *rapid.T) causal.Dot {
 	return causal.Dot{Replica: causal.Replica(rapid.Uint64().Draw(t, "replica")), Seq: rapid.Uint64Max(math.MaxUint64-1).Draw(t, "seq")}
 }
 
-func TestDotSurvivesBytes(t *testing.T) {
+func TestDotEncodingRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawDot(t)
@@ -38,7 +38,7 @@ func TestDotOrderIsTotal(t *testing.T) {
 	})
 }
 
-func TestNothingHasSeenNoDot(t *testing.T) {
+func TestNothingContainsNoDot(t *testing.T) {
 	t.Parallel()
 	if (causal.Nothing{}).Contains(causal.Dot{Replica: 1, Seq: 1}) {
 		t.Error("Nothing contains a dot")

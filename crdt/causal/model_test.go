@@ -135,7 +135,7 @@ func TestCloneIsIndependent(t *testing.T) {
 	})
 }
 
-func TestSubtractLeavesItsOperandsAlone(t *testing.T) {
+func TestSubtractDoesNotModifyOperands(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawPair(t), drawPair(t)

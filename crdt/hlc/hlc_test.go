@@ -53,7 +53,7 @@ func TestClockIsMonotoneAndBounded(t *testing.T) {
 	})
 }
 
-func TestClockBeginsBeyondItsFloor(t *testing.T) {
+func TestClockStartsAfterFloor(t *testing.T) {
 	t.Parallel()
 	w := newWall()
 	floor := hlc.At(w.now.Add(time.Hour))

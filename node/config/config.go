@@ -128,7 +128,7 @@ func Default(data string) Config {
 }
 
 // NodeName returns the node's name. It defaults to the host name, or "" if that is unknown.
-func (c Config) CalledAs() string {
+func (c Config) NodeName() string {
 	if c.Name != "" {
 		return c.Name
 	}
@@ -162,14 +162,14 @@ func (c Config) AdvertiseHost(addr string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("config: reading the machine's addresses: %w", err)
 	}
-	return outward(addrs, ip == nil || ip.To4() != nil), nil
+	return externalAddr(addrs, ip == nil || ip.To4() != nil), nil
 }
 
 // externalAddr returns the address at which other machines are most likely to reach a listener
 // bound to all addresses. ipv4 means that it listens on IPv4 only, as peers do on 0.0.0.0;
 // otherwise IPv6 addresses come first. Private addresses come before public ones. A machine without
 // a network gets loopback.
-func outward(addrs []net.Addr, ipv4 bool) string {
+func externalAddr(addrs []net.Addr, ipv4 bool) string {
 	best, least := "127.0.0.1", 4
 	for _, a := range addrs {
 		n, ok := a.(*net.IPNet)

@@ -14,14 +14,14 @@ import (
 	"grapevine/p2p"
 )
 
-func TestTheDefaultsAreRight(t *testing.T) {
+func TestDefaultsAreValid(t *testing.T) {
 	t.Parallel()
 	if err := config.Default(t.TempDir()).Verify(); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestVerifyReportsEveryMistakeAtOnce(t *testing.T) {
+func TestVerifyReportsAllErrorsAtOnce(t *testing.T) {
 	t.Parallel()
 	c := config.Config{
 		HTTP: "localhost", P2P: "host:http", Gossip: ":70000", Advertise: "host:1",
@@ -47,7 +47,7 @@ func TestVerifyReportsEveryMistakeAtOnce(t *testing.T) {
 	}
 }
 
-func TestTheAdvertisedHostIsTheBoundOneUnlessThatIsAny(t *testing.T) {
+func TestAdvertisedHostIsBoundHostUnlessWildcard(t *testing.T) {
 	t.Parallel()
 	for addr, want := range map[string]string{"127.0.0.1:0": "127.0.0.1", "node-a:7401": "node-a", "[::1]:7401": "::1"} {
 		if got, err := config.Default("d").AdvertiseHost(addr); err != nil || got != want {
@@ -68,7 +68,7 @@ func TestTheAdvertisedHostIsTheBoundOneUnlessThatIsAny(t *testing.T) {
 	}
 }
 
-func TestTheLogObeysLevelAndFormat(t *testing.T) {
+func TestLoggerUsesLevelAndFormat(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	c := config.Default("d")
@@ -81,7 +81,7 @@ func TestTheLogObeysLevelAndFormat(t *testing.T) {
 	}
 }
 
-func TestTheFirstNodeMakesASecretThatLasts(t *testing.T) {
+func TestFirstNodeGeneratesPersistentSecret(t *testing.T) {
 	t.Parallel()
 	c := config.Default(filepath.Join(t.TempDir(), "new"))
 	first, err := c.LoadSecret()
@@ -102,7 +102,7 @@ func TestTheFirstNodeMakesASecretThatLasts(t *testing.T) {
 	}
 }
 
-func TestANodeThatJoinsNeedsASecretAndIsToldHowToGetIt(t *testing.T) {
+func TestJoiningWithoutSecretFailsWithAdvice(t *testing.T) {
 	t.Parallel()
 	c := config.Default(t.TempDir())
 	c.Join = []string{"host:7402"}
@@ -145,7 +145,7 @@ func TestASecretIs64HexDigits(t *testing.T) {
 	}
 }
 
-func TestASecretIsReadHoweverItWasSaved(t *testing.T) {
+func TestSecretIsReadInAnyFileEncoding(t *testing.T) {
 	t.Parallel()
 	c := config.Default(t.TempDir())
 	c.SecretFile = filepath.Join(c.Data, "copy")
@@ -196,7 +196,7 @@ func TestDerivedKeysDifferByPurposeAndSecret(t *testing.T) {
 	}
 }
 
-func TestSettingsThatNodesShouldHaveInCommonAreThoseInForce(t *testing.T) {
+func TestCommonListsSharedSettingsInUse(t *testing.T) {
 	t.Parallel()
 	c := config.Default("x")
 	if got := c.Common(); len(got) != 0 || got == nil {
@@ -208,16 +208,16 @@ func TestSettingsThatNodesShouldHaveInCommonAreThoseInForce(t *testing.T) {
 	}
 }
 
-func TestANodeIsCalledLikeItsMachineUnlessItHasANameOfItsOwn(t *testing.T) {
+func TestNodeNameDefaultsToHostName(t *testing.T) {
 	t.Parallel()
 	c := config.Default(t.TempDir())
-	machine := c.CalledAs()
+	machine := c.NodeName()
 	if host, err := os.Hostname(); err == nil && host != "" && machine == "" || p2p.VerifyName(machine) != nil {
 		t.Errorf("the machine %q makes the name %q", host, machine)
 	}
 	c.Name = "web-1.example"
-	if err := c.Verify(); err != nil || c.CalledAs() != "web-1.example" {
-		t.Errorf("%q, %v", c.CalledAs(), err)
+	if err := c.Verify(); err != nil || c.NodeName() != "web-1.example" {
+		t.Errorf("%q, %v", c.NodeName(), err)
 	}
 	for _, bad := range []string{"web 1", "-web", "web:1", "wéb", strings.Repeat("w", p2p.MaxName+1)} {
 		if c.Name = bad; c.Verify() == nil || !strings.Contains(c.Verify().Error(), "--name") {
@@ -226,7 +226,7 @@ func TestANodeIsCalledLikeItsMachineUnlessItHasANameOfItsOwn(t *testing.T) {
 	}
 }
 
-func TestBackupsAreSetSensiblyOrNotAtAll(t *testing.T) {
+func TestBackupSettingsAreValidated(t *testing.T) {
 	t.Parallel()
 	for flags, want := range map[string]string{
 		"--backup-to /mnt/backups --backup-every 90m --backup-keep 0": "",

@@ -71,7 +71,7 @@ func Load(flags any, env func(string) (string, bool), file string) (Config, erro
 		if err := f.set(&c, values); err != nil {
 			all = append(all, fmt.Errorf("%s: %w", c.where(f.name), err))
 			if f.initial != "" {
-				_ = f.set(&c, f.initially()) // so that one error is not reported twice
+				_ = f.set(&c, f.defaultValues()) // so that one error is not reported twice
 			}
 		}
 	}
@@ -90,11 +90,11 @@ func (f field) find(flags reflect.Value, env func(string) (string, bool), file m
 	if e, ok := file[f.name]; ok {
 		return e.values, e.place
 	}
-	return f.initially(), ""
+	return f.defaultValues(), ""
 }
 
 // defaultValues returns the default, or nil if there is none.
-func (f field) initially() []string {
+func (f field) defaultValues() []string {
 	if f.initial == "" {
 		return nil
 	}
@@ -111,5 +111,5 @@ func readFile(path string) (map[string]entry, []error) {
 	if err != nil {
 		return nil, []error{fmt.Errorf("--config: %w", err)}
 	}
-	return parseFile(path, text.SavedBytes(saved))
+	return parseFile(path, text.BytesToUTF8(saved))
 }

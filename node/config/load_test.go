@@ -51,7 +51,7 @@ func setting(c config.Config, name string) config.Setting {
 	return config.Setting{}
 }
 
-func TestAFlagGoesBeforeTheEnvironmentBeforeTheFileBeforeTheDefault(t *testing.T) {
+func TestPrecedenceIsFlagEnvironmentFileDefault(t *testing.T) {
 	t.Parallel()
 	file := "data: d\nzone: file\nweight: 7\nlog-level: warn\njoin: [a:1, b:2]\n"
 	env := map[string]string{"GRAPEVINE_ZONE": "env", "GRAPEVINE_WEIGHT": "8", "GRAPEVINE_TRUSTED_PROXIES": "10.0.0.0/8,::1"}
@@ -80,7 +80,7 @@ func TestAFlagGoesBeforeTheEnvironmentBeforeTheFileBeforeTheDefault(t *testing.T
 	}
 }
 
-func TestAListIsReadInEverySpellingFromEverySource(t *testing.T) {
+func TestListIsReadInEverySyntaxFromEverySource(t *testing.T) {
 	t.Parallel()
 	want := []string{"a:1", "b:2"}
 	for _, spelling := range []string{"a:1,b:2", "a:1, b:2", " a:1 , b:2 "} {
@@ -98,7 +98,7 @@ func TestAListIsReadInEverySpellingFromEverySource(t *testing.T) {
 	}
 }
 
-func TestWhatAShellWouldHaveTakenOffIsRefused(t *testing.T) {
+func TestUnexpandedShellSyntaxIsRejected(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		env  map[string]string
@@ -120,7 +120,7 @@ func TestWhatAShellWouldHaveTakenOffIsRefused(t *testing.T) {
 	}
 }
 
-func TestASettingIsGivenWhenAnySourceNamesItEvenWithItsDefault(t *testing.T) {
+func TestSettingCountsAsGivenEvenWithDefaultValue(t *testing.T) {
 	t.Parallel()
 	c, err := load(t, "data: d\nweight: 100\n", map[string]string{"GRAPEVINE_PARTITION_BITS": "9"}, "--copies", "3")
 	if err != nil {
@@ -141,7 +141,7 @@ func TestASettingIsGivenWhenAnySourceNamesItEvenWithItsDefault(t *testing.T) {
 	}
 }
 
-func TestLoadReportsAllMistakesOfAllSourcesAtOnce(t *testing.T) {
+func TestLoadReportsErrorsOfAllSourcesAtOnce(t *testing.T) {
 	t.Parallel()
 	file := "zoen: z\ncopies: many\nweight: [1, 2]\nzone:\nlog-level: loud\nlog-level: info\nhttp: localhost\n"
 	_, err := load(t, file, map[string]string{"GRAPEVINE_MAX_IN_FLIGHT": "few", "GRAPEVINE_UNSAFE_FAULTS": "perhaps"},
@@ -237,7 +237,7 @@ func FuzzLoad(f *testing.F) {
 	})
 }
 
-func TestWordsAreTakenInAnyCaseFromEverySource(t *testing.T) {
+func TestEnumValuesAreCaseInsensitiveInEverySource(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, typed, want string }{
 		{"log-level", "WARN", "warn"}, {"log-level", "Warning", "warn"}, {"log-level", "Debug ", "debug"}, {"log-format", "JSON", "json"},

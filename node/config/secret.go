@@ -69,7 +69,7 @@ func (c Config) FindSecret() (Secret, error) {
 	if err != nil {
 		return Secret{}, fmt.Errorf("reading the cluster secret: %w", err)
 	}
-	s, err := ParseSecret(string(text.SavedBytes(file)))
+	s, err := ParseSecret(string(text.BytesToUTF8(file)))
 	if err != nil {
 		return Secret{}, fmt.Errorf("%s %w", path, err)
 	}

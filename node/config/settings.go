@@ -264,11 +264,11 @@ func checkHome(path string) error {
 }
 
 // wrap breaks a text at spaces into lines of at most width bytes. Longer words are not broken.
-func wrap(text string, most int) []string {
+func wrap(text string, width int) []string {
 	var lines []string
 	line := ""
 	for word := range strings.FieldsSeq(text) {
-		if line != "" && len(line)+1+len(word) > most {
+		if line != "" && len(line)+1+len(word) > width {
 			lines, line = append(lines, line), ""
 		}
 		line = strings.TrimPrefix(line+" "+word, " ")

@@ -23,7 +23,7 @@ func sendPublic(h http.Handler, method, target string, header ...string) *httpte
 	return rec
 }
 
-func TestWhatIsForOperatorsIsServedOnlyAtTheirAddress(t *testing.T) {
+func TestOperatorRoutesAreServedOnlyOnAdminListener(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, func(c *Config) { c.Faults = c.Cluster.(fakeCluster) })
 	asOperator := []string{"Authorization", "Bearer " + opToken}
@@ -38,9 +38,9 @@ func TestWhatIsForOperatorsIsServedOnlyAtTheirAddress(t *testing.T) {
 			if refused := rec.Code == http.StatusNotFound && strings.Contains(rec.Body.String(), client.KindAdminOnly); refused != forOperators {
 				t.Errorf("GET %s: %d %s", target, rec.Code, rec.Body)
 			}
-			told := strings.Contains(rec.Body.String(), adminURL) || rec.Header().Get(client.HeaderAdmin) != ""
-			if told != (forOperators && header != nil) {
-				t.Errorf("GET %s with %v tells where operators are answered: %v", target, header, told)
+			revealed := strings.Contains(rec.Body.String(), adminURL) || rec.Header().Get(client.HeaderAdmin) != ""
+			if revealed != (forOperators && header != nil) {
+				t.Errorf("GET %s with %v tells where operators are answered: %v", target, header, revealed)
 			}
 		}
 	}
@@ -53,10 +53,10 @@ func TestWhatIsForOperatorsIsServedOnlyAtTheirAddress(t *testing.T) {
 	}
 }
 
-func TestReadinessNamesNoOtherNodesWhereOperatorsAreNotAnswered(t *testing.T) {
+func TestPublicReadinessNamesNoOtherNodes(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
-	w.lacking = []string{"node abcd1234 is down"}
+	w.whyNot = []string{"node abcd1234 is down"}
 	for target, status := range map[string]int{"/readyz": http.StatusOK, "/readyz?for=restart": http.StatusServiceUnavailable} {
 		rec := sendPublic(a, "GET", target)
 		if got := readinessOf(t, rec); rec.Code != status || !got.Ready || got.SafeToRestartNext || strings.Contains(rec.Body.String(), "abcd1234") {

@@ -15,14 +15,14 @@ import (
 type access uint8
 
 const (
-	anyone      access = iota // the Authorization header is ignored
-	visitor                   // a token is optional, but an invalid one is rejected
-	audience                  // like visitor, but also accepts the operator token
-	account                   // needs the token of an account
-	keeper                    // like account, but the operator token acts as social.Operators
-	worker                    // like account, but also accepts a worker token for its queue
-	operator                  // needs the operator token
-	application               // like operator, but also accepts an application key
+	anyone            access = iota // the Authorization header is ignored
+	visitor                         // a token is optional, but an invalid one is rejected
+	visitorOrOperator               // like visitor, but also accepts the operator token
+	account                         // needs the token of an account
+	accountOrOperator               // like account, but the operator token acts as social.Operators
+	worker                          // like account, but also accepts a worker token for its queue
+	operator                        // needs the operator token
+	application                     // like operator, but also accepts an application key
 )
 
 // authenticate returns the middleware that checks the token of a request.
@@ -59,7 +59,7 @@ func (x *exchange) identify(need access, scope social.Scope) error {
 }
 
 func (x *exchange) authorize(need access) error {
-	if !x.HasCredentials() && (need == visitor || need == audience) {
+	if !x.HasCredentials() && (need == visitor || need == visitorOrOperator) {
 		return nil
 	}
 	token, err := x.Token()
@@ -70,9 +70,9 @@ func (x *exchange) authorize(need access) error {
 			return gateway.NewError(gateway.Unauthorized, "Authorization", "a worker token can only lease and finish the jobs of its queue; use a login token")
 		}
 		x.who, err = x.api.Jobs.Authenticate(x.r.Context(), token)
-	case need == keeper && x.IsOperator():
+	case need == accountOrOperator && x.IsOperator():
 		x.who = social.Identity{User: social.Operators}
-	case (need == audience || need == operator || need == application) && x.IsOperator():
+	case (need == visitorOrOperator || need == operator || need == application) && x.IsOperator():
 	case need == operator:
 		return gateway.NewError(gateway.Unauthorized, "Authorization", "not the operator token of this cluster; `grapevine token --secret-file FILE` prints it")
 	case social.IsClientToken(token) && need != application:
@@ -92,7 +92,7 @@ type Apps interface {
 
 // authorizeApp checks an app's own token. It belongs to no account, so the request stays anonymous.
 func (x *exchange) authorizeApp(need access, token string) error {
-	if need != visitor && need != audience || x.api.Apps == nil {
+	if need != visitor && need != visitorOrOperator || x.api.Apps == nil {
 		return gateway.NewError(gateway.Unauthorized, "Authorization", "the token is an app's own and belongs to no account; log in first")
 	}
 	_, err := x.api.Apps.AuthenticateClient(x.Request.Context(), token)

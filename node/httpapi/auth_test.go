@@ -9,7 +9,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestWhatChangesAnAccountNeedsItsToken(t *testing.T) {
+func TestAccountChangesNeedAccountToken(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	public := map[string]bool{"sign-up": true, "log-in": true, "appeal": true, "confirm-email": true, "ask-for-reset": true, "reset-password": true}
@@ -31,7 +31,7 @@ func TestWhatChangesAnAccountNeedsItsToken(t *testing.T) {
 	}
 }
 
-func TestAVisitorReadsWithoutATokenButNotWithAWrongOne(t *testing.T) {
+func TestPublicReadsAcceptNoTokenButRejectInvalidToken(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	const target = "/v1/posts/" + postID
@@ -46,7 +46,7 @@ func TestAVisitorReadsWithoutATokenButNotWithAWrongOne(t *testing.T) {
 	}
 }
 
-func TestAStaleTokenDoesNotHinderLoggingIn(t *testing.T) {
+func TestStaleTokenDoesNotPreventLogin(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	rec := send(a, "POST", "/v1/sessions", `{"username":"alice","password":"correct horse"}`, "Authorization", "Bearer stale")
@@ -63,14 +63,14 @@ func TestTheSchemeOfATokenIsCaseInsensitive(t *testing.T) {
 	}
 }
 
-func TestFaultsNeedTheOperatorAndAreMountedOnlyWhenAskedFor(t *testing.T) {
+func TestFaultRouteIsOptInAndOperatorOnly(t *testing.T) {
 	t.Parallel()
 	const target, body = "/v1/unsafe/faults", `{"block":["a","b"]}`
 	plain, _ := newAPI(t, nil)
 	if rec := send(plain, "POST", target, body, "Authorization", "Bearer "+opToken); rec.Code != 404 {
 		t.Errorf("an ordinary node answers %d", rec.Code)
 	}
-	w := &world{}
+	w := &fakeBackend{}
 	a, _ := newAPI(t, func(c *Config) { c.Faults = fakeCluster{w} })
 	for _, token := range []string{"", "wrong", aliceToken} {
 		if rec := send(a, "POST", target, body, "Authorization", "Bearer "+token); rec.Code != 401 || w.blocked != nil {
@@ -82,7 +82,7 @@ func TestFaultsNeedTheOperatorAndAreMountedOnlyWhenAskedFor(t *testing.T) {
 	}
 }
 
-func TestActsOnTheClusterNeedTheOperator(t *testing.T) {
+func TestClusterActionsNeedOperatorToken(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	for path, want := range map[string]string{
@@ -103,7 +103,7 @@ func TestActsOnTheClusterNeedTheOperator(t *testing.T) {
 
 func TestAnAPIWithoutAnOperatorTokenHasNoOperator(t *testing.T) {
 	t.Parallel()
-	w := &world{}
+	w := &fakeBackend{}
 	a, _ := newAPI(t, func(c *Config) { c.Faults = fakeCluster{w} }, func(c *gateway.Config) { c.OperatorToken = "" })
 	if rec := send(a, "POST", "/v1/unsafe/faults", `{"block":[]}`, "Authorization", "Bearer "); rec.Code != 401 {
 		t.Errorf("status %d", rec.Code)

@@ -21,7 +21,7 @@ import (
 func frameOf(p store.Partition) []byte { return bytes.Repeat([]byte{byte(p)}, 16<<10) }
 
 // fakeBackups streams partitions, fails on partition 13, and accepts any block.
-type fakeBackups struct{ *world }
+type fakeBackups struct{ *fakeBackend }
 
 func (f fakeBackups) Backup(ctx context.Context, w io.Writer, p store.Partition, _, _ bool) error {
 	if err := f.do(ctx, social.Identity{}, social.PageRequest{}); err != nil {
@@ -48,7 +48,7 @@ func serveOperator(t *testing.T, a *api) *client.Client {
 	return client.New(s.URL, client.WithToken(opToken))
 }
 
-func TestBackupsAreTheOperatorsAlone(t *testing.T) {
+func TestBackupsAreOperatorOnly(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for _, c := range [][2]string{{"GET", backupPath + "?partitions=1"}, {"POST", restorePath}} {
@@ -60,7 +60,7 @@ func TestBackupsAreTheOperatorsAlone(t *testing.T) {
 	}
 }
 
-func TestABackupThatFailsMidwayIsCutOff(t *testing.T) {
+func TestBackupFailingMidwayAbortsConnection(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	c := serveOperator(t, a)
@@ -86,7 +86,7 @@ func TestABackupThatFailsMidwayIsCutOff(t *testing.T) {
 	}
 }
 
-func TestPartitionsOfABackupAreNumbers(t *testing.T) {
+func TestBackupPartitionsMustBeNumbers(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for _, list := range []string{"", "x", "1,,2", "-1", "65536"} {
@@ -97,7 +97,7 @@ func TestPartitionsOfABackupAreNumbers(t *testing.T) {
 	}
 }
 
-func TestABlockToRestoreMayBeLargerThanOtherBodiesAndNoText(t *testing.T) {
+func TestRestoreAcceptsLargeBinaryBody(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	c := serveOperator(t, a)
@@ -112,13 +112,13 @@ func TestABlockToRestoreMayBeLargerThanOtherBodiesAndNoText(t *testing.T) {
 	if _, err := c.Restore(t.Context(), nil, false); client.StatusOf(err) != http.StatusUnprocessableEntity {
 		t.Errorf("no block: %v", err)
 	}
-	w.act = func(context.Context) error { return store.ErrNoSpace }
+	w.onCall = func(context.Context) error { return store.ErrNoSpace }
 	if _, err := c.Restore(t.Context(), block, false); client.StatusOf(err) != http.StatusInsufficientStorage {
 		t.Errorf("a full disk: %v", err)
 	}
 }
 
-func TestBackupsNameAFlagThatIsNeitherTrueNorFalse(t *testing.T) {
+func TestBackupErrorNamesInvalidBooleanFlag(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for _, c := range [][3]string{{"GET", backupPath + "?partitions=1&as_is=maybe", "as_is"}, {"POST", restorePath + "?resume=1", "resume"}} {

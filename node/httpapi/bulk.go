@@ -25,7 +25,7 @@ const maxSource = 128
 type Bulk interface {
 	// Import calls onBatch with the results for the lines as it imports them. After an error, done
 	// reports what was imported.
-	Take(ctx context.Context, file io.Reader, source string, zone *time.Location, ids bool, tell func([]social.BulkLine) error) (done social.BulkDone, err error)
+	Import(ctx context.Context, file io.Reader, source string, zone *time.Location, ids bool, onBatch func([]social.BulkLine) error) (done social.BulkDone, err error)
 }
 
 func (a *api) bulkRoutes() {
@@ -97,7 +97,7 @@ func (a *api) bulk(x *exchange) error {
 	}
 	var done social.BulkDone
 	err = x.Upload(math.MaxInt64, func(body io.Reader) (err error) {
-		done, err = a.Bulk.Take(context.WithoutCancel(x.r.Context()), body, source, zone, ids, report)
+		done, err = a.Bulk.Import(context.WithoutCancel(x.r.Context()), body, source, zone, ids, report)
 		return err
 	})
 	if err != nil {

@@ -105,7 +105,7 @@ func (a *api) groupRoutes() {
 }
 
 // changesQuery holds the parameters of a change feed request.
-type followed struct {
+type changesQuery struct {
 	after  string
 	filter changes.Filter
 	group  string
@@ -113,7 +113,7 @@ type followed struct {
 	brief  bool
 }
 
-func readFollowed(r *http.Request) (f followed, _ error) {
+func readChangesQuery(r *http.Request) (f changesQuery, _ error) {
 	query := r.URL.Query()
 	f.after = cmp.Or(r.Header.Get(apitypes.HeaderLastEventID), query.Get("after"))
 	if named := strings.Join(query["types"], ","); named != "" {
@@ -138,7 +138,7 @@ func readFollowed(r *http.Request) (f followed, _ error) {
 
 // changes serves the change feed.
 func (a *api) changes(x *exchange) error {
-	asked, err := readFollowed(x.r)
+	asked, err := readChangesQuery(x.r)
 	if err != nil {
 		return err
 	}
@@ -157,12 +157,12 @@ func (a *api) changes(x *exchange) error {
 	if err != nil || x.r.Method == http.MethodHead {
 		return err
 	}
-	return x.passChanges(reader, out, asked.once)
+	return x.sendChanges(reader, out, asked.once)
 }
 
 // sendChanges sends changes until either end closes the stream or, if once is set, until the reader
 // has caught up. A client that stops reading is not a server error.
-func (x *exchange) passChanges(reader ChangeReader, out *lineWriter, once bool) error {
+func (x *exchange) sendChanges(reader ChangeReader, out *lineWriter, once bool) error {
 	ctx, patience := out.done(), heartbeat
 	if x.key != (changes.Key{}) {
 		patience = keyCheck
@@ -175,7 +175,7 @@ func (x *exchange) passChanges(reader ChangeReader, out *lineWriter, once bool) 
 		case ctx.Err() != nil:
 			out.close("")
 			return nil
-		case x.keyEnded(ctx):
+		case x.keyInvalid(ctx):
 			out.close("token")
 			return nil
 		case errors.Is(err, context.DeadlineExceeded) && time.Since(written) < heartbeat:
@@ -207,7 +207,7 @@ const keyCheck = time.Second
 
 // keyInvalid reports whether the request's application key has expired or was revoked. A stream
 // checks this before it sends anything. While revocations cannot be read, the key counts as valid.
-func (x *exchange) keyEnded(ctx context.Context) bool {
+func (x *exchange) keyInvalid(ctx context.Context) bool {
 	if x.key == (changes.Key{}) {
 		return false
 	}

@@ -22,11 +22,11 @@ import (
 )
 
 // fakeChanges opens readers that report changes to alice and are then caught up.
-type fakeChanges struct{ *world }
+type fakeChanges struct{ *fakeBackend }
 
 func (f fakeChanges) Acknowledge(ctx context.Context, group, cursor string) error {
-	f.followed.Types = []string{cursor}
-	return f.named(group).write(ctx, social.Identity{})
+	f.changeFilter.Types = []string{cursor}
+	return f.recordRefs(group).write(ctx, social.Identity{})
 }
 
 // Copy returns alice, and fails for partition 13.
@@ -34,8 +34,8 @@ func (f fakeChanges) Copy(_ context.Context, p store.Partition, only changes.Fil
 	if p == 13 {
 		return store.ErrUnavailable
 	}
-	f.followed = only
-	f.named(since.Format(time.RFC3339))
+	f.changeFilter = only
+	f.recordRefs(since.Format(time.RFC3339))
 	return take(social.Change{Op: social.OpPut, Type: social.TypeUser, ID: aliceID, Object: json.RawMessage(`{"username":"alice"}`)})
 }
 
@@ -46,23 +46,23 @@ func (f fakeChanges) Open(cursor string, only changes.Filter, _ string) (ChangeR
 	case slices.Contains(only.Types, "bad"):
 		return nil, social.InvalidField("types", "has none such")
 	}
-	f.followed = only
-	f.named(append([]string{cursor}, only.Types...)...)
-	return &fakeReader{patient: f.patient}, nil
+	f.changeFilter = only
+	f.recordRefs(append([]string{cursor}, only.Types...)...)
+	return &fakeReader{staysOpen: f.staysOpen}, nil
 }
 
 // fakeReader ends after sending its lines, unless staysOpen is set.
-type fakeReader struct{ patient, told bool }
+type fakeReader struct{ staysOpen, sent bool }
 
 func (r *fakeReader) Next(ctx context.Context) ([]social.Change, error) {
 	switch {
-	case r.told && r.patient:
+	case r.sent && r.staysOpen:
 		<-ctx.Done()
 		return nil, ctx.Err()
-	case r.told:
+	case r.sent:
 		return nil, changes.ErrDraining
 	}
-	r.told = true
+	r.sent = true
 	return []social.Change{
 		{Cursor: "A", Op: social.OpPut, Type: social.TypeUser, ID: aliceID, Object: json.RawMessage(`{"username":"alice"}`)},
 		{Cursor: "A", Op: social.OpDelete, Type: social.TypePost, ID: postID},
@@ -83,7 +83,7 @@ const (
 	markLine   = `{"cursor":"B","op":"mark","type":"","id":"","object":{"behind":0}}`
 )
 
-func TestTheChangeFeedHasTheFormatThatAClientAccepts(t *testing.T) {
+func TestChangeFeedFormatFollowsAcceptHeader(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	operator := []string{"Authorization", "Bearer " + opToken}
@@ -114,7 +114,7 @@ func TestTheChangeFeedHasTheFormatThatAClientAccepts(t *testing.T) {
 
 // fakeApplications accepts the keys gvapp_true and gvapp_false. The suffix says whether the key is
 // public.
-type fakeApplications struct{ *world }
+type fakeApplications struct{ *fakeBackend }
 
 var applicationKey = social.ApplicationKey{ID: "0a1b", Application: "warehouse", ExpiresAt: madeAt}
 
@@ -135,13 +135,13 @@ func (f fakeApplications) Revoke(ctx context.Context, _ social.KeyRevocation) ([
 	return f.List(ctx)
 }
 
-func TestAKeyOfAnApplicationOpensTheChangeFeedAndNothingElse(t *testing.T) {
+func TestApplicationKeyIsValidOnlyForChangeFeed(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	for key, public := range map[string]bool{"gvapp_false": false, "gvapp_true": true} {
 		rec := send(a, "GET", "/v1/changes?until=now", "", "Authorization", "Bearer "+key)
-		if rec.Code != http.StatusOK || w.followed.Public != public {
-			t.Errorf("public %t: %d, asked for %+v", public, rec.Code, w.followed)
+		if rec.Code != http.StatusOK || w.changeFilter.Public != public {
+			t.Errorf("public %t: %d, asked for %+v", public, rec.Code, w.changeFilter)
 		}
 		for _, path := range []string{"/v1/cluster/backup?partitions=1", "/v1/cluster/application-keys", "/v1/timelines/home"} {
 			if rec := send(a, "GET", path, "", "Authorization", "Bearer "+key); rec.Code != http.StatusUnauthorized {
@@ -183,10 +183,10 @@ func TestTheChangeFeedIsServedByWebSocket(t *testing.T) {
 	}
 }
 
-func TestAnIdleReaderOfChangesGetsTheCursorOfNow(t *testing.T) {
+func TestIdleChangeReaderGetsCurrentCursor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, w := newAPI(t, nil)
-		w.patient = true
+		w.staysOpen = true
 		ctx, leave := context.WithTimeout(t.Context(), 3*heartbeat+time.Second)
 		defer leave()
 		r := httptest.NewRequestWithContext(ctx, "GET", "/v1/changes", nil)

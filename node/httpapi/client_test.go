@@ -18,7 +18,7 @@ import (
 
 // serve serves the API on the loopback address, and returns a client that is logged in as
 // alice.
-func serve(t *testing.T, change func(*Config)) (*client.Client, *world) {
+func serve(t *testing.T, change func(*Config)) (*client.Client, *fakeBackend) {
 	t.Helper()
 	a, w := newAPI(t, change)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -177,7 +177,7 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 				objects = append(objects, l.Type+" "+l.ID)
 				return nil
 			})
-			return got(err, slices.Equal(objects, []string{"user " + aliceID}) && w.refs[0] == madeAt.Format(time.RFC3339) && w.followed.Direct)
+			return got(err, slices.Equal(objects, []string{"user " + aliceID}) && w.refs[0] == madeAt.Format(time.RFC3339) && w.changeFilter.Direct)
 		},
 		"CreateAccessKey": func() error {
 			k, err := c.CreateAccessKey(ctx, client.NewAccessKey{Description: "a b", Key: "once"})
@@ -364,7 +364,7 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			return got(err, d.Node == "a b/c")
 		},
 		"Acknowledge": func() error {
-			return got(c.With(client.WithToken(opToken)).Acknowledge(ctx, "a b", "C"), w.refs[0] == "a b" && w.followed.Types[0] == "C")
+			return got(c.With(client.WithToken(opToken)).Acknowledge(ctx, "a b", "C"), w.refs[0] == "a b" && w.changeFilter.Types[0] == "C")
 		},
 		"Repair": func() error { return c.With(client.WithToken(opToken)).Repair(ctx) },
 		"Plan": func() error {
@@ -388,7 +388,7 @@ func got(err error, right bool) error {
 	return err
 }
 
-func TestTheClientKeepsItsSessionAndCapturesCopies(t *testing.T) {
+func TestClientKeepsSessionAndCapturesCopyCount(t *testing.T) {
 	t.Parallel()
 	c, w := serve(t, nil)
 	var reply client.Reply
@@ -407,7 +407,7 @@ func TestTheClientKeepsItsSessionAndCapturesCopies(t *testing.T) {
 	}
 }
 
-func TestTheClientCarriesItsWishes(t *testing.T) {
+func TestClientSendsItsOptions(t *testing.T) {
 	t.Parallel()
 	c, w := serve(t, nil)
 	if err := c.With(client.WithDurability("3"), client.WithConsistency("quorum")).DeletePost(t.Context(), postID); err != nil {
@@ -421,10 +421,10 @@ func TestTheClientCarriesItsWishes(t *testing.T) {
 	}
 }
 
-func TestTheClientGivesProblems(t *testing.T) {
+func TestClientReturnsProblemErrors(t *testing.T) {
 	t.Parallel()
 	c, w := serve(t, nil)
-	w.act = func(context.Context) error { return social.InvalidField("username", "is taken") }
+	w.onCall = func(context.Context) error { return social.InvalidField("username", "is taken") }
 	_, err := c.User(t.Context(), "@alice")
 	var p *client.Problem
 	if !errors.As(err, &p) || p.Status != 422 || p.Field != "username" || client.StatusOf(err) != 422 {
@@ -433,7 +433,7 @@ func TestTheClientGivesProblems(t *testing.T) {
 	if want := "422 Invalid input: username: is taken"; err.Error() != want {
 		t.Errorf("%q, want %q", err, want)
 	}
-	w.act = func(context.Context) error { return social.Errorf(social.Unavailable, "away") }
+	w.onCall = func(context.Context) error { return social.Errorf(social.Unavailable, "away") }
 	if _, err = c.User(t.Context(), "@alice"); !errors.As(err, &p) || p.RetryAfter == 0 {
 		t.Errorf("no advice on when to try again in %#v", err)
 	}

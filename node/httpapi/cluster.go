@@ -20,7 +20,7 @@ type (
 // optionalOperator is the security requirement of public operations that show more to operators.
 // Visitors get at most per-node totals about the data, because the statistics of one partition
 // reflect the actions of a few people.
-var forOperatorsMore = []map[string][]string{{}, {"operator": {}}}
+var optionalOperator = []map[string][]string{{}, {"operator": {}}}
 
 func outlinePartition(p apitypes.Partition) apitypes.Partition {
 	p.Vector, p.Digest, p.Rows, p.Bytes = "", "", 0, 0
@@ -55,7 +55,7 @@ func (a *api) clusterRoutes() {
 		OperationID: "list-partitions", Method: http.MethodGet, Path: "/v1/cluster/partitions", Tags: tags,
 		Summary:     "List all partitions, their owners, and this node's replicas",
 		Description: "Sizes, log lengths and digests require the operator token, because they reveal write activity.",
-		Security:    forOperatorsMore,
+		Security:    optionalOperator,
 	}, func(ctx context.Context, in *struct {
 		Digest bool `query:"digest" doc:"Include a digest of each local partition's rows, which reads all of them."`
 	}) (*pageReply[apitypes.Partition], error) {
@@ -72,7 +72,7 @@ func (a *api) clusterRoutes() {
 		OperationID: "get-health", Method: http.MethodGet, Path: "/v1/cluster/health", Tags: tags,
 		Summary:     "Show this node's problems and how to fix them",
 		Description: "Transfer progress for each partition requires the operator token.",
-		Security:    forOperatorsMore,
+		Security:    optionalOperator,
 	}, func(ctx context.Context, _ *struct{}) (*healthReply, error) {
 		h := a.Cluster.Health(ctx)
 		if !exchangeOf(ctx).IsOperator() {
@@ -133,7 +133,7 @@ func (a *api) inspectRoutes() {
 		OperationID: "get-load", Method: http.MethodGet, Path: "/v1/cluster/load", Tags: tags,
 		Summary:     "Show the load of this node: throughput, backlogs and hot keys",
 		Description: "Counters are cumulative: compute rates from two answers. /metrics has the same figures and more. Hot keys and partitions are shown only with the operator token.",
-		Security:    forOperatorsMore,
+		Security:    optionalOperator,
 	}, func(ctx context.Context, _ *struct{}) (*loadReply, error) {
 		l, err := a.Inspector.Load(ctx)
 		if !exchangeOf(ctx).IsOperator() {
@@ -141,7 +141,7 @@ func (a *api) inspectRoutes() {
 		}
 		return &loadReply{l}, err
 	})
-	register(a, audience, huma.Operation{
+	register(a, visitorOrOperator, huma.Operation{
 		OperationID: "explain", Method: http.MethodGet, Path: "/v1/cluster/explain/{id}", Tags: tags,
 		Summary: "Show what each node has stored for an ID, and why",
 		Description: "With the operator token, everything is shown, with text and passwords reduced to size and digest. Without it, data that you cannot see " +
@@ -247,7 +247,7 @@ func (a *api) planRoutes() {
 		OperationID: "plan", Method: http.MethodGet, Path: "/v1/cluster/plan", Tags: []string{"cluster"},
 		Summary:     "Show what data a change of nodes would move, without changing anything",
 		Description: "Pending joins and leaves are treated as complete. Each parameter can be repeated. Without the operator token, all partitions count as equally large.",
-		Security:    forOperatorsMore,
+		Security:    optionalOperator,
 		Errors:      []int{http.StatusNotFound},
 	}, func(ctx context.Context, in *struct {
 		Add    []string `query:"add,explode" maxItems:"100" doc:"WEIGHT or WEIGHT:ZONE of a node to add. The default weight is 100." example:"100:rack1"`

@@ -24,14 +24,14 @@ func (a *api) communityRoutes() {
 	}, func(ctx context.Context, _ *struct{}) (*bodyReply[social.Community], error) {
 		return with(a.Moderation.Community(ctx))
 	})
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "describe-community", Method: http.MethodPatch, Path: communityPath, Tags: tags, Errors: refused,
 		Summary: "Change the community's name, description, rules or contact, as an admin",
 	}, func(ctx context.Context, in *struct{ Body social.CommunityPatch }) (*bodyReply[social.Community], error) {
 		return with(a.Moderation.Describe(ctx, viewer(ctx), in.Body))
 	})
 	community := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Community](), true, "")
-	a.stream(keeper, a.setCommunityPicture, huma.Operation{
+	a.stream(accountOrOperator, a.setCommunityPicture, huma.Operation{
 		OperationID: "set-community-picture", Method: http.MethodPut, Path: communityPicturePath, Tags: tags, Errors: refused,
 		Summary:     "Upload the community's picture, as an admin",
 		Description: "Send the raw image, or a multipart form with a `file` part.",
@@ -40,7 +40,7 @@ func (a *api) communityRoutes() {
 		}},
 		Responses: map[string]*huma.Response{"200": {Description: "The community.", Content: map[string]*huma.MediaType{"application/json": {Schema: community}}}},
 	})
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "remove-community-picture", Method: http.MethodDelete, Path: communityPicturePath, Tags: tags, Errors: refused,
 		Summary: "Remove the community's picture, as an admin", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {

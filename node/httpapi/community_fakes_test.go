@@ -11,47 +11,47 @@ import (
 // These fakes let the tests that cover all routes reach the community routes. The behaviour of
 // those routes is tested on complete nodes, through the client.
 type (
-	fakeModeration struct{ *world }
-	fakeSecurity   struct{ *world }
-	fakeChannels   struct{ *world }
+	fakeModeration struct{ *fakeBackend }
+	fakeSecurity   struct{ *fakeBackend }
+	fakeChannels   struct{ *fakeBackend }
 )
 
 var complaint = social.Report{ID: postID, Kind: social.ReportComplaint, State: social.ReportOpen}
 
 func (f fakeUsers) MutedWords(ctx context.Context, who social.Identity, ref string) ([]string, error) {
-	return nil, f.named(ref).do(ctx, who, social.PageRequest{})
+	return nil, f.recordRefs(ref).do(ctx, who, social.PageRequest{})
 }
 func (f fakeUsers) MuteWords(ctx context.Context, who social.Identity, ref string, words []string) error {
-	return f.named(ref).write(ctx, who)
+	return f.recordRefs(ref).write(ctx, who)
 }
 
 func (f fakeGraph) FollowRequests(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Next: "more"}, f.named(ref).do(ctx, who, cut)
+	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref).do(ctx, who, cut)
 }
 func (f fakeGraph) Approve(ctx context.Context, who social.Identity, ref, other string) error {
-	return f.named(ref, other).write(ctx, who)
+	return f.recordRefs(ref, other).write(ctx, who)
 }
 func (f fakeGraph) Decline(ctx context.Context, who social.Identity, ref, other string) error {
-	return f.named(ref, other).write(ctx, who)
+	return f.recordRefs(ref, other).write(ctx, who)
 }
 func (f fakeGraph) RemoveFollower(ctx context.Context, who social.Identity, ref, other string) error {
-	return f.named(ref, other).write(ctx, who)
+	return f.recordRefs(ref, other).write(ctx, who)
 }
 
 func (f fakePosts) Vote(ctx context.Context, who social.Identity, id string, choices []int) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Bookmark(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Unbookmark(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Pin(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Unpin(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Bookmarks(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Next: "more"}, f.do(ctx, who, cut)
@@ -63,22 +63,22 @@ func (f fakePosts) Saved(ctx context.Context, who social.Identity, mark social.M
 	return social.Page[*social.Post]{Next: string(mark)}, f.do(ctx, who, cut)
 }
 func (f fakePosts) FollowTag(ctx context.Context, who social.Identity, tag string) error {
-	return f.named(tag).write(ctx, who)
+	return f.recordRefs(tag).write(ctx, who)
 }
 func (f fakePosts) UnfollowTag(ctx context.Context, who social.Identity, tag string) error {
-	return f.named(tag).write(ctx, who)
+	return f.recordRefs(tag).write(ctx, who)
 }
 func (f fakePosts) FollowedTags(ctx context.Context, who social.Identity) ([]string, error) {
 	return []string{"tea"}, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeUsers) PostingDefaults(ctx context.Context, who social.Identity, ref string) (social.PostingDefaults, error) {
-	return social.PostingDefaults{Visibility: social.Unlisted}, f.named(ref).do(ctx, who, social.PageRequest{})
+	return social.PostingDefaults{Visibility: social.Unlisted}, f.recordRefs(ref).do(ctx, who, social.PageRequest{})
 }
 func (f fakeUsers) SetPostingDefaults(ctx context.Context, who social.Identity, ref string, _ social.PostingDefaultsPatch) (social.PostingDefaults, error) {
-	return social.PostingDefaults{Visibility: social.Unlisted}, f.named(ref).write(ctx, who)
+	return social.PostingDefaults{Visibility: social.Unlisted}, f.recordRefs(ref).write(ctx, who)
 }
 func (f fakePosts) Pinned(ctx context.Context, who social.Identity, ref string, _ social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Next: "more"}, f.named(ref).do(ctx, who, cut)
+	return social.Page[*social.Post]{Next: "more"}, f.recordRefs(ref).do(ctx, who, cut)
 }
 
 func (f fakeModeration) Report(ctx context.Context, who social.Identity, in social.NewReport) (social.Report, error) {
@@ -103,13 +103,13 @@ func (f fakeModeration) File(ctx context.Context, who social.Identity, media str
 	return media, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeModeration) User(ctx context.Context, who social.Identity, ref string) (social.User, error) {
-	return alice, f.named(ref).do(ctx, who, social.PageRequest{})
+	return alice, f.recordRefs(ref).do(ctx, who, social.PageRequest{})
 }
 func (f fakeModeration) SetRole(ctx context.Context, who social.Identity, ref string, role social.Role) (social.User, error) {
-	return alice, f.named(ref).write(ctx, who)
+	return alice, f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeModeration) Reset(ctx context.Context, who social.Identity, ref string, unlock bool) (social.ResetCode, error) {
-	return social.ResetCode{}, f.named(ref).write(ctx, who)
+	return social.ResetCode{}, f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeModeration) Settings(ctx context.Context) (social.Settings, error) {
 	return social.Settings{SignUp: social.SignUpOpen}, f.do(ctx, social.Identity{}, social.PageRequest{})
@@ -133,7 +133,7 @@ func (f fakeModeration) AddFilter(ctx context.Context, who social.Identity, in s
 	return social.Filter{NewFilter: in}, f.write(ctx, who)
 }
 func (f fakeModeration) RemoveFilter(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakeModeration) Invites(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
 	return social.Page[social.Invite]{Next: "more"}, store.Coverage{}, f.do(ctx, who, cut)
@@ -142,32 +142,32 @@ func (f fakeModeration) Invite(ctx context.Context, who social.Identity, in soci
 	return social.Invite{}, f.write(ctx, who)
 }
 func (f fakeModeration) EndInvite(ctx context.Context, who social.Identity, code string) error {
-	return f.named(code).write(ctx, who)
+	return f.recordRefs(code).write(ctx, who)
 }
 
 func (f fakeSecurity) Security(ctx context.Context, who social.Identity, ref string) (social.Security, error) {
-	return social.Security{}, f.named(ref).do(ctx, who, social.PageRequest{})
+	return social.Security{}, f.recordRefs(ref).do(ctx, who, social.PageRequest{})
 }
 func (f fakeSecurity) SetEmail(ctx context.Context, who social.Identity, ref, password, address string) error {
-	return f.named(ref).write(ctx, who)
+	return f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeSecurity) ConfirmEmail(ctx context.Context, code string) error {
-	return f.named(code).write(ctx, social.Identity{})
+	return f.recordRefs(code).write(ctx, social.Identity{})
 }
 func (f fakeSecurity) AskForReset(_ context.Context, username, address string) error {
 	return f.do(context.Background(), social.Identity{}, social.PageRequest{})
 }
 func (f fakeSecurity) Reset(ctx context.Context, code, password string) error {
-	return f.named(code).write(ctx, social.Identity{})
+	return f.recordRefs(code).write(ctx, social.Identity{})
 }
 func (f fakeSecurity) Enrol(ctx context.Context, who social.Identity, ref, password string) (social.Enrolment, error) {
-	return social.Enrolment{QR: []byte("PNG")}, f.named(ref).write(ctx, who)
+	return social.Enrolment{QR: []byte("PNG")}, f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeSecurity) EnableTwoFactor(ctx context.Context, who social.Identity, ref, code string) ([]string, error) {
-	return nil, f.named(ref).write(ctx, who)
+	return nil, f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeSecurity) DisableTwoFactor(ctx context.Context, who social.Identity, ref, password string) error {
-	return f.named(ref).write(ctx, who)
+	return f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeSecurity) Suspension(ctx context.Context, username, password string) (social.Identity, string, error) {
 	return social.Identity{User: aliceID}, postID, f.do(ctx, social.Identity{}, social.PageRequest{})
@@ -180,14 +180,14 @@ func (f fakeChannels) Channels(ctx context.Context, who social.Identity) ([]soci
 	return nil, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeChannels) DeleteChannel(ctx context.Context, who social.Identity, name string) error {
-	return f.named(name).write(ctx, who)
+	return f.recordRefs(name).write(ctx, who)
 }
 func (f fakeChannels) Members(ctx context.Context, who social.Identity, name string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Next: "more"}, f.named(name).do(ctx, who, cut)
+	return social.Page[social.User]{Next: "more"}, f.recordRefs(name).do(ctx, who, cut)
 }
 func (f fakeChannels) AddMember(ctx context.Context, who social.Identity, name, other string) error {
-	return f.named(name, other).write(ctx, who)
+	return f.recordRefs(name, other).write(ctx, who)
 }
 func (f fakeChannels) RemoveMember(ctx context.Context, who social.Identity, name, other string) error {
-	return f.named(name, other).write(ctx, who)
+	return f.recordRefs(name, other).write(ctx, who)
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestTheConsoleIsServedAtTheRootAndWhatItLacksIsAProblem(t *testing.T) {
+func TestConsoleIsServedAtRootAndMissingAssetIsProblem(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	if rec := send(a, "GET", "/", ""); rec.Code != http.StatusOK || !strings.Contains(rec.Body.String(), "/console/main.js") {

@@ -21,7 +21,7 @@ func (a *api) contentRoutes() {
 		types[t] = &huma.MediaType{}
 	}
 	file := func(id, name, summary string) {
-		a.stream(audience, func(x *exchange) error { return a.loadFile(x, name == "preview") }, huma.Operation{
+		a.stream(visitorOrOperator, func(x *exchange) error { return a.loadFile(x, name == "preview") }, huma.Operation{
 			OperationID: id, Method: http.MethodGet, Path: "/v1/media/{id}/" + name, Tags: []string{"media"},
 			Summary: summary,
 			Description: "No token is needed, so that web pages can embed the file: anyone with the URL can download it until it is deleted. Caches may keep it " +
@@ -88,7 +88,7 @@ func isContent(path string) bool {
 func (x *exchange) serveContent(c media.Content, caching string) error {
 	h := x.Header()
 	h.Set("Content-Type", c.Type)
-	if !isShown(c.Type) {
+	if !isInlineType(c.Type) {
 		h.Set("Content-Type", "application/octet-stream")
 		h.Set("Content-Disposition", "attachment")
 	}
@@ -105,7 +105,7 @@ func (x *exchange) serveFile(id string, file io.ReadSeeker) error {
 	if strings.Contains(x.r.Header.Get("Range"), ",") {
 		x.r.Header.Del("Range") // a multi-range request may be answered with the whole file
 	}
-	content := &watchedContent{watched{Reader: file}, file}
+	content := &errReadSeeker{errReader{Reader: file}, file}
 	reply := &fileReply{exchange: x, body: x.Pace()}
 	http.ServeContent(reply, x.r, "", time.Time{}, content)
 	switch {
@@ -121,24 +121,24 @@ func (x *exchange) serveFile(id string, file io.ReadSeeker) error {
 }
 
 // isInlineType reports whether browsers display files of a type without running any code in them.
-func isShown(kind string) bool {
+func isInlineType(kind string) bool {
 	what, _, _ := strings.Cut(kind, "/")
 	return (what == "image" || what == "video" || what == "audio") && !strings.HasPrefix(kind, "image/svg")
 }
 
 // errReader records the error of a failed read.
-type watched struct {
+type errReader struct {
 	io.Reader
 	failed error
 }
 
 // errReadSeeker is an errReader for a seekable file.
-type watchedContent struct {
-	watched
+type errReadSeeker struct {
+	errReader
 	io.Seeker
 }
 
-func (c *watched) Read(b []byte) (int, error) {
+func (c *errReader) Read(b []byte) (int, error) {
 	n, err := c.Reader.Read(b)
 	if err != nil && !errors.Is(err, io.EOF) {
 		c.failed = err
@@ -150,9 +150,9 @@ func (c *watched) Read(b []byte) (int, error) {
 // written.
 type fileReply struct {
 	*exchange
-	body   io.Writer
-	status int   // not yet sent; 0 for none
-	lost   error // of a failed write
+	body     io.Writer
+	status   int   // not yet sent; 0 for none
+	writeErr error // of a failed write
 }
 
 func (r *fileReply) WriteHeader(status int) {
@@ -172,8 +172,8 @@ func (r *fileReply) begin() {
 
 func (r *fileReply) Write(b []byte) (n int, err error) {
 	r.begin()
-	n, r.lost = r.body.Write(b)
-	return n, r.lost
+	n, r.writeErr = r.body.Write(b)
+	return n, r.writeErr
 }
 
 // ReadFrom implements io.ReaderFrom for http.ServeContent, so that stored files can send themselves
@@ -185,17 +185,17 @@ func (r *fileReply) ReadFrom(from io.Reader) (n int64, err error) {
 		return io.Copy(struct{ io.Writer }{r}, from)
 	}
 	switch source := limited.R.(type) {
-	case *watchedContent:
+	case *errReadSeeker:
 		if file, ok := source.Reader.(sender); ok {
-			if n, err = file.Send(r, limited.N); r.lost == nil {
+			if n, err = file.Send(r, limited.N); r.writeErr == nil {
 				source.failed = err
 			}
 			return n, err
 		}
 	case *os.File:
 		r.begin()
-		n, r.lost = r.SendFile(limited)
-		return n, r.lost
+		n, r.writeErr = r.SendFile(limited)
+		return n, r.writeErr
 	}
 	return io.Copy(struct{ io.Writer }{r}, from)
 }

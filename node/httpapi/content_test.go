@@ -34,7 +34,7 @@ func serving(t *testing.T, kind string, c media.Content) *api {
 	return a
 }
 
-func TestNothingInAFileRunsInThePagesOfTheAPI(t *testing.T) {
+func TestFilesCannotRunCodeInAPIOrigin(t *testing.T) {
 	t.Parallel()
 	for kind, shown := range map[string]bool{
 		"image/png": true, "video/mp4": true, "audio/ogg": true,
@@ -42,8 +42,8 @@ func TestNothingInAFileRunsInThePagesOfTheAPI(t *testing.T) {
 	} {
 		a := serving(t, kind, media.Content{ReadSeekCloser: opened{strings.NewReader("<script>")}})
 		h := send(a, "GET", "/v1/media/"+postID+"/original", "").Header()
-		if isShown := h.Get("Content-Type") == kind && h.Get("Content-Disposition") == ""; isShown != shown {
-			t.Errorf("%q is shown: %v, want %v", kind, isShown, shown)
+		if isInlineType := h.Get("Content-Type") == kind && h.Get("Content-Disposition") == ""; isInlineType != shown {
+			t.Errorf("%q is shown: %v, want %v", kind, isInlineType, shown)
 		}
 		if !strings.Contains(h.Get("Content-Security-Policy"), "sandbox") || h.Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("%q comes with %v", kind, h)
@@ -51,7 +51,7 @@ func TestNothingInAFileRunsInThePagesOfTheAPI(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeReadIsAnErrorThatNobodyKeeps(t *testing.T) {
+func TestUnreadableFileIsUncacheableError(t *testing.T) {
 	t.Parallel()
 	a := serving(t, "image/png", media.Content{ReadSeekCloser: unreadable{opened{strings.NewReader("a picture")}}})
 	for _, part := range []string{"", "bytes=2-4"} {
@@ -62,7 +62,7 @@ func TestWhatCannotBeReadIsAnErrorThatNobodyKeeps(t *testing.T) {
 	}
 }
 
-func TestAFileIsAnsweredAsHTTPSays(t *testing.T) {
+func TestFileRepliesFollowHTTPSemantics(t *testing.T) {
 	t.Parallel()
 	a := serving(t, "image/png", media.Content{ReadSeekCloser: opened{strings.NewReader("0123456789")}})
 	tag := `"` + postID + `"`

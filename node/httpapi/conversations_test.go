@@ -6,7 +6,7 @@ import (
 	"grapevine/services/social"
 )
 
-type fakeConversations struct{ *world }
+type fakeConversations struct{ *fakeBackend }
 
 func (f fakeConversations) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Conversation[*social.Post]], error) {
 	one := social.Conversation[*social.Post]{ID: postID, People: []social.User{alice}, LastPost: &hello, Unread: true}
@@ -14,14 +14,14 @@ func (f fakeConversations) List(ctx context.Context, who social.Identity, cut so
 }
 
 func (f fakeConversations) Posts(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(id).do(ctx, who, cut)
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(id).do(ctx, who, cut)
 }
 
 func (f fakeConversations) Read(ctx context.Context, who social.Identity, id, upTo string) error {
 	if upTo == "" {
-		return f.named(id).write(ctx, who)
+		return f.recordRefs(id).write(ctx, who)
 	}
-	return f.named(id, upTo).write(ctx, who)
+	return f.recordRefs(id, upTo).write(ctx, who)
 }
 
 func (f fakeConversations) Unread(ctx context.Context, who social.Identity) (int, error) {
@@ -29,5 +29,5 @@ func (f fakeConversations) Unread(ctx context.Context, who social.Identity) (int
 }
 
 func (f fakeConversations) Hide(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }

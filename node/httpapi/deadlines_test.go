@@ -65,7 +65,7 @@ func servePipes(t *testing.T, h http.Handler) *pipes {
 	return p
 }
 
-func TestAClientThatStopsSendingIsAnsweredAndLetGo(t *testing.T) {
+func TestStalledClientGetsReplyAndIsDisconnected(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		request, header string
@@ -126,7 +126,7 @@ func (f slowTakeout) Export(_ context.Context, w io.Writer, _ social.Identity, _
 	return nil
 }
 
-func TestOnlyAClientThatIsWaitedForHasADeadline(t *testing.T) {
+func TestDeadlineAppliesOnlyWhileWaitingForClient(t *testing.T) {
 	t.Parallel()
 	for _, http2 := range []bool{false, true} {
 		for method, path := range map[string]string{"POST": "/v1/users/@alice/import", "GET": "/v1/users/@alice/export"} {

@@ -116,8 +116,8 @@ func runs(text string) (out []docsRun) {
 }
 
 // searchText joins and normalizes strings for the page's search.
-func searched(texts []string) string {
-	return strings.ToLower(strings.ReplaceAll(strings.Join(texts, " "), "`", ""))
+func searchText(parts []string) string {
+	return strings.ToLower(strings.ReplaceAll(strings.Join(parts, " "), "`", ""))
 }
 
 // docsOf groups the operations of a document by tag, and sorts each group by path.
@@ -167,7 +167,7 @@ func docsOperationOf(spec *huma.OpenAPI, op *huma.Operation) docsOperation {
 		r := op.Responses[status]
 		o.Replies = append(o.Replies, docsReply{status, r.Description, docsContent(r.Content)})
 	}
-	o.Find = searched(append([]string{o.ID, o.Method, o.Path, o.Summary, strings.Join(op.Tags, " ")}, o.Description...))
+	o.Find = searchText(append([]string{o.ID, o.Method, o.Path, o.Summary, strings.Join(op.Tags, " ")}, o.Description...))
 	return o
 }
 
@@ -208,7 +208,7 @@ func docsSchemaOf(name string, s *huma.Schema) docsSchema {
 		})
 		find = append(find, field, p.Description)
 	}
-	out.Find = searched(find)
+	out.Find = searchText(find)
 	return out
 }
 

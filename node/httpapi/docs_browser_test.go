@@ -32,7 +32,7 @@ func browse(t *testing.T, url string) (page, log string) {
 	return out.String(), errs.String()
 }
 
-func TestABrowserWithoutInternetShowsEveryOperationAndFindsAsOneTypes(t *testing.T) {
+func TestDocsWorkOfflineWithIncrementalSearch(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	server := httptest.NewServer(a)

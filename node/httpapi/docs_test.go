@@ -55,7 +55,7 @@ func TestTheDocumentationShowsEveryOperationParameterAndSchema(t *testing.T) {
 	}
 }
 
-func TestTheDocumentationTellsTheValuesOfAnEnumApart(t *testing.T) {
+func TestDocsSeparateEnumValues(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	if page := docsPage(t, a); !strings.Contains(page, "one or quorum, default one") {
@@ -63,7 +63,7 @@ func TestTheDocumentationTellsTheValuesOfAnEnumApart(t *testing.T) {
 	}
 }
 
-func TestTheDocumentationShowsNoMarksOfCodeButTheCode(t *testing.T) {
+func TestDocsRenderBackquotesAsCode(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	page := docsPage(t, a)
@@ -75,7 +75,7 @@ func TestTheDocumentationShowsNoMarksOfCodeButTheCode(t *testing.T) {
 	}
 }
 
-func TestTheDocumentationLoadsNothingFromElsewhereAndHasNoInlineCode(t *testing.T) {
+func TestDocsHaveNoExternalResourcesOrInlineCode(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	page := docsPage(t, a)
@@ -103,7 +103,7 @@ func TestTheDocumentationLoadsNothingFromElsewhereAndHasNoInlineCode(t *testing.
 	}
 }
 
-func TestTheLinksOfTheDocumentationLeadSomewhere(t *testing.T) {
+func TestDocsHaveNoBrokenLinks(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	page := docsPage(t, a)

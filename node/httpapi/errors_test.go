@@ -53,7 +53,7 @@ func TestEveryErrorHasItsReply(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			a, w := newAPI(t, nil)
-			w.act = func(context.Context) error { return c.err }
+			w.onCall = func(context.Context) error { return c.err }
 			rec := send(a, "GET", "/v1/users/@alice", "")
 			p := problemOf(t, rec)
 			if rec.Code != c.status || p.Kind() != c.kind {
@@ -75,19 +75,19 @@ func TestEveryErrorHasItsReply(t *testing.T) {
 	}
 }
 
-func TestAFieldThatAServiceNamesIsNamedToTheClient(t *testing.T) {
+func TestServiceErrorFieldReachesClient(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
-	w.act = func(context.Context) error { return social.InvalidField("cursor", "is not one of ours") }
+	w.onCall = func(context.Context) error { return social.InvalidField("cursor", "is not one of ours") }
 	if p := problemOf(t, send(a, "GET", "/v1/users?cursor=x", "")); p.Field != "cursor" || p.Detail != "is not one of ours" {
 		t.Errorf("problem %+v", p)
 	}
 }
 
-func TestAWriteOnTooFewCopiesSaysOnHowManyItIsKept(t *testing.T) {
+func TestUnderReplicatedWriteReportsCopyCount(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
-	w.act = func(ctx context.Context) error {
+	w.onCall = func(ctx context.Context) error {
 		store.RequestOf(ctx).Record(store.Receipt{Dot: causal.Dot{Replica: 1, Seq: 1}, Copies: 1})
 		return &social.Error{Kind: social.Unavailable, Detail: "x", Err: store.ErrDurability}
 	}
@@ -101,7 +101,7 @@ func TestAWriteOnTooFewCopiesSaysOnHowManyItIsKept(t *testing.T) {
 	}
 }
 
-func TestBadInputIsRefusedWithTheFieldAtFault(t *testing.T) {
+func TestInvalidInputErrorNamesField(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		method, target, body string
@@ -151,7 +151,7 @@ func TestBadInputIsRefusedWithTheFieldAtFault(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongIsSaidWithoutPatternsOfPrograms(t *testing.T) {
+func TestValidationErrorsShowNoRawPatterns(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ method, target, body, want string }{
 		{"GET", "/v1/timelines/public?since=yesterday", "", "2026-01-31T15:04:05Z"},
@@ -185,7 +185,7 @@ func TestAnUnknownPathAndAnUnknownMethodAreProblemsToo(t *testing.T) {
 	}
 }
 
-func TestJSONIsTakenUnderEveryNameThatClientsGiveIt(t *testing.T) {
+func TestJSONIsAcceptedUnderCommonContentTypes(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for _, name := range []string{

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestWhatHasNotChangedIsNotSentAgain(t *testing.T) {
+func TestUnchangedReplyIsNotModified(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for _, target := range []string{"/v1/posts/" + postID, "/v1/users/@alice", "/v1/timelines/home"} {
@@ -30,7 +30,7 @@ func TestWhatHasNotChangedIsNotSentAgain(t *testing.T) {
 	}
 }
 
-func TestLongRepliesAreCompressedForThoseWhoAcceptIt(t *testing.T) {
+func TestLongRepliesAreCompressedIfAccepted(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	plain, packed := send(a, "GET", "/openapi.json", ""), send(a, "GET", "/openapi.json", "", "Accept-Encoding", "gzip")

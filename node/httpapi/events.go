@@ -10,7 +10,7 @@ import (
 )
 
 // eventTypes lists each kind of stream event with its data.
-var streamed = []struct {
+var eventTypes = []struct {
 	kind   live.Kind
 	schema string
 	data   reflect.Type
@@ -34,7 +34,7 @@ func (a *api) eventSchema() *huma.Schema {
 		Description:   "An event as sent over a WebSocket. In server-sent events, `id` and `event` are separate lines, and `channel` and `user` are in the data.",
 		Discriminator: &huma.Discriminator{PropertyName: "event", Mapping: map[string]string{}},
 	}
-	for _, e := range streamed {
+	for _, e := range eventTypes {
 		ref := schemaPrefix + e.schema
 		schemas.Map()[e.schema] = &huma.Schema{
 			Type: huma.TypeObject, Required: []string{"event", "data"},

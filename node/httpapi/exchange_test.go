@@ -23,7 +23,7 @@ import (
 	"grapevine/store"
 )
 
-func TestAWriteTellsItsCopiesAndTheSessionShowsIt(t *testing.T) {
+func TestWriteReturnsCopyCountAndSessionToken(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	rec := send(a, "POST", "/v1/posts", `{"text":"hello"}`, asAlice...)
@@ -67,7 +67,7 @@ func TestAPostCarriesItsIdempotencyKey(t *testing.T) {
 	}
 }
 
-func TestRepliesAreNotUsedAgainUnasked(t *testing.T) {
+func TestRepliesAreNotReusedWithoutRevalidation(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for target, want := range map[string]string{"/v1/users": "private, no-cache", "/v1/nothing": "no-store", "/metrics": "no-store"} {
@@ -77,7 +77,7 @@ func TestRepliesAreNotUsedAgainUnasked(t *testing.T) {
 	}
 }
 
-func TestABodyHasABound(t *testing.T) {
+func TestBodySizeIsLimited(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	large := `{"text":"` + strings.Repeat("x", MaxBody) + `"}`
@@ -97,7 +97,7 @@ func TestABusyNodeRefusesAllButProbes(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil, func(c *gateway.Config) { c.MaxInFlight = 1 })
 	entered, leave := make(chan struct{}), make(chan struct{})
-	w.act = func(context.Context) error {
+	w.onCall = func(context.Context) error {
 		close(entered)
 		<-leave
 		return nil
@@ -125,7 +125,7 @@ func TestAPanicIsAnInternalErrorWithoutDetail(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
 	a, w := newAPI(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) })
-	w.act = func(context.Context) error { panic("secret detail") }
+	w.onCall = func(context.Context) error { panic("secret detail") }
 	rec := send(a, "GET", "/v1/users/@alice", "", "X-Request-Id", "r-7")
 	p := problemOf(t, rec)
 	if rec.Code != 500 || strings.Contains(rec.Body.String(), "secret") || !strings.HasSuffix(p.Instance, "r-7") {
@@ -174,15 +174,15 @@ func TestANodeThatIsNotReadySaysWhy(t *testing.T) {
 	}
 }
 
-func TestARollingRestartIsToldWhenToWait(t *testing.T) {
+func TestReadinessReportsWhenRestartIsUnsafe(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	spare := map[bool]int{true: 200, false: 503}
-	for _, lacking := range [][]string{nil, {"node x is down", "node y is catching up"}} {
-		w.lacking = lacking
-		for target, want := range map[string]int{"/readyz": 200, "/readyz?for=restart": spare[lacking == nil]} {
+	for _, whyNot := range [][]string{nil, {"node x is down", "node y is catching up"}} {
+		w.whyNot = whyNot
+		for target, want := range map[string]int{"/readyz": 200, "/readyz?for=restart": spare[whyNot == nil]} {
 			rec := send(a, "GET", target, "")
-			if got := readinessOf(t, rec); rec.Code != want || !got.Ready || got.SafeToRestartNext != (lacking == nil) || len(got.WhyNot) != len(lacking) {
+			if got := readinessOf(t, rec); rec.Code != want || !got.Ready || got.SafeToRestartNext != (whyNot == nil) || len(got.WhyNot) != len(whyNot) {
 				t.Errorf("%s: status %d, %+v", target, rec.Code, got)
 			}
 			if rec.Code == 503 && !strings.Contains(problemOf(t, rec).Detail, "node x is down; node y is catching up") {
@@ -244,7 +244,7 @@ func (slow) Update(context.Context, social.Identity, string, social.UserPatch) (
 	return social.User{}, nil
 }
 
-func TestAQueueOfSignUpsTakesNoPlacesFromOthers(t *testing.T) {
+func TestSlowSignUpsDoNotLowerConcurrencyLimit(t *testing.T) {
 	for _, c := range []struct {
 		method, path, body string
 		falls              bool

@@ -39,15 +39,15 @@ var (
 
 // fakeBackend is a fake of all services and of the cluster. All calls except Authenticate and those
 // of the cluster go through onCall.
-type world struct {
-	act     func(ctx context.Context) error // nil: succeed
+type fakeBackend struct {
+	onCall  func(ctx context.Context) error // nil: succeed
 	ready   bool
-	lacking []string // why no node may be restarted
+	whyNot  []string // why no node may be restarted
 	blocked []string
 	changes client.RingChanges
 
-	followed changes.Filter // of the latest change reader
-	patient  bool           // change readers wait for more
+	changeFilter changes.Filter // of the latest change reader
+	staysOpen    bool           // change readers wait for more
 
 	who    social.Identity
 	refs   []string // of users and posts
@@ -58,48 +58,48 @@ type world struct {
 	req    *store.Request
 }
 
-func (w *world) do(ctx context.Context, who social.Identity, cut social.PageRequest) error {
+func (w *fakeBackend) do(ctx context.Context, who social.Identity, cut social.PageRequest) error {
 	w.who, w.cut, w.req = who, cut, store.RequestOf(ctx)
-	if w.act != nil {
-		return w.act(ctx)
+	if w.onCall != nil {
+		return w.onCall(ctx)
 	}
 	return nil
 }
 
-func (w *world) write(ctx context.Context, who social.Identity) error {
+func (w *fakeBackend) write(ctx context.Context, who social.Identity) error {
 	store.RequestOf(ctx).Record(store.Receipt{Partition: 7, Dot: causal.Dot{Replica: 9, Seq: 1}, Copies: 2})
 	return w.do(ctx, who, social.PageRequest{})
 }
 
 // recordRefs records the ids that a call refers to.
-func (w *world) named(refs ...string) *world {
+func (w *fakeBackend) recordRefs(refs ...string) *fakeBackend {
 	w.refs = refs
 	return w
 }
 
 // recordFilter records the filter of a call.
-func (w *world) filtered(only social.PostFilter) *world {
+func (w *fakeBackend) recordFilter(only social.PostFilter) *fakeBackend {
 	w.only = only
 	return w
 }
 
-type fakeUsers struct{ *world }
+type fakeUsers struct{ *fakeBackend }
 
 func (f fakeUsers) Create(ctx context.Context, in social.NewUser) (social.Session, error) {
 	_ = ratelimit.PerMinute(100, "").Spend(ctx, "sign-ups", madeAt, "") // for the headers
 	return login, f.write(ctx, social.Identity{})
 }
 func (f fakeUsers) LogIn(ctx context.Context, _, _, _, device string) (social.Session, error) {
-	return login, f.named(device).do(ctx, social.Identity{}, social.PageRequest{}) // the token is not stored in any row
+	return login, f.recordRefs(device).do(ctx, social.Identity{}, social.PageRequest{}) // the token is not stored in any row
 }
 func (f fakeUsers) LogIns(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.LogIn], error) {
 	return social.Page[social.LogIn]{Items: []social.LogIn{{ID: postID, Device: "a phone", Current: true}}, Next: "more"}, f.do(ctx, who, cut)
 }
 func (f fakeUsers) Renew(ctx context.Context, who social.Identity, device string) (string, time.Time, error) {
-	return aliceToken, login.ExpiresAt, f.named(device).do(ctx, who, social.PageRequest{})
+	return aliceToken, login.ExpiresAt, f.recordRefs(device).do(ctx, who, social.PageRequest{})
 }
 func (f fakeUsers) EndLogIn(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakeUsers) LogOut(ctx context.Context, who social.Identity) error { return f.write(ctx, who) }
 func (f fakeUsers) Authenticate(_ context.Context, token string) (social.Identity, error) {
@@ -109,22 +109,22 @@ func (f fakeUsers) Authenticate(_ context.Context, token string) (social.Identit
 	return social.Identity{User: aliceID, TokenID: "t1", Expires: login.ExpiresAt}, nil
 }
 func (f fakeUsers) Get(ctx context.Context, ref string) (social.User, error) {
-	return alice, f.named(ref).do(ctx, social.Identity{}, social.PageRequest{})
+	return alice, f.recordRefs(ref).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeUsers) Update(ctx context.Context, who social.Identity, ref string, _ social.UserPatch) (social.User, error) {
-	return alice, f.named(ref).write(ctx, who)
+	return alice, f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeUsers) Delete(ctx context.Context, who social.Identity, ref string) error {
-	return f.named(ref).write(ctx, who)
+	return f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeUsers) List(ctx context.Context, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.do(ctx, social.Identity{}, cut)
 }
 func (f fakeUsers) GetMany(ctx context.Context, ids []string) ([]social.User, error) {
-	return []social.User{alice}, f.named(ids...).do(ctx, social.Identity{}, social.PageRequest{})
+	return []social.User{alice}, f.recordRefs(ids...).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeUsers) SetPassword(ctx context.Context, who social.Identity, ref, current, next string) error {
-	return f.named(ref).write(ctx, who)
+	return f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeUsers) LogOutEverywhere(ctx context.Context, who social.Identity) error {
 	return f.write(ctx, who)
@@ -133,13 +133,13 @@ func (f fakeUsers) Notices(context.Context, social.Identity) ([]social.Notice, e
 	return []social.Notice{{ID: postID, Kind: social.NoticeRenamed, At: madeAt, OldUsername: "alice", NewUsername: "alice_0"}}, nil
 }
 func (f fakeUsers) Dismiss(ctx context.Context, who social.Identity, ref, notice string) error {
-	return f.named(ref, notice).write(ctx, who)
+	return f.recordRefs(ref, notice).write(ctx, who)
 }
 
-type fakeTakeout struct{ *world }
+type fakeTakeout struct{ *fakeBackend }
 
 func (f fakeTakeout) Export(ctx context.Context, w io.Writer, who social.Identity, ref string) error {
-	if err := f.named(ref).do(ctx, who, social.PageRequest{}); err != nil {
+	if err := f.recordRefs(ref).do(ctx, who, social.PageRequest{}); err != nil {
 		return err
 	}
 	_, err := io.WriteString(w, "{}\n")
@@ -149,38 +149,38 @@ func (f fakeTakeout) Import(ctx context.Context, r io.Reader, who social.Identit
 	if _, err := io.Copy(io.Discard, r); err != nil {
 		return social.Imported{}, err
 	}
-	return social.Imported{Skipped: []social.Skip{}}, f.named(ref).write(ctx, who)
+	return social.Imported{Skipped: []social.Skip{}}, f.recordRefs(ref).write(ctx, who)
 }
 
-type fakeBulk struct{ *world }
+type fakeBulk struct{ *fakeBackend }
 
-func (f fakeBulk) Take(ctx context.Context, file io.Reader, source string, _ *time.Location, ids bool, tell func([]social.BulkLine) error) (social.BulkDone, error) {
+func (f fakeBulk) Import(ctx context.Context, file io.Reader, source string, _ *time.Location, ids bool, onBatch func([]social.BulkLine) error) (social.BulkDone, error) {
 	if _, err := io.Copy(io.Discard, file); err != nil {
 		return social.BulkDone{}, err
 	}
-	if err := f.named(source).write(ctx, social.Identity{}); err != nil {
+	if err := f.recordRefs(source).write(ctx, social.Identity{}); err != nil {
 		return social.BulkDone{}, err
 	}
-	return social.BulkDone{Lines: 2, Refused: 1, Complete: true}, tell([]social.BulkLine{{Line: 2, Field: "type", Detail: "is missing"}})
+	return social.BulkDone{Lines: 2, Refused: 1, Complete: true}, onBatch([]social.BulkLine{{Line: 2, Field: "type", Detail: "is missing"}})
 }
 
-type fakeInsights struct{ *world }
+type fakeInsights struct{ *fakeBackend }
 
 func (f fakeInsights) Insights(ctx context.Context, by string) (social.Insights, store.Coverage, error) {
 	return social.Insights{By: by, Periods: []social.Period{{Start: "2026-01-02", Active: 3}}, Retention: []social.Newcomers{}, Tags: []social.TagUse{}, Languages: []social.LanguageUse{}},
 		store.Coverage{Asked: 256, Answered: 250}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 
-type fakeGraph struct{ *world }
+type fakeGraph struct{ *fakeBackend }
 
 func (f fakeGraph) Follow(ctx context.Context, who social.Identity, ref, other string) error {
-	return f.named(ref, other).write(ctx, who)
+	return f.recordRefs(ref, other).write(ctx, who)
 }
 func (f fakeGraph) Unfollow(ctx context.Context, who social.Identity, ref, other string) error {
-	return f.named(ref, other).write(ctx, who)
+	return f.recordRefs(ref, other).write(ctx, who)
 }
 func (f fakeGraph) list(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Next: "more"}, f.named(ref).do(ctx, social.Identity{}, cut)
+	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref).do(ctx, social.Identity{}, cut)
 }
 func (f fakeGraph) Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return f.list(ctx, ref, cut)
@@ -189,35 +189,35 @@ func (f fakeGraph) Followers(ctx context.Context, ref string, cut social.PageReq
 	return f.list(ctx, ref, cut)
 }
 func (f fakeGraph) Mutuals(ctx context.Context, ref, other string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Next: "more"}, f.named(ref, other).do(ctx, social.Identity{}, cut)
+	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref, other).do(ctx, social.Identity{}, cut)
 }
 func (f fakeGraph) Suggestions(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.Suggestion], error) {
 	because := social.SuggestionCause{Common: []string{"alice"}, Count: 1}
-	return social.Page[social.Suggestion]{Items: []social.Suggestion{{User: alice, Reason: because}}, Next: "more"}, f.named(ref).do(ctx, viewer, cut)
+	return social.Page[social.Suggestion]{Items: []social.Suggestion{{User: alice, Reason: because}}, Next: "more"}, f.recordRefs(ref).do(ctx, viewer, cut)
 }
 func (f fakeGraph) Path(ctx context.Context, ref, other string) ([]social.User, error) {
-	return []social.User{alice}, f.named(ref, other).do(ctx, social.Identity{}, social.PageRequest{})
+	return []social.User{alice}, f.recordRefs(ref, other).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeGraph) Counts(context.Context, string) (social.RelationCounts, error) {
 	return social.RelationCounts{Following: 1, Followers: 2, Friends: 1}, nil
 }
 func (f fakeGraph) Befriend(ctx context.Context, who social.Identity, ref, friend string) (social.Friendship, error) {
-	return social.Requested, f.named(ref).write(ctx, who)
+	return social.Requested, f.recordRefs(ref).write(ctx, who)
 }
 func (f fakeGraph) Unfriend(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)
 }
 func (f fakeGraph) private(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.named(ref).do(ctx, who, cut)
+	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(ref).do(ctx, who, cut)
 }
 func (f fakeGraph) Requests(ctx context.Context, who social.Identity, ref string, _ social.RequestDirection, cut social.PageRequest) (social.Page[social.User], error) {
 	return f.private(ctx, who, ref, cut)
 }
 func (f fakeGraph) Relations(ctx context.Context, who social.Identity, ids []string) ([]social.Related, error) {
-	return []social.Related{{User: alice, Relation: social.Relation{Following: true}}}, f.named(ids...).do(ctx, who, social.PageRequest{})
+	return []social.Related{{User: alice, Relation: social.Relation{Following: true}}}, f.recordRefs(ids...).do(ctx, who, social.PageRequest{})
 }
 func (f fakeGraph) Relation(ctx context.Context, who social.Identity, ref, other string) (social.Relation, error) {
-	return social.Relation{Following: true}, f.named(ref, other).do(ctx, who, social.PageRequest{})
+	return social.Relation{Following: true}, f.recordRefs(ref, other).do(ctx, who, social.PageRequest{})
 }
 func (f fakeGraph) Block(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)
@@ -241,13 +241,13 @@ func (f fakeGraph) Friends(ctx context.Context, ref string, cut social.PageReque
 	return f.list(ctx, ref, cut)
 }
 
-type fakePreviews struct{ *world }
+type fakePreviews struct{ *fakeBackend }
 
 func (f fakePreviews) Of(ctx context.Context, viewer social.Identity, id string) (social.Preview, error) {
-	return social.Preview{URL: "https://example.org/", Title: "Example"}, f.named(id).do(ctx, viewer, social.PageRequest{})
+	return social.Preview{URL: "https://example.org/", Title: "Example"}, f.recordRefs(id).do(ctx, viewer, social.PageRequest{})
 }
 
-type fakePosts struct{ *world }
+type fakePosts struct{ *fakeBackend }
 
 func (f fakePosts) CreateWithDefaults(ctx context.Context, who social.Identity, in social.NewPost) (social.Post, error) {
 	f.new = in
@@ -260,63 +260,63 @@ func (f fakePosts) WithDefaults(_ context.Context, _ social.Identity, in social.
 	return in, nil
 }
 func (f fakePosts) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
-	return &hello, f.named(id).do(ctx, viewer, social.PageRequest{})
+	return &hello, f.recordRefs(id).do(ctx, viewer, social.PageRequest{})
 }
 func (f fakePosts) Views(ctx context.Context, viewer social.Identity, _ []string) ([]*social.Post, error) {
 	return []*social.Post{&hello}, f.do(ctx, viewer, social.PageRequest{})
 }
 func (f fakePosts) Revise(ctx context.Context, who social.Identity, id string, _ social.PostPatch) (social.Post, error) {
-	return hello, f.named(id).write(ctx, who)
+	return hello, f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Delete(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) ByAuthor(ctx context.Context, viewer social.Identity, ref string, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(ref).filtered(only).do(ctx, viewer, cut)
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(ref).recordFilter(only).do(ctx, viewer, cut)
 }
 func (f fakePosts) Like(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Unlike(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Repost(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Unrepost(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Likes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.named(id).do(ctx, viewer, cut)
+	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(id).do(ctx, viewer, cut)
 }
 func (f fakePosts) Reposts(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.named(id).do(ctx, viewer, cut)
+	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(id).do(ctx, viewer, cut)
 }
 func (f fakePosts) Thread(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Thread[*social.Post], error) {
 	return social.Thread[*social.Post]{
 		Ancestors: []*social.Post{&hello, &hello}, Post: &hello, Next: "n.1",
-	}, f.named(id).do(ctx, viewer, cut)
+	}, f.recordRefs(id).do(ctx, viewer, cut)
 }
 func (f fakePosts) History(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.PostVersion], error) {
-	return social.Page[social.PostVersion]{Items: []social.PostVersion{{Text: "first", At: madeAt}}, Next: "more"}, f.named(id).do(ctx, viewer, cut)
+	return social.Page[social.PostVersion]{Items: []social.PostVersion{{Text: "first", At: madeAt}}, Next: "more"}, f.recordRefs(id).do(ctx, viewer, cut)
 }
 
-type fakeTimelines struct{ *world }
+type fakeTimelines struct{ *fakeBackend }
 
 func (f fakeTimelines) Home(ctx context.Context, who social.Identity, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello, &hello}, Next: "n\"1", Prev: "p\"1"}, f.filtered(only).do(ctx, who, cut)
+	return social.Page[*social.Post]{Items: []*social.Post{&hello, &hello}, Next: "n\"1", Prev: "p\"1"}, f.recordFilter(only).do(ctx, who, cut)
 }
 func (f fakeTimelines) Mentions(ctx context.Context, who social.Identity, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.filtered(only).do(ctx, who, cut)
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordFilter(only).do(ctx, who, cut)
 }
 func (f fakeTimelines) Tagged(ctx context.Context, viewer social.Identity, tag string, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(tag).filtered(only).do(ctx, viewer, cut)
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(tag).recordFilter(only).do(ctx, viewer, cut)
 }
 func (f fakeTimelines) Public(ctx context.Context, viewer social.Identity, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], store.Coverage, error) {
-	return social.Page[*social.Post]{Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.filtered(only).do(ctx, viewer, cut)
+	return social.Page[*social.Post]{Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.recordFilter(only).do(ctx, viewer, cut)
 }
 
-type fakeCluster struct{ *world }
+type fakeCluster struct{ *fakeBackend }
 
 func (f fakeCluster) Members(context.Context) []client.Member {
 	return []client.Member{{ID: "node-a", HTTP: "127.0.0.1:1", Alive: true, Self: true}}
@@ -344,7 +344,7 @@ func (f fakeCluster) Readiness(context.Context) client.Readiness {
 	if !f.ready {
 		return client.Readiness{Reason: "still joining", WhyNot: []string{"still joining"}}
 	}
-	return client.Readiness{Ready: true, SafeToRestartNext: len(f.lacking) == 0, WhyNot: append([]string{}, f.lacking...)}
+	return client.Readiness{Ready: true, SafeToRestartNext: len(f.whyNot) == 0, WhyNot: append([]string{}, f.whyNot...)}
 }
 func (f fakeCluster) Plan(ctx context.Context, ch client.RingChanges, _ bool) (client.Plan, error) {
 	f.changes = ch
@@ -354,7 +354,7 @@ func (f fakeCluster) Leave(ctx context.Context) (client.Departure, error) {
 	return client.Departure{Node: "node-a", State: "leaving"}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeCluster) Forget(ctx context.Context, node string) (client.Departure, error) {
-	return client.Departure{Node: node, State: "gone"}, f.named(node).do(ctx, social.Identity{}, social.PageRequest{})
+	return client.Departure{Node: node, State: "gone"}, f.recordRefs(node).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeCluster) Repair(ctx context.Context) error {
 	return f.do(ctx, social.Identity{}, social.PageRequest{})
@@ -366,9 +366,9 @@ func limitPosts(perMinute int) func(*Config) {
 	return func(c *Config) { c.Publishing.(*publishing.Service).Limit = publishing.NewLimit(perMinute) }
 }
 
-func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.Config)) (*api, *world) {
+func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.Config)) (*api, *fakeBackend) {
 	t.Helper()
-	w := &world{ready: true}
+	w := &fakeBackend{ready: true}
 	c := Config{
 		Users: fakeUsers{w}, Graph: fakeGraph{w}, Posts: fakePosts{w}, Previews: fakePreviews{w}, Media: fakeMedia{w}, Timelines: fakeTimelines{w}, Live: fakeLive{w}, Changes: fakeChanges{w}, Applications: fakeApplications{w}, Lists: fakeLists{w}, Notifications: fakeNotifications{w}, Webhooks: fakeWebhooks{w}, Jobs: fakeJobs{w}, Background: fakeBackground{w}, AccessKeys: fakeAccessKeys{w}, Takeout: fakeTakeout{w}, Bulk: fakeBulk{w}, Insights: fakeInsights{w}, Search: fakeSearch{w}, Trends: fakeTrends{w},
 		Conversations: fakeConversations{w}, Filters: fakeFilters{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},

@@ -24,12 +24,12 @@ type RelationInput struct {
 
 func (a *api) followRoutes() {
 	tags := []string{"follows"}
-	a.act(http.MethodPut, "follow", "following", tags, "Follow an account, or send a follow request if it is locked", a.Graph.Follow)
-	a.act(http.MethodDelete, "unfollow", "following", tags, "Unfollow an account, or withdraw your request", a.Graph.Unfollow)
+	a.relationAction(http.MethodPut, "follow", "following", tags, "Follow an account, or send a follow request if it is locked", a.Graph.Follow)
+	a.relationAction(http.MethodDelete, "unfollow", "following", tags, "Unfollow an account, or withdraw your request", a.Graph.Unfollow)
 	a.privateRelation("follow-requests", tags, "List your pending follow requests", a.Graph.FollowRequests)
-	a.act(http.MethodPut, "approve-follower", "follow-requests", tags, "Approve a follow request", a.Graph.Approve)
-	a.act(http.MethodDelete, "decline-follower", "follow-requests", tags, "Decline a follow request", a.Graph.Decline)
-	a.act(http.MethodDelete, "remove-follower", "followers", tags, "Remove a follower without notifying them", a.Graph.RemoveFollower)
+	a.relationAction(http.MethodPut, "approve-follower", "follow-requests", tags, "Approve a follow request", a.Graph.Approve)
+	a.relationAction(http.MethodDelete, "decline-follower", "follow-requests", tags, "Decline a follow request", a.Graph.Decline)
+	a.relationAction(http.MethodDelete, "remove-follower", "followers", tags, "Remove a follower without notifying them", a.Graph.RemoveFollower)
 	a.relation("following", tags, "List the accounts that an account follows", a.Graph.Following)
 	a.relation("followers", tags, "List an account's followers", a.Graph.Followers)
 	register(a, visitor, huma.Operation{
@@ -66,7 +66,7 @@ func (a *api) path(ctx context.Context, in *PairInput) (*pathReply, error) {
 }
 
 // relationAction registers an operation of one account on another.
-func (a *api) act(method, id, how string, tags []string, summary string, do func(ctx context.Context, who social.Identity, ref, other string) error) {
+func (a *api) relationAction(method, id, how string, tags []string, summary string, do func(ctx context.Context, who social.Identity, ref, other string) error) {
 	register(a, account, huma.Operation{
 		OperationID: id, Method: method, Path: "/v1/users/{user}/" + how + "/{other}", Tags: tags,
 		Summary: summary, DefaultStatus: http.StatusNoContent,
@@ -103,7 +103,7 @@ func (a *api) friendRoutes() {
 		Summary: "Send a friend request, or accept one", DefaultStatus: http.StatusCreated,
 		Description: "Repeating the request changes nothing.",
 	}, a.befriend)
-	a.act(http.MethodDelete, "unfriend", "friends", tags, "Withdraw or decline a friend request, or remove a friend", a.Graph.Unfriend)
+	a.relationAction(http.MethodDelete, "unfriend", "friends", tags, "Withdraw or decline a friend request, or remove a friend", a.Graph.Unfriend)
 	register(a, account, huma.Operation{
 		OperationID: "list-friend-requests", Method: http.MethodGet, Path: "/v1/users/{user}/friend-requests", Tags: tags,
 		Summary: "List your pending friend requests", Errors: []int{http.StatusForbidden},
@@ -148,10 +148,10 @@ func (a *api) befriend(ctx context.Context, in *struct {
 
 func (a *api) blockRoutes() {
 	tags := []string{"blocks"}
-	a.act(http.MethodPut, "block", "blocks", tags, "Block an account: remove follows and friendship, and hide each other's posts", a.Graph.Block)
-	a.act(http.MethodDelete, "unblock", "blocks", tags, "Unblock an account; follows and friendship are not restored", a.Graph.Unblock)
-	a.act(http.MethodPut, "mute", "mutes", tags, "Mute an account: hide it from your timelines, notifications, searches, streams and threads", a.Graph.Mute)
-	a.act(http.MethodDelete, "unmute", "mutes", tags, "Unmute an account", a.Graph.Unmute)
+	a.relationAction(http.MethodPut, "block", "blocks", tags, "Block an account: remove follows and friendship, and hide each other's posts", a.Graph.Block)
+	a.relationAction(http.MethodDelete, "unblock", "blocks", tags, "Unblock an account; follows and friendship are not restored", a.Graph.Unblock)
+	a.relationAction(http.MethodPut, "mute", "mutes", tags, "Mute an account: hide it from your timelines, notifications, searches, streams and threads", a.Graph.Mute)
+	a.relationAction(http.MethodDelete, "unmute", "mutes", tags, "Unmute an account", a.Graph.Unmute)
 	a.privateRelation("blocks", tags, "List the accounts that you block", a.Graph.Blocks)
 	a.privateRelation("mutes", tags, "List the accounts that you mute", a.Graph.Mutes)
 	register(a, account, huma.Operation{

@@ -12,7 +12,7 @@ import (
 	"grapevine/services/social"
 )
 
-type fakeInspector struct{ *world }
+type fakeInspector struct{ *fakeBackend }
 
 func (f fakeInspector) Links(context.Context) client.Links {
 	return client.Links{Node: "node-a", Links: []client.Link{}}
@@ -49,17 +49,17 @@ func (f fakeInspector) Explain(ctx context.Context, id string) (client.Explanati
 	return client.Explanation{
 		ID: id, Kind: "post", Verdict: []string{}, Places: []client.ExplainedPlace{},
 		Rows: []client.ExplainedRow{}, Replicas: map[string]string{},
-	}, f.named(id).do(ctx, social.Identity{}, social.PageRequest{})
+	}, f.recordRefs(id).do(ctx, social.Identity{}, social.PageRequest{})
 }
 
 func (f fakeInspector) ExplainTo(ctx context.Context, who social.Identity, id string) (client.Explanation, error) {
 	return client.Explanation{
 		ID: id, Kind: "post", Verdict: []string{"for " + who.User}, Places: []client.ExplainedPlace{},
 		Rows: []client.ExplainedRow{}, Replicas: map[string]string{},
-	}, f.named(id).do(ctx, who, social.PageRequest{})
+	}, f.recordRefs(id).do(ctx, who, social.PageRequest{})
 }
 
-func TestExplainTakesTwoThingsWithAColonBetween(t *testing.T) {
+func TestExplainAcceptsColonSeparatedPair(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	if rec := send(a, "GET", "/v1/cluster/explain/@ada:@bob", ""); rec.Code != http.StatusOK {
@@ -70,7 +70,7 @@ func TestExplainTakesTwoThingsWithAColonBetween(t *testing.T) {
 	}
 }
 
-func TestWhatIsHotAndTheLinksAreForTheOperator(t *testing.T) {
+func TestHotKeysAndLinksAreOperatorOnly(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	operators := []string{"Authorization", "Bearer " + opToken}

@@ -96,7 +96,7 @@ func (a *api) listMemberRoutes(tags []string) {
 	}) (*pageReply[social.User], error) {
 		return page(a.Lists.Members(ctx, viewer(ctx), in.ID, in.cut()))
 	})
-	for _, act := range []struct {
+	for _, action := range []struct {
 		method, id, summary string
 		do                  func(ctx context.Context, who social.Identity, id, ref string) error
 	}{
@@ -104,11 +104,11 @@ func (a *api) listMemberRoutes(tags []string) {
 		{http.MethodDelete, "remove-from-list", "Remove an account from one of your lists", a.Lists.Remove},
 	} {
 		register(a, account, huma.Operation{
-			OperationID: act.id, Method: act.method, Path: "/v1/lists/{id}/members/{user}", Tags: tags,
-			Summary: act.summary, DefaultStatus: http.StatusNoContent,
+			OperationID: action.id, Method: action.method, Path: "/v1/lists/{id}/members/{user}", Tags: tags,
+			Summary: action.summary, DefaultStatus: http.StatusNoContent,
 			Description: "A list can have at most 200 members (409). The account is not notified.",
 		}, func(ctx context.Context, in *ListMemberInput) (*struct{}, error) {
-			return nil, act.do(ctx, viewer(ctx), in.ID, in.User)
+			return nil, action.do(ctx, viewer(ctx), in.ID, in.User)
 		})
 	}
 	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{

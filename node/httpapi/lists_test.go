@@ -11,38 +11,38 @@ import (
 
 var friendsList = social.List{ID: postID, Title: "friends", CreatedAt: madeAt}
 
-type fakeLists struct{ *world }
+type fakeLists struct{ *fakeBackend }
 
 func (f fakeLists) Create(ctx context.Context, who social.Identity, in social.NewList) (social.List, error) {
-	return friendsList, f.named(in.Title).write(ctx, who)
+	return friendsList, f.recordRefs(in.Title).write(ctx, who)
 }
 func (f fakeLists) Get(ctx context.Context, who social.Identity, id string) (social.List, error) {
-	return friendsList, f.named(id).do(ctx, who, social.PageRequest{})
+	return friendsList, f.recordRefs(id).do(ctx, who, social.PageRequest{})
 }
 func (f fakeLists) Rename(ctx context.Context, who social.Identity, id, title string) (social.List, error) {
-	return friendsList, f.named(id).write(ctx, who)
+	return friendsList, f.recordRefs(id).write(ctx, who)
 }
 func (f fakeLists) Delete(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakeLists) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.List], error) {
 	return social.Page[social.List]{Items: []social.List{friendsList}, Next: "more"}, f.do(ctx, who, cut)
 }
 func (f fakeLists) Members(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.named(id).do(ctx, who, cut)
+	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(id).do(ctx, who, cut)
 }
 func (f fakeLists) Add(ctx context.Context, who social.Identity, id, ref string) error {
-	return f.named(id, ref).write(ctx, who)
+	return f.recordRefs(id, ref).write(ctx, who)
 }
 func (f fakeLists) Remove(ctx context.Context, who social.Identity, id, ref string) error {
-	return f.named(id, ref).write(ctx, who)
+	return f.recordRefs(id, ref).write(ctx, who)
 }
 
 func (f fakeTimelines) List(ctx context.Context, who social.Identity, list string, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(list).filtered(only).do(ctx, who, cut)
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(list).recordFilter(only).do(ctx, who, cut)
 }
 
-func TestAListIsRefusedWithoutAGoodTitle(t *testing.T) {
+func TestListNeedsValidTitle(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for _, body := range []string{`{}`, `{"title":""}`, `{"title":7}`, `{"title":"` + strings.Repeat("x", 101) + `"}`} {
@@ -53,7 +53,7 @@ func TestAListIsRefusedWithoutAGoodTitle(t *testing.T) {
 	}
 }
 
-func TestAListsTimelinePassesItsFilterOn(t *testing.T) {
+func TestListTimelinePassesFilterToService(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	rec := send(a, "GET", "/v1/timelines/lists/"+postID+"?tag=go&limit=7", "", "Authorization", "Bearer "+aliceToken)

@@ -153,14 +153,14 @@ func (x *exchange) upload(description string, take func(context.Context, io.Read
 		return x.TooLarge(x.api.Media.MaxBytes())
 	}
 	return x.Upload(most, func(body io.Reader) error {
-		return takeForm(x.r.Header.Get("Content-Type"), body, description, func(file io.Reader, description string) error {
+		return readUpload(x.r.Header.Get("Content-Type"), body, description, func(file io.Reader, description string) error {
 			return take(ctx, file, description)
 		}, func(description string) error { return describe(ctx, description) })
 	})
 }
 
 // readUpload implements upload for a body with the given content type.
-func takeForm(contentType string, body io.Reader, description string, take func(io.Reader, string) error, describe func(string) error) error {
+func readUpload(contentType string, body io.Reader, description string, take func(io.Reader, string) error, describe func(string) error) error {
 	kind, parameters, _ := mime.ParseMediaType(contentType)
 	if kind != "multipart/form-data" {
 		return take(body, description)
@@ -192,7 +192,7 @@ func takeForm(contentType string, body io.Reader, description string, take func(
 			if taken {
 				return social.InvalidField("file", "appears twice; upload one file at a time")
 			}
-			file := &watched{Reader: part}
+			file := &errReader{Reader: part}
 			if err := take(file, description); file.failed != nil {
 				return gateway.NewError(gateway.BadRequest, "file", "is truncated; send the whole form, including its final boundary")
 			} else if err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // fakeMedia stores nothing. It describes an upload by its content.
-type fakeMedia struct{ *world }
+type fakeMedia struct{ *fakeBackend }
 
 func (f fakeMedia) Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error) {
 	b, err := io.ReadAll(file)
@@ -24,23 +24,23 @@ func (f fakeMedia) Upload(ctx context.Context, who social.Identity, file io.Read
 	return social.Media{ID: postID, Type: "image/png", Size: int64(len(b)), URL: string(b), Description: description}, f.write(ctx, who)
 }
 func (f fakeMedia) Get(ctx context.Context, who social.Identity, id string) (social.Media, error) {
-	return social.Media{ID: postID}, f.named(id).do(ctx, who, social.PageRequest{})
+	return social.Media{ID: postID}, f.recordRefs(id).do(ctx, who, social.PageRequest{})
 }
 func (f fakeMedia) Duplicate(ctx context.Context, who social.Identity, id string) (social.Media, error) {
-	return social.Media{ID: postID}, f.named(id).write(ctx, who)
+	return social.Media{ID: postID}, f.recordRefs(id).write(ctx, who)
 }
 func (f fakeMedia) Describe(ctx context.Context, who social.Identity, id, description string) (social.Media, error) {
-	return social.Media{ID: postID, Description: description}, f.named(id).write(ctx, who)
+	return social.Media{ID: postID, Description: description}, f.recordRefs(id).write(ctx, who)
 }
 func (f fakeMedia) Delete(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakeMedia) Open(ctx context.Context, id string, preview bool) (media.Content, error) {
 	content := "original"
 	if preview {
 		content = "preview"
 	}
-	return media.Content{ReadSeekCloser: opened{strings.NewReader(content)}, ID: id, Type: "image/png"}, f.named(id).do(ctx, social.Identity{}, social.PageRequest{})
+	return media.Content{ReadSeekCloser: opened{strings.NewReader(content)}, ID: id, Type: "image/png"}, f.recordRefs(id).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeMedia) Inspect(ctx context.Context, id string, preview bool) (media.Content, error) {
 	return f.Open(ctx, id, preview)
@@ -62,7 +62,7 @@ type opened struct{ *strings.Reader }
 
 func (opened) Close() error { return nil }
 
-func TestAnUploadIsAFormOrTheBytesAlone(t *testing.T) {
+func TestUploadAcceptsFormOrRawBytes(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	form := func(parts ...string) (body, kind string) {
@@ -111,7 +111,7 @@ func TestAnUploadIsAFormOrTheBytesAlone(t *testing.T) {
 	}
 }
 
-func TestAFileIsSentInPartsAndNotTwice(t *testing.T) {
+func TestFileSupportsRangeAndConditionalRequests(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	path := "/v1/media/" + postID + "/original"
@@ -125,7 +125,7 @@ func TestAFileIsSentInPartsAndNotTwice(t *testing.T) {
 	if again := send(a, "GET", path, "", "If-None-Match", whole.Header().Get("ETag")); again.Code != 304 || again.Body.Len() > 0 {
 		t.Errorf("what the client has is %d, %d bytes", again.Code, again.Body.Len())
 	}
-	w.act = func(context.Context) error { return store.ErrNotFound }
+	w.onCall = func(context.Context) error { return store.ErrNotFound }
 	if gone := send(a, "GET", path, ""); gone.Code != 404 || strings.Contains(gone.Header().Get("Cache-Control"), "public") {
 		t.Errorf("a deleted file is %d, to be kept %q", gone.Code, gone.Header().Get("Cache-Control"))
 	}

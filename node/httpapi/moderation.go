@@ -45,7 +45,7 @@ type Repeatable struct {
 }
 
 // moderationOp declares an operation under /v1/moderation.
-func moderating(id, method, path, summary string) huma.Operation {
+func moderationOp(id, method, path, summary string) huma.Operation {
 	return huma.Operation{
 		OperationID: id, Method: method, Path: "/v1/moderation/" + path, Tags: []string{"moderation"}, Summary: summary,
 		DefaultStatus: map[string]int{http.MethodPost: http.StatusCreated, http.MethodDelete: http.StatusNoContent}[method],
@@ -67,19 +67,19 @@ func (a *api) reportRoutes() {
 		Summary:     "Appeal a moderator's action; each can be appealed once",
 		Description: "Send your token and `action`. A suspended account has no token: send `username` and `password` instead.",
 	}, a.appeal)
-	register(a, keeper, moderating("list-reports", http.MethodGet, "reports", "List reports, appeals, held posts and pending sign-ups, newest first, except reports about you"),
+	register(a, accountOrOperator, moderationOp("list-reports", http.MethodGet, "reports", "List reports, appeals, held posts and pending sign-ups, newest first, except reports about you"),
 		func(ctx context.Context, in *struct {
 			Paging
 			State string `query:"state" enum:"open,resolved" default:"open"`
 		}) (*gatheredReply[social.Report], error) {
 			return gathered(a.Moderation.Reports(ctx, viewer(ctx), in.State, in.cut()))
 		})
-	register(a, keeper, moderating("count-reports", http.MethodGet, "queue", "Count the open reports, up to 100"),
+	register(a, accountOrOperator, moderationOp("count-reports", http.MethodGet, "queue", "Count the open reports, up to 100"),
 		func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
 			open, _, err := a.Moderation.Reports(ctx, viewer(ctx), social.ReportOpen, social.PageRequest{Limit: social.MaxUnread})
 			return &unreadReply{apitypes.Unread{Count: len(open.Items)}}, err
 		})
-	register(a, keeper, moderating("moderate", http.MethodPost, "actions", "Act on a post, account or report; the user is told the action and reason, but not the moderator"),
+	register(a, accountOrOperator, moderationOp("moderate", http.MethodPost, "actions", "Act on a post, account or report; the user is told the action and reason, but not the moderator"),
 		func(ctx context.Context, in *struct {
 			Repeatable
 			Body social.NewAction
@@ -87,15 +87,15 @@ func (a *api) reportRoutes() {
 			in.Body.Key = in.Key
 			return with(a.Moderation.Act(ctx, viewer(ctx), in.Body))
 		})
-	register(a, keeper, moderating("list-actions", http.MethodGet, "log", "List the audit log, newest first"),
+	register(a, accountOrOperator, moderationOp("list-actions", http.MethodGet, "log", "List the audit log, newest first"),
 		func(ctx context.Context, in *Paging) (*gatheredReply[social.Action], error) {
 			return gathered(a.Moderation.Log(ctx, viewer(ctx), in.cut()))
 		})
-	register(a, keeper, moderating("inspect-user", http.MethodGet, "users/{user}", "Get an account, even if it is suspended or awaiting approval"),
+	register(a, accountOrOperator, moderationOp("inspect-user", http.MethodGet, "users/{user}", "Get an account, even if it is suspended or awaiting approval"),
 		func(ctx context.Context, in *UserInput) (*bodyReply[social.User], error) {
 			return with(a.Moderation.User(ctx, viewer(ctx), in.User))
 		})
-	register(a, keeper, replies[social.Page[social.Post]](a, moderating("inspect-posts", http.MethodGet, "users/{user}/posts", "List an account's posts, newest first, even if it is silenced or suspended")),
+	register(a, accountOrOperator, replies[social.Page[social.Post]](a, moderationOp("inspect-posts", http.MethodGet, "users/{user}/posts", "List an account's posts, newest first, even if it is silenced or suspended")),
 		func(ctx context.Context, in *RelationInput) (*rawReply, error) {
 			u, err := a.Moderation.User(ctx, viewer(ctx), in.User)
 			if err != nil {
@@ -103,14 +103,14 @@ func (a *api) reportRoutes() {
 			}
 			return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), u.ID, social.PostFilter{}, in.cut()))
 		})
-	register(a, keeper, moderating("give-reset-code", http.MethodPost, "users/{user}/reset", "Create a password reset code for an account, valid for a day"),
+	register(a, accountOrOperator, moderationOp("give-reset-code", http.MethodPost, "users/{user}/reset", "Create a password reset code for an account, valid for a day"),
 		func(ctx context.Context, in *struct {
 			UserInput
 			TwoFactor bool `query:"two_factor" doc:"Using the code also turns off two-factor authentication. Admins only."`
 		}) (*bodyReply[social.ResetCode], error) {
 			return with(a.Moderation.Reset(ctx, viewer(ctx), in.User, in.TwoFactor))
 		})
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "set-role", Method: http.MethodPut, Path: "/v1/users/{user}/role", Tags: tags, Summary: "Set an account's role (admins and the operator)",
 		Description: "Only the operator can change an admin's role. An admin can step down.",
 	}, func(ctx context.Context, in *struct {
@@ -133,33 +133,33 @@ func (a *api) appeal(ctx context.Context, in *struct{ Body apitypes.Appeal }) (*
 }
 
 func (a *api) ruleRoutes() {
-	register(a, anyone, moderating("get-settings", http.MethodGet, "settings", "Get the sign-up policy and the limits for new accounts (public)"),
+	register(a, anyone, moderationOp("get-settings", http.MethodGet, "settings", "Get the sign-up policy and the limits for new accounts (public)"),
 		func(ctx context.Context, _ *struct{}) (*bodyReply[social.Settings], error) {
 			return with(a.Moderation.Settings(ctx))
 		})
-	register(a, keeper, moderating("change-settings", http.MethodPatch, "settings", "Change the sign-up policy and the limits for new accounts (admins)"),
+	register(a, accountOrOperator, moderationOp("change-settings", http.MethodPatch, "settings", "Change the sign-up policy and the limits for new accounts (admins)"),
 		func(ctx context.Context, in *struct{ Body social.SettingsPatch }) (*bodyReply[social.Settings], error) {
 			return with(a.Moderation.Configure(ctx, viewer(ctx), in.Body))
 		})
-	register(a, keeper, moderating("list-filters", http.MethodGet, "filters", "List the words and links that are blocked or held for review"),
+	register(a, accountOrOperator, moderationOp("list-filters", http.MethodGet, "filters", "List the words and links that are blocked or held for review"),
 		func(ctx context.Context, _ *struct{}) (*pageReply[social.Filter], error) {
 			return whole(a.Moderation.Filters(ctx, viewer(ctx)))
 		})
-	register(a, keeper, moderating("add-filter", http.MethodPost, "filters", "Block words or links, or hold posts with them for review"),
+	register(a, accountOrOperator, moderationOp("add-filter", http.MethodPost, "filters", "Block words or links, or hold posts with them for review"),
 		func(ctx context.Context, in *struct{ Body social.NewFilter }) (*bodyReply[social.Filter], error) {
 			return with(a.Moderation.AddFilter(ctx, viewer(ctx), in.Body))
 		})
-	register(a, keeper, moderating("remove-filter", http.MethodDelete, "filters/{id}", "Remove a filter"),
+	register(a, accountOrOperator, moderationOp("remove-filter", http.MethodDelete, "filters/{id}", "Remove a filter"),
 		func(ctx context.Context, in *struct {
 			ID string `path:"id" maxLength:"64" doc:"The ID of a filter."`
 		}) (*struct{}, error) {
 			return nil, a.Moderation.RemoveFilter(ctx, viewer(ctx), in.ID)
 		})
-	register(a, keeper, moderating("list-invites", http.MethodGet, "invites", "List invitations, newest first"),
+	register(a, accountOrOperator, moderationOp("list-invites", http.MethodGet, "invites", "List invitations, newest first"),
 		func(ctx context.Context, in *Paging) (*gatheredReply[social.Invite], error) {
 			return gathered(a.Moderation.Invites(ctx, viewer(ctx), in.cut()))
 		})
-	register(a, keeper, moderating("invite", http.MethodPost, "invites", "Create an invitation with a use limit and an expiry"),
+	register(a, accountOrOperator, moderationOp("invite", http.MethodPost, "invites", "Create an invitation with a use limit and an expiry"),
 		func(ctx context.Context, in *struct {
 			Repeatable
 			Body social.NewInvite
@@ -167,7 +167,7 @@ func (a *api) ruleRoutes() {
 			in.Body.Key = in.Key
 			return with(a.Moderation.Invite(ctx, viewer(ctx), in.Body))
 		})
-	register(a, keeper, moderating("end-invite", http.MethodDelete, "invites/{code}", "Revoke an invitation"),
+	register(a, accountOrOperator, moderationOp("end-invite", http.MethodDelete, "invites/{code}", "Revoke an invitation"),
 		func(ctx context.Context, in *CodeInput) (*struct{}, error) {
 			return nil, a.Moderation.EndInvite(ctx, viewer(ctx), in.Code)
 		})

@@ -11,7 +11,7 @@ import (
 	"grapevine/services/social"
 )
 
-type fakeNotifications struct{ *world }
+type fakeNotifications struct{ *fakeBackend }
 
 func (f fakeNotifications) List(ctx context.Context, who social.Identity, grouped bool, cut social.PageRequest) (social.NotificationPage[*social.Post], error) {
 	n := social.Notification[*social.Post]{
@@ -29,19 +29,19 @@ func (f fakeNotifications) Unread(ctx context.Context, who social.Identity) (int
 	return 3, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeNotifications) Read(ctx context.Context, who social.Identity, upTo string) error {
-	return f.named(upTo).write(ctx, who)
+	return f.recordRefs(upTo).write(ctx, who)
 }
 func (f fakeNotifications) Dismiss(ctx context.Context, who social.Identity, id string) error {
-	return f.named(id).write(ctx, who)
+	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakeNotifications) Clear(ctx context.Context, who social.Identity, group string) error {
-	return f.named(group).write(ctx, who)
+	return f.recordRefs(group).write(ctx, who)
 }
 func (f fakeNotifications) Markers(ctx context.Context, who social.Identity) (social.Markers, error) {
 	return social.Markers{Home: &social.Marker{LastReadID: postID}}, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeNotifications) Mark(ctx context.Context, who social.Identity, timeline, id string) (social.Marker, error) {
-	return social.Marker{LastReadID: id}, f.named(timeline).write(ctx, who)
+	return social.Marker{LastReadID: id}, f.recordRefs(timeline).write(ctx, who)
 }
 func (f fakeNotifications) Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error) {
 	return social.NotificationPreferences{Like: social.NotifyAll}, f.do(ctx, who, social.PageRequest{})
@@ -54,10 +54,10 @@ func (f fakeNotifications) Publish(ctx context.Context, who social.Identity, in 
 	return m, f.write(ctx, who)
 }
 func (f fakeNotifications) History(ctx context.Context, viewer social.Identity, channel string, cut social.PageRequest) (social.Page[social.ChannelMessage], error) {
-	return social.Page[social.ChannelMessage]{Next: "more"}, f.named(channel).do(ctx, viewer, cut)
+	return social.Page[social.ChannelMessage]{Next: "more"}, f.recordRefs(channel).do(ctx, viewer, cut)
 }
 
-func TestNotificationsCarryTheirPostAndAreGroupedUnlessAskedOtherwise(t *testing.T) {
+func TestNotificationsIncludePostAndAreGroupedByDefault(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for query, want := range map[string]int{"": 4, "?grouped=true": 4, "?grouped=false": 1} {

@@ -44,7 +44,7 @@ func TestTheCommittedOpenAPIDocumentIsCurrent(t *testing.T) {
 }
 
 // Client generators and `redocly lint` require these properties.
-func TestTheDocumentIsOneToGenerateClientsFrom(t *testing.T) {
+func TestOpenAPIDocumentSuitsClientGenerators(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	text := send(a, "GET", "/openapi.json", "").Body.String()
@@ -227,7 +227,7 @@ func TestEveryDocumentedRouteAnswersAsDocumented(t *testing.T) {
 	}
 }
 
-func TestWhatIsReadByPagesHasItems(t *testing.T) {
+func TestPagedRepliesHaveItems(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for _, op := range operationsOf(a) {
@@ -326,13 +326,13 @@ func eventsIn(t *testing.T, body string) (all []any) {
 	return all
 }
 
-func TestNoInputMakesAnInternalErrorOrAnUndocumentedReply(t *testing.T) {
+func TestNoInputCausesInternalErrorOrUndocumentedReply(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, op := range operationsOf(a) {
 		for range 200 {
-			r := nonsense(random, op)
+			r := randomRequest(random, op)
 			rec := httptest.NewRecorder()
 			a.ServeHTTP(rec, r)
 			if rec.Code == http.StatusMovedPermanently || rec.Code == http.StatusTemporaryRedirect {
@@ -362,7 +362,7 @@ var junkJSON = []string{
 }
 
 // randomRequest returns a request to an operation in which any part may be invalid.
-func nonsense(random *rand.Rand, op documented) *http.Request {
+func randomRequest(random *rand.Rand, op documented) *http.Request {
 	pick := func(from []string) string { return from[random.IntN(len(from))] }
 	segment := pick(junk)
 	if strings.HasPrefix(segment, "%") && len(segment) < 3 || segment == "%zz" || segment == ".." || segment == "" || strings.ContainsAny(segment, "\"<") {
@@ -386,7 +386,7 @@ func nonsense(random *rand.Rand, op documented) *http.Request {
 	return r
 }
 
-func TestTheDocumentGivesTheBoundsOfTheDomain(t *testing.T) {
+func TestOpenAPIDocumentStatesDomainLimits(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		of, field, tag string

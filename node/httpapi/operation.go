@@ -165,14 +165,14 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 		restorePlus(exchangeOf(ctx.Context()).r.URL, ctx.Operation().Parameters)
 		next(ctx)
 	})
-	huma.Register(a.huma, op, handling(h))
+	huma.Register(a.huma, op, wrapHandler(h))
 }
 
 // wrapHandler returns a handler that also seals list cursors and converts errors.
-func handling[I, O any](h func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
+func wrapHandler[I, O any](h func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
 	return func(ctx context.Context, in *I) (*O, error) {
 		x := exchangeOf(ctx)
-		if in, ok := any(in).(listed); ok {
+		if in, ok := any(in).(listInput); ok {
 			if err := in.openCursor(x); err != nil {
 				return nil, asProblem(x.Exchange, err)
 			}
@@ -245,13 +245,13 @@ func describe(op *huma.Operation, need access) {
 	switch need {
 	case visitor:
 		op.Security = []map[string][]string{{}, {"account": {}}}
-	case audience:
+	case visitorOrOperator:
 		op.Security = []map[string][]string{{}, {"account": {}}, {"operator": {}}}
 	case account:
 		op.Security = []map[string][]string{{"account": {}}}
 	case worker:
 		op.Security = []map[string][]string{{"account": {}}, {"worker": {}}}
-	case keeper:
+	case accountOrOperator:
 		op.Security = []map[string][]string{{"account": {}}, {"operator": {}}}
 	case operator:
 		op.Security = []map[string][]string{{"operator": {}}}

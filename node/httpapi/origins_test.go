@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAPageOfAnyOriginMayUseTheAPIButNotWhatIsForOperators(t *testing.T) {
+func TestCORSAllowsAnyOriginExceptForOperatorRoutes(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	const page = "https://app.example.org"

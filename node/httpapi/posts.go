@@ -226,7 +226,7 @@ func (a *api) postingDefaultsRoutes() {
 }
 
 // mark registers an operation on a post.
-func (a *api) mark(method, name, summary string, act func(ctx context.Context, who social.Identity, id string) error) {
+func (a *api) mark(method, name, summary string, action func(ctx context.Context, who social.Identity, id string) error) {
 	id, description := name+"-post", onReposts
 	if name == "pin" {
 		description = ""
@@ -238,7 +238,7 @@ func (a *api) mark(method, name, summary string, act func(ctx context.Context, w
 		OperationID: id, Method: method, Path: "/v1/posts/{id}/" + name, Tags: []string{"posts"},
 		Summary: summary, Description: description, DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *PostInput) (*struct{}, error) {
-		return nil, act(ctx, viewer(ctx), in.ID)
+		return nil, action(ctx, viewer(ctx), in.ID)
 	})
 }
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestProfilesAreForTheOperatorAlone(t *testing.T) {
+func TestProfilesAreOperatorOnly(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for _, path := range []string{"/debug/pprof/", "/debug/pprof/heap", "/debug/pprof/profile?seconds=1", "/debug/pprof/cmdline"} {
@@ -34,7 +34,7 @@ func TestProfilesAreForTheOperatorAlone(t *testing.T) {
 	}
 }
 
-func TestEveryRequestIsALineOfTheLogWithItsIdAndWithoutItsQuery(t *testing.T) {
+func TestRequestsAreLoggedWithIDAndWithoutQuery(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	a, _ := newAPI(t, func(c *Config) {

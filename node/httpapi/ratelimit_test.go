@@ -19,7 +19,7 @@ func refusedAfter(most int, attempt func(i int) *httptest.ResponseRecorder) (int
 	return most, nil
 }
 
-func TestNamesOfMembersAreTakenAsTheyAreSpelled(t *testing.T) {
+func TestJSONMemberNamesAreCaseSensitive(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for _, body := range []string{`{"TEXT":"x"}`, `{"text":"x","Visibility":"public"}`, `{"text":"x","Text":"y"}`} {
@@ -29,7 +29,7 @@ func TestNamesOfMembersAreTakenAsTheyAreSpelled(t *testing.T) {
 	}
 }
 
-func TestPostsAreBoundedPerAccountAndSayWhatIsLeft(t *testing.T) {
+func TestPostsAreRateLimitedPerAccountAndReportQuota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, _ := newAPI(t, limitPosts(30))
 		post := func(int) *httptest.ResponseRecorder { return send(a, "POST", "/v1/posts", `{"text":"x"}`, asAlice...) }

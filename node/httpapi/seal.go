@@ -74,7 +74,7 @@ func (x *exchange) pageOf() string { return "page\x00" + x.Route() + "\x00" + x.
 const eventOf = "event"
 
 // listInput is the input of a list operation.
-type listed interface{ openCursor(x *exchange) error }
+type listInput interface{ openCursor(x *exchange) error }
 
 func (p *Paging) openCursor(x *exchange) error {
 	if p.Cursor == "" {

@@ -52,7 +52,7 @@ func cursorOf(route, id, text string) string { return sealedFor("page\x00"+route
 
 type cursors struct{ Next, Prev string }
 
-func TestTheCursorOfEveryListTellsNothingAndIsGoodForThatListAlone(t *testing.T) {
+func TestCursorsAreOpaqueAndValidForOneList(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	other, w := newAPI(t, nil)
@@ -109,7 +109,7 @@ func TestTheCursorOfEveryListTellsNothingAndIsGoodForThatListAlone(t *testing.T)
 	}
 }
 
-func TestTheCursorOfAThreadIsGoodForNoOther(t *testing.T) {
+func TestThreadCursorIsInvalidForOtherThreads(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	var page cursors
@@ -136,7 +136,7 @@ func TestAClientMayLogInBetweenTwoPages(t *testing.T) {
 	}
 }
 
-func TestTheIdOfAnEventTellsNothingAndResumesAStreamOnAnyNode(t *testing.T) {
+func TestEventIDIsOpaqueAndResumesOnAnyNode(t *testing.T) {
 	t.Parallel()
 	one, _ := newAPI(t, nil)
 	two, _ := newAPI(t, nil)
@@ -159,7 +159,7 @@ func TestTheIdOfAnEventTellsNothingAndResumesAStreamOnAnyNode(t *testing.T) {
 	}
 }
 
-func TestATextIsSealedAlikeAgainAndOnlyForItsUse(t *testing.T) {
+func TestSealingIsDeterministicAndBoundToUse(t *testing.T) {
 	t.Parallel()
 	s, err := newSeals(nil)
 	if err != nil {

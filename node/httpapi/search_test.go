@@ -15,7 +15,7 @@ import (
 	"grapevine/store"
 )
 
-type fakeSearch struct{ *world }
+type fakeSearch struct{ *fakeBackend }
 
 var shards = store.Coverage{Asked: 256, Answered: 250}
 
@@ -35,7 +35,7 @@ func (f fakeSearch) Tags(ctx context.Context, in social.Search, cut social.PageR
 	return social.Page[social.TagFinding]{}, shards, f.do(ctx, social.Identity{}, cut)
 }
 
-func TestASearchTakesItsFiltersFromTheURLAndGivesAPageByType(t *testing.T) {
+func TestSearchReadsFiltersFromURLAndReturnsPageByType(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	since := time.Date(2026, 1, 2, 3, 4, 5, 678e6, time.UTC)

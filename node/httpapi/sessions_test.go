@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestMeIsTheAccountOfTheTokenInEveryPath(t *testing.T) {
+func TestMeResolvesToTokenAccountInEveryPath(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	asked := 0

@@ -94,13 +94,13 @@ func (s *socket) write(events []apitypes.StreamEvent) error {
 }
 
 func (s *socket) text(frame []byte) error {
-	return s.bounded(func(ctx context.Context) error { return s.conn.Write(ctx, websocket.MessageText, frame) })
+	return s.withTimeout(func(ctx context.Context) error { return s.conn.Write(ctx, websocket.MessageText, frame) })
 }
 
 // keepAlive sends a ping and waits for the pong, to detect a dead client.
-func (s *socket) beat() error { return s.bounded(s.conn.Ping) }
+func (s *socket) keepAlive() error { return s.withTimeout(s.conn.Ping) }
 
-func (s *socket) bounded(do func(context.Context) error) error {
+func (s *socket) withTimeout(do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(s.gone, gateway.StallTimeout)
 	defer cancel()
 	return do(ctx)

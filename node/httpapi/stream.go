@@ -110,7 +110,7 @@ func (a *api) live(x *exchange) error {
 			return err
 		}
 	}
-	return x.pass(s, out)
+	return x.sendEvents(s, out)
 }
 
 // typesOf returns the event types that a query selects.
@@ -130,7 +130,7 @@ func badEvent() error {
 // gateway.StallTimeout.
 type eventSink interface {
 	write(events []apitypes.StreamEvent) error
-	beat() error
+	keepAlive() error
 	// done returns a context that ends when the client disconnects.
 	done() context.Context
 	close(reason string)
@@ -138,7 +138,7 @@ type eventSink interface {
 
 // sendEvents sends the events of a stream until either end closes it. A client that stops reading
 // is not a server error.
-func (x *exchange) pass(s Stream, out eventSink) error {
+func (x *exchange) sendEvents(s Stream, out eventSink) error {
 	// Do not apply the request's session to the stream's reads: each wake-up specifies the writes
 	// that they must see.
 	ctx := store.WithRequest(out.done(), nil)
@@ -162,7 +162,7 @@ func (x *exchange) pass(s Stream, out eventSink) error {
 			if x.loggedOut(ctx) {
 				return x.end(out, "token", "the token is no longer valid; log in again")
 			}
-			err = out.beat()
+			err = out.keepAlive()
 		}
 		if err != nil {
 			x.api.Log.Debug("stream client stopped reading", "request", x.ID(), "error", err)
@@ -221,7 +221,7 @@ func (w *eventWriter) done() context.Context { return w.x.ClientContext() }
 
 func (w *eventWriter) close(string) {}
 
-func (w *eventWriter) beat() error { return w.send([]byte(":\n\n")) }
+func (w *eventWriter) keepAlive() error { return w.send([]byte(":\n\n")) }
 
 func (w *eventWriter) write(events []apitypes.StreamEvent) error {
 	if w.x.Status() == 0 {

@@ -26,7 +26,7 @@ import (
 
 // fakeLive opens streams that deliver one post for each channel and then end, as if the
 // node were stopping.
-type fakeLive struct{ *world }
+type fakeLive struct{ *fakeBackend }
 
 func (f fakeLive) Open(_ context.Context, who social.Identity, channels []string, after string, _ ...string) (Stream, error) {
 	switch {
@@ -43,18 +43,18 @@ func (f fakeLive) Open(_ context.Context, who social.Identity, channels []string
 type fakeStream struct {
 	channels []string
 	after    string
-	told     bool
+	sent     bool
 	ends     func(context.Context) error // nil: at once
 }
 
 func (s *fakeStream) Next(ctx context.Context) ([]live.Event, error) {
-	if s.told && s.ends != nil {
+	if s.sent && s.ends != nil {
 		return nil, s.ends(ctx)
 	}
-	if s.told {
+	if s.sent {
 		return nil, live.ErrDraining
 	}
-	s.told = true
+	s.sent = true
 	events := []live.Event{{ID: "AQ" + s.after, Kind: live.KindOpen, Data: json.RawMessage(`{"channels":[]}`)}}
 	for _, c := range s.channels {
 		kind, data := live.KindPost, any(&hello)
@@ -160,7 +160,7 @@ func (c bufferConn) SetWriteBuffer(bytes int) error {
 
 // A slow client reads everything that the kernel has buffered before it learns that it is
 // behind.
-func TestTheSystemKeepsLittleOfAStreamForASlowClient(t *testing.T) {
+func TestStreamSendBufferIsSmall(t *testing.T) {
 	t.Parallel()
 	for _, secured := range []bool{false, true} {
 		a, _ := newAPI(t, nil)
@@ -188,7 +188,7 @@ func TestTheSystemKeepsLittleOfAStreamForASlowClient(t *testing.T) {
 	}
 }
 
-func TestAHandshakeThatIsNoneIsAProblemThatNamesTheHeader(t *testing.T) {
+func TestInvalidHandshakeErrorNamesHeader(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	upgrade := []string{"Upgrade", "websocket", "Connection", "keep-alive, Upgrade", "Sec-WebSocket-Version", "13", "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ=="}
@@ -202,7 +202,7 @@ func TestAHandshakeThatIsNoneIsAProblemThatNamesTheHeader(t *testing.T) {
 	}
 }
 
-func TestTheTokenOfAStreamMayComeInItsQueryAndOfNothingElse(t *testing.T) {
+func TestOnlyStreamsAcceptTokenInQuery(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for target, status := range map[string]int{
@@ -234,7 +234,7 @@ func (f idleLive) Open(ctx context.Context, who social.Identity, channels []stri
 	return s, err
 }
 
-func TestAnIdleStreamShowsSignsOfLifeAndEndsWithItsClient(t *testing.T) {
+func TestIdleStreamSendsKeepAlivesAndEndsOnDisconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, _ := newAPI(t, func(c *Config) { c.Live = idleLive{c.Live.(fakeLive)} })
 		ctx, leave := context.WithCancel(t.Context())
@@ -255,7 +255,7 @@ func TestAnIdleStreamShowsSignsOfLifeAndEndsWithItsClient(t *testing.T) {
 }
 
 // A stream is exempt from the concurrency limit, and from the server's timeouts.
-func TestStreamsTakeNoPlaceOfRequestsAndOutlastTheirTime(t *testing.T) {
+func TestStreamsBypassConcurrencyLimitAndTimeouts(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, func(c *Config) {
 		c.Live = idleLive{c.Live.(fakeLive)}

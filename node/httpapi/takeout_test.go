@@ -12,7 +12,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestAnExportIsAFileToKeep(t *testing.T) {
+func TestExportIsServedAsDownload(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	rec := send(a, "GET", "/v1/users/@alice/export", "", asAlice...)
@@ -22,10 +22,10 @@ func TestAnExportIsAFileToKeep(t *testing.T) {
 	}
 }
 
-func TestAnExportThatIsRefusedIsAProblemAndNoFile(t *testing.T) {
+func TestRejectedExportIsProblemNotDownload(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
-	w.act = func(context.Context) error { return social.Errorf(social.Forbidden, "another's") }
+	w.onCall = func(context.Context) error { return social.Errorf(social.Forbidden, "another's") }
 	rec := send(a, "GET", "/v1/users/@bob/export", "", asAlice...)
 	if rec.Code != 403 || rec.Header().Get("Content-Disposition") != "" {
 		t.Errorf("status %d, headers %v", rec.Code, rec.Header())
@@ -43,7 +43,7 @@ func (c cutExport) Export(ctx context.Context, w io.Writer, who social.Identity,
 	return io.ErrUnexpectedEOF
 }
 
-func TestAnExportThatBreaksOffDoesNotLookWhole(t *testing.T) {
+func TestInterruptedExportDoesNotLookComplete(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	a.Takeout = cutExport{fakeTakeout{w}}
@@ -64,7 +64,7 @@ func TestAnExportThatBreaksOffDoesNotLookWhole(t *testing.T) {
 	}
 }
 
-func TestAnImportMayBeLargerThanOtherBodiesButHasABound(t *testing.T) {
+func TestImportHasOwnLargerSizeLimit(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for size, want := range map[int]int{10 * MaxBody: 200, MaxImport + 1: 413} {
@@ -79,7 +79,7 @@ func TestAnImportMayBeLargerThanOtherBodiesButHasABound(t *testing.T) {
 	}
 }
 
-func TestAnImportNeedsItsTokenBeforeItsBody(t *testing.T) {
+func TestImportChecksTokenBeforeReadingBody(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	body := strings.NewReader("{}")

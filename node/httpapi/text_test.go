@@ -9,7 +9,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestHalfOfASurrogatePairIsRefusedNotReplaced(t *testing.T) {
+func TestUnpairedSurrogateIsRejectedNotReplaced(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
 	for text, want := range map[string]int{

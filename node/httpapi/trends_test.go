@@ -11,14 +11,14 @@ import (
 	"grapevine/store"
 )
 
-type fakeTrends struct{ *world }
+type fakeTrends struct{ *fakeBackend }
 
 func (f fakeTrends) Tags(ctx context.Context, limit int) ([]social.TrendingTag, store.Coverage, error) {
 	return []social.TrendingTag{{Tag: "grape", Posts: 4, Authors: 3, Usual: 0.5, Score: 2.5}}, shards,
 		f.do(ctx, social.Identity{}, social.PageRequest{Limit: limit})
 }
 
-func TestTrendsTakeALimitAndSayHowCompleteTheyAre(t *testing.T) {
+func TestTrendsAcceptLimitAndReportCoverage(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	for query, want := range map[string]int{"": social.DefaultTrends, "?limit=7": 7} {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestIDsAreTakenRepeatedOrSeparatedByCommas(t *testing.T) {
+func TestIDsMayBeRepeatedOrCommaSeparated(t *testing.T) {
 	t.Parallel()
 	for _, path := range []string{"/v1/users", "/v1/users/relations"} {
 		for query, want := range map[string][]string{

@@ -53,7 +53,7 @@ const webhookHelp = "Each event is sent at least once, as a POST of {type, times
 
 func (a *api) webhookRoutes() {
 	tags := []string{"webhooks"}
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "create-webhook", Method: http.MethodPost, Path: "/v1/webhooks", Tags: tags,
 		Summary: "Create a webhook that sends your notifications to a URL", DefaultStatus: http.StatusCreated,
 		Description: webhookHelp + " The secret is shown only in this response. An account can have at most 10 webhooks (409).",
@@ -65,20 +65,20 @@ func (a *api) webhookRoutes() {
 		w, err := a.Webhooks.Create(ctx, viewer(ctx), in.Body)
 		return &createWebhookReply{"/v1/webhooks/" + w.ID, w}, err
 	})
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "list-webhooks", Method: http.MethodGet, Path: "/v1/webhooks", Tags: tags,
 		Summary: "List your webhooks, oldest first",
 	}, func(ctx context.Context, in *Paging) (*pageReply[social.Webhook], error) {
 		return page(a.Webhooks.List(ctx, viewer(ctx), in.cut()))
 	})
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "get-webhook", Method: http.MethodGet, Path: "/v1/webhooks/{id}", Tags: tags,
 		Summary: "Get one of your webhooks",
 	}, func(ctx context.Context, in *WebhookInput) (*webhookReply, error) {
 		w, err := a.Webhooks.Get(ctx, viewer(ctx), in.ID)
 		return &webhookReply{w}, err
 	})
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "update-webhook", Method: http.MethodPatch, Path: "/v1/webhooks/{id}", Tags: tags,
 		Summary:     "Change one of your webhooks",
 		Description: "Omitted fields are unchanged. Disabling a webhook stops deliveries and moves pending ones to the dead letters.",
@@ -89,13 +89,13 @@ func (a *api) webhookRoutes() {
 		w, err := a.Webhooks.Update(ctx, viewer(ctx), in.ID, in.Body)
 		return &webhookReply{w}, err
 	})
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "delete-webhook", Method: http.MethodDelete, Path: "/v1/webhooks/{id}", Tags: tags,
 		Summary: "Delete one of your webhooks and its pending deliveries", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *WebhookInput) (*struct{}, error) {
 		return nil, a.Webhooks.Delete(ctx, viewer(ctx), in.ID)
 	})
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "rotate-webhook-secret", Method: http.MethodPost, Path: "/v1/webhooks/{id}/secret", Tags: tags,
 		Summary:     "Rotate the secret of one of your webhooks",
 		Description: "The new secret is shown only in this response. For 24 hours events are signed with both secrets: webhook-signature then holds two signatures.",
@@ -110,7 +110,7 @@ func (a *api) webhookRoutes() {
 }
 
 func (a *api) deliveryRoutes(tags []string) {
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "test-webhook", Method: http.MethodPost, Path: "/v1/webhooks/{id}/test", Tags: tags,
 		Summary: "Send a test event to one of your webhooks", DefaultStatus: http.StatusAccepted,
 	}, func(ctx context.Context, in *struct {
@@ -120,7 +120,7 @@ func (a *api) deliveryRoutes(tags []string) {
 		d, err := a.Webhooks.Test(ctx, viewer(ctx), in.ID, in.Key)
 		return &deliveryReply{d}, err
 	})
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "list-webhook-deliveries", Method: http.MethodGet, Path: "/v1/webhooks/{id}/deliveries", Tags: tags,
 		Summary:     "List the deliveries of one of your webhooks, newest first",
 		Description: "All pending deliveries, and about the newest 100 that finished in the last 7 days. Deliveries of events that you cannot see are omitted.",
@@ -131,7 +131,7 @@ func (a *api) deliveryRoutes(tags []string) {
 	}) (*pageReply[social.WebhookDelivery], error) {
 		return page(a.Webhooks.Deliveries(ctx, viewer(ctx), in.ID, in.State, in.cut()))
 	})
-	register(a, keeper, huma.Operation{
+	register(a, accountOrOperator, huma.Operation{
 		OperationID: "redeliver", Method: http.MethodPost, Path: "/v1/webhooks/{id}/deliveries/{delivery}/redeliver", Tags: tags,
 		Summary: "Resend a delivery of one of your webhooks", DefaultStatus: http.StatusAccepted,
 		Description: "The event keeps its ID, and its attempts are reset.",

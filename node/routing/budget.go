@@ -45,8 +45,8 @@ const (
 	step   = 16  // calls between two computations
 
 	unknownP95 = 50 * time.Millisecond // used until there are enough calls
-	leastP95   = time.Millisecond
-	mostP95    = 500 * time.Millisecond
+	minP95     = time.Millisecond
+	maxP95     = 500 * time.Millisecond
 )
 
 // quantile tracks the 95th percentile of the latest calls.
@@ -75,5 +75,5 @@ func (q *quantile) p95() time.Duration {
 	if q.n < step {
 		return unknownP95
 	}
-	return min(max(q.high, leastP95), mostP95)
+	return min(max(q.high, minP95), maxP95)
 }

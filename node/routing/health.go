@@ -12,36 +12,36 @@ import (
 const (
 	// latencySmoothing is the weight of the past in the average: a faster reply moves it by 1/8 of
 	// the distance. A slower one replaces it.
-	forgiveness = 8
+	latencySmoothing = 8
 	// halfLife is the time in which the latency of a node halves while it gets no calls.
 	// Otherwise one slow answer would exclude it for as long as the others are fast.
 	halfLife = time.Second
 	// minDelay is the minimum delay of a call, so that calls in flight count even for a node
 	// without history. Delays below it are treated as equal.
-	leastDelay = time.Millisecond
+	minDelay = time.Millisecond
 	// penaltyTime is how long a node is tried last after it was unreachable, stopping, out of disk
 	// space or overloaded.
-	shunTime = time.Second
+	penaltyTime = time.Second
 
-	strikesOut = 3                     // slow or lost calls in a row that eject a node
-	goodReturn = 3                     // good answers in a row that end a trial
-	slowFactor = 5                     // an answer is slow if it takes more than this multiple of the others'
-	slowFloor  = 25 * time.Millisecond // and at least this long
-	ejectFor   = 5 * time.Second       // doubled each time
-	ejectMost  = time.Minute
-	errorsKept = 16 // weight of the past in the error rate
+	failuresToEject    = 3                     // slow or lost calls in a row that eject a node
+	successesToRecover = 3                     // good answers in a row that end a trial
+	slowFactor         = 5                     // an answer is slow if it takes more than this multiple of the others'
+	slowFloor          = 25 * time.Millisecond // and at least this long
+	ejectFor           = 5 * time.Second       // doubled each time
+	maxEjection        = time.Minute
+	errorSmoothing     = 16 // weight of the past in the error rate
 )
 
 // health is the record of a node for one kind of operation.
 type health struct {
-	latency time.Duration // as of seen
-	seen    time.Time     // of the last answer
-	calls   list.List     // when each call in flight began, oldest first
-	stood   time.Duration // the longest recent time with calls in flight and no reply, as of stallAt
-	stoodAt time.Time
-	errors  float64   // share of calls that failed or were refused, smoothed
-	shunned time.Time // it is tried last until then
-	silent  time.Time // it is assumed to be unresponsive until then
+	latency        time.Duration // as of seen
+	seen           time.Time     // of the last answer
+	calls          list.List     // when each call in flight began, oldest first
+	stall          time.Duration // the longest recent time with calls in flight and no reply, as of stallAt
+	stallAt        time.Time
+	errors         float64   // share of calls that failed or were refused, smoothed
+	penalizedUntil time.Time // it is tried last until then
+	silent         time.Time // it is assumed to be unresponsive until then
 
 	strikes  int       // slow or lost calls in a row
 	until    time.Time // end of the ejection
@@ -54,15 +54,15 @@ type health struct {
 func (h *health) begin(now time.Time) *list.Element { return h.calls.PushBack(now) }
 
 func (h *health) end(call *list.Element, now time.Time) {
-	if stood := h.standstill(now); stood > faded(h.stood, h.stoodAt, now) {
-		h.stood, h.stoodAt = stood, now
+	if stood := h.longestStall(now); stood > decayed(h.stall, h.stallAt, now) {
+		h.stall, h.stallAt = stood, now
 	}
 	h.calls.Remove(call)
 }
 
 // longestStall returns the longest recent period in which the node answered none of its calls.
-func (h *health) standstill(now time.Time) time.Duration {
-	d := faded(h.stood, h.stoodAt, now)
+func (h *health) longestStall(now time.Time) time.Duration {
+	d := decayed(h.stall, h.stallAt, now)
 	if oldest := h.calls.Front(); oldest != nil {
 		d = max(d, min(now.Sub(oldest.Value.(time.Time)), now.Sub(h.seen)))
 	}
@@ -70,14 +70,14 @@ func (h *health) standstill(now time.Time) time.Duration {
 }
 
 // decayed returns a duration recorded at the given time, decayed until now.
-func faded(d time.Duration, at, now time.Time) time.Duration {
+func decayed(d time.Duration, at, now time.Time) time.Duration {
 	return d >> min(max(now.Sub(at)/halfLife, 0), 62)
 }
 
 // delay returns the expected duration of a call: the average latency, which decays over
 // time, or the age of the oldest call in flight if that is longer.
 func (h *health) delay(now time.Time) time.Duration {
-	d := max(faded(h.latency, h.seen, now), leastDelay)
+	d := max(decayed(h.latency, h.seen, now), minDelay)
 	if oldest := h.calls.Front(); oldest != nil {
 		d = max(d, now.Sub(oldest.Value.(time.Time)))
 	}
@@ -95,7 +95,7 @@ func (h *health) rank(now time.Time) int {
 	switch {
 	case now.Before(h.until):
 		return ejected
-	case now.Before(h.shunned), now.Before(h.silent), h.trial && h.calls.Len() > 0:
+	case now.Before(h.penalizedUntil), now.Before(h.silent), h.trial && h.calls.Len() > 0:
 		return doubtful
 	default:
 		return fine
@@ -103,7 +103,7 @@ func (h *health) rank(now time.Time) int {
 }
 
 // record records the end of a call, and reports whether the node should be ejected.
-func (h *health) note(outcome replica.Outcome, took time.Duration, now time.Time, outlier bool) bool {
+func (h *health) record(outcome replica.Outcome, took time.Duration, now time.Time, outlier bool) bool {
 	switch outcome {
 	case replica.Answered:
 		h.answer(took, now)
@@ -114,11 +114,11 @@ func (h *health) note(outcome replica.Outcome, took time.Duration, now time.Time
 			h.answer(took, now)
 		}
 	case replica.Refused:
-		h.shunned = now.Add(shunTime)
+		h.penalizedUntil = now.Add(penaltyTime)
 		h.fail(1)
 		return false
 	case replica.Unreachable:
-		h.shunned, outlier = now.Add(shunTime), true
+		h.penalizedUntil, outlier = now.Add(penaltyTime), true
 		h.fail(1)
 	case replica.Inconclusive:
 		return false
@@ -128,38 +128,38 @@ func (h *health) note(outcome replica.Outcome, took time.Duration, now time.Time
 
 // answer updates the average with the duration of a call. A slow call replaces it.
 func (h *health) answer(took time.Duration, now time.Time) {
-	h.latency, h.seen = faded(h.latency, h.seen, now), now
+	h.latency, h.seen = decayed(h.latency, h.seen, now), now
 	if took > h.latency {
 		h.latency = took
 		return
 	}
-	h.latency += (took - h.latency) / forgiveness
+	h.latency += (took - h.latency) / latencySmoothing
 }
 
-func (h *health) fail(one float64) { h.errors += (one - h.errors) / errorsKept }
+func (h *health) fail(one float64) { h.errors += (one - h.errors) / errorSmoothing }
 
 // judge counts good and bad calls in a row. A node on trial after an ejection is ejected
 // again at its first bad call.
 func (h *health) judge(answered, outlier bool, now time.Time) (eject bool) {
 	if outlier {
 		h.strikes, h.good = h.strikes+1, 0
-		return !now.Before(h.until) && (h.trial && h.times > 0 || h.strikes >= strikesOut)
+		return !now.Before(h.until) && (h.trial && h.times > 0 || h.strikes >= failuresToEject)
 	}
 	if !answered { // an abandoned call is no sign of health
 		return false
 	}
 	h.strikes = 0
-	if h.good++; h.good >= goodReturn && !now.Before(h.until) {
+	if h.good++; h.good >= successesToRecover && !now.Before(h.until) {
 		h.trial = false
 	}
-	if h.good >= goodReturn*goodReturn {
+	if h.good >= successesToRecover*successesToRecover {
 		h.times = 0
 	}
 	return false
 }
 
 func (h *health) eject(now time.Time) {
-	h.until = now.Add(min(ejectFor<<min(h.times, 10), ejectMost))
+	h.until = now.Add(min(ejectFor<<min(h.times, 10), maxEjection))
 	h.times, h.trial, h.strikes = h.times+1, true, 0
 }
 

@@ -26,7 +26,7 @@ const (
 	// ringCheck is how often Run checks for a new ring.
 	ringCheck = time.Second
 	// minPingTimeout is the minimum time that a peer has to answer a ping.
-	leastPatience = 300 * time.Millisecond
+	minPingTimeout = 300 * time.Millisecond
 
 	protoPing = "node/ping"
 )
@@ -181,22 +181,22 @@ var errSilent = fmt.Errorf("%w: it does not answer", p2p.ErrUnreachable)
 // if the peer may have received the request but did not reply.
 func (h *Homes) Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte, repeatable bool) ([]byte, error) {
 	c := h.view.Load().peers[to].contact
-	if c == nil || within(&c.failed, shunTime) {
+	if c == nil || within(&c.failed, penaltyTime) {
 		return nil, errSilent
 	}
 	// A request sent to a stopped process can neither be withdrawn nor sent to another node.
-	if !repeatable && !within(&c.answered, justNow) && !h.cfg.Router.Heard(to) && !h.ping(ctx, to, c) {
+	if !repeatable && !within(&c.answered, livenessTTL) && !h.cfg.Router.Heard(to) && !h.ping(ctx, to, c) {
 		return nil, errSilent
 	}
 	call, giveUp := context.WithCancel(ctx)
 	defer giveUp()
-	watchdog := time.AfterFunc(leastPatience, func() {
+	watchdog := time.AfterFunc(minPingTimeout, func() {
 		defer giveUp()
 		h.watch(call, to, c, repeatable)
 	})
 	defer watchdog.Stop()
 	reply, err := h.cfg.Transport.Call(call, to, protocol, request)
-	c.note(ctx, err)
+	c.record(ctx, err)
 	if err != nil && (call.Err() != nil || errors.Is(err, p2p.ErrClosed)) {
 		err = fmt.Errorf("%w: %w", p2p.ErrLost, err)
 	}
@@ -205,9 +205,9 @@ func (h *Homes) Call(ctx context.Context, to p2p.NodeID, protocol string, reques
 
 // watch returns when a slow call has ended, or should be abandoned.
 func (h *Homes) watch(call context.Context, to p2p.NodeID, c *contact, repeatable bool) {
-	tick := time.NewTicker(leastPatience)
+	tick := time.NewTicker(minPingTimeout)
 	defer tick.Stop()
-	for h.cfg.Members.Alive(to) && (within(&c.answered, leastPatience) || h.ping(call, to, c) || !repeatable) {
+	for h.cfg.Members.Alive(to) && (within(&c.answered, minPingTimeout) || h.ping(call, to, c) || !repeatable) {
 		select {
 		case <-tick.C:
 		case <-call.Done():
@@ -218,15 +218,15 @@ func (h *Homes) watch(call context.Context, to p2p.NodeID, c *contact, repeatabl
 
 // ping reports whether a peer answers within a few times the usual duration of a read.
 func (h *Homes) ping(ctx context.Context, to p2p.NodeID, c *contact) bool {
-	soon, cancel := context.WithTimeout(ctx, max(leastPatience, 4*h.cfg.Router.HedgeAfter(replica.OpRead)))
+	soon, cancel := context.WithTimeout(ctx, max(minPingTimeout, 4*h.cfg.Router.HedgeAfter(replica.OpRead)))
 	defer cancel()
 	_, err := h.cfg.Transport.Call(soon, to, protoPing, nil)
-	c.note(ctx, err)
+	c.record(ctx, err)
 	return err == nil
 }
 
 // record records the end of a call. A call that its client canceled says nothing about the peer.
-func (c *contact) note(client context.Context, err error) {
+func (c *contact) record(client context.Context, err error) {
 	now := time.Now()
 	if _, refused := errors.AsType[*p2p.RemoteError](err); err == nil || refused {
 		c.answered.Store(&now)

@@ -38,7 +38,7 @@ const (
 const busyWrite = 200 * time.Millisecond
 
 func (r *Router) busy(op replica.Op, node p2p.NodeID, now time.Time) bool {
-	return op == replica.OpWrite && node == r.cfg.Self && r.of(op, node).standstill(now) < busyWrite
+	return op == replica.OpWrite && node == r.cfg.Self && r.of(op, node).longestStall(now) < busyWrite
 }
 
 // WritesHere implements replica.Router.
@@ -51,7 +51,7 @@ func (r *Router) WritesHere() bool {
 
 // equalCostFactor is the factor within which costs count as equal, since call durations vary by
 // that much anyway.
-const alike = 5 / 4.0
+const equalCostFactor = 5 / 4.0
 
 // ranked is a candidate with its position.
 type ranked struct {
@@ -137,7 +137,7 @@ func (r *Router) choose(list []ranked) {
 		b++
 	}
 	better, worse := min(a, b), max(a, b) // they are in order
-	if float64(list[worse].cost) <= alike*float64(list[better].cost) && r.rng.IntN(2) == 0 {
+	if float64(list[worse].cost) <= equalCostFactor*float64(list[better].cost) && r.rng.IntN(2) == 0 {
 		better = worse
 	}
 	chosen := list[better]

@@ -29,14 +29,14 @@ type Config struct {
 type Router struct {
 	cfg Config
 
-	mu      sync.Mutex
-	rng     *rand.Rand
-	health  map[key]*health
-	heardOf map[p2p.NodeID]time.Time // time of the last reply of any kind
-	recent  [replica.Ops]quantile
-	retries budget
-	again   uint64 // retries and hedges granted
-	refused uint64 // retries and hedges refused for lack of budget
+	mu        sync.Mutex
+	rng       *rand.Rand
+	health    map[key]*health
+	lastReply map[p2p.NodeID]time.Time // time of the last reply of any kind
+	recent    [replica.Ops]quantile
+	retries   budget
+	again     uint64 // retries and hedges granted
+	refused   uint64 // retries and hedges refused for lack of budget
 }
 
 // key is a node and a kind of operation: a node with a slow disk may still read quickly.
@@ -55,7 +55,7 @@ func New(cfg Config) *Router {
 	}
 	seed := xxh3.HashString128(string(cfg.Self))
 	return &Router{
-		cfg: cfg, rng: rand.New(rand.NewPCG(seed.Hi, seed.Lo)), health: map[key]*health{}, heardOf: map[p2p.NodeID]time.Time{},
+		cfg: cfg, rng: rand.New(rand.NewPCG(seed.Hi, seed.Lo)), health: map[key]*health{}, lastReply: map[p2p.NodeID]time.Time{},
 		retries: budget{tokens: maxTokens, at: cfg.Now()},
 	}
 }
@@ -89,7 +89,7 @@ func (r *Router) Begin(op replica.Op, node p2p.NodeID) (done func(replica.Outcom
 		if node != r.cfg.Self && (outcome == replica.Answered || outcome == replica.Abandoned) && !r.sluggish(node, now) {
 			r.recent[op].add(took, outcome == replica.Abandoned)
 		}
-		if h.note(outcome, took, now, r.outlier(op, node, took, now)) && r.mayEject(op, node, now) {
+		if h.record(outcome, took, now, r.outlier(op, node, took, now)) && r.mayEject(op, node, now) {
 			h.eject(now)
 		}
 	}
@@ -109,21 +109,21 @@ func (r *Router) sluggish(node p2p.NodeID, now time.Time) bool {
 func (r *Router) heard(node p2p.NodeID, outcome replica.Outcome, now time.Time) {
 	switch write := r.of(replica.OpWrite, node); outcome {
 	case replica.Abandoned, replica.Unreachable:
-		write.silent = now.Add(shunTime)
+		write.silent = now.Add(penaltyTime)
 	case replica.Answered, replica.Refused, replica.Inconclusive:
-		write.silent, r.heardOf[node] = time.Time{}, now
+		write.silent, r.lastReply[node] = time.Time{}, now
 	}
 }
 
 // livenessTTL is how long a reply counts as proof that a node is running.
-const justNow = 25 * time.Millisecond
+const livenessTTL = 25 * time.Millisecond
 
 // Heard implements replica.Router.
 func (r *Router) Heard(node p2p.NodeID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	last, ever := r.heardOf[node]
-	return ever && r.cfg.Now().Sub(last) < justNow
+	last, ever := r.lastReply[node]
+	return ever && r.cfg.Now().Sub(last) < livenessTTL
 }
 
 // Ejected implements replica.Router.

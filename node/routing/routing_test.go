@@ -56,7 +56,7 @@ func (w *world) expect(t *testing.T, what string, of []replica.Candidate, want .
 	}
 }
 
-func TestTheHealthierOfTwoIsAskedFirst(t *testing.T) {
+func TestHealthierNodeIsTriedFirst(t *testing.T) {
 	t.Parallel()
 	w, two := newWorld(), candidates("a", "b")
 	w.answer("a", 9*time.Millisecond)
@@ -85,7 +85,7 @@ func TestAPeerThatWasSlowOnceIsAskedAgain(t *testing.T) {
 	w.expect(t, "after ten seconds", candidates("a", "b"), "a", "b")
 }
 
-func TestCallsThatAreNotAnsweredCountBeforeTheyEnd(t *testing.T) {
+func TestCallsInFlightCountBeforeTheyEnd(t *testing.T) {
 	t.Parallel()
 	w := newWorld()
 	w.answer("a", time.Millisecond)
@@ -98,7 +98,7 @@ func TestCallsThatAreNotAnsweredCountBeforeTheyEnd(t *testing.T) {
 	w.expect(t, "it has ended without a verdict", candidates("a", "b"), "a", "b")
 }
 
-func TestThisNodeIsAskedFirstUnlessItIsTheSickOne(t *testing.T) {
+func TestLocalNodeIsTriedFirstUnlessUnhealthy(t *testing.T) {
 	t.Parallel()
 	w := newWorld()
 	zoned := []replica.Candidate{{Node: "far"}, {Node: "near", Near: true}, {Node: self}}
@@ -119,7 +119,7 @@ func TestThisNodeIsAskedFirstUnlessItIsTheSickOne(t *testing.T) {
 	w.expect(t, "what was is forgotten", zoned, self, "near", "far")
 }
 
-func TestABusyNodeKeepsItsWritesAndASickOneHandsThemOn(t *testing.T) {
+func TestBusyNodeKeepsWritesAndUnhealthyNodeForwardsThem(t *testing.T) {
 	t.Parallel()
 	for takes, want := range map[time.Duration]p2p.NodeID{80 * time.Millisecond: self, 300 * time.Millisecond: "other"} {
 		w := newWorld()
@@ -133,7 +133,7 @@ func TestABusyNodeKeepsItsWritesAndASickOneHandsThemOn(t *testing.T) {
 	}
 }
 
-func TestThisNodeWritesWithoutWeighingOthersOnlyIfItWouldComeFirst(t *testing.T) {
+func TestWritesHereOnlyIfLocalNodeWouldRankFirst(t *testing.T) {
 	t.Parallel()
 	if !newWorld().router.WritesHere() {
 		t.Error("a healthy node weighs the others")
@@ -151,7 +151,7 @@ func TestThisNodeWritesWithoutWeighingOthersOnlyIfItWouldComeFirst(t *testing.T)
 	})
 }
 
-func TestANodeKeepsWritesThatWaitLongWhileItFinishesOthers(t *testing.T) {
+func TestNodeKeepsSlowWritesWhileOthersComplete(t *testing.T) {
 	t.Parallel()
 	const takes = 900 * time.Millisecond
 	for commit, want := range map[time.Duration]p2p.NodeID{50 * time.Millisecond: self, 300 * time.Millisecond: "other"} {
@@ -178,7 +178,7 @@ func TestANodeKeepsWritesThatWaitLongWhileItFinishesOthers(t *testing.T) {
 	}
 }
 
-func TestThisNodeIsEjectedOnlyByWhatOthersAnswerMeanwhile(t *testing.T) {
+func TestLocalNodeIsEjectedOnlyAgainstRecentPeerReplies(t *testing.T) {
 	t.Parallel()
 	for meanwhile, want := range map[bool]p2p.NodeID{false: self, true: "other"} {
 		w := newWorld()
@@ -201,7 +201,7 @@ func TestThisNodeIsEjectedOnlyByWhatOthersAnswerMeanwhile(t *testing.T) {
 	}
 }
 
-func TestOneThatIsSlowToWriteIsStillReadFrom(t *testing.T) {
+func TestNodeWithSlowWritesIsStillReadFrom(t *testing.T) {
 	t.Parallel()
 	w, two := newWorld(), candidates("a", "b")
 	w.call(replica.OpWrite, "b", 2*time.Millisecond, replica.Answered)
@@ -214,7 +214,7 @@ func TestOneThatIsSlowToWriteIsStillReadFrom(t *testing.T) {
 	}
 }
 
-func TestWritesKeepAwayFromOneThatLeavesReadsUnanswered(t *testing.T) {
+func TestWritesAvoidNodeThatLeavesReadsUnanswered(t *testing.T) {
 	t.Parallel()
 	w, two := newWorld(), candidates("a", "b")
 	w.call(replica.OpWrite, "a", time.Millisecond, replica.Answered)
@@ -232,7 +232,7 @@ func TestWritesKeepAwayFromOneThatLeavesReadsUnanswered(t *testing.T) {
 	expect("it has answered another", "a")
 }
 
-func TestANodeIsHeardOfWhileItsLastAnswerIsFresh(t *testing.T) {
+func TestHeardIsTrueWhileLastReplyIsRecent(t *testing.T) {
 	t.Parallel()
 	w := newWorld()
 	if w.router.Heard("a") {
@@ -248,7 +248,7 @@ func TestANodeIsHeardOfWhileItsLastAnswerIsFresh(t *testing.T) {
 	}
 }
 
-func TestOneThatRefusesIsLeftAloneForAWhile(t *testing.T) {
+func TestRefusingNodeIsAvoidedForAWhile(t *testing.T) {
 	t.Parallel()
 	w, two := newWorld(), candidates("a", "b")
 	w.call(replica.OpRead, "a", 0, replica.Refused)
@@ -325,7 +325,7 @@ func samePeers(a, b []p2p.NodeID) bool {
 	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }
 
-func TestWhoRecoversIsAskedAsMuchAsTheOthers(t *testing.T) {
+func TestRecoveredNodeGetsEqualShare(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		w, all := newWorld(), candidates("a", "b", "c")
@@ -358,7 +358,7 @@ func (w *world) share(of []replica.Candidate, during time.Duration) map[p2p.Node
 	return asked
 }
 
-func TestRepetitionsAreATenthOfTheRequestsAtMost(t *testing.T) {
+func TestRetriesAreAtMostATenthOfRequests(t *testing.T) {
 	t.Parallel()
 	w := newWorld()
 	granted := 0
@@ -382,7 +382,7 @@ func TestRepetitionsAreATenthOfTheRequestsAtMost(t *testing.T) {
 	}
 }
 
-func TestASecondIsAskedAfterWhatMostCallsTake(t *testing.T) {
+func TestHedgeDelayIsHighPercentileOfCalls(t *testing.T) {
 	t.Parallel()
 	w := newWorld()
 	for i := range 100 {

@@ -74,7 +74,7 @@ func BenchmarkGossipBatches(b *testing.B) {
 	for slowest() < sent {
 		select {
 		case <-wake:
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			b.Fatalf("%d of %d batches arrived", slowest(), sent)
 		}
 	}

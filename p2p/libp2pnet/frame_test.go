@@ -11,7 +11,7 @@ import (
 	"grapevine/p2p"
 )
 
-func TestAFrameComesBackAsItWas(t *testing.T) {
+func TestFrameRoundTrip(t *testing.T) {
 	want := frame{kind: kindRequest, id: 1 << 40, timeout: 1500 * time.Microsecond, payload: []byte("payload")}
 	got, err := readFrame(appendFrame(nil, want))
 	if err != nil || got.kind != want.kind || got.id != want.id || got.timeout != want.timeout ||
@@ -30,18 +30,18 @@ func readFrame(data []byte) (frame, error) {
 }
 
 // recordingReader records the size of the largest read.
-type askedReader struct {
+type recordingReader struct {
 	io.Reader
 	most int
 }
 
-func (r *askedReader) Read(p []byte) (int, error) {
+func (r *recordingReader) Read(p []byte) (int, error) {
 	r.most = max(r.most, len(p))
 	return r.Reader.Read(p)
 }
 
-func TestAnAnnouncedPayloadTakesMemoryOnlyAsItArrives(t *testing.T) {
-	r := &askedReader{Reader: bytes.NewReader(make([]byte, readStep/2))}
+func TestPayloadMemoryIsAllocatedOnlyAsDataArrives(t *testing.T) {
+	r := &recordingReader{Reader: bytes.NewReader(make([]byte, readStep/2))}
 	if _, err := readPayload(r, p2p.MaxMessage); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("got %v", err)
 	}
@@ -72,7 +72,7 @@ func (s *pausingStream) SetReadDeadline(t time.Time) error {
 	return nil
 }
 
-func TestAFrameThatHasBegunIsNotWaitedForWithoutEnd(t *testing.T) {
+func TestPartialFrameHasReadDeadline(t *testing.T) {
 	whole := appendFrame(nil, frame{kind: kindRequest, id: 1, payload: make([]byte, 100)})
 	s := &pausingStream{first: bytes.NewReader(whole[:50]), rest: bytes.NewReader(whole[50:])}
 	began := time.Now()
@@ -84,7 +84,7 @@ func TestAFrameThatHasBegunIsNotWaitedForWithoutEnd(t *testing.T) {
 	}
 }
 
-func TestALargePayloadComesBackAsItWas(t *testing.T) {
+func TestLargePayloadRoundTrip(t *testing.T) {
 	want := frame{kind: kindReply, id: 3, payload: bytes.Repeat([]byte("0123456789abcdef"), (p2p.MaxMessage-7)/16)}
 	got, err := readFrame(appendFrame(nil, want))
 	if err != nil || !bytes.Equal(got.payload, want.payload) {
@@ -92,7 +92,7 @@ func TestALargePayloadComesBackAsItWas(t *testing.T) {
 	}
 }
 
-func TestATimeoutNeverBecomesNone(t *testing.T) {
+func TestTimeoutNeverEncodesAsZero(t *testing.T) {
 	for d, want := range map[time.Duration]uint32{
 		0: 0, 1: 1, time.Microsecond: 1, time.Microsecond + 1: 2, 100 * time.Hour: 1<<32 - 1,
 	} {

@@ -29,12 +29,12 @@ func (h *Host) Block(blocked func(p2p.NodeID) bool) {
 		r.resetBackoff()
 	}
 	h.mu.RUnlock()
-	h.wakeKeeper()
+	h.wakeMaintainer()
 }
 
-// keptOut reports whether connections with a peer are currently refused, because it is
+// isDenied reports whether connections with a peer are currently refused, because it is
 // blocked, refused by Config.Refuses, or banned for its offences.
-func (h *Host) keptOut(id p2p.NodeID) bool {
+func (h *Host) isDenied(id p2p.NodeID) bool {
 	return h.isBlocked(id) || h.isRefused(id) || h.offences.banned(id)
 }
 
@@ -51,7 +51,7 @@ type gater struct{ h *Host }
 
 var _ connmgr.ConnectionGater = gater{}
 
-func (g gater) allows(p peer.ID) bool { return !g.h.keptOut(nodeID(p)) }
+func (g gater) allows(p peer.ID) bool { return !g.h.isDenied(nodeID(p)) }
 
 func (g gater) InterceptPeerDial(p peer.ID) bool                 { return g.allows(p) }
 func (g gater) InterceptAddrDial(p peer.ID, _ ma.Multiaddr) bool { return g.allows(p) }

@@ -150,7 +150,7 @@ func (t *topic) deliver(ctx context.Context) {
 			from, fromID = m.ReceivedFrom, nodeID(m.ReceivedFrom)
 		}
 		if len(m.Data) < nonceSize {
-			t.host.offend(fromID, gossipProtocol, weightMalformed, errBadFrame)
+			t.host.recordOffence(fromID, gossipProtocol, weightMalformed, errBadFrame)
 			continue
 		}
 		t.hand(fromID, m.Data[nonceSize:])
@@ -182,7 +182,7 @@ func (c gossipCounter) DropRPC(rpc *pubsub.RPC, _ peer.ID) {
 func (c gossipCounter) RejectMessage(m *pubsub.Message, reason string) {
 	c.host.metrics.gossipDropped.WithLabelValues(lostRejected).Inc()
 	if forged(reason) {
-		c.host.offend(nodeID(m.ReceivedFrom), gossipProtocol, weightMalformed, errors.New(reason))
+		c.host.recordOffence(nodeID(m.ReceivedFrom), gossipProtocol, weightMalformed, errors.New(reason))
 	}
 }
 func (c gossipCounter) UndeliverableMessage(*pubsub.Message) {
@@ -195,7 +195,7 @@ func (c gossipCounter) SendRPC(rpc *pubsub.RPC, _ peer.ID) {
 	c.traffic.noteSent(len(rpc.GetPublish()), proto.Size(&rpc.RPC))
 }
 
-func (c gossipCounter) OnClosedOutboundStream(pid peer.ID) { c.host.forget(pid) }
+func (c gossipCounter) OnClosedOutboundStream(pid peer.ID) { c.host.markForgotten(pid) }
 
 func (gossipCounter) OnNewOutboundStream(peer.ID, protocol.ID)             {}
 func (gossipCounter) Join(string)                                          {}

@@ -14,7 +14,7 @@ import (
 	"grapevine/p2p"
 )
 
-func TestLargeBatchesReachEverySubscriberWhole(t *testing.T) {
+func TestLargeBatchesReachEverySubscriberIntact(t *testing.T) {
 	hosts := mesh(t, 3)
 	const batches = 8
 	batch := bytes.Repeat([]byte("0123456789abcdef"), 500<<10/16)
@@ -69,7 +69,7 @@ func TestASubscriptionMadeAfterConnectingIsKnownToPublishers(t *testing.T) {
 	}
 }
 
-func TestAPeerGetsMessagesAgainAfterOneOfTheTwoGossipStreamsEnded(t *testing.T) {
+func TestGossipRecoversAfterOneStreamCloses(t *testing.T) {
 	hosts := mesh(t, 2)
 	publisher, err := hosts[0].Join("renewed", func(p2p.NodeID, []byte) {})
 	if err != nil {
@@ -111,7 +111,7 @@ func TestAPeerGetsMessagesAgainAfterOneOfTheTwoGossipStreamsEnded(t *testing.T) 
 	})
 }
 
-func TestAPanicOfAReceiverIsCountedAndTheNextMessageArrives(t *testing.T) {
+func TestReceiverPanicIsCountedAndDeliveryContinues(t *testing.T) {
 	hosts := mesh(t, 2)
 	publisher, err := hosts[0].Join("panics", func(p2p.NodeID, []byte) {})
 	if err != nil {

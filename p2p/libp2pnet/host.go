@@ -35,7 +35,7 @@ type Host struct {
 	blocked atomic.Pointer[func(p2p.NodeID) bool]
 
 	offences *offences
-	seldom   rate.Sometimes // rate-limits log entries that peers can trigger
+	logLimit rate.Sometimes // rate-limits log entries that peers can trigger
 
 	ctx    context.Context // ends when Close is called
 	cancel context.CancelFunc
@@ -50,11 +50,11 @@ type Host struct {
 	loopbackMu sync.Mutex
 	loopbacks  map[string]chan<- []byte
 
-	keeperWake chan struct{} // capacity 1
-	wantedMu   sync.Mutex
-	wanted     map[p2p.NodeID]time.Time // when each became idle
-	leaving    map[p2p.NodeID]time.Time // when each peer stopped being wanted
-	forgotten  map[peer.ID]time.Time    // see markForgotten
+	maintainerWake chan struct{} // capacity 1
+	wantedMu       sync.Mutex
+	wanted         map[p2p.NodeID]time.Time // when each became idle
+	leaving        map[p2p.NodeID]time.Time // when each peer stopped being wanted
+	forgotten      map[peer.ID]time.Time    // see markForgotten
 }
 
 // New starts listening. ctx limits only the start; the host runs until Close.
@@ -66,18 +66,18 @@ func New(ctx context.Context, cfg Config) (*Host, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	h := &Host{
-		cfg:        cfg,
-		log:        cfg.Log,
-		metrics:    newMetrics(cfg.Metrics),
-		handlers:   map[string]p2p.Handler{},
-		remotes:    map[p2p.NodeID]*remote{},
-		inbound:    map[inboundKey]*inbound{},
-		loopbacks:  map[string]chan<- []byte{},
-		keeperWake: make(chan struct{}, 1),
-		leaving:    map[p2p.NodeID]time.Time{},
-		forgotten:  map[peer.ID]time.Time{},
-		offences:   newOffences(time.Now),
-		seldom:     rate.Sometimes{Interval: warnInterval},
+		cfg:            cfg,
+		log:            cfg.Log,
+		metrics:        newMetrics(cfg.Metrics),
+		handlers:       map[string]p2p.Handler{},
+		remotes:        map[p2p.NodeID]*remote{},
+		inbound:        map[inboundKey]*inbound{},
+		loopbacks:      map[string]chan<- []byte{},
+		maintainerWake: make(chan struct{}, 1),
+		leaving:        map[p2p.NodeID]time.Time{},
+		forgotten:      map[peer.ID]time.Time{},
+		offences:       newOffences(time.Now),
+		logLimit:       rate.Sometimes{Interval: warnInterval},
 	}
 	h.ctx, h.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	h.nonce.Store(rand.Uint64())
@@ -87,7 +87,7 @@ func New(ctx context.Context, cfg Config) (*Host, error) {
 	}
 	registerConnections(cfg.Metrics, func() int { return len(h.swarm.Conns()) })
 	h.swarm.Notify(h.notifiee())
-	h.spawn(h.keep)
+	h.spawn(h.maintainConnections)
 	return h, nil
 }
 

@@ -27,13 +27,13 @@ import (
 )
 
 // rogue is a bare libp2p host that holds the secret and sends arbitrary data to a member.
-type liar struct {
+type rogue struct {
 	host.Host
 	t      *testing.T
 	member *Host
 }
 
-func lie(t *testing.T, c *cluster, member *Host) *liar {
+func newRogue(t *testing.T, c *cluster, member *Host) *rogue {
 	t.Helper()
 	psk, err := hkdf.Key(sha256.New, c.secret[:], nil, "grapevine libp2p private network", 32)
 	if err != nil {
@@ -48,14 +48,14 @@ func lie(t *testing.T, c *cluster, member *Host) *liar {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = h.Close() })
-	l := &liar{h, t, member}
+	l := &rogue{h, t, member}
 	if err := l.connect(); err != nil {
 		t.Fatal(err)
 	}
 	return l
 }
 
-func (l *liar) connect() error {
+func (l *rogue) connect() error {
 	addr, err := multiaddrOf(l.member.Addr())
 	if err != nil {
 		return err
@@ -63,10 +63,10 @@ func (l *liar) connect() error {
 	return l.Connect(within(l.t), peer.AddrInfo{ID: l.member.host.ID(), Addrs: []ma.Multiaddr{addr}})
 }
 
-func (l *liar) id() p2p.NodeID { return nodeID(l.ID()) }
+func (l *rogue) id() p2p.NodeID { return nodeID(l.ID()) }
 
 // send opens a stream and writes to it. It returns an error if the member closes the stream.
-func (l *liar) say(id protocol.ID, b []byte) (network.Stream, error) {
+func (l *rogue) send(id protocol.ID, b []byte) (network.Stream, error) {
 	s, err := l.NewStream(network.WithNoDial(within(l.t), ""), l.member.host.ID(), id)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (h *Host) refusedFor(reason string) float64 {
 }
 
 // checkStillServes checks that the member still serves an honest peer.
-func unharmed(t *testing.T, honest, member *Host) {
+func checkStillServes(t *testing.T, honest, member *Host) {
 	t.Helper()
 	if reply, err := honest.Call(within(t), member.Self(), "echo", []byte("still there?")); err != nil || string(reply) != "still there?" {
 		t.Errorf("an honest peer got %q, %v", reply, err)
@@ -96,9 +96,9 @@ func TestAPeerThatKeepsSendingGarbageIsBannedAndOthersAreNot(t *testing.T) {
 	hosts := c.hosts(t, 2)
 	member, honest := hosts[0], hosts[1]
 	member.Handle("echo", echo)
-	l := lie(t, c, member)
+	l := newRogue(t, c, member)
 	eventually(t, "the liar is cut off", func() bool {
-		_, _ = l.say(protocolID("echo"), []byte(strings.Repeat("garbage", 10)))
+		_, _ = l.send(protocolID("echo"), []byte(strings.Repeat("garbage", 10)))
 		return member.offences.banned(l.id()) && !member.Reachable(l.id())
 	})
 	eventually(t, "a new connection is refused", func() bool {
@@ -109,7 +109,7 @@ func TestAPeerThatKeepsSendingGarbageIsBannedAndOthersAreNot(t *testing.T) {
 	if err := member.Connect(within(t), l.id()); !errors.Is(err, p2p.ErrUnreachable) {
 		t.Errorf("the member called the liar: %v", err)
 	}
-	unharmed(t, honest, member)
+	checkStillServes(t, honest, member)
 }
 
 func TestATruncatedFrameIsDroppedWithItsStream(t *testing.T) {
@@ -120,29 +120,29 @@ func TestATruncatedFrameIsDroppedWithItsStream(t *testing.T) {
 		t.Error("half a request was handled")
 		return nil, nil
 	})
-	l := lie(t, c, member)
+	l := newRogue(t, c, member)
 	whole := appendFrame(nil, frame{kind: kindRequest, id: 1, payload: make([]byte, 1000)})
 	for _, n := range []int{1, headerSize, headerSize + 999} {
-		s, err := l.say(protocolID("echo"), whole[:n])
+		s, err := l.send(protocolID("echo"), whole[:n])
 		if err != nil {
 			t.Fatal(err)
 		}
 		_ = s.CloseWrite()
-		_ = s.SetReadDeadline(time.Now().Add(patience))
+		_ = s.SetReadDeadline(time.Now().Add(waitTimeout))
 		if _, err := s.Read(make([]byte, 1)); err == nil {
 			t.Errorf("%d bytes of a frame were answered", n)
 		}
 	}
 	member.Handle("echo", echo)
-	unharmed(t, honest, member)
+	checkStillServes(t, honest, member)
 }
 
-func TestStreamsWithoutEndAreRefusedBeyondABound(t *testing.T) {
+func TestStreamsBeyondLimitAreRejected(t *testing.T) {
 	c := newCluster()
 	hosts := c.hosts(t, 2)
 	member, honest := hosts[0], hosts[1]
 	member.Handle("echo", echo)
-	l := lie(t, c, member)
+	l := newRogue(t, c, member)
 	conn := l.Network().ConnsToPeer(member.host.ID())[0]
 	for range 2 * maxPeerStreams {
 		s, err := conn.NewStream(within(t))
@@ -158,20 +158,20 @@ func TestStreamsWithoutEndAreRefusedBeyondABound(t *testing.T) {
 			t.Errorf("%d streams stand", n)
 		}
 	}
-	unharmed(t, honest, member)
+	checkStillServes(t, honest, member)
 }
 
-func TestAPeerThatReplacesItsStreamWithoutEndIsBanned(t *testing.T) {
+func TestPeerThatKeepsReplacingItsStreamIsBanned(t *testing.T) {
 	c := newCluster()
 	hosts := c.hosts(t, 2)
 	member, honest := hosts[0], hosts[1]
 	member.Handle("echo", echo)
-	l := lie(t, c, member)
+	l := newRogue(t, c, member)
 	eventually(t, "the liar is cut off", func() bool {
-		_, _ = l.say(protocolID("echo"), appendFrame(nil, frame{kind: kindMessage}))
+		_, _ = l.send(protocolID("echo"), appendFrame(nil, frame{kind: kindMessage}))
 		return member.offences.banned(l.id())
 	})
-	unharmed(t, honest, member)
+	checkStillServes(t, honest, member)
 }
 
 func TestAProtocolThatIsNotServedIsRefusedAndCounted(t *testing.T) {
@@ -179,17 +179,17 @@ func TestAProtocolThatIsNotServedIsRefusedAndCounted(t *testing.T) {
 	hosts := c.hosts(t, 2)
 	member, honest := hosts[0], hosts[1]
 	member.Handle("echo", echo)
-	l := lie(t, c, member)
-	if _, err := l.say("/elsewhere/1.0.0", nil); err == nil {
+	l := newRogue(t, c, member)
+	if _, err := l.send("/elsewhere/1.0.0", nil); err == nil {
 		t.Error("the protocol is served")
 	}
 	eventually(t, "the refusal is counted", func() bool { return member.refusedFor(refusedProtocol) > 0 })
-	unharmed(t, honest, member)
+	checkStillServes(t, honest, member)
 }
 
-// TestGossipInAnothersNameIsDropped publishes messages that name an author and are
+// TestGossipWithAuthorIsDropped publishes messages that name an author and are
 // signed, as in other gossipsub networks. Here messages carry neither.
-func TestGossipInAnothersNameIsDropped(t *testing.T) {
+func TestGossipWithAuthorIsDropped(t *testing.T) {
 	c := newCluster()
 	member := c.host(t, nil)
 	member.Handle("echo", echo)
@@ -197,7 +197,7 @@ func TestGossipInAnothersNameIsDropped(t *testing.T) {
 	if _, err := member.Join("news", func(from p2p.NodeID, _ []byte) { got <- from }); err != nil {
 		t.Fatal(err)
 	}
-	l := lie(t, c, member)
+	l := newRogue(t, c, member)
 	gossip, err := pubsub.NewFloodSub(t.Context(), l.Host, pubsub.WithMessageSigning(true))
 	if err != nil {
 		t.Fatal(err)
@@ -217,17 +217,17 @@ func TestGossipInAnothersNameIsDropped(t *testing.T) {
 	}
 }
 
-func TestGossipThatIsNoneIsCounted(t *testing.T) {
+func TestMalformedGossipIsCounted(t *testing.T) {
 	c := newCluster()
 	member := c.host(t, nil)
-	l := lie(t, c, member)
-	if _, err := l.say(pubsub.GossipSubID_v12, append([]byte{64}, bytes.Repeat([]byte{0xff}, 64)...)); err != nil {
+	l := newRogue(t, c, member)
+	if _, err := l.send(pubsub.GossipSubID_v12, append([]byte{64}, bytes.Repeat([]byte{0xff}, 64)...)); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the offence is counted", func() bool { return member.offencesIn(gossipProtocol) > 0 })
 }
 
-func TestAStrangerAtTheDoorIsCountedAndNothingIsLogged(t *testing.T) {
+func TestFailedHandshakeIsCountedButNotLogged(t *testing.T) {
 	var log lockedBuffer
 	c := newCluster()
 	c.log = slog.New(slog.NewTextHandler(&log, nil))
@@ -249,12 +249,12 @@ func TestAStrangerAtTheDoorIsCountedAndNothingIsLogged(t *testing.T) {
 	if s := log.String(); s != "" {
 		t.Errorf("logged %s", s)
 	}
-	unharmed(t, honest, member)
+	checkStillServes(t, honest, member)
 }
 
-func TestOneStrangerCannotTakeAllPlacesAtTheDoor(t *testing.T) {
+func TestHandshakesAreLimitedPerAddress(t *testing.T) {
 	h := newCluster().host(t, nil)
-	e, err := newEntrance(h)
+	e, err := newResourceLimiter(h)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -290,19 +290,19 @@ func TestOneStrangerCannotTakeAllPlacesAtTheDoor(t *testing.T) {
 	}
 }
 
-// TestACallOverAHalfOpenConnectionEndsAndTheNextTakesANewOne simulates a network that
+// TestCallOnHalfOpenConnectionFailsAndNextReconnects simulates a network that
 // silently drops everything.
-func TestACallOverAHalfOpenConnectionEndsAndTheNextTakesANewOne(t *testing.T) {
+func TestCallOnHalfOpenConnectionFailsAndNextReconnects(t *testing.T) {
 	c := newCluster()
 	hosts := c.hosts(t, 2)
 	caller, callee := hosts[0], hosts[1]
 	callee.Handle("echo", echo)
-	hole := dig(t, callee.Addr())
+	hole := newBlackhole(t, callee.Addr())
 	c.mu.Lock()
 	c.addrs[callee.Self()] = hole.addr
 	c.mu.Unlock()
-	unharmed(t, caller, callee)
-	hole.swallow()
+	checkStillServes(t, caller, callee)
+	hole.stopForwarding()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := caller.Call(ctx, callee.Self(), "echo", nil); !errors.Is(err, context.DeadlineExceeded) {

@@ -110,7 +110,7 @@ func (l *lane) read() error {
 }
 
 // fail closes the lane and fails all pending calls.
-func (l *lane) lose() {
+func (l *lane) fail() {
 	l.mu.Lock()
 	pending := l.pending
 	l.pending = nil
@@ -131,17 +131,17 @@ func (l *lane) lost() bool {
 // start runs the lane's reader and writer on goroutines of h until the stream ends.
 func (l *lane) start(h *Host, peer p2p.NodeID, protocol string) bool {
 	reading := h.spawn(func() {
-		defer l.lose()
+		defer l.fail()
 		if err := l.read(); errors.Is(err, errBadFrame) {
-			h.offend(peer, protocol, weightMalformed, err)
+			h.recordOffence(peer, protocol, weightMalformed, err)
 		}
 	})
 	writing := h.spawn(func() {
-		defer l.lose()
+		defer l.fail()
 		_ = l.out.drain(l.stream)
 	})
 	if !reading || !writing {
-		l.lose()
+		l.fail()
 		return false
 	}
 	return true

@@ -27,7 +27,7 @@ func (h *Host) listen(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("listen address %q: %w", h.cfg.Listen, err)
 	}
-	resources, err := newEntrance(h)
+	resources, err := newResourceLimiter(h)
 	if err != nil {
 		return err
 	}

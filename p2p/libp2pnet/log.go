@@ -51,7 +51,7 @@ func (l rpcLog) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelWarn {
 		r.Attrs(func(a slog.Attr) bool {
 			if from, ok := a.Value.Any().(peer.ID); ok {
-				l.host.offend(nodeID(from), gossipProtocol, weightMalformed, errBadFrame)
+				l.host.recordOffence(nodeID(from), gossipProtocol, weightMalformed, errBadFrame)
 			}
 			return true
 		})

@@ -17,7 +17,7 @@ import (
 )
 
 // waitTimeout is the maximum wait for any expected event.
-const patience = 10 * time.Second
+const waitTimeout = 10 * time.Second
 
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
@@ -92,7 +92,7 @@ func mesh(t testing.TB, count int) []*Host {
 
 func eventually(t testing.TB, what string, holds func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for !holds() {
 		if time.Now().After(deadline) {
 			t.Fatalf("never came true: %s", what)

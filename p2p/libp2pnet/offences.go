@@ -14,7 +14,7 @@ import (
 // not at all.
 const (
 	bannedAt        = 8
-	heaviest        = 64
+	maxWeight       = 64
 	offenceHalfLife = 30 * time.Second
 	// maxOffenders is the maximum number of peers tracked. A holder of the secret can use any
 	// number of identities; when there are too many, the one with the least weight is dropped.
@@ -24,7 +24,7 @@ const (
 // Weights of offences.
 const (
 	weightMalformed = 1    // no honest peer sends this
-	weightCrowding  = 0.25 // an honest peer may do this in bad conditions
+	weightOverLimit = 0.25 // an honest peer may do this in bad conditions
 )
 
 // offences tracks the recent protocol violations of peers. It is safe for concurrent use.
@@ -56,7 +56,7 @@ func (o *offences) note(id p2p.NodeID, weight float64) (bannedNow bool) {
 		o.peers[id] = of
 	}
 	of.decay(now)
-	of.weight = min(of.weight+weight, heaviest)
+	of.weight = min(of.weight+weight, maxWeight)
 	bannedNow = !of.banned && of.weight >= bannedAt
 	of.banned = of.banned || bannedNow
 	return bannedNow
@@ -101,14 +101,14 @@ func (o *offences) makeRoom(now time.Time) {
 
 // recordOffence records a peer's protocol violation, and closes the peer's connections if it is now
 // banned.
-func (h *Host) offend(id p2p.NodeID, protocol string, weight float64, cause error) {
+func (h *Host) recordOffence(id p2p.NodeID, protocol string, weight float64, cause error) {
 	h.metrics.malformed.WithLabelValues(protocol).Inc()
 	if h.offences.note(id, weight) {
 		h.log.Warn("temporarily banned a peer for repeated protocol violations", "peer", id, "protocol", protocol, "error", cause)
 		h.spawn(func() { h.disconnect(id) })
 		return
 	}
-	h.seldom.Do(func() {
+	h.logLimit.Do(func() {
 		h.log.Warn("a peer violated the protocol", "peer", id, "protocol", protocol, "error", cause)
 	})
 }

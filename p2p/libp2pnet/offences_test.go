@@ -13,7 +13,7 @@ type clock struct{ at time.Time }
 
 func (c *clock) now() time.Time { return c.at }
 
-func TestAPeerIsBannedForABurstOfOffencesAndWelcomeAgainLater(t *testing.T) {
+func TestBurstOfOffencesBansPeerTemporarily(t *testing.T) {
 	c := &clock{time.Unix(1e9, 0)}
 	o := newOffences(c.now)
 	for i := range bannedAt {
@@ -34,7 +34,7 @@ func TestAPeerIsBannedForABurstOfOffencesAndWelcomeAgainLater(t *testing.T) {
 	}
 }
 
-func TestRareOffencesNeverBarAPeer(t *testing.T) {
+func TestRareOffencesNeverBanPeer(t *testing.T) {
 	c := &clock{time.Unix(1e9, 0)}
 	o := newOffences(c.now)
 	for range 1000 {
@@ -46,7 +46,7 @@ func TestRareOffencesNeverBarAPeer(t *testing.T) {
 	}
 }
 
-func TestAPeerThatDoesNotStopStaysBannedButNotForEver(t *testing.T) {
+func TestPersistentOffenderStaysBannedForLimitedTime(t *testing.T) {
 	c := &clock{time.Unix(1e9, 0)}
 	o := newOffences(c.now)
 	for range 1_000_000 {
@@ -62,7 +62,7 @@ func TestAPeerThatDoesNotStopStaysBannedButNotForEver(t *testing.T) {
 	}
 }
 
-func TestManyNamesCannotWashAwayAnOffenderNorFillMemory(t *testing.T) {
+func TestManyIdentitiesCannotEvictOffenderOrExhaustMemory(t *testing.T) {
 	o := newOffences((&clock{time.Unix(1e9, 0)}).now)
 	for range bannedAt {
 		o.note("peer", weightMalformed)

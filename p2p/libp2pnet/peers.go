@@ -13,13 +13,13 @@ const (
 	// disconnectDelay is how long a connection is kept after its peer was removed from the wanted
 	// set. False alarms of the failure detector are shorter. A TCP connection that was interrupted
 	// for longer would need about as long again to recover by itself.
-	farewell = 3 * time.Second
+	disconnectDelay = 3 * time.Second
 	// stagger is how long the node with the greater id waits for the other to connect, so
 	// that two nodes do not open two connections to each other.
 	stagger = 300 * time.Millisecond
 	// redialInterval is the interval at which maintainConnections retries peers that it could not
 	// reach.
-	keeperRetry = 250 * time.Millisecond
+	redialInterval = 250 * time.Millisecond
 )
 
 // SetPeers sets the peers to which the host keeps connections. It connects to them, and
@@ -55,7 +55,7 @@ func (h *Host) SetPeers(ids []p2p.NodeID) {
 			_ = h.swarm.ClosePeer(pid)
 		}
 	}
-	h.wakeKeeper()
+	h.wakeMaintainer()
 }
 
 // ResetBackoff makes the next call to a peer dial at once. Call it when there is evidence
@@ -67,7 +67,7 @@ func (h *Host) ResetBackoff(id p2p.NodeID) {
 	if r != nil {
 		r.resetBackoff()
 	}
-	h.wakeKeeper()
+	h.wakeMaintainer()
 }
 
 // Reachable reports whether there is a connection to the peer right now.
@@ -83,34 +83,34 @@ func (h *Host) connected(pid peer.ID) bool {
 	return h.swarm.Connectedness(pid) == network.Connected
 }
 
-func (h *Host) wakeKeeper() {
+func (h *Host) wakeMaintainer() {
 	select {
-	case h.keeperWake <- struct{}{}:
+	case h.maintainerWake <- struct{}{}:
 	default:
 	}
 }
 
 // maintainConnections maintains the wanted connections until the host closes. It sleeps while there
 // is nothing to do.
-func (h *Host) keep() {
+func (h *Host) maintainConnections() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
 		select {
 		case <-timer.C:
-		case <-h.keeperWake:
+		case <-h.maintainerWake:
 		case <-h.ctx.Done():
 			return
 		}
-		if h.tend(time.Now()) {
-			timer.Reset(keeperRetry)
+		if h.reconcile(time.Now()) {
+			timer.Reset(redialInterval)
 		}
 	}
 }
 
 // reconcile starts the dials and closes the connections that are due. It reports whether it must be
 // called again later.
-func (h *Host) tend(now time.Time) (again bool) {
+func (h *Host) reconcile(now time.Time) (again bool) {
 	var dials, closes []p2p.NodeID
 	h.wantedMu.Lock()
 	for id, since := range h.wanted {
@@ -123,14 +123,14 @@ func (h *Host) tend(now time.Time) (again bool) {
 		}
 	}
 	for id, since := range h.leaving {
-		if now.Sub(since) < farewell {
+		if now.Sub(since) < disconnectDelay {
 			again = true
 			continue
 		}
 		closes = append(closes, id)
 		delete(h.leaving, id)
 	}
-	renew, later := h.strangers(now)
+	renew, later := h.peersToReconnect(now)
 	h.wantedMu.Unlock()
 	for _, pid := range renew {
 		h.metrics.gossipRenewed.Inc()
@@ -159,6 +159,6 @@ func (h *Host) notifiee() network.Notifiee {
 		ConnectedF: func(_ network.Network, c network.Conn) {
 			h.ResetBackoff(nodeID(c.RemotePeer()))
 		},
-		DisconnectedF: func(network.Network, network.Conn) { h.wakeKeeper() },
+		DisconnectedF: func(network.Network, network.Conn) { h.wakeMaintainer() },
 	}
 }

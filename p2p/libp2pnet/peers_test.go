@@ -23,7 +23,7 @@ func TestAnotherSecretCannotConnect(t *testing.T) {
 	}
 }
 
-func TestAnAddressHeldByAnotherIdentityIsNotTakenForThePeer(t *testing.T) {
+func TestOtherIdentityAtPeersAddressIsRejected(t *testing.T) {
 	c := newCluster()
 	hosts := c.hosts(t, 3)
 	c.mu.Lock()
@@ -75,7 +75,7 @@ func TestARefusedPeerLosesItsConnectionAndGetsNoOther(t *testing.T) {
 	}
 }
 
-func TestWantedPeersAreReconnectedAndOthersLetGo(t *testing.T) {
+func TestWantedPeersAreReconnectedAndOthersDisconnected(t *testing.T) {
 	hosts := mesh(t, 2)
 	a, b := hosts[0], hosts[1]
 	a.disconnect(b.Self())
@@ -84,13 +84,13 @@ func TestWantedPeersAreReconnectedAndOthersLetGo(t *testing.T) {
 	a.SetPeers(nil)
 	b.SetPeers(nil)
 	a.wantedMu.Lock()
-	a.leaving[b.Self()] = time.Now().Add(-farewell)
+	a.leaving[b.Self()] = time.Now().Add(-disconnectDelay)
 	a.wantedMu.Unlock()
-	a.wakeKeeper()
+	a.wakeMaintainer()
 	eventually(t, "the connection to a peer no longer wanted closes", func() bool { return !a.Reachable(b.Self()) })
 }
 
-func TestAShortAbsenceFromTheWantedKeepsTheConnection(t *testing.T) {
+func TestBrieflyUnwantedPeerStaysConnected(t *testing.T) {
 	hosts := mesh(t, 2)
 	a, b := hosts[0], hosts[1]
 	a.SetPeers(nil)
@@ -127,7 +127,7 @@ func TestConfigReportsEveryMistake(t *testing.T) {
 	}
 }
 
-func TestTheIdentityIsDrawnOnceAndKeptPrivate(t *testing.T) {
+func TestIdentityIsGeneratedOnceAndKeptPrivate(t *testing.T) {
 	dir := t.TempDir()
 	first, err := LoadOrCreateKey(dir)
 	if err != nil {

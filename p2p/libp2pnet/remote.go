@@ -163,7 +163,7 @@ func (h *Host) connect(ctx context.Context, r *remote) error {
 
 // dial returns the attempt in progress, or starts one.
 func (h *Host) dial(r *remote) (*dial, error) {
-	if h.keptOut(r.id) { // before the lock, because Config.Refuses takes locks of its own
+	if h.isDenied(r.id) { // before the lock, because Config.Refuses takes locks of its own
 		return nil, fmt.Errorf("%w: banned or blocked", p2p.ErrUnreachable)
 	}
 	r.mu.Lock()
@@ -195,7 +195,7 @@ func (h *Host) runDial(r *remote, d *dial) {
 	r.note(d.err)
 	r.mu.Unlock()
 	close(d.done)
-	h.wakeKeeper()
+	h.wakeMaintainer()
 }
 
 // dialOnce connects to the peer's current address and drops earlier ones.

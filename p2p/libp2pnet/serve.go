@@ -59,7 +59,7 @@ func (h *Host) serve(protocol string, handler p2p.Handler, stream network.Stream
 		return
 	}
 	if err := in.read(); errors.Is(err, errBadFrame) {
-		h.offend(in.key.from, protocol, weightMalformed, err)
+		h.recordOffence(in.key.from, protocol, weightMalformed, err)
 	}
 }
 
@@ -76,7 +76,7 @@ func (in *inbound) takeOver() bool {
 		return true
 	}
 	if previous.stream.Conn() == in.stream.Conn() {
-		h.offend(in.key.from, in.key.protocol, weightCrowding, errReplaced)
+		h.recordOffence(in.key.from, in.key.protocol, weightOverLimit, errReplaced)
 	}
 	previous.hangUp()
 	select {

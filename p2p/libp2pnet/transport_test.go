@@ -16,7 +16,7 @@ import (
 )
 
 func within(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -51,7 +51,7 @@ func TestThousandsOfCallsShareOneStream(t *testing.T) {
 	}
 }
 
-func TestACallInFlightFailsAtOnceWhenThePeerGoesAndTheNextReconnects(t *testing.T) {
+func TestInFlightCallFailsWhenPeerStopsAndNextReconnects(t *testing.T) {
 	c := newCluster()
 	hosts := c.hosts(t, 2)
 	entered := make(chan struct{})
@@ -82,7 +82,7 @@ func TestACallInFlightFailsAtOnceWhenThePeerGoesAndTheNextReconnects(t *testing.
 	})
 }
 
-func TestADeadPeerCostsOneDialUntilThereIsNews(t *testing.T) {
+func TestDeadPeerIsDialledOnceUntilBackoffIsReset(t *testing.T) {
 	c := newCluster()
 	hosts := c.hosts(t, 2)
 	gone := hosts[1].Self()
@@ -129,7 +129,7 @@ func TestConcurrentFirstCallsShareOneDial(t *testing.T) {
 	}
 }
 
-func TestAPanicOfAHandlerIsAnInternalErrorAndIsCounted(t *testing.T) {
+func TestHandlerPanicIsInternalErrorAndCounted(t *testing.T) {
 	hosts := newCluster().hosts(t, 2)
 	hosts[1].Handle("panic", func(context.Context, p2p.NodeID, []byte) ([]byte, error) { panic("a fault of ours") })
 	_, err := hosts[0].Call(within(t), hosts[1].Self(), "panic", nil)
@@ -142,7 +142,7 @@ func TestAPanicOfAHandlerIsAnInternalErrorAndIsCounted(t *testing.T) {
 	}
 }
 
-func TestAProtocolThatIsNotServedIsSaidToBeUnsupported(t *testing.T) {
+func TestUnservedProtocolReturnsUnsupported(t *testing.T) {
 	hosts := newCluster().hosts(t, 2)
 	for _, to := range hosts {
 		var remote *p2p.RemoteError
@@ -173,7 +173,7 @@ func TestGarbageClosesTheStreamAndIsCounted(t *testing.T) {
 			if _, err := s.Write(bytes); err != nil {
 				t.Fatal(err)
 			}
-			_ = s.SetReadDeadline(time.Now().Add(patience))
+			_ = s.SetReadDeadline(time.Now().Add(waitTimeout))
 			if _, err := s.Read(make([]byte, 1)); !errors.Is(err, network.ErrReset) {
 				t.Errorf("got %v, want a reset stream", err)
 			}
@@ -255,7 +255,7 @@ func TestMessagesKeepTheirOrderAcrossAReconnection(t *testing.T) {
 	}
 }
 
-func TestMessagesToSelfAreDeliveredInOrderApartFromTheSender(t *testing.T) {
+func TestMessagesToSelfAreOrderedAndAsynchronous(t *testing.T) {
 	h := newCluster().host(t, nil)
 	arrived := make(chan byte, 256)
 	var senderHolds sync.Mutex

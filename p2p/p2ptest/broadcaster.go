@@ -23,8 +23,8 @@ func TestBroadcaster(t *testing.T, connect func(t *testing.T, n int) []p2p.Broad
 	specs := map[string]func(*testing.T, []p2p.Broadcaster){
 		"a message reaches all other subscribers and not its publisher": reachesOthers,
 		"a message stays in its topic":                                  staysInTopic,
-		"receive is called one message at a time":                       receivesSingly,
-		"a message of MaxMessage passes, a larger one is refused":       boundsGossip,
+		"receive is called one message at a time":                       receivesOneAtATime,
+		"a message of MaxMessage passes, a larger one is refused":       limitsGossipSize,
 		"a closed topic receives nothing and refuses with ErrClosed":    closesTopic,
 		"the publisher may use its buffer again":                        copiesGossip,
 		"a subscriber that blocks does not hold up the others":          toleratesBlocking,
@@ -78,12 +78,12 @@ func (in *inbox) count(text string) int {
 // message is different, so that none is dropped as a duplicate.
 func publishUntil(t *testing.T, from p2p.Topic, text string, done func() bool) {
 	t.Helper()
-	giveUp := time.Now().Add(patience)
+	giveUp := time.Now().Add(waitTimeout)
 	for i := uint32(0); !done(); i++ {
 		if time.Now().After(giveUp) {
 			t.Fatalf("%.20q did not get through", text)
 		}
-		if err := from.Publish(patient(t), binary.BigEndian.AppendUint32([]byte(text), i)); err != nil {
+		if err := from.Publish(timeoutContext(t), binary.BigEndian.AppendUint32([]byte(text), i)); err != nil {
 			t.Fatalf("Publish: %v", err)
 		}
 		time.Sleep(10 * time.Millisecond) // between tries
@@ -107,7 +107,7 @@ func staysInTopic(t *testing.T, bs []p2p.Broadcaster) {
 	}
 }
 
-func receivesSingly(t *testing.T, bs []p2p.Broadcaster) {
+func receivesOneAtATime(t *testing.T, bs []p2p.Broadcaster) {
 	a := join(t, bs[0], topic)
 	var running, received atomic.Int32
 	subscribe(t, bs[1], topic, func([]byte) {
@@ -120,18 +120,18 @@ func receivesSingly(t *testing.T, bs []p2p.Broadcaster) {
 	})
 	publishUntil(t, a, "hello", func() bool { return received.Load() > 0 })
 	for i := range byte(20) {
-		if err := a.Publish(patient(t), []byte{i}); err != nil {
+		if err := a.Publish(timeoutContext(t), []byte{i}); err != nil {
 			t.Fatalf("Publish: %v", err)
 		}
 	}
 	publishUntil(t, a, "bye", func() bool { return received.Load() > 20 })
 }
 
-func boundsGossip(t *testing.T, bs []p2p.Broadcaster) {
+func limitsGossipSize(t *testing.T, bs []p2p.Broadcaster) {
 	a, b := join(t, bs[0], topic), join(t, bs[1], topic)
 	largest := strings.Repeat("x", p2p.MaxMessage-4) // publishUntil adds four bytes
 	publishUntil(t, a, largest, func() bool { return b.count(largest) > 0 })
-	if err := a.Publish(patient(t), make([]byte, p2p.MaxMessage+1)); !errors.Is(err, p2p.ErrTooLarge) {
+	if err := a.Publish(timeoutContext(t), make([]byte, p2p.MaxMessage+1)); !errors.Is(err, p2p.ErrTooLarge) {
 		t.Errorf("got %v, want ErrTooLarge", err)
 	}
 }
@@ -146,7 +146,7 @@ func closesTopic(t *testing.T, bs []p2p.Broadcaster) {
 	if b.count("bye") > 0 {
 		t.Error("a closed topic received a message")
 	}
-	if err := b.Publish(patient(t), []byte("late")); !errors.Is(err, p2p.ErrClosed) {
+	if err := b.Publish(timeoutContext(t), []byte("late")); !errors.Is(err, p2p.ErrClosed) {
 		t.Errorf("Publish: got %v, want ErrClosed", err)
 	}
 }
@@ -157,7 +157,7 @@ func copiesGossip(t *testing.T, bs []p2p.Broadcaster) {
 	buffer := make([]byte, 0, 16)
 	for i := range byte(50) {
 		buffer = append(buffer[:0], "reused"...)
-		if err := a.Publish(patient(t), append(buffer, i)); err != nil {
+		if err := a.Publish(timeoutContext(t), append(buffer, i)); err != nil {
 			t.Fatalf("Publish: %v", err)
 		}
 	}

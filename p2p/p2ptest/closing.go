@@ -18,7 +18,7 @@ func breaksCalls(t *testing.T, a, b p2p.Transport) {
 	})
 	failed := make(chan error, 1)
 	go func() {
-		_, err := a.Call(patient(t), b.Self(), protocol, nil)
+		_, err := a.Call(timeoutContext(t), b.Self(), protocol, nil)
 		failed <- err
 	}()
 	receive(t, entered)
@@ -28,17 +28,17 @@ func breaksCalls(t *testing.T, a, b p2p.Transport) {
 	if err := receive(t, failed); !errors.Is(err, p2p.ErrUnreachable) && !errors.As(err, &remote) {
 		t.Errorf("in flight: got %v, want ErrUnreachable", err)
 	}
-	if _, err := a.Call(patient(t), b.Self(), protocol, nil); !errors.Is(err, p2p.ErrUnreachable) {
+	if _, err := a.Call(timeoutContext(t), b.Self(), protocol, nil); !errors.Is(err, p2p.ErrUnreachable) {
 		t.Errorf("afterwards: got %v, want ErrUnreachable", err)
 	}
 }
 
 func closesHandlers(t *testing.T, a, b p2p.Transport) {
-	entered, told, release := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	entered, notified, release := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	b.Handle(protocol, func(ctx context.Context, _ p2p.NodeID, _ []byte) ([]byte, error) {
 		close(entered)
 		<-ctx.Done()
-		close(told)
+		close(notified)
 		<-release
 		return nil, nil
 	})
@@ -46,7 +46,7 @@ func closesHandlers(t *testing.T, a, b p2p.Transport) {
 	receive(t, entered)
 	returned := make(chan error, 1)
 	go func() { returned <- b.Close() }()
-	receive(t, told)
+	receive(t, notified)
 	select {
 	case <-returned:
 		t.Error("Close returned while a handler ran")
@@ -62,10 +62,10 @@ func refusesClosed(t *testing.T, a, b p2p.Transport) {
 	b.Handle(protocol, echo)
 	call(t, a, b.Self(), nil)
 	closed(t, a)
-	if _, err := a.Call(patient(t), b.Self(), protocol, nil); !errors.Is(err, p2p.ErrClosed) {
+	if _, err := a.Call(timeoutContext(t), b.Self(), protocol, nil); !errors.Is(err, p2p.ErrClosed) {
 		t.Errorf("Call: got %v, want ErrClosed", err)
 	}
-	if err := a.Send(patient(t), b.Self(), protocol, nil); !errors.Is(err, p2p.ErrClosed) {
+	if err := a.Send(timeoutContext(t), b.Self(), protocol, nil); !errors.Is(err, p2p.ErrClosed) {
 		t.Errorf("Send: got %v, want ErrClosed", err)
 	}
 }
@@ -73,15 +73,15 @@ func refusesClosed(t *testing.T, a, b p2p.Transport) {
 func echo(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) { return request, nil }
 
 // timeoutContext returns a context that expires after waitTimeout, so that a test does not hang.
-func patient(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+func timeoutContext(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
 
 func call(t *testing.T, from p2p.Transport, to p2p.NodeID, request []byte) []byte {
 	t.Helper()
-	reply, err := from.Call(patient(t), to, protocol, request)
+	reply, err := from.Call(timeoutContext(t), to, protocol, request)
 	if err != nil {
 		t.Errorf("Call: %v", err)
 	}
@@ -91,7 +91,7 @@ func call(t *testing.T, from p2p.Transport, to p2p.NodeID, request []byte) []byt
 // send sends a message, waiting while the queue is full.
 func send(t *testing.T, from p2p.Transport, to p2p.NodeID, message []byte) {
 	t.Helper()
-	for ctx := patient(t); ; {
+	for ctx := timeoutContext(t); ; {
 		err := from.Send(ctx, to, protocol, message)
 		if err == nil {
 			return
@@ -116,7 +116,7 @@ func receive[T any](t *testing.T, c <-chan T) T {
 	select {
 	case v := <-c:
 		return v
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("nothing came")
 		panic("unreachable")
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // waitTimeout is the maximum wait for anything that must happen.
-const patience = 10 * time.Second
+const waitTimeout = 10 * time.Second
 
 // protocol is the name of the protocol that the tests use.
 const protocol = "/grapevine/p2ptest/1"
@@ -35,7 +35,7 @@ func TestTransport(t *testing.T, connect func(t *testing.T, n int) []p2p.Transpo
 		"the caller's deadline ends the call and the handler":          carriesDeadline,
 		"a caller who gives up does not wait for the handler":          honoursCancel,
 		"one-way messages of a protocol arrive in order":               sendsInOrder,
-		"a message of MaxMessage passes, a larger one does not":        boundsMessages,
+		"a message of MaxMessage passes, a larger one does not":        limitsMessageSize,
 		"neither side sees what the other does to a message":           copiesMessages,
 		"closing the peer breaks calls in flight and later ones":       breaksCalls,
 		"Close ends the handlers' contexts and waits for them":         closesHandlers,
@@ -85,7 +85,7 @@ func callsSelf(t *testing.T, a, _ p2p.Transport) {
 
 func pipelines(t *testing.T, a, b p2p.Transport) {
 	b.Handle(protocol, echo)
-	ctx := patient(t)
+	ctx := timeoutContext(t)
 	var wg sync.WaitGroup
 	for i := range uint32(2000) {
 		wg.Go(func() {
@@ -127,7 +127,7 @@ func carriesErrors(t *testing.T, a, b p2p.Transport) {
 		return nil, errors.New("plain")
 	})
 	for request, want := range map[string]string{"coded": "teapot", "plain": "internal"} {
-		_, err := a.Call(patient(t), b.Self(), protocol, []byte(request))
+		_, err := a.Call(timeoutContext(t), b.Self(), protocol, []byte(request))
 		var remote *p2p.RemoteError
 		if !errors.As(err, &remote) || remote.Code != want {
 			t.Errorf("%s: got %v, want a RemoteError of code %s", request, err, want)
@@ -165,7 +165,7 @@ func honoursCancel(t *testing.T, a, b p2p.Transport) {
 		<-release
 		return nil, nil
 	})
-	ctx, cancel := context.WithCancel(patient(t))
+	ctx, cancel := context.WithCancel(timeoutContext(t))
 	failed := make(chan error, 1)
 	go func() {
 		_, err := a.Call(ctx, b.Self(), protocol, nil)
@@ -195,17 +195,17 @@ func sendsInOrder(t *testing.T, a, b p2p.Transport) {
 	}
 }
 
-func boundsMessages(t *testing.T, a, b p2p.Transport) {
+func limitsMessageSize(t *testing.T, a, b p2p.Transport) {
 	b.Handle(protocol, echo)
 	largest := bytes.Repeat([]byte{7}, p2p.MaxMessage)
 	if reply := call(t, a, b.Self(), largest); !bytes.Equal(reply, largest) {
 		t.Errorf("a message of MaxMessage came back as another of %d bytes", len(reply))
 	}
 	tooLarge := append(largest, 7)
-	if _, err := a.Call(patient(t), b.Self(), protocol, tooLarge); !errors.Is(err, p2p.ErrTooLarge) {
+	if _, err := a.Call(timeoutContext(t), b.Self(), protocol, tooLarge); !errors.Is(err, p2p.ErrTooLarge) {
 		t.Errorf("Call: got %v, want ErrTooLarge", err)
 	}
-	if err := a.Send(patient(t), b.Self(), protocol, tooLarge); !errors.Is(err, p2p.ErrTooLarge) {
+	if err := a.Send(timeoutContext(t), b.Self(), protocol, tooLarge); !errors.Is(err, p2p.ErrTooLarge) {
 		t.Errorf("Send: got %v, want ErrTooLarge", err)
 	}
 }

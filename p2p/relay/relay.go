@@ -92,7 +92,7 @@ func (t *Transport) Call(ctx context.Context, to p2p.NodeID, protocol string, re
 		return reply, senderError(err)
 	}
 	reply, err = t.cfg.Transport.Call(ctx, to, protocol, request)
-	t.notice(to, err)
+	t.watchOnError(to, err)
 	return reply, err
 }
 
@@ -105,7 +105,7 @@ func (t *Transport) Send(ctx context.Context, to p2p.NodeID, protocol string, me
 		return nil
 	}
 	err := t.cfg.Transport.Send(ctx, to, protocol, message)
-	t.notice(to, err)
+	t.watchOnError(to, err)
 	return err
 }
 
@@ -121,7 +121,7 @@ func (t *Transport) wrap(to p2p.NodeID, protocol string, payload []byte) (via p2
 }
 
 // watchOnError starts watching a link if err means that it failed or timed out.
-func (t *Transport) notice(peer p2p.NodeID, err error) {
+func (t *Transport) watchOnError(peer p2p.NodeID, err error) {
 	if errors.Is(err, p2p.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
 		t.Watch(peer)
 	}

@@ -80,7 +80,7 @@ func (c *cluster) expectRoute(t *testing.T, via p2p.NodeID) {
 	}
 }
 
-func TestCallsAndMessagesGoThroughTheNodeThatReachesBothUntilTheLinkWorksAgain(t *testing.T) {
+func TestTrafficIsRelayedUntilLinkRecovers(t *testing.T) {
 	simulate(t, []p2p.NodeID{"a", "b", "c", "d", "e"}, func(t *testing.T, c *cluster) {
 		c.Sever("b", "e")
 		c.sever(t, "c")
@@ -108,7 +108,7 @@ func TestAnotherRelayTakesOverFromOneThatCrashes(t *testing.T) {
 	})
 }
 
-func TestARelayedCallTellsWhetherItMayHaveBeenExecuted(t *testing.T) {
+func TestRelayedCallReportsWhetherItMayHaveRun(t *testing.T) {
 	simulate(t, []p2p.NodeID{"a", "b", "c"}, func(t *testing.T, c *cluster) {
 		c.sever(t)
 		var remote *p2p.RemoteError
@@ -126,7 +126,7 @@ func TestARelayedCallTellsWhetherItMayHaveBeenExecuted(t *testing.T) {
 	})
 }
 
-func TestALivingPeerWithoutAnyRouteIsUnreachableUntilItIsHeardFrom(t *testing.T) {
+func TestLivePeerWithoutRouteIsUnreachableUntilContact(t *testing.T) {
 	simulate(t, []p2p.NodeID{"a", "b"}, func(t *testing.T, c *cluster) {
 		a := c.nodes["a"]
 		if c.sever(t); !a.Reachable("b") {
@@ -142,7 +142,7 @@ func TestALivingPeerWithoutAnyRouteIsUnreachableUntilItIsHeardFrom(t *testing.T)
 	})
 }
 
-func TestAPeerThatIsBelievedDeadIsLookedForOnlyIfItIsWanted(t *testing.T) {
+func TestDeadPeerIsProbedOnlyIfWanted(t *testing.T) {
 	simulate(t, []p2p.NodeID{"a", "b", "c", "unwanted"}, func(t *testing.T, c *cluster) {
 		c.Partition([]p2p.NodeID{"a"}, []p2p.NodeID{"b", "unwanted"})
 		time.Sleep(2 * time.Second)

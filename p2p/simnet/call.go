@@ -75,7 +75,7 @@ func (c *call) answer(ctx context.Context, protocol string, request []byte) answ
 	reply, err := c.to.serve(ctx, c.from.id, protocol, request)
 	switch {
 	case err != nil:
-		return answer{err: carried(err)}
+		return answer{err: asRemote(err)}
 	case len(reply) > p2p.MaxMessage:
 		return answer{err: &p2p.RemoteError{Code: internal, Message: p2p.ErrTooLarge.Error()}}
 	}

@@ -51,7 +51,7 @@ func (n *Network) SetAll(c Conditions) {
 }
 
 func (n *Network) setAll(c Conditions) {
-	n.usual = c
+	n.defaults = c
 	for _, l := range n.links {
 		l.set(c)
 	}

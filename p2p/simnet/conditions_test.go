@@ -45,7 +45,7 @@ func listen(t *testing.T, n *simnet.Node) *log {
 }
 
 // received waits until all messages have been handled, and returns the entries since its last call.
-func (l *log) heard(wait time.Duration) []string {
+func (l *log) received(wait time.Duration) []string {
 	time.Sleep(wait + 100*time.Microsecond) // messages of one instant arrive nanoseconds apart
 	synctest.Wait()
 	l.mu.Lock()
@@ -57,7 +57,7 @@ func (l *log) heard(wait time.Duration) []string {
 
 func (l *log) expect(t *testing.T, wait time.Duration, want ...string) {
 	t.Helper()
-	if got := l.heard(wait); !slices.Equal(got, want) {
+	if got := l.received(wait); !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }
@@ -78,8 +78,8 @@ func publish(t *testing.T, topic p2p.Topic, message string) {
 
 func within(d time.Duration) simnet.Conditions { return simnet.Conditions{MinDelay: d, MaxDelay: d} }
 
-func TestALinksConditionsChangeForWhatIsSentFromThenOn(t *testing.T) {
-	world(t, 3, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestLinkConditionsApplyToLaterMessages(t *testing.T) {
+	withNetwork(t, 3, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		l := listen(t, nodes[1])
 		network.SetLink(name(0), name(1), within(time.Second))
 		send(t, nodes[0], 1, "slow")
@@ -98,7 +98,7 @@ func TestALinksConditionsChangeForWhatIsSentFromThenOn(t *testing.T) {
 }
 
 func TestConditionsHoldForNodesThatJoinLater(t *testing.T) {
-	world(t, 1, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 1, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		network.SetAll(within(time.Second))
 		l := listen(t, network.Join(name(1), p2p.Addrs{}))
 		send(t, nodes[0], 1, "welcome")
@@ -107,7 +107,7 @@ func TestConditionsHoldForNodesThatJoinLater(t *testing.T) {
 }
 
 func TestMessagesQueueForBandwidth(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		listen(t, nodes[0])
 		l := listen(t, nodes[1])
 		c := within(10 * ms)
@@ -124,8 +124,8 @@ func TestMessagesQueueForBandwidth(t *testing.T) {
 	})
 }
 
-func TestAReplyIsLostAsByAResetAfterTheCallWasCarriedOut(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestReplyLossResetsConnectionAfterCallRuns(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		l := listen(t, nodes[1])
 		network.SetLink(name(0), name(1), simnet.Conditions{ReplyLoss: 1})
 		if err := <-call(t, nodes[0], 1); !errors.Is(err, p2p.ErrLost) {
@@ -139,8 +139,8 @@ func TestAReplyIsLostAsByAResetAfterTheCallWasCarriedOut(t *testing.T) {
 	})
 }
 
-func TestOldMessagesComeOnceMoreAndLaterThanTheyWereSent(t *testing.T) {
-	world(t, 2, simnet.Options{ReplayCalls: []string{protocol}}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestMessagesAreReplayedOnceLater(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{ReplayCalls: []string{protocol}}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		network.SetAll(simnet.Conditions{Replay: 1})
 		l := listen(t, nodes[1])
 		send(t, nodes[0], 1, "told")
@@ -150,7 +150,7 @@ func TestOldMessagesComeOnceMoreAndLaterThanTheyWereSent(t *testing.T) {
 		}
 		for _, wait := range []time.Duration{0, time.Hour} {
 			var got []string
-			for _, line := range l.heard(wait) {
+			for _, line := range l.received(wait) {
 				what, _, _ := strings.Cut(line, " at ")
 				got = append(got, what)
 			}
@@ -163,8 +163,8 @@ func TestOldMessagesComeOnceMoreAndLaterThanTheyWereSent(t *testing.T) {
 	})
 }
 
-func TestACutStopsOldMessagesToo(t *testing.T) {
-	world(t, 2, simnet.Options{ReplayWithin: time.Minute}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestCutStopsReplayedMessages(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{ReplayWithin: time.Minute}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		network.SetAll(simnet.Conditions{Replay: 1})
 		l := listen(t, nodes[1])
 		send(t, nodes[0], 1, "told")
@@ -176,8 +176,8 @@ func TestACutStopsOldMessagesToo(t *testing.T) {
 	})
 }
 
-func TestCallsThatMayNotBeReplayedComeOnce(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestNonReplayableCallsArriveOnce(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		network.SetAll(simnet.Conditions{Replay: 1})
 		l := listen(t, nodes[1])
 		if err := <-call(t, nodes[0], 1); err != nil {
@@ -187,8 +187,8 @@ func TestCallsThatMayNotBeReplayedComeOnce(t *testing.T) {
 	})
 }
 
-func TestWhatIsInjectedComesAsIfAMemberHadSentIt(t *testing.T) {
-	world(t, 3, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestInjectedMessagesAppearToComeFromMember(t *testing.T) {
+	withNetwork(t, 3, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		ear, liar := listen(t, nodes[1]), listen(t, nodes[0])
 		network.Inject(name(0), name(1), protocol, []byte("garbage"))
 		network.Inject(name(0), name(1), protocol, make([]byte, p2p.MaxMessage+1))
@@ -198,10 +198,10 @@ func TestWhatIsInjectedComesAsIfAMemberHadSentIt(t *testing.T) {
 		network.InjectGossip(name(0), topic, make([]byte, p2p.MaxMessage+1))
 		network.InjectGossip("stranger", topic, []byte("noise"))
 		liar.expect(t, ms, "stranger spreads noise at 1ms")
-		heard := ear.heard(0)
-		slices.Sort(heard)
-		if want := []string{"node-0 spreads rumour at 1ms", "node-0: garbage at 1ms", "stranger spreads noise at 1ms"}; !slices.Equal(heard, want) {
-			t.Errorf("got %q, want %q", heard, want)
+		received := ear.received(0)
+		slices.Sort(received)
+		if want := []string{"node-0 spreads rumour at 1ms", "node-0: garbage at 1ms", "stranger spreads noise at 1ms"}; !slices.Equal(received, want) {
+			t.Errorf("got %q, want %q", received, want)
 		}
 
 		network.Cut(name(0), name(1))
@@ -211,7 +211,7 @@ func TestWhatIsInjectedComesAsIfAMemberHadSentIt(t *testing.T) {
 }
 
 func TestTrafficIsCountedByPairAndProtocol(t *testing.T) {
-	world(t, 3, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 3, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		for _, n := range nodes {
 			listen(t, n)
 		}
@@ -253,8 +253,8 @@ func TestTrafficIsCountedByPairAndProtocol(t *testing.T) {
 	})
 }
 
-func TestAFasterLinkLetsNoMessageOvertakeThoseOfItsProtocol(t *testing.T) {
-	world(t, 2, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestFasterLinkPreservesOrderWithinProtocol(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		l := &log{began: time.Now()}
 		nodes[1].Transport().Handle(protocol, func(_ context.Context, _ p2p.NodeID, m []byte) ([]byte, error) {
 			l.add(string(m))
@@ -271,30 +271,30 @@ func TestAFasterLinkLetsNoMessageOvertakeThoseOfItsProtocol(t *testing.T) {
 	})
 }
 
-func TestMessagesOfOneInstantArriveByTheNamesOfTheirSenders(t *testing.T) {
-	world(t, 10, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, _ *simnet.Network, nodes []*simnet.Node) {
-		var heard []string
+func TestSimultaneousMessagesArriveInSenderOrder(t *testing.T) {
+	withNetwork(t, 10, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, _ *simnet.Network, nodes []*simnet.Node) {
+		var received []string
 		for range 20 {
-			heard = nil
-			hearer := subscribe(t, nodes[0], func(m []byte) { heard = append(heard, string(m)) })
+			received = nil
+			hearer := subscribe(t, nodes[0], func(m []byte) { received = append(received, string(m)) })
 			for i := len(nodes) - 1; i > 0; i-- {
-				speaker := subscribe(t, nodes[i], nil)
-				publish(t, speaker, fmt.Sprint(i, " first"))
-				publish(t, speaker, fmt.Sprint(i, " second"))
-				speaker.Close()
+				joinTopic := subscribe(t, nodes[i], nil)
+				publish(t, joinTopic, fmt.Sprint(i, " first"))
+				publish(t, joinTopic, fmt.Sprint(i, " second"))
+				joinTopic.Close()
 			}
 			time.Sleep(ms + time.Microsecond)
 			synctest.Wait()
-			if len(heard) != 18 || !slices.IsSorted(heard) {
-				t.Errorf("heard %q", heard)
+			if len(received) != 18 || !slices.IsSorted(received) {
+				t.Errorf("heard %q", received)
 			}
 			hearer.Close()
 		}
 	})
 }
 
-func TestWhatAMessageSetsOffIsDoneBeforeTheNextOfTheInstantArrives(t *testing.T) {
-	world(t, 10, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, _ *simnet.Network, nodes []*simnet.Node) {
+func TestMessageEffectsFinishBeforeNextSimultaneousMessage(t *testing.T) {
+	withNetwork(t, 10, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, _ *simnet.Network, nodes []*simnet.Node) {
 		shared := &log{began: time.Now()}
 		news := subscribe(t, nodes[0], nil)
 		for _, n := range nodes[1:] {
@@ -309,7 +309,7 @@ func TestWhatAMessageSetsOffIsDoneBeforeTheNextOfTheInstantArrives(t *testing.T)
 		}
 		for range 20 {
 			publish(t, news, "news")
-			if got := shared.heard(ms); len(got) != 18 || !slices.IsSorted(got) {
+			if got := shared.received(ms); len(got) != 18 || !slices.IsSorted(got) {
 				t.Errorf("got %q", got)
 			}
 		}

@@ -97,7 +97,7 @@ func (n *Network) Heal() { n.change(n.heal) }
 
 func (n *Network) heal() {
 	for _, l := range n.links {
-		l.mend()
+		l.repair()
 	}
 }
 
@@ -109,7 +109,7 @@ func (n *Network) Reset(a, b p2p.NodeID) {
 	for _, l := range []*link{n.link(a, b), n.link(b, a)} {
 		if !l.cut {
 			l.close()
-			l.mend()
+			l.repair()
 		}
 	}
 }

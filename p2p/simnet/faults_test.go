@@ -12,8 +12,8 @@ import (
 	"grapevine/p2p/simnet"
 )
 
-func TestAResetBreaksWhatIsUnderWayAndNothingLater(t *testing.T) {
-	world(t, 2, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestResetBreaksOnlyTrafficInFlight(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		nodes[1].Transport().Handle(protocol, answer(time.Second))
 		inFlight := call(t, nodes[0], 1)
 		time.Sleep(10 * ms)
@@ -30,8 +30,8 @@ func TestAResetBreaksWhatIsUnderWayAndNothingLater(t *testing.T) {
 	})
 }
 
-func TestWhatACrashedNodeHasSentStillArrives(t *testing.T) {
-	world(t, 2, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestMessagesSentBeforeCrashStillArrive(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{MinDelay: ms, MaxDelay: ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		l := listen(t, nodes[1])
 		news := subscribe(t, nodes[0], nil)
 		send(t, nodes[0], 1, "last words")
@@ -44,7 +44,7 @@ func TestWhatACrashedNodeHasSentStillArrives(t *testing.T) {
 }
 
 func TestAPausedNodeSendsAndGetsNothingUntilItResumes(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		paused, other := listen(t, nodes[1]), listen(t, nodes[0])
 		topics := []p2p.Topic{}
 		for _, n := range nodes {
@@ -71,14 +71,14 @@ func TestAPausedNodeSendsAndGetsNothingUntilItResumes(t *testing.T) {
 			t.Errorf("a call that waited: %v", err)
 		}
 		other.expect(t, 0, "node-1: from 0 at 1m0.0002s", "node-1: from 1 at 1m0.0002s", "node-1: from 2 at 1m0.0002s")
-		if got := paused.heard(0); len(got) != 4 {
+		if got := paused.received(0); len(got) != 4 {
 			t.Errorf("got %q, want three messages and a call", got)
 		}
 	})
 }
 
-func TestMessagesOfAPauseComeBeforeThoseSentAfterIt(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestParkedMessagesArriveBeforeLaterOnes(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		var want []string
 		l := listen(t, nodes[1])
 		network.Pause(name(1))
@@ -94,7 +94,7 @@ func TestMessagesOfAPauseComeBeforeThoseSentAfterIt(t *testing.T) {
 }
 
 func TestAReplyWaitsForItsPausedSender(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		nodes[1].Transport().Handle(protocol, answer(time.Second))
 		began, asked := time.Now(), call(t, nodes[0], 1)
 		synctest.Wait()
@@ -108,7 +108,7 @@ func TestAReplyWaitsForItsPausedSender(t *testing.T) {
 }
 
 func TestACallToAPausedNodeEndsWithItsContext(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		network.Pause(name(1))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -118,8 +118,8 @@ func TestACallToAPausedNodeEndsWithItsContext(t *testing.T) {
 	})
 }
 
-func TestWhatWaitsForAPausedNodeIsBoundedAndLostWhenItCrashes(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestParkedMessagesAreLimitedAndLostOnCrash(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		listen(t, nodes[1])
 		network.Pause(name(1))
 		fill := func(to p2p.NodeID) (sent int) {
@@ -145,22 +145,22 @@ func TestWhatWaitsForAPausedNodeIsBoundedAndLostWhenItCrashes(t *testing.T) {
 	})
 }
 
-func TestAPausedNodeIsSentNoMoreThanItCanKeep(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestMessagesToPausedNodeAreLimited(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		l := listen(t, nodes[1])
 		network.Pause(name(1))
 		for range 10_000 {
 			network.Inject(name(0), name(1), protocol, nil)
 		}
 		network.Resume(name(1))
-		if got := len(l.heard(0)); got != 8192 {
+		if got := len(l.received(0)); got != 8192 {
 			t.Errorf("%d messages waited, want 8192", got)
 		}
 	})
 }
 
-func TestWhatWaitsForAPausedNodeIsLostWhenItsWayIsCut(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestParkedMessagesAreLostWhenLinkIsCut(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		l := listen(t, nodes[1])
 		network.Pause(name(1))
 		send(t, nodes[0], 1, "lost")
@@ -174,8 +174,8 @@ func TestWhatWaitsForAPausedNodeIsLostWhenItsWayIsCut(t *testing.T) {
 	})
 }
 
-func TestPeersFindAPausedNodeDeadAndItFindsThemAsTheyWere(t *testing.T) {
-	world(t, 3, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestPausedNodeIsSeenDeadAndItsViewIsFrozen(t *testing.T) {
+	withNetwork(t, 3, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		observer, paused := nodes[0].Members(), nodes[1].Members()
 		network.Pause(name(1))
 		time.Sleep(999 * ms)
@@ -202,8 +202,8 @@ func TestPeersFindAPausedNodeDeadAndItFindsThemAsTheyWere(t *testing.T) {
 	})
 }
 
-func TestAFalseSuspicionIsHeldByOneNodeWhileLinksAreFine(t *testing.T) {
-	world(t, 3, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestFalseSuspicionAffectsOneNodeAndNoLinks(t *testing.T) {
+	withNetwork(t, 3, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		listen(t, nodes[1])
 		updates, stop := nodes[0].Members().Updates()
 		defer stop()

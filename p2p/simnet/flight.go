@@ -23,7 +23,7 @@ type flight struct {
 	size   int
 	lane   *lane // nil when order does not matter
 	due    time.Time
-	place  uint64 // sequence number on the link
+	seq    uint64 // sequence number on the link
 
 	// arrive delivers the message; lost is called instead if it is lost. Both are called
 	// with the network's mutex held and must not block. lost may be nil.
@@ -39,14 +39,14 @@ func (n *Network) launch(f *flight) {
 		return
 	}
 	now := time.Now()
-	f.schedule(f.link.pass(now, f.size).Add(f.delay))
-	f.place = f.link.sent
+	f.schedule(f.link.transmit(now, f.size).Add(f.delay))
+	f.seq = f.link.sent
 	f.link.sent++
 	if f.due.After(now) || n.due(now) {
 		n.await(f)
 		return
 	}
-	n.land(f)
+	n.deliver(f)
 }
 
 // due reports whether the next message should have arrived by now.
@@ -77,13 +77,13 @@ func (n *Network) arm() {
 		return
 	}
 	next := n.flights[0].due
-	if free := n.landed.Add(1); next.Before(free) {
+	if free := n.lastArrival.Add(1); next.Before(free) {
 		next = free
 	}
-	if n.alarm == nil {
-		n.alarm = time.AfterFunc(time.Until(next), n.landNext)
+	if n.timer == nil {
+		n.timer = time.AfterFunc(time.Until(next), n.deliverNext)
 	} else {
-		n.alarm.Reset(time.Until(next))
+		n.timer.Reset(time.Until(next))
 	}
 }
 
@@ -91,25 +91,25 @@ func (n *Network) arm() {
 func earlier(a, b *flight) int {
 	return cmp.Or(
 		a.due.Compare(b.due),
-		cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to), cmp.Compare(a.place, b.place),
+		cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to), cmp.Compare(a.seq, b.seq),
 	)
 }
 
-func (n *Network) landNext() {
+func (n *Network) deliverNext() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if now := time.Now(); n.due(now) && n.landed.Before(now) {
+	if now := time.Now(); n.due(now) && n.lastArrival.Before(now) {
 		f := n.flights[0]
 		n.flights = n.flights[1:]
-		n.landed = now
-		n.land(f)
+		n.lastArrival = now
+		n.deliver(f)
 	}
 	n.arm()
 }
 
 // deliver delivers a message, unless it is lost. If the target is paused, the message waits until
 // it resumes. The caller holds n.mu.
-func (n *Network) land(f *flight) {
+func (n *Network) deliver(f *flight) {
 	target := f.target
 	if target == nil {
 		target = n.nodes[f.to]

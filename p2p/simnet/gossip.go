@@ -16,7 +16,7 @@ type subscription struct {
 	node    *Node
 	topic   string
 	receive func(from p2p.NodeID, message []byte)
-	queue   chan rumour
+	queue   chan gossipMessage
 	done    chan struct{} // closed to end it
 	ended   chan struct{} // closed after the last call of receive
 
@@ -26,7 +26,7 @@ type subscription struct {
 }
 
 // gossipMessage is a published message and its sender.
-type rumour struct {
+type gossipMessage struct {
 	from    p2p.NodeID
 	message []byte
 }
@@ -34,7 +34,7 @@ type rumour struct {
 func (b *broadcaster) Join(topic string, receive func(p2p.NodeID, []byte)) (p2p.Topic, error) {
 	s := &subscription{
 		node: (*Node)(b), topic: topic, receive: receive,
-		queue: make(chan rumour, maxQueued),
+		queue: make(chan gossipMessage, maxQueued),
 		done:  make(chan struct{}), ended: make(chan struct{}),
 	}
 	b.net.mu.Lock()
@@ -125,7 +125,7 @@ func (n *Network) spread(from p2p.NodeID, sender *Node, to *subscription, messag
 			continue
 		}
 		to.pending++
-		r := rumour{from, bytes.Clone(message)}
+		r := gossipMessage{from, bytes.Clone(message)}
 		n.launch(&flight{
 			direction: d, link: l, sender: sender, target: to.node, broken: l.broken,
 			delay: delay, size: len(message),
@@ -133,12 +133,12 @@ func (n *Network) spread(from p2p.NodeID, sender *Node, to *subscription, messag
 			lost:   func() { to.pending-- },
 		})
 	}
-	again := rumour{from, bytes.Clone(message)}
-	n.replay(l, d, func(at *Node) { at.hear(to.topic, again) })
+	again := gossipMessage{from, bytes.Clone(message)}
+	n.replay(l, d, func(at *Node) { at.queueReplayed(to.topic, again) })
 }
 
 // queueReplayed queues a replayed gossip message. The caller holds the network's mutex.
-func (n *Node) hear(topic string, r rumour) {
+func (n *Node) queueReplayed(topic string, r gossipMessage) {
 	if s := n.topics[topic]; s != nil && s.pending < maxQueued {
 		s.pending++
 		s.queue <- r // never blocks: pending never exceeds the channel's capacity

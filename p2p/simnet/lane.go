@@ -20,12 +20,12 @@ type address struct {
 type lane struct {
 	pending int       // in transit or arrived, at most maxQueued
 	latest  time.Time // arrival time of the newest
-	arrived []parcel
+	arrived []arrivedMessage
 	running bool
 }
 
 // arrivedMessage is a one-way message that has arrived at a node.
-type parcel struct {
+type arrivedMessage struct {
 	at      *Node
 	message []byte
 }
@@ -82,7 +82,7 @@ func (n *Network) post(from *Node, a address, message []byte) error {
 	n.launch(&flight{
 		direction: d, link: l, sender: from, target: target, broken: l.broken,
 		delay: l.delay(), size: len(message), lane: way,
-		arrive: func(at *Node) { n.queue(way, d.from, a.protocol, parcel{at, message}) },
+		arrive: func(at *Node) { n.queue(way, d.from, a.protocol, arrivedMessage{at, message}) },
 		lost:   func() { way.pending-- },
 	})
 	n.replay(l, d, func(at *Node) { at.handle(d.from, a.protocol, bytes.Clone(message)) })
@@ -91,7 +91,7 @@ func (n *Network) post(from *Node, a address, message []byte) error {
 
 // queue adds an arrived message to its lane, and starts the lane's goroutine if
 // necessary. The caller holds n.mu.
-func (n *Network) queue(way *lane, from p2p.NodeID, protocol string, p parcel) {
+func (n *Network) queue(way *lane, from p2p.NodeID, protocol string, p arrivedMessage) {
 	way.arrived = append(way.arrived, p)
 	if !way.running {
 		way.running = true

@@ -30,7 +30,7 @@ func (n *Network) link(from, to p2p.NodeID) *link {
 	if l == nil {
 		stream := xxh3.HashString(string(from) + "\x00" + string(to))
 		l = &link{rng: rand.New(rand.NewPCG(n.opts.Seed, stream)), broken: make(chan struct{})}
-		l.set(n.usual)
+		l.set(n.defaults)
 		n.links[d] = l
 	}
 	return l
@@ -48,7 +48,7 @@ func (l *link) close() {
 	}
 }
 
-func (l *link) mend() {
+func (l *link) repair() {
 	l.severed = time.Time{}
 	if l.cut {
 		l.cut, l.broken = false, make(chan struct{})
@@ -64,9 +64,9 @@ func (l *link) delay() time.Duration {
 // sequence is unchanged.
 func (l *link) chance(p float64) bool { return p > 0 && l.rng.Float64() < p }
 
-// pass returns the time at which a message of the given size, sent now, has been
+// transmit returns the time at which a message of the given size, sent now, has been
 // transmitted at the link's bandwidth.
-func (l *link) pass(now time.Time, size int) time.Time {
+func (l *link) transmit(now time.Time, size int) time.Time {
 	if l.Bandwidth <= 0 {
 		return now
 	}

@@ -35,7 +35,7 @@ func (n *Network) observe() {
 	for _, a := range n.order {
 		for _, b := range n.order {
 			if a != b && !a.paused {
-				n.look(a, b)
+				n.updateBelief(a, b)
 			}
 		}
 	}
@@ -50,7 +50,7 @@ func (n *Network) observe() {
 }
 
 // updateBelief updates a's belief about b.
-func (n *Network) look(a, b *Node) {
+func (n *Network) updateBelief(a, b *Node) {
 	s := n.belief(a.id, b.id)
 	up := !a.left && !b.left && !b.paused && !n.link(a.id, b.id).cut && !n.link(b.id, a.id).cut
 	switch {

@@ -62,18 +62,18 @@ type Network struct {
 	opts Options
 	wg   sync.WaitGroup // goroutines of the network and all its nodes
 
-	mu      sync.Mutex // guards all below, and the fields of nodes, links, lanes and subscriptions
-	closed  bool
-	usual   Conditions // for links not yet created
-	nodes   map[p2p.NodeID]*Node
-	order   []*Node // by id
-	links   map[direction]*link
-	beliefs map[direction]*belief
-	flights []*flight   // in transit, by arrival time
-	landed  time.Time   // arrival time of the last message
-	alarm   *time.Timer // fires when the next message is due
-	replays int         // replayed messages in flights, at most maxQueued
-	traffic map[Flow]Volume
+	mu          sync.Mutex // guards all below, and the fields of nodes, links, lanes and subscriptions
+	closed      bool
+	defaults    Conditions // for links not yet created
+	nodes       map[p2p.NodeID]*Node
+	order       []*Node // by id
+	links       map[direction]*link
+	beliefs     map[direction]*belief
+	flights     []*flight   // in transit, by arrival time
+	lastArrival time.Time   // arrival time of the last message
+	timer       *time.Timer // fires when the next message is due
+	replays     int         // replayed messages in flights, at most maxQueued
+	traffic     map[Flow]Volume
 }
 
 // New returns a network without nodes.
@@ -85,12 +85,12 @@ func New(o Options) *Network {
 		o.ReplayWithin = 5 * time.Minute
 	}
 	return &Network{
-		opts:    o,
-		usual:   o.Conditions(),
-		nodes:   map[p2p.NodeID]*Node{},
-		links:   map[direction]*link{},
-		beliefs: map[direction]*belief{},
-		traffic: map[Flow]Volume{},
+		opts:     o,
+		defaults: o.Conditions(),
+		nodes:    map[p2p.NodeID]*Node{},
+		links:    map[direction]*link{},
+		beliefs:  map[direction]*belief{},
+		traffic:  map[Flow]Volume{},
 	}
 }
 
@@ -118,8 +118,8 @@ func (n *Network) Close() {
 	n.change(func() {
 		n.closed = true
 		n.flights = nil
-		if n.alarm != nil {
-			n.alarm.Stop()
+		if n.timer != nil {
+			n.timer.Stop()
 		}
 		for _, node := range n.order {
 			node.shut()

@@ -24,8 +24,8 @@ const (
 	ms       = time.Millisecond
 )
 
-// world runs a test with a network of n nodes in virtual time.
-func world(t *testing.T, n int, o simnet.Options, test func(*testing.T, *simnet.Network, []*simnet.Node)) {
+// withNetwork runs a test with a network of n nodes in virtual time.
+func withNetwork(t *testing.T, n int, o simnet.Options, test func(*testing.T, *simnet.Network, []*simnet.Node)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		network := simnet.New(o)
@@ -71,8 +71,8 @@ func wantUnreachable(t *testing.T, what string, err error) {
 	}
 }
 
-func TestACallTakesTheDelayOfBothWays(t *testing.T) {
-	world(t, 2, simnet.Options{MinDelay: 20 * ms, MaxDelay: 20 * ms}, func(t *testing.T, _ *simnet.Network, nodes []*simnet.Node) {
+func TestCallTakesRoundTripDelay(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{MinDelay: 20 * ms, MaxDelay: 20 * ms}, func(t *testing.T, _ *simnet.Network, nodes []*simnet.Node) {
 		nodes[1].Transport().Handle(protocol, answer(5*ms))
 		start := time.Now()
 		if err := <-call(t, nodes[0], 1); err != nil {
@@ -84,8 +84,8 @@ func TestACallTakesTheDelayOfBothWays(t *testing.T) {
 	})
 }
 
-func TestMessagesOnTheirWayTogetherArriveInOrderAndWithoutAddedDelay(t *testing.T) {
-	world(t, 2, simnet.Options{MinDelay: 10 * ms, MaxDelay: 30 * ms}, func(t *testing.T, _ *simnet.Network, nodes []*simnet.Node) {
+func TestPipelinedMessagesArriveInOrderWithoutExtraDelay(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{MinDelay: 10 * ms, MaxDelay: 30 * ms}, func(t *testing.T, _ *simnet.Network, nodes []*simnet.Node) {
 		var got []uint32
 		nodes[1].Transport().Handle(protocol, func(_ context.Context, _ p2p.NodeID, m []byte) ([]byte, error) {
 			got = append(got, binary.BigEndian.Uint32(m)) // no lock: p2p.Transport delivers one at a time
@@ -105,7 +105,7 @@ func TestMessagesOnTheirWayTogetherArriveInOrderAndWithoutAddedDelay(t *testing.
 }
 
 func TestACutBreaksCallsInFlightAndLaterOnes(t *testing.T) {
-	world(t, 3, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 3, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		for _, n := range nodes {
 			n.Transport().Handle(protocol, answer(time.Hour))
 		}
@@ -127,7 +127,7 @@ func TestACutBreaksCallsInFlightAndLaterOnes(t *testing.T) {
 }
 
 func TestAcrossAOneWayCutRequestsArriveAndRepliesDoNot(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		served := 0
 		nodes[1].Transport().Handle(protocol, func(context.Context, p2p.NodeID, []byte) ([]byte, error) {
 			served++
@@ -143,8 +143,8 @@ func TestAcrossAOneWayCutRequestsArriveAndRepliesDoNot(t *testing.T) {
 	})
 }
 
-func TestAPartitionCutsGroupsApartAndLeavesThemWhole(t *testing.T) {
-	world(t, 4, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestPartitionCutsOnlyLinksBetweenGroups(t *testing.T) {
+	withNetwork(t, 4, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		for _, n := range nodes {
 			n.Transport().Handle(protocol, echo)
 		}
@@ -161,7 +161,7 @@ func TestAPartitionCutsGroupsApartAndLeavesThemWhole(t *testing.T) {
 }
 
 func TestACrashBreaksCallsOfBothSidesAndTheNodeMayReturn(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		for _, n := range nodes {
 			n.Transport().Handle(protocol, answer(time.Hour))
 		}
@@ -183,8 +183,8 @@ func TestACrashBreaksCallsOfBothSidesAndTheNodeMayReturn(t *testing.T) {
 	})
 }
 
-func TestWhatIsOnItsWayWhenTheCutComesIsLost(t *testing.T) {
-	world(t, 2, simnet.Options{MinDelay: 10 * ms, MaxDelay: 10 * ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestCutDropsMessagesInTransit(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{MinDelay: 10 * ms, MaxDelay: 10 * ms}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		arrived := 0
 		nodes[1].Transport().Handle(protocol, func(context.Context, p2p.NodeID, []byte) ([]byte, error) {
 			arrived++
@@ -225,7 +225,7 @@ func subscribe(t *testing.T, n *simnet.Node, receive func([]byte)) p2p.Topic {
 // spread publishes messages one by one. It returns how often each arrived, and whether
 // they arrived in order.
 func spread(t *testing.T, o simnet.Options, messages int) (counts []int, inOrder bool) {
-	world := func(t *testing.T) {
+	withNetwork := func(t *testing.T) {
 		network := simnet.New(o)
 		counts, inOrder = make([]int, messages), true
 		var last uint32
@@ -246,11 +246,11 @@ func spread(t *testing.T, o simnet.Options, messages int) (counts []int, inOrder
 		synctest.Wait()
 		network.Close()
 	}
-	synctest.Test(t, world)
+	synctest.Test(t, withNetwork)
 	return counts, inOrder
 }
 
-func TestGossipIsLostDuplicatedAndReorderedAsAsked(t *testing.T) {
+func TestGossipIsLostDuplicatedAndReorderedAsConfigured(t *testing.T) {
 	t.Parallel()
 	const messages = 2000
 	counts, inOrder := spread(t, simnet.Options{Seed: 7, MaxDelay: 20 * ms, Loss: 0.2, Duplicate: 0.1}, messages)
@@ -269,7 +269,7 @@ func TestGossipIsLostDuplicatedAndReorderedAsAsked(t *testing.T) {
 	}
 }
 
-func TestASeedDeterminesTheFateOfMessages(t *testing.T) {
+func TestSeedDeterminesMessageFaults(t *testing.T) {
 	t.Parallel()
 	o := simnet.Options{Seed: 1, MaxDelay: 20 * ms, Loss: 0.3, Duplicate: 0.3}
 	first, _ := spread(t, o, 200)
@@ -282,7 +282,7 @@ func TestASeedDeterminesTheFateOfMessages(t *testing.T) {
 }
 
 func TestAPeerIsSeenDeadAfterDetectAfterAndAliveAtOnce(t *testing.T) {
-	world(t, 2, simnet.Options{DetectAfter: time.Second}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 2, simnet.Options{DetectAfter: time.Second}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		for _, fault := range []struct {
 			name        string
 			begin, mend func()
@@ -309,8 +309,8 @@ func TestAPeerIsSeenDeadAfterDetectAfterAndAliveAtOnce(t *testing.T) {
 	})
 }
 
-func TestUpdatesTellOfDeathAndReturn(t *testing.T) {
-	world(t, 2, simnet.Options{DetectAfter: time.Second}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestUpdatesSignalFailureAndRecovery(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{DetectAfter: time.Second}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		observer := nodes[0].Members()
 		updates, stop := observer.Updates()
 		defer stop()
@@ -326,8 +326,8 @@ func TestUpdatesTellOfDeathAndReturn(t *testing.T) {
 	})
 }
 
-func TestMembersAreThoseEverMet(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+func TestMembersListsAllNodesEverSeen(t *testing.T) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		network.Cut(name(0), "stranger")
 		network.Join("stranger", p2p.Addrs{})
 		network.Crash(name(1))
@@ -343,7 +343,7 @@ func TestMembersAreThoseEverMet(t *testing.T) {
 }
 
 func TestAFullQueueRefusesMessages(t *testing.T) {
-	world(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
+	withNetwork(t, 2, simnet.Options{}, func(t *testing.T, network *simnet.Network, nodes []*simnet.Node) {
 		nodes[1].Transport().Handle(protocol, answer(time.Hour))
 		var err error
 		for sent := 0; err == nil && sent < 1<<20; sent++ {

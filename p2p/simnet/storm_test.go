@@ -14,7 +14,7 @@ import (
 
 // storm makes five nodes communicate in every way under every fault. It returns each
 // node's log: the messages, gossip and replies that it received, with their times.
-func storm(t *testing.T, seed uint64) (heard [][]string) {
+func storm(t *testing.T, seed uint64) (received [][]string) {
 	synctest.Test(t, func(t *testing.T) {
 		network := simnet.New(simnet.Options{Seed: seed, MaxDelay: 20 * ms, ReplayCalls: []string{protocol}})
 		defer network.Close()
@@ -27,11 +27,11 @@ func storm(t *testing.T, seed uint64) (heard [][]string) {
 		for i := range 5 {
 			n := network.Join(name(i), p2p.Addrs{})
 			nodes, logs = append(nodes, n), append(logs, listen(t, n))
-			topics = append(topics, speaker(t, n, logs[i]))
+			topics = append(topics, joinTopic(t, n, logs[i]))
 		}
 		for i := range 200 {
 			from, to := i%5, (i+1+i/5%4)%5
-			speak(t, logs[from], nodes[from], topics[from], to, i)
+			sendAll(t, logs[from], nodes[from], topics[from], to, i)
 			time.Sleep(time.Duration(1+i%7) * 3 * ms)
 			switch i {
 			case 20:
@@ -49,14 +49,14 @@ func storm(t *testing.T, seed uint64) (heard [][]string) {
 			}
 		}
 		for _, l := range logs {
-			heard = append(heard, l.heard(10*time.Minute))
+			received = append(received, l.received(10*time.Minute))
 		}
 	})
-	return heard
+	return received
 }
 
-// speaker joins a topic for publishing, and logs the messages received there.
-func speaker(t *testing.T, n *simnet.Node, l *log) p2p.Topic {
+// joinTopic joins a topic for publishing, and logs the messages received there.
+func joinTopic(t *testing.T, n *simnet.Node, l *log) p2p.Topic {
 	t.Helper()
 	joined, err := n.Broadcaster().Join(topic+"/storm", func(from p2p.NodeID, m []byte) { l.add(fmt.Sprintf("%s spreads %s", from, m)) })
 	if err != nil {
@@ -65,8 +65,8 @@ func speaker(t *testing.T, n *simnet.Node, l *log) p2p.Topic {
 	return joined
 }
 
-// speak sends, publishes and calls, and logs the result of the call.
-func speak(t *testing.T, l *log, from *simnet.Node, news p2p.Topic, to, i int) {
+// sendAll sends, publishes and calls, and logs the result of the call.
+func sendAll(t *testing.T, l *log, from *simnet.Node, news p2p.Topic, to, i int) {
 	t.Helper()
 	_ = from.Transport().Send(t.Context(), name(to), protocol, fmt.Append(nil, "told ", i)) // fails during a cut
 	publish(t, news, fmt.Sprint("news ", i))
@@ -78,7 +78,7 @@ func speak(t *testing.T, l *log, from *simnet.Node, news p2p.Topic, to, i int) {
 	}()
 }
 
-func TestTheSameSeedGivesTheSameStorm(t *testing.T) {
+func TestSameSeedReproducesRunUnderAllFaults(t *testing.T) {
 	t.Parallel()
 	first, other := storm(t, 1), storm(t, 2)
 	for range 5 {

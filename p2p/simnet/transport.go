@@ -54,7 +54,7 @@ func (t *transport) callSelf(ctx context.Context, protocol string, request []byt
 		return nil, p2p.ErrClosed
 	}
 	if err != nil {
-		return nil, carried(err)
+		return nil, asRemote(err)
 	}
 	return reply, nil
 }
@@ -65,8 +65,8 @@ func (t *transport) Close() error {
 	return nil
 }
 
-// carried returns err in the form in which a remote caller receives it.
-func carried(err error) *p2p.RemoteError {
+// asRemote returns err in the form in which a remote caller receives it.
+func asRemote(err error) *p2p.RemoteError {
 	var remote *p2p.RemoteError
 	if errors.As(err, &remote) {
 		return &p2p.RemoteError{Code: remote.Code, Message: remote.Message}

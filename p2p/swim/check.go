@@ -24,7 +24,7 @@ const (
 	kindCRC          = 12
 	kindError        = 13
 	// kindIdentity is Grapevine's own identity query; see duplicate.go.
-	kindWho = 200
+	kindIdentity = 200
 )
 
 // minNodeState is less than the encoded size of any member in memberlist's state,

@@ -9,7 +9,7 @@
 // is enough to disturb failure detection by accusing other nodes, which they refute.
 // Messages of members are checked for content that would harm memberlist.
 //
-// If two processes run with one identity, one of them is told to end; see twin.go. Nodes from
+// If two processes run with one identity, one of them is told to end; see duplicate.go. Nodes from
 // before the previous release are refused; see release.go.
 //
 // memberlist itself gives up on members that are absent for long, so after a long network

@@ -27,7 +27,7 @@ func (s *Swim) refusedFor(reason string) float64 {
 }
 
 // withLog returns a Config option that sends the node's log to log.
-func loud(log *lockedBuffer) func(*Config) {
+func withLog(log *lockedBuffer) func(*Config) {
 	return func(c *Config) { c.Log = slog.New(slog.NewTextHandler(log, nil)) }
 }
 
@@ -60,27 +60,27 @@ func stream(t *testing.T, to *Swim, b []byte) net.Conn {
 
 func hungUp(t *testing.T, conn net.Conn) {
 	t.Helper()
-	_ = conn.SetReadDeadline(time.Now().Add(patience))
+	_ = conn.SetReadDeadline(time.Now().Add(waitTimeout))
 	if n, err := conn.Read(make([]byte, 1)); n != 0 || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("read %d bytes, %v", n, err)
 	}
 }
 
-func TestAStrangersPacketsAndStreamsAreCountedAndNothingIsLogged(t *testing.T) {
+func TestUnauthenticatedTrafficIsCountedButNotLogged(t *testing.T) {
 	t.Parallel()
 	var log lockedBuffer
-	s := start(t, loud(&log))
+	s := start(t, withLog(&log))
 	log.reset()
 	foreign, err := newSealer([32]byte{2})
 	if err != nil {
 		t.Fatal(err)
 	}
-	sealed, _ := foreign.sealStream([]byte{kindPing}, aboutRequest())
+	sealed, _ := foreign.sealStream([]byte{kindPing}, requestAD())
 	for name, b := range map[string][]byte{
 		"noise":          random(1000),
 		"one byte":       {kindPing},
 		"in the clear":   append([]byte{kindAlive}, random(200)...),
-		"another secret": foreign.seal([]byte{kindPing}, aboutPacket()),
+		"another secret": foreign.seal([]byte{kindPing}, packetAD()),
 	} {
 		before := s.refusedFor(refusedStranger)
 		packet(t, s, b)
@@ -100,7 +100,7 @@ func TestAStrangersPacketsAndStreamsAreCountedAndNothingIsLogged(t *testing.T) {
 	}
 }
 
-func TestAStrangerThatSaysNothingIsHungUpOn(t *testing.T) {
+func TestSilentClientIsDisconnected(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)
 	silent, halting := stream(t, s, nil), stream(t, s, random(headSize-1))
@@ -111,50 +111,50 @@ func TestAStrangerThatSaysNothingIsHungUpOn(t *testing.T) {
 	}
 }
 
-func TestOneStrangerCannotTakeAllPlacesAtTheDoor(t *testing.T) {
+func TestUnauthenticatedStreamsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
-	d := door{place: map[netip.Prefix]int{}}
+	d := streamLimiter{byPrefix: map[netip.Prefix]int{}}
 	near, far := netip.MustParsePrefix("192.0.2.1/32"), netip.MustParsePrefix("198.51.100.1/32")
 	var last func()
-	for range maxAddressUnproved {
-		if last = d.enter(near); last == nil {
+	for range maxAddressUnauthenticated {
+		if last = d.acquire(near); last == nil {
 			t.Fatal("refused too early")
 		}
 	}
-	if d.enter(near) != nil {
+	if d.acquire(near) != nil {
 		t.Error("one more was let in")
 	}
-	if d.enter(far) == nil {
+	if d.acquire(far) == nil {
 		t.Error("another address was refused")
 	}
 	last()
-	if d.enter(near) == nil {
+	if d.acquire(near) == nil {
 		t.Error("a place that was given back is not free")
 	}
 }
 
-// TestAReplayedReplyIsNotTaken simulates an attacker on the path who answers a request
+// TestReplayedReplyIsRejected simulates an attacker on the path who answers a request
 // with the reply to another one.
-func TestAReplayedReplyIsNotTaken(t *testing.T) {
+func TestReplayedReplyIsRejected(t *testing.T) {
 	t.Parallel()
 	seal, err := newSealer(secret)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, first := seal.sealStream([]byte{kindPing}, aboutRequest())
-	_, second := seal.sealStream([]byte{kindPing}, aboutRequest())
-	reply, _ := seal.sealStream([]byte{kindAck}, aboutReply(first))
-	if _, _, err := seal.openStream(bytes.NewReader(reply), aboutReply(second)); !errors.Is(err, errSealBroken) {
+	_, first := seal.sealStream([]byte{kindPing}, requestAD())
+	_, second := seal.sealStream([]byte{kindPing}, requestAD())
+	reply, _ := seal.sealStream([]byte{kindAck}, replyAD(first))
+	if _, _, err := seal.openStream(bytes.NewReader(reply), replyAD(second)); !errors.Is(err, errSealBroken) {
 		t.Errorf("got %v", err)
 	}
-	if _, _, err := seal.openStream(bytes.NewReader(reply), aboutRequest()); !errors.Is(err, errSealBroken) {
+	if _, _, err := seal.openStream(bytes.NewReader(reply), requestAD()); !errors.Is(err, errSealBroken) {
 		t.Errorf("as a request: got %v", err)
 	}
 }
 
-// TestAMemberThatSendsNonsenseHarmsNobody sends malformed messages with the secret.
+// TestMalformedMessagesFromMemberAreHarmless sends malformed messages with the secret.
 // Without the checks, the empty message would crash memberlist.
-func TestAMemberThatSendsNonsenseHarmsNobody(t *testing.T) {
+func TestMalformedMessagesFromMemberAreHarmless(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 2)
 	s := nodes[0]
@@ -170,7 +170,7 @@ func TestAMemberThatSendsNonsenseHarmsNobody(t *testing.T) {
 	}
 	for name, b := range packets {
 		before := s.refusedFor(refusedMalformed)
-		packet(t, s, seal.seal(b, aboutPacket()))
+		packet(t, s, seal.seal(b, packetAD()))
 		eventually(t, "a packet is refused: "+name, func() bool { return s.refusedFor(refusedMalformed) > before })
 	}
 	streams := map[string][]byte{
@@ -183,13 +183,13 @@ func TestAMemberThatSendsNonsenseHarmsNobody(t *testing.T) {
 	}
 	for name, b := range streams {
 		before := s.refusedFor(refusedMalformed)
-		whole, _ := seal.sealStream(b, aboutRequest())
+		whole, _ := seal.sealStream(b, requestAD())
 		hungUp(t, stream(t, s, whole))
 		eventually(t, "a stream is refused: "+name, func() bool { return s.refusedFor(refusedMalformed) > before })
 	}
 	// Messages that pass the checks reach memberlist's own decoder.
 	for _, kind := range []byte{kindPing, kindIndirectPing, kindAck, kindSuspect, kindAlive, kindDead, kindNack} {
-		packet(t, s, seal.seal(append([]byte{kind}, random(40)...), aboutPacket()))
+		packet(t, s, seal.seal(append([]byte{kind}, random(40)...), packetAD()))
 	}
 	eventually(t, "the members see one another", func() bool { return allAlive(nodes) })
 }
@@ -206,9 +206,9 @@ func pushPull(nodes, user int) []byte {
 	return append([]byte{kindPushPull}, b...)
 }
 
-// TestAHolderOfTheSecretCannotTakeAnothersName lets a node that knows the secret announce
+// TestSecretHolderCannotImpersonateNode lets a node that knows the secret announce
 // itself under another node's name.
-func TestAHolderOfTheSecretCannotTakeAnothersName(t *testing.T) {
+func TestSecretHolderCannotImpersonateNode(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 2)
 	victim := nodes[1]
@@ -233,7 +233,7 @@ func impostor(t *testing.T, victim *Swim) *memberlist.Memberlist {
 	}
 	bare, err := newTransport(netip.MustParseAddrPort("127.0.0.1:0"), transportConfig{
 		ctx: t.Context(), log: liar.log, sealer: victim.transport.sealer, metrics: liar.metrics,
-		blocked: func(memberlist.Address) bool { return false }, who: liar.answer,
+		blocked: func(memberlist.Address) bool { return false }, answerIdentity: liar.answer,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -280,7 +280,7 @@ func FuzzOpenStream(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	whole, _ := seal.sealStream([]byte("a message"), aboutRequest()) // differs in each process
+	whole, _ := seal.sealStream([]byte("a message"), requestAD()) // differs in each process
 	f.Add(0, []byte(nil))
 	f.Add(5, []byte{1})
 	f.Fuzz(func(t *testing.T, at int, change []byte) {
@@ -288,10 +288,10 @@ func FuzzOpenStream(f *testing.F) {
 		for i, c := range change {
 			data[uint(at+i)%uint(len(data))] ^= c
 		}
-		if _, _, err := seal.openStream(bytes.NewReader(data), aboutRequest()); (err == nil) != bytes.Equal(data, whole) {
+		if _, _, err := seal.openStream(bytes.NewReader(data), requestAD()); (err == nil) != bytes.Equal(data, whole) {
 			t.Errorf("%x, changed at %d, was opened: %v", change, at, err)
 		}
-		if _, _, err := seal.openStream(bytes.NewReader(change), aboutRequest()); err == nil {
+		if _, _, err := seal.openStream(bytes.NewReader(change), requestAD()); err == nil {
 			t.Errorf("%x was opened", change)
 		}
 	})
@@ -306,9 +306,9 @@ func FuzzOpenSealed(f *testing.F) {
 	f.Add(uint32(3), []byte("abc"))
 	f.Add(uint32(1<<32-1), []byte(nil))
 	f.Fuzz(func(t *testing.T, size uint32, body []byte) {
-		head := seal.seal(binary.BigEndian.AppendUint32(nil, size), aboutRequest())
+		head := seal.seal(binary.BigEndian.AppendUint32(nil, size), requestAD())
 		whole := append(head, seal.seal(body, head)...)
-		got, _, err := seal.openStream(bytes.NewReader(whole), aboutRequest())
+		got, _, err := seal.openStream(bytes.NewReader(whole), requestAD())
 		if err == nil && (int(size) != len(body) || !bytes.Equal(got, body)) {
 			t.Errorf("%d bytes announced, %d sent, %d read", size, len(body), len(got))
 		}

@@ -121,7 +121,7 @@ func (s *Swim) absent() (addrs []string, memberAbsent bool) {
 
 // SeedAddrs returns the addresses in Config.Join plus this node's own, resolved and sorted. Nodes
 // that start with the same list get the same result, whether or not the list includes them.
-func (s *Swim) Invited(ctx context.Context) []string {
+func (s *Swim) SeedAddrs(ctx context.Context) []string {
 	own := s.transport.advertise
 	listen, err := resolve(ctx, s.cfg.Listen)
 	everywhere := err == nil && listen.Addr().IsUnspecified()

@@ -18,8 +18,8 @@ const warnInterval = 10 * time.Second
 // Members can cause errors at will, so only one per warnInterval is a warning; the others
 // are debug, too.
 type logWriter struct {
-	log    *slog.Logger
-	seldom *rate.Sometimes
+	log      *slog.Logger
+	logLimit *rate.Sometimes
 }
 
 func newLogWriter(l *slog.Logger) logWriter {
@@ -30,7 +30,7 @@ func newLogWriter(l *slog.Logger) logWriter {
 func (w logWriter) Write(line []byte) (int, error) {
 	level := slog.LevelDebug
 	if bytes.HasPrefix(line, []byte("[ERR]")) {
-		w.seldom.Do(func() { level = slog.LevelWarn })
+		w.logLimit.Do(func() { level = slog.LevelWarn })
 	}
 	text := line
 	if _, rest, ok := bytes.Cut(line, []byte("] memberlist: ")); ok {

@@ -88,9 +88,9 @@ func signal(c chan<- struct{}) {
 // no memberlist.MergeDelegate is needed.
 func (s *Swim) NotifyAlive(n *memberlist.Node) error {
 	err := s.checkClaim(n)
-	if err != nil && !errors.Is(err, errTwin) {
+	if err != nil && !errors.Is(err, errDuplicate) {
 		s.metrics.claims.Inc()
-		s.seldom.Do(func() {
+		s.logLimit.Do(func() {
 			s.log.Warn("rejected a membership claim", "name", n.Name, "address", n.Address(), "error", err)
 		})
 	}
@@ -115,14 +115,14 @@ func (s *Swim) checkClaim(n *memberlist.Node) error {
 	if at := netip.AddrPortFrom(ip.Unmap(), n.Port).String(); at != d.addrs.Gossip {
 		return fmt.Errorf("claimed at %s, signed for %s", at, d.addrs.Gossip)
 	}
-	if !understood(n) {
+	if !isCompatible(n) {
 		return fmt.Errorf("speaks versions %d to %d of memberlist's protocol", n.PMin, n.PMax)
 	}
 	// At the same address the claim is from this node's previous run, and memberlist
 	// refutes it.
 	if id == s.cfg.Self && d.boot != s.boot && d.addrs.Gossip != s.cfg.Addrs.Gossip {
-		s.suspectTwin(d)
-		return errTwin
+		s.suspectDuplicate(d)
+		return errDuplicate
 	}
 	return nil
 }
@@ -130,16 +130,16 @@ func (s *Swim) checkClaim(n *memberlist.Node) error {
 // isCompatible reports whether a member supports the protocol version used here. Versions are not
 // signed. If memberlist accepted a member with a version that no other node supports, it would
 // refuse to exchange state with all nodes.
-func understood(n *memberlist.Node) bool {
+func isCompatible(n *memberlist.Node) bool {
 	const spoken = memberlist.ProtocolVersion2Compatible
 	return n.PMin <= spoken && spoken <= n.PMax && n.PCur == spoken && n.DMin == 0 && n.DCur == 0
 }
 
 // NotifyJoin implements memberlist.EventDelegate.
-func (s *Swim) NotifyJoin(n *memberlist.Node) { s.learn(n) }
+func (s *Swim) NotifyJoin(n *memberlist.Node) { s.recordAlive(n) }
 
 // NotifyUpdate implements memberlist.EventDelegate.
-func (s *Swim) NotifyUpdate(n *memberlist.Node) { s.learn(n) }
+func (s *Swim) NotifyUpdate(n *memberlist.Node) { s.recordAlive(n) }
 
 // NotifyLeave implements memberlist.EventDelegate. It is called when a node has crashed
 // or left.
@@ -151,7 +151,7 @@ func (s *Swim) NotifyLeave(n *memberlist.Node) {
 	case m.Refused:
 		m.Refused = false
 		s.changed()
-	case m.Alive && s.judge(m):
+	case m.Alive && s.markDeadUnlessAnswering(m):
 		select {
 		case s.accusations <- struct{}{}:
 		default:
@@ -163,7 +163,7 @@ func (s *Swim) NotifyLeave(n *memberlist.Node) {
 // still answers requests. It reports whether the member was spared. A node that is short of CPU
 // time misses probes. If the others then took over its work and sent their writes by gossip, all
 // would have more to do, and miss probes too. The caller holds mu.
-func (s *Swim) judge(m *member) (spared bool) {
+func (s *Swim) markDeadUnlessAnswering(m *member) (spared bool) {
 	if m.accused = s.cfg.Answered != nil && time.Since(s.cfg.Answered(m.ID)) < answerGrace; !m.accused {
 		m.Alive = false
 		s.log.Info("member is not alive", "peer", m.ID)
@@ -186,7 +186,7 @@ func (s *Swim) runAccusations() {
 		again = nil
 		s.mu.Lock()
 		for _, m := range s.members {
-			if m.accused && s.judge(m) {
+			if m.accused && s.markDeadUnlessAnswering(m) {
 				again = time.After(probeTimeout)
 			}
 		}
@@ -194,8 +194,8 @@ func (s *Swim) runAccusations() {
 	}
 }
 
-// learn records a running member. NotifyAlive has accepted its description.
-func (s *Swim) learn(n *memberlist.Node) {
+// recordAlive records a running member. NotifyAlive has accepted its description.
+func (s *Swim) recordAlive(n *memberlist.Node) {
 	id := p2p.NodeID(n.Name)
 	d, err := verifyMeta(n.Meta, s.label, id)
 	if err != nil {

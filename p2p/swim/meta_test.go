@@ -17,7 +17,7 @@ const label = "cluster"
 
 var addrs = p2p.Addrs{P2P: "10.0.0.1:1", Gossip: "10.0.0.1:2", HTTP: "10.0.0.1:3"}
 
-func TestADescriptionIsBelievedOnlyFromItsOwner(t *testing.T) {
+func TestDescriptionMustBeSignedByItsNode(t *testing.T) {
 	t.Parallel()
 	key, self := identity(t)
 	otherKey, other := identity(t)
@@ -53,7 +53,7 @@ func TestADescriptionIsBelievedOnlyFromItsOwner(t *testing.T) {
 	}
 }
 
-func TestWhatALaterBuildAddsToADescriptionIsLetPass(t *testing.T) {
+func TestUnknownDescriptionFieldsAreIgnored(t *testing.T) {
 	t.Parallel()
 	key, self := identity(t)
 	said := description{addrs, 7, "web-1", false, release}
@@ -85,7 +85,7 @@ func TestTheLongestDescriptionFitsMemberlist(t *testing.T) {
 	}
 }
 
-func TestADescriptionWithoutAUsableNameIsTakenAllTheSame(t *testing.T) {
+func TestDescriptionWithoutValidNameIsAccepted(t *testing.T) {
 	t.Parallel()
 	key, self := identity(t)
 	meta, err := signMeta(key, label, self, description{addrs, 7, "", false, release})

@@ -14,7 +14,7 @@ const (
 
 	refusedStranger  = "stranger"  // without the cluster's secret
 	refusedMalformed = "malformed" // with the secret, but not valid
-	refusedCrowd     = "crowd"     // too many unauthenticated streams
+	refusedOverLimit = "crowd"     // too many unauthenticated streams
 )
 
 type metrics struct {

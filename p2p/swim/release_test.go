@@ -24,7 +24,7 @@ func announce(t *testing.T, s *Swim, end string) *Swim {
 	t.Helper()
 	body := slices.Concat(s.meta[:len(s.meta)-ed25519.SignatureSize-3], []byte(end))
 	s.meta = append(body, ed25519.Sign(s.cfg.Key, signed(s.label, s.cfg.Self, body))...)
-	if err := s.list.UpdateNode(patience); err != nil {
+	if err := s.list.UpdateNode(waitTimeout); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -46,7 +46,7 @@ func TestOnlyNodesFromBeforeThePreviousReleaseAreRefused(t *testing.T) {
 	} {
 		other := announce(t, start(t, nil), end)
 		id := other.cfg.Self
-		s.learn(&memberlist.Node{Name: string(id), Meta: other.meta})
+		s.recordAlive(&memberlist.Node{Name: string(id), Meta: other.meta})
 		if m, _ := s.Member(id); m.Refused != want.refused || s.Refuses(id) != want.refused || m.Alive == want.refused || m.Older != want.older {
 			t.Errorf("a node that announces %q is %+v", end, m)
 		}

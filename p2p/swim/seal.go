@@ -53,17 +53,17 @@ func newSealer(secret [32]byte) (sealer, error) {
 }
 
 // seal returns the nonce and the ciphertext. open must be given the same associated data.
-func (s sealer) seal(plain, about []byte) []byte {
+func (s sealer) seal(plain, associated []byte) []byte {
 	sealed := make([]byte, nonceSize, len(plain)+sealSize)
 	rand.Read(sealed) // never fails
-	return s.aead.Seal(sealed, sealed, plain, about)
+	return s.aead.Seal(sealed, sealed, plain, associated)
 }
 
-func (s sealer) open(sealed, about []byte) ([]byte, error) {
+func (s sealer) open(sealed, associated []byte) ([]byte, error) {
 	if len(sealed) < sealSize {
 		return nil, errSealBroken
 	}
-	plain, err := s.aead.Open(nil, sealed[:nonceSize], sealed[nonceSize:], about)
+	plain, err := s.aead.Open(nil, sealed[:nonceSize], sealed[nonceSize:], associated)
 	if err != nil {
 		return nil, errSealBroken
 	}
@@ -71,18 +71,18 @@ func (s sealer) open(sealed, about []byte) ([]byte, error) {
 }
 
 // sealStream returns the encoding of a message on a stream, and its head.
-func (s sealer) sealStream(message, about []byte) (whole, head []byte) {
-	head = s.seal(binary.BigEndian.AppendUint32(nil, uint32(len(message))), about)
+func (s sealer) sealStream(message, associated []byte) (whole, head []byte) {
+	head = s.seal(binary.BigEndian.AppendUint32(nil, uint32(len(message))), associated)
 	return append(bytes.Clone(head), s.seal(message, head)...), head
 }
 
 // openStream reads a message from a stream, and returns it with its head.
-func (s sealer) openStream(r io.Reader, about []byte) (message, head []byte, err error) {
+func (s sealer) openStream(r io.Reader, associated []byte) (message, head []byte, err error) {
 	head = make([]byte, headSize)
 	if _, err := io.ReadFull(r, head); err != nil {
 		return nil, nil, err
 	}
-	length, err := s.open(head, about)
+	length, err := s.open(head, associated)
 	if err != nil || len(length) != 4 {
 		return nil, nil, errSealBroken
 	}
@@ -99,9 +99,9 @@ func (s sealer) openStream(r io.Reader, about []byte) (message, head []byte, err
 }
 
 // Associated data (AD) of packets and of the heads of streams.
-func aboutRequest() []byte          { return []byte("request") }
-func aboutReply(head []byte) []byte { return append([]byte("reply"), head...) }
-func aboutPacket() []byte           { return []byte("packet") }
+func requestAD() []byte          { return []byte("request") }
+func replyAD(head []byte) []byte { return append([]byte("reply"), head...) }
+func packetAD() []byte           { return []byte("packet") }
 
 // sealedConn is a stream on which memberlist sends one message and receives one.
 type sealedConn struct {
@@ -116,7 +116,7 @@ type sealedConn struct {
 // Read implements net.Conn.
 func (c *sealedConn) Read(p []byte) (int, error) {
 	if c.received == nil {
-		message, _, err := c.transport.receive(c.Conn, aboutReply(c.request))
+		message, _, err := c.transport.receive(c.Conn, replyAD(c.request))
 		if err != nil {
 			return 0, err
 		}
@@ -135,11 +135,11 @@ func (c *sealedConn) Write(message []byte) (int, error) {
 		return 0, errOneMessage
 	}
 	c.sent = true
-	about := aboutRequest()
+	associated := requestAD()
 	if !c.dialled {
-		about = aboutReply(c.request)
+		associated = replyAD(c.request)
 	}
-	head, err := c.transport.send(c.Conn, message, about)
+	head, err := c.transport.send(c.Conn, message, associated)
 	if err != nil {
 		return 0, err
 	}
@@ -150,16 +150,16 @@ func (c *sealedConn) Write(message []byte) (int, error) {
 }
 
 // send seals a message and writes it to a stream.
-func (t *transport) send(w io.Writer, message, about []byte) (head []byte, err error) {
-	whole, head := t.sealer.sealStream(message, about)
+func (t *transport) send(w io.Writer, message, associated []byte) (head []byte, err error) {
+	whole, head := t.sealer.sealStream(message, associated)
 	n, err := w.Write(whole)
 	t.metrics.sent.WithLabelValues(overStreams).Add(float64(n))
 	return head, err
 }
 
 // receive reads a message from a stream and decrypts it.
-func (t *transport) receive(r io.Reader, about []byte) (message, head []byte, err error) {
-	message, head, err = t.sealer.openStream(r, about)
+func (t *transport) receive(r io.Reader, associated []byte) (message, head []byte, err error) {
+	message, head, err = t.sealer.openStream(r, associated)
 	if err == nil {
 		t.metrics.received.WithLabelValues(overStreams).Add(float64(headSize + len(message) + sealSize))
 	}

@@ -23,7 +23,7 @@ const leaveTimeout = 5 * time.Second
 type Swim struct {
 	cfg       Config
 	log       *slog.Logger
-	seldom    rate.Sometimes // rate-limits log entries that other nodes can trigger
+	logLimit  rate.Sometimes // rate-limits log entries that other nodes can trigger
 	label     string
 	meta      []byte
 	boot      uint64 // of this process
@@ -41,13 +41,13 @@ type Swim struct {
 	wake        chan struct{} // capacity 1: members changed
 	accusations chan struct{} // capacity 1: a member was spared
 
-	metOnce     sync.Once
-	met         chan struct{} // closed when another node has first answered a call
-	called      chan struct{} // closed after the first round of calls
-	errands     chan func()
-	introduce   rate.Sometimes
-	displaced   chan struct{}
-	displacedBy error // valid once displaced is closed
+	metOnce           sync.Once
+	met               chan struct{} // closed when another node has first answered a call
+	called            chan struct{} // closed after the first round of calls
+	tasks             chan func()
+	conflictJoinLimit rate.Sometimes
+	displaced         chan struct{}
+	displacedBy       error // valid once displaced is closed
 
 	mu          sync.RWMutex
 	members     map[p2p.NodeID]*member
@@ -66,21 +66,21 @@ func New(ctx context.Context, cfg Config) (*Swim, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	s := &Swim{
-		cfg:         cfg,
-		log:         cfg.Log,
-		seldom:      rate.Sometimes{Interval: warnInterval},
-		boot:        rand.Uint64(),
-		started:     time.Now(),
-		wake:        make(chan struct{}, 1),
-		accusations: make(chan struct{}, 1),
-		met:         make(chan struct{}),
-		called:      make(chan struct{}),
-		errands:     make(chan func(), maxErrands),
-		introduce:   rate.Sometimes{Interval: joinMin},
-		displaced:   make(chan struct{}),
-		members:     map[p2p.NodeID]*member{},
-		names:       map[string]p2p.NodeID{},
-		subscribers: map[chan struct{}]struct{}{},
+		cfg:               cfg,
+		log:               cfg.Log,
+		logLimit:          rate.Sometimes{Interval: warnInterval},
+		boot:              rand.Uint64(),
+		started:           time.Now(),
+		wake:              make(chan struct{}, 1),
+		accusations:       make(chan struct{}, 1),
+		met:               make(chan struct{}),
+		called:            make(chan struct{}),
+		tasks:             make(chan func(), maxTasks),
+		conflictJoinLimit: rate.Sometimes{Interval: joinMin},
+		displaced:         make(chan struct{}),
+		members:           map[p2p.NodeID]*member{},
+		names:             map[string]p2p.NodeID{},
+		subscribers:       map[chan struct{}]struct{}{},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	s.joining, s.stopJoining = context.WithCancel(s.ctx)
@@ -90,7 +90,7 @@ func New(ctx context.Context, cfg Config) (*Swim, error) {
 		return nil, err
 	}
 	s.wg.Go(s.rejoin)
-	s.wg.Go(s.runErrands)
+	s.wg.Go(s.runTasks)
 	s.wg.Go(s.runAccusations)
 	return s, nil
 }
@@ -112,7 +112,7 @@ func (s *Swim) start(ctx context.Context) error {
 		return err
 	}
 	s.transport, err = newTransport(listen, transportConfig{
-		port: s.cfg.Port, ctx: s.ctx, log: s.log, sealer: sealer, metrics: s.metrics, blocked: s.isBlocked, who: s.answer,
+		port: s.cfg.Port, ctx: s.ctx, log: s.log, sealer: sealer, metrics: s.metrics, blocked: s.isBlocked, answerIdentity: s.answer,
 	})
 	if err != nil {
 		return err

@@ -19,7 +19,7 @@ import (
 )
 
 // waitTimeout is the maximum wait for any expected event.
-const patience = 20 * time.Second
+const waitTimeout = 20 * time.Second
 
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
@@ -98,7 +98,7 @@ func allAlive(nodes []*Swim) bool {
 
 func eventually(t testing.TB, what string, holds func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for !holds() {
 		if time.Now().After(deadline) {
 			t.Fatalf("never came true: %s", what)
@@ -108,7 +108,7 @@ func eventually(t testing.TB, what string, holds func() bool) {
 }
 
 func within(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -132,7 +132,7 @@ func TestNodesLearnOneAnothersAddresses(t *testing.T) {
 	}
 }
 
-func TestACrashIsNoticedAndSoIsTheReturnAtAnotherAddress(t *testing.T) {
+func TestCrashAndReturnAtNewAddressAreDetected(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 3)
 	updates, stop := nodes[0].Updates()
@@ -146,7 +146,7 @@ func TestACrashIsNoticedAndSoIsTheReturnAtAnotherAddress(t *testing.T) {
 	for nodes[0].Alive(id) {
 		select {
 		case <-updates:
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Fatal("the crash was not announced")
 		}
 	}
@@ -190,7 +190,7 @@ func TestAMemberThatMissesProbesIsAliveWhileItAnswersRequests(t *testing.T) {
 	eventually(t, "its silence is noticed", func() bool { return !watcher.Alive(busy.cfg.Self) })
 }
 
-func TestALeavingNodeIsKnownToHaveGone(t *testing.T) {
+func TestLeavingNodeIsSeenAsNotAlive(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 3)
 	if err := nodes[2].Leave(within(t)); err != nil {
@@ -201,7 +201,7 @@ func TestALeavingNodeIsKnownToHaveGone(t *testing.T) {
 	}
 }
 
-func TestTwoHalvesMeetAgainAfterACut(t *testing.T) {
+func TestClusterRejoinsAfterNetworkSplit(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 4)
 	half := map[p2p.NodeID]int{}
@@ -243,7 +243,7 @@ func TestAnotherSecretCannotJoin(t *testing.T) {
 	}
 }
 
-func TestARestartedNodeFindsTheClusterByWhatItRemembers(t *testing.T) {
+func TestRestartedNodeRejoinsViaRememberedAddresses(t *testing.T) {
 	t.Parallel()
 	first := start(t, nil)
 	var mu sync.Mutex
@@ -271,7 +271,7 @@ func TestARestartedNodeFindsTheClusterByWhatItRemembers(t *testing.T) {
 	eventually(t, "the cluster is found", func() bool { return again.Alive(first.cfg.Self) })
 }
 
-func TestAPortThatSomebodyHasIsNotInsistedOn(t *testing.T) {
+func TestPreferredPortInUseFallsBackToAnother(t *testing.T) {
 	t.Parallel()
 	first := start(t, nil)
 	port := netip.MustParseAddrPort(first.GossipAddr()).Port()
@@ -279,7 +279,7 @@ func TestAPortThatSomebodyHasIsNotInsistedOn(t *testing.T) {
 	eventually(t, "they meet", func() bool { return allAlive([]*Swim{first, second}) })
 }
 
-func TestANodeKeepsCallingUntilTheOtherComesUp(t *testing.T) {
+func TestJoinRetriesUntilPeerStarts(t *testing.T) {
 	t.Parallel()
 	late := start(t, nil)
 	addr := late.GossipAddr()

@@ -36,7 +36,7 @@ type transport struct {
 	tcp       *net.TCPListener
 	udp       *net.UDPConn
 	advertise netip.AddrPort
-	door      door
+	limiter   streamLimiter
 	failing   rate.Sometimes
 	packets   chan *memberlist.Packet
 	streams   chan net.Conn
@@ -45,13 +45,13 @@ type transport struct {
 }
 
 type transportConfig struct {
-	port    uint16          // Config.Port
-	ctx     context.Context // ends pending dials
-	log     *slog.Logger
-	sealer  sealer
-	metrics metrics
-	blocked func(memberlist.Address) bool
-	who     func(question []byte) (answer []byte) // see duplicate.go
+	port           uint16          // Config.Port
+	ctx            context.Context // ends pending dials
+	log            *slog.Logger
+	sealer         sealer
+	metrics        metrics
+	blocked        func(memberlist.Address) bool
+	answerIdentity func(question []byte) (answer []byte) // see duplicate.go
 }
 
 var _ memberlist.NodeAwareTransport = (*transport)(nil)
@@ -59,7 +59,7 @@ var _ memberlist.NodeAwareTransport = (*transport)(nil)
 func newTransport(listen netip.AddrPort, c transportConfig) (*transport, error) {
 	t := &transport{
 		transportConfig: c,
-		door:            door{place: map[netip.Prefix]int{}},
+		limiter:         streamLimiter{byPrefix: map[netip.Prefix]int{}},
 		failing:         rate.Sometimes{Interval: warnInterval},
 		packets:         make(chan *memberlist.Packet),
 		streams:         make(chan net.Conn),
@@ -107,7 +107,7 @@ func (t *transport) receivePackets() {
 	for {
 		n, from, err := t.udp.ReadFrom(sealed)
 		if err != nil {
-			if !t.recovers(err) {
+			if !t.waitAfterError(err) {
 				return
 			}
 			continue
@@ -124,7 +124,7 @@ func (t *transport) receivePackets() {
 }
 
 // waitAfterError pauses after a listener error, and reports whether the listener is still open.
-func (t *transport) recovers(err error) bool {
+func (t *transport) waitAfterError(err error) bool {
 	if errors.Is(err, net.ErrClosed) {
 		return false
 	}
@@ -147,7 +147,7 @@ func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, e
 	if err != nil {
 		return time.Time{}, err
 	}
-	sealed := t.sealer.seal(b, aboutPacket())
+	sealed := t.sealer.seal(b, packetAD())
 	t.metrics.sent.WithLabelValues(overPackets).Add(float64(len(sealed)))
 	_, err = t.udp.WriteTo(sealed, to)
 	return time.Now(), err

@@ -37,7 +37,7 @@ const (
 	batchLines = 10_000
 	batchBytes = 4 << 20
 	// maxCachedIDs limits the source ids that an import caches to avoid repeated lookups.
-	remembered = 50_000
+	maxCachedIDs = 50_000
 )
 
 // Config is what the service needs. All fields are required.
@@ -64,15 +64,15 @@ func New(cfg Config) *Service { return &Service{cfg, make(chan struct{}, atOnce)
 // of the others.
 //
 // After an error, the data imported so far is kept, and done reports how much that is.
-func (s *Service) Take(ctx context.Context, file io.Reader, source string, zone *time.Location, ids bool, tell func([]social.BulkLine) error) (done social.BulkDone, err error) {
+func (s *Service) Import(ctx context.Context, file io.Reader, source string, zone *time.Location, ids bool, onBatch func([]social.BulkLine) error) (done social.BulkDone, err error) {
 	select {
 	case s.files <- struct{}{}:
 		defer func() { <-s.files }()
 	default:
 		return done, social.Errorf(social.Overloaded, "this node is already importing %d files; try another node, or try again later", atOnce)
 	}
-	t := &taking{Service: s, source: source, users: map[string]place{}, posts: map[string]place{}}
-	in := &reader{Reader: bufio.NewReaderSize(text.Saved(file), 64<<10), zone: zone}
+	t := &importer{Service: s, source: source, users: map[string]entity{}, posts: map[string]entity{}}
+	in := &reader{Reader: bufio.NewReaderSize(text.ToUTF8(file), 64<<10), zone: zone}
 	defer func() {
 		if r := store.RequestOf(ctx); r != nil {
 			done.Copies, _ = r.Copies()
@@ -84,11 +84,11 @@ func (s *Service) Take(ctx context.Context, file io.Reader, source string, zone 
 			return done, fmt.Errorf("read bulk file: %w", err)
 		}
 		done.Complete = err != nil
-		if err := t.take(ctx, batch); err != nil {
+		if err := t.importBatch(ctx, batch); err != nil {
 			done.Complete = false
 			return done, err
 		}
-		if err := tell(report(batch, ids, &done)); err != nil {
+		if err := onBatch(report(batch, ids, &done)); err != nil {
 			done.Complete = false
 			return done, err
 		}
@@ -97,18 +97,18 @@ func (s *Service) Take(ctx context.Context, file io.Reader, source string, zone 
 }
 
 // report adds a batch to the counts and returns the line results to report.
-func report(batch []*line, ids bool, done *social.BulkDone) (told []social.BulkLine) {
+func report(batch []*line, ids bool, done *social.BulkDone) (results []social.BulkLine) {
 	for _, l := range batch {
 		done.Lines++
 		switch {
 		case l.refused != nil:
 			done.Refused++
-			said := social.BulkLine{Line: l.number, Detail: l.refused.Error()}
+			result := social.BulkLine{Line: l.number, Detail: l.refused.Error()}
 			var wrong *social.Error
 			if errors.As(l.refused, &wrong) {
-				said.Field, said.Detail = wrong.Field, wrong.Detail
+				result.Field, result.Detail = wrong.Field, wrong.Detail
 			}
-			told = append(told, said)
+			results = append(results, result)
 			continue
 		case !l.made:
 			done.Unchanged++
@@ -122,8 +122,8 @@ func report(batch []*line, ids bool, done *social.BulkDone) (told []social.BulkL
 			done.Likes++
 		}
 		if ids && l.id != "" {
-			told = append(told, social.BulkLine{Line: l.number, ID: l.id})
+			results = append(results, social.BulkLine{Line: l.number, ID: l.id})
 		}
 	}
-	return told
+	return results
 }

@@ -56,9 +56,9 @@ func (w *world) must(err error) {
 }
 
 // importFile imports a file and returns the rejected lines as "LINE FIELD".
-func (w *world) take(file string) (done social.BulkDone, refused []string) {
+func (w *world) importFile(file string) (done social.BulkDone, refused []string) {
 	w.t.Helper()
-	done, err := w.Take(w.t.Context(), strings.NewReader(file), "", nil, false, func(lines []social.BulkLine) error {
+	done, err := w.Import(w.t.Context(), strings.NewReader(file), "", nil, false, func(lines []social.BulkLine) error {
 		for _, l := range lines {
 			refused = append(refused, fmt.Sprintf("%d %s", l.Line, l.Field))
 		}
@@ -85,7 +85,7 @@ func (w *world) all() map[string]string {
 
 // sampleFile is formatted as some editors save files: with a byte order mark, \r\n and a trailing
 // empty line. Some lines have times.
-const village = "\ufeff" + `{"type":"user","id":"17","username":"Ada","bio":"of numbers","created_at":"1999-05-01T12:00:00Z"}` + "\r\n" +
+const sampleFile = "\ufeff" + `{"type":"user","id":"17","username":"Ada","bio":"of numbers","created_at":"1999-05-01T12:00:00Z"}` + "\r\n" +
 	`{"type":"user","id":"18","username":"bob"}` + "\r\n" +
 	`{"type":"follow","user":"18","other":"17"}` + "\r\n" +
 	`{"type":"post","id":"5","author":"17","text":"Hello @bob, #grape","created_at":"1999-05-02T08:30:00Z"}` + "\r\n" +
@@ -94,9 +94,9 @@ const village = "\ufeff" + `{"type":"user","id":"17","username":"Ada","bio":"of 
 
 var villagers = social.BulkDone{Lines: 6, Users: 2, Follows: 1, Posts: 2, Likes: 1, Complete: true}
 
-func TestAFileSaysWhoDidWhatElsewhere(t *testing.T) {
+func TestImportCreatesAccountsFollowsPostsAndLikes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		if done, refused := w.take(village); done != villagers || len(refused) > 0 {
+		if done, refused := w.importFile(sampleFile); done != villagers || len(refused) > 0 {
 			t.Errorf("took %+v, refused %q", done, refused)
 		}
 		ada, err := w.users.Get(t.Context(), "@ada")
@@ -118,11 +118,11 @@ func TestAFileSaysWhoDidWhatElsewhere(t *testing.T) {
 
 func TestAReplyWithoutAVisibilityIsNoMorePublicThanItsParent(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		w.take(village + `{"type":"user","id":"19","username":"cyd"}
+		w.importFile(sampleFile + `{"type":"user","id":"19","username":"cyd"}
 {"type":"post","id":"7","author":"17","text":"for some","visibility":"followers"}
 {"type":"post","id":"8","author":"17","text":"for @bob and @cyd","visibility":"direct"}
 {"type":"post","id":"9","author":"19","text":"to some","reply_to":"7"}`)
-		w.take(`{"type":"post","id":"10","author":"19","text":"to both","reply_to":"8"}`)
+		w.importFile(`{"type":"post","id":"10","author":"19","text":"to both","reply_to":"8"}`)
 		ids, err := w.users.IDs(t.Context(), []string{"ada", "bob", "cyd"})
 		w.must(err)
 		replies, _, err := w.posts.Archive(t.Context(), ids[2], "", 10)
@@ -138,12 +138,12 @@ func TestAReplyWithoutAVisibilityIsNoMorePublicThanItsParent(t *testing.T) {
 }
 
 // Whichever write fails, resending the file gives the same result as one successful import.
-func TestAFileThatIsSentAgainChangesNothingAlsoAfterAFailure(t *testing.T) {
+func TestReimportIsIdempotentEvenAfterFailure(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		w.take(village)
+		w.importFile(sampleFile)
 		before := w.all()
 		time.Sleep(time.Hour)
-		if done, _ := w.take(village); done != (social.BulkDone{Lines: 6, Unchanged: 6, Complete: true}) {
+		if done, _ := w.importFile(sampleFile); done != (social.BulkDone{Lines: 6, Unchanged: 6, Complete: true}) {
 			t.Errorf("the second time it takes %+v", done)
 		}
 		if after := w.all(); !maps.Equal(before, after) {
@@ -162,13 +162,13 @@ func TestAFileThatIsSentAgainChangesNothingAlsoAfterAFailure(t *testing.T) {
 				}
 				return nil
 			})
-			_, err := w.Take(t.Context(), strings.NewReader(village), "", nil, false, func([]social.BulkLine) error { return nil })
+			_, err := w.Import(t.Context(), strings.NewReader(sampleFile), "", nil, false, func([]social.BulkLine) error { return nil })
 			if failed != (err != nil) {
 				t.Fatalf("failing at write %d: %v", fails, err)
 			}
 			w.rows.Fail(nil)
 			time.Sleep(time.Second) // lines without a time would now get a different one
-			done, refused := w.take(village)
+			done, refused := w.importFile(sampleFile)
 			if len(w.all()) != families || len(refused) > 0 || done.Lines != 6 {
 				t.Errorf("failing at write %d: then %+v, refused %q, %d rows instead of %d", fails, done, refused, len(w.all()), families)
 			}
@@ -176,9 +176,9 @@ func TestAFileThatIsSentAgainChangesNothingAlsoAfterAFailure(t *testing.T) {
 	})
 }
 
-func TestWhatWasDeletedDoesNotComeBackWithItsFile(t *testing.T) {
+func TestReimportDoesNotRestoreDeletedData(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		w.take(village)
+		w.importFile(sampleFile)
 		ada, err := w.users.Get(t.Context(), "@ada")
 		w.must(err)
 		hers, _, err := w.posts.Archive(t.Context(), ada.ID, "", 10)
@@ -186,15 +186,15 @@ func TestWhatWasDeletedDoesNotComeBackWithItsFile(t *testing.T) {
 		w.must(w.posts.Delete(t.Context(), social.Identity{User: ada.ID}, hers[0].ID))
 		_, err = w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{{Key: schema.AuthorPost(ada.ID, hers[0].ID), Op: store.Remove}}}) // as fan-out does
 		w.must(err)
-		if done, refused := w.take(village); done.Posts != 0 || !slices.Equal(refused, []string{"6 post"}) {
+		if done, refused := w.importFile(sampleFile); done.Posts != 0 || !slices.Equal(refused, []string{"6 post"}) {
 			t.Errorf("%+v, refused %q", done, refused)
 		}
 	})
 }
 
-func TestARefusedLineSaysWhichMemberToMendAndTheOthersAreTaken(t *testing.T) {
+func TestRejectedLineNamesFieldAndOthersAreImported(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		w.take(village)
+		w.importFile(sampleFile)
 		file, want := "", []string{}
 		for _, c := range []struct{ line, field string }{
 			{`nonsense`, ""},
@@ -229,15 +229,15 @@ func TestARefusedLineSaysWhichMemberToMendAndTheOthersAreTaken(t *testing.T) {
 				want = append(want, fmt.Sprintf("%d %s", strings.Count(file, "\n"), c.field))
 			}
 		}
-		if done, refused := w.take(file); !slices.Equal(refused, want) || done.Users != 1 || done.Likes != 1 || done.Refused != len(want) {
+		if done, refused := w.importFile(file); !slices.Equal(refused, want) || done.Users != 1 || done.Likes != 1 || done.Refused != len(want) {
 			t.Errorf("%+v\nrefused %q\nwant    %q", done, refused, want)
 		}
 	})
 }
 
-func TestAnAccountHasNoPasswordUntilALineBringsAHash(t *testing.T) {
+func TestAccountHasNoPasswordUntilHashIsImported(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		w.take(village)
+		w.importFile(sampleFile)
 		logIn := func() error {
 			_, err := w.users.LogIn(t.Context(), "ada", "correct horse", "", "")
 			return err
@@ -248,7 +248,7 @@ func TestAnAccountHasNoPasswordUntilALineBringsAHash(t *testing.T) {
 		phc := w.hash("correct horse")
 		for _, hash := range []string{phc, w.hash("another one")} { // only the first is used
 			line := fmt.Sprintf(`{"type":"user","id":"17","username":"ada","password_hash":%q}`, hash)
-			if done, _ := w.take(line); done.Unchanged != 1 {
+			if done, _ := w.importFile(line); done.Unchanged != 1 {
 				t.Errorf("%+v", done)
 			}
 			w.must(logIn())
@@ -271,11 +271,11 @@ func (w *world) hash(password string) string {
 func TestALongFileMakesFewWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		var file strings.Builder
-		file.WriteString(village)
+		file.WriteString(sampleFile)
 		for i := range 3000 {
 			fmt.Fprintf(&file, `{"type":"post","id":"p%d","author":"17","text":"post %d"}`+"\n", i, i)
 		}
-		if done, _ := w.take(file.String()); done.Posts != 3002 {
+		if done, _ := w.importFile(file.String()); done.Posts != 3002 {
 			t.Fatalf("%+v", done)
 		}
 		if _, writes := w.rows.Counts(); writes > 100 {
@@ -284,11 +284,11 @@ func TestALongFileMakesFewWrites(t *testing.T) {
 	})
 }
 
-func TestAFileEndsWithItsClient(t *testing.T) {
+func TestImportStopsWhenCancelled(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		done, err := w.Take(ctx, strings.NewReader(village), "", nil, false, func([]social.BulkLine) error { return nil })
+		done, err := w.Import(ctx, strings.NewReader(sampleFile), "", nil, false, func([]social.BulkLine) error { return nil })
 		if err == nil || done.Complete {
 			t.Errorf("%+v", done)
 		}

@@ -13,7 +13,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestATimeIsTakenAsDatabasesWriteIt(t *testing.T) {
+func TestDatabaseTimeFormatsAreAccepted(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		const noon, later = "1999-05-01 12:00:00", "1999-05-01 12:00:00.123"
 		for i, c := range []struct{ value, zone, want string }{
@@ -50,9 +50,9 @@ func TestATimeIsTakenAsDatabasesWriteIt(t *testing.T) {
 				zone, _ = bulk.Zone(c.zone)
 			}
 			got, line := "", fmt.Sprintf(`{"type":"user","id":%d,"username":"u%[1]d","created_at":%s}`, i, c.value)
-			_, err := w.Take(t.Context(), strings.NewReader(line), "", zone, true, func(said []social.BulkLine) error {
-				if got = said[0].Detail; got == "" {
-					got = social.TimeOf(said[0].ID).UTC().Format("2006-01-02 15:04:05.999")
+			_, err := w.Import(t.Context(), strings.NewReader(line), "", zone, true, func(result []social.BulkLine) error {
+				if got = result[0].Detail; got == "" {
+					got = social.TimeOf(result[0].ID).UTC().Format("2006-01-02 15:04:05.999")
 				}
 				return nil
 			})
@@ -63,9 +63,9 @@ func TestATimeIsTakenAsDatabasesWriteIt(t *testing.T) {
 	})
 }
 
-func TestRowsOfDatabasesAreLines(t *testing.T) {
+func TestDatabaseDumpRowsAreAccepted(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		done, refused := w.take(`[{"type":"user","id":9007199254740993,"username":"@Ada","bio":null,"author":null},
+		done, refused := w.importFile(`[{"type":"user","id":9007199254740993,"username":"@Ada","bio":null,"author":null},
 			{"TYPE":"USER","ID":9007199254740992.0,"USERNAME":1984}]
 			[
 			{"type":"post","id":1,"author":"9007199254740993","text":3.10,"reply_to":null,"visibility":"PUBLIC"}, 
@@ -92,7 +92,7 @@ func TestABcryptHashIsCheckedAndReplacedAtTheNextLogIn(t *testing.T) {
 		for _, version := range []string{"2a", "2b", "2y"} {
 			line := fmt.Sprintf(`{"type":"user","id":%q,"username":%[1]q,"email":"Ada@example.org","password_hash":"$%[1]s%s"}`, version, hash[3:])
 			for range 2 { // the second run changes nothing
-				w.take(line)
+				w.importFile(line)
 				if _, err := w.users.LogIn(t.Context(), version, "a wrong password", "", ""); social.KindOf(err) != social.Unauthenticated {
 					t.Errorf("%s, a wrong password: %v", version, err)
 				}

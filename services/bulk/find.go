@@ -11,7 +11,7 @@ import (
 )
 
 // entity is a local account or post.
-type place struct {
+type entity struct {
 	id     string
 	author string // of a post
 	line   int    // the line that created it, 0 if it already existed
@@ -22,8 +22,8 @@ type place struct {
 	recipients []string
 }
 
-func postPlace(p social.Post, line int) place {
-	at := place{id: p.ID, author: p.Author, line: line, visibility: p.Visibility}
+func postEntity(p social.Post, line int) entity {
+	at := entity{id: p.ID, author: p.Author, line: line, visibility: p.Visibility}
 	if p.Visibility == social.Direct {
 		at.recipients = p.Mentions
 	}
@@ -31,7 +31,7 @@ func postPlace(p social.Post, line int) place {
 }
 
 // findUsers looks up the accounts that a batch refers to.
-func (t *taking) findUsers(ctx context.Context, batch []*line) error {
+func (t *importer) findUsers(ctx context.Context, batch []*line) error {
 	var refs []string
 	asked := map[string]bool{}
 	for _, l := range batch {
@@ -52,20 +52,20 @@ func (t *taking) findUsers(ctx context.Context, batch []*line) error {
 	for i, id := range ids {
 		accounts[i] = schema.User(id)
 	}
-	rows, err := t.surely(ctx, accounts)
+	rows, err := t.readConfirmed(ctx, accounts)
 	if err != nil {
 		return err
 	}
 	for i, ref := range refs {
 		if rows[i].Exists() {
-			t.users[ref] = place{id: ids[i], visibility: schema.PostingDefaults(rows[i]).Visibility}
+			t.users[ref] = entity{id: ids[i], visibility: schema.PostingDefaults(rows[i]).Visibility}
 		}
 	}
 	return nil
 }
 
 // idsOf returns the local ids of the accounts that refs name, "" for an unknown one.
-func (t *taking) idsOf(ctx context.Context, refs []string) ([]string, error) {
+func (t *importer) idsOf(ctx context.Context, refs []string) ([]string, error) {
 	ids, names, keys := make([]string, len(refs)), make([]string, len(refs)), make([]store.Key, len(refs))
 	for i, ref := range refs {
 		keys[i] = schema.Imported(t.source, ofUser, ref)
@@ -73,12 +73,12 @@ func (t *taking) idsOf(ctx context.Context, refs []string) ([]string, error) {
 			names[i] = social.FoldName(name)
 		}
 	}
-	rows, err := t.surely(ctx, keys)
+	rows, err := t.readConfirmed(ctx, keys)
 	if err != nil {
 		return nil, err
 	}
 	var named []string
-	err = patiently(ctx, func() (err error) {
+	err = withRetry(ctx, func() (err error) {
 		named, err = t.Users.IDs(ctx, names)
 		return err
 	})
@@ -116,7 +116,7 @@ func (l *line) people() []string {
 
 // findPosts looks up the batch's posts that were imported before, and the posts that its lines
 // refer to. kept holds the ids that an earlier attempt chose for posts that were not created yet.
-func (t *taking) findPosts(ctx context.Context, batch []*line) (kept map[string]string, err error) {
+func (t *importer) findPosts(ctx context.Context, batch []*line) (kept map[string]string, err error) {
 	own, others := map[string]bool{}, map[string]bool{}
 	for _, l := range batch {
 		if l.refused == nil && l.post != nil {
@@ -138,11 +138,11 @@ func (t *taking) findPosts(ctx context.Context, batch []*line) (kept map[string]
 	if err := t.lookUp(ctx, own, t.read, kept); err != nil { // most are new, so skip the quorum read
 		return nil, err
 	}
-	return kept, t.lookUp(ctx, others, t.surely, kept)
+	return kept, t.lookUp(ctx, others, t.readConfirmed, kept)
 }
 
 // lookUp finds posts by source id or local id.
-func (t *taking) lookUp(ctx context.Context, refs map[string]bool, read func(context.Context, []store.Key) ([]crdt.Row, error), kept map[string]string) error {
+func (t *importer) lookUp(ctx context.Context, refs map[string]bool, read func(context.Context, []store.Key) ([]crdt.Row, error), kept map[string]string) error {
 	var ids []string
 	var keys []store.Key
 	for ref := range refs {
@@ -176,7 +176,7 @@ func (t *taking) lookUp(ctx context.Context, refs map[string]bool, read func(con
 	for i, ref := range came {
 		if !rows[i].Exists() {
 			if posts[i].Sort != ref {
-				t.posts[ref] = place{id: posts[i].Sort, gone: true}
+				t.posts[ref] = entity{id: posts[i].Sort, gone: true}
 			}
 			continue
 		}
@@ -184,7 +184,7 @@ func (t *taking) lookUp(ctx context.Context, refs map[string]bool, read func(con
 		if err != nil {
 			return err
 		}
-		if t.posts[ref] = postPlace(p, 0); p.RepostOf != "" {
+		if t.posts[ref] = postEntity(p, 0); p.RepostOf != "" {
 			delete(t.posts, ref) // it has no text to reply to or like
 		}
 	}
@@ -192,7 +192,7 @@ func (t *taking) lookUp(ctx context.Context, refs map[string]bool, read func(con
 }
 
 // user returns the account that a field of a line refers to.
-func (t *taking) user(l *line, field, ref string) (string, error) {
+func (t *importer) user(l *line, field, ref string) (string, error) {
 	if u, known := t.users[ref]; known && u.line < l.number {
 		return u.id, nil
 	}
@@ -200,9 +200,9 @@ func (t *taking) user(l *line, field, ref string) (string, error) {
 }
 
 // postOf returns the post that a field of a line refers to.
-func (t *taking) postOf(l *line, field, ref string) (place, error) {
+func (t *importer) postOf(l *line, field, ref string) (entity, error) {
 	if p, known := t.posts[ref]; known && !p.gone && p.line < l.number {
 		return p, nil
 	}
-	return place{}, social.InvalidField(field, "does not match an existing post or an earlier line; if the post was deleted, omit the reference")
+	return entity{}, social.InvalidField(field, "does not match an existing post or an earlier line; if the post was deleted, omit the reference")
 }

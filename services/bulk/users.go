@@ -15,14 +15,14 @@ import (
 )
 
 // newAccount is an account that a batch creates.
-type newcomer struct {
-	account act
-	name    act
+type newAccount struct {
+	account action
+	name    action
 	taken   bool // the name was already claimed
 }
 
 // makeUsers creates the accounts of a batch, after claiming their names.
-func (t *taking) makeUsers(ctx context.Context, batch []*line) error {
+func (t *importer) makeUsers(ctx context.Context, batch []*line) error {
 	var mine []*line
 	var keys []store.Key
 	for _, l := range batch {
@@ -35,22 +35,22 @@ func (t *taking) makeUsers(ctx context.Context, batch []*line) error {
 		return err
 	}
 	first := map[string]*line{}
-	var fresh []*newcomer
+	var fresh []*newAccount
 	for i, l := range mine {
 		switch id := l.user.ID; {
 		case first[id] != nil:
 		case rows[i].Exists():
-			if err := t.meet(ctx, l, rows[i]); err != nil {
+			if err := t.updateExisting(ctx, l, rows[i]); err != nil {
 				return err
 			}
 		default:
 			l.id = social.DerivedID(uint16(keys[i].Slot), t.when(l.user.CreatedAt), "bulk", t.source, id)
-			if n := t.newcomer(l); l.refused == nil {
+			if n := t.newAccount(l); l.refused == nil {
 				first[id], fresh = l, append(fresh, n)
 			}
 		}
 	}
-	if err := t.settle(ctx, fresh); err != nil {
+	if err := t.claimAndCreate(ctx, fresh); err != nil {
 		return err
 	}
 	for _, l := range mine {
@@ -61,7 +61,7 @@ func (t *taking) makeUsers(ctx context.Context, batch []*line) error {
 			l.refused = social.InvalidField("id", "is the same as on line %d, which was rejected", same.number)
 		default:
 			l.id = same.id
-			t.users[l.user.ID] = place{id: same.id, line: same.number}
+			t.users[l.user.ID] = entity{id: same.id, line: same.number}
 		}
 	}
 	return nil
@@ -69,7 +69,7 @@ func (t *taking) makeUsers(ctx context.Context, batch []*line) error {
 
 // newAccount returns the account that a line creates, or rejects the line. The schema.Imported row
 // is in the account's slot, so both are written atomically.
-func (t *taking) newcomer(l *line) *newcomer {
+func (t *importer) newAccount(l *line) *newAccount {
 	u := l.user
 	ms, username, err := users.Imported(social.User{
 		ID: l.id, Username: u.Username, DisplayName: u.DisplayName, Bio: u.Bio, Avatar: u.Avatar, Header: u.Header, Fields: u.Fields, CreatedAt: t.when(u.CreatedAt),
@@ -80,19 +80,19 @@ func (t *taking) newcomer(l *line) *newcomer {
 		ms = append(ms, address...)
 	}
 	remember := store.Mutation{Key: schema.Imported(t.source, ofUser, u.ID), Op: store.Put, Value: schema.EncodeImported(l.id, true)}
-	return &newcomer{
-		account: act{line: l, mutations: append(ms, remember)},
-		name:    act{line: l, mutations: []store.Mutation{{Key: schema.Name(username), Op: store.Put, If: store.IfAbsent, Value: []byte(l.id)}}},
+	return &newAccount{
+		account: action{line: l, mutations: append(ms, remember)},
+		name:    action{line: l, mutations: []store.Mutation{{Key: schema.Name(username), Op: store.Put, If: store.IfAbsent, Value: []byte(l.id)}}},
 	}
 }
 
 // sameExceptTime reports whether two ids differ only in their times, which are the first ten
 // characters. The rest is derived from the source id.
-func sameBut(a, b string) bool { return len(a) == len(b) && a[10:] == b[10:] }
+func sameExceptTime(a, b string) bool { return len(a) == len(b) && a[10:] == b[10:] }
 
 // claimAndCreate claims the names of new accounts, and creates those whose claim succeeded.
-func (t *taking) settle(ctx context.Context, fresh []*newcomer) error {
-	var names, accounts []*act
+func (t *importer) claimAndCreate(ctx context.Context, fresh []*newAccount) error {
+	var names, accounts []*action
 	claims := make([]store.Key, len(fresh))
 	for i, n := range fresh {
 		claims[i] = n.name.mutations[0].Key
@@ -103,9 +103,9 @@ func (t *taking) settle(ctx context.Context, fresh []*newcomer) error {
 	}
 	for i, n := range fresh {
 		holder, taken := rows[i].First()
-		if l := n.account.line; taken && sameBut(string(holder.Value), l.id) {
+		if l := n.account.line; taken && sameExceptTime(string(holder.Value), l.id) {
 			l.id = string(holder.Value) // an earlier attempt stopped after claiming the name
-			n = t.newcomer(l)
+			n = t.newAccount(l)
 			fresh[i] = n
 		}
 		if n.taken = taken; !taken {
@@ -131,11 +131,11 @@ func (t *taking) settle(ctx context.Context, fresh []*newcomer) error {
 			accounts = append(accounts, &n.account)
 		}
 	}
-	return t.make(ctx, accounts)
+	return t.create(ctx, accounts)
 }
 
 // claim claims the name of a single new account.
-func (t *taking) claim(ctx context.Context, n *newcomer) error {
+func (t *importer) claim(ctx context.Context, n *newAccount) error {
 	name := n.name.mutations[0].Key.Sort
 	err := t.Users.Claim(ctx, name, n.account.line.id)
 	if errors.Is(err, store.ErrUnavailable) {
@@ -149,7 +149,7 @@ func (t *taking) claim(ctx context.Context, n *newcomer) error {
 
 // updateExisting handles a line for an account that was imported before. The line may add a
 // password or an address if the account has none.
-func (t *taking) meet(ctx context.Context, l *line, known crdt.Row) (err error) {
+func (t *importer) updateExisting(ctx context.Context, l *line, known crdt.Row) (err error) {
 	if l.id, _, err = schema.DecodeImported(known); err != nil || l.user.PasswordHash+l.user.Email == "" {
 		return err
 	}
@@ -165,5 +165,5 @@ func (t *taking) meet(ctx context.Context, l *line, known crdt.Row) (err error) 
 		return nil
 	}
 	ms = append(ms, store.Mutation{Key: schema.Credential(l.id), Op: store.Update, Fields: fields})
-	return t.write(ctx, []*act{{line: l, mutations: ms}})
+	return t.write(ctx, []*action{{line: l, mutations: ms}})
 }

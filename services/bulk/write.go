@@ -24,11 +24,11 @@ const (
 	rowBytes   = 128                // overhead of a row beyond its key and value
 	readRows   = 1000
 	// retryTimeout is how long an import waits for unreachable or busy owners.
-	patience = 30 * time.Second
+	retryTimeout = 30 * time.Second
 )
 
 // action is the mutations of one line, all in one slot.
-type act struct {
+type action struct {
 	line      *line
 	mutations []store.Mutation
 	exists    bool // a row that must be absent already existed
@@ -36,21 +36,21 @@ type act struct {
 
 // write writes actions, grouped by partition. One owner checks all writes of a partition, so only
 // one of two imports of a file creates a given row.
-func (t *taking) write(ctx context.Context, acts []*act) error {
+func (t *importer) write(ctx context.Context, actions []*action) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(writers)
-	for _, together := range t.pack(acts) {
+	for _, together := range t.pack(actions) {
 		group.Go(func() error { return t.writeTogether(ctx, together) })
 	}
 	return group.Wait()
 }
 
 // pack groups actions into writes. A second action on the same row is marked as existing.
-func (t *taking) pack(acts []*act) (writes [][]*act) {
-	type parcel struct{ at, rows, bytes int }
-	open := map[store.Partition]*parcel{}
+func (t *importer) pack(actions []*action) (writes [][]*action) {
+	type openWrite struct{ at, rows, bytes int }
+	open := map[store.Partition]*openWrite{}
 	seen := map[store.Key]bool{}
-	for _, a := range acts {
+	for _, a := range actions {
 		k := a.mutations[0].Key
 		if a.exists = seen[k]; a.exists {
 			continue
@@ -65,7 +65,7 @@ func (t *taking) pack(acts []*act) (writes [][]*act) {
 		}
 		p := open[t.PartitionOf(k.Slot)]
 		if p == nil || p.rows+len(a.mutations) > writeRows || p.bytes+size > writeBytes {
-			p = &parcel{at: len(writes)}
+			p = &openWrite{at: len(writes)}
 			open[t.PartitionOf(k.Slot)] = p
 			writes = append(writes, nil)
 		}
@@ -77,36 +77,36 @@ func (t *taking) pack(acts []*act) (writes [][]*act) {
 
 // writeTogether writes actions of one partition. If a row already exists, it finds the responsible
 // action by bisection.
-func (t *taking) writeTogether(ctx context.Context, acts []*act) error {
+func (t *importer) writeTogether(ctx context.Context, actions []*action) error {
 	w := store.Write{Serial: true}
-	for _, a := range acts {
+	for _, a := range actions {
 		w.Mutations = append(w.Mutations, a.mutations...)
 	}
-	err := patiently(ctx, func() error {
+	err := withRetry(ctx, func() error {
 		_, err := t.Rows.Write(ctx, w)
 		return err
 	})
 	if !errors.Is(err, store.ErrExists) {
 		return err
 	}
-	if len(acts) == 1 {
-		acts[0].exists = true
+	if len(actions) == 1 {
+		actions[0].exists = true
 		return nil
 	}
-	half := len(acts) / 2
-	return cmp.Or(t.writeTogether(ctx, acts[:half]), t.writeTogether(ctx, acts[half:]))
+	half := len(actions) / 2
+	return cmp.Or(t.writeTogether(ctx, actions[:half]), t.writeTogether(ctx, actions[half:]))
 }
 
 // read returns the rows of keys, in their order.
-func (t *taking) read(ctx context.Context, keys []store.Key) (rows []crdt.Row, err error) {
-	err = patiently(ctx, func() (err error) {
+func (t *importer) read(ctx context.Context, keys []store.Key) (rows []crdt.Row, err error) {
+	err = withRetry(ctx, func() (err error) {
 		rows, err = t.readNow(ctx, keys)
 		return err
 	})
 	return rows, err
 }
 
-func (t *taking) readNow(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
+func (t *importer) readNow(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
 	rows := make([]crdt.Row, 0, len(keys))
 	for some := range slices.Chunk(keys, readRows) {
 		found, err := t.Rows.GetMany(ctx, some)
@@ -120,7 +120,7 @@ func (t *taking) readNow(ctx context.Context, keys []store.Key) ([]crdt.Row, err
 
 // readConfirmed is like read, but rereads missing rows from a quorum, because they may have just
 // been written through another node.
-func (t *taking) surely(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
+func (t *importer) readConfirmed(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
 	rows, err := t.read(ctx, keys)
 	if err != nil {
 		return nil, err
@@ -143,13 +143,13 @@ func (t *taking) surely(ctx context.Context, keys []store.Key) ([]crdt.Row, erro
 }
 
 // withRetry retries do while it fails because owners are unreachable or busy.
-func patiently(ctx context.Context, do func() error) error {
-	deadline := time.Now().Add(patience)
+func withRetry(ctx context.Context, do func() error) error {
+	deadline := time.Now().Add(retryTimeout)
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		err := do()
-		passes := errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrOverloaded) || errors.Is(err, store.ErrBehind) ||
+		transient := errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrOverloaded) || errors.Is(err, store.ErrBehind) ||
 			errors.Is(err, store.ErrUncertain) || errors.Is(err, context.DeadlineExceeded)
-		if !passes || ctx.Err() != nil || time.Now().After(deadline) {
+		if !transient || ctx.Err() != nil || time.Now().After(deadline) {
 			return err
 		}
 		select {

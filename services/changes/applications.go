@@ -39,7 +39,7 @@ func (a *Applications) Authenticate(ctx context.Context, text string) (Key, erro
 		return Key{}, errNoKey
 	}
 	d := describe(k)
-	rows, err := schema.Surely(ctx, a.Rows, append(revocationsOf(d), schema.ApplicationKey(schema.KeyKnown, d.ID))...)
+	rows, err := schema.GetConfirmed(ctx, a.Rows, append(revocationsOf(d), schema.ApplicationKey(schema.KeyKnown, d.ID))...)
 	if err != nil {
 		return Key{}, fmt.Errorf("check the key of %s: %w", k.Application, err)
 	}

@@ -39,7 +39,7 @@ type Nodes interface {
 	// it owns the partition and has caught up.
 	Hosts(p store.Partition) []string
 	// IsMember reports whether a replica belongs to a current member of the cluster.
-	Lives(r causal.Replica) bool
+	IsMember(r causal.Replica) bool
 	// Ask sends a request to another node, where Service.Answer handles it.
 	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
 }
@@ -168,7 +168,7 @@ func (s *Service) positionOf(cursor string) (position, error) {
 	}
 	if cluster != clusterOf(s.cfg.Nodes.Cluster()) || len(had) != n {
 		for i := range ps {
-			ps[i].anew = true
+			ps[i].resync = true
 		}
 		return ps, nil
 	}

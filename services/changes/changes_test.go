@@ -44,27 +44,27 @@ func (w *world) Slots(p store.Partition) (_, _ store.Slot) {
 	const size = store.Slots / servicetest.Partitions
 	return store.Slot(p) * size, store.Slot(p)*size + size - 1
 }
-func (w *world) Lives(causal.Replica) bool { return true }
+func (w *world) IsMember(causal.Replica) bool { return true }
 func (w *world) Ask(context.Context, string, []byte) ([]byte, error) {
 	return nil, errors.New("there is no other node")
 }
 
 // View hides the changes that were dropped from the log.
-func (w *world) Look(ctx context.Context, fn func(store.Look) error) error {
-	return w.Store.Look(ctx, func(l store.Look) error { return fn(shortLog{l, w.cut}) })
+func (w *world) View(ctx context.Context, fn func(store.View) error) error {
+	return w.Store.View(ctx, func(l store.View) error { return fn(truncatedLog{l, w.cut}) })
 }
 
-type shortLog struct {
-	store.Look
+type truncatedLog struct {
+	store.View
 	cut uint64
 }
 
-func (l shortLog) Changes(after uint64, visit func(store.Change) bool) error {
-	return l.Look.Changes(max(after, l.cut), visit)
+func (l truncatedLog) Changes(after uint64, visit func(store.Change) bool) error {
+	return l.View.Changes(max(after, l.cut), visit)
 }
 
-func (l shortLog) ChangesBack(visit func(store.Change) bool) error {
-	return l.Look.ChangesBack(func(c store.Change) bool { return c.Seq > l.cut && visit(c) })
+func (l truncatedLog) ChangesBack(visit func(store.Change) bool) error {
+	return l.View.ChangesBack(func(c store.Change) bool { return c.Seq > l.cut && visit(c) })
 }
 
 func (w *world) write(ms ...store.Mutation) {
@@ -96,14 +96,14 @@ func follows(a, b string) store.Mutation {
 }
 
 // mirror is the state of a consumer that applies all changes.
-type reverse struct {
+type mirror struct {
 	objects map[string]json.RawMessage // by type and id
 	lines   []string                   // since the last call of read
 	cursor  string
 }
 
 // read applies changes until the reader has caught up.
-func (w *world) read(m *reverse, f changes.Filter) {
+func (w *world) read(m *mirror, f changes.Filter) {
 	w.t.Helper()
 	r, err := w.service.Open(m.cursor, f, "")
 	if err != nil {
@@ -124,7 +124,7 @@ func (w *world) read(m *reverse, f changes.Filter) {
 	}
 }
 
-func (m *reverse) take(c social.Change) {
+func (m *mirror) take(c social.Change) {
 	if m.objects == nil {
 		m.objects = map[string]json.RawMessage{}
 	}
@@ -151,7 +151,7 @@ func (m *reverse) take(c social.Change) {
 	m.lines = append(m.lines, strings.TrimSpace(fmt.Sprint(c.Op, " ", c.Type, " ", c.ID)))
 }
 
-func (m *reverse) wants(t *testing.T, what string, lines ...string) {
+func (m *mirror) wants(t *testing.T, what string, lines ...string) {
 	t.Helper()
 	slices.Sort(m.lines)
 	slices.Sort(lines)
@@ -160,9 +160,9 @@ func (m *reverse) wants(t *testing.T, what string, lines ...string) {
 	}
 }
 
-func TestAReaderIsToldOfWhatThereIsAndThenOfWhatChanges(t *testing.T) {
+func TestReaderGetsSnapshotThenChanges(t *testing.T) {
 	inWorld(t, func(w *world) {
-		m := &reverse{cursor: changes.Beginning}
+		m := &mirror{cursor: changes.Beginning}
 		ada, bob := w.signUp("ada"), w.signUp("bob")
 		post := w.post(ada, "first", social.Public)
 		w.read(m, changes.Filter{})
@@ -179,7 +179,7 @@ func TestAReaderIsToldOfWhatThereIsAndThenOfWhatChanges(t *testing.T) {
 	})
 }
 
-func TestAReaderIsToldAtOnceOfWhatHappensWhileItWaits(t *testing.T) {
+func TestWaitingReaderGetsChangesImmediately(t *testing.T) {
 	inWorld(t, func(w *world) {
 		r, err := w.service.Open("", changes.Filter{}, "")
 		if err != nil {
@@ -203,9 +203,9 @@ func TestAReaderIsToldAtOnceOfWhatHappensWhileItWaits(t *testing.T) {
 }
 
 // Objects that were deleted in the meantime must be removed.
-func TestAReaderThatWasAwayTooLongGetsThePartsAnewThatItMissed(t *testing.T) {
+func TestReaderBehindTheLogGetsNewSnapshots(t *testing.T) {
 	inWorld(t, func(w *world) {
-		m := &reverse{cursor: changes.Beginning}
+		m := &mirror{cursor: changes.Beginning}
 		ada, bob := w.signUp("ada"), w.signUp("bob")
 		gone, stays := w.post(ada, "gone", social.Public), w.post(bob, "stays", social.Public)
 		w.read(m, changes.Filter{})
@@ -220,9 +220,9 @@ func TestAReaderThatWasAwayTooLongGetsThePartsAnewThatItMissed(t *testing.T) {
 	})
 }
 
-func TestACursorOfAnotherClusterLeadsToEverythingAnew(t *testing.T) {
+func TestCursorFromAnotherClusterCausesFullResync(t *testing.T) {
 	inWorld(t, func(w *world) {
-		m := &reverse{cursor: changes.Beginning}
+		m := &mirror{cursor: changes.Beginning}
 		ada := w.signUp("ada")
 		w.read(m, changes.Filter{})
 		m.objects["user "+social.NewID(77, time.Now())] = json.RawMessage(`{}`)
@@ -235,9 +235,9 @@ func TestACursorOfAnotherClusterLeadsToEverythingAnew(t *testing.T) {
 }
 
 // This holds in whatever order the writes reach the node.
-func TestNothingIsToldBeforeThatToWhichItBelongs(t *testing.T) {
+func TestParentIsSentBeforeItsChildren(t *testing.T) {
 	inWorld(t, func(w *world) {
-		m := &reverse{cursor: changes.Beginning}
+		m := &mirror{cursor: changes.Beginning}
 		w.read(m, changes.Filter{})
 		ada, bob := social.NewID(3, time.Now()), w.signUp("bob")
 		post := w.post(ada, "early", social.Public)
@@ -254,7 +254,7 @@ func TestNothingIsToldBeforeThatToWhichItBelongs(t *testing.T) {
 	})
 }
 
-func TestAReaderGetsWhatItAskedForAlone(t *testing.T) {
+func TestReaderGetsOnlyChangesMatchingItsFilter(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ada := w.signUp("ada")
 		open, close, secret := w.post(ada, "open", social.Public), w.post(ada, "close", social.Followers), w.post(ada, "secret", social.Direct)
@@ -267,7 +267,7 @@ func TestAReaderGetsWhatItAskedForAlone(t *testing.T) {
 			{changes.Filter{Direct: true, Types: []string{"post"}}, []string{"put post " + open, "put post " + close, "put post " + secret}},
 			{changes.Filter{Public: true, Direct: true}, []string{"put user " + ada, "put post " + open}},
 		} {
-			m := &reverse{cursor: changes.Beginning}
+			m := &mirror{cursor: changes.Beginning}
 			w.read(m, c.filter)
 			m.wants(t, fmt.Sprintf("%+v", c.filter), c.want...)
 		}
@@ -279,9 +279,9 @@ func TestAReaderGetsWhatItAskedForAlone(t *testing.T) {
 	})
 }
 
-func TestAReaderOfWhatIsPublicLearnsNeitherOfRequestsNorWhatHiddenPostIsAnswered(t *testing.T) {
+func TestPublicReaderSeesNoRequestsOrHiddenReplyParents(t *testing.T) {
 	inWorld(t, func(w *world) {
-		ada, bob, m := w.signUp("ada"), w.signUp("bob"), &reverse{cursor: changes.Beginning}
+		ada, bob, m := w.signUp("ada"), w.signUp("bob"), &mirror{cursor: changes.Beginning}
 		open, secret := w.post(ada, "open", social.Public), w.post(ada, "secret", social.Direct)
 		w.read(m, changes.Filter{Public: true})
 		w.write(store.Mutation{Key: schema.Agreed(ada, bob), Op: store.Put})
@@ -300,13 +300,13 @@ func TestAReaderOfWhatIsPublicLearnsNeitherOfRequestsNorWhatHiddenPostIsAnswered
 }
 
 // The reader can resume from any page.
-func TestALargePartIsToldPageByPage(t *testing.T) {
+func TestLargePartitionIsSentInPages(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ada := w.signUp("ada")
 		for range 300 {
 			w.post(ada, strings.Repeat("grape ", 800), social.Public)
 		}
-		m, pages := &reverse{cursor: changes.Beginning}, 0
+		m, pages := &mirror{cursor: changes.Beginning}, 0
 		for ; len(m.objects) < 301 && pages < 20; pages++ {
 			r, err := w.service.Open(m.cursor, changes.Filter{}, "")
 			if err != nil {
@@ -328,7 +328,7 @@ func TestALargePartIsToldPageByPage(t *testing.T) {
 }
 
 // This holds even though the posts are on a later page of the snapshot.
-func TestWhoSignsUpDuringASnapshotIsToldOfBeforeTheirPosts(t *testing.T) {
+func TestAccountCreatedDuringSnapshotIsSentBeforeItsPosts(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ada := w.signUp("ada")
 		for range 300 {
@@ -347,7 +347,7 @@ func TestWhoSignsUpDuringASnapshotIsToldOfBeforeTheirPosts(t *testing.T) {
 		bob := social.NewID(slot, time.Now())
 		w.write(userOf(bob, "bob"))
 		post := w.post(bob, "I am new", social.Public)
-		m := &reverse{cursor: first[len(first)-1].Cursor}
+		m := &mirror{cursor: first[len(first)-1].Cursor}
 		w.read(m, changes.Filter{})
 		if account, told := slices.Index(m.lines, "put user "+bob), slices.Index(m.lines, "put post "+post); account < 0 || told < account {
 			t.Errorf("the account is line %d, and its post line %d", account, told)
@@ -356,16 +356,16 @@ func TestWhoSignsUpDuringASnapshotIsToldOfBeforeTheirPosts(t *testing.T) {
 }
 
 // A reader that joins later resumes at the group's position.
-func TestTheReadersOfAGroupShareWhatHappens(t *testing.T) {
+func TestGroupReadersShareChanges(t *testing.T) {
 	inWorld(t, func(w *world) {
-		join := func() (*changes.Reader, *reverse) {
+		join := func() (*changes.Reader, *mirror) {
 			r, err := w.service.Open(changes.Beginning, changes.Filter{}, "shop")
 			if err != nil {
 				t.Fatal(err)
 			}
-			return r, &reverse{}
+			return r, &mirror{}
 		}
-		take := func(r *changes.Reader, m *reverse) {
+		take := func(r *changes.Reader, m *mirror) {
 			ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)
 			defer cancel()
 			for m.lines = nil; ; {
@@ -389,7 +389,7 @@ func TestTheReadersOfAGroupShareWhatHappens(t *testing.T) {
 		if a, b := len(ones.lines), len(others.lines); a+b != 100 || a < 10 || b < 10 {
 			t.Errorf("one reader has %d accounts of 100, and the other %d", a, b)
 		}
-		for _, m := range []*reverse{ones, others} {
+		for _, m := range []*mirror{ones, others} {
 			if err := w.service.Acknowledge(w.t.Context(), "shop", m.cursor); err != nil {
 				t.Fatal(err)
 			}
@@ -407,7 +407,7 @@ func TestTheReadersOfAGroupShareWhatHappens(t *testing.T) {
 	})
 }
 
-func TestAPartitionIsCopiedAsItIsOrWithWhatHasChangedSince(t *testing.T) {
+func TestCopyReturnsWholePartitionOrChangesSince(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ada := w.signUp("ada")
 		w.post(ada, "before", social.Public)

@@ -19,10 +19,10 @@ func (s *Service) Copy(ctx context.Context, p store.Partition, f Filter, since t
 		return fmt.Errorf("%w: this node does not own partition %d, or has not caught up with it", store.ErrUnavailable, p)
 	}
 	v := newView(f, s.cfg.Now)
-	return s.cfg.Store.Look(ctx, func(l store.Look) error {
+	return s.cfg.Store.View(ctx, func(l store.View) error {
 		v.at(l)
 		var failed error
-		err := l.Rows(p, store.Key{}, v.copies, func(e store.Entry) bool {
+		err := l.Rows(p, store.Key{}, v.inSnapshot, func(e store.Entry) bool {
 			if !since.IsZero() && e.Row.Time().Time().Before(since) && !openAfter(e, since) {
 				return true
 			}

@@ -59,7 +59,7 @@ func newGroups() *groups {
 }
 
 // receive records a hello and returns the replies of this node's readers in that group.
-func (g *groups) hear(h hello, now time.Time) (answers []hello) {
+func (g *groups) receive(h hello, now time.Time) (answers []hello) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	all := g.readers[h.Group]
@@ -105,24 +105,24 @@ func (g *groups) shares(group, reader string, partitions int, now time.Time) []b
 func rank(reader string, p int) uint64 { return xxh3.HashString(fmt.Sprint(reader, "/", p)) }
 
 // HandleAnnouncement handles another node's announcement about one of its readers.
-func (s *Service) Hear(encoded []byte) {
+func (s *Service) HandleAnnouncement(encoded []byte) {
 	var h hello
 	if err := bounded.Unmarshal(encoded, &h); err != nil || !groupName.MatchString(h.Group) || len(h.Reader) > 64 {
 		return
 	}
-	for _, answer := range s.groups.hear(h, s.cfg.Now()) {
-		s.tell(answer)
+	for _, answer := range s.groups.receive(h, s.cfg.Now()) {
+		s.announce(answer)
 	}
 }
 
 // announce sends a hello to all nodes, including this one.
-func (s *Service) tell(h hello) {
+func (s *Service) announce(h hello) {
 	s.groups.mu.Lock()
 	if s.groups.own[h.Reader] = h.Group; h.Left {
 		delete(s.groups.own, h.Reader)
 	}
 	s.groups.mu.Unlock()
-	s.groups.hear(h, s.cfg.Now())
+	s.groups.receive(h, s.cfg.Now())
 	encoded, err := cbor.Marshal(h)
 	if err != nil {
 		panic(err) // encoding strings cannot fail
@@ -131,9 +131,9 @@ func (s *Service) tell(h hello) {
 }
 
 // ackedPosition returns a group's acknowledged position. Partitions without one are marked as none.
-func (s *Service) placesOf(ctx context.Context, group string, n int) (position, error) {
+func (s *Service) ackedPosition(ctx context.Context, group string, n int) (position, error) {
 	ctx = store.WithRequest(ctx, &store.Request{Consistency: store.Quorum})
-	rows, err := s.cfg.Rows.Scan(ctx, schema.ChangePlaces(group))
+	rows, err := s.cfg.Rows.Scan(ctx, schema.ChangePositions(group))
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (s *Service) placesOf(ctx context.Context, group string, n int) (position, 
 	for _, e := range rows {
 		var p int
 		if _, err := fmt.Sscanf(schema.Other(e.Key), "%d", &p); err == nil && p < n {
-			places[p] = placeIn(e.Row)
+			places[p] = decodeAcked(e.Row)
 		}
 	}
 	return places, nil
@@ -152,7 +152,7 @@ func (s *Service) placesOf(ctx context.Context, group string, n int) (position, 
 
 // decodeAcked returns the mark stored in a row. If both sides of a network split wrote one, the
 // later wins, and some changes are delivered again.
-func placeIn(row crdt.Row) mark {
+func decodeAcked(row crdt.Row) mark {
 	last, _ := row.Last()
 	if ps, err := parsePosition(last.Value); err == nil && len(ps) == 1 {
 		return ps[0]
@@ -178,7 +178,7 @@ func (s *Service) Acknowledge(ctx context.Context, group, cursor string) error {
 	if err != nil {
 		return err
 	}
-	had, err := s.placesOf(ctx, group, len(to))
+	had, err := s.ackedPosition(ctx, group, len(to))
 	if err != nil {
 		return err
 	}
@@ -187,7 +187,7 @@ func (s *Service) Acknowledge(ctx context.Context, group, cursor string) error {
 		if m.none || m.now || cursor != Beginning && had[p].isPast(m) {
 			continue
 		}
-		ms = append(ms, store.Mutation{Key: schema.ChangePlace(group, store.Partition(p)), Op: store.Put, Value: position{m}.append(nil)})
+		ms = append(ms, store.Mutation{Key: schema.ChangePosition(group, store.Partition(p)), Op: store.Put, Value: position{m}.append(nil)})
 	}
 	for some := range slices.Chunk(ms, maxAcked) {
 		if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: some}); err != nil {
@@ -202,57 +202,57 @@ func (m mark) isPast(o mark) bool {
 	if m.none || m.copying() || o.copying() || m.past != nil || o.past != nil {
 		return false
 	}
-	return m.told.Covers(o.told)
+	return m.delivered.Covers(o.delivered)
 }
 
 // membership is a reader's state in its group.
 type membership struct {
-	group  string
-	name   string
-	from   position  // where to start if there is no acknowledged position
-	greets time.Time // when it last announced itself
-	looked time.Time // when it last computed its partitions
+	group         string
+	name          string
+	from          position  // where to start if there is no acknowledged position
+	lastHello     time.Time // when it last announced itself
+	lastRebalance time.Time // when it last computed its partitions
 }
 
 // sendHello announces the reader, if a hello is due.
-func (r *Reader) greet() {
+func (r *Reader) sendHello() {
 	m, now := r.group, r.s.cfg.Now()
-	if now.Sub(m.greets) < helloEvery {
+	if now.Sub(m.lastHello) < helloEvery {
 		return
 	}
-	r.s.tell(hello{Group: m.group, Reader: m.name, New: m.greets.IsZero()})
-	if m.greets.IsZero() {
-		m.looked = now // wait for the others' replies first
+	r.s.announce(hello{Group: m.group, Reader: m.name, New: m.lastHello.IsZero()})
+	if m.lastHello.IsZero() {
+		m.lastRebalance = now // wait for the others' replies first
 	}
-	m.greets = now
+	m.lastHello = now
 }
 
 // rebalance computes the reader's partitions. It returns a batch that adds the newly assigned ones
 // and removes those now assigned to other readers, or nil if nothing has changed.
-func (r *Reader) share(ctx context.Context) *batch {
+func (r *Reader) rebalance(ctx context.Context) *batch {
 	m, now := r.group, r.s.cfg.Now()
-	if r.greet(); now.Sub(m.looked) < beat/2 {
+	if r.sendHello(); now.Sub(m.lastRebalance) < tickInterval/2 {
 		return nil
 	}
-	m.looked = now
-	mine := r.s.groups.shares(m.group, m.name, len(r.asked), now)
+	m.lastRebalance = now
+	mine := r.s.groups.shares(m.group, m.name, len(r.states), now)
 	changed := false
 	for i, is := range mine {
-		changed = changed || r.asked[i].off == is
+		changed = changed || r.states[i].off == is
 	}
 	if !changed {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, groupTime)
 	defer cancel()
-	places, err := r.s.placesOf(ctx, m.group, len(mine))
+	places, err := r.s.ackedPosition(ctx, m.group, len(mine))
 	if err != nil {
 		r.s.cfg.Logger.Debug("could not read a consumer group's position; will retry", "group", m.group, "error", err)
 		return nil
 	}
 	b := &batch{}
 	for i, is := range mine {
-		a := &r.asked[i]
+		a := &r.states[i]
 		if a.off != is {
 			continue // unchanged
 		}
@@ -266,6 +266,6 @@ func (r *Reader) share(ctx context.Context) *batch {
 		a.off, a.mark, a.behind = !is, given, is
 		b.partitions, b.marks = append(b.partitions, store.Partition(i)), append(b.marks, given)
 	}
-	b.behind = r.left()
+	b.behind = r.remaining()
 	return b
 }

@@ -32,17 +32,17 @@ const (
 
 // request asks an owner for the changes in some partitions that a reader has not received yet.
 type request struct {
-	Partitions []store.Partition `cbor:"1,keyasint"`
-	Marks      []byte            `cbor:"2,keyasint"` // an encoded position: one mark per partition
-	Filter     Filter            `cbor:"3,keyasint"`
-	Place      place             `cbor:"4,keyasint,omitempty"`
-	Patient    bool              `cbor:"5,keyasint,omitempty"` // wait until there are changes
+	Partitions  []store.Partition `cbor:"1,keyasint"`
+	Marks       []byte            `cbor:"2,keyasint"` // an encoded position: one mark per partition
+	Filter      Filter            `cbor:"3,keyasint"`
+	LogPosition logPosition       `cbor:"4,keyasint,omitempty"`
+	Wait        bool              `cbor:"5,keyasint,omitempty"` // wait until there are changes
 }
 
 // logPosition is the host's position in its change log; earlier changes were delivered. Of
 // identifies the log and the copies for which it is valid. For others, the host derives the
 // position from the marks.
-type place struct {
+type logPosition struct {
 	Of    uint64 `cbor:"1,keyasint,omitempty"`
 	After uint64 `cbor:"2,keyasint,omitempty"`
 }
@@ -50,20 +50,20 @@ type place struct {
 // answer holds the next changes of some partitions, in delivery order, and the marks that apply
 // once all of them are delivered.
 type answer struct {
-	Changes    []told            `cbor:"1,keyasint,omitempty"`
-	Partitions []store.Partition `cbor:"2,keyasint,omitempty"`
-	Marks      []byte            `cbor:"3,keyasint,omitempty"`
-	Place      place             `cbor:"4,keyasint,omitempty"`
+	Changes     []wireChange      `cbor:"1,keyasint,omitempty"`
+	Partitions  []store.Partition `cbor:"2,keyasint,omitempty"`
+	Marks       []byte            `cbor:"3,keyasint,omitempty"`
+	LogPosition logPosition       `cbor:"4,keyasint,omitempty"`
 	// Unserved lists the partitions that this node does not serve, and Lacking those for which the
 	// reader has writes that this node lacks.
-	Away    []store.Partition `cbor:"5,keyasint,omitempty"`
-	Lacking []store.Partition `cbor:"6,keyasint,omitempty"`
+	Unserved []store.Partition `cbor:"5,keyasint,omitempty"`
+	Lacking  []store.Partition `cbor:"6,keyasint,omitempty"`
 	// Remaining is the number of changes and snapshot pages still to be sent.
-	Behind int `cbor:"7,keyasint,omitempty"`
+	Remaining int `cbor:"7,keyasint,omitempty"`
 }
 
 // wireChange is a change in an answer.
-type told struct {
+type wireChange struct {
 	Op     social.ChangeOp `cbor:"1,keyasint"`
 	Type   string          `cbor:"2,keyasint,omitempty"`
 	ID     string          `cbor:"3,keyasint,omitempty"`
@@ -104,7 +104,7 @@ func (s *Service) answer(ctx context.Context, r request) (answer, error) {
 	t := newScan(s, r, marks)
 	for {
 		a, err := t.next(ctx)
-		if err != nil || len(a.Changes) > 0 || len(a.Away) > 0 || a.Behind > 0 || !r.Patient {
+		if err != nil || len(a.Changes) > 0 || len(a.Unserved) > 0 || a.Remaining > 0 || !r.Wait {
 			return a, err
 		}
 		if t.rest {
@@ -112,7 +112,7 @@ func (s *Service) answer(ctx context.Context, r request) (answer, error) {
 		}
 		var lacks <-chan time.Time
 		if len(a.Lacking) > 0 {
-			lacks, r.Patient = time.After(lackTime), false
+			lacks, r.Wait = time.After(lackTime), false
 		}
 		select {
 		case <-appended:

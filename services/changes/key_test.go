@@ -7,7 +7,7 @@ import (
 	"grapevine/services/changes"
 )
 
-func TestAKeyOpensWhatItSaysUntilItExpires(t *testing.T) {
+func TestKeyGrantsItsPermissionsUntilItExpires(t *testing.T) {
 	t.Parallel()
 	keys, now := changes.NewKeys([]byte("a secret")), time.Unix(1_700_000_000, 0)
 	key := changes.Key{Application: "warehouse", Public: true, Until: now.Add(time.Hour), Issued: now}

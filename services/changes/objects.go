@@ -75,7 +75,7 @@ func friendOf(v *view, k store.Key, row crdt.Row) (any, error) {
 	if k.Family == schema.FamilyAgreed {
 		half = schema.Asked(user, other)
 	}
-	rest, err := v.look.Get(half)
+	rest, err := v.storeView.Get(half)
 	if err != nil || !rest.Exists() {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func postOf(v *view, k store.Key, row crdt.Row) (any, error) {
 		return nil, err
 	}
 	if p.Poll != nil {
-		tally, err := schema.CountVotes(p.ID, v.look.Scan)
+		tally, err := schema.CountVotes(p.ID, v.storeView.Scan)
 		if err != nil {
 			return nil, err
 		}
@@ -138,10 +138,10 @@ type Filter struct {
 
 // view renders rows from one consistent store view for a reader.
 type view struct {
-	look     store.Look
-	filter   Filter
-	now      func() time.Time
-	families [256]bool
+	storeView store.View
+	filter    Filter
+	now       func() time.Time
+	families  [256]bool
 	// parents caches the accounts and lists that were looked up, including missing ones.
 	parents map[store.Key]crdt.Row
 	// retracting is set while sending deletions for objects that moderators have hidden. At other
@@ -166,12 +166,12 @@ func newView(f Filter, now func() time.Time) *view {
 }
 
 // at switches to another store view.
-func (v *view) at(l store.Look) { v.look, v.parents = l, map[store.Key]crdt.Row{} }
+func (v *view) at(l store.View) { v.storeView, v.parents = l, map[store.Key]crdt.Row{} }
 
 func (v *view) wants(f store.Family) bool { return v.families[f] }
 
 // inSnapshot reports whether snapshots include a family's rows. Each friendship is included once.
-func (v *view) copies(f store.Family) bool {
+func (v *view) inSnapshot(f store.Family) bool {
 	return v.families[f] && f != schema.FamilyAsked && f != schema.FamilyReach && f != schema.FamilyVote && f != schema.FamilyDiscounted
 }
 
@@ -213,7 +213,7 @@ func (v *view) parentRow(k store.Key) (crdt.Row, error) {
 	if known {
 		return row, nil
 	}
-	row, err := v.look.Get(k)
+	row, err := v.storeView.Get(k)
 	if err != nil {
 		return row, err
 	}

@@ -19,7 +19,7 @@ var ErrCursor = errors.New("changes: invalid change feed cursor")
 type mark struct {
 	// delivered holds the writes whose changes the reader has fully received. It is nil if the
 	// reader has nothing of the partition.
-	told *causal.Vector
+	delivered *causal.Vector
 	// shown holds the writes that the reader may have seen in part: those in delivered, and later
 	// ones already reflected in objects that it received. Nil means the same as delivered.
 	shown *causal.Vector
@@ -27,7 +27,7 @@ type mark struct {
 	// the writes before that snapshot.
 	after store.Key
 	// resync requests a snapshot that replaces the reader's data.
-	anew bool
+	resync bool
 	// now requests only writes from now on.
 	now bool
 	// none means that another reader in the group follows the partition.
@@ -44,7 +44,7 @@ type past struct {
 }
 
 // fresh reports whether the reader needs a snapshot from the start.
-func (m mark) fresh() bool { return m.told == nil || m.anew }
+func (m mark) fresh() bool { return m.delivered == nil || m.resync }
 
 // copying reports whether a snapshot must be started or continued.
 func (m mark) copying() bool { return m.fresh() || m.after != store.Key{} }
@@ -57,7 +57,7 @@ func (m mark) seen() *causal.Vector {
 	case m.shown != nil:
 		return m.shown
 	}
-	return m.told
+	return m.delivered
 }
 
 // position is a reader's progress, by partition.
@@ -73,10 +73,10 @@ const (
 // The flags of an encoded mark. A mark with the same replicas as the previous one, in the same
 // order, omits the replicas and has only numbers.
 const (
-	hasTold byte = 1 << iota
+	hasDelivered byte = 1 << iota
 	hasShown
 	hasAfter
-	isAnew
+	isResync
 	isNow
 	hasPast
 	sameReplicas
@@ -91,7 +91,7 @@ func (ps position) append(b []byte) []byte {
 		if m.past != nil {
 			gone = m.past.of
 		}
-		for _, v := range []*causal.Vector{m.told, m.shown} {
+		for _, v := range []*causal.Vector{m.delivered, m.shown} {
 			if v != nil {
 				known = append(known, v.Replicas()...)
 			}
@@ -111,9 +111,9 @@ func (ps position) append(b []byte) []byte {
 	for _, m := range ps {
 		var replicas []causal.Replica
 		flags := byte(0)
-		if m.told != nil {
-			replicas = m.told.Replicas()
-			flags |= hasTold
+		if m.delivered != nil {
+			replicas = m.delivered.Replicas()
+			flags |= hasDelivered
 			if slices.Equal(replicas, before) {
 				flags |= sameReplicas
 			}
@@ -124,8 +124,8 @@ func (ps position) append(b []byte) []byte {
 		if m.after != (store.Key{}) {
 			flags |= hasAfter
 		}
-		if m.anew {
-			flags |= isAnew
+		if m.resync {
+			flags |= isResync
 		}
 		if m.now {
 			flags |= isNow
@@ -140,8 +140,8 @@ func (ps position) append(b []byte) []byte {
 		if m.past != nil {
 			b = binary.BigEndian.AppendUint64(b, m.past.digest)
 		}
-		if m.told != nil {
-			b = appendVector(b, m.told, replicas, known, flags&sameReplicas != 0)
+		if m.delivered != nil {
+			b = appendVector(b, m.delivered, replicas, known, flags&sameReplicas != 0)
 			before = replicas
 		}
 		if m.shown != nil {
@@ -197,15 +197,15 @@ func parsePosition(b []byte) (position, error) {
 	var before []causal.Replica
 	for i := range ps {
 		m, flags := &ps[i], r.byte()
-		m.anew, m.now, m.none = flags&isAnew != 0, flags&isNow != 0, flags&isNone != 0
+		m.resync, m.now, m.none = flags&isResync != 0, flags&isNow != 0, flags&isNone != 0
 		if flags&hasPast != 0 {
 			m.past = &past{gone, r.fixed64()}
 		}
-		if flags&hasTold != 0 {
+		if flags&hasDelivered != 0 {
 			if flags&sameReplicas == 0 {
 				before = r.replicas(known)
 			}
-			m.told = r.vector(before)
+			m.delivered = r.vector(before)
 		}
 		if flags&hasShown != 0 {
 			m.shown = r.vector(r.replicas(known))
@@ -354,25 +354,25 @@ func digestOf(v *causal.Vector) uint64 { return xxh3.Hash(v.Append(nil)) }
 // compact returns the position with digests in place of the entries of replicas that have left the
 // cluster. Every lost or restored disk, and some restarts, create a new replica, so cursors would
 // otherwise grow without limit.
-func (ps position) brief(lives func(causal.Replica) bool) position {
+func (ps position) compact(isMember func(causal.Replica) bool) position {
 	var gone []causal.Replica
 	for _, m := range ps {
 		if m.past != nil {
 			gone = m.past.of // there can be only one such list
 			break
 		}
-		if m.told != nil {
-			gone = append(gone, slices.DeleteFunc(m.told.Replicas(), lives)...)
+		if m.delivered != nil {
+			gone = append(gone, slices.DeleteFunc(m.delivered.Replicas(), isMember)...)
 		}
 	}
 	slices.Sort(gone)
 	gone = slices.Compact(gone)
 	short := slices.Clone(ps)
 	for i, m := range ps {
-		if m.told == nil || m.past != nil {
+		if m.delivered == nil || m.past != nil {
 			continue
 		}
-		part, rest := split(m.told, gone)
+		part, rest := split(m.delivered, gone)
 		if m.shown != nil {
 			seen, more := split(m.shown, gone)
 			if !part.Covers(seen) {
@@ -380,7 +380,7 @@ func (ps position) brief(lives func(causal.Replica) bool) position {
 			}
 			short[i].shown = more
 		}
-		short[i].told, short[i].past = rest, &past{gone, digestOf(part)}
+		short[i].delivered, short[i].past = rest, &past{gone, digestOf(part)}
 	}
 	return short
 }
@@ -395,14 +395,14 @@ func (m *mark) complete(applied *causal.Vector) bool {
 	if digestOf(part) != m.past.digest {
 		return false
 	}
-	told := m.told.Clone()
+	told := m.delivered.Clone()
 	told.Merge(part)
 	if m.shown != nil {
 		shown := m.shown.Clone()
 		shown.Merge(part)
 		m.shown = shown
 	}
-	m.told, m.past = told, nil
+	m.delivered, m.past = told, nil
 	return true
 }
 
@@ -411,10 +411,10 @@ const longCursor = 5000
 
 // cursor encodes the position as text for readers of a cluster. isMember reports whether a replica
 // belongs to a current member.
-func (ps position) cursor(cluster uint32, lives func(causal.Replica) bool) string {
+func (ps position) cursor(cluster uint32, isMember func(causal.Replica) bool) string {
 	text := ps.text(cluster)
 	if len(text) > longCursor {
-		text = ps.brief(lives).text(cluster)
+		text = ps.compact(isMember).text(cluster)
 	}
 	return text
 }

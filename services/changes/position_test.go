@@ -22,18 +22,18 @@ func vector(ranges map[causal.Replica][]causal.Range) *causal.Vector {
 // sample has a mark of each kind.
 var sample = position{
 	{},
-	{told: causal.NewVector()},
-	{told: vector(map[causal.Replica][]causal.Range{7: {{First: 1, Last: 300}}, 9: {{First: 1, Last: 2}}})},
-	{told: vector(map[causal.Replica][]causal.Range{7: {{First: 1, Last: 5}, {First: 8, Last: 8}}, 9: {{First: 3, Last: 1 << 40}}})},
-	{told: vector(map[causal.Replica][]causal.Range{1 << 63: {{First: 1, Last: 1}}}), shown: vector(map[causal.Replica][]causal.Range{7: {{First: 1, Last: 6}}})},
-	{told: causal.NewVector(), after: store.Key{Slot: 65535, Family: 6, Sort: "x/y"}},
-	{told: causal.NewVector(), anew: true},
+	{delivered: causal.NewVector()},
+	{delivered: vector(map[causal.Replica][]causal.Range{7: {{First: 1, Last: 300}}, 9: {{First: 1, Last: 2}}})},
+	{delivered: vector(map[causal.Replica][]causal.Range{7: {{First: 1, Last: 5}, {First: 8, Last: 8}}, 9: {{First: 3, Last: 1 << 40}}})},
+	{delivered: vector(map[causal.Replica][]causal.Range{1 << 63: {{First: 1, Last: 1}}}), shown: vector(map[causal.Replica][]causal.Range{7: {{First: 1, Last: 6}}})},
+	{delivered: causal.NewVector(), after: store.Key{Slot: 65535, Family: 6, Sort: "x/y"}},
+	{delivered: causal.NewVector(), resync: true},
 	{now: true},
 	{none: true},
-	{told: causal.NewVector(), past: &past{[]causal.Replica{4, 5}, 77}},
+	{delivered: causal.NewVector(), past: &past{[]causal.Replica{4, 5}, 77}},
 }
 
-func TestACursorSaysWhatItWasMadeOf(t *testing.T) {
+func TestCursorRoundTrips(t *testing.T) {
 	t.Parallel()
 	cluster, got, err := parseCursor(sample.text(clusterOf("c")))
 	if err != nil || cluster != clusterOf("c") || !reflect.DeepEqual(got, sample) {
@@ -50,7 +50,7 @@ func TestACursorFitsIntoAURL(t *testing.T) {
 		for r := range causal.Replica(3) {
 			v.AddRange(r<<50|1, causal.Range{First: 1, Last: uint64(100_000 + i)})
 		}
-		ps[i] = mark{told: v}
+		ps[i] = mark{delivered: v}
 	}
 	if n := len(ps.text(1)); n > 4000 {
 		t.Errorf("a cursor has %d characters", n)
@@ -58,7 +58,7 @@ func TestACursorFitsIntoAURL(t *testing.T) {
 }
 
 // An owner that knows the old replicas can restore the full position.
-func TestACursorStaysShortHoweverManyDisksThereWere(t *testing.T) {
+func TestCursorStaysShortAfterManyDiskReplacements(t *testing.T) {
 	t.Parallel()
 	const members = 3
 	ps := make(position, 256)
@@ -67,7 +67,7 @@ func TestACursorStaysShortHoweverManyDisksThereWere(t *testing.T) {
 		for r := range causal.Replica(100) {
 			v.AddRange(r+1, causal.Range{First: 1, Last: uint64(10_000 + i)})
 		}
-		ps[i] = mark{told: v}
+		ps[i] = mark{delivered: v}
 	}
 	text := ps.cursor(1, func(r causal.Replica) bool { return r <= members })
 	if len(text) > 8000 {
@@ -77,7 +77,7 @@ func TestACursorStaysShortHoweverManyDisksThereWere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	applied := ps[7].told.Clone()
+	applied := ps[7].delivered.Clone()
 	applied.Add(causal.Dot{Replica: 1, Seq: 20_000})
 	if !got[7].complete(applied) || !reflect.DeepEqual(got[7], ps[7]) {
 		t.Error("an owner does not know what the reader has")
@@ -88,7 +88,7 @@ func TestACursorStaysShortHoweverManyDisksThereWere(t *testing.T) {
 	}
 }
 
-func TestWhatNoNodeIssuedIsNoCursor(t *testing.T) {
+func TestInvalidCursorIsRejected(t *testing.T) {
 	t.Parallel()
 	good := sample.text(1)
 	for name, text := range map[string]string{

@@ -18,7 +18,7 @@ func (v *view) neverPublic(k store.Key) (bool, error) {
 	if !v.filter.Public || k.Family != schema.FamilyPost && k.Family != schema.FamilyUser {
 		return false, nil
 	}
-	mark, err := v.look.Get(schema.NeverPublic(k.Sort))
+	mark, err := v.storeView.Get(schema.NeverPublic(k.Sort))
 	return mark.Exists(), err
 }
 
@@ -28,16 +28,16 @@ func (v *view) hides(k store.Key, row crdt.Row) (bool, error) {
 	if !v.filter.Public || k.Family != schema.FamilyFollowing {
 		return k.Family == schema.FamilyUser && v.withholds(row, social.TypeUser), nil
 	}
-	marker, err := v.look.Get(schema.Discounted(schema.Other(k), k))
+	marker, err := v.storeView.Get(schema.Discounted(schema.Other(k), k))
 	return marker.Exists(), err
 }
 
 // conceal removes the parent's id from replies, unless the parent is known to be public. The parent
 // is in another partition, so the owner that sent the reply could not check it.
-func (s *Service) conceal(ctx context.Context, changes []told) error {
+func (s *Service) conceal(ctx context.Context, changes []wireChange) error {
 	type reply struct {
 		social.Post
-		line *told
+		line *wireChange
 	}
 	var replies []reply
 	for i, c := range changes {

@@ -17,14 +17,14 @@ import (
 
 const (
 	// tickInterval is the interval at which a reader checks for better hosts.
-	beat = time.Second
+	tickInterval = time.Second
 	// retryTime is the delay before retrying a partition that could not be served, and avoidTime
 	// the delay before retrying a node that failed.
 	retryTime = 250 * time.Millisecond
 	avoidTime = time.Second
 	// resyncAfter is how long a reader waits for an owner that has all writes that the reader has
 	// seen. It then requests a new snapshot, since the missing writes may be lost.
-	patience = 10 * time.Second
+	resyncAfter = 10 * time.Second
 )
 
 // Reader is one reader of the feed. It polls one owner of each partition, with one request per
@@ -39,21 +39,21 @@ type Reader struct {
 	group   *membership // nil if the reader is not in a group
 
 	// Owned by the caller of Next.
-	told    position
-	cursor  string // encoding of delivered, "" if not yet computed
-	behind  int
-	since   time.Time // when the reader fell behind
-	marked  time.Time // when behind was last reported
-	current bool      // the last report said that the reader had caught up
+	delivered position
+	cursor    string // encoding of delivered, "" if not yet computed
+	behind    int
+	since     time.Time // when the reader fell behind
+	marked    time.Time // when behind was last reported
+	current   bool      // the last report said that the reader had caught up
 
 	// Owned by run.
-	asked []asking // by partition
-	hosts map[string]*host
-	polls chan polled
+	states []partitionState // by partition
+	hosts  map[string]*host
+	polls  chan pollResult
 }
 
 // partitionState is the polling state of one partition.
-type asking struct {
+type partitionState struct {
 	mark    mark
 	off     bool // another reader of the group follows it
 	busy    bool
@@ -66,13 +66,13 @@ type asking struct {
 // host is a node that the reader polls.
 type host struct {
 	cancel context.CancelFunc // cancels the request in progress; nil if there is none
-	place  place
+	logPos logPosition
 	behind int
 	avoid  time.Time
 }
 
 // pollResult is the outcome of a request.
-type polled struct {
+type pollResult struct {
 	node       string
 	partitions []store.Partition
 	answer     answer
@@ -81,7 +81,7 @@ type polled struct {
 
 // batch holds the changes received from an owner.
 type batch struct {
-	changes    []told
+	changes    []wireChange
 	partitions []store.Partition
 	marks      position
 	behind     int // changes remaining after this batch, in all partitions
@@ -90,17 +90,17 @@ type batch struct {
 func (s *Service) newReader(from position, f Filter, group string) *Reader {
 	r := &Reader{
 		s: s, filter: f, cluster: clusterOf(s.cfg.Nodes.Cluster()), out: make(chan batch, 1),
-		told: slices.Clone(from), behind: 1,
-		asked: make([]asking, len(from)), hosts: map[string]*host{}, polls: make(chan polled),
+		delivered: slices.Clone(from), behind: 1,
+		states: make([]partitionState, len(from)), hosts: map[string]*host{}, polls: make(chan pollResult),
 	}
 	for i, m := range from {
-		r.asked[i] = asking{mark: m, behind: true}
+		r.states[i] = partitionState{mark: m, behind: true}
 	}
 	if group != "" {
 		r.group = &membership{group: group, name: rand.Text(), from: from}
-		for i := range r.asked {
-			r.asked[i] = asking{off: true}
-			r.told[i] = mark{none: true}
+		for i := range r.states {
+			r.states[i] = partitionState{off: true}
+			r.delivered[i] = mark{none: true}
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -115,7 +115,7 @@ func (r *Reader) Next(ctx context.Context) ([]social.Change, error) {
 	for {
 		select {
 		case b := <-r.out:
-			if changes := r.hand(b); len(changes) > 0 {
+			if changes := r.deliver(b); len(changes) > 0 {
 				return changes, nil
 			}
 		case <-r.s.drained:
@@ -128,26 +128,26 @@ func (r *Reader) Next(ctx context.Context) ([]social.Change, error) {
 
 // deliver converts a batch to changes. Only the last change has a new cursor, so resuming from an
 // earlier one repeats the rest of the batch.
-func (r *Reader) hand(b batch) []social.Change {
+func (r *Reader) deliver(b batch) []social.Change {
 	before := r.Cursor()
 	for i, p := range b.partitions {
-		r.told[p] = b.marks[i]
+		r.delivered[p] = b.marks[i]
 	}
 	if len(b.partitions) > 0 {
 		r.cursor = ""
 	}
 	changes := make([]social.Change, 0, len(b.changes)+1)
-	r.s.metrics.told.Add(float64(len(b.changes)))
+	r.s.metrics.delivered.Add(float64(len(b.changes)))
 	for _, c := range b.changes {
 		if c.Op == social.OpReset {
-			r.s.metrics.anew.Inc()
+			r.s.metrics.resync.Inc()
 		}
 		changes = append(changes, social.Change{Cursor: before, Op: c.Op, Type: c.Type, ID: c.ID, Object: c.Object})
 	}
 	if n := len(changes); n > 0 {
 		changes[n-1].Cursor = r.Cursor()
 	}
-	if r.isToldHowFar(b.behind) {
+	if r.updateLag(b.behind) {
 		changes = append(changes, r.Mark())
 	}
 	return changes
@@ -155,7 +155,7 @@ func (r *Reader) hand(b batch) []social.Change {
 
 // updateLag records how far behind the reader is, and reports whether to send a mark: once when the
 // reader catches up, and every second while it is behind.
-func (r *Reader) isToldHowFar(behind int) bool {
+func (r *Reader) updateLag(behind int) bool {
 	now := r.s.cfg.Now()
 	if r.behind == 0 && behind > 0 {
 		r.since = now
@@ -166,7 +166,7 @@ func (r *Reader) isToldHowFar(behind int) bool {
 		r.current = true
 		return news
 	}
-	if now.Sub(r.since) < beat || now.Sub(r.marked) < beat {
+	if now.Sub(r.since) < tickInterval || now.Sub(r.marked) < tickInterval {
 		return false
 	}
 	r.current = false
@@ -186,8 +186,8 @@ func (r *Reader) Mark() social.Change {
 // Cursor returns the position after everything that Next has returned. It is briefly "" for a
 // reader that started without a cursor.
 func (r *Reader) Cursor() string {
-	if r.cursor == "" && !slices.ContainsFunc(r.told, func(m mark) bool { return m.now }) {
-		r.cursor = r.told.cursor(r.cluster, r.s.cfg.Nodes.Lives)
+	if r.cursor == "" && !slices.ContainsFunc(r.delivered, func(m mark) bool { return m.now }) {
+		r.cursor = r.delivered.cursor(r.cluster, r.s.cfg.Nodes.IsMember)
 	}
 	return r.cursor
 }
@@ -197,7 +197,7 @@ func (r *Reader) Close() {
 	r.cancel()
 	r.running.Wait()
 	if r.group != nil {
-		r.s.tell(hello{Group: r.group.group, Reader: r.group.name, Left: true})
+		r.s.announce(hello{Group: r.group.group, Reader: r.group.name, Left: true})
 	}
 	r.s.closed()
 }
@@ -206,14 +206,14 @@ func (r *Reader) Close() {
 func (r *Reader) run(ctx context.Context) {
 	var polling sync.WaitGroup
 	defer polling.Wait()
-	tick := time.NewTicker(beat)
+	tick := time.NewTicker(tickInterval)
 	defer tick.Stop()
 	for {
-		if r.group != nil && !r.give(ctx, r.share(ctx)) {
+		if r.group != nil && !r.send(ctx, r.rebalance(ctx)) {
 			return
 		}
 		var again <-chan time.Time
-		if wait := r.ask(ctx, &polling); wait > 0 {
+		if wait := r.startPolls(ctx, &polling); wait > 0 {
 			again = time.After(wait)
 		}
 		select {
@@ -221,13 +221,13 @@ func (r *Reader) run(ctx context.Context) {
 			return
 		case <-again:
 		case <-tick.C:
-			r.leaveLost()
+			r.cancelStalePolls()
 		case p := <-r.polls:
-			b, err := r.take(p)
+			b, err := r.handleResult(p)
 			if err != nil && ctx.Err() == nil {
 				r.s.cfg.Logger.Debug("could not get changes from a node; will retry its partitions", "node", p.node, "error", err)
 			}
-			if !r.give(ctx, b) {
+			if !r.send(ctx, b) {
 				return
 			}
 		}
@@ -236,11 +236,11 @@ func (r *Reader) run(ctx context.Context) {
 
 // send passes a batch to Next, unless it is nil. It returns false if ctx ends before Next receives
 // it.
-func (r *Reader) give(ctx context.Context, b *batch) bool {
+func (r *Reader) send(ctx context.Context, b *batch) bool {
 	if b == nil {
 		return true
 	}
-	tick := time.NewTicker(beat)
+	tick := time.NewTicker(tickInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -248,7 +248,7 @@ func (r *Reader) give(ctx context.Context, b *batch) bool {
 			return true
 		case <-tick.C:
 			if r.group != nil { // a slow reader stays in its group
-				r.greet()
+				r.sendHello()
 			}
 		case <-ctx.Done():
 			return false
@@ -258,7 +258,7 @@ func (r *Reader) give(ctx context.Context, b *batch) bool {
 
 // startPolls sends a request to each node that hosts partitions with no request in progress. It
 // returns the time until a delayed partition is due, or 0 if there is none.
-func (r *Reader) ask(ctx context.Context, polling *sync.WaitGroup) (wait time.Duration) {
+func (r *Reader) startPolls(ctx context.Context, polling *sync.WaitGroup) (wait time.Duration) {
 	now := r.s.cfg.Now()
 	wanted := map[string][]store.Partition{}
 	later := func(at time.Time) {
@@ -266,8 +266,8 @@ func (r *Reader) ask(ctx context.Context, polling *sync.WaitGroup) (wait time.Du
 			wait = d
 		}
 	}
-	for i := range r.asked {
-		a := &r.asked[i]
+	for i := range r.states {
+		a := &r.states[i]
 		if a.busy || a.off {
 			continue
 		}
@@ -303,7 +303,7 @@ func (r *Reader) hostOf(p store.Partition, now time.Time) (string, *host) {
 	node := ""
 	hosts := r.s.cfg.Nodes.Hosts(p)
 	for i := range hosts {
-		name := hosts[(i+r.asked[p].tries)%len(hosts)]
+		name := hosts[(i+r.states[p].tries)%len(hosts)]
 		h := r.hosts[name]
 		if h == nil {
 			h = &host{}
@@ -317,18 +317,18 @@ func (r *Reader) hostOf(p store.Partition, now time.Time) (string, *host) {
 }
 
 func (r *Reader) poll(ctx context.Context, polling *sync.WaitGroup, node string, h *host, partitions []store.Partition) {
-	q := request{Partitions: partitions, Filter: r.filter, Place: h.place, Patient: true}
+	q := request{Partitions: partitions, Filter: r.filter, LogPosition: h.logPos, Wait: true}
 	marks := make(position, len(partitions))
 	for i, p := range partitions {
-		a := &r.asked[p]
+		a := &r.states[p]
 		a.busy, marks[i] = true, a.mark
-		q.Patient = q.Patient && !a.behind // otherwise the host must report at once whether there is more
+		q.Wait = q.Wait && !a.behind // otherwise the host must report at once whether there is more
 	}
 	q.Marks = marks.append(nil)
 	one, cancel := context.WithCancel(ctx)
 	h.cancel = cancel
 	polling.Go(func() {
-		p := polled{node: node, partitions: partitions}
+		p := pollResult{node: node, partitions: partitions}
 		if p.answer, p.err = r.s.askNode(one, node, q); p.err == nil && q.Filter.Public {
 			p.err = r.s.conceal(ctx, p.answer.Changes)
 		}
@@ -362,9 +362,9 @@ func (s *Service) askNode(ctx context.Context, node string, q request) (a answer
 }
 
 // cancelStalePolls cancels requests to nodes that are no longer hosts.
-func (r *Reader) leaveLost() {
+func (r *Reader) cancelStalePolls() {
 	good := map[string]bool{}
-	for i := range r.asked {
+	for i := range r.states {
 		for _, node := range r.s.cfg.Nodes.Hosts(store.Partition(i)) {
 			good[node] = true
 		}
@@ -377,27 +377,27 @@ func (r *Reader) leaveLost() {
 }
 
 // handleResult records a node's answer and returns it as a batch, or nil if there is none.
-func (r *Reader) take(p polled) (*batch, error) {
+func (r *Reader) handleResult(p pollResult) (*batch, error) {
 	h, now := r.hosts[p.node], r.s.cfg.Now()
 	h.cancel()
 	h.cancel = nil
 	for _, id := range p.partitions {
-		r.asked[id].busy = false
+		r.states[id].busy = false
 	}
 	if errors.Is(p.err, context.Canceled) {
 		return nil, nil // cancelled in order to add partitions
 	}
 	marks, err := p.answer.marks()
 	if err = errors.Join(p.err, err); err != nil {
-		h.avoid, h.place, h.behind = now.Add(avoidTime), place{}, 0
+		h.avoid, h.logPos, h.behind = now.Add(avoidTime), logPosition{}, 0
 		return nil, err
 	}
-	h.place, h.behind = p.answer.Place, p.answer.Behind
+	h.logPos, h.behind = p.answer.LogPosition, p.answer.Remaining
 	for _, id := range p.partitions {
-		a := &r.asked[id]
-		a.behind = p.answer.Behind > 0
+		a := &r.states[id]
+		a.behind = p.answer.Remaining > 0
 		switch {
-		case slices.Contains(p.answer.Away, id):
+		case slices.Contains(p.answer.Unserved, id):
 			a.after, a.behind = now.Add(retryTime), true
 			a.tries++
 		case slices.Contains(p.answer.Lacking, id):
@@ -406,8 +406,8 @@ func (r *Reader) take(p polled) (*batch, error) {
 			if a.lacking.IsZero() {
 				a.lacking = now
 			}
-			if now.Sub(a.lacking) > patience {
-				a.mark.anew = true
+			if now.Sub(a.lacking) > resyncAfter {
+				a.mark.resync = true
 			}
 		default:
 			a.lacking = time.Time{}
@@ -415,19 +415,19 @@ func (r *Reader) take(p polled) (*batch, error) {
 	}
 	b := &batch{changes: p.answer.Changes}
 	for i, id := range p.answer.Partitions {
-		if a := &r.asked[id]; !a.off {
+		if a := &r.states[id]; !a.off {
 			a.mark = marks[i]
 			b.partitions, b.marks = append(b.partitions, id), append(b.marks, marks[i])
 		}
 	}
-	b.behind = r.left()
+	b.behind = r.remaining()
 	return b, nil
 }
 
 // remaining estimates the number of changes still to come. It returns 0 only if the reader has
 // caught up.
-func (r *Reader) left() (n int) {
-	if !slices.ContainsFunc(r.asked, func(a asking) bool { return a.behind && !a.off }) {
+func (r *Reader) remaining() (n int) {
+	if !slices.ContainsFunc(r.states, func(a partitionState) bool { return a.behind && !a.off }) {
 		return 0
 	}
 	for _, h := range r.hosts {

@@ -25,7 +25,7 @@ type scan struct {
 	partitions []store.Partition
 	marks      position
 	moved      []bool // per mark: whether it differs from the request's
-	place      place
+	logPos     logPosition
 	view       *view
 
 	out  answer
@@ -33,7 +33,7 @@ type scan struct {
 	last uint64 // the newest change when the scan started
 	// synced is the newest change whose predecessors have all reached this node. It is 0 while the
 	// backlog is too large to ensure that.
-	heard uint64
+	synced uint64
 	// rest reports whether some changes arrived too late for this answer.
 	rest bool
 	// parts holds the requested partitions that can be served now.
@@ -43,29 +43,29 @@ type scan struct {
 
 // part is the state of one partition during a scan.
 type part struct {
-	id      store.Partition
-	applied *causal.Vector // read before the store view was opened
-	number  int            // of the copy
-	mark    *mark
-	moved   *bool
-	told    bool // the answer has changes from it
-	ahead   bool // its rows in the answer may reflect later changes
+	id       store.Partition
+	applied  *causal.Vector // read before the store view was opened
+	number   int            // of the copy
+	mark     *mark
+	moved    *bool
+	included bool // the answer has changes from it
+	ahead    bool // its rows in the answer may reflect later changes
 }
 
 // errMoved is returned if the node stopped serving a partition during the read.
 var errMoved = errors.New("changes: this node no longer serves the partition")
 
 func newScan(s *Service, r request, marks position) *scan {
-	return &scan{s: s, partitions: r.Partitions, marks: marks, moved: make([]bool, len(marks)), place: r.Place, view: newView(r.Filter, s.cfg.Now)}
+	return &scan{s: s, partitions: r.Partitions, marks: marks, moved: make([]bool, len(marks)), logPos: r.LogPosition, view: newView(r.Filter, s.cfg.Now)}
 }
 
 // next returns the changes that can be sent now.
 func (t *scan) next(ctx context.Context) (answer, error) {
 	t.begin()
 	var fresh []store.Partition
-	err := t.s.cfg.Store.Look(ctx, func(l store.Look) (err error) {
-		if t.place.After == unknown {
-			if t.place.After, err = t.find(l); err != nil {
+	err := t.s.cfg.Store.View(ctx, func(l store.View) (err error) {
+		if t.logPos.After == unknown {
+			if t.logPos.After, err = t.find(l); err != nil {
 				return err
 			}
 		}
@@ -78,9 +78,9 @@ func (t *scan) next(ctx context.Context) (answer, error) {
 	if len(fresh) > 0 {
 		t.s.catchUp(ctx, fresh)
 	}
-	err = t.s.cfg.Store.Look(ctx, func(l store.Look) error {
+	err = t.s.cfg.Store.View(ctx, func(l store.View) error {
 		t.view.at(l)
-		if len(fresh) > 0 || t.heard == 0 {
+		if len(fresh) > 0 || t.synced == 0 {
 			if err := t.follow(l); err != nil {
 				return err
 			}
@@ -88,7 +88,7 @@ func (t *scan) next(ctx context.Context) (answer, error) {
 		return t.copy(l)
 	})
 	if err == nil {
-		err = t.settle()
+		err = t.finish()
 	}
 	return t.out, err
 }
@@ -106,11 +106,11 @@ func (t *scan) begin() {
 		m := &t.marks[i]
 		applied, number, ok := t.s.cfg.Store.Copy(id)
 		if ok && m.now {
-			*m, t.moved[i] = mark{told: applied.Clone()}, true
+			*m, t.moved[i] = mark{delivered: applied.Clone()}, true
 		}
 		switch {
 		case !ok:
-			t.out.Away = append(t.out.Away, id)
+			t.out.Unserved = append(t.out.Unserved, id)
 			continue
 		case !m.fresh() && !m.complete(applied), !applied.Covers(m.seen()):
 			t.out.Lacking = append(t.out.Lacking, id)
@@ -121,21 +121,21 @@ func (t *scan) begin() {
 			_, _ = of.Write(binary.AppendUvarint(binary.AppendUvarint(nil, uint64(id)), uint64(number)))
 		}
 	}
-	if id := of.Sum64(); t.place.Of != id {
-		t.place = place{Of: id, After: unknown}
+	if id := of.Sum64(); t.logPos.Of != id {
+		t.logPos = logPosition{Of: id, After: unknown}
 	}
 }
 
 // find returns the log position that precedes all changes that the reader has not received. If some
 // of them were dropped from the log, their partition needs a new snapshot.
-func (t *scan) find(l store.Look) (uint64, error) {
+func (t *scan) find(l store.View) (uint64, error) {
 	missing, found := map[store.Partition]*causal.Vector{}, map[store.Partition]*causal.Vector{}
 	left, at := uint64(0), t.last
 	for id, p := range t.parts {
 		if p.mark.copying() {
 			continue
 		}
-		if m := p.mark.told.Missing(p.applied); !m.Empty() {
+		if m := p.mark.delivered.Missing(p.applied); !m.Empty() {
 			missing[id], found[id] = m, causal.NewVector()
 			left += m.Len()
 		}
@@ -153,63 +153,63 @@ func (t *scan) find(l store.Look) (uint64, error) {
 	})
 	for id, m := range missing {
 		if !found[id].Covers(m) {
-			t.parts[id].mark.anew, *t.parts[id].moved = true, true
+			t.parts[id].mark.resync, *t.parts[id].moved = true, true
 		}
 	}
 	return at, err
 }
 
 // isPending reports whether a change still has to be sent to the reader.
-func (t *scan) concerns(c store.Change) bool {
+func (t *scan) isPending(c store.Change) bool {
 	p := t.parts[c.Partition]
-	return p != nil && !p.mark.copying() && !p.mark.told.Contains(c.Dot)
+	return p != nil && !p.mark.copying() && !p.mark.delivered.Contains(c.Dot)
 }
 
 // fresh returns the partitions with new changes that match the reader's filter. If there are too
 // many changes, it returns none and sets synced to 0. Changes that do not match are marked as
 // delivered.
-func (t *scan) fresh(l store.Look) (fresh []store.Partition, err error) {
+func (t *scan) fresh(l store.View) (fresh []store.Partition, err error) {
 	touched, scanned := map[store.Partition]bool{}, 0
-	t.heard = max(t.place.After, 1)
-	err = l.Changes(t.place.After, func(c store.Change) bool {
-		t.heard = c.Seq
-		if t.concerns(c) {
+	t.synced = max(t.logPos.After, 1)
+	err = l.Changes(t.logPos.After, func(c store.Change) bool {
+		t.synced = c.Seq
+		if t.isPending(c) {
 			if slices.ContainsFunc(c.Keys, func(k store.Key) bool { return t.view.wants(k.Family) }) {
 				touched[c.Partition] = true
 			} else if len(touched) == 0 {
-				t.pass(c)
+				t.markDelivered(c)
 			}
 		}
 		if len(touched) == 0 {
-			t.place.After = c.Seq
+			t.logPos.After = c.Seq
 		}
 		scanned++
 		return scanned <= maxScanned
 	})
 	if scanned > maxScanned {
-		t.heard = 0
+		t.synced = 0
 		return nil, err
 	}
 	return slices.Sorted(maps.Keys(touched)), err
 }
 
 // markDelivered records that the reader has fully received a change.
-func (t *scan) pass(c store.Change) {
+func (t *scan) markDelivered(c store.Change) {
 	if p := t.parts[c.Partition]; !c.Dot.IsZero() {
-		p.mark.told.Add(c.Dot)
+		p.mark.delivered.Add(c.Dot)
 		*p.moved = true
 	}
 }
 
 // timedChange is a change with the time at which it was made.
-type happened struct {
+type timedChange struct {
 	store.Change
 	at hlc.Timestamp
 }
 
 // follow adds the changes after the log position in timestamp order, because a write may have
 // reached this node before an earlier one.
-func (t *scan) follow(l store.Look) error {
+func (t *scan) follow(l store.View) error {
 	limit := maxAnswer
 	for _, p := range t.parts {
 		if p.mark.copying() {
@@ -227,40 +227,40 @@ func (t *scan) follow(l store.Look) error {
 			continue
 		}
 		if t.size >= limit || c.at > horizon {
-			if p.ahead, t.rest = true, true; t.size >= limit || t.heard == 0 {
-				t.out.Behind++
+			if p.ahead, t.rest = true, true; t.size >= limit || t.synced == 0 {
+				t.out.Remaining++
 			}
-			t.place.After = min(t.place.After, c.Seq-1)
+			t.logPos.After = min(t.logPos.After, c.Seq-1)
 			continue
 		}
 		for _, k := range c.Keys {
 			if t.size > maxAnswer+maxAnswer/2 { // one write may not fit into a message, but a snapshot is paged
-				p.mark.anew = true
+				p.mark.resync = true
 				break
 			}
-			if err := t.tell(l, p, k); err != nil {
+			if err := t.emit(l, p, k); err != nil {
 				return err
 			}
 		}
-		t.pass(c.Change)
+		t.markDelivered(c.Change)
 	}
 	if more {
-		t.out.Behind = max(t.out.Behind, int(max(t.last, t.place.After)-t.place.After), 1)
+		t.out.Remaining = max(t.out.Remaining, int(max(t.last, t.logPos.After)-t.logPos.After), 1)
 	}
 	return nil
 }
 
 // horizon returns the time up to which changes can be sent: no earlier change is still in transit
 // to this node, or later in the log than the collected ones.
-func (t *scan) horizon(all []happened) (at hlc.Timestamp) {
+func (t *scan) horizon(all []timedChange) (at hlc.Timestamp) {
 	for _, c := range all {
-		if c.Seq <= t.heard {
+		if c.Seq <= t.synced {
 			at = max(at, c.at)
 		}
 	}
-	if n := len(all); t.heard == 0 && n > 0 {
-		if at = all[n-1].at; all[0].at+disorder <= at {
-			at -= disorder
+	if n := len(all); t.synced == 0 && n > 0 {
+		if at = all[n-1].at; all[0].at+maxDisorder <= at {
+			at -= maxDisorder
 		}
 	}
 	return at
@@ -268,21 +268,21 @@ func (t *scan) horizon(all []happened) (at hlc.Timestamp) {
 
 // maxDisorder is how long after its successor a write may arrive and still be put in order when the
 // backlog is large.
-const disorder = hlc.Timestamp(1000 << 16) // a second
+const maxDisorder = hlc.Timestamp(1000 << 16) // a second
 
 // collect returns the next pending changes, sorted by time, and whether there are more. It advances
 // the log position past them.
-func (t *scan) collect(l store.Look) (all []happened, more bool, err error) {
+func (t *scan) collect(l store.View) (all []timedChange, more bool, err error) {
 	scanned := 0
 	latest := map[store.Partition]hlc.Timestamp{}
 	var failed error
-	err = l.Changes(t.place.After, func(c store.Change) bool {
+	err = l.Changes(t.logPos.After, func(c store.Change) bool {
 		if scanned++; scanned > maxScanned || len(all) == maxCollected {
 			more = true
 			return false
 		}
-		t.place.After = c.Seq
-		if !t.concerns(c) {
+		t.logPos.After = c.Seq
+		if !t.isPending(c) {
 			return true
 		}
 		at, err := t.timeOf(l, c)
@@ -291,15 +291,15 @@ func (t *scan) collect(l store.Look) (all []happened, more bool, err error) {
 			at = latest[c.Partition]
 		}
 		latest[c.Partition] = max(at, latest[c.Partition])
-		all, failed = append(all, happened{c, at}), err
+		all, failed = append(all, timedChange{c, at}), err
 		return err == nil
 	})
-	slices.SortStableFunc(all, func(a, b happened) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(all, func(a, b timedChange) int { return cmp.Compare(a.at, b.at) })
 	return all, more, errors.Join(err, failed)
 }
 
 // timeOf returns when a change was made, 0 if its rows do not show it.
-func (t *scan) timeOf(l store.Look, c store.Change) (hlc.Timestamp, error) {
+func (t *scan) timeOf(l store.View, c store.Change) (hlc.Timestamp, error) {
 	for _, k := range c.Keys {
 		if !t.view.wants(k.Family) {
 			continue
@@ -323,7 +323,7 @@ func (t *scan) timeOf(l store.Look, c store.Change) (hlc.Timestamp, error) {
 }
 
 // emit adds the current state of a row to the answer.
-func (t *scan) tell(l store.Look, p *part, k store.Key) error {
+func (t *scan) emit(l store.View, p *part, k store.Key) error {
 	if !t.view.wants(k.Family) || t.done[k] {
 		return nil
 	}
@@ -333,10 +333,10 @@ func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 		if row, err := l.Get(schema.Post(post)); err != nil || !row.Exists() {
 			return err // the votes of a deleted post are removed after it
 		}
-		return t.tell(l, p, schema.Post(post))
+		return t.emit(l, p, schema.Post(post))
 	}
 	if k.Family == schema.FamilyReach || k.Family == schema.FamilyDiscounted {
-		return t.tellModerated(l, p, k)
+		return t.emitModerated(l, p, k)
 	}
 	row, err := l.Get(k)
 	if err != nil {
@@ -349,28 +349,28 @@ func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 	}
 	// Send the parent first, in whatever order the writes reached this node.
 	if c.Op == social.OpPut && above.Key != (store.Key{}) && p.isNew(above.Row) {
-		if err := t.tell(l, p, above.Key); err != nil {
+		if err := t.emit(l, p, above.Key); err != nil {
 			return err
 		}
 	}
 	t.add(p, c)
 	if c.Op == social.OpPut && p.isNew(row) {
-		return t.tellBelow(l, p, k)
+		return t.emitChildren(l, p, k)
 	}
 	return nil
 }
 
 // emitModerated adds objects that were hidden or restored: an account with all its data, a follow
 // of such an account, or its vote.
-func (t *scan) tellModerated(l store.Look, p *part, k store.Key) error {
+func (t *scan) emitModerated(l store.View, p *part, k store.Key) error {
 	t.view.retracting = true
 	defer func() { t.view.retracting = false }()
 	if k.Family == schema.FamilyDiscounted {
 		if _, counted := schema.SplitWithheld(k); counted.Family == schema.FamilyVote || counted.Family == schema.FamilyFollowing && t.view.filter.Public {
-			return t.tell(l, p, counted)
+			return t.emit(l, p, counted)
 		}
 	} else if user, what, _ := schema.Split(k); what == schema.ReachStanding {
-		return errors.Join(t.tell(l, p, schema.User(user)), t.tellBelow(l, p, schema.User(user)))
+		return errors.Join(t.emit(l, p, schema.User(user)), t.emitChildren(l, p, schema.User(user)))
 	}
 	return nil
 }
@@ -378,7 +378,7 @@ func (t *scan) tellModerated(l store.Look, p *part, k store.Key) error {
 // isNew reports whether the reader may not have a row yet.
 func (p *part) isNew(row crdt.Row) bool {
 	for _, b := range row.Births {
-		if p.mark.told.Contains(b.Dot) {
+		if p.mark.delivered.Contains(b.Dot) {
 			return false
 		}
 	}
@@ -387,16 +387,16 @@ func (p *part) isNew(row crdt.Row) bool {
 
 // maxChildren is the maximum number of rows per family that are sent because they arrived before
 // their account or list.
-const maxBelow = 200
+const maxChildren = 200
 
 // maxSizeWithChildren is the answer size from which such rows are left to a snapshot, which is
 // paged.
-const maxWithBelow = 2 * maxAnswer / 3
+const maxSizeWithChildren = 2 * maxAnswer / 3
 
 // emitChildren adds the rows of a new account or list that arrived before it, and so could not be
 // sent earlier.
-func (t *scan) tellBelow(l store.Look, p *part, k store.Key) error {
-	for _, r := range below(k) {
+func (t *scan) emitChildren(l store.View, p *part, k store.Key) error {
+	for _, r := range childRanges(k) {
 		if !t.view.wants(r.Family) && r.Family != schema.FamilyAuthorPost {
 			continue
 		}
@@ -405,18 +405,18 @@ func (t *scan) tellBelow(l store.Look, p *part, k store.Key) error {
 			return err
 		}
 		for _, e := range rows {
-			if t.size >= maxWithBelow {
+			if t.size >= maxSizeWithChildren {
 				break
 			}
 			if e.Key.Family == schema.FamilyAuthorPost {
 				e.Key = schema.Post(schema.Other(e.Key))
 			}
-			if err := t.tell(l, p, e.Key); err != nil {
+			if err := t.emit(l, p, e.Key); err != nil {
 				return err
 			}
 		}
-		if len(rows) == maxBelow || t.size >= maxWithBelow {
-			p.mark.anew, *p.moved = true, true
+		if len(rows) == maxChildren || t.size >= maxSizeWithChildren {
+			p.mark.resync, *p.moved = true, true
 			return nil
 		}
 	}
@@ -424,36 +424,36 @@ func (t *scan) tellBelow(l store.Look, p *part, k store.Key) error {
 }
 
 // childRanges returns the ranges of the rows that belong to an account or a list.
-func below(k store.Key) (ranges []store.Range) {
+func childRanges(k store.Key) (ranges []store.Range) {
 	switch k.Family {
 	case schema.FamilyUser:
-		ranges = append(ranges, schema.Below(k, schema.FamilyAuthorPost, "", maxBelow))
+		ranges = append(ranges, schema.Below(k, schema.FamilyAuthorPost, "", maxChildren))
 		for _, f := range schema.Under(schema.FamilyUser) {
-			if _, told := kinds[f]; told {
-				ranges = append(ranges, schema.Below(k, f, "", maxBelow))
+			if _, reported := kinds[f]; reported {
+				ranges = append(ranges, schema.Below(k, f, "", maxChildren))
 			}
 		}
 	case schema.FamilyList:
-		ranges = append(ranges, schema.Below(k, schema.FamilyListMember, "", maxBelow))
+		ranges = append(ranges, schema.Below(k, schema.FamilyListMember, "", maxChildren))
 	}
 	return ranges
 }
 
 func (t *scan) add(p *part, c social.Change) {
-	t.out.Changes = append(t.out.Changes, told{c.Op, c.Type, c.ID, c.Object})
+	t.out.Changes = append(t.out.Changes, wireChange{c.Op, c.Type, c.ID, c.Object})
 	t.size += len(c.Object) + len(c.ID) + 64
-	p.told = true
+	p.included = true
 }
 
 // copy adds pages of the snapshots that are due, one partition after another.
-func (t *scan) copy(l store.Look) error {
+func (t *scan) copy(l store.View) error {
 	for _, id := range t.partitions {
 		p := t.parts[id]
 		if p == nil || !p.mark.copying() {
 			continue
 		}
 		if t.size >= maxAnswer {
-			t.out.Behind++
+			t.out.Remaining++
 			continue
 		}
 		if err := t.copyPart(l, p); err != nil {
@@ -463,21 +463,21 @@ func (t *scan) copy(l store.Look) error {
 	return nil
 }
 
-func (t *scan) copyPart(l store.Look, p *part) error {
+func (t *scan) copyPart(l store.View, p *part) error {
 	if p.mark.fresh() {
-		if p.mark.anew {
+		if p.mark.resync {
 			object, err := social.JSON(spanOf(t.s.cfg.Nodes.Slots(p.id)))
 			if err != nil {
 				return err
 			}
 			t.add(p, social.Change{Op: social.OpReset, Object: object})
 		}
-		*p.mark = mark{told: p.applied}
+		*p.mark = mark{delivered: p.applied}
 	}
-	*p.moved, p.told, p.ahead = true, true, true
+	*p.moved, p.included, p.ahead = true, true, true
 	after, more := p.mark.after, false
 	var failed error
-	err := l.Rows(p.id, after, t.view.copies, func(e store.Entry) bool {
+	err := l.Rows(p.id, after, t.view.inSnapshot, func(e store.Entry) bool {
 		if t.size >= maxAnswer {
 			more = true
 			return false
@@ -496,24 +496,24 @@ func (t *scan) copyPart(l store.Look, p *part) error {
 	if p.mark.after = (store.Key{}); more {
 		p.mark.after = after
 	}
-	if more || !p.mark.told.Covers(p.applied) { // something has changed since the first page
-		t.out.Behind++
+	if more || !p.mark.delivered.Covers(p.applied) { // something has changed since the first page
+		t.out.Remaining++
 	}
 	return errors.Join(err, failed)
 }
 
 // finish records which later changes the reader may have seen, and completes the answer.
-func (t *scan) settle() error {
+func (t *scan) finish() error {
 	for _, p := range t.parts {
 		applied, number, ok := t.s.cfg.Store.Copy(p.id)
 		if !ok || number != p.number {
 			return errMoved
 		}
 		had := p.mark.shown
-		if p.told && p.ahead {
+		if p.included && p.ahead {
 			p.mark.shown = applied
 		}
-		if p.mark.shown != nil && p.mark.told != nil && p.mark.told.Covers(p.mark.shown) {
+		if p.mark.shown != nil && p.mark.delivered != nil && p.mark.delivered.Covers(p.mark.shown) {
 			p.mark.shown = nil
 		}
 		*p.moved = *p.moved || had != p.mark.shown
@@ -525,6 +525,6 @@ func (t *scan) settle() error {
 			marks = append(marks, t.marks[i])
 		}
 	}
-	t.out.Marks, t.out.Place = marks.append(nil), t.place
+	t.out.Marks, t.out.LogPosition = marks.append(nil), t.logPos
 	return nil
 }

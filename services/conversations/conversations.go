@@ -41,34 +41,34 @@ type Service struct {
 func New(rows store.Rows, posts Posts, users Directory) *Service { return &Service{rows, posts, users} }
 
 // conversation is a conversation as the API returns it.
-type shown = social.Conversation[*social.Post]
+type conversation = social.Conversation[*social.Post]
 
 // unmuted excludes posts by accounts that the viewer mutes, as in timelines.
 var unmuted = social.PostFilter{Unmuted: true, Context: social.InThread}
 
 // List lists the user's conversations, those with the newest posts first. It considers only the
 // user's newest social.MaxDirect direct posts.
-func (s *Service) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[shown], error) {
-	page := social.Page[shown]{Items: []shown{}}
+func (s *Service) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[conversation], error) {
+	page := social.Page[conversation]{Items: []conversation{}}
 	if who.Anonymous() {
 		return page, anonymous()
 	}
 	cut, err := schema.Verify(cut)
 	if err == nil {
-		err = s.adopt(store.WithRequest(ctx, nil), who) // a read must not add writes to the session
+		err = s.backfill(store.WithRequest(ctx, nil), who) // a read must not add writes to the session
 	}
 	if err != nil {
 		return page, err
 	}
 	// The posts newer than the cursor determine which conversations were on earlier pages, so each
 	// page scans them again.
-	found := latest{Service: s, who: who, met: map[string]bool{}}
+	found := latest{Service: s, who: who, seen: map[string]bool{}}
 	for after := ""; len(found.last) <= cut.Limit && found.examined < social.MaxDirect; {
 		rows, err := s.scan(ctx, who, after, true, chunk)
 		if err != nil {
 			return page, err
 		}
-		if err := found.look(ctx, rows, cut.Cursor); err != nil {
+		if err := found.add(ctx, rows, cut.Cursor); err != nil {
 			return page, err
 		}
 		if len(rows) < chunk {
@@ -80,7 +80,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, cut social.Page
 		found.last = found.last[:cut.Limit]
 		page.Next = found.last[cut.Limit-1].id
 	}
-	page.Items, err = s.show(ctx, who, found.last)
+	page.Items, err = s.render(ctx, who, found.last)
 	return page, err
 }
 
@@ -90,7 +90,7 @@ const chunk = 100
 // entry is a direct post in a user's list.
 type entry struct {
 	id string
-	schema.Directed
+	schema.DirectEntry
 	post   *social.Post
 	unread bool
 }
@@ -102,7 +102,7 @@ func (s *Service) scan(ctx context.Context, who social.Identity, after string, o
 	}
 	all := make([]entry, len(rows))
 	for i, r := range rows {
-		if all[i].Directed, err = schema.DecodeDirect(r.Row); err != nil {
+		if all[i].DirectEntry, err = schema.DecodeDirect(r.Row); err != nil {
 			return nil, err
 		}
 		all[i].id = schema.Other(r.Key)
@@ -114,15 +114,15 @@ func (s *Service) scan(ctx context.Context, who social.Identity, after string, o
 type latest struct {
 	*Service
 	who      social.Identity
-	met      map[string]bool // the conversations whose last post was found
+	seen     map[string]bool // the conversations whose last post was found
 	last     []entry         // those older than the cursor
 	examined int
 }
 
 // add processes more posts, newest first.
-func (l *latest) look(ctx context.Context, rows []entry, cursor string) error {
+func (l *latest) add(ctx context.Context, rows []entry, cursor string) error {
 	l.examined += len(rows)
-	rows = slices.DeleteFunc(slices.Clone(rows), func(e entry) bool { return l.met[e.Conversation] })
+	rows = slices.DeleteFunc(slices.Clone(rows), func(e entry) bool { return l.seen[e.Conversation] })
 	if len(rows) == 0 {
 		return nil
 	}
@@ -136,10 +136,10 @@ func (l *latest) look(ctx context.Context, rows []entry, cursor string) error {
 	}
 	var last []entry
 	for i, e := range rows {
-		if posts[i] == nil || l.met[e.Conversation] {
+		if posts[i] == nil || l.seen[e.Conversation] {
 			continue
 		}
-		l.met[e.Conversation] = true
+		l.seen[e.Conversation] = true
 		if e.post = posts[i]; cursor == "" || e.id < cursor {
 			last = append(last, e)
 		}
@@ -172,8 +172,8 @@ func (s *Service) listed(ctx context.Context, who social.Identity, last []entry)
 }
 
 // render returns the conversations with the given last posts.
-func (s *Service) show(ctx context.Context, who social.Identity, last []entry) ([]shown, error) {
-	found := make([]shown, len(last))
+func (s *Service) render(ctx context.Context, who social.Identity, last []entry) ([]conversation, error) {
+	found := make([]conversation, len(last))
 	people := make([][]string, len(last))
 	var all []string
 	for i, e := range last {
@@ -186,7 +186,7 @@ func (s *Service) show(ctx context.Context, who social.Identity, last []entry) (
 		return nil, err
 	}
 	for i, e := range last {
-		found[i] = shown{ID: e.Conversation, People: []social.User{}, LastPost: e.post, Unread: e.unread}
+		found[i] = conversation{ID: e.Conversation, People: []social.User{}, LastPost: e.post, Unread: e.unread}
 		for _, u := range users {
 			if slices.Contains(people[i], u.ID) {
 				found[i].People = append(found[i].People, u)

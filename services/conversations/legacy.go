@@ -20,8 +20,8 @@ const maxEarlier = 1000
 // backfill lists the user's direct posts that were delivered by nodes with rules version 1, which
 // did not list them. It runs once per account and stores a marker. If it cannot write now, a later
 // request retries.
-func (s *Service) adopt(ctx context.Context, who social.Identity) error {
-	mark := schema.DirectAdopted(who.User)
+func (s *Service) backfill(ctx context.Context, who social.Identity) error {
+	mark := schema.DirectBackfilled(who.User)
 	if _, err := s.rows.Get(ctx, mark); !errors.Is(err, store.ErrNotFound) {
 		return err
 	}

@@ -34,8 +34,8 @@ func (s *Service) Unread(ctx context.Context, who social.Identity) (int, error) 
 	if received, err = s.listed(ctx, who, received); err != nil {
 		return 0, err
 	}
-	found := latest{Service: s, who: who, met: map[string]bool{}}
-	err = found.look(ctx, slices.DeleteFunc(received, func(e entry) bool { return !e.unread }), "")
+	found := latest{Service: s, who: who, seen: map[string]bool{}}
+	err = found.add(ctx, slices.DeleteFunc(received, func(e entry) bool { return !e.unread }), "")
 	return min(len(found.last), social.MaxUnread), err
 }
 
@@ -43,14 +43,14 @@ func (s *Service) Unread(ctx context.Context, who social.Identity) (int, error) 
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.Conversation[*social.Post], error) {
 	newest, err := s.newest(ctx, who, id)
 	if err != nil {
-		return shown{}, err
+		return conversation{}, err
 	}
 	posts, err := s.posts.Select(ctx, who, []string{newest}, unmuted)
 	if err != nil {
-		return shown{}, err
+		return conversation{}, err
 	}
 	if posts[0] == nil {
-		return shown{}, noConversation(id)
+		return conversation{}, noConversation(id)
 	}
 	return s.EndingWith(ctx, who, posts[0])
 }
@@ -58,16 +58,16 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 // EndingWith is Get for the conversation whose last post is p, a direct post that the user may see.
 func (s *Service) EndingWith(ctx context.Context, who social.Identity, p *social.Post) (social.Conversation[*social.Post], error) {
 	id := schema.ConversationID(p.Author, p.Mentions)
-	last, err := s.listed(ctx, who, []entry{{id: p.ID, Directed: schema.Directed{Conversation: id, By: p.Author}, post: p}})
+	last, err := s.listed(ctx, who, []entry{{id: p.ID, DirectEntry: schema.DirectEntry{Conversation: id, By: p.Author}, post: p}})
 	if err != nil {
-		return shown{}, err
+		return conversation{}, err
 	}
 	if len(last) == 0 {
-		return shown{}, noConversation(id)
+		return conversation{}, noConversation(id)
 	}
-	found, err := s.show(ctx, who, last)
+	found, err := s.render(ctx, who, last)
 	if err != nil {
-		return shown{}, err
+		return conversation{}, err
 	}
 	return found[0], nil
 }

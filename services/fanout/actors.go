@@ -13,7 +13,7 @@ import (
 
 // deletionLookups checks whether accounts on other nodes are deleted, which the derivation of every
 // like and follow needs to know. Lanes share lookups, and each lookup sends one request per peer.
-type departures struct {
+type deletionLookups struct {
 	rows    store.Rows
 	current func(context.Context, store.Slot) bool
 	pace    *rate.Limiter
@@ -29,14 +29,14 @@ type lookup struct {
 	err  error
 }
 
-func newDepartures(cfg Config) *departures {
-	return &departures{rows: cfg.Rows, current: cfg.Current, pace: newGatherPace(cfg)}
+func newDeletionLookups(cfg Config) *deletionLookups {
+	return &deletionLookups{rows: cfg.Rows, current: cfg.Current, pace: newGatherPace(cfg)}
 }
 
 // ofActors returns whether the actors of the reverse index rows among keys are deleted. It omits
 // accounts stored on this node, and all accounts if the lookup fails; the derivation then reads
 // them itself.
-func (ds *departures) ofActors(ctx context.Context, keys []store.Key, urgent bool) map[string]bool {
+func (ds *deletionLookups) ofActors(ctx context.Context, keys []store.Key, urgent bool) map[string]bool {
 	var actors []string
 	var wanted []store.Key
 	for _, k := range keys {
@@ -66,7 +66,7 @@ func (ds *departures) ofActors(ctx context.Context, keys []store.Key, urgent boo
 }
 
 // shared reads rows as part of the next lookup. The first caller to join a lookup runs it.
-func (ds *departures) shared(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
+func (ds *deletionLookups) shared(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
 	ds.mu.Lock()
 	if ds.next == nil {
 		ds.next = &lookup{done: make(chan struct{})}

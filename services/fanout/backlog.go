@@ -27,27 +27,27 @@ type item struct {
 	// tombstones are the author post rows of the posts that the change deleted. Once the posts'
 	// other rows are removed, the item is rescheduled for when the tombstones may be removed too.
 	// It is also rescheduled while it has postponed keys, whose derivation returned errPostponed.
-	graves, doubts []store.Key
-	due            time.Time
-	done           bool
-	twin           *item // an earlier log entry for the same write
+	tombstones, postponed []store.Key
+	due                   time.Time
+	done                  bool
+	duplicate             *item // an earlier log entry for the same write
 }
 
 // backlog holds the items in log order. The durable cursor stays before the first of
 // them.
 type backlog struct {
-	items    []*item // ascending by seq; some after the first may be done
-	undone   int
-	bySeen   map[store.Seen]*item
-	told     recent // writes that another node announced before they were applied here, or while this node was leader
-	settled  recent // other writes that were announced before they were read from the log
-	read     uint64 // the last change read
-	begun    bool   // begin was called, and read is valid
-	replayed bool   // all changes that were in the log at startup have been read
+	items     []*item // ascending by seq; some after the first may be done
+	undone    int
+	bySeen    map[store.Seen]*item
+	announced recent // writes that another node announced before they were applied here, or while this node was leader
+	settled   recent // other writes that were announced before they were read from the log
+	read      uint64 // the last change read
+	begun     bool   // begin was called, and read is valid
+	replayed  bool   // all changes that were in the log at startup have been read
 }
 
 func newBacklog() *backlog {
-	return &backlog{bySeen: map[store.Seen]*item{}, told: newRecent(maxTold), settled: newRecent(maxSettled)}
+	return &backlog{bySeen: map[store.Seen]*item{}, announced: newRecent(maxAnnounced), settled: newRecent(maxSettled)}
 }
 
 func (b *backlog) begin(after uint64) { b.read, b.begun = after, true }
@@ -70,14 +70,14 @@ func (b *backlog) add(c store.Change, now time.Time) *item {
 	b.read = c.Seq
 	keys := consequential(c.Keys)
 	seen := store.Seen{Partition: c.Partition, Dot: c.Dot}
-	everywhere := slices.ContainsFunc(keys, meets)
+	everywhere := slices.ContainsFunc(keys, needsEveryOwner)
 	if len(keys) == 0 || !everywhere && (c.Dot.IsZero() || b.settled.has(seen)) {
 		return nil
 	}
 	it := &item{seq: c.Seq, seen: seen, keys: keys, read: now, replayed: !b.replayed, everywhere: everywhere}
 	b.items, b.undone = append(b.items, it), b.undone+1
 	if !everywhere {
-		it.twin = b.bySeen[seen]
+		it.duplicate = b.bySeen[seen]
 		b.bySeen[seen] = it
 	}
 	return it
@@ -86,7 +86,7 @@ func (b *backlog) add(c store.Change, now time.Time) *item {
 // needsEveryOwner reports whether a row's consequences depend on other rows that some owners may
 // not have received yet: competing claims to a name, a block and the relations it forbids, a
 // high-follower mark and the author's followers, an account's deletion and its late writes.
-func meets(k store.Key) bool { return schema.KindOf(k.Family).ForEveryOwner() }
+func needsEveryOwner(k store.Key) bool { return schema.KindOf(k.Family).ForEveryOwner() }
 
 // finish removes an item.
 func (b *backlog) finish(it *item) {
@@ -110,16 +110,16 @@ func (b *backlog) finish(it *item) {
 // written. It finishes the write's items and returns the newest of them. If there are none, it
 // returns nil and remembers the write until it is read. applied reports whether the write is
 // already in this node's log.
-func (b *backlog) hear(seen store.Seen, applied func(store.Seen) bool, now time.Time) (last *item) {
+func (b *backlog) handleAnnouncement(seen store.Seen, applied func(store.Seen) bool, now time.Time) (last *item) {
 	last = b.bySeen[seen]
 	switch {
 	case last != nil:
 	case applied(seen):
 		b.settled.add(seen, now)
 	default:
-		b.told.add(seen, now)
+		b.announced.add(seen, now)
 	}
-	for it := last; it != nil; it = it.twin {
+	for it := last; it != nil; it = it.duplicate {
 		b.finish(it)
 	}
 	return last
@@ -129,7 +129,7 @@ func (b *backlog) hear(seen store.Seen, applied func(store.Seen) bool, now time.
 // call have been read by now and can be forgotten.
 func (b *backlog) caughtUp() {
 	b.replayed = true
-	b.settled.age()
+	b.settled.rotate()
 }
 
 // consequential returns the keys that have consequences. The caller must not modify the result.
@@ -148,7 +148,7 @@ func consequential(keys []store.Key) (found []store.Key) {
 
 // Limits on the remembered announcements, in writes.
 const (
-	maxTold = 32_768
+	maxAnnounced = 32_768
 	// maxSettled allows for a node that is behind in reading its log: each of two other owners may
 	// announce a whole backlog (Config.MaxPending) that is still unread here.
 	maxSettled = 200_000
@@ -157,14 +157,14 @@ const (
 // recent is a bounded set of writes in two generations. When the newer one is full, the
 // older is dropped, so at least the newest size/2 writes are remembered.
 type recent struct {
-	young, old map[store.Seen]time.Time // when each was added
-	size       int                      // maximum size of both generations together
+	current, previous map[store.Seen]time.Time // when each was added
+	size              int                      // maximum size of both generations together
 }
 
 func newRecent(size int) recent { return recent{size: size} }
 
 // when returns the zero time for a write that is not in the set.
-func (r *recent) when(s store.Seen) time.Time { return cmp.Or(r.young[s], r.old[s]) }
+func (r *recent) when(s store.Seen) time.Time { return cmp.Or(r.current[s], r.previous[s]) }
 
 func (r *recent) has(s store.Seen) bool { return !r.when(s).IsZero() }
 
@@ -172,14 +172,14 @@ func (r *recent) add(s store.Seen, now time.Time) {
 	if r.has(s) {
 		return
 	}
-	if len(r.young) >= r.size/2 {
-		r.age()
+	if len(r.current) >= r.size/2 {
+		r.rotate()
 	}
-	if r.young == nil {
-		r.young = map[store.Seen]time.Time{}
+	if r.current == nil {
+		r.current = map[store.Seen]time.Time{}
 	}
-	r.young[s] = now
+	r.current[s] = now
 }
 
 // rotate drops the older generation and starts a new one.
-func (r *recent) age() { r.old, r.young = r.young, nil }
+func (r *recent) rotate() { r.previous, r.current = r.current, nil }

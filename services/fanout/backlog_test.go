@@ -9,7 +9,7 @@ import (
 	"grapevine/store"
 )
 
-func TestAChangeThatTakesLongHoldsBackTheCursorButNoMemory(t *testing.T) {
+func TestSlowChangeHoldsCursorButNotMemory(t *testing.T) {
 	t.Parallel()
 	const changes = 10 * readChunk
 	b := newBacklog()

@@ -49,14 +49,14 @@ func (d *derivation) message(ctx context.Context, k store.Key, row crdt.Row) err
 	if err := d.hookMessage(ctx, channel, id); err != nil {
 		return err
 	}
-	if !looks(id) {
+	if !triggersTrim(id) {
 		return nil
 	}
 	return d.trimChannel(ctx, channel)
 }
 
 func (d *derivation) trimChannel(ctx context.Context, channel string) error {
-	remove := func(e store.Entry) error { return d.endMessage(ctx, e) }
+	remove := func(e store.Entry) error { return d.removeMessage(ctx, e) }
 	oldest, err := d.rows.Scan(d.reads, schema.InChannel(channel, "", false, pageRows))
 	if err != nil {
 		return err
@@ -87,14 +87,14 @@ func (d *derivation) channel(ctx context.Context, k store.Key) error {
 	owner, id, _ := schema.Split(k)
 	name := social.PrivateChannel(owner, id)
 	place := store.Key{Slot: schema.ChannelMessage(name, "").Slot, Sort: name}
-	if err := d.each(schema.FamilyChannelMessage, place, func(e store.Entry) error { return d.endMessage(ctx, e) }); err != nil {
+	if err := d.each(schema.FamilyChannelMessage, place, func(e store.Entry) error { return d.removeMessage(ctx, e) }); err != nil {
 		return err
 	}
-	return d.endAllUnder(ctx, k)
+	return d.removeChildren(ctx, k)
 }
 
 // removeMessage is like retract, but takes the message's row in its channel.
-func (d *derivation) endMessage(ctx context.Context, e store.Entry) error {
+func (d *derivation) removeMessage(ctx context.Context, e store.Entry) error {
 	channel, id, _ := schema.Split(e.Key)
 	m, err := schema.DecodeMessage(channel, id, e.Row)
 	if err != nil {

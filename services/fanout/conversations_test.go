@@ -13,13 +13,13 @@ import (
 	"grapevine/store"
 )
 
-func (w *world) conversations() *conversations.Service {
+func (w *fixture) conversations() *conversations.Service {
 	return conversations.New(w.rows, w.posts, w.users)
 }
 
 // conversationsOf returns a user's conversations, newest first, as "name,name: text" followed by *
 // if unread. It reads them in pages of two.
-func (w *world) talks(who social.Identity) (all []string) {
+func (w *fixture) conversationsOf(who social.Identity) (all []string) {
 	w.t.Helper()
 	for cut := (social.PageRequest{Limit: 2}); ; {
 		page, err := w.conversations().List(w.t.Context(), who, cut)
@@ -42,15 +42,15 @@ func (w *world) talks(who social.Identity) (all []string) {
 	}
 }
 
-func (w *world) direct(who social.Identity, text, to string) string {
+func (w *fixture) direct(who social.Identity, text, to string) string {
 	w.t.Helper()
 	id := w.post(who, social.NewPost{Text: text, ReplyTo: to, Visibility: social.Direct})
 	synctest.Wait()
 	return id
 }
 
-func TestDirectPostsAreConversationsOfTheirPeople(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDirectPostsAreGroupedByParticipants(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		first := w.direct(ann, "hello @bob", "")
@@ -59,28 +59,28 @@ func TestDirectPostsAreConversationsOfTheirPeople(t *testing.T) {
 		w.direct(ann, "@bob again", "")
 		w.direct(bob, "an answer", first)
 		both := w.direct(bob, "to both", all)
-		wantIDs(t, "ann's", w.talks(ann), []string{"bob,eve: to both *", "bob: an answer *", "eve: hello @eve"})
-		wantIDs(t, "bob's", w.talks(bob), []string{"ann,eve: to both", "ann: an answer"})
-		wantIDs(t, "eve's", w.talks(eve), []string{"ann,bob: to both *", "ann: hello @eve *"})
+		wantIDs(t, "ann's", w.conversationsOf(ann), []string{"bob,eve: to both *", "bob: an answer *", "eve: hello @eve"})
+		wantIDs(t, "bob's", w.conversationsOf(bob), []string{"ann,eve: to both", "ann: an answer"})
+		wantIDs(t, "eve's", w.conversationsOf(eve), []string{"ann,bob: to both *", "ann: hello @eve *"})
 		if got := w.shown(bob); len(got) != 2 {
 			t.Errorf("bob's home, who follows nobody, shows %d posts, want his own two", len(got))
 		}
 		w.must(w.graph.Block(w.t.Context(), eve, eve.User, bob.User))
 		synctest.Wait()
 		w.direct(bob, "without eve", both)
-		wantIDs(t, "eve's, who blocks bob", w.talks(eve), []string{"ann,bob: @ann and @bob", "ann: hello @eve *"})
-		wantIDs(t, "ann's", w.talks(ann), []string{"bob: without eve *", "bob,eve: to both *", "eve: hello @eve"})
+		wantIDs(t, "eve's, who blocks bob", w.conversationsOf(eve), []string{"ann,bob: @ann and @bob", "ann: hello @eve *"})
+		wantIDs(t, "ann's", w.conversationsOf(ann), []string{"bob: without eve *", "bob,eve: to both *", "eve: hello @eve"})
 	})
 }
 
 func TestAConversationIsReadUpToAPostOnAllDevices(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
-		ctx, talks := w.t.Context(), w.conversations()
+		ctx, conversationsOf := w.t.Context(), w.conversations()
 		first, second := w.direct(ann, "one @bob", ""), w.direct(ann, "two @bob", "")
 		id := schema.ConversationID(ann.User, []string{bob.User})
-		page, err := talks.Posts(ctx, bob, id, social.PageRequest{Limit: 1})
+		page, err := conversationsOf.Posts(ctx, bob, id, social.PageRequest{Limit: 1})
 		if err != nil || len(page.Items) != 1 || page.Items[0].ID != second || page.Next == "" {
 			t.Errorf("the newest page is %v, %v", page.Items, err)
 		}
@@ -88,19 +88,19 @@ func TestAConversationIsReadUpToAPostOnAllDevices(t *testing.T) {
 			upTo string
 			want string
 		}{{first, "ann: two @bob *"}, {"", "ann: two @bob"}, {first, "ann: two @bob"}} {
-			w.must(talks.Read(ctx, bob, id, c.upTo))
-			if got := w.talks(bob); !slices.Equal(got, []string{c.want}) {
+			w.must(conversationsOf.Read(ctx, bob, id, c.upTo))
+			if got := w.conversationsOf(bob); !slices.Equal(got, []string{c.want}) {
 				t.Errorf("read up to %q it is %q, want %q", c.upTo, got, c.want)
 			}
 		}
 		time.Sleep(time.Millisecond)
 		w.direct(ann, "three @bob", "")
-		wantIDs(t, "with a new post", w.talks(bob), []string{"ann: three @bob *"})
+		wantIDs(t, "with a new post", w.conversationsOf(bob), []string{"ann: three @bob *"})
 		for _, who := range []social.Identity{w.signUp("eve"), {}} {
-			if _, err := talks.Posts(ctx, who, id, social.PageRequest{}); social.KindOf(err) != social.NotFound && who.User != "" {
+			if _, err := conversationsOf.Posts(ctx, who, id, social.PageRequest{}); social.KindOf(err) != social.NotFound && who.User != "" {
 				t.Errorf("a stranger gets %v", err)
 			}
-			if err := talks.Read(ctx, who, id, ""); err == nil {
+			if err := conversationsOf.Read(ctx, who, id, ""); err == nil {
 				t.Error("a stranger marks the conversation")
 			}
 		}
@@ -108,12 +108,12 @@ func TestAConversationIsReadUpToAPostOnAllDevices(t *testing.T) {
 		synctest.Wait()
 		w.must(w.users.Delete(ctx, ann, ann.User))
 		synctest.Wait()
-		wantIDs(t, "after ann has gone", w.talks(bob), nil)
+		wantIDs(t, "after ann has gone", w.conversationsOf(bob), nil)
 	})
 }
 
 func TestDirectPostsDeliveredByEarlierRulesAreInConversations(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.direct(ann, "hello @bob", "")
@@ -133,7 +133,7 @@ func TestDirectPostsDeliveredByEarlierRulesAreInConversations(t *testing.T) {
 		if len(gone) != 4 {
 			t.Fatalf("%d rows list two direct posts", len(gone))
 		}
-		wantIDs(t, "ann's", w.talks(ann), []string{"bob: hello @ann *"})
-		wantIDs(t, "bob's", w.talks(bob), []string{"ann: hello @ann"})
+		wantIDs(t, "ann's", w.conversationsOf(ann), []string{"bob: hello @ann *"})
+		wantIDs(t, "bob's", w.conversationsOf(bob), []string{"ann: hello @ann"})
 	})
 }

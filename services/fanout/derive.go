@@ -20,28 +20,28 @@ const (
 
 // derivation turns changed keys into mutations, based on the current rows.
 type derivation struct {
-	rows        store.Rows
-	out         *outbox
-	backfill    int
-	pushLimit   int
-	reads       context.Context // the context for reads
-	again       bool            // the consequences may have been written before
-	behind      bool            // the lane has more changes than fit in one batch
-	departures  map[string]bool // whether accounts are deleted, for those that were prefetched
-	gathered    []store.Mutation
-	since       map[store.Key]hlc.Timestamp // rows to write again if they are older than this
-	inboxes     map[string]bool             // users whose inboxes may be too long
-	operators   func(context.Context) []schema.Hook
-	readerships *readerships
-	graves      map[store.Key]bool // author post rows of deleted posts, to be removed later
-	doubts      map[store.Key]bool // rows that returned errPostponed, to be derived again
-	overdue     bool               // the rows have been postponed for maxPostponement
+	rows            store.Rows
+	out             *outbox
+	backfill        int
+	pushLimit       int
+	reads           context.Context // the context for reads
+	again           bool            // the consequences may have been written before
+	backlogged      bool            // the lane has more changes than fit in one batch
+	deletedAccounts map[string]bool // whether accounts are deleted, for those that were prefetched
+	gathered        []store.Mutation
+	since           map[store.Key]hlc.Timestamp // rows to write again if they are older than this
+	inboxes         map[string]bool             // users whose inboxes may be too long
+	operators       func(context.Context) []schema.Hook
+	readerships     *readerships
+	tombstones      map[store.Key]bool // author post rows of deleted posts, to be removed later
+	postponed       map[store.Key]bool // rows that returned errPostponed, to be derived again
+	overdue         bool               // the rows have been postponed for maxPostponement
 }
 
 func (d *derivation) derive(ctx context.Context, keys []store.Key) error {
 	for _, k := range keys {
-		if err := d.one(ctx, k); errors.Is(err, errDoubt) {
-			d.doubts[k] = true
+		if err := d.one(ctx, k); errors.Is(err, errPostponed) {
+			d.postponed[k] = true
 		} else if err != nil {
 			return err
 		}
@@ -53,20 +53,20 @@ func (d *derivation) derive(ctx context.Context, keys []store.Key) error {
 }
 
 func (d *derivation) one(ctx context.Context, k store.Key) error {
-	row, late, err := d.late(ctx, k)
+	row, late, err := d.removeIfLate(ctx, k)
 	if err != nil {
 		return fmt.Errorf("check whether %s belongs to a deleted account: %w", k, err)
 	}
 	if late {
 		return nil
 	}
-	if err := d.follow(ctx, k, row); err != nil {
+	if err := d.applyRule(ctx, k, row); err != nil {
 		return fmt.Errorf("fan out %s: %w", k, err)
 	}
 	if err := d.withhold(ctx, store.Entry{Key: k, Row: row}); err != nil {
 		return fmt.Errorf("check whether %s is counted: %w", k, err)
 	}
-	if err := d.tell(ctx, k); err != nil {
+	if err := d.syncNotification(ctx, k); err != nil {
 		return fmt.Errorf("find recipients of %s: %w", k, err)
 	}
 	return nil
@@ -74,7 +74,7 @@ func (d *derivation) one(ctx context.Context, k store.Key) error {
 
 // applyRule derives the consequences of a row, using the rule for its family. If there is no rule,
 // it writes the row's reverse index row.
-func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) error {
+func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) error {
 	owner, other, _ := schema.Split(k)
 	switch k.Family {
 	case schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked,
@@ -93,12 +93,12 @@ func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) erro
 	case schema.FamilyRevoked, schema.FamilyPush:
 		return d.revoked(ctx, owner, other)
 	case schema.FamilyEdited:
-		return d.endWith(ctx, k, schema.Reposted(owner, other))
+		return d.removeWithAction(ctx, k, schema.Reposted(owner, other))
 	case schema.FamilyVoted:
 		if row.Exists() {
 			return nil
 		}
-		return d.endWith(ctx, schema.PollEnded(owner, other), k)
+		return d.removeWithAction(ctx, schema.PollEnded(owner, other), k)
 	case schema.FamilyPollDeadline:
 		if row.Exists() {
 			return nil
@@ -112,9 +112,9 @@ func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) erro
 		if row.Exists() {
 			return nil
 		}
-		return d.emptied(ctx, k)
+		return d.removeOrphans(ctx, k)
 	case schema.FamilyObject, schema.FamilyUploadPart:
-		return d.overruled(ctx, k, row)
+		return d.removeOverwritten(ctx, k, row)
 	case schema.FamilyChannel:
 		return d.channel(ctx, k)
 	case schema.FamilyPublished:
@@ -124,14 +124,14 @@ func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) erro
 	case schema.FamilyCredential:
 		return d.account(ctx, k.Sort, row)
 	case schema.FamilyDeparted:
-		return d.depart(ctx, k.Sort)
+		return d.purgeAccount(ctx, k.Sort)
 	case schema.FamilyName:
 		return d.claims(ctx, k, row)
 	case schema.FamilyFormerName:
-		return d.former(ctx, owner, other)
+		return d.releaseFormerName(ctx, owner, other)
 	}
 	if p, ok := pairOf(k); ok && p.source == k {
-		return d.add(ctx, p.becomes(row))
+		return d.add(ctx, p.matchSource(row))
 	}
 	return nil
 }
@@ -139,10 +139,10 @@ func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) erro
 // post delivers a post to its readers, or withdraws a deleted one.
 func (d *derivation) post(ctx context.Context, author, id string, row crdt.Row) error {
 	if !row.Exists() {
-		return d.remains(ctx, id)
+		return d.removeLeftovers(ctx, id)
 	}
 	if schema.IsGone(row) {
-		d.graves[schema.AuthorPost(author, id)] = true
+		d.tombstones[schema.AuthorPost(author, id)] = true
 		return d.withdraw(ctx, author, id, row)
 	}
 	if widest := schema.Undecided(row); widest != "" {
@@ -170,8 +170,8 @@ func present(k store.Key, exists bool) store.Mutation {
 }
 
 // each visits the rows of a family under an account, post, list, webhook or file.
-func (d *derivation) each(f store.Family, thing store.Key, visit func(store.Entry) error) error {
-	return d.pages(f, thing, func(page []store.Entry) error {
+func (d *derivation) each(f store.Family, parent store.Key, visit func(store.Entry) error) error {
+	return d.pages(f, parent, func(page []store.Entry) error {
 		for _, e := range page {
 			if err := visit(e); err != nil {
 				return err
@@ -182,9 +182,9 @@ func (d *derivation) each(f store.Family, thing store.Key, visit func(store.Entr
 }
 
 // pages is like each, but visits a page of rows at a time.
-func (d *derivation) pages(f store.Family, thing store.Key, visit func([]store.Entry) error) error {
+func (d *derivation) pages(f store.Family, parent store.Key, visit func([]store.Entry) error) error {
 	for after := ""; ; {
-		entries, err := d.rows.Scan(d.reads, schema.Below(thing, f, after, pageRows))
+		entries, err := d.rows.Scan(d.reads, schema.Below(parent, f, after, pageRows))
 		if err != nil {
 			return err
 		}
@@ -210,12 +210,12 @@ func (d *derivation) add(ctx context.Context, ms ...store.Mutation) error {
 // flush writes the buffered mutations and waits until they are durable.
 func (d *derivation) flush(ctx context.Context) error {
 	ms := d.gathered
-	urgent := d.behind || len(ms) >= gatherLimit // more work is waiting
+	urgent := d.backlogged || len(ms) >= gatherLimit // more work is waiting
 	d.gathered = ms[:0]
 	defer clear(d.since)
 	if d.again {
 		var err error
-		if ms, err = d.lacking(ms); err != nil {
+		if ms, err = d.needed(ms); err != nil {
 			return err
 		}
 	}
@@ -225,7 +225,7 @@ func (d *derivation) flush(ctx context.Context) error {
 // needed returns the mutations that would change a row's existence or value, and those whose row is
 // older than d.since. A reverse index row with a different value belongs to an earlier action, and
 // undoing that action may still remove it; putting the row again replaces it.
-func (d *derivation) lacking(ms []store.Mutation) ([]store.Mutation, error) {
+func (d *derivation) needed(ms []store.Mutation) ([]store.Mutation, error) {
 	keys := make([]store.Key, len(ms))
 	for i, m := range ms {
 		keys[i] = m.Key

@@ -120,44 +120,44 @@ func (c *Config) setDefaults() {
 }
 
 const (
-	readChunk = 512                    // changes read from the log at once
-	beat      = 100 * time.Millisecond // between announcements, while there is work
-	saveEvery = time.Second            // between saves of the cursor, while it advances
+	readChunk    = 512                    // changes read from the log at once
+	tickInterval = 100 * time.Millisecond // between announcements, while there is work
+	saveEvery    = time.Second            // between saves of the cursor, while it advances
 )
 
 // Worker is the fan-out of one node.
 type Worker struct {
-	cfg         Config
-	out         *outbox
-	hooks       operators
-	readerships *readerships
-	departures  *departures
-	metrics     *metrics
-	slots       chan struct{}  // one per partition being processed
-	lanes       sync.WaitGroup // goroutines of lanes and of the review, which Run waits for
-	unsaved     bool           // the cursor could not be saved last time
-	pace        pace
+	cfg             Config
+	out             *outbox
+	hooks           operators
+	readerships     *readerships
+	deletionLookups *deletionLookups
+	metrics         *metrics
+	slots           chan struct{}  // one per partition being processed
+	lanes           sync.WaitGroup // goroutines of lanes and of the review, which Run waits for
+	unsaved         bool           // the cursor could not be saved last time
+	pace            pace
 
-	mu       sync.Mutex
-	backlog  *backlog
-	queues   map[laneID]*lane
-	waiting  map[store.Partition]*watch
-	resting  []*item      // items with tombstones or postponed keys, by due time
-	finished []store.Seen // to be announced
-	ripe     int          // length of finished at the last tick
+	mu           sync.Mutex
+	backlog      *backlog
+	queues       map[laneID]*lane
+	waiting      map[store.Partition]*watch
+	deferred     []*item      // items with tombstones or postponed keys, by due time
+	finished     []store.Seen // to be announced
+	announceable int          // length of finished at the last tick
 }
 
 // New returns a worker. Run starts it.
 func New(cfg Config) *Worker {
 	cfg.setDefaults()
 	w := &Worker{
-		cfg:         cfg,
-		slots:       make(chan struct{}, cfg.InFlight),
-		readerships: newReaderships(cfg),
-		departures:  newDepartures(cfg),
-		backlog:     newBacklog(),
-		queues:      map[laneID]*lane{},
-		waiting:     map[store.Partition]*watch{},
+		cfg:             cfg,
+		slots:           make(chan struct{}, cfg.InFlight),
+		readerships:     newReaderships(cfg),
+		deletionLookups: newDeletionLookups(cfg),
+		backlog:         newBacklog(),
+		queues:          map[laneID]*lane{},
+		waiting:         map[store.Partition]*watch{},
 	}
 	w.metrics = newMetrics(cfg.Metrics, w.pending)
 	w.out = newOutbox(cfg, w.metrics)
@@ -185,7 +185,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	w.loop(ctx, appended, w.save(ctx, noCursor))
 	w.lanes.Wait()
 	w.out.wait()
-	w.ripe = len(w.finished)
+	w.announceable = len(w.finished)
 	w.announce()
 	// The cursor is saved even though ctx has ended.
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveEvery)
@@ -199,7 +199,7 @@ func (w *Worker) Run(ctx context.Context) error {
 // It does not use logtail, which can neither stop reading at a full backlog nor beat this fast.
 func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint64) {
 	unread, savedAt := true, time.Now()
-	timer, armed := time.NewTimer(beat), true
+	timer, armed := time.NewTimer(tickInterval), true
 	defer timer.Stop()
 	var paused <-chan time.Time
 	for ctx.Err() == nil {
@@ -214,7 +214,7 @@ func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint6
 			wake = nil
 		}
 		if !armed && (unread || w.busy(saved)) {
-			timer.Reset(beat)
+			timer.Reset(tickInterval)
 			armed = true
 		}
 		select {
@@ -299,9 +299,9 @@ func (w *Worker) save(ctx context.Context, saved uint64) uint64 {
 // changes may not have reached them yet, so announcing those would have no effect.
 func (w *Worker) announce() {
 	w.mu.Lock()
-	done := w.finished[:w.ripe:w.ripe]
-	w.finished = w.finished[w.ripe:]
-	w.ripe = len(w.finished)
+	done := w.finished[:w.announceable:w.announceable]
+	w.finished = w.finished[w.announceable:]
+	w.announceable = len(w.finished)
 	w.mu.Unlock()
 	if len(done) > 0 {
 		w.cfg.Announce(done)

@@ -19,8 +19,8 @@ func wantIDs(t *testing.T, what string, got, want []string) {
 	}
 }
 
-func TestAFollowIsReverseRowed(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestFollowGetsReverseRow(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(ann, bob)
@@ -32,8 +32,8 @@ func TestAFollowIsReverseRowed(t *testing.T) {
 	})
 }
 
-func TestAPostReachesItsReadersAlone(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestPostReachesOnlyItsAudience(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		w.follow(bob, ann)
@@ -49,8 +49,8 @@ func TestAPostReachesItsReadersAlone(t *testing.T) {
 	})
 }
 
-func TestADeletedPostLeavesAllHomesAndNothingBehind(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletedPostIsRemovedEverywhere(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		w.follow(bob, ann)
@@ -61,7 +61,7 @@ func TestADeletedPostLeavesAllHomesAndNothingBehind(t *testing.T) {
 			synctest.Wait()
 			w.must(w.posts.Delete(t.Context(), ann, id))
 		}
-		w.bury()
+		w.waitForTombstones()
 		wantIDs(t, "author", w.home(ann), []string{kept})
 		wantIDs(t, "follower", w.home(bob), []string{kept})
 		wantIDs(t, "mentioned", w.home(eve), nil)
@@ -69,8 +69,8 @@ func TestADeletedPostLeavesAllHomesAndNothingBehind(t *testing.T) {
 	})
 }
 
-func TestWhatTellsOfADeletionStaysUntilTheHomesAreClean(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestTombstoneIsKeptUntilHomesAreClean(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(bob, ann)
@@ -93,8 +93,8 @@ func TestWhatTellsOfADeletionStaysUntilTheHomesAreClean(t *testing.T) {
 	})
 }
 
-func TestWhoCouldSeeADeletedPostIsKnownForAWhileAlsoAcrossARestart(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletedPostAudienceIsKeptBrieflyAcrossRestart(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		n := w.start(l, true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -109,7 +109,7 @@ func TestWhoCouldSeeADeletedPostIsKnownForAWhileAlsoAcrossARestart(t *testing.T)
 			n.stop()
 			n = w.start(l, true, nil)
 		}
-		w.bury()
+		w.waitForTombstones()
 		wantIDs(t, "author's list after a while", w.rowsOf(schema.FamilyAuthorPost, ann), nil)
 		time.Sleep(time.Second)
 		if l.saved() != l.Last() {
@@ -119,7 +119,7 @@ func TestWhoCouldSeeADeletedPostIsKnownForAWhileAlsoAcrossARestart(t *testing.T)
 }
 
 func TestAnEditCostsNoWrite(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(bob, ann)
@@ -135,8 +135,8 @@ func TestAnEditCostsNoWrite(t *testing.T) {
 	})
 }
 
-func TestANewFollowerGetsTheNewestPostsAndLosesThemByLeaving(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestFollowBackfillsPostsAndUnfollowRemovesThem(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Backfill = 3 })
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		direct := w.post(ann, social.NewPost{Text: "@bob", Visibility: social.Direct})
@@ -155,7 +155,7 @@ func TestANewFollowerGetsTheNewestPostsAndLosesThemByLeaving(t *testing.T) {
 }
 
 func TestANewFollowerGetsNoDeletedPost(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		w.start(l, true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -175,7 +175,7 @@ func TestANewFollowerGetsNoDeletedPost(t *testing.T) {
 }
 
 func TestAPostAtTheMomentOfAFollowIsDelivered(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(bob, ann)
@@ -185,8 +185,8 @@ func TestAPostAtTheMomentOfAFollowIsDelivered(t *testing.T) {
 	})
 }
 
-func TestADeletedAccountTakesEverythingWithIt(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletingAccountRemovesAllItsData(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		w.follow(ann, bob)
@@ -220,8 +220,8 @@ func TestADeletedAccountTakesEverythingWithIt(t *testing.T) {
 	})
 }
 
-func TestADepartureInterruptedAnywhereIsFinished(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestInterruptedAccountDeletionCompletes(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(bob, ann)
@@ -254,8 +254,8 @@ func TestADepartureInterruptedAnywhereIsFinished(t *testing.T) {
 // TestTwoPostsWithSameKeyAreBothKept: a request delayed on a stopped node may take effect before or
 // after the response to its retry. There is no way to know which of the two posts the client
 // received.
-func TestOfTwoPostsMadeWithOneKeyBothStay(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestTwoPostsWithSameKeyAreBothKept(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann := w.signUp("ann")
 		first := w.post(ann, social.NewPost{Text: "x", Key: "k"})
 		second := w.post(ann, social.NewPost{Text: "x"})
@@ -268,7 +268,7 @@ func TestOfTwoPostsMadeWithOneKeyBothStay(t *testing.T) {
 }
 
 func TestAnIdleWorkerDoesNothing(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		n := w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(ann, bob)
@@ -288,8 +288,8 @@ func TestAnIdleWorkerDoesNothing(t *testing.T) {
 	})
 }
 
-func TestOnlyABusyWorkerLetsChangesGather(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestOnlyBusyWorkerBatchesChanges(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		const gather, slow, posts = 50 * time.Millisecond, 100, 600
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Gather = true })
 		ada, bob := w.signUp("ada"), w.signUp("bob")
@@ -317,7 +317,7 @@ func TestOnlyABusyWorkerLetsChangesGather(t *testing.T) {
 }
 
 func TestTheFollowersOfAnAuthorAreReadAgainOnlyWhenTheyChange(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		n := w.start(newLog(w), true, nil)
 		ada, bob, cyd := w.signUp("ada"), w.signUp("bob"), w.signUp("cyd")
 		post := func() string {
@@ -332,7 +332,7 @@ func TestTheFollowersOfAnAuthorAreReadAgainOnlyWhenTheyChange(t *testing.T) {
 		ids = append(ids, post(), post())
 		wantIDs(t, "the home of a new follower", w.home(cyd), ids)
 		wantIDs(t, "the home of a former one", w.home(bob), nil)
-		if f := n.Caches()["followers"].Figures(); f.Misses != 2 || f.Hits != 2 {
+		if f := n.Caches()["followers"].Stats(); f.Misses != 2 || f.Hits != 2 {
 			t.Errorf("%d posts found the followers cached and %d did not", f.Hits, f.Misses)
 		}
 	})

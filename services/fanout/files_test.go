@@ -14,8 +14,8 @@ import (
 )
 
 // The owners of a block keep it as long as one of these rows exists.
-func TestBlocksKnowWhichFilesUseThem(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestBlockUsesAreIndexed(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		s := files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}})
 		create := func() string {
@@ -50,8 +50,8 @@ func TestBlocksKnowWhichFilesUseThem(t *testing.T) {
 }
 
 // A leader running an earlier build finishes a deletion seconds before another owner takes over.
-func TestMediaGoWithAPostThatAnEarlierBuildDeleted(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestMediaOfPostDeletedByEarlierBuildAreRemoved(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann := w.signUp("ann")
 		post := w.post(ann, social.NewPost{Text: "listen"})
 		slot, _ := social.SlotOf(post)

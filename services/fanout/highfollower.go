@@ -23,7 +23,7 @@ var errTooMany = errors.New("too many followers to fan out posts")
 // its author post row.
 func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt.Row, a schema.Audience, entry bool) error {
 	if a.Visibility == social.Direct {
-		return d.address(ctx, author, id, a.Mentions, entry)
+		return d.deliverDirect(ctx, author, id, a.Mentions, entry)
 	}
 	r, err := d.readerships.of(d.reads, author)
 	if err != nil {
@@ -58,7 +58,7 @@ func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt
 // deliverDirect adds a direct post to its recipients' home timelines and conversations, or removes
 // it if entry is false. The author's own entries are written with the post, but a build with rules
 // version 1 writes no conversation entry.
-func (d *derivation) address(ctx context.Context, author, id string, readers []string, entry bool) error {
+func (d *derivation) deliverDirect(ctx context.Context, author, id string, readers []string, entry bool) error {
 	for _, reader := range readers {
 		if reader == author {
 			continue
@@ -107,8 +107,8 @@ func (d *derivation) markHighFollower(ctx context.Context, author string) error 
 // markedHighFollower adds any missing merged rows for the followers of a high-follower author,
 // since the node that set the mark may not have known all followers. If the author's account is
 // deleted, it removes the mark.
-func (d *derivation) markedHighFollower(ctx context.Context, author string, stands bool) error {
-	if !stands {
+func (d *derivation) markedHighFollower(ctx context.Context, author string, exists bool) error {
+	if !exists {
 		return nil
 	}
 	gone, err := d.gone(schema.User(author))
@@ -127,7 +127,7 @@ func (d *derivation) markedHighFollower(ctx context.Context, author string, stan
 		for i, e := range followers {
 			ms[i] = present(schema.Merged(schema.Other(e.Key), author), true)
 		}
-		if ms, err = d.lacking(ms); err != nil {
+		if ms, err = d.needed(ms); err != nil {
 			return err
 		}
 		if err := d.add(ctx, ms...); err != nil {
@@ -143,9 +143,9 @@ func (d *derivation) markedHighFollower(ctx context.Context, author string, stan
 // merged makes a merged row match the reader's own rows: it exists while the reader
 // follows a high-follower author. It removes a row that arrived after the follow had ended, and
 // restores one that was removed with an earlier follow.
-func (d *derivation) merged(ctx context.Context, reader, author string, stands bool) error {
+func (d *derivation) merged(ctx context.Context, reader, author string, exists bool) error {
 	following := schema.Following(reader, author)
-	if stands {
+	if exists {
 		if gone, err := d.gone(following); err != nil || !gone {
 			return err
 		}

@@ -18,7 +18,7 @@ func pushTo(limit int) func(*fanout.Config) {
 }
 
 // authorWithFollowers signs up an author and followers.
-func (w *world) crowd(names ...string) (author social.Identity, followers []social.Identity) {
+func (w *fixture) authorWithFollowers(names ...string) (author social.Identity, followers []social.Identity) {
 	w.t.Helper()
 	author = w.signUp("author")
 	for _, name := range names {
@@ -30,7 +30,7 @@ func (w *world) crowd(names ...string) (author social.Identity, followers []soci
 	return author, followers
 }
 
-func (w *world) says(who social.Identity) string {
+func (w *fixture) postText(who social.Identity) string {
 	w.t.Helper()
 	id := w.post(who, social.NewPost{Text: "x"})
 	synctest.Wait()
@@ -38,57 +38,57 @@ func (w *world) says(who social.Identity) string {
 }
 
 // wantHomePage checks the first page of a home timeline. Posts are given oldest first.
-func (w *world) sees(who social.Identity, posts ...string) {
+func (w *fixture) wantHomePage(who social.Identity, posts ...string) {
 	w.t.Helper()
 	slices.Reverse(posts)
 	wantIDs(w.t, "home shows", w.shown(who), posts)
 }
 
 func TestBeyondThePushLimitPostsAreMergedAndNotWritten(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, pushTo(2))
-		author, readers := w.crowd("ann", "bob")
-		first := w.says(author)
+		author, readers := w.authorWithFollowers("ann", "bob")
+		first := w.postText(author)
 		wantIDs(t, "home at the limit", w.home(readers[0]), []string{first})
 		wantIDs(t, "merged at the limit", w.rowsOf(schema.FamilyMerged, readers[0]), nil)
 		eve := w.signUp("eve")
 		w.follow(eve, author)
 		synctest.Wait()
-		second := w.says(author)
-		third := w.says(author)
-		own := w.says(readers[0])
+		second := w.postText(author)
+		third := w.postText(author)
+		own := w.postText(readers[0])
 		if homes := w.rows.Keys(schema.FamilyHome); slices.ContainsFunc(homes, func(k store.Key) bool {
 			owner, id, _ := schema.Split(k)
 			return id == third && owner != author.User
 		}) {
 			t.Errorf("a post of a high-follower author was written to homes: %v", homes)
 		}
-		w.sees(readers[0], first, second, third, own)
-		w.sees(readers[1], first, second, third)
-		w.sees(eve, first, second, third)
+		w.wantHomePage(readers[0], first, second, third, own)
+		w.wantHomePage(readers[1], first, second, third)
+		w.wantHomePage(eve, first, second, third)
 	})
 }
 
-func TestWhoFollowsAHighFollowerAuthorLateSeesWhatWasAndWhatComes(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestNewFollowerOfHighFollowerAuthorSeesOldAndNewPosts(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, pushTo(1))
-		author, _ := w.crowd("ann", "bob")
-		first := w.says(author)
+		author, _ := w.authorWithFollowers("ann", "bob")
+		first := w.postText(author)
 		eve := w.signUp("eve")
 		w.follow(eve, author)
 		synctest.Wait()
 		wantIDs(t, "written", w.home(eve), nil)
-		w.sees(eve, first)
-		second := w.says(author)
-		w.sees(eve, first, second)
+		w.wantHomePage(eve, first)
+		second := w.postText(author)
+		w.wantHomePage(eve, first, second)
 	})
 }
 
-func TestWhoUnfollowsAHighFollowerAuthorSeesNothingMoreAtOnce(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestUnfollowingHighFollowerAuthorHidesPostsImmediately(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		n := w.start(newLog(w), true, pushTo(1))
-		author, readers := w.crowd("ann", "bob")
-		w.sees(readers[1], w.says(author), w.says(author)) // the first post may have been pushed to this home
+		author, readers := w.authorWithFollowers("ann", "bob")
+		w.wantHomePage(readers[1], w.postText(author), w.postText(author)) // the first post may have been pushed to this home
 		n.stop()
 		w.unfollow(readers[1], author) // no worker processes it
 		if got := w.shown(readers[1]); len(got) > 1 {
@@ -98,7 +98,7 @@ func TestWhoUnfollowsAHighFollowerAuthorSeesNothingMoreAtOnce(t *testing.T) {
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		wantIDs(t, "merged", w.rowsOf(schema.FamilyMerged, readers[1]), nil)
-		w.sees(readers[1])
+		w.wantHomePage(readers[1])
 		w.follow(readers[1], author)
 		synctest.Wait()
 		if got := w.shown(readers[1]); len(got) != 2 {
@@ -110,7 +110,7 @@ func TestWhoUnfollowsAHighFollowerAuthorSeesNothingMoreAtOnce(t *testing.T) {
 // TestFollowersOfTheOtherSideOfASplitAreMergedWhenItHeals: one node made the author high-follower
 // while another processed a follower unknown to the first.
 func TestFollowersOfTheOtherSideOfASplitAreMergedWhenItHeals(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		author, eve := w.signUp("author"), w.signUp("eve")
 		// The side that does not know eve wrote the mark, and a post that was not pushed.
 		id := w.post(author, social.NewPost{Text: "x"})
@@ -132,12 +132,12 @@ func TestFollowersOfTheOtherSideOfASplitAreMergedWhenItHeals(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		wantIDs(t, "merged", w.rowsOf(schema.FamilyMerged, eve), []string{author.User})
-		w.sees(eve, id)
+		w.wantHomePage(eve, id)
 	})
 }
 
-func TestARowOfWhoNoLongerFollowsGoesHoweverLateItComes(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestLateMergedRowOfFormerFollowerIsRemoved(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.rows.Concurrently(schema.Merged(ann.User, bob.User), nil)
@@ -149,11 +149,11 @@ func TestARowOfWhoNoLongerFollowsGoesHoweverLateItComes(t *testing.T) {
 
 // TestDelayedRemovalKeepsPostsOfLaterFollow: another node removes the posts of an earlier follow
 // after the reader has followed again.
-func TestARemovalThatWasUnderWayDoesNotEndALaterFollow(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDelayedRemovalKeepsPostsOfLaterFollow(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, pushTo(1))
-		author, readers := w.crowd("ann", "bob")
-		w.says(author)
+		author, readers := w.authorWithFollowers("ann", "bob")
+		w.postText(author)
 		_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{
 			{Key: schema.Merged(readers[0].User, author.User), Op: store.Remove},
 		}})
@@ -163,31 +163,31 @@ func TestARemovalThatWasUnderWayDoesNotEndALaterFollow(t *testing.T) {
 	})
 }
 
-func TestAPostThatWasPushedLeavesHomesAlsoWhenItsAuthorIsHighFollower(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestPushedPostOfHighFollowerAuthorIsRemovedFromHomes(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, pushTo(1))
-		author, readers := w.crowd("ann")
-		pushed := w.says(author)
+		author, readers := w.authorWithFollowers("ann")
+		pushed := w.postText(author)
 		eve := w.signUp("eve")
 		w.follow(eve, author)
 		synctest.Wait()
-		merged := w.says(author)
+		merged := w.postText(author)
 		w.must(w.posts.Delete(t.Context(), author, pushed))
 		w.must(w.posts.Delete(t.Context(), author, merged))
-		w.bury()
+		w.waitForTombstones()
 		if slices.Contains(w.home(readers[0]), pushed) {
 			t.Error("the entry of a deleted post stays")
 		}
-		w.sees(readers[0])
+		w.wantHomePage(readers[0])
 		wantIDs(t, "author's posts", w.rowsOf(schema.FamilyAuthorPost, author), nil)
 	})
 }
 
 func TestAHighFollowerAccountThatIsDeletedLeavesNothing(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, pushTo(1))
-		author, readers := w.crowd("ann", "bob")
-		w.says(author)
+		author, readers := w.authorWithFollowers("ann", "bob")
+		w.postText(author)
 		w.must(w.users.Delete(t.Context(), author, "@author"))
 		synctest.Wait()
 		for _, f := range []store.Family{schema.FamilyHighFollower, schema.FamilyMerged, schema.FamilyFollower, schema.FamilyAuthorPost} {
@@ -195,7 +195,7 @@ func TestAHighFollowerAccountThatIsDeletedLeavesNothing(t *testing.T) {
 				t.Errorf("left: %v", keys)
 			}
 		}
-		w.sees(readers[0])
+		w.wantHomePage(readers[0])
 		w.rows.Concurrently(schema.HighFollower(author.User), nil) // by a node that did not know of the deletion
 		synctest.Wait()
 		if keys := w.rows.Keys(schema.FamilyHighFollower); len(keys) > 0 {
@@ -204,11 +204,11 @@ func TestAHighFollowerAccountThatIsDeletedLeavesNothing(t *testing.T) {
 	})
 }
 
-func TestAReaderThatIsDeletedHasNothingMerged(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletedReaderHasNoMergedRows(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, pushTo(1))
-		author, readers := w.crowd("ann", "bob")
-		w.says(author)
+		author, readers := w.authorWithFollowers("ann", "bob")
+		w.postText(author)
 		w.must(w.users.Delete(t.Context(), readers[0], "@ann"))
 		synctest.Wait()
 		wantIDs(t, "merged for ann", w.rowsOf(schema.FamilyMerged, readers[0]), nil)

@@ -22,9 +22,9 @@ type laneID struct {
 
 // lane is a queue of items with a running goroutine.
 type lane struct {
-	id     laneID
-	queue  []*item
-	behind bool // the last call to take left items in the queue
+	id         laneID
+	queue      []*item
+	backlogged bool // the last call to take left items in the queue
 }
 
 // watch holds the items of a partition that another node, the leader, should process.
@@ -41,7 +41,7 @@ type watch struct {
 // announced no item in that time. A leader that is merely behind gets no help, since that would
 // only duplicate its work.
 func (v *watch) overdue(it *item, takeOver time.Duration, now time.Time) bool {
-	long := patience * takeOver
+	long := longWaitFactor * takeOver
 	switch {
 	case now.Sub(it.read) < takeOver:
 		return false
@@ -57,7 +57,7 @@ const laneBatch = 128
 
 // longWaitFactor times Config.TakeOver is the long wait in overdue: how long a leader that is
 // making progress elsewhere may leave an item undone.
-const patience = 6
+const longWaitFactor = 6
 
 // room returns the last change read, and how many more may be read.
 func (w *Worker) room() (after uint64, room int) {
@@ -89,7 +89,7 @@ func (w *Worker) accept(ctx context.Context, changes []store.Change) {
 			w.backlog.finish(it)
 		case it.everywhere || w.cfg.Leads(c.Partition):
 			w.enqueue(ctx, it)
-		case now.Sub(w.backlog.told.when(it.seen)) < w.cfg.TakeOver/2 && w.cfg.Steady():
+		case now.Sub(w.backlog.announced.when(it.seen)) < w.cfg.TakeOver/2 && w.cfg.Steady():
 			w.backlog.finish(it) // this node is just busy, and checking would add to its load
 		default:
 			w.watch(c.Partition, now).add(it)
@@ -110,7 +110,7 @@ func (v *watch) add(it *item) { v.items = append(v.items, it) }
 
 // handleAnnouncement records that the leader has announced the item or, if it is nil, another
 // write.
-func (v *watch) hear(it *item, now time.Time) {
+func (v *watch) handleAnnouncement(it *item, now time.Time) {
 	v.progress = now
 	if it == nil {
 		return
@@ -129,12 +129,12 @@ func (w *Worker) Done(done []store.Seen) {
 	defer w.mu.Unlock()
 	for _, seen := range done {
 		if w.cfg.Leads(seen.Partition) {
-			w.backlog.told.add(seen, now)
+			w.backlog.announced.add(seen, now)
 			continue
 		}
-		it := w.backlog.hear(seen, w.cfg.Applied, now)
+		it := w.backlog.handleAnnouncement(seen, w.cfg.Applied, now)
 		if watched := w.waiting[seen.Partition]; watched != nil {
-			watched.hear(it, now)
+			watched.handleAnnouncement(it, now)
 		}
 	}
 }
@@ -166,9 +166,9 @@ func (w *Worker) takeOver(ctx context.Context, now time.Time) {
 func (w *Worker) resume(ctx context.Context, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for len(w.resting) > 0 && !now.Before(w.resting[0].due) {
-		w.enqueue(ctx, w.resting[0])
-		w.resting = w.resting[1:]
+	for len(w.deferred) > 0 && !now.Before(w.deferred[0].due) {
+		w.enqueue(ctx, w.deferred[0])
+		w.deferred = w.deferred[1:]
 	}
 }
 
@@ -181,11 +181,11 @@ func laneOf(it *item) laneID {
 }
 
 // isBacklogged reports whether the last call to take left items in an item's lane.
-func (w *Worker) behind(it *item) bool {
+func (w *Worker) isBacklogged(it *item) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l := w.queues[laneOf(it)]
-	return l != nil && l.behind
+	return l != nil && l.backlogged
 }
 
 // enqueue adds an item to its lane and starts the lane. The caller holds w.mu.
@@ -204,7 +204,7 @@ func (w *Worker) enqueue(ctx context.Context, it *item) {
 func (w *Worker) runLane(ctx context.Context, l *lane) {
 	for {
 		items := w.take(l)
-		if len(items) == 0 || !w.settle(ctx, items) {
+		if len(items) == 0 || !w.process(ctx, items) {
 			return
 		}
 		w.finish(items)
@@ -226,10 +226,10 @@ func (w *Worker) take(l *lane) []*item {
 		if keys += len(it.keys); len(items) > 0 && keys > laneBatch {
 			break
 		}
-		it.takenOver = it.takenOver || !it.everywhere && w.backlog.told.has(it.seen)
+		it.takenOver = it.takenOver || !it.everywhere && w.backlog.announced.has(it.seen)
 		items = append(items, it)
 	}
-	l.queue, l.behind = l.queue[n:], n < len(l.queue)
+	l.queue, l.backlogged = l.queue[n:], n < len(l.queue)
 	if len(items) == 0 {
 		delete(w.queues, l.id)
 	}
@@ -246,9 +246,9 @@ func (w *Worker) finish(items []*item) {
 		if it.due.IsZero() {
 			w.metrics.delay.Observe(now.Sub(it.read).Seconds())
 		}
-		if len(it.graves)+len(it.doubts) > 0 {
+		if len(it.tombstones)+len(it.postponed) > 0 {
 			it.due = now.Add(w.cfg.TakeOver / 2) // before others take it over
-			w.resting = append(w.resting, it)
+			w.deferred = append(w.deferred, it)
 			continue
 		}
 		w.backlog.finish(it)
@@ -268,15 +268,15 @@ func (w *Worker) busy(saved uint64) bool {
 // Limits of the back-off after a failure. Failures with pauses below warnPause are not logged as
 // warnings, because every partition has some while its node starts.
 const (
-	firstPause = 50 * time.Millisecond
-	warnPause  = time.Second
-	lastPause  = 5 * time.Second
+	firstPause    = 50 * time.Millisecond
+	warnPause     = time.Second
+	maxRetryPause = 5 * time.Second
 )
 
 // process writes the consequences of items, retrying until it succeeds. It returns false if ctx
 // ends first. A change that can never succeed is logged, counted and skipped.
-func (w *Worker) settle(ctx context.Context, items []*item) bool {
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+func (w *Worker) process(ctx context.Context, items []*item) bool {
+	for pause := firstPause; ; pause = min(2*pause, maxRetryPause) {
 		err := w.attempt(ctx, items)
 		switch {
 		case err == nil:
@@ -284,12 +284,12 @@ func (w *Worker) settle(ctx context.Context, items []*item) bool {
 		case ctx.Err() != nil:
 			return false
 		case permanent(err) && len(items) == 1:
-			w.metrics.passed.Inc()
+			w.metrics.skipped.Inc()
 			w.cfg.Logger.Error("fan-out skipped a change that it cannot process",
 				"seq", items[0].seq, "dot", items[0].seen.Dot, "keys", items[0].keys, "err", err)
 			return true
 		case permanent(err):
-			return w.settleEach(ctx, items)
+			return w.processEach(ctx, items)
 		}
 		w.metrics.errors.Inc()
 		level := slog.LevelDebug
@@ -306,11 +306,11 @@ func (w *Worker) settle(ctx context.Context, items []*item) bool {
 	}
 }
 
-// settleEach processes items one by one, so that only those that can never succeed are
+// processEach processes items one by one, so that only those that can never succeed are
 // skipped.
-func (w *Worker) settleEach(ctx context.Context, items []*item) bool {
+func (w *Worker) processEach(ctx context.Context, items []*item) bool {
 	for i := range items {
-		if !w.settle(ctx, items[i:i+1]) {
+		if !w.process(ctx, items[i:i+1]) {
 			return false
 		}
 	}
@@ -329,7 +329,7 @@ var errLags = errors.New("this node has not caught up with the partition")
 func (w *Worker) derivation(reads context.Context) *derivation {
 	return &derivation{
 		rows: w.cfg.Rows, out: w.out, backfill: w.cfg.Backfill, pushLimit: w.cfg.PushLimit, reads: reads,
-		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, graves: map[store.Key]bool{}, doubts: map[store.Key]bool{},
+		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, tombstones: map[store.Key]bool{}, postponed: map[store.Key]bool{},
 		readerships: w.readerships, operators: w.hooks.known,
 	}
 }
@@ -353,7 +353,7 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 		if err != nil {
 			return err
 		}
-		if len(it.doubts) > 0 && time.Since(it.read) >= doubtFor {
+		if len(it.postponed) > 0 && time.Since(it.read) >= maxPostponement {
 			overdue = append(overdue, mine...)
 			continue
 		}
@@ -372,8 +372,8 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 	for _, it := range items {
 		it.tried = true
 	}
-	if d.behind = w.behind(items[0]); !d.again {
-		d.departures = w.departures.ofActors(ctx, keys, d.behind)
+	if d.backlogged = w.isBacklogged(items[0]); !d.again {
+		d.deletedAccounts = w.deletionLookups.ofActors(ctx, keys, d.backlogged)
 	}
 	err := d.derive(ctx, keys)
 	if d.overdue = len(overdue) > 0; d.overdue && err == nil {
@@ -383,7 +383,7 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 		return err
 	}
 	for _, it := range items {
-		it.graves, it.doubts = among(it.keys, d.graves), among(it.keys, d.doubts)
+		it.tombstones, it.postponed = among(it.keys, d.tombstones), among(it.keys, d.postponed)
 	}
 	return nil
 }
@@ -392,19 +392,19 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 func (w *Worker) keysOf(ctx context.Context, d *derivation, it *item) ([]store.Key, error) {
 	if it.due.IsZero() {
 		d.again = d.again || it.replayed || it.takenOver || it.tried
-		if ancient, err := w.ancient(ctx, it); err != nil || ancient {
+		if isHistorical, err := w.isHistorical(ctx, it); err != nil || isHistorical {
 			return nil, err
 		}
 		return it.keys, nil
 	}
-	for _, k := range it.graves {
+	for _, k := range it.tombstones {
 		author, post, _ := schema.Split(k)
-		if err := d.bury(ctx, author, post); err != nil {
+		if err := d.removeTombstone(ctx, author, post); err != nil {
 			return nil, err
 		}
 	}
-	d.again = d.again || len(it.doubts) > 0
-	return it.doubts, nil
+	d.again = d.again || len(it.postponed) > 0
+	return it.postponed, nil
 }
 
 // among returns the keys that are in set.
@@ -417,12 +417,12 @@ func among(keys []store.Key, set map[store.Key]bool) []store.Key {
 
 // historicalAfter is the age at which an arriving write counts as historical. It is longer than
 // network splits last.
-const ancientAfter = 7 * 24 * time.Hour
+const historicalAfter = 7 * 24 * time.Hour
 
 // isHistorical reports whether a change that another node should have processed was already old
 // when it arrived here. Such a change came with a partition transfer. The owners at the time of the
 // write have derived its consequences, or still will.
-func (w *Worker) ancient(ctx context.Context, it *item) (bool, error) {
+func (w *Worker) isHistorical(ctx context.Context, it *item) (bool, error) {
 	if !it.takenOver || it.replayed {
 		return false, nil
 	}
@@ -431,7 +431,7 @@ func (w *Worker) ancient(ctx context.Context, it *item) (bool, error) {
 		return false, err
 	}
 	for _, row := range rows {
-		if !row.Exists() || it.read.Sub(row.Time().Time()) < ancientAfter {
+		if !row.Exists() || it.read.Sub(row.Time().Time()) < historicalAfter {
 			return false, nil
 		}
 	}

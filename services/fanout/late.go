@@ -19,13 +19,13 @@ import (
 // removeIfLate removes a row that arrived after the deletion of its account, of the account whose
 // action it records, or of its parent post, list, webhook or file. It returns the row and whether
 // it was removed.
-func (d *derivation) late(ctx context.Context, k store.Key) (row crdt.Row, late bool, err error) {
-	row, departed, err := d.withDeparture(k)
+func (d *derivation) removeIfLate(ctx context.Context, k store.Key) (row crdt.Row, late bool, err error) {
+	row, departed, err := d.getWithDeparted(k)
 	if err != nil || !row.Exists() {
 		return row, false, err
 	}
 	if departed {
-		return row, true, d.depart(ctx, schema.Account(k))
+		return row, true, d.purgeAccount(ctx, schema.Account(k))
 	}
 	actor, err := actorOf(k, row)
 	if err != nil {
@@ -37,18 +37,18 @@ func (d *derivation) late(ctx context.Context, k store.Key) (row crdt.Row, late 
 	if departed {
 		return row, true, d.add(ctx, present(k, false))
 	}
-	if thing, ok := schema.Thing(k); ok {
-		if gone, err := d.deleted(thing, row); err != nil || !gone {
+	if parent, ok := schema.Parent(k); ok {
+		if gone, err := d.parentDeleted(parent, row); err != nil || !gone {
 			return row, false, err
 		}
-		return row, true, d.end(ctx, store.Entry{Key: k, Row: row})
+		return row, true, d.removeCascading(ctx, store.Entry{Key: k, Row: row})
 	}
 	return row, false, nil
 }
 
 // getWithDeparted returns a row and, if it belongs to an account, whether that account is deleted.
 // Both rows are in the account's slot, so this takes one read.
-func (d *derivation) withDeparture(k store.Key) (row crdt.Row, departed bool, err error) {
+func (d *derivation) getWithDeparted(k store.Key) (row crdt.Row, departed bool, err error) {
 	user := schema.Account(k)
 	if user == "" {
 		row, err = d.get(k)
@@ -66,7 +66,7 @@ func (d *derivation) departed(user string) (bool, error) {
 	if user == "" {
 		return false, nil
 	}
-	if departed, known := d.departures[user]; known {
+	if departed, known := d.deletedAccounts[user]; known {
 		return departed, nil
 	}
 	row, err := d.get(schema.Departed(user))
@@ -74,51 +74,51 @@ func (d *derivation) departed(user string) (bool, error) {
 }
 
 // errPostponed postpones the consequences of one row.
-var errDoubt = errors.New("the parent row may still arrive")
+var errPostponed = errors.New("the parent row may still arrive")
 
 // maxPostponement is how long a row may be postponed. Meanwhile its change holds back the cursor.
-const doubtFor = 10 * time.Minute
+const maxPostponement = 10 * time.Minute
 
 // parentDeleted is like gone, but for a parent row, whose children cannot be derived again once
 // they are removed. It returns errPostponed instead of true while an owner is unreachable, and
 // while the restore that wrote the child may still write the parent.
-func (d *derivation) deleted(thing store.Key, below crdt.Row) (bool, error) {
-	if row, err := d.get(thing); err != nil || row.Exists() {
+func (d *derivation) parentDeleted(parent store.Key, child crdt.Row) (bool, error) {
+	if row, err := d.get(parent); err != nil || row.Exists() {
 		return false, err
 	}
-	restored, err := d.restoredAt(thing.Slot)
+	restored, err := d.restoredAt(parent.Slot)
 	if err != nil {
 		return false, err
 	}
-	if below.Time() < restored && thing.Family != schema.FamilyPost && !d.overdue { // posts are restored first
-		return false, errDoubt
+	if child.Time() < restored && parent.Family != schema.FamilyPost && !d.overdue { // posts are restored first
+		return false, errPostponed
 	}
 	everyone := schema.Everyone(d.reads)
-	if _, err := d.rows.Get(everyone, thing); !errors.Is(err, store.ErrNotFound) {
+	if _, err := d.rows.Get(everyone, parent); !errors.Is(err, store.ErrNotFound) {
 		return false, err
 	}
 	if store.RequestOf(everyone).Missed() && !d.overdue {
-		return false, errDoubt
+		return false, errPostponed
 	}
-	row, err := d.surely(thing)
+	row, err := d.getFromMajority(parent)
 	return err == nil && !row.Exists(), err
 }
 
 // gone reports whether getFromAnyOwner finds no row.
 func (d *derivation) gone(k store.Key) (bool, error) {
-	row, err := d.held(k)
+	row, err := d.getFromAnyOwner(k)
 	return err == nil && !row.Exists(), err
 }
 
 // getFromAnyOwner returns this node's copy of a row or, if it is missing here, that of other
 // owners. A majority must respond, but is not enough: a row written on the minority side of a split
 // may reach the majority later than the actions that refer to it.
-func (d *derivation) held(k store.Key) (crdt.Row, error) {
+func (d *derivation) getFromAnyOwner(k store.Key) (crdt.Row, error) {
 	row, err := d.get(k)
 	if err != nil || row.Exists() {
 		return row, err
 	}
-	if row, err = d.surely(k); err != nil || row.Exists() {
+	if row, err = d.getFromMajority(k); err != nil || row.Exists() {
 		return row, err
 	}
 	if row, err = d.rows.Get(schema.Everyone(d.reads), k); errors.Is(err, store.ErrNotFound) {
@@ -141,8 +141,8 @@ func actorOf(k store.Key, row crdt.Row) (string, error) {
 		direct, err := schema.DecodeDirect(row)
 		return direct.By, err
 	case k.Family == schema.FamilyNotification:
-		told, err := schema.DecodeTold(row)
-		return told.Actor, err
+		stored, err := schema.DecodeNotification(row)
+		return stored.Actor, err
 	}
 	return "", nil
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // listOf creates a list with members.
-func (w *world) listOf(who social.Identity, members ...social.Identity) string {
+func (w *fixture) listOf(who social.Identity, members ...social.Identity) string {
 	w.t.Helper()
 	l, err := w.lists().Create(w.t.Context(), who, social.NewList{Title: "a list"})
 	w.must(err)
@@ -22,13 +22,13 @@ func (w *world) listOf(who social.Identity, members ...social.Identity) string {
 	return l.ID
 }
 
-func (w *world) lists() *lists.Service {
+func (w *fixture) lists() *lists.Service {
 	return lists.New(lists.Config{Rows: w.rows, Users: w.users, Relations: w.graph})
 }
 
 // wantRemaining checks the number of remaining lists, and of memberships and their reverse index
 // rows.
-func (w *world) left(lists, members int) {
+func (w *fixture) wantRemaining(lists, members int) {
 	w.t.Helper()
 	synctest.Wait()
 	for f, want := range map[store.Family]int{schema.FamilyList: lists, schema.FamilyListMember: members, schema.FamilyListed: members} {
@@ -38,38 +38,38 @@ func (w *world) left(lists, members int) {
 	}
 }
 
-func TestMembershipsEndWithTheList(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletingListRemovesMemberships(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		gone, kept := w.listOf(ann, bob, eve), w.listOf(ann, bob)
-		w.left(2, 3)
+		w.wantRemaining(2, 3)
 		w.must(w.lists().Remove(t.Context(), ann, gone, "@eve"))
-		w.left(2, 2)
+		w.wantRemaining(2, 2)
 		w.must(w.lists().Delete(t.Context(), ann, gone))
-		w.left(1, 1)
+		w.wantRemaining(1, 1)
 		wantIDs(t, "bob is in", w.rowsOf(schema.FamilyListed, bob), []string{ann.User + "/" + kept})
 	})
 }
 
-func TestAListGoesWithItsOwnerAndAMembershipWithItsMember(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletingAccountRemovesItsListsAndMemberships(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		w.listOf(ann, bob, eve)
 		w.listOf(bob, ann, eve)
-		w.left(2, 4)
+		w.wantRemaining(2, 4)
 		w.must(w.users.Delete(t.Context(), eve, "@eve"))
-		w.left(2, 2)
+		w.wantRemaining(2, 2)
 		w.must(w.users.Delete(t.Context(), ann, "@ann"))
-		w.left(1, 0)
+		w.wantRemaining(1, 0)
 	})
 }
 
 // TestMembershipAddedDuringDeletionIsRemoved: the membership was added on the other side of a
 // network split.
-func TestAMembershipMadeWhileItsListOrMemberGoesDoesNotStay(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestMembershipAddedDuringDeletionIsRemoved(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		gone, kept := w.listOf(ann), w.listOf(ann)
@@ -79,14 +79,14 @@ func TestAMembershipMadeWhileItsListOrMemberGoesDoesNotStay(t *testing.T) {
 		w.rows.Concurrently(schema.ListMember(ann.User, gone, bob.User), nil)
 		w.rows.Concurrently(schema.ListMember(ann.User, kept, eve.User), nil)
 		time.Sleep(time.Second)
-		w.left(1, 0)
+		w.wantRemaining(1, 0)
 	})
 }
 
 // TestMembershipArrivingBeforeListDeletionIsRemoved: the node that deleted the list did not know of
 // the membership.
-func TestAMembershipThatIsKnownBeforeItsListIsDeletedGoes(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestMembershipArrivingBeforeListDeletionIsRemoved(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		list := w.listOf(ann, bob, eve)
@@ -94,6 +94,6 @@ func TestAMembershipThatIsKnownBeforeItsListIsDeletedGoes(t *testing.T) {
 		remove := store.Mutation{Key: schema.UserList(ann.User, list), Op: store.Remove}
 		_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{remove}})
 		w.must(err)
-		w.left(0, 0)
+		w.wantRemaining(0, 0)
 	})
 }

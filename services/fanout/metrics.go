@@ -9,9 +9,9 @@ type metrics struct {
 	writes    prometheus.Counter
 	mutations prometheus.Counter
 	errors    prometheus.Counter
-	passed    prometheus.Counter
+	skipped   prometheus.Counter
 	takenOver prometheus.Counter
-	mended    prometheus.Counter
+	repaired  prometheus.Counter
 	delay     prometheus.Histogram
 }
 
@@ -26,9 +26,9 @@ func newMetrics(r prometheus.Registerer, pending func() float64) *metrics {
 		writes:    counter("writes_total", "Acknowledged fan-out writes."),
 		mutations: counter("mutations_total", "Rows that these writes put or removed."),
 		errors:    counter("errors_total", "Failed attempts that will be retried."),
-		passed:    counter("passed_total", "Changes skipped because they cannot be processed; see the log."),
+		skipped:   counter("passed_total", "Changes skipped because they cannot be processed; see the log."),
 		takenOver: counter("taken_over_total", "Changes in partitions that another node was leading when they arrived."),
-		mended:    counter("mended_total", "Derived rows that were repaired because they differed from their source or referred to a deleted account."),
+		repaired:  counter("mended_total", "Derived rows that were repaired because they differed from their source or referred to a deleted account."),
 		delay: factory.NewHistogram(prometheus.HistogramOpts{Namespace: "grapevine", Subsystem: "fanout", Name: "delay_seconds",
 			Help:    "Time from reading a change until its fan-out is acknowledged.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8)}),

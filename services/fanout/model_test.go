@@ -16,16 +16,16 @@ import (
 
 // socialModel is a naive model of the whole network: its data, and one-line rules for what each
 // user sees.
-type society struct {
-	people  []social.Identity
-	names   []string
-	posts   map[string]social.Post // not deleted; includes reposts
-	texts   map[string][]string    // of each post, oldest first
-	follows map[[2]string]bool
-	likes   map[[2]string]bool // user, post
+type socialModel struct {
+	people   []social.Identity
+	names    []string
+	posts    map[string]social.Post // not deleted; includes reposts
+	versions map[string][]string    // of each post, oldest first
+	follows  map[[2]string]bool
+	likes    map[[2]string]bool // user, post
 }
 
-func (n *society) sees(viewer string, p social.Post) bool {
+func (n *socialModel) sees(viewer string, p social.Post) bool {
 	if p.RepostOf != "" {
 		_, ok := n.posts[p.RepostOf]
 		return ok
@@ -41,7 +41,7 @@ func (n *society) sees(viewer string, p social.Post) bool {
 }
 
 // seen returns the posts that a viewer sees and a rule selects, newest first.
-func (n *society) seen(viewer string, rule func(p social.Post) bool) []string {
+func (n *socialModel) seen(viewer string, rule func(p social.Post) bool) []string {
 	var ids []string
 	for _, id := range slices.Sorted(maps.Keys(n.posts)) {
 		if p := n.posts[id]; n.sees(viewer, p) && rule(p) {
@@ -52,21 +52,21 @@ func (n *society) seen(viewer string, rule func(p social.Post) bool) []string {
 	return ids
 }
 
-func (n *society) home(viewer string) []string {
+func (n *socialModel) home(viewer string) []string {
 	return n.seen(viewer, func(p social.Post) bool {
 		return p.Author == viewer || n.follows[[2]string{viewer, p.Author}]
 	})
 }
 
 // parent returns the post that p replies to, or "" if a viewer may not see it.
-func (n *society) parent(viewer string, p social.Post) string {
-	if to, stands := n.posts[p.ReplyTo]; !stands || !n.sees(viewer, to) {
+func (n *socialModel) parent(viewer string, p social.Post) string {
+	if to, exists := n.posts[p.ReplyTo]; !exists || !n.sees(viewer, to) {
 		return ""
 	}
 	return p.ReplyTo
 }
 
-func (n *society) replies(to string) []string {
+func (n *socialModel) replies(to string) []string {
 	var ids []string
 	for _, id := range slices.Sorted(maps.Keys(n.posts)) {
 		if n.posts[id].ReplyTo == to {
@@ -77,7 +77,7 @@ func (n *society) replies(to string) []string {
 }
 
 // below returns the posts that a viewer sees under a post, depth first.
-func (n *society) below(viewer, id string) (ids []string) {
+func (n *socialModel) below(viewer, id string) (ids []string) {
 	for _, reply := range n.replies(id) {
 		if n.sees(viewer, n.posts[reply]) {
 			ids = append(append(ids, reply), n.below(viewer, reply)...)
@@ -86,7 +86,7 @@ func (n *society) below(viewer, id string) (ids []string) {
 	return ids
 }
 
-func (n *society) counts(id string) (c social.PostCounts) {
+func (n *socialModel) counts(id string) (c social.PostCounts) {
 	for like := range n.likes {
 		if like[1] == id {
 			c.Likes++
@@ -105,54 +105,54 @@ func (n *society) counts(id string) (c social.PostCounts) {
 	return c
 }
 
-func (n *society) remove(id string) {
+func (n *socialModel) remove(id string) {
 	delete(n.posts, id)
-	delete(n.texts, id)
+	delete(n.versions, id)
 	maps.DeleteFunc(n.likes, func(like [2]string, _ bool) bool { return like[1] == id })
 	maps.DeleteFunc(n.posts, func(_ string, p social.Post) bool { return p.RepostOf == id })
 }
 
 // TestListsAndCountsMatchNaiveModel performs random actions and compares every list and count with
 // a model of the same actions. In every other run, an author with two followers is high-follower.
-func TestAllThatIsShownIsWhatANaiveModelShows(t *testing.T) {
+func TestListsAndCountsMatchNaiveModel(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
-			inBubble(t, func(w *world) {
+			inBubble(t, func(w *fixture) {
 				w.start(newLog(w), true, pushTo(int(seed%2)))
-				n := &society{
-					posts: map[string]social.Post{}, texts: map[string][]string{},
+				n := &socialModel{
+					posts: map[string]social.Post{}, versions: map[string][]string{},
 					follows: map[[2]string]bool{}, likes: map[[2]string]bool{},
 				}
 				for i := range 4 {
 					n.names = append(n.names, fmt.Sprint("p", i))
 					n.people = append(n.people, w.signUp(n.names[i]))
 				}
-				acts := &acts{w, n, rand.New(rand.NewPCG(seed, 7))}
+				actions := &actions{w, n, rand.New(rand.NewPCG(seed, 7))}
 				for range 5 {
 					for range 25 {
-						acts.one()
+						actions.one()
 						time.Sleep(time.Millisecond)
 					}
 					synctest.Wait()
-					acts.compare()
+					actions.compare()
 				}
 			})
 		})
 	}
 }
 
-type acts struct {
-	*world
-	n      *society
+type actions struct {
+	*fixture
+	n      *socialModel
 	random *rand.Rand
 }
 
-func (a *acts) anybody() social.Identity { return a.n.people[a.random.IntN(len(a.n.people))] }
+func (a *actions) anybody() social.Identity { return a.n.people[a.random.IntN(len(a.n.people))] }
 
 // any returns a random post that a viewer sees and a rule selects, and false if there is
 // none.
-func (a *acts) any(viewer string, rule func(social.Post) bool) (social.Post, bool) {
+func (a *actions) any(viewer string, rule func(social.Post) bool) (social.Post, bool) {
 	ids := a.n.seen(viewer, rule)
 	if len(ids) == 0 {
 		return social.Post{}, false
@@ -160,7 +160,7 @@ func (a *acts) any(viewer string, rule func(social.Post) bool) (social.Post, boo
 	return a.n.posts[ids[a.random.IntN(len(ids))]], true
 }
 
-func (a *acts) text() string {
+func (a *actions) text() string {
 	words := []string{"word"}
 	for range a.random.IntN(3) {
 		words = append(words, fmt.Sprint("#tag", a.random.IntN(3)))
@@ -172,7 +172,7 @@ func (a *acts) text() string {
 }
 
 // mentioned returns the ids of the users that a text mentions.
-func (n *society) mentioned(text string) []string {
+func (n *socialModel) mentioned(text string) []string {
 	var ids []string
 	for i, name := range n.names {
 		if slices.Contains(strings.Fields(text), "@"+name) {
@@ -184,7 +184,7 @@ func (n *society) mentioned(text string) []string {
 
 func written(p social.Post) bool { return p.RepostOf == "" }
 
-func (a *acts) one() {
+func (a *actions) one() {
 	who := a.anybody()
 	mine := func(p social.Post) bool { return p.Author == who.User }
 	switch k := a.random.IntN(20); {
@@ -200,7 +200,7 @@ func (a *acts) one() {
 				p.Mentions = append(a.n.mentioned(text), p.To...)
 			}
 			a.n.posts[p.ID] = p
-			a.n.texts[p.ID] = append(a.n.texts[p.ID], text)
+			a.n.versions[p.ID] = append(a.n.versions[p.ID], text)
 		}
 	case k < 9:
 		if p, ok := a.any(who.User, mine); ok {
@@ -218,7 +218,7 @@ func (a *acts) one() {
 			delete(a.n.likes, [2]string{who.User, p.ID})
 		}
 	case k < 17:
-		a.pass(who, k < 16)
+		a.setRepost(who, k < 16)
 	default:
 		other := a.anybody()
 		edge := [2]string{who.User, other.User}
@@ -235,7 +235,7 @@ func (a *acts) one() {
 	}
 }
 
-func (a *acts) create(who social.Identity) {
+func (a *actions) create(who social.Identity) {
 	in := social.NewPost{Text: a.text(), Visibility: []social.Visibility{"", "", social.Followers, social.Direct}[a.random.IntN(4)]}
 	if p, ok := a.any(who.User, func(social.Post) bool { return true }); ok && a.random.IntN(2) == 0 {
 		in.ReplyTo = p.ID
@@ -248,11 +248,11 @@ func (a *acts) create(who social.Identity) {
 	if p.ReplyTo != in.ReplyTo || !slices.Equal(p.Tags, social.Tags(in.Text)) {
 		a.t.Errorf("%+v became %+v", in, p)
 	}
-	a.n.posts[p.ID], a.n.texts[p.ID] = p, []string{in.Text}
+	a.n.posts[p.ID], a.n.versions[p.ID] = p, []string{in.Text}
 }
 
 // setRepost reposts a post, or removes a repost.
-func (a *acts) pass(who social.Identity, on bool) {
+func (a *actions) setRepost(who social.Identity, on bool) {
 	p, ok := a.any(who.User, func(p social.Post) bool { return written(p) && p.Visibility == social.Public })
 	if !ok {
 		return
@@ -273,7 +273,7 @@ func (a *acts) pass(who social.Identity, on bool) {
 }
 
 // compare checks every list as seen by every user.
-func (a *acts) compare() {
+func (a *actions) compare() {
 	a.t.Helper()
 	for _, viewer := range append([]social.Identity{{}}, a.n.people...) {
 		a.lists(viewer)
@@ -283,7 +283,7 @@ func (a *acts) compare() {
 	}
 }
 
-func (a *acts) lists(viewer social.Identity) {
+func (a *actions) lists(viewer social.Identity) {
 	a.t.Helper()
 	ctx, me := a.t.Context(), viewer.User
 	type page = social.Page[*social.Post]
@@ -329,7 +329,7 @@ func (a *acts) lists(viewer social.Identity) {
 }
 
 // bothWays reads a list forwards by next and backwards by prev.
-func (a *acts) bothWays(what string, get func(social.PageRequest) (social.Page[*social.Post], error), want []string) {
+func (a *actions) bothWays(what string, get func(social.PageRequest) (social.Page[*social.Post], error), want []string) {
 	a.t.Helper()
 	cut := social.PageRequest{Limit: 1 + a.random.IntN(30)}
 	var down, up, lowest []string
@@ -355,7 +355,7 @@ func (a *acts) bothWays(what string, get func(social.PageRequest) (social.Page[*
 	wantIDs(a.t, what+", upwards", append(up, lowest...), want)
 }
 
-func (a *acts) ids(raw []*social.Post) (ids []string) {
+func (a *actions) ids(raw []*social.Post) (ids []string) {
 	for _, p := range raw {
 		ids = append(ids, p.ID)
 		if p.RepostOf != "" && (p.Reposted == nil || p.Reposted.ID != p.RepostOf) {
@@ -366,7 +366,7 @@ func (a *acts) ids(raw []*social.Post) (ids []string) {
 }
 
 // compareOne compares one post, its counts, its thread and its history.
-func (a *acts) compareOne(viewer social.Identity, id string, p social.Post) {
+func (a *actions) compareOne(viewer social.Identity, id string, p social.Post) {
 	a.t.Helper()
 	raw, err := a.posts.View(a.t.Context(), viewer, id)
 	if !a.n.sees(viewer.User, p) {
@@ -401,7 +401,7 @@ func (a *acts) compareOne(viewer social.Identity, id string, p social.Post) {
 	wantIDs(a.t, "thread of "+id, below, a.n.below(viewer.User, id))
 	history, err := a.posts.History(a.t.Context(), viewer, id, social.PageRequest{Limit: social.MaxPage})
 	a.must(err)
-	texts := slices.Clone(a.n.texts[id])
+	texts := slices.Clone(a.n.versions[id])
 	slices.Reverse(texts)
 	for i, v := range history.Items {
 		if len(history.Items) != len(texts) || v.Text != texts[i] {

@@ -20,14 +20,14 @@ import (
 // the account's credential changes, which happens whenever it gets a name.
 
 // maxSubstitutes is the maximum number of replacements tried for a lost name.
-const substitutes = 16
+const maxSubstitutes = 16
 
 // claims resolves competing claims to a name.
 func (d *derivation) claims(ctx context.Context, k store.Key, row crdt.Row) error {
 	if _, _, succession := schema.Split(k); succession || len(row.Births) < 2 {
 		return nil
 	}
-	row, err := d.surely(k)
+	row, err := d.getFromMajority(k)
 	if err != nil || !row.Exists() {
 		return err
 	}
@@ -56,7 +56,7 @@ func (d *derivation) checkName(ctx context.Context, user, name string) error {
 	if _, lost := lostClaim(row, user); !lost {
 		return nil
 	}
-	if row, err = d.surely(k); err != nil {
+	if row, err = d.getFromMajority(k); err != nil {
 		return err
 	}
 	if claim, lost := lostClaim(row, user); lost {
@@ -84,7 +84,7 @@ func lostClaim(name crdt.Row, user string) (claim crdt.Birth, lost bool) {
 // getFromMajority reads a row from a majority, and fails if none is reachable: an account must not
 // lose its name to a released claim just because one node has not received the release. It returns
 // the zero Row if the row is absent.
-func (d *derivation) surely(k store.Key) (crdt.Row, error) {
+func (d *derivation) getFromMajority(k store.Key) (crdt.Row, error) {
 	row, err := d.rows.Get(schema.Majority(d.reads), k)
 	if errors.Is(err, store.ErrNotFound) {
 		return crdt.Row{}, nil
@@ -97,7 +97,7 @@ func (d *derivation) surely(k store.Key) (crdt.Row, error) {
 // only one.
 func (d *derivation) replaceLostName(ctx context.Context, name string, claim crdt.Birth) error {
 	user := string(claim.Value)
-	row, err := d.surely(schema.User(user))
+	row, err := d.getFromMajority(schema.User(user))
 	if err != nil || !row.Exists() {
 		return err
 	}
@@ -134,7 +134,7 @@ func (d *derivation) replaceLostName(ctx context.Context, name string, claim crd
 // the claim would become valid when the earlier one is released.
 func (d *derivation) endLostClaim(ctx context.Context, name string, claim crdt.Birth) error {
 	user := string(claim.Value)
-	row, err := d.surely(schema.User(user))
+	row, err := d.getFromMajority(schema.User(user))
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (d *derivation) endLostClaim(ctx context.Context, name string, claim crdt.B
 			return err
 		}
 		if u.Username == name {
-			return errStillBorne
+			return errNameUnchanged
 		}
 	}
 	return d.endClaims(ctx, name, []crdt.Birth{claim})
@@ -152,11 +152,11 @@ func (d *derivation) endLostClaim(ctx context.Context, name string, claim crdt.B
 
 // errNameUnchanged makes fan-out retry: the write that gave the account the lost name has a later
 // timestamp than the rename, and so overrode it.
-var errStillBorne = errors.New("the account has its original name again")
+var errNameUnchanged = errors.New("the account has its original name again")
 
 // substitute claims a replacement name for a user who lost one, and returns it.
 func (d *derivation) substitute(ctx context.Context, lost, user string) (string, error) {
-	for i := range substitutes {
+	for i := range maxSubstitutes {
 		name := social.SubstituteName(lost, user, i)
 		_, err := d.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
 			{Key: schema.Name(name), Op: store.Put, If: store.IfAbsent, Value: []byte(user)},
@@ -167,7 +167,7 @@ func (d *derivation) substitute(ctx context.Context, lost, user string) (string,
 		if !errors.Is(err, store.ErrExists) {
 			return "", err
 		}
-		row, err := d.surely(schema.Name(name))
+		row, err := d.getFromMajority(schema.Name(name))
 		if err != nil {
 			return "", err
 		}
@@ -180,23 +180,23 @@ func (d *derivation) substitute(ctx context.Context, lost, user string) (string,
 
 // releaseFormerName releases a user's former name by ending the claims older than the rename. The
 // user may have claimed the name again since.
-func (d *derivation) former(ctx context.Context, user, name string) error {
-	row, err := d.surely(schema.FormerName(user, name))
+func (d *derivation) releaseFormerName(ctx context.Context, user, name string) error {
+	row, err := d.getFromMajority(schema.FormerName(user, name))
 	if err != nil || !row.Exists() {
 		return err
 	}
 	left, _ := row.Last()
 	// The claims are read before the credential, which decides whether they end.
-	claims, err := d.surely(schema.Name(name))
+	claims, err := d.getFromMajority(schema.Name(name))
 	if err != nil {
 		return err
 	}
 	old := slices.DeleteFunc(claimsOf(claims, user), func(c crdt.Birth) bool { return c.Time > left.Time })
-	bears, err := d.bears(user, name)
+	hasName, err := d.hasName(user, name)
 	if err != nil {
 		return err
 	}
-	if !bears {
+	if !hasName {
 		if err := d.endClaims(ctx, name, old); err != nil {
 			return err
 		}
@@ -204,9 +204,9 @@ func (d *derivation) former(ctx context.Context, user, name string) error {
 	return d.add(ctx, store.Mutation{Key: schema.FormerName(user, name), Op: store.Remove, Ends: dots(row.Births)})
 }
 
-// bears reports whether an account has a name and is not deleted.
-func (d *derivation) bears(user, name string) (bool, error) {
-	row, err := d.surely(schema.Credential(user))
+// hasName reports whether an account has a name and is not deleted.
+func (d *derivation) hasName(user, name string) (bool, error) {
+	row, err := d.getFromMajority(schema.Credential(user))
 	if err != nil || !row.Exists() || schema.IsGone(row) {
 		return false, err
 	}

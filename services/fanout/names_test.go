@@ -17,7 +17,7 @@ import (
 
 // signUpAcrossSplit signs up on the other side of a network split, where a name that is taken here
 // is free. The account has arrived here, but its claim has not.
-func (w *world) signUpBeyond(name string) social.Identity {
+func (w *fixture) signUpAcrossSplit(name string) social.Identity {
 	w.t.Helper()
 	who := w.signUp("beyond")
 	row, err := w.rows.Get(w.t.Context(), schema.Credential(who.User))
@@ -32,30 +32,30 @@ func (w *world) signUpBeyond(name string) social.Identity {
 	return who
 }
 
-func (w *world) write(ms ...store.Mutation) {
+func (w *fixture) write(ms ...store.Mutation) {
 	w.t.Helper()
 	_, err := w.rows.Write(w.t.Context(), store.Write{Mutations: ms})
 	w.must(err)
 }
 
 // deliverClaim delivers an account's claim to a name.
-func (w *world) meet(who social.Identity, name string) {
+func (w *fixture) deliverClaim(who social.Identity, name string) {
 	w.rows.Concurrently(schema.Name(name), []byte(who.User))
 }
 
-func (w *world) user(who social.Identity) social.User {
+func (w *fixture) user(who social.Identity) social.User {
 	w.t.Helper()
 	u, err := w.users.Get(w.t.Context(), who.User)
 	w.must(err)
 	return u
 }
 
-func TestTheLaterOfTwoClaimsToANameGetsAnotherAndIsTold(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestLaterClaimantIsRenamedAndNotified(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann := w.signUp("ann")
 		time.Sleep(time.Second)
-		other := w.signUpBeyond("ann")
-		w.meet(other, "ann")
+		other := w.signUpAcrossSplit("ann")
+		w.deliverClaim(other, "ann")
 		w.start(newLog(w), true, nil)
 		synctest.Wait()
 		if u := w.user(ann); u.Username != "ann" {
@@ -82,13 +82,13 @@ func TestTheLaterOfTwoClaimsToANameGetsAnotherAndIsTold(t *testing.T) {
 	})
 }
 
-func TestAnAccountThatComesAfterItsClaimWasLostGetsAnotherName(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestAccountArrivingAfterLosingItsClaimIsRenamed(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		w.signUp("ann")
 		time.Sleep(time.Second)
 		id := social.Identity{User: social.NewID(3, time.Now())}
-		w.meet(id, "ann")
+		w.deliverClaim(id, "ann")
 		synctest.Wait()
 		w.write(
 			store.Mutation{Key: schema.User(id.User), Op: store.Put, Value: schema.EncodeUser(social.User{Username: "ann"})},
@@ -102,15 +102,15 @@ func TestAnAccountThatComesAfterItsClaimWasLostGetsAnotherName(t *testing.T) {
 }
 
 // Another node has announced each claim as done, but it may have seen only one of them.
-func TestClaimsAreSettledWhereTheyMeetWhoeverLeadsAndHasToldOfThem(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestEveryOwnerResolvesClaimsDespiteAnnouncements(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		l.hold(true)
 		n := w.start(l, false, nil)
 		ann := w.signUp("ann")
 		time.Sleep(time.Second)
-		other := w.signUpBeyond("ann")
-		w.meet(other, "ann")
+		other := w.signUpAcrossSplit("ann")
+		w.deliverClaim(other, "ann")
 		changes, err := w.rows.Changes(w.t.Context(), 0, 100)
 		w.must(err)
 		var told []store.Seen
@@ -127,12 +127,12 @@ func TestClaimsAreSettledWhereTheyMeetWhoeverLeadsAndHasToldOfThem(t *testing.T)
 	})
 }
 
-func TestManyNodesThatSettleClaimsAgree(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestNodesResolvingClaimsAgree(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.signUp("ann")
 		time.Sleep(time.Second)
-		other := w.signUpBeyond("ann")
-		w.meet(other, "ann")
+		other := w.signUpAcrossSplit("ann")
+		w.deliverClaim(other, "ann")
 		for range 3 {
 			w.start(newLog(w), true, func(c *fanout.Config) { c.TakeOver = time.Second })
 		}
@@ -147,13 +147,13 @@ func TestManyNodesThatSettleClaimsAgree(t *testing.T) {
 	})
 }
 
-func TestASubstituteThatIsTakenIsPassedOver(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestTakenSubstituteNameIsSkipped(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.signUp("ann")
 		time.Sleep(time.Second)
-		other := w.signUpBeyond("ann")
+		other := w.signUpAcrossSplit("ann")
 		w.signUp(social.SubstituteName("ann", other.User, 0))
-		w.meet(other, "ann")
+		w.deliverClaim(other, "ann")
 		w.start(newLog(w), true, nil)
 		synctest.Wait()
 		if u := w.user(other); u.Username != social.SubstituteName("ann", other.User, 1) {
@@ -163,7 +163,7 @@ func TestASubstituteThatIsTakenIsPassedOver(t *testing.T) {
 }
 
 func TestARenamedAccountsOldNameIsFree(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann := w.signUp("ann")
 		name := "anna"
@@ -185,13 +185,13 @@ func TestARenamedAccountsOldNameIsFree(t *testing.T) {
 	})
 }
 
-func TestADepartedAccountLeavesNeitherNoticesNorNames(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletedAccountLeavesNoNoticesOrNames(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		w.signUp("ann")
 		time.Sleep(time.Second)
-		other := w.signUpBeyond("ann")
-		w.meet(other, "ann")
+		other := w.signUpAcrossSplit("ann")
+		w.deliverClaim(other, "ann")
 		synctest.Wait()
 		name := "renamed"
 		_, err := w.users.Update(w.t.Context(), other, other.User, social.UserPatch{Username: &name})
@@ -211,16 +211,16 @@ func TestADepartedAccountLeavesNeitherNoticesNorNames(t *testing.T) {
 
 // The missing claim may be the earliest.
 func TestAnAccountWhoseClaimHasNotArrivedKeepsItsName(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		w.signUp("ann")
 		time.Sleep(time.Second)
-		other := w.signUpBeyond("ann")
+		other := w.signUpAcrossSplit("ann")
 		synctest.Wait()
 		if u := w.user(other); u.Username != "ann" {
 			t.Errorf("before its claim: %+v", u)
 		}
-		w.meet(other, "ann")
+		w.deliverClaim(other, "ann")
 		synctest.Wait()
 		if u := w.user(other); u.Username == "ann" {
 			t.Error("after its claim both bear the name")
@@ -228,7 +228,7 @@ func TestAnAccountWhoseClaimHasNotArrivedKeepsItsName(t *testing.T) {
 	})
 }
 
-func (w *world) claimants(name string) []string {
+func (w *fixture) claimants(name string) []string {
 	w.t.Helper()
 	row, err := w.rows.Get(w.t.Context(), schema.Name(name))
 	w.must(err)
@@ -239,8 +239,8 @@ func (w *world) claimants(name string) []string {
 	return users
 }
 
-func TestALaterClaimHoldsWhenTheEarlierIsReleasedBeforeTheyAreSettled(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestLaterClaimWinsIfEarlierIsReleasedFirst(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		// At first only the partition of the deleted account is processed.
 		partitionOf := func(k store.Key) store.Partition { return servicetest.PartitionOf(k.Slot) }
 		ann, name := w.signUp("ann"), "ann"
@@ -249,12 +249,12 @@ func TestALaterClaimHoldsWhenTheEarlierIsReleasedBeforeTheyAreSettled(t *testing
 			ann = w.signUp(name)
 		}
 		time.Sleep(time.Second)
-		other := w.signUpBeyond(name)
+		other := w.signUpAcrossSplit(name)
 		for partitionOf(schema.User(ann.User)) == partitionOf(schema.User(other.User)) {
 			w.write(store.Mutation{Key: schema.User(other.User), Op: store.Remove})
-			other = w.signUpBeyond(name)
+			other = w.signUpAcrossSplit(name)
 		}
-		w.meet(other, name)
+		w.deliverClaim(other, name)
 		anna := "anna"
 		_, err := w.users.Update(w.t.Context(), ann, ann.User, social.UserPatch{Username: &anna})
 		w.must(err)
@@ -274,8 +274,8 @@ func TestALaterClaimHoldsWhenTheEarlierIsReleasedBeforeTheyAreSettled(t *testing
 }
 
 // Another node has released the name, and its user is about to take it again.
-func TestANameThatItsFormerBearerClaimedAgainIsNotReleased(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestReclaimedFormerNameIsNotReleased(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann := w.signUp("ann")
 		name := "anna"
 		_, err := w.users.Update(w.t.Context(), ann, ann.User, social.UserPatch{Username: &name})
@@ -293,11 +293,11 @@ func TestANameThatItsFormerBearerClaimedAgainIsNotReleased(t *testing.T) {
 	})
 }
 
-func TestALostClaimEndsWithTheNameThatItWasMadeFor(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestLostClaimEndsWhenAccountIsRenamed(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann := w.signUp("ann")
 		time.Sleep(time.Second)
-		w.meet(w.signUpBeyond("ann"), "ann")
+		w.deliverClaim(w.signUpAcrossSplit("ann"), "ann")
 		w.start(newLog(w), true, nil)
 		synctest.Wait()
 		if claims := w.claimants("ann"); !slices.Equal(claims, []string{ann.User}) {

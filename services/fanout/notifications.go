@@ -41,7 +41,7 @@ func (d *derivation) get(k store.Key) (crdt.Row, error) {
 
 // syncNotification creates the notification for a reverse index row in the user's slot, or removes
 // it if that row is gone.
-func (d *derivation) tell(ctx context.Context, k store.Key) error {
+func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 	if !notifies(k) {
 		return nil
 	}
@@ -54,17 +54,17 @@ func (d *derivation) tell(ctx context.Context, k store.Key) error {
 		return err
 	}
 	if !row.Exists() {
-		return d.untell(ctx, user, func(t schema.Told) bool { return t.Cause(user) == k })
+		return d.removeNotifications(ctx, user, func(t schema.StoredNotification) bool { return t.Cause(user) == k })
 	}
 	cause, err := schema.DecodeCause(row)
 	if err != nil || cause.At == 0 {
 		return err
 	}
-	told, err := d.told(user, k, cause)
-	if err != nil || told.Actor == "" || told.Actor == user && !told.Kind.Info().NotifiesActor {
+	stored, err := d.notificationFor(user, k, cause)
+	if err != nil || stored.Actor == "" || stored.Actor == user && !stored.Kind.Info().NotifiesActor {
 		return err
 	}
-	id := told.ID(user, cause.At)
+	id := stored.ID(user, cause.At)
 	rows, err := d.rows.GetMany(d.reads, []store.Key{schema.Notification(user, id), schema.Restored(k.Slot)})
 	if err != nil {
 		return err
@@ -73,23 +73,23 @@ func (d *derivation) tell(ctx context.Context, k store.Key) error {
 	case exists && !d.again: // on a retry, webhook deliveries may still have to be queued
 		return nil
 	case !exists && restored:
-		if before, err := d.notifiedBefore(user, told, cause.At); err != nil || before {
+		if before, err := d.notifiedBefore(user, stored, cause.At); err != nil || before {
 			return err
 		}
 	}
-	if told.Kind.Info().Recurs { // it replaces the previous one
-		err = d.untell(ctx, user, func(t schema.Told) bool { return t == told && !rows[0].Exists() })
+	if stored.Kind.Info().Recurs { // it replaces the previous one
+		err = d.removeNotifications(ctx, user, func(t schema.StoredNotification) bool { return t == stored && !rows[0].Exists() })
 	}
 	if err == nil {
-		err = d.add(ctx, schema.Notifying(user, id, told))
+		err = d.add(ctx, schema.PutNotification(user, id, stored))
 	}
 	if err == nil {
-		err = d.hook(ctx, user, string(told.Kind), id)
+		err = d.hook(ctx, user, string(stored.Kind), id)
 	}
 	if err == nil && cause.At >= rows[1].Time() { // not restored
-		err = d.push(ctx, user, told.Kind, id)
+		err = d.push(ctx, user, stored.Kind, id)
 	}
-	if err == nil && looks(id) {
+	if err == nil && triggersTrim(id) {
 		d.inboxes[user] = true
 	}
 	return err
@@ -136,32 +136,32 @@ func (d *derivation) authorOf(post string) (string, error) {
 
 // notificationFor returns the notification for a reverse index row. Actor is empty if there is
 // nothing to send: a reply that also mentions the user produces only a reply notification.
-func (d *derivation) told(user string, k store.Key, cause schema.Cause) (schema.Told, error) {
-	told := schema.NotificationOf(k, cause)
+func (d *derivation) notificationFor(user string, k store.Key, cause schema.Cause) (schema.StoredNotification, error) {
+	stored := schema.NotificationOf(k, cause)
 	switch {
-	case told.Kind == social.NotifyFriendRequest:
-		return d.toldOfFriend(user, told.Actor, cause)
-	case told.Kind == social.NotifyMention && cause.Answers == user:
-		return schema.Told{}, nil
+	case stored.Kind == social.NotifyFriendRequest:
+		return d.friendNotification(user, stored.Actor, cause)
+	case stored.Kind == social.NotifyMention && cause.Answers == user:
+		return schema.StoredNotification{}, nil
 	}
-	return told, nil
+	return stored, nil
 }
 
 // friendNotification returns the notification of a friend request, or of its acceptance if the user
 // sent a request first.
-func (d *derivation) toldOfFriend(user, other string, cause schema.Cause) (schema.Told, error) {
+func (d *derivation) friendNotification(user, other string, cause schema.Cause) (schema.StoredNotification, error) {
 	agreed, err := d.get(schema.Agreed(user, other))
 	if first, ok := agreed.First(); ok && first.Time < cause.At {
-		return schema.Told{Kind: social.NotifyFriendAccept, Actor: other}, nil
+		return schema.StoredNotification{Kind: social.NotifyFriendAccept, Actor: other}, nil
 	}
-	return schema.Told{Kind: social.NotifyFriendRequest, Actor: other}, err
+	return schema.StoredNotification{Kind: social.NotifyFriendRequest, Actor: other}, err
 }
 
 // removeNotifications removes the notifications of a user for which gone returns true.
-func (d *derivation) untell(ctx context.Context, user string, gone func(schema.Told) bool) error {
+func (d *derivation) removeNotifications(ctx context.Context, user string, gone func(schema.StoredNotification) bool) error {
 	return d.each(schema.FamilyNotification, schema.User(user), func(e store.Entry) error {
-		told, err := schema.DecodeTold(e.Row)
-		if err != nil || !gone(told) {
+		stored, err := schema.DecodeNotification(e.Row)
+		if err != nil || !gone(stored) {
 			return err
 		}
 		return d.add(ctx, present(e.Key, false))
@@ -170,7 +170,7 @@ func (d *derivation) untell(ctx context.Context, user string, gone func(schema.T
 
 // triggersTrim reports whether adding a notification or channel message with this id triggers a
 // check of the list's length. One id in 32 does, since an id ends in one of 32 digits.
-func looks(id string) bool { return id[len(id)-1] == '0' }
+func triggersTrim(id string) bool { return id[len(id)-1] == '0' }
 
 // trim removes all entries of a list after the first keep.
 func (d *derivation) trim(ctx context.Context, keep int, list func(after string, limit int) store.Range, remove func(store.Entry) error) error {

@@ -14,13 +14,13 @@ import (
 	"grapevine/store"
 )
 
-func (w *world) notify() *notify.Service {
+func (w *fixture) notify() *notify.Service {
 	return notify.New(notify.Config{Rows: w.rows, Posts: w.posts, Users: w.users, Relations: w.graph})
 }
 
 // notificationsOf returns an account's notifications, newest first, as "KIND by NAMES", with the
 // count if it differs from the number of names, and * if unread.
-func (w *world) told(who social.Identity, grouped bool) []string {
+func (w *fixture) notificationsOf(who social.Identity, grouped bool) []string {
 	w.t.Helper()
 	page, err := w.notify().List(w.t.Context(), who, grouped, social.PageRequest{Limit: social.MaxPage})
 	w.must(err)
@@ -42,10 +42,10 @@ func (w *world) told(who social.Identity, grouped bool) []string {
 	return all
 }
 
-func (w *world) wantTold(who social.Identity, what string, want ...string) {
+func (w *fixture) wantNotifications(who social.Identity, what string, want ...string) {
 	w.t.Helper()
 	synctest.Wait()
-	if got := w.told(who, false); !slices.Equal(got, want) {
+	if got := w.notificationsOf(who, false); !slices.Equal(got, want) {
 		w.t.Errorf("%s: told %q, want %q", what, got, want)
 	}
 }
@@ -53,8 +53,8 @@ func (w *world) wantTold(who social.Identity, what string, want ...string) {
 // tick advances the clock, so that the next action is later than the last.
 func tick() { time.Sleep(2 * time.Millisecond) }
 
-func TestAnAccountIsToldWhatOthersDoAndNoMoreWhenTheyTakeItBack(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestActionsNotifyAndUndoRemovesNotification(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		id := w.post(ann, social.NewPost{Text: "hello @ann"})
@@ -81,10 +81,10 @@ func TestAnAccountIsToldWhatOthersDoAndNoMoreWhenTheyTakeItBack(t *testing.T) {
 		} {
 			tick()
 			w.must(act.do())
-			w.wantTold(ann, act.kind, act.kind+" by bob*")
-			w.wantTold(bob, "who did it", []string{}...)
+			w.wantNotifications(ann, act.kind, act.kind+" by bob*")
+			w.wantNotifications(bob, "who did it", []string{}...)
 			w.must(act.undo())
-			w.wantTold(ann, "after the end of "+act.kind)
+			w.wantNotifications(ann, "after the end of "+act.kind)
 			if left := w.rowsOf(schema.FamilyNotification, ann); len(left) > 0 {
 				t.Errorf("%s taken back leaves %d rows", act.kind, len(left))
 			}
@@ -92,8 +92,8 @@ func TestAnAccountIsToldWhatOthersDoAndNoMoreWhenTheyTakeItBack(t *testing.T) {
 	})
 }
 
-func TestAnEditTellsWhomItMentionsAnewAndNoLongerWhomItDoesNot(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestEditUpdatesMentionNotifications(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, cat := w.signUp("ann"), w.signUp("bob"), w.signUp("cat")
 		id := w.post(ann, social.NewPost{Text: "hello @bob"})
@@ -103,15 +103,15 @@ func TestAnEditTellsWhomItMentionsAnewAndNoLongerWhomItDoesNot(t *testing.T) {
 			w.must(err)
 			synctest.Wait()
 		}
-		w.wantTold(bob, "mentioned", "mention by ann*")
+		w.wantNotifications(bob, "mentioned", "mention by ann*")
 		w.must(w.notify().Read(w.t.Context(), bob, w.rowsOf(schema.FamilyNotification, bob)[0]))
 		edit("hello @cat @ann")
-		w.wantTold(bob, "no longer mentioned")
-		w.wantTold(cat, "mentioned by an edit", "mention by ann*")
-		w.wantTold(ann, "mentioned by herself")
+		w.wantNotifications(bob, "no longer mentioned")
+		w.wantNotifications(cat, "mentioned by an edit", "mention by ann*")
+		w.wantNotifications(ann, "mentioned by herself")
 		edit("hello @bob")
-		w.wantTold(bob, "mentioned again", "mention by ann")
-		w.wantTold(cat, "no longer mentioned")
+		w.wantNotifications(bob, "mentioned again", "mention by ann")
+		w.wantNotifications(cat, "no longer mentioned")
 		edit("hello @cat")
 		w.must(w.posts.Delete(w.t.Context(), ann, id))
 		synctest.Wait()
@@ -123,16 +123,16 @@ func TestAnEditTellsWhomItMentionsAnewAndNoLongerWhomItDoesNot(t *testing.T) {
 	})
 }
 
-func TestADirectPostStaysForThoseWhomItsFirstTextNamed(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestEditedDirectPostKeepsOriginalRecipients(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, cat := w.signUp("ann"), w.signUp("bob"), w.signUp("cat")
 		id := w.post(ann, social.NewPost{Text: "hello @bob", Visibility: social.Direct})
 		tick()
 		p, err := w.posts.Revise(w.t.Context(), ann, id, social.PostPatch{Text: new("hello @cat")})
 		w.must(err)
-		w.wantTold(bob, "named by the first text", "mention by ann*")
-		w.wantTold(cat, "named by an edit")
+		w.wantNotifications(bob, "named by the first text", "mention by ann*")
+		w.wantNotifications(cat, "named by an edit")
 		if _, err := w.posts.Get(w.t.Context(), cat, id); social.KindOf(err) != social.NotFound {
 			t.Errorf("whom the edit named reads the post: %v", err)
 		}
@@ -144,38 +144,38 @@ func TestADirectPostStaysForThoseWhomItsFirstTextNamed(t *testing.T) {
 
 // Replaying the log, as a node does after losing its disk, must not send a second
 // notification of another kind.
-func TestWhoWasAnsweredIsNotToldOfAMentionWhenTheAnsweredPostIsGone(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestReplyToDeletedPostDoesNotNotifyAsMention(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, cat := w.signUp("ann"), w.signUp("bob"), w.signUp("cat")
 		id := w.post(ann, social.NewPost{Text: "hello"})
 		reply := w.post(bob, social.NewPost{Text: "yes @ann @cat", ReplyTo: id})
-		w.wantTold(ann, "answered", "reply by bob*")
+		w.wantNotifications(ann, "answered", "reply by bob*")
 		w.must(w.posts.Delete(w.t.Context(), ann, id))
-		w.wantTold(ann, "the answered post is deleted")
+		w.wantNotifications(ann, "the answered post is deleted")
 		tick()
 		_, err := w.posts.Revise(w.t.Context(), bob, reply, social.PostPatch{Text: new("no @ann @cat")})
 		w.must(err)
 		w.start(newLog(w), true, nil) // from the beginning of the log
-		w.wantTold(ann, "all is derived again")
-		w.wantTold(cat, "mentioned beside", "mention by bob*")
+		w.wantNotifications(ann, "all is derived again")
+		w.wantNotifications(cat, "mentioned beside", "mention by bob*")
 	})
 }
 
-func TestNobodyIsToldOfOwnActs(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestOwnActionsDoNotNotify(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann := w.signUp("ann")
 		id := w.post(ann, social.NewPost{Text: "hello @ann"})
 		w.must(w.posts.Like(w.t.Context(), ann, id))
 		w.must(w.posts.Repost(w.t.Context(), ann, id))
 		w.post(ann, social.NewPost{Text: "again @ann", ReplyTo: id})
-		w.wantTold(ann, "own acts")
+		w.wantNotifications(ann, "own acts")
 	})
 }
 
-func TestWhoAskedFirstIsToldOfTheAcceptance(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestFriendRequesterIsNotifiedOfAcceptance(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		for _, who := range []struct{ asks, is social.Identity }{{ann, bob}, {bob, ann}} {
@@ -183,13 +183,13 @@ func TestWhoAskedFirstIsToldOfTheAcceptance(t *testing.T) {
 			_, err := w.graph.Befriend(w.t.Context(), who.asks, who.asks.User, who.is.User)
 			w.must(err)
 		}
-		w.wantTold(ann, "who asked", "friend_accept by bob*")
-		w.wantTold(bob, "who was asked", "friend_request by ann*")
+		w.wantNotifications(ann, "who asked", "friend_accept by bob*")
+		w.wantNotifications(bob, "who was asked", "friend_request by ann*")
 	})
 }
 
-func TestActsOfOneKindBecomeOneNotification(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestActionsOfOneKindAreGrouped(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann := w.signUp("ann")
 		one, two := w.post(ann, social.NewPost{Text: "one"}), w.post(ann, social.NewPost{Text: "two"})
@@ -208,17 +208,17 @@ func TestActsOfOneKindBecomeOneNotification(t *testing.T) {
 		}
 		synctest.Wait()
 		want := []string{"follow by eve,dan,cat of 4*", "like by eve,dan,cat of 4*", "repost by bob*", "like by bob*"}
-		if got := w.told(ann, true); !slices.Equal(got, want) {
+		if got := w.notificationsOf(ann, true); !slices.Equal(got, want) {
 			t.Errorf("told %q, want %q", got, want)
 		}
-		if got := w.told(ann, false); len(got) != 10 {
+		if got := w.notificationsOf(ann, false); len(got) != 10 {
 			t.Errorf("one by one: %q", got)
 		}
 	})
 }
 
-func TestDerivingAgainTellsNothingTwice(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDerivingAgainCreatesNoDuplicateNotifications(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		first := w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		id := w.post(ann, social.NewPost{Text: "x"})
@@ -249,8 +249,8 @@ func TestDerivingAgainTellsNothingTwice(t *testing.T) {
 	})
 }
 
-func TestWhatIsDoneAgainIsToldAnewOnce(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestRepeatedActionCreatesOneNewNotification(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		w.start(l, true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -265,7 +265,7 @@ func TestWhatIsDoneAgainIsToldAnewOnce(t *testing.T) {
 		l.hold(false)
 		time.Sleep(time.Second)
 		w.follow(bob, ann) // wakes the worker
-		w.wantTold(ann, "liked again", "follow by bob*", "like by bob*")
+		w.wantNotifications(ann, "liked again", "follow by bob*", "like by bob*")
 		page, err := w.notify().List(w.t.Context(), ann, false, social.PageRequest{})
 		w.must(err)
 		if page.Items[1].ID <= before[0] {
@@ -275,7 +275,7 @@ func TestWhatIsDoneAgainIsToldAnewOnce(t *testing.T) {
 }
 
 func TestAnInboxKeepsTheNewest(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		newest := ""
@@ -298,8 +298,8 @@ func TestAnInboxKeepsTheNewest(t *testing.T) {
 	})
 }
 
-func TestADeletedAccountIsInNobodysInboxAndNoChannel(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletedAccountIsRemovedFromInboxesAndChannels(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		id := w.post(ann, social.NewPost{Text: "x"})
@@ -315,12 +315,12 @@ func TestADeletedAccountIsInNobodysInboxAndNoChannel(t *testing.T) {
 		w.must(err)
 		synctest.Wait()
 		w.must(w.notify().Read(w.t.Context(), bob, social.NewID(0, time.Now())))
-		if len(w.told(ann, false)) != 4 || len(w.told(bob, false)) != 2 {
-			t.Fatalf("told %q and %q", w.told(ann, false), w.told(bob, false))
+		if len(w.notificationsOf(ann, false)) != 4 || len(w.notificationsOf(bob, false)) != 2 {
+			t.Fatalf("told %q and %q", w.notificationsOf(ann, false), w.notificationsOf(bob, false))
 		}
 		w.must(w.users.Delete(w.t.Context(), bob, bob.User))
 		synctest.Wait()
-		w.wantTold(ann, "after the end of the account")
+		w.wantNotifications(ann, "after the end of the account")
 		for _, f := range []store.Family{
 			schema.FamilyNotification, schema.FamilyNotificationRead, schema.FamilyNotifyPreference,
 			schema.FamilyPublished, schema.FamilyChannelMessage,
@@ -332,8 +332,8 @@ func TestADeletedAccountIsInNobodysInboxAndNoChannel(t *testing.T) {
 	})
 }
 
-func TestAMessageIsInItsChannelAndTheOldestGo(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestChannelStoresMessagesAndTrimsOldest(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		say := func(who social.Identity, text string) string {
@@ -366,8 +366,8 @@ func TestAMessageIsInItsChannelAndTheOldestGo(t *testing.T) {
 	})
 }
 
-func TestAMessageThatComesAfterItsAuthorsEndGoes(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestLateMessageOfDeletedAuthorIsRemoved(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann := w.signUp("ann")
 		w.must(w.users.Delete(w.t.Context(), ann, ann.User))

@@ -13,18 +13,18 @@ import (
 	"grapevine/services/social"
 )
 
-func (w *world) objects() *objects.Service {
+func (w *fixture) objects() *objects.Service {
 	return objects.New(objects.Config{Rows: w.rows, Users: w.users, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}})})
 }
 
-func (w *world) put(b social.Bucket, key, content string) social.Object {
+func (w *fixture) put(b social.Bucket, key, content string) social.Object {
 	w.t.Helper()
 	o, err := w.objects().Put(w.t.Context(), b, social.Object{Key: key}, strings.NewReader(content), 100, nil, nil)
 	w.must(err)
 	return o
 }
 
-func (w *world) bucket(who social.Identity, name string) social.Bucket {
+func (w *fixture) bucket(who social.Identity, name string) social.Bucket {
 	w.t.Helper()
 	w.must(w.objects().CreateBucket(w.t.Context(), who.User, name, nil))
 	b, err := w.objects().Bucket(w.t.Context(), name)
@@ -33,7 +33,7 @@ func (w *world) bucket(who social.Identity, name string) social.Bucket {
 }
 
 // addObjects creates one of each kind of object store row.
-func (w *world) keepObjects(who social.Identity) {
+func (w *fixture) addObjects(who social.Identity) {
 	w.t.Helper()
 	ctx, kept := w.t.Context(), w.objects()
 	_, err := kept.NewKey(ctx, who, who.User, "", "")
@@ -49,14 +49,14 @@ func (w *world) keepObjects(who social.Identity) {
 }
 
 // filesLeft returns the number of files once all work is done.
-func (w *world) filesLeft() int {
+func (w *fixture) filesLeft() int {
 	time.Sleep(time.Minute)
 	synctest.Wait()
 	return len(w.rows.Keys(schema.FamilyFile))
 }
 
-func TestOfTwoPutsOfAKeyInASplitOneFileStays(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestConflictingPutsInSplitKeepOneFile(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		b := w.bucket(w.signUp("ann"), "the-bucket")
 		w.put(b, "k", "one")
@@ -72,11 +72,11 @@ func TestOfTwoPutsOfAKeyInASplitOneFileStays(t *testing.T) {
 	})
 }
 
-func TestTheFilesOfPartsGoWithTheirUpload(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestRemovingUploadRemovesPartFiles(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann := w.signUp("ann")
-		w.keepObjects(ann)
+		w.addObjects(ann)
 		if n := w.filesLeft(); n != 2 {
 			t.Fatalf("there are %d files, want that of an object and that of a part", n)
 		}

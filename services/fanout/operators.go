@@ -13,7 +13,7 @@ import (
 
 // operatorsTTL is how stale the operators' webhooks may be on a node that does not own their
 // partition. Owners see changes in their log.
-const operatorsTime = time.Second
+const operatorsTTL = time.Second
 
 // operators caches the operators' webhooks, since every post and notification is matched against
 // them.
@@ -42,7 +42,7 @@ func (o *operators) known(ctx context.Context) []schema.Hook {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.changes == changes {
-		o.hooks, o.until = found, now.Add(operatorsTime)
+		o.hooks, o.until = found, now.Add(operatorsTTL)
 	}
 	return found
 }

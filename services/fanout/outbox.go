@@ -44,21 +44,21 @@ type outbox struct {
 	rounds      sync.WaitGroup
 
 	mu      sync.Mutex
-	targets map[store.Partition][]*parcel // partitions that are ready or being written
-	ready   []store.Partition             // partitions for the next round, which has been started if this is not empty
+	targets map[store.Partition][]*batch // partitions that are ready or being written
+	ready   []store.Partition            // partitions for the next round, which has been started if this is not empty
 }
 
 // batch holds mutations of one partition that were sent together. The sender owns them, and waits
 // for the result.
-type parcel struct {
-	mutations []addressed
+type batch struct {
+	mutations []routedMutation
 	bytes     int
 	urgent    bool
 	alone     bool // write separately: it was part of a write that failed permanently
 	result    chan<- error
 }
 
-type addressed struct {
+type routedMutation struct {
 	*store.Mutation
 	to store.Partition
 }
@@ -67,7 +67,7 @@ func newOutbox(cfg Config, m *metrics) *outbox {
 	return &outbox{
 		rows: cfg.Rows, partitionOf: cfg.PartitionOf, metrics: m,
 		pace: newGatherPace(cfg), hurry: make(chan struct{}, 1),
-		targets: map[store.Partition][]*parcel{},
+		targets: map[store.Partition][]*batch{},
 	}
 }
 
@@ -77,20 +77,20 @@ func (o *outbox) send(ctx context.Context, ms []store.Mutation, urgent bool) err
 	if len(ms) == 0 {
 		return nil
 	}
-	parcels := o.split(ms)
-	results := make(chan error, len(parcels)) // buffered, so that no sender blocks
+	batches := o.split(ms)
+	results := make(chan error, len(batches)) // buffered, so that no sender blocks
 	o.mu.Lock()
-	for i := range parcels {
-		parcels[i].result, parcels[i].urgent = results, urgent
-		p := parcels[i].mutations[0].to
+	for i := range batches {
+		batches[i].result, batches[i].urgent = results, urgent
+		p := batches[i].mutations[0].to
 		queue, listed := o.targets[p]
-		if o.targets[p] = append(queue, &parcels[i]); !listed {
+		if o.targets[p] = append(queue, &batches[i]); !listed {
 			o.schedule(ctx, p)
 		}
 	}
 	o.mu.Unlock()
 	var failed error
-	for range parcels {
+	for range batches {
 		if err := <-results; err != nil {
 			failed = errors.Join(failed, err)
 		}
@@ -102,26 +102,26 @@ func (o *outbox) send(ctx context.Context, ms []store.Mutation, urgent bool) err
 func (o *outbox) wait() { o.rounds.Wait() }
 
 // split groups mutations by partition into batches that each fit in one write.
-func (o *outbox) split(ms []store.Mutation) []parcel {
+func (o *outbox) split(ms []store.Mutation) []batch {
 	order := make([]uint64, len(ms))
 	for i := range ms {
 		order[i] = uint64(o.partitionOf(ms[i].Key.Slot))<<32 | uint64(i)
 	}
 	slices.Sort(order)
-	all := make([]addressed, len(ms))
-	var parcels []parcel
-	var last *parcel
+	all := make([]routedMutation, len(ms))
+	var batches []batch
+	var last *batch
 	for i, place := range order {
-		m := addressed{&ms[uint32(place)], store.Partition(place >> 32)}
+		m := routedMutation{&ms[uint32(place)], store.Partition(place >> 32)}
 		size := len(m.Key.Sort) + len(m.Value) + mutationBytes
 		if last == nil || m.to != all[i-1].to || len(last.mutations) == writeMutations || last.bytes+size > writeBytes {
-			parcels = append(parcels, parcel{mutations: all[i:i]})
-			last = &parcels[len(parcels)-1]
+			batches = append(batches, batch{mutations: all[i:i]})
+			last = &batches[len(batches)-1]
 		}
 		last.mutations = append(last.mutations, m) // stays within the backing array of all
 		last.bytes += size
 	}
-	return parcels
+	return batches
 }
 
 // schedule adds a partition to the next round. The caller holds o.mu.
@@ -129,7 +129,7 @@ func (o *outbox) schedule(ctx context.Context, p store.Partition) {
 	if o.ready = append(o.ready, p); len(o.ready) == 1 {
 		o.rounds.Go(func() { o.round(ctx) })
 	}
-	if slices.ContainsFunc(o.targets[p], func(p *parcel) bool { return p.urgent }) {
+	if slices.ContainsFunc(o.targets[p], func(p *batch) bool { return p.urgent }) {
 		select {
 		case o.hurry <- struct{}{}:
 		default:
@@ -151,8 +151,8 @@ func (o *outbox) round(ctx context.Context) {
 	}
 	taken, hurried := o.take()
 	writes := make([]store.Write, len(taken))
-	for i, parcels := range taken {
-		writes[i].Mutations = merge(parcels)
+	for i, batches := range taken {
+		writes[i].Mutations = merge(batches)
 	}
 	o.rows.WriteMany(ctx, writes, urgent || hurried, func(i int, err error) {
 		if err == nil {
@@ -165,7 +165,7 @@ func (o *outbox) round(ctx context.Context) {
 
 // take returns, for each ready partition, the next batches that fit in one write. It also reports
 // whether an urgent batch has arrived meanwhile.
-func (o *outbox) take() (taken [][]*parcel, urgent bool) {
+func (o *outbox) take() (taken [][]*batch, urgent bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, p := range o.ready {
@@ -190,17 +190,17 @@ func (o *outbox) take() (taken [][]*parcel, urgent bool) {
 
 // finish reports the result of a write to its senders. If a write of several batches failed
 // permanently, it queues them again to be written one by one.
-func (o *outbox) finish(ctx context.Context, parcels []*parcel, err error) {
+func (o *outbox) finish(ctx context.Context, batches []*batch, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	p := parcels[0].mutations[0].to
-	if permanent(err) && len(parcels) > 1 {
-		for _, one := range parcels {
+	p := batches[0].mutations[0].to
+	if permanent(err) && len(batches) > 1 {
+		for _, one := range batches {
 			one.alone = true
 		}
-		o.targets[p] = append(parcels, o.targets[p]...)
+		o.targets[p] = append(batches, o.targets[p]...)
 	} else {
-		for _, one := range parcels {
+		for _, one := range batches {
 			one.result <- err
 		}
 	}
@@ -213,20 +213,20 @@ func (o *outbox) finish(ctx context.Context, parcels []*parcel, err error) {
 
 // merge returns the mutations of the batches, keeping only the last one for each row. They are
 // sorted by key, the order in which owners store them fastest.
-func merge(parcels []*parcel) []store.Mutation {
-	all := parcels[0].mutations
-	if len(parcels) > 1 {
+func merge(batches []*batch) []store.Mutation {
+	all := batches[0].mutations
+	if len(batches) > 1 {
 		n := 0
-		for _, p := range parcels {
+		for _, p := range batches {
 			n += len(p.mutations)
 		}
-		all = make([]addressed, 0, n)
-		for _, p := range parcels {
+		all = make([]routedMutation, 0, n)
+		for _, p := range batches {
 			all = append(all, p.mutations...)
 		}
 	}
-	gatherKeys(all)
-	slices.SortStableFunc(all, func(a, b addressed) int { return a.Key.Compare(b.Key) })
+	packKeys(all)
+	slices.SortStableFunc(all, func(a, b routedMutation) int { return a.Key.Compare(b.Key) })
 	ms := make([]store.Mutation, 0, len(all))
 	for _, m := range all {
 		switch last := len(ms) - 1; {
@@ -242,7 +242,7 @@ func merge(parcels []*parcel) []store.Mutation {
 // packKeys copies the keys, which are scattered in memory, into one contiguous buffer. The CPU can
 // fetch many keys in parallel while copying, whereas sorting and storing them would repeatedly
 // stall on cache misses.
-func gatherKeys(all []addressed) {
+func packKeys(all []routedMutation) {
 	size := 0
 	for _, m := range all {
 		size += len(m.Key.Sort)

@@ -14,7 +14,7 @@ import (
 )
 
 // gatedWriter accepts writes one by one, each when the test allows it.
-type ledger struct {
+type gatedWriter struct {
 	store.Rows
 	let    chan struct{}
 	refuse string // writes with this Sort are rejected
@@ -29,7 +29,7 @@ type round struct {
 	urgent bool
 }
 
-func (l *ledger) WriteMany(_ context.Context, ws []store.Write, urgent bool, done func(int, error)) {
+func (l *gatedWriter) WriteMany(_ context.Context, ws []store.Write, urgent bool, done func(int, error)) {
 	l.mu.Lock()
 	l.rounds = append(l.rounds, round{len(ws), urgent})
 	l.mu.Unlock()
@@ -38,7 +38,7 @@ func (l *ledger) WriteMany(_ context.Context, ws []store.Write, urgent bool, don
 	}
 }
 
-func (l *ledger) write(w store.Write) error {
+func (l *gatedWriter) write(w store.Write) error {
 	<-l.let
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -49,13 +49,13 @@ func (l *ledger) write(w store.Write) error {
 	return nil
 }
 
-func (l *ledger) count() int {
+func (l *gatedWriter) count() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.writes)
 }
 
-func newTestOutbox(l *ledger) *outbox {
+func newTestOutbox(l *gatedWriter) *outbox {
 	return newOutbox(Config{Rows: l, PartitionOf: func(s store.Slot) store.Partition { return store.Partition(s) }}, newMetrics(nil, func() float64 { return 0 }))
 }
 
@@ -65,7 +65,7 @@ func mutation(slot store.Slot, sort string, op store.Op) store.Mutation {
 
 // sendAll sends each mutation separately while the first write is in progress, and
 // returns the errors.
-func sendAll(t *testing.T, o *outbox, l *ledger, ms ...store.Mutation) []error {
+func sendAll(t *testing.T, o *outbox, l *gatedWriter, ms ...store.Mutation) []error {
 	t.Helper()
 	errs := make([]error, len(ms))
 	var group sync.WaitGroup
@@ -91,8 +91,8 @@ func sendAll(t *testing.T, o *outbox, l *ledger, ms ...store.Mutation) []error {
 	return errs
 }
 
-func TestWhatGathersForAPartitionIsOneSortedWriteInWhichTheLastWins(t *testing.T) {
-	l := &ledger{let: make(chan struct{})}
+func TestQueuedMutationsFormOneSortedWriteAndLastWins(t *testing.T) {
+	l := &gatedWriter{let: make(chan struct{})}
 	errs := sendAll(t, newTestOutbox(l), l,
 		mutation(1, "first", store.Put), mutation(1, "b", store.Put), mutation(1, "a", store.Put), mutation(1, "a", store.Remove))
 	if err := errors.Join(errs...); err != nil || l.count() != 2 {
@@ -106,7 +106,7 @@ func TestWhatGathersForAPartitionIsOneSortedWriteInWhichTheLastWins(t *testing.T
 }
 
 func TestAMutationThatCannotBeWrittenFailsAlone(t *testing.T) {
-	l := &ledger{let: make(chan struct{}), refuse: "bad"}
+	l := &gatedWriter{let: make(chan struct{}), refuse: "bad"}
 	errs := sendAll(t, newTestOutbox(l), l,
 		mutation(1, "first", store.Put), mutation(1, "good", store.Put), mutation(1, "bad", store.Put))
 	if errs[0] != nil || errs[1] != nil || !errors.Is(errs[2], store.ErrTooLarge) {
@@ -114,8 +114,8 @@ func TestAMutationThatCannotBeWrittenFailsAlone(t *testing.T) {
 	}
 }
 
-func TestAWriteIsBoundedAndOfOnePartition(t *testing.T) {
-	l := &ledger{let: make(chan struct{})}
+func TestWritesAreLimitedInSizeAndToOnePartition(t *testing.T) {
+	l := &gatedWriter{let: make(chan struct{})}
 	close(l.let)
 	var ms []store.Mutation
 	for i := range 5 * writeMutations {
@@ -147,7 +147,7 @@ func TestAWriteIsBoundedAndOfOnePartition(t *testing.T) {
 
 func TestABusyOutboxWritesAllPartitionsInOneRoundUnlessOneIsUrgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &ledger{let: make(chan struct{})}
+		l := &gatedWriter{let: make(chan struct{})}
 		close(l.let)
 		o := newTestOutbox(l)
 		o.pace = newGatherPace(Config{Gather: true})
@@ -194,19 +194,19 @@ func TestRecentForgetsTheOldest(t *testing.T) {
 	}
 }
 
-func TestRecentForgetsWhatIsTwoGenerationsOld(t *testing.T) {
+func TestRecentForgetsAfterTwoGenerations(t *testing.T) {
 	r := newRecent(10)
 	r.add(store.Seen{Partition: 1}, time.Now())
-	r.age()
+	r.rotate()
 	if !r.has(store.Seen{Partition: 1}) {
 		t.Error("forgotten after one generation")
 	}
-	if r.age(); r.has(store.Seen{Partition: 1}) {
+	if r.rotate(); r.has(store.Seen{Partition: 1}) {
 		t.Error("not forgotten after two")
 	}
 }
 
-func TestAChangeThatTheLogHoldsTwiceIsDoneOnce(t *testing.T) {
+func TestDuplicateLogEntryIsProcessedOnce(t *testing.T) {
 	b := newBacklog()
 	keys := []store.Key{{Family: 4, Sort: "a/b"}} // a follow
 	change := store.Change{Partition: 1, Keys: keys}
@@ -217,13 +217,13 @@ func TestAChangeThatTheLogHoldsTwiceIsDoneOnce(t *testing.T) {
 			t.Fatal("the change has no consequences")
 		}
 	}
-	b.hear(store.Seen{Partition: 1, Dot: change.Dot}, func(store.Seen) bool { return true }, time.Now())
+	b.handleAnnouncement(store.Seen{Partition: 1, Dot: change.Dot}, func(store.Seen) bool { return true }, time.Now())
 	if b.len() != 0 || b.cursor() != 3 {
 		t.Errorf("%d left, cursor %d", b.len(), b.cursor())
 	}
 }
 
-func TestALaneTakesAFewRowsAtOnceAndNothingThatIsDone(t *testing.T) {
+func TestLaneTakesSmallBatchesAndSkipsDoneItems(t *testing.T) {
 	w := New(Config{})
 	l := &lane{}
 	for i, keys := range []int{1, 1, laneBatch - 1, 3 * laneBatch, laneBatch} {

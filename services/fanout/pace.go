@@ -9,10 +9,10 @@ import (
 const (
 	// busyRate is the number of changes with consequences per second at which a worker starts to
 	// pause.
-	busyFrom = 300
+	busyRate = 300
 	// The pause is rowPause for each row that the node writes per second, between minPause and
 	// maxPause.
-	rowPause, leastPause, mostPause = 2500 * time.Nanosecond, 10 * time.Millisecond, 250 * time.Millisecond
+	rowPause, minPause, maxPause = 2500 * time.Nanosecond, 10 * time.Millisecond, 250 * time.Millisecond
 )
 
 // pace estimates from the log how busy a node is. Only the worker's loop uses it.
@@ -31,12 +31,12 @@ func (p *pace) note(c store.Change, hasConsequences bool) {
 // pause returns how long to let changes accumulate.
 func (p *pace) pause(now time.Time) time.Duration {
 	passed := now.Sub(p.since).Seconds()
-	if passed < beat.Seconds() {
+	if passed < tickInterval.Seconds() {
 		return p.last
 	}
 	var pause time.Duration
-	if float64(p.sources) >= busyFrom*passed {
-		pause = min(max(rowPause*time.Duration(float64(p.rows)/passed), leastPause), mostPause)
+	if float64(p.sources) >= busyRate*passed {
+		pause = min(max(rowPause*time.Duration(float64(p.rows)/passed), minPause), maxPause)
 	}
 	*p = pace{since: now, last: pause}
 	return pause

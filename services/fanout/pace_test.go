@@ -16,7 +16,7 @@ func TestThePauseGrowsWithTheRowsThatABusyNodeWrites(t *testing.T) {
 		posts, homes int
 		want         time.Duration
 	}{
-		{100, 1000, 0}, {500, 0, leastPause}, {500, 80, 100 * time.Millisecond}, {500, 1000, mostPause}, {1, 1000, 0},
+		{100, 1000, 0}, {500, 0, minPause}, {500, 80, 100 * time.Millisecond}, {500, 1000, maxPause}, {1, 1000, 0},
 	} {
 		for range second.posts {
 			p.note(store.Change{}, true)

@@ -33,7 +33,7 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 			return err
 		}
 	}
-	at, err := d.toldAt(id, row, links)
+	at, err := d.notificationTime(id, row, links)
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 
 // notificationTime returns the time to use in notifications of a post's mentions and reply. It
 // returns 0 for an imported post, which notifies nobody.
-func (d *derivation) toldAt(id string, listed crdt.Row, links schema.Links) (hlc.Timestamp, error) {
+func (d *derivation) notificationTime(id string, listed crdt.Row, links schema.Links) (hlc.Timestamp, error) {
 	first, _ := listed.First()
 	if len(links.Mentions) == 0 && links.ReplyTo == "" && links.Quote == "" && links.PollEnd.IsZero() {
 		return first.Time, nil
@@ -97,23 +97,23 @@ func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.R
 	if err := d.hookGone(ctx, author, id, audience, row); err != nil {
 		return err
 	}
-	if err := d.untell(ctx, author, func(t schema.Told) bool { return t.About() == id }); err != nil {
+	if err := d.removeNotifications(ctx, author, func(t schema.StoredNotification) bool { return t.About() == id }); err != nil {
 		return err
 	}
 	ever, err := d.revisions(id)
 	if err != nil {
 		return err
 	}
-	if err := d.add(ctx, ever.gone(id)...); err != nil {
+	if err := d.add(ctx, ever.removals(id)...); err != nil {
 		return err
 	}
-	return d.endUnderPost(ctx, id, false)
+	return d.removePostChildren(ctx, id, false)
 }
 
 // removeTombstone removes the author post row and the edits of a deleted post, which record the
 // deletion. This is the last step.
-func (d *derivation) bury(ctx context.Context, author, id string) error {
-	if err := d.endUnderPost(ctx, id, true); err != nil {
+func (d *derivation) removeTombstone(ctx context.Context, author, id string) error {
+	if err := d.removePostChildren(ctx, id, true); err != nil {
 		return err
 	}
 	return d.add(ctx, present(schema.AuthorPost(author, id), false))
@@ -121,10 +121,10 @@ func (d *derivation) bury(ctx context.Context, author, id string) error {
 
 // removeLeftovers treats any rows still under a post whose tombstone was removed as late writes. An
 // earlier build, which knows fewer kinds of row, may have removed the tombstone.
-func (d *derivation) remains(ctx context.Context, id string) error {
+func (d *derivation) removeLeftovers(ctx context.Context, id string) error {
 	for _, family := range schema.Under(schema.FamilyPost) {
 		err := d.each(family, schema.Post(id), func(e store.Entry) error {
-			_, _, err := d.late(ctx, e.Key)
+			_, _, err := d.removeIfLate(ctx, e.Key)
 			return err
 		})
 		if err != nil {
@@ -136,12 +136,12 @@ func (d *derivation) remains(ctx context.Context, id string) error {
 
 // removePostChildren removes rows under a post: either its source rows, such as edits, or all the
 // others.
-func (d *derivation) endUnderPost(ctx context.Context, id string, sources bool) error {
+func (d *derivation) removePostChildren(ctx context.Context, id string, sources bool) error {
 	for _, family := range schema.Under(schema.FamilyPost) {
 		if schema.KindOf(family).IsSource() != sources {
 			continue
 		}
-		if err := d.each(family, schema.Post(id), func(e store.Entry) error { return d.end(ctx, e) }); err != nil {
+		if err := d.each(family, schema.Post(id), func(e store.Entry) error { return d.removeCascading(ctx, e) }); err != nil {
 			return err
 		}
 	}
@@ -162,7 +162,7 @@ func (d *derivation) reposted(ctx context.Context, k store.Key, row crdt.Row) er
 		}
 	}
 	if !row.Exists() {
-		if err := d.endWith(ctx, schema.Edited(user, post), k); err != nil {
+		if err := d.removeWithAction(ctx, schema.Edited(user, post), k); err != nil {
 			return err
 		}
 	}
@@ -194,8 +194,8 @@ func (d *derivation) revisions(id string) (revisions, error) {
 	return ever, err
 }
 
-// gone returns the mutations that remove all links made by edits.
-func (r revisions) gone(id string) []store.Mutation {
+// removals returns the mutations that remove all links made by edits.
+func (r revisions) removals(id string) []store.Mutation {
 	var ms []store.Mutation
 	for tag := range r.tags {
 		ms = append(ms, present(schema.Tagged(tag, id), false))
@@ -211,7 +211,7 @@ func (d *derivation) edit(ctx context.Context, id, edit string, row crdt.Row) er
 	if !row.Exists() {
 		return nil
 	}
-	post, err := d.held(schema.Post(id))
+	post, err := d.getFromAnyOwner(schema.Post(id))
 	if err != nil || !post.Exists() {
 		return err
 	}
@@ -260,7 +260,7 @@ func (d *derivation) revise(id string, row crdt.Row) ([]store.Mutation, error) {
 	if err != nil {
 		return nil, err
 	}
-	first, err := d.toldAt(id, listed, links)
+	first, err := d.notificationTime(id, listed, links)
 	if err != nil {
 		return nil, err
 	}
@@ -284,7 +284,7 @@ func (d *derivation) revise(id string, row crdt.Row) ([]store.Mutation, error) {
 			ms = append(ms, present(schema.Tagged(tag, id), slices.Contains(p.Tags, tag)))
 		}
 	}
-	return d.lacking(ms) // most edits change few of these rows
+	return d.needed(ms) // most edits change few of these rows
 }
 
 // current returns the links of a post's original text that its current text still has.

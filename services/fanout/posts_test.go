@@ -22,7 +22,7 @@ func everyFamily() []store.Family {
 }
 
 // keysContaining returns the keys of all rows whose key or value contains an id.
-func (w *world) tells(id string) []store.Key {
+func (w *fixture) keysContaining(id string) []store.Key {
 	var keys []store.Key
 	for _, f := range everyFamily() {
 		for _, k := range w.rows.Keys(f) {
@@ -35,16 +35,16 @@ func (w *world) tells(id string) []store.Key {
 	return keys
 }
 
-func (w *world) under(f store.Family, post string) []string {
+func (w *fixture) under(f store.Family, post string) []string {
 	return w.rowsOf(f, social.Identity{User: post})
 }
 
-func (w *world) tagged(tag string) []string {
+func (w *fixture) tagged(tag string) []string {
 	return w.rowsOf(schema.FamilyTagged, social.Identity{User: tag})
 }
 
-func TestALikeIsReverseRowedBesideThePost(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestLikeGetsReverseRowUnderPost(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		id := w.post(ann, social.NewPost{Text: "x"})
@@ -59,8 +59,8 @@ func TestALikeIsReverseRowedBesideThePost(t *testing.T) {
 	})
 }
 
-func TestARepostReachesFollowersAndGoesWithTheOriginal(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestRepostReachesFollowersAndIsDeletedWithOriginal(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		w.follow(eve, bob)
@@ -83,9 +83,9 @@ func TestARepostReachesFollowersAndGoesWithTheOriginal(t *testing.T) {
 		w.must(w.posts.Repost(t.Context(), bob, id))
 		synctest.Wait()
 		w.must(w.posts.Delete(t.Context(), ann, id))
-		w.bury()
+		w.waitForTombstones()
 		wantIDs(t, "eve's home without the original", w.home(eve), nil)
-		if left := w.tells(id); left != nil {
+		if left := w.keysContaining(id); left != nil {
 			t.Errorf("%v are left of the original", left)
 		}
 		wantIDs(t, "bob's posts", w.rowsOf(schema.FamilyAuthorPost, bob), nil)
@@ -93,7 +93,7 @@ func TestARepostReachesFollowersAndGoesWithTheOriginal(t *testing.T) {
 }
 
 func TestADeletedRepostCanBeMadeAgain(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		id := w.post(ann, social.NewPost{Text: "x"})
@@ -108,8 +108,8 @@ func TestADeletedRepostCanBeMadeAgain(t *testing.T) {
 	})
 }
 
-func TestOfTwoRepostsOfOnePostTheEarlierStays(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestEarlierOfDuplicateRepostsIsKept(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		id := w.post(ann, social.NewPost{Text: "x"})
 		w.must(w.posts.Repost(t.Context(), bob, id))
@@ -117,13 +117,13 @@ func TestOfTwoRepostsOfOnePostTheEarlierStays(t *testing.T) {
 		second := w.post(bob, social.NewPost{Text: "stands for the repost on the other side of a split"})
 		w.rows.Concurrently(schema.Reposted(bob.User, id), []byte(second))
 		w.start(newLog(w), true, nil)
-		w.bury()
+		w.waitForTombstones()
 		wantIDs(t, "bob's posts", w.rowsOf(schema.FamilyAuthorPost, bob), first)
 	})
 }
 
 func TestTagsFollowEditsAndDeletions(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann := w.signUp("ann")
 		id := w.post(ann, social.NewPost{Text: "#One #two"})
@@ -145,8 +145,8 @@ func TestTagsFollowEditsAndDeletions(t *testing.T) {
 			}
 		}
 		w.must(w.posts.Delete(t.Context(), ann, id))
-		w.bury()
-		if left := w.tells(id); left != nil {
+		w.waitForTombstones()
+		if left := w.keysContaining(id); left != nil {
 			t.Errorf("%v are left", left)
 		}
 	})
@@ -154,7 +154,7 @@ func TestTagsFollowEditsAndDeletions(t *testing.T) {
 
 // The first release listed #Straße under "straße", which is now "strasse".
 func TestAHashtagStoredByTheFirstReleaseIsListedUntilAnEditAndRemovedWithItsPost(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		ann := w.signUp("ann")
 		id := w.post(ann, social.NewPost{Text: "#Straße"})
 		w.write(schema.Set(schema.AuthorPost(ann.User, id), store.FieldValue{ID: schema.FieldTags, Value: schema.EncodeTexts([]string{"straße"})}))
@@ -169,15 +169,15 @@ func TestAHashtagStoredByTheFirstReleaseIsListedUntilAnEditAndRemovedWithItsPost
 		wantIDs(t, "the current form after an edit", w.tagged("strasse"), []string{id})
 
 		w.must(w.posts.Delete(t.Context(), ann, id))
-		w.bury()
-		if left := w.tells(id); left != nil {
+		w.waitForTombstones()
+		if left := w.keysContaining(id); left != nil {
 			t.Errorf("%v are left", left)
 		}
 	})
 }
 
 func TestMentionsAndRepliesAreListedWhereTheyBelong(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		id := w.post(ann, social.NewPost{Text: "@bob @ann"})
@@ -194,8 +194,8 @@ func TestMentionsAndRepliesAreListedWhereTheyBelong(t *testing.T) {
 }
 
 // TestCountsExcludeNonPublicReplies: users who may see the reply still find it in the thread.
-func TestCountsTellNobodyOfAReplyThatNotAllMaySee(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestCountsExcludeNonPublicReplies(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		id := w.post(ann, social.NewPost{Text: "x"})
@@ -232,10 +232,10 @@ func TestCountsTellNobodyOfAReplyThatNotAllMaySee(t *testing.T) {
 	})
 }
 
-// TestWhatComesToADeletedPostGoes: a like is acknowledged before the deletion of the
+// TestLateRowsOfDeletedPostAreRemoved: a like is acknowledged before the deletion of the
 // post, but its reverse index row is written after the post's clean-up.
-func TestWhatComesToADeletedPostGoes(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestLateRowsOfDeletedPostAreRemoved(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		w.start(l, true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -254,15 +254,15 @@ func TestWhatComesToADeletedPostGoes(t *testing.T) {
 		w.rows.Fail(nil)
 		w.must(w.posts.Delete(t.Context(), ann, id))
 		time.Sleep(time.Minute)
-		if left := w.tells(id); left != nil {
+		if left := w.keysContaining(id); left != nil {
 			t.Errorf("%v are left", left)
 		}
 		wantIDs(t, "bob's posts", w.rowsOf(schema.FamilyAuthorPost, bob), []string{reply})
 	})
 }
 
-func TestADeletedAccountTakesWhatItDidWithPosts(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletingAccountRemovesItsActionsOnPosts(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(bob, ann)
@@ -293,7 +293,7 @@ func TestADeletedAccountTakesWhatItDidWithPosts(t *testing.T) {
 		w.rows.Fail(nil)
 		time.Sleep(time.Minute)
 		for _, id := range append(anns, ann.User) {
-			left := w.tells(id)
+			left := w.keysContaining(id)
 			left = slices.DeleteFunc(left, func(k store.Key) bool { return k == schema.Departed(ann.User) })
 			if len(left) > 0 {
 				t.Errorf("of %s %v are left", id, left)
@@ -310,8 +310,8 @@ func TestADeletedAccountTakesWhatItDidWithPosts(t *testing.T) {
 
 // TestConsequencesAreWrittenDespiteFailures performs actions while store calls fail at regular
 // intervals, and then compares the reverse index rows with their sources.
-func TestInterruptedAnywhereConsequencesComeToBe(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestConsequencesAreWrittenDespiteFailures(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		people := []social.Identity{w.signUp("ann"), w.signUp("bob"), w.signUp("eve")}
 		random := rand.New(rand.NewPCG(1, 2))
@@ -347,8 +347,8 @@ func TestInterruptedAnywhereConsequencesComeToBe(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		w.rows.Fail(nil)
 		time.Sleep(10 * time.Minute)
-		w.reversesAre(schema.FamilyLike, schema.FamilyLiked)
-		w.reversesAre(schema.FamilyRepost, schema.FamilyReposted)
+		w.wantReverseRows(schema.FamilyLike, schema.FamilyLiked)
+		w.wantReverseRows(schema.FamilyRepost, schema.FamilyReposted)
 		for _, k := range w.rows.Keys(schema.FamilyReposted) {
 			if _, err := w.rows.Get(t.Context(), schema.Post(schema.Other(k))); err != nil {
 				t.Errorf("a repost is left of %s: %v", schema.Other(k), err)
@@ -359,7 +359,7 @@ func TestInterruptedAnywhereConsequencesComeToBe(t *testing.T) {
 
 // wantReverseRows checks that the rows of the reverse family match those of the source family, with
 // the two parts of each key swapped.
-func (w *world) reversesAre(reverse, source store.Family) {
+func (w *fixture) wantReverseRows(reverse, source store.Family) {
 	w.t.Helper()
 	halves := func(f store.Family, turn bool) (all []string) {
 		for _, k := range w.rows.Keys(f) {

@@ -25,7 +25,7 @@ func (d *derivation) push(ctx context.Context, user string, kind social.Notifica
 		if !slices.Contains(s.Kinds, kind) || s.Policy == social.PushNone || social.TimeOf(notification).Before(social.TimeOf(s.ID)) {
 			continue
 		}
-		job := schema.NewPushJob(user, schema.PushOrder{Token: schema.Other(e.Key), Notification: notification})
+		job := schema.NewPushJob(user, schema.PushPayload{Token: schema.Other(e.Key), Notification: notification})
 		rows, err := d.rows.GetMany(d.reads, []store.Key{queue, job[0].Key})
 		if err != nil {
 			return err

@@ -27,7 +27,7 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 		}
 		return d.reverseUnlessBlocked(ctx, user, other, row, k, schema.Follower(other, user))
 	case schema.FamilyFollower:
-		return d.admit(ctx, user, other, row)
+		return d.followerChanged(ctx, user, other, row)
 	case schema.FamilyAgreed:
 		return d.reverseUnlessBlocked(ctx, user, other, row, k, schema.Asked(other, user))
 	case schema.FamilyApplied:
@@ -42,13 +42,13 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 		if err := d.pages(schema.FamilyApplicant, schema.User(user), func(page []store.Entry) error { return d.approve(ctx, user, page...) }); err != nil {
 			return err
 		}
-		return d.pages(schema.FamilyFollower, schema.User(user), func(page []store.Entry) error { return d.vet(ctx, user, page...) })
+		return d.pages(schema.FamilyFollower, schema.User(user), func(page []store.Entry) error { return d.enforceLock(ctx, user, page...) })
 	case schema.FamilyAsked, schema.FamilyApplicant:
 		if !row.Exists() {
 			return nil
 		}
 		source, _, _ := schema.Pair(k)
-		if refused, err := d.refuse(ctx, user, other, k, source); err != nil || refused || k.Family == schema.FamilyAsked {
+		if refused, err := d.removeIfBlocked(ctx, user, other, k, source); err != nil || refused || k.Family == schema.FamilyAsked {
 			return err
 		}
 		return d.approve(ctx, user, store.Entry{Key: k, Row: row})
@@ -62,22 +62,22 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 
 // reverseUnlessBlocked makes the reverse index row of a row match it. If the user blocks the other,
 // it removes both.
-func (d *derivation) reverseUnlessBlocked(ctx context.Context, user, other string, row crdt.Row, source, beside store.Key) error {
+func (d *derivation) reverseUnlessBlocked(ctx context.Context, user, other string, row crdt.Row, source, reverseKey store.Key) error {
 	if row.Exists() {
 		blocks, err := d.blocks(user, other)
 		if err != nil {
 			return err
 		}
 		if blocks {
-			return d.add(ctx, present(source, false), present(beside, false))
+			return d.add(ctx, present(source, false), present(reverseKey, false))
 		}
 	}
-	return d.add(ctx, reverse(beside, row))
+	return d.add(ctx, reverse(reverseKey, row))
 }
 
 // removeIfBlocked removes the other account's action, and its reverse index row in the user's slot,
 // if the user blocks the other account.
-func (d *derivation) refuse(ctx context.Context, user, other string, reverse, source store.Key) (refused bool, err error) {
+func (d *derivation) removeIfBlocked(ctx context.Context, user, other string, reverse, source store.Key) (refused bool, err error) {
 	if refused, err = d.blocks(user, other); err != nil || !refused {
 		return false, err
 	}
@@ -89,13 +89,13 @@ func (d *derivation) refuse(ctx context.Context, user, other string, reverse, so
 
 // followerChanged processes a new or former follower. It removes a follower whom the author blocks;
 // that change is then processed in turn.
-func (d *derivation) admit(ctx context.Context, author, follower string, follow crdt.Row) error {
+func (d *derivation) followerChanged(ctx context.Context, author, follower string, follow crdt.Row) error {
 	if follow.Exists() {
-		refused, err := d.refuse(ctx, author, follower, schema.Follower(author, follower), schema.Following(follower, author))
+		refused, err := d.removeIfBlocked(ctx, author, follower, schema.Follower(author, follower), schema.Following(follower, author))
 		if err != nil || refused {
 			return err
 		}
-		if err := d.vet(ctx, author, store.Entry{Key: schema.Follower(author, follower), Row: follow}); err != nil {
+		if err := d.enforceLock(ctx, author, store.Entry{Key: schema.Follower(author, follower), Row: follow}); err != nil {
 			return err
 		}
 	}
@@ -105,7 +105,7 @@ func (d *derivation) admit(ctx context.Context, author, follower string, follow 
 // enforceLock turns follows into requests if they were made after the author locked the account,
 // through a node that had not received the lock. The lock and the follower row are both in the
 // author's slot.
-func (d *derivation) vet(ctx context.Context, author string, followers ...store.Entry) error {
+func (d *derivation) enforceLock(ctx context.Context, author string, followers ...store.Entry) error {
 	account, err := d.get(schema.User(author))
 	if err != nil || !schema.IsSet(account, schema.FieldLocked) {
 		return err
@@ -116,7 +116,7 @@ func (d *derivation) vet(ctx context.Context, author string, followers ...store.
 			continue
 		}
 		follower := schema.Other(e.Key)
-		follow, err := d.held(schema.Following(follower, author))
+		follow, err := d.getFromAnyOwner(schema.Following(follower, author))
 		if err != nil {
 			return err
 		}
@@ -142,12 +142,12 @@ func (d *derivation) approve(ctx context.Context, author string, applicants ...s
 	if err != nil || len(applicants) == 0 || !unlocked(account) {
 		return err
 	}
-	if account, err = d.surely(schema.User(author)); err != nil || !unlocked(account) { // it may be locked again
+	if account, err = d.getFromMajority(schema.User(author)); err != nil || !unlocked(account) { // it may be locked again
 		return err
 	}
 	for _, e := range applicants {
 		applicant := schema.Other(e.Key)
-		request, err := d.held(schema.Applied(applicant, author))
+		request, err := d.getFromAnyOwner(schema.Applied(applicant, author))
 		if err != nil {
 			return err
 		}
@@ -173,8 +173,8 @@ func (d *derivation) blocks(user, other string) (bool, error) {
 
 // block writes the reverse index row of a block, and removes all relations between the two accounts
 // that are recorded in the blocker's slot.
-func (d *derivation) block(ctx context.Context, user, other string, stands bool) error {
-	if err := d.add(ctx, present(schema.BlockedBy(other, user), stands)); err != nil || !stands {
+func (d *derivation) block(ctx context.Context, user, other string, exists bool) error {
+	if err := d.add(ctx, present(schema.BlockedBy(other, user), exists)); err != nil || !exists {
 		return err
 	}
 	sources := map[store.Key]store.Key{ // row in the blocker's slot → its source
@@ -191,7 +191,7 @@ func (d *derivation) block(ctx context.Context, user, other string, stands bool)
 		return err
 	}
 	// Rows read before the block is confirmed cannot be from after an unblock.
-	if stands, err = d.blocks(user, other); err != nil || !stands {
+	if exists, err = d.blocks(user, other); err != nil || !exists {
 		return err
 	}
 	for i, row := range rows {
@@ -206,7 +206,7 @@ func (d *derivation) block(ctx context.Context, user, other string, stands bool)
 
 // ended removes the other account's friendship or follow rows that are older than the user's
 // action. Later rows are kept, as a response to the action. The action's row is removed last.
-func (d *derivation) ended(ctx context.Context, act store.Key, row crdt.Row) error {
+func (d *derivation) ended(ctx context.Context, action store.Key, row crdt.Row) error {
 	if !row.Exists() {
 		return nil
 	}
@@ -214,13 +214,13 @@ func (d *derivation) ended(ctx context.Context, act store.Key, row crdt.Row) err
 	if err != nil {
 		return err
 	}
-	user, other := schema.SplitEnded(act)
+	user, other := schema.SplitEnded(action)
 	sources := []store.Key{schema.Agreed(other, user)}
 	if ending == schema.EndsAll {
 		sources = append(sources, schema.Following(other, user), schema.Applied(other, user))
 	}
 	for _, k := range sources {
-		source, err := d.surely(k)
+		source, err := d.getFromMajority(k)
 		if err != nil {
 			return err
 		}
@@ -233,5 +233,5 @@ func (d *derivation) ended(ctx context.Context, act store.Key, row crdt.Row) err
 	if err := d.flush(ctx); err != nil {
 		return err
 	}
-	return d.add(ctx, present(act, false))
+	return d.add(ctx, present(action, false))
 }

@@ -46,8 +46,8 @@ func from(edges map[edge]bool, who string, holds func(edge) bool) []string {
 	return ids
 }
 
-// turned returns the edges in the opposite direction.
-func turned(edges map[edge]bool) map[edge]bool {
+// reversed returns the edges in the opposite direction.
+func reversed(edges map[edge]bool) map[edge]bool {
 	back := map[edge]bool{}
 	for e, on := range edges {
 		back[e.back()] = on
@@ -108,20 +108,20 @@ func (n *network) act(what string, e edge) bool {
 }
 
 // do performs the same action through the services.
-func (w *world) do(what string, e edge) error {
+func (w *fixture) do(what string, e edge) error {
 	befriend := func(ctx context.Context, who social.Identity, ref, other string) error {
 		_, err := w.graph.Befriend(ctx, who, ref, other)
 		return err
 	}
-	acts := map[string]func(context.Context, social.Identity, string, string) error{
+	actions := map[string]func(context.Context, social.Identity, string, string) error{
 		"follow": w.graph.Follow, "unfollow": w.graph.Unfollow, "befriend": befriend, "unfriend": w.graph.Unfriend,
 		"block": w.graph.Block, "unblock": w.graph.Unblock, "mute": w.graph.Mute, "unmute": w.graph.Unmute,
 	}
-	return acts[what](w.t.Context(), social.Identity{User: e.from}, e.from, e.to)
+	return actions[what](w.t.Context(), social.Identity{User: e.from}, e.from, e.to)
 }
 
 // ids reads a list to its end.
-func (w *world) ids(list func(social.PageRequest) (social.Page[social.User], error)) []string {
+func (w *fixture) ids(list func(social.PageRequest) (social.Page[social.User], error)) []string {
 	w.t.Helper()
 	ids := []string{}
 	for cut := (social.PageRequest{Limit: 3}); ; {
@@ -137,7 +137,7 @@ func (w *world) ids(list func(social.PageRequest) (social.Page[social.User], err
 }
 
 // compare compares everything visible of an account with the model.
-func (w *world) compare(n *network, id string) {
+func (w *fixture) compare(n *network, id string) {
 	w.t.Helper()
 	who, ctx := social.Identity{User: id}, w.t.Context()
 	public := func(list func(context.Context, string, social.PageRequest) (social.Page[social.User], error)) []string {
@@ -154,10 +154,10 @@ func (w *world) compare(n *network, id string) {
 	open := func(e edge) bool { return !n.agreed[e.back()] }
 	for what, lists := range map[string][2][]string{
 		"following": {public(w.graph.Following), from(n.follows, id, nil)},
-		"followers": {public(w.graph.Followers), from(turned(n.follows), id, nil)},
+		"followers": {public(w.graph.Followers), from(reversed(n.follows), id, nil)},
 		"friends":   {public(w.graph.Friends), n.friends(id)},
 		"asked":     {requests(social.Outgoing), from(n.agreed, id, open)},
-		"asking":    {requests(social.Incoming), from(turned(n.agreed), id, func(e edge) bool { return !n.agreed[e] })},
+		"asking":    {requests(social.Incoming), from(reversed(n.agreed), id, func(e edge) bool { return !n.agreed[e] })},
 		"blocks":    {own(w.graph.Blocks), from(n.blocks, id, nil)},
 		"mutes":     {own(w.graph.Mutes), from(n.mutes, id, nil)},
 		"home":      {w.shown(who), n.home(id)},
@@ -167,34 +167,34 @@ func (w *world) compare(n *network, id string) {
 	got, err := w.graph.Counts(ctx, id)
 	w.must(err)
 	want := social.RelationCounts{
-		Following: len(from(n.follows, id, nil)), Followers: len(from(turned(n.follows), id, nil)), Friends: len(n.friends(id)),
+		Following: len(from(n.follows, id, nil)), Followers: len(from(reversed(n.follows), id, nil)), Friends: len(n.friends(id)),
 	}
 	if got != want {
 		w.t.Errorf("counts of %s: %+v, want %+v", id, got, want)
 	}
 }
 
-func TestRandomRelationsAreThoseOfANaiveModel(t *testing.T) {
+func TestRandomRelationsMatchNaiveModel(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
-			inBubble(t, func(w *world) { w.relateAtRandom(rand.New(rand.NewPCG(seed, 1))) })
+			inBubble(t, func(w *fixture) { w.relateAtRandom(rand.New(rand.NewPCG(seed, 1))) })
 		})
 	}
 }
 
 // relateAtRandom performs random actions between accounts, sometimes before the consequences of the
 // previous one are written, and periodically compares the results with the model.
-func (w *world) relateAtRandom(random *rand.Rand) {
+func (w *fixture) relateAtRandom(random *rand.Rand) {
 	w.start(newLog(w), true, nil)
 	n := newNetwork()
 	var ids []string
 	for i := range 5 {
 		ids = append(ids, w.signUp(fmt.Sprint("user", i)).User)
 	}
-	acts := []string{"follow", "follow", "follow", "befriend", "befriend", "unfollow", "unfriend", "block", "unblock", "mute", "unmute", "post"}
+	actions := []string{"follow", "follow", "follow", "befriend", "befriend", "unfollow", "unfriend", "block", "unblock", "mute", "unmute", "post"}
 	for i := range 400 {
 		e := edge{ids[random.IntN(5)], ids[random.IntN(5)]}
-		what := acts[random.IntN(len(acts))]
+		what := actions[random.IntN(len(actions))]
 		switch {
 		case what == "post":
 			n.posts[e.from] = append(n.posts[e.from], w.post(social.Identity{User: e.from}, social.NewPost{Text: "x"}))
@@ -219,7 +219,7 @@ func (w *world) relateAtRandom(random *rand.Rand) {
 	}
 }
 
-func wantNone(w *world, f store.Family) {
+func wantNone(w *fixture, f store.Family) {
 	w.t.Helper()
 	if keys := w.rows.Keys(f); len(keys) > 0 {
 		w.t.Errorf("family %d: %v is left", f, keys)
@@ -228,10 +228,10 @@ func wantNone(w *world, f store.Family) {
 
 // A follow that was checked before a block and written after it finds the block in the
 // blocker's slot. The same holds for a friend request.
-func TestAFollowThatPassesABlockOnItsWayIsEnded(t *testing.T) {
+func TestFollowRacingWithBlockIsRemoved(t *testing.T) {
 	for _, blockFirst := range []bool{true, false} {
 		t.Run(fmt.Sprint("block first: ", blockFirst), func(t *testing.T) {
-			inBubble(t, func(w *world) {
+			inBubble(t, func(w *fixture) {
 				w.start(newLog(w), true, nil)
 				ann, bob := w.signUp("ann"), w.signUp("bob")
 				id := w.post(ann, social.NewPost{Text: "x"})
@@ -266,26 +266,26 @@ func TestAFollowThatPassesABlockOnItsWayIsEnded(t *testing.T) {
 }
 
 // No worker processes any of this before all of it has happened.
-func TestAnEndingEndsWhatCameBeforeItAndNothingLater(t *testing.T) {
+func TestEndingRemovesOnlyEarlierRelations(t *testing.T) {
 	for name, c := range map[string]struct {
-		acts     []string // "> " are ann's, "< " are bob's
+		actions  []string // "> " are ann's, "< " are bob's
 		agreed   [2]bool  // ann, bob
 		followed bool     // bob follows ann
 	}{
-		"declined":                            {acts: []string{"<befriend", "<follow", ">unfriend"}, followed: true},
-		"declined and asked again":            {acts: []string{"<befriend", ">unfriend", "<befriend"}, agreed: [2]bool{false, true}},
-		"declined, then asked the other way":  {acts: []string{"<befriend", ">unfriend", ">befriend"}, agreed: [2]bool{true, false}},
-		"blocked":                             {acts: []string{"<befriend", "<follow", ">block"}},
-		"blocked and unblocked":               {acts: []string{"<befriend", "<follow", ">block", ">unblock"}},
-		"unblocked and followed again":        {acts: []string{"<befriend", "<follow", ">block", ">unblock", "<follow"}, followed: true},
-		"unblocked and asked again":           {acts: []string{"<befriend", ">block", ">unblock", "<befriend"}, agreed: [2]bool{false, true}},
-		"unblocked and asked the other way":   {acts: []string{"<befriend", ">block", ">unblock", ">befriend"}, agreed: [2]bool{true, false}},
-		"removed by both and asked once more": {acts: []string{"<befriend", ">befriend", ">unfriend", "<unfriend", "<befriend"}, agreed: [2]bool{false, true}},
+		"declined":                            {actions: []string{"<befriend", "<follow", ">unfriend"}, followed: true},
+		"declined and asked again":            {actions: []string{"<befriend", ">unfriend", "<befriend"}, agreed: [2]bool{false, true}},
+		"declined, then asked the other way":  {actions: []string{"<befriend", ">unfriend", ">befriend"}, agreed: [2]bool{true, false}},
+		"blocked":                             {actions: []string{"<befriend", "<follow", ">block"}},
+		"blocked and unblocked":               {actions: []string{"<befriend", "<follow", ">block", ">unblock"}},
+		"unblocked and followed again":        {actions: []string{"<befriend", "<follow", ">block", ">unblock", "<follow"}, followed: true},
+		"unblocked and asked again":           {actions: []string{"<befriend", ">block", ">unblock", "<befriend"}, agreed: [2]bool{false, true}},
+		"unblocked and asked the other way":   {actions: []string{"<befriend", ">block", ">unblock", ">befriend"}, agreed: [2]bool{true, false}},
+		"removed by both and asked once more": {actions: []string{"<befriend", ">befriend", ">unfriend", "<unfriend", "<befriend"}, agreed: [2]bool{false, true}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
+			inBubble(t, func(w *fixture) {
 				ann, bob := w.signUp("ann"), w.signUp("bob")
-				for _, act := range c.acts {
+				for _, act := range c.actions {
 					e := edge{ann.User, bob.User}
 					if act[0] == '<' {
 						e = e.back()
@@ -309,8 +309,8 @@ func TestAnEndingEndsWhatCameBeforeItAndNothingLater(t *testing.T) {
 	}
 }
 
-func TestAskingOneWhoseRequestWasJustEndedMakesNoFriends(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestRequestAfterUnfriendingDoesNotCreateFriendship(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		for _, c := range []struct {
 			before func() error
@@ -329,8 +329,8 @@ func TestAskingOneWhoseRequestWasJustEndedMakesNoFriends(t *testing.T) {
 	})
 }
 
-func TestEndingsOutlastFailures(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestEndingsSurviveFailures(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		for _, e := range []edge{{ann.User, bob.User}, {bob.User, ann.User}} {
@@ -359,7 +359,7 @@ func TestEndingsOutlastFailures(t *testing.T) {
 }
 
 func TestADeletedAccountLeavesNoRelationBehind(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		for _, what := range []string{"befriend", "follow", "mute"} {

@@ -54,11 +54,11 @@ func (d *derivation) restoredFollow(follower, author string) (hlc.Timestamp, err
 
 // notifiedBefore reports whether a restored action already produced a notification, even though the
 // inbox lacks the one derived from the rows restored so far.
-func (d *derivation) notifiedBefore(user string, told schema.Told, at hlc.Timestamp) (bool, error) {
+func (d *derivation) notifiedBefore(user string, stored schema.StoredNotification, at hlc.Timestamp) (bool, error) {
 	// Which of these two an action produces depends on a row that may be restored later.
-	if told.Kind == social.NotifyFriendRequest || told.Kind == social.NotifyFriendAccept {
+	if stored.Kind == social.NotifyFriendRequest || stored.Kind == social.NotifyFriendAccept {
 		for _, kind := range []social.NotificationKind{social.NotifyFriendRequest, social.NotifyFriendAccept} {
-			there, err := d.get(schema.Notification(user, schema.Told{Kind: kind, Actor: told.Actor}.ID(user, at)))
+			there, err := d.get(schema.Notification(user, schema.StoredNotification{Kind: kind, Actor: stored.Actor}.ID(user, at)))
 			if err != nil || there.Exists() {
 				return true, err
 			}
@@ -66,7 +66,7 @@ func (d *derivation) notifiedBefore(user string, told schema.Told, at hlc.Timest
 	}
 	// It was trimmed if the inbox is full and has only newer notifications.
 	oldest, err := d.rows.Scan(d.reads, schema.Of(schema.FamilyNotification, user, "", false, 1))
-	if err != nil || len(oldest) == 0 || schema.Other(oldest[0].Key) < told.ID(user, at) {
+	if err != nil || len(oldest) == 0 || schema.Other(oldest[0].Key) < stored.ID(user, at) {
 		return false, err
 	}
 	n, err := d.rows.Count(d.reads, schema.Of(schema.FamilyNotification, user, "", false, social.MaxNotifications))

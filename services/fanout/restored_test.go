@@ -18,9 +18,9 @@ func backfillTwo(c *fanout.Config) { c.Backfill = 2 }
 
 // restore returns a new fixture with the rows of a backup, which arrive as a restore sends them:
 // first those without consequences, then the others one by one, in any order.
-func (w *world) restore(backup []store.Entry, random *rand.Rand) *world {
+func (w *fixture) restore(backup []store.Entry, random *rand.Rand) *fixture {
 	time.Sleep(time.Hour)
-	fresh := newWorld(w.t)
+	fresh := newFixture(w.t)
 	fresh.start(newLog(fresh), true, backfillTwo)
 	fresh.rows.Restore(schema.RestoreMarks(backup, time.Now())...)
 	var causes []store.Entry
@@ -40,8 +40,8 @@ func (w *world) restore(backup []store.Entry, random *rand.Rand) *world {
 	return fresh
 }
 
-func TestARestoreGivesTheSameRowsInWhateverOrderTheyArrive(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestRestoreIsIndependentOfRowOrder(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, backfillTwo)
 		ann, bob, cy := w.signUp("ann"), w.signUp("bob"), w.signUp("cy")
 		then := func(err error) {
@@ -79,8 +79,8 @@ func TestARestoreGivesTheSameRowsInWhateverOrderTheyArrive(t *testing.T) {
 	})
 }
 
-func TestARestoreDerivesWhatTheBackupWasTooEarlyFor(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestRestoreDerivesRowsMissingFromBackup(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		w.start(l, true, backfillTwo)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -108,8 +108,8 @@ func TestARestoreDerivesWhatTheBackupWasTooEarlyFor(t *testing.T) {
 	})
 }
 
-func TestNotificationsThatWereTrimmedDoNotComeBackWithARestore(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestRestoreDoesNotRecreateTrimmedNotifications(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		for i := range social.MaxNotifications + 150 {

@@ -21,9 +21,9 @@ import (
 const reviewer = "mirrors" // stored, so it keeps this name
 
 const (
-	reviewBeat  = time.Second      // between rounds, while pairs are waiting
-	reviewSave  = 10 * time.Second // between saves of the cursor, while it advances
-	reviewChunk = 256              // pairs read at once
+	reviewInterval = time.Second      // between rounds, while pairs are waiting
+	reviewSave     = 10 * time.Second // between saves of the cursor, while it advances
+	reviewChunk    = 256              // pairs read at once
 )
 
 // pair holds the keys of a source row and its reverse index row: see schema.Pair.
@@ -44,8 +44,8 @@ func reviewedWith(k store.Key) pair {
 	return p
 }
 
-// becomes returns the mutation that makes the reverse index row match the source.
-func (p pair) becomes(source crdt.Row) store.Mutation {
+// matchSource returns the mutation that makes the reverse index row match the source.
+func (p pair) matchSource(source crdt.Row) store.Mutation {
 	if notifies(p.reverse) {
 		return reverse(p.reverse, source)
 	}
@@ -54,22 +54,22 @@ func (p pair) becomes(source crdt.Row) store.Mutation {
 
 // reviewItem is a row that changed on this node: one of a pair to compare or, if it has no pair, an
 // edit or a row that may be orphaned.
-type look struct {
+type reviewItem struct {
 	pair
-	changed store.Key
-	seq     uint64
-	seen    store.Seen
-	came    time.Time
-	due     time.Time
+	changed  store.Key
+	seq      uint64
+	seen     store.Seen
+	received time.Time
+	due      time.Time
 }
 
 // review reads the change log with a cursor of its own, behind the worker.
 type review struct {
 	worker  *Worker
-	looks   []look // waiting for review
-	after   uint64 // the last change read
-	more    bool   // the log was not read to its end
-	saved   uint64 // the durable cursor
+	items   []reviewItem // waiting for review
+	after   uint64       // the last change read
+	more    bool         // the log was not read to its end
+	saved   uint64       // the durable cursor
 	savedAt time.Time
 }
 
@@ -89,17 +89,17 @@ func newReview(ctx context.Context, w *Worker) (*review, error) {
 func (r *review) run(ctx context.Context) {
 	appended, stop := r.worker.cfg.Log.Appended()
 	defer stop()
-	pressing, stopPressing := r.worker.cfg.Log.Appended(reviewed...)
-	defer stopPressing()
+	urgent, stopUrgent := r.worker.cfg.Log.Appended(reviewed...)
+	defer stopUrgent()
 	for ctx.Err() == nil {
-		if !r.more && len(r.looks) == 0 && r.cursor() == r.saved {
+		if !r.more && len(r.items) == 0 && r.cursor() == r.saved {
 			select {
 			case <-ctx.Done():
 			case <-appended:
 			}
 		}
-		if r.readFor(ctx, reviewBeat, pressing); ctx.Err() == nil {
-			r.look(ctx)
+		if r.readFor(ctx, reviewInterval, urgent); ctx.Err() == nil {
+			r.reviewDue(ctx)
 			r.save(ctx)
 		}
 	}
@@ -107,10 +107,10 @@ func (r *review) run(ctx context.Context) {
 
 // readFor reads the log after d has passed, and meanwhile whenever urgent fires: under load, the
 // log keeps less than one reviewInterval of changes in memory.
-func (r *review) readFor(ctx context.Context, d time.Duration, pressing <-chan struct{}) {
+func (r *review) readFor(ctx context.Context, d time.Duration, urgent <-chan struct{}) {
 	for over := time.After(d); ; r.read(ctx) {
 		select {
-		case <-pressing:
+		case <-urgent:
 		case <-over:
 			r.read(ctx)
 			return
@@ -123,7 +123,7 @@ func (r *review) readFor(ctx context.Context, d time.Duration, pressing <-chan s
 // reviewed lists the families whose changes need a review, in ascending order.
 var reviewed = func() (families []store.Family) {
 	for f, kind := range schema.Kinds() {
-		if _, paired := pairOf(store.Key{Family: f}); paired || kind.NamesActor() || mayStray(f) || f == schema.FamilyEdit {
+		if _, paired := pairOf(store.Key{Family: f}); paired || kind.NamesActor() || mayBeOrphaned(f) || f == schema.FamilyEdit {
 			families = append(families, f)
 		}
 	}
@@ -138,7 +138,7 @@ func (r *review) read(ctx context.Context) {
 			return // the worker reads the same log, and logs the error
 		}
 		for _, c := range changes {
-			if len(r.looks) >= r.worker.cfg.MaxPending {
+			if len(r.items) >= r.worker.cfg.MaxPending {
 				return
 			}
 			r.note(c)
@@ -163,17 +163,17 @@ func (r *review) note(c store.Change) {
 			wait *= 2 // the leader usually repairs the pair first
 		}
 		seen := store.Seen{Partition: c.Partition, Dot: c.Dot}
-		r.looks = append(r.looks, look{pair: reviewedWith(k), changed: k, seq: c.Seq, seen: seen, came: now, due: now.Add(wait)})
+		r.items = append(r.items, reviewItem{pair: reviewedWith(k), changed: k, seq: c.Seq, seen: seen, received: now, due: now.Add(wait)})
 	}
 }
 
 // reviewDue checks and repairs the rows that are due.
-func (r *review) look(ctx context.Context) {
-	var pairs, edits, singles []look
+func (r *review) reviewDue(ctx context.Context) {
+	var pairs, edits, singles []reviewItem
 	now := time.Now()
-	r.looks = slices.DeleteFunc(r.looks, func(l look) bool {
+	r.items = slices.DeleteFunc(r.items, func(l reviewItem) bool {
 		switch {
-		case now.Before(l.due) || r.worker.cfg.Lags(l.seen.Partition) || !r.seenTo(l):
+		case now.Before(l.due) || r.worker.cfg.Lags(l.seen.Partition) || !r.workerDone(l):
 			return false
 		case l.changed.Family == schema.FamilyEdit:
 			edits = append(edits, l)
@@ -184,16 +184,16 @@ func (r *review) look(ctx context.Context) {
 		}
 		return true
 	})
-	if len(r.looks) == 0 {
-		r.looks = nil // release memory after a burst
+	if len(r.items) == 0 {
+		r.items = nil // release memory after a burst
 	}
-	r.mend(ctx, pairs, r.unlike)
-	r.mend(ctx, edits, r.outdated)
-	r.mend(ctx, singles, r.strays)
+	r.repair(ctx, pairs, r.mismatched)
+	r.repair(ctx, edits, r.outdated)
+	r.repair(ctx, singles, r.orphans)
 }
 
 // workerDone reports whether the worker is done with the change that produced a review item.
-func (r *review) seenTo(l look) bool {
+func (r *review) workerDone(l reviewItem) bool {
 	r.worker.mu.Lock()
 	defer r.worker.mu.Unlock()
 	return l.seq <= r.worker.backlog.read && r.worker.backlog.bySeen[l.seen] == nil
@@ -201,35 +201,35 @@ func (r *review) seenTo(l look) bool {
 
 // check returns the items whose rows are wrong, the mutations that repair them, and the items that
 // could not be read.
-type check func(context.Context, []look) (wrong []look, ms []store.Mutation, unread []look)
+type check func(context.Context, []reviewItem) (wrong []reviewItem, ms []store.Mutation, unread []reviewItem)
 
-// mend repairs what a check finds. Rows that cannot be read or written now are postponed.
-func (r *review) mend(ctx context.Context, looks []look, find check) {
-	for chunk := range slices.Chunk(looks, reviewChunk) {
+// repair repairs what a check finds. Rows that cannot be read or written now are postponed.
+func (r *review) repair(ctx context.Context, items []reviewItem, find check) {
+	for chunk := range slices.Chunk(items, reviewChunk) {
 		wrong, ms, again := find(ctx, chunk)
 		if err := r.worker.out.send(ctx, ms, false); err != nil {
 			r.worker.cfg.Logger.Debug("could not repair rows; will retry", "rows", len(ms), "err", err)
 			again = append(again, wrong...)
 		} else {
-			r.worker.metrics.mended.Add(float64(len(ms)))
+			r.worker.metrics.repaired.Add(float64(len(ms)))
 		}
 		for _, l := range again {
-			l.due = time.Now().Add(patience * r.worker.cfg.TakeOver)
-			r.looks = append(r.looks, l)
+			l.due = time.Now().Add(longWaitFactor * r.worker.cfg.TakeOver)
+			r.items = append(r.items, l)
 		}
 	}
 }
 
 // mismatched is the check for reverse index rows that do not match their sources, as read from a
 // majority.
-func (r *review) unlike(ctx context.Context, looks []look) (unlike []look, ms []store.Mutation, unread []look) {
-	unlike, _, unread = r.compare(ctx, looks)
-	unlike, ms, unsure := r.compare(schema.Majority(ctx), unlike)
-	return unlike, ms, append(unread, unsure...)
+func (r *review) mismatched(ctx context.Context, items []reviewItem) (mismatched []reviewItem, ms []store.Mutation, unread []reviewItem) {
+	mismatched, _, unread = r.compare(ctx, items)
+	mismatched, ms, unsure := r.compare(schema.Majority(ctx), mismatched)
+	return mismatched, ms, append(unread, unsure...)
 }
 
 // outdated is the check for edited posts whose hashtags and mentions do not match their text.
-func (r *review) outdated(ctx context.Context, looks []look) (outdated []look, ms []store.Mutation, unread []look) {
+func (r *review) outdated(ctx context.Context, items []reviewItem) (outdated []reviewItem, ms []store.Mutation, unread []reviewItem) {
 	revise := func(reads context.Context, id string) ([]store.Mutation, error) {
 		d := r.worker.derivation(reads)
 		post, err := d.get(schema.Post(id))
@@ -238,7 +238,7 @@ func (r *review) outdated(ctx context.Context, looks []look) (outdated []look, m
 		}
 		return d.revise(id, post)
 	}
-	for _, l := range looks {
+	for _, l := range items {
 		id := schema.First(l.changed)
 		some, err := revise(ctx, id)
 		if len(some) > 0 {
@@ -255,51 +255,51 @@ func (r *review) outdated(ctx context.Context, looks []look) (outdated []look, m
 
 // compare is the check for pairs whose rows differ. Unreachable owners do not affect the pairs
 // of others.
-func (r *review) compare(ctx context.Context, looks []look) (unlike []look, ms []store.Mutation, unread []look) {
-	if len(looks) == 0 {
+func (r *review) compare(ctx context.Context, items []reviewItem) (mismatched []reviewItem, ms []store.Mutation, unread []reviewItem) {
+	if len(items) == 0 {
 		return nil, nil, nil
 	}
-	keys := make([]store.Key, 0, 2*len(looks))
-	for _, l := range looks {
+	keys := make([]store.Key, 0, 2*len(items))
+	for _, l := range items {
 		keys = append(keys, l.source, l.reverse)
 	}
 	rows, err := r.worker.cfg.Rows.GetMany(ctx, keys)
 	if err != nil {
-		return r.compareApart(ctx, looks)
+		return r.compareApart(ctx, items)
 	}
-	for i, l := range looks {
-		if m, differ := l.difference(rows[2*i], rows[2*i+1]); differ && !l.ancient(rows[2*i], rows[2*i+1]) {
-			unlike, ms = append(unlike, l), append(ms, m)
+	for i, l := range items {
+		if m, differ := l.difference(rows[2*i], rows[2*i+1]); differ && !l.isHistorical(rows[2*i], rows[2*i+1]) {
+			mismatched, ms = append(mismatched, l), append(ms, m)
 		}
 	}
-	return unlike, ms, nil
+	return mismatched, ms, nil
 }
 
 // compareApart runs compare separately for each combination of partitions.
-func (r *review) compareApart(ctx context.Context, looks []look) (unlike []look, ms []store.Mutation, unread []look) {
-	apart := map[[2]store.Partition][]look{}
-	for _, l := range looks {
+func (r *review) compareApart(ctx context.Context, items []reviewItem) (mismatched []reviewItem, ms []store.Mutation, unread []reviewItem) {
+	apart := map[[2]store.Partition][]reviewItem{}
+	for _, l := range items {
 		at := [2]store.Partition{r.worker.cfg.PartitionOf(l.source.Slot), r.worker.cfg.PartitionOf(l.reverse.Slot)}
 		apart[at] = append(apart[at], l)
 	}
 	if len(apart) == 1 {
-		return nil, nil, looks
+		return nil, nil, items
 	}
 	for _, some := range apart {
 		u, m, n := r.compare(ctx, some)
-		unlike, ms, unread = append(unlike, u...), append(ms, m...), append(unread, n...)
+		mismatched, ms, unread = append(mismatched, u...), append(ms, m...), append(unread, n...)
 	}
-	return unlike, ms, unread
+	return mismatched, ms, unread
 }
 
 // isHistorical reports whether the change was already old when it arrived, like
 // Worker.isHistorical. The owners at that time have reviewed it.
-func (l look) ancient(source, reverse crdt.Row) bool {
+func (l reviewItem) isHistorical(source, reverse crdt.Row) bool {
 	row := source
 	if l.changed == l.reverse {
 		row = reverse
 	}
-	return row.Exists() && l.came.Sub(row.Time().Time()) >= ancientAfter
+	return row.Exists() && l.received.Sub(row.Time().Time()) >= historicalAfter
 }
 
 // difference returns the mutation that makes the reverse index row match the source, and whether it
@@ -309,7 +309,7 @@ func (p pair) difference(source, reverse crdt.Row) (store.Mutation, bool) {
 	if p.source.Family == schema.FamilyPost && source.Exists() {
 		return store.Mutation{}, false // only its derivation knows where a post belongs
 	}
-	m := p.becomes(source)
+	m := p.matchSource(source)
 	if m.Op == store.Remove {
 		m.Ends = dots(reverse.Births)
 	}
@@ -319,7 +319,7 @@ func (p pair) difference(source, reverse crdt.Row) (store.Mutation, bool) {
 // cursor returns the last change up to which all pairs were compared.
 func (r *review) cursor() uint64 {
 	at := r.after
-	for _, l := range r.looks {
+	for _, l := range r.items {
 		at = min(at, l.seq-1)
 	}
 	return at

@@ -18,17 +18,17 @@ import (
 )
 
 // action holds the keys of a source row and its reverse index row.
-type act struct{ source, reverse store.Key }
+type action struct{ source, reverse store.Key }
 
 // actions performs one action of each kind, and returns them once they have their reverse index
 // rows.
-func (w *world) acts() map[string]act {
+func (w *fixture) actions() map[string]action {
 	w.t.Helper()
 	ann, bob := w.signUp("ann"), w.signUp("bob")
 	post := w.post(bob, social.NewPost{Text: "x"})
 	list := w.listOf(ann, bob)
 	hook := w.hook(ann, social.MessageEvent+"room")
-	made := map[string]act{
+	made := map[string]action{
 		"follow":  {schema.Following(ann.User, bob.User), schema.Follower(bob.User, ann.User)},
 		"friend":  {schema.Agreed(ann.User, bob.User), schema.Asked(bob.User, ann.User)},
 		"mute":    {schema.Mute(ann.User, bob.User), schema.MutedBy(bob.User, ann.User)},
@@ -45,8 +45,8 @@ func (w *world) acts() map[string]act {
 	w.must(w.posts.Repost(w.t.Context(), ann, post))
 	eve := w.signUp("eve") // so that the block does not undo the actions above
 	w.must(w.graph.Block(w.t.Context(), ann, ann.User, eve.User))
-	made["block"] = act{schema.Block(ann.User, eve.User), schema.BlockedBy(eve.User, ann.User)}
-	w.rest()
+	made["block"] = action{schema.Block(ann.User, eve.User), schema.BlockedBy(eve.User, ann.User)}
+	w.waitForReview()
 	for kind, a := range made {
 		w.wantRow(kind, a.source, true)
 		w.wantRow(kind, a.reverse, true)
@@ -54,13 +54,13 @@ func (w *world) acts() map[string]act {
 	return made
 }
 
-// rest waits until all pairs were reviewed.
-func (w *world) rest() {
+// waitForReview waits until all pairs were reviewed.
+func (w *fixture) waitForReview() {
 	time.Sleep(time.Minute)
 	synctest.Wait()
 }
 
-func (w *world) wantRow(what string, k store.Key, exists bool) {
+func (w *fixture) wantRow(what string, k store.Key, exists bool) {
 	w.t.Helper()
 	rows, err := w.rows.GetMany(w.t.Context(), []store.Key{k})
 	w.must(err)
@@ -69,63 +69,63 @@ func (w *world) wantRow(what string, k store.Key, exists bool) {
 	}
 }
 
-func TestAReverseRowThatOutlivedItsSourceGoes(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestReverseRowWithoutSourceIsRemoved(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
-		for kind, a := range w.acts() {
+		for kind, a := range w.actions() {
 			w.write(store.Mutation{Key: a.source, Op: store.Remove})
-			w.rest()
+			w.waitForReview()
 			w.rows.Concurrently(a.reverse, nil) // a birth unknown to the removal
-			w.rest()
+			w.waitForReview()
 			w.wantRow(kind, a.source, false)
 			w.wantRow(kind, a.reverse, false)
 		}
 	})
 }
 
-func TestAReverseRowThatWentWithAnEarlierActComesBack(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestReverseRowRemovedByEarlierActionIsRestored(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
-		for kind, a := range w.acts() {
+		for kind, a := range w.actions() {
 			w.write(store.Mutation{Key: a.reverse, Op: store.Remove})
-			w.rest()
+			w.waitForReview()
 			w.wantRow(kind, a.source, true)
 			w.wantRow(kind, a.reverse, true)
 		}
 	})
 }
 
-func TestWhatFollowsFromAReverseRowComesRightWithIt(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestRepairingReverseRowRepairsDerivedRows(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		post := w.post(bob, social.NewPost{Text: "x"})
 		w.follow(ann, bob)
-		w.rest()
+		w.waitForReview()
 		told := w.rowsOf(schema.FamilyNotification, bob)
 		reverse := schema.Follower(bob.User, ann.User)
 		w.write(store.Mutation{Key: reverse, Op: store.Remove})
-		w.rest()
+		w.waitForReview()
 		wantIDs(t, "home", w.home(ann), []string{post})
 		wantIDs(t, "told, once and of the same", w.rowsOf(schema.FamilyNotification, bob), told)
 		w.unfollow(ann, bob)
-		w.rest()
+		w.waitForReview()
 		w.rows.Concurrently(reverse, nil)
-		w.rest()
+		w.waitForReview()
 		wantIDs(t, "home after the unfollow", w.home(ann), nil)
 		wantIDs(t, "told after the unfollow", w.rowsOf(schema.FamilyNotification, bob), nil)
 	})
 }
 
-func TestAReplyOrMentionThatOutlivedItsPostGoes(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestReplyOrMentionRowWithoutPostIsRemoved(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		rows := &majorities{Store: w.rows}
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = rows })
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		post := w.post(bob, social.NewPost{Text: "x"})
 		answer := func() (id string, listing []store.Entry) {
 			id = w.post(ann, social.NewPost{Text: "@eve, look", ReplyTo: post, Visibility: social.Followers})
-			w.rest()
+			w.waitForReview()
 			for _, k := range []store.Key{schema.Reply(post, id), schema.Uncounted(post, id), schema.Mentioned(eve.User, id)} {
 				row, err := w.rows.Get(t.Context(), k)
 				w.must(err)
@@ -136,13 +136,13 @@ func TestAReplyOrMentionThatOutlivedItsPostGoes(t *testing.T) {
 		_, kept := answer()
 		id, deleted := answer()
 		w.must(w.posts.Delete(t.Context(), ann, id))
-		w.rest()
+		w.waitForReview()
 		rows.away.Store(true)
-		w.stray(deleted)
-		w.rest()
+		w.rewriteConcurrently(deleted)
+		w.waitForReview()
 		w.wantRows("without a majority", deleted, true)
 		rows.away.Store(false)
-		w.rest()
+		w.waitForReview()
 		w.wantRows("of the deleted post", deleted, false)
 		w.wantRows("of the other", kept, true)
 		if told := w.rowsOf(schema.FamilyNotification, eve); len(told) != 1 {
@@ -152,12 +152,12 @@ func TestAReplyOrMentionThatOutlivedItsPostGoes(t *testing.T) {
 }
 
 func TestAReplyThatCameLongBeforeItsPostIsListedAgain(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		post := w.post(bob, social.NewPost{Text: "x"})
 		id := w.post(ann, social.NewPost{Text: "y", ReplyTo: post})
-		w.rest()
+		w.waitForReview()
 		only := func(keys ...store.Key) []store.Entry {
 			return slices.DeleteFunc(w.entries(nil), func(e store.Entry) bool { return !slices.Contains(keys, e.Key) })
 		}
@@ -165,8 +165,8 @@ func TestAReplyThatCameLongBeforeItsPostIsListedAgain(t *testing.T) {
 		for _, e := range source {
 			w.write(store.Mutation{Key: e.Key, Op: store.Remove})
 		}
-		w.stray(reply)
-		w.rest()
+		w.rewriteConcurrently(reply)
+		w.waitForReview()
 		w.wantRows("before the post", reply, false)
 		for _, e := range source {
 			birth, _ := e.Row.Last()
@@ -176,7 +176,7 @@ func TestAReplyThatCameLongBeforeItsPostIsListedAgain(t *testing.T) {
 			}
 			w.write(m)
 		}
-		w.rest()
+		w.waitForReview()
 		w.wantRows("with it", reply, true)
 		if told := w.rowsOf(schema.FamilyNotification, bob); len(told) != 1 {
 			t.Errorf("bob is told of %d replies, want 1", len(told))
@@ -185,13 +185,13 @@ func TestAReplyThatCameLongBeforeItsPostIsListedAgain(t *testing.T) {
 }
 
 // After a split, rows derived from the losing edit may arrive later than both edits.
-func TestTheLinksOfAnEditedPostComeRightAfterThoseOfAnotherEdit(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestLinksFromLosingEditAreRepaired(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		rows := &majorities{Store: w.rows}
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = rows })
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		id := w.post(ann, social.NewPost{Text: "#kept @bob"})
-		w.rest()
+		w.waitForReview()
 		told := w.rowsOf(schema.FamilyNotification, bob)
 		for _, text := range []string{"#lost @eve", "#kept @bob, again"} {
 			_, err := w.posts.Revise(t.Context(), ann, id, social.PostPatch{Text: new(text)})
@@ -206,7 +206,7 @@ func TestTheLinksOfAnEditedPostComeRightAfterThoseOfAnotherEdit(t *testing.T) {
 		}
 		for _, majority := range []bool{false, true} {
 			rows.away.Store(!majority)
-			w.rest()
+			w.waitForReview()
 			for i := range kept {
 				w.wantRow(fmt.Sprint("with a majority: ", majority), kept[i], majority)
 				w.wantRow(fmt.Sprint("with a majority: ", majority), lost[i], !majority)
@@ -218,8 +218,8 @@ func TestTheLinksOfAnEditedPostComeRightAfterThoseOfAnotherEdit(t *testing.T) {
 
 // TestEveryOwnerReviewsPairs runs a node that leads nothing, while the leader announces everything
 // as done. Only this node can find a mismatched reverse index row that the leader did not see.
-func TestEveryOwnerLooks(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestEveryOwnerReviewsPairs(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		other := w.start(newLog(w), false, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		reverse := schema.Follower(bob.User, ann.User)
@@ -229,7 +229,7 @@ func TestEveryOwnerLooks(t *testing.T) {
 		w.must(err)
 		last := changes[len(changes)-1]
 		other.Done([]store.Seen{{Partition: last.Partition, Dot: last.Dot}})
-		w.rest()
+		w.waitForReview()
 		w.wantRow("the reverse index row", reverse, false)
 	})
 }
@@ -251,24 +251,24 @@ func (m *majorities) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, e
 	return m.Store.GetMany(ctx, ks)
 }
 
-func TestAReverseRowStaysUntilAMajorityHasNotItsSource(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestReverseRowIsKeptUntilMajorityLacksSource(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		rows := &majorities{Store: w.rows}
 		rows.away.Store(true)
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = rows })
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		reverse := schema.Follower(bob.User, ann.User)
 		w.rows.Concurrently(reverse, nil) // its source may arrive later
-		w.rest()
+		w.waitForReview()
 		w.wantRow("without a majority", reverse, true)
 		rows.away.Store(false)
-		w.rest()
+		w.waitForReview()
 		w.wantRow("with one", reverse, false)
 	})
 }
 
-func TestReverseRowsThatAreRightCostOneReadOfManyAndNoWrite(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestCorrectReverseRowsCostOneBatchReadAndNoWrite(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		rows := &majorities{Store: w.rows}
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = rows })
 		hub := w.signUp("hub")
@@ -278,7 +278,7 @@ func TestReverseRowsThatAreRightCostOneReadOfManyAndNoWrite(t *testing.T) {
 		time.Sleep(4 * time.Second) // all changes are done, and no pair was reviewed yet
 		synctest.Wait()
 		readsBefore, writesBefore := w.rows.Counts()
-		w.rest()
+		w.waitForReview()
 		reads, writes := w.rows.Counts()
 		if n := reads - readsBefore; n == 0 || n > 4 || writes != writesBefore || rows.asked.Load() != 0 {
 			t.Errorf("%d reads, %d of them of majorities, and %d writes", n, rows.asked.Load(), writes-writesBefore)
@@ -286,8 +286,8 @@ func TestReverseRowsThatAreRightCostOneReadOfManyAndNoWrite(t *testing.T) {
 	})
 }
 
-func TestAPairThatCannotBeReadHoldsUpNoOther(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestUnreadablePairDoesNotBlockOthers(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		n := w.start(l, true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
@@ -305,25 +305,25 @@ func TestAPairThatCannotBeReadHoldsUpNoOther(t *testing.T) {
 		far, near := schema.Follower(bob.User, ann.User), schema.Follower(bob.User, eve.User)
 		w.rows.Concurrently(far, nil)
 		w.rows.Concurrently(near, nil)
-		w.rest()
+		w.waitForReview()
 		w.rows.Fail(nil)
 		w.wantRow("the near one", near, false)
 		w.wantRow("the far one", far, true)
 		n.stop() // pairs that could not be read are reviewed after the next start
 		w.start(l, true, nil)
-		w.rest()
+		w.waitForReview()
 		w.wantRow("the far one", far, false)
 	})
 }
 
-func TestMoreThanMayWaitIsLookedAtLater(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestPairsBeyondPendingLimitAreReviewedLater(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, func(c *fanout.Config) { c.MaxPending = 3 })
 		hub := w.signUp("hub")
 		for i := range 20 {
 			w.rows.Concurrently(schema.Follower(hub.User, social.NewID(uint16(i), time.Now())), nil)
 		}
-		w.rest()
+		w.waitForReview()
 		wantIDs(t, "followers", w.rowsOf(schema.FamilyFollower, hub), nil)
 	})
 }

@@ -22,8 +22,8 @@ import (
 	"grapevine/store"
 )
 
-func TestTheLeaderAnnouncesWhatItDidAndOthersLeaveIt(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestOtherOwnersSkipWorkAnnouncedByLeader(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		leader := w.start(newLog(w), true, nil)
 		other := w.start(newLog(w), false, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -45,7 +45,7 @@ func relay(from, to *node, d time.Duration) {
 	deadline := time.After(d)
 	for {
 		select {
-		case done := <-from.told:
+		case done := <-from.announced:
 			to.Done(done)
 		case <-deadline:
 			return
@@ -53,8 +53,8 @@ func relay(from, to *node, d time.Duration) {
 	}
 }
 
-func TestWorkThatNobodyAnnouncesIsTakenOverAndNotBefore(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestUnannouncedWorkIsTakenOverOnlyAfterTimeout(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		other := w.start(newLog(w), false, nil)
 		w.follow(ann, bob)
@@ -73,7 +73,7 @@ func TestWorkThatNobodyAnnouncesIsTakenOverAndNotBefore(t *testing.T) {
 // TestTheLogIsKeptForAWorkerThatHasDoneNothingYet: the store drops changes that all
 // consumers with a cursor have passed.
 func TestTheLogIsKeptForAWorkerThatHasDoneNothingYet(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		fresh := newLog(w)
 		w.start(fresh, false, nil)
 		w.signUp("ann")
@@ -86,8 +86,8 @@ func TestTheLogIsKeptForAWorkerThatHasDoneNothingYet(t *testing.T) {
 	})
 }
 
-func TestLeadershipThatFallsToANodeMakesItActAtOnce(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestNewLeaderTakesOverImmediately(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		other := w.start(newLog(w), false, nil)
 		w.follow(ann, bob)
@@ -102,24 +102,24 @@ func TestLeadershipThatFallsToANodeMakesItActAtOnce(t *testing.T) {
 // A leader that was paused may process a follow before it receives a post, which another owner has
 // processed without knowing of the follow.
 func TestALeaderDeliversAPostThatAnotherHasAnnounced(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		leader := w.start(newLog(w), true, func(c *fanout.Config) { c.Applied = func(store.Seen) bool { return true } })
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(ann, bob)
-		w.rest()
+		w.waitForReview()
 		leader.log.hold(true)
-		post := w.says(bob)
+		post := w.postText(bob)
 		changes, _ := w.rows.Changes(t.Context(), w.rows.Last()-1, 1)
 		leader.Done([]store.Seen{{Partition: changes[0].Partition, Dot: changes[0].Dot}})
 		leader.log.hold(false)
 		w.signUp("cy") // makes it read the log
-		w.rest()
+		w.waitForReview()
 		wantIDs(t, "home", w.home(ann), []string{post})
 	})
 }
 
 func TestABusyLeaderIsGivenTime(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		other := w.start(newLog(w), false, nil)
 		w.follow(ann, bob)
@@ -143,7 +143,7 @@ func TestABusyLeaderIsGivenTime(t *testing.T) {
 // TestALeaderThatIsBehindIsNotHelped: taking over from an overloaded leader would
 // increase the load of all nodes.
 func TestALeaderThatIsBehindIsNotHelped(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		other := w.start(newLog(w), false, nil)
 		ann := w.signUp("ann")
 		var whom []social.Identity
@@ -170,8 +170,8 @@ func TestALeaderThatIsBehindIsNotHelped(t *testing.T) {
 }
 
 // TestItemSkippedByLeaderIsTakenOver: the leader has announced much later changes.
-func TestAnItemThatALeaderLeavesOutIsTakenOver(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestItemSkippedByLeaderIsTakenOver(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		other := w.start(newLog(w), false, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(ann, bob)
@@ -194,8 +194,8 @@ func TestAnItemThatALeaderLeavesOutIsTakenOver(t *testing.T) {
 // TestAnnouncementBeforeChangeIsIgnored: it comes from the other side of a network split, where no
 // node had the rows that the change interacts with here. Rows that already exist are not written
 // again.
-func TestAnAnnouncementBeforeTheChangeDoesNotCount(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestAnnouncementBeforeChangeIsIgnored(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		leader := w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(ann, bob)
@@ -203,8 +203,8 @@ func TestAnAnnouncementBeforeTheChangeDoesNotCount(t *testing.T) {
 		late := newLog(w)
 		late.hold(true)
 		other := w.start(late, false, nil)
-		for len(leader.told) > 0 {
-			other.Done(<-leader.told)
+		for len(leader.announced) > 0 {
+			other.Done(<-leader.announced)
 		}
 		late.hold(false)
 		w.signUp("eve")
@@ -220,13 +220,13 @@ func TestAnAnnouncementBeforeTheChangeDoesNotCount(t *testing.T) {
 	})
 }
 
-func TestAnAnnouncementAheadOfItsChangeCountsOnlyBrieflyAndWhileAllAreInReach(t *testing.T) {
+func TestEarlyAnnouncementCountsOnlyBrieflyWhileAllAreReachable(t *testing.T) {
 	for _, c := range []struct {
 		ahead          time.Duration
 		steady, counts bool
 	}{{time.Second, true, true}, {time.Second, false, false}, {4 * time.Second, true, false}} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
-			inBubble(t, func(w *world) {
+			inBubble(t, func(w *fixture) {
 				leader := w.start(newLog(w), true, nil)
 				ann, bob := w.signUp("ann"), w.signUp("bob")
 				time.Sleep(time.Minute)
@@ -248,10 +248,10 @@ func TestAnAnnouncementAheadOfItsChangeCountsOnlyBrieflyAndWhileAllAreInReach(t 
 	}
 }
 
-// TestAnAnnouncementCountsForAChangeThatIsHereAndUnread: a worker that is behind with the
+// TestAnnouncementCountsForAppliedButUnreadChange: a worker that is behind with the
 // log, for instance after a burst, need not repeat what others have done meanwhile.
-func TestAnAnnouncementCountsForAChangeThatIsHereAndUnread(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestAnnouncementCountsForAppliedButUnreadChange(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		leader := w.start(newLog(w), true, nil)
 		behind := newLog(w)
 		behind.hold(true)
@@ -271,10 +271,10 @@ func TestAnAnnouncementCountsForAChangeThatIsHereAndUnread(t *testing.T) {
 	})
 }
 
-// TestWhatIsThereOfAnEarlierFollowIsPutAnew: another node has processed the unfollow in
+// TestRowsOfEarlierFollowAreRewritten: another node has processed the unfollow in
 // between, and its removals have not arrived here yet.
-func TestWhatIsThereOfAnEarlierFollowIsPutAnew(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestRowsOfEarlierFollowAreRewritten(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		first := w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		post := w.post(bob, social.NewPost{Text: "x"})
@@ -297,7 +297,7 @@ func TestWhatIsThereOfAnEarlierFollowIsPutAnew(t *testing.T) {
 }
 
 func TestDoingEverythingAgainWritesNothing(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		first := w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		w.follow(ann, bob)
@@ -318,8 +318,8 @@ func TestDoingEverythingAgainWritesNothing(t *testing.T) {
 	})
 }
 
-func TestTheCursorIsDurableAndPassesNothingUndone(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestCursorIsDurableAndNeverSkipsUnfinishedWork(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		n := w.start(l, true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -348,8 +348,8 @@ func TestTheCursorIsDurableAndPassesNothingUndone(t *testing.T) {
 	})
 }
 
-func TestAChangeThatCannotSucceedIsPassed(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestPermanentlyFailingChangeIsSkipped(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		w.start(l, true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -374,8 +374,8 @@ func TestAChangeThatCannotSucceedIsPassed(t *testing.T) {
 	})
 }
 
-func TestAFullBacklogStopsReadingAndGoesOn(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestFullBacklogPausesReading(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		n := w.start(newLog(w), false, func(c *fanout.Config) { c.MaxPending = 3 })
 		ann := w.signUp("ann")
 		for range 20 {
@@ -392,8 +392,8 @@ func TestAFullBacklogStopsReadingAndGoesOn(t *testing.T) {
 	})
 }
 
-func TestWhatIsPendingCountsWhatIsUnread(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestPendingIncludesUnreadChanges(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		metrics := prometheus.NewRegistry()
 		late := newLog(w)
 		late.hold(true)
@@ -419,12 +419,12 @@ func TestWhatIsPendingCountsWhatIsUnread(t *testing.T) {
 }
 
 // readCounter counts majority reads and other reads.
-type asked struct {
+type readCounter struct {
 	*servicetest.Store
 	majority, one atomic.Int64
 }
 
-func (a *asked) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
+func (a *readCounter) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	if r := store.RequestOf(ctx); r != nil && r.Consistency == store.Quorum {
 		a.majority.Add(1)
 	} else {
@@ -433,10 +433,10 @@ func (a *asked) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	return a.Store.Get(ctx, k)
 }
 
-func TestOnlyWhoTakesOverFromALeaderAsksAMajority(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestOnlyTakeoverReadsFromMajority(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann, bob := w.signUp("ann"), w.signUp("bob")
-		leader, other := &asked{Store: w.rows}, &asked{Store: w.rows}
+		leader, other := &readCounter{Store: w.rows}, &readCounter{Store: w.rows}
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = leader })
 		synctest.Wait()
 		w.start(newLog(w), false, func(c *fanout.Config) { c.Rows = other })
@@ -453,8 +453,8 @@ func TestOnlyWhoTakesOverFromALeaderAsksAMajority(t *testing.T) {
 	})
 }
 
-func TestHistoryThatComesWithACopyOfAPartitionIsNotDoneAgain(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestOldChangesFromPartitionTransferAreSkipped(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		l := newLog(w)
 		l.hold(true)
@@ -475,12 +475,12 @@ func TestHistoryThatComesWithACopyOfAPartitionIsNotDoneAgain(t *testing.T) {
 func TestHomesConvergeToTheModel(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(string(rune('a'+seed)), func(t *testing.T) {
-			inBubble(t, func(w *world) { converge(w, rand.New(rand.NewPCG(seed, 1))) })
+			inBubble(t, func(w *fixture) { converge(w, rand.New(rand.NewPCG(seed, 1))) })
 		})
 	}
 }
 
-func converge(w *world, r *rand.Rand) {
+func converge(w *fixture, r *rand.Rand) {
 	logs := []*log{newLog(w), newLog(w)}
 	few := pushTo(r.IntN(3))
 	nodes := []*node{w.start(logs[0], true, few), w.start(logs[1], false, few)}
@@ -513,8 +513,8 @@ func converge(w *world, r *rand.Rand) {
 			nodes[1].leads.Store(!nodes[0].leads.Load())
 		case act == 11:
 			for i := range nodes {
-				for len(nodes[i].told) > 0 {
-					nodes[1-i].Done(<-nodes[i].told)
+				for len(nodes[i].announced) > 0 {
+					nodes[1-i].Done(<-nodes[i].announced)
 				}
 			}
 		}

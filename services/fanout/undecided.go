@@ -13,16 +13,16 @@ import (
 // decide gives an undecided post its author's default visibility, or widest if that is narrower. The
 // author post row changes with it, so the post's consequences are derived next.
 func (d *derivation) decide(ctx context.Context, author, id string, listed crdt.Row, widest social.Visibility) error {
-	account, err := d.held(schema.User(author))
+	account, err := d.getFromAnyOwner(schema.User(author))
 	if err != nil {
 		return err
 	}
-	row, err := d.held(schema.Post(id))
+	row, err := d.getFromAnyOwner(schema.Post(id))
 	switch {
 	case err != nil:
 		return err
 	case !account.Exists() && !d.overdue:
-		return errDoubt
+		return errPostponed
 	case !account.Exists() || !row.Exists():
 		return nil
 	}

@@ -34,7 +34,7 @@ func (d *derivation) edited(ctx context.Context, id string, post crdt.Row, repos
 			keys = append(keys, schema.Edited(schema.Other(e.Key), id))
 		}
 	}
-	return d.concern(ctx, schema.Cause{At: edit.Time, By: p.Author}, keys...)
+	return d.putCause(ctx, schema.Cause{At: edit.Time, By: p.Author}, keys...)
 }
 
 // repostArrived notifies a reposter of an edit that arrived before the repost.
@@ -58,7 +58,7 @@ func (d *derivation) deadline(ctx context.Context, author, id string, row crdt.R
 	if !listed {
 		return d.add(ctx, present(key, false), present(schema.PollEnded(author, id), false))
 	}
-	at, err := d.toldAt(id, row, links)
+	at, err := d.notificationTime(id, row, links)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (d *derivation) pollClosed(ctx context.Context, deadline store.Key) error {
 		return err
 	}
 	cause := schema.Cause{At: hlc.At(p.Poll.EndsAt), By: p.Author}
-	if err := d.concern(ctx, cause, schema.PollEnded(p.Author, id)); err != nil {
+	if err := d.putCause(ctx, cause, schema.PollEnded(p.Author, id)); err != nil {
 		return err
 	}
 	return d.pages(schema.FamilyVote, schema.Post(id), func(page []store.Entry) error {
@@ -90,12 +90,12 @@ func (d *derivation) pollClosed(ctx context.Context, deadline store.Key) error {
 		for _, voter := range schema.Others(page) {
 			keys = append(keys, schema.PollEnded(voter, id))
 		}
-		return d.concern(ctx, cause, keys...)
+		return d.putCause(ctx, cause, keys...)
 	})
 }
 
 // putCause writes a cause to the rows that do not have it yet.
-func (d *derivation) concern(ctx context.Context, cause schema.Cause, keys ...store.Key) error {
+func (d *derivation) putCause(ctx context.Context, cause schema.Cause, keys ...store.Key) error {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -103,19 +103,19 @@ func (d *derivation) concern(ctx context.Context, cause schema.Cause, keys ...st
 	for i, k := range keys {
 		ms[i] = store.Mutation{Key: k, Op: store.Put, Value: schema.EncodeCause(cause)}
 	}
-	if lacking, err := d.lacking(ms); err == nil { // if an owner is unreachable, write all of them
+	if lacking, err := d.needed(ms); err == nil { // if an owner is unreachable, write all of them
 		ms = lacking
 	}
 	return d.add(ctx, ms...)
 }
 
 // removeWithAction removes an Edited or PollEnded row if the corresponding repost or vote is gone.
-func (d *derivation) endWith(ctx context.Context, k, act store.Key) error {
-	rows, err := d.rows.GetMany(d.reads, []store.Key{k, act})
+func (d *derivation) removeWithAction(ctx context.Context, k, action store.Key) error {
+	rows, err := d.rows.GetMany(d.reads, []store.Key{k, action})
 	if err != nil || !rows[0].Exists() || rows[1].Exists() {
 		return err
 	}
-	if gone, err := d.gone(act); err != nil || !gone {
+	if gone, err := d.gone(action); err != nil || !gone {
 		return err
 	}
 	return d.add(ctx, present(k, false))

@@ -11,7 +11,7 @@ import (
 	"grapevine/store"
 )
 
-func (w *world) wantNone(families ...store.Family) {
+func (w *fixture) wantNone(families ...store.Family) {
 	w.t.Helper()
 	synctest.Wait()
 	for _, f := range families {
@@ -22,26 +22,26 @@ func (w *world) wantNone(families ...store.Family) {
 }
 
 func TestAQuoteNotifiesTheAuthorWhoMaySeeIt(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		post := w.post(ann, social.NewPost{Text: "hello"})
 		w.post(ann, social.NewPost{Text: "own", Quote: post})
 		w.post(bob, social.NewPost{Text: "hidden", Quote: post, Visibility: social.Followers})
 		quote := w.post(bob, social.NewPost{Text: "look", Quote: post})
-		w.wantTold(ann, "quoted", "quote by bob*")
+		w.wantNotifications(ann, "quoted", "quote by bob*")
 		if n, err := w.notify().Unread(w.t.Context(), ann); n != 1 {
 			t.Errorf("%d are unread, %v", n, err)
 		}
 		w.must(w.posts.Delete(w.t.Context(), bob, quote))
-		w.wantTold(ann, "after the quote was deleted")
+		w.wantNotifications(ann, "after the quote was deleted")
 		w.must(w.posts.Delete(w.t.Context(), ann, post))
 		w.wantNone(schema.FamilyQuote, schema.FamilyNotification)
 	})
 }
 
 func TestTheLatestEditNotifiesThoseWhoHadReposted(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		l, ctx := newLog(w), w.t.Context()
 		w.start(l, true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
@@ -57,36 +57,36 @@ func TestTheLatestEditNotifiesThoseWhoHadReposted(t *testing.T) {
 		edit("one")
 		w.must(w.posts.Repost(ctx, eve, post))
 		l.hold(false)
-		w.rest()
-		w.wantTold(bob, "reposted before", "edit by ann*")
-		w.wantTold(eve, "reposted afterwards")
+		w.waitForReview()
+		w.wantNotifications(bob, "reposted before", "edit by ann*")
+		w.wantNotifications(eve, "reposted afterwards")
 		first := w.rowsOf(schema.FamilyNotification, bob)
 		edit("two")
-		w.wantTold(eve, "edited again", "edit by ann*")
+		w.wantNotifications(eve, "edited again", "edit by ann*")
 		if now := w.rowsOf(schema.FamilyNotification, bob); len(now) != 1 || now[0] == first[0] {
 			t.Errorf("bob has %v after %v, want a new one", now, first)
 		}
 		w.must(w.posts.Unrepost(ctx, bob, post))
-		w.wantTold(bob, "after the repost was taken back")
+		w.wantNotifications(bob, "after the repost was taken back")
 		w.must(w.posts.Delete(ctx, ann, post))
 		w.wantNone(schema.FamilyEdited, schema.FamilyNotification)
 	})
 }
 
 // localIndex implements posts.Deadlines.
-type held struct{ store.Rows }
+type localIndex struct{ store.Rows }
 
-func (h held) ScanIndexHeld(r store.IndexRange) ([]store.Entry, error) {
+func (h localIndex) ScanIndexHeld(r store.IndexRange) ([]store.Entry, error) {
 	entries, _, err := h.ScanIndex(context.Background(), r)
 	return entries, err
 }
 
 func TestTheEndOfAPollNotifiesAuthorAndVotersEvenWithoutItsLeader(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ctx, stop := context.WithCancel(w.t.Context())
 		defer stop()
-		go w.posts.ClosePolls(ctx, held{w.rows}, func(store.Slot) bool { return false })
+		go w.posts.ClosePolls(ctx, localIndex{w.rows}, func(store.Slot) bool { return false })
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		ask := func(open time.Duration) string {
 			id := w.post(ann, social.NewPost{Text: "which?", Poll: &social.NewPoll{Options: []string{"a", "b"}, EndsAt: time.Now().Add(open)}})
@@ -95,15 +95,15 @@ func TestTheEndOfAPollNotifiesAuthorAndVotersEvenWithoutItsLeader(t *testing.T) 
 		}
 		later, soon := ask(time.Hour), ask(time.Minute)
 		time.Sleep(59 * time.Second)
-		w.wantTold(bob, "before the end")
+		w.wantNotifications(bob, "before the end")
 		time.Sleep(15 * time.Second)
-		w.wantTold(ann, "the author", "poll by ann*")
-		w.wantTold(bob, "a voter", "poll by ann*")
-		w.wantTold(eve, "another")
+		w.wantNotifications(ann, "the author", "poll by ann*")
+		w.wantNotifications(bob, "a voter", "poll by ann*")
+		w.wantNotifications(eve, "another")
 		w.must(w.posts.Delete(ctx, ann, soon))
 		w.must(w.posts.Delete(ctx, ann, later))
-		w.rest()
-		w.bury()
+		w.waitForReview()
+		w.waitForTombstones()
 		w.wantNone(schema.FamilyPollDeadline, schema.FamilyPollEnded, schema.FamilyNotification)
 	})
 }

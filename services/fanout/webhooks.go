@@ -21,13 +21,13 @@ func (d *derivation) hook(ctx context.Context, user, event, notification string)
 	}
 	var ms []store.Mutation
 	for _, h := range hooks {
-		if h.IsTold(event, notification) {
+		if h.ShouldReceive(event, notification) {
 			ms = append(ms, schema.NewDelivery(user, h.ID, event, notification))
 		}
 	}
 	for _, h := range d.operators(d.reads) {
-		if h.IsTold(event, notification) {
-			ms = append(ms, schema.NewDeliveryOf(social.Operators, h.ID, event, notification, schema.Matter{User: user}))
+		if h.ShouldReceive(event, notification) {
+			ms = append(ms, schema.NewDeliveryOf(social.Operators, h.ID, event, notification, schema.EventDetails{User: user}))
 		}
 	}
 	return d.addAbsent(ctx, ms)
@@ -57,7 +57,7 @@ func hooksOf(ctx context.Context, rows store.Rows, user string) ([]schema.Hook, 
 // time of the event. Webhooks in unreachable partitions are skipped, because the change to the post
 // must not wait for them.
 func (d *derivation) hookPost(ctx context.Context, event, subject string, p social.Post, concerned ...string) error {
-	about := schema.Matter{Post: p}
+	about := schema.EventDetails{Post: p}
 	var ms []store.Mutation
 	for i, user := range concerned {
 		if user == "" || slices.Contains(concerned[:i], user) {
@@ -68,14 +68,14 @@ func (d *derivation) hookPost(ctx context.Context, event, subject string, p soci
 			return err
 		}
 		for _, h := range hooks {
-			if h.IsTold(event, subject) {
+			if h.ShouldReceive(event, subject) {
 				ms = append(ms, schema.NewDeliveryOf(user, h.ID, event, subject, about))
 			}
 		}
 	}
 	if p.Visibility == social.Public {
 		for _, h := range d.operators(d.reads) {
-			if h.IsTold(event, subject) {
+			if h.ShouldReceive(event, subject) {
 				ms = append(ms, schema.NewDeliveryOf(social.Operators, h.ID, event, subject, about))
 			}
 		}
@@ -164,7 +164,7 @@ func (d *derivation) hookMessage(ctx context.Context, channel, id string) error 
 				if err != nil {
 					return err
 				}
-				if h.KnewOf(id) {
+				if h.SentBeforeRestore(id) {
 					continue
 				}
 			}

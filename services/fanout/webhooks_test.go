@@ -11,7 +11,7 @@ import (
 )
 
 // hook writes a webhook as its service does, and returns its id.
-func (w *world) hook(who social.Identity, events ...string) string {
+func (w *fixture) hook(who social.Identity, events ...string) string {
 	w.t.Helper()
 	slot, _ := social.SlotOf(who.User)
 	h := schema.Hook{Webhook: social.Webhook{ID: social.NewID(slot, time.Now()), URL: "https://example.com/", Events: events}}
@@ -25,7 +25,7 @@ func (w *world) hook(who social.Identity, events ...string) string {
 }
 
 // sent returns the events of the deliveries to a user's webhook, oldest first.
-func (w *world) sent(who social.Identity, webhook string) (events []string) {
+func (w *fixture) sent(who social.Identity, webhook string) (events []string) {
 	w.t.Helper()
 	synctest.Wait()
 	entries, err := w.rows.Scan(w.t.Context(), schema.WebhookDeliveries(who.User, webhook, "", false, 100))
@@ -39,7 +39,7 @@ func (w *world) sent(who social.Identity, webhook string) (events []string) {
 }
 
 // say writes a message to a channel as its service does.
-func (w *world) say(who social.Identity, channel string) {
+func (w *fixture) say(who social.Identity, channel string) {
 	w.t.Helper()
 	time.Sleep(time.Millisecond)
 	slot, _ := social.SlotOf(who.User)
@@ -47,8 +47,8 @@ func (w *world) say(who social.Identity, channel string) {
 	w.write(store.Mutation{Key: schema.Published(who.User, m.ID), Op: store.Put, Value: schema.EncodePublished(m)})
 }
 
-func TestWhatAUserIsToldGoesToTheWebhooksThatWantIt(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestNotificationsAreSentToSubscribedWebhooks(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		all, likes, others := w.hook(ann, "*"), w.hook(ann, "like"), w.hook(bob, "*")
@@ -62,8 +62,8 @@ func TestWhatAUserIsToldGoesToTheWebhooksThatWantIt(t *testing.T) {
 	})
 }
 
-func TestWhatIsToldTwiceIsSentOnceAndWhatBecameOfItStays(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeliveryDerivedTwiceIsSentOnceAndKeepsProgress(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		l := newLog(w)
 		first := w.start(l, true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -72,7 +72,7 @@ func TestWhatIsToldTwiceIsSentOnceAndWhatBecameOfItStays(t *testing.T) {
 		w.say(bob, "news")
 		wantIDs(t, "the first time", w.sent(ann, id), []string{"follow", "message:news"})
 		for _, k := range w.rows.Keys(schema.FamilyWebhookDelivery) {
-			w.write(schema.Progressed(k, schema.Progress{State: social.DeliveryDelivered, Attempts: 1}))
+			w.write(schema.SetProgress(k, schema.Progress{State: social.DeliveryDelivered, Attempts: 1}))
 		}
 		for _, f := range []store.Family{schema.FamilyFollower, schema.FamilyChannelMessage} { // announced by another node, too
 			k := w.rows.Keys(f)[0]
@@ -95,8 +95,8 @@ func TestWhatIsToldTwiceIsSentOnceAndWhatBecameOfItStays(t *testing.T) {
 	})
 }
 
-func TestMessagesOfAChannelGoToTheWebhooksThatListenAndNoLonger(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestChannelMessagesReachWebhooksOnlyWhileSubscribed(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		news := w.hook(ann, "message:news")
@@ -111,8 +111,8 @@ func TestMessagesOfAChannelGoToTheWebhooksThatListenAndNoLonger(t *testing.T) {
 	})
 }
 
-func TestAWebhookOfABackupIsNotToldOfItsMessagesAgain(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestRestoredWebhookDoesNotReceiveOldMessages(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.say(w.signUp("bob"), "news")
 		time.Sleep(time.Second)
 		ann := w.signUp("ann")
@@ -127,8 +127,8 @@ func TestAWebhookOfABackupIsNotToldOfItsMessagesAgain(t *testing.T) {
 	})
 }
 
-func TestEditsAndDeletionsGoToTheWebhooksOfThoseConcernedThatWantThem(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestEditsAndDeletionsReachWebhooksOfAffectedUsers(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		changes := []string{social.PostEdited, social.PostRemoved}
@@ -148,7 +148,7 @@ func TestEditsAndDeletionsGoToTheWebhooksOfThoseConcernedThatWantThem(t *testing
 }
 
 func TestOperatorsGetThePublicEventsOfAllAccounts(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		operators := social.Identity{User: social.Operators}
@@ -174,7 +174,7 @@ func TestOperatorsGetThePublicEventsOfAllAccounts(t *testing.T) {
 }
 
 // none checks that no rows of webhooks are left.
-func (w *world) none() {
+func (w *fixture) none() {
 	w.t.Helper()
 	time.Sleep(time.Second)
 	synctest.Wait()
@@ -187,8 +187,8 @@ func (w *world) none() {
 	}
 }
 
-func TestNothingIsLeftOfAWebhookThatIsDeleted(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletedWebhookLeavesNoRows(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		id := w.hook(ann, "*", "message:news", "message:sports")
@@ -199,8 +199,8 @@ func TestNothingIsLeftOfAWebhookThatIsDeleted(t *testing.T) {
 	})
 }
 
-func TestNothingIsLeftOfTheWebhooksOfADeletedAccount(t *testing.T) {
-	inBubble(t, func(w *world) {
+func TestDeletedAccountLeavesNoWebhookRows(t *testing.T) {
+	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.hook(ann, "*", "message:news")

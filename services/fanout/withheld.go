@@ -15,7 +15,7 @@ import (
 
 // countedActions are the families in an account's slot that have a counted row in the slot of
 // another account or a post.
-var countedActs = []store.Family{
+var countedActions = []store.Family{
 	schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed,
 	schema.FamilyLiked, schema.FamilyReposted, schema.FamilyVoted, schema.FamilyAuthorPost,
 }
@@ -30,38 +30,38 @@ func otherSide(k store.Key) store.Key {
 }
 
 // countedRow returns the row that is counted for an action, and false if there is none.
-func countedRow(act store.Key, row crdt.Row) (store.Key, bool) {
-	if act.Family != schema.FamilyAuthorPost {
-		return otherSide(act), slices.Contains(countedActs, act.Family)
+func countedRow(action store.Key, row crdt.Row) (store.Key, bool) {
+	if action.Family != schema.FamilyAuthorPost {
+		return otherSide(action), slices.Contains(countedActions, action.Family)
 	}
 	parent := schema.TextOf(row, schema.FieldReplyTo)
 	if parent == "" {
 		return store.Key{}, false
 	}
 	audience, err := schema.DecodeAudience(row)
-	return schema.Reply(parent, schema.Other(act)), err == nil && audience.Visibility.Open()
+	return schema.Reply(parent, schema.Other(action)), err == nil && audience.Visibility.Open()
 }
 
 // withholds reports whether an action is excluded from counts. Lists show the likes and follows of
 // a silenced account, but not its replies.
-func withholds(standing social.Standing, act store.Entry) bool {
-	hidden := standing.Hidden() || standing == social.Silenced && act.Key.Family == schema.FamilyAuthorPost
-	return hidden && act.Row.Exists() && (act.Key.Family != schema.FamilyAuthorPost || !schema.IsGone(act.Row))
+func withholds(standing social.Standing, action store.Entry) bool {
+	hidden := standing.Hidden() || standing == social.Silenced && action.Key.Family == schema.FamilyAuthorPost
+	return hidden && action.Row.Exists() && (action.Key.Family != schema.FamilyAuthorPost || !schema.IsGone(action.Row))
 }
 
 // withhold makes the schema.Withheld row match an action that has changed.
-func (d *derivation) withhold(ctx context.Context, act store.Entry) error {
-	if !slices.Contains(countedActs, act.Key.Family) {
+func (d *derivation) withhold(ctx context.Context, action store.Entry) error {
+	if !slices.Contains(countedActions, action.Key.Family) {
 		return nil
 	}
-	counted, ok := countedRow(act.Key, act.Row)
+	counted, ok := countedRow(action.Key, action.Row)
 	if !ok {
 		return nil
 	}
-	actor := schema.First(act.Key)
+	actor := schema.First(action.Key)
 	account, err := d.get(schema.User(actor))
 	if standing := schema.StandingOf(account); err == nil && standing != "" {
-		err = d.add(ctx, present(schema.Withheld(actor, counted), withholds(standing, act)))
+		err = d.add(ctx, present(schema.Withheld(actor, counted), withholds(standing, action)))
 	}
 	return err
 }
@@ -76,10 +76,10 @@ func (d *derivation) withholdAll(ctx context.Context, user string) error {
 	if standing == "" {
 		return d.each(schema.FamilyWithheld, schema.User(user), func(e store.Entry) error { return d.add(ctx, present(e.Key, false)) })
 	}
-	for _, family := range countedActs {
-		err := d.each(family, schema.User(user), func(act store.Entry) error {
-			if counted, ok := countedRow(act.Key, act.Row); ok {
-				return d.add(ctx, present(schema.Withheld(user, counted), withholds(standing, act)))
+	for _, family := range countedActions {
+		err := d.each(family, schema.User(user), func(action store.Entry) error {
+			if counted, ok := countedRow(action.Key, action.Row); ok {
+				return d.add(ctx, present(schema.Withheld(user, counted), withholds(standing, action)))
 			}
 			return nil
 		})
@@ -94,15 +94,15 @@ func (d *derivation) withholdAll(ctx context.Context, user string) error {
 // account may have written it, and makes its reverse row match.
 func (d *derivation) withheld(ctx context.Context, k store.Key, row crdt.Row) error {
 	actor, counted := schema.SplitWithheld(k)
-	act := otherSide(counted)
+	action := otherSide(counted)
 	if counted.Family == schema.FamilyReply {
-		act = schema.AuthorPost(actor, schema.Other(counted))
+		action = schema.AuthorPost(actor, schema.Other(counted))
 	}
-	rows, err := d.rows.GetMany(d.reads, []store.Key{schema.User(actor), act})
+	rows, err := d.rows.GetMany(d.reads, []store.Key{schema.User(actor), action})
 	if err != nil {
 		return err
 	}
-	if wanted := withholds(schema.StandingOf(rows[0]), store.Entry{Key: act, Row: rows[1]}); wanted != row.Exists() {
+	if wanted := withholds(schema.StandingOf(rows[0]), store.Entry{Key: action, Row: rows[1]}); wanted != row.Exists() {
 		return d.add(ctx, present(k, wanted))
 	}
 	return d.add(ctx, present(otherSide(k), row.Exists()))

@@ -66,7 +66,7 @@ func TestAFilterMatchesEveryTextOfAPostUntilItExpires(t *testing.T) {
 	}
 }
 
-func TestOverlappingChangesBothCountAndADeletionWins(t *testing.T) {
+func TestConcurrentChangesMergeAndDeletionWins(t *testing.T) {
 	t.Parallel()
 	w, ctx := newWorld(t), t.Context()
 	id := must(w.Create(ctx, w.ann, social.NewContentFilter{Title: "drink", Contexts: social.FilterContexts()})).ID

@@ -43,7 +43,7 @@ func (s *Service) save(ctx context.Context, who social.Identity, stored schema.F
 
 func (s *Service) write(ctx context.Context, w store.Write) error {
 	if _, err := s.Rows.Write(ctx, w); err != nil {
-		return fmt.Errorf("write a filter: %w", schema.Behind(err))
+		return fmt.Errorf("write a filter: %w", schema.NotFoundAsBehind(err))
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func validate(f social.ContentFilter) error {
 }
 
 func validateLine(field, s string) error {
-	if !utf8.ValidString(s) || !text.Seen(s) || utf8.RuneCountInString(s) > social.MaxPhrase || strings.ContainsFunc(s, unicode.IsControl) {
+	if !utf8.ValidString(s) || !text.Visible(s) || utf8.RuneCountInString(s) > social.MaxPhrase || strings.ContainsFunc(s, unicode.IsControl) {
 		return social.InvalidField(field, "must be one line of 1 to %d characters", social.MaxPhrase)
 	}
 	return nil

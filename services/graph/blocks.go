@@ -33,7 +33,7 @@ func (s *Service) Block(ctx context.Context, who social.Identity, ref, other str
 	}
 	if err == nil {
 		// Write a new version of the row, so that a concurrent Unblock does not remove it.
-		s.tell(ctx, store.Mutation{Key: schema.BlockedBy(id, user), Op: store.Put})
+		s.writeReverse(ctx, store.Mutation{Key: schema.BlockedBy(id, user), Op: store.Put})
 	}
 	return err
 }
@@ -43,7 +43,7 @@ const reverseTimeout = time.Second
 
 // writeReverse changes a reverse index row on all reachable owners before the reply, so that after
 // a block neither account sees the other. If it fails, fan-out does it later.
-func (s *Service) tell(ctx context.Context, reverse store.Mutation) {
+func (s *Service) writeReverse(ctx context.Context, reverse store.Mutation) {
 	// A separate request, because the reply reports the copies of the block, not of the
 	// reverse index row.
 	own := &store.Request{ID: store.RequestOf(ctx).Name()}
@@ -67,7 +67,7 @@ func (s *Service) Unblock(ctx context.Context, who social.Identity, ref, other s
 	}
 	err = s.changeEverywhere(ctx, store.Mutation{Key: schema.Block(who.User, id), Op: store.Remove})
 	if err == nil && len(reverse.Ends) > 0 {
-		s.tell(ctx, reverse)
+		s.writeReverse(ctx, reverse)
 	}
 	return err
 }

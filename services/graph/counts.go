@@ -60,7 +60,7 @@ func (s *Service) Counts(ctx context.Context, user string) (social.RelationCount
 }
 
 // invalidateCounts drops the cached counts of a user if they are cheap to recompute.
-func (s *Service) recount(user string) {
+func (s *Service) invalidateCounts(user string) {
 	if c, ok := s.counts.Get(user); !ok || c.cheap() {
 		s.counts.Drop(user)
 	}

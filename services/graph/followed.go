@@ -37,7 +37,7 @@ func (s *Service) Follows(ctx context.Context, reader string, authors []string) 
 		}
 	}
 	if f.many {
-		return s.askWhetherFollowed(ctx, reader, authors)
+		return s.lookUpFollowed(ctx, reader, authors)
 	}
 	found := make(map[string]bool, len(authors))
 	for _, author := range authors {
@@ -99,7 +99,7 @@ func (s *Service) allFollowed(ctx context.Context, reader string) (followed, err
 }
 
 // lookUpFollowed looks up only the given authors in the reader's slot.
-func (s *Service) askWhetherFollowed(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
+func (s *Service) lookUpFollowed(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
 	keys := make([]store.Key, len(authors))
 	for i, author := range authors {
 		keys[i] = schema.Following(reader, author)

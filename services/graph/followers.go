@@ -25,7 +25,7 @@ func (s *Service) Approve(ctx context.Context, who social.Identity, ref, other s
 	if err != nil {
 		return err
 	}
-	err = s.overrule(ctx,
+	err = s.removeOthersRow(ctx,
 		store.Mutation{Key: schema.Applied(id, who.User), Op: store.Remove, If: store.IfExists},
 		store.Mutation{Key: schema.Following(id, who.User), Op: store.Put, Value: schema.Approved})
 	if !errors.Is(err, store.ErrNotFound) {
@@ -41,30 +41,30 @@ func (s *Service) Approve(ctx context.Context, who social.Identity, ref, other s
 // Decline rejects a request to follow the authenticated user, whom ref must name. The requester is
 // not notified.
 func (s *Service) Decline(ctx context.Context, who social.Identity, ref, other string) error {
-	return s.turnAway(ctx, who, ref, other, schema.Applied)
+	return s.rejectFollower(ctx, who, ref, other, schema.Applied)
 }
 
 // RemoveFollower removes a follower of the authenticated user, whom ref must name. The follower is
 // not notified.
 func (s *Service) RemoveFollower(ctx context.Context, who social.Identity, ref, other string) error {
-	return s.turnAway(ctx, who, ref, other, schema.Following)
+	return s.rejectFollower(ctx, who, ref, other, schema.Following)
 }
 
-func (s *Service) turnAway(ctx context.Context, who social.Identity, ref, other string, key func(user, followee string) store.Key) error {
+func (s *Service) rejectFollower(ctx context.Context, who social.Identity, ref, other string, key func(user, followee string) store.Key) error {
 	id, err := s.pair(ctx, who, ref, other, "other")
 	if err != nil {
 		return err
 	}
-	return s.overrule(ctx, store.Mutation{Key: key(id, who.User), Op: store.Remove})
+	return s.removeOthersRow(ctx, store.Mutation{Key: key(id, who.User), Op: store.Remove})
 }
 
 // removeOthersRow removes another account's row and its reverse index row, and applies further
 // mutations to that account.
-func (s *Service) overrule(ctx context.Context, removal store.Mutation, further ...store.Mutation) error {
+func (s *Service) removeOthersRow(ctx context.Context, removal store.Mutation, further ...store.Mutation) error {
 	if err := s.changeEverywhere(ctx, append(further, removal)...); err != nil {
 		return err
 	}
 	_, reverse, _ := schema.Pair(removal.Key)
-	s.tell(ctx, store.Mutation{Key: reverse, Op: store.Remove})
+	s.writeReverse(ctx, store.Mutation{Key: reverse, Op: store.Remove})
 	return nil
 }

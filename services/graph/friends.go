@@ -100,7 +100,7 @@ func (s *Service) Relation(ctx context.Context, who social.Identity, ref, other 
 	if err != nil {
 		return social.Relation{}, err
 	}
-	rows, err := s.between(ctx, relating(who.User, id)...)
+	rows, err := s.between(ctx, relationKeys(who.User, id)...)
 	if err != nil {
 		return social.Relation{}, err
 	}
@@ -116,7 +116,7 @@ func (s *Service) Relations(ctx context.Context, who social.Identity, ids []stri
 	}
 	var keys []store.Key
 	for _, u := range users {
-		keys = append(keys, relating(who.User, u.ID)...)
+		keys = append(keys, relationKeys(who.User, u.ID)...)
 	}
 	rows, err := s.between(ctx, keys...)
 	if err != nil {
@@ -130,7 +130,7 @@ func (s *Service) Relations(ctx context.Context, who social.Identity, ids []stri
 }
 
 // relationKeys returns the keys of the rows that describe a user's relation to another.
-func relating(user, other string) []store.Key {
+func relationKeys(user, other string) []store.Key {
 	return []store.Key{
 		schema.Following(user, other), schema.Follower(user, other), schema.Agreed(user, other), schema.Asked(user, other),
 		schema.Block(user, other), schema.Mute(user, other), schema.Applied(user, other), schema.Applicant(user, other),

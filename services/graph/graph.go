@@ -107,7 +107,7 @@ func (s *Service) Invalidate(keys []store.Key) {
 		case schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute:
 			s.hiddenCache.Drop(schema.First(k))
 		case schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked, schema.FamilyDiscounted:
-			s.recount(schema.First(k))
+			s.invalidateCounts(schema.First(k))
 		}
 		if k.Family == schema.FamilyFollowing {
 			s.followed.Drop(schema.First(k))
@@ -208,7 +208,7 @@ func (s *Service) between(ctx context.Context, keys ...store.Key) ([]crdt.Row, e
 
 // unlessBlocked reads rows for an action by one user towards another. If either blocks the other,
 // it returns Forbidden, without revealing which of them does.
-func (s *Service) unlessBlocked(ctx context.Context, act, user, other string, keys ...store.Key) ([]crdt.Row, error) {
+func (s *Service) unlessBlocked(ctx context.Context, action, user, other string, keys ...store.Key) ([]crdt.Row, error) {
 	rows, err := s.between(ctx, append([]store.Key{schema.Block(user, other), schema.Block(other, user), schema.BlockedBy(user, other)}, keys...)...)
 	if err != nil {
 		return nil, err
@@ -217,14 +217,14 @@ func (s *Service) unlessBlocked(ctx context.Context, act, user, other string, ke
 	// A new block is written to all copies of its reverse index row first, and an unblock removes
 	// these last.
 	if !blocked && rows[2].Exists() {
-		block, err := schema.Surely(ctx, s.rows, schema.Block(other, user))
+		block, err := schema.GetConfirmed(ctx, s.rows, schema.Block(other, user))
 		if err != nil {
 			return nil, fmt.Errorf("read the block of %s: %w", other, err)
 		}
 		blocked = block[0].Exists()
 	}
 	if blocked {
-		return nil, social.Errorf(social.Forbidden, "cannot %s: one of the two accounts blocks the other", act)
+		return nil, social.Errorf(social.Forbidden, "cannot %s: one of the two accounts blocks the other", action)
 	}
 	return rows[3:], nil
 }

@@ -147,7 +147,7 @@ func TestOnlyTheFollowersTokenChangesAFollow(t *testing.T) {
 	}
 }
 
-func TestListsGiveEveryoneOnceInOrder(t *testing.T) {
+func TestListsReturnEachAccountOnceInOrder(t *testing.T) {
 	t.Parallel()
 	f := newFixture(30)
 	hub := f.ids[0]
@@ -182,7 +182,7 @@ func TestListsGiveEveryoneOnceInOrder(t *testing.T) {
 	}
 }
 
-func TestRelationsAreThoseOfEachAccountAlone(t *testing.T) {
+func TestRelationsAreReturnedPerAccountInOrder(t *testing.T) {
 	t.Parallel()
 	f := newFixture(4)
 	me, followed, follower, muted := f.ids[0], f.ids[1], f.ids[2], f.ids[3]
@@ -223,7 +223,7 @@ func TestADeletedUserIsLeftOutOfAListWithoutLosingOthers(t *testing.T) {
 	}
 }
 
-func TestListsOfNobodyAndBadCutsAreRefused(t *testing.T) {
+func TestListsRejectUnknownUsersAndInvalidPaging(t *testing.T) {
 	t.Parallel()
 	f := newFixture(1)
 	_, err := f.Following(t.Context(), "@nobody", social.PageRequest{Limit: 10})

@@ -105,14 +105,14 @@ func (s *Service) named(ctx context.Context, reader string, authors []string, k 
 		return nil, nil
 	}
 	if !s.caches(ctx, reader) {
-		return s.askFor(ctx, reader, authors, k)
+		return s.lookUpHidden(ctx, reader, authors, k)
 	}
 	b, err := s.hidden(ctx, reader)
 	if err != nil {
 		return nil, err
 	}
 	if b.many {
-		return s.askFor(ctx, reader, authors, k)
+		return s.lookUpHidden(ctx, reader, authors, k)
 	}
 	if len(b.ids[k]) == 0 {
 		return nil, nil
@@ -146,7 +146,7 @@ func (s *Service) allHidden(ctx context.Context, reader string) (hiddenSet, erro
 }
 
 // lookUpHidden looks up only the given authors in the reader's slot.
-func (s *Service) askFor(ctx context.Context, reader string, authors []string, k kind) (map[string]bool, error) {
+func (s *Service) lookUpHidden(ctx context.Context, reader string, authors []string, k kind) (map[string]bool, error) {
 	var keys []store.Key
 	for _, author := range authors {
 		keys = append(keys, k.keys(reader, author)...)

@@ -83,7 +83,7 @@ func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.Pag
 	}
 	return s.list(ctx, ids[0], cut, relation{
 		families: []store.Family{schema.FamilyFollower},
-		asks:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(ids[1], id) }},
+		keys:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(ids[1], id) }},
 		holds:    func(rows []crdt.Row) bool { return rows[0].Exists() },
 	})
 }
@@ -96,7 +96,7 @@ func (s *Service) Familiar(ctx context.Context, who social.Identity, other strin
 	}
 	return s.private(ctx, who, who.User, cut, relation{
 		families: []store.Family{schema.FamilyFollowing},
-		asks:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(other, id) }},
+		keys:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(other, id) }},
 		holds:    func(rows []crdt.Row) bool { return rows[0].Exists() },
 	})
 }
@@ -106,14 +106,14 @@ func (s *Service) Familiar(ctx context.Context, who social.Identity, other strin
 // from these rows.
 type relation struct {
 	families []store.Family
-	asks     []func(user, other string) store.Key
+	keys     []func(user, other string) store.Key
 	holds    func(rows []crdt.Row) bool
 }
 
 // friends selects a user's friends.
 var friends = relation{
 	families: []store.Family{schema.FamilyFollowing, schema.FamilyAgreed},
-	asks:     []func(user, other string) store.Key{schema.Following, schema.Follower, schema.Agreed, schema.Asked},
+	keys:     []func(user, other string) store.Key{schema.Following, schema.Follower, schema.Agreed, schema.Asked},
 	holds: func(rows []crdt.Row) bool {
 		return rows[0].Exists() && rows[1].Exists() || rows[2].Exists() && rows[3].Exists()
 	},
@@ -123,7 +123,7 @@ var friends = relation{
 func lacking(f store.Family, answer func(user, other string) store.Key) relation {
 	return relation{
 		families: []store.Family{f},
-		asks:     []func(user, other string) store.Key{answer},
+		keys:     []func(user, other string) store.Key{answer},
 		holds:    func(rows []crdt.Row) bool { return !rows[0].Exists() },
 	}
 }
@@ -189,9 +189,9 @@ func (s *Service) among(ctx context.Context, user string, r relation, ids []stri
 	if r.holds == nil || len(ids) == 0 {
 		return ids, nil
 	}
-	keys := make([]store.Key, 0, len(ids)*len(r.asks))
+	keys := make([]store.Key, 0, len(ids)*len(r.keys))
 	for _, id := range ids {
-		for _, key := range r.asks {
+		for _, key := range r.keys {
 			keys = append(keys, key(user, id))
 		}
 	}
@@ -201,7 +201,7 @@ func (s *Service) among(ctx context.Context, user string, r relation, ids []stri
 	}
 	var among []string
 	for i, id := range ids {
-		if r.holds(rows[i*len(r.asks) : (i+1)*len(r.asks)]) {
+		if r.holds(rows[i*len(r.keys) : (i+1)*len(r.keys)]) {
 			among = append(among, id)
 		}
 	}

@@ -40,7 +40,7 @@ func (s *Service) Path(ctx context.Context, ref, other string) ([]social.User, e
 	// Few accounts are suspended or just deleted, so only those on a path are looked up.
 	avoided := map[string]bool{}
 	for range pathDetours {
-		ids, err := s.search(ctx, newReach(schema.FamilyFollowing, from, avoided), newReach(schema.FamilyFollower, to, avoided))
+		ids, err := s.search(ctx, newSearchEnd(schema.FamilyFollowing, from, avoided), newSearchEnd(schema.FamilyFollower, to, avoided))
 		if err != nil {
 			return nil, err
 		}
@@ -60,22 +60,22 @@ func (s *Service) Path(ctx context.Context, ref, other string) ([]social.User, e
 }
 
 // searchEnd is the state of the search from one end.
-type reach struct {
+type searchEnd struct {
 	family   store.Family
-	came     map[string]string // account reached → the one before it
+	previous map[string]string // account reached → the one before it
 	frontier []string          // the accounts reached in the last step
 	avoided  map[string]bool
 	edges    atomic.Int64 // follows examined
 	stuck    bool         // nothing is left to search, or too much
 }
 
-func newReach(f store.Family, end string, avoided map[string]bool) *reach {
-	return &reach{family: f, avoided: avoided, came: map[string]string{end: ""}, frontier: []string{end}}
+func newSearchEnd(f store.Family, end string, avoided map[string]bool) *searchEnd {
+	return &searchEnd{family: f, avoided: avoided, previous: map[string]string{end: ""}, frontier: []string{end}}
 }
 
 // search advances the end with the smaller frontier until the two meet.
-func (s *Service) search(ctx context.Context, from, to *reach) ([]string, error) {
-	if _, same := to.came[from.frontier[0]]; same {
+func (s *Service) search(ctx context.Context, from, to *searchEnd) ([]string, error) {
+	if _, same := to.previous[from.frontier[0]]; same {
 		return from.frontier, nil
 	}
 	for steps := 0; steps < social.MaxPathSteps && !(from.stuck && to.stuck); {
@@ -91,7 +91,7 @@ func (s *Service) search(ctx context.Context, from, to *reach) ([]string, error)
 		}
 		steps++
 		for _, id := range near.frontier {
-			if _, met := far.came[id]; met {
+			if _, met := far.previous[id]; met {
 				return join(from, to, id), nil
 			}
 		}
@@ -101,8 +101,8 @@ func (s *Service) search(ctx context.Context, from, to *reach) ([]string, error)
 
 // step replaces the frontier by its unvisited neighbours, in order. Beyond MaxPathEdges
 // it marks the end as stuck instead.
-func (s *Service) step(ctx context.Context, r *reach) error {
-	came := map[string]string{}
+func (s *Service) step(ctx context.Context, r *searchEnd) error {
+	previous := map[string]string{}
 	var next []string
 	for chunk := range slices.Chunk(r.frontier, pathAtOnce) {
 		found := make([][]string, len(chunk))
@@ -122,22 +122,22 @@ func (s *Service) step(ctx context.Context, r *reach) error {
 		}
 		for i, ids := range found {
 			for _, id := range ids {
-				_, old := r.came[id]
-				if _, known := came[id]; !old && !known && !r.avoided[id] {
-					came[id] = chunk[i]
+				_, old := r.previous[id]
+				if _, known := previous[id]; !old && !known && !r.avoided[id] {
+					previous[id] = chunk[i]
 					next = append(next, id)
 				}
 			}
 		}
 	}
-	maps.Copy(r.came, came)
+	maps.Copy(r.previous, previous)
 	r.frontier, r.stuck = next, len(next) == 0
 	return nil
 }
 
 // edges returns all neighbours of an account. It stops early once MaxPathEdges is
 // exceeded.
-func (s *Service) edges(ctx context.Context, r *reach, id string) ([]string, error) {
+func (s *Service) edges(ctx context.Context, r *searchEnd, id string) ([]string, error) {
 	var ids []string
 	for after := ""; r.edges.Load() <= MaxPathEdges; {
 		entries, err := s.rows.Scan(ctx, schema.Of(r.family, id, after, false, pathPage))
@@ -155,13 +155,13 @@ func (s *Service) edges(ctx context.Context, r *reach, id string) ([]string, err
 }
 
 // join returns the path through an account that both ends reached.
-func join(from, to *reach, met string) []string {
+func join(from, to *searchEnd, met string) []string {
 	var path []string
-	for id := met; id != ""; id = from.came[id] {
+	for id := met; id != ""; id = from.previous[id] {
 		path = append(path, id)
 	}
 	slices.Reverse(path)
-	for id := to.came[met]; id != ""; id = to.came[id] {
+	for id := to.previous[met]; id != ""; id = to.previous[id] {
 		path = append(path, id)
 	}
 	return path

@@ -56,7 +56,7 @@ func distances(follows map[string][]string, from string) map[string]int {
 	return at
 }
 
-func TestAPathIsAShortestOneOrThereIsNoneWithinSixSteps(t *testing.T) {
+func TestPathIsShortestWithinSixSteps(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(3) {
 		f := newFixture(40)
@@ -83,7 +83,7 @@ func TestAPathIsAShortestOneOrThereIsNoneWithinSixSteps(t *testing.T) {
 	}
 }
 
-func TestAPathThroughADeletedAccountIsNone(t *testing.T) {
+func TestPathThroughDeletedAccountIsNotFound(t *testing.T) {
 	t.Parallel()
 	f := newFixture(3)
 	f.put(t, schema.Following(f.ids[0], f.ids[1]), schema.Following(f.ids[1], f.ids[2]), schema.Follower(f.ids[2], f.ids[1]))
@@ -185,7 +185,7 @@ func TestMutualsFollowBoth(t *testing.T) {
 	}
 }
 
-func TestACursorThatNoPageGaveIsRefused(t *testing.T) {
+func TestInvalidCursorIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(2)
 	for _, cursor := range []string{"x", "-", "1-", "1-x", "-" + f.ids[0], f.ids[0], "999999999999999999999-" + f.ids[0]} {

@@ -37,7 +37,7 @@ func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref strin
 		return none, err
 	}
 	for _, key := range []func(reader, other string) store.Key{schema.Block, schema.BlockedBy, schema.Mute} {
-		r.asks = append(r.asks, func(_, id string) store.Key { return key(viewer.User, id) })
+		r.keys = append(r.keys, func(_, id string) store.Key { return key(viewer.User, id) })
 	}
 	r.holds = func(rows []crdt.Row) bool { return !slices.ContainsFunc(rows, crdt.Row.Exists) }
 	return s.list(ctx, user, cut, r)

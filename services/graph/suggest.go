@@ -108,7 +108,7 @@ func (s *Service) suggestions(ctx context.Context, user string, own bool, chunk 
 		wanted = append(append(wanted, c.id), c.common...)
 	}
 	follows, err := s.among(ctx, user, relation{
-		asks:  []func(user, other string) store.Key{schema.Following},
+		keys:  []func(user, other string) store.Key{schema.Following},
 		holds: func(rows []crdt.Row) bool { return rows[0].Exists() },
 	}, ids)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 const pageRows = 500
 
 // partitionCounter is the state of counting one partition.
-type counting struct {
+type partitionCounter struct {
 	*Counter
 	ctx     context.Context
 	span    span
@@ -24,7 +24,7 @@ type counting struct {
 
 // count counts a partition slot by slot, since all of an account's activity is stored in its slot.
 func (c *Counter) count(ctx context.Context, p store.Partition, s span) (*figures, error) {
-	n := &counting{Counter: c, ctx: ctx, span: s, sum: newFigures(s), resumed: time.Now()}
+	n := &partitionCounter{Counter: c, ctx: ctx, span: s, sum: newFigures(s), resumed: time.Now()}
 	slots, err := n.accounts(p)
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func (c *Counter) count(ctx context.Context, p store.Partition, s span) (*figure
 
 // accounts returns the slots of a partition that have accounts, each with the accounts that signed
 // up within the span.
-func (n *counting) accounts(p store.Partition) (map[store.Slot][]string, error) {
+func (n *partitionCounter) accounts(p store.Partition) (map[store.Slot][]string, error) {
 	slots := map[store.Slot][]string{}
 	for after := ""; ; {
 		page, err := n.cfg.Users(p, after, pageRows)
@@ -62,7 +62,7 @@ func (n *counting) accounts(p store.Partition) (map[store.Slot][]string, error) 
 			return slots, nil
 		}
 		after = page[len(page)-1].Key.Sort
-		if err := n.rest(); err != nil {
+		if err := n.throttle(); err != nil {
 			return nil, err
 		}
 	}
@@ -72,9 +72,9 @@ func (n *counting) accounts(p store.Partition) (map[store.Slot][]string, error) 
 type activity struct{ periods, weeks uint64 }
 
 // slot counts the activity of the accounts in a slot.
-func (n *counting) slot(slot store.Slot, newcomers []string) error {
+func (n *partitionCounter) slot(slot store.Slot, newcomers []string) error {
 	active := map[string]activity{}
-	act := func(user string, t time.Time) (period int) {
+	action := func(user string, t time.Time) (period int) {
 		a := active[user]
 		if period = at(n.span.periods, t); period >= 0 {
 			a.periods |= 1 << period
@@ -91,7 +91,7 @@ func (n *counting) slot(slot store.Slot, newcomers []string) error {
 		if err != nil {
 			return err
 		}
-		i := act(p.Author, p.CreatedAt)
+		i := action(p.Author, p.CreatedAt)
 		open := p.Visibility.Open() && p.RepostOf == ""
 		if open {
 			n.sum.Open.Posts++
@@ -108,10 +108,10 @@ func (n *counting) slot(slot store.Slot, newcomers []string) error {
 		}
 		if p.Visibility == social.Public {
 			for _, tag := range p.Tags {
-				note(n.sum.Tags, tags, tag, p.Author)
+				countUse(n.sum.Tags, tags, tag, p.Author)
 			}
 			if p.Text != "" {
-				note(n.sum.Languages, languages, text.Language(p.Text), p.Author)
+				countUse(n.sum.Languages, languages, text.Language(p.Text), p.Author)
 			}
 		}
 		return nil
@@ -125,7 +125,7 @@ func (n *counting) slot(slot store.Slot, newcomers []string) error {
 		err = n.each(store.Range{Slot: slot, Family: family}, func(e store.Entry) error {
 			since, known := schema.Since(e.Row)
 			if known { // an import does not count as activity
-				act(schema.Account(e.Key), since)
+				action(schema.Account(e.Key), since)
 			}
 			if i := at(n.span.periods, since); i >= 0 {
 				counted(&n.sum.Periods[i])
@@ -133,12 +133,12 @@ func (n *counting) slot(slot store.Slot, newcomers []string) error {
 			return nil
 		})
 	}
-	n.fold(active, newcomers)
+	n.addAccounts(active, newcomers)
 	return err
 }
 
 // countUse counts an author's use of a hashtag or a language.
-func note(uses map[string]use, seen map[[2]string]bool, name, author string) {
+func countUse(uses map[string]use, seen map[[2]string]bool, name, author string) {
 	u := uses[name]
 	u.Posts++
 	if by := [2]string{name, author}; !seen[by] {
@@ -149,7 +149,7 @@ func note(uses map[string]use, seen map[[2]string]bool, name, author string) {
 }
 
 // addAccounts adds the accounts of a slot to the account totals.
-func (n *counting) fold(active map[string]activity, newcomers []string) {
+func (n *partitionCounter) addAccounts(active map[string]activity, newcomers []string) {
 	for _, a := range active {
 		if a.periods>>(len(n.sum.Periods)-recentPeriods) != 0 {
 			n.sum.Open.Active++
@@ -171,7 +171,7 @@ func (n *counting) fold(active map[string]activity, newcomers []string) {
 }
 
 // each visits the rows of a range, page by page.
-func (n *counting) each(r store.Range, visit func(store.Entry) error) error {
+func (n *partitionCounter) each(r store.Range, visit func(store.Entry) error) error {
 	for r.Limit = pageRows; ; {
 		page, err := n.cfg.Rows.Scan(n.ctx, r)
 		if err != nil {
@@ -182,7 +182,7 @@ func (n *counting) each(r store.Range, visit func(store.Entry) error) error {
 				n.cfg.Logger.Error("could not count a row", "key", e.Key, "error", err)
 			}
 		}
-		if err := n.rest(); err != nil || len(page) < pageRows {
+		if err := n.throttle(); err != nil || len(page) < pageRows {
 			return err
 		}
 		r.After = page[len(page)-1].Key.Sort
@@ -193,7 +193,7 @@ func (n *counting) each(r store.Range, visit func(store.Entry) error) error {
 const workTime = 10 * time.Millisecond
 
 // throttle sleeps for as long as counting has run since the last pause, to give clients priority.
-func (n *counting) rest() error {
+func (n *partitionCounter) throttle() error {
 	took := time.Since(n.resumed)
 	if took < workTime {
 		return n.ctx.Err()

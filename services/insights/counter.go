@@ -16,7 +16,7 @@ import (
 const (
 	// reuseFactor is how long figures are reused after rows change, as a multiple of the time that
 	// counting took. So a node spends at most a tenth of its time on counting.
-	reuse = 10
+	reuseFactor = 10
 	// queueLength is the maximum number of partitions waiting to be counted.
 	queueLength = 4096
 )
@@ -114,7 +114,7 @@ func (c *Counter) Answer(ctx context.Context, encoded []byte) ([]byte, error) {
 		}
 		tasks = append(tasks, c.task(subject{p, r.By}, over, versions[p]))
 	}
-	enough := time.NewTimer(patience)
+	enough := time.NewTimer(maxWait)
 	defer enough.Stop()
 	for waits := true; len(tasks) > 0; tasks = tasks[1:] {
 		t := tasks[0]
@@ -148,7 +148,7 @@ func (c *Counter) Answer(ctx context.Context, encoded []byte) ([]byte, error) {
 func (c *Counter) task(what subject, over span, version uint64) *task {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if t := c.tasks[what]; t != nil && t.span.same(over) && t.good(version) {
+	if t := c.tasks[what]; t != nil && t.span.same(over) && t.valid(version) {
 		return t
 	}
 	t := &task{subject: what, span: over, version: version, done: make(chan struct{})}
@@ -161,10 +161,10 @@ func (c *Counter) task(what subject, over span, version uint64) *task {
 }
 
 // valid reports whether a task can be reused.
-func (t *task) good(version uint64) bool {
+func (t *task) valid(version uint64) bool {
 	select {
 	case <-t.done:
-		return t.figures != nil && (t.version == version || time.Since(t.ended) < reuse*t.took)
+		return t.figures != nil && (t.version == version || time.Since(t.ended) < reuseFactor*t.took)
 	default:
 		return true
 	}

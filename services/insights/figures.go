@@ -128,7 +128,7 @@ func (f *figures) trim(most int) {
 }
 
 // render converts the figures to their API form.
-func (f *figures) shown(s span) social.Insights {
+func (f *figures) render(s span) social.Insights {
 	out := social.Insights{By: s.by, Periods: []social.Period{}, Retention: []social.Newcomers{}, Tags: []social.TagUse{}, Languages: []social.LanguageUse{}}
 	for i, n := range f.Periods {
 		out.Periods = append(out.Periods, social.Period{

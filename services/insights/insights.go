@@ -24,7 +24,7 @@ import (
 )
 
 // maxWait is how long a request waits for a node that is counting.
-const patience = 4 * time.Second
+const maxWait = 4 * time.Second
 
 // request asks a node for the figures of some partitions.
 type request struct {
@@ -78,7 +78,7 @@ func (s *Service) Insights(ctx context.Context, by string) (social.Insights, sto
 	if err != nil {
 		return social.Insights{}, coverage, err
 	}
-	return sum.shown(over), coverage, nil
+	return sum.render(over), coverage, nil
 }
 
 // gather adds up the figures of all partitions.
@@ -88,7 +88,7 @@ func (s *Service) gather(ctx context.Context, over span, now time.Time) (*figure
 		a, err := s.ask(ctx, node, request{Partitions: partitions, By: over.by, Now: now.UnixMilli()}, over)
 		return a, a.Unanswered, err
 	}
-	coverage, err := scatter.GatherWithin(ctx, patience+scatter.AskTime, s.nodes, ask, func(a answer) {
+	coverage, err := scatter.GatherWithin(ctx, maxWait+scatter.QueryTimeout, s.nodes, ask, func(a answer) {
 		sum.add(a.Figures)
 		counting += a.Counting
 	})

@@ -88,10 +88,10 @@ func (w *world) versions() []uint64 {
 	return all
 }
 
-// Partitions, Deal and Ask implement insights.Nodes.
+// Partitions, Assign and Ask implement insights.Nodes.
 func (w *world) Partitions() int { return servicetest.Partitions }
 
-func (w *world) Deal(partitions []store.Partition, tried func(string, store.Partition) bool) map[string][]store.Partition {
+func (w *world) Assign(partitions []store.Partition, tried func(string, store.Partition) bool) map[string][]store.Partition {
 	deal := map[string][]store.Partition{}
 	for _, p := range partitions {
 		if node := fmt.Sprint(int(p) % 2); !tried(node, p) {
@@ -109,7 +109,7 @@ func (w *world) Ask(ctx context.Context, node string, request []byte) ([]byte, e
 }
 
 // action is something that an account did.
-type act struct {
+type action struct {
 	who, kind string // kind is named as in social.Period
 	at        time.Time
 	reply     bool
@@ -117,7 +117,7 @@ type act struct {
 }
 
 // reference is a naive implementation: it records all actions and scans them for each figure.
-type diary struct{ acts []act }
+type reference struct{ actions []action }
 
 // days, weeks and months name a period by its first day.
 func day(t time.Time) string   { return t.Format(time.DateOnly) }
@@ -130,47 +130,47 @@ func week(t time.Time) string {
 }
 
 // count returns the number of matching actions, and of distinct accounts that did them.
-func (d *diary) count(match func(act) bool) (acts, accounts int) {
+func (d *reference) count(match func(action) bool) (actions, accounts int) {
 	who := map[string]bool{}
-	for _, a := range d.acts {
+	for _, a := range d.actions {
 		if match(a) {
-			acts++
+			actions++
 			who[a.who] = true
 		}
 	}
-	return acts, len(who)
+	return actions, len(who)
 }
 
-func (d *diary) period(start string, in func(time.Time) string) social.Period {
+func (d *reference) period(start string, in func(time.Time) string) social.Period {
 	p := social.Period{Start: start}
-	during := func(kind string) func(act) bool {
-		return func(a act) bool { return in(a.at) == start && a.kind == kind }
+	during := func(kind string) func(action) bool {
+		return func(a action) bool { return in(a.at) == start && a.kind == kind }
 	}
 	p.SignUps, _ = d.count(during("sign-up"))
 	p.Posts, _ = d.count(during("post"))
-	p.Replies, _ = d.count(func(a act) bool { return in(a.at) == start && a.reply })
+	p.Replies, _ = d.count(func(a action) bool { return in(a.at) == start && a.reply })
 	p.Follows, _ = d.count(during("follow"))
 	p.Likes, _ = d.count(during("like"))
-	_, p.Active = d.count(func(a act) bool { return in(a.at) == start && a.kind != "sign-up" })
+	_, p.Active = d.count(func(a action) bool { return in(a.at) == start && a.kind != "sign-up" })
 	return p
 }
 
 // newcomers returns how many accounts signed up in a week and were active in another.
-func (d *diary) newcomers(signedUp, active string) (n int) {
-	for _, came := range d.acts {
+func (d *reference) newcomers(signedUp, active string) (n int) {
+	for _, came := range d.actions {
 		if came.kind != "sign-up" || week(came.at) != signedUp {
 			continue
 		}
-		if acts, _ := d.count(func(a act) bool { return a.who == came.who && a.kind != "sign-up" && week(a.at) == active }); acts > 0 {
+		if actions, _ := d.count(func(a action) bool { return a.who == came.who && a.kind != "sign-up" && week(a.at) == active }); actions > 0 {
 			n++
 		}
 	}
 	return n
 }
 
-func TestFiguresAreThoseOfAPlainProgramThatSawAllActs(t *testing.T) {
+func TestFiguresMatchReferenceImplementation(t *testing.T) {
 	simulate(t, func(t *testing.T, w *world) {
-		d := w.live(rand.New(rand.NewPCG(1, 2)), 40*24*time.Hour)
+		d := w.randomActivity(rand.New(rand.NewPCG(1, 2)), 40*24*time.Hour)
 		for by, in := range map[string]func(time.Time) string{social.ByDay: day, social.ByWeek: week, social.ByMonth: month} {
 			got, coverage, err := w.Insights(t.Context(), by)
 			w.must(err)
@@ -189,14 +189,14 @@ func TestFiguresAreThoseOfAPlainProgramThatSawAllActs(t *testing.T) {
 					}
 				}
 			}
-			since := func(a act) bool { return day(a.at) >= got.Periods[0].Start }
+			since := func(a action) bool { return day(a.at) >= got.Periods[0].Start }
 			for _, u := range got.Tags {
-				if posts, authors := d.count(func(a act) bool { return a.tag == u.Tag && since(a) }); u.Posts != posts || u.Authors != authors {
+				if posts, authors := d.count(func(a action) bool { return a.tag == u.Tag && since(a) }); u.Posts != posts || u.Authors != authors {
 					t.Errorf("by %s: %+v, want %d posts by %d", by, u, posts, authors)
 				}
 			}
 			for _, u := range got.Languages {
-				if posts, authors := d.count(func(a act) bool { return a.lang == u.Language && since(a) }); u.Posts != posts || u.Authors != authors {
+				if posts, authors := d.count(func(a action) bool { return a.lang == u.Language && since(a) }); u.Posts != posts || u.Authors != authors {
 					t.Errorf("by %s: %+v, want %d posts by %d", by, u, posts, authors)
 				}
 			}
@@ -208,22 +208,22 @@ func TestFiguresAreThoseOfAPlainProgramThatSawAllActs(t *testing.T) {
 }
 
 // randomActivity performs random actions, and returns those that were not undone.
-func (w *world) live(random *rand.Rand, span time.Duration) *diary {
+func (w *world) randomActivity(random *rand.Rand, span time.Duration) *reference {
 	w.t.Helper()
-	d, ctx := &diary{}, w.t.Context()
+	d, ctx := &reference{}, w.t.Context()
 	var people []social.Identity
 	var written []social.Post
 	texts := map[string]string{"en": "this is what we have of it all and #%s", "de": "das ist nicht der wein und die #%s"}
 	for until := time.Now().Add(span); time.Now().Before(until); time.Sleep(time.Duration(random.IntN(int(4 * time.Hour)))) {
-		note := func(who, kind string) *act {
-			d.acts = append(d.acts, act{who: who, kind: kind, at: time.Now().UTC()})
-			return &d.acts[len(d.acts)-1]
+		countUse := func(who, kind string) *action {
+			d.actions = append(d.actions, action{who: who, kind: kind, at: time.Now().UTC()})
+			return &d.actions[len(d.actions)-1]
 		}
 		if len(people) < 3 || random.IntN(8) == 0 {
 			s, err := w.users.Create(ctx, social.NewUser{Username: fmt.Sprint("p", len(people)), Password: "correct horse"})
 			w.must(err)
 			people = append(people, social.Identity{User: s.User.ID})
-			note(s.User.ID, "sign-up")
+			countUse(s.User.ID, "sign-up")
 			continue
 		}
 		who, other := people[random.IntN(len(people))], people[random.IntN(len(people))]
@@ -241,28 +241,28 @@ func (w *world) live(random *rand.Rand, span time.Duration) *diary {
 				continue
 			}
 			written = append(written, p)
-			a := note(who.User, "post")
+			a := countUse(who.User, "post")
 			a.reply, a.tag, a.lang = n.ReplyTo != "", tag, lang
 		case kind == 2 && who != other:
 			before := len(w.rows.Keys(schema.FamilyFollowing))
 			w.must(w.graph.Follow(ctx, who, who.User, other.User))
 			if len(w.rows.Keys(schema.FamilyFollowing)) > before {
-				note(who.User, "follow")
+				countUse(who.User, "follow")
 			}
 		case kind == 3:
 			before := len(w.rows.Keys(schema.FamilyLiked))
 			w.must(w.posts.Like(ctx, who, written[random.IntN(len(written))].ID))
 			if len(w.rows.Keys(schema.FamilyLiked)) > before {
-				note(who.User, "like")
+				countUse(who.User, "like")
 			}
 		}
 	}
 	return d
 }
 
-func TestFiguresOfANodeThatDoesNotAnswerAreMissingAndTheReplySaysSo(t *testing.T) {
+func TestUnresponsiveNodeIsReportedAsMissingCoverage(t *testing.T) {
 	simulate(t, func(t *testing.T, w *world) {
-		w.live(rand.New(rand.NewPCG(3, 4)), 24*time.Hour)
+		w.randomActivity(rand.New(rand.NewPCG(3, 4)), 24*time.Hour)
 		w.down = 1
 		if _, coverage, err := w.Insights(t.Context(), social.ByDay); err != nil || coverage.Answered != servicetest.Partitions/2 {
 			t.Errorf("%+v, %v", coverage, err)
@@ -274,9 +274,9 @@ func TestFiguresOfANodeThatDoesNotAnswerAreMissingAndTheReplySaysSo(t *testing.T
 	})
 }
 
-func TestWhatDoesNotChangeIsCountedOnce(t *testing.T) {
+func TestUnchangedPartitionsAreCountedOnce(t *testing.T) {
 	simulate(t, func(t *testing.T, w *world) {
-		w.live(rand.New(rand.NewPCG(5, 6)), 24*time.Hour)
+		w.randomActivity(rand.New(rand.NewPCG(5, 6)), 24*time.Hour)
 		first, _, err := w.Insights(t.Context(), social.ByWeek)
 		w.must(err)
 		before, _ := w.rows.Counts()

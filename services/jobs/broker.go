@@ -85,7 +85,7 @@ func NewBroker(cfg BrokerConfig) *Broker {
 	b.log = logtail.New(logtail.Config{
 		Log: cfg.Log, Consumer: consumer, Name: "the job broker", Logger: cfg.Logger,
 		Families: []store.Family{schema.FamilyJobPlace, schema.FamilySchedule, schema.FamilyQueue},
-		Chunk:    readChunk, Take: b.follow, Tend: b.tend, Due: b.due, Wake: b.wakeups,
+		Chunk:    readChunk, Take: b.follow, Periodic: b.tend, Due: b.due, Wake: b.wakeups,
 	})
 	return b
 }
@@ -259,10 +259,10 @@ func (b *Broker) due(ctx context.Context) time.Duration {
 	if err != nil {
 		b.cfg.Logger.Debug("could not read the job index; will retry", "err", err)
 		b.recheckLater(recheck...)
-		return logtail.Beat
+		return logtail.Interval
 	}
 	now := b.cfg.Now()
-	wait := logtail.Beat
+	wait := logtail.Interval
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.followed = b.log.After()

@@ -37,7 +37,7 @@ func (b *Broker) startDue(ctx context.Context, a *timers, now time.Time, do func
 		b.tasks++
 		b.work.Go(func() { b.run(ctx, row, do) })
 	}
-	return logtail.Beat
+	return logtail.Interval
 }
 
 // run handles a row that is due, and has it read again.

@@ -80,7 +80,7 @@ func (b *Broker) await(ctx context.Context, name string) string {
 				b.mu.Unlock()
 				return schema.Account(first.row)
 			}
-			due = time.After(min(first.at.Sub(now), logtail.Beat)) // the clock may be set
+			due = time.After(min(first.at.Sub(now), logtail.Interval)) // the clock may be set
 		}
 		b.mu.Unlock()
 		select {

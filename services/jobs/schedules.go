@@ -105,7 +105,7 @@ func (b *Broker) runSchedule(ctx context.Context, k store.Key) error {
 		ID: social.DerivedID(slot, at, user, s.Queue, s.Name), Queue: s.Queue, Payload: s.Payload, MaxAttempts: social.DefaultJobAttempts,
 		JobStatus: schema.JobStatus{State: social.JobWaiting, At: at},
 	}
-	planned := schema.Planned(k, now)
+	planned := schema.SetPlanned(k, now)
 	if _, err := nextTime(user, s, now); err != nil {
 		planned = store.Mutation{Key: k, Op: store.Remove, If: store.IfExists, Ends: births(row)}
 	}

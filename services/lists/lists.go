@@ -68,7 +68,7 @@ func (s *Service) Create(ctx context.Context, who social.Identity, in social.New
 }
 
 func (s *Service) make(ctx context.Context, who social.Identity, id, title string, remember schema.Remember) (social.List, error) {
-	if err := s.room(ctx, schema.Of(schema.FamilyList, who.User, "", false, social.MaxLists), "lists, which is the limit; delete one first"); err != nil {
+	if err := s.checkLimit(ctx, schema.Of(schema.FamilyList, who.User, "", false, social.MaxLists), "lists, which is the limit; delete one first"); err != nil {
 		return social.List{}, err
 	}
 	l := social.List{ID: id, Title: title, CreatedAt: social.TimeOf(id)}
@@ -154,14 +154,14 @@ func (s *Service) check(who social.Identity, title string) error {
 	if !utf8.ValidString(title) || strings.ContainsFunc(title, unicode.IsControl) {
 		return social.InvalidField("title", "must be valid UTF-8 without control characters")
 	}
-	if n := utf8.RuneCountInString(title); n > social.MaxListTitle || !text.Seen(title) {
+	if n := utf8.RuneCountInString(title); n > social.MaxListTitle || !text.Visible(title) {
 		return social.InvalidField("title", "must have 1 to %d characters, and must not be blank", social.MaxListTitle)
 	}
 	return nil
 }
 
 // checkLimit fails with Conflict if a range already has as many rows as its limit.
-func (s *Service) room(ctx context.Context, r store.Range, what string) error {
+func (s *Service) checkLimit(ctx context.Context, r store.Range, what string) error {
 	n, err := s.cfg.Rows.Count(ctx, r)
 	if err != nil {
 		return fmt.Errorf("count %s: %w", r.Prefix, err)

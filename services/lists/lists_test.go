@@ -54,7 +54,7 @@ func wantKind(t *testing.T, what string, err error, want social.Kind) {
 	}
 }
 
-func TestAListIsItsOwnersAlone(t *testing.T) {
+func TestOnlyOwnerCanAccessList(t *testing.T) {
 	t.Parallel()
 	s, _, _ := newService()
 	ann, bob := user(1), user(2)
@@ -80,7 +80,7 @@ func TestAListIsItsOwnersAlone(t *testing.T) {
 	}
 }
 
-func TestAListIsListedUnderItsLastTitle(t *testing.T) {
+func TestListShowsItsLatestTitle(t *testing.T) {
 	t.Parallel()
 	s, _, _ := newService()
 	ann := user(1)
@@ -111,7 +111,7 @@ func TestAListIsListedUnderItsLastTitle(t *testing.T) {
 	}
 }
 
-func TestATitleThatIsNoneIsRefusedByName(t *testing.T) {
+func TestInvalidTitleErrorNamesTheField(t *testing.T) {
 	t.Parallel()
 	s, _, _ := newService()
 	for _, title := range []string{"", "  ", "\u200B\u3164", "a\nb", "\xff", strings.Repeat("ü", social.MaxListTitle+1)} {
@@ -159,7 +159,7 @@ func TestListsAndMembersAreBounded(t *testing.T) {
 	}
 }
 
-func TestWhomABlockKeepsAwayIsNeitherAddedNorShown(t *testing.T) {
+func TestBlockedAccountIsNeitherAddedNorShown(t *testing.T) {
 	t.Parallel()
 	s, _, blocks := newService()
 	ann, bob, eve := user(1), user(2), user(3)
@@ -177,7 +177,7 @@ func TestWhomABlockKeepsAwayIsNeitherAddedNorShown(t *testing.T) {
 	}
 }
 
-func TestAnIdempotencyKeyMakesOneListAndGivesItAgain(t *testing.T) {
+func TestIdempotencyKeyCreatesOneList(t *testing.T) {
 	t.Parallel()
 	s, _, _ := newService()
 	ann := user(1)
@@ -203,7 +203,7 @@ func TestAnIdempotencyKeyMakesOneListAndGivesItAgain(t *testing.T) {
 
 // The test hides the first request's claim from the second until the second has written, as if the
 // first write were still in flight.
-func TestOfTwoRequestsWithAKeyThatCrossBothGetTheList(t *testing.T) {
+func TestConcurrentRequestsWithOneKeyGetTheSameList(t *testing.T) {
 	t.Parallel()
 	s, rows, _ := newService()
 	ann := user(1)

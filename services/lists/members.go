@@ -103,7 +103,7 @@ func (s *Service) Add(ctx context.Context, who social.Identity, id, ref string) 
 	key := schema.ListMember(who.User, id, member)
 	_, err = s.cfg.Rows.Get(ctx, key)
 	if errors.Is(err, store.ErrNotFound) {
-		err = s.room(ctx, schema.ListMembers(who.User, id, "", social.MaxListMembers), "accounts in the list, which is the limit; remove one first")
+		err = s.checkLimit(ctx, schema.ListMembers(who.User, id, "", social.MaxListMembers), "accounts in the list, which is the limit; remove one first")
 	}
 	if err != nil {
 		return err

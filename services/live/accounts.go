@@ -46,13 +46,13 @@ func (a *accounts) remove(user string, w *waiter) {
 
 // Recheck makes an account's streams return from Next, so that their tokens are checked again. They
 // also reload the account's followed hashtags and list members.
-func (s *Service) Doubt(user string) {
+func (s *Service) Recheck(user string) {
 	a := &s.hub.accounts
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, w := range a.of[user] {
-		w.doubted.Store(true)
-		tell(w.woken)
+		w.recheck.Store(true)
+		signal(w.woken)
 	}
 }
 
@@ -60,7 +60,7 @@ func (s *Service) Doubt(user string) {
 func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
 		if k.Family == schema.FamilyRevoked || k.Family == schema.FamilyCredential {
-			s.Doubt(schema.Account(k))
+			s.Recheck(schema.Account(k))
 		}
 	}
 }

@@ -36,7 +36,7 @@ const maxCounted = 1000
 
 // handlePostChanges sends events for the posts that a write changed or deleted, if streams follow
 // their partition.
-func (h *hub) hearOfChanges(ctx context.Context, c store.Change) {
+func (h *hub) handlePostChanges(ctx context.Context, c store.Change) {
 	h.mu.Lock()
 	f := h.feeds[postsOf(c.Partition)]
 	if f == nil || f.host != "" {
@@ -44,10 +44,10 @@ func (h *hub) hearOfChanges(ctx context.Context, c store.Change) {
 		return
 	}
 	edits, listed := h.changesOf(c)
-	h.spread(f, edits...)
+	h.broadcast(f, edits...)
 	h.mu.Unlock()
 	if len(listed) > 0 {
-		h.hearOfDeletions(ctx, c, listed)
+		h.handleDeletions(ctx, c, listed)
 	}
 }
 
@@ -80,17 +80,17 @@ func (h *hub) count(post string, dot causal.Dot) {
 
 // flushCounts sends events for the posts whose counts have changed since the last call. The caller
 // holds h.mu.
-func (h *hub) tellCounts() {
+func (h *hub) flushCounts() {
 	for post, dot := range h.counted {
 		n, _ := social.SlotOf(post)
-		h.spread(h.feeds[postsOf(h.cfg.Nodes.PartitionOf(store.Slot(n)))], change{Kind: KindCounts, Post: post, Dot: dot})
+		h.broadcast(h.feeds[postsOf(h.cfg.Nodes.PartitionOf(store.Slot(n)))], change{Kind: KindCounts, Post: post, Dot: dot})
 	}
 	clear(h.counted)
 }
 
 // handleDeletions sends events for the posts that a write deleted. The author's index row for a
 // post is kept until fan-out has removed all derived rows, and records who could see the post.
-func (h *hub) hearOfDeletions(ctx context.Context, c store.Change, listed []store.Key) {
+func (h *hub) handleDeletions(ctx context.Context, c store.Change, listed []store.Key) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
 	rows, err := h.cfg.Store.GetMany(ctx, listed)
@@ -120,14 +120,14 @@ func (h *hub) hearOfDeletions(ctx context.Context, c store.Change, listed []stor
 			gone.RepostOf = reposted[0]
 		}
 		h.mu.Lock()
-		h.spread(h.feeds[postsOf(c.Partition)], gone)
+		h.broadcast(h.feeds[postsOf(c.Partition)], gone)
 		h.mu.Unlock()
 	}
 }
 
 // broadcast adds changes to their partition's feed, which other nodes read, and to this node's
 // streams. The caller holds h.mu.
-func (h *hub) spread(f *feed, changes ...change) {
+func (h *hub) broadcast(f *feed, changes ...change) {
 	if f == nil || len(changes) == 0 {
 		return
 	}
@@ -144,7 +144,7 @@ func (h *hub) spread(f *feed, changes ...change) {
 }
 
 // splitEntries separates a partition's entries into new posts and changes.
-func apart(entries []entry) (posts []entry, changes []change) {
+func splitEntries(entries []entry) (posts []entry, changes []change) {
 	for _, e := range entries {
 		if e.change == nil {
 			posts = append(posts, e)
@@ -160,7 +160,7 @@ func apart(entries []entry) (posts []entry, changes []change) {
 const maxNeeds = 16
 
 // takeChanges turns changes of posts into events of each channel that lists the post.
-func (st *Stream) takeChanges(ctx context.Context, t *tail, c cut) ([]Event, error) {
+func (st *Stream) takeChanges(ctx context.Context, t *tail, c delivery) ([]Event, error) {
 	var events []Event
 	for some := range slices.Chunk(c.entries, maxNeeds) {
 		some = slices.DeleteFunc(slices.Clone(some), func(e entry) bool { return !st.wants(e.change.Kind) })
@@ -170,12 +170,12 @@ func (st *Stream) takeChanges(ctx context.Context, t *tail, c cut) ([]Event, err
 			}
 			found, err := st.changesIn(ctx, ch, some)
 			if err != nil {
-				return nil, st.putOff(ctx, t, err)
+				return nil, st.retryLater(ctx, t, err)
 			}
 			events = append(events, found...)
 		}
 	}
-	st.s.hub.moveOn(t, c)
+	st.s.hub.advance(t, c)
 	return events, nil
 }
 
@@ -206,7 +206,7 @@ func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Eve
 	for _, e := range all {
 		var data any
 		if e.change.Kind == KindDeleted {
-			if seen[0] && ch.lists(&gone[0]) {
+			if seen[0] && ch.includes(&gone[0]) {
 				data = social.PostDeleted{ID: e.ID}
 			}
 			seen, gone = seen[1:], gone[1:]

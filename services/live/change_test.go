@@ -46,14 +46,14 @@ func (w *world) edit(post string) {
 	w.write(store.Mutation{Key: schema.Edit(post, social.NewID(7, time.Now())), Op: store.Put, Value: text})
 }
 
-func said(events []live.Event) (all []string) {
+func describe(events []live.Event) (all []string) {
 	for _, e := range events {
 		all = append(all, fmt.Sprintf("%s %s %s", e.Channel, e.Kind, dataOf(e)))
 	}
 	return all
 }
 
-func TestStreamsThatAskForItAreToldOfChangesOnAnyNode(t *testing.T) {
+func TestSubscribedStreamsGetPostChangesOnAnyNode(t *testing.T) {
 	for node := range 2 {
 		t.Run(fmt.Sprint("node ", node), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -72,21 +72,21 @@ func TestStreamsThatAskForItAreToldOfChangesOnAnyNode(t *testing.T) {
 				next(t, s)
 				time.Sleep(time.Second)
 				for _, c := range []struct {
-					act  func(post string)
-					want string
+					action func(post string)
+					want   string
 				}{
 					{w.edit, `tag:t post.updated {"id":"` + old + `"}`},
 					{func(post string) { w.put(schema.Like(post, bob.User)) }, `tag:t post.counts {"id":"` + old + `","counts":{"likes":0,"reposts":0,"replies":0}}`},
 					{func(post string) { w.write(schema.PostRemoval(ann, post)...) }, `tag:t post.deleted {"id":"` + old + `"}`},
 				} {
-					c.act(secret)
-					c.act(old)
-					if got := said(next(t, s)); !slices.Equal(got, []string{c.want}) {
+					c.action(secret)
+					c.action(old)
+					if got := describe(next(t, s)); !slices.Equal(got, []string{c.want}) {
 						t.Errorf("got %q, want %q", got, c.want)
 					}
 				}
 				post := w.tag("t")
-				tells(t, usual, post) // and nothing before it
+				wantPost(t, usual, post) // and nothing before it
 			})
 		})
 	}
@@ -107,40 +107,40 @@ func TestAReplyThatIsNotPublicChangesNoCounts(t *testing.T) {
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		w.edit(post)
-		if got := said(next(t, s)); len(got) != 1 || got[0] != `tag:t post.updated {"id":"`+post+`"}` {
+		if got := describe(next(t, s)); len(got) != 1 || got[0] != `tag:t post.updated {"id":"`+post+`"}` {
 			t.Errorf("told %q", got)
 		}
 	})
 }
 
-func TestAnActThatIsRepeatedIsToldOnce(t *testing.T) {
+func TestRepeatedActionIsNotifiedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, nil)
 		defer w.close()
 		s := w.open(0, "notifications")
 		defer s.Close()
-		tell := func(kind string) {
+		signal := func(kind string) {
 			id := social.NewID(3, time.Now())
-			w.acts.Store(id, kind)
+			w.actions.Store(id, kind)
 			w.put(schema.Notification(bob.User, id))
 			time.Sleep(time.Minute)
 			synctest.Wait()
 		}
 		for _, kind := range []string{"like", "like", "repost", "like"} {
-			tell(kind)
+			signal(kind)
 		}
 		if got := next(t, s); len(got) != 2 {
-			t.Errorf("told %q, want one like and one repost", said(got))
+			t.Errorf("told %q, want one like and one repost", describe(got))
 		}
 		time.Sleep(social.NotificationDedupWindow)
-		tell("like")
+		signal("like")
 		if got := next(t, s); len(got) != 1 {
-			t.Errorf("a day later told %q", said(got))
+			t.Errorf("a day later told %q", describe(got))
 		}
 	})
 }
 
-func TestATypeThatIsNoneIsRefused(t *testing.T) {
+func TestUnknownEventTypeIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, nil)
 		defer w.close()

@@ -25,7 +25,7 @@ type channel struct {
 }
 
 // includes reports whether a post that passes the channel's filter belongs in the channel.
-func (c channel) lists(p *social.Post) bool {
+func (c channel) includes(p *social.Post) bool {
 	if c.members != nil {
 		return c.members[p.Author]
 	}

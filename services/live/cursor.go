@@ -26,16 +26,16 @@ const (
 // mark is a stream's position in one channel: the vector of what it has seen of the list,
 // and the time of the last item. For public, which has no vector, it is the posts sent.
 type mark struct {
-	seen  *causal.Vector // nil when unknown
-	at    time.Time      // to the millisecond; zero when unknown
-	given *given         // only for public; replaces at
+	seen       *causal.Vector // nil when unknown
+	at         time.Time      // to the millisecond; zero when unknown
+	sentPublic *sentSet       // only for public; replaces at
 }
 
 // The kinds of data after the time of a mark.
 const (
 	markTime byte = iota // nothing
 	markSeen
-	markGiven
+	markSentSet
 )
 
 // cursor is the position of a stream, by channel key.
@@ -72,15 +72,15 @@ func (c cursor) encode(ranges int) []byte {
 func (m mark) append(b []byte, ranges int) []byte {
 	ms := int64(0)
 	switch {
-	case m.given != nil:
-		ms = m.given.at
+	case m.sentPublic != nil:
+		ms = m.sentPublic.at
 	case !m.at.IsZero():
 		ms = m.at.UnixMilli()
 	}
 	b = binary.AppendVarint(b, ms)
 	switch {
-	case m.given != nil:
-		return m.given.append(append(b, markGiven), ranges*keep/8)
+	case m.sentPublic != nil:
+		return m.sentPublic.append(append(b, markSentSet), ranges*maxEntries/8)
 	case m.seen != nil:
 		return abridged(m.seen, ranges).Append(append(b, markSeen))
 	}
@@ -154,8 +154,8 @@ func (c cursor) consume(b []byte) ([]byte, error) {
 	case markTime:
 	case markSeen:
 		m.seen, rest, err = causal.ConsumeVector(rest)
-	case markGiven:
-		m.given, rest, err = consumeGiven(ms, rest)
+	case markSentSet:
+		m.sentPublic, rest, err = consumeSentSet(ms, rest)
 	default:
 		err = ErrCursor
 	}

@@ -22,7 +22,7 @@ func drawVector(t *rapid.T, replicas, ranges int) *causal.Vector {
 	return v
 }
 
-func TestAnEventsIDSaysWhereTheStreamWas(t *testing.T) {
+func TestEventIDEncodesStreamPosition(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		c := cursor{}
@@ -49,7 +49,7 @@ func TestAnEventsIDSaysWhereTheStreamWas(t *testing.T) {
 	})
 }
 
-func TestAnEventsIDIsBoundedAndWhatItLeavesOutComesAgain(t *testing.T) {
+func TestEventIDIsBoundedAndOmittedEntriesAreResent(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		c := cursor{}
@@ -89,7 +89,7 @@ func FuzzParseCursor(f *testing.F) {
 	})
 }
 
-func TestAnIDThatNoNodeGaveIsRefused(t *testing.T) {
+func TestInvalidEventIDIsRejected(t *testing.T) {
 	t.Parallel()
 	v := causal.NewVector()
 	v.AddRange(7, causal.Range{First: 1, Last: 9})

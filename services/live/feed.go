@@ -11,17 +11,17 @@ import (
 
 // maxEntries is the maximum number of entries that a feed holds, and that one read of a list
 // returns. A follower that is further behind gets a gap event.
-const keep = 200
+const maxEntries = 200
 
 // feed is a list that is followed on this node. It is read once for all its followers.
 // The hub's mutex guards it.
 type feed struct {
-	list  list
-	host  string // the node that reads the list; "" is this one
-	place bool   // host is set
-	tails []*tail
-	pins  int       // followers besides tails
-	since time.Time // when it began
+	list   list
+	host   string // the node that reads the list; "" is this one
+	placed bool   // host is set
+	tails  []*tail
+	pins   int       // followers besides tails
+	since  time.Time // when it began
 
 	// ring holds the newest entries in order of arrival, and end is the position after
 	// the last.
@@ -49,7 +49,7 @@ func (f *feed) append(news []entry, lost bool) {
 	}
 	f.ring = append(f.ring, news...)
 	f.end += uint64(len(news))
-	if extra := len(f.ring) - keep; extra > 0 {
+	if extra := len(f.ring) - maxEntries; extra > 0 {
 		f.ring = slices.Clone(f.ring[extra:])
 	}
 	for _, t := range f.tails {
@@ -58,7 +58,7 @@ func (f *feed) append(news []entry, lost bool) {
 }
 
 // setVector records the vector of a read.
-func (f *feed) settle(now *causal.Vector) {
+func (f *feed) setVector(now *causal.Vector) {
 	first := f.now == nil
 	if f.now = now; !first {
 		return
@@ -83,7 +83,7 @@ func (f *feed) has(id string) bool {
 type waiter struct {
 	woken   chan struct{} // capacity 1
 	ready   []*tail
-	doubted atomic.Bool // the stream's token must be checked again
+	recheck atomic.Bool // the stream's token must be checked again
 }
 
 func newWaiter() *waiter { return &waiter{woken: make(chan struct{}, 1)} }
@@ -101,11 +101,11 @@ type tail struct {
 	seen *causal.Vector
 	// backlog holds entries from before the tail joined, and backlogSeen is the vector of what has
 	// been seen once they are taken.
-	backlog []entry
-	behind  *causal.Vector
-	missed  bool // the backlog is incomplete
-	held    bool // the backlog is being read
-	waiting bool // in w.ready
+	backlog     []entry
+	backlogSeen *causal.Vector
+	missed      bool // the backlog is incomplete
+	held        bool // the backlog is being read
+	waiting     bool // in w.ready
 }
 
 func (t *tail) wake() {
@@ -116,11 +116,11 @@ func (t *tail) wake() {
 		t.waiting = true
 		t.w.ready = append(t.w.ready, t)
 	}
-	tell(t.w.woken)
+	signal(t.w.woken)
 }
 
 // delivery is a batch of entries for a waiter, with the state of the tail after it.
-type cut struct {
+type delivery struct {
 	entries []entry
 	gap     bool // entries before these were left out
 	more    bool
@@ -129,14 +129,14 @@ type cut struct {
 
 // peek returns up to limit entries that are new to the waiter. They count as delivered once advance
 // is called.
-func (t *tail) cut(limit int) cut {
-	c := cut{next: *t, gap: t.missed}
+func (t *tail) peek(limit int) delivery {
+	c := delivery{next: *t, gap: t.missed}
 	c.next.missed = false
-	if len(t.backlog) > 0 || t.behind != nil {
+	if len(t.backlog) > 0 || t.backlogSeen != nil {
 		n := min(limit, len(t.backlog))
 		c.entries, c.next.backlog = t.backlog[:n], t.backlog[n:]
 		if c.more = true; n == len(t.backlog) {
-			c.next.seen, c.next.behind, c.next.backlog = union(t.seen, t.behind), nil, nil
+			c.next.seen, c.next.backlogSeen, c.next.backlog = union(t.seen, t.backlogSeen), nil, nil
 		}
 		return c
 	}
@@ -158,8 +158,8 @@ func (t *tail) cut(limit int) cut {
 }
 
 // advance moves the tail past a delivery.
-func (t *tail) moveOn(c cut) {
-	t.pos, t.backlog, t.behind, t.missed = c.next.pos, c.next.backlog, c.next.behind, c.next.missed
+func (t *tail) advance(c delivery) {
+	t.pos, t.backlog, t.backlogSeen, t.missed = c.next.pos, c.next.backlog, c.next.backlogSeen, c.next.missed
 	if c.next.seen != nil { // the feed may have become ready since
 		t.seen = c.next.seen
 	}

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	workers = 4           // goroutines that read lists
-	beat    = time.Second // between host checks and retries
+	workers      = 4           // goroutines that read lists
+	tickInterval = time.Second // between host checks and retries
 )
 
 // hub holds the feeds of a node and wakes their followers.
@@ -22,20 +22,20 @@ type hub struct {
 	cfg     Config
 	metrics *metrics
 
-	mu       sync.Mutex
-	feeds    map[list]*feed
-	begun    uint64                // the end of the log when the hub last had no feeds
-	dirty    []*feed               // to be read by this node
-	failed   []*feed               // to be read again at the next tick
-	unplaced []*feed               // without a host
-	counted  map[string]causal.Dot // posts whose counts changed, with the last write that changed them
-	rescan   bool                  // public may have missed posts
-	later    bool                  // like rescan, but at the next tick
-	peers    map[string]*peer
-	avoid    map[string]time.Time // when nodes failed as hosts; kept for avoidTime
-	sessions map[string]*session  // by the node that follows lists here
-	streams  int
-	draining bool
+	mu          sync.Mutex
+	feeds       map[list]*feed
+	begun       uint64                // the end of the log when the hub last had no feeds
+	dirty       []*feed               // to be read by this node
+	failed      []*feed               // to be read again at the next tick
+	unplaced    []*feed               // without a host
+	counted     map[string]causal.Dot // posts whose counts changed, with the last write that changed them
+	rescan      bool                  // public may have missed posts
+	rescanLater bool                  // like rescan, but at the next tick
+	peers       map[string]*peer
+	avoid       map[string]time.Time // when nodes failed as hosts; kept for avoidTime
+	sessions    map[string]*session  // by the node that follows lists here
+	streams     int
+	draining    bool
 
 	accounts accounts
 
@@ -70,7 +70,7 @@ func (h *hub) run(ctx context.Context) {
 		h.running.Go(func() { h.readLists(ctx) })
 	}
 	h.running.Go(func() { h.followLog(ctx) })
-	tick := time.NewTimer(untilBeat())
+	tick := time.NewTimer(untilTick())
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		select {
@@ -79,9 +79,9 @@ func (h *hub) run(ctx context.Context) {
 			h.placeNew(ctx)
 		case <-tick.C:
 			h.placeAll(ctx)
-			h.again()
+			h.onTick()
 			h.expire()
-			tick.Reset(untilBeat())
+			tick.Reset(untilTick())
 		}
 	}
 	h.drain()
@@ -90,10 +90,10 @@ func (h *hub) run(ctx context.Context) {
 
 // untilTick returns the time until the next multiple of tickInterval, when an idle node also wakes
 // for other work.
-func untilBeat() time.Duration { return hlc.UntilNext(time.Now(), beat) }
+func untilTick() time.Duration { return hlc.UntilNext(time.Now(), tickInterval) }
 
 // signal sends on ch, unless a signal is already pending.
-func tell(ch chan struct{}) {
+func signal(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:
 	default:
@@ -141,13 +141,13 @@ func (h *hub) feed(l list) *feed {
 	}
 	if len(h.feeds) == 0 {
 		h.begun = h.cfg.Store.Last() // before any list is read
-		tell(h.first)
+		signal(h.first)
 	}
 	f = &feed{list: l, since: h.cfg.Now()}
 	h.feeds[l] = f
 	if !l.spans() {
 		h.unplaced = append(h.unplaced, f)
-		tell(h.placing)
+		signal(h.placing)
 		return f
 	}
 	for p := range h.cfg.Nodes.Partitions() {
@@ -192,22 +192,22 @@ func (h *hub) release(f *feed) {
 }
 
 // next returns a waiter's next tail that has new entries, and a delivery of them.
-func (h *hub) next(w *waiter, limit int) (*tail, cut) {
+func (h *hub) next(w *waiter, limit int) (*tail, delivery) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(w.ready) == 0 {
-		return nil, cut{}
+		return nil, delivery{}
 	}
 	t := w.ready[0]
 	w.ready = slices.Delete(w.ready, 0, 1)
 	t.waiting = false
-	return t, t.cut(limit)
+	return t, t.peek(limit)
 }
 
-func (h *hub) moveOn(t *tail, c cut) {
+func (h *hub) advance(t *tail, c delivery) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	t.moveOn(c)
+	t.advance(c)
 }
 
 // wakeAgain wakes the tail's waiter again, to retry a failed delivery.
@@ -218,7 +218,7 @@ func (h *hub) wakeAgain(t *tail) {
 }
 
 // markDirty queues a feed to be read by this node. The caller holds h.mu.
-func (h *hub) soil(f *feed, dot causal.Dot) {
+func (h *hub) markDirty(f *feed, dot causal.Dot) {
 	if f.wakes++; !dot.IsZero() {
 		if f.need == nil {
 			f.need = &store.Request{}
@@ -232,19 +232,19 @@ func (h *hub) soil(f *feed, dot causal.Dot) {
 			h.dirty = append(h.dirty, f)
 		}
 	}
-	tell(h.work)
+	signal(h.work)
 }
 
 // onTick retries failed reads and sends changed counts.
-func (h *hub) again() {
+func (h *hub) onTick() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.dirty = append(h.dirty, h.failed...)
 	h.failed = nil
-	h.rescan, h.later = h.rescan || h.later, false
-	h.tellCounts()
+	h.rescan, h.rescanLater = h.rescan || h.rescanLater, false
+	h.flushCounts()
 	if len(h.dirty) > 0 || h.rescan {
-		tell(h.work)
+		signal(h.work)
 	}
 }
 
@@ -260,7 +260,7 @@ func (h *hub) readLists(ctx context.Context) {
 		scan := f == nil && h.rescan
 		h.rescan = h.rescan && !scan
 		if more := len(h.dirty) > 0; more {
-			tell(h.work)
+			signal(h.work)
 		}
 		h.mu.Unlock()
 		switch {
@@ -293,14 +293,14 @@ func (h *hub) finish(f *feed, err error) {
 		h.failed = append(h.failed, f)
 	case f.queued:
 		h.dirty = append(h.dirty, f)
-		tell(h.work)
+		signal(h.work)
 	}
 }
 
 // read adds new entries of a list to its feed.
 func (h *hub) read(ctx context.Context, f *feed) error {
 	h.mu.Lock()
-	seen, limit, wakes, need := f.now, keep, f.wakes, f.need
+	seen, limit, wakes, need := f.now, maxEntries, f.wakes, f.need
 	current := h.feeds[f.list] == f && f.host == ""
 	h.mu.Unlock()
 	if !current {
@@ -323,10 +323,10 @@ func (h *hub) read(ctx context.Context, f *feed) error {
 	if f.wakes == wakes {
 		f.need = nil
 	}
-	if limit == keep && len(rows) > 0 {
-		f.append(entriesOf(rows), len(rows) == keep)
+	if limit == maxEntries && len(rows) > 0 {
+		f.append(entriesOf(rows), len(rows) == maxEntries)
 	}
-	f.settle(now)
+	f.setVector(now)
 	return nil
 }
 
@@ -365,7 +365,7 @@ func (h *hub) followLog(ctx context.Context) {
 			h.wakeAll() // the changes in between were dropped
 		}
 		after = changes[len(changes)-1].Seq
-		h.hear(ctx, changes)
+		h.handleChanges(ctx, changes)
 	}
 }
 
@@ -375,7 +375,7 @@ const (
 )
 
 // handleChanges wakes the feeds affected by changes.
-func (h *hub) hear(ctx context.Context, changes []store.Change) {
+func (h *hub) handleChanges(ctx context.Context, changes []store.Change) {
 	var posts []store.Key
 	var dots []causal.Dot
 	h.mu.Lock()
@@ -387,17 +387,17 @@ func (h *hub) hear(ctx context.Context, changes []store.Change) {
 				posts, dots = append(posts, k), append(dots, c.Dot)
 			case followed(k.Family):
 				if f := h.feeds[listOf(k)]; f != nil && f.host == "" {
-					h.soil(f, c.Dot)
+					h.markDirty(f, c.Dot)
 				}
 			}
 		}
 	}
 	h.mu.Unlock()
 	if len(posts) > 0 {
-		h.hearOfPosts(ctx, posts, dots)
+		h.handleNewPosts(ctx, posts, dots)
 	}
 	for _, c := range changes {
-		h.hearOfChanges(ctx, c)
+		h.handlePostChanges(ctx, c)
 	}
 }
 
@@ -409,9 +409,9 @@ func (h *hub) wakeAll() {
 	for _, f := range h.feeds {
 		switch {
 		case f.list.isPosts():
-			h.losePosts(f)
+			h.markPostsLost(f)
 		case !f.list.spans() && f.host == "":
-			h.soil(f, causal.Dot{})
+			h.markDirty(f, causal.Dot{})
 		}
 	}
 }

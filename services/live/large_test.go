@@ -16,9 +16,9 @@ import (
 
 // slowNodes makes requests take a second, and limits replies to the size allowed between real
 // nodes.
-type distant struct{ live.Nodes }
+type slowNodes struct{ live.Nodes }
 
-func (d distant) Ask(ctx context.Context, to string, request []byte) ([]byte, error) {
+func (d slowNodes) Ask(ctx context.Context, to string, request []byte) ([]byte, error) {
 	select {
 	case <-time.After(time.Second):
 	case <-ctx.Done():
@@ -33,7 +33,7 @@ func (d distant) Ask(ctx context.Context, to string, request []byte) ([]byte, er
 
 func TestDeletionsOfPostsWithTheLongestHashtagsReachStreamsOnOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 2, func(cfg *live.Config) { cfg.Nodes = distant{cfg.Nodes} })
+		w := newWorld(t, 2, func(cfg *live.Config) { cfg.Nodes = slowNodes{cfg.Nodes} })
 		defer w.close()
 		var tags, posts []string
 		for n := range social.MaxTags {
@@ -56,7 +56,7 @@ func TestDeletionsOfPostsWithTheLongestHashtagsReachStreamsOnOtherNodes(t *testi
 			w.write(schema.PostRemoval(ann, post)...)
 			synctest.Wait()
 		}
-		if got := said(next(t, s)); len(got) != 1 || got[0] != `tag:t post.deleted {"id":"`+last+`"}` {
+		if got := describe(next(t, s)); len(got) != 1 || got[0] != `tag:t post.deleted {"id":"`+last+`"}` {
 			t.Errorf("told %q", got)
 		}
 	})

@@ -40,9 +40,9 @@ type world struct {
 	news int             // calls of News
 	lags []time.Duration // delays of the next calls of News
 
-	hidden map[string]bool // posts that nobody may see
-	early  string          // a post that only one owner has yet
-	acts   sync.Map        // the kinds of notifications by id
+	hidden  map[string]bool // posts that nobody may see
+	early   string          // a post that only one owner has yet
+	actions sync.Map        // the kinds of notifications by id
 }
 
 // FollowedTags returns no hashtags.
@@ -71,7 +71,7 @@ func shown(ids []string) []*social.Post {
 func (w *world) Notifications(_ context.Context, _ social.Identity, ids []string) (all []*social.Notification[*social.Post], err error) {
 	for _, id := range ids {
 		n := &social.Notification[*social.Post]{ID: id}
-		if kind, known := w.acts.Load(id); known {
+		if kind, known := w.actions.Load(id); known {
 			n.Kind, n.Actors, n.Post = social.NotificationKind(kind.(string)), []social.User{{ID: "ann"}}, &social.Post{ID: "p"}
 		}
 		all = append(all, n)
@@ -213,7 +213,7 @@ func next(t testing.TB, s *live.Stream) []live.Event {
 }
 
 // wantPost checks that the next event is for this post.
-func tells(t testing.TB, s *live.Stream, post string) {
+func wantPost(t testing.TB, s *live.Stream, post string) {
 	t.Helper()
 	if events := next(t, s); len(events) != 1 || dataOf(events[0]) != `{"id":"`+post+`"}` {
 		t.Fatalf("%+v, want post %s", events, post)
@@ -238,7 +238,7 @@ func TestManyStreamsOfAListCostOneReadAndIdleOnesNone(t *testing.T) {
 		post := w.tag("t")
 		w.tag("other")
 		for _, s := range all {
-			tells(t, s, post)
+			wantPost(t, s, post)
 			s.Close()
 		}
 		if w.news != 2 {
@@ -247,7 +247,7 @@ func TestManyStreamsOfAListCostOneReadAndIdleOnesNone(t *testing.T) {
 	})
 }
 
-func TestAPostIsToldThoughItsEntryCameBeforeMostOwnersHadThePost(t *testing.T) {
+func TestPostIsSentWhenItsEntryArrivesBeforeReplication(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, nil)
 		defer w.close()
@@ -255,7 +255,7 @@ func TestAPostIsToldThoughItsEntryCameBeforeMostOwnersHadThePost(t *testing.T) {
 		defer s.Close()
 		w.early = social.NewID(7, time.Now())
 		w.put(schema.Tagged("t", w.early))
-		tells(t, s, w.early)
+		wantPost(t, s, w.early)
 	})
 }
 
@@ -282,7 +282,7 @@ func TestAGapEndsAtAnItemThatTheViewerMaySee(t *testing.T) {
 	})
 }
 
-func TestWhatCameWhileAHostWasLostIsToldByTheNext(t *testing.T) {
+func TestNextHostSendsEntriesMissedDuringFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 3, nil)
 		defer w.close()
@@ -291,7 +291,7 @@ func TestWhatCameWhileAHostWasLostIsToldByTheNext(t *testing.T) {
 		last := ""
 		// received checks that the stream sends this post next. A new host may repeat the previous
 		// one, as documented for Next.
-		told := func(post string) {
+		received := func(post string) {
 			t.Helper()
 			for found := false; !found; {
 				for _, e := range next(t, s) {
@@ -306,7 +306,7 @@ func TestWhatCameWhileAHostWasLostIsToldByTheNext(t *testing.T) {
 			}
 			last = post
 		}
-		told(w.tag("t"))
+		received(w.tag("t"))
 		for i := range 20 {
 			w.mu.Lock()
 			w.host = -1
@@ -316,11 +316,11 @@ func TestWhatCameWhileAHostWasLostIsToldByTheNext(t *testing.T) {
 			w.mu.Lock()
 			w.host = i % 3 // including itself
 			w.mu.Unlock()
-			told(tagged)
-			told(w.tag("t"))
+			received(tagged)
+			received(w.tag("t"))
 			post := social.NewID(9, time.Now())
 			w.put(schema.Post(post))
-			told(post)
+			received(post)
 		}
 	})
 }
@@ -339,11 +339,11 @@ func TestNothingIsMissedWhenReadsOfAListTakeLong(t *testing.T) {
 		s := w.open(0, "tag:t")
 		defer s.Close()
 		<-made // before the stream was open
-		told := map[string]bool{}
+		received := map[string]bool{}
 		for range 2 {
-			for post := <-made; !told[post]; {
+			for post := <-made; !received[post]; {
 				for _, e := range next(t, s) {
-					told[dataOf(e)] = true
+					received[dataOf(e)] = true
 				}
 			}
 		}
@@ -357,7 +357,7 @@ func (w *world) publish() (post string) {
 	return post
 }
 
-func TestAStreamOfPublicResumedOnAnotherNodeGivesWhatIsNewAndNothingTwice(t *testing.T) {
+func TestPublicStreamResumesOnAnotherNodeWithoutDuplicates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 2, nil)
 		defer w.close()
@@ -384,25 +384,25 @@ func TestAStreamOfPublicResumedOnAnotherNodeGivesWhatIsNewAndNothingTwice(t *tes
 		if first := next(t, resumed); first[0].Kind != live.KindOpen {
 			t.Fatalf("%+v", first)
 		}
-		tells(t, resumed, missed)
-		tells(t, resumed, w.publish())
+		wantPost(t, resumed, missed)
+		wantPost(t, resumed, w.publish())
 	})
 }
 
 // emptyLog is the store of a node that owns nothing, so its log is empty.
-type deaf struct{ live.Store }
+type emptyLog struct{ live.Store }
 
-func (deaf) Changes(context.Context, uint64, int) ([]store.Change, error) { return nil, nil }
+func (emptyLog) Changes(context.Context, uint64, int) ([]store.Change, error) { return nil, nil }
 
 // The log returns the change only once, so the post must be found in another way.
-func TestAPostThatItsHostCouldNotReadIsToldAllTheSame(t *testing.T) {
+func TestPostIsSentAfterHostFailedToReadIt(t *testing.T) {
 	for i, where := range []string{"on the host", "on another node"} {
 		t.Run(where, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				nodes := 0
 				w := newWorld(t, 2, func(c *live.Config) {
 					if nodes++; nodes == 2 {
-						c.Store = deaf{c.Store}
+						c.Store = emptyLog{c.Store}
 					}
 				})
 				defer w.close()
@@ -419,18 +419,18 @@ func TestAPostThatItsHostCouldNotReadIsToldAllTheSame(t *testing.T) {
 				w.put(schema.Post(post))
 				time.Sleep(10 * time.Second)
 				w.Fail(nil)
-				tells(t, s, post)
+				wantPost(t, s, post)
 			})
 		})
 	}
 }
 
-func TestAHostForgetsWhoNoLongerAsks(t *testing.T) {
+func TestHostExpiresIdleSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 2, nil)
 		defer w.close()
 		s := w.open(1, "tag:t")
-		tells(t, s, w.tag("t"))
+		wantPost(t, s, w.tag("t"))
 		s.Close()
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
@@ -454,7 +454,7 @@ func seesAll(channel string) string {
 }
 
 // Clients can forge event ids.
-func TestWhatOneClientClaimsToHaveSeenIsTakenFromNoOther(t *testing.T) {
+func TestForgedEventIDDoesNotAffectOtherClients(t *testing.T) {
 	for i, where := range []string{"the list's host", "another node"} {
 		t.Run(where, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -468,7 +468,7 @@ func TestWhatOneClientClaimsToHaveSeenIsTakenFromNoOther(t *testing.T) {
 				defer liar.Close()
 				s := w.open(i, "tag:t")
 				defer s.Close()
-				tells(t, s, w.tag("t"))
+				wantPost(t, s, w.tag("t"))
 			})
 		})
 	}
@@ -497,7 +497,7 @@ func TestStreamsAreBounded(t *testing.T) {
 	})
 }
 
-func TestChannelsThatAreNoneAreRefused(t *testing.T) {
+func TestInvalidChannelsAreRejected(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1, nil)
 	defer w.close()
@@ -507,8 +507,8 @@ func TestChannelsThatAreNoneAreRefused(t *testing.T) {
 	}
 	for _, channels := range [][]string{nil, {""}, {"homes"}, {"tag:"}, {"tag:#"}, {"channel:a b"}, {"channel"}, {"public", "x"}, many} {
 		_, err := w.nodes[0].Open(t.Context(), bob, channels, "")
-		var said *social.Error
-		if !errors.As(err, &said) || said.Kind != social.Invalid || said.Field != "channels" {
+		var got *social.Error
+		if !errors.As(err, &got) || got.Kind != social.Invalid || got.Field != "channels" {
 			t.Errorf("%q: %v", channels, err)
 		}
 	}

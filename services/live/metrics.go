@@ -42,7 +42,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 }
 
 // recordSent records that an item was sent.
-func (m *metrics) gave(kind Kind, id string, now time.Time) {
+func (m *metrics) recordSent(kind Kind, id string, now time.Time) {
 	m.events.WithLabelValues(string(kind)).Inc()
 	m.lag.Observe(max(0, now.Sub(social.TimeOf(id)).Seconds()))
 }

@@ -54,13 +54,13 @@ func (h *hub) placeOne(ctx context.Context, f *feed, found map[store.Partition][
 	}
 	hosts, ok := found[p]
 	if !ok {
-		hosts = h.inOrder(h.cfg.Nodes.Hosts(p))
+		hosts = h.healthyFirst(h.cfg.Nodes.Hosts(p))
 		found[p] = hosts
 	}
 	switch {
 	case len(hosts) == 0:
-		return f.place
-	case !f.place:
+		return f.placed
+	case !f.placed:
 		h.move(ctx, f, hosts[0])
 	case f.host != hosts[0] && (hosts[0] == "" || !slices.Contains(hosts, f.host) || h.failing(f.host)):
 		h.move(ctx, f, hosts[0])
@@ -69,7 +69,7 @@ func (h *hub) placeOne(ctx context.Context, f *feed, found map[store.Partition][
 }
 
 // healthyFirst moves nodes that recently failed to the end.
-func (h *hub) inOrder(hosts []string) []string {
+func (h *hub) healthyFirst(hosts []string) []string {
 	hosts = slices.Clone(hosts)
 	slices.SortStableFunc(hosts, func(a, b string) int {
 		switch x, y := h.failing(a), h.failing(b); {
@@ -91,16 +91,16 @@ func (h *hub) failing(node string) bool {
 // move assigns a feed to a host, which sends everything newer than what the feed has
 // seen.
 func (h *hub) move(ctx context.Context, f *feed, to string) {
-	if p := h.peers[f.host]; f.place && p != nil {
+	if p := h.peers[f.host]; f.placed && p != nil {
 		p.drop(f)
 	}
-	moved := f.place
-	f.host, f.place = to, true
+	moved := f.placed
+	f.host, f.placed = to, true
 	switch {
 	case to != "":
 		h.peer(ctx, to).add(f)
 	case !f.list.isPosts():
-		h.soil(f, causal.Dot{})
+		h.markDirty(f, causal.Dot{})
 	}
 	if f.list.isPosts() && moved {
 		h.takePosts(f, nil, true)
@@ -136,7 +136,7 @@ func (p *peer) add(f *feed) {
 	f.id = p.last
 	p.feeds[f.id] = f
 	p.pending = append(p.pending, f)
-	tell(p.changed)
+	signal(p.changed)
 }
 
 func (p *peer) drop(f *feed) {
@@ -145,7 +145,7 @@ func (p *peer) drop(f *feed) {
 	}
 	delete(p.feeds, f.id)
 	p.dropped = append(p.dropped, f.id)
-	tell(p.changed)
+	signal(p.changed)
 }
 
 // begin starts a new session, in which all feeds must be joined again.

@@ -16,7 +16,7 @@ const overlap = time.Minute
 
 // handleNewPosts adds the posts that these writes created to the feeds of their partitions. It
 // ignores posts that the writes only changed, and deleted ones.
-func (h *hub) hearOfPosts(ctx context.Context, keys []store.Key, dots []causal.Dot) {
+func (h *hub) handleNewPosts(ctx context.Context, keys []store.Key, dots []causal.Dot) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
 	rows, err := h.cfg.Store.GetMany(ctx, keys)
@@ -24,7 +24,7 @@ func (h *hub) hearOfPosts(ctx context.Context, keys []store.Key, dots []causal.D
 	defer h.mu.Unlock()
 	if err != nil {
 		for _, k := range keys {
-			h.losePosts(h.feeds[postsOf(h.cfg.Nodes.PartitionOf(k.Slot))])
+			h.markPostsLost(h.feeds[postsOf(h.cfg.Nodes.PartitionOf(k.Slot))])
 		}
 		return
 	}
@@ -48,14 +48,14 @@ func (h *hub) takePosts(f *feed, posts []entry, lost bool) {
 	f.trim()
 	if lost && h.feeds[public] != nil {
 		h.rescan = true
-		tell(h.work)
+		signal(h.work)
 	}
 	h.publish(posts, false)
 }
 
 // markPostsLost makes the followers of a feed of posts, on all nodes, look for posts that the feed
 // missed. The caller holds h.mu.
-func (h *hub) losePosts(f *feed) {
+func (h *hub) markPostsLost(f *feed) {
 	if f != nil && f.host == "" {
 		h.takePosts(f, nil, true)
 	}
@@ -95,7 +95,7 @@ func (h *hub) scanPublic(ctx context.Context) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if err != nil {
-		h.later = true
+		h.rescanLater = true
 		return
 	}
 	fresh := 0
@@ -112,7 +112,7 @@ func (h *hub) scanPublic(ctx context.Context) {
 func (h *hub) newestPosts(ctx context.Context, since time.Time) (found []entry, full bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
-	rows, _, err := h.cfg.Store.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyPost, Reverse: true, Limit: keep, KeysOnly: true})
+	rows, _, err := h.cfg.Store.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyPost, Reverse: true, Limit: maxEntries, KeysOnly: true})
 	if err != nil {
 		return nil, false, err
 	}
@@ -121,5 +121,5 @@ func (h *hub) newestPosts(ctx context.Context, since time.Time) (found []entry, 
 			found = append(found, entry{ID: rows[i].Key.Sort})
 		}
 	}
-	return found, len(found) == keep, nil
+	return found, len(found) == maxEntries, nil
 }

@@ -21,7 +21,7 @@ func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]an
 	for i, e := range entries {
 		ids[i] = e.ID
 	}
-	items, missing, err := st.show(ctx, ch, ids)
+	items, missing, err := st.load(ctx, ch, ids)
 	if err != nil || len(missing) == 0 {
 		return items, err
 	}
@@ -29,7 +29,7 @@ func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]an
 	for i, at := range missing {
 		wanted[i] = ids[at]
 	}
-	found, _, err := st.show(schema.Everyone(ctx), ch, wanted)
+	found, _, err := st.load(schema.Everyone(ctx), ch, wanted)
 	if errors.Is(err, store.ErrUnavailable) {
 		return items, nil
 	}
@@ -45,7 +45,7 @@ func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]an
 // load returns the items, and the indexes of those that may be missing or incomplete only because
 // the owner that was read is behind. For notifications and messages, these cannot be distinguished
 // from hidden ones.
-func (st *Stream) show(ctx context.Context, ch channel, ids []string) (items []any, missing []int, err error) {
+func (st *Stream) load(ctx context.Context, ch channel, ids []string) (items []any, missing []int, err error) {
 	var absent []bool
 	switch ch.kind {
 	case KindNotification:
@@ -57,7 +57,7 @@ func (st *Stream) show(ctx context.Context, ch channel, ids []string) (items []a
 		posts, absent, err = st.s.cfg.Posts.Fresh(ctx, st.who, ids, ch.filter)
 		items, err = untyped(posts, err)
 		for i, p := range posts {
-			if p != nil && !ch.lists(p) {
+			if p != nil && !ch.includes(p) {
 				items[i] = nil
 			}
 		}
@@ -118,7 +118,7 @@ func (st *Stream) mergeAuthors(ctx context.Context, since time.Time) error {
 		if err != nil {
 			return err
 		}
-		st.s.hub.before(t, later(posts, since.Add(-overlap)), false)
+		st.s.hub.setBacklog(t, later(posts, since.Add(-overlap)), false)
 	}
 	return nil
 }

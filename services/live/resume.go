@@ -15,14 +15,14 @@ func (h *hub) resume(ctx context.Context, t *tail) error {
 		return err
 	}
 	for {
-		rows, now, err := h.cfg.Store.News(ctx, t.feed.list.newest(keep), t.seen)
+		rows, now, err := h.cfg.Store.News(ctx, t.feed.list.newest(maxEntries), t.seen)
 		if err != nil {
 			return err
 		}
 		if now.Covers(from) { // otherwise the answering owner lacks writes that the feed has seen
 			h.mu.Lock()
 			defer h.mu.Unlock()
-			t.backlog, t.behind, t.missed, t.held = entriesOf(rows), now, len(rows) == keep, false
+			t.backlog, t.backlogSeen, t.missed, t.held = entriesOf(rows), now, len(rows) == maxEntries, false
 			t.wake()
 			return nil
 		}

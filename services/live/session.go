@@ -18,7 +18,7 @@ const (
 	// maxLists is the maximum number of lists per session.
 	maxLists = 1 << 17
 	// maxAnswerEntries is the maximum number of entries in one answer.
-	maxTold = 4000
+	maxAnswerEntries = 4000
 	// maxAnswer is the maximum size of an answer in bytes, so that it fits into a message between
 	// nodes.
 	maxAnswer = 768 << 10
@@ -51,7 +51,7 @@ func (h *hub) answer(ctx context.Context, node string, encoded []byte) ([]byte, 
 	switch {
 	case s == nil:
 	case r.Poll:
-		a.News, err = h.tellNews(ctx, s)
+		a.News, err = h.awaitNews(ctx, s)
 	default:
 		err = h.follow(ctx, s, r)
 	}
@@ -124,7 +124,7 @@ func (h *hub) follow(ctx context.Context, s *session, r request) error {
 	return failed
 }
 
-func (h *hub) joinFor(s *session, w wanted) (*tail, bool, error) {
+func (h *hub) joinFor(s *session, w joinRequest) (*tail, bool, error) {
 	if err := w.List.verify(h.cfg.Nodes.Partitions()); err != nil {
 		return nil, false, err
 	}
@@ -151,7 +151,7 @@ func (h *hub) joinFor(s *session, w wanted) (*tail, bool, error) {
 }
 
 // awaitNews waits for new entries in a session's lists and returns them.
-func (h *hub) tellNews(ctx context.Context, s *session) ([]news, error) {
+func (h *hub) awaitNews(ctx context.Context, s *session) ([]news, error) {
 	timer := time.NewTimer(pollTime)
 	defer timer.Stop()
 	for {
@@ -173,21 +173,21 @@ func (h *hub) tellNews(ctx context.Context, s *session) ([]news, error) {
 // collect takes the new entries of a session's tails, up to maxAnswerEntries and maxAnswer.
 func (h *hub) collect(s *session) []news {
 	var all []news
-	for told, room := 0, maxAnswer; told < maxTold && room >= maxEntry; {
-		t, c := h.next(s.w, min(keep, room/maxEntry))
+	for count, room := 0, maxAnswer; count < maxAnswerEntries && room >= maxEntry; {
+		t, c := h.next(s.w, min(maxEntries, room/maxEntry))
 		if t == nil {
 			return all
 		}
 		n := news{ID: t.tag, Gap: c.gap}
-		n.Entries, n.Changes = apart(c.entries)
+		n.Entries, n.Changes = splitEntries(c.entries)
 		if !c.more {
 			n.Now = encodeVector(c.next.seen)
 		}
 		all = append(all, n)
-		told, room = told+1+len(c.entries), room-n.size()
-		h.moveOn(t, c)
+		count, room = count+1+len(c.entries), room-n.size()
+		h.advance(t, c)
 	}
-	tell(s.w.woken)
+	signal(s.w.woken)
 	return all
 }
 

@@ -34,8 +34,8 @@ const (
 // defaultKinds are the kinds of event that a stream gets if it requests none. optionalKinds must be
 // requested by name, since clients may not expect them.
 var (
-	usual   = []Kind{KindPost, KindNotification, KindMessage}
-	further = []Kind{KindUpdated, KindDeleted, KindCounts}
+	defaultKinds  = []Kind{KindPost, KindNotification, KindMessage}
+	optionalKinds = []Kind{KindUpdated, KindDeleted, KindCounts}
 )
 
 // Event is one event of a stream. ID, if not empty, is the stream's position after the
@@ -60,22 +60,22 @@ const (
 
 // Stream is one client's stream. It must be used by one goroutine only.
 type Stream struct {
-	s         *Service
-	w         *waiter
-	who       social.Identity
-	channels  []channel
-	kinds     []Kind           // requested events, besides open, gap and closed
-	mains     []*tail          // one per channel, in the same order
-	acts      []act            // already notified, oldest first
-	changes   *tail            // tail of changed, nil if the stream wants no changes
-	at        time.Time        // time of the last home item, for merged authors
-	given     *given           // public posts already sent
-	authors   map[string]*tail // authors merged into home
-	sources   map[source]*tail // followed hashtags of home, and members of lists
-	refreshed time.Time        // when sources were last read
-	sent      []string         // the latest posts of home, which several sources may have
-	pending   []Event          // returned by the next call of Next
-	home      int              // index of home in channels, -1 if absent
+	s          *Service
+	w          *waiter
+	who        social.Identity
+	channels   []channel
+	kinds      []Kind           // requested events, besides open, gap and closed
+	mains      []*tail          // one per channel, in the same order
+	actions    []action         // already notified, oldest first
+	changes    *tail            // tail of changed, nil if the stream wants no changes
+	at         time.Time        // time of the last home item, for merged authors
+	sentPublic *sentSet         // public posts already sent
+	authors    map[string]*tail // authors merged into home
+	sources    map[source]*tail // followed hashtags of home, and members of lists
+	refreshed  time.Time        // when sources were last read
+	sent       []string         // the latest posts of home, which several sources may have
+	pending    []Event          // returned by the next call of Next
+	home       int              // index of home in channels, -1 if absent
 }
 
 // Open starts a stream of 1 to MaxChannels channels for a user: home, notifications, public,
@@ -103,7 +103,7 @@ func (s *Service) Open(ctx context.Context, who social.Identity, channels []stri
 	if err := s.hub.admit(who, w, s.cfg); err != nil {
 		return nil, err
 	}
-	st := &Stream{s: s, w: w, who: who, channels: all, kinds: kinds, at: s.cfg.Now(), given: newGiven(s.cfg.Now()), home: -1}
+	st := &Stream{s: s, w: w, who: who, channels: all, kinds: kinds, at: s.cfg.Now(), sentPublic: newSentSet(s.cfg.Now()), home: -1}
 	ctx, cancel := context.WithTimeout(ctx, openTime)
 	defer cancel()
 	if err := st.begin(ctx, from); err != nil {
@@ -129,11 +129,11 @@ func (s *Service) Hold(who social.Identity) (*Stream, error) {
 // parseKinds returns the kinds of event that types name.
 func parseKinds(types []string) ([]Kind, error) {
 	if len(types) == 0 {
-		return usual, nil
+		return defaultKinds, nil
 	}
 	kinds := make([]Kind, len(types))
 	for i, name := range types {
-		if kinds[i] = Kind(name); !slices.Contains(usual, kinds[i]) && !slices.Contains(further, kinds[i]) {
+		if kinds[i] = Kind(name); !slices.Contains(defaultKinds, kinds[i]) && !slices.Contains(optionalKinds, kinds[i]) {
 			return nil, social.InvalidField("types", "there is no type %.40q; use post, notification, message, post.updated, post.deleted or post.counts", name)
 		}
 	}
@@ -188,7 +188,7 @@ func (st *Stream) Close() {
 // begin joins the lists of all channels.
 func (st *Stream) begin(ctx context.Context, from cursor) error {
 	h := st.s.hub
-	if slices.ContainsFunc(further, st.wants) {
+	if slices.ContainsFunc(optionalKinds, st.wants) {
 		st.changes, _ = h.join(changed, st.w, 0, nil)
 	}
 	var resumed []*tail
@@ -201,8 +201,8 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 		}
 		var err error
 		switch {
-		case c.list == public && m.given != nil:
-			st.given = m.given
+		case c.list == public && m.sentPublic != nil:
+			st.sentPublic = m.sentPublic
 			err = st.resumePublic(ctx, t)
 		case c.name == "home":
 			if st.home = i; !m.at.IsZero() {
@@ -230,12 +230,12 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 	if err := st.beginSources(ctx); err != nil {
 		return err
 	}
-	st.greet()
+	st.queueOpenEvent()
 	return nil
 }
 
 // queueOpenEvent creates the first event.
-func (st *Stream) greet() {
+func (st *Stream) queueOpenEvent() {
 	names := make([]string, len(st.channels))
 	for i, c := range st.channels {
 		names[i] = c.name
@@ -245,16 +245,16 @@ func (st *Stream) greet() {
 
 // resumePublic adds the posts made since the stream's position to the tail of public.
 func (st *Stream) resumePublic(ctx context.Context, t *tail) error {
-	found, full, err := st.s.hub.newestPosts(ctx, st.given.since())
+	found, full, err := st.s.hub.newestPosts(ctx, st.sentPublic.since())
 	if err != nil {
 		return err
 	}
-	st.s.hub.before(t, found, full && st.given.lacks(found[0].ID))
+	st.s.hub.setBacklog(t, found, full && st.sentPublic.lacks(found[0].ID))
 	return nil
 }
 
 // setBacklog sets a tail's backlog: the entries that were added before it joined.
-func (h *hub) before(t *tail, found []entry, missed bool) {
+func (h *hub) setBacklog(t *tail, found []entry, missed bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t.backlog, t.missed = found, missed
@@ -272,7 +272,7 @@ func (st *Stream) cursor() string {
 		case i == st.home:
 			m.at = st.at
 		case st.channels[i].list == public:
-			m.given = st.given
+			m.sentPublic = st.sentPublic
 		}
 		c[st.channels[i].key()] = m
 	}
@@ -296,7 +296,7 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 			return nil, ErrDraining
 		default:
 		}
-		if st.w.doubted.Swap(false) {
+		if st.w.recheck.Swap(false) {
 			st.refresh(schema.Majority(ctx))
 			return nil, nil
 		}
@@ -321,31 +321,31 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 
 // take turns the new entries of a tail into events. If they cannot be read now, it
 // retries later.
-func (st *Stream) take(ctx context.Context, t *tail, c cut) ([]Event, error) {
+func (st *Stream) take(ctx context.Context, t *tail, c delivery) ([]Event, error) {
 	h := st.s.hub
 	if t == st.changes {
 		return st.takeChanges(ctx, t, c)
 	}
 	if t.feed.list.Family == schema.FamilyMerged {
 		if err := st.mergeAuthors(ctx, st.at); err != nil {
-			return nil, st.putOff(ctx, t, err)
+			return nil, st.retryLater(ctx, t, err)
 		}
-		h.moveOn(t, c)
+		h.advance(t, c)
 		return nil, nil
 	}
 	ch := st.channels[t.tag]
 	if !st.wants(ch.kind) {
-		h.moveOn(t, c)
+		h.advance(t, c)
 		return nil, nil
 	}
 	entries := c.entries
 	if ch.list == public {
-		entries = slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return !st.given.lacks(e.ID) })
+		entries = slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return !st.sentPublic.lacks(e.ID) })
 	}
 	if t.feed.list.Family == schema.FamilyAuthorPost && int(t.tag) == st.home {
 		merged, err := st.merges(ctx, t)
 		if err != nil {
-			return nil, st.putOff(ctx, t, err)
+			return nil, st.retryLater(ctx, t, err)
 		}
 		if !merged {
 			return nil, nil
@@ -353,13 +353,13 @@ func (st *Stream) take(ctx context.Context, t *tail, c cut) ([]Event, error) {
 	}
 	items, err := st.render(ctx, ch, entries)
 	if err != nil {
-		return nil, st.putOff(ctx, t, err)
+		return nil, st.retryLater(ctx, t, err)
 	}
-	h.moveOn(t, c)
+	h.advance(t, c)
 	return st.events(ch, int(t.tag), entries, items, c.gap), nil
 }
 
-func (st *Stream) putOff(ctx context.Context, t *tail, err error) error {
+func (st *Stream) retryLater(ctx context.Context, t *tail, err error) error {
 	st.s.cfg.Logger.Debug("a stream could not read new items; will retry", "list", t.feed.list, "error", err)
 	st.s.hub.wakeAgain(t)
 	return pause(ctx, retryWait)
@@ -376,9 +376,9 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 		if id := entries[i].ID; item != nil && (at != st.home || !st.wasSent(id)) {
 			events = append(events, Event{Kind: ch.kind, Channel: ch.name, Data: item})
 			first = cmp.Or(first, id)
-			st.s.metrics.gave(ch.kind, id, now)
+			st.s.metrics.recordSent(ch.kind, id, now)
 			if ch.list == public {
-				st.given.add(id)
+				st.sentPublic.add(id)
 			}
 		}
 	}

@@ -24,16 +24,16 @@ const (
 // request is sent to a node that hosts lists for this one. It begins a session (First),
 // joins and leaves lists, or waits for new entries (Poll).
 type request struct {
-	Session uint64   `cbor:"1,keyasint"`
-	First   bool     `cbor:"2,keyasint,omitempty"`
-	Poll    bool     `cbor:"3,keyasint,omitempty"`
-	Add     []wanted `cbor:"4,keyasint,omitempty"`
-	Drop    []uint64 `cbor:"5,keyasint,omitempty"`
+	Session uint64        `cbor:"1,keyasint"`
+	First   bool          `cbor:"2,keyasint,omitempty"`
+	Poll    bool          `cbor:"3,keyasint,omitempty"`
+	Add     []joinRequest `cbor:"4,keyasint,omitempty"`
+	Drop    []uint64      `cbor:"5,keyasint,omitempty"`
 }
 
 // joinRequest is a list to join, with the id by which answers refer to it and the vector of what
 // was already seen.
-type wanted struct {
+type joinRequest struct {
 	ID   uint64 `cbor:"1,keyasint"`
 	List list   `cbor:"2,keyasint"`
 	Seen []byte `cbor:"3,keyasint,omitempty"`
@@ -138,7 +138,7 @@ func (h *hub) joinPending(ctx context.Context, p *peer, first bool) error {
 		n := min(len(p.pending), joinChunk)
 		for _, f := range p.pending[:n] {
 			if p.feeds[f.id] == f {
-				r.Add = append(r.Add, wanted{ID: f.id, List: f.list, Seen: encodeVector(f.now)})
+				r.Add = append(r.Add, joinRequest{ID: f.id, List: f.list, Seen: encodeVector(f.now)})
 			}
 		}
 		p.pending = p.pending[n:]
@@ -151,11 +151,11 @@ func (h *hub) joinPending(ctx context.Context, p *peer, first bool) error {
 		if _, err := h.ask(ctx, p.node, r); err != nil {
 			return err
 		}
-		if first = false; slices.ContainsFunc(r.Add, func(w wanted) bool { return w.List.isPosts() }) {
+		if first = false; slices.ContainsFunc(r.Add, func(w joinRequest) bool { return w.List.isPosts() }) {
 			h.mu.Lock()
 			h.rescan = true // finds posts from before the join
 			h.mu.Unlock()
-			tell(h.work)
+			signal(h.work)
 		}
 	}
 }
@@ -191,7 +191,7 @@ func (h *hub) poll(ctx context.Context, p *peer) error {
 func (h *hub) take(f *feed, n news) error {
 	if f.list.Family == schema.FamilyPost {
 		h.takePosts(f, n.Entries, n.Gap)
-		h.spread(f, n.Changes...)
+		h.broadcast(f, n.Changes...)
 		return nil
 	}
 	var fresh []entry
@@ -208,7 +208,7 @@ func (h *hub) take(f *feed, n news) error {
 	}
 	now, _, err := causal.ConsumeVector(n.Now)
 	if err == nil {
-		f.settle(union(f.now, now))
+		f.setVector(union(f.now, now))
 	}
 	return err
 }

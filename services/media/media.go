@@ -47,14 +47,14 @@ type Config struct {
 const (
 	maxPictureBytes = 40 << 20
 	// maxWait is how long an upload waits for its turn to be processed.
-	patience = 20 * time.Second
+	maxWait = 20 * time.Second
 )
 
 // Service stores media. It is safe for concurrent use.
 type Service struct {
-	cfg    Config
-	studio *pictures.Studio
-	ffmpeg *semaphore.Weighted // one runs at a time
+	cfg       Config
+	processor *pictures.Processor
+	ffmpeg    *semaphore.Weighted // one runs at a time
 }
 
 // New returns the service.
@@ -65,7 +65,7 @@ func New(cfg Config) *Service {
 	if cfg.MaxPixels == 0 {
 		cfg.MaxPixels = 50_000_000
 	}
-	return &Service{cfg: cfg, studio: pictures.New(cfg.MaxPixels, cfg.Converter...), ffmpeg: semaphore.NewWeighted(1)}
+	return &Service{cfg: cfg, processor: pictures.New(cfg.MaxPixels, cfg.Converter...), ffmpeg: semaphore.NewWeighted(1)}
 }
 
 // MaxBytes returns the maximum size of an upload.
@@ -82,7 +82,7 @@ func (s *Service) Types() []string {
 	if len(s.cfg.Converter) > 0 {
 		types = append(types, pictures.HEIC, pictures.AVIF)
 	}
-	return append(types, slices.DeleteFunc(slices.Sorted(maps.Keys(played)), func(kind string) bool { return kind == matroska })...)
+	return append(types, slices.DeleteFunc(slices.Sorted(maps.Keys(playableTypes)), func(kind string) bool { return kind == matroska })...)
 }
 
 // Get returns one of the user's uploads.

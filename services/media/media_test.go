@@ -98,7 +98,7 @@ func (w *world) load(id string, preview bool) []byte {
 	return b
 }
 
-func TestAPhotoIsShownUprightAndTellsNoPlace(t *testing.T) {
+func TestPhotoIsRotatedAndLocationIsRemoved(t *testing.T) {
 	w := newWorld(t)
 	m := w.upload(w.ann, photo(t, 1000, 500))
 	if m.Width != 500 || m.Height != 1000 || m.Type != "image/jpeg" || m.BlurHash == "" || m.Description != "a garden" {
@@ -118,7 +118,7 @@ func TestAPhotoIsShownUprightAndTellsNoPlace(t *testing.T) {
 	}
 }
 
-func TestAVideoIsKeptAsItIs(t *testing.T) {
+func TestVideoIsStoredUnchanged(t *testing.T) {
 	w := newWorld(t)
 	video := append([]byte("\x00\x00\x00\x18ftypmp42\x00\x00\x00\x00mp42isom"), make([]byte, 600_000)...)
 	m := w.upload(w.ann, video)
@@ -128,7 +128,7 @@ func TestAVideoIsKeptAsItIs(t *testing.T) {
 }
 
 // The files were made with ffmpeg. All are one second long, and the videos have 64 × 48 pixels.
-func TestARecordingIsJudgedByItsTracks(t *testing.T) {
+func TestRecordingTypeIsDeterminedByTracks(t *testing.T) {
 	w := newWorld(t)
 	for name, want := range map[string]social.Media{
 		"voice.3gp": {Type: "audio/mp4"}, "voice.mp4": {Type: "audio/mp4"}, "voice.mov": {Type: "audio/mp4"}, "voice.webm": {Type: "audio/webm"},
@@ -181,7 +181,7 @@ func TestAVideoHasAPreviewWhereFFmpegWorks(t *testing.T) {
 }
 
 // The file has two frames with a location between them, as a subtitle.
-func TestAVideoDoesNotTellTheWayOfADrone(t *testing.T) {
+func TestDroneFlightPathIsRemovedFromVideo(t *testing.T) {
 	w := newWorld(t)
 	file, err := os.ReadFile("testdata/drone.mp4")
 	w.must(err)
@@ -196,7 +196,7 @@ func TestAVideoDoesNotTellTheWayOfADrone(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoMediaOrTooLargeIsRefused(t *testing.T) {
+func TestUnsupportedOrOversizedUploadIsRejected(t *testing.T) {
 	w := newWorld(t)
 	large := photo(t, 2000, 1000) // pixels
 	for name, c := range map[string]struct {
@@ -220,7 +220,7 @@ func TestWhatIsNoMediaOrTooLargeIsRefused(t *testing.T) {
 	}
 }
 
-func TestAPostHasItsMediaAndTakesThemAlong(t *testing.T) {
+func TestMediaIsAttachedToPostAndDeletedWithIt(t *testing.T) {
 	w := newWorld(t)
 	ctx, bob := t.Context(), w.signUp("bob")
 	first, second, foreign := w.upload(w.ann, photo(t, 20, 10)), w.upload(w.ann, photo(t, 20, 10)), w.upload(bob, photo(t, 20, 10))
@@ -264,7 +264,7 @@ func TestAPostHasItsMediaAndTakesThemAlong(t *testing.T) {
 	gone(sound.ID)
 }
 
-func TestAnUploadThatIsAboutToGoIsPutIntoNoPost(t *testing.T) {
+func TestExpiringUploadCannotBeAttached(t *testing.T) {
 	w := newWorld(t)
 	m := w.upload(w.ann, photo(t, 20, 10))
 	tomorrow, err := posts.New(posts.Config{Rows: w.rows, Users: w.users, Now: func() time.Time { return time.Now().Add(24 * time.Hour) }})
@@ -274,7 +274,7 @@ func TestAnUploadThatIsAboutToGoIsPutIntoNoPost(t *testing.T) {
 	}
 }
 
-func TestAProfileShowsOneUploadedPictureOrOneOfElsewhere(t *testing.T) {
+func TestProfileHasOneUploadedOrExternalImage(t *testing.T) {
 	w := newWorld(t)
 	ctx := t.Context()
 	get := func() social.User {

@@ -35,7 +35,7 @@ func (s *Service) SetPicture(ctx context.Context, who social.Identity, user soci
 	if err != nil {
 		return user, err
 	}
-	return s.show(ctx, user, place, m.URL, schema.UseMedia(schema.ProfilePicture(user.ID, m.ID)))
+	return s.setURL(ctx, user, place, m.URL, schema.UseMedia(schema.ProfilePicture(user.ID, m.ID)))
 }
 
 // UploadCommunityPicture stores an image that has the width of a header and belongs to no account.
@@ -47,8 +47,8 @@ func (s *Service) UploadCommunityPicture(ctx context.Context, r io.Reader) (soci
 // uploadPicture stores an image, scaled down to at most side pixels each way.
 func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, side int) (social.Media, error) {
 	body := bufio.NewReaderSize(r, headBytes)
-	kind, err := recognize(body)
-	if err == nil && played[kind] != "" {
+	kind, err := detectType(body)
+	if err == nil && playableTypes[kind] != "" {
 		err = social.InvalidField("file", "is %s, but must be an image", kind)
 	}
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, 
 	if err != nil {
 		return social.Media{}, err
 	}
-	return s.keepPicture(ctx, schema.Medium{Owner: owner}, p)
+	return s.storePicture(ctx, schema.Medium{Owner: owner}, p)
 }
 
 // SetPictureFrom is like SetPicture, but uses the content of an upload. place is the name of a
@@ -83,7 +83,7 @@ func (s *Service) RemovePicture(ctx context.Context, who social.Identity, user s
 	if err := owns(who, user); err != nil {
 		return err
 	}
-	_, err := s.show(ctx, user, place, "", nil)
+	_, err := s.setURL(ctx, user, place, "", nil)
 	return err
 }
 
@@ -96,7 +96,7 @@ func owns(who social.Identity, user social.User) error {
 
 // setURL writes an image's URL to the profile, together with further mutations, and deletes the
 // previous image.
-func (s *Service) show(ctx context.Context, user social.User, place Place, url string, ms []store.Mutation) (social.User, error) {
+func (s *Service) setURL(ctx context.Context, user social.User, place Place, url string, ms []store.Mutation) (social.User, error) {
 	ms = append(ms, store.Mutation{
 		Key: schema.User(user.ID), Op: store.Update, If: store.IfExists, Fields: []store.FieldValue{{ID: place.field, Value: []byte(url)}},
 	})

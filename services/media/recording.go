@@ -18,8 +18,8 @@ import (
 
 // storeRecording stores video or audio without its metadata and data tracks. detected is the type
 // guessed from the start of the file; the tracks determine the final type.
-func (s *Service) keepRecording(ctx context.Context, m schema.Medium, detected string, r io.Reader) (social.Media, error) {
-	kind := played[detected]
+func (s *Service) storeRecording(ctx context.Context, m schema.Medium, detected string, r io.Reader) (social.Media, error) {
+	kind := playableTypes[detected]
 	file, size, err := s.spool(recordings.Clean(kind, r), s.cfg.MaxBytes)
 	if err != nil {
 		return social.Media{}, err
@@ -67,7 +67,7 @@ func (s *Service) videoPreview(ctx context.Context, m schema.Medium, file *os.Fi
 	if s.cfg.FFmpeg == "" || m.Width == 0 {
 		return preview
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
 	if s.ffmpeg.Acquire(ctx, 1) != nil {
 		return preview
@@ -76,7 +76,7 @@ func (s *Service) videoPreview(ctx context.Context, m schema.Medium, file *os.Fi
 	longest := max(m.Width, m.Height, pictures.PreviewSide)
 	fit := func(side int) int { return max(1, (side*pictures.PreviewSide+longest/2)/longest) }
 	if frame, err := recordings.Frame(ctx, s.cfg.FFmpeg, m.Type, file.Name(), fit(m.Width), fit(m.Height), s.cfg.MaxPixels); err == nil {
-		preview, _ = s.studio.Prepare(ctx, pictures.PNG, bytes.NewReader(frame), pictures.PreviewSide)
+		preview, _ = s.processor.Prepare(ctx, pictures.PNG, bytes.NewReader(frame), pictures.PreviewSide)
 	}
 	return preview
 }

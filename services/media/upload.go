@@ -22,7 +22,7 @@ const matroska = "video/x-matroska"
 
 // playableTypes holds the video and audio containers that browsers play, keyed by their names in
 // the mimetype library.
-var played = map[string]string{
+var playableTypes = map[string]string{
 	"video/mp4": "video/mp4", "video/webm": "video/webm", "video/quicktime": "video/quicktime", "video/ogg": "video/ogg",
 	"audio/mpeg": "audio/mpeg", "audio/ogg": "audio/ogg", "application/ogg": "audio/ogg", "audio/mp4": "audio/mp4", "audio/x-m4a": "audio/mp4",
 	"audio/aac": "audio/aac", "audio/flac": "audio/flac", "audio/wav": "audio/wav",
@@ -45,22 +45,22 @@ func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, 
 	m := schema.Medium{Owner: who.User}
 	m.Description = description
 	body := bufio.NewReaderSize(r, headBytes)
-	kind, err := recognize(body)
+	kind, err := detectType(body)
 	if err != nil {
 		return social.Media{}, err
 	}
-	if played[kind] == "" {
+	if playableTypes[kind] == "" {
 		p, err := s.picture(ctx, kind, body, 0)
 		if err != nil {
 			return social.Media{}, err
 		}
-		return s.keepPicture(ctx, m, p)
+		return s.storePicture(ctx, m, p)
 	}
-	return s.keepRecording(ctx, m, kind, body)
+	return s.storeRecording(ctx, m, kind, body)
 }
 
 // detectType detects the type of a file from its first bytes.
-func recognize(r *bufio.Reader) (string, error) {
+func detectType(r *bufio.Reader) (string, error) {
 	head, err := r.Peek(headBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("read an upload: %w", err)
@@ -75,7 +75,7 @@ func recognize(r *bufio.Reader) (string, error) {
 	if strings.HasPrefix(kind, "image/hei") {
 		kind = pictures.HEIC
 	}
-	if played[kind] == "" && !pictures.Reads(kind) {
+	if playableTypes[kind] == "" && !pictures.Supports(kind) {
 		if len(head) >= 8 && string(head[4:8]) == "ftyp" { // any other brand of MP4, such as 3GP and M4V
 			return "video/mp4", nil
 		}
@@ -119,9 +119,9 @@ func (s *Service) picture(ctx context.Context, kind string, r io.Reader, side in
 		return pictures.Picture{}, err
 	}
 	defer discard(file)
-	waiting, cancel := context.WithTimeout(ctx, patience)
+	waiting, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
-	p, err := s.studio.Prepare(waiting, kind, io.NewSectionReader(file, 0, size), side)
+	p, err := s.processor.Prepare(waiting, kind, io.NewSectionReader(file, 0, size), side)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = social.Errorf(social.Overloaded, "too many images are being uploaded; try again in a moment")
 	}
@@ -129,7 +129,7 @@ func (s *Service) picture(ctx context.Context, kind string, r io.Reader, side in
 }
 
 // storePicture stores an image and its preview as one file.
-func (s *Service) keepPicture(ctx context.Context, m schema.Medium, p pictures.Picture) (social.Media, error) {
+func (s *Service) storePicture(ctx context.Context, m schema.Medium, p pictures.Picture) (social.Media, error) {
 	m.Type, m.Size, m.Width, m.Height, m.BlurHash = p.Type, int64(len(p.Data)), p.Width, p.Height, p.BlurHash
 	m.PreviewType, m.PreviewSize = p.PreviewType, int64(len(p.Preview))
 	return s.add(ctx, m, io.MultiReader(bytes.NewReader(p.Data), bytes.NewReader(p.Preview)))

@@ -16,12 +16,12 @@ import (
 
 // Limits on the related reports that an action also resolves.
 const (
-	maxAlike      = 200
-	maxAlikeBytes = store.MaxWrite / 2
+	maxRelated      = 200
+	maxRelatedBytes = store.MaxWrite / 2
 )
 
 // target is the subject of an action. post and report may be zero.
-type matter struct {
+type target struct {
 	user    social.User
 	address string
 	post    social.Post
@@ -35,12 +35,12 @@ const maxExcerpt = 140
 
 // excerpt identifies the post that an action removes or rejects, since its author can no longer
 // look it up. It is empty for other actions, and for a post that the author has deleted.
-func (m matter) excerpt(act social.Act) string {
+func (m target) excerpt(act social.Act) string {
 	var whole string
 	switch {
 	case act == social.ActRemove && m.post.ID != "":
 		whole = strings.Join(m.post.Texts(), " ")
-		if n := len(m.post.Media); n > 0 && !text.Seen(whole) {
+		if n := len(m.post.Media); n > 0 && !text.Visible(whole) {
 			return fmt.Sprintf("[%d × %s, posted %s]", n, m.post.Media[0].Type, m.post.CreatedAt.UTC().Format("2006-01-02 15:04 MST"))
 		}
 	case m.report.Kind == social.ReportHeld && (act == social.ActRemove || act == social.ActDismiss):
@@ -62,12 +62,12 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 	if n.Action == social.ActDelete && n.Post != "" {
 		n.Action = social.ActRemove
 	}
-	if !text.Seen(n.Reason) && !slices.Contains([]social.Act{social.ActRestore, social.ActApprove, social.ActDismiss}, n.Action) {
+	if !text.Visible(n.Reason) && !slices.Contains([]social.Act{social.ActRestore, social.ActApprove, social.ActDismiss}, n.Action) {
 		return social.Action{}, social.InvalidField("reason", "is required, because it is shown to the user")
 	}
 	m, err := s.find(ctx, who, n)
 	if err == nil {
-		err = by.over(m.user)
+		err = by.checkOutranks(m.user)
 	}
 	if err != nil {
 		return social.Action{}, err
@@ -84,7 +84,7 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 }
 
 // find loads the target of an action.
-func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAction) (m matter, err error) {
+func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAction) (m target, err error) {
 	if n.Report != "" {
 		if m.report, err = document[social.Report](ctx, s.Rows, schema.Report(social.ReportResolved, n.Report), schema.Report(social.ReportOpen, n.Report)); err != nil {
 			return m, err
@@ -135,7 +135,7 @@ func (s *Service) post(ctx context.Context, who social.Identity, n social.NewAct
 	return social.Post{ID: c.Post, Author: c.User}, true, nil
 }
 
-func (s *Service) perform(ctx context.Context, a *social.Action, m matter, remember schema.Remember) (err error) {
+func (s *Service) perform(ctx context.Context, a *social.Action, m target, remember schema.Remember) (err error) {
 	var w store.Write
 	held := m.report.Kind == social.ReportHeld && m.report.State == social.ReportOpen
 	switch {
@@ -154,9 +154,9 @@ func (s *Service) perform(ctx context.Context, a *social.Action, m matter, remem
 		return err
 	}
 	w.Mutations = append(w.Mutations, resolved...)
-	told := a.Action != social.ActDismiss || m.report.Kind != social.ReportComplaint
-	if told {
-		w.Mutations = append(w.Mutations, schema.Noticing(*a, m.excerpt(a.Action)))
+	notify := a.Action != social.ActDismiss || m.report.Kind != social.ReportComplaint
+	if notify {
+		w.Mutations = append(w.Mutations, schema.PutActionNotice(*a, m.excerpt(a.Action)))
 	}
 	if err := remember(ctx, &w, a.ID); err != nil {
 		return err
@@ -170,7 +170,7 @@ func (s *Service) perform(ctx context.Context, a *social.Action, m matter, remem
 	if held {
 		_ = s.Jobs.Delete(ctx, social.Identity{User: a.User}, m.report.Job) // otherwise it expires
 	}
-	if told && m.address != "" {
+	if notify && m.address != "" {
 		message := social.MailMessage{Template: social.MailModerated, To: m.address, Username: a.Username, Action: a.Action, Reason: a.Reason}
 		_ = s.Mail.Send(ctx, message) // the notice has the same information
 	}
@@ -178,9 +178,9 @@ func (s *Service) perform(ctx context.Context, a *social.Action, m matter, remem
 }
 
 // effect returns the mutations that an action applies to its account or post.
-func effect(a social.Action, m matter) ([]store.Mutation, error) {
+func effect(a social.Action, m target) ([]store.Mutation, error) {
 	standing := func(fields ...store.FieldValue) []store.Mutation {
-		return []store.Mutation{schema.Set(schema.User(a.User), fields...), schema.Reached(a.User, schema.ReachStanding)}
+		return []store.Mutation{schema.Set(schema.User(a.User), fields...), schema.ReachChanged(a.User, schema.ReachStanding)}
 	}
 	marked := []store.Mutation{schema.Set(schema.Post(a.Post), schema.Flag(schema.FieldMarked, a.Action == social.ActMarkSensitive))}
 	if a.Post == "" && (a.Action == social.ActRemove || a.Action == social.ActMarkSensitive) {
@@ -235,11 +235,11 @@ func (s *Service) resolved(ctx context.Context, a social.Action, named social.Re
 	if subject == "" {
 		return ms, nil
 	}
-	alike, err := s.open(ctx, schema.ReportsOn(a.User, subject, maxAlike))
+	related, err := s.open(ctx, schema.ReportsOn(a.User, subject, maxRelated))
 	size := 0
-	for _, r := range alike {
+	for _, r := range related {
 		end := resolution(r, a)
-		if size += len(end[1].Value); r.ID != named.ID && size <= maxAlikeBytes {
+		if size += len(end[1].Value); r.ID != named.ID && size <= maxRelatedBytes {
 			ms = append(ms, end...)
 		}
 	}

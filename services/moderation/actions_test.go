@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-func TestOneActsOnlyOnThoseOfALowerRole(t *testing.T) {
+func TestStaffCanActOnlyOnLowerRoles(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ranked := []social.Identity{w.bob, w.mia, w.ada, operator}
 		for i, by := range ranked {
@@ -24,7 +24,7 @@ func TestOneActsOnlyOnThoseOfALowerRole(t *testing.T) {
 	})
 }
 
-func TestMembersReadAndChangeNothingOfModeration(t *testing.T) {
+func TestMembersHaveNoAccessToModeration(t *testing.T) {
 	inWorld(t, func(w *world) {
 		forbidden := w.fails(social.Forbidden)
 		forbidden(w.Reports(w.ctx, w.bob, social.ReportOpen, firstPage))
@@ -49,10 +49,10 @@ func TestSilenceAndSuspensionHideAnAccountUntilItIsRestored(t *testing.T) {
 			act  social.Act
 			want string // whether others find the post and the profile, and how often logins were revoked
 		}{{social.ActWarn, "true true 0"}, {social.ActSilence, "false true 0"}, {social.ActSuspend, "false false 1"}, {social.ActRestore, "true true 1"}} {
-			sure(w.act(w.mia, social.NewAction{Action: step.act, User: "@bob"}))
+			mustGet(w.act(w.mia, social.NewAction{Action: step.act, User: "@bob"}))
 			_, noPost := w.Posts.Get(w.ctx, w.eve, post)
 			_, noUser := w.Users.Get(w.ctx, "@bob")
-			w.shows(step.want, noPost == nil, noUser == nil, len(w.ended))
+			w.wantText(step.want, noPost == nil, noUser == nil, len(w.ended))
 		}
 	})
 }
@@ -61,27 +61,27 @@ func TestASuspensionClosesTheReportsOnTheAccountAndNotThoseOnItsPosts(t *testing
 	inWorld(t, func(w *world) {
 		w.report(w.eve, social.NewReport{User: "@bob", Reason: "rude"})
 		w.report(w.eve, social.NewReport{Post: w.post(w.bob, "buy grapes"), Reason: "spam"})
-		sure(w.act(w.mia, social.NewAction{Action: social.ActSuspend, User: "@bob"}))
-		w.shows("[spam] [rude]", w.queue(w.mia, social.ReportOpen), w.queue(w.mia, social.ReportResolved))
+		mustGet(w.act(w.mia, social.NewAction{Action: social.ActSuspend, User: "@bob"}))
+		w.wantText("[spam] [rude]", w.queue(w.mia, social.ReportOpen), w.queue(w.mia, social.ReportResolved))
 	})
 }
 
 func TestTheNoticeOfARemovalQuotesThePost(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for posted, want := range map[string]string{"buy\ngrapes": "buy grapes", strings.Repeat("é", 200): strings.Repeat("é", 140) + "…"} {
-			a := sure(w.act(w.mia, social.NewAction{Action: social.ActRemove, Post: w.post(w.bob, posted)}))
-			rows := sure(w.Rows.GetMany(w.ctx, []store.Key{schema.Notice(w.bob.User, a.ID)}))
-			w.shows(want, sure(schema.DecodeNotice(a.ID, rows[0])).Excerpt)
+			a := mustGet(w.act(w.mia, social.NewAction{Action: social.ActRemove, Post: w.post(w.bob, posted)}))
+			rows := mustGet(w.Rows.GetMany(w.ctx, []store.Key{schema.Notice(w.bob.User, a.ID)}))
+			w.wantText(want, mustGet(schema.DecodeNotice(a.ID, rows[0])).Excerpt)
 		}
 	})
 }
 
-func TestAnActionItsLogEntryAndItsNoticeAreWrittenTogetherOrNotAtAll(t *testing.T) {
+func TestActionLogEntryAndNoticeAreAtomic(t *testing.T) {
 	inWorld(t, func(w *world) {
 		silence := social.NewAction{Action: social.ActSilence, User: "@bob", Key: "once"}
 		written := func(want string) {
 			w.t.Helper()
-			w.shows(want, sure(w.User(w.ctx, w.mia, "@bob")).Standing, len(w.log(w.ada)), len(w.rows.Keys(schema.FamilyNotice)))
+			w.wantText(want, mustGet(w.User(w.ctx, w.mia, "@bob")).Standing, len(w.log(w.ada)), len(w.rows.Keys(schema.FamilyNotice)))
 		}
 		w.rows.Fail(func(_ []store.Key, write bool) error {
 			if write {
@@ -95,13 +95,13 @@ func TestAnActionItsLogEntryAndItsNoticeAreWrittenTogetherOrNotAtAll(t *testing.
 		w.rows.Fail(nil)
 		written("2 0")
 
-		first := sure(w.act(w.mia, silence))
-		w.shows(first.ID+" mia", sure(w.act(w.mia, silence)).ID, w.log(w.ada)[0].ModeratorName)
+		first := mustGet(w.act(w.mia, silence))
+		w.wantText(first.ID+" mia", mustGet(w.act(w.mia, silence)).ID, w.log(w.ada)[0].ModeratorName)
 		written("silenced 3 1")
 	})
 }
 
-func TestAnActionMustFitWhatItNames(t *testing.T) {
+func TestActionMustMatchItsTarget(t *testing.T) {
 	inWorld(t, func(w *world) {
 		post := w.post(w.bob, "hello")
 		r := w.report(w.ada, social.NewReport{User: "@bob", Reason: "rude"})
@@ -113,49 +113,49 @@ func TestAnActionMustFitWhatItNames(t *testing.T) {
 		} {
 			w.fails(social.Invalid)(w.act(w.mia, n))
 		}
-		w.shows("2", len(w.log(w.ada)))
+		w.wantText("2", len(w.log(w.ada)))
 	})
 }
 
 func TestAHeldPostIsPublishedOnlyIfAModeratorApproves(t *testing.T) {
 	inWorld(t, func(w *world) {
-		filter := sure(w.AddFilter(w.ctx, w.mia, social.NewFilter{Phrase: "lottery", Action: social.FilterHold}))
+		filter := mustGet(w.AddFilter(w.ctx, w.mia, social.NewFilter{Phrase: "lottery", Action: social.FilterHold}))
 		n := social.NewPost{Text: "a lottery"}
 		hold := func() string {
 			tick()
 			if _, err := w.Posts.Create(w.ctx, w.bob, n); !errors.Is(err, social.ErrReview) {
 				w.t.Fatalf("the post is not held: %v", err)
 			}
-			return sure(w.Hold(w.ctx, w.bob, n)).ID
+			return mustGet(w.Hold(w.ctx, w.bob, n)).ID
 		}
-		sure(w.act(w.mia, social.NewAction{Action: social.ActDismiss, Report: hold()}))
+		mustGet(w.act(w.mia, social.NewAction{Action: social.ActDismiss, Report: hold()}))
 		withdrawn := hold()
-		sure(withdrawn, w.Jobs.Delete(w.ctx, w.bob, withdrawn))
+		mustGet(withdrawn, w.Jobs.Delete(w.ctx, w.bob, withdrawn))
 		w.fails(social.Conflict)(w.act(w.mia, social.NewAction{Action: social.ActApprove, Report: withdrawn}))
-		w.shows("0", len(w.rows.Keys(schema.FamilyPost)))
+		w.wantText("0", len(w.rows.Keys(schema.FamilyPost)))
 
-		a := sure(w.act(w.mia, social.NewAction{Action: social.ActApprove, Report: hold()}))
-		w.shows("a lottery 0", sure(w.Posts.Get(w.ctx, w.eve, a.Post)).Text, len(w.rows.Keys(schema.FamilyJob)))
-		sure(filter, w.RemoveFilter(w.ctx, w.mia, filter.ID))
+		a := mustGet(w.act(w.mia, social.NewAction{Action: social.ActApprove, Report: hold()}))
+		w.wantText("a lottery 0", mustGet(w.Posts.Get(w.ctx, w.eve, a.Post)).Text, len(w.rows.Keys(schema.FamilyJob)))
+		mustGet(filter, w.RemoveFilter(w.ctx, w.mia, filter.ID))
 		w.post(w.bob, n.Text)
 	})
 }
 
-func TestAnAccountThatWaitsForApprovalIsHiddenUntilThen(t *testing.T) {
+func TestPendingAccountIsHiddenUntilApproved(t *testing.T) {
 	inWorld(t, func(w *world) {
-		sure(w.Configure(w.ctx, w.ada, social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
+		mustGet(w.Configure(w.ctx, w.ada, social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
 		w.signUp("dan")
 		w.fails(social.NotFound)(w.Users.Get(w.ctx, "@dan"))
 		w.fails(social.Invalid)(w.act(w.mia, social.NewAction{Action: social.ActDismiss, Report: w.newest().ID}))
-		sure(w.act(w.mia, social.NewAction{Action: social.ActApprove, User: "@dan"}))
-		w.shows("dan []", sure(w.Users.Get(w.ctx, "@dan")).Username, w.queue(w.mia, social.ReportOpen))
+		mustGet(w.act(w.mia, social.NewAction{Action: social.ActApprove, User: "@dan"}))
+		w.wantText("dan []", mustGet(w.Users.Get(w.ctx, "@dan")).Username, w.queue(w.mia, social.ReportOpen))
 	})
 }
 
 func TestAccountsThatAnEarlierReleaseHidAreRecountedOnceAfterTheUpgrade(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, n := range []social.NewAction{{Action: social.ActSuspend, User: "@bob"}, {Action: social.ActSilence, User: "@eve"}, {Action: social.ActRestore, User: "@eve"}} {
-			sure(w.act(w.mia, n))
+			mustGet(w.act(w.mia, n))
 		}
 		changed := map[string]int{}
 		w.rows.OnChange(func(keys []store.Key) {
@@ -165,6 +165,6 @@ func TestAccountsThatAnEarlierReleaseHidAreRecountedOnceAfterTheUpgrade(t *testi
 		})
 		w.Recount(w.ctx)
 		w.Recount(w.ctx)
-		w.shows("1 1 open", len(changed), changed[w.bob.User], sure(w.Settings(w.ctx)).SignUp)
+		w.wantText("1 1 open", len(changed), changed[w.bob.User], mustGet(w.Settings(w.ctx)).SignUp)
 	})
 }

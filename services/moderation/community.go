@@ -16,7 +16,7 @@ import (
 )
 
 // communityTimeout is how long Community waits for an owner before it uses the cached value.
-const communityPatience = time.Second
+const communityTimeout = time.Second
 
 // Community returns the community's public description. If no owner answers, it returns the last
 // one that this node has read. Callers must not modify it.
@@ -25,7 +25,7 @@ func (s *Service) Community(ctx context.Context) (social.Community, error) {
 	if last == nil {
 		return s.readCommunity(ctx)
 	}
-	ctx, cancel := context.WithTimeout(ctx, communityPatience)
+	ctx, cancel := context.WithTimeout(ctx, communityTimeout)
 	defer cancel()
 	if c, err := s.readCommunity(ctx); err == nil {
 		return c, nil
@@ -102,7 +102,7 @@ func (s *Service) Describe(ctx context.Context, who social.Identity, patch socia
 func tidyRules(rules []string) ([]string, error) {
 	tidied := make([]string, len(rules))
 	for i, rule := range rules {
-		if tidied[i] = tidy(rule); !text.Seen(rule) || utf8.RuneCountInString(tidied[i]) > social.MaxRule {
+		if tidied[i] = tidy(rule); !text.Visible(rule) || utf8.RuneCountInString(tidied[i]) > social.MaxRule {
 			return nil, social.InvalidField(fmt.Sprintf("rules[%d]", i), "must have 1 to %d characters", social.MaxRule)
 		}
 	}

@@ -54,14 +54,14 @@ const complaintsAtOnce = 100
 
 // complaint returns the first matching open complaint that the user may read, among those in the
 // slot of a post or a file, which may be deleted. It returns the zero complaint if there is none.
-func (s *Service) complaint(ctx context.Context, who social.Identity, beside string, matches func(complaint) bool) (complaint, error) {
-	if _, ok := social.SlotOf(beside); !ok {
+func (s *Service) complaint(ctx context.Context, who social.Identity, relatedID string, matches func(complaint) bool) (complaint, error) {
+	if _, ok := social.SlotOf(relatedID); !ok {
 		return complaint{}, nil
 	}
 	for after := ""; ; {
-		entries, err := s.Rows.Scan(ctx, schema.OpenReportsBeside(beside, after, complaintsAtOnce))
+		entries, err := s.Rows.Scan(ctx, schema.OpenReportsInSlot(relatedID, after, complaintsAtOnce))
 		if err != nil {
-			return complaint{}, fmt.Errorf("read the reports about %s: %w", beside, err)
+			return complaint{}, fmt.Errorf("read the reports about %s: %w", relatedID, err)
 		}
 		for _, e := range entries {
 			var c complaint

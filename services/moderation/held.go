@@ -40,7 +40,7 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 		p.Media = append(p.Media, social.Media{ID: id})
 	}
 	r := social.Report{ID: job.ID, Kind: social.ReportHeld, Job: job.ID, Reason: "held by a filter, or because the account is new"}
-	show(&r, p)
+	attachPost(&r, p)
 	if _, err = s.file(ctx, u, r); errors.Is(err, store.ErrExists) {
 		err = nil // the request was repeated
 	}

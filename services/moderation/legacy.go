@@ -69,7 +69,7 @@ func (s *Service) recount(ctx context.Context) error {
 func (s *Service) touch(ctx context.Context, user string) error {
 	rows, err := s.Rows.GetMany(ctx, []store.Key{schema.User(user)})
 	if err == nil && schema.StandingOf(rows[0]) != "" {
-		_, err = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.Reached(user, schema.ReachStanding)}})
+		_, err = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.ReachChanged(user, schema.ReachStanding)}})
 	}
 	return err
 }

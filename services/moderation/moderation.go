@@ -71,7 +71,7 @@ func (s *Service) staff(ctx context.Context, who social.Identity, least social.R
 }
 
 // checkOutranks fails with Forbidden unless by has a higher rank than the account.
-func (by staff) over(u social.User) error {
+func (by staff) checkOutranks(u social.User) error {
 	if by.rank <= u.Role.Rank() {
 		return social.Errorf(social.Forbidden, "@%s has the %s role; ask someone with a higher role, or the operator", u.Username, u.Role)
 	}
@@ -79,14 +79,14 @@ func (by staff) over(u social.User) error {
 }
 
 // newID returns an id in the slot of another.
-func (s *Service) newID(beside string) string {
-	slot, _ := social.SlotOf(beside)
+func (s *Service) newID(relatedID string) string {
+	slot, _ := social.SlotOf(relatedID)
 	return social.NewID(slot, s.Now())
 }
 
 // entry creates an audit log entry in the slot of an id.
-func (s *Service) entry(by staff, act social.Act, beside, reason string) social.Action {
-	id := s.newID(beside)
+func (s *Service) entry(by staff, act social.Act, relatedID, reason string) social.Action {
+	id := s.newID(relatedID)
 	return social.Action{ID: id, Action: act, CreatedAt: social.TimeOf(id), Moderator: by.id, ModeratorName: by.name, Reason: reason}
 }
 
@@ -100,15 +100,15 @@ func (s *Service) entryOn(by staff, act social.Act, u social.User, reason string
 // commit writes the changes of an action and its log entry. When it returns, all reachable owners
 // have both.
 func (s *Service) commit(ctx context.Context, a social.Action, ms ...store.Mutation) error {
-	if err := schema.WriteEverywhere(ctx, s.Rows, store.Write{Serial: true, Mutations: append(ms, schema.Logging(a))}); err != nil {
-		return fmt.Errorf("%s: %w", a.Action, schema.Behind(err))
+	if err := schema.WriteEverywhere(ctx, s.Rows, store.Write{Serial: true, Mutations: append(ms, schema.PutAction(a))}); err != nil {
+		return fmt.Errorf("%s: %w", a.Action, schema.NotFoundAsBehind(err))
 	}
 	return nil
 }
 
 // document decodes the first of the rows that exists, or returns NotFound.
 func document[T any](ctx context.Context, rows store.Rows, keys ...store.Key) (none T, _ error) {
-	found, err := schema.Surely(ctx, rows, keys...)
+	found, err := schema.GetConfirmed(ctx, rows, keys...)
 	if err != nil {
 		return none, fmt.Errorf("read %s: %w", keys[0], err)
 	}
@@ -142,13 +142,13 @@ func (s *Service) Log(ctx context.Context, who social.Identity, cut social.PageR
 
 // User returns an account, even if it is hidden from everyone else.
 func (s *Service) User(ctx context.Context, who social.Identity, ref string) (social.User, error) {
-	_, u, err := s.facing(ctx, who, social.RoleModerator, ref)
+	_, u, err := s.staffAndUser(ctx, who, social.RoleModerator, ref)
 	return u, err
 }
 
 // staffAndUser returns the requesting user, who must have at least the given role, and the account
 // that ref names.
-func (s *Service) facing(ctx context.Context, who social.Identity, least social.Role, ref string) (staff, social.User, error) {
+func (s *Service) staffAndUser(ctx context.Context, who social.Identity, least social.Role, ref string) (staff, social.User, error) {
 	by, err := s.staff(ctx, who, least)
 	if err != nil {
 		return by, social.User{}, err
@@ -161,9 +161,9 @@ func (s *Service) facing(ctx context.Context, who social.Identity, least social.
 // admin may step down. Otherwise one admin could demote another, and then suspend or reset the
 // account.
 func (s *Service) SetRole(ctx context.Context, who social.Identity, ref string, role social.Role) (social.User, error) {
-	by, u, err := s.facing(ctx, who, social.RoleAdmin, ref)
+	by, u, err := s.staffAndUser(ctx, who, social.RoleAdmin, ref)
 	if err == nil && u.ID != by.id && u.Role != role {
-		err = by.over(u)
+		err = by.checkOutranks(u)
 	}
 	if err != nil {
 		return u, err
@@ -182,15 +182,15 @@ func (s *Service) Reset(ctx context.Context, who social.Identity, ref string, un
 	if unlock {
 		least, reason = social.RoleAdmin, reason+", turning off two-factor authentication"
 	}
-	by, u, err := s.facing(ctx, who, least, ref)
+	by, u, err := s.staffAndUser(ctx, who, least, ref)
 	if err == nil {
-		err = by.over(u)
+		err = by.checkOutranks(u)
 	}
 	if err != nil {
 		return social.ResetCode{}, err
 	}
 	a := s.entryOn(by, social.ActReset, u, reason)
-	if err := s.commit(ctx, a, schema.Noticing(a, "")); err != nil {
+	if err := s.commit(ctx, a, schema.PutActionNotice(a, "")); err != nil {
 		return social.ResetCode{}, err
 	}
 	return s.Users.ResetCode(ctx, u, unlock)

@@ -23,7 +23,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	r := social.Report{Kind: social.ReportComplaint, Reporter: who.User, Reason: n.Reason, Comment: text.Lines(n.Comment)}
 	var media []social.Media
 	switch {
-	case !text.Seen(n.Reason):
+	case !text.Visible(n.Reason):
 		return r, social.InvalidField("reason", "must describe the problem")
 	case utf8.RuneCountInString(n.Comment) > maxComment:
 		return r, social.InvalidField("comment", "must have at most %d characters", maxComment)
@@ -33,7 +33,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 			return r, err
 		}
 		n.User, r.Post, media = p.Author, p.ID, p.Media
-		show(&r, p)
+		attachPost(&r, p)
 	case n.User == "":
 		return r, social.InvalidField("post", "is required unless you set user")
 	}
@@ -42,7 +42,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 		return r, err
 	}
 	r.User = u.ID
-	earlier, err := s.open(ctx, schema.Alike(r))
+	earlier, err := s.open(ctx, schema.LatestDuplicate(r))
 	switch {
 	case err != nil:
 		return r, err
@@ -58,7 +58,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 }
 
 // attachPost copies a post into a report, since its author may change or delete it.
-func show(r *social.Report, p social.Post) {
+func attachPost(r *social.Report, p social.Post) {
 	r.Text = strings.TrimSpace(strings.Join(p.Texts(), "\n"))
 	for _, m := range p.Media {
 		r.Media = append(r.Media, social.MediaURL(m.ID, false))
@@ -69,7 +69,7 @@ func show(r *social.Report, p social.Post) {
 func (s *Service) file(ctx context.Context, u social.User, r social.Report, fields ...store.FieldValue) (social.Report, error) {
 	id := s.newID(u.ID)
 	r.ID, r.CreatedAt, r.State, r.User, r.Username = cmp.Or(r.ID, id), social.TimeOf(id), social.ReportOpen, u.ID, u.Username
-	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: schema.Filing(r, fields...)}); err != nil {
+	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: schema.FileReport(r, fields...)}); err != nil {
 		return r, fmt.Errorf("write report %s: %w", r.ID, err)
 	}
 	return r, nil
@@ -119,7 +119,7 @@ func (s *Service) Reports(ctx context.Context, who social.Identity, state string
 
 // Appeal appeals an action that the user was notified of. Each action can be appealed once.
 func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error) {
-	if !text.Seen(answer) {
+	if !text.Visible(answer) {
 		return social.Report{}, social.InvalidField("text", "must not be blank")
 	}
 	u, _, err := s.Users.Inspect(ctx, who.User)

@@ -24,7 +24,7 @@ func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 func (s *Service) Configure(ctx context.Context, who social.Identity, patch social.SettingsPatch) (social.Settings, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
 	if err == nil {
-		err = s.commit(ctx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), policy.Changing(patch)...)
+		err = s.commit(ctx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), policy.PatchMutations(patch)...)
 	}
 	if err != nil {
 		return social.Settings{}, err

@@ -38,17 +38,17 @@ func inWorld(t *testing.T, test func(*world)) {
 		rows := servicetest.New(nil)
 		w := &world{t: t, ctx: t.Context(), rows: rows}
 		rules := &policy.Service{Rows: rows, Current: rows.Current, Now: time.Now}
-		accounts := sure(users.New(users.Config{Rows: rows, Policy: rules, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
-		texts := sure(posts.New(posts.Config{Rows: rows, Users: accounts, Policy: rules}))
+		accounts := mustGet(users.New(users.Config{Rows: rows, Policy: rules, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
+		postService := mustGet(posts.New(posts.Config{Rows: rows, Users: accounts, Policy: rules}))
 		rows.OnChange(rules.Invalidate)
 		w.Service = &moderation.Service{
-			Rows: rows, Users: accounts, Posts: texts, Policy: rules, Jobs: jobs.New(jobs.Config{Rows: rows}), Now: time.Now,
+			Rows: rows, Users: accounts, Posts: postService, Policy: rules, Jobs: jobs.New(jobs.Config{Rows: rows}), Now: time.Now,
 			Ended: func(_ context.Context, user string) { w.ended = append(w.ended, user) },
 		}
 		w.ada, w.mia, w.bob, w.eve = w.signUp("ada"), w.signUp("mia"), w.signUp("bob"), w.signUp("eve")
-		sure(w.SetRole(w.ctx, operator, "@ada", social.RoleAdmin))
+		mustGet(w.SetRole(w.ctx, operator, "@ada", social.RoleAdmin))
 		tick()
-		sure(w.SetRole(w.ctx, operator, "@mia", social.RoleModerator))
+		mustGet(w.SetRole(w.ctx, operator, "@mia", social.RoleModerator))
 		test(w)
 	})
 }
@@ -56,8 +56,8 @@ func inWorld(t *testing.T, test func(*world)) {
 // tick advances time, so that ids are in the order of the operations.
 func tick() { time.Sleep(time.Second) }
 
-// sure returns the result of a call that must succeed.
-func sure[T any](v T, err error) T {
+// mustGet returns the result of a call that must succeed.
+func mustGet[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
 	}
@@ -65,16 +65,16 @@ func sure[T any](v T, err error) T {
 }
 
 func (w *world) signUp(name string) social.Identity {
-	return social.Identity{User: sure(w.Users.Create(w.ctx, social.NewUser{Username: name, Password: "a long password"})).User.ID}
+	return social.Identity{User: mustGet(w.Users.Create(w.ctx, social.NewUser{Username: name, Password: "a long password"})).User.ID}
 }
 
 func (w *world) post(who social.Identity, text string) string {
-	return sure(w.Posts.Create(w.ctx, who, social.NewPost{Text: text})).ID
+	return mustGet(w.Posts.Create(w.ctx, who, social.NewPost{Text: text})).ID
 }
 
 func (w *world) report(who social.Identity, n social.NewReport) social.Report {
 	tick()
-	return sure(w.Report(w.ctx, who, n))
+	return mustGet(w.Report(w.ctx, who, n))
 }
 
 // act performs an action with a default reason.
@@ -105,12 +105,12 @@ func (w *world) queue(who social.Identity, state string) (reasons []string) {
 // newest returns the newest open report.
 func (w *world) newest() social.Report {
 	page, _, err := w.Reports(w.ctx, operator, social.ReportOpen, firstPage)
-	return sure(page, err).Items[0]
+	return mustGet(page, err).Items[0]
 }
 
 func (w *world) log(who social.Identity) []social.Action {
 	page, _, err := w.Log(w.ctx, who, firstPage)
-	return sure(page, err).Items
+	return mustGet(page, err).Items
 }
 
 // fails returns a check that the results of a call end in an error of a kind.
@@ -124,7 +124,7 @@ func (w *world) fails(kind social.Kind) func(results ...any) {
 }
 
 // wantText compares the formatted values with want.
-func (w *world) shows(want string, got ...any) {
+func (w *world) wantText(want string, got ...any) {
 	w.t.Helper()
 	if is := strings.TrimSpace(fmt.Sprintln(got...)); is != want {
 		w.t.Errorf("got %q, want %q", is, want)

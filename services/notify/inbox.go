@@ -14,7 +14,7 @@ import (
 // entry is a notification of an inbox.
 type entry struct {
 	id        string
-	told      schema.Told
+	told      schema.StoredNotification
 	read      bool
 	dismissed bool
 }
@@ -46,7 +46,7 @@ func (s *Service) inbox(ctx context.Context, who social.Identity, unreadOnly boo
 }
 
 func newEntry(id string, row crdt.Row, mark schema.ReadMark) (entry, error) {
-	told, err := schema.DecodeTold(row)
+	told, err := schema.DecodeNotification(row)
 	return entry{id: id, told: told, read: mark.Has(id), dismissed: schema.IsSet(row, schema.FieldDismissed)}, err
 }
 

@@ -46,12 +46,12 @@ func (s *Service) Mark(ctx context.Context, who social.Identity, timeline, id st
 	case social.NotificationsMarker:
 		return s.read(ctx, who, id)
 	case social.HomeMarker:
-		before, err := schema.Surely(ctx, s.rows, schema.HomeMarker(who.User))
+		before, err := schema.GetConfirmed(ctx, s.rows, schema.HomeMarker(who.User))
 		if err != nil {
 			return social.Marker{}, fmt.Errorf("read the home marker of %s: %w", who.User, err)
 		}
 		m := social.Marker{LastReadID: id, Version: schema.MarkerVersion(before[0]) + 1, UpdatedAt: s.now().UTC()}
-		if _, err := s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.Marking(schema.HomeMarker(who.User), []byte(id), m.Version)}}); err != nil {
+		if _, err := s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.PutMarker(schema.HomeMarker(who.User), []byte(id), m.Version)}}); err != nil {
 			return m, fmt.Errorf("write the home marker of %s: %w", who.User, err)
 		}
 		return m, nil

@@ -71,18 +71,18 @@ func (h *house) put(k store.Key, value []byte) {
 }
 
 // tell writes the rows that fan-out writes for an act one second after the last one.
-func (h *house) tell(told schema.Told) string {
+func (h *house) tell(told schema.StoredNotification) string {
 	h.t.Helper()
 	h.now = h.now.Add(time.Second)
 	return h.tellOf(told, h.now)
 }
 
-func (h *house) tellOf(told schema.Told, at time.Time) string {
+func (h *house) tellOf(told schema.StoredNotification, at time.Time) string {
 	h.t.Helper()
 	cause := schema.Cause{At: hlc.At(at), By: told.Actor}
 	id := told.ID(h.ada.User, cause.At)
 	h.put(told.Cause(h.ada.User), schema.EncodeCause(cause))
-	h.put(schema.Notification(h.ada.User, id), schema.EncodeTold(told))
+	h.put(schema.Notification(h.ada.User, id), schema.EncodeNotification(told))
 	return id
 }
 
@@ -117,7 +117,7 @@ func TestPagesOfAnInboxGoBothWaysAndGroupsAreWhole(t *testing.T) {
 	}
 	count := map[string]int{}
 	for i := range 30 {
-		h.tell(schema.Told{Kind: social.NotifyLike, Post: liked[i%3], Actor: h.signUp(fmt.Sprintf("fan%d", i)).User})
+		h.tell(schema.StoredNotification{Kind: social.NotifyLike, Post: liked[i%3], Actor: h.signUp(fmt.Sprintf("fan%d", i)).User})
 		count["like:"+liked[i%3]]++
 	}
 	all := h.page(true, social.PageRequest{})
@@ -153,7 +153,7 @@ func TestAFollowOfAnotherDayIsAnotherItem(t *testing.T) {
 	t.Parallel()
 	h := build(t)
 	for i, name := range []string{"bob", "cat", "dan"} {
-		h.tellOf(schema.Told{Kind: social.NotifyFollow, Actor: h.signUp(name).User}, h.now.Add(time.Duration(i)*8*time.Hour))
+		h.tellOf(schema.StoredNotification{Kind: social.NotifyFollow, Actor: h.signUp(name).User}, h.now.Add(time.Duration(i)*8*time.Hour))
 	}
 	p := h.page(true, social.PageRequest{})
 	if len(p.Items) != 2 || p.Items[0].GroupKey != "follow:2026-11-24" || p.Items[1].Count != 2 {
@@ -167,9 +167,9 @@ func TestWhatIsGoneOrNotToBeSeenIsNotTold(t *testing.T) {
 	bob := h.signUp("bob")
 	mine := h.post(h.ada, "mine", social.Public)
 	secret := h.post(bob, "@ada secret", social.Followers)
-	like := schema.Told{Kind: social.NotifyLike, Post: mine, Actor: bob.User}
+	like := schema.StoredNotification{Kind: social.NotifyLike, Post: mine, Actor: bob.User}
 	likeID := h.tell(like)
-	mentionID := h.tell(schema.Told{Kind: social.NotifyMention, Post: secret, Actor: bob.User})
+	mentionID := h.tell(schema.StoredNotification{Kind: social.NotifyMention, Post: secret, Actor: bob.User})
 	want := func(what string, want ...string) {
 		t.Helper()
 		p := h.page(true, social.PageRequest{})
@@ -213,7 +213,7 @@ func TestMarkersUniteAndOnlyWhatWasThereIsRead(t *testing.T) {
 	h := build(t)
 	mine := h.post(h.ada, "mine", social.Public)
 	like := func(name string, at time.Time) string {
-		return h.tellOf(schema.Told{Kind: social.NotifyLike, Post: mine, Actor: h.signUp(name).User}, at)
+		return h.tellOf(schema.StoredNotification{Kind: social.NotifyLike, Post: mine, Actor: h.signUp(name).User}, at)
 	}
 	one, two, three := like("bob", h.now.Add(1*time.Second)), like("cat", h.now.Add(2*time.Second)), like("dan", h.now.Add(3*time.Second))
 	unread := func(want ...string) {
@@ -251,8 +251,8 @@ func TestMarkersUniteAndOnlyWhatWasThereIsRead(t *testing.T) {
 func TestKindsOfALaterReleaseAreSkipped(t *testing.T) {
 	t.Parallel()
 	h := build(t)
-	follow := h.tell(schema.Told{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
-	unknown := schema.Told{Kind: "later"}.ID(h.ada.User, hlc.At(h.now))
+	follow := h.tell(schema.StoredNotification{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
+	unknown := schema.StoredNotification{Kind: "later"}.ID(h.ada.User, hlc.At(h.now))
 	h.put(schema.Notification(h.ada.User, unknown), []byte{0x85, 1, 0x18, 200, 0x61, 'a', 0x60, 0x60}) // code 200
 	if page := h.page(true, social.PageRequest{}); !slices.Equal(idsOf(page), []string{follow}) || page.Unread != 1 {
 		t.Errorf("the inbox is %+v", page)
@@ -296,7 +296,7 @@ func (l laggingOwner) GetMany(ctx context.Context, keys []store.Key) ([]crdt.Row
 func TestMarkersAdvanceThroughALaggingOwner(t *testing.T) {
 	t.Parallel()
 	h := build(t)
-	id := h.tell(schema.Told{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
+	id := h.tell(schema.StoredNotification{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
 	lagging := notify.New(notify.Config{Rows: laggingOwner{h.rows}})
 	for _, timeline := range []string{social.HomeMarker, social.NotificationsMarker} {
 		for version := 1; version <= 2; version++ {
@@ -424,7 +424,7 @@ func TestWhatIsMutedDoesNotComeThroughAMentionOrAQuote(t *testing.T) {
 	mention := func(n social.NewPost) (post, told string) {
 		p, err := h.posts.Create(ctx, bob, n)
 		h.must(err)
-		return p.ID, h.tell(schema.Told{Kind: social.NotifyMention, Actor: bob.User, Post: p.ID})
+		return p.ID, h.tell(schema.StoredNotification{Kind: social.NotifyMention, Actor: bob.User, Post: p.ID})
 	}
 	var muted []string
 	for _, n := range []social.NewPost{
@@ -437,7 +437,7 @@ func TestWhatIsMutedDoesNotComeThroughAMentionOrAQuote(t *testing.T) {
 		muted = append(muted, post)
 	}
 	_, welcome := mention(social.NewPost{Text: "@ada look", Quote: h.post(bob, "hello", social.Public)})
-	like := h.tell(schema.Told{Kind: social.NotifyLike, Actor: bob.User, Post: h.post(h.ada, "my own spoiler", social.Public)})
+	like := h.tell(schema.StoredNotification{Kind: social.NotifyLike, Actor: bob.User, Post: h.post(h.ada, "my own spoiler", social.Public)})
 	if p := h.page(false, social.PageRequest{}); !slices.Equal(idsOf(p), []string{like, welcome}) || p.Unread != 2 {
 		t.Errorf("ada is told of %v, and %d are unread", idsOf(p), p.Unread)
 	}

@@ -19,7 +19,7 @@ const maxJoined = 1000
 // NewChannel makes a private channel that who owns, or returns the one that an earlier request with
 // the same Idempotency-Key made.
 func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, key string) (social.Channel, error) {
-	if !text.Seen(title) || strings.ContainsFunc(title, unicode.IsControl) {
+	if !text.Visible(title) || strings.ContainsFunc(title, unicode.IsControl) {
 		return social.Channel{}, social.InvalidField("title", "must be one line, and must not be blank")
 	}
 	once := schema.Once{Rows: s.rows, Now: s.now, User: who.User, Scope: "channel", Key: key}
@@ -136,7 +136,7 @@ func (s *Service) DeleteChannel(ctx context.Context, who social.Identity, name s
 	if err != nil {
 		return err
 	}
-	return schema.Behind(s.decide(ctx, store.Mutation{Key: schema.Channel(owner, id), Op: store.Remove, If: store.IfExists}))
+	return schema.NotFoundAsBehind(s.decide(ctx, store.Mutation{Key: schema.Channel(owner, id), Op: store.Remove, If: store.IfExists}))
 }
 
 // Members lists the members of a private channel for one of them, oldest account first.

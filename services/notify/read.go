@@ -75,7 +75,7 @@ func (s *Service) read(ctx context.Context, who social.Identity, upTo string) (s
 
 // marking returns the mutations that replace all markers by one.
 func marking(user string, m social.Marker, read []string, markers []store.Entry) []store.Mutation {
-	ms := []store.Mutation{schema.Marking(schema.NotificationRead(user, m.LastReadID), schema.EncodeReadMark(read), m.Version)}
+	ms := []store.Mutation{schema.PutMarker(schema.NotificationRead(user, m.LastReadID), schema.EncodeReadMark(read), m.Version)}
 	for _, e := range markers {
 		if schema.Other(e.Key) != m.LastReadID {
 			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})

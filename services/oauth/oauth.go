@@ -108,8 +108,8 @@ func hash(secret string) string {
 }
 
 // newID returns an id in the slot of another.
-func (s *Service) newID(beside string) string {
-	slot, _ := social.SlotOf(beside)
+func (s *Service) newID(relatedID string) string {
+	slot, _ := social.SlotOf(relatedID)
 	return social.NewID(slot, s.cfg.Now())
 }
 

@@ -107,7 +107,7 @@ func (w *world) refused(what string, err error, code string) {
 	}
 }
 
-func TestARegistrationThatIsWrongNamesItsField(t *testing.T) {
+func TestInvalidRegistrationNamesTheField(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for field, wrong := range map[string][]oauth.NewApp{
@@ -338,7 +338,7 @@ func TestATokenIsListedAndLastsUntilItIsRevoked(t *testing.T) {
 	}
 }
 
-func TestAGrantThatItsRevocationMissedStaysRevoked(t *testing.T) {
+func TestGrantMissedByItsRevocationStaysRevoked(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	token := w.token()
@@ -354,7 +354,7 @@ func TestAGrantThatItsRevocationMissedStaysRevoked(t *testing.T) {
 	}
 }
 
-func TestOnlyAYoungTokenIsTrustedWhileItsOwnersAreAway(t *testing.T) {
+func TestOnlyRecentTokenIsAcceptedWhileOwnersAreDown(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	old := w.token()
@@ -366,7 +366,7 @@ func TestOnlyAYoungTokenIsTrustedWhileItsOwnersAreAway(t *testing.T) {
 	}
 }
 
-func TestAnAppThatKeepsLoggingInDisplacesOnlyItsOwnTokens(t *testing.T) {
+func TestRepeatedAppLoginsEvictOnlyThatAppsTokens(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	others := w.token()

@@ -19,28 +19,28 @@ import (
 // there is none. It may be called several times.
 type Condition func(present *social.Object) error
 
-func (may Condition) check(key string, row crdt.Row) error {
-	if may == nil {
+func (condition Condition) check(key string, row crdt.Row) error {
+	if condition == nil {
 		return nil
 	}
 	present, err := objectOf(key, row)
 	if err != nil {
 		return err
 	}
-	return may(present)
+	return condition(present)
 }
 
 // Put stores the content of r under o.Key, replacing any existing object. It fills in the fields
 // that are derived from the content. checksum, if not nil, is called once r is exhausted. Errors
 // from r are returned unchanged, and content beyond limit bytes fails with files.ErrTooLarge.
-func (s *Service) Put(ctx context.Context, b social.Bucket, o social.Object, r io.Reader, limit int64, checksum func() social.Checksum, may Condition) (social.Object, error) {
+func (s *Service) Put(ctx context.Context, b social.Bucket, o social.Object, r io.Reader, limit int64, checksum func() social.Checksum, condition Condition) (social.Object, error) {
 	if err := checkKey(o.Key); err != nil {
 		return o, err
 	}
-	if may != nil { // check before the content is transferred
-		present, err := s.present(ctx, b, o.Key)
+	if condition != nil { // check before the content is transferred
+		present, err := s.current(ctx, b, o.Key)
 		if err == nil {
-			err = may(present)
+			err = condition(present)
 		}
 		if err != nil {
 			return o, err
@@ -54,13 +54,13 @@ func (s *Service) Put(ctx context.Context, b social.Bucket, o social.Object, r i
 	if checksum != nil {
 		o.Checksum = checksum()
 	}
-	return s.place(ctx, b, o, f, may, rest)
+	return s.commit(ctx, b, o, f, condition, rest)
 }
 
 // Copy stores the content of another object under o.Key, without copying any data. It uses the
 // source's checksum, unless o has one. It returns ErrNoObject if the source has been replaced or
 // deleted.
-func (s *Service) Copy(ctx context.Context, from social.Object, b social.Bucket, o social.Object, may Condition) (social.Object, error) {
+func (s *Service) Copy(ctx context.Context, from social.Object, b social.Bucket, o social.Object, condition Condition) (social.Object, error) {
 	if err := checkKey(o.Key); err != nil {
 		return o, err
 	}
@@ -75,7 +75,7 @@ func (s *Service) Copy(ctx context.Context, from social.Object, b social.Bucket,
 	if o.Checksum.Value == "" {
 		o.Checksum, o.PartSums = from.Checksum, from.PartSums
 	}
-	return s.place(ctx, b, o, f, may, rest)
+	return s.commit(ctx, b, o, f, condition, rest)
 }
 
 func checkKey(key string) error {
@@ -87,18 +87,18 @@ func checkKey(key string) error {
 
 // commit makes an object refer to a file. rest holds the file's remaining mutations and any other
 // changes to write with it.
-func (s *Service) place(ctx context.Context, b social.Bucket, o social.Object, f files.File, may Condition, rest []store.Mutation) (social.Object, error) {
+func (s *Service) commit(ctx context.Context, b social.Bucket, o social.Object, f files.File, condition Condition, rest []store.Mutation) (social.Object, error) {
 	o.File, o.Size, o.Modified = f.ID, f.Size, s.cfg.Now().UTC()
 	put := store.Mutation{Key: schema.Object(b.Owner, b.Name, o.Key), Op: store.Put, Value: schema.EncodeObject(o), Fields: schema.ObjectFields(o)}
-	return o, s.replace(ctx, put, f.ID, func(row crdt.Row) error { return may.check(o.Key, row) }, rest)
+	return o, s.replace(ctx, put, f.ID, func(row crdt.Row) error { return condition.check(o.Key, row) }, rest)
 }
 
 // replace writes a row that refers to a file, together with the file's remaining mutations in rest,
 // and removes the files that the row referred to before.
-func (s *Service) replace(ctx context.Context, put store.Mutation, file string, may func(crdt.Row) error, rest []store.Mutation) error {
+func (s *Service) replace(ctx context.Context, put store.Mutation, file string, condition func(crdt.Row) error, rest []store.Mutation) error {
 	var refused error
 	err := s.swap(ctx, []store.Key{put.Key}, func(rows []crdt.Row) ([]store.Mutation, error) {
-		if refused = may(rows[0]); refused != nil {
+		if refused = condition(rows[0]); refused != nil {
 			return nil, refused
 		}
 		put.If = store.Always
@@ -136,7 +136,7 @@ func objectOf(key string, row crdt.Row) (*social.Object, error) {
 }
 
 // current returns an object, or nil if it does not exist.
-func (s *Service) present(ctx context.Context, b social.Bucket, key string) (*social.Object, error) {
+func (s *Service) current(ctx context.Context, b social.Bucket, key string) (*social.Object, error) {
 	if len(key) > social.MaxObjectKey {
 		return nil, nil
 	}
@@ -149,7 +149,7 @@ func (s *Service) present(ctx context.Context, b social.Bucket, key string) (*so
 
 // Get returns an object's metadata, or ErrNoObject.
 func (s *Service) Get(ctx context.Context, b social.Bucket, key string) (social.Object, error) {
-	o, err := s.present(ctx, b, key)
+	o, err := s.current(ctx, b, key)
 	if err != nil {
 		return social.Object{}, err
 	}

@@ -12,7 +12,7 @@ import (
 	"grapevine/store"
 )
 
-func TestAnUploadThatIsNotCompleteAfterAWeekEnds(t *testing.T) {
+func TestIncompleteUploadExpiresAfterAWeek(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -29,8 +29,8 @@ type Listing struct {
 	Next     string
 }
 
-// behind returns a string that no key under a common prefix sorts after. It is valid UTF-8.
-func behind(common string) string {
+// prefixEnd returns a string that no key under a common prefix sorts after. It is valid UTF-8.
+func prefixEnd(common string) string {
 	return common + strings.Repeat(string(utf8.MaxRune), max(0, social.MaxObjectKey-len(common))/utf8.UTFMax+1)
 }
 
@@ -44,7 +44,7 @@ func (s *Service) List(ctx context.Context, b social.Bucket, cut Query) (Listing
 	var page Listing
 	after := cut.After
 	if common, ok := cut.Common(after); ok && common == after {
-		after = behind(common)
+		after = prefixEnd(common)
 	}
 	if !strings.HasPrefix(after, cut.Prefix) {
 		if after > cut.Prefix {
@@ -72,7 +72,7 @@ func (s *Service) List(ctx context.Context, b social.Bucket, cut Query) (Listing
 			}
 			if common, ok := cut.Common(key); ok {
 				page.Prefixes = append(page.Prefixes, common)
-				last, after = common, behind(common)
+				last, after = common, prefixEnd(common)
 			} else {
 				o, err := schema.DecodeObject(key, e.Row)
 				if err != nil {

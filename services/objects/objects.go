@@ -33,7 +33,7 @@ type Config struct {
 // Service stores objects. It is safe for concurrent use.
 type Service struct {
 	cfg  Config
-	rows newest
+	rows quorumRows
 }
 
 // New returns the service.
@@ -41,24 +41,24 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &Service{cfg, newest{cfg.Rows}}
+	return &Service{cfg, quorumRows{cfg.Rows}}
 }
 
 // quorumRows reads from a quorum of the owners, since object store clients expect to see other
 // clients' writes immediately, on any node. Without a quorum, it reads from the reachable owners.
-type newest struct{ store.Rows }
+type quorumRows struct{ store.Rows }
 
 // Get implements store.Rows.
-func (n newest) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
+func (n quorumRows) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	return schema.Latest(ctx, func(ctx context.Context) (crdt.Row, error) { return n.Rows.Get(ctx, k) })
 }
 
 // GetMany implements store.Rows.
-func (n newest) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
+func (n quorumRows) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
 	return schema.Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return n.Rows.GetMany(ctx, ks) })
 }
 
 // Scan implements store.Rows.
-func (n newest) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
+func (n quorumRows) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
 	return schema.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) { return n.Rows.Scan(ctx, r) })
 }

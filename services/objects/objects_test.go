@@ -68,12 +68,12 @@ func (w *world) bucket(owner social.Identity, name string) social.Bucket {
 	return b
 }
 
-func (w *world) put(b social.Bucket, key string, may objects.Condition) error {
-	_, err := w.objects.Put(w.t.Context(), b, social.Object{Key: key}, strings.NewReader(key), 1<<20, nil, may)
+func (w *world) put(b social.Bucket, key string, condition objects.Condition) error {
+	_, err := w.objects.Put(w.t.Context(), b, social.Object{Key: key}, strings.NewReader(key), 1<<20, nil, condition)
 	return err
 }
 
-func TestASecretIsInNoRowAndAKeyIsGoodUntilItIsRevoked(t *testing.T) {
+func TestSecretIsNotStoredAndKeyIsValidUntilRevoked(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ctx, ada := t.Context(), w.signUp("ada")
@@ -108,7 +108,7 @@ func TestASecretIsInNoRowAndAKeyIsGoodUntilItIsRevoked(t *testing.T) {
 	}
 }
 
-func TestIfBothSidesOfASplitGiveAwayANameBothBucketsAreFound(t *testing.T) {
+func TestBucketsWithSameNameFromASplitAreBothFound(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ctx, ada, bob := t.Context(), w.signUp("ada"), w.signUp("bob")
@@ -150,7 +150,7 @@ func TestANameWhoseBucketWasNeverMadeIsFreeAfterAMinute(t *testing.T) {
 	w.bucket(bob, "photos")
 }
 
-func TestOfConcurrentPutsOneFileStaysAndOneConditionHolds(t *testing.T) {
+func TestConcurrentPutsLeaveOneFileAndOneConditionalWinner(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	b := w.bucket(w.signUp("ada"), "photos")
@@ -195,7 +195,7 @@ func TestTheLongestKeyFitsInARow(t *testing.T) {
 }
 
 // The pages of any listing add up to the result of naively filtering all keys.
-func TestPagesMakeTheWholeList(t *testing.T) {
+func TestPagesAddUpToTheFullListing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	b := w.bucket(w.signUp("ada"), "photos")

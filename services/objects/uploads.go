@@ -142,8 +142,8 @@ func (s *Service) Parts(ctx context.Context, b social.Bucket, u social.Upload, a
 // checksums. The other parts are deleted. sum computes the object's checksum from those of its
 // parts, with the algorithm requested when the upload began. Repeating the call returns the object,
 // as long as it exists.
-func (s *Service) Complete(ctx context.Context, b social.Bucket, key, id string, named []social.Part, sum func(kind string, parts []social.Part) (social.Checksum, error), may Condition) (social.Object, error) {
-	etag, err := joined(named)
+func (s *Service) Complete(ctx context.Context, b social.Bucket, key, id string, named []social.Part, sum func(kind string, parts []social.Part) (social.Checksum, error), condition Condition) (social.Object, error) {
+	etag, err := multipartETag(named)
 	if err != nil {
 		return social.Object{}, err
 	}
@@ -178,7 +178,7 @@ func (s *Service) Complete(ctx context.Context, b social.Bucket, key, id string,
 	if err != nil {
 		return o, err
 	}
-	return s.place(ctx, b, o, f, may, append(rest, store.Mutation{Key: schema.Upload(b.Owner, b.Name, id), Op: store.Remove}))
+	return s.commit(ctx, b, o, f, condition, append(rest, store.Mutation{Key: schema.Upload(b.Owner, b.Name, id), Op: store.Remove}))
 }
 
 // chosen returns the uploaded parts that are named.
@@ -204,7 +204,7 @@ func (s *Service) chosen(ctx context.Context, b social.Bucket, u social.Upload, 
 }
 
 // multipartETag returns the ETag of an object made of parts.
-func joined(named []social.Part) (string, error) {
+func multipartETag(named []social.Part) (string, error) {
 	sum := md5.New()
 	for i, p := range named {
 		if i > 0 && p.Number <= named[i-1].Number {

@@ -45,12 +45,12 @@ func (s *Service) accounts(ctx context.Context, ids ...string) ([]account, error
 	var keys []store.Key
 	for i, id := range ids {
 		k, cached := schema.User(id), false
-		current := s.current(ctx, k.Slot) || s.known.Subscribed(ctx, k.Slot)
+		current := s.current(ctx, k.Slot) || s.accountCache.Subscribed(ctx, k.Slot)
 		if current {
-			all[i], cached = s.known.Get(id)
+			all[i], cached = s.accountCache.Get(id)
 		}
 		if !cached {
-			wanted, keys = append(wanted, want{at: i, current: current, changes: s.known.Drops(id)}), append(keys, k)
+			wanted, keys = append(wanted, want{at: i, current: current, changes: s.accountCache.Drops(id)}), append(keys, k)
 		}
 	}
 	if len(keys) == 0 {
@@ -63,7 +63,7 @@ func (s *Service) accounts(ctx context.Context, ids ...string) ([]account, error
 	for i, w := range wanted {
 		all[w.at] = accountOf(rows[i])
 		if w.current {
-			s.known.Put(ids[w.at], all[w.at], w.changes)
+			s.accountCache.Put(ids[w.at], all[w.at], w.changes)
 		}
 	}
 	return all, nil

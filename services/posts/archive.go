@@ -32,7 +32,7 @@ func (s *Service) Archive(ctx context.Context, author, after string, limit int) 
 	if err != nil {
 		return nil, "", fmt.Errorf("read %d posts: %w", len(keys), err)
 	}
-	var called []string
+	var mentionedIDs []string
 	for i, row := range rows {
 		if !row.Exists() {
 			continue
@@ -49,14 +49,14 @@ func (s *Service) Archive(ctx context.Context, author, after string, limit int) 
 			p.Poll = r.Fill(*p.Poll, s.now())
 		}
 		posts = append(posts, p)
-		called = mentioned(called, p.Post)
+		mentionedIDs = mentioned(mentionedIDs, p.Post)
 	}
-	names, err := s.usernames(ctx, called)
+	names, err := s.usernames(ctx, mentionedIDs)
 	if err != nil {
 		return nil, "", err
 	}
 	for i, p := range posts {
-		posts[i].Entities = present(p.Post, names)
+		posts[i].Entities = currentEntities(p.Post, names)
 	}
 	if len(entries) == limit {
 		last = keys[limit-1].Sort
@@ -88,11 +88,11 @@ const clockSlack = time.Minute
 // a direct one. A copy remains a reply, or a quote, if the other post was imported too or is
 // visible here. Its media are uploads of who, and its poll has no votes.
 func (s *Service) Import(ctx context.Context, who social.Identity, posts []social.ArchivedPost) ([]social.PostImport, error) {
-	im := s.importing(who, len(posts))
+	im := s.newImporter(who, len(posts))
 	for i, p := range posts {
-		im.skipped[i] = im.refusal(p)
+		im.skipped[i] = im.skipReason(p)
 	}
-	if err := im.passOverPresent(ctx, posts); err != nil {
+	if err := im.skipExisting(ctx, posts); err != nil {
 		return nil, err
 	}
 	here, err := im.referred(ctx, posts)
@@ -134,7 +134,7 @@ func lost(archived, made social.Post) (all []social.Skip) {
 }
 
 // withoutVotes returns a poll without its votes, or nil if p is nil.
-func question(p *social.Poll) *social.NewPoll {
+func withoutVotes(p *social.Poll) *social.NewPoll {
 	if p == nil {
 		return nil
 	}
@@ -145,21 +145,21 @@ func question(p *social.Poll) *social.NewPoll {
 	return n
 }
 
-func (s *Service) importing(who social.Identity, n int) *importing {
+func (s *Service) newImporter(who social.Identity, n int) *importer {
 	slot, _ := social.SlotOf(who.User)
-	return &importing{Service: s, who: who, slot: slot, skipped: make([]string, n), ids: map[string]string{}}
+	return &importer{Service: s, who: who, slot: slot, skipped: make([]string, n), ids: map[string]string{}}
 }
 
 // ImportEdits records up to 100 archived texts of posts that Import created for
 // who. For each it returns the reason for skipping it, or "".
 func (s *Service) ImportEdits(ctx context.Context, who social.Identity, edits []social.ArchivedEdit) (skipped []string, err error) {
-	im := s.importing(who, len(edits))
+	im := s.newImporter(who, len(edits))
 	var keys []store.Key
 	for i, e := range edits {
 		_, isID := social.SlotOf(e.Post)
 		post := im.derived(e.Post)
 		edit := ""
-		if !isID || validateText(e.Text) != nil || !im.editedThen(e.Post, e.At) {
+		if !isID || validateText(e.Text) != nil || !im.validEditTime(e.Post, e.At) {
 			im.skipped[i] = social.SkipInvalid
 		} else {
 			edit = importedEdit(im.slot, e.At, post)
@@ -199,8 +199,8 @@ func importedEdit(slot uint16, at time.Time, post string) string {
 	return social.DerivedID(slot, at, "edit", post)
 }
 
-// importing is the state of one import.
-type importing struct {
+// importer is the state of one import.
+type importer struct {
 	*Service
 	who     social.Identity
 	slot    uint16
@@ -208,13 +208,13 @@ type importing struct {
 	skipped []string
 }
 
-func (im *importing) derived(id string) string {
+func (im *importer) derived(id string) string {
 	return social.DerivedID(im.slot, social.TimeOf(id), "import", im.who.User, id)
 }
 
 // skipReason returns why a post cannot be imported, judging only by the post itself. If it can be
 // imported, skipReason records the id of the copy.
-func (im *importing) refusal(p social.ArchivedPost) string {
+func (im *importer) skipReason(p social.ArchivedPost) string {
 	_, isID := social.SlotOf(p.ID)
 	_, repeated := im.ids[p.ID]
 	first := p.Text
@@ -226,7 +226,7 @@ func (im *importing) refusal(p social.ArchivedPost) string {
 		return social.SkipNotImportable
 	case !isID, validate(social.NewPost{Text: first, Visibility: p.Visibility, Media: mediaIDs(p), ContentWarning: p.ContentWarning}) != nil:
 		return social.SkipInvalid
-	case p.EditedAt != nil && !im.editedThen(p.ID, *p.EditedAt), validatePoll(question(p.Poll), time.Time{}) != nil:
+	case p.EditedAt != nil && !im.validEditTime(p.ID, *p.EditedAt), validatePoll(withoutVotes(p.Poll), time.Time{}) != nil:
 		return social.SkipInvalid
 	case social.TimeOf(p.ID).After(im.now().Add(clockSlack)):
 		return social.SkipFuture
@@ -238,13 +238,13 @@ func (im *importing) refusal(p social.ArchivedPost) string {
 }
 
 // validEditTime reports whether a post could have been edited at the given time.
-func (im *importing) editedThen(post string, at time.Time) bool {
+func (im *importer) validEditTime(post string, at time.Time) bool {
 	return !at.Before(social.TimeOf(post)) && !at.After(im.now().Add(clockSlack))
 }
 
 // skipExisting skips posts that the account already has, under the original id or that of an
 // imported copy.
-func (im *importing) passOverPresent(ctx context.Context, posts []social.ArchivedPost) error {
+func (im *importer) skipExisting(ctx context.Context, posts []social.ArchivedPost) error {
 	var keys []store.Key
 	var of []int
 	for i, p := range posts {
@@ -278,7 +278,7 @@ func (im *importing) passOverPresent(ctx context.Context, posts []social.Archive
 
 // referred returns, by archived id, the local equivalents of the posts that posts reply to or
 // quote: the imported copy, or else the post itself if it is visible.
-func (im *importing) referred(ctx context.Context, posts []social.ArchivedPost) (map[string]social.Post, error) {
+func (im *importer) referred(ctx context.Context, posts []social.ArchivedPost) (map[string]social.Post, error) {
 	var asked []string
 	for i, p := range posts {
 		for _, id := range []string{p.ReplyTo, p.Quote} {
@@ -306,14 +306,14 @@ func (im *importing) referred(ctx context.Context, posts []social.ArchivedPost) 
 }
 
 // write creates the posts that were not skipped.
-func (im *importing) write(ctx context.Context, posts []social.ArchivedPost) error {
+func (im *importer) write(ctx context.Context, posts []social.ArchivedPost) error {
 	at := im.now()
 	var next batch
 	for i, p := range posts {
 		if im.skipped[i] != "" {
 			continue
 		}
-		p.Poll = question(p.Poll).Poll()
+		p.Poll = withoutVotes(p.Poll).Poll()
 		media, err := im.media(ctx, im.who, "", mediaIDs(p))
 		if err == nil {
 			err = im.vet(ctx, social.Post{Author: im.who.User, Text: p.Text + "\n" + p.OriginalText, ContentWarning: p.ContentWarning, Media: media, Poll: p.Poll, ImportedAt: &at}, false)
@@ -325,7 +325,7 @@ func (im *importing) write(ctx context.Context, posts []social.ArchivedPost) err
 		if err != nil {
 			return err
 		}
-		ms := importation(p, im.ids[p.ID], im.who.User, media, at)
+		ms := importMutations(p, im.ids[p.ID], im.who.User, media, at)
 		if err := next.add(ctx, im.rows, len(p.OriginalText)+len(strings.Join(p.Texts(), "")), ms...); err != nil {
 			return err
 		}
@@ -361,11 +361,11 @@ func (b *batch) flush(ctx context.Context, rows store.Rows) error {
 	return nil
 }
 
-// importation returns the mutations that create an author's copy of an archived post.
-func importation(p social.ArchivedPost, id, author string, media []social.Media, at time.Time) []store.Mutation {
+// importMutations returns the mutations that create an author's copy of an archived post.
+func importMutations(p social.ArchivedPost, id, author string, media []social.Media, at time.Time) []store.Mutation {
 	first := social.Post{ID: id, Author: author, Text: p.Text, ReplyTo: p.ReplyTo, Visibility: p.Visibility, Tags: text.Tags(p.Text), Media: media}
 	first.ContentWarning, first.Sensitive, first.Poll, first.Quote = p.ContentWarning, p.Sensitive, p.Poll, p.Quote
-	first.Sensitive = first.Sensitive || warnsOfMedia(first)
+	first.Sensitive = first.Sensitive || hasMediaAndWarning(first)
 	first.Language, _ = social.ParseLanguage(p.Language) // an invalid one is dropped
 	fields := append(schema.Named(p.Text, nil), store.FieldValue{ID: schema.FieldImported, Value: schema.EncodeTime(at)})
 	if p.EditedAt != nil {
@@ -422,7 +422,7 @@ func (s *Service) onImported(who social.Identity, id string, act func(id string)
 	if _, isID := social.SlotOf(id); !isID {
 		return social.InvalidField("post", "must be the id of a post")
 	}
-	err := act(s.importing(who, 0).derived(id))
+	err := act(s.newImporter(who, 0).derived(id))
 	if social.KindOf(err) == social.NotFound {
 		err = act(id)
 	}

@@ -52,7 +52,7 @@ func (s *Service) inherit(ctx context.Context, who social.Identity, n *social.Ne
 
 // mentionsAreRecipients reports whether the users mentioned in a post's text are among its
 // recipients.
-func mentionsDecide(n social.NewPost) bool {
+func mentionsAreRecipients(n social.NewPost) bool {
 	return n.Visibility == social.Direct && n.To == nil || n.ToMentions && !n.Visibility.Open()
 }
 
@@ -70,7 +70,7 @@ func (s *Service) recipients(ctx context.Context, who social.Identity, n *social
 	if err != nil {
 		return nil, err
 	}
-	if !mentionsDecide(*n) {
+	if !mentionsAreRecipients(*n) {
 		mentioned = nil
 	}
 	if all = union(mentioned, others); len(all) > social.MaxMentions {
@@ -168,10 +168,10 @@ func (s *Service) undecided(n social.NewPost, p social.Post) (social.Post, store
 // mentionsIn finds the entities of a new post, and sets n.Names. If names cannot be resolved, they
 // remain plain text, unless they determine the recipients.
 func (s *Service) mentionsIn(ctx context.Context, n *social.NewPost) ([]text.Entity, error) {
-	found, users, err := s.named(ctx, n.Text, s.hosts(n.Host), n.Names)
-	if errors.Is(err, store.ErrUnavailable) && !mentionsDecide(*n) {
+	found, users, err := s.resolveNames(ctx, n.Text, s.hosts(n.Host), n.Names)
+	if errors.Is(err, store.ErrUnavailable) && !mentionsAreRecipients(*n) {
 		err = nil
 	}
 	n.Names = users
-	return text.Leading(found, users), err
+	return text.Resolve(found, users), err
 }

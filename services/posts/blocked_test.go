@@ -127,7 +127,7 @@ func TestBlocksHidePostsAndTheirRepostsEverywhereAndMutesInTimelines(t *testing.
 	}
 }
 
-func TestWhileBlocksCannotBeReadAReaderSeesWhatEverybodyDoes(t *testing.T) {
+func TestOnlyOpenPostsAreShownWhileBlocksAreUnreadable(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	s, r := f.related(t)
@@ -150,7 +150,7 @@ func TestWhileBlocksCannotBeReadAReaderSeesWhatEverybodyDoes(t *testing.T) {
 	}
 }
 
-func TestAHomeHasNothingOfThoseWhoAreNotFollowed(t *testing.T) {
+func TestHomeOmitsUnfollowedAuthors(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	s, r := f.related(t)
@@ -168,7 +168,7 @@ func TestAHomeHasNothingOfThoseWhoAreNotFollowed(t *testing.T) {
 	}
 }
 
-func TestCountsAreTheSameForAllAndListsOfWhoLikesLeaveOutTheBlocked(t *testing.T) {
+func TestBlocksAffectLikeListsButNotCounts(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	s, r := f.related(t)
@@ -190,7 +190,7 @@ func TestCountsAreTheSameForAllAndListsOfWhoLikesLeaveOutTheBlocked(t *testing.T
 	}
 }
 
-func TestAThreadHasNoRepliesOfThoseWhomTheReaderMutesNorWhatAnswersThem(t *testing.T) {
+func TestThreadOmitsMutedRepliesAndTheirDescendants(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	s, r := f.related(t)

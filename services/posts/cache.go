@@ -38,10 +38,10 @@ func (s *Service) Invalidate(keys []store.Key) {
 		case schema.FamilyLike, schema.FamilyRepost, schema.FamilyReply, schema.FamilyUncounted:
 			s.recount(schema.First(k))
 		case schema.FamilyUser:
-			s.known.Drop(k.Sort)
-			s.screens.Drop(k.Sort)
+			s.accountCache.Drop(k.Sort)
+			s.viewerFilters.Drop(k.Sort)
 		case schema.FamilyContentFilter, schema.FamilyMutedThread:
-			s.screens.Drop(schema.First(k))
+			s.viewerFilters.Drop(schema.First(k))
 		case schema.FamilyDiscounted:
 			s.recount(schema.First(k))
 			fallthrough // the marker may belong to a vote
@@ -58,5 +58,5 @@ func (s *Service) Invalidate(keys []store.Key) {
 
 // Caches returns the service's caches by their names in metrics.
 func (s *Service) Caches() map[string]cache.Measured {
-	return map[string]cache.Measured{"posts": s.cache, "post_counts": s.tallies, "post_marks": s.marksOf, "authors": s.known, "polls": s.results, "filters": s.screens, "encoded_pages": s.pages}
+	return map[string]cache.Measured{"posts": s.cache, "post_counts": s.tallies, "post_marks": s.marksOf, "authors": s.accountCache, "polls": s.results, "filters": s.viewerFilters, "encoded_pages": s.pages}
 }

@@ -83,7 +83,7 @@ func (s *Service) Unpin(ctx context.Context, who social.Identity, id string) err
 }
 
 func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
-	return schema.Behind(s.mark(ctx,
+	return schema.NotFoundAsBehind(s.mark(ctx,
 		schema.Set(schema.Post(p.ID), schema.Flag(schema.FieldPinned, op == store.Put)),
 		store.Mutation{Key: schema.Pinned(p.Author, p.ID), Op: op}))
 }

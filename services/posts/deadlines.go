@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	deadlineBeat    = time.Second
-	deadlineGrace   = 10 * time.Second // time allowed for the leader, after which any owner closes a poll
-	deadlinesAtOnce = 500
+	deadlineInterval = time.Second
+	deadlineGrace    = 10 * time.Second // time allowed for the leader, after which any owner closes a poll
+	deadlinesAtOnce  = 500
 )
 
 // Deadlines is the part of the store that ClosePolls needs.
@@ -24,7 +24,7 @@ type Deadlines interface {
 // notifies their authors and voters. leads reports whether this node leads the partition of a slot.
 // Failures are retried a second later.
 func (s *Service) ClosePolls(ctx context.Context, held Deadlines, leads func(store.Slot) bool) {
-	tick := time.NewTicker(deadlineBeat)
+	tick := time.NewTicker(deadlineInterval)
 	defer tick.Stop()
 	for {
 		select {

@@ -14,7 +14,7 @@ import (
 
 // resolveNames returns the entities of a text, and the ids of the mentioned users by name. If the
 // text was written earlier, earlier holds the ids that the names referred to then.
-func (s *Service) named(ctx context.Context, t string, hosts []string, earlier map[string]string) (found []text.Entity, users map[string]string, err error) {
+func (s *Service) resolveNames(ctx context.Context, t string, hosts []string, earlier map[string]string) (found []text.Entity, users map[string]string, err error) {
 	found = text.Entities(t, hosts...)
 	names := text.NamesOf(found)
 	if len(names) == 0 {
@@ -92,7 +92,7 @@ func (s *Service) usernames(ctx context.Context, ids []string) (map[string]strin
 
 // currentEntities returns the entities of a post with the current names from usernames, omitting
 // mentions of deleted accounts.
-func present(p social.Post, names map[string]string) []text.Entity {
+func currentEntities(p social.Post, names map[string]string) []text.Entity {
 	var all []text.Entity
 	for _, e := range p.Entities {
 		if e.Type == text.Mention {

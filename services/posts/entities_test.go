@@ -27,7 +27,7 @@ func newNames(t *testing.T) (fixture, directory) {
 }
 
 // linkTargets formats the entities of a post's text and their targets.
-func leads(p social.Post) string {
+func linkTargets(p social.Post) string {
 	chars := []rune(p.Text)
 	var all []string
 	for _, e := range p.Entities {
@@ -50,12 +50,12 @@ func (f fixture) page(t *testing.T, id string) social.Post {
 	return p
 }
 
-func TestAMentionLeadsToTheSameAccountAfterARename(t *testing.T) {
+func TestMentionSurvivesRename(t *testing.T) {
 	t.Parallel()
 	f, names := newNames(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "👩‍👩‍👧 thanks @Bob, see #Wine at https://a.example/@eve"})
 	tail := " tag:#Wine>/wine link:https://a.example/@eve>/https://a.example/@eve"
-	if got, want := leads(p), "mention:@Bob>"+f.bob.User+"/bob"+tail; got != want {
+	if got, want := linkTargets(p), "mention:@Bob>"+f.bob.User+"/bob"+tail; got != want {
 		t.Errorf("the reply to the post has %s, want %s", got, want)
 	}
 	if !slices.Equal(p.Mentions, []string{f.bob.User}) {
@@ -67,26 +67,26 @@ func TestAMentionLeadsToTheSameAccountAfterARename(t *testing.T) {
 	delete(names, "bob")
 	names["robert"], names["bob"] = f.bob.User, "another"
 	for range 2 { // from the store, and from the cache
-		if got, want := leads(f.page(t, p.ID)), "mention:@Bob>"+f.bob.User+"/robert"+tail; got != want {
+		if got, want := linkTargets(f.page(t, p.ID)), "mention:@Bob>"+f.bob.User+"/robert"+tail; got != want {
 			t.Errorf("after the rename: %s, want %s", got, want)
 		}
 	}
 	page, err := f.ByAuthor(t.Context(), f.ann, "@robert", social.PostFilter{}, social.PageRequest{})
 	if err != nil || len(page.Items) != 1 || page.Items[0].Entities != nil ||
-		leads(*page.Items[0].Reposted) != leads(f.page(t, p.ID)) {
+		linkTargets(*page.Items[0].Reposted) != linkTargets(f.page(t, p.ID)) {
 		t.Errorf("reposted: %v, %v", page.Items, err)
 	}
 	archive, _, err := f.Archive(t.Context(), f.ann.User, "", 10)
-	if err != nil || len(archive) != 1 || leads(archive[0].Post) != leads(f.page(t, p.ID)) {
+	if err != nil || len(archive) != 1 || linkTargets(archive[0].Post) != linkTargets(f.page(t, p.ID)) {
 		t.Errorf("exported: %+v, %v", archive, err)
 	}
 	delete(names, "robert")
-	if got := leads(f.page(t, p.ID)); got != tail[1:] {
+	if got := linkTargets(f.page(t, p.ID)); got != tail[1:] {
 		t.Errorf("after the account was deleted: %s", got)
 	}
 }
 
-func TestAnEditLeadsWhereItsTextDoes(t *testing.T) {
+func TestEditUpdatesEntities(t *testing.T) {
 	t.Parallel()
 	f, _ := newNames(t)
 	for _, v := range []social.Visibility{social.Public, social.Direct} {
@@ -97,7 +97,7 @@ func TestAnEditLeadsWhereItsTextDoes(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := "mention:@bob>" + f.bob.User + "/bob mention:@eve>" + f.eve.User + "/eve"
-		if got, later := leads(edited), leads(f.page(t, p.ID)); got != want || later != want {
+		if got, later := linkTargets(edited), linkTargets(f.page(t, p.ID)); got != want || later != want {
 			t.Errorf("%s: %s, later %s, want %s", v, got, later, want)
 		}
 	}
@@ -116,12 +116,12 @@ func TestNobodyIsMentionedByMistake(t *testing.T) {
 		"Gracias @josé, danke @müller",
 	} {
 		if p := f.post(t, f.ann, social.NewPost{Text: s}); p.Mentions != nil || slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Type == text.Mention }) {
-			t.Errorf("%q mentions %v, and has %s", s, p.Mentions, leads(p))
+			t.Errorf("%q mentions %v, and has %s", s, p.Mentions, linkTargets(p))
 		}
 	}
 }
 
-func TestAPostIsShownWhileThoseItMentionsCannotBeRead(t *testing.T) {
+func TestPostIsShownWhileMentionedUsersAreUnreadable(t *testing.T) {
 	t.Parallel()
 	f, _ := newNames(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "@bob #x"})
@@ -129,7 +129,7 @@ func TestAPostIsShownWhileThoseItMentionsCannotBeRead(t *testing.T) {
 	if f.Service, err = posts.New(posts.Config{Rows: f.rows, Users: unreachable{}}); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := leads(f.page(t, p.ID)), "mention:@bob>"+f.bob.User+"/ tag:#x>/x"; got != want {
+	if got, want := linkTargets(f.page(t, p.ID)), "mention:@bob>"+f.bob.User+"/ tag:#x>/x"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }

@@ -58,7 +58,7 @@ func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []strin
 	for i, v := range seen {
 		absent[i] = v.absent
 	}
-	if err := s.sift(ctx, viewer, seen, f); err != nil {
+	if err := s.applyFilter(ctx, viewer, seen, f); err != nil {
 		return nil, nil, err
 	}
 	err = s.findParents(ctx, viewer, seen)
@@ -77,7 +77,7 @@ func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []strin
 
 // applyFilter clears the posts that do not match f, as far as that can be determined without their
 // parents.
-func (s *Service) sift(ctx context.Context, viewer social.Identity, seen []resolved, f social.PostFilter) error {
+func (s *Service) applyFilter(ctx context.Context, viewer social.Identity, seen []resolved, f social.PostFilter) error {
 	if f.Unmuted {
 		if err := s.hideMuted(ctx, viewer, seen); err != nil {
 			return err
@@ -127,7 +127,7 @@ func passes(v resolved, f social.PostFilter) bool {
 func (s *Service) Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error) {
 	seen, err := s.resolve(ctx, viewer, ids)
 	if err == nil {
-		err = s.sift(ctx, viewer, seen, f)
+		err = s.applyFilter(ctx, viewer, seen, f)
 	}
 	if err != nil {
 		return nil, err

@@ -15,18 +15,18 @@ import (
 )
 
 // viewerFilters holds a viewer's filters and muted threads.
-type screens struct {
-	filters []screen
+type viewerFilters struct {
+	filters []compiledFilter
 	threads map[string]time.Time // when each was muted
 }
 
 // compiledFilter is a filter that is prepared for matching.
-type screen struct {
+type compiledFilter struct {
 	social.ContentFilter
 	keywords text.Keywords
 }
 
-func weighScreens(_ string, s screens) uint32 {
+func weighFilters(_ string, s viewerFilters) uint32 {
 	entries := len(s.threads)
 	for _, f := range s.filters {
 		entries += 2 + 2*len(f.Keywords) + len(f.Posts)
@@ -36,39 +36,39 @@ func weighScreens(_ string, s screens) uint32 {
 
 // filtersOf returns a viewer's filters and muted threads, or none if they cannot be read. The
 // viewer's account records whether there are any, so most viewers need no extra read.
-func (s *Service) screensOf(ctx context.Context, viewer social.Identity) (screens, error) {
+func (s *Service) filtersOf(ctx context.Context, viewer social.Identity) (viewerFilters, error) {
 	if viewer.Anonymous() {
-		return screens{}, nil
+		return viewerFilters{}, nil
 	}
 	if self, err := s.self(ctx, viewer); err != nil || !self.filters {
-		return screens{}, err
+		return viewerFilters{}, err
 	}
 	slot := schema.User(viewer.User).Slot
-	current := s.current(ctx, slot) || s.screens.Subscribed(ctx, slot)
+	current := s.current(ctx, slot) || s.viewerFilters.Subscribed(ctx, slot)
 	if current {
-		if found, ok := s.screens.Get(viewer.User); ok {
+		if found, ok := s.viewerFilters.Get(viewer.User); ok {
 			return found, nil
 		}
 	}
-	drops := s.screens.Drops(viewer.User)
-	found, err := s.readScreens(ctx, viewer.User)
+	drops := s.viewerFilters.Drops(viewer.User)
+	found, err := s.readFilters(ctx, viewer.User)
 	if errors.Is(err, store.ErrUnavailable) {
-		return screens{}, nil
+		return viewerFilters{}, nil
 	}
 	if err == nil && current {
-		s.screens.Put(viewer.User, found, drops)
+		s.viewerFilters.Put(viewer.User, found, drops)
 	}
 	return found, err
 }
 
-func (s *Service) readScreens(ctx context.Context, user string) (screens, error) {
-	found := screens{threads: map[string]time.Time{}}
+func (s *Service) readFilters(ctx context.Context, user string) (viewerFilters, error) {
+	found := viewerFilters{threads: map[string]time.Time{}}
 	stored, err := schema.ReadFilters(ctx, s.rows, user)
 	if err != nil {
 		return found, err
 	}
 	for _, f := range stored.All {
-		prepared := screen{ContentFilter: f}
+		prepared := compiledFilter{ContentFilter: f}
 		for _, k := range f.Keywords {
 			prepared.keywords.Add(k.Keyword, k.WholeWord)
 		}
@@ -86,15 +86,15 @@ func (s *Service) readScreens(ctx context.Context, user string) (screens, error)
 }
 
 // active returns the filters that are in effect in a context.
-func (sc screens) active(in social.FilterContext, now time.Time) []screen {
-	return slices.DeleteFunc(slices.Clone(sc.filters), func(f screen) bool { return !f.Applies(in, now) })
+func (sc viewerFilters) active(in social.FilterContext, now time.Time) []compiledFilter {
+	return slices.DeleteFunc(slices.Clone(sc.filters), func(f compiledFilter) bool { return !f.Applies(in, now) })
 }
 
 // expiring reports whether one of the viewer's filters may still expire, which changes pages
 // without any write.
 func (s *Service) expiring(ctx context.Context, viewer social.Identity) bool {
-	sc, err := s.screensOf(ctx, viewer)
-	return err != nil || slices.ContainsFunc(sc.active("", s.now()), func(f screen) bool { return f.ExpiresAt != nil })
+	sc, err := s.filtersOf(ctx, viewer)
+	return err != nil || slices.ContainsFunc(sc.active("", s.now()), func(f compiledFilter) bool { return f.ExpiresAt != nil })
 }
 
 // contextOf returns the context of the list that f selects, "" if no filter hides posts from it.
@@ -110,7 +110,7 @@ func contextOf(f social.PostFilter) social.FilterContext {
 
 // matches returns the filters that match a post, or the post that it quotes. Keywords do not match
 // the viewer's own posts.
-func matches(filters []screen, viewer social.Identity, post, quoted *view) (all []social.FilterMatch) {
+func matches(filters []compiledFilter, viewer social.Identity, post, quoted *view) (all []social.FilterMatch) {
 	if len(filters) == 0 {
 		return nil
 	}
@@ -139,7 +139,7 @@ func (s *Service) hideFiltered(ctx context.Context, viewer social.Identity, seen
 	if in == "" {
 		return nil
 	}
-	sc, err := s.screensOf(ctx, viewer)
+	sc, err := s.filtersOf(ctx, viewer)
 	if err != nil || len(sc.filters) == 0 {
 		return err
 	}
@@ -149,7 +149,7 @@ func (s *Service) hideFiltered(ctx context.Context, viewer social.Identity, seen
 			quotes[i] = v.subject().post.Quote
 		}
 	}
-	hiding := slices.DeleteFunc(sc.active(in, s.now()), func(f screen) bool { return f.Action != social.FilterHide })
+	hiding := slices.DeleteFunc(sc.active(in, s.now()), func(f compiledFilter) bool { return f.Action != social.FilterHide })
 	if len(hiding) == 0 {
 		return nil
 	}
@@ -170,7 +170,7 @@ func (s *Service) hideFiltered(ctx context.Context, viewer social.Identity, seen
 
 // annotate records in posts which of the viewer's filters match them, and whether their threads are muted.
 func (s *Service) annotate(ctx context.Context, viewer social.Identity, seen []resolved, shown []*social.Post) error {
-	sc, err := s.screensOf(ctx, viewer)
+	sc, err := s.filtersOf(ctx, viewer)
 	if err != nil || len(sc.filters)+len(sc.threads) == 0 {
 		return err
 	}

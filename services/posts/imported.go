@@ -23,7 +23,7 @@ func (s *Service) Imported(p social.Post, called map[string]string, now time.Tim
 	if p.CreatedAt.After(now.Add(clockSlack)) {
 		return p, nil, social.InvalidField("created_at", "is in the future")
 	}
-	p.Entities = text.Leading(text.Entities(p.Text, s.hosts("")...), called)
+	p.Entities = text.Resolve(text.Entities(p.Text, s.hosts("")...), called)
 	p.Mentions, p.Tags = union(text.UsersOf(p.Entities), p.To), text.TagsOf(p.Entities)
 	if p.Visibility == social.Direct && p.To != nil {
 		p.Mentions, p.To = p.To, nil
@@ -35,7 +35,7 @@ func (s *Service) Imported(p social.Post, called map[string]string, now time.Tim
 }
 
 // ResolveMentions returns the ids of the users that the texts mention, by name.
-func (s *Service) Called(ctx context.Context, texts []string) (map[string]string, error) {
+func (s *Service) ResolveMentions(ctx context.Context, texts []string) (map[string]string, error) {
 	var names []string
 	called := map[string]string{}
 	for _, t := range texts {

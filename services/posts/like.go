@@ -89,16 +89,16 @@ func (s *Service) confirmed(ctx context.Context, viewer social.Identity, id stri
 
 // Likes lists the users who like a post that the viewer may see, oldest account first.
 func (s *Service) Likes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.marksBeside(ctx, viewer, schema.FamilyLike, id, cut, s.unblocked(viewer))
+	return s.listMarkingUsers(ctx, viewer, schema.FamilyLike, id, cut, s.unblocked(viewer))
 }
 
 // Reposts lists the users who reposted a post that the viewer may see, oldest account
 // first.
 func (s *Service) Reposts(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.marksBeside(ctx, viewer, schema.FamilyRepost, id, cut, s.unblocked(viewer))
+	return s.listMarkingUsers(ctx, viewer, schema.FamilyRepost, id, cut, s.unblocked(viewer))
 }
 
-func (s *Service) marksBeside(ctx context.Context, viewer social.Identity, family store.Family, id string, cut social.PageRequest, load userLoader) (social.Page[social.User], error) {
+func (s *Service) listMarkingUsers(ctx context.Context, viewer social.Identity, family store.Family, id string, cut social.PageRequest, load userLoader) (social.Page[social.User], error) {
 	if _, err := schema.Verify(cut); err != nil {
 		return social.Page[social.User]{}, err
 	}

@@ -35,7 +35,7 @@ func (f fixture) shown(t *testing.T, viewer social.Identity, id string) social.P
 	return p
 }
 
-func TestALikeIsSeenByItsMakerAtOnceAndCountedWhenItIsMirrored(t *testing.T) {
+func TestLikeIsVisibleImmediatelyAndCountedAfterFanOut(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
@@ -63,7 +63,7 @@ func TestALikeIsSeenByItsMakerAtOnceAndCountedWhenItIsMirrored(t *testing.T) {
 	}
 }
 
-func TestMarksNeedALogInAndAPostThatIsSeen(t *testing.T) {
+func TestMarksRequireLoginAndVisiblePost(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	public := f.post(t, f.ann, social.NewPost{Text: "x"})
@@ -86,7 +86,7 @@ func TestMarksNeedALogInAndAPostThatIsSeen(t *testing.T) {
 
 // TestMarkOnHiddenPostCanBeRemoved: a former follower no longer sees a followers-only post but can
 // still remove the like.
-func TestAMarkOfAPostThatIsHiddenNowCanBeTakenBack(t *testing.T) {
+func TestMarkOnHiddenPostCanBeRemoved(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.put(t, schema.Following(f.bob.User, f.ann.User))
@@ -104,7 +104,7 @@ func TestAMarkOfAPostThatIsHiddenNowCanBeTakenBack(t *testing.T) {
 	}
 }
 
-func TestARepostShowsTheOriginalAndGoesWithIt(t *testing.T) {
+func TestRepostShowsOriginalAndDisappearsWithIt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
@@ -135,9 +135,9 @@ func TestARepostShowsTheOriginalAndGoesWithIt(t *testing.T) {
 	wantKind(t, "a repost without original", err, social.NotFound, "")
 }
 
-// TestALargeCountGrowsOldAndASmallOneNever: a small count is recomputed after each
+// TestOnlyLargeCountsMayBeStale: a small count is recomputed after each
 // change, a large one is not.
-func TestALargeCountGrowsOldAndASmallOneNever(t *testing.T) {
+func TestOnlyLargeCountsMayBeStale(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
@@ -171,9 +171,8 @@ func TestALargeCountGrowsOldAndASmallOneNever(t *testing.T) {
 	}
 }
 
-// TestCountsAndMarksOfOthersPartitionsAreReadAnew: this node is not notified of changes
-// in those partitions.
-func TestCountsOfPartitionsThatAreNotOwnedGrowOldAndMarksAreReadAnew(t *testing.T) {
+// This node is not notified of changes in those partitions.
+func TestRemoteCountsMayBeStaleButMarksAreReread(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
@@ -196,7 +195,7 @@ func TestCountsOfPartitionsThatAreNotOwnedGrowOldAndMarksAreReadAnew(t *testing.
 	}
 }
 
-func TestAPostIsShownWithoutCountsWhereTheyCannotBeReached(t *testing.T) {
+func TestPostIsShownWithoutCountsIfTheyAreUnreachable(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
@@ -261,7 +260,7 @@ func TestAHistoryHasEveryTextNewestFirstOverAllPages(t *testing.T) {
 	}
 }
 
-func TestEditsOfOneMillisecondAreInTheOrderInWhichTheyTookEffect(t *testing.T) {
+func TestEditsInSameMillisecondKeepTheirOrder(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "0"})
@@ -293,7 +292,7 @@ func TestEditsOfOneMillisecondAreInTheOrderInWhichTheyTookEffect(t *testing.T) {
 	wantKind(t, "a cursor of another list", err, social.Invalid, "cursor")
 }
 
-func TestAPostIsNotEditedForEver(t *testing.T) {
+func TestEditsPerPostAreLimited(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
@@ -314,9 +313,9 @@ func slotOf(id string) uint16 {
 	return slot
 }
 
-// TestAThreadIsShownInPartsThatMakeTheWhole: for any page size, each reply follows its
+// TestThreadPagesCoverWholeThread: for any page size, each reply follows its
 // parent, down to the maximum depth.
-func TestAThreadIsShownInPartsThatMakeTheWhole(t *testing.T) {
+func TestThreadPagesCoverWholeThread(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	root := f.post(t, f.ann, social.NewPost{Text: "root"})
@@ -372,7 +371,7 @@ func TestAThreadIsShownInPartsThatMakeTheWhole(t *testing.T) {
 	}
 }
 
-func TestTheQuestionOfAPollStaysOnceSomebodyHasVoted(t *testing.T) {
+func TestPollQuestionCannotChangeAfterFirstVote(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "Red win?", Poll: &social.NewPoll{Options: []string{"yes", "no"}, EndsAt: time.Now().AddDate(9, 0, 0)}})

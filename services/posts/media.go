@@ -59,7 +59,7 @@ func (s *Service) medium(ctx context.Context, who social.Identity, id string) (s
 		return schema.Medium{}, fmt.Errorf("read media %s: %w", id, err)
 	}
 	m, ok, err := schema.DecodeMedium(id, row)
-	late := schema.IsLoose(row) && s.now().Sub(social.TimeOf(id)) > uploadLife
+	late := schema.IsUnreferenced(row) && s.now().Sub(social.TimeOf(id)) > uploadLife
 	if err == nil && (!ok || m.Owner != who.User || late) {
 		err = none
 	}
@@ -86,7 +86,7 @@ func changeMedia(post string, had, has []social.Media) []store.Mutation {
 }
 
 // replaceMedia replaces the media of p, and appends the mutations for that to edit.
-func (s *Service) exchange(ctx context.Context, who social.Identity, p *social.Post, ids []string, edit []store.Mutation) ([]store.Mutation, error) {
+func (s *Service) replaceMedia(ctx context.Context, who social.Identity, p *social.Post, ids []string, edit []store.Mutation) ([]store.Mutation, error) {
 	has, err := s.media(ctx, who, p.ID, ids)
 	if err != nil {
 		return nil, err

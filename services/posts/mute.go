@@ -30,7 +30,7 @@ func (s *Service) MuteThread(ctx context.Context, who social.Identity, id string
 			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
 		}
 	}
-	return schema.Behind(s.mark(ctx, append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldFilters, true)))...))
+	return schema.NotFoundAsBehind(s.mark(ctx, append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldFilters, true)))...))
 }
 
 // UnmuteThread undoes MuteThread. The notifications that were suppressed become visible.
@@ -61,7 +61,7 @@ func (s *Service) threadKey(ctx context.Context, who social.Identity, id string)
 // MutedSince returns for each post when the viewer muted its thread, or the zero time. The result is nil
 // if the viewer mutes no thread.
 func (s *Service) MutedSince(ctx context.Context, viewer social.Identity, ids []string) ([]time.Time, error) {
-	sc, err := s.screensOf(ctx, viewer)
+	sc, err := s.filtersOf(ctx, viewer)
 	if err != nil || len(sc.threads) == 0 {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (s *Service) MutedSince(ctx context.Context, viewer social.Identity, ids []
 	return s.mutedSince(ctx, sc, views)
 }
 
-func (s *Service) mutedSince(ctx context.Context, sc screens, posts []*view) ([]time.Time, error) {
+func (s *Service) mutedSince(ctx context.Context, sc viewerFilters, posts []*view) ([]time.Time, error) {
 	since := make([]time.Time, len(posts))
 	if len(sc.threads) == 0 {
 		return since, nil

@@ -63,15 +63,15 @@ func (c *clock) note(keys []store.Key) {
 }
 
 // isValid reports whether nothing that a page depends on has changed.
-func (s *Service) holds(ctx context.Context, p page) bool {
+func (s *Service) isValid(ctx context.Context, p page) bool {
 	for _, d := range p.slots {
 		if d.version != 0 {
 			s.cache.Expect(ctx, d.slot)
 		}
 	}
 	return !slices.ContainsFunc(p.slots, func(d dependency) bool {
-		told := s.current(ctx, d.slot) || s.cache.Subscribed(ctx, d.slot)
-		return !told || s.dependency(d.slot) != d || s.clock.changed[d.slot].Load() > p.made
+		tracked := s.current(ctx, d.slot) || s.cache.Subscribed(ctx, d.slot)
+		return !tracked || s.dependency(d.slot) != d || s.clock.changed[d.slot].Load() > p.made
 	})
 }
 
@@ -80,13 +80,13 @@ func (s *Service) home(ctx context.Context, viewer social.Identity, ids []string
 	drops := s.pages.Drops(viewer.User)
 	last, _ := s.pages.Get(viewer.User)
 	again := slices.Equal(last.ids, ids)
-	if again && last.shown != nil && s.holds(ctx, last) {
+	if again && last.shown != nil && s.isValid(ctx, last) {
 		return last.shown, nil
 	}
 	p := page{ids: ids, made: s.clock.now.Load(), slots: []dependency{s.dependency(schema.User(viewer.User).Slot)}}
-	keep := again && !s.expiring(ctx, viewer) && s.depend(ctx, &p, ids, referenceDepth)
+	keep := again && !s.expiring(ctx, viewer) && s.addDependencies(ctx, &p, ids, referenceDepth)
 	shown, _, err := s.Fresh(ctx, viewer, ids, f)
-	if keep && err == nil && s.holds(ctx, p) {
+	if keep && err == nil && s.isValid(ctx, p) {
 		slices.SortFunc(p.slots, func(a, b dependency) int { return cmp.Compare(a.slot, b.slot) })
 		p.shown, p.slots = shown, slices.Compact(p.slots)
 	}
@@ -101,11 +101,11 @@ const referenceDepth = 2
 // addDependencies adds the slots of posts, hidden or not, and of the users and posts that they
 // refer to. It reports whether this node is notified of every change to them; polls and large
 // counts change with time alone.
-func (s *Service) depend(ctx context.Context, p *page, ids []string, depth int) bool {
+func (s *Service) addDependencies(ctx context.Context, p *page, ids []string, depth int) bool {
 	for _, id := range ids {
 		p.slots = append(p.slots, s.dependency(schema.Post(id).Slot))
 	}
-	if !s.holds(ctx, *p) {
+	if !s.isValid(ctx, *p) {
 		return false
 	}
 	views, err := s.load(ctx, ids)
@@ -128,5 +128,5 @@ func (s *Service) depend(ctx context.Context, p *page, ids []string, depth int) 
 			}
 		}
 	}
-	return s.depend(ctx, p, others, depth-1)
+	return s.addDependencies(ctx, p, others, depth-1)
 }

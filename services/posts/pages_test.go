@@ -11,7 +11,7 @@ import (
 
 var home = social.PostFilter{Followed: true, Unmuted: true}
 
-func TestAPageThatIsAskedForAgainIsKeptUntilAnythingOnItChanges(t *testing.T) {
+func TestRepeatedPageIsCachedUntilItChanges(t *testing.T) {
 	t.Parallel()
 	f, names := newNames(t)
 	ctx, far := t.Context(), social.Identity{User: social.NewID(50_000, time.UnixMilli(f.at.Load()))}
@@ -59,7 +59,7 @@ func TestAPageThatIsAskedForAgainIsKeptUntilAnythingOnItChanges(t *testing.T) {
 	}
 }
 
-func TestAPageWithAPollIsNotKeptBeyondItsEnd(t *testing.T) {
+func TestPageWithPollIsNotCachedPastPollEnd(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	poll := &social.NewPoll{Options: []string{"red", "white"}, EndsAt: time.UnixMilli(f.at.Load()).Add(time.Hour)}

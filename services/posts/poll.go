@@ -13,7 +13,7 @@ import (
 )
 
 // maxPollEnd is the latest end of a poll, a time that every client can display.
-var lastEnd = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
+var maxPollEnd = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func validatePoll(p *social.NewPoll, now time.Time) error {
 	switch {
@@ -21,7 +21,7 @@ func validatePoll(p *social.NewPoll, now time.Time) error {
 		return nil
 	case len(p.Options) < 2 || len(p.Options) > social.MaxOptions:
 		return social.InvalidField("poll.options", "must be 2 to %d", social.MaxOptions)
-	case !p.EndsAt.After(now) || p.EndsAt.After(lastEnd):
+	case !p.EndsAt.After(now) || p.EndsAt.After(maxPollEnd):
 		return social.InvalidField("poll.ends_at", "must be after the post is published")
 	}
 	for i, option := range p.Options {
@@ -60,8 +60,8 @@ func (s *Service) Vote(ctx context.Context, who social.Identity, id string, choi
 	return s.mark(ctx, store.Mutation{Key: schema.Vote(p.ID, who.User), Op: store.Put, Value: ballot})
 }
 
-// keepsQuestion fails with Conflict if a patch changes the text or the media of a poll that has votes.
-func (s *Service) keepsQuestion(ctx context.Context, p social.Post, patch social.PostPatch) error {
+// checkPollEdit fails with Conflict if a patch changes the text or the media of a poll that has votes.
+func (s *Service) checkPollEdit(ctx context.Context, p social.Post, patch social.PostPatch) error {
 	sameText := patch.Text == nil || *patch.Text == p.Text
 	sameMedia := patch.Media == nil || slices.EqualFunc(*patch.Media, p.Media, func(id string, m social.Media) bool { return id == m.ID })
 	if p.Poll == nil || sameText && sameMedia {

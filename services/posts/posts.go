@@ -72,8 +72,8 @@ type Service struct {
 	cache         *cache.Cache[*view]
 	tallies       *cache.Cache[counted]
 	marksOf       *cache.Cache[marked]
-	known         *cache.Cache[account]
-	screens       *cache.Cache[screens]
+	accountCache  *cache.Cache[account]
+	viewerFilters *cache.Cache[viewerFilters]
 	hasOlderNode  func() bool
 	results       *cache.Cache[result]
 	pages         *cache.Cache[page]
@@ -104,17 +104,17 @@ func New(cfg Config) (*Service, error) {
 	s.cache, errs[0] = cache.New(cfg.CacheBytes, weigh)
 	s.tallies, errs[1] = cache.New(cfg.CacheBytes/4, weighCount)
 	s.marksOf, errs[2] = cache.New(cfg.CacheBytes/4, weighMarked)
-	s.known, errs[3] = cache.New(cfg.CacheBytes/8, weighAccount)
+	s.accountCache, errs[3] = cache.New(cfg.CacheBytes/8, weighAccount)
 	s.results, errs[4] = cache.New(cfg.CacheBytes/8, weighResult)
 	s.pages, errs[5] = cache.New(cfg.CacheBytes/4, weighPage)
-	s.screens, errs[6] = cache.New(cfg.CacheBytes/4, weighScreens)
+	s.viewerFilters, errs[6] = cache.New(cfg.CacheBytes/4, weighFilters)
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, fmt.Errorf("create post caches: %w", err)
 	}
 	s.cache.Subscribe(cfg.Subscriptions, schema.FamilyPost)
 	s.marksOf.Subscribe(cfg.Subscriptions, markKinds[:]...)
-	s.known.Subscribe(cfg.Subscriptions, schema.FamilyUser)
-	s.screens.Subscribe(cfg.Subscriptions, schema.FamilyUser, schema.FamilyContentFilter, schema.FamilyMutedThread)
+	s.accountCache.Subscribe(cfg.Subscriptions, schema.FamilyUser)
+	s.viewerFilters.Subscribe(cfg.Subscriptions, schema.FamilyUser, schema.FamilyContentFilter, schema.FamilyMutedThread)
 	return s, nil
 }
 

@@ -94,7 +94,7 @@ func wantKind(t *testing.T, what string, err error, kind social.Kind, field stri
 	}
 }
 
-func TestAPostReadsBackAsItWasAnswered(t *testing.T) {
+func TestPostReadsBackAsCreated(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	first := f.post(t, f.ann, social.NewPost{Text: "<b>hello</b> 🍇"})
@@ -194,7 +194,7 @@ func TestADeletedPostIsGoneAtOnce(t *testing.T) {
 	}
 }
 
-func TestLinesOfAPostEndAlike(t *testing.T) {
+func TestPostLineEndingsAreNormalized(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "a\r\nb\rc"})
@@ -220,7 +220,7 @@ func TestOnlyTheAuthorChangesAPost(t *testing.T) {
 	wantKind(t, "empty", err, social.Invalid, "text")
 }
 
-func TestAKeyPostsOnceHoweverOftenItIsSent(t *testing.T) {
+func TestIdempotencyKeyCreatesOnePost(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	const n = 8
@@ -255,7 +255,7 @@ func TestAKeyPostsOnceHoweverOftenItIsSent(t *testing.T) {
 	wantKind(t, "the key of a deleted post", err, social.Conflict, "Idempotency-Key")
 }
 
-func TestARepetitionIsAWriteOfTheSession(t *testing.T) {
+func TestRetryIsRecordedInSession(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	first := f.post(t, f.ann, social.NewPost{Text: "x", Key: "k"})
@@ -277,10 +277,10 @@ func TestARepetitionIsAWriteOfTheSession(t *testing.T) {
 	}
 }
 
-func TestAKeyIsKnownWhereNoMajorityCanBeAsked(t *testing.T) {
+func TestIdempotencyKeyWorksWithoutMajority(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	alone := lonely{f.rows}
+	alone := minorityStore{f.rows}
 	s, err := posts.New(posts.Config{Rows: alone, Users: directory{}})
 	if err != nil {
 		t.Fatal(err)
@@ -296,16 +296,16 @@ func TestAKeyIsKnownWhereNoMajorityCanBeAsked(t *testing.T) {
 }
 
 // minorityStore is a store that reaches one owner of three.
-type lonely struct{ store.Rows }
+type minorityStore struct{ store.Rows }
 
-func (l lonely) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
+func (l minorityStore) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	if r := store.RequestOf(ctx); r != nil && r.Consistency == store.Quorum {
 		return crdt.Row{}, store.ErrUnavailable
 	}
 	return l.Rows.Get(ctx, k)
 }
 
-func TestARequestThatCameSecondByAMomentGetsTheFirstsPost(t *testing.T) {
+func TestConcurrentRetryReturnsFirstPost(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	first := f.post(t, f.ann, social.NewPost{Text: "x", Key: "k"})
@@ -347,7 +347,7 @@ func TestOldKeysAreForgotten(t *testing.T) {
 	}
 }
 
-func TestAPostIsWrittenThoughMentionsCannotBeLookedUpUnlessItIsDirect(t *testing.T) {
+func TestFailedMentionLookupBlocksOnlyDirectPosts(t *testing.T) {
 	t.Parallel()
 	rows := servicetest.New(nil)
 	s, err := posts.New(posts.Config{Rows: rows, Users: unreachable{}})
@@ -394,7 +394,7 @@ func BenchmarkCreate(b *testing.B) {
 	}
 }
 
-func TestAnAccountThatTwoNamesLeadToIsMentionedOnce(t *testing.T) {
+func TestAccountWithTwoNamesIsMentionedOnce(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	now := func() time.Time { return time.UnixMilli(f.at.Add(1)) }

@@ -178,8 +178,8 @@ func (s *Service) hideUnfollowed(ctx context.Context, viewer social.Identity, vi
 func (s *Service) load(ctx context.Context, ids []string) ([]*view, error) {
 	views := make([]*view, len(ids))
 	var wanted []want
-	var afar []int
-	look := func(i int, current bool) {
+	var remote []int
+	lookup := func(i int, current bool) {
 		var ok bool
 		if views[i], ok = s.cached(ids[i], current); !ok {
 			wanted = append(wanted, want{at: i, key: schema.Post(ids[i]), current: current, changes: s.cache.Drops(ids[i])})
@@ -189,19 +189,19 @@ func (s *Service) load(ctx context.Context, ids []string) ([]*view, error) {
 		switch slot, ok := social.SlotOf(id); {
 		case !ok:
 		case s.current(ctx, store.Slot(slot)):
-			look(i, true)
+			lookup(i, true)
 		default:
 			s.cache.Expect(ctx, store.Slot(slot))
-			afar = append(afar, i)
+			remote = append(remote, i)
 		}
 	}
-	for _, i := range afar {
-		look(i, s.cache.Subscribed(ctx, schema.Post(ids[i]).Slot))
+	for _, i := range remote {
+		lookup(i, s.cache.Subscribed(ctx, schema.Post(ids[i]).Slot))
 	}
 	if len(wanted) == 0 {
 		return views, nil
 	}
-	if len(afar) > 0 {
+	if len(remote) > 0 {
 		s.prefetch(ctx, wanted)
 	}
 	return views, s.fetch(ctx, wanted, views)

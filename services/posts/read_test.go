@@ -17,7 +17,7 @@ import (
 	"grapevine/store"
 )
 
-func TestVisibilityIsEnforcedOnEveryWay(t *testing.T) {
+func TestVisibilityIsEnforcedOnEveryReadPath(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	// Bob follows Ann; Eve does not.
@@ -63,7 +63,7 @@ func TestVisibilityIsEnforcedOnEveryWay(t *testing.T) {
 	}
 }
 
-func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
+func TestReplyParentIsShownOnlyIfVisible(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.put(t, schema.Following(f.bob.User, f.ann.User))
@@ -73,7 +73,7 @@ func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	yes, no := true, false
-	told := func(viewer social.Identity, want string) {
+	tracked := func(viewer social.Identity, want string) {
 		t.Helper()
 		author := ""
 		if want != "" {
@@ -107,13 +107,13 @@ func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
 			}
 		}
 	}
-	told(f.bob, secret.ID)
-	told(f.eve, "")
-	told(social.Identity{}, "")
+	tracked(f.bob, secret.ID)
+	tracked(f.eve, "")
+	tracked(social.Identity{}, "")
 	if err := f.Delete(t.Context(), f.ann, secret.ID); err != nil {
 		t.Fatal(err)
 	}
-	told(f.bob, "")
+	tracked(f.bob, "")
 	again, err := f.Create(t.Context(), f.bob, social.NewPost{Text: "y", Visibility: social.Public, ReplyTo: secret.ID, Key: "k"})
 	if err != nil || again.ID != reply.ID || again.ReplyTo+again.ReplyToAuthor != "" {
 		t.Errorf("posted again it is %+v, %v", again, err)
@@ -124,7 +124,7 @@ func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
 	}
 }
 
-func TestWhatAPageOfRepliesAnswersIsReadAtOnce(t *testing.T) {
+func TestParentsOfAPageAreReadInOneBatch(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	uncached, err := posts.New(posts.Config{Rows: f.rows, Users: directory{"ann": f.ann.User, "bob": f.bob.User}})

@@ -55,7 +55,7 @@ func (s *Service) Unrepost(ctx context.Context, who social.Identity, id string) 
 	if err != nil {
 		return err
 	}
-	if err := s.takeBack(ctx, who, id); err != nil {
+	if err := s.removeReposts(ctx, who, id); err != nil {
 		return err
 	}
 	return unseen
@@ -63,7 +63,7 @@ func (s *Service) Unrepost(ctx context.Context, who social.Identity, id string) 
 
 // removeReposts removes all of who's reposts of a post; there are two if both sides of a network
 // split created one. It also removes the reposts in further.
-func (s *Service) takeBack(ctx context.Context, who social.Identity, original string, further ...string) error {
+func (s *Service) removeReposts(ctx context.Context, who social.Identity, original string, further ...string) error {
 	key := schema.Reposted(who.User, original)
 	row, err := s.rows.Get(ctx, key)
 	if errors.Is(err, store.ErrNotFound) {

@@ -55,7 +55,7 @@ func TestSavedPostsAreListedInTheOrderOfSaving(t *testing.T) {
 	list("ad", social.MarkLike, "", "", 10)
 }
 
-func TestAnUnlistedPostIsReadByAnyoneAndCarriedIntoNoPublicList(t *testing.T) {
+func TestUnlistedPostIsReadableButNotInPublicLists(t *testing.T) {
 	t.Parallel()
 	f, ctx := newFixture(t), t.Context()
 	p := f.post(t, f.ann, social.NewPost{Text: "#quiet", Visibility: social.Unlisted, Language: "PT-br"})

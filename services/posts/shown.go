@@ -139,7 +139,7 @@ func (s *Service) single(ctx context.Context, viewer social.Identity, p social.P
 		p.ReplyTo, p.ReplyToAuthor = parent.post.ID, parent.post.Author
 	}
 	names, err := s.usernames(ctx, mentioned(nil, p))
-	p.Entities = present(p, names)
+	p.Entities = currentEntities(p, names)
 	return p, err
 }
 
@@ -155,14 +155,14 @@ func (s *Service) show(ctx context.Context, viewer social.Identity, seen []resol
 // complete is show for posts whose parents were found.
 func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []resolved) ([]*social.Post, error) {
 	subjects := make([]*view, 0, len(seen))
-	var called []string
+	var mentionedIDs []string
 	for _, v := range seen {
 		if v.view != nil {
 			subjects = append(subjects, v.subject())
-			called = mentioned(called, v.subject().post)
+			mentionedIDs = mentioned(mentionedIDs, v.subject().post)
 		}
 		if v.quoted != nil {
-			called = mentioned(called, v.quoted.post)
+			mentionedIDs = mentioned(mentionedIDs, v.quoted.post)
 		}
 	}
 	// Counts and marks that are unavailable are omitted; the posts are still served.
@@ -177,7 +177,7 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 	if err := s.addPolls(ctx, viewer, seen); err != nil {
 		return nil, err
 	}
-	names, err := s.usernames(ctx, called)
+	names, err := s.usernames(ctx, mentionedIDs)
 	if err != nil {
 		return nil, err
 	}
@@ -217,7 +217,7 @@ func (s resolved) assemble(names map[string]string, counts *social.PostCounts, m
 		return &p
 	}
 	if slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Type == text.Mention }) {
-		p.Entities = present(p, names)
+		p.Entities = currentEntities(p, names)
 	}
 	if s.parent != nil {
 		p.ReplyTo, p.ReplyToAuthor = s.parent.post.ID, s.parent.post.Author

@@ -24,7 +24,7 @@ func (s *Service) FollowTag(ctx context.Context, who social.Identity, tag string
 	if len(followed) >= social.MaxFollowedTags && !slices.Contains(followed, tag) {
 		return social.Errorf(social.Conflict, "you follow %d hashtags; unfollow one first", len(followed))
 	}
-	return schema.Behind(s.mark(ctx,
+	return schema.NotFoundAsBehind(s.mark(ctx,
 		schema.Set(schema.User(who.User), schema.Flag(schema.FieldFollowsTags, true)),
 		store.Mutation{Key: schema.FollowedTag(who.User, tag), Op: store.Put}))
 }

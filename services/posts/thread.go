@@ -153,7 +153,7 @@ func (w *walk) wanted(ctx context.Context, ids []string) ([]resolved, error) {
 	if err != nil {
 		return nil, err
 	}
-	return seen, w.sift(ctx, w.viewer, seen, social.PostFilter{Unmuted: true, Context: social.InThread})
+	return seen, w.applyFilter(ctx, w.viewer, seen, social.PostFilter{Unmuted: true, Context: social.InThread})
 }
 
 func (w *walk) into(ctx context.Context, id string, from []string) (stopped bool, err error) {

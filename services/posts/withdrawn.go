@@ -29,7 +29,7 @@ func (s *Service) Withdrawn(ctx context.Context, viewer social.Identity, gone []
 	if err := s.addOriginals(ctx, viewer, seen); err != nil {
 		return nil, err
 	}
-	if err := s.sift(ctx, viewer, seen, f); err != nil {
+	if err := s.applyFilter(ctx, viewer, seen, f); err != nil {
 		return nil, err
 	}
 	all := make([]bool, len(gone))

@@ -29,7 +29,7 @@ func (s *Service) Approve(ctx context.Context, who social.Identity, n social.New
 type postCheck func(context.Context, social.Post) error
 
 func (s *Service) publish(ctx context.Context, who social.Identity, n social.NewPost, check postCheck) (social.Post, error) {
-	if err := admit(who, &n); err != nil {
+	if err := prepare(who, &n); err != nil {
 		return social.Post{}, err
 	}
 	once := schema.Once{Rows: s.rows, Now: s.now, User: who.User, Key: n.Key}
@@ -78,7 +78,7 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 // ids for the names in its To and its text, because a name may pass to another account.
 func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error) {
 	kept := n
-	if err := admit(who, &kept); err != nil {
+	if err := prepare(who, &kept); err != nil {
 		return n, err
 	}
 	p, err := s.compose(ctx, who, &kept)
@@ -99,7 +99,7 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 var errAnonymous = social.Errorf(social.Unauthenticated, "log in to post")
 
 // prepare validates a new post by who, and normalizes its text and language.
-func admit(who social.Identity, n *social.NewPost) error {
+func prepare(who social.Identity, n *social.NewPost) error {
 	if who.Anonymous() {
 		return errAnonymous
 	}
@@ -137,7 +137,7 @@ func validateField(field, s string, most int) error {
 	if n := utf8.RuneCountInString(s); n > most {
 		return social.InvalidField(field, "must have at most %d characters, has %d", most, n)
 	}
-	if !text.Seen(s) {
+	if !text.Visible(s) {
 		return social.InvalidField(field, "must not be blank")
 	}
 	return nil
@@ -191,13 +191,13 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 		Tags: text.TagsOf(found), Entities: found, Media: media,
 		ContentWarning: n.ContentWarning, Poll: n.Poll.Poll(), Quote: n.Quote, Language: n.Language,
 	}
-	p.Sensitive = n.Sensitive || warnsOfMedia(p)
+	p.Sensitive = n.Sensitive || hasMediaAndWarning(p)
 	return p, nil
 }
 
 // hasMediaAndWarning reports whether a post has both media and a content warning. That makes it
 // sensitive, because apps hide only the text behind the warning.
-func warnsOfMedia(p social.Post) bool { return p.ContentWarning != "" && len(p.Media) > 0 }
+func hasMediaAndWarning(p social.Post) bool { return p.ContentWarning != "" && len(p.Media) > 0 }
 
 // quotable reports whether one post may be quoted by another. A public post would expose an
 // unlisted one in public timelines.
@@ -262,19 +262,19 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 	if err := s.editable(ctx, p); err != nil {
 		return social.Post{}, err
 	}
-	if err := s.keepsQuestion(ctx, p, patch); err != nil {
+	if err := s.checkPollEdit(ctx, p, patch); err != nil {
 		return social.Post{}, err
 	}
 	t := p.Text
 	if patch.Text != nil {
 		t = *patch.Text
 	}
-	edit, err := s.reword(ctx, &p, t, patch.Host)
+	edit, err := s.setText(ctx, &p, t, patch.Host)
 	if err == nil && patch.Media != nil {
-		edit, err = s.exchange(ctx, who, &p, *patch.Media, edit)
+		edit, err = s.replaceMedia(ctx, who, &p, *patch.Media, edit)
 	}
 	if err == nil {
-		err = cmp.Or(cover(&p, patch, &edit[0]), setLanguage(&p, patch.Language, &edit[0]))
+		err = cmp.Or(setWarning(&p, patch, &edit[0]), setLanguage(&p, patch.Language, &edit[0]))
 	}
 	if err == nil {
 		err = s.vet(ctx, p, false)
@@ -283,7 +283,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 		return social.Post{}, err
 	}
 	if _, err = s.rows.Write(ctx, store.Write{Mutations: edit}); err != nil {
-		return social.Post{}, fmt.Errorf("edit post %s: %w", id, schema.Behind(err))
+		return social.Post{}, fmt.Errorf("edit post %s: %w", id, schema.NotFoundAsBehind(err))
 	}
 	if patch.Sensitive != nil {
 		return s.Get(ctx, who, id) // a moderator's sensitive flag still applies
@@ -293,11 +293,11 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 
 // setWarning changes the content warning and sensitive flag of p, and adds them to the mutation of
 // its row.
-func cover(p *social.Post, patch social.PostPatch, m *store.Mutation) error {
+func setWarning(p *social.Post, patch social.PostPatch, m *store.Mutation) error {
 	if patch.ContentWarning != nil {
 		p.ContentWarning, m.Fields = *patch.ContentWarning, append(m.Fields, schema.Text(schema.FieldWarning, *patch.ContentWarning))
 	}
-	if warnsOfMedia(*p) {
+	if hasMediaAndWarning(*p) {
 		patch.Sensitive = new(true)
 	}
 	if patch.Sensitive != nil {
@@ -317,9 +317,9 @@ func setLanguage(p *social.Post, to *string, m *store.Mutation) (err error) {
 
 // setText replaces the text of p, and returns the mutations for that. The first one changes the
 // post row.
-func (s *Service) reword(ctx context.Context, p *social.Post, t, host string) ([]store.Mutation, error) {
+func (s *Service) setText(ctx context.Context, p *social.Post, t, host string) ([]store.Mutation, error) {
 	at := s.now().UTC().Truncate(time.Millisecond)
-	found, users, err := s.named(ctx, t, append(s.hosts(host), text.HostsOf(p.Text, p.Entities)...), nil)
+	found, users, err := s.resolveNames(ctx, t, append(s.hosts(host), text.HostsOf(p.Text, p.Entities)...), nil)
 	switch {
 	case errors.Is(err, store.ErrUnavailable):
 		users = map[string]string{} // the users that the post mentioned before
@@ -329,7 +329,7 @@ func (s *Service) reword(ctx context.Context, p *social.Post, t, host string) ([
 	case err != nil:
 		return nil, err
 	}
-	found = text.Leading(found, users)
+	found = text.Resolve(found, users)
 	var mentioning []store.FieldValue
 	if p.Visibility != social.Direct {
 		if err == nil {
@@ -379,10 +379,10 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 		return err
 	}
 	if p.RepostOf != "" {
-		return s.takeBack(ctx, who, p.RepostOf, id)
+		return s.removeReposts(ctx, who, p.RepostOf, id)
 	}
 	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: Removal(p)}); err != nil {
-		return fmt.Errorf("delete post %s: %w", id, schema.Behind(err))
+		return fmt.Errorf("delete post %s: %w", id, schema.NotFoundAsBehind(err))
 	}
 	return nil
 }

@@ -37,11 +37,11 @@ func read(r io.Reader, contentType string) (social.Preview, error) {
 	if _, err := page.Peek(1); err != nil {
 		return social.Preview{}, errNoPage // it is empty
 	}
-	said := decodedHead(page, contentType)
+	meta := decodedHead(page, contentType)
 	p := social.Preview{
-		Title:       clean(cmp.Or(said["og:title"], said["twitter:title"], said["title"]), social.MaxPreviewTitle),
-		Description: clean(cmp.Or(said["og:description"], said["twitter:description"], said["description"]), social.MaxPreviewDescription),
-		Site:        clean(said["og:site_name"], social.MaxPreviewSite),
+		Title:       clean(cmp.Or(meta["og:title"], meta["twitter:title"], meta["title"]), social.MaxPreviewTitle),
+		Description: clean(cmp.Or(meta["og:description"], meta["twitter:description"], meta["description"]), social.MaxPreviewDescription),
+		Site:        clean(meta["og:site_name"], social.MaxPreviewSite),
 	}
 	if p.Title == "" {
 		return social.Preview{}, errNoTitle
@@ -58,14 +58,14 @@ func decodedHead(page *bufio.Reader, contentType string) map[string]string {
 		return head(html.NewTokenizer(known.NewDecoder().Reader(page)))
 	}
 	var raw bytes.Buffer
-	said := head(html.NewTokenizer(io.TeeReader(page, &raw)))
-	_, params, _ := mime.ParseMediaType(said["content-type"])
-	declared, name := charset.Lookup(cmp.Or(said["charset"], params["charset"]))
+	meta := head(html.NewTokenizer(io.TeeReader(page, &raw)))
+	_, params, _ := mime.ParseMediaType(meta["content-type"])
+	declared, name := charset.Lookup(cmp.Or(meta["charset"], params["charset"]))
 	switch {
 	case strings.HasPrefix(name, "utf-"): // markup that was readable as ASCII is not UTF-16, whatever it declares
-		return said
-	case declared == nil && utf8.ValidString(strings.Join(slices.Collect(maps.Values(said)), " ")):
-		return said
+		return meta
+	case declared == nil && utf8.ValidString(strings.Join(slices.Collect(maps.Values(meta)), " ")):
+		return meta
 	case declared == nil:
 		declared = charmap.Windows1252
 	}
@@ -75,20 +75,20 @@ func decodedHead(page *bufio.Reader, contentType string) map[string]string {
 // head returns the metadata before a page's body, or up to the end of the input: the first value of
 // each name, and the title.
 func head(z *html.Tokenizer) map[string]string {
-	said := map[string]string{}
+	meta := map[string]string{}
 	note := func(name, text string) {
-		if said[name] == "" {
-			said[name] = strings.TrimSpace(text)
+		if meta[name] == "" {
+			meta[name] = strings.TrimSpace(text)
 		}
 	}
 	for {
 		switch z.Next() {
 		case html.ErrorToken:
-			return said
+			return meta
 		case html.StartTagToken, html.SelfClosingTagToken:
 			switch t := z.Token(); t.DataAtom {
 			case atom.Body:
-				return said
+				return meta
 			case atom.Title:
 				if z.Next() == html.TextToken {
 					note("title", z.Token().Data)

@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	kept      = 24 * time.Hour
-	keptWrong = 10 * time.Minute // for pages that could not be read
-	maxKept   = 4 << 20          // bytes of all previews
-	maxTime   = 6 * time.Second  // for one page
-	maxPage   = 1 << 20          // bytes read per page
-	maxAsked  = 16               // pages fetched concurrently
+	cacheTTL      = 24 * time.Hour
+	errorTTL      = 10 * time.Minute // for pages that could not be read
+	maxCacheBytes = 4 << 20          // bytes of all previews
+	maxTime       = 6 * time.Second  // for one page
+	maxPage       = 1 << 20          // bytes read per page
+	maxFetches    = 16               // pages fetched concurrently
 )
 
 // Posts returns posts to viewers who may see them.
@@ -47,20 +47,20 @@ type Service struct {
 // New returns a Service. If web is nil, there are no previews.
 func New(posts Posts, web Web, now func() time.Time) (*Service, error) {
 	pages, err := otter.New(&otter.Options[string, social.Preview]{
-		MaximumWeight: maxKept,
+		MaximumWeight: maxCacheBytes,
 		Weigher: func(url string, p social.Preview) uint32 {
 			return uint32(100 + 2*len(url) + len(p.Title) + len(p.Description) + len(p.Site) + len(p.Missing))
 		},
 		ExpiryCalculator: otter.ExpiryWritingFunc(func(e otter.Entry[string, social.Preview]) time.Duration {
 			if e.Value.Missing != "" {
-				return keptWrong
+				return errorTTL
 			}
-			return kept
+			return cacheTTL
 		}),
 		Clock:    clock(now),
 		Executor: func(fn func()) { fn() }, // start no background goroutines
 	})
-	return &Service{posts: posts, web: web, asked: make(chan struct{}, maxAsked), pages: pages}, err
+	return &Service{posts: posts, web: web, asked: make(chan struct{}, maxFetches), pages: pages}, err
 }
 
 // clock provides the time to the cache. It does not tick, so the cache needs no goroutine: expired

@@ -59,7 +59,7 @@ func service(t *testing.T, posts fakePosts, w previews.Web, now func() time.Time
 	return s
 }
 
-func TestAPageIsToldInItsOwnWords(t *testing.T) {
+func TestPreviewUsesPageMetadata(t *testing.T) {
 	t.Parallel()
 	latin, err := charmap.Windows1252.NewEncoder().String(`<meta charset=windows-1252><title>Größe – café</title>`)
 	if err != nil {
@@ -100,7 +100,7 @@ func TestAPageIsToldInItsOwnWords(t *testing.T) {
 	}
 }
 
-func TestWhyThereIsNoPreviewIsTold(t *testing.T) {
+func TestMissingPreviewReportsTheReason(t *testing.T) {
 	t.Parallel()
 	posts := fakePosts{"plain": {Text: "no link, http:// alone"}, "link": {Text: "https://example.org/"}, "repost": {Reposted: &social.Post{Text: "https://example.org/"}}}
 	for _, c := range []struct {
@@ -124,7 +124,7 @@ func TestWhyThereIsNoPreviewIsTold(t *testing.T) {
 	}
 }
 
-func TestAPageIsAskedForOnceADayAndABrokenOneSooner(t *testing.T) {
+func TestPageIsCachedForADayAndFailureBriefly(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
 	good, bad := &web{kind: "text/html", text: "<title>a</title>"}, &web{wrong: errors.New("no")}
@@ -145,7 +145,7 @@ func TestAPageIsAskedForOnceADayAndABrokenOneSooner(t *testing.T) {
 	}
 }
 
-func TestAllWhoAskAtOnceGetOneAnswerAlsoIfTheFirstGoes(t *testing.T) {
+func TestConcurrentRequestsShareOneFetchEvenIfFirstCancels(t *testing.T) {
 	t.Parallel()
 	w := &web{kind: "text/html", text: "<title>a</title>", wait: make(chan struct{})}
 	s := service(t, fakePosts{"p": {Text: "https://example.org/"}}, w, time.Now)
@@ -173,7 +173,7 @@ func TestAllWhoAskAtOnceGetOneAnswerAlsoIfTheFirstGoes(t *testing.T) {
 	}
 }
 
-func TestOnlySoManyPagesAreReadAtOnce(t *testing.T) {
+func TestConcurrentFetchesAreLimited(t *testing.T) {
 	t.Parallel()
 	const most = 16
 	w := &web{kind: "text/html", text: "<title>a</title>", wait: make(chan struct{})}

@@ -8,7 +8,7 @@ import (
 )
 
 func TestComplaintFilesOneReportPerPost(t *testing.T) {
-	w := newWorld(t, "")
+	w := newFixture(t, "")
 	ann, bob := w.who["ann"].User, w.who["bob"]
 	own, foreign := w.post("ann", social.NewPost{Text: "one"}).ID, w.post("cyd", social.NewPost{Text: "two"}).ID
 	must(0, w.Repost(t.Context(), w.who["ann"], foreign))

@@ -22,7 +22,7 @@ import (
 
 // fixture has the accounts ann, bob, cyd and fan. Bob follows cyd, and fan follows ann and bob. It
 // stores scheduled and held posts as jobs do, and holds posts that contain the word lottery.
-type world struct {
+type fixture struct {
 	publishing.Service
 	t         *testing.T
 	rows      *servicetest.Store
@@ -36,9 +36,9 @@ type world struct {
 
 var names = []string{"ann", "bob", "cyd", "fan"}
 
-func newWorld(t *testing.T, publicURL string) *world {
+func newFixture(t *testing.T, publicURL string) *fixture {
 	t.Parallel()
-	w := &world{t: t, rows: servicetest.New(nil), who: map[string]social.Identity{}}
+	w := &fixture{t: t, rows: servicetest.New(nil), who: map[string]social.Identity{}}
 	w.users = must(users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
 	w.graph = must(graph.New(graph.Config{Rows: w.rows, Users: w.users}))
 	w.posts = must(posts.New(posts.Config{
@@ -61,28 +61,28 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func (w *world) Vet(_ context.Context, p social.Post, _ bool) error {
+func (w *fixture) Vet(_ context.Context, p social.Post, _ bool) error {
 	if strings.Contains(p.Text, "lottery") {
 		return social.ErrReview
 	}
 	return nil
 }
 
-func (w *world) Schedule(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.Job, error) {
+func (w *fixture) Schedule(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.Job, error) {
 	n, err := w.posts.Check(ctx, who, n, at)
 	return social.Job{Payload: schema.Document(schema.PendingPost(n))}, err
 }
 
-func (w *world) Hold(_ context.Context, _ social.Identity, n social.NewPost) (social.Job, error) {
+func (w *fixture) Hold(_ context.Context, _ social.Identity, n social.NewPost) (social.Job, error) {
 	return social.Job{Payload: schema.Document(schema.PendingPost(n))}, nil
 }
 
-func (w *world) Report(_ context.Context, _ social.Identity, n social.NewReport) (social.Report, error) {
+func (w *fixture) Report(_ context.Context, _ social.Identity, n social.NewReport) (social.Report, error) {
 	w.reports = append(w.reports, n)
 	return social.Report{}, nil
 }
 
-func (w *world) post(name string, n social.NewPost) social.Post {
+func (w *fixture) post(name string, n social.NewPost) social.Post {
 	w.t.Helper()
 	p, _, err := w.Post(w.t.Context(), w.who[name], n, nil)
 	if err != nil {
@@ -91,19 +91,19 @@ func (w *world) post(name string, n social.NewPost) social.Post {
 	return *p
 }
 
-func (w *world) refuses(name string, n social.NewPost, says string) {
+func (w *fixture) refuses(name string, n social.NewPost, publish string) {
 	w.t.Helper()
-	if _, _, err := w.Post(w.t.Context(), w.who[name], n, nil); err == nil || !strings.Contains(err.Error(), says) {
-		w.t.Errorf("post %+v: %v, want an error with %q", n, err, says)
+	if _, _, err := w.Post(w.t.Context(), w.who[name], n, nil); err == nil || !strings.Contains(err.Error(), publish) {
+		w.t.Errorf("post %+v: %v, want an error with %q", n, err, publish)
 	}
 }
 
-func (w *world) setDefaults(name string, patch social.PostingDefaultsPatch) {
+func (w *fixture) setDefaults(name string, patch social.PostingDefaultsPatch) {
 	must(w.users.SetPostingDefaults(w.t.Context(), w.who[name], w.who[name].User, patch))
 }
 
 // wantAudience checks the visibility of a post and who sees it, given as "followers: ann fan".
-func (w *world) reaches(p social.Post, want string) {
+func (w *fixture) wantAudience(p social.Post, want string) {
 	w.t.Helper()
 	got := string(p.Visibility) + ":"
 	for _, name := range append(slices.Clone(names), "visitor") {
@@ -119,8 +119,8 @@ func (w *world) reaches(p social.Post, want string) {
 const everyone = "ann bob cyd fan visitor"
 
 func TestAPostGetsTheDefaultsThatItOmits(t *testing.T) {
-	w := newWorld(t, "")
-	w.reaches(w.post("ann", social.NewPost{Text: "before"}), "public: "+everyone)
+	w := newFixture(t, "")
+	w.wantAudience(w.post("ann", social.NewPost{Text: "before"}), "public: "+everyone)
 	w.setDefaults("ann", social.PostingDefaultsPatch{Visibility: new(social.Followers), Language: new("de"), Sensitive: new(true)})
 	for want, n := range map[string]social.NewPost{
 		"followers de true":  {Text: "x"},
@@ -133,13 +133,13 @@ func TestAPostGetsTheDefaultsThatItOmits(t *testing.T) {
 			t.Errorf("%+v became %+v, want %s", n, p, want)
 		}
 	}
-	w.reaches(w.post("ann", social.NewPost{Text: "about @bob"}), "followers: ann fan")
+	w.wantAudience(w.post("ann", social.NewPost{Text: "about @bob"}), "followers: ann fan")
 	w.refuses("ann", social.NewPost{Text: "meant for bob alone?", To: []string{"@bob"}}, "set visibility")
 }
 
 // On a node that cannot cache the account, each read is a round trip.
 func TestPostingReadsTheAuthorsAccountOnce(t *testing.T) {
-	w, reads := newWorld(t, ""), 0
+	w, reads := newFixture(t, ""), 0
 	w.rows.Fail(func(keys []store.Key, write bool) error {
 		if !write && slices.Contains(keys, schema.User(w.who["ann"].User)) {
 			reads++
@@ -152,7 +152,7 @@ func TestPostingReadsTheAuthorsAccountOnce(t *testing.T) {
 }
 
 func TestAReplyWithoutAVisibilityIsNoMorePublicThanItsParent(t *testing.T) {
-	w := newWorld(t, "")
+	w := newFixture(t, "")
 	reply := func(parent social.Visibility, n social.NewPost) social.Post {
 		n.ReplyTo = w.post("cyd", social.NewPost{Text: "@ann @bob", Visibility: parent}).ID
 		return w.post("bob", n)
@@ -161,30 +161,30 @@ func TestAReplyWithoutAVisibilityIsNoMorePublicThanItsParent(t *testing.T) {
 		social.Public: "public: " + everyone, social.Unlisted: "unlisted: " + everyone,
 		social.Followers: "followers: bob cyd fan", social.Direct: "direct: ann bob cyd",
 	} {
-		w.reaches(reply(parent, social.NewPost{Text: "about @fan"}), want)
-		w.reaches(reply(parent, social.NewPost{Text: "on purpose", Visibility: social.Public}), "public: "+everyone)
+		w.wantAudience(reply(parent, social.NewPost{Text: "about @fan"}), want)
+		w.wantAudience(reply(parent, social.NewPost{Text: "on purpose", Visibility: social.Public}), "public: "+everyone)
 	}
 	w.setDefaults("bob", social.PostingDefaultsPatch{Visibility: new(social.Followers)})
-	w.reaches(reply(social.Public, social.NewPost{Text: "the default is narrower"}), "followers: bob cyd fan")
+	w.wantAudience(reply(social.Public, social.NewPost{Text: "the default is narrower"}), "followers: bob cyd fan")
 	w.setDefaults("bob", social.PostingDefaultsPatch{Visibility: new(social.Direct)})
-	w.reaches(reply(social.Public, social.NewPost{Text: "with @ann"}), "direct: ann bob cyd")
+	w.wantAudience(reply(social.Public, social.NewPost{Text: "with @ann"}), "direct: ann bob cyd")
 
 	note := w.post("ann", social.NewPost{Text: "to myself", Visibility: social.Direct})
-	w.reaches(w.post("ann", social.NewPost{Text: "about @bob", ReplyTo: note.ID}), "direct: ann")
+	w.wantAudience(w.post("ann", social.NewPost{Text: "about @bob", ReplyTo: note.ID}), "direct: ann")
 }
 
 func TestAFollowersOnlyPostAlsoReachesItsRecipients(t *testing.T) {
-	w := newWorld(t, "")
+	w := newFixture(t, "")
 	hugs := social.NewPost{Text: "@cyd hugs", Visibility: social.Followers}
-	w.reaches(w.post("bob", hugs), "followers: bob fan")
+	w.wantAudience(w.post("bob", hugs), "followers: bob fan")
 	hugs.To = []string{"@Ann"}
-	w.reaches(w.post("bob", hugs), "followers: ann bob fan")
+	w.wantAudience(w.post("bob", hugs), "followers: ann bob fan")
 	hugs.To, hugs.ToMentions = nil, true
 	p := w.post("bob", hugs)
-	w.reaches(p, "followers: bob cyd fan")
+	w.wantAudience(p, "followers: bob cyd fan")
 
 	p = must(w.posts.Revise(t.Context(), w.who["bob"], p.ID, social.PostPatch{Text: new("@ann hugs")}))
-	w.reaches(p, "followers: bob cyd fan")
+	w.wantAudience(p, "followers: bob cyd fan")
 	if !slices.Contains(p.Mentions, w.who["cyd"].User) {
 		t.Errorf("an edit dropped a recipient from the mentions: %+v", p)
 	}
@@ -193,20 +193,20 @@ func TestAFollowersOnlyPostAlsoReachesItsRecipients(t *testing.T) {
 	}
 	w.refuses("cyd", social.NewPost{Text: "look", Quote: p.ID}, "must be a public post")
 	must(0, w.graph.Block(t.Context(), w.who["cyd"], w.who["cyd"].User, w.who["bob"].User))
-	w.reaches(p, "followers: bob fan")
+	w.wantAudience(p, "followers: bob fan")
 }
 
 func TestAnAddressOnThePublicHostIsAMention(t *testing.T) {
-	w := newWorld(t, "https://social.example.org")
+	w := newFixture(t, "https://social.example.org")
 	direct := func(text string, to ...string) social.NewPost {
 		return social.NewPost{Text: text, Visibility: social.Direct, To: to, Host: "node.example.org"}
 	}
 	p := w.post("ann", direct("hi @Bob@Social.example.org"))
-	w.reaches(p, "direct: ann bob")
+	w.wantAudience(p, "direct: ann bob")
 	if read := must(w.posts.Get(t.Context(), w.who["bob"], p.ID)); len(read.Entities) != 1 || !slices.Equal(read.Entities, p.Entities) {
 		t.Errorf("it is read with the entities %+v, want %+v", read.Entities, p.Entities)
 	}
-	w.reaches(w.post("ann", direct("hi", "@bob@social.example.org", "cyd@social.example.org")), "direct: ann bob cyd")
+	w.wantAudience(w.post("ann", direct("hi", "@bob@social.example.org", "cyd@social.example.org")), "direct: ann bob cyd")
 	for _, address := range []string{"@nobody@social.example.org", "@bob@elsewhere.example", "@bob@node.example.org"} {
 		w.refuses("ann", direct("hi "+address), "would reach nobody")
 		w.refuses("ann", direct("hi", address), "there is no account")
@@ -217,8 +217,8 @@ func TestAnAddressOnThePublicHostIsAMention(t *testing.T) {
 	}
 }
 
-func TestAPostThatWaitsKeepsTheAudienceThatItHadWhenItWasWritten(t *testing.T) {
-	w := newWorld(t, "")
+func TestDelayedPostKeepsOriginalAudience(t *testing.T) {
+	w := newFixture(t, "")
 	ann, later := w.who["ann"], new(time.Now().Add(time.Hour))
 	w.setDefaults("ann", social.PostingDefaultsPatch{Visibility: new(social.Followers)})
 	cases := []struct {
@@ -243,7 +243,7 @@ func TestAPostThatWaitsKeepsTheAudienceThatItHadWhenItWasWritten(t *testing.T) {
 	must(w.users.Update(t.Context(), w.who["bob"], w.who["bob"].User, social.UserPatch{Username: new("robert")}))
 	for _, c := range cases {
 		n := must(schema.DecodePendingPost(c.job.ID, c.job.Payload))
-		w.reaches(must(w.posts.Approve(t.Context(), ann, n)), c.want)
+		w.wantAudience(must(w.posts.Approve(t.Context(), ann, n)), c.want)
 	}
 
 	w.upgrading = true // an earlier release could not publish it
@@ -251,7 +251,7 @@ func TestAPostThatWaitsKeepsTheAudienceThatItHadWhenItWasWritten(t *testing.T) {
 }
 
 func TestAVisibilityIsNeverGuessed(t *testing.T) {
-	w := newWorld(t, "")
+	w := newFixture(t, "")
 	w.rows.Fail(func(keys []store.Key, write bool) error {
 		if !write && slices.Contains(keys, schema.User(w.who["ann"].User)) {
 			return store.ErrUnavailable
@@ -265,12 +265,12 @@ func TestAVisibilityIsNeverGuessed(t *testing.T) {
 	w.upgrading = true
 	w.refuses("ann", social.NewPost{Text: "x"}, "default visibility")
 	w.rows.Fail(nil)
-	w.reaches(undecided, "direct: ann")
-	w.reaches(chosen, "public: "+everyone)
+	w.wantAudience(undecided, "direct: ann")
+	w.wantAudience(chosen, "public: "+everyone)
 }
 
 func TestPostsRepostsAndReportsShareOneLimit(t *testing.T) {
-	w := newWorld(t, "")
+	w := newFixture(t, "")
 	w.Limit = publishing.NewLimit(2)
 	p := w.post("ann", social.NewPost{Text: "one"})
 	must(0, w.Repost(t.Context(), w.who["ann"], p.ID))

@@ -163,7 +163,7 @@ func (s *Service) record(ctx context.Context, key store.Key) (stored, error) {
 
 func (s *Service) write(ctx context.Context, ms ...store.Mutation) error {
 	if _, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil {
-		return fmt.Errorf("write a push subscription: %w", schema.Behind(err))
+		return fmt.Errorf("write a push subscription: %w", schema.NotFoundAsBehind(err))
 	}
 	return nil
 }

@@ -110,7 +110,7 @@ func (w *world) subscribed() bool {
 
 // send does the job for a notification of some age.
 func (w *world) send(age time.Duration) error {
-	order := schema.PushOrder{Token: w.who.TokenID, Notification: social.NewID(1, w.now.Add(-age))}
+	order := schema.PushPayload{Token: w.who.TokenID, Notification: social.NewID(1, w.now.Add(-age))}
 	_, err := w.Send(w.t.Context(), social.Identity{User: w.who.User}, social.LeasedJob{Payload: schema.Document(order)})
 	return err
 }

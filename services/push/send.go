@@ -33,7 +33,7 @@ type result struct {
 // To returns the subscription and the push service of a job in social.PushQueue. Both are empty if
 // the job has nowhere to go, which Send then finds too.
 func (s *Service) To(ctx context.Context, user string, payload []byte) (subscription, origin string, err error) {
-	var order schema.PushOrder
+	var order schema.PushPayload
 	_ = json.Unmarshal(payload, &order) // Send reports it
 	rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.Push(user, order.Token)})
 	if err != nil {
@@ -50,7 +50,7 @@ func (s *Service) To(ctx context.Context, user string, payload []byte) (subscrip
 // Send does a job in social.PushQueue. It removes the subscription if its token is no longer valid, or if
 // the push service no longer knows it. If the push service fails or is busy, the error is a social.RetryError.
 func (s *Service) Send(ctx context.Context, owner social.Identity, job social.LeasedJob) (any, error) {
-	var order schema.PushOrder
+	var order schema.PushPayload
 	if err := json.Unmarshal(job.Payload, &order); err != nil {
 		return nil, fmt.Errorf("job %s: %w", job.ID, err)
 	}

@@ -101,7 +101,7 @@ func TestRetryAfterIsPassedOnUpToTheLifeOfAMessage(t *testing.T) {
 
 func TestAMessageGoesToItsSubscriptionAtTheOriginOfTheEndpoint(t *testing.T) {
 	w := newWorld(t)
-	order := schema.Document(schema.PushOrder{Token: w.who.TokenID})
+	order := schema.Document(schema.PushPayload{Token: w.who.TokenID})
 	if to, host, err := w.To(t.Context(), w.who.User, order); to != "" || host != "" || err != nil {
 		t.Errorf("without a subscription it goes to %q at %q: %v", to, host, err)
 	}

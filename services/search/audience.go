@@ -72,7 +72,7 @@ func compact(ids []string) []ulid.ULID {
 	return out
 }
 
-func texts(ids []ulid.ULID) []string {
+func idStrings(ids []ulid.ULID) []string {
 	out := make([]string, len(ids))
 	for i, id := range ids {
 		out[i] = id.String()

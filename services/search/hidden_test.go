@@ -95,7 +95,7 @@ func (w *world) transcript(who social.Identity, in social.Search, limit int) str
 
 // Posts that the viewer may not see do not change a search's pages, cursors, counts or amount of
 // work.
-func TestPostsThatAViewerMayNotSeeChangeNothingOfASearch(t *testing.T) {
+func TestInvisiblePostsDoNotAffectSearch(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		for seed := range uint64(4) {
 			t.Run(fmt.Sprintf("nodes-%d/seed-%d", nodes, seed), func(t *testing.T) {
@@ -117,7 +117,7 @@ func TestPostsThatAViewerMayNotSeeChangeNothingOfASearch(t *testing.T) {
 						w.postAt(users[r.IntN(6)], someWords(r, 8), social.Public, somewhen())
 						w.postAt(users[r.IntN(2)], someWords(r, 8), social.Followers, somewhen())
 					}
-					w.settle()
+					w.waitIndexed()
 					type asked struct {
 						who   social.Identity
 						in    social.Search
@@ -140,7 +140,7 @@ func TestPostsThatAViewerMayNotSeeChangeNothingOfASearch(t *testing.T) {
 						w.postAt(users[2+r.IntN(4)], someWords(r, 8), social.Followers, somewhen())
 						w.postAt(users[r.IntN(6)], someWords(r, 8), social.Direct, somewhen())
 					}
-					w.settle()
+					w.waitIndexed()
 					changed := 0
 					for i, a := range all {
 						if now := w.transcript(a.who, a.in, a.limit); now != before[i] {

@@ -43,11 +43,11 @@ type IndexerConfig struct {
 
 // Indexer maintains this node's index of the partitions that it serves.
 type Indexer struct {
-	cfg    IndexerConfig
-	log    *logtail.Reader
-	turns  chan struct{} // limits concurrent searches
-	kicked chan struct{} // signals that the index is damaged
-	broken atomic.Bool
+	cfg         IndexerConfig
+	log         *logtail.Reader
+	searchSlots chan struct{} // limits concurrent searches
+	kicked      chan struct{} // signals that the index is damaged
+	broken      atomic.Bool
 
 	taken atomic.Uint64 // the last change indexed or held; notStarted until known
 	saved atomic.Uint64 // the position that the index on disk is known to have reached
@@ -58,10 +58,10 @@ type Indexer struct {
 
 	// The fields below are used only by Run.
 	analyzer     text.Analyzer
-	documentRoom []text.Document // buffers reused between chunks
-	postRoom     []social.Post
+	documentBuf  []text.Document // buffers reused between chunks
+	postBuf      []social.Post
 	begun        bool                          // begin has succeeded
-	noted        uint64                        // the position stored in the index
+	checkpointed uint64                        // the position stored in the index
 	held         map[store.Partition]*heldKeys // of partitions that are catching up
 }
 
@@ -73,7 +73,7 @@ type heldKeys struct {
 }
 
 // notStarted is later than any change.
-const unbegun = math.MaxUint64
+const notStarted = math.MaxUint64
 
 const (
 	readChunk  = 1000                   // changes read from the log at once
@@ -88,17 +88,17 @@ func NewIndexer(cfg IndexerConfig) *Indexer {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	x := &Indexer{
-		cfg: cfg, turns: make(chan struct{}, 2*min(runtime.GOMAXPROCS(0), runtime.NumCPU())), kicked: make(chan struct{}, 1),
+		cfg: cfg, searchSlots: make(chan struct{}, 2*min(runtime.GOMAXPROCS(0), runtime.NumCPU())), kicked: make(chan struct{}, 1),
 		indexed: map[store.Partition]bool{}, held: map[store.Partition]*heldKeys{},
 	}
-	x.taken.Store(unbegun)
+	x.taken.Store(notStarted)
 	measureIndex(cfg.Metrics, x.lag, x.documents)
 	x.log = logtail.New(logtail.Config{
 		Log: cfg.Log, Consumer: consumer, Name: "the search index", Logger: cfg.Logger,
-		Ready:  func(context.Context) error { return x.seen(x.ready()) },
-		Take:   func(ctx context.Context, cs []store.Change) error { return x.seen(x.take(ctx, cs)) },
-		Tend:   func(ctx context.Context) error { return x.seen(x.tend(ctx)) },
-		Passed: func(uint64) uint64 { return x.saved.Load() }, Chunk: readChunk, Wake: x.kicked, Gather: pause,
+		Ready:    func(context.Context) error { return x.checkDamage(x.ready()) },
+		Take:     func(ctx context.Context, cs []store.Change) error { return x.checkDamage(x.handleChanges(ctx, cs)) },
+		Periodic: func(ctx context.Context) error { return x.checkDamage(x.maintain(ctx)) },
+		Passed:   func(uint64) uint64 { return x.saved.Load() }, Chunk: readChunk, Wake: x.kicked, Gather: pause,
 	})
 	return x
 }
@@ -145,7 +145,7 @@ func (x *Indexer) lag() float64 {
 }
 
 // markDamaged makes Run rebuild the index.
-func (x *Indexer) damaged() {
+func (x *Indexer) markDamaged() {
 	x.broken.Store(true)
 	select {
 	case x.kicked <- struct{}{}:
@@ -157,7 +157,7 @@ func (x *Indexer) damaged() {
 func (x *Indexer) Run(ctx context.Context) { x.log.Run(ctx) }
 
 // checkDamage marks the index as broken if err reports damage. It returns err.
-func (x *Indexer) seen(err error) error {
+func (x *Indexer) checkDamage(err error) error {
 	if errors.Is(err, text.ErrDamaged) {
 		x.broken.Store(true)
 	}
@@ -183,7 +183,7 @@ func (x *Indexer) ready() (err error) {
 		err = x.begin()
 		x.begun = err == nil
 	case x.broken.Load():
-		err = x.renew()
+		err = x.reset()
 	}
 	return err
 }
@@ -209,7 +209,7 @@ func (x *Indexer) begin() error {
 		if err != nil {
 			x.cfg.Logger.Warn("could not read the search index; rebuilding it", "error", err)
 		}
-		return x.renew()
+		return x.reset()
 	}
 	return nil
 }
@@ -229,7 +229,7 @@ func (x *Indexer) restore(s text.Snapshot) error {
 }
 
 // reset empties the index; maintain rebuilds it.
-func (x *Indexer) renew() error {
+func (x *Indexer) reset() error {
 	x.mu.Lock()
 	clear(x.indexed)
 	x.mu.Unlock()
@@ -246,12 +246,12 @@ func (x *Indexer) renew() error {
 
 // checkpoint stores in the index the position up to which it is complete. The log cursor advances
 // only once this is on disk, since the log may drop changes before the cursor.
-func (x *Indexer) note() error {
+func (x *Indexer) checkpoint() error {
 	at := x.log.After()
 	for _, h := range x.held {
 		at = min(at, h.first-1)
 	}
-	if at <= x.noted {
+	if at <= x.checkpointed {
 		return nil
 	}
 	err := x.cfg.Engine.Apply(text.Batch{
@@ -259,7 +259,7 @@ func (x *Indexer) note() error {
 		Durable: func() { x.saved.Store(at) },
 	})
 	if err == nil {
-		x.noted = at
+		x.checkpointed = at
 	}
 	return err
 }

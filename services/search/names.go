@@ -40,7 +40,7 @@ func (s *Service) exactFirst(ctx context.Context, viewer social.Identity, name s
 	}
 	others = slices.DeleteFunc(others, func(u social.User) bool { return u.ID == exact.ID })
 	blocked, err := s.cfg.Relations.Blocked(ctx, viewer.User, []string{exact.ID})
-	if err != nil || blocked[exact.ID] || !found(exact) {
+	if err != nil || blocked[exact.ID] || !searchable(exact) {
 		return others, err
 	}
 	return slices.Insert(others, 0, exact), nil

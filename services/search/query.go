@@ -20,7 +20,7 @@ import (
 
 // params is a search as sent to the nodes that answer it. Author is an id, and Query has been
 // validated.
-type what struct {
+type params struct {
 	Query    string            `cbor:"1,keyasint"`
 	Type     social.SearchType `cbor:"2,keyasint"`
 	Newest   bool              `cbor:"3,keyasint,omitempty"`
@@ -32,7 +32,7 @@ type what struct {
 }
 
 // parse parses the query of a search for posts or users.
-func (w what) parse() (*text.Query, error) {
+func (w params) parse() (*text.Query, error) {
 	if w.Type == social.SearchUsers {
 		return text.ParseUsers(w.Query)
 	}
@@ -40,7 +40,7 @@ func (w what) parse() (*text.Query, error) {
 }
 
 // inTimeRange reports whether an id's time is in the range that is searched.
-func (w what) made(id string) bool {
+func (w params) inTimeRange(id string) bool {
 	if w.Since == 0 && w.Until == 0 {
 		return true
 	}
@@ -53,8 +53,8 @@ func (w what) made(id string) bool {
 }
 
 // parseParams validates a client's search and converts it, except for the author.
-func read(in social.Search) (what, error) {
-	w := what{Query: in.Query, Type: in.Type, Newest: in.Order == social.NewestFirst, Tag: in.Tag}
+func parseParams(in social.Search) (params, error) {
+	w := params{Query: in.Query, Type: in.Type, Newest: in.Order == social.NewestFirst, Tag: in.Tag}
 	switch in.Type {
 	case social.SearchPosts, social.SearchUsers, social.SearchTags:
 	case "":
@@ -80,11 +80,11 @@ func read(in social.Search) (what, error) {
 	if w.Since != 0 && w.Until != 0 && w.Since >= w.Until {
 		return w, social.InvalidField("until", "must be later than since")
 	}
-	return w, w.plainFilters(in)
+	return w, w.rejectPostFilters(in)
 }
 
 // rejectPostFilters rejects post filters in searches of other types.
-func (w what) plainFilters(in social.Search) error {
+func (w params) rejectPostFilters(in social.Search) error {
 	if w.Type == social.SearchPosts {
 		return nil
 	}
@@ -109,14 +109,14 @@ func notLower(r rune) bool { return r < 'a' || r > 'z' }
 
 // pageCursor is the end of a page: the last hit examined, and the ranking statistics. So all pages
 // of a search rank consistently, whichever nodes answer and whatever is written in between.
-type place struct {
+type pageCursor struct {
 	_     struct{} `cbor:",toarray"`
 	Score float64
 	ID    string // of a hit, or the tag
 	Stats text.Statistics
 }
 
-func (p place) String() string {
+func (p pageCursor) String() string {
 	b, err := cbor.Marshal(p)
 	if err != nil {
 		panic(err) // a struct of numbers and strings
@@ -129,7 +129,7 @@ const maxCursor = 1024
 
 // parseCursor decodes the cursor of a search with the given number of leafs. It returns nil for an
 // empty cursor.
-func parsePlace(cursor string, kind social.SearchType, leafs int) (*place, error) {
+func parseCursor(cursor string, kind social.SearchType, leafs int) (*pageCursor, error) {
 	if cursor == "" {
 		return nil, nil
 	}
@@ -138,7 +138,7 @@ func parsePlace(cursor string, kind social.SearchType, leafs int) (*place, error
 	if err != nil || len(cursor) > maxCursor {
 		return nil, bad
 	}
-	p := new(place)
+	p := new(pageCursor)
 	if err := bounded.NewDecoder(bytes.NewReader(b)).Decode(p); err != nil {
 		return nil, bad
 	}

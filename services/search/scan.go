@@ -16,12 +16,12 @@ import (
 )
 
 // maxExamined is the maximum number of hits examined for one page.
-const maxLooked = 2000
+const maxExamined = 2000
 
 // find fills a page with the items that load returns for hits. load returns nil for an item that
 // must not be shown. The page's cursor refers to its last item. If the page ends early, because
 // maxExamined hits in a row cannot be shown, it refers to the last of those hits.
-func find[T any](ctx context.Context, s *Service, w what, its audience, cut social.PageRequest, parsed func(*text.Query), load func(context.Context, []string) ([]*T, error)) (social.Page[T], store.Coverage, error) {
+func find[T any](ctx context.Context, s *Service, w params, aud audience, cut social.PageRequest, parsed func(*text.Query), load func(context.Context, []string) ([]*T, error)) (social.Page[T], store.Coverage, error) {
 	defer s.metrics.time(w.Type)()
 	page := social.Page[T]{Items: []T{}}
 	scan, limit, err := s.begin(ctx, w, cut, parsed)
@@ -29,11 +29,11 @@ func find[T any](ctx context.Context, s *Service, w what, its audience, cut soci
 		return page, store.Coverage{}, err
 	}
 	if scan == nil {
-		return page, s.everything(), nil
+		return page, s.fullCoverage(), nil
 	}
-	scan.audience = its
+	scan.audience = aud
 	var last text.Hit // the last hit shown
-	for looked := 0; looked < maxLooked; {
+	for examined := 0; examined < maxExamined; {
 		hits, err := scan.next(ctx, limit+1)
 		if err != nil {
 			return page, scan.coverage, err
@@ -57,7 +57,7 @@ func find[T any](ctx context.Context, s *Service, w what, its audience, cut soci
 			return page, scan.coverage, nil
 		}
 		scan.after = &hits[len(hits)-1]
-		looked += len(hits)
+		examined += len(hits)
 	}
 	page.Next = scan.at(*scan.after)
 	return page, scan.coverage, nil
@@ -74,7 +74,7 @@ func idsOf(hits []text.Hit) []string {
 // scan iterates over the merged hits of all nodes.
 type scan struct {
 	s        *Service
-	what     what
+	params   params
 	audience audience
 	stats    text.Statistics
 	after    *text.Hit
@@ -83,7 +83,7 @@ type scan struct {
 
 // begin validates the query and the cursor of a search. On the first page, it gathers the ranking
 // statistics. It returns nil if the query has no search terms.
-func (s *Service) begin(ctx context.Context, w what, cut social.PageRequest, parsed func(*text.Query)) (*scan, int, error) {
+func (s *Service) begin(ctx context.Context, w params, cut social.PageRequest, parsed func(*text.Query)) (*scan, int, error) {
 	limit, cursor, err := verify(cut)
 	if err != nil {
 		return nil, 0, err
@@ -93,8 +93,8 @@ func (s *Service) begin(ctx context.Context, w what, cut social.PageRequest, par
 		return nil, 0, err
 	}
 	parsed(q)
-	sc := &scan{s: s, what: w}
-	at, err := parsePlace(cursor, w.Type, q.Leafs())
+	sc := &scan{s: s, params: w}
+	at, err := parseCursor(cursor, w.Type, q.Leafs())
 	if err != nil {
 		return nil, 0, err
 	}
@@ -111,12 +111,12 @@ func (s *Service) begin(ctx context.Context, w what, cut social.PageRequest, par
 
 // statistics returns the totals that ranking needs. If one node has all partitions, they are not
 // cached, so that all such nodes rank identically.
-func (s *Service) statistics(ctx context.Context, w what, keys []string) (text.Statistics, error) {
+func (s *Service) statistics(ctx context.Context, w params, keys []string) (text.Statistics, error) {
 	if stats, known := s.common.get(keys); known {
 		return stats, nil
 	}
 	stats, nodes := text.Statistics{Found: make([]uint64, len(keys))}, 0
-	coverage, err := s.gather(ctx, request{Step: stepCount, What: w}, func(a answer) {
+	coverage, err := s.gather(ctx, request{Step: stepCount, Params: w}, func(a answer) {
 		stats.Add(a.Stats)
 		nodes++
 	})
@@ -135,13 +135,13 @@ func verify(cut social.PageRequest) (int, string, error) {
 
 // at returns the cursor of the page that begins after a hit.
 func (sc *scan) at(h text.Hit) string {
-	return place{Score: h.Score, ID: h.ID, Stats: sc.stats}.String()
+	return pageCursor{Score: h.Score, ID: h.ID, Stats: sc.stats}.String()
 }
 
 // next returns up to limit further hits. The scan's coverage is the worst of all calls.
 func (sc *scan) next(ctx context.Context, limit int) ([]text.Hit, error) {
 	var all []text.Hit
-	r := request{Step: stepFind, What: sc.what, Stats: sc.stats, After: sc.after, Limit: limit, audience: sc.audience}
+	r := request{Step: stepFind, Params: sc.params, Stats: sc.stats, After: sc.after, Limit: limit, audience: sc.audience}
 	coverage, err := sc.s.gather(ctx, r, func(a answer) { all = append(all, a.Hits...) })
 	if err != nil {
 		return nil, err

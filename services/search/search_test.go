@@ -30,7 +30,7 @@ type world struct {
 	t              *testing.T
 	nodes          []*machine
 	all            *servicetest.Store
-	texts          *posts.Service
+	postService    *posts.Service
 	names          map[string]string
 	asked          int // requests to nodes
 	blocked, muted map[string]bool
@@ -42,11 +42,11 @@ type world struct {
 // machine is one node of the world.
 type machine struct {
 	*search.Indexer
-	rows   *servicetest.Store
-	engine *text.Memory
-	cfg    search.IndexerConfig
-	told   *prometheus.Registry
-	stop   func()
+	rows     *servicetest.Store
+	engine   *text.Memory
+	cfg      search.IndexerConfig
+	registry *prometheus.Registry
+	stop     func()
 
 	mu    sync.Mutex
 	down  bool
@@ -54,7 +54,7 @@ type machine struct {
 	lags  bool
 	owned func(store.Partition) bool
 
-	takes, worked time.Duration // time per batch of documents, and in total
+	batchTime, worked time.Duration // time per batch of documents, and in total
 }
 
 // simulate runs a test on n nodes in virtual time.
@@ -63,10 +63,10 @@ func simulate(t *testing.T, n int, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, names: map[string]string{}, all: servicetest.New(nil)}
 		var err error
-		if w.texts, err = posts.New(posts.Config{Rows: w.all, Users: w, Relations: w}); err != nil {
+		if w.postService, err = posts.New(posts.Config{Rows: w.all, Users: w, Relations: w}); err != nil {
 			t.Fatal(err)
 		}
-		w.Service = search.New(search.ServiceConfig{Posts: w.texts, Users: w, Relations: w, Nodes: w})
+		w.Service = search.New(search.ServiceConfig{Posts: w.postService, Users: w, Relations: w, Nodes: w})
 		for i := range n {
 			m := &machine{rows: servicetest.New(nil), engine: new(text.Memory)}
 			m.owned = func(p store.Partition) bool { return int(p)%n == i || (int(p)+1)%n == i }
@@ -97,16 +97,16 @@ func (d disk) Apply(b text.Batch) error {
 		return errors.New("the disk is full")
 	}
 	if len(b.Put) > 0 {
-		time.Sleep(d.m.takes)
-		d.m.worked += d.m.takes
+		time.Sleep(d.m.batchTime)
+		d.m.worked += d.m.batchTime
 	}
 	return d.Memory.Apply(b)
 }
 
 func (m *machine) start() {
-	m.told = prometheus.NewRegistry()
+	m.registry = prometheus.NewRegistry()
 	m.cfg = search.IndexerConfig{
-		Engine: disk{m.engine, m}, Metrics: m.told, Log: m.rows, Rows: m.rows, Scan: m.scan,
+		Engine: disk{m.engine, m}, Metrics: m.registry, Log: m.rows, Rows: m.rows, Scan: m.scan,
 		Partitions:  func() int { return servicetest.Partitions },
 		PartitionOf: servicetest.PartitionOf,
 		Owns:        m.owns,
@@ -161,8 +161,8 @@ func (m *machine) scan(ctx context.Context, p store.Partition, visit func(store.
 // Partitions implements search.Nodes.
 func (w *world) Partitions() int { return servicetest.Partitions }
 
-// Deal implements search.Nodes.
-func (w *world) Deal(ps []store.Partition, tried func(string, store.Partition) bool) map[string][]store.Partition {
+// Assign implements search.Nodes.
+func (w *world) Assign(ps []store.Partition, tried func(string, store.Partition) bool) map[string][]store.Partition {
 	deal := map[string][]store.Partition{}
 	for _, p := range ps {
 		for i, m := range w.nodes {
@@ -305,7 +305,7 @@ func (w *world) post(who social.Identity, text string, v social.Visibility) stri
 }
 
 // waitIndexed waits until everything is indexed.
-func (w *world) settle() {
+func (w *world) waitIndexed() {
 	time.Sleep(3 * time.Second)
 	synctest.Wait()
 }
@@ -350,7 +350,7 @@ func TestPostsAreFoundOnAllNodesOnceEach(t *testing.T) {
 			w.post(who, text, social.Public)
 			want = append([]string{text}, want...)
 		}
-		w.settle()
+		w.waitIndexed()
 		w.wants(anyone, "grapes", want...)
 		ranked := w.finds(anyone, social.Search{Query: "grapes"})
 		slices.Sort(ranked)
@@ -361,7 +361,7 @@ func TestPostsAreFoundOnAllNodesOnceEach(t *testing.T) {
 	})
 }
 
-func TestASearchForCommonWordsTakesOneRoundAndRanksAlike(t *testing.T) {
+func TestCommonWordSearchTakesOneRoundTripAndRanksTheSame(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, w *world) {
 		for i := range 12 {
 			who := w.signUp(fmt.Sprint("user", i), "")
@@ -369,7 +369,7 @@ func TestASearchForCommonWordsTakesOneRoundAndRanksAlike(t *testing.T) {
 				w.post(who, strings.Repeat("grape ", 1+k%3)+strings.Repeat("vine ", 1+i%4)+fmt.Sprint("n", k), social.Public)
 			}
 		}
-		w.settle()
+		w.waitIndexed()
 		search := func(query string) (next string, requests int) { // the cursor has the score and the statistics
 			w.asked = 0
 			page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: query}, social.PageRequest{Limit: 5})
@@ -396,7 +396,7 @@ func TestAPostIsShownOnlyToThoseWhoMaySeeIt(t *testing.T) {
 		w.post(ada, "secret to @bob", social.Direct)
 		w.post(ada, "secret to followers", social.Followers)
 		w.post(ada, "no secret", social.Public)
-		w.settle()
+		w.waitIndexed()
 		w.wants(ada, "secret", "no secret", "secret to followers")
 		w.wants(bob, "secret", "no secret", "secret to followers")
 		w.wants(eve, "secret", "no secret")
@@ -407,7 +407,7 @@ func TestAPostIsShownOnlyToThoseWhoMaySeeIt(t *testing.T) {
 func TestACursorOfThePreviousBuildContinuesItsSearch(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		w.post(w.signUp("ada", ""), "a few words with one grape among them", social.Public)
-		w.settle()
+		w.waitIndexed()
 		const given = "g_s__rQGXuNcfXgaMDBWSE5EMFMyQlJCNEoyTldQWlFHU0JOWkGjARh4AhkChwOFGCIYNRgeGCIYIA"
 		page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: "grape OR vine OR wine OR press OR oak"}, social.PageRequest{Cursor: given})
 		if err != nil || len(page.Items) != 1 {
@@ -416,16 +416,16 @@ func TestACursorOfThePreviousBuildContinuesItsSearch(t *testing.T) {
 	})
 }
 
-func TestADeletedPostIsGoneAtOnceAndAnEditIsFoundByItsNewWords(t *testing.T) {
+func TestSearchReflectsDeletionsAndEdits(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, w *world) {
 		ada := w.signUp("ada", "")
 		gone, edited := w.post(ada, "grape one", social.Public), w.post(ada, "grape two", social.Public)
-		w.settle()
+		w.waitIndexed()
 		w.wants(anyone, "grape", "grape two", "grape one")
 		w.write(store.Mutation{Key: schema.Post(gone), Op: store.Remove})
 		w.wants(anyone, "grape", "grape two") // although the index lacks the change
 		w.write(store.Mutation{Key: schema.Post(edited), Op: store.Update, Fields: []store.FieldValue{{ID: schema.FieldEdit, Value: schema.EncodeEdit(time.Now(), "raisin")}}})
-		w.settle()
+		w.waitIndexed()
 		w.wants(anyone, "grape")
 		w.wants(anyone, "raisins", "raisin")
 	})
@@ -439,7 +439,7 @@ func TestFiltersNarrowASearch(t *testing.T) {
 		time.Sleep(time.Hour)
 		later := time.Now()
 		w.post(ada, "this is another test", social.Public)
-		w.settle()
+		w.waitIndexed()
 		for _, c := range []struct {
 			in   social.Search
 			want []string
@@ -459,11 +459,11 @@ func TestFiltersNarrowASearch(t *testing.T) {
 	})
 }
 
-func TestUsersAreFoundWhereTheBlocksOfTheViewerCannotBeRead(t *testing.T) {
+func TestUsersAreFoundWhenViewersBlocksAreUnreadable(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, w *world) {
 		bob := w.signUp("bob", "")
 		w.signUp("ada", "")
-		w.settle()
+		w.waitIndexed()
 		w.cut = store.ErrUnavailable
 		if page, _, err := w.Users(t.Context(), bob, social.Search{Query: "ad"}, social.PageRequest{}); err != nil || len(page.Items) != 1 {
 			t.Errorf("users %+v, %v", page, err)
@@ -481,7 +481,7 @@ func TestUsersAndTagsAreFoundAsTheyAreTyped(t *testing.T) {
 			w.post(w.signUp(fmt.Sprint("x", i), ""), "about #Vine and #vinegar", social.Public)
 		}
 		w.post(ada, "of no concern to you #vintage", social.Followers)
-		w.settle()
+		w.waitIndexed()
 		w.write(store.Mutation{Key: schema.User(gone.User), Op: store.Remove})
 		page, _, err := w.Users(t.Context(), anyone, social.Search{Query: "ad"}, social.PageRequest{})
 		if err != nil || len(page.Items) != 2 || page.Items[0].Username != "adam" || page.Items[1].Username != "ada" {
@@ -508,7 +508,7 @@ func TestExactUsernameComesFirstUnlessItIsBlocked(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		ada, bob := w.signUp("ada", "Ada Lovelace"), w.signUp("bob", "")
 		w.signUp("adam", "Ada")
-		w.settle()
+		w.waitIndexed()
 		want := func(onlyFollowed bool, names ...string) {
 			t.Helper()
 			page, err := w.UsersByName(t.Context(), bob, "ada", onlyFollowed, social.PageRequest{})
@@ -523,12 +523,12 @@ func TestExactUsernameComesFirstUnlessItIsBlocked(t *testing.T) {
 	})
 }
 
-func TestBlocksAndMutesHoldInSearches(t *testing.T) {
+func TestBlocksAndMutesApplyToSearches(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, w *world) {
 		ada, bob := w.signUp("ada", ""), w.signUp("bob", "")
 		w.post(ada, "grape", social.Public)
 		w.post(bob, "grape too", social.Public)
-		w.settle()
+		w.waitIndexed()
 		w.muted = map[string]bool{ada.User: true}
 		w.wants(bob, "grape", "grape too")
 		w.wants(anyone, "grape", "grape too", "grape")
@@ -539,7 +539,7 @@ func TestBlocksAndMutesHoldInSearches(t *testing.T) {
 		for range 50 {
 			w.post(ada, "grape grape grape", social.Public)
 		}
-		w.settle()
+		w.waitIndexed()
 		w.asked = 0
 		if page, _, err := w.Posts(t.Context(), bob, social.Search{Query: "grape"}, social.PageRequest{Limit: 1}); err != nil || len(page.Items) != 1 || page.Next != "" || w.asked != 2 {
 			t.Errorf("behind posts that are hidden from them, a viewer gets %d posts, next %q, %v, after %d requests", len(page.Items), page.Next, err, w.asked)
@@ -557,12 +557,12 @@ func TestBlocksAndMutesHoldInSearches(t *testing.T) {
 	})
 }
 
-func TestASearchSaysWhatNobodyAnswersFor(t *testing.T) {
+func TestSearchReportsUnansweredPartitions(t *testing.T) {
 	simulate(t, 4, func(t *testing.T, w *world) {
 		for i := range 16 {
 			w.post(w.signUp(fmt.Sprint("user", i), ""), "grape", social.Public)
 		}
-		w.settle()
+		w.waitIndexed()
 		w.nodes[1].set(func(m *machine) { m.down = true })
 		if got := w.finds(anyone, social.Search{Query: "grape"}); len(got) != 16 {
 			t.Errorf("%d posts are found without a node, of 16", len(got))
@@ -581,10 +581,10 @@ func TestASearchSaysWhatNobodyAnswersFor(t *testing.T) {
 	})
 }
 
-func TestANodeThatHasEverythingIsAskedAlone(t *testing.T) {
+func TestNodeWithAllPartitionsNeedsOneRequest(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		w.post(w.signUp("ada", ""), "grape", social.Public)
-		w.settle()
+		w.waitIndexed()
 		w.asked = 0
 		w.wants(anyone, "grape", "grape")
 		if w.asked != 1 {
@@ -593,11 +593,11 @@ func TestANodeThatHasEverythingIsAskedAlone(t *testing.T) {
 	})
 }
 
-func TestAnIndexThatIsLostIsMadeAnewFromTheRows(t *testing.T) {
+func TestLostIndexIsRebuiltFromRows(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		ada := w.signUp("ada", "")
 		w.post(ada, "grape one", social.Public)
-		w.settle()
+		w.waitIndexed()
 		m := w.nodes[0]
 		for _, lose := range []func(){
 			func() { m.engine = new(text.Memory) },
@@ -608,29 +608,29 @@ func TestAnIndexThatIsLostIsMadeAnewFromTheRows(t *testing.T) {
 			m.stop()
 			lose()
 			m.start()
-			w.settle()
+			w.waitIndexed()
 			w.wants(anyone, "grape", "grape one")
 		}
 	})
 }
 
-func TestAPartitionIsAnsweredForWhileItIsServedAndIndexed(t *testing.T) {
+func TestPartitionIsSearchableWhileServedAndIndexed(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, w *world) {
 		ada := w.signUp("ada", "")
-		w.settle()
+		w.waitIndexed()
 		first := w.nodes[0]
 		first.set(func(m *machine) { m.lags = true })
 		w.post(ada, "while one catches up", social.Public)
-		w.settle()
+		w.waitIndexed()
 		w.wants(anyone, "while", "while one catches up") // from the other owner
 		first.set(func(m *machine) { m.lags = false })
 		w.nodes[1].set(func(m *machine) { m.down = true })
-		w.settle()
+		w.waitIndexed()
 		w.wants(anyone, "while", "while one catches up") // held changes are now indexed
 		// A partition that moves away is dropped, and indexed from its current rows if it
 		// returns.
 		first.set(func(m *machine) { m.owned = func(store.Partition) bool { return false } })
-		w.settle()
+		w.waitIndexed()
 		if err := first.engine.View(func(s text.Snapshot) error {
 			if n, err := s.Documents(); n != 0 || err != nil {
 				t.Errorf("%d documents are left, %v", n, err)
@@ -640,15 +640,15 @@ func TestAPartitionIsAnsweredForWhileItIsServedAndIndexed(t *testing.T) {
 			t.Fatal(err)
 		}
 		first.set(func(m *machine) { m.owned = func(store.Partition) bool { return true } })
-		w.settle()
+		w.waitIndexed()
 		w.wants(anyone, "while", "while one catches up")
 	})
 }
 
-func TestTheIndexKeepsTheLogFromWhatItHasNotSeen(t *testing.T) {
+func TestLogCursorStaysBeforeUnindexedChanges(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		ada := w.signUp("ada", "")
-		w.settle()
+		w.waitIndexed()
 		m := w.nodes[0]
 		m.set(func(m *machine) { m.lags = true })
 		before, err := m.rows.Cursor(t.Context(), "search")
@@ -656,25 +656,25 @@ func TestTheIndexKeepsTheLogFromWhatItHasNotSeen(t *testing.T) {
 			t.Fatalf("cursor %d, %v", before, err)
 		}
 		w.post(ada, "held", social.Public)
-		w.settle()
+		w.waitIndexed()
 		if at, _ := m.rows.Cursor(t.Context(), "search"); at != before {
 			t.Errorf("the cursor moved to %d past what is not indexed, from %d", at, before)
 		}
 		m.stop() // before it is indexed
 		m.set(func(m *machine) { m.lags = false })
 		m.start()
-		w.settle()
+		w.waitIndexed()
 		w.wants(anyone, "held", "held")
 	})
 }
 
-func TestTheLagIsAllOfTheLogThatTheIndexDoesNotHave(t *testing.T) {
+func TestLagCountsAllUnindexedChanges(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		m := w.nodes[0]
 		lags := func(want uint64) {
 			t.Helper()
-			w.settle()
-			families, err := m.told.Gather()
+			w.waitIndexed()
+			families, err := m.registry.Gather()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -700,15 +700,15 @@ func TestTheLagIsAllOfTheLogThatTheIndexDoesNotHave(t *testing.T) {
 	})
 }
 
-func TestAnIndexThatLagsDoesNotRest(t *testing.T) {
+func TestLaggingIndexerDoesNotPause(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		m, ada := w.nodes[0], w.signUp("ada", "")
-		w.settle()
+		w.waitIndexed()
 		m.stop()
 		for range 3000 { // three reads
 			w.post(ada, "grape", social.Public)
 		}
-		m.takes = 50 * time.Millisecond
+		m.batchTime = 50 * time.Millisecond
 		m.start()
 		time.Sleep(time.Second)
 		if m.stop(); m.worked < time.Second {
@@ -720,7 +720,7 @@ func TestAnIndexThatLagsDoesNotRest(t *testing.T) {
 func TestMalformedSearchesNameTheField(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		w.signUp("ada", "")
-		w.settle()
+		w.waitIndexed()
 		for _, c := range []struct {
 			field string
 			in    social.Search
@@ -757,10 +757,10 @@ func TestMalformedSearchesNameTheField(t *testing.T) {
 	})
 }
 
-func TestWhatNothingCanHaveIsFoundNowhere(t *testing.T) {
+func TestUnmatchableQueryReturnsEmptyResult(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		w.post(w.signUp("ada", ""), "hello", social.Public)
-		w.settle()
+		w.waitIndexed()
 		everywhere := store.Coverage{Asked: servicetest.Partitions, Answered: servicetest.Partitions}
 		for _, q := range []string{":)", "...", "¯\\_(ツ", "🦄", "\u200B", "\"", "#"} {
 			posts, shards, err := w.Posts(t.Context(), anyone, social.Search{Query: q}, social.PageRequest{})
@@ -802,7 +802,7 @@ func TestAllWordsOfAPostAreFound(t *testing.T) {
 			ContentWarning: "strong drink", Media: []social.Media{{ID: id, Description: "an oak barrel"}},
 			Poll: &social.Poll{Options: []social.PollOption{{Text: "merlot"}, {Text: "pinot noir"}}},
 		})...))
-		w.settle()
+		w.waitIndexed()
 		for _, query := range []string{"drink", "barrels", "merlot", `"pinot noir"`, "grape oak"} {
 			w.wants(anyone, query, "which grape")
 		}

@@ -26,7 +26,7 @@ const maxHits = 500
 // request asks a node to search some partitions.
 type request struct {
 	Step       int               `cbor:"1,keyasint"`
-	What       what              `cbor:"2,keyasint"`
+	Params     params            `cbor:"2,keyasint"`
 	Partitions []store.Partition `cbor:"3,keyasint"`
 	Stats      text.Statistics   `cbor:"4,keyasint"`
 	After      *text.Hit         `cbor:"5,keyasint,omitempty"`
@@ -62,8 +62,8 @@ func (x *Indexer) answer(ctx context.Context, r request) (answer, error) {
 		return answer{}, fmt.Errorf("search: malformed request: limit %d", r.Limit)
 	}
 	select { // searches are CPU-bound: more at once would only slow each other down
-	case x.turns <- struct{}{}:
-		defer func() { <-x.turns }()
+	case x.searchSlots <- struct{}{}:
+		defer func() { <-x.searchSlots }()
 	case <-ctx.Done():
 		return answer{}, ctx.Err()
 	}
@@ -81,16 +81,16 @@ func (x *Indexer) answer(ctx context.Context, r request) (answer, error) {
 	}
 	err := x.cfg.Engine.View(func(snap text.Snapshot) error { return x.look(ctx, snap, r, wanted, &a) })
 	if errors.Is(err, text.ErrDamaged) {
-		x.damaged()
+		x.markDamaged()
 	}
 	return a, err
 }
 
 func (x *Indexer) look(ctx context.Context, snap text.Snapshot, r request, wanted map[store.Partition]bool, a *answer) error {
-	if r.What.Type == social.SearchTags {
-		return x.lookForTags(snap, r, wanted, a)
+	if r.Params.Type == social.SearchTags {
+		return x.findTags(snap, r, wanted, a)
 	}
-	q, err := r.What.parse()
+	q, err := r.Params.parse()
 	if err != nil || q == nil {
 		return err
 	}
@@ -103,9 +103,9 @@ func (x *Indexer) look(ctx context.Context, snap text.Snapshot, r request, wante
 		return ok && wanted[x.cfg.PartitionOf(store.Slot(slot))]
 	}
 	cut := text.Selection{
-		Limit: r.Limit, After: r.After, Newest: r.What.Newest,
-		Wanted:  func(id string) bool { return within(id) && r.What.made(id) },
-		Without: texts(r.Without), Following: slices.DeleteFunc(texts(r.Following), func(id string) bool { return !within(id) }),
+		Limit: r.Limit, After: r.After, Newest: r.Params.Newest,
+		Wanted:  func(id string) bool { return within(id) && r.Params.inTimeRange(id) },
+		Without: idStrings(r.Without), Following: slices.DeleteFunc(idStrings(r.Following), func(id string) bool { return !within(id) }),
 	}
 	a.Hits, err = q.Search(ctx, snap, r.Stats, cut)
 	return err
@@ -113,8 +113,8 @@ func (x *Indexer) look(ctx context.Context, snap text.Snapshot, r request, wante
 
 // findTags returns the tags with the most posts. A tag may be missing here although other nodes
 // count many posts for it, but with maxHits tags from each node the first pages are still correct.
-func (x *Indexer) lookForTags(snap text.Snapshot, r request, wanted map[store.Partition]bool, a *answer) error {
-	prefix, err := text.ParseTag(r.What.Query)
+func (x *Indexer) findTags(snap text.Snapshot, r request, wanted map[store.Partition]bool, a *answer) error {
+	prefix, err := text.ParseTag(r.Params.Query)
 	if err != nil || prefix == "" {
 		return err
 	}

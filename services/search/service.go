@@ -86,9 +86,9 @@ type Finding struct {
 func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[Finding], store.Coverage, error) {
 	in.Type = social.SearchPosts
 	author := in.Author
-	w, err := read(in)
+	w, err := parseParams(in)
 	if err == nil {
-		w.Query, err = text.Written(in.Query)
+		w.Query, err = text.Canonical(in.Query)
 	}
 	if err == nil && author != "" {
 		w.Author, err = s.author(ctx, author)
@@ -96,12 +96,12 @@ func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.S
 	if err != nil {
 		return social.Page[Finding]{}, store.Coverage{}, err
 	}
-	its, err := s.audienceOf(ctx, viewer, w.Author)
+	aud, err := s.audienceOf(ctx, viewer, w.Author)
 	if err != nil {
 		return social.Page[Finding]{}, store.Coverage{}, err
 	}
 	var q *text.Query
-	return find(ctx, s, w, its, cut, func(parsed *text.Query) { q = parsed }, func(ctx context.Context, ids []string) ([]*Finding, error) {
+	return find(ctx, s, w, aud, cut, func(parsed *text.Query) { q = parsed }, func(ctx context.Context, ids []string) ([]*Finding, error) {
 		shown, err := s.cfg.Posts.Select(ctx, viewer, ids, social.PostFilter{Unmuted: author == "", Searchable: true})
 		if err != nil {
 			return nil, err
@@ -135,7 +135,7 @@ func (s *Service) author(ctx context.Context, ref string) (string, error) {
 // the viewer's blocks cannot be read.
 func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	in.Type = social.SearchUsers
-	w, err := read(in)
+	w, err := parseParams(in)
 	if err != nil {
 		return social.Page[social.User]{}, store.Coverage{}, err
 	}
@@ -152,7 +152,7 @@ func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.S
 			}
 		}
 		for i := range users {
-			if !blocked[users[i].ID] && found(users[i]) {
+			if !blocked[users[i].ID] && searchable(users[i]) {
 				out[slices.Index(ids, users[i].ID)] = &users[i]
 			}
 		}
@@ -165,22 +165,22 @@ func (s *Service) Tags(ctx context.Context, in social.Search, cut social.PageReq
 	defer s.metrics.time(social.SearchTags)()
 	in.Type = social.SearchTags
 	page := social.Page[social.TagFinding]{Items: []social.TagFinding{}}
-	w, err := read(in)
+	w, err := parseParams(in)
 	if err == nil {
 		w.Query, err = text.ParseTag(in.Query)
 	}
 	limit, cursor, err2 := verify(cut)
-	after, err3 := parsePlace(cursor, w.Type, 0)
+	after, err3 := parseCursor(cursor, w.Type, 0)
 	for _, err := range []error{err, err2, err3} {
 		if err != nil {
 			return page, store.Coverage{}, err
 		}
 	}
 	if w.Query == "" { // no tag can have this prefix
-		return page, s.everything(), nil
+		return page, s.fullCoverage(), nil
 	}
 	posts := map[string]int{}
-	coverage, err := s.gather(ctx, request{Step: stepFind, What: w}, func(a answer) {
+	coverage, err := s.gather(ctx, request{Step: stepFind, Params: w}, func(a answer) {
 		for _, t := range a.Tags {
 			if name := social.FoldTag(t.Name); name != "" { // the index keeps stored tags that no longer fold to a hashtag
 				posts[name] += t.Posts
@@ -203,14 +203,14 @@ func (s *Service) Tags(ctx context.Context, in social.Search, cut social.PageReq
 	}
 	if len(all) > limit {
 		last := all[limit-1]
-		page.Next = place{Score: float64(last.Posts), ID: last.Name}.String()
+		page.Next = pageCursor{Score: float64(last.Posts), ID: last.Name}.String()
 	}
 	return page, coverage, nil
 }
 
 // fullCoverage returns the coverage of a search that is known to be empty without querying any
 // node.
-func (s *Service) everything() store.Coverage {
+func (s *Service) fullCoverage() store.Coverage {
 	n := s.cfg.Nodes.Partitions()
 	return store.Coverage{Asked: n, Answered: n}
 }

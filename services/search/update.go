@@ -16,7 +16,7 @@ import (
 )
 
 // handleChanges indexes the next changes of the log.
-func (x *Indexer) take(ctx context.Context, changes []store.Change) error {
+func (x *Indexer) handleChanges(ctx context.Context, changes []store.Change) error {
 	now := make([]store.Key, 0, len(changes))
 	for _, c := range changes {
 		if !x.isIndexed(c.Partition) {
@@ -65,7 +65,7 @@ func (x *Indexer) index(ctx context.Context, keys []store.Key) error {
 		for i, k := range chunk {
 			if k.Family != schema.FamilyReach {
 				entries = append(entries, store.Entry{Key: k, Row: rows[i]})
-			} else if err := schema.Concerned(ctx, x.cfg.Rows, k, x.index); err != nil {
+			} else if err := schema.VisitAffectedPosts(ctx, x.cfg.Rows, k, x.index); err != nil {
 				return err
 			}
 		}
@@ -80,14 +80,14 @@ func (x *Indexer) index(ctx context.Context, keys []store.Key) error {
 // posts, reposts and the data of accounts that must not be found are not indexed.
 func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[string][]byte) error {
 	x.analyzer.Reset()
-	b, posts := text.Batch{Notes: notes, Put: x.documentRoom[:0]}, x.postRoom[:0]
+	b, posts := text.Batch{Notes: notes, Put: x.documentBuf[:0]}, x.postBuf[:0]
 	for _, e := range entries {
 		var err error
 		switch {
 		case !e.Row.Exists():
 		case e.Key.Family == schema.FamilyUser:
 			var u social.User
-			if u, err = schema.DecodeUser(e.Key.Sort, e.Row); err == nil && found(u) {
+			if u, err = schema.DecodeUser(e.Key.Sort, e.Row); err == nil && searchable(u) {
 				b.Put = append(b.Put, text.User{ID: u.ID, Name: u.Username, DisplayName: u.DisplayName, Partition: x.partitionOf(u.ID)}.Document())
 				continue
 			}
@@ -110,12 +110,12 @@ func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[st
 	for i := range posts {
 		x.addPost(&b, &posts[i], *authors[posts[i].Author])
 	}
-	x.documentRoom, x.postRoom = b.Put, posts
+	x.documentBuf, x.postBuf = b.Put, posts
 	return x.cfg.Engine.Apply(b)
 }
 
 // searchable reports whether an account may appear in search results.
-func found(u social.User) bool { return u.Standing == "" && !u.Unsearchable }
+func searchable(u social.User) bool { return u.Standing == "" && !u.Unsearchable }
 
 // addPost adds a post to a batch, indexed for the users who may find it.
 func (x *Indexer) addPost(b *text.Batch, p *social.Post, author crdt.Row) {
@@ -140,7 +140,7 @@ func (x *Indexer) partitionOf(id string) uint16 {
 
 // maintain makes the set of indexed partitions match those that this node serves, and records the
 // index's position.
-func (x *Indexer) tend(ctx context.Context) error {
+func (x *Indexer) maintain(ctx context.Context) error {
 	for i := range x.cfg.Partitions() {
 		p := store.Partition(i)
 		var err error
@@ -160,7 +160,7 @@ func (x *Indexer) tend(ctx context.Context) error {
 			return err
 		}
 	}
-	return x.note()
+	return x.checkpoint()
 }
 
 func (x *Indexer) release(p store.Partition) {
@@ -218,7 +218,7 @@ func (x *Indexer) sweep(p store.Partition) error {
 	for {
 		var ids []string
 		err := x.cfg.Engine.View(func(s text.Snapshot) (err error) {
-			ids, err = text.Of(s, uint16(p), applyChunk)
+			ids, err = text.PartitionIDs(s, uint16(p), applyChunk)
 			return err
 		})
 		if err != nil || len(ids) == 0 {

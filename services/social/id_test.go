@@ -25,7 +25,7 @@ func TestAnIDCarriesItsSlotAndItsTime(t *testing.T) {
 	}
 }
 
-func TestIDsSortByTimeWhateverTheirSlots(t *testing.T) {
+func TestIDsSortByTimeRegardlessOfSlot(t *testing.T) {
 	t.Parallel()
 	at := time.Now()
 	earlier, later := social.NewID(0xffff, at), social.NewID(0, at.Add(time.Millisecond))
@@ -46,7 +46,7 @@ func TestOrderedIDsOfASlotSortByTheMicrosecond(t *testing.T) {
 	}
 }
 
-func TestWhatIsSpelledOtherwiseIsNoID(t *testing.T) {
+func TestNonCanonicalIDsAreRejected(t *testing.T) {
 	t.Parallel()
 	id := social.NewID(1, time.Now())
 	for _, other := range []string{
@@ -62,7 +62,7 @@ func TestWhatIsSpelledOtherwiseIsNoID(t *testing.T) {
 	}
 }
 
-func TestSpellingsOfANameLieOnOneSlot(t *testing.T) {
+func TestSpellingsOfANameShareOneSlot(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"Ada_99", " ada_99", "ＡＤＡ＿９９"} {
 		if social.NameSlot(name) != social.NameSlot("ada_99") {

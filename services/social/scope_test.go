@@ -7,7 +7,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestAScopeIncludesExactlyThoseBelowIt(t *testing.T) {
+func TestScopeIncludesExactlyItsSubscopes(t *testing.T) {
 	t.Parallel()
 	for have, want := range map[social.Scopes]string{
 		"":                      "",

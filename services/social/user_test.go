@@ -8,7 +8,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestASubstituteForANameIsAlwaysTheSameAndFits(t *testing.T) {
+func TestSubstituteNameIsDeterministicAndFits(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	ann, bob := social.NewID(1, at), social.NewID(1, at)
 	for _, lost := range []string{"a", "ada", strings.Repeat("x", social.MaxUsername)} {
@@ -28,7 +28,7 @@ func TestASubstituteForANameIsAlwaysTheSameAndFits(t *testing.T) {
 	}
 }
 
-func TestADerivedIDFollowsFromAllItIsMadeOf(t *testing.T) {
+func TestDerivedIDDependsOnAllInputs(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.UTC)
 	id := social.DerivedID(7, at, "a", "b")
 	slot, ok := social.SlotOf(id)
@@ -42,7 +42,7 @@ func TestADerivedIDFollowsFromAllItIsMadeOf(t *testing.T) {
 	}
 }
 
-func TestAReservedNameIsOneInAnySpelling(t *testing.T) {
+func TestNameIsReservedInAnySpelling(t *testing.T) {
 	for name, want := range map[string]bool{
 		"admin": true, "ADM1N": true, "5yst3m": true, "r00t": true, "Me": true, "everyone": true, "undefined": true,
 		"m3": false, "badminton": false, "admin_": false, "heretic": false, "": false,

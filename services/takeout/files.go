@@ -52,7 +52,7 @@ type writerFunc func([]byte) (int, error)
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
 // fileImport is a file that is being imported.
-type taking struct {
+type fileImport struct {
 	id   string
 	line int // its first line
 	to   *io.PipeWriter
@@ -63,7 +63,7 @@ type taking struct {
 var errCutOff = errors.New("the rest of the file is missing")
 
 // file imports a part of a file.
-func (im *importing) file(ctx context.Context, b []byte) error {
+func (im *importer) file(ctx context.Context, b []byte) error {
 	var l fileLine
 	if err := json.Unmarshal(b, &l); err != nil {
 		im.skip(typeFile, social.SkipMalformed, "", im.line)
@@ -72,15 +72,15 @@ func (im *importing) file(ctx context.Context, b []byte) error {
 	if _, over := im.files[l.ID]; over {
 		return nil
 	}
-	if im.taking != nil && im.taking.id != l.ID {
+	if im.currentFile != nil && im.currentFile.id != l.ID {
 		if err := im.endFile(errCutOff); err != nil {
 			return err
 		}
 	}
-	if im.taking == nil {
+	if im.currentFile == nil {
 		from, to := io.Pipe()
-		t := &taking{id: l.ID, line: im.line, to: to, done: make(chan error, 1)}
-		im.taking = t
+		t := &fileImport{id: l.ID, line: im.line, to: to, done: make(chan error, 1)}
+		im.currentFile = t
 		go func() {
 			var err error
 			t.made, err = im.media.Upload(ctx, im.who, from, l.Description)
@@ -88,7 +88,7 @@ func (im *importing) file(ctx context.Context, b []byte) error {
 			t.done <- err
 		}()
 	}
-	if _, err := im.taking.to.Write(l.Data); err != nil || !l.More {
+	if _, err := im.currentFile.to.Write(l.Data); err != nil || !l.More {
 		return im.endFile(nil)
 	}
 	return nil
@@ -96,12 +96,12 @@ func (im *importing) file(ctx context.Context, b []byte) error {
 
 // endFile waits for the current file's upload, if there is one. failed, if not nil, is the reason
 // why the file is incomplete. A rejected file is reported as skipped; other errors end the import.
-func (im *importing) endFile(failed error) error {
-	t := im.taking
+func (im *importer) endFile(failed error) error {
+	t := im.currentFile
 	if t == nil {
 		return nil
 	}
-	im.taking = nil
+	im.currentFile = nil
 	t.to.CloseWithError(failed) // nil means EOF
 	err := <-t.done
 	im.files[t.id] = t.made
@@ -119,7 +119,7 @@ func (im *importing) endFile(failed error) error {
 }
 
 // importedMedia returns the local copies of a post's media.
-func (im *importing) shown(all []social.Media) (here []social.Media) {
+func (im *importer) importedMedia(all []social.Media) (here []social.Media) {
 	for _, m := range all {
 		if m := im.files[m.ID]; m.ID != "" {
 			here = append(here, m)
@@ -129,7 +129,7 @@ func (im *importing) shown(all []social.Media) (here []social.Media) {
 }
 
 // pictures sets the imported images on a profile.
-func (im *importing) pictures(ctx context.Context, archived social.User) error {
+func (im *importer) pictures(ctx context.Context, archived social.User) error {
 	for place, url := range map[string]string{"avatar": archived.Avatar, "header": archived.Header} {
 		m := im.files[social.MediaOf(url)]
 		if m.ID == "" {

@@ -25,7 +25,7 @@ func (w *world) load(id string) []byte {
 	return b.Bytes()
 }
 
-func TestPostsAndProfilesKeepTheirFilesInAnotherNetwork(t *testing.T) {
+func TestMediaIsImportedIntoAnotherCluster(t *testing.T) {
 	t.Parallel()
 	old, w := newWorld(t), newWorld(t)
 	ann := old.signUp("ann")
@@ -42,7 +42,7 @@ func TestPostsAndProfilesKeepTheirFilesInAnotherNetwork(t *testing.T) {
 
 	w.at = old.at
 	me := w.signUp("mia")
-	if done := w.take(me, file); done.Files != 2 || done.Posts != 1 || len(done.Skipped) != 0 || !done.Complete {
+	if done := w.importFile(me, file); done.Files != 2 || done.Posts != 1 || len(done.Skipped) != 0 || !done.Complete {
 		t.Fatalf("done %+v", done)
 	}
 	shown := w.shown(me, me)[0].Media
@@ -60,7 +60,7 @@ func TestPostsAndProfilesKeepTheirFilesInAnotherNetwork(t *testing.T) {
 		return `{"type":"file","id":"` + id + `","data":"aGVsbG8="` + more + "}\n"
 	}
 	post := `{"type":"post","id":"` + song.ID + `","text":"Listen.","visibility":"public","media":[{"id":"a"},{"id":"b"}]}` + "\n"
-	done := w.take(w.signUp("moe"), first+"\n"+part("a", `,"more":true`)+part("b", "")+part("b", "")+post)
+	done := w.importFile(w.signUp("moe"), first+"\n"+part("a", `,"more":true`)+part("b", "")+part("b", "")+post)
 	if done.Files != 0 || done.Posts != 1 || skipped(done, "file", social.SkipMalformed) != 1 || skipped(done, "file", social.SkipInvalid) != 1 {
 		t.Errorf("done %+v", done)
 	}

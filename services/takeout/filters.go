@@ -15,14 +15,14 @@ func (s *Service) exportFilters(ctx context.Context, out *writer, who social.Ide
 	return err
 }
 
-func (im *importing) filter(ctx context.Context, b []byte) error {
+func (im *importer) filter(ctx context.Context, b []byte) error {
 	var l filterLine
 	if err := json.Unmarshal(b, &l); err != nil {
 		im.skip(typeFilter, social.SkipMalformed, "", im.line)
 		return nil
 	}
 	err := im.filters.Import(ctx, im.who, l.ContentFilter)
-	reason, failed := refused(err, social.SkipInvalid)
+	reason, failed := skipReason(err, social.SkipInvalid)
 	if reason != "" {
 		im.skip(typeFilter, reason, err.Error(), im.line)
 	} else if err == nil {

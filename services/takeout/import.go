@@ -30,17 +30,17 @@ func (s *Service) Import(ctx context.Context, r io.Reader, who social.Identity, 
 	if err := s.Check(ctx, who, ref, kind); err != nil {
 		return social.Imported{}, err
 	}
-	im := &importing{Service: s, who: who, skips: map[[2]string]int{}, files: map[string]social.Media{}}
+	im := &importer{Service: s, who: who, skips: map[[2]string]int{}, files: map[string]social.Media{}}
 	defer func() { _ = im.endFile(errCutOff) }() // in case the import failed or the file is truncated
 	im.done.Skipped = []social.Skip{}
 	im.relations = im.newRelations()
-	file := bufio.NewReader(&lineEnds{from: text.Saved(r)})
+	file := bufio.NewReader(&lineEnds{from: text.ToUTF8(r)})
 	if !isArchive(file) {
 		t, err := readTable(file, kindOf[kind])
 		if err != nil {
 			return im.done, err
 		}
-		if err := im.takeTable(ctx, t); err != nil {
+		if err := im.importTable(ctx, t); err != nil {
 			return im.done, err
 		}
 		return im.done, im.flush(ctx)
@@ -52,7 +52,7 @@ func (s *Service) Import(ctx context.Context, r io.Reader, who social.Identity, 
 	lines.Buffer(make([]byte, 0, 64<<10), MaxLine)
 	for lines.Scan() {
 		im.line++
-		if err := im.take(ctx, lines.Bytes()); err != nil {
+		if err := im.importLine(ctx, lines.Bytes()); err != nil {
 			return im.done, err
 		}
 	}
@@ -78,7 +78,7 @@ var errNoFile = social.InvalidField("body",
 const maxDetail = 4 << 10
 
 // importer is the state of an import. It collects items of one kind and imports them in batches.
-type importing struct {
+type importer struct {
 	*Service
 	who   social.Identity
 	line  int  // the current one
@@ -86,25 +86,25 @@ type importing struct {
 	done  social.Imported
 	skips map[[2]string]int // type and reason → index in done.Skipped
 
-	taking *taking                 // nil if no file is being imported
-	files  map[string]social.Media // by id in the export; a rejected file has no local id
+	currentFile *fileImport             // nil if no file is being imported
+	files       map[string]social.Media // by id in the export; a rejected file has no local id
 
-	waitingPosts   waiting[social.ArchivedPost]
-	waitingEdits   waiting[social.ArchivedEdit]
-	waitingMarks   [len(marks)]waiting[string]
+	pendingPosts   pending[social.ArchivedPost]
+	pendingEdits   pending[social.ArchivedEdit]
+	pendingMarks   [len(marks)]pending[string]
 	relations      []*relation
-	waitingMembers waiting[member]
+	pendingMembers pending[member]
 	titled         map[string]string // ids of lists by title, for a list of accounts; nil until needed
 }
 
 // pending is a batch of items, with their line numbers.
-type waiting[T any] struct {
+type pending[T any] struct {
 	items []T
 	lines []int
 }
 
 // finishBatch counts the imported items, reports the skipped ones, and empties w.
-func settle[T any](im *importing, w *waiting[T], kind string, skipped []string, taken *int) {
+func finishBatch[T any](im *importer, w *pending[T], kind string, skipped []string, taken *int) {
 	for i, reason := range skipped {
 		if reason == "" {
 			*taken++
@@ -120,22 +120,22 @@ func settle[T any](im *importing, w *waiting[T], kind string, skipped []string, 
 }
 
 // queueLine decodes a line and adds it to w. It reports whether the batch is full.
-func wait[T, L any](im *importing, w *waiting[T], kind string, b []byte, said func(L) T) (enough bool) {
+func queueLine[T, L any](im *importer, w *pending[T], kind string, b []byte, toItem func(L) T) (enough bool) {
 	var l L
 	if err := json.Unmarshal(b, &l); err != nil {
 		im.skip(kind, social.SkipMalformed, "", im.line)
 		return false
 	}
-	return hold(im, w, said(l))
+	return queueItem(im, w, toItem(l))
 }
 
 // queueItem adds an item from the current line to w. It reports whether the batch is full.
-func hold[T any](im *importing, w *waiting[T], item T) (enough bool) {
+func queueItem[T any](im *importer, w *pending[T], item T) (enough bool) {
 	w.items, w.lines = append(w.items, item), append(w.lines, im.line)
 	return len(w.items) == batch
 }
 
-func (im *importing) skip(kind, reason, detail string, line int) {
+func (im *importer) skip(kind, reason, detail string, line int) {
 	i, known := im.skips[[2]string{kind, reason}]
 	if !known {
 		i = len(im.done.Skipped)
@@ -149,7 +149,7 @@ func (im *importing) skip(kind, reason, detail string, line int) {
 }
 
 // importLine handles one line.
-func (im *importing) take(ctx context.Context, b []byte) error {
+func (im *importer) importLine(ctx context.Context, b []byte) error {
 	if len(bytes.TrimSpace(b)) == 0 {
 		return nil
 	}
@@ -183,21 +183,21 @@ func (im *importing) take(ctx context.Context, b []byte) error {
 	case typeProfile:
 		return im.profile(ctx, b)
 	case typePost:
-		if wait(im, &im.waitingPosts, typePost, b, func(l postLine) social.ArchivedPost {
-			l.Text, l.OriginalText, l.Media = text.Lines(l.Text), text.Lines(l.OriginalText), im.shown(l.Media)
+		if queueLine(im, &im.pendingPosts, typePost, b, func(l postLine) social.ArchivedPost {
+			l.Text, l.OriginalText, l.Media = text.Lines(l.Text), text.Lines(l.OriginalText), im.importedMedia(l.Media)
 			return l.ArchivedPost
 		}) {
 			return im.flushPosts(ctx)
 		}
 	case typeEdit:
-		if wait(im, &im.waitingEdits, typeEdit, b, func(l editLine) social.ArchivedEdit {
+		if queueLine(im, &im.pendingEdits, typeEdit, b, func(l editLine) social.ArchivedEdit {
 			l.Text = text.Lines(l.Text)
 			return l.ArchivedEdit
 		}) {
 			return im.flushEdits(ctx)
 		}
 	case string(social.MarkLike), string(social.MarkBookmark), string(social.MarkPin), string(social.MarkThread):
-		if wait(im, &im.waitingMarks[slices.Index(marks[:], social.MarkKind(l.Type))], l.Type, b, func(l markLine) string { return l.Post }) {
+		if queueLine(im, &im.pendingMarks[slices.Index(marks[:], social.MarkKind(l.Type))], l.Type, b, func(l markLine) string { return l.Post }) {
 			return im.flushMarks(ctx)
 		}
 	case typeVote:
@@ -213,7 +213,7 @@ func (im *importing) take(ctx context.Context, b []byte) error {
 	case typeFilter:
 		return im.filter(ctx, b)
 	case typeMember:
-		if wait(im, &im.waitingMembers, typeMember, b, func(l memberLine) member { return member{l.List, l.person} }) {
+		if queueLine(im, &im.pendingMembers, typeMember, b, func(l memberLine) member { return member{l.List, l.person} }) {
 			return im.flushMembers(ctx)
 		}
 	case typeFollower:
@@ -229,7 +229,7 @@ func (im *importing) take(ctx context.Context, b []byte) error {
 // typeUnknown stands for the type of a line that has none, or one from a later release.
 const typeUnknown = "unknown"
 
-func (im *importing) profile(ctx context.Context, b []byte) error {
+func (im *importer) profile(ctx context.Context, b []byte) error {
 	var l profileLine
 	if err := json.Unmarshal(b, &l); err != nil {
 		im.skip(typeProfile, social.SkipMalformed, "", im.line)
@@ -240,7 +240,7 @@ func (im *importing) profile(ctx context.Context, b []byte) error {
 	}
 	_, err := im.users.Update(ctx, im.who, im.who.User, social.UserPatch{
 		DisplayName: &l.DisplayName, Bio: &l.Bio, Avatar: externalURL(l.Avatar), Header: externalURL(l.Header), Fields: cmp.Or(l.Fields, &[]social.ProfileField{}),
-		Locked: kept(l.Locked), Unsearchable: kept(l.Unsearchable),
+		Locked: enableOnly(l.Locked), Unsearchable: enableOnly(l.Unsearchable),
 	})
 	if err == nil && len(l.MutedWords) > 0 {
 		err = im.muteWords(ctx, l.MutedWords)
@@ -256,7 +256,7 @@ func (im *importing) profile(ctx context.Context, b []byte) error {
 }
 
 // muteWords adds to the words that the account mutes.
-func (im *importing) muteWords(ctx context.Context, more []string) error {
+func (im *importer) muteWords(ctx context.Context, more []string) error {
 	words, err := im.users.MutedWords(ctx, im.who, im.who.User)
 	if err != nil {
 		return err
@@ -267,7 +267,7 @@ func (im *importing) muteWords(ctx context.Context, more []string) error {
 
 // enableOnly returns a patch value for a protection that the exported account had. An import never
 // disables one.
-func kept(on bool) *bool {
+func enableOnly(on bool) *bool {
 	if on {
 		return &on
 	}
@@ -282,7 +282,7 @@ func externalURL(picture string) *string {
 	return &picture
 }
 
-func (im *importing) flush(ctx context.Context) error {
+func (im *importer) flush(ctx context.Context) error {
 	if err := im.flushEdits(ctx); err != nil {
 		return err
 	}
@@ -297,21 +297,21 @@ func (im *importing) flush(ctx context.Context) error {
 	return im.flushMembers(ctx)
 }
 
-func (im *importing) flushPosts(ctx context.Context) error {
-	results, err := im.posts.Import(ctx, im.who, im.waitingPosts.items)
+func (im *importer) flushPosts(ctx context.Context) error {
+	results, err := im.posts.Import(ctx, im.who, im.pendingPosts.items)
 	skipped := make([]string, len(results))
 	for i, r := range results {
 		skipped[i] = r.Skipped
 		for _, part := range r.Lost {
-			im.skip(part.Type, part.Reason, part.Detail, im.waitingPosts.lines[i])
+			im.skip(part.Type, part.Reason, part.Detail, im.pendingPosts.lines[i])
 		}
 	}
-	settle(im, &im.waitingPosts, typePost, skipped, &im.done.Posts)
+	finishBatch(im, &im.pendingPosts, typePost, skipped, &im.done.Posts)
 	return err
 }
 
 // vote imports a vote after the pending posts, one of which may contain its poll.
-func (im *importing) vote(ctx context.Context, b []byte) error {
+func (im *importer) vote(ctx context.Context, b []byte) error {
 	var l voteLine
 	if err := json.Unmarshal(b, &l); err != nil {
 		im.skip(typeVote, social.SkipMalformed, "", im.line)
@@ -321,7 +321,7 @@ func (im *importing) vote(ctx context.Context, b []byte) error {
 		return err
 	}
 	err := im.posts.ImportVote(ctx, im.who, l.ArchivedVote)
-	reason, failed := refused(err, social.SkipNoSuchPost)
+	reason, failed := skipReason(err, social.SkipNoSuchPost)
 	if reason != "" {
 		im.skip(typeVote, reason, err.Error(), im.line)
 	} else if err == nil {
@@ -331,11 +331,11 @@ func (im *importing) vote(ctx context.Context, b []byte) error {
 }
 
 // flushEdits imports edits after the posts that they belong to.
-func (im *importing) flushEdits(ctx context.Context) error {
+func (im *importer) flushEdits(ctx context.Context) error {
 	if err := im.flushPosts(ctx); err != nil {
 		return err
 	}
-	skipped, err := im.posts.ImportEdits(ctx, im.who, im.waitingEdits.items)
-	settle(im, &im.waitingEdits, typeEdit, skipped, &im.done.Edits)
+	skipped, err := im.posts.ImportEdits(ctx, im.who, im.pendingEdits.items)
+	finishBatch(im, &im.pendingEdits, typeEdit, skipped, &im.done.Edits)
 	return err
 }

@@ -13,11 +13,11 @@ type relation struct {
 	kind    string
 	act     func(ctx context.Context, who social.Identity, ref, other string) error
 	taken   *int
-	waiting waiting[person]
+	pending pending[person]
 }
 
 // newRelations returns the relations in the order in which they are flushed at the end.
-func (im *importing) newRelations() []*relation {
+func (im *importer) newRelations() []*relation {
 	befriend := func(ctx context.Context, who social.Identity, ref, other string) error {
 		_, err := im.graph.Befriend(ctx, who, ref, other)
 		return err
@@ -30,21 +30,21 @@ func (im *importing) newRelations() []*relation {
 	}
 }
 
-func (im *importing) relationOf(kind string) *relation {
+func (im *importer) relationOf(kind string) *relation {
 	return im.relations[slices.IndexFunc(im.relations, func(r *relation) bool { return r.kind == kind })]
 }
 
 // relate handles a line that describes a relation.
-func (im *importing) relate(ctx context.Context, kind string, b []byte) error {
+func (im *importer) relate(ctx context.Context, kind string, b []byte) error {
 	r := im.relationOf(kind)
-	if wait(im, &r.waiting, kind, b, func(l personLine) person { return l.person }) {
+	if queueLine(im, &r.pending, kind, b, func(l personLine) person { return l.person }) {
 		return im.flushPeople(ctx, r)
 	}
 	return nil
 }
 
-func (im *importing) flushPeople(ctx context.Context, r *relation) error {
-	ids, err := im.here(ctx, r.waiting.items)
+func (im *importer) flushPeople(ctx context.Context, r *relation) error {
+	ids, err := im.localIDs(ctx, r.pending.items)
 	if err != nil {
 		return err
 	}
@@ -56,18 +56,18 @@ func (im *importing) flushPeople(ctx context.Context, r *relation) error {
 		case im.who.User:
 			reasons[i] = social.SkipYourself
 		default:
-			if reasons[i], err = refused(r.act(ctx, im.who, im.who.User, id), social.SkipNoSuchUser); err != nil {
+			if reasons[i], err = skipReason(r.act(ctx, im.who, im.who.User, id), social.SkipNoSuchUser); err != nil {
 				return err
 			}
 		}
 	}
-	settle(im, &r.waiting, r.kind, reasons, r.taken)
+	finishBatch(im, &r.pending, r.kind, reasons, r.taken)
 	return nil
 }
 
 // skipReason returns the reason for skipping an item that failed with err, or an error that ends
 // the import. absent is the reason for NotFound.
-func refused(err error, absent string) (reason string, _ error) {
+func skipReason(err error, absent string) (reason string, _ error) {
 	switch social.KindOf(err) {
 	case social.NotFound:
 		return absent, nil
@@ -78,31 +78,31 @@ func refused(err error, absent string) (reason string, _ error) {
 }
 
 // flushMarks imports the marks after the posts, which may be among the marked ones.
-func (im *importing) flushMarks(ctx context.Context) (err error) {
+func (im *importer) flushMarks(ctx context.Context) (err error) {
 	if err := im.flushPosts(ctx); err != nil {
 		return err
 	}
 	for n, taken := range [len(marks)]*int{&im.done.Likes, &im.done.Bookmarks, &im.done.Pins, &im.done.Threads} {
-		reasons := make([]string, len(im.waitingMarks[n].items))
-		for i, id := range im.waitingMarks[n].items {
-			if reasons[i], err = refused(im.posts.ImportMark(ctx, marks[n], im.who, id), social.SkipNoSuchPost); err != nil {
+		reasons := make([]string, len(im.pendingMarks[n].items))
+		for i, id := range im.pendingMarks[n].items {
+			if reasons[i], err = skipReason(im.posts.ImportMark(ctx, marks[n], im.who, id), social.SkipNoSuchPost); err != nil {
 				return err
 			}
 		}
-		settle(im, &im.waitingMarks[n], string(marks[n]), reasons, taken)
+		finishBatch(im, &im.pendingMarks[n], string(marks[n]), reasons, taken)
 	}
 	return nil
 }
 
 // list imports a list immediately, since there are few and their members come next.
-func (im *importing) list(ctx context.Context, b []byte) error {
+func (im *importer) list(ctx context.Context, b []byte) error {
 	var l listLine
 	if err := json.Unmarshal(b, &l); err != nil {
 		im.skip(typeList, social.SkipMalformed, "", im.line)
 		return nil
 	}
 	made, err := im.lists.Import(ctx, im.who, l.List)
-	reason, failed := refused(err, social.SkipNoSuchList)
+	reason, failed := skipReason(err, social.SkipNoSuchList)
 	switch {
 	case failed != nil:
 		return failed
@@ -122,39 +122,39 @@ type member struct {
 	person
 }
 
-func (im *importing) flushMembers(ctx context.Context) error {
-	people := make([]person, len(im.waitingMembers.items))
-	for i, m := range im.waitingMembers.items {
+func (im *importer) flushMembers(ctx context.Context) error {
+	people := make([]person, len(im.pendingMembers.items))
+	for i, m := range im.pendingMembers.items {
 		people[i] = m.person
 	}
-	ids, err := im.here(ctx, people)
+	ids, err := im.localIDs(ctx, people)
 	if err != nil {
 		return err
 	}
 	reasons := make([]string, len(ids))
 	for i, id := range ids {
-		if reasons[i], err = im.add(ctx, im.waitingMembers.items[i].list, id); err != nil {
+		if reasons[i], err = im.add(ctx, im.pendingMembers.items[i].list, id); err != nil {
 			return err
 		}
 	}
-	settle(im, &im.waitingMembers, typeMember, reasons, &im.done.Members)
+	finishBatch(im, &im.pendingMembers, typeMember, reasons, &im.done.Members)
 	return nil
 }
 
 // add adds a user to a list of an archive, or returns the reason for skipping the user.
-func (im *importing) add(ctx context.Context, list, user string) (reason string, err error) {
+func (im *importer) add(ctx context.Context, list, user string) (reason string, err error) {
 	if user == "" {
 		return social.SkipNoSuchUser, nil
 	}
 	id, err := im.lists.Imported(ctx, im.who, list)
 	if err != nil {
-		return refused(err, social.SkipNoSuchList)
+		return skipReason(err, social.SkipNoSuchList)
 	}
-	return refused(im.lists.Add(ctx, im.who, id, user), social.SkipNoSuchUser)
+	return skipReason(im.lists.Add(ctx, im.who, id, user), social.SkipNoSuchUser)
 }
 
 // localIDs returns the ids of people in this cluster, "" for an unknown one.
-func (im *importing) here(ctx context.Context, people []person) ([]string, error) {
+func (im *importer) localIDs(ctx context.Context, people []person) ([]string, error) {
 	if len(people) == 0 {
 		return nil, nil
 	}

@@ -33,15 +33,15 @@ func (s *Service) exportPreferences(ctx context.Context, out *writer, who social
 	}, func(tag string) any { return tagLine{typeTag, social.FollowedTag{Tag: tag}} })
 }
 
-func (im *importing) postingDefaults(ctx context.Context, b []byte) error {
-	return takeOne(im, typeDefaults, b, func(patch social.PostingDefaultsPatch) error {
+func (im *importer) postingDefaults(ctx context.Context, b []byte) error {
+	return importOne(im, typeDefaults, b, func(patch social.PostingDefaultsPatch) error {
 		_, err := im.users.SetPostingDefaults(ctx, im.who, im.who.User, patch)
 		return err
 	})
 }
 
-func (im *importing) followedTag(ctx context.Context, b []byte) error {
-	return takeOne(im, typeTag, b, func(l social.FollowedTag) error {
+func (im *importer) followedTag(ctx context.Context, b []byte) error {
+	return importOne(im, typeTag, b, func(l social.FollowedTag) error {
 		err := im.posts.FollowTag(ctx, im.who, l.Tag)
 		if err == nil {
 			im.done.Tags++
@@ -51,14 +51,14 @@ func (im *importing) followedTag(ctx context.Context, b []byte) error {
 }
 
 // importOne decodes a line and applies it. A malformed or rejected line is skipped.
-func takeOne[L any](im *importing, kind string, b []byte, apply func(L) error) error {
+func importOne[L any](im *importer, kind string, b []byte, apply func(L) error) error {
 	var l L
 	if json.Unmarshal(b, &l) != nil {
 		im.skip(kind, social.SkipMalformed, "", im.line)
 		return nil
 	}
 	err := apply(l)
-	reason, failed := refused(err, social.SkipInvalid)
+	reason, failed := skipReason(err, social.SkipInvalid)
 	if reason != "" {
 		im.skip(kind, reason, err.Error(), im.line)
 	}

@@ -9,7 +9,7 @@ import (
 
 // addRelations gives an account one of everything that an archive holds besides posts: a friend
 // request to bob, cyd blocked, dan muted, and bob in a list.
-func (w *world) standing(ann, bob, cyd, dan social.Identity) (list string) {
+func (w *world) addRelations(ann, bob, cyd, dan social.Identity) (list string) {
 	w.t.Helper()
 	_, err := w.graph.Befriend(w.t.Context(), ann, ann.User, bob.User)
 	w.must(err)
@@ -21,11 +21,11 @@ func (w *world) standing(ann, bob, cyd, dan social.Identity) (list string) {
 	return l.ID
 }
 
-func TestLikesRelationsAndListsAreTakenIntoAnotherNetworkOnce(t *testing.T) {
+func TestLikesRelationsAndListsAreImportedOnce(t *testing.T) {
 	t.Parallel()
 	old, w := newWorld(t), newWorld(t)
 	ann, bob, cyd, dan := old.signUp("ann"), old.signUp("bob"), old.signUp("cyd"), old.signUp("dan")
-	old.standing(ann, bob, cyd, dan)
+	old.addRelations(ann, bob, cyd, dan)
 	own, bobs := old.post(ann, social.NewPost{Text: "own"}), old.post(bob, social.NewPost{Text: "bob's"})
 	old.must(old.posts.Like(t.Context(), ann, own.ID))
 	old.must(old.posts.Like(t.Context(), ann, bobs.ID))
@@ -37,7 +37,7 @@ func TestLikesRelationsAndListsAreTakenIntoAnotherNetworkOnce(t *testing.T) {
 		others[name] = w.signUp(name)
 	}
 	for range 2 {
-		done := w.take(me, file)
+		done := w.importFile(me, file)
 		if done.Likes != 1 || skipped(done, "like", social.SkipNoSuchPost) != 1 || done.Friends != 1 ||
 			done.Blocks != 1 || done.Mutes != 1 || done.Members != 1 || done.Lists+skipped(done, "list", social.SkipExists) != 1 {
 			t.Errorf("done %+v", done)
@@ -62,14 +62,14 @@ func TestLikesRelationsAndListsAreTakenIntoAnotherNetworkOnce(t *testing.T) {
 	}
 }
 
-func TestAnAccountThatTakesItsOwnArchiveStaysAsItWas(t *testing.T) {
+func TestImportingOwnArchiveChangesNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ann := w.signUp("ann")
-	w.standing(ann, w.signUp("bob"), w.signUp("cyd"), w.signUp("dan"))
+	w.addRelations(ann, w.signUp("bob"), w.signUp("cyd"), w.signUp("dan"))
 	w.must(w.posts.Like(t.Context(), ann, w.post(ann, social.NewPost{Text: "own"}).ID))
 	before := w.export(ann)
-	done := w.take(ann, before)
+	done := w.importFile(ann, before)
 	if done.Lists != 0 || skipped(done, "list", social.SkipExists) != 1 || done.Likes != 1 || done.Members != 1 {
 		t.Errorf("done %+v", done)
 	}
@@ -78,11 +78,11 @@ func TestAnAccountThatTakesItsOwnArchiveStaysAsItWas(t *testing.T) {
 	}
 }
 
-func TestWhatALineOfAnArchiveNamesMustBeThere(t *testing.T) {
+func TestImportSkipsLinesWithMissingReferences(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ann := w.signUp("ann")
-	done := w.take(ann, header+strings.Join([]string{
+	done := w.importFile(ann, header+strings.Join([]string{
 		`{"type":"like","post":"x"}`, `{"type":"like","post":7}`, `{"type":"block","username":"nobody"}`, `{"type":"mute","username":"ann"}`,
 		`{"type":"list","id":"x","title":"t"}`, `{"type":"list","id":[]}`, `{"type":"list-member","list":"x","username":"ann"}`,
 		`{"type":"list-member","list":"x","username":"nobody"}`, `{"type":"friend","username":"ann"}`,
@@ -112,7 +112,7 @@ func TestBookmarksPinsAndMutedWordsMoveWithAnAccount(t *testing.T) {
 	me := w.signUp("mia")
 	w.must(w.users.MuteWords(ctx, me, me.User, []string{"chess"}))
 	for range 2 {
-		done := w.take(me, file)
+		done := w.importFile(me, file)
 		words, err := w.users.MutedWords(ctx, me, me.User)
 		w.must(err)
 		p := w.shown(me, me)[0]

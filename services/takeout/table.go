@@ -40,12 +40,12 @@ var (
 
 // table is a list of accounts as CSV.
 type table struct {
-	rows    [][]string
-	lines   []int // the line number at which each row starts
-	kind    string
-	says    []string // the kinds that the file itself indicates
-	account int      // the column with the addresses
-	address *regexp.Regexp
+	rows     [][]string
+	lines    []int // the line number at which each row starts
+	kind     string
+	declared []string // the kinds that the file itself indicates
+	account  int      // the column with the addresses
+	address  *regexp.Regexp
 }
 
 // readTable reads a list of accounts with any separator. If kind is "", it is inferred from the
@@ -74,15 +74,15 @@ func readTable(r io.Reader, kind string) (*table, error) {
 			}
 		}
 		if t.findHeader() || t.findAddresses() {
-			return t, t.settleKind()
+			return t, t.resolveKind()
 		}
 	}
 	return nil, errNoFile
 }
 
 // resolveKind sets the kind from the file if none was given, and checks that the two agree.
-func (t *table) settleKind() error {
-	says := slices.Compact(t.says)
+func (t *table) resolveKind() error {
+	says := slices.Compact(t.declared)
 	switch {
 	case len(says) > 1:
 		return social.InvalidField("body", "has columns of both %s and %s; remove those that do not belong", nameOf(says[0]), nameOf(says[1]))
@@ -137,7 +137,7 @@ func (t *table) findHeader() bool {
 		}
 		for _, name := range names {
 			if kind := kindOfColumn[name]; kind != "" {
-				t.says = append(t.says, kind)
+				t.declared = append(t.declared, kind)
 			}
 		}
 		t.address = anyAddress
@@ -160,7 +160,7 @@ func (t *table) findAddresses() bool {
 		// spreadsheet's row number.
 		titled := len(row) == 2 && t.account == 1 && strings.Trim(row[0], "0123456789.") != ""
 		if titled && fullAddress.MatchString(row[1]) || t.kind == "" && t.title(row) != "" {
-			t.says = []string{typeMember}
+			t.declared = []string{typeMember}
 		}
 		t.rows, t.lines = t.rows[i:], t.lines[i:]
 		return true
@@ -189,7 +189,7 @@ func (t *table) title(row []string) string {
 }
 
 // importTable imports a list of accounts. Accounts are matched by name only.
-func (im *importing) takeTable(ctx context.Context, t *table) error {
+func (im *importer) importTable(ctx context.Context, t *table) error {
 	for i, row := range t.rows {
 		im.line = t.lines[i]
 		if strings.Join(row, "") == "" {
@@ -207,7 +207,7 @@ func (im *importing) takeTable(ctx context.Context, t *table) error {
 		var err error
 		if t.kind == typeMember {
 			err = im.addTo(ctx, t.title(row), p)
-		} else if r := im.relationOf(t.kind); hold(im, &r.waiting, p) {
+		} else if r := im.relationOf(t.kind); queueItem(im, &r.pending, p) {
 			err = im.flushPeople(ctx, r)
 		}
 		if err != nil {
@@ -219,7 +219,7 @@ func (im *importing) takeTable(ctx context.Context, t *table) error {
 }
 
 // addTo adds an account to the list with a title, and creates the list if necessary.
-func (im *importing) addTo(ctx context.Context, title string, p person) error {
+func (im *importer) addTo(ctx context.Context, title string, p person) error {
 	if im.titled == nil {
 		lists, err := im.ownLists(ctx, im.who)
 		if err != nil {
@@ -232,7 +232,7 @@ func (im *importing) addTo(ctx context.Context, title string, p person) error {
 	}
 	if im.titled[title] == "" {
 		made, err := im.lists.Create(ctx, im.who, social.NewList{Title: title})
-		if reason, failed := refused(err, social.SkipNoSuchList); failed != nil || reason != "" {
+		if reason, failed := skipReason(err, social.SkipNoSuchList); failed != nil || reason != "" {
 			if failed == nil {
 				im.skip(typeList, reason, err.Error(), im.line)
 			}
@@ -241,7 +241,7 @@ func (im *importing) addTo(ctx context.Context, title string, p person) error {
 		im.titled[title] = made.ID
 		im.done.Lists++
 	}
-	if hold(im, &im.waitingMembers, member{im.titled[title], p}) {
+	if queueItem(im, &im.pendingMembers, member{im.titled[title], p}) {
 		return im.flushMembers(ctx)
 	}
 	return nil

@@ -38,13 +38,13 @@ func TestAnArchiveSavedByAnEditorIsImported(t *testing.T) {
 	w.post(ann, social.NewPost{Text: "grün 🍇"})
 	for how, file := range saved(w.export(ann)) {
 		me := w.signUp(strings.ReplaceAll(strings.ToLower(strings.ReplaceAll(how, "-", "")), " ", "_"))
-		if done := w.take(me, file); !done.Complete || done.Posts != 1 || len(done.Skipped) > 0 || w.shown(me, me)[0].Text != "grün 🍇" {
+		if done := w.importFile(me, file); !done.Complete || done.Posts != 1 || len(done.Skipped) > 0 || w.shown(me, me)[0].Text != "grün 🍇" {
 			t.Errorf("%s: %+v", how, done)
 		}
 	}
 }
 
-func TestAListOfAccountsFollowsThoseWhoAreHereAndNamesTheRest(t *testing.T) {
+func TestCSVImportFollowsLocalAccountsAndReportsTheRest(t *testing.T) {
 	t.Parallel()
 	files := saved(follows)
 	files["with semicolons"] = strings.ReplaceAll(strings.ReplaceAll(follows, ",", ";"), "en; de", "en, de")
@@ -55,7 +55,7 @@ func TestAListOfAccountsFollowsThoseWhoAreHereAndNamesTheRest(t *testing.T) {
 	for how, file := range files {
 		w := newWorld(t)
 		ann, bob, cyd := w.signUp("ann"), w.signUp("bob"), w.signUp("cyd")
-		done := w.take(ann, file)
+		done := w.importFile(ann, file)
 		following, err := w.graph.Following(t.Context(), ann.User, social.PageRequest{Limit: 9})
 		if err != nil || len(following.Items) != 2 || !slices.ContainsFunc(following.Items, func(u social.User) bool { return u.ID == bob.User }) ||
 			!slices.ContainsFunc(following.Items, func(u social.User) bool { return u.ID == cyd.User }) {
@@ -130,7 +130,7 @@ func TestAFileThatDisagreesWithItsTypeIsRefused(t *testing.T) {
 	}
 }
 
-func TestAListThatDoesNotTellWhatItIsAsksForIt(t *testing.T) {
+func TestAmbiguousCSVRequiresAType(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ann := w.signUp("ann")

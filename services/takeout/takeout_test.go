@@ -85,7 +85,7 @@ func (w *world) export(who social.Identity) string {
 	return b.String()
 }
 
-func (w *world) take(who social.Identity, file string) social.Imported {
+func (w *world) importFile(who social.Identity, file string) social.Imported {
 	w.t.Helper()
 	done, err := w.Import(w.t.Context(), strings.NewReader(file), who, who.User, "")
 	w.must(err)
@@ -120,7 +120,7 @@ func skipped(done social.Imported, kind, reason string) int {
 
 const header = `{"type":"grapevine-export","version":1}` + "\n"
 
-func TestAnExportTellsAllOfAnAccountAndEndsWithItsLength(t *testing.T) {
+func TestExportIsCompleteAndEndsWithLineCount(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -147,7 +147,7 @@ func TestAnExportTellsAllOfAnAccountAndEndsWithItsLength(t *testing.T) {
 	}
 }
 
-func TestAnAccountIsExportedAndImportedByItsOwnerAlone(t *testing.T) {
+func TestOnlyOwnerCanExportAndImport(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -163,7 +163,7 @@ func TestAnAccountIsExportedAndImportedByItsOwnerAlone(t *testing.T) {
 }
 
 // An export from one cluster is imported into another, where people have different ids.
-func TestAnArchiveIsTakenIntoAnotherNetwork(t *testing.T) {
+func TestArchiveIsImportedIntoAnotherCluster(t *testing.T) {
 	t.Parallel()
 	old, w := newWorld(t), newWorld(t)
 	ann, bob, gone := old.signUp("ann"), old.signUp("bob"), old.signUp("gone")
@@ -188,7 +188,7 @@ func TestAnArchiveIsTakenIntoAnotherNetwork(t *testing.T) {
 	w.at = old.at.Add(time.Hour)
 	me, other := w.signUp("mia"), w.signUp("bob")
 	file := old.export(ann)
-	done := w.take(me, file)
+	done := w.importFile(me, file)
 	if !done.Complete || !done.Profile || done.Posts != 4 || done.Edits != 2 || done.Following != 1 ||
 		skipped(done, "following", social.SkipNoSuchUser) != 1 {
 		t.Errorf("done %+v", done)
@@ -230,11 +230,11 @@ func TestAnArchiveIsTakenIntoAnotherNetwork(t *testing.T) {
 
 // The test imports an archive that has everything, and compares the account's rows with the table
 // in services/platform/schema.
-func TestAnImportTakesWhatIsDeclared(t *testing.T) {
+func TestImportCoversTheFamiliesDeclaredInSchema(t *testing.T) {
 	t.Parallel()
 	old, w := newWorld(t), newWorld(t)
 	ann, bob, cyd, dan := old.signUp("ann"), old.signUp("bob"), old.signUp("cyd"), old.signUp("dan")
-	old.standing(ann, bob, cyd, dan)
+	old.addRelations(ann, bob, cyd, dan)
 	old.must(old.graph.Follow(t.Context(), ann, ann.User, bob.User))
 	own := old.post(ann, social.NewPost{Text: "own", Key: "k"})
 	old.at = old.at.Add(time.Minute)
@@ -255,7 +255,7 @@ func TestAnImportTakesWhatIsDeclared(t *testing.T) {
 	for f := range schema.Kinds() {
 		before[f] = len(w.rows.Keys(f))
 	}
-	w.take(me, old.export(ann))
+	w.importFile(me, old.export(ann))
 	for f, kind := range schema.Kinds() {
 		got := len(w.rows.Keys(f)) > before[f] || f == schema.FamilyUser // its fields were imported
 		if kind.IsSource() && got != kind.IsImported() {
@@ -264,7 +264,7 @@ func TestAnImportTakesWhatIsDeclared(t *testing.T) {
 	}
 }
 
-func TestToImportAgainChangesNothing(t *testing.T) {
+func TestImportIsIdempotent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ann, eve := w.signUp("ann"), w.signUp("eve")
@@ -272,18 +272,18 @@ func TestToImportAgainChangesNothing(t *testing.T) {
 		w.post(ann, social.NewPost{Text: fmt.Sprint(i)})
 	}
 	file := w.export(ann)
-	if done := w.take(ann, file); done.Posts != 0 || skipped(done, "post", social.SkipExists) != 230 {
+	if done := w.importFile(ann, file); done.Posts != 0 || skipped(done, "post", social.SkipExists) != 230 {
 		t.Errorf("into the account itself: %+v", done)
 	}
-	if done := w.take(eve, file); done.Posts != 230 || len(done.Skipped) != 0 {
+	if done := w.importFile(eve, file); done.Posts != 230 || len(done.Skipped) != 0 {
 		t.Errorf("into another: %+v", done)
 	}
 	before := w.shown(eve, eve)
-	if done := w.take(eve, file); done.Posts != 0 || skipped(done, "post", social.SkipExists) != 230 {
+	if done := w.importFile(eve, file); done.Posts != 0 || skipped(done, "post", social.SkipExists) != 230 {
 		t.Errorf("again: %+v", done)
 	}
 	// An export of the imported account is recognized as that account's own.
-	if done := w.take(eve, w.export(eve)); done.Posts != 0 || skipped(done, "post", social.SkipExists) != 230 {
+	if done := w.importFile(eve, w.export(eve)); done.Posts != 0 || skipped(done, "post", social.SkipExists) != 230 {
 		t.Errorf("the copy's own: %+v", done)
 	}
 	if after := w.shown(eve, eve); len(before) != 230 || !slices.EqualFunc(before, after, func(a, b social.Post) bool { return a.ID == b.ID && a.Text == b.Text }) {
@@ -291,7 +291,7 @@ func TestToImportAgainChangesNothing(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeTakenIsPassedOverAndToldOf(t *testing.T) {
+func TestInvalidLinesAreSkippedAndReported(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ann := w.signUp("ann")
@@ -307,7 +307,7 @@ func TestWhatCannotBeTakenIsPassedOverAndToldOf(t *testing.T) {
 		`{"type":"post","id":7}`, `{"type":"following","id":"` + ann.User + `"}`, `{"type":"following","id":"x","username":"ann/x"}`,
 		`{"type":"following","username":"nobody"}`, `{"type":"follower","id":"x"}`, `{"type":"poll"}`, `{`, "\xff", "", `[]`,
 	}, "\n")
-	done := w.take(ann, file)
+	done := w.importFile(ann, file)
 	for _, want := range []social.Skip{
 		{Type: "profile", Reason: social.SkipInvalid, Count: 1, Line: 2}, {Type: "post", Reason: social.SkipRepeated, Count: 1, Line: 5},
 		{Type: "post", Reason: social.SkipFuture, Count: 1, Line: 6}, {Type: "post", Reason: social.SkipInvalid, Count: 3, Line: 7},
@@ -330,7 +330,7 @@ func TestWhatCannotBeTakenIsPassedOverAndToldOf(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotAnExportIsRefusedWhole(t *testing.T) {
+func TestFileThatIsNotAnExportIsRejected(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ann := w.signUp("ann")
@@ -346,7 +346,7 @@ func TestWhatIsNotAnExportIsRefusedWhole(t *testing.T) {
 	}
 }
 
-func TestAnImportThatBreaksOffGoesOnWhenItIsRepeated(t *testing.T) {
+func TestInterruptedImportResumesWhenRepeated(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ann, eve := w.signUp("ann"), w.signUp("eve")
@@ -371,7 +371,7 @@ func TestAnImportThatBreaksOffGoesOnWhenItIsRepeated(t *testing.T) {
 	if _, err := w.Import(t.Context(), strings.NewReader(file), eve, eve.User, ""); !errors.Is(err, store.ErrOverloaded) {
 		t.Errorf("%v, want ErrOverloaded", err)
 	}
-	if done := w.take(eve, file); done.Posts+skipped(done, "post", social.SkipExists) != 250 || done.Posts == 0 || done.Posts == 250 {
+	if done := w.importFile(eve, file); done.Posts+skipped(done, "post", social.SkipExists) != 250 || done.Posts == 0 || done.Posts == 250 {
 		t.Errorf("%+v", done)
 	}
 	if got := w.shown(eve, eve); len(got) != 250 {
@@ -392,7 +392,7 @@ func TestTheLongestPostsFitALineAndAWrite(t *testing.T) {
 		_, err := w.posts.Revise(t.Context(), ann, p.ID, social.PostPatch{Text: new(strings.Repeat("🍇", social.MaxText))})
 		w.must(err)
 	}
-	if done := w.take(eve, w.export(ann)); done.Posts != 20 {
+	if done := w.importFile(eve, w.export(ann)); done.Posts != 20 {
 		t.Errorf("%+v", done)
 	}
 }

@@ -22,7 +22,7 @@ const (
 	// headPosts is how many of an author's newest posts are cached.
 	headPosts = 128
 	// maxConcurrent is the maximum number of authors that one page reads concurrently.
-	flight = 16
+	maxConcurrent = 16
 )
 
 // authorHead is the newest posts of an author, and the version of their rows.
@@ -135,7 +135,7 @@ func (s *Service) byAuthors(ctx context.Context, authors []string, after string,
 	}
 	lists := make([][]string, len(authors))
 	group, within := errgroup.WithContext(ctx)
-	group.SetLimit(flight)
+	group.SetLimit(maxConcurrent)
 	for i, author := range authors {
 		h, known := s.known(ctx, author)
 		if known {
@@ -174,9 +174,9 @@ func (s *Service) known(ctx context.Context, author string) (head, bool) {
 
 // byAuthor reads an author's posts. If fillCache is set, it first reads the newest ones and caches
 // them for all readers, provided that this node receives their changes.
-func (s *Service) byAuthor(ctx context.Context, author string, learn bool, after string, older bool, limit int) ([]string, error) {
+func (s *Service) byAuthor(ctx context.Context, author string, fillCache bool, after string, older bool, limit int) ([]string, error) {
 	drops := s.caches.authors.Drops(author)
-	if version, tracked := s.headVersion(ctx, author); learn && tracked {
+	if version, tracked := s.headVersion(ctx, author); fillCache && tracked {
 		ids, err := s.scan(ctx, newestOf(author))
 		if err != nil {
 			return nil, err

@@ -43,7 +43,7 @@ func newestFirst(ids []string) []string {
 // TestHomeIsUnionOfPushedAndMergedPosts compares pages of all sizes, in both directions, with the
 // union of all posts. The authors have few or many posts, and some posts are both pushed and
 // merged.
-func TestAHomeIsTheUnionOfWhatWasWrittenAndWhatIsMerged(t *testing.T) {
+func TestHomeIsUnionOfPushedAndMergedPosts(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {
 		f, r := newFixture(t), rand.New(rand.NewPCG(seed, 3))
@@ -91,7 +91,7 @@ func upwards(t *testing.T, get page, id string, limit int) (ids []string) {
 	}
 }
 
-func TestAWarmHomeOfManyMergedAuthorsReadsNothingUntilOneOfThemPosts(t *testing.T) {
+func TestCachedHomeReadsNothingUntilMergedAuthorPosts(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	var authors []string
@@ -119,7 +119,7 @@ func TestAWarmHomeOfManyMergedAuthorsReadsNothingUntilOneOfThemPosts(t *testing.
 	}
 }
 
-func TestWhomTheReaderDoesNotFollowIsNotMerged(t *testing.T) {
+func TestUnfollowedAuthorsAreNotMerged(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	author := f.merging(t, 7)
@@ -138,7 +138,7 @@ func TestWhomTheReaderDoesNotFollowIsNotMerged(t *testing.T) {
 	shows(0)
 }
 
-func TestAnAuthorOutOfReachIsLeftOutAndTheRestShown(t *testing.T) {
+func TestUnreachableAuthorIsSkipped(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	near, far := f.merging(t, 1), f.merging(t, 60_000)
@@ -156,7 +156,7 @@ func TestAnAuthorOutOfReachIsLeftOutAndTheRestShown(t *testing.T) {
 	}
 }
 
-func TestMergedPostsAreCachedOnlyWhileThisNodeLearnsOfTheirChanges(t *testing.T) {
+func TestMergedPostsAreCachedOnlyWhileChangesAreTracked(t *testing.T) {
 	t.Parallel()
 	here := false
 	f := fixture{rows: servicetest.New(nil), posts: shown{}, reader: social.Identity{User: social.NewID(1, time.UnixMilli(1))}}
@@ -178,7 +178,7 @@ func TestMergedPostsAreCachedOnlyWhileThisNodeLearnsOfTheirChanges(t *testing.T)
 	}
 }
 
-func TestAListShowsWhatItsMembersPostToItsOwner(t *testing.T) {
+func TestListShowsMembersPostsToItsOwner(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	list := social.NewID(1, time.UnixMilli(3))

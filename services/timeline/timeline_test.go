@@ -120,7 +120,7 @@ func TestHomeGivesEveryVisiblePostOnceNewestFirst(t *testing.T) {
 	}
 }
 
-func TestAHomeIsOneScanOfItsEntriesAndOneOfWhatIsMerged(t *testing.T) {
+func TestHomeScansEntriesAndMergedRowsOnce(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	for range 40 {
@@ -137,7 +137,7 @@ func TestAHomeIsOneScanOfItsEntriesAndOneOfWhatIsMerged(t *testing.T) {
 	}
 }
 
-func TestPublicGivesWhatEverybodySeesWhoeverAsks(t *testing.T) {
+func TestPublicTimelineIsTheSameForEveryViewer(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, want := f.fill(t, 100)
@@ -155,7 +155,7 @@ func TestPublicGivesWhatEverybodySeesWhoeverAsks(t *testing.T) {
 	}
 }
 
-func TestHomeNeedsALogInAndGoodCuts(t *testing.T) {
+func TestHomeRequiresLoginAndValidCut(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	if _, err := f.Home(t.Context(), social.Identity{}, everything, social.PageRequest{}); social.KindOf(err) != social.Unauthenticated {
@@ -291,7 +291,7 @@ func TestAPageIsBoundedByTimesInEitherDirection(t *testing.T) {
 	}
 }
 
-func TestATagOrMentionsTimelineShowsWhatTheReaderMaySee(t *testing.T) {
+func TestTagAndMentionTimelinesShowOnlyVisiblePosts(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	var tagged, mentions []string

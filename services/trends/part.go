@@ -32,7 +32,7 @@ func (n count) plus(m count) count {
 }
 
 // maxCountAge is the maximum age of counts while posts change.
-const recount = time.Second
+const maxCountAge = time.Second
 
 // part holds the posts of one partition.
 type part struct {
@@ -68,7 +68,7 @@ func (p *part) remove(id string) int {
 }
 
 // removeBefore removes the posts from before an hour, and returns how many there were.
-func (p *part) forget(from int64) int {
+func (p *part) removeBefore(from int64) int {
 	if len(p.uses) == 0 || p.first >= from {
 		return 0
 	}
@@ -85,7 +85,7 @@ func (p *part) forget(from int64) int {
 
 // count returns the count of each tag, at most maxCountAge old. Callers must not modify it.
 func (p *part) count(now time.Time) map[string]count {
-	if p.counts != nil && hour(p.at) == hour(now) && (!p.changed || now.Sub(p.at) < recount) {
+	if p.counts != nil && hour(p.at) == hour(now) && (!p.changed || now.Sub(p.at) < maxCountAge) {
 		return p.counts
 	}
 	type writer struct {

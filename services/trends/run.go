@@ -23,19 +23,19 @@ const (
 func (c *Counter) Run(ctx context.Context) {
 	logtail.New(logtail.Config{
 		Log: c.cfg.Log, Consumer: consumer, Name: "trend counting", Logger: c.cfg.Logger,
-		Chunk: readChunk, Take: c.take, Tend: c.tend, Gather: pause, Idle: idleFactor,
+		Chunk: readChunk, Take: c.handleChanges, Periodic: c.maintain, Gather: pause, Idle: idleFactor,
 	}).Run(ctx)
 }
 
 // handleChanges counts the next changes of the log.
-func (c *Counter) take(ctx context.Context, changes []store.Change) error {
+func (c *Counter) handleChanges(ctx context.Context, changes []store.Change) error {
 	changed := make([]store.Key, 0, len(changes))
 	for _, change := range changes {
 		for _, k := range change.Keys {
 			switch {
 			case k.Family != schema.FamilyPost && k.Family != schema.FamilyReach:
 			case k.Family == schema.FamilyReach && c.cfg.Serves(change.Partition):
-				if err := schema.Concerned(ctx, c.cfg.Rows, k, c.refresh); err != nil {
+				if err := schema.VisitAffectedPosts(ctx, c.cfg.Rows, k, c.refresh); err != nil {
 					return err
 				}
 			case c.cfg.Serves(change.Partition):
@@ -87,7 +87,7 @@ func (c *Counter) drop(id store.Partition) {
 
 // maintain starts to count partitions that this node has begun to serve, drops those that it no
 // longer serves, and drops old posts.
-func (c *Counter) tend(ctx context.Context) error {
+func (c *Counter) maintain(ctx context.Context) error {
 	var wanted []store.Partition
 	for i := range c.cfg.Partitions() {
 		id := store.Partition(i)
@@ -101,12 +101,12 @@ func (c *Counter) tend(ctx context.Context) error {
 			c.drop(id)
 		}
 	}
-	c.age()
+	c.prune()
 	if len(wanted) == 0 {
 		return nil
 	}
 	err := c.build(ctx, wanted)
-	c.age()
+	c.prune()
 	if errors.Is(err, store.ErrUnavailable) {
 		return nil // one of them is not served here any more
 	}

@@ -151,7 +151,7 @@ func (c *Counter) read(ctx context.Context, entries []store.Entry) (map[string]u
 }
 
 // prune drops posts from before the baseline, and the oldest posts beyond MaxPosts.
-func (c *Counter) age() {
+func (c *Counter) prune() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.from = max(c.from, hour(c.cfg.Now())-allHours+1)
@@ -164,7 +164,7 @@ func (c *Counter) age() {
 
 func (c *Counter) forget() {
 	for _, p := range c.parts {
-		c.size -= p.forget(c.from)
+		c.size -= p.removeBefore(c.from)
 	}
 }
 

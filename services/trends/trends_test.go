@@ -71,8 +71,8 @@ func (m *machine) posts(wanted []store.Partition, before string, limit int) ([]s
 // Partitions implements trends.Nodes.
 func (w *world) Partitions() int { return servicetest.Partitions }
 
-// Deal implements trends.Nodes. It tries the other node after a failure.
-func (w *world) Deal(ps []store.Partition, tried func(string, store.Partition) bool) map[string][]store.Partition {
+// Assign implements trends.Nodes. It tries the other node after a failure.
+func (w *world) Assign(ps []store.Partition, tried func(string, store.Partition) bool) map[string][]store.Partition {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	deal := map[string][]store.Partition{}
@@ -151,7 +151,7 @@ func (w *world) trending(answered int) string {
 	return strings.Join(out, ", ")
 }
 
-func (w *world) shows(want string) {
+func (w *world) wantTrends(want string) {
 	w.t.Helper()
 	if got := w.trending(servicetest.Partitions); got != want {
 		w.t.Errorf("trending %q, want %q", got, want)
@@ -160,7 +160,7 @@ func (w *world) shows(want string) {
 
 const day = 24 * time.Hour
 
-func TestWhatManyUseNowAndDidNotBeforeTrendsMost(t *testing.T) {
+func TestSuddenlyPopularHashtagRanksFirst(t *testing.T) {
 	simulate(t, 0, func(t *testing.T, w *world) {
 		for n := range 5 {
 			w.post(n, time.Hour, "#new")
@@ -179,36 +179,36 @@ func TestWhatManyUseNowAndDidNotBeforeTrendsMost(t *testing.T) {
 		}
 		// Five authors a day are usual for #usual, except for the prior, so it scores
 		// almost nothing.
-		w.shows("new 5 5 0.0, rising 3 3 1.0, loud 50 1 0.0, usual 5 5 5.0")
+		w.wantTrends("new 5 5 0.0, rising 3 3 1.0, loud 50 1 0.0, usual 5 5 5.0")
 	})
 }
 
-func TestATagStopsToTrendWhenTheWindowHasPassed(t *testing.T) {
+func TestTagStopsTrendingAfterTheWindow(t *testing.T) {
 	simulate(t, 0, func(t *testing.T, w *world) {
 		w.post(1, 0, "#old")
 		w.post(2, 0, "#old")
-		w.shows("old 2 2 0.0")
+		w.wantTrends("old 2 2 0.0")
 		w.set(func() { w.ahead += 25 * time.Hour })
-		w.shows("")
+		w.wantTrends("")
 		w.post(1, 0, "#old")
 		w.post(2, 0, "#old")
 		w.post(3, 0, "#old")
-		w.shows("old 3 3 0.3")
+		w.wantTrends("old 3 3 0.3")
 		w.set(func() { w.ahead += 6 * day })
 		w.post(3, 0, "#old")
 		w.post(4, 0, "#old")
-		w.shows("old 2 2 0.5")
+		w.wantTrends("old 2 2 0.5")
 	})
 }
 
-func TestAnEditAndARemovalLeaveTheCountThatAFreshOneHas(t *testing.T) {
+func TestCountsAfterEditAndRemovalMatchARecount(t *testing.T) {
 	simulate(t, 0, func(t *testing.T, w *world) {
 		edited, removed := w.post(1, 0, "#a"), w.post(2, 0, "#a #b")
 		w.post(2, 0, "#b")
-		w.shows("a 2 2 0.0, b 2 1 0.0")
+		w.wantTrends("a 2 2 0.0, b 2 1 0.0")
 		w.write(store.Mutation{Key: edited, Op: store.Update, Fields: []store.FieldValue{{ID: schema.FieldEdit, Value: schema.EncodeEdit(time.Now(), "#c")}}})
 		w.write(store.Mutation{Key: removed, Op: store.Remove})
-		w.shows("b 1 1 0.0, c 1 1 0.0")
+		w.wantTrends("b 1 1 0.0, c 1 1 0.0")
 	})
 }
 
@@ -217,23 +217,23 @@ func TestAPostIsCountedOnceWhileItsPartitionMoves(t *testing.T) {
 		for n := range 16 {
 			w.post(n, 0, "#grape")
 		}
-		w.shows("grape 16 16 0.0")
+		w.wantTrends("grape 16 16 0.0")
 		w.set(func() { w.owner = func(p store.Partition) int { return 1 - int(p)%2 } })
 		if tags, coverage, err := w.Tags(t.Context(), 0); err == nil {
 			t.Errorf("nobody has counted what it owns yet, and %v of %+v trend", tags, coverage)
 		}
-		w.shows("grape 16 16 0.0")
+		w.wantTrends("grape 16 16 0.0")
 		w.post(3, 0, "#grape")
-		w.shows("grape 17 16 0.0")
+		w.wantTrends("grape 17 16 0.0")
 	})
 }
 
-func TestTrendsSayHowMuchOfTheClusterTheyAreOf(t *testing.T) {
+func TestTrendsReportPartitionCoverage(t *testing.T) {
 	simulate(t, 0, func(t *testing.T, w *world) {
 		for n := range 16 {
 			w.post(n, 0, "#grape")
 		}
-		w.shows("grape 16 16 0.0")
+		w.wantTrends("grape 16 16 0.0")
 		w.set(func() { w.down = 1 })
 		if got := w.trending(servicetest.Partitions / 2); got != "grape 8 8 0.0" {
 			t.Errorf("trending %q", got)
@@ -250,7 +250,7 @@ func hashtags(author, from, n int) string {
 	return b.String()
 }
 
-func TestTagsBeyondWhatOneAnswerHoldsAreStillCountedWhole(t *testing.T) {
+func TestTagsOmittedFromOneAnswerAreCountedFully(t *testing.T) {
 	simulate(t, 0, func(t *testing.T, w *world) {
 		for n := range 8 { // each node has more tags than fit into an answer
 			for i := range 5 {
@@ -267,7 +267,7 @@ func TestTagsBeyondWhatOneAnswerHoldsAreStillCountedWhole(t *testing.T) {
 	})
 }
 
-func TestTheOldestPostsGoWhenThereAreTooMany(t *testing.T) {
+func TestOldestPostsAreDroppedBeyondTheLimit(t *testing.T) {
 	simulate(t, 20, func(t *testing.T, w *world) {
 		for d := range 7 {
 			for n := range 6 + d/3 { // earlier days had more
@@ -277,11 +277,11 @@ func TestTheOldestPostsGoWhenThereAreTooMany(t *testing.T) {
 		w.post(0, 0, "#fresh")
 		// The remaining baseline is two days, and still shows what is usual.
 		w.post(14, 0, "#grape")
-		w.shows("fresh 1 1 0.0, grape 7 7 6.0")
+		w.wantTrends("fresh 1 1 0.0, grape 7 7 6.0")
 	})
 }
 
-func TestARequestThatIsNoneIsRefused(t *testing.T) {
+func TestMalformedRequestIsRejected(t *testing.T) {
 	simulate(t, 0, func(t *testing.T, w *world) {
 		for _, request := range []string{"", "x", "\xa1\x01\x9f", strings.Repeat("\x81", 100)} {
 			if _, err := w.nodes[0].Answer(t.Context(), []byte(request)); err == nil {

@@ -25,9 +25,9 @@ import (
 type purpose byte
 
 const (
-	confirming purpose = iota + 1 // confirms an e-mail address
-	resetting                     // resets the password
-	unlocking                     // resets the password and removes the second factor
+	purposeConfirm purpose = iota + 1 // confirms an e-mail address
+	purposeReset                      // resets the password
+	purposeUnlock                     // resets the password and removes the second factor
 )
 
 // The parts of a code, in bytes.
@@ -48,7 +48,7 @@ func (s *Service) newCode(a account, p purpose, expires time.Time) string {
 func (s *Service) signature(signed []byte, a account) []byte {
 	mac := hmac.New(sha256.New, s.codeKey)
 	mac.Write(fmt.Appendf(nil, "%x %q %q", signed, a.PHC, a.Email))
-	if purpose(signed[codeUser]) == confirming {
+	if purpose(signed[codeUser]) == purposeConfirm {
 		mac.Write([]byte(a.NewEmail))
 	} else {
 		mac.Write([]byte(a.user.Role)) // after a role change, the issuer may no longer outrank the account
@@ -60,7 +60,7 @@ var errNoCode = &social.Error{Kind: social.NotFound, Field: "code", Detail: "is 
 
 // openCode verifies a code and returns its account and purpose.
 func (s *Service) openCode(ctx context.Context, code string) (account, purpose, error) {
-	b, err := codeDigits.DecodeString(typed(code))
+	b, err := codeDigits.DecodeString(normalizeCode(code))
 	if err != nil || len(b) != codeSigned+codeSignature || s.now().Unix() >= int64(binary.BigEndian.Uint32(b[codeUser+1:])) {
 		return account{}, 0, errNoCode
 	}
@@ -72,13 +72,13 @@ func (s *Service) openCode(ctx context.Context, code string) (account, purpose, 
 }
 
 // normalizeCode undoes the changes that people make when they type a code.
-func typed(code string) string {
+func normalizeCode(code string) string {
 	return strings.ToUpper(strings.Join(strings.Fields(strings.ReplaceAll(social.FoldName(code), "-", " ")), ""))
 }
 
 // useOnce returns a write that fails with store.ErrExists if a secret was used before. at must be
 // the same for each use of the secret.
-func (s *Service) spending(ctx context.Context, user string, at time.Time, secret string) (store.Write, error) {
+func (s *Service) useOnce(ctx context.Context, user string, at time.Time, secret string) (store.Write, error) {
 	ms, err := s.revocation(ctx, user, social.DerivedID(0, at, secret))
 	ms[0].If = store.IfAbsent
 	return store.Write{Serial: true, Mutations: ms}, err
@@ -96,10 +96,10 @@ func (s *Service) Security(ctx context.Context, who social.Identity, ref string)
 
 // updateCredential changes fields of a user's credential, and further rows, on all reachable
 // owners.
-func (s *Service) secure(ctx context.Context, user string, further []store.Mutation, fields ...store.FieldValue) error {
+func (s *Service) updateCredential(ctx context.Context, user string, further []store.Mutation, fields ...store.FieldValue) error {
 	w := store.Write{Serial: true, Mutations: append(further, schema.Set(schema.Credential(user), fields...))}
 	if err := schema.WriteEverywhere(ctx, s.rows, w); err != nil {
-		return fmt.Errorf("write credential of %s: %w", user, schema.Behind(err))
+		return fmt.Errorf("write credential of %s: %w", user, schema.NotFoundAsBehind(err))
 	}
 	return nil
 }

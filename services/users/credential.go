@@ -16,30 +16,30 @@ func (s *Service) SetPassword(ctx context.Context, who social.Identity, ref, cur
 	if err := validatePassword("new_password", next); err != nil {
 		return err
 	}
-	if _, err := s.proven(ctx, who, ref, "current_password", current); err != nil {
+	if _, err := s.reauthenticate(ctx, who, ref, "current_password", current); err != nil {
 		return err
 	}
 	phc, err := s.passwords.hash(ctx, next)
 	if err != nil {
 		return err
 	}
-	return s.renew(ctx, who.User, store.FieldValue{ID: schema.FieldHash, Value: []byte(phc)})
+	return s.newGeneration(ctx, who.User, store.FieldValue{ID: schema.FieldHash, Value: []byte(phc)})
 }
 
 // rehash replaces the hash with which an account was imported. Like Reset, it marks that hash as
 // used, so it cannot overwrite a password that was set in the meantime.
 func (s *Service) rehash(ctx context.Context, a account, password string) error {
-	ctx, cancel := context.WithTimeout(ctx, noteTime)
+	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
 	phc, err := s.passwords.hash(ctx, password)
 	if err != nil {
 		return err
 	}
-	w, err := s.spending(ctx, a.user.ID, a.user.CreatedAt, a.PHC)
+	w, err := s.useOnce(ctx, a.user.ID, a.user.CreatedAt, a.PHC)
 	if err != nil {
 		return err
 	}
-	return s.secure(ctx, a.user.ID, w.Mutations, schema.Text(schema.FieldHash, phc))
+	return s.updateCredential(ctx, a.user.ID, w.Mutations, schema.Text(schema.FieldHash, phc))
 }
 
 // LogOutEverywhere ends all of the user's sessions.
@@ -47,14 +47,14 @@ func (s *Service) LogOutEverywhere(ctx context.Context, who social.Identity) err
 	if who.Anonymous() {
 		return errNoSession
 	}
-	return s.renew(ctx, who.User)
+	return s.newGeneration(ctx, who.User)
 }
 
 // newGeneration starts a new generation of tokens, and writes further credential fields with it.
-func (s *Service) renew(ctx context.Context, user string, fields ...store.FieldValue) error {
-	err := s.endTokens(ctx, user, store.Write{Mutations: []store.Mutation{schema.NextGeneration(user, s.now(), fields...)}})
+func (s *Service) newGeneration(ctx context.Context, user string, fields ...store.FieldValue) error {
+	err := s.revokeTokens(ctx, user, store.Write{Mutations: []store.Mutation{schema.NextGeneration(user, s.now(), fields...)}})
 	if err != nil {
-		return fmt.Errorf("write credential of %s: %w", user, schema.Behind(err))
+		return fmt.Errorf("write credential of %s: %w", user, schema.NotFoundAsBehind(err))
 	}
 	return nil
 }
@@ -62,7 +62,7 @@ func (s *Service) renew(ctx context.Context, user string, fields ...store.FieldV
 // latest reads an account from a quorum, so that a password that was just changed through another
 // node no longer works. If no quorum is reachable, it falls back to an ordinary read.
 func (s *Service) latest(ctx context.Context, user string) (account, error) {
-	rows, err := schema.Surely(ctx, s.rows, schema.User(user), schema.Credential(user))
+	rows, err := schema.GetConfirmed(ctx, s.rows, schema.User(user), schema.Credential(user))
 	if err != nil {
 		return account{}, fmt.Errorf("read account %s: %w", user, err)
 	}
@@ -79,7 +79,7 @@ func (s *Service) ownAccount(ctx context.Context, who social.Identity, ref strin
 
 // reauthenticate is like ownAccount, for operations that also require the password. It fails with
 // Forbidden, for the given field, if the password is wrong.
-func (s *Service) proven(ctx context.Context, who social.Identity, ref, field, password string) (account, error) {
+func (s *Service) reauthenticate(ctx context.Context, who social.Identity, ref, field, password string) (account, error) {
 	a, err := s.ownAccount(ctx, who, ref)
 	if err != nil {
 		return a, err

@@ -11,7 +11,7 @@ import (
 	"grapevine/store"
 )
 
-func TestANewPasswordEndsAllEarlierTokensAlsoOfAFasterClock(t *testing.T) {
+func TestNewPasswordRevokesEarlierTokensDespiteClockSkew(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	first, who := f.signUp(t, "ann")
@@ -39,7 +39,7 @@ func TestANewPasswordEndsAllEarlierTokensAlsoOfAFasterClock(t *testing.T) {
 	}
 }
 
-func TestAPasswordChangesOnlyWithThePresentOne(t *testing.T) {
+func TestPasswordChangeRequiresCurrentPassword(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	session, ann := f.signUp(t, "ann")
@@ -80,7 +80,7 @@ func TestLoggingOutEverywhereKeepsThePassword(t *testing.T) {
 }
 
 // This node has not received the latest generation, and cannot reach a majority.
-func TestATokenOfALaterGenerationIsAcceptedWhereNobodyCanBeAsked(t *testing.T) {
+func TestLaterGenerationTokenIsAcceptedWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	f, behind := newFixture(t), newFixture(t)
 	early, ann := f.signUp(t, "ann")
@@ -124,7 +124,7 @@ func copyAccount(t *testing.T, from, to fixture, user string) {
 	}
 }
 
-func TestAPasswordWhoseAccountTheOwnerHasNotSeenIsBehind(t *testing.T) {
+func TestSetPasswordOnLaggingOwnerReturnsErrBehind(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, ann := f.signUp(t, "ann")

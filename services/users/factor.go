@@ -28,7 +28,7 @@ const (
 // Enrol returns an authenticator secret for the authenticated user, whom ref must name. It takes
 // effect once EnableTwoFactor has verified a code for it.
 func (s *Service) Enrol(ctx context.Context, who social.Identity, ref, password string) (social.Enrolment, error) {
-	a, err := s.proven(ctx, who, ref, "password", password)
+	a, err := s.reauthenticate(ctx, who, ref, "password", password)
 	if err != nil {
 		return social.Enrolment{}, err
 	}
@@ -45,7 +45,7 @@ func (s *Service) Enrol(ctx context.Context, who social.Identity, ref, password 
 		return social.Enrolment{}, fmt.Errorf("generate a secret: %w", err)
 	}
 	return social.Enrolment{Secret: key.Secret(), URI: key.URL(), QR: qr.Bytes()},
-		s.secure(ctx, who.User, nil, schema.Text(schema.FieldNewFactor, key.Secret()))
+		s.updateCredential(ctx, who.User, nil, schema.Text(schema.FieldNewFactor, key.Secret()))
 }
 
 // EnableTwoFactor verifies a code for the secret from Enrol, and then requires such a code at
@@ -63,15 +63,15 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 	if err != nil {
 		return nil, err
 	}
-	step, ok := s.shownAt(a.NewFactor, code)
+	step, ok := s.matchPeriod(a.NewFactor, code)
 	if !ok {
-		return nil, errNotShown
+		return nil, errWrongCode
 	}
-	ended, err := s.endedCodes(ctx, who.User)
+	ended, err := s.recoveryRemovals(ctx, who.User)
 	if err != nil {
 		return nil, err
 	}
-	spent, err := s.spending(ctx, who.User, step, a.NewFactor)
+	spent, err := s.useOnce(ctx, who.User, step, a.NewFactor)
 	if err != nil {
 		return nil, err
 	}
@@ -80,27 +80,27 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 	for i := range codes {
 		r := strings.ToLower(rand.Text())
 		codes[i] = r[:4] + "-" + r[4:8] + "-" + r[8:12] + "-" + r[12:16]
-		ms = append(ms, store.Mutation{Key: schema.RecoveryCode(who.User, typed(codes[i])), Op: store.Put})
+		ms = append(ms, store.Mutation{Key: schema.RecoveryCode(who.User, normalizeCode(codes[i])), Op: store.Put})
 	}
-	err = s.secure(ctx, who.User, ms, schema.Text(schema.FieldFactor, a.NewFactor), schema.Text(schema.FieldNewFactor, ""), schema.Time(schema.FieldFactorUsed, step))
+	err = s.updateCredential(ctx, who.User, ms, schema.Text(schema.FieldFactor, a.NewFactor), schema.Text(schema.FieldNewFactor, ""), schema.Time(schema.FieldFactorUsed, step))
 	if errors.Is(err, store.ErrExists) {
-		err = errNotShown // a parallel request has used it
+		err = errWrongCode // a parallel request has used it
 	}
 	return codes, err
 }
 
-var errNotShown = &social.Error{Kind: social.Forbidden, Field: "code", Detail: "does not match the authenticator app; check the clock on its device"}
+var errWrongCode = &social.Error{Kind: social.Forbidden, Field: "code", Detail: "does not match the authenticator app; check the clock on its device"}
 
 // DisableTwoFactor turns off two-factor login.
 func (s *Service) DisableTwoFactor(ctx context.Context, who social.Identity, ref, password string) error {
-	if _, err := s.proven(ctx, who, ref, "password", password); err != nil {
+	if _, err := s.reauthenticate(ctx, who, ref, "password", password); err != nil {
 		return err
 	}
-	ms, err := s.endedCodes(ctx, who.User)
+	ms, err := s.recoveryRemovals(ctx, who.User)
 	if err != nil {
 		return err
 	}
-	return s.secure(ctx, who.User, ms, schema.Text(schema.FieldFactor, ""), schema.Text(schema.FieldNewFactor, ""))
+	return s.updateCredential(ctx, who.User, ms, schema.Text(schema.FieldFactor, ""), schema.Text(schema.FieldNewFactor, ""))
 }
 
 // recoveryRows selects a user's recovery codes. Each side of a network split may have created a
@@ -110,7 +110,7 @@ func recoveryRows(user string) store.Range {
 }
 
 // recoveryRemovals returns the mutations that remove a user's recovery codes.
-func (s *Service) endedCodes(ctx context.Context, user string) (ms []store.Mutation, _ error) {
+func (s *Service) recoveryRemovals(ctx context.Context, user string) (ms []store.Mutation, _ error) {
 	entries, err := s.rows.Scan(ctx, recoveryRows(user))
 	if err != nil {
 		return nil, fmt.Errorf("read recovery codes: %w", err)
@@ -122,10 +122,10 @@ func (s *Service) endedCodes(ctx context.Context, user string) (ms []store.Mutat
 }
 
 // matchPeriod returns the period for which a code is valid: the current one or an adjacent one.
-func (s *Service) shownAt(secret, code string) (time.Time, bool) {
+func (s *Service) matchPeriod(secret, code string) (time.Time, bool) {
 	for _, off := range []time.Duration{0, -period, period} {
 		at := s.now().Truncate(period).Add(off)
-		if ok, _ := totp.ValidateCustom(typed(code), secret, at, totp.ValidateOpts{Digits: otp.DigitsSix}); ok {
+		if ok, _ := totp.ValidateCustom(normalizeCode(code), secret, at, totp.ValidateOpts{Digits: otp.DigitsSix}); ok {
 			return at, true
 		}
 	}
@@ -134,7 +134,7 @@ func (s *Service) shownAt(secret, code string) (time.Time, bool) {
 
 // checkSecondFactor verifies and consumes a second-factor code, if the account needs one. The
 // caller has checked the password, so nobody without it can use up the owner's attempts.
-func (s *Service) second(ctx context.Context, a account, code string) (err error) {
+func (s *Service) checkSecondFactor(ctx context.Context, a account, code string) (err error) {
 	if a.Factor == "" {
 		return nil
 	}
@@ -145,7 +145,7 @@ func (s *Service) second(ctx context.Context, a account, code string) (err error
 	if err != nil {
 		return err
 	}
-	w, err := s.usingCode(ctx, a.user.ID, code)
+	w, err := s.consumeCode(ctx, a.user.ID, code)
 	if err != nil {
 		return err
 	}
@@ -158,16 +158,16 @@ func (s *Service) second(ctx context.Context, a account, code string) (err error
 
 // consumeCode returns the write that consumes a code. Its conditions fail unless the code is one of
 // the user's recovery codes, or an authenticator code newer than all accepted ones (RFC 6238, 5.2).
-func (s *Service) usingCode(ctx context.Context, user, code string) (store.Write, error) {
+func (s *Service) consumeCode(ctx context.Context, user, code string) (store.Write, error) {
 	a, err := s.latest(ctx, user)
 	if err != nil {
 		return store.Write{}, err
 	}
-	step, ok := s.shownAt(a.Factor, code)
+	step, ok := s.matchPeriod(a.Factor, code)
 	if !ok || a.Factor == "" || !step.After(a.FactorUsed) {
-		return store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.RecoveryCode(user, typed(code)), Op: store.Remove, If: store.IfExists}}}, nil
+		return store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.RecoveryCode(user, normalizeCode(code)), Op: store.Remove, If: store.IfExists}}}, nil
 	}
-	w, err := s.spending(ctx, user, step, a.Factor) // only one of concurrent requests with the code succeeds
+	w, err := s.useOnce(ctx, user, step, a.Factor) // only one of concurrent requests with the code succeeds
 	w.Mutations = append(w.Mutations, schema.Set(schema.Credential(user), schema.Time(schema.FieldFactorUsed, step)))
 	return w, err
 }

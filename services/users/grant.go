@@ -31,7 +31,7 @@ var ErrGranted = errors.New("users: a token with this id was issued before")
 // separate step. It applies the rules of LogIn, and returns the account with the generation of its
 // tokens. The caller must then call CheckCode.
 func (s *Service) CheckPassword(ctx context.Context, name, password string) (social.Identity, error) {
-	a, err := s.admitted(ctx, name, password)
+	a, err := s.checkLogin(ctx, name, password)
 	if err != nil {
 		return social.Identity{}, err
 	}
@@ -45,7 +45,7 @@ func (s *Service) CheckCode(ctx context.Context, who social.Identity, code strin
 	if err != nil {
 		return err
 	}
-	return s.second(ctx, a, code)
+	return s.checkSecondFactor(ctx, a, code)
 }
 
 // unchanged returns the user's account, unless its tokens were revoked since the user logged in.
@@ -64,12 +64,12 @@ func (s *Service) Grant(ctx context.Context, who social.Identity, app social.Aut
 	if _, err := s.unchanged(ctx, who); err != nil {
 		return "", err
 	}
-	w, err := s.spending(ctx, who.User, social.TimeOf(who.TokenID), who.TokenID)
+	w, err := s.useOnce(ctx, who.User, social.TimeOf(who.TokenID), who.TokenID)
 	if err != nil {
 		return "", err
 	}
 	// The coordinator may be new, and lack its predecessor's latest writes.
-	spent, err := schema.Surely(ctx, s.rows, w.Mutations[0].Key)
+	spent, err := schema.GetConfirmed(ctx, s.rows, w.Mutations[0].Key)
 	if err != nil {
 		return "", fmt.Errorf("read used codes: %w", err)
 	}
@@ -117,7 +117,7 @@ func (s *Service) surplusGrants(ctx context.Context, who social.Identity, app st
 // Claims returns the identity in a token, without checking whether it is still valid. ok is false
 // if the cluster did not issue it.
 func (s *Service) Claims(token string) (who social.Identity, ok bool) {
-	t, err := s.opened(token)
+	t, err := s.decrypt(token)
 	if err != nil {
 		return who, false
 	}
@@ -143,12 +143,12 @@ func (s *Service) CreateForApp(ctx context.Context, n social.NewUser, address st
 	if address != "" {
 		ms = append(ms, store.Mutation{Key: schema.Address(who.User, unconfirmed(address)), Op: store.Put})
 	}
-	if err := s.secure(ctx, who.User, ms, schema.Text(schema.FieldNewEmail, address)); err != nil {
+	if err := s.updateCredential(ctx, who.User, ms, schema.Text(schema.FieldNewEmail, address)); err != nil {
 		return social.Identity{}, err
 	}
 	if address != "" && s.mail != nil && s.limitMail(ctx, "to "+strings.ToLower(address)) == nil {
 		if a, err := s.latest(ctx, who.User); err == nil {
-			_ = s.askToConfirm(ctx, a) // the owner can ask for another code
+			_ = s.sendConfirmation(ctx, a) // the owner can ask for another code
 		}
 	}
 	return social.Identity{User: who.User}, nil

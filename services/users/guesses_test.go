@@ -10,7 +10,7 @@ import (
 	"grapevine/services/users"
 )
 
-func TestGuessesCountForTheAccountWhateverItIsCalled(t *testing.T) {
+func TestGuessesCountPerAccountWhicheverNameIsUsed(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, ann := f.signUp(t, "ann")

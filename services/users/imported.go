@@ -25,7 +25,7 @@ func Imported(u social.User, now time.Time) (ms []store.Mutation, username strin
 	if err := validatePatch(patch); err != nil {
 		return nil, "", err
 	}
-	if _, err := endedPictures(social.User{}, patch); err != nil {
+	if _, err := pictureRemovals(social.User{}, patch); err != nil {
 		return nil, "", err
 	}
 	if u.CreatedAt.After(now.Add(time.Minute)) {

@@ -116,7 +116,7 @@ func testOnlyWrongPasswordsCount(t *testing.T) {
 	}
 }
 
-func TestWrongCodesWaitLongerAndLongerUntilOneIsRight(t *testing.T) {
+func TestWrongCodesBackOffUntilOneIsCorrect(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, ann := f.signUp(t, "ann")

@@ -19,7 +19,7 @@ const (
 	// dropped to make room for new ones; their tokens stay valid.
 	maxLogIns = 100
 	// recordTimeout is the timeout for recording a login.
-	noteTime = 2 * time.Second
+	recordTimeout = 2 * time.Second
 	// sweep is the number of an account's revocations and logins that are checked for obsolete ones
 	// when one is added.
 	sweep = 16
@@ -42,8 +42,8 @@ func (s *Service) session(u social.User, generation string) (social.Session, soc
 
 func expiry(issued time.Time) time.Time { return issued.Add(tokenLife).UTC().Truncate(time.Second) }
 
-// noted returns the mutation that makes the row of a log-in.
-func noted(who social.Identity, device string) store.Mutation {
+// recorded returns the mutation that makes the row of a log-in.
+func recorded(who social.Identity, device string) store.Mutation {
 	return store.Mutation{
 		Key: schema.LogIn(who.User, who.TokenID), Op: store.Put, Value: schema.EncodeLogIn(device, who.Generation),
 		Fields: []store.FieldValue{{ID: schema.FieldExpires, Value: schema.EncodeTime(who.Expires)}},
@@ -52,9 +52,9 @@ func noted(who social.Identity, device string) store.Mutation {
 
 // recordLogin writes a login's row, and removes the rows of logins that have ended. Errors are
 // ignored: the token is valid without the row, and the next renewal writes it.
-func (s *Service) note(ctx context.Context, who social.Identity, device string) {
-	ms := []store.Mutation{noted(who, device)}
-	ctx, cancel := context.WithTimeout(ctx, noteTime)
+func (s *Service) recordLogin(ctx context.Context, who social.Identity, device string) {
+	ms := []store.Mutation{recorded(who, device)}
+	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
 	others, err := s.rows.Scan(ctx, schema.Of(schema.FamilyLogIn, who.User, "", false, maxLogIns+sweep))
 	if err == nil {
@@ -101,7 +101,7 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 		device = known.Device
 	}
 	if err == nil || errors.Is(err, store.ErrNotFound) {
-		s.note(ctx, who, device)
+		s.recordLogin(ctx, who, device)
 	}
 	return issue(s.key, who), who.Expires, nil
 }
@@ -111,7 +111,7 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Pa
 	if who.Anonymous() {
 		return social.Page[social.LogIn]{}, errNoSession
 	}
-	noted := map[string]store.Entry{}
+	recorded := map[string]store.Entry{}
 	return schema.List[social.LogIn]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			found, err := schema.ScanEach(ctx, s.rows, schema.Of(schema.FamilyLogIn, who.User, after, true, limit), schema.Of(schema.FamilyGrant, who.User, after, true, limit))
@@ -121,7 +121,7 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Pa
 			entries := slices.Concat(found...)
 			slices.SortFunc(entries, func(a, b store.Entry) int { return strings.Compare(b.Key.Sort, a.Key.Sort) })
 			for _, e := range entries {
-				noted[schema.Other(e.Key)] = e
+				recorded[schema.Other(e.Key)] = e
 			}
 			ids := schema.Others(entries)
 			// Include the request's own login even if it was not recorded.
@@ -131,13 +131,15 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Pa
 			}
 			return ids[:min(len(ids), limit)], nil
 		},
-		Load:   func(ctx context.Context, ids []string) ([]social.LogIn, error) { return s.logIns(ctx, who, ids, noted) },
+		Load: func(ctx context.Context, ids []string) ([]social.LogIn, error) {
+			return s.logIns(ctx, who, ids, recorded)
+		},
 		Hidden: func(l social.LogIn) bool { return l.ID == "" },
 	}.Page(ctx, cut)
 }
 
 // logIns returns the logins with these ids, with the zero LogIn for those that have ended.
-func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string, noted map[string]store.Entry) ([]social.LogIn, error) {
+func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string, recorded map[string]store.Entry) ([]social.LogIn, error) {
 	keys := make([]store.Key, len(ids))
 	for i, id := range ids {
 		keys[i] = schema.Revoked(who.User, id)
@@ -150,7 +152,7 @@ func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string,
 	for i, id := range ids {
 		l := schema.LogInRecord{Generation: who.Generation, Renewed: who.Expires.Add(-tokenLife), Expires: who.Expires}
 		var app *social.AuthorizedApp
-		switch e := noted[id]; e.Key.Family {
+		switch e := recorded[id]; e.Key.Family {
 		case schema.FamilyLogIn:
 			l, err = schema.DecodeLogIn(e.Row)
 		case schema.FamilyGrant:
@@ -177,7 +179,7 @@ func (s *Service) LogOut(ctx context.Context, who social.Identity) error {
 	if who.Anonymous() {
 		return errNoSession
 	}
-	return s.end(ctx, who.User, who.TokenID, who.App != "")
+	return s.revoke(ctx, who.User, who.TokenID, who.App != "")
 }
 
 // EndLogIn ends one of the user's logins. It does nothing if the login has already ended.
@@ -195,11 +197,11 @@ func (s *Service) EndLogIn(ctx context.Context, who social.Identity, id string) 
 	if err != nil {
 		return err
 	}
-	return s.end(ctx, who.User, id, granted)
+	return s.revoke(ctx, who.User, id, granted)
 }
 
 // revoke revokes the tokens of a login, or the token of a grant.
-func (s *Service) end(ctx context.Context, user, id string, granted bool) error {
+func (s *Service) revoke(ctx context.Context, user, id string, granted bool) error {
 	ms, err := s.revocation(ctx, user, id)
 	if err != nil {
 		return err
@@ -209,7 +211,7 @@ func (s *Service) end(ctx context.Context, user, id string, granted bool) error 
 	} else {
 		ms = append(ms, store.Mutation{Key: schema.LogIn(user, id), Op: store.Remove})
 	}
-	if err := s.endTokens(ctx, user, store.Write{Mutations: ms}); err != nil {
+	if err := s.revokeTokens(ctx, user, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("log out: %w", err)
 	}
 	return nil
@@ -248,7 +250,7 @@ func (s *Service) revocation(ctx context.Context, user, id string) ([]store.Muta
 }
 
 // revokeTokens performs a write that revokes tokens of an account.
-func (s *Service) endTokens(ctx context.Context, user string, w store.Write) error {
+func (s *Service) revokeTokens(ctx context.Context, user string, w store.Write) error {
 	err := schema.WriteEverywhere(ctx, s.rows, w)
 	s.ended(ctx, user)
 	return err

@@ -19,11 +19,11 @@ func (f fixture) logIn(t testing.TB, device string) (social.Session, social.Iden
 	if err != nil {
 		t.Fatal(err)
 	}
-	return session, f.known(t, session.Token)
+	return session, f.identity(t, session.Token)
 }
 
 // identity returns the identity of a token.
-func (f fixture) known(t testing.TB, token string) social.Identity {
+func (f fixture) identity(t testing.TB, token string) social.Identity {
 	t.Helper()
 	who, err := f.Authenticate(t.Context(), token)
 	if err != nil {
@@ -80,16 +80,16 @@ func TestLogInsAreListedUntilTheyEnd(t *testing.T) {
 	}
 }
 
-func TestNobodyEndsALogInOfAnotherAccount(t *testing.T) {
+func TestCannotEndAnotherAccountsLogin(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	session, ann := f.signUp(t, "ann")
 	_, bob := f.signUp(t, "bob")
 	wantKind(t, "ann's log-in", f.EndLogIn(t.Context(), bob, ann.TokenID), social.NotFound, "")
-	f.known(t, session.Token)
+	f.identity(t, session.Token)
 }
 
-func TestARenewedTokenIsOfTheSameLogIn(t *testing.T) {
+func TestRenewedTokenBelongsToSameLogin(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.signUp(t, "ann")
@@ -97,12 +97,12 @@ func TestARenewedTokenIsOfTheSameLogIn(t *testing.T) {
 	token := first.Token
 	for range 5 { // beyond the life of the first token
 		f.clock.pass(20 * 24 * time.Hour)
-		who = f.known(t, token)
+		who = f.identity(t, token)
 		renewed, expires, err := f.Renew(t.Context(), who, "another name")
 		if err != nil || !expires.Equal(f.clock.now().Add(30*24*time.Hour)) {
 			t.Fatalf("renewed until %v, %v", expires, err)
 		}
-		f.known(t, token)
+		f.identity(t, token)
 		token = renewed
 	}
 	if got, want := f.devices(t, who), " phone*"; got != want {
@@ -136,7 +136,7 @@ func TestTheListOfLogInsIsBoundedAndReadInPages(t *testing.T) {
 	if n := len(f.rows.Keys(schema.FamilyLogIn)); n != 100 {
 		t.Errorf("%d log-ins are kept", n)
 	}
-	f.known(t, first.Token)
+	f.identity(t, first.Token)
 	seen, current := map[string]bool{}, 0
 	for cut := (social.PageRequest{Limit: 7}); ; {
 		page, err := f.LogIns(t.Context(), own, cut)
@@ -175,7 +175,7 @@ func (r refusesLogIns) Write(ctx context.Context, w store.Write) (store.Receipt,
 	return r.Rows.Write(ctx, w)
 }
 
-func TestALogInWorksWithoutBeingNoted(t *testing.T) {
+func TestLoginWorksWithoutItsRow(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.signUp(t, "ann")
@@ -188,7 +188,7 @@ func TestALogInWorksWithoutBeingNoted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	who := f.known(t, session.Token)
+	who := f.identity(t, session.Token)
 	if got, want := f.devices(t, who), " * "; got != want {
 		t.Errorf("listed are%s, want%s", got, want)
 	}
@@ -200,7 +200,7 @@ func TestALogInWorksWithoutBeingNoted(t *testing.T) {
 	}
 }
 
-func TestATokenOfTheFirstReleaseGoesOnWorkingAndCanBeRenewed(t *testing.T) {
+func TestFirstReleaseTokenStillWorksAndRenews(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	const (
@@ -214,7 +214,7 @@ func TestATokenOfTheFirstReleaseGoesOnWorkingAndCanBeRenewed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	who := f.known(t, token)
+	who := f.identity(t, token)
 	if got, want := f.devices(t, who), " *"; who.User != user || got != want {
 		t.Errorf("it stands for %+v; listed are%s, want%s", who, got, want)
 	}
@@ -222,7 +222,7 @@ func TestATokenOfTheFirstReleaseGoesOnWorkingAndCanBeRenewed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := f.devices(t, f.known(t, renewed)), " phone*"; got != want {
+	if got, want := f.devices(t, f.identity(t, renewed)), " phone*"; got != want {
 		t.Errorf("after the renewal, listed are%s, want%s", got, want)
 	}
 	if err := f.LogOut(t.Context(), who); err != nil {

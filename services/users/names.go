@@ -88,7 +88,7 @@ func (s *Service) claim(ctx context.Context, name, user, key string) (store.Rece
 	claimed, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{m}})
 	if errors.Is(err, store.ErrExists) {
 		m.If = store.Always
-		return s.succeed(ctx, name, m)
+		return s.takeOver(ctx, name, m)
 	}
 	return claimed, err
 }
@@ -96,7 +96,7 @@ func (s *Service) claim(ctx context.Context, name, user, key string) (store.Rece
 // takeOver takes over an abandoned claim. The succession row lets only one of several concurrent
 // requests through. An account that is being deleted has not abandoned its claim: its credential is
 // kept until fan-out has released the name.
-func (s *Service) succeed(ctx context.Context, name string, claim store.Mutation) (store.Receipt, error) {
+func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutation) (store.Receipt, error) {
 	confirm := schema.Majority(ctx)
 	row, err := s.rows.Get(confirm, schema.Name(name))
 	if errors.Is(err, store.ErrNotFound) {
@@ -114,7 +114,7 @@ func (s *Service) succeed(ctx context.Context, name string, claim store.Mutation
 	if err != nil {
 		return store.Receipt{}, err
 	}
-	bears, err := bearsName(holder, name, account)
+	bears, err := holdsName(holder, name, account)
 	if err != nil {
 		return store.Receipt{}, err
 	}
@@ -134,7 +134,7 @@ func (s *Service) succeed(ctx context.Context, name string, claim store.Mutation
 
 // holdsName reports whether an account has the name, or will release it by itself. account holds
 // the user row, the credential, and the former-name row for the name.
-func bearsName(user, name string, account []crdt.Row) (bool, error) {
+func holdsName(user, name string, account []crdt.Row) (bool, error) {
 	if !account[0].Exists() || account[2].Exists() {
 		return account[1].Exists(), nil
 	}

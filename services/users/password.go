@@ -71,13 +71,13 @@ func newHasher(cfg Config) (*hasher, error) {
 
 // derive computes an Argon2id hash.
 func (h *hasher) derive(ctx context.Context, password string, salt []byte, c Cost, size uint32) (hash []byte, err error) {
-	err = h.inTurn(ctx, func() { hash = argon2.IDKey([]byte(password), salt, c.Time, c.Memory, c.Threads, size) })
+	err = h.runLimited(ctx, func() { hash = argon2.IDKey([]byte(password), salt, c.Time, c.Memory, c.Threads, size) })
 	return hash, err
 }
 
 // runLimited waits for a free slot and calls compute. It fails with Overloaded if too many calls
 // are waiting.
-func (h *hasher) inTurn(ctx context.Context, compute func()) error {
+func (h *hasher) runLimited(ctx context.Context, compute func()) error {
 	select {
 	case h.waiting <- struct{}{}:
 	default:
@@ -121,7 +121,7 @@ func Hash(password string, c Cost) string {
 // but takes as long as a wrong password. It tries all of passwordForms, or a right password would
 // overtake parallel wrong ones before they are counted.
 func (h *hasher) verify(ctx context.Context, password, phc string) (ok bool, err error) {
-	if !possible(password) {
+	if !possiblePassword(password) {
 		return false, nil
 	}
 	for _, typed := range passwordForms(password) {
@@ -141,7 +141,7 @@ func (h *hasher) matches(ctx context.Context, password, phc string) (bool, error
 	}
 	if isBcrypt(phc) {
 		var mismatch error
-		err := h.inTurn(ctx, func() { mismatch = bcrypt.CompareHashAndPassword([]byte(phc), []byte(password)) })
+		err := h.runLimited(ctx, func() { mismatch = bcrypt.CompareHashAndPassword([]byte(phc), []byte(password)) })
 		return err == nil && mismatch == nil, err
 	}
 	cost, salt, want, err := parsePHC(phc)

@@ -12,7 +12,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestAPHCStringVerifiesItsPasswordAlone(t *testing.T) {
+func TestPHCStringMatchesOnlyItsPassword(t *testing.T) {
 	t.Parallel()
 	h, err := newHasher(Config{})
 	if err != nil {
@@ -87,7 +87,7 @@ func TestAPHCStringOutOfBoundsIsRefused(t *testing.T) {
 	}
 }
 
-func TestHashingIsBoundedAndSoIsItsWaitingLine(t *testing.T) {
+func TestHashingConcurrencyAndQueueAreBounded(t *testing.T) {
 	t.Parallel()
 	h, err := newHasher(Config{HashParallel: 1, HashWaiting: 1, HashCost: Cost{Memory: 8, Time: 1, Threads: 1}})
 	if err != nil {

@@ -17,7 +17,7 @@ func (s *Service) PostingDefaults(ctx context.Context, who social.Identity, ref 
 	}
 	row, err := s.rows.Get(ctx, schema.User(who.User))
 	if err != nil {
-		return social.PostingDefaults{}, fmt.Errorf("read user %s: %w", who.User, schema.Behind(err))
+		return social.PostingDefaults{}, fmt.Errorf("read user %s: %w", who.User, schema.NotFoundAsBehind(err))
 	}
 	return schema.PostingDefaults(row), nil
 }
@@ -43,5 +43,5 @@ func (s *Service) SetPostingDefaults(ctx context.Context, who social.Identity, r
 		return social.PostingDefaults{}, err
 	}
 	_, err = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.Set(schema.User(who.User), fields...)}})
-	return d, schema.Behind(err)
+	return d, schema.NotFoundAsBehind(err)
 }

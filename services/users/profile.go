@@ -35,7 +35,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 	if who.App != "" && patch.Username != nil && *patch.Username != u.Username {
 		return social.User{}, &social.Error{Kind: social.Forbidden, Field: "username", Detail: "cannot be changed by an app; log in with the password"}
 	}
-	ended, err := endedPictures(u, patch)
+	ended, err := pictureRemovals(u, patch)
 	if err == nil {
 		err = s.screen(ctx, patch)
 	}
@@ -43,10 +43,10 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 		return social.User{}, err
 	}
 	if patch.Locked != nil {
-		ended = append(ended, schema.Reached(u.ID, schema.ReachLock))
+		ended = append(ended, schema.ReachChanged(u.ID, schema.ReachLock))
 	}
 	if patch.Unsearchable != nil {
-		ended = append(ended, schema.Reached(u.ID, schema.ReachSearch))
+		ended = append(ended, schema.ReachChanged(u.ID, schema.ReachSearch))
 	}
 	switch {
 	case patch.Username != nil && *patch.Username != u.Username:
@@ -62,7 +62,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 		_, err = s.rows.Write(ctx, store.Write{Mutations: append(ended, edit(u.ID, patch))})
 	}
 	if err != nil {
-		return social.User{}, fmt.Errorf("update user %s: %w", u.ID, schema.Behind(err))
+		return social.User{}, fmt.Errorf("update user %s: %w", u.ID, schema.NotFoundAsBehind(err))
 	}
 	return patched(u, patch), nil
 }
@@ -114,7 +114,7 @@ func (s *Service) MutedWords(ctx context.Context, who social.Identity, ref strin
 	}
 	row, err := s.rows.Get(ctx, schema.User(who.User))
 	if err != nil {
-		return nil, fmt.Errorf("read user %s: %w", who.User, schema.Behind(err))
+		return nil, fmt.Errorf("read user %s: %w", who.User, schema.NotFoundAsBehind(err))
 	}
 	return schema.MutedWords(row)
 }
@@ -135,12 +135,12 @@ func (s *Service) MuteWords(ctx context.Context, who social.Identity, ref string
 	_, err := s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{
 		schema.Set(schema.User(who.User), store.FieldValue{ID: schema.FieldMutedWords, Value: schema.EncodeTexts(words)}),
 	}})
-	return schema.Behind(err)
+	return schema.NotFoundAsBehind(err)
 }
 
 // pictureRemovals returns the mutations that delete the uploaded images that a patch replaces. It
 // rejects uploaded images that do not belong to the profile.
-func endedPictures(u social.User, patch social.UserPatch) ([]store.Mutation, error) {
+func pictureRemovals(u social.User, patch social.UserPatch) ([]store.Mutation, error) {
 	var ms []store.Mutation
 	for _, p := range []struct {
 		name string
@@ -170,7 +170,7 @@ func (s *Service) rename(ctx context.Context, u social.User, patch social.UserPa
 		store.Mutation{Key: schema.FormerName(u.ID, u.Username), Op: store.Put})
 	ms = append(ms, further...)
 	_, err = s.rows.Write(ctx, store.Write{Mutations: ms})
-	return s.giveBack(ctx, name, claimed.Dot, err)
+	return s.releaseOnFailure(ctx, name, claimed.Dot, err)
 }
 
 func patched(u social.User, patch social.UserPatch) social.User {

@@ -71,7 +71,7 @@ func TestAnAvatarIsAnHTTPSAddressOrAnId(t *testing.T) {
 	}
 }
 
-func TestANameThatWouldPassForTheServiceOrForAWordOfItIsReserved(t *testing.T) {
+func TestReservedNamesAndLookalikesAreRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, ann := f.signUp(t, "ann")
@@ -119,7 +119,7 @@ func TestARenamedAccountKeepsAllButItsName(t *testing.T) {
 	}
 }
 
-func TestARenamingChangesTheOtherFieldsOfItsPatch(t *testing.T) {
+func TestRenameAppliesTheRestOfThePatch(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, ann := f.signUp(t, "ann")
@@ -136,7 +136,7 @@ func TestARenamingChangesTheOtherFieldsOfItsPatch(t *testing.T) {
 	}
 }
 
-func TestARenamingToANameThatIsTakenChangesNothing(t *testing.T) {
+func TestRenameToTakenNameChangesNothing(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, ann := f.signUp(t, "ann")
@@ -149,7 +149,7 @@ func TestARenamingToANameThatIsTakenChangesNothing(t *testing.T) {
 	}
 }
 
-func TestARenamingThatCertainlyFailedGivesTheNameBack(t *testing.T) {
+func TestDefinitelyFailedRenameReleasesTheName(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, ann := f.signUp(t, "ann")
@@ -161,7 +161,7 @@ func TestARenamingThatCertainlyFailedGivesTheNameBack(t *testing.T) {
 	f.signUp(t, "anna")
 }
 
-func TestANameClaimedByARenamingThatDidNotComeAboutIsTakenOverOnceItIsOld(t *testing.T) {
+func TestStaleClaimOfIncompleteRenameIsTakenOver(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, ann := f.signUp(t, "ann")
@@ -230,7 +230,7 @@ func TestAProfileHasAHeaderAndAFewFields(t *testing.T) {
 	}
 }
 
-func TestAFieldThatIsRefusedIsNamed(t *testing.T) {
+func TestErrorNamesTheInvalidProfileField(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	_, ann := f.signUp(t, "ann")

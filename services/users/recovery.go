@@ -53,12 +53,12 @@ func addressOf(typed string) (string, error) {
 // SetEmail sends a confirmation code to a new address for the authenticated user, whom ref must
 // name. An empty address removes the account's address immediately.
 func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, password, address string) error {
-	a, err := s.proven(ctx, who, ref, "password", password)
+	a, err := s.reauthenticate(ctx, who, ref, "password", password)
 	if err != nil {
 		return err
 	}
 	if strings.TrimSpace(address) == "" {
-		return s.readdress(ctx, a, "")
+		return s.setAddress(ctx, a, "")
 	}
 	if a.NewEmail, err = addressOf(address); err != nil {
 		return err
@@ -66,32 +66,32 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 	if err := s.limitMail(ctx, "from "+who.User); err != nil {
 		return err
 	}
-	if err := s.secure(ctx, who.User, nil, schema.Text(schema.FieldNewEmail, a.NewEmail)); err != nil {
+	if err := s.updateCredential(ctx, who.User, nil, schema.Text(schema.FieldNewEmail, a.NewEmail)); err != nil {
 		return err
 	}
-	return s.askToConfirm(ctx, a)
+	return s.sendConfirmation(ctx, a)
 }
 
 // sendConfirmation mails a code to an account's new address.
-func (s *Service) askToConfirm(ctx context.Context, a account) error {
-	code := s.newCode(a, confirming, s.now().Add(codeLife))
+func (s *Service) sendConfirmation(ctx context.Context, a account) error {
+	code := s.newCode(a, purposeConfirm, s.now().Add(codeLife))
 	return s.mail.Send(ctx, social.MailMessage{Template: social.MailConfirm, To: a.NewEmail, Username: a.user.Username, Code: code, Path: "/#/confirm/" + code})
 }
 
 // ConfirmEmail confirms an address with a code from SetEmail.
 func (s *Service) ConfirmEmail(ctx context.Context, code string) error {
 	a, p, err := s.openCode(ctx, code)
-	if err == nil && p != confirming {
+	if err == nil && p != purposeConfirm {
 		err = errNoCode
 	}
 	if err != nil {
 		return err
 	}
-	return s.readdress(ctx, a, a.NewEmail)
+	return s.setAddress(ctx, a, a.NewEmail)
 }
 
 // setAddress replaces or removes an account's confirmed address.
-func (s *Service) readdress(ctx context.Context, a account, address string) error {
+func (s *Service) setAddress(ctx context.Context, a account, address string) error {
 	var ms []store.Mutation
 	old, next := schema.Address(a.user.ID, a.Email), schema.Address(a.user.ID, address)
 	if old != next {
@@ -103,7 +103,7 @@ func (s *Service) readdress(ctx context.Context, a account, address string) erro
 	if a.NewEmail != "" {
 		ms = append(ms, store.Mutation{Key: schema.Address(a.user.ID, unconfirmed(a.NewEmail)), Op: store.Remove})
 	}
-	return s.secure(ctx, a.user.ID, ms, schema.Text(schema.FieldEmail, address), schema.Text(schema.FieldNewEmail, ""))
+	return s.updateCredential(ctx, a.user.ID, ms, schema.Text(schema.FieldEmail, address), schema.Text(schema.FieldNewEmail, ""))
 }
 
 // AskForReset requests a password reset e-mail for the account with a username, or for those with
@@ -133,7 +133,7 @@ func (s *Service) ResetMessages(ctx context.Context, username, address string) (
 	accounts, err := s.addressees(schema.Everyone(ctx), username, address)
 	for _, a := range accounts {
 		if a.Email != "" && (address == "" || strings.EqualFold(a.Email, address)) {
-			code := s.resetCode(a, resetting, mailedLife)
+			code := s.resetCode(a, purposeReset, mailedLife)
 			messages = append(messages, social.MailMessage{Template: social.MailReset, To: a.Email, Username: a.user.Username, Code: code.Code, Path: code.URL})
 		}
 	}
@@ -207,9 +207,9 @@ func (s *Service) ResetCode(ctx context.Context, u social.User, unlock bool) (so
 	case err != nil:
 		return social.ResetCode{}, err
 	case unlock:
-		return s.resetCode(a, unlocking, codeLife), nil
+		return s.resetCode(a, purposeUnlock, codeLife), nil
 	}
-	return s.resetCode(a, resetting, codeLife), nil
+	return s.resetCode(a, purposeReset, codeLife), nil
 }
 
 // Reset sets a password with a code, and ends all sessions of its account.
@@ -218,7 +218,7 @@ func (s *Service) Reset(ctx context.Context, code, password string) error {
 		return err
 	}
 	a, p, err := s.openCode(ctx, code)
-	if err == nil && p == confirming {
+	if err == nil && p == purposeConfirm {
 		err = errNoCode
 	}
 	if err != nil {
@@ -228,21 +228,21 @@ func (s *Service) Reset(ctx context.Context, code, password string) error {
 	if err != nil {
 		return err
 	}
-	w, err := s.spending(ctx, a.user.ID, a.user.CreatedAt, a.PHC)
+	w, err := s.useOnce(ctx, a.user.ID, a.user.CreatedAt, a.PHC)
 	if err != nil {
 		return err
 	}
 	fields := []store.FieldValue{schema.Text(schema.FieldHash, phc)}
-	if p == unlocking {
-		ended, err := s.endedCodes(ctx, a.user.ID)
+	if p == purposeUnlock {
+		ended, err := s.recoveryRemovals(ctx, a.user.ID)
 		if err != nil {
 			return err
 		}
 		fields, w.Mutations = append(fields, schema.Text(schema.FieldFactor, "")), append(w.Mutations, ended...)
 	}
 	w.Mutations = append(w.Mutations, schema.NextGeneration(a.user.ID, s.now(), fields...))
-	if err = s.endTokens(ctx, a.user.ID, w); errors.Is(err, store.ErrExists) {
+	if err = s.revokeTokens(ctx, a.user.ID, w); errors.Is(err, store.ErrExists) {
 		return errNoCode
 	}
-	return schema.Behind(err)
+	return schema.NotFoundAsBehind(err)
 }

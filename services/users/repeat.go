@@ -40,7 +40,7 @@ func (s *Service) repeated(ctx context.Context, n social.NewUser) (social.Sessio
 	if err != nil || a.user.Username != n.Username || a.Factor != "" || a.suspension != "" {
 		return social.Session{}, false, err
 	}
-	return s.again(ctx, n, a)
+	return s.replaySignUp(ctx, n, a)
 }
 
 // claimedWith returns the id of the account for which the key claimed the name, "" if there is
@@ -70,7 +70,7 @@ func (s *Service) claimedWith(ctx context.Context, n social.NewUser) (id string,
 // replaySignUp logs in to an account that was already created with the key. It writes as the first
 // request did, so it waits for as many copies as the client requests, and the client's session sees
 // the account on any node.
-func (s *Service) again(ctx context.Context, n social.NewUser, a account) (social.Session, bool, error) {
+func (s *Service) replaySignUp(ctx context.Context, n social.NewUser, a account) (social.Session, bool, error) {
 	ok, err := s.hasPassword(ctx, a, n.Password)
 	if err != nil {
 		return social.Session{}, false, err
@@ -82,12 +82,12 @@ func (s *Service) again(ctx context.Context, n social.NewUser, a account) (socia
 		}
 	}
 	session, who := s.session(a.user, a.Generation)
-	_, err = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{noted(who, n.Device), {
+	_, err = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{recorded(who, n.Device), {
 		Key: schema.User(a.user.ID), Op: store.Update, If: store.IfExists,
 		Fields: []store.FieldValue{{ID: schema.FieldSignedUp, Value: []byte{1}}},
 	}}})
 	if err != nil {
-		return social.Session{}, false, fmt.Errorf("renew sign-up of %s: %w", a.user.ID, schema.Behind(err))
+		return social.Session{}, false, fmt.Errorf("renew sign-up of %s: %w", a.user.ID, schema.NotFoundAsBehind(err))
 	}
 	return session, true, nil
 }

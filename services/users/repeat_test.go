@@ -14,7 +14,7 @@ func keyed(name, password, key string) social.NewUser {
 	return social.NewUser{Username: name, Password: password, Key: key}
 }
 
-func TestASignUpThatIsRepeatedWithItsKeyGivesTheSameAccount(t *testing.T) {
+func TestRepeatedSignUpWithKeyReturnsSameAccount(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	first, err := f.Create(t.Context(), keyed("ada", "correct horse", "k"))
@@ -41,7 +41,7 @@ func TestASignUpThatIsRepeatedWithItsKeyGivesTheSameAccount(t *testing.T) {
 	wantKind(t, "a long key", err, social.Invalid, "Idempotency-Key")
 }
 
-func TestASignUpThatEndedHalfWayIsCompletedByItsRepetition(t *testing.T) {
+func TestRetryCompletesInterruptedSignUp(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.rows.Fail(failWritesOf(schema.FamilyUser, store.ErrUncertain))
@@ -63,7 +63,7 @@ func TestASignUpThatEndedHalfWayIsCompletedByItsRepetition(t *testing.T) {
 	}
 }
 
-func TestADeletedAccountDoesNotComeBackByItsKey(t *testing.T) {
+func TestIdempotencyKeyDoesNotRestoreDeletedAccount(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	session, err := f.Create(t.Context(), keyed("ada", "correct horse", "k"))
@@ -77,7 +77,7 @@ func TestADeletedAccountDoesNotComeBackByItsKey(t *testing.T) {
 	wantKind(t, "a deleted account", err, social.Conflict, "username")
 }
 
-func TestSignUpsAtOnceWithOneKeyMakeOneAccount(t *testing.T) {
+func TestConcurrentSignUpsWithOneKeyCreateOneAccount(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	var made sync.WaitGroup

@@ -47,7 +47,7 @@ func (s *Service) Create(ctx context.Context, n social.NewUser) (social.Session,
 // signUp creates a new account.
 func (s *Service) signUp(ctx context.Context, n social.NewUser) (social.Session, error) {
 	if s.policy != nil {
-		if err := cmp.Or(s.policy.Expect(ctx, n), s.screen(ctx, social.UserPatch{Username: &n.Username, DisplayName: &n.DisplayName, Bio: &n.Bio})); err != nil {
+		if err := cmp.Or(s.policy.Precheck(ctx, n), s.screen(ctx, social.UserPatch{Username: &n.Username, DisplayName: &n.DisplayName, Bio: &n.Bio})); err != nil {
 			return social.Session{}, err
 		}
 	}
@@ -78,26 +78,26 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 	if s.policy != nil {
 		pending, err := s.policy.Admit(ctx, n)
 		if err != nil {
-			return social.Session{}, s.giveBack(ctx, u.Username, claim, err)
+			return social.Session{}, s.releaseOnFailure(ctx, u.Username, claim, err)
 		}
 		if pending {
 			u.Standing, ms[0].Fields = social.Pending, []store.FieldValue{schema.Flag(schema.FieldPending, true)}
-			ms = append(ms, schema.Filing(social.Report{
+			ms = append(ms, schema.FileReport(social.Report{
 				ID: u.ID, Kind: social.ReportSignUp, State: social.ReportOpen, CreatedAt: u.CreatedAt, User: u.ID, Username: u.Username, Reason: n.Reason, Comment: u.Bio,
 			})...)
 		}
 	}
 	session, who := s.session(patched(u, social.UserPatch{}), "")
-	_, err := s.rows.Write(ctx, store.Write{Mutations: append([]store.Mutation{noted(who, n.Device)}, ms...)})
+	_, err := s.rows.Write(ctx, store.Write{Mutations: append([]store.Mutation{recorded(who, n.Device)}, ms...)})
 	if err != nil {
 		err = fmt.Errorf("write user %s: %w", u.ID, err)
 	}
-	return session, s.giveBack(ctx, u.Username, claim, err)
+	return session, s.releaseOnFailure(ctx, u.Username, claim, err)
 }
 
 // releaseOnFailure releases a claim if the write that it was made for has definitely failed. It
 // returns that write's error.
-func (s *Service) giveBack(ctx context.Context, name string, claim causal.Dot, err error) error {
+func (s *Service) releaseOnFailure(ctx context.Context, name string, claim causal.Dot, err error) error {
 	if claim != (causal.Dot{}) && (errors.Is(err, store.ErrOverloaded) || errors.Is(err, store.ErrNoSpace) || social.KindOf(err) == social.Forbidden) {
 		// Release the name even if the request has ended.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
@@ -114,29 +114,29 @@ func (s *Service) LogIn(ctx context.Context, username, password, code, device st
 	if err := validateDevice(device); err != nil {
 		return social.Session{}, err
 	}
-	a, err := s.admitted(ctx, username, password)
+	a, err := s.checkLogin(ctx, username, password)
 	if err == nil {
-		err = s.second(ctx, a, code)
+		err = s.checkSecondFactor(ctx, a, code)
 	}
 	if err != nil {
 		return social.Session{}, err
 	}
 	session, who := s.session(a.user, a.Generation)
-	s.note(ctx, who, device)
+	s.recordLogin(ctx, who, device)
 	return session, nil
 }
 
 // checkLogin returns the account for a username or an e-mail address if the password is correct and
 // the account may log in.
-func (s *Service) admitted(ctx context.Context, name, password string) (a account, _ error) {
+func (s *Service) checkLogin(ctx context.Context, name, password string) (a account, _ error) {
 	names, err := s.usernames(ctx, name)
 	for _, name := range names {
-		if a, err = s.verified(ctx, name, password); !errors.Is(err, errWrongLogin) {
+		if a, err = s.verifyPassword(ctx, name, password); !errors.Is(err, errWrongLogin) {
 			break
 		}
 	}
 	if err == nil {
-		err = s.keptOut(ctx, a)
+		err = s.standingError(ctx, a)
 	}
 	if err == nil && isBcrypt(a.PHC) {
 		_ = s.rehash(ctx, a, password) // the next login retries
@@ -147,7 +147,7 @@ func (s *Service) admitted(ctx context.Context, name, password string) (a accoun
 // Suspension authenticates the owner of a suspended account, who has no token, and also returns the
 // id of the action.
 func (s *Service) Suspension(ctx context.Context, username, password string) (who social.Identity, action string, err error) {
-	a, err := s.verified(ctx, username, password)
+	a, err := s.verifyPassword(ctx, username, password)
 	if err == nil && a.suspension == "" {
 		err = social.Errorf(social.Conflict, "the account is not suspended; log in and use its token")
 	}
@@ -157,7 +157,7 @@ func (s *Service) Suspension(ctx context.Context, username, password string) (wh
 // verifyPassword returns the account for a username and its password. An unknown name and a wrong
 // password lead to the same error after the same work. Guesses are counted by account id, whichever
 // name is used.
-func (s *Service) verified(ctx context.Context, username, password string) (account, error) {
+func (s *Service) verifyPassword(ctx context.Context, username, password string) (account, error) {
 	name, _ := cutName(username)
 	a, err := schema.Confirm(ctx, func(ctx context.Context) (account, error) { return s.account(ctx, name) })
 	if err != nil && social.KindOf(err) != social.NotFound {
@@ -171,14 +171,14 @@ func (s *Service) verified(ctx context.Context, username, password string) (acco
 }
 
 // standingError returns the error that explains why a hidden account cannot log in.
-func (s *Service) keptOut(ctx context.Context, a account) error {
+func (s *Service) standingError(ctx context.Context, a account) error {
 	switch a.user.Standing {
 	case social.Pending:
 		return errPending
 	case social.Suspended:
 		row, err := s.rows.Get(ctx, schema.Action(a.suspension))
 		if err != nil {
-			return fmt.Errorf("read the suspension of %s: %w", a.user.ID, schema.Behind(err))
+			return fmt.Errorf("read the suspension of %s: %w", a.user.ID, schema.NotFoundAsBehind(err))
 		}
 		act, err := schema.DecodeDocument[social.Action](row)
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 	"grapevine/store"
 )
 
-func TestLogInTellsNeitherNameNorPassword(t *testing.T) {
+func TestLoginErrorDoesNotRevealWhichCredentialIsWrong(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	session, _ := f.signUp(t, "ann")
@@ -33,7 +33,7 @@ func TestLogInTellsNeitherNameNorPassword(t *testing.T) {
 	}
 }
 
-func TestLogOutEndsThatTokenAlone(t *testing.T) {
+func TestLogoutRevokesOnlyThatToken(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	session, who := f.signUp(t, "ann")
@@ -142,7 +142,7 @@ func TestAValidTokenIsAcceptedWhileItsOwnersCannotBeReached(t *testing.T) {
 	}
 }
 
-func TestASignUpWhoseRequestEndedWritesNothing(t *testing.T) {
+func TestCancelledSignUpWritesNothing(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	ctx, cancel := context.WithCancel(t.Context())

@@ -111,7 +111,7 @@ type openedToken struct {
 	slot store.Slot
 	// validAt is one more than the change count at which the store confirmed the token, 0 for
 	// never.
-	goodAt atomic.Uint64
+	validAt atomic.Uint64
 }
 
 func newTokenCache() (*tokenCache, error) {
@@ -146,16 +146,16 @@ var errBadToken = social.Errorf(social.Unauthenticated, "the token is not valid;
 // others, or if its user was deleted or is suspended. It fails with Forbidden while the user waits
 // for approval, since the token will work afterwards.
 func (s *Service) Authenticate(ctx context.Context, token string) (social.Identity, error) {
-	t, err := s.opened(token)
+	t, err := s.decrypt(token)
 	if err != nil || !s.now().Before(t.Expires) {
 		return social.Identity{}, errBadToken
 	}
 	changes, current := cache.Track(ctx, s.current, s.subscriptions, t.slot, schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked)
 	changes += s.tokens.count(t.slot).Load() // after Track, which may wait for changes to arrive
-	if current && t.goodAt.Load() == changes+1 {
+	if current && t.validAt.Load() == changes+1 {
 		return t.Identity, nil
 	}
-	good, err := s.stands(ctx, t.Identity)
+	good, err := s.isValid(ctx, t.Identity)
 	switch {
 	case errors.Is(err, store.ErrUnavailable) && (t.App == "" || s.now().Sub(social.TimeOf(t.TokenID)) < tokenLife):
 		return t.Identity, nil // only recent app tokens: an older one may have been revoked long ago
@@ -165,7 +165,7 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 		return social.Identity{}, errBadToken
 	}
 	if current {
-		t.goodAt.Store(changes + 1)
+		t.validAt.Store(changes + 1)
 	}
 	return t.Identity, nil
 }
@@ -173,7 +173,7 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 // AccountOf returns the id of the account that a token was issued to, or "". It reads no rows,
 // so the token may no longer be valid.
 func (s *Service) AccountOf(token string) string {
-	t, err := s.opened(token)
+	t, err := s.decrypt(token)
 	if err != nil {
 		return ""
 	}
@@ -181,7 +181,7 @@ func (s *Service) AccountOf(token string) string {
 }
 
 // decrypt returns a decrypted token, from the cache if possible.
-func (s *Service) opened(token string) (*openedToken, error) {
+func (s *Service) decrypt(token string) (*openedToken, error) {
 	hash := sha256.Sum256([]byte(token))
 	if t, ok := s.tokens.opened.GetIfPresent(hash); ok {
 		return t, nil
@@ -203,7 +203,7 @@ func (s *Service) opened(token string) (*openedToken, error) {
 // started another generation of tokens. If the user or an app's grant is missing, or the generation
 // differs, it reads from a quorum, because a new account or password may be used immediately on a
 // node that has not received it.
-func (s *Service) stands(ctx context.Context, g social.Identity) (bool, error) {
+func (s *Service) isValid(ctx context.Context, g social.Identity) (bool, error) {
 	keys := []store.Key{schema.User(g.User), schema.Credential(g.User), schema.Revoked(g.User, g.TokenID)}
 	if g.App != "" {
 		keys = append(keys, schema.Grant(g.User, g.TokenID))
@@ -248,10 +248,10 @@ func (s *Service) Caches() map[string]cache.Measured {
 	return map[string]cache.Measured{"tokens": s.tokens}
 }
 
-// Figures implements cache.Measured.
-func (c *tokenCache) Figures() cache.Figures {
+// Stats implements cache.Measured.
+func (c *tokenCache) Stats() cache.Stats {
 	s, entries := c.opened.Stats(), c.opened.EstimatedSize()
-	return cache.Figures{
+	return cache.Stats{
 		Hits: s.Hits, Misses: s.Misses, Evictions: s.Evictions,
 		Entries: entries, Bytes: uint64(entries) * openedBytes,
 	}

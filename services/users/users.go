@@ -38,7 +38,7 @@ import (
 // Policy applies the rules of the community.
 type Policy interface {
 	// Precheck returns the error with which Admit would reject a sign-up now.
-	Expect(ctx context.Context, n social.NewUser) error
+	Precheck(ctx context.Context, n social.NewUser) error
 	// Admit accepts a sign-up request, and reports whether the account needs a moderator's
 	// approval.
 	Admit(ctx context.Context, n social.NewUser) (pending bool, err error)
@@ -265,8 +265,8 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) e
 	if err != nil {
 		return err
 	}
-	if err := s.endTokens(ctx, u.ID, store.Write{Mutations: schema.UserRemoval(u.ID)}); err != nil {
-		return fmt.Errorf("delete user %s: %w", u.ID, schema.Behind(err))
+	if err := s.revokeTokens(ctx, u.ID, store.Write{Mutations: schema.UserRemoval(u.ID)}); err != nil {
+		return fmt.Errorf("delete user %s: %w", u.ID, schema.NotFoundAsBehind(err))
 	}
 	return nil
 }

@@ -157,7 +157,7 @@ func TestSpacesAroundAUsernameAreIgnoredWhereverItIsNamed(t *testing.T) {
 	}
 }
 
-func TestLinesOfABioEndAlike(t *testing.T) {
+func TestBioLineEndingsAreNormalized(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	session, err := f.Create(t.Context(), social.NewUser{Username: "ann", Password: "correct horse", Bio: "a\r\nb\rc"})
@@ -195,7 +195,7 @@ func TestAUsernameIsTakenOnce(t *testing.T) {
 	}
 }
 
-func TestTheEarlierOfTwoClaimsHolds(t *testing.T) {
+func TestEarlierOfTwoClaimsWins(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	session, _ := f.signUp(t, "ann")
@@ -216,7 +216,7 @@ func failWritesOf(family store.Family, err error) func([]store.Key, bool) error 
 	}
 }
 
-func TestASignUpThatCertainlyFailedGivesTheNameBack(t *testing.T) {
+func TestDefinitelyFailedSignUpReleasesTheName(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.rows.Fail(failWritesOf(schema.FamilyUser, store.ErrNoSpace))
@@ -247,12 +247,12 @@ func TestAnAbandonedClaimIsTakenOverOnceItIsOld(t *testing.T) {
 }
 
 // barrier lets two sign-ups continue only when both have found a claim abandoned.
-type meeting struct {
+type barrier struct {
 	store.Rows
 	both sync.WaitGroup
 }
 
-func (m *meeting) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
+func (m *barrier) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
 	rows, err := m.Rows.GetMany(ctx, ks)
 	m.both.Done()
 	m.both.Wait()
@@ -265,7 +265,7 @@ func TestAnAbandonedClaimHasOneSuccessor(t *testing.T) {
 	rows := servicetest.New(c.now)
 	rows.Concurrently(schema.Name("ann"), []byte(social.NewID(1, c.now())))
 	c.pass(time.Hour)
-	m := &meeting{Rows: rows}
+	m := &barrier{Rows: rows}
 	m.both.Add(2)
 	s, err := users.New(users.Config{Rows: m, Now: c.now, HashCost: cheap})
 	if err != nil {
@@ -362,7 +362,7 @@ func TestGetManyLeavesOutTheMissingAndKeepsTheOrder(t *testing.T) {
 	}
 }
 
-func TestListGivesAllUsersNewestFirst(t *testing.T) {
+func TestListReturnsAllUsersNewestFirst(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	var want []string
@@ -390,7 +390,7 @@ func TestListGivesAllUsersNewestFirst(t *testing.T) {
 	}
 }
 
-func TestARefToNobodyIsNotFound(t *testing.T) {
+func TestUnknownRefIsNotFound(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	for _, ref := range []string{"", "@", "@nobody", "@b b", "nobody", social.NewID(1, f.clock.now())} {

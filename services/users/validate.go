@@ -55,7 +55,7 @@ func validatePassword(field, p string) error {
 // possiblePassword reports whether any account could have this password. Imported passwords may be
 // shorter than new ones, and earlier builds counted the characters as typed and allowed control
 // characters.
-func possible(p string) bool {
+func possiblePassword(p string) bool {
 	return p != "" && utf8.ValidString(p) && utf8.RuneCountInString(p) <= social.MaxPassword || validatePassword("", p) == nil
 }
 
@@ -108,7 +108,7 @@ func validatePatch(p social.UserPatch) error {
 		if err := validateText("display_name", *p.DisplayName, social.MaxDisplayName, unicode.IsControl); err != nil {
 			return err
 		}
-		if *p.DisplayName != "" && !text.Seen(*p.DisplayName) {
+		if *p.DisplayName != "" && !text.Visible(*p.DisplayName) {
 			return social.InvalidField("display_name", "must not be blank")
 		}
 	}
@@ -134,7 +134,7 @@ func validateFields(fields []social.ProfileField) error {
 			if err := validateText(field, part.text, part.most, unicode.IsControl); err != nil {
 				return err
 			}
-			if !text.Seen(part.text) {
+			if !text.Visible(part.text) {
 				return social.InvalidField(field, "must not be empty; omit the whole field to remove it")
 			}
 		}

@@ -69,10 +69,10 @@ func sourceOf(d schema.Delivery) source {
 		return source{channel: channel}
 	case d.Event == social.PostRemoved:
 		return source{gone: true}
-	case d.Matter.Post.ID != "":
+	case d.Details.Post.ID != "":
 		return source{present: true}
 	}
-	return source{told: d.Matter.User}
+	return source{told: d.Details.User}
 }
 
 // read returns the content of events from the source.
@@ -83,9 +83,9 @@ func (s source) read(ctx context.Context, from Content, user string, told []sche
 	}
 	ids, posts := make([]string, len(told)), make([]social.Post, len(told))
 	for i, d := range told {
-		ids[i], posts[i] = d.Subject, d.Matter.Post
+		ids[i], posts[i] = d.Subject, d.Details.Post
 		if s.present {
-			ids[i] = d.Matter.Post.ID
+			ids[i] = d.Details.Post.ID
 		}
 	}
 	switch {

@@ -117,7 +117,7 @@ func (s *Service) Redeliver(ctx context.Context, who social.Identity, id, delive
 	}
 	d.Progress.State, d.Progress.Attempts = social.DeliveryPending, 0
 	d.Progress.Next, d.Progress.Finished = time.Time{}, time.Time{}
-	m := schema.Progressed(schema.WebhookDelivery(who.User, id, delivery), d.Progress)
+	m := schema.SetProgress(schema.WebhookDelivery(who.User, id, delivery), d.Progress)
 	m.If = store.IfExists
 	if err := s.write(ctx, m); errors.Is(err, store.ErrNotFound) {
 		return none, noDelivery(delivery)

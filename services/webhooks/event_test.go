@@ -71,14 +71,14 @@ func TestAnEventNamesItsRecipient(t *testing.T) {
 		w.run(w.config(r))
 		for _, c := range []struct {
 			who, event, user string
-			matter           schema.Matter
+			matter           schema.EventDetails
 		}{
-			{account.User, "like", account.User, schema.Matter{}},
-			{account.User, social.PostEdited, account.User, schema.Matter{Post: p}},
-			{account.User, social.PostRemoved, account.User, schema.Matter{Post: p}},
-			{social.Operators, "like", ada, schema.Matter{User: ada}},
-			{social.Operators, social.PostCreated, "", schema.Matter{Post: p}},
-			{social.Operators, social.PostRemoved, "", schema.Matter{Post: p}},
+			{account.User, "like", account.User, schema.EventDetails{}},
+			{account.User, social.PostEdited, account.User, schema.EventDetails{Post: p}},
+			{account.User, social.PostRemoved, account.User, schema.EventDetails{Post: p}},
+			{social.Operators, "like", ada, schema.EventDetails{User: ada}},
+			{social.Operators, social.PostCreated, "", schema.EventDetails{Post: p}},
+			{social.Operators, social.PostRemoved, "", schema.EventDetails{Post: p}},
 		} {
 			w.who.User = c.who
 			h := w.create("https://a.example/hook", c.event)

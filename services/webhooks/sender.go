@@ -162,7 +162,7 @@ func (s *sender) body(ctx context.Context, user string, h social.Webhook, id str
 	}
 	act = social.NotificationDedupKey(data[0])
 	if user == social.Operators {
-		user = d.Matter.User
+		user = d.Details.User
 		if act != "" {
 			act += " " + user
 		}
@@ -234,7 +234,7 @@ func (s *sender) giveUp(ctx context.Context, key store.Key, p schema.Progress, r
 
 // record writes the progress of a delivery, with more mutations in the same write.
 func (s *sender) record(ctx context.Context, key store.Key, p schema.Progress, more ...store.Mutation) (delivery.Result, error) {
-	if err := s.write(ctx, append(more, schema.Progressed(key, p))...); err != nil {
+	if err := s.write(ctx, append(more, schema.SetProgress(key, p))...); err != nil {
 		return delivery.Result{Resume: func(ctx context.Context) (delivery.Result, error) { return s.record(ctx, key, p, more...) }}, err
 	}
 	if p.State == social.DeliveryDead {

@@ -129,7 +129,7 @@ func read(b []byte) ([]store.Entry, error) {
 	}
 }
 
-func TestAnArchiveGivesBackWhatWasPutIn(t *testing.T) {
+func TestArchiveRoundTrip(t *testing.T) {
 	t.Parallel()
 	file, want := example(t)
 	got, err := read(file)
@@ -150,7 +150,7 @@ func TestAnArchiveGivesBackWhatWasPutIn(t *testing.T) {
 	}
 }
 
-func TestARowAsLargeAsAnyEngineTakesIsKept(t *testing.T) {
+func TestLargestRowIsStored(t *testing.T) {
 	t.Parallel()
 	f, w := begin(t)
 	want := []store.Entry{entry(0, 0, 100), entry(0, 1, 768<<10), entry(0, 2, 768<<10), entry(0, 3, 100)}
@@ -166,7 +166,7 @@ func TestARowAsLargeAsAnyEngineTakesIsKept(t *testing.T) {
 }
 
 // No byte of the file can change unnoticed.
-func TestAFlippedBitAnywhereIsNoticed(t *testing.T) {
+func TestAnyFlippedBitIsDetected(t *testing.T) {
 	t.Parallel()
 	file, _ := example(t)
 	step := max(1, len(file)/800)
@@ -180,7 +180,7 @@ func TestAFlippedBitAnywhereIsNoticed(t *testing.T) {
 	}
 }
 
-func TestATruncatedFileIsNoticed(t *testing.T) {
+func TestTruncatedFileIsDetected(t *testing.T) {
 	t.Parallel()
 	file, _ := example(t)
 	step := max(1, len(file)/200)
@@ -195,7 +195,7 @@ func TestATruncatedFileIsNoticed(t *testing.T) {
 	}
 }
 
-func TestAPartitionThatIsLeftOutOrRepeatedIsNoticed(t *testing.T) {
+func TestMissingOrRepeatedPartitionIsDetected(t *testing.T) {
 	t.Parallel()
 	file, _ := example(t)
 	part := stream(t, 0, nil) // the encoded first partition, which is empty
@@ -213,7 +213,7 @@ func TestAPartitionThatIsLeftOutOrRepeatedIsNoticed(t *testing.T) {
 }
 
 // An owner may fail in the middle of a partition; the caller then asks another one.
-func TestAStreamThatBreaksOffLeavesNothingInTheFile(t *testing.T) {
+func TestInterruptedStreamLeavesNothingInFile(t *testing.T) {
 	t.Parallel()
 	f, w := begin(t)
 	first, second := []store.Entry{entry(1<<14, 1, 10)}, []store.Entry{entry(0, 1, 300_000), entry(0, 2, 300_000)}
@@ -252,7 +252,7 @@ func TestARowOfAnotherPartitionIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoArchiveIsNoArchive(t *testing.T) {
+func TestNonArchiveIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, b := range []string{"", "GRAPE", "a text of some length"} {
 		if _, err := archive.Verify(bytes.NewReader([]byte(b))); !errors.Is(err, archive.ErrNoArchive) {
@@ -261,7 +261,7 @@ func TestWhatIsNoArchiveIsNoArchive(t *testing.T) {
 	}
 }
 
-func TestTheContentOfFilesIsKeptAndCheckedLikeRows(t *testing.T) {
+func TestFileContentIsStoredAndVerified(t *testing.T) {
 	t.Parallel()
 	f, err := os.Create(filepath.Join(t.TempDir(), "backup"))
 	if err != nil {

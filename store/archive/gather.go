@@ -63,7 +63,7 @@ func (g *Gatherer) Fill(ctx context.Context, out *Writer, wanted []store.Partiti
 			break
 		}
 		if round == rounds || g.Refused != nil && g.Refused(g.last) {
-			return g.lacks()
+			return g.missingError()
 		}
 		select {
 		case <-time.After(roundPause):
@@ -92,17 +92,17 @@ func (g *Gatherer) round(ctx context.Context) error {
 // first.
 func (g *Gatherer) wanted(source, attempt int) (ids []store.Partition) {
 	for id := range g.missing {
-		var able []int
+		var candidates []int
 		first := int(id)
 		for i, s := range g.Sources {
 			if s.Has(id) {
 				if s.Near {
-					first = len(able)
+					first = len(candidates)
 				}
-				able = append(able, i)
+				candidates = append(candidates, i)
 			}
 		}
-		if len(able) > 0 && able[(first+attempt)%len(able)] == source {
+		if len(candidates) > 0 && candidates[(first+attempt)%len(candidates)] == source {
 			ids = append(ids, id)
 		}
 	}
@@ -140,7 +140,7 @@ func (g *Gatherer) add(ctx context.Context, from Source, id store.Partition) (ro
 	return g.out.Add(in, id)
 }
 
-func (g *Gatherer) lacks() error {
+func (g *Gatherer) missingError() error {
 	ids := slices.Sorted(maps.Keys(g.missing))
 	return fmt.Errorf("no up-to-date owner returned %d of %d partitions, starting with partition %d: %w", len(ids), g.total, ids[0], g.last)
 }

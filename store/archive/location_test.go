@@ -7,7 +7,7 @@ import (
 	"grapevine/store/archive"
 )
 
-func TestALocationIsADirectoryOrAPlaceInABucket(t *testing.T) {
+func TestLocationIsDirectoryOrBucketPrefix(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]archive.Location{
 		"backups":                {Dir: "backups"},
@@ -23,7 +23,7 @@ func TestALocationIsADirectoryOrAPlaceInABucket(t *testing.T) {
 	}
 }
 
-func TestALocationThatIsNoneIsRefusedWithWhatWouldBeRight(t *testing.T) {
+func TestInvalidLocationIsRejectedWithAdvice(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"":                                "a directory or s3://BUCKET/PREFIX",

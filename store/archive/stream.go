@@ -64,7 +64,7 @@ func (w *PartitionWriter) AddContent(data []byte) error {
 }
 
 // SkipContent records that a block of file content is omitted because no node has it.
-func (w *PartitionWriter) LackContent() { w.wrote.Lacking++ }
+func (w *PartitionWriter) SkipContent() { w.wrote.Lacking++ }
 
 // Close ends the partition. Readers refuse a partition that was not closed.
 func (w *PartitionWriter) Close() error {

@@ -20,9 +20,9 @@ type File interface {
 
 // Committer is a File that is notified when the data written so far is final and will not be
 // truncated. It can then send that data on.
-type Settler interface {
+type Committer interface {
 	File
-	Settle() error
+	Commit() error
 }
 
 // Writer writes an archive.
@@ -60,17 +60,17 @@ func (w *Writer) Add(stream io.Reader, want store.Partition) (rows int64, err er
 	read, err := w.copy(&frames{r: stream}, want)
 	if err == nil {
 		w.written.add(read)
-		return read.Rows, w.settle()
+		return read.Rows, w.commit()
 	}
 	*w.digest = digest
-	return 0, errors.Join(err, w.cut(size))
+	return 0, errors.Join(err, w.truncate(size))
 }
 
 // commit flushes the buffer and marks the data written so far as final.
-func (w *Writer) settle() error {
+func (w *Writer) commit() error {
 	err := w.out.Flush()
-	if s, ok := w.file.(Settler); ok && err == nil {
-		err = s.Settle()
+	if s, ok := w.file.(Committer); ok && err == nil {
+		err = s.Commit()
 	}
 	if err != nil {
 		return writing(err)
@@ -96,7 +96,7 @@ func (w *Writer) copy(in *frames, want store.Partition) (read endRecord, err err
 		return read, damagedf("the stream contains partition %d instead of %d", f.partition, want)
 	}
 	for ended := false; ; {
-		if err := w.keep(f); err != nil || ended {
+		if err := w.writeFrame(f); err != nil || ended {
 			return p.read, err
 		}
 		if f, err = in.next(); err != nil {
@@ -109,7 +109,7 @@ func (w *Writer) copy(in *frames, want store.Partition) (read endRecord, err err
 }
 
 // truncate truncates the file to an earlier size.
-func (w *Writer) cut(size int64) error {
+func (w *Writer) truncate(size int64) error {
 	w.out.Reset(w.file)
 	if err := w.file.Truncate(size); err != nil {
 		return writing(err)
@@ -127,7 +127,7 @@ func (w *Writer) Close() (Summary, error) {
 	sum := w.digest.Sum128().Bytes()
 	err := w.record(kindTrailer, trailerRecord{Partitions: w.written.Partitions, Rows: w.written.Rows, Frames: sum[:]})
 	if err == nil {
-		err = w.settle()
+		err = w.commit()
 	}
 	if err != nil {
 		return Summary{}, err
@@ -145,11 +145,11 @@ func (w *Writer) record(k kind, record any) error {
 	if err != nil {
 		return err
 	}
-	return w.keep(frame{raw: b})
+	return w.writeFrame(frame{raw: b})
 }
 
 // writeFrame writes a frame unchanged.
-func (w *Writer) keep(f frame) error {
+func (w *Writer) writeFrame(f frame) error {
 	if _, err := w.out.Write(f.raw); err != nil {
 		return writing(err)
 	}

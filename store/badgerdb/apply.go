@@ -38,9 +38,9 @@ func (db *DB) apply(group []*store.Batch) error {
 	for _, batch := range group {
 		size += batch.Size()
 	}
-	db.compactor.pace(size)
+	db.compactor.throttle(size)
 	if db.journal == nil || !db.journal.fits(size) {
-		if err := db.turn(); err != nil {
+		if err := db.rotate(); err != nil {
 			return db.fail(err)
 		}
 	}
@@ -66,7 +66,7 @@ func (db *DB) fail(cause error) error {
 
 // rotate starts the next buffer and moves the full one to Badger in the background. It first waits
 // for the previous move, so writers cannot outpace Badger.
-func (db *DB) turn() error {
+func (db *DB) rotate() error {
 	db.moving.Wait()
 	if err := db.Err(); err != nil {
 		return err
@@ -77,7 +77,7 @@ func (db *DB) turn() error {
 	}
 	db.moving.Go(func() {
 		db.compactor.awaitRoom()
-		if err := db.patiently(func() error { return move(db.badger, now.layers[0]) }); err != nil {
+		if err := db.retryOnShortage(func() error { return move(db.badger, now.layers[0]) }); err != nil {
 			_ = db.fail(err) // the next commit returns it
 			return
 		}
@@ -89,7 +89,7 @@ func (db *DB) turn() error {
 
 // begin makes an empty buffer the current one.
 func (db *DB) begin(b *buffer, previous int) error {
-	return db.patiently(func() (err error) {
+	return db.retryOnShortage(func() (err error) {
 		db.journal, err = openJournal(db.dir, b, previous)
 		return err
 	})
@@ -102,7 +102,7 @@ var errInDoubt = errors.New("the manifest cannot be written")
 // retryOnShortage retries a step while it fails for lack of file descriptors or disk space, until
 // the engine closes. The step rewrites its file from the start, so, unlike a failed commit, it
 // leaves the disk in a known state.
-func (db *DB) patiently(step func() error) error {
+func (db *DB) retryOnShortage(step func() error) error {
 	for first := true; ; first = false {
 		var what, remedy string
 		var pause time.Duration
@@ -149,11 +149,11 @@ func (l layer) fill(b *table.Builder) {
 	key, version := []byte{dataPrefix}, y.KeyWithTs(nil, l.version)
 	c := cursor{layer: l, step: 1}
 	for c.seek(nil); c.valid(); c.next() {
-		value := y.ValueStruct{Value: l.value(c.now())}
-		if c.now().deletes() {
+		value := y.ValueStruct{Value: l.value(c.current())}
+		if c.current().deletes() {
 			value.Meta = workaround.Deletion
 		}
-		key = append(append(key[:1], l.key(c.now())...), version...)
+		key = append(append(key[:1], l.key(c.current())...), version...)
 		b.Add(key, value, 0)
 	}
 	b.Add(y.KeyWithTs([]byte(wholeKey), l.version), y.ValueStruct{}, 0)
@@ -162,7 +162,7 @@ func (l layer) fill(b *table.Builder) {
 // lastCompleteVersion returns the newest version that is complete in Badger. In a directory that
 // has never had a journal, that is Badger's newest version. It is then marked with wholeKey, since
 // a compaction may drop the newest rows.
-func lastWhole(db *badger.DB) (uint64, error) {
+func lastCompleteVersion(db *badger.DB) (uint64, error) {
 	txn := db.NewTransactionAt(db.MaxVersion(), false)
 	defer txn.Discard()
 	switch item, err := txn.Get([]byte(wholeKey)); {
@@ -178,8 +178,8 @@ func lastWhole(db *badger.DB) (uint64, error) {
 
 // recoverJournals moves the data that exists only in the journals to Badger, and removes the
 // journals. It returns the newest version.
-func absorb(db *badger.DB, dir string) (uint64, error) {
-	version, err := lastWhole(db)
+func recoverJournals(db *badger.DB, dir string) (uint64, error) {
+	version, err := lastCompleteVersion(db)
 	if err != nil {
 		return 0, err
 	}
@@ -209,7 +209,7 @@ func removeJournals(dir string) error {
 }
 
 // storedKey returns the key under which Badger stores a key.
-func stored(key []byte) []byte {
+func storedKey(key []byte) []byte {
 	k := make([]byte, 0, 1+len(key))
 	return append(append(k, dataPrefix), key...)
 }

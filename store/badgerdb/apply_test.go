@@ -8,7 +8,7 @@ import (
 	"grapevine/store"
 )
 
-func TestAfterAWriteThatFailedMidwayEveryCommitFailsUntilReopened(t *testing.T) {
+func TestFailedWriteRejectsCommitsUntilReopen(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	db, err := Open(t.Context(), Config{Dir: dir, MinFreeBytes: 1})

@@ -50,25 +50,25 @@ type Config struct {
 
 // DB is an engine on one directory. Create one with Open.
 type DB struct {
-	dir       string
-	log       *slog.Logger
-	badger    *badger.DB
-	journal   *journal       // nil before the first commit
-	moving    sync.WaitGroup // the move of a full buffer to Badger
-	compactor *compactor
-	views     *views
-	recent    *recent
-	commits   *committer
-	space     *watermark
-	metrics   *metrics
-	failed    atomic.Pointer[error] // a write that failed midway, or damage
-	halted    chan struct{}         // closed once failed is set
-	halt      func()
-	damaged   chan struct{} // closed when damage was found
-	harmed    sync.Once
-	closing   chan struct{}  // ends the workers
-	workers   sync.WaitGroup // the compactor and the scrub
-	stop      func() error   // calls shutDown once
+	dir        string
+	log        *slog.Logger
+	badger     *badger.DB
+	journal    *journal       // nil before the first commit
+	moving     sync.WaitGroup // the move of a full buffer to Badger
+	compactor  *compactor
+	views      *views
+	recent     *recent
+	commits    *committer
+	space      *watermark
+	metrics    *metrics
+	failed     atomic.Pointer[error] // a write that failed midway, or damage
+	halted     chan struct{}         // closed once failed is set
+	halt       func()
+	damaged    chan struct{} // closed when damage was found
+	damageOnce sync.Once
+	closing    chan struct{}  // ends the workers
+	workers    sync.WaitGroup // the compactor and the scrub
+	stop       func() error   // calls shutDown once
 }
 
 var _ store.Engine = (*DB)(nil)
@@ -101,7 +101,7 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	version, err := absorb(bdb, cfg.Dir)
+	version, err := recoverJournals(bdb, cfg.Dir)
 	if err != nil {
 		return nil, errors.Join(explain(cfg.Dir, err), bdb.Close())
 	}
@@ -124,7 +124,7 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 // View implements store.Engine. It does not wait for commits in progress. Once damage has
 // been found, it returns an error that wraps ErrDamaged.
 func (db *DB) View(fn func(store.Snapshot) error) error {
-	if err := db.harm(); err != nil {
+	if err := db.damageErr(); err != nil {
 		return err
 	}
 	now, ok := db.views.enter()

@@ -86,20 +86,20 @@ func (b *buffer) insert(e entry) {
 		b.runs[head] = r
 		b.heads.Insert(head)
 	}
-	r.admit(key)
+	r.fitPrefix(key)
 	if short := r.abbreviate(key); short > r.last {
-		r.keys, r.last = append(roomy(r.keys), abbreviated{short, number}), short
+		r.keys, r.last = append(growIfFull(r.keys), abbreviated{short, number}), short
 	} else if at, found := b.search(r, key); found {
 		e.before, r.keys[at].entry = r.keys[at].entry, number
 	} else {
-		r.keys = slices.Insert(roomy(r.keys), at, abbreviated{short, number})
+		r.keys = slices.Insert(growIfFull(r.keys), at, abbreviated{short, number})
 	}
-	b.entries = append(roomy(b.entries), e)
+	b.entries = append(growIfFull(b.entries), e)
 }
 
 // growIfFull doubles the capacity of a full slice. The slower growth of append would copy it many
 // more times.
-func roomy[T any](s []T) []T {
+func growIfFull[T any](s []T) []T {
 	if len(s) < cap(s) {
 		return s
 	}
@@ -127,8 +127,8 @@ type run struct {
 	prefix []byte // shared by all its keys
 	keys   []abbreviated
 	// With these copies, appending a key reads nothing but the run itself.
-	last uint64   // the abbreviation of its last key
-	room [40]byte // storage for the prefix, if it fits
+	last   uint64   // the abbreviation of its last key
+	inline [40]byte // storage for the prefix, if it fits
 }
 
 type abbreviated struct {
@@ -147,7 +147,7 @@ func (r *run) abbreviate(key []byte) uint64 {
 }
 
 // fitPrefix shortens the prefix of a run until key begins with it.
-func (r *run) admit(key []byte) {
+func (r *run) fitPrefix(key []byte) {
 	if bytes.HasPrefix(key, r.prefix) {
 		return
 	}
@@ -161,8 +161,8 @@ func (r *run) admit(key []byte) {
 		r.last = binary.BigEndian.Uint64(front[:]) | k.short>>(8*lost)
 		r.keys[i].short = r.last
 	}
-	if r.prefix = r.prefix[:shared]; shared <= len(r.room) {
-		r.prefix = append(r.room[:0], r.prefix...)
+	if r.prefix = r.prefix[:shared]; shared <= len(r.inline) {
+		r.prefix = append(r.inline[:0], r.prefix...)
 	}
 }
 
@@ -202,7 +202,7 @@ type layer struct {
 
 // visible returns the layer's entry for the same key as the given entry, if any. The caller holds
 // mu.
-func (l layer) seen(number int32) (entry, bool) {
+func (l layer) visible(number int32) (entry, bool) {
 	for number >= l.n {
 		number = l.entries[number].before
 	}
@@ -221,7 +221,7 @@ func (l layer) get(key []byte) (entry, bool) {
 	defer l.mu.RUnlock()
 	if r := l.runs[headOf(key)]; r != nil {
 		if at, found := l.search(r, key); found {
-			return l.seen(r.keys[at].entry)
+			return l.visible(r.keys[at].entry)
 		}
 	}
 	return entry{}, false
@@ -251,8 +251,8 @@ func (c *cursor) seek(from []byte) {
 	}
 }
 
-func (c *cursor) valid() bool { return c.at < c.end }
-func (c *cursor) now() entry  { return c.read[c.at] }
+func (c *cursor) valid() bool    { return c.at < c.end }
+func (c *cursor) current() entry { return c.read[c.at] }
 
 func (c *cursor) next() {
 	if c.at++; c.at == len(c.read) {
@@ -281,7 +281,7 @@ func (c *cursor) fill(from []byte, inclusive bool) {
 			if c.end == len(c.read) || !bytes.HasPrefix(c.key(c.entries[r.keys[i].entry]), c.prefix) {
 				return
 			}
-			if e, ok := c.seen(r.keys[i].entry); ok {
+			if e, ok := c.visible(r.keys[i].entry); ok {
 				c.read[c.end] = e
 				c.end++
 			}
@@ -317,13 +317,13 @@ func (c *cursor) start(at int, found, inclusive bool) int {
 
 // emitUpTo calls fn with the rows that precede a key of a lower layer, and with that key's row if
 // this layer has replaced it. more is false once fn has returned false.
-func (c *cursor) before(key []byte, fn func(key, value []byte) bool) (replaced, more bool) {
+func (c *cursor) emitUpTo(key []byte, fn func(key, value []byte) bool) (replaced, more bool) {
 	for c.valid() && !replaced {
-		order := bytes.Compare(c.key(c.now()), key)
+		order := bytes.Compare(c.key(c.current()), key)
 		if order == c.step {
 			break
 		}
-		if replaced = order == 0; !c.pass(fn) {
+		if replaced = order == 0; !c.emit(fn) {
 			return replaced, false
 		}
 	}
@@ -331,8 +331,8 @@ func (c *cursor) before(key []byte, fn func(key, value []byte) bool) (replaced, 
 }
 
 // emit calls fn with the current entry, unless it is a delete, and advances.
-func (c *cursor) pass(fn func(key, value []byte) bool) (more bool) {
-	e := c.now()
+func (c *cursor) emit(fn func(key, value []byte) bool) (more bool) {
+	e := c.current()
 	c.next()
 	return e.deletes() || fn(c.key(e), c.value(e))
 }

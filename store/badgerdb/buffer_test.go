@@ -14,7 +14,7 @@ import (
 )
 
 // The keys have several common prefixes that are longer than an abbreviation, and end in zeros.
-func TestABufferOrdersKeysHoweverMuchTheyShare(t *testing.T) {
+func TestBufferOrdersKeysWithLongCommonPrefixes(t *testing.T) {
 	t.Parallel()
 	keys := rapid.Custom(func(t *rapid.T) string {
 		parts := rapid.SliceOfN(rapid.SampledFrom([]string{"\x00", "\xff", "a", "aaaaaaaaa"}), 0, 5)
@@ -28,7 +28,7 @@ func TestABufferOrdersKeysHoweverMuchTheyShare(t *testing.T) {
 			c, from := cursor{layer: b.add(at, len(b.data)), step: 1}, keys.Draw(t, "from")
 			var got []string
 			for c.seek([]byte(from)); c.valid(); c.next() {
-				got = append(got, string(b.key(c.now())))
+				got = append(got, string(b.key(c.current())))
 			}
 			want := slices.DeleteFunc(slices.Sorted(maps.Keys(written)), func(key string) bool { return key < from })
 			if _, found := c.get([]byte(from)); found != written[from] || !slices.Equal(got, want) {
@@ -65,7 +65,7 @@ func TestABufferIsScannedAcrossItsRunsInBothDirections(t *testing.T) {
 				from, prefix = from[:random.IntN(len(from)+1)], prefix[:random.IntN(len(prefix)+1)]
 				c, got := cursor{layer: l, prefix: []byte(prefix), step: step}, []string{}
 				for c.seek([]byte(from)); c.valid(); c.next() {
-					got = append(got, string(b.key(c.now())))
+					got = append(got, string(b.key(c.current())))
 				}
 				want := slices.DeleteFunc(slices.Clone(all), func(k string) bool {
 					return !strings.HasPrefix(k, prefix) || from != "" && strings.Compare(from, k) == step

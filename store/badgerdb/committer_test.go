@@ -42,7 +42,7 @@ func (o *outcomes) commit(ctx context.Context, c *committer, b *store.Batch) {
 	o.running.Go(func() { o.errs <- c.commit(ctx, b) })
 }
 
-func TestBatchesThatComeDuringASyncShareTheNext(t *testing.T) {
+func TestBatchesQueuedDuringSyncShareNextSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
 		c := startCommitter(g.apply)
@@ -116,7 +116,7 @@ func TestAFailureReachesEveryWriterOfTheGroupAndNoOther(t *testing.T) {
 	})
 }
 
-func TestAContextEndsTheWaitForATurnAndNoCommitUnderWay(t *testing.T) {
+func TestContextCancelsQueuedButNotRunningCommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
 		c := startCommitter(g.apply)
@@ -175,7 +175,7 @@ func TestWaitingBatchesAreBoundedInBytes(t *testing.T) {
 	})
 }
 
-func TestClosingLetsWaitingBatchesThroughAndRefusesLaterOnes(t *testing.T) {
+func TestCloseCommitsQueuedBatchesAndRejectsNewOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
 		c := startCommitter(g.apply)

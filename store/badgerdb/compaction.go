@@ -54,11 +54,11 @@ func plan(db *badger.DB, from int) *compaction {
 	if from == 0 {
 		c.To = slices.IndexFunc(levels, func(l badger.LevelInfo) bool { return l.IsBaseLevel })
 	} else {
-		c.Upper = inTurn(c.Upper, workaround.Tables(db, c.To))
+		c.Upper = nextTables(c.Upper, workaround.Tables(db, c.To))
 	}
-	c.Lower, c.tableBytes = among(workaround.Tables(db, c.To), c.Upper), compressionRatio*levels[c.To].TargetFileSize
+	c.Lower, c.tableBytes = tablesInRange(workaround.Tables(db, c.To), c.Upper), compressionRatio*levels[c.To].TargetFileSize
 	for n := len(levels) - 1; n > c.To; n-- {
-		c.below = among(workaround.Tables(db, n), slices.Concat(c.Upper, c.Lower))
+		c.below = tablesInRange(workaround.Tables(db, n), slices.Concat(c.Upper, c.Lower))
 		c.bottom = c.bottom && len(c.below) == 0
 	}
 	return c
@@ -67,13 +67,13 @@ func plan(db *badger.DB, from int) *compaction {
 // nextTables returns the tables of a level that follow the keys last compacted into the next level.
 // Going through the keys round-robin picks the range in which the most rows have accumulated, for
 // the same work in the next level.
-func inTurn(level, next []*table.Table) []*table.Table {
+func nextTables(level, next []*table.Table) []*table.Table {
 	if len(next) > 0 {
 		done := y.ParseKey(slices.MaxFunc(next, func(a, b *table.Table) int { return cmp.Compare(a.ID(), b.ID()) }).Biggest())
 		level = level[max(0, slices.IndexFunc(level, func(t *table.Table) bool { return bytes.Compare(y.ParseKey(t.Biggest()), done) > 0 })):]
 	}
 	n := min(len(level), maxOverlap)
-	for n > 1 && len(among(next, level[:n])) > maxOverlap {
+	for n > 1 && len(tablesInRange(next, level[:n])) > maxOverlap {
 		n--
 	}
 	return level[:n]
@@ -81,7 +81,7 @@ func inTurn(level, next []*table.Table) []*table.Table {
 
 // tablesInRange returns the tables of a level that overlap the key range spanned by others. The
 // level must not be level 0.
-func among(level, others []*table.Table) []*table.Table {
+func tablesInRange(level, others []*table.Table) []*table.Table {
 	var ends [][]byte
 	for _, t := range others {
 		ends = append(ends, y.ParseKey(t.Smallest()), y.ParseKey(t.Biggest()))

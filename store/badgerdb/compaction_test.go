@@ -33,8 +33,8 @@ func layerOf(version uint64, n int, op func(i int) store.BatchOp) layer {
 	return newBuffer(version, data).add(0, len(data))
 }
 
-// homes returns a buffer with the next n entries of a hundred home timelines.
-func homes(version uint64, n int) layer {
+// timelineLayer returns a buffer with the next n entries of a hundred home timelines.
+func timelineLayer(version uint64, n int) layer {
 	return layerOf(version, n, func(i int) store.BatchOp {
 		i += int(version-1) * n
 		return store.BatchOp{Key: fmt.Appendf(nil, "d%03d%026d/%026d", i%100, i%100*7919, i/100*104729), Value: fmt.Appendf(nil, "%022d", i/25)}
@@ -90,7 +90,7 @@ func compactLevel(t *testing.T, db *badger.DB, level int, oldest uint64) {
 	must(t, c.install(tables))
 }
 
-func TestCompactionsKeepWhatViewsSeeAndInTheEndNothingElse(t *testing.T) {
+func TestCompactionsKeepOnlyVersionsVisibleToViews(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -192,7 +192,7 @@ func TestADeletionStaysWhileADeeperLevelHasItsRow(t *testing.T) {
 	place := func(level int, version uint64, flag byte, keys ...string) {
 		made, err := workaround.CreateTable(db, func(b *table.Builder) {
 			for _, key := range keys {
-				b.Add(y.KeyWithTs(stored([]byte(key)), version), y.ValueStruct{Meta: flag}, 0)
+				b.Add(y.KeyWithTs(storedKey([]byte(key)), version), y.ValueStruct{Meta: flag}, 0)
 			}
 		})
 		must(t, err)
@@ -207,17 +207,17 @@ func TestADeletionStaysWhileADeeperLevelHasItsRow(t *testing.T) {
 	}
 }
 
-func TestAVersionThatTwoTablesHaveIsKeptOnce(t *testing.T) {
+func TestDuplicateVersionIsKeptOnce(t *testing.T) {
 	t.Parallel()
 	db := smallTree(t, t.TempDir())
-	must(t, errors.Join(move(db, homes(1, 3)), move(db, homes(1, 3))))
+	must(t, errors.Join(move(db, timelineLayer(1, 3)), move(db, timelineLayer(1, 3))))
 	compactLevel(t, db, 0, 0)
 	if got := db.Tables(); len(got) != 1 || got[0].KeyCount != 4 {
 		t.Errorf("want 3 rows and %q, have %+v", wholeKey, got)
 	}
 }
 
-func TestANewTableSpansFewOfTheNextLevelAndEndsWithOne(t *testing.T) {
+func TestNewTablesLimitOverlapAndAlignWithNextLevel(t *testing.T) {
 	t.Parallel()
 	for _, step := range []int{5, 400} {
 		db, random := smallTree(t, t.TempDir()), rand.New(rand.NewPCG(1, 2))
@@ -235,7 +235,7 @@ func TestANewTableSpansFewOfTheNextLevelAndEndsWithOne(t *testing.T) {
 		must(t, err)
 		var before []*table.Table
 		for _, made := range tables {
-			under := among(workaround.Tables(db, 6), []*table.Table{made})
+			under := tablesInRange(workaround.Tables(db, 6), []*table.Table{made})
 			if len(under) > maxOverlap {
 				t.Errorf("%q to %q spans %d tables", made.Smallest(), made.Biggest(), len(under))
 			}
@@ -248,7 +248,7 @@ func TestANewTableSpansFewOfTheNextLevelAndEndsWithOne(t *testing.T) {
 	}
 }
 
-func TestARowIsRewrittenFewTimesOnItsWayDown(t *testing.T) {
+func TestWriteAmplificationIsLow(t *testing.T) {
 	t.Parallel()
 	db, err := badger.OpenManaged(badgerOptions(Config{Dir: t.TempDir()}).WithLogger(nil).
 		WithBlockSize(512).WithBaseTableSize(4 << 10).WithBaseLevelSize(96 << 10).WithNumLevelZeroTables(2))
@@ -288,12 +288,12 @@ func TestAnOpenViewOutlastsCompactions(t *testing.T) {
 	t.Parallel()
 	db, random := opened(t, t.TempDir()), rand.New(rand.NewPCG(1, 2))
 	now := model{}.change(t, db, random)
-	turnSlowly(t, db)()
+	rotateSlowly(t, db)()
 	then := now
 	must(t, db.View(func(old store.Snapshot) error {
-		for range mostLevel0 + 2 {
+		for range maxLevel0 + 2 {
 			now = now.change(t, db, random)
-			turnSlowly(t, db)()
+			rotateSlowly(t, db)()
 			must(t, db.View(func(s store.Snapshot) error { return now.compare(s, random) }))
 		}
 		return then.compare(old, random)
@@ -302,9 +302,9 @@ func TestAnOpenViewOutlastsCompactions(t *testing.T) {
 
 func TestAMoveWaitsForRoomUnlessTheEngineCloses(t *testing.T) {
 	t.Parallel()
-	db := &DB{badger: smallTree(t, t.TempDir()), views: newViews(mostLevel0), log: slog.New(slog.DiscardHandler)}
-	for version := range uint64(mostLevel0) {
-		must(t, move(db.badger, homes(version+1, 10)))
+	db := &DB{badger: smallTree(t, t.TempDir()), views: newViews(maxLevel0), log: slog.New(slog.DiscardHandler)}
+	for version := range uint64(maxLevel0) {
+		must(t, move(db.badger, timelineLayer(version+1, 10)))
 	}
 	for _, closed := range []bool{true, false} {
 		db.closing, db.compactor = make(chan struct{}), newCompactor(db)
@@ -314,7 +314,7 @@ func TestAMoveWaitsForRoomUnlessTheEngineCloses(t *testing.T) {
 		}
 		db.workers.Go(db.compactor.run)
 		db.compactor.awaitRoom()
-		if n := len(workaround.Tables(db.badger, 0)); (n == mostLevel0) != closed {
+		if n := len(workaround.Tables(db.badger, 0)); (n == maxLevel0) != closed {
 			t.Errorf("closed %v: went on with %d tables in level 0", closed, n)
 		}
 		end()
@@ -345,12 +345,12 @@ func TestWritersSlowDownBeforeLevel0IsFull(t *testing.T) {
 			return time.Since(start)
 		}
 		want := map[int]time.Duration{11: time.Second / 16, 12: time.Second / 8, 13: time.Second / 4, 14: time.Second / 2, 15: time.Second}
-		for tables := range mostLevel0 + 1 {
+		for tables := range maxLevel0 + 1 {
 			if took := timeOf1MiB(); (took - want[tables]).Abs() > want[tables]/100 {
 				t.Errorf("with %d tables in level 0, 1 MiB takes %v, want %v", tables, took, want[tables])
 			}
-			if tables < mostLevel0 {
-				must(t, db.turn())
+			if tables < maxLevel0 {
+				must(t, db.rotate())
 				db.moving.Wait()
 			}
 		}
@@ -376,7 +376,7 @@ func (l lines) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func TestACompactionThatFailsIsReportedAndTriedAgain(t *testing.T) {
+func TestFailedCompactionIsLoggedAndRetried(t *testing.T) {
 	t.Parallel()
 	dir, log := t.TempDir(), make(lines, 1)
 	db, err := Open(t.Context(), Config{Dir: dir, MinFreeBytes: 1, Log: slog.New(slog.NewTextHandler(log, nil))})
@@ -384,10 +384,10 @@ func TestACompactionThatFailsIsReportedAndTriedAgain(t *testing.T) {
 	defer func() { must(t, db.Close()) }()
 	due, want := db.badger.Opts().NumLevelZeroTables, ""
 	must(t, os.Mkdir(table.NewFilename(uint64(due+1), dir), 0o700))
-	for i := range mostLevel0 + 2 { // the last moves need room
+	for i := range maxLevel0 + 2 { // the last moves need room
 		want += string(rune('A' + i))
 		puts(t, db, want[i:])
-		if turnSlowly(t, db)(); i+1 == due {
+		if rotateSlowly(t, db)(); i+1 == due {
 			if line := <-log; !strings.Contains(line, "cannot be compacted") || !strings.Contains(line, "file exists") {
 				t.Errorf("logged %s", line)
 			}
@@ -416,7 +416,7 @@ func BenchmarkCompaction(b *testing.B) {
 				b.StopTimer()
 				db, err := badger.OpenManaged(badgerOptions(Config{Dir: b.TempDir()}).WithLogger(nil).WithCompactL0OnClose(true))
 				for version := uint64(1); version <= 8 && err == nil; version++ {
-					err = move(db, homes(version, 130_000))
+					err = move(db, timelineLayer(version, 130_000))
 				}
 				b.StartTimer()
 				if err := errors.Join(err, bench.compact(db)); err != nil {
@@ -433,7 +433,7 @@ func BenchmarkTable(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer db.Close()
-	l := homes(1, 130_000)
+	l := timelineLayer(1, 130_000)
 	b.ReportAllocs()
 	for b.Loop() {
 		t, err := workaround.CreateTable(db, l.fill)

@@ -13,19 +13,19 @@ import (
 const (
 	// maxLevel0 is the number of level 0 tables at which moves wait for the compactor, since a read
 	// must check each of them.
-	mostLevel0 = 15
+	maxLevel0 = 15
 	// With slowLevel0 tables in level 0, commits are throttled to slowBytes per second, and each
 	// further table halves the rate. Reaching maxLevel0 then takes about a minute and a half.
 	slowLevel0, slowBytes = 11, 16 << 20
-	// compactAgain is the pause after a compaction whose tables could not be written.
-	compactAgain = 5 * time.Second
+	// compactRetry is the pause after a compaction whose tables could not be written.
+	compactRetry = 5 * time.Second
 )
 
 // compactor runs the compactions of an engine, one at a time.
 type compactor struct {
-	db    *DB
-	added chan struct{} // signalled when a table is added to level 0
-	brake *rate.Limiter // throttles committed bytes
+	db      *DB
+	added   chan struct{} // signalled when a table is added to level 0
+	limiter *rate.Limiter // throttles committed bytes
 
 	mu      sync.Mutex
 	drained sync.Cond // level 0 has become smaller, or the compactor has ended
@@ -33,19 +33,19 @@ type compactor struct {
 }
 
 func newCompactor(db *DB) *compactor {
-	c := &compactor{db: db, added: make(chan struct{}, 1), brake: rate.NewLimiter(rate.Inf, maxBatch)}
+	c := &compactor{db: db, added: make(chan struct{}, 1), limiter: rate.NewLimiter(rate.Inf, maxBatch)}
 	c.drained.L = &c.mu
 	return c
 }
 
 // run runs compactions as they become due, until the engine closes or fails.
 func (c *compactor) run() {
-	defer c.tell(true)
+	defer c.notify(true)
 	for c.db.Err() == nil {
 		var again <-chan time.Time
 		if level, due := fullestLevel(c.db.badger); due {
 			err := c.db.compact(level, c.db.closing)
-			if c.tell(false); err == nil {
+			if c.notify(false); err == nil {
 				continue
 			}
 			if errors.Is(err, errStopped) || c.db.Err() != nil {
@@ -53,7 +53,7 @@ func (c *compactor) run() {
 			}
 			c.db.log.Warn("tables cannot be compacted: nothing is lost, but writes will stall", "dir", c.db.dir, "error", err,
 				"do", "check the free disk space and the open file limit")
-			again = time.After(compactAgain)
+			again = time.After(compactRetry)
 		}
 		select {
 		case <-c.added:
@@ -64,7 +64,7 @@ func (c *compactor) run() {
 	}
 }
 
-func (c *compactor) tell(ended bool) {
+func (c *compactor) notify(ended bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ended = ended
@@ -75,26 +75,26 @@ func (c *compactor) tell(ended bool) {
 // adjust sets the rate limit according to the size of level 0. The caller holds mu.
 func (c *compactor) adjust() {
 	limit := rate.Inf
-	if over := min(len(workaround.Tables(c.db.badger, 0)), mostLevel0) - slowLevel0; over >= 0 && !c.ended {
+	if over := min(len(workaround.Tables(c.db.badger, 0)), maxLevel0) - slowLevel0; over >= 0 && !c.ended {
 		limit = rate.Limit(int(slowBytes) >> over)
-		if c.brake.Limit() == rate.Inf {
+		if c.limiter.Limit() == rate.Inf {
 			c.db.log.Warn("writes are slowed until compaction has caught up", "dir", c.db.dir, "do", "if that recurs, add nodes or use faster disks")
 		}
 	}
-	c.brake.SetLimit(limit)
+	c.limiter.SetLimit(limit)
 }
 
 // throttle delays a group of commits, by less than a second, while compaction is behind.
-func (c *compactor) pace(bytes int) {
+func (c *compactor) throttle(bytes int) {
 	now := time.Now()
-	time.Sleep(c.brake.ReserveN(now, bytes).DelayFrom(now))
+	time.Sleep(c.limiter.ReserveN(now, bytes).DelayFrom(now))
 }
 
 // awaitRoom waits until level 0 has room for another table.
 func (c *compactor) awaitRoom() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !c.ended && len(workaround.Tables(c.db.badger, 0)) >= mostLevel0 {
+	for !c.ended && len(workaround.Tables(c.db.badger, 0)) >= maxLevel0 {
 		c.drained.Wait()
 	}
 }

@@ -55,7 +55,7 @@ func copySparse(from, to string) error {
 	return os.Truncate(to, info.Size())
 }
 
-func TestWhatWasAcknowledgedSurvivesAKilledProcess(t *testing.T) {
+func TestAcknowledgedWritesSurviveKill(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	db := open(t, dir)
@@ -84,7 +84,7 @@ func TestWhatWasAcknowledgedSurvivesAKilledProcess(t *testing.T) {
 
 // The write-ahead log is truncated at many offsets, as by a crash while a group was being
 // written.
-func TestAWriteTornByACrashIsThereWholeOrNotAtAll(t *testing.T) {
+func TestTornWriteIsAtomic(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	db := open(t, dir)

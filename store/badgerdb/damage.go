@@ -21,7 +21,7 @@ const remedy = "move it away and restart with --join and the gossip address of a
 	"other node, restore a backup (grapevine restore)"
 
 // damageErr returns the error with which the engine rejects reads, or nil if it accepts them.
-func (db *DB) harm() error {
+func (db *DB) damageErr() error {
 	select {
 	case <-db.damaged:
 		return *db.failed.Load()
@@ -33,7 +33,7 @@ func (db *DB) harm() error {
 // damage stops the engine after a table could not be read. It rereads all tables to distinguish
 // damage from a failed read, and returns an error that says which it was.
 func (db *DB) damage(cause error) error {
-	db.harmed.Do(func() {
+	db.damageOnce.Do(func() {
 		for _, t := range db.allTables() {
 			if err := db.verify(t); workaround.IsDamage(err) {
 				db.refuseAll(fmt.Errorf("badgerdb: %s: %w; %s: %w", db.dir, ErrDamaged, remedy, err))
@@ -44,7 +44,7 @@ func (db *DB) damage(cause error) error {
 		}
 		db.refuseAll(fmt.Errorf("badgerdb: %s: a read failed, but no damage was found; check the disk and restart the node: %w", db.dir, cause))
 	})
-	return db.harm()
+	return db.damageErr()
 }
 
 func (db *DB) refuseAll(err error) {
@@ -57,7 +57,7 @@ func (db *DB) refuseAll(err error) {
 // recoverPanic treats a panic during a read as damage. Badger panics on bytes that it cannot
 // decode, and a memory map faults when the disk cannot be read. A panic in the caller's function
 // (calling is set) is propagated.
-func (db *DB) recovered(calling *bool, err *error) {
+func (db *DB) recoverPanic(calling *bool, err *error) {
 	if *calling {
 		return
 	}
@@ -70,7 +70,7 @@ func (db *DB) recovered(calling *bool, err *error) {
 // Badger panic again.
 func (db *DB) discard(txn *badger.Txn) {
 	defer func() {
-		if p := recover(); p != nil && db.harm() == nil {
+		if p := recover(); p != nil && db.damageErr() == nil {
 			panic(p)
 		}
 	}()

@@ -25,7 +25,7 @@ func filled(t *testing.T, n int, closed bool) string {
 	db := open(t, dir)
 	for i := range n {
 		b := new(store.Batch)
-		b.Put(harmKey(i), harmValue(i))
+		b.Put(damageKey(i), damageValue(i))
 		if err := db.Commit(t.Context(), b); err != nil {
 			t.Fatal(err)
 		}
@@ -43,9 +43,9 @@ func filled(t *testing.T, n int, closed bool) string {
 	return image
 }
 
-func harmKey(i int) []byte { return fmt.Appendf(nil, "row %05d", i) }
+func damageKey(i int) []byte { return fmt.Appendf(nil, "row %05d", i) }
 
-func harmValue(i int) []byte { return bytes.Repeat(fmt.Appendf(nil, "%d ", i), 40) }
+func damageValue(i int) []byte { return bytes.Repeat(fmt.Appendf(nil, "%d ", i), 40) }
 
 // scanned returns the number of rows in a scan, in either direction.
 func scanned(db *badgerdb.DB, reverse bool) (n int, err error) {
@@ -78,7 +78,7 @@ func flip(t *testing.T, name string, at int64) {
 
 // Whichever byte of whichever file is altered, the engine either opens with all rows or
 // returns an error that names the damaged file and says what to do.
-func TestDamageIsFoundWhenOpeningOrDoesNoHarm(t *testing.T) {
+func TestDamageIsDetectedOnOpenOrHarmless(t *testing.T) {
 	t.Parallel()
 	const n = 300
 	for name, closed := range map[string]bool{"after a proper end": true, "after a crash": false} {
@@ -133,7 +133,7 @@ func openDamaged(t *testing.T, dir, file string, at int64, want int) (refused bo
 	return false
 }
 
-func TestADamagedTableIsNamed(t *testing.T) {
+func TestErrorNamesDamagedTable(t *testing.T) {
 	t.Parallel()
 	dir := filled(t, 300, true)
 	table := tablesOf(t, dir)[0]
@@ -157,7 +157,7 @@ func tablesOf(t *testing.T, dir string) []string {
 	return tables
 }
 
-func TestAMissingManifestIsNotTakenForAnEmptyDirectoryWhateverThePath(t *testing.T) {
+func TestMissingManifestIsDetectedForAnyPath(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"plain", "a[b", "[ab]", `*?\`} {
 		dir := filepath.Join(t.TempDir(), name)
@@ -171,7 +171,7 @@ func TestAMissingManifestIsNotTakenForAnEmptyDirectoryWhateverThePath(t *testing
 	}
 }
 
-func TestTheRemainsOfAnInterruptedCompactionOrStartDoNoHarm(t *testing.T) {
+func TestLeftoversOfInterruptedCompactionOrStartAreHarmless(t *testing.T) {
 	t.Parallel()
 	dir := filled(t, 10, true)
 	if err := os.WriteFile(filepath.Join(dir, "000099.sst"), make([]byte, 1000), 0o600); err != nil {
@@ -189,7 +189,7 @@ func TestTheRemainsOfAnInterruptedCompactionOrStartDoNoHarm(t *testing.T) {
 
 // Bytes change while the engine runs: every short scan and every missing row comes with
 // an error, and afterwards all calls are refused.
-func TestDamageOfARunningEngineEndsItsService(t *testing.T) {
+func TestDamageStopsRunningEngine(t *testing.T) {
 	t.Parallel()
 	const n = 2000
 	dir := filled(t, n, true)
@@ -218,7 +218,7 @@ func TestDamageOfARunningEngineEndsItsService(t *testing.T) {
 	}
 }
 
-func TestDamageThatNobodyReadsIsFoundByTheScrub(t *testing.T) {
+func TestScrubFindsDamageInUnreadData(t *testing.T) {
 	t.Parallel()
 	dir := filled(t, 2000, true)
 	db, err := badgerdb.Open(t.Context(), badgerdb.Config{Dir: dir, MinFreeBytes: 1, ScrubEvery: time.Millisecond})
@@ -238,7 +238,7 @@ func TestDamageThatNobodyReadsIsFoundByTheScrub(t *testing.T) {
 }
 
 // Truncating a file simulates a disk that cannot provide the pages of a memory map.
-func TestADiskThatCannotBeReadEndsTheServiceAndNotTheProcess(t *testing.T) {
+func TestUnreadableDiskStopsEngineWithoutCrash(t *testing.T) {
 	t.Parallel()
 	dir := filled(t, 2000, true)
 	for name, read := range map[string]func(*badgerdb.DB) (int, error){
@@ -264,11 +264,11 @@ func TestADiskThatCannotBeReadEndsTheServiceAndNotTheProcess(t *testing.T) {
 func gets(db *badgerdb.DB) (n int, err error) {
 	err = db.View(func(s store.Snapshot) error {
 		for i := range 2000 {
-			value, ok, err := s.Get(harmKey(i))
+			value, ok, err := s.Get(damageKey(i))
 			if err != nil {
 				return err
 			}
-			if ok && bytes.Equal(value, harmValue(i)) {
+			if ok && bytes.Equal(value, damageValue(i)) {
 				n++
 			}
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // Disks reject direct writes from unaligned memory, just as they reject blocks that are too small.
-func TestAJournalIsSyncedAndWholeWhetherOrNotTheDiskTakesItDirectly(t *testing.T) {
+func TestJournalIsSyncedAndCompleteWithOrWithoutDirectIO(t *testing.T) {
 	t.Parallel()
 	for _, askew := range []int{0, 1} {
 		dir, used := t.TempDir(), bytes.Repeat([]byte("of an earlier turn"), 1<<16)

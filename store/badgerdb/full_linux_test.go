@@ -17,7 +17,7 @@ import (
 	"grapevine/store/badgerdb"
 )
 
-func TestADiskThatFillsUpIsReadAndIsWrittenAgainWhenThereIsSpace(t *testing.T) {
+func TestFullDiskServesReadsAndResumesWritesWhenFreed(t *testing.T) {
 	t.Parallel()
 	disk := badgerdb.SmallDisk(t, "160m")
 	db, err := badgerdb.Open(t.Context(), badgerdb.Config{Dir: filepath.Join(disk, "data"), MinFreeBytes: 32 << 20})
@@ -29,7 +29,7 @@ func TestADiskThatFillsUpIsReadAndIsWrittenAgainWhenThereIsSpace(t *testing.T) {
 	write := func() error {
 		b, value := new(store.Batch), make([]byte, 100<<10)
 		_, _ = random.Read(value) // never fails; it does not compress
-		b.Put(harmKey(written), value)
+		b.Put(damageKey(written), value)
 		err := db.Commit(t.Context(), b)
 		if err == nil {
 			written++

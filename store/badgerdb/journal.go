@@ -44,10 +44,10 @@ func journalName(version uint64) string { return fmt.Sprintf("JOURNAL%d", versio
 // journal writes to a buffer and its file.
 type journal struct {
 	*buffer
-	file   *os.File
-	direct bool // writes bypass the page cache
-	used   int  // bytes of the buffer's data
-	room   int  // length of the file
+	file     *os.File
+	direct   bool // writes bypass the page cache
+	used     int  // bytes of the buffer's data
+	fileSize int  // length of the file
 }
 
 // openJournal starts the journal of an empty buffer. The version that last used the file must
@@ -64,7 +64,7 @@ func openJournal(dir string, b *buffer, previous int) (*journal, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	j := &journal{buffer: b, file: f, direct: setDirect(f, true), room: int(info.Size())}
+	j := &journal{buffer: b, file: f, direct: setDirect(f, true), fileSize: int(info.Size())}
 	rand.Read(j.data[saltAt:recordHeader])
 	j.seal(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(j.data[:recordHeader], b.version), uint32(previous)))
 	if err := j.sync(0, j.used); err != nil {
@@ -98,10 +98,10 @@ func (j *journal) write(group []*store.Batch) (layer, error) {
 	}
 	j.seal(record)
 	end := j.used
-	if end > j.room {
+	if end > j.fileSize {
 		end = min(end+journalStep, len(j.data))
 		clear(j.data[j.used:end])
-		j.room = end
+		j.fileSize = end
 	}
 	// Index the record now: after the sync it would no longer be in the CPU cache. No view sees it
 	// yet.

@@ -52,10 +52,10 @@ func keysOf(t *testing.T, db *DB) (keys string) {
 
 // rotateSlowly starts the next buffer, and delays the move of the previous one until finish is
 // called.
-func turnSlowly(t *testing.T, db *DB) (finish func()) {
+func rotateSlowly(t *testing.T, db *DB) (finish func()) {
 	t.Helper()
 	db.compactor.mu.Lock()
-	must(t, db.turn())
+	must(t, db.rotate())
 	return func() {
 		db.compactor.mu.Unlock()
 		db.moving.Wait()
@@ -125,7 +125,7 @@ func (m model) compare(s store.Snapshot, random *rand.Rand) error {
 	return nil
 }
 
-func TestAViewShowsOneStateWhereverItsRowsLieAndMove(t *testing.T) {
+func TestViewIsConsistentAcrossBuffersAndMoves(t *testing.T) {
 	t.Parallel()
 	db, random, now := opened(t, t.TempDir()), rand.New(rand.NewPCG(1, 2)), model{}
 	check := func(s store.Snapshot) error { return now.compare(s, random) }
@@ -134,7 +134,7 @@ func TestAViewShowsOneStateWhereverItsRowsLieAndMove(t *testing.T) {
 		then := now
 		must(t, db.View(func(old store.Snapshot) error {
 			now = now.change(t, db, random)
-			finish := turnSlowly(t, db)
+			finish := rotateSlowly(t, db)
 			now = now.change(t, db, random)
 			moving := db.View(check)
 			finish()
@@ -143,7 +143,7 @@ func TestAViewShowsOneStateWhereverItsRowsLieAndMove(t *testing.T) {
 	}
 }
 
-func TestManyTimesWhatABufferHoldsIsKept(t *testing.T) {
+func TestDataLargerThanManyBuffersIsKept(t *testing.T) {
 	t.Parallel()
 	db, want := opened(t, t.TempDir()), "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	for _, key := range []byte(want) {
@@ -157,17 +157,17 @@ func TestManyTimesWhatABufferHoldsIsKept(t *testing.T) {
 	}
 }
 
-func TestACrashWhileABufferMovesLosesNothingAndAGapIsNoticed(t *testing.T) {
+func TestCrashDuringMoveLosesNothingAndGapsAreDetected(t *testing.T) {
 	t.Parallel()
 	db := opened(t, t.TempDir())
 	puts(t, db, "a", "b", "X") // the last record is not overwritten when its file is reused
-	turnSlowly(t, db)()
+	rotateSlowly(t, db)()
 	var b store.Batch
 	b.Delete([]byte("X"))
 	must(t, db.Commit(t.Context(), &b))
 	puts(t, db, "c")
 	full := db.journal
-	defer turnSlowly(t, db)()
+	defer rotateSlowly(t, db)()
 	puts(t, db, "d", "e")
 	if got := keysOf(t, opened(t, copyOf(t, db.dir))); got != "abcde" {
 		t.Errorf("recovered %q", got)
@@ -191,14 +191,14 @@ func TestACrashWhileABufferMovesLosesNothingAndAGapIsNoticed(t *testing.T) {
 	}
 }
 
-func TestADirectoryFromBeforeJournalsOpensWhole(t *testing.T) {
+func TestPreJournalDirectoryOpensWithAllData(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	old, err := badger.OpenManaged(badgerOptions(Config{Dir: dir}).WithLogger(nil))
 	must(t, err)
 	for i, key := range []string{"a", "b", "c"} {
 		txn := old.NewTransactionAt(uint64(i), true)
-		must(t, errors.Join(txn.Set(stored([]byte(key)), nil), txn.CommitAt(uint64(i+1), nil)))
+		must(t, errors.Join(txn.Set(storedKey([]byte(key)), nil), txn.CommitAt(uint64(i+1), nil)))
 	}
 	killed := copyOf(t, dir)
 	must(t, old.Close())

@@ -17,7 +17,7 @@ func TestATornManifestIsRepairedUnlessRowsWouldBeLost(t *testing.T) {
 	puts(t, db, "a")
 	before, err := os.ReadFile(manifest(db.dir))
 	must(t, err)
-	turnSlowly(t, db)()
+	rotateSlowly(t, db)()
 	after, err := os.ReadFile(manifest(db.dir))
 	must(t, err)
 	record := after[len(before):]

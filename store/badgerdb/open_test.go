@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 		goleak.IgnoreAnyFunction("github.com/dgraph-io/badger/v4.(*DB).monitorCache"))
 }
 
-func TestADirectoryThatVanishedDoesNotKeepTheEngineOpen(t *testing.T) {
+func TestEngineClosesAfterDirectoryVanishes(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "db")
 	db := open(t, dir)
@@ -55,7 +55,7 @@ func TestADirectoryThatVanishedDoesNotKeepTheEngineOpen(t *testing.T) {
 	}
 }
 
-func TestASecondOpeningOfADirectorySaysWhoHasIt(t *testing.T) {
+func TestSecondOpenNamesLockHolder(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	db := open(t, dir)
@@ -71,7 +71,7 @@ func TestASecondOpeningOfADirectorySaysWhoHasIt(t *testing.T) {
 	}
 }
 
-func TestADamagedDirectorySaysWhatToDo(t *testing.T) {
+func TestDamageErrorIncludesRemedy(t *testing.T) {
 	t.Parallel()
 	for _, pattern := range []string{"MANIFEST", "*.sst", "KEYREGISTRY"} {
 		t.Run(pattern, func(t *testing.T) {
@@ -109,7 +109,7 @@ func TestADirectoryThatCannotBeMadeIsAnError(t *testing.T) {
 	}
 }
 
-func TestAnEndedContextOpensNothing(t *testing.T) {
+func TestOpenFailsWithCancelledContext(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -137,7 +137,7 @@ func TestADiskBelowTheWatermarkIsOpenedForReading(t *testing.T) {
 	}
 }
 
-func TestAKeyTooLongIsRefusedAndHarmsNoOtherCommit(t *testing.T) {
+func TestOverlongKeyFailsOnlyItsOwnCommit(t *testing.T) {
 	t.Parallel()
 	db := open(t, t.TempDir())
 	defer db.Close()

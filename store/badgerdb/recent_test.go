@@ -12,7 +12,7 @@ import (
 
 // There are enough keys for some to collide in the recent cache, and some values are too large for
 // it.
-func TestEveryViewGetsItsOwnVersionWhateverOthersReadAndWrite(t *testing.T) {
+func TestViewsReadOwnVersionDespiteConcurrentAccess(t *testing.T) {
 	t.Parallel()
 	const keys = 600
 	db, random := open(t, t.TempDir()), rand.New(rand.NewPCG(1, 2))

@@ -26,7 +26,7 @@ func reserve(tables []badger.TableInfo, base int) uint64 {
 			continue
 		}
 		below := slices.SortedFunc(slices.Values(levels[level+1]), func(a, b badger.TableInfo) int { return bytes.Compare(a.Left, b.Left) })
-		largest = max(largest, mostInTurn(tables)+mostInTurn(below))
+		largest = max(largest, largestTablesSize(tables)+largestTablesSize(below))
 		for _, t := range tables { // a single table may overlap any number of tables
 			largest = max(largest, uint64(t.OnDiskSize)+overlapping(below, t))
 		}
@@ -35,7 +35,7 @@ func reserve(tables []badger.TableInfo, base int) uint64 {
 }
 
 // largestTablesSize returns the total size of the maxOverlap largest tables of a level.
-func mostInTurn(level []badger.TableInfo) (size uint64) {
+func largestTablesSize(level []badger.TableInfo) (size uint64) {
 	bySize := slices.SortedFunc(slices.Values(level), func(a, b badger.TableInfo) int { return cmp.Compare(b.OnDiskSize, a.OnDiskSize) })
 	for _, t := range bySize[:min(len(bySize), maxOverlap)] {
 		size += uint64(t.OnDiskSize)

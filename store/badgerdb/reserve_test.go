@@ -6,7 +6,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-func TestWhatCompactionsMayWriteIsReserved(t *testing.T) {
+func TestReserveCoversCompactionOutput(t *testing.T) {
 	t.Parallel()
 	table := func(level int, left, right string, size uint32) badger.TableInfo {
 		return badger.TableInfo{Level: level, Left: []byte(left), Right: []byte(right), OnDiskSize: size}

@@ -30,7 +30,7 @@ func SmallDisk(t *testing.T, size string) string {
 	return dir
 }
 
-func TestADiskThatFillsUpDuringAMoveOnlyHoldsItUp(t *testing.T) {
+func TestFullDiskOnlyDelaysMove(t *testing.T) {
 	t.Parallel()
 	for _, then := range []string{"there is space again", "the engine is closing"} {
 		t.Run(then, func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestADiskThatFillsUpDuringAMoveOnlyHoldsItUp(t *testing.T) {
 			must(t, err)
 			defer func() { must(t, db.Close()) }()
 			puts(t, db, "a")
-			finish := turnSlowly(t, db)
+			finish := rotateSlowly(t, db)
 			puts(t, db, "b")
 			ballast := filepath.Join(disk, "ballast")
 			if err := os.WriteFile(ballast, make([]byte, 128<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
@@ -77,7 +77,7 @@ func TestADiskThatFillsUpDuringAMoveOnlyHoldsItUp(t *testing.T) {
 	}
 }
 
-func TestAReadOnlyDiskIsNotCalledDamaged(t *testing.T) {
+func TestReadOnlyDiskIsNotReportedAsDamage(t *testing.T) {
 	t.Parallel()
 	disk := SmallDisk(t, "128m")
 	db := opened(t, disk)

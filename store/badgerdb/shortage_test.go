@@ -9,7 +9,7 @@ import (
 )
 
 // The limit applies to the whole process, so this test runs alone.
-func TestAShortageOfFileDescriptorsOnlyHoldsWritesUp(t *testing.T) {
+func TestFileDescriptorShortageOnlyDelaysWrites(t *testing.T) {
 	log := make(lines, 2)
 	db, err := Open(t.Context(), Config{Dir: t.TempDir(), MinFreeBytes: 1, Log: slog.New(slog.NewTextHandler(log, nil))})
 	must(t, err)
@@ -20,7 +20,7 @@ func TestAShortageOfFileDescriptorsOnlyHoldsWritesUp(t *testing.T) {
 	must(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
 	must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max}))
 	turned := make(chan error, 1)
-	go func() { turned <- db.turn() }()
+	go func() { turned <- db.rotate() }()
 	for range 2 { // the journal, and the table
 		select {
 		case line := <-log:
@@ -60,10 +60,10 @@ func refusedFor(t *testing.T, dir string, cause syscall.Errno) {
 }
 
 // The limits apply to the whole process, so this test runs alone.
-func TestALimitOfTheProcessIsNotCalledDamage(t *testing.T) {
+func TestResourceLimitIsNotReportedAsDamage(t *testing.T) {
 	db := opened(t, t.TempDir())
 	puts(t, db, "a")
-	turnSlowly(t, db)()
+	rotateSlowly(t, db)()
 	puts(t, db, "b")
 	dir := copyOf(t, db.dir)
 	limited(t, syscall.RLIMIT_FSIZE, 1<<20, func() { refusedFor(t, dir, syscall.EFBIG) })
@@ -78,11 +78,11 @@ func TestALimitOfTheProcessIsNotCalledDamage(t *testing.T) {
 	}
 }
 
-func TestAReadThatFailsOnIntactFilesIsNotCalledDamage(t *testing.T) {
+func TestFailedReadOfIntactFilesIsNotReportedAsDamage(t *testing.T) {
 	t.Parallel()
 	db := opened(t, t.TempDir())
 	puts(t, db, "a")
-	turnSlowly(t, db)()
+	rotateSlowly(t, db)()
 	if err := db.damage(syscall.EIO); errors.Is(err, ErrDamaged) || !errors.Is(err, syscall.EIO) || db.Err() == nil {
 		t.Errorf("got %v", err)
 	}

@@ -37,13 +37,13 @@ func (s *snapshot) Get(key []byte) (value []byte, ok bool, err error) {
 			return bytes.Clone(l.value(e)), true, nil
 		}
 	}
-	p, q := s.db.recent.of(key), question{version: s.version}
+	p, q := s.db.recent.of(key), lookup{version: s.version}
 	value, ok, known := p.get(q, key)
 	if known {
 		return value, ok, nil
 	}
 	if value, ok, err = s.read(key); err == nil {
-		p.found(q, key, value, ok)
+		p.set(q, key, value, ok)
 	}
 	return value, ok, err
 }
@@ -51,8 +51,8 @@ func (s *snapshot) Get(key []byte) (value []byte, ok bool, err error) {
 // read reads through an iterator, because an iterator retains read errors. After such an
 // error, Badger's own Get returns an older version or none.
 func (s *snapshot) read(key []byte) (value []byte, ok bool, err error) {
-	defer s.db.recovered(new(bool), &err)
-	k := stored(key)
+	defer s.db.recoverPanic(new(bool), &err)
+	k := storedKey(key)
 	it := s.below().NewKeyIterator(k, badger.IteratorOptions{})
 	defer it.Close()
 	it.Seek(k)
@@ -86,18 +86,18 @@ func (s *snapshot) scanLayers(layers []layer, prefix, from []byte, reverse bool,
 	c.seek(from)
 	err := s.scanLayers(layers[1:], prefix, from, reverse, func(key, value []byte) bool {
 		var replaced bool
-		replaced, more = c.before(key, fn)
+		replaced, more = c.emitUpTo(key, fn)
 		more = more && (replaced || fn(key, value))
 		return more
 	})
 	for err == nil && more && c.valid() {
-		more = c.pass(fn)
+		more = c.emit(fn)
 	}
 	return err
 }
 
 func (s *snapshot) scanUnlessEmpty(prefix, from []byte, reverse bool, fn func(key, value []byte) bool) error {
-	p, q := s.db.recent.of(prefix), question{s.version, true}
+	p, q := s.db.recent.of(prefix), lookup{s.version, true}
 	if _, _, empty := p.get(q, prefix); empty {
 		return nil
 	}
@@ -107,15 +107,15 @@ func (s *snapshot) scanUnlessEmpty(prefix, from []byte, reverse bool, fn func(ke
 		return fn(key, value)
 	})
 	if empty && err == nil {
-		p.found(q, prefix, nil, false)
+		p.set(q, prefix, nil, false)
 	}
 	return err
 }
 
 func (s *snapshot) scan(prefix, from []byte, reverse bool, fn func(key, value []byte) bool) (err error) {
 	calling := false
-	defer s.db.recovered(&calling, &err)
-	p := stored(prefix)
+	defer s.db.recoverPanic(&calling, &err)
+	p := storedKey(prefix)
 	it := s.seek(p, from, reverse)
 	defer it.Close()
 	for more := true; more && it.ValidForPrefix(p); {
@@ -143,7 +143,7 @@ func (s *snapshot) scan(prefix, from []byte, reverse bool, fn func(key, value []
 // seek returns an iterator at the first row of a scan of the stored prefix p. Values are
 // stored next to their keys, so prefetching them would only cost a goroutine each.
 func (s *snapshot) seek(p, from []byte, reverse bool) *badger.Iterator {
-	start := stored(from)
+	start := storedKey(from)
 	if !reverse {
 		it := s.below().NewIterator(badger.IteratorOptions{Prefix: p})
 		if bytes.Compare(start, p) < 0 {

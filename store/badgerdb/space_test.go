@@ -9,7 +9,7 @@ import (
 	"grapevine/store"
 )
 
-func TestWritesEndBelowTheWatermarkAndBeginAgainWellAboveIt(t *testing.T) {
+func TestWritesStopBelowWatermarkAndResumeWellAboveIt(t *testing.T) {
 	t.Parallel()
 	var free uint64
 	var failure error
@@ -31,7 +31,7 @@ func TestWritesEndBelowTheWatermarkAndBeginAgainWellAboveIt(t *testing.T) {
 	}
 }
 
-func TestAWatermarkThatNoDiskReachesNeverAllowsWrites(t *testing.T) {
+func TestUnreachableWatermarkNeverAllowsWrites(t *testing.T) {
 	t.Parallel()
 	w := &watermark{min: math.MaxUint64, measure: func() (uint64, error) { return 1 << 40, nil }}
 	for range 2 {
@@ -54,7 +54,7 @@ func TestOpeningIsRefusedWhereRecoveryCouldFillTheDisk(t *testing.T) {
 }
 
 // The disk fills up and is cleared again.
-func TestANodeShortOfSpaceReadsAndDoesNotWrite(t *testing.T) {
+func TestLowDiskSpaceMakesEngineReadOnly(t *testing.T) {
 	t.Parallel()
 	db, err := Open(t.Context(), Config{Dir: t.TempDir()})
 	if err != nil {

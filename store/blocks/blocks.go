@@ -51,16 +51,16 @@ type Store struct {
 	reserve atomic.Uint64 // free space that must be left
 	kicks   chan struct{} // wake Run
 
-	missing atomic.Int64 // see Missing
-	behind  atomic.Bool  // a block must be fetched or repaired, so Run should start a pass soon
+	missing   atomic.Int64 // see Missing
+	needsPass atomic.Bool  // a block must be fetched or repaired, so Run should start a pass soon
 
 	unreadable unreadable
 
-	mu     sync.Mutex
-	leave  *ring.Ring // the placement after this node has left; nil unless it is leaving
-	wanted look
-	calls  int  // counts the changes of wanted
-	done   bool // a pass that started after wanted was set has completed
+	mu         sync.Mutex
+	leave      *ring.Ring // the placement after this node has left; nil unless it is leaving
+	wanted     passRequest
+	generation int  // counts the changes of wanted
+	done       bool // a pass that started after wanted was set has completed
 }
 
 var _ store.Blocks = (*Store)(nil)
@@ -79,13 +79,13 @@ func New(cfg Config) *Store {
 	}
 	s := &Store{cfg: cfg, self: cfg.Transport.Self(), kicks: make(chan struct{}, 1)}
 	s.metrics = newMetrics(cfg.Metrics, s.Missing)
-	s.measure()
+	s.updateReserve()
 	s.register()
 	return s
 }
 
 // updateReserve recomputes how much space to leave free.
-func (s *Store) measure() { s.reserve.Store(2 * s.cfg.Reserve()) }
+func (s *Store) updateReserve() { s.reserve.Store(2 * s.cfg.Reserve()) }
 
 // nodes returns the nodes to try for a partition: its owners, followed by the other nodes, which
 // may hold its blocks while owners are unreachable. This node comes first if it is an owner, then
@@ -114,7 +114,7 @@ func (s *Store) rank(n p2p.NodeID) int {
 func (s *Store) alive(n p2p.NodeID) bool { return n == s.self || s.cfg.Alive(n) }
 
 // putLocal stores a block on this node's disk.
-func (s *Store) keep(id store.BlockID, data []byte) error {
+func (s *Store) putLocal(id store.BlockID, data []byte) error {
 	if faulty(ackWithoutBlock) {
 		return nil
 	}
@@ -141,12 +141,12 @@ func (s *Store) drop(h Held) error {
 }
 
 // callTimeout is the timeout of one call. A node that exceeds it counts as unreachable.
-const callTime = 10 * time.Second
+const callTimeout = 10 * time.Second
 
 // callHedged calls nodes until wanted calls have succeeded, and returns the number of successes and
 // the errors of the other calls. It runs as many calls at once as are still needed, and starts one
 // more after each hedgeDelay. All calls have finished when it returns.
-func (s *Store) ask(ctx context.Context, nodes []p2p.NodeID, wanted int, patience time.Duration, call func(context.Context, p2p.NodeID) error) (good int, errs []error) {
+func (s *Store) callHedged(ctx context.Context, nodes []p2p.NodeID, wanted int, hedgeDelay time.Duration, call func(context.Context, p2p.NodeID) error) (good int, errs []error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var calls sync.WaitGroup
 	defer calls.Wait()
@@ -161,7 +161,7 @@ func (s *Store) ask(ctx context.Context, nodes []p2p.NodeID, wanted int, patienc
 		nodes = nodes[1:]
 		waiting++
 		calls.Go(func() {
-			within, cancel := context.WithTimeout(ctx, callTime)
+			within, cancel := context.WithTimeout(ctx, callTimeout)
 			defer cancel()
 			err := call(within, node)
 			if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
@@ -173,7 +173,7 @@ func (s *Store) ask(ctx context.Context, nodes []p2p.NodeID, wanted int, patienc
 	for range wanted {
 		next()
 	}
-	slow := time.NewTicker(patience)
+	slow := time.NewTicker(hedgeDelay)
 	defer slow.Stop()
 	for good < wanted && waiting > 0 {
 		select {

@@ -135,7 +135,7 @@ func (c *cluster) holders(id store.BlockID) (ids []p2p.NodeID) {
 }
 
 // checkPlacement checks that the owners have the blocks and that no other node does.
-func (c *cluster) settled(ids []store.BlockID) {
+func (c *cluster) checkPlacement(ids []store.BlockID) {
 	c.Helper()
 	r := c.ring()
 	for _, id := range ids {
@@ -146,7 +146,7 @@ func (c *cluster) settled(ids []store.BlockID) {
 	}
 }
 
-func TestABlockIsOnTwoOwnersBeforeTheReplyAndOnAllWhenItIsUsed(t *testing.T) {
+func TestBlockIsOnTwoOwnersAfterPutAndAllOnceReferenced(t *testing.T) {
 	inCluster(t, 5, func(c *cluster) {
 		request := &store.Request{}
 		id, err := c.nodes[0].Put(store.WithRequest(c.Context(), request), []byte("hello"))
@@ -157,7 +157,7 @@ func TestABlockIsOnTwoOwnersBeforeTheReplyAndOnAllWhenItIsUsed(t *testing.T) {
 			c.Errorf("%d copies were acknowledged, and %v have the block", copies, c.holders(id))
 		}
 		c.use([]store.BlockID{id})
-		c.settled([]store.BlockID{id})
+		c.checkPlacement([]store.BlockID{id})
 		for _, m := range c.nodes {
 			if data, err := m.Get(c.Context(), id); err != nil || string(data) != "hello" {
 				c.Errorf("%s reads %q, %v", m.id, data, err)
@@ -169,7 +169,7 @@ func TestABlockIsOnTwoOwnersBeforeTheReplyAndOnAllWhenItIsUsed(t *testing.T) {
 	})
 }
 
-func TestAClientGetsTheCopiesThatItAskedForOrAnError(t *testing.T) {
+func TestPutStoresRequestedCopiesOrFails(t *testing.T) {
 	inCluster(t, 3, func(c *cluster) {
 		all := store.WithRequest(c.Context(), &store.Request{Durability: store.All})
 		if id := c.put(all, 0, 1)[0]; len(c.holders(id)) != 3 {
@@ -187,7 +187,7 @@ func TestAClientGetsTheCopiesThatItAskedForOrAnError(t *testing.T) {
 	})
 }
 
-func TestOthersKeepABlockUntilItsOwnersAreBack(t *testing.T) {
+func TestOtherNodesHoldBlockUntilOwnersReturn(t *testing.T) {
 	inCluster(t, 6, func(c *cluster) {
 		here, there := []p2p.NodeID{"node-a", "node-b"}, []p2p.NodeID{"node-c", "node-d", "node-e", "node-f"}
 		c.net.Partition(here, there)
@@ -200,7 +200,7 @@ func TestOthersKeepABlockUntilItsOwnersAreBack(t *testing.T) {
 		}
 		c.net.Heal()
 		time.Sleep(3 * time.Hour)
-		c.settled(ids)
+		c.checkPlacement(ids)
 	})
 }
 
@@ -213,7 +213,7 @@ func TestALostDiskIsFilledAgain(t *testing.T) {
 		time.Sleep(time.Minute)
 		c.start(1)
 		time.Sleep(time.Minute)
-		c.settled(ids)
+		c.checkPlacement(ids)
 	})
 }
 
@@ -226,7 +226,7 @@ func TestADamagedBlockIsFetchedAgain(t *testing.T) {
 		}
 		c.nodes[1].disk.(*blocks.Memory).Damage(ids[1]) // nobody reads it
 		time.Sleep(26 * time.Hour)
-		c.settled(ids)
+		c.checkPlacement(ids)
 		for i, id := range ids {
 			if _, err := c.nodes[i].disk.Get(id); err != nil {
 				c.Error(err)
@@ -264,7 +264,7 @@ func (c *cluster) withBadSector() *badSector {
 	return disk
 }
 
-func TestTheOnlyCopyOfABlockIsUnavailableAndNotLostWhileReadsFail(t *testing.T) {
+func TestUnreadableOnlyCopyIsUnavailableNotLost(t *testing.T) {
 	inCluster(t, 1, func(c *cluster) {
 		disk := c.withBadSector()
 		id := c.put(c.Context(), 0, 1)[0]
@@ -299,11 +299,11 @@ func TestABlockThatStaysUnreadableIsReplacedFromAnotherNode(t *testing.T) {
 	})
 }
 
-func TestABlockGoesADayAfterItsLastUse(t *testing.T) {
+func TestBlockIsDeletedADayAfterLastReference(t *testing.T) {
 	inCluster(t, 3, func(c *cluster) {
 		ids := c.put(c.Context(), 0, 2)
 		time.Sleep(26 * time.Hour)
-		c.settled(ids)
+		c.checkPlacement(ids)
 		c.mu.Lock()
 		c.used = []store.BlockID{ids[0]}
 		c.mu.Unlock()
@@ -313,20 +313,20 @@ func TestABlockGoesADayAfterItsLastUse(t *testing.T) {
 			}
 		}
 		time.Sleep(20 * time.Hour)
-		c.settled(ids)
+		c.checkPlacement(ids)
 		c.net.Partition([]p2p.NodeID{"node-a", "node-b"}, []p2p.NodeID{"node-c"}) // the isolated node may know of a reference
 		time.Sleep(20 * time.Hour)
-		c.settled(ids)
+		c.checkPlacement(ids)
 		c.net.Heal()
 		time.Sleep(3 * time.Hour)
-		c.settled(ids[:1])
+		c.checkPlacement(ids[:1])
 		if got := c.holders(ids[1]); len(got) > 0 {
 			c.Errorf("%v still have the block that nothing uses", got)
 		}
 	})
 }
 
-func TestNodesThatJoinAndLeaveTakeAndGiveTheirBlocks(t *testing.T) {
+func TestBlocksMoveWhenNodesJoinAndLeave(t *testing.T) {
 	inCluster(t, 5, func(c *cluster) {
 		c.set(4, ring.Gone)
 		ids := c.put(c.Context(), 0, 200)
@@ -348,7 +348,7 @@ func TestNodesThatJoinAndLeaveTakeAndGiveTheirBlocks(t *testing.T) {
 		c.set(0, ring.Gone)
 		waitFor(c.T, func() bool { return c.nodes[0].HandedOver(c.ring(), true) })
 		time.Sleep(time.Hour)
-		c.settled(ids)
+		c.checkPlacement(ids)
 	})
 }
 

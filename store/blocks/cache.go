@@ -66,7 +66,7 @@ func OpenCache(path string, limit int64) (*DirCache, error) {
 		c.byID[f.id] = c.order.PushBack(f.cached)
 		c.bytes += f.bytes
 	}
-	c.Yield(0)
+	c.SetReserve(0)
 	return c, nil
 }
 
@@ -128,7 +128,7 @@ func (c *DirCache) Put(id store.BlockID, data []byte) {
 }
 
 // SetReserve implements Cache.
-func (c *DirCache) Yield(reserve uint64) {
+func (c *DirCache) SetReserve(reserve uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.reserve = reserve
@@ -145,14 +145,14 @@ func (c *DirCache) Bytes() int64 {
 // shrink evicts the least recently used blocks until the size limit and the reserve are met. The
 // caller holds c.mu.
 func (c *DirCache) shrink() {
-	most := min(c.limit, c.bytes-c.lacking())
+	most := min(c.limit, c.bytes-c.shortfall())
 	for last := c.order.Back(); last != nil && c.bytes > most; last = c.order.Back() {
 		c.remove(last)
 	}
 }
 
 // shortfall returns how many bytes the free space is below the reserve.
-func (c *DirCache) lacking() int64 {
+func (c *DirCache) shortfall() int64 {
 	var space unix.Statfs_t
 	if unix.Statfs(c.path, &space) != nil {
 		return 0

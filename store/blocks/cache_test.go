@@ -61,7 +61,7 @@ func (s *testCache) files() int {
 	return len(entries)
 }
 
-func TestTheLeastRecentlyUsedBlockGoesFromAFullCache(t *testing.T) {
+func TestFullCacheEvictsLeastRecentlyUsedBlock(t *testing.T) {
 	s := newTestCache(t)
 	s.put(0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
 	if !s.has(0) {
@@ -82,7 +82,7 @@ func TestTheLeastRecentlyUsedBlockGoesFromAFullCache(t *testing.T) {
 	}
 }
 
-func TestACacheIsThereAfterARestart(t *testing.T) {
+func TestCacheSurvivesRestart(t *testing.T) {
 	s := newTestCache(t)
 	s.put(1, 2)
 	if err := os.WriteFile(filepath.Join(s.dir, "new-1"), []byte("unfinished"), 0o600); err != nil {
@@ -109,10 +109,10 @@ func TestADamagedBlockIsNotServedFromTheCache(t *testing.T) {
 	}
 }
 
-func TestTheCacheYieldsToWhatWouldBeMissed(t *testing.T) {
+func TestCacheShrinksToKeepReserveFree(t *testing.T) {
 	s := newTestCache(t)
 	s.put(1, 2)
-	if s.Yield(1 << 62); s.Bytes() != 0 || s.files() != 0 {
+	if s.SetReserve(1 << 62); s.Bytes() != 0 || s.files() != 0 {
 		t.Errorf("%d bytes are left in %d files", s.Bytes(), s.files())
 	}
 	if s.put(3); s.Bytes() != 0 {

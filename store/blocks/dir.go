@@ -32,20 +32,20 @@ type Dir struct {
 
 	renaming sync.Mutex // held while a file is renamed to or from a block's name
 
-	mu    sync.Mutex
-	whole map[store.BlockID]time.Time // when each block was last verified
+	mu       sync.Mutex
+	verified map[store.BlockID]time.Time // when each block was last verified
 }
 
 const (
 	// trustTime is how long a block counts as undamaged after it was checked.
-	trustTime = time.Hour
-	maxWhole  = 1 << 16 // maximum size of Dir.verified
+	trustTime   = time.Hour
+	maxVerified = 1 << 16 // maximum size of Dir.verified
 )
 
 // OpenDir returns the Disk in a directory, which is created if missing. Only one may use it at
 // a time.
 func OpenDir(path string) (*Dir, error) {
-	d := &Dir{path: path, readFull: io.ReadFull, whole: map[store.BlockID]time.Time{}}
+	d := &Dir{path: path, readFull: io.ReadFull, verified: map[store.BlockID]time.Time{}}
 	if err := os.RemoveAll(d.unfinished()); err != nil {
 		return nil, fmt.Errorf("blocks: %w", err)
 	}
@@ -146,23 +146,23 @@ func (d *Dir) quarantine(id store.BlockID, read fs.FileInfo) error {
 func (d *Dir) distrust(id store.BlockID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	delete(d.whole, id)
+	delete(d.verified, id)
 }
 
 func (d *Dir) trust(id store.BlockID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if len(d.whole) >= maxWhole {
-		clear(d.whole)
+	if len(d.verified) >= maxVerified {
+		clear(d.verified)
 	}
-	d.whole[id] = time.Now()
+	d.verified[id] = time.Now()
 }
 
 // Open returns a block's file, which begins with the content, and the size of the content, if Get
 // has verified the block recently. Otherwise it returns nil.
 func (d *Dir) Open(id store.BlockID) (*os.File, int64) {
 	d.mu.Lock()
-	since, known := d.whole[id]
+	since, known := d.verified[id]
 	d.mu.Unlock()
 	if !known || time.Since(since) > trustTime {
 		return nil, 0

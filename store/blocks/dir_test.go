@@ -65,7 +65,7 @@ func TestADirectoryKeepsBlocksAcrossRestarts(t *testing.T) {
 	}
 }
 
-func TestADamagedBlockIsSetAsideUntilAGoodCopyArrives(t *testing.T) {
+func TestDamagedBlockIsQuarantinedUntilReplaced(t *testing.T) {
 	t.Parallel()
 	dir, data := t.TempDir(), []byte("hello")
 	disk, id := open(t, dir), store.BlockIDOf(data)

@@ -35,7 +35,7 @@ type Cache interface {
 	Put(id store.BlockID, data []byte)
 	// SetReserve makes the cache evict blocks, now and later, while less than reserve bytes are
 	// free.
-	Yield(reserve uint64)
+	SetReserve(reserve uint64)
 }
 
 // noCache is a Cache that stores nothing.
@@ -43,7 +43,7 @@ type noCache struct{}
 
 func (noCache) Get(store.BlockID) ([]byte, bool) { return nil, false }
 func (noCache) Put(store.BlockID, []byte)        {}
-func (noCache) Yield(uint64)                     {}
+func (noCache) SetReserve(uint64)                {}
 
 // Held is a block on a disk.
 type Held struct {

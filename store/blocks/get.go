@@ -13,7 +13,7 @@ import (
 
 // Get implements store.Blocks: from this node's disk or cache, else from the healthiest owner.
 func (s *Store) Get(ctx context.Context, id store.BlockID) ([]byte, error) {
-	data, local := s.here(id)
+	data, local := s.getLocal(id)
 	if local == nil {
 		return data, nil
 	}
@@ -58,7 +58,7 @@ func (s *Store) fetch(ctx context.Context, id store.BlockID) ([]byte, error) {
 	}
 	var mu sync.Mutex
 	var found []byte
-	good, errs := s.ask(ctx, s.others(r, r.PartitionOf(id.Slot())), 1, getPatience, func(ctx context.Context, node p2p.NodeID) error {
+	good, errs := s.callHedged(ctx, s.others(r, r.PartitionOf(id.Slot())), 1, getHedgeDelay, func(ctx context.Context, node p2p.NodeID) error {
 		data, err := s.call(ctx, node, protoGet, id[:])
 		if err == nil && store.BlockIDOf(data) != id {
 			err = fmt.Errorf("blocks: %s sent the wrong content for %s", node.Short(), id)

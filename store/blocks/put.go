@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	putPatience = 3 * time.Second
-	getPatience = 300 * time.Millisecond
+	putHedgeDelay = 3 * time.Second
+	getHedgeDelay = 300 * time.Millisecond
 	// defaultCopies is the default number of durable copies (W), as for rows.
 	defaultCopies = 2
 )
@@ -45,14 +45,14 @@ func (s *Store) Put(ctx context.Context, data []byte) (store.BlockID, error) {
 	}
 	message := slices.Clone(data) // an abandoned call may still read it
 	nodes := slices.DeleteFunc(s.nodes(r, p), func(n p2p.NodeID) bool { return !s.alive(n) })
-	copies, errs := s.ask(ctx, nodes, wanted, putPatience, func(ctx context.Context, node p2p.NodeID) error {
+	copies, errs := s.callHedged(ctx, nodes, wanted, putHedgeDelay, func(ctx context.Context, node p2p.NodeID) error {
 		if node == s.self {
-			return s.keep(id, data)
+			return s.putLocal(id, data)
 		}
 		_, err := s.call(ctx, node, protoPut, message)
 		return err
 	})
-	if err := enough(ctx, copies, wanted, durability, errs); err != nil {
+	if err := checkCopies(ctx, copies, wanted, durability, errs); err != nil {
 		return id, err
 	}
 	request.Record(store.Receipt{Partition: p, Copies: copies})
@@ -62,7 +62,7 @@ func (s *Store) Put(ctx context.Context, data []byte) (store.BlockID, error) {
 // checkCopies returns an error if a block has too few copies. As with rows, a write with default
 // durability succeeds with fewer copies, and reports their number, if nodes are unreachable. A
 // rejection by a reachable node is an error.
-func enough(ctx context.Context, copies, wanted, durability int, errs []error) error {
+func checkCopies(ctx context.Context, copies, wanted, durability int, errs []error) error {
 	if copies >= wanted {
 		return nil
 	}

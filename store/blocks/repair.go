@@ -9,7 +9,7 @@ import (
 
 // getLocal returns a block from this node's disk. If the block is damaged or cannot be read, Run
 // fetches a good copy.
-func (s *Store) here(id store.BlockID) ([]byte, error) {
+func (s *Store) getLocal(id store.BlockID) ([]byte, error) {
 	data, err := s.cfg.Disk.Get(id)
 	switch {
 	case err == nil, errors.Is(err, store.ErrNotFound):
@@ -23,7 +23,7 @@ func (s *Store) here(id store.BlockID) ([]byte, error) {
 	default:
 		return nil, err
 	}
-	s.behind.Store(true) // Run ignores a kick right after a pass
+	s.needsPass.Store(true) // Run ignores a kick right after a pass
 	s.kick()
 	return nil, err
 }
@@ -33,7 +33,7 @@ func (s *Store) stillUnreadable(id store.BlockID) bool {
 	if !s.unreadable.has(id) {
 		return false
 	}
-	data, err := s.here(id)
+	data, err := s.getLocal(id)
 	s.Recycle(data)
 	return err != nil
 }

@@ -24,7 +24,7 @@ func (s *Store) Scrub(ctx context.Context) {
 			}
 			for _, h := range held {
 				began := time.Now()
-				data, _ := s.here(h.ID) // logs its errors
+				data, _ := s.getLocal(h.ID) // logs its errors
 				s.Recycle(data)
 				if !sleep(ctx, scrubRest*time.Since(began)) {
 					return

@@ -19,7 +19,7 @@ const (
 )
 
 // maxRequestIDs is the maximum number of block IDs in a request.
-const maxAsked = 4096
+const maxRequestIDs = 4096
 
 // wireErrors has the errors that keep their identity across nodes.
 var wireErrors = map[string]error{
@@ -57,14 +57,14 @@ func (s *Store) answerPut(data []byte) ([]byte, error) {
 	if len(data) > store.MaxBlock {
 		return nil, store.ErrTooLarge
 	}
-	return nil, s.keep(store.BlockIDOf(data), data)
+	return nil, s.putLocal(store.BlockIDOf(data), data)
 }
 
 func (s *Store) answerGet(request []byte) ([]byte, error) {
 	if len(request) != len(store.BlockID{}) {
 		return nil, errors.New("blocks: malformed request")
 	}
-	data, err := s.here(store.BlockID(request))
+	data, err := s.getLocal(store.BlockID(request))
 	if isDamaged(err) {
 		err = store.ErrNotFound
 	}
@@ -73,7 +73,7 @@ func (s *Store) answerGet(request []byte) ([]byte, error) {
 
 func (s *Store) answerHave(request []byte) ([]byte, error) {
 	const size = len(store.BlockID{})
-	if len(request)%size != 0 || len(request) > maxAsked*size {
+	if len(request)%size != 0 || len(request) > maxRequestIDs*size {
 		return nil, errors.New("blocks: malformed request")
 	}
 	have := make([]byte, 0, len(request)/size)
@@ -90,7 +90,7 @@ func (s *Store) answerHave(request []byte) ([]byte, error) {
 
 // lacking queries a node and returns those of the given blocks that it does not have.
 func (s *Store) lacking(ctx context.Context, node p2p.NodeID, held []Held) (lacking []Held, err error) {
-	for some := range slices.Chunk(held, maxAsked) {
+	for some := range slices.Chunk(held, maxRequestIDs) {
 		var request []byte
 		for _, h := range some {
 			request = append(request, h.ID[:]...)

@@ -23,11 +23,11 @@ const partSize = 32 << 20
 
 // bucket is an archive.Storage in an object store.
 type bucket struct {
-	at    archive.Location
-	spool string
-	keys  *credentials.Credentials
-	api   *minio.Client
-	idle  func() // closes idle connections
+	at        archive.Location
+	spool     string
+	keys      *credentials.Credentials
+	api       *minio.Client
+	closeIdle func() // closes idle connections
 }
 
 func newBucket(at archive.Location, spool string) (*bucket, error) {
@@ -44,7 +44,7 @@ func newBucket(at archive.Location, spool string) (*bucket, error) {
 		return nil, fmt.Errorf("%s: %w", at, err)
 	}
 	b := &bucket{
-		at: at, spool: spool, idle: transport.CloseIdleConnections,
+		at: at, spool: spool, closeIdle: transport.CloseIdleConnections,
 		keys: credentials.NewChainCredentials([]credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}),
 	}
 	// Amazon, Google and Alibaba buckets use virtual-hosted addressing; all others use path style.
@@ -67,7 +67,7 @@ func (b *bucket) key(name string) string {
 func (b *bucket) name(key string) string { return strings.TrimPrefix(key, b.key("")) }
 
 // wrapError adds the bucket's location to an error. It returns nil if err is nil.
-func (b *bucket) failed(err error) error {
+func (b *bucket) wrapError(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -79,19 +79,19 @@ func (b *bucket) failed(err error) error {
 
 // checkCredentials returns an error if there are no credentials. Without this check, every request
 // would fail with a misleading reason.
-func (b *bucket) unlock() error {
+func (b *bucket) checkCredentials() error {
 	keys, err := b.keys.GetWithContext(b.api.CredContext())
 	if err == nil && keys.AccessKeyID == "" {
 		err = errors.New("no credentials found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or create ~/.aws/credentials")
 	}
-	return b.failed(err)
+	return b.wrapError(err)
 }
 
 // Prepare implements archive.Storage. Some object stores do not list unfinished uploads, or forbid
 // listing them. That does not prevent backups from being written.
 func (b *bucket) Prepare(ctx context.Context, ours func(name string) bool) error {
-	defer b.idle()
-	if err := b.unlock(); err != nil {
+	defer b.closeIdle()
+	if err := b.checkCredentials(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -101,13 +101,13 @@ func (b *bucket) Prepare(ctx context.Context, ours func(name string) bool) error
 			_ = b.api.RemoveIncompleteUpload(ctx, b.at.Bucket, left.Key)
 		}
 	}
-	return b.failed(ctx.Err())
+	return b.wrapError(ctx.Err())
 }
 
 // Write implements archive.Storage.
 func (b *bucket) Write(ctx context.Context, name string, write func(archive.File) error) error {
-	defer b.idle()
-	if err := b.unlock(); err != nil {
+	defer b.closeIdle()
+	if err := b.checkCredentials(); err != nil {
 		return err
 	}
 	out, in := io.Pipe()
@@ -119,7 +119,7 @@ func (b *bucket) Write(ctx context.Context, name string, write func(archive.File
 	sent := make(chan error, 1)
 	go func() {
 		_, err := b.api.PutObject(ctx, b.at.Bucket, b.key(name), out, -1, minio.PutObjectOptions{PartSize: partSize, ContentType: archive.MediaType})
-		err = b.failed(err)
+		err = b.wrapError(err)
 		_ = out.CloseWithError(err) // never fails
 		sent <- err
 	}()
@@ -134,41 +134,41 @@ func (b *bucket) Write(ctx context.Context, name string, write func(archive.File
 
 // Open implements archive.Storage.
 func (b *bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	if err := b.unlock(); err != nil {
+	if err := b.checkCredentials(); err != nil {
 		return nil, err
 	}
 	object, err := b.api.GetObject(ctx, b.at.Bucket, b.key(name), minio.GetObjectOptions{})
 	if err != nil {
-		return nil, b.failed(err)
+		return nil, b.wrapError(err)
 	}
 	if _, err := object.Stat(); err != nil {
-		return nil, errors.Join(b.failed(err), object.Close())
+		return nil, errors.Join(b.wrapError(err), object.Close())
 	}
 	return object, nil
 }
 
 // List implements archive.Storage.
 func (b *bucket) List(ctx context.Context, prefix string) (names []string, err error) {
-	defer b.idle()
-	if err := b.unlock(); err != nil {
+	defer b.closeIdle()
+	if err := b.checkCredentials(); err != nil {
 		return nil, err
 	}
 	for object := range b.api.ListObjectsIter(ctx, b.at.Bucket, minio.ListObjectsOptions{Prefix: b.key(prefix)}) {
 		if object.Err != nil {
-			return nil, b.failed(object.Err)
+			return nil, b.wrapError(object.Err)
 		}
 		if !strings.HasSuffix(object.Key, "/") { // skip subdirectories
 			names = append(names, b.name(object.Key))
 		}
 	}
 	if err := ctx.Err(); err != nil { // the client ends a cancelled listing as if it were complete
-		return nil, b.failed(err)
+		return nil, b.wrapError(err)
 	}
 	return names, nil
 }
 
 // Remove implements archive.Storage.
 func (b *bucket) Remove(ctx context.Context, name string) error {
-	defer b.idle()
-	return b.failed(b.api.RemoveObject(ctx, b.at.Bucket, b.key(name), minio.RemoveObjectOptions{}))
+	defer b.closeIdle()
+	return b.wrapError(b.api.RemoveObject(ctx, b.at.Bucket, b.key(name), minio.RemoveObjectOptions{}))
 }

@@ -46,7 +46,7 @@ func objectStore(t *testing.T) string {
 	return server.URL
 }
 
-func open(t *testing.T, location string) archive.Depot {
+func open(t *testing.T, location string) archive.Storage {
 	t.Helper()
 	at, err := archive.ParseLocation(location)
 	if err != nil {
@@ -60,7 +60,7 @@ func open(t *testing.T, location string) archive.Depot {
 }
 
 // forEachStorage runs a test with each kind of storage, empty and prepared.
-func everywhere(t *testing.T, test func(*testing.T, archive.Depot)) {
+func forEachStorage(t *testing.T, test func(*testing.T, archive.Storage)) {
 	t.Parallel()
 	for name, location := range map[string]func(*testing.T) string{
 		"directory": func(t *testing.T) string { return filepath.Join(t.TempDir(), "not", "there", "yet") },
@@ -81,11 +81,11 @@ func everywhere(t *testing.T, test func(*testing.T, archive.Depot)) {
 	}
 }
 
-func put(t *testing.T, d archive.Depot, name, text string) {
+func put(t *testing.T, d archive.Storage, name, text string) {
 	t.Helper()
 	err := d.Write(t.Context(), name, func(f archive.File) error {
 		_, err := io.WriteString(f, text)
-		return errors.Join(err, settle(f))
+		return errors.Join(err, commit(f))
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -93,14 +93,14 @@ func put(t *testing.T, d archive.Depot, name, text string) {
 }
 
 // commit does what archive.Writer does after each partition.
-func settle(f archive.File) error {
-	if s, ok := f.(archive.Settler); ok {
-		return s.Settle()
+func commit(f archive.File) error {
+	if s, ok := f.(archive.Committer); ok {
+		return s.Commit()
 	}
 	return nil
 }
 
-func names(t *testing.T, d archive.Depot, prefix string) []string {
+func names(t *testing.T, d archive.Storage, prefix string) []string {
 	t.Helper()
 	found, err := d.List(t.Context(), prefix)
 	if err != nil {
@@ -109,7 +109,7 @@ func names(t *testing.T, d archive.Depot, prefix string) []string {
 	return found
 }
 
-func content(t *testing.T, d archive.Depot, name string) []byte {
+func content(t *testing.T, d archive.Storage, name string) []byte {
 	t.Helper()
 	f, err := d.Open(t.Context(), name)
 	if err != nil {
@@ -124,7 +124,7 @@ func content(t *testing.T, d archive.Depot, name string) []byte {
 }
 
 func TestABackupAppearsWhenItIsComplete(t *testing.T) {
-	everywhere(t, func(t *testing.T, d archive.Depot) {
+	forEachStorage(t, func(t *testing.T, d archive.Storage) {
 		first := make([]byte, 33<<20) // more than one part of an upload
 		_, _ = rand.NewChaCha8([32]byte{}).Read(first)
 		err := d.Write(t.Context(), "a", func(f archive.File) error {
@@ -132,7 +132,7 @@ func TestABackupAppearsWhenItIsComplete(t *testing.T) {
 			if found := names(t, d, ""); len(found) > 0 {
 				t.Errorf("before it is complete, there is %q", found)
 			}
-			return errors.Join(err, settle(f))
+			return errors.Join(err, commit(f))
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -143,14 +143,14 @@ func TestABackupAppearsWhenItIsComplete(t *testing.T) {
 	})
 }
 
-func TestWhatIsTakenBackIsNotKept(t *testing.T) {
-	everywhere(t, func(t *testing.T, d archive.Depot) {
+func TestTruncatedDataIsNotStored(t *testing.T) {
+	forEachStorage(t, func(t *testing.T, d archive.Storage) {
 		err := d.Write(t.Context(), "a", func(f archive.File) error {
 			for _, s := range []string{"one ", "two "} {
 				if _, err := io.WriteString(f, s); err != nil {
 					return err
 				}
-				if err := settle(f); err != nil {
+				if err := commit(f); err != nil {
 					return err
 				}
 			}
@@ -164,7 +164,7 @@ func TestWhatIsTakenBackIsNotKept(t *testing.T) {
 			if err == nil {
 				_, err = io.WriteString(f, "three")
 			}
-			return errors.Join(err, settle(f))
+			return errors.Join(err, commit(f))
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -176,11 +176,11 @@ func TestWhatIsTakenBackIsNotKept(t *testing.T) {
 }
 
 func TestAWriteThatFailsLeavesNothing(t *testing.T) {
-	everywhere(t, func(t *testing.T, d archive.Depot) {
+	forEachStorage(t, func(t *testing.T, d archive.Storage) {
 		broken := errors.New("the node is gone")
 		err := d.Write(t.Context(), "a", func(f archive.File) error {
 			_, err := io.WriteString(f, "half")
-			return errors.Join(err, settle(f), broken)
+			return errors.Join(err, commit(f), broken)
 		})
 		if !errors.Is(err, broken) {
 			t.Errorf("got %v", err)
@@ -195,7 +195,7 @@ func TestAWriteThatFailsLeavesNothing(t *testing.T) {
 }
 
 func TestNamesAreListedByPrefixAndRemovedOneByOne(t *testing.T) {
-	everywhere(t, func(t *testing.T, d archive.Depot) {
+	forEachStorage(t, func(t *testing.T, d archive.Storage) {
 		for _, name := range []string{"b-2", "a-1", "b-1", "b-3"} {
 			put(t, d, name, name)
 		}
@@ -211,8 +211,8 @@ func TestNamesAreListedByPrefixAndRemovedOneByOne(t *testing.T) {
 	})
 }
 
-func TestAListThatIsCancelledIsAnErrorAndNotAShortList(t *testing.T) {
-	everywhere(t, func(t *testing.T, d archive.Depot) {
+func TestCancelledListReturnsError(t *testing.T) {
+	forEachStorage(t, func(t *testing.T, d archive.Storage) {
 		put(t, d, "a", "text")
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -222,7 +222,7 @@ func TestAListThatIsCancelledIsAnErrorAndNotAShortList(t *testing.T) {
 	})
 }
 
-func TestPreparingRemovesWhatACrashHasLeftOfOurs(t *testing.T) {
+func TestPrepareRemovesOwnUnfinishedWrites(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for _, name := range []string{"ours.part-1", "theirs.part-2", "ours", "part-1"} {
@@ -240,7 +240,7 @@ func TestPreparingRemovesWhatACrashHasLeftOfOurs(t *testing.T) {
 }
 
 // Each error says what is wrong, and where.
-func TestAnObjectStoreThatRefusesSaysWhy(t *testing.T) {
+func TestObjectStoreErrorsNameTheCause(t *testing.T) {
 	endpoint := objectStore(t)
 	gone := httptest.NewServer(nil)
 	gone.Close()
@@ -259,7 +259,7 @@ func TestAnObjectStoreThatRefusesSaysWhy(t *testing.T) {
 			_, listed := d.List(ctx, "")
 			written := d.Write(ctx, "a", func(f archive.File) error {
 				_, err := io.WriteString(f, "text")
-				return errors.Join(err, settle(f))
+				return errors.Join(err, commit(f))
 			})
 			for _, err := range []error{listed, written} {
 				if err == nil || !strings.Contains(err.Error(), c.want) {

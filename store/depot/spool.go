@@ -10,7 +10,7 @@ import (
 type spool struct {
 	file *os.File
 	out  io.Writer
-	gone int64 // bytes written to out
+	sent int64 // bytes written to out
 }
 
 // newSpool creates the spool's file in dir; "" means the default temporary directory.
@@ -27,21 +27,21 @@ func newSpool(dir string, out io.Writer) (*spool, error) {
 func (s *spool) Write(b []byte) (int, error) { return s.file.Write(b) }
 
 // Truncate implements archive.File.
-func (s *spool) Truncate(size int64) error { return s.file.Truncate(size - s.gone) }
+func (s *spool) Truncate(size int64) error { return s.file.Truncate(size - s.sent) }
 
 // Seek implements io.Seeker, from the start only.
 func (s *spool) Seek(offset int64, _ int) (int64, error) {
-	at, err := s.file.Seek(offset-s.gone, io.SeekStart)
-	return at + s.gone, err
+	at, err := s.file.Seek(offset-s.sent, io.SeekStart)
+	return at + s.sent, err
 }
 
 // Commit implements archive.Committer.
-func (s *spool) Settle() error {
+func (s *spool) Commit() error {
 	if _, err := s.file.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
 	n, err := io.Copy(s.out, s.file)
-	s.gone += n
+	s.sent += n
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (db *DB) enqueue(r *request) error {
 		return store.ErrEngineClosed
 	}
 	db.waiting = append(db.waiting, r)
-	if db.under == nil {
+	if db.syncing == nil {
 		db.next()
 	}
 	return nil
@@ -86,16 +86,16 @@ func (db *DB) withdraw(r *request) bool {
 // next starts the sync of the waiting requests, and completes groups whose sync takes no
 // time. The caller holds db.mu.
 func (db *DB) next() {
-	db.under = nil
+	db.syncing = nil
 	for len(db.waiting) > 0 {
 		g := db.gather()
 		switch {
 		case db.disk.full:
-			g.settle(store.ErrNoSpace)
+			g.finish(store.ErrNoSpace)
 		case g.takes == 0:
-			db.keep(g)
+			db.persist(g)
 		default:
-			db.under = g
+			db.syncing = g
 			g.requests[0].lead <- g // does not block: the channel has capacity 1
 			return
 		}
@@ -132,24 +132,24 @@ func (db *DB) sync(g *group) {
 	}
 	db.mu.Lock()
 	defer db.mu.Unlock()
-	if db.under == g {
-		db.keep(g)
+	if db.syncing == g {
+		db.persist(g)
 		db.next()
 	}
 }
 
 // persist makes a group durable and visible. The caller holds db.mu.
-func (db *DB) keep(g *group) {
+func (db *DB) persist(g *group) {
 	s := db.disk.newest().with(g)
 	db.disk.push(s)
 	db.current.Store(s)
 	db.commits += uint64(len(g.requests))
 	db.syncs++
-	g.settle(nil)
+	g.finish(nil)
 }
 
 // finish sends the result to all writers of a group.
-func (g *group) settle(err error) {
+func (g *group) finish(err error) {
 	for _, r := range g.requests {
 		r.done <- err // does not block: the channel has capacity 1
 	}

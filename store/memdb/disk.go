@@ -102,15 +102,15 @@ func (db *DB) Fill(full bool) {
 func (db *DB) Crash() {
 	db.mu.Lock()
 	defer db.mu.Unlock()
-	if g := db.under; g != nil {
-		db.under = nil
+	if g := db.syncing; g != nil {
+		db.syncing = nil
 		if db.disk.rng.Uint64()&1 == 0 {
-			db.keep(g)
+			db.persist(g)
 		} else {
-			g.settle(store.ErrEngineClosed)
+			g.finish(store.ErrEngineClosed)
 		}
 	}
-	(&group{requests: db.waiting}).settle(store.ErrEngineClosed)
+	(&group{requests: db.waiting}).finish(store.ErrEngineClosed)
 	db.waiting = nil
 	db.stop()
 }

@@ -74,7 +74,7 @@ func expect(t *testing.T, db *memdb.DB, want ...string) {
 	}
 }
 
-func TestACommitTakesTheSyncTimeAndIsSeenOnlyThen(t *testing.T) {
+func TestCommitIsVisibleOnlyAfterSyncTime(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		db := memdb.NewDisk(memdb.Options{SyncTime: 5 * ms})
 		began := time.Now()
@@ -104,7 +104,7 @@ func TestCommitsThatWaitForTheDiskShareTheNextSync(t *testing.T) {
 	})
 }
 
-func TestAGroupOfCommitsIsAsLargeAsABatchMayBe(t *testing.T) {
+func TestCommitGroupIsLimitedToMaxBatch(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		db := memdb.NewDisk(memdb.Options{SyncTime: ms})
 		var writers sync.WaitGroup
@@ -122,7 +122,7 @@ func TestAGroupOfCommitsIsAsLargeAsABatchMayBe(t *testing.T) {
 	})
 }
 
-func TestAContextEndsTheWaitForTheNextSyncButNotASync(t *testing.T) {
+func TestContextCancelsQueuedCommitButNotRunningSync(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		db := memdb.NewDisk(memdb.Options{SyncTime: 5 * ms})
 		ctx, cancel := context.WithCancel(t.Context())
@@ -145,7 +145,7 @@ func TestAContextEndsTheWaitForTheNextSyncButNotASync(t *testing.T) {
 	})
 }
 
-func TestASlowDiskIsSlowUntilItIsNot(t *testing.T) {
+func TestSlowDelaysSyncsUntilReset(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		db := memdb.NewDisk(memdb.Options{SyncTime: ms})
 		for _, slow := range []time.Duration{time.Second, 0} {
@@ -159,7 +159,7 @@ func TestASlowDiskIsSlowUntilItIsNot(t *testing.T) {
 	})
 }
 
-func TestAFullDiskTakesNothingUntilSpaceReturnsAlsoWhenReopened(t *testing.T) {
+func TestFullDiskRejectsCommitsEvenAfterReopen(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		for name, options := range disks {
 			db := memdb.NewDisk(options)
@@ -184,7 +184,7 @@ func TestAFullDiskTakesNothingUntilSpaceReturnsAlsoWhenReopened(t *testing.T) {
 	})
 }
 
-func TestADiskThatFillsUpAmidASyncRefusesThoseWhoWait(t *testing.T) {
+func TestDiskFillingDuringSyncRejectsQueuedCommits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		db := memdb.NewDisk(memdb.Options{SyncTime: ms})
 		done := begin(db, "a", "b")
@@ -198,7 +198,7 @@ func TestADiskThatFillsUpAmidASyncRefusesThoseWhoWait(t *testing.T) {
 	})
 }
 
-func TestACrashAmidASyncKeepsOrLosesItWholeAndSaysWhich(t *testing.T) {
+func TestCrashDuringSyncIsAtomicAndReportedAccurately(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		kept := 0
 		for seed := range uint64(64) {
@@ -227,7 +227,7 @@ func TestACrashAmidASyncKeepsOrLosesItWholeAndSaysWhich(t *testing.T) {
 	})
 }
 
-func TestTheSeedDecidesWhatCrashesKeep(t *testing.T) {
+func TestSeedDeterminesCrashOutcome(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		fates := func(seed uint64) (kept []bool) {
 			db := memdb.NewDisk(memdb.Options{SyncTime: ms, Seed: seed})
@@ -244,7 +244,7 @@ func TestTheSeedDecidesWhatCrashesKeep(t *testing.T) {
 	})
 }
 
-func TestACrashedEngineRefusesAll(t *testing.T) {
+func TestCrashedEngineRejectsAllCalls(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		db := memdb.NewDisk(memdb.Options{SyncTime: ms})
 		db.Crash()
@@ -258,7 +258,7 @@ func TestACrashedEngineRefusesAll(t *testing.T) {
 	})
 }
 
-func TestACrashEndsACloseThatWaits(t *testing.T) {
+func TestCrashUnblocksClose(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		db := memdb.NewDisk(memdb.Options{SyncTime: time.Hour})
 		began, done := time.Now(), begin(db, "a")
@@ -276,7 +276,7 @@ func TestACrashEndsACloseThatWaits(t *testing.T) {
 	})
 }
 
-func TestCloseWaitsForWhatIsToBeSynced(t *testing.T) {
+func TestCloseWaitsForPendingSyncs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		db := memdb.NewDisk(memdb.Options{SyncTime: 5 * ms})
 		done := begin(db, "a", "b")
@@ -293,7 +293,7 @@ func TestCloseWaitsForWhatIsToBeSynced(t *testing.T) {
 	})
 }
 
-func TestADiskIsPutBackToWhatItWas(t *testing.T) {
+func TestDiskRollsBackToEarlierVersion(t *testing.T) {
 	t.Parallel()
 	db := memdb.New()
 	mustCommit(t, db, "a", "b")
@@ -315,7 +315,7 @@ func TestADiskIsPutBackToWhatItWas(t *testing.T) {
 	expect(t, db.Rollback(100))
 }
 
-func TestADiskRemembersAsMuchAsItsHistory(t *testing.T) {
+func TestRollbackIsLimitedByHistory(t *testing.T) {
 	t.Parallel()
 	db := memdb.NewDisk(memdb.Options{History: 3})
 	mustCommit(t, db, "a", "b", "c", "d", "e")
@@ -337,7 +337,7 @@ func TestCommitsThatSharedASyncAreUndoneTogether(t *testing.T) {
 	})
 }
 
-func TestACloneAndItsOriginalGoTheirOwnWays(t *testing.T) {
+func TestCloneIsIndependentOfOriginal(t *testing.T) {
 	t.Parallel()
 	db := memdb.New()
 	mustCommit(t, db, "a", "b")

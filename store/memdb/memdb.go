@@ -39,7 +39,7 @@ type DB struct {
 	syncs   uint64
 	closing bool
 	waiting []*request // in order of arrival; bounded by the number of callers
-	under   *group     // being synced, or nil
+	syncing *group     // being synced, or nil
 }
 
 var _ store.Engine = (*DB)(nil)
@@ -112,7 +112,7 @@ func (db *DB) Stats() store.EngineStats {
 func (db *DB) Close() error {
 	db.mu.Lock()
 	db.closing = true
-	if db.under == nil {
+	if db.syncing == nil {
 		db.stop()
 	}
 	db.mu.Unlock()

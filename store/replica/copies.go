@@ -21,7 +21,7 @@ func (s *Store) Copy(p store.Partition) (applied *causal.Vector, number int, ok 
 }
 
 // View implements store.Copies.
-func (s *Store) Look(ctx context.Context, fn func(store.Look) error) error {
+func (s *Store) View(ctx context.Context, fn func(store.View) error) error {
 	if s.placement.Load() == nil {
 		return store.ErrUnavailable
 	}
@@ -85,19 +85,19 @@ func (s *Store) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Part
 	}
 }
 
-// snapshotReader implements store.Look.
+// snapshotReader implements store.View.
 type snapshotReader struct {
 	s        *Store
 	snapshot store.Snapshot
 }
 
-// Get implements store.Look.
+// Get implements store.View.
 func (l snapshotReader) Get(k store.Key) (crdt.Row, error) {
 	row, _, err := readRow(l.snapshot, k)
 	return row, err
 }
 
-// Scan implements store.Look.
+// Scan implements store.View.
 func (l snapshotReader) Scan(r store.Range) ([]store.Entry, error) { return scanRange(l.snapshot, r) }
 
 // Count implements subscription.Snapshot.
@@ -107,7 +107,7 @@ func (l snapshotReader) Count(r store.Range) (int, error) { return countRange(l.
 // again behind them, which costs as much.
 const maxSkipped = 32
 
-// Rows implements store.Look.
+// Rows implements store.View.
 func (l snapshotReader) Rows(p store.Partition, after store.Key, families func(store.Family) bool, visit func(store.Entry) bool) error {
 	var from []byte
 	if after != (store.Key{}) {
@@ -148,7 +148,7 @@ func nextFamily(key []byte, families func(store.Family) bool) []byte {
 	return next
 }
 
-// Changes implements store.Look.
+// Changes implements store.View.
 func (l snapshotReader) Changes(after uint64, visit func(store.Change) bool) error {
 	if faulty(passChange) {
 		after++
@@ -163,7 +163,7 @@ func (l snapshotReader) Changes(after uint64, visit func(store.Change) bool) err
 	})
 }
 
-// ChangesBack implements store.Look.
+// ChangesBack implements store.View.
 func (l snapshotReader) ChangesBack(visit func(store.Change) bool) error {
 	return l.changes(nil, true, func(changes []store.Change) bool {
 		for _, c := range slices.Backward(changes) {

@@ -287,7 +287,7 @@ func TestAnOwnerThatLostWhatItTookIsGivenItBeforeANodeHasLeft(t *testing.T) {
 		leaver := c.on(id(0))
 		var restored atomic.Bool
 		restore := func(from, to p2p.NodeID, protocol string) {
-			m, _ := leaver.View().Member(id(0))
+			m, _ := leaver.RingView().Member(id(0))
 			gone := from == id(0) && to == id(1) && protocol == "replica/ring" && m.State == ring.Gone
 			if gone && restored.CompareAndSwap(false, true) {
 				c.crash(id(1))
@@ -419,7 +419,7 @@ func TestAnEmptyDiskDoesNotAnswerForAFullOne(t *testing.T) {
 		c.nodes[id(0)].db = memdb.New()
 		c.start(id(0))
 		c.eventually("it has learnt the ring", func() error {
-			if c.on(id(0)).View() == nil {
+			if c.on(id(0)).RingView() == nil {
 				return errors.New("not yet")
 			}
 			return nil
@@ -596,7 +596,7 @@ func TestWhoHasLeftIsKnownToHave(t *testing.T) {
 		c.crash(id(1))
 		delete(c.nodes, id(1))
 		c.settle()
-		if m, _ := c.on(id(0)).View().Member(id(1)); m.State != ring.Gone {
+		if m, _ := c.on(id(0)).RingView().Member(id(1)); m.State != ring.Gone {
 			t.Errorf("it is %v", m.State)
 		}
 	})

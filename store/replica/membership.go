@@ -36,8 +36,8 @@ func (s *Store) Forget(id p2p.NodeID) error { return s.membership.Forget(id) }
 // Drain makes the store refuse the reads and writes of peers while other members can serve them.
 func (s *Store) Drain() { s.membership.Drain() }
 
-// View returns a copy of this node's ring view, or nil before it has joined.
-func (s *Store) View() *ring.View { return s.membership.View() }
+// RingView returns a copy of this node's ring view, or nil before it has joined.
+func (s *Store) RingView() *ring.View { return s.membership.View() }
 
 // unlessDraining refuses requests that another owner can serve.
 func unlessDraining[In, Out any](s *Store, h func(context.Context, p2p.NodeID, In) (Out, error)) func(context.Context, p2p.NodeID, In) (Out, error) {

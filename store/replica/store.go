@@ -59,8 +59,8 @@ type Config struct {
 	Cached func(store.Family) bool
 	// Invalidate is called with the keys of all changed rows.
 	Invalidate store.Invalidator
-	// Beside, if not nil, keeps other data by the same placement.
-	Beside Beside
+	// Attachments, if not nil, keeps other data by the same placement.
+	Attachments Attachments
 	// Coordinated, if not nil, is called for every write that this node coordinated, with
 	// the change to each row, after the write is durable and before it is acknowledged.
 	// Tests compare the cluster with these changes. It must not block.
@@ -78,10 +78,10 @@ type Config struct {
 	Metrics   prometheus.Registerer // default: not registered
 }
 
-// Beside is per-partition data stored outside the rows.
-type Beside = membership.Attachments
+// Attachments is per-partition data stored outside the rows.
+type Attachments = membership.Attachments
 
-// noAttachments is a Beside of no data.
+// noAttachments implements Attachments for a store that has none.
 type noAttachments struct{}
 
 func (noAttachments) Ready(*ring.Ring) bool            { return true }
@@ -168,7 +168,7 @@ func Open(cfg Config) (*Store, error) {
 	s.outbox = newOutbox(uint64(s.clock.Now()))
 	var err error
 	s.membership, err = membership.Open(s.ctx, membership.Config{
-		Self: cfg.Self, Node: memberHost{s}, Attachments: cfg.Beside, Weight: cfg.Weight, Zone: cfg.Zone, Edge: cfg.Edge,
+		Self: cfg.Self, Node: memberHost{s}, Attachments: cfg.Attachments, Weight: cfg.Weight, Zone: cfg.Zone, Edge: cfg.Edge,
 		Transport: s.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members, Malformed: s.malformed, Log: cfg.Log,
 	})
 	if err != nil {
@@ -199,8 +199,8 @@ func (c *Config) setDefaults() {
 	if c.Stamp == nil {
 		c.Stamp = func(store.Key) uint64 { return 0 }
 	}
-	if c.Beside == nil {
-		c.Beside = noAttachments{}
+	if c.Attachments == nil {
+		c.Attachments = noAttachments{}
 	}
 	if c.Now == nil {
 		c.Now = time.Now

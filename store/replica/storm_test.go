@@ -103,7 +103,7 @@ func (s *storm) idle() {
 				delete(s.nodes, n.id)
 			default:
 				if !n.store.Active() {
-					return fmt.Errorf("%s is in a ring of %v", n.id, n.store.View())
+					return fmt.Errorf("%s is in a ring of %v", n.id, n.store.RingView())
 				}
 			}
 		}

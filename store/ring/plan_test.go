@@ -39,7 +39,7 @@ func TestNothingMovesBetweenEqualViews(t *testing.T) {
 
 // Applying a plan to the owners before a change gives the owners after it, whatever
 // changes.
-func TestAPlanLeadsFromTheOwnersBeforeToTheOwnersAfter(t *testing.T) {
+func TestApplyingPlanYieldsNewOwners(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		from := drawView(t)
@@ -80,7 +80,7 @@ func sorted(ids []p2p.NodeID) []p2p.NodeID {
 	return slices.Sorted(slices.Values(ids))
 }
 
-func TestOnlyANodeThatIsAddedTakes(t *testing.T) {
+func TestOnlyAddedNodeGainsPartitions(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		v := drawView(t)
@@ -96,7 +96,7 @@ func TestOnlyANodeThatIsAddedTakes(t *testing.T) {
 	})
 }
 
-func TestOnlyANodeThatIsRemovedGives(t *testing.T) {
+func TestOnlyRemovedNodeLosesPartitions(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		v := drawView(t)
@@ -110,7 +110,7 @@ func TestOnlyANodeThatIsRemovedGives(t *testing.T) {
 	})
 }
 
-func TestANodeOfMoreWeightTakesAndOneOfLessGives(t *testing.T) {
+func TestHigherWeightGainsPartitionsAndLowerLoses(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		v := cluster(rapid.IntRange(4, 8).Draw(t, "members"), nil)
@@ -143,7 +143,7 @@ func TestAPlanMovesTheShareOfTheNodeThatIsAdded(t *testing.T) {
 	}
 }
 
-func TestTheFirstCopiesComeFromNobodyAndTheLastGoToNobody(t *testing.T) {
+func TestFirstCopiesHaveNoSourceAndLastNoDestination(t *testing.T) {
 	t.Parallel()
 	two, three := cluster(2, nil), cluster(3, nil)
 	grow, shrink := ring.Plan(two, three), ring.Plan(three, two)
@@ -160,7 +160,7 @@ func TestTheFirstCopiesComeFromNobodyAndTheLastGoToNobody(t *testing.T) {
 	}
 }
 
-func TestLoadsSumUpWhatEachNodeTakesAndGives(t *testing.T) {
+func TestLoadsSumMovesPerNode(t *testing.T) {
 	t.Parallel()
 	moves := []ring.Move{
 		{Partition: 1, From: "a", To: "b"},
@@ -182,7 +182,7 @@ func TestLoadsSumUpWhatEachNodeTakesAndGives(t *testing.T) {
 	}
 }
 
-func TestASettledViewHasNobodyUnderWay(t *testing.T) {
+func TestSettledViewHasNoJoiningOrLeavingMembers(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		v := drawView(t)

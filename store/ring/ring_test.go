@@ -62,7 +62,7 @@ func TestEveryPartitionHasDistinctOwners(t *testing.T) {
 	}
 }
 
-func TestSlotsLieInTheirPartition(t *testing.T) {
+func TestSlotsMapToTheirPartition(t *testing.T) {
 	t.Parallel()
 	for bits := uint8(1); bits <= 16; bits++ {
 		r := ring.New(ring.NewView(ring.Cluster{PartitionBits: bits}))
@@ -95,7 +95,7 @@ func drawView(t *rapid.T) *ring.View {
 	return v
 }
 
-func TestANewMemberTakesFromOthersAndMovesNothingBetweenThem(t *testing.T) {
+func TestNewMemberMovesNothingBetweenOthers(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		v := drawView(t)
@@ -114,7 +114,7 @@ func TestANewMemberTakesFromOthersAndMovesNothingBetweenThem(t *testing.T) {
 	})
 }
 
-func TestOnlyActiveAndLeavingMembersOfSomeWeightOwn(t *testing.T) {
+func TestOwnersAreActiveOrLeavingWithNonZeroWeight(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		v := drawView(t)
@@ -132,7 +132,7 @@ func TestOnlyActiveAndLeavingMembersOfSomeWeightOwn(t *testing.T) {
 
 // In whatever order the current joins and leaves end, every new owner was an owner or
 // a future owner when they began.
-func TestEveryOwnerToBeIsComing(t *testing.T) {
+func TestComingIncludesEveryFutureOwner(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		v := drawView(t)
@@ -201,7 +201,7 @@ func TestOwnersSpreadOverZones(t *testing.T) {
 }
 
 // fineRing returns a ring with so many partitions that shares are close to their expected values.
-func fine(v *ring.View, copies int) *ring.Ring {
+func fineRing(v *ring.View, copies int) *ring.Ring {
 	f := ring.NewView(ring.Cluster{PartitionBits: 13, Copies: copies})
 	for _, m := range v.Members() {
 		f.Set(m)
@@ -212,7 +212,7 @@ func fine(v *ring.View, copies int) *ring.Ring {
 func TestANewMemberTakesItsShare(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{3, 5, 10} {
-		before, after := fine(cluster(n, nil), 3), fine(cluster(n+1, nil), 3)
+		before, after := fineRing(cluster(n, nil), 3), fineRing(cluster(n+1, nil), 3)
 		moved := 0
 		for _, p := range partitions(after) {
 			for _, id := range after.Owners(p) {
@@ -237,7 +237,7 @@ func TestSharesAreProportionalToWeights(t *testing.T) {
 		v.Set(ring.Member{Node: node(i), State: ring.Active, Weight: w, Epoch: 2})
 		total += float64(w)
 	}
-	r := fine(v, 1)
+	r := fineRing(v, 1)
 	owned := map[p2p.NodeID]int{}
 	for _, p := range partitions(r) {
 		owned[r.Owners(p)[0]]++

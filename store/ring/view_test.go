@@ -109,7 +109,7 @@ func TestViewsOfDifferentClustersDoNotMerge(t *testing.T) {
 	}
 }
 
-func TestAClusterTakesDefaultsAndBounds(t *testing.T) {
+func TestClusterAppliesDefaultsAndLimits(t *testing.T) {
 	t.Parallel()
 	if c := ring.NewView(ring.Cluster{ID: "x"}).Cluster(); c != (ring.Cluster{ID: "x", PartitionBits: 8, Copies: 3}) {
 		t.Errorf("got %+v", c)
@@ -158,7 +158,7 @@ func TestTheLargestViewFitsAMessage(t *testing.T) {
 	}
 }
 
-func TestViewSurvivesItsEncoding(t *testing.T) {
+func TestViewEncodingRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		v := viewOf(drawMembers(t))

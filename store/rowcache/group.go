@@ -37,12 +37,12 @@ type group struct {
 
 // content is the cached data of a group.
 type content struct {
-	rows    []store.Entry // all existing rows in known, ascending
-	known   spans         // the examined keys, plus all keys after the last row that existed at the first read
-	asked   spans         // the keys that reads have examined
-	hasLast bool          // known extends to infinity
-	bytes   int
-	added   int // rows that changes have added
+	rows     []store.Entry // all existing rows in known, ascending
+	known    spans         // the examined keys, plus all keys after the last row that existed at the first read
+	examined spans         // the keys that reads have examined
+	hasLast  bool          // known extends to infinity
+	bytes    int
+	added    int // rows that changes have added
 }
 
 func sizeOf(e store.Entry) int {
@@ -68,7 +68,7 @@ func (c *content) get(key string) (crdt.Row, bool) {
 	if i := c.index(key); i < len(c.rows) && c.rows[i].Key.Sort == key {
 		return c.rows[i].Row, true
 	}
-	return crdt.Row{}, c.asked.has(key)
+	return crdt.Row{}, c.examined.has(key)
 }
 
 // scan returns the rows of a range in ascending order, without copying them, and whether they are known.
@@ -100,7 +100,7 @@ func (c *content) replace(s span, rows ...store.Entry) {
 }
 
 // addResult adds the result of a read.
-func (c *content) learn(read store.Read, result Result) {
+func (c *content) addResult(read store.Read, result Result) {
 	if result.HasLast && !c.hasLast {
 		c.known, c.hasLast = c.known.with(span{next(result.Last), infinity}), true
 	}
@@ -116,7 +116,7 @@ func (c *content) learn(read store.Read, result Result) {
 		slices.Reverse(rows)
 	}
 	c.replace(s, rows...)
-	c.known, c.asked = c.known.with(s), c.asked.with(s)
+	c.known, c.examined = c.known.with(s), c.examined.with(s)
 }
 
 // change applies the new state of a row whose key is known.
@@ -130,7 +130,7 @@ func (c *content) change(e store.Entry) {
 	c.added += len(c.rows) - before
 }
 
-func (c *content) size() int { return groupBytes + c.bytes + spanBytes*len(c.asked) }
+func (c *content) size() int { return groupBytes + c.bytes + spanBytes*len(c.examined) }
 
 func (c *content) overgrown() bool {
 	return c.size() > maxGroupBytes || c.added > max(minGrowth, len(c.rows)/2)

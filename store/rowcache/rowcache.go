@@ -123,7 +123,7 @@ func (f Fill) End(result Result, position uint64) {
 	g := f.group
 	g.mu.Lock()
 	if g.changed <= position {
-		g.learn(f.read, result)
+		g.addResult(f.read, result)
 	}
 	f.cache.unlock(keyOf(f.read.Slot, f.read.Family), g)
 }

@@ -16,22 +16,22 @@ import (
 )
 
 // fixture holds the rows of one family in one slot, and a cache of them.
-type world struct {
+type fixture struct {
 	cache    *rowcache.Cache
 	rows     map[string]crdt.Row
 	position uint64
 }
 
-func newWorld(t rapid.TB, bytes uint64) *world {
+func newFixture(t rapid.TB, bytes uint64) *fixture {
 	c, err := rowcache.New(bytes)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &world{cache: c, rows: map[string]crdt.Row{}}
+	return &fixture{cache: c, rows: map[string]crdt.Row{}}
 }
 
 // set writes a row, or removes it if value is empty, and reports whether the cache wants more changes.
-func (w *world) set(key, value string) bool {
+func (w *fixture) set(key, value string) bool {
 	if delete(w.rows, key); value != "" {
 		w.rows[key] = crdt.Row{Births: []crdt.Birth{{Value: []byte(value)}}}
 	}
@@ -39,7 +39,7 @@ func (w *world) set(key, value string) bool {
 	return w.cache.Apply(store.Key{Sort: key}, func() crdt.Row { return w.rows[key] }, 0, w.position)
 }
 
-func (w *world) read(r store.Read) rowcache.Result {
+func (w *fixture) read(r store.Read) rowcache.Result {
 	keys, result := slices.Sorted(maps.Keys(w.rows)), rowcache.Result{HasLast: true}
 	if len(keys) > 0 {
 		result.Last = keys[len(keys)-1]
@@ -60,9 +60,9 @@ func (w *world) read(r store.Read) rowcache.Result {
 	return result
 }
 
-func (w *world) fill(r store.Read) { w.cache.Begin(r, 0).End(w.read(r), w.position) }
+func (w *fixture) fill(r store.Read) { w.cache.Begin(r, 0).End(w.read(r), w.position) }
 
-func (w *world) has(r store.Read) bool {
+func (w *fixture) has(r store.Read) bool {
 	_, ok := w.cache.Answer(r, 0)
 	return ok
 }
@@ -73,7 +73,7 @@ func newest(prefix string, limit int) store.Read {
 	return store.Read{Kind: store.ReadRange, Range: store.Range{Prefix: prefix, Reverse: true, Limit: limit}}
 }
 
-func TestWhateverTheCacheAnswersIsWhatTheStoreHas(t *testing.T) {
+func TestCacheAnswersMatchStore(t *testing.T) {
 	keys := rapid.Custom(func(t *rapid.T) string {
 		return string(rapid.SliceOfN(rapid.SampledFrom([]byte{0, 'a', 'b', 0xff}), 0, 3).Draw(t, "key"))
 	})
@@ -88,7 +88,7 @@ func TestWhateverTheCacheAnswersIsWhatTheStoreHas(t *testing.T) {
 		}}
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		w := newWorld(t, 1<<20)
+		w := newFixture(t, 1<<20)
 		var asked []store.Read
 		var underWay []func()
 		t.Repeat(map[string]func(*rapid.T){
@@ -129,8 +129,8 @@ func TestWhateverTheCacheAnswersIsWhatTheStoreHas(t *testing.T) {
 	})
 }
 
-func TestRowsAfterTheLastAreCachedBeforeTheyAreRead(t *testing.T) {
-	w := newWorld(t, 1<<20)
+func TestAppendedRowsAreCachedBeforeFirstRead(t *testing.T) {
+	w := newFixture(t, 1<<20)
 	w.set("post1", "old")
 	w.set("post2", "old")
 	w.fill(get("post1"))
@@ -147,7 +147,7 @@ func TestRowsAfterTheLastAreCachedBeforeTheyAreRead(t *testing.T) {
 }
 
 func TestRowsThatChangeOftenAndAreNotReadAreDropped(t *testing.T) {
-	w := newWorld(t, 1<<20)
+	w := newFixture(t, 1<<20)
 	w.fill(get("k"))
 	for i := range 1000 {
 		if !w.set("k", fmt.Sprint(i)) || !w.has(get("k")) {
@@ -164,8 +164,8 @@ func TestRowsThatChangeOftenAndAreNotReadAreDropped(t *testing.T) {
 	}
 }
 
-func TestATimelineDoesNotGrowFarBeyondWhatIsRead(t *testing.T) {
-	w, misses := newWorld(t, 1<<20), 0
+func TestUnreadTimelineGrowthIsLimited(t *testing.T) {
+	w, misses := newFixture(t, 1<<20), 0
 	for i := range 1000 {
 		if w.set(fmt.Sprintf("home/%04d", i), "entry"); !w.has(newest("home/", 20)) {
 			w.fill(newest("home/", 20))

@@ -98,7 +98,7 @@ func concurrentCommitsAreKept(t *testing.T, e store.Engine) {
 	}
 }
 
-func boundsBatches(t *testing.T, e store.Engine) {
+func limitsBatchSize(t *testing.T, e store.Engine) {
 	fill := func(key string, size int) *store.Batch {
 		b := puts(pair{key, ""}, pair{key + "/value", ""})
 		filler := make([]byte, size-b.Size())
@@ -126,7 +126,7 @@ func boundsBatches(t *testing.T, e store.Engine) {
 	expect(t, e, "after", "1")
 }
 
-func endedContextCommitsNothing(t *testing.T, e store.Engine) {
+func cancelledContextCommitsNothing(t *testing.T, e store.Engine) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := e.Commit(ctx, puts(pair{"a", "1"})); !errors.Is(err, context.Canceled) {
@@ -137,7 +137,7 @@ func endedContextCommitsNothing(t *testing.T, e store.Engine) {
 
 // resultsAreAccurate cancels contexts before, during and after their commits, and checks that a
 // commit returns an error exactly when it was not applied.
-func outcomesAreTrue(t *testing.T, e store.Engine) {
+func resultsAreAccurate(t *testing.T, e store.Engine) {
 	var running sync.WaitGroup
 	for i := range 100 {
 		ctx, cancel := context.WithCancel(t.Context())

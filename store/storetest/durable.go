@@ -19,7 +19,7 @@ func TestDurable(t *testing.T, disk func(t *testing.T) (open func() store.Engine
 		{"what was committed is there after reopening", reopensWithData},
 		{"what was overwritten or deleted stays so after reopening", reopensWithoutOldData},
 		{"every commit acknowledged before Close is there, no refused one is", keepsExactlyAcknowledged},
-		{"data larger than memory tables is kept in order", keepsMuch},
+		{"data larger than memory tables is kept in order", keepsLargeData},
 	} {
 		t.Run(spec.name, func(t *testing.T) {
 			t.Parallel()
@@ -74,7 +74,7 @@ func keepsExactlyAcknowledged(t *testing.T, open func() store.Engine) {
 	}
 }
 
-func keepsMuch(t *testing.T, open func() store.Engine) {
+func keepsLargeData(t *testing.T, open func() store.Engine) {
 	all := numbered(3000, 8<<10)
 	e := open()
 	for some := range slices.Chunk(all, 50) {

@@ -25,7 +25,7 @@ func readsBackLastPut(t *testing.T, e store.Engine) {
 	expect(t, e, "a", "4")
 }
 
-func tellsEmptyFromAbsent(t *testing.T, e store.Engine) {
+func distinguishesEmptyFromAbsent(t *testing.T, e store.Engine) {
 	b := new(store.Batch)
 	b.Put([]byte("nil"), nil)
 	b.Put([]byte("empty"), []byte{})
@@ -35,7 +35,7 @@ func tellsEmptyFromAbsent(t *testing.T, e store.Engine) {
 	expectAbsent(t, e, "absent")
 }
 
-func takesAnyKey(t *testing.T, e store.Engine) {
+func acceptsAnyKey(t *testing.T, e store.Engine) {
 	for _, key := range []string{"", "\x00", "\xff\xff", "!badger!", strings.Repeat("k", 4096)} {
 		put(t, e, pair{key, "of " + key})
 		expect(t, e, key, "of "+key)

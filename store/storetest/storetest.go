@@ -18,8 +18,8 @@ func TestEngine(t *testing.T, open func(t *testing.T) store.Engine) {
 		test func(*testing.T, store.Engine)
 	}{
 		{"a key reads back what was put last", readsBackLastPut},
-		{"an empty value is present, an absent key is not", tellsEmptyFromAbsent},
-		{"any bytes may be a key, none included", takesAnyKey},
+		{"an empty value is present, an absent key is not", distinguishesEmptyFromAbsent},
+		{"any bytes may be a key, none included", acceptsAnyKey},
 		{"the last operation on a key of a batch wins", lastOperationWins},
 		{"Get gives a copy, and Commit takes one", copiesBytes},
 		{"Scan gives the keys of the range in order", scansInOrder},
@@ -29,9 +29,9 @@ func TestEngine(t *testing.T, open func(t *testing.T) store.Engine) {
 		{"a snapshot does not see what is committed later", snapshotIsStable},
 		{"a batch is seen whole or not at all", batchesAreAtomic},
 		{"every one of many concurrent commits is kept", concurrentCommitsAreKept},
-		{"a batch of MaxBatch is taken, a greater one refused whole", boundsBatches},
-		{"an ended context commits nothing", endedContextCommitsNothing},
-		{"a commit that returns an error was not applied, another was", outcomesAreTrue},
+		{"a batch of MaxBatch is taken, a greater one refused whole", limitsBatchSize},
+		{"an ended context commits nothing", cancelledContextCommitsNothing},
+		{"a commit that returns an error was not applied, another was", resultsAreAccurate},
 		{"Stats counts batches and syncs", countsCommits},
 		{"a closed engine refuses everything but Close", refusesWhenClosed},
 		{"Close lets commits under way end", closeAwaitsCommits},

@@ -32,18 +32,18 @@ type Writer interface {
 // New returns a writer for a table.
 func New(w io.Writer, format string, t *tables.Table) Writer {
 	if format == NDJSON {
-		return &lines{bufio.NewWriterSize(w, 64<<10), t}
+		return &ndjsonWriter{bufio.NewWriterSize(w, 64<<10), t}
 	}
-	return &file{w: parquet.NewGenericWriter[any](w, schemaOf(t), parquet.Compression(&parquet.Zstd)), table: t}
+	return &parquetWriter{w: parquet.NewGenericWriter[any](w, schemaOf(t), parquet.Compression(&parquet.Zstd)), table: t}
 }
 
 // ndjsonWriter writes one JSON object per line.
-type lines struct {
+type ndjsonWriter struct {
 	*bufio.Writer
 	table *tables.Table
 }
 
-func (l *lines) Write(values []any) error {
+func (l *ndjsonWriter) Write(values []any) error {
 	b := []byte{'{'}
 	for i, c := range l.table.Columns {
 		if values[i] == nil {
@@ -62,19 +62,19 @@ func (l *lines) Write(values []any) error {
 	return err
 }
 
-func (l *lines) Close() error { return l.Flush() }
+func (l *ndjsonWriter) Close() error { return l.Flush() }
 
 // groupBytes is roughly how much row text is buffered before it is written.
 const groupBytes = 16 << 20
 
 // parquetWriter writes Parquet.
-type file struct {
+type parquetWriter struct {
 	w     *parquet.GenericWriter[any]
 	table *tables.Table
 	bytes int
 }
 
-func (f *file) Write(values []any) error {
+func (f *parquetWriter) Write(values []any) error {
 	row := make(parquet.Row, len(values))
 	for i, v := range values {
 		defined := 0
@@ -97,7 +97,7 @@ func (f *file) Write(values []any) error {
 	return f.w.Flush()
 }
 
-func (f *file) Close() error { return f.w.Close() }
+func (f *parquetWriter) Close() error { return f.w.Close() }
 
 func valueOf(v any) parquet.Value {
 	switch v := v.(type) {
@@ -115,7 +115,7 @@ func valueOf(v any) parquet.Value {
 
 // schemaOf returns the columns of a table, in their order.
 func schemaOf(t *tables.Table) *parquet.Schema {
-	g := ordered{Group: parquet.Group{}}
+	g := orderedGroup{Group: parquet.Group{}}
 	for _, c := range t.Columns {
 		var node parquet.Node
 		switch c.Kind {
@@ -138,13 +138,13 @@ func schemaOf(t *tables.Table) *parquet.Schema {
 }
 
 // orderedGroup is a Parquet group that keeps its columns in a given order.
-type ordered struct {
+type orderedGroup struct {
 	parquet.Group
 	names []string
 }
 
 // Fields implements parquet.Node.
-func (o ordered) Fields() []parquet.Field {
+func (o orderedGroup) Fields() []parquet.Field {
 	fields := o.Group.Fields()
 	slices.SortFunc(fields, func(a, b parquet.Field) int { return slices.Index(o.names, a.Name()) - slices.Index(o.names, b.Name()) })
 	return fields

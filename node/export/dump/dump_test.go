@@ -62,7 +62,7 @@ func open(t *testing.T, dir, format string) *Folder {
 	return f
 }
 
-func TestAFileOfParquetHasTheColumnsOfItsTable(t *testing.T) {
+func TestParquetFileHasColumnsOfItsTable(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if rows := write(t, open(t, dir, Parquet)); rows != 4 {
@@ -86,7 +86,7 @@ func TestAFileOfParquetHasTheColumnsOfItsTable(t *testing.T) {
 	}
 }
 
-func TestALineOfJSONHasTheColumnsThatHaveValues(t *testing.T) {
+func TestJSONLineOmitsEmptyColumns(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write(t, open(t, dir, NDJSON))
@@ -104,7 +104,7 @@ func TestALineOfJSONHasTheColumnsThatHaveValues(t *testing.T) {
 	}
 }
 
-func TestAnExportGoesOnWhereItBrokeOffAndIsNotMixedWithAnother(t *testing.T) {
+func TestExportResumesAndIsNotMixedWithAnother(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	f := open(t, dir, Parquet)
@@ -126,7 +126,7 @@ func TestAnExportGoesOnWhereItBrokeOffAndIsNotMixedWithAnother(t *testing.T) {
 }
 
 // TestAnalyticsToolsReadFolderDirectly runs the tools that are installed.
-func TestProgramsForAnalysisReadTheFolderAsItIs(t *testing.T) {
+func TestAnalyticsToolsReadFolderDirectly(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write(t, open(t, dir, Parquet))

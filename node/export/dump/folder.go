@@ -23,7 +23,7 @@ type Plan struct {
 
 // metadataDir is where a folder records its contents. Analytics tools ignore names that start with
 // an underscore.
-const notes = "_export"
+const metadataDir = "_export"
 
 // unfinished is the name pattern of files that are being written.
 const unfinished = ".part-*"
@@ -67,10 +67,10 @@ func Open(dir string, plan Plan) (*Folder, error) {
 			}
 		}
 	}
-	if err := os.MkdirAll(filepath.Join(dir, notes), 0o750); err != nil {
+	if err := os.MkdirAll(filepath.Join(dir, metadataDir), 0o750); err != nil {
 		return nil, err
 	}
-	file := filepath.Join(dir, notes, "plan.json")
+	file := filepath.Join(dir, metadataDir, "plan.json")
 	had, err := os.ReadFile(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -84,7 +84,7 @@ func Open(dir string, plan Plan) (*Folder, error) {
 }
 
 func (f *Folder) note(partition int) string {
-	return filepath.Join(f.dir, notes, fmt.Sprintf("%05d", partition))
+	return filepath.Join(f.dir, metadataDir, fmt.Sprintf("%05d", partition))
 }
 
 // Has reports whether a partition is in the folder.

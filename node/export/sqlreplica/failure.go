@@ -33,7 +33,7 @@ func (f Failure) Unwrap() error { return f.error }
 
 const howToName = "use sqlite:grapevine.db or postgres://USER@HOST/DATABASE"
 
-const goesOn = "; then run this command again to resume"
+const resumeNote = "; then run this command again to resume"
 
 // failure adds advice to a database error.
 func failure(err error) Failure {
@@ -41,7 +41,7 @@ func failure(err error) Failure {
 	if errors.As(err, &known) {
 		return known
 	}
-	do := "check the database's error log" + goesOn
+	do := "check the database's error log" + resumeNote
 	var lite *driver.Error
 	var server *pgconn.PgError
 	switch {
@@ -50,13 +50,13 @@ func failure(err error) Failure {
 	case errors.Is(err, ErrForeign):
 		do = "use an empty database or a new file"
 	case errors.As(err, &lite):
-		do = adviceOfSQLite(lite.Code(), do)
+		do = sqliteAdvice(lite.Code(), do)
 	case errors.As(err, &server):
-		do = adviceOfPostgres(server.Code, do)
+		do = postgresAdvice(server.Code, do)
 	case errors.As(err, new(*pgconn.ParseConfigError)):
 		do = howToName
 	case errors.As(err, new(net.Error)), errors.As(err, new(*pgconn.ConnectError)):
-		do = "check that PostgreSQL is running and accepts connections" + goesOn
+		do = "check that PostgreSQL is running and accepts connections" + resumeNote
 	}
 	return Failure{err, do, transient(err)}
 }
@@ -74,28 +74,28 @@ func transient(err error) bool {
 		errors.Is(err, pgconn.ErrConnClosed) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-const noRoom = "free some space on its disk" + goesOn
+const diskFullAdvice = "free some space on its disk" + resumeNote
 
 // sqliteAdvice returns advice for an SQLite result code, whose low byte is the primary code.
-func adviceOfSQLite(code int, otherwise string) string {
+func sqliteAdvice(code int, otherwise string) string {
 	switch code & 0xff {
 	case codes.SQLITE_FULL, codes.SQLITE_IOERR:
-		return noRoom
+		return diskFullAdvice
 	case codes.SQLITE_NOTADB:
 		return "use a SQLite file or a new file"
 	case codes.SQLITE_CANTOPEN, codes.SQLITE_READONLY, codes.SQLITE_PERM:
 		return "use a file in an existing, writable directory"
 	case codes.SQLITE_BUSY, codes.SQLITE_LOCKED:
-		return "stop the program that is writing to the file" + goesOn
+		return "stop the program that is writing to the file" + resumeNote
 	}
 	return otherwise
 }
 
 // postgresAdvice returns advice for a PostgreSQL error code.
-func adviceOfPostgres(code, otherwise string) string {
+func postgresAdvice(code, otherwise string) string {
 	switch code {
 	case "53100":
-		return noRoom
+		return diskFullAdvice
 	case "28P01", "28000":
 		return "set PGPASSWORD, or write the password to ~/.pgpass"
 	case "3D000":

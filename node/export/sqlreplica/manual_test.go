@@ -40,10 +40,10 @@ func liked() []client.Change {
 	return append(lines, post("", social.NewID(60000, at), bob), mark("1", 0))
 }
 
-func theQuestionInTheManualIsAnswered(t *testing.T, to string) {
+func manualQueryWorks(t *testing.T, to string) {
 	m := open(t, to)
 	m.follow(t, &script{lines: liked()})
-	if got := m.asked(t, "SELECT count(*), max(likes), min(likes), min(username) FROM ("+block(t, "sql")+") AS answer", 4); got != "3 4 2 ada" {
+	if got := m.queryText(t, "SELECT count(*), max(likes), min(likes), min(username) FROM ("+block(t, "sql")+") AS answer", 4); got != "3 4 2 ada" {
 		t.Errorf("rows, most and fewest likes: %s", got)
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"grapevine/node/client"
 )
 
-func TestPostgreSQLKeepsThePromises(t *testing.T) {
+func TestPostgreSQLConformance(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts PostgreSQL")
 	}
@@ -32,11 +32,11 @@ func TestPostgreSQLKeepsThePromises(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	promises := maps.Clone(promises)
-	promises["a replica outlives its connection"] = func(t *testing.T, to string) { aReplicaOutlivesItsConnection(t, server, to) }
-	promises["nothing is kept in the session"] = nothingIsKeptInTheSession
+	conformanceTests := maps.Clone(conformanceTests)
+	conformanceTests["a replica outlives its connection"] = func(t *testing.T, to string) { replicaSurvivesLostConnection(t, server, to) }
+	conformanceTests["nothing is kept in the session"] = noSessionState
 	n := 0
-	for name, test := range promises {
+	for name, test := range conformanceTests {
 		n++
 		base := fmt.Sprint("test", n)
 		if _, err := server.Exec(t.Context(), "CREATE DATABASE "+base+locale); err != nil {
@@ -48,7 +48,7 @@ func TestPostgreSQLKeepsThePromises(t *testing.T) {
 }
 
 // replicaSurvivesLostConnection terminates the connection as a server shutdown would.
-func aReplicaOutlivesItsConnection(t *testing.T, server *pgx.Conn, to string) {
+func replicaSurvivesLostConnection(t *testing.T, server *pgx.Conn, to string) {
 	m := open(t, to)
 	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0)}})
 	m.change(t, "UPDATE grapevine_replica SET place = '3'") // a commit whose reply was lost
@@ -60,14 +60,14 @@ func aReplicaOutlivesItsConnection(t *testing.T, server *pgx.Conn, to string) {
 	if err := m.Follow(t.Context(), s.changes, true); !errors.As(err, &f) || !f.Transient {
 		t.Fatalf("without its connection: %v", err)
 	}
-	if m.follow(t, s); s.after != "3" || m.asked(t, "SELECT count(*) FROM users", 1) != "2" {
+	if m.follow(t, s); s.after != "3" || m.queryText(t, "SELECT count(*) FROM users", 1) != "2" {
 		t.Errorf("it went on after %q", s.after)
 	}
 }
 
 // noSessionState checks that nothing depends on the session, which a pooler may swap between
 // transactions.
-func nothingIsKeptInTheSession(t *testing.T, to string) {
+func noSessionState(t *testing.T, to string) {
 	m := open(t, to)
 	for i, id := range []string{ada, bob} {
 		m.follow(t, &script{lines: []client.Change{user("", id, id), mark(fmt.Sprint(i), 0)}})

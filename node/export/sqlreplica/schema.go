@@ -24,7 +24,7 @@ type dialect struct {
 }
 
 // putSQL returns the statement that writes a row.
-func putting(t *tables.Table) string {
+func putSQL(t *tables.Table) string {
 	var names, marks, sets []string
 	for i, c := range t.Columns {
 		names, marks = append(names, c.Name), append(marks, "?")
@@ -41,7 +41,7 @@ func putting(t *tables.Table) string {
 }
 
 // deleteSQL returns the statement that deletes the rows of an object.
-func ending(t *tables.Table) string {
+func deleteSQL(t *tables.Table) string {
 	var of []string
 	for _, c := range t.Columns[:t.ID] {
 		of = append(of, c.Name+" = ?")
@@ -53,7 +53,7 @@ func ending(t *tables.Table) string {
 // its columns exist, add what is missing.
 func create(t *tables.Table, has []string, d dialect) (all []string) {
 	if has == nil {
-		all = append(all, whole(t, d))
+		all = append(all, createTableSQL(t, d))
 	}
 	for _, c := range t.Columns {
 		if has != nil && !slices.Contains(has, c.Name) {
@@ -75,7 +75,7 @@ func create(t *tables.Table, has []string, d dialect) (all []string) {
 }
 
 // createTableSQL returns the statement that creates a table.
-func whole(t *tables.Table, d dialect) string {
+func createTableSQL(t *tables.Table, d dialect) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "CREATE TABLE %s (", t.Name)
 	if !d.comments {

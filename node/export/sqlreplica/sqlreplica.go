@@ -45,15 +45,15 @@ type Replica struct {
 	db     database // nil while the connection is lost
 	direct bool
 	// OnCommit, if not nil, is called after each commit.
-	Told func(Progress)
+	OnCommit func(Progress)
 
-	puts, ends map[*tables.Table]string // statements
-	cursor     string                   // committed
-	next       string                   // of the last line
-	progress   Progress
-	waiting    []statement // for the next commit
-	changes    int         // among them
-	rows       int
+	puts, deletes map[*tables.Table]string // statements
+	cursor        string                   // committed
+	next          string                   // of the last line
+	progress      Progress
+	waiting       []statement // for the next commit
+	changes       int         // among them
+	rows          int
 }
 
 // Progress describes a replica's progress.
@@ -66,9 +66,9 @@ type Progress struct {
 // Open opens a database, given as sqlite:FILE or a postgres:// URL, and creates or updates its
 // tables. If direct is set, the replica includes direct posts.
 func Open(ctx context.Context, to string, direct bool) (*Replica, error) {
-	m := &Replica{to: to, direct: direct, puts: map[*tables.Table]string{}, ends: map[*tables.Table]string{}}
+	m := &Replica{to: to, direct: direct, puts: map[*tables.Table]string{}, deletes: map[*tables.Table]string{}}
 	for _, t := range tables.All() {
-		m.puts[t], m.ends[t] = putting(t), ending(t)
+		m.puts[t], m.deletes[t] = putSQL(t), deleteSQL(t)
 	}
 	if err := m.connect(ctx); err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (m *Replica) Follow(ctx context.Context, feed Feed, once bool) error {
 	m.waiting, m.changes, m.rows, m.next = m.waiting[:0], 0, 0, m.cursor
 	m.progress.Behind = 1 // assume that it is behind until the node reports otherwise
 	err := feed(ctx, client.FeedOptions{After: m.cursor, Direct: m.direct, Once: once}, func(c client.Change) error {
-		if err := m.take(ctx, c); err != nil {
+		if err := m.apply(ctx, c); err != nil {
 			return failure(err)
 		}
 		return nil
@@ -135,16 +135,16 @@ func (m *Replica) Follow(ctx context.Context, feed Feed, once bool) error {
 }
 
 // batchSize is the number of statements per commit while the replica is behind.
-const enough = 5000
+const batchSize = 5000
 
 // apply queues a change, and commits if a commit is due.
-func (m *Replica) take(ctx context.Context, c client.Change) error {
+func (m *Replica) apply(ctx context.Context, c client.Change) error {
 	var err error
 	switch c.Op {
 	case social.OpPut:
 		err = m.put(c)
 	case social.OpDelete:
-		err = m.end(c)
+		err = m.remove(c)
 	case social.OpReset:
 		err = m.reset(c)
 	case social.OpMark:
@@ -162,7 +162,7 @@ func (m *Replica) take(ctx context.Context, c client.Change) error {
 		return m.commit(ctx, m.next)
 	}
 	m.changes++
-	if c.Cursor == "" || m.progress.Behind > 0 && len(m.waiting) < enough {
+	if c.Cursor == "" || m.progress.Behind > 0 && len(m.waiting) < batchSize {
 		return nil
 	}
 	return m.commit(ctx, m.next)
@@ -193,7 +193,7 @@ func (m *Replica) put(c client.Change) error {
 }
 
 // remove deletes the rows of an object, and with them the rows that belong to it.
-func (m *Replica) end(c client.Change) error {
+func (m *Replica) remove(c client.Change) error {
 	for _, t := range tables.Of(c.Type) {
 		if t.Key == t.ID {
 			return m.endIn(t, c.ID)
@@ -211,7 +211,7 @@ func (m *Replica) endIn(t *tables.Table, id string) error {
 	for i, part := range parts {
 		args[i] = part
 	}
-	m.waiting = append(m.waiting, statement{m.ends[t], args})
+	m.waiting = append(m.waiting, statement{m.deletes[t], args})
 	return nil
 }
 
@@ -237,8 +237,8 @@ func (m *Replica) commit(ctx context.Context, cursor string) error {
 	m.cursor, m.waiting = cursor, m.waiting[:0]
 	m.progress.Changes, m.progress.Rows = m.progress.Changes+m.changes, m.progress.Rows+m.rows
 	m.changes, m.rows = 0, 0
-	if m.Told != nil {
-		m.Told(m.progress)
+	if m.OnCommit != nil {
+		m.OnCommit(m.progress)
 	}
 	return nil
 }

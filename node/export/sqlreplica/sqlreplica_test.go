@@ -59,20 +59,20 @@ func post(cursor, id, author string, tags ...string) client.Change {
 }
 
 // conformanceTests are the tests that every database must pass.
-var promises = map[string]func(t *testing.T, to string){
-	"the tables have what the feed told":            theTablesHaveWhatTheFeedTold,
-	"a replica goes on where its rows are":          aReplicaGoesOnWhereItsRowsAre,
-	"a reset removes the part alone":                aResetRemovesThePartAlone,
+var conformanceTests = map[string]func(t *testing.T, to string){
+	"the tables have what the feed told":            tablesMatchFeed,
+	"a replica goes on where its rows are":          replicaResumesAtCommittedCursor,
+	"a reset removes the part alone":                resetRemovesOnlyItsSpan,
 	"two replicas do not share tables":              twoReplicasDoNotShareTables,
-	"a later build adds what the tables lack":       aLaterBuildAddsWhatTheTablesLack,
-	"tables of another program stay as they are":    tablesOfAnotherProgramStayAsTheyAre,
-	"another choice of posts fills the tables anew": anotherChoiceOfPostsFillsTheTablesAnew,
-	"the question in the manual is answered":        theQuestionInTheManualIsAnswered,
+	"a later build adds what the tables lack":       laterBuildExtendsSchema,
+	"tables of another program stay as they are":    foreignTablesAreUntouched,
+	"another choice of posts fills the tables anew": changingDirectRefillsTables,
+	"the question in the manual is answered":        manualQueryWorks,
 }
 
-func TestSQLiteKeepsThePromises(t *testing.T) {
+func TestSQLiteConformance(t *testing.T) {
 	t.Parallel()
-	for name, test := range promises {
+	for name, test := range conformanceTests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t, "sqlite:"+filepath.Join(t.TempDir(), "a b.db"))
@@ -98,7 +98,7 @@ func (m *Replica) follow(t *testing.T, s *script) {
 }
 
 // queryText returns the result of a query, with its columns joined.
-func (m *Replica) asked(t *testing.T, sql string, columns int) string {
+func (m *Replica) queryText(t *testing.T, sql string, columns int) string {
 	t.Helper()
 	rows, err := m.db.query(t.Context(), sql, columns)
 	if err != nil || len(rows) != 1 {
@@ -107,7 +107,7 @@ func (m *Replica) asked(t *testing.T, sql string, columns int) string {
 	return strings.Join(rows[0], " ")
 }
 
-func theTablesHaveWhatTheFeedTold(t *testing.T, to string) {
+func tablesMatchFeed(t *testing.T, to string) {
 	m := open(t, to)
 	first, second := social.NewID(3, at), social.NewID(3, at)
 	s := &script{lines: []client.Change{
@@ -119,7 +119,7 @@ func theTablesHaveWhatTheFeedTold(t *testing.T, to string) {
 	if s.after != client.Beginning {
 		t.Errorf("it began after %q", s.after)
 	}
-	if got := m.asked(t, "SELECT count(*), min(u.username) FROM posts p JOIN users u ON u.id = p.author_id JOIN post_tags t ON t.post_id = p.id AND t.tag = 'tea'", 2); got != "2 ada" {
+	if got := m.queryText(t, "SELECT count(*), min(u.username) FROM posts p JOIN users u ON u.id = p.author_id JOIN post_tags t ON t.post_id = p.id AND t.tag = 'tea'", 2); got != "2 ada" {
 		t.Errorf("posts about tea: %s", got)
 	}
 	// An edit, a deletion, and the deletion of an account with all its data.
@@ -127,12 +127,12 @@ func theTablesHaveWhatTheFeedTold(t *testing.T, to string) {
 		post("", first, ada, "coffee"), {Op: social.OpDelete, Type: social.TypePost, ID: second},
 		{Op: social.OpDelete, Type: social.TypeUser, ID: bob}, mark("3", 0),
 	}})
-	if got := m.asked(t, "SELECT count(*), min(tag), (SELECT count(*) FROM posts), (SELECT count(*) FROM follows), (SELECT count(*) FROM likes) FROM post_tags", 5); got != "1 coffee 1 0 0" {
+	if got := m.queryText(t, "SELECT count(*), min(tag), (SELECT count(*) FROM posts), (SELECT count(*) FROM follows), (SELECT count(*) FROM likes) FROM post_tags", 5); got != "1 coffee 1 0 0" {
 		t.Errorf("tags, posts, follows and likes: %s", got)
 	}
 }
 
-func aReplicaGoesOnWhereItsRowsAre(t *testing.T, to string) {
+func replicaResumesAtCommittedCursor(t *testing.T, to string) {
 	m := open(t, to)
 	// The second account has no cursor yet when the node closes the feed.
 	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0), user("", bob, "bob")}})
@@ -141,18 +141,18 @@ func aReplicaGoesOnWhereItsRowsAre(t *testing.T, to string) {
 	}
 	again := open(t, to)
 	s := &script{lines: []client.Change{user("", bob, "bob"), mark("3", 0)}}
-	if n := again.asked(t, "SELECT count(*) FROM users", 1); n != "1" {
+	if n := again.queryText(t, "SELECT count(*) FROM users", 1); n != "1" {
 		t.Errorf("%s accounts were committed", n)
 	}
 	if again.follow(t, s); s.after != "2" {
 		t.Errorf("it went on after %q", s.after)
 	}
-	if got := again.asked(t, "SELECT count(*), (SELECT behind FROM grapevine_replica) FROM users", 2); got != "2 0" {
+	if got := again.queryText(t, "SELECT count(*), (SELECT behind FROM grapevine_replica) FROM users", 2); got != "2 0" {
 		t.Errorf("accounts, and changes behind: %s", got)
 	}
 }
 
-func aResetRemovesThePartAlone(t *testing.T, to string) {
+func resetRemovesOnlyItsSpan(t *testing.T, to string) {
 	m := open(t, to)
 	p := social.NewID(3, at)
 	danish := ada[:10] + "07AA" + ada[14:] // in Danish collation, AA sorts after ZZ
@@ -160,7 +160,7 @@ func aResetRemovesThePartAlone(t *testing.T, to string) {
 		user("", ada, "ada"), user("", bob, "bob"), user("", danish, "aage"), post("", p, ada), mark("1", 0),
 		{Op: social.OpReset, Object: json.RawMessage(`{"from":"0000","to":"07ZZ"}`)}, mark("2", 0),
 	}})
-	if got := m.asked(t, "SELECT min(username), count(*), (SELECT count(*) FROM posts) FROM users", 3); got != "bob 1 0" {
+	if got := m.queryText(t, "SELECT min(username), count(*), (SELECT count(*) FROM posts) FROM users", 3); got != "bob 1 0" {
 		t.Errorf("it has %s", got)
 	}
 }
@@ -172,14 +172,14 @@ func twoReplicasDoNotShareTables(t *testing.T, to string) {
 	if err := other.Follow(t.Context(), s.changes, true); !errors.Is(err, ErrShared) || !errors.As(err, new(Failure)) {
 		t.Errorf("the other: %v", err)
 	}
-	if n := one.asked(t, "SELECT count(*) FROM users", 1); n != "1" {
+	if n := one.queryText(t, "SELECT count(*) FROM users", 1); n != "1" {
 		t.Errorf("%s accounts", n)
 	}
 }
 
 // changingDirectRefillsTables checks for a full copy, since the feed has already passed the missing
 // posts.
-func anotherChoiceOfPostsFillsTheTablesAnew(t *testing.T, to string) {
+func changingDirectRefillsTables(t *testing.T, to string) {
 	m := open(t, to)
 	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0)}})
 	if err := m.Close(); err != nil {
@@ -191,12 +191,12 @@ func anotherChoiceOfPostsFillsTheTablesAnew(t *testing.T, to string) {
 	}
 	defer again.Close()
 	s := &script{}
-	if again.follow(t, s); s.after != client.Beginning || again.asked(t, "SELECT count(*) FROM users", 1) != "0" {
+	if again.follow(t, s); s.after != client.Beginning || again.queryText(t, "SELECT count(*) FROM users", 1) != "0" {
 		t.Errorf("it went on after %q", s.after)
 	}
 }
 
-func aLaterBuildAddsWhatTheTablesLack(t *testing.T, to string) {
+func laterBuildExtendsSchema(t *testing.T, to string) {
 	m := open(t, to)
 	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0)}})
 	// This is what a build without three columns and a table would have left.
@@ -208,15 +208,15 @@ func aLaterBuildAddsWhatTheTablesLack(t *testing.T, to string) {
 	}
 	again, s := open(t, to), &script{lines: []client.Change{user("", bob, "bob"), post("", social.NewID(60000, at), bob), mark("3", 0)}}
 	again.follow(t, s)
-	if got := again.asked(t, "SELECT count(*), min(username), (SELECT count(imported_at) FROM posts), (SELECT count(*) FROM mutes) FROM names", 4); got != "1 bob 0 0" || s.after != client.Beginning {
+	if got := again.queryText(t, "SELECT count(*), min(username), (SELECT count(imported_at) FROM posts), (SELECT count(*) FROM mutes) FROM names", 4); got != "1 bob 0 0" || s.after != client.Beginning {
 		t.Errorf("after %q it has %s", s.after, got)
 	}
-	if got := again.asked(t, "SELECT username FROM users WHERE NOT locked", 1); got != "bob" {
+	if got := again.queryText(t, "SELECT username FROM users WHERE NOT locked", 1); got != "bob" {
 		t.Errorf("%s is not locked", got)
 	}
 }
 
-func tablesOfAnotherProgramStayAsTheyAre(t *testing.T, to string) {
+func foreignTablesAreUntouched(t *testing.T, to string) {
 	m := open(t, to)
 	m.change(t, "DROP TABLE grapevine_replica")
 	if err := m.Close(); err != nil {
@@ -262,14 +262,14 @@ func TestAFullDiskLosesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	again := open(t, to)
-	if again.follow(t, s); s.after != "2" || again.asked(t, "SELECT count(*) FROM posts", 1) != "500" {
+	if again.follow(t, s); s.after != "2" || again.queryText(t, "SELECT count(*) FROM posts", 1) != "500" {
 		t.Errorf("it went on after %q", s.after)
 	}
 }
 
 // TestMarkWithoutCursorCommits matters because the feed does not repeat the cursor of the previous
 // line.
-func TestAMarkWithTheCursorOfTheLineBeforeItIsEnoughToCommit(t *testing.T) {
+func TestMarkWithoutCursorCommits(t *testing.T) {
 	t.Parallel()
 	to := "sqlite:" + filepath.Join(t.TempDir(), "last.db")
 	m := open(t, to)
@@ -280,12 +280,12 @@ func TestAMarkWithTheCursorOfTheLineBeforeItIsEnoughToCommit(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, s := open(t, to), &script{}
-	if again.follow(t, s); s.after != "2" || again.asked(t, "SELECT count(*), (SELECT behind FROM grapevine_replica) FROM users", 2) != "1 0" {
+	if again.follow(t, s); s.after != "2" || again.queryText(t, "SELECT count(*), (SELECT behind FROM grapevine_replica) FROM users", 2) != "1 0" {
 		t.Errorf("it goes on after %q", s.after)
 	}
 }
 
-func TestAReplicaThatIsToEndSaysWhetherItHasEverything(t *testing.T) {
+func TestFollowOnceReportsWhetherItCaughtUp(t *testing.T) {
 	t.Parallel()
 	m := open(t, "sqlite:"+filepath.Join(t.TempDir(), "once.db"))
 	for behind, want := range []error{nil, io.EOF} {
@@ -296,7 +296,7 @@ func TestAReplicaThatIsToEndSaysWhetherItHasEverything(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoDatabaseIsRefusedWithAdvice(t *testing.T) {
+func TestInvalidDatabaseIsRejectedWithAdvice(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	foreign := filepath.Join(dir, "letter.txt")

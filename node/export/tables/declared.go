@@ -45,10 +45,10 @@ var all = []*Table{
 			return rows
 		}),
 	},
-	tie("follows", "Following and followers.", social.TypeFollow, "follower_id", "followed_id"),
-	tie("friends", "Accepted friendships, with one row for each side.", social.TypeFriend, "user_id", "friend_id"),
-	tie("blocks", "Who blocks whom.", social.TypeBlock, "blocker_id", "blocked_id"),
-	tie("mutes", "Who mutes whom.", social.TypeMute, "muter_id", "muted_id"),
+	relationTable("follows", "Following and followers.", social.TypeFollow, "follower_id", "followed_id"),
+	relationTable("friends", "Accepted friendships, with one row for each side.", social.TypeFriend, "user_id", "friend_id"),
+	relationTable("blocks", "Who blocks whom.", social.TypeBlock, "blocker_id", "blocked_id"),
+	relationTable("mutes", "Who mutes whom.", social.TypeMute, "muter_id", "muted_id"),
 	{
 		Name: "posts", Doc: "Posts, including replies. Reposts are in their own table. Join users to exclude suspended accounts.", Type: social.TypePost, ID: 1, Key: 1,
 		Columns: []Column{
@@ -171,7 +171,7 @@ var all = []*Table{
 }
 
 // relationTable declares the table of a relation between accounts.
-func tie(name, doc, kind, user, other string) *Table {
+func relationTable(name, doc, kind, user, other string) *Table {
 	return &Table{
 		Name: name, Doc: doc, Type: kind, ID: 2, Key: 2,
 		Columns: []Column{owner(user), {Name: other, Kind: Text}, created("")},

@@ -96,7 +96,7 @@ func checkRow(t *testing.T, r Row, id string) {
 	}
 }
 
-func TestWhatATableRefersToIsDeclaredBeforeIt(t *testing.T) {
+func TestReferencedTablesAreDeclaredFirst(t *testing.T) {
 	t.Parallel()
 	var before []string
 	for _, table := range All() {
@@ -114,7 +114,7 @@ func TestWhatATableRefersToIsDeclaredBeforeIt(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoObjectOfATypeHasNoRows(t *testing.T) {
+func TestInvalidObjectHasNoRows(t *testing.T) {
 	t.Parallel()
 	if rows, err := Rows("later", []byte(`{}`)); len(rows) > 0 || err != nil {
 		t.Errorf("%v, %v of an unknown type", rows, err)

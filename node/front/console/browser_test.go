@@ -32,25 +32,25 @@ var (
 )
 
 // waitTimeout is how long to wait for a page to show something.
-const patience = 12 * time.Second
+const waitTimeout = 12 * time.Second
 
 // testCluster is a cluster of complete nodes on a simulated network, served over HTTP on the
 // loopback address.
-type village struct {
-	t     *testing.T
-	net   *simnet.Network
-	nodes []*node.Node
-	urls  []string
-	ids   []p2p.NodeID
-	up    []bool
-	past  string // directory with one history file for each node
-	still []func()
+type testCluster struct {
+	t             *testing.T
+	net           *simnet.Network
+	nodes         []*node.Node
+	urls          []string
+	ids           []p2p.NodeID
+	up            []bool
+	historyDir    string // directory with one history file for each node
+	stopRecording []func()
 }
 
 // newTestCluster starts n nodes. Prepare runs first, and can write their history files.
-func newVillage(t *testing.T, n int, prepare ...func(*village)) *village {
+func newTestCluster(t *testing.T, n int, prepare ...func(*testCluster)) *testCluster {
 	t.Helper()
-	v := &village{t: t, net: simnet.New(simnet.Options{Seed: 1, MaxDelay: time.Millisecond}), past: t.TempDir()}
+	v := &testCluster{t: t, net: simnet.New(simnet.Options{Seed: 1, MaxDelay: time.Millisecond}), historyDir: t.TempDir()}
 	for _, f := range prepare {
 		f(v)
 	}
@@ -60,7 +60,7 @@ func newVillage(t *testing.T, n int, prepare ...func(*village)) *village {
 	}
 	for _, n := range v.nodes {
 		for begun := time.Now(); !n.Active(); time.Sleep(10 * time.Millisecond) {
-			if time.Since(begun) > patience {
+			if time.Since(begun) > waitTimeout {
 				t.Fatal("a node never became active")
 			}
 		}
@@ -68,7 +68,7 @@ func newVillage(t *testing.T, n int, prepare ...func(*village)) *village {
 	return v
 }
 
-func (v *village) start(id p2p.NodeID) {
+func (v *testCluster) start(id p2p.NodeID) {
 	v.t.Helper()
 	cfg := config.Default("unused")
 	cfg.PartitionBits = 3
@@ -78,7 +78,7 @@ func (v *village) start(id p2p.NodeID) {
 	net := v.net.Join(id, p2p.Addrs{HTTP: string(id) + ":7400"})
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: memdb.New(), Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
-		History: filepath.Join(v.past, string(id)), Web: library{},
+		History: filepath.Join(v.historyDir, string(id)), Web: fakeWeb{},
 		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
 	}, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -87,24 +87,24 @@ func (v *village) start(id p2p.NodeID) {
 	ctx, cancel := context.WithCancel(v.t.Context())
 	var recording sync.WaitGroup
 	recording.Go(func() { n.Record(ctx) })
-	v.still = append(v.still, func() { cancel(); recording.Wait() })
+	v.stopRecording = append(v.stopRecording, func() { cancel(); recording.Wait() })
 	server := httptest.NewServer(n.Handler())
 	v.t.Cleanup(server.CloseClientConnections)
 	v.nodes, v.ids, v.up = append(v.nodes, n), append(v.ids, id), append(v.up, true)
 	v.urls = append(v.urls, server.URL)
 }
 
-func (v *village) crash(i int) {
+func (v *testCluster) crash(i int) {
 	v.net.Crash(v.ids[i])
 	v.up[i] = false
-	v.still[i]()
+	v.stopRecording[i]()
 	_ = v.nodes[i].Close() // its network is gone already
 }
 
-func (v *village) close() {
+func (v *testCluster) close() {
 	for i, n := range v.nodes {
 		if v.up[i] {
-			v.still[i]()
+			v.stopRecording[i]()
 			_ = n.Close()
 		}
 	}
@@ -139,10 +139,10 @@ func chromium(t *testing.T) context.Context {
 
 // tab is a page with its own browser storage.
 type tab struct {
-	t      *testing.T
-	ctx    context.Context
-	mu     sync.Mutex
-	faults []string // errors that the browser logged
+	t             *testing.T
+	ctx           context.Context
+	mu            sync.Mutex
+	consoleErrors []string // errors that the browser logged
 }
 
 func open(browser context.Context, t *testing.T, url string) *tab {
@@ -151,7 +151,7 @@ func open(browser context.Context, t *testing.T, url string) *tab {
 }
 
 // openSibling opens a tab that shares the storage of p.
-func (p *tab) another(url string) *tab {
+func (p *tab) openSibling(url string) *tab {
 	p.t.Helper()
 	return openWith(p.ctx, p.t, url)
 }
@@ -160,7 +160,7 @@ func openWith(parent context.Context, t *testing.T, url string, options ...chrom
 	t.Helper()
 	p := &tab{t: t}
 	var cancel context.CancelFunc
-	p.ctx, cancel = chromedp.NewContext(parent, append(options, chromedp.WithListener(p.hear))...)
+	p.ctx, cancel = chromedp.NewContext(parent, append(options, chromedp.WithListener(p.onEvent))...)
 	t.Cleanup(cancel)
 	// The tab lives as long as the context of its first action.
 	if err := chromedp.Do(p.ctx, chromedp.Navigate(url)); err != nil {
@@ -169,22 +169,22 @@ func openWith(parent context.Context, t *testing.T, url string, options ...chrom
 	return p
 }
 
-func (p *tab) hear(event any) {
+func (p *tab) onEvent(event any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch e := event.(type) {
 	case runtime.EventExceptionThrown:
-		p.faults = append(p.faults, fmt.Sprintf("%s: %+v", e.ExceptionDetails.Text, e.ExceptionDetails.Exception))
+		p.consoleErrors = append(p.consoleErrors, fmt.Sprintf("%s: %+v", e.ExceptionDetails.Text, e.ExceptionDetails.Exception))
 	case log.EventEntryAdded:
 		if e.Entry.Source == log.EntrySourceSecurity {
-			p.faults = append(p.faults, e.Entry.Text)
+			p.consoleErrors = append(p.consoleErrors, e.Entry.Text)
 		}
 	}
 }
 
 func (p *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.ctx, patience)
+	ctx, cancel := context.WithTimeout(p.ctx, waitTimeout)
 	defer cancel()
 	if err := chromedp.Do(ctx, steps...); err != nil {
 		p.t.Fatalf("%v; the page shows: %s", err, p.text())
@@ -205,7 +205,7 @@ func (p *tab) shows(selector, text string) {
 // until waits until an expression is true.
 func (p *tab) until(expression string) {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.ctx, patience)
+	ctx, cancel := context.WithTimeout(p.ctx, waitTimeout)
 	defer cancel()
 	for {
 		is, err := chromedp.Run(ctx, chromedp.Evaluate[bool](expression))
@@ -268,7 +268,7 @@ func (p *tab) post(text string) {
 }
 
 // screenshot saves a screenshot, if screenshots were requested.
-func (p *tab) shot(name string, width, height int64) {
+func (p *tab) screenshot(name string, width, height int64) {
 	p.t.Helper()
 	if *shots == "" {
 		return
@@ -285,7 +285,7 @@ func (p *tab) shot(name string, width, height int64) {
 }
 
 // checkAccessible checks the page with axe, if that is available.
-func (p *tab) accessible(what string) {
+func (p *tab) checkAccessible(what string) {
 	p.t.Helper()
 	if *axe == "" {
 		return
@@ -304,11 +304,11 @@ func (p *tab) accessible(what string) {
 }
 
 // checkNoErrors fails the test if the browser has logged errors.
-func (p *tab) quiet() {
+func (p *tab) checkNoErrors() {
 	p.t.Helper()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.faults) > 0 {
-		p.t.Errorf("the browser complains: %s", strings.Join(p.faults, "; "))
+	if len(p.consoleErrors) > 0 {
+		p.t.Errorf("the browser complains: %s", strings.Join(p.consoleErrors, "; "))
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // admin signs up an account, and has the operator make it an admin.
-func (s *stage) admin(t *testing.T, name string) *account {
+func (s *fixture) admin(t *testing.T, name string) *account {
 	a, operator := s.join(t, name), &account{t: t, url: s.v.urls[0], token: config.Secret{1}.OperatorToken()}
 	operator.call("PUT", "/v1/users/"+a.id+"/role", map[string]string{"role": "admin"})
 	return a
@@ -30,7 +30,7 @@ func (p *tab) send(form string, fields ...string) {
 	for i := 0; i < len(fields); i += 2 {
 		p.fill(fmt.Sprintf("%s [name=%q]", form, fields[i]), fields[i+1])
 	}
-	p.accessible(form)
+	p.checkAccessible(form)
 	p.click(form + " [type=submit]")
 }
 
@@ -58,8 +58,8 @@ func (p *tab) redraw() {
 }
 
 // moderating has a cluster of its own, since it changes who may sign up.
-func moderating(t *testing.T, s *stage) {
-	s = &stage{s.browser, newVillage(t, 1)}
+func moderating(t *testing.T, s *fixture) {
+	s = &fixture{s.browser, newTestCluster(t, 1)}
 	ada := s.join(t, "ada")
 	bob := s.page(s.join(t, "bob"), "#/post/"+ada.post("buy <b>grapes</b>"))
 	bob.press("Report")
@@ -69,8 +69,8 @@ func moderating(t *testing.T, s *stage) {
 	mia := s.page(s.admin(t, "mia"), "#/moderation")
 	mia.shows(`#nav [href="#/moderation"] .badge`, "1")
 	mia.shows(".item blockquote", "buy <b>grapes</b>")
-	mia.accessible("reports")
-	mia.shot("reports", 1440, 900)
+	mia.checkAccessible("reports")
+	mia.screenshot("reports", 1440, 900)
 	mia.press("Remove post")
 	mia.send("dialog", "reason", "No ads")
 	mia.shows("main", "No open reports")
@@ -120,11 +120,11 @@ func moderating(t *testing.T, s *stage) {
 	outside.shows("main", "once a moderator has approved")
 	mia.goTo("#/moderation/open")
 	mia.shows("main .item", "Reason for joining: I live here")
-	outside.quiet()
+	outside.checkNoErrors()
 	open(s.browser, t, link).signUp("dan", "Dan")
 }
 
-func recovering(t *testing.T, s *stage) {
+func passwordReset(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "forgets"), "#/settings")
 	p.click("#email")
 	p.send("dialog", "email", "forgets@example.org", "password", "a long password")
@@ -149,10 +149,10 @@ func recovering(t *testing.T, s *stage) {
 	p.send("#login", "username", "forgets", "password", "another password")
 	p.send("#login", "code", recovery)
 	p.shows("#account", "@forgets")
-	p.quiet()
+	p.checkNoErrors()
 }
 
-func asking(t *testing.T, s *stage) {
+func pollWithWarning(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "polls"), "#/home")
 	p.visible("#post-text")
 	p.run(`document.querySelectorAll('.extras details:not(:first-child)').forEach(d => { d.open = true })`)
@@ -169,8 +169,8 @@ func asking(t *testing.T, s *stage) {
 	p.press("Quote")
 	p.send("dialog", "text", "Please vote")
 	p.shows(".post .preview", "⚠ Wine")
-	p.accessible("a poll and a quote")
-	p.shot("poll", 1440, 1100)
+	p.checkAccessible("a poll and a quote")
+	p.screenshot("poll", 1440, 1100)
 	p.goTo("#/bookmarks")
 	p.shows("h1", "Bookmarks")
 	p.shows(".post", "Wine")
@@ -178,7 +178,7 @@ func asking(t *testing.T, s *stage) {
 	p.shows("#pins", "Wine")
 }
 
-func curating(t *testing.T, s *stage) {
+func timelineFilters(t *testing.T, s *fixture) {
 	reader, writer := s.join(t, "curator"), s.join(t, "stranger")
 	p := s.page(reader, "#/tag/curated")
 	p.press("Follow hashtag")
@@ -211,7 +211,7 @@ func curating(t *testing.T, s *stage) {
 	p.shows(".post:first-child", "seen on the phone") // saved last
 }
 
-func withdrawing(t *testing.T, s *stage) {
+func lockedAccountAndChannel(t *testing.T, s *fixture) {
 	shy := s.page(s.join(t, "withdrawn"), "#/settings")
 	shy.click("#locked")
 	shy.shows("#say", "Changes saved")
@@ -237,5 +237,5 @@ func withdrawing(t *testing.T, s *stage) {
 	other.redrawn(`.tabs a[href*="private."]`)
 	other.click(`.tabs a[href*="private."]`)
 	other.refreshed(`document.body.innerText.includes('Supper at six')`)
-	other.shot("private", 390, 800)
+	other.screenshot("private", 390, 800)
 }

@@ -56,7 +56,7 @@ func New() (map[string]http.Handler, error) {
 			return err
 		}
 		if path.Ext(name) == ".js" {
-			content = lean(content)
+			content = stripComments(content)
 		}
 		at := Prefix + path.Base(name)
 		if path.Base(name) == "index.html" {
@@ -91,7 +91,7 @@ func Permalink(path string) string {
 }
 
 // stripComments blanks a script's comment lines, which preserves line numbers.
-func lean(script []byte) []byte {
+func stripComments(script []byte) []byte {
 	kept := make([]byte, 0, len(script))
 	for line := range bytes.Lines(script) {
 		if bytes.HasPrefix(bytes.TrimLeft(line, " "), []byte("// ")) {

@@ -39,9 +39,9 @@ const unnamed = `(() => {
   return bad.join('\n');
 })()`
 
-func TestEveryViewIsNamedForScreenReadersAndLegibleAtAllWidths(t *testing.T) {
+func TestEveryViewIsAccessibleAtAllWidths(t *testing.T) {
 	t.Parallel()
-	v := newVillage(t, 1)
+	v := newTestCluster(t, 1)
 	p := open(chromium(t), t, v.urls[0])
 	p.signUp("ada", "Ada")
 	p.goTo("#/home")
@@ -62,9 +62,9 @@ func TestEveryViewIsNamedForScreenReadersAndLegibleAtAllWidths(t *testing.T) {
 				if bad, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](unnamed)); err != nil || bad != "" {
 					t.Errorf("%s, %s, %d wide: %v %s", hash, theme, width, err, bad)
 				}
-				p.accessible(fmt.Sprintf("%s, %s, %d wide", hash, theme, width))
+				p.checkAccessible(fmt.Sprintf("%s, %s, %d wide", hash, theme, width))
 			}
 		}
 	}
-	p.quiet()
+	p.checkNoErrors()
 }

@@ -53,12 +53,12 @@ const visit = `(async () => {
 })()`
 
 // firefoxConn is a WebDriver BiDi connection to Firefox.
-type fox struct {
-	t    *testing.T
-	ctx  context.Context
-	conn *websocket.Conn
-	last int
-	said []string // errors that pages logged
+type firefoxConn struct {
+	t          *testing.T
+	ctx        context.Context
+	conn       *websocket.Conn
+	last       int
+	pageErrors []string // errors that pages logged
 }
 
 type reply struct {
@@ -72,7 +72,7 @@ type reply struct {
 	} `json:"params"`
 }
 
-func firefox(t *testing.T) *fox {
+func firefox(t *testing.T) *firefoxConn {
 	t.Helper()
 	path, err := exec.LookPath("firefox-esr")
 	if err != nil {
@@ -104,7 +104,7 @@ func firefox(t *testing.T) *fox {
 				t.Fatal(err)
 			}
 			conn.SetReadLimit(1 << 20)
-			return &fox{t: t, ctx: ctx, conn: conn}
+			return &firefoxConn{t: t, ctx: ctx, conn: conn}
 		}
 	}
 	t.Fatalf("firefox did not start: %v", lines.Err())
@@ -112,7 +112,7 @@ func firefox(t *testing.T) *fox {
 }
 
 // do sends a command and returns its result.
-func (f *fox) do(method string, params map[string]any) json.RawMessage {
+func (f *firefoxConn) do(method string, params map[string]any) json.RawMessage {
 	f.t.Helper()
 	f.last++
 	if err := wsjson.Write(f.ctx, f.conn, map[string]any{"id": f.last, "method": method, "params": params}); err != nil {
@@ -125,7 +125,7 @@ func (f *fox) do(method string, params map[string]any) json.RawMessage {
 		}
 		switch {
 		case r.Type == "event" && r.Params.Level == "error":
-			f.said = append(f.said, r.Params.Text)
+			f.pageErrors = append(f.pageErrors, r.Params.Text)
 		case r.ID == f.last && r.Error != "":
 			f.t.Fatalf("%s: %s", method, r.Error)
 		case r.ID == f.last:
@@ -136,7 +136,7 @@ func (f *fox) do(method string, params map[string]any) json.RawMessage {
 
 func TestThePageWorksInFirefox(t *testing.T) {
 	t.Parallel()
-	v, f := newVillage(t, 1), firefox(t)
+	v, f := newTestCluster(t, 1), firefox(t)
 	f.do("session.new", map[string]any{"capabilities": map[string]any{}})
 	f.do("session.subscribe", map[string]any{"events": []string{"log.entryAdded"}})
 	var tree struct{ Contexts []struct{ Context string } }
@@ -149,7 +149,7 @@ func TestThePageWorksInFirefox(t *testing.T) {
 	if err := json.Unmarshal(f.do("script.evaluate", map[string]any{"expression": visit, "awaitPromise": true, "target": map[string]any{"context": tab}}), &seen); err != nil {
 		t.Fatal(err)
 	}
-	if seen.Result.Type != "string" || seen.Result.Value != "" || len(f.said) > 0 {
-		t.Errorf("%+v; the browser complains: %s", seen.Result, strings.Join(f.said, "; "))
+	if seen.Result.Type != "string" || seen.Result.Value != "" || len(f.pageErrors) > 0 {
+		t.Errorf("%+v; the browser complains: %s", seen.Result, strings.Join(f.pageErrors, "; "))
 	}
 }

@@ -32,7 +32,7 @@ func serve(t *testing.T, path string, headers ...string) *httptest.ResponseRecor
 	return w
 }
 
-func TestWhatABrowserHasIsNotSentAgain(t *testing.T) {
+func TestCachedAssetsAreNotModified(t *testing.T) {
 	t.Parallel()
 	first := serve(t, "/", "Accept-Encoding", "br, gzip")
 	again := serve(t, "/", "Accept-Encoding", "br, gzip", "If-None-Match", "W/"+first.Header().Get("ETag"))
@@ -44,7 +44,7 @@ func TestWhatABrowserHasIsNotSentAgain(t *testing.T) {
 	}
 }
 
-func TestFilesArePackedForThoseWhoTakeThem(t *testing.T) {
+func TestAssetsAreCompressedIfAccepted(t *testing.T) {
 	t.Parallel()
 	packed, plain := serve(t, "/console/main.js", "Accept-Encoding", "gzip"), serve(t, "/console/main.js", "Accept-Encoding", "gzip;q=0")
 	r, err := gzip.NewReader(packed.Body)
@@ -58,7 +58,7 @@ func TestFilesArePackedForThoseWhoTakeThem(t *testing.T) {
 }
 
 // The page and its modules refer only to files that exist.
-func TestAllThatIsLoadedIsEmbeddedAndNothingRunsInline(t *testing.T) {
+func TestAllAssetsAreEmbeddedAndNoScriptIsInline(t *testing.T) {
 	t.Parallel()
 	page := serve(t, "/")
 	if policy := page.Header().Get("Content-Security-Policy"); strings.Contains(policy, "unsafe") || !strings.Contains(policy, "script-src 'self'") {
@@ -97,7 +97,7 @@ func TestAllThatIsLoadedIsEmbeddedAndNothingRunsInline(t *testing.T) {
 	}
 }
 
-func TestModulesDoNotImportEachOtherInACircle(t *testing.T) {
+func TestModulesHaveNoImportCycles(t *testing.T) {
 	t.Parallel()
 	imports := regexp.MustCompile(`(?:from |import |import\()'\./([^']+)'`)
 	done := map[string]bool{}

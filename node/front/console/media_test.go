@@ -21,7 +21,7 @@ const pastes = `(async (box) => {
 	box.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true }));
 })(document.querySelector('#post-text'))`
 
-func pasting(t *testing.T, s *stage) {
+func pasting(t *testing.T, s *fixture) {
 	ada, bob := s.join(t, "sailor"), s.join(t, "beholder")
 	p := s.page(ada, "#/home")
 	p.visible("#post-text")
@@ -51,7 +51,7 @@ func pasting(t *testing.T, s *stage) {
 }
 
 // mediaTestFiles returns files from another package's test data, as paths that a browser can open.
-func recorded(t *testing.T, pattern string) []string {
+func mediaTestFiles(t *testing.T, pattern string) []string {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join("../../../services", pattern))
 	if err != nil || len(found) == 0 {
@@ -66,11 +66,11 @@ func recorded(t *testing.T, pattern string) []string {
 }
 
 // Each file is selected and posted, and the browser plays the version that the node has processed.
-func choosing(t *testing.T, s *stage) {
+func videoAndAudioUpload(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "filmer"), "#/home")
 	p.visible("#post-text")
 	p.run(`new MutationObserver(() => { window.progressed ||= Boolean(document.querySelector('.tray progress')) }).observe(document.body, { childList: true, subtree: true })`)
-	for i, name := range recorded(t, "media/recordings/testdata/*.*") {
+	for i, name := range mediaTestFiles(t, "media/recordings/testdata/*.*") {
 		p.do(chromedp.SetUploadFiles("#post-files", []string{name}))
 		p.until(`/^(Video|Audio)$/.test(document.querySelector('.tray .dim')?.textContent) && !document.querySelector('.tray progress')`)
 		p.click(".composer .main")
@@ -86,7 +86,7 @@ const drops = `((box) => {
 	box.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }));
 })(document.querySelector('#post-text'))`
 
-func dropping(t *testing.T, s *stage) {
+func dropping(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "dropper"), "#/home")
 	p.visible("#post-text")
 	p.run(drops)
@@ -94,9 +94,9 @@ func dropping(t *testing.T, s *stage) {
 	p.until(`!document.querySelector('.tray li')`)
 }
 
-func portraits(t *testing.T, s *stage) {
+func profileImages(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "sitter"), "#/settings")
-	picture := recorded(t, "media/pictures/testdata/turned6.jpg")
+	picture := mediaTestFiles(t, "media/pictures/testdata/turned6.jpg")
 	p.fill("#bio", "not saved yet")
 	for _, place := range []string{"avatar", "header"} {
 		p.do(chromedp.SetUploadFiles("#"+place+"-file", picture))

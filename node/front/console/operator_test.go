@@ -22,7 +22,7 @@ import (
 
 // seedHistory gives all nodes a load history of 42 requests per second until four hours ago, and 7
 // from then until after the test.
-func rememberYesterday(v *village) {
+func seedHistory(v *testCluster) {
 	hour, day := client.NodeHistory{Figures: map[string][]float64{}}, client.NodeHistory{Figures: map[string][]float64{}}
 	note := func(h *client.NodeHistory, at time.Time, rate float64) {
 		h.At = append(h.At, at.Unix())
@@ -44,14 +44,14 @@ func rememberYesterday(v *village) {
 		v.t.Fatal(err)
 	}
 	for _, id := range []string{"node-a", "node-b", "node-c"} {
-		if err := os.WriteFile(filepath.Join(v.past, id), b, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(v.historyDir, id), b, 0o600); err != nil {
 			v.t.Fatal(err)
 		}
 	}
 }
 
 // openAsOperator opens an operator view, with the operator token already entered.
-func operate(browser context.Context, t *testing.T, url, view string) *tab {
+func openAsOperator(browser context.Context, t *testing.T, url, view string) *tab {
 	t.Helper()
 	p := open(browser, t, url)
 	p.run(`sessionStorage.setItem('operator-token', '` + config.Secret{1}.OperatorToken() + `')`)
@@ -59,9 +59,9 @@ func operate(browser context.Context, t *testing.T, url, view string) *tab {
 	return p
 }
 
-func TestOperatorsSeeAllAtOneLook(t *testing.T) {
+func TestOperatorDashboardShowsClusterState(t *testing.T) {
 	t.Parallel()
-	v := newVillage(t, 3, rememberYesterday)
+	v := newTestCluster(t, 3, seedHistory)
 	p := open(chromium(t), t, v.urls[0]+"/#/cluster")
 	p.fill("#operator-token", "wrong")
 	p.click("form .main")
@@ -88,17 +88,17 @@ func TestOperatorsSeeAllAtOneLook(t *testing.T) {
 	p.until(earlier("node-b 42"))
 	p.do(chromedp.Reload())
 	p.until(earlier("node-b 42"))
-	p.shot("cluster-well", 1440, 1000)
+	p.screenshot("cluster-well", 1440, 1000)
 
 	// Another tab needs no token of its own.
-	other := p.another(v.urls[0] + "/#/cluster/partitions")
+	other := p.openSibling(v.urls[0] + "/#/cluster/partitions")
 	other.shows("h2", "All reachable replicas are in sync")
 	other.until(`document.querySelectorAll('tbody tr').length === 0`)
 	other.click("#all")
 	other.until(`document.querySelectorAll('tbody tr').length === 8`)
 	other.click("#sum-up")
 	other.shows("h2", "all rows compared")
-	other.quiet()
+	other.checkNoErrors()
 
 	v.crash(2)
 	p.shows("#verdict", "Unhealthy")
@@ -108,8 +108,8 @@ func TestOperatorsSeeAllAtOneLook(t *testing.T) {
 	p.shows("#copies", "8 under-replicated partitions")
 	p.shows("#events li", "node-c stopped answering")
 	p.shows(".chart .now", "node-c –") // not its last known value
-	p.quiet()
-	p.shot("cluster-down", 1440, 1000)
+	p.checkNoErrors()
+	p.screenshot("cluster-down", 1440, 1000)
 	p.do(chromedp.Reload())
 	p.until(earlier("node-c 42")) // from the other nodes' history
 	p.goTo("#/cluster/nodes")
@@ -124,10 +124,10 @@ func TestOperatorsSeeAllAtOneLook(t *testing.T) {
 	}
 }
 
-func TestANodeHasAPageAndAnExplorerKnowsWhatItHolds(t *testing.T) {
+func TestNodePageAndExplorerShowNodeData(t *testing.T) {
 	t.Parallel()
-	v := newVillage(t, 2, rememberYesterday)
-	p := operate(chromium(t), t, v.urls[0], "#/cluster")
+	v := newTestCluster(t, 2, seedHistory)
+	p := openAsOperator(chromium(t), t, v.urls[0], "#/cluster")
 	p.run(`window.follow = (text) => [...document.querySelectorAll('#machines a')].find((a) => a.textContent === text)?.click()`)
 	p.until(`follow('node-b'), location.hash === '#/cluster/node/node-b'`)
 	p.shows("#facts", "node-b:7400")
@@ -145,27 +145,27 @@ func TestANodeHasAPageAndAnExplorerKnowsWhatItHolds(t *testing.T) {
 	p.fill("#explain-id", "@nobody")
 	p.click("form .main")
 	p.until(`document.querySelector('#explained .card, #explained .wrong') !== null`)
-	p.quiet()
+	p.checkNoErrors()
 }
 
-func TestOfTwoNodesNobodyKnowsWhichIsCutOff(t *testing.T) {
+func TestSplitOfTwoNodesBlamesNeither(t *testing.T) {
 	t.Parallel()
-	v := newVillage(t, 2)
+	v := newTestCluster(t, 2)
 	browser := chromium(t)
-	pages := []*tab{operate(browser, t, v.urls[0], "#/cluster"), operate(browser, t, v.urls[1], "#/cluster")}
+	pages := []*tab{openAsOperator(browser, t, v.urls[0], "#/cluster"), openAsOperator(browser, t, v.urls[1], "#/cluster")}
 	pages[0].shows("#verdict", "Healthy")
 	v.net.Partition([]p2p.NodeID{"node-a"}, []p2p.NodeID{"node-b"})
 	for _, p := range pages {
 		p.shows("#problems h2", "impossible to tell which")
 		p.shows("#events li", "reaches only 1 of 2 nodes: it cannot tell which half is cut off")
-		p.quiet()
+		p.checkNoErrors()
 	}
 }
 
-func TestANodeThatIsCutOffSuspectsItself(t *testing.T) {
+func TestIsolatedNodeSuspectsItself(t *testing.T) {
 	t.Parallel()
-	v := newVillage(t, 3)
-	p := operate(chromium(t), t, v.urls[0], "#/cluster")
+	v := newTestCluster(t, 3)
+	p := openAsOperator(chromium(t), t, v.urls[0], "#/cluster")
 	p.shows("#verdict", "Healthy")
 	v.net.Partition([]p2p.NodeID{"node-a"}, []p2p.NodeID{"node-b", "node-c"})
 	p.shows("#problems h2", "the queried node, node-a, reaches only 1 of 3 nodes")
@@ -173,14 +173,14 @@ func TestANodeThatIsCutOffSuspectsItself(t *testing.T) {
 	p.shows("#events li", "node-a reaches only 1 of 3 nodes")
 	v.net.Heal()
 	p.shows("#verdict", "Healthy")
-	p.quiet()
+	p.checkNoErrors()
 }
 
 // A user who can reach only the API gets a page without the cluster views, which makes no request
 // that would be rejected.
-func TestWhereOperatorsAreNotAnsweredThePageLeavesThemOut(t *testing.T) {
+func TestPublicListenerPageOmitsOperatorViews(t *testing.T) {
 	t.Parallel()
-	v := newVillage(t, 1)
+	v := newTestCluster(t, 1)
 	var refused atomic.Int32
 	api := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if client.IsForOperators(r.URL.Path) {
@@ -199,18 +199,18 @@ func TestWhereOperatorsAreNotAnsweredThePageLeavesThemOut(t *testing.T) {
 	p.until(`document.querySelector('#lost').hidden && !document.querySelector('#node').textContent`)
 	p.goTo("#/cluster")
 	p.shows("#main", "--admin address")
-	p.quiet()
+	p.checkNoErrors()
 	if n := refused.Load(); n > 0 {
 		t.Errorf("the page asked %d times for what is served elsewhere", n)
 	}
 }
 
-func TestNothingStaysGreenWhenTheNodeOfThePageDies(t *testing.T) {
+func TestNothingStaysGreenWhenServingNodeDies(t *testing.T) {
 	t.Parallel()
-	v := newVillage(t, 2)
+	v := newTestCluster(t, 2)
 	server := httptest.NewServer(v.nodes[0].Handler())
 	address := server.Listener.Addr().String()
-	p := operate(chromium(t), t, server.URL, "#/cluster")
+	p := openAsOperator(chromium(t), t, server.URL, "#/cluster")
 	p.shows("#verdict", "Healthy")
 	server.CloseClientConnections()
 	server.Close()
@@ -226,7 +226,7 @@ func TestNothingStaysGreenWhenTheNodeOfThePageDies(t *testing.T) {
 	if err != nil {
 		t.Skipf("the address was taken meanwhile: %v", err)
 	}
-	back := &http.Server{Handler: v.nodes[0].Handler(), ReadHeaderTimeout: patience}
+	back := &http.Server{Handler: v.nodes[0].Handler(), ReadHeaderTimeout: waitTimeout}
 	t.Cleanup(func() { _ = back.Close() })
 	go func() { _ = back.Serve(listener) }()
 	p.shows("#verdict", "Healthy")

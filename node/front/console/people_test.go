@@ -20,23 +20,23 @@ import (
 )
 
 // fixture is shared by the tests of the member views: one browser and one cluster.
-type stage struct {
+type fixture struct {
 	browser context.Context
-	v       *village
+	v       *testCluster
 }
 
 func TestPeople(t *testing.T) {
 	t.Parallel()
-	s := &stage{chromium(t), newVillage(t, 2)}
-	for name, test := range map[string]func(*testing.T, *stage){
-		"a newcomer signs up, posts, and is heard on another node":      newcomer,
+	s := &fixture{chromium(t), newTestCluster(t, 2)}
+	for name, test := range map[string]func(*testing.T, *fixture){
+		"a newcomer signs up, posts, and is heard on another node":      firstPost,
 		"a reply has the visibility of its parent":                      audience,
 		"a followers-only reply reaches those whom it addresses":        addressing,
 		"a report leads to a removal, a suspension and an appeal":       moderating,
-		"a lost password is set anew, behind a second factor":           recovering,
-		"a poll behind a warning is answered, kept, pinned and quoted":  asking,
-		"followers are approved, and a channel is private":              withdrawing,
-		"hashtags, filters, markers and muted threads shape a timeline": curating,
+		"a lost password is set anew, behind a second factor":           passwordReset,
+		"a poll behind a warning is answered, kept, pinned and quoted":  pollWithWarning,
+		"followers are approved, and a channel is private":              lockedAccountAndChannel,
+		"hashtags, filters, markers and muted threads shape a timeline": timelineFilters,
 		"a login lasts in other tabs":                                   login,
 		"seven tabs share one stream":                                   sevenTabs,
 		"a thread opens at the chosen post and takes new replies":       threads,
@@ -47,19 +47,19 @@ func TestPeople(t *testing.T) {
 		"a repost is taken back, not deleted":                           reposts,
 		"an author edits a post, and deletes it":                        editing,
 		"what was typed is not discarded":                               drafts,
-		"what is written while a post is on its way stays":              meanwhile,
+		"what is written while a post is on its way stays":              typingWhilePosting,
 		"a post that came before the stream began is not missed":        early,
 		"what is written while a message is on its way stays":           chatting,
 		"a post is scheduled, and published sooner":                     scheduling,
 		"addresses in texts are links":                                  links,
 		"edits, counts and deletions come live":                         live,
-		"an answer that comes late does not undo a live edit":           overtaken,
+		"an answer that comes late does not undo a live edit":           lateReplyAfterEdit,
 		"people write to one another":                                   messages,
 		"an app is revoked, and another session logged out":             devices,
 		"a picture is pasted, described, and seen on another node":      pasting,
-		"videos and sounds are chosen, and play":                        choosing,
+		"videos and sounds are chosen, and play":                        videoAndAudioUpload,
 		"what is no picture is refused where it is dropped":             dropping,
-		"a profile gets its pictures":                                   portraits,
+		"a profile gets its pictures":                                   profileImages,
 		"a link shows what is behind it":                                previews,
 		"markup that users write stays text":                            markup,
 		"names and hashtags are completed":                              completion,
@@ -91,7 +91,7 @@ type account struct {
 }
 
 // join signs up an account. The name must be unique to the test, because tests share the cluster.
-func (s *stage) join(t *testing.T, name string) *account {
+func (s *fixture) join(t *testing.T, name string) *account {
 	t.Helper()
 	a := &account{t: t, url: s.v.urls[0], name: name}
 	made := a.call("POST", "/v1/users", map[string]any{"username": name, "display_name": strings.ToUpper(name), "password": "a long password"})
@@ -141,7 +141,7 @@ func (a *account) follow(other *account) {
 }
 
 // page opens a view for a, who is logged in.
-func (s *stage) page(a *account, hash string) *tab {
+func (s *fixture) page(a *account, hash string) *tab {
 	a.t.Helper()
 	p := open(s.browser, a.t, a.url+"/healthz")
 	me, err := json.Marshal(map[string]string{"id": a.id, "username": a.name, "display_name": strings.ToUpper(a.name)})
@@ -151,7 +151,7 @@ func (s *stage) page(a *account, hash string) *tab {
 	p.run(fmt.Sprintf("localStorage.setItem('token', %q); localStorage.setItem('me', %q)", a.token, me))
 	p.do(chromedp.Navigate(a.url + "/" + hash))
 	p.shows("#account", "@"+a.name)
-	a.t.Cleanup(p.quiet)
+	a.t.Cleanup(p.checkNoErrors)
 	return p
 }
 
@@ -161,7 +161,7 @@ func (p *tab) refreshed(expression string) {
 	p.until(`(document.dispatchEvent(new Event('visibilitychange', { bubbles: true })), ` + expression + `)`)
 }
 
-func newcomer(t *testing.T, s *stage) {
+func firstPost(t *testing.T, s *fixture) {
 	ada, bob := open(s.browser, t, s.v.urls[0]), open(s.browser, t, s.v.urls[1])
 	ada.signUp("ada", "Ada")
 	bob.signUp("bob", "Bob")
@@ -183,11 +183,11 @@ func newcomer(t *testing.T, s *stage) {
 	visitor.goTo("#/search?q=ripe&type=posts")
 	visitor.shows("#found .post", "Grapes are ripe")
 	for _, p := range []*tab{ada, bob, visitor} {
-		p.quiet()
+		p.checkNoErrors()
 	}
 }
 
-func addressing(t *testing.T, s *stage) {
+func addressing(t *testing.T, s *fixture) {
 	sad, hugs, named := s.join(t, "sad"), s.join(t, "hugs"), s.join(t, "named")
 	p := s.page(hugs, "#/post/"+sad.post("a sad day"))
 	p.click(".post .reply")
@@ -200,7 +200,7 @@ func addressing(t *testing.T, s *stage) {
 	s.page(named, "#/notifications").shows("#notifications li", "hugs, from")
 }
 
-func audience(t *testing.T, s *stage) {
+func audience(t *testing.T, s *fixture) {
 	asks, knows, nosy := s.join(t, "asks"), s.join(t, "knows"), s.join(t, "nosy")
 	id := asks.post("What is the door code, @knows?", "visibility", "direct")
 	p := s.page(knows, "#/post/"+id)
@@ -221,21 +221,21 @@ func audience(t *testing.T, s *stage) {
 	p.until(`document.querySelector('#reply-visibility').value === 'public'`)
 }
 
-func login(t *testing.T, s *stage) {
+func login(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "tabs"), "#/home")
 	p.run(`sessionStorage.setItem('operator-token', 'known to open tabs')`)
-	other := p.another(s.v.urls[0] + "/#/notifications")
+	other := p.openSibling(s.v.urls[0] + "/#/notifications")
 	other.shows("h1", "Notifications")
 	other.until(`sessionStorage.getItem('operator-token') === 'known to open tabs' && !('operator-token' in localStorage)`)
 	other.click("#account button")
 	p.visible("#login") // here, too
 }
 
-func sevenTabs(t *testing.T, s *stage) {
+func sevenTabs(t *testing.T, s *fixture) {
 	a := s.join(t, "many")
 	all := []*tab{s.page(a, "#/home")}
 	for range 6 {
-		all = append(all, all[0].another(s.v.urls[0]+"/#/home"))
+		all = append(all, all[0].openSibling(s.v.urls[0]+"/#/home"))
 	}
 	for _, p := range all {
 		p.shows("#live", "live")
@@ -246,7 +246,7 @@ func sevenTabs(t *testing.T, s *stage) {
 	}
 }
 
-func threads(t *testing.T, s *stage) {
+func threads(t *testing.T, s *fixture) {
 	a := s.join(t, "threads")
 	id := a.post("first\n" + strings.Repeat("line\n", 12))
 	for i := range 8 {
@@ -262,7 +262,7 @@ func threads(t *testing.T, s *stage) {
 	p.refreshed(`document.body.textContent.includes('it comes by itself')`)
 }
 
-func back(t *testing.T, s *stage) {
+func back(t *testing.T, s *fixture) {
 	a := s.join(t, "back")
 	for i := range 60 {
 		a.post(fmt.Sprintf("number %d", i))
@@ -276,7 +276,7 @@ func back(t *testing.T, s *stage) {
 	p.until(`document.querySelectorAll('.post').length >= 57 && Math.abs(scrollY - place) < 50`)
 }
 
-func deepLink(t *testing.T, s *stage) {
+func deepLink(t *testing.T, s *fixture) {
 	a := s.join(t, "deep")
 	p := open(s.browser, t, a.url+"/#/public")
 	p.shows("h1", "Public")
@@ -289,7 +289,7 @@ func deepLink(t *testing.T, s *stage) {
 	p.shows("h1", "Public")
 }
 
-func visitors(t *testing.T, s *stage) {
+func visitors(t *testing.T, s *fixture) {
 	id := s.join(t, "visited").post("for all #visited")
 	p := open(s.browser, t, s.v.urls[1]+"/@visited/"+id)
 	p.shows(".post.focus", "for all")
@@ -305,7 +305,7 @@ func visitors(t *testing.T, s *stage) {
 	p.visible("#login")
 }
 
-func marker(t *testing.T, s *stage) {
+func marker(t *testing.T, s *fixture) {
 	reader, writer := s.join(t, "below"), s.join(t, "above")
 	reader.follow(writer)
 	for i := range 15 {
@@ -323,7 +323,7 @@ func marker(t *testing.T, s *stage) {
 	p.until(`scrollY === 0`)
 }
 
-func changes(t *testing.T, s *stage) {
+func changes(t *testing.T, s *fixture) {
 	a, b := s.join(t, "changes"), s.join(t, "changer")
 	kept, gone := a.post("stays"), a.post("goes")
 	p := s.page(b, "#/user/"+a.id)
@@ -335,7 +335,7 @@ func changes(t *testing.T, s *stage) {
 	p.refreshed(`document.querySelector('.post .text').textContent === 'stays, but changed'`)
 }
 
-func live(t *testing.T, s *stage) {
+func live(t *testing.T, s *fixture) {
 	a, b := s.join(t, "edits"), s.join(t, "watches")
 	b.follow(a)
 	id := a.post("as it was")
@@ -350,7 +350,7 @@ func live(t *testing.T, s *stage) {
 	p.until(`!document.querySelector('.post')`)
 }
 
-func overtaken(t *testing.T, s *stage) {
+func lateReplyAfterEdit(t *testing.T, s *fixture) {
 	a := s.join(t, "overtaken")
 	id := a.post("as it was")
 	p := s.page(a, "#/home")
@@ -373,7 +373,7 @@ func overtaken(t *testing.T, s *stage) {
 	p.shows(".post .text", "as it is")
 }
 
-func early(t *testing.T, s *stage) {
+func early(t *testing.T, s *fixture) {
 	a := s.join(t, "early")
 	p := s.page(a, "#/home")
 	const late = `delete window.SharedWorker; const really = fetch, begun = new Promise((begin) => { window.begin = begin });
@@ -388,7 +388,7 @@ func early(t *testing.T, s *stage) {
 	p.shows(".post .text", "in between")
 }
 
-func messages(t *testing.T, s *stage) {
+func messages(t *testing.T, s *fixture) {
 	a, b, c := s.join(t, "writes"), s.join(t, "answers"), s.join(t, "suspect")
 	a.post("are you there, @answers?", "visibility", "direct")
 	const badge = `document.querySelector('#nav [href="#/messages"] .badge')`
@@ -425,7 +425,7 @@ func (a *account) getsNoMessage(t *testing.T, reader *account) {
 	}
 }
 
-func devices(t *testing.T, s *stage) {
+func devices(t *testing.T, s *fixture) {
 	a := s.join(t, "forgetful")
 	a.call("POST", "/v1/sessions", map[string]string{"username": "forgetful", "password": "a long password", "device": "Old phone"})
 	outside := &account{t: t, url: a.url}
@@ -443,7 +443,7 @@ func devices(t *testing.T, s *stage) {
 	p.until(`document.querySelectorAll('#devices li').length === 1`)
 }
 
-func reposts(t *testing.T, s *stage) {
+func reposts(t *testing.T, s *fixture) {
 	a, b := s.join(t, "reposter"), s.join(t, "original")
 	id := b.post("worth more readers")
 	a.call("PUT", "/v1/posts/"+id+"/repost", nil)
@@ -456,7 +456,7 @@ func reposts(t *testing.T, s *stage) {
 	p.refreshed(`!document.querySelector('.post')`)
 }
 
-func editing(t *testing.T, s *stage) {
+func editing(t *testing.T, s *fixture) {
 	a := s.join(t, "editor")
 	id := a.post("with a tpyo")
 	p := s.page(a, "#/post/"+id)
@@ -481,7 +481,7 @@ func editing(t *testing.T, s *stage) {
 	reader.refreshed(`document.querySelector('.feed .empty')?.textContent === 'This post is no longer available.'`)
 }
 
-func drafts(t *testing.T, s *stage) {
+func drafts(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "drafts"), "#/home")
 	p.fill("#post-text", "half a thou")
 	p.fill("#post-visibility", "followers")
@@ -522,14 +522,14 @@ const holdReply = `{ delete window.answer; const really = fetch; window.fetch = 
 	return reply;
 } }`
 
-func meanwhile(t *testing.T, s *stage) {
+func typingWhilePosting(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "hasty"), "#/home")
 	p.run(holdReply)
 	p.fill("#post-text", "the first")
 	p.click(".composer .main")
 	p.until(`Boolean(window.answer)`)
 	p.fill("#post-text", "the second")
-	p.do(chromedp.SetUploadFiles("#post-files", recorded(t, "media/recordings/testdata/*.*")[:1]))
+	p.do(chromedp.SetUploadFiles("#post-files", mediaTestFiles(t, "media/recordings/testdata/*.*")[:1]))
 	p.run(`window.answer()`)
 	p.shows("#say", "Posted")
 	p.until(`document.querySelector('#post-text').value === 'the second' && document.querySelectorAll('.tray li').length === 1`)
@@ -543,7 +543,7 @@ func meanwhile(t *testing.T, s *stage) {
 	p.shows(".post .text", "the third")
 }
 
-func chatting(t *testing.T, s *stage) {
+func chatting(t *testing.T, s *fixture) {
 	a, b := s.join(t, "chats"), s.join(t, "listens")
 	b.post("hello, @chats", "visibility", "direct")
 	p := s.page(a, "#/messages")
@@ -565,12 +565,12 @@ func chatting(t *testing.T, s *stage) {
 	typesOn()
 }
 
-func scheduling(t *testing.T, s *stage) {
+func scheduling(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "plans"), "#/home")
 	p.fill("#post-text", "see you next week")
 	p.click(".composer summary")
 	p.run(`document.querySelector('#post-time').value = '` + time.Now().AddDate(0, 0, 7).Format("2006-01-02T15:04") + `'`)
-	p.accessible("the time of a post")
+	p.checkAccessible("the time of a post")
 	p.click(".composer button[type=submit]")
 	p.until(`document.querySelector('#post-text').value === ''`)
 	p.click(".composer details a")
@@ -582,7 +582,7 @@ func scheduling(t *testing.T, s *stage) {
 	p.shows(".post .text", "see you next week")
 }
 
-func links(t *testing.T, s *stage) {
+func links(t *testing.T, s *fixture) {
 	a := s.join(t, "links")
 	a.post("See https://example.org/a_(b)?c=d#e, or (https://example.org/@links/1). Not javascript:alert(1) nor #a/b@c.d")
 	p := s.page(a, "#/user/"+a.id)
@@ -592,16 +592,16 @@ func links(t *testing.T, s *stage) {
 }
 
 // fakeWeb stands in for the web in tests. It has one page.
-type library struct{}
+type fakeWeb struct{}
 
-func (library) Get(_ context.Context, url string) (string, io.ReadCloser, error) {
+func (fakeWeb) Get(_ context.Context, url string) (string, io.ReadCloser, error) {
 	if url != "https://example.org/grapes" {
 		return "", nil, errors.New("there is no such page")
 	}
 	return "text/html", io.NopCloser(strings.NewReader(`<title>All about &lt;b&gt;grapes</title><meta name=description content="When they are ripe">`)), nil
 }
 
-func previews(t *testing.T, s *stage) {
+func previews(t *testing.T, s *fixture) {
 	a := s.join(t, "reads")
 	a.post("not there: https://example.org/plums")
 	a.post("ripe: https://example.org/grapes")
@@ -612,7 +612,7 @@ func previews(t *testing.T, s *stage) {
 	p.refreshed(`document.querySelectorAll('.preview').length === 2`)
 }
 
-func markup(t *testing.T, s *stage) {
+func markup(t *testing.T, s *fixture) {
 	const evil = `<img src=x onerror="window.broken=1"><script>window.broken=1</script><b id="bold">b</b>`
 	a := s.join(t, "mallory")
 	a.call("PATCH", "/v1/users/"+a.id, map[string]any{"display_name": evil[:60], "bio": evil})
@@ -631,7 +631,7 @@ func markup(t *testing.T, s *stage) {
 	p.until(`(() => { try { document.body.innerHTML = '<b>x</b>'; return false } catch { return true } })()`)
 }
 
-func completion(t *testing.T, s *stage) {
+func completion(t *testing.T, s *fixture) {
 	s.join(t, "zacharias").post("#zebracrossing")
 	typist := s.join(t, "typist")
 	typist.finds("users", "zach")
@@ -651,13 +651,13 @@ func completion(t *testing.T, s *stage) {
 func (a *account) finds(kind, word string) {
 	a.t.Helper()
 	for begun := time.Now(); len(a.call("GET", "/v1/search?type="+kind+"&q="+word, nil)["items"].([]any)) == 0; time.Sleep(20 * time.Millisecond) {
-		if time.Since(begun) > patience {
+		if time.Since(begun) > waitTimeout {
 			a.t.Fatalf("%s: no %s found", word, kind)
 		}
 	}
 }
 
-func friends(t *testing.T, s *stage) {
+func friends(t *testing.T, s *fixture) {
 	a, b := s.join(t, "asked"), s.join(t, "asker")
 	b.call("POST", "/v1/users/"+b.id+"/friends", map[string]string{"friend": a.id})
 	p := s.page(a, "#/notifications")
@@ -669,7 +669,7 @@ func friends(t *testing.T, s *stage) {
 	}
 }
 
-func reading(t *testing.T, s *stage) {
+func reading(t *testing.T, s *fixture) {
 	a, b := s.join(t, "notified"), s.join(t, "notifier")
 	b.post("hello @notified")
 	b.post("well said", "quote", a.post("quotable"))
@@ -684,7 +684,7 @@ func reading(t *testing.T, s *stage) {
 	p.until(`document.querySelector('#nav .badge').hidden && !document.title.includes('(')`)
 }
 
-func blocked(t *testing.T, s *stage) {
+func blocked(t *testing.T, s *fixture) {
 	a, b := s.join(t, "quiet"), s.join(t, "noisy")
 	for _, c := range []struct{ relation, hash, undo string }{{"mutes", "#/muted", "Unmute"}, {"blocks", "#/blocked", "Unblock"}} {
 		a.call("PUT", "/v1/users/"+a.id+"/"+c.relation+"/"+b.id, nil)
@@ -699,7 +699,7 @@ func blocked(t *testing.T, s *stage) {
 	}
 }
 
-func pictures(t *testing.T, s *stage) {
+func pictures(t *testing.T, s *fixture) {
 	var asked atomic.Int32
 	elsewhere := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked.Add(1)
@@ -721,7 +721,7 @@ func pictures(t *testing.T, s *stage) {
 	p.until(`document.querySelector('.profile .face img')?.naturalWidth === 9 && document.querySelector('.profile .banner').naturalWidth === 9`)
 }
 
-func refusals(t *testing.T, s *stage) {
+func refusals(t *testing.T, s *fixture) {
 	s.join(t, "taken")
 	p := open(s.browser, t, s.v.urls[0])
 	p.fill("#signup-name", "taken")
@@ -735,7 +735,7 @@ func refusals(t *testing.T, s *stage) {
 	p.until(`!document.body.textContent.includes('expected')`)
 }
 
-func settings(t *testing.T, s *stage) {
+func settings(t *testing.T, s *fixture) {
 	a := s.join(t, "leaver")
 	p := s.page(a, "#/settings")
 	p.fill("#display-name", "Leaver of Things")
@@ -765,7 +765,7 @@ func settings(t *testing.T, s *stage) {
 	p.shows("#login .wrong", "wrong")
 }
 
-func jobs(t *testing.T, s *stage) {
+func jobs(t *testing.T, s *fixture) {
 	a := s.join(t, "worker")
 	a.call("POST", "/v1/queues/thumbnails/jobs", map[string]any{"payload": map[string]int{"picture": 7}, "max_attempts": 1})
 	leased := a.call("POST", "/v1/queues/thumbnails/lease", map[string]int{"wait": 5})["items"].([]any)[0].(map[string]any)
@@ -804,7 +804,7 @@ func jobs(t *testing.T, s *stage) {
 	p.shows(".empty", "No worker tokens")
 }
 
-func keys(t *testing.T, s *stage) {
+func keys(t *testing.T, s *fixture) {
 	p := open(s.browser, t, s.v.urls[0])
 	p.visible("#signup")
 	tabTo := func(selector string) {
@@ -845,7 +845,7 @@ func keys(t *testing.T, s *stage) {
 	p.until(`document.activeElement.value.endsWith('c?') && !document.querySelector('dialog')`)
 }
 
-func phone(t *testing.T, s *stage) {
+func phone(t *testing.T, s *fixture) {
 	a := s.join(t, "walker")
 	a.post(strings.Repeat("a long post\n", 12))
 	a.post(strings.Repeat("another one\n", 12))
@@ -869,7 +869,7 @@ func phone(t *testing.T, s *stage) {
 	p.shows("#node", "node-a")
 }
 
-func directions(t *testing.T, s *stage) {
+func directions(t *testing.T, s *fixture) {
 	a := s.join(t, "noa")
 	a.post("שלום עולם, in two languages")
 	a.post(strings.Repeat("On and on it goes. ", 200) + "The end.")
@@ -882,7 +882,7 @@ func directions(t *testing.T, s *stage) {
 	p.until(`document.documentElement.scrollWidth <= innerWidth && document.querySelector('#nav').getBoundingClientRect().left > document.querySelector('main').getBoundingClientRect().left`)
 }
 
-func outage(t *testing.T, s *stage) {
+func outage(t *testing.T, s *fixture) {
 	a := s.join(t, "patient")
 	p := s.page(a, "#/home")
 	p.shows("#live", "live")

@@ -27,7 +27,7 @@ const (
 	MaxNodes = 8
 
 	// refreshAge is how long a list of nodes counts as current.
-	fresh = time.Second
+	refreshAge = time.Second
 	// ioTimeout is the timeout for reading a query and for sending an answer over TCP.
 	ioTimeout = 2 * time.Second
 	// maxConns is the maximum number of TCP connections, and maxQuestions that of queries per
@@ -70,11 +70,11 @@ type Server struct {
 	addr    string
 	done    sync.WaitGroup
 
-	mu     sync.Mutex // guards the fields below
-	asked  time.Time  // when known was read
-	known  []Node
-	asking chan struct{} // closed when nodes returns; nil while it is not running
-	closed bool
+	mu          sync.Mutex // guards the fields below
+	refreshedAt time.Time  // when known was read
+	known       []Node
+	refreshing  chan struct{} // closed when nodes returns; nil while it is not running
+	closed      bool
 }
 
 // New binds both protocols to one port and starts serving.
@@ -162,7 +162,7 @@ func (s *Server) answer(w dns.ResponseWriter, question *dns.Msg) {
 		// bytes than the query had.
 		reply.SetReply(question)
 		reply.Truncated = true
-		extend(reply, question)
+		answerEDNS(reply, question)
 	} else {
 		s.zone.reply(reply, question, s.current())
 		if isUDP {
@@ -179,17 +179,17 @@ func (s *Server) answer(w dns.ResponseWriter, question *dns.Msg) {
 // refreshed in the background, since a hanging node can delay that by a second.
 func (s *Server) current() []Node {
 	s.mu.Lock()
-	known, age := s.known, time.Since(s.asked)
-	if age > fresh && s.asking == nil && !s.closed {
-		s.asking = make(chan struct{})
+	known, age := s.known, time.Since(s.refreshedAt)
+	if age > refreshAge && s.refreshing == nil && !s.closed {
+		s.refreshing = make(chan struct{})
 		s.done.Go(s.refresh)
 	}
-	asking := s.asking
+	refreshing := s.refreshing
 	s.mu.Unlock()
-	if age < TTL || asking == nil {
+	if age < TTL || refreshing == nil {
 		return known
 	}
-	<-asking
+	<-refreshing
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.known
@@ -199,7 +199,7 @@ func (s *Server) refresh() {
 	nodes := s.nodes()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.known, s.asked = nodes, time.Now()
-	close(s.asking)
-	s.asking = nil
+	s.known, s.refreshedAt = nodes, time.Now()
+	close(s.refreshing)
+	s.refreshing = nil
 }

@@ -63,7 +63,7 @@ func data(records []wire.RR) []string {
 	return out
 }
 
-func TestANameHasTheAddressesOfTheHealthyNodesNearestFirst(t *testing.T) {
+func TestNameResolvesToHealthyNodesNearestFirst(t *testing.T) {
 	t.Parallel()
 	s := start(t, three)
 	for _, c := range []struct {
@@ -131,7 +131,7 @@ func TestDigReadsTheAnswers(t *testing.T) {
 	}
 }
 
-func TestOtherNamesAreRefusedAndMissingOnesAreNot(t *testing.T) {
+func TestOnlyNamesOutsideZoneAreRefused(t *testing.T) {
 	t.Parallel()
 	s := start(t, three)
 	for name, want := range map[string]int{
@@ -156,7 +156,7 @@ func TestOtherNamesAreRefusedAndMissingOnesAreNot(t *testing.T) {
 	}
 }
 
-func TestAClusterWithoutHealthyNodesHasANameWithoutAddresses(t *testing.T) {
+func TestNoHealthyNodesGivesEmptyAnswer(t *testing.T) {
 	t.Parallel()
 	reply := ask(t, start(t, nil), "udp", "social.example.", wire.TypeA)
 	if reply.Rcode != wire.RcodeSuccess || len(reply.Answer) != 0 || len(reply.Ns) != 1 {
@@ -164,7 +164,7 @@ func TestAClusterWithoutHealthyNodesHasANameWithoutAddresses(t *testing.T) {
 	}
 }
 
-func TestAnswersOverUDPAreSmallAndWholeOverTCP(t *testing.T) {
+func TestAnswersAreSmallOverUDPAndCompleteOverTCP(t *testing.T) {
 	t.Parallel()
 	var many []dns.Node
 	for i := range 100 {
@@ -186,7 +186,7 @@ func TestAnswersOverUDPAreSmallAndWholeOverTCP(t *testing.T) {
 }
 
 // The sender address of a packet may be forged.
-func TestASenderThatAsksTooMuchIsSentNoMoreThanItSent(t *testing.T) {
+func TestRateLimitedSenderGetsNoAmplification(t *testing.T) {
 	t.Parallel()
 	s := start(t, three)
 	conn, err := net.Dial("udp", s.Addr())
@@ -225,7 +225,7 @@ func TestASenderThatAsksTooMuchIsSentNoMoreThanItSent(t *testing.T) {
 	t.Error("the sender was never told to come by TCP")
 }
 
-func TestAServerThatCannotBindSaysSo(t *testing.T) {
+func TestBindFailureIsReported(t *testing.T) {
 	t.Parallel()
 	first := start(t, three)
 	_, err := dns.New(dns.Config{Listen: first.Addr(), Name: "x.", Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry()})

@@ -18,7 +18,7 @@ type zone struct{ name string }
 func (z zone) reply(m, question *dns.Msg, nodes []Node) {
 	m.SetReply(question)
 	m.Compress = true
-	if !extend(m, question) {
+	if !answerEDNS(m, question) {
 		m.Rcode = dns.RcodeBadVers
 		return
 	}
@@ -48,7 +48,7 @@ func (z zone) reply(m, question *dns.Msg, nodes []Node) {
 
 // answerEDNS answers EDNS (RFC 6891) with the only packet size that this server uses, and reports
 // whether the query's EDNS version is supported.
-func extend(m, question *dns.Msg) bool {
+func answerEDNS(m, question *dns.Msg) bool {
 	asked := question.IsEdns0()
 	if asked == nil {
 		return true
@@ -62,7 +62,7 @@ func (z zone) records(m *dns.Msg, name string, kind uint16, nodes []Node) bool {
 	below := strings.TrimSuffix(strings.TrimSuffix(name, z.name), ".")
 	switch below {
 	case "":
-		z.own(m, kind, nodes)
+		z.apex(m, kind, nodes)
 		return true
 	case "_tcp":
 		return true // has no records, but names below it
@@ -80,7 +80,7 @@ func (z zone) records(m *dns.Msg, name string, kind uint16, nodes []Node) bool {
 }
 
 // apex adds the records of the zone's own name. ANY gets the minimal answer that RFC 8482 allows.
-func (z zone) own(m *dns.Msg, kind uint16, nodes []Node) {
+func (z zone) apex(m *dns.Msg, kind uint16, nodes []Node) {
 	near := nodes[:min(len(nodes), MaxNodes)]
 	switch kind {
 	case dns.TypeSOA:

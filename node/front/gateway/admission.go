@@ -112,11 +112,11 @@ func (a *admission) enter(client string, writes bool) decision {
 // decide admits a client without requests in flight if there is any capacity. A client
 // that has some gets at most an equal share while the node is busy.
 func (a *admission) decide(client string, writes bool) decision {
-	places := math.Floor(a.limit)
+	capacity := math.Floor(a.limit)
 	if writes {
-		places -= math.Floor(readShare * a.limit)
+		capacity -= math.Floor(readShare * a.limit)
 	}
-	if float64(a.inFlight) >= places {
+	if float64(a.inFlight) >= capacity {
 		return full
 	}
 	mine, others := a.clients[client], len(a.clients)

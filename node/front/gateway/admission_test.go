@@ -28,7 +28,7 @@ func flood(a *admission, now *time.Time, rounds, capacity, offered int) (took ti
 	return took
 }
 
-func TestAsManyAreTakenAsCanBeServedWithinASecond(t *testing.T) {
+func TestLimitMatchesWhatCanBeServedInOneSecond(t *testing.T) {
 	t.Parallel()
 	now, a := time.Unix(0, 0), newAdmission(1024)
 	if took := flood(a, &now, 500, 32, 1000); took < 600*time.Millisecond {
@@ -46,7 +46,7 @@ func TestAsManyAreTakenAsCanBeServedWithinASecond(t *testing.T) {
 	}
 }
 
-func TestTheLimitStaysWithinItsBoundsWhateverRequestsTake(t *testing.T) {
+func TestLimitStaysInBoundsForAnyLatency(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		most := rapid.IntRange(1, 200).Draw(t, "most")
@@ -62,7 +62,7 @@ func TestTheLimitStaysWithinItsBoundsWhateverRequestsTake(t *testing.T) {
 	})
 }
 
-func TestOneClientCannotKeepTheOthersOut(t *testing.T) {
+func TestOneClientCannotStarveOthers(t *testing.T) {
 	t.Parallel()
 	a := newAdmission(100)
 	greedy := 0
@@ -91,7 +91,7 @@ func TestOneClientCannotKeepTheOthersOut(t *testing.T) {
 	}
 }
 
-func TestAFloodOfWritesLeavesPlacesForReads(t *testing.T) {
+func TestWriteFloodLeavesCapacityForReads(t *testing.T) {
 	t.Parallel()
 	g := newGateway(t, Config{MaxInFlight: 16})
 	writers := 0
@@ -107,7 +107,7 @@ func TestAFloodOfWritesLeavesPlacesForReads(t *testing.T) {
 	}
 }
 
-func TestAThousandWritesOfOneAccountAreTakenAtOnce(t *testing.T) {
+func TestThousandConcurrentWritesOfOneAccountAreAdmitted(t *testing.T) {
 	t.Parallel()
 	a := newAdmission(DefaultMaxInFlight)
 	for i := range 1000 {
@@ -117,7 +117,7 @@ func TestAThousandWritesOfOneAccountAreTakenAtOnce(t *testing.T) {
 	}
 }
 
-func TestAClientBeyondItsShareIsRefusedOnEveryFrontUnlessItIsExempt(t *testing.T) {
+func TestFairShareAppliesAcrossFrontsUnlessExempt(t *testing.T) {
 	t.Parallel()
 	g := newGateway(t, Config{MaxInFlight: 4})
 	for range 3 {

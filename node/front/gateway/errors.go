@@ -133,12 +133,12 @@ func (x *Exchange) Classify(err error) *Error {
 			break
 		}
 	}
-	var said *social.Error
+	var serviceErr *social.Error
 	switch {
 	case entry >= 0 && causes[entry].specific:
 		return NewError(causes[entry].class, "", x.fill(causes[entry].detail))
-	case errors.As(err, &said) && said.Kind != social.Internal:
-		return NewError(kinds[said.Kind], said.Field, said.Detail)
+	case errors.As(err, &serviceErr) && serviceErr.Kind != social.Internal:
+		return NewError(kinds[serviceErr.Kind], serviceErr.Field, serviceErr.Detail)
 	case entry >= 0:
 		return NewError(causes[entry].class, "", causes[entry].detail)
 	}

@@ -34,7 +34,7 @@ type Exchange struct {
 	span    *trace.Span   // nil without tracing
 	body    []byte
 	account string   // whose session the request's writes belong to, if known
-	arrival *arrival // nil unless another node has forwarded the request
+	inbound *inbound // nil unless another node has forwarded the request
 
 	status  int   // 0 until the header is written
 	written int64 // bytes of the reply's body
@@ -87,8 +87,8 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 // refuse fails a request before it reaches the front. If it was forwarded and this node is
 // overloaded, the sender tries another node.
 func (x *Exchange) refuse(err error) {
-	if e, ok := errors.AsType[*Error](err); ok && e.Class == Overloaded && x.arrival != nil {
-		x.arrival.failure = declined("the node is busy")
+	if e, ok := errors.AsType[*Error](err); ok && e.Class == Overloaded && x.inbound != nil {
+		x.inbound.failure = declined("the node is busy")
 	}
 	x.Fail(err)
 }
@@ -101,8 +101,8 @@ func (x *Exchange) reads() bool {
 // requestID returns the client's request id if it is safe to log, or else a new one.
 func (x *Exchange) requestID() string {
 	id := x.Request.Header.Get(apitypes.HeaderRequestID)
-	if x.arrival != nil {
-		id = x.arrival.request.ID
+	if x.inbound != nil {
+		id = x.inbound.request.ID
 	}
 	if id == "" || len(id) > store.MaxRequestID || strings.ContainsFunc(id, func(c rune) bool { return c <= ' ' || c > '~' || c == '"' }) {
 		return rand.Text()
@@ -184,10 +184,10 @@ func (x *Exchange) finish() {
 	x.setFinalDeadlines()
 	x.observe(time.Since(x.start))
 	switch {
-	case x.arrival != nil && p != nil && begun:
-		x.arrival.failure = http.ErrAbortHandler
-	case x.arrival != nil:
-		x.arrival.reply.Pattern = x.Request.Pattern
+	case x.inbound != nil && p != nil && begun:
+		x.inbound.failure = http.ErrAbortHandler
+	case x.inbound != nil:
+		x.inbound.reply.Pattern = x.Request.Pattern
 	case p != nil && begun:
 		panic(http.ErrAbortHandler) // aborting the connection shows the client that the reply is incomplete
 	}

@@ -138,7 +138,7 @@ func (x *Exchange) findAccount() {
 // the order. It reports whether the request has been answered.
 func (x *Exchange) forward() bool {
 	f, r := x.gateway.forwarder, x.Request
-	if x.account == "" || x.arrival != nil || !x.portable() {
+	if x.account == "" || x.inbound != nil || !x.forwardable() {
 		return false
 	}
 	order, _, settled := f.Homes.Of(x.account)
@@ -175,7 +175,7 @@ func (x *Exchange) forward() bool {
 }
 
 // forwardable reports whether a request and its reply fit into one message each.
-func (x *Exchange) portable() bool {
+func (x *Exchange) forwardable() bool {
 	whole := !x.unread || x.Request.ContentLength == 0
 	return whole && len(x.body) <= maxForwardedBody && !x.policy.Local && !x.policy.Stream && x.policy.LongPoll == 0
 }
@@ -201,17 +201,17 @@ func (x *Exchange) relay(reply *forwardedReply) {
 
 // inbound is a forwarded request on the node that serves it, and the http.ResponseWriter that
 // collects its reply.
-type arrival struct {
+type inbound struct {
 	request forwardedRequest
 	reply   forwardedReply
 	failure error // if not nil, it is sent instead of the reply
 }
 
-type arrivalKey struct{}
+type inboundKey struct{}
 
 // receive serves a forwarded request.
 func (f *forwarder) receive(ctx context.Context, h http.Handler, message []byte) ([]byte, error) {
-	a := &arrival{reply: forwardedReply{Header: http.Header{}}}
+	a := &inbound{reply: forwardedReply{Header: http.Header{}}}
 	in := &a.request
 	if err := f.decoder.Unmarshal(message, in); err != nil {
 		return nil, declined("the request is malformed")
@@ -230,7 +230,7 @@ func (f *forwarder) receive(ctx context.Context, h http.Handler, message []byte)
 	if in.TLS {
 		r.TLS = &tls.ConnectionState{HandshakeComplete: true}
 	}
-	h.ServeHTTP(a, r.WithContext(context.WithValue(ctx, arrivalKey{}, a)))
+	h.ServeHTTP(a, r.WithContext(context.WithValue(ctx, inboundKey{}, a)))
 	if a.failure != nil {
 		return nil, a.failure
 	}
@@ -239,17 +239,17 @@ func (f *forwarder) receive(ctx context.Context, h http.Handler, message []byte)
 }
 
 // Header implements http.ResponseWriter.
-func (a *arrival) Header() http.Header { return a.reply.Header }
+func (a *inbound) Header() http.Header { return a.reply.Header }
 
 // WriteHeader implements http.ResponseWriter.
-func (a *arrival) WriteHeader(status int) {
+func (a *inbound) WriteHeader(status int) {
 	if a.reply.Status == 0 {
 		a.reply.Status = status
 	}
 }
 
 // Write implements http.ResponseWriter.
-func (a *arrival) Write(b []byte) (int, error) {
+func (a *inbound) Write(b []byte) (int, error) {
 	a.WriteHeader(http.StatusOK)
 	if len(a.reply.Body)+len(b) > p2p.MaxMessage {
 		a.failure = p2p.ErrTooLarge

@@ -188,7 +188,7 @@ func TestTheHomeNodeServesAnAccountAndRemembersItsWritesForAWhile(t *testing.T) 
 	})
 }
 
-func TestAForwardedRequestAndItsReplyArriveWhole(t *testing.T) {
+func TestForwardedRequestAndReplyArriveIntact(t *testing.T) {
 	onCluster(t, nil, func(c *cluster) {
 		entry, home, padding := c.nodes[c.others[0]], c.nodes[c.owners[0]], strings.Repeat(".", 2000)
 		entry.cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}
@@ -220,7 +220,7 @@ func TestAForwardedRequestAndItsReplyArriveWhole(t *testing.T) {
 	})
 }
 
-func TestWhatIsServedElsewhereSharesTheSessionWithTheHomeNode(t *testing.T) {
+func TestUnforwardedRequestSharesSessionWithHomeNode(t *testing.T) {
 	onCluster(t, nil, func(c *cluster) {
 		c.expect(c.others[0], "POST /sign-up?1", c.others[0], "[1]")
 		c.expect(c.others[1], "POST /upload?2", c.others[1], "[1 2]")
@@ -243,7 +243,7 @@ func TestEachZoneHasAHomeNodeAndAllKnowTheSession(t *testing.T) {
 	})
 }
 
-func TestTheNextOwnerStandsInForAHomeNodeThatRefusesOrIsOutOfReach(t *testing.T) {
+func TestNextOwnerReplacesDecliningOrUnreachableHomeNode(t *testing.T) {
 	onCluster(t, nil, func(c *cluster) {
 		via, home, next := c.others[0], c.owners[0], c.owners[1]
 		c.nodes[home].draining.Store(true)
@@ -286,7 +286,7 @@ func TestANewHomeNodeReadsFromAllOwnersAtFirst(t *testing.T) {
 	})
 }
 
-func TestAStoppedHomeNodeHoldsUpRequestsBriefly(t *testing.T) {
+func TestStoppedHomeNodeDelaysRequestsOnlyBriefly(t *testing.T) {
 	onCluster(t, nil, func(c *cluster) {
 		c.net.Pause(c.owners[0])
 		defer c.net.Resume(c.owners[0])
@@ -327,7 +327,7 @@ func TestSessionsAreBounded(t *testing.T) {
 	for i := range 2*maxSessions + 1 {
 		s.add(strconv.Itoa(i), "token")
 	}
-	if len(s.young)+len(s.old) > 2*maxSessions || s.of("0") != [2]string{} || s.of(strconv.Itoa(maxSessions)) == [2]string{} {
-		t.Errorf("%d and %d sessions", len(s.young), len(s.old))
+	if len(s.current)+len(s.previous) > 2*maxSessions || s.of("0") != [2]string{} || s.of(strconv.Itoa(maxSessions)) == [2]string{} {
+		t.Errorf("%d and %d sessions", len(s.current), len(s.previous))
 	}
 }

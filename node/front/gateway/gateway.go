@@ -159,7 +159,7 @@ func New(cfg Config) (*Gateway, error) {
 func (g *Gateway) Mount(f Front) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		x := &Exchange{gateway: g, front: f, policy: f.Policy(r)}
-		x.arrival, _ = r.Context().Value(arrivalKey{}).(*arrival)
+		x.inbound, _ = r.Context().Value(inboundKey{}).(*inbound)
 		if x.policy.Compress && r.Method == http.MethodGet {
 			g.compress(http.HandlerFunc(x.serve))(w, r)
 			return

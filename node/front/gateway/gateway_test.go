@@ -137,7 +137,7 @@ func TestATokenComesFromTheHeaderOrElseFromTheFront(t *testing.T) {
 	}
 }
 
-func TestRequestIDsAreEchoedOrMade(t *testing.T) {
+func TestRequestIDsAreEchoedOrGenerated(t *testing.T) {
 	t.Parallel()
 	h := newGateway(t, Config{}).Mount(front{})
 	for id, kept := range map[string]bool{"abc-1": true, "": false, "a b": false, strings.Repeat("x", 65): false, "\x01": false, "\xff": false} {
@@ -147,7 +147,7 @@ func TestRequestIDsAreEchoedOrMade(t *testing.T) {
 	}
 }
 
-func TestSlowBodiesDoNotKeepOutReaders(t *testing.T) {
+func TestSlowBodiesDoNotBlockReads(t *testing.T) {
 	t.Parallel()
 	h := newGateway(t, Config{MaxInFlight: 1}).Mount(front{policy: Policy{MaxBody: 100}})
 	body, slow := io.Pipe()
@@ -190,7 +190,7 @@ func TestMetricsRegisteredTwiceAreAnError(t *testing.T) {
 	}
 }
 
-func TestAServerBoundsHeaders(t *testing.T) {
+func TestServerLimitsHeaders(t *testing.T) {
 	t.Parallel()
 	g, s := newGateway(t, Config{}), httptest.NewUnstartedServer(nil)
 	s.Config = Server(g.Mount(front{}), g.cfg.Log)

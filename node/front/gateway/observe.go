@@ -38,7 +38,7 @@ func (x *Exchange) observe(took time.Duration) {
 	g, route, method := x.gateway, x.Route(), methodLabel(x.Request.Method)
 	level := slog.LevelDebug
 	if open := x.policy.LongPoll > 0 || x.policy.Stream && x.status < 300; !open { // otherwise the client chose the duration
-		if x.arrival == nil { // otherwise the forwarding node counts it
+		if x.inbound == nil { // otherwise the forwarding node counts it
 			g.durations.WithLabelValues(route, method, strconv.Itoa(x.status/100)+"xx").Observe(took.Seconds())
 		}
 		if took >= slowRequest && g.slowLog.Allow() {

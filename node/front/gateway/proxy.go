@@ -93,8 +93,8 @@ func parseHop(s string) netip.Addr {
 // ClientAddress returns the key that identifies the client: the IPv4 address, or the /64 network in
 // IPv6, where one client has many addresses.
 func (x *Exchange) ClientAddress() string {
-	if x.arrival != nil {
-		return x.arrival.request.Client
+	if x.inbound != nil {
+		return x.inbound.request.Client
 	}
 	addr := clientOf(x.Request, x.gateway.cfg.TrustedProxies)
 	if !addr.IsValid() {
@@ -111,8 +111,8 @@ func (x *Exchange) ClientAddress() string {
 // trusted proxy may name them in X-Forwarded-Proto and X-Forwarded-Host. Any proxy may say that
 // the scheme is https: a client that forges this only changes its own replies.
 func (x *Exchange) Origin() string {
-	if x.arrival != nil {
-		return x.arrival.request.Origin
+	if x.inbound != nil {
+		return x.inbound.request.Origin
 	}
 	r := x.Request
 	first := func(header string) string {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAClientIsToldApartByItsAddress(t *testing.T) {
+func TestClientIsIdentifiedByAddress(t *testing.T) {
 	t.Parallel()
 	for remote, want := range map[string]string{
 		"192.0.2.1:80":                "192.0.2.1",
@@ -24,7 +24,7 @@ func TestAClientIsToldApartByItsAddress(t *testing.T) {
 	}
 }
 
-func TestOnlyTrustedProxiesAreBelievedAboutTheirClients(t *testing.T) {
+func TestOnlyTrustedProxiesCanSetClientAddress(t *testing.T) {
 	t.Parallel()
 	trusted := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 	for _, c := range []struct{ what, remote, xff, forwarded, want string }{

@@ -25,20 +25,20 @@ const (
 // sessions remembers the recent writes of accounts, as session tokens. It keeps two generations,
 // and drops the previous one when the current one is full or sessionTime old.
 type sessions struct {
-	mu         sync.Mutex
-	young, old map[string]string
-	born       time.Time // of the current generation
+	mu                sync.Mutex
+	current, previous map[string]string
+	startedAt         time.Time // of the current generation
 }
 
 // rotate starts a new generation if one is due. The caller holds the mutex.
-func (s *sessions) age() {
-	switch age := time.Since(s.born); {
+func (s *sessions) rotate() {
+	switch age := time.Since(s.startedAt); {
 	case age >= 2*sessionTime:
-		s.old, s.young, s.born = nil, map[string]string{}, time.Now()
+		s.previous, s.current, s.startedAt = nil, map[string]string{}, time.Now()
 	case age >= sessionTime:
-		s.old, s.young, s.born = s.young, map[string]string{}, s.born.Add(sessionTime)
-	case len(s.young) >= maxSessions:
-		s.old, s.young, s.born = s.young, map[string]string{}, time.Now()
+		s.previous, s.current, s.startedAt = s.current, map[string]string{}, s.startedAt.Add(sessionTime)
+	case len(s.current) >= maxSessions:
+		s.previous, s.current, s.startedAt = s.current, map[string]string{}, time.Now()
 	}
 }
 
@@ -46,21 +46,21 @@ func (s *sessions) age() {
 func (s *sessions) add(account, token string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.age()
-	if before := s.young[account]; before != "" {
+	s.rotate()
+	if before := s.current[account]; before != "" {
 		var both store.Request
 		resume(&both, before, token)
 		token = both.Token()
 	}
-	s.young[account] = token
+	s.current[account] = token
 }
 
 // of returns the tokens of an account, the older first. Either may be empty.
 func (s *sessions) of(account string) [2]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.age()
-	return [2]string{s.old[account], s.young[account]}
+	s.rotate()
+	return [2]string{s.previous[account], s.current[account]}
 }
 
 func resume(r *store.Request, tokens ...string) {
@@ -81,7 +81,7 @@ type sessionReply struct {
 	Tokens [2]string `cbor:"1,keyasint"`
 	// Complete means that the node has been the account's home for long enough to know all its
 	// recent writes.
-	Whole bool `cbor:"2,keyasint,omitempty"`
+	Complete bool `cbor:"2,keyasint,omitempty"`
 }
 
 func (f *forwarder) answerSession(_ context.Context, _ p2p.NodeID, message []byte) ([]byte, error) {
@@ -119,13 +119,13 @@ func (x *Exchange) recallSession() {
 	if len(homes) > 0 && homes[0] != f.self {
 		var theirs sessionReply
 		answer, err := f.callSession(x.Request.Context(), homes[0], sessionRequest{Account: x.account})
-		whole = whole && err == nil && f.decoder.Unmarshal(answer, &theirs) == nil && theirs.Whole
+		whole = whole && err == nil && f.decoder.Unmarshal(answer, &theirs) == nil && theirs.Complete
 		tokens = append(tokens, theirs.Tokens[:]...)
 	}
 	if slices.ContainsFunc(tokens, func(token string) bool { return token != "" }) {
 		resume(&x.store, append(tokens, x.store.Token())...) // a full session keeps the last token, which is the client's own
 	}
-	if (!whole || x.arrival != nil && x.arrival.request.Unsettled) && !x.policy.Stream && !faulty(trustNewHome) {
+	if (!whole || x.inbound != nil && x.inbound.request.Unsettled) && !x.policy.Stream && !faulty(trustNewHome) {
 		x.store.Consistency = store.Everyone
 	}
 }
@@ -150,11 +150,11 @@ func (x *Exchange) shareSession() {
 	// An upload may have outlasted the request's timeout.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.Request.Context()), x.gateway.cfg.Timeout)
 	defer cancel()
-	var told sync.WaitGroup
+	var calls sync.WaitGroup
 	for _, home := range homes {
 		// The write succeeds even if this fails. If the home is down, its successor reads from all
 		// owners.
-		told.Go(func() { _, _ = f.callSession(ctx, home, sessionRequest{x.account, written}) })
+		calls.Go(func() { _, _ = f.callSession(ctx, home, sessionRequest{x.account, written}) })
 	}
-	told.Wait()
+	calls.Wait()
 }

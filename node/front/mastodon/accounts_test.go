@@ -15,7 +15,7 @@ import (
 
 const accounts = "/api/v1/accounts/"
 
-func TestAProfileIsChanged(t *testing.T) {
+func TestProfileCanBeUpdated(t *testing.T) {
 	t.Parallel()
 	ada := signUp(t, "ada")
 	fresh := ada.get(accounts+"verify_credentials").has("id", ada.id, "acct", ada.name, "source.privacy", "public")

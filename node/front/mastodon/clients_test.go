@@ -21,7 +21,7 @@ import (
 
 // balancedCluster is a cluster behind a round-robin proxy, which checks every reply against the
 // schema.
-type balanced struct {
+type balancedCluster struct {
 	*cluster
 	address string
 	picture string // the path of a PNG
@@ -31,12 +31,12 @@ type balanced struct {
 // victim is the node that is killed.
 const victim = 2
 
-func startBalanced(t *testing.T) *balanced {
+func startBalanced(t *testing.T) *balancedCluster {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
-	b := &balanced{cluster: startCluster(t, 5, nil), picture: filepath.Join(t.TempDir(), "grey.png")}
+	b := &balancedCluster{cluster: startCluster(t, 5, nil), picture: filepath.Join(t.TempDir(), "grey.png")}
 	t.Cleanup(b.close)
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /kill", func(http.ResponseWriter, *http.Request) { b.kill() })
@@ -69,7 +69,7 @@ func startBalanced(t *testing.T) *balanced {
 }
 
 // next returns the next node that accepts connections.
-func (b *balanced) next() *url.URL {
+func (b *balancedCluster) next() *url.URL {
 	to := b.url()
 	for b.killed.Load() && to == b.servers[victim].URL {
 		to = b.url()
@@ -78,7 +78,7 @@ func (b *balanced) next() *url.URL {
 }
 
 // kill stops a node without notifying the others.
-func (b *balanced) kill() {
+func (b *balancedCluster) kill() {
 	b.killed.Store(true)
 	b.net.Crash(b.nodes[victim].ID())
 }

@@ -51,7 +51,7 @@ type permission struct{ Scope, Meaning string }
 
 // showConsentForm shows the form on which a user logs in and authorizes an app. There are no
 // cookies: every consent needs the password, so another site cannot forge it.
-func (f *Front) askConsent(c *call) (any, error) {
+func (f *Front) showConsentForm(c *call) (any, error) {
 	a, err := f.authorization(c)
 	if err != nil {
 		return nil, c.showProblem(consentPage{}, err)
@@ -60,7 +60,7 @@ func (f *Front) askConsent(c *call) (any, error) {
 }
 
 // submitConsentForm handles the submitted form.
-func (f *Front) takeConsent(c *call) (any, error) {
+func (f *Front) submitConsentForm(c *call) (any, error) {
 	a, err := f.authorization(c)
 	if err == nil && c.Request.Header.Get("Origin") != c.base && new(http.CrossOriginProtection).Check(c.Request) != nil {
 		err = gateway.NewError(gateway.Forbidden, "", "this form was sent from another site; start again in the app")
@@ -114,13 +114,13 @@ func (c *call) consentForm(a oauth.Authorization) consentPage {
 		page.Destination = "the app that opens " + to.Scheme + ": links"
 	}
 	for _, scope := range a.Scopes.List() {
-		page.Permissions = append(page.Permissions, permission{scope, meaning(scope)})
+		page.Permissions = append(page.Permissions, permission{scope, describeScope(scope)})
 	}
 	return page
 }
 
 // describeScope describes what a scope allows.
-func meaning(scope string) string {
+func describeScope(scope string) string {
 	if whole, ok := map[string]string{
 		"read":           "Read everything in your account, including direct messages",
 		"write":          "Post, follow and change your profile in your name",

@@ -16,11 +16,11 @@ type conversation struct {
 }
 
 // socialConversation is a conversation as the service returns it.
-type talk = social.Conversation[*social.Post]
+type socialConversation = social.Conversation[*social.Post]
 
 func (f *Front) conversationRoutes() {
 	f.handle("GET /api/v1/conversations", member, "read:statuses", func(c *call) (any, error) {
-		page, err := pageByID(c, statusPage, func(t talk) string { return t.LastPost.ID }, c.fetchConversations)
+		page, err := pageByID(c, statusPage, func(t socialConversation) string { return t.LastPost.ID }, c.fetchConversations)
 		if err != nil {
 			return nil, err
 		}
@@ -45,17 +45,17 @@ func (f *Front) conversationRoutes() {
 
 // fetchConversations adds support for the newer-items cursor to the service's list, which only
 // pages towards older items.
-func (c *call) fetchConversations(cut social.PageRequest) (social.Page[talk], error) {
+func (c *call) fetchConversations(cut social.PageRequest) (social.Page[socialConversation], error) {
 	above, newer := strings.CutPrefix(cut.Cursor, newerCursor)
 	if !newer {
 		return c.f.Conversations.List(c.ctx, c.who, cut)
 	}
-	var found []talk
+	var found []socialConversation
 	for next := ""; ; {
 		page, err := c.f.Conversations.List(c.ctx, c.who, social.PageRequest{Limit: social.MaxPage, Cursor: next})
-		found = append(found, slices.DeleteFunc(page.Items, func(t talk) bool { return t.LastPost.ID <= above })...)
+		found = append(found, slices.DeleteFunc(page.Items, func(t socialConversation) bool { return t.LastPost.ID <= above })...)
 		if next = page.Next; err != nil || next <= above {
-			return social.Page[talk]{Items: found[max(len(found)-cut.Limit, 0):], Next: above}, err
+			return social.Page[socialConversation]{Items: found[max(len(found)-cut.Limit, 0):], Next: above}, err
 		}
 	}
 }
@@ -66,7 +66,7 @@ func (c *call) conversation(id string) (*conversation, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := c.conversations([]talk{t})
+	all, err := c.conversations([]socialConversation{t})
 	if err != nil {
 		return nil, err
 	}
@@ -74,17 +74,17 @@ func (c *call) conversation(id string) (*conversation, error) {
 }
 
 // conversations renders conversations in their order.
-func (c *call) conversations(talks []talk) ([]*conversation, error) {
+func (c *call) conversations(items []socialConversation) ([]*conversation, error) {
 	var ids []string
-	for _, t := range talks {
+	for _, t := range items {
 		ids = appendPeople(ids, t.LastPost) // this covers all participants
 	}
 	people, err := c.people(ids)
 	if err != nil {
 		return nil, err
 	}
-	all := make([]*conversation, len(talks))
-	for i, t := range talks {
+	all := make([]*conversation, len(items))
+	for i, t := range items {
 		all[i] = &conversation{ID: t.ID, Unread: t.Unread, LastStatus: c.renderStatus(t.LastPost, people)}
 		for _, u := range t.People {
 			if a := c.renderAccount(people[u.ID]); a != nil {

@@ -14,7 +14,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestTheInstanceShowsWhatAnAdminHasSet(t *testing.T) {
+func TestInstanceShowsAdminSettings(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 5, nil)
 	defer c.close()
@@ -61,7 +61,7 @@ func TestTheInstanceShowsWhatAnAdminHasSet(t *testing.T) {
 	anyone.await("/api/v1/instance/activity", "#", 12)
 }
 
-func TestAFollowedHashtagBringsItsPublicPostsHome(t *testing.T) {
+func TestFollowedHashtagAddsPublicPostsToHome(t *testing.T) {
 	t.Parallel()
 	ada, bob := signUp(t, "ada"), signUp(t, "bob")
 	tag, other := "a_"+ada.name, "b_"+ada.name

@@ -42,9 +42,9 @@ func mark(change postChange) handler {
 // post. Counts are updated later by fan-out, but apps show the reply, so its counts are the earlier
 // ones plus the change.
 func (c *call) mark(change postChange) (*social.Post, error) {
-	before, unseen := c.subject()
-	if err := change(c.ctx, c.who, c.id()); err != nil || unseen != nil { // a mark can be removed from a post that has become hidden
-		return nil, cmp.Or(err, unseen)
+	before, lookupErr := c.subject()
+	if err := change(c.ctx, c.who, c.id()); err != nil || lookupErr != nil { // a mark can be removed from a post that has become hidden
+		return nil, cmp.Or(err, lookupErr)
 	}
 	shown, err := c.f.Posts.View(c.ctx, c.who, before.ID)
 	if err != nil || before.Counts == nil || before.Viewer == nil || shown.Viewer == nil {

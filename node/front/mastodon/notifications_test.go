@@ -25,7 +25,7 @@ func (a *app) then() *app {
 }
 
 // statusAction applies an action such as favourite to a status.
-func (a *app) act(verb, status string) reply {
+func (a *app) statusAction(verb, status string) reply {
 	a.t.Helper()
 	return a.then().post("/api/v1/statuses/"+status+"/"+verb, nil)
 }
@@ -35,8 +35,8 @@ func TestNotificationsAreSelectedPagedAndDismissed(t *testing.T) {
 	ada, bob, eve := signUp(t, "ada"), signUp(t, "bob"), signUp(t, "eve")
 	post := ada.publish("hello")
 	bob.post("/api/v1/accounts/"+ada.id+"/follow", nil)
-	bob.act("favourite", post)
-	eve.act("reblog", post)
+	bob.statusAction("favourite", post)
+	eve.statusAction("reblog", post)
 	reply := eve.then().publish("hi @"+ada.name, "in_reply_to_id", post)
 	quote := bob.then().publish("look", "quoted_status_id", post)
 	if _, err := eve.v1().Befriend(t.Context(), eve.id, ada.id); err != nil { // of a kind that Mastodon lacks
@@ -72,9 +72,9 @@ func TestGroupsOfNotificationsAndMarkersAgreeWithV1(t *testing.T) {
 	t.Parallel()
 	ada, bob, eve := signUp(t, "ada"), signUp(t, "bob"), signUp(t, "eve")
 	post := ada.publish("hello")
-	bob.act("favourite", post)
+	bob.statusAction("favourite", post)
 	bob.then().publish("hi @" + ada.name)
-	eve.act("favourite", post)
+	eve.statusAction("favourite", post)
 	ids := strings.Fields(ada.await(inboxPath, "#", 3).at("*.id"))
 	all := ada.get(groupsPath).has("notification_groups.*.type", "favourite mention", "notification_groups.*.notifications_count", "2 1",
 		"notification_groups.0.sample_account_ids.*", eve.id+" "+bob.id, "accounts.#", 2, "statuses.#", 2)
@@ -114,11 +114,11 @@ func TestGroupsOfNotificationsAndMarkersAgreeWithV1(t *testing.T) {
 	ada.get(groupsPath).has("notification_groups.#", 0)
 }
 
-func TestTheEndOfAPollAndAnEditNotifyThoseConcerned(t *testing.T) {
+func TestPollEndAndEditSendNotifications(t *testing.T) {
 	t.Parallel()
 	ada, bob, eve := signUp(t, "ada"), signUp(t, "bob"), signUp(t, "eve")
 	post := ada.publish("first")
-	eve.act("reblog", post)
+	eve.statusAction("reblog", post)
 	ada.then().do("PUT", "/api/v1/statuses/"+post, object{"status": "second"})
 	eve.await(inboxPath, "*.type", "update").has("0.account.id", ada.id, "0.status.id", post)
 
@@ -138,25 +138,25 @@ func TestTheEndOfAPollAndAnEditNotifyThoseConcerned(t *testing.T) {
 	eve.get(inboxPath).has("*.type", "update")
 }
 
-func TestAMutedThreadNotifiesNoMore(t *testing.T) {
+func TestMutedThreadSendsNoNotifications(t *testing.T) {
 	t.Parallel()
 	ada, bob := signUp(t, "ada"), signUp(t, "bob")
 	root := ada.publish("root")
 	first := bob.publish("first", "in_reply_to_id", root)
 	second := ada.publish("second", "in_reply_to_id", first)
 	ada.await(inboxPath, "*.status.id", first)
-	ada.act("mute", second).has("muted", true)
+	ada.statusAction("mute", second).has("muted", true)
 	ada.get("/api/v1/statuses/"+root).has("muted", true)
 	bob.get("/api/v1/statuses/"+root).has("muted", false)
 
 	bob.do("DELETE", "/api/v1/statuses/"+first, nil) // the thread survives a deleted post
 	third := bob.then().publish("third", "in_reply_to_id", second)
-	bob.act("favourite", root)
+	bob.statusAction("favourite", root)
 	other := bob.then().publish("elsewhere, @" + ada.name)
 	ada.await(inboxPath, "*.status.id", other)
-	ada.act("unmute", root).has("muted", false)
+	ada.statusAction("unmute", root).has("muted", false)
 	ada.await(inboxPath, "*.status.id", other+" "+root+" "+third)
-	ada.act("mute", root)
+	ada.statusAction("mute", root)
 	ada.get(inboxPath).has("#", 3)
 }
 

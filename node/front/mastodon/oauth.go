@@ -20,8 +20,8 @@ func (f *Front) oauthRoutes() {
 	f.handle("GET /oauth/userinfo", member, "profile", f.userInfo)
 	f.handle("POST /oauth/userinfo", member, "profile", f.userInfo)
 
-	f.handle("GET "+authorizePath, anyone, "", f.askConsent).policy.CORS = nil
-	answer := f.handle("POST "+authorizePath, anyone, "", f.takeConsent)
+	f.handle("GET "+authorizePath, anyone, "", f.showConsentForm).policy.CORS = nil
+	answer := f.handle("POST "+authorizePath, anyone, "", f.submitConsentForm)
 	answer.policy.CORS, answer.policy.Slow = nil, true
 }
 

@@ -53,14 +53,14 @@ func (c oauthClient) send(path string, pairs ...string) reply {
 }
 
 // withToken returns an app that uses the token in a reply.
-func (c oauthClient) holding(granted reply) *app {
+func (c oauthClient) withToken(granted reply) *app {
 	c.t.Helper()
 	return &app{t: c.t, cluster: c.cluster, token: granted.is(200).at("access_token")}
 }
 
 func (c oauthClient) logIn(name, scope string) *app {
 	c.t.Helper()
-	return c.holding(c.send("/oauth/token", "grant_type", "password", "username", name, "password", password, "scope", scope))
+	return c.withToken(c.send("/oauth/token", "grant_type", "password", "username", name, "password", password, "scope", scope))
 }
 
 func (c oauthClient) consentPage(redirect string) reply {
@@ -101,7 +101,7 @@ func redirected(r reply) url.Values {
 	return query
 }
 
-func TestACodeRacedOnAllNodesGivesOneTokenAndRevokesIt(t *testing.T) {
+func TestRacingCodeRedemptionIssuesOneTokenAndRevokesIt(t *testing.T) {
 	t.Parallel()
 	ada, c := signUp(t, "ada"), registerClient(t)
 	code := redirected(c.submit(c.consentPage(callback).is(200), "username", ada.name, "password", password)).Get("code")
@@ -117,7 +117,7 @@ func TestACodeRacedOnAllNodesGivesOneTokenAndRevokesIt(t *testing.T) {
 	for _, r := range replies[1:] {
 		r.is(400).has("error", "invalid_grant")
 	}
-	raced := c.holding(replies[0])
+	raced := c.withToken(replies[0])
 	for _, server := range c.cluster.servers {
 		raced.try("GET", server.URL+"/oauth/userinfo", nil).is(401)
 	}
@@ -128,7 +128,7 @@ func TestTheTokenOfACodeWorksUntilTheAppRevokesIt(t *testing.T) {
 	ada, c := signUp(t, "ada"), registerClient(t)
 	code := redirected(c.submit(c.consentPage(callback).is(200), "username", ada.name, "password", password)).Get("code")
 	granted := c.send("/oauth/token", "grant_type", "authorization_code", "code", code, "redirect_uri", callback, "code_verifier", verifier)
-	owl := c.holding(granted.has("scope", "read write:statuses", "token_type", "Bearer"))
+	owl := c.withToken(granted.has("scope", "read write:statuses", "token_type", "Bearer"))
 	owl.get("/oauth/userinfo").has("preferred_username", ada.name)
 	owl.get("/api/v1/apps/verify_credentials").has("name", "<b>Owl</b>", "client_secret", nil)
 	ada.await("/v1/sessions", "items.0.app.name", "<b>Owl</b>")
@@ -173,7 +173,7 @@ func TestTheConsentPageAsksForTheSecondFactor(t *testing.T) {
 	c.send("/oauth/token", "grant_type", "authorization_code", "code", string(code), "redirect_uri", oauth.OutOfBand, "code_verifier", verifier).is(200)
 }
 
-func TestAnAppsOwnTokenSignsUpAndIsOfNoAccount(t *testing.T) {
+func TestAppTokenCanSignUpButHasNoAccount(t *testing.T) {
 	t.Parallel()
 	c := registerClient(t)
 	grant := url.Values{"grant_type": {"client_credentials"}, "scope": {"read write"}}
@@ -182,7 +182,7 @@ func TestAnAppsOwnTokenSignsUpAndIsOfNoAccount(t *testing.T) {
 	}
 	c.try("POST", "/oauth/token", grant, "Authorization", basic("wrong")).is(401).has("error", "invalid_client")
 	c.send("/oauth/token", "grant_type", "refresh_token").is(400).has("error", "unsupported_grant_type")
-	own := c.holding(c.try("POST", "/oauth/token", grant, "Authorization", basic(c.secret)))
+	own := c.withToken(c.try("POST", "/oauth/token", grant, "Authorization", basic(c.secret)))
 	own.get("/api/v1/timelines/public")
 	own.try("GET", "/api/v1/timelines/home", nil).is(401)
 	own.try("GET", "/v1/timelines/home", nil).is(401)

@@ -132,7 +132,7 @@ func mergePages[T any](pages []social.Page[T], id func(T) string, cut social.Pag
 			end = at
 		}
 	}
-	merged := cutOut(slices.DeleteFunc(all, func(item T) bool { return end != "" && beyond(id(item), end) }), id, cut)
+	merged := slicePage(slices.DeleteFunc(all, func(item T) bool { return end != "" && beyond(id(item), end) }), id, cut)
 	switch n := len(merged.Items); {
 	case n > 0 && more:
 		merged.Next = id(merged.Items[n-1])
@@ -146,7 +146,7 @@ func mergePages[T any](pages []social.Page[T], id func(T) string, cut social.Pag
 
 // slicePage returns a page, as pageByID expects it, of in-memory items that may be unsorted and
 // contain duplicates.
-func cutOut[T any](items []T, id func(T) string, cut social.PageRequest) (page social.Page[T]) {
+func slicePage[T any](items []T, id func(T) string, cut social.PageRequest) (page social.Page[T]) {
 	bound, newer := strings.CutPrefix(cut.Cursor, newerCursor)
 	items = slices.SortedFunc(slices.Values(items), func(a, b T) int { return cmp.Compare(id(b), id(a)) })
 	items = slices.CompactFunc(items, func(a, b T) bool { return id(a) == id(b) })

@@ -7,7 +7,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestAMergedPageEndsWhereOneOfItsListsStoppedLooking(t *testing.T) {
+func TestMergedPageEndsWhereAnyListStoppedScanning(t *testing.T) {
 	t.Parallel()
 	type page = social.Page[string]
 	for _, c := range []struct {

@@ -81,7 +81,7 @@ func (f *Front) listScheduled(c *call) (any, error) {
 		return nil, err
 	}
 	id := func(job social.Job) string { return job.ID }
-	jobs, err := pageByID(c, statusPage, id, func(cut social.PageRequest) (social.Page[social.Job], error) { return cutOut(waiting, id, cut), nil })
+	jobs, err := pageByID(c, statusPage, id, func(cut social.PageRequest) (social.Page[social.Job], error) { return slicePage(waiting, id, cut), nil })
 	if err != nil {
 		return nil, err
 	}

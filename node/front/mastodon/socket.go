@@ -95,7 +95,7 @@ func (s socket) write(ctx context.Context, message any) error {
 }
 
 // keepAlive sends a ping and waits for the pong, to detect a dead client.
-func (s socket) beat(ctx context.Context) error {
+func (s socket) keepAlive(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, gateway.StallTimeout)
 	defer cancel()
 	return s.conn.Ping(ctx)

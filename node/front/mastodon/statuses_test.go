@@ -41,7 +41,7 @@ func (a *app) sendPicture(method, path, name string, fields ...string) reply {
 	return a.try(method, path, body.Bytes(), "Content-Type", form.FormDataContentType())
 }
 
-func TestAStatusIsHTMLInWhichTextStaysText(t *testing.T) {
+func TestStatusHTMLEscapesUserText(t *testing.T) {
 	t.Parallel()
 	ada, bob := signUp(t, "ada"), signUp(t, "bob")
 	made := ada.post(statuses+"/", url.Values{
@@ -93,7 +93,7 @@ func TestAStatusIsPostedOnceEditedAndRedrafted(t *testing.T) {
 	ada.try("GET", loose, nil).is(404)
 }
 
-func TestTheReplyToAMarkShowsIt(t *testing.T) {
+func TestReplyToMarkReflectsTheMark(t *testing.T) {
 	t.Parallel()
 	ada, bob := signUp(t, "ada"), signUp(t, "bob")
 	older, id := ada.publish("older"), ada.publish("newer")
@@ -132,7 +132,7 @@ func TestThreadsQuotesAndPolls(t *testing.T) {
 	bob.try("POST", "/api/v1/polls/"+root+"/votes", object{"choices": []int{2}}).is(422)
 }
 
-func TestAScheduledStatusKeepsItsIDWhenItIsMoved(t *testing.T) {
+func TestRescheduledStatusKeepsItsID(t *testing.T) {
 	t.Parallel()
 	ada := signUp(t, "ada")
 	in := func(d time.Duration) string { return time.Now().Add(d).UTC().Format("2006-01-02T15:04:05") + ".000Z" }

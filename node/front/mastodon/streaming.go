@@ -54,7 +54,7 @@ type event struct {
 // nothing for gateway.StallTimeout.
 type sink interface {
 	send(ctx context.Context, e event) error
-	beat(ctx context.Context) error
+	keepAlive(ctx context.Context) error
 }
 
 var errRevoked = errors.New("the token is no longer valid")
@@ -133,7 +133,7 @@ func (c *connection) watch() error {
 		case c.open.Err() != nil:
 			return context.Cause(c.open)
 		case errors.Is(err, context.DeadlineExceeded):
-			err = c.out.beat(c.open)
+			err = c.out.keepAlive(c.open)
 		}
 		if err != nil {
 			return err
@@ -176,7 +176,7 @@ func (w *eventWriter) send(_ context.Context, e event) error {
 
 // keepAlive sends a comment. No blank line follows, because some apps would treat that as an empty
 // event.
-func (w *eventWriter) beat(context.Context) error { return w.write(":thump\n") }
+func (w *eventWriter) keepAlive(context.Context) error { return w.write(":thump\n") }
 
 func (w *eventWriter) write(s string) error {
 	w.mu.Lock()

@@ -16,10 +16,10 @@ import (
 
 // listener is a client of the streaming API over a WebSocket.
 type listener struct {
-	t    *testing.T
-	ctx  context.Context
-	conn *websocket.Conn
-	held []frame // read while waiting for another
+	t        *testing.T
+	ctx      context.Context
+	conn     *websocket.Conn
+	buffered []frame // read while waiting for another
 }
 
 type frame struct {
@@ -46,7 +46,7 @@ func (a *app) listen(t *testing.T, query string) *listener {
 
 // sendCommands sends commands and returns the statuses of those that were rejected. A final
 // command, which is always rejected, shows that the node has handled them.
-func (l *listener) say(commands ...object) (refusals []int) {
+func (l *listener) sendCommands(commands ...object) (refusals []int) {
 	l.t.Helper()
 	for _, command := range append(commands, object{"type": "subscribe", "stream": "nonsense"}) {
 		if err := wsjson.Write(l.ctx, l.conn, command); err != nil {
@@ -65,15 +65,15 @@ func (l *listener) say(commands ...object) (refusals []int) {
 func (l *listener) take(wanted func(frame) bool) frame {
 	l.t.Helper()
 	for i := 0; ; i++ {
-		if i == len(l.held) {
+		if i == len(l.buffered) {
 			var f frame
 			if err := wsjson.Read(l.ctx, l.conn, &f); err != nil {
-				l.t.Fatalf("%v, after %+v", err, l.held)
+				l.t.Fatalf("%v, after %+v", err, l.buffered)
 			}
-			l.held = append(l.held, f)
+			l.buffered = append(l.buffered, f)
 		}
-		if f := l.held[i]; wanted(f) {
-			l.held = append(l.held[:i], l.held[i+1:]...)
+		if f := l.buffered[i]; wanted(f) {
+			l.buffered = append(l.buffered[:i], l.buffered[i+1:]...)
 			return f
 		}
 	}
@@ -110,7 +110,7 @@ func TestOneSocketCarriesManyStreams(t *testing.T) {
 	foreign := bob.post("/api/v1/lists", object{"title": "his"}).at("id")
 
 	l := ada.listen(t, "?stream=user")
-	refusals := l.say(subscribe("user"), subscribe("hashtag", "tag", tag), subscribe("list", "list", list), subscribe("list", "list", foreign), subscribe("direct"), subscribe("public:remote"))
+	refusals := l.sendCommands(subscribe("user"), subscribe("hashtag", "tag", tag), subscribe("list", "list", list), subscribe("list", "list", foreign), subscribe("direct"), subscribe("public:remote"))
 	if fmt.Sprint(refusals) != "[404]" {
 		t.Errorf("refused: %v", refusals)
 	}
@@ -129,7 +129,7 @@ func TestOneSocketCarriesManyStreams(t *testing.T) {
 		l.next(stream, "status.update").has("id", post)
 	}
 
-	l.say(object{"type": "unsubscribe", "stream": "hashtag", "tag": tag})
+	l.sendCommands(object{"type": "unsubscribe", "stream": "hashtag", "tag": tag})
 	stranger := signUp(t, "cyd").post("/api/v1/statuses", object{"status": "#" + tag}).at("id")
 	l.next("user", "update").has("id", stranger) // and not bob's again, which has the hashtag too
 
@@ -140,8 +140,8 @@ func TestOneSocketCarriesManyStreams(t *testing.T) {
 	l.next("list "+list, "update").has("id", message)
 	ada.post("/api/v2/filters", object{"title": "nothing", "context": []string{"home"}})
 	l.next("user", "filters_changed")
-	if len(l.held) > 0 {
-		t.Errorf("also sent: %+v", l.held)
+	if len(l.buffered) > 0 {
+		t.Errorf("also sent: %+v", l.buffered)
 	}
 
 	if err := ada.v1().LogOut(t.Context()); err != nil {
@@ -152,7 +152,7 @@ func TestOneSocketCarriesManyStreams(t *testing.T) {
 	}
 }
 
-func TestServerSentEventsTellOfPostsAndTheirDeletion(t *testing.T) {
+func TestServerSentEventsReportPostsAndDeletions(t *testing.T) {
 	t.Parallel()
 	ada, anyone := signUp(t, "ada"), visitor(t)
 	if got := anyone.get("/api/v1/streaming/health"); string(got.body) != "OK" {

@@ -204,7 +204,7 @@ func (s *subscription) conversationOf(p *social.Post) (*conversation, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := s.conversations([]talk{t})
+	all, err := s.conversations([]socialConversation{t})
 	if err != nil {
 		return nil, err
 	}

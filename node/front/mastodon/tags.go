@@ -58,13 +58,13 @@ func unixText(t time.Time) string { return strconv.FormatInt(t.Unix(), 10) }
 
 // namedTag answers with the hashtag in the path, after applying action to it unless that is nil.
 // Every valid hashtag exists, whether or not it has been used.
-func (c *call) namedTag(act func(context.Context, social.Identity, string) error) (any, error) {
+func (c *call) namedTag(action func(context.Context, social.Identity, string) error) (any, error) {
 	name := social.FoldTag(c.id())
 	if name == "" {
 		return nil, social.Errorf(social.NotFound, "%.70q is not a hashtag", c.id())
 	}
-	if act != nil {
-		if err := act(c.ctx, c.who, name); err != nil {
+	if action != nil {
+		if err := action(c.ctx, c.who, name); err != nil {
 			return nil, err
 		}
 	}

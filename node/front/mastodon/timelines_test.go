@@ -92,7 +92,7 @@ func TestAProfilesStatusesAreFiltered(t *testing.T) {
 	}
 }
 
-func TestListsAreKept(t *testing.T) {
+func TestListsCanBeManaged(t *testing.T) {
 	t.Parallel()
 	ada, bob := signUp(t, "ada"), signUp(t, "bob")
 	ada.await("/api/v1/accounts?id[]="+bob.id, "#", 1)

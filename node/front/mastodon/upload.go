@@ -21,7 +21,7 @@ func boundaryOf(r *http.Request) string {
 
 // readFiles reads the form of a route that takes files, if the request has one. It streams each
 // file to the function for its name, skips empty ones, and adds the other fields to the parameters.
-func (c *call) readFiles(takers map[string]func(io.Reader) error) error {
+func (c *call) readFiles(handlers map[string]func(io.Reader) error) error {
 	boundary := boundaryOf(c.Request)
 	if boundary == "" {
 		return nil
@@ -31,7 +31,7 @@ func (c *call) readFiles(takers map[string]func(io.Reader) error) error {
 	return c.Upload(c.f.Media.MaxBytes()+maxBody, func(body io.Reader) error {
 		return parseMultipart(c.params, multipart.NewReader(body, boundary), func(part *multipart.Part) (bool, error) {
 			name := part.FormName()
-			take, ok := takers[name]
+			take, ok := handlers[name]
 			if !ok {
 				return false, nil
 			}

@@ -190,7 +190,7 @@ func makeSecrets(t *testing.T) *secrets {
 	return w
 }
 
-func TestNoRouteTellsWhatTheViewerMayNotSee(t *testing.T) {
+func TestNoRouteLeaksHiddenData(t *testing.T) {
 	t.Parallel()
 	w := makeSecrets(t)
 	for name, viewer := range w.viewers {

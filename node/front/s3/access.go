@@ -28,24 +28,24 @@ import (
 
 // iamService resolves access keys to accounts for the library, which identifies an account by its
 // id.
-type keys struct{ g *Gateway }
+type iamService struct{ g *Gateway }
 
 var errNoAccounts = s3err.GetAPIError(s3err.ErrAdminMethodNotSupported)
 
 // GetUserAccount implements auth.IAMService.
-func (k keys) GetUserAccount(access string) (auth.Account, error) {
+func (k iamService) GetUserAccount(access string) (auth.Account, error) {
 	ctx, cancel := k.g.begin()
 	defer cancel()
 	user, secret, err := k.g.cfg.Objects.Authenticate(ctx, access)
 	if social.KindOf(err) == social.NotFound {
 		return auth.Account{}, auth.ErrNoSuchUser
 	}
-	return auth.Account{Access: user, Secret: secret, Role: auth.RoleUserPlus}, k.g.answer(err, "", "")
+	return auth.Account{Access: user, Secret: secret, Role: auth.RoleUserPlus}, k.g.s3Error(err, "", "")
 }
 
 // ResolveAccounts implements auth.IAMService: it returns the ids in a policy that cannot be
 // accounts.
-func (keys) ResolveAccounts(ids []string) ([]string, error) {
+func (iamService) ResolveAccounts(ids []string) ([]string, error) {
 	missing := []string{}
 	for _, id := range ids {
 		if _, ok := social.SlotOf(id); !ok {
@@ -55,11 +55,11 @@ func (keys) ResolveAccounts(ids []string) ([]string, error) {
 	return missing, nil
 }
 
-func (keys) CreateAccount(auth.Account) error                  { return errNoAccounts }
-func (keys) UpdateUserAccount(string, auth.MutableProps) error { return errNoAccounts }
-func (keys) DeleteUserAccount(string) error                    { return errNoAccounts }
-func (keys) ListUserAccounts() ([]auth.Account, error)         { return nil, errNoAccounts }
-func (keys) Shutdown() error                                   { return nil }
+func (iamService) CreateAccount(auth.Account) error                  { return errNoAccounts }
+func (iamService) UpdateUserAccount(string, auth.MutableProps) error { return errNoAccounts }
+func (iamService) DeleteUserAccount(string) error                    { return errNoAccounts }
+func (iamService) ListUserAccounts() ([]auth.Account, error)         { return nil, errNoAccounts }
+func (iamService) Shutdown() error                                   { return nil }
 
 // requestTime is the timeout of a request, excluding the transfer of content.
 const requestTime = 30 * time.Second
@@ -72,12 +72,12 @@ func (g *Gateway) begin() (context.Context, context.CancelFunc) {
 
 // allowOwner lets the owner of a bucket do everything in it, regardless of its policy. The library
 // would then let the owner copy from anywhere, so the source is checked here.
-func (g *Gateway) ownersMay(r route) fiber.Handler {
+func (g *Gateway) allowOwner(r route) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		account, _ := utils.ContextKeyAccount.Get(ctx).(auth.Account)
 		acl, _ := utils.ContextKeyParsedAcl.Get(ctx).(auth.ACL)
 		if r.copies {
-			if err := g.mayCopy(ctx, account); err != nil {
+			if err := g.authorizeCopy(ctx, account); err != nil {
 				return err
 			}
 		}
@@ -93,11 +93,11 @@ func (g *Gateway) ownersMay(r route) fiber.Handler {
 func (g *Gateway) access(ctx fiber.Ctx, level auth.Permission) auth.AccessOptions {
 	account, _ := utils.ContextKeyAccount.Get(ctx).(auth.Account)
 	acl, _ := utils.ContextKeyParsedAcl.Get(ctx).(auth.ACL)
-	return auth.AccessOptions{Acl: acl, AclPermission: level, Acc: account, Bucket: ctx.Params("bucket"), Iam: keys{g}}
+	return auth.AccessOptions{Acl: acl, AclPermission: level, Acc: account, Bucket: ctx.Params("bucket"), Iam: iamService{g}}
 }
 
 // authorize checks that the caller may perform an action on the request's target.
-func (g *Gateway) may(ctx fiber.Ctx, action auth.Action, level auth.Permission) error {
+func (g *Gateway) authorize(ctx fiber.Ctx, action auth.Action, level auth.Permission) error {
 	name, key := target(ctx)
 	if utils.ContextKeyPublicBucket.IsSet(ctx) {
 		return auth.VerifyPublicAccess(ctx, g, action, level, name, key)
@@ -109,7 +109,7 @@ func (g *Gateway) may(ctx fiber.Ctx, action auth.Action, level auth.Permission) 
 
 // signer returns the account that an access key belongs to.
 func (g *Gateway) signer(access string) (auth.Account, error) {
-	account, err := keys{g}.GetUserAccount(access)
+	account, err := iamService{g}.GetUserAccount(access)
 	if errors.Is(err, auth.ErrNoSuchUser) {
 		err = s3err.GetInvalidAccessKeyIdErr(access)
 	}
@@ -117,7 +117,7 @@ func (g *Gateway) signer(access string) (auth.Account, error) {
 }
 
 // authorizeCopy checks whether an account may read the source of a copy.
-func (g *Gateway) mayCopy(ctx fiber.Ctx, account auth.Account) error {
+func (g *Gateway) authorizeCopy(ctx fiber.Ctx, account auth.Account) error {
 	name, key, _, err := backend.ParseCopySource(copySource(ctx))
 	if err != nil {
 		return err
@@ -128,7 +128,7 @@ func (g *Gateway) mayCopy(ctx fiber.Ctx, account auth.Account) error {
 	}
 	return auth.VerifyAccess(ctx, g, auth.AccessOptions{
 		Acl: ownersOnly(b), AclPermission: auth.PermissionRead, Acc: account,
-		Bucket: name, Object: key, Actions: []auth.Action{auth.GetObjectAction}, Iam: keys{g},
+		Bucket: name, Object: key, Actions: []auth.Action{auth.GetObjectAction}, Iam: iamService{g},
 	})
 }
 
@@ -160,7 +160,7 @@ func (g *Gateway) bucket(ctx context.Context, name string) (social.Bucket, error
 	defer cancel()
 	b, err := g.cfg.Objects.Bucket(reads, name)
 	if err != nil {
-		return b, g.answer(err, name, "")
+		return b, g.s3Error(err, name, "")
 	}
 	if request, ok := ctx.(*fasthttp.RequestCtx); ok {
 		request.SetUserValue(bucketKey(name), b)

@@ -28,7 +28,7 @@ const (
 	allUsers        = "http://acs.amazonaws.com/groups/global/AllUsers"
 )
 
-func asksPublic(request context.Context) bool { return requested(request, aclHeader) == publicRead }
+func asksPublic(request context.Context) bool { return requestHeader(request, aclHeader) == publicRead }
 
 func aclNotOffered(what string) error {
 	return s3err.APIError{
@@ -43,12 +43,12 @@ func (g *Gateway) checkACL(r route) fiber.Handler {
 		if r.name == metrics.ActionCreateBucket && ctx.Get(ownershipHeader) == "" { // the library's default forbids ACLs
 			ctx.Request().Header.Set(ownershipHeader, string(types.ObjectOwnershipBucketOwnerPreferred))
 		}
-		switch acl := requested(ctx.RequestCtx(), aclHeader); acl {
+		switch acl := requestHeader(ctx.RequestCtx(), aclHeader); acl {
 		case "", "private", "bucket-owner-full-control", "bucket-owner-read": // all objects are the bucket owner's
 			return nil
 		case publicRead:
 			if r.at == object {
-				return g.mayPublish(ctx, auth.PutObjectAclAction)
+				return g.authorizePublish(ctx, auth.PutObjectAclAction)
 			}
 			return nil
 		default:
@@ -58,8 +58,8 @@ func (g *Gateway) checkACL(r route) fiber.Handler {
 }
 
 // authorizePublish checks that the caller may make the request's target public.
-func (g *Gateway) mayPublish(ctx fiber.Ctx, action auth.Action) error {
-	if err := g.may(ctx, action, auth.PermissionWriteAcp); err != nil {
+func (g *Gateway) authorizePublish(ctx fiber.Ctx, action auth.Action) error {
+	if err := g.authorize(ctx, action, auth.PermissionWriteAcp); err != nil {
 		return err
 	}
 	b, err := g.bucket(ctx.RequestCtx(), ctx.Params("bucket"))
@@ -89,7 +89,7 @@ func readOf(request context.Context) *read {
 }
 
 // recordRead records the read target of a route's requests.
-func noteRead(r route) fiber.Handler {
+func recordRead(r route) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		name, key := target(ctx)
 		switch r.needs {
@@ -120,7 +120,7 @@ func (g *Gateway) readsPublic(request context.Context, name string, b social.Buc
 			return false, nil
 		}
 		if err != nil {
-			return false, g.answer(err, name, "")
+			return false, g.s3Error(err, name, "")
 		}
 		r.object, r.public = &o, o.Public
 	}
@@ -150,7 +150,7 @@ type grantee struct {
 // getACL answers GetBucketAcl and GetObjectAcl.
 func (g *Gateway) getACL(action auth.Action) controllers.Controller {
 	return func(ctx fiber.Ctx) (*controllers.Response, error) {
-		if err := g.may(ctx, action, auth.PermissionReadAcp); err != nil {
+		if err := g.authorize(ctx, action, auth.PermissionReadAcp); err != nil {
 			return reply(nil), err
 		}
 		name, key := target(ctx)
@@ -177,9 +177,9 @@ func (g *Gateway) putACL(action auth.Action) controllers.Controller {
 		public, err := g.wantedACL(ctx)
 		if err == nil && public {
 			ctx.Request().Header.Set(aclHeader, publicRead) // for the conditions of policies
-			err = g.mayPublish(ctx, action)
+			err = g.authorizePublish(ctx, action)
 		} else if err == nil {
-			err = g.may(ctx, action, auth.PermissionWriteAcp)
+			err = g.authorize(ctx, action, auth.PermissionWriteAcp)
 		}
 		if err != nil {
 			return reply(nil), err

@@ -30,7 +30,7 @@ func (g *Gateway) ListBuckets(_ context.Context, in s3response.ListBucketsInput)
 	defer cancel()
 	all, err := g.cfg.Objects.Buckets(ctx, in.Owner)
 	if err != nil {
-		return out, g.answer(err, "", "")
+		return out, g.s3Error(err, "", "")
 	}
 	slices.SortFunc(all, func(a, b social.Bucket) int { return strings.Compare(a.Name, b.Name) })
 	for _, b := range all {
@@ -52,7 +52,7 @@ func (g *Gateway) CreateBucket(request context.Context, in *s3.CreateBucketInput
 	if !ok || account.Access == "" {
 		return s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
-	if owner := requested(request, "x-amz-expected-bucket-owner"); owner != "" && owner != account.Access {
+	if owner := requestHeader(request, "x-amz-expected-bucket-owner"); owner != "" && owner != account.Access {
 		return s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
 	if !utils.IsValidBucketName(*in.Bucket) || len(*in.Bucket) > social.MaxBucketName {
@@ -71,7 +71,7 @@ func (g *Gateway) CreateBucket(request context.Context, in *s3.CreateBucketInput
 	}
 	ctx, cancel := g.begin()
 	defer cancel()
-	return g.answer(g.cfg.Objects.CreateBucket(ctx, account.Access, *in.Bucket, fields), *in.Bucket, "")
+	return g.s3Error(g.cfg.Objects.CreateBucket(ctx, account.Access, *in.Bucket, fields), *in.Bucket, "")
 }
 
 // HeadBucket implements backend.Backend.
@@ -88,7 +88,7 @@ func (g *Gateway) DeleteBucket(request context.Context, name string) error {
 	}
 	ctx, cancel := g.begin()
 	defer cancel()
-	return g.answer(g.cfg.Objects.DeleteBucket(ctx, b), name, "")
+	return g.s3Error(g.cfg.Objects.DeleteBucket(ctx, b), name, "")
 }
 
 // set changes a field of a bucket; an empty value removes it.
@@ -99,7 +99,7 @@ func (g *Gateway) set(request context.Context, name string, field uint8, value [
 	}
 	ctx, cancel := g.begin()
 	defer cancel()
-	return g.answer(g.cfg.Objects.SetBucket(ctx, b, field, value), name, "")
+	return g.s3Error(g.cfg.Objects.SetBucket(ctx, b, field, value), name, "")
 }
 
 // GetBucketCors implements backend.Backend.
@@ -203,7 +203,7 @@ func (g *Gateway) list(request context.Context, name string, cut objects.Query) 
 	defer cancel()
 	listing, err := g.cfg.Objects.List(ctx, b, cut)
 	if err != nil {
-		return p, g.answer(err, name, "")
+		return p, g.s3Error(err, name, "")
 	}
 	p.objects, p.next = listing.Objects, listing.Next
 	for _, prefix := range listing.Prefixes {

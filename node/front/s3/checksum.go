@@ -24,7 +24,7 @@ const checksumField = "Checksum"
 var algorithms = types.ChecksumAlgorithm("").Values()
 
 // requestChecksum returns the checksum in a request's headers or body, if any.
-func given(in any) (algorithm, sum string) {
+func requestChecksum(in any) (algorithm, sum string) {
 	v := reflect.Indirect(reflect.ValueOf(in))
 	for _, a := range algorithms {
 		if f := v.FieldByName(checksumField + string(a)); f.IsValid() && !f.IsNil() {
@@ -35,7 +35,7 @@ func given(in any) (algorithm, sum string) {
 }
 
 // setChecksum sets the checksum fields of the reply that out points to.
-func show(out any, c social.Checksum) {
+func setChecksum(out any, c social.Checksum) {
 	if c.Value == "" {
 		return
 	}
@@ -56,14 +56,14 @@ func show(out any, c social.Checksum) {
 // checksumReader returns a reader that verifies the body of a request against its checksum, if it
 // has one, and a function that returns the checksum once the body has been read. The default
 // algorithm is the same as in S3.
-func summed(r io.Reader, in any, algorithm string) (io.Reader, func() social.Checksum, error) {
+func checksumReader(r io.Reader, in any, algorithm string) (io.Reader, func() social.Checksum, error) {
 	whole := string(types.ChecksumTypeFullObject)
 	if trailer, ok := r.(middlewares.ChecksumReader); ok && trailer.Algorithm() != "" { // it checks itself
 		return r, func() social.Checksum {
 			return social.Checksum{Algorithm: strings.ToUpper(trailer.Algorithm()), Type: whole, Value: trailer.Checksum()}
 		}, nil
 	}
-	a, sum := given(in)
+	a, sum := requestChecksum(in)
 	if a == "" {
 		a = algorithm
 	}
@@ -79,7 +79,7 @@ func summed(r io.Reader, in any, algorithm string) (io.Reader, func() social.Che
 
 // combineChecksums computes the checksum of an object from those of its parts, if they can be
 // combined. The result covers either the whole content or the checksums of the parts.
-func together(kind string, parts []social.Part) (social.Checksum, error) {
+func combineChecksums(kind string, parts []social.Part) (social.Checksum, error) {
 	first := parts[0].Checksum
 	algorithm := types.ChecksumAlgorithm(first.Algorithm)
 	if kind == "" {
@@ -119,9 +119,9 @@ func together(kind string, parts []social.Part) (social.Checksum, error) {
 
 // verifyChecksum returns an error if a request has a checksum of the whole object that differs from
 // c.
-func agrees(in any, c social.Checksum) error {
+func verifyChecksum(in any, c social.Checksum) error {
 	bare, _, _ := strings.Cut(c.Value, "-") // without the number of parts
-	switch algorithm, sum := given(in); {
+	switch algorithm, sum := requestChecksum(in); {
 	case sum == "":
 	case algorithm != c.Algorithm:
 		return invalid("x-amz-checksum-%s cannot be verified: specify its algorithm when you create the upload.", strings.ToLower(algorithm))

@@ -19,9 +19,9 @@ func python(t *testing.T) string {
 	return ""
 }
 
-func TestApplicationsWithBoto3FindWhatTheyKnow(t *testing.T) {
+func TestBoto3Compatibility(t *testing.T) {
 	program := python(t)
-	s := newStand(t)
+	s := newTestGateway(t)
 	for _, name := range []string{"application", "conditions", "sharing"} {
 		t.Run(name, func(t *testing.T) {
 			script, err := filepath.Abs("testdata/" + name + ".py")
@@ -33,8 +33,8 @@ func TestApplicationsWithBoto3FindWhatTheyKnow(t *testing.T) {
 	}
 }
 
-func TestTheToolsOfS3Work(t *testing.T) {
-	s := newStand(t)
+func TestS3ToolsWork(t *testing.T) {
+	s := newTestGateway(t)
 	for _, c := range []struct{ program, script string }{
 		{"aws", `
 aws s3 mb s3://my-bucket
@@ -88,11 +88,11 @@ test -z "$(rclone lsd :s3:)"`},
 
 // Covers a client that waits for 100 Continue, a chunked body, and a request from a page in a
 // browser.
-func TestOtherWaysOfHTTPAreAnswered(t *testing.T) {
+func TestContinueChunkedAndBrowserRequestsWork(t *testing.T) {
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip("there is no curl here")
 	}
-	s := newStand(t)
+	s := newTestGateway(t)
 	out := s.run(t, "bash", "-ec", `
 c() { curl -sS --aws-sigv4 aws:amz:us-east-1:s3 --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H 'X-Amz-Content-Sha256: UNSIGNED-PAYLOAD' -w '%{http_code}\n' "$@"; }
 c -X PUT $AWS_ENDPOINT_URL/my-bucket

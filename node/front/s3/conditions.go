@@ -41,7 +41,7 @@ var (
 )
 
 // supportedConditions lists the conditions that each operation checks. All others are rejected.
-var checks = map[string][]string{
+var supportedConditions = map[string][]string{
 	metrics.ActionGetObject: onRead, metrics.ActionHeadObject: onRead, metrics.ActionGetObjectAttributes: onRead,
 	metrics.ActionPutObject: onWrite, metrics.ActionPostObject: onWrite, metrics.ActionCompleteMultipartUpload: onWrite, metrics.ActionDeleteObject: onWrite,
 	metrics.ActionCopyObject: append(onSource, onWrite...), metrics.ActionUploadPartCopy: onSource,
@@ -57,7 +57,7 @@ type conditions struct {
 
 // requestHeader returns a header of the request that the library passes to the backend. The values
 // of a repeated header are joined into one list.
-func requested(request context.Context, name string) string {
+func requestHeader(request context.Context, name string) string {
 	var values []string
 	for _, v := range request.(*fasthttp.RequestCtx).Request.Header.PeekAll(name) {
 		values = append(values, cmp.Or(string(v), `""`)) // an empty condition fails
@@ -67,7 +67,7 @@ func requested(request context.Context, name string) string {
 
 // conditionsOf reads the conditions in the headers whose names begin with prefix.
 func conditionsOf(request context.Context, prefix string) (conditions, error) {
-	return parseConditions(prefix, func(name string) string { return requested(request, name) })
+	return parseConditions(prefix, func(name string) string { return requestHeader(request, name) })
 }
 
 // parseConditions returns all the conditions that it can parse, and an error if there are others.
@@ -103,7 +103,7 @@ func parseDate(name, text string) (time.Time, error) {
 
 // etagListed reports whether a list of ETags contains that of an object. Weak ETags count only if
 // weak is set.
-func listed(list string, o social.Object, weak bool) bool {
+func etagListed(list string, o social.Object, weak bool) bool {
 	for etag := range strings.SplitSeq(list, ",") {
 		if etag = strings.TrimSpace(etag); weak {
 			etag = strings.TrimPrefix(etag, "W/")
@@ -120,7 +120,7 @@ func listed(list string, o social.Object, weak bool) bool {
 func (c conditions) check(o social.Object) (unchanged bool, err error) {
 	modified := o.Modified.Truncate(time.Second)
 	switch {
-	case c.match != "" && !listed(c.match, o, false):
+	case c.match != "" && !etagListed(c.match, o, false):
 		return false, s3err.GetPreconditionFailedErr(s3err.ConditionIfMatch)
 	case c.match == "" && !c.unmodifiedSince.IsZero() && modified.After(c.unmodifiedSince):
 		return false, s3err.GetPreconditionFailedErr(s3err.ConditionIfUnmodifiedSince)
@@ -128,7 +128,7 @@ func (c conditions) check(o social.Object) (unchanged bool, err error) {
 		return false, s3err.GetPreconditionFailedErr(s3err.ConditionIfMatchSize)
 	case !c.modified.IsZero() && !modified.Equal(c.modified):
 		return false, s3err.GetPreconditionFailedErr(s3err.ConditionIfMatchLastModTime)
-	case c.noneMatch != "" && listed(c.noneMatch, o, true):
+	case c.noneMatch != "" && etagListed(c.noneMatch, o, true):
 		return true, s3err.GetPreconditionFailedErr(s3err.ConditionIfNoneMatch)
 	case c.noneMatch == "" && !c.modifiedSince.IsZero() && !modified.After(c.modifiedSince):
 		return true, s3err.GetPreconditionFailedErr("If-Modified-Since")
@@ -174,7 +174,7 @@ func checkRead(request context.Context, o social.Object) error {
 
 // rangeHolds reports whether the object still matches the request's If-Range condition.
 func rangeHolds(request context.Context, o social.Object) bool {
-	validator := requested(request, ifRange)
+	validator := requestHeader(request, ifRange)
 	date, err := parseDate(ifRange, validator)
-	return validator == "" || listed(validator, o, false) || err == nil && date.Equal(o.Modified.Truncate(time.Second))
+	return validator == "" || etagListed(validator, o, false) || err == nil && date.Equal(o.Modified.Truncate(time.Second))
 }

@@ -25,7 +25,7 @@ func (g *Gateway) source(request context.Context, copySource string) (social.Buc
 	if err != nil {
 		return b, o, err
 	}
-	if owner := requested(request, "x-amz-source-expected-bucket-owner"); owner != "" && owner != b.Owner {
+	if owner := requestHeader(request, "x-amz-source-expected-bucket-owner"); owner != "" && owner != b.Owner {
 		return b, o, s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
 	c, err := conditionsOf(request, ofSource)
@@ -46,10 +46,10 @@ func (g *Gateway) CopyObject(request context.Context, in s3response.CopyObjectIn
 			continue
 		}
 		if err != nil {
-			return s3response.CopyObjectOutput{}, g.answer(err, *in.Bucket, "")
+			return s3response.CopyObjectOutput{}, g.s3Error(err, *in.Bucket, "")
 		}
 		result := &s3response.CopyObjectResult{ETag: quoted(o.ETag), LastModified: &o.Modified}
-		show(result, o.Checksum)
+		setChecksum(result, o.Checksum)
 		return s3response.CopyObjectOutput{CopyObjectResult: result}, nil
 	}
 	return s3response.CopyObjectOutput{}, s3err.GetAPIError(s3err.ErrSlowDown)
@@ -105,7 +105,7 @@ func (g *Gateway) checksumOf(ctx context.Context, o social.Object, algorithm str
 		return social.Checksum{}, err
 	}
 	defer r.Close()
-	body, sum, err := summed(r, struct{}{}, algorithm)
+	body, sum, err := checksumReader(r, struct{}{}, algorithm)
 	if err != nil {
 		return social.Checksum{}, err
 	}

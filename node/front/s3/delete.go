@@ -32,7 +32,7 @@ func (g *Gateway) DeleteObject(request context.Context, in *s3.DeleteObjectInput
 	if err := g.delete(request, *in.Bucket, d); err != nil {
 		return nil, err
 	}
-	return &s3.DeleteObjectOutput{}, g.answer(d.Refused, *in.Bucket, "")
+	return &s3.DeleteObjectOutput{}, g.s3Error(d.Refused, *in.Bucket, "")
 }
 
 func (g *Gateway) delete(request context.Context, name string, all ...*objects.Deletion) error {
@@ -42,7 +42,7 @@ func (g *Gateway) delete(request context.Context, name string, all ...*objects.D
 	}
 	ctx, cancel := g.begin()
 	defer cancel()
-	return g.answer(g.cfg.Objects.Delete(ctx, b, all...), name, "")
+	return g.s3Error(g.cfg.Objects.Delete(ctx, b, all...), name, "")
 }
 
 // deleteObjects answers DeleteObjects. The library's handler cannot read the conditions on the objects.
@@ -80,7 +80,7 @@ func (g *Gateway) deleteObjects(ctx fiber.Ctx) (*controllers.Response, error) {
 	}
 	var out s3response.DeleteResult
 	for i, o := range named {
-		if err := g.answer(all[i].Refused, ctx.Params("bucket"), ""); err != nil {
+		if err := g.s3Error(all[i].Refused, ctx.Params("bucket"), ""); err != nil {
 			out.Error = append(out.Error, s3err.ObjectDeleteError(o.Key, o.VersionId, err))
 		} else if !in.Quiet {
 			out.Deleted = append(out.Deleted, types.DeletedObject{Key: o.Key, VersionId: o.VersionId})

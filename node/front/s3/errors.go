@@ -16,7 +16,7 @@ import (
 
 // s3Error converts a service error to an S3 error. Unexpected errors are logged, and their text is
 // not sent to clients.
-func (g *Gateway) answer(err error, bucket, upload string) error {
+func (g *Gateway) s3Error(err error, bucket, upload string) error {
 	var known s3err.S3Error
 	switch {
 	case err == nil:

@@ -71,7 +71,7 @@ func onlyOffered(r route) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		for key, value := range ctx.Request().Header.All() {
 			name := strings.ToLower(string(key))
-			if isCondition(name) && !slices.Contains(checks[r.name], name) {
+			if isCondition(name) && !slices.Contains(supportedConditions[r.name], name) {
 				return notOffered("this condition on "+strings.TrimPrefix(r.name, "s3_"), name)
 			}
 			if !strings.HasPrefix(name, "x-amz-") || slices.Contains(declined, name+": "+strings.ToLower(string(value))) {

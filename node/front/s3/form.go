@@ -218,10 +218,10 @@ func (g *Gateway) postObject(ctx fiber.Ctx) (*controllers.Response, error) {
 	f := ctx.Locals(formKey{}).(*form)
 	in, err := f.input()
 	if err == nil {
-		err = g.may(ctx, auth.PutObjectAction, auth.PermissionWrite)
+		err = g.authorize(ctx, auth.PutObjectAction, auth.PermissionWrite)
 	}
 	if err == nil && in.Tagging != nil {
-		err = g.may(ctx, auth.PutObjectTaggingAction, auth.PermissionWrite)
+		err = g.authorize(ctx, auth.PutObjectTaggingAction, auth.PermissionWrite)
 	}
 	if err != nil {
 		return reply(nil), err
@@ -275,7 +275,7 @@ func (f *form) input() (in s3response.PutObjectInput, err error) {
 		return in, err
 	}
 	for algorithm, sum := range sums {
-		show(&in, social.Checksum{Algorithm: string(algorithm), Value: sum})
+		setChecksum(&in, social.Checksum{Algorithm: string(algorithm), Value: sum})
 	}
 	if in.Metadata, err = utils.ExtractMetadataFromFields(f.fields); err != nil {
 		return in, err

@@ -86,11 +86,11 @@ func signUp(t *testing.T, n *node.Node, name string) (id string, key social.Acce
 
 // testGateway is a gateway on a node that has no copy of the rows of its first account. The library
 // allows one gateway at a time in a process, so tests that use one are not parallel.
-type stand struct {
+type testGateway struct {
 	env []string // for child processes
 }
 
-func newStand(t *testing.T) *stand {
+func newTestGateway(t *testing.T) *testGateway {
 	t.Helper()
 	nodes := cluster(t, simnet.Options{})
 	id, ada := signUp(t, nodes[0], "ada")
@@ -113,14 +113,14 @@ func newStand(t *testing.T) *stand {
 			t.Error(err)
 		}
 	})
-	return &stand{[]string{
+	return &testGateway{[]string{
 		"AWS_ACCESS_KEY_ID=" + ada.AccessKey, "AWS_SECRET_ACCESS_KEY=" + ada.SecretKey, "OTHER_ACCESS_KEY_ID=" + bob.AccessKey, "OTHER_SECRET_ACCESS_KEY=" + bob.SecretKey,
 		"AWS_ENDPOINT_URL=http://" + l.Addr().String(), "AWS_DEFAULT_REGION=" + s3.Region, "AWS_EC2_METADATA_DISABLED=true",
 	}}
 }
 
 // run runs a program with the keys in its environment, where all S3 clients look for them.
-func (s *stand) run(t *testing.T, program string, args ...string) string {
+func (s *testGateway) run(t *testing.T, program string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Dir = t.TempDir()

@@ -50,7 +50,7 @@ func (g *Gateway) object(request context.Context, name, key, version string) (so
 	if err == nil && read.public && !o.Public { // the public object was replaced meanwhile
 		return b, social.Object{}, s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
-	return b, o, g.answer(err, name, "")
+	return b, o, g.s3Error(err, name, "")
 }
 
 // onlyVersion rejects every version except the single one that each object has.
@@ -113,16 +113,16 @@ func (g *Gateway) PutObject(request context.Context, in s3response.PutObjectInpu
 	if o.Tags, err = backend.ParseObjectTags(value(in.Tagging)); err != nil {
 		return out, err
 	}
-	body, sum, err := summed(in.Body, &in, string(in.ChecksumAlgorithm))
+	body, sum, err := checksumReader(in.Body, &in, string(in.ChecksumAlgorithm))
 	if err != nil {
 		return out, err
 	}
 	o, err = g.cfg.Objects.Put(store.WithRequest(g.ctx, &store.Request{}), b, o, body, maxObject, sum, may)
 	if err != nil {
-		return out, g.answer(err, *in.Bucket, "")
+		return out, g.s3Error(err, *in.Bucket, "")
 	}
 	out.ETag, out.Size = *quoted(o.ETag), &o.Size
-	show(&out, o.Checksum)
+	setChecksum(&out, o.Checksum)
 	return out, nil
 }
 
@@ -140,7 +140,7 @@ func (g *Gateway) HeadObject(request context.Context, in *s3.HeadObjectInput) (*
 		CacheControl: got.CacheControl, ExpiresString: got.ExpiresString, WebsiteRedirectLocation: got.WebsiteRedirectLocation,
 		Metadata: got.Metadata, PartsCount: got.PartsCount, TagCount: got.TagCount, StorageClass: got.StorageClass,
 	}
-	show(out, got.sum)
+	setChecksum(out, got.sum)
 	return out, nil
 }
 
@@ -151,13 +151,13 @@ func (g *Gateway) GetObject(request context.Context, in *s3.GetObjectInput) (*s3
 		if err != nil {
 			return nil, err
 		}
-		show(&got.GetObjectOutput, got.sum)
+		setChecksum(&got.GetObjectOutput, got.sum)
 		r, err := g.cfg.Objects.Open(store.WithRequest(g.ctx, &store.Request{}), got.object)
 		if errors.Is(err, objects.ErrNoObject) && g.replaced(request, in, got.object) {
 			continue
 		}
 		if err != nil {
-			return nil, g.answer(err, *in.Bucket, "")
+			return nil, g.s3Error(err, *in.Bucket, "")
 		}
 		if _, err := r.Seek(got.from, io.SeekStart); err != nil {
 			return nil, errors.Join(err, r.Close())
@@ -189,30 +189,30 @@ func (p payload) WriteTo(w io.Writer) (int64, error) {
 func (p payload) Close() error { return p.file.Close() }
 
 // objectInfo describes an object, or a range of it, before its content is opened.
-type described struct {
+type objectInfo struct {
 	s3.GetObjectOutput
 	object social.Object
 	from   int64
 	sum    social.Checksum
 }
 
-func (g *Gateway) describe(request context.Context, in *s3.GetObjectInput) (described, error) {
+func (g *Gateway) describe(request context.Context, in *s3.GetObjectInput) (objectInfo, error) {
 	_, o, err := g.object(request, *in.Bucket, *in.Key, value(in.VersionId))
 	if err != nil {
-		return described{}, err
+		return objectInfo{}, err
 	}
 	if err := checkRead(request, o); err != nil {
-		return described{}, err
+		return objectInfo{}, err
 	}
 	if !rangeHolds(request, o) {
 		in.Range = nil
 	}
 	from, length, part, err := extent(o, in)
 	if err != nil {
-		return described{}, err
+		return objectInfo{}, err
 	}
 	unit := "bytes"
-	d := described{object: o, from: from, GetObjectOutput: s3.GetObjectOutput{
+	d := objectInfo{object: o, from: from, GetObjectOutput: s3.GetObjectOutput{
 		AcceptRanges: &unit, ContentLength: &length, ETag: quoted(o.ETag), LastModified: &o.Modified, Metadata: o.Metadata,
 		ContentType: header(o, contentType), ContentEncoding: header(o, contentEncoding), ContentDisposition: header(o, contentDisposition),
 		ContentLanguage: header(o, contentLanguage), CacheControl: header(o, cacheControl), ExpiresString: header(o, expires),
@@ -273,7 +273,7 @@ func (g *Gateway) setObject(request context.Context, name, key, version string, 
 	}
 	ctx, cancel := g.begin()
 	defer cancel()
-	return g.answer(g.cfg.Objects.SetObject(ctx, b, key, field), name, "")
+	return g.s3Error(g.cfg.Objects.SetObject(ctx, b, key, field), name, "")
 }
 
 // DeleteObjectTagging implements backend.Backend.
@@ -293,7 +293,7 @@ func (g *Gateway) GetObjectAttributes(request context.Context, in *s3.GetObjectA
 	out := s3response.GetObjectAttributesResponse{ETag: &o.ETag, ObjectSize: &o.Size, StorageClass: types.StorageClassStandard, LastModified: &o.Modified}
 	if o.Checksum.Value != "" {
 		out.Checksum = &types.Checksum{}
-		show(out.Checksum, o.Checksum)
+		setChecksum(out.Checksum, o.Checksum)
 	}
 	if len(o.Parts) == 0 {
 		return out, nil
@@ -306,7 +306,7 @@ func (g *Gateway) GetObjectAttributes(request context.Context, in *s3.GetObjectA
 	for i := after; i < len(o.Parts) && len(page.Parts) < page.MaxParts; i++ {
 		part := types.ObjectPart{PartNumber: new(int32(i + 1)), Size: &o.Parts[i]}
 		if i < len(o.PartSums) {
-			show(&part, social.Checksum{Algorithm: o.Checksum.Algorithm, Value: o.PartSums[i]})
+			setChecksum(&part, social.Checksum{Algorithm: o.Checksum.Algorithm, Value: o.PartSums[i]})
 		}
 		page.Parts, page.NextPartNumberMarker = append(page.Parts, part), i+1
 	}

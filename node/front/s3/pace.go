@@ -33,7 +33,7 @@ type pacedConn struct {
 
 // rejectTruncatedBodies makes it an error if a connection ends within a body. The HTTP server would
 // treat that as the end of the body, and half an upload would become an object.
-func wholeBodies(ctx fiber.Ctx) error {
+func rejectTruncatedBodies(ctx fiber.Ctx) error {
 	c := ctx.RequestCtx().Conn().(*pacedConn)
 	c.busy.Store(true)
 	defer c.busy.Store(false)

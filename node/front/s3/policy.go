@@ -86,7 +86,7 @@ func (g *Gateway) GetBucketPolicy(request context.Context, name string) ([]byte,
 	var p policy
 	if b.Policy != nil {
 		if err := json.Unmarshal(b.Policy, &p); err != nil {
-			return nil, g.answer(err, name, "")
+			return nil, g.s3Error(err, name, "")
 		}
 	}
 	p.Statement = append(p.Statement, map[string]json.RawMessage{

@@ -21,7 +21,7 @@ var errChanged = social.Errorf(social.Conflict, "the object has changed")
 
 // In each round, all nodes concurrently put, copy over or delete an object, on condition that it is
 // still the one that they saw.
-func TestOfConditionalChangesThroughDifferentNodesOneSucceeds(t *testing.T) {
+func TestOnlyOneConcurrentConditionalChangeSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := cluster(t, simnet.Options{Seed: 1, MinDelay: 100 * time.Microsecond, MaxDelay: 20 * time.Millisecond})
 		ada, _ := signUp(t, nodes[0], "ada")

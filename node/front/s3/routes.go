@@ -121,7 +121,7 @@ func reply(data any) *controllers.Response { return &controllers.Response{Data: 
 
 // router returns the handler of all requests.
 func (g *Gateway) router() fiber.Handler {
-	c := controllers.New(g, keys{g}, nil, nil, nil, false, false, "", 0)
+	c := controllers.New(g, iamService{g}, nil, nil, nil, false, false, "", 0)
 	type place struct {
 		method, part string
 		at           level
@@ -172,7 +172,7 @@ func (g *Gateway) router() fiber.Handler {
 // handler returns the handler of a route.
 func (g *Gateway) handler(r route) fiber.Handler {
 	stream, form := r.body == content, r.name == metrics.ActionPostObject
-	steps := []fiber.Handler{bounded(stream), noteRead(r)}
+	steps := []fiber.Handler{limitBody(stream), recordRead(r)}
 	if r.at != service { // first, so that pages can read error replies too
 		steps = append(steps, middlewares.ApplyBucketCORS(g, middlewares.BucketFromPath, ""))
 	}
@@ -183,8 +183,8 @@ func (g *Gateway) handler(r route) fiber.Handler {
 		steps = append(steps,
 			middlewares.AuthorizePublicBucketAccess(g, r.name, r.needs, r.level, Region, stream),
 			g.verifyLink(stream),
-			unless(utils.ContextKeyAuthenticated, middlewares.VerifyPresignedV4Signature(g.root, keys{g}, Region, stream)),
-			middlewares.VerifyV4Signature(g.root, keys{g}, Region, stream, r.method != fiber.MethodHead, true),
+			unless(utils.ContextKeyAuthenticated, middlewares.VerifyPresignedV4Signature(g.root, iamService{g}, Region, stream)),
+			middlewares.VerifyV4Signature(g.root, iamService{g}, Region, stream, r.method != fiber.MethodHead, true),
 			queryAsHeaders,
 		)
 	}
@@ -196,7 +196,7 @@ func (g *Gateway) handler(r route) fiber.Handler {
 		steps = append(steps, middlewares.VerifyChecksums(stream, r.body == checked, r.body == checked))
 	}
 	if r.at != service && r.name != metrics.ActionCreateBucket {
-		steps = append(steps, middlewares.ParseAcl(g), g.ownersMay(r))
+		steps = append(steps, middlewares.ParseAcl(g), g.allowOwner(r))
 	}
 	if r.name == metrics.ActionPutBucketPolicy {
 		steps = append(steps, func(ctx fiber.Ctx) error { return checkPolicy(ctx.BodyRaw()) })
@@ -215,7 +215,7 @@ func unless(mark utils.ContextKey, step fiber.Handler) fiber.Handler {
 }
 
 // limitBody rejects long bodies where the library would read them into memory.
-func bounded(stream bool) fiber.Handler {
+func limitBody(stream bool) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		length := int64(ctx.Request().Header.ContentLength())
 		if !stream && length > maxShort {

@@ -26,7 +26,7 @@ func (g *Gateway) upload(request context.Context, name, key, id string) (social.
 	ctx, cancel := g.begin()
 	defer cancel()
 	u, err := g.cfg.Objects.Upload(ctx, b, key, id)
-	return b, u, g.answer(err, name, id)
+	return b, u, g.s3Error(err, name, id)
 }
 
 // CreateMultipartUpload implements backend.Backend.
@@ -49,7 +49,7 @@ func (g *Gateway) CreateMultipartUpload(request context.Context, in s3response.C
 	ctx, cancel := g.begin()
 	defer cancel()
 	out.UploadId, err = g.cfg.Objects.Begin(ctx, b, o)
-	return out, g.answer(err, *in.Bucket, "")
+	return out, g.s3Error(err, *in.Bucket, "")
 }
 
 // UploadPart implements backend.Backend.
@@ -59,7 +59,7 @@ func (g *Gateway) UploadPart(request context.Context, in *s3.UploadPartInput) (*
 		return nil, err
 	}
 	out := &s3.UploadPartOutput{ETag: quoted(p.ETag)}
-	show(out, p.Checksum)
+	setChecksum(out, p.Checksum)
 	return out, nil
 }
 
@@ -71,12 +71,12 @@ func (g *Gateway) putPart(request context.Context, name, key, id string, number 
 	if number < 1 || number > objects.MaxParts {
 		return social.Part{}, s3err.GetInvalidArgumentErr(s3err.InvalidArgPartNumber, fmt.Sprint(number))
 	}
-	body, sum, err := summed(r, in, u.Object.Checksum.Algorithm)
+	body, sum, err := checksumReader(r, in, u.Object.Checksum.Algorithm)
 	if err != nil {
 		return social.Part{}, err
 	}
 	p, err := g.cfg.Objects.PutPart(store.WithRequest(g.ctx, &store.Request{}), b, u, number, body, maxObject, sum)
-	return p, g.answer(err, name, id)
+	return p, g.s3Error(err, name, id)
 }
 
 // UploadPartCopy implements backend.Backend.
@@ -92,18 +92,18 @@ func (g *Gateway) UploadPartCopy(request context.Context, in *s3.UploadPartCopyI
 	}
 	r, err := g.cfg.Objects.Open(store.WithRequest(g.ctx, &store.Request{}), o)
 	if err != nil {
-		return out, g.answer(err, source.Name, "")
+		return out, g.s3Error(err, source.Name, "")
 	}
 	defer r.Close()
 	if _, err := r.Seek(from, io.SeekStart); err != nil {
-		return out, g.answer(err, source.Name, "")
+		return out, g.s3Error(err, source.Name, "")
 	}
 	p, err := g.putPart(request, *in.Bucket, *in.Key, *in.UploadId, int(value(in.PartNumber)), io.LimitReader(r, min(length, o.Size-from)), in)
 	if err != nil {
 		return out, err
 	}
 	out.ETag, out.LastModified = quoted(p.ETag), p.Modified
-	show(&out, p.Checksum)
+	setChecksum(&out, p.Checksum)
 	return out, nil
 }
 
@@ -117,7 +117,7 @@ func (g *Gateway) CompleteMultipartUpload(request context.Context, in *s3.Comple
 	parts := make([]social.Part, len(in.MultipartUpload.Parts))
 	for i, p := range in.MultipartUpload.Parts {
 		parts[i] = social.Part{Number: int(value(p.PartNumber)), ETag: strings.Trim(value(p.ETag), `"`)}
-		parts[i].Checksum.Algorithm, parts[i].Checksum.Value = given(p)
+		parts[i].Checksum.Algorithm, parts[i].Checksum.Value = requestChecksum(p)
 	}
 	may, err := writeCondition(request)
 	if err != nil {
@@ -134,18 +134,18 @@ func (g *Gateway) CompleteMultipartUpload(request context.Context, in *s3.Comple
 		if asked := string(in.ChecksumType); asked != "" && kind != "" && asked != kind {
 			return social.Checksum{}, invalid("x-amz-checksum-type must be %s, as when the upload began.", kind)
 		}
-		c, err := together(kind, parts)
+		c, err := combineChecksums(kind, parts)
 		if err == nil {
-			err = agrees(in, c)
+			err = verifyChecksum(in, c)
 		}
 		return c, err
 	}
 	o, err := g.cfg.Objects.Complete(store.WithRequest(g.ctx, &store.Request{}), b, *in.Key, *in.UploadId, parts, sum, may)
 	if err != nil {
-		return out, "", g.answer(err, *in.Bucket, *in.UploadId)
+		return out, "", g.s3Error(err, *in.Bucket, *in.UploadId)
 	}
 	out.Bucket, out.Key, out.ETag = in.Bucket, in.Key, quoted(o.ETag)
-	show(&out, o.Checksum)
+	setChecksum(&out, o.Checksum)
 	return out, "", nil
 }
 
@@ -155,7 +155,7 @@ func (g *Gateway) AbortMultipartUpload(request context.Context, in *s3.AbortMult
 	if err != nil {
 		return err
 	}
-	initiated, err := parseDate(ifInitiated, requested(request, ifInitiated))
+	initiated, err := parseDate(ifInitiated, requestHeader(request, ifInitiated))
 	if err != nil {
 		return err
 	}
@@ -164,7 +164,7 @@ func (g *Gateway) AbortMultipartUpload(request context.Context, in *s3.AbortMult
 	}
 	ctx, cancel := g.begin()
 	defer cancel()
-	return g.answer(g.cfg.Objects.Abort(ctx, b, u), *in.Bucket, *in.UploadId)
+	return g.s3Error(g.cfg.Objects.Abort(ctx, b, u), *in.Bucket, *in.UploadId)
 }
 
 // ListParts implements backend.Backend.
@@ -193,10 +193,10 @@ func (g *Gateway) ListParts(request context.Context, in *s3.ListPartsInput) (s3r
 	}
 	for _, p := range parts {
 		part := s3response.Part{PartNumber: p.Number, Size: p.Size, ETag: *quoted(p.ETag), LastModified: p.Modified}
-		show(&part, p.Checksum)
+		setChecksum(&part, p.Checksum)
 		out.Parts, out.NextPartNumberMarker = append(out.Parts, part), p.Number
 	}
-	return out, g.answer(err, *in.Bucket, u.ID)
+	return out, g.s3Error(err, *in.Bucket, u.ID)
 }
 
 // ListMultipartUploads implements backend.Backend.
@@ -213,7 +213,7 @@ func (g *Gateway) ListMultipartUploads(request context.Context, in *s3.ListMulti
 	defer cancel()
 	all, err := g.cfg.Objects.Uploads(ctx, b)
 	if err != nil {
-		return out, g.answer(err, *in.Bucket, "")
+		return out, g.s3Error(err, *in.Bucket, "")
 	}
 	cut := objects.Query{Prefix: out.Prefix, Delimiter: out.Delimiter}
 	for _, u := range all {

@@ -23,10 +23,10 @@ import (
 
 // Config configures a Worker. All fields are required.
 type Config struct {
-	Depot archive.Depot
-	Place string        // the storage location, for messages
-	Every time.Duration // from the start of one backup to the start of the next
-	Keep  int           // the newest backups to keep; 0 keeps all
+	Storage  archive.Storage
+	Location string        // the storage location, for messages
+	Every    time.Duration // from the start of one backup to the start of the next
+	Keep     int           // the newest backups to keep; 0 keeps all
 
 	// Take writes a backup of the whole cluster.
 	Take func(context.Context, archive.File) (archive.Summary, error)
@@ -49,9 +49,9 @@ const (
 	askTimeout   = 5 * time.Second
 	// checkInterval is the maximum delay between two checks of which node takes the backup, and the
 	// minimum delay after a failure.
-	lookEvery = time.Minute
-	maxPause  = time.Hour // between two attempts
-	soon      = time.Second
+	checkInterval = time.Minute
+	maxPause      = time.Hour // between two attempts
+	soon          = time.Second
 )
 
 type question struct {
@@ -100,7 +100,7 @@ func (w *Worker) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte
 // Run takes backups until ctx ends.
 func (w *Worker) Run(ctx context.Context) {
 	for {
-		next := time.NewTimer(w.turn(ctx))
+		next := time.NewTimer(w.step(ctx))
 		select {
 		case <-next.C:
 		case <-ctx.Done():
@@ -113,35 +113,35 @@ func (w *Worker) Run(ctx context.Context) {
 // step takes a backup if one is due and this node is responsible for it. It returns the delay until
 // the next step. While it backs off after a failure, it still checks whether another node has taken
 // a backup.
-func (w *Worker) turn(ctx context.Context) time.Duration {
+func (w *Worker) step(ctx context.Context) time.Duration {
 	wait, err := w.due(ctx)
 	switch {
 	case err == nil && wait > 0:
-		w.note(nil)
+		w.recordResult(nil)
 		return wait
 	case !w.cfg.Able():
 		return soon
-	case w.taken(ctx):
-		return min(lookEvery, w.cfg.Every)
+	case w.anotherNodeTakes(ctx):
+		return min(checkInterval, w.cfg.Every)
 	case time.Until(w.retry) > 0:
-		return min(lookEvery, time.Until(w.retry))
+		return min(checkInterval, time.Until(w.retry))
 	case err == nil:
 		err = w.take(ctx)
 	}
 	if ctx.Err() != nil {
 		return 0
 	}
-	pause := w.note(err)
+	pause := w.recordResult(err)
 	if err != nil {
-		w.cfg.Log.Warn("the backup failed", "to", w.cfg.Place, "error", err, "next", pause)
+		w.cfg.Log.Warn("the backup failed", "to", w.cfg.Location, "error", err, "next", pause)
 		w.retry = time.Now().Add(pause)
-		return min(lookEvery, pause)
+		return min(checkInterval, pause)
 	}
 	return 0
 }
 
 // recordResult records the result of an attempt, and returns the back-off delay after a failure.
-func (w *Worker) note(err error) time.Duration {
+func (w *Worker) recordResult(err error) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.failed, w.idle = err, false
@@ -151,7 +151,7 @@ func (w *Worker) note(err error) time.Duration {
 	}
 	w.failures++
 	w.total++
-	return min(lookEvery<<min(w.failures-1, 10), maxPause, w.cfg.Every)
+	return min(checkInterval<<min(w.failures-1, 10), maxPause, w.cfg.Every)
 }
 
 // due returns the time until the next backup; 0 means that it is due. Backups dated in the future
@@ -170,7 +170,7 @@ func (w *Worker) due(ctx context.Context) (time.Duration, error) {
 	if wait > 0 {
 		return wait, nil
 	}
-	all, err := w.kept(ctx)
+	all, err := w.list(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -187,7 +187,7 @@ func (w *Worker) due(ctx context.Context) (time.Duration, error) {
 
 // anotherNodeTakes reports whether another node takes the next backup: one that has already
 // started, or the first by id that is able to.
-func (w *Worker) taken(ctx context.Context) bool {
+func (w *Worker) anotherNodeTakes(ctx context.Context) bool {
 	request, _ := json.Marshal(question{w.cfg.Cluster()}) // cannot fail
 	self := w.cfg.Transport.Self()
 	for _, m := range w.cfg.Members.Members() {
@@ -226,11 +226,11 @@ func (w *Worker) take(ctx context.Context) error {
 		left, ok := parse(name, w.cfg.Cluster())
 		return ok && left.node == b.node
 	}
-	if err := w.cfg.Depot.Prepare(ctx, unfinished); err != nil {
+	if err := w.cfg.Storage.Prepare(ctx, unfinished); err != nil {
 		return err
 	}
 	var written archive.Summary
-	err := w.cfg.Depot.Write(ctx, name, func(f archive.File) (err error) {
+	err := w.cfg.Storage.Write(ctx, name, func(f archive.File) (err error) {
 		written, err = w.cfg.Take(ctx, f)
 		return err
 	})
@@ -239,14 +239,14 @@ func (w *Worker) take(ctx context.Context) error {
 	}
 	if err := w.verify(ctx, name, written); err != nil {
 		if errors.Is(err, archive.ErrDamaged) { // otherwise it would count as a backup, and displace good ones
-			err = errors.Join(err, w.cfg.Depot.Remove(ctx, name))
+			err = errors.Join(err, w.cfg.Storage.Remove(ctx, name))
 		}
 		return fmt.Errorf("reading %s back: %w", name, err)
 	}
 	w.mu.Lock()
 	w.last, w.size = b.taken, written.Bytes
 	w.mu.Unlock()
-	w.cfg.Log.Info("the cluster is backed up", "to", w.cfg.Place, "name", name, "rows", written.Rows, "bytes", written.Bytes, "took", w.cfg.Now().Sub(began))
+	w.cfg.Log.Info("the cluster is backed up", "to", w.cfg.Location, "name", name, "rows", written.Rows, "bytes", written.Bytes, "took", w.cfg.Now().Sub(began))
 	if err := w.prune(ctx); err != nil {
 		return fmt.Errorf("the cluster is backed up, but old backups cannot be removed: %w", err)
 	}
@@ -261,7 +261,7 @@ func (w *Worker) setBusy(busy bool) {
 
 // verify reads a backup back and checks that it matches what was written.
 func (w *Worker) verify(ctx context.Context, name string, written archive.Summary) error {
-	f, err := w.cfg.Depot.Open(ctx, name)
+	f, err := w.cfg.Storage.Open(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -276,7 +276,7 @@ func (w *Worker) verify(ctx context.Context, name string, written archive.Summar
 // prune removes all but the newest backups. Those dated in the future by a wrong clock are removed
 // first, since they would otherwise outlast every backup taken before that date.
 func (w *Worker) prune(ctx context.Context) error {
-	all, err := w.kept(ctx)
+	all, err := w.list(ctx)
 	if err != nil || w.cfg.Keep == 0 {
 		return err
 	}
@@ -285,7 +285,7 @@ func (w *Worker) prune(ctx context.Context) error {
 		all = slices.Concat(all[at:], all[:at])
 	}
 	for _, b := range all[:max(0, len(all)-w.cfg.Keep)] {
-		if err := w.cfg.Depot.Remove(ctx, b.name(w.cfg.Cluster())); err != nil {
+		if err := w.cfg.Storage.Remove(ctx, b.name(w.cfg.Cluster())); err != nil {
 			return err
 		}
 	}
@@ -293,8 +293,8 @@ func (w *Worker) prune(ctx context.Context) error {
 }
 
 // list returns the backups that workers of this cluster have written, the newest last.
-func (w *Worker) kept(ctx context.Context) (all []backup, err error) {
-	names, err := w.cfg.Depot.List(ctx, prefix(w.cfg.Cluster()))
+func (w *Worker) list(ctx context.Context) (all []backup, err error) {
+	names, err := w.cfg.Storage.List(ctx, prefix(w.cfg.Cluster()))
 	for _, name := range names {
 		if b, ok := parse(name, w.cfg.Cluster()); ok {
 			all = append(all, b)

@@ -55,7 +55,7 @@ func (c *cluster) start(id p2p.NodeID, change func(*backups.Config)) *backups.Wo
 	}
 	node := c.net.Join(id, p2p.Addrs{})
 	cfg := backups.Config{
-		Depot: d, Place: c.dir, Every: time.Hour, Keep: 2, Take: takeEmpty,
+		Storage: d, Location: c.dir, Every: time.Hour, Keep: 2, Take: takeEmpty,
 		Cluster: func() string { return "ours" }, Able: func() bool { return true },
 		Transport: node.Transport(), Members: node.Members(), Now: time.Now,
 		Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
@@ -104,7 +104,7 @@ func (c *cluster) after(wait time.Duration, want ...string) {
 // at returns the name of the backup that a node takes at a time of the first day.
 func at(hhmm, node string) string { return "grapevine-ours-20000101T" + hhmm + "00Z-" + node + ".gvb" }
 
-func TestTheFirstAbleNodeTakesOneBackupAnIntervalAndTheNewestAreKept(t *testing.T) {
+func TestFirstAbleNodeBacksUpOncePerIntervalAndNewestAreKept(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.start("a", func(cfg *backups.Config) { cfg.Able = func() bool { return false } })
 		c.start("b", nil)
@@ -137,10 +137,10 @@ func TestOnlyOldBackupsOfThisClusterAndUnfinishedOnesOfThisNodeAreRemoved(t *tes
 }
 
 // truncating is backup storage that loses the end of every file.
-type truncating struct{ archive.Depot }
+type truncating struct{ archive.Storage }
 
 func (d truncating) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	f, err := d.Depot.Open(ctx, name)
+	f, err := d.Storage.Open(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -149,11 +149,11 @@ func (d truncating) Open(ctx context.Context, name string) (io.ReadCloser, error
 	return io.NopCloser(bytes.NewReader(b[:len(b)-1])), err
 }
 
-func TestABackupThatCannotBeReadBackCountsAsFailedAndReplacesNone(t *testing.T) {
+func TestUnreadableBackupCountsAsFailedAndReplacesNone(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		const good = "grapevine-ours-19990101T000000Z-a.gvb"
 		c.create(good)
-		w := c.start("a", func(cfg *backups.Config) { cfg.Keep, cfg.Depot = 1, truncating{cfg.Depot} })
+		w := c.start("a", func(cfg *backups.Config) { cfg.Keep, cfg.Storage = 1, truncating{cfg.Storage} })
 		c.after(30*time.Minute+time.Second, good)
 		if problems := w.Problems(); len(problems) != 1 || !strings.Contains(problems[0].What, "1999-01-01") {
 			c.Errorf("reports %+v", problems)
@@ -161,7 +161,7 @@ func TestABackupThatCannotBeReadBackCountsAsFailedAndReplacesNone(t *testing.T) 
 	})
 }
 
-func TestFailuresAreRetriedWithGrowingPausesAndReportedUntilOneSucceeds(t *testing.T) {
+func TestFailuresAreRetriedWithBackOffAndReportedUntilSuccess(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		var attempts atomic.Int32
 		metrics := prometheus.NewRegistry()

@@ -12,14 +12,14 @@ import (
 
 // foreignNodes finds nodes that have the same secret but created or joined another cluster. --join
 // does not move them to this one. The smaller of two clusters is assumed to be the wrong one.
-func (s Reports) foreigners() (found []apitypes.Finding) {
+func (s Reports) foreignNodes() (found []apitypes.Finding) {
 	here := 0
 	others := map[string][]View{}
 	for _, v := range s.Nodes {
 		switch {
 		case s.foreign(v):
 			others[v.Cluster] = append(others[v.Cluster], v)
-		case Counts(v.Member):
+		case InRing(v.Member):
 			here++
 		}
 	}
@@ -54,7 +54,7 @@ func (s Reports) address() string {
 }
 
 // ringMismatch finds nodes with different views of the ring.
-func (s Reports) divided() []apitypes.Finding {
+func (s Reports) ringMismatch() []apitypes.Finding {
 	sides := map[string][]string{}
 	for _, v := range s.Nodes {
 		if v.Err == nil && v.Digest != "" && !s.foreign(v) {
@@ -101,7 +101,7 @@ func (s Reports) complaints() (found []apitypes.Finding) {
 		})
 	}
 	for _, v := range s.Nodes {
-		if Counts(v.Member) && v.Err == nil && v.Health.Status != apitypes.HealthOK && len(v.Health.Problems) == 0 {
+		if InRing(v.Member) && v.Err == nil && v.Health.Status != apitypes.HealthOK && len(v.Health.Problems) == 0 {
 			found = append(found, apitypes.Finding{What: fmt.Sprintf("node %s reports that it is %s", short(v), cmp.Or(v.Health.Status, "nothing")), Do: "check its log"})
 		}
 	}
@@ -109,12 +109,12 @@ func (s Reports) complaints() (found []apitypes.Finding) {
 }
 
 // underReplicated finds the partitions that have fewer complete copies than they should.
-func (s Reports) thin() (found []apitypes.Finding) {
+func (s Reports) underReplicated() (found []apitypes.Finding) {
 	want := min(s.Ring.Copies, s.active())
 	silent := s.silentNodes()
 	var none, few []int
 	for id, owners := range s.Owners {
-		switch n := s.whole(id); {
+		switch n := s.completeCopies(id); {
 		case n == 0 && s.lostTo(id, silent): // a consequence of nodes that do not answer
 		case n == 0:
 			none = append(none, id)
@@ -139,7 +139,7 @@ func (s Reports) thin() (found []apitypes.Finding) {
 }
 
 // completeCopies counts the owners with a complete copy of a partition, according to Holds.
-func (s Reports) whole(partition int) (n int) {
+func (s Reports) completeCopies(partition int) (n int) {
 	for _, owner := range s.Owners[partition] {
 		if s.Holds(owner, partition) {
 			n++

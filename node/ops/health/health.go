@@ -56,7 +56,7 @@ func ViewOf(r apitypes.NodeReport) View {
 func Contacts(members []apitypes.Member) []Contact {
 	out := []Contact{}
 	for _, m := range members {
-		if !m.Self && Counts(m) {
+		if !m.Self && InRing(m) {
 			out = append(out, Contact{ID: m.ID, Alive: m.Alive, Reachable: m.Reachable})
 		}
 	}
@@ -67,19 +67,19 @@ func Contacts(members []apitypes.Member) []Contact {
 const Gone = "gone"
 
 // InRing reports whether a node is a member of the ring, so that its absence matters.
-func Counts(m apitypes.Member) bool { return m.RingState != Gone && m.RingState != "" }
+func InRing(m apitypes.Member) bool { return m.RingState != Gone && m.RingState != "" }
 
 // Of returns the health of a cluster. Its lists are never nil.
 func Of(s Reports) apitypes.ClusterHealth {
-	v := apitypes.ClusterHealth{Problems: []apitypes.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), WhyNot: s.unspared()}
-	v.Problems = append(v.Problems, slices.Concat(s.silent(), s.foreigners(), s.apart(), s.divided(), s.complaints(), s.thin())...)
+	v := apitypes.ClusterHealth{Problems: []apitypes.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), WhyNot: s.restartBlockers()}
+	v.Problems = append(v.Problems, slices.Concat(s.silent(), s.foreignNodes(), s.brokenLinks(), s.ringMismatch(), s.complaints(), s.underReplicated())...)
 	for i := range v.Problems {
 		v.Problems[i].Severity = cmp.Or(v.Problems[i].Severity, apitypes.HealthDegraded)
 	}
 	slices.SortStableFunc(v.Problems, func(a, b apitypes.Finding) int { return rank(a) - rank(b) })
 	v.Well = len(v.Problems) == 0
 	v.SafeToRestartNext = len(v.WhyNot) == 0
-	s.call(&v)
+	s.applyNames(&v)
 	return v
 }
 
@@ -107,7 +107,7 @@ func (s Reports) notes() []string {
 func (s Reports) Mixed() []string {
 	builds := map[string][]string{}
 	for _, v := range s.Nodes {
-		if v.Err == nil && Counts(v.Member) {
+		if v.Err == nil && InRing(v.Member) {
 			build := fmt.Sprintf("%s (formats: %s)", cmp.Or(v.Health.Version, "-"), Numbers(v.Health.Formats))
 			builds[build] = append(builds[build], short(v))
 		}
@@ -142,7 +142,7 @@ func (s Reports) IsSilent(id string) bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool { return v.Member.ID == id && s.isSilent(v) })
 }
 
-func (s Reports) isSilent(v View) bool { return v.Err != nil && Counts(v.Member) }
+func (s Reports) isSilent(v View) bool { return v.Err != nil && InRing(v.Member) }
 
 func (s Reports) answers(id string) bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool { return v.Member.ID == id && v.Err == nil })

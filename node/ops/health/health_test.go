@@ -36,10 +36,10 @@ func cluster(n int) Reports {
 // silence makes a node unresponsive, so that the others consider it down.
 func (s Reports) silence(node int) {
 	s.Nodes[node] = View{Member: s.Nodes[node].Member, Err: errors.New("refused")}
-	s.bury(node)
+	s.markDead(node)
 }
 
-func (s Reports) bury(node int) {
+func (s Reports) markDead(node int) {
 	for _, v := range s.Nodes {
 		for i := range v.Sees {
 			if v.Sees[i].ID == s.Nodes[node].Member.ID {
@@ -49,7 +49,7 @@ func (s Reports) bury(node int) {
 	}
 }
 
-func TestAWholeClusterIsWell(t *testing.T) {
+func TestCompleteClusterIsHealthy(t *testing.T) {
 	t.Parallel()
 	r := Of(cluster(3))
 	if !r.Well || len(r.Problems) != 0 || len(r.Notes) != 0 {
@@ -63,14 +63,14 @@ func TestAWholeClusterIsWell(t *testing.T) {
 	}
 }
 
-func TestASmallClusterIsWellButToldOfIt(t *testing.T) {
+func TestSmallClusterIsHealthyWithNote(t *testing.T) {
 	t.Parallel()
 	if r := Of(cluster(2)); !r.Well || len(r.Notes) != 1 {
 		t.Errorf("got %+v", r)
 	}
 }
 
-func TestAMixOfBuildsIsNoFaultButToldOf(t *testing.T) {
+func TestMixedBuildsAreNotedButNotAProblem(t *testing.T) {
 	t.Parallel()
 	s := cluster(3)
 	s.Nodes[0].Health.Formats = client.Formats{Data: 1, Wire: 2, Rules: 3}
@@ -81,7 +81,7 @@ func TestAMixOfBuildsIsNoFaultButToldOf(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotWellIsFound(t *testing.T) {
+func TestProblemsAreDetected(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		harm func(*Reports)
@@ -105,7 +105,7 @@ func TestWhatIsNotWellIsFound(t *testing.T) {
 			[]string{"node node-b cannot reach node node-a, but the reverse direction works"}},
 		"a node is cut off from the others": {func(s *Reports) {
 			s.Nodes[2].Sees[0].Alive, s.Nodes[2].Sees[1].Alive = false, false
-			s.bury(2)
+			s.markDead(2)
 		}, []string{"the network is split into groups that cannot reach each other: node-a node-b | node-c"}},
 		"the ring is seen differently": {func(s *Reports) { s.Nodes[1].Digest = "e" },
 			[]string{"disagree on who is in the ring: node-a node-c | node-b"}},
@@ -186,7 +186,7 @@ func TestANodeThatReachesFewOthersSuspectsItself(t *testing.T) {
 	}
 }
 
-func TestOfTwoNodesNobodyKnowsWhichIsCutOff(t *testing.T) {
+func TestTwoNodesCannotDetermineWhichIsCutOff(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int]string{
 		2: "nodes node-a and node-b cannot reach each other: one of them is down or cut off, and with only two nodes it is impossible to tell which",
@@ -231,7 +231,7 @@ func TestASplitIsOneProblemOnBothSides(t *testing.T) {
 	}
 }
 
-func TestOfTwoClustersTheSmallerIsToGiveWay(t *testing.T) {
+func TestSmallerOfTwoClustersIsAdvisedToRejoin(t *testing.T) {
 	t.Parallel()
 	s := cluster(4)
 	s.Nodes[0].Member.Self = true
@@ -261,7 +261,7 @@ func TestOfTwoClustersTheSmallerIsToGiveWay(t *testing.T) {
 	}
 }
 
-func TestWhoHasMovedIsToldWhichAddressToJoin(t *testing.T) {
+func TestMovedNodesAreAdvisedWhichAddressToJoin(t *testing.T) {
 	t.Parallel()
 	for n := 2; n <= 3; n++ {
 		s := cluster(3)
@@ -275,7 +275,7 @@ func TestWhoHasMovedIsToldWhichAddressToJoin(t *testing.T) {
 	}
 }
 
-func TestNodesAreCalledByTheirNamesAndAddresses(t *testing.T) {
+func TestFindingsUseNodeNamesAndAddresses(t *testing.T) {
 	t.Parallel()
 	s := cluster(3)
 	s.silence(2)
@@ -291,7 +291,7 @@ func TestNodesAreCalledByTheirNamesAndAddresses(t *testing.T) {
 	}
 }
 
-func TestWhatSeveralNodesFindIsSaidOnce(t *testing.T) {
+func TestDuplicateProblemsAreReportedOnce(t *testing.T) {
 	t.Parallel()
 	s := cluster(3)
 	for i := range 2 {
@@ -339,7 +339,7 @@ func TestTheNextNodeIsSafeToRestartWhenEveryNodeSaysSo(t *testing.T) {
 	}
 }
 
-func TestTheWorstIsSaidFirstAndHowBadItIs(t *testing.T) {
+func TestFindingsHaveSeverityAndWorstComesFirst(t *testing.T) {
 	t.Parallel()
 	s := cluster(3)
 	s.Nodes[0].Sees[0].Reachable = false
@@ -360,7 +360,7 @@ func TestWhatAReportOmitsIsNotAProblem(t *testing.T) {
 	}
 }
 
-func TestWhatIsUnderWayIsShown(t *testing.T) {
+func TestBackgroundWorkIsShown(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*client.Health){
 		"node node-b is leaving: the other nodes are copying its 7 partitions": func(h *client.Health) {
@@ -390,7 +390,7 @@ func TestWhatIsUnderWayIsShown(t *testing.T) {
 	}
 }
 
-func TestANodeThatIsGoneIsNotMissed(t *testing.T) {
+func TestRemovedNodeIsNotReportedDown(t *testing.T) {
 	t.Parallel()
 	s := cluster(3)
 	s.Nodes = append(s.Nodes, View{Member: client.Member{ID: "node-d", RingState: "gone"}, Err: errors.New("refused")})

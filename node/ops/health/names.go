@@ -11,19 +11,19 @@ import (
 // Names replaces short node ids with node names. Nodes refer to one another by short ids, which are
 // the same everywhere, so this is the last step before a text is displayed.
 type Names struct {
-	called, places map[string]string // by short id
-	ids            *regexp.Regexp    // nil without nodes
+	names, addresses map[string]string // by short id
+	ids              *regexp.Regexp    // nil without nodes
 }
 
 // NamesOf returns the names of members.
 func NamesOf(members []apitypes.Member) Names {
-	n := Names{called: map[string]string{}, places: map[string]string{}}
+	n := Names{names: map[string]string{}, addresses: map[string]string{}}
 	var ids []string
 	for _, m := range members {
 		id := shortID(m.ID)
-		n.called[id] = cmp.Or(m.Name, id)
+		n.names[id] = cmp.Or(m.Name, id)
 		if m.Gossip != "" {
-			n.places[id] = n.called[id] + " (" + m.Gossip + ")"
+			n.addresses[id] = n.names[id] + " (" + m.Gossip + ")"
 		}
 		ids = append(ids, regexp.QuoteMeta(id))
 	}
@@ -35,7 +35,7 @@ func NamesOf(members []apitypes.Member) Names {
 
 // In replaces the ids in a text with names. Each node's first mention outside a command also gets
 // its address.
-func (n Names) In(text string) string { return n.replace(text, n.places) }
+func (n Names) In(text string) string { return n.replace(text, n.addresses) }
 
 // Short replaces the ids in a text with names, without addresses.
 func (n Names) Short(text string) string { return n.replace(text, nil) }
@@ -53,12 +53,12 @@ func (n Names) replace(text string, places map[string]string) string {
 			said[found] = true
 			return place
 		}
-		return n.called[found]
+		return n.names[found]
 	})
 }
 
 // applyNames replaces the ids in the findings with names.
-func (s Reports) call(v *apitypes.ClusterHealth) {
+func (s Reports) applyNames(v *apitypes.ClusterHealth) {
 	members := make([]apitypes.Member, len(s.Nodes))
 	for i, n := range s.Nodes {
 		members[i] = n.Member

@@ -58,7 +58,7 @@ func (s Reports) unstable() (out []string) {
 		log += v.Health.Stability.LogEntries
 		marks += v.Health.Stability.Marks
 		for _, w := range v.Health.Stability.WaitsFor {
-			if !w.Alive && !s.Apart(v.Member.ID, w.Node) {
+			if !w.Alive && !s.LinkBroken(v.Member.ID, w.Node) {
 				dead[shortID(w.Node)] = true
 			}
 		}
@@ -71,7 +71,7 @@ func (s Reports) unstable() (out []string) {
 }
 
 // restartBlockers returns the reasons why no node may be restarted now, or none if one may.
-func (s Reports) unspared() []string {
+func (s Reports) restartBlockers() []string {
 	why := map[string]bool{}
 	if s.Ring.Partitions == 0 {
 		why["the queried node has not reached its cluster"] = true
@@ -81,7 +81,7 @@ func (s Reports) unspared() []string {
 		switch r := v.Health.Readiness; {
 		case s.foreign(v):
 			why["node "+name+" is a member of another cluster"] = true
-		case !Counts(v.Member):
+		case !InRing(v.Member):
 		case v.Err != nil && !s.Alive(v.Member.ID):
 			why["node "+name+" is down"] = true // worded as in the other nodes' WhyNot, to merge with it
 		case v.Err != nil:
@@ -90,7 +90,7 @@ func (s Reports) unspared() []string {
 			why["node "+name+" is not ready: "+r.Reason] = true
 		default:
 			for _, reason := range r.WhyNot {
-				why[s.missed(v, reason)] = true
+				why[s.correctReason(v, reason)] = true
 			}
 		}
 	}
@@ -99,9 +99,9 @@ func (s Reports) unspared() []string {
 
 // correctReason corrects a reason that node by gives for delaying the next restart. If the node
 // that it considers down responds to the queried node, the real reason is a broken link.
-func (s Reports) missed(by View, reason string) string {
+func (s Reports) correctReason(by View, reason string) string {
 	for _, v := range s.Nodes {
-		if reason == "node "+short(v)+" is down" && s.misses(by, v) {
+		if reason == "node "+short(v)+" is down" && s.cannotReach(by, v) {
 			return "node " + short(by) + " cannot reach node " + short(v)
 		}
 	}

@@ -21,16 +21,16 @@ func (s Reports) silent() []apitypes.Finding {
 		if v.Member.Self {
 			asked = &s.Nodes[i]
 		}
-		if Counts(v.Member) {
+		if InRing(v.Member) {
 			members++
 		}
 	}
 	silent := s.silentNodes()
 	reached := members - len(silent)
 	if asked == nil || 2*reached > members || len(silent) == 0 {
-		return s.silentOnes(silent)
+		return s.silentFindings(silent)
 	}
-	f := apitypes.Finding{Severity: apitypes.HealthFailing, Follows: s.follows(silent)}
+	f := apitypes.Finding{Severity: apitypes.HealthFailing, Follows: s.consequences(silent)}
 	switch {
 	case members == 2:
 		other := short(silent[0])
@@ -47,13 +47,13 @@ func (s Reports) silent() []apitypes.Finding {
 	if members > 2 {
 		f.Follows = append([]string{"it cannot reach " + listed(silent)}, f.Follows...)
 	}
-	f.Do += s.moved(silent)
+	f.Do += s.movedAdvice(silent)
 	return []apitypes.Finding{f}
 }
 
 // movedAdvice returns advice for nodes that the queried node has not seen since it started: they
 // may all be running without knowing one another's new addresses.
-func (s Reports) moved(silent []View) string {
+func (s Reports) movedAdvice(silent []View) string {
 	if !slices.ContainsFunc(silent, func(v View) bool { return v.Member.Gossip == "" }) || s.address() == "HOST:PORT" {
 		return ""
 	}
@@ -72,7 +72,7 @@ func (s Reports) silentNodes() (out []View) {
 
 // silentFindings returns one finding for all nodes that are down, and one for each node that others
 // can reach although the queried node cannot.
-func (s Reports) silentOnes(silent []View) (found []apitypes.Finding) {
+func (s Reports) silentFindings(silent []View) (found []apitypes.Finding) {
 	var down []View
 	for _, v := range silent {
 		if !s.Alive(v.Member.ID) {
@@ -82,13 +82,13 @@ func (s Reports) silentOnes(silent []View) (found []apitypes.Finding) {
 		found = append(found, apitypes.Finding{
 			What:    fmt.Sprintf("node %s is alive, but %v", short(v), v.Err),
 			Do:      "check its log, and the network path to it",
-			Follows: s.follows([]View{v}),
+			Follows: s.consequences([]View{v}),
 		})
 	}
 	if len(down) == 0 {
 		return found
 	}
-	f := apitypes.Finding{Follows: s.follows(down)}
+	f := apitypes.Finding{Follows: s.consequences(down)}
 	if len(down) == 1 {
 		f.What = listed(down) + " is down or cut off"
 		f.Do = fmt.Sprintf("start it again with the same --data and secret or, if it is running, fix the network to it; it then catches up automatically. If "+
@@ -98,7 +98,7 @@ func (s Reports) silentOnes(silent []View) (found []apitypes.Finding) {
 		f.Do = "start them again with the same --data and secret or, if they are running, fix the network to them; they then catch up automatically. If one " +
 			"will never return, run `grapevine forget NODE --secret-file FILE`"
 	}
-	f.Do += s.moved(down)
+	f.Do += s.movedAdvice(down)
 	if s.lost(down) != "" {
 		f.Severity = apitypes.HealthFailing
 	}
@@ -106,12 +106,12 @@ func (s Reports) silentOnes(silent []View) (found []apitypes.Finding) {
 }
 
 // consequences returns the consequences of the absence of nodes.
-func (s Reports) follows(silent []View) []string {
-	out := s.saidOf(silent)
+func (s Reports) consequences(silent []View) []string {
+	out := s.complaintsAbout(silent)
 	if lost := s.lost(silent); lost != "" {
 		out = append(out, lost)
 	}
-	return append(out, s.lackedWithout(silent)...)
+	return append(out, s.missingCopies(silent)...)
 }
 
 // listed names nodes: "node a", "nodes a, b".
@@ -137,13 +137,13 @@ func downPrefix(short string) string { return "node " + short + " is down: " }
 func (s Reports) explained(by View, p apitypes.HealthProblem) bool {
 	unserved := strings.HasPrefix(p.What, unservedPrefix)
 	return slices.ContainsFunc(s.Nodes, func(v View) bool {
-		return (unserved || strings.HasPrefix(p.What, downPrefix(short(v)))) && (s.isSilent(v) || s.misses(by, v))
+		return (unserved || strings.HasPrefix(p.What, downPrefix(short(v)))) && (s.isSilent(v) || s.cannotReach(by, v))
 	})
 }
 
 // BlocksLeave is the reason passed to Down when a node that is down prevents another from leaving
 // the ring.
-const HoldsUp = "a leaving node is waiting to hand data over to it"
+const BlocksLeave = "a leaving node is waiting to hand data over to it"
 
 // Unserved returns the text of the health problem that a node reports if it reaches no
 // owner of some partitions.
@@ -155,7 +155,7 @@ const unservedPrefix = "no owner of "
 
 // complaintsAbout returns the complaints of other nodes about silent ones, with the nodes that
 // report them.
-func (s Reports) saidOf(silent []View) (out []string) {
+func (s Reports) complaintsAbout(silent []View) (out []string) {
 	by := map[string][]string{}
 	var first []string
 	for _, v := range s.Nodes {
@@ -187,12 +187,12 @@ func (s Reports) saidOf(silent []View) (out []string) {
 }
 
 // missingCopies returns a note on the partitions that lack the copies of silent nodes.
-func (s Reports) lackedWithout(silent []View) []string {
+func (s Reports) missingCopies(silent []View) []string {
 	want := min(s.Ring.Copies, s.active())
 	var few []int
 	for id, owners := range s.Owners {
 		lacks := slices.ContainsFunc(silent, func(v View) bool { return slices.Contains(owners, v.Member.ID) })
-		if n := s.whole(id); n > 0 && n < want && lacks {
+		if n := s.completeCopies(id); n > 0 && n < want && lacks {
 			few = append(few, id)
 		}
 	}
@@ -224,7 +224,7 @@ func (s Reports) lost(silent []View) string {
 // lostTo reports whether no responding node has a complete copy of a partition, and one of the
 // silent nodes may have one.
 func (s Reports) lostTo(partition int, silent []View) bool {
-	return s.whole(partition) == 0 && slices.ContainsFunc(silent, func(v View) bool {
+	return s.completeCopies(partition) == 0 && slices.ContainsFunc(silent, func(v View) bool {
 		return slices.Contains(s.Owners[partition], v.Member.ID)
 	})
 }

@@ -15,11 +15,11 @@ const maxEvents = 200
 
 // events detects events by comparing each observation of the cluster with the previous one.
 type events struct {
-	node    string
-	all     []apitypes.Event
-	members map[string]apitypes.Member // nil before the first observation
-	wrong   map[string]string          // problems at the last observation, by their text without digits
-	cut     bool                       // this node reaches at most half of the nodes
+	node     string
+	all      []apitypes.Event
+	members  map[string]apitypes.Member // nil before the first observation
+	problems map[string]string          // problems at the last observation, by their text without digits
+	cut      bool                       // this node reaches at most half of the nodes
 }
 
 func (e *events) add(now time.Time, kind, about, format string, args ...any) {
@@ -29,7 +29,7 @@ func (e *events) add(now time.Time, kind, about, format string, args ...any) {
 	e.all = append(e.all, apitypes.Event{At: now.UTC(), Node: e.node, Kind: kind, About: about, What: fmt.Sprintf(format, args...)})
 }
 
-func (e *events) look(now time.Time, members []apitypes.Member, problems []apitypes.HealthProblem) {
+func (e *events) observe(now time.Time, members []apitypes.Member, problems []apitypes.HealthProblem) {
 	seen := map[string]apitypes.Member{}
 	for _, m := range members {
 		seen[m.ID] = m
@@ -38,8 +38,8 @@ func (e *events) look(now time.Time, members []apitypes.Member, problems []apity
 		}
 	}
 	e.members = seen
-	e.count(now, members)
-	e.complain(now, problems)
+	e.checkSplit(now, members)
+	e.trackProblems(now, problems)
 }
 
 func inRing(m apitypes.Member) bool { return m.RingState != "" && m.RingState != "gone" }
@@ -60,7 +60,7 @@ func (e *events) compare(now time.Time, was, is apitypes.Member, known bool) {
 
 // checkSplit records an event when this node reaches at most half of the nodes, and when it reaches
 // a majority again.
-func (e *events) count(now time.Time, members []apitypes.Member) {
+func (e *events) checkSplit(now time.Time, members []apitypes.Member) {
 	all, alive := 0, 0
 	for _, m := range members {
 		if inRing(m) {
@@ -84,7 +84,7 @@ func (e *events) count(now time.Time, members []apitypes.Member) {
 
 // trackProblems records when problems begin and end. A problem whose numbers change counts as the
 // same problem.
-func (e *events) complain(now time.Time, problems []apitypes.HealthProblem) {
+func (e *events) trackProblems(now time.Time, problems []apitypes.HealthProblem) {
 	wrong := map[string]string{}
 	for _, p := range problems {
 		key := strings.Map(func(r rune) rune {
@@ -94,14 +94,14 @@ func (e *events) complain(now time.Time, problems []apitypes.HealthProblem) {
 			return r
 		}, p.What)
 		wrong[key] = p.What
-		if e.wrong[key] == "" {
+		if e.problems[key] == "" {
 			e.add(now, apitypes.EventProblem, e.node, "%s", p.What)
 		}
 	}
-	for key, what := range e.wrong {
+	for key, what := range e.problems {
 		if wrong[key] == "" {
 			e.add(now, apitypes.EventSolved, e.node, "over: %s", what)
 		}
 	}
-	e.wrong = wrong
+	e.problems = wrong
 }

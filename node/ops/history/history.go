@@ -83,7 +83,7 @@ func (h *History) Run(ctx context.Context) {
 		}
 		members, problems := h.cfg.Members(ctx), h.cfg.Problems(ctx)
 		h.mu.Lock()
-		h.events.look(h.cfg.Now(), members, problems)
+		h.events.observe(h.cfg.Now(), members, problems)
 		h.mu.Unlock()
 	}
 }
@@ -101,7 +101,7 @@ func (h *History) measure(ctx context.Context) {
 		h.latest, h.measured = apitypes.RatesOf(before, load), now
 	}
 	for _, t := range h.tracks {
-		t.note(now, load)
+		t.record(now, load)
 	}
 }
 

@@ -92,7 +92,7 @@ func run(h *history.History, f func()) {
 	done.Wait()
 }
 
-func TestTheLoadOfYesterdayIsKnownAfterARestart(t *testing.T) {
+func TestLoadHistorySurvivesRestart(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "history")
 	synctest.Test(t, func(t *testing.T) {
@@ -124,7 +124,7 @@ func TestTheLoadOfYesterdayIsKnownAfterARestart(t *testing.T) {
 	})
 }
 
-func TestTheLoadOfANodeIsRememberedByThoseBeforeIt(t *testing.T) {
+func TestLoadHistoryIsCopiedToPrecedingNodes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		other, w := newWorld(), newWorld()
@@ -147,7 +147,7 @@ func TestTheLoadOfANodeIsRememberedByThoseBeforeIt(t *testing.T) {
 	})
 }
 
-func TestWhatHappensIsRememberedOnce(t *testing.T) {
+func TestEventIsRecordedOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -186,7 +186,7 @@ func TestWhatHappensIsRememberedOnce(t *testing.T) {
 	})
 }
 
-func TestEventsAreBoundedAndADamagedFileIsNoObstacle(t *testing.T) {
+func TestEventsAreLimitedAndDamagedFileIsTolerated(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "history")
 	if err := os.WriteFile(file, []byte(`{"load":{"1h":{"at":[1,`), 0o600); err != nil {

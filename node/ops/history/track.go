@@ -79,7 +79,7 @@ func newTracks() (out []*track) {
 func (t *track) number(at time.Time) int64 { return at.UnixNano() / int64(t.step) }
 
 // record completes a step if one is due.
-func (t *track) note(now time.Time, load apitypes.Load) {
+func (t *track) record(now time.Time, load apitypes.Load) {
 	number := t.number(now)
 	if number == t.last {
 		return

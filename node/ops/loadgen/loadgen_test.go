@@ -32,7 +32,7 @@ func nodesOf(t *testing.T, statuses ...int) *loadgen.Nodes {
 
 func follow(ctx context.Context, c *client.Client) error { return c.Follow(ctx, "a", "b") }
 
-func TestARequestThatANodeTurnsAwayGoesToTheNext(t *testing.T) {
+func TestRejectedRequestGoesToNextNode(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		nodes []int
@@ -62,7 +62,7 @@ func TestARequestThatANodeTurnsAwayGoesToTheNext(t *testing.T) {
 	}
 }
 
-func TestANodeThatTurnsRequestsAwayIsAskedAfterTheOthersForAWhile(t *testing.T) {
+func TestRejectingNodeIsTriedLastForAWhile(t *testing.T) {
 	t.Parallel()
 	nodes := nodesOf(t, 204, 503, 204)
 	bad := nodes.All()[1]
@@ -95,7 +95,7 @@ func (v *virtual) request(context.Context, *client.Client) error {
 	return nil
 }
 
-func TestPatienceBoundsTheRetriesWhosePausesGrowAndRespectTheNode(t *testing.T) {
+func TestRetriesBackOffRespectRetryAfterAndTimeOut(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		busy, gone := &client.Problem{Status: 503, RetryAfter: time.Second}, errors.New("no answer")
@@ -118,7 +118,7 @@ func TestPatienceBoundsTheRetriesWhosePausesGrowAndRespectTheNode(t *testing.T) 
 	})
 }
 
-func TestALoopCountsRefusalsAndWaitsThemOut(t *testing.T) {
+func TestLoopCountsRejectionsAndWaitsBeforeRetrying(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var calls atomic.Int64

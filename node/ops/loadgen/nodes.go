@@ -119,11 +119,11 @@ func (n *Nodes) Order() []*Node {
 //
 // Do moves on to the next node after a Retryable error, or one with a status in also.
 func (n *Nodes) Do(ctx context.Context, patience time.Duration, request func(context.Context, *client.Client) error, also ...int) (away int, err error) {
-	err = Insist(ctx, patience, func() error {
+	err = Retry(ctx, patience, func() error {
 		var err error
 		for _, node := range n.Order() {
 			err = n.Ask(ctx, node, request)
-			if ctx.Err() != nil || !TurnedAway(err, also...) {
+			if ctx.Err() != nil || !Retryable(err, also...) {
 				return err
 			}
 			away++
@@ -136,18 +136,18 @@ func (n *Nodes) Do(ctx context.Context, patience time.Duration, request func(con
 
 // Retry calls try, with increasing delays, until it returns no Retryable error or patience has
 // elapsed.
-func Insist(ctx context.Context, patience time.Duration, try func() error, also ...int) error {
+func Retry(ctx context.Context, patience time.Duration, try func() error, also ...int) error {
 	begun := time.Now()
 	for round := 0; ; round++ {
 		err := try()
-		if !TurnedAway(err, also...) || time.Since(begun) >= patience || Pause(ctx, backoff(round, err)) != nil {
+		if !Retryable(err, also...) || time.Since(begun) >= patience || Pause(ctx, backoff(round, err)) != nil {
 			return err
 		}
 	}
 }
 
 // listRetryTime is how long All retries the request for one page.
-const listPatience = 30 * time.Second
+const listRetryTime = 30 * time.Second
 
 // errEndless is returned for a list whose cursor never ends.
 var errEndless = errors.New("the list's cursor repeats")
@@ -158,7 +158,7 @@ func All[T any](ctx context.Context, size, most int, page func(social.PageReques
 	var items []T
 	for cut := (social.PageRequest{Limit: size}); ; {
 		var got social.Page[T]
-		err := Insist(ctx, listPatience, func() (err error) {
+		err := Retry(ctx, listRetryTime, func() (err error) {
 			got, err = page(cut)
 			return err
 		})
@@ -187,7 +187,7 @@ func (n *Nodes) Ask(ctx context.Context, node *Node, request func(context.Contex
 
 // Retryable reports whether the request may succeed on another node, or later on the same one: the
 // node did not respond, or returned a retryable status or one in also.
-func TurnedAway(err error, also ...int) bool {
+func Retryable(err error, also ...int) bool {
 	switch status := client.StatusOf(err); status {
 	case 0:
 		return err != nil
@@ -210,7 +210,7 @@ func backoff(round int, err error) time.Duration {
 // at least a short minimum. It returns 0 for any other error, and for nil.
 func RetryAfter(err error) time.Duration {
 	var p *client.Problem
-	if !errors.As(err, &p) || !TurnedAway(err) {
+	if !errors.As(err, &p) || !Retryable(err) {
 		return 0
 	}
 	return max(p.RetryAfter, minPause)

@@ -17,7 +17,7 @@ func TestPercentilesAreMeasuredValuesByNearestRank(t *testing.T) {
 	}
 }
 
-func TestPercentilesOfFewValuesAreTheGreaterOnes(t *testing.T) {
+func TestPercentilesOfFewValuesRoundUp(t *testing.T) {
 	if got, want := Summarise([]time.Duration{7}), (Summary{1, 7, 7, 7, 7}); got != want {
 		t.Fatalf("of one: got %+v, want %+v", got, want)
 	}
@@ -29,7 +29,7 @@ func TestPercentilesOfFewValuesAreTheGreaterOnes(t *testing.T) {
 	}
 }
 
-func TestMedianIsTheMiddleAndLeavesItsInputAlone(t *testing.T) {
+func TestMedianIsMiddleValueAndDoesNotModifyInput(t *testing.T) {
 	in := []float64{3, 1, 2}
 	if got := Median(in); got != 2 || in[0] != 3 {
 		t.Fatalf("got %v, input now %v", got, in)

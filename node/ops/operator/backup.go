@@ -19,16 +19,16 @@ import (
 
 // Backups reads and writes whole partitions.
 type Backups struct {
-	Store copies
+	Store backupStore
 	// Blocks holds the contents of files.
 	Blocks store.Blocks
 }
 
 // backupStore is the part of the replicated store that backups use.
-type copies interface {
+type backupStore interface {
 	Ring() *ring.Ring
 	Export(ctx context.Context, p store.Partition, asIs bool, begin func(*causal.Vector) error, row func(store.Entry) error) error
-	Restore(ctx context.Context, rows []store.Entry) (restored, copies int, err error)
+	Restore(ctx context.Context, rows []store.Entry) (restored, copyCount int, err error)
 	ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entry, store.Coverage, error)
 	Write(ctx context.Context, w store.Write) (store.Receipt, error)
 }
@@ -94,7 +94,7 @@ func (c *contents) add(ctx context.Context, out *archive.PartitionWriter, piece 
 	c.added[id] = struct{}{}
 	data, err := c.blocks.Get(ctx, id)
 	if errors.Is(err, store.ErrNotFound) || err != nil && c.asIs && ctx.Err() == nil {
-		out.LackContent()
+		out.SkipContent()
 		return nil
 	}
 	if err != nil {

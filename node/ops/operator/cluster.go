@@ -19,7 +19,7 @@ import (
 
 // Members implements httpapi.Cluster.
 func (s *Service) Members(context.Context) []apitypes.Member {
-	view := s.cfg.Store.View()
+	view := s.cfg.Store.RingView()
 	known := map[p2p.NodeID]p2p.Member{}
 	for _, m := range s.cfg.Members.Members() {
 		known[m.ID] = m
@@ -50,13 +50,13 @@ func (s *Service) Members(context.Context) []apitypes.Member {
 		out = append(out, member)
 	}
 	slices.SortFunc(out, func(a, b apitypes.Member) int { return strings.Compare(a.ID, b.ID) })
-	tellApart(out)
+	disambiguateNames(out)
 	return out
 }
 
 // disambiguateNames appends the short id to names that several members share, such as unnamed nodes
 // on one machine. Members that have left do not count as duplicates.
-func tellApart(members []apitypes.Member) {
+func disambiguateNames(members []apitypes.Member) {
 	count := map[string]int{}
 	for _, m := range members {
 		if m.RingState != health.Gone {
@@ -125,10 +125,10 @@ func (s *Service) Partitions(ctx context.Context, digest bool) ([]apitypes.Parti
 
 func (s *Service) partition(p replica.PartitionStatus) apitypes.Partition {
 	out := apitypes.Partition{
-		ID: int(p.ID), FirstSlot: int(p.First), LastSlot: int(p.Last), Owners: texts(p.Owners),
+		ID: int(p.ID), FirstSlot: int(p.First), LastSlot: int(p.Last), Owners: idStrings(p.Owners),
 		Leader: string(p.Leader), Local: slices.Contains(p.Owners, s.self()),
 		CaughtUp: p.CaughtUp, Rows: p.Rows, Bytes: p.Bytes,
-		Hint: p.Hint, Moved: p.Moved, Log: p.Log, WaitsFor: texts(p.HeldBack),
+		Hint: p.Hint, Moved: p.Moved, Log: p.Log, WaitsFor: idStrings(p.HeldBack),
 	}
 	if p.Stored {
 		out.Vector = sum(p.VectorSum)
@@ -175,7 +175,7 @@ func (s *Service) Locate(_ context.Context, key string) (apitypes.Locate, error)
 	return out, nil
 }
 
-func texts(ids []p2p.NodeID) []string {
+func idStrings(ids []p2p.NodeID) []string {
 	out := make([]string, len(ids))
 	for i, id := range ids {
 		out[i] = string(id)

@@ -7,13 +7,13 @@ import (
 	"grapevine/node/client"
 )
 
-func TestNodesOfOneNameAreToldApart(t *testing.T) {
+func TestDuplicateNodeNamesAreDisambiguated(t *testing.T) {
 	t.Parallel()
 	members := []client.Member{
 		{Name: "vm", Short: "1"}, {Name: "vm", Short: "2"}, {Name: "web", Short: "3"}, {Short: "4"}, {Short: "5"},
 		{Name: "web", Short: "6", RingState: "gone"}, {Name: "old", Short: "7", RingState: "gone"},
 	}
-	tellApart(members)
+	disambiguateNames(members)
 	var names []string
 	for _, m := range members {
 		names = append(names, m.Name)

@@ -80,7 +80,7 @@ func badID(id string) error {
 
 // fetch reads rows from all nodes that may hold them, and merges them. The rows may be in several
 // partitions.
-func (e *explanation) look(keys ...store.Key) []mergedRow {
+func (e *explanation) fetch(keys ...store.Key) []mergedRow {
 	var out []mergedRow
 	for len(keys) > 0 {
 		p := e.cfg.Store.Ring().PartitionOf(keys[0].Slot)
@@ -172,12 +172,12 @@ func (e *explanation) id(text string) error {
 	if _, ok := social.SlotOf(id); !ok {
 		return badID(text)
 	}
-	found := e.look(schema.User(id), schema.Credential(id), schema.Post(id))
+	found := e.fetch(schema.User(id), schema.Credential(id), schema.Post(id))
 	switch {
 	case found[2].touched():
 		e.out.Kind = kindPost
 		if post, err := schema.DecodePost(id, found[2].row); err == nil {
-			e.look(schema.AuthorPost(post.Author, id))
+			e.fetch(schema.AuthorPost(post.Author, id))
 		}
 	case found[0].touched() || found[1].touched():
 		e.out.Kind = kindUser
@@ -191,12 +191,12 @@ func (e *explanation) name(ref string) (user string, err error) {
 	if name == "" || len(name) > store.MaxSort/2 {
 		return "", badID(ref)
 	}
-	claim, ok := e.look(schema.Name(name))[0].row.First()
+	claim, ok := e.fetch(schema.Name(name))[0].row.First()
 	if !ok {
 		return "", nil
 	}
 	user = string(claim.Value)
-	e.look(schema.User(user))
+	e.fetch(schema.User(user))
 	return user, nil
 }
 
@@ -229,10 +229,10 @@ func (e *explanation) pair(first, second string) error {
 		return err
 	}
 	e.rows = nil // drop the rows that only resolved the names
-	post := e.look(schema.Post(a))[0]
+	post := e.fetch(schema.Post(a))[0]
 	if !post.touched() {
 		e.out.Kind, e.rows = kindFollow, nil
-		e.look(schema.Following(a, b), schema.Follower(b, a))
+		e.fetch(schema.Following(a, b), schema.Follower(b, a))
 		return nil
 	}
 	e.out.Kind = kindHome
@@ -242,7 +242,7 @@ func (e *explanation) pair(first, second string) error {
 	}
 	p, err := schema.DecodePost(a, post.row)
 	if err != nil {
-		e.look(schema.Home(b, a))
+		e.fetch(schema.Home(b, a))
 		e.out.Verdict = append(e.out.Verdict, "the home timeline does not show it: the post is gone")
 		return nil
 	}
@@ -253,7 +253,7 @@ func (e *explanation) pair(first, second string) error {
 // home explains whether a reader's home timeline shows a post. It does not reveal whether either
 // account blocks or mutes the other, which is private.
 func (e *explanation) home(reader string, p social.Post) {
-	rows := e.look(schema.Home(reader, p.ID), schema.Merged(reader, p.Author), schema.Following(reader, p.Author),
+	rows := e.fetch(schema.Home(reader, p.ID), schema.Merged(reader, p.Author), schema.Following(reader, p.Author),
 		schema.Follower(p.Author, reader), schema.HighFollower(p.Author))
 	written, merged, follows, highFollower := rows[0].row.Exists(), rows[1].row.Exists(), rows[2].row.Exists(), rows[4].row.Exists()
 	const (
@@ -293,13 +293,13 @@ func (e *explanation) conclude() {
 		if m.touched() {
 			row := m.explain(key)
 			if e.viewer != nil {
-				row.Writes = outlined(row.Writes)
+				row.Writes = redactedWrites(row.Writes)
 			}
 			row.Partition = int(e.cfg.Store.Ring().PartitionOf(m.key.Slot))
 			e.out.Rows = append(e.out.Rows, row)
 		}
 	}
-	for _, m := range e.cfg.Store.View().Members() {
+	for _, m := range e.cfg.Store.RingView().Members() {
 		if e.replica[m.Replica] {
 			e.out.Replicas[m.Replica.String()] = string(m.Node)
 		}
@@ -310,7 +310,7 @@ func (e *explanation) conclude() {
 // redactedWrites returns only the write that makes a row exist, without details that could leak
 // other data: its position among the partition's writes, and whether contents are equal. Fields are
 // omitted, since a post has extra ones if it replies to a post that the viewer may not see.
-func outlined(writes []apitypes.ExplainedWrite) []apitypes.ExplainedWrite {
+func redactedWrites(writes []apitypes.ExplainedWrite) []apitypes.ExplainedWrite {
 	writes = slices.DeleteFunc(writes, func(w apitypes.ExplainedWrite) bool { return w.What != theRow || w.Outcome != "wins" })
 	for i := range writes {
 		writes[i].Dot, writes[i].Time, writes[i].Bytes, writes[i].Digest = "", time.Time{}, 0, ""

@@ -20,16 +20,16 @@ const (
 	// partition id (2 bytes), a delivery number (8 bytes) and, if file contents are wanted too, the
 	// byte 1. The node sends the partition with protoPartitionChunk, and then returns an empty
 	// reply.
-	protoGive = "node/backup/give"
+	protoRequestPartition = "node/backup/give"
 	// protoPartitionChunk carries one chunk of a requested partition. The request holds the
 	// delivery number (8 bytes) and the next chunk. The reply is empty.
-	protoTake = "node/backup/take"
+	protoPartitionChunk = "node/backup/take"
 	// chunkSize is the size of a chunk, in bytes.
-	parcel = 256 << 10
+	chunkSize = 256 << 10
 	// chunkTimeout is the timeout for each chunk, including the first.
-	pieceTimeout = 30 * time.Second
+	chunkTimeout = 30 * time.Second
 	// partitionTimeout is the timeout for a whole partition.
-	giveTimeout = 6 * time.Hour
+	partitionTimeout = 6 * time.Hour
 )
 
 // Gatherer backs up the whole cluster from within a node. It reads local partitions directly, and
@@ -57,8 +57,8 @@ type delivery struct {
 // its backups include file contents.
 func NewGatherer(b Backups, files bool, transport p2p.Transport, members p2p.Members, now func() time.Time) *Gatherer {
 	g := &Gatherer{Backups: b, files: files, transport: transport, members: members, now: now, deliveries: map[uint64]*delivery{}}
-	transport.Handle(protoGive, g.give)
-	transport.Handle(protoTake, g.take)
+	transport.Handle(protoRequestPartition, g.sendPartition)
+	transport.Handle(protoPartitionChunk, g.receiveChunk)
 	return g
 }
 
@@ -107,7 +107,7 @@ func (g *Gatherer) BackUp(ctx context.Context, f archive.File) (archive.Summary,
 func (g *Gatherer) open(ctx context.Context, node p2p.NodeID, p store.Partition) io.ReadCloser {
 	ctx, cancel := context.WithCancel(ctx)
 	r, w := io.Pipe()
-	s := &streamed{PipeReader: r, cancel: cancel, ended: make(chan struct{})}
+	s := &partitionReader{PipeReader: r, cancel: cancel, ended: make(chan struct{})}
 	go func() {
 		defer close(s.ended)
 		var err error
@@ -122,14 +122,14 @@ func (g *Gatherer) open(ctx context.Context, node p2p.NodeID, p store.Partition)
 }
 
 // partitionReader stops its goroutine when it is closed.
-type streamed struct {
+type partitionReader struct {
 	*io.PipeReader
 	cancel context.CancelFunc
 	ended  chan struct{}
 }
 
 // Close implements io.Closer.
-func (s *streamed) Close() error {
+func (s *partitionReader) Close() error {
 	s.cancel()
 	err := s.PipeReader.Close()
 	<-s.ended
@@ -138,9 +138,9 @@ func (s *streamed) Close() error {
 
 // fetch requests a partition from a node, and writes it to w.
 func (g *Gatherer) fetch(ctx context.Context, w io.Writer, node p2p.NodeID, p store.Partition) error {
-	ctx, cancel := context.WithTimeout(ctx, giveTimeout)
+	ctx, cancel := context.WithTimeout(ctx, partitionTimeout)
 	defer cancel()
-	d := &delivery{from: node, out: w, late: time.AfterFunc(pieceTimeout, cancel)}
+	d := &delivery{from: node, out: w, late: time.AfterFunc(chunkTimeout, cancel)}
 	defer d.late.Stop()
 	g.mu.Lock()
 	g.number++
@@ -157,12 +157,12 @@ func (g *Gatherer) fetch(ctx context.Context, w io.Writer, node p2p.NodeID, p st
 	if g.files {
 		request = append(request, 1)
 	}
-	_, err := g.transport.Call(ctx, node, protoGive, request)
+	_, err := g.transport.Call(ctx, node, protoRequestPartition, request)
 	return err
 }
 
 // receiveChunk receives a chunk of a partition.
-func (g *Gatherer) take(_ context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
+func (g *Gatherer) receiveChunk(_ context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 	if len(request) < 8 {
 		return nil, errNoDelivery
 	}
@@ -172,7 +172,7 @@ func (g *Gatherer) take(_ context.Context, from p2p.NodeID, request []byte) ([]b
 	if d == nil || d.from != from {
 		return nil, errNoDelivery
 	}
-	d.late.Reset(pieceTimeout)
+	d.late.Reset(chunkTimeout)
 	_, err := d.out.Write(request[8:])
 	return nil, err
 }
@@ -180,16 +180,16 @@ func (g *Gatherer) take(_ context.Context, from p2p.NodeID, request []byte) ([]b
 var errNoDelivery = &p2p.RemoteError{Code: "unawaited", Message: "this node is no longer waiting for the partition"}
 
 // sendPartition sends a partition to the node that requested it.
-func (g *Gatherer) give(ctx context.Context, to p2p.NodeID, request []byte) ([]byte, error) {
+func (g *Gatherer) sendPartition(ctx context.Context, to p2p.NodeID, request []byte) ([]byte, error) {
 	if len(request) != 10 && len(request) != 11 {
 		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is from a different version"}
 	}
-	pieces := bufio.NewWriterSize(pieceWriter(func(piece []byte) error {
-		ctx, cancel := context.WithTimeout(ctx, pieceTimeout)
+	pieces := bufio.NewWriterSize(chunkWriter(func(piece []byte) error {
+		ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
 		defer cancel()
-		_, err := g.transport.Call(ctx, to, protoTake, append(request[2:10:10], piece...))
+		_, err := g.transport.Call(ctx, to, protoPartitionChunk, append(request[2:10:10], piece...))
 		return err
-	}), parcel)
+	}), chunkSize)
 	err := g.Backup(ctx, pieces, store.Partition(binary.BigEndian.Uint16(request)), false, len(request) == 11)
 	if err == nil {
 		err = pieces.Flush()
@@ -201,12 +201,12 @@ func (g *Gatherer) give(ctx context.Context, to p2p.NodeID, request []byte) ([]b
 }
 
 // chunkWriter sends the data written to it in chunks of at most chunkSize bytes.
-type pieceWriter func(piece []byte) error
+type chunkWriter func(piece []byte) error
 
 // Write implements io.Writer.
-func (send pieceWriter) Write(b []byte) (n int, err error) {
+func (send chunkWriter) Write(b []byte) (n int, err error) {
 	for n < len(b) && err == nil {
-		piece := b[n:min(len(b), n+parcel)]
+		piece := b[n:min(len(b), n+chunkSize)]
 		if err = send(piece); err == nil {
 			n += len(piece)
 		}

@@ -52,7 +52,7 @@ func (s *Service) name(ctx context.Context) string {
 
 // ringState returns this node's state in the ring, or "" if it is not a member, like an edge node.
 func (s *Service) ringState() string {
-	if view := s.cfg.Store.View(); view != nil {
+	if view := s.cfg.Store.RingView(); view != nil {
 		if m, ok := view.Member(s.self()); ok && !(s.cfg.Edge && m.State == ring.Gone) {
 			return m.State.String()
 		}
@@ -102,10 +102,10 @@ func (s *Service) waitsFor(waits map[p2p.NodeID]int) []apitypes.WaitsFor {
 
 // absence describes how a node that is down affects this one.
 type absence struct {
-	node    p2p.NodeID
-	owner   bool // it owns partitions that this node owns too
-	awaited bool // writes wait for its confirmation
-	heir    bool // this node is leaving, and the absent one is to take over its data
+	node      p2p.NodeID
+	owner     bool // it owns partitions that this node owns too
+	awaited   bool // writes wait for its confirmation
+	successor bool // this node is leaving, and the absent one is to take over its data
 }
 
 // down returns the nodes that are down and whose absence affects this node.
@@ -128,7 +128,7 @@ func (s *Service) down(status []replica.PartitionStatus, waits map[p2p.NodeID]in
 		}
 		for _, o := range p.Coming {
 			if leaves && s.isDown(o) {
-				note(o).heir = true
+				note(o).successor = true
 			}
 		}
 	}
@@ -151,8 +151,8 @@ func (a absence) problem() apitypes.HealthProblem {
 	if a.owner {
 		why = append(why, "its copies are missing")
 	}
-	if a.heir {
-		why = append(why, health.HoldsUp)
+	if a.successor {
+		why = append(why, health.BlocksLeave)
 	}
 	if a.awaited {
 		why = append(why, "log entries and tombstones are being kept for it")
@@ -174,7 +174,7 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 		}
 	}
 	if r := h.Readiness; !r.Ready && !slices.Contains([]string{founding, leaving, left, draining}, r.Reason) {
-		worse(apitypes.HealthDegraded, apitypes.HealthProblem{What: h.Readiness.Reason, Do: s.wayIn(r.Reason)})
+		worse(apitypes.HealthDegraded, apitypes.HealthProblem{What: h.Readiness.Reason, Do: s.notReadyAdvice(r.Reason)})
 	}
 	if s.cfg.Edge && h.RingState != "" {
 		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
@@ -213,7 +213,7 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 
 // alone reports whether the node is configured to join others but is the only member of its ring.
 func (s *Service) alone() bool {
-	view := s.cfg.Store.View()
+	view := s.cfg.Store.RingView()
 	return view != nil && !slices.ContainsFunc(view.Members(), func(m ring.Member) bool {
 		return m.Node != s.self() && m.State != ring.Gone
 	}) && s.cfg.Joins()
@@ -222,12 +222,12 @@ func (s *Service) alone() bool {
 // unjoined reports whether the node is configured to join others but created its own cluster, which
 // has never had another member.
 func (s *Service) unjoined() bool {
-	view := s.cfg.Store.View()
+	view := s.cfg.Store.RingView()
 	return view != nil && len(view.Members()) == 1 && view.Members()[0].Node == s.self() && s.cfg.Joins()
 }
 
 // notReadyAdvice returns advice for a node that is not ready.
-func (s *Service) wayIn(reason string) string {
+func (s *Service) notReadyAdvice(reason string) string {
 	if reason == indexing {
 		return "wait; if this persists, look for errors of the search index in the node's log"
 	}

@@ -20,13 +20,13 @@ const (
 	// 1/heatKeys of all writes is always among them.
 	heatKeys = 256
 	// heatTop is the maximum number of partitions, and of keys, that are reported.
-	heatTold = 10
+	heatTop = 10
 )
 
 // Heat counts the writes that this node coordinates, by partition and by key.
 type Heat struct {
 	mu           sync.Mutex
-	present, old *heatCount
+	current, old *heatCount
 }
 
 // heatCount is one window. Its keys are counted by Space-Saving (Metwally, Agrawal
@@ -49,18 +49,18 @@ type heatKey struct {
 type heatTally struct{ writes, over int }
 
 // NewHeat returns an empty Heat.
-func NewHeat() *Heat { return &Heat{present: newHeatCount()} }
+func NewHeat() *Heat { return &Heat{current: newHeatCount()} }
 
 func newHeatCount() *heatCount {
 	return &heatCount{since: time.Now(), partitions: map[store.Partition]int{}, keys: map[heatKey]heatTally{}}
 }
 
 // Record counts one write.
-func (h *Heat) Note(p store.Partition, rows []store.Entry) {
+func (h *Heat) Record(p store.Partition, rows []store.Entry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.turn()
-	h.present.partitions[p]++
+	h.rotate()
+	h.current.partitions[p]++
 	for len(rows) > 0 {
 		k, n := rows[0].Key, 1 // the entries of one home timeline are adjacent
 		owner, _, _ := strings.Cut(k.Sort, "/")
@@ -69,22 +69,22 @@ func (h *Heat) Note(p store.Partition, rows []store.Entry) {
 		}
 		once := k.Family == schema.FamilyPost && rows[0].Row.Exists() // a new post would only evict keys that may be hot
 		if rows = rows[n:]; !once && !schema.KindOf(k.Family).IsPrivate() {
-			h.present.count(heatKey{k.Family, owner, p}, n)
+			h.current.count(heatKey{k.Family, owner, p}, n)
 		}
 	}
 }
 
 // rotate starts a new window if the current one is over.
-func (h *Heat) turn() {
-	age := time.Since(h.present.since)
+func (h *Heat) rotate() {
+	age := time.Since(h.current.since)
 	if age < heatWindow {
 		return
 	}
-	h.old = h.present
+	h.old = h.current
 	if age >= 2*heatWindow {
 		h.old = nil // there were no writes in the preceding window
 	}
-	h.present = newHeatCount()
+	h.current = newHeatCount()
 }
 
 // count increments the counter of a key. If the table is full, the key replaces the one
@@ -111,13 +111,13 @@ func (c *heatCount) count(k heatKey, writes int) {
 }
 
 // top returns the hottest partitions and keys.
-func (h *Heat) told() apitypes.Hot {
+func (h *Heat) top() apitypes.Hot {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.turn()
+	h.rotate()
 	partitions, keys := map[store.Partition]int{}, map[heatKey]heatTally{}
-	out := apitypes.Hot{Partitions: []apitypes.HotPartition{}, Keys: []apitypes.HotKey{}, Seconds: time.Since(h.present.since).Seconds()}
-	for _, c := range []*heatCount{h.present, h.old} {
+	out := apitypes.Hot{Partitions: []apitypes.HotPartition{}, Keys: []apitypes.HotKey{}, Seconds: time.Since(h.current.since).Seconds()}
+	for _, c := range []*heatCount{h.current, h.old} {
 		if c == nil {
 			continue
 		}
@@ -148,5 +148,5 @@ func (h *Heat) told() apitypes.Hot {
 
 func hottest[T any](list []T, order func(a, b T) int) []T {
 	slices.SortFunc(list, order)
-	return list[:min(len(list), heatTold)]
+	return list[:min(len(list), heatTop)]
 }

@@ -17,7 +17,7 @@ const (
 	// empty, and the reply has one bit per partition.
 	protoIndexed = "node/indexed/5"
 	// indexTimeout is the longest that a starting node waits for the indexes of other nodes.
-	indexPatience = 5 * time.Second
+	indexTimeout = 5 * time.Second
 )
 
 // indexWait is the state of a starting node's wait for search and trends.
@@ -64,7 +64,7 @@ func (s *Service) Indexed() bool {
 	if elsewhere {
 		s.indexes.began.CompareAndSwap(nil, new(time.Now()))
 	}
-	if here || elsewhere && time.Since(*s.indexes.began.Load()) < indexPatience {
+	if here || elsewhere && time.Since(*s.indexes.began.Load()) < indexTimeout {
 		return false
 	}
 	if active {

@@ -25,7 +25,7 @@ const (
 	// of NTP, RFC 5905).
 	clockSamples = 3
 	// linksTTL is how long a measurement is cached.
-	linksKept = time.Second
+	linksTTL = time.Second
 	// linksAtOnce is the maximum number of peers that are measured concurrently.
 	linksAtOnce = 16
 	// maxVersion is the length in bytes to which a peer's version is truncated.
@@ -37,13 +37,13 @@ type links struct {
 	transport p2p.Transport
 	now       func() time.Time
 	version   string        // of this build
-	turn      chan struct{} // a lock for the fields below
+	lock      chan struct{} // a lock for the fields below
 	began     time.Time     // start of the last round, by the monotonic clock
 	last      apitypes.Links
 }
 
 func newLinks(t p2p.Transport, now func() time.Time, version string) *links {
-	return &links{transport: t, now: now, version: version, turn: make(chan struct{}, 1)}
+	return &links{transport: t, now: now, version: version, lock: make(chan struct{}, 1)}
 }
 
 // answerClock is the handler of protoClock.
@@ -66,9 +66,9 @@ func (s *Service) Links(ctx context.Context) apitypes.Links {
 // to measures the connections to peers. Concurrent callers share a round, so it does not use any
 // caller's context.
 func (l *links) to(peers []apitypes.Member) apitypes.Links {
-	l.turn <- struct{}{}
-	defer func() { <-l.turn }()
-	if !l.began.IsZero() && time.Since(l.began) < linksKept && l.covers(peers) {
+	l.lock <- struct{}{}
+	defer func() { <-l.lock }()
+	if !l.began.IsZero() && time.Since(l.began) < linksTTL && l.covers(peers) {
 		return l.last
 	}
 	l.began = time.Now()

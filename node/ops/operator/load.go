@@ -42,18 +42,18 @@ func (s *Service) Load(context.Context) (apitypes.Load, error) {
 			CPUSeconds: f.sum("process_cpu_seconds_total"), MemoryBytes: f.sum("process_resident_memory_bytes"),
 			Goroutines: float64(runtime.NumGoroutine()),
 		},
-		Hot: s.cfg.Heat.told(),
+		Hot: s.cfg.Heat.top(),
 	}, nil
 }
 
 // measured reads the metrics of the node.
-func (s *Service) measured() (figures, error) {
+func (s *Service) measured() (metricSet, error) {
 	gathered, err := s.cfg.Metrics.Gather()
 	usage, unread := s.cfg.Usage.Gather()
 	if err := errors.Join(err, unread); err != nil {
 		return nil, fmt.Errorf("gathering node metrics: %w", err)
 	}
-	f := figures{}
+	f := metricSet{}
 	for _, family := range append(gathered, usage...) {
 		f[family.GetName()] = family.GetMetric()
 	}
@@ -62,10 +62,10 @@ func (s *Service) measured() (figures, error) {
 
 // metricSet holds metrics by name. A missing metric counts as 0: a simulated node has no process
 // metrics.
-type figures map[string][]*dto.Metric
+type metricSet map[string][]*dto.Metric
 
 // sum returns the sum of a counter or a gauge over its labels.
-func (f figures) sum(name string) (total float64) {
+func (f metricSet) sum(name string) (total float64) {
 	for _, m := range f[name] {
 		total += m.GetCounter().GetValue() + m.GetGauge().GetValue()
 	}
@@ -90,7 +90,7 @@ func (t *times) add(h *dto.Histogram) {
 }
 
 // histogram returns the sum of a histogram over its labels.
-func (f figures) histogram(name string) times {
+func (f metricSet) histogram(name string) times {
 	t := times{buckets: []apitypes.Bucket{}}
 	for _, m := range f[name] {
 		t.add(m.GetHistogram())
@@ -99,7 +99,7 @@ func (f figures) histogram(name string) times {
 }
 
 // requests returns the durations of all API requests, and the number of 5xx replies.
-func (f figures) requests() (all times, failed float64) {
+func (f metricSet) requests() (all times, failed float64) {
 	const name = "grapevine_http_request_duration_seconds"
 	for _, m := range f[name] {
 		for _, label := range m.GetLabel() {
@@ -117,7 +117,7 @@ const estimateEvery = 5 * time.Second
 
 // loadSample holds the inputs of an estimate. They are totals since the start, except those marked
 // as current.
-type figuresOfLoad struct {
+type loadSample struct {
 	uptime            float64 // seconds
 	served, inside    float64 // requests, and the sum of their durations in seconds
 	queued, waited    float64 // writes taken from the queue, and the sum of their waiting times in seconds
@@ -132,14 +132,14 @@ type figuresOfLoad struct {
 func (s *Service) EstimateLoad(ctx context.Context, spare int64) {
 	tick := time.NewTicker(estimateEvery)
 	defer tick.Stop()
-	before, err := s.loadFigures(spare)
+	before, err := s.sampleLoad(spare)
 	for {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
 			return
 		}
-		now, failed := s.loadFigures(spare)
+		now, failed := s.sampleLoad(spare)
 		switch {
 		case failed != nil:
 			s.cfg.Log.Warn("the load cannot be estimated", "error", failed)
@@ -150,14 +150,14 @@ func (s *Service) EstimateLoad(ctx context.Context, spare int64) {
 	}
 }
 
-func (s *Service) loadFigures(spare int64) (figuresOfLoad, error) {
+func (s *Service) sampleLoad(spare int64) (loadSample, error) {
 	f, err := s.measured()
 	if err != nil {
-		return figuresOfLoad{}, err
+		return loadSample{}, err
 	}
 	engine := s.cfg.Engine.Stats()
 	requests, queue := f.histogram("grapevine_http_request_duration_seconds"), f.histogram("grapevine_replica_queue_seconds")
-	return figuresOfLoad{
+	return loadSample{
 		uptime: s.cfg.Now().Sub(s.cfg.Started).Seconds(),
 		served: requests.count, inside: requests.seconds, queued: queue.count, waited: queue.seconds,
 		cpu: f.sum("process_cpu_seconds_total"), cores: float64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())),
@@ -168,7 +168,7 @@ func (s *Service) loadFigures(spare int64) (figuresOfLoad, error) {
 
 // estimate computes the load between two samples. By Little's law, the mean number of
 // concurrent requests is the sum of their durations divided by the elapsed time.
-func estimate(before, now figuresOfLoad) *apitypes.LoadEstimate {
+func estimate(before, now loadSample) *apitypes.LoadEstimate {
 	seconds := now.uptime - before.uptime
 	out := apitypes.LoadEstimate{
 		Seconds: seconds, Requests: ratio(now.served-before.served, seconds),

@@ -9,10 +9,10 @@ import (
 	"grapevine/node/client"
 )
 
-func TestTheLoadIsEstimatedFromTwoLooks(t *testing.T) {
+func TestLoadIsEstimatedFromTwoSamples(t *testing.T) {
 	t.Parallel()
-	before := figuresOfLoad{uptime: 10, served: 100, inside: 3, queued: 10, waited: 1, cpu: 5}
-	now := figuresOfLoad{
+	before := loadSample{uptime: 10, served: 100, inside: 3, queued: 10, waited: 1, cpu: 5}
+	now := loadSample{
 		uptime: 15, served: 600, inside: 8, queued: 60, waited: 1.1, cpu: 7.5, cores: 2,
 		inFlight: 0, limit: 10, used: 600, free: 500, spare: 100,
 	}
@@ -26,7 +26,7 @@ func TestTheLoadIsEstimatedFromTwoLooks(t *testing.T) {
 	}
 }
 
-func TestHeadRoomIsOfTheScarcestAndNeverBeyondItsBounds(t *testing.T) {
+func TestHeadRoomUsesScarcestResourceAndIsClamped(t *testing.T) {
 	t.Parallel()
 	for limit, h := range map[string]client.HeadRoom{
 		"cpu": headRoom(-0.5, 0.2, 0.3), "requests": headRoom(0.5, -1, 0.3), "disk": headRoom(2, 0.5, 0),
@@ -35,7 +35,7 @@ func TestHeadRoomIsOfTheScarcestAndNeverBeyondItsBounds(t *testing.T) {
 			t.Errorf("%s: %+v", limit, h)
 		}
 	}
-	now := figuresOfLoad{uptime: 5, served: 9, limit: 16, cores: 2, free: 9}
+	now := loadSample{uptime: 5, served: 9, limit: 16, cores: 2, free: 9}
 	if e := estimate(now, now); *e != (client.LoadEstimate{HeadRoom: e.HeadRoom}) {
 		t.Errorf("of no time: %+v", e)
 	}

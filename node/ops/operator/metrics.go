@@ -71,7 +71,7 @@ func (m nodeMetrics) Collect(out chan<- prometheus.Metric) {
 
 // present counts the members of the ring.
 func (m nodeMetrics) present() (alive, down int) {
-	view := m.cfg.Store.View()
+	view := m.cfg.Store.RingView()
 	if view == nil {
 		return 0, 0
 	}

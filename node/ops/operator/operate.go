@@ -29,7 +29,7 @@ func (s *Service) Leave(context.Context) (apitypes.Departure, error) {
 
 // Forget implements httpapi.Cluster.
 func (s *Service) Forget(ctx context.Context, name string) (apitypes.Departure, error) {
-	view := s.cfg.Store.View()
+	view := s.cfg.Store.RingView()
 	if view == nil {
 		return apitypes.Departure{}, store.ErrUnavailable
 	}
@@ -51,7 +51,7 @@ func (s *Service) Forget(ctx context.Context, name string) (apitypes.Departure, 
 
 // Repair implements httpapi.Cluster.
 func (s *Service) Repair(context.Context) error {
-	if s.cfg.Store.View() == nil {
+	if s.cfg.Store.RingView() == nil {
 		return store.ErrUnavailable
 	}
 	s.cfg.Store.Repair()
@@ -60,7 +60,7 @@ func (s *Service) Repair(context.Context) error {
 
 // departure returns the current ring state of a member.
 func (s *Service) departure(id p2p.NodeID) apitypes.Departure {
-	m, _ := s.cfg.Store.View().Member(id)
+	m, _ := s.cfg.Store.RingView().Member(id)
 	return apitypes.Departure{Node: string(id), State: m.State.String()}
 }
 

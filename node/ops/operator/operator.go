@@ -52,7 +52,7 @@ type Config struct {
 	Joins func() bool
 	// Bootstraps means that a node without a cluster creates one after a short wait, unless Joins
 	// is true.
-	Founds bool
+	Bootstraps bool
 	// Edge means that the node is configured to store no data.
 	Edge bool
 	// Admin is the URL at which the node serves operators; "" means the API's URL.
@@ -74,7 +74,7 @@ type Config struct {
 
 // replicas is the part of the replicated store that operators see and control.
 type replicas interface {
-	View() *ring.View
+	RingView() *ring.View
 	Ring() *ring.Ring
 	Active() bool
 	Status() []replica.PartitionStatus
@@ -93,7 +93,7 @@ type Service struct {
 	links        *links
 	peerProgress *peerProgress
 	indexes      indexWait
-	statuses     statuses
+	statusCache  statusCache
 	past         *history.History
 	load         atomic.Pointer[apitypes.LoadEstimate] // nil before the first estimate
 }
@@ -101,7 +101,7 @@ type Service struct {
 // New returns a Service, and starts answering requests from other nodes.
 func New(cfg Config) *Service {
 	s := &Service{
-		cfg: cfg, links: newLinks(cfg.Transport, cfg.Now, cfg.Version), statuses: statuses{turn: make(chan struct{}, 1)},
+		cfg: cfg, links: newLinks(cfg.Transport, cfg.Now, cfg.Version), statusCache: statusCache{lock: make(chan struct{}, 1)},
 	}
 	s.peerProgress, s.indexes.peers = newPeerProgress(s.askCaughtUp), newPeerProgress(s.askIndexed)
 	cfg.Metrics.MustRegister(nodeMetrics{s}, loadMetrics{s})
@@ -111,7 +111,7 @@ func New(cfg Config) *Service {
 	cfg.Transport.Handle(protoHeld, s.answerHeld)
 	cfg.Transport.Handle(protoReport, s.answerReport)
 	cfg.Transport.Handle(protoReportOf, s.answerReportOf)
-	s.past = s.newPast()
+	s.past = s.newHistory()
 	cfg.Transport.Handle(protoHistory, s.answerHistory)
 	cfg.Transport.Handle(protoOthers, s.answerOthers)
 	cfg.Transport.Handle(protoEvents, s.answerEvents)

@@ -28,7 +28,7 @@ const (
 	reportTimeout = 2 * time.Second
 	digestTimeout = 8 * time.Second
 	// indirectTimeout is the timeout for the reports of nodes that only other nodes can reach.
-	aroundTimeout = time.Second
+	indirectTimeout = time.Second
 	// reportsAtOnce is the maximum number of concurrent requests.
 	reportsAtOnce = 16
 )
@@ -37,36 +37,36 @@ const (
 const (
 	wantPartitions byte = 1 << iota
 	wantDigests
-	wantOutline // what everybody may know
+	wantPublic // what everybody may know
 )
 
 // Overview implements httpapi.Inspector.
 func (s *Service) Overview(ctx context.Context, partitions, digest bool) (apitypes.Overview, error) {
-	var wish byte
+	var flags byte
 	wait := reportTimeout
 	if partitions {
-		wish |= wantPartitions
+		flags |= wantPartitions
 	}
 	if digest {
-		wish, wait = wish|wantPartitions|wantDigests, digestTimeout
+		flags, wait = flags|wantPartitions|wantDigests, digestTimeout
 	}
-	return s.overview(ctx, wish, wait), nil
+	return s.overview(ctx, flags, wait), nil
 }
 
 // overview collects the reports of all members.
-func (s *Service) overview(ctx context.Context, wish byte, wait time.Duration) apitypes.Overview {
+func (s *Service) overview(ctx context.Context, flags byte, wait time.Duration) apitypes.Overview {
 	members := slices.DeleteFunc(s.Members(ctx), func(m apitypes.Member) bool {
-		return m.RingState == health.Gone || !health.Counts(m) && !m.Alive && !m.Self
+		return m.RingState == health.Gone || !health.InRing(m) && !m.Alive && !m.Self
 	})
-	reports := s.reports(ctx, members, wish, wait)
+	reports := s.reports(ctx, members, flags, wait)
 	out := apitypes.Overview{
 		Node: string(s.self()), At: s.cfg.Now().UTC(), Ring: s.Ring(ctx), Owners: s.places(members),
 		Nodes: make([]apitypes.NodeReport, 0, len(reports)),
 	}
 	all := health.Reports{Ring: out.Ring, Owners: s.owners()}
 	for _, r := range reports {
-		if wish&wantOutline != 0 {
-			r = outlineReport(r)
+		if flags&wantPublic != 0 {
+			r = publicReport(r)
 		}
 		out.Nodes = append(out.Nodes, r.NodeReport)
 		all.Nodes = append(all.Nodes, r.view())
@@ -88,7 +88,7 @@ func lacking(reports health.Reports, owners [][]int, members []apitypes.Member) 
 }
 
 // reports fetches the reports of members, in their order.
-func (s *Service) reports(ctx context.Context, members []apitypes.Member, wish byte, wait time.Duration) []report {
+func (s *Service) reports(ctx context.Context, members []apitypes.Member, flags byte, wait time.Duration) []report {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	out := make([]report, len(members))
@@ -96,19 +96,19 @@ func (s *Service) reports(ctx context.Context, members []apitypes.Member, wish b
 	all.SetLimit(reportsAtOnce)
 	for n, m := range members {
 		all.Go(func() error {
-			out[n] = s.reportOf(ctx, m, wish)
+			out[n] = s.reportOf(ctx, m, flags)
 			return nil
 		})
 	}
 	_ = all.Wait() // errors are in the reports
-	s.reportsAround(ctx, out, wish)
+	s.indirectReports(ctx, out, flags)
 	return out
 }
 
 // indirectReports fetches, through other nodes, the reports of members that they can reach and this
 // node cannot.
-func (s *Service) reportsAround(ctx context.Context, reports []report, wish byte) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), aroundTimeout)
+func (s *Service) indirectReports(ctx context.Context, reports []report, flags byte) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), indirectTimeout)
 	defer cancel()
 	var all errgroup.Group
 	all.SetLimit(reportsAtOnce)
@@ -125,7 +125,7 @@ func (s *Service) reportsAround(ctx context.Context, reports []report, wish byte
 					continue
 				}
 				var around report
-				reply, err := s.cfg.Transport.Call(ctx, p2p.NodeID(by.Member.ID), protoReportOf, append([]byte{wish}, id...))
+				reply, err := s.cfg.Transport.Call(ctx, p2p.NodeID(by.Member.ID), protoReportOf, append([]byte{flags}, id...))
 				if err == nil && json.Unmarshal(reply, &around) == nil {
 					around.Member = r.Member
 					reports[n] = around
@@ -166,16 +166,16 @@ func (r report) view() health.View {
 }
 
 // reportOf fetches the report of one member.
-func (s *Service) reportOf(ctx context.Context, m apitypes.Member, wish byte) report {
+func (s *Service) reportOf(ctx context.Context, m apitypes.Member, flags byte) report {
 	var r report
 	var err error
 	if m.Self {
-		r, err = s.report(ctx, wish)
+		r, err = s.report(ctx, flags)
 	} else if !m.Alive {
 		err = errors.New("it does not answer the failure detector")
 	} else {
 		var reply []byte
-		if reply, err = s.cfg.Transport.Call(ctx, p2p.NodeID(m.ID), protoReport, []byte{wish}); err == nil {
+		if reply, err = s.cfg.Transport.Call(ctx, p2p.NodeID(m.ID), protoReport, []byte{flags}); err == nil {
 			err = json.Unmarshal(reply, &r)
 		}
 		if err != nil {
@@ -201,7 +201,7 @@ func (s *Service) answerReport(ctx context.Context, _ p2p.NodeID, request []byte
 	return json.Marshal(r)
 }
 
-func (s *Service) report(ctx context.Context, wish byte) (report, error) {
+func (s *Service) report(ctx context.Context, flags byte) (report, error) {
 	load, err := s.Load(ctx)
 	if err != nil {
 		return report{}, err
@@ -212,16 +212,16 @@ func (s *Service) report(ctx context.Context, wish byte) (report, error) {
 			Health: &own, Load: &load, Rates: s.past.Latest(), Settings: &apitypes.NodeSettings{Common: s.cfg.Settings, Admin: s.cfg.Admin},
 			Sees: health.Contacts(s.Members(ctx)), Rows: s.rows(),
 		},
-		Cluster: ring.Cluster, Digest: ring.Digest, Whole: s.whole(),
+		Cluster: ring.Cluster, Digest: ring.Digest, Whole: s.completePartitions(),
 	}
-	if wish&wantOutline == 0 {
+	if flags&wantPublic == 0 {
 		links := s.Links(ctx)
 		r.Links = &links
 	}
-	if wish&wantPartitions == 0 {
+	if flags&wantPartitions == 0 {
 		return r, nil
 	}
-	all, err := s.Partitions(ctx, wish&wantDigests != 0)
+	all, err := s.Partitions(ctx, flags&wantDigests != 0)
 	if err != nil {
 		return r, err
 	}
@@ -249,7 +249,7 @@ func (s *Service) rows() (n int) {
 func (s *Service) owners() [][]string {
 	var out [][]string
 	for _, p := range s.cfg.Store.Status() {
-		out = append(out, texts(p.Owners))
+		out = append(out, idStrings(p.Owners))
 	}
 	return out
 }

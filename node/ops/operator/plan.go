@@ -22,7 +22,7 @@ const planRate = 6 << 20
 
 // Plan implements httpapi.Cluster.
 func (s *Service) Plan(ctx context.Context, ch apitypes.RingChanges, sized bool) (apitypes.Plan, error) {
-	from := s.cfg.Store.View()
+	from := s.cfg.Store.RingView()
 	if from == nil {
 		return apitypes.Plan{}, store.ErrUnavailable
 	}

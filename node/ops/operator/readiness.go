@@ -25,8 +25,8 @@ const (
 	// caughtUpTimeout is the timeout for a peer's reply. A probe waits for at most two rounds, so
 	// it is answered within a second.
 	caughtUpTimeout = 300 * time.Millisecond
-	// caughtUpPace is the minimum time between the starts of two rounds.
-	caughtUpPace = 100 * time.Millisecond
+	// caughtUpInterval is the minimum time between the starts of two rounds.
+	caughtUpInterval = 100 * time.Millisecond
 	// caughtUpPeers is the maximum number of concurrent requests.
 	caughtUpPeers = 16
 )
@@ -41,13 +41,13 @@ func (s partitionSet) has(p store.Partition) bool {
 // peerProgress fetches, on demand, the partitions that peers have caught up with.
 type peerProgress struct {
 	call  func(context.Context, p2p.NodeID) ([]byte, error) // returns a partitionSet
-	turn  chan struct{}                                     // a lock for the fields below
+	lock  chan struct{}                                     // a lock for the fields below
 	asked time.Time                                         // when the last round began, by the monotonic clock
 	known map[p2p.NodeID]partitionSet
 }
 
 func newPeerProgress(call func(context.Context, p2p.NodeID) ([]byte, error)) *peerProgress {
-	return &peerProgress{call: call, turn: make(chan struct{}, 1)}
+	return &peerProgress{call: call, lock: make(chan struct{}, 1)}
 }
 
 // of returns the partitions that each peer has caught up with, or nil for a peer that does not
@@ -55,8 +55,8 @@ func newPeerProgress(call func(context.Context, p2p.NodeID) ([]byte, error)) *pe
 // count as present. Concurrent callers share a round. The map must not be modified.
 func (s *peerProgress) of(peers []p2p.NodeID) map[p2p.NodeID]partitionSet {
 	came := time.Now()
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
+	s.lock <- struct{}{}
+	defer func() { <-s.lock }()
 	isNew := func(id p2p.NodeID) bool {
 		_, asked := s.known[id]
 		return !asked
@@ -64,7 +64,7 @@ func (s *peerProgress) of(peers []p2p.NodeID) map[p2p.NodeID]partitionSet {
 	if s.asked.After(came) && !slices.ContainsFunc(peers, isNew) {
 		return s.known
 	}
-	time.Sleep(caughtUpPace - time.Since(s.asked))
+	time.Sleep(caughtUpInterval - time.Since(s.asked))
 	s.asked = time.Now()
 	s.known = s.ask(peers)
 	return s.known
@@ -108,7 +108,7 @@ func (s *Service) answerCaughtUp(context.Context, p2p.NodeID, []byte) ([]byte, e
 			return nil, &p2p.RemoteError{Code: "unavailable", Message: reason}
 		}
 	}
-	whole := s.whole()
+	whole := s.completePartitions()
 	if s.cfg.Engine.Stats().ReadOnly {
 		clear(whole) // a read-only node misses new writes
 	}
@@ -117,7 +117,7 @@ func (s *Service) answerCaughtUp(context.Context, p2p.NodeID, []byte) ([]byte, e
 
 // completePartitions returns the partitions that the node owns and has caught up with, regardless
 // of draining and disk space.
-func (s *Service) whole() partitionSet {
+func (s *Service) completePartitions() partitionSet {
 	self := s.self()
 	status := s.cfg.Store.Status()
 	out := make(partitionSet, (len(status)+7)/8)
@@ -135,7 +135,7 @@ func (s *Service) Readiness(context.Context) apitypes.Readiness {
 	if !ready {
 		return apitypes.Readiness{Reason: reason, WhyNot: []string{reason}}
 	}
-	why := s.unspared(s.cfg.Store.Status())
+	why := s.restartBlockers(s.cfg.Store.Status())
 	return apitypes.Readiness{Ready: true, SafeToRestartNext: len(why) == 0, WhyNot: why}
 }
 
@@ -170,9 +170,9 @@ func (s *Service) storeReady() (bool, string) {
 		return false, draining
 	case s.cfg.Stopping():
 		return false, "the node is stopping"
-	case s.cfg.Store.View() == nil && s.cfg.Founds && !s.cfg.Joins():
+	case s.cfg.Store.RingView() == nil && s.cfg.Bootstraps && !s.cfg.Joins():
 		return false, founding
-	case s.cfg.Store.View() == nil:
+	case s.cfg.Store.RingView() == nil:
 		return false, "the node has not reached its cluster yet; check that one of the --join nodes is running and has the same secret, and that the first " +
 			"node was started without --join. Several nodes with the same --join list form a cluster once more than half of them are running"
 	case s.unjoined():
@@ -187,9 +187,9 @@ func (s *Service) storeReady() (bool, string) {
 		return false, left
 	case s.ringState() != ring.Active.String():
 		return false, "the node is joining: it is copying its share of the data from the other nodes"
-	case !s.cfg.Store.Active() && !s.stoodInFor():
+	case !s.cfg.Store.Active() && !s.coveredByPeers():
 		return false, "the node is catching up with the other owners of its data"
-	case !s.reachesOwner() && !s.whole().any():
+	case !s.reachesOwner() && !s.completePartitions().any():
 		return false, "this node stores no data and cannot reach any node that does; check that the other nodes are running"
 	}
 	return true, ""
@@ -200,14 +200,14 @@ func (s *Service) isEdge() bool { return s.cfg.Edge && s.ringState() == "" }
 
 // reachesOwner reports whether any other member of the ring is alive.
 func (s *Service) reachesOwner() bool {
-	return slices.ContainsFunc(s.cfg.Store.View().Members(), func(m ring.Member) bool {
+	return slices.ContainsFunc(s.cfg.Store.RingView().Members(), func(m ring.Member) bool {
 		return m.Node != s.self() && m.State != ring.Gone && !s.isDown(m.Node)
 	})
 }
 
 // coveredByPeers reports whether another owner serves every partition that this node still has to
 // catch up with, for example while taking over from a node that is leaving or was forgotten.
-func (s *Service) stoodInFor() bool {
+func (s *Service) coveredByPeers() bool {
 	status := s.cfg.Store.Status()
 	lacking := slices.DeleteFunc(slices.Clone(status), func(p replica.PartitionStatus) bool {
 		return p.CaughtUp || !slices.Contains(p.Owners, s.self())
@@ -232,7 +232,7 @@ func (s *Service) otherOwners(status []replica.PartitionStatus) []p2p.NodeID {
 }
 
 // restartBlockers returns the reasons why no owner of this node's partitions may be restarted now.
-func (s *Service) unspared(status []replica.PartitionStatus) []string {
+func (s *Service) restartBlockers(status []replica.PartitionStatus) []string {
 	self := s.self()
 	status = slices.DeleteFunc(slices.Clone(status), func(p replica.PartitionStatus) bool { return !slices.Contains(p.Owners, self) })
 	answers := s.peerProgress.of(s.otherOwners(status))

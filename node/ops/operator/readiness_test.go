@@ -28,7 +28,7 @@ func (c *counting) Call(ctx context.Context, to p2p.NodeID, _ string, _ []byte) 
 	return nil, errors.Join(p2p.ErrUnreachable, ctx.Err())
 }
 
-func TestProbesShareTheirQuestionsToPeersAndGetNoStaleAnswer(t *testing.T) {
+func TestProbesSharePeerRequestsAndGetNoStaleReply(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := &counting{answers: map[p2p.NodeID][]byte{"full": {0xff}, "new": nil}}
 		s := newPeerProgress((&Service{cfg: Config{Transport: net}}).askCaughtUp)

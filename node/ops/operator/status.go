@@ -10,11 +10,11 @@ import (
 
 // statusTTL is how long the public status is cached while the ring stays the same, since computing
 // it takes a request to every node.
-const statusKept = time.Second
+const statusTTL = time.Second
 
 // statusCache holds the last public overview.
-type statuses struct {
-	turn  chan struct{} // a lock for the fields below
+type statusCache struct {
+	lock  chan struct{} // a lock for the fields below
 	began time.Time     // by the monotonic clock
 	ring  *ring.Ring    // at that time
 	last  apitypes.Overview
@@ -24,21 +24,21 @@ type statuses struct {
 // these do not use any caller's context.
 func (s *Service) Status(ctx context.Context) (apitypes.Overview, error) {
 	select {
-	case s.statuses.turn <- struct{}{}:
+	case s.statusCache.lock <- struct{}{}:
 	case <-ctx.Done():
 		return apitypes.Overview{}, ctx.Err()
 	}
-	defer func() { <-s.statuses.turn }()
+	defer func() { <-s.statusCache.lock }()
 	now, placed := time.Now(), s.cfg.Store.Ring()
-	if began := s.statuses.began; began.IsZero() || now.Sub(began) >= statusKept || placed != s.statuses.ring {
-		s.statuses.last = s.overview(context.WithoutCancel(ctx), wantOutline, reportTimeout)
-		s.statuses.began, s.statuses.ring = now, placed
+	if began := s.statusCache.began; began.IsZero() || now.Sub(began) >= statusTTL || placed != s.statusCache.ring {
+		s.statusCache.last = s.overview(context.WithoutCancel(ctx), wantPublic, reportTimeout)
+		s.statusCache.began, s.statusCache.ring = now, placed
 	}
-	return s.statuses.last, nil
+	return s.statusCache.last, nil
 }
 
 // publicReport removes the details that are only for operators.
-func outlineReport(r report) report {
+func publicReport(r report) report {
 	r.Links, r.Settings, r.Held = nil, nil, nil
 	if r.Load != nil {
 		load := *r.Load

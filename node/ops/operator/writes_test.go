@@ -39,7 +39,7 @@ func explainRow(family store.Family, copies ...*held) (client.ExplainedRow, map[
 	return row, by
 }
 
-func TestOfTwoConcurrentClaimsToANameTheEarlierWins(t *testing.T) {
+func TestEarlierOfTwoConcurrentNameClaimsWins(t *testing.T) {
 	t.Parallel()
 	early, late := dotOf(2, 1), dotOf(1, 1)
 	a := crdt.Row{}.Put(early, explainedAt, []byte("ada"))
@@ -56,7 +56,7 @@ func TestOfTwoConcurrentClaimsToANameTheEarlierWins(t *testing.T) {
 	}
 }
 
-func TestAWriteThatANodeHasSeenAndNoLongerShowsIsRemoved(t *testing.T) {
+func TestSeenButAbsentWriteIsExplainedAsRemoved(t *testing.T) {
 	t.Parallel()
 	made, edited := dotOf(1, 1), dotOf(2, 1)
 	row := crdt.Row{}.Put(made, explainedAt, []byte("v"))
@@ -86,7 +86,7 @@ func TestTheLaterOfTwoEditsWinsAndTheOtherLoses(t *testing.T) {
 	}
 }
 
-func TestNothingIsToldOfPasswordsButTheirSize(t *testing.T) {
+func TestOnlySizeOfPasswordIsShown(t *testing.T) {
 	t.Parallel()
 	d := dotOf(1, 1)
 	_, by := explainRow(schema.FamilyCredential, copyOf("a", crdt.Row{}.Put(d, explainedAt, []byte("hash")), d))

@@ -25,7 +25,7 @@ const (
 	// are dropped: traces are not worth the memory to keep them.
 	exportTimeout = 5 * time.Second
 	// warningInterval is the minimum time between warnings about a failing collector.
-	complaintPace = time.Minute
+	warningInterval = time.Minute
 )
 
 // record is a span that has ended.
@@ -39,12 +39,12 @@ type record struct {
 
 // Exporter sends spans to a collector.
 type Exporter struct {
-	url, node string
-	log       *slog.Logger
-	http      *http.Client
-	queue     chan record
-	spans     *prometheus.CounterVec
-	complain  time.Time // earliest time for the next warning; only used by Run
+	url, node   string
+	log         *slog.Logger
+	http        *http.Client
+	queue       chan record
+	spans       *prometheus.CounterVec
+	nextWarning time.Time // earliest time for the next warning; only used by Run
 }
 
 // NewExporter returns an Exporter that sends a node's spans to the collector at an OTLP/HTTP
@@ -118,8 +118,8 @@ func (e *Exporter) send(batch []record) {
 	outcome := "exported"
 	if err := e.post(encode(e.node, batch)); err != nil {
 		outcome = "refused"
-		if now := time.Now(); now.After(e.complain) {
-			e.complain = now.Add(complaintPace)
+		if now := time.Now(); now.After(e.nextWarning) {
+			e.nextWarning = now.Add(warningInterval)
 			e.log.Warn("traces are being lost; check that the collector at --otlp-endpoint is running", "error", err, "spans", len(batch))
 		}
 	}

@@ -38,7 +38,7 @@ func (l *logged) tracer() *trace.Tracer {
 
 func quiet() *trace.Tracer { return trace.New(slog.New(slog.DiscardHandler), nil) }
 
-func TestTheHeaderOfAClientIsFollowedWhenItIsOne(t *testing.T) {
+func TestValidTraceparentHeaderIsContinued(t *testing.T) {
 	t.Parallel()
 	var l logged
 	for header, want := range map[string]bool{
@@ -64,7 +64,7 @@ func TestTheHeaderOfAClientIsFollowedWhenItIsOne(t *testing.T) {
 	}
 }
 
-func TestNothingIsTracedThatNobodySees(t *testing.T) {
+func TestNothingIsTracedWithoutExporterOrDebugLog(t *testing.T) {
 	t.Parallel()
 	for _, tracer := range []*trace.Tracer{nil, quiet()} {
 		ctx, span := tracer.Serve(t.Context(), "", "id")
@@ -138,7 +138,7 @@ func TestMalformedEnvelopesAreRefused(t *testing.T) {
 	})
 }
 
-func TestSpansThatTheCollectorDoesNotTakeAreCountedAndGivenUp(t *testing.T) {
+func TestRejectedSpansAreCountedAndDropped(t *testing.T) {
 	t.Parallel()
 	good := true
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -59,7 +59,7 @@ func newServer(cfg Config) (*server, error) {
 		}
 		// A log-in is always within TLS. Servers often offer NTLM and CRAM-MD5 without being able to
 		// check them, so these are the last resort.
-		s.options = append(s.options, gomail.WithUsername(u.User.Username()), gomail.WithPassword(strings.TrimSpace(string(text.SavedBytes(password)))),
+		s.options = append(s.options, gomail.WithUsername(u.User.Username()), gomail.WithPassword(strings.TrimSpace(string(text.BytesToUTF8(password)))),
 			gomail.WithOpportunisticSMTPAuth(gomail.SMTPAuthPlain, gomail.SMTPAuthSCRAMSHA256PLUS, gomail.SMTPAuthSCRAMSHA256,
 				gomail.SMTPAuthSCRAMSHA1PLUS, gomail.SMTPAuthSCRAMSHA1, gomail.SMTPAuthLogin, gomail.SMTPAuthCramMD5, gomail.SMTPAuthNTLM))
 	}

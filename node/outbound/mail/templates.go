@@ -23,7 +23,7 @@ func (s *Service) load(name string) error {
 		if own, unread := os.ReadFile(filepath.Join(dir, name+".txt")); errors.Is(unread, fs.ErrNotExist) {
 			_, err = os.Stat(dir)
 		} else {
-			source, err = text.SavedBytes(own), unread
+			source, err = text.BytesToUTF8(own), unread
 		}
 	}
 	if err == nil {

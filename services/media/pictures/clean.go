@@ -62,14 +62,14 @@ func (c *cleaned) jpeg(b []byte) bool {
 		}
 		segment, marker := b[i:i+size], b[i+1]
 		i += size
-		says := func(id string) bool { return bytes.HasPrefix(segment[4:], []byte(id)) }
+		hasID := func(id string) bool { return bytes.HasPrefix(segment[4:], []byte(id)) }
 		switch {
-		case marker == app+1 && says("Exif\x00\x00"):
+		case marker == app+1 && hasID("Exif\x00\x00"):
 			c.orientation = orientation(segment[10:])
-		case marker == app+2 && says("ICC_PROFILE\x00"):
+		case marker == app+2 && hasID("ICC_PROFILE\x00"):
 			c.space.profile = append(c.space.profile, segment[min(18, size):]...) // skip the sequence number
 			c.keep(segment)
-		case marker == app && says("JFIF\x00") && size == 18, marker == app+14 && says("Adobe"),
+		case marker == app && hasID("JFIF\x00") && size == 18, marker == app+14 && hasID("Adobe"),
 			marker < app, marker > app+15 && marker != comment:
 			c.keep(segment)
 		}

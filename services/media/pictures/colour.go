@@ -198,7 +198,7 @@ func (p *primaries) toXYZ() (m icc.Matrix3, err error) {
 // profileTransform returns nil for sRGB, and for a profile that cannot be read.
 func profileTransform(profile []byte) transform {
 	channels := map[string]int{"GRAY": 1, "RGB ": 3, "CMYK": 4}[profileSpace(profile)]
-	if channels == 0 || len(profile) > maxProfile || !sizesAreTrue(profile) {
+	if channels == 0 || len(profile) > maxProfile || !sizesAreValid(profile) {
 		return nil
 	}
 	p, err := icc.DecodeProfile(bytes.NewReader(profile))
@@ -225,7 +225,7 @@ func profileTransform(profile []byte) transform {
 
 // sizesAreValid reports whether the tags, curves and tables of a profile are no larger than the
 // profile. The ICC library allocates their declared sizes before it reads them.
-func sizesAreTrue(profile []byte) bool {
+func sizesAreValid(profile []byte) bool {
 	const header, entry = 132, 12
 	number := func(b []byte, at int) int {
 		if at+4 > len(b) {

@@ -107,7 +107,7 @@ func withProfile(file, profile []byte) []byte {
 	return slices.Concat(file[:2], binary.BigEndian.AppendUint16([]byte{0xff, 0xe2}, uint16(len(content)+2)), content, file[2:])
 }
 
-func TestAProfileIsPassedOnAndAppliedToTheBlurHash(t *testing.T) {
+func TestICCProfileIsKeptAndAppliedToBlurHash(t *testing.T) {
 	t.Parallel()
 	plain, linear := must(os.ReadFile("testdata/looks/subsampled.jpg")), profile("RGB ", 1)
 	p := prepare(t, withProfile(plain, linear), 400)

@@ -57,7 +57,7 @@ func (h *heif) decodeHEIC(decode Decoder) (image.Image, error) {
 func (h *heif) decodeItem(decode Decoder, item uint32) (*image.RGBA, error) {
 	const worthDecodingTwice = 2 << 20 // pixels
 	width, height := largest(h.of(item))
-	read := func(flipped bool) (image.Image, error) { return decode(bytes.NewReader(h.showing(item, flipped))) }
+	read := func(flipped bool) (image.Image, error) { return decode(bytes.NewReader(h.withPrimary(item, flipped))) }
 	decoded, err := read(false)
 	if err != nil {
 		return nil, err
@@ -91,7 +91,7 @@ func needsGrid(hvcC []byte) bool {
 
 // withPrimary returns a file whose primary image is the given item, without its cropping, rotation
 // and mirroring. If flipped is set, the image is upside down.
-func (h *heif) showing(item uint32, flipped bool) []byte {
+func (h *heif) withPrimary(item uint32, flipped bool) []byte {
 	file := bytes.Clone(h.file)
 	described := metaBoxes(file)
 	// Items are found by their offsets in the file. So the new description is appended, and the old
@@ -123,9 +123,9 @@ func (h *heif) showing(item uint32, flipped bool) []byte {
 		case b.kind == "pitm":
 			b.content = be.AppendUint32(be.AppendUint32(nil, version1), grid)
 		case b.kind == "iprp":
-			b.content = h.propertiesShowing(item, grid, flipped)
+			b.content = h.primaryProperties(item, grid, flipped)
 		case b.kind == "iinf":
-			b.content = listShowing(b.content, item, grid)
+			b.content = primaryItemList(b.content, item, grid)
 		case b.kind == "iloc" && grid != item:
 			b.content = withLocation(b.content, grid, at+8, len(layout))
 		case b.kind == "iref" && grid != item:
@@ -142,7 +142,7 @@ func (h *heif) showing(item uint32, flipped bool) []byte {
 
 // primaryProperties returns the properties for withPrimary. They make the decoder return 4:4:4, in
 // rows of at least minStride.
-func (h *heif) propertiesShowing(item, grid uint32, flipped bool) []byte {
+func (h *heif) primaryProperties(item, grid uint32, flipped bool) []byte {
 	const wideIndexes = 1 // a flag
 	var ipco []byte
 	for _, p := range h.properties {
@@ -177,7 +177,7 @@ func (h *heif) propertiesShowing(item, grid uint32, flipped bool) []byte {
 
 // primaryItemList returns an item list that includes the grid and hides no item, since a hidden
 // item cannot be the primary image.
-func listShowing(iinf fields, item, grid uint32) []byte {
+func primaryItemList(iinf fields, item, grid uint32) []byte {
 	countSize, _ := iinf.header()
 	iinf.next(countSize)
 	entries := boxes(iinf)

@@ -35,7 +35,7 @@ const (
 )
 
 // convert converts a HEIF file to a type that prepare reads.
-func (s *Studio) convert(ctx context.Context, kind string, file io.Reader) (converted []byte, as string, err error) {
+func (s *Processor) convert(ctx context.Context, kind string, file io.Reader) (converted []byte, as string, err error) {
 	if len(s.converter) == 0 {
 		return nil, "", social.InvalidField("file", "is %s, which this node cannot convert; send it as JPEG", kind)
 	}
@@ -71,7 +71,7 @@ func (s *Studio) convert(ctx context.Context, kind string, file io.Reader) (conv
 }
 
 // prepareHEIF is Prepare for an image that needs conversion. Conversions run one at a time.
-func (s *Studio) prepareHEIF(ctx context.Context, kind string, file io.Reader, side int) (Picture, error) {
+func (s *Processor) prepareHEIF(ctx context.Context, kind string, file io.Reader, side int) (Picture, error) {
 	if err := s.converting.Acquire(ctx, 1); err != nil {
 		return Picture{}, fmt.Errorf("wait for other images: %w", err)
 	}

@@ -8,13 +8,13 @@ import (
 )
 
 // dimensions holds the size of an image, and the memory needed per pixel to process it.
-type measured struct {
+type dimensions struct {
 	image.Config
 	bytes int
 }
 
 // measure reads the header of a file, and seeks back to the start.
-func measure(kind string, file io.ReadSeeker) (m measured, err error) {
+func measure(kind string, file io.ReadSeeker) (m dimensions, err error) {
 	if m.Config, err = formats[kind].measure(file); err != nil {
 		return m, err
 	}

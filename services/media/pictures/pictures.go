@@ -61,10 +61,10 @@ type Picture struct {
 }
 
 // Processor prepares images. It is safe for concurrent use.
-type Studio struct {
+type Processor struct {
 	pixels int
 	memory int64
-	room   *semaphore.Weighted
+	budget *semaphore.Weighted
 
 	converter  []string
 	converting *semaphore.Weighted
@@ -73,13 +73,13 @@ type Studio struct {
 // New returns a Processor for images of up to the given number of pixels. converter is the command
 // that calls Convert; the image type and its memory limit in bytes are appended as arguments.
 // Without a converter, HEIC and AVIF are rejected.
-func New(pixels int, converter ...string) *Studio {
+func New(pixels int, converter ...string) *Processor {
 	memory := int64(pixels) * pixelBytes
-	return &Studio{pixels: pixels, memory: memory, room: semaphore.NewWeighted(memory), converter: converter, converting: semaphore.NewWeighted(1)}
+	return &Processor{pixels: pixels, memory: memory, budget: semaphore.NewWeighted(memory), converter: converter, converting: semaphore.NewWeighted(1)}
 }
 
 // Supports reports whether Prepare supports an image type.
-func Reads(kind string) bool {
+func Supports(kind string) bool {
 	switch kind {
 	case JPEG, PNG, GIF, WebP, HEIC, AVIF:
 		return true
@@ -90,7 +90,7 @@ func Reads(kind string) bool {
 // Prepare processes an image of a supported type. The file must fit into memory. If other images
 // are being processed, it waits for its turn until ctx ends. side, if not 0, is the maximum width
 // and height of the result, which then has no preview and is not animated.
-func (s *Studio) Prepare(ctx context.Context, kind string, file io.ReadSeeker, side int) (Picture, error) {
+func (s *Processor) Prepare(ctx context.Context, kind string, file io.ReadSeeker, side int) (Picture, error) {
 	if kind == HEIC || kind == AVIF {
 		return s.prepareHEIF(ctx, kind, file, side)
 	}
@@ -106,10 +106,10 @@ func (s *Studio) Prepare(ctx context.Context, kind string, file io.ReadSeeker, s
 	}
 	// Process at most one image per CPU at a time.
 	need := max(int64(m.Width)*int64(m.Height)*int64(m.bytes), s.memory/int64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())))
-	if err := s.room.Acquire(ctx, need); err != nil {
+	if err := s.budget.Acquire(ctx, need); err != nil {
 		return Picture{}, fmt.Errorf("wait for other images: %w", err)
 	}
-	defer s.room.Release(need)
+	defer s.budget.Release(need)
 	data, err := io.ReadAll(file)
 	if err != nil {
 		return Picture{}, fmt.Errorf("read the image: %w", err)

@@ -19,7 +19,7 @@ import (
 // and with the word Secret in their metadata.
 func TestPicturesComeOutUprightAndWithoutMetadata(t *testing.T) {
 	t.Parallel()
-	studio := pictures.New(10_000)
+	processor := pictures.New(10_000)
 	files, err := filepath.Glob("testdata/*.*")
 	if err != nil || len(files) < 8 {
 		t.Fatalf("%d files, %v", len(files), err)
@@ -29,7 +29,7 @@ func TestPicturesComeOutUprightAndWithoutMetadata(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := studio.Prepare(t.Context(), mimetype.Detect(file).String(), bytes.NewReader(file), 0)
+		p, err := processor.Prepare(t.Context(), mimetype.Detect(file).String(), bytes.NewReader(file), 0)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -55,7 +55,7 @@ func TestPicturesComeOutUprightAndWithoutMetadata(t *testing.T) {
 	}
 }
 
-func TestAPictureThatWouldUnpackToTooMuchIsRefusedByItsHeader(t *testing.T) {
+func TestOversizedImageIsRejectedFromItsHeader(t *testing.T) {
 	t.Parallel()
 	bomb := []byte("\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR\x00\x00\xff\xff\x00\x00\xff\xff\x08\x06\x00\x00\x00\xb6\x05\xd9\x50")
 	_, err := pictures.New(50_000_000).Prepare(t.Context(), pictures.PNG, bytes.NewReader(bomb), 0)
@@ -74,10 +74,10 @@ func BenchmarkAPhotoOf48Megapixels(b *testing.B) {
 	if err := jpeg.Encode(&photo, m, nil); err != nil {
 		b.Fatal(err)
 	}
-	studio := pictures.New(50_000_000)
+	processor := pictures.New(50_000_000)
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := studio.Prepare(b.Context(), pictures.JPEG, bytes.NewReader(photo.Bytes()), 0); err != nil {
+		if _, err := processor.Prepare(b.Context(), pictures.JPEG, bytes.NewReader(photo.Bytes()), 0); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -93,17 +93,17 @@ func FuzzPrepare(f *testing.F) {
 		}
 		f.Add(file)
 	}
-	studio := pictures.New(10_000)
+	processor := pictures.New(10_000)
 	f.Fuzz(func(t *testing.T, file []byte) {
 		kind := mimetype.Detect(file).String()
-		if !pictures.Reads(kind) {
+		if !pictures.Supports(kind) {
 			return
 		}
-		p, err := studio.Prepare(t.Context(), kind, bytes.NewReader(file), 0)
+		p, err := processor.Prepare(t.Context(), kind, bytes.NewReader(file), 0)
 		if err != nil {
 			return
 		}
-		if again, err := studio.Prepare(t.Context(), p.Type, bytes.NewReader(p.Data), 0); err != nil || again.Width != p.Width || again.Height != p.Height {
+		if again, err := processor.Prepare(t.Context(), p.Type, bytes.NewReader(p.Data), 0); err != nil || again.Width != p.Width || again.Height != p.Height {
 			t.Errorf("%d × %d pixels became %d × %d when they were prepared again, %v", p.Width, p.Height, again.Width, again.Height, err)
 		}
 	})

@@ -24,7 +24,7 @@ func DataTracks(kind string, r io.ReadSeeker) ([]Span, error) {
 	if !isMP4(kind) {
 		return nil, nil
 	}
-	f := film{source: open(r)}
+	f := trackFinder{source: open(r)}
 	if err := f.read(box{to: f.size}, nil); f.err != nil || err != nil {
 		return nil, cmp.Or(f.err, err)
 	}
@@ -56,13 +56,13 @@ func Blank(r io.Reader, spans []Span) io.Reader {
 }
 
 // parentBox maps each box on the path to the tracks to its parent.
-var within = map[string]string{
+var parentBox = map[string]string{
 	"moof": "", "moov": "", "trak": "moov", "mdia": "trak", "hdlr": "mdia", "minf": "mdia", "stbl": "minf",
 	"stsz": "stbl", "stsc": "stbl", "stco": "stbl", "co64": "stbl",
 }
 
 // trackFinder locates data tracks.
-type film struct {
+type trackFinder struct {
 	*source
 	fragments  bool
 	others     bool // there are tracks other than video and audio
@@ -71,9 +71,9 @@ type film struct {
 
 // read reads the children of a box. track holds the boxes of the current track, by name. An
 // unreadable box has no tracks, here as in a browser.
-func (f *film) read(in box, track map[string]box) error {
+func (f *trackFinder) read(in box, track map[string]box) error {
 	for b := range f.boxes(in) {
-		if parent, ok := within[b.name]; !ok || parent != in.name {
+		if parent, ok := parentBox[b.name]; !ok || parent != in.name {
 			continue
 		}
 		var err error
@@ -101,7 +101,7 @@ func (f *film) read(in box, track map[string]box) error {
 const maxTable = 16 << 20
 
 // table returns the numbers in a table, after its version.
-func (f *film) table(b box) ([]uint32, error) {
+func (f *trackFinder) table(b box) ([]uint32, error) {
 	if b.to-b.from > maxTable {
 		return nil, fmt.Errorf("%w: its table %s has %d MiB", ErrUnclear, b.name, (b.to-b.from)>>20)
 	}
@@ -118,7 +118,7 @@ func (f *film) table(b box) ([]uint32, error) {
 
 // locate adds the spans of a track, unless it is video or audio. The spans are chunks of samples;
 // separate tables give the number and sizes of the samples.
-func (f *film) locate(track map[string]box) error {
+func (f *trackFinder) locate(track map[string]box) error {
 	handler, err := f.table(track["hdlr"])
 	if err != nil || len(handler) < 2 {
 		return err
@@ -128,12 +128,12 @@ func (f *film) locate(track map[string]box) error {
 		return nil
 	}
 	f.others = true
-	places, wide := track["stco"], 1
+	offsets, wide := track["stco"], 1
 	if _, ok := track["co64"]; ok {
-		places, wide = track["co64"], 2
+		offsets, wide = track["co64"], 2
 	}
 	var tables [3][]uint32
-	for i, b := range []box{places, track["stsc"], track["stsz"]} {
+	for i, b := range []box{offsets, track["stsc"], track["stsz"]} {
 		if tables[i], err = f.table(b); err != nil {
 			return err
 		}

@@ -40,9 +40,9 @@ func track(handler string, sizes, chunks []uint32) []byte {
 // A drone has written its positions between the frames, and the index at the end.
 func TestDataTracksAreBlank(t *testing.T) {
 	t.Parallel()
-	film := mp4Box("mdat", []byte("PICTURE1 48.8N 2.2E PICTURE2 48.9N "))
+	trackFinder := mp4Box("mdat", []byte("PICTURE1 48.8N 2.2E PICTURE2 48.9N "))
 	moov := mp4Box("moov", track("vide", []uint32{5, 4, 5, 4}, []uint32{8, 28}), track("meta", []uint32{6, 5, 6}, []uint32{17, 37}))
-	file := slices.Concat(film, moov)
+	file := slices.Concat(trackFinder, moov)
 	dataTracks, err := recordings.DataTracks("video/mp4", bytes.NewReader(file))
 	if err != nil {
 		t.Fatal(err)
@@ -52,11 +52,11 @@ func TestDataTracksAreBlank(t *testing.T) {
 		t.Fatal(err)
 	}
 	zeros := func(n int) string { return strings.Repeat("\x00", n) }
-	if want := string(film[:8]) + "PICTURE1 " + zeros(11) + "PICTURE2 " + zeros(6) + string(moov); got.String() != want {
-		t.Errorf("%v makes %q of %q", dataTracks, got.Bytes()[:len(film)], film)
+	if want := string(trackFinder[:8]) + "PICTURE1 " + zeros(11) + "PICTURE2 " + zeros(6) + string(moov); got.String() != want {
+		t.Errorf("%v makes %q of %q", dataTracks, got.Bytes()[:len(trackFinder)], trackFinder)
 	}
 
-	fragments := slices.Concat(moov, mp4Box("moof"), film)
+	fragments := slices.Concat(moov, mp4Box("moof"), trackFinder)
 	if _, err := recordings.DataTracks("video/mp4", bytes.NewReader(fragments)); !errors.Is(err, recordings.ErrUnclear) {
 		t.Errorf("in fragments: %v", err)
 	}

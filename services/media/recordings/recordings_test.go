@@ -28,7 +28,7 @@ func clean(t *testing.T, kind string, file io.Reader) []byte {
 
 // The files in testdata were made with ffmpeg, with the word Secret in all metadata: title,
 // location, comments. The tests of node/front/console play the cleaned files.
-func TestRecordingsKeepTheirLengthAndTellNothing(t *testing.T) {
+func TestCleanRemovesMetadataAndKeepsLength(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("testdata/*.*")
 	if err != nil || len(files) < len(kinds) {

@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	maxAge   = time.Second            // of the cached rules on a node that gets no invalidations
-	idleAge  = time.Minute            // of the cached rules on an idle node
-	patience = 250 * time.Millisecond // how long a post waits for newer rules
+	maxAge         = time.Second            // of the cached rules on a node that gets no invalidations
+	idleAge        = time.Minute            // of the cached rules on an idle node
+	refreshTimeout = 250 * time.Millisecond // how long a post waits for newer rules
 )
 
 // Service applies the rules. Its fields are required. It is safe for concurrent use.
@@ -71,7 +71,7 @@ func (s *Service) Run(ctx context.Context) {
 }
 
 // cached returns the cached rules, after trying to refresh them if they are stale.
-func (s *Service) known(ctx context.Context) *rules {
+func (s *Service) cached(ctx context.Context) *rules {
 	last := s.last.Load()
 	stale := last == nil || last.changes != s.changes.Load()
 	if !s.Current(ctx, schema.User(social.Operators).Slot) {
@@ -79,7 +79,7 @@ func (s *Service) known(ctx context.Context) *rules {
 		stale = time.Duration(now-asked).Abs() > maxAge && s.asked.CompareAndSwap(asked, now)
 	}
 	if stale {
-		ctx, cancel := context.WithTimeout(ctx, patience)
+		ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
 		defer cancel()
 		if r, err := s.read(ctx); err == nil {
 			return r
@@ -129,7 +129,7 @@ func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 
 // PatchMutations returns the mutations for a patch. Each setting is a row, so that the sides of a
 // network split can change different ones.
-func Changing(patch social.SettingsPatch) (ms []store.Mutation) {
+func PatchMutations(patch social.SettingsPatch) (ms []store.Mutation) {
 	set := func(name string, one social.SettingsPatch) {
 		if one != (social.SettingsPatch{}) {
 			ms = append(ms, store.Mutation{Key: schema.Setting(name), Op: store.Put, Value: schema.Document(one)})

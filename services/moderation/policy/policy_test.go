@@ -37,7 +37,7 @@ func inCommunity(t *testing.T, test func(*community)) {
 }
 
 // nonOwner returns the policy on a node that does not own the rules.
-func (c *community) elsewhere() *community {
+func (c *community) nonOwner() *community {
 	other := *c
 	other.Service = &policy.Service{Rows: c.rows, Current: func(context.Context, store.Slot) bool { return false }, Now: time.Now}
 	return &other
@@ -50,7 +50,7 @@ func (c *community) write(ms ...store.Mutation) {
 	}
 }
 
-func (c *community) set(patch social.SettingsPatch) { c.write(policy.Changing(patch)...) }
+func (c *community) set(patch social.SettingsPatch) { c.write(policy.PatchMutations(patch)...) }
 
 func (c *community) filter(action, phrase string) {
 	f := social.Filter{ID: social.NewID(0, time.Now()), NewFilter: social.NewFilter{Phrase: phrase, Action: action}}
@@ -86,7 +86,7 @@ func outcome(err error) string {
 }
 
 // wantVet checks the outcome of vetting a new post.
-func (c *community) vets(want string, p social.Post) {
+func (c *community) wantVet(want string, p social.Post) {
 	c.t.Helper()
 	p.Author, p.Entities = c.author, text.Entities(p.Text)
 	if got := outcome(c.Vet(c.t.Context(), p, true)); got != want {
@@ -95,10 +95,10 @@ func (c *community) vets(want string, p social.Post) {
 }
 
 // wantAdmit checks the outcome of a sign-up, and that Precheck predicted it.
-func (c *community) admits(want, invite string) {
+func (c *community) wantAdmit(want, invite string) {
 	c.t.Helper()
 	n := social.NewUser{Invite: invite}
-	expected := c.Expect(c.t.Context(), n)
+	expected := c.Precheck(c.t.Context(), n)
 	pending, err := c.Admit(c.t.Context(), n)
 	got := outcome(err)
 	if err == nil && pending {
@@ -111,25 +111,25 @@ func (c *community) admits(want, invite string) {
 
 func TestANewCommunityLimitsNobody(t *testing.T) {
 	inCommunity(t, func(c *community) {
-		c.admits("allowed", "")
-		c.vets("allowed", social.Post{Text: "https://example.org"})
+		c.wantAdmit("allowed", "")
+		c.wantVet("allowed", social.Post{Text: "https://example.org"})
 	})
 }
 
-func TestFiltersFindWholeWordsInAllThatAPostSays(t *testing.T) {
+func TestFiltersMatchWholeWordsInAllPostTexts(t *testing.T) {
 	inCommunity(t, func(c *community) {
 		c.filter("block", "spam.example")
 		c.filter(social.FilterHold, "free money")
-		c.vets("allowed", social.Post{Text: "carefree moneylenders"})
-		c.vets("held", social.Post{Text: "FRÉE Money!"})
-		c.vets("held", social.Post{ContentWarning: "free money"})
-		c.vets("held", social.Post{Media: []social.Media{{Description: "free money"}}})
-		c.vets("held", social.Post{Poll: &social.Poll{Options: []social.PollOption{{Text: "free money"}}}})
-		c.vets("refused", social.Post{Text: "free money at https://www.spam.example/x"})
+		c.wantVet("allowed", social.Post{Text: "carefree moneylenders"})
+		c.wantVet("held", social.Post{Text: "FRÉE Money!"})
+		c.wantVet("held", social.Post{ContentWarning: "free money"})
+		c.wantVet("held", social.Post{Media: []social.Media{{Description: "free money"}}})
+		c.wantVet("held", social.Post{Poll: &social.Poll{Options: []social.PollOption{{Text: "free money"}}}})
+		c.wantVet("refused", social.Post{Text: "free money at https://www.spam.example/x"})
 	})
 }
 
-func TestWhatCannotBeHeldIsRefusedByEveryFilter(t *testing.T) {
+func TestTextThatCannotBeHeldIsRejectedByAnyFilter(t *testing.T) {
 	inCommunity(t, func(c *community) {
 		c.filter("block", "spam")
 		c.filter(social.FilterHold, "lottery")
@@ -146,22 +146,22 @@ func TestAnAccountIsNewUntilItsFirstPostIsOldEnough(t *testing.T) {
 		c.set(social.SettingsPatch{NewcomerDays: new(3), NewcomerPosts: new(2)})
 		link, plain := social.Post{Text: "https://example.org"}, social.Post{Text: "hello"}
 		time.Sleep(10 * day) // waiting without posting does not help
-		c.vets("held", link)
-		c.vets("held", social.Post{Mentions: make([]string, 6)})
-		c.vets("allowed", social.Post{Mentions: make([]string, 5)})
-		c.vets("forbidden", social.Post{ImportedAt: new(time.Now())})
+		c.wantVet("held", link)
+		c.wantVet("held", social.Post{Mentions: make([]string, 6)})
+		c.wantVet("allowed", social.Post{Mentions: make([]string, 5)})
+		c.wantVet("forbidden", social.Post{ImportedAt: new(time.Now())})
 
 		c.publish()
 		c.publish()
-		c.vets("forbidden", plain)
+		c.wantVet("forbidden", plain)
 		if err := c.Vet(c.t.Context(), social.Post{Author: c.author}, false); err != nil {
 			c.t.Errorf("an edit counts as a post: %v", err)
 		}
 		time.Sleep(day)
-		c.vets("allowed", plain)
-		c.vets("held", link)
+		c.wantVet("allowed", plain)
+		c.wantVet("held", link)
 		time.Sleep(2 * day)
-		c.vets("allowed", link)
+		c.wantVet("allowed", link)
 	})
 }
 
@@ -175,27 +175,27 @@ func TestTheModeAndAnInvitationDecideWhoSignsUp(t *testing.T) {
 		} {
 			c.set(social.SettingsPatch{SignUp: &mode})
 			for i, invite := range []string{"", c.invite(1), "a guess"} {
-				c.admits(want[i], invite)
+				c.wantAdmit(want[i], invite)
 			}
 		}
 	})
 }
 
-func TestAnInvitationEndsWithItsLastUseOrItsTime(t *testing.T) {
+func TestInvitationEndsWhenUsedUpOrExpired(t *testing.T) {
 	inCommunity(t, func(c *community) {
 		c.set(social.SettingsPatch{SignUp: new(social.SignUpInvite)})
 		unused := c.invite(1)
 		time.Sleep(time.Second)
 		twice := c.invite(2)
 		for _, want := range []string{"allowed", "allowed", "forbidden"} {
-			c.admits(want, " "+twice+"\n")
+			c.wantAdmit(want, " "+twice+"\n")
 		}
 		page, _, err := c.Invites(c.t.Context(), social.PageRequest{})
 		if err != nil || len(page.Items) != 2 || page.Items[0].Uses != 2 || page.Items[1].Uses != 0 {
 			c.t.Errorf("the invitations are %+v, %v", page.Items, err)
 		}
 		time.Sleep(day)
-		c.admits("forbidden", unused)
+		c.wantAdmit("forbidden", unused)
 	})
 }
 
@@ -211,35 +211,35 @@ func TestAChangeOfOneSettingLeavesTheOthers(t *testing.T) {
 
 func TestAnOwnerAppliesAChangeAtOnceAndOtherNodesWithinASecond(t *testing.T) {
 	inCommunity(t, func(c *community) {
-		other, spam := c.elsewhere(), social.Post{Text: "spam"}
-		c.vets("allowed", spam)
-		other.vets("allowed", spam)
+		other, spam := c.nonOwner(), social.Post{Text: "spam"}
+		c.wantVet("allowed", spam)
+		other.wantVet("allowed", spam)
 		before, _ := c.rows.Counts()
-		c.vets("allowed", spam)
-		other.vets("allowed", spam)
+		c.wantVet("allowed", spam)
+		other.wantVet("allowed", spam)
 		if after, _ := c.rows.Counts(); after != before {
 			c.t.Errorf("known rules cost %d reads", after-before)
 		}
 		c.filter("block", "spam")
-		c.vets("refused", spam)
+		c.wantVet("refused", spam)
 		time.Sleep(time.Second + time.Millisecond)
-		other.vets("refused", spam)
+		other.wantVet("refused", spam)
 	})
 }
 
-func TestANodeThatIsCutOffAppliesTheRulesThatItKnew(t *testing.T) {
+func TestIsolatedNodeAppliesLastKnownRules(t *testing.T) {
 	inCommunity(t, func(c *community) {
 		c.filter("block", "spam")
 		c.set(social.SettingsPatch{SignUp: new(social.SignUpClosed)})
-		knew, never, spam := c.elsewhere(), c.elsewhere(), social.Post{Text: "spam"}
+		knew, never, spam := c.nonOwner(), c.nonOwner(), social.Post{Text: "spam"}
 		go knew.Run(c.t.Context())
 		synctest.Wait()
 		c.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
 		time.Sleep(time.Hour)
 
-		knew.vets("refused", spam)
-		knew.admits("forbidden", "")
-		never.vets("allowed", spam)
+		knew.wantVet("refused", spam)
+		knew.wantAdmit("forbidden", "")
+		never.wantVet("allowed", spam)
 		if _, err := never.Admit(c.t.Context(), social.NewUser{}); !errors.Is(err, store.ErrUnavailable) {
 			c.t.Errorf("a node without rules answers a sign-up with %v", err)
 		}

@@ -14,8 +14,8 @@ import (
 var errNoInvite = &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is invalid, used up or expired; ask for a new one"}
 
 // Precheck returns the error with which Admit would reject a sign-up now.
-func (s *Service) Expect(ctx context.Context, n social.NewUser) error {
-	_, _, err := s.door(ctx, n)
+func (s *Service) Precheck(ctx context.Context, n social.NewUser) error {
+	_, _, err := s.checkSignUp(ctx, n)
 	return err
 }
 
@@ -23,7 +23,7 @@ func (s *Service) Expect(ctx context.Context, n social.NewUser) error {
 // account needs a moderator's approval. Each side of a network split may use up an invitation's
 // remaining uses.
 func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, err error) {
-	mode, invite, err := s.door(ctx, n)
+	mode, invite, err := s.checkSignUp(ctx, n)
 	if err != nil || invite.Code == "" {
 		return mode == social.SignUpApproval, err
 	}
@@ -39,7 +39,7 @@ func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, er
 }
 
 // checkSignUp returns the current sign-up mode, and the invitation if one applies.
-func (s *Service) door(ctx context.Context, n social.NewUser) (mode social.SignUpMode, invite social.Invite, err error) {
+func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (mode social.SignUpMode, invite social.Invite, err error) {
 	settings, err := s.Settings(ctx)
 	switch mode = settings.SignUp; {
 	case err != nil, mode == social.SignUpOpen, mode == social.SignUpApproval && n.Invite == "":
@@ -58,7 +58,7 @@ func (s *Service) door(ctx context.Context, n social.NewUser) (mode social.SignU
 
 // Invite returns an invitation with its uses, or NotFound.
 func (s *Service) Invite(ctx context.Context, code string) (social.Invite, error) {
-	rows, err := schema.Surely(ctx, s.Rows, schema.Invite(strings.ToUpper(strings.TrimSpace(code))))
+	rows, err := schema.GetConfirmed(ctx, s.Rows, schema.Invite(strings.ToUpper(strings.TrimSpace(code))))
 	if err != nil {
 		return social.Invite{}, fmt.Errorf("read an invitation: %w", err)
 	}

@@ -20,14 +20,14 @@ const (
 )
 
 // filteredError does not name the filter, because that would help users to evade it.
-func unwanted(field string) error {
+func filteredError(field string) error {
 	return social.InvalidField(field, "contains words or links that this community does not allow; remove them")
 }
 
 // Screen rejects texts that match any filter, since they cannot be held for review.
 func (s *Service) Screen(ctx context.Context, field string, texts ...string) error {
-	if r := s.known(ctx); r.block.In(texts...) || r.hold.In(texts...) {
-		return unwanted(field)
+	if r := s.cached(ctx); r.block.In(texts...) || r.hold.In(texts...) {
+		return filteredError(field)
 	}
 	return nil
 }
@@ -35,9 +35,9 @@ func (s *Service) Screen(ctx context.Context, field string, texts ...string) err
 // Vet rejects a post that is not allowed, and returns social.ErrReview for one that needs approval.
 // fresh is true for a new post and false for an edit.
 func (s *Service) Vet(ctx context.Context, p social.Post, fresh bool) error {
-	r, texts := s.known(ctx), p.Texts()
+	r, texts := s.cached(ctx), p.Texts()
 	if r.block.In(texts...) {
-		return unwanted("text")
+		return filteredError("text")
 	}
 	isNew, today, err := s.history(ctx, r.Settings, p.Author)
 	switch {

@@ -152,7 +152,7 @@ func (c *Cache[V]) Drop(key string) {
 }
 
 // Stats holds a cache's statistics since it was created, and its current size.
-type Figures struct {
+type Stats struct {
 	Hits      uint64 // lookups that found a value
 	Misses    uint64 // lookups that did not
 	Evictions uint64 // values removed to make room
@@ -163,13 +163,13 @@ type Figures struct {
 // Measured is a cache of any value type that reports statistics.
 type Measured interface {
 	// Stats may be called at any time, and costs no more than a few lookups.
-	Figures() Figures
+	Stats() Stats
 }
 
 // Stats implements Measured.
-func (c *Cache[V]) Figures() Figures {
+func (c *Cache[V]) Stats() Stats {
 	s := c.counts.Snapshot()
-	return Figures{
+	return Stats{
 		Hits: s.Hits, Misses: s.Misses, Evictions: s.Evictions,
 		Entries: c.values.EstimatedSize(), Bytes: c.values.WeightedSize(),
 	}

@@ -72,7 +72,7 @@ type versions struct {
 
 func (v versions) Version(slot store.Slot, _ ...store.Family) uint64 { return v.of[slot] }
 
-func TestARemoteValueLastsAsLongAsTheVersionOfItsSlot(t *testing.T) {
+func TestRemoteValueIsValidUntilSlotVersionChanges(t *testing.T) {
 	t.Parallel()
 	c, subscriptions := newCache(t), versions{of: map[store.Slot]uint64{7: 100, 8: 100}}
 	c.Subscribe(subscriptions)
@@ -91,7 +91,7 @@ func TestARemoteValueLastsAsLongAsTheVersionOfItsSlot(t *testing.T) {
 			t.Errorf("got %q, want %q", v, want)
 		}
 	}
-	if f := c.Figures(); f.Hits != 2 || f.Misses != 1 {
+	if f := c.Stats(); f.Hits != 2 || f.Misses != 1 {
 		t.Errorf("%+v", f)
 	}
 }

@@ -66,7 +66,7 @@ func (d *Dispatcher) Run(ctx context.Context) {
 	}
 	logtail.New(logtail.Config{
 		Log: d.cfg.Log, Consumer: consumer, Name: "outbound delivery", Logger: d.cfg.Logger,
-		Families: families, Chunk: readChunk, Take: d.follow, Tend: d.tend, Due: d.startDue, Wake: d.ended,
+		Families: families, Chunk: readChunk, Take: d.follow, Periodic: d.tend, Due: d.startDue, Wake: d.ended,
 	}).Run(ctx)
 }
 
@@ -159,7 +159,7 @@ func each(scan func(after string) ([]store.Entry, error), visit func(store.Entry
 
 // startDue starts the attempts that are due, and returns the time until more may be.
 func (d *Dispatcher) startDue(ctx context.Context) time.Duration {
-	now, wait := d.cfg.Now(), logtail.Beat
+	now, wait := d.cfg.Now(), logtail.Interval
 	for _, s := range d.schedules {
 		next := s.start(now, func(it *item, waiting int) {
 			d.attempts.Go(func() { d.attempt(ctx, s, it, waiting) })

@@ -155,7 +155,7 @@ func (s *schedule) start(now time.Time, attempt func(it *item, waiting int)) tim
 	if now.Before(s.next) {
 		return s.next
 	}
-	s.next = now.Add(logtail.Beat)
+	s.next = now.Add(logtail.Interval)
 	for destination, q := range s.queues { // in random order, so that none is always first
 		for len(q.waiting) > 0 && !q.paused.After(now) && q.active < s.Limits.PerDestination && s.active < s.Limits.Total {
 			it := q.waiting[0]

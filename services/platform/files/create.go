@@ -30,14 +30,14 @@ func (s *Service) Create(ctx context.Context, owner string, r io.Reader, limit i
 // it as kept.
 func (s *Service) CreateFor(ctx context.Context, owner string, r io.Reader, limit int64) (f File, rest []store.Mutation, err error) {
 	f, err = s.create(ctx, owner, r, limit, func(d *draft, _ context.Context, f File) error {
-		rest = d.rest(f)
+		rest = d.finalMutations(f)
 		return nil
 	})
 	return f, rest, err
 }
 
 func (s *Service) create(ctx context.Context, owner string, r io.Reader, limit int64, finish func(*draft, context.Context, File) error) (File, error) {
-	ctx, cancel := context.WithTimeoutCause(remembering(ctx), LooseLife, ErrTooSlow)
+	ctx, cancel := context.WithTimeoutCause(withSession(ctx), UnreferencedTTL, ErrTooSlow)
 	defer cancel()
 	d, err := s.draft(owner)
 	if err != nil {

@@ -38,7 +38,7 @@ func (s *Service) draft(owner string) (*draft, error) {
 }
 
 // withSession returns a context whose writes see one another, whichever owner coordinates them.
-func remembering(ctx context.Context) context.Context {
+func withSession(ctx context.Context) context.Context {
 	if store.RequestOf(ctx) != nil {
 		return ctx
 	}
@@ -69,7 +69,7 @@ func (d *draft) content(f File) []store.FieldValue {
 }
 
 // finalMutations returns the mutations that complete the file and mark it as kept.
-func (d *draft) rest(f File) []store.Mutation {
+func (d *draft) finalMutations(f File) []store.Mutation {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	keep := Keep(d.id)
@@ -87,7 +87,7 @@ func (d *draft) write(ctx context.Context, fields []store.FieldValue) error {
 	case !d.begun:
 		w.Mutations = []store.Mutation{
 			{Key: schema.File(d.id), Op: store.Put, Fields: fields},
-			{Key: schema.LooseFile(d.id), Op: store.Put},
+			{Key: schema.UnreferencedFile(d.id), Op: store.Put},
 		}
 	case fields != nil:
 		w.Mutations = []store.Mutation{{Key: schema.File(d.id), Op: store.Update, If: store.IfExists, Fields: fields}}

@@ -21,7 +21,7 @@ import (
 var ErrTooLarge = errors.New("files: the content is too large")
 
 // UnreferencedTTL is how long a file is kept if nothing refers to it.
-const LooseLife = 24 * time.Hour
+const UnreferencedTTL = 24 * time.Hour
 
 // Config holds the dependencies of a Service. All but Now are required.
 type Config struct {
@@ -89,7 +89,7 @@ func (s *Service) stat(ctx context.Context, id string) (File, error) {
 	if err != nil {
 		return File{}, err
 	}
-	if !complete || schema.IsLoose(row) && s.cfg.Now().Sub(social.TimeOf(id)) > LooseLife {
+	if !complete || schema.IsUnreferenced(row) && s.cfg.Now().Sub(social.TimeOf(id)) > UnreferencedTTL {
 		return File{}, fmt.Errorf("file %s: %w", id, store.ErrNotFound)
 	}
 	return File{ID: id, Size: c.Size, MD5: c.MD5, pieces: c.Pieces}, nil

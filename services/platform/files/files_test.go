@@ -20,7 +20,7 @@ import (
 )
 
 // fixture holds the service over one store, with a clock that the test sets.
-type world struct {
+type fixture struct {
 	*testing.T
 	*files.Service
 	rows   *servicetest.Store
@@ -29,9 +29,9 @@ type world struct {
 	owner  string
 }
 
-func newWorld(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	t.Parallel()
-	w := &world{T: t, blocks: &servicetest.Blocks{}, now: time.UnixMilli(1e12)}
+	w := &fixture{T: t, blocks: &servicetest.Blocks{}, now: time.UnixMilli(1e12)}
 	clock := func() time.Time { return w.now }
 	w.rows = servicetest.New(clock)
 	w.owner = social.NewID(7, w.now)
@@ -46,7 +46,7 @@ func content(size int) []byte {
 	return b
 }
 
-func (w *world) create(data []byte) files.File {
+func (w *fixture) create(data []byte) files.File {
 	w.Helper()
 	f, err := w.Create(w.Context(), w.owner, bytes.NewReader(data), int64(len(data)))
 	if err != nil {
@@ -55,7 +55,7 @@ func (w *world) create(data []byte) files.File {
 	return f
 }
 
-func (w *world) read(id string) []byte {
+func (w *fixture) read(id string) []byte {
 	w.Helper()
 	r, err := w.Open(w.Context(), id)
 	if err != nil {
@@ -69,13 +69,13 @@ func (w *world) read(id string) []byte {
 	return data
 }
 
-func (w *world) write(ms ...store.Mutation) error {
+func (w *fixture) write(ms ...store.Mutation) error {
 	_, err := w.rows.Write(w.Context(), store.Write{Mutations: ms})
 	return err
 }
 
 func TestAFileIsReadAsItWasWritten(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for _, size := range []int{0, 1, store.MaxBlock - 1, store.MaxBlock, store.MaxBlock + 1, 5*store.MaxBlock + 7} {
 		data := content(size)
 		f := w.create(data)
@@ -104,7 +104,7 @@ func TestAFileIsReadAsItWasWritten(t *testing.T) {
 }
 
 // join concatenates files into a new one, and marks it as kept.
-func (w *world) join(parts ...string) files.File {
+func (w *fixture) join(parts ...string) files.File {
 	w.Helper()
 	f, rest, err := w.Join(w.Context(), w.owner, parts)
 	if err == nil {
@@ -117,7 +117,7 @@ func (w *world) join(parts ...string) files.File {
 }
 
 func TestAFileOfThousandsOfBlocksIsWrittenAndReadInPages(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	one := w.create(content(3))
 	parts := make([]string, 1201)
 	for i := range parts {
@@ -132,7 +132,7 @@ func TestAFileOfThousandsOfBlocksIsWrittenAndReadInPages(t *testing.T) {
 	}
 }
 
-func (w *world) open(id string) *files.Reader {
+func (w *fixture) open(id string) *files.Reader {
 	w.Helper()
 	r, err := w.Open(w.Context(), id)
 	if err != nil {
@@ -141,8 +141,8 @@ func (w *world) open(id string) *files.Reader {
 	return r
 }
 
-func TestAReaderSeeksToAnyPlace(t *testing.T) {
-	w := newWorld(t)
+func TestReaderSeeksToAnyOffset(t *testing.T) {
+	w := newFixture(t)
 	data := content(3*store.MaxBlock + 100)
 	r := w.open(w.create(data).ID)
 	for _, at := range []int64{2*store.MaxBlock + 5, 0, 3 * store.MaxBlock, store.MaxBlock - 3, int64(len(data)) - 1} {
@@ -166,7 +166,7 @@ func TestAReaderSeeksToAnyPlace(t *testing.T) {
 }
 
 func TestJoinedFilesShareTheBlocksOfTheirParts(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	a, b := content(store.MaxBlock+9), content(70)
 	first, second, empty := w.create(a), w.create(b), w.create(nil)
 	before := w.blocks.Len()
@@ -183,7 +183,7 @@ func TestJoinedFilesShareTheBlocksOfTheirParts(t *testing.T) {
 }
 
 func TestContentBeyondTheLimitIsRefused(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for _, size := range []int{11, store.MaxBlock * 3} {
 		if _, err := w.Create(t.Context(), w.owner, bytes.NewReader(content(size)), 10); !errors.Is(err, files.ErrTooLarge) {
 			t.Errorf("%d bytes: got %v, want ErrTooLarge", size, err)
@@ -194,8 +194,8 @@ func TestContentBeyondTheLimitIsRefused(t *testing.T) {
 	}
 }
 
-func TestNoFileComesOfAnUploadThatFails(t *testing.T) {
-	w := newWorld(t)
+func TestFailedUploadCreatesNoFile(t *testing.T) {
+	w := newFixture(t)
 	broken := io.ErrUnexpectedEOF // what net/http returns when the client disconnects
 	for name, upload := range map[string]func() error{
 		"a reader that fails midway": func() error {
@@ -230,13 +230,13 @@ func TestNoFileComesOfAnUploadThatFails(t *testing.T) {
 	}
 }
 
-func TestAFileGoesAfterADayUnlessItIsKept(t *testing.T) {
-	w := newWorld(t)
+func TestFileExpiresAfterADayUnlessKept(t *testing.T) {
+	w := newFixture(t)
 	kept, loose := w.create(content(5)), w.create(content(6))
 	if err := w.write(files.Keep(kept.ID)); err != nil {
 		t.Fatal(err)
 	}
-	w.now = w.now.Add(files.LooseLife)
+	w.now = w.now.Add(files.UnreferencedTTL)
 	w.read(loose.ID)
 	w.now = w.now.Add(time.Second)
 	w.read(kept.ID)
@@ -246,7 +246,7 @@ func TestAFileGoesAfterADayUnlessItIsKept(t *testing.T) {
 }
 
 func TestARemovedFileIsGoneAndCannotBeKept(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	f := w.create(content(5))
 	if err := w.write(files.Keep(f.ID)); err != nil {
 		t.Fatal(err)
@@ -266,12 +266,12 @@ func TestARemovedFileIsGoneAndCannotBeKept(t *testing.T) {
 }
 
 // laggingOwner is an owner that has a file's row, but not its last piece.
-type behind struct {
+type laggingOwner struct {
 	store.Rows
 	alone bool // the other owners have all pieces
 }
 
-func (b behind) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
+func (b laggingOwner) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
 	entries, err := b.Rows.Scan(ctx, r)
 	if b.alone && store.RequestOf(ctx).Consistency == store.Quorum {
 		return entries, err
@@ -280,17 +280,17 @@ func (b behind) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) 
 }
 
 func TestACopyHasAllPiecesOrIsNotMade(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	through := func(rows store.Rows) *files.Service {
 		return files.New(files.Config{Rows: rows, Blocks: w.blocks, Now: func() time.Time { return w.now }})
 	}
 	for _, size := range []int{1, store.MaxBlock + 1} {
 		data := content(size)
 		original := []string{w.create(data).ID}
-		if _, _, err := through(behind{Rows: w.rows}).Join(t.Context(), w.owner, original); !errors.Is(err, store.ErrNotFound) {
+		if _, _, err := through(laggingOwner{Rows: w.rows}).Join(t.Context(), w.owner, original); !errors.Is(err, store.ErrNotFound) {
 			t.Errorf("a copy of %d bytes that are being removed: %v", size, err)
 		}
-		f, rest, err := through(behind{w.rows, true}).Join(t.Context(), w.owner, original)
+		f, rest, err := through(laggingOwner{w.rows, true}).Join(t.Context(), w.owner, original)
 		if err = errors.Join(err, w.write(rest...)); err != nil {
 			t.Fatal(err)
 		}

@@ -21,18 +21,18 @@ var errIncomplete = fmt.Errorf("%w: pieces are missing", store.ErrNotFound)
 // single part gives a copy with the same hashes. As with CreateFor, the file exists once the
 // returned mutations are written.
 func (s *Service) Join(ctx context.Context, owner string, parts []string) (File, []store.Mutation, error) {
-	d, f, err := s.joined(remembering(ctx), owner, parts)
+	d, f, err := s.joined(withSession(ctx), owner, parts)
 	if err != nil {
 		return File{}, nil, err
 	}
-	return f, d.rest(f), nil
+	return f, d.finalMutations(f), nil
 }
 
 // Copy creates a file with the content of another, in the same slot and with extra fields in its
 // row, and returns its id. No block is copied. Like any new file, it is deleted after a day unless
 // it is kept or held.
 func (s *Service) Copy(ctx context.Context, id string, fields ...store.FieldValue) (string, error) {
-	ctx = remembering(ctx)
+	ctx = withSession(ctx)
 	d, f, err := s.joined(ctx, id, []string{id})
 	if err != nil {
 		return "", err

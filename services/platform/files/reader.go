@@ -24,14 +24,14 @@ const aheadRows = 64
 // Reader reads a file, using the context that it was opened with. It implements io.ReadSeekCloser,
 // and is not safe for concurrent use.
 type Reader struct {
-	ctx    context.Context
-	cancel context.CancelFunc
-	s      *Service
-	file   File
-	at     int64      // offset of the next byte
-	pieces []piece    // a window of the file's pieces, in order
-	block  block      // the current block
-	coming chan block // the next block; nil if it is not being fetched
+	ctx        context.Context
+	cancel     context.CancelFunc
+	s          *Service
+	file       File
+	at         int64      // offset of the next byte
+	pieces     []piece    // a window of the file's pieces, in order
+	block      block      // the current block
+	prefetched chan block // the next block; nil if it is not being fetched
 }
 
 // block is the content of a piece, or the error from reading it.
@@ -43,7 +43,7 @@ type block struct {
 
 // Open opens a file, or returns store.ErrNotFound.
 func (s *Service) Open(ctx context.Context, id string) (*Reader, error) {
-	ctx = remembering(ctx)
+	ctx = withSession(ctx)
 	f, err := s.stat(ctx, id)
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 func (r *Reader) Send(w io.Writer, n int64) (sent int64, err error) {
 	direct, _ := w.(io.ReaderFrom)
 	for n = min(n, r.file.Size-r.at); sent < n; {
-		if direct != nil && r.coming == nil {
+		if direct != nil && r.prefetched == nil {
 			copied, err := r.copyTo(direct, n-sent)
 			if sent += copied; copied > 0 || err != nil {
 				if err != nil {
@@ -95,7 +95,7 @@ func (r *Reader) Send(w io.Writer, n int64) (sent int64, err error) {
 			return sent, err
 		}
 		if sent+int64(len(b)) < n {
-			r.getNext()
+			r.prefetch()
 		}
 		written, err := w.Write(b)
 		sent += int64(written)
@@ -157,7 +157,7 @@ func (r *Reader) next(n int64) ([]byte, error) {
 // Close implements io.Closer.
 func (r *Reader) Close() error {
 	r.cancel()
-	r.recycle(r.arrived())
+	r.recycle(r.awaitPrefetch())
 	r.recycle(r.block)
 	r.pieces, r.block = nil, block{}
 	return nil
@@ -176,7 +176,7 @@ func (r *Reader) load() error {
 	if err != nil {
 		return err
 	}
-	next, got := r.pieces[i], r.arrived()
+	next, got := r.pieces[i], r.awaitPrefetch()
 	if got.piece != next || got.data == nil {
 		r.recycle(got)
 		got = r.get(next)
@@ -198,20 +198,20 @@ func (r *Reader) get(p piece) block {
 }
 
 // prefetch starts fetching the block after the current one, if its id is known.
-func (r *Reader) getNext() {
+func (r *Reader) prefetch() {
 	i := slices.Index(r.pieces, r.block.piece) + 1
-	if r.coming != nil || i == 0 || i == len(r.pieces) {
+	if r.prefetched != nil || i == 0 || i == len(r.pieces) {
 		return
 	}
-	coming, next := make(chan block, 1), r.pieces[i]
-	r.coming = coming
-	go func() { coming <- r.get(next) }()
+	prefetched, next := make(chan block, 1), r.pieces[i]
+	r.prefetched = prefetched
+	go func() { prefetched <- r.get(next) }()
 }
 
 // awaitPrefetch waits for the block being prefetched, if any, and returns it.
-func (r *Reader) arrived() (b block) {
-	if r.coming != nil {
-		b, r.coming = <-r.coming, nil
+func (r *Reader) awaitPrefetch() (b block) {
+	if r.prefetched != nil {
+		b, r.prefetched = <-r.prefetched, nil
 	}
 	return b
 }

@@ -25,7 +25,7 @@ import (
 
 // Interval is the time between calls of Periodic and between saves of the cursor. It is also the
 // pause after a failure, and the loop's longest pause.
-const Beat = time.Second
+const Interval = time.Second
 
 // Config specifies the log to follow and how to process it. All fields up to Take are required. Run
 // calls the functions one at a time.
@@ -47,7 +47,7 @@ type Config struct {
 	// before each read of the log.
 	Ready func(ctx context.Context) error
 	// Periodic is called once per Interval, even while Take fails.
-	Tend func(ctx context.Context) error
+	Periodic func(ctx context.Context) error
 	// Passed returns how far the cursor may move when Take has processed all changes up
 	// to after. Nil means up to after.
 	Passed func(after uint64) uint64
@@ -89,7 +89,7 @@ func (r *Reader) After() uint64 { return r.after }
 func (r *Reader) Run(ctx context.Context) {
 	appended, stop := r.cfg.Log.Appended(r.cfg.Families...)
 	defer stop()
-	looked := time.Time{}
+	lastInterval := time.Time{}
 	for ctx.Err() == nil {
 		began := time.Now()
 		more, ok := false, r.try(ctx, "begin", r.begin) && r.try(ctx, "initialize", r.cfg.Ready)
@@ -98,23 +98,23 @@ func (r *Reader) Run(ctx context.Context) {
 				more, err = r.next(ctx)
 				return err
 			})
-			if !beat().Equal(looked) {
-				ok = r.try(ctx, "read partitions", r.cfg.Tend) && r.try(ctx, "save its cursor", r.save) && ok
-				looked = beat()
+			if !intervalStart().Equal(lastInterval) {
+				ok = r.try(ctx, "read partitions", r.cfg.Periodic) && r.try(ctx, "save its cursor", r.save) && ok
+				lastInterval = intervalStart()
 			}
 		}
-		sleep(ctx, min(time.Duration(r.cfg.Idle)*time.Since(began), Beat))
-		r.rest(ctx, appended, more, ok)
+		sleep(ctx, min(time.Duration(r.cfg.Idle)*time.Since(began), Interval))
+		r.waitForWork(ctx, appended, more, ok)
 	}
 	// The cursor must be saved even though ctx is canceled.
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), Beat)
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), Interval)
 	defer cancel()
 	r.try(last, "save its cursor", r.save)
 }
 
 // intervalStart returns when the current Interval began. It is the same for all readers, so that an
 // idle node wakes only once for all of them.
-func beat() time.Time { return time.Now().Truncate(Beat) }
+func intervalStart() time.Time { return time.Now().Truncate(Interval) }
 
 // begin reads the cursor, unless it has done so before.
 func (r *Reader) begin(ctx context.Context) error {
@@ -162,13 +162,13 @@ func (r *Reader) save(ctx context.Context) error {
 }
 
 // waitForWork blocks until there is something to do.
-func (r *Reader) rest(ctx context.Context, appended <-chan struct{}, more, ok bool) {
-	wait := hlc.UntilNext(time.Now(), Beat)
+func (r *Reader) waitForWork(ctx context.Context, appended <-chan struct{}, more, ok bool) {
+	wait := hlc.UntilNext(time.Now(), Interval)
 	if r.cfg.Due != nil && ctx.Err() == nil {
 		wait = min(r.cfg.Due(ctx), wait)
 	}
 	if !ok {
-		sleep(ctx, Beat)
+		sleep(ctx, Interval)
 		return
 	}
 	if more {

@@ -134,7 +134,7 @@ func TestFollowerTakesEveryChangeInOrderOnce(t *testing.T) {
 	inBubble(t, "as soon as they are appended, after they could gather", func(t *testing.T) {
 		log, to := newLog(0), &taker{}
 		run(t, Config{Log: log, Chunk: 10, Take: to.take, Gather: 20 * time.Millisecond})
-		log.during(Beat / 2)
+		log.during(Interval / 2)
 		log.append(1)
 		log.during(10 * time.Millisecond)
 		log.append(1)
@@ -149,12 +149,12 @@ func TestFollowerTakesEveryChangeInOrderOnce(t *testing.T) {
 	inBubble(t, "again, when taking them failed, but no more often than once a beat", func(t *testing.T) {
 		log, to := newLog(5), &taker{failing: errDisk}
 		run(t, Config{Log: log, Chunk: 10, Take: to.take})
-		log.during(10*Beat - 1)
+		log.during(10*Interval - 1)
 		if to.tried != 10 {
 			t.Errorf("tried %d times in 10 beats", to.tried)
 		}
 		to.failing = nil
-		log.during(Beat)
+		log.during(Interval)
 		if !slices.Equal(to.took, upTo(5)) {
 			t.Errorf("took %v", to.took)
 		}
@@ -163,21 +163,21 @@ func TestFollowerTakesEveryChangeInOrderOnce(t *testing.T) {
 		log, to := newLog(5), &taker{}
 		log.failing = errDisk
 		run(t, Config{Log: log, Chunk: 10, Take: to.take})
-		log.during(3 * Beat)
+		log.during(3 * Interval)
 		log.failing = nil
-		log.during(Beat)
+		log.during(Interval)
 		if !slices.Equal(to.took, upTo(5)) {
 			t.Errorf("took %v", to.took)
 		}
 	})
 }
 
-func TestCursorFollowsTheAct(t *testing.T) {
+func TestCursorIsSavedAfterProcessing(t *testing.T) {
 	t.Parallel()
 	inBubble(t, "it stays where taking fails", func(t *testing.T) {
 		log, to := newLog(5), &taker{failing: errDisk}
 		end := run(t, Config{Log: log, Chunk: 10, Take: to.take})
-		log.during(3 * Beat)
+		log.during(3 * Interval)
 		if end(); log.cursor != 0 {
 			t.Errorf("cursor %d, of changes that were not taken", log.cursor)
 		}
@@ -189,9 +189,9 @@ func TestCursorFollowsTheAct(t *testing.T) {
 		before := log.saves
 		for range 100 {
 			log.append(1)
-			log.during(3 * Beat / 100)
+			log.during(3 * Interval / 100)
 		}
-		log.during(10 * Beat)
+		log.during(10 * Interval)
 		if saves := log.saves - before; log.cursor != 100 || saves < 3 || saves > 4 {
 			t.Errorf("cursor %d after %d saves in 3 beats of changes", log.cursor, saves)
 		}
@@ -209,20 +209,20 @@ func TestCursorFollowsTheAct(t *testing.T) {
 	inBubble(t, "it goes no further than Passed allows", func(t *testing.T) {
 		log, to := newLog(9), &taker{}
 		run(t, Config{Log: log, Chunk: 10, Take: to.take, Passed: func(after uint64) uint64 { return min(after, 4) }})
-		log.during(5 * Beat)
+		log.during(5 * Interval)
 		if log.cursor != 4 {
 			t.Errorf("cursor %d, want 4", log.cursor)
 		}
 	})
 }
 
-func TestIdleFollowerLooksOnceABeat(t *testing.T) {
+func TestIdleReaderChecksLogOncePerInterval(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		log, to := newLog(0), &taker{}
 		tended := 0
-		run(t, Config{Log: log, Chunk: 10, Take: to.take, Tend: func(context.Context) error { tended++; return nil }})
-		log.during(100 * Beat)
+		run(t, Config{Log: log, Chunk: 10, Take: to.take, Periodic: func(context.Context) error { tended++; return nil }})
+		log.during(100 * Interval)
 		if log.reads != 101 || tended != 101 {
 			t.Errorf("in 100 beats the log was read %d times, and tended %d times", log.reads, tended)
 		}
@@ -237,12 +237,12 @@ func TestFollowerWithOtherWork(t *testing.T) {
 		began := time.Now()
 		run(t, Config{Log: log, Chunk: 10, Take: to.take, Wake: wake, Due: func(context.Context) time.Duration {
 			due = append(due, time.Since(began))
-			return Beat / 4
+			return Interval / 4
 		}})
-		log.during(Beat / 8)
+		log.during(Interval / 8)
 		wake <- struct{}{}
-		log.during(Beat / 2)
-		if want := []time.Duration{0, Beat / 8, 3 * Beat / 8, 5 * Beat / 8}; !slices.Equal(due, want) {
+		log.during(Interval / 2)
+		if want := []time.Duration{0, Interval / 8, 3 * Interval / 8, 5 * Interval / 8}; !slices.Equal(due, want) {
 			t.Errorf("due at %v, want %v", due, want)
 		}
 	})
@@ -250,15 +250,15 @@ func TestFollowerWithOtherWork(t *testing.T) {
 		log, to, ready, tended := newLog(5), &taker{failing: errDisk}, errDisk, 0
 		run(t, Config{
 			Log: log, Chunk: 10, Take: to.take,
-			Ready: func(context.Context) error { log.sync(); return ready },
-			Tend:  func(context.Context) error { tended++; return nil },
+			Ready:    func(context.Context) error { log.sync(); return ready },
+			Periodic: func(context.Context) error { tended++; return nil },
 		})
-		log.during(3 * Beat)
+		log.during(3 * Interval)
 		if to.tried+tended != 0 {
 			t.Errorf("took %d times and tended %d times before it was ready", to.tried, tended)
 		}
 		ready = nil
-		log.during(3 * Beat)
+		log.during(3 * Interval)
 		if to.tried == 0 || tended == 0 {
 			t.Errorf("took %d times and tended %d times", to.tried, tended)
 		}
@@ -269,13 +269,13 @@ func TestFollowerWithOtherWork(t *testing.T) {
 		began := time.Now()
 		run(t, Config{Log: log, Chunk: 1, Idle: 5, Take: func(_ context.Context, cs []store.Change) error {
 			at = append(at, time.Since(began))
-			time.Sleep(time.Duration(cs[0].Seq) * Beat / 5)
+			time.Sleep(time.Duration(cs[0].Seq) * Interval / 5)
 			return nil
 		}})
-		log.during(6 * Beat)
+		log.during(6 * Interval)
 		// 1/5 of an interval of work and a pause of 5/5; then 2/5, and a pause capped at 5/5
 		// instead of 10/5.
-		if want := []time.Duration{0, 6 * Beat / 5, 13 * Beat / 5}; !slices.Equal(at, want) {
+		if want := []time.Duration{0, 6 * Interval / 5, 13 * Interval / 5}; !slices.Equal(at, want) {
 			t.Errorf("worked at %v, want %v", at, want)
 		}
 	})

@@ -22,14 +22,14 @@ func Cover[Node ~string](self Node, partitions []store.Partition, candidates fun
 			offers[n] = append(offers[n], i)
 		}
 	}
-	deal, taken := map[string][]store.Partition{}, make([]bool, len(partitions))
+	assignment, taken := map[string][]store.Partition{}, make([]bool, len(partitions))
 	for best := 0; ; {
 		if len(offers[best]) > 0 {
 			share := make([]store.Partition, len(offers[best]))
 			for k, i := range offers[best] {
 				share[k], taken[i] = partitions[i], true
 			}
-			deal[string(nodes[best])] = share
+			assignment[string(nodes[best])] = share
 		}
 		for n := range offers {
 			offers[n] = slices.DeleteFunc(offers[n], func(i int) bool { return taken[i] })
@@ -40,7 +40,7 @@ func Cover[Node ~string](self Node, partitions []store.Partition, candidates fun
 			}
 		}
 		if len(offers[best]) == 0 {
-			return deal
+			return assignment
 		}
 	}
 }

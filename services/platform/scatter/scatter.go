@@ -13,7 +13,7 @@ import (
 const (
 	// QueryTimeout is how long Gather waits for one node's answer. GatherWithin takes a different
 	// timeout.
-	AskTime = time.Second
+	QueryTimeout = time.Second
 	// maxRounds is the maximum number of request rounds. Each round queries other owners for the
 	// partitions that are still unanswered.
 	maxRounds = 3
@@ -24,7 +24,7 @@ type Nodes interface {
 	// Assign assigns partitions to nodes that are likely to answer for them and have not already
 	// been tried. This node gets all that it can answer for; the rest are assigned to as few nodes
 	// as possible. A partition without any such node is left out.
-	Deal(partitions []store.Partition, tried func(node string, p store.Partition) bool) map[string][]store.Partition
+	Assign(partitions []store.Partition, tried func(node string, p store.Partition) bool) map[string][]store.Partition
 	// Partitions is the number of partitions, 0 while the ring is not known.
 	Partitions() int
 }
@@ -63,11 +63,11 @@ func (t tries) has(node string, p store.Partition) bool {
 // store.Request unless all were. It fails only if none was: with store.ErrUnavailable, or with a
 // node's error if ctx has ended.
 func Gather[A any](ctx context.Context, nodes Nodes, ask Ask[A], take func(A)) (store.Coverage, error) {
-	return GatherWithin(ctx, AskTime, nodes, ask, take)
+	return GatherWithin(ctx, QueryTimeout, nodes, ask, take)
 }
 
 // GatherWithin is like Gather, for queries that take longer than QueryTimeout.
-func GatherWithin[A any](ctx context.Context, askTime time.Duration, nodes Nodes, ask Ask[A], take func(A)) (store.Coverage, error) {
+func GatherWithin[A any](ctx context.Context, timeout time.Duration, nodes Nodes, ask Ask[A], take func(A)) (store.Coverage, error) {
 	coverage := store.Coverage{Asked: nodes.Partitions()}
 	missing := make([]store.Partition, coverage.Asked)
 	for i := range missing {
@@ -76,12 +76,12 @@ func GatherWithin[A any](ctx context.Context, askTime time.Duration, nodes Nodes
 	tried := tries{failed: map[string]bool{}, empty: map[nodePartition]bool{}}
 	var failed error
 	for round := 0; round < maxRounds && len(missing) > 0; round++ {
-		deal := nodes.Deal(missing, tried.has)
-		if len(deal) == 0 {
+		assignment := nodes.Assign(missing, tried.has)
+		if len(assignment) == 0 {
 			break
 		}
 		left := len(missing)
-		for _, sh := range askAll(ctx, askTime, deal, ask) {
+		for _, sh := range askAll(ctx, timeout, assignment, ask) {
 			for _, p := range sh.unanswered {
 				tried.empty[nodePartition{sh.node, p}] = true
 			}
@@ -117,17 +117,17 @@ func without(total int, missing, given, unanswered []store.Partition) []store.Pa
 }
 
 // askAll queries all nodes concurrently.
-func askAll[A any](ctx context.Context, askTime time.Duration, deal map[string][]store.Partition, ask Ask[A]) []share[A] {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+func askAll[A any](ctx context.Context, timeout time.Duration, assignment map[string][]store.Partition, ask Ask[A]) []share[A] {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	answers := make(chan share[A], len(deal))
+	answers := make(chan share[A], len(assignment))
 	askOne := func(sh share[A]) {
 		sh.answer, sh.unanswered, sh.err = ask(ctx, sh.node, sh.partitions)
 		answers <- sh
 	}
 	// The largest share is usually this node's. It runs on this goroutine, whose stack has grown already.
 	var largest share[A]
-	for node, partitions := range deal {
+	for node, partitions := range assignment {
 		sh := share[A]{node: node, partitions: partitions}
 		if len(sh.partitions) > len(largest.partitions) {
 			sh, largest = largest, sh
@@ -137,8 +137,8 @@ func askAll[A any](ctx context.Context, askTime time.Duration, deal map[string][
 		}
 	}
 	askOne(largest)
-	out := make([]share[A], 0, len(deal))
-	for range deal {
+	out := make([]share[A], 0, len(assignment))
+	for range assignment {
 		out = append(out, <-answers) // all queries return when ctx ends
 	}
 	return out

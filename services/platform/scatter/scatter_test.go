@@ -16,17 +16,17 @@ type nodes [][]string
 
 func (n nodes) Partitions() int { return len(n) }
 
-func (n nodes) Deal(ps []store.Partition, tried func(string, store.Partition) bool) map[string][]store.Partition {
-	deal := map[string][]store.Partition{}
+func (n nodes) Assign(ps []store.Partition, tried func(string, store.Partition) bool) map[string][]store.Partition {
+	assignment := map[string][]store.Partition{}
 	for _, p := range ps {
 		for _, node := range n[p] {
 			if !tried(node, p) {
-				deal[node] = append(deal[node], p)
+				assignment[node] = append(assignment[node], p)
 				break
 			}
 		}
 	}
-	return deal
+	return assignment
 }
 
 // gather queries nodes, of which some fail, and one does not answer for partition 0.
@@ -50,7 +50,7 @@ func gather(t *testing.T, n nodes, failing ...string) (answered []store.Partitio
 	return answered, coverage, err
 }
 
-func TestEachPartitionAnswersOnceWhoeverFails(t *testing.T) {
+func TestEachPartitionAnswersOnceDespiteFailures(t *testing.T) {
 	t.Parallel()
 	n := nodes{{"behind", "a"}, {"behind", "a"}, {"down", "b"}, {"b"}, {"down"}}
 	answered, coverage, err := gather(t, n, "down")
@@ -59,7 +59,7 @@ func TestEachPartitionAnswersOnceWhoeverFails(t *testing.T) {
 	}
 }
 
-func TestWhereNobodyAnswersThatIsSaid(t *testing.T) {
+func TestUnansweredPartitionsAreReported(t *testing.T) {
 	t.Parallel()
 	for _, n := range []nodes{nil, {{}}, {{"down"}}} {
 		if answered, coverage, err := gather(t, n, "down"); !errors.Is(err, store.ErrUnavailable) || len(answered) > 0 || coverage.Answered > 0 {
@@ -71,8 +71,8 @@ func TestWhereNobodyAnswersThatIsSaid(t *testing.T) {
 func TestPartitionsAreCoveredByThisNodeAndFewOthers(t *testing.T) {
 	t.Parallel()
 	n := nodes{{"a", "self"}, {"a", "d"}, {"b", "d"}, {"c", "d"}, {"c"}, {}}
-	deal := scatter.Cover("self", []store.Partition{0, 1, 2, 3, 4, 5}, func(p store.Partition) []string { return n[p] })
-	if got := fmt.Sprint(deal); got != "map[c:[4] d:[1 2 3] self:[0]]" {
+	assignment := scatter.Cover("self", []store.Partition{0, 1, 2, 3, 4, 5}, func(p store.Partition) []string { return n[p] })
+	if got := fmt.Sprint(assignment); got != "map[c:[4] d:[1 2 3] self:[0]]" {
 		t.Error(got)
 	}
 }

@@ -22,7 +22,7 @@ func updated(row crdt.Row, seq uint64, m store.Mutation) crdt.Row {
 	return row
 }
 
-func TestARenamedAccountReadsByItsNewNameInBothItsRows(t *testing.T) {
+func TestRenameUpdatesUserAndCredentialRows(t *testing.T) {
 	id := social.NewID(3, at)
 	user := born(schema.EncodeUser(social.User{Username: "ann"}))
 	credential := born(schema.EncodeCredential("ann", "$phc"))
@@ -48,7 +48,7 @@ func TestANoticeReadsBackAsWritten(t *testing.T) {
 	}
 }
 
-func TestAnImportedPostTellsWhenItCame(t *testing.T) {
+func TestImportedPostHasImportTime(t *testing.T) {
 	id := social.NewID(3, at)
 	row := born(schema.EncodePost(social.Post{Author: id, Text: "t", Visibility: social.Public}))
 	came := at.Add(time.Hour)

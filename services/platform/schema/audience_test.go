@@ -9,7 +9,7 @@ import (
 )
 
 // An earlier release reads the record of a post, and ignores the fields that it does not know.
-func TestWithoutItsNewFieldsAPostHasNoMoreReaders(t *testing.T) {
+func TestIgnoringNewFieldsNeverWidensAudience(t *testing.T) {
 	t.Parallel()
 	p := social.Post{Author: "a", Text: "x", Visibility: social.Followers, Mentions: []string{"b", "c"}, To: []string{"b"}}
 	got, err := schema.DecodePost("p", with(born(schema.EncodePost(p)), 1, schema.Extras(p)...))

@@ -12,13 +12,13 @@ import (
 
 // ChangePosition is the key of a consumer group's position in the changes of a partition.
 // services/changes defines its value.
-func ChangePlace(group string, p store.Partition) store.Key {
-	return store.Key{Slot: groupSlot(group), Family: FamilyChangePlace, Sort: fmt.Sprintf("%s%s%05d", group, separator, p)}
+func ChangePosition(group string, p store.Partition) store.Key {
+	return store.Key{Slot: groupSlot(group), Family: FamilyChangePosition, Sort: fmt.Sprintf("%s%s%05d", group, separator, p)}
 }
 
 // ChangePositions selects a group's ChangePosition rows.
-func ChangePlaces(group string) store.Range {
-	return store.Range{Slot: groupSlot(group), Family: FamilyChangePlace, Prefix: group + separator, Limit: store.Slots}
+func ChangePositions(group string) store.Range {
+	return store.Range{Slot: groupSlot(group), Family: FamilyChangePosition, Prefix: group + separator, Limit: store.Slots}
 }
 
 func groupSlot(group string) store.Slot {

@@ -25,7 +25,7 @@ func ConversationHidden(user, conversation string) store.Key {
 
 // DirectBackfilled is the key that marks a user's Direct rows as backfilled with the posts
 // delivered by nodes that do not write such rows.
-func DirectAdopted(user string) store.Key { return ConversationRead(user, "*") }
+func DirectBackfilled(user string) store.Key { return ConversationRead(user, "*") }
 
 // ConversationID returns the id of the conversation between the author and recipients of a direct
 // post. It is derived from the participants, so it is the same for all of them and on every node.
@@ -36,7 +36,7 @@ func ConversationID(author string, readers []string) string {
 }
 
 // DirectEntry is the value of a Direct row.
-type Directed struct {
+type DirectEntry struct {
 	Conversation string
 	By           string // the author
 }
@@ -58,16 +58,16 @@ func NewDirect(user, post, author string, readers []string) store.Mutation {
 }
 
 // DecodeDirect reads a row of Direct.
-func DecodeDirect(row crdt.Row) (Directed, error) {
+func DecodeDirect(row crdt.Row) (DirectEntry, error) {
 	value, err := birthValue(row)
 	if err != nil {
-		return Directed{}, err
+		return DirectEntry{}, err
 	}
 	var rec directRecord
 	if err := decode(value, &rec, &rec.Version, directVersion); err != nil {
-		return Directed{}, fmt.Errorf("direct post: %w", err)
+		return DirectEntry{}, fmt.Errorf("direct post: %w", err)
 	}
-	return Directed{Conversation: rec.Conversation, By: rec.By}, nil
+	return DirectEntry{Conversation: rec.Conversation, By: rec.By}, nil
 }
 
 // ReadTo returns the id of the last post that a ConversationRead row marks as read, or "" if there

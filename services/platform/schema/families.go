@@ -59,13 +59,13 @@ const (
 	FamilyDirect           store.Family = 54
 	FamilyConversationRead store.Family = 55
 	FamilyApplicationKey   store.Family = 58
-	FamilyChangePlace      store.Family = 59
+	FamilyChangePosition   store.Family = 59
 
 	// Files. 60 to 69 are for files and media, 75 to 79 for buckets, objects and keys.
-	FamilyFile      store.Family = 60
-	FamilyPiece     store.Family = 61
-	FamilyBlockUse  store.Family = 62
-	FamilyLooseFile store.Family = 63
+	FamilyFile             store.Family = 60
+	FamilyPiece            store.Family = 61
+	FamilyBlockUse         store.Family = 62
+	FamilyUnreferencedFile store.Family = 63
 
 	// The object store.
 	FamilyAccessKey  store.Family = 69
@@ -148,166 +148,166 @@ const (
 var kinds = [256]Kind{
 	// Accounts and their names.
 	FamilyUser:        {"account", "user", source, withAccount, nobody, imported, indexed, 1},
-	FamilyCredential:  {"credential", "user", source, withAccount, leader, stays, plain, 1},
-	FamilyDeparted:    {"deleted account", "user", from(FamilyCredential), never, everyOwner, stays, plain, 1},
-	FamilyName:        {"name claim", "name", source, withAccount, everyOwner, stays, plain, 1},
-	FamilyFormerName:  {"former names", "user/name", source, withAccount, leader, stays, plain, 1},
-	FamilyNotice:      {"notices", "user/notice", from(FamilyName), withAccount, leader, stays, plain, 1},
-	FamilyRevoked:     {"revoked tokens", "user/token", source, withAccount, leader, stays, private, 1},
-	FamilyLogIn:       {"log-ins", "user/token", source, withAccount, leader, stays, private, 3},
-	FamilyImported:    {"imported ids", "name", source, never, nobody, stays, plain, 3},
-	FamilyIdempotency: {"idempotency keys", "user/key", source, withAccount, nobody, stays, plain, 1},
-	FamilyReach:       {"changes of visibility", "user/what", source, withAccount, leader, stays, plain, 3},
+	FamilyCredential:  {"credential", "user", source, withAccount, leader, notExported, plain, 1},
+	FamilyDeparted:    {"deleted account", "user", from(FamilyCredential), never, everyOwner, notExported, plain, 1},
+	FamilyName:        {"name claim", "name", source, withAccount, everyOwner, notExported, plain, 1},
+	FamilyFormerName:  {"former names", "user/name", source, withAccount, leader, notExported, plain, 1},
+	FamilyNotice:      {"notices", "user/notice", from(FamilyName), withAccount, leader, notExported, plain, 1},
+	FamilyRevoked:     {"revoked tokens", "user/token", source, withAccount, leader, notExported, private, 1},
+	FamilyLogIn:       {"log-ins", "user/token", source, withAccount, leader, notExported, private, 3},
+	FamilyImported:    {"imported ids", "name", source, never, nobody, notExported, plain, 3},
+	FamilyIdempotency: {"idempotency keys", "user/key", source, withAccount, nobody, notExported, plain, 1},
+	FamilyReach:       {"changes of visibility", "user/what", source, withAccount, leader, notExported, plain, 3},
 
 	// Account recovery.
-	FamilyAddress:      {"email addresses", "user/address", source, withAccount, leader, stays, private, 3},
-	FamilyAddressee:    {"accounts of the address", "address/user", reverseOf(FamilyAddress), withAccount, leader, stays, private, 3},
-	FamilyRecoveryCode: {"recovery codes", "user/code", source, withAccount, leader, stays, private, 3},
+	FamilyAddress:      {"email addresses", "user/address", source, withAccount, leader, notExported, private, 3},
+	FamilyAddressee:    {"accounts of the address", "address/user", reverseOf(FamilyAddress), withAccount, leader, notExported, private, 3},
+	FamilyRecoveryCode: {"recovery codes", "user/code", source, withAccount, leader, notExported, private, 3},
 
 	// OAuth apps, and the access that accounts gave them.
-	FamilyApp:        {"app", "state/app", source, never, nobody, stays, indexed, 4},
-	FamilyAppRevoked: {"revoked tokens of the app", "app/token", source, never, nobody, stays, plain, 4},
-	FamilyGrant:      {"authorized apps", "user/token", source, withAccount, leader, stays, private, 4},
+	FamilyApp:        {"app", "state/app", source, never, nobody, notExported, indexed, 4},
+	FamilyAppRevoked: {"revoked tokens of the app", "app/token", source, never, nobody, notExported, plain, 4},
+	FamilyGrant:      {"authorized apps", "user/token", source, withAccount, leader, notExported, private, 4},
 
 	// Relations between two accounts.
 	FamilyFollowing: {"following", "user/followee", source, withAccount, leader, imported, plain, 1},
 	FamilyFollower:  {"followers", "user/follower", reverseOf(FamilyFollowing), withAccount, leader, exported, plain, 1},
-	FamilyApplied:   {"follow requests sent", "user/followee", source, withAccount, leader, stays, plain, 3},
-	FamilyApplicant: {"follow requests received", "user/follower", reverseOf(FamilyApplied), withAccount, leader, stays, plain, 3},
+	FamilyApplied:   {"follow requests sent", "user/followee", source, withAccount, leader, notExported, plain, 3},
+	FamilyApplicant: {"follow requests received", "user/follower", reverseOf(FamilyApplied), withAccount, leader, notExported, plain, 3},
 	FamilyAgreed:    {"friends", "user/other", source, withAccount, leader, imported, plain, 1},
-	FamilyAsked:     {"friend requests", "user/other", reverseOf(FamilyAgreed), withAccount, leader, stays, plain, 1},
-	FamilyEnded:     {"ended friendships", "user/other/act", source, withAccount, leader, stays, plain, 1},
+	FamilyAsked:     {"friend requests", "user/other", reverseOf(FamilyAgreed), withAccount, leader, notExported, plain, 1},
+	FamilyEnded:     {"ended friendships", "user/other/act", source, withAccount, leader, notExported, plain, 1},
 	FamilyBlock:     {"blocks", "user/blocked", source, withAccount, everyOwner, imported, private, 1},
-	FamilyBlockedBy: {"blocks by others", "user/blocker", reverseOf(FamilyBlock), withAccount, leader, stays, private, 1},
+	FamilyBlockedBy: {"blocks by others", "user/blocker", reverseOf(FamilyBlock), withAccount, leader, notExported, private, 1},
 	FamilyMute:      {"mutes", "user/muted", source, withAccount, leader, imported, private, 1},
-	FamilyMutedBy:   {"mutes by others", "user/muter", reverseOf(FamilyMute), withAccount, leader, stays, private, 1},
+	FamilyMutedBy:   {"mutes by others", "user/muter", reverseOf(FamilyMute), withAccount, leader, notExported, private, 1},
 
 	// Posts and their indexes.
 	FamilyPost:         {"post", "post", source, withPost, nobody, imported, indexed, 1},
-	FamilyAuthorPost:   {"posts of the author", "user/post", from(FamilyPost), withPost, leader, stays, plain, 1},
+	FamilyAuthorPost:   {"posts of the author", "user/post", from(FamilyPost), withPost, leader, notExported, plain, 1},
 	FamilyEdit:         {"edits", "post/edit", source, withPost, leader, imported, plain, 1},
-	FamilyHome:         {"home timeline", "user/post", from(FamilyAuthorPost, FamilyFollower), withPost, nobody, stays, plain, 1},
-	FamilyHighFollower: {"high-follower author", "user", from(FamilyFollower), withAccount, everyOwner, stays, plain, 2},
-	FamilyMerged:       {"authors merged at reading", "user/author", from(FamilyHighFollower, FamilyFollower), withAccount, leader, stays, plain, 2},
-	FamilyTagged:       {"hashtag", "tag/post", from(FamilyAuthorPost, FamilyEdit), withPost, nobody, stays, plain, 1},
+	FamilyHome:         {"home timeline", "user/post", from(FamilyAuthorPost, FamilyFollower), withPost, nobody, notExported, plain, 1},
+	FamilyHighFollower: {"high-follower author", "user", from(FamilyFollower), withAccount, everyOwner, notExported, plain, 2},
+	FamilyMerged:       {"authors merged at reading", "user/author", from(FamilyHighFollower, FamilyFollower), withAccount, leader, notExported, plain, 2},
+	FamilyTagged:       {"hashtag", "tag/post", from(FamilyAuthorPost, FamilyEdit), withPost, nobody, notExported, plain, 1},
 	FamilyFollowedTag:  {"followed hashtags", "user/tag", source, withAccount, leader, imported, private, 4},
-	FamilyMentioned:    {"mentions", "user/post", causedBy(FamilyAuthorPost, FamilyEdit), withPost, leader, stays, plain, 1},
-	FamilyReply:        {"replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 1},
-	FamilyUncounted:    {"uncounted replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 2},
+	FamilyMentioned:    {"mentions", "user/post", causedBy(FamilyAuthorPost, FamilyEdit), withPost, leader, notExported, plain, 1},
+	FamilyReply:        {"replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, notExported, plain, 1},
+	FamilyUncounted:    {"uncounted replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, notExported, plain, 2},
 
 	// Conversations: the direct posts of an account, sent and received.
-	FamilyDirect:           {"direct posts", "user/post", from(FamilyAuthorPost), withPost, nobody, stays, plain, 3},
-	FamilyConversationRead: {"conversations read", "user/conversation", source, withAccount, leader, stays, plain, 3},
+	FamilyDirect:           {"direct posts", "user/post", from(FamilyAuthorPost), withPost, nobody, notExported, plain, 3},
+	FamilyConversationRead: {"conversations read", "user/conversation", source, withAccount, leader, notExported, plain, 3},
 
 	// Users' actions on posts.
 	FamilyLiked:      {"likes given", "user/post", source, withPost, leader, imported, plain, 1},
-	FamilyLike:       {"likes", "post/user", reverseOf(FamilyLiked), withPost, leader, stays, plain, 1},
-	FamilyReposted:   {"reposts made", "user/post", source, withPost, leader, stays, plain, 1},
-	FamilyRepost:     {"reposts", "post/user", reverseOf(FamilyReposted), withPost, leader, stays, plain, 1},
-	FamilyBookmarked: {"bookmarks made", "user/post", source, withPost, leader, stays, private, 3},
-	FamilyBookmark:   {"bookmarks", "post/user", reverseOf(FamilyBookmarked), withPost, leader, stays, private, 3},
-	FamilyVote:       {"votes", "post/user", source, withPost, leader, stays, private, 3},
-	FamilyVoted:      {"votes given", "user/post", reverseOf(FamilyVote), withPost, leader, stays, private, 3},
-	FamilyPinned:     {"pinned posts", "user/post", source, withAccount, leader, stays, plain, 3},
+	FamilyLike:       {"likes", "post/user", reverseOf(FamilyLiked), withPost, leader, notExported, plain, 1},
+	FamilyReposted:   {"reposts made", "user/post", source, withPost, leader, notExported, plain, 1},
+	FamilyRepost:     {"reposts", "post/user", reverseOf(FamilyReposted), withPost, leader, notExported, plain, 1},
+	FamilyBookmarked: {"bookmarks made", "user/post", source, withPost, leader, notExported, private, 3},
+	FamilyBookmark:   {"bookmarks", "post/user", reverseOf(FamilyBookmarked), withPost, leader, notExported, private, 3},
+	FamilyVote:       {"votes", "post/user", source, withPost, leader, notExported, private, 3},
+	FamilyVoted:      {"votes given", "user/post", reverseOf(FamilyVote), withPost, leader, notExported, private, 3},
+	FamilyPinned:     {"pinned posts", "user/post", source, withAccount, leader, notExported, plain, 3},
 
 	// Lists of accounts.
 	FamilyList:       {"lists", "user/list", source, withList, leader, imported, plain, 2},
 	FamilyListMember: {"list members", "user/list/member", source, withList, leader, imported, plain, 2},
-	FamilyListed:     {"lists of others", "user/owner/list", reverseOf(FamilyListMember), withList, leader, stays, private, 2},
+	FamilyListed:     {"lists of others", "user/owner/list", reverseOf(FamilyListMember), withList, leader, notExported, private, 2},
 
 	// Notifications, and messages in channels.
-	FamilyNotification:     {"notifications", "user/notification", notificationCauses, withPost, nobody, stays, plain, 2},
-	FamilyNotificationRead: {"read marker", "user/notification", source, withAccount, leader, stays, plain, 2},
-	FamilyNotifyPreference: {"notification settings", "user/kind", source, withAccount, leader, stays, plain, 2},
-	FamilyPublished:        {"messages in channels", "user/message", source, withAccount, leader, stays, plain, 2},
-	FamilyChannelMessage:   {"channel", "channel/message", from(FamilyPublished), withAccount, leader, stays, plain, 2},
-	FamilyChannel:          {"private channels", "user/private", source, withChannel, leader, stays, plain, 3},
-	FamilyChannelMember:    {"members of channels", "user/private/member", source, withChannel, leader, stays, private, 3},
-	FamilyJoined:           {"channels joined", "user/owner/private", reverseOf(FamilyChannelMember), withChannel, leader, stays, private, 3},
+	FamilyNotification:     {"notifications", "user/notification", notificationCauses, withPost, nobody, notExported, plain, 2},
+	FamilyNotificationRead: {"read marker", "user/notification", source, withAccount, leader, notExported, plain, 2},
+	FamilyNotifyPreference: {"notification settings", "user/kind", source, withAccount, leader, notExported, plain, 2},
+	FamilyPublished:        {"messages in channels", "user/message", source, withAccount, leader, notExported, plain, 2},
+	FamilyChannelMessage:   {"channel", "channel/message", from(FamilyPublished), withAccount, leader, notExported, plain, 2},
+	FamilyChannel:          {"private channels", "user/private", source, withChannel, leader, notExported, plain, 3},
+	FamilyChannelMember:    {"members of channels", "user/private/member", source, withChannel, leader, notExported, private, 3},
+	FamilyJoined:           {"channels joined", "user/owner/private", reverseOf(FamilyChannelMember), withChannel, leader, notExported, private, 3},
 
 	// A reader's filters and read markers.
 	FamilyContentFilter: {"filters", "user/filter/part", source, withAccount, leader, imported, private, 4},
 	FamilyMutedThread:   {"muted threads", "user/thread", source, withAccount, leader, imported, private, 4},
-	FamilyHomeMarker:    {"home marker", "user/timeline", source, withAccount, leader, stays, private, 4},
+	FamilyHomeMarker:    {"home marker", "user/timeline", source, withAccount, leader, notExported, private, 4},
 
 	// Web Push.
-	FamilyPush: {"push subscriptions", "user/token", source, withAccount, leader, stays, private, 4},
+	FamilyPush: {"push subscriptions", "user/token", source, withAccount, leader, notExported, private, 4},
 
 	// Quotes, edits and the ends of polls, as causes of notifications. A deadline is stored in the
 	// slot of its post.
-	FamilyQuote:        {"quotes", "post/quote", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 4},
-	FamilyEdited:       {"edits of reposted posts", "user/post", causedBy(FamilyEdit), withPost, leader, stays, plain, 4},
-	FamilyPollDeadline: {"deadline of a poll", "deadline/post", from(FamilyAuthorPost), withPost, leader, stays, indexed, 4},
-	FamilyPollEnded:    {"ended polls", "user/post", causedBy(FamilyPollDeadline), withPost, leader, stays, private, 4},
+	FamilyQuote:        {"quotes", "post/quote", causedBy(FamilyAuthorPost), withPost, leader, notExported, plain, 4},
+	FamilyEdited:       {"edits of reposted posts", "user/post", causedBy(FamilyEdit), withPost, leader, notExported, plain, 4},
+	FamilyPollDeadline: {"deadline of a poll", "deadline/post", from(FamilyAuthorPost), withPost, leader, notExported, indexed, 4},
+	FamilyPollEnded:    {"ended polls", "user/post", causedBy(FamilyPollDeadline), withPost, leader, notExported, private, 4},
 
 	// Moderation. A report is stored in the slot of its id, and is deleted with its index row under
 	// the account.
-	FamilyReport:    {"report", "state/report", source, withAccount, nobody, stays, indexed, 3},
-	FamilyReported:  {"reports on the account", "user/subject/reporter/report", source, withAccount, leader, stays, private, 3},
-	FamilyAction:    {"moderator actions", "action", source, never, nobody, stays, indexed, 3},
-	FamilySetting:   {"community settings", "community/name", source, never, nobody, stays, plain, 3},
-	FamilyFilter:    {"community filters", "community/filter", source, never, nobody, stays, plain, 3},
-	FamilyInvite:    {"invitation", "invite", source, never, nobody, stays, indexed, 3},
-	FamilyInviteUse: {"invitation uses", "invite/number", source, never, nobody, stays, plain, 3},
+	FamilyReport:    {"report", "state/report", source, withAccount, nobody, notExported, indexed, 3},
+	FamilyReported:  {"reports on the account", "user/subject/reporter/report", source, withAccount, leader, notExported, private, 3},
+	FamilyAction:    {"moderator actions", "action", source, never, nobody, notExported, indexed, 3},
+	FamilySetting:   {"community settings", "community/name", source, never, nobody, notExported, plain, 3},
+	FamilyFilter:    {"community filters", "community/filter", source, never, nobody, notExported, plain, 3},
+	FamilyInvite:    {"invitation", "invite", source, never, nobody, notExported, indexed, 3},
+	FamilyInviteUse: {"invitation uses", "invite/number", source, never, nobody, notExported, plain, 3},
 
 	// Actions of suspended and silenced accounts. The target, and the first part of the reverse
 	// row's key, may be a post.
-	FamilyWithheld:   {"withheld interactions", "user/family/other/target", from(FamilyReach), withAccount, leader, stays, private, 4},
-	FamilyDiscounted: {"withheld interactions of others", "user/actor/family/other", reverseOf(FamilyWithheld), withAccount, leader, stays, private, 4},
+	FamilyWithheld:   {"withheld interactions", "user/family/other/target", from(FamilyReach), withAccount, leader, notExported, private, 4},
+	FamilyDiscounted: {"withheld interactions of others", "user/actor/family/other", reverseOf(FamilyWithheld), withAccount, leader, notExported, private, 4},
 
 	// Webhooks.
-	FamilyWebhook:         {"webhooks", "user/webhook", source, withWebhook, leader, stays, indexed, 2},
-	FamilyWebhookChannel:  {"channels of webhooks", "user/webhook/channel", source, withWebhook, leader, stays, plain, 2},
-	FamilyWebhookListener: {"webhooks of the channel", "channel/user/webhook", reverseOf(FamilyWebhookChannel), withWebhook, leader, stays, plain, 2},
+	FamilyWebhook:         {"webhooks", "user/webhook", source, withWebhook, leader, notExported, indexed, 2},
+	FamilyWebhookChannel:  {"channels of webhooks", "user/webhook/channel", source, withWebhook, leader, notExported, plain, 2},
+	FamilyWebhookListener: {"webhooks of the channel", "channel/user/webhook", reverseOf(FamilyWebhookChannel), withWebhook, leader, notExported, plain, 2},
 	FamilyWebhookDelivery: {"webhook deliveries", "user/webhook/delivery",
-		from(FamilyNotification, FamilyChannelMessage), withWebhook, nobody, stays, plain, 2},
+		from(FamilyNotification, FamilyChannelMessage), withWebhook, nobody, notExported, plain, 2},
 
 	// When a backup was restored into a slot.
-	FamilyRestored: {"restore mark", "slot", from(FamilyUser), never, nobody, stays, plain, 3},
+	FamilyRestored: {"restore mark", "slot", from(FamilyUser), never, nobody, notExported, plain, 3},
 
 	// Readers of the change feed.
-	FamilyChangePlace:    {"consumer group positions", "group/partition", source, never, nobody, stays, plain, 3},
-	FamilyApplicationKey: {"keys of applications", "community/kind/id", source, never, nobody, stays, plain, 4},
-	FamilyNeverPublic:    {"deletion that the public feed omits", "name", from(FamilyPost, FamilyUser), never, nobody, stays, indexed, 4},
+	FamilyChangePosition: {"consumer group positions", "group/partition", source, never, nobody, notExported, plain, 3},
+	FamilyApplicationKey: {"keys of applications", "community/kind/id", source, never, nobody, notExported, plain, 4},
+	FamilyNeverPublic:    {"deletion that the public feed omits", "name", from(FamilyPost, FamilyUser), never, nobody, notExported, indexed, 4},
 
 	// Files. Code that removes the row referring to a file also removes the file.
-	FamilyFile:      {"file", "file", source, withFile, leader, stays, plain, 3},
-	FamilyPiece:     {"file pieces", "file/offset/block", source, withFile, leader, stays, plain, 3},
-	FamilyBlockUse:  {"block references", "block/file/offset", reverseOf(FamilyPiece), withFile, nobody, stays, indexed, 3},
-	FamilyLooseFile: {"new file", "file", from(FamilyFile), withFile, nobody, stays, indexed, 3},
+	FamilyFile:             {"file", "file", source, withFile, leader, notExported, plain, 3},
+	FamilyPiece:            {"file pieces", "file/offset/block", source, withFile, leader, notExported, plain, 3},
+	FamilyBlockUse:         {"block references", "block/file/offset", reverseOf(FamilyPiece), withFile, nobody, notExported, indexed, 3},
+	FamilyUnreferencedFile: {"new file", "file", from(FamilyFile), withFile, nobody, notExported, indexed, 3},
 
 	// The object store. An object or part is deleted together with the file that it refers to.
-	FamilyAccessKey:  {"access keys", "user/key", source, withAccount, leader, stays, private, 3},
-	FamilyBucketName: {"bucket name claim", "name", source, withAccount, nobody, stays, plain, 3},
-	FamilyBucket:     {"buckets", "user/bucket", source, withBucket, leader, stays, plain, 3},
-	FamilyObject:     {"objects", "user/bucket/object", source, withBucket, leader, stays, plain, 3},
-	FamilyUpload:     {"multipart uploads", "user/bucket/upload", source, withBucket, leader, stays, indexed, 3},
-	FamilyUploadPart: {"upload parts", "user/bucket/upload/part", source, withUpload, leader, stays, plain, 3},
+	FamilyAccessKey:  {"access keys", "user/key", source, withAccount, leader, notExported, private, 3},
+	FamilyBucketName: {"bucket name claim", "name", source, withAccount, nobody, notExported, plain, 3},
+	FamilyBucket:     {"buckets", "user/bucket", source, withBucket, leader, notExported, plain, 3},
+	FamilyObject:     {"objects", "user/bucket/object", source, withBucket, leader, notExported, plain, 3},
+	FamilyUpload:     {"multipart uploads", "user/bucket/upload", source, withBucket, leader, notExported, indexed, 3},
+	FamilyUploadPart: {"upload parts", "user/bucket/upload/part", source, withUpload, leader, notExported, plain, 3},
 
 	// Images, video and audio. Their files are deleted with these rows.
-	FamilyPostMedia:      {"post media", "post/file", source, withPost, leader, stays, plain, 3},
-	FamilyProfilePicture: {"profile images", "user/file", source, withAccount, leader, stays, plain, 3},
+	FamilyPostMedia:      {"post media", "post/file", source, withPost, leader, notExported, plain, 3},
+	FamilyProfilePicture: {"profile images", "user/file", source, withAccount, leader, notExported, plain, 3},
 
 	// Jobs. They change often, and only services/jobs acts on the changes. A job is deleted with
 	// its JobPlace row.
-	FamilyQueue:       {"queues", "user/queue", source, withQueue, leader, stays, indexed, 3},
-	FamilyJob:         {"jobs", "user/job", source, withAccount, nobody, stays, plain, 3},
-	FamilyJobPlace:    {"job index", "user/queue/place", source, withQueue, nobody, stays, plain, 3},
-	FamilyJobKey:      {"keys of waiting jobs", "user/queue/key", source, withQueue, nobody, stays, plain, 3},
-	FamilySchedule:    {"job schedules", "user/queue/schedule", source, withQueue, leader, stays, plain, 3},
-	FamilyWorkerToken: {"worker tokens", "user/queue/token", source, withQueue, leader, stays, private, 4},
+	FamilyQueue:       {"queues", "user/queue", source, withQueue, leader, notExported, indexed, 3},
+	FamilyJob:         {"jobs", "user/job", source, withAccount, nobody, notExported, plain, 3},
+	FamilyJobPlace:    {"job index", "user/queue/place", source, withQueue, nobody, notExported, plain, 3},
+	FamilyJobKey:      {"keys of waiting jobs", "user/queue/key", source, withQueue, nobody, notExported, plain, 3},
+	FamilySchedule:    {"job schedules", "user/queue/schedule", source, withQueue, leader, notExported, plain, 3},
+	FamilyWorkerToken: {"worker tokens", "user/queue/token", source, withQueue, leader, notExported, private, 4},
 }
 
 // Kind declares a kind of row: a line of the table.
 type Kind struct {
-	Name    string
-	Key     string
-	Origin  Origin
-	Ends    Ends
-	Acts    Acts
-	Takeout Takeout
-	Trait   Trait
-	Wire    uint8
+	Name     string
+	Key      string
+	Origin   Origin
+	Lifetime Lifetime
+	Handler  Handler
+	Takeout  Takeout
+	Trait    Trait
+	Wire     uint8
 }
 
 // Origin describes where the rows of a family come from. Rows that are not a source are derived: by
@@ -336,10 +336,10 @@ func causedBy(of ...store.Family) Origin { return Origin{byCause, of} }
 func from(of ...store.Family) Origin { return Origin{byOthers, of} }
 
 // Lifetime specifies what a row is deleted with.
-type Ends uint8
+type Lifetime uint8
 
 const (
-	never Ends = iota + 1
+	never Lifetime = iota + 1
 	withAccount
 	withPost
 	withList
@@ -352,10 +352,10 @@ const (
 )
 
 // Handler specifies which owners process a change to a row.
-type Acts uint8
+type Handler uint8
 
 const (
-	nobody Acts = iota + 1
+	nobody Handler = iota + 1
 	leader
 	everyOwner
 )
@@ -364,9 +364,9 @@ const (
 type Takeout uint8
 
 const (
-	stays    Takeout = iota + 1 // not in an export
-	exported                    // exported for information only: an import skips it
-	imported                    // exported and imported
+	notExported Takeout = iota + 1 // not in an export
+	exported                       // exported for information only: an import skips it
+	imported                       // exported and imported
 )
 
 // Trait is any other special property of a family.

@@ -35,22 +35,22 @@ func TestEveryKindOfRowIsDeclaredInFull(t *testing.T) {
 
 // TestChildRowsAreDeletedWithTheirParent compares the declarations with the keys, which are used to
 // find rows when an account, post, list or webhook is deleted.
-func TestWhatLiesUnderAThingEndsWithIt(t *testing.T) {
+func TestChildRowsAreDeletedWithTheirParent(t *testing.T) {
 	t.Parallel()
-	for _, thing := range []store.Family{schema.FamilyUser, schema.FamilyPost, schema.FamilyList, schema.FamilyWebhook, schema.FamilyFile} {
-		under := schema.Under(thing)
+	for _, parent := range []store.Family{schema.FamilyUser, schema.FamilyPost, schema.FamilyList, schema.FamilyWebhook, schema.FamilyFile} {
+		under := schema.Under(parent)
 		if len(under) < 1 {
-			t.Errorf("nothing lies under a %s", schema.KindOf(thing).Name)
+			t.Errorf("nothing lies under a %s", schema.KindOf(parent).Name)
 		}
 		for _, f := range under {
-			if k := schema.KindOf(f); !k.EndsWith(thing) {
-				t.Errorf("family %d, %s, does not end with the %s that its key begins with", f, k.Name, schema.KindOf(thing).Name)
+			if k := schema.KindOf(f); !k.DeletedWith(parent) {
+				t.Errorf("family %d, %s, does not end with the %s that its key begins with", f, k.Name, schema.KindOf(parent).Name)
 			}
 		}
 	}
 }
 
-func TestARowIsFoundByWhatItLiesUnder(t *testing.T) {
+func TestRowIsFoundByItsParent(t *testing.T) {
 	t.Parallel()
 	user, other, post := social.NewID(7, at), social.NewID(9, at), social.NewID(7, at)
 	for k, want := range map[store.Key]store.Key{
@@ -64,7 +64,7 @@ func TestARowIsFoundByWhatItLiesUnder(t *testing.T) {
 		schema.UserList(user, "list"):               {},
 		schema.Departed(user):                       {},
 	} {
-		if got, ok := schema.Thing(k); got != want || ok != (want != store.Key{}) {
+		if got, ok := schema.Parent(k); got != want || ok != (want != store.Key{}) {
 			t.Errorf("%v lies under %v, %v, want %v", k, got, ok, want)
 		}
 		if r := schema.Below(want, k.Family, "", 1); want.Sort != "" && (r.Slot != k.Slot || !strings.HasPrefix(k.Sort, r.Prefix)) {
@@ -73,7 +73,7 @@ func TestARowIsFoundByWhatItLiesUnder(t *testing.T) {
 	}
 }
 
-func TestAnActAndItsReverseRowAreFoundFromEachOther(t *testing.T) {
+func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 	t.Parallel()
 	user, other := social.NewID(7, at), social.NewID(9, at)
 	block := strings.Repeat("abcd", 16)
@@ -117,9 +117,9 @@ func TestAnUnknownFamilyHasNoConsequences(t *testing.T) {
 	t.Parallel()
 	k := store.Key{Family: 250, Sort: "a/b"}
 	_, _, paired := schema.Pair(k)
-	_, under := schema.Thing(k)
+	_, under := schema.Parent(k)
 	kind := schema.KindOf(k.Family)
-	if paired || under || schema.Account(k) != "" || kind.HasConsequences() || kind.EndsWith(schema.FamilyUser) || schema.Indexed(k.Family) || schema.WriteVersion(k.Family) != 1 {
+	if paired || under || schema.Account(k) != "" || kind.HasConsequences() || kind.DeletedWith(schema.FamilyUser) || schema.Indexed(k.Family) || schema.WriteVersion(k.Family) != 1 {
 		t.Error("something is known of it")
 	}
 }

@@ -131,7 +131,7 @@ const (
 const FieldProgress uint8 = 1
 
 // FieldEventDetails holds the EventDetails of a delivery row.
-const FieldMatter uint8 = 2
+const FieldEventDetails uint8 = 2
 
 // FieldAct records, on the row of an accepted delivery, which action it reported.
 const FieldAct uint8 = 3
@@ -229,7 +229,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldWebhookURL: "address", FieldWebhookEvents: "events", FieldWebhookDescription: "description",
 		FieldWebhookKeys: "keys", FieldWebhookDisabled: "disabled", FieldWebhookRestored: "restored",
 	},
-	FamilyWebhookDelivery: {FieldProgress: "progress", FieldMatter: "matter", FieldAct: "act"},
+	FamilyWebhookDelivery: {FieldProgress: "progress", FieldEventDetails: "matter", FieldAct: "act"},
 	FamilyFile: {
 		FieldContent: "content", FieldKept: "kept", FieldDue: "expires at", FieldHeld: "held for", FieldReport: "evidence of", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by", FieldDuration: "duration",
 	},

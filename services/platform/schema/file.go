@@ -27,7 +27,7 @@ func File(file string) store.Key { return single(FamilyFile, file) }
 
 // UnreferencedFile is the key of an index row for a new file. It is used to find the file when it
 // expires, unless something refers to it by then.
-func LooseFile(file string) store.Key { return single(FamilyLooseFile, file) }
+func UnreferencedFile(file string) store.Key { return single(FamilyUnreferencedFile, file) }
 
 // Piece is the key that records that a file contains a block at an offset.
 func Piece(file string, offset int64, block string) store.Key {
@@ -113,7 +113,7 @@ func Holder(row crdt.Row) (store.Key, bool) {
 }
 
 // IsUnreferenced reports whether the file of a row will be deleted when it is a day old.
-func IsLoose(row crdt.Row) bool {
+func IsUnreferenced(row crdt.Row) bool {
 	_, held := row.Field(FieldHeld)
 	return !held && !IsKept(row) && !IsSet(row, FieldReport)
 }

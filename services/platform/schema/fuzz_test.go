@@ -209,8 +209,8 @@ func FuzzDecodeElsewhere(f *testing.F) {
 		if refused(t, err) {
 			return
 		}
-		again, stays, err := schema.DecodeImported(born(schema.EncodeImported(id, made)))
+		again, notExported, err := schema.DecodeImported(born(schema.EncodeImported(id, made)))
 		same(t, id, again, err)
-		same(t, made, stays, err)
+		same(t, made, notExported, err)
 	})
 }

@@ -386,7 +386,7 @@ func NewSchedule(user string, s social.JobSchedule, after time.Time) store.Mutat
 
 // SetPlanned returns the mutation that records the time up to which a schedule's jobs were created.
 // The write fails if the schedule is gone.
-func Planned(k store.Key, upTo time.Time) store.Mutation {
+func SetPlanned(k store.Key, upTo time.Time) store.Mutation {
 	return store.Mutation{Key: k, Op: store.Update, If: store.IfExists, Fields: []store.FieldValue{{ID: FieldPlanned, Value: EncodeTime(upTo)}}}
 }
 

@@ -29,7 +29,7 @@ func anyPlace(t *rapid.T) schema.JobPlace {
 	return p
 }
 
-func TestWaitingJobsLieInTheOrderInWhichTheyAreLeased(t *testing.T) {
+func TestWaitingJobsSortInLeaseOrder(t *testing.T) {
 	t.Parallel()
 	user := social.NewID(7, at)
 	rapid.Check(t, func(t *rapid.T) {

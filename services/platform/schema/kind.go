@@ -79,10 +79,10 @@ func (k Kind) NamesActor() bool { return k.Origin.how == byCause }
 func (k Kind) From(f store.Family) bool { return slices.Contains(k.Origin.of, f) }
 
 // HasConsequences reports whether a change to a row has to be processed by fan-out.
-func (k Kind) HasConsequences() bool { return k.Acts > nobody }
+func (k Kind) HasConsequences() bool { return k.Handler > nobody }
 
 // ForEveryOwner reports whether every owner processes a change to a row, not only the leader.
-func (k Kind) ForEveryOwner() bool { return k.Acts == everyOwner }
+func (k Kind) ForEveryOwner() bool { return k.Handler == everyOwner }
 
 // IsPrivate reports whether the account that the rows belong to is hidden from operators.
 func (k Kind) IsPrivate() bool { return k.Trait == private }
@@ -91,28 +91,28 @@ func (k Kind) IsPrivate() bool { return k.Trait == private }
 func (k Kind) IsImported() bool { return k.Takeout == imported }
 
 // parent returns the family of the parent that rows are deleted with, or 0 if there is none.
-func (e Ends) thing() store.Family {
+func (e Lifetime) parent() store.Family {
 	return [...]store.Family{withAccount: FamilyUser, withPost: FamilyPost, withList: FamilyList, withWebhook: FamilyWebhook, withFile: FamilyFile, withBucket: FamilyBucket, withUpload: FamilyUpload, withQueue: FamilyQueue, withChannel: FamilyChannel}[e]
 }
 
 // DeletedWith reports whether rows are deleted with a parent: an account (FamilyUser), post, list,
 // webhook or file.
-func (k Kind) EndsWith(thing store.Family) bool {
-	return k.Ends > never && (thing == FamilyUser && k.Ends != withFile || thing == k.Ends.thing())
+func (k Kind) DeletedWith(parent store.Family) bool {
+	return k.Lifetime > never && (parent == FamilyUser && k.Lifetime != withFile || parent == k.Lifetime.parent())
 }
 
 // under reports whether the keys of rows begin with the key of a parent.
-func (k Kind) under(thing store.Family) bool {
-	rest, ok := strings.CutPrefix(k.Key, kinds[thing].Key)
+func (k Kind) under(parent store.Family) bool {
+	rest, ok := strings.CutPrefix(k.Key, kinds[parent].Key)
 	return ok && strings.HasPrefix(rest, separator)
 }
 
 // Under returns the families whose rows are stored under a parent and deleted with it. The parent
 // is an account (FamilyUser), post, list, webhook or file.
-func Under(thing store.Family) []store.Family {
+func Under(parent store.Family) []store.Family {
 	var under []store.Family
 	for f, k := range Kinds() {
-		if k.under(thing) {
+		if k.under(parent) {
 			under = append(under, f)
 		}
 	}
@@ -121,20 +121,20 @@ func Under(thing store.Family) []store.Family {
 
 // Below selects up to limit rows of a family under a parent. after, if not empty, is the Sort of
 // the last row already seen.
-func Below(thing store.Key, f store.Family, after string, limit int) store.Range {
-	return store.Range{Slot: thing.Slot, Family: f, Prefix: thing.Sort + separator, After: after, Limit: limit}
+func Below(parent store.Key, f store.Family, after string, limit int) store.Range {
+	return store.Range{Slot: parent.Slot, Family: f, Prefix: parent.Sort + separator, After: after, Limit: limit}
 }
 
 // Parent returns the key of the post, list, webhook or file that a row is stored under, and false
 // if there is none.
-func Thing(k store.Key) (store.Key, bool) {
+func Parent(k store.Key) (store.Key, bool) {
 	kind := kinds[k.Family]
-	if kind.Ends <= withAccount || !kind.under(kind.Ends.thing()) {
+	if kind.Lifetime <= withAccount || !kind.under(kind.Lifetime.parent()) {
 		return store.Key{}, false
 	}
-	thing := kind.Ends.thing()
-	parts := strings.Split(k.Sort, separator)[:strings.Count(kinds[thing].Key, separator)+1]
-	return store.Key{Slot: k.Slot, Family: thing, Sort: strings.Join(parts, separator)}, true
+	parent := kind.Lifetime.parent()
+	parts := strings.Split(k.Sort, separator)[:strings.Count(kinds[parent].Key, separator)+1]
+	return store.Key{Slot: k.Slot, Family: parent, Sort: strings.Join(parts, separator)}, true
 }
 
 // Account returns the id of the account that a row is stored under, or "" if there is none.

@@ -15,14 +15,14 @@ import (
 // setLegacyEntities is setEntities for a text that an earlier build parsed. The post keeps the
 // hashtags and mentions found then. If it is not known which user a name referred to, the mention
 // has no user.
-func targetFormer(p *social.Post, found []text.Entity, edited bool) {
+func setLegacyEntities(p *social.Post, found []text.Entity, edited bool) {
 	for _, tag := range text.FormerTags(p.Text) {
 		if tag = text.FoldTag(tag); tag != "" && !slices.Contains(p.Tags, tag) {
 			p.Tags = append(p.Tags, tag)
 		}
 	}
 	if len(p.Mentions) == 0 {
-		p.Entities = text.Leading(found, nil)
+		p.Entities = text.Resolve(found, nil)
 		return
 	}
 	names := text.FormerNames(p.Text)
@@ -34,7 +34,7 @@ func targetFormer(p *social.Post, found []text.Entity, edited bool) {
 	for i, name := range names {
 		users[name] = p.Mentions[i]
 	}
-	p.Entities = text.Leading(found, users)
+	p.Entities = text.Resolve(found, users)
 }
 
 // Release 76f63e4 stores three kinds of notification as mentions, with the real kind in FieldKind,

@@ -23,7 +23,7 @@ func Report(state, id string) store.Key {
 
 // OpenReportsInSlot selects the open reports in the slot of an account, post or file. They include
 // all reports on its account. after, if not empty, is the id of the last one already seen.
-func OpenReportsBeside(id, after string, limit int) store.Range {
+func OpenReportsInSlot(id, after string, limit int) store.Range {
 	r := Of(FamilyReport, social.ReportOpen, after, false, limit)
 	r.Slot = slot(id)
 	return r
@@ -39,22 +39,22 @@ func Evidence(report crdt.Row) (copies map[string]string, err error) {
 
 // FileReport returns the mutations that open a report: its row, and its index row under the
 // account. They fail with store.ErrExists if a report with this id has ever existed.
-func Filing(r social.Report, fields ...store.FieldValue) []store.Mutation {
+func FileReport(r social.Report, fields ...store.FieldValue) []store.Mutation {
 	return []store.Mutation{
 		{Key: Report(social.ReportOpen, r.ID), Op: store.Put, Value: Document(r), Fields: fields},
-		{Key: pair(FamilyReported, r.User, matter(r)+r.ID), Op: store.Put, If: store.IfAbsent},
+		{Key: pair(FamilyReported, r.User, duplicateKey(r)+r.ID), Op: store.Put, If: store.IfAbsent},
 	}
 }
 
 // duplicateKey returns a key prefix that duplicate reports share.
-func matter(r social.Report) string {
+func duplicateKey(r social.Report) string {
 	return cmp.Or(r.Post, r.Job, r.Against, r.Kind) + separator + cmp.Or(r.Reporter, r.User) + separator
 }
 
 // LatestDuplicate selects the account's index row for the latest duplicate of r.
-func Alike(r social.Report) store.Range {
+func LatestDuplicate(r social.Report) store.Range {
 	rows := Of(FamilyReported, r.User, "", true, 1)
-	rows.Prefix += matter(r)
+	rows.Prefix += duplicateKey(r)
 	return rows
 }
 
@@ -73,13 +73,13 @@ func Last(k store.Key) string { return k.Sort[strings.LastIndex(k.Sort, separato
 func Action(id string) store.Key { return single(FamilyAction, id) }
 
 // PutAction returns the mutation that adds an entry to the audit log.
-func Logging(a social.Action) store.Mutation {
+func PutAction(a social.Action) store.Mutation {
 	return store.Mutation{Key: Action(a.ID), Op: store.Put, Value: Document(a)}
 }
 
 // PutActionNotice returns the mutation that notifies an account's owner of an action, without
 // naming the moderator. excerpt identifies a post that the action removed; it may be empty.
-func Noticing(a social.Action, excerpt string) store.Mutation {
+func PutActionNotice(a social.Action, excerpt string) store.Mutation {
 	m := store.Mutation{
 		Key: Notice(a.User, a.ID), Op: store.Put, Value: EncodeNotice(social.Notice{Kind: social.NoticeModerated, At: a.CreatedAt}),
 		Fields: []store.FieldValue{Text(FieldNoticeAct, string(a.Action)), Text(FieldNoticeReason, a.Reason), Text(FieldNoticePost, a.Post)},

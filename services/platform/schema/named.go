@@ -16,7 +16,7 @@ import (
 // contain a mention or hashtag needs no field. The hosts of mentions written as addresses are
 // stored too, each prefixed with @, so that every node finds the same mentions.
 func Named(s string, found []text.Entity) []store.FieldValue {
-	if !text.HasSigns(s) {
+	if !text.HasSigils(s) {
 		return nil
 	}
 	users := map[string]string{}
@@ -34,16 +34,16 @@ func Named(s string, found []text.Entity) []store.FieldValue {
 // MayHaveTags returns false for most rows of posts without hashtags, and is faster than decoding.
 func MayHaveTags(row crdt.Row) bool {
 	_, edited := row.Field(FieldEdit)
-	return edited || slices.ContainsFunc(row.Births, func(b crdt.Birth) bool { return text.MayHaveSigns(b.Value) })
+	return edited || slices.ContainsFunc(row.Births, func(b crdt.Birth) bool { return text.MayHaveSigils(b.Value) })
 }
 
 // setEntities sets the hashtags and entities of a post whose text and mentions are already set.
 // Each mention has the name used in the text.
-func target(p *social.Post, row crdt.Row) error {
+func setEntities(p *social.Post, row crdt.Row) error {
 	edit, edited := row.Field(FieldEdit)
 	named, ok := row.Field(FieldNamed)
 	if !ok || edited && named.Dot != edit.Dot {
-		targetFormer(p, text.Entities(p.Text), edited)
+		setLegacyEntities(p, text.Entities(p.Text), edited)
 		return nil
 	}
 	var users map[string]string
@@ -57,6 +57,6 @@ func target(p *social.Post, row crdt.Row) error {
 		}
 	}
 	found := text.Entities(p.Text, hosts...)
-	p.Tags, p.Entities = text.TagsOf(found), text.Leading(found, users)
+	p.Tags, p.Entities = text.TagsOf(found), text.Resolve(found, users)
 	return nil
 }

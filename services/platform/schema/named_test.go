@@ -44,9 +44,9 @@ func leads(t *testing.T, row crdt.Row) string {
 	return s
 }
 
-func TestANameInATextLeadsToWhomItMeant(t *testing.T) {
+func TestMentionResolvesToOriginalUser(t *testing.T) {
 	const s = "@ann and @nobody, #il·lusió"
-	found := text.Leading(text.Entities(s), map[string]string{"ann": "1", "eve": "3"})
+	found := text.Resolve(text.Entities(s), map[string]string{"ann": "1", "eve": "3"})
 	row := written(social.Post{Text: s, Mentions: []string{"1"}}, schema.Named(s, found)...)
 	if got, want := leads(t, row), "[il·lusió] ann>1 il·lusió>"; got != want {
 		t.Errorf("it leads to %s, want %s", got, want)
@@ -73,8 +73,8 @@ func TestAPostOfAnEarlierBuildKeepsItsMentionsAndHashtags(t *testing.T) {
 	}
 }
 
-func TestEachTextIsReadByTheRulesOfTheBuildThatWroteIt(t *testing.T) {
-	found := text.Leading(text.Entities("@ann"), map[string]string{"ann": "1"})
+func TestTextIsParsedByRulesOfBuildThatWroteIt(t *testing.T) {
+	found := text.Resolve(text.Entities("@ann"), map[string]string{"ann": "1"})
 	row := written(social.Post{Text: "@ann", Mentions: []string{"1"}}, schema.Named("@ann", found)...)
 	edit := store.FieldValue{ID: schema.FieldEdit, Value: schema.EncodeEdit(at, "@ann #il·lusió")}
 	if got, want := leads(t, with(row, 2, edit)), "[il] ann> il·lusió>"; got != want {

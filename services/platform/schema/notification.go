@@ -47,7 +47,7 @@ func PollEnded(user, post string) store.Key { return pair(FamilyPollEnded, user,
 func HomeMarker(user string) store.Key { return pair(FamilyHomeMarker, user, social.HomeMarker) }
 
 // PutMarker returns the mutation that writes a HomeMarker or NotificationRead row.
-func Marking(k store.Key, value []byte, version int) store.Mutation {
+func PutMarker(k store.Key, value []byte, version int) store.Mutation {
 	return store.Mutation{Key: k, Op: store.Put, Value: value, Fields: []store.FieldValue{Text(FieldVersion, strconv.Itoa(version))}}
 }
 
@@ -59,9 +59,9 @@ func MarkerVersion(row crdt.Row) int {
 
 // Versions of the records of notifications.
 const (
-	causeVersion = 1
-	toldVersion  = 1
-	readVersion  = 1
+	causeVersion        = 1
+	notificationVersion = 1
+	readVersion         = 1
 )
 
 // Quiet is the value of an imported follow or like, which notifies nobody.
@@ -108,14 +108,14 @@ func DecodeCause(row crdt.Row) (Cause, error) {
 }
 
 // StoredNotification is the content of a notification row: what Actor did, and with which post.
-type Told struct {
+type StoredNotification struct {
 	Kind    social.NotificationKind // empty for a kind that a later release added
 	Actor   string
 	Post    string // the post that is shown; empty for follows and friendships
 	Answers string // for a reply or a quote: the user's post that it refers to
 }
 
-type toldRecord struct {
+type notificationRecord struct {
 	_       struct{} `cbor:",toarray"`
 	Version uint8
 	Kind    uint8
@@ -145,7 +145,7 @@ var notificationCauses = from(slices.Compact(slices.Sorted(maps.Values(causeFami
 
 // NotificationOf returns the notification that is derived from a row: the inverse of Told.Cause. If kinds share
 // the row's family, it has the first of them. It is zero if the family causes no notification.
-func NotificationOf(k store.Key, cause Cause) Told {
+func NotificationOf(k store.Key, cause Cause) StoredNotification {
 	first, second, _ := Split(k)
 	for _, kind := range social.NotificationKinds() {
 		if causeFamilies[kind] != k.Family {
@@ -153,28 +153,28 @@ func NotificationOf(k store.Key, cause Cause) Told {
 		}
 		switch kind.Info().Subject {
 		case social.SubjectAccount:
-			return Told{Kind: kind, Actor: second}
+			return StoredNotification{Kind: kind, Actor: second}
 		case social.SubjectOwnPost:
-			return Told{Kind: kind, Actor: second, Post: first}
+			return StoredNotification{Kind: kind, Actor: second, Post: first}
 		case social.SubjectActorsPost:
-			return Told{Kind: kind, Actor: cause.By, Post: second}
+			return StoredNotification{Kind: kind, Actor: cause.By, Post: second}
 		case social.SubjectResponse:
-			return Told{Kind: kind, Actor: cause.By, Post: second, Answers: first}
+			return StoredNotification{Kind: kind, Actor: cause.By, Post: second, Answers: first}
 		}
 	}
-	return Told{}
+	return StoredNotification{}
 }
 
 // ID returns the id of a user's notification of an action at the given time. It is deterministic,
 // so that a notification derived twice is stored once.
-func (t Told) ID(user string, at hlc.Timestamp) string {
+func (t StoredNotification) ID(user string, at hlc.Timestamp) string {
 	n, _ := social.SlotOf(user)
 	return social.DerivedID(n, at.Time(), string(t.Kind), t.Post, t.Actor)
 }
 
 // Cause returns the key of the reverse index row in the user's slot from which the notification
 // is derived. It is zero for an unknown kind.
-func (t Told) Cause(user string) store.Key {
+func (t StoredNotification) Cause(user string) store.Key {
 	family := causeFamilies[t.Kind]
 	switch t.Kind.Info().Subject {
 	case social.SubjectAccount:
@@ -190,38 +190,38 @@ func (t Told) Cause(user string) store.Key {
 }
 
 // About returns the user's own post that a notification is about, "" if none.
-func (t Told) About() string {
+func (t StoredNotification) About() string {
 	if t.Kind.Info().Subject == social.SubjectOwnPost {
 		return t.Post
 	}
 	return t.Answers
 }
 
-// Notifying returns the mutation that writes a notification.
-func Notifying(user, id string, t Told) store.Mutation {
+// PutNotification returns the mutation that writes a notification.
+func PutNotification(user, id string, t StoredNotification) store.Mutation {
 	stored, fields := toLegacyKind(t.Kind)
 	t.Kind = stored
-	return store.Mutation{Key: Notification(user, id), Op: store.Put, Value: EncodeTold(t), Fields: fields}
+	return store.Mutation{Key: Notification(user, id), Op: store.Put, Value: EncodeNotification(t), Fields: fields}
 }
 
-// EncodeTold returns the value of a notification row.
-func EncodeTold(t Told) []byte {
-	return encode(toldRecord{Version: toldVersion, Kind: t.Kind.Info().Code, Actor: t.Actor, Post: t.Post, Answers: t.Answers})
+// EncodeNotification returns the value of a notification row.
+func EncodeNotification(t StoredNotification) []byte {
+	return encode(notificationRecord{Version: notificationVersion, Kind: t.Kind.Info().Code, Actor: t.Actor, Post: t.Post, Answers: t.Answers})
 }
 
-// DecodeTold reads a notification row. An unknown code is no error: the Kind is then empty, and the
+// DecodeNotification reads a notification row. An unknown code is no error: the Kind is then empty, and the
 // notification must not be shown.
-func DecodeTold(row crdt.Row) (Told, error) {
+func DecodeNotification(row crdt.Row) (StoredNotification, error) {
 	value, err := birthValue(row)
 	if err != nil {
-		return Told{}, err
+		return StoredNotification{}, err
 	}
-	var rec toldRecord
-	if err := decode(value, &rec, &rec.Version, toldVersion); err != nil {
-		return Told{}, fmt.Errorf("notification: %w", err)
+	var rec notificationRecord
+	if err := decode(value, &rec, &rec.Version, notificationVersion); err != nil {
+		return StoredNotification{}, fmt.Errorf("notification: %w", err)
 	}
 	kind := fromLegacyKind(social.NotificationKindOf(rec.Kind), row)
-	return Told{Kind: kind, Actor: rec.Actor, Post: rec.Post, Answers: rec.Answers}, nil
+	return StoredNotification{Kind: kind, Actor: rec.Actor, Post: rec.Post, Answers: rec.Answers}, nil
 }
 
 // ReadMark is the set of notifications that were read. A single timestamp is not enough: a

@@ -12,16 +12,16 @@ import (
 	"grapevine/store"
 )
 
-func FuzzDecodeTold(f *testing.F) {
+func FuzzDecodeNotification(f *testing.F) {
 	for _, kind := range social.NotificationKinds() {
-		f.Add(schema.EncodeTold(schema.Told{Kind: kind, Actor: "a", Post: "p", Answers: "q"}))
+		f.Add(schema.EncodeNotification(schema.StoredNotification{Kind: kind, Actor: "a", Post: "p", Answers: "q"}))
 	}
 	f.Fuzz(func(t *testing.T, value []byte) {
-		told, err := schema.DecodeTold(born(value))
+		told, err := schema.DecodeNotification(born(value))
 		if refused(t, err) {
 			return
 		}
-		again, err := schema.DecodeTold(born(schema.EncodeTold(told)))
+		again, err := schema.DecodeNotification(born(schema.EncodeNotification(told)))
 		same(t, told, again, err)
 	})
 }
@@ -36,7 +36,7 @@ func FuzzDecodeCause(f *testing.F) {
 		}
 		again, err := schema.DecodeCause(born(schema.EncodeCause(cause)))
 		same(t, cause, again, err)
-		_ = schema.Told{Kind: social.NotifyLike}.ID(social.NewID(1, at), cause.At) // must work for any time
+		_ = schema.StoredNotification{Kind: social.NotifyLike}.ID(social.NewID(1, at), cause.At) // must work for any time
 	})
 }
 
@@ -48,7 +48,7 @@ func FuzzReadMark(f *testing.F) {
 	})
 }
 
-func TestAReadMarkHasWhatItWasMadeOf(t *testing.T) {
+func TestReadMarkContainsEncodedIDs(t *testing.T) {
 	t.Parallel()
 	var mark schema.ReadMark
 	if err := mark.Add(born(schema.EncodeReadMark([]string{"b", "a", "b"}))); err != nil {
@@ -63,7 +63,7 @@ func TestEveryNotificationKindHasACause(t *testing.T) {
 	t.Parallel()
 	user, actor, own, other := social.NewID(7, at), social.NewID(9, at), social.NewID(7, at), social.NewID(9, at)
 	for _, kind := range social.NotificationKinds() {
-		want := map[social.NotificationSubject]schema.Told{
+		want := map[social.NotificationSubject]schema.StoredNotification{
 			social.SubjectOwnPost: {Post: own}, social.SubjectActorsPost: {Post: other}, social.SubjectResponse: {Post: other, Answers: own},
 		}[kind.Info().Subject]
 		want.Kind, want.Actor = kind, actor
@@ -91,8 +91,8 @@ func TestNotificationsKeepTheStoredFormOfThePreviousRelease(t *testing.T) {
 		social.NotifyMention: {1, "", "mention"}, social.NotifyFollowRequest: {8, "", "follow_request"},
 		social.NotifyQuote: {1, "quote", "~quote"}, social.NotifyPoll: {1, "poll", "~poll"}, social.NotifyEdit: {1, "edit", "~edit"},
 	} {
-		content := schema.Told{Kind: kind, Actor: "a", Post: "p"}
-		rows, m := servicetest.New(nil), schema.Notifying(user, "id", content)
+		content := schema.StoredNotification{Kind: kind, Actor: "a", Post: "p"}
+		rows, m := servicetest.New(nil), schema.PutNotification(user, "id", content)
 		if _, err := rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{m}}); err != nil {
 			t.Fatal(err)
 		}
@@ -100,8 +100,8 @@ func TestNotificationsKeepTheStoredFormOfThePreviousRelease(t *testing.T) {
 		if err != nil || !bytes.Equal(m.Value, []byte{0x85, 1, want.code, 0x61, 'a', 0x61, 'p', 0x60}) || schema.TextOf(row, schema.FieldKind) != want.field {
 			t.Errorf("%s is stored as %x with the fields %v: %v", kind, m.Value, m.Fields, err)
 		}
-		for _, form := range []crdt.Row{row, born(schema.EncodeTold(content))} {
-			if got, err := schema.DecodeTold(form); err != nil || got != content {
+		for _, form := range []crdt.Row{row, born(schema.EncodeNotification(content))} {
+			if got, err := schema.DecodeNotification(form); err != nil || got != content {
 				t.Errorf("%s is read as %+v: %v", kind, got, err)
 			}
 		}
@@ -114,7 +114,7 @@ func TestNotificationsKeepTheStoredFormOfThePreviousRelease(t *testing.T) {
 // Fan-out needs the actor and the post to delete the notification with them.
 func TestNotificationOfAnUnknownKindKeepsItsActorAndPost(t *testing.T) {
 	t.Parallel()
-	got, err := schema.DecodeTold(born([]byte{0x85, 1, 0x18, 200, 0x61, 'a', 0x61, 'p', 0x61, 'q'}))
+	got, err := schema.DecodeNotification(born([]byte{0x85, 1, 0x18, 200, 0x61, 'a', 0x61, 'p', 0x61, 'q'}))
 	if err != nil || got.Kind != "" || got.Actor != "a" || got.About() != "q" || got.Cause("user") != (store.Key{}) {
 		t.Errorf("it is read as %+v: %v", got, err)
 	}

@@ -56,7 +56,7 @@ func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, 
 		return none, err
 	}
 	if known {
-		first, err := kept(find(read, id))
+		first, err := conflictIfDeleted(find(read, id))
 		if err == nil {
 			err = o.renew(ctx)
 		}
@@ -64,7 +64,7 @@ func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, 
 	}
 	made, err := act(o.remember)
 	if errors.Is(err, store.ErrExists) {
-		return overtaken(ctx, o, find)
+		return concurrentResult(ctx, o, find)
 	}
 	return made, err
 }
@@ -72,7 +72,7 @@ func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, 
 // concurrentResult returns the object that a concurrent request with the same key created. It may
 // not have reached all owners yet, so the key is renewed first, which adds it to the writes that
 // this request's reads must see.
-func overtaken[T any](ctx context.Context, o Once, find func(ctx context.Context, id string) (T, error)) (T, error) {
+func concurrentResult[T any](ctx context.Context, o Once, find func(ctx context.Context, id string) (T, error)) (T, error) {
 	var none T
 	if err := o.renew(ctx); err != nil {
 		return none, err
@@ -84,12 +84,12 @@ func overtaken[T any](ctx context.Context, o Once, find func(ctx context.Context
 	if !known {
 		return none, fmt.Errorf("result of an idempotency key: %w", store.ErrBehind)
 	}
-	return kept(find(read, id))
+	return conflictIfDeleted(find(read, id))
 }
 
 // conflictIfDeleted returns the result found for a key. It turns NotFound into a Conflict that says
 // the object was deleted.
-func kept[T any](found T, err error) (T, error) {
+func conflictIfDeleted[T any](found T, err error) (T, error) {
 	if social.KindOf(err) == social.NotFound {
 		err = &social.Error{
 			Kind: social.Conflict, Field: "Idempotency-Key",

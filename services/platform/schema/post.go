@@ -282,7 +282,7 @@ func DecodePost(id string, row crdt.Row) (social.Post, error) {
 	if f, ok := row.Field(FieldRepostOf); ok {
 		p.RepostOf = string(f.Value)
 	}
-	if err := target(&p, row); err != nil {
+	if err := setEntities(&p, row); err != nil {
 		return social.Post{}, fmt.Errorf("post %s: %w", id, err)
 	}
 	if f, ok := row.Field(FieldImported); ok {

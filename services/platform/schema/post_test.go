@@ -16,7 +16,7 @@ import (
 	"grapevine/store"
 )
 
-func TestWhatIsDoneWithAPostLiesWithItsDoerAndBesideThePost(t *testing.T) {
+func TestPostActionsAreStoredInActorAndPostSlots(t *testing.T) {
 	user, post, other := social.NewID(7, at), social.NewID(9, at), social.NewID(3, at)
 	for _, k := range []store.Key{
 		schema.Liked(user, post), schema.Reposted(user, post), schema.Mentioned(user, post),
@@ -48,7 +48,7 @@ func listed(m store.Mutation) crdt.Row {
 	return row
 }
 
-func TestAnEntryTellsWhatFollowsFromItsPost(t *testing.T) {
+func TestAuthorPostRowRecordsLinks(t *testing.T) {
 	p := social.Post{
 		ID: social.NewID(1, at), Author: social.NewID(1, at), Visibility: social.Public,
 		Tags: []string{"b", "a"}, Mentions: []string{"m"}, ReplyTo: "r",
@@ -97,7 +97,7 @@ func FuzzDecodeEdit(f *testing.F) {
 
 // TestEditByEarlierBuildKeepsOriginalMentions merges an edit by an earlier build, which writes only
 // the text, with one that also writes mentions.
-func TestAnEditOfABuildThatSaysNotWhomItMentionsMentionsWhomTheFirstTextDid(t *testing.T) {
+func TestEditByEarlierBuildKeepsOriginalMentions(t *testing.T) {
 	first, second := causal.Dot{Replica: 1, Seq: 2}, causal.Dot{Replica: 2, Seq: 1}
 	row := born(schema.EncodePost(social.Post{Author: social.NewID(1, at), Text: "@a", Visibility: social.Public, Mentions: []string{"a"}}))
 	birth, _ := row.Last()

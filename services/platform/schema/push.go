@@ -21,7 +21,7 @@ type PushRecord struct {
 }
 
 // PushPayload is the payload of a job that sends a notification to a subscription.
-type PushOrder struct {
+type PushPayload struct {
 	Token        string `json:"token_id"`
 	Notification string `json:"notification"`
 }
@@ -31,11 +31,11 @@ const pushAttempts = 9
 
 // NewPushJob returns the mutations that add a push job; the first one creates the job itself. Every
 // node derives the same job. Its queue must exist.
-func NewPushJob(user string, order PushOrder) []store.Mutation {
-	at := social.TimeOf(order.Notification)
+func NewPushJob(user string, payload PushPayload) []store.Mutation {
+	at := social.TimeOf(payload.Notification)
 	j := JobRecord{
-		ID: social.DerivedID(uint16(slot(user)), at, social.PushQueue, order.Token, order.Notification), Queue: social.PushQueue,
-		Payload: Document(order), MaxAttempts: pushAttempts, JobStatus: JobStatus{State: social.JobWaiting, At: at},
+		ID: social.DerivedID(uint16(slot(user)), at, social.PushQueue, payload.Token, payload.Notification), Queue: social.PushQueue,
+		Payload: Document(payload), MaxAttempts: pushAttempts, JobStatus: JobStatus{State: social.JobWaiting, At: at},
 	}
 	job := NewJob(user, j)
 	job.If = store.Always // it shares a write with other derived rows, which must not fail with it

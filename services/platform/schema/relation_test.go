@@ -8,7 +8,7 @@ import (
 	"grapevine/store"
 )
 
-func TestHowTwoAccountsStandLiesInTheSlotOfTheFirst(t *testing.T) {
+func TestRelationRowsAreInFirstAccountsSlot(t *testing.T) {
 	user, other := social.NewID(7, at), social.NewID(9, at)
 	act := social.NewID(7, at)
 	for _, k := range []store.Key{
@@ -21,7 +21,7 @@ func TestHowTwoAccountsStandLiesInTheSlotOfTheFirst(t *testing.T) {
 	}
 }
 
-func TestTheActsThatEndedSomethingAreFoundByTheTwoTheyParted(t *testing.T) {
+func TestEndedRowsAreFoundByAccountPair(t *testing.T) {
 	user, other := social.NewID(7, at), social.NewID(9, at)
 	k := schema.Ended(user, other, social.NewID(7, at))
 	if u, o := schema.SplitEnded(k); u != user || o != other {

@@ -23,7 +23,7 @@ func born(value []byte) crdt.Row {
 	return crdt.Row{}.Put(causal.Dot{Replica: 1, Seq: 1}, 1, value)
 }
 
-func TestEverythingOfAUserLiesInTheUsersSlot(t *testing.T) {
+func TestAllUserRowsAreInUsersSlot(t *testing.T) {
 	user, other := social.NewID(7, at), social.NewID(9, at)
 	post := social.NewID(7, at)
 	for _, k := range []store.Key{
@@ -109,7 +109,7 @@ func TestAPostReadsBackAsWritten(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotARecordIsRefused(t *testing.T) {
+func TestMalformedRecordsAreRejected(t *testing.T) {
 	future := []byte{0x85, 0x18, 0x63, 0x60, 0x60, 0x60, 0x60} // an array that begins with version 99
 	for name, value := range map[string][]byte{"nothing": nil, "garbage": {0xff, 1}, "a later version": future} {
 		row := born(value)
@@ -153,7 +153,7 @@ func manyIDs(n int) []string {
 	return ids
 }
 
-func TestPagesGiveEveryShownItemOnceInOrder(t *testing.T) {
+func TestPagesReturnEveryVisibleItemOnceInOrder(t *testing.T) {
 	ids := manyIDs(250)
 	hidden := map[string]bool{}
 	var want []string
@@ -192,7 +192,7 @@ func TestThePageAtTheEndHasNoNext(t *testing.T) {
 	}
 }
 
-func TestThePageBeforeHiddenItemsAloneHasNoNext(t *testing.T) {
+func TestPageFollowedOnlyByHiddenItemsHasNoNext(t *testing.T) {
 	ids := manyIDs(300)
 	hidden := map[string]bool{}
 	for _, id := range ids[10:] {
@@ -204,7 +204,7 @@ func TestThePageBeforeHiddenItemsAloneHasNoNext(t *testing.T) {
 	}
 }
 
-func TestAPageBehindALongHiddenRunEndsAndGoesOn(t *testing.T) {
+func TestLongHiddenRunEndsPageWithNextCursor(t *testing.T) {
 	ids := manyIDs(5000)
 	hidden := map[string]bool{}
 	for _, id := range ids[:4999] {
@@ -224,7 +224,7 @@ func TestAPageBehindALongHiddenRunEndsAndGoesOn(t *testing.T) {
 	t.Error("the last item was not reached")
 }
 
-func TestACutThatNoPageGaveIsInvalid(t *testing.T) {
+func TestMalformedCutIsInvalid(t *testing.T) {
 	for field, cut := range map[string]social.PageRequest{
 		"limit":  {Limit: social.MaxPage + 1},
 		"cursor": {Cursor: "garbage"},
@@ -257,7 +257,7 @@ func TestAnAbsenceIsConfirmedByAMajorityThatSeesTheSession(t *testing.T) {
 	}
 }
 
-func TestAnAbsenceThatNobodyCanConfirmStands(t *testing.T) {
+func TestNotFoundIsReturnedWithoutMajority(t *testing.T) {
 	_, err := schema.Confirm(t.Context(), func(ctx context.Context) (int, error) {
 		if store.RequestOf(ctx) != nil {
 			return 0, store.ErrUnavailable

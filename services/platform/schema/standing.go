@@ -81,19 +81,19 @@ const (
 // ReachChanged returns the mutation to write along with a change in who can find or follow an
 // account. The change log names rows, not fields, so this row signals its readers to recheck all of
 // the account's posts or followers, which they need not do for a new bio.
-func Reached(user, what string) store.Mutation {
+func ReachChanged(user, what string) store.Mutation {
 	return store.Mutation{Key: pair(FamilyReach, user, what), Op: store.Put}
 }
 
 // affectedChunk is the maximum number of keys that VisitAffectedPosts passes at once.
-const concernedRows = 500
+const affectedChunk = 500
 
 // VisitAffectedPosts visits the keys of the posts whose discoverability is affected by a
 // ReachChanged row.
-func Concerned(ctx context.Context, rows store.Rows, reach store.Key, visit func(context.Context, []store.Key) error) error {
+func VisitAffectedPosts(ctx context.Context, rows store.Rows, reach store.Key, visit func(context.Context, []store.Key) error) error {
 	user, what, _ := Split(reach)
 	for after, more := "", what != ReachLock; more; {
-		entries, err := rows.Scan(ctx, Of(FamilyAuthorPost, user, after, false, concernedRows))
+		entries, err := rows.Scan(ctx, Of(FamilyAuthorPost, user, after, false, affectedChunk))
 		if err != nil {
 			return fmt.Errorf("list posts of %s: %w", user, err)
 		}
@@ -104,7 +104,7 @@ func Concerned(ctx context.Context, rows store.Rows, reach store.Key, visit func
 		if err := visit(ctx, keys); err != nil {
 			return err
 		}
-		more = len(entries) == concernedRows
+		more = len(entries) == affectedChunk
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func (l Timeline[T]) Page(ctx context.Context, cut social.PageRequest) (social.P
 	case err != nil:
 		return social.Page[T]{Items: []T{}}, err
 	case wantsNewer:
-		return turned(page, e, after), nil
+		return reversePage(page, e, after), nil
 	case len(page.Items) > 0:
 		page.Prev = newer + e.first
 	}
@@ -74,7 +74,7 @@ func (l Timeline[T]) Accounts(ctx context.Context, cut social.PageRequest) (soci
 
 // reversePage puts a page of newer items, which were found oldest first, into the usual order. It
 // always has a next page, because the cursor came from there.
-func turned[T any](found social.Page[T], e ends, after string) social.Page[T] {
+func reversePage[T any](found social.Page[T], e ends, after string) social.Page[T] {
 	slices.Reverse(found.Items)
 	return social.Page[T]{Items: found.Items, Next: e.first, Prev: newer + cmp.Or(found.Next, e.last, after)}
 }

@@ -15,7 +15,7 @@ const (
 	keysVersion     = 1
 	deliveryVersion = 1
 	progressVersion = 1
-	matterVersion   = 1
+	detailsVersion  = 1
 )
 
 // Webhook is the key of a webhook, whose id has its user's slot.
@@ -87,10 +87,14 @@ type Hook struct {
 
 // ShouldReceive reports whether an enabled webhook should receive an event. subject is an id that
 // contains the event's time.
-func (h Hook) IsTold(event, subject string) bool { return h.Wants(event) && !h.KnewOf(subject) }
+func (h Hook) ShouldReceive(event, subject string) bool {
+	return h.Wants(event) && !h.SentBeforeRestore(subject)
+}
 
 // SentBeforeRestore reports whether a subject was sent to a restored webhook before the restore.
-func (h Hook) KnewOf(subject string) bool { return social.TimeOf(subject).Before(h.Restored) }
+func (h Hook) SentBeforeRestore(subject string) bool {
+	return social.TimeOf(subject).Before(h.Restored)
+}
 
 type webhookRecord struct {
 	_           struct{} `cbor:",toarray"`
@@ -185,19 +189,19 @@ func (h *Hook) change(row crdt.Row) error {
 type Delivery struct {
 	Event    string
 	Subject  string
-	Matter   Matter
+	Details  EventDetails
 	Progress Progress
 }
 
 // EventDetails describes what an event is about, if its subject does not.
-type Matter struct {
+type EventDetails struct {
 	User string // the recipient of a notification that is sent to operators
 	// Post is the post that was created, edited or deleted. It holds ID, Author, Visibility and
 	// Mentions, which determine who could see it.
 	Post social.Post
 }
 
-type matterRecord struct {
+type detailsRecord struct {
 	_          struct{} `cbor:",toarray"`
 	Version    uint8
 	User       string
@@ -207,20 +211,20 @@ type matterRecord struct {
 	Mentions   []string
 }
 
-func (m Matter) field() store.FieldValue {
-	rec := matterRecord{Version: matterVersion, User: m.User, Post: m.Post.ID, Author: m.Post.Author, Mentions: m.Post.Mentions}
+func (m EventDetails) field() store.FieldValue {
+	rec := detailsRecord{Version: detailsVersion, User: m.User, Post: m.Post.ID, Author: m.Post.Author, Mentions: m.Post.Mentions}
 	if m.Post.ID != "" {
 		rec.Visibility = visibilityNumber(m.Post.Visibility)
 	}
-	return store.FieldValue{ID: FieldMatter, Value: encode(rec)}
+	return store.FieldValue{ID: FieldEventDetails, Value: encode(rec)}
 }
 
-func decodeMatter(value []byte) (Matter, error) {
-	var rec matterRecord
-	if err := decode(value, &rec, &rec.Version, matterVersion); err != nil {
-		return Matter{}, fmt.Errorf("delivery payload: %w", err)
+func decodeDetails(value []byte) (EventDetails, error) {
+	var rec detailsRecord
+	if err := decode(value, &rec, &rec.Version, detailsVersion); err != nil {
+		return EventDetails{}, fmt.Errorf("delivery payload: %w", err)
 	}
-	m := Matter{User: rec.User}
+	m := EventDetails{User: rec.User}
 	if rec.Post == "" {
 		return m, nil
 	}
@@ -279,15 +283,15 @@ func NewDelivery(user, webhook, event, subject string) store.Mutation {
 }
 
 // NewDeliveryOf is like NewDelivery, for an event with details.
-func NewDeliveryOf(user, webhook, event, subject string, about Matter) store.Mutation {
+func NewDeliveryOf(user, webhook, event, subject string, about EventDetails) store.Mutation {
 	m := NewDelivery(user, webhook, event, subject)
 	m.Fields = []store.FieldValue{about.field()}
 	return m
 }
 
-// Progressed returns the mutation that records the progress of a delivery. It does
+// SetProgress returns the mutation that records the progress of a delivery. It does
 // nothing if the delivery is gone.
-func Progressed(k store.Key, p Progress) store.Mutation {
+func SetProgress(k store.Key, p Progress) store.Mutation {
 	rec := progressRecord{
 		Version: progressVersion, Attempts: p.Attempts, Status: p.Status, Error: p.Error,
 		Last: millis(p.Last), Next: millis(p.Next), Finished: millis(p.Finished),
@@ -315,8 +319,8 @@ func DecodeDelivery(row crdt.Row) (Delivery, error) {
 		return Delivery{}, fmt.Errorf("delivery: %w", err)
 	}
 	d := Delivery{Event: rec.Event, Subject: rec.Subject, Progress: Progress{State: social.DeliveryPending}}
-	if f, ok := row.Field(FieldMatter); ok {
-		if d.Matter, err = decodeMatter(f.Value); err != nil {
+	if f, ok := row.Field(FieldEventDetails); ok {
+		if d.Details, err = decodeDetails(f.Value); err != nil {
 			return Delivery{}, err
 		}
 	}

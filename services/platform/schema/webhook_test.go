@@ -30,7 +30,7 @@ func FuzzDecodeWebhook(f *testing.F) {
 
 func FuzzDecodeDelivery(f *testing.F) {
 	put := schema.NewDelivery("user", social.DerivedID(1, at), "like", social.DerivedID(1, at))
-	progress := func(p schema.Progress) []byte { return schema.Progressed(put.Key, p).Fields[0].Value }
+	progress := func(p schema.Progress) []byte { return schema.SetProgress(put.Key, p).Fields[0].Value }
 	f.Add(put.Value, []byte(nil))
 	f.Add(put.Value, progress(schema.Progress{State: social.DeliveryDead, Attempts: 12, Error: "gone", Finished: at}))
 	f.Fuzz(func(t *testing.T, value, field []byte) {

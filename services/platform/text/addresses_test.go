@@ -8,7 +8,7 @@ import (
 	"grapevine/services/platform/text"
 )
 
-func TestAnAddressOnTheOwnHostIsAMention(t *testing.T) {
+func TestAddressOnLocalHostIsAMention(t *testing.T) {
 	t.Parallel()
 	hosts := []string{"social.example.org:8443", "localhost:7400", "127.0.0.1:7400", "[::1]:7400"}
 	for s, want := range map[string]string{

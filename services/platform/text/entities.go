@@ -38,7 +38,7 @@ const (
 )
 
 // Sigils are the characters that start a mention or hashtag.
-const Signs = "@#＠﹫＃﹟"
+const Sigils = "@#＠﹫＃﹟"
 
 // Entities returns the mentions, hashtags and links of a text, in order and without overlaps. A
 // mention's Username is the name in the text, in lower case, and its User is empty: the caller must
@@ -59,24 +59,24 @@ func Entities(s string, hosts ...string) []Entity {
 			f.at, f.before = l.end, 'x'
 		}
 	}
-	if HasSigns(s[f.at:]) {
+	if HasSigils(s[f.at:]) {
 		f.scan(len(s))
 	}
 	return f.found
 }
 
 // HasSigils reports whether a text contains one of Sigils.
-func HasSigns(s string) bool {
-	return strings.IndexByte(s, '@') >= 0 || strings.IndexByte(s, '#') >= 0 || strings.IndexByte(s, wideSigns) >= 0 && strings.ContainsAny(s, Signs)
+func HasSigils(s string) bool {
+	return strings.IndexByte(s, '@') >= 0 || strings.IndexByte(s, '#') >= 0 || strings.IndexByte(s, wideSigils) >= 0 && strings.ContainsAny(s, Sigils)
 }
 
 // MayHaveSigils is like HasSigils, for a text embedded in other bytes.
-func MayHaveSigns(b []byte) bool {
-	return bytes.IndexByte(b, '@') >= 0 || bytes.IndexByte(b, '#') >= 0 || bytes.IndexByte(b, wideSigns) >= 0
+func MayHaveSigils(b []byte) bool {
+	return bytes.IndexByte(b, '@') >= 0 || bytes.IndexByte(b, '#') >= 0 || bytes.IndexByte(b, wideSigils) >= 0
 }
 
 // wideSigils is the first byte of the non-ASCII Sigils.
-const wideSigns = 0xef
+const wideSigils = 0xef
 
 // mayLink reports whether a dot or colon occurs within a word.
 func mayLink(s string) bool {
@@ -127,7 +127,7 @@ func UsersOf(found []Entity) []string {
 
 // Resolve sets the user of each mention from users, which maps names to ids, and returns the
 // entities without the mentions that have no user.
-func Leading(found []Entity, users map[string]string) []Entity {
+func Resolve(found []Entity, users map[string]string) []Entity {
 	var all []Entity
 	for _, e := range found {
 		if e.Type == Mention {

@@ -46,7 +46,7 @@ func check(t *testing.T, cases map[string][]string) {
 	}
 }
 
-func TestAMentionIsAWholeNameOfThisNetwork(t *testing.T) {
+func TestMentionIsAWholeLocalUsername(t *testing.T) {
 	t.Parallel()
 	check(t, map[string][]string{
 		"":                                nil,
@@ -119,7 +119,7 @@ func TestAHashtagIsAWholeWordInAnyScript(t *testing.T) {
 	}
 }
 
-func TestALinkIsWhatAReaderWouldOpen(t *testing.T) {
+func TestLinkDetection(t *testing.T) {
 	t.Parallel()
 	check(t, map[string][]string{
 		"https://video.example/@tibor01":                        {">https://video.example/@tibor01"},
@@ -162,7 +162,7 @@ func TestALinkIsWhatAReaderWouldOpen(t *testing.T) {
 	})
 }
 
-func TestTheTargetsOfATextAreBounded(t *testing.T) {
+func TestEntitiesPerTextAreLimited(t *testing.T) {
 	t.Parallel()
 	var s strings.Builder
 	for i := range 300 {
@@ -174,7 +174,7 @@ func TestTheTargetsOfATextAreBounded(t *testing.T) {
 	}
 }
 
-func TestReadingTakesNoLongerThanTheTextIsLong(t *testing.T) {
+func TestParsingTakesLinearTime(t *testing.T) {
 	t.Parallel()
 	for _, part := range []string{"http://a.b/(", "a.io/(", "x_x.io_", "@a.io", "#a·", "请a.io", "a@b.io", "https://a.io/[{(", ",http://a", "_@"} {
 		began := time.Now()
@@ -202,14 +202,14 @@ func FuzzEntities(f *testing.F) {
 	})
 }
 
-func TestEverySignIsNoticed(t *testing.T) {
+func TestEverySigilIsDetected(t *testing.T) {
 	t.Parallel()
-	for _, sign := range text.Signs {
-		if s := "ａ " + string(sign) + "b"; !text.HasSigns(s) || !text.MayHaveSigns([]byte(s[3:])) {
+	for _, sign := range text.Sigils {
+		if s := "ａ " + string(sign) + "b"; !text.HasSigils(s) || !text.MayHaveSigils([]byte(s[3:])) {
 			t.Errorf("%q has no sign", s)
 		}
 	}
-	if text.HasSigns("ａ b") || text.MayHaveSigns([]byte("é b")) {
+	if text.HasSigils("ａ b") || text.MayHaveSigils([]byte("é b")) {
 		t.Error("a text without signs has one")
 	}
 }

@@ -26,7 +26,7 @@ func Name(s string) string {
 	s = cases.Fold().String(norm.NFKC.String(s))
 	before := ' '
 	s = strings.Map(func(r rune) rune {
-		if r = sameKey(r); before == 'i' && r == '\u0307' {
+		if r = canonicalRune(r); before == 'i' && r == '\u0307' {
 			return -1 // the dot that İ keeps in lower case
 		}
 		if r >= 0 {
@@ -45,7 +45,7 @@ func Word(s string) string {
 		return strings.ReplaceAll(strings.ToLower(s), "'", "")
 	}
 	s = norm.NFD.String(Name(s))
-	return norm.NFC.String(replaced.Replace(strings.Map(bare, s)))
+	return norm.NFC.String(replaced.Replace(strings.Map(stripAccent, s)))
 }
 
 func ascii(s string) bool {
@@ -59,7 +59,7 @@ func ascii(s string) bool {
 
 // canonicalRune returns the representative of a set of look-alike characters, or a negative value
 // for an invisible one.
-func sameKey(r rune) rune {
+func canonicalRune(r rune) rune {
 	switch r {
 	case 'ı': // lower-case I on a Turkish keyboard
 		return 'i'
@@ -83,7 +83,7 @@ func sameKey(r rune) rune {
 		return r
 	case unicode.Is(unicode.Nd, r):
 		return '0' + digit(r)
-	case unseen(r) && !unicode.IsSpace(r):
+	case invisible(r) && !unicode.IsSpace(r):
 		return -1
 	}
 	return r
@@ -104,7 +104,7 @@ var yiddish = strings.NewReplacer("װ", "וו", "ױ", "וי", "ײ", "יי")
 
 // stripAccent removes the accents and points that many people omit. The vowels of Indic scripts are
 // marks too, but not accents.
-func bare(r rune) rune {
+func stripAccent(r rune) rune {
 	switch {
 	case r == '\'':
 		return -1

@@ -36,7 +36,7 @@ func TestANameIsTheSameFromEveryKeyboard(t *testing.T) {
 	}
 }
 
-func TestAWordIsTheSameHoweverCarefullyItIsWritten(t *testing.T) {
+func TestWordIgnoresSpellingVariants(t *testing.T) {
 	t.Parallel()
 	for _, same := range [][]string{
 		{"résumé", "resume", "RÉSUMÉ", "re\u0301sume\u0301"},
@@ -75,21 +75,21 @@ func FuzzForms(f *testing.F) {
 	})
 }
 
-func TestWhatLeavesNoInkIsNotSeen(t *testing.T) {
+func TestBlankCharactersAreInvisible(t *testing.T) {
 	t.Parallel()
 	for _, s := range []string{
 		"", " ", "\n\t", "\u00A0", "\u200B", "\u2800", "\u3164", "\u00AD", "\uFFA0", "\u115F\u1160", "\u034F", "\u200E\u202E\u2066",
 		"\uFE0F", "\U000E0067\U000E007F", "\U000E0100", "\u180E", "\uFEFF", "\u2028", "\u3000", "\u200D", "\u2061", "\x00", "\U0001D173",
 	} {
-		if text.Seen(s) {
+		if text.Visible(s) {
 			t.Errorf("%+q is seen", s)
 		}
-		if text.Seen(strings.Repeat(s, 3)) || !text.Seen(s+"a") {
+		if text.Visible(strings.Repeat(s, 3)) || !text.Visible(s+"a") {
 			t.Errorf("%+q is seen three times, or hides a letter", s)
 		}
 	}
 	for _, s := range []string{".", "می\u200cخواهم", "👩‍💻", "❤️", "🏴󠁧󠁢󠁥󠁮󠁧󠁿", "한", "́", "_", "�"} {
-		if !text.Seen(s) {
+		if !text.Visible(s) {
 			t.Errorf("%+q is not seen", s)
 		}
 	}

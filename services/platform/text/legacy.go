@@ -15,7 +15,7 @@ import (
 // FormerTags returns the hashtags that the first release finds in a text, in the form in
 // which it compares them.
 func FormerTags(s string) []string {
-	if !HasSigns(s) {
+	if !HasSigils(s) {
 		return nil
 	}
 	var tags []string

@@ -9,7 +9,7 @@ import (
 	"grapevine/services/platform/text"
 )
 
-func TestTheFirstReleaseReadsTextsAsItDid(t *testing.T) {
+func TestFirstReleaseParsingIsUnchanged(t *testing.T) {
 	t.Parallel()
 	for s, want := range map[string][2][]string{
 		"hi @Ann, (@bob_2)! @ANN":                       {{"ann", "bob_2"}, nil},

@@ -31,7 +31,7 @@ var address = sync.OnceValue(func() *regexp.Regexp {
 func links(s string, limit int) []link {
 	var all []link
 	for at := 0; at < len(s) && len(all) < limit; {
-		end := at + stretch(s[at:])
+		end := at + candidateLen(s[at:])
 		// Fast path: most words cannot contain a link.
 		if sign := strings.IndexAny(s[at:end], ".:"); sign >= 0 && at+sign < end-1 {
 			all = appendLinks(all, s, at, end, limit)
@@ -43,7 +43,7 @@ func links(s string, limit int) []link {
 
 // candidateLen returns the length of the longest prefix of s that could be one link: up to a space,
 // punctuation that no address contains, or the start of text in a script without spaces.
-func stretch(s string) int {
+func candidateLen(s string) int {
 	before := ' '
 	for i, r := range s {
 		ends := false
@@ -80,10 +80,10 @@ func appendLinks(all []link, s string, at, end, limit int) []link {
 		if strings.Contains(s[at:end], "://") {
 			if found := address().FindStringIndex(s[at:end]); found != nil {
 				from = at + found[0]
-				to = from + len(unquoted(s[:from], bounded(s[from:at+found[1]])))
+				to = from + len(unquoted(s[:from], trimAfterHost(s[from:at+found[1]])))
 			}
 		}
-		if l, ok := unschemed(s, at, from, end); ok {
+		if l, ok := findSchemeless(s, at, from, end); ok {
 			all, at = append(all, l), l.end
 			continue
 		}
@@ -97,7 +97,7 @@ func appendLinks(all []link, s string, at, end, limit int) []link {
 
 // trimAfterHost removes text that follows an address's host name but is not part of the address, as
 // in https://a.example's.
-func bounded(address string) string {
+func trimAfterHost(address string) string {
 	host := strings.Index(address, "://") + len("://")
 	end := len(address)
 	if n := strings.IndexAny(address[host:], "/?#"); n >= 0 {
@@ -132,7 +132,7 @@ func webURL(s string) string {
 
 // findSchemeless finds the first address without a scheme that begins between at and until: a web
 // page, an email address or a remote account. The address extends at most to end.
-func unschemed(s string, at, until, end int) (link, bool) {
+func findSchemeless(s string, at, until, end int) (link, bool) {
 	low := at
 	for at < until {
 		at += span(s[at:until], func(r rune) bool { return !hostRune(r) })
@@ -185,7 +185,7 @@ const maxAccount = 128
 func accountRune(r rune) bool { return spaced(r) || strings.ContainsRune("@＠_.+-", r) }
 
 // fileExtensions are top-level domains that are also file name extensions.
-var files = []string{"md", "mov", "ps", "py", "rs", "sh", "so", "zip"}
+var fileExtensions = []string{"md", "mov", "ps", "py", "rs", "sh", "so", "zip"}
 
 // isHost reports whether a name without a scheme is meant as a host name. It could also be a
 // number, a file name, or two sentences with no space between them.
@@ -203,5 +203,5 @@ func isHost(name, after string) bool {
 	if !known && !slices.Contains(xurls.PseudoTLDs, top) {
 		return false
 	}
-	return strings.HasPrefix(after, "/") || !slices.Contains(files, top) && strings.Trim(name[:dot], "0123456789.") != ""
+	return strings.HasPrefix(after, "/") || !slices.Contains(fileExtensions, top) && strings.Trim(name[:dot], "0123456789.") != ""
 }

@@ -15,7 +15,7 @@ var usernames = precis.NewIdentifier(precis.FoldWidth, precis.LowerCase(), preci
 // Username returns the form in which usernames are compared: UsernameCaseMapped (RFC 8265), without
 // invisible characters around the name. Input that the profile rejects is left unchanged.
 func Username(typed string) string {
-	typed = strings.TrimFunc(typed, unseen)
+	typed = strings.TrimFunc(typed, invisible)
 	if ascii(typed) {
 		return strings.ToLower(typed)
 	}
@@ -36,7 +36,7 @@ func Password(typed string) string {
 		switch {
 		case unicode.Is(unicode.Zs, r):
 			return ' '
-		case unseen(r) && !unicode.IsControl(r):
+		case invisible(r) && !unicode.IsControl(r):
 			return -1
 		}
 		return r

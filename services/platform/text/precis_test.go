@@ -8,7 +8,7 @@ import (
 	"grapevine/services/platform/text"
 )
 
-func TestAUsernameIsTheSameHoweverItWasPasted(t *testing.T) {
+func TestPastedUsernameIsNormalized(t *testing.T) {
 	t.Parallel()
 	for _, typed := range []string{
 		"ada_99", "ADA_99", " ada_99 ", "\tada_99\r\n", "\u00A0ada_99\u3000", "\u200Bada_99\uFEFF", "\u202Aada_99\u202C", "ＡＤＡ＿９９",
@@ -50,7 +50,7 @@ func TestAPasswordIsTheSameFromEveryKeyboard(t *testing.T) {
 	}
 }
 
-func TestLinesEndAlike(t *testing.T) {
+func TestLineEndingsAreNormalized(t *testing.T) {
 	t.Parallel()
 	if got := text.Lines("a\r\nb\rc\n\r\nd\r\r"); got != "a\nb\nc\n\nd\n\n" {
 		t.Errorf("%q", got)

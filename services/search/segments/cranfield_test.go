@@ -110,7 +110,7 @@ func (c cranfield) nDCG(search func(query string) []string) float64 {
 }
 
 // bleveDefaults searches with bleve's defaults.
-func (c cranfield) outOfTheBox(t *testing.T) func(string) []string {
+func (c cranfield) bleveDefaults(t *testing.T) func(string) []string {
 	t.Helper()
 	index, err := bleve.NewMemOnly(bleve.NewIndexMapping())
 	if err != nil {
@@ -205,10 +205,10 @@ func view(t testing.TB, e text.Engine, read func(text.Snapshot) error) {
 	}
 }
 
-func TestRankingIsNotBelowWhatTheLibraryGivesOutOfTheBox(t *testing.T) {
+func TestRankingIsAtLeastAsGoodAsBleveDefaults(t *testing.T) {
 	t.Parallel()
 	c := loadCranfield(t)
-	library, ours := c.nDCG(c.outOfTheBox(t)), c.nDCG(c.ours(t, 1))
+	library, ours := c.nDCG(c.bleveDefaults(t)), c.nDCG(c.ours(t, 1))
 	t.Logf("nDCG@10 of %d documents and %d questions: %.4f out of the box, %.4f ours", len(c.docs), len(c.queries), library, ours)
 	if ours < library {
 		t.Errorf("nDCG@10 is %.4f, the library's %.4f", ours, library)

@@ -15,18 +15,18 @@ import (
 
 // The test damages open files, and then makes the index write, merge and search. The index must not
 // crash the process, block forever, or fail without being rebuilt.
-func TestAnIndexIsMadeAnewAfterItsFilesWereHarmedUnderIt(t *testing.T) {
+func TestIndexIsRebuiltAfterOpenFilesAreDamaged(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, files string
-		harm        func(path string) error
+		damage      func(path string) error
 	}{
 		{"segments emptied", "*.segment", cut(0)},
 		{"segments cut in the middle", "*.segment", cut(0.5)},
-		{"segments of noise", "*.segment", noise},
+		{"segments of noise", "*.segment", corrupt},
 		{"segments removed", "*.segment", os.Remove},
 		{"the list of segments emptied", "manifest", cut(0)},
-		{"the list of segments of noise", "manifest", noise},
+		{"the list of segments of noise", "manifest", corrupt},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -35,7 +35,7 @@ func TestAnIndexIsMadeAnewAfterItsFilesWereHarmedUnderIt(t *testing.T) {
 			for i := range 8 {
 				grow(t, x, i)
 			}
-			harmAll(t, filepath.Join(dir, "search", c.files), c.harm)
+			damageAll(t, filepath.Join(dir, "search", c.files), c.damage)
 			if err := use(t, x, 8); err != nil && !errors.Is(err, text.ErrDamaged) {
 				t.Errorf("after the damage: %v", err)
 			}
@@ -52,7 +52,7 @@ func TestAnIndexIsMadeAnewAfterItsFilesWereHarmedUnderIt(t *testing.T) {
 	}
 }
 
-func TestAnIndexThatIsMadeAnewStaysInItsDirectoryWhichMayBeAMountPoint(t *testing.T) {
+func TestRebuiltIndexKeepsItsDirectory(t *testing.T) {
 	t.Parallel()
 	parent := t.TempDir()
 	x := open(t, parent)
@@ -118,14 +118,14 @@ func use(t *testing.T, x *segments.Index, from int) (err error) {
 	return err
 }
 
-func harmAll(t *testing.T, pattern string, harm func(path string) error) {
+func damageAll(t *testing.T, pattern string, damage func(path string) error) {
 	t.Helper()
 	paths, err := filepath.Glob(pattern)
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("%d files like %s, %v", len(paths), pattern, err)
 	}
 	for _, path := range paths {
-		if err := harm(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // a merge removes files
+		if err := damage(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // a merge removes files
 			t.Fatal(err)
 		}
 	}
@@ -142,7 +142,7 @@ func cut(share float64) func(path string) error {
 }
 
 // corrupt changes every byte, in place.
-func noise(path string) error {
+func corrupt(path string) error {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return err

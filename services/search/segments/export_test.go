@@ -6,6 +6,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	gathering = time.Millisecond
+	flushDelay = time.Millisecond
 	m.Run()
 }

@@ -27,17 +27,17 @@ import (
 //   - the offset of each entry (4 bytes);
 //   - for each document, the offset of the entry of its id (4) and its length in words (4).
 type file struct {
-	label
+	fileMeta
 	data, entries, documents []byte
 	lastKey                  []byte
-	holders                  atomic.Int32
+	refs                     atomic.Int32
 
 	mu      sync.Mutex
 	counted map[*byte]counted // cached counts of long lists, by start address
 }
 
 // fileMeta describes a file in the manifest.
-type label struct {
+type fileMeta struct {
 	Name            string
 	Keys, Documents uint32
 	Checksum        uint32
@@ -56,7 +56,7 @@ const (
 )
 
 // verify reads a file and checks its checksum.
-func (l label) verify(dir string) error {
+func (l fileMeta) verify(dir string) error {
 	f, err := os.Open(filepath.Join(dir, l.Name))
 	if err != nil {
 		return err
@@ -73,7 +73,7 @@ func (l label) verify(dir string) error {
 }
 
 // open maps a file. The caller holds a reference to it.
-func (l label) open(dir string) (*file, error) {
+func (l fileMeta) open(dir string) (*file, error) {
 	in, err := os.Open(filepath.Join(dir, l.Name))
 	if err != nil {
 		return nil, err
@@ -88,14 +88,14 @@ func (l label) open(dir string) (*file, error) {
 		return nil, err
 	}
 	documents := len(data) - 8*int(l.Documents)
-	f := &file{label: l, data: data, entries: data[documents-4*int(l.Keys) : documents], documents: data[documents:], counted: map[*byte]counted{}}
+	f := &file{fileMeta: l, data: data, entries: data[documents-4*int(l.Keys) : documents], documents: data[documents:], counted: map[*byte]counted{}}
 	f.lastKey = bytes.Clone(f.key(f.entries[len(f.entries)-4:]))
 	f.hold(1)
 	return f, nil
 }
 
 func (f *file) hold(more int32) {
-	if f.holders.Add(more) == 0 {
+	if f.refs.Add(more) == 0 {
 		_ = unix.Munmap(f.data) // fails only if the memory is not mapped
 	}
 }
@@ -154,15 +154,15 @@ func (f *file) count(l list, p part) uint32 {
 		return l.n
 	}
 	if l.n < longList {
-		return l.n - among(l, p.removed)
+		return l.n - countIn(l, p.removed)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	c, known := f.counted[&l.rest[0]]
 	if !known {
-		c.n = l.n - among(l, p.removed)
+		c.n = l.n - countIn(l, p.removed)
 	} else if c.removed != p.removed {
-		c.n += among(l, roaring.AndNot(c.removed, p.removed)) - among(l, roaring.AndNot(p.removed, c.removed))
+		c.n += countIn(l, roaring.AndNot(c.removed, p.removed)) - countIn(l, roaring.AndNot(p.removed, c.removed))
 	}
 	if len(f.counted) == maxCounted {
 		clear(f.counted)
@@ -219,7 +219,7 @@ func (m *merger) write(ctx context.Context, dir string) (*file, error) {
 	if err := errors.Join(ctx.Err(), m.out.Flush(), f.Sync()); err != nil {
 		return nil, err
 	}
-	return label{filepath.Base(f.Name()), uint32(len(m.entries) / 4), uint32(len(m.documents) / 8), sum.Sum32()}.open(dir)
+	return fileMeta{filepath.Base(f.Name()), uint32(len(m.entries) / 4), uint32(len(m.documents) / 8), sum.Sum32()}.open(dir)
 }
 
 func (m *merger) writeKey(key []byte, lists []list) {

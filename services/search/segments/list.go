@@ -76,7 +76,7 @@ func (l *list) positions(at []uint32) (int, []uint32) {
 }
 
 // countIn returns how many documents of an unread list are in a set.
-func among(l list, set *roaring.Bitmap) (n uint32) {
+func countIn(l list, set *roaring.Bitmap) (n uint32) {
 	for each := set.Iterator(); each.HasNext() && l.seek(each.PeekNext()); {
 		if each.AdvanceIfNeeded(l.document); each.HasNext() && each.PeekNext() == l.document {
 			each.Next()

@@ -30,7 +30,7 @@ const (
 
 // flushDelay is how long documents stay in memory, so that a few large files are written and merged
 // instead of many small ones. Tests shorten it.
-var gathering = 5 * time.Second
+var flushDelay = 5 * time.Second
 
 // manifest is the durable state of an index. Its file has a checksum (4 bytes), followed by JSON. A
 // change to its format or to that of segments requires a new file name.
@@ -42,7 +42,7 @@ type manifest struct {
 const manifestName = "manifest"
 
 type listed struct {
-	label
+	fileMeta
 	Removed []byte
 }
 
@@ -61,7 +61,7 @@ func (x *Index) runSaver() {
 			return
 		}
 		select {
-		case <-time.After(gathering):
+		case <-time.After(flushDelay):
 		case <-x.ctx.Done():
 			return
 		}
@@ -95,14 +95,14 @@ func (x *Index) save() error {
 		defer merged.hold(-1)
 	}
 	if err = cmp.Or(err, x.failed); err != nil {
-		return errors.Join(err, x.tidy()) // the disk may be full
+		return errors.Join(err, x.removeUnused()) // the disk may be full
 	}
-	x.set(x.now.after(m, merged), nil)
+	x.set(x.now.afterMerge(m, merged), nil)
 	for _, tell := range x.durable[:batches] {
 		tell()
 	}
 	x.durable = slices.Delete(x.durable, 0, batches)
-	return x.tidy()
+	return x.removeUnused()
 }
 
 // seal closes the segment in memory. It returns a reference to the snapshot up to that point, and
@@ -110,7 +110,7 @@ func (x *Index) save() error {
 func (x *Index) seal() (s snapshot, batches int, err error) {
 	x.applying.Lock()
 	defer x.applying.Unlock()
-	if s, err = x.held(); err != nil {
+	if s, err = x.acquire(); err != nil {
 		return s, 0, err
 	}
 	s.parts = slices.DeleteFunc(slices.Clone(s.parts), func(p part) bool { return p.n == 0 })
@@ -133,7 +133,7 @@ func (x *Index) write(s snapshot) (m *merger, merged *file, err error) {
 	if merged, err = m.write(x.ctx, x.dir); err != nil {
 		return nil, nil, err
 	}
-	return m, merged, writeManifest(x.dir, s.after(m, merged))
+	return m, merged, writeManifest(x.dir, s.afterMerge(m, merged))
 }
 
 // worthMerging returns the parts that are in memory, the small ones, and those of which a third
@@ -159,7 +159,7 @@ func worthMerging(all []part) (parts []part) {
 
 // afterMerge returns s with the merged parts replaced by a file, which may be nil. Documents
 // removed since the merge began are also removed from the file.
-func (s snapshot) after(m *merger, merged *file) snapshot {
+func (s snapshot) afterMerge(m *merger, merged *file) snapshot {
 	next, removed := snapshot{notes: s.notes}, roaring.New()
 	if merged != nil {
 		next.parts = []part{{merged, merged.Documents, removed}}
@@ -184,7 +184,7 @@ func writeManifest(dir string, s snapshot) error {
 		if err != nil {
 			return err
 		}
-		m.Files = append(m.Files, listed{p.segment.(*file).label, removed})
+		m.Files = append(m.Files, listed{p.segment.(*file).fileMeta, removed})
 	}
 	b, err := json.Marshal(m)
 	if err != nil {
@@ -229,11 +229,11 @@ func (x *Index) load() (err error) {
 		x.now.parts = append(x.now.parts, part{f, f.Documents, removed})
 	}
 	x.now = snapshot{append(x.now.parts, freshPart()), m.Notes}
-	return x.tidy()
+	return x.removeUnused()
 }
 
 // removeUnused removes the files that were merged, or left by a crash.
-func (x *Index) tidy() error {
+func (x *Index) removeUnused() error {
 	keep := []string{manifestName}
 	for _, p := range x.now.parts {
 		if f, ok := p.segment.(*file); ok {

@@ -21,7 +21,7 @@ import (
 )
 
 // maxMemSegment is the size of the segment in memory at which Apply waits for it to be saved.
-const maxFresh = 1 << 20
+const maxMemSegment = 1 << 20
 
 var errClosed = errors.New("segments: the index is closed")
 
@@ -78,10 +78,10 @@ func guard(err *error) func() {
 	}
 }
 
-func freshPart() part { return part{segment: newFresh(), removed: roaring.New()} }
+func freshPart() part { return part{segment: newMemSegment(), removed: roaring.New()} }
 
 // acquire returns the current snapshot, which the caller must release.
-func (x *Index) held() (snapshot, error) {
+func (x *Index) acquire() (snapshot, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.failed != nil {
@@ -106,7 +106,7 @@ func (x *Index) View(read func(text.Snapshot) error) error {
 }
 
 func (x *Index) view(read func(snapshot) error) (err error) {
-	s, err := x.held()
+	s, err := x.acquire()
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (x *Index) view(read func(snapshot) error) (err error) {
 
 // Apply implements text.Engine.
 func (x *Index) Apply(b text.Batch) error {
-	if x.unsaved() >= maxFresh {
+	if x.unsaved() >= maxMemSegment {
 		if err := x.save(); err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ func (x *Index) unsaved() (size int) {
 }
 
 func inMemory(p part) bool {
-	_, is := p.segment.(*fresh)
+	_, is := p.segment.(*memSegment)
 	return is
 }
 
@@ -178,7 +178,7 @@ func (s snapshot) with(b text.Batch) snapshot {
 	last := &next.parts[len(next.parts)-1]
 	for _, d := range b.Put {
 		remove(d.ID)
-		last.segment.(*fresh).add(d)
+		last.segment.(*memSegment).add(d)
 		last.n++
 	}
 	if len(b.Notes) > 0 {

@@ -29,7 +29,7 @@ var vocabulary = strings.Fields("grape vine wine barrel cellar oak press harvest
 
 // The engines on disk and in memory return the same hits with the same scores, whatever
 // was written, replaced and removed.
-func TestTheDiskAndTheMemoryAnswerAlike(t *testing.T) {
+func TestDiskAndMemoryEnginesAgree(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	disk, memory := open(t, t.TempDir()), new(text.Memory)
@@ -69,7 +69,7 @@ func TestTheDiskAndTheMemoryAnswerAlike(t *testing.T) {
 
 // Hidden posts affect how files are merged, and therefore which removed posts the files still
 // contain.
-func TestPostsForFollowersChangeNothingForOthersOnDisk(t *testing.T) {
+func TestFollowersOnlyPostsOnDiskDoNotAffectOtherViewers(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(3, 4))
 	without, with := open(t, t.TempDir()), open(t, t.TempDir())
@@ -159,7 +159,7 @@ func store(t testing.TB, x *segments.Index, b text.Batch) {
 	}
 }
 
-func TestWhatIsDurableIsThereAfterAReopening(t *testing.T) {
+func TestDurableBatchesSurviveReopening(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	x := open(t, dir)
@@ -180,9 +180,9 @@ func TestWhatIsDurableIsThereAfterAReopening(t *testing.T) {
 	})
 }
 
-func TestADamagedIndexIsMadeAnewOrSaysThatItIsDamaged(t *testing.T) {
+func TestDamagedIndexIsRecreatedOrReportsDamage(t *testing.T) {
 	t.Parallel()
-	for _, harm := range []func(path string, size int64) error{
+	for _, damage := range []func(path string, size int64) error{
 		func(path string, size int64) error { return os.Truncate(path, size/2) },
 		func(path string, _ int64) error { return os.WriteFile(path, []byte("not what it was"), 0o600) },
 		func(path string, _ int64) error { return os.Remove(path) },
@@ -201,7 +201,7 @@ func TestADamagedIndexIsMadeAnewOrSaysThatItIsDamaged(t *testing.T) {
 			info, err := d.Info()
 			if err == nil {
 				harmed++
-				err = harm(path, info.Size())
+				err = damage(path, info.Size())
 			}
 			return err
 		})
@@ -354,7 +354,7 @@ func TestEveryOccurrenceOfAWordIsKeptHoweverManyThereAre(t *testing.T) {
 	}
 }
 
-func TestASnapshotStaysAsItWasWhileFilesAreMergedAndFewRemain(t *testing.T) {
+func TestMergesKeepSnapshotsStableAndFileCountLow(t *testing.T) {
 	t.Parallel()
 	dir, random := t.TempDir(), rand.New(rand.NewPCG(5, 6))
 	disk, memory := open(t, dir), new(text.Memory)

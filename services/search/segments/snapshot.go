@@ -141,7 +141,7 @@ func (s snapshot) Postings(field, term string) (text.Postings, error) {
 	for i, p := range s.parts {
 		if l := p.find(key); l.n > 0 {
 			all.lists = slices.Grow(all.lists, len(s.parts)-i)
-			all.lists = append(all.lists, placed{l, uint64(i)})
+			all.lists = append(all.lists, partList{l, uint64(i)})
 			all.n += uint64(p.count(l, p))
 		}
 	}
@@ -150,13 +150,13 @@ func (s snapshot) Postings(field, term string) (text.Postings, error) {
 
 type postings struct {
 	parts []part
-	lists []placed // those that are not yet exhausted
+	lists []partList // those that are not yet exhausted
 	n     uint64
 	now   text.Posting
 }
 
 // partList is a list with the index of its part.
-type placed struct {
+type partList struct {
 	list
 	place uint64
 }

@@ -12,17 +12,17 @@ import (
 
 // The fields of documents.
 const (
-	fieldWord      = "w"  // of posts: words as written, with positions
-	fieldStem      = "s"  // of posts: stems
-	fieldTag       = "h"  // of posts: hashtags
-	fieldAuthor    = "a"  // of posts: the author's id
-	fieldLanguage  = "l"  // of posts
-	fieldLength    = "n"  // of public posts: approximate length, for the average
-	fieldListed    = "g"  // of public posts: hashtags, each with the partition
-	fieldPartition = "p"  // of all
-	fieldName      = "ux" // of users: the name
-	fieldNameBegin = "ub" // of users: prefixes of the name and of its parts
-	fieldShown     = "ud" // of users: prefixes of the words of the display name
+	fieldWord        = "w"  // of posts: words as written, with positions
+	fieldStem        = "s"  // of posts: stems
+	fieldTag         = "h"  // of posts: hashtags
+	fieldAuthor      = "a"  // of posts: the author's id
+	fieldLanguage    = "l"  // of posts
+	fieldLength      = "n"  // of public posts: approximate length, for the average
+	fieldListed      = "g"  // of public posts: hashtags, each with the partition
+	fieldPartition   = "p"  // of all
+	fieldName        = "ux" // of users: the name
+	fieldNamePrefix  = "ub" // of users: prefixes of the name and of its parts
+	fieldDisplayName = "ud" // of users: prefixes of the words of the display name
 )
 
 // Post holds the indexed data of a post.
@@ -51,23 +51,23 @@ type Analyzer struct {
 func (a *Analyzer) Reset() { a.fields, a.terms = a.fields[:0], a.terms[:0] }
 
 // maxBuffer is the maximum number of elements of each kind that an Analyzer keeps for reuse.
-const maxRoom = 1 << 15
+const maxBuffer = 1 << 15
 
 // take returns an empty slice with capacity for n elements from the unused part of buf.
-func take[T any](room *[]T, n int) []T {
-	if cap(*room)-len(*room) < n {
-		*room = make([]T, 0, max(n, min(2*cap(*room), maxRoom)))
+func take[T any](buf *[]T, n int) []T {
+	if cap(*buf)-len(*buf) < n {
+		*buf = make([]T, 0, max(n, min(2*cap(*buf), maxBuffer)))
 	}
-	at := len(*room)
-	*room = (*room)[:at+n]
-	return (*room)[at : at : at+n]
+	at := len(*buf)
+	*buf = (*buf)[:at+n]
+	return (*buf)[at : at : at+n]
 }
 
 // singleTerm returns the terms of a field that has only one.
-func (a *Analyzer) only(text string) []Term { return append(take(&a.terms, 1), newTerm(text, 0)) }
+func (a *Analyzer) singleTerm(text string) []Term { return append(take(&a.terms, 1), newTerm(text, 0)) }
 
 // uniqueTerms returns one term for each distinct text.
-func once(texts ...string) (terms []Term) {
+func uniqueTerms(texts ...string) (terms []Term) {
 	texts = slices.Clone(texts)
 	slices.Sort(texts)
 	for _, s := range slices.Compact(texts) {
@@ -97,7 +97,7 @@ func (a *Analyzer) Post(p Post) Document {
 	for i := range ws {
 		w := &ws[i]
 		if !w.run {
-			stems = append(stems, w.stemmed(language))
+			stems = append(stems, w.stemTerm(language))
 		}
 		written = append(written, w.written())
 		for _, form := range w.others() {
@@ -108,54 +108,54 @@ func (a *Analyzer) Post(p Post) Document {
 	d := Document{ID: p.ID, Length: len(ws), Fields: append(take(&a.fields, 8),
 		Field{Name: fieldWord, Positions: true, Terms: written},
 		Field{Name: fieldStem, Terms: stems},
-		Field{Name: fieldTag, Terms: once(p.Tags...)},
-		Field{Name: fieldAuthor, Terms: a.only(p.Author)},
-		Field{Name: fieldLanguage, Terms: a.only(language)},
+		Field{Name: fieldTag, Terms: uniqueTerms(p.Tags...)},
+		Field{Name: fieldAuthor, Terms: a.singleTerm(p.Author)},
+		Field{Name: fieldLanguage, Terms: a.singleTerm(language)},
 	)}
 	if p.Public {
 		var listed []string
 		for _, tag := range p.Tags {
 			listed = append(listed, listedTerm(tag, p.Partition))
 		}
-		d.Fields = append(d.Fields, Field{Name: fieldListed, Terms: once(listed...)},
-			Field{Name: fieldLength, Terms: a.only(strconv.Itoa(roughly(len(ws))))})
+		d.Fields = append(d.Fields, Field{Name: fieldListed, Terms: uniqueTerms(listed...)},
+			Field{Name: fieldLength, Terms: a.singleTerm(strconv.Itoa(roundLength(len(ws))))})
 	} else {
-		confine(d.Fields, p.Author)
+		followersOnlyFields(d.Fields, p.Author)
 	}
-	d.Fields = append(d.Fields, Field{Name: fieldPartition, Terms: a.only(partitionTerm(p.Partition))})
+	d.Fields = append(d.Fields, Field{Name: fieldPartition, Terms: a.singleTerm(partitionTerm(p.Partition))})
 	return d
 }
 
 // maxPrefix is the maximum length of the indexed prefixes of a name, in characters.
-const maxBegin = 20
+const maxPrefix = 20
 
 // Document returns the document of a user.
 func (u User) Document() Document {
 	name := text.Word(u.Name)
 	var begins, shown []string
 	for _, part := range append(strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune("_.-", r) }), name) {
-		begins = append(begins, beginnings(part)...)
+		begins = append(begins, prefixes(part)...)
 	}
 	for _, w := range words(u.DisplayName) {
 		for _, form := range w.forms() {
-			shown = append(shown, beginnings(form)...)
+			shown = append(shown, prefixes(form)...)
 		}
 	}
 	return Document{ID: u.ID, Length: 1, Fields: []Field{
-		{Name: fieldName, Terms: once(name)},
-		{Name: fieldNameBegin, Terms: once(begins...)},
-		{Name: fieldShown, Terms: once(shown...)},
-		{Name: fieldPartition, Terms: once(partitionTerm(u.Partition))},
+		{Name: fieldName, Terms: uniqueTerms(name)},
+		{Name: fieldNamePrefix, Terms: uniqueTerms(begins...)},
+		{Name: fieldDisplayName, Terms: uniqueTerms(shown...)},
+		{Name: fieldPartition, Terms: uniqueTerms(partitionTerm(u.Partition))},
 	}}
 }
 
-func beginnings(s string) []string {
+func prefixes(s string) []string {
 	var out []string
 	for i := range s {
 		if i > 0 {
 			out = append(out, s[:i])
 		}
-		if len(out) == maxBegin {
+		if len(out) == maxPrefix {
 			return out
 		}
 	}
@@ -166,15 +166,15 @@ func beginnings(s string) []string {
 }
 
 // truncatePrefix truncates typed text to the length of indexed prefixes.
-func beginning(s string) string {
-	if utf8.RuneCountInString(s) <= maxBegin {
+func truncatePrefix(s string) string {
+	if utf8.RuneCountInString(s) <= maxPrefix {
 		return s
 	}
-	return string([]rune(s)[:maxBegin])
+	return string([]rune(s)[:maxPrefix])
 }
 
 // roundLength rounds a length down by less than an eighth, to keep the number of terms small.
-func roughly(n int) int {
+func roundLength(n int) int {
 	if n < 16 {
 		return n
 	}

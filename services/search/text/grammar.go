@@ -12,12 +12,12 @@ import (
 
 // Limits of a query.
 const (
-	MaxQuery   = 500          // characters
-	maxWritten = 4 * MaxQuery // in the form returned by Canonical
-	maxLeafs   = 64           // words, phrases, tags etc.
-	maxWide    = 8            // leafs with * or ~
-	maxDepth   = 8            // nested parentheses
-	allOf      = 4            // up to this many adjacent words are all required
+	MaxQuery     = 500          // characters
+	maxCanonical = 4 * MaxQuery // in the form returned by Canonical
+	maxLeafs     = 64           // words, phrases, tags etc.
+	maxWide      = 8            // leafs with * or ~
+	maxDepth     = 8            // nested parentheses
+	allOf        = 4            // up to this many adjacent words are all required
 )
 
 type kind uint8
@@ -74,10 +74,10 @@ func parse(q string) (*node, []*leaf, error) {
 	if !utf8.ValidString(q) {
 		return nil, nil, malformed("is not valid UTF-8")
 	}
-	if n := utf8.RuneCountInString(q); n > maxWritten {
-		return nil, nil, malformed("has %d characters, more than %d", n, maxWritten)
+	if n := utf8.RuneCountInString(q); n > maxCanonical {
+		return nil, nil, malformed("has %d characters, more than %d", n, maxCanonical)
 	}
-	p := &parser{rest: paired(q)}
+	p := &parser{rest: replaceUnpaired(q)}
 	return p.query().positive(), p.leafs, nil
 }
 
@@ -85,7 +85,7 @@ const quotes = `"“”„`
 
 // replaceUnpaired replaces quotes and parentheses that are unmatched or nested too deeply. A quote
 // within or after a word, as in 12" or צה"ל, does not open a phrase.
-func paired(q string) string {
+func replaceUnpaired(q string) string {
 	rs := []rune(q)
 	var open []int
 	before := ' '
@@ -205,7 +205,7 @@ func (p *parser) all() *node {
 				return g.node()
 			}
 			if joined = p.keyword("AND"); joined {
-				g.demand()
+				g.requireLast()
 			}
 		}
 		p.clauseInto(&g, joined, first)
@@ -213,14 +213,14 @@ func (p *parser) all() *node {
 }
 
 // requireLast makes the last optional clause required.
-func (g *group) demand() {
+func (g *group) requireLast() {
 	if n := len(g.may); n > 0 {
 		g.must, g.may = append(g.must, g.may[n-1]), g.may[:n-1]
 	}
 }
 
 func (p *parser) clauseInto(g *group, joined, first bool) {
-	negated := p.keyword("NOT") || !(first && p.below()) && p.sign('-')
+	negated := p.keyword("NOT") || !(first && p.atNegativeNumber()) && p.sign('-')
 	necessary := !negated && p.sign('+') || joined
 	n := p.clause()
 	switch {
@@ -239,7 +239,7 @@ func (p *parser) clauseInto(g *group, joined, first bool) {
 }
 
 // atNegativeNumber reports whether a negative number is next.
-func (p *parser) below() bool {
+func (p *parser) atNegativeNumber() bool {
 	p.peek()
 	return len(p.rest) > 1 && p.rest[0] == '-' && p.rest[1] >= '0' && p.rest[1] <= '9'
 }
@@ -318,14 +318,14 @@ func (p *parser) chunk(s string) *leaf {
 		}
 		base, edits, ok := fuzzySuffix(s)
 		if l := words(base); ok && len(l) == 1 && !l[0].run && l[0].end == len(base) {
-			return &leaf{kind: fuzzyLeaf, typed: base[l[0].start:], words: l, edits: min(edits, patience(l[0].folded))}
+			return &leaf{kind: fuzzyLeaf, typed: base[l[0].start:], words: l, edits: min(edits, editLimit(l[0].folded))}
 		}
 	}
 	return asPhrase(s)
 }
 
 // trimLink returns a link without its optional parts.
-func address(s string) string {
+func trimLink(s string) string {
 	if scheme, rest, ok := strings.Cut(s, "://"); ok {
 		before := strings.TrimRightFunc(scheme, letter)
 		if !strings.ContainsFunc(before, func(r rune) bool { return letter(r) || sign(r) }) {
@@ -352,7 +352,7 @@ func fuzzySuffix(s string) (base string, edits int, ok bool) {
 
 // editLimit returns how many edits a word of this length tolerates before it matches too many
 // others.
-func patience(folded string) int {
+func editLimit(folded string) int {
 	switch n := utf8.RuneCountInString(folded); {
 	case n < 3:
 		return 0
@@ -366,7 +366,7 @@ func patience(folded string) int {
 // A single character of a script without spaces becomes a prefix, which matches any pair
 // that begins with it. It returns nil if there are no words.
 func asPhrase(s string) *leaf {
-	s = address(s)
+	s = trimLink(s)
 	ws := words(s)
 	if len(ws) == 0 {
 		return nil

@@ -59,7 +59,7 @@ func (q *Query) spans(s string) []interval {
 		}
 	}
 	var found []interval
-	for _, l := range q.sought() {
+	for _, l := range q.positiveLeafs() {
 		spell := newSpeller(l.first(), l.edits)
 		for i := range ws {
 			if n := l.matches(ws[i:], stems[i], spell, s); n > 0 {
@@ -93,7 +93,7 @@ func precedingHash(s string, start int) int {
 }
 
 // positiveLeafs returns the leafs that are not negated.
-func (q *Query) sought() []*leaf {
+func (q *Query) positiveLeafs() []*leaf {
 	var out []*leaf
 	var walk func(n *node)
 	walk = func(n *node) {

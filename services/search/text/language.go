@@ -166,9 +166,9 @@ func scriptOf(s string) string {
 
 // stem returns the stem of a word in a language. If the language is unknown, ASCII words
 // are stemmed as English.
-func (w *word) stem(code string) string { return w.stemmed(code).Text }
+func (w *word) stem(code string) string { return w.stemTerm(code).Text }
 
-func (w *word) stemmed(code string) Term {
+func (w *word) stemTerm(code string) Term {
 	if code == Unknown && ascii(w.lower) {
 		code = "en"
 	}
@@ -177,7 +177,7 @@ func (w *word) stemmed(code string) Term {
 	for i := range len(code) {
 		at = 31*at + uint64(code[i])
 	}
-	place := &stemmed[at%uint64(len(stemmed))]
+	place := &stemCache[at%uint64(len(stemCache))]
 	if stem, known := place.get(code, w.lower); known {
 		return stem
 	}
@@ -193,11 +193,11 @@ func (w *word) stemmed(code string) Term {
 }
 
 // stemCache holds recently stemmed words, by hash. A few thousand words make up most of any text.
-var stemmed [8192]stemming
+var stemCache [8192]stemEntry
 
 // stemEntry fills one CPU cache line. As strings, its parts would be scattered among a busy node's
 // garbage, and each would keep a heap page from being released.
-type stemming struct {
+type stemEntry struct {
 	mu        sync.Mutex
 	hash      uint64 // of the stem
 	code      [2]byte
@@ -206,7 +206,7 @@ type stemming struct {
 	data      [43]byte
 }
 
-func (s *stemming) get(code, word string) (stem Term, known bool) {
+func (s *stemEntry) get(code, word string) (stem Term, known bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if string(s.code[:]) != code || string(s.data[:s.word]) != word {
@@ -218,7 +218,7 @@ func (s *stemming) get(code, word string) (stem Term, known bool) {
 	return stem, true
 }
 
-func (s *stemming) put(code, word string, stem Term) {
+func (s *stemEntry) put(code, word string, stem Term) {
 	shared := 0
 	for shared < min(len(word), len(stem.Text)) && word[shared] == stem.Text[shared] {
 		shared++

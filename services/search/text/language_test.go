@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-func TestAStemIsRememberedOnlyForItsWordAndLanguage(t *testing.T) {
+func TestStemIsCachedPerWordAndLanguage(t *testing.T) {
 	t.Parallel()
-	var place stemming
+	var place stemEntry
 	for _, c := range [][2]string{{"running", "run"}, {"happy", "happi"}, {"l'école", "ecol"}, {"ёлки", "елк"}, {"a", "a"}, {"fuß", "fuss"}} {
 		word, stem := c[0], newTerm(c[1], 0)
 		place.put("en", word, stem)

@@ -21,14 +21,14 @@ type cursor interface {
 // part is a position in the postings of one term.
 type part struct {
 	Postings
-	weight float64
-	now    *Posting
-	end    bool
-	watch  *watch
+	weight      float64
+	now         *Posting
+	end         bool
+	cancelCheck *cancelCheck
 }
 
 // cancelCheck stops a search when its context ends, even if the search finds nothing.
-type watch struct {
+type cancelCheck struct {
 	ctx   context.Context
 	steps int
 }
@@ -36,7 +36,7 @@ type watch struct {
 // checkEvery is the number of postings read between checks of the context.
 const checkEvery = 4096
 
-func (w *watch) step() error {
+func (w *cancelCheck) step() error {
 	if w.steps++; w.steps%checkEvery != 0 {
 		return nil
 	}
@@ -47,7 +47,7 @@ func (p *part) seek(number uint64) error {
 	if p.end || p.now != nil && p.now.Document >= number {
 		return nil
 	}
-	if err := p.watch.step(); err != nil {
+	if err := p.cancelCheck.step(); err != nil {
 		return err
 	}
 	now, ok, err := p.Seek(number)
@@ -57,10 +57,10 @@ func (p *part) seek(number uint64) error {
 
 type parts []*part
 
-func partsOf(s *sources, w *watch) parts {
+func partsOf(s *sources, w *cancelCheck) parts {
 	out := make(parts, len(s.postings))
 	for i, p := range s.postings {
-		out[i] = &part{Postings: p, weight: s.weights[i], watch: w}
+		out[i] = &part{Postings: p, weight: s.weights[i], cancelCheck: w}
 	}
 	return out
 }
@@ -88,7 +88,7 @@ func (ps parts) close() error {
 type anyOf struct {
 	parts
 	begun  bool
-	rating rating
+	rating bm25
 }
 
 func (c *anyOf) seek(number uint64) (uint64, bool, error) {
@@ -99,7 +99,7 @@ func (c *anyOf) seek(number uint64) (uint64, bool, error) {
 		if err := c.parts[0].seek(number); err != nil {
 			return 0, false, err
 		}
-		if err := c.settle(0); err != nil {
+		if err := c.siftDown(0); err != nil {
 			return 0, false, err
 		}
 	}
@@ -121,7 +121,7 @@ func (c *anyOf) begin(number uint64) error {
 		}
 	}
 	for i := len(c.parts) - 1; i >= 0; i-- {
-		if err := c.settle(i); err != nil {
+		if err := c.siftDown(i); err != nil {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func (c *anyOf) begin(number uint64) error {
 
 // siftDown moves the part at i down to its position in the heap. An exhausted part is closed and
 // removed.
-func (c *anyOf) settle(i int) error {
+func (c *anyOf) siftDown(i int) error {
 	var err error
 	if c.parts[i].end {
 		last := len(c.parts) - 1
@@ -140,7 +140,7 @@ func (c *anyOf) settle(i int) error {
 			return err
 		}
 		if c.parts[i].end { // only while the heap is built
-			return errors.Join(err, c.settle(i))
+			return errors.Join(err, c.siftDown(i))
 		}
 	}
 	for {
@@ -178,13 +178,13 @@ func (c *anyOf) each(i int, document uint64, visit func(*part)) {
 type inOrder struct {
 	parts
 	offsets []uint32 // of each word from the first
-	rating  rating
+	rating  bm25
 	count   float64
 }
 
 func (c *inOrder) seek(number uint64) (uint64, bool, error) {
 	for {
-		at, ok, err := c.together(number)
+		at, ok, err := c.nextWithAll(number)
 		if !ok || err != nil {
 			return 0, false, err
 		}
@@ -196,7 +196,7 @@ func (c *inOrder) seek(number uint64) (uint64, bool, error) {
 }
 
 // nextWithAll returns the next document that contains all words.
-func (c *inOrder) together(number uint64) (uint64, bool, error) {
+func (c *inOrder) nextWithAll(number uint64) (uint64, bool, error) {
 	for agreed := 0; agreed < len(c.parts); {
 		agreed = 0
 		for _, p := range c.parts {
@@ -232,9 +232,9 @@ func (c *inOrder) occurrences() float64 {
 func (c *inOrder) score() float64 { return c.rating.of(c.count, c.parts[0].now.Length) }
 
 // unscored matches like its cursor but adds nothing to the score.
-type unrated struct{ cursor }
+type unscored struct{ cursor }
 
-func (unrated) score() float64 { return 0 }
+func (unscored) score() float64 { return 0 }
 
 // someOf matches documents that at least min of n cursors match. Any n-min+1 of the
 // cursors together find every such document. So the n-min+1 rarest lead, the other kids
@@ -370,9 +370,9 @@ func (c *without) seek(number uint64) (uint64, bool, error) {
 func (c *without) close() error { return closeAll([]cursor{c.cursor, c.not}) }
 
 // maxWeight scores a document by the greatest weight among its matching parts.
-type rated struct{ anyOf }
+type maxWeight struct{ anyOf }
 
-func (c *rated) score() float64 {
+func (c *maxWeight) score() float64 {
 	best := 0.0
 	c.each(0, c.parts[0].now.Document, func(p *part) { best = max(best, p.weight) })
 	return best

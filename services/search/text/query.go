@@ -63,7 +63,7 @@ func ParsePosts(q string, f Filter) (*Query, error) {
 // ParseUsers parses prefixes of words in users' names. A user must match all of them. It returns
 // nil if the text has no words.
 func ParseUsers(q string) (*Query, error) {
-	if err := typed(q); err != nil {
+	if err := validateNameQuery(q); err != nil {
 		return nil, err
 	}
 	out := &Query{}
@@ -82,7 +82,7 @@ func ParseUsers(q string) (*Query, error) {
 }
 
 // validateNameQuery validates a query for a name.
-func typed(q string) error {
+func validateNameQuery(q string) error {
 	if n := utf8.RuneCountInString(q); n > MaxQuery {
 		return malformed("has %d characters, more than %d", n, MaxQuery)
 	}
@@ -98,7 +98,7 @@ func typed(q string) error {
 // ParseTag parses a hashtag prefix, and removes characters that no hashtag begins with. It returns
 // "" if nothing remains.
 func ParseTag(q string) (string, error) {
-	if err := typed(q); err != nil {
+	if err := validateNameQuery(q); err != nil {
 		return "", err
 	}
 	plain := strings.Map(func(r rune) rune {

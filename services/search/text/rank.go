@@ -70,26 +70,26 @@ func count(snap Snapshot, field, term string) (uint64, error) {
 // counting, and lengthNorm (b) how much the length of a text counts. (Robertson and Zaragoza, The
 // Probabilistic Relevance Framework, 2009.)
 const (
-	saturation  = 1.2
-	lengthiness = 0.75
+	saturation = 1.2
+	lengthNorm = 0.75
 )
 
 // bm25 scores one leaf of a query.
-type rating struct{ rarity, average float64 }
+type bm25 struct{ rarity, average float64 }
 
-func newRating(s Statistics, leaf int) rating {
+func newBM25(s Statistics, leaf int) bm25 {
 	n, found := float64(s.Documents), 0.0
 	if leaf < len(s.Found) {
 		found = min(float64(s.Found[leaf]), n)
 	}
-	r := rating{rarity: math.Log(1 + (n-found+0.5)/(found+0.5)), average: 1}
+	r := bm25{rarity: math.Log(1 + (n-found+0.5)/(found+0.5)), average: 1}
 	if s.Documents > 0 && s.Words > 0 {
 		r.average = float64(s.Words) / n
 	}
 	return r
 }
 
-func (r rating) of(occurrences, length float64) float64 {
+func (r bm25) of(occurrences, length float64) float64 {
 	return r.rarity * occurrences * (saturation + 1) /
-		(occurrences + saturation*(1-lengthiness+lengthiness*length/r.average))
+		(occurrences + saturation*(1-lengthNorm+lengthNorm*length/r.average))
 }

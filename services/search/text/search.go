@@ -121,7 +121,7 @@ func (h *worstFirst) offer(snap Snapshot, c cursor, number uint64, cut Selection
 
 // cursor returns the cursor of a query for posts, excluding the authors in not.
 func (q *Query) cursor(ctx context.Context, snap Snapshot, stats Statistics, not []string) (cursor, error) {
-	b := &builder{q: q, snap: snap, stats: stats, number: map[*leaf]int{}, watch: &watch{ctx: ctx}}
+	b := &builder{q: q, snap: snap, stats: stats, number: map[*leaf]int{}, cancelCheck: &cancelCheck{ctx: ctx}}
 	for i, l := range q.leafs {
 		b.number[l] = i
 	}
@@ -138,12 +138,12 @@ func (q *Query) cursor(ctx context.Context, snap Snapshot, stats Statistics, not
 
 // builder builds cursors. It keeps those of leafs in made, to close them after an error.
 type builder struct {
-	q      *Query
-	snap   Snapshot
-	stats  Statistics
-	number map[*leaf]int
-	watch  *watch
-	made   []cursor
+	q           *Query
+	snap        Snapshot
+	stats       Statistics
+	number      map[*leaf]int
+	cancelCheck *cancelCheck
+	made        []cursor
 }
 
 func (b *builder) query() (cursor, error) {
@@ -160,7 +160,7 @@ func (b *builder) query() (cursor, error) {
 		if err := s.add(b.snap, f.field, f.term, 1); err != nil {
 			return nil, err
 		}
-		all = append(all, unrated{b.keep(&anyOf{parts: partsOf(s, b.watch)})})
+		all = append(all, unscored{b.keep(&anyOf{parts: partsOf(s, b.cancelCheck)})})
 	}
 	if b.q.root != nil {
 		c, err := b.node(b.q.root)
@@ -179,7 +179,7 @@ func (b *builder) notBy(c cursor, authors []string) (cursor, error) {
 			return nil, err
 		}
 	}
-	return &without{cursor: c, not: b.keep(&anyOf{parts: partsOf(s, b.watch)}), live: true}, nil
+	return &without{cursor: c, not: b.keep(&anyOf{parts: partsOf(s, b.cancelCheck)}), live: true}, nil
 }
 
 func (b *builder) keep(c cursor) cursor {
@@ -216,7 +216,7 @@ func (b *builder) nodes(ns []*node) ([]cursor, error) {
 
 func (b *builder) leaf(l *leaf) (cursor, error) {
 	s, err := b.q.sources(b.snap, l)
-	ps, r := partsOf(s, b.watch), newRating(b.stats, b.number[l])
+	ps, r := partsOf(s, b.cancelCheck), newBM25(b.stats, b.number[l])
 	if err != nil {
 		ps.close() //nolint:errcheck // the first error tells more
 		return nil, err
@@ -236,34 +236,34 @@ func (b *builder) leaf(l *leaf) (cursor, error) {
 	if err := one.add(b.snap, fieldWord, l.compound, 1); err != nil {
 		return nil, err
 	}
-	return newSomeOf(1, []cursor{c, b.keep(&anyOf{parts: partsOf(one, b.watch), rating: r})}), nil
+	return newSomeOf(1, []cursor{c, b.keep(&anyOf{parts: partsOf(one, b.cancelCheck), rating: r})}), nil
 }
 
 // Scores of matches in a user's name: the whole name, a prefix of it, and a prefix of one of its
 // parts or of a word of the display name.
 const (
-	wholeName = 4
-	nameBegin = 2
-	partBegin = 1
+	wholeName  = 4
+	namePrefix = 2
+	partPrefix = 1
 )
 
 func (b *builder) user(whole string, ws []word) (cursor, error) {
 	named := &sources{}
 	err := named.add(b.snap, fieldName, whole, wholeName)
 	if err == nil {
-		err = named.add(b.snap, fieldNameBegin, beginning(whole), nameBegin)
+		err = named.add(b.snap, fieldNamePrefix, truncatePrefix(whole), namePrefix)
 	}
 	if err != nil {
 		return nil, err
 	}
-	either := []cursor{b.keep(&rated{anyOf{parts: partsOf(named, b.watch)}})}
+	either := []cursor{b.keep(&maxWeight{anyOf{parts: partsOf(named, b.cancelCheck)}})}
 	var shown []cursor
 	for _, w := range ws {
 		s := &sources{}
-		if err := s.add(b.snap, fieldShown, beginning(w.folded), partBegin); err != nil {
+		if err := s.add(b.snap, fieldDisplayName, truncatePrefix(w.folded), partPrefix); err != nil {
 			return nil, err
 		}
-		shown = append(shown, b.keep(&rated{anyOf{parts: partsOf(s, b.watch)}}))
+		shown = append(shown, b.keep(&maxWeight{anyOf{parts: partsOf(s, b.cancelCheck)}}))
 	}
 	return newSomeOf(1, append(either, newSomeOf(len(shown), shown))), nil
 }
@@ -306,7 +306,7 @@ func Tags(snap Snapshot, prefix string, wanted func(partition uint16) bool) ([]T
 }
 
 // PartitionIDs returns up to limit ids of the documents in a partition.
-func Of(snap Snapshot, partition uint16, limit int) ([]string, error) {
+func PartitionIDs(snap Snapshot, partition uint16, limit int) ([]string, error) {
 	list, err := snap.Postings(fieldPartition, partitionTerm(partition))
 	if err != nil {
 		return nil, err

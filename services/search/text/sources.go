@@ -195,7 +195,7 @@ func (s *speller) distance(b string) int {
 	}
 	s.other = append(s.other[:0], []rune(b)...)
 	x, y := s.word, s.other
-	s.before, s.last, s.next = room(s.before, len(y)), room(s.last, len(y)), room(s.next, len(y))
+	s.before, s.last, s.next = resize(s.before, len(y)), resize(s.last, len(y)), resize(s.next, len(y))
 	before, last, next := s.before, s.last, s.next
 	for j := range last {
 		last[j] = j
@@ -222,8 +222,8 @@ func (s *speller) distance(b string) int {
 	return last[len(y)]
 }
 
-// room returns a row with n+1 elements, and reuses the given one if possible.
-func room(row []int, n int) []int {
+// resize returns a row with n+1 elements, and reuses the given one if possible.
+func resize(row []int, n int) []int {
 	if cap(row) <= n {
 		return make([]int, n+1)
 	}

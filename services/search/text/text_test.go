@@ -35,7 +35,7 @@ func newCorpus(t testing.TB, texts ...string) *corpus {
 // find returns the numbers of the posts that match a query, in order.
 func (c *corpus) find(t testing.TB, query string, f text.Filter, cut text.Selection) []int {
 	t.Helper()
-	written, err := text.Written(query)
+	written, err := text.Canonical(query)
 	if err != nil {
 		t.Fatalf("%q: %v", query, err)
 	}
@@ -102,7 +102,7 @@ func TestWordsAreFoundInAnyForm(t *testing.T) {
 	c.finds(t, "nothing")
 }
 
-func TestAWordIsFoundBehindAnArticleThatMeltedIntoIt(t *testing.T) {
+func TestWordIsFoundAfterElidedArticle(t *testing.T) {
 	t.Parallel()
 	c := newCorpus(t,
 		"nous allons à l’école",                         // 0
@@ -128,7 +128,7 @@ func TestAWordIsFoundBehindAnArticleThatMeltedIntoIt(t *testing.T) {
 	}
 }
 
-func TestLanguagesWithoutSpacesAreFoundByAnyPartOfTwoCharactersAndByOne(t *testing.T) {
+func TestScriptsWithoutSpacesMatchAnySubstring(t *testing.T) {
 	t.Parallel()
 	c := newCorpus(t,
 		"東京都に住んでいます", // 0
@@ -185,7 +185,7 @@ func TestTheGrammarOfQueries(t *testing.T) {
 	c.finds(t, "where does the quick brown fox jump over", 0, 1)
 }
 
-func TestPostsForFollowersAreFoundByThoseWhoFollowAndCountForNobody(t *testing.T) {
+func TestFollowersOnlyPostsAreFoundByFollowersAndNotCounted(t *testing.T) {
 	t.Parallel()
 	public, all := new(text.Memory), new(text.Memory)
 	var open, closed text.Batch
@@ -238,10 +238,10 @@ func TestPostsForFollowersAreFoundByThoseWhoFollowAndCountForNobody(t *testing.T
 	}
 }
 
-func TestAQueryIsMalformedOnlyWithoutAnythingOrTooLong(t *testing.T) {
+func TestOnlyEmptyOrOverlongQueriesAreInvalid(t *testing.T) {
 	t.Parallel()
 	for _, q := range []string{"", " ", "\xff", strings.Repeat("x", text.MaxQuery+1)} {
-		written, err := text.Written(q)
+		written, err := text.Canonical(q)
 		if err == nil {
 			_, err = text.ParsePosts(written, text.Filter{})
 		}
@@ -285,7 +285,7 @@ func TestTheMostRelevantComesFirst(t *testing.T) {
 	}
 }
 
-func TestPagesFollowOneAnotherWhateverIsIndexedBetween(t *testing.T) {
+func TestPagingIsStableWhileIndexing(t *testing.T) {
 	t.Parallel()
 	texts := make([]string, 200)
 	for i := range texts {
@@ -327,7 +327,7 @@ func TestPagesFollowOneAnotherWhateverIsIndexedBetween(t *testing.T) {
 	}
 }
 
-func TestHighlightsMarkWhatMatchedAndNothingPassesForMarkup(t *testing.T) {
+func TestHighlightsMarkMatchesAndEscapeMarkup(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ query, text, want string }{
 		{"fox", "The quick foxes", "The quick <mark>foxes</mark>"},
@@ -363,7 +363,7 @@ func TestALongTextIsShownAroundTheFirstMatch(t *testing.T) {
 	}
 }
 
-func TestLanguagesAreToldWhereThatIsCertain(t *testing.T) {
+func TestLanguageIsDetectedOnlyWhenCertain(t *testing.T) {
 	t.Parallel()
 	for s, want := range map[string]string{
 		"this is what I have been looking for":   "en",
@@ -437,7 +437,7 @@ func FuzzQuery(f *testing.F) {
 	}
 	c := newCorpus(f, "a b c", "東京都 #f", "d e f", "a f 🎉 e-mail")
 	f.Fuzz(func(t *testing.T, query, s string) {
-		written, err := text.Written(query)
+		written, err := text.Canonical(query)
 		if err != nil {
 			if social.KindOf(err) != social.Invalid {
 				t.Errorf("%q: %v", query, err)

@@ -8,7 +8,7 @@ import (
 )
 
 // All spellings in a row find each other, and the highlight shows the original spelling.
-func TestAPostIsFoundFromEveryKeyboard(t *testing.T) {
+func TestEquivalentSpellingsMatchEachOther(t *testing.T) {
 	t.Parallel()
 	for _, same := range [][]string{
 		{"한국어", "\u1112\u1161\u11AB\u1100\u116E\u11A8\u110B\u1165"},
@@ -45,7 +45,7 @@ func TestAPostIsFoundFromEveryKeyboard(t *testing.T) {
 				all[i] = i
 			}
 			c.finds(t, query, all...)
-			written, err := text.Written(query)
+			written, err := text.Canonical(query)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -75,7 +75,7 @@ func TestWordsOfLinksAndNamesAreFound(t *testing.T) {
 	c.finds(t, "@grace_hopper", 1)
 }
 
-func TestWhatPeopleWriteIsNoMistake(t *testing.T) {
+func TestStrayOperatorsAreTreatedAsText(t *testing.T) {
 	t.Parallel()
 	c := newCorpus(t,
 		"good morning",                     // 0

@@ -56,9 +56,9 @@ func (w *word) others() (out []string) {
 func words(typed string) []word { return wordsIn(nil, typed) }
 
 // wordsIn is like words, but reuses the buffer of an earlier result.
-func wordsIn(room []word, typed string) []word {
+func wordsIn(buf []word, typed string) []word {
 	s, from := composed(typed)
-	out := split(room[:0], s)
+	out := split(buf[:0], s)
 	join(s, out)
 	for i := range out {
 		w := &out[i]
@@ -75,7 +75,7 @@ func split(out []word, s string) []word {
 			i++
 			continue
 		}
-		if lower := simple(s[i:]); lower != "" {
+		if lower := asciiWord(s[i:]); lower != "" {
 			out = append(out, word{})
 			w := &out[len(out)-1]
 			w.folded, w.lower, w.start, w.end, w.at = lower, lower, i, i+len(lower), at
@@ -118,7 +118,7 @@ var alphanumerics = func() (lower [256]byte) {
 
 // asciiWord returns the word at the start of s in lower case if it has only alphanumerics, and ""
 // otherwise. This is the fast path for most words.
-func simple(s string) string {
+func asciiWord(s string) string {
 	n, capitals := 0, byte(0)
 	for ; n < len(s) && alphanumerics[s[n]] != 0; n++ {
 		capitals |= alphanumerics[s[n]] ^ s[n]

@@ -253,7 +253,7 @@ func each(ctx context.Context, people []person, do func(ctx context.Context, i i
 // node that acknowledged it.
 func (t *target) post(ctx context.Context, p person, n int) (id, at string, err error) {
 	in := client.NewPost{Text: text(n), Key: rand.Text()}
-	_, err = t.nodes.Do(ctx, load.Patience, func(ctx context.Context, c *client.Client) error {
+	_, err = t.nodes.Do(ctx, load.RetryTimeout, func(ctx context.Context, c *client.Client) error {
 		made, err := p.As(c).Post(ctx, in)
 		id, at = made.ID, c.Base()
 		return err

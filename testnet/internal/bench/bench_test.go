@@ -20,7 +20,7 @@ import (
 	"grapevine/node/ops/loadgen"
 )
 
-func TestTheLeanConnectionReadsPlainAndChunkedAnswersAndDialsAnew(t *testing.T) {
+func TestConnReadsPlainAndChunkedRepliesAndRedials(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 100_000)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -59,7 +59,7 @@ func measured(t *testing.T, d time.Duration, h http.HandlerFunc) (*series, error
 	server := httptest.NewServer(h)
 	defer server.Close()
 	b := newBench(Config{Clients: 3, Rounds: 1, Duration: d, Say: func(string) {}})
-	s := b.over("requests", []string{server.Listener.Addr().String()}, func(int, int) []byte { return render("GET", "/", "", nil) }, nil)
+	s := b.httpSeries("requests", []string{server.Listener.Addr().String()}, func(int, int) []byte { return render("GET", "/", "", nil) }, nil)
 	return s, b.interleave(t.Context(), s)
 }
 
@@ -90,12 +90,12 @@ func TestARefusalIsReportedAndDoesNotEndAMeasurement(t *testing.T) {
 	}
 }
 
-func TestFewerThanTwoCopiesAreSeen(t *testing.T) {
+func TestFewerThanTwoCopiesAreDetected(t *testing.T) {
 	t.Parallel()
 	for want, copies := range map[int64][]int{1: {3, 1, 2}, 0: {2, 0, 3}} {
 		b := newBench(Config{})
 		for _, n := range copies {
-			b.copied(reply{copies: n})
+			b.recordCopies(reply{copies: n})
 		}
 		if got := b.fewest.Load(); got != want {
 			t.Errorf("fewest copies %d, want %d", got, want)
@@ -103,7 +103,7 @@ func TestFewerThanTwoCopiesAreSeen(t *testing.T) {
 	}
 }
 
-func TestStolenTimeIsAShareOfWhatWasWanted(t *testing.T) {
+func TestStealTimeIsShareOfDemandedCPU(t *testing.T) {
 	t.Parallel()
 	before, after := procfs.CPUStat{User: 10, Steal: 10}, procfs.CPUStat{User: 60, System: 30, Idle: 900, Steal: 30}
 	if some, none := stolen(before, after).Value, stolen(before, before).Value; some != 20 || none != 0 {
@@ -111,7 +111,7 @@ func TestStolenTimeIsAShareOfWhatWasWanted(t *testing.T) {
 	}
 }
 
-func TestEnginesOfTheBaselineCommit(t *testing.T) {
+func TestBaselineEnginesCommit(t *testing.T) {
 	t.Parallel()
 	for name, run := range map[string]func(context.Context, string, time.Duration, int) (loadgen.Outcome, error){"grouped": grouped, "bare": bare} {
 		o, err := run(t.Context(), t.TempDir(), 50*time.Millisecond, 4)

@@ -47,7 +47,7 @@ func (b *bench) lag(ctx context.Context) error {
 			return err
 		}
 		others := slices.DeleteFunc(b.nodes.Order(), func(n *loadgen.Node) bool { return n.Base() == at })
-		if err := arrive(ctx, others[0].Client, id); err != nil {
+		if err := awaitPost(ctx, others[0].Client, id); err != nil {
 			return err
 		}
 		took = append(took, time.Since(acknowledged))
@@ -57,13 +57,13 @@ func (b *bench) lag(ctx context.Context) error {
 }
 
 // awaitPost polls a node until it has a post.
-func arrive(ctx context.Context, at *client.Client, id string) error {
+func awaitPost(ctx context.Context, at *client.Client, id string) error {
 	for begun := time.Now(); ; {
 		_, err := load.Account{}.As(at).GetPost(ctx, id)
 		switch {
 		case err == nil:
 			return nil
-		case client.StatusOf(err) != http.StatusNotFound && !loadgen.TurnedAway(err):
+		case client.StatusOf(err) != http.StatusNotFound && !loadgen.Retryable(err):
 			return err
 		case time.Since(begun) > arriveTimeout:
 			return fmt.Errorf("post %s has not arrived after %s: %w", id, arriveTimeout, err)
@@ -90,9 +90,9 @@ func (b *bench) delivery(ctx context.Context) error {
 	listening, stop := context.WithCancel(ctx)
 	streams, listening := errgroup.WithContext(listening)
 	defer func() { stop(); _ = streams.Wait() }()
-	posts, told, ready := make(chan heard, followers), make(chan heard, 1), make(chan struct{}, len(people))
+	posts, notified, ready := make(chan arrival, followers), make(chan arrival, 1), make(chan struct{}, len(people))
 	nodes := b.nodes.All()
-	streams.Go(func() error { return listen(listening, author.As(nodes[0].Client), "notifications", ready, told) })
+	streams.Go(func() error { return listen(listening, author.As(nodes[0].Client), "notifications", ready, notified) })
 	for i, reader := range readers {
 		at := reader.As(nodes[i%len(nodes)].Client)
 		streams.Go(func() error { return listen(listening, at, "home", ready, posts) })
@@ -104,18 +104,18 @@ func (b *bench) delivery(ctx context.Context) error {
 			return context.Cause(listening)
 		}
 	}
-	return b.deliveries(ctx, author, readers, posts, told)
+	return b.deliveries(ctx, author, readers, posts, notified)
 }
 
 // arrival records when a stream delivered a post, or a notification about one.
-type heard struct {
+type arrival struct {
 	post string
 	at   time.Time
 }
 
 // collect waits until n streams have delivered a post or a notification about it, and returns the
 // time of each since begun. It waits at most arriveTimeout.
-func collect(ctx context.Context, from <-chan heard, post string, n int, begun time.Time) (took []time.Duration) {
+func collect(ctx context.Context, from <-chan arrival, post string, n int, begun time.Time) (took []time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, arriveTimeout)
 	defer cancel()
 	for len(took) < n {
@@ -133,7 +133,7 @@ func collect(ctx context.Context, from <-chan heard, post string, n int, begun t
 
 // deliveries repeatedly creates a post, waits until all readers have received it, and has one of
 // them like it. It ends early if too many deliveries are missed.
-func (b *bench) deliveries(ctx context.Context, author person, readers []person, posts, told <-chan heard) error {
+func (b *bench) deliveries(ctx context.Context, author person, readers []person, posts, notified <-chan arrival) error {
 	var first, last, notices []time.Duration
 	missed := 0
 	for n := 0; n < deliverySamples && missed < mostMissed; n++ {
@@ -147,14 +147,14 @@ func (b *bench) deliveries(ctx context.Context, author person, readers []person,
 		}
 		missed += len(readers) - len(took)
 		var begun time.Time
-		_, err = b.nodes.Do(ctx, load.Patience, func(ctx context.Context, c *client.Client) error {
+		_, err = b.nodes.Do(ctx, load.RetryTimeout, func(ctx context.Context, c *client.Client) error {
 			begun = time.Now()
 			return readers[n%len(readers)].As(c).Like(ctx, id)
 		})
 		if err != nil {
 			return err
 		}
-		took = collect(ctx, told, id, 1, begun)
+		took = collect(ctx, notified, id, 1, begun)
 		notices, missed = append(notices, took...), missed+1-len(took)
 	}
 	b.latency("post in the first follower's stream", first)
@@ -168,7 +168,7 @@ func (b *bench) deliveries(ctx context.Context, author person, readers []person,
 // listen sends to out the arrival time of each post and each like notification of a stream, until
 // ctx ends. It signals on ready at the first event. Like any client, it resumes a stream that ends,
 // and skips duplicates.
-func listen(ctx context.Context, c *client.Client, channel string, ready chan<- struct{}, out chan<- heard) error {
+func listen(ctx context.Context, c *client.Client, channel string, ready chan<- struct{}, out chan<- arrival) error {
 	last, seen := "", map[string]bool{}
 	for {
 		err := c.Stream(ctx, []string{channel}, last, func(e client.StreamEvent) error {
@@ -176,7 +176,7 @@ func listen(ctx context.Context, c *client.Client, channel string, ready chan<- 
 				ready <- struct{}{} // buffered: every stream signals once
 			}
 			last = cmp.Or(e.ID, last)
-			h := heard{at: time.Now()}
+			h := arrival{at: time.Now()}
 			var item struct {
 				ID   string
 				Kind social.NotificationKind
@@ -201,7 +201,7 @@ func listen(ctx context.Context, c *client.Client, channel string, ready chan<- 
 			}
 			return ctx.Err()
 		})
-		if client.StatusOf(err) != 0 && !loadgen.TurnedAway(err) {
+		if client.StatusOf(err) != 0 && !loadgen.Retryable(err) {
 			return err
 		}
 		if loadgen.Pause(ctx, 100*time.Millisecond) != nil {

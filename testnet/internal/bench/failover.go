@@ -21,7 +21,7 @@ const (
 
 // failoverStats records what the clients of the surviving nodes observe after another node was
 // killed.
-type witnesses struct {
+type failoverStats struct {
 	mu     sync.Mutex
 	killed bool
 	took   []time.Duration
@@ -40,7 +40,7 @@ func (b *bench) failover(ctx context.Context) error {
 	victim, survivors := b.Nodes[len(b.Nodes)-1], b.Nodes[:len(b.Nodes)-1]
 	stop, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var w witnesses
+	var w failoverStats
 	var wait sync.WaitGroup
 	clients := min(16, b.Clients)
 	for i := range clients {
@@ -69,7 +69,7 @@ func (b *bench) failover(ctx context.Context) error {
 }
 
 // watch alternately posts and reads until ctx ends.
-func (w *witnesses) watch(ctx context.Context, addr string, p person) {
+func (w *failoverStats) watch(ctx context.Context, addr string, p person) {
 	c := &conn{addr: addr}
 	defer c.close()
 	last := time.Now()
@@ -88,7 +88,7 @@ func (w *witnesses) watch(ctx context.Context, addr string, p person) {
 	}
 }
 
-func (w *witnesses) record(took, gap time.Duration, err error) {
+func (w *failoverStats) record(took, gap time.Duration, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.killed {
@@ -105,7 +105,7 @@ func (w *witnesses) record(took, gap time.Duration, err error) {
 
 // kill kills the victim, and returns how long after that all survivors considered it
 // dead.
-func (b *bench) kill(ctx context.Context, victim Node, survivors []Node, w *witnesses) (noticed time.Duration, err error) {
+func (b *bench) kill(ctx context.Context, victim Node, survivors []Node, w *failoverStats) (noticed time.Duration, err error) {
 	if err := loadgen.Pause(ctx, beforeKill); err != nil {
 		return 0, err
 	}

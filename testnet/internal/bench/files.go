@@ -53,7 +53,7 @@ func (b *bench) files(ctx context.Context) error {
 	if err := nodes.do(nodes.request("PUT", bucket, 0, nil)); err != nil {
 		return err
 	}
-	for _, part := range []func(context.Context, *endpoint) error{b.whole, b.small, b.list, b.large} {
+	for _, part := range []func(context.Context, *endpoint) error{b.mediumFiles, b.small, b.list, b.large} {
 		if err := part(ctx, nodes); err != nil {
 			return err
 		}
@@ -95,12 +95,12 @@ func (e *endpoint) do(request []byte) error {
 
 // fileBuffer is the content of a file, with room in front for the head of its request, so that the
 // content need not be copied.
-type parcel []byte
+type fileBuffer []byte
 
 const headRoom = 2 << 10
 
-func newParcel(size int) parcel {
-	p := make(parcel, headRoom+size)
+func newFileBuffer(size int) fileBuffer {
+	p := make(fileBuffer, headRoom+size)
 	_, _ = rand.Read(p) // never fails
 	return p
 }
@@ -108,7 +108,7 @@ func newParcel(size int) parcel {
 var serial atomic.Uint64
 
 // stamp makes each block of the content unique.
-func (p parcel) stamp() {
+func (p fileBuffer) stamp() {
 	n := serial.Add(1)
 	for at := headRoom; at+8 <= len(p); at += 64 << 10 {
 		binary.BigEndian.PutUint64(p[at:], n)
@@ -116,7 +116,7 @@ func (p parcel) stamp() {
 }
 
 // withHead returns the request that has this head and the content as its body.
-func (p parcel) behind(head []byte) []byte {
+func (p fileBuffer) withHead(head []byte) []byte {
 	from := headRoom - len(head)
 	copy(p[from:], head)
 	return p[from:]
@@ -124,23 +124,23 @@ func (p parcel) behind(head []byte) []byte {
 
 // writes returns a series of new files, put by all clients at once.
 func (b *bench) writes(name string, to *endpoint, size int) *series {
-	parcels := make([]parcel, b.Clients)
-	for i := range parcels {
-		parcels[i] = newParcel(size)
+	buffers := make([]fileBuffer, b.Clients)
+	for i := range buffers {
+		buffers[i] = newFileBuffer(size)
 	}
-	return b.over(name, to.addrs, func(client, _ int) []byte {
-		p := parcels[client]
+	return b.httpSeries(name, to.addrs, func(client, _ int) []byte {
+		p := buffers[client]
 		p.stamp()
-		return p.behind(to.request("PUT", fmt.Sprintf("%s/%s/%d", bucket, strconv.Itoa(size), serial.Add(1)), int64(size), nil))
+		return p.withHead(to.request("PUT", fmt.Sprintf("%s/%s/%d", bucket, strconv.Itoa(size), serial.Add(1)), int64(size), nil))
 	}, nil)
 }
 
 // mediumFiles measures reads and writes of 1 MiB files.
-func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
+func (b *bench) mediumFiles(ctx context.Context, nodes *endpoint) error {
 	b.Say("upload a file of 1 MiB for each client")
 	paths, contents := make([]string, b.Clients), map[string][]byte{}
 	for i, p := range b.people {
-		content := newParcel(fileSize)[headRoom:]
+		content := newFileBuffer(fileSize)[headRoom:]
 		copy(content, "ID3\x04\x00\x00\x00\x00\x00\x00") // an audio file, which is stored unchanged
 		m, err := p.As(b.nodes.All()[i%len(b.Nodes)].Client).Upload(ctx, bytes.NewReader(content), "")
 		if err != nil {
@@ -148,7 +148,7 @@ func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 		}
 		paths[i], contents[strconv.Itoa(i)] = m.URL, content
 	}
-	reads := b.over("reads of a file of 1 MiB", b.addrs(), func(client, _ int) []byte { return render("GET", paths[client], "", nil) }, nil)
+	reads := b.httpSeries("reads of a file of 1 MiB", b.addrs(), func(client, _ int) []byte { return render("GET", paths[client], "", nil) }, nil)
 	writes := b.writes("writes of a file of 1 MiB, on two disks", nodes, fileSize)
 	baseline := b.syncedCopies()
 	all, toReads, toWrites := []*series{reads, writes, baseline}, []*series(nil), []*series{baseline}
@@ -167,9 +167,9 @@ func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 		if err := posix.do(posix.request("PUT", bucket, 0, nil)); err != nil {
 			return err
 		}
-		static := b.over("nginx", []string{nginx.Addr}, func(client, _ int) []byte { return render("GET", "/"+strconv.Itoa(client), "", nil) }, nil)
+		static := b.httpSeries("nginx", []string{nginx.Addr}, func(client, _ int) []byte { return render("GET", "/"+strconv.Itoa(client), "", nil) }, nil)
 		disk := b.writes("versitygw, posix on one disk, nothing synced", posix, fileSize)
-		static.beside, disk.beside = "peer", "peer"
+		static.role, disk.role = "peer", "peer"
 		toReads, toWrites = []*series{static}, []*series{baseline, disk}
 		all = []*series{reads, static, writes, baseline, disk}
 	}
@@ -184,12 +184,12 @@ func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 // syncedCopies returns the baseline that no cluster on this disk can beat: each file is written to
 // three plain files, which are synced.
 func (b *bench) syncedCopies() *series {
-	return &series{name: "three plain synced copies", beside: "baseline", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+	return &series{name: "three plain synced copies", role: "baseline", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
 		dir, err := os.MkdirTemp(b.Dir, "copies-")
 		if err != nil {
 			return loadgen.Outcome{}, err
 		}
-		content := newParcel(fileSize)[headRoom:]
+		content := newFileBuffer(fileSize)[headRoom:]
 		o, err := loadgen.Loop(ctx, b.Clients, d, func(context.Context, int, int) error {
 			for range 3 {
 				f, err := os.CreateTemp(dir, "")
@@ -230,7 +230,7 @@ func (b *bench) large(ctx context.Context, nodes *endpoint) error {
 		}
 		return nil
 	})
-	rates, err := b.passLarge(ctx, nodes)
+	rates, err := b.transferLarge(ctx, nodes)
 	stop()
 	if err = errors.Join(err, watch.Wait()); err != nil {
 		return err
@@ -261,7 +261,7 @@ func (b *bench) memory() ([]uint64, error) {
 
 // transferLarge uploads a large file to one node and downloads it from another. It returns the
 // rates in MiB per second.
-func (b *bench) passLarge(ctx context.Context, nodes *endpoint) (rates [2]float64, err error) {
+func (b *bench) transferLarge(ctx context.Context, nodes *endpoint) (rates [2]float64, err error) {
 	size := int64(b.Large) << 20
 	link := func(method, addr string) string {
 		r, _ := http.NewRequest(method, "http://"+addr+bucket+"/large", nil)
@@ -273,7 +273,7 @@ func (b *bench) passLarge(ctx context.Context, nodes *endpoint) (rates [2]float6
 			return rates, err
 		}
 		if method == http.MethodPut {
-			request.Body, request.ContentLength = io.NopCloser(io.LimitReader(&endless{parcel: newParcel(fileSize)}, size)), size
+			request.Body, request.ContentLength = io.NopCloser(io.LimitReader(&endlessReader{fileBuffer: newFileBuffer(fileSize)}, size)), size
 		}
 		begun := time.Now()
 		reply, err := http.DefaultClient.Do(request)
@@ -295,15 +295,15 @@ func (b *bench) passLarge(ctx context.Context, nodes *endpoint) (rates [2]float6
 }
 
 // endlessReader reads a fileBuffer repeatedly, with a new stamp each time.
-type endless struct {
-	parcel parcel
-	rest   []byte
+type endlessReader struct {
+	fileBuffer fileBuffer
+	rest       []byte
 }
 
-func (e *endless) Read(p []byte) (int, error) {
+func (e *endlessReader) Read(p []byte) (int, error) {
 	if len(e.rest) == 0 {
-		e.parcel.stamp()
-		e.rest = e.parcel[headRoom:]
+		e.fileBuffer.stamp()
+		e.rest = e.fileBuffer[headRoom:]
 	}
 	n := copy(p, e.rest)
 	e.rest = e.rest[n:]
@@ -312,15 +312,15 @@ func (e *endless) Read(p []byte) (int, error) {
 
 // small measures posts alone, and while small files arrive.
 func (b *bench) small(ctx context.Context, nodes *endpoint) error {
-	alone := b.over("posts", b.addrs(), by(b.people, writePost), nil)
-	disturbed := b.over(fmt.Sprintf("posts, while %d files of 10 KiB a minute arrive", smallMinute), b.addrs(), by(b.people, writePost), nil)
+	alone := b.httpSeries("posts", b.addrs(), perPerson(b.people, writePost), nil)
+	disturbed := b.httpSeries(fmt.Sprintf("posts, while %d files of 10 KiB a minute arrive", smallMinute), b.addrs(), perPerson(b.people, writePost), nil)
 	run, arrived := disturbed.run, 0.0
 	disturbed.run = func(ctx context.Context, d time.Duration) (o loadgen.Outcome, err error) {
 		within, stop := context.WithCancel(ctx)
 		group, within := errgroup.WithContext(within)
 		var files loadgen.Outcome
 		group.Go(func() (err error) {
-			files, err = b.steadily(within, nodes, d)
+			files, err = b.putSteadily(within, nodes, d)
 			return err
 		})
 		o, err = run(ctx, d)
@@ -341,12 +341,12 @@ func (b *bench) small(ctx context.Context, nodes *endpoint) error {
 }
 
 // putSteadily puts small files at the rate of smallMinute.
-func (b *bench) steadily(ctx context.Context, nodes *endpoint, d time.Duration) (loadgen.Outcome, error) {
+func (b *bench) putSteadily(ctx context.Context, nodes *endpoint, d time.Duration) (loadgen.Outcome, error) {
 	const clients = 16
-	conns, parcels := connect(clients, nodes.addrs), make([]parcel, clients)
+	conns, buffers := connect(clients, nodes.addrs), make([]fileBuffer, clients)
 	defer conns.close()
-	for i := range parcels {
-		parcels[i] = newParcel(smallSize)
+	for i := range buffers {
+		buffers[i] = newFileBuffer(smallSize)
 	}
 	begun := time.Now()
 	o, err := loadgen.Loop(ctx, clients, d, func(ctx context.Context, client, n int) error {
@@ -354,9 +354,9 @@ func (b *bench) steadily(ctx context.Context, nodes *endpoint, d time.Duration) 
 		if err := loadgen.Pause(ctx, due-time.Since(begun)); err != nil {
 			return err // the posts are done
 		}
-		p := parcels[client]
+		p := buffers[client]
 		p.stamp()
-		_, err := conns[client].call(p.behind(nodes.request("PUT", fmt.Sprintf("%s/small/%d", bucket, serial.Add(1)), smallSize, nil)))
+		_, err := conns[client].call(p.withHead(nodes.request("PUT", fmt.Sprintf("%s/small/%d", bucket, serial.Add(1)), smallSize, nil)))
 		return err
 	})
 	if errors.Is(err, context.Canceled) {

@@ -32,14 +32,14 @@ func (b *bench) jobs(ctx context.Context) error {
 		defer conns.close()
 		return loadgen.Loop(ctx, workers, d, func(_ context.Context, worker, _ int) error { return doJob(conns[worker], owner.Token) })
 	}}
-	beside, err := b.table(ctx)
+	baselines, err := b.table(ctx)
 	if err != nil {
 		return err
 	}
-	if err := b.interleave(ctx, append([]*series{done}, beside...)...); err != nil {
+	if err := b.interleave(ctx, append([]*series{done}, baselines...)...); err != nil {
 		return err
 	}
-	b.report.rates(done, beside...)
+	b.report.rates(done, baselines...)
 	return b.wake(ctx, owner)
 }
 
@@ -76,7 +76,7 @@ func (b *bench) table(ctx context.Context) ([]*series, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []*series{{name: "a table in PostgreSQL, FOR UPDATE SKIP LOCKED", beside: "peer", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+	return []*series{{name: "a table in PostgreSQL, FOR UPDATE SKIP LOCKED", role: "peer", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
 		return loadgen.Loop(ctx, workers, d, func(ctx context.Context, _, _ int) error { return doRow(ctx, table) })
 	}}}, nil
 }

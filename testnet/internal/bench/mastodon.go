@@ -23,18 +23,20 @@ const (
 // throughMastodon returns the ordinary mixture in Mastodon's API, in the order of ordinary.
 func throughMastodon() []kind {
 	limit := "limit=" + strconv.Itoa(pageSize)
-	requests := map[string]func(*visit) []byte{
-		"home":          func(v *visit) []byte { return v.asApp("GET", "/api/v1/timelines/home?"+limit, nil) },
-		"a post":        func(v *visit) []byte { return v.asApp("GET", "/api/v1/statuses/"+v.post(), nil) },
-		"notifications": func(v *visit) []byte { return v.asApp("GET", "/api/v1/notifications?"+limit, nil) },
-		"a profile's posts": func(v *visit) []byte {
+	requests := map[string]func(*requestSource) []byte{
+		"home":          func(v *requestSource) []byte { return v.asApp("GET", "/api/v1/timelines/home?"+limit, nil) },
+		"a post":        func(v *requestSource) []byte { return v.asApp("GET", "/api/v1/statuses/"+v.post(), nil) },
+		"notifications": func(v *requestSource) []byte { return v.asApp("GET", "/api/v1/notifications?"+limit, nil) },
+		"a profile's posts": func(v *requestSource) []byte {
 			return v.asApp("GET", "/api/v1/accounts/"+v.friend().ID+"/statuses?"+limit, nil)
 		},
-		"search": func(v *visit) []byte {
+		"search": func(v *requestSource) []byte {
 			return v.asApp("GET", "/api/v2/search?type=statuses&q="+url.QueryEscape(v.query())+"&"+limit, nil)
 		},
-		"liking": func(v *visit) []byte { return v.asApp("POST", "/api/v1/statuses/"+v.post()+"/favourite", []byte("{}")) },
-		"posting": func(v *visit) []byte {
+		"liking": func(v *requestSource) []byte {
+			return v.asApp("POST", "/api/v1/statuses/"+v.post()+"/favourite", []byte("{}"))
+		},
+		"posting": func(v *requestSource) []byte {
 			return v.asApp("POST", "/api/v1/statuses", []byte(`{"visibility":"public","status":"`+v.text()+`"}`))
 		},
 	}
@@ -45,7 +47,7 @@ func throughMastodon() []kind {
 	return kinds
 }
 
-func (v *visit) asApp(method, path string, body []byte) []byte {
+func (v *requestSource) asApp(method, path string, body []byte) []byte {
 	return asApp(v.request(method, path, body))
 }
 
@@ -55,7 +57,7 @@ func asApp(request []byte) []byte { return withHeader(request, "User-Agent", "te
 // mastodon measures the ordinary mixture through both APIs of every cluster and, as a peer, on GoToSocial.
 func (b *bench) mastodon(ctx context.Context) (err error) {
 	var all []*series
-	var pairs [][2]*costed
+	var pairs [][2]*costSeries
 	for _, t := range b.targets {
 		own, err := b.warmed(ctx, t, b.label("the mixture through /v1", t), ordinary())
 		if err != nil {
@@ -68,7 +70,7 @@ func (b *bench) mastodon(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		all, pairs = append(all, own.series, apps.series), append(pairs, [2]*costed{own, apps})
+		all, pairs = append(all, own.series, apps.series), append(pairs, [2]*costSeries{own, apps})
 	}
 	peer, err := b.goToSocial(ctx)
 	if err != nil {
@@ -90,7 +92,7 @@ func (b *bench) mastodon(ctx context.Context) (err error) {
 		if peer.goal = 0; len(b.targets[i].Nodes) == 1 {
 			peer.goal = goalGoToSocial
 		}
-		b.report.beside(pair[1].series, peer.series)
+		b.report.addComparisons(pair[1].series, peer.series)
 		b.report.add(peer.cost())
 	}
 	return nil
@@ -98,7 +100,7 @@ func (b *bench) mastodon(ctx context.Context) (err error) {
 
 // goToSocial starts and loads GoToSocial, and returns its series. That is nil if Peers is not set
 // or the program is missing.
-func (b *bench) goToSocial(ctx context.Context) (_ *costed, err error) {
+func (b *bench) goToSocial(ctx context.Context) (_ *costSeries, err error) {
 	if !b.Peers {
 		return nil, nil
 	}
@@ -128,7 +130,7 @@ func (b *bench) goToSocial(ctx context.Context) (_ *costed, err error) {
 	if err != nil {
 		return nil, err
 	}
-	c.beside = "peer"
+	c.role = "peer"
 	return c, nil
 }
 

@@ -17,7 +17,7 @@ import (
 type kind struct {
 	name    string
 	share   int // of 100 requests
-	request func(*visit) []byte
+	request func(*requestSource) []byte
 	creates bool // the reply is a new post
 	least   int  // minimum items in a reply once the population is loaded; 0 if it is not a list
 }
@@ -30,19 +30,19 @@ const pageSize = 20
 func ordinary() []kind {
 	limit := "limit=" + strconv.Itoa(pageSize)
 	return []kind{
-		{name: "home", share: 60, least: pageSize, request: func(v *visit) []byte {
+		{name: "home", share: 60, least: pageSize, request: func(v *requestSource) []byte {
 			return v.request("GET", "/v1/timelines/home?"+limit, nil)
 		}},
-		{name: "a post", share: 10, request: func(v *visit) []byte {
+		{name: "a post", share: 10, request: func(v *requestSource) []byte {
 			return v.request("GET", "/v1/posts/"+v.post(), nil)
 		}},
-		{name: "notifications", share: 8, least: 1, request: func(v *visit) []byte {
+		{name: "notifications", share: 8, least: 1, request: func(v *requestSource) []byte {
 			return v.request("GET", "/v1/notifications?"+limit, nil)
 		}},
-		{name: "a profile's posts", share: 8, least: 1, request: func(v *visit) []byte {
+		{name: "a profile's posts", share: 8, least: 1, request: func(v *requestSource) []byte {
 			return v.request("GET", "/v1/users/"+v.friend().ID+"/posts?"+limit, nil)
 		}},
-		{name: "search", share: 2, least: 1, request: func(v *visit) []byte {
+		{name: "search", share: 2, least: 1, request: func(v *requestSource) []byte {
 			return v.request("GET", "/v1/search?q="+url.QueryEscape(v.query())+"&"+limit, nil)
 		}},
 		{name: "liking", share: 6, request: like},
@@ -50,9 +50,9 @@ func ordinary() []kind {
 	}
 }
 
-func like(v *visit) []byte { return v.request("PUT", "/v1/posts/"+v.post()+"/like", nil) }
+func like(v *requestSource) []byte { return v.request("PUT", "/v1/posts/"+v.post()+"/like", nil) }
 
-func publish(v *visit) []byte {
+func publish(v *requestSource) []byte {
 	return v.request("POST", "/v1/posts", []byte(`{"text":"`+v.text()+`"}`))
 }
 
@@ -90,7 +90,7 @@ func (b *bench) mix(ctx context.Context, name string, kinds ...kind) error {
 		b.report.add(Line{What: "accounts of the mixture", Value: float64(b.Accounts), Unit: "accounts",
 			Note: fmt.Sprintf("%d follows each, from %s", b.follows(), cmp.Or(b.Graph.Source, "a generated graph"))})
 	}
-	var all []*costed
+	var all []*costSeries
 	for _, t := range b.targets {
 		c, err := b.warmed(ctx, t, b.label(name, t), kinds)
 		if err != nil {
@@ -102,7 +102,7 @@ func (b *bench) mix(ctx context.Context, name string, kinds ...kind) error {
 }
 
 // warmed returns the series of a mixture on a target, after a turn that warms the caches.
-func (b *bench) warmed(ctx context.Context, t *target, name string, kinds []kind) (*costed, error) {
+func (b *bench) warmed(ctx context.Context, t *target, name string, kinds []kind) (*costSeries, error) {
 	if err := b.populate(ctx, t); err != nil {
 		return nil, fmt.Errorf("load %s: %w", t.Name, err)
 	}
@@ -119,11 +119,11 @@ func (b *bench) warmed(ctx context.Context, t *target, name string, kinds []kind
 		return nil, fmt.Errorf("%s: %w", s.name, err)
 	}
 	_, err := t.awaitIdle(ctx, 0)
-	return t.costed(s), err
+	return t.costSeries(s), err
 }
 
 // requestSource makes the random choices for the requests of one client.
-type visit struct {
+type requestSource struct {
 	*population
 	random *rand.Rand
 	words  *rand.Zipf
@@ -135,28 +135,28 @@ const (
 	wordsPerPost                      = 18
 )
 
-func (p *population) visit(random *rand.Rand) *visit {
-	return &visit{population: p, random: random, words: rand.NewZipf(random, 1.1, 10, vocabulary-1)}
+func (p *population) requestSource(random *rand.Rand) *requestSource {
+	return &requestSource{population: p, random: random, words: rand.NewZipf(random, 1.1, 10, vocabulary-1)}
 }
 
-func (v *visit) request(method, path string, body []byte) []byte {
+func (v *requestSource) request(method, path string, body []byte) []byte {
 	return withHeader(render(method, path, v.members[v.user].Token, body), "Accept-Encoding", "gzip")
 }
 
 // friend returns somebody whom the user follows.
-func (v *visit) friend() *member {
+func (v *requestSource) friend() *member {
 	follows := v.members[v.user].follows
 	return &v.members[follows[v.random.IntN(len(follows))]]
 }
 
 // post returns the id of a recent post of a friend.
-func (v *visit) post() string {
+func (v *requestSource) post() string {
 	posts := v.friend().posts
 	return posts[v.random.IntN(len(posts))]
 }
 
 // text returns the text of a new post. It has a hashtag, and one in three mentions a friend.
-func (v *visit) text() string {
+func (v *requestSource) text() string {
 	var b strings.Builder
 	if v.random.IntN(3) == 0 {
 		b.WriteString("@" + v.friend().name + " ")
@@ -168,7 +168,7 @@ func (v *visit) text() string {
 }
 
 // query returns two different common words.
-func (v *visit) query() string {
+func (v *requestSource) query() string {
 	first := v.random.IntN(commonWords)
 	return word(first) + " " + word((first+1+v.random.IntN(commonWords-1))%commonWords)
 }

@@ -77,7 +77,7 @@ func TestTheMixtureHasItsSharesAndSendsAnyAccountToAnyNode(t *testing.T) {
 	}
 }
 
-func TestEmptyListsAreNotMeasured(t *testing.T) {
+func TestEmptyListsAreNotBenchmarked(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{"items":[{}]}`) }))
 	defer server.Close()
@@ -88,15 +88,15 @@ func TestEmptyListsAreNotMeasured(t *testing.T) {
 
 func TestClustersAreComparedRoundByRound(t *testing.T) {
 	t.Parallel()
-	cluster := func(name string, cpu ...float64) *costed {
-		c := &costed{series: &series{name: name}, cpu: cpu}
+	cluster := func(name string, cpu ...float64) *costSeries {
+		c := &costSeries{series: &series{name: name}, cpu: cpu}
 		for _, ms := range cpu {
 			c.got = append(c.got, loadgen.Outcome{PerSecond: 1000 / ms})
 		}
 		return c
 	}
 	var r Report
-	r.clusters([]*costed{cluster("a", 1, 4, 2), cluster("b", 2, 8, 16)}) // the machine's speed drifts
+	r.clusters([]*costSeries{cluster("a", 1, 4, 2), cluster("b", 2, 8, 16)}) // the machine's speed drifts
 	if rate, cost := r.Lines[2], r.Lines[3]; r.Lines[1].Ratio != 0 || rate.Ratio != 0.5 || cost.Ratio != 2 || cost.Of != "a" || !strings.Contains(cost.Note, "2.00 to 8.00") {
 		t.Errorf("%+v", r.Lines)
 	}

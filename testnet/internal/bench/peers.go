@@ -38,9 +38,9 @@ func (b *bench) closePeers() (err error) {
 }
 
 // peer returns a series of calls by all clients at once.
-func (b *bench) peer(name string, goal float64, act func(ctx context.Context, client, n int) error) []*series {
-	return []*series{{name: name, beside: "peer", goal: goal, run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
-		return loadgen.Loop(ctx, b.Clients, d, act)
+func (b *bench) peer(name string, goal float64, op func(ctx context.Context, client, n int) error) []*series {
+	return []*series{{name: name, role: "peer", goal: goal, run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+		return loadgen.Loop(ctx, b.Clients, d, op)
 	}}}
 }
 

@@ -132,15 +132,15 @@ func (p *population) send(ctx context.Context, addrs []string, clients int, d ti
 		user int
 		id   string
 	}
-	conns, visits, news := connect(clients, addrs), make([]*visit, clients), make([][]created, clients)
+	conns, sources, news := connect(clients, addrs), make([]*requestSource, clients), make([][]created, clients)
 	defer conns.close()
 	p.turns++
-	for i := range visits {
-		visits[i] = p.visit(rand.New(rand.NewPCG(p.turns, uint64(i))))
+	for i := range sources {
+		sources[i] = p.requestSource(rand.New(rand.NewPCG(p.turns, uint64(i))))
 	}
 	var sent atomic.Int64
 	o, err := loadgen.Loop(ctx, clients, d, func(_ context.Context, client, _ int) error {
-		v := visits[client]
+		v := sources[client]
 		if n := int(sent.Add(1)); count == 0 {
 			v.user = v.random.IntN(len(p.members))
 		} else if v.user = n % len(p.members); n > count {
@@ -169,7 +169,7 @@ func (p *population) send(ctx context.Context, addrs []string, clients int, d ti
 
 // verify checks that lists are not empty, which would make them unrealistically cheap.
 func (p *population) verify(addr string, kinds []kind) error {
-	c, v := &conn{addr: addr}, p.visit(rand.New(rand.NewPCG(0, 0)))
+	c, v := &conn{addr: addr}, p.requestSource(rand.New(rand.NewPCG(0, 0)))
 	defer c.close()
 	for _, k := range kinds {
 		if k.least == 0 {

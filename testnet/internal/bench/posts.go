@@ -15,15 +15,15 @@ import (
 )
 
 func (b *bench) posts(name string, clients int, people []person) *series {
-	return overMany(name, clients, b.addrs(), by(people, writePost), b.copied)
+	return httpSeriesWithClients(name, clients, b.addrs(), perPerson(people, writePost), b.recordCopies)
 }
 
 // durable measures, on every cluster, posts by accounts without followers. A single cluster is
 // compared with Badger alone.
 func (b *bench) durable(ctx context.Context) error {
-	var all []*costed
+	var all []*costSeries
 	for _, t := range b.targets {
-		all = append(all, t.costed(b.over(b.label("posts", t), t.addrs(), by(t.people, writePost), b.copied)))
+		all = append(all, t.costSeries(b.httpSeries(b.label("posts", t), t.addrs(), perPerson(t.people, writePost), b.recordCopies)))
 	}
 	var others []*series
 	if len(all) == 1 {
@@ -41,10 +41,10 @@ func (b *bench) durable(ctx context.Context) error {
 // extremes measures the posts of a lone client, and of more clients than a node serves at
 // once.
 func (b *bench) extremes(ctx context.Context) error {
-	lone := b.costed(b.posts("posts of one client", 1, b.people))
-	baseline := b.engine("a round trip, and a synced write on two disks", b.twice)
-	reads := overMany("  reads of home by one more client", 1, b.addrs(), by(b.people, readHome), nil)
-	many, most := b.costed(b.posts("posts of 256 clients", 256, b.people)), b.costed(b.posts("posts of 1000 clients", 1000, b.people).with(reads))
+	lone := b.costSeries(b.posts("posts of one client", 1, b.people))
+	baseline := b.engine("a round trip, and a synced write on two disks", b.twoDisks)
+	reads := httpSeriesWithClients("  reads of home by one more client", 1, b.addrs(), perPerson(b.people, readHome), nil)
+	many, most := b.costSeries(b.posts("posts of 256 clients", 256, b.people)), b.costSeries(b.posts("posts of 1000 clients", 1000, b.people).with(reads))
 	if err := b.interleave(ctx, lone.series, baseline, many.series, most.series); err != nil {
 		return err
 	}
@@ -63,10 +63,10 @@ func (b *bench) extremes(ctx context.Context) error {
 func (b *bench) flood(ctx context.Context) error {
 	one := b.addrs()[:1]
 	posts := func(clients int) *series {
-		return overMany(fmt.Sprintf("posts of %d clients, to one node", clients), clients, one, by(b.people, writePost), b.copied)
+		return httpSeriesWithClients(fmt.Sprintf("posts of %d clients, to one node", clients), clients, one, perPerson(b.people, writePost), b.recordCopies)
 	}
-	reads := overMany("  reads of a post by one more client", 1, one, by(b.people, readPost), nil)
-	few, many := b.costed(posts(b.Clients)), b.costed(posts(tooMany).with(reads))
+	reads := httpSeriesWithClients("  reads of a post by one more client", 1, one, perPerson(b.people, readPost), nil)
+	few, many := b.costSeries(posts(b.Clients)), b.costSeries(posts(tooMany).with(reads))
 	if err := b.interleave(ctx, few.series, many.series); err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (s *series) with(other *series) *series {
 
 // twoDisks measures one client that calls a bare handler, and then commits to two Badger databases
 // at once.
-func (b *bench) twice(ctx context.Context, dir string, d time.Duration, _ int) (o loadgen.Outcome, err error) {
+func (b *bench) twoDisks(ctx context.Context, dir string, d time.Duration, _ int) (o loadgen.Outcome, err error) {
 	var disks [2]*badger.DB
 	for i := range disks {
 		if disks[i], err = openBadger(filepath.Join(dir, strconv.Itoa(i))); err != nil {

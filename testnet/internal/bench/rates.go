@@ -17,11 +17,11 @@ import (
 
 // series is a measurement that is repeated in every round.
 type series struct {
-	name   string
-	beside string  // its role for the series that is compared with it: a baseline or a peer
-	goal   float64 // the minimum ratio of that series to this one; 0 for none
-	run    func(ctx context.Context, d time.Duration) (loadgen.Outcome, error)
-	got    []loadgen.Outcome
+	name string
+	role string  // its role for the series that is compared with it: a baseline or a peer
+	goal float64 // the minimum ratio of that series to this one; 0 for none
+	run  func(ctx context.Context, d time.Duration) (loadgen.Outcome, error)
+	got  []loadgen.Outcome
 }
 
 // interleave measures the series in alternation, so that machine noise affects all of them. Every
@@ -44,7 +44,7 @@ func (b *bench) interleave(ctx context.Context, all ...*series) error {
 
 // compare measures the same requests on each cluster, along with the other series, and reports all
 // of them.
-func (b *bench) compare(ctx context.Context, clusters []*costed, others ...*series) error {
+func (b *bench) compare(ctx context.Context, clusters []*costSeries, others ...*series) error {
 	var all []*series
 	for _, c := range clusters {
 		all = append(all, c.series)
@@ -82,12 +82,12 @@ func (s *series) median() loadgen.Outcome {
 
 // httpSeries returns a series of requests to nodes or baselines, by all clients at once. Each
 // client keeps one connection; the addrs are assigned in turn. check may be nil.
-func (b *bench) over(name string, addrs []string, request func(client, n int) []byte, check func(reply)) *series {
-	return overMany(name, b.Clients, addrs, request, check)
+func (b *bench) httpSeries(name string, addrs []string, request func(client, n int) []byte, check func(reply)) *series {
+	return httpSeriesWithClients(name, b.Clients, addrs, request, check)
 }
 
-func overMany(name string, clients int, addrs []string, request func(client, n int) []byte, check func(reply)) *series {
-	return &series{name: name, beside: "baseline", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+func httpSeriesWithClients(name string, clients int, addrs []string, request func(client, n int) []byte, check func(reply)) *series {
+	return &series{name: name, role: "baseline", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
 		conns := connect(clients, addrs)
 		defer conns.close()
 		return loadgen.Loop(ctx, clients, d, func(_ context.Context, client, n int) error {
@@ -102,7 +102,7 @@ func overMany(name string, clients int, addrs []string, request func(client, n i
 
 // engine returns a series for a storage baseline. Each round uses an empty directory.
 func (b *bench) engine(name string, run func(context.Context, string, time.Duration, int) (loadgen.Outcome, error)) *series {
-	return &series{name: name, beside: "baseline", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+	return &series{name: name, role: "baseline", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
 		dir, err := os.MkdirTemp(b.Dir, "baseline-")
 		if err != nil {
 			return loadgen.Outcome{}, err
@@ -127,12 +127,12 @@ func readHome(p person, _ int) []byte {
 }
 
 // perPerson has each client send the requests of one person.
-func by(people []person, request func(p person, n int) []byte) func(client, n int) []byte {
+func perPerson(people []person, request func(p person, n int) []byte) func(client, n int) []byte {
 	return func(client, n int) []byte { return request(people[client%len(people)], n) }
 }
 
 // recordCopies records the lowest number of copies of a post.
-func (b *bench) copied(r reply) {
+func (b *bench) recordCopies(r reply) {
 	for {
 		fewest := b.fewest.Load()
 		if fewest <= int64(r.copies) || b.fewest.CompareAndSwap(fewest, int64(r.copies)) {
@@ -151,10 +151,10 @@ func (b *bench) reads(ctx context.Context) error {
 		request := render("GET", path, "", nil)
 		return func(int, int) []byte { return request }
 	}
-	reads := b.over("reads of a post", b.addrs(), by(b.people, readPost), nil)
-	stored := b.over("bare handler, stored body", baselines, fixed("/stored"), nil)
-	homes := b.over("reads of home, 40 posts", b.addrs(), by(b.people, readHome), nil)
-	encoded := b.over("bare handler, encodes the page", baselines, fixed("/page"), nil)
+	reads := b.httpSeries("reads of a post", b.addrs(), perPerson(b.people, readPost), nil)
+	stored := b.httpSeries("bare handler, stored body", baselines, fixed("/stored"), nil)
+	homes := b.httpSeries("reads of home, 40 posts", b.addrs(), perPerson(b.people, readHome), nil)
+	encoded := b.httpSeries("bare handler, encodes the page", baselines, fixed("/page"), nil)
 	if err := b.interleave(ctx, reads, stored, homes, encoded); err != nil {
 		return err
 	}
@@ -211,8 +211,8 @@ func (b *bench) crowd(ctx context.Context) error {
 	if _, err := b.awaitIdle(ctx, min(3*b.Duration, reviewTime)); err != nil {
 		return err
 	}
-	posts := b.costed(b.posts(fmt.Sprintf("posts, each to the homes of %d", degree), b.Clients, people))
-	homes := b.over(fmt.Sprintf("reads of home, of %d authors", degree), b.addrs(), by(people, readHome), nil)
+	posts := b.costSeries(b.posts(fmt.Sprintf("posts, each to the homes of %d", degree), b.Clients, people))
+	homes := b.httpSeries(fmt.Sprintf("reads of home, of %d authors", degree), b.addrs(), perPerson(people, readHome), nil)
 	listed, shown := b.lists(len(people))
 	if err := b.interleave(ctx, slices.Concat([]*series{posts.series, homes}, listed, shown)...); err != nil {
 		return err
@@ -226,14 +226,14 @@ func (b *bench) crowd(ctx context.Context) error {
 
 // apps measures requests as careful apps send them, compared with plain ones.
 func (b *bench) apps(ctx context.Context) error {
-	keyed := b.costed(overMany("posts with an Idempotency-Key", b.Clients, b.addrs(), by(b.people, func(p person, n int) []byte {
+	keyed := b.costSeries(httpSeriesWithClients("posts with an Idempotency-Key", b.Clients, b.addrs(), perPerson(b.people, func(p person, n int) []byte {
 		return withHeader(writePost(p, n), "Idempotency-Key", rand.Text())
-	}), b.copied))
-	posts := b.costed(b.posts("posts without one", b.Clients, b.people))
-	packed := b.over("reads of home, with gzip", b.addrs(), by(b.people, func(p person, n int) []byte {
+	}), b.recordCopies))
+	posts := b.costSeries(b.posts("posts without one", b.Clients, b.people))
+	packed := b.httpSeries("reads of home, with gzip", b.addrs(), perPerson(b.people, func(p person, n int) []byte {
 		return withHeader(readHome(p, n), "Accept-Encoding", "gzip")
 	}), nil)
-	homes := b.over("reads of home, not compressed", b.addrs(), by(b.people, readHome), nil)
+	homes := b.httpSeries("reads of home, not compressed", b.addrs(), perPerson(b.people, readHome), nil)
 	if err := b.interleave(ctx, keyed.series, posts.series, packed, homes); err != nil {
 		return err
 	}

@@ -52,16 +52,16 @@ func (r *Report) rates(s *series, others ...*series) {
 		l.Note = fmt.Sprintf("%d requests were refused, and waited", m.Refused)
 	}
 	r.add(l)
-	r.beside(s, others...)
+	r.addComparisons(s, others...)
 }
 
 // addComparisons appends the series that a series is compared with.
-func (r *Report) beside(s *series, others ...*series) {
+func (r *Report) addComparisons(s *series, others ...*series) {
 	for _, f := range others {
 		fm := f.median()
 		over := s.median().PerSecond / fm.PerSecond
 		r.add(Line{
-			What: "  " + f.beside + ": " + f.name, Value: fm.PerSecond, Unit: "1/s", P50: fm.Latency.P50, P99: fm.Latency.P99,
+			What: "  " + f.role + ": " + f.name, Value: fm.PerSecond, Unit: "1/s", P50: fm.Latency.P50, P99: fm.Latency.P99,
 			Ratio: over, Of: f.name, Goal: atLeast(f.goal), Met: over >= f.goal,
 		})
 	}
@@ -69,7 +69,7 @@ func (r *Report) beside(s *series, others ...*series) {
 
 // clusters appends the same measurement of each cluster. Its rate and its cost are compared with
 // those of the first, round by round.
-func (r *Report) clusters(all []*costed, others ...*series) {
+func (r *Report) clusters(all []*costSeries, others ...*series) {
 	first := all[0]
 	for _, c := range all {
 		rate, cost := len(r.Lines), c.cost()

@@ -90,7 +90,7 @@ func formCluster(cfg config.Config, nodes int) (disks []*memdb.DB, err error) {
 			return nil, failed
 		}
 		defer func() { err = errors.Join(err, s.Close()) }()
-		if _, err := all.Merge(s.View()); err != nil {
+		if _, err := all.Merge(s.RingView()); err != nil {
 			return nil, err
 		}
 		disks, transports = append(disks, disk), append(transports, net.Transport())

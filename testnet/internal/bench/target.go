@@ -43,14 +43,14 @@ func (t *target) addrs() (out []string) {
 // costSeries is a series of requests to a cluster, with their cost. A round lasts until the nodes
 // are idle again, so that deferred work such as fan-out is counted, and does not slow down the next
 // measurement.
-type costed struct {
+type costSeries struct {
 	*series
 	cpu       []float64 // ms per request, summed over all nodes, by round
 	sustained []float64 // requests per second, timed until their posts were in the home timelines and the search index
 }
 
-func (t *target) costed(s *series) *costed {
-	c, send := &costed{series: s}, s.run
+func (t *target) costSeries(s *series) *costSeries {
+	c, send := &costSeries{series: s}, s.run
 	c.run = func(ctx context.Context, d time.Duration) (o loadgen.Outcome, err error) {
 		before, err := t.awaitIdle(ctx, 0)
 		if err != nil {
@@ -71,7 +71,7 @@ func (t *target) costed(s *series) *costed {
 	return c
 }
 
-func (c *costed) cost() Line {
+func (c *costSeries) cost() Line {
 	return Line{What: "  CPU time of a request, all nodes", Value: loadgen.Median(c.cpu), Unit: "ms"}
 }
 
@@ -105,7 +105,7 @@ const (
 	// idleShare is the largest share of a core that an idle node uses, measured over idleStep.
 	idleShare, idleStep = 0.05, 500 * time.Millisecond
 	// idleTimeout limits the wait for nodes that have other work.
-	idlePatience = 30 * time.Second
+	idleTimeout = 30 * time.Second
 )
 
 // awaitIdle waits until the nodes have settled, and then been idle for a time. It returns the
@@ -120,9 +120,9 @@ func (t *target) awaitIdle(ctx context.Context, lasting time.Duration) (cpu floa
 // quiet is awaitIdle for nodes that have already settled. Querying them again would cost as much as
 // dozens of posts.
 func (t *target) quiet(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
-	begun, patience := time.Now(), idlePatience
+	begun, timeout := time.Now(), idleTimeout
 	if t.foreign {
-		patience *= 20 // its backlog has not been waited for
+		timeout *= 20 // its backlog has not been waited for
 	}
 	for since, last := begun, math.Inf(-1); err == nil; err = loadgen.Pause(ctx, idleStep) {
 		var now float64
@@ -136,7 +136,7 @@ func (t *target) quiet(ctx context.Context, lasting time.Duration) (cpu float64,
 		if now-last > idleShare*idleStep.Seconds()*float64(len(t.Nodes)) {
 			cpu, since = now, time.Now()
 		}
-		if last = now; time.Since(since) >= lasting || time.Since(begun) > patience {
+		if last = now; time.Since(since) >= lasting || time.Since(begun) > timeout {
 			break
 		}
 	}

@@ -76,11 +76,11 @@ func CountTraffic(ctx context.Context, cfg TrafficConfig, nodes int) (all []Traf
 	idle := m.idle()
 	all = append(all, m.traffic(idleRow, idle, nil, float64(nodes)*aftermath.Seconds(), nil))
 
-	mixture := func() []visitor { return m.draw(cfg.Requests, ordinary()...) }
+	mixture := func() []plannedRequest { return m.draw(cfg.Requests, ordinary()...) }
 	pages := m.draw(cfg.Requests/10, ordinary()[0])
 	type run struct {
 		what          string
-		warm, counted []visitor
+		warm, counted []plannedRequest
 	}
 	runs := []run{{mixtureRow, mixture(), mixture()}, {warmHomeRow, slices.Concat(pages, pages), pages}}
 	for _, k := range ordinary() {
@@ -120,7 +120,7 @@ type meter struct {
 }
 
 // plannedRequest is a member's request, and the node that receives it.
-type visitor struct {
+type plannedRequest struct {
 	user, node int
 	kind       kind
 	request    []byte
@@ -136,9 +136,9 @@ func (m *meter) populate(ctx context.Context) (err error) {
 	}
 	for _, k := range []kind{{share: 1, request: publish, creates: true}, {share: 1, request: like}} {
 		time.Sleep(time.Second)
-		requests := make([]visitor, recent/2*m.Accounts)
+		requests := make([]plannedRequest, recent/2*m.Accounts)
 		for i := range requests {
-			requests[i] = m.visitor(i%m.Accounts, k)
+			requests[i] = m.plannedRequest(i%m.Accounts, k)
 		}
 		if _, err := m.send(requests); err != nil {
 			return err
@@ -148,23 +148,23 @@ func (m *meter) populate(ctx context.Context) (err error) {
 	return nil
 }
 
-func (m *meter) visitor(user int, k kind) visitor {
-	v := m.population.visit(m.random)
+func (m *meter) plannedRequest(user int, k kind) plannedRequest {
+	v := m.population.requestSource(m.random)
 	v.user = user
-	return visitor{user, m.random.IntN(len(m.cluster.nodes)), k, k.request(v)}
+	return plannedRequest{user, m.random.IntN(len(m.cluster.nodes)), k, k.request(v)}
 }
 
 // draw returns n requests of random members to random nodes.
-func (m *meter) draw(n int, kinds ...kind) []visitor {
-	requests := make([]visitor, n)
+func (m *meter) draw(n int, kinds ...kind) []plannedRequest {
+	requests := make([]plannedRequest, n)
 	for i := range requests {
-		requests[i] = m.visitor(m.random.IntN(m.Accounts), draw(kinds, m.random))
+		requests[i] = m.plannedRequest(m.random.IntN(m.Accounts), draw(kinds, m.random))
 	}
 	return requests
 }
 
 // send sends requests at the configured rate, and returns how many round trips each took.
-func (m *meter) send(requests []visitor) (trips []float64, err error) {
+func (m *meter) send(requests []plannedRequest) (trips []float64, err error) {
 	trips, created := make([]float64, len(requests)), make([]struct{ ID string }, len(requests))
 	var group errgroup.Group
 	for i, v := range requests {

@@ -162,7 +162,7 @@ func (c Config) answers(ctx context.Context, qs []question) (wrong []Mismatch) {
 		c.Waiting(len(qs))
 	}
 	for deadline := time.Now().Add(c.Timeout); len(qs) > 0 && time.Now().Before(deadline); {
-		if loadgen.Pause(ctx, again) != nil {
+		if loadgen.Pause(ctx, retryDelay) != nil {
 			break
 		}
 		qs = c.compare(ctx, qs, func(int) {})

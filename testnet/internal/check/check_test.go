@@ -27,7 +27,7 @@ func (quiet) Done()   {}
 func visitor(_, username string) bool { return username == sample.Visitor }
 
 // withSampleData runs a test on a cluster that has the sample data loaded, in virtual time.
-func inVillage(t *testing.T, test func(t *testing.T, c *nodetest.Cluster, cfg Config)) {
+func withSampleData(t *testing.T, test func(t *testing.T, c *nodetest.Cluster, cfg Config)) {
 	t.Helper()
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -80,7 +80,7 @@ func (d *Data) named(name string) *user {
 
 func TestRightAnswersPass(t *testing.T) {
 	t.Parallel()
-	inVillage(t, func(t *testing.T, _ *nodetest.Cluster, cfg Config) {
+	withSampleData(t, func(t *testing.T, _ *nodetest.Cluster, cfg Config) {
 		if r := cfg.verdict(t); !r.OK() || r.Users != 12 || r.Answers != 12*4*2 {
 			t.Errorf("%+v", r)
 		}
@@ -127,7 +127,7 @@ func TestEveryKindOfWrongAnswerIsDetected(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			inVillage(t, func(t *testing.T, c *nodetest.Cluster, cfg Config) {
+			withSampleData(t, func(t *testing.T, c *nodetest.Cluster, cfg Config) {
 				c.After = homes(t, change)
 				if r := cfg.verdict(t); r.OK() || r.Mismatches[0].What != "home" {
 					t.Errorf("not detected: %+v", r)
@@ -137,9 +137,9 @@ func TestEveryKindOfWrongAnswerIsDetected(t *testing.T) {
 	}
 }
 
-func TestAFollowThatIsMissingOrForeignIsDetected(t *testing.T) {
+func TestMissingOrUnexpectedFollowIsDetected(t *testing.T) {
 	t.Parallel()
-	inVillage(t, func(t *testing.T, _ *nodetest.Cluster, cfg Config) {
+	withSampleData(t, func(t *testing.T, _ *nodetest.Cluster, cfg Config) {
 		magda, at := cfg.Data.named("magda"), cfg.Nodes.All()[0].Client
 		page, err := at.Following(t.Context(), magda.id, social.PageRequest{})
 		if err != nil {
@@ -161,9 +161,9 @@ func TestAFollowThatIsMissingOrForeignIsDetected(t *testing.T) {
 	})
 }
 
-func TestWhatTheVisitorAndStrangersDoIsNoFaultButUnderAKnownName(t *testing.T) {
+func TestGuestActivityIsIgnoredUnlessNameIsKnown(t *testing.T) {
 	t.Parallel()
-	inVillage(t, func(t *testing.T, _ *nodetest.Cluster, cfg Config) {
+	withSampleData(t, func(t *testing.T, _ *nodetest.Cluster, cfg Config) {
 		lucien := cfg.Data.named("lucien").id
 		you, err := load.LogIn(t.Context(), cfg.Nodes, sample.Visitor, "testnet-"+sample.Kind+"-"+sample.Visitor)
 		if err != nil {
@@ -195,9 +195,9 @@ func TestWhatTheVisitorAndStrangersDoIsNoFaultButUnderAKnownName(t *testing.T) {
 	})
 }
 
-func TestAnAnswerThatComesRightInTimeIsRight(t *testing.T) {
+func TestAnswerCorrectedBeforeTimeoutPasses(t *testing.T) {
 	t.Parallel()
-	inVillage(t, func(t *testing.T, c *nodetest.Cluster, cfg Config) {
+	withSampleData(t, func(t *testing.T, c *nodetest.Cluster, cfg Config) {
 		asked, told := 0, 0
 		cfg.Waiting = func(wrong int) { told = wrong }
 		c.After = homes(t, func(posts []item) []item {
@@ -214,7 +214,7 @@ func TestAnAnswerThatComesRightInTimeIsRight(t *testing.T) {
 
 func TestOwnersThatDifferAreNotConverged(t *testing.T) {
 	t.Parallel()
-	inVillage(t, func(t *testing.T, c *nodetest.Cluster, cfg Config) {
+	withSampleData(t, func(t *testing.T, c *nodetest.Cluster, cfg Config) {
 		c.After = func(_ int, r *http.Request, body string) (string, bool) {
 			if r.URL.Host == "node-2" {
 				body = strings.Replace(body, `"digest":"`, `"digest":"x`, 1)
@@ -230,7 +230,7 @@ func TestOwnersThatDifferAreNotConverged(t *testing.T) {
 	})
 }
 
-func TestEachWayNotToBeConvergedIsNamed(t *testing.T) {
+func TestEveryKindOfDivergenceIsReported(t *testing.T) {
 	t.Parallel()
 	whole := func() client.Partition {
 		return client.Partition{Owners: []string{"a", "b"}, Local: true, CaughtUp: true, Digest: "d"}
@@ -280,7 +280,7 @@ func TestAnUnfinishedLoadIsNotChecked(t *testing.T) {
 
 func TestTheSampleIsStatedAndRepeatable(t *testing.T) {
 	t.Parallel()
-	inVillage(t, func(t *testing.T, _ *nodetest.Cluster, cfg Config) {
+	withSampleData(t, func(t *testing.T, _ *nodetest.Cluster, cfg Config) {
 		cfg.Sample, cfg.Seed = 5, 7
 		if a, b := cfg.sample(), cfg.sample(); len(a) != 5 || !slices.Equal(a, b) {
 			t.Errorf("drew %v and %v", a, b)

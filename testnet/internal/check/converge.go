@@ -80,7 +80,7 @@ func disagreement(seen map[string]client.Partition, nodes int) string {
 func short(id string) string { return id[max(0, len(id)-8):] }
 
 // fetchViews queries all nodes concurrently for their partitions, with the operator token.
-func look(ctx context.Context, nodes *loadgen.Nodes, operator string) (views, error) {
+func fetchViews(ctx context.Context, nodes *loadgen.Nodes, operator string) (views, error) {
 	seen := views{}
 	var mu sync.Mutex
 	var group errgroup.Group
@@ -104,7 +104,7 @@ func look(ctx context.Context, nodes *loadgen.Nodes, operator string) (views, er
 }
 
 // retryDelay is the pause before a retry.
-const again = 250 * time.Millisecond
+const retryDelay = 250 * time.Millisecond
 
 // Converge polls the owners of the data until nothing disagrees or the time is over, and
 // returns the number of partitions seen and the last disagreements. A poll makes the
@@ -114,7 +114,7 @@ func Converge(ctx context.Context, nodes *loadgen.Nodes, operator string, within
 	defer cancel()
 	for {
 		begun := time.Now()
-		v, err := look(ctx, nodes, operator)
+		v, err := fetchViews(ctx, nodes, operator)
 		if err != nil {
 			if ctx.Err() == nil || left == nil {
 				left = []string{err.Error()}
@@ -125,7 +125,7 @@ func Converge(ctx context.Context, nodes *loadgen.Nodes, operator string, within
 				partitions = max(partitions, len(p))
 			}
 		}
-		if len(left) == 0 || loadgen.Pause(ctx, max(again, time.Since(begun))) != nil {
+		if len(left) == 0 || loadgen.Pause(ctx, max(retryDelay, time.Since(begun))) != nil {
 			return partitions, left
 		}
 	}

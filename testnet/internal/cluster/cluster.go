@@ -38,7 +38,7 @@ const (
 
 // Errors of Open, Create and Find.
 var (
-	ErrLiving     = errors.New("a testnet is already running here")
+	ErrRunning    = errors.New("a testnet is already running here")
 	ErrNotRunning = errors.New("no testnet is running here")
 )
 
@@ -59,7 +59,7 @@ func Create(dir, binary string, exited func(index int, err error)) (*Cluster, er
 	}
 	return c, c.update(func(s *State) error {
 		if s.running() {
-			return fmt.Errorf("%s: %w", dir, ErrLiving)
+			return fmt.Errorf("%s: %w", dir, ErrRunning)
 		}
 		s.Supervisor, s.Binary, s.Secret, s.Groups = identify(os.Getpid()), binary, secret, nil
 		return nil

@@ -112,7 +112,7 @@ func TestAKilledNodeComesBackAtItsAddressWithItsData(t *testing.T) {
 	if err := c.Kill(before); err != nil {
 		t.Fatal(err)
 	}
-	if living := state(t, c).Living(); len(living) != 1 || living[0].Index != 1 {
+	if living := state(t, c).RunningNodes(); len(living) != 1 || living[0].Index != 1 {
 		t.Fatalf("living: %+v", living)
 	}
 	if err := c.Kill(before); err == nil {
@@ -130,11 +130,11 @@ func TestAKilledNodeComesBackAtItsAddressWithItsData(t *testing.T) {
 	}
 }
 
-func TestStopLeavesNoProcessAndAnotherStartFindsTheNodes(t *testing.T) {
+func TestStopEndsAllProcessesAndRestartReusesNodes(t *testing.T) {
 	t.Parallel()
 	c := run(t, 2)
 	before := state(t, c)
-	if _, err := Create(c.Dir(), before.Binary, nil); !errors.Is(err, ErrLiving) {
+	if _, err := Create(c.Dir(), before.Binary, nil); !errors.Is(err, ErrRunning) {
 		t.Errorf("a second testnet in the directory: %v, want ErrLiving", err)
 	}
 	if err := c.Stop(); err != nil {
@@ -229,7 +229,7 @@ func TestAPartitionCutsBothWaysOutlivesARestartAndHeals(t *testing.T) {
 	}
 }
 
-func TestGroupsMustPutEachNodeInOnePlace(t *testing.T) {
+func TestEachNodeMustBeInExactlyOneGroup(t *testing.T) {
 	t.Parallel()
 	s := State{Nodes: []Node{{Index: 1, ID: "xa"}, {Index: 2, ID: "xb"}, {Index: 3, ID: "yb"}}}
 	for _, bad := range []string{"", "1,2,3", "1|2", "1,2|2,3", "1|2|4", "1|b,3", "1||2,3"} {
@@ -243,7 +243,7 @@ func TestGroupsMustPutEachNodeInOnePlace(t *testing.T) {
 	}
 }
 
-func TestAnotherProcessOfTheSameNumberIsNotTakenForTheNode(t *testing.T) {
+func TestReusedPIDIsNotMistakenForNode(t *testing.T) {
 	t.Parallel()
 	p := identify(os.Getpid())
 	if p.Begun == 0 {

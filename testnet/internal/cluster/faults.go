@@ -66,7 +66,7 @@ func (c *Cluster) cut(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, node := range s.Living() {
+	for _, node := range s.RunningNodes() {
 		api, failed := c.Operator(node)
 		if failed != nil {
 			return failed

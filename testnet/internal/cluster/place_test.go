@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestAPausedNodeLivesAndDoesNothing(t *testing.T) {
+func TestPausedNodeIsAliveButUnresponsive(t *testing.T) {
 	t.Parallel()
 	c := run(t, 1)
 	n := state(t, c).Nodes[0]
@@ -41,7 +41,7 @@ func await(t *testing.T, what string, ok func() bool) {
 	}
 }
 
-func TestADiskIsSavedEmptiedAndSetBackOnlyWhileItsNodeIsDown(t *testing.T) {
+func TestSaveWipeAndRestoreNeedStoppedNode(t *testing.T) {
 	t.Parallel()
 	c := run(t, 1)
 	saved := filepath.Join(c.Dir(), "saved")
@@ -79,7 +79,7 @@ func TestADiskIsSavedEmptiedAndSetBackOnlyWhileItsNodeIsDown(t *testing.T) {
 	}
 }
 
-func TestANodeThatHasLeftStaysAwayAndNobodyJoinsIt(t *testing.T) {
+func TestRetiredNodeIsNotRestartedOrJoined(t *testing.T) {
 	t.Parallel()
 	c := run(t, 2)
 	n := state(t, c).Nodes[1]
@@ -120,7 +120,7 @@ func (e *elsewhere) Enter(index int, start func() error) error {
 	return start()
 }
 
-func TestAPlacementSaysWhereNodesRun(t *testing.T) {
+func TestPlacementDeterminesWhereNodesRun(t *testing.T) {
 	t.Parallel()
 	c := run(t, 1)
 	place := &elsewhere{}

@@ -44,11 +44,11 @@ func (s State) running() bool {
 	if s.Supervisor.Alive() {
 		return true
 	}
-	return len(s.Living()) > 0
+	return len(s.RunningNodes()) > 0
 }
 
 // RunningNodes returns the running nodes.
-func (s State) Living() []Node {
+func (s State) RunningNodes() []Node {
 	var living []Node
 	for _, n := range s.Nodes {
 		if n.Process.Alive() {

@@ -23,7 +23,7 @@ func open(t *testing.T, file, content string, limit int, reserved func(string) b
 	return sets[0], nil
 }
 
-func TestAnEdgeMakesTwoFollowsAndARepeatedOneNoMore(t *testing.T) {
+func TestEdgeMakesTwoFollowsAndDuplicatesAreSkipped(t *testing.T) {
 	t.Parallel()
 	d, err := open(t, "edges.txt", "# who knows whom\n0 7\n7 0\n\n0 3\n3 3\n", 0, free)
 	if err != nil {
@@ -38,7 +38,7 @@ func TestAnEdgeMakesTwoFollowsAndARepeatedOneNoMore(t *testing.T) {
 	}
 }
 
-func TestALineThatIsNoEdgeIsNamed(t *testing.T) {
+func TestInvalidEdgeLineIsReported(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{"1", "1 2 3", "one two", "-1 2"} {
 		_, err := open(t, "edges.txt", "0 1\n"+line+"\n", 0, free)
@@ -48,16 +48,16 @@ func TestALineThatIsNoEdgeIsNamed(t *testing.T) {
 	}
 }
 
-const talk = `{"id":"d/0","author":"Ann","text":"hello"}
+const sampleConversation = `{"id":"d/0","author":"Ann","text":"hello"}
 {"id":"d/1","author":"bob|away","text":"Ann: hi","reply_to":"d/0"}
 {"id":"d/2","author":"bob|away","text":"still here","reply_to":"d/1"}
 {"id":"d/3","author":"bob|away","text":"Ann: really","reply_to":"d/0"}
 {"id":"d/4","author":"ann","text":"who?"}
 `
 
-func TestTheAuthorOfAReplyFollowsTheOneAnsweredOnceAndNeverThemselves(t *testing.T) {
+func TestReplyAuthorFollowsParentAuthorOnceButNotSelf(t *testing.T) {
 	t.Parallel()
-	d, err := open(t, "posts.ndjson", talk, 0, free)
+	d, err := open(t, "posts.ndjson", sampleConversation, 0, free)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func TestTheAuthorOfAReplyFollowsTheOneAnsweredOnceAndNeverThemselves(t *testing
 
 func TestUsernamesAreValidAndDistinct(t *testing.T) {
 	t.Parallel()
-	d, err := open(t, "posts.ndjson", talk, 0, func(name string) bool { return name == "ann" })
+	d, err := open(t, "posts.ndjson", sampleConversation, 0, func(name string) bool { return name == "ann" })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestUsernamesAreValidAndDistinct(t *testing.T) {
 	}
 }
 
-func TestLongNicksThatShareTheirBeginningStayDistinctAndWithinBounds(t *testing.T) {
+func TestLongNicksWithCommonPrefixStayDistinctAndValid(t *testing.T) {
 	t.Parallel()
 	n := namer{reserved: free, taken: map[string]bool{}}
 	long := strings.Repeat("y", 40)
@@ -97,13 +97,13 @@ func TestLongNicksThatShareTheirBeginningStayDistinctAndWithinBounds(t *testing.
 	}
 }
 
-func TestALimitReadsTheBeginningOfTheSameConversation(t *testing.T) {
+func TestLimitReadsPrefixOfConversation(t *testing.T) {
 	t.Parallel()
-	whole, err := open(t, "posts.ndjson", talk, 0, free)
+	whole, err := open(t, "posts.ndjson", sampleConversation, 0, free)
 	if err != nil {
 		t.Fatal(err)
 	}
-	part, err := open(t, "posts.ndjson", talk, 2, free)
+	part, err := open(t, "posts.ndjson", sampleConversation, 2, free)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +117,7 @@ func TestALimitReadsTheBeginningOfTheSameConversation(t *testing.T) {
 	}
 }
 
-func TestAReplyToNothingEarlierIsRefused(t *testing.T) {
+func TestReplyWithoutEarlierParentIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, lines := range []string{
 		`{"id":"a","author":"x","text":"t","reply_to":"b"}` + "\n" + `{"id":"b","author":"x","text":"t"}`,

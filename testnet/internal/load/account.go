@@ -19,18 +19,18 @@ func (a Account) As(c *client.Client) *client.Client {
 }
 
 // RetryTimeout is how long a request is retried on other nodes if none can serve it.
-const Patience = 30 * time.Second
+const RetryTimeout = 30 * time.Second
 
 // reservationTimeout is a little longer than the service reserves a username for a sign-up whose
 // node died before it created the account.
-const abandoned = 75 * time.Second
+const reservationTimeout = 75 * time.Second
 
 // SignUp creates an account, or logs in to the one that an interrupted run created. If
 // neither works, the username may still be reserved by a sign-up that a node's death
 // interrupted, so SignUp retries until such a reservation has expired.
 func SignUp(ctx context.Context, nodes *loadgen.Nodes, in client.SignUp) (a Account, err error) {
 	in.Key = "testnet-" + in.Username // so that a repeated sign-up completes one that a slow node began
-	_, err = nodes.Do(ctx, abandoned, func(ctx context.Context, c *client.Client) error {
+	_, err = nodes.Do(ctx, reservationTimeout, func(ctx context.Context, c *client.Client) error {
 		made, err := c.With(client.WithSession("")).SignUp(ctx, in)
 		if client.StatusOf(err) == http.StatusConflict {
 			a, err = logIn(ctx, c, in.Username, in.Password)
@@ -48,7 +48,7 @@ func SignUp(ctx context.Context, nodes *loadgen.Nodes, in client.SignUp) (a Acco
 // LogIn returns the account with a new token. It retries a 401, since a node on the other
 // side of a network split does not know an account that was made on this one.
 func LogIn(ctx context.Context, nodes *loadgen.Nodes, username, password string) (a Account, err error) {
-	_, err = nodes.Do(ctx, Patience, func(ctx context.Context, c *client.Client) (err error) {
+	_, err = nodes.Do(ctx, RetryTimeout, func(ctx context.Context, c *client.Client) (err error) {
 		a, err = logIn(ctx, c, username, password)
 		return err
 	}, http.StatusUnauthorized)
@@ -66,7 +66,7 @@ func logIn(ctx context.Context, c *client.Client, username, password string) (Ac
 // Follow makes an account follow another user. It retries a 404, since a node may be
 // milliseconds behind those that created the two users, and the statuses in also.
 func Follow(ctx context.Context, nodes *loadgen.Nodes, a Account, other string, also ...int) error {
-	_, err := nodes.Do(ctx, Patience, func(ctx context.Context, c *client.Client) error {
+	_, err := nodes.Do(ctx, RetryTimeout, func(ctx context.Context, c *client.Client) error {
 		return a.As(c).Follow(ctx, a.ID, other)
 	}, append(also, http.StatusNotFound)...)
 	return err

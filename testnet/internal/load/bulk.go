@@ -19,7 +19,7 @@ import (
 
 // BulkThreshold is the number of items from which a dataset is loaded in bulk. Smaller ones are
 // loaded as users would create them: one by one, through all nodes.
-const BulkFrom = 5000
+const BulkThreshold = 5000
 
 // part is one kind of item in a dataset. Each item is a line of a file.
 type part struct {
@@ -96,7 +96,7 @@ func (c Config) inBulk(ctx context.Context, operator string, p part) (Phase, err
 	start := time.Now()
 	var done social.BulkDone
 	var wrong error // an error in the data, which other nodes would reject too
-	err := loadgen.Insist(ctx, Patience, func() (err error) {
+	err := loadgen.Retry(ctx, RetryTimeout, func() (err error) {
 		for _, node := range c.Nodes.Order() {
 			file := p.file(meter)
 			done, err = node.With(client.WithToken(operator)).Bulk(ctx, file, "testnet-"+c.Data.Kind, true, func(l social.BulkLine) {

@@ -170,7 +170,7 @@ func (l *loader) posts(ctx context.Context) (Phase, error) {
 func (l *loader) post(ctx context.Context, i int, reply posted) (made posted, err error) {
 	in := client.NewPost{Text: l.Data.Posts[i].Text, ReplyTo: reply.id, Key: fmt.Sprintf("testnet-%s-%d", l.Data.Kind, i)}
 	err = l.as(ctx, l.Data.Posts[i].Author, func(who Account, also ...int) error {
-		_, err := l.Nodes.Do(ctx, Patience, func(ctx context.Context, c *client.Client) error {
+		_, err := l.Nodes.Do(ctx, RetryTimeout, func(ctx context.Context, c *client.Client) error {
 			c = c.With(client.WithToken(who.Token), client.WithSession(reply.session))
 			post, err := c.Post(ctx, in)
 			made = posted{post.ID, c.Session()}
@@ -249,7 +249,7 @@ func (r *run) refuse() {
 }
 
 // each distributes the items, in order, to workers that call do. It stops at the first error.
-func (r *run) each(ctx context.Context, items []int, act func(context.Context, int) error) (Phase, error) {
+func (r *run) each(ctx context.Context, items []int, do func(context.Context, int) error) (Phase, error) {
 	defer r.meter.Done()
 	start := time.Now()
 	queue := make(chan int)
@@ -268,7 +268,7 @@ func (r *run) each(ctx context.Context, items []int, act func(context.Context, i
 	for range min(r.workers, len(items)) {
 		group.Go(func() error {
 			for item := range queue {
-				if err := act(ctx, item); err != nil {
+				if err := do(ctx, item); err != nil {
 					return err
 				}
 			}

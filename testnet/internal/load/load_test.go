@@ -103,7 +103,7 @@ func (c cluster) everyPost(t *testing.T) (all []social.Post) {
 	return all
 }
 
-func TestEverythingIsLoadedOnceThoughRequestsFailAndAnswersAreLost(t *testing.T) {
+func TestLoadIsExactlyOnceDespiteFailuresAndLostReplies(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c cluster) {
 		c.Before = func(n int, w http.ResponseWriter, _ *http.Request) bool {
 			if n%5 == 0 {
@@ -119,7 +119,7 @@ func TestEverythingIsLoadedOnceThoughRequestsFailAndAnswersAreLost(t *testing.T)
 	})
 }
 
-func TestAnInterruptedLoadContinuesWhereItWas(t *testing.T) {
+func TestInterruptedLoadResumes(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c cluster) {
 		for stop := 20; ; stop += 20 {
 			ctx, cancel := context.WithCancel(t.Context())
@@ -147,7 +147,7 @@ func TestAnInterruptedLoadContinuesWhereItWas(t *testing.T) {
 	})
 }
 
-func TestALineThatACrashCutShortIsDoneAgain(t *testing.T) {
+func TestTruncatedJournalLineIsRedone(t *testing.T) {
 	inCluster(t, 1, func(t *testing.T, c cluster) {
 		c.done(t)
 		path := load.JournalPath(c.dir, c.data.Kind)
@@ -169,7 +169,7 @@ func TestALineThatACrashCutShortIsDoneAgain(t *testing.T) {
 	})
 }
 
-func TestADamagedJournalIsNotBuiltUpon(t *testing.T) {
+func TestCorruptJournalIsRejected(t *testing.T) {
 	inCluster(t, 1, func(t *testing.T, c cluster) {
 		c.done(t)
 		path := load.JournalPath(c.dir, c.data.Kind)
@@ -216,7 +216,7 @@ func TestARefusedPostIsReportedAndDoesNotStopTheOthers(t *testing.T) {
 	})
 }
 
-func TestATokenThatIsNoLongerGoodIsReplaced(t *testing.T) {
+func TestInvalidTokenIsReplaced(t *testing.T) {
 	inCluster(t, 1, func(t *testing.T, c cluster) {
 		bad := true
 		c.Before = func(_ int, w http.ResponseWriter, r *http.Request) bool {
@@ -234,7 +234,7 @@ func TestATokenThatIsNoLongerGoodIsReplaced(t *testing.T) {
 	})
 }
 
-func TestAnAnswerIsPostedAfterWhatItAnswers(t *testing.T) {
+func TestReplyIsPostedAfterItsParent(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c cluster) {
 		c.done(t)
 		done, _, err := load.ReadJournal(c.dir, c.data.Kind)
@@ -251,7 +251,7 @@ func TestAnAnswerIsPostedAfterWhatItAnswers(t *testing.T) {
 	})
 }
 
-func TestANameWhoseSignUpWasCutShortIsTakenOnceTheServiceGivesItFree(t *testing.T) {
+func TestInterruptedSignUpSucceedsAfterReservationExpires(t *testing.T) {
 	inCluster(t, 1, func(t *testing.T, c cluster) {
 		signUps := 0
 		c.Before = func(_ int, w http.ResponseWriter, r *http.Request) bool {
@@ -271,7 +271,7 @@ func TestANameWhoseSignUpWasCutShortIsTakenOnceTheServiceGivesItFree(t *testing.
 }
 
 // A large dataset is loaded in three requests, and looks the same to a check.
-func TestDataThatComesInBulkIsLoadedOnceThoughAnswersAreLost(t *testing.T) {
+func TestBulkLoadIsExactlyOnceDespiteLostReplies(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c cluster) {
 		c.After = func(n int, r *http.Request, body string) (string, bool) {
 			return body, r.URL.Path == "/v1/bulk" && n%2 == 0

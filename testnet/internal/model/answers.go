@@ -74,7 +74,7 @@ func (m *Model) mentioning(viewer string) []string {
 
 // searchPosts returns the posts that contain a word, sorted by id, since the model does not rank by
 // relevance.
-func (m *Model) found(viewer, word string) []string {
+func (m *Model) searchPosts(viewer, word string) []string {
 	ids := m.where(viewer, func(p *post) bool {
 		followed := p.author == viewer || viewer != "" && m.users[viewer].follows[p.author]
 		return (p.visibility == social.Public || p.visibility == social.Followers && followed) && p.repostOf == "" && m.unmuted(viewer, p.id) &&
@@ -86,7 +86,7 @@ func (m *Model) found(viewer, word string) []string {
 
 // ancestors returns the posts above a post in its thread, the most distant first. It stops at the
 // first one that the viewer may not see.
-func (m *Model) above(viewer, id string) []string {
+func (m *Model) ancestors(viewer, id string) []string {
 	var up []string
 	for p := m.posts[id]; p.replyTo != "" && m.sees(viewer, p.replyTo); p = m.posts[p.replyTo] {
 		up = append(up, p.replyTo)
@@ -97,11 +97,11 @@ func (m *Model) above(viewer, id string) []string {
 
 // descendants returns the replies to a post and to its replies, depth first. It omits replies that
 // the viewer may not or does not want to see, with everything below them.
-func (m *Model) below(viewer, id string) []string {
+func (m *Model) descendants(viewer, id string) []string {
 	var down []string
 	for _, reply := range m.replies(id) {
 		if m.sees(viewer, reply) && m.unmuted(viewer, reply) {
-			down = append(append(down, reply), m.below(viewer, reply)...)
+			down = append(append(down, reply), m.descendants(viewer, reply)...)
 		}
 	}
 	return down
@@ -149,7 +149,7 @@ func (m *Model) shown(viewer string, users set) []string {
 
 func sorted(users set) []string { return slices.Sorted(maps.Keys(users)) }
 
-func (m *Model) those(holds func(u *user) bool) []string {
+func (m *Model) usersWhere(holds func(u *user) bool) []string {
 	var ids []string
 	for id, u := range m.users {
 		if holds(u) {
@@ -161,22 +161,22 @@ func (m *Model) those(holds func(u *user) bool) []string {
 }
 
 func (m *Model) followers(of string) []string {
-	return m.those(func(u *user) bool { return u.follows[of] })
+	return m.usersWhere(func(u *user) bool { return u.follows[of] })
 }
 
 func (m *Model) friends(of string) []string {
 	me := m.users[of]
-	return m.those(func(u *user) bool {
+	return m.usersWhere(func(u *user) bool {
 		return u.id != of && (me.follows[u.id] && u.follows[of] || me.agreed[u.id] && u.agreed[of])
 	})
 }
 
 func (m *Model) requests(of string) []string {
-	return m.those(func(u *user) bool { return u.agreed[of] && !m.users[of].agreed[u.id] })
+	return m.usersWhere(func(u *user) bool { return u.agreed[of] && !m.users[of].agreed[u.id] })
 }
 
 func (m *Model) mutuals(a, b string) []string {
-	return m.those(func(u *user) bool { return u.follows[a] && u.follows[b] })
+	return m.usersWhere(func(u *user) bool { return u.follows[a] && u.follows[b] })
 }
 
 // steps returns the length of the shortest path of follows from one user to another, or

@@ -18,7 +18,7 @@ const operator = "operator"
 func (p *Player) Moderate(token string) { p.tokens[operator] = token }
 
 // active returns the users who are not suspended.
-func (m *Model) active() []string { return m.those(func(u *user) bool { return !u.suspended }) }
+func (m *Model) active() []string { return m.usersWhere(func(u *user) bool { return !u.suspended }) }
 
 // withheld reports whether moderation hides an account's activity from a viewer.
 func (m *Model) withheld(viewer, account string) bool {
@@ -32,7 +32,7 @@ func (p *Player) moderates(ctx context.Context, n social.NewAction, done func())
 		return nil
 	}
 	n.Reason = "by chance"
-	return p.act(ctx, operator, string(n.Action), true, once(func(c *client.Client) error {
+	return p.perform(ctx, operator, string(n.Action), true, once(func(c *client.Client) error {
 		_, err := c.Moderate(ctx, n)
 		return err
 	}, http.StatusNotFound), done)
@@ -40,7 +40,7 @@ func (p *Player) moderates(ctx context.Context, n social.NewAction, done func())
 
 // restricts silences or suspends a user, or restores one, so that most stay in good standing.
 func (p *Player) restricts(ctx context.Context, id, _ string) error {
-	restricted := p.Model.those(func(u *user) bool { return u.silenced || u.suspended })
+	restricted := p.Model.usersWhere(func(u *user) bool { return u.silenced || u.suspended })
 	if len(restricted) < 2 {
 		u := p.Model.users[id]
 		if p.rand.IntN(2) == 0 {
@@ -52,7 +52,7 @@ func (p *Player) restricts(ctx context.Context, id, _ string) error {
 	if err := p.moderates(ctx, social.NewAction{Action: social.ActRestore, User: u.id}, func() { u.silenced, u.suspended = false, false }); err != nil {
 		return err
 	}
-	return p.act(ctx, "", "log in", true, func(c *client.Client) error {
+	return p.perform(ctx, "", "log in", true, func(c *client.Client) error {
 		s, err := c.LogIn(ctx, u.name, p.passwords[u.id])
 		p.tokens[u.id] = s.Token
 		return err
@@ -60,7 +60,7 @@ func (p *Player) restricts(ctx context.Context, id, _ string) error {
 }
 
 // moderatesPost removes a post of a user, or marks it as sensitive.
-func (p *Player) censors(ctx context.Context, user, _ string) error {
+func (p *Player) moderatesPost(ctx context.Context, user, _ string) error {
 	id, ok := p.own(user)
 	switch {
 	case !ok:
@@ -76,22 +76,22 @@ func (p *Player) protects(ctx context.Context, user, _ string) error {
 }
 
 // requestFollow makes a user follow another or, if that account is locked, request to.
-func (m *Model) apply(user, other string) {
+func (m *Model) requestFollow(user, other string) {
 	if !m.users[other].locked || m.users[user].follows[other] {
 		m.Follow(user, other)
 		return
 	}
-	m.users[user].applied[other] = true
-	m.tell(other, cause{kind: social.NotifyFollowRequest, actor: user})
+	m.users[user].followRequests[other] = true
+	m.notify(other, cause{kind: social.NotifyFollowRequest, actor: user})
 }
 
 func (m *Model) withdraw(user, other string) {
-	delete(m.users[user].applied, other)
-	m.untell(other, cause{kind: social.NotifyFollowRequest, actor: user})
+	delete(m.users[user].followRequests, other)
+	m.removeNotification(other, cause{kind: social.NotifyFollowRequest, actor: user})
 }
 
 func (m *Model) applicants(of string) []string {
-	return m.those(func(u *user) bool { return u.applied[of] && !u.suspended })
+	return m.usersWhere(func(u *user) bool { return u.followRequests[of] && !u.suspended })
 }
 
 // decides approves or declines a request to follow a user. Without one, it removes a follower.
@@ -103,21 +103,21 @@ func (p *Player) decides(ctx context.Context, user, other string) error {
 			call, done = (*client.Client).DeclineFollower, p.Model.withdraw
 		}
 	}
-	return p.act(ctx, user, "decide about a follower", true, func(c *client.Client) error { return call(c, ctx, other) }, func() { done(other, user) })
+	return p.perform(ctx, user, "decide about a follower", true, func(c *client.Client) error { return call(c, ctx, other) }, func() { done(other, user) })
 }
 
 func (p *Player) mutesWord(ctx context.Context, user, _ string) error {
 	w := word(p.rand.IntN(words))
-	return p.act(ctx, user, "mute a word", true, func(c *client.Client) error { return c.MuteWords(ctx, w) }, func() { p.Model.users[user].mutedWord = w })
+	return p.perform(ctx, user, "mute a word", true, func(c *client.Client) error { return c.MuteWords(ctx, w) }, func() { p.Model.users[user].mutedWord = w })
 }
 
 // togglesTag follows a hashtag, or unfollows it if it is followed.
 func (p *Player) togglesTag(ctx context.Context, user, _ string) error {
 	name, followed := social.FoldTag(tag(p.rand.IntN(tags))), p.Model.users[user].followedTags
 	if followed[name] {
-		return p.act(ctx, user, "unfollow a hashtag", true, func(c *client.Client) error { return c.UnfollowTag(ctx, name) }, func() { delete(followed, name) })
+		return p.perform(ctx, user, "unfollow a hashtag", true, func(c *client.Client) error { return c.UnfollowTag(ctx, name) }, func() { delete(followed, name) })
 	}
-	return p.act(ctx, user, "follow a hashtag", true, func(c *client.Client) error { return c.FollowTag(ctx, name) }, func() { followed[name] = true })
+	return p.perform(ctx, user, "follow a hashtag", true, func(c *client.Client) error { return c.FollowTag(ctx, name) }, func() { followed[name] = true })
 }
 
 func (m *Model) muteThread(user string, w *post) {
@@ -127,7 +127,7 @@ func (m *Model) muteThread(user string, w *post) {
 }
 
 // mutesWordIn reports whether another user's post contains the word that a user mutes.
-func (u *user) dislikes(p *post) bool {
+func (u *user) mutesWordIn(p *post) bool {
 	return u.mutedWord != "" && p.author != u.id && slices.Contains(strings.Fields(p.text()), u.mutedWord)
 }
 
@@ -135,9 +135,9 @@ func (u *user) dislikes(p *post) bool {
 var options = []string{"red", "white", "none"}
 
 // postsPoll creates a post with a poll and a warning, which quotes another post if it can.
-func (p *Player) asks(ctx context.Context, user, other string) error {
+func (p *Player) postsPoll(ctx context.Context, user, other string) error {
 	in := client.NewPost{Text: p.text(other), ContentWarning: "wine", Poll: &social.NewPoll{Options: options, EndsAt: time.Now().AddDate(1, 0, 0)}}
-	if w := p.seen(user); w != nil && w.visibility == social.Public {
+	if w := p.visiblePost(user); w != nil && w.visibility == social.Public {
 		in.Quote = w.id
 	}
 	_, err := p.post(ctx, user, in)
@@ -150,7 +150,7 @@ func (p *Player) votes(ctx context.Context, user, _ string) error {
 		return nil
 	}
 	id, choice := polls[p.rand.IntN(min(len(polls), 2))], p.rand.IntN(len(options))
-	return p.act(ctx, user, "vote", true, func(c *client.Client) error { return c.Vote(ctx, id, choice) }, func() { p.Model.posts[id].votes[user] = choice })
+	return p.perform(ctx, user, "vote", true, func(c *client.Client) error { return c.Vote(ctx, id, choice) }, func() { p.Model.posts[id].votes[user] = choice })
 }
 
 func (m *Model) pins(viewer, of string) []string {
@@ -167,7 +167,7 @@ func (p *Player) pins(ctx context.Context, user, _ string) error {
 		call = (*client.Client).Unpin
 	}
 	allowed := w.pinned || w.visibility != social.Direct && len(p.Model.pins(user, user)) < social.MaxPins
-	return p.act(ctx, user, "pin", allowed, func(c *client.Client) error { return call(c, ctx, id) }, func() { w.pinned = !w.pinned })
+	return p.perform(ctx, user, "pin", allowed, func(c *client.Client) error { return call(c, ctx, id) }, func() { w.pinned = !w.pinned })
 }
 
 // extras is what a post shows besides its text and its counts.

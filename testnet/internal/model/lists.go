@@ -34,17 +34,17 @@ func (m *Model) titles(user string) []string {
 
 // listTimeline returns the timeline of a list: the posts of its members that the owner may see and
 // has not muted.
-func (m *Model) listed(owner string, l *list) []string {
+func (m *Model) listTimeline(owner string, l *list) []string {
 	return m.where(owner, func(p *post) bool { return l.members[p.author] && m.unmuted(owner, p.id) })
 }
 
 // channelMessages returns the messages of a channel, newest first, without those of authors whom
 // the viewer mutes or a block hides.
-func (m *Model) heard(viewer, channel string) []string {
+func (m *Model) channelMessages(viewer, channel string) []string {
 	var out []string
-	for _, said := range slices.Backward(m.said[channel]) {
-		if !m.blocked(viewer, said.author) && !m.withheld(viewer, said.author) && !m.users[viewer].mutes[said.author] {
-			out = append(out, said.text)
+	for _, msg := range slices.Backward(m.messages[channel]) {
+		if !m.blocked(viewer, msg.author) && !m.withheld(viewer, msg.author) && !m.users[viewer].mutes[msg.author] {
+			out = append(out, msg.text)
 		}
 	}
 	return out
@@ -89,7 +89,7 @@ func trending(tags []social.TrendingTag) []string {
 
 // usersByPrefix returns the users whose username, or a word of whose display name, begins with
 // prefix. They are sorted by id, since the model does not rank by relevance.
-func (m *Model) typed(viewer, prefix string) []string {
+func (m *Model) usersByPrefix(viewer, prefix string) []string {
 	found := set{}
 	for id, u := range m.users {
 		found[id] = slices.ContainsFunc(append(strings.Fields(u.display), u.name), func(word string) bool {

@@ -23,13 +23,13 @@ type user struct {
 	follows, blocks, mutes set // ids of users
 	agreed                 set // users with whom this one has agreed to be friends
 	lists                  []*list
-	told                   map[cause]told
-	ever                   int // number of notifications ever received
+	notifications          map[cause]noticeState
+	notificationCount      int // number of notifications ever received
 	prefers                map[social.NotificationKind]social.NotifyFrom
 
 	silenced, suspended  bool
 	locked, unsearchable bool
-	applied              set            // locked users whom this one has requested to follow
+	followRequests       set            // locked users whom this one has requested to follow
 	mutedThreads         map[string]int // with the number of notifications when each was muted
 	mutedWord            string
 	followedTags         set
@@ -38,14 +38,14 @@ type user struct {
 // post is a post with its reactions.
 type post struct {
 	id, author, replyTo, repostOf string
-	texts                         []string // all versions, oldest first
+	versions                      []string // all versions, oldest first
 	visibility                    social.Visibility
 	mentions                      []string
-	to                            []string          // users who see a followers-only post without following
-	answered                      string            // the author of replyTo
-	named                         map[string]told   // notifications of users who are no longer mentioned
-	likes                         set               // ids of users
-	reposts                       map[string]string // by user, the id of the repost
+	to                            []string               // users who see a followers-only post without following
+	parentAuthor                  string                 // the author of replyTo
+	formerMentions                map[string]noticeState // notifications of users who are no longer mentioned
+	likes                         set                    // ids of users
+	reposts                       map[string]string      // by user, the id of the repost
 
 	warning, quote    string
 	sensitive, pinned bool
@@ -54,7 +54,7 @@ type post struct {
 	votes             map[string]int // by user; nil without a poll
 }
 
-func (p *post) text() string   { return p.texts[len(p.texts)-1] }
+func (p *post) text() string   { return p.versions[len(p.versions)-1] }
 func (p *post) tags() []string { return social.Tags(p.text()) }
 
 // Model is the network. Its methods apply actions unconditionally; the caller checks
@@ -63,10 +63,10 @@ type Model struct {
 	users map[string]*user
 	posts map[string]*post
 	// authored holds the ids of posts by author.
-	authored map[string]set
-	ghosts   set                  // titles of lists that may have been created
-	said     map[string][]message // by channel, oldest first
-	tick     int                  // number of notifications so far
+	authored       map[string]set
+	uncertainLists set                  // titles of lists that may have been created
+	messages       map[string][]message // by channel, oldest first
+	tick           int                  // number of notifications so far
 	// PageSize is the page size for reading lists from nodes.
 	PageSize int
 	// Guest, if not nil, reports whether an account is ignored: no list of the Model contains it.
@@ -78,7 +78,7 @@ func today() string { return time.Now().UTC().Format(time.DateOnly) }
 // New returns a network without users. Its PageSize is small, so that most lists have
 // several pages.
 func New() *Model {
-	return &Model{PageSize: 7, users: map[string]*user{}, posts: map[string]*post{}, authored: map[string]set{}, ghosts: set{}, said: map[string][]message{}}
+	return &Model{PageSize: 7, users: map[string]*user{}, posts: map[string]*post{}, authored: map[string]set{}, uncertainLists: set{}, messages: map[string][]message{}}
 }
 
 // SignUp adds an account.
@@ -86,30 +86,30 @@ func (m *Model) SignUp(u social.User) {
 	m.authored[u.ID] = set{}
 	m.users[u.ID] = &user{
 		id: u.ID, name: u.Username, display: u.DisplayName, bio: u.Bio,
-		follows: set{}, blocks: set{}, mutes: set{}, agreed: set{}, applied: set{},
-		followedTags: set{}, mutedThreads: map[string]int{}, told: map[cause]told{}, prefers: map[social.NotificationKind]social.NotifyFrom{},
+		follows: set{}, blocks: set{}, mutes: set{}, agreed: set{}, followRequests: set{},
+		followedTags: set{}, mutedThreads: map[string]int{}, notifications: map[cause]noticeState{}, prefers: map[social.NotificationKind]social.NotifyFrom{},
 	}
 }
 
 // mentionedUsers returns the ids of the users that a text mentions.
-func (m *Model) named(text string) []string {
+func (m *Model) mentionedUsers(text string) []string {
 	names := mentioned(text)
 	if len(names) == 0 {
 		return nil
 	}
-	return m.those(func(u *user) bool { return slices.Contains(names, u.name) })
+	return m.usersWhere(func(u *user) bool { return slices.Contains(names, u.name) })
 }
 
 // readers returns the ids of the users that a post mentions. For a direct reply to a direct post,
 // these include the participants of that conversation.
 func (m *Model) readers(p social.Post) []string {
-	named, to := m.named(p.Text), m.posts[p.ReplyTo]
+	named, to := m.mentionedUsers(p.Text), m.posts[p.ReplyTo]
 	if p.Visibility != social.Direct || to == nil || to.visibility != social.Direct {
 		return named
 	}
-	return m.those(func(u *user) bool {
-		talks := u.id == to.author || slices.Contains(to.mentions, u.id)
-		return slices.Contains(named, u.id) || talks && u.id != p.Author && !m.blocked(p.Author, u.id)
+	return m.usersWhere(func(u *user) bool {
+		participant := u.id == to.author || slices.Contains(to.mentions, u.id)
+		return slices.Contains(named, u.id) || participant && u.id != p.Author && !m.blocked(p.Author, u.id)
 	})
 }
 
@@ -143,13 +143,13 @@ func mentionsOf(visibility social.Visibility, named, to []string) []string {
 
 // Post adds a post or repost. Its To may also list the recipients of a direct post.
 func (m *Model) Post(p social.Post) {
-	answered, thread := "", p.ID
+	parentAuthor, thread := "", p.ID
 	if to := m.posts[p.ReplyTo]; to != nil {
-		answered, thread = to.author, to.thread
+		parentAuthor, thread = to.author, to.thread
 	}
 	m.posts[p.ID] = &post{
-		id: p.ID, author: p.Author, replyTo: p.ReplyTo, repostOf: p.RepostOf, texts: []string{p.Text},
-		visibility: p.Visibility, mentions: mentionsOf(p.Visibility, m.readers(p), p.To), to: p.To, answered: answered, named: map[string]told{}, likes: set{}, reposts: map[string]string{},
+		id: p.ID, author: p.Author, replyTo: p.ReplyTo, repostOf: p.RepostOf, versions: []string{p.Text},
+		visibility: p.Visibility, mentions: mentionsOf(p.Visibility, m.readers(p), p.To), to: p.To, parentAuthor: parentAuthor, formerMentions: map[string]noticeState{}, likes: set{}, reposts: map[string]string{},
 		warning: p.ContentWarning, quote: p.Quote, thread: thread, bookmarks: set{},
 	}
 	if p.Poll != nil {
@@ -159,21 +159,21 @@ func (m *Model) Post(p social.Post) {
 	if original := m.posts[p.RepostOf]; original != nil {
 		original.reposts[p.Author] = p.ID
 	}
-	m.tellOfPost(m.posts[p.ID])
+	m.notifyOfPost(m.posts[p.ID])
 }
 
 // edit changes the text of a post. A direct post stays visible to the users whom its
 // first text mentioned.
 func (m *Model) edit(id, text string) {
 	p := m.posts[id]
-	p.texts = append(p.texts, text)
-	defer m.tellOfEdit(p, m.tick)
+	p.versions = append(p.versions, text)
+	defer m.notifyOfEdit(p, m.tick)
 	if p.visibility == social.Direct {
 		return
 	}
 	before := p.mentions
-	p.mentions = mentionsOf(p.visibility, m.named(text), p.to)
-	m.tellOfMentions(p, before)
+	p.mentions = mentionsOf(p.visibility, m.mentionedUsers(text), p.to)
+	m.notifyOfMentions(p, before)
 }
 
 // deletePost deletes a post and its reposts. Replies to it stay.
@@ -181,8 +181,8 @@ func (m *Model) deletePost(id string) {
 	p := m.posts[id]
 	if original := m.posts[p.repostOf]; original != nil {
 		delete(original.reposts, p.author)
-		m.untell(original.author, cause{kind: social.NotifyRepost, actor: p.author, post: original.id})
-		m.untell(p.author, cause{kind: social.NotifyEdit, actor: original.author, post: original.id})
+		m.removeNotification(original.author, cause{kind: social.NotifyRepost, actor: p.author, post: original.id})
+		m.removeNotification(p.author, cause{kind: social.NotifyEdit, actor: original.author, post: original.id})
 	}
 	for author, repost := range p.reposts {
 		delete(m.posts, repost)
@@ -190,7 +190,7 @@ func (m *Model) deletePost(id string) {
 	}
 	delete(m.posts, id)
 	delete(m.authored[p.author], id)
-	m.untellAll(func(c cause) bool { return c.post == id || c.answers == id })
+	m.removeNotifications(func(c cause) bool { return c.post == id || c.answers == id })
 }
 
 func (m *Model) deleteUser(id string) {
@@ -206,40 +206,40 @@ func (m *Model) deleteUser(id string) {
 	}
 	delete(m.users, id)
 	for _, u := range m.users {
-		for _, s := range []set{u.follows, u.blocks, u.mutes, u.agreed, u.applied} {
+		for _, s := range []set{u.follows, u.blocks, u.mutes, u.agreed, u.followRequests} {
 			delete(s, id)
 		}
 		for _, l := range u.lists {
 			delete(l.members, id)
 		}
 	}
-	for channel, all := range m.said {
-		m.said[channel] = slices.DeleteFunc(all, func(said message) bool { return said.author == id })
+	for channel, all := range m.messages {
+		m.messages[channel] = slices.DeleteFunc(all, func(msg message) bool { return msg.author == id })
 	}
-	m.untellAll(func(c cause) bool { return c.actor == id })
+	m.removeNotifications(func(c cause) bool { return c.actor == id })
 }
 
 // Follow makes a user follow another.
 func (m *Model) Follow(user, other string) {
 	m.withdraw(user, other)
 	m.users[user].follows[other] = true
-	m.tell(other, cause{kind: social.NotifyFollow, actor: user})
+	m.notify(other, cause{kind: social.NotifyFollow, actor: user})
 }
 
 func (m *Model) unfollow(user, other string) {
 	m.withdraw(user, other)
 	delete(m.users[user].follows, other)
-	m.untell(other, cause{kind: social.NotifyFollow, actor: user})
+	m.removeNotification(other, cause{kind: social.NotifyFollow, actor: user})
 }
 
 func (m *Model) like(user string, w *post) {
 	w.likes[user] = true
-	m.tell(w.author, cause{kind: social.NotifyLike, actor: user, post: w.id})
+	m.notify(w.author, cause{kind: social.NotifyLike, actor: user, post: w.id})
 }
 
 func (m *Model) unlike(user string, w *post) {
 	delete(w.likes, user)
-	m.untell(w.author, cause{kind: social.NotifyLike, actor: user, post: w.id})
+	m.removeNotification(w.author, cause{kind: social.NotifyLike, actor: user, post: w.id})
 }
 
 func (m *Model) unrepost(user string, w *post) {
@@ -258,7 +258,7 @@ func (m *Model) befriend(user, other string) {
 	if m.users[other].agreed[user] {
 		kind = social.NotifyFriendAccept
 	}
-	m.tell(other, cause{kind: kind, actor: user})
+	m.notify(other, cause{kind: kind, actor: user})
 }
 
 // block blocks a user, and ends the follows and the friendship between the two.
@@ -272,8 +272,8 @@ func (m *Model) block(user, other string) {
 func (m *Model) unfriend(user, other string) {
 	for _, pair := range [][2]string{{user, other}, {other, user}} {
 		delete(m.users[pair[0]].agreed, pair[1])
-		m.untell(pair[1], cause{kind: social.NotifyFriendRequest, actor: pair[0]})
-		m.untell(pair[1], cause{kind: social.NotifyFriendAccept, actor: pair[0]})
+		m.removeNotification(pair[1], cause{kind: social.NotifyFriendRequest, actor: pair[0]})
+		m.removeNotification(pair[1], cause{kind: social.NotifyFriendAccept, actor: pair[0]})
 	}
 }
 
@@ -285,7 +285,7 @@ func (m *Model) blocked(a, b string) bool {
 }
 
 // originalOf returns the post with an id, or the original if that is a repost.
-func (m *Model) written(id string) *post {
+func (m *Model) originalOf(id string) *post {
 	p := m.posts[id]
 	if p != nil && p.repostOf != "" {
 		return m.posts[p.repostOf]
@@ -329,6 +329,6 @@ func (m *Model) unmuted(viewer, id string) bool {
 	if u == nil {
 		return true
 	}
-	unwanted, w := func(p *post) bool { return u.mutes[p.author] || u.dislikes(p) }, m.written(id)
+	unwanted, w := func(p *post) bool { return u.mutes[p.author] || u.mutesWordIn(p) }, m.originalOf(id)
 	return !u.mutes[m.posts[id].author] && !unwanted(w) && (w.author == viewer || !m.sees(viewer, w.quote) || !unwanted(m.posts[w.quote]))
 }

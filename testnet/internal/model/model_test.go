@@ -27,7 +27,7 @@ func play(t *testing.T, n int, seed uint64, test func(t *testing.T, c *nodetest.
 		p := model.NewPlayer(nodes, rand.New(rand.NewPCG(seed, 1)))
 		p.Moderate(config.Secret{1}.OperatorToken())
 		test(t, c, p, nodes)
-		t.Logf("%d acts, %d of them refused", p.Acts, p.Refused)
+		t.Logf("%d acts, %d of them refused", p.Actions, p.Refused)
 	})
 }
 
@@ -55,7 +55,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func TestEveryAnswerIsThatOfOneProgramInMemory(t *testing.T) {
+func TestClusterMatchesModel(t *testing.T) {
 	for _, n := range []int{1, 3, 5} {
 		for seed := range uint64(3) {
 			t.Run(fmt.Sprintf("%d-nodes-seed-%d", n, seed), func(t *testing.T) {
@@ -74,7 +74,7 @@ func TestEveryAnswerIsThatOfOneProgramInMemory(t *testing.T) {
 	}
 }
 
-func TestEveryAnswerIsThatOfOneProgramThoughANodeIsKilledHalfWay(t *testing.T) {
+func TestClusterMatchesModelAfterNodeIsKilled(t *testing.T) {
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()

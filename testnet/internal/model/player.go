@@ -21,7 +21,7 @@ import (
 type Player struct {
 	Model *Model
 	// Actions counts the actions, and Refused those that both the model and the cluster rejected.
-	Acts, Refused int
+	Actions, Refused int
 
 	nodes     *loadgen.Nodes
 	rand      *rand.Rand
@@ -44,12 +44,12 @@ func (p *Player) as(user string, c *client.Client) *client.Client {
 }
 
 // retryTimeout is how long an action is retried while no node can serve it.
-const patience = time.Minute
+const retryTimeout = time.Minute
 
 // do makes a call at a random node. It retries at others while the outcome is unknown, since all
 // calls are safe to repeat.
 func (p *Player) do(ctx context.Context, user string, call func(c *client.Client) error) error {
-	_, err := p.nodes.Do(ctx, patience, func(_ context.Context, c *client.Client) error {
+	_, err := p.nodes.Do(ctx, retryTimeout, func(_ context.Context, c *client.Client) error {
 		c = p.as(user, c)
 		err := call(c)
 		p.session = c.Session()
@@ -59,13 +59,13 @@ func (p *Player) do(ctx context.Context, user string, call func(c *client.Client
 }
 
 // propagationTime is longer than the asynchronous effects of an action take.
-const consequenceTime = 2 * time.Second
+const propagationTime = 2 * time.Second
 
 // perform makes a call for a user. If the model allows it, the cluster must accept it, and done
 // updates the model; otherwise the cluster must reject it.
-func (p *Player) act(ctx context.Context, user, what string, allowed bool, call func(c *client.Client) error, done func()) error {
+func (p *Player) perform(ctx context.Context, user, what string, allowed bool, call func(c *client.Client) error, done func()) error {
 	err := p.do(ctx, user, call)
-	p.Acts++
+	p.Actions++
 	status := client.StatusOf(err)
 	switch {
 	case err != nil && status == 0 || status >= http.StatusInternalServerError:
@@ -95,7 +95,7 @@ func (p *Player) SignUp(ctx context.Context, n int) error {
 
 func (p *Player) signUp(ctx context.Context, in client.SignUp) (id string, err error) {
 	in.Key = in.Username
-	err = p.act(ctx, "", "sign up "+in.Username, true, func(c *client.Client) error {
+	err = p.perform(ctx, "", "sign up "+in.Username, true, func(c *client.Client) error {
 		made, err := c.SignUp(ctx, in)
 		if err == nil {
 			id, p.tokens[made.ID], p.passwords[made.ID] = made.ID, made.Session.Token, in.Password
@@ -107,7 +107,7 @@ func (p *Player) signUp(ctx context.Context, in client.SignUp) (id string, err e
 }
 
 // Load creates the users, follows and posts of a dataset, and calls progress after each.
-func (p *Player) Load(ctx context.Context, d *dataset.Dataset, told func()) error {
+func (p *Player) Load(ctx context.Context, d *dataset.Dataset, progress func()) error {
 	ids := make([]string, len(d.Users))
 	for i, u := range d.Users {
 		var err error
@@ -117,13 +117,13 @@ func (p *Player) Load(ctx context.Context, d *dataset.Dataset, told func()) erro
 		if err != nil {
 			return err
 		}
-		told()
+		progress()
 	}
 	for _, f := range d.Follows {
 		if err := follow(p, ctx, ids[f.From], ids[f.To]); err != nil {
 			return err
 		}
-		told()
+		progress()
 	}
 	posts := make([]string, len(d.Posts))
 	for i, post := range d.Posts {
@@ -136,7 +136,7 @@ func (p *Player) Load(ctx context.Context, d *dataset.Dataset, told func()) erro
 		if err != nil && client.StatusOf(err) != http.StatusUnprocessableEntity { // the API rejects the text
 			return fmt.Errorf("post %d: %w", i, err)
 		}
-		told()
+		progress()
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func (p *Player) post(ctx context.Context, user string, in client.NewPost) (stri
 	in.Key = strconv.Itoa(len(p.made)) + "-" + user
 	var made social.Post
 	allowed := in.ReplyTo == "" || p.Model.sees(user, in.ReplyTo)
-	err := p.act(ctx, user, "post", allowed, func(c *client.Client) (err error) {
+	err := p.perform(ctx, user, "post", allowed, func(c *client.Client) (err error) {
 		made, err = c.Post(ctx, in)
 		return err
 	}, func() {

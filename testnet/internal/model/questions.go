@@ -17,9 +17,9 @@ import (
 
 // question is a query to a node, with the model's answer.
 type question struct {
-	what string
-	ask  func(c *client.Client) (any, error)
-	says any
+	what     string
+	ask      func(c *client.Client) (any, error)
+	expected any
 }
 
 // gone is the model's answer for something that a viewer does not find.
@@ -31,13 +31,13 @@ func (q question) differs(c *client.Client) (string, error) {
 	if client.StatusOf(err) == http.StatusNotFound {
 		got, err = gone, nil
 	}
-	if err != nil || fmt.Sprint(got) == fmt.Sprint(q.says) {
+	if err != nil || fmt.Sprint(got) == fmt.Sprint(q.expected) {
 		return "", err
 	}
-	want, lists := q.says.([]string)
+	want, lists := q.expected.([]string)
 	have, both := got.([]string)
 	if !lists || !both {
-		return fmt.Sprintf("got %v, want %v", got, q.says), nil
+		return fmt.Sprintf("got %v, want %v", got, q.expected), nil
 	}
 	missing, extra := difference(want, have), difference(have, want)
 	if len(missing)+len(extra) > 0 {
@@ -107,7 +107,7 @@ type (
 
 // read returns the question for a list whose items are compared by key, up to most items (0 means
 // all). Items with the key "" are ignored.
-func read[T any](ctx context.Context, m *Model, what string, most int, says []string, key func(T) string, page func(*client.Client, social.PageRequest) (social.Page[T], error)) question {
+func read[T any](ctx context.Context, m *Model, what string, most int, expected []string, key func(T) string, page func(*client.Client, social.PageRequest) (social.Page[T], error)) question {
 	return question{what, func(c *client.Client) (any, error) {
 		items, err := loadgen.All(ctx, m.PageSize, most, func(cut social.PageRequest) (social.Page[T], error) { return page(c, cut) })
 		keys := []string{}
@@ -117,14 +117,14 @@ func read[T any](ctx context.Context, m *Model, what string, most int, says []st
 			}
 		}
 		return keys, err
-	}, says}
+	}, expected}
 }
 
 // people returns the question for a list of accounts.
-func (m *Model) people(ctx context.Context, what string, says []string, page func(*client.Client, social.PageRequest) (users, error)) question {
+func (m *Model) people(ctx context.Context, what string, expected []string, page func(*client.Client, social.PageRequest) (users, error)) question {
 	guest := func(id, name string) bool { return m.Guest != nil && m.Guest(id, name) }
-	says = slices.DeleteFunc(says, func(id string) bool { return guest(id, m.users[id].name) || m.users[id].suspended })
-	return read(ctx, m, what, 0, says, func(u social.User) string {
+	expected = slices.DeleteFunc(expected, func(id string) bool { return guest(id, m.users[id].name) || m.users[id].suspended })
+	return read(ctx, m, what, 0, expected, func(u social.User) string {
 		if guest(u.ID, u.Username) {
 			return ""
 		}
@@ -134,11 +134,11 @@ func (m *Model) people(ctx context.Context, what string, says []string, page fun
 
 // timeline returns the question for a list of posts, which are compared with their
 // authors and texts.
-func (m *Model) timeline(ctx context.Context, what string, says []string, page func(*client.Client, social.PageRequest) (posts, error)) question {
+func (m *Model) timeline(ctx context.Context, what string, expected []string, page func(*client.Client, social.PageRequest) (posts, error)) question {
 	line := func(id, author, text string) string { return id + " by " + author + ": " + text }
 	lines := []string{}
-	for _, id := range says[:min(len(says), MaxHome)] {
-		lines = append(lines, line(id, m.posts[id].author, m.written(id).text()))
+	for _, id := range expected[:min(len(expected), MaxHome)] {
+		lines = append(lines, line(id, m.posts[id].author, m.originalOf(id).text()))
 	}
 	return read(ctx, m, what, MaxHome, lines, func(p social.Post) string {
 		if p.Reposted != nil {
@@ -155,7 +155,7 @@ type Sample struct{ Viewers, Users, Posts int }
 // Compare asks a node all questions about a sample. It returns the number of correct
 // answers, and the first difference from the model as an error.
 func (p *Player) Compare(ctx context.Context, node *loadgen.Node, s Sample) (answers int, err error) {
-	all := p.Model.those(func(*user) bool { return true })
+	all := p.Model.usersWhere(func(*user) bool { return true })
 	users, posts := p.draw(all, s.Users), p.draw(p.made, s.Posts)
 	for _, viewer := range append(p.draw(p.Model.active(), s.Viewers), "") {
 		for _, q := range p.Model.questions(ctx, viewer, users, posts) {
@@ -207,7 +207,7 @@ func (m *Model) questions(ctx context.Context, viewer string, about, made []stri
 				return page.Page, err
 			})
 			return keys(found, func(u social.User) string { return u.ID }), err
-		}, m.typed(viewer, prefix)})
+		}, m.usersByPrefix(viewer, prefix)})
 	}
 	for n := range words {
 		qs = append(qs, question{"search for " + word(n), func(c *client.Client) (any, error) {
@@ -216,7 +216,7 @@ func (m *Model) questions(ctx context.Context, viewer string, about, made []stri
 				return page.Page, err
 			})
 			return keys(found, func(f client.FoundPost) string { return f.Post.ID }), err
-		}, m.found(viewer, word(n))})
+		}, m.searchPosts(viewer, word(n))})
 	}
 	if viewer != "" {
 		qs = append(qs, m.ownQuestions(ctx, viewer)...)
@@ -257,7 +257,7 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 		m.people(ctx, "blocks", sorted(u.blocks), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Blocks(ctx, viewer, cut) }),
 		m.people(ctx, "mutes", sorted(u.mutes), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Mutes(ctx, viewer, cut) }),
 		read(ctx, m, "lists", 0, m.titles(viewer), func(l social.List) string {
-			if m.ghosts[l.Title] {
+			if m.uncertainLists[l.Title] {
 				return ""
 			}
 			return l.Title
@@ -276,25 +276,25 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 	for _, l := range u.lists {
 		qs = append(qs,
 			m.people(ctx, "members of "+l.title, m.shown(viewer, l.members), func(c *client.Client, cut social.PageRequest) (users, error) { return c.ListMembers(ctx, l.id, cut) }),
-			m.timeline(ctx, "timeline of "+l.title, m.listed(viewer, l), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.ListTimeline(ctx, l.id, cut) }))
+			m.timeline(ctx, "timeline of "+l.title, m.listTimeline(viewer, l), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.ListTimeline(ctx, l.id, cut) }))
 	}
 	for n := range channels {
-		qs = append(qs, read(ctx, m, channel(n), 0, m.heard(viewer, channel(n)), func(said social.ChannelMessage) string { return said.Message },
+		qs = append(qs, read(ctx, m, channel(n), 0, m.channelMessages(viewer, channel(n)), func(msg social.ChannelMessage) string { return msg.Message },
 			func(c *client.Client, cut social.PageRequest) (social.Page[social.ChannelMessage], error) {
 				return c.Channel(ctx, channel(n), cut)
 			}))
 	}
-	if u.ever > social.MaxNotifications { // beyond that, fan-out removes the oldest at some later time
+	if u.notificationCount > social.MaxNotifications { // beyond that, fan-out removes the oldest at some later time
 		return qs
 	}
 	inbox, unread := m.inbox(viewer), m.unread(viewer)
-	list := func(what string, list func(*client.Client, context.Context, social.PageRequest) (client.NotificationPage, error), says [][]notice) question {
+	list := func(what string, list func(*client.Client, context.Context, social.PageRequest) (client.NotificationPage, error), expected [][]notice) question {
 		return question{what, func(c *client.Client) (any, error) {
 			shown, err := m.notices(ctx, func(ctx context.Context, cut social.PageRequest) (client.NotificationPage, error) {
 				return list(c, ctx, cut)
 			})
 			return shownViews(shown), err
-		}, views(says)}
+		}, views(expected)}
 	}
 	return append(qs,
 		list("notifications", (*client.Client).Notifications, groups(inbox)),
@@ -327,14 +327,14 @@ func (m *Model) aboutUser(ctx context.Context, viewer, id string) []question {
 		return qs
 	}
 	me := m.users[viewer]
-	says := social.Relation{
+	expected := social.Relation{
 		Following: me.follows[id], FollowedBy: u.follows[viewer], Friends: me.agreed[id] && u.agreed[viewer],
 		Requested: me.agreed[id] && !u.agreed[viewer], Asked: !me.agreed[id] && u.agreed[viewer],
-		Blocking: me.blocks[id], Muting: me.mutes[id], FollowRequested: me.applied[id], FollowAsked: u.applied[viewer],
+		Blocking: me.blocks[id], Muting: me.mutes[id], FollowRequested: me.followRequests[id], FollowAsked: u.followRequests[viewer],
 	}
 	return append(qs,
 		m.people(ctx, "mutuals with "+id, m.mutuals(viewer, id), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Mutuals(ctx, viewer, id, cut) }),
-		question{"relation to " + id, func(c *client.Client) (any, error) { return c.Relation(ctx, viewer, id) }, says},
+		question{"relation to " + id, func(c *client.Client) (any, error) { return c.Relation(ctx, viewer, id) }, expected},
 		question{"path to " + id, func(c *client.Client) (any, error) {
 			path, err := c.Path(ctx, viewer, id)
 			return len(path.Path) - 1, err
@@ -346,12 +346,12 @@ func (m *Model) aboutPost(ctx context.Context, viewer, id string) []question {
 	if !m.sees(viewer, id) {
 		return []question{{"post " + id, func(c *client.Client) (any, error) { return c.GetPost(ctx, id) }, gone}}
 	}
-	post, w := m.posts[id], m.written(id)
+	post, w := m.posts[id], m.originalOf(id)
 	reposters := set{}
 	for user := range w.reposts {
 		reposters[user] = true
 	}
-	texts := slices.Clone(w.texts)
+	texts := slices.Clone(w.versions)
 	slices.Reverse(texts)
 	return []question{
 		{"post " + id, func(c *client.Client) (any, error) {
@@ -370,7 +370,7 @@ func (m *Model) aboutPost(ctx context.Context, viewer, id string) []question {
 				return posts{Items: t.Descendants, Next: t.Next}, err
 			})
 			return []any{ids(t.Ancestors), t.Post.ID, ids(down)}, err
-		}, []any{m.above(viewer, w.id), w.id, m.below(viewer, w.id)}},
+		}, []any{m.ancestors(viewer, w.id), w.id, m.descendants(viewer, w.id)}},
 		{"history of " + id, func(c *client.Client) (any, error) {
 			versions, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (social.Page[social.PostVersion], error) {
 				return c.PostHistory(ctx, id, cut)

@@ -40,7 +40,7 @@ func StartGateway(ctx context.Context, dir string, command []string) (*Gateway, 
 		err = g.server.await(ctx, answers(g.Addr))
 	}
 	if err != nil {
-		return nil, closed(err, g)
+		return nil, joinClose(err, g)
 	}
 	return g, nil
 }

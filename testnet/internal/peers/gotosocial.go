@@ -76,7 +76,7 @@ func StartGoToSocial(ctx context.Context, dir, host string) (_ *GoToSocial, err 
 		err = g.start(ctx)
 	}
 	if err != nil {
-		return nil, closed(err, g)
+		return nil, joinClose(err, g)
 	}
 	return g, nil
 }
@@ -86,7 +86,7 @@ func (g *GoToSocial) start(ctx context.Context) (err error) {
 		return err
 	}
 	// It compiles SQLite and migrates its database first, and answers 503 meanwhile.
-	return g.server.awaitFor(ctx, 10*patience, func(ctx context.Context) error {
+	return g.server.awaitFor(ctx, 10*startTimeout, func(ctx context.Context) error {
 		_, err := g.browser().send(ctx, http.MethodGet, "/api/v1/instance", nil, nil)
 		return err
 	})
@@ -186,7 +186,7 @@ func (g *GoToSocial) ApproveAll(ctx context.Context) error {
 	_, err = db.ExecContext(ctx, `
 		UPDATE users SET approved = true, confirmed_at = created_at, email = unconfirmed_email, unconfirmed_email = NULL;
 		UPDATE accounts SET locked = false`)
-	if err := closed(err, db); err != nil {
+	if err := joinClose(err, db); err != nil {
 		return fmt.Errorf("approve the accounts: %w", err)
 	}
 	return g.start(ctx)

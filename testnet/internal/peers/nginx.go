@@ -45,7 +45,7 @@ func StartNginx(ctx context.Context, files map[string][]byte) (*Nginx, error) {
 	}
 	n := &Nginx{dir: dir}
 	if err := n.start(ctx, files); err != nil {
-		return nil, closed(err, n)
+		return nil, joinClose(err, n)
 	}
 	return n, nil
 }

@@ -21,7 +21,7 @@ import (
 )
 
 // startTimeout is how long a server may take to start.
-const patience = 30 * time.Second
+const startTimeout = 30 * time.Second
 
 // server is a running program.
 type server struct {
@@ -74,12 +74,12 @@ func as(cmd *exec.Cmd, account, dir string) error {
 
 // await calls ready until it succeeds.
 func (s *server) await(ctx context.Context, ready func(context.Context) error) error {
-	return s.awaitFor(ctx, patience, ready)
+	return s.awaitFor(ctx, startTimeout, ready)
 }
 
 // awaitFor is await for a server that needs more time.
-func (s *server) awaitFor(ctx context.Context, patience time.Duration, ready func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (s *server) awaitFor(ctx context.Context, startTimeout time.Duration, ready func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	again := time.NewTicker(50 * time.Millisecond)
 	defer again.Stop()
@@ -93,7 +93,7 @@ func (s *server) awaitFor(ctx context.Context, patience time.Duration, ready fun
 		case <-s.ended:
 			return fmt.Errorf("%s ended: %s", filepath.Base(s.cmd.Path), s.output.Bytes())
 		case <-ctx.Done():
-			return fmt.Errorf("%s is not ready after %s: %w", filepath.Base(s.cmd.Path), patience, err)
+			return fmt.Errorf("%s is not ready after %s: %w", filepath.Base(s.cmd.Path), startTimeout, err)
 		}
 	}
 }
@@ -118,7 +118,7 @@ func end(s *server, dir string) error {
 }
 
 // joinClose closes c, and returns err joined with any error from that.
-func closed(err error, c io.Closer) error { return errors.Join(err, c.Close()) }
+func joinClose(err error, c io.Closer) error { return errors.Join(err, c.Close()) }
 
 // ports returns free ports of the loopback interface.
 func ports(n int) ([]int, error) {

@@ -8,7 +8,7 @@ import (
 	"grapevine/testnet/internal/peers"
 )
 
-func TestEtcdTakesThePutsOfAllClients(t *testing.T) {
+func TestEtcdAcceptsPutsFromAllClients(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("etcd"); err != nil {
 		t.Skip(err)
@@ -27,7 +27,7 @@ func TestEtcdTakesThePutsOfAllClients(t *testing.T) {
 	}
 }
 
-func TestAPostIsInTheHomesOfItsReadersAndNoOthers(t *testing.T) {
+func TestPostReachesOnlyItsReadersTimelines(t *testing.T) {
 	t.Parallel()
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
 	if _, err := exec.LookPath("redis-server"); err != nil || len(found) == 0 {

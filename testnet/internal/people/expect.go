@@ -18,19 +18,19 @@ type Expectation struct {
 // User is what is expected of one account.
 type User struct {
 	ID, Name string
-	Excused  bool             // the loss of its sign-up is excused
-	Loss     bool             // the loss of any of its actions is excused
-	Posts    map[string]*Fate // by id
-	Follows  map[string]*Fate // by the id of the followed user
-	Maybe    map[string]bool  // texts of posts that may exist, with unknown ids
+	Excused  bool                 // the loss of its sign-up is excused
+	Loss     bool                 // the loss of any of its actions is excused
+	Posts    map[string]*Expected // by id
+	Follows  map[string]*Expected // by the id of the followed user
+	Maybe    map[string]bool      // texts of posts that may exist, with unknown ids
 }
 
 // Expected holds the permitted answers about a post or a follow: that it exists (Exists), that it
 // does not (Gone), or either. Excused reports whether a permitted loss is part of the reason.
-type Fate struct {
-	Stands, Gone bool
+type Expected struct {
+	Exists, Gone bool
 	Excused      bool
-	Texts        []string // permitted texts of a post that exists
+	Versions     []string // permitted texts of a post that exists
 	Sound        string   // URL of the post's audio file; "" if it has none, or it is unknown
 }
 
@@ -49,7 +49,7 @@ func Expect(entries []Entry) *Expectation {
 			excused++
 			r.user(e.User).Loss = true
 		}
-		switch e.Act {
+		switch e.Action {
 		case SignUp:
 			u := r.user(e.User)
 			u.Name, u.Excused = e.Name, r.excused(e)
@@ -63,11 +63,11 @@ func Expect(entries []Entry) *Expectation {
 			pairs[[2]string{e.User, e.Other}] = append(pairs[[2]string{e.User, e.Other}], e)
 		}
 	}
-	for id, acts := range posts {
-		r.user(acts[0].User).Posts[id] = r.post(acts)
+	for id, actions := range posts {
+		r.user(actions[0].User).Posts[id] = r.post(actions)
 	}
-	for ends, acts := range pairs {
-		r.user(ends[0]).Follows[ends[1]] = r.follow(acts)
+	for ends, actions := range pairs {
+		r.user(ends[0]).Follows[ends[1]] = r.follow(actions)
 	}
 	return &Expectation{Users: r.users, Excused: excused}
 }
@@ -81,7 +81,7 @@ type reader struct {
 func (r *reader) user(id string) *User {
 	u := r.users[id]
 	if u == nil {
-		u = &User{ID: id, Posts: map[string]*Fate{}, Follows: map[string]*Fate{}, Maybe: map[string]bool{}}
+		u = &User{ID: id, Posts: map[string]*Expected{}, Follows: map[string]*Expected{}, Maybe: map[string]bool{}}
 		r.users[id] = u
 	}
 	return u
@@ -91,7 +91,7 @@ func (r *reader) user(id string) *User {
 func (r *reader) excused(e Entry) bool {
 	copies, lost := e.Copies, 0
 	for _, mark := range r.marks[e.Begun:] {
-		if mark.Act == Settled {
+		if mark.Action == Settled {
 			copies, lost = mark.Copies, 0
 			continue
 		}
@@ -107,7 +107,7 @@ func (r *reader) excused(e Entry) bool {
 func (r *reader) period(e Entry) int {
 	n := 0
 	for _, mark := range r.marks[:e.Begun] {
-		if mark.Act == Settled {
+		if mark.Action == Settled {
 			n++
 		}
 	}
@@ -115,17 +115,17 @@ func (r *reader) period(e Entry) int {
 }
 
 // post derives the expected state of a post from the actions on it, the first of which created it.
-func (r *reader) post(acts []Entry) *Fate {
-	f := &Fate{Stands: true, Texts: r.texts(acts), Sound: acts[0].Sound}
-	for _, e := range acts {
+func (r *reader) post(actions []Entry) *Expected {
+	f := &Expected{Exists: true, Versions: r.versions(actions), Sound: actions[0].Sound}
+	for _, e := range actions {
 		excused := r.excused(e)
 		f.Excused = f.Excused || excused
 		switch {
-		case e.Act == Post && excused:
+		case e.Action == Post && excused:
 			f.Gone = true
-		case e.Act == Delete:
+		case e.Action == Delete:
 			f.Gone = true
-			f.Stands = f.Stands && (excused || !e.Acknowledged())
+			f.Exists = f.Exists && (excused || !e.Acknowledged())
 		}
 	}
 	return f
@@ -133,45 +133,45 @@ func (r *reader) post(acts []Entry) *Fate {
 
 // versions returns the texts that a post may have: the one acknowledged last, earlier ones if the
 // later ones may be lost, and all texts of unknown outcome since then.
-func (r *reader) texts(acts []Entry) []string {
-	var texts []string
+func (r *reader) versions(actions []Entry) []string {
+	var versions []string
 	since := 0
-	for _, e := range slices.Backward(acts) {
-		if e.Act == Delete || !e.Acknowledged() {
+	for _, e := range slices.Backward(actions) {
+		if e.Action == Delete || !e.Acknowledged() {
 			continue
 		}
-		texts = append(texts, e.Text)
+		versions = append(versions, e.Text)
 		since = r.period(e)
 		if !r.excused(e) {
 			break
 		}
 	}
-	for _, e := range acts {
-		if e.Act == Edit && !e.Acknowledged() && r.period(e) >= since {
-			texts = append(texts, e.Text)
+	for _, e := range actions {
+		if e.Action == Edit && !e.Acknowledged() && r.period(e) >= since {
+			versions = append(versions, e.Text)
 		}
 	}
-	return texts
+	return versions
 }
 
 // follow derives the expected state of a follow from the actions on one pair of users.
-func (r *reader) follow(acts []Entry) *Fate {
-	f := &Fate{Gone: true}
+func (r *reader) follow(actions []Entry) *Expected {
+	f := &Expected{Gone: true}
 	since := 0
-	for _, e := range acts {
+	for _, e := range actions {
 		switch {
 		case !e.Acknowledged():
 			continue
 		case r.excused(e):
-			f.Stands, f.Gone, f.Excused = f.Stands || e.Act == Follow, f.Gone || e.Act == Unfollow, true
+			f.Exists, f.Gone, f.Excused = f.Exists || e.Action == Follow, f.Gone || e.Action == Unfollow, true
 		default:
-			f = &Fate{Stands: e.Act == Follow, Gone: e.Act == Unfollow}
+			f = &Expected{Exists: e.Action == Follow, Gone: e.Action == Unfollow}
 			since = r.period(e)
 		}
 	}
-	for _, e := range acts {
+	for _, e := range actions {
 		if !e.Acknowledged() && r.period(e) >= since {
-			f.Stands, f.Gone = f.Stands || e.Act == Follow, f.Gone || e.Act == Unfollow
+			f.Exists, f.Gone = f.Exists || e.Action == Follow, f.Gone || e.Action == Unfollow
 		}
 	}
 	return f

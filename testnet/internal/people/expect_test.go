@@ -11,12 +11,12 @@ import (
 // user, who follows others by their ids. Every edit sets the text "edit N", where N is its line
 // number, counted from 1.
 func script(lines ...string) []Entry {
-	entries := []Entry{{Act: SignUp, User: "u", Name: "una", Copies: 3}}
+	entries := []Entry{{Action: SignUp, User: "u", Name: "una", Copies: 3}}
 	marks := 0
 	for i, line := range lines {
 		words := strings.Fields(line)
-		e := Entry{Act: Act(words[0]), User: "u", Begun: marks, Copies: int(words[len(words)-1][0] - '0')}
-		switch e.Act {
+		e := Entry{Action: Action(words[0]), User: "u", Begun: marks, Copies: int(words[len(words)-1][0] - '0')}
+		switch e.Action {
 		case Settled:
 			marks++
 		case DiskLost:
@@ -36,12 +36,12 @@ func script(lines ...string) []Entry {
 	return entries
 }
 
-func TestAPostIsExpectedAsItsAuthorWasTold(t *testing.T) {
+func TestPostExpectationFollowsAcknowledgements(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		journal               string
-		stands, gone, excused bool
-		texts                 string
+		exists, gone, excused bool
+		versions              string
 	}{
 		{"post p 2", true, false, false, "new"},
 		{"post p 2; delete p 2", false, true, false, "new"},
@@ -62,7 +62,7 @@ func TestAPostIsExpectedAsItsAuthorWasTold(t *testing.T) {
 	} {
 		x := Expect(script(strings.Split(c.journal, "; ")...))
 		f := x.Users["u"].Posts["p"]
-		if f.Stands != c.stands || f.Gone != c.gone || f.Excused != c.excused || strings.Join(f.Texts, ",") != c.texts {
+		if f.Exists != c.exists || f.Gone != c.gone || f.Excused != c.excused || strings.Join(f.Versions, ",") != c.versions {
 			t.Errorf("%s: %+v", c.journal, *f)
 		}
 		if (x.Excused > 0) != c.excused {
@@ -71,11 +71,11 @@ func TestAPostIsExpectedAsItsAuthorWasTold(t *testing.T) {
 	}
 }
 
-func TestAFollowIsExpectedAsTheLastAcknowledgedActSaid(t *testing.T) {
+func TestFollowExpectationFollowsLastAcknowledgedAction(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		journal      string
-		stands, gone bool
+		exists, gone bool
 	}{
 		{"follow o 2", true, false},
 		{"follow o 0", true, true},
@@ -90,7 +90,7 @@ func TestAFollowIsExpectedAsTheLastAcknowledgedActSaid(t *testing.T) {
 		{"follow o 2; disk-lost; unfollow o 2", false, true},
 	} {
 		f := Expect(script(strings.Split(c.journal, "; ")...)).Users["u"].Follows["o"]
-		if f.Stands != c.stands || f.Gone != c.gone {
+		if f.Exists != c.exists || f.Gone != c.gone {
 			t.Errorf("%s: %+v", c.journal, *f)
 		}
 	}
@@ -98,7 +98,7 @@ func TestAFollowIsExpectedAsTheLastAcknowledgedActSaid(t *testing.T) {
 
 // answer returns the answers of a node that lists the given posts, written as "id=text".
 func answer(node int, posts ...string) Answers {
-	a := Answers{Node: node, User: "u", Known: true, Whole: true, Posts: map[string]string{}, Follows: map[string]bool{}, Read: map[string]bool{}}
+	a := Answers{Node: node, User: "u", Known: true, HomeComplete: true, Posts: map[string]string{}, Follows: map[string]bool{}, Read: map[string]bool{}}
 	for _, p := range posts {
 		id, text, _ := strings.Cut(p, "=")
 		a.Posts[id], a.Home = text, append(a.Home, id)
@@ -106,7 +106,7 @@ func answer(node int, posts ...string) Answers {
 	return a
 }
 
-func TestTheVerdictNamesEveryKindOfBrokenPromise(t *testing.T) {
+func TestVerdictReportsEveryKindOfViolation(t *testing.T) {
 	t.Parallel()
 	follows := answer(1)
 	follows.Follows["o"] = true
@@ -119,7 +119,7 @@ func TestTheVerdictNamesEveryKindOfBrokenPromise(t *testing.T) {
 	unread := answer(1, "p=new")
 	unread.Read["p"] = false
 	leftover := answer(1)
-	leftover.Left = map[string]bool{"p": true}
+	leftover.LeftoverSounds = map[string]bool{"p": true}
 	for _, c := range []struct {
 		journal string
 		answers []Answers
@@ -133,19 +133,19 @@ func TestTheVerdictNamesEveryKindOfBrokenPromise(t *testing.T) {
 		{"post p 2; delete p 2", []Answers{home}, []string{Resurrected}},
 		{"post p 2; delete p 2", []Answers{leftover}, []string{Resurrected}},
 		{"post p 1; disk-lost", []Answers{leftover}, nil},
-		{"post p 2; delete p 0", []Answers{answer(1, "p=new"), answer(2)}, []string{Divided}},
+		{"post p 2; delete p 0", []Answers{answer(1, "p=new"), answer(2)}, []string{Diverged}},
 		{"post p 2; delete p 0", []Answers{answer(1), answer(2)}, nil},
 		{"post p 1; disk-lost", []Answers{answer(1), answer(2)}, nil},
 		{"follow o 2", []Answers{follows}, nil},
 		{"follow o 2", []Answers{answer(1)}, []string{Lost}},
 		{"follow o 2; unfollow o 2", []Answers{follows}, []string{Resurrected}},
-		{"follow p 2; unfollow p 2", []Answers{follows}, []string{Strange}},
-		{"post p 2", []Answers{answer(1, "p=new", "q=what")}, []string{Strange}},
-		{"post p 2", []Answers{answer(1, "p=new", "q=new")}, []string{Strange}},
+		{"follow p 2; unfollow p 2", []Answers{follows}, []string{Unexpected}},
+		{"post p 2", []Answers{answer(1, "p=new", "q=what")}, []string{Unexpected}},
+		{"post p 2", []Answers{answer(1, "p=new", "q=new")}, []string{Unexpected}},
 		{"post p 2", []Answers{{Node: 1, User: "u"}}, []string{Lost}},
 		{"post p 2", []Answers{stuck}, []string{Stuck}},
 		{"post p 2; edit p 1; disk-lost", []Answers{stuck}, nil},
-		{"post p 2", []Answers{unread}, []string{Divided}},
+		{"post p 2", []Answers{unread}, []string{Diverged}},
 		{"post p 2", []Answers{late}, []string{Late}},
 		{"post p 1; disk-lost", []Answers{late}, nil},
 	} {
@@ -160,9 +160,9 @@ func TestTheVerdictNamesEveryKindOfBrokenPromise(t *testing.T) {
 	}
 }
 
-func TestAPostOfUnknownOutcomeIsNotStrange(t *testing.T) {
+func TestPostOfUnknownOutcomeIsPermitted(t *testing.T) {
 	t.Parallel()
-	journal := append(script("post p 2"), Entry{Act: Post, User: "u", Text: "maybe"})
+	journal := append(script("post p 2"), Entry{Action: Post, User: "u", Text: "maybe"})
 	for _, a := range []Answers{answer(1, "p=new", "q=maybe"), answer(1, "p=new")} {
 		if v := Judge(Expect(journal), []Answers{a}); len(v.Faults) > 0 {
 			t.Errorf("%v", v.Faults)
@@ -170,16 +170,16 @@ func TestAPostOfUnknownOutcomeIsNotStrange(t *testing.T) {
 	}
 }
 
-func TestAPostMadeTwiceUnderOneKeyIsCountedAndIsNoFault(t *testing.T) {
+func TestDuplicatePostUnderOneKeyIsCountedButNotAFault(t *testing.T) {
 	t.Parallel()
-	journal := append(script("post p 2"), Entry{Act: Post, User: "u", Text: "new"})
+	journal := append(script("post p 2"), Entry{Action: Post, User: "u", Text: "new"})
 	a := answer(1, "p=new", "q=new")
 	if v := Judge(Expect(journal), []Answers{a, a}); len(v.Faults) > 0 || v.Twice != 1 {
 		t.Errorf("%d twice, %v", v.Twice, v.Faults)
 	}
 }
 
-func TestAPermittedLossIsCountedOnceAndIsNoFault(t *testing.T) {
+func TestPermittedLossIsCountedOnceButNotAFault(t *testing.T) {
 	t.Parallel()
 	x := Expect(script("post p 1", "disk-lost", "post q 2"))
 	v := Judge(x, []Answers{answer(1, "q=new"), answer(2, "q=new")})
@@ -188,9 +188,9 @@ func TestAPermittedLossIsCountedOnceAndIsNoFault(t *testing.T) {
 	}
 }
 
-func TestAHomeTimelineHasThePostsOfThoseWhomItsOwnerFollows(t *testing.T) {
+func TestHomeTimelineMustHaveFollowedUsersPosts(t *testing.T) {
 	t.Parallel()
-	other := []Entry{{Act: SignUp, User: "o", Name: "otto", Copies: 3}, {Act: Post, User: "o", Post: "p", Text: "new", Copies: 2}}
+	other := []Entry{{Action: SignUp, User: "o", Name: "otto", Copies: 3}, {Action: Post, User: "o", Post: "p", Text: "new", Copies: 2}}
 	for _, c := range []struct {
 		journal string
 		follows bool

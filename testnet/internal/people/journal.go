@@ -12,37 +12,37 @@ import (
 )
 
 // Action is the type of a journal entry.
-type Act string
+type Action string
 
 // The actions of users, and the two marks between them.
 const (
-	SignUp   Act = "sign-up"
-	Post     Act = "post"
-	Edit     Act = "edit"
-	Delete   Act = "delete"
-	Follow   Act = "follow"
-	Unfollow Act = "unfollow"
+	SignUp   Action = "sign-up"
+	Post     Action = "post"
+	Edit     Action = "edit"
+	Delete   Action = "delete"
+	Follow   Action = "follow"
+	Unfollow Action = "unfollow"
 
 	// Settled marks a time at which all nodes ran, all links worked and all owners had converged:
 	// each action before it is on Copies disks.
-	Settled Act = "settled"
+	Settled Action = "settled"
 	// DiskLost marks that a node's disk was emptied or rolled back to an older state, or
 	// that the node was forgotten.
-	DiskLost Act = "disk-lost"
+	DiskLost Action = "disk-lost"
 )
 
 // Entry is one line of the journal: an action that was acknowledged, or whose outcome is unknown. A
 // rejected action has no entry.
 type Entry struct {
-	At    time.Duration `json:"at_ns"` // of the outcome, since the start of the run
-	Act   Act           `json:"act"`
-	User  string        `json:"user,omitempty"`  // id of the acting user
-	Name  string        `json:"name,omitempty"`  // username, of a sign-up
-	Post  string        `json:"post,omitempty"`  // id; empty if it is unknown
-	Other string        `json:"other,omitempty"` // id of the followed user
-	Text  string        `json:"text,omitempty"`
-	Sound string        `json:"sound,omitempty"` // URL of the post's audio file
-	Node  int           `json:"node,omitempty"`  // the last one tried
+	At     time.Duration `json:"at_ns"` // of the outcome, since the start of the run
+	Action Action        `json:"act"`
+	User   string        `json:"user,omitempty"`  // id of the acting user
+	Name   string        `json:"name,omitempty"`  // username, of a sign-up
+	Post   string        `json:"post,omitempty"`  // id; empty if it is unknown
+	Other  string        `json:"other,omitempty"` // id of the followed user
+	Text   string        `json:"text,omitempty"`
+	Sound  string        `json:"sound,omitempty"` // URL of the post's audio file
+	Node   int           `json:"node,omitempty"`  // the last one tried
 
 	// Copies is the number of durable copies when the action was acknowledged. 0 means that its
 	// outcome is unknown.
@@ -55,7 +55,7 @@ type Entry struct {
 func (e Entry) Acknowledged() bool { return e.Copies > 0 }
 
 // Mark reports whether the entry is a mark between actions.
-func (e Entry) Mark() bool { return e.Act == Settled || e.Act == DiskLost }
+func (e Entry) Mark() bool { return e.Action == Settled || e.Action == DiskLost }
 
 // Journal is the record of a run, in memory and as lines of JSON. It is safe for
 // concurrent use.
@@ -90,7 +90,7 @@ func (j *Journal) Marks() int {
 // Losses returns how many disks were lost so far.
 func (j *Journal) Losses() (n int) {
 	for _, mark := range j.markEntries() {
-		if mark.Act == DiskLost {
+		if mark.Action == DiskLost {
 			n++
 		}
 	}

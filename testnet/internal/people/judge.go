@@ -18,17 +18,17 @@ import (
 
 // Answers holds the answers of one node about one user.
 type Answers struct {
-	Node    int
-	User    string            // id
-	Known   bool              // the user exists
-	Posts   map[string]string // texts of all posts that the node lists, by id
-	Follows map[string]bool   // by id
-	Home    []string          // ids of the newest posts of the home timeline, newest first
-	Whole   bool              // Home is the whole timeline
-	Read    map[string]bool   // whether each individually read post exists, by id
-	Mute    map[string]string // problems with the audio files of individually read posts, by id
-	Left    map[string]bool   // absent posts whose audio file still exists, by id
-	Stuck   string            // why the node does not serve the user's session; "" if it does
+	Node           int
+	User           string            // id
+	Known          bool              // the user exists
+	Posts          map[string]string // texts of all posts that the node lists, by id
+	Follows        map[string]bool   // by id
+	Home           []string          // ids of the newest posts of the home timeline, newest first
+	HomeComplete   bool              // Home is the whole timeline
+	Read           map[string]bool   // whether each individually read post exists, by id
+	BadSounds      map[string]string // problems with the audio files of individually read posts, by id
+	LeftoverSounds map[string]bool   // absent posts whose audio file still exists, by id
+	Stuck          string            // why the node does not serve the user's session; "" if it does
 }
 
 const (
@@ -38,8 +38,8 @@ const (
 
 // Ask collects the answers of a node about a person and their session. It also reads the given
 // posts individually. It returns an error only if the node does not answer.
-func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Fate) (Answers, error) {
-	a := Answers{Node: n.Index, User: p.ID, Posts: map[string]string{}, Follows: map[string]bool{}, Read: map[string]bool{}, Mute: map[string]string{}, Left: map[string]bool{}}
+func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Expected) (Answers, error) {
+	a := Answers{Node: n.Index, User: p.ID, Posts: map[string]string{}, Follows: map[string]bool{}, Read: map[string]bool{}, BadSounds: map[string]string{}, LeftoverSounds: map[string]bool{}}
 	at := n.With(client.WithToken(p.token), client.WithSession(""))
 	listed, err := loadgen.All(ctx, social.MaxPage, 0, func(cut social.PageRequest) (social.Page[social.Post], error) { return at.UserPosts(ctx, p.ID, cut) })
 	if client.StatusOf(err) == http.StatusNotFound {
@@ -63,20 +63,20 @@ func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Fate
 	for _, post := range home {
 		a.Home = append(a.Home, post.ID)
 	}
-	a.Whole = len(home) < homeLimit
+	a.HomeComplete = len(home) < homeLimit
 	for id, fate := range posts {
 		if err != nil {
 			break
 		}
 		missing := false
-		err = loadgen.Insist(ctx, stuckFor, func() error {
+		err = loadgen.Retry(ctx, stuckFor, func() error {
 			post, err := at.GetPost(ctx, id)
 			if missing = client.StatusOf(err) == http.StatusNotFound; missing {
-				a.Left[id], err = isThere(ctx, at, fate.Sound)
+				a.LeftoverSounds[id], err = soundExists(ctx, at, fate.Sound)
 				return err
 			}
 			if err == nil {
-				a.Mute[id], err = listen(ctx, at, post)
+				a.BadSounds[id], err = checkSounds(ctx, at, post)
 			}
 			return err
 		})
@@ -85,7 +85,7 @@ func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Fate
 	if err != nil {
 		return a, fmt.Errorf("node %d about @%s: %w", n.Index, p.Name, err)
 	}
-	err = loadgen.Insist(ctx, stuckFor, func() error {
+	err = loadgen.Retry(ctx, stuckFor, func() error {
 		_, err := at.With(client.WithSession(p.session)).UserPosts(ctx, p.ID, social.PageRequest{Limit: 1})
 		return err
 	})
@@ -96,8 +96,8 @@ func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Fate
 }
 
 const (
-	askers    = 16          // people queried concurrently
-	lateAgain = time.Second // pause before late answers are compared again
+	queryWorkers   = 16          // people queried concurrently
+	lateRetryDelay = time.Second // pause before late answers are compared again
 )
 
 // Compare compares the answers of nodes about everybody with the journal, which must not change
@@ -112,8 +112,8 @@ func (c *Crowd) Compare(ctx context.Context, nodes []*loadgen.Node, each bool, w
 		}
 		v := Judge(x, answers)
 		final := slices.ContainsFunc(v.Faults, func(f Fault) bool { return f.Kind != Late })
-		if len(v.Faults) == 0 || final || time.Now().After(deadline) || loadgen.Pause(ctx, lateAgain) != nil {
-			c.forgive(x, answers)
+		if len(v.Faults) == 0 || final || time.Now().After(deadline) || loadgen.Pause(ctx, lateRetryDelay) != nil {
+			c.resetExcusedSessions(x, answers)
 			return x, v, nil
 		}
 	}
@@ -123,9 +123,9 @@ func (c *Crowd) answers(ctx context.Context, x *Expectation, nodes []*loadgen.No
 	people := c.Everybody()
 	answers := make([]Answers, len(people)*len(nodes))
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(askers)
+	group.SetLimit(queryWorkers)
 	for i, p := range people {
-		var posts map[string]*Fate
+		var posts map[string]*Expected
 		if each && x.Users[p.ID] != nil {
 			posts = x.Users[p.ID].Posts
 		}
@@ -145,7 +145,7 @@ func (c *Crowd) answers(ctx context.Context, x *Expectation, nodes []*loadgen.No
 
 // resetExcusedSessions starts a new session for people whose old one is stuck because it contains a
 // write whose loss is excused.
-func (c *Crowd) forgive(x *Expectation, answers []Answers) {
+func (c *Crowd) resetExcusedSessions(x *Expectation, answers []Answers) {
 	for _, p := range c.Everybody() {
 		if slices.ContainsFunc(answers, func(a Answers) bool { return a.User == p.ID && a.Stuck != "" && x.Users[p.ID].Loss }) {
 			p.session = ""
@@ -170,8 +170,8 @@ func (f Fault) String() string {
 const (
 	Lost        = "lost"        // acknowledged but missing, or different from what was acknowledged
 	Resurrected = "resurrected" // acknowledged as deleted, but present
-	Strange     = "strange"     // it was never requested
-	Divided     = "divided"     // nodes that have converged answer differently
+	Unexpected  = "strange"     // it was never requested
+	Diverged    = "divided"     // nodes that have converged answer differently
 	Stuck       = "stuck"       // a session that no node serves any more
 	Backwards   = "backwards"   // a session did not read what it had written
 	Late        = "late"        // an asynchronous effect that has not arrived
@@ -243,12 +243,12 @@ func (x *Expectation) recent() map[string]string {
 type judge struct {
 	*Verdict
 	user *User
-	said Answers
+	got  Answers
 }
 
 func (j judge) fault(kind, thing, detail string, args ...any) {
 	j.Faults = append(j.Faults, Fault{
-		Kind: kind, Node: j.said.Node, User: j.user.Name, Thing: thing, Detail: fmt.Sprintf(detail, args...),
+		Kind: kind, Node: j.got.Node, User: j.user.Name, Thing: thing, Detail: fmt.Sprintf(detail, args...),
 	})
 }
 
@@ -256,16 +256,16 @@ func (j judge) fault(kind, thing, detail string, args ...any) {
 // that there is more to compare.
 func (j judge) account() bool {
 	switch {
-	case !j.said.Known && j.user.Excused:
+	case !j.got.Known && j.user.Excused:
 		j.excused[j.user.ID] = true
-	case !j.said.Known:
+	case !j.got.Known:
 		j.fault(Lost, j.user.ID, "there is no such account")
-	case j.said.Stuck != "" && j.user.Loss:
+	case j.got.Stuck != "" && j.user.Loss:
 		j.excused[j.user.ID] = true // the session contains a lost write
-	case j.said.Stuck != "":
-		j.fault(Stuck, j.user.ID, "%s", j.said.Stuck)
+	case j.got.Stuck != "":
+		j.fault(Stuck, j.user.ID, "%s", j.got.Stuck)
 	}
-	return j.said.Known
+	return j.got.Known
 }
 
 func (j judge) posts() {
@@ -273,9 +273,9 @@ func (j judge) posts() {
 		j.post(id, f)
 	}
 	seen := map[string]bool{}
-	for id, text := range j.said.Posts {
+	for id, text := range j.got.Posts {
 		if j.user.Posts[id] == nil && !j.user.Maybe[text] {
-			j.fault(Strange, id, "a post that nobody made: %q", text)
+			j.fault(Unexpected, id, "a post that nobody made: %q", text)
 		}
 		if seen[text] {
 			j.twice[text] = true
@@ -284,41 +284,41 @@ func (j judge) posts() {
 	}
 }
 
-func (j judge) post(id string, f *Fate) {
-	text, listed := j.said.Posts[id]
-	if read, asked := j.said.Read[id]; asked && read != listed {
-		j.fault(Divided, id, "in the list of posts: %t; asked for by itself: %t", listed, read)
+func (j judge) post(id string, f *Expected) {
+	text, listed := j.got.Posts[id]
+	if read, asked := j.got.Read[id]; asked && read != listed {
+		j.fault(Diverged, id, "in the list of posts: %t; asked for by itself: %t", listed, read)
 	}
-	if wrong := j.said.Mute[id]; wrong != "" && !f.Gone {
+	if wrong := j.got.BadSounds[id]; wrong != "" && !f.Gone {
 		j.fault(Lost, id, "%s", wrong)
 	}
-	if j.said.Left[id] && !f.Stands {
+	if j.got.LeftoverSounds[id] && !f.Exists {
 		j.fault(Resurrected, id, "the post was deleted, but its audio file still exists")
 	}
 	switch {
-	case listed && !f.Stands:
+	case listed && !f.Exists:
 		j.fault(Resurrected, id, "the post was deleted, but still exists")
 	case !listed && !f.Gone:
 		j.fault(Lost, id, "the post is missing")
-	case listed && !slices.Contains(f.Texts, text):
-		j.fault(Lost, id, "it says %q; acknowledged or possible is %q", text, f.Texts)
-	case f.Excused && (!listed || text != f.Texts[0]):
+	case listed && !slices.Contains(f.Versions, text):
+		j.fault(Lost, id, "it says %q; acknowledged or possible is %q", text, f.Versions)
+	case f.Excused && (!listed || text != f.Versions[0]):
 		j.excused[id] = true
 	}
 }
 
 func (j judge) follows() {
 	for id, f := range j.user.Follows {
-		switch following := j.said.Follows[id]; {
-		case following && !f.Stands:
+		switch following := j.got.Follows[id]; {
+		case following && !f.Exists:
 			j.fault(Resurrected, id, "still follows an account that they unfollowed")
 		case !following && !f.Gone:
 			j.fault(Lost, id, "does not follow an account that they followed")
 		}
 	}
-	for id := range j.said.Follows {
+	for id := range j.got.Follows {
 		if j.user.Follows[id] == nil {
-			j.fault(Strange, id, "follows an account that they never followed")
+			j.fault(Unexpected, id, "follows an account that they never followed")
 		}
 	}
 }
@@ -327,18 +327,18 @@ func (j judge) follows() {
 // of the user and of those whom they follow.
 func (j judge) home(x *Expectation, recent map[string]string) {
 	shown, oldest := map[string]bool{}, ""
-	for _, id := range j.said.Home {
+	for _, id := range j.got.Home {
 		shown[id], oldest = true, id
 	}
-	if j.said.Whole {
+	if j.got.HomeComplete {
 		oldest = ""
 	}
 	for author, u := range x.Users {
-		follow := cmp.Or(j.user.Follows[author], &Fate{Gone: true})
-		follows, unsure := follow.Stands || author == j.user.ID, follow.Stands == follow.Gone
+		follow := cmp.Or(j.user.Follows[author], &Expected{Gone: true})
+		follows, unsure := follow.Exists || author == j.user.ID, follow.Exists == follow.Gone
 		for id, f := range u.Posts {
 			switch {
-			case shown[id] && !f.Stands:
+			case shown[id] && !f.Exists:
 				j.fault(Resurrected, id, "a deleted post is in the home timeline")
 			case unsure:
 			case shown[id] && !follows:
@@ -354,10 +354,10 @@ func (j judge) home(x *Expectation, recent map[string]string) {
 // the journal permits several answers.
 func (j judge) agrees(other Answers) {
 	differ := map[string]bool{}
-	compare(differ, j.said.Posts, other.Posts)
-	compare(differ, j.said.Follows, other.Follows)
+	compare(differ, j.got.Posts, other.Posts)
+	compare(differ, j.got.Follows, other.Follows)
 	for thing := range differ {
-		j.fault(Divided, thing, "node %d gives a different answer", other.Node)
+		j.fault(Diverged, thing, "node %d gives a different answer", other.Node)
 	}
 }
 

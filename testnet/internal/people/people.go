@@ -56,13 +56,13 @@ type Person struct {
 
 // Note is a post that its author's client remembers, with the actions on it.
 type Note struct {
-	ID   string
-	acts []Entry
+	ID      string
+	actions []Entry
 }
 
 // Deleted reports whether the author has tried to delete the post.
 func (n *Note) Deleted() bool {
-	return slices.ContainsFunc(n.acts, func(e Entry) bool { return e.Act == Delete })
+	return slices.ContainsFunc(n.actions, func(e Entry) bool { return e.Action == Delete })
 }
 
 // Everybody returns all people.
@@ -84,7 +84,7 @@ func (c *Crowd) Faults() []Fault {
 func (c *Crowd) SignUp(ctx context.Context, via *loadgen.Nodes, name string) *Person {
 	p := &Person{Name: name, Follows: map[string]bool{}}
 	var made client.SignedUp
-	e, ok := c.write(ctx, via, p, Entry{Act: SignUp, Name: name}, func(ctx context.Context, at *client.Client) (err error) {
+	e, ok := c.write(ctx, via, p, Entry{Action: SignUp, Name: name}, func(ctx context.Context, at *client.Client) (err error) {
 		made, err = at.SignUp(ctx, client.SignUp{Username: name, Password: "the password of " + name})
 		return err
 	})
@@ -124,7 +124,7 @@ func (c *Crowd) PostSound(ctx context.Context, via *loadgen.Nodes, p *Person, te
 func (c *Crowd) post(ctx context.Context, via *loadgen.Nodes, p *Person, text string, create func(context.Context, *client.Client) (social.Post, int, error)) {
 	var made social.Post
 	copies := 0
-	e, ok := c.write(ctx, via, p, Entry{Act: Post, Text: text}, func(ctx context.Context, at *client.Client) (err error) {
+	e, ok := c.write(ctx, via, p, Entry{Action: Post, Text: text}, func(ctx context.Context, at *client.Client) (err error) {
 		made, copies, err = create(ctx, at)
 		return err
 	})
@@ -135,14 +135,14 @@ func (c *Crowd) post(ctx context.Context, via *loadgen.Nodes, p *Person, text st
 			e.Sound = made.Media[0].URL
 		}
 		c.Journal.Add(e)
-		p.Posts = append(p.Posts, &Note{ID: made.ID, acts: []Entry{e}})
+		p.Posts = append(p.Posts, &Note{ID: made.ID, actions: []Entry{e}})
 		p.Posts = p.Posts[max(0, len(p.Posts)-kept):]
 	}
 }
 
 // Edit changes the text of a post.
 func (c *Crowd) Edit(ctx context.Context, via *loadgen.Nodes, p *Person, n *Note, text string) {
-	c.change(ctx, via, p, n, Entry{Act: Edit, Text: text}, func(ctx context.Context, at *client.Client) error {
+	c.change(ctx, via, p, n, Entry{Action: Edit, Text: text}, func(ctx context.Context, at *client.Client) error {
 		_, err := at.EditPost(ctx, n.ID, text)
 		return err
 	})
@@ -150,24 +150,24 @@ func (c *Crowd) Edit(ctx context.Context, via *loadgen.Nodes, p *Person, n *Note
 
 // Delete deletes a post.
 func (c *Crowd) Delete(ctx context.Context, via *loadgen.Nodes, p *Person, n *Note) {
-	c.change(ctx, via, p, n, Entry{Act: Delete}, func(ctx context.Context, at *client.Client) error { return at.DeletePost(ctx, n.ID) })
+	c.change(ctx, via, p, n, Entry{Action: Delete}, func(ctx context.Context, at *client.Client) error { return at.DeletePost(ctx, n.ID) })
 }
 
-func (c *Crowd) change(ctx context.Context, via *loadgen.Nodes, p *Person, n *Note, e Entry, act request) {
+func (c *Crowd) change(ctx context.Context, via *loadgen.Nodes, p *Person, n *Note, e Entry, do request) {
 	e.Post = n.ID
-	if e, ok := c.write(ctx, via, p, e, act); ok {
+	if e, ok := c.write(ctx, via, p, e, do); ok {
 		c.Journal.Add(e)
-		n.acts = append(n.acts, e)
+		n.actions = append(n.actions, e)
 	}
 }
 
 // Follow makes a person follow or unfollow another.
 func (c *Crowd) Follow(ctx context.Context, via *loadgen.Nodes, p *Person, other string, follow bool) {
-	e, act := Entry{Act: Follow, Other: other}, (*client.Client).Follow
+	e, do := Entry{Action: Follow, Other: other}, (*client.Client).Follow
 	if !follow {
-		e.Act, act = Unfollow, (*client.Client).Unfollow
+		e.Action, do = Unfollow, (*client.Client).Unfollow
 	}
-	e, ok := c.write(ctx, via, p, e, func(ctx context.Context, at *client.Client) error { return act(at, ctx, p.ID, other) })
+	e, ok := c.write(ctx, via, p, e, func(ctx context.Context, at *client.Client) error { return do(at, ctx, p.ID, other) })
 	if ok {
 		c.Journal.Add(e)
 		p.Follows[other] = follow
@@ -179,7 +179,7 @@ type request = func(context.Context, *client.Client) error
 // write sends an action to one node after another until one acknowledges it, and returns its entry
 // for the journal. If the outcome of an attempt is unknown, it adds that to the journal
 // immediately, since that attempt may take effect even if a later one is acknowledged too.
-func (c *Crowd) write(ctx context.Context, via *loadgen.Nodes, p *Person, e Entry, act request) (Entry, bool) {
+func (c *Crowd) write(ctx context.Context, via *loadgen.Nodes, p *Person, e Entry, do request) (Entry, bool) {
 	e.User, e.Begun = p.ID, c.Journal.Marks()
 	unknown := false
 	for try := range c.Tries {
@@ -187,7 +187,7 @@ func (c *Crowd) write(ctx context.Context, via *loadgen.Nodes, p *Person, e Entr
 			break
 		}
 		var sent atomic.Bool
-		reply, node, err := c.ask(watch(ctx, &sent), via, p, Writes, act)
+		reply, node, err := c.ask(watch(ctx, &sent), via, p, Writes, do)
 		e.Node = node
 		if err == nil {
 			e.Copies = reply.Copies
@@ -196,8 +196,8 @@ func (c *Crowd) write(ctx context.Context, via *loadgen.Nodes, p *Person, e Entr
 		status := client.StatusOf(err)
 		if status >= 400 && status < 500 && status != http.StatusTooManyRequests {
 			// A 404 for the author's own post is a fault if that post must exist.
-			if status == http.StatusNotFound && e.Post != "" && !(unknown && e.Act == Delete) {
-				c.see(p, e.Post, node, string(e.Act), false, "")
+			if status == http.StatusNotFound && e.Post != "" && !(unknown && e.Action == Delete) {
+				c.checkOwnPost(p, e.Post, node, string(e.Action), false, "")
 			}
 			break
 		}
@@ -219,13 +219,13 @@ func watch(ctx context.Context, sent *atomic.Bool) context.Context {
 
 // unknown records an action of unknown outcome.
 func (c *Crowd) unknown(p *Person, e Entry) {
-	if e.Act == SignUp {
+	if e.Action == SignUp {
 		return
 	}
 	c.Journal.Add(e)
 	for _, n := range p.Posts {
 		if n.ID == e.Post {
-			n.acts = append(n.acts, e)
+			n.actions = append(n.actions, e)
 		}
 	}
 }
@@ -277,7 +277,7 @@ func (c *Crowd) ReadPost(ctx context.Context, via *loadgen.Nodes, p *Person, n *
 		return err
 	})
 	if err == nil || client.StatusOf(err) == http.StatusNotFound {
-		c.see(p, n.ID, node, "read", err == nil, got.Text)
+		c.checkOwnPost(p, n.ID, node, "read", err == nil, got.Text)
 	}
 }
 
@@ -298,7 +298,7 @@ func (c *Crowd) ReadHome(ctx context.Context, via *loadgen.Nodes, p *Person) {
 	}
 	for _, n := range p.Posts {
 		if page.Next == "" || oldest != "" && n.ID > oldest {
-			c.see(p, n.ID, node, "home", shown[n.ID], "")
+			c.checkOwnPost(p, n.ID, node, "home", shown[n.ID], "")
 		}
 	}
 }
@@ -314,20 +314,20 @@ func (c *Crowd) ReadOther(ctx context.Context, via *loadgen.Nodes, p *Person, ot
 
 // checkOwnPost compares an answer about a person's own post with what the person's session must
 // show. An empty text is not compared.
-func (c *Crowd) see(p *Person, id string, node int, asked string, stands bool, text string) {
+func (c *Crowd) checkOwnPost(p *Person, id string, node int, asked string, exists bool, text string) {
 	at := slices.IndexFunc(p.Posts, func(n *Note) bool { return n.ID == id })
 	if at < 0 {
 		return
 	}
-	f := (&reader{marks: c.Journal.markEntries()}).post(p.Posts[at].acts)
+	f := (&reader{marks: c.Journal.markEntries()}).post(p.Posts[at].actions)
 	detail := ""
 	switch {
-	case stands && !f.Stands:
+	case exists && !f.Exists:
 		detail = "the author reads a post that they deleted"
-	case !stands && !f.Gone:
+	case !exists && !f.Gone:
 		detail = "the author does not find a post that they made"
-	case stands && text != "" && !slices.Contains(f.Texts, text):
-		detail = fmt.Sprintf("the author reads %q after %q", text, f.Texts)
+	case exists && text != "" && !slices.Contains(f.Versions, text):
+		detail = fmt.Sprintf("the author reads %q after %q", text, f.Versions)
 	}
 	if detail != "" {
 		c.Fault(Fault{Kind: Backwards, Node: node, User: p.Name, Thing: id,

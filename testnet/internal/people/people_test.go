@@ -73,17 +73,17 @@ func status(code int) http.HandlerFunc {
 func dropped(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
 
 // outcomes returns the copies of each entry of an action.
-func (c testCrowd) outcomes(act Act) []int {
+func (c testCrowd) outcomes(action Action) []int {
 	var copies []int
 	for _, e := range c.Journal.Entries() {
-		if e.Act == act {
+		if e.Action == action {
 			copies = append(copies, e.Copies)
 		}
 	}
 	return copies
 }
 
-func TestAnActIsJournalledAsItsAuthorWasTold(t *testing.T) {
+func TestActionIsJournalledAsAcknowledged(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		node http.HandlerFunc
@@ -109,7 +109,7 @@ func TestAnActIsJournalledAsItsAuthorWasTold(t *testing.T) {
 	}
 }
 
-func TestAnActKeepsToTheSessionAndCountsMarksFromItsFirstRequest(t *testing.T) {
+func TestActionUsesSessionAndCountsMarksFromFirstRequest(t *testing.T) {
 	t.Parallel()
 	sessions := make(chan string, 8)
 	l := newTestCrowd(t, func(w http.ResponseWriter, r *http.Request) {
@@ -117,13 +117,13 @@ func TestAnActKeepsToTheSessionAndCountsMarksFromItsFirstRequest(t *testing.T) {
 		fine(w, r)
 	})
 	l.post(t, "post")
-	l.Journal.Add(Entry{Act: DiskLost})
+	l.Journal.Add(Entry{Action: DiskLost})
 	l.Delete(t.Context(), l.nodes, l.me, l.me.Posts[0])
 	if first, second := <-sessions, <-sessions; first != "" || second != "s" {
 		t.Errorf("sent the sessions %q and %q", first, second)
 	}
 	entries := l.Journal.Entries()
-	if entries[0].Begun != 0 || entries[2].Act != Delete || entries[2].Begun != 1 || entries[2].Post != "p" {
+	if entries[0].Begun != 0 || entries[2].Action != Delete || entries[2].Begun != 1 || entries[2].Post != "p" {
 		t.Errorf("journal: %+v", entries)
 	}
 	if !l.me.Posts[0].Deleted() {
@@ -147,7 +147,7 @@ func TestASessionThatDoesNotReadItsOwnWritesIsAFault(t *testing.T) {
 		"no such post":           {status(404), nil, 1},
 		"behind":                 {status(503), nil, 0},
 		"another text":           {says("another"), nil, 1},
-		"lost within its copies": {status(404), func(l testCrowd) { l.Journal.Add(Entry{Act: DiskLost}); l.Journal.Add(Entry{Act: DiskLost}) }, 0},
+		"lost within its copies": {status(404), func(l testCrowd) { l.Journal.Add(Entry{Action: DiskLost}); l.Journal.Add(Entry{Action: DiskLost}) }, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -164,7 +164,7 @@ func TestASessionThatDoesNotReadItsOwnWritesIsAFault(t *testing.T) {
 	}
 }
 
-func TestClientsKeepAwayFromANodeThatDoesNotAnswer(t *testing.T) {
+func TestClientsAvoidUnresponsiveNode(t *testing.T) {
 	t.Parallel()
 	l := newTestCrowd(t, nil, fine)
 	for i := range 20 {
@@ -175,7 +175,7 @@ func TestClientsKeepAwayFromANodeThatDoesNotAnswer(t *testing.T) {
 	}
 }
 
-func TestEverybodyAndEveryNodeIsAsked(t *testing.T) {
+func TestEveryNodeIsQueriedAboutEveryUser(t *testing.T) {
 	t.Parallel()
 	node := func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
@@ -192,7 +192,7 @@ func TestEverybodyAndEveryNodeIsAsked(t *testing.T) {
 		}
 	}
 	l := newTestCrowd(t, node, node)
-	for _, e := range []Entry{{Act: SignUp, User: "u", Name: "una", Copies: 2}, {Act: Post, User: "u", Post: "p", Text: "post 1 of client 0", Copies: 2}, {Act: Follow, User: "u", Other: "o", Copies: 2}} {
+	for _, e := range []Entry{{Action: SignUp, User: "u", Name: "una", Copies: 2}, {Action: Post, User: "u", Post: "p", Text: "post 1 of client 0", Copies: 2}, {Action: Follow, User: "u", Other: "o", Copies: 2}} {
 		l.Journal.Add(e)
 	}
 	x, v, err := l.Compare(t.Context(), l.nodes.All(), true, 0)

@@ -18,7 +18,7 @@ func SoundOf(text string) []byte {
 
 // checkSounds reads the audio files of a post, and returns what is wrong with them. The description
 // of a file is the text that it was generated from.
-func listen(ctx context.Context, at *client.Client, post social.Post) (wrong string, err error) {
+func checkSounds(ctx context.Context, at *client.Client, post social.Post) (wrong string, err error) {
 	for _, m := range post.Media {
 		var got bytes.Buffer
 		err := at.LoadMedia(ctx, m.URL, &got)
@@ -35,7 +35,7 @@ func listen(ctx context.Context, at *client.Client, post social.Post) (wrong str
 }
 
 // soundExists reports whether a node has the audio file at a URL, which may be empty.
-func isThere(ctx context.Context, at *client.Client, url string) (bool, error) {
+func soundExists(ctx context.Context, at *client.Client, url string) (bool, error) {
 	if url == "" {
 		return false, nil
 	}

@@ -9,7 +9,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestALostOrChangedSoundIsNoticed(t *testing.T) {
+func TestLostOrChangedAudioIsDetected(t *testing.T) {
 	t.Parallel()
 	served := map[string][]byte{"/whole": SoundOf("a song"), "/changed": SoundOf("another")}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -21,7 +21,7 @@ func TestALostOrChangedSoundIsNoticed(t *testing.T) {
 	defer server.Close()
 	for path, sound := range map[string]bool{"/whole": true, "/changed": false, "/gone": false} {
 		post := social.Post{Media: []social.Media{{ID: "m", URL: path, Description: "a song"}}}
-		if wrong, err := listen(t.Context(), client.New(server.URL), post); err != nil || (wrong == "") != sound {
+		if wrong, err := checkSounds(t.Context(), client.New(server.URL), post); err != nil || (wrong == "") != sound {
 			t.Errorf("%s: %q, %v", path, wrong, err)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTheVillageIsWholeAndTalksToEachOther(t *testing.T) {
+func TestSampleIsCompleteWithRepliesAndMentions(t *testing.T) {
 	d, err := Load()
 	if err != nil {
 		t.Fatal(err)
@@ -32,7 +32,7 @@ func TestTheVillageIsWholeAndTalksToEachOther(t *testing.T) {
 	}
 }
 
-func TestNobodyElseIsGivenANameOfTheVillage(t *testing.T) {
+func TestSampleUsernamesAreReserved(t *testing.T) {
 	d, err := Load()
 	if err != nil {
 		t.Fatal(err)

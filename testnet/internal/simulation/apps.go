@@ -61,7 +61,7 @@ func newApp(w *world, number int) *app {
 }
 
 // asApp queues do for an app, which first signs up if it has no account.
-func (w *world) asApp(a Act, do func(*app)) {
+func (w *world) asApp(a Action, do func(*app)) {
 	p := w.apps[(max(a.Session, 1)-1)%len(w.apps)]
 	username := p.name + strings.Replace(string(w.value()), "value-", "_", 1)
 	p.queue <- func() {
@@ -97,7 +97,7 @@ func (p *app) ask(node int, line, contentType, body string, out any) bool {
 }
 
 // appPost posts through one node, and reads through another.
-func (w *world) appPost(a Act) {
+func (w *world) appPost(a Action) {
 	text, holds := string(w.value())+".", w.promise()
 	w.asApp(a, func(p *app) {
 		if p.ask(a.Node, "POST /api/v1/statuses", "application/x-www-form-urlencoded", "status="+text, &struct{}{}) {
@@ -107,7 +107,7 @@ func (w *world) appPost(a Act) {
 	})
 }
 
-func (w *world) appRead(a Act) { w.asApp(a, func(p *app) { p.read(a.Node) }) }
+func (w *world) appRead(a Action) { w.asApp(a, func(p *app) { p.read(a.Node) }) }
 
 // read checks that a node shows the app's posts, and none twice.
 func (p *app) read(node int) {
@@ -136,7 +136,7 @@ func (p *app) read(node int) {
 
 // appRename changes the display name through one node, and reads it through another. The form could
 // contain an image, so the first node does not forward it.
-func (w *world) appRename(a Act) {
+func (w *world) appRename(a Action) {
 	name, holds := string(w.value()), w.promise()
 	form := "--b\r\nContent-Disposition: form-data; name=\"display_name\"\r\n\r\n" + name + "\r\n--b--\r\n"
 	w.asApp(a, func(p *app) {

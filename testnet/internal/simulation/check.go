@@ -20,12 +20,12 @@ const (
 	healedDelay = 20 * time.Millisecond
 )
 
-func (w *world) quiet(a Act) { time.Sleep(time.Duration(max(a.N, 0)) * time.Second) }
+func (w *world) quiet(a Action) { time.Sleep(time.Duration(max(a.N, 0)) * time.Second) }
 
 // check ends all faults, starts every node that has a disk, waits until the cluster has
 // settled, and compares it with what was promised.
-func (w *world) check(Act) {
-	w.heal(Act{})
+func (w *world) check(Action) {
+	w.heal(Action{})
 	defer w.speedUp()()
 	w.restartAll()
 	w.awaitClients()
@@ -65,7 +65,7 @@ func (w *world) check(Act) {
 	}
 	w.ledger.secure(disks)
 	w.faults.atCheck = w.faults.weight.Load()
-	w.crowd.Journal.Add(people.Entry{Act: people.Settled, Copies: disks})
+	w.crowd.Journal.Add(people.Entry{Action: people.Settled, Copies: disks})
 }
 
 // speedUp frees all disks and makes them and all links fast. It returns the function that restores
@@ -98,7 +98,7 @@ func (w *world) awaitClients() {
 func (w *world) settle() *fault {
 	deadline := time.Now().Add(settleTime)
 	for {
-		w.bury()
+		w.removeDeparted()
 		f := w.unsettled()
 		if f == nil || time.Now().After(deadline) {
 			return f
@@ -111,7 +111,7 @@ func (w *world) settle() *fault {
 // active and agree on the ring, all owners are equal and complete, and no replication
 // metadata is left.
 func (w *world) unsettled() *fault {
-	for _, look := range []func() *fault{w.unequalRings, w.unequalOwners, w.missingCopies, w.remainders} {
+	for _, look := range []func() *fault{w.unequalRings, w.unequalOwners, w.missingCopies, w.leftoverMetadata} {
 		if f := look(); f != nil {
 			return f
 		}
@@ -192,7 +192,7 @@ func (w *world) missingCopies() *fault {
 }
 
 // leftoverMetadata finds metadata that must be gone once all owners have every write.
-func (w *world) remainders() *fault {
+func (w *world) leftoverMetadata() *fault {
 	for _, p := range w.peers {
 		n, _ := p.running()
 		if n == nil {

@@ -36,18 +36,18 @@ func key(row int) store.Key {
 // session is a client that makes one call at a time and sends back the session token it
 // received last.
 type session struct {
-	w       *world
-	name    string
-	queue   chan func()
-	token   string
-	own     []own
-	uploads []*upload
-	placed  []placing // since the last check
-	tasks   []task
+	w            *world
+	name         string
+	queue        chan func()
+	token        string
+	ownWrites    []ownWrite
+	uploads      []*upload
+	objectWrites []objectWrite // since the last check
+	tasks        []task
 }
 
 // ownWrite is a write of the session, with the key of its row.
-type own struct {
+type ownWrite struct {
 	key  store.Key
 	seen store.Seen
 }
@@ -62,22 +62,22 @@ func newSession(w *world, number int) *session {
 	return s
 }
 
-func (w *world) session(a Act) *session { return w.sessions[(max(a.Session, 1)-1)%len(w.sessions)] }
+func (w *world) session(a Action) *session { return w.sessions[(max(a.Session, 1)-1)%len(w.sessions)] }
 
-func (w *world) put(a Act) {
+func (w *world) put(a Action) {
 	m := store.Mutation{Key: key(a.Row), Op: store.Put, Value: w.value()}
 	w.write(a, m, false)
 }
 
 // bulk writes a row so large that a few fill a message.
-func (w *world) bulk(a Act) {
+func (w *world) bulk(a Action) {
 	value := append(w.value(), bytes.Repeat([]byte{'.'}, bulkBytes)...)
 	w.write(a, store.Mutation{Key: key(a.Row), Op: store.Put, Value: value}, false)
 }
 
 // putAndRemove puts a row on one node and removes it on another immediately after, so that the
 // removal may reach any replica before the birth.
-func (w *world) flash(a Act) {
+func (w *world) putAndRemove(a Action) {
 	k, value := key(a.Row), w.value()
 	s := w.session(a)
 	s.queue <- func() {
@@ -88,17 +88,17 @@ func (w *world) flash(a Act) {
 	}
 }
 
-func (w *world) claim(a Act) {
+func (w *world) claim(a Action) {
 	m := store.Mutation{Key: key(a.Row), Op: store.Put, If: store.IfAbsent, Value: w.value()}
 	w.write(a, m, true)
 }
 
-func (w *world) edit(a Act) {
+func (w *world) edit(a Action) {
 	m := store.Mutation{Key: key(a.Row), Op: store.Update, Fields: []store.FieldValue{{ID: fieldID, Value: w.value()}}}
 	w.write(a, m, false)
 }
 
-func (w *world) remove(a Act) {
+func (w *world) remove(a Action) {
 	w.write(a, store.Mutation{Key: key(a.Row), Op: store.Remove}, false)
 }
 
@@ -108,17 +108,17 @@ func (w *world) value() []byte {
 	return fmt.Append(nil, "value-", w.values)
 }
 
-func (w *world) write(a Act, m store.Mutation, serial bool) {
+func (w *world) write(a Action, m store.Mutation, serial bool) {
 	s := w.session(a)
 	s.queue <- func() { s.write(a, m, serial) }
 }
 
-func (w *world) read(a Act)   { s := w.session(a); s.queue <- func() { s.read(a, store.One) } }
-func (w *world) quorum(a Act) { s := w.session(a); s.queue <- func() { s.read(a, store.Quorum) } }
+func (w *world) read(a Action)   { s := w.session(a); s.queue <- func() { s.read(a, store.One) } }
+func (w *world) quorum(a Action) { s := w.session(a); s.queue <- func() { s.read(a, store.Quorum) } }
 
 // call makes a call of a session on a node. It returns false if the node was down or went
 // down meanwhile, since the client then has no reply.
-func (s *session) call(a Act, request *store.Request, what string, do func(context.Context, *node.Node) error) (bool, error) {
+func (s *session) call(a Action, request *store.Request, what string, do func(context.Context, *node.Node) error) (bool, error) {
 	n, life := s.w.peer(a.Node).running()
 	if n == nil {
 		return false, nil
@@ -140,7 +140,7 @@ func (s *session) call(a Act, request *store.Request, what string, do func(conte
 	return true, err
 }
 
-func (s *session) write(a Act, m store.Mutation, serial bool) {
+func (s *session) write(a Action, m store.Mutation, serial bool) {
 	l := s.w.ledger
 	request := &store.Request{Durability: a.N}
 	losses := l.now()
@@ -164,11 +164,11 @@ func (s *session) acknowledged(m store.Mutation, seen store.Seen, p promise) {
 	if !l.promised(seen, p) {
 		s.w.trace.fail(RowsEqualModel, "%s was told of a write %v that nobody made", s.name, seen.Dot)
 	}
-	s.own = append(s.own, own{m.Key, seen})
+	s.ownWrites = append(s.ownWrites, ownWrite{m.Key, seen})
 }
 
 // read reads a row as a request does, which leaves it in the node's cache.
-func (s *session) read(a Act, consistency store.Consistency) {
+func (s *session) read(a Action, consistency store.Consistency) {
 	k := key(a.Row)
 	request := &store.Request{Consistency: consistency, Brief: true}
 	var row crdt.Row
@@ -183,7 +183,7 @@ func (s *session) read(a Act, consistency store.Consistency) {
 	if !replied || err != nil {
 		return
 	}
-	for _, o := range s.own {
+	for _, o := range s.ownWrites {
 		if o.key == k && named(request.Needs(o.seen.Partition), o.seen.Dot) {
 			s.compare(o, row)
 		}
@@ -198,7 +198,7 @@ func named(needs []store.Need, d causal.Dot) bool {
 }
 
 // compare checks that a row read by a session reflects one of the session's own writes.
-func (s *session) compare(o own, row crdt.Row) {
+func (s *session) compare(o ownWrite, row crdt.Row) {
 	wrote, sure := s.w.ledger.changed(o.seen, o.key)
 	if !sure {
 		return

@@ -15,20 +15,20 @@ func (w *world) coordinated(p *peer, at store.Partition, d causal.Dot, rows []st
 	}
 }
 
-func (w *world) crash(a Act) {
+func (w *world) crash(a Action) {
 	if p := w.peer(a.Node); p != nil {
 		w.stop(p)
 	}
 }
 
-func (w *world) blackout(Act) {
+func (w *world) blackout(Action) {
 	for _, p := range w.peers {
 		w.stop(p)
 	}
 	w.restartAll()
 }
 
-func (w *world) restart(a Act) {
+func (w *world) restart(a Action) {
 	if p := w.peer(a.Node); p != nil && !p.up() {
 		w.start(p)
 	}
@@ -44,7 +44,7 @@ func (w *world) restartAll() {
 
 // loseDisk replaces the disk of a machine by an empty one, unless no other disk belongs
 // to the cluster.
-func (w *world) loseDisk(a Act) {
+func (w *world) loseDisk(a Action) {
 	p := w.peer(a.Node)
 	if p == nil || w.others(p) == 0 {
 		return
@@ -52,11 +52,11 @@ func (w *world) loseDisk(a Act) {
 	w.stop(p)
 	w.lose()
 	p.disk, p.blocks, p.member = w.newDisk(p), new(blocks.Memory), false
-	w.forgetShown(p)
+	w.forgetSeenBirths(p)
 }
 
 // rollBack restores a disk to its state a number of commits earlier.
-func (w *world) rollBack(a Act) {
+func (w *world) rollBack(a Action) {
 	p := w.peer(a.Node)
 	if p == nil || w.others(p) == 0 {
 		return
@@ -64,39 +64,39 @@ func (w *world) rollBack(a Act) {
 	w.stop(p)
 	w.lose()
 	p.disk, p.blocks, p.member = p.disk.Rollback(uint64(max(a.N, 0))), new(blocks.Memory), false
-	w.forgetShown(p)
+	w.forgetSeenBirths(p)
 }
 
-func (w *world) fill(a Act) { w.setFull(a, true) }
-func (w *world) free(a Act) { w.setFull(a, false) }
+func (w *world) fill(a Action) { w.setFull(a, true) }
+func (w *world) free(a Action) { w.setFull(a, false) }
 
-func (w *world) setFull(a Act, full bool) {
+func (w *world) setFull(a Action, full bool) {
 	if p := w.peer(a.Node); p != nil {
 		p.disk.Fill(full)
 		p.blocks.Fill(full)
 	}
 }
 
-func (w *world) slowDisk(a Act) {
+func (w *world) slowDisk(a Action) {
 	if p := w.peer(a.Node); p != nil {
 		p.disk.Slow(time.Duration(max(a.N, 0)) * time.Millisecond)
 	}
 }
 
-func (w *world) skew(a Act) {
+func (w *world) skew(a Action) {
 	if p := w.peer(a.Node); p != nil {
 		p.skew.Store(int64(time.Duration(a.N) * time.Second))
 	}
 }
 
-func (w *world) join(Act) {
+func (w *world) join(Action) {
 	if len(w.peers) < maxNodes {
 		w.add()
 	}
 }
 
 // reweigh restarts a node with another weight, and so another share of the data.
-func (w *world) reweigh(a Act) {
+func (w *world) reweigh(a Action) {
 	if p := w.peer(a.Node); p != nil && p.up() && a.N > 0 {
 		w.stop(p)
 		p.weight = uint32(a.N)

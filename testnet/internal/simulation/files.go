@@ -24,7 +24,7 @@ type upload struct {
 }
 
 // upload stores a file. Files for the same row have the same content, and therefore share it.
-func (w *world) upload(a Act) {
+func (w *world) upload(a Action) {
 	s, f := w.session(a), &upload{text: fmt.Sprint("content ", a.Row)}
 	s.queue <- func() {
 		request, losses := &store.Request{Durability: a.N}, w.ledger.now()
@@ -48,7 +48,7 @@ func (w *world) upload(a Act) {
 }
 
 // removeFile removes the session's oldest file that certainly still exists.
-func (w *world) removeFile(a Act) {
+func (w *world) removeFile(a Action) {
 	s := w.session(a)
 	s.queue <- func() {
 		for _, f := range s.uploads {
@@ -60,7 +60,7 @@ func (w *world) removeFile(a Act) {
 	}
 }
 
-func (s *session) removeFile(a Act, f *upload) {
+func (s *session) removeFile(a Action, f *upload) {
 	request, losses := &store.Request{Durability: a.N}, s.w.ledger.now()
 	var receipt store.Receipt
 	f.removing = true
@@ -78,7 +78,7 @@ func (s *session) removeFile(a Act, f *upload) {
 // The owners of blocks may take propagationTime to learn which are in use. Every promise that still
 // holds then covers all disks.
 func (w *world) judgeFiles(disks int) {
-	deadline := time.Now().Add(consequenceTime)
+	deadline := time.Now().Add(propagationTime)
 	for {
 		f := w.wrongFile()
 		if f == nil {
@@ -93,10 +93,10 @@ func (w *world) judgeFiles(disks int) {
 	everywhere := promise{disks, w.ledger.now()}
 	for _, s := range w.sessions {
 		for _, f := range s.uploads {
-			if w.ledger.stands(f.kept) {
+			if w.ledger.holds(f.kept) {
 				f.kept = everywhere
 			}
-			if f.removed != nil && w.ledger.stands(*f.removed) {
+			if f.removed != nil && w.ledger.holds(*f.removed) {
 				f.removed = &everywhere
 			}
 		}
@@ -115,8 +115,8 @@ func (w *world) wrongFile() *fault {
 }
 
 func (w *world) judgeFile(f *upload) *fault {
-	isGone := f.removed != nil && w.ledger.stands(*f.removed)
-	if !isGone && (f.removing || !w.ledger.stands(f.kept)) {
+	isGone := f.removed != nil && w.ledger.holds(*f.removed)
+	if !isGone && (f.removing || !w.ledger.holds(f.kept)) {
 		return nil // either is right
 	}
 	var text []byte

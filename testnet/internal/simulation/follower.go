@@ -108,10 +108,10 @@ func (w *world) judgeFollower() {
 	}
 	whole := newFollower(w)
 	if !w.follower.read(up[0], settleTime) || !whole.read(up[len(up)-1], settleTime) {
-		w.trace.fail(ChangesTold, "a reader of changes never had everything")
+		w.trace.fail(ChangesDelivered, "a reader of changes never had everything")
 		return
 	}
 	if odd := w.follower.difference(whole); odd != "" {
-		w.trace.fail(ChangesTold, "of what a reader of changes has, %s", odd)
+		w.trace.fail(ChangesDelivered, "of what a reader of changes has, %s", odd)
 	}
 }

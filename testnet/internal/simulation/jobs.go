@@ -17,7 +17,7 @@ const (
 	leaseTime = 5 * time.Second
 	// doneTime is how long the last job may take in a cluster without faults. Due times and lease
 	// expiry follow the clock of the node that set them, and the next leader's clock may differ.
-	doneTime = consequenceTime + 2*mostSkew*time.Second
+	doneTime = propagationTime + 2*maxSkew*time.Second
 )
 
 // task is a job that was acknowledged to a session.
@@ -29,12 +29,12 @@ type task struct {
 }
 
 // queueOwner returns the account that owns the queue of a row.
-func employer(row int) social.Identity {
+func queueOwner(row int) social.Identity {
 	return social.Identity{User: social.DerivedID(uint16(key(row).Slot), time.UnixMilli(0), "an employer")}
 }
 
-func (w *world) addJob(a Act) {
-	s, t := w.session(a), task{who: employer(a.Row), payload: fmt.Sprintf("%q", w.value())}
+func (w *world) addJob(a Action) {
+	s, t := w.session(a), task{who: queueOwner(a.Row), payload: fmt.Sprintf("%q", w.value())}
 	s.queue <- func() {
 		request, losses := &store.Request{Durability: a.N}, w.ledger.now()
 		replied, err := s.call(a, request, "a new job", func(ctx context.Context, n *node.Node) error {
@@ -53,8 +53,8 @@ func (w *world) addJob(a Act) {
 
 // work has a worker lease jobs and complete them. The workers of every second session disappear
 // before they start the first job.
-func (w *world) work(a Act) {
-	s, who := w.session(a), employer(a.Row)
+func (w *world) work(a Action) {
+	s, who := w.session(a), queueOwner(a.Row)
 	s.queue <- func() {
 		var leased []social.LeasedJob
 		replied, err := s.call(a, new(store.Request), "a lease", func(ctx context.Context, n *node.Node) (err error) {
@@ -87,7 +87,7 @@ func (w *world) finishJobs() bool {
 	for _, s := range w.sessions {
 		for _, t := range s.tasks {
 			some = true
-			for pause := settlePoll; w.ledger.stands(t.kept); pause = min(2*pause, 5*time.Second) {
+			for pause := settlePoll; w.ledger.holds(t.kept); pause = min(2*pause, 5*time.Second) {
 				wrong := w.finish(t)
 				if wrong == "" {
 					break

@@ -145,17 +145,17 @@ func (l *ledger) promised(seen store.Seen, p promise) bool {
 // sure reports whether a write must still exist: it was on more disks than have been lost
 // since, whichever these were.
 func (l *ledger) sure(w *written) bool {
-	return slices.ContainsFunc(w.promises, l.binds)
+	return slices.ContainsFunc(w.promises, l.holdsLocked)
 }
 
 // holdsLocked is holds for a caller that has locked l.mu.
-func (l *ledger) binds(p promise) bool { return l.losses-p.losses < p.copies }
+func (l *ledger) holdsLocked(p promise) bool { return l.losses-p.losses < p.copies }
 
 // holds reports whether a promise must still be kept.
-func (l *ledger) stands(p promise) bool {
+func (l *ledger) holds(p promise) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.binds(p)
+	return l.holdsLocked(p)
 }
 
 // secure records that all writes that must still exist are now on the given number of
@@ -198,19 +198,19 @@ func (l *ledger) changed(seen store.Seen, k store.Key) (row crdt.Row, sure bool)
 
 // ended reports whether any write ended a birth, and whether a write that must still
 // exist did.
-func (l *ledger) ended(k store.Key, birth causal.Dot) (maybe, surely bool) {
+func (l *ledger) ended(k store.Key, birth causal.Dot) (maybe, certainly bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.end(k, birth)
 }
 
-func (l *ledger) end(k store.Key, birth causal.Dot) (maybe, surely bool) {
+func (l *ledger) end(k store.Key, birth causal.Dot) (maybe, certainly bool) {
 	for _, c := range l.rows[k] {
 		if slices.Contains(c.row.Removed, birth) {
-			maybe, surely = true, surely || l.sure(c.written)
+			maybe, certainly = true, certainly || l.sure(c.written)
 		}
 	}
-	return maybe, surely
+	return maybe, certainly
 }
 
 // unsure returns the number of writes that may be on no disk any more.

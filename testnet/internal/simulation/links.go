@@ -7,24 +7,24 @@ import (
 	"grapevine/p2p"
 )
 
-func (w *world) cut(a Act) {
+func (w *world) cut(a Action) {
 	w.faulty = true
 	w.net.Cut(w.id(a.Node), w.id(a.Peer))
 }
 
-func (w *world) cutOneWay(a Act) {
+func (w *world) cutOneWay(a Action) {
 	w.faulty = true
 	w.net.CutOneWay(w.id(a.Node), w.id(a.Peer))
 }
 
 // sever drops all traffic between two nodes silently. Both go on believing each other alive.
-func (w *world) sever(a Act) {
+func (w *world) sever(a Action) {
 	w.faulty = true
 	w.net.Sever(w.id(a.Node), w.id(a.Peer))
 }
 
 // cutFrom cuts a node off from those whose bits are set in N. The other nodes reach both sides.
-func (w *world) cutFrom(a Act) {
+func (w *world) cutFrom(a Action) {
 	w.faulty = true
 	for n := 1; n <= maxNodes; n++ {
 		if a.N>>(n-1)&1 == 1 {
@@ -33,20 +33,20 @@ func (w *world) cutFrom(a Act) {
 	}
 }
 
-func (w *world) pause(a Act) {
+func (w *world) pause(a Action) {
 	w.faulty = true
 	w.net.Pause(w.id(a.Node))
 }
 
-func (w *world) resume(a Act) { w.net.Resume(w.id(a.Node)) }
+func (w *world) resume(a Action) { w.net.Resume(w.id(a.Node)) }
 
-func (w *world) suspect(a Act) {
+func (w *world) suspect(a Action) {
 	w.faulty = true
 	w.net.Suspect(w.id(a.Node), w.id(a.Peer), true)
 }
 
 // heal ends all faults of the network.
-func (w *world) heal(Act) {
+func (w *world) heal(Action) {
 	w.net.ClearFaults()
 	if w.faulty {
 		w.faulty, w.disturbed = false, time.Now()
@@ -55,7 +55,7 @@ func (w *world) heal(Act) {
 
 // partition puts the nodes whose bits are set in N on one side, and the rest on
 // the other.
-func (w *world) partition(a Act) {
+func (w *world) partition(a Action) {
 	w.faulty = true
 	var sides [2][]p2p.NodeID
 	for n := 1; n <= maxNodes; n++ {
@@ -65,7 +65,7 @@ func (w *world) partition(a Act) {
 	w.net.Partition(sides[0], sides[1])
 }
 
-func (w *world) slowLink(a Act) {
+func (w *world) slowLink(a Action) {
 	w.faulty = true
 	c := w.options.Conditions()
 	c.MaxDelay += time.Duration(max(a.N, 0)) * time.Millisecond
@@ -73,7 +73,7 @@ func (w *world) slowLink(a Act) {
 	w.net.SetLink(w.id(a.Node), w.id(a.Peer), c)
 }
 
-func (w *world) lossyLink(a Act) {
+func (w *world) lossyLink(a Action) {
 	w.faulty = true
 	c := w.options.Conditions()
 	c.Loss = min(1, float64(max(a.N, 0))/100)
@@ -85,7 +85,7 @@ func (w *world) lossyLink(a Act) {
 const penalty = time.Minute
 
 // garbage sends random bytes to a node, on all protocols and topics that it serves.
-func (w *world) garbage(a Act) {
+func (w *world) garbage(a Action) {
 	w.disturbed = time.Now().Add(penalty) // nodes ignore the sender for a while
 	rng := rand.New(rand.NewPCG(w.schedule.Seed, uint64(a.N)))
 	noise := make([]byte, max(a.N, 1))

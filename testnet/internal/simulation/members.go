@@ -1,7 +1,7 @@
 package simulation
 
 // leave makes a node leave, unless fewer than two others would remain.
-func (w *world) leave(a Act) {
+func (w *world) leave(a Action) {
 	p := w.peer(a.Node)
 	n, _ := p.running()
 	if n == nil || w.others(p) < 2 {
@@ -25,16 +25,16 @@ func (w *world) watch(p *peer) {
 }
 
 // removeDeparted stops the nodes that have left and discards their disks.
-func (w *world) bury() {
+func (w *world) removeDeparted() {
 	for {
 		select {
 		case p := <-w.departures:
 			if n, _ := p.running(); n != nil {
 				w.trace.event("  %s has left", p.id)
 				w.stop(p)
-				w.roll.Lock()
+				w.peersMu.Lock()
 				p.gone = true
-				w.roll.Unlock()
+				w.peersMu.Unlock()
 			}
 		default:
 			return
@@ -44,14 +44,14 @@ func (w *world) bury() {
 
 // forget makes a node forget another that is down. The disk of the forgotten node counts
 // as lost.
-func (w *world) forget(a Act) {
+func (w *world) forget(a Action) {
 	p := w.peer(a.Peer)
 	n, _ := w.peer(a.Node).running()
 	if n == nil || p == nil || p.up() || w.others(p) == 0 {
 		return
 	}
 	w.lose()
-	w.forgetShown(p)
+	w.forgetSeenBirths(p)
 	if err := n.Store().Forget(p.id); err != nil {
 		w.trace.event("  %s is not forgotten: %v", p.id, err)
 	}

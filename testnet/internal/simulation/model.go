@@ -49,9 +49,9 @@ func (l *ledger) judgeBirths(k store.Key, row crdt.Row) *fault {
 }
 
 func (l *ledger) judgeBirth(k store.Key, c change, b crdt.Birth, found *crdt.Birth) *fault {
-	maybe, surely := l.end(k, b.Dot)
+	maybe, certainly := l.end(k, b.Dot)
 	switch {
-	case found != nil && surely:
+	case found != nil && certainly:
 		return &fault{DeletedStaysDeleted, fmt.Sprintf("birth %v %.12q was ended, and is there", b.Dot, b.Value)}
 	case found == nil && !maybe && l.sure(c.written):
 		return &fault{l.lost(c.written), fmt.Sprintf("birth %v %.12q is lost", b.Dot, b.Value)}

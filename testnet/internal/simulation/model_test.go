@@ -30,7 +30,7 @@ func history(k store.Key) *ledger {
 	return l
 }
 
-func TestTheModelNamesWhatIsWrongWithARow(t *testing.T) {
+func TestModelReportsRowViolations(t *testing.T) {
 	t.Parallel()
 	k := key(1)
 	whole := crdt.Row{
@@ -77,7 +77,7 @@ func TestTheModelNamesWhatIsWrongWithARow(t *testing.T) {
 	}
 }
 
-func TestADotAndAWriteAreEnteredOnce(t *testing.T) {
+func TestLedgerRejectsDuplicateDotsAndWrites(t *testing.T) {
 	t.Parallel()
 	l := newLedger()
 	edit := func(seq uint64) []store.Entry {

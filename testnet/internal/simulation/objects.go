@@ -28,48 +28,48 @@ var bucket = social.Bucket{Owner: social.DerivedID(bucketSlot, time.Unix(0, 0), 
 
 // objectWrite is a session's change to an object: a put of content with this MD5, or a deletion if
 // that is "".
-type placing struct {
+type objectWrite struct {
 	key, content string
-	told         bool // a reply confirmed it
+	acknowledged bool // a reply confirmed it
 }
 
-func (w *world) putObject(a Act) {
+func (w *world) putObject(a Action) {
 	text := string(w.value())
-	w.place(a, func(_ context.Context, _ *node.Node, p *placing) error {
+	w.changeObject(a, func(_ context.Context, _ *node.Node, p *objectWrite) error {
 		p.content = sumOf([]byte(text))
 		return nil
-	}, func(ctx context.Context, n *node.Node, p placing) error {
+	}, func(ctx context.Context, n *node.Node, p objectWrite) error {
 		_, err := n.Objects().Put(ctx, bucket, social.Object{Key: p.key}, strings.NewReader(text), 1<<10, nil, nil)
 		return err
 	})
 }
 
 // copyObject copies the object of another key.
-func (w *world) copyObject(a Act) {
+func (w *world) copyObject(a Action) {
 	var from social.Object
-	w.place(a, func(ctx context.Context, n *node.Node, p *placing) (err error) {
+	w.changeObject(a, func(ctx context.Context, n *node.Node, p *objectWrite) (err error) {
 		from, err = n.Objects().Get(ctx, bucket, keysOfObjects[(a.Row+1)%len(keysOfObjects)])
 		p.content = from.ETag
 		return err
-	}, func(ctx context.Context, n *node.Node, p placing) error {
+	}, func(ctx context.Context, n *node.Node, p objectWrite) error {
 		_, err := n.Objects().Copy(ctx, from, bucket, social.Object{Key: p.key}, nil)
 		return err
 	})
 }
 
-func (w *world) deleteObject(a Act) {
-	w.place(a, func(context.Context, *node.Node, *placing) error { return nil }, func(ctx context.Context, n *node.Node, p placing) error {
+func (w *world) deleteObject(a Action) {
+	w.changeObject(a, func(context.Context, *node.Node, *objectWrite) error { return nil }, func(ctx context.Context, n *node.Node, p objectWrite) error {
 		return n.Objects().Delete(ctx, bucket, &objects.Deletion{Key: p.key})
 	})
 }
 
 // changeObject changes an object with do, unless prepare fails, and records the reply that the
 // session got.
-func (w *world) place(a Act, prepare func(context.Context, *node.Node, *placing) error, do func(context.Context, *node.Node, placing) error) {
+func (w *world) changeObject(a Action, prepare func(context.Context, *node.Node, *objectWrite) error, do func(context.Context, *node.Node, objectWrite) error) {
 	s := w.session(a)
 	s.queue <- func() {
 		request := &store.Request{Durability: a.N}
-		p, begun := placing{key: keysOfObjects[a.Row%len(keysOfObjects)]}, false
+		p, begun := objectWrite{key: keysOfObjects[a.Row%len(keysOfObjects)]}, false
 		replied, err := s.call(a, request, "a change of an object", func(ctx context.Context, n *node.Node) error {
 			err := n.Objects().CreateBucket(ctx, bucket.Owner, bucket.Name, nil)
 			if err == nil || errors.Is(err, objects.ErrYours) {
@@ -83,8 +83,8 @@ func (w *world) place(a Act, prepare func(context.Context, *node.Node, *placing)
 		})
 		w.trace.event("  %s placed %q at %q: replied %v, error %v", s.name, p.content, p.key, replied, err)
 		if begun {
-			p.told = replied && err == nil
-			s.placed = append(s.placed, p)
+			p.acknowledged = replied && err == nil
+			s.objectWrites = append(s.objectWrites, p)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func sumOf(content []byte) string {
 // idle. Conflicting changes to one object from the two sides of a split may take propagationTime to
 // be resolved.
 func (w *world) judgeObjects() {
-	deadline := time.Now().Add(consequenceTime)
+	deadline := time.Now().Add(propagationTime)
 	for {
 		f := w.wrongObject()
 		if f == nil {
@@ -111,7 +111,7 @@ func (w *world) judgeObjects() {
 		time.Sleep(settlePoll)
 	}
 	for _, s := range w.sessions {
-		s.placed = nil
+		s.objectWrites = nil
 	}
 }
 
@@ -166,9 +166,9 @@ func readObject(n *node.Node, o social.Object) error {
 func (w *world) allowed(key string) (contents []string) {
 	changed := false
 	for _, s := range w.sessions {
-		for _, p := range s.placed {
+		for _, p := range s.objectWrites {
 			if p.key == key {
-				contents, changed = append(contents, p.content), changed || p.told
+				contents, changed = append(contents, p.content), changed || p.acknowledged
 			}
 		}
 	}

@@ -20,12 +20,12 @@ import (
 
 // propagationTime is the maximum time that the asynchronous effects of a write may take in a
 // cluster without faults.
-const consequenceTime = 2 * time.Minute
+const propagationTime = 2 * time.Minute
 
 // broken maps the fault kinds of package people to the invariants that they break.
 var broken = map[string]string{
-	people.Lost: AcknowledgedKept, people.Resurrected: DeletedStaysDeleted, people.Strange: RowsEqualModel,
-	people.Divided: Converged, people.Stuck: SessionMonotonic, people.Backwards: SessionMonotonic, people.Late: ConsequencesFollow,
+	people.Lost: AcknowledgedKept, people.Resurrected: DeletedStaysDeleted, people.Unexpected: RowsEqualModel,
+	people.Diverged: Converged, people.Stuck: SessionMonotonic, people.Backwards: SessionMonotonic, people.Late: ConsequencesFollow,
 }
 
 // person uses the nodes like an app: over HTTP, and with one request at a time.
@@ -58,7 +58,7 @@ func (p *person) account() *people.Person {
 }
 
 // via returns the node of an action, for a request with the action's durability.
-func (w *world) via(a Act) *loadgen.Nodes {
+func (w *world) via(a Action) *loadgen.Nodes {
 	copies := ""
 	if a.N != 0 {
 		copies = map[bool]string{true: "all", false: strconv.Itoa(a.N)}[a.N < 0]
@@ -96,7 +96,7 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // signUp creates the person's account. After an attempt with an unknown outcome, the next
 // one uses another username.
-func (w *world) signUp(a Act) {
+func (w *world) signUp(a Action) {
 	p := w.person(a.Session)
 	p.queue <- func() {
 		if p.me == nil {
@@ -110,7 +110,7 @@ func (w *world) signUp(a Act) {
 }
 
 // as queues do for a person. It is skipped if the person has no account.
-func (w *world) as(a Act, do func(ctx context.Context, via *loadgen.Nodes, me *people.Person)) {
+func (w *world) as(a Action, do func(ctx context.Context, via *loadgen.Nodes, me *people.Person)) {
 	p := w.person(a.Session)
 	p.queue <- func() {
 		if p.me != nil {
@@ -126,13 +126,13 @@ func (w *world) blame(faults []people.Fault) {
 	}
 }
 
-func (w *world) post(a Act) {
+func (w *world) post(a Action) {
 	text := string(w.value())
 	w.as(a, func(ctx context.Context, via *loadgen.Nodes, me *people.Person) { w.crowd.Post(ctx, via, me, text) })
 }
 
 // deletePost deletes the person's oldest post that certainly still exists.
-func (w *world) deletePost(a Act) {
+func (w *world) deletePost(a Action) {
 	w.as(a, func(ctx context.Context, via *loadgen.Nodes, me *people.Person) {
 		for _, n := range me.Posts {
 			if !n.Deleted() {
@@ -143,10 +143,10 @@ func (w *world) deletePost(a Act) {
 	})
 }
 
-func (w *world) follow(a Act)   { w.setFollow(a, true) }
-func (w *world) unfollow(a Act) { w.setFollow(a, false) }
+func (w *world) follow(a Action)   { w.setFollow(a, true) }
+func (w *world) unfollow(a Action) { w.setFollow(a, false) }
 
-func (w *world) setFollow(a Act, follows bool) {
+func (w *world) setFollow(a Action, follows bool) {
 	w.as(a, func(ctx context.Context, via *loadgen.Nodes, me *people.Person) {
 		if other := w.person(a.Row).account(); other != nil && other != me {
 			w.crowd.Follow(ctx, via, me, other.ID, follows)
@@ -156,7 +156,7 @@ func (w *world) setFollow(a Act, follows bool) {
 
 // home reads the person's home timeline, which must contain the person's own posts
 // immediately.
-func (w *world) home(a Act) { w.as(a, w.crowd.ReadHome) }
+func (w *world) home(a Action) { w.as(a, w.crowd.ReadHome) }
 
 // judgePeople compares the API's answers with what people were promised: accounts and posts
 // immediately, home timelines within propagationTime.
@@ -165,7 +165,7 @@ func (w *world) judgePeople() {
 		if !p.up() {
 			continue
 		}
-		_, v, err := w.crowd.Compare(context.Background(), w.via(Act{Node: i + 1}).All(), true, consequenceTime)
+		_, v, err := w.crowd.Compare(context.Background(), w.via(Action{Node: i + 1}).All(), true, propagationTime)
 		if err != nil {
 			w.trace.fail(AcknowledgedKept, "%v", err)
 			return

@@ -13,12 +13,12 @@ const (
 	persons  = 5
 	apps     = 2
 
-	leastActs, mostActs = 150, 300
+	minActions, maxActions = 150, 300
 )
 
 // generator draws a schedule. It tracks what its actions do to the nodes, so that few actions are
 // no-ops.
-type maker struct {
+type generator struct {
 	rng   *rand.Rand
 	nodes int   // that have been started
 	down  []int // those of them that are down
@@ -32,7 +32,7 @@ type maker struct {
 // each, and faults mask one another: this is swarm testing (Groce, Zhang, Eide, Chen,
 // Regehr 2012).
 func NewSchedule(seed uint64) Schedule {
-	m := &maker{rng: rand.New(rand.NewPCG(seed, 0x6772617065))}
+	m := &generator{rng: rand.New(rand.NewPCG(seed, 0x6772617065))}
 	s := Schedule{
 		Seed: seed, Nodes: 1 + m.rng.IntN(5),
 		MaxDelay: m.delay(),
@@ -40,12 +40,12 @@ func NewSchedule(seed uint64) Schedule {
 	}
 	m.nodes = s.Nodes
 	names, weights := m.swarm()
-	for length := leastActs + m.rng.IntN(mostActs-leastActs); len(s.Acts) < length; {
+	for length := minActions + m.rng.IntN(maxActions-minActions); len(s.Acts) < length; {
 		name := names[m.weighted(weights)]
 		if when := kinds[name].when; when != nil && !when(m) {
 			continue
 		}
-		a := Act{Kind: name, After: m.pause()}
+		a := Action{Kind: name, After: m.pause()}
 		kinds[name].draw(m, &a)
 		s.Acts = append(s.Acts, a)
 	}
@@ -54,7 +54,7 @@ func NewSchedule(seed uint64) Schedule {
 
 // delay draws the maximum delay of the network: up to 30 ms, as within a region, or up to
 // 1.5 s, as on a very slow link.
-func (m *maker) delay() time.Duration {
+func (m *generator) delay() time.Duration {
 	if m.rng.IntN(4) == 0 {
 		return time.Duration(100+m.rng.IntN(1400)) * time.Millisecond
 	}
@@ -62,7 +62,7 @@ func (m *maker) delay() time.Duration {
 }
 
 // swarm chooses the kinds of actions: those without a group, and those of about half the groups.
-func (m *maker) swarm() (names []string, weights []int) {
+func (m *generator) swarm() (names []string, weights []int) {
 	chosen := map[string]bool{}
 	for _, name := range Kinds() {
 		k := kinds[name]
@@ -77,7 +77,7 @@ func (m *maker) swarm() (names []string, weights []int) {
 	return names, weights
 }
 
-func (m *maker) weighted(weights []int) int {
+func (m *generator) weighted(weights []int) int {
 	sum := 0
 	for _, w := range weights {
 		sum += w
@@ -93,7 +93,7 @@ func (m *maker) weighted(weights []int) int {
 
 // pause draws the time between two actions: mostly so short that they overlap, and sometimes long
 // enough for timeouts to expire.
-func (m *maker) pause() time.Duration {
+func (m *generator) pause() time.Duration {
 	switch roll := m.rng.IntN(100); {
 	case roll < 70:
 		return time.Duration(m.rng.IntN(20_000)) * time.Microsecond
@@ -104,10 +104,10 @@ func (m *maker) pause() time.Duration {
 	}
 }
 
-func (m *maker) node() int { return 1 + m.rng.IntN(m.nodes) }
+func (m *generator) node() int { return 1 + m.rng.IntN(m.nodes) }
 
 // running draws a node that should be up, if there is one.
-func (m *maker) running() int {
+func (m *generator) running() int {
 	for range 8 {
 		if n := m.node(); !slices.Contains(m.down, n) {
 			return n
@@ -117,7 +117,7 @@ func (m *maker) running() int {
 }
 
 // takeDown draws a node to go down.
-func (m *maker) fall() int {
+func (m *generator) takeDown() int {
 	n := m.running()
 	if !slices.Contains(m.down, n) {
 		m.down = append(m.down, n)
@@ -126,7 +126,7 @@ func (m *maker) fall() int {
 }
 
 // bringUp draws a node to come up, one that is down if there is one.
-func (m *maker) rise() int {
+func (m *generator) bringUp() int {
 	if len(m.down) == 0 {
 		return m.node()
 	}
@@ -137,43 +137,43 @@ func (m *maker) rise() int {
 }
 
 // two draws two different nodes.
-func (m *maker) two(a *Act) {
+func (m *generator) two(a *Action) {
 	a.Node = m.node()
 	a.Peer = 1 + (a.Node+m.rng.IntN(m.nodes-1))%m.nodes
 }
 
 // client draws a session and the node that it uses.
-func (m *maker) client(a *Act) {
+func (m *generator) client(a *Action) {
 	a.Node, a.Session = m.running(), 1+m.rng.IntN(sessions)
 }
 
 // row draws a client and a row.
-func (m *maker) row(a *Act) {
+func (m *generator) row(a *Action) {
 	m.client(a)
 	a.Row = 1 + m.rng.IntN(rows)
 }
 
 // durability draws a row to be written and on how many copies: mostly the default.
-func (m *maker) durability(a *Act) {
+func (m *generator) durability(a *Action) {
 	m.row(a)
 	a.N = m.copies()
 }
 
 // fresh draws a row to be put.
-func (m *maker) fresh(a *Act) {
+func (m *generator) fresh(a *Action) {
 	m.durability(a)
 	m.last = a.Row
 }
 
 // again draws a row to be removed, often the one that was put last: its birth may not
 // have reached all replicas.
-func (m *maker) again(a *Act) {
+func (m *generator) again(a *Action) {
 	m.durability(a)
 	if m.last != 0 && m.rng.IntN(2) == 0 {
 		a.Row = m.last
 	}
 }
 
-func (m *maker) copies() int {
+func (m *generator) copies() int {
 	return []int{0, 0, 0, 0, 1, 2, 2, 3, -1}[m.rng.IntN(9)]
 }

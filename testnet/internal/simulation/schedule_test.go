@@ -20,7 +20,7 @@ func TestAScheduleIsAFunctionOfItsSeed(t *testing.T) {
 	}
 }
 
-func TestEveryKindOfActIsDrawnBySomeSeed(t *testing.T) {
+func TestEveryKindOfActionIsDrawnBySomeSeed(t *testing.T) {
 	t.Parallel()
 	drawn := map[string]bool{}
 	for seed := range uint64(60) {
@@ -35,7 +35,7 @@ func TestEveryKindOfActIsDrawnBySomeSeed(t *testing.T) {
 	}
 }
 
-func TestAScheduleReadsAsItWasWritten(t *testing.T) {
+func TestScheduleFileRoundTrips(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "schedule")
 	want := simulation.NewSchedule(3)
@@ -52,10 +52,10 @@ func TestAScheduleReadsAsItWasWritten(t *testing.T) {
 }
 
 // Three actions cause the failure, however many others surround them.
-func TestShrinkingLeavesNothingThatCanBeLeftOut(t *testing.T) {
+func TestShrinkingFindsMinimalSchedule(t *testing.T) {
 	t.Parallel()
 	s := simulation.NewSchedule(1)
-	cause := []simulation.Act{s.Acts[3], s.Acts[60], s.Acts[61]}
+	cause := []simulation.Action{s.Acts[3], s.Acts[60], s.Acts[61]}
 	tries := 0
 	small := simulation.Shrink(s, 1000, func(c simulation.Schedule) bool {
 		tries++
@@ -72,7 +72,7 @@ func TestShrinkingLeavesNothingThatCanBeLeftOut(t *testing.T) {
 	}
 }
 
-func TestShrinkingEndsWhenItMayTryNoMore(t *testing.T) {
+func TestShrinkingStopsAtTryLimit(t *testing.T) {
 	t.Parallel()
 	tries := 0
 	simulation.Shrink(simulation.NewSchedule(1), 10, func(simulation.Schedule) bool { tries++; return tries%2 == 0 })

@@ -20,7 +20,7 @@ func Shrink(s Schedule, tries int, fails func(Schedule) bool) Schedule {
 			break
 		}
 	}
-	r.soften()
+	r.simplify()
 	return r.best
 }
 
@@ -59,7 +59,7 @@ func (r *reduction) leaveOut(parts int) bool {
 }
 
 // simplify tries fewer nodes, and a network without loss and duplicates.
-func (r *reduction) soften() {
+func (r *reduction) simplify() {
 	for r.best.Nodes > 1 {
 		s := r.best
 		if s.Nodes--; !r.try(s) {

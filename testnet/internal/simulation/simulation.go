@@ -18,17 +18,17 @@ type Result struct {
 }
 
 // checkOwnersEvery is the number of actions between two reads of all owners.
-const lookEvery = 8
+const checkOwnersEvery = 8
 
 // maxRunTime is the maximum virtual time of a run; a run that takes longer has hung.
-const longest = 24 * time.Hour
+const maxRunTime = 24 * time.Hour
 
 // Run performs a schedule and checks the invariants until one fails. It writes a trace to
 // out, which may be nil, and includes the nodes' logs if verbose is set. It must be
 // called in a testing/synctest bubble.
 func Run(s Schedule, out io.Writer, verbose bool) Result {
 	t := newTrace(out, verbose)
-	watchdog := time.AfterFunc(longest, func() { panic("simulation: " + Terminates + ": the run has hung") })
+	watchdog := time.AfterFunc(maxRunTime, func() { panic("simulation: " + Terminates + ": the run has hung") })
 	defer watchdog.Stop()
 	w := newWorld(s, t)
 	w.begin()
@@ -38,17 +38,17 @@ func Run(s Schedule, out io.Writer, verbose bool) Result {
 		}
 		time.Sleep(a.After)
 		t.event("%v", a)
-		w.bury()
+		w.removeDeparted()
 		w.perform(a)
-		w.lookAtYoung()
-		if i%lookEvery == 0 {
-			w.followChanges(i / lookEvery)
-			w.look()
+		w.checkNewlyStarted()
+		if i%checkOwnersEvery == 0 {
+			w.followChanges(i / checkOwnersEvery)
+			w.checkOwners()
 		}
 	}
 	if t.failed() == nil {
 		t.event("the end")
-		w.check(Act{})
+		w.check(Action{})
 	}
 	w.close()
 	return Result{Failure: t.failed(), Simulated: time.Since(t.began), Writes: w.ledger.size()}
@@ -60,14 +60,14 @@ func (w *world) begin() {
 		w.trace.fail(f.invariant, "at the beginning: %s", f.detail)
 		return
 	}
-	w.look()
+	w.checkOwners()
 	for row := rows / 2; row <= rows; row++ {
-		w.put(Act{Node: 1, Session: 1, Row: row, N: min(copies, len(w.peers))})
+		w.put(Action{Node: 1, Session: 1, Row: row, N: min(copies, len(w.peers))})
 	}
 	w.awaitClients()
 }
 
-func (w *world) perform(a Act) {
+func (w *world) perform(a Action) {
 	k, known := kinds[a.Kind]
 	if !known {
 		panic(fmt.Sprintf("simulation: there are no acts of kind %q", a.Kind))

@@ -15,7 +15,7 @@ const spreadTime = 5 * time.Second
 // spread removes a row that all nodes have cached, and checks how long they keep serving it. Links
 // that are cut stay cut, and nodes that are down stay down. All other faults end, since they can
 // cause unbounded delays.
-func (w *world) spread(a Act) {
+func (w *world) spread(a Action) {
 	defer w.speedUp()()
 	for _, p := range w.peers {
 		w.net.Resume(p.id)
@@ -26,7 +26,7 @@ func (w *world) spread(a Act) {
 	time.Sleep(max(time.Until(w.disturbed), 0)) // nodes ignore the senders of garbage
 	w.awaitClients()
 	time.Sleep(spreadTime)
-	w.bury()
+	w.removeDeparted()
 
 	k := key(a.Row)
 	var births []crdt.Birth

@@ -38,7 +38,7 @@ const (
 	NoPanic             = "no-panic"              // no node panics
 	ConsequencesFollow  = "consequences-follow"   // all asynchronous effects of writes arrive
 	JobsDone            = "jobs-done"             // a job that was accepted is done, and has its result
-	ChangesTold         = "changes-told"          // a reader of the change feed has the same data as the cluster
+	ChangesDelivered    = "changes-told"          // a reader of the change feed has the same data as the cluster
 	Starts              = "starts"                // a node with space on its disk starts
 	Terminates          = "terminates"            // calls end
 )

@@ -46,7 +46,7 @@ type world struct {
 	trace    *trace
 	options  simnet.Options
 	net      *simnet.Network
-	roll     sync.Mutex // guards peers and peer.gone, which clients read
+	peersMu  sync.Mutex // guards peers and peer.gone, which clients read
 	peers    []*peer    // by number, from 1; changed by the driver alone
 	values   int        // number of values written
 
@@ -69,16 +69,16 @@ type world struct {
 
 // peer is a machine: a disk, a clock, and the node that runs on them, if any.
 type peer struct {
-	number int
-	id     p2p.NodeID
-	disk   *memdb.DB
-	blocks *blocks.Memory // on the same disk
-	skew   atomic.Int64   // of its clock, in nanoseconds
-	weight uint32
-	founds bool // it bootstraps the cluster at its first start
-	member bool // its disk belongs to a member of the cluster
-	gone   bool // it has left, and its disk was discarded
-	shown  shown
+	number     int
+	id         p2p.NodeID
+	disk       *memdb.DB
+	blocks     *blocks.Memory // on the same disk
+	skew       atomic.Int64   // of its clock, in nanoseconds
+	weight     uint32
+	bootstraps bool // it bootstraps the cluster at its first start
+	member     bool // its disk belongs to a member of the cluster
+	gone       bool // it has left, and its disk was discarded
+	seenBirths seenBirths
 
 	mu   sync.Mutex
 	node *node.Node // nil while down
@@ -123,12 +123,12 @@ func (w *world) add() {
 	number := len(w.peers) + 1
 	p := &peer{
 		number: number, id: w.id(number),
-		weight: 100, founds: number == 1, shown: shown{},
+		weight: 100, bootstraps: number == 1, seenBirths: seenBirths{},
 	}
 	p.disk, p.blocks = w.newDisk(p), new(blocks.Memory)
-	w.roll.Lock()
+	w.peersMu.Lock()
 	w.peers = append(w.peers, p)
-	w.roll.Unlock()
+	w.peersMu.Unlock()
 	w.start(p)
 }
 
@@ -138,8 +138,8 @@ func (w *world) newDisk(p *peer) *memdb.DB {
 
 // peer returns the peer with a number, or nil if there is none or it has left.
 func (w *world) peer(number int) *peer {
-	w.roll.Lock()
-	defer w.roll.Unlock()
+	w.peersMu.Lock()
+	defer w.peersMu.Unlock()
 	if number < 1 || number > len(w.peers) || w.peers[number-1].gone {
 		return nil
 	}
@@ -148,8 +148,8 @@ func (w *world) peer(number int) *peer {
 
 // named returns the peer with an id, or nil.
 func (w *world) named(id p2p.NodeID) *peer {
-	w.roll.Lock()
-	defer w.roll.Unlock()
+	w.peersMu.Lock()
+	defer w.peersMu.Unlock()
 	for _, p := range w.peers {
 		if p.id == id && !p.gone {
 			return p
@@ -161,7 +161,7 @@ func (w *world) named(id p2p.NodeID) *peer {
 // lose records the loss of a disk.
 func (w *world) lose() {
 	w.ledger.lose()
-	w.crowd.Journal.Add(people.Entry{Act: people.DiskLost})
+	w.crowd.Journal.Add(people.Entry{Action: people.DiskLost})
 }
 
 // running returns the node of a peer and its life, or nil if it is down.
@@ -183,10 +183,10 @@ func (p *peer) up() bool {
 func (w *world) start(p *peer) {
 	cfg := config.Default("simulated")
 	cfg.PartitionBits, cfg.Copies, cfg.Weight = partitionBits, copies, p.weight
-	if !p.founds {
+	if !p.bootstraps {
 		cfg.Join = []string{"node-1:7402"}
 	}
-	p.member, p.founds = p.member || p.founds, false // a cluster is bootstrapped only once
+	p.member, p.bootstraps = p.member || p.bootstraps, false // a cluster is bootstrapped only once
 	net := w.net.Join(p.id, p2p.Addrs{HTTP: string(p.id) + ":7400"})
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: p.disk, Blocks: p.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),

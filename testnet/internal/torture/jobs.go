@@ -22,7 +22,7 @@ const (
 )
 
 // jobLoad is an account with jobs, which workers process while nodes fail.
-type shop struct {
+type jobLoad struct {
 	*crowd
 	owner load.Account
 
@@ -37,13 +37,13 @@ type accepted struct {
 	copies, losses int // durable copies, and disks lost before
 }
 
-func (s *shop) open(ctx context.Context) (err error) {
+func (s *jobLoad) open(ctx context.Context) (err error) {
 	s.owner, err = load.SignUp(ctx, s.nodes, client.SignUp{Username: "employer", Password: "the password of employer"})
 	return err
 }
 
 // run adds and processes jobs until ctx ends.
-func (s *shop) run(ctx context.Context) {
+func (s *jobLoad) run(ctx context.Context) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
 	for range jobWorkers {
@@ -65,11 +65,11 @@ func (s *shop) run(ctx context.Context) {
 	}
 }
 
-func (s *shop) add(ctx context.Context) {
+func (s *jobLoad) add(ctx context.Context) {
 	var reply client.Reply
 	var made social.Job
 	losses := s.Journal.Losses()
-	_, err := s.nodes.Do(client.Capture(ctx, &reply), patience, func(ctx context.Context, c *client.Client) (err error) {
+	_, err := s.nodes.Do(client.Capture(ctx, &reply), requestTimeout, func(ctx context.Context, c *client.Client) (err error) {
 		made, err = s.owner.As(c).AddJob(ctx, workQueue, client.NewJob{Payload: json.RawMessage("1"), MaxAttempts: social.MaxJobAttempts})
 		return err
 	})
@@ -83,15 +83,15 @@ func (s *shop) add(ctx context.Context) {
 }
 
 // work leases some jobs, completes them, and returns how many there were.
-func (s *shop) work(ctx context.Context) int {
+func (s *jobLoad) work(ctx context.Context) int {
 	var leased []social.LeasedJob
-	_, _ = s.nodes.Do(ctx, patience, func(ctx context.Context, c *client.Client) (err error) {
+	_, _ = s.nodes.Do(ctx, requestTimeout, func(ctx context.Context, c *client.Client) (err error) {
 		leased, err = s.owner.As(c).LeaseJobs(ctx, workQueue, client.LeaseJobs{Max: 3, Seconds: 10, Wait: 1})
 		return err
 	})
 	for _, j := range leased {
 		// If this fails, the job returns to the queue.
-		_, _ = s.nodes.Do(ctx, patience, func(ctx context.Context, c *client.Client) error {
+		_, _ = s.nodes.Do(ctx, requestTimeout, func(ctx context.Context, c *client.Client) error {
 			_, err := s.owner.As(c).CompleteJob(ctx, j.ID, client.CompleteJob{Lease: j.Lease})
 			return err
 		})
@@ -101,8 +101,8 @@ func (s *shop) work(ctx context.Context) int {
 
 // finish processes all remaining jobs, and returns a fault for each accepted job that is missing.
 // The load must be paused.
-func (s *shop) finish(ctx context.Context) (faults []people.Fault) {
-	deadline := time.Now().Add(consequencesWithin)
+func (s *jobLoad) finish(ctx context.Context) (faults []people.Fault) {
+	deadline := time.Now().Add(propagateWithin)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, a := range s.accepted {
@@ -121,13 +121,13 @@ func (s *shop) finish(ctx context.Context) (faults []people.Fault) {
 
 // isDone reports whether a job is done, or may have been lost with the disks that held it.
 // Otherwise it stores the job's known state in last.
-func (s *shop) isDone(ctx context.Context, a accepted, last *string) bool {
+func (s *jobLoad) isDone(ctx context.Context, a accepted, last *string) bool {
 	losses := s.Journal.Losses()
 	if losses-a.losses >= a.copies {
 		return true
 	}
 	var j social.Job
-	_, err := s.nodes.Do(ctx, patience, func(ctx context.Context, c *client.Client) (err error) {
+	_, err := s.nodes.Do(ctx, requestTimeout, func(ctx context.Context, c *client.Client) (err error) {
 		j, err = s.owner.As(c).GetJob(ctx, a.id)
 		return err
 	})

@@ -14,8 +14,8 @@ import (
 
 // Limits of the load.
 const (
-	patience = 6 * time.Second // for one reply
-	tries    = 4               // per action
+	requestTimeout = 6 * time.Second // for one reply
+	tries          = 4               // per action
 )
 
 // crowd is a number of clients. Each acts for some people.
@@ -52,7 +52,7 @@ func (c *actor) run(ctx context.Context) {
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		c.pause.RLock()
-		c.act(ctx)
+		c.step(ctx)
 		c.pause.RUnlock()
 		select {
 		case <-tick.C:
@@ -62,7 +62,7 @@ func (c *actor) run(ctx context.Context) {
 }
 
 // step performs a random action for one of the client's people.
-func (c *actor) act(ctx context.Context) {
+func (c *actor) step(ctx context.Context) {
 	all := c.Everybody()
 	var mine []*people.Person
 	for i := c.number; i < len(all); i += c.of {

@@ -154,17 +154,17 @@ func (p *planner) settle() {
 }
 
 // healthy returns the nodes without a fault.
-func (p *planner) well() []int {
+func (p *planner) healthy() []int {
 	return slices.DeleteFunc(slices.Clone(p.nodes), func(n int) bool { return p.state[n] != "" })
 }
 
 // quiet reports whether there is no fault at all. Only then does an operator begin to
 // change the cluster.
-func (p *planner) quiet() bool { return !p.net && len(p.well()) == len(p.nodes) }
+func (p *planner) quiet() bool { return !p.net && len(p.healthy()) == len(p.nodes) }
 
 // spare reports whether another node can fail while about half continue to run, so that
 // there is load during the fault.
-func (p *planner) spare() bool { return len(p.well()) > len(p.nodes)/2 }
+func (p *planner) spare() bool { return len(p.healthy()) > len(p.nodes)/2 }
 
 // rare is the largest weight of a kind that weight favours when there is no fault.
 const rare = 2
@@ -215,7 +215,7 @@ func (p *planner) can(kind string) bool {
 	case Cut, OneWay, Lossy:
 		return !p.net && len(p.nodes) > 1 && (p.Lab || p.quiet())
 	case FullDisk:
-		return p.spare() && slices.Contains(p.well(), smallDisk)
+		return p.spare() && slices.Contains(p.healthy(), smallDisk)
 	case KillAll, Join, Leave:
 		return p.operable(kind)
 	case Rollback:
@@ -245,11 +245,11 @@ const smallDisk = 2
 func (p *planner) begin(kind string) {
 	switch kind {
 	case Kill:
-		p.down(kind, p.one(p.well()), start, time.Second, 20*time.Second)
+		p.down(kind, p.one(p.healthy()), start, time.Second, 20*time.Second)
 	case KillAll:
 		p.down(kind, slices.Clone(p.nodes), start, time.Second, 5*time.Second)
 	case Pause:
-		p.down(kind, p.one(p.well()), resume, time.Second, time.Minute)
+		p.down(kind, p.one(p.healthy()), resume, time.Second, time.Minute)
 	case FullDisk:
 		p.down(kind, []int{smallDisk}, space, 5*time.Second, 20*time.Second)
 	case Cut, OneWay, Lossy:
@@ -258,7 +258,7 @@ func (p *planner) begin(kind string) {
 		p.rollback()
 	case Replace, Forget:
 		p.lost = true
-		node := p.one(p.well())
+		node := p.one(p.healthy())
 		if node[0] == p.saved {
 			p.saved = 0 // the copy belongs to the node's previous identity
 		}
@@ -267,7 +267,7 @@ func (p *planner) begin(kind string) {
 		p.add(p.next)
 		p.emit(Join, []int{p.next - 1}, nil)
 	case Leave:
-		node := p.one(p.well())
+		node := p.one(p.healthy())
 		p.emit(Leave, node, nil)
 		p.state[node[0]] = Leave
 	}
@@ -289,7 +289,7 @@ func (p *planner) down(kind string, nodes []int, end string, least, most time.Du
 // that the node acknowledged in between are lost on its disk.
 func (p *planner) rollback() {
 	if p.saved == 0 || !slices.Contains(p.nodes, p.saved) {
-		p.saved = p.one(p.well())[0]
+		p.saved = p.one(p.healthy())[0]
 		p.emit(save, []int{p.saved}, nil)
 		return
 	}

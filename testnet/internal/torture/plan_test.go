@@ -21,7 +21,7 @@ func TestASeedGivesTheSameScheduleEachTime(t *testing.T) {
 	}
 }
 
-func TestAScheduleHoldsEveryKindThatIsNotLeftOut(t *testing.T) {
+func TestScheduleContainsEveryKindNotExcluded(t *testing.T) {
 	t.Parallel()
 	count := func(steps []Step) map[string]int {
 		n := map[string]int{}

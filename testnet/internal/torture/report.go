@@ -124,7 +124,7 @@ func (r *Report) Print(w io.Writer) error {
 		line("lost", "%d of %d posts, %d follows and %d jobs", r.count(people.Lost), v.Posts, v.Follows, r.Jobs)
 		line("resurrected", "%d", r.count(people.Resurrected))
 		line("stale session reads", "%d; stuck %d", r.count(people.Backwards), r.count(people.Stuck))
-		line("other wrong answers", "%d divided, %d strange, %d late; %d answers compared", r.count(people.Divided), r.count(people.Strange), r.count(people.Late), v.Answers)
+		line("other wrong answers", "%d divided, %d strange, %d late; %d answers compared", r.count(people.Diverged), r.count(people.Unexpected), r.count(people.Late), v.Answers)
 		line("duplicate posts", "%d, from retries with one key on both sides of a split", v.Twice)
 	}
 	line("uncertain", "%d writes", r.Uncertain)

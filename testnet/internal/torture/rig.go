@@ -33,7 +33,7 @@ const (
 	// propagateWithin is how long the asynchronous effects of actions may take in a cluster without
 	// faults. It is longer than another owner waits before it takes over from one that announces no
 	// progress.
-	consequencesWithin = 60 * time.Second
+	propagateWithin = 60 * time.Second
 )
 
 // rig applies the steps of a schedule to a cluster.
@@ -42,19 +42,19 @@ type rig struct {
 	lab     *lab.Lab // nil where nodes are on loopback
 	load    *crowd
 
-	mu       sync.Mutex
-	expected map[int]bool   // nodes whose process may end
-	ended    []string       // nodes that ended by themselves
-	wrong    map[int]string // current fault of each node, by index
-	injected map[string]int
-	network  string       // the fault of the network in force
-	blank    map[int]bool // nodes whose disk was wiped, so that they know no other node
+	mu         sync.Mutex
+	expected   map[int]bool   // nodes whose process may end
+	ended      []string       // nodes that ended by themselves
+	nodeFaults map[int]string // current fault of each node, by index
+	injected   map[string]int
+	network    string       // the fault of the network in force
+	blank      map[int]bool // nodes whose disk was wiped, so that they know no other node
 }
 
 func newRig(c *cluster.Cluster, l *lab.Lab, to *crowd) *rig {
 	return &rig{
 		cluster: c, lab: l, load: to,
-		expected: map[int]bool{}, wrong: map[int]string{}, injected: map[string]int{}, blank: map[int]bool{},
+		expected: map[int]bool{}, nodeFaults: map[int]string{}, injected: map[string]int{}, blank: map[int]bool{},
 	}
 }
 
@@ -85,8 +85,8 @@ func (r *rig) mark(what string, nodes []int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, n := range nodes {
-		if r.wrong[n] = what; what == "" {
-			delete(r.wrong, n)
+		if r.nodeFaults[n] = what; what == "" {
+			delete(r.nodeFaults, n)
 		}
 	}
 }
@@ -218,7 +218,7 @@ func (r *rig) copyDir(index int) string {
 
 // lose records the loss of a disk. The node must be down, so that it has sent all its
 // acknowledgements before.
-func (r *rig) lose() { r.load.Journal.Add(people.Entry{Act: people.DiskLost}) }
+func (r *rig) lose() { r.load.Journal.Add(people.Entry{Action: people.DiskLost}) }
 
 // forget kills a node and makes the others forget it. With wipe the node loses its disk;
 // otherwise it returns with its data.
@@ -260,7 +260,7 @@ func (r *rig) leave(ctx context.Context, index int) error {
 // given one.
 func (r *rig) atAnother(than int, do func(*client.Client) error) error {
 	r.mu.Lock()
-	wrong := maps.Clone(r.wrong)
+	wrong := maps.Clone(r.nodeFaults)
 	r.mu.Unlock()
 	for _, t := range r.load.nodes.All() {
 		if what := wrong[t.Index]; t.Index != than && (what == "" || what == FullDisk) {
@@ -324,10 +324,10 @@ var ends = map[string]string{
 }
 
 // healAll ends all faults of nodes and of the network, and waits for nodes that are leaving.
-func (r *rig) mend(ctx context.Context) error {
+func (r *rig) healAll(ctx context.Context) error {
 	r.mu.Lock()
-	wrong := r.wrong
-	r.wrong = map[int]string{}
+	wrong := r.nodeFaults
+	r.nodeFaults = map[int]string{}
 	r.mu.Unlock()
 	var paused, leaving, others []int
 	for _, n := range slices.Sorted(maps.Keys(wrong)) {
@@ -379,7 +379,7 @@ func (r *rig) converge(ctx context.Context) error {
 	if _, left := check.Converge(ctx, r.load.nodes, operator, settleWithin); len(left) > 0 {
 		return errors.Join(ctx.Err(), fmt.Errorf("torture: not converged within %s: %v", settleWithin, left))
 	}
-	r.load.Journal.Add(people.Entry{Act: people.Settled, Copies: min(copiesKept, len(r.load.nodes.All()))})
+	r.load.Journal.Add(people.Entry{Action: people.Settled, Copies: min(copiesKept, len(r.load.nodes.All()))})
 	return nil
 }
 
@@ -389,7 +389,7 @@ func (r *rig) drain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.until(ctx, consequencesWithin, func(ctx context.Context) error {
+	return r.until(ctx, propagateWithin, func(ctx context.Context) error {
 		for _, n := range r.load.nodes.All() {
 			load, err := n.With(client.WithToken(operator)).Load(ctx)
 			if err != nil {
@@ -411,8 +411,8 @@ func (r *rig) state() string {
 	if r.network != "" {
 		parts = append(parts, r.network)
 	}
-	for _, n := range slices.Sorted(maps.Keys(r.wrong)) {
-		parts = append(parts, fmt.Sprintf("node %d: %s", n, r.wrong[n]))
+	for _, n := range slices.Sorted(maps.Keys(r.nodeFaults)) {
+		parts = append(parts, fmt.Sprintf("node %d: %s", n, r.nodeFaults[n]))
 	}
 	if parts == nil {
 		return "all is well"
@@ -425,7 +425,7 @@ func (r *rig) state() string {
 func (r *rig) end() {
 	r.mu.Lock()
 	paused := map[int]bool{}
-	for n, what := range r.wrong {
+	for n, what := range r.nodeFaults {
 		paused[n] = what == Pause
 	}
 	r.mu.Unlock()

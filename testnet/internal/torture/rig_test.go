@@ -3,7 +3,7 @@ package torture
 import "testing"
 
 // The rig has no cluster here. In a real one some node may be paused, and would not answer.
-func TestNoNodeIsAskedToHealANetworkThatIsWhole(t *testing.T) {
+func TestHealingIntactNetworkContactsNoNode(t *testing.T) {
 	t.Parallel()
 	r := newRig(nil, nil, nil)
 	r.blank[1] = true

@@ -37,25 +37,25 @@ type Config struct {
 
 // The people of a run.
 const (
-	inhabitants = 24
-	clients     = 12
-	signUpEvery = 20 * time.Second
-	lineEvery   = 10 * time.Second
+	initialUsers = 24
+	clients      = 12
+	signUpEvery  = 20 * time.Second
+	lineEvery    = 10 * time.Second
 )
 
 // run is a run in progress.
 type run struct {
 	Config
-	cluster *cluster.Cluster
-	lab     *lab.Lab
-	rig     *rig
-	load    *crowd
-	shop    *shop    // nil while nodes run builds without jobs
-	file    *os.File // of the journal
-	rng     *rand.Rand
-	begun   time.Time
-	paused  time.Duration // time spent in settling since begun
-	owing   bool          // earlier builds have left background work for later ones to take over
+	cluster        *cluster.Cluster
+	lab            *lab.Lab
+	rig            *rig
+	load           *crowd
+	jobLoad        *jobLoad // nil while nodes run builds without jobs
+	file           *os.File // of the journal
+	rng            *rand.Rand
+	begun          time.Time
+	paused         time.Duration // time spent in settling since begun
+	mayHaveBacklog bool          // earlier builds have left background work for later ones to take over
 
 	mu     sync.Mutex // guards Out
 	report Report
@@ -64,7 +64,7 @@ type run struct {
 func newRun(cfg Config) *run {
 	return &run{Config: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 1<<32)), load: &crowd{
 		Crowd: &people.Crowd{Tally: loadgen.NewTally(), Tries: tries},
-		nodes: loadgen.Connect(patience), rate: cfg.Rate, seed: cfg.Seed,
+		nodes: loadgen.Connect(requestTimeout), rate: cfg.Rate, seed: cfg.Seed,
 	}}
 }
 
@@ -73,7 +73,7 @@ func newRun(cfg Config) *run {
 // has the results until then. All nodes have ended when Run returns.
 func Run(ctx context.Context, cfg Config) (*Report, error) {
 	r := newRun(cfg)
-	r.shop = &shop{crowd: r.load}
+	r.jobLoad = &jobLoad{crowd: r.load}
 	return r.perform(ctx, r.steps)
 }
 
@@ -140,13 +140,13 @@ func (r *run) all(ctx context.Context, script func(context.Context) error) error
 			return err
 		}
 	}
-	for i := range inhabitants {
+	for i := range initialUsers {
 		if name := fmt.Sprintf("person_%d", i+1); r.load.SignUp(ctx, r.load.nodes, name) == nil {
 			return fmt.Errorf("torture: no node acknowledged the sign-up of %s", name)
 		}
 	}
-	if r.shop != nil {
-		if err := r.shop.open(ctx); err != nil {
+	if r.jobLoad != nil {
+		if err := r.jobLoad.open(ctx); err != nil {
 			return fmt.Errorf("torture: %w", err)
 		}
 	}
@@ -157,11 +157,11 @@ func (r *run) all(ctx context.Context, script func(context.Context) error) error
 	defer wait.Wait()
 	defer cancel()
 	wait.Go(func() { r.load.run(ctx, clients) })
-	if r.shop != nil {
-		wait.Go(func() { r.shop.run(ctx) })
+	if r.jobLoad != nil {
+		wait.Go(func() { r.jobLoad.run(ctx) })
 	}
-	wait.Go(func() { r.newcomers(ctx) })
-	wait.Go(func() { r.lines(ctx) })
+	wait.Go(func() { r.signUpLoop(ctx) })
+	wait.Go(func() { r.printProgress(ctx) })
 	return script(ctx)
 }
 
@@ -200,7 +200,7 @@ func (r *run) wait(ctx context.Context, at time.Duration) error {
 func (r *run) settle(ctx context.Context, last bool) error {
 	begun := time.Now()
 	defer func() { r.paused += time.Since(begun) }()
-	if err := r.rig.mend(ctx); err != nil {
+	if err := r.rig.healAll(ctx); err != nil {
 		return err
 	}
 	mended := time.Now()
@@ -212,7 +212,7 @@ func (r *run) settle(ctx context.Context, last bool) error {
 	took := time.Since(mended)
 	r.report.Settled = append(r.report.Settled, took)
 	r.say("settled: %s to end the faults, %s until all owners converged", mended.Sub(begun).Round(time.Millisecond), took.Round(time.Millisecond))
-	if last && r.owing {
+	if last && r.mayHaveBacklog {
 		if err := r.rig.drain(ctx); err != nil {
 			return err
 		}
@@ -222,14 +222,14 @@ func (r *run) settle(ctx context.Context, last bool) error {
 
 func (r *run) judge(ctx context.Context, last bool) error {
 	begun := time.Now()
-	x, v, err := r.load.Compare(ctx, r.load.nodes.All(), last, consequencesWithin)
+	x, v, err := r.load.Compare(ctx, r.load.nodes.All(), last, propagateWithin)
 	if err != nil {
 		return fmt.Errorf("torture: %w", err)
 	}
 	r.report.Verdict, r.report.Excused = v, x.Excused
 	r.report.Faults = append(r.load.Faults(), v.Faults...)
-	if r.shop != nil {
-		r.report.Faults, r.report.Jobs = append(r.report.Faults, r.shop.finish(ctx)...), r.shop.added
+	if r.jobLoad != nil {
+		r.report.Faults, r.report.Jobs = append(r.report.Faults, r.jobLoad.finish(ctx)...), r.jobLoad.added
 	}
 	r.report.Ended = r.rig.Ended()
 	r.say("compared %d answers in %s: %s", v.Answers, time.Since(begun).Round(time.Millisecond), r.report.outcome())
@@ -238,7 +238,7 @@ func (r *run) judge(ctx context.Context, last bool) error {
 
 // signUpLoop signs up new users from time to time. A sign-up that no node acknowledges is not a
 // fault.
-func (r *run) newcomers(ctx context.Context) {
+func (r *run) signUpLoop(ctx context.Context) {
 	for n := 1; loadgen.Pause(ctx, signUpEvery) == nil; n++ {
 		r.load.pause.RLock()
 		r.load.SignUp(ctx, r.load.nodes, fmt.Sprintf("newcomer_%d", n))
@@ -247,7 +247,7 @@ func (r *run) newcomers(ctx context.Context) {
 }
 
 // printProgress prints the state of the run every lineEvery.
-func (r *run) lines(ctx context.Context) {
+func (r *run) printProgress(ctx context.Context) {
 	for loadgen.Pause(ctx, lineEvery) == nil {
 		c := r.counts()
 		r.say("%d writes acknowledged, %d uncertain, %d reads, %d errors; %s", c.Acknowledged, c.Uncertain, c.Reads, c.total(), r.rig.state())

@@ -12,8 +12,8 @@ import (
 // keepTokens has the earlier build issue what clients keep: a login token, a session token, cursors and
 // an event ID. It records what each must give after the upgrade.
 func (u *upgrade) keepTokens(ctx context.Context) error {
-	n := &novelty{upgrade: u, ctx: ctx}
-	who := n.meet(u.load.nodes.All()[0], "early_user")
+	n := &featureUser{upgrade: u, ctx: ctx}
+	who := n.signUp(u.load.nodes.All()[0], "early_user")
 	if who == nil {
 		return errors.New("no account")
 	}
@@ -57,7 +57,7 @@ func (u *upgrade) keepTokens(ctx context.Context) error {
 
 // awaitEvent returns the first wanted event of the home stream after an event ID.
 func awaitEvent(ctx context.Context, c *client.Client, after string, wanted func(client.StreamEvent) bool) (found client.StreamEvent, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	errFound := errors.New("found")
 	err = c.Stream(ctx, []string{"home"}, after, func(e client.StreamEvent) error {

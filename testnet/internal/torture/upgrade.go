@@ -28,9 +28,9 @@ type UpgradeConfig struct {
 // upgrade is an upgrade in progress.
 type upgrade struct {
 	*run
-	to      string
-	between time.Duration
-	news    news
+	to             string
+	between        time.Duration
+	featureResults featureResults
 }
 
 // Upgrade starts a cluster of one build and, under load, restarts its nodes with a later
@@ -41,7 +41,7 @@ type upgrade struct {
 // Upgrade returns.
 func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 	u := &upgrade{run: newRun(cfg.Config), to: cfg.To, between: cfg.Between}
-	u.owing = true
+	u.mayHaveBacklog = true
 	u.load.textOnly.Store(true)
 	restart := u.roll
 	if cfg.Together {
@@ -60,14 +60,14 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 		if err := restart(ctx); err != nil {
 			return err
 		}
-		return u.listen()
+		return u.checkErrors()
 	})
 }
 
 // roll upgrades the nodes one by one, and checks each mix of builds.
 func (u *upgrade) roll(ctx context.Context) error {
 	for index := 1; index <= u.Nodes && u.report.OK(); index++ {
-		if err := u.exchange(ctx, index); err != nil {
+		if err := u.upgradeNode(ctx, index); err != nil {
 			return fmt.Errorf("torture: upgrade node %d: %w", index, err)
 		}
 		if err := u.mix(ctx, index); err != nil {
@@ -78,7 +78,7 @@ func (u *upgrade) roll(ctx context.Context) error {
 }
 
 // upgradeNode restarts a node with the later build, once all nodes report that this is safe.
-func (u *upgrade) exchange(ctx context.Context, index int) error {
+func (u *upgrade) upgradeNode(ctx context.Context, index int) error {
 	for _, n := range u.load.nodes.All() {
 		err := u.rig.until(ctx, settleWithin, func(ctx context.Context) error { return n.ReadyForRestart(ctx) })
 		if err != nil {
@@ -98,7 +98,7 @@ func (u *upgrade) mix(ctx context.Context, later int) error {
 	if err := u.findUploads(ctx); err != nil {
 		return err
 	}
-	rest := u.act(ctx, later)
+	rest := u.useNewFeatures(ctx, later)
 	if err := u.wait(ctx, time.Since(u.begun)-u.paused+u.between); err != nil {
 		return err
 	}
@@ -109,12 +109,12 @@ func (u *upgrade) mix(ctx context.Context, later int) error {
 	if err := u.settle(ctx, later == u.Nodes); err != nil {
 		return err
 	}
-	u.keptQuiet(ctx)
-	if err := u.told(ctx); err != nil {
+	u.checkUnlisted(ctx)
+	if err := u.checkDoctor(ctx); err != nil {
 		return err
 	}
 	if later == u.Nodes {
-		u.whole(ctx)
+		u.awaitResults(ctx)
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func (u *upgrade) findUploads(ctx context.Context) error {
 
 // checkDoctor checks that the later build's doctor reports a mix of builds exactly while the nodes'
 // formats differ.
-func (u *upgrade) told(ctx context.Context) error {
+func (u *upgrade) checkDoctor(ctx context.Context) error {
 	formats := map[client.Formats]bool{}
 	for _, n := range u.load.nodes.All() {
 		health, err := n.Health(ctx)
@@ -157,9 +157,9 @@ func (u *upgrade) told(ctx context.Context) error {
 
 // checkErrors checks the nodes' logs and the errors that clients received. An error in a log is a
 // fault, and so is a 5xx answer other than 503, and a write that was answered with 404.
-func (u *upgrade) listen() error {
+func (u *upgrade) checkErrors() error {
 	for i := range u.Nodes {
-		lines, err := complaints(u.cluster.Log(i + 1))
+		lines, err := logErrors(u.cluster.Log(i + 1))
 		if err != nil {
 			return err
 		}
@@ -176,7 +176,7 @@ func (u *upgrade) listen() error {
 }
 
 // logErrors returns the errors and panics in a node's log.
-func complaints(path string) ([]string, error) {
+func logErrors(path string) ([]string, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("torture: %w", err)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestBadgerDeclaresWhatIsLinkedAsItIsCalled(t *testing.T) {
+func TestLinkedFunctionSignaturesMatchBadger(t *testing.T) {
 	t.Parallel()
 	for declaration, linked := range map[string]any{
 		"func buildTableOptions(db *DB) table.Options {":                                             buildTableOptions,

@@ -27,7 +27,7 @@ func newHost(t *testing.T, cfg Config) *Host {
 	return h
 }
 
-func TestARunIsAFunctionOfItsSchedule(t *testing.T) {
+func TestRunIsDeterministic(t *testing.T) {
 	t.Parallel()
 	if deadline, ok := t.Deadline(); ok && time.Until(deadline) < 15*time.Minute {
 		t.Skip("a first build for WebAssembly can take ten minutes: go test -timeout 30m, as .ci/run does")
@@ -73,7 +73,7 @@ var mutations = []struct {
 // before the test deadline.
 const most = 1000
 
-func TestTheSimulationNoticesWhatIsBrokenOnPurpose(t *testing.T) {
+func TestSimulationDetectsMutations(t *testing.T) {
 	t.Parallel()
 	h := newHost(t, Config{Mutations: true, Native: true})
 	for _, m := range mutations {
@@ -93,7 +93,7 @@ func TestTheSimulationNoticesWhatIsBrokenOnPurpose(t *testing.T) {
 			t.Errorf("%d seeds did not notice", m.seeds)
 		})
 	}
-	for mutation, schedule := range shown {
+	for mutation, schedule := range knownSchedules {
 		t.Run(mutation, func(t *testing.T) {
 			for mutation, noticed := range map[string]bool{"": false, mutation: true} {
 				result, _, err := h.Run(t.Context(), simulation.Job{Schedule: schedule}, mutation)
@@ -107,33 +107,33 @@ func TestTheSimulationNoticesWhatIsBrokenOnPurpose(t *testing.T) {
 
 // knownSchedules has a schedule for each deliberate fault that is exposed by a few actions which
 // random schedules rarely combine.
-var shown = map[string]simulation.Schedule{
+var knownSchedules = map[string]simulation.Schedule{
 	"keep-lease": onNodes(3,
-		simulation.Act{Kind: "add-job", Node: 1, Session: 1, Row: 1},
-		simulation.Act{Kind: "work", Node: 2, Session: 2, Row: 1, After: time.Second}, // by a worker that disappears
+		simulation.Action{Kind: "add-job", Node: 1, Session: 1, Row: 1},
+		simulation.Action{Kind: "work", Node: 2, Session: 2, Row: 1, After: time.Second}, // by a worker that disappears
 	),
 	// Nodes that own no copy have cached rows which are then removed, or which their session then changes.
 	"skip-feed": onNodes(5, slices.Concat(putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2), eachRow("remove", 1, 1))...),
 	"cache-ignores-session": onNodes(5, slices.Concat(
 		putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2),
-		[]simulation.Act{{Kind: "read", Node: 2, Session: 2, Row: 1, After: time.Second}},
+		[]simulation.Action{{Kind: "read", Node: 2, Session: 2, Row: 1, After: time.Second}},
 		writeAndRead(),
 	)...),
 	"skip-relay": onNodes(5, cutFromEachPair()...),
 	// The home node has a slow disk, and another node serves a write.
-	"forget-session": inEveryOrder(func(home, second, _ int) []simulation.Act {
-		return []simulation.Act{{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-rename", Node: second, Peer: second}}
+	"forget-session": inEveryOrder(func(home, second, _ int) []simulation.Action {
+		return []simulation.Action{{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-rename", Node: second, Peer: second}}
 	}),
 	// The home node crashes after a write, which its successor has yet to commit.
-	"trust-new-home": inEveryOrder(func(home, second, third int) []simulation.Act {
-		return []simulation.Act{
+	"trust-new-home": inEveryOrder(func(home, second, third int) []simulation.Action {
+		return []simulation.Action{
 			{Kind: "slow-disk", Node: second, N: 400}, {Kind: "app-post", Node: home, Peer: home},
 			{Kind: "crash", Node: home, After: 100 * time.Millisecond}, {Kind: "app-read", Node: third},
 		}
 	}),
 	// A node is cut off while the home node commits the write that it has forwarded.
-	"forward-twice": inEveryOrder(func(home, second, _ int) []simulation.Act {
-		return []simulation.Act{
+	"forward-twice": inEveryOrder(func(home, second, _ int) []simulation.Action {
+		return []simulation.Action{
 			{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-post", Node: second, Peer: second},
 			{Kind: "partition", N: 1 << (second - 1), After: 100 * time.Millisecond},
 		}
@@ -141,72 +141,72 @@ var shown = map[string]simulation.Schedule{
 	// A node writes again after its disk was rolled back, while no peer can inform it of that.
 	"trust-old-disk": onNodes(3, slices.Concat(
 		putAll(1),
-		[]simulation.Act{{Kind: "partition", N: 1}, {Kind: "roll-back", Node: 1, N: 3}, {Kind: "restart", Node: 1}, {Kind: "quiet", N: 3}},
+		[]simulation.Action{{Kind: "partition", N: 1}, {Kind: "roll-back", Node: 1, N: 3}, {Kind: "restart", Node: 1}, {Kind: "quiet", N: 3}},
 		putAll(2),
-		[]simulation.Act{{Kind: "heal", After: 10 * time.Second}},
+		[]simulation.Action{{Kind: "heal", After: 10 * time.Second}},
 	)...),
 	// An isolated node has writes that no other has, and its weight is then reduced to almost
 	// nothing.
 	"drop-copy-early": onNodes(4, slices.Concat(
-		[]simulation.Act{{Kind: "partition", N: 1, After: time.Second}},
+		[]simulation.Action{{Kind: "partition", N: 1, After: time.Second}},
 		putAll(2),
-		[]simulation.Act{{Kind: "reweigh", Node: 1, N: 1, After: 5 * time.Second}, {Kind: "heal", After: 10 * time.Second}},
+		[]simulation.Action{{Kind: "reweigh", Node: 1, N: 1, After: 5 * time.Second}, {Kind: "heal", After: 10 * time.Second}},
 	)...),
 }
 
-func onNodes(nodes int, acts ...simulation.Act) simulation.Schedule {
-	return simulation.Schedule{Seed: 1, Nodes: nodes, MaxDelay: 5 * time.Millisecond, Acts: acts}
+func onNodes(nodes int, actions ...simulation.Action) simulation.Schedule {
+	return simulation.Schedule{Seed: 1, Nodes: nodes, MaxDelay: 5 * time.Millisecond, Acts: actions}
 }
 
 // inEveryOrder repeats some actions for every order of three nodes, since the order in which an
 // app's account prefers them is random.
-func inEveryOrder(acts func(home, second, third int) []simulation.Act) simulation.Schedule {
-	all := []simulation.Act{{Kind: "app-read", Node: 1}} // signs up
+func inEveryOrder(actions func(home, second, third int) []simulation.Action) simulation.Schedule {
+	all := []simulation.Action{{Kind: "app-read", Node: 1}} // signs up
 	for _, order := range [][3]int{{1, 2, 3}, {1, 3, 2}, {2, 1, 3}, {2, 3, 1}, {3, 1, 2}, {3, 2, 1}} {
-		all = append(all, simulation.Act{Kind: "check", After: 3 * time.Second}, simulation.Act{Kind: "quiet", N: 5})
-		all = append(all, acts(order[0], order[1], order[2])...)
+		all = append(all, simulation.Action{Kind: "check", After: 3 * time.Second}, simulation.Action{Kind: "quiet", N: 5})
+		all = append(all, actions(order[0], order[1], order[2])...)
 	}
-	return onNodes(3, append(all, simulation.Act{Kind: "quiet", N: 3})...)
+	return onNodes(3, append(all, simulation.Action{Kind: "quiet", N: 3})...)
 }
 
 // putAll returns actions in which a session puts all rows through node 1, which is the only one to
 // have them at first.
-func putAll(session int) (acts []simulation.Act) {
+func putAll(session int) (actions []simulation.Action) {
 	for row := 1; row <= 9; row++ {
-		acts = append(acts, simulation.Act{Kind: "put", Node: 1, Session: session, Row: row, N: 1, After: 10 * time.Millisecond})
+		actions = append(actions, simulation.Action{Kind: "put", Node: 1, Session: session, Row: row, N: 1, After: 10 * time.Millisecond})
 	}
-	return acts
+	return actions
 }
 
 // eachRow returns an action of one kind for each row.
-func eachRow(kind string, node, session int) (acts []simulation.Act) {
+func eachRow(kind string, node, session int) (actions []simulation.Action) {
 	for row := 1; row <= 9; row++ {
-		acts = append(acts, simulation.Act{Kind: kind, Node: node, Session: session, Row: row, After: 50 * time.Millisecond})
+		actions = append(actions, simulation.Action{Kind: kind, Node: node, Session: session, Row: row, After: 50 * time.Millisecond})
 	}
-	return acts
+	return actions
 }
 
 // cutFromEachPair returns actions that cut node 1 off from each pair of the four others in turn,
 // and remove a row of each partition through that pair. The remaining nodes reach both sides.
-func cutFromEachPair() (acts []simulation.Act) {
+func cutFromEachPair() (actions []simulation.Action) {
 	for a := 2; a <= 5; a++ {
 		for b := a + 1; b <= 5; b++ {
-			acts = slices.Concat(acts, []simulation.Act{{Kind: "heal"}}, putAll(1),
-				[]simulation.Act{{Kind: "cut-from", Node: 1, N: 1<<(a-1) | 1<<(b-1), After: time.Second}}, eachRow("spread", a, 2)[:3])
+			actions = slices.Concat(actions, []simulation.Action{{Kind: "heal"}}, putAll(1),
+				[]simulation.Action{{Kind: "cut-from", Node: 1, N: 1<<(a-1) | 1<<(b-1), After: time.Second}}, eachRow("spread", a, 2)[:3])
 		}
 	}
-	return acts
+	return actions
 }
 
 // writeAndRead returns actions in which a session writes rows through node 1 and reads each on node
 // 2, faster than their changes are pushed.
-func writeAndRead() (acts []simulation.Act) {
+func writeAndRead() (actions []simulation.Action) {
 	for i := range 90 {
-		acts = append(acts,
-			simulation.Act{Kind: "put", Node: 1, Session: 1, Row: 1 + i%9, N: 1},
-			simulation.Act{Kind: "read", Node: 2, Session: 1, Row: 1 + i%9})
+		actions = append(actions,
+			simulation.Action{Kind: "put", Node: 1, Session: 1, Row: 1 + i%9, N: 1},
+			simulation.Action{Kind: "read", Node: 2, Session: 1, Row: 1 + i%9})
 	}
-	return acts
+	return actions
 }
 
 // holds reports whether a seed fails only because of the mutation.
@@ -219,7 +219,7 @@ func holds(t *testing.T, h *Host, seed uint64) bool {
 	return result.Failure == nil
 }
 
-func TestABadEndIsAFailureOfItsOwn(t *testing.T) {
+func TestAbnormalExitIsAFailure(t *testing.T) {
 	t.Parallel()
 	for out, want := range map[string]string{
 		"panic: runtime error: index out of range":                                        simulation.NoPanic,

@@ -16,12 +16,12 @@ type native string
 
 // hangTimeout is longer than any run takes, even on a busy machine. Goroutines that wait for a lock
 // stop virtual time, and with it the watchdog that would end the run.
-const hung = 5 * time.Minute
+const hangTimeout = 5 * time.Minute
 
 func (native) close(context.Context) error { return nil }
 
 func (n native) run(ctx context.Context, _ uint64, mutation string, input []byte) (string, error) {
-	cmd := exec.CommandContext(ctx, string(n), arguments(hung)...)
+	cmd := exec.CommandContext(ctx, string(n), arguments(hangTimeout)...)
 	cmd.Env = append(os.Environ(), simulation.JobVariable+"=1", mutationVariable+"="+mutation, "GOMAXPROCS=1")
 	cmd.Stdin = bytes.NewReader(input)
 	out, err := cmd.CombinedOutput()

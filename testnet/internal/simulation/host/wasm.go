@@ -51,7 +51,7 @@ func (w *wasm) close(ctx context.Context) error {
 
 func (w *wasm) run(ctx context.Context, seed uint64, mutation string, input []byte) (string, error) {
 	var out bytes.Buffer
-	cfg := alone(seed).
+	cfg := deterministicConfig(seed).
 		WithArgs(append([]string{"simulation"}, arguments(0)...)...).
 		WithEnv(simulation.JobVariable, "1").WithEnv(mutationVariable, mutation).
 		WithStdin(bytes.NewReader(input)).WithStdout(&out).WithStderr(&out)
@@ -68,7 +68,7 @@ func (w *wasm) run(ctx context.Context, seed uint64, mutation string, input []by
 
 // deterministicConfig returns the configuration of a program whose clock and random source depend
 // only on the seed.
-func alone(seed uint64) wazero.ModuleConfig {
+func deterministicConfig(seed uint64) wazero.ModuleConfig {
 	const tick = 1000 // nanoseconds from one reading of a clock to the next
 	wall := int64(1_000_000_000_000_000_000)
 	mono := int64(0)

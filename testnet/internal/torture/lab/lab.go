@@ -80,8 +80,8 @@ func (l *Lab) host(index int) (*host, error) {
 // The links between this process and the nodes always work.
 func (l *Lab) Set(links map[[2]int]Link) {
 	byAddr := make(map[[2]netip.Addr]Link, len(links))
-	for ends, link := range links {
-		byAddr[[2]netip.Addr{addrOf(ends[0]), addrOf(ends[1])}] = link
+	for endpoints, link := range links {
+		byAddr[[2]netip.Addr{addrOf(endpoints[0]), addrOf(endpoints[1])}] = link
 	}
 	l.relay.set(byAddr)
 }

@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-func TestNodesOfALabReachOneAnotherAsTheirLinksSay(t *testing.T) {
+func TestLabConnectivityFollowsLinks(t *testing.T) {
 	t.Parallel()
 	cmd, err := Command(t.Context(), "inside", t.TempDir())
 	if err != nil {

@@ -80,7 +80,7 @@ func (r *relay) forward(d device) {
 
 // pass forwards a packet. The caller may reuse the buffer afterwards.
 func (r *relay) pass(packet []byte) {
-	from, to, ok := ends(packet)
+	from, to, ok := endpoints(packet)
 	if !ok {
 		return
 	}
@@ -112,7 +112,7 @@ func (r *relay) deliver(out device, packet []byte) {
 }
 
 // endpoints returns the source and destination addresses of an IPv4 packet.
-func ends(packet []byte) (from, to netip.Addr, ok bool) {
+func endpoints(packet []byte) (from, to netip.Addr, ok bool) {
 	if len(packet) < 20 || packet[0]>>4 != 4 {
 		return from, to, false
 	}

@@ -44,7 +44,7 @@ func pair(links map[[2]int]Link) (*Lab, map[int]sink) {
 	return l, sinks
 }
 
-func TestACutLinkWithholdsOneDirectionOnly(t *testing.T) {
+func TestCutLinkBlocksOneDirectionOnly(t *testing.T) {
 	t.Parallel()
 	l, sinks := pair(map[[2]int]Link{{1, 2}: {Cut: true}})
 	l.relay.pass(packet(1, 2))
@@ -59,7 +59,7 @@ func TestACutLinkWithholdsOneDirectionOnly(t *testing.T) {
 	}
 }
 
-func TestALossyLinkLosesItsShare(t *testing.T) {
+func TestLossyLinkDropsConfiguredShare(t *testing.T) {
 	t.Parallel()
 	l, sinks := pair(map[[2]int]Link{{1, 2}: {Loss: 0.3}})
 	for range 10000 {
@@ -85,7 +85,7 @@ func TestASlowLinkDelaysPacketsAndKeepsTheirContent(t *testing.T) {
 		if d := time.Since(begun); d < 50*time.Millisecond || d > 60*time.Millisecond {
 			t.Errorf("took %s", d)
 		}
-		if _, to, ok := ends(got); !ok || to != addrOf(2) {
+		if _, to, ok := endpoints(got); !ok || to != addrOf(2) {
 			t.Errorf("got %x", got)
 		}
 	})
@@ -105,7 +105,7 @@ func TestASlowLinkHoldsABoundedNumberOfPackets(t *testing.T) {
 	})
 }
 
-func TestWhatIsNoPacketForANodeIsLost(t *testing.T) {
+func TestUndeliverablePacketsAreDropped(t *testing.T) {
 	t.Parallel()
 	l, _ := pair(nil)
 	for _, b := range [][]byte{nil, {0x45}, make([]byte, 40), packet(1, 3)} {
@@ -116,16 +116,16 @@ func TestWhatIsNoPacketForANodeIsLost(t *testing.T) {
 	}
 }
 
-func FuzzEndsReadsAnyPacket(f *testing.F) {
+func FuzzEndpoints(f *testing.F) {
 	f.Add(packet(1, 2))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if from, to, ok := ends(b); ok != (from.IsValid() && to.IsValid()) {
+		if from, to, ok := endpoints(b); ok != (from.IsValid() && to.IsValid()) {
 			t.Errorf("%x: %v %v %v", b, from, to, ok)
 		}
 	})
 }
 
-func TestAddressesOfNodesAreTheirOwn(t *testing.T) {
+func TestNodeAddressesAreUnique(t *testing.T) {
 	t.Parallel()
 	seen := map[netip.Addr]bool{}
 	for _, n := range []int{1, 2, 255, 256, MaxNodes, last} {

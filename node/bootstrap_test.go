@@ -1,0 +1,172 @@
+package node_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"grapevine/node"
+	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/p2p"
+	"grapevine/p2p/simnet"
+	"grapevine/store/memdb"
+)
+
+// clusterOf returns the id of the cluster that a node is in, once it is ready.
+func clusterOf(t *testing.T, r config.Ready) string {
+	t.Helper()
+	c := client.New("http://" + r.HTTP)
+	defer c.Close()
+	within(t, "it is ready", func() error { return c.Ready(t.Context()) })
+	ring, err := c.Ring(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ring.Cluster
+}
+
+func TestNodesStartedTogetherFormOneCluster(t *testing.T) {
+	t.Parallel()
+	for name, of := range map[string]func(all []string, self int) []string{
+		"of all nodes":  func(all []string, _ int) []string { return all },
+		"of the others": func(all []string, self int) []string { return slices.Delete(slices.Clone(all), self, self+1) },
+		"of the first":  func(all []string, _ int) []string { return all[:1] },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			all := []string{freeAddr(t), freeAddr(t), freeAddr(t)}
+			served := make(chan config.Ready, len(all))
+			for i, gossip := range all {
+				launch(t, given(t, t.TempDir(), gossip, of(all, i)...), served)
+			}
+			clusters := map[string]bool{}
+			for range all {
+				select {
+				case r := <-served:
+					clusters[clusterOf(t, r)] = true
+				case <-time.After(time.Minute):
+					t.Fatal("a node does not serve")
+				}
+			}
+			if len(clusters) != 1 {
+				t.Errorf("they formed %d clusters", len(clusters))
+			}
+		})
+	}
+}
+
+// launch starts a node, which sends on served once it serves.
+func launch(t *testing.T, cfg config.Config, served chan<- config.Ready) {
+	t.Helper()
+	cfg.OnReady = func(r config.Ready) { served <- r }
+	m, err := node.New(t.Context(), cfg, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- m.Run(ctx) }()
+	t.Cleanup(func() {
+		cancel()
+		if err := <-ended; err != nil {
+			t.Errorf("node: %v", err)
+		}
+	})
+}
+
+func TestNewNodeAtMembersAddressJoinsWithoutJoinFlag(t *testing.T) {
+	t.Parallel()
+	first := machine(t, given(t, t.TempDir(), "127.0.0.1:0"))
+	lost := freeAddr(t)
+	t.Run("a member that is lost with its disk", func(t *testing.T) {
+		machine(t, given(t, t.TempDir(), lost, first.Gossip))
+	})
+	second := machine(t, given(t, t.TempDir(), lost))
+	if a, b := clusterOf(t, first), clusterOf(t, second); a != b {
+		t.Errorf("there are two clusters, %s and %s", a, b)
+	}
+}
+
+func TestStatusSuggestsJoinAddressAfterNodesMove(t *testing.T) {
+	t.Parallel()
+	dirs, old := []string{t.TempDir(), t.TempDir()}, []string{freeAddr(t), freeAddr(t)}
+	t.Run("together", func(t *testing.T) {
+		first := machine(t, given(t, dirs[0], old[0]))
+		second := machine(t, given(t, dirs[1], old[1], old[0]))
+		if a, b := clusterOf(t, first), clusterOf(t, second); a != b {
+			t.Fatalf("there are two clusters, %s and %s", a, b)
+		}
+	})
+	first := machine(t, given(t, dirs[0], freeAddr(t), old[1]))
+	c := client.New("http://" + first.HTTP)
+	defer c.Close()
+	o, err := c.Status(t.Context())
+	if err != nil || o.Well || len(o.Problems) == 0 || !strings.Contains(o.Problems[0].Do, "--join "+first.Gossip) {
+		t.Fatalf("%+v, %v", o.Problems, err)
+	}
+	machine(t, given(t, dirs[1], freeAddr(t), first.Gossip))
+	within(t, "all is well", func() error {
+		o, err := c.Status(t.Context())
+		if err == nil && !o.Well {
+			err = fmt.Errorf("%+v", o.Problems)
+		}
+		return err
+	})
+}
+
+func TestFirstNodeRecordsNoProblemDuringBootstrap(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		net := simnet.New(simnet.Options{})
+		defer net.Close()
+		self := net.Join("first", p2p.Addrs{Gossip: "first:7402"})
+		n, err := node.Assemble(config.Default("unused"), node.Deps{
+			Engine: memdb.New(), Transport: self.Transport(), Broadcaster: self.Broadcaster(), Members: self.Members(),
+			Secret: config.Secret{1}, SecretGiven: true, Founders: func() []string { return []string{"first:7402"} },
+		}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer n.Close()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		n.Record(ctx)
+		r, reply := httptest.NewRequest(http.MethodGet, "/v1/cluster/events", nil), httptest.NewRecorder()
+		r.Header.Set("Authorization", "Bearer "+config.Secret{1}.OperatorToken())
+		n.Handler().ServeHTTP(reply, r)
+		var events struct{ Items []client.Event }
+		if err := json.Unmarshal(reply.Body.Bytes(), &events); err != nil || len(events.Items) == 0 ||
+			slices.ContainsFunc(events.Items, func(e client.Event) bool { return e.Kind == client.EventProblem }) {
+			t.Errorf("events: %s, %v", reply.Body, err)
+		}
+	})
+}
+
+func TestNodeWithOwnClusterIsNotReadyIfJoinNamesAnother(t *testing.T) {
+	t.Parallel()
+	others := machine(t, given(t, t.TempDir(), "127.0.0.1:0"))
+	dir := t.TempDir()
+	t.Run("started without --join", func(t *testing.T) { machine(t, given(t, dir, "127.0.0.1:0")) })
+	c := client.New("http://" + machine(t, given(t, dir, "127.0.0.1:0", others.Gossip)).HTTP)
+	defer c.Close()
+	within(t, "it is not ready, and says what to do", func() error {
+		err := c.Ready(t.Context())
+		if err == nil || !strings.Contains(err.Error(), "its own cluster, although --join lists other nodes") {
+			return fmt.Errorf("it says %w", err)
+		}
+		h, err := c.Health(t.Context())
+		if err != nil || len(h.Problems) == 0 || !strings.Contains(h.Problems[0].Do, "empty --data and --join "+others.Gossip) {
+			return fmt.Errorf("%+v, %w", h.Problems, err)
+		}
+		return nil
+	})
+}

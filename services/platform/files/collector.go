@@ -1,0 +1,194 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/logtail"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+const (
+	// sweepEvery is the interval between scans for expired files.
+	sweepEvery = 10 * time.Minute
+	// unreferencedGrace is how long a file's rows are kept after UnreferencedTTL, because a request
+	// that has already found the file may still mark it as kept.
+	unreferencedGrace = time.Hour
+	sweepRows         = 200
+	readChunk         = 1000 // changes read at once
+	consumer          = "files"
+)
+
+// CollectorConfig holds a Collector's dependencies. All fields except Now and Logger are required.
+type CollectorConfig struct {
+	Log  store.ChangeLog
+	Rows store.Rows
+	// Held reads this node's rows of an indexed family.
+	Held func(store.IndexRange) ([]store.Entry, error)
+	// Leads reports whether this node is the first reachable owner of a slot's partition and has
+	// caught up with it.
+	Leads func(store.Slot) bool
+	// Owners returns how many nodes own a slot.
+	Owners func(store.Slot) int
+	// Changed is called with the blocks whose uses have changed.
+	Changed func(ctx context.Context, ids []store.BlockID) error
+	Now     func() time.Time // nil means time.Now
+	Logger  *slog.Logger     // nil means none
+}
+
+// Collector notifies a node's block store of changes in which blocks are used, and removes
+// unreferenced files.
+type Collector struct {
+	cfg   CollectorConfig
+	swept time.Time
+}
+
+// NewCollector returns a Collector, which does nothing until Run is called.
+func NewCollector(cfg CollectorConfig) *Collector {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	return &Collector{cfg: cfg}
+}
+
+// Run works until ctx ends.
+func (k *Collector) Run(ctx context.Context) {
+	logtail.New(logtail.Config{
+		Log: k.cfg.Log, Consumer: consumer, Name: "file cleanup", Logger: k.cfg.Logger,
+		Families: []store.Family{schema.FamilyBlockUse},
+		Chunk:    readChunk, Take: k.process, Periodic: k.sweep,
+	}).Run(ctx)
+}
+
+// process passes the blocks whose uses have changed to Changed.
+func (k *Collector) process(ctx context.Context, changes []store.Change) error {
+	var ids []store.BlockID
+	seen := map[store.BlockID]bool{}
+	for _, c := range changes {
+		for _, key := range c.Keys {
+			if key.Family != schema.FamilyBlockUse {
+				continue
+			}
+			if id, err := usedBlock(key); err == nil && !seen[id] {
+				ids, seen[id] = append(ids, id), true
+			}
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return k.cfg.Changed(ctx, ids)
+}
+
+func usedBlock(use store.Key) (store.BlockID, error) {
+	block, _, _ := schema.Split(use)
+	return store.ParseBlockID(block)
+}
+
+// Used returns the blocks that rows use, in order of id starting at from, and whether there are
+// more. It reads up to limit uses through held, which is as in CollectorConfig.
+func Used(held func(store.IndexRange) ([]store.Entry, error), from store.BlockID, limit int) (used []store.BlockID, more bool, err error) {
+	entries, err := held(store.IndexRange{Family: schema.FamilyBlockUse, After: from.String(), Limit: limit})
+	if err != nil {
+		return nil, false, fmt.Errorf("uses of blocks: %w", err)
+	}
+	for _, e := range entries {
+		id, err := usedBlock(e.Key)
+		if err == nil && (len(used) == 0 || used[len(used)-1] != id) {
+			used = append(used, id)
+		}
+	}
+	return used, len(entries) == limit, nil
+}
+
+// sweep removes expired files, at most once per sweepEvery.
+func (k *Collector) sweep(ctx context.Context) error {
+	now := k.cfg.Now()
+	if now.Sub(k.swept) < sweepEvery {
+		return nil
+	}
+	k.swept = now
+	for after := ""; ; {
+		entries, err := k.cfg.Held(store.IndexRange{Family: schema.FamilyUnreferencedFile, After: after, Limit: sweepRows})
+		if err != nil {
+			return fmt.Errorf("new files: %w", err)
+		}
+		for _, e := range entries {
+			after = e.Key.Sort
+			if now.Sub(social.TimeOf(after)) <= UnreferencedTTL+unreferencedGrace {
+				return nil // ids are ordered by time
+			}
+			if !k.cfg.Leads(e.Key.Slot) {
+				continue
+			}
+			if err := k.collect(ctx, after); err != nil && ctx.Err() == nil {
+				k.cfg.Logger.Debug("could not remove an unreferenced file; will retry", "file", after, "error", err)
+			}
+		}
+		if len(entries) < sweepRows || ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+}
+
+// collect handles a file that is a day old: it is kept if something refers to it, and deleted
+// otherwise. All owners must confirm this, since any of them may have accepted a write that keeps
+// it.
+func (k *Collector) collect(ctx context.Context, id string) error {
+	row, err := k.cfg.Rows.Get(ctx, schema.File(id))
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	done := store.Mutation{Key: schema.UnreferencedFile(id), Op: store.Remove}
+	if err != nil || schema.IsKept(row) {
+		return k.write(ctx, done)
+	}
+	if held, err := k.held(ctx, row); held || err != nil {
+		return err
+	}
+	// An owner that acknowledges this write is reachable, and is read from next.
+	all := store.WithRequest(ctx, &store.Request{Consistency: store.Everyone, Durability: store.All})
+	due := store.Mutation{Key: schema.File(id), Op: store.Update, Fields: []store.FieldValue{{ID: schema.FieldDue, Value: []byte{1}}}}
+	receipt, err := k.cfg.Rows.Write(all, store.Write{Mutations: []store.Mutation{due}})
+	if errors.Is(err, store.ErrDurability) && receipt.Copies >= k.cfg.Owners(due.Key.Slot) {
+		err = nil // the cluster has fewer nodes than the configured number of copies
+	}
+	if err != nil {
+		return err
+	}
+	if row, err = k.cfg.Rows.Get(all, schema.File(id)); err != nil && !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	if schema.IsKept(row) {
+		return k.write(ctx, done)
+	}
+	if held, err := k.held(all, row); held || err != nil {
+		return err
+	}
+	return k.write(ctx, Remove(id), done)
+}
+
+// held reports whether a job or an open report needs the file of a row. If so, the next sweep
+// checks the file again.
+func (k *Collector) held(ctx context.Context, row crdt.Row) (bool, error) {
+	holder, ok := schema.Holder(row)
+	if !ok {
+		return false, nil
+	}
+	rows, err := k.cfg.Rows.GetMany(ctx, []store.Key{holder})
+	return err == nil && rows[0].Exists(), err
+}
+
+func (k *Collector) write(ctx context.Context, ms ...store.Mutation) error {
+	_, err := k.cfg.Rows.Write(ctx, store.Write{Mutations: ms})
+	return err
+}

@@ -1,0 +1,123 @@
+package schema
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"golang.org/x/sync/errgroup"
+
+	"grapevine/crdt"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Majority returns a context in which reads query a majority of owners and still see the writes of
+// ctx's session. It is only for reads: a write would not be added to the client's session.
+func Majority(ctx context.Context) context.Context { return withConsistency(ctx, store.Quorum) }
+
+// Everyone is like Majority, but queries all owners. It is for data that another node has reported
+// and may have before a majority does, since consequences are derived as soon as one owner has a
+// write.
+func Everyone(ctx context.Context) context.Context { return withConsistency(ctx, store.Everyone) }
+
+func withConsistency(ctx context.Context, owners store.Consistency) context.Context {
+	confirm := &store.Request{Consistency: owners}
+	if r := store.RequestOf(ctx); r != nil {
+		if err := confirm.Resume(r.Token()); err != nil {
+			return ctx // a Request's own token is well formed
+		}
+	}
+	return store.WithRequest(ctx, confirm)
+}
+
+// Confirm calls read, and retries with a majority if it returns NotFound: a write that was just
+// acknowledged through another node may not have reached the owner that was queried first. If no
+// majority is reachable, it returns the first result.
+func Confirm[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
+	v, err := read(ctx)
+	if social.KindOf(err) != social.NotFound {
+		return v, err
+	}
+	confirmed, again := read(Majority(ctx))
+	if errors.Is(again, store.ErrUnavailable) {
+		return v, err
+	}
+	return confirmed, again
+}
+
+// WriteEverywhere returns once all reachable owners have the write. From then on, none of
+// them serves data that it deletes or accepts a token that it revokes. The error is
+// store.ErrDurability only if there are fewer copies than the client asked for.
+func WriteEverywhere(ctx context.Context, rows store.Rows, w store.Write) error {
+	asked := store.RequestOf(ctx)
+	all := &store.Request{Durability: store.All, ID: asked.Name()}
+	wanted := store.Default
+	if asked != nil {
+		wanted = asked.Durability
+		if err := all.Resume(asked.Token()); err != nil {
+			return err
+		}
+	}
+	receipt, err := rows.Write(store.WithRequest(ctx, all), w)
+	if errors.Is(err, store.ErrDurability) && wanted != store.All && receipt.Copies >= wanted {
+		err = nil
+	}
+	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
+		asked.Record(receipt)
+	}
+	return err
+}
+
+// Latest calls read with a majority of owners or, if none can be reached, with one. Use it for what
+// a write is computed from: the client's previous write may have gone through another node.
+func Latest[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
+	v, err := read(Majority(ctx))
+	if errors.Is(err, store.ErrUnavailable) {
+		return read(ctx)
+	}
+	return v, err
+}
+
+// GetConfirmed reads rows from a majority or, if no majority is reachable, from one owner.
+func GetConfirmed(ctx context.Context, rows store.Rows, keys ...store.Key) ([]crdt.Row, error) {
+	return Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return rows.GetMany(ctx, keys) })
+}
+
+// fewRows is more rows than most accounts have in any of the families of ReaderRows.
+const fewRows = 512
+
+// ReaderRows returns reads of the rows that affect how every page looks to a user, for
+// Subscriptions.Prefetch.
+func ReaderRows(user string) []store.Read {
+	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)))
+	for _, family := range [...]store.Family{
+		FamilyFollowing, FamilyMerged, FamilyFollowedTag, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyLiked, FamilyReposted, FamilyBookmarked,
+		FamilyContentFilter, FamilyMutedThread,
+	} {
+		reads = append(reads, store.RangeRead(Of(family, user, "", true, fewRows)))
+	}
+	return reads
+}
+
+// ScanEach scans several ranges concurrently, since each may take a round trip.
+func ScanEach(ctx context.Context, rows store.Rows, rs ...store.Range) ([][]store.Entry, error) {
+	found := make([][]store.Entry, len(rs))
+	var group errgroup.Group
+	for i, r := range rs {
+		group.Go(func() (err error) {
+			found[i], err = rows.Scan(ctx, r)
+			return err
+		})
+	}
+	return found, group.Wait()
+}
+
+// NotFoundAsBehind converts store.ErrNotFound, from a write's condition on a row that was just
+// read, into store.ErrBehind: the coordinator has not received the row yet.
+func NotFoundAsBehind(err error) error {
+	if errors.Is(err, store.ErrNotFound) {
+		return fmt.Errorf("%w: %w", store.ErrBehind, err)
+	}
+	return err
+}
