@@ -45,7 +45,7 @@ func (st *Stream) beginSources(ctx context.Context) error {
 			return missing
 		}
 	}
-	st.refresh(ctx)
+	st.refreshFromMajority(ctx)
 	for _, t := range st.sources {
 		if _, err := st.s.hub.known(ctx, t.feed); err != nil {
 			break // like a page of the home timeline, a stream tolerates an owner that is down
@@ -56,9 +56,15 @@ func (st *Stream) beginSources(ctx context.Context) error {
 
 // refresh makes the sources match the viewer's followed hashtags and list members. If these cannot
 // be read, the sources stay as they are until the next call.
-func (st *Stream) refresh(ctx context.Context) {
+func (st *Stream) refresh(ctx context.Context) { st.setSources(st.wantedSources(ctx)) }
+
+// refreshFromMajority is refresh for when the viewer may have just changed them through another node.
+func (st *Stream) refreshFromMajority(ctx context.Context) {
+	st.setSources(schema.Latest(ctx, st.wantedSources))
+}
+
+func (st *Stream) setSources(wanted []source, err error) {
 	st.refreshed = st.s.cfg.Now()
-	wanted, err := st.wantedSources(ctx)
 	if err != nil {
 		st.s.cfg.Logger.Debug("a stream could not read its hashtags and lists; will retry", "error", err)
 		return

@@ -297,7 +297,7 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 		default:
 		}
 		if st.w.recheck.Swap(false) {
-			st.refresh(schema.Majority(ctx))
+			st.refreshFromMajority(ctx)
 			return nil, nil
 		}
 		if st.s.cfg.Now().Sub(st.refreshed) >= refreshAge {

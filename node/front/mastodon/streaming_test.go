@@ -6,12 +6,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/coder/websocket"
 	"github.com/coder/websocket/wsjson"
+
+	"grapevine/p2p/simnet"
 )
 
 // listener is a client of the streaming API over a WebSocket.
@@ -140,6 +143,9 @@ func TestOneSocketCarriesManyStreams(t *testing.T) {
 	l.next("list "+list, "update").has("id", message)
 	ada.post("/api/v2/filters", object{"title": "nothing", "context": []string{"home"}})
 	l.next("user", "filters_changed")
+	l.buffered = slices.DeleteFunc(l.buffered, func(f frame) bool { // fan-out may list the post again for its edit
+		return f.Stream[0] == "hashtag" && f.Event == "update" && strings.HasPrefix(f.Payload, `{"id":"`+post)
+	})
 	if len(l.buffered) > 0 {
 		t.Errorf("also sent: %+v", l.buffered)
 	}
@@ -149,6 +155,26 @@ func TestOneSocketCarriesManyStreams(t *testing.T) {
 	}
 	if _, _, err := l.conn.Read(l.ctx); websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
 		t.Errorf("after the log-out: %v", err)
+	}
+}
+
+// Node b receives the writes of node a late. Its streams must still see a hashtag that was just
+// followed, and the post of an account that was just created.
+func TestAStreamOnALaggingNodeMissesNoNewPost(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 4, nil)
+	defer c.close()
+	c.net.SetLink("node-a", "node-b", simnet.Conditions{MinDelay: 50 * time.Millisecond, MaxDelay: 50 * time.Millisecond})
+	for range 16 {
+		reader := c.signUp(t, "reader")
+		reader.post("/api/v1/tags/"+reader.name+"/follow", nil)
+		c.turn.Store(0) // node b is next
+		l := reader.listen(t, "?stream=user")
+		l.sendCommands()
+		c.turn.Store(-1) // node a is next
+		post := c.signUp(t, "author").post("/api/v1/statuses", object{"status": "#" + reader.name}).at("id")
+		l.next("user", "update").has("id", post)
+		l.conn.CloseNow()
 	}
 }
 

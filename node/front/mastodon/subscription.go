@@ -159,7 +159,14 @@ func (s *subscription) filtersChanged(ctx context.Context) bool {
 
 func (s *subscription) forward(events []live.Event) error {
 	for _, e := range events {
-		name, entity, err := s.translate(e)
+		var name string
+		// The event may reach this node before an account that it names.
+		entity, err := schema.Confirm(s.ctx, func(ctx context.Context) (entity any, err error) {
+			reader := *s
+			reader.ctx = ctx
+			name, entity, err = reader.translate(e)
+			return entity, err
+		})
 		if social.KindOf(err) == social.NotFound || err == nil && name == "" {
 			continue
 		}
