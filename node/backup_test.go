@@ -173,8 +173,11 @@ func settled(t *testing.T, s machineCluster, people []person, deleted []string) 
 		same := err == nil && len(first.Users) == len(people) && first.Deleted == len(deleted) &&
 			slices.Equal(first.Followers["user_1"], []string{"user_2", "user_3", "user_4"})
 		for _, p := range people {
-			own := len(first.Posts[p.name])
-			same = same && own > 0 && len(first.Homes[p.name]) >= own
+			posts := len(first.Posts[p.name])
+			for _, followed := range first.Following[p.name] {
+				posts += len(first.Posts[followed])
+			}
+			same = same && len(first.Posts[p.name]) > 0 && len(first.Homes[p.name]) == posts
 		}
 		for i := range s.nodes {
 			other, err := readSocialState(t.Context(), s.at(t, i), people, deleted)
