@@ -29,7 +29,7 @@ type limitingListener struct {
 	warned    time.Time
 
 	mu   sync.Mutex
-	idle map[net.Conn]time.Time // when each became idle
+	idle map[net.Conn]time.Time // when a message to each peer last failed
 }
 
 // track is the server's ConnState callback.

@@ -42,7 +42,7 @@ type NewPassword struct {
 	New     string `json:"new_password" minLength:"8" maxLength:"256"`
 }
 
-// Me stands for the client's own account wherever a call takes the ref of a user.
+// Me can be passed as a user ref to mean the client's own account.
 const Me = "me"
 
 // Login is the body of POST /v1/sessions.
@@ -65,7 +65,7 @@ type NewAccessKey struct {
 	Key         string `json:"-"`
 }
 
-// Proof is the body of what a token alone may not do.
+// Proof is the body of requests that require the password in addition to a token.
 type Proof struct {
 	Password string `json:"password" minLength:"1" maxLength:"256" doc:"The account's password."`
 }
@@ -76,7 +76,7 @@ type NewEmail struct {
 	Proof
 }
 
-// LostPassword is the body of POST /v1/password-resets: one of the two.
+// LostPassword is the body of POST /v1/password-resets. Set one of the two fields.
 type LostPassword struct {
 	Username string `json:"username,omitempty" maxLength:"64"`
 	Email    string `json:"email,omitempty" maxLength:"254"`
@@ -92,7 +92,7 @@ type Factor struct {
 	Code string `json:"code" minLength:"1" maxLength:"64" doc:"The code from the authenticator app."`
 }
 
-// RecoveryCodes is its reply.
+// RecoveryCodes is the reply of PUT /v1/users/{user}/two-factor.
 type RecoveryCodes struct {
 	Codes []string `json:"recovery_codes" nullable:"false" doc:"Single-use codes that can replace a code from the authenticator app."`
 }

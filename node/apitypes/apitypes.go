@@ -17,12 +17,12 @@ const (
 	HeaderSession     = "Grapevine-Session" // session token, to read your own writes on any node
 	HeaderCopies      = "Grapevine-Copies"  // durable copies of a write when it was acknowledged
 	HeaderIdempotency = "Idempotency-Key"   // makes a retried POST safe
-	HeaderRequestID   = "X-Request-Id"      // names a request in the node's log
-	HeaderAdmin       = "Grapevine-Admin"   // tells operators the URL of the node's --admin
+	HeaderRequestID   = "X-Request-Id"      // identifies a request in the node's log
+	HeaderAdmin       = "Grapevine-Admin"   // the URL of the node's --admin, sent to operators
 )
 
-// KindAdminOnly is the Kind of the problem that a node returns for a path of operators if it
-// serves that only at its --admin.
+// KindAdminOnly is the Kind of the problem that a node returns for an operator path that it serves
+// only on its --admin address.
 const KindAdminOnly = "served-apart"
 
 // IsForOperators reports whether a path shows or changes the cluster. A node with --admin
@@ -31,8 +31,8 @@ func IsForOperators(path string) bool {
 	return path == "/metrics" || strings.HasPrefix(path, "/v1/cluster/") || strings.HasPrefix(path, "/v1/unsafe/") || strings.HasPrefix(path, "/debug/")
 }
 
-// RetryAfter returns the pause that a reply asks for, in seconds or until a date, or 0 if it
-// asks for none.
+// RetryAfter returns the delay in the Retry-After header, which may be seconds or a date, or 0 if
+// there is none.
 func RetryAfter(h http.Header) time.Duration {
 	text := h.Get("Retry-After")
 	if s, err := strconv.ParseUint(text, 10, 31); err == nil {

@@ -91,17 +91,17 @@ type Departure struct {
 	State string `json:"state" doc:"Its state in the ring now: leaving or gone."`
 }
 
-// RingChanges are the assumed changes of a plan. Joins and leaves under way are assumed to
-// complete in any case.
+// RingChanges are the hypothetical changes to plan for. Joins and leaves in progress are always
+// assumed to complete.
 type RingChanges struct {
-	Add    []string // WEIGHT or WEIGHT:ZONE of each node to come
-	Remove []string // ids or short ids of nodes to go
+	Add    []string // WEIGHT or WEIGHT:ZONE of each node to add
+	Remove []string // ids or short ids of nodes to remove
 	Weight []string // NODE:WEIGHT
 	Zone   []string // NODE:ZONE, with an empty ZONE for none
 }
 
-// Plan is the data that a change would move. Which partitions a new node gets depends on
-// its id, which is random; how many it gets hardly does.
+// Plan describes the data that a change would move. Which partitions a new node gets depends on its
+// random id; their number barely does.
 type Plan struct {
 	Copies      int        `json:"copies" doc:"Partition copies that would move or be created."`
 	Share       float64    `json:"share" doc:"The share of all partition copies that would move, from 0 to 1."`
@@ -133,9 +133,9 @@ type Restored struct {
 	Copies   int `json:"copies" doc:"The lowest number of durable copies of any of these rows; 0 when there are none."`
 }
 
-// The parts of a block that can be restored by themselves. RestoreResults are rows that
-// followed from others, such as notifications. If they are restored first, nodes find them when
-// they get the RestoreCauses, and do not tell people again.
+// The parts of a block that can be restored separately. RestoreResults are derived rows, such as
+// notifications. If they are restored first, nodes find them when the RestoreCauses arrive, and do
+// not notify users again.
 const (
 	RestoreResults = "results"
 	RestoreCauses  = "causes"

@@ -6,7 +6,7 @@ import (
 	"grapevine/store"
 )
 
-// Health is a node's report on itself and on what it sees of the cluster.
+// Health is a node's report on itself and on its view of the cluster.
 type Health struct {
 	Status        string            `json:"status" enum:"ok,degraded,failing"`
 	Node          string            `json:"node" doc:"The ID of the answering node."`
@@ -84,7 +84,7 @@ type PartitionCounts struct {
 	ComingCaughtUp  int `json:"coming_caught_up" doc:"Future partitions that are fully copied."`
 }
 
-// Transfer is a copy of a partition on its way to the answering node.
+// Transfer is a partition that is being copied to the answering node.
 type Transfer struct {
 	Partition int       `json:"partition"`
 	From      string    `json:"from" doc:"The node it is copied from."`

@@ -7,7 +7,7 @@ import (
 	"grapevine/store"
 )
 
-// The periods that nodes remember, as named in requests.
+// The time spans for which nodes keep history, as named in requests.
 const (
 	SpanHour = "1h"
 	SpanDay  = "24h"
@@ -34,7 +34,7 @@ type NodeHistory struct {
 const (
 	EventStarted = "started" // the node that reports it
 	EventJoined  = "joined"
-	EventLeft    = "left"  // for good
+	EventLeft    = "left"  // permanently
 	EventDown    = "down"  // it does not answer the failure detector
 	EventUp      = "up"    // it answers again
 	EventSplit   = "split" // the reporting node has lost most of the others
@@ -43,7 +43,7 @@ const (
 	EventSolved  = "solved"
 )
 
-// Event is something that a node has seen happen.
+// Event is a cluster event that a node observed.
 type Event struct {
 	At    time.Time `json:"at" doc:"By the clock of the reporting node."`
 	Node  string    `json:"node" doc:"The ID of the reporting node."`
@@ -52,7 +52,7 @@ type Event struct {
 	What  string    `json:"what"`
 }
 
-// Insights has figures of the whole community.
+// Insights has statistics for the whole community.
 type Insights struct {
 	social.Insights
 	Coverage store.Coverage `json:"coverage" doc:"How many partitions the figures cover."`

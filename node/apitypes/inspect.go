@@ -107,8 +107,8 @@ type HotKey struct {
 	Over      int    `json:"over" doc:"The maximum overestimate of the number of writes."`
 }
 
-// Explanation shows the copies of a thing on all its owners. Contents appear only as size
-// and digest, since it is meant for operators.
+// Explanation shows the copies of an object on all its owners. Contents appear only as size and
+// digest, since it is meant for operators.
 type Explanation struct {
 	ID       string            `json:"id" doc:"The key that was asked for."`
 	Kind     string            `json:"kind" doc:"How the ID was understood: user, post, name, follow, home entry, or unknown." enum:"user,post,name,follow,home entry,unknown"`

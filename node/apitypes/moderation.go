@@ -5,7 +5,7 @@ import (
 	"grapevine/store"
 )
 
-// Gathered is a page of what lies all over the cluster.
+// Gathered is a page of items from all partitions.
 type Gathered[T any] struct {
 	social.Page[T]
 	Shards store.Coverage `json:"shards" doc:"How many partitions answered."`

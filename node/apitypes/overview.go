@@ -15,7 +15,7 @@ type Overview struct {
 	Verdict
 }
 
-// Lack names the owners of a partition without a whole copy that answers.
+// Lack lists the owners of a partition that did not report a complete copy.
 type Lack struct {
 	Partition int   `json:"partition"`
 	Nodes     []int `json:"nodes" nullable:"false" doc:"Indexes in the nodes of the overview."`

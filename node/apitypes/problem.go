@@ -21,13 +21,13 @@ type Problem struct {
 	RetryAfter time.Duration `json:"-"`
 }
 
-// ProblemError is one fault of a request.
+// ProblemError is one error in a request.
 type ProblemError struct {
 	Location string `json:"location,omitempty" doc:"Where the error is: body.FIELD, query.NAME, path.NAME or header.NAME." example:"body.username"`
 	Message  string `json:"message" doc:"What is wrong there."`
 }
 
-// ProblemPrefix begins the Type of every problem.
+// ProblemPrefix is the prefix of every problem's Type.
 const ProblemPrefix = "urn:grapevine:problem:"
 
 // Kind is the last part of Type: "invalid", "not-found", "unavailable"…

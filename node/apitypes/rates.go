@@ -49,7 +49,7 @@ func RatesOf(before, now Load) Rates {
 	}
 }
 
-// BucketsSince returns the histogram of what was added between two reports.
+// BucketsSince returns the histogram of the observations made between two reports.
 func BucketsSince(before, now []Bucket) []Bucket {
 	out := slices.Clone(now)
 	for i := range out {

@@ -5,7 +5,7 @@ import (
 	"grapevine/store"
 )
 
-// FoundPost is a post that a search found.
+// FoundPost is a post in search results.
 type FoundPost struct {
 	Post      social.Post `json:"post"`
 	Highlight string      `json:"highlight" doc:"An excerpt of the text as HTML: matches are in <mark>, everything else is escaped."`

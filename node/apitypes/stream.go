@@ -5,10 +5,10 @@ import "encoding/json"
 // HeaderLastEventID has the id of the event after which a stream resumes.
 const HeaderLastEventID = "Last-Event-ID"
 
-// StreamEvent is one event of a stream. ID, if not empty, is the position from which to
-// resume after it. User is the account for which it is. Data is the post, notification or
-// message, or for other events a struct of social: StreamOpened, StreamGap, StreamClosed,
-// PostDeleted or PostCounted.
+// StreamEvent is one event of a stream. ID, if not empty, is the position from which to resume
+// after it. User is the recipient's account. Data is the post, notification or message, or for
+// other events a struct from package social: StreamOpened, StreamGap, StreamClosed, PostDeleted or
+// PostCounted.
 type StreamEvent struct {
 	ID      string          `json:"id,omitempty"`
 	Event   string          `json:"event"`

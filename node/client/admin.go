@@ -8,21 +8,21 @@ import (
 	"sync"
 )
 
-// WithAdmin names the URL to try if the node serves operators only at its --admin and does
-// not say where that is. It tells those who send the operator token.
+// WithAdmin sets the URL to try if the node serves operator routes only on its --admin address and
+// does not return that address. The node returns it to requests that have the operator token.
 func WithAdmin(url string) Option { return func(c *Client) { c.admin = url } }
 
-// admins maps the URLs of nodes to those of their --admin, as far as these were needed.
+// admins caches the --admin URL of each node URL for which one was needed.
 type admins struct{ sync.Map }
 
-// send sends a request to the node, and to its --admin if only that serves it. If that
-// cannot be reached, the node's refusal is the reply.
+// send sends a request to the node, and retries on its --admin address if the route is served only
+// there. If that address is unreachable, it returns the node's original reply.
 func (c *Client) send(h *http.Client, req *http.Request) (*http.Response, error) {
 	forOperators := IsForOperators(req.URL.Path)
 	if admin, known := c.admins.Load(c.base); known && forOperators {
 		resp, err := h.Do(moved(req, admin.(*url.URL)))
 		if err != nil {
-			c.admins.Delete(c.base) // the node may have started again with another one
+			c.admins.Delete(c.base) // the node may have restarted with another address
 		}
 		return resp, err
 	}
@@ -48,12 +48,12 @@ func moved(req *http.Request, to *url.URL) *http.Request {
 	out := req.Clone(req.Context())
 	out.URL.Scheme, out.URL.Host, out.Host = to.Scheme, to.Host, ""
 	if req.GetBody != nil {
-		out.Body, _ = req.GetBody() // it is in memory
+		out.Body, _ = req.GetBody() // the body is in memory
 	}
 	return out
 }
 
-// OnLoopback reports whether a URL leads to the machine on which it is used.
+// OnLoopback reports whether a URL refers to the local machine.
 func OnLoopback(base string) bool {
 	u, err := url.Parse(base)
 	if err != nil {

@@ -172,14 +172,14 @@ func URL(address string) string { return apitypes.URL(address) }
 // Address returns the Member.HTTP for a base URL.
 func Address(url string) string { return apitypes.Address(url) }
 
-// IsForOperators reports whether a node with --admin serves a path only there.
+// IsForOperators reports whether a node with --admin serves a path only on that address.
 func IsForOperators(path string) bool { return apitypes.IsForOperators(path) }
 
-// RetryAfter returns the pause that a reply asks for, or 0 if it asks for none.
+// RetryAfter returns the delay in the Retry-After header, or 0 if there is none.
 func RetryAfter(h http.Header) time.Duration { return apitypes.RetryAfter(h) }
 
 // RatesOf computes rates from two reports of one node, without a restart between them.
 func RatesOf(before, now Load) Rates { return apitypes.RatesOf(before, now) }
 
-// BucketsSince returns the histogram of what was added between two reports.
+// BucketsSince returns the histogram of the observations made between two reports.
 func BucketsSince(before, now []Bucket) []Bucket { return apitypes.BucketsSince(before, now) }

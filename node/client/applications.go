@@ -8,13 +8,13 @@ import (
 
 const applicationKeysPath = "/v1/cluster/application-keys"
 
-// CreateApplicationKey makes a key for the change feed. Only the reply has the key itself. It needs
-// the operator token.
+// CreateApplicationKey creates a key for the change feed. The key itself appears only in this
+// reply. It needs the operator token.
 func (c *Client) CreateApplicationKey(ctx context.Context, in NewApplicationKey) (out ApplicationKey, err error) {
 	return out, c.call(ctx, "POST", applicationKeysPath, in, &out)
 }
 
-// ApplicationKeys lists the keys that the cluster has made or seen. It needs the operator token.
+// ApplicationKeys lists the keys that the cluster has created or seen. It needs the operator token.
 func (c *Client) ApplicationKeys(ctx context.Context) (out social.Page[ApplicationKey], err error) {
 	return out, c.call(ctx, "GET", applicationKeysPath, nil, &out)
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// silence bounds how long a stream may deliver nothing.
+// streamIdleTimeout is the longest that a stream may go without data.
 const silence = 30 * time.Second
 
 // Backup streams partitions from the node, in the given order, in the format that
@@ -22,7 +22,7 @@ func (c *Client) Backup(ctx context.Context, partitions []int, asIs bool) (io.Re
 	return c.partitions(ctx, partitions, asIs, false)
 }
 
-// partitions is Backup, which with files gives the content of files too.
+// partitions implements Backup. With files, the stream includes file contents.
 func (c *Client) partitions(ctx context.Context, partitions []int, asIs, files bool) (io.ReadCloser, error) {
 	ids := make([]string, len(partitions))
 	for i, p := range partitions {

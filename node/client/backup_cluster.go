@@ -17,15 +17,15 @@ import (
 // Progress is called with the state of a backup or a restore, never concurrently.
 type Progress = archive.Progress
 
-// BackUp writes an archive of the whole cluster. It takes each partition from a caught-up
-// owner, and tries another one if that fails. With thisNode it writes only the asked
-// node's copies, as they are. It needs the operator token.
+// BackUp writes an archive of the whole cluster. It reads each partition from a caught-up owner,
+// and tries another one if that fails. With thisNode it writes only the copies on the client's
+// node, as they are. It needs the operator token.
 func (c *Client) BackUp(ctx context.Context, f archive.File, thisNode bool, progress Progress) (archive.Summary, error) {
 	return c.backUp(ctx, f, thisNode, true, progress)
 }
 
-// BackUpWithoutFiles is BackUp without the content of files. After a restore, files are known
-// and cannot be read.
+// BackUpWithoutFiles is BackUp without file contents. After a restore, the files' metadata exists
+// but they cannot be read.
 func (c *Client) BackUpWithoutFiles(ctx context.Context, f archive.File, thisNode bool, progress Progress) (archive.Summary, error) {
 	return c.backUp(ctx, f, thisNode, false, progress)
 }
@@ -49,8 +49,8 @@ func (c *Client) backUp(ctx context.Context, f archive.File, thisNode, files boo
 	return out.Close()
 }
 
-// planBackup determines which nodes may have which partitions. With thisNode that is the
-// asked one with its own copies.
+// planBackup determines which nodes may have which partitions. With thisNode, the only source is
+// the client's node, with its own copies.
 func (c *Client) planBackup(ctx context.Context, thisNode, files bool) (header archive.Header, sources []archive.Source, wanted []store.Partition, err error) {
 	ring, err := c.Ring(ctx)
 	if err != nil {
@@ -93,8 +93,7 @@ func (c *Client) source(m Member, partitions []Partition, asIs, files bool) arch
 	}
 	stored := map[store.Partition]bool{}
 	for _, p := range partitions {
-		// Only for itself does the asked node report partitions that it stores without
-		// owning them.
+		// A node reports partitions that are stored but not owned only for itself.
 		stored[store.Partition(p.ID)] = slices.Contains(p.Owners, m.ID) || asIs && p.Vector != ""
 	}
 	return archive.Source{
@@ -106,17 +105,17 @@ func (c *Client) source(m Member, partitions []Partition, asIs, files bool) arch
 	}
 }
 
-// Bounds of a restore.
+// Limits for a restore.
 const (
 	senders      = 8 // concurrent requests, each with a block
 	sendAttempts = 8
 	sendPause    = 250 * time.Millisecond // doubled after each attempt
 )
 
-// RestoreAll writes an archive into the cluster of the asked node, which may have another
-// number of nodes and partitions. It verifies the whole archive before it sends anything.
-// Existing rows are skipped, so an interrupted restore can be resumed. Without resume, a
-// cluster that has users refuses with 409. RestoreAll needs the operator token.
+// RestoreAll writes an archive into the client's cluster, which may have a different number of
+// nodes and partitions. It verifies the whole archive before it sends anything. Existing rows are
+// skipped, so an interrupted restore can be resumed. Without resume, a cluster that has users
+// refuses with 409. RestoreAll needs the operator token.
 func (c *Client) RestoreAll(ctx context.Context, file io.ReadSeeker, resume bool, progress Progress) (archive.Summary, error) {
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return archive.Summary{}, err
@@ -144,13 +143,13 @@ func (c *Client) RestoreAll(ctx context.Context, file io.ReadSeeker, resume bool
 // restore is the state of RestoreAll.
 type restore struct {
 	c        *Client
-	only     string // what is restored at present
+	only     string // the part being restored
 	progress Progress
 	total    int64
 	done     chan Restored
 }
 
-// read sends a part of each block of an archive.
+// read sends the r.only part of each block of an archive.
 func (r *restore) read(ctx context.Context, file io.ReadSeeker, resume bool) error {
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return err
@@ -181,14 +180,14 @@ func (r *restore) read(ctx context.Context, file io.ReadSeeker, resume bool) err
 			return errors.Join(err, group.Wait())
 		}
 		if block.Rows == 0 && r.only != RestoreResults {
-			continue // the content of files is there already
+			continue // file contents were restored in the first pass
 		}
 		group.Go(func() error { return r.send(ctx, block, true) })
 	}
 	return group.Wait()
 }
 
-// tell adds up the results and reports the progress.
+// reportProgress adds up the results and reports the progress.
 func (r *restore) tell(ended chan<- struct{}) {
 	defer close(ended)
 	var sent, restored int64

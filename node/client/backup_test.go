@@ -18,7 +18,7 @@ import (
 	"grapevine/store/archive"
 )
 
-// owner is a node of a cluster of two partitions that both nodes own.
+// owner is one of two nodes that both own the cluster's two partitions.
 type owner struct {
 	*httptest.Server
 	others []*owner
@@ -172,7 +172,7 @@ func TestARestoreRepeatsBlocksThatTheClusterCouldNotTake(t *testing.T) {
 				w.WriteHeader(test.status)
 				return
 			}
-			_, _ = w.Write([]byte(`{"rows":10,"restored":10,"copies":2}`)) // the client went away
+			_, _ = w.Write([]byte(`{"rows":10,"restored":10,"copies":2}`)) // the client disconnected
 		}))
 		_, err := New(s.URL).RestoreAll(t.Context(), f, false, nil)
 		s.Close()

@@ -12,11 +12,11 @@ import (
 	"grapevine/services/social"
 )
 
-// Bulk sends accounts, follows, posts and likes of another system: a JSON object a line, such as a
-// social.BulkUser. Source names that system, and may be empty. Tell is called with each line of
-// the reply while the file is read: those that were refused and, with ids, what the others are
-// here. The counts come last. If they are not Complete, send the file again. Bulk needs the
-// operator token.
+// Bulk imports accounts, follows, posts and likes from another system. The file has one JSON object
+// per line, such as a social.BulkUser. Source names that system, and may be empty. While the file
+// is read, onLine is called with each line of the reply: the rejected lines and, with ids, the ids
+// assigned to the others. The counts come last. If they are not Complete, send the file again. Bulk
+// needs the operator token.
 func (c *Client) Bulk(ctx context.Context, file io.Reader, source string, ids bool, tell func(social.BulkLine)) (done social.BulkDone, err error) {
 	return c.BulkWith(ctx, file, BulkOptions{Source: source, IDs: ids}, tell)
 }
@@ -24,7 +24,7 @@ func (c *Client) Bulk(ctx context.Context, file io.Reader, source string, ids bo
 // BulkOptions are the parameters of POST /v1/bulk.
 type BulkOptions struct {
 	Source string
-	Zone   string // of times that name none, such as UTC or Europe/Paris
+	Zone   string // for times without a zone; such as UTC or Europe/Paris
 	IDs    bool
 }
 

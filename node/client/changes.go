@@ -14,25 +14,25 @@ import (
 // Beginning is the cursor before all data.
 const Beginning = "beginning"
 
-// FeedOptions says what a reader of the change feed wants.
+// FeedOptions are the options for reading the change feed.
 type FeedOptions struct {
-	After  string   // the last cursor, Beginning, or "" for from now on
-	Types  []string // of the objects; none means all
-	Direct bool     // direct posts, too
-	Once   bool     // end when everything has been told that there is
+	After  string   // the last cursor, Beginning, or "" to start now
+	Types  []string // object types; empty means all
+	Direct bool     // include direct posts
+	Once   bool     // stop after the existing changes
 	Group  string   // share the changes with other readers; see Acknowledge
 }
 
-// Acknowledge notes that a group of readers has dealt with all changes up to a cursor. Those who
-// connect later go on behind it.
+// Acknowledge records that a group of readers has processed all changes up to a cursor. Readers
+// that connect later resume after it.
 func (c *Client) Acknowledge(ctx context.Context, group, cursor string) error {
 	return c.call(ctx, http.MethodPost, "/v1/changes/groups/"+url.PathEscape(group), Acknowledged{Cursor: cursor}, nil)
 }
 
-// Changes calls take for each line of the change feed until ctx ends, take fails, or the node
-// ends the feed, which returns io.EOF. A Cursor is "" if it is that of the line before. The
-// object of a line is valid only during the call. Changes needs the operator token. Only ctx
-// bounds the duration.
+// Changes calls handle for each line of the change feed until ctx ends, handle fails, or the node
+// ends the feed, which returns io.EOF. A Cursor is "" if it equals that of the previous line. The
+// object of a line is valid only during the call. Changes needs the operator token. It has no
+// timeout other than ctx.
 func (c *Client) Changes(ctx context.Context, f FeedOptions, take func(Change) error) error {
 	query := url.Values{"brief": {"true"}}
 	for name, value := range map[string]string{"after": f.After, "types": strings.Join(f.Types, ","), "group": f.Group} {

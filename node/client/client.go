@@ -46,10 +46,10 @@ func WithToken(token string) Option { return func(c *Client) { c.token = token }
 // WithHTTPClient replaces the HTTP client and its connections.
 func WithHTTPClient(h *http.Client) Option { return func(c *Client) { c.http = h } }
 
-// WithDurability asks for "1", "2", "3" or "all" durable copies of each write.
+// WithDurability requests "1", "2", "3" or "all" durable copies of each write.
 func WithDurability(copies string) Option { return func(c *Client) { c.durability = copies } }
 
-// WithConsistency asks for reads of "one" owner or a "quorum".
+// WithConsistency requests reads from "one" owner or a "quorum".
 func WithConsistency(level string) Option { return func(c *Client) { c.consistency = level } }
 
 // WithSession sets the initial session token. The session is not shared with other
@@ -87,7 +87,7 @@ func newTransport() *http.Transport {
 	t.MaxIdleConns = 256
 	t.MaxIdleConnsPerHost = 256
 	t.ForceAttemptHTTP2 = false
-	t.DisableCompression = true // between machines of one site it costs more time than it saves
+	t.DisableCompression = true // within one site, it costs more time than it saves
 	return t
 }
 
@@ -107,7 +107,7 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 // Reply has the values of a reply's headers.
 type Reply struct {
 	Status    int
-	Copies    int // durable copies of a write, 0 when the reply named none
+	Copies    int // durable copies of a write, 0 if the header is absent
 	Session   string
 	RequestID string
 }
@@ -120,7 +120,7 @@ func Capture(ctx context.Context, r *Reply) context.Context {
 	return context.WithValue(ctx, replyKey{}, r)
 }
 
-// note stores the reply's session token, and fills the Reply of Capture.
+// recordReply stores the reply's session token, and fills the Reply of Capture.
 func (c *Client) note(ctx context.Context, resp *http.Response) {
 	token := resp.Header.Get(HeaderSession)
 	if token != "" {

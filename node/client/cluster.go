@@ -40,7 +40,7 @@ func (c *Client) CutOff(ctx context.Context, ids ...string) error {
 	return c.call(ctx, "POST", "/v1/unsafe/faults", Faults{Block: append([]string{}, ids...)}, nil)
 }
 
-// Block is the former name of CutOff. BlockUser blocks a person.
+// Block is the former name of CutOff. To block a user, see BlockUser.
 func (c *Client) Block(ctx context.Context, ids ...string) error { return c.CutOff(ctx, ids...) }
 
 // Leave makes the node hand its data to the others and leave the ring. Its process exits

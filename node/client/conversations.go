@@ -18,7 +18,7 @@ func (c *Client) ConversationPosts(ctx context.Context, id string, cut social.Pa
 	return list[social.Post](ctx, c, conversationPath(id)+"/posts", cut)
 }
 
-// ReadConversation marks a conversation as read up to a post; "" stands for the newest.
+// ReadConversation marks a conversation as read up to a post; "" means the newest.
 func (c *Client) ReadConversation(ctx context.Context, id, upTo string) error {
 	path := conversationPath(id) + "/read"
 	if upTo != "" {

@@ -17,8 +17,8 @@ import (
 	"grapevine/services/social"
 )
 
-// ExportPartition calls take with every object of a partition that the node owns, as all of them
-// were at one moment. With since, it leaves out what has not changed after that time. Direct adds
+// ExportPartition calls handle with every object in a consistent snapshot of a partition that the
+// node owns. With since, it skips objects that have not changed after that time. Direct includes
 // direct posts. The object of a line is valid only during the call. It needs the operator token.
 func (c *Client) ExportPartition(ctx context.Context, partition int, since time.Time, direct bool, take func(Change) error) error {
 	query := url.Values{"partition": {strconv.Itoa(partition)}, "direct": {strconv.FormatBool(direct)}}
@@ -50,12 +50,12 @@ func (c *Client) ExportPartition(ctx context.Context, partition int, since time.
 	return errors.Join(errors.New("client: the export was truncated"), lines.Err())
 }
 
-// exporters is how many partitions EachPartition works on at once for each node.
+// exporters is the number of partitions that EachPartition processes concurrently per node.
 const exporters = 2
 
-// EachPartition calls do for the wanted partitions, several at once, with the client of a node that
-// has the partition. If that fails, it goes on with another one. Given a nil wanted, it calls do for
-// all. It returns the number of partitions.
+// EachPartition calls do concurrently for the wanted partitions, with a client of a node that has
+// the partition. If that fails, it tries another node. A nil wanted selects all partitions. It
+// returns the number of partitions.
 func (c *Client) EachPartition(ctx context.Context, wanted func(partition int) bool, do func(ctx context.Context, node *Client, partition int) error) (int, error) {
 	partitions, err := c.Partitions(ctx, false)
 	if err != nil {

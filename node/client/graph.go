@@ -17,22 +17,22 @@ func (c *Client) Unfollow(ctx context.Context, ref, other string) error {
 	return c.call(ctx, "DELETE", userPath(ref)+"/following/"+url.PathEscape(other), nil, nil)
 }
 
-// Following lists whom an account follows.
+// Following lists the accounts that an account follows.
 func (c *Client) Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(ref)+"/following", cut)
 }
 
-// Followers lists who follows an account.
+// Followers lists an account's followers.
 func (c *Client) Followers(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(ref)+"/followers", cut)
 }
 
-// Friends lists an account's friends: those who agreed to be, and mutual follows.
+// Friends lists an account's friends: accepted friend requests and mutual follows.
 func (c *Client) Friends(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(ref)+"/friends", cut)
 }
 
-// Mutuals lists who follows both of two accounts.
+// Mutuals lists the common followers of two accounts.
 func (c *Client) Mutuals(ctx context.Context, ref, other string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, toward(ref, "mutuals", other), cut)
 }
@@ -47,8 +47,8 @@ func (c *Client) Path(ctx context.Context, ref, other string) (out Path, err err
 	return out, c.call(ctx, "GET", toward(ref, "path", other), nil, &out)
 }
 
-// Relations returns the relations between the client's own account and those with these ids,
-// at most 100. Of accounts that do not exist there is nothing.
+// Relations returns the relations between the client's own account and those with these ids, at
+// most 100. Accounts that do not exist are omitted.
 func (c *Client) Relations(ctx context.Context, ids ...string) ([]social.Related, error) {
 	var p social.Page[social.Related]
 	err := c.call(ctx, "GET", "/v1/users/relations?"+url.Values{"ids": ids}.Encode(), nil, &p)
@@ -87,7 +87,7 @@ func (c *Client) UnblockUser(ctx context.Context, ref, other string) error {
 	return c.call(ctx, "DELETE", toward(ref, "blocks", other), nil, nil)
 }
 
-// Blocks lists whom the client's own account blocks.
+// Blocks lists the accounts that the client's own account blocks.
 func (c *Client) Blocks(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(ref)+"/blocks", cut)
 }
@@ -102,32 +102,32 @@ func (c *Client) UnmuteUser(ctx context.Context, ref, other string) error {
 	return c.call(ctx, "DELETE", toward(ref, "mutes", other), nil, nil)
 }
 
-// Mutes lists whom the client's own account mutes.
+// Mutes lists the accounts that the client's own account mutes.
 func (c *Client) Mutes(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(ref)+"/mutes", cut)
 }
 
-// toward returns the path of a relation between two accounts.
+// relationPath returns the path of a relation between two accounts.
 func toward(ref, how, other string) string {
 	return userPath(ref) + "/" + how + "/" + url.PathEscape(other)
 }
 
-// FollowRequests lists who asks to follow the client's account.
+// FollowRequests lists the accounts that have requested to follow the client's account.
 func (c *Client) FollowRequests(ctx context.Context, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(Me)+"/follow-requests", cut)
 }
 
-// ApproveFollower approves such a request.
+// ApproveFollower approves a follow request.
 func (c *Client) ApproveFollower(ctx context.Context, other string) error {
 	return c.call(ctx, "PUT", toward(Me, "follow-requests", other), nil, nil)
 }
 
-// DeclineFollower declines one.
+// DeclineFollower declines a follow request.
 func (c *Client) DeclineFollower(ctx context.Context, other string) error {
 	return c.call(ctx, "DELETE", toward(Me, "follow-requests", other), nil, nil)
 }
 
-// RemoveFollower ends another's follow of the client's account.
+// RemoveFollower removes a follower of the client's account.
 func (c *Client) RemoveFollower(ctx context.Context, other string) error {
 	return c.call(ctx, "DELETE", toward(Me, "followers", other), nil, nil)
 }
@@ -137,7 +137,7 @@ func (c *Client) MutedWords(ctx context.Context) (out MutedWords, err error) {
 	return out, c.call(ctx, "GET", userPath(Me)+"/muted-words", nil, &out)
 }
 
-// MuteWords replaces them.
+// MuteWords replaces the muted words.
 func (c *Client) MuteWords(ctx context.Context, words ...string) error {
 	return c.call(ctx, "PUT", userPath(Me)+"/muted-words", MutedWords{Words: append([]string{}, words...)}, nil)
 }

@@ -67,14 +67,14 @@ func (c *Client) Overview(ctx context.Context, partitions, digest bool) (out Ove
 	return out, c.call(ctx, "GET", "/v1/cluster/overview?"+q.Encode(), nil, &out)
 }
 
-// Status makes the node gather the reports of all nodes, without what is for operators
-// alone: links, settings, hot keys, and what each partition holds. It needs no token.
+// Status makes the node gather the reports of all nodes, without the operator-only parts: links,
+// settings, hot keys, and partition contents. It needs no token.
 func (c *Client) Status(ctx context.Context) (out Overview, err error) {
 	return out, c.call(ctx, "GET", "/v1/cluster/status", nil, &out)
 }
 
-// History makes the node ask all nodes for their load in the past hour, day or week. Only
-// steps that ended later than after are included. It needs the operator token.
+// History makes the node query all nodes for their load in the past hour, day or week. Only steps
+// that ended later than after are included. It needs the operator token.
 func (c *Client) History(ctx context.Context, span string, after time.Time) (out History, err error) {
 	q := url.Values{"span": {span}}
 	if !after.IsZero() {
@@ -83,15 +83,15 @@ func (c *Client) History(ctx context.Context, span string, after time.Time) (out
 	return out, c.call(ctx, "GET", "/v1/cluster/history?"+q.Encode(), nil, &out)
 }
 
-// Events makes the node ask all nodes what they have seen happen, the latest first. It
-// needs the operator token.
+// Events makes the node collect the events that all nodes have observed, latest first. It needs the
+// operator token.
 func (c *Client) Events(ctx context.Context) ([]Event, error) {
 	page, err := list[Event](ctx, c, "/v1/cluster/events", social.PageRequest{})
 	return page.Items, err
 }
 
 // Insights counts sign-ups, active accounts, posts and follows by day, week or month. While nodes
-// are still counting, its Coverage is not whole: ask again. It needs the operator token.
+// are still counting, its Coverage is incomplete: call it again. It needs the operator token.
 func (c *Client) Insights(ctx context.Context, by string) (out Insights, err error) {
 	return out, c.call(ctx, "GET", "/v1/cluster/insights?by="+url.QueryEscape(by), nil, &out)
 }

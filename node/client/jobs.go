@@ -21,7 +21,7 @@ func (c *Client) AddJobs(ctx context.Context, queue string, in NewJobs) ([]socia
 	return out.Items, err
 }
 
-// LeaseJobs gets jobs to do from a queue of the client's account, and waits for the first.
+// LeaseJobs leases jobs from a queue of the client's account, and waits for the first.
 func (c *Client) LeaseJobs(ctx context.Context, queue string, in LeaseJobs) ([]social.LeasedJob, error) {
 	patient := *c.http
 	if patient.Timeout > 0 {
@@ -32,12 +32,12 @@ func (c *Client) LeaseJobs(ctx context.Context, queue string, in LeaseJobs) ([]s
 	return out.Items, err
 }
 
-// CompleteJob says that a leased job is done.
+// CompleteJob marks a leased job as done.
 func (c *Client) CompleteJob(ctx context.Context, id string, in CompleteJob) (out social.Job, err error) {
 	return out, c.call(ctx, "POST", jobPath(id)+"/complete", in, &out)
 }
 
-// FailJob says that an attempt at a leased job failed.
+// FailJob reports a failed attempt at a leased job.
 func (c *Client) FailJob(ctx context.Context, id string, in FailJob) (out social.Job, err error) {
 	return out, c.call(ctx, "POST", jobPath(id)+"/fail", in, &out)
 }
@@ -47,7 +47,7 @@ func (c *Client) SnoozeJob(ctx context.Context, id string, in SnoozeJob) (out so
 	return out, c.call(ctx, "POST", jobPath(id)+"/snooze", in, &out)
 }
 
-// ExtendJob keeps a leased job for longer.
+// ExtendJob extends the lease of a job.
 func (c *Client) ExtendJob(ctx context.Context, id string, in ExtendJob) (out social.Job, err error) {
 	return out, c.call(ctx, "POST", jobPath(id)+"/extend", in, &out)
 }
@@ -57,13 +57,13 @@ func (c *Client) GetJob(ctx context.Context, id string) (out social.Job, err err
 	return out, c.call(ctx, "GET", jobPath(id), nil, &out)
 }
 
-// RetryJob has a job of the client's account done again, or now.
+// RetryJob makes a job of the client's account due now, even if it has ended.
 func (c *Client) RetryJob(ctx context.Context, id string) (out social.Job, err error) {
 	return out, c.call(ctx, "POST", jobPath(id)+"/retry", nil, &out)
 }
 
-// RetryDeadJobs has all dead jobs of a queue done again, with as many requests as that takes. It
-// returns how many it has retried, also after an error.
+// RetryDeadJobs retries all dead jobs of a queue, with as many requests as needed. It returns the
+// number retried, even on error.
 func (c *Client) RetryDeadJobs(ctx context.Context, queue string) (retried int, _ error) {
 	for cursor := ""; ; {
 		var out social.RetriedJobs
@@ -91,12 +91,12 @@ func (c *Client) Queues(ctx context.Context) (out social.Page[social.Queue], err
 	return out, c.call(ctx, "GET", "/v1/queues", nil, &out)
 }
 
-// PauseQueue keeps workers from leasing the jobs of a queue of the client's account.
+// PauseQueue stops workers from leasing the jobs of a queue of the client's account.
 func (c *Client) PauseQueue(ctx context.Context, queue string) error {
 	return c.call(ctx, "POST", queuePath(queue)+"/pause", nil, nil)
 }
 
-// ResumeQueue ends the pause of a queue.
+// ResumeQueue resumes a paused queue.
 func (c *Client) ResumeQueue(ctx context.Context, queue string) error {
 	return c.call(ctx, "POST", queuePath(queue)+"/resume", nil, nil)
 }
@@ -106,7 +106,7 @@ func (c *Client) DeleteQueue(ctx context.Context, queue string) error {
 	return c.call(ctx, "DELETE", queuePath(queue), nil, nil)
 }
 
-// SetSchedule makes or replaces a schedule of a queue.
+// SetSchedule creates or replaces a schedule of a queue.
 func (c *Client) SetSchedule(ctx context.Context, queue, name string, in NewSchedule) (out social.JobSchedule, err error) {
 	return out, c.call(ctx, "PUT", schedulePath(queue, name), in, &out)
 }
@@ -121,7 +121,7 @@ func (c *Client) DeleteSchedule(ctx context.Context, queue, name string) error {
 	return c.call(ctx, "DELETE", schedulePath(queue, name), nil, nil)
 }
 
-// CreateWorkerToken makes a token with which a client can Work on one queue, and do nothing else.
+// CreateWorkerToken creates a token that only allows a client to Work on one queue.
 func (c *Client) CreateWorkerToken(ctx context.Context, queue string, in NewWorkerToken) (out social.WorkerToken, err error) {
 	return out, c.call(ctx, "POST", queuePath(queue)+"/tokens", in, &out, HeaderIdempotency, in.Once)
 }

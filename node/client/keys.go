@@ -7,8 +7,8 @@ import (
 	"grapevine/services/social"
 )
 
-// CreateAccessKey makes a key with which programs act for the client's account at the object
-// store. The reply alone has its secret.
+// CreateAccessKey creates an object store key for the client's account. Its secret appears only in
+// this reply.
 func (c *Client) CreateAccessKey(ctx context.Context, in NewAccessKey) (out social.AccessKey, err error) {
 	return out, c.call(ctx, "POST", keysPath, in, &out, HeaderIdempotency, in.Key)
 }

@@ -7,12 +7,12 @@ import (
 	"grapevine/services/social"
 )
 
-// CreateList makes a list of accounts.
+// CreateList creates a list of accounts.
 func (c *Client) CreateList(ctx context.Context, in NewList) (out social.List, err error) {
 	return out, c.call(ctx, "POST", "/v1/lists", in, &out, HeaderIdempotency, in.Key)
 }
 
-// Lists lists the lists of the client's own account.
+// Lists returns the lists of the client's own account.
 func (c *Client) Lists(ctx context.Context, cut social.PageRequest) (social.Page[social.List], error) {
 	return list[social.List](ctx, c, "/v1/lists", cut)
 }
@@ -37,12 +37,12 @@ func (c *Client) ListMembers(ctx context.Context, id string, cut social.PageRequ
 	return list[social.User](ctx, c, listPath(id)+"/members", cut)
 }
 
-// AddToList puts an account into a list of the client's own account.
+// AddToList adds an account to a list of the client's own account.
 func (c *Client) AddToList(ctx context.Context, id, ref string) error {
 	return c.call(ctx, "PUT", listPath(id)+"/members/"+url.PathEscape(ref), nil, nil)
 }
 
-// RemoveFromList takes an account out of a list of the client's own account.
+// RemoveFromList removes an account from a list of the client's own account.
 func (c *Client) RemoveFromList(ctx context.Context, id, ref string) error {
 	return c.call(ctx, "DELETE", listPath(id)+"/members/"+url.PathEscape(ref), nil, nil)
 }

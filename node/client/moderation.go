@@ -12,12 +12,12 @@ import (
 
 const moderationPath = "/v1/moderation/"
 
-// Report complains of a post or an account.
+// Report reports a post or an account to the moderators.
 func (c *Client) Report(ctx context.Context, in social.NewReport) (out social.Report, err error) {
 	return out, c.call(ctx, "POST", "/v1/reports", in, &out)
 }
 
-// Appeal answers what a moderator did. For a suspended account, use a client without a token.
+// Appeal appeals a moderation action. For a suspended account, use a client without a token.
 func (c *Client) Appeal(ctx context.Context, in Appeal) (out social.Report, err error) {
 	return out, c.call(ctx, "POST", "/v1/appeals", in, &out)
 }
@@ -34,17 +34,17 @@ func (c *Client) Moderate(ctx context.Context, in social.NewAction) (out social.
 	return out, c.call(ctx, "POST", moderationPath+"actions", in, &out, HeaderIdempotency, in.Key)
 }
 
-// AuditLog lists what moderators have done, newest first.
+// AuditLog lists moderation actions, newest first.
 func (c *Client) AuditLog(ctx context.Context, cut social.PageRequest) (out Gathered[social.Action], err error) {
 	return out, c.call(ctx, "GET", moderationPath+"log"+cutQuery(cut), nil, &out)
 }
 
-// InspectUser returns an account, also one that is suspended or waits for approval.
+// InspectUser returns an account, even if it is suspended or awaiting approval.
 func (c *Client) InspectUser(ctx context.Context, ref string) (out social.User, err error) {
 	return out, c.call(ctx, "GET", moderationPath+"users/"+url.PathEscape(ref), nil, &out)
 }
 
-// InspectPosts lists the posts of an account, also one that is silenced or suspended.
+// InspectPosts lists the posts of an account, even if it is silenced or suspended.
 func (c *Client) InspectPosts(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.Post], error) {
 	return list[social.Post](ctx, c, moderationPath+"users/"+url.PathEscape(ref)+"/posts", cut)
 }
@@ -54,17 +54,18 @@ func (c *Client) SetRole(ctx context.Context, ref string, role social.Role) (out
 	return out, c.call(ctx, "PUT", userPath(ref)+"/role", NewRole{Role: role}, &out)
 }
 
-// GiveResetCode returns a code for ResetPassword. With twoFactor, its use also turns that off.
+// GiveResetCode returns a code for ResetPassword. With twoFactor, using the code also disables
+// two-factor login.
 func (c *Client) GiveResetCode(ctx context.Context, ref string, twoFactor bool) (out social.ResetCode, err error) {
 	return out, c.call(ctx, "POST", moderationPath+"users/"+url.PathEscape(ref)+"/reset?two_factor="+strconv.FormatBool(twoFactor), nil, &out)
 }
 
-// Settings says who may sign up, and what new accounts may do.
+// Settings returns the sign-up policy and the restrictions on new accounts.
 func (c *Client) Settings(ctx context.Context) (out social.Settings, err error) {
 	return out, c.call(ctx, "GET", moderationPath+"settings", nil, &out)
 }
 
-// ChangeSettings changes that.
+// ChangeSettings updates the settings that Settings returns.
 func (c *Client) ChangeSettings(ctx context.Context, in social.SettingsPatch) (out social.Settings, err error) {
 	return out, c.call(ctx, "PATCH", moderationPath+"settings", in, &out)
 }
@@ -74,7 +75,7 @@ func (c *Client) Filters(ctx context.Context) (social.Page[social.Filter], error
 	return list[social.Filter](ctx, c, moderationPath+"filters", social.PageRequest{})
 }
 
-// AddFilter blocks words or links, or has posts with them held.
+// AddFilter blocks words or links, or holds posts that contain them.
 func (c *Client) AddFilter(ctx context.Context, in social.NewFilter) (out social.Filter, err error) {
 	return out, c.call(ctx, "POST", moderationPath+"filters", in, &out)
 }

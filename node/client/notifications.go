@@ -30,7 +30,7 @@ func (c *Client) ReadNotifications(ctx context.Context, upTo string) error {
 	return c.call(ctx, "POST", "/v1/notifications/read", ReadUpTo{UpTo: upTo}, nil)
 }
 
-// DismissNotification hides a notification for good.
+// DismissNotification hides a notification permanently.
 func (c *Client) DismissNotification(ctx context.Context, id string) error {
 	return c.call(ctx, "DELETE", "/v1/notifications/"+url.PathEscape(id), nil, nil)
 }
@@ -70,7 +70,7 @@ func (c *Client) Channel(ctx context.Context, name string, cut social.PageReques
 	return list[social.ChannelMessage](ctx, c, "/v1/channels/"+url.PathEscape(name), cut)
 }
 
-// CreateChannel makes a private channel.
+// CreateChannel creates a private channel.
 func (c *Client) CreateChannel(ctx context.Context, in NewChannel) (out social.Channel, err error) {
 	return out, c.call(ctx, "POST", "/v1/channels", in, &out, HeaderIdempotency, in.Key)
 }
@@ -85,17 +85,17 @@ func (c *Client) DeleteChannel(ctx context.Context, name string) error {
 	return c.call(ctx, "DELETE", channelPath(name), nil, nil)
 }
 
-// ChannelMembers lists its members.
+// ChannelMembers lists the members of a private channel.
 func (c *Client) ChannelMembers(ctx context.Context, name string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, channelPath(name)+"/members", cut)
 }
 
-// AddChannelMember adds one.
+// AddChannelMember adds a member to a private channel.
 func (c *Client) AddChannelMember(ctx context.Context, name, ref string) error {
 	return c.call(ctx, "PUT", channelPath(name)+"/members/"+url.PathEscape(ref), nil, nil)
 }
 
-// RemoveChannelMember removes one; with Me, it leaves the channel.
+// RemoveChannelMember removes a member from a private channel; with Me, it leaves the channel.
 func (c *Client) RemoveChannelMember(ctx context.Context, name, ref string) error {
 	return c.call(ctx, "DELETE", channelPath(name)+"/members/"+url.PathEscape(ref), nil, nil)
 }

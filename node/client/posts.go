@@ -17,7 +17,7 @@ func (c *Client) UserPosts(ctx context.Context, ref string, cut social.PageReque
 	return listPosts(ctx, c, userPath(ref)+"/posts", cut, only)
 }
 
-// Home lists the posts of those whom the client's account follows.
+// Home lists the posts of the accounts that the client's account follows.
 func (c *Client) Home(ctx context.Context, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
 	return listPosts(ctx, c, "/v1/timelines/home", cut, only)
 }
@@ -37,8 +37,8 @@ func (c *Client) Public(ctx context.Context, cut social.PageRequest, only ...soc
 	return out, c.call(ctx, "GET", "/v1/timelines/public"+postQuery(cut, only), nil, &out)
 }
 
-// SchedulePost has a post published at a time. DeleteJob calls that off. The jobs that wait are
-// those of the queue "grapevine.posts".
+// SchedulePost schedules a post for publication. DeleteJob cancels it. Scheduled posts are jobs in
+// the queue "grapevine.posts".
 func (c *Client) SchedulePost(ctx context.Context, in NewPost, at time.Time) (out social.Job, err error) {
 	return out, c.call(ctx, "POST", "/v1/posts", struct {
 		NewPost
@@ -56,7 +56,7 @@ func (c *Client) Unlike(ctx context.Context, id string) error {
 	return c.call(ctx, "DELETE", postPath(id)+"/like", nil, nil)
 }
 
-// Likes lists who likes a post.
+// Likes lists the accounts that like a post.
 func (c *Client) Likes(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, postPath(id)+"/likes", cut)
 }
@@ -71,7 +71,7 @@ func (c *Client) Unrepost(ctx context.Context, id string) error {
 	return c.call(ctx, "DELETE", postPath(id)+"/repost", nil, nil)
 }
 
-// Reposts lists who reposted a post.
+// Reposts lists the accounts that reposted a post.
 func (c *Client) Reposts(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, postPath(id)+"/reposts", cut)
 }
@@ -86,7 +86,7 @@ func (c *Client) PostHistory(ctx context.Context, id string, cut social.PageRequ
 	return list[social.PostVersion](ctx, c, postPath(id)+"/history", cut)
 }
 
-// Preview tells what is behind the first link in a post.
+// Preview returns the preview of the first link in a post.
 func (c *Client) Preview(ctx context.Context, id string) (out social.Preview, err error) {
 	return out, c.call(ctx, "GET", postPath(id)+"/preview", nil, &out)
 }
@@ -135,7 +135,7 @@ func cutValues(cut social.PageRequest) url.Values {
 	return q
 }
 
-// Vote votes in the poll of a post, in place of an earlier vote.
+// Vote votes in the poll of a post, replacing any earlier vote.
 func (c *Client) Vote(ctx context.Context, id string, choices ...int) error {
 	return c.call(ctx, "PUT", postPath(id)+"/vote", Vote{Choices: choices}, nil)
 }
@@ -160,12 +160,12 @@ func (c *Client) Liked(ctx context.Context, cut social.PageRequest) (social.Page
 	return listPosts(ctx, c, "/v1/likes", cut, nil)
 }
 
-// LatestBookmarks is Bookmarks in the order in which they were made, the latest first.
+// LatestBookmarks is Bookmarks ordered by the time of bookmarking, latest first.
 func (c *Client) LatestBookmarks(ctx context.Context, cut social.PageRequest) (social.Page[social.Post], error) {
 	return c.saved(ctx, "/v1/bookmarks", cut)
 }
 
-// LatestLiked is Liked in the order in which the likes were made, the latest first.
+// LatestLiked is Liked ordered by the time of the like, latest first.
 func (c *Client) LatestLiked(ctx context.Context, cut social.PageRequest) (social.Page[social.Post], error) {
 	return c.saved(ctx, "/v1/likes", cut)
 }
@@ -191,12 +191,13 @@ func (c *Client) Pins(ctx context.Context, ref string) (social.Page[social.Post]
 	return listPosts(ctx, c, userPath(ref)+"/pins", social.PageRequest{}, nil)
 }
 
-// PostingDefaults returns the settings with which apps of the client's account start a new post.
+// PostingDefaults returns the default settings for new posts of the client's account, for use by
+// apps.
 func (c *Client) PostingDefaults(ctx context.Context) (out social.PostingDefaults, err error) {
 	return out, c.call(ctx, "GET", userPath(Me)+"/posting-defaults", nil, &out)
 }
 
-// SetPostingDefaults changes them.
+// SetPostingDefaults changes the default settings for new posts.
 func (c *Client) SetPostingDefaults(ctx context.Context, in social.PostingDefaultsPatch) (out social.PostingDefaults, err error) {
 	return out, c.call(ctx, "PATCH", userPath(Me)+"/posting-defaults", in, &out)
 }

@@ -12,7 +12,7 @@ import (
 	"grapevine/store/archive"
 )
 
-// maxReply bounds the bytes of a reply that the client reads.
+// maxReply is the maximum reply size that the client reads, in bytes.
 const maxReply = 64 << 20
 
 // call sends a request with an optional JSON body, and decodes the JSON reply into out
@@ -44,7 +44,7 @@ func upload[T any](ctx context.Context, c *Client, method, path string, r io.Rea
 	return out, readReply(resp, method, path, &out)
 }
 
-// download writes the body of a reply to w. What names it in errors.
+// download writes the body of a reply to w. The what argument names the download in errors.
 func (c *Client) download(ctx context.Context, path, what string, w io.Writer) error {
 	resp, err := c.stream(ctx, http.MethodGet, path, nil)
 	if err != nil {
@@ -78,8 +78,8 @@ func (c *Client) stream(ctx context.Context, method, path string, body io.Reader
 	return resp, nil
 }
 
-// open is like stream, for the routes of operators. It can repeat the request at the node's
-// --admin, and leaves the session unchanged. Body is a block of an archive, or nil.
+// open is like stream, for operator routes. It can retry the request on the node's --admin address,
+// and leaves the session unchanged. Body is a block of an archive, or nil.
 func (c *Client) open(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
 	req, err := c.request(ctx, method, path, nil)
 	if err != nil {

@@ -14,7 +14,7 @@ func (c *Client) SearchPosts(ctx context.Context, in social.Search, cut social.P
 	return out, c.call(ctx, "GET", searchPath(in, cut), nil, &out)
 }
 
-// SearchUsers finds users by the beginnings of their names.
+// SearchUsers finds users by name prefix.
 func (c *Client) SearchUsers(ctx context.Context, in social.Search, cut social.PageRequest) (out FoundUserPage, err error) {
 	in.Type = social.SearchUsers
 	return out, c.call(ctx, "GET", searchPath(in, cut), nil, &out)

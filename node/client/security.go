@@ -7,12 +7,13 @@ import (
 	"grapevine/services/social"
 )
 
-// Security says how the client's account is protected.
+// Security returns the security settings of the client's account.
 func (c *Client) Security(ctx context.Context) (out social.Security, err error) {
 	return out, c.call(ctx, "GET", userPath(Me)+"/security", nil, &out)
 }
 
-// SetEmail has a code for ConfirmEmail sent to an address. An empty one removes the account's.
+// SetEmail sends a code for ConfirmEmail to an address. An empty address removes the account's
+// address.
 func (c *Client) SetEmail(ctx context.Context, address, password string) error {
 	return c.call(ctx, "PUT", userPath(Me)+"/email", NewEmail{Email: address, Proof: Proof{Password: password}}, nil)
 }
@@ -22,12 +23,13 @@ func (c *Client) ConfirmEmail(ctx context.Context, code string) error {
 	return c.call(ctx, "POST", "/v1/email-confirmations/"+url.PathEscape(code), nil, nil)
 }
 
-// AskForReset has a code for ResetPassword mailed, if there is such an account and it has an address.
+// AskForReset requests an email with a code for ResetPassword. It is sent only if the account
+// exists and has an address.
 func (c *Client) AskForReset(ctx context.Context, in LostPassword) error {
 	return c.call(ctx, "POST", "/v1/password-resets", in, nil)
 }
 
-// ResetPassword sets the password of the account of a code, and ends its sessions.
+// ResetPassword sets the password of the account that a code belongs to, and ends its sessions.
 func (c *Client) ResetPassword(ctx context.Context, code, password string) error {
 	return c.call(ctx, "POST", "/v1/password-resets/"+url.PathEscape(code), ResetPassword{New: password}, nil)
 }
@@ -37,7 +39,8 @@ func (c *Client) EnrolTwoFactor(ctx context.Context, password string) (out socia
 	return out, c.call(ctx, "POST", userPath(Me)+"/two-factor", Proof{Password: password}, &out)
 }
 
-// EnableTwoFactor takes a code of that secret. From then on, LogInAs needs one.
+// EnableTwoFactor enables two-factor login, given a code generated from the secret of
+// EnrolTwoFactor. From then on, LogInAs needs a code.
 func (c *Client) EnableTwoFactor(ctx context.Context, code string) (out RecoveryCodes, err error) {
 	return out, c.call(ctx, "PUT", userPath(Me)+"/two-factor", Factor{Code: code}, &out)
 }

@@ -17,18 +17,18 @@ func (c *Client) LogInAs(ctx context.Context, in Login) (out social.Session, err
 	return out, c.call(ctx, "POST", "/v1/sessions", in, &out)
 }
 
-// Renew returns another token of the client's log-in. It does not change the client's token,
-// which stays valid until it expires.
+// Renew returns a new token for the client's login. It does not change the client's token, which
+// stays valid until it expires.
 func (c *Client) Renew(ctx context.Context) (out Token, err error) {
 	return out, c.call(ctx, "POST", "/v1/sessions/current/renew", nil, &out)
 }
 
-// LogIns lists where the client's account is logged in.
+// LogIns lists the logins of the client's account.
 func (c *Client) LogIns(ctx context.Context, cut social.PageRequest) (social.Page[social.LogIn], error) {
 	return list[social.LogIn](ctx, c, "/v1/sessions", cut)
 }
 
-// EndLogIn ends one of the log-ins of the client's account.
+// EndLogIn ends one of the logins of the client's account.
 func (c *Client) EndLogIn(ctx context.Context, id string) error {
 	return c.call(ctx, "DELETE", "/v1/sessions/"+url.PathEscape(id), nil, nil)
 }

@@ -62,7 +62,7 @@ func (c *Client) DeleteUser(ctx context.Context, ref string) error {
 	return c.call(ctx, "DELETE", userPath(ref), nil, nil)
 }
 
-// ErrHeld is the error of Post for a post that waits for a moderator. Do not send it again.
+// ErrHeld is returned by Post if the post is held for moderation. Do not send it again.
 var ErrHeld = errors.New("client: the post is held until a moderator approves it")
 
 // Post publishes a post.

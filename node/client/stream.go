@@ -13,18 +13,18 @@ import (
 	"strings"
 )
 
-// maxEvent bounds the bytes of a line of a stream.
+// maxEvent is the maximum length of a stream line, in bytes.
 const maxEvent = 1 << 20
 
-// Stream calls take for each event of the channels until ctx ends, take fails, or the
-// node ends the stream, which returns io.EOF. After, if not empty, is the ID of the last
-// event received, from any node. Only ctx bounds the duration.
+// Stream calls handle for each event of the channels until ctx ends, handle fails, or the node ends
+// the stream, which returns io.EOF. After, if not empty, is the ID of the last event received, from
+// any node. It has no timeout other than ctx.
 func (c *Client) Stream(ctx context.Context, channels []string, after string, take func(StreamEvent) error) error {
 	return c.StreamTypes(ctx, channels, nil, after, take)
 }
 
-// StreamTypes is Stream for events of some types: post, notification, message,
-// post.updated, post.deleted, post.counts. None stands for the first three.
+// StreamTypes is Stream for the given event types: post, notification, message, post.updated,
+// post.deleted, post.counts. An empty list means the first three.
 func (c *Client) StreamTypes(ctx context.Context, channels, types []string, after string, take func(StreamEvent) error) error {
 	query := url.Values{"channels": {strings.Join(channels, ",")}}
 	if len(types) > 0 {
@@ -63,7 +63,7 @@ func (c *Client) StreamTypes(ctx context.Context, channels, types []string, afte
 	return io.EOF
 }
 
-// deliver passes an event to take. Comments have no event name and are skipped.
+// deliver passes an event to handle. Comments have no event name and are skipped.
 func deliver(e StreamEvent, take func(StreamEvent) error) error {
 	if e.Event == "" {
 		return nil

@@ -15,8 +15,8 @@ func (c *Client) Export(ctx context.Context, ref string, w io.Writer) error {
 	return c.download(ctx, userPath(ref)+"/export", "an export", w)
 }
 
-// StartExport has the client's own account exported in the background. When the job is done,
-// LoadExport gets the file.
+// StartExport starts a background export of the client's own account. When the job is done,
+// LoadExport downloads the file.
 func (c *Client) StartExport(ctx context.Context, ref string) (social.Job, error) {
 	return c.StartExportOnce(ctx, ref, "")
 }
@@ -26,7 +26,7 @@ func (c *Client) StartExportOnce(ctx context.Context, ref, key string) (out soci
 	return out, c.call(ctx, http.MethodPost, userPath(ref)+"/exports", nil, &out, HeaderIdempotency, key)
 }
 
-// LoadExport writes the file that a job of StartExport has made to w.
+// LoadExport writes the file produced by a StartExport job to w.
 func (c *Client) LoadExport(ctx context.Context, ref, job string, w io.Writer) error {
 	return c.download(ctx, userPath(ref)+"/exports/"+url.PathEscape(job), "an export", w)
 }
@@ -37,9 +37,9 @@ func (c *Client) Import(ctx context.Context, ref string, r io.Reader) (out socia
 	return upload[social.Imported](ctx, c, http.MethodPost, userPath(ref)+"/import", r)
 }
 
-// ImportAccounts follows, blocks or mutes the accounts of a list in CSV, or puts them on
-// lists, as far as they are here. Kind is "following", "blocks", "mutes" or "lists", or empty
-// if the file tells, as most of Mastodon's do.
+// ImportAccounts follows, blocks or mutes the accounts in a CSV file, or adds them to lists, if
+// they exist in this cluster. Kind is "following", "blocks", "mutes" or "lists", or empty if it can
+// be detected from the file, as with most of Mastodon's.
 func (c *Client) ImportAccounts(ctx context.Context, ref, kind string, r io.Reader) (out social.Imported, err error) {
 	return upload[social.Imported](ctx, c, http.MethodPost, userPath(ref)+"/import?type="+url.QueryEscape(kind), r)
 }

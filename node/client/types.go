@@ -6,13 +6,13 @@ import (
 	"grapevine/store/archive"
 )
 
-// The types of the domain, so that programs need no other package than this one. Their
-// comments are in services/social.
+// Aliases of the domain types, so that programs need only this package. Their comments are in
+// services/social.
 
 type (
 	// Page is a page of a list.
 	Page[T any] = social.Page[T]
-	// PageRequest names the page that is wanted.
+	// PageRequest selects a page of a list.
 	PageRequest = social.PageRequest
 
 	User             = social.User
@@ -63,10 +63,10 @@ type (
 	Community            = social.Community
 	CommunityPatch       = social.CommunityPatch
 
-	// Entity is a part of a post's text that leads somewhere.
+	// Entity is a mention, hashtag or link in a post's text.
 	Entity     = social.Entity
 	EntityType = social.EntityType
-	// Thread is a post with what it answers and what answers it.
+	// Thread is a post with its ancestors and replies.
 	Thread[T any] = social.Thread[T]
 
 	Search      = social.Search
@@ -78,7 +78,7 @@ type (
 	// Conversation has the direct posts between some people. P is the type of its post.
 	Conversation[P any] = social.Conversation[P]
 
-	// Notification tells what others did. P is the type of its post.
+	// Notification reports an action by other users. P is the type of its post.
 	Notification[P any]     = social.Notification[P]
 	NotificationKind        = social.NotificationKind
 	NotificationPreferences = social.NotificationPreferences
@@ -135,14 +135,14 @@ type (
 	ChangeOp     = social.ChangeOp
 	StreamClosed = social.StreamClosed
 
-	// InsightFigures are the figures in Insights.
+	// InsightFigures are the statistics in Insights.
 	InsightFigures = social.Insights
 	Period         = social.Period
 	Newcomers      = social.Newcomers
 	TagUse         = social.TagUse
 	LanguageUse    = social.LanguageUse
 
-	// Coverage tells how many partitions answered.
+	// Coverage reports how many partitions answered.
 	Coverage = store.Coverage
 	// EngineStats describes a node's storage engine.
 	EngineStats = store.EngineStats
@@ -151,7 +151,7 @@ type (
 	BackupFile = archive.File
 	// BackupSummary describes the contents of a backup.
 	BackupSummary = archive.Summary
-	// BackupHeader says of which cluster a backup was taken, and when.
+	// BackupHeader identifies the cluster and the time of a backup.
 	BackupHeader = archive.Header
 )
 
@@ -236,13 +236,13 @@ const (
 	JobLeased  = social.JobLeased
 	JobDone    = social.JobDone
 	JobDead    = social.JobDead
-	// HeldQueue has the posts of an account that wait for a moderator.
+	// HeldQueue has an account's posts that are held for moderation.
 	HeldQueue = social.HeldQueue
-	// MaxJobsLeased is how many jobs one request gets.
+	// MaxJobsLeased is the maximum number of jobs leased per request.
 	MaxJobsLeased = social.MaxJobsLeased
-	// MaxJobDelay is how far ahead a job can be due.
+	// MaxJobDelay is how far in the future a job can be due.
 	MaxJobDelay = social.MaxJobDelay
-	// MaxJobsAdded is how many jobs one request adds.
+	// MaxJobsAdded is the maximum number of jobs added per request.
 	MaxJobsAdded = social.MaxJobsAdded
 
 	OpPut    = social.OpPut

@@ -14,15 +14,15 @@ import (
 )
 
 const (
-	workLease = 60 // seconds; extended while the work goes on
-	workWait  = 20 // seconds to wait for a job at a time
-	// firstRest and lastRest bound the pause after a request that failed.
+	workLease = 60 // seconds; extended while the job runs
+	workWait  = 20 // seconds that each request waits for a job
+	// minRetryDelay and maxRetryDelay limit the delay after a failed request.
 	firstRest = 100 * time.Millisecond
 	lastRest  = 5 * time.Second
 )
 
-// NoRetry wraps an error with which a function of Work fails a job for good: the job is dead at
-// once, however many attempts it has left. NoRetry(nil) is nil.
+// NoRetry wraps an error so that, returned from a Work function, it fails the job permanently: the
+// job is dead at once, however many attempts it has left. NoRetry(nil) is nil.
 func NoRetry(err error) error {
 	if err == nil {
 		return nil
@@ -34,7 +34,7 @@ type noRetry struct{ error }
 
 func (e noRetry) Unwrap() error { return e.error }
 
-// Snooze returns the error with which a function of Work puts a job off for some time, rounded up
+// Snooze returns an error that, returned from a Work function, postpones the job by d, rounded up
 // to seconds. The attempt does not count.
 func Snooze(d time.Duration) error { return snooze{min(max(d, 0), social.MaxJobDelay)} }
 
@@ -42,23 +42,23 @@ type snooze struct{ pause time.Duration }
 
 func (e snooze) Error() string { return "snoozed for " + e.pause.String() }
 
-// Work does the jobs of a queue of the client's account, up to atOnce at a time, until ctx ends.
-// Then it waits for those under way, whose contexts end too.
+// Work runs the jobs of a queue of the client's account, up to concurrency at a time, until ctx
+// ends. Then it waits for the running jobs, whose contexts end too.
 //
-// What do returns besides a nil error is kept as the result of the job; it may be nil. After an
-// error the job is due again, later each time, unless the error is of NoRetry or Snooze. A job may
-// be done twice, so doing it again should do no harm. While do runs, the job stays leased; if the
-// node takes it back nevertheless, the context of do ends.
+// If do succeeds, its value, which may be nil, is stored as the job's result. After an error the
+// job is retried with increasing delays, unless the error comes from NoRetry or Snooze. A job may
+// run twice, so it should be idempotent. While do runs, the lease is extended; if the lease is lost
+// anyway, the context of do ends.
 //
-// Work goes on when the node cannot be reached for a while. It returns an error if the node
-// refuses its requests for good, as for an invalid token.
+// Work keeps trying while the node is unreachable. It returns an error if the node rejects its
+// requests permanently, as for an invalid token.
 func (c *Client) Work(ctx context.Context, queue string, atOnce int, do func(context.Context, social.LeasedJob) (any, error)) error {
 	if atOnce < 1 {
 		return errors.New("client: Work needs a concurrency of at least 1")
 	}
 	var work sync.WaitGroup
 	defer work.Wait()
-	free := make(chan struct{}, atOnce) // a token for each job that may begin
+	free := make(chan struct{}, atOnce) // one token for each job that may start
 	for range atOnce {
 		free <- struct{}{}
 	}
@@ -69,7 +69,7 @@ func (c *Client) Work(ctx context.Context, queue string, atOnce int, do func(con
 			return ctx.Err()
 		}
 		n := 1
-		for n < min(atOnce, social.MaxJobsLeased) && len(free) > 0 { // this goroutine alone takes tokens
+		for n < min(atOnce, social.MaxJobsLeased) && len(free) > 0 { // only this goroutine takes tokens
 			<-free
 			n++
 		}
@@ -103,7 +103,7 @@ func mayPass(err error) bool {
 	return status == 0 || status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
 }
 
-// pause waits, at least as long as the node asks for, or until ctx ends.
+// pause waits for d or the node's Retry-After, whichever is longer, or until ctx ends.
 func pause(ctx context.Context, d time.Duration, err error) {
 	var p *Problem
 	if errors.As(err, &p) {
@@ -117,7 +117,7 @@ func pause(ctx context.Context, d time.Duration, err error) {
 	}
 }
 
-// workOn does a job and tells the node how it went.
+// workOn runs a job and reports the outcome to the node.
 func (c *Client) workOn(ctx context.Context, job social.LeasedJob, do func(context.Context, social.LeasedJob) (any, error)) {
 	during, stop := context.WithCancel(ctx)
 	defer stop()
@@ -134,7 +134,7 @@ func (c *Client) workOn(ctx context.Context, job social.LeasedJob, do func(conte
 	if err == nil && result != nil {
 		encoded, err = json.Marshal(result)
 	}
-	// The node is to know of it even if the worker is about to stop.
+	// Report the outcome even if the worker is stopping.
 	told, cancel := context.WithTimeout(context.WithoutCancel(ctx), workLease*time.Second)
 	defer cancel()
 	insist(told, func() (failed error) {
@@ -150,7 +150,7 @@ func (c *Client) workOn(ctx context.Context, job social.LeasedJob, do func(conte
 	})
 }
 
-// keep extends the lease of a job until ctx ends, or the node has taken the job back.
+// keepLease extends the lease of a job until ctx ends or the lease is lost.
 func (c *Client) keep(ctx context.Context, job social.LeasedJob) {
 	beat := time.NewTicker(workLease * time.Second / 3)
 	defer beat.Stop()
@@ -166,7 +166,7 @@ func (c *Client) keep(ctx context.Context, job social.LeasedJob) {
 	}
 }
 
-// insist repeats a request until it succeeds, is refused for good, or ctx ends.
+// retryRequest repeats a request until it succeeds, fails permanently, or ctx ends.
 func insist(ctx context.Context, request func() error) {
 	for rest := firstRest; ctx.Err() == nil; rest = min(2*rest, lastRest) {
 		err := request()

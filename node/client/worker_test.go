@@ -29,7 +29,7 @@ func TestAWorkerDoesWhatComesAndSaysHowItWent(t *testing.T) {
 			return
 		}
 		switch n := leases.Add(1); n {
-		case 1: // the node is busy, which is no reason to give up
+		case 1: // the node is busy; the worker must retry
 			w.WriteHeader(http.StatusServiceUnavailable)
 		case 2:
 			var asked client.LeaseJobs

@@ -1,7 +1,7 @@
-// Package outbound sends HTTP requests to URLs that users have given. These can name hosts
-// that the user cannot reach: this machine, its neighbours, a cloud's metadata service.
-// Therefore each address is checked when it is dialled, after names were resolved and on
-// every attempt, so that a name cannot pass the check and then resolve to another address.
+// Package outbound sends HTTP requests to user-supplied URLs. These can name hosts that the user
+// cannot reach: this machine, its local network, a cloud's metadata service. Therefore each address
+// is checked when it is dialled, after name resolution and on every attempt, so that a name cannot
+// pass the check and then resolve to another address.
 package outbound
 
 import (
@@ -23,7 +23,7 @@ import (
 
 const (
 	dialTime = 5 * time.Second
-	maxReply = 4 << 10 // bytes that are read of a reply's body
+	maxReply = 4 << 10 // maximum bytes read from a reply's body
 	maxIdle  = 64      // idle connections that are kept, 2 per host
 )
 
@@ -44,7 +44,7 @@ func NewPoster(permitted func(netip.Addr) bool) *Poster {
 	}}
 }
 
-// transport returns what dials permitted addresses only; nil permits all.
+// transport returns a transport that dials permitted addresses only; nil permits all.
 func transport(permitted func(netip.Addr) bool) *http.Transport {
 	dialer := &net.Dialer{Timeout: dialTime, Control: func(_, address string, _ syscall.RawConn) error {
 		at, err := netip.ParseAddrPort(address)
@@ -74,15 +74,16 @@ func (p *Poster) Send(ctx context.Context, r delivery.Request) (delivery.Reply, 
 	for name, value := range r.Header {
 		request.Header.Set(name, value)
 	}
-	// Receivers know a delivery by its id. So it is sent again at once if it went to a
-	// connection that the receiver had just closed; without a value, the header is not sent.
+	// Receivers deduplicate deliveries by id, so net/http may retry at once on a connection that
+	// the receiver has just closed. This key enables that; with a nil value, the header is not
+	// sent.
 	request.Header["Idempotency-Key"] = nil
 	reply, err := p.client.Do(request)
 	if err != nil {
 		return delivery.Reply{}, told(err)
 	}
 	defer reply.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(reply.Body, maxReply)) // for the connection to be used again
+	_, _ = io.Copy(io.Discard, io.LimitReader(reply.Body, maxReply)) // so that the connection can be reused
 	return delivery.Reply{Status: reply.StatusCode, RetryAfter: apitypes.RetryAfter(reply.Header)}, nil
 }
 
@@ -92,8 +93,8 @@ func (p *Poster) Close() error {
 	return nil
 }
 
-// told returns an error that tells the owner of a URL what to correct, and reveals
-// nothing about this machine's network.
+// userError returns an error that explains to the owner of a URL what to fix, and reveals nothing
+// about this machine's network.
 func told(err error) error {
 	var dns *net.DNSError
 	var timeout net.Error

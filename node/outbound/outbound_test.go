@@ -19,7 +19,7 @@ import (
 	"grapevine/services/platform/delivery"
 )
 
-// Names that are not in this machine's own list are unknown: no test asks a name server.
+// Only names in the hosts file resolve, so that no test queries a name server.
 func TestMain(m *testing.M) {
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("there is no name server")

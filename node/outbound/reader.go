@@ -10,7 +10,7 @@ import (
 	"net/url"
 )
 
-// maxRedirects is how often a page may refer to another.
+// maxRedirects is the maximum number of redirects to follow.
 const maxRedirects = 5
 
 // Reader reads pages by GET. It follows a few redirects, each of which must lead to a
@@ -20,9 +20,9 @@ type Reader struct {
 	anyPort bool
 }
 
-// NewReader returns a reader that dials permitted addresses only; nil permits all. Without
-// anyPort it asks only at the ports of websites: other services, also public ones, may
-// trust the address of this machine.
+// NewReader returns a reader that dials permitted addresses only; nil permits all. Without anyPort
+// it connects only to ports 80 and 443: other services, even public ones, may trust this machine's
+// address.
 func NewReader(permitted func(netip.Addr) bool, anyPort bool) *Reader {
 	over := transport(permitted)
 	over.DisableKeepAlives = true
@@ -42,7 +42,7 @@ var (
 	errURL       = errors.New("only URLs on ports 80 and 443, without a password, are fetched")
 )
 
-// check refuses what no link to a website needs.
+// check rejects URLs with credentials or a disallowed port.
 func (g *Reader) check(u *url.URL) error {
 	if port := u.Port(); u.User != nil || !g.anyPort && port != "" && port != "80" && port != "443" {
 		return errURL
@@ -50,7 +50,7 @@ func (g *Reader) check(u *url.URL) error {
 	return nil
 }
 
-// Get implements previews.Web. The caller bounds the time, by ctx, and the bytes.
+// Get implements previews.Web. The caller limits the time, through ctx, and the bytes read.
 func (g *Reader) Get(ctx context.Context, address string) (string, io.ReadCloser, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {

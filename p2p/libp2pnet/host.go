@@ -52,7 +52,7 @@ type Host struct {
 
 	maintainerWake chan struct{} // capacity 1
 	wantedMu       sync.Mutex
-	wanted         map[p2p.NodeID]time.Time // when each became idle
+	wanted         map[p2p.NodeID]time.Time // when a message to each peer last failed
 	leaving        map[p2p.NodeID]time.Time // when each peer stopped being wanted
 	forgotten      map[peer.ID]time.Time    // see markForgotten
 }

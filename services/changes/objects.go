@@ -132,7 +132,7 @@ func since(row crdt.Row) time.Time {
 // Filter selects the changes that a reader receives.
 type Filter struct {
 	Types  []string `cbor:"1,keyasint,omitempty"` // none means all
-	Direct bool     `cbor:"2,keyasint,omitempty"` // direct posts, too
+	Direct bool     `cbor:"2,keyasint,omitempty"` // include direct posts
 	Public bool     `cbor:"3,keyasint,omitempty"` // only what an anonymous visitor may see
 }
 

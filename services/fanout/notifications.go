@@ -61,7 +61,7 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 		return err
 	}
 	stored, err := d.notificationFor(user, k, cause)
-	if err != nil || stored.Actor == "" || stored.Actor == user && !stored.Kind.Info().NotifiesActor {
+	if err != nil || stored.Actor == "" || stored.Actor == user && !social.NotificationInfo(stored.Kind).NotifiesActor {
 		return err
 	}
 	id := stored.ID(user, cause.At)
@@ -77,7 +77,7 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 			return err
 		}
 	}
-	if stored.Kind.Info().Recurs { // it replaces the previous one
+	if social.NotificationInfo(stored.Kind).Recurs { // it replaces the previous one
 		err = d.removeNotifications(ctx, user, func(t schema.StoredNotification) bool { return t == stored && !rows[0].Exists() })
 	}
 	if err == nil {

@@ -15,13 +15,13 @@ import (
 	"grapevine/store"
 )
 
-// addTries bounds the attempts to add jobs while their queue, or other jobs with their keys,
-// come and go.
+// addTries is the maximum number of attempts to add jobs while their queue, or other jobs with the
+// same keys, are concurrently created and deleted.
 const addTries = 8
 
-// Add puts a job into a queue of who, or returns the one that waits there with the same key,
-// or that an earlier request with the same Once made. It fails with Conflict if who has
-// social.MaxQueues others, and with Overloaded if the queue is full.
+// Add adds a job to one of who's queues. If a job with the same key is waiting there, or an earlier
+// request with the same Once created one, it returns that job instead. It fails with Conflict if
+// who already has social.MaxQueues other queues, and with Overloaded if the queue is full.
 func (s *Service) Add(ctx context.Context, who social.Identity, in social.NewJob) (social.Job, error) {
 	if err := checkOpen(who, in.Queue); err != nil {
 		return social.Job{}, err
@@ -29,8 +29,8 @@ func (s *Service) Add(ctx context.Context, who social.Identity, in social.NewJob
 	return s.Order(ctx, who, in, nil)
 }
 
-// Order is Add for the cluster's own queues, too. The files, which are who's, stay for as long
-// as the job does.
+// Order is like Add, but also accepts built-in queues. The files, which belong to who, are kept as
+// long as the job.
 func (s *Service) Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error) {
 	if err := s.check(who, &in); err != nil {
 		return social.Job{}, err
@@ -38,7 +38,7 @@ func (s *Service) Order(ctx context.Context, who social.Identity, in social.NewJ
 	return first(s.add(ctx, batch{who: who, once: s.once(who, in.Queue, in.Once), jobs: []social.NewJob{in}, files: files}))
 }
 
-// Ordered returns the job that an earlier call of Order with the same Once made, or NotFound.
+// Ordered returns the job that an earlier call of Order with the same Once created, or NotFound.
 func (s *Service) Ordered(ctx context.Context, who social.Identity, queue, once string) (social.Job, error) {
 	return schema.Perform(ctx, s.once(who, queue, once), func(ctx context.Context, id string) (social.Job, error) {
 		return s.Get(ctx, who, id)
@@ -47,8 +47,8 @@ func (s *Service) Ordered(ctx context.Context, who social.Identity, queue, once 
 	})
 }
 
-// AddBatch is Add for up to social.MaxJobsAdded jobs, of which all are added or none. Queue and
-// once apply to all of them. The result has a job for each, in their order.
+// AddBatch is Add for up to social.MaxJobsAdded jobs, atomically. Queue and once apply to all of
+// them. The result has one job for each, in the same order.
 func (s *Service) AddBatch(ctx context.Context, who social.Identity, queue, once string, jobs []social.NewJob) ([]social.Job, error) {
 	if err := checkOpen(who, queue); err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func (s *Service) once(who social.Identity, queue, key string) schema.Once {
 	return once
 }
 
-// batch is the jobs of one request, which are valid and for one queue.
+// batch holds the validated jobs of one request, all for the same queue.
 type batch struct {
 	who   social.Identity
 	once  schema.Once
@@ -123,8 +123,8 @@ func (s *Service) insert(ctx context.Context, b batch, remember schema.Remember)
 		began, now := time.Now(), s.now(ctx, b.who)
 		var lead time.Duration
 		if derived {
-			// A derived id sorts first in its millisecond. To stay between the client's jobs before and
-			// after it, the job takes the next millisecond, and the reply waits until that has begun.
+			// A derived id sorts first within its millisecond. To keep its order among the client's
+			// other jobs, the job uses the next millisecond, and the reply is delayed until then.
 			lead = now.Truncate(time.Millisecond).Add(time.Millisecond).Sub(now)
 		}
 		records := b.records(now.Add(lead), derived)
@@ -174,21 +174,21 @@ func (b batch) records(now time.Time, derived bool) []schema.JobRecord {
 	return records
 }
 
-// derivedID returns the id that every node gives to a job of a request with an Idempotency-Key.
-// Where other ids have a time, it has the job's position in the batch. Queue and priority count
-// because they decide the job's place, on which its duplicates must agree.
+// derivedID returns the id that every node computes for a job of a request with an Idempotency-Key.
+// Its time part holds the job's position in the batch. Queue and priority are inputs because they
+// determine the job's place, on which duplicates must agree.
 func (b batch) derivedID(slot uint16, i int) string {
 	in := b.jobs[i]
 	of := []string{b.who.User, b.once.Scope, b.once.Key, in.Queue, strconv.Itoa(in.Priority)}
 	if in.Queue == social.PostsQueue {
-		// The id is the key of the post, which may be remembered for longer than that of the job.
+		// The id is the post's idempotency key, which may be remembered for longer than the job's.
 		of = append(of, strconv.FormatInt(in.RunAt.UnixMilli(), 10))
 	}
 	return social.DerivedID(slot, time.UnixMilli(int64(i)), of...)
 }
 
-// write returns the jobs of a batch, and the write that makes those that do not exist, with their
-// number. Jobs of the batch that share a key are one job.
+// write returns the jobs of a batch, the write that creates the new ones, and their number. Jobs of
+// the batch that share a key are one job.
 func (b batch) write(records []schema.JobRecord, existing []social.Job) (jobs []social.Job, w store.Write, made int) {
 	user := b.who.User
 	jobs = slices.Clone(existing)
@@ -214,12 +214,13 @@ func (b batch) write(records []schema.JobRecord, existing []social.Job) (jobs []
 	return jobs, w, made
 }
 
-// findExisting notes the jobs that are in the way of new ones: they wait with the same key, or
+// findExisting records the jobs that conflict with new ones: they are waiting with the same key, or
 // have outlived the Idempotency-Key from which their id is derived. It fails with store.ErrExists
 // if a concurrent request has used that key.
 func (s *Service) findExisting(ctx context.Context, b batch, records []schema.JobRecord, existing []social.Job) error {
 	if b.once.Key != "" {
-		// The write that failed is part of the session, so this read sees what it met.
+		// The failed write is part of the session, so this read sees the row that it conflicted
+		// with.
 		if _, err := s.cfg.Rows.Get(ctx, b.once.Row()); !errors.Is(err, store.ErrNotFound) {
 			return store.ErrExists
 		}
@@ -239,7 +240,7 @@ func (s *Service) findExisting(ctx context.Context, b batch, records []schema.Jo
 	return nil
 }
 
-// withKey returns the job that waits with a key, or the zero Job.
+// withKey returns the waiting job with a key, or the zero Job.
 func (s *Service) withKey(ctx context.Context, who social.Identity, queue, key string) (social.Job, error) {
 	majority := schema.Majority(ctx)
 	row, err := s.cfg.Rows.Get(majority, schema.JobKey(who.User, queue, key))
@@ -252,7 +253,7 @@ func (s *Service) withKey(ctx context.Context, who social.Identity, queue, key s
 	last, _ := row.Last()
 	j, err := s.get(majority, who, string(last.Value))
 	if social.KindOf(err) == social.NotFound || err == nil && j.State != social.JobWaiting {
-		// A network split may have left the key of a job that has moved on.
+		// A network split may have left behind the key of a job that is no longer waiting.
 		_, err = s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{
 			Key: schema.JobKey(who.User, queue, key), Op: store.Remove, Ends: []causal.Dot{last.Dot},
 		}}})

@@ -91,7 +91,7 @@ func TestJobsWithAndWithoutAnIdempotencyKeyKeepTheirOrderWithinAMillisecond(t *t
 
 func TestAnIdempotencyKeyLastsTwoDaysAndAsLongAsItsJob(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		const many = 400 // writes, of which some look for keys that have expired
+		const many = 400 // writes, some of which look for expired keys
 		for i := range many {
 			w.add("any", once(fmt.Sprint(i)))
 		}

@@ -15,7 +15,7 @@ import (
 	"grapevine/store"
 )
 
-// BrokerConfig is what the Broker needs. All fields up to Queues are required.
+// BrokerConfig holds the dependencies of a Broker. All fields up to Queues are required.
 type BrokerConfig struct {
 	Log  store.ChangeLog
 	Rows store.Rows
@@ -26,8 +26,8 @@ type BrokerConfig struct {
 	Partitions func() int
 	// PartitionOf returns the partition of a slot.
 	PartitionOf func(store.Slot) store.Partition
-	// Queues returns the rows of queues in some partitions from this node's data: up to limit
-	// of those after a sort key.
+	// Queues returns up to limit queue rows after a sort key, from this node's copies of the given
+	// partitions.
 	Queues func(wanted []store.Partition, after string, limit int) ([]store.Entry, error)
 
 	Now     func() time.Time      // nil means time.Now
@@ -38,34 +38,34 @@ type BrokerConfig struct {
 const (
 	// consumer is the name of the Broker's cursor in the change log.
 	consumer = "jobs"
-	// readChunk bounds the changes, or rows, read at once.
+	// readChunk is the maximum number of changes or rows read at once.
 	readChunk = 512
 )
 
-// Broker gives the jobs of the partitions that this node leads to workers. What it has in
-// memory is an index of rows, which it follows by the change log.
+// Broker leases the jobs of the partitions that this node leads to workers. Its in-memory state is
+// an index of rows, kept up to date from the change log.
 type Broker struct {
 	cfg     BrokerConfig
 	moves   moves
 	metrics *metrics
-	work    sync.WaitGroup // tasks and sweeps under way, which Run waits for
-	wakeups chan struct{}  // there is something for the loop to do
+	work    sync.WaitGroup // running tasks and sweeps, which Run waits for
+	wakeups chan struct{}  // wakes the loop
 	log     *logtail.Reader
 	swept   time.Time
 
 	mu         sync.Mutex
 	followed   uint64                   // the last change that was processed
-	parts      map[store.Partition]bool // those that are led here
-	queues     map[store.Key]*queue     // those that are paused or have jobs or workers, by the keys of their rows
-	awaited    map[*queue]bool          // with workers that wait; true if rows are to be read
-	inFlight   map[store.Key]bool       // places whose job is being leased; true if they are to be read again afterwards
-	recheck    []store.Key              // rows to be read again
+	parts      map[store.Partition]bool // partitions that this node leads
+	queues     map[store.Key]*queue     // queues that are paused or have jobs or workers, by row key
+	awaited    map[*queue]bool          // queues with waiting workers; true if rows must be read
+	inFlight   map[store.Key]bool       // places whose job is being leased; true if they must be reread afterwards
+	recheck    []store.Key              // rows to reread
 	leases     timers                   // the places of leased jobs
 	schedules  timers                   // by their next time
 	unverified timers                   // queues that have jobs, but may have been deleted
 	duplicates timers                   // jobs that were added twice
-	own        map[string]*ownQueues    // the cluster's own queues, by name
-	tasks      int                      // rows of timers that are being handled
+	own        map[string]*ownQueues    // the built-in queues, by name
+	tasks      int                      // timer rows being handled
 }
 
 // NewBroker returns a Broker, which does nothing before Run.
@@ -90,14 +90,14 @@ func NewBroker(cfg BrokerConfig) *Broker {
 	return b
 }
 
-// Run gives jobs until ctx ends.
+// Run serves leases until ctx ends.
 func (b *Broker) Run(ctx context.Context) {
 	defer b.work.Wait()
 	defer b.dropAll()
 	b.log.Run(ctx)
 }
 
-// dropAll makes the workers that wait turn to another node.
+// dropAll makes the waiting workers retry on another node.
 func (b *Broker) dropAll() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -106,7 +106,7 @@ func (b *Broker) dropAll() {
 	}
 }
 
-// wakeLoop has the loop call due.
+// wakeLoop makes the loop call due.
 func (b *Broker) wakeLoop() {
 	select {
 	case b.wakeups <- struct{}{}:
@@ -114,7 +114,7 @@ func (b *Broker) wakeLoop() {
 	}
 }
 
-// queue returns a queue, and makes one if there is none. The caller holds b.mu.
+// queue returns a queue, creating it if needed. The caller holds b.mu.
 func (b *Broker) queue(user, name string) *queue {
 	k := schema.Queue(user, name)
 	q := b.queues[k]
@@ -125,12 +125,13 @@ func (b *Broker) queue(user, name string) *queue {
 	return q
 }
 
-// changed follows each change of a queue. It forgets one that is idle. The caller holds b.mu.
+// changed is called after each change to a queue. It drops the queue from memory if it is idle. The
+// caller holds b.mu.
 func (b *Broker) changed(q *queue) {
 	if isOwn(q.name) {
 		b.ownQueues(q.name).note(q, b.cfg.Now())
 		if len(q.low()) > 0 {
-			b.awaited[q] = true // deliveries are leased without take, which would ask for the next rows
+			b.awaited[q] = true // deliveries are leased without take, which would request the next rows
 		}
 	}
 	k := schema.Queue(q.user, q.name)
@@ -147,7 +148,7 @@ func (b *Broker) follow(ctx context.Context, changes []store.Change) error {
 	b.mu.Lock()
 	for _, c := range changes {
 		if !b.parts[c.Partition] {
-			continue // tend reads the whole partition when this node starts to lead it
+			continue // syncLeadership reads the whole partition when this node starts to lead it
 		}
 		for _, k := range c.Keys {
 			_, _, p, ok := schema.SplitPlace(k)
@@ -160,7 +161,7 @@ func (b *Broker) follow(ctx context.Context, changes []store.Change) error {
 	return b.refresh(ctx, rows)
 }
 
-// refresh brings the queues in line with rows of queues, places and schedules.
+// refresh updates the in-memory queues from rows of queues, places and schedules.
 func (b *Broker) refresh(ctx context.Context, keys []store.Key) error {
 	if len(keys) == 0 {
 		return nil
@@ -186,8 +187,8 @@ func (b *Broker) refresh(ctx context.Context, keys []store.Key) error {
 	return nil
 }
 
-// note updates the index with a row, and returns the queue that it has changed, if any. The
-// caller holds b.mu.
+// indexRow updates the index with a row, and returns the queue that changed, if any. The caller
+// holds b.mu.
 func (b *Broker) note(e store.Entry) *queue {
 	switch e.Key.Family {
 	case schema.FamilySchedule:
@@ -247,9 +248,8 @@ func (b *Broker) noteSchedule(e store.Entry) {
 	b.schedules.set(e.Key, after)
 }
 
-// due does what is due: it reads rows that are needed, wakes workers for delayed jobs, takes back
-// those whose lease has run out, and makes those of schedules. It returns the time until more is
-// due.
+// due does the work that is due: it reads needed rows, wakes workers for delayed jobs, requeues
+// jobs with expired leases, and creates scheduled jobs. It returns the time until more is due.
 func (b *Broker) due(ctx context.Context) time.Duration {
 	b.mu.Lock()
 	recheck := b.recheck
@@ -284,7 +284,7 @@ func (b *Broker) due(ctx context.Context) time.Duration {
 		b.startDue(ctx, &b.duplicates, now, b.merge))
 }
 
-// recheckLater has rows read again. It does not wake the loop.
+// recheckLater marks rows to be reread. It does not wake the loop.
 func (b *Broker) recheckLater(rows ...store.Key) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 	"grapevine/store"
 )
 
-// capacity bounds the jobs that wait in a queue. Counting takes as long as there are jobs, so each
-// node counts a queue once and admits a part of the free room before it counts again.
+// capacity limits the number of waiting jobs in a queue. Counting takes linear time, so each node
+// counts a queue once and admits jobs up to a fraction of the free room before it counts again.
 type capacity struct {
 	mu    sync.Mutex
 	known map[store.Key]room // at most maxCounted
@@ -32,7 +32,7 @@ const (
 	roomShare = 4
 )
 
-// take takes the room for some jobs, or fails with social.Overloaded.
+// take reserves room for jobs, or fails with social.Overloaded.
 func (r *capacity) take(ctx context.Context, cfg Config, user, queue string, jobs int) error {
 	key, now := schema.Queue(user, queue), cfg.Now()
 	r.mu.Lock()

@@ -8,20 +8,20 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	_ "time/tzdata" // a node needs the zones, whether or not its machine has them
+	_ "time/tzdata" // the machine may have no time zone database
 
 	cron "github.com/netresearch/go-cron"
 
 	"grapevine/services/social"
 )
 
-// The library reads cron expressions and finds their times on a clock without time zones. This
-// file translates other crons' spellings into the library's; timetable.go applies the zone.
+// The library parses cron expressions and computes their times without time zones. This file
+// translates other cron dialects into the library's; timetable.go applies the zone.
 
 const (
 	maxCron = 200 // bytes
-	// searchYears is how far ahead the next time is sought. A date falls on a day of the week
-	// at least once in 40 years.
+	// searchYears is how far ahead to search for the next time. Every date falls on each weekday at
+	// least once in 40 years.
 	searchYears = 100
 )
 
@@ -46,7 +46,7 @@ var (
 	cronRange = regexp.MustCompile(`^(?:[*?]?|(\d{1,4})(?:-(\d{1,4}))?)(?:/(\d{1,4}))?$`)
 	// cronRandom is the random choice of OpenBSD and cronie, which is H in Jenkins.
 	cronRandom = regexp.MustCompile(`^(?:H|(\d*)~(\d*))(/\d+)?$`)
-	// cronLast is the last day of a kind in a month, in Quartz and in sidekiq-cron.
+	// cronLast matches the last given weekday of a month, in Quartz and in sidekiq-cron.
 	cronLast = regexp.MustCompile(`^(\d)(?:L|#-1)$`)
 	// cronSpecial matches the items that are left to the library.
 	cronSpecial = regexp.MustCompile(`^(H\(\d+-\d+\)(/\d+)?|L(W|-\d+)?|\d+W|\d#[\dL])$`)
@@ -56,7 +56,7 @@ var (
 type cronField struct {
 	name     string
 	min, max int
-	names    []string // of the values from min on
+	names    []string // names of the values, starting at min
 }
 
 // The positions in cronFields.
@@ -77,7 +77,7 @@ var cronFields = [...]cronField{
 	{"year", 1970, 2199, nil},
 }
 
-// parseCron reads when a schedule of a user makes jobs. Its errors name the field at fault.
+// parseCron parses the timetable of a user's schedule. Its errors name the invalid field.
 func parseCron(user string, s social.JobSchedule) (t timetable, err error) {
 	text, zone := strings.TrimSpace(s.Cron), cmp.Or(s.Zone, "UTC")
 	if len(text) > maxCron {
@@ -124,7 +124,7 @@ func (t *timetable) parse(fields []string, seed string) error {
 		return errors.New("it needs five fields, with optional seconds before them and an optional year after them")
 	}
 	wild := func(field int) bool { return strings.ContainsAny(fields[field][:1], "*?") }
-	// As in Vixie cron, either day counts if neither begins with a star.
+	// As in Vixie cron, a match of either day field suffices if neither begins with a star.
 	eitherDay := !wild(dayField) && !wild(weekdayField)
 	t.everyHour = wild(hourField)
 	for i, field := range fields {
@@ -146,7 +146,8 @@ func (t *timetable) parse(fields []string, seed string) error {
 	return nil
 }
 
-// translate returns an item of a field as the library spells it, and false if it is certainly wrong.
+// translate converts an item of a field to the library's syntax. It returns false if the item is
+// certainly invalid.
 func translate(field int, item string) (string, bool) {
 	f := cronFields[field]
 	item = cronName.ReplaceAllStringFunc(item, f.number)
@@ -160,7 +161,7 @@ func translate(field int, item string) (string, bool) {
 		return "", false
 	}
 	if m := cronRandom.FindStringSubmatch(item); m != nil {
-		// Every month has a 28th, and Sunday is not to count twice.
+		// Every month has a 28th, and Sunday must not count twice.
 		most := cmp.Or(map[int]int{dayField: 28, weekdayField: 6}[field], f.max)
 		return fmt.Sprintf("H(%s-%s)%s", cmp.Or(m[1], strconv.Itoa(f.min)), cmp.Or(m[2], strconv.Itoa(most)), m[3]), true
 	}
@@ -191,8 +192,8 @@ func (f cronField) number(name string) string {
 	return name
 }
 
-// expand lists the values of a range with a step, of which each part may be empty. The library
-// refuses some that crons accept, such as */60.
+// expand lists the values of a range with a step; each part may be empty. The library rejects some
+// ranges that other crons accept, such as */60.
 func expand(field int, from, to, by string) (string, bool) {
 	f := cronFields[field]
 	number := func(text string, otherwise int) int {

@@ -16,7 +16,7 @@ type Sender struct {
 	Queue  string
 	Limits delivery.Limits
 	// To returns the destination and host of a job, as in delivery.Route. It must read only from
-	// the account's slot. Nil means that all jobs have the same.
+	// the account's slot. Nil means that all jobs have the same destination.
 	To func(ctx context.Context, user string, payload []byte) (destination, host string, err error)
 	// Send makes one attempt. The After of a social.RetryError pauses the whole destination.
 	Send Work
@@ -43,7 +43,7 @@ func (s *Service) Deliveries(b *Broker, sender Sender) delivery.Kind {
 				return nil, err
 			}
 			route := &delivery.Route{Due: p.At, Created: p.At}
-			if j, unreadable := schema.DecodeJob(p.Job, rows[0]); unreadable == nil { // or the attempt deals with it
+			if j, unreadable := schema.DecodeJob(p.Job, rows[0]); unreadable == nil { // otherwise the attempt handles the error
 				if route.Created = j.CreatedAt; sender.To != nil {
 					route.Destination, route.Host, err = sender.To(ctx, user, j.Payload)
 				}
@@ -54,7 +54,7 @@ func (s *Service) Deliveries(b *Broker, sender Sender) delivery.Kind {
 	}
 }
 
-// deliver leases the job that waits in a place, if it is still there, and does it.
+// deliver leases the job waiting in a place, if it is still there, and runs it.
 func (w worker) deliver(ctx context.Context, place store.Key, _ int) (result delivery.Result, _ error) {
 	user, _, p, _ := schema.SplitPlace(place)
 	if !w.hasMajority(ctx, user) {

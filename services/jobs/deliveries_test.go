@@ -63,7 +63,7 @@ func (o *outbox) run() {
 	synctest.Wait()
 }
 
-// after lets time pass, and checks the number of requests that a destination has got.
+// after advances time, and checks the number of requests that a destination has received.
 func (o *outbox) after(d time.Duration, to string, want int) {
 	o.t.Helper()
 	time.Sleep(d)
@@ -117,7 +117,7 @@ func TestRetryAfterHoldsBackAllJobsOfTheDestinationWithoutUsingAttempts(t *testi
 	})
 }
 
-// The last release sends these jobs with Serve, and the two take turns during an upgrade.
+// The previous release sends these jobs with Serve, and the two alternate during an upgrade.
 func TestJobsThatServeLeftWaitingLeasedOrDeadAreDelivered(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		o := &outbox{world: w, sent: map[string]int{}, answer: func(ctx context.Context, to string, attempt int) error {

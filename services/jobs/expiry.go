@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	// grace is how long after its end a lease is left alone: an extension that was sent in time
-	// may be on its way.
+	// grace is how long an expired lease is kept, since an extension that was sent in time may
+	// still be in flight.
 	grace = 250 * time.Millisecond
-	// repeat is the pause before another attempt at what is due.
+	// retryDelay is the delay before due work is attempted again.
 	repeat = 2 * time.Second
-	// maxTasks bounds the rows of timers that are handled at once.
+	// maxTasks is the maximum number of timer rows handled concurrently.
 	maxTasks = 64
-	// orphanWait is how long jobs may lack the row of their queue, which may not have reached
+	// orphanWait is how long jobs may exist without their queue's row, which may not have reached
 	// this node yet.
 	orphanWait = time.Minute
 )
@@ -33,14 +33,14 @@ func (b *Broker) startDue(ctx context.Context, a *timers, now time.Time, do func
 			return left
 		}
 		row := first.row
-		a.set(row, now.Add(repeat)) // should it fail
+		a.set(row, now.Add(repeat)) // retry if it fails
 		b.tasks++
 		b.work.Go(func() { b.run(ctx, row, do) })
 	}
 	return logtail.Interval
 }
 
-// run handles a row that is due, and has it read again.
+// run handles a row that is due, and marks it to be reread.
 func (b *Broker) run(ctx context.Context, row store.Key, do func(context.Context, store.Key) error) {
 	err := do(ctx, row)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrExists) {
@@ -61,8 +61,7 @@ func (b *Broker) run(ctx context.Context, row store.Key, do func(context.Context
 	b.wakeLoop()
 }
 
-// expire ends a lease that has run out: its job is due at once or, after its last attempt,
-// dead.
+// expire ends an expired lease: its job becomes due at once or, after its last attempt, dead.
 func (b *Broker) expire(ctx context.Context, place store.Key) error {
 	user, queue, p, _ := schema.SplitPlace(place)
 	rows, err := b.cfg.Rows.GetMany(ctx, []store.Key{place, schema.Job(user, p.Job)})
@@ -95,8 +94,8 @@ func (b *Broker) expire(ctx context.Context, place store.Key) error {
 	return err
 }
 
-// removeOrphans removes the rows of a deleted queue that came late, from a node that did not know
-// of the deletion. Fan-out removes those that were there before.
+// removeOrphans removes rows that arrived after their queue was deleted, from a node that had not
+// seen the deletion. Fan-out removes the earlier rows.
 func (b *Broker) removeOrphans(ctx context.Context, queue store.Key) error {
 	user, _, _ := schema.Split(queue)
 	for _, family := range schema.Under(schema.FamilyQueue) {
@@ -105,7 +104,7 @@ func (b *Broker) removeOrphans(ctx context.Context, queue store.Key) error {
 			if err != nil || len(left) == 0 {
 				return err
 			}
-			// Read after what lies in it: what comes later may be in a new queue of that name.
+			// Read the queue after its rows: later rows may belong to a new queue of the same name.
 			if _, err := b.cfg.Rows.Get(schema.Majority(ctx), queue); !errors.Is(err, store.ErrNotFound) {
 				return err
 			}

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// maxReply bounds the payloads in one reply, which must fit into a message between nodes.
+	// maxReply is the maximum total payload size of one reply, which must fit into a message
+	// between nodes.
 	maxReply = 800_000
 	// leaseText is the length of the random part of a lease.
 	leaseText = 13
@@ -42,7 +43,7 @@ func (b *Broker) Answer(ctx context.Context, request []byte) ([]byte, error) {
 	return cbor.Marshal(reply)
 }
 
-// lease gives jobs to a worker, as soon as there are any or until its time to wait is over.
+// lease leases jobs to a worker, waiting until there are any or the wait times out.
 func (b *Broker) lease(ctx context.Context, r leaseRequest) (leaseReply, error) {
 	over := time.NewTimer(r.Wait)
 	defer over.Stop()
@@ -60,7 +61,7 @@ func (b *Broker) lease(ctx context.Context, r leaseRequest) (leaseReply, error) 
 		}
 		end := over.C
 		if reading {
-			end = nil // there may be jobs: the loop is about to say
+			end = nil // there may be jobs: wait for the loop to find out
 		}
 		select {
 		case <-arrived:
@@ -74,9 +75,10 @@ func (b *Broker) lease(ctx context.Context, r leaseRequest) (leaseReply, error) 
 	}
 }
 
-// take takes due jobs from their queue. If there are none, it adds the worker to those that wait: arrived is
-// closed when it should look again, and reading says that rows or changes are being read to see
-// whether there are jobs. Both results are nil if this node does not lead the queue.
+// take takes due jobs from their queue. If there are none, it registers the worker as waiting:
+// arrived is closed when it should check again, and reading reports that rows or changes are being
+// read to see whether there are jobs. Both taken and arrived are nil if this node does not lead the
+// queue.
 func (b *Broker) take(r leaseRequest) (taken []schema.JobPlace, arrived chan struct{}, reading bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -106,7 +108,7 @@ func (b *Broker) take(r leaseRequest) (taken []schema.JobPlace, arrived chan str
 	return nil, arrived, reading
 }
 
-// leave removes a worker from those that wait. If it was woken for a job, another gets that.
+// leave unregisters a waiting worker. If it was woken for a job, another worker gets that job.
 func (b *Broker) leave(r leaseRequest, worker chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -120,8 +122,8 @@ func (b *Broker) leave(r leaseRequest, worker chan struct{}) {
 	b.changed(q)
 }
 
-// give leases jobs that were taken from their queue, with one write. It leaves out those that
-// are no longer there.
+// grant leases jobs that were taken from their queue, with one write. It skips those that are no
+// longer there.
 func (b *Broker) give(ctx context.Context, r leaseRequest, taken []schema.JobPlace) (given leaseReply, _ error) {
 	keys := placesOf(r, taken)
 	defer func() { b.release(keys, len(given.Jobs) == len(keys)) }()
@@ -199,8 +201,8 @@ func (b *Broker) prepare(ctx context.Context, r leaseRequest, taken []schema.Job
 	return reply, w, nil
 }
 
-// read returns the jobs that wait in some places, and removes the places of others. It returns
-// none if the queue is paused, of which the change log may not have told yet.
+// read returns the jobs waiting in the given places, and removes stale places. It returns none if
+// the queue is paused, which the change log may not have reported yet.
 func (b *Broker) read(ctx context.Context, r leaseRequest, taken []schema.JobPlace) (jobs []schema.JobRecord, _ error) {
 	keys := make([]store.Key, len(taken)+1)
 	for i, p := range taken {

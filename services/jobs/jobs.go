@@ -1,7 +1,7 @@
-// Package jobs keeps queues of work for the programs of an account. Service implements the
-// API on every node. Broker runs on the node that leads the partition of a queue: it gives
-// waiting jobs to workers, and takes back those whose lease has run out. DESIGN.md, beside
-// this file, states the guarantees.
+// Package jobs implements job queues for the programs of an account. Service implements the API on
+// every node. Broker runs on the leader of a queue's partition: it leases waiting jobs to workers,
+// and requeues jobs whose lease has expired. A place (schema.JobPlace) is the row that records a
+// job's state and position in its queue. DESIGN.md states the guarantees.
 package jobs
 
 import (
@@ -20,21 +20,21 @@ import (
 type Nodes interface {
 	// Owners returns the nodes that may lead the partition of a slot, the likeliest first.
 	Owners(slot store.Slot) []string
-	// Ask passes a request to the Broker of a node. It returns when ctx ends.
+	// Ask sends a request to the Broker of a node. It returns when ctx ends.
 	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
 }
 
-// Config is what the service needs. Rows and Nodes are required.
+// Config holds the dependencies of a Service. Rows and Nodes are required.
 type Config struct {
 	Rows  store.Rows
 	Nodes Nodes
 	// TokenKey signs worker tokens. Without it none is valid.
 	TokenKey []byte
-	// Stopping reports whether this node is about to stop. Then nobody waits for jobs here any
-	// longer. Nil means never.
+	// Stopping reports whether this node is about to stop, in which case workers no longer wait for
+	// jobs here. Nil means never.
 	Stopping func() bool
-	// Ahead returns by how much the clock of the node that leads the partition of a slot is ahead
-	// of this node's. Nil means not at all.
+	// Ahead returns how far the clock of the leader of a slot's partition is ahead of this node's.
+	// Nil means zero.
 	Ahead   func(context.Context, store.Slot) time.Duration
 	Now     func() time.Time      // the wall clock; nil means time.Now
 	Metrics prometheus.Registerer // nil means none
@@ -62,8 +62,8 @@ func New(cfg Config) *Service {
 	return &Service{cfg: cfg, moves: moves{cfg.Rows}, events: newEvents(cfg.Metrics)}
 }
 
-// now returns the time by the clock of the node that leads the queues of who. That node decides when
-// jobs are due and when leases end, so another clock would delay jobs, or end leases too soon.
+// now returns the time on the clock of the leader of who's queues. That node decides when jobs are
+// due and when leases end, so another clock would delay jobs, or end leases too soon.
 func (s *Service) now(ctx context.Context, who social.Identity) time.Time {
 	slot, _ := social.SlotOf(who.User)
 	return s.cfg.Now().Add(s.cfg.Ahead(ctx, store.Slot(slot)))
@@ -77,8 +77,8 @@ func dueAt(wanted, now time.Time) time.Time {
 	return wanted.Truncate(time.Millisecond).UTC()
 }
 
-// checkJSON checks what a program leaves with a job. It must also be JSON where replies have it,
-// which is deeper in them.
+// checkJSON validates JSON that a program stores with a job. It must stay valid when replies nest
+// it more deeply.
 func checkJSON(field string, value json.RawMessage, most int) error {
 	if _, err := social.JSON([][][][]json.RawMessage{{{{value}}}}); err != nil || len(value) == 0 {
 		return social.InvalidField(field, "must be JSON nested fewer than 10,000 levels deep")
@@ -103,7 +103,7 @@ func checkQueue(who social.Identity, queue string) error {
 	return nil
 }
 
-// isName reports whether a queue or a schedule may have a name.
+// isName reports whether name is valid for a queue or a schedule.
 func isName(name string) bool {
 	odd := func(r rune) bool {
 		return r != '-' && r != '_' && r != '.' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')

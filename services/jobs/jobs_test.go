@@ -143,7 +143,7 @@ func TestAKeyMakesAJobUniqueWhileItWaits(t *testing.T) {
 	})
 }
 
-// The windows in memory are smaller than the queue, and jobs come while they are read on.
+// The in-memory windows are smaller than the queue, and jobs arrive while they are refilled.
 func TestManyWorkersShareALongQueueWithoutLossOrRepetition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		const before, during = 5000, 500
@@ -206,7 +206,7 @@ func TestAnotherNodeTakesOverTheWorkersTheLeasesAndTheSchedules(t *testing.T) {
 		w.lead("a")
 		stop()
 		time.Sleep(time.Minute)
-		w.gets("one", "two") // their leases have run out
+		w.gets("one", "two") // their leases have expired
 	})
 }
 
@@ -288,7 +288,7 @@ func TestEndedJobsGoAfterTheStatedTime(t *testing.T) {
 	})
 }
 
-// A write that fails may have been made or not: the rows say it.
+// A failed write may or may not have been applied; only the rows show which.
 func TestNoJobIsLostWhenALeaseCannotBeWritten(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		w.add("one")

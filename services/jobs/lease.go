@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	// maxPoll is the longest time that one request between nodes waits for jobs. A node that
-	// stops, or whose client has gone, learns of it after that.
+	// maxPoll is the longest that one request between nodes waits for jobs. After that, the
+	// requesting node notices if it is stopping or its client has disconnected.
 	maxPoll = 5 * time.Second
-	// leaderWait is how long the nodes that may lead a queue are asked in turn, until one does.
+	// leaderWait is how long to keep trying the possible leaders of a queue until one accepts.
 	leaderWait = 3 * time.Second
-	// askTime is how much longer than its wait a request between nodes may take.
+	// askTime is how much longer than its wait time a request between nodes may take.
 	askTime = 4 * time.Second
 )
 
@@ -52,8 +52,8 @@ type leasedJob struct {
 	Until       int64  `cbor:"5,keyasint"` // Unix milliseconds
 }
 
-// Lease gives a worker of who up to most jobs of a queue, for some time. It waits for the first
-// one as long as wait says, and may return fewer than there are.
+// Lease leases up to most jobs from one of who's queues, for the duration lease. It waits up to
+// wait for the first one, and may return fewer than are available.
 func (s *Service) Lease(ctx context.Context, who social.Identity, queue string, most int, lease, wait time.Duration) ([]social.LeasedJob, error) {
 	if err := checkOpen(who, queue); err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (s *Service) Lease(ctx context.Context, who social.Identity, queue string, 
 	}
 }
 
-// given returns what a Broker gave, and makes its write a part of the session.
+// acceptLeases returns the jobs in a Broker's reply, and adds its write to the session.
 func (s *Service) given(ctx context.Context, reply leaseReply) ([]social.LeasedJob, error) {
 	jobs := make([]social.LeasedJob, len(reply.Jobs))
 	for i, j := range reply.Jobs {
@@ -107,8 +107,8 @@ func (s *Service) given(ctx context.Context, reply leaseReply) ([]social.LeasedJ
 	return jobs, nil
 }
 
-// giveBack returns jobs to where they were, for a worker that went away while it waited. If
-// that fails, they return when their lease runs out.
+// returnJobs requeues jobs that were leased to a worker that disconnected while waiting. If that
+// fails, they are requeued when their leases expire.
 func (s *Service) giveBack(ctx context.Context, who social.Identity, jobs []leasedJob) {
 	ctx, cancel := context.WithTimeout(ctx, leaderWait)
 	defer cancel()
@@ -120,8 +120,8 @@ func (s *Service) giveBack(ctx context.Context, who social.Identity, jobs []leas
 	}
 }
 
-// ask passes a request to the node that leads the queue. The request goes on if ctx is
-// canceled, so that it is known what was given.
+// ask sends a request to the leader of the queue. The request continues if ctx is canceled, so that
+// the caller learns which jobs were leased.
 func (s *Service) ask(ctx context.Context, r leaseRequest) (leaseReply, error) {
 	message, err := cbor.Marshal(r)
 	if err != nil {

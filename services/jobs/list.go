@@ -10,8 +10,8 @@ import (
 	"grapevine/store"
 )
 
-// readJobs bounds the jobs read at once: with their payloads, errors and results, they must fit
-// into a message between nodes.
+// readJobs is the maximum number of jobs read at once: with their payloads, errors and results,
+// they must fit into a message between nodes.
 const readJobs = 8
 
 // List lists the jobs of one state in a queue of who: waiting ones in the order in which they
@@ -50,7 +50,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, queue string, s
 	return page, nil
 }
 
-// isCursor reports whether a text is empty, or a cursor among the places of a state.
+// isCursor reports whether text is empty or a valid cursor for the places of a state.
 func isCursor(user, queue string, state social.JobState, text string) bool {
 	_, _, p, ok := schema.SplitPlace(schema.PlaceKey(user, queue, text))
 	return text == "" || ok && p.State == state
@@ -80,7 +80,7 @@ type placed struct {
 	place store.Entry
 }
 
-// inPlaces returns the jobs in some places, without those that have moved on.
+// inPlaces returns the jobs in the given places, skipping those that have since moved.
 func (s *Service) inPlaces(ctx context.Context, user string, places []store.Entry) (jobs []placed, _ error) {
 	for some := range slices.Chunk(places, readJobs) {
 		keys := make([]store.Key, len(some))
@@ -151,7 +151,7 @@ func (s *Service) Queues(ctx context.Context, who social.Identity) ([]social.Que
 	return queues, nil
 }
 
-// oldest returns for how many seconds the job has been due that waits longest.
+// oldest returns for how many seconds the longest-waiting job has been due.
 func (s *Service) oldest(ctx context.Context, who social.Identity, queue string) (seconds int, err error) {
 	now := s.now(ctx, who)
 	err = eachPriority(ctx, s.cfg.Rows, who.User, queue, func(first schema.JobPlace) {

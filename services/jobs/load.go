@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// tend brings the queues in line with the partitions that this node leads.
+// syncLeadership loads and drops queues to match the partitions that this node leads.
 func (b *Broker) tend(ctx context.Context) error {
 	wanted := b.checkLeadership()
 	if len(wanted) > 0 {
@@ -47,7 +47,7 @@ func (b *Broker) checkLeadership() (wanted []store.Partition) {
 	return wanted
 }
 
-// drop forgets a partition that this node no longer leads. Its workers look elsewhere. The
+// drop forgets a partition that this node no longer leads. Its workers retry on another node. The
 // caller holds b.mu.
 func (b *Broker) drop(p store.Partition) {
 	delete(b.parts, p)
@@ -70,8 +70,8 @@ func (b *Broker) drop(p store.Partition) {
 	}
 }
 
-// load reads the leases and schedules of partitions, and the first waiting job of each priority in each
-// queue. It gives jobs of these partitions only when all is read.
+// load reads the leases and schedules of partitions, and the first waiting job of each priority in
+// each queue. Their jobs are leased only after everything has been read.
 func (b *Broker) load(ctx context.Context, wanted []store.Partition) error {
 	err := b.eachQueue(wanted, func(user, queue string) error { return b.loadQueue(ctx, user, queue) })
 	if err != nil {
@@ -114,8 +114,8 @@ func (b *Broker) loadQueue(ctx context.Context, user, queue string) error {
 		defer b.mu.Unlock()
 		b.changed(q)
 	}()
-	// The leader before this one may have written what has not arrived here. The first read
-	// asks a majority, which has all that was acknowledged with two copies.
+	// Writes of the previous leader may not have arrived here. The first read queries a majority,
+	// which has every write that was acknowledged with two copies.
 	read := schema.Majority(ctx)
 	for after := ""; ; {
 		r := schema.JobPlaces(user, queue, social.JobLeased, after, false, readChunk)

@@ -13,12 +13,13 @@ import (
 	"grapevine/store"
 )
 
-// Two nodes that do not know of each other's write can add a job with the same id: one that is
-// derived from an Idempotency-Key, or from the time of a schedule. The rows of the job merge, but
-// each node has also given it a place, in which it would wait to be done again.
+// Two nodes can concurrently add a job with the same id, if the id is derived from an
+// Idempotency-Key or from the time of a schedule. The job's rows merge, but each node has also
+// created a place for it, from which it would run again.
 
-// findDuplicates has the jobs merged that a change has added with an Idempotency-Key that was used
-// twice, so that queues count them once. Those that it misses are merged before they are leased.
+// findDuplicates schedules a merge of the jobs that changes added with an Idempotency-Key that was
+// used twice, so that queues count them once. Those that it misses are merged before they are
+// leased.
 func (b *Broker) findDuplicates(ctx context.Context, changes []store.Change) {
 	var keys []store.Key
 	var adding []store.Change
@@ -50,7 +51,7 @@ func (b *Broker) findDuplicates(ctx context.Context, changes []store.Change) {
 	}
 }
 
-// mergeAll merges those of some jobs that were added more than once.
+// mergeAll merges each of the jobs that was added more than once.
 func (b *Broker) mergeAll(ctx context.Context, user string, jobs []schema.JobRecord) error {
 	var keys []store.Key
 	var keyed []string
@@ -75,8 +76,8 @@ func (b *Broker) mergeAll(ctx context.Context, user string, jobs []schema.JobRec
 	return err
 }
 
-// merge leaves a job that was added more than once in one place. It removes the job if one of its
-// duplicates has been removed, which happens when that was deleted, or ended a while ago.
+// merge reduces a job that was added more than once to a single place. It removes the job if one of
+// its duplicates has been removed, because it was deleted or ended a while ago.
 func (b *Broker) merge(ctx context.Context, job store.Key) error {
 	user, id, _ := schema.Split(job)
 	row, err := b.cfg.Rows.Get(ctx, job)
@@ -103,8 +104,9 @@ func (b *Broker) merge(ctx context.Context, job store.Key) error {
 	return b.prune(ctx, j, keys)
 }
 
-// prune removes those of a job's row and waiting places, in this order, that should not be there.
-// It decides by one read, and removes only what that has seen: the job may be moving meanwhile.
+// prune removes the stale rows among keys, which are the job's row followed by its waiting places.
+// It decides from one read, and removes only the versions that it read, since the job may be moving
+// concurrently.
 func (b *Broker) prune(ctx context.Context, j schema.JobRecord, keys []store.Key) error {
 	user, read := schema.Account(keys[0]), keys
 	if j.Once != (store.Key{}) {

@@ -11,7 +11,7 @@ import (
 const (
 	added   = "added"
 	done    = "done"
-	failed  = "failed" // and due again
+	failed  = "failed" // and will be retried
 	died    = "dead"
 	snoozed = "snoozed"
 )
@@ -51,7 +51,7 @@ func newMetrics(r prometheus.Registerer, b *Broker) *metrics {
 	}
 }
 
-// oldest returns for how long the job has been due that waits longest. The caller holds b.mu.
+// oldest returns how long the longest-waiting job has been due. The caller holds b.mu.
 func (b *Broker) oldest() (age time.Duration) {
 	now := b.cfg.Now()
 	for _, q := range b.queues {

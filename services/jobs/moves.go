@@ -9,13 +9,13 @@ import (
 	"grapevine/store"
 )
 
-// moves writes the steps of jobs. A step takes the job from its place, on the
-// condition that it is still there, so no two can take it from there.
+// moves writes the state transitions (steps) of jobs. A step removes the job from its place on the
+// condition that it is still there, so only one of two steps succeeds.
 type moves struct{ rows store.Rows }
 
-// step moves a job from a place to where its record says, and writes that. It fails with
-// store.ErrNotFound if the job is no longer in the place, or gone. A job that waits again gets
-// its key back unless another one waits with it.
+// step moves a job from a place to the one in its record, and writes the record. It fails with
+// store.ErrNotFound if the job has left the place or was deleted. A requeued job gets its key back
+// unless another waiting job has it.
 func (m moves) step(ctx context.Context, user string, from schema.JobPlace, j *schema.JobRecord) error {
 	held := j.Keyed && from.State == social.JobWaiting
 	for j.Keyed = j.Key != "" && j.State == social.JobWaiting; ; j.Keyed = false {
@@ -41,7 +41,7 @@ func move(user string, from schema.JobPlace, j schema.JobRecord) []store.Mutatio
 	return ms
 }
 
-// claim returns the mutation that makes a waiting job the one with its key.
+// claim returns the mutation that makes a waiting job the holder of its key.
 func claim(user string, j schema.JobRecord) store.Mutation {
 	return store.Mutation{Key: schema.JobKey(user, j.Queue, j.Key), Op: store.Put, If: store.IfAbsent, Value: []byte(j.ID)}
 }

@@ -11,7 +11,8 @@ import (
 	"grapevine/store"
 )
 
-// moveTries bounds the attempts to change a job that workers take and return meanwhile.
+// moveTries is the maximum number of attempts to change a job that workers are concurrently leasing
+// and returning.
 const moveTries = 8
 
 // Retry makes a job of who due now, with as many attempts as a new one. It fails with Conflict
@@ -57,7 +58,7 @@ func (s *Service) requeue(ctx context.Context, who social.Identity, id string, c
 	return social.Job{}, errContended()
 }
 
-// renewed returns a job that is due now, and has all its attempts left.
+// renewed returns the job made due now, with its attempts reset.
 func renewed(j schema.JobRecord, now time.Time) schema.JobRecord {
 	j.State, j.At, j.Attempts, j.Error, j.Result = social.JobWaiting, dueAt(now, now), 0, "", nil
 	return j
@@ -111,7 +112,7 @@ func (s *Service) retryAll(ctx context.Context, user string, jobs []placed, now 
 			continue
 		}
 		j := renewed(dead.JobRecord, now)
-		j.Errors = nil // they stay as they are, and would make the write too large
+		j.Errors = nil // they are unchanged, and would make the write too large
 		together, w.Mutations = append(together, dead), append(w.Mutations, move(user, dead.Place(), j)...)
 	}
 	if len(together) > 0 {
@@ -135,8 +136,8 @@ func (s *Service) retryAll(ctx context.Context, user string, jobs []placed, now 
 	return n, nil
 }
 
-// Delete deletes a job of who, even if a worker has it: what that says of it is refused. It does
-// nothing if there is none, since the request may be a repetition.
+// Delete deletes one of who's jobs, even if it is leased: the worker's report is then rejected. It
+// does nothing if there is no such job, since the request may be a retry.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
 	for range moveTries {
 		at, err := s.locate(ctx, who, id)
@@ -166,14 +167,14 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 	return errContended()
 }
 
-// located is a job, and the places in which workers have it.
+// located is a job with the places of its leases.
 type located struct {
 	schema.JobRecord
 	leases []store.Entry
 }
 
-// locate reads a job that is to be moved. It asks a majority, since the job may have moved a
-// moment ago.
+// locate reads a job that is about to be moved. It queries a majority, since the job may have just
+// moved.
 func (s *Service) locate(ctx context.Context, who social.Identity, id string) (located, error) {
 	read := schema.Majority(ctx)
 	j, err := s.record(read, who, id)

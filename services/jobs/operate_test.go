@@ -117,7 +117,7 @@ func TestAJobKeepsTheErrorsOfItsLatestAttempts(t *testing.T) {
 			w.must(err)
 		}
 		w.gets("one")
-		time.Sleep(61 * time.Second) // the lease runs out
+		time.Sleep(61 * time.Second) // the lease expires
 		dead, err := w.service.GiveUp(t.Context(), w.who, j.ID, w.gets("one")[0].Lease, "hopeless")
 		if err != nil || dead.State != social.JobDead || dead.Attempts != 22 {
 			t.Fatalf("the job that was given up is %+v, %v", dead, err)

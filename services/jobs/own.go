@@ -16,20 +16,21 @@ import (
 )
 
 const (
-	// ownLease is how long a job of the cluster waits for another node if the one that does it dies.
+	// builtinLease is how long a built-in job waits for another node if the node running it dies.
 	ownLease = 15 * time.Second
-	// ownWorkers is how many jobs of one kind a node does at once.
+	// builtinWorkers is the number of built-in jobs of one kind that a node runs concurrently.
 	ownWorkers = 2
 )
 
-// Work does a job that the cluster has taken on for an account, and returns its result. It may be
-// called again for the same job. An error that blames the request ends the job among the dead at
-// once; after others it is tried again, and a social.RetryError says when at the earliest.
+// Work runs a built-in job for an account, and returns its result. It may be called again for the
+// same job. A client error, such as Invalid or NotFound, marks the job as dead at once. After other
+// errors the job is retried; a social.RetryError sets the minimum delay.
 type Work = func(ctx context.Context, who social.Identity, job social.LeasedJob) (result any, err error)
 
 func isOwn(queue string) bool { return strings.HasPrefix(queue, social.BuiltinQueuePrefix) }
 
-// checkOpen is checkQueue for programs that would put jobs in or take them.
+// checkUserQueue is like checkQueue, but also rejects built-in queues, whose jobs programs may not
+// add or lease.
 func checkOpen(who social.Identity, queue string) error {
 	if err := checkQueue(who, queue); err != nil || !isOwn(queue) {
 		return err
@@ -37,14 +38,14 @@ func checkOpen(who social.Identity, queue string) error {
 	return social.InvalidField("queue", "names that start with %q are reserved; choose another", social.BuiltinQueuePrefix)
 }
 
-// ownQueues says, for the cluster's own queues of one name, when each has a job that is due.
-// Broker.mu guards it.
+// builtinQueues tracks when each built-in queue of one name next has a due job. Broker.mu guards
+// it.
 type ownQueues struct {
 	timers
 	changed chan struct{}
 }
 
-// ownQueues returns the cluster's own queues of a name. The caller holds b.mu.
+// builtinQueues returns the built-in queues with a name. The caller holds b.mu.
 func (b *Broker) ownQueues(name string) *ownQueues {
 	if b.own[name] == nil {
 		b.own[name] = &ownQueues{newTimers(), make(chan struct{}, 1)}
@@ -52,13 +53,13 @@ func (b *Broker) ownQueues(name string) *ownQueues {
 	return b.own[name]
 }
 
-// note enters a queue that has changed, and has a worker look.
+// note updates the timer of a changed queue, and wakes a worker.
 func (r *ownQueues) note(q *queue, now time.Time) {
 	k := schema.Queue(q.user, q.name)
 	if len(q.levels) == 0 {
 		r.remove(k)
 	} else {
-		_, next := q.due(0, now) // zero, and so due, if rows have to be read to know
+		_, next := q.due(0, now) // zero, and so due, if rows must be read to find out
 		r.set(k, next)
 	}
 	select {
@@ -67,7 +68,8 @@ func (r *ownQueues) note(q *queue, now time.Time) {
 	}
 }
 
-// await returns an account in whose queue of a name a job is due, or "" when ctx has ended.
+// await waits for a due job in any account's queue with this name, and returns the account, or ""
+// when ctx has ended.
 func (b *Broker) await(ctx context.Context, name string) string {
 	for ctx.Err() == nil {
 		var due <-chan time.Time
@@ -76,11 +78,11 @@ func (b *Broker) await(ctx context.Context, name string) string {
 		if len(r.entries) > 0 {
 			first, now := r.entries[0], b.cfg.Now()
 			if !first.at.After(now) {
-				r.set(first.row, now.Add(repeat)) // should nothing come of it
+				r.set(first.row, now.Add(repeat)) // retry if no job is leased
 				b.mu.Unlock()
 				return schema.Account(first.row)
 			}
-			due = time.After(min(first.at.Sub(now), logtail.Interval)) // the clock may be set
+			due = time.After(min(first.at.Sub(now), logtail.Interval)) // the clock may be adjusted
 		}
 		b.mu.Unlock()
 		select {
@@ -92,8 +94,8 @@ func (b *Broker) await(ctx context.Context, name string) string {
 	return ""
 }
 
-// Serve does the jobs in the cluster's own queues, by their names, as far as the Broker of this
-// node leads them, until ctx ends.
+// Serve runs the jobs of the built-in queues that this node's Broker leads, until ctx ends. Works
+// maps queue names to their handlers.
 func (s *Service) Serve(ctx context.Context, b *Broker, works map[string]Work) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
@@ -104,7 +106,7 @@ func (s *Service) Serve(ctx context.Context, b *Broker, works map[string]Work) {
 	}
 }
 
-// worker does the jobs in the queues of one name.
+// worker runs the jobs in the queues of one name.
 type worker struct {
 	*Service
 	broker *Broker
@@ -112,7 +114,7 @@ type worker struct {
 	work   Work
 }
 
-// run does one job after another, until ctx ends.
+// run runs one job at a time, until ctx ends.
 func (w worker) run(ctx context.Context) {
 	for {
 		user := w.broker.await(ctx, w.queue)
@@ -136,8 +138,8 @@ func (w worker) run(ctx context.Context) {
 	}
 }
 
-// hasMajority reports whether a majority of owners has the user's queue. Without one a job waits:
-// the other side of a split does it, or has deleted it.
+// hasMajority reports whether a majority of owners has the user's queue. Without a majority, jobs
+// wait: the other side of a split may run or have deleted them.
 func (w worker) hasMajority(ctx context.Context, user string) bool {
 	_, err := w.cfg.Rows.Get(schema.Majority(ctx), schema.Queue(user, w.queue))
 	return err == nil
@@ -153,8 +155,8 @@ func (w worker) report(ctx context.Context, err error) {
 	}
 }
 
-// do does the leased job in a reply, if it has one, and ends its lease. Failed is the error of the
-// Work, and err one that the operator should see.
+// do runs the leased job in a reply, if there is one, and ends its lease. It returns the error of
+// the Work as failed, and an error that the operator should see as err.
 func (w worker) do(ctx context.Context, user string, reply leaseReply) (failed, err error) {
 	leased, err := w.given(ctx, reply)
 	if err != nil || len(leased) == 0 {
@@ -181,7 +183,7 @@ func (w worker) do(ctx context.Context, user string, reply leaseReply) (failed, 
 	return failed, err
 }
 
-// attempt works on a job for as long as its lease can be kept.
+// attempt runs a job, and cancels it if its lease is lost.
 func (w worker) attempt(ctx context.Context, who social.Identity, job social.LeasedJob) (result []byte, err error) {
 	if _, err := w.record(schema.Majority(ctx), who, job.ID); err != nil {
 		return nil, err // it may have been deleted while this node was away
@@ -195,7 +197,7 @@ func (w worker) attempt(ctx context.Context, who social.Identity, job social.Lea
 		w.keep(ctx, who, job)
 	})
 	defer func() {
-		if p := recover(); p != nil { // or the job would end one node after another
+		if p := recover(); p != nil { // otherwise the job would crash one node after another
 			err = fmt.Errorf("job %s: panic: %v\n%s", job.ID, p, debug.Stack())
 		}
 	}()

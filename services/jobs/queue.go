@@ -10,37 +10,36 @@ import (
 	"grapevine/store"
 )
 
-// window is how many waiting jobs of each priority of a queue are in memory, about 150 bytes
-// each, and at most twice as many. The others are read from their rows when it is half empty.
+// window is the number of waiting jobs per queue and priority that are kept in memory, at about 150
+// bytes each; it can grow to twice that. More are read from their rows when it is half empty.
 const window = 1024
 
-// queue is what a Broker has in memory of a queue: the jobs that are next, and the workers that
-// wait for some. Broker.mu guards it.
+// queue is a Broker's in-memory state of a queue: the next jobs and the waiting workers. Broker.mu
+// guards it.
 type queue struct {
 	user, name string
 	partition  store.Partition
 	levels     []*level // by priority, the highest first
 	workers    []chan struct{}
-	asked      bool // a worker waits to hear whether there are jobs
+	asked      bool // a worker is waiting to learn whether there are jobs
 	leased     int
 	paused     bool
 }
 
-// level holds the next waiting jobs of one priority, in the order in which they are due. The
-// loop of the Broker alone adds to it, so that no job is missed that is written while rows are
-// read. Workers take jobs out.
+// level holds the next waiting jobs of one priority, ordered by due time. Only the Broker's loop
+// adds to it, so that a job written while rows are being read is not missed. Workers remove jobs.
 type level struct {
 	priority int
 	next     []schema.JobPlace
-	// last is a place such that all jobs up to it are in memory, or were. While more is set,
-	// there may be others after it.
+	// last is the place up to which all jobs have been loaded. While more is set, there may be
+	// others after it.
 	last schema.JobPlace
 	more bool
 }
 
 func compare(a, b schema.JobPlace) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Job, b.Job)) }
 
-// level returns the level of a priority, and makes one if there is none.
+// level returns the level of a priority, creating it if needed.
 func (q *queue) level(priority int) *level {
 	at, found := slices.BinarySearchFunc(q.levels, priority, func(l *level, p int) int { return cmp.Compare(p, l.priority) })
 	if !found {
@@ -110,7 +109,7 @@ func (q *queue) take(most int, now time.Time) (taken []schema.JobPlace) {
 // unread reports whether rows have to be read to know the next job.
 func (l *level) unread() bool { return len(l.next) == 0 && l.more }
 
-// low returns the levels of which rows are to be read.
+// low returns the levels that need refilling from rows.
 func (q *queue) low() (levels []*level) {
 	for _, l := range q.levels {
 		if l.more && len(l.next) < window/2 {
@@ -120,7 +119,7 @@ func (q *queue) low() (levels []*level) {
 	return levels
 }
 
-// due returns how many jobs are due, counted up to most, and when the next one is if none is.
+// due returns the number of due jobs, up to most, or if there are none, when the next one is due.
 func (q *queue) due(most int, now time.Time) (n int, next time.Time) {
 	for _, l := range q.levels {
 		for i := 0; i < len(l.next) && n < most && !l.next[i].At.After(now); i++ {
@@ -133,8 +132,8 @@ func (q *queue) due(most int, now time.Time) (n int, next time.Time) {
 	return n, next
 }
 
-// wake wakes as many workers as jobs are due, and returns when it is to be called again, zero
-// if that follows from a change.
+// wake wakes one worker per due job. It returns when to call it again, or zero if only a change
+// makes that necessary.
 func (q *queue) wake(now time.Time) time.Time {
 	n, next := q.due(q.room(len(q.workers)), now)
 	for _, worker := range q.workers[:n] {
@@ -155,8 +154,8 @@ func (q *queue) wakeAll() {
 	q.workers, q.asked = nil, false
 }
 
-// forget removes a worker from the list, and reports whether it was there: it is not if it was
-// woken.
+// forget removes a worker from the list, and reports whether it was there. A worker that was woken
+// is not.
 func (q *queue) forget(worker chan struct{}) bool {
 	at := slices.Index(q.workers, worker)
 	if at >= 0 {

@@ -10,8 +10,8 @@ import (
 	"grapevine/store"
 )
 
-// Pause keeps workers from leasing the jobs of a queue of who, and makes the queue if there is
-// none. Jobs can still be added, and those that are leased can be ended.
+// Pause stops workers from leasing the jobs of one of who's queues, creating the queue if needed.
+// Jobs can still be added, and leased jobs can be ended.
 func (s *Service) Pause(ctx context.Context, who social.Identity, queue string) error {
 	if err := checkOpen(who, queue); err != nil {
 		return err
@@ -36,8 +36,8 @@ func setPaused(user, queue string, paused bool) store.Mutation {
 	return schema.Set(schema.Queue(user, queue), schema.Flag(schema.FieldPaused, paused))
 }
 
-// DeleteQueue deletes a queue of who, with its schedules, tokens and jobs. It does nothing if
-// there is none. Jobs of a large queue go within seconds.
+// DeleteQueue deletes one of who's queues, with its schedules, tokens and jobs. It does nothing if
+// there is none. The jobs of a large queue are deleted within seconds.
 func (s *Service) DeleteQueue(ctx context.Context, who social.Identity, queue string) error {
 	if err := checkQueue(who, queue); err != nil {
 		return err
@@ -49,7 +49,7 @@ func (s *Service) DeleteQueue(ctx context.Context, who social.Identity, queue st
 	return nil
 }
 
-// inQueue makes a write that fails without a queue, and makes the queue if there is none.
+// inQueue performs a write that requires the queue to exist, creating the queue if needed.
 func (s *Service) inQueue(ctx context.Context, user, queue string, w store.Write) error {
 	for range addTries {
 		_, err := s.cfg.Rows.Write(ctx, w)
@@ -63,10 +63,10 @@ func (s *Service) inQueue(ctx context.Context, user, queue string, w store.Write
 	return social.Errorf(social.Overloaded, "the queue is being created and deleted concurrently; try again")
 }
 
-// present returns the mutation that changes nothing, but makes a write fail without the queue.
+// present returns a no-op mutation that makes a write fail if the queue does not exist.
 func present(user, queue string) store.Mutation { return schema.Set(schema.Queue(user, queue)) }
 
-// open makes a queue, unless it exists.
+// open creates a queue, unless it exists.
 func (s *Service) open(ctx context.Context, user, queue string) error {
 	n, err := s.cfg.Rows.Count(ctx, schema.Of(schema.FamilyQueue, user, "", false, social.MaxQueues))
 	if err != nil {

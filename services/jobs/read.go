@@ -28,7 +28,7 @@ func (s *Service) get(ctx context.Context, who social.Identity, id string) (soci
 	return withLease(j, leased)
 }
 
-// withLease returns a job as the API shows it, given the places in which workers have it.
+// withLease returns a job in its API form, given the places of its leases.
 func withLease(j schema.JobRecord, leased []store.Entry) (social.Job, error) {
 	var until time.Time
 	if j.State == social.JobWaiting && len(leased) > 0 {
@@ -62,7 +62,7 @@ func (s *Service) record(ctx context.Context, who social.Identity, id string) (s
 	return j, err
 }
 
-// latest is record by a majority of the owners, if one can be reached.
+// latest is like record, but reads from a majority of the owners if one is reachable.
 func (s *Service) latest(ctx context.Context, who social.Identity, id string) (schema.JobRecord, error) {
 	j, err := s.record(schema.Majority(ctx), who, id)
 	if errors.Is(err, store.ErrUnavailable) {
@@ -71,8 +71,7 @@ func (s *Service) latest(ctx context.Context, who social.Identity, id string) (s
 	return j, err
 }
 
-// shown returns a job as the API shows it. Leased is until when a worker has it, zero if none
-// does.
+// shown returns a job in its API form. Leased is the end of its lease, or zero if it has none.
 func shown(j schema.JobRecord, leased time.Time) social.Job {
 	out := social.Job{
 		ID: j.ID, Queue: j.Queue, State: j.State, Payload: j.Payload, Priority: j.Priority, Key: j.Key,

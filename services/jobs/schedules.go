@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// SetSchedule makes a schedule for a queue of who, or replaces the one with its name.
+// SetSchedule creates a schedule for one of who's queues, or replaces the one with the same name.
 func (s *Service) SetSchedule(ctx context.Context, who social.Identity, in social.JobSchedule) (social.JobSchedule, error) {
 	none := social.JobSchedule{}
 	if err := checkOpen(who, in.Queue); err != nil {
@@ -70,7 +70,7 @@ func (s *Service) Schedules(ctx context.Context, who social.Identity, queue stri
 	return all, nil
 }
 
-// DeleteSchedule deletes a schedule of a queue of who. The jobs that it made stay.
+// DeleteSchedule deletes a schedule of one of who's queues. The jobs that it created remain.
 func (s *Service) DeleteSchedule(ctx context.Context, who social.Identity, queue, name string) error {
 	if err := checkQueue(who, queue); err != nil {
 		return err
@@ -82,9 +82,9 @@ func (s *Service) DeleteSchedule(ctx context.Context, who social.Identity, queue
 	return err
 }
 
-// runSchedule makes the job of a schedule that is due. Its id follows from the time, so two nodes
-// that both make it make one. If times were missed, there is one job for them all. After its last
-// time the schedule is removed.
+// runSchedule creates the job of a due schedule. The id is derived from the time, so two nodes
+// create the same job. Missed runs are coalesced into one job. The schedule is removed after its
+// last run.
 func (b *Broker) runSchedule(ctx context.Context, k store.Key) error {
 	row, err := b.cfg.Rows.Get(ctx, k)
 	if err != nil {
@@ -112,7 +112,7 @@ func (b *Broker) runSchedule(ctx context.Context, k store.Key) error {
 	_, err = b.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
 		planned, schema.NewJob(user, j), {Key: j.Place().Key(user, s.Queue), Op: store.Put},
 	}})
-	if errors.Is(err, store.ErrExists) { // the other side of a network split made it
+	if errors.Is(err, store.ErrExists) { // the other side of a network split created it
 		_, err = b.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{planned}})
 	}
 	return err

@@ -45,7 +45,7 @@ func TestAScheduleFollowsTheClockOfItsZone(t *testing.T) {
 
 func TestTheSpellingsOfCommonCronsAreAccepted(t *testing.T) {
 	t.Parallel()
-	// By the first two times after Thursday, 1 January 2026, 0:00.
+	// Keyed by the first two runs after Thursday, 1 January 2026, 0:00.
 	for want, spellings := range map[string][]string{
 		"01-02 00:00:00 01-03 00:00:00": {"@daily", "@midnight", "@MIDNIGHT", " 0\t0  * * * ", "00 00 * * *", "0 0 0 * * ?", "0 0 * * 0-7", "0 0 * * MON-SUN", "0 */24 * * *", "0 0 0 * * * *", "0 0 * * * 2026-9999", "@every 24h"},
 		"01-01 01:00:00 01-01 02:00:00": {"@hourly", "*/60 * * * *", "*/90 * * * *", "0 0-23 * * *", "0 22-2 * * *", "@every 1h"},
@@ -104,11 +104,11 @@ func TestARandomValueIsChosenOnceForEachSchedule(t *testing.T) {
 	}
 }
 
-// Around every change of the clocks, a schedule makes the jobs that somebody would who looks at
-// the clock every quarter of an hour.
+// Around every clock change, a schedule must match a reference that checks the local time every 15
+// minutes.
 func TestSkippedTimesComeAfterTheGapAndRepeatedOnesOnceInEveryZone(t *testing.T) {
 	t.Parallel()
-	checked := map[string]bool{} // many zones share their changes
+	checked := map[string]bool{} // many zones have the same transitions
 	for _, zone := range allZones(t) {
 		for _, year := range []int{2011, 2027, 2040} { // Samoa skipped a day; the next; by rules alone
 			for day := time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC); day.Year() == year; day = day.Add(24 * time.Hour) {
@@ -174,7 +174,7 @@ func checkAround(t *testing.T, zone *time.Location, day time.Time) {
 		}
 		table.zone = zone
 		var want, got []time.Time
-		latest := from.Add(offsetAt(from, zone)) // that the clock has shown
+		latest := from.Add(offsetAt(from, zone)) // the latest local time so far
 		for at := from.Add(step); at.Before(to); at = at.Add(step) {
 			shown := at.Add(offsetAt(at, zone))
 			for skipped := latest.Add(step); skipped.Before(shown); skipped = skipped.Add(step) {

@@ -18,10 +18,10 @@ import (
 // Backoff returns the pause after this many failed attempts: about 1 s, tripled after each, up to 6 h.
 func Backoff(attempts int) time.Duration { return delivery.Backoff(time.Second, attempts) }
 
-// A lease begins with the number of the attempt, so that this is known wherever it is sent.
+// A lease begins with the attempt number, so that any node that receives it knows the attempt.
 const leaseMark = "."
 
-// attemptOf returns the number of the attempt for which a lease was given, 0 for what is none.
+// attemptOf returns the attempt number of a lease, or 0 if the lease is malformed.
 func attemptOf(lease string) int {
 	number, _, _ := strings.Cut(lease, leaseMark)
 	n, err := strconv.Atoi(number)
@@ -31,7 +31,7 @@ func attemptOf(lease string) int {
 	return n
 }
 
-// Complete records that a worker has done the job that it leased.
+// Complete records that a worker has finished a leased job.
 func (s *Service) Complete(ctx context.Context, who social.Identity, id, lease string, result json.RawMessage) (social.Job, error) {
 	if result != nil {
 		if err := checkJSON("result", result, social.MaxJobResult); err != nil {
@@ -44,8 +44,8 @@ func (s *Service) Complete(ctx context.Context, who social.Identity, id, lease s
 	})
 }
 
-// Fail records that the attempt of a worker at the job that it leased has failed. The job is
-// due again after a pause, or dead after its last attempt. Without a pause, Backoff says it.
+// Fail records a failed attempt at a leased job. The job is due again after a pause, or dead after
+// its last attempt. A nil pause means Backoff.
 func (s *Service) Fail(ctx context.Context, who social.Identity, id, lease, why string, pause *time.Duration) (social.Job, error) {
 	if pause != nil && (*pause < 0 || *pause > social.MaxJobDelay) {
 		return social.Job{}, social.InvalidField("retry_in", "must be 0 to %d seconds", int(social.MaxJobDelay.Seconds()))
@@ -94,7 +94,7 @@ func fail(j *schema.JobRecord, why string, now time.Time) {
 	}
 }
 
-// cut shortens a text for people.
+// truncate shortens a human-readable text.
 func cut(text string) string {
 	if len(text) <= social.MaxJobError {
 		return text
@@ -111,7 +111,7 @@ func (s *Service) settle(ctx context.Context, who social.Identity, id, lease str
 	if !isLease(lease) {
 		return social.Job{}, errLeaseEnded()
 	}
-	if j.Attempts != attemptOf(lease)-1 { // this node may lack the end of the attempt before, with its error
+	if j.Attempts != attemptOf(lease)-1 { // this node may not have received the previous attempt's outcome and error
 		if j, err = s.latest(ctx, who, id); err != nil {
 			return social.Job{}, err
 		}
@@ -134,8 +134,8 @@ func isLease(lease string) bool {
 	return lease != "" && len(lease) <= 64 && !strings.Contains(lease, "/")
 }
 
-// settled answers a worker whose lease has ended. It is no fault if the worker said the same
-// before, and missed the reply.
+// settled handles a report for a lease that has ended. It succeeds if the worker is repeating an
+// earlier report whose reply was lost.
 func (s *Service) settled(ctx context.Context, who social.Identity, said schema.JobRecord) (social.Job, error) {
 	j, err := s.latest(ctx, who, said.ID)
 	if err != nil {
@@ -151,7 +151,7 @@ func errLeaseEnded() error {
 	return &social.Error{Kind: social.Conflict, Field: "lease", Detail: "has expired: the job is back in its queue and another worker may have it; drop it and lease the next one"}
 }
 
-// Extend makes a lease end that long from now.
+// Extend sets a lease to end at the given duration from now.
 func (s *Service) Extend(ctx context.Context, who social.Identity, id, lease string, by time.Duration) (social.Job, error) {
 	if err := checkSeconds(by); err != nil {
 		return social.Job{}, err
@@ -165,8 +165,8 @@ func (s *Service) Extend(ctx context.Context, who social.Identity, id, lease str
 	}
 	place := schema.JobPlace{State: social.JobLeased, Job: id, Lease: lease}.Key(who.User, j.Queue)
 	now := s.now(ctx, who)
-	// What has run out counts as ended, though the Broker leaves it for grace: it may take the
-	// job back at any moment.
+	// An expired lease counts as ended even during the grace period: the Broker may requeue the job
+	// at any moment.
 	row, err := s.cfg.Rows.Get(ctx, place)
 	if err == nil {
 		if until, err := schema.DecodeLease(row); err == nil && until.Before(now) {

@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// sweepEvery is the time between two searches for ended jobs that are to go.
+// sweepEvery is the interval between sweeps for ended jobs to delete.
 const sweepEvery = 10 * time.Minute
 
 // sweepSometimes removes the ended jobs of the partitions that this node leads, if it is time.
@@ -38,7 +38,8 @@ func (b *Broker) sweepSometimes(ctx context.Context) {
 	})
 }
 
-// sweep removes the jobs of a queue that ended before oldest, or before the latest so many.
+// sweep removes the jobs of a queue that ended before oldest, and keeps no more than the latest
+// most.
 func (b *Broker) sweep(ctx context.Context, user, queue string, state social.JobState, oldest time.Time, most int) error {
 	kept := 0
 	for after := ""; ; {
@@ -54,7 +55,7 @@ func (b *Broker) sweep(ctx context.Context, user, queue string, state social.Job
 				continue
 			}
 			w.Mutations = append(w.Mutations,
-				store.Mutation{Key: e.Key, Op: store.Remove, If: store.IfExists}, // it may have been sent again
+				store.Mutation{Key: e.Key, Op: store.Remove, If: store.IfExists}, // it may have been retried
 				store.Mutation{Key: schema.Job(user, p.Job), Op: store.Remove})
 		}
 		if len(w.Mutations) > 0 {

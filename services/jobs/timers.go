@@ -22,7 +22,7 @@ type entry struct {
 
 func newTimers() timers { return timers{known: map[store.Key]*entry{}} }
 
-// set enters a row, or its new time. It reports whether the row is new.
+// set adds a row or updates its time. It reports whether the row is new.
 func (t *timers) set(row store.Key, at time.Time) bool {
 	if e := t.known[row]; e != nil {
 		e.at = at

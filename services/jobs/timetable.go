@@ -10,7 +10,7 @@ import (
 
 // timetable has the times of a schedule.
 type timetable struct {
-	spec      *cron.SpecSchedule // the times that a clock in the zone shows, as times in UTC
+	spec      *cron.SpecSchedule // local times in the zone, represented as UTC
 	every     time.Duration      // the interval, if there is no spec
 	zone      *time.Location
 	everyHour bool // the hour begins with a star
@@ -18,7 +18,7 @@ type timetable struct {
 
 var errNoTime = social.InvalidField("cron", "never matches a future time; check the day, month and year")
 
-// nextTime returns the first time after another at which a schedule of a user makes a job.
+// nextTime returns the next run of a user's schedule after the given time.
 func nextTime(user string, s social.JobSchedule, after time.Time) (time.Time, error) {
 	t, err := parseCron(user, s)
 	if err != nil {
@@ -31,11 +31,11 @@ func nextTime(user string, s social.JobSchedule, after time.Time) (time.Time, er
 	return at, nil
 }
 
-// next returns the first time after another, in UTC, or zero if there is none.
+// next returns the next run after the given time, in UTC, or zero if there is none.
 //
-// A time that the zone skips comes when it would have come without the change of the clocks: 2:30
-// is 3:30 if they go from 2:00 to 3:00. A time that the zone repeats counts the first time only,
-// unless the schedule is for every hour.
+// A time that the zone skips occurs when it would have without the clock change: 2:30 becomes 3:30
+// if clocks go from 2:00 to 3:00. A time that the zone repeats counts only the first time, unless
+// the schedule runs every hour.
 func (t timetable) next(after time.Time) time.Time {
 	after = after.Truncate(time.Second).UTC()
 	if t.spec == nil {
@@ -61,7 +61,7 @@ func (t timetable) next(after time.Time) time.Time {
 	}
 }
 
-// first returns the first time from another on, by a clock with a fixed offset from UTC, or zero.
+// first returns the first run at or after from, given a fixed offset from UTC, or zero.
 func (t timetable) first(from time.Time, offset time.Duration) time.Time {
 	shown := t.spec.Next(from.Add(offset - time.Second))
 	if shown.IsZero() {

@@ -16,13 +16,13 @@ import (
 	"grapevine/store"
 )
 
-// A worker token names its account, its id and its queue, and is signed with a key of the cluster.
-// It is valid while its row exists, which has no secret. It shares nothing with the tokens of
-// log-ins, so no other part of the program can take it for one.
+// A worker token contains its account, its id and its queue, and is signed with a cluster key. It
+// is valid while its row exists; the row holds no secret. It shares nothing with login tokens, so
+// no other code can mistake it for one.
 
 var errBadToken = social.Errorf(social.Unauthenticated, "the worker token is not valid, or was revoked; create another with `grapevine jobs tokens create QUEUE`")
 
-// token returns the text of a worker token. The queue comes last because it may contain points.
+// token returns the text of a worker token. The queue comes last because it may contain periods.
 func (s *Service) token(user, queue, id string) string {
 	mac := hmac.New(sha256.New, s.cfg.TokenKey)
 	mac.Write([]byte(schema.WorkerToken(user, queue, id).Sort))
@@ -69,9 +69,9 @@ func (s *Service) readToken(ctx context.Context, user, queue, id string) (social
 	})
 }
 
-// NewToken makes a token for the workers of a queue of who, and the queue if there is none, or
-// returns the one that an earlier request with the same Idempotency-Key once made. Only its result
-// has the secret. It fails with Conflict if the queue has social.MaxWorkerTokens.
+// NewToken creates a worker token for one of who's queues, creating the queue if needed. If an
+// earlier request had the same Idempotency-Key (once), it returns that request's token. Only this
+// method returns the secret. It fails with Conflict if the queue has social.MaxWorkerTokens.
 func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, description, once string) (social.WorkerToken, error) {
 	var none social.WorkerToken
 	if err := checkOpen(who, queue); err != nil {
@@ -131,8 +131,9 @@ func (s *Service) Tokens(ctx context.Context, who social.Identity, queue string)
 	return tokens, nil
 }
 
-// RevokeToken revokes a worker token of a queue of who: when it returns, no node in reach accepts
-// it. It fails with NotFound if there is none, so that a mistyped id is not taken for a revocation.
+// RevokeToken revokes a worker token of one of who's queues: when it returns, no reachable node
+// accepts the token. It fails with NotFound if there is none, so that a mistyped id is not mistaken
+// for a revocation.
 func (s *Service) RevokeToken(ctx context.Context, who social.Identity, queue, id string) error {
 	if err := checkQueue(who, queue); err != nil {
 		return err

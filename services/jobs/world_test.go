@@ -19,24 +19,25 @@ import (
 	"grapevine/store"
 )
 
-// world is an account with a store and nodes, of which one leads. It lives in a synctest bubble.
+// fixture is an account with a store and nodes, one of which is the leader. It runs in a synctest
+// bubble.
 type world struct {
 	t       *testing.T
 	rows    *servicetest.Store
 	who     social.Identity
 	service *jobs.Service
-	linger  atomic.Int64 // see lingering
+	linger  atomic.Int64 // see slowWrite
 
 	mu     sync.Mutex
-	passed time.Duration // by which clocks are ahead
+	passed time.Duration // how far the clocks were advanced
 	leader string
 	nodes  map[string]*jobs.Broker
 }
 
-// lingering makes the next write of a Broker return late, as one does that waits for a copy.
+// slowWrite delays the return of a Broker's next write, as if it were waiting for a replica.
 type lingering struct {
 	store.Rows
-	next *atomic.Int64 // by how much
+	next *atomic.Int64 // the delay
 }
 
 func (l lingering) Write(ctx context.Context, w store.Write) (store.Receipt, error) {
@@ -62,7 +63,7 @@ func (w *world) now() time.Time {
 	return time.Now().Add(w.passed)
 }
 
-// pass makes clocks go on, without the seconds in between.
+// advance makes the clocks jump forward.
 func (w *world) pass(d time.Duration) {
 	w.mu.Lock()
 	w.passed += d
@@ -93,7 +94,7 @@ func (w *world) Ask(ctx context.Context, node string, request []byte) ([]byte, e
 	return b.Answer(ctx, request)
 }
 
-// lead makes a node the one that leads all partitions, once it has noticed.
+// lead makes a node the leader of all partitions, and waits until it has noticed.
 func (w *world) lead(node string) {
 	w.mu.Lock()
 	w.leader = node
@@ -155,7 +156,7 @@ func (w *world) add(text string, change ...func(*social.NewJob)) social.Job {
 	return j
 }
 
-// lease leases up to so many jobs of the queue q for a minute.
+// lease leases up to most jobs of the queue q for a minute.
 func (w *world) lease(most int, wait time.Duration) []social.LeasedJob {
 	w.t.Helper()
 	got, err := w.service.Lease(w.t.Context(), w.who, "q", most, time.Minute, wait)
@@ -174,7 +175,7 @@ func texts(leased []social.LeasedJob) []string {
 	return all
 }
 
-// gets checks which jobs a worker gets that does not wait.
+// wantLeased checks which jobs a worker gets without waiting.
 func (w *world) gets(want ...string) []social.LeasedJob {
 	w.t.Helper()
 	got := w.lease(100, 0)
@@ -217,7 +218,7 @@ func (w *world) queue() social.Queue {
 	return queues[slices.IndexFunc(queues, func(q social.Queue) bool { return q.Name == "q" })]
 }
 
-// numbered returns a batch of jobs whose payloads are the texts of the numbers from 0 on.
+// numbered returns a batch of jobs whose payloads are the numbers from 0, as strings.
 func numbered(n int) []social.NewJob {
 	batch := make([]social.NewJob, n)
 	for i := range batch {

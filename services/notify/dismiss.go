@@ -10,7 +10,8 @@ import (
 	"grapevine/store"
 )
 
-// Dismiss hides one of who's notifications for good. It fails with NotFound if who sees none with that id.
+// Dismiss hides one of who's notifications permanently. It fails with NotFound if who sees none
+// with that id.
 func (s *Service) Dismiss(ctx context.Context, who social.Identity, id string) error {
 	if _, err := s.Get(ctx, who, id); err != nil {
 		return err
@@ -40,7 +41,7 @@ func (s *Service) Clear(ctx context.Context, who social.Identity, group string) 
 	return s.dismiss(ctx, who, ids)
 }
 
-// dismissedAtOnce keeps a write well below store.MaxWrite.
+// dismissedAtOnce is the batch size, which keeps a write well below store.MaxWrite.
 const dismissedAtOnce = 500
 
 // dismiss marks notifications instead of removing them, since fan-out would derive them again.

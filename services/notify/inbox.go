@@ -50,9 +50,9 @@ func newEntry(id string, row crdt.Row, mark schema.ReadMark) (entry, error) {
 	return entry{id: id, told: told, read: mark.Has(id), dismissed: schema.IsSet(row, schema.FieldDismissed)}, err
 }
 
-// sift removes notifications that were dismissed or are of an unknown kind, whose cause is gone, whose actor is blocked or muted,
-// that came after their thread was muted, or that who's preferences exclude.
-// The rest may still refer to a post that who cannot see.
+// filter removes notifications that were dismissed or are of an unknown kind, whose cause is gone,
+// whose actor is blocked or muted, that came after their thread was muted, or that who's
+// preferences exclude. The rest may still refer to a post that who cannot see.
 func (s *Service) sift(ctx context.Context, who social.Identity, all []entry) ([]entry, error) {
 	all, err := s.unmuted(ctx, who, slices.DeleteFunc(all, func(e entry) bool { return e.dismissed || e.told.Kind == "" }))
 	if err != nil || len(all) == 0 {
@@ -86,7 +86,7 @@ func (s *Service) sift(ctx context.Context, who social.Identity, all []entry) ([
 	return shown, nil
 }
 
-// unmuted returns the notifications that did not come after who muted their thread.
+// unmuted drops the notifications that came after who muted their thread.
 func (s *Service) unmuted(ctx context.Context, who social.Identity, all []entry) ([]entry, error) {
 	if len(all) == 0 {
 		return nil, nil
@@ -120,11 +120,11 @@ func actors(all []entry) []string {
 	return ids
 }
 
-// known holds rows of a user's slot by key.
+// relatedRows holds rows of a user's slot by key.
 type known map[store.Key]crdt.Row
 
-// known reads the causes of notifications, the posts they are about and, if the
-// preferences require it, whether the user follows the actors.
+// relatedRows reads the causes of notifications, the posts they are about and, if the preferences
+// require it, whether the user follows the actors.
 func (s *Service) known(ctx context.Context, user string, all []entry, wanted social.NotificationPreferences) (known, error) {
 	rows := known{}
 	var keys []store.Key
@@ -152,8 +152,8 @@ func (s *Service) known(ctx context.Context, user string, all []entry, wanted so
 	return rows, nil
 }
 
-// stands reports whether a notification still matches its cause. It does not if the act
-// was undone, even if it was repeated since.
+// isCurrent reports whether a notification still matches its cause. It does not if the action was
+// undone, even if it has been repeated since.
 func (k known) stands(user string, e entry) (bool, error) {
 	row := k[e.told.Cause(user)]
 	if about := e.told.About(); !row.Exists() || about != "" && !k[schema.Post(about)].Exists() {

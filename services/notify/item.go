@@ -21,7 +21,7 @@ func (i item) post() string { return i.entries[0].told.Post }
 // groupKey returns the same key for notifications that are grouped into one item, and ""
 // for one that is never grouped.
 func groupKey(e entry) string {
-	switch e.told.Kind.Info().Grouping {
+	switch social.NotificationInfo(e.told.Kind).Grouping {
 	case social.GroupByPost:
 		return string(e.told.Kind) + ":" + e.told.Post
 	case social.GroupByDay:
@@ -33,7 +33,7 @@ func groupKey(e entry) string {
 // items are ordered by id, greatest first.
 type items []item
 
-// scan returns the ids of up to limit items before or behind an id.
+// scan returns the ids of up to limit items before or after an id.
 func (all items) scan(after string, older bool, limit int) []string {
 	var ids []string
 	for i := range all {
@@ -60,7 +60,7 @@ func (all items) of(ids []string) items {
 // singles returns one item per notification.
 func singles(all []entry) items { return selected(all, social.NotificationQuery{}) }
 
-// selected returns the items that a query makes of notifications, newest first.
+// selected returns the items that a query selects from the notifications, newest first.
 func selected(all []entry, q social.NotificationQuery) items {
 	found := make(items, 0, len(all))
 	at := map[string]int{}

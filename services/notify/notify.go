@@ -1,10 +1,10 @@
-// Package notify serves notifications, a user's inbox of others' actions, and channels,
-// to which accounts publish messages.
+// Package notify serves notifications, a user's inbox of others' actions, and channels, to which
+// accounts publish messages.
 //
-// services/fanout derives each notification from a reverse index row in the recipient's slot (a like
-// beside the post, a follower), and writes it to that slot. It is shown only while the
-// reverse index row is unchanged and its post is visible. So an inbox is read from one slot as a
-// whole, and undone, blocked, muted or unwanted notifications disappear at once.
+// services/fanout derives each notification from a reverse index row in the recipient's slot (a
+// like stored with the post, a follower), and writes it to that slot. It is shown only while the
+// reverse index row is unchanged and its post is visible. So a whole inbox is read from one slot,
+// and undone, blocked, muted or unwanted notifications disappear at once.
 //
 // A channel message is written to its author's slot; fan-out copies it into the channel.
 package notify
@@ -27,7 +27,7 @@ type Posts interface {
 	Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error)
 	// MutedSince returns for each post when the viewer muted its thread, or nil if the viewer mutes none.
 	MutedSince(ctx context.Context, viewer social.Identity, ids []string) ([]time.Time, error)
-	// Withheld returns the accounts that moderators keep from the viewer.
+	// Withheld returns the accounts that moderation hides from the viewer.
 	Withheld(ctx context.Context, viewer social.Identity, accounts []string) (map[string]bool, error)
 }
 

@@ -20,8 +20,7 @@ import (
 	"grapevine/store"
 )
 
-// house holds the services over one store. The tests write the rows that fan-out would
-// write.
+// fixture holds the services over one store. The tests write the rows that fan-out would write.
 type house struct {
 	*notify.Service
 	t     *testing.T
@@ -70,7 +69,7 @@ func (h *house) put(k store.Key, value []byte) {
 	h.must(err)
 }
 
-// tell writes the rows that fan-out writes for an act one second after the last one.
+// notify writes the rows that fan-out writes for an action one second after the previous one.
 func (h *house) tell(told schema.StoredNotification) string {
 	h.t.Helper()
 	h.now = h.now.Add(time.Second)
@@ -276,7 +275,7 @@ func TestKindsOfALaterReleaseAreSkipped(t *testing.T) {
 	}
 }
 
-// laggingOwner answers the reads that ask only one owner as if that had no rows yet.
+// laggingOwner answers single-owner reads as if that owner had no rows yet.
 type laggingOwner struct{ store.Rows }
 
 func (l laggingOwner) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
@@ -342,7 +341,7 @@ func TestAMessageWithAKeyIsPublishedOnce(t *testing.T) {
 	if n := len(h.rows.Keys(schema.FamilyPublished)); n != 1 {
 		t.Errorf("%d messages", n)
 	}
-	// The same key of a post is independent.
+	// Posts have a separate key namespace.
 	if _, err := h.posts.Create(t.Context(), h.ada, social.NewPost{Text: "x", Key: "k"}); err != nil {
 		t.Errorf("a post with the key of a message: %v", err)
 	}

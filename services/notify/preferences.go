@@ -9,12 +9,12 @@ import (
 	"grapevine/store"
 )
 
-// maxPreferences bounds the preferences that are read. A later release may have stored some for kinds
-// that this one does not know, and each kind has a code of one byte.
+// maxPreferences is the maximum number of preferences read. A later release may have stored some
+// for kinds that this one does not know, and each kind has a one-byte code.
 const maxPreferences = 255
 
-// Preferences returns, for each kind of notification, from whom who wants it. The default
-// is everybody.
+// Preferences returns, for each kind of notification, the accounts from which the user wants it.
+// The default is everybody.
 func (s *Service) Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error) {
 	if err := loggedIn(who, "see your preferences"); err != nil {
 		return social.NotificationPreferences{}, err

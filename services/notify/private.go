@@ -13,11 +13,11 @@ import (
 	"grapevine/store"
 )
 
-// maxJoined bounds the channels of others that are listed for an account.
+// maxJoined is the maximum number of other users' channels listed for an account.
 const maxJoined = 1000
 
-// NewChannel makes a private channel that who owns, or returns the one that an earlier request with
-// the same Idempotency-Key made.
+// NewChannel creates a private channel that who owns, or returns the one that an earlier request
+// with the same Idempotency-Key created.
 func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, key string) (social.Channel, error) {
 	if !text.Visible(title) || strings.ContainsFunc(title, unicode.IsControl) {
 		return social.Channel{}, social.InvalidField("title", "must be one line, and must not be blank")
@@ -42,7 +42,7 @@ func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, ke
 	})
 }
 
-// room fails with Conflict if a range has as many rows as its limit.
+// checkLimit fails with Conflict if a range has as many rows as its limit.
 func (s *Service) room(ctx context.Context, r store.Range) error {
 	n, err := s.rows.Count(ctx, r)
 	if err == nil && n == r.Limit {
@@ -73,7 +73,7 @@ func (s *Service) Channels(ctx context.Context, who social.Identity) ([]social.C
 	return found, err
 }
 
-// joined returns those of some private channels that exist, and of which who is a member.
+// joined returns the named private channels that exist and have who as a member.
 func (s *Service) joined(ctx context.Context, who social.Identity, names ...string) ([]social.Channel, error) {
 	var keys []store.Key
 	for _, name := range names {
@@ -111,7 +111,7 @@ func (s *Service) private(ctx context.Context, who social.Identity, name string)
 	})
 }
 
-// entered returns the folded name of a channel that is open, or of which who is a member.
+// accessibleChannel returns the folded name of a channel, if it is open or who is a member.
 func (s *Service) entered(ctx context.Context, who social.Identity, name string) (string, error) {
 	name, err := channelOf(name)
 	if _, _, private := social.SplitChannel(name); private {
@@ -120,7 +120,8 @@ func (s *Service) entered(ctx context.Context, who social.Identity, name string)
 	return name, err
 }
 
-// governed returns the ids of a private channel of which who is a member and, if owned is set, the owner.
+// authorizeChannel returns the owner and id of a private channel. It fails unless who is a member
+// and, if owned is set, the owner.
 func (s *Service) governed(ctx context.Context, who social.Identity, name string, owned bool) (owner, id string, err error) {
 	c, err := s.private(ctx, who, name)
 	if err == nil && owned && c.Owner != who.User {
@@ -165,7 +166,8 @@ func (s *Service) Members(ctx context.Context, who social.Identity, name string,
 	}.Page(ctx, cut)
 }
 
-// AddMember lets another account into a private channel of who. It then reads earlier messages, too.
+// AddMember adds another account to one of who's private channels. The new member can read earlier
+// messages too.
 func (s *Service) AddMember(ctx context.Context, who social.Identity, name, other string) error {
 	owner, id, err := s.governed(ctx, who, name, true)
 	if err != nil {
@@ -188,7 +190,8 @@ func (s *Service) AddMember(ctx context.Context, who social.Identity, name, othe
 	return s.decide(ctx, store.Mutation{Key: schema.ChannelMember(owner, id, member), Op: store.Put})
 }
 
-// RemoveMember takes an account out of a private channel: who itself or, if who owns it, another.
+// RemoveMember removes an account from a private channel. Members can remove themselves, and the
+// owner can remove others.
 func (s *Service) RemoveMember(ctx context.Context, who social.Identity, name, other string) error {
 	member, err := s.users.Resolve(ctx, other)
 	if err != nil {
@@ -204,7 +207,7 @@ func (s *Service) RemoveMember(ctx context.Context, who social.Identity, name, o
 	return s.decide(ctx, store.Mutation{Key: schema.ChannelMember(owner, id, member), Op: store.Remove})
 }
 
-// decide changes who may read a channel, at all owners in reach before it returns.
+// writeAccess changes who may read a channel, on all reachable owners before it returns.
 func (s *Service) decide(ctx context.Context, m store.Mutation) error {
 	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: []store.Mutation{m}}); err != nil {
 		return fmt.Errorf("write %s: %w", m.Key, err)

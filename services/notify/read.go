@@ -9,7 +9,7 @@ import (
 	"grapevine/store"
 )
 
-// maxMarkers bounds the read markers of a user that are read. There are several only if
+// maxMarkers is the maximum number of read markers loaded for a user. There are several only if
 // they were written concurrently.
 const maxMarkers = 100
 

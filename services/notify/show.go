@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// shown is a notification as it is served. The ID is empty if nothing of it is visible.
+// shown is a notification in its API form. The ID is empty if none of it is visible.
 type shown = social.Notification[*social.Post]
 
 // notified selects the posts that notifications show.
@@ -96,15 +96,15 @@ func (s *Service) Notifications(ctx context.Context, who social.Identity, ids []
 	return inOrder(ids, found, func(n shown) string { return n.ID }), nil
 }
 
-// Public returns notifications of a user in the order
-// of ids, with nil for one that is gone or tells of what a visitor may not see. Whom the
-// user mutes or blocks, and what the user has read, makes no difference.
+// Public returns notifications of a user in the order of ids, with nil for one that is gone or
+// refers to content that a visitor may not see. The user's mutes, blocks and read markers are
+// ignored.
 func (s *Service) Public(ctx context.Context, user string, ids []string) ([]*social.Notification[*social.Post], error) {
 	all, err := s.entries(ctx, user, ids, schema.ReadMark{})
 	if err != nil {
 		return nil, err
 	}
-	all = slices.DeleteFunc(all, func(e entry) bool { return !e.told.Kind.Info().Public })
+	all = slices.DeleteFunc(all, func(e entry) bool { return !social.NotificationInfo(e.told.Kind).Public })
 	known, err := s.known(ctx, user, all, social.NotificationPreferences{})
 	if err != nil {
 		return nil, err

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	recordSize = 4096 // a message is one record, and push services need not take more
-	maxPayload = 3993 // what is left of it after header, padding and tag (RFC 8291, section 4)
+	recordSize = 4096 // a message is one record, and push services need not accept more
+	maxPayload = 3993 // recordSize minus header, padding and tag (RFC 8291, section 4)
 	saltSize   = 16
 	authSize   = 16
 )
@@ -54,8 +54,8 @@ func decode(s string) []byte {
 	return b
 }
 
-// encrypt returns the body of a message, and adds what describes it to the header. The encoding is
-// aes128gcm (RFC 8291) if standard is set, and else aesgcm (draft-ietf-webpush-encryption-04).
+// encrypt returns the body of a message, and adds the encryption headers to header. The encoding is
+// aes128gcm (RFC 8291) if standard is set, and otherwise aesgcm (draft-ietf-webpush-encryption-04).
 func (d device) encrypt(payload []byte, standard bool, header map[string]string) ([]byte, error) {
 	if len(payload) > maxPayload {
 		return nil, social.Errorf(social.TooLarge, "the payload has %d bytes, and at most %d fit", len(payload), maxPayload)
@@ -83,7 +83,8 @@ func (d device) encrypt(payload []byte, standard bool, header map[string]string)
 	return d.seal(append([]byte(noPadding), payload...), shared, salt, "Content-Encoding: auth\x00", "aesgcm", keys)
 }
 
-// seal encrypts a record. The encodings derive key and nonce alike, but for the labels.
+// seal encrypts a record. The two encodings derive key and nonce in the same way, except for the
+// labels.
 func (d device) seal(record, shared, salt []byte, secretLabel, encoding, context string) ([]byte, error) {
 	secret, err1 := hkdf.Key(sha256.New, shared, d.auth, secretLabel, 32)
 	key, err2 := hkdf.Key(sha256.New, secret, salt, "Content-Encoding: "+encoding+"\x00"+context, 16)

@@ -1,8 +1,9 @@
 // Package push sends notifications to devices by Web Push (RFC 8030).
 //
-// A token has at most one subscription, which lies in its account's slot. With each notification that
-// a subscription wants, services/fanout adds a job to the account's queue social.PushQueue. To and Send
-// make these jobs a kind of delivery, so a message is sent at least once, by the partition's leader.
+// A token has at most one subscription, which is stored in its account's slot. For each
+// notification that a subscription wants, services/fanout adds a job to the account's queue
+// social.PushQueue. To and Send make these jobs a kind of delivery, so a message is sent at least
+// once, by the partition's leader.
 package push
 
 import (
@@ -33,7 +34,7 @@ type Config struct {
 	}
 	// Key returns 32 secret bytes for a purpose, the same on all nodes.
 	Key func(purpose string) []byte
-	// CheckURL refuses an endpoint to which nothing may be sent.
+	// CheckURL rejects endpoints that are not allowed.
 	CheckURL func(field, url string) error
 	Poster   delivery.Poster
 	// Payload returns the content of a message, which is sent as JSON if it Fits.
@@ -45,7 +46,7 @@ type Config struct {
 type Service struct {
 	cfg    Config
 	vapid  vapid
-	tokens cipher.AEAD // keeps the tokens in subscriptions from those who read a disk or a backup
+	tokens cipher.AEAD // encrypts the tokens in subscriptions, so that disks and backups do not expose them
 }
 
 // New returns a Service.
@@ -65,7 +66,8 @@ func New(cfg Config) (*Service, error) {
 	return &Service{cfg, v, tokens}, nil
 }
 
-// Subscribe replaces the subscription of who's token, which is also given as it was sent.
+// Subscribe replaces the subscription of who's token. The token argument is that token as the
+// client sent it.
 func (s *Service) Subscribe(ctx context.Context, who social.Identity, token string, sub social.PushSubscription) (social.PushSubscription, error) {
 	if err := s.cfg.CheckURL("subscription[endpoint]", sub.Endpoint); err != nil {
 		return sub, err
@@ -94,8 +96,9 @@ func checkPolicy(policy string) error {
 	return nil
 }
 
-// replaced returns the removals of the account's other subscriptions that a new one replaces: those
-// with its endpoint, which an app made before it logged in again, and the oldest if there is no room.
+// replaced returns mutations that remove the subscriptions that a new one replaces: those with the
+// same endpoint, which an app created before it logged in again, and the oldest if the account is
+// at its limit.
 func (s *Service) replaced(ctx context.Context, key store.Key, endpoint string) (ms []store.Mutation, _ error) {
 	entries, err := s.cfg.Rows.Scan(ctx, schema.Pushes(schema.First(key)))
 	if err != nil {
@@ -118,7 +121,8 @@ func (s *Service) Get(ctx context.Context, who social.Identity) (social.PushSubs
 	return record.PushSubscription, err
 }
 
-// Update replaces the settings of that subscription. An empty policy stays as it is.
+// Update replaces the settings of the subscription of who's token. An empty policy leaves the
+// policy unchanged.
 func (s *Service) Update(ctx context.Context, who social.Identity, settings social.PushSettings) (social.PushSubscription, error) {
 	key := schema.Push(who.User, who.TokenID)
 	record, err := s.record(ctx, key)

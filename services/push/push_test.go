@@ -20,7 +20,7 @@ import (
 
 const endpoint = "https://push.example/device"
 
-// world has an account with a device, and stands in for the other services and the push service.
+// fixture has an account with a device, and fakes the other services and the push service.
 type world struct {
 	*push.Service
 	t     *testing.T
@@ -90,7 +90,7 @@ func must[T any](v T, err error) T {
 
 var base64URL = base64.RawURLEncoding
 
-// subscription returns a valid one, for a test to change.
+// subscription returns a valid subscription, for a test to modify.
 func (w *world) subscription() social.PushSubscription {
 	return social.PushSubscription{
 		Endpoint: endpoint, Standard: true, Origin: "https://social.example",
@@ -108,7 +108,7 @@ func (w *world) subscribed() bool {
 	return err == nil
 }
 
-// send does the job for a notification of some age.
+// send runs the job for a notification of the given age.
 func (w *world) send(age time.Duration) error {
 	order := schema.PushPayload{Token: w.who.TokenID, Notification: social.NewID(1, w.now.Add(-age))}
 	_, err := w.Send(w.t.Context(), social.Identity{User: w.who.User}, social.LeasedJob{Payload: schema.Document(order)})

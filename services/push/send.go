@@ -17,7 +17,7 @@ import (
 // messageLife is how long after its notification a message is still worth delivering.
 const messageLife = 48 * time.Hour
 
-// Message is what a payload is made of.
+// Message holds the data from which a payload is built.
 type Message struct {
 	Notification *social.Notification[*social.Post]
 	Token        string // with which the subscription was made
@@ -31,7 +31,7 @@ type result struct {
 }
 
 // To returns the subscription and the push service of a job in social.PushQueue. Both are empty if
-// the job has nowhere to go, which Send then finds too.
+// the job has no destination, which Send then detects too.
 func (s *Service) To(ctx context.Context, user string, payload []byte) (subscription, origin string, err error) {
 	var order schema.PushPayload
 	_ = json.Unmarshal(payload, &order) // Send reports it
@@ -47,8 +47,9 @@ func (s *Service) To(ctx context.Context, user string, payload []byte) (subscrip
 	return subscription, origin, nil
 }
 
-// Send does a job in social.PushQueue. It removes the subscription if its token is no longer valid, or if
-// the push service no longer knows it. If the push service fails or is busy, the error is a social.RetryError.
+// Send runs a job in social.PushQueue. It removes the subscription if its token is no longer valid,
+// or if the push service no longer knows it. If the push service fails or is busy, the error is a
+// social.RetryError.
 func (s *Service) Send(ctx context.Context, owner social.Identity, job social.LeasedJob) (any, error) {
 	var order schema.PushPayload
 	if err := json.Unmarshal(job.Payload, &order); err != nil {
@@ -63,7 +64,7 @@ func (s *Service) Send(ctx context.Context, owner social.Identity, job social.Le
 	if err == nil {
 		m, err = s.message(ctx, key, sub, order.Notification)
 	}
-	// It ends only what was read: the app may have subscribed again meanwhile.
+	// Remove only the version that was read: the app may have subscribed again meanwhile.
 	removal := store.Mutation{Key: key, Op: store.Remove, Ends: sub.births}
 	switch social.KindOf(err) {
 	case social.Unauthenticated:
@@ -106,7 +107,7 @@ func (s *Service) message(ctx context.Context, key store.Key, sub stored, notifi
 	return Message{Notification: n, Token: string(token), Origin: sub.Origin}, err
 }
 
-// allows reports whether a policy lets a user be sent what an actor caused.
+// allows reports whether a policy allows sending a user the notifications caused by an actor.
 func (s *Service) allows(ctx context.Context, policy, user, actor string) (bool, error) {
 	relation := schema.Following(user, actor)
 	switch {
@@ -127,8 +128,8 @@ func Fits(payload any) bool {
 	return err == nil && len(encoded) <= maxPayload
 }
 
-// post sends a message to the push service, and returns its status unless another attempt may work. A
-// Retry-After holds back all messages of the subscription (RFC 8030, 8.4).
+// post sends a message to the push service, and returns the status, or an error if a retry may
+// succeed. A Retry-After delays all messages of the subscription (RFC 8030, 8.4).
 func (s *Service) post(ctx context.Context, sub social.PushSubscription, m Message) (int, error) {
 	header, body, err := s.request(sub, m)
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 	"grapevine/store"
 )
 
-// decrypt does what a device does with the body of a message (RFC 8291, 3.4).
+// decrypt decrypts the body of a message as a device does (RFC 8291, 3.4).
 func (w *world) decrypt(body []byte) string {
 	salt, sender, record := body[:16], body[21:86], body[86:]
 	shared := must(w.key.ECDH(must(ecdh.P256().NewPublicKey(sender))))
@@ -39,7 +39,7 @@ func TestTheLargestPayloadFillsOneRecordAndALargerOneIsNotRetried(t *testing.T) 
 	if body := w.delivered().body; !push.Fits(w.payload) || len(body) != 4096 || w.decrypt(body) != `"`+w.payload+`"` {
 		t.Errorf("a body of %d bytes has %.40q", len(body), w.decrypt(body))
 	}
-	w.payload = w.payload[1:] + "<" // as long, but not in JSON
+	w.payload = w.payload[1:] + "<" // the same length, but longer as JSON
 	if err := w.send(0); push.Fits(w.payload) || social.KindOf(err) != social.TooLarge || len(w.sent) != 1 {
 		t.Errorf("%d messages were sent: %v", len(w.sent), err)
 	}

@@ -65,8 +65,8 @@ func originOf(u *url.URL) string {
 // hostOf returns the host of a URL without its port. An IPv6 address keeps its brackets.
 func hostOf(u *url.URL) string { return strings.ToLower(strings.TrimSuffix(u.Host, ":"+u.Port())) }
 
-// contactOf returns the address at which a push service finds the cluster's operator. It must be an
-// https or mailto URI (RFC 8292, 2.1), even if the app reached the cluster without TLS.
+// contactOf returns the operator's contact address for push services. It must be an https or mailto
+// URI (RFC 8292, 2.1), even if the app reached the cluster without TLS.
 func contactOf(origin string) string {
 	u, err := url.Parse(origin)
 	switch {

@@ -29,7 +29,7 @@ func NotificationDedupKey(notification []byte) string {
 	if err := json.Unmarshal(notification, &n); err != nil || n.Kind == "" || len(n.Actors) != 1 {
 		return ""
 	}
-	if n.Kind.Info().Recurs {
+	if NotificationInfo(n.Kind).Recurs {
 		return n.ID
 	}
 	return string(n.Kind) + " " + n.Actors[0].ID + " " + n.Post.ID

@@ -118,8 +118,8 @@ const (
 	GroupByDay                       // in UTC
 )
 
-// Info describes a kind. It returns the zero value for an unknown one.
-func (k NotificationKind) Info() NotificationKindInfo {
+// NotificationInfo describes a kind. It returns the zero value for an unknown one.
+func NotificationInfo(k NotificationKind) NotificationKindInfo {
 	for i := range notificationKinds {
 		if notificationKinds[i].Kind == k {
 			return notificationKinds[i]
@@ -182,7 +182,7 @@ type NotificationPreferences struct {
 
 // Of returns a pointer to the preference for a kind, or nil for an unknown kind.
 func (p *NotificationPreferences) Of(k NotificationKind) *NotifyFrom {
-	if field := k.Info().preference; field != nil {
+	if field := NotificationInfo(k).preference; field != nil {
 		return field(p)
 	}
 	return nil

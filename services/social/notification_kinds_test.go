@@ -13,7 +13,7 @@ func TestEveryNotificationKindIsFullyDescribed(t *testing.T) {
 	t.Parallel()
 	kinds := social.NotificationKinds()
 	for _, kind := range kinds {
-		info := kind.Info()
+		info := social.NotificationInfo(kind)
 		if info.Code == 0 || social.NotificationKindOf(info.Code) != kind {
 			t.Errorf("%s needs a code of its own, has %d", kind, info.Code)
 		}

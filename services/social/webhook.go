@@ -24,7 +24,7 @@ func (w Webhook) Wants(event string) bool {
 	if event == WebhookTest || slices.Contains(w.Events, event) {
 		return true
 	}
-	return slices.Contains(w.Events, EveryNotification) && NotificationKind(event).Info().Code != 0
+	return slices.Contains(w.Events, EveryNotification) && NotificationInfo(NotificationKind(event)).Code != 0
 }
 
 // WebhookKinds returns the kinds of notification that the webhooks of operators, or of an account, can receive.

@@ -1,5 +1,5 @@
-// Package text keeps programs compiling that named the type of a post's entities by this
-// import path.
+// Package text exists so that programs that import the type of a post's entities from this path
+// still compile.
 //
 // Deprecated: Use Entity and EntityType in services/social or node/client.
 package text

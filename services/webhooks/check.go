@@ -12,7 +12,7 @@ import (
 	"grapevine/services/social"
 )
 
-// check validates a webhook of who that is to be written, and sets its events in order.
+// check validates one of who's webhooks before it is written, and sets its events, sorted.
 func (s *Service) check(who social.Identity, h *social.Webhook, events []string) error {
 	if err := CheckURL("url", h.URL, s.cfg.Permitted); err != nil {
 		return err
@@ -28,9 +28,9 @@ func (s *Service) check(who social.Identity, h *social.Webhook, events []string)
 	return err
 }
 
-// CheckURL refuses URLs to which nothing can or may be sent. Names are resolved and
-// checked only when something is sent, since their addresses can change.
-// The error names field. Permitted may be nil, which permits all addresses.
+// CheckURL rejects URLs that are invalid or not allowed. Names are resolved and checked only at
+// send time, since their addresses can change. The error names field. Permitted may be nil, which
+// permits all addresses.
 func CheckURL(field, text string, permitted func(netip.Addr) bool) error {
 	refuse := func(format string, args ...any) error { return social.InvalidField(field, format, args...) }
 	if len(text) > social.MaxWebhookURL {
@@ -69,8 +69,8 @@ func checkHost(field, host string, permitted func(netip.Addr) bool) error {
 	return nil
 }
 
-// known reports whether webhooks can be sent an event: those of operators what is public,
-// and those of accounts what concerns them.
+// known reports whether a webhook can subscribe to an event. Operator webhooks get public events,
+// and account webhooks get the events that concern the account.
 func known(event string, operators bool) bool {
 	switch event {
 	case social.EveryNotification, social.PostEdited, social.PostRemoved:

@@ -14,20 +14,19 @@ import (
 type Content interface {
 	Notifications(ctx context.Context, who social.Identity, ids []string) ([]json.RawMessage, error)
 	Messages(ctx context.Context, who social.Identity, channel string, ids []string) ([]json.RawMessage, error)
-	// Public returns notifications of a user, those of them that a visitor could know of.
+	// Public returns those notifications of a user that are about publicly visible actions.
 	Public(ctx context.Context, user string, ids []string) ([]json.RawMessage, error)
 	// Select returns posts that the viewer may see and that f selects.
 	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error)
-	// Withdrawn reports whether Select would have returned posts that are deleted.
+	// Withdrawn reports, for each deleted post, whether Select would have returned it.
 	Withdrawn(ctx context.Context, viewer social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error)
 }
 
-// contents returns the content of events told to a user's webhook, in the order of told,
-// with nil for one that is gone, must not be shown, or is the zero Delivery. It makes one
-// call for all events of a source.
+// contents returns the content of deliveries to a user's webhook, in the same order, with nil for
+// one that is gone, must not be shown, or is the zero Delivery. It makes one call per source.
 func contents(ctx context.Context, from Content, user, webhook string, told []schema.Delivery) ([]json.RawMessage, error) {
 	all := make([]json.RawMessage, len(told))
-	sources := map[source][]int{} // places in told
+	sources := map[source][]int{} // indexes into deliveries
 	for i, d := range told {
 		switch d.Event {
 		case "":
@@ -54,8 +53,8 @@ func contents(ctx context.Context, from Content, user, webhook string, told []sc
 	return all, nil
 }
 
-// source is from where the content of an event comes: a channel, deleted posts, other
-// posts, or notifications. Those to operators are of the user told.
+// source is where the content of an event comes from: a channel, deleted posts, other posts, or
+// notifications. For operator webhooks, recipient is the user who was notified.
 type source struct {
 	channel       string
 	gone, present bool

@@ -55,10 +55,10 @@ func testDelivery(id string) social.WebhookDelivery {
 	return shown(id, schema.Delivery{Event: social.WebhookTest, Progress: schema.Progress{State: social.DeliveryPending}})
 }
 
-// Deliveries lists the deliveries to one of who's webhooks, newest first: the pending
-// ones, and about social.MaxFinishedDeliveries of those that finished in the last
-// social.DeliveryRetention. It omits those of which who may not see what they tell. If
-// state is not empty, it lists only those in that state.
+// Deliveries lists the deliveries to one of who's webhooks, newest first: the pending ones, and
+// about social.MaxFinishedDeliveries of those that finished in the last social.DeliveryRetention.
+// It omits those whose content who may not see. If state is not empty, it lists only those in that
+// state.
 func (s *Service) Deliveries(ctx context.Context, who social.Identity, id string, state social.DeliveryState, cut social.PageRequest) (social.Page[social.WebhookDelivery], error) {
 	if _, err := s.hook(ctx, who, id); err != nil {
 		return social.Page[social.WebhookDelivery]{Items: []social.WebhookDelivery{}}, err
@@ -127,8 +127,8 @@ func (s *Service) Redeliver(ctx context.Context, who social.Identity, id, delive
 	return shown(delivery, d), nil
 }
 
-// delivery returns a delivery to one of who's webhooks. It returns NotFound if there is
-// none, or if who may not see what it tells.
+// delivery returns a delivery to one of who's webhooks. It returns NotFound if there is none, or if
+// who may not see its content.
 func (s *Service) delivery(ctx context.Context, who social.Identity, hook, id string) (schema.Delivery, error) {
 	row, err := s.cfg.Rows.Get(ctx, schema.WebhookDelivery(who.User, hook, id))
 	if errors.Is(err, store.ErrNotFound) {
@@ -161,7 +161,7 @@ func noDelivery(id string) error {
 	return social.Errorf(social.NotFound, "the webhook has no delivery %.40q", id)
 }
 
-// shown returns a delivery in the form of the API.
+// shown returns a delivery in its API form.
 func shown(id string, d schema.Delivery) social.WebhookDelivery {
 	p := d.Progress
 	return social.WebhookDelivery{

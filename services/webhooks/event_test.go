@@ -14,7 +14,7 @@ import (
 	"grapevine/store"
 )
 
-// like writes the delivery of a notification that somebody likes a post.
+// like writes the delivery of a like notification.
 func (w *world) like(h social.Webhook) (notification string) {
 	w.t.Helper()
 	id := social.NewID(4711, time.Now())

@@ -29,11 +29,12 @@ const (
 	// settling is how old a delivery must be before missing content counts as deleted.
 	// Until then it may not have reached this node.
 	settling = time.Minute
-	// maxError bounds the bytes that are kept of an error's text.
+	// maxError is the maximum stored length of an error's text, in bytes.
 	maxError = 200
-	// maxCompared bounds the deliveries that are searched for an earlier one of the same action.
+	// maxCompared is the maximum number of deliveries searched for an earlier one of the same
+	// action.
 	maxCompared = 4 * social.MaxFinishedDeliveries
-	// One in sweepOdds finished deliveries leads to a sweep, which removes up to maxSwept.
+	// One in sweepOdds finished deliveries triggers a sweep, which removes up to maxSwept.
 	sweepOdds, maxSwept = 16, 512
 )
 
@@ -94,7 +95,7 @@ func (s *sender) route(ctx context.Context, row store.Entry) (*delivery.Route, e
 		case !h.Enabled:
 			route.Due = time.Time{} // the attempt marks it as dead
 		case row.Row.Time().Time().Before(h.Restored) && route.Due.Before(soon):
-			route.Due = soon // a block or mute that hides it may still be on its way from the backup
+			route.Due = soon // a block or mute that hides it may not have been restored yet
 		}
 	}
 	return route, nil
@@ -147,8 +148,8 @@ func (s *sender) attempt(ctx context.Context, key store.Key, waiting int) (done 
 	return s.send(ctx, key, h, d.Progress, body, act)
 }
 
-// body returns the body of the request, or nil if the event is no longer wanted, is gone,
-// or must not be shown. Act is set if the event is an action that can be repeated.
+// body returns the body of the request, or nil if the event is no longer wanted, is gone, or must
+// not be shown. It sets actionKey if the event is an action that can be repeated.
 func (s *sender) body(ctx context.Context, user string, h social.Webhook, id string, d schema.Delivery) (body []byte, act string, err error) {
 	if h.ID == "" || !h.Wants(d.Event) {
 		return nil, "", nil
@@ -217,7 +218,7 @@ func (s *sender) send(ctx context.Context, key store.Key, h schema.Hook, p schem
 	return s.record(ctx, key, p, disable...)
 }
 
-// cut shortens a text for people.
+// truncate shortens a human-readable text.
 func cut(text string) string {
 	text = strings.ToValidUTF8(text, "")
 	if len(text) <= maxError {

@@ -18,7 +18,7 @@ import (
 	"grapevine/store"
 )
 
-// receiver is a delivery.Poster that stands for the receivers of all hosts.
+// receiver is a fake delivery.Poster for all hosts.
 type receiver struct {
 	mu      sync.Mutex
 	got     []delivery.Request
@@ -68,7 +68,7 @@ func inVirtualTime(t *testing.T, test func(t *testing.T, w *world, r *receiver))
 	synctest.Test(t, func(t *testing.T) { test(t, newWorld(t), &receiver{}) })
 }
 
-// rest lets virtual time pass, and waits for what happens by then.
+// advance advances virtual time, and waits for the resulting work.
 func rest(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
@@ -394,7 +394,7 @@ func TestOnlyTheNewestOfWhatIsFinishedIsKept(t *testing.T) {
 	})
 }
 
-// The values are written out, so that a change of the encoders cannot hide one of the format.
+// The values are literals, so that a change to the encoders cannot hide a change to the format.
 func TestDeliveriesStoredByEarlierReleasesAreSentListedAndRetried(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
 		h := w.create("https://a.example/hook", "*")

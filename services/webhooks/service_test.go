@@ -77,7 +77,7 @@ func TestAnAccountHasTenWebhooksAtMostAndOnlyItsOwn(t *testing.T) {
 	var first social.Webhook
 	for range social.MaxWebhooks {
 		if h := w.create("https://example.com/", "like"); first.ID == "" || h.ID < first.ID {
-			first = h // several are made in one millisecond
+			first = h // several are created in one millisecond
 		}
 	}
 	if _, err := w.service.Create(ctx, w.who, social.NewWebhook{URL: "https://example.com/", Events: []string{"like"}}); social.KindOf(err) != social.Conflict {

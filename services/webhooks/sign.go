@@ -25,8 +25,8 @@ const (
 	nonceBytes = 16
 )
 
-// newNonce makes the random value from which, with a key that only nodes have, a
-// webhook's signing key is derived. Nothing on disks or in backups can sign by itself.
+// newNonce generates the random value from which a webhook's signing key is derived, together with
+// a key that only nodes have. Data on disks or in backups is not enough to sign.
 func newNonce() []byte {
 	b := make([]byte, nonceBytes)
 	rand.Read(b)
@@ -35,7 +35,7 @@ func newNonce() []byte {
 
 func signingKey(key []byte, webhook string, nonce []byte) []byte {
 	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte(webhook)) // of one length
+	mac.Write([]byte(webhook)) // fixed length
 	mac.Write(nonce)
 	return mac.Sum(nil)
 }

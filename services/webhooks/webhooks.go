@@ -1,8 +1,7 @@
-// Package webhooks sends notifications and channel messages to URLs that accounts have
-// registered. Service implements the API: it registers, changes and tests webhooks, and
-// shows their deliveries. Service.Kind sends the deliveries. services/fanout writes a row for
-// each delivery beside the webhook; a field of that row holds its progress. DESIGN.md,
-// beside this file, states the guarantees.
+// Package webhooks sends notifications and channel messages to URLs that accounts have registered.
+// Service implements the API: it registers, changes and tests webhooks, and lists their deliveries.
+// Service.Kind sends the deliveries. services/fanout writes a row for each delivery in the
+// webhook's slot; a field of that row holds its progress. DESIGN.md states the guarantees.
 package webhooks
 
 import (
@@ -20,7 +19,7 @@ import (
 	"grapevine/store"
 )
 
-// Config is what the service needs. Rows, Content and Key are required.
+// Config holds the dependencies of a Service. Rows, Content and Key are required.
 type Config struct {
 	Rows    store.Rows
 	Content Content
@@ -207,8 +206,8 @@ func (s *Service) change(ctx context.Context, who social.Identity, id string, fi
 	return err
 }
 
-// Delete deletes one of who's webhooks, which ends its deliveries. It does nothing if
-// there is none, since the request may be a repetition.
+// Delete deletes one of who's webhooks, which ends its deliveries. It does nothing if there is
+// none, since the request may be a retry.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
 	if who.Anonymous() {
 		return anonymous()

@@ -19,7 +19,7 @@ import (
 
 var key = []byte("the key that only nodes have")
 
-// world is an account with a store and the content of its events.
+// fixture is an account with a store and the content of its events.
 type world struct {
 	t       testing.TB
 	rows    *servicetest.Store
@@ -28,7 +28,7 @@ type world struct {
 
 	mu   sync.Mutex
 	gone map[string]bool   // events whose content is gone or hidden
-	acts map[string]string // the content of others
+	acts map[string]string // explicit content, by event id
 }
 
 func newWorld(t testing.TB) *world {
@@ -47,7 +47,7 @@ func (w *world) create(url string, events ...string) social.Webhook {
 	return h
 }
 
-// tell writes a delivery as fan-out does, and returns its id.
+// enqueue writes a delivery as fan-out does, and returns its id.
 func (w *world) tell(h social.Webhook, event string) string {
 	return w.tellOf(h, event, social.NewID(4711, time.Now()))
 }

@@ -7,9 +7,8 @@ import (
 	"grapevine/p2p/simnet"
 )
 
-// TestAFounderPutBackToWhenItWasAloneUsesNoDotTwice restores a disk whose ring has no
-// other member to ask. The rows that the others have from its later life must not look
-// removed.
+// TestFounderRestoredToSingleNodeStateReusesNoDot restores a disk whose ring has no other member to
+// ask. The rows that the node wrote later, which the others still have, must not look removed.
 func TestAFounderPutBackToWhenItWasAloneUsesNoDotTwice(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, simnet.Options{}, func(c *cluster) {

@@ -11,8 +11,8 @@ import (
 
 // work is a change to the engine. The applier calls its methods in this order.
 type work interface {
-	// add adds the effects to the transaction. An error means that the transaction is
-	// unusable; the refusal of this work alone is reported by finish.
+	// add adds the effects to the transaction. An error means that the transaction is unusable; if
+	// only this work is rejected, finish reports that.
 	add(*txn) error
 	// finish reports that the effects are durable, or why they are not.
 	finish(error)
@@ -21,8 +21,8 @@ type work interface {
 }
 
 const (
-	queueLen   = 4096     // pieces of work that may be queued
-	queueBytes = 32 << 20 // and their total size
+	queueLen   = 4096     // maximum number of queued work items
+	queueBytes = 32 << 20 // maximum total size of queued work
 )
 
 // queued is work in the applier's queue, with the time when it was submitted.
@@ -41,7 +41,7 @@ func (s *Store) taken(q queued) work {
 // The finish method of queued work is always called, with an error if the store closes.
 func (s *Store) submit(ctx context.Context, w work) error {
 	brought := queued{w, time.Now()}
-	// Waiting for ctx may cost it a timer, so that is done only where there is no space.
+	// Waiting on ctx may allocate a timer, so only wait if the queue has no space.
 	if ctx.Err() != nil || !s.room.TryAcquire(w.size()) && s.room.Acquire(ctx, w.size()) != nil {
 		return store.ErrOverloaded
 	}
@@ -87,7 +87,7 @@ func (s *Store) runApplier() {
 			if usual > sharedGroup && s.cfg.Yield != nil {
 				s.gather()
 			} else if size > 1 {
-				runtime.Gosched() // those who are ready to run may have more
+				runtime.Gosched() // runnable goroutines may queue more
 			}
 			size = s.applyGroup(s.taken(w))
 		case <-s.ctx.Done():
@@ -98,15 +98,15 @@ func (s *Store) runApplier() {
 }
 
 const (
-	// sharedGroup is the usual size of groups above which the applier gathers, and largeGroup that
-	// of one for which it does not.
+	// The applier calls gather when the average group size exceeds sharedGroup. It stops yielding
+	// once largeGroup items are queued.
 	sharedGroup, largeGroup = 3, 128
 	maxYields               = 4
 )
 
-// gather gives way to others as long as that brings more work. Where cores are scarce, the system
-// prefers the applier, which mostly sleeps, and so makes its groups small. With a free core this
-// returns at once, which no timer could.
+// gather yields the CPU for as long as the queue keeps growing. When cores are scarce, the OS
+// scheduler favours the applier, which mostly sleeps, and that makes its groups small. Unlike a
+// timer, gather returns immediately if a core is free.
 func (s *Store) gather() {
 	for range maxYields {
 		before := len(s.queue)
@@ -150,7 +150,7 @@ func (s *Store) applyGroup(first work) (size int) {
 		return err
 	})
 	if err != nil && (len(group) > 1 || errors.Is(err, store.ErrBatchTooLarge)) {
-		// One piece may be at fault, or the group may be larger than estimated.
+		// A single item may have caused the failure, or the group may be larger than estimated.
 		for _, w := range group {
 			s.finishGroup([]work{w}, s.applyAlone(w))
 		}
@@ -161,8 +161,8 @@ func (s *Store) applyGroup(first work) (size int) {
 	return len(group)
 }
 
-// applyAlone commits one piece of work, in parts if necessary: small changes need a large
-// batch if the rows that they change are large.
+// applyAlone commits one work item, in parts if necessary: small changes to large rows need a large
+// batch.
 func (s *Store) applyAlone(w work) error {
 	err := s.transact(w.add)
 	whole, ok := w.(interface{ parts() []func(*txn) error })
@@ -182,7 +182,7 @@ func (s *Store) transact(fn func(*txn) error) error {
 	var t *txn
 	err := s.engine.View(func(snapshot store.Snapshot) error {
 		t = s.newTxn(snapshot)
-		defer func() { t.snapshot = nil }() // t outlives it
+		defer func() { t.snapshot = nil }() // t outlives the snapshot
 		return fn(t)
 	})
 	if err != nil {
@@ -244,7 +244,7 @@ func (s *Store) notifyCoordinated(group []work) {
 // nextWork returns more work for the transaction, or nil if the transaction is full or
 // the queue is empty.
 func (s *Store) nextWork(t *txn) work {
-	if t.size() > s.engine.MaxBatch()*5/8 { // a large write, or a page, takes a third
+	if t.size() > s.engine.MaxBatch()*5/8 { // a large write or a page takes a third of a batch
 		return nil
 	}
 	select {
@@ -255,15 +255,14 @@ func (s *Store) nextWork(t *txn) work {
 	}
 }
 
-// commit makes the transaction durable and then visible. It invalidates caches before it
-// updates the vectors, so that nobody who sees a dot can get a cached answer that the
-// dot's write replaced.
+// commit makes the transaction durable and then visible. It invalidates caches before it updates
+// the vectors, so that a reader that sees a dot cannot get a cached value from before that write.
 func (s *Store) commit(t *txn) error {
 	t.finish(s.Last())
 	if len(t.batch.Ops) == 0 {
 		return nil
 	}
-	// A commit that has begun must be completed, since its dots are either used or not.
+	// A commit must not be cancelled halfway, since it must be known whether its dots were used.
 	ctx := context.WithoutCancel(s.ctx)
 	if faulty(ackBeforeFsync) {
 		s.done.Go(func() { _ = s.engine.Commit(ctx, &t.batch) })
@@ -280,7 +279,7 @@ func (s *Store) commit(t *txn) error {
 	return nil
 }
 
-// settleTxn updates the state in memory to that of a durable transaction.
+// settleTxn updates the in-memory state after a transaction has become durable.
 func (s *Store) settleTxn(t *txn) {
 	now := time.Now()
 	for _, p := range t.used {

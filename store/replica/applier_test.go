@@ -80,7 +80,8 @@ func TestTheApplierGivesWayOnlyWhileThatBringsWork(t *testing.T) {
 	}
 }
 
-// slowDisk takes a millisecond for a commit, and remembers the most operations of one.
+// slowDisk takes a millisecond per commit, and records the largest number of operations in a
+// commit.
 type slowDisk struct {
 	store.Engine
 	most, refused atomic.Int64

@@ -11,16 +11,16 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// retryTime bounds the time in which a read or write is tried at one owner after another.
+// retryTime is the maximum time spent trying a read or write on successive owners.
 const retryTime = 2 * time.Second
 
-// job is a request that any owner of a partition can serve: this node with local, a peer
-// with remote.
+// job is a request that any owner of a partition can serve. The local function runs it on this
+// node, and remote runs it on a peer.
 type job[T any] struct {
 	s         *Store
 	op        Op
 	partition store.Partition
-	order     []p2p.NodeID // nil means that of orderFor
+	order     []p2p.NodeID // nil means the order from orderFor
 	local     func(context.Context) (T, error)
 	remote    func(context.Context, p2p.NodeID) (T, error)
 	// untimed excludes the duration from the Router's statistics, since it depends on
@@ -28,8 +28,9 @@ type job[T any] struct {
 	untimed bool
 	// serial means that order is the same on all nodes and must be kept.
 	serial bool
-	// preferLocal marks a read that demands nothing, or a write for which no client waits or no other
-	// owner would be chosen. If this node serves the partition, it does the job without weighing them.
+	// preferLocal marks a read without consistency requirements, or a write that no client waits
+	// for or that would not go to another owner anyway. If this node serves the partition, it runs
+	// the job without ranking the owners.
 	preferLocal bool
 }
 
@@ -74,7 +75,7 @@ func (j job[T]) round(ctx context.Context) (T, error) {
 		}
 		switch {
 		case errors.Is(err, store.ErrEarlierBuild), errors.Is(err, store.ErrBehind), errors.Is(err, store.ErrOverloaded), errors.Is(err, store.ErrNoSpace):
-			result = err // more specific than that the owners are away
+			result = err // more specific than "no owner is reachable"
 		case result == errNoOwnerReachable && !errors.Is(err, p2p.ErrUnreachable): //nolint:errorlint // this very error
 			result = store.ErrUnavailable
 		}
@@ -109,9 +110,8 @@ func (j job[T]) ask(ctx context.Context, nodes []p2p.NodeID) (out T, asked int, 
 	return out, 1, err
 }
 
-// probe checks with an empty read that a peer answers, unless it has answered something
-// recently. A write that was sent to a stopped peer can neither be withdrawn nor given to
-// another.
+// probe checks with an empty read that a peer responds, unless it has responded recently. A write
+// that was sent to a stopped peer can be neither cancelled nor retried on another.
 func (s *Store) probe(ctx context.Context, node p2p.NodeID, p store.Partition, patience time.Duration) (err error) {
 	if s.cfg.Router.Heard(node) {
 		return nil
@@ -129,16 +129,15 @@ func (s *Store) probe(ctx context.Context, node p2p.NodeID, p store.Partition, p
 }
 
 const (
-	// probeFactor is the time allowed for the answer to a probe, as a multiple of the
-	// usual time of a read.
+	// probeFactor is the timeout of a probe, as a multiple of the typical read latency.
 	probeFactor = 4
-	// serialPatience is the least time allowed before a serial write, which should go to
-	// the same coordinator from everywhere. A node may be alive, as others tell the failure
-	// detector, and yet out of reach from here.
+	// serialPatience is the minimum probe timeout before a serial write, which should go to the
+	// same coordinator from every node. The failure detector may consider a node alive because
+	// others reach it, although this node cannot.
 	serialPatience = 300 * time.Millisecond
 )
 
-// askOne lets one node do the job.
+// askOne runs the job on one node.
 func (j job[T]) askOne(ctx context.Context, node p2p.NodeID) (out T, err error) {
 	if !j.untimed {
 		done := j.s.cfg.Router.Begin(j.op, node)
@@ -208,7 +207,7 @@ func retryable(err error) bool {
 		p2p.ErrUnreachable, p2p.ErrOverloaded, p2p.ErrClosed)
 }
 
-// outcomeOf returns what an error tells about the node that was asked.
+// outcomeOf classifies the error of a call for the Router.
 func outcomeOf(err error) Outcome {
 	if err == nil {
 		return Answered

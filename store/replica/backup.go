@@ -13,7 +13,7 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// Export reads a partition as of one moment, as backup.Export describes.
+// Export reads a point-in-time snapshot of a partition. See backup.Export.
 func (s *Store) Export(ctx context.Context, p store.Partition, asIs bool, begin func(*causal.Vector) error, row func(store.Entry) error) error {
 	return backup.Export(ctx, backupHost{s}, p, asIs, begin, row)
 }
@@ -61,7 +61,7 @@ func (h backupHost) Forward(ctx context.Context, request backup.Request) (backup
 	return job[backup.Reply]{
 		s: h.Store, op: OpWrite, partition: request.Partition, order: h.serialOrder(request.Partition),
 		serial:  true,
-		untimed: true, // it is much larger than other writes
+		untimed: true, // much larger than other writes
 		local: func(ctx context.Context) (backup.Reply, error) {
 			return backup.Coordinate(ctx, h, request)
 		},

@@ -62,7 +62,7 @@ func content(r crdt.Row) string {
 	return out
 }
 
-// contested creates a cluster with every kind of row, one of them with two births.
+// writeMixedRows writes every kind of row to the cluster, including one with two births.
 func contested(c *cluster) {
 	for i := range 40 {
 		ctx := store.WithRequest(context.Background(), new(store.Request)) // one session, which sees its own writes
@@ -80,7 +80,7 @@ func contested(c *cluster) {
 		ctx := store.WithRequest(context.Background(), new(store.Request))
 		c.write(ctx, id(i), put(key(7, "claimed twice"), fmt.Sprint("by ", i)))
 		c.write(ctx, id(i), edit(key(7, "claimed twice"), 1, fmt.Sprint("field by ", i)))
-		time.Sleep(time.Second) // so that their times differ
+		time.Sleep(time.Second) // so that their timestamps differ
 	}
 	c.net.Heal()
 	c.settle()
@@ -114,7 +114,7 @@ func TestABackupRestoresIntoAClusterOfAnotherShape(t *testing.T) {
 	}{{1, 0}, {5, 5}} {
 		t.Run(fmt.Sprintf("%d nodes", shape.nodes), func(t *testing.T) {
 			simulateBits(t, shape.bits, shape.nodes, simnet.Options{Seed: 1, MaxDelay: 20 * time.Millisecond, Loss: 0.1}, func(c *cluster) {
-				// It breaks off in the middle, and is repeated elsewhere.
+				// The restore is interrupted halfway and repeated on another node.
 				if _, _, err := c.on(id(0)).Restore(ctx, rows[:20]); err != nil {
 					t.Fatal(err)
 				}
@@ -123,7 +123,7 @@ func TestABackupRestoresIntoAClusterOfAnotherShape(t *testing.T) {
 					t.Errorf("%d rows restored on %d copies, %v", restored, copies, err)
 				}
 				c.settle()
-				c.start(id(shape.nodes)) // which gets the rows in pages
+				c.start(id(shape.nodes)) // the new node gets the rows in pages
 				c.settle()
 				c.holds(ctx, want)
 				if restored, _, err := c.on(id(0)).Restore(ctx, rows); restored != 0 || err != nil {
@@ -134,7 +134,7 @@ func TestABackupRestoresIntoAClusterOfAnotherShape(t *testing.T) {
 						t.Errorf("%v is backed up again as %q, want %q", e.Key, got, want[e.Key])
 					}
 				}
-				// The rows are like any others.
+				// Restored rows behave like any others.
 				c.write(ctx, id(0), edit(key(7, "claimed twice"), 1, "edited"))
 				c.write(ctx, id(0), remove(key(1600, "row 1")))
 				c.settle()

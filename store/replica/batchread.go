@@ -40,9 +40,9 @@ type batchRead[Q, A any] struct {
 	op     Op
 	asRead func(Q) store.Read
 	answer func(rowcache.Answer) A
-	local  func(*Store, []Q) ([]A, error)                                   // from this node's rows
-	at     func(*Store, context.Context, store.Partition, []Q) ([]A, error) // of one partition, at one owner after another
-	// lookup reads any partitions at a peer that serves them all. It may be nil.
+	local  func(*Store, []Q) ([]A, error)                                   // reads this node's rows
+	at     func(*Store, context.Context, store.Partition, []Q) ([]A, error) // reads one partition, trying each owner in turn
+	// lookup reads any number of partitions from a peer that serves them all. It may be nil.
 	lookup func(*Store, context.Context, p2p.NodeID, lookup, []Q) ([]A, error)
 }
 
@@ -60,7 +60,7 @@ func (s *Store) counts() batchRead[store.Range, int] {
 	}
 }
 
-// scans is for batches of one range.
+// scans returns the batchRead for range scans. Its batches hold a single range.
 func (s *Store) scans() batchRead[store.Range, []store.Entry] {
 	return batchRead[store.Range, []store.Entry]{
 		s: s, op: OpScan, asRead: store.RangeRead, answer: func(a rowcache.Answer) []store.Entry { return a.Entries },
@@ -80,19 +80,19 @@ func (m batchRead[Q, A]) group(q Q) subscription.Group {
 	return subscription.GroupOfRange(m.asRead(q).Range)
 }
 
-// readGroup is queries that are read together: those that a node is asked or, if node is "", those
-// of one partition.
+// readGroup is a set of queries that are read together: those sent to one node or, if node is "",
+// those of one partition.
 type readGroup[Q any] struct {
 	node       p2p.NodeID
 	partitions []store.Partition
 	queries    []Q
-	places     []int // of the queries in their batch
+	places     []int // indexes of the queries in their batch
 }
 
-// maxConcurrentReads bounds the concurrent requests of one call.
+// maxConcurrentReads is the maximum number of concurrent requests per call.
 const maxConcurrentReads = 16
 
-// one is run for a single query.
+// one is like run, for a single query.
 func (m batchRead[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
 	if qs := []Q{q}; !m.caches(ctx, qs) {
 		as, err := m.at(m.s, ctx, m.s.partitionOf(m.slot(q)), qs)
@@ -101,7 +101,7 @@ func (m batchRead[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
 	return m.run(ctx, []Q{q})
 }
 
-// caches reports whether the cache of rows is used for any of the queries.
+// caches reports whether any of the queries uses the row cache.
 func (m batchRead[Q, A]) caches(ctx context.Context, qs []Q) bool {
 	return store.RequestOf(ctx).AllowsSubscriptions() && slices.ContainsFunc(qs, func(q Q) bool { return m.s.cfg.Cached(m.asRead(q).Family) })
 }
@@ -138,7 +138,7 @@ func (m batchRead[Q, A]) uncached(ctx context.Context, qs []Q) ([]A, error) {
 	return as, noteGap(ctx, err)
 }
 
-// noteGap returns the error of a read, and tells the request if no owner answered.
+// noteGap returns the error of a read, and records a gap in the request if no owner answered.
 func noteGap(ctx context.Context, err error) error {
 	if errors.Is(err, store.ErrUnavailable) {
 		store.RequestOf(ctx).NoteGap()
@@ -146,7 +146,8 @@ func noteGap(ctx context.Context, err error) error {
 	return err
 }
 
-// here reads from this node's rows, and reports whether these were current before and after.
+// here reads this node's rows, and reports whether they were current both before and after the
+// read.
 func (m batchRead[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err error) {
 	stale := func(q Q) bool { return !m.s.Current(ctx, m.slot(q)) }
 	if slices.ContainsFunc(qs, stale) {
@@ -162,7 +163,7 @@ func (m batchRead[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err
 	return as, err != nil || !slices.ContainsFunc(qs, stale), err
 }
 
-// fill answers queries by a function that also caches the results.
+// fill answers queries with a function that also caches the results.
 func (m batchRead[Q, A]) fill(qs []Q, fill func([]store.Read) ([]rowcache.Result, error)) ([]A, error) {
 	reads := make([]store.Read, len(qs))
 	for i, q := range qs {
@@ -179,7 +180,7 @@ func (m batchRead[Q, A]) fill(qs []Q, fill func([]store.Read) ([]rowcache.Result
 	return as, nil
 }
 
-// gather reads all groups at once. The failed nodes get none.
+// gather reads all groups concurrently, avoiding the failed nodes.
 func (m batchRead[Q, A]) gather(ctx context.Context, qs []Q, failed []p2p.NodeID) ([]A, error) {
 	groups := m.groups(ctx, qs, failed)
 	if len(groups) == 1 {
@@ -199,7 +200,7 @@ func (m batchRead[Q, A]) gather(ctx context.Context, qs []Q, failed []p2p.NodeID
 	return out, group.Wait()
 }
 
-// groups divides a batch.
+// groups splits a batch into readGroups.
 func (m batchRead[Q, A]) groups(ctx context.Context, qs []Q, failed []p2p.NodeID) (all []*readGroup[Q]) {
 	reader := m.s.readers(ctx, m.op, failed)
 	byPartition := map[store.Partition]*readGroup[Q]{}
@@ -223,8 +224,8 @@ func (m batchRead[Q, A]) groups(ctx context.Context, qs []Q, failed []p2p.NodeID
 	return all
 }
 
-// readers returns a function that names the node at which a slot is read along with others. It
-// names none if the read has to wait for something, or no owner is likely to answer.
+// readers returns a function that chooses the node for a batched read of a slot. The function
+// returns "" if the read has to wait for something, or if no owner is likely to answer.
 func (s *Store) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(store.Slot) p2p.NodeID {
 	place, r := s.placement.Load(), store.RequestOf(ctx)
 	if place == nil || r != nil && r.Consistency != store.One {

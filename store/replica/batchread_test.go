@@ -14,7 +14,7 @@ import (
 	"grapevine/store"
 )
 
-// readAll reads and counts rows in one batch each, with an absent row after every one.
+// readAll reads the rows in one batch and counts them in another, with an absent row after each.
 func (c *cluster) readAll(ctx context.Context, on p2p.NodeID, written map[store.Key]string) {
 	c.t.Helper()
 	var ks []store.Key
@@ -64,7 +64,7 @@ func TestABatchTakesOneRequestToEachOfFewPeers(t *testing.T) {
 				t.Fatal(err)
 			}
 		})
-		// Any three of five peers have all that this node lacks.
+		// Any three of the five peers together have every partition that this node lacks.
 		if len(reads) > 3 || slices.Max(slices.Collect(maps.Values(reads))) > 1 {
 			t.Errorf("asked %v", reads)
 		}

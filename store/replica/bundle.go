@@ -9,10 +9,11 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// A bundle is one message with everything that a node has for a peer: the batches of all owner
-// sets that both belong to, and acknowledgements. Its first byte says whether a client waits for
-// its acknowledgement. Each part follows with its length first. It is either ackMark and
-// acknowledgements, or a batch without the name of its coordinator, which is the sender.
+// A bundle is one message with everything that a node has queued for a peer: acknowledgements, and
+// the batches of all owner sets that both belong to. Its first byte says whether a client is
+// waiting for its acknowledgement. The parts follow, each prefixed with its length. A part is
+// either ackMark and acknowledgements, or a batch without the name of its coordinator, which is the
+// sender.
 const bundlePatient, bundleAwaited = 0, 1
 
 // bundleBytes is the size at which a bundle is full.
@@ -39,7 +40,7 @@ func encodeBundle(queue []envelope) (bundle []byte, n int) {
 	return bundle, n
 }
 
-// decodeBundle returns the parts of a bundle, none of which is empty. They alias it.
+// decodeBundle returns the parts of a bundle, none of which is empty. The parts alias b.
 func decodeBundle(b []byte) (parts [][]byte, awaited bool, err error) {
 	if len(b) == 0 || b[0] > bundleAwaited {
 		return nil, false, wire.ErrMalformed
@@ -82,9 +83,9 @@ func (s *Store) handleBundle(ctx context.Context, from p2p.NodeID, message []byt
 	return nil, nil
 }
 
-// applyBatches queues batches for the applier, which acknowledges them: at once if a client awaits
-// that. It blocks while the applier's queue is full, so that the excess is dropped on the way
-// instead of accumulating here; a push or anti-entropy delivers it later.
+// applyBatches queues batches for the applier, which acknowledges them, without delay if a client
+// is waiting. It blocks while the applier's queue is full, so that excess messages are dropped in
+// transit instead of accumulating here; a push or anti-entropy delivers them later.
 func (s *Store) applyBatches(batches []*batch, awaited bool) {
 	var patience time.Duration
 	if !awaited {

@@ -16,7 +16,7 @@ import (
 	"grapevine/store/rowcache"
 )
 
-// cacheBytes bounds the cache of rows.
+// cacheBytes is the maximum size of the row cache.
 const cacheBytes = 32 << 20
 
 // openCache creates the row cache and the feeds for the caches of other nodes.
@@ -91,7 +91,7 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 	if len(missed) == 0 {
 		return
 	}
-	// What its source does not answer is left to the reads that follow.
+	// Reads that the source does not answer are not prefetched; the later read fetches them.
 	_, _ = batchRead[store.Read, struct{}]{
 		s: s, op: OpScan, asRead: func(r store.Read) store.Read { return r }, answer: func(rowcache.Answer) (none struct{}) { return },
 		local: func(*Store, []store.Read) ([]struct{}, error) { return nil, nil },
@@ -99,16 +99,17 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 	}.gather(ctx, missed, nil)
 }
 
-// updateCaches passes the changes of a commit on: to the cache of rows, then to the caches that are
-// made from it, and to the feeds of other nodes.
+// updateCaches propagates the changes of a commit to the row cache, then to the caches derived from
+// it, and to the feeds of other nodes.
 func (s *Store) updateCaches(t *txn) {
 	rowOf := func(k store.Key) crdt.Row { return t.stage(k).row }
 	s.subscriber.Committed(t.stale, rowOf)
 	s.publisher.Append(t.stale, rowOf)
 }
 
-// afterWrite follows a write that this node has asked for. Its own next reads of the partition renew their
-// lease first. A write to all owners also waits until no node serves the old rows from its cache.
+// afterWrite runs after a write that this node requested. It makes this node's next reads of the
+// partition renew their lease first. For a write to all owners, it also waits until no node serves
+// the old rows from its cache.
 func (s *Store) afterWrite(ctx context.Context, p store.Partition, w store.Write) {
 	r := store.RequestOf(ctx)
 	if r == nil {
@@ -131,8 +132,8 @@ func (s *Store) afterWrite(ctx context.Context, p store.Partition, w store.Write
 	}
 }
 
-// flushOwners returns when the nodes that cache some row groups have the changes that the reachable
-// owners of their partition have, or no longer use their caches.
+// flushOwners waits until every node that caches the row groups either has all changes known to the
+// partition's reachable owners, or has stopped using its cache.
 func (s *Store) flushOwners(ctx context.Context, p store.Partition, groups []subscription.Group) {
 	ctx, cancel := context.WithTimeout(ctx, subscription.LeaseTime)
 	defer cancel()
@@ -142,15 +143,16 @@ func (s *Store) flushOwners(ctx context.Context, p store.Partition, groups []sub
 		case owner == s.cfg.Self:
 			owners.Go(func() { _, _ = s.publisher.HandleFlush(ctx, owner, groups) })
 		case s.alive(owner):
-			// If it fails, its subscribers' leases run out.
+			// If the owner fails, its subscribers' leases expire.
 			owners.Go(func() { _ = s.call(ctx, owner, protoFlush, groups, new(struct{})) })
 		}
 	}
 	owners.Wait()
 }
 
-// untracked must follow each read that a peer has answered other than by a fill. No feed has the changes
-// of these rows, so a request that was told it may cache them must not.
+// untracked must be called after each read that a peer answered without a fill. No feed carries the
+// changes of these rows, so they must not be cached, even by a request that was allowed to cache
+// them.
 func untracked[Q any](ctx context.Context, s *Store, of func(Q) subscription.Group, qs ...Q) {
 	if store.RequestOf(ctx).AllowsSubscriptions() {
 		for _, q := range qs {

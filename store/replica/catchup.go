@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	aloneGrace     = 3 * time.Second  // after this an owner that reaches no other serves what it has
-	silenceTimeout = 10 * time.Second // after this an owner that is alive but does not answer is not waited for
+	aloneGrace     = 3 * time.Second  // after this, an isolated owner serves its own copy
+	silenceTimeout = 10 * time.Second // how long to wait for an owner that is alive but does not answer
 )
 
 // generationsOf returns the current generation of each partition's copy (see
@@ -23,9 +23,9 @@ func (s *Store) generationsOf(ps []store.Partition) []int {
 	return out
 }
 
-// noteCovered records that this node has everything that a peer had of some partitions.
-// The generations are those of the copies when the peer was asked; incomplete
-// has the partitions whose copy at the peer was never complete.
+// noteCovered records that this node has everything that a peer had in some partitions. generations
+// holds the generation of each copy when the peer was asked; incomplete lists the partitions whose
+// copy on the peer was never complete.
 func (s *Store) noteCovered(peer p2p.NodeID, ps []store.Partition, generations []int, incomplete []store.Partition) {
 	for i, id := range ps {
 		s.partitions[id].cover(peer, !slices.Contains(incomplete, id), generations[i])
@@ -75,18 +75,18 @@ func (s *Store) isCovered(p *partition, set *ownerSet, own bool) bool {
 		}
 	}
 	if !p.rec.complete {
-		// If all owners agree on what there is, there is nothing more to fetch.
+		// If all owners have the same writes, there is nothing more to fetch.
 		return met == len(set.owners) || met > 0 && p.whole
 	}
 	alone := own && now.Sub(p.since) > aloneGrace
 	return met > 0 || len(set.owners) == 0 || alone
 }
 
-// completeWork is the work of recording that copies are complete.
+// completeWork records that copies are complete.
 type completeWork struct {
 	partitions  []store.Partition
-	generations []int  // of each
-	opened      []bool // of each: it is still to be stored, and was not marked stale since
+	generations []int  // per partition
+	opened      []bool // per partition: still assigned to this node, and not marked stale since
 	done        chan error
 }
 

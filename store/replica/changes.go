@@ -20,7 +20,7 @@ type changeLog struct {
 	keep   uint64 // Config.KeepChanges
 
 	last     atomic.Uint64 // the newest change
-	trimmed  atomic.Uint64 // the newest change that was deleted since the start
+	trimmed  atomic.Uint64 // the newest change deleted since startup
 	tail     tail
 	ages     ages
 	appended readers
@@ -80,7 +80,7 @@ func (l *changeLog) Changes(_ context.Context, after uint64, limit int) ([]store
 		return out, nil
 	}
 	var out []store.Change
-	last := l.Last() // the engine has later ones before the caches know of them
+	last := l.Last() // the engine may have later changes that the caches have not seen yet
 	err := l.engine.View(func(snapshot store.Snapshot) error {
 		var bad error
 		err := snapshot.Scan([]byte{spaceChanges}, changeKey(after+1), false, func(_, value []byte) bool {
@@ -126,14 +126,14 @@ func (l *changeLog) Cursor(_ context.Context, consumer string) (uint64, error) {
 }
 
 const (
-	// keepFor is how long changes are kept at most after all consumers have passed them.
+	// keepFor is the maximum time that changes are kept once all consumers have passed them.
 	keepFor = 24 * time.Hour
-	// ageStep is the interval at which the age of the log is noted.
+	// ageStep is the interval at which the position of the log is sampled.
 	ageStep = keepFor / 24
 )
 
-// ages knows how old the changes in the log are, to ageStep. It forgets that with the process,
-// so after a start they are kept for longer.
+// ages tracks the age of the changes in the log, with a resolution of ageStep. It is not persisted,
+// so changes are kept for longer after a restart.
 type ages struct {
 	mu    sync.Mutex
 	noted []age // ascending
@@ -165,11 +165,11 @@ func (a *ages) droppable(last, keep uint64, now time.Time) uint64 {
 	return old
 }
 
-// trimChunk bounds the entries of the change log that one commit deletes.
+// trimChunk is the maximum number of change log entries that one commit deletes.
 const trimChunk = 1024
 
-// SaveCursor implements store.ChangeLog. It also deletes the entries that all consumers
-// with a cursor have passed, unless they are kept for those who follow Copies.
+// SaveCursor implements store.ChangeLog. It also deletes the entries that all consumers with a
+// cursor have passed, unless they are retained for readers of store.Copies.
 func (l *changeLog) SaveCursor(ctx context.Context, consumer string, seq uint64) error {
 	var b store.Batch
 	b.Put(metaKey(metaCursor+consumer), binary.BigEndian.AppendUint64(nil, seq))
@@ -208,9 +208,8 @@ func (l *changeLog) trim(b *store.Batch, consumer string, seq uint64) error {
 		if err != nil {
 			return err
 		}
-		// The newest entry stays, since the next start continues its numbers. The scan
-		// begins where the last one ended, to skip the engine's tombstones of deleted
-		// entries.
+		// The newest entry is kept, since numbering continues from it after a restart. The scan
+		// begins where the last one ended, to skip the engine's tombstones of deleted entries.
 		passed = min(passed, l.last.Load()-1, l.ages.droppable(l.last.Load(), l.keep, time.Now()))
 		return snapshot.Scan([]byte{spaceChanges}, changeKey(l.trimmed.Load()+1), false, func(key, _ []byte) bool {
 			if len(key) != 9 || binary.BigEndian.Uint64(key[1:]) > passed {

@@ -229,16 +229,16 @@ func (c *cluster) running() []*node {
 	return out
 }
 
-// settle waits until all running nodes are active and have no copies for others, and all
-// owners are equal.
+// settle waits until all running nodes are active and hold no hints or moved copies, and all owners
+// have the same data.
 func (c *cluster) settle() {
 	c.t.Helper()
 	c.eventually("the cluster is at rest", c.atRest)
 }
 
-// atRest returns why the cluster is not settled. It checks the rings first: a node that
-// has not yet heard that it was forgotten is active in its own view, and the other checks
-// would then pass without the data that only this node has.
+// atRest returns an error if the cluster has not settled. It checks the rings first: a node that
+// does not yet know that it was forgotten is active in its own view, and the other checks would
+// then pass without the data that only this node has.
 func (c *cluster) atRest() error {
 	if err := c.sameRing(); err != nil {
 		return err
@@ -254,7 +254,7 @@ func (c *cluster) atRest() error {
 	return c.equal()
 }
 
-// sameRing returns an error if a running node has another ring than the first.
+// sameRing returns an error if a running node's ring differs from the first node's.
 func (c *cluster) sameRing() error {
 	var first *ring.Ring
 	for _, n := range c.running() {

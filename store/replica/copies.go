@@ -37,7 +37,7 @@ func (s *Store) View(ctx context.Context, fn func(store.View) error) error {
 		}
 		return fn(l)
 	})
-	// A commit is in the engine a moment before it is in the vectors.
+	// A commit reaches the engine slightly before the vectors are updated.
 	for err == nil && s.Last() < newest {
 		applied := s.applied.wait()
 		if s.Last() >= newest {
@@ -75,7 +75,7 @@ func (s *Store) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Part
 	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
 		answer, err := s.exchangeVectors(ctx, peer, chunk)
 		if err != nil {
-			return // what it has comes later
+			return // the peer's writes arrive later
 		}
 		for i, p := range chunk {
 			if answer.ready(p) && s.catchUpWith(ctx, peer, p, answer.vectors[i]) != nil {
@@ -103,8 +103,8 @@ func (l snapshotReader) Scan(r store.Range) ([]store.Entry, error) { return scan
 // Count implements subscription.Snapshot.
 func (l snapshotReader) Count(r store.Range) (int, error) { return countRange(l.snapshot, r) }
 
-// maxSkipped is how many rows of a family that is not wanted are passed before the scan begins
-// again behind them, which costs as much.
+// maxSkipped is how many rows of an unwanted family a scan skips before it seeks past the family
+// instead. A seek costs about as much.
 const maxSkipped = 32
 
 // Rows implements store.View.
@@ -135,8 +135,8 @@ func (l snapshotReader) Rows(p store.Partition, after store.Key, families func(s
 	return nil
 }
 
-// nextFamily returns the first possible key behind the family of a key, in the next family that
-// is wanted or else in the next slot.
+// nextFamily returns the first possible key after the family of key: in the next wanted family, or
+// else in the next slot.
 func nextFamily(key []byte, families func(store.Family) bool) []byte {
 	next := slices.Clone(key[:4])
 	for next[3] < 255 {

@@ -27,8 +27,8 @@ func (c *cluster) bytesTo(to p2p.NodeID, protocols ...string) (bytes uint64) {
 	return bytes
 }
 
-// TestCatchUpCostsWhatWasMissed compares the bytes that a node fetches with those
-// of the batches that it missed.
+// TestCatchUpTrafficMatchesMissedWrites compares the bytes that a node fetches with the size of the
+// batches that it missed.
 func TestCatchUpCostsWhatWasMissed(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		c.fill(2000, strings.Repeat("old", 50))
@@ -47,7 +47,7 @@ func TestCatchUpCostsWhatWasMissed(t *testing.T) {
 				missed += uint64(volume.Bytes)
 			}
 		}
-		time.Sleep(15 * time.Second) // beyond what is pushed
+		time.Sleep(15 * time.Second) // longer than batches are pushed
 		c.net.ResetTraffic()
 		c.start(id(2))
 		c.settle()
@@ -74,7 +74,7 @@ func (c *cluster) concurrently(n int, write func(i int) store.Write) {
 	all.Wait()
 }
 
-// TestAnIdlePairExchangesLittle uses 256 partitions without writes.
+// TestIdleNodesExchangeFewBytes uses 256 partitions without writes.
 func TestAnIdlePairExchangesLittle(t *testing.T) {
 	simulateBits(t, 8, 3, lan, func(c *cluster) {
 		c.fill(500, "v")
@@ -113,8 +113,8 @@ func (c *cluster) stored(id p2p.NodeID) uint64 {
 	return c.nodes[id].db.Stats().DiskBytes
 }
 
-// TestChurnLeavesNothingBehind updates and deletes few rows many times. Afterwards the
-// cluster must store about as much as a fresh one with the remaining rows.
+// TestChurnLeavesNoGarbage updates and deletes a few rows many times. Afterwards the cluster must
+// store about as much as a fresh one with the remaining rows.
 func TestChurnLeavesNothingBehind(t *testing.T) {
 	rounds := 100
 	if testing.Short() {

@@ -18,7 +18,7 @@ import (
 
 func eighth(s store.Slot) store.Partition { return store.Partition(s >> 13) }
 
-// someDelta ends one birth and makes another.
+// someDelta returns a delta that ends one birth and creates another.
 func someDelta() delta {
 	old := crdt.Row{}.Put(causal.Dot{Replica: 1, Seq: 1}, 1, nil)
 	dot := causal.Dot{Replica: 2, Seq: 5}
@@ -45,7 +45,7 @@ func FuzzDecodeBatch(f *testing.F) {
 	})
 }
 
-// entries returns a batch with n new rows whose keys begin alike.
+// entries returns a batch with n new rows whose keys share a prefix.
 func entries(n int, start string, value []byte) *batch {
 	d := delta{dot: causal.Dot{Replica: 2, Seq: 5}, time: 9}
 	for i := range n {

@@ -22,8 +22,8 @@ type delta struct {
 	rows      []store.Entry // changes, in the sense of crdt.Row
 }
 
-// append encodes a delta. A byte before each row says whether that is left
-// out because it is like the one before, as new rows without a value are.
+// append encodes a delta. A byte before each row says whether the row is omitted because it equals
+// the previous one, which is the case for new rows without a value.
 func (d *delta) append(b []byte, keys *wire.KeyList) []byte {
 	b = causal.AppendDot(b, d.dot)
 	b = binary.BigEndian.AppendUint64(b, uint64(d.time))
@@ -43,8 +43,8 @@ func (d *delta) append(b []byte, keys *wire.KeyList) []byte {
 
 const rowFollows, rowRepeats = 0, 1
 
-// touched is what the log of dots keeps of a write for each row: its key and the births
-// that the write ended in it.
+// touched is the per-row part of an entry in the log of dots: the row's key and the births that the
+// write ended in it.
 type touched struct {
 	key   store.Key
 	ended []causal.Dot
@@ -110,15 +110,15 @@ func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot) error) err
 	return nil
 }
 
-// deltas decodes those of a batch.
+// deltas decodes the deltas of a batch.
 type deltas struct {
 	partitionOf func(store.Slot) store.Partition
 	keys        wire.KeyList
-	bytes       int // of the keys and rows so far, not packed
+	bytes       int // unpacked size of the keys and rows so far
 }
 
-// consume decodes a delta. It refuses what no coordinator sends: rows of several partitions,
-// births and fields under the dot of another write, or more than a message holds unpacked.
+// consume decodes a delta. It rejects input that no coordinator sends: rows of several partitions,
+// births and fields with the dot of another write, or an unpacked size above the message limit.
 func (ds *deltas) consume(b []byte) (d delta, rest []byte, err error) {
 	if d.dot, b, err = causal.ConsumeDot(b); err != nil || d.dot.Replica == 0 || d.dot.Seq == 0 || len(b) < 8 {
 		return d, nil, wire.ErrMalformed
@@ -187,7 +187,7 @@ type batch struct {
 	number      uint64 // unique for the coordinator
 	ring        uint64 // digest of the coordinator's ring view
 	deltas      []delta
-	bytes       int64 // of its keys and rows, if it was decoded
+	bytes       int64 // size of the keys and rows; set by decoding
 }
 
 // The first byte of an encoded batch. Plain batches are only read: see previous.go.

@@ -1,6 +1,6 @@
-// Package replica provides one replicated store on many engines. It coordinates
-// writes, sends them to the owners of their partition, acknowledges them when enough
-// owners have them on disk, and fetches by anti-entropy whatever did not arrive.
+// Package replica provides one replicated store on many engines. It coordinates writes, sends them
+// to the owners of their partition, acknowledges them when enough owners have them on disk, and
+// uses anti-entropy to fetch writes that did not arrive.
 //
 // To understand a write, read these five files in order:
 //
@@ -21,11 +21,11 @@
 //	changes.go              the change log
 //	previous.go, legacy.go  the previous release's messages; older releases' data
 //
-// Four jobs have their own packages. Each declares what it needs of the store as an interface,
-// which one file here implements:
+// Four features have their own packages. Each declares its dependencies on the store as an
+// interface, which one file here implements:
 //
 //	internal/subscription  cache.go       keeps the row cache current
-//	internal/membership    membership.go  joins, leaves and forgets
+//	internal/membership    membership.go  adds and removes ring members
 //	internal/backup        backup.go      exports and restores rows
 //	internal/inspect       inspect.go     describes the copies on this node
 //

@@ -31,7 +31,7 @@ func TestPeersGiveNothingToANodeThatDrainsWhileOthersCanDoIt(t *testing.T) {
 		if c.write(ctx, id(3), put(key(7, "own"), "v")).Copies < 2 {
 			c.t.Error("what it is asked itself is not done as always")
 		}
-		c.crash(id(2)) // it is needed again
+		c.crash(id(2)) // the draining node is needed again
 		c.eventually("it takes what may be nobody else's", func() error {
 			k := key(time.Now().Nanosecond()%65536, fmt.Sprint("after", time.Now()))
 			if c.write(ctx, id(0), put(k, "v")).Dot.Replica != draining.Replica() {

@@ -11,9 +11,8 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// dropProved drops copies that do not count (moved ones and hints) if every owner is
-// ready and has everything in them. Earlier answers of the owners prove nothing, so it
-// asks them again.
+// dropProved drops hints and moved copies if every owner is ready and has all their writes. The
+// owners' earlier answers may be out of date, so it asks them again.
 func (s *Store) dropProved(ids []store.Partition) error {
 	proofs, err := s.proofs(ids)
 	for _, id := range ids {
@@ -42,7 +41,7 @@ func (s *Store) proofs(ids []store.Partition) (map[store.Partition]*causal.Vecto
 	asked := map[p2p.NodeID][]store.Partition{}
 	for _, id := range ids {
 		owners := s.placement.Load().sets[id].owners
-		hopeless := func(o p2p.NodeID) bool { return s.partitions[id].peerMayLack(o) || !s.alive(o) } // by what is known already
+		hopeless := func(o p2p.NodeID) bool { return s.partitions[id].peerMayLack(o) || !s.alive(o) } // without sending a request
 		if len(owners) == 0 || slices.ContainsFunc(owners, hopeless) {
 			continue
 		}
@@ -67,8 +66,8 @@ func (s *Store) proofs(ids []store.Partition) (map[store.Partition]*causal.Vecto
 	return proved, nil
 }
 
-// dropWork is the work of ending a copy. One commit discards the vector together with the
-// rows: a vector without its rows would tell others that the rows were removed.
+// dropWork drops a copy. One commit discards the vector together with the rows: a vector without
+// its rows would make other nodes treat the rows as removed.
 type dropWork struct {
 	partition store.Partition
 	proved    *causal.Vector
@@ -83,7 +82,7 @@ func (w *dropWork) add(t *txn) error {
 	p := t.s.partitions[w.partition]
 	ctx := t.context(w.partition)
 	if t.s.stores(w.partition) || !ctx.adding.Empty() || !w.proved.Covers(ctx.applied) {
-		return nil // it is needed again, or new writes have arrived
+		return nil // the copy is needed again, or new writes have arrived
 	}
 	rec, used := newRecord(), t.peek(w.partition)
 	rec.dropping, rec.last = true, used.last
@@ -116,10 +115,10 @@ func (s *Store) finishDrop(ctx context.Context, id store.Partition) error {
 	return nil
 }
 
-// sweepChunk bounds the entries that one commit deletes.
+// sweepChunk is the maximum number of entries that one commit deletes.
 const sweepChunk = 1024
 
-// sweepWork is the work of deleting some entries of a dropped copy.
+// sweepWork deletes some entries of a dropped copy.
 type sweepWork struct {
 	partition store.Partition
 	done      chan error

@@ -27,7 +27,7 @@ func (e *slowReader) View(fn func(store.Snapshot) error) error {
 	return e.Engine.View(fn)
 }
 
-// alone runs a test on a store that owns nothing and keeps what it receives for others.
+// alone runs a test on a store that owns nothing and keeps the writes that it receives as hints.
 func alone(t *testing.T, test func(*Store, *slowReader)) {
 	synctest.Test(t, func(t *testing.T) {
 		engine := &slowReader{Engine: memdb.New()}
@@ -79,7 +79,7 @@ func TestACopyThatIsDroppedWhileItIsReadIsNotTakenForEmpty(t *testing.T) {
 	})
 }
 
-// TestAHintThatComesWithTheLastOfADropIsKeptWhole puts both into one commit.
+// TestHintArrivingAtEndOfDropIsKept puts the hint and the last step of the drop into one commit.
 func TestAHintThatComesWithTheLastOfADropIsKeptWhole(t *testing.T) {
 	alone(t, func(s *Store, _ *slowReader) {
 		ctx := context.Background()

@@ -15,6 +15,6 @@ const (
 	snapshotKeepsAbsent fault = "snapshot-keeps-absent"  // a snapshot does not remove what its sender lacks
 	serveBeforeCaughtUp fault = "serve-before-caught-up" // a copy that lacks writes answers reads
 	trustOldDisk        fault = "trust-old-disk"         // a restored disk keeps its old replica id
-	passChange          fault = "pass-change"            // who follows the changes is not told of the first in a look
+	passChange          fault = "pass-change"            // View.Changes skips the first change
 	skipRelay           fault = "skip-relay"             // owners that believe each other dead do not look for a relay
 )

@@ -15,9 +15,8 @@ import (
 	"grapevine/store"
 )
 
-// TestAWriteOnANodeThatLosesItsPlaceMeanwhileIsHandedOver cuts an owner off, lets a new
-// node replace it in some partitions, and reads the writes that only this owner had
-// acknowledged.
+// TestWritesOfReplacedOwnerAreHandedOver cuts an owner off, lets a new node replace it in some
+// partitions, and reads the writes that only this owner had acknowledged.
 func TestAWriteOnANodeThatLosesItsPlaceMeanwhileIsHandedOver(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx := context.Background()
@@ -50,8 +49,8 @@ func TestAWriteOnANodeThatLosesItsPlaceMeanwhileIsHandedOver(t *testing.T) {
 	})
 }
 
-// TestManyWritesToOneRowFitIntoThePagesOfCatchUp uses dots that are small in a message
-// and large in an engine.
+// TestManyWritesToOneRowFitIntoCatchUpPages uses dots that are small in a message and large in an
+// engine.
 func TestManyWritesToOneRowFitIntoThePagesOfCatchUp(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx, _ := session(1, "")
@@ -70,7 +69,7 @@ func TestManyWritesToOneRowFitIntoThePagesOfCatchUp(t *testing.T) {
 				}
 			}
 		}
-		time.Sleep(15 * time.Second) // beyond what is pushed
+		time.Sleep(15 * time.Second) // longer than batches are pushed
 		c.start(id(2))
 		c.settle()
 	})
@@ -175,8 +174,8 @@ func TestAnOwnerThatNeverAnswersHoldsNobodyUp(t *testing.T) {
 	})
 }
 
-// TestJoinsUnderAnyScheduleOfFaultsLoseNothing grows a cluster while nodes crash,
-// lose power together, and are cut off.
+// TestJoinsUnderRandomFaultsLoseNothing grows a cluster while nodes crash, lose power together, and
+// are cut off.
 func TestJoinsUnderAnyScheduleOfFaultsLoseNothing(t *testing.T) {
 	underFaults(t, 40, func(seed int) int { return 1 + seed%4 }, grow)
 }
@@ -229,8 +228,8 @@ func grow(t *testing.T, c *cluster, seed uint64) {
 	})
 }
 
-// TestNoWriteIsMadeTwice puts rows while owners crash and are cut off. A write whose
-// coordinator is lost before it replies may have been made, so no other may make it.
+// TestNoWriteIsAppliedTwice puts rows while owners crash and are cut off. If a coordinator is lost
+// before it replies, it may have applied the write, so no other owner may coordinate it.
 func TestNoWriteIsMadeTwice(t *testing.T) {
 	underFaults(t, 30, func(seed int) int { return 3 + seed%3 }, putOnce)
 }
@@ -238,7 +237,7 @@ func TestNoWriteIsMadeTwice(t *testing.T) {
 func putOnce(t *testing.T, c *cluster, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	acknowledged := map[store.Key]bool{}
-	var makers sync.Map // of the row of each write
+	var makers sync.Map // the coordinator of each write, by row key
 	note := func(by p2p.NodeID, rows []store.Entry) {
 		if first, again := makers.LoadOrStore(rows[0].Key, by); again {
 			t.Errorf("%s makes the write of %v that %s has made", by, rows[0].Key, first)
@@ -285,8 +284,8 @@ func (c *cluster) startAll() {
 	}
 }
 
-// TestAWriteOnKCopiesOutlivesKMinusOneDisks removes disks for good immediately after the
-// last acknowledgement.
+// TestWriteWithKCopiesSurvivesLossOfKMinusOneDisks removes disks permanently right after the last
+// acknowledgement.
 func TestAWriteOnKCopiesOutlivesKMinusOneDisks(t *testing.T) {
 	for seed := range 20 {
 		for lost := 1; lost <= 2; lost++ {
@@ -318,15 +317,15 @@ func TestAWriteOnKCopiesOutlivesKMinusOneDisks(t *testing.T) {
 	}
 }
 
-// TestRoundsGoOnHoweverOftenPeersAskForSomethingElse checks that rounds of anti-entropy
-// deliver what was not pushed, under any load.
+// TestPeerRequestsDoNotStarveAntiEntropy checks that anti-entropy rounds deliver the writes that
+// were not pushed, under any load.
 func TestRoundsGoOnHoweverOftenPeersAskForSomethingElse(t *testing.T) {
 	simulate(t, 3, trusting, func(c *cluster) {
 		c.net.CutOneWay(id(0), id(2))
 		c.net.CutOneWay(id(1), id(2))
 		ctx, _ := session(1, "")
 		c.write(ctx, id(0), put(key(0, "missed"), "v"))
-		time.Sleep(15 * time.Second) // beyond what is pushed
+		time.Sleep(15 * time.Second) // longer than batches are pushed
 		c.net.Heal()
 		quorum := store.WithRequest(context.Background(), &store.Request{Consistency: store.Quorum})
 		for i := range 200 {
@@ -344,8 +343,8 @@ func TestRoundsGoOnHoweverOftenPeersAskForSomethingElse(t *testing.T) {
 	})
 }
 
-// TestAMemberThatNeverAnswersDoesNotKeepRestartedOnesFromWriting, although it might know
-// of writes that they have lost.
+// TestUnresponsiveMemberDoesNotBlockWritesAfterRestart checks that restarted nodes can write,
+// although the unresponsive member might know of writes that they have lost.
 func TestAMemberThatNeverAnswersDoesNotKeepRestartedOnesFromWriting(t *testing.T) {
 	simulate(t, 3, trusting, func(c *cluster) {
 		c.fill(20, "v")

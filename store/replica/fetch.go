@@ -12,8 +12,8 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// maxPage bounds one page of catch-up, in bytes of the receiver's engine, where the entry
-// of a small dot takes several times its encoded size.
+// maxPage is the maximum size of a catch-up page, measured in bytes of the receiver's engine, where
+// the entry of a small dot takes several times its encoded size.
 const (
 	maxPage     = 192 << 10
 	dotOverhead = 192 // for each dot; see also wire.RowOverhead
@@ -102,8 +102,8 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 	}
 }
 
-// yield gives way to clients' writes: while there are any, it pauses for as long as the
-// last page took, up to maxYield.
+// yield gives priority to client writes: while there are any, it pauses for as long as the last
+// page took, up to maxYield.
 func (s *Store) yield(ctx context.Context, began time.Time) {
 	idle := time.Since(s.started) - time.Duration(s.lastLocal.Load())
 	if len(s.queue) > 0 || idle < time.Second {
@@ -111,7 +111,7 @@ func (s *Store) yield(ctx context.Context, began time.Time) {
 	}
 }
 
-// maxYield bounds the pause after a page.
+// maxYield is the maximum pause after a page.
 const maxYield = 250 * time.Millisecond
 
 // errPruned is returned for dots that a peer has applied but no longer logs.

@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	maxMalformed    = 16               // malformed messages that a peer may send ...
-	malformedWindow = 10 * time.Second // ... within this time, before
-	banTime         = 30 * time.Second // it is ignored for this time
-	// maxOffenders bounds the number of recorded peers. A peer that knows the cluster
-	// secret can use any number of names. If there are too many, all records are cleared.
+	maxMalformed    = 16               // a peer that sends this many malformed messages ...
+	malformedWindow = 10 * time.Second // ... within this time ...
+	banTime         = 30 * time.Second // ... is ignored for this long
+	// maxOffenders is the maximum number of recorded peers. A peer that knows the cluster secret
+	// can use any number of names. If there are too many, all records are cleared.
 	maxOffenders = 1024
 )
 

@@ -19,10 +19,9 @@ func (h memberHost) PeerCaughtUp(peer p2p.NodeID, ps []store.Partition) bool {
 	return true
 }
 
-// HandedOver asks the reachable owners whether they have everything that is stored here.
-// Earlier answers prove nothing: an owner may since have lost its disk or been restored
-// from a backup. The request contains this node's vectors, so an owner that lacks
-// something fetches it.
+// HandedOver asks the reachable owners whether they have everything that is stored here. Earlier
+// answers may be out of date: an owner may since have lost its disk or been restored from a backup.
+// The request contains this node's vectors, so an owner that lacks something fetches it.
 func (h memberHost) HandedOver() bool {
 	place, asked := h.placement.Load(), map[p2p.NodeID][]store.Partition{}
 	for i, p := range h.partitions {

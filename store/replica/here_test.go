@@ -26,8 +26,8 @@ func (r othersRead) Order(op replica.Op, candidates []replica.Candidate) []p2p.N
 	return append(order, r.self)
 }
 
-// Fan-out, streams and caches depend on what was applied on their node, and would take
-// rows that another owner lacks for deleted.
+// Fan-out, streams and caches depend on the writes applied on their node, and would treat rows that
+// another owner lacks as deleted.
 func TestWhatANodeHasAppliedItReadsHoweverItFares(t *testing.T) {
 	simulate(t, 3, simnet.Options{MinDelay: time.Millisecond, MaxDelay: 2 * time.Millisecond}, func(c *cluster) {
 		c.settle()
@@ -35,7 +35,7 @@ func TestWhatANodeHasAppliedItReadsHoweverItFares(t *testing.T) {
 		c.routes = func(r replica.Router) replica.Router { return othersRead{r, id(0)} }
 		c.start(id(0))
 		c.settle()
-		time.Sleep(time.Second) // until its refusals to serve are forgotten
+		time.Sleep(time.Second) // until its refusals to serve have expired
 		for _, other := range []p2p.NodeID{id(1), id(2)} {
 			c.nodes[other].db.Slow(300 * time.Millisecond)
 		}

@@ -11,7 +11,7 @@ import (
 	"grapevine/store/ring"
 )
 
-// maxHints bounds the bytes of writes that a node keeps for unreachable owners.
+// maxHints is the maximum size, in bytes, of the writes that a node keeps for unreachable owners.
 const maxHints = 256 << 20
 
 // anyOwner reports whether any owner of a partition is believed alive.
@@ -76,8 +76,8 @@ const (
 	refused
 )
 
-// requestHintHolders asks more nodes to hold a delivery while owners are away, so that a write gets
-// the requested number of copies. It reports whether it asked any new node.
+// requestHintHolders asks more nodes to hold a delivery while owners are unreachable, so that a
+// write gets the requested number of copies. It reports whether it asked any new node.
 func (s *Store) requestHintHolders(d *delivery, missing int) bool {
 	chosen := s.chooseHintHolders(d, missing)
 	for _, peer := range chosen {

@@ -14,7 +14,7 @@ import (
 // end in a number has version 1.
 const Wire = 5
 
-// previousWire is the Wire of the previous release, which every peer speaks.
+// previousWire is the Wire of the previous release, which every peer supports.
 const previousWire = 4
 
 // The protocol names of this package, except membership.Protocol and writeProtocol.
@@ -32,7 +32,7 @@ const (
 	protoRead     = "replica/read"     // read on behalf of another node
 	protoLookup   = "replica/lookup/2" // keys or ranges of any partitions -> their rows or counts
 	protoRenew    = "replica/renew/4"  // position in a feed -> the changes since, and a lease
-	protoFill     = "replica/fill/4"   // reads of any kind -> their results; the feed has their changes from now on
+	protoFill     = "replica/fill/4"   // reads of any kind -> their results; later changes are sent in the feed
 	protoFeed     = "replica/feed/4"   // one-way, unless a write waits: changes of rows that the receiver caches
 	protoFlush    = "replica/flush/4"  // row groups -> nothing, when no cache serves their old rows
 	protoRestore  = "replica/restore"  // rows of a backup
@@ -67,7 +67,8 @@ func (s *Store) handlePush(ctx context.Context, from p2p.NodeID, message []byte)
 	return s.takeBatch(ctx, from, message, false)
 }
 
-// takeBatch applies a batch whose sender waits, as a hint if hint is set.
+// takeBatch applies a batch whose sender is waiting for the reply. If hint is set, it stores the
+// batch as a hint.
 func (s *Store) takeBatch(ctx context.Context, from p2p.NodeID, message []byte, hint bool) ([]byte, error) {
 	b, err := decodeBatch(message, s.partitionOf)
 	if err != nil {
@@ -118,7 +119,7 @@ func ackKind(lags bool) byte {
 type ackTo struct {
 	peer     p2p.NodeID
 	lags     bool
-	patience time.Duration // how long they may be held back
+	patience time.Duration // how long they may be delayed
 }
 
 // acks collects the numbers of batches that have become durable here, to send them to

@@ -29,8 +29,8 @@ func (t halfReachable) Send(ctx context.Context, to p2p.NodeID, _ string, messag
 	return nil
 }
 
-// TestACoordinatorThatCannotBeReachedHoldsNobodyUp checks that acknowledgements to it do
-// not delay others, since its batches still arrive through other peers.
+// TestUnreachableCoordinatorDoesNotDelayOtherAcks checks that acknowledgements to such a
+// coordinator do not delay others. Its batches still arrive through other peers.
 func TestACoordinatorThatCannotBeReachedHoldsNobodyUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan []byte, 10)

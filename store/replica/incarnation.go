@@ -20,8 +20,8 @@ import (
 const (
 	proofRetry = 250 * time.Millisecond
 	proofWait  = 2 * time.Second // for a write that no other node can coordinate meanwhile
-	// seenDelay is how long a member waits before it reports what it knows of a replica,
-	// since messages that the replica sent before it stopped may still be in a buffer.
+	// seenDelay is how long a member waits before it reports a replica's highest known dots, since
+	// messages that the replica sent before it stopped may still be in a buffer.
 	seenDelay = 300 * time.Millisecond
 )
 
@@ -116,7 +116,7 @@ func (t *txn) renew() {
 	})
 }
 
-// incarnationWork is the work of changing to a new incarnation.
+// incarnationWork switches to a new incarnation.
 type incarnationWork struct {
 	of   causal.Replica
 	done chan error
@@ -160,9 +160,9 @@ func (p *partition) used(r causal.Replica) uint64 {
 	return most
 }
 
-// checkUsed compares what a peer has seen of this incarnation with what this node has
-// used. The caller must have the peer's answer before the call, since this node continues
-// to write.
+// checkUsed compares the dots of this incarnation that a peer has seen with those that this node
+// has used. The caller must have the peer's answer before the call, since this node continues to
+// write.
 func (s *Store) checkUsed(peer p2p.NodeID, p store.Partition, theirs *causal.Vector) {
 	r := s.identity.now().replica
 	if theirs.Max(r) > s.partitions[p].used(r) {
@@ -170,7 +170,7 @@ func (s *Store) checkUsed(peer p2p.NodeID, p store.Partition, theirs *causal.Vec
 	}
 }
 
-// seenRequest asks how much a peer knows of a replica.
+// seenRequest asks a peer for the highest sequence numbers that it knows of a replica.
 type seenRequest struct {
 	Replica causal.Replica `cbor:"1,keyasint"`
 	Ring    uint64         `cbor:"2,keyasint"`
@@ -212,8 +212,8 @@ func (b barrier) add(*txn) error   { return nil }
 func (b barrier) finish(err error) { b <- err }
 func (b barrier) wait() error      { return <-b }
 
-// runProof asks all other members whether they know later dots of this incarnation than
-// the disk has. Until all have answered, the next write takes a new incarnation.
+// runProof asks all other members whether they know later dots of this incarnation than the disk
+// has. Until all have answered, the next write starts a new incarnation.
 func (s *Store) runProof() {
 	select {
 	case <-s.known:
@@ -236,9 +236,9 @@ func (s *Store) runProof() {
 	}
 }
 
-// askForProof asks the reachable members that have not confirmed the identity yet. It
-// reports whether all other members have confirmed it. Without other members nobody can:
-// the disk may date from before they joined.
+// askForProof asks the reachable members that have not confirmed the identity yet. It reports
+// whether all other members have confirmed it. If there are no other members it returns false,
+// since the disk may date from before they joined.
 func (s *Store) askForProof(r causal.Replica, asked map[p2p.NodeID]bool) bool {
 	silent, dead, confirmed := 0, 0, 0
 	for _, m := range s.placement.Load().ring.View().Members() {
@@ -259,9 +259,9 @@ func (s *Store) askForProof(r causal.Replica, asked map[p2p.NodeID]bool) bool {
 	return silent == 0 && dead == 0 && confirmed > 0
 }
 
-// confirmsIdentity asks one member to confirm the identity. If the member has another ring view,
-// it may know of members that this node does not know, so the views are exchanged and the
-// member is asked again.
+// confirmsIdentity asks one member to confirm the identity. If the member has a different ring
+// view, it may know of members that this node does not, so the views are exchanged and the member
+// is asked again.
 func (s *Store) confirmsIdentity(r causal.Replica, peer p2p.NodeID) bool {
 	ctx, cancel := context.WithTimeout(s.ctx, digestTimeout)
 	defer cancel()
@@ -283,8 +283,8 @@ func (s *Store) confirmsIdentity(r causal.Replica, peer p2p.NodeID) bool {
 	return true
 }
 
-// awaitProof delays a write while a reachable member has not answered. If another owner
-// is reachable, it returns wire.ErrNotServing, so that this one coordinates the write. It does
+// awaitProof delays a write while a reachable member has not answered. If another owner is
+// reachable, it returns wire.ErrNotServing, so that the other owner coordinates the write. It does
 // not wait for unreachable members.
 func (s *Store) awaitProof(ctx context.Context, p store.Partition) error {
 	deadline := time.Now().Add(proofWait)

@@ -64,8 +64,8 @@ func (s *Store) ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entr
 	if coverage.Answered == 0 && failed == nil {
 		failed = store.ErrUnavailable
 	}
-	// If an owner lacks the session's writes, a partial answer must not pass for a
-	// complete one.
+	// If an owner lacks the session's writes, a partial result must not be mistaken for a complete
+	// one.
 	if coverage.Answered == 0 || coverage.Answered < coverage.Asked && errors.Is(failed, store.ErrBehind) {
 		return nil, coverage, failed
 	}
@@ -145,7 +145,7 @@ func (s *Store) scanShare(ctx context.Context, place *placement, sh *share, r st
 	return entries, err
 }
 
-// scanIndexOnOthers scans the partitions of a share on other nodes than its own. It fails
+// scanIndexOnOthers scans the partitions of a share on nodes other than the share's own. It fails
 // unless it covers all of them.
 func (s *Store) scanIndexOnOthers(ctx context.Context, place *placement, sh *share, r store.IndexRange) ([]store.Entry, error) {
 	others := s.cover(ctx, place, sh.wanted, map[p2p.NodeID]bool{sh.node: true})

@@ -25,11 +25,11 @@ func (s *Store) Status() []PartitionStatus { return inspect.Status(inspectHost{s
 // Totals returns the sums over all partitions.
 func (s *Store) Totals() Totals { return inspect.Sum(inspectHost{s}) }
 
-// Held returns rows of one partition as they are on this node's disk, whether or not the
-// node owns the partition and has caught up, and the dots that it has applied there. The
-// dots are read first, so no row is older than they say. An absent row is the zero Row.
-// Held returns store.ErrUnavailable before this node has joined, and another error if a
-// key belongs to another partition.
+// Held returns rows of one partition as they are on this node's disk, whether or not the node owns
+// the partition and has caught up, and the dots that it has applied there. The dots are read first,
+// so the rows reflect at least those writes. An absent row is the zero Row. Held returns
+// store.ErrUnavailable before this node has joined, and another error if a key belongs to another
+// partition.
 func (s *Store) Held(p store.Partition, keys []store.Key) ([]crdt.Row, *causal.Vector, error) {
 	place := s.placement.Load()
 	if place == nil || int(p) >= len(s.partitions) {

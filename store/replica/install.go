@@ -65,8 +65,7 @@ func (s *Store) resetNewCopies(previous, next *placement) {
 	}
 }
 
-// forgetDisks discards what was known of the disks of members that have left or have a
-// new disk.
+// forgetDisks discards the recorded state of members that have left or have a new disk.
 func (s *Store) forgetDisks(previous, next *ring.View) {
 	for _, m := range next.Members() {
 		old, known := previous.Member(m.Node)

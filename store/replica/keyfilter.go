@@ -6,18 +6,18 @@ import (
 	"grapevine/store"
 )
 
-// A generation of keyFilter takes 512 KiB, and errs about one key in 200.
+// A generation of keyFilter takes 512 KiB and has a false positive rate of about 1 in 200.
 const (
 	filterWords = 1 << 16
 	filterKeys  = 4 * filterWords
 )
 
-// keyFilter spares the applier the read before it writes a new row. It knows that a key is not in
-// the engine if the key's stamp (Config.Stamp) is above the horizon of its partition, and the key
-// is not in a Bloom filter. When keys are dropped from the filter, the horizons rise above them.
-// Only the applier uses it.
+// keyFilter lets the applier skip the read before it writes a new row. A key is known to be absent
+// from the engine if its stamp (Config.Stamp) is above the horizon of its partition and the key is
+// not in a Bloom filter. When keys are evicted from the filter, the horizons are raised above their
+// stamps. Only the applier uses it.
 type keyFilter struct {
-	horizon           []uint64 // by partition, so that a stamp from a wrong clock harms only one
+	horizon           []uint64 // by partition, so that a stamp from a wrong clock affects only one
 	current, previous filterGeneration
 }
 
@@ -27,14 +27,14 @@ type filterGeneration struct {
 	keys    int
 }
 
-// keySummary is what keyFilter keeps of a key. The stamp is 0 if it has none.
+// keySummary is the stamp and hash of a key. The stamp is 0 if the key has none.
 type keySummary struct{ stamp, hash uint64 }
 
 func (s *Store) summarize(k store.Key) keySummary {
 	return keySummary{s.cfg.Stamp(k), xxh3.HashStringSeed(k.Sort, uint64(k.Slot)<<8|uint64(k.Family))}
 }
 
-// bits returns four bits of one word, so that a key costs one access to memory.
+// bits returns four bits within one word, so that a key costs one memory access.
 func (t keySummary) bits() (word, bits uint64) {
 	return t.hash >> 32 % filterWords, 1<<(t.hash%64) | 1<<(t.hash>>6%64) | 1<<(t.hash>>12%64) | 1<<(t.hash>>18%64)
 }
@@ -44,7 +44,7 @@ func (g *filterGeneration) mayHave(p store.Partition, t keySummary) bool {
 	return g.filter != nil && t.stamp <= g.highest[p] && g.filter[word]&bits == bits
 }
 
-// absent reports whether a key is surely not in the engine.
+// absent reports whether a key is definitely not in the engine.
 func (y *keyFilter) absent(p store.Partition, t keySummary) bool {
 	return t.stamp > y.horizon[p] && !y.current.mayHave(p, t) && !y.previous.mayHave(p, t)
 }

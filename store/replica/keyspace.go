@@ -28,8 +28,8 @@ const (
 	metaCursor  = "cursor/" // + consumer: 8 bytes
 )
 
-// publicIndexed says in metaIndexed that spacePublic is complete. No family has this number. A build that
-// does not maintain spacePublic removes the mark when it starts.
+// publicIndexed is a marker in metaIndexed, meaning that spacePublic is complete. No family has
+// this number. A build that does not maintain spacePublic removes the marker when it starts.
 const publicIndexed = 255
 
 func dataKey(k store.Key) []byte {

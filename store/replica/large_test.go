@@ -13,7 +13,7 @@ import (
 	"grapevine/store"
 )
 
-// withEdge runs a test on three owners of everything and an edge node.
+// withEdge runs a test on an edge node and three nodes that own every partition.
 func withEdge(t *testing.T, test func(c *cluster, edge p2p.NodeID)) {
 	t.Helper()
 	simulate(t, 3, simnet.Options{}, func(c *cluster) {
@@ -78,7 +78,7 @@ func TestABatchMayHaveMoreKeysThanFitIntoAMessage(t *testing.T) {
 	withEdge(t, func(c *cluster, edge p2p.NodeID) {
 		var keys []store.Key
 		var ranges []store.Range
-		for n := range 1200 { // neighbours share neither a beginning nor an end
+		for n := range 1200 { // adjacent keys share neither a prefix nor a suffix
 			k := key(7, strings.Repeat(fmt.Sprintf("%d%04d%d", n%2, n, n%2), store.MaxSort/6))
 			keys, ranges = append(keys, k), append(ranges, store.Range{Slot: k.Slot, Family: k.Family, Prefix: k.Sort, Limit: 1})
 		}
@@ -110,7 +110,7 @@ func TestAnOwnerCatchesUpWithAWriteWhoseRowsHaveOutgrownAMessage(t *testing.T) {
 		for _, m := range batch.Mutations {
 			c.write(c.t.Context(), id(0), edit(m.Key, 1, strings.Repeat("x", 16_000)))
 		}
-		for _, n := range []p2p.NodeID{id(0), id(1)} { // so that they push nothing again
+		for _, n := range []p2p.NodeID{id(0), id(1)} { // so that they do not resend any batch
 			c.crash(n)
 		}
 		for n := range 3 {

@@ -14,9 +14,9 @@ import (
 // This file upgrades data directories that older releases wrote. Their logs, which have no packed
 // keys, need no code of their own: an unpacked list of keys is also a valid packed one.
 
-// reindex adds the families that no earlier build has indexed here to the index, before
-// anything is served. It reads all keys once, when a build that indexes more families
-// starts for the first time. If the disk is full, the next start does it.
+// reindex indexes the families that no earlier build has indexed on this disk, before anything is
+// served. It reads all keys once, when a build that indexes more families starts for the first
+// time. If the disk is full, it is retried at the next start.
 func (s *Store) reindex() error {
 	indexed := s.indexedFamilies()
 	var known []byte
@@ -46,8 +46,8 @@ func (s *Store) reindex() error {
 	}
 }
 
-// unindexed adds the index entries of rows from a key on to a batch, as many as fit. It
-// returns the key to continue with, or nil at the end. Known is the value of metaIndexed.
+// unindexed adds as many index entries as fit to a batch, starting with the row at from. It returns
+// the key to continue with, or nil at the end. known is the value of metaIndexed.
 func (s *Store) unindexed(b *store.Batch, from, known []byte) (next []byte, err error) {
 	var bad error
 	err = s.engine.View(func(snapshot store.Snapshot) error {

@@ -120,7 +120,7 @@ func TestADeadMemberHoldsTheLogBackAndIsNamed(t *testing.T) {
 	})
 }
 
-// TestAnEmptyNodeTakesSnapshots adds nodes when the writes are no longer logged anywhere.
+// TestEmptyNodeCatchesUpBySnapshot adds nodes when the writes are no longer logged anywhere.
 func TestAnEmptyNodeTakesSnapshots(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		written := c.fill(500, "v")
@@ -133,8 +133,8 @@ func TestAnEmptyNodeTakesSnapshots(t *testing.T) {
 	})
 }
 
-// TestALongAbsentNodeLearnsOfRemovalsItCanFindInNoLog uses a node that was forgotten, so
-// that nobody kept the log for it.
+// TestLongAbsentNodeLearnsOfPrunedRemovals uses a node that was forgotten, so that no owner kept
+// the log for it.
 func TestALongAbsentNodeLearnsOfRemovalsItCanFindInNoLog(t *testing.T) {
 	simulate(t, 4, lan, func(c *cluster) {
 		ctx := context.Background()
@@ -168,8 +168,8 @@ func TestALongAbsentNodeLearnsOfRemovalsItCanFindInNoLog(t *testing.T) {
 	})
 }
 
-// TestWhatAForgottenNodeAloneHadIsTakenUpWhenItReturns checks writes that were
-// acknowledged with one copy, on a node that the others then forgot.
+// TestForgottenNodesWritesAreRecoveredWhenItReturns checks writes that were acknowledged with one
+// copy, on a node that the others then forgot.
 func TestWhatAForgottenNodeAloneHadIsTakenUpWhenItReturns(t *testing.T) {
 	simulate(t, 4, lan, func(c *cluster) {
 		ctx := context.Background()
@@ -222,8 +222,8 @@ func TestAnyNodeTakesAWriteWhoseOwnersAreAllAway(t *testing.T) {
 	})
 }
 
-// TestAStandInMakesUpForOwnersThatAreAway checks that a write gets two durable copies
-// although only one owner is reachable.
+// TestHintHolderReplacesUnreachableOwners checks that a write gets two durable copies although only
+// one owner is reachable.
 func TestAHintHolderMakesUpForOwnersThatAreAway(t *testing.T) {
 	simulate(t, 5, lan, func(c *cluster) {
 		k, owners, _ := c.away()
@@ -271,9 +271,9 @@ func TestANodeLeavesWithoutLoss(t *testing.T) {
 	})
 }
 
-// TestAnOwnerThatLostWhatItTookIsGivenItBeforeANodeHasLeft restores an earlier state of
-// an owner's disk when it is told that the node is gone. The owner was known to have
-// everything. The other owner is down and has missed the write.
+// TestLeavingNodeResendsWritesThatAnOwnerLost restores an earlier state of an owner's disk when the
+// owner learns that the node is gone. The owner was known to have everything. The other owner is
+// down and has missed the write.
 func TestAnOwnerThatLostWhatItTookIsGivenItBeforeANodeHasLeft(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		earlier := c.nodes[id(1)].db.Clone()
@@ -283,7 +283,7 @@ func TestAnOwnerThatLostWhatItTookIsGivenItBeforeANodeHasLeft(t *testing.T) {
 		if r := c.write(context.Background(), id(0), put(k, "v")); r.Copies != 2 {
 			t.Fatalf("it stands on %d disks, want 2", r.Copies)
 		}
-		time.Sleep(2 * time.Second) // each knows what the other has
+		time.Sleep(2 * time.Second) // until they have exchanged vectors
 		leaver := c.on(id(0))
 		var restored atomic.Bool
 		restore := func(from, to p2p.NodeID, protocol string) {
@@ -353,8 +353,8 @@ func TestCopiesAreRestoredWhenAMemberIsForgotten(t *testing.T) {
 	})
 }
 
-// TestARestoredDiskUsesNoDotTwice restores an older state of a node's disk. The node must
-// write under a new incarnation, whether or not other members can tell it immediately.
+// TestRestoredDiskReusesNoDot restores an older state of a node's disk. The node must write under a
+// new incarnation, whether or not other members can report the rollback immediately.
 func TestARestoredDiskUsesNoDotTwice(t *testing.T) {
 	for _, cut := range []bool{false, true} {
 		t.Run(fmt.Sprint("cut off ", cut), func(t *testing.T) {
@@ -410,8 +410,8 @@ func TestARestartAmongReachablePeersKeepsTheIncarnation(t *testing.T) {
 	})
 }
 
-// TestAnEmptyDiskDoesNotAnswerForAFullOne checks that a node with an empty disk does not
-// report rows as absent while it is alone.
+// TestEmptyDiskDoesNotServeReads checks that a node with an empty disk does not report rows as
+// absent while it is alone.
 func TestAnEmptyDiskDoesNotAnswerForAFullOne(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		written := c.fill(50, "v")
@@ -447,7 +447,7 @@ func TestAPeerThatSendsGarbageGoesUnread(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		written := c.fill(20, "v")
-		time.Sleep(time.Minute) // the penalty ends
+		time.Sleep(time.Minute) // the ban expires
 		c.settle()
 		c.serves(written)
 	})
@@ -466,15 +466,15 @@ func TestANodeThatGoesUnreadFindsThePeersUnavailable(t *testing.T) {
 	})
 }
 
-// TestASessionSeesItsEarlierWritesToo uses an owner that was cut off: it gets the newest
-// batch immediately, but what it missed only by anti-entropy.
+// TestSessionSeesItsEarlierWrites uses an owner that was cut off: it gets the newest batch
+// immediately, but the missed writes only by anti-entropy.
 func TestASessionSeesItsEarlierWritesToo(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx, request := session(store.Default, "")
 		c.net.Partition([]p2p.NodeID{id(2)}, []p2p.NodeID{id(0), id(1)})
 		time.Sleep(2 * time.Second)
 		c.write(ctx, id(0), put(key(1, "first"), "v"))
-		time.Sleep(15 * time.Second) // beyond what is pushed
+		time.Sleep(15 * time.Second) // longer than batches are pushed
 		c.net.Heal()
 		ctx, request = session(1, request.Token())
 		c.write(ctx, id(0), put(key(1, "second"), "v"))
@@ -504,8 +504,8 @@ func TestRowsAreCountedWhereTheyLie(t *testing.T) {
 	})
 }
 
-// TestAStandInDoesNotRemoveForASessionWhatItSeesAnOldStateOf, since the session's own
-// newer write would remain.
+// TestHintHolderRejectsSessionRemovalOfStaleRow checks a removal that would leave the session's own
+// newer write in place.
 func TestAHintHolderDoesNotRemoveForASessionWhatItSeesAnOldStateOf(t *testing.T) {
 	simulate(t, 5, lan, func(c *cluster) {
 		k, owners, others := c.away()
@@ -531,8 +531,8 @@ func TestAHintHolderDoesNotRemoveForASessionWhatItSeesAnOldStateOf(t *testing.T)
 	})
 }
 
-// TestASessionSeesItsEarlierWritesOfAnIncarnationThatIsNewsToTheReader gives the
-// coordinator a new incarnation while the reader is cut off.
+// TestSessionSeesEarlierWritesOfUnknownIncarnation gives the coordinator a new incarnation while
+// the reader is cut off.
 func TestASessionSeesItsEarlierWritesOfAnIncarnationThatIsNewsToTheReader(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		c.fill(8, "v")
@@ -543,7 +543,7 @@ func TestASessionSeesItsEarlierWritesOfAnIncarnationThatIsNewsToTheReader(t *tes
 		time.Sleep(5 * time.Second)
 		ctx, request := session(store.Default, "")
 		c.write(ctx, id(0), put(key(1, "first"), "v"))
-		time.Sleep(15 * time.Second) // beyond what is pushed
+		time.Sleep(15 * time.Second) // longer than batches are pushed
 		c.net.Heal()
 		ctx, request = session(1, request.Token())
 		c.write(ctx, id(0), put(key(1, "second"), "v"))
@@ -558,8 +558,8 @@ func TestASessionSeesItsEarlierWritesOfAnIncarnationThatIsNewsToTheReader(t *tes
 	})
 }
 
-// TestAFullDiskDoesNotAnswerWithWhatItHasMissed checks that others answer until the node
-// has space again and has caught up.
+// TestFullDiskDoesNotServeStaleRows checks that others answer until the node has space again and
+// has caught up.
 func TestAFullDiskDoesNotAnswerWithWhatItHasMissed(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx := context.Background()
@@ -583,7 +583,8 @@ func TestAFullDiskDoesNotAnswerWithWhatItHasMissed(t *testing.T) {
 	})
 }
 
-// TestWhoHasLeftIsKnownToHave although gossip is lost and the node has stopped.
+// TestPeersLearnOfDepartureWithoutGossip loses all gossip and stops the node as soon as it has
+// left.
 func TestWhoHasLeftIsKnownToHave(t *testing.T) {
 	deaf := lan
 	deaf.Loss = 1

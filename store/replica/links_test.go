@@ -85,7 +85,7 @@ func TestAWriteDoesNotWaitForALivingOwnerThatNobodyReaches(t *testing.T) {
 
 func TestTheLastWritesOfACrashedCoordinatorReachTheOtherOwnersWithinSeconds(t *testing.T) {
 	t.Parallel()
-	simulateBits(t, 4, 12, lan, func(c *cluster) { // where a peer's turn comes every 11 seconds
+	simulateBits(t, 4, 12, lan, func(c *cluster) { // large enough that each peer is synced only every 11 seconds
 		for n := 1; n < 12; n++ {
 			for _, p := range c.on(id(n)).Status() {
 				if !slices.Contains(p.Owners, id(n)) {
@@ -146,7 +146,7 @@ func TestAnOwnerWithAFullDiskStopsServingWhatItCannotCatchUpWith(t *testing.T) {
 		c.write(everywhere(), id(0), put(k, "v"))
 		c.net.Partition([]p2p.NodeID{id(0), id(1)}, []p2p.NodeID{id(2)})
 		c.write(c.t.Context(), id(0), remove(k))
-		time.Sleep(15 * time.Second) // beyond what is pushed
+		time.Sleep(15 * time.Second) // longer than batches are pushed
 		c.nodes[id(2)].db.Fill(true)
 		c.net.Heal()
 		time.Sleep(time.Second)

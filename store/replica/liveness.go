@@ -20,10 +20,11 @@ func (s *Store) Leads(p store.Partition) bool {
 	return i >= 0 && owners[i] == s.cfg.Self
 }
 
-// steadyAfter is how long catching up may take to begin, once a peer is in reach.
+// steadyAfter is how long catching up may take to begin once a peer becomes reachable.
 const steadyAfter = 10 * time.Second
 
-// Steady reports whether all members are in reach, and neither that nor the ring is new.
+// Steady reports whether all members are reachable, and neither reachability nor the ring has
+// changed within steadyAfter.
 func (s *Store) Steady() bool {
 	place := s.placement.Load()
 	if place == nil || time.Since(s.started)-time.Duration(s.topologyChanged.Load()) < steadyAfter {
@@ -37,8 +38,8 @@ func (s *Store) noteTopologyChange() { s.topologyChanged.Store(int64(time.Since(
 // alive reports whether a node can be reached, directly or through a relay.
 func (s *Store) alive(id p2p.NodeID) bool { return id == s.cfg.Self || s.links.Reachable(id) }
 
-// linked reports whether a node can be reached without a relay. Clients' reads prefer such owners: this node
-// can relay between any two of them, so they all have the same writes within seconds.
+// linked reports whether a node can be reached without a relay. Client reads prefer such owners:
+// this node can relay between any two of them, so they all have the same writes within seconds.
 func (s *Store) linked(id p2p.NodeID) bool { return s.alive(id) && s.links.Via(id) == "" }
 
 // needsRoute reports whether a node is a member of the ring, which is worth reaching through a relay even

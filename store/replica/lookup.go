@@ -11,7 +11,8 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// lookup asks a peer for rows, or numbers of rows, of any partitions. It answers all or nothing.
+// lookup requests rows or row counts from a peer, for any number of partitions. The peer answers
+// either all of the queries or none.
 type lookup struct {
 	ID      string                 `cbor:"1,keyasint,omitempty"`
 	Needs   []wire.PartitionDemand `cbor:"2,keyasint,omitempty"`
@@ -82,7 +83,7 @@ func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request looku
 	return reply, err
 }
 
-// queries decodes and checks what a lookup asks for.
+// queries decodes and validates the keys and ranges of a lookup.
 func (l lookup) queries() (ks []store.Key, rs []store.Range, err error) {
 	if len(l.Keys) > 0 {
 		ks, _, err = wire.Packed().ConsumeAll(l.Keys)

@@ -67,7 +67,7 @@ func (s *Store) noticeRing(peer p2p.NodeID, digest uint64) {
 	}
 }
 
-// memberHost implements membership.Node. Its questions to peers are in handover.go.
+// memberHost implements membership.Node. The methods that query peers are in handover.go.
 type memberHost struct{ *Store }
 
 func (h memberHost) Alive(node p2p.NodeID) bool { return h.alive(node) }

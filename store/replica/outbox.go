@@ -20,12 +20,12 @@ const (
 	pushers       = 8 // concurrent direct pushes to one peer
 )
 
-// delivery is a batch on its way to the other owners of its partitions. It accepts more
-// deltas until it is sealed, so batches grow when publishing is slow.
+// delivery is a batch being sent to the other owners of its partitions. It accepts more deltas
+// until it is sealed, so batches grow when publishing is slow.
 type delivery struct {
 	topic   *ownerSet
 	batch   batch
-	size    int     // bytes: estimated while open, then those of message
+	size    int     // in bytes: an estimate while open, then the size of message
 	urgency urgency // of its most urgent write
 
 	message []byte        // nil while open
@@ -33,15 +33,15 @@ type delivery struct {
 	sealed  chan struct{} // closed when it is sealed
 
 	mu          sync.Mutex
-	acked       map[p2p.NodeID]bool        // who has it on disk -> whether that copy counts
-	copied      bool                       // one of these does
+	acked       map[p2p.NodeID]bool        // node that has it on disk -> whether that copy counts
+	copied      bool                       // at least one copy in acked counts
 	hintHolders map[p2p.NodeID]holderState // asked to hold it for unreachable owners
 	progress    chan struct{}              // closed and replaced when copies may have changed
-	nudge       *time.Timer                // ends the first progress; nil once that is closed
+	nudge       *time.Timer                // closes the first progress channel; nil once that is closed
 }
 
-// nudgeAfter is how long writes wait for their copies without a timer of their own, and without
-// regard to their clients. Few wait longer.
+// nudgeAfter is how long writes wait for their copies before they start their own timer and check
+// whether their client has gone. Few wait longer.
 const nudgeAfter = 50 * time.Millisecond
 
 func newDelivery(set *ownerSet, b batch, u urgency) *delivery {
@@ -64,7 +64,7 @@ func (d *delivery) awaited() bool {
 	return d.urgency == allPeers || d.urgency == onePeer && !d.copied
 }
 
-// wakesSoon reports whether every progress so far will be closed within nudgeAfter.
+// wakesSoon reports whether every progress channel created so far will be closed within nudgeAfter.
 func (d *delivery) wakesSoon() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -77,9 +77,9 @@ func (d *delivery) recheck() {
 	d.wake()
 }
 
-// copies returns how many durable copies there are, including this node's, and how many
-// are possible with the reachable nodes. It does not count nodes that are coming to own
-// the data or have not caught up. Hint holders count unless ownersOnly is set.
+// copies returns how many durable copies there are, including this node's, and how many are
+// possible with the reachable nodes. It does not count future owners or nodes that have not caught
+// up. Hint holders count unless ownersOnly is set.
 func (d *delivery) copies(alive func(p2p.NodeID) bool, ownersOnly bool) (have, possible int, progress <-chan struct{}) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -157,7 +157,7 @@ func (d *delivery) hasAck(peer p2p.NodeID) bool {
 	return acked
 }
 
-// outbox has the batches that some reachable owner has not acknowledged.
+// outbox holds the batches that some reachable owner has not acknowledged.
 type outbox struct {
 	mu      sync.Mutex
 	pending map[uint64]*delivery
@@ -165,7 +165,7 @@ type outbox struct {
 	order   []*delivery // oldest first; may include completed ones
 	next    uint64
 	bytes   int
-	encoded []byte        // where seal works
+	encoded []byte        // scratch buffer for seal
 	latency time.Duration // smoothed time to an acknowledgement
 	freed   chan struct{} // closed and replaced when fewer bytes may be in flight
 	kick    chan struct{} // wakes the pusher
@@ -179,8 +179,8 @@ func newOutbox(first uint64) *outbox {
 	}
 }
 
-// add adds the delta of a write to the open delivery of an owner set. If there is none with space, it
-// creates one and returns isNew, and the caller must see that it is dispatched.
+// add adds the delta of a write to the open delivery of an owner set. If none has space, it creates
+// one and sets isNew, and the caller must have it dispatched.
 func (o *outbox) add(set *ownerSet, l *localWrite, start func() batch) (d *delivery, isNew bool) {
 	size := int(l.bytes)
 	o.mu.Lock()
@@ -233,7 +233,7 @@ func (o *outbox) dropLocked(d *delivery) {
 	o.signalFreed()
 }
 
-// signalFreed wakes those that wait for the window. The caller holds mu.
+// signalFreed wakes the goroutines that wait for the window. The caller holds mu.
 func (o *outbox) signalFreed() {
 	close(o.freed)
 	o.freed = make(chan struct{})
@@ -244,7 +244,7 @@ func (o *outbox) signalFreed() {
 func (o *outbox) acked(number uint64, from p2p.NodeID, lags bool, now time.Time, alive func(p2p.NodeID) bool) {
 	o.mu.Lock()
 	d := o.pending[number]
-	if d == nil || d.message == nil { // completed, or not sent yet, so that nobody can have it
+	if d == nil || d.message == nil { // completed, or not sent yet, so that no peer can have it
 		o.mu.Unlock()
 		return
 	}
@@ -321,9 +321,8 @@ func (o *outbox) waitWindow(ctx context.Context) {
 	}
 }
 
-// recent returns the bytes that may still be on their way. The fastest owner
-// determines the pace: a silent one must not delay the others, and gets pushes for what
-// it missed.
+// recent returns the bytes that may still be in flight. The fastest owner determines the pace: an
+// unresponsive one must not delay the others, and the batches that it missed are pushed later.
 func (o *outbox) recent(now time.Time) (bytes int) {
 	for _, d := range o.pending {
 		if d.message == nil || now.Sub(d.sent) < maxAckTimeout && !d.arrived() {
@@ -333,16 +332,16 @@ func (o *outbox) recent(now time.Time) (bytes int) {
 	return bytes
 }
 
-// hasRoom reports whether the window is surely open.
+// hasRoom reports whether the window is definitely open.
 func (o *outbox) hasRoom() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.bytes <= window
 }
 
-// publish gives the writes that this node coordinated to the senders, as one batch for each owner set,
-// or to the publisher if they may have to wait. It sets their deliveries before the writes are told that
-// they are durable.
+// publish passes the writes that this node coordinated to the senders, as one batch per owner set,
+// or to the publisher if they may have to wait. It sets their deliveries before the writers are
+// notified that they are durable.
 func (s *Store) publish(group []work) {
 	place := s.placement.Load()
 	start := func() batch { return batch{coordinator: s.cfg.Self, ring: place.ring.Digest()} }

@@ -19,21 +19,21 @@ type partition struct {
 	// it, and only after the commit, so that the effects of every dot in it are in the
 	// engine.
 	vector *causal.Vector
-	// ending has all logged dots that ended a birth, and others. Only the applier uses it.
+	// ending is a superset of the logged dots that ended a birth. Only the applier uses it.
 	ending causal.Vector
 	rec    *record
 	digest uint64 // of vector; 0 if not computed
 	stats  stats
 	added  time.Time // when dots were last applied
-	// caughtUp reports whether reads may be served: the vector has covered what each
-	// reachable owner had when this node became an owner of the partition.
-	// It changes only under mu.
+	// caughtUp reports whether reads may be served: the vector includes every write that each
+	// reachable owner had when this node became an owner of the partition. It changes only under
+	// mu.
 	caughtUp atomic.Bool
 	// covered has the peers that this copy has caught up with since it was last
 	// marked stale: everything in their vectors was here.
 	covered map[p2p.NodeID]bool
-	// generation is a generation number that grows whenever the copy is marked stale. Results
-	// from an earlier generation are void.
+	// generation is incremented whenever the copy is marked stale. Results from an earlier
+	// generation are ignored.
 	generation int
 	// taken counts the snapshots that were copied to this node.
 	taken int
@@ -43,8 +43,7 @@ type partition struct {
 	// the vectors are equal (repair.go).
 	suspect bool
 	since   time.Time // when this node started, or the copy last fell behind
-	// theirs has a lower bound of what each peer has on its disk, as long as it keeps
-	// that disk.
+	// theirs holds a lower bound of each peer's vector, valid as long as the peer keeps its disk.
 	theirs   map[p2p.NodeID]*causal.Vector
 	transfer *inspect.Progress // in progress, or nil
 
@@ -52,7 +51,7 @@ type partition struct {
 	fetching sync.Mutex
 }
 
-// stats counts what is stored of a partition.
+// stats counts the stored data of a partition.
 type stats struct {
 	rows   int   // visible or not
 	marks  int   // rows with a nonempty Removed
@@ -96,7 +95,7 @@ func (p *partition) peerMayLack(peer p2p.NodeID) bool {
 	return !p.vector.Empty() && (theirs == nil || !theirs.Covers(p.vector))
 }
 
-// hasSeen records a lower bound of what a peer has. The caller must not modify the vector
+// hasSeen records a lower bound of a peer's vector. The caller must not modify the vector
 // afterwards.
 func (p *partition) hasSeen(peer p2p.NodeID, theirs *causal.Vector) {
 	p.mu.Lock()
@@ -104,7 +103,7 @@ func (p *partition) hasSeen(peer p2p.NodeID, theirs *causal.Vector) {
 	p.theirs[peer] = theirs
 }
 
-// forget discards what was known of a peer whose disk is gone.
+// forget discards the recorded state of a peer whose disk is gone.
 func (p *partition) forget(peer p2p.NodeID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -144,8 +143,8 @@ func (p *partition) context() (vector *causal.Vector, generation int) {
 // would consider them removed.
 func (p *partition) hasGeneration(generation int) bool { return p.currentGeneration() == generation }
 
-// copy returns the vector for store.Copies. The number also changes with a snapshot from another
-// node, since the change log has not all writes of which that consists.
+// copy returns the vector for store.Copies. The number also changes when a snapshot is copied from
+// another node, since the change log does not contain all of the snapshot's writes.
 func (p *partition) copy() (vector *causal.Vector, number int, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -184,15 +183,15 @@ func (p *partition) add(of *part, now time.Time) {
 	p.stats.add(of.statsDelta)
 }
 
-// mayHaveEnded adds dots to ending, and all earlier ones so that it stays small.
+// mayHaveEnded adds dots to ending, along with all earlier dots to keep the vector compact.
 func (p *partition) mayHaveEnded(dots *causal.Vector) {
 	for _, r := range dots.Replicas() {
 		p.ending.AddRange(r, causal.Range{First: 1, Last: dots.Max(r)})
 	}
 }
 
-// reset resets the state of a copy that is being dropped. Its entries in the engine only
-// wait to be deleted.
+// reset clears the state of a copy that is being dropped. Its entries in the engine are deleted
+// later.
 func (p *partition) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -209,7 +208,7 @@ func (p *partition) markStale() {
 	clear(p.covered)
 }
 
-// fallBehind marks stale a copy that may lack writes from now on.
+// fallBehind marks a copy as stale because it may lack writes from now on.
 func (p *partition) fallBehind() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

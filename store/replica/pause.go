@@ -18,7 +18,7 @@ const (
 
 // heartbeat records when the process was last seen to run.
 type heartbeat struct {
-	last     atomic.Int64 // as the time since the store started
+	last     atomic.Int64 // relative to the start of the store
 	resuming sync.Mutex
 }
 

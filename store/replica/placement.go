@@ -17,7 +17,8 @@ import (
 	"grapevine/store/ring"
 )
 
-// placement holds what this node derives from one ring view. It is immutable, but for ownerSet.quickest.
+// placement holds the state that this node derives from one ring view. It is immutable, except for
+// ownerSet.fastest.
 type placement struct {
 	ring   *ring.Ring
 	self   p2p.NodeID
@@ -34,9 +35,9 @@ type placement struct {
 // ownerSet is the set of nodes that store some partitions.
 type ownerSet struct {
 	owners []p2p.NodeID // the owners except this node
-	peers  []p2p.NodeID // and the nodes that are coming to own the data
+	peers  []p2p.NodeID // owners plus the future owners
 	topic  string
-	// fastest is the owner that was the first to have a copy of the last batch; nil before that.
+	// fastest is the owner that acknowledged the last batch first, or nil if none has yet.
 	fastest atomic.Pointer[p2p.NodeID]
 }
 
@@ -69,8 +70,8 @@ func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {
 	return pl
 }
 
-// firstOwner returns the first of some peers that owns a partition and is fit, or "". With the same
-// order for many partitions, few peers get all of them.
+// firstOwner returns the first peer in order that owns a partition and satisfies fit, or "". Using
+// the same order for many partitions assigns them all to a few peers.
 func (pl *placement) firstOwner(p store.Partition, order []p2p.NodeID, fit func(p2p.NodeID) bool) p2p.NodeID {
 	for _, node := range order {
 		if slices.Contains(pl.sets[p].owners, node) && fit(node) {
@@ -91,7 +92,7 @@ func newOwnerSet(owners, coming []p2p.NodeID, self p2p.NodeID) *ownerSet {
 	}
 }
 
-// joinIDs returns the same text for the same nodes in any order.
+// joinIDs returns a string that identifies a set of nodes, regardless of their order.
 func joinIDs(ids []p2p.NodeID) string {
 	parts := make([]string, len(ids))
 	for i, id := range ids {

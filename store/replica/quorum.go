@@ -15,17 +15,16 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// fetchQuorum fetches everything that a majority of the owners, including this node, has
-// seen. A quorum read then reads locally, and has repaired what was missing. With everyone
-// set, it fetches what all reachable owners have seen, however few they are, and tells the request
-// if these are not all.
+// fetchQuorum fetches everything that a majority of the owners, including this node, has seen. A
+// quorum read then reads locally, with the missing writes repaired. If everyone is set, it fetches
+// from all reachable owners, however few, and records in the request whether any were unreachable.
 func (s *Store) fetchQuorum(ctx context.Context, p store.Partition, everyone bool) error {
 	owners := s.placement.Load().sets[p].owners
 	ctx, cancel := context.WithTimeout(ctx, readAttempt)
 	var fetching sync.WaitGroup
 	defer fetching.Wait()
 	defer cancel()
-	results := make(chan vectorResult, len(owners)) // one of each at a time
+	results := make(chan vectorResult, len(owners)) // at most one pending result per owner
 	for _, peer := range owners {                   // all at once, so that one that hangs delays no other
 		s.queryVector(peer, vectorQuery{p, results})
 	}
@@ -57,7 +56,7 @@ func (s *Store) fetchQuorum(ctx context.Context, p store.Partition, everyone boo
 // has ended.
 const busyRetry = 10 * time.Millisecond
 
-// catchUpWith fetches what a peer has of a partition.
+// catchUpWith fetches a peer's writes to a partition that this node lacks.
 func (s *Store) catchUpWith(ctx context.Context, peer p2p.NodeID, p store.Partition, theirs *causal.Vector) error {
 	for {
 		err := s.fetch(ctx, peer, p, theirs)
@@ -74,21 +73,21 @@ func (s *Store) catchUpWith(ctx context.Context, peer p2p.NodeID, p store.Partit
 	}
 }
 
-// vectorQuery is the question of a quorum read what a peer has of a partition.
+// vectorQuery is a quorum read's request for a peer's vector of one partition.
 type vectorQuery struct {
 	partition store.Partition
-	results   chan<- vectorResult // has room for the answer
+	results   chan<- vectorResult // buffered for the result
 }
 
-// vectorResult answers a query, or says how the fetch has ended that followed it.
+// vectorResult is the answer to a query, or the result of the fetch that followed it.
 type vectorResult struct {
 	peer p2p.NodeID
 	has  *causal.Vector
 	err  error
 }
 
-// vectorQueries has those that wait for the next exchange of vectors. A peer is listed while
-// runVectorQueries runs for it.
+// vectorQueries holds the queries that wait for the next exchange of vectors. A peer is listed
+// while runVectorQueries runs for it.
 type vectorQueries struct {
 	mu      sync.Mutex
 	waiting map[p2p.NodeID][]vectorQuery
@@ -112,7 +111,8 @@ func (is *vectorQueries) add(peer p2p.NodeID, q vectorQuery) (first bool) {
 	return !listed
 }
 
-// take removes the queries for one exchange with a peer and, if there are none, the peer.
+// take removes and returns the queries for one exchange with a peer. If there are none, it removes
+// the peer.
 func (is *vectorQueries) take(peer p2p.NodeID) (qs []vectorQuery) {
 	is.mu.Lock()
 	defer is.mu.Unlock()
@@ -124,22 +124,23 @@ func (is *vectorQueries) take(peer p2p.NodeID) (qs []vectorQuery) {
 	return waiting[:n]
 }
 
-// vectorQueryWait is how long a query waits for the exchange before its own, at most.
+// vectorQueryWait is the maximum time that a query waits for the previous exchange.
 const vectorQueryWait = 5 * time.Millisecond
 
-// runVectorQueries asks a peer until no query waits. Those that come during an exchange share the
-// next. If the peer is far away, or the exchange is lost, another goroutine relieves this one.
+// runVectorQueries exchanges vectors with a peer until no query is waiting. Queries that arrive
+// during an exchange share the next one. If the peer is far away or the exchange is lost, another
+// goroutine takes over.
 func (s *Store) runVectorQueries(peer p2p.NodeID) {
 	for qs := s.vectorQueries.take(peer); len(qs) > 0; qs = s.vectorQueries.take(peer) {
 		patience := vectorQueryWait
 		if len(qs) == wire.MaxVectors {
-			patience = 0 // more may wait already
+			patience = 0 // more queries may already be waiting
 		}
 		takeover := time.AfterFunc(patience, func() { s.spawn(func() { s.runVectorQueries(peer) }) })
 		if s.exchangeFor(peer, qs); !takeover.Stop() {
 			return
 		}
-		runtime.Gosched() // those who are ready to run may have more
+		runtime.Gosched() // runnable goroutines may queue more
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// sessionWait bounds how long an owner waits for a session's write to arrive before the
+// sessionWait is the maximum time that an owner waits for a session's write to arrive before the
 // request goes to another owner.
 const sessionWait = 250 * time.Millisecond
 
@@ -25,7 +25,7 @@ func (s *Store) serves(p store.Partition) bool {
 	return place != nil && place.own[p] && (s.partitions[p].ready() || faulty(serveBeforeCaughtUp))
 }
 
-// awaitDemand waits until this node can answer a read as demanded, or returns why it cannot.
+// awaitDemand waits until this node meets the requirements of a read, or returns why it cannot.
 func (s *Store) awaitDemand(ctx context.Context, p store.Partition, d wire.Demand) error {
 	if !s.serves(p) {
 		return wire.ErrNotServing
@@ -46,8 +46,8 @@ func (s *Store) awaitDemand(ctx context.Context, p store.Partition, d wire.Deman
 	return nil
 }
 
-// readHere answers a read as demanded from this node's rows. It checks again after the
-// read, since the ring may have changed and the copy been dropped while it waited.
+// readHere serves a read from this node's rows once its requirements are met. It checks again after
+// the read, since the ring may have changed and the copy been dropped while it waited.
 func (s *Store) readHere(ctx context.Context, p store.Partition, d wire.Demand, read func() error) error {
 	if err := s.awaitDemand(ctx, p, d); err != nil {
 		return err
@@ -81,10 +81,10 @@ func (s *Store) Current(ctx context.Context, slot store.Slot) bool {
 }
 
 // hasSessionWrites reports whether the writes that a session needs are applied here. The ranges in
-// needs begin and end with writes of the session and may include other writes in between.
-// If their incarnation is gone, those may be lost for good, so the last write of the
-// range is enough. An incarnation that is not in this node's ring view is gone, unless a
-// reachable member is known to have another view: then it may be a new one.
+// needs begin and end with writes of the session and may include other writes in between. If their
+// incarnation is gone, those may be permanently lost, so the last write of the range is enough. An
+// incarnation that is not in this node's ring view counts as gone, unless a reachable member is
+// known to have a different view, in which case it may be new.
 func (s *Store) hasSessionWrites(p store.Partition, needs *causal.Vector) bool {
 	missing := s.partitions[p].missing(needs)
 	if missing.Empty() {
@@ -205,7 +205,7 @@ func countRange(snapshot store.Snapshot, r store.Range) (n int, err error) {
 	return n, errors.Join(err, failed)
 }
 
-// readEntry decodes an entry of a scan. The result does not alias it.
+// readEntry decodes an entry of a scan. The result does not alias key or value.
 func readEntry(key, value []byte) (store.Entry, error) {
 	k, err := parseDataKey(key)
 	if err != nil {

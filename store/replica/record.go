@@ -20,9 +20,8 @@ type record struct {
 	// last is the highest dot that this node used here before it dropped its copy, so
 	// that no dot is used twice if it stores the partition again.
 	last causal.Dot
-	// complete reports whether this copy has ever caught up with the owners. A copy that
-	// has not must not answer as if it had everything, even if this node finds itself
-	// alone.
+	// complete reports whether this copy has ever caught up with the owners. An incomplete copy
+	// must not serve reads as if it had every row, even if this node is isolated.
 	complete bool
 	// dropping reports whether this copy was dropped, although some of its entries are
 	// still in the engine.

@@ -27,13 +27,13 @@ type compareRequest struct {
 	Rows      uint64          `cbor:"3,keyasint"`
 }
 
-// compareReply reports whether the vectors are equal, and whether the rows are.
+// compareReply reports whether the vectors are equal, and whether the rows are equal.
 type compareReply struct {
 	Comparable bool `cbor:"1,keyasint,omitempty"`
 	Same       bool `cbor:"2,keyasint,omitempty"`
 }
 
-// errUnsettled is returned while writes or a snapshot arrive.
+// errUnsettled is returned while writes or a snapshot are arriving.
 var errUnsettled = errors.New("replica: the partition has writes in progress")
 
 // handleCompare compares the rows. If they differ, this node starts a repair too.

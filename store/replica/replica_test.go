@@ -95,7 +95,7 @@ func TestConditionsAreCheckedByTheCoordinator(t *testing.T) {
 func TestAWriteThatFindsItsStateStandingSaysOnHowManyCopies(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		k := key(9, "k")
-		ctx, _ := session(store.All, "") // so that the next coordinator has it
+		ctx, _ := session(store.All, "") // so that the next coordinator has the row
 		first := c.write(ctx, id(0), put(k, "v"))
 		again := put(k, "w")
 		again.Mutations[0].If = store.IfAbsent
@@ -223,7 +223,7 @@ func TestAGrowingClusterMovesDataAndServesItAllTheWhile(t *testing.T) {
 
 func TestAQuorumReadSeesWhatAnyMajorityHas(t *testing.T) {
 	lossy := lan
-	lossy.Loss = 1 // gossip never arrives; pushes bring only what is waited for
+	lossy.Loss = 1 // gossip never arrives; only awaited batches are pushed
 	simulate(t, 3, lossy, func(c *cluster) {
 		for i := range 20 {
 			ctx, _ := session(2, "")
@@ -238,8 +238,8 @@ func TestAQuorumReadSeesWhatAnyMajorityHas(t *testing.T) {
 	})
 }
 
-// TestQuorumReadsShareExchangesButNoneThatHasBegun reads at a node that is sent no write, and
-// whose exchanges with the others are always under way.
+// TestQuorumReadsShareOnlyExchangesNotYetStarted reads on a node that is sent no writes, and that
+// always has exchanges with the others in progress.
 func TestQuorumReadsShareExchangesButNoneThatHasBegun(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		const clients, each = 100, 5
@@ -296,7 +296,7 @@ func quorum() context.Context {
 	return store.WithRequest(context.Background(), &store.Request{Consistency: store.Quorum})
 }
 
-// TestAReadFromEveryoneSeesWhatOneOwnerHas although the write is acknowledged by no other.
+// TestReadFromAllOwnersSeesSingleCopyWrite reads a write that no other owner has acknowledged.
 func TestAReadFromEveryoneSeesWhatOneOwnerHas(t *testing.T) {
 	lossy := lan
 	lossy.Loss = 1
@@ -333,9 +333,9 @@ func TestAReadFromEveryoneTellsWhetherAnOwnerWasMissing(t *testing.T) {
 	})
 }
 
-// TestAnyScheduleOfFaultsConverges runs random writes under random crashes, cuts, loss
-// and duplication. Afterwards all owners must have equal bytes, every acknowledged write
-// that nothing replaced, and no removed row.
+// TestAnyScheduleOfFaultsConverges runs random writes under random crashes, network splits, loss
+// and duplication. Afterwards all owners must have equal bytes, every acknowledged write that was
+// not overwritten, and no removed row.
 func TestAnyScheduleOfFaultsConverges(t *testing.T) {
 	underFaults(t, 60, func(seed int) int { return 3 + seed%3 }, scramble)
 }

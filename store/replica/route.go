@@ -24,12 +24,13 @@ func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	return rows[0], nil
 }
 
-// tooLong reports whether no row can have a key. Clients may name such keys, but a peer would take
-// them for a malformed message.
+// tooLong reports whether a key exceeds the maximum length, so that no row can have it. Clients may
+// request such keys, but a peer would reject the message as malformed.
 func tooLong(k store.Key) bool { return len(k.Sort) > store.MaxSort }
 
-// isLocalBackgroundRead reports whether a read is this node's own, of a partition that it serves. Such reads
-// are most, and tell the Router nothing. Whether it still serves must be checked afterwards.
+// isLocalBackgroundRead reports whether a read is background work of this node on a partition that
+// it serves. These are the majority of reads, and are not reported to the Router. The caller must
+// check afterwards that the node still serves the partition.
 func (s *Store) isLocalBackgroundRead(ctx context.Context, p store.Partition) bool {
 	return store.RequestOf(ctx) == nil && s.serves(p)
 }

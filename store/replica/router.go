@@ -24,16 +24,16 @@ const (
 // String returns the name for metrics and logs.
 func (o Op) String() string { return [...]string{"read", "scan", "index", "write"}[o] }
 
-// Outcome is what a call tells about the node that was asked.
+// Outcome classifies the result of a call, as evidence of the called node's health.
 type Outcome int
 
 // The outcomes of calls.
 const (
 	Answered     Outcome = iota // it served the request, possibly with "not found"
-	Abandoned                   // the caller stopped waiting: the call takes at least as long
+	Abandoned                   // the caller stopped waiting, so the duration is a lower bound
 	Refused                     // it is reachable but overloaded, out of space, stopping or failing
 	Unreachable                 // no connection or no answer
-	Inconclusive                // it does not serve this partition now, which tells nothing about others
+	Inconclusive                // it does not serve this partition now, but may serve others
 )
 
 // Candidate is a node that can be asked.
@@ -82,11 +82,10 @@ func (s *Store) ordered(op Op, nodes []p2p.NodeID) []p2p.NodeID {
 // Healthiest returns nodes in the order in which to ask them for data.
 func (s *Store) Healthiest(nodes []p2p.NodeID) []p2p.NodeID { return s.ordered(OpRead, nodes) }
 
-// orderFor returns the owners of a partition in the order in which to ask them: by health
-// and distance, and last those that do not serve it now. If this node serves the
-// partition, it comes first for reads, however slow it is: fan-out, streams and caches
-// depend on what was applied here, and would take rows that another owner lacks for
-// deleted.
+// orderFor returns the owners of a partition in the order in which to ask them: by health and
+// distance, and last those that do not serve it now. If this node serves the partition, it comes
+// first for reads, however slow it is: fan-out, streams and caches depend on the writes applied
+// here, and would treat rows that another owner lacks as deleted.
 func (s *Store) orderFor(op Op, p store.Partition) []p2p.NodeID {
 	place := s.placement.Load()
 	if place == nil {

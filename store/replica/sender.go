@@ -12,27 +12,29 @@ import (
 )
 
 const (
-	// maxQueuedBytes bounds what is queued for a peer. Batches that are dropped are pushed later.
+	// maxQueuedBytes is the maximum size of a peer's queue. Batches that are dropped are pushed
+	// later.
 	maxQueuedBytes = 16 << 20
-	// senderIdleTime is the least time that a sender is idle before it ends.
+	// senderIdleTime is the minimum time that a sender is idle before it exits.
 	senderIdleTime = time.Minute
-	// detourTime is the least time that batches for a peer go by gossip after a failure.
+	// detourTime is the minimum time that a peer's batches are sent by gossip after a failure.
 	detourTime = 10 * time.Second
-	// A node is busy once it has sent more than busyRate messages a second, by busyBurst of them.
+	// A node is busy once it has exceeded busyRate messages a second by more than busyBurst
+	// messages.
 	busyRate, busyBurst = 100, 32
-	// linger is how long a busy node holds back the copy of a client's write that the client does not
-	// wait for, and backgroundLinger how long it holds back anything else that no client waits for.
+	// linger is how long a busy node delays a copy of a client's write that the client does not
+	// wait for. backgroundLinger is how long it delays anything else that no client waits for.
 	linger, backgroundLinger = 20 * time.Millisecond, 50 * time.Millisecond
 )
 
 // senders send batches and acknowledgements. There is one for each peer, so that neither the
 // applier nor another peer waits for a connection that takes seconds to fail.
 type senders struct {
-	pace *rate.Limiter // loses a token for each message
+	pace *rate.Limiter // each message takes one token
 
 	mu      sync.Mutex
 	queues  map[p2p.NodeID]*sender
-	detours map[p2p.NodeID]time.Time // when each became idle
+	detours map[p2p.NodeID]time.Time // when a message to each peer last failed
 }
 
 func newSenders() *senders {
@@ -42,7 +44,7 @@ func newSenders() *senders {
 	}
 }
 
-// sender has what is to be sent to one peer. When the first envelope is due, all leave together.
+// sender is the outgoing queue for one peer. When the first envelope is due, all are sent together.
 type sender struct {
 	urgent chan struct{} // signals an envelope that is due now
 	timer  *time.Timer   // fires at due
@@ -58,8 +60,8 @@ type envelope struct {
 	delivery *delivery // nil for acknowledgements
 }
 
-// send queues an envelope, unless the queue is full. A busy node may hold it back for the time
-// patience. Close must be waiting for the caller.
+// send queues an envelope, unless the queue is full. A busy node may delay it by up to patience.
+// The caller must be a goroutine that Close waits for.
 func (s *Store) send(to p2p.NodeID, e envelope, patience time.Duration) {
 	s.senders.mu.Lock()
 	defer s.senders.mu.Unlock()
@@ -91,8 +93,8 @@ func (c *sender) wake() {
 	}
 }
 
-// requestFlush asks the other owners of a partition for the batches that they hold back, with an
-// empty acknowledgement.
+// requestFlush asks the other owners of a partition to send their delayed batches now. The request
+// is an empty acknowledgement.
 func (s *Store) requestFlush(p store.Partition) {
 	s.spawn(func() {
 		for _, peer := range s.placement.Load().sets[p].owners {
@@ -103,7 +105,7 @@ func (s *Store) requestFlush(p store.Partition) {
 	})
 }
 
-// flush sends what is held back for a peer.
+// flush sends a peer's delayed envelopes now.
 func (c *senders) flush(peer p2p.NodeID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -168,7 +170,7 @@ func (s *Store) sendBundle(to p2p.NodeID, bundle []byte, contents []envelope) {
 		}
 	}
 	if len(acks) > 0 {
-		bundle, _ = encodeBundle(acks) // they all fitted into the first
+		bundle, _ = encodeBundle(acks) // they all fit, since they were in the original bundle
 		s.sent(to, s.links.Send(s.ctx, to, protoBundle, bundle))
 	}
 }
@@ -192,8 +194,8 @@ func (c *senders) retire(to p2p.NodeID) bool {
 	return true
 }
 
-// direct reports whether batches go straight to each of their other owners. If one of them is hard
-// to reach, they go by gossip, which costs more and finds a way around.
+// direct reports whether batches are sent directly to each of their other owners. If one of them is
+// hard to reach, they are sent by gossip, which costs more but routes around the failure.
 func (s *Store) direct(set *ownerSet) bool {
 	return !slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.avoids(peer) || !s.alive(peer) })
 }
@@ -225,7 +227,8 @@ func (s *Store) gossip(set *ownerSet, message []byte) {
 	}
 }
 
-// avoids reports whether a peer's batches go by gossip, because a message to it has failed and no relay is known.
+// avoids reports whether a peer's batches are sent by gossip, because a message to it has failed
+// and no relay is known.
 func (s *Store) avoids(peer p2p.NodeID) bool {
 	return s.senders.avoid(peer) && s.links.Via(peer) == ""
 }

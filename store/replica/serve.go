@@ -54,7 +54,8 @@ func (r *readReply) truncate() {
 	}
 }
 
-// fitting returns the first queries that fit into one request, given the bytes of their keys.
+// fitting returns the longest prefix of the queries that fits into one request, given the sizes of
+// their keys.
 func fitting[Q any](qs []Q, keyBytes func(Q) int) []Q {
 	const overhead = 64 // bytes of CBOR for each query, at most
 	size := 0
@@ -210,7 +211,7 @@ func (s *Store) ask(ctx context.Context, node p2p.NodeID, request readRequest, r
 	return s.attempt(ctx, node, protoRead, request, reply)
 }
 
-// attempt is call for a read. A node that does not answer in time counts as unreachable.
+// attempt is like call, for a read. A node that does not answer in time counts as unreachable.
 func (s *Store) attempt(ctx context.Context, node p2p.NodeID, protocol string, request, reply any) error {
 	within, cancel := context.WithTimeout(ctx, readAttempt)
 	defer cancel()
@@ -377,8 +378,8 @@ func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write,
 }
 
 // writeVersion returns the version of writeProtocol for a write. A coordinator derives the effects
-// of new rows, so a put in a family that the previous release does not know gets a version that
-// it does not speak.
+// of new rows, so a put in a family that the previous release does not know gets a version that the
+// previous release does not support.
 func (s *Store) writeVersion(w store.Write) int {
 	version := previousWire
 	for _, m := range w.Mutations {

@@ -180,8 +180,8 @@ func (s *Store) do(ctx context.Context, w interface {
 	return w.wait()
 }
 
-// snapshotPage is the work of merging the rows of a page, and of removing the local rows
-// between them: the sender has seen their births and no longer has them.
+// snapshotPage merges the rows of a page, and removes the local rows between them whose births the
+// sender has seen and no longer has.
 type snapshotPage struct {
 	partition store.Partition
 	stable    *causal.Vector
@@ -191,7 +191,7 @@ type snapshotPage struct {
 	rows      []store.Entry
 	bytes     int64
 	rowsOnly  bool   // for a repair, which merges rows and nothing else
-	reached   []byte // after the work: all keys up to this one are done; empty for all
+	reached   []byte // set by the work: all keys up to this one are done; empty for all
 	err       error
 	done      chan error
 }
@@ -240,8 +240,8 @@ func (w *snapshotPage) add(t *txn) error {
 	return nil
 }
 
-// refused returns why the page cannot be used, or nil if it can. While the page was on
-// its way, the snapshot may have advanced, or the partition moved away.
+// refused returns why the page cannot be used, or nil if it can. While the page was in transit, the
+// snapshot may have advanced, or the partition may have moved to other nodes.
 func (w *snapshotPage) refused(t *txn) error {
 	sn := t.peek(w.partition).snapshot
 	follows := w.rowsOnly || len(w.after) == 0 || sn != nil && bytes.Equal(sn.after, w.after)
@@ -251,9 +251,9 @@ func (w *snapshotPage) refused(t *txn) error {
 	return nil
 }
 
-// progress records that the rows up to a key are here, or all of them if done is nil. The
-// sender's base is then added to what this node has seen. Since the base is closed, it
-// has every birth that its dots ended, so none of these can return.
+// progress records that the rows up to a key have arrived, or all rows if done is nil. In that case
+// the sender's base is added to the dots that this node has seen. Since the base is closed, it has
+// every birth that its dots ended, so none of these can reappear.
 func (w *snapshotPage) progress(t *txn, done []byte) {
 	rec := t.record(w.partition)
 	rec.snapshot = &snapshotProgress{stable: w.stable, after: done}
@@ -281,7 +281,7 @@ func nextEntry(local *[]store.Key, remote *[]store.Entry) store.Entry {
 	return e
 }
 
-// localChunk bounds the local rows that one page is compared with.
+// localChunk is the maximum number of local rows that one page is compared with.
 const localChunk = 4096
 
 // localRows returns the local keys that follow the key after, up to last or, if that is
@@ -309,10 +309,10 @@ func (t *txn) localRows(p store.Partition, after, last []byte) (keys []store.Key
 	return keys, cut, err
 }
 
-// withEnded marks in the local row the births that a snapshot in progress has shown to be
-// ended: the sender had seen them when the snapshot began, and they were not in the row
-// when its page arrived. The vector does not show this before the last page is here, and
-// meanwhile other nodes that do not know of the end may send such a birth.
+// withEnded marks in the local row the births that a snapshot in progress has shown to be ended:
+// the sender had seen them when the snapshot began, and they were not in the row when its page
+// arrived. The vector does not show this until the last page has arrived, and meanwhile nodes that
+// missed the removal may send such a birth.
 func (sn *snapshotProgress) withEnded(k store.Key, local, remote crdt.Row) crdt.Row {
 	if sn == nil || sn.phase != copying || bytes.Compare(dataKey(k), sn.after) > 0 {
 		return local

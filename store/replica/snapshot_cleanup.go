@@ -25,12 +25,12 @@ func (s *Store) finishSnapshot(ctx context.Context, id store.Partition) error {
 	}
 }
 
-// cleanupChunk bounds the keys that one piece of this work processes.
+// cleanupChunk is the maximum number of keys that one snapshotCleanup processes.
 const cleanupChunk = 2048
 
-// snapshotCleanup is one piece of the work after a snapshot. Rows may still mark births as
-// removed that the new base contains, and the log may have dots that it contains. Both
-// are deleted, since owners that have seen the same writes must store the same bytes.
+// snapshotCleanup is one step of the cleanup after a snapshot. Rows may still have removal marks
+// for births that the new base contains, and the log may have dots that it contains. Both are
+// deleted, since owners that have seen the same writes must store the same bytes.
 type snapshotCleanup struct {
 	partition store.Partition
 	done      chan error

@@ -12,8 +12,8 @@ import (
 	"grapevine/store/memdb"
 )
 
-// TestASnapshotBringsItsLastRowToo, wherever a page reaches the limit of one commit: rows
-// with long keys are larger in the engine than in a page.
+// TestSnapshotIncludesLastRow varies where a page reaches the size limit of one commit: rows with
+// long keys are larger in the engine than in a page.
 func TestASnapshotBringsItsLastRowToo(t *testing.T) {
 	for rows := 148; rows < 158; rows++ {
 		simulate(t, 3, lan, func(c *cluster) {
@@ -33,9 +33,8 @@ func TestASnapshotBringsItsLastRowToo(t *testing.T) {
 	}
 }
 
-// TestWhatEndedBeforeASnapshotBeganDoesNotComeBackWhileItIsTaken interrupts a snapshot
-// after a row whose birth had ended before. A node that does not know this sends the
-// birth before the snapshot resumes.
+// TestRemovedRowStaysRemovedDuringSnapshot interrupts a snapshot after a row that was removed
+// earlier. A node that missed the removal sends the row's birth before the snapshot resumes.
 func TestWhatEndedBeforeASnapshotBeganDoesNotComeBackWhileItIsTaken(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx := context.Background()
@@ -89,8 +88,8 @@ func TestWhatEndedBeforeASnapshotBeganDoesNotComeBackWhileItIsTaken(t *testing.T
 	})
 }
 
-// TestASnapshotOfRowsThatAreReplacedMeanwhileEnds: each row marks a birth that the
-// snapshot makes known, and all rows together are too large for one commit.
+// TestSnapshotFinishesWhileRowsAreReplaced uses rows that each mark a birth that the snapshot makes
+// known, and that together are too large for one commit.
 func TestASnapshotOfRowsThatAreReplacedMeanwhileEnds(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		empty := c.nodes[id(2)].db.Clone() // except for the ring view

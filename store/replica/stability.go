@@ -12,19 +12,19 @@ import (
 
 const (
 	pruneChunk = 2048            // log entries deleted in one commit
-	pruneMany  = 512             // entries that are worth a commit while writes arrive
-	pruneQuiet = 2 * time.Second // without writes, after which any number is
+	pruneMany  = 512             // minimum entries for a commit while writes are arriving
+	pruneQuiet = 2 * time.Second // time without writes after which any number is pruned
 )
 
-// runMaintenance does the work that nobody waits for: it moves stable dots out of the logs,
-// drops copies that are no longer needed, finishes snapshots, and repairs.
+// runMaintenance does background work: it prunes stable dots from the logs, drops copies that are
+// no longer needed, finishes snapshots, and repairs.
 func (s *Store) runMaintenance() {
 	select {
 	case <-s.known:
 	case <-s.ctx.Done():
 		return
 	}
-	for sleep(s.ctx, hlc.UntilNext(time.Now(), s.cfg.SyncEvery)) { // when others wake too
+	for sleep(s.ctx, hlc.UntilNext(time.Now(), s.cfg.SyncEvery)) { // aligned with the node's other timers
 		now := time.Now()
 		var extra []store.Partition
 		for i := range s.partitions {
@@ -44,7 +44,7 @@ func (s *Store) runMaintenance() {
 	}
 }
 
-// needsMaintenance is a cheap check whether a partition may need any of this.
+// needsMaintenance is a cheap check for whether a partition may need maintenance.
 func (s *Store) needsMaintenance(id store.Partition, now time.Time) bool {
 	p := s.partitions[id]
 	p.mu.Lock()
@@ -72,8 +72,7 @@ func (s *Store) maintainPartition(id store.Partition) error {
 	return s.repair(id)
 }
 
-// stable returns the dots that every owner of a partition, present or coming, is known to
-// have.
+// stable returns the dots that every current or future owner of a partition is known to have.
 func (s *Store) stable(id store.Partition) *causal.Vector {
 	set := s.placement.Load().sets[id]
 	p := s.partitions[id]
@@ -112,11 +111,11 @@ func (s *Store) prune(id store.Partition) error {
 	}
 }
 
-// pruneWork is the work of moving stable dots from the log to the base.
+// pruneWork moves stable dots from the log to the base.
 //
-// The base stays closed: a dot moves only if the births that it ended are in the base or
-// move with it. Otherwise a node that receives the base with a snapshot could later
-// receive such a birth and would not know that it has ended.
+// The base stays closed: a dot moves only if the births that it ended are in the base or move with
+// it. Otherwise a node that receives the base with a snapshot could later receive such a birth and
+// would not know that it has ended.
 type pruneWork struct {
 	partition store.Partition
 	stable    *causal.Vector
@@ -158,7 +157,8 @@ func (w *pruneWork) add(t *txn) error {
 }
 
 // collect returns the stable entries of the log, up to pruneChunk. It reads only those that may
-// have ended a birth: most dots add rows, and their entries have left the engine's memory.
+// have ended a birth: most dots only add rows, and their entries are no longer in the engine's
+// memory.
 func (w *pruneWork) collect(t *txn) (entries []logEntry, err error) {
 	p := t.s.partitions[w.partition]
 	wanted := t.peek(w.partition).base.Missing(w.stable).Intersect(p.vector)

@@ -39,8 +39,8 @@ type Config struct {
 	Found  *ring.Cluster
 	Weight uint32 // share of the data: 100 is an ordinary node, 0 owns nothing
 	Zone   string
-	// Edge means that the node stays out of the ring and keeps no writes for others: it
-	// only asks owners. It has no effect on a node that is a member already.
+	// Edge means that the node stays out of the ring and holds no hints: it only forwards requests
+	// to owners. It has no effect on a node that is already a member.
 	Edge bool
 
 	// Indexed reports whether ScanIndex supports a family.
@@ -51,25 +51,25 @@ type Config struct {
 	// Stamp returns a number that depends on a key alone and is mostly higher for newer rows, such
 	// as a time in the key, or 0. New rows that have one are written faster. Nil means 0 for all.
 	Stamp func(store.Key) uint64
-	// WriteVersion returns the version of the protocol replica/write with which a Put in a
-	// family is sent to its coordinator. A family that earlier builds do not know needs a
-	// later one, since nobody would derive its consequences there. Nil means 1 for all.
+	// WriteVersion returns the version of the replica/write protocol used to send a Put in a family
+	// to its coordinator. A family that earlier builds do not know needs a later version, since
+	// those builds would not derive its effects. Nil means 1 for all.
 	WriteVersion func(store.Family) int
-	// Cached reports whether brief requests may read a family from the cache of rows. Nil means all.
+	// Cached reports whether brief requests may read a family from the row cache. Nil means all.
 	Cached func(store.Family) bool
 	// Invalidate is called with the keys of all changed rows.
 	Invalidate store.Invalidator
-	// Attachments, if not nil, keeps other data by the same placement.
+	// Attachments, if not nil, is other per-partition data that follows the same placement.
 	Attachments Attachments
 	// Coordinated, if not nil, is called for every write that this node coordinated, with
 	// the change to each row, after the write is durable and before it is acknowledged.
 	// Tests compare the cluster with these changes. It must not block.
 	Coordinated func(store.Partition, causal.Dot, []store.Entry)
-	// Yield, if not nil, lets the threads run that wait for this one's core.
+	// Yield, if not nil, yields the calling thread's core to other runnable threads.
 	Yield func()
 
 	// KeepChanges is how many changes stay in the log for up to a day after all consumers have
-	// passed them. They serve those who follow Copies and were away; default none.
+	// passed them. They let readers of store.Copies resume after an outage; default none.
 	KeepChanges uint64
 	// SyncEvery is the mean time between rounds of anti-entropy; default 1 s.
 	SyncEvery time.Duration
@@ -114,7 +114,7 @@ type Store struct {
 	room          *semaphore.Weighted
 	submitting    sync.RWMutex // read-locked while queueing; locked once, to refuse what is queued
 	keyFilter     keyFilter
-	spare         *txn // the last, whose memory the next one takes
+	spare         *txn // the previous transaction, whose memory the next one reuses
 	outbox        *outbox
 	publishing    chan *delivery
 	acks          acks
@@ -128,7 +128,7 @@ type Store struct {
 	refusals      refusals
 	heartbeat     heartbeat
 
-	topologyChanged atomic.Int64 // time from the start to the last change of the ring, or of who is in reach
+	topologyChanged atomic.Int64 // time from the start to the last change of the ring or of reachability
 	lastLocal       atomic.Int64 // time from the start to the last client write coordinated here
 	applied         broadcast    // dots were applied
 	covered         broadcast    // this node has caught up further with a peer
@@ -141,8 +141,8 @@ type Store struct {
 	done   sync.WaitGroup
 }
 
-// Open starts a Store on an engine. It registers its handlers with the transport and
-// returns immediately; Serving tells when the store accepts requests.
+// Open starts a Store on an engine. It registers its handlers with the transport and returns
+// immediately; Serving signals when the store accepts requests.
 func Open(cfg Config) (*Store, error) {
 	cfg.setDefaults()
 	s := &Store{
@@ -177,7 +177,7 @@ func Open(cfg Config) (*Store, error) {
 	}
 	s.register()
 	if err := s.loadView(); err != nil {
-		_ = s.Close() // the first error counts
+		_ = s.Close() // keep the first error
 		return nil, fmt.Errorf("replica: %w", err)
 	}
 	for _, run := range []func(){s.runApplier, s.runPublisher, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runMaintenance, s.runHeartbeat} {
@@ -271,8 +271,7 @@ func (s *Store) partitionOf(slot store.Slot) store.Partition {
 	return pl.ring.PartitionOf(slot)
 }
 
-// stores reports whether this node is to keep a copy of a partition according to the
-// ring.
+// stores reports whether the ring assigns a copy of a partition to this node.
 func (s *Store) stores(p store.Partition) bool { return s.placement.Load().hold[p] }
 
 // Ring returns the placement that follows from the ring view, or nil before this node has

@@ -15,8 +15,8 @@ import (
 	"grapevine/store/memdb"
 )
 
-// storm is a random schedule of all kinds of faults and changes to a cluster, with a
-// record of the acknowledged writes that must survive.
+// chaos is a random schedule of all kinds of faults and changes to a cluster, with a record of the
+// acknowledged writes that must survive.
 type storm struct {
 	*cluster
 	rng    *rand.Rand
@@ -25,7 +25,7 @@ type storm struct {
 	shared []*shared
 }
 
-// fact is an acknowledged write to a row that nothing else writes.
+// ackedWrite is an acknowledged write to a row that nothing else writes.
 type fact struct {
 	key     store.Key
 	token   string // of the session that wrote it
@@ -34,15 +34,15 @@ type fact struct {
 	unsure  bool // it may have been removed
 }
 
-// shared is a row that all nodes edit, each time another field.
+// shared is a row that all nodes edit, a different field each time.
 type shared struct {
 	key    store.Key
 	copies []int // of each edit, 0 if it was not acknowledged
 }
 
-// TestAStormLosesNothing checks that writes acknowledged with k copies survive the loss
-// of k-1 disks, that removed rows stay removed, and that concurrent edits of a row do not
-// replace each other.
+// TestChaosLosesNoAcknowledgedWrite checks that writes acknowledged with k copies survive the loss
+// of k-1 disks, that removed rows stay removed, and that concurrent edits of a row do not replace
+// each other.
 func TestAStormLosesNothing(t *testing.T) {
 	seeds := 60
 	if testing.Short() {

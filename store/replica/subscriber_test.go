@@ -79,7 +79,7 @@ func everywhere() context.Context {
 	return ctx
 }
 
-// lease is the longest that a node uses cached rows without hearing from their source.
+// lease is the maximum time that a node uses cached rows without contact with their source.
 const lease = time.Second
 
 // subscribing runs a test in which the first of five nodes has cached a row as "first", with a new lease.
@@ -293,7 +293,7 @@ func TestWhatAnotherOwnerAnswersMustNotBeCached(t *testing.T) {
 		}
 		c.calling.Store(&slow)
 		version := c.on(id(0)).Version(k.Slot, recent)
-		cache.shows("", unread, "") // by a hedge
+		cache.shows("", unread, "") // answered by a hedged request
 		if c.on(id(0)).Version(k.Slot, recent) == version {
 			t.Error("the version still holds")
 		}
@@ -355,8 +355,8 @@ func TestASourceThatBecomesSlowIsReplaced(t *testing.T) {
 	})
 }
 
-// TestCachesStayTrueInAStorm reads rows on all nodes while they are written and the cluster is
-// under faults. A session always sees its write, and in the end every cache has what the owners have.
+// TestCachesStayConsistentUnderChaos reads rows on all nodes while they are written and the cluster
+// is under faults. A session always sees its write, and in the end every cache matches the owners.
 func TestCachesStayTrueInAStorm(t *testing.T) {
 	underFaults(t, 20, func(seed int) int { return 4 + seed%3 }, func(t *testing.T, c *cluster, seed uint64) {
 		s := &storm{cluster: c, rng: rand.New(rand.NewPCG(seed, 4)), next: len(c.nodes), shared: []*shared{{key: key(1, "shared")}}}
@@ -373,7 +373,7 @@ func TestCachesStayTrueInAStorm(t *testing.T) {
 			k, value, up := ks[s.rng.IntN(len(ks))], fmt.Sprint("value-", step), c.running()
 			readers := all(func(cache cacheReader) {
 				for range 3 {
-					_, _ = cache.read("", k) // it may be anything, and must not stay cached
+					_, _ = cache.read("", k) // any result is allowed, but it must not stay cached
 				}
 			})
 			ctx, request := session(store.Default, "")

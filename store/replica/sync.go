@@ -19,13 +19,13 @@ const (
 	digestTimeout   = time.Second            // for a digest; short, so that a peer that hangs delays no other
 	syncTimeout     = 5 * time.Second        // for a request to a peer that has answered the digest
 	catchUpInterval = 100 * time.Millisecond // between rounds while catching up
-	inFlight        = 100 * time.Millisecond // time for the newest writes to arrive by themselves
-	fewMissing      = 4096                   // fewer missing dots are given that time
+	inFlight        = 100 * time.Millisecond // time for the newest writes to arrive without a fetch
+	fewMissing      = 4096                   // inFlight applies if fewer dots are missing
 )
 
-// kick requests a round of anti-entropy soon, with one peer or, if peer is empty, with
-// all. If partitions is set, it requests only those, in which the peer has shown to have
-// more than this node.
+// kick requests a round of anti-entropy soon, with one peer or, if peer is empty, with all. If
+// partitions is set, the round covers only those, in which the peer is known to be ahead of this
+// node.
 type kick struct {
 	peer       p2p.NodeID
 	partitions []store.Partition
@@ -42,9 +42,9 @@ func (s *Store) kick(k kick) {
 	}
 }
 
-// runWatch reacts when members become reachable or unreachable. Waiting writes count their
-// copies again. A peer that has returned, or has a new route, is synced with immediately.
-// Members that are believed dead are looked for through relays.
+// runWatch reacts when members become reachable or unreachable. It makes waiting writes recount
+// their copies, syncs immediately with a peer that has returned or has a new route, and looks for
+// relays to members that are believed dead.
 func (s *Store) runWatch() {
 	select {
 	case <-s.known:
@@ -57,7 +57,7 @@ func (s *Store) runWatch() {
 	defer unsubscribe()
 	ringChanged, unsubscribe := s.ringChanged.subscribe()
 	defer unsubscribe()
-	relayed := map[p2p.NodeID]bool{} // has the reachable peers
+	relayed := map[p2p.NodeID]bool{} // keyed by the reachable peers
 	for {
 		for _, m := range s.placement.Load().ring.View().Members() {
 			wasRelayed, was := relayed[m.Node]
@@ -84,8 +84,7 @@ func (s *Store) runWatch() {
 	}
 }
 
-// syncing has the state of rounds: one at a time with each peer, with several peers at
-// once.
+// syncing tracks the running rounds: at most one per peer, but several peers at once.
 type syncing struct {
 	mu     sync.Mutex
 	busy   map[p2p.NodeID]bool
@@ -101,7 +100,7 @@ func (y *syncing) begin(peer p2p.NodeID, k kick) bool {
 		y.busy, y.again, y.silent = map[p2p.NodeID]bool{}, map[p2p.NodeID]kick{}, map[p2p.NodeID]time.Time{}
 	}
 	if y.busy[peer] {
-		if queued, is := y.again[peer]; !is || len(queued.partitions) > 0 { // a whole round includes any partitions
+		if queued, is := y.again[peer]; !is || len(queued.partitions) > 0 { // a queued full round already covers every partition
 			y.again[peer] = k
 		}
 		return false
@@ -133,7 +132,7 @@ func (y *syncing) answers(peer p2p.NodeID, does bool, now time.Time) {
 	}
 }
 
-// silentFor reports whether a peer has not answered for at least the time long.
+// silentFor reports whether a peer has not answered for at least the given duration.
 func (y *syncing) silentFor(peer p2p.NodeID, now time.Time, long time.Duration) bool {
 	y.mu.Lock()
 	defer y.mu.Unlock()
@@ -141,8 +140,7 @@ func (y *syncing) silentFor(peer p2p.NodeID, now time.Time, long time.Duration) 
 	return silent && now.Sub(since) >= long
 }
 
-// runSync compares this node's vectors with those of one peer after the other, and
-// immediately after a kick.
+// runSync compares this node's vectors with each peer's in turn, and immediately after a kick.
 func (s *Store) runSync() {
 	select {
 	case <-s.known:
@@ -197,8 +195,8 @@ func (s *Store) syncAroundUnreachable(except p2p.NodeID) {
 	}
 }
 
-// syncPause returns the time from one round to the next. It varies in fifths, so that it ends when
-// the failure detector wakes too.
+// syncPause returns the time from one round to the next. It varies in steps of a fifth, so that it
+// ends when the failure detector wakes too.
 func (s *Store) syncPause(last time.Time) time.Duration {
 	if !s.allCaughtUp() {
 		return catchUpInterval
@@ -218,7 +216,7 @@ func (s *Store) peers() []p2p.NodeID {
 	return out
 }
 
-// syncWith starts to fetch what a peer has and this node lacks, in the partitions of the
+// syncWith starts to fetch the writes that a peer has and this node lacks, in the partitions of the
 // kick or in all that a round finds to differ.
 func (s *Store) syncWith(peer p2p.NodeID, k kick) {
 	if s.syncing.begin(peer, k) {
@@ -291,9 +289,9 @@ func (s *Store) sendDigest(peer p2p.NodeID, request syncRequest) (reply syncRepl
 	return reply, err
 }
 
-// handOver sends a peer the vectors of those of its partitions of which this node has a
-// copy that does not count: hints and moved copies, which may have a write that was
-// acknowledged while no other node was reachable. The peer fetches what it lacks.
+// handOver sends a peer the vectors of the hints and moved copies that this node holds for the
+// peer's partitions. They may contain a write that was acknowledged while no other node was
+// reachable. The peer fetches the writes that it lacks.
 func (s *Store) handOver(peer p2p.NodeID, place *placement) error {
 	var owed []store.Partition
 	for i, set := range place.sets {

@@ -7,11 +7,11 @@ import (
 	"grapevine/store"
 )
 
-// tailKeys bounds the changes in the tail and their keys together.
+// tailKeys is the maximum number of changes plus keys in the tail.
 const tailKeys = 32 << 10
 
-// tail has the newest changes of the log. All consumers that keep up share them, so that
-// none reads and decodes them from the engine.
+// tail caches the newest changes of the log. All consumers that keep up share them, and need not
+// read and decode them from the engine.
 type tail struct {
 	mu      sync.Mutex
 	changes []store.Change // consecutive; an element never changes
@@ -32,7 +32,7 @@ func (t *tail) add(changes []store.Change) {
 	}
 }
 
-// after returns the changes that follow one, and false if the tail does not reach back to it.
+// after returns the changes after seq, or false if the tail does not reach back that far.
 func (t *tail) after(seq uint64, limit int) ([]store.Change, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -44,7 +44,7 @@ func (t *tail) after(seq uint64, limit int) ([]store.Change, bool) {
 	return rest[:n:n], true
 }
 
-// readers wakes those who wait for the change log.
+// readers wakes the consumers that wait for the change log.
 type readers struct {
 	mu  sync.Mutex
 	all []*reader
@@ -68,7 +68,8 @@ func (rs *readers) subscribe(families []store.Family) (<-chan struct{}, func()) 
 	}
 }
 
-// notify wakes the readers whom changes concern, and the others before they lose the tail.
+// notify wakes the readers of the changed families. It wakes other readers before they fall behind
+// the tail.
 func (rs *readers) notify(changes []store.Change) {
 	var changed [256]bool
 	size := 0

@@ -20,16 +20,16 @@ type txn struct {
 	s        *Store
 	snapshot store.Snapshot
 	rows     map[uint64]*staged // by the hash of their keys
-	slab     []staged           // where most of rows lie
+	slab     []staged           // backing memory for most of rows
 	dirty    []*staged
 	parts    []part            // by partition
-	used     []store.Partition // whose parts are not empty
+	used     []store.Partition // partitions whose parts are not empty
 	batch    store.Batch
-	bytes    []byte // where most keys and values of batch lie
+	bytes    []byte // backing memory for most keys and values of batch
 	changes  []store.Change
-	stale    []store.Key // of the rows that are changed or deleted
+	stale    []store.Key // keys of the rows that are changed or deleted
 	touched  []touched   // by the last delta
-	named    []*staged   // by the last write or delta
+	named    []*staged   // rows of the last write or delta
 	staged   int         // estimated bytes of staged rows
 	clock    hlc.Timestamp
 	identity identity
@@ -49,7 +49,7 @@ type staged struct {
 	dirty   bool
 }
 
-// part is what the transaction changes of a partition.
+// part holds the transaction's changes to one partition.
 type part struct {
 	seenBy
 	record     *record // a modified copy, or nil
@@ -57,17 +57,17 @@ type part struct {
 	ends       bool // a dot that it adds has ended a birth
 }
 
-// fewRows is the size of a map of rows that is cleared quickly.
+// fewRows is the size up to which a map of rows is cheap to clear.
 const fewRows = 256
 
-// newTxn begins a transaction in the memory of the last.
+// newTxn begins a transaction, reusing the memory of the previous one.
 func (s *Store) newTxn(snapshot store.Snapshot) *txn {
 	t := s.spare
 	if t == nil || faulty(ackBeforeFsync) {
 		t = &txn{rows: map[uint64]*staged{}}
 		s.spare = t
 	}
-	if cap(t.slab) > max(fewRows, 16*len(t.rows)) { // clear would go through all that the map has ever needed
+	if cap(t.slab) > max(fewRows, 16*len(t.rows)) { // clear takes time proportional to the map's peak size
 		for i := range t.slab {
 			delete(t.rows, t.slab[i].summary.hash)
 		}
@@ -86,7 +86,7 @@ func (s *Store) newTxn(snapshot store.Snapshot) *txn {
 	return t
 }
 
-// keep returns what was appended to t.bytes.
+// keep returns the bytes that were appended to t.bytes.
 func (t *txn) keep(appended []byte) []byte {
 	from := len(t.bytes)
 	t.bytes = appended
@@ -132,7 +132,7 @@ func (t *txn) stores(p store.Partition) bool { return t.s.stores(p) && !t.peek(p
 // statsDelta returns the change of the partition's stats, for modification.
 func (t *txn) statsDelta(p store.Partition) *stats { return &t.part(p).statsDelta }
 
-// stage returns the row of a key, which may be unread.
+// stage returns the staged row of a key, which may not have been read yet.
 func (t *txn) stage(k store.Key) *staged {
 	summary := t.s.summarize(k)
 	first := t.rows[summary.hash]
@@ -147,7 +147,8 @@ func (t *txn) stage(k store.Key) *staged {
 	return r
 }
 
-// load reads the unread among rows. The processor looks up many in the filter at a time.
+// load reads the rows that have not been read yet. Checking them in one loop lets the CPU overlap
+// the filter lookups.
 func (t *txn) load(p store.Partition, rows ...*staged) (err error) {
 	for _, r := range rows {
 		if r.unread && !t.s.keyFilter.absent(p, r.summary) {
@@ -183,7 +184,7 @@ func readRow(snapshot store.Snapshot, k store.Key) (row crdt.Row, size int, err 
 	return readRowIn(make([]byte, 0, 4+len(k.Sort)), snapshot, k)
 }
 
-// readRowIn is readRow with room for the engine's key.
+// readRowIn is readRow with a scratch buffer for the engine's key.
 func readRowIn(room []byte, snapshot store.Snapshot, k store.Key) (row crdt.Row, size int, err error) {
 	key := append(dataPrefix(room, k.Slot, k.Family), k.Sort...)
 	value, ok, err := snapshot.Get(key)
@@ -278,11 +279,11 @@ func emptyDelta(p store.Partition, rows []*staged) delta {
 	return delta{partition: p, dot: newest.Dot}
 }
 
-// change gives the delta the effects of mutations on their rows. It returns those that are
-// affected, in the memory of rows.
+// change adds the effects of mutations on their rows to the delta. It returns the affected rows,
+// reusing the memory of rows.
 func (d *delta) change(rows []*staged, ms []store.Mutation) (changed []*staged) {
 	d.rows, changed = make([]store.Entry, 0, len(ms)), rows[:0]
-	var bare crdt.Row // a new row without a value is like any other
+	var bare crdt.Row // all new rows without a value are identical
 	for i, r := range rows {
 		m, change := &ms[i], bare
 		isBare := m.Op == store.Put && len(m.Value)+len(m.Fields) == 0 && !r.row.Exists()
@@ -321,9 +322,9 @@ func changeOf(row crdt.Row, m *store.Mutation, dot causal.Dot, now hlc.Timestamp
 	}
 }
 
-// nextDot returns the dot of this node's next write to a partition. If it is not proven
-// that the disk has every dot of its incarnation, the node takes a new incarnation first,
-// since it may already have used the next dots.
+// nextDot returns the dot of this node's next write to a partition. If it is not proven that the
+// disk has every dot of its incarnation, the node starts a new incarnation first, since it may
+// already have used the next dots.
 func (t *txn) nextDot(p store.Partition) causal.Dot {
 	exhausted := t.context(p).next(t.identity.replica) == math.MaxUint64 // possible only if a peer invented a dot
 	if (!t.identity.proven || exhausted) && !faulty(trustOldDisk) {
@@ -408,7 +409,7 @@ func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
 // finish adds the operations for all staged rows to the batch. Changes are numbered from
 // after+1.
 func (t *txn) finish(after uint64) {
-	for _, r := range t.dirty { // by itself, for the same reason as in load
+	for _, r := range t.dirty { // a separate loop, for the same reason as in load
 		if !r.row.IsZero() {
 			t.s.keyFilter.add(t.s.partitionOf(r.key.Slot), r.summary)
 		}

@@ -11,8 +11,8 @@ import (
 	"grapevine/store"
 )
 
-// TestNewsGivesEveryRowToAReaderThatWandersFromNodeToNode although writes reach the nodes
-// late and in any order, and keys are not in the order of their writes.
+// TestNewsReturnsEveryRowToReaderThatSwitchesNodes uses writes that reach the nodes late and in any
+// order, and keys that are not in the order of their writes.
 func TestNewsGivesEveryRowToAReaderThatWandersFromNodeToNode(t *testing.T) {
 	underFaults(t, 20, func(seed int) int { return 2 + seed%4 }, func(t *testing.T, c *cluster, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 1))

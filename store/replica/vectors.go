@@ -38,7 +38,7 @@ type vecsReply struct {
 	Incomplete []store.Partition `cbor:"3,keyasint,omitempty"` // never complete
 }
 
-// answer is what a peer has of some partitions.
+// answer is a peer's state of some partitions.
 type answer struct {
 	partitions []store.Partition
 	vectors    []*causal.Vector // in the order of partitions
@@ -79,7 +79,7 @@ func (s *Store) exchangeVectors(ctx context.Context, peer p2p.NodeID, ps []store
 	return out, nil
 }
 
-// learn records what an owner, present or coming, has.
+// learn records the vector of a current or future owner.
 func (s *Store) learn(peer p2p.NodeID, id store.Partition, theirs *causal.Vector) {
 	if slices.Contains(s.placement.Load().sets[id].peers, peer) {
 		s.partitions[id].hasSeen(peer, theirs)
@@ -107,8 +107,8 @@ func (s *Store) handleSync(_ context.Context, peer p2p.NodeID, request syncReque
 	return reply, nil
 }
 
-// handleVecs returns this node's vectors, and starts to fetch what is missing here
-// according to the caller's.
+// handleVecs returns this node's vectors, and starts to fetch the writes that the caller has and
+// this node lacks.
 func (s *Store) handleVecs(_ context.Context, peer p2p.NodeID, request vecsRequest) (vecsReply, error) {
 	if len(request.Partitions) != len(request.Vectors) || len(request.Partitions) > len(s.partitions) {
 		return vecsReply{}, wire.ErrMalformed

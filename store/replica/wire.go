@@ -13,9 +13,8 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// The messages that are sent rarely are CBOR; rows in them have their own encoding.
-// Decoding is bounded, since messages come from the network. Keys and the bounds of
-// scans are strings of any bytes.
+// Infrequent messages are CBOR; rows in them have their own encoding. Decoding has limits, since
+// messages come from the network. Keys and scan bounds are strings of arbitrary bytes.
 var decoding = must(cbor.DecOptions{
 	MaxArrayElements: 1 << 17,
 	MaxNestedLevels:  8,
@@ -74,7 +73,7 @@ func localError(err error) error {
 		if remote.Code == p2p.CodeUnsupported { // its build lacks the handler, or has not registered it yet
 			return wire.ErrNotServing
 		}
-		if remote.Code == errBanned.Code { // it has done nothing, so another may be asked
+		if remote.Code == errBanned.Code { // the peer did nothing, so another may be tried
 			return wire.ErrNotServing
 		}
 	}

@@ -52,8 +52,8 @@ func (w *localWrite) add(t *txn) error {
 	return w.err
 }
 
-// change applies the write. It checks the copy again, since that may have been dropped
-// while the write was queued, and with it the rows on which its conditions depend.
+// change applies the write. It checks the copy again, since it may have been dropped while the
+// write was queued, along with the rows that the write's conditions depend on.
 func (w *localWrite) change(t *txn) (delta, error) {
 	switch {
 	case !w.asHint && !t.s.serves(w.partition):
@@ -149,7 +149,7 @@ type page struct {
 	rows      []store.Entry
 	dots      []pageDot
 	bytes     int64
-	err       error // a refusal, even if the transaction succeeds
+	err       error // set if the page is rejected, even if the transaction succeeds
 	done      chan error
 }
 
@@ -157,8 +157,8 @@ type page struct {
 type pageDot struct {
 	dot     causal.Dot
 	touched []touched
-	// Earlier pages had the first skip of these rows, and later ones have the last rest. The dot
-	// is applied with the last of its rows.
+	// skip is how many of the touched rows came in earlier pages, and rest how many come in later
+	// ones. The dot is applied with its last row.
 	skip, rest int
 }
 

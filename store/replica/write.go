@@ -13,9 +13,9 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// How long an acknowledgement waits for copies besides the coordinator's. Copies that are
-// missing then are still delivered. The default is short, so that the client need not
-// wait until the failure detector has decided.
+// How long a write waits for copies other than the coordinator's. Copies that are missing after
+// that are still delivered. The default is short, so that the client need not wait for the failure
+// detector.
 const (
 	copiesWait  = 1200 * time.Millisecond
 	durableWait = 3 * time.Second // if the client requested a number of copies
@@ -106,7 +106,7 @@ func (s *Store) checkWrite(w store.Write) (store.Partition, int, error) {
 	return p, size, nil
 }
 
-// repeats reports whether a key is named twice. Those of large writes come sorted.
+// repeats reports whether a key occurs twice. The keys of large writes arrive sorted.
 func repeats(ms []store.Mutation) bool {
 	for i := 1; i < len(ms); i++ {
 		if ms[i-1].Key.Compare(ms[i].Key) >= 0 {
@@ -233,8 +233,8 @@ func (s *Store) wantedCopies(durability int) int {
 	}
 }
 
-// enough returns ErrDurability if the client requested more copies than there are. By
-// default any number suffices, since the client is told how many there are.
+// enough returns ErrDurability if the client requested more copies than there are. By default any
+// number suffices, since the receipt reports the number.
 func enough(have, wanted, durability int) error {
 	if durability == store.Default || have >= wanted {
 		return nil

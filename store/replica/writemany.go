@@ -14,20 +14,21 @@ import (
 )
 
 const (
-	// maxGroupBytes bounds the estimated size of the writes in one request.
+	// maxGroupBytes is the maximum estimated size of the writes in one request.
 	maxGroupBytes = 2 * store.MaxWrite
-	// singleWriters bounds the concurrent writes of a writeGroup that are made one by one.
+	// singleWriters is the maximum concurrency for the writes of a writeGroup that are made
+	// individually.
 	singleWriters = 64
 	// detectionTime is about how long the failure detector takes.
 	detectionTime = 1500 * time.Millisecond
 )
 
-// writeGroup is the writes of one call of WriteMany that go to one coordinator or, if node is "",
-// that are made one by one.
+// writeGroup holds the writes of one WriteMany call that go to one coordinator or, if node is "",
+// that are made individually.
 type writeGroup struct {
 	node   p2p.NodeID
 	writes []store.Write
-	places []int // of the writes in the call
+	places []int // indexes of the writes in the call
 	bytes  int
 }
 
@@ -76,8 +77,9 @@ func (s *Store) groupWrites(ws []store.Write) (all []*writeGroup) {
 }
 
 // coordinators returns a function that chooses the coordinator of a partition: this node if it can,
-// else the first healthy owner that follows it in the order of ids, else "". So few peers get all
-// writes, each node prefers different ones, and a removal goes to the owner that took the put.
+// else the first healthy owner that follows it in id order, else "". As a result, a few peers get
+// all writes, each node prefers different ones, and a removal goes to the owner that coordinated
+// the put.
 func (s *Store) coordinators() func(store.Partition) p2p.NodeID {
 	place, now := s.placement.Load(), time.Now()
 	if place == nil {
@@ -95,8 +97,8 @@ func (s *Store) coordinators() func(store.Partition) p2p.NodeID {
 	}
 }
 
-// writeAt has the writes of a writeGroup coordinated, and reports which were applied; nil means
-// none. After an error any of them may have been.
+// writeAt sends the writes of a writeGroup to their coordinator, and reports which were applied;
+// nil means none. After an error, any of them may have been applied.
 func (s *Store) writeAt(ctx context.Context, c *writeGroup, urgent bool) (applied []bool, err error) {
 	switch c.node {
 	case "":
@@ -165,7 +167,7 @@ func (s *Store) writeManyHere(ctx context.Context, ws []store.Write, urgent bool
 	return applied
 }
 
-// writesRequest has writes for the receiver to coordinate. The reply says of each whether it was applied.
+// writesRequest has writes for the receiver to coordinate. The reply reports which were applied.
 type writesRequest struct {
 	Urgent bool         `cbor:"1,keyasint,omitempty"`
 	Keys   []byte       `cbor:"2,keyasint"` // a packed wire.KeyList, of all mutations

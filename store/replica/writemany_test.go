@@ -73,7 +73,7 @@ func TestBackgroundWritesCostMessagesByPeerAndNotByPartition(t *testing.T) {
 		c.net.ResetTraffic()
 		for call := range calls {
 			c.mustWriteMany(acrossRing(putV, fmt.Sprint(call)))
-			c.mustWriteMany(acrossRing(remove, fmt.Sprint(call))) // ends a put of which some owners know nothing yet
+			c.mustWriteMany(acrossRing(remove, fmt.Sprint(call))) // removes rows that some owners have not received yet
 		}
 		requests, bundles := c.messages("replica/write")/(2*calls), c.messages("replica/bundle")/(2*calls)
 		if requests > 2*(nodes-3) || bundles > 2*nodes*(nodes-1) || c.messages("replica/push", "owners/") > 0 {

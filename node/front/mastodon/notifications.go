@@ -150,7 +150,7 @@ func (c *call) peopleOf(items []inboxItem) (map[string]person, error) {
 
 func (c *call) renderNotification(e inboxItem, people map[string]person) *notification {
 	n := &notification{
-		ID: e.ID, Type: e.Kind.Info().MastodonType, GroupKey: groupKey(e), CreatedAt: e.CreatedAt,
+		ID: e.ID, Type: social.NotificationInfo(e.Kind).MastodonType, GroupKey: groupKey(e), CreatedAt: e.CreatedAt,
 		Account: c.renderAccount(people[e.Actors[0].ID]), Status: c.renderStatus(e.Post, people),
 	}
 	if n.Type == "" || n.Account == nil || e.Post != nil && n.Status == nil {

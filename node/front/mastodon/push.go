@@ -25,7 +25,7 @@ type pushSubscription struct {
 func alertTypes() []string {
 	types := []string{"status", "quoted_update", "admin.sign_up", "admin.report"}
 	for _, kind := range kindsOf(func(string) bool { return true }) {
-		types = append(types, kind.Info().MastodonType)
+		types = append(types, social.NotificationInfo(kind).MastodonType)
 	}
 	return types
 }
@@ -102,7 +102,7 @@ const maxPushBody = 140
 // to identify the account and to fetch the notification.
 func PushPayload(m push.Message) any {
 	n, actor := m.Notification, m.Notification.Actors[0]
-	kind := n.Kind.Info()
+	kind := social.NotificationInfo(n.Kind)
 	title, body := kind.PushTitle, actor.Bio
 	if p := n.Post; p != nil {
 		if body = cmp.Or(p.ContentWarning, p.Text); p.Visibility == social.Direct && kind.MastodonType == "mention" {

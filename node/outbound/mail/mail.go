@@ -1,8 +1,9 @@
-// Package mail sends the cluster's e-mail through an SMTP server or, without one, writes it to the log.
+// Package mail sends the cluster's email through an SMTP server or, without one, writes it to the
+// log.
 //
-// Mail waits in a job queue, so it outlives the node that took it. Messages have codes that open
-// accounts. So the queue belongs to no account, which keeps it out of the job routes, and payloads
-// are encrypted with a key of the cluster, which no backup has.
+// Mail waits in a job queue, so it survives the loss of the node that accepted it. Messages contain
+// codes that give access to accounts. So the queue belongs to no account, which keeps it out of the
+// job routes, and payloads are encrypted with a cluster key that is not in backups.
 package mail
 
 import (
@@ -23,33 +24,34 @@ import (
 )
 
 const (
-	attempts = 10 // with the pauses of services/jobs, over about three hours
-	// maxAge ends mail that waited too long, or came back with a backup.
+	attempts = 10 // about three hours with the backoff of services/jobs
+	// maxAge is the age at which mail is dropped, because it waited too long or was restored from a
+	// backup.
 	maxAge = 24 * time.Hour
-	// maxLocal bounds the tasks that wait in memory.
+	// maxLocal is the maximum number of tasks waiting in memory.
 	maxLocal = 1024
 )
 
-// Jobs is what the service needs of services/jobs.
+// Jobs is the part of services/jobs that this service uses.
 type Jobs interface {
 	Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error)
 }
 
-// Config says how mail is sent. The fields from Key on are required.
+// Config configures how mail is sent. Key and the fields after it are required.
 type Config struct {
 	// Server is smtp://USER@HOST:PORT, which needs STARTTLS unless it is local and has no USER, or
-	// smtps://USER@HOST:PORT for TLS from the start.
+	// smtps://USER@HOST:PORT for implicit TLS.
 	Server       string
 	PasswordFile string
 	From         string
-	Templates    string // a directory whose files replace those built in
-	PublicURL    string // where people open the console; without it, messages have codes and no links
+	Templates    string // a directory whose files override the built-in templates
+	PublicURL    string // the console's public URL; without it, messages have codes but no links
 	// Dial connects to the server; nil means over TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	Key  []byte // 32 bytes, the same on all nodes
 	Jobs Jobs
-	// Resets returns the messages that a request of SendReset leads to.
+	// Resets returns the messages to send for a SendReset request.
 	Resets func(ctx context.Context, username, address string) ([]social.MailMessage, error)
 	Now    func() time.Time
 	Log    *slog.Logger
@@ -101,13 +103,13 @@ func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
 	return s.submit(ctx, task{Message: &m})
 }
 
-// SendReset has the messages of Config.Resets sent. That is called later, so the caller cannot tell
-// whether there are any.
+// SendReset queues a request to send the messages that Config.Resets returns. That is called later,
+// so the caller cannot tell whether there are any.
 func (s *Service) SendReset(ctx context.Context, username, address string) error {
 	return s.submit(ctx, task{Username: username, Address: address})
 }
 
-// submit queues a task. This node does it itself if mail is only logged.
+// submit queues a task. If mail is only logged, this node handles the task itself.
 func (s *Service) submit(ctx context.Context, t task) error {
 	t.ID, t.At = rand.Text(), s.cfg.Now()
 	if s.server != nil {
@@ -121,7 +123,7 @@ func (s *Service) submit(ctx context.Context, t task) error {
 	}
 }
 
-// enqueue makes a job of a task; once is its idempotency key, if it needs one.
+// enqueue adds a task as a job; once is its idempotency key, if it needs one.
 func (s *Service) enqueue(ctx context.Context, t task, once string) error {
 	plain, err := json.Marshal(t)
 	if err != nil {
@@ -131,13 +133,13 @@ func (s *Service) enqueue(ctx context.Context, t task, once string) error {
 	if job.Payload, err = json.Marshal(s.cipher.Seal(nil, nil, plain, nil)); err != nil {
 		return fmt.Errorf("encode an email: %w", err)
 	}
-	// The write stays out of the client's session, whose token would tell how much mail was queued
+	// Keep the write out of the client's session. Its token would reveal how much mail was queued
 	// between two requests, and so whether an address has an account.
 	_, err = s.cfg.Jobs.Order(store.WithRequest(ctx, &store.Request{}), social.Identity{User: social.Operators}, job, nil)
 	return err
 }
 
-// Work does a job of social.MailQueue.
+// Work runs a job from social.MailQueue.
 func (s *Service) Work(ctx context.Context, _ social.Identity, job social.LeasedJob) (any, error) {
 	t, err := s.decrypt(job.Payload)
 	switch {
@@ -146,12 +148,12 @@ func (s *Service) Work(ctx context.Context, _ social.Identity, job social.Leased
 	case s.cfg.Now().Sub(t.At) > maxAge:
 		err = fmt.Errorf("%w: it is more than a day old", errRefused)
 	default:
-		// Each message of a reset is a job, so that the failure of one repeats no other.
+		// Each message of a reset is its own job, so that one failure does not resend the others.
 		err = s.do(ctx, t, func(m task) error { return s.enqueue(ctx, m, m.ID) })
 	}
 	if errors.Is(err, errRefused) || err != nil && job.Attempt >= attempts {
 		s.cfg.Log.Error("an email was not sent", "attempts", job.Attempt, "error", err)
-		err = social.Errorf(social.Invalid, "not sent; see the node logs") // the cause may name the address
+		err = social.Errorf(social.Invalid, "not sent; see the node logs") // the underlying error may contain the address
 	}
 	return nil, err
 }
@@ -168,7 +170,8 @@ func (s *Service) decrypt(payload json.RawMessage) (t task, _ error) {
 	return t, json.Unmarshal(plain, &t)
 }
 
-// Run does the tasks that submit left to this node, until ctx ends. Those that fail go to the queue.
+// Run handles the tasks that submit left to this node, until ctx ends. Failed tasks are added to
+// the job queue.
 func (s *Service) Run(ctx context.Context) {
 	for {
 		select {

@@ -25,12 +25,12 @@ import (
 	"grapevine/services/social"
 )
 
-// world is a service with its job queue and its SMTP server.
+// fixture is a service with its job queue and its SMTP server.
 type world struct {
 	*mail.Service
 	jobs []social.NewJob
 
-	replies  map[string]string // by command, instead of the usual ones; "" hangs up
+	replies  map[string]string // overrides the replies, by command; "" hangs up
 	commands []string
 	messages []string
 }
@@ -84,7 +84,7 @@ func (w *world) open(cfg mail.Config) (err error) {
 	return err
 }
 
-// inWorld runs a test in virtual time, with one message in the queue.
+// withFixture runs a test in virtual time, with one message in the queue.
 func inWorld(t *testing.T, cfg mail.Config, test func(t *testing.T, w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -96,13 +96,13 @@ func inWorld(t *testing.T, cfg mail.Config, test func(t *testing.T, w *world)) {
 			t.Fatal(err)
 		}
 		test(t, w)
-		time.Sleep(time.Minute) // connections that were given up time out
+		time.Sleep(time.Minute) // let abandoned connections time out
 	})
 }
 
 var reset = social.MailMessage{Template: social.MailReset, To: "ada@example.org", Username: "ada", Code: "SECRETCODE", Path: "/#/reset/SECRETCODE"}
 
-// work does the i-th job, and says what the queue would make of it.
+// work runs the i-th job, and returns how the queue would treat the outcome.
 func (w *world) work(i int) string {
 	_, err := w.Work(context.Background(), social.Identity{}, social.LeasedJob{Payload: w.jobs[i].Payload, Attempt: 1})
 	synctest.Wait()

@@ -18,13 +18,13 @@ import (
 	"grapevine/services/platform/text"
 )
 
-// attemptTime bounds each step of a delivery.
+// attemptTime is the timeout for each step of a delivery.
 const attemptTime = 20 * time.Second
 
-// errRefused marks a failure that another attempt would not mend.
+// errRefused marks a permanent failure, which is not retried.
 var errRefused = errors.New("permanently rejected")
 
-// server is the SMTP server that takes all mail.
+// server is the SMTP server through which all mail is sent.
 type server struct {
 	host    string
 	options []gomail.Option
@@ -57,8 +57,8 @@ func newServer(cfg Config) (*server, error) {
 		if err != nil {
 			return nil, err
 		}
-		// A log-in is always within TLS. Servers often offer NTLM and CRAM-MD5 without being able to
-		// check them, so these are the last resort.
+		// Authentication always uses TLS. Servers often offer NTLM and CRAM-MD5 without being able
+		// to check them, so these are the last resort.
 		s.options = append(s.options, gomail.WithUsername(u.User.Username()), gomail.WithPassword(strings.TrimSpace(string(text.BytesToUTF8(password)))),
 			gomail.WithOpportunisticSMTPAuth(gomail.SMTPAuthPlain, gomail.SMTPAuthSCRAMSHA256PLUS, gomail.SMTPAuthSCRAMSHA256,
 				gomail.SMTPAuthSCRAMSHA1PLUS, gomail.SMTPAuthSCRAMSHA1, gomail.SMTPAuthLogin, gomail.SMTPAuthCramMD5, gomail.SMTPAuthNTLM))
@@ -67,8 +67,8 @@ func newServer(cfg Config) (*server, error) {
 	return s, err
 }
 
-// domainOf returns a fully qualified name for EHLO (RFC 5321, 4.1.4): that of the public URL, or else of
-// the sender's address. The host name of a machine or container seldom is one.
+// domainOf returns a fully qualified name for EHLO (RFC 5321, 4.1.4): that of the public URL, or
+// else of the sender's address. The host name of a machine or container is rarely fully qualified.
 func domainOf(cfg Config) string {
 	var names []string
 	if u, err := url.Parse(cfg.PublicURL); err == nil {
@@ -85,7 +85,7 @@ func domainOf(cfg Config) string {
 			return name
 		}
 	}
-	return "[127.0.0.1]" // an address literal stands in where there is no name
+	return "[127.0.0.1]" // use an address literal if there is no name
 }
 
 // send delivers a message. All attempts have the same id, by which a mailbox can drop a duplicate.
@@ -98,7 +98,7 @@ func (s *server) send(ctx context.Context, id, to, subject, body string) error {
 	m.Subject(subject)
 	m.SetGenHeader("Auto-Submitted", "auto-generated")
 	m.SetBodyString(gomail.TypeTextPlain, body)
-	client, err := gomail.NewClient(s.host, s.options...) // it changes itself when it logs in, so it is not shared
+	client, err := gomail.NewClient(s.host, s.options...) // a client is mutated by authentication, so it is not shared
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 //go:embed templates
 var templates embed.FS
 
-// load reads a template, the operator's if there is one, and tries it.
+// load reads a template, preferring the operator's, and test-renders it.
 func (s *Service) load(name string) error {
 	source, err := templates.ReadFile("templates/" + name + ".txt")
 	if dir := s.cfg.Templates; dir != "" {

@@ -1,6 +1,6 @@
-// Package builtin does for an account what its client need not wait for: it publishes posts
-// at their time, and makes exports and imports of any size. Each is a job in a queue of the
-// account, so it outlives the node that took it, and is watched, repeated and deleted like other jobs.
+// Package builtin runs background work for an account: it publishes scheduled posts, and runs
+// exports and imports of any size. Each is a job in one of the account's queues, so it survives the
+// loss of the node that accepted it, and can be monitored, retried and deleted like other jobs.
 package builtin
 
 import (
@@ -23,7 +23,7 @@ import (
 	"grapevine/store"
 )
 
-// Jobs is what the service needs of services/jobs.
+// Jobs is the part of services/jobs that this service uses.
 type Jobs interface {
 	Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error)
 	Ordered(ctx context.Context, who social.Identity, queue, once string) (social.Job, error)
@@ -31,13 +31,14 @@ type Jobs interface {
 	Reschedule(ctx context.Context, who social.Identity, id string, at time.Time) (social.Job, error)
 }
 
-// Service orders jobs, and does them. All its fields are required. It is safe for concurrent use.
+// Service enqueues built-in jobs and runs them. All its fields are required. It is safe for
+// concurrent use.
 type Service struct {
 	Jobs    Jobs
 	Posts   *posts.Service
 	Takeout *takeout.Service
 	Files   *files.Service
-	// Hold keeps a post for the moderators.
+	// Hold holds a post for moderation.
 	Hold func(context.Context, social.Identity, social.NewPost) (social.Job, error)
 	Now  func() time.Time
 }
@@ -49,11 +50,11 @@ func (s *Service) order(ctx context.Context, who social.Identity, job social.New
 	return s.Jobs.Order(ctx, who, job, files)
 }
 
-// lateness is how far in the past the time of a post may be: clocks differ, and requests are repeated.
+// lateness is how far in the past the time of a post may be, to allow for clock skew and retries.
 const lateness = time.Minute
 
-// Schedule has a post published at a time. It is refused now if it could not be published now. A
-// request that is repeated with its key returns the first job, even after the time.
+// Schedule schedules a post for publication. It rejects a post that could not be published now. A
+// retry with the same key returns the first job, even after the scheduled time.
 func (s *Service) Schedule(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.Job, error) {
 	checked, err := s.checkPost(ctx, who, n, at)
 	if err != nil {
@@ -74,7 +75,7 @@ func ScheduledPost(job social.Job) (n social.NewPost, err error) {
 	return schema.DecodePendingPost(job.ID, job.Payload)
 }
 
-// Reschedule moves a scheduled post to another time. Its poll still ends when it would have.
+// Reschedule moves a scheduled post to another time. The end time of its poll is unchanged.
 func (s *Service) Reschedule(ctx context.Context, who social.Identity, id string, at time.Time) (social.Job, error) {
 	job, err := s.Jobs.Get(ctx, who, id)
 	if err != nil {
@@ -108,13 +109,13 @@ func (s *Service) checkPost(ctx context.Context, who social.Identity, n social.N
 	return n, nil
 }
 
-// Publish does a job of Schedule.
+// Publish runs a job created by Schedule.
 func (s *Service) Publish(ctx context.Context, who social.Identity, job social.LeasedJob) (any, error) {
 	d, err := schema.DecodePendingPost(job.ID, job.Payload)
 	if err != nil {
 		return nil, err
 	}
-	d.Key = "\x00" + job.ID // no client can send it; a second attempt finds the post of the first
+	d.Key = "\x00" + job.ID // no client can send this key; a retry finds the first attempt's post
 	p, err := s.Posts.Create(ctx, who, d)
 	if errors.Is(err, social.ErrReview) {
 		held, err := s.Hold(ctx, who, d)
@@ -123,8 +124,8 @@ func (s *Service) Publish(ctx context.Context, who social.Identity, job social.L
 	return map[string]string{"post": p.ID}, err
 }
 
-// StartExport has the account of who, which ref must name, exported to a file. If an export waits
-// already, or was started with the same Idempotency-Key once, it returns that.
+// StartExport starts a job that exports who's account, which ref must name, to a file. If an export
+// is already waiting, or was started with the same Idempotency-Key (once), it returns that job.
 func (s *Service) StartExport(ctx context.Context, who social.Identity, ref, once string) (social.Job, error) {
 	if err := s.Takeout.Check(ctx, who, ref, ""); err != nil {
 		return social.Job{}, err
@@ -132,14 +133,14 @@ func (s *Service) StartExport(ctx context.Context, who social.Identity, ref, onc
 	return s.order(ctx, who, social.NewJob{Queue: social.ExportsQueue, Key: "export", Once: once}, struct{}{})
 }
 
-// exported is the result of a job that exports an account. Nothing keeps the file, so it goes
-// after a day, as the job does.
+// exported is the result of an export job. Nothing references the file, so it is deleted after a
+// day, like the job.
 type exported struct {
 	File string `json:"file"`
 	Size int64  `json:"size"`
 }
 
-// Export does a job of StartExport.
+// Export runs a job created by StartExport.
 func (s *Service) Export(ctx context.Context, who social.Identity, _ social.LeasedJob) (any, error) {
 	r, w := io.Pipe()
 	var (
@@ -151,20 +152,20 @@ func (s *Service) Export(ctx context.Context, who social.Identity, _ social.Leas
 		f, failed = s.Files.Create(ctx, who.User, r, math.MaxInt64)
 		r.CloseWithError(failed)
 	})
-	defer w.CloseWithError(io.ErrUnexpectedEOF) // should the export panic
+	defer w.CloseWithError(io.ErrUnexpectedEOF) // in case the export panics
 	w.CloseWithError(s.Takeout.Export(ctx, w, who, who.User))
 	keeping.Wait()
 	return exported{f.ID, f.Size}, failed
 }
 
-// OpenExport opens the file that a job of StartExport has made, and returns its id, too. It fails
-// with Conflict if the job is not done.
+// OpenExport opens the file produced by a StartExport job, and also returns its id. It fails with
+// Conflict if the job is not done.
 func (s *Service) OpenExport(ctx context.Context, who social.Identity, ref, job string) (io.ReadSeekCloser, string, error) {
 	if err := s.Takeout.Check(ctx, who, ref, ""); err != nil {
 		return nil, "", err
 	}
 	j, err := s.Jobs.Get(ctx, who, job)
-	if err == nil && j.State != social.JobDone { // another node may have said that it is
+	if err == nil && j.State != social.JobDone { // another node may have reported it as done
 		if known, err := s.Jobs.Get(schema.Everyone(ctx), who, job); err == nil {
 			j = known
 		}
@@ -203,8 +204,9 @@ type upload struct {
 	Type string `json:"type,omitempty"`
 }
 
-// StartImport keeps what r has, which the caller bounds, and has it imported as
-// takeout.Service.Import does. If an import was started with the same Idempotency-Key once, it returns that.
+// StartImport stores the content of r, whose size the caller limits, and starts a job that imports
+// it with takeout.Service.Import. If an import was started with the same Idempotency-Key (once), it
+// returns that job.
 func (s *Service) StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind, once string) (social.Job, error) {
 	if err := cmp.Or(s.Takeout.Check(ctx, who, ref, kind), schema.CheckKey(once)); err != nil {
 		return social.Job{}, err
@@ -216,7 +218,7 @@ func (s *Service) StartImport(ctx context.Context, r io.Reader, who social.Ident
 	return s.order(ctx, who, social.NewJob{Queue: social.ImportsQueue, Once: once}, upload{f.ID, f.Size, kind}, f.ID)
 }
 
-// Import does a job of StartImport.
+// Import runs a job created by StartImport.
 func (s *Service) Import(ctx context.Context, who social.Identity, job social.LeasedJob) (any, error) {
 	var u upload
 	if err := json.Unmarshal(job.Payload, &u); err != nil {
@@ -231,8 +233,7 @@ func (s *Service) Import(ctx context.Context, who social.Identity, job social.Le
 	return brief(done), err
 }
 
-// brief leaves out the details of an import for which the result of a job has no room, the last
-// ones first.
+// brief drops details from the end of an import's result until it fits into a job result.
 func brief(done social.Imported) social.Imported {
 	for i := range slices.Backward(done.Skipped) {
 		if b, _ := social.JSON(done); len(b) <= social.MaxJobResult {

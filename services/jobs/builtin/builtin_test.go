@@ -24,7 +24,7 @@ import (
 	"grapevine/store"
 )
 
-// world has the real services on one store, and a clock that tests set. They do jobs by hand.
+// fixture has the real services on one store, and a clock that tests set. Tests run jobs manually.
 type world struct {
 	*builtin.Service
 	t        *testing.T

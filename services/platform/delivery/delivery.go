@@ -18,7 +18,7 @@ type Kind struct {
 	Limits Limits
 	// Family has the rows of deliveries. Each belongs to a row of Parent, an indexed family.
 	Family, Parent store.Family
-	// Under selects the deliveries of a parent, without a limit, or returns false if it has none.
+	// Under returns the range of a parent's deliveries, without a limit, or false if it has none.
 	Under func(parent store.Key) (store.Range, bool)
 	// Has reports whether a changed row is a delivery of this kind or, in the family Parent, one
 	// whose deliveries must be routed again.
@@ -27,8 +27,8 @@ type Kind struct {
 	// the delivery is not pending. It must read only from the row's partition.
 	Route func(ctx context.Context, row store.Entry) (*Route, error)
 	// Attempt reads a delivery and its content, sends it if it is still pending, and records the
-	// outcome. Waiting counts the other deliveries to its destination. An error is a failure on
-	// this side, not the receiver's: Attempt is called again after a pause.
+	// outcome. Waiting counts the other deliveries to its destination. An error means a local
+	// failure, not the receiver's: Attempt is called again after a pause.
 	Attempt func(ctx context.Context, key store.Key, waiting int) (Result, error)
 }
 
@@ -50,9 +50,9 @@ type Route struct {
 	Created     time.Time
 }
 
-// Result says what follows an attempt. The zero Result means that nothing does.
+// Result describes what to do after an attempt. The zero Result means nothing.
 type Result struct {
-	// Again is when the same row is to be attempted again.
+	// Again is when to retry the same row.
 	Again time.Time
 	// Pause holds back all deliveries to the destination.
 	Pause time.Duration
@@ -74,21 +74,21 @@ type Reply struct {
 	RetryAfter time.Duration // 0 for none
 }
 
-// Poster sends a request by POST, once, if its address is permitted. An error means that no
-// reply came; its text may be shown to the account.
+// Poster sends a request by POST, once, if its address is permitted. An error means that no reply
+// was received; its text may be shown to the account.
 type Poster interface {
 	Send(ctx context.Context, r Request) (Reply, error)
 }
 
 const (
-	// Timeout bounds one request.
+	// Timeout is the timeout of one request.
 	Timeout = 10 * time.Second
 	// MaxBackoff is the pause at which Backoff stops growing.
 	MaxBackoff = 6 * time.Hour
 )
 
 // Backoff returns the pause after this many failures: first, tripled after each, up to MaxBackoff.
-// It varies by a fifth at random, so that what failed together is not retried together.
+// It adds 20% jitter, so that deliveries that failed together are not retried together.
 func Backoff(first time.Duration, failures int) time.Duration {
 	pause := first
 	for i := 1; i < failures && pause < MaxBackoff; i++ {

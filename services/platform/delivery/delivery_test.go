@@ -20,8 +20,9 @@ import (
 	"grapevine/store"
 )
 
-// world has a dispatcher with the kinds a and b. A delivery is named KIND.HOST.DESTINATION.NUMBER.
-// An attempt to a host whose name begins with "slow" hangs until release is closed.
+// fixture has a dispatcher with the kinds a and b. A delivery is named
+// KIND.HOST.DESTINATION.NUMBER. An attempt to a host whose name begins with "slow" hangs until
+// release is closed.
 type world struct {
 	t        *testing.T
 	rows     *servicetest.Store

@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	consumer  = "webhooks" // the cursor in the change log; stored, so it keeps this name
+	consumer  = "webhooks" // the change log cursor; the name is stored, so it must not change
 	readChunk = 512        // changes, or rows, read at once
 
-	// After an error on this side, the pause starts at errorPause. At warnErrors errors in a row
-	// it stops growing, and a warning is logged.
+	// After a local error, the pause starts at errorPause. After warnErrors consecutive errors it
+	// stops growing, and a warning is logged.
 	errorPause = 5 * time.Second
 	warnErrors = 4
 )
 
-// Config is what a Dispatcher needs. All fields but Metrics are required.
+// Config holds the dependencies of a Dispatcher. All fields but Metrics are required.
 type Config struct {
 	Log  store.ChangeLog
 	Rows store.Rows
@@ -70,10 +70,11 @@ func (d *Dispatcher) Run(ctx context.Context) {
 	}).Run(ctx)
 }
 
-// follow schedules the deliveries that changed. It skips the partitions that tend has not loaded.
+// follow schedules the deliveries that changed. It skips the partitions that syncLeadership has not
+// loaded.
 func (d *Dispatcher) follow(ctx context.Context, changes []store.Change) (err error) {
 	for _, s := range d.schedules {
-		read := map[store.Key]bool{} // rows are read as they are now, so once is enough
+		read := map[store.Key]bool{} // reads return the current row, so once is enough
 		for _, c := range changes {
 			for _, k := range c.Keys {
 				if !s.Has(k) || read[k] || !s.holds(c.Partition) {
@@ -93,7 +94,8 @@ func (d *Dispatcher) follow(ctx context.Context, changes []store.Change) (err er
 	return nil
 }
 
-// tend loads the partitions that this node has come to lead, and drops those that it has lost.
+// syncLeadership loads the partitions that this node now leads, and drops those that it no longer
+// leads.
 func (d *Dispatcher) tend(ctx context.Context) (failed error) {
 	leads := make([]bool, d.cfg.Partitions())
 	for p := range leads {

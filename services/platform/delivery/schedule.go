@@ -21,19 +21,19 @@ type schedule struct {
 	partitionOf func(store.Slot) store.Partition
 
 	mu     sync.Mutex
-	parts  map[store.Partition]bool // those that are loaded; true if deliveries were evicted
+	parts  map[store.Partition]bool // loaded partitions; true if deliveries were evicted
 	items  map[store.Key]*item      // waiting or in flight
 	queues map[string]*queue        // by destination
 	hosts  map[string]int           // attempts in flight, by host
 	active int                      // attempts in flight
-	next   time.Time                // no attempt can start before
+	next   time.Time                // no attempt can start before this time
 }
 
 // queue holds the deliveries to one destination.
 type queue struct {
 	waiting []*item // sorted by compare
 	active  int
-	paused  time.Time // until
+	paused  time.Time // end of the pause
 }
 
 // item is a pending delivery.
@@ -44,7 +44,7 @@ type item struct {
 	changed *Route // its new route, if its row changed during the attempt
 
 	// Only the attempt in flight uses these.
-	errors int // consecutive failures on this side
+	errors int // consecutive local failures
 	resume func(context.Context) (Result, error)
 }
 
@@ -122,7 +122,7 @@ func (s *schedule) drop(parts []store.Partition) {
 	}
 }
 
-// note schedules a delivery according to its row, or forgets it if it is finished or gone.
+// update schedules a delivery according to its row, or forgets it if it is finished or deleted.
 func (s *schedule) note(ctx context.Context, row store.Entry) (err error) {
 	var route *Route
 	if row.Row.Exists() {
@@ -217,7 +217,7 @@ func (s *schedule) add(it *item, route Route) {
 		q = &queue{}
 		s.queues[route.Destination] = q
 	}
-	route.Due = route.Due.Round(0) // monotonic and stored times have no common order once the clock is set
+	route.Due = route.Due.Round(0) // monotonic and stored times are not comparable after a clock adjustment
 	it.Route, s.items[it.key], s.next = route, it, time.Time{}
 	at, _ := slices.BinarySearchFunc(q.waiting, it, compare)
 	q.waiting = slices.Insert(q.waiting, at, it)

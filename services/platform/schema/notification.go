@@ -151,7 +151,7 @@ func NotificationOf(k store.Key, cause Cause) StoredNotification {
 		if causeFamilies[kind] != k.Family {
 			continue
 		}
-		switch kind.Info().Subject {
+		switch social.NotificationInfo(kind).Subject {
 		case social.SubjectAccount:
 			return StoredNotification{Kind: kind, Actor: second}
 		case social.SubjectOwnPost:
@@ -176,7 +176,7 @@ func (t StoredNotification) ID(user string, at hlc.Timestamp) string {
 // is derived. It is zero for an unknown kind.
 func (t StoredNotification) Cause(user string) store.Key {
 	family := causeFamilies[t.Kind]
-	switch t.Kind.Info().Subject {
+	switch social.NotificationInfo(t.Kind).Subject {
 	case social.SubjectAccount:
 		return pair(family, user, t.Actor)
 	case social.SubjectOwnPost:
@@ -191,7 +191,7 @@ func (t StoredNotification) Cause(user string) store.Key {
 
 // About returns the user's own post that a notification is about, "" if none.
 func (t StoredNotification) About() string {
-	if t.Kind.Info().Subject == social.SubjectOwnPost {
+	if social.NotificationInfo(t.Kind).Subject == social.SubjectOwnPost {
 		return t.Post
 	}
 	return t.Answers
@@ -206,7 +206,7 @@ func PutNotification(user, id string, t StoredNotification) store.Mutation {
 
 // EncodeNotification returns the value of a notification row.
 func EncodeNotification(t StoredNotification) []byte {
-	return encode(notificationRecord{Version: notificationVersion, Kind: t.Kind.Info().Code, Actor: t.Actor, Post: t.Post, Answers: t.Answers})
+	return encode(notificationRecord{Version: notificationVersion, Kind: social.NotificationInfo(t.Kind).Code, Actor: t.Actor, Post: t.Post, Answers: t.Answers})
 }
 
 // DecodeNotification reads a notification row. An unknown code is no error: the Kind is then empty, and the

@@ -65,7 +65,7 @@ func TestEveryNotificationKindHasACause(t *testing.T) {
 	for _, kind := range social.NotificationKinds() {
 		want := map[social.NotificationSubject]schema.StoredNotification{
 			social.SubjectOwnPost: {Post: own}, social.SubjectActorsPost: {Post: other}, social.SubjectResponse: {Post: other, Answers: own},
-		}[kind.Info().Subject]
+		}[social.NotificationInfo(kind).Subject]
 		want.Kind, want.Actor = kind, actor
 		key := want.Cause(user)
 		if family := schema.KindOf(key.Family); !family.HasConsequences() || !schema.Cached(key.Family) || key.Slot != 7 {

@@ -12,12 +12,12 @@ import (
 	"grapevine/store/ring"
 )
 
-// Owner is what Coordinate needs of the store.
+// Owner is the part of the store that Coordinate uses.
 type Owner interface {
 	// Ring returns the current placement.
 	Ring() *ring.Ring
-	// Prepare waits until this node may coordinate writes to a partition and has what a majority
-	// of its owners has.
+	// Prepare waits until this node may coordinate writes to a partition and has fetched the writes
+	// of a majority of its owners.
 	Prepare(context.Context, store.Partition) error
 	// Commit writes the changes of a Step under one new dot, and waits for its copies. It returns
 	// the number of changed rows and of copies, also with store.ErrDurability.
@@ -75,8 +75,8 @@ func decode(place *ring.Ring, request Request) (rows []store.Entry, size int, er
 	return rows, size, nil
 }
 
-// compareBirths orders births by time, then by dot. In this order they get new dots,
-// which then decide between equal times as the old ones did.
+// compareBirths orders births by time, then by dot. They get their new dots in this order, so ties
+// between equal times are broken as before.
 func compareBirths(a, b crdt.Birth) int {
 	if c := cmp.Compare(a.Time, b.Time); c != 0 {
 		return c

@@ -15,13 +15,13 @@ import (
 	"grapevine/store/ring"
 )
 
-// Source is what Export needs of the store.
+// Source is the part of the store that Export uses.
 type Source interface {
 	// Ring returns the current placement, or nil before this node has joined.
 	Ring() *ring.Ring
 	// Serves reports whether this node owns a partition and has caught up with it.
 	Serves(store.Partition) bool
-	// FetchQuorum fetches what a majority of the owners has, or returns store.ErrUnavailable.
+	// FetchQuorum fetches the writes of a majority of the owners, or returns store.ErrUnavailable.
 	FetchQuorum(context.Context, store.Partition) error
 	// Vector returns a copy of the dots that are applied in a partition.
 	Vector(store.Partition) *causal.Vector
@@ -29,14 +29,14 @@ type Source interface {
 	Rows(p store.Partition, visit func(store.Entry) error) error
 }
 
-// Export reads a partition as of one moment. It calls begin with the vector of the writes
-// included, then row for each visible row in key order. The engine keeps that state until
+// Export reads a point-in-time snapshot of a partition. It calls begin with the vector of the
+// writes included, then row for each visible row in key order. The engine keeps the snapshot until
 // Export returns, so a slow consumer costs disk space.
 //
-// An owner first fetches what a majority of the owners has, if a majority can be reached.
-// The export then includes every write that was acknowledged with two copies of three
-// before the call. A node that is not an owner, or has not caught up, returns an error
-// that wraps store.ErrUnavailable, unless asIs requests whatever it has.
+// An owner first fetches the writes of a majority of the owners, if a majority can be reached. The
+// export then includes every write that was acknowledged with two of three copies before the call.
+// A node that is not an owner, or has not caught up, returns an error that wraps
+// store.ErrUnavailable, unless asIs is set, in which case it exports whatever it has.
 func Export(ctx context.Context, s Source, p store.Partition, asIs bool, begin func(*causal.Vector) error, row func(store.Entry) error) error {
 	place := s.Ring()
 	switch {

@@ -6,7 +6,7 @@ import (
 )
 
 // sumCells moves the counters of an old birth to a new one. Only backups of older releases have
-// counters. The cells of each become one with their sum, since a dot can belong to only one cell.
+// counters. Each counter's cells are summed into one, since a dot can belong to only one cell.
 func sumCells(cells []crdt.Cell, old, birth causal.Dot) (sums []crdt.Cell) {
 	for _, c := range cells {
 		last := len(sums) - 1

@@ -11,19 +11,19 @@ import (
 	"grapevine/store/ring"
 )
 
-// maxRestore bounds the bytes of rows that are restored under one dot, unless a single
-// row is larger.
+// maxRestore is the maximum size, in bytes, of the rows restored under one dot, unless a single row
+// is larger.
 const maxRestore = 64 << 10
 
-// maxRequests bounds the concurrent requests of one call of Restore.
+// maxRequests is the maximum number of concurrent requests per call of Restore.
 const maxRequests = 16
 
-// Cluster is what Restore needs of the store.
+// Cluster is the part of the store that Restore uses.
 type Cluster interface {
 	// Ring returns the current placement, or nil before this node has joined.
 	Ring() *ring.Ring
-	// Forward has an owner of the request's partition call Coordinate. All nodes must choose the
-	// same owner while it lives. If it is lost before it answers, Forward fails.
+	// Forward calls Coordinate on an owner of the request's partition. All nodes must choose the
+	// same owner while it is alive. If it is lost before it answers, Forward fails.
 	Forward(context.Context, Request) (Reply, error)
 }
 

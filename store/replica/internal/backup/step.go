@@ -10,11 +10,11 @@ import (
 	"grapevine/store"
 )
 
-// Step creates one birth of each of some rows of a backup. One dot creates at most one
-// birth of a row, so a row with several births takes several steps.
+// Step creates one birth for each of a set of rows from a backup. One dot creates at most one birth
+// of a row, so a row with several births takes several steps.
 type Step struct {
 	rows  []store.Entry // with their births in the order of compareBirths
-	birth int           // its index in each row
+	birth int           // index of the birth in each row
 }
 
 // next returns the step for the next birth, for the rows that have one.

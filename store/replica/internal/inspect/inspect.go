@@ -1,5 +1,5 @@
 // Package inspect describes a node's copies of the partitions for operators, metrics and tests. It
-// changes nothing, and asks no other node.
+// is read-only and sends no requests to other nodes.
 package inspect
 
 import (
@@ -10,7 +10,7 @@ import (
 	"grapevine/store/ring"
 )
 
-// Node is what this package needs of the store.
+// Node is the part of the store that this package uses.
 type Node interface {
 	// Ring returns the current placement, or nil before this node has joined.
 	Ring() *ring.Ring
@@ -49,7 +49,7 @@ type PartitionStatus struct {
 	Owners     []p2p.NodeID // in order of preference
 	Coming     []p2p.NodeID
 	Leader     p2p.NodeID   // the first reachable owner, or empty
-	Stored     bool         // this node is to store a copy
+	Stored     bool         // the ring assigns this node a copy
 	CaughtUp   bool         // and serves reads from it
 	Incomplete bool         // this copy has never been complete
 	Hint       bool         // kept for the owners, as a hint

@@ -7,12 +7,12 @@ import (
 	"grapevine/store/ring"
 )
 
-// The times between checks.
+// Polling intervals.
 const (
-	joinRetry        = 200 * time.Millisecond // whether a member has a view
-	leaveRetry       = 250 * time.Millisecond // whether others have taken over
-	attachmentsRetry = 50 * time.Millisecond  // whether Config.Attachments is ready
-	idleRetry        = time.Minute            // while nothing is awaited
+	joinRetry        = 200 * time.Millisecond // for a member that has a view
+	leaveRetry       = 250 * time.Millisecond // for others to take over
+	attachmentsRetry = 50 * time.Millisecond  // for Config.Attachments to be ready
+	idleRetry        = time.Minute            // while nothing is pending
 )
 
 // Found founds a cluster with this node as its only member. It fails if the node is in
@@ -75,8 +75,8 @@ func (mg *Manager) askForView() error {
 	return err
 }
 
-// advance takes this node's next step in the ring if it is due, and returns when to check
-// again.
+// advance makes this node's next state transition in the ring if it is due, and returns when to
+// check again.
 func (mg *Manager) advance() (again time.Duration, err error) {
 	v := mg.View()
 	m, ok := v.Member(mg.cfg.Self)
@@ -118,7 +118,7 @@ func (mg *Manager) advance() (again time.Duration, err error) {
 	return idleRetry, mg.adopt(v)
 }
 
-// describe sets the fields that this node determines.
+// describe sets the fields of a ring entry that come from this node.
 func (mg *Manager) describe(m *ring.Member) {
 	m.Replica, m.Weight, m.Zone = mg.node.Replica(), mg.cfg.Weight, mg.cfg.Zone
 }

@@ -1,9 +1,9 @@
-// Package membership decides who is in the ring. A Manager merges and spreads ring views (view.go),
-// takes its own node through the states joining, active, leaving and gone (join.go, leave.go), and
-// removes dead members.
+// Package membership manages the members of the ring. A Manager merges and distributes ring views
+// (view.go), takes its own node through the states joining, active, leaving and gone (join.go,
+// leave.go), and removes dead members.
 //
-// It knows nothing of rows. It asks the store, through Node, whether the data is where the next
-// state needs it. "Leaving and forgetting" in store/replica/DESIGN.md describes the rules.
+// It does not access rows. It asks the store, through Node, whether the data is in place for the
+// next state. "Leaving and forgetting" in store/replica/DESIGN.md describes the rules.
 package membership
 
 import (
@@ -17,7 +17,7 @@ import (
 	"grapevine/store/ring"
 )
 
-// Node is what a Manager needs of the store on its own node.
+// Node is the part of the local store that a Manager uses.
 type Node interface {
 	// Ring returns the placement of the installed view, or nil if there is none.
 	Ring() *ring.Ring
@@ -42,8 +42,8 @@ type Node interface {
 type Attachments interface {
 	// Ready reports whether a node that has caught up with its rows can count as an owner.
 	Ready(now *ring.Ring) bool
-	// HandedOver reports whether the owners have everything that is here, according to a
-	// placement without this node. It is in force if final.
+	// HandedOver reports whether the owners in next, a placement without this node, have everything
+	// that is stored here. If final is set, next is already in effect.
 	HandedOver(next *ring.Ring, final bool) bool
 }
 
@@ -71,7 +71,7 @@ type Manager struct {
 	ctx   context.Context
 	topic p2p.Topic
 
-	adopting chan struct{} // a lock on changes of the view, held by sending
+	adopting chan struct{} // serializes changes of the view; sending acquires it
 	diverged peerSet
 	leaving  leaving
 	draining atomic.Bool

@@ -17,7 +17,7 @@ import (
 	"grapevine/store/ring"
 )
 
-// fakeNode is a store without rows, whose answers a test sets. It implements Node.
+// fakeNode is a store without rows, whose responses are set by the test. It implements Node.
 type fakeNode struct {
 	*Manager
 	id      p2p.NodeID

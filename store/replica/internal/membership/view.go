@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// Protocol exchanges views: the caller's, or nothing, for the merged one.
+	// Protocol exchanges views. The request is the caller's view or empty; the reply is the merged
+	// view.
 	Protocol = "replica/ring"
 
 	topic           = "ring"
@@ -27,8 +28,8 @@ func (mg *Manager) View() *ring.View {
 	return nil
 }
 
-// adopt merges a view into this node'mg. It makes the result durable before it acts on it
-// and announces it.
+// adopt merges a view into this node's. It makes the result durable before it acts on it and
+// announces it.
 func (mg *Manager) adopt(v *ring.View) error {
 	select {
 	case mg.adopting <- struct{}{}:
@@ -71,7 +72,7 @@ func (mg *Manager) receive(from p2p.NodeID, message []byte) {
 	}
 }
 
-// Handle merges the caller's view, if it has one, and returns this node'mg.
+// Handle merges the caller's view, if it has one, and returns this node's.
 func (mg *Manager) Handle(_ context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 	mine := mg.View()
 	if mine == nil {
@@ -114,7 +115,7 @@ func (mg *Manager) Exchange(ctx context.Context, peer p2p.NodeID) error {
 }
 
 // Notice compares the digest of a peer's view with this node's. It reports whether the peer is
-// reachable and has another view, so that the caller should arrange an Exchange.
+// reachable and has a different view, in which case the caller should arrange an Exchange.
 func (mg *Manager) Notice(peer p2p.NodeID, digest uint64) bool {
 	differs := mg.node.Ring().Digest() != digest && mg.node.Alive(peer)
 	if differs {
@@ -123,7 +124,7 @@ func (mg *Manager) Notice(peer p2p.NodeID, digest uint64) bool {
 	return differs
 }
 
-// Diverged reports whether a reachable member is known to have another view.
+// Diverged reports whether a reachable member is known to have a different view.
 func (mg *Manager) Diverged() bool { return mg.diverged.anyAlive(mg.node.Alive) }
 
 // peerSet has the members that are known to have had a different ring view, until views

@@ -25,13 +25,14 @@ const (
 	// A feed pushes changes at once, until it has sent pushBurst messages in quick succession. Then it
 	// sends one every pushInterval.
 	pushInterval, pushBurst = 200 * time.Millisecond, 16
-	// maxFeed bounds the bytes of changes that a subscriber has not confirmed. Beyond it the feed ends.
+	// maxFeed is the maximum size, in bytes, of the changes that a subscriber has not confirmed.
+	// Beyond it the feed ends.
 	maxFeed = 512 << 10
 	// feedLife is how long a feed is kept without a renewal.
 	feedLife = 2 * subscriptionTime
 )
 
-// Node is what a Publisher needs of the store on its own node. Ring must not be nil when the
+// Node is the part of the local store that a Publisher uses. Ring must not be nil when the
 // Publisher is called.
 type Node interface {
 	Rows
@@ -63,20 +64,21 @@ func NewPublisher(node Node, spawn Spawn) *Publisher {
 	return &Publisher{node: node, spawn: spawn, feeds: map[p2p.NodeID]*feed{}}
 }
 
-// feed is the changes of the row groups that a peer has read. A position in it counts bytes.
+// feed is the stream of changes to the row groups that a peer has read. Positions in it are byte
+// offsets.
 type feed struct {
 	id      uint64
 	tracked [1 << 8]*[store.Slots / 64]uint64 // a bit for each slot, by family
 	log     []byte                            // key, length and row of each change; only appended to
-	base    uint64                            // the position of log
+	base    uint64                            // the position of the start of log
 	sent    uint64
-	lease   time.Time // the peer's lease ends no later
+	lease   time.Time // the latest time at which the peer's lease can end
 	ended   bool      // changes were left out
 	pushing bool
 	pace    *rate.Limiter
 }
 
-// FeedPart is consecutive changes of a feed.
+// FeedPart is a run of consecutive changes from a feed.
 type FeedPart struct {
 	_       struct{} `cbor:",toarray"`
 	Feed    uint64
@@ -104,13 +106,13 @@ func (f *feed) untrack(g Group) {
 
 func (f *feed) end() uint64 { return f.base + uint64(len(f.log)) }
 
-// abort ends a feed. It leaves a gap, by which the peer notices.
+// abort ends a feed. It leaves a gap in the positions, which the peer detects.
 func (f *feed) abort() {
 	f.base, f.log, f.ended = f.end()+1, nil, true
 	clear(f.tracked[:])
 }
 
-// take returns the changes from a position on, as far as they are kept, and counts them as sent.
+// take returns the retained changes from a position on, and marks them as sent.
 func (f *feed) take(from uint64) FeedPart {
 	from = min(max(from, f.base), f.end())
 	f.sent = f.end()
@@ -151,8 +153,8 @@ func (pub *Publisher) since(peer p2p.NodeID, id, from uint64) FeedPart {
 	return FeedPart{}
 }
 
-// Append adds the changed rows of a commit to the feeds that track them. It keeps nothing that
-// rowOf returns. Calls must be in the order of the commits.
+// Append adds the changed rows of a commit to the feeds that track them. It does not retain the
+// rows that rowOf returns. Calls must be in commit order.
 func (pub *Publisher) Append(changed []store.Key, rowOf func(store.Key) crdt.Row) {
 	pub.mu.Lock()
 	defer pub.mu.Unlock()
@@ -164,7 +166,8 @@ func (pub *Publisher) Append(changed []store.Key, rowOf func(store.Key) crdt.Row
 			}
 			row = rowOf(k).Append(row[:0])
 			f.log = append(binary.AppendUvarint(wire.AppendKey(f.log, k), uint64(len(row))), row...)
-			// The changes of a copy that is catching up, or is being dropped, are not those of its rows.
+			// While a copy is catching up or being dropped, its changes do not reflect the current
+			// rows.
 			if len(f.log) > maxFeed || !pub.serves(k.Slot) {
 				f.abort()
 			}
@@ -180,11 +183,12 @@ func (pub *Publisher) serves(slot store.Slot) bool {
 	return pub.node.Serves(pub.node.Ring().PartitionOf(slot))
 }
 
-// runFeed pushes changes until there are none. A message that is lost is made up for by the next renewal.
+// runFeed pushes changes until there are none. The next renewal recovers the changes of a lost
+// message.
 func (pub *Publisher) runFeed(ctx context.Context, peer p2p.NodeID, f *feed) {
 	for more := true; more && f.pace.Wait(ctx) == nil; {
 		pub.mu.Lock()
-		unsent := f.sent < f.end() // a reply may have taken them along
+		unsent := f.sent < f.end() // a reply may already have carried them
 		part := f.take(f.sent)
 		pub.mu.Unlock()
 		if unsent {
@@ -204,12 +208,12 @@ type RenewRequest struct {
 	Feed     uint64            `cbor:"1,keyasint"` // 0 for none
 	From     uint64            `cbor:"2,keyasint"`
 	Unwanted []Group           `cbor:"3,keyasint,omitempty"`
-	Vectors  []store.Partition `cbor:"4,keyasint,omitempty"` // whose vectors are wanted too
+	Vectors  []store.Partition `cbor:"4,keyasint,omitempty"` // partitions whose vectors are requested too
 }
 
 // RenewReply has the changes that the subscriber lacks, and the partitions that the source serves.
 type RenewReply struct {
-	Changes FeedPart `cbor:"1,keyasint"` // of a new feed if the last has ended
+	Changes FeedPart `cbor:"1,keyasint"` // from a new feed if the previous one has ended
 	Served  []byte   `cbor:"2,keyasint"` // a bit for each partition
 	Vectors [][]byte `cbor:"3,keyasint,omitempty"`
 }
@@ -224,7 +228,7 @@ func (pub *Publisher) HandleRenew(_ context.Context, from p2p.NodeID, request Re
 	if len(request.Vectors) > wire.MaxVectors || slices.ContainsFunc(request.Vectors, func(p store.Partition) bool { return int(p) >= partitions }) {
 		return reply, wire.ErrMalformed
 	}
-	for _, p := range request.Vectors { // first: the changes of their dots are in the feed by then
+	for _, p := range request.Vectors { // read first, so that the changes of their dots are already in the feed
 		reply.Vectors = append(reply.Vectors, pub.node.Vector(p).Append(nil))
 	}
 	reply.Changes = pub.renew(from, request)

@@ -14,7 +14,7 @@ import (
 // smallCount is the count up to which the rows are returned too, so that a cache can keep it up to date.
 const smallCount = 64
 
-// Rows is the rows that this node stores.
+// Rows gives access to the rows that this node stores.
 type Rows interface {
 	// View calls fn with one snapshot of the rows.
 	View(fn func(Snapshot) error) error
@@ -32,8 +32,8 @@ type fillRead struct {
 	_     struct{} `cbor:",toarray"`
 	Kind  store.ReadKind
 	Span  wire.Span
-	Track bool // the result is cached, so changes of its row group are wanted
-	Last  bool // the last key of the group is wanted too
+	Track bool // the result is cached, so track changes of its row group
+	Last  bool // also return the last key of the group
 }
 
 func fillReadOf(r store.Read) fillRead { return fillRead{Kind: r.Kind, Span: wire.SpanOf(r.Range)} }
@@ -43,7 +43,7 @@ type FillRequest struct {
 	ID    string                 `cbor:"1,keyasint,omitempty"`
 	Needs []wire.PartitionDemand `cbor:"2,keyasint,omitempty"`
 	Feed  uint64                 `cbor:"3,keyasint"`
-	From  uint64                 `cbor:"4,keyasint"` // the position up to which the caller has the feed
+	From  uint64                 `cbor:"4,keyasint"` // the caller's position in the feed
 	Reads []fillRead             `cbor:"5,keyasint"`
 }
 
@@ -75,7 +75,7 @@ func readAll(rows Rows, reads []fillRead) ([]rowcache.Result, error) {
 				}
 				lasts[GroupOfRange(r)], known = last, true
 			}
-			if !known || r.Prefix <= last { // most groups are empty, and a new post's rows would come last
+			if !known || r.Prefix <= last { // most groups are empty, and a new post's rows sort after the last key
 				if results[i], err = readOne(snapshot, read.Kind, r); err != nil {
 					return err
 				}

@@ -19,23 +19,23 @@ import (
 )
 
 const (
-	// A subscription ends after between one and two times subscriptionTime, so that owners which were away get their
-	// share again.
+	// A subscription lasts between one and two times subscriptionTime, so that owners that were
+	// down get their share of subscribers again.
 	subscriptionTime = 5 * time.Minute
-	// subscriptionPause is the time between two subscriptions of a partition.
+	// subscriptionPause is the time between two subscriptions to a partition.
 	subscriptionPause = time.Second
 	// A lease that is in use is renewed when no more than renewAhead of it is left.
 	renewAhead = LeaseTime / 4
 	// Row groups share 2^counterBits counters. Those that share one are invalidated together.
 	counterBits = 18
-	// maxUnwanted bounds the row groups that one renewal gives up.
+	// maxUnwanted is the maximum number of row groups that one renewal unsubscribes from.
 	maxUnwanted = 4096
 )
 
 // subscription lets caches keep rows of a partition that this node does not store.
 type subscription struct {
 	from   atomic.Pointer[source]        // nil if there is no subscription
-	term   atomic.Uint64                 // the clock when all that was cached became invalid
+	term   atomic.Uint64                 // the clock when all cached rows were last invalidated
 	after  atomic.Uint64                 // the clock at this node's last write: only a later renewal counts
 	vector atomic.Pointer[causal.Vector] // writes whose changes have arrived; may be nil
 	until  time.Time                     // the end of the subscription, or of the pause after it; guarded by Subscriber.mu
@@ -58,11 +58,11 @@ type source struct {
 	// The rest is guarded by Subscriber.mu.
 	partitions       []store.Partition
 	running, waiting *renewal          // either may be nil
-	wanted           []store.Partition // whose vectors the next renewal asks for
-	unwanted         map[Group]bool    // which the next renewal gives up
+	wanted           []store.Partition // partitions whose vectors the next renewal requests
+	unwanted         map[Group]bool    // groups that the next renewal unsubscribes from
 }
 
-// renewal is one renewal of a lease. All who wait when it begins share it.
+// renewal is one renewal of a lease, shared by all requests that are waiting when it begins.
 type renewal struct {
 	number  uint64 // 0 until it begins
 	began   time.Duration
@@ -70,10 +70,11 @@ type renewal struct {
 	done    chan struct{}
 }
 
-// localVersion is the version in the cache of rows that this node stores. It sees all their changes.
+// localVersion is the cache version of the rows that this node stores. The cache sees all their
+// changes.
 const localVersion = 0
 
-// Cluster is what a Subscriber needs of the store.
+// Cluster is the part of the store that a Subscriber uses.
 type Cluster interface {
 	// Ring returns the current placement, or nil before this node has joined.
 	Ring() *ring.Ring
@@ -116,9 +117,9 @@ type Subscriber struct {
 
 	subscriptions []subscription             // by partition
 	commits       atomic.Uint64              // the position of local changes in the cache
-	clock         atomic.Uint64              // ticks for each renewal, and each term of a subscription
-	groups        []atomic.Uint32            // how often row groups were invalidated
-	slots         [store.Slots]atomic.Uint32 // how often any group of a slot was
+	clock         atomic.Uint64              // incremented for each renewal and each term of a subscription
+	groups        []atomic.Uint32            // invalidation counts of row groups
+	slots         [store.Slots]atomic.Uint32 // invalidation counts by slot, over all its groups
 
 	mu      sync.Mutex
 	sources map[p2p.NodeID]*source
@@ -145,8 +146,8 @@ func (s *Subscriber) Answer(r store.Read) (rowcache.Answer, bool) {
 // CachedBytes estimates the memory that the cache takes.
 func (s *Subscriber) CachedBytes() uint64 { return s.cache.Bytes() }
 
-// Committed applies the changed rows of a local commit to the cache. It keeps nothing that rowOf
-// returns. Calls must be in the order of the commits.
+// Committed applies the changed rows of a local commit to the cache. It does not retain the rows
+// that rowOf returns. Calls must be in commit order.
 func (s *Subscriber) Committed(changed []store.Key, rowOf func(store.Key) crdt.Row) {
 	position := s.commits.Add(1)
 	for _, k := range changed {
@@ -166,7 +167,7 @@ func (s *Subscriber) counter(g Group) *atomic.Uint32 {
 	return &s.groups[uint32(g)*0x9e3779b1>>(32-counterBits)] // Fibonacci hashing
 }
 
-// Invalidate changes the version of a row group, so that nothing cached of it is used again.
+// Invalidate changes the version of a row group, so that its cached data is not used again.
 func (s *Subscriber) Invalidate(g Group) {
 	s.counter(g).Add(1)
 	s.slots[g.slot()].Add(1)
@@ -191,7 +192,7 @@ func (s *Subscriber) want(from *source, g Group) {
 	delete(from.unwanted, g)
 }
 
-// feedsSlot reports whether a source is that of a slot's partition.
+// feedsSlot reports whether from is the source of a slot's partition.
 func (s *Subscriber) feedsSlot(from *source, slot store.Slot) bool {
 	return s.subscriptions[s.cluster.Ring().PartitionOf(slot)].from.Load() == from
 }
@@ -236,8 +237,8 @@ func (s *Subscriber) Poll(ctx context.Context, slot store.Slot) (subscribed, pen
 	return subscribed, r != nil
 }
 
-// subscribed reports whether caches may answer a request for a slot, or else returns the renewal after
-// which they may, if there is any.
+// subscribed reports whether caches may answer a request for a slot. If not, it returns the renewal
+// to wait for, if there is one.
 func (s *Subscriber) subscribed(ctx context.Context, slot store.Slot) (bool, *renewal) {
 	r, place := store.RequestOf(ctx), s.cluster.Ring()
 	if !r.AllowsSubscriptions() || place == nil {
@@ -268,8 +269,9 @@ func (s *Subscriber) subscribed(ctx context.Context, slot store.Slot) (bool, *re
 	return false, s.renewalAfter(from, began)
 }
 
-// leased reports whether a source was heard of recently enough for a request: since the request began or, if that
-// only reads, within the lease. It renews a lease that is about to end.
+// leased reports whether the last renewal from a source is recent enough for a request: since the
+// request began or, for a read-only request, within the lease. It renews a lease that is about to
+// expire.
 func (s *Subscriber) leased(from *source, l *subscription, r *store.Request) bool {
 	answered := from.answered.Load()
 	if answered <= max(from.after.Load(), l.after.Load()) {
@@ -282,7 +284,7 @@ func (s *Subscriber) leased(from *source, l *subscription, r *store.Request) boo
 	return left > 0 && !r.Writes || answered > r.Began(s.clock.Load())
 }
 
-// renewSoon begins a renewal, unless there is one. The caller may hold Subscriber.mu.
+// renewSoon starts a renewal, unless one is pending. The caller may hold Subscriber.mu.
 func (s *Subscriber) renewSoon(from *source) {
 	if from.renewing.CompareAndSwap(false, true) {
 		s.cfg.Spawn(func(ctx context.Context) { s.runRenewals(ctx, from) })
@@ -310,8 +312,8 @@ func (s *Subscriber) sourceOf(p store.Partition) *source {
 	return from
 }
 
-// SourceFor returns the owner that a request should read a partition from, so that it may cache what
-// it reads, or "" if any will do.
+// SourceFor returns the owner that a request should read a partition from so that the results can
+// be cached, or "" if any owner will do.
 func (s *Subscriber) SourceFor(ctx context.Context, p store.Partition) p2p.NodeID {
 	r, place := store.RequestOf(ctx), s.cluster.Ring()
 	if !r.AllowsSubscriptions() || place == nil || s.cluster.Stores(p) {
@@ -324,7 +326,7 @@ func (s *Subscriber) SourceFor(ctx context.Context, p store.Partition) p2p.NodeI
 	return from.node
 }
 
-// restart invalidates what was cached, and goes on with a source, which may be nil.
+// restart invalidates a subscription's cached rows and sets its source, which may be nil.
 func (s *Subscriber) restart(l *subscription, from *source) {
 	l.vector.Store(nil)
 	l.from.Store(from)
@@ -333,7 +335,8 @@ func (s *Subscriber) restart(l *subscription, from *source) {
 
 func (from *source) late() bool { return from.running != nil && time.Now().After(from.running.overdue) }
 
-// renewalAfter returns a renewal whose number is higher than some. The caller holds Subscriber.mu.
+// renewalAfter returns a renewal with a number higher than the given one. The caller holds
+// Subscriber.mu.
 func (s *Subscriber) renewalAfter(from *source, number uint64) *renewal {
 	if from.running != nil && from.running.number > number {
 		return from.running
@@ -345,13 +348,13 @@ func (s *Subscriber) renewalAfter(from *source, number uint64) *renewal {
 	return from.waiting
 }
 
-// runRenewals renews the lease of a source until nobody waits for that.
+// runRenewals renews the lease of a source until no further renewal is waiting.
 func (s *Subscriber) runRenewals(ctx context.Context, from *source) {
 	for more := true; more; {
 		request := s.beginRenewal(from)
 		reply, err := s.cluster.Renew(ctx, from.node, request)
 		if err != nil || len(reply.Vectors) != len(request.Vectors) {
-			reply = RenewReply{} // which serves nothing
+			reply = RenewReply{} // as if the source served no partition
 		}
 		more = s.endRenewal(from, request, &reply)
 	}
@@ -377,7 +380,8 @@ func (s *Subscriber) endRenewal(from *source, request RenewRequest, reply *Renew
 	defer from.applying.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// Until now the last lease has covered them. Nobody may keep what was read meanwhile either.
+	// The previous lease covered these groups until now. Rows that were read from them meanwhile
+	// must not stay cached either.
 	for _, g := range request.Unwanted {
 		if s.feedsSlot(from, g.slot()) {
 			s.Invalidate(g)
@@ -410,7 +414,8 @@ func (s *Subscriber) endRenewal(from *source, request RenewRequest, reply *Renew
 	return from.waiting != nil
 }
 
-// reviewSubscriptions ends those of a source that are over, and restarts the others unless its feed has continued.
+// reviewSubscriptions ends the subscriptions of a source that are due to end, and restarts the
+// others unless the feed continued without a gap.
 func (s *Subscriber) reviewSubscriptions(from *source, reply *RenewReply, continued bool) {
 	place, now := s.cluster.Ring(), time.Now()
 	slow := !s.cluster.Healthy(from.node)
@@ -435,8 +440,8 @@ func (s *Subscriber) HandleFeed(_ context.Context, node p2p.NodeID, part FeedPar
 	return none, nil
 }
 
-// applyFeed applies the changes of a part that are new, and reports whether it continues the feed. Parts come
-// by pushes and with replies, so they may overlap or overtake each other.
+// applyFeed applies the new changes in a part, and reports whether the part continues the feed.
+// Parts arrive in pushes and in replies, so they may overlap or arrive out of order.
 func (s *Subscriber) applyFeed(from *source, part FeedPart) bool {
 	from.applying.Lock()
 	defer from.applying.Unlock()
@@ -457,7 +462,7 @@ func (s *Subscriber) applyFeed(from *source, part FeedPart) bool {
 		}
 		rest, keys = after, append(keys, k)
 		row := func() crdt.Row {
-			row, _, _ := crdt.ConsumeRow(bytes.Clone(encoded)) // its owner has encoded it
+			row, _, _ := crdt.ConsumeRow(bytes.Clone(encoded)) // encoded by the row's owner
 			return row
 		}
 		version := s.Version(k.Slot, k.Family)

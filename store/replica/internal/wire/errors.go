@@ -14,12 +14,12 @@ var (
 	// ErrNotServing is a node's answer to a request for a partition that it does not own or has
 	// not caught up with.
 	ErrNotServing = errors.New("replica: the node does not serve this partition now")
-	// ErrTooMuch refuses a batch of reads that does not fit into one message. The caller then
-	// reads one partition at a time.
+	// ErrTooMuch is returned for a batch of reads that does not fit into one message. The caller
+	// then reads one partition at a time.
 	ErrTooMuch = fmt.Errorf("%w: too much for one message", store.ErrUnavailable)
 )
 
-// codes has the errors that keep their identity across nodes.
+// codes lists the errors that keep their identity across nodes.
 var codes = map[string]error{
 	"not-found":   store.ErrNotFound,
 	"exists":      store.ErrExists,
@@ -32,7 +32,7 @@ var codes = map[string]error{
 	"closed":      store.ErrEngineClosed,
 }
 
-// ToRemote gives an error the code from which FromRemote restores it.
+// ToRemote attaches a code to an error, from which FromRemote restores it.
 func ToRemote(err error) error {
 	if err == nil {
 		return nil

@@ -14,24 +14,25 @@ func AppendKey(b []byte, k store.Key) []byte { return new(KeyList).Append(b, k) 
 // ConsumeKey decodes a key of AppendKey, and returns the bytes after it.
 func ConsumeKey(b []byte) (store.Key, []byte, error) { return new(KeyList).Consume(b) }
 
-// KeyList encodes or decodes keys one after another. The zero KeyList takes each by itself, as
-// most messages have them.
+// KeyList encodes or decodes a sequence of keys. The zero KeyList encodes each key independently,
+// as most messages do.
 //
-// The logs and messages pack their lists: the keys of a write are mostly one post in many homes, or many posts
-// in one. In place of its length, a packed key has packedMark plus the number of bytes with which
-// its sort begins like the one before; then the number with which it ends like that; then the
-// length and the bytes of what lies between.
+// Logs and some messages pack their lists, since the keys of a write are mostly one post in many
+// home timelines, or many posts in one. In place of its length, a packed key has packedMark plus
+// the length of the prefix that its sort key shares with the previous one; then the length of the
+// shared suffix; then the length and the bytes of the part in between.
 type KeyList struct {
-	Packs  bool   // leave out what a key shares with the one before
-	before string // the last sort, if it packs
-	// sorts has those that were decoded last, several in one allocation.
+	Packs  bool   // omit the prefix and suffix shared with the previous key
+	before string // the previous sort key, if Packs is set
+	// sorts holds the most recently decoded sort keys, several per allocation.
 	sorts strings.Builder
 }
 
-// sortsRoom is the memory that one decoded key can keep in use.
+// sortsRoom is the amount of memory that one decoded key can keep alive.
 const sortsRoom = 512
 
-// packedMark is longer than any sort, so that a list that is not packed reads like one that is.
+// packedMark exceeds the length of any sort key, so that the packed decoder also reads unpacked
+// lists.
 const packedMark = store.MaxSort + 1
 
 // Packed returns a list that packs its keys.
@@ -51,7 +52,8 @@ func (l *KeyList) Append(b []byte, k store.Key) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(middle))), middle...)
 }
 
-// shared returns with how many bytes two strings begin alike, and with how many others they end so.
+// shared returns the lengths of the common prefix and common suffix of two strings. The two do not
+// overlap.
 func shared(a, b string) (head, tail int) {
 	n := min(len(a), len(b))
 	for ; head+8 <= n; head += 8 {
@@ -96,7 +98,7 @@ func (l *KeyList) Consume(b []byte) (store.Key, []byte, error) {
 	return store.Key{Slot: store.Slot(binary.BigEndian.Uint16(b)), Family: store.Family(b[2]), Sort: sort}, rest, nil
 }
 
-// CutKey returns the parts of the sort of an encoded key, and what follows the key.
+// CutKey returns the parts of an encoded key's sort key, and the bytes after the key.
 func CutKey(b []byte) (head, tail int, middle, rest []byte, err error) {
 	if len(b) < 3 {
 		return 0, 0, nil, nil, ErrMalformed
@@ -113,7 +115,7 @@ func CutKey(b []byte) (head, tail int, middle, rest []byte, err error) {
 	return head, tail, rest[:size], rest[size:], nil
 }
 
-// cutLength returns a small number and the rest, or -1 and nothing.
+// cutLength returns a small number and the remaining bytes, or -1 and nil.
 func cutLength(b []byte) (int, []byte) {
 	length, n := binary.Uvarint(b)
 	if n <= 0 || length > packedMark+store.MaxSort {
@@ -137,7 +139,7 @@ func (l *KeyList) ConsumeAll(b []byte) (ks []store.Key, rest []byte, err error) 
 	if err != nil || count == 0 {
 		return nil, rest, err
 	}
-	ks = make([]store.Key, min(count, len(rest)/4+1)) // no key is shorter
+	ks = make([]store.Key, min(count, len(rest)/4+1)) // a key takes at least four bytes
 	for i := range ks {
 		if ks[i], rest, err = l.Consume(rest); err != nil {
 			return nil, nil, err

@@ -7,7 +7,7 @@ import (
 	"grapevine/store"
 )
 
-// Demand is what a request requires of the owner that serves it.
+// Demand is the consistency that a request requires of the owner that serves it.
 type Demand struct {
 	Needs  []byte `cbor:"1,keyasint,omitempty"` // vector of the writes that the session must see
 	Quorum bool   `cbor:"2,keyasint,omitempty"`
@@ -15,7 +15,7 @@ type Demand struct {
 	Everyone bool `cbor:"3,keyasint,omitempty"`
 }
 
-// DemandOf returns what the request of a context requires of an owner of a partition.
+// DemandOf returns the Demand of the context's request on a partition.
 func DemandOf(ctx context.Context, p store.Partition) Demand {
 	r := store.RequestOf(ctx)
 	if r == nil {

@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	// MaxRead bounds the rows in one request to another node.
+	// MaxRead is the maximum number of rows in one request to another node.
 	MaxRead = 4096
-	// MaxFound bounds the bytes of the rows in one reply.
+	// MaxFound is the maximum size, in bytes, of the rows in one reply.
 	MaxFound = p2p.MaxMessage - 64
-	// MaxVectors bounds the partitions whose vectors one request asks for.
+	// MaxVectors is the maximum number of partitions whose vectors one request asks for.
 	MaxVectors = 64
 	// RowOverhead estimates the bytes that a row takes in the engine besides its encoding.
 	RowOverhead = 256
