@@ -42,9 +42,9 @@ func TestImportedDataIsServedNormallyWithoutNotifications(t *testing.T) {
 		}
 		s.everywhere(carl, "/v1/users/@ada/followers", "carl")
 		s.converge()
-		var told page
-		if s.expect(http.StatusOK, 2, carl, "GET", "/v1/notifications", nil, &told); len(told.Items) > 0 {
-			t.Errorf("carl is told of %+v", told.Items)
+		var notifications page
+		if s.expect(http.StatusOK, 2, carl, "GET", "/v1/notifications", nil, &notifications); len(notifications.Items) > 0 {
+			t.Errorf("carl is told of %+v", notifications.Items)
 		}
 
 		var figures client.Insights

@@ -87,14 +87,14 @@ func TestRepeatedActionIsOneEvent(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 			time.Sleep(time.Minute)
-			told := 0
+			received := 0
 			for _, e := range l.events() {
 				if e.event == "notification" {
-					told++
+					received++
 				}
 			}
-			if sent := len(s.hooks.of(url)); told != want || sent != want {
-				t.Errorf("after %s there were %d live events and %d of webhooks, want %d", act[2], told, sent, want)
+			if sent := len(s.hooks.of(url)); received != want || sent != want {
+				t.Errorf("after %s there were %d live events and %d of webhooks, want %d", act[2], received, sent, want)
 			}
 		}
 	})

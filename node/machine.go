@@ -24,9 +24,9 @@ import (
 	"grapevine/p2p/swim"
 	"grapevine/services/search/segments"
 	"grapevine/store/archive"
+	"grapevine/store/backupstore"
 	"grapevine/store/badgerdb"
 	"grapevine/store/blocks"
-	"grapevine/store/depot"
 )
 
 // ErrIdentityInUse is returned by New and Run if another process runs with the identity
@@ -103,7 +103,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if cfg.BackupTo != "" && !cfg.Edge {
 		at, err := archive.ParseLocation(cfg.BackupTo)
 		if err == nil {
-			deps.BackupStorage, err = depot.Open(at, cfg.Data)
+			deps.BackupStorage, err = backupstore.Open(at, cfg.Data)
 		}
 		if err != nil {
 			return fmt.Errorf("--backup-to: %w", err)

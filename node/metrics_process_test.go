@@ -55,13 +55,13 @@ func gathered(t *testing.T, c prometheus.Collector) map[string]float64 {
 
 func TestStorageBytesMatchKernelCounters(t *testing.T) {
 	t.Parallel()
-	told := gathered(t, storageMetrics{process(t, map[string]string{
+	values := gathered(t, storageMetrics{process(t, map[string]string{
 		"io": "rchar: 1\nwchar: 2\nsyscr: 3\nsyscw: 4\nread_bytes: 4096\nwrite_bytes: 81920\ncancelled_write_bytes: 5\n",
 	})})
 	for name, want := range map[string]float64{
 		"grapevine_process_storage_read_bytes_total": 4096, "grapevine_process_storage_written_bytes_total": 81920,
 	} {
-		if got := told[name]; got != want {
+		if got := values[name]; got != want {
 			t.Errorf("%s is %v, want %v", name, got, want)
 		}
 	}
@@ -81,7 +81,7 @@ func TestANodeReadsTheMemoryOfItsProcess(t *testing.T) {
 
 func TestMissingKernelStorageCountersAreNotAnError(t *testing.T) {
 	t.Parallel()
-	if told := gathered(t, storageMetrics{process(t, nil)}); len(told) != 0 {
-		t.Errorf("told are %v", told)
+	if values := gathered(t, storageMetrics{process(t, nil)}); len(values) != 0 {
+		t.Errorf("told are %v", values)
 	}
 }

@@ -43,12 +43,12 @@ func exposition(t *testing.T) string {
 	if _, err := resolver(ready.DNS).LookupHost(context.Background(), "grapevine."); err != nil {
 		t.Fatal(err)
 	}
-	var told string
+	var scraped string
 	await(t, "the load is estimated", func() bool {
-		told = metricsOf(t, trusted, ready.URL)
-		return strings.Contains(told, "\ngrapevine_head_room_ratio{")
+		scraped = metricsOf(t, trusted, ready.URL)
+		return strings.Contains(scraped, "\ngrapevine_head_room_ratio{")
 	})
-	return told
+	return scraped
 }
 
 func TestMetricsFollowPrometheusConventions(t *testing.T) {

@@ -61,9 +61,9 @@ func TestAReportedPostIsRemovedWhileANodeIsDead(t *testing.T) {
 		resolved := mustValue(w.as("mia", 2).Reports(ctx, social.ReportResolved, firstPage)).Items
 		w.equal("2 remove", len(resolved), resolved[0].Outcome.Action, resolved[0].Text)
 
-		told := mustValue(w.as("ada", 2).Account(ctx, client.Me)).Notices
-		w.equal("1 remove the rules "+post, len(told), told[0].Action, told[0].Reason, told[0].Post)
-		appeal := client.Appeal{Action: told[0].ID, Text: "they are good"}
+		notices := mustValue(w.as("ada", 2).Account(ctx, client.Me)).Notices
+		w.equal("1 remove the rules "+post, len(notices), notices[0].Action, notices[0].Reason, notices[0].Post)
+		appeal := client.Appeal{Action: notices[0].ID, Text: "they are good"}
 		w.refused(404, "action")(w.as("bob", 0).Appeal(ctx, appeal))
 		w.succeeds(w.as("ada", 2).Appeal(ctx, appeal))
 		queue = w.waiting(0)

@@ -15,7 +15,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/p2p"
 	"grapevine/store/archive"
-	"grapevine/store/depot"
+	"grapevine/store/backupstore"
 )
 
 // backupEvery is the interval between the backups of a simulated cluster, which keeps three.
@@ -31,7 +31,7 @@ func newBackupDir(t *testing.T) backupDir { return backupDir{t, t.TempDir()} }
 
 // of returns the directory as a node's backup storage.
 func (v backupDir) of(int) archive.Storage {
-	d, err := depot.Open(archive.Location{Dir: v.dir}, "")
+	d, err := backupstore.Open(archive.Location{Dir: v.dir}, "")
 	if err != nil {
 		v.t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/store/archive"
-	"grapevine/store/depot"
+	"grapevine/store/backupstore"
 )
 
 // backupVerbs create and verify backups.
@@ -115,7 +115,7 @@ func storageOf(file string) (archive.Storage, string, error) {
 	if name == "" {
 		return nil, "", usage{fmt.Errorf("%q has no file name; add one, such as s3://%s/monday.gvb", file, at.Bucket)}
 	}
-	kept, err := depot.Open(at, "")
+	kept, err := backupstore.Open(at, "")
 	if err != nil {
 		return nil, "", usage{err}
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAQuantileLiesWithinItsBucket(t *testing.T) {
+func TestQuantileIsInterpolatedWithinBucket(t *testing.T) {
 	t.Parallel()
 	buckets := []Bucket{{Seconds: 1, Count: 50}, {Seconds: 2, Count: 90}, {Seconds: 4, Count: 100}}
 	for q, want := range map[float64]float64{0.25: 0.5, 0.5: 1, 0.7: 1.5, 0.95: 3, 1: 4} {

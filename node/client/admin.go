@@ -20,7 +20,7 @@ type admins struct{ sync.Map }
 func (c *Client) send(h *http.Client, req *http.Request) (*http.Response, error) {
 	forOperators := IsForOperators(req.URL.Path)
 	if admin, known := c.admins.Load(c.base); known && forOperators {
-		resp, err := h.Do(moved(req, admin.(*url.URL)))
+		resp, err := h.Do(withAddress(req, admin.(*url.URL)))
 		if err != nil {
 			c.admins.Delete(c.base) // the node may have restarted with another address
 		}
@@ -34,17 +34,17 @@ func (c *Client) send(h *http.Client, req *http.Request) (*http.Response, error)
 	if err != nil || admin.Host == "" || OnLoopback(admin.String()) && !OnLoopback(c.base) {
 		return resp, nil
 	}
-	there, err := h.Do(moved(req, admin))
+	adminResp, err := h.Do(withAddress(req, admin))
 	if err != nil {
 		return resp, nil
 	}
 	resp.Body.Close()
 	c.admins.Store(c.base, admin)
-	return there, nil
+	return adminResp, nil
 }
 
-// moved returns a copy of a request for the same path at another address.
-func moved(req *http.Request, to *url.URL) *http.Request {
+// withAddress returns a copy of a request for the same path at another address.
+func withAddress(req *http.Request, to *url.URL) *http.Request {
 	out := req.Clone(req.Context())
 	out.URL.Scheme, out.URL.Host, out.Host = to.Scheme, to.Host, ""
 	if req.GetBody != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 // streamIdleTimeout is the longest that a stream may go without data.
-const silence = 30 * time.Second
+const streamIdleTimeout = 30 * time.Second
 
 // Backup streams partitions from the node, in the given order, in the format that
 // archive.Writer accepts. With asIs the node sends its copy even if it is no longer an
@@ -36,7 +36,7 @@ func (c *Client) partitions(ctx context.Context, partitions []int, asIs, files b
 		path += "&files=true"
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	s := &stream{cancel: cancel, watch: time.AfterFunc(silence, cancel)}
+	s := &stream{cancel: cancel, watch: time.AfterFunc(streamIdleTimeout, cancel)}
 	resp, err := c.open(ctx, http.MethodGet, path, nil) //nolint:bodyclose // stream.Close does
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -57,7 +57,7 @@ func (c *Client) restore(ctx context.Context, block []byte, resume bool, only st
 	if only != "" {
 		path += "&only=" + only
 	}
-	ctx, cancel := context.WithTimeout(ctx, silence)
+	ctx, cancel := context.WithTimeout(ctx, streamIdleTimeout)
 	defer cancel()
 	resp, err := c.open(ctx, http.MethodPost, path, block) //nolint:bodyclose // readReply does
 	if err != nil {
@@ -75,7 +75,7 @@ type stream struct {
 
 func (s *stream) Read(b []byte) (int, error) {
 	n, err := s.body.Read(b)
-	s.watch.Reset(silence)
+	s.watch.Reset(streamIdleTimeout)
 	return n, err
 }
 

@@ -125,11 +125,11 @@ func (c *Client) RestoreAll(ctx context.Context, file io.ReadSeeker, resume bool
 		return summary, err
 	}
 	r := &restore{c: c, progress: progress, total: summary.Rows, done: make(chan Restored)}
-	told := make(chan struct{})
-	go r.tell(told)
+	reported := make(chan struct{})
+	go r.reportProgress(reported)
 	defer func() {
 		close(r.done)
-		<-told
+		<-reported
 	}()
 	for _, r.only = range []string{RestoreResults, RestoreCauses} {
 		if err := r.read(ctx, file, resume); err != nil {
@@ -188,7 +188,7 @@ func (r *restore) read(ctx context.Context, file io.ReadSeeker, resume bool) err
 }
 
 // reportProgress adds up the results and reports the progress.
-func (r *restore) tell(ended chan<- struct{}) {
+func (r *restore) reportProgress(ended chan<- struct{}) {
 	defer close(ended)
 	var sent, restored int64
 	for d := range r.done {

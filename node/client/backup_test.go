@@ -90,7 +90,7 @@ func (o *owner) backup(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestABackupTakesFromAnotherOwnerWhatOneFailsToGive(t *testing.T) {
+func TestBackupFallsBackToAnotherOwner(t *testing.T) {
 	t.Parallel()
 	broken, sound := newOwner(t, true), newOwner(t, false)
 	broken.others = []*owner{sound}
@@ -123,7 +123,7 @@ func TestABackupTakesFromAnotherOwnerWhatOneFailsToGive(t *testing.T) {
 	}
 }
 
-func TestABackupOfOneNodeAsksNoOther(t *testing.T) {
+func TestSingleNodeBackupContactsNoOtherNode(t *testing.T) {
 	t.Parallel()
 	one, other := newOwner(t, false), newOwner(t, false)
 	one.others = []*owner{other}
@@ -142,7 +142,7 @@ func TestABackupOfOneNodeAsksNoOther(t *testing.T) {
 }
 
 // Temporary errors are retried; refusals are not.
-func TestARestoreRepeatsBlocksThatTheClusterCouldNotTake(t *testing.T) {
+func TestRestoreRetriesTemporaryErrors(t *testing.T) {
 	t.Parallel()
 	f, err := os.Create(filepath.Join(t.TempDir(), "backup"))
 	if err != nil {

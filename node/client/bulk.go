@@ -17,8 +17,8 @@ import (
 // is read, onLine is called with each line of the reply: the rejected lines and, with ids, the ids
 // assigned to the others. The counts come last. If they are not Complete, send the file again. Bulk
 // needs the operator token.
-func (c *Client) Bulk(ctx context.Context, file io.Reader, source string, ids bool, tell func(social.BulkLine)) (done social.BulkDone, err error) {
-	return c.BulkWith(ctx, file, BulkOptions{Source: source, IDs: ids}, tell)
+func (c *Client) Bulk(ctx context.Context, file io.Reader, source string, ids bool, onLine func(social.BulkLine)) (done social.BulkDone, err error) {
+	return c.BulkWith(ctx, file, BulkOptions{Source: source, IDs: ids}, onLine)
 }
 
 // BulkOptions are the parameters of POST /v1/bulk.
@@ -29,7 +29,7 @@ type BulkOptions struct {
 }
 
 // BulkWith is Bulk with all its options.
-func (c *Client) BulkWith(ctx context.Context, file io.Reader, o BulkOptions, tell func(social.BulkLine)) (done social.BulkDone, err error) {
+func (c *Client) BulkWith(ctx context.Context, file io.Reader, o BulkOptions, onLine func(social.BulkLine)) (done social.BulkDone, err error) {
 	query := url.Values{}
 	if o.Source != "" {
 		query.Set("source", o.Source)
@@ -63,6 +63,6 @@ func (c *Client) BulkWith(ctx context.Context, file io.Reader, o BulkOptions, te
 		case l.Last != nil:
 			return done, json.Unmarshal(raw, &done)
 		}
-		tell(l.BulkLine)
+		onLine(l.BulkLine)
 	}
 }

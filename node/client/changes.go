@@ -33,7 +33,7 @@ func (c *Client) Acknowledge(ctx context.Context, group, cursor string) error {
 // ends the feed, which returns io.EOF. A Cursor is "" if it equals that of the previous line. The
 // object of a line is valid only during the call. Changes needs the operator token. It has no
 // timeout other than ctx.
-func (c *Client) Changes(ctx context.Context, f FeedOptions, take func(Change) error) error {
+func (c *Client) Changes(ctx context.Context, f FeedOptions, handle func(Change) error) error {
 	query := url.Values{"brief": {"true"}}
 	for name, value := range map[string]string{"after": f.After, "types": strings.Join(f.Types, ","), "group": f.Group} {
 		if value != "" {
@@ -58,7 +58,7 @@ func (c *Client) Changes(ctx context.Context, f FeedOptions, take func(Change) e
 		if err := json.Unmarshal(lines.Bytes(), &line); err != nil {
 			return fmt.Errorf("client: decoding a change: %w", err)
 		}
-		if err := take(line); err != nil {
+		if err := handle(line); err != nil {
 			return err
 		}
 	}

@@ -121,7 +121,7 @@ func Capture(ctx context.Context, r *Reply) context.Context {
 }
 
 // recordReply stores the reply's session token, and fills the Reply of Capture.
-func (c *Client) note(ctx context.Context, resp *http.Response) {
+func (c *Client) recordReply(ctx context.Context, resp *http.Response) {
 	token := resp.Header.Get(HeaderSession)
 	if token != "" {
 		c.session.merge(token)

@@ -17,7 +17,7 @@ func tokenOf(p store.Partition, seq uint64) string {
 	return r.Token()
 }
 
-func TestASessionJoinsTheWritesOfConcurrentReplies(t *testing.T) {
+func TestSessionMergesConcurrentReplies(t *testing.T) {
 	t.Parallel()
 	var s session
 	s.merge(tokenOf(1, 10))
@@ -35,7 +35,7 @@ func TestASessionJoinsTheWritesOfConcurrentReplies(t *testing.T) {
 	}
 }
 
-func TestAPauseIsReadInSecondsOrAsADate(t *testing.T) {
+func TestRetryAfterAcceptsSecondsOrDate(t *testing.T) {
 	t.Parallel()
 	in := func(d time.Duration) string { return time.Now().Add(d).UTC().Format(http.TimeFormat) }
 	for text, want := range map[string]time.Duration{
@@ -48,7 +48,7 @@ func TestAPauseIsReadInSecondsOrAsADate(t *testing.T) {
 	}
 }
 
-func TestAReplyThatIsNoProblemIsAnErrorStill(t *testing.T) {
+func TestErrorReplyWithoutProblemBodyIsAnError(t *testing.T) {
 	t.Parallel()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusBadGateway)
@@ -61,7 +61,7 @@ func TestAReplyThatIsNoProblemIsAnErrorStill(t *testing.T) {
 	}
 }
 
-func TestAMalformedURLAndAnAbsentNodeAreErrors(t *testing.T) {
+func TestMalformedURLAndUnreachableNodeAreErrors(t *testing.T) {
 	t.Parallel()
 	for _, base := range []string{"::", "http://127.0.0.1:1"} {
 		if _, err := New(base).Members(t.Context()); err == nil || StatusOf(err) != 0 {

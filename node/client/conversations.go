@@ -9,13 +9,13 @@ import (
 
 // Conversations lists the conversations of the client's account, those with the newest
 // posts first.
-func (c *Client) Conversations(ctx context.Context, cut social.PageRequest) (ConversationPage, error) {
-	return list[social.Conversation[*social.Post]](ctx, c, "/v1/conversations", cut)
+func (c *Client) Conversations(ctx context.Context, page social.PageRequest) (ConversationPage, error) {
+	return list[social.Conversation[*social.Post]](ctx, c, "/v1/conversations", page)
 }
 
 // ConversationPosts lists the posts of a conversation, newest first.
-func (c *Client) ConversationPosts(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.Post], error) {
-	return list[social.Post](ctx, c, conversationPath(id)+"/posts", cut)
+func (c *Client) ConversationPosts(ctx context.Context, id string, page social.PageRequest) (social.Page[social.Post], error) {
+	return list[social.Post](ctx, c, conversationPath(id)+"/posts", page)
 }
 
 // ReadConversation marks a conversation as read up to a post; "" means the newest.

@@ -20,13 +20,13 @@ import (
 // ExportPartition calls handle with every object in a consistent snapshot of a partition that the
 // node owns. With since, it skips objects that have not changed after that time. Direct includes
 // direct posts. The object of a line is valid only during the call. It needs the operator token.
-func (c *Client) ExportPartition(ctx context.Context, partition int, since time.Time, direct bool, take func(Change) error) error {
+func (c *Client) ExportPartition(ctx context.Context, partition int, since time.Time, direct bool, handle func(Change) error) error {
 	query := url.Values{"partition": {strconv.Itoa(partition)}, "direct": {strconv.FormatBool(direct)}}
 	if !since.IsZero() {
 		query.Set("since", since.UTC().Format(time.RFC3339))
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	s := &stream{cancel: cancel, watch: time.AfterFunc(silence, cancel)}
+	s := &stream{cancel: cancel, watch: time.AfterFunc(streamIdleTimeout, cancel)}
 	defer s.Close()
 	resp, err := c.open(ctx, http.MethodGet, "/v1/cluster/export?"+query.Encode(), nil) //nolint:bodyclose // stream.Close does
 	if err != nil {
@@ -43,7 +43,7 @@ func (c *Client) ExportPartition(ctx context.Context, partition int, since time.
 		if line.Op == social.OpMark {
 			return nil
 		}
-		if err := take(line); err != nil {
+		if err := handle(line); err != nil {
 			return err
 		}
 	}

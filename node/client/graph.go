@@ -18,33 +18,33 @@ func (c *Client) Unfollow(ctx context.Context, ref, other string) error {
 }
 
 // Following lists the accounts that an account follows.
-func (c *Client) Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, userPath(ref)+"/following", cut)
+func (c *Client) Following(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, userPath(ref)+"/following", page)
 }
 
 // Followers lists an account's followers.
-func (c *Client) Followers(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, userPath(ref)+"/followers", cut)
+func (c *Client) Followers(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, userPath(ref)+"/followers", page)
 }
 
 // Friends lists an account's friends: accepted friend requests and mutual follows.
-func (c *Client) Friends(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, userPath(ref)+"/friends", cut)
+func (c *Client) Friends(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, userPath(ref)+"/friends", page)
 }
 
 // Mutuals lists the common followers of two accounts.
-func (c *Client) Mutuals(ctx context.Context, ref, other string, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, toward(ref, "mutuals", other), cut)
+func (c *Client) Mutuals(ctx context.Context, ref, other string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, relationPath(ref, "mutuals", other), page)
 }
 
 // Suggestions lists accounts that an account might want to follow.
-func (c *Client) Suggestions(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.Suggestion], error) {
-	return list[social.Suggestion](ctx, c, userPath(ref)+"/suggestions", cut)
+func (c *Client) Suggestions(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.Suggestion], error) {
+	return list[social.Suggestion](ctx, c, userPath(ref)+"/suggestions", page)
 }
 
 // Path returns a shortest chain of follows from one account to another.
 func (c *Client) Path(ctx context.Context, ref, other string) (out Path, err error) {
-	return out, c.call(ctx, "GET", toward(ref, "path", other), nil, &out)
+	return out, c.call(ctx, "GET", relationPath(ref, "path", other), nil, &out)
 }
 
 // Relations returns the relations between the client's own account and those with these ids, at
@@ -57,7 +57,7 @@ func (c *Client) Relations(ctx context.Context, ids ...string) ([]social.Related
 
 // Relation returns the relations between the client's own account and another.
 func (c *Client) Relation(ctx context.Context, ref, other string) (out social.Relation, err error) {
-	return out, c.call(ctx, "GET", toward(ref, "relations", other), nil, &out)
+	return out, c.call(ctx, "GET", relationPath(ref, "relations", other), nil, &out)
 }
 
 // Befriend sends a friend request to another account, or accepts its request.
@@ -67,69 +67,69 @@ func (c *Client) Befriend(ctx context.Context, ref, friend string) (out Befriend
 
 // Unfriend ends a friendship, or withdraws or declines a request.
 func (c *Client) Unfriend(ctx context.Context, ref, other string) error {
-	return c.call(ctx, "DELETE", toward(ref, "friends", other), nil, nil)
+	return c.call(ctx, "DELETE", relationPath(ref, "friends", other), nil, nil)
 }
 
 // FriendRequests lists the open friend requests of the client's own account.
-func (c *Client) FriendRequests(ctx context.Context, ref string, d social.RequestDirection, cut social.PageRequest) (out social.Page[social.User], err error) {
-	q := cutValues(cut)
+func (c *Client) FriendRequests(ctx context.Context, ref string, d social.RequestDirection, page social.PageRequest) (out social.Page[social.User], err error) {
+	q := pageValues(page)
 	q.Set("direction", string(d))
 	return out, c.call(ctx, "GET", userPath(ref)+"/friend-requests?"+q.Encode(), nil, &out)
 }
 
 // BlockUser makes the client's own account block another.
 func (c *Client) BlockUser(ctx context.Context, ref, other string) error {
-	return c.call(ctx, "PUT", toward(ref, "blocks", other), nil, nil)
+	return c.call(ctx, "PUT", relationPath(ref, "blocks", other), nil, nil)
 }
 
 // UnblockUser ends a block.
 func (c *Client) UnblockUser(ctx context.Context, ref, other string) error {
-	return c.call(ctx, "DELETE", toward(ref, "blocks", other), nil, nil)
+	return c.call(ctx, "DELETE", relationPath(ref, "blocks", other), nil, nil)
 }
 
 // Blocks lists the accounts that the client's own account blocks.
-func (c *Client) Blocks(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, userPath(ref)+"/blocks", cut)
+func (c *Client) Blocks(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, userPath(ref)+"/blocks", page)
 }
 
 // MuteUser makes the client's own account mute another.
 func (c *Client) MuteUser(ctx context.Context, ref, other string) error {
-	return c.call(ctx, "PUT", toward(ref, "mutes", other), nil, nil)
+	return c.call(ctx, "PUT", relationPath(ref, "mutes", other), nil, nil)
 }
 
 // UnmuteUser ends a mute.
 func (c *Client) UnmuteUser(ctx context.Context, ref, other string) error {
-	return c.call(ctx, "DELETE", toward(ref, "mutes", other), nil, nil)
+	return c.call(ctx, "DELETE", relationPath(ref, "mutes", other), nil, nil)
 }
 
 // Mutes lists the accounts that the client's own account mutes.
-func (c *Client) Mutes(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, userPath(ref)+"/mutes", cut)
+func (c *Client) Mutes(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, userPath(ref)+"/mutes", page)
 }
 
 // relationPath returns the path of a relation between two accounts.
-func toward(ref, how, other string) string {
+func relationPath(ref, how, other string) string {
 	return userPath(ref) + "/" + how + "/" + url.PathEscape(other)
 }
 
 // FollowRequests lists the accounts that have requested to follow the client's account.
-func (c *Client) FollowRequests(ctx context.Context, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, userPath(Me)+"/follow-requests", cut)
+func (c *Client) FollowRequests(ctx context.Context, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, userPath(Me)+"/follow-requests", page)
 }
 
 // ApproveFollower approves a follow request.
 func (c *Client) ApproveFollower(ctx context.Context, other string) error {
-	return c.call(ctx, "PUT", toward(Me, "follow-requests", other), nil, nil)
+	return c.call(ctx, "PUT", relationPath(Me, "follow-requests", other), nil, nil)
 }
 
 // DeclineFollower declines a follow request.
 func (c *Client) DeclineFollower(ctx context.Context, other string) error {
-	return c.call(ctx, "DELETE", toward(Me, "follow-requests", other), nil, nil)
+	return c.call(ctx, "DELETE", relationPath(Me, "follow-requests", other), nil, nil)
 }
 
 // RemoveFollower removes a follower of the client's account.
 func (c *Client) RemoveFollower(ctx context.Context, other string) error {
-	return c.call(ctx, "DELETE", toward(Me, "followers", other), nil, nil)
+	return c.call(ctx, "DELETE", relationPath(Me, "followers", other), nil, nil)
 }
 
 // MutedWords returns the words that the client's account mutes.

@@ -80,8 +80,8 @@ func (c *Client) DeleteJob(ctx context.Context, id string) error {
 }
 
 // Jobs lists the jobs of one state in a queue of the client's account.
-func (c *Client) Jobs(ctx context.Context, queue string, state social.JobState, cut social.PageRequest) (out social.Page[social.Job], err error) {
-	q := cutValues(cut)
+func (c *Client) Jobs(ctx context.Context, queue string, state social.JobState, page social.PageRequest) (out social.Page[social.Job], err error) {
+	q := pageValues(page)
 	q.Set("state", string(state))
 	return out, c.call(ctx, "GET", queuePath(queue)+"/jobs?"+q.Encode(), nil, &out)
 }

@@ -13,8 +13,8 @@ func (c *Client) CreateList(ctx context.Context, in NewList) (out social.List, e
 }
 
 // Lists returns the lists of the client's own account.
-func (c *Client) Lists(ctx context.Context, cut social.PageRequest) (social.Page[social.List], error) {
-	return list[social.List](ctx, c, "/v1/lists", cut)
+func (c *Client) Lists(ctx context.Context, page social.PageRequest) (social.Page[social.List], error) {
+	return list[social.List](ctx, c, "/v1/lists", page)
 }
 
 // GetList returns a list of the client's own account.
@@ -33,8 +33,8 @@ func (c *Client) DeleteList(ctx context.Context, id string) error {
 }
 
 // ListMembers lists the accounts in a list of the client's own account.
-func (c *Client) ListMembers(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, listPath(id)+"/members", cut)
+func (c *Client) ListMembers(ctx context.Context, id string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, listPath(id)+"/members", page)
 }
 
 // AddToList adds an account to a list of the client's own account.
@@ -48,8 +48,8 @@ func (c *Client) RemoveFromList(ctx context.Context, id, ref string) error {
 }
 
 // ListTimeline lists the posts of the accounts in a list of the client's own account.
-func (c *Client) ListTimeline(ctx context.Context, id string, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
-	return listPosts(ctx, c, "/v1/timelines/lists/"+url.PathEscape(id), cut, only)
+func (c *Client) ListTimeline(ctx context.Context, id string, page social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
+	return listPosts(ctx, c, "/v1/timelines/lists/"+url.PathEscape(id), page, only)
 }
 
 func listPath(id string) string { return "/v1/lists/" + url.PathEscape(id) }

@@ -23,8 +23,8 @@ func (c *Client) Appeal(ctx context.Context, in Appeal) (out social.Report, err 
 }
 
 // Reports lists the reports in a state, ReportOpen or ReportResolved, newest first.
-func (c *Client) Reports(ctx context.Context, state string, cut social.PageRequest) (out Gathered[social.Report], err error) {
-	q := cutValues(cut)
+func (c *Client) Reports(ctx context.Context, state string, page social.PageRequest) (out Gathered[social.Report], err error) {
+	q := pageValues(page)
 	q.Set("state", state)
 	return out, c.call(ctx, "GET", moderationPath+"reports?"+q.Encode(), nil, &out)
 }
@@ -35,8 +35,8 @@ func (c *Client) Moderate(ctx context.Context, in social.NewAction) (out social.
 }
 
 // AuditLog lists moderation actions, newest first.
-func (c *Client) AuditLog(ctx context.Context, cut social.PageRequest) (out Gathered[social.Action], err error) {
-	return out, c.call(ctx, "GET", moderationPath+"log"+cutQuery(cut), nil, &out)
+func (c *Client) AuditLog(ctx context.Context, page social.PageRequest) (out Gathered[social.Action], err error) {
+	return out, c.call(ctx, "GET", moderationPath+"log"+pageQuery(page), nil, &out)
 }
 
 // InspectUser returns an account, even if it is suspended or awaiting approval.
@@ -45,8 +45,8 @@ func (c *Client) InspectUser(ctx context.Context, ref string) (out social.User, 
 }
 
 // InspectPosts lists the posts of an account, even if it is silenced or suspended.
-func (c *Client) InspectPosts(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.Post], error) {
-	return list[social.Post](ctx, c, moderationPath+"users/"+url.PathEscape(ref)+"/posts", cut)
+func (c *Client) InspectPosts(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.Post], error) {
+	return list[social.Post](ctx, c, moderationPath+"users/"+url.PathEscape(ref)+"/posts", page)
 }
 
 // SetRole gives an account a role.
@@ -86,8 +86,8 @@ func (c *Client) RemoveFilter(ctx context.Context, id string) error {
 }
 
 // Invites lists the invitations, newest first.
-func (c *Client) Invites(ctx context.Context, cut social.PageRequest) (out Gathered[social.Invite], err error) {
-	return out, c.call(ctx, "GET", moderationPath+"invites"+cutQuery(cut), nil, &out)
+func (c *Client) Invites(ctx context.Context, page social.PageRequest) (out Gathered[social.Invite], err error) {
+	return out, c.call(ctx, "GET", moderationPath+"invites"+pageQuery(page), nil, &out)
 }
 
 // Invite creates an invitation.

@@ -9,13 +9,13 @@ import (
 
 // Notifications lists the notifications of the client's account, newest first. Related
 // ones are grouped.
-func (c *Client) Notifications(ctx context.Context, cut social.PageRequest) (out NotificationPage, err error) {
-	return out, c.call(ctx, "GET", "/v1/notifications"+cutQuery(cut), nil, &out)
+func (c *Client) Notifications(ctx context.Context, page social.PageRequest) (out NotificationPage, err error) {
+	return out, c.call(ctx, "GET", "/v1/notifications"+pageQuery(page), nil, &out)
 }
 
 // EachNotification is like Notifications, without grouping.
-func (c *Client) EachNotification(ctx context.Context, cut social.PageRequest) (out NotificationPage, err error) {
-	q := cutValues(cut)
+func (c *Client) EachNotification(ctx context.Context, page social.PageRequest) (out NotificationPage, err error) {
+	q := pageValues(page)
 	q.Set("grouped", "false")
 	return out, c.call(ctx, "GET", "/v1/notifications?"+q.Encode(), nil, &out)
 }
@@ -66,8 +66,8 @@ func (c *Client) Publish(ctx context.Context, in NewMessage) (out social.Channel
 }
 
 // Channel lists the messages in a channel, newest first.
-func (c *Client) Channel(ctx context.Context, name string, cut social.PageRequest) (social.Page[social.ChannelMessage], error) {
-	return list[social.ChannelMessage](ctx, c, "/v1/channels/"+url.PathEscape(name), cut)
+func (c *Client) Channel(ctx context.Context, name string, page social.PageRequest) (social.Page[social.ChannelMessage], error) {
+	return list[social.ChannelMessage](ctx, c, "/v1/channels/"+url.PathEscape(name), page)
 }
 
 // CreateChannel creates a private channel.
@@ -86,8 +86,8 @@ func (c *Client) DeleteChannel(ctx context.Context, name string) error {
 }
 
 // ChannelMembers lists the members of a private channel.
-func (c *Client) ChannelMembers(ctx context.Context, name string, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, channelPath(name)+"/members", cut)
+func (c *Client) ChannelMembers(ctx context.Context, name string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, channelPath(name)+"/members", page)
 }
 
 // AddChannelMember adds a member to a private channel.

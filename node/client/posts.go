@@ -13,28 +13,28 @@ import (
 // ignored.
 
 // UserPosts lists an account's posts and reposts.
-func (c *Client) UserPosts(ctx context.Context, ref string, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
-	return listPosts(ctx, c, userPath(ref)+"/posts", cut, only)
+func (c *Client) UserPosts(ctx context.Context, ref string, page social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
+	return listPosts(ctx, c, userPath(ref)+"/posts", page, only)
 }
 
 // Home lists the posts of the accounts that the client's account follows.
-func (c *Client) Home(ctx context.Context, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
-	return listPosts(ctx, c, "/v1/timelines/home", cut, only)
+func (c *Client) Home(ctx context.Context, page social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
+	return listPosts(ctx, c, "/v1/timelines/home", page, only)
 }
 
 // Mentions lists the posts that mention the client's account.
-func (c *Client) Mentions(ctx context.Context, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
-	return listPosts(ctx, c, "/v1/timelines/mentions", cut, only)
+func (c *Client) Mentions(ctx context.Context, page social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
+	return listPosts(ctx, c, "/v1/timelines/mentions", page, only)
 }
 
 // Tagged lists the public posts with a hashtag.
-func (c *Client) Tagged(ctx context.Context, tag string, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
-	return listPosts(ctx, c, "/v1/timelines/tags/"+url.PathEscape(tag), cut, only)
+func (c *Client) Tagged(ctx context.Context, tag string, page social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
+	return listPosts(ctx, c, "/v1/timelines/tags/"+url.PathEscape(tag), page, only)
 }
 
 // Public lists all public posts, without reposts.
-func (c *Client) Public(ctx context.Context, cut social.PageRequest, only ...social.PostFilter) (out PublicPage, err error) {
-	return out, c.call(ctx, "GET", "/v1/timelines/public"+postQuery(cut, only), nil, &out)
+func (c *Client) Public(ctx context.Context, page social.PageRequest, only ...social.PostFilter) (out PublicPage, err error) {
+	return out, c.call(ctx, "GET", "/v1/timelines/public"+postQuery(page, only), nil, &out)
 }
 
 // SchedulePost schedules a post for publication. DeleteJob cancels it. Scheduled posts are jobs in
@@ -57,8 +57,8 @@ func (c *Client) Unlike(ctx context.Context, id string) error {
 }
 
 // Likes lists the accounts that like a post.
-func (c *Client) Likes(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, postPath(id)+"/likes", cut)
+func (c *Client) Likes(ctx context.Context, id string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, postPath(id)+"/likes", page)
 }
 
 // Repost shares a post with the followers of the client's account.
@@ -72,18 +72,18 @@ func (c *Client) Unrepost(ctx context.Context, id string) error {
 }
 
 // Reposts lists the accounts that reposted a post.
-func (c *Client) Reposts(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return list[social.User](ctx, c, postPath(id)+"/reposts", cut)
+func (c *Client) Reposts(ctx context.Context, id string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, postPath(id)+"/reposts", page)
 }
 
 // Thread returns a post with its ancestors and a page of its descendants.
-func (c *Client) Thread(ctx context.Context, id string, cut social.PageRequest) (out social.Thread[social.Post], err error) {
-	return out, c.call(ctx, "GET", postPath(id)+"/thread"+cutQuery(cut), nil, &out)
+func (c *Client) Thread(ctx context.Context, id string, page social.PageRequest) (out social.Thread[social.Post], err error) {
+	return out, c.call(ctx, "GET", postPath(id)+"/thread"+pageQuery(page), nil, &out)
 }
 
 // PostHistory lists the versions of a post's text, newest first.
-func (c *Client) PostHistory(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.PostVersion], error) {
-	return list[social.PostVersion](ctx, c, postPath(id)+"/history", cut)
+func (c *Client) PostHistory(ctx context.Context, id string, page social.PageRequest) (social.Page[social.PostVersion], error) {
+	return list[social.PostVersion](ctx, c, postPath(id)+"/history", page)
 }
 
 // Preview returns the preview of the first link in a post.
@@ -91,12 +91,12 @@ func (c *Client) Preview(ctx context.Context, id string) (out social.Preview, er
 	return out, c.call(ctx, "GET", postPath(id)+"/preview", nil, &out)
 }
 
-func listPosts(ctx context.Context, c *Client, path string, cut social.PageRequest, only []social.PostFilter) (out social.Page[social.Post], err error) {
-	return out, c.call(ctx, "GET", path+postQuery(cut, only), nil, &out)
+func listPosts(ctx context.Context, c *Client, path string, page social.PageRequest, only []social.PostFilter) (out social.Page[social.Post], err error) {
+	return out, c.call(ctx, "GET", path+postQuery(page, only), nil, &out)
 }
 
-func postQuery(cut social.PageRequest, only []social.PostFilter) string {
-	q := cutValues(cut)
+func postQuery(page social.PageRequest, only []social.PostFilter) string {
+	q := pageValues(page)
 	if len(only) > 0 {
 		addFilter(q, only[0])
 	}
@@ -124,13 +124,13 @@ func addFilter(q url.Values, f social.PostFilter) {
 	}
 }
 
-func cutValues(cut social.PageRequest) url.Values {
+func pageValues(page social.PageRequest) url.Values {
 	q := url.Values{}
-	if cut.Cursor != "" {
-		q.Set("cursor", cut.Cursor)
+	if page.Cursor != "" {
+		q.Set("cursor", page.Cursor)
 	}
-	if cut.Limit != 0 {
-		q.Set("limit", strconv.Itoa(cut.Limit))
+	if page.Limit != 0 {
+		q.Set("limit", strconv.Itoa(page.Limit))
 	}
 	return q
 }
@@ -151,27 +151,27 @@ func (c *Client) Unbookmark(ctx context.Context, id string) error {
 }
 
 // Bookmarks lists the bookmarks of the client's account.
-func (c *Client) Bookmarks(ctx context.Context, cut social.PageRequest) (social.Page[social.Post], error) {
-	return listPosts(ctx, c, "/v1/bookmarks", cut, nil)
+func (c *Client) Bookmarks(ctx context.Context, page social.PageRequest) (social.Page[social.Post], error) {
+	return listPosts(ctx, c, "/v1/bookmarks", page, nil)
 }
 
 // Liked lists the posts that the client's account likes.
-func (c *Client) Liked(ctx context.Context, cut social.PageRequest) (social.Page[social.Post], error) {
-	return listPosts(ctx, c, "/v1/likes", cut, nil)
+func (c *Client) Liked(ctx context.Context, page social.PageRequest) (social.Page[social.Post], error) {
+	return listPosts(ctx, c, "/v1/likes", page, nil)
 }
 
 // LatestBookmarks is Bookmarks ordered by the time of bookmarking, latest first.
-func (c *Client) LatestBookmarks(ctx context.Context, cut social.PageRequest) (social.Page[social.Post], error) {
-	return c.saved(ctx, "/v1/bookmarks", cut)
+func (c *Client) LatestBookmarks(ctx context.Context, page social.PageRequest) (social.Page[social.Post], error) {
+	return c.saved(ctx, "/v1/bookmarks", page)
 }
 
 // LatestLiked is Liked ordered by the time of the like, latest first.
-func (c *Client) LatestLiked(ctx context.Context, cut social.PageRequest) (social.Page[social.Post], error) {
-	return c.saved(ctx, "/v1/likes", cut)
+func (c *Client) LatestLiked(ctx context.Context, page social.PageRequest) (social.Page[social.Post], error) {
+	return c.saved(ctx, "/v1/likes", page)
 }
 
-func (c *Client) saved(ctx context.Context, path string, cut social.PageRequest) (out social.Page[social.Post], err error) {
-	q := cutValues(cut)
+func (c *Client) saved(ctx context.Context, path string, page social.PageRequest) (out social.Page[social.Post], err error) {
+	q := pageValues(page)
 	q.Set("sort", "saved")
 	return out, c.call(ctx, "GET", path+"?"+q.Encode(), nil, &out)
 }

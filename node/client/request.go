@@ -26,13 +26,13 @@ func (c *Client) call(ctx context.Context, method, path string, in, out any, hea
 	if err != nil {
 		return err // a *url.Error, which names method and URL
 	}
-	c.note(ctx, resp)
+	c.recordReply(ctx, resp)
 	return readReply(resp, method, path, out)
 }
 
 // list gets a page of a list.
-func list[T any](ctx context.Context, c *Client, path string, cut social.PageRequest) (out social.Page[T], err error) {
-	return out, c.call(ctx, "GET", path+cutQuery(cut), nil, &out)
+func list[T any](ctx context.Context, c *Client, path string, page social.PageRequest) (out social.Page[T], err error) {
+	return out, c.call(ctx, "GET", path+pageQuery(page), nil, &out)
 }
 
 // upload sends the content of r, and decodes the JSON reply.
@@ -71,7 +71,7 @@ func (c *Client) stream(ctx context.Context, method, path string, body io.Reader
 	if err != nil {
 		return nil, err
 	}
-	c.note(ctx, resp)
+	c.recordReply(ctx, resp)
 	if resp.StatusCode >= 400 {
 		return nil, readReply(resp, method, path, nil)
 	}

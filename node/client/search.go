@@ -9,25 +9,25 @@ import (
 )
 
 // SearchPosts finds posts that the client's account may see.
-func (c *Client) SearchPosts(ctx context.Context, in social.Search, cut social.PageRequest) (out FoundPostPage, err error) {
+func (c *Client) SearchPosts(ctx context.Context, in social.Search, page social.PageRequest) (out FoundPostPage, err error) {
 	in.Type = social.SearchPosts
-	return out, c.call(ctx, "GET", searchPath(in, cut), nil, &out)
+	return out, c.call(ctx, "GET", searchPath(in, page), nil, &out)
 }
 
 // SearchUsers finds users by name prefix.
-func (c *Client) SearchUsers(ctx context.Context, in social.Search, cut social.PageRequest) (out FoundUserPage, err error) {
+func (c *Client) SearchUsers(ctx context.Context, in social.Search, page social.PageRequest) (out FoundUserPage, err error) {
 	in.Type = social.SearchUsers
-	return out, c.call(ctx, "GET", searchPath(in, cut), nil, &out)
+	return out, c.call(ctx, "GET", searchPath(in, page), nil, &out)
 }
 
 // SearchTags finds hashtags by prefix, those with the most posts first.
-func (c *Client) SearchTags(ctx context.Context, in social.Search, cut social.PageRequest) (out FoundTagPage, err error) {
+func (c *Client) SearchTags(ctx context.Context, in social.Search, page social.PageRequest) (out FoundTagPage, err error) {
 	in.Type = social.SearchTags
-	return out, c.call(ctx, "GET", searchPath(in, cut), nil, &out)
+	return out, c.call(ctx, "GET", searchPath(in, page), nil, &out)
 }
 
-func searchPath(in social.Search, cut social.PageRequest) string {
-	q := cutValues(cut)
+func searchPath(in social.Search, page social.PageRequest) string {
+	q := pageValues(page)
 	for name, value := range map[string]string{
 		"q": in.Query, "type": string(in.Type), "sort": string(in.Order), "author": in.Author,
 		"tag": in.Tag, "lang": in.Language,

@@ -24,8 +24,8 @@ func (c *Client) Renew(ctx context.Context) (out Token, err error) {
 }
 
 // LogIns lists the logins of the client's account.
-func (c *Client) LogIns(ctx context.Context, cut social.PageRequest) (social.Page[social.LogIn], error) {
-	return list[social.LogIn](ctx, c, "/v1/sessions", cut)
+func (c *Client) LogIns(ctx context.Context, page social.PageRequest) (social.Page[social.LogIn], error) {
+	return list[social.LogIn](ctx, c, "/v1/sessions", page)
 }
 
 // EndLogIn ends one of the logins of the client's account.

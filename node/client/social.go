@@ -37,8 +37,8 @@ func (c *Client) DismissNotice(ctx context.Context, ref, notice string) error {
 }
 
 // Users lists all accounts.
-func (c *Client) Users(ctx context.Context, cut social.PageRequest) (out UsersPage, err error) {
-	return out, c.call(ctx, "GET", "/v1/users"+cutQuery(cut), nil, &out)
+func (c *Client) Users(ctx context.Context, page social.PageRequest) (out UsersPage, err error) {
+	return out, c.call(ctx, "GET", "/v1/users"+pageQuery(page), nil, &out)
 }
 
 // UsersByID returns the accounts of up to 100 ids, in their order, without those that do
@@ -101,4 +101,4 @@ func (c *Client) DeletePost(ctx context.Context, id string) error {
 func userPath(ref string) string { return "/v1/users/" + url.PathEscape(ref) }
 func postPath(id string) string  { return "/v1/posts/" + url.PathEscape(id) }
 
-func cutQuery(cut social.PageRequest) string { return postQuery(cut, nil) }
+func pageQuery(page social.PageRequest) string { return postQuery(page, nil) }

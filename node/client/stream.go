@@ -19,13 +19,13 @@ const maxEvent = 1 << 20
 // Stream calls handle for each event of the channels until ctx ends, handle fails, or the node ends
 // the stream, which returns io.EOF. After, if not empty, is the ID of the last event received, from
 // any node. It has no timeout other than ctx.
-func (c *Client) Stream(ctx context.Context, channels []string, after string, take func(StreamEvent) error) error {
-	return c.StreamTypes(ctx, channels, nil, after, take)
+func (c *Client) Stream(ctx context.Context, channels []string, after string, handle func(StreamEvent) error) error {
+	return c.StreamTypes(ctx, channels, nil, after, handle)
 }
 
 // StreamTypes is Stream for the given event types: post, notification, message, post.updated,
 // post.deleted, post.counts. An empty list means the first three.
-func (c *Client) StreamTypes(ctx context.Context, channels, types []string, after string, take func(StreamEvent) error) error {
+func (c *Client) StreamTypes(ctx context.Context, channels, types []string, after string, handle func(StreamEvent) error) error {
 	query := url.Values{"channels": {strings.Join(channels, ",")}}
 	if len(types) > 0 {
 		query.Set("types", strings.Join(types, ","))
@@ -51,7 +51,7 @@ func (c *Client) StreamTypes(ctx context.Context, channels, types []string, afte
 		case "data":
 			e.Data = bytes.Clone(value)
 		case "":
-			if err := deliver(e, take); err != nil {
+			if err := deliver(e, handle); err != nil {
 				return err
 			}
 			e = StreamEvent{}
@@ -64,7 +64,7 @@ func (c *Client) StreamTypes(ctx context.Context, channels, types []string, afte
 }
 
 // deliver passes an event to handle. Comments have no event name and are skipped.
-func deliver(e StreamEvent, take func(StreamEvent) error) error {
+func deliver(e StreamEvent, handle func(StreamEvent) error) error {
 	if e.Event == "" {
 		return nil
 	}
@@ -79,5 +79,5 @@ func deliver(e StreamEvent, take func(StreamEvent) error) error {
 	if e.Channel = of.Channel; e.Event == "message" {
 		e.Channel = "channel:" + of.Channel
 	}
-	return take(e)
+	return handle(e)
 }

@@ -14,8 +14,8 @@ func (c *Client) CreateWebhook(ctx context.Context, in NewWebhook) (out social.W
 }
 
 // Webhooks lists the webhooks of the client's own account.
-func (c *Client) Webhooks(ctx context.Context, cut social.PageRequest) (social.Page[social.Webhook], error) {
-	return list[social.Webhook](ctx, c, "/v1/webhooks", cut)
+func (c *Client) Webhooks(ctx context.Context, page social.PageRequest) (social.Page[social.Webhook], error) {
+	return list[social.Webhook](ctx, c, "/v1/webhooks", page)
 }
 
 // GetWebhook returns a webhook of the client's own account.
@@ -48,8 +48,8 @@ func (c *Client) TestWebhook(ctx context.Context, id, key string) (out social.We
 
 // WebhookDeliveries lists the deliveries to a webhook, including pending ones, newest
 // first. State, if not empty, is a filter.
-func (c *Client) WebhookDeliveries(ctx context.Context, id string, state social.DeliveryState, cut social.PageRequest) (out social.Page[social.WebhookDelivery], err error) {
-	q := cutValues(cut)
+func (c *Client) WebhookDeliveries(ctx context.Context, id string, state social.DeliveryState, page social.PageRequest) (out social.Page[social.WebhookDelivery], err error) {
+	q := pageValues(page)
 	if state != "" {
 		q.Set("state", string(state))
 	}

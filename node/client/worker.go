@@ -17,8 +17,8 @@ const (
 	workLease = 60 // seconds; extended while the job runs
 	workWait  = 20 // seconds that each request waits for a job
 	// minRetryDelay and maxRetryDelay limit the delay after a failed request.
-	firstRest = 100 * time.Millisecond
-	lastRest  = 5 * time.Second
+	minRetryDelay = 100 * time.Millisecond
+	maxRetryDelay = 5 * time.Second
 )
 
 // NoRetry wraps an error so that, returned from a Work function, it fails the job permanently: the
@@ -52,24 +52,24 @@ func (e snooze) Error() string { return "snoozed for " + e.pause.String() }
 //
 // Work keeps trying while the node is unreachable. It returns an error if the node rejects its
 // requests permanently, as for an invalid token.
-func (c *Client) Work(ctx context.Context, queue string, atOnce int, do func(context.Context, social.LeasedJob) (any, error)) error {
-	if atOnce < 1 {
+func (c *Client) Work(ctx context.Context, queue string, concurrency int, do func(context.Context, social.LeasedJob) (any, error)) error {
+	if concurrency < 1 {
 		return errors.New("client: Work needs a concurrency of at least 1")
 	}
 	var work sync.WaitGroup
 	defer work.Wait()
-	free := make(chan struct{}, atOnce) // one token for each job that may start
-	for range atOnce {
+	free := make(chan struct{}, concurrency) // one token for each job that may start
+	for range concurrency {
 		free <- struct{}{}
 	}
-	for rest := firstRest; ; {
+	for delay := minRetryDelay; ; {
 		select {
 		case <-free:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 		n := 1
-		for n < min(atOnce, social.MaxJobsLeased) && len(free) > 0 { // only this goroutine takes tokens
+		for n < min(concurrency, social.MaxJobsLeased) && len(free) > 0 { // only this goroutine takes tokens
 			<-free
 			n++
 		}
@@ -87,18 +87,18 @@ func (c *Client) Work(ctx context.Context, queue string, atOnce int, do func(con
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err == nil:
-			rest = firstRest
-		case !mayPass(err):
+			delay = minRetryDelay
+		case !isRetryable(err):
 			return fmt.Errorf("client: work on %s: %w", queue, err)
 		default:
-			pause(ctx, rest, err)
-			rest = min(2*rest, lastRest)
+			pause(ctx, delay, err)
+			delay = min(2*delay, maxRetryDelay)
 		}
 	}
 }
 
-// mayPass reports whether a request may succeed if it is repeated later.
-func mayPass(err error) bool {
+// isRetryable reports whether a request may succeed if it is repeated later.
+func isRetryable(err error) bool {
 	status := StatusOf(err)
 	return status == 0 || status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
 }
@@ -119,14 +119,14 @@ func pause(ctx context.Context, d time.Duration, err error) {
 
 // workOn runs a job and reports the outcome to the node.
 func (c *Client) workOn(ctx context.Context, job social.LeasedJob, do func(context.Context, social.LeasedJob) (any, error)) {
-	during, stop := context.WithCancel(ctx)
+	jobCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	var kept sync.WaitGroup
 	kept.Go(func() {
 		defer stop()
-		c.keep(during, job)
+		c.keepLease(jobCtx, job)
 	})
-	result, err := do(during, job)
+	result, err := do(jobCtx, job)
 	stop()
 	kept.Wait()
 
@@ -135,23 +135,23 @@ func (c *Client) workOn(ctx context.Context, job social.LeasedJob, do func(conte
 		encoded, err = json.Marshal(result)
 	}
 	// Report the outcome even if the worker is stopping.
-	told, cancel := context.WithTimeout(context.WithoutCancel(ctx), workLease*time.Second)
+	reportCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), workLease*time.Second)
 	defer cancel()
-	insist(told, func() (failed error) {
+	retryRequest(reportCtx, func() (failed error) {
 		if later, ok := errors.AsType[snooze](err); ok {
-			_, failed = c.SnoozeJob(told, job.ID, SnoozeJob{Lease: job.Lease, Seconds: int(math.Ceil(later.pause.Seconds()))})
+			_, failed = c.SnoozeJob(reportCtx, job.ID, SnoozeJob{Lease: job.Lease, Seconds: int(math.Ceil(later.pause.Seconds()))})
 		} else if err != nil {
 			_, final := errors.AsType[noRetry](err)
-			_, failed = c.FailJob(told, job.ID, FailJob{Lease: job.Lease, Error: err.Error(), NoRetry: final})
+			_, failed = c.FailJob(reportCtx, job.ID, FailJob{Lease: job.Lease, Error: err.Error(), NoRetry: final})
 		} else {
-			_, failed = c.CompleteJob(told, job.ID, CompleteJob{Lease: job.Lease, Result: encoded})
+			_, failed = c.CompleteJob(reportCtx, job.ID, CompleteJob{Lease: job.Lease, Result: encoded})
 		}
 		return failed
 	})
 }
 
 // keepLease extends the lease of a job until ctx ends or the lease is lost.
-func (c *Client) keep(ctx context.Context, job social.LeasedJob) {
+func (c *Client) keepLease(ctx context.Context, job social.LeasedJob) {
 	beat := time.NewTicker(workLease * time.Second / 3)
 	defer beat.Stop()
 	for {
@@ -160,19 +160,19 @@ func (c *Client) keep(ctx context.Context, job social.LeasedJob) {
 		case <-ctx.Done():
 			return
 		}
-		if _, err := c.ExtendJob(ctx, job.ID, ExtendJob{Lease: job.Lease, Seconds: workLease}); err != nil && !mayPass(err) {
+		if _, err := c.ExtendJob(ctx, job.ID, ExtendJob{Lease: job.Lease, Seconds: workLease}); err != nil && !isRetryable(err) {
 			return
 		}
 	}
 }
 
 // retryRequest repeats a request until it succeeds, fails permanently, or ctx ends.
-func insist(ctx context.Context, request func() error) {
-	for rest := firstRest; ctx.Err() == nil; rest = min(2*rest, lastRest) {
+func retryRequest(ctx context.Context, request func() error) {
+	for delay := minRetryDelay; ctx.Err() == nil; delay = min(2*delay, maxRetryDelay) {
 		err := request()
-		if err == nil || !mayPass(err) {
+		if err == nil || !isRetryable(err) {
 			return
 		}
-		pause(ctx, rest, err)
+		pause(ctx, delay, err)
 	}
 }

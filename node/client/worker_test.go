@@ -17,7 +17,7 @@ import (
 	"grapevine/node/client"
 )
 
-func TestAWorkerDoesWhatComesAndSaysHowItWent(t *testing.T) {
+func TestWorkerRunsJobsAndReportsOutcomes(t *testing.T) {
 	t.Parallel()
 	var leases atomic.Int64
 	said := make(chan string, 10)
@@ -74,7 +74,7 @@ func TestAWorkerDoesWhatComesAndSaysHowItWent(t *testing.T) {
 	}
 }
 
-func TestAWorkerGivesUpWhenItIsRefusedForGood(t *testing.T) {
+func TestWorkerStopsOnPermanentError(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }))
 	defer server.Close()

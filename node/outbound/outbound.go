@@ -80,7 +80,7 @@ func (p *Poster) Send(ctx context.Context, r delivery.Request) (delivery.Reply, 
 	request.Header["Idempotency-Key"] = nil
 	reply, err := p.client.Do(request)
 	if err != nil {
-		return delivery.Reply{}, told(err)
+		return delivery.Reply{}, userError(err)
 	}
 	defer reply.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(reply.Body, maxReply)) // so that the connection can be reused
@@ -95,7 +95,7 @@ func (p *Poster) Close() error {
 
 // userError returns an error that explains to the owner of a URL what to fix, and reveals nothing
 // about this machine's network.
-func told(err error) error {
+func userError(err error) error {
 	var dns *net.DNSError
 	var timeout net.Error
 	var certificate *tls.CertificateVerificationError

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestOnlyAddressesOfThePublicInternetArePublic(t *testing.T) {
+func TestPublicAcceptsOnlyInternetAddresses(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]bool{
 		"1.1.1.1": true, "93.184.216.34": true, "2606:4700::1111": true, "::ffff:1.1.1.1": true, "192.1.0.1": true,
@@ -60,7 +60,7 @@ func poster(t *testing.T, permitted func(netip.Addr) bool) *outbound.Poster {
 	return p
 }
 
-func TestARequestArrivesAsItWasGiven(t *testing.T) {
+func TestRequestArrivesUnchanged(t *testing.T) {
 	t.Parallel()
 	server := receive(t, func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -76,7 +76,7 @@ func TestARequestArrivesAsItWasGiven(t *testing.T) {
 	}
 }
 
-func TestARequestThatMeetsAClosedConnectionIsRepeatedAtOnce(t *testing.T) {
+func TestRequestOnClosedConnectionIsRetriedAtOnce(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -117,7 +117,7 @@ func TestARequestThatMeetsAClosedConnectionIsRepeatedAtOnce(t *testing.T) {
 	}
 }
 
-func TestAnAddressIsLookedAtAfterItsNameWasResolved(t *testing.T) {
+func TestAddressIsCheckedAfterNameResolution(t *testing.T) {
 	t.Parallel()
 	var served atomic.Bool
 	server := receive(t, func(http.ResponseWriter, *http.Request) { served.Store(true) })
@@ -137,7 +137,7 @@ func TestAnAddressIsLookedAtAfterItsNameWasResolved(t *testing.T) {
 	}
 }
 
-func TestARedirectIsAnAnswerAndNotFollowed(t *testing.T) {
+func TestPosterDoesNotFollowRedirects(t *testing.T) {
 	t.Parallel()
 	var followed atomic.Bool
 	target := receive(t, func(http.ResponseWriter, *http.Request) { followed.Store(true) })
@@ -150,7 +150,7 @@ func TestARedirectIsAnAnswerAndNotFollowed(t *testing.T) {
 	}
 }
 
-func TestTheProxyOfTheEnvironmentIsNotUsed(t *testing.T) {
+func TestEnvironmentProxyIsIgnored(t *testing.T) {
 	var proxied atomic.Bool
 	proxy := receive(t, func(http.ResponseWriter, *http.Request) { proxied.Store(true) })
 	t.Setenv("HTTP_PROXY", proxy.URL)
@@ -161,7 +161,7 @@ func TestTheProxyOfTheEnvironmentIsNotUsed(t *testing.T) {
 	}
 }
 
-func TestABodyWithoutEndIsNotRead(t *testing.T) {
+func TestEndlessBodyIsNotRead(t *testing.T) {
 	t.Parallel()
 	gone := make(chan struct{})
 	server := receive(t, func(w http.ResponseWriter, r *http.Request) {
@@ -179,7 +179,7 @@ func TestABodyWithoutEndIsNotRead(t *testing.T) {
 	<-gone // the connection was cut
 }
 
-func TestAReceiverThatDoesNotAnswerIsGivenUpInTime(t *testing.T) {
+func TestUnresponsiveReceiverTimesOut(t *testing.T) {
 	t.Parallel()
 	end := make(chan struct{})
 	server := receive(t, func(http.ResponseWriter, *http.Request) { <-end })
@@ -192,7 +192,7 @@ func TestAReceiverThatDoesNotAnswerIsGivenUpInTime(t *testing.T) {
 	}
 }
 
-func TestErrorsTellTheOwnerWhatToMendAndNothingOfThisMachine(t *testing.T) {
+func TestErrorsAreActionableAndHideLocalDetails(t *testing.T) {
 	t.Parallel()
 	closed := httptest.NewServer(http.NotFoundHandler())
 	closed.Close()

@@ -68,7 +68,7 @@ func (g *Reader) Get(ctx context.Context, address string) (string, io.ReadCloser
 	case errors.Is(err, errURL):
 		return "", nil, errURL
 	case err != nil:
-		return "", nil, told(err)
+		return "", nil, userError(err)
 	}
 	if reply.StatusCode != http.StatusOK {
 		reply.Body.Close()

@@ -13,7 +13,7 @@ import (
 	"grapevine/node/outbound"
 )
 
-func TestAPageIsReadWhereverItHasMoved(t *testing.T) {
+func TestReaderFollowsRedirects(t *testing.T) {
 	t.Parallel()
 	server := receive(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Referer") != "" || r.Header.Get("Cookie") != "" {
@@ -48,7 +48,7 @@ func TestAPageIsReadWhereverItHasMoved(t *testing.T) {
 	}
 }
 
-func TestOnlyWebsitesAreAsked(t *testing.T) {
+func TestReaderRejectsNonWebsiteURLs(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int32
 	server := receive(t, func(w http.ResponseWriter, r *http.Request) {
@@ -67,7 +67,7 @@ func TestOnlyWebsitesAreAsked(t *testing.T) {
 	}
 }
 
-func TestARedirectLeadsToPermittedAddressesOnly(t *testing.T) {
+func TestRedirectToForbiddenAddressIsRejected(t *testing.T) {
 	t.Parallel()
 	var reached atomic.Bool
 	inside := receive(t, func(http.ResponseWriter, *http.Request) { reached.Store(true) })

@@ -349,8 +349,8 @@ func TestAccountCreatedDuringSnapshotIsSentBeforeItsPosts(t *testing.T) {
 		post := w.post(bob, "I am new", social.Public)
 		m := &mirror{cursor: first[len(first)-1].Cursor}
 		w.read(m, changes.Filter{})
-		if account, told := slices.Index(m.lines, "put user "+bob), slices.Index(m.lines, "put post "+post); account < 0 || told < account {
-			t.Errorf("the account is line %d, and its post line %d", account, told)
+		if account, postLine := slices.Index(m.lines, "put user "+bob), slices.Index(m.lines, "put post "+post); account < 0 || postLine < account {
+			t.Errorf("the account is line %d, and its post line %d", account, postLine)
 		}
 	})
 }

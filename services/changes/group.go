@@ -266,6 +266,6 @@ func (r *Reader) rebalance(ctx context.Context) *batch {
 		a.off, a.mark, a.behind = !is, given, is
 		b.partitions, b.marks = append(b.partitions, store.Partition(i)), append(b.marks, given)
 	}
-	b.behind = r.remaining()
+	b.remaining = r.remaining()
 	return b
 }

@@ -395,14 +395,14 @@ func (m *mark) complete(applied *causal.Vector) bool {
 	if digestOf(part) != m.past.digest {
 		return false
 	}
-	told := m.delivered.Clone()
-	told.Merge(part)
+	merged := m.delivered.Clone()
+	merged.Merge(part)
 	if m.shown != nil {
 		shown := m.shown.Clone()
 		shown.Merge(part)
 		m.shown = shown
 	}
-	m.delivered, m.past = told, nil
+	m.delivered, m.past = merged, nil
 	return true
 }
 

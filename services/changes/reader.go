@@ -65,10 +65,10 @@ type partitionState struct {
 
 // host is a node that the reader polls.
 type host struct {
-	cancel context.CancelFunc // cancels the request in progress; nil if there is none
-	logPos logPosition
-	behind int
-	avoid  time.Time
+	cancel    context.CancelFunc // cancels the request in progress; nil if there is none
+	logPos    logPosition
+	remaining int
+	avoid     time.Time
 }
 
 // pollResult is the outcome of a request.
@@ -84,7 +84,7 @@ type batch struct {
 	changes    []wireChange
 	partitions []store.Partition
 	marks      position
-	behind     int // changes remaining after this batch, in all partitions
+	remaining  int // changes remaining after this batch, in all partitions
 }
 
 func (s *Service) newReader(from position, f Filter, group string) *Reader {
@@ -147,7 +147,7 @@ func (r *Reader) deliver(b batch) []social.Change {
 	if n := len(changes); n > 0 {
 		changes[n-1].Cursor = r.Cursor()
 	}
-	if r.updateLag(b.behind) {
+	if r.updateLag(b.remaining) {
 		changes = append(changes, r.Mark())
 	}
 	return changes
@@ -389,10 +389,10 @@ func (r *Reader) handleResult(p pollResult) (*batch, error) {
 	}
 	marks, err := p.answer.marks()
 	if err = errors.Join(p.err, err); err != nil {
-		h.avoid, h.logPos, h.behind = now.Add(avoidTime), logPosition{}, 0
+		h.avoid, h.logPos, h.remaining = now.Add(avoidTime), logPosition{}, 0
 		return nil, err
 	}
-	h.logPos, h.behind = p.answer.LogPosition, p.answer.Remaining
+	h.logPos, h.remaining = p.answer.LogPosition, p.answer.Remaining
 	for _, id := range p.partitions {
 		a := &r.states[id]
 		a.behind = p.answer.Remaining > 0
@@ -420,7 +420,7 @@ func (r *Reader) handleResult(p pollResult) (*batch, error) {
 			b.partitions, b.marks = append(b.partitions, id), append(b.marks, marks[i])
 		}
 	}
-	b.behind = r.remaining()
+	b.remaining = r.remaining()
 	return b, nil
 }
 
@@ -431,7 +431,7 @@ func (r *Reader) remaining() (n int) {
 		return 0
 	}
 	for _, h := range r.hosts {
-		n += h.behind
+		n += h.remaining
 	}
 	return max(n, 1)
 }

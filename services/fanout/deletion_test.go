@@ -251,8 +251,8 @@ func TestRowIsKeptWhileOwnerOfItsPostIsUnreachable(t *testing.T) {
 						w.t.Errorf("%d rows of %s, want %d", n, schema.KindOf(f).Name, c.left)
 					}
 				}
-				if told := len(w.rowsOf(schema.FamilyNotification, ann)); told != 1+c.left {
-					w.t.Errorf("%d notifications, want one of the follow and %d of the like", told, c.left)
+				if notified := len(w.rowsOf(schema.FamilyNotification, ann)); notified != 1+c.left {
+					w.t.Errorf("%d notifications, want one of the follow and %d of the like", notified, c.left)
 				}
 			})
 		})

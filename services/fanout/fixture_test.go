@@ -40,17 +40,17 @@ func newFixture(t *testing.T) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	texts, err := posts.New(posts.Config{Rows: rows, Users: accounts, Relations: relations, Current: rows.Current})
+	postService, err := posts.New(posts.Config{Rows: rows, Users: accounts, Relations: relations, Current: rows.Current})
 	if err != nil {
 		t.Fatal(err)
 	}
-	timelines, err := timeline.New(timeline.Config{Rows: rows, Posts: texts, Current: rows.Current})
+	timelines, err := timeline.New(timeline.Config{Rows: rows, Posts: postService, Current: rows.Current})
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows.OnChange(texts.Invalidate)
+	rows.OnChange(postService.Invalidate)
 	rows.OnChange(timelines.Invalidate)
-	return &fixture{t, rows, accounts, relations, texts, timelines}
+	return &fixture{t, rows, accounts, relations, postService, timelines}
 }
 
 // must fails the test on an error.

@@ -113,11 +113,11 @@ func TestEveryOwnerResolvesClaimsDespiteAnnouncements(t *testing.T) {
 		w.deliverClaim(other, "ann")
 		changes, err := w.rows.Changes(w.t.Context(), 0, 100)
 		w.must(err)
-		var told []store.Seen
+		var progress []store.Seen
 		for _, c := range changes {
-			told = append(told, store.Seen{Partition: c.Partition, Dot: c.Dot})
+			progress = append(progress, store.Seen{Partition: c.Partition, Dot: c.Dot})
 		}
-		n.Done(told)
+		n.Done(progress)
 		l.hold(false)
 		w.write(store.Mutation{Key: schema.Following(ann.User, other.User), Op: store.Put}) // wakes the worker
 		synctest.Wait()

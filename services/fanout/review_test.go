@@ -102,12 +102,12 @@ func TestRepairingReverseRowRepairsDerivedRows(t *testing.T) {
 		post := w.post(bob, social.NewPost{Text: "x"})
 		w.follow(ann, bob)
 		w.waitForReview()
-		told := w.rowsOf(schema.FamilyNotification, bob)
+		notifications := w.rowsOf(schema.FamilyNotification, bob)
 		reverse := schema.Follower(bob.User, ann.User)
 		w.write(store.Mutation{Key: reverse, Op: store.Remove})
 		w.waitForReview()
 		wantIDs(t, "home", w.home(ann), []string{post})
-		wantIDs(t, "told, once and of the same", w.rowsOf(schema.FamilyNotification, bob), told)
+		wantIDs(t, "told, once and of the same", w.rowsOf(schema.FamilyNotification, bob), notifications)
 		w.unfollow(ann, bob)
 		w.waitForReview()
 		w.rows.Concurrently(reverse, nil)
@@ -145,8 +145,8 @@ func TestReplyOrMentionRowWithoutPostIsRemoved(t *testing.T) {
 		w.waitForReview()
 		w.wantRows("of the deleted post", deleted, false)
 		w.wantRows("of the other", kept, true)
-		if told := w.rowsOf(schema.FamilyNotification, eve); len(told) != 1 {
-			t.Errorf("eve is told of %d mentions, want 1", len(told))
+		if notifications := w.rowsOf(schema.FamilyNotification, eve); len(notifications) != 1 {
+			t.Errorf("eve is told of %d mentions, want 1", len(notifications))
 		}
 	})
 }
@@ -178,8 +178,8 @@ func TestAReplyThatCameLongBeforeItsPostIsListedAgain(t *testing.T) {
 		}
 		w.waitForReview()
 		w.wantRows("with it", reply, true)
-		if told := w.rowsOf(schema.FamilyNotification, bob); len(told) != 1 {
-			t.Errorf("bob is told of %d replies, want 1", len(told))
+		if notifications := w.rowsOf(schema.FamilyNotification, bob); len(notifications) != 1 {
+			t.Errorf("bob is told of %d replies, want 1", len(notifications))
 		}
 	})
 }
@@ -192,7 +192,7 @@ func TestLinksFromLosingEditAreRepaired(t *testing.T) {
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		id := w.post(ann, social.NewPost{Text: "#kept @bob"})
 		w.waitForReview()
-		told := w.rowsOf(schema.FamilyNotification, bob)
+		notifications := w.rowsOf(schema.FamilyNotification, bob)
 		for _, text := range []string{"#lost @eve", "#kept @bob, again"} {
 			_, err := w.posts.Revise(t.Context(), ann, id, social.PostPatch{Text: new(text)})
 			w.must(err)
@@ -212,7 +212,7 @@ func TestLinksFromLosingEditAreRepaired(t *testing.T) {
 				w.wantRow(fmt.Sprint("with a majority: ", majority), lost[i], !majority)
 			}
 		}
-		wantIDs(t, "told, once and of the same", w.rowsOf(schema.FamilyNotification, bob), told)
+		wantIDs(t, "told, once and of the same", w.rowsOf(schema.FamilyNotification, bob), notifications)
 	})
 }
 

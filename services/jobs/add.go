@@ -23,7 +23,7 @@ const addTries = 8
 // request with the same Once created one, it returns that job instead. It fails with Conflict if
 // who already has social.MaxQueues other queues, and with Overloaded if the queue is full.
 func (s *Service) Add(ctx context.Context, who social.Identity, in social.NewJob) (social.Job, error) {
-	if err := checkOpen(who, in.Queue); err != nil {
+	if err := checkUserQueue(who, in.Queue); err != nil {
 		return social.Job{}, err
 	}
 	return s.Order(ctx, who, in, nil)
@@ -50,7 +50,7 @@ func (s *Service) Ordered(ctx context.Context, who social.Identity, queue, once 
 // AddBatch is Add for up to social.MaxJobsAdded jobs, atomically. Queue and once apply to all of
 // them. The result has one job for each, in the same order.
 func (s *Service) AddBatch(ctx context.Context, who social.Identity, queue, once string, jobs []social.NewJob) ([]social.Job, error) {
-	if err := checkOpen(who, queue); err != nil {
+	if err := checkUserQueue(who, queue); err != nil {
 		return nil, err
 	}
 	if len(jobs) < 1 || len(jobs) > social.MaxJobsAdded {
@@ -76,7 +76,7 @@ func first(jobs []social.Job, err error) (social.Job, error) {
 
 func (s *Service) once(who social.Identity, queue, key string) schema.Once {
 	once := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "job", Key: key}
-	if isOwn(queue) {
+	if isBuiltin(queue) {
 		once.Scope = queue
 	}
 	return once

@@ -17,8 +17,8 @@ import (
 
 func once(key string) func(*social.NewJob) { return func(j *social.NewJob) { j.Once = key } }
 
-func TestABatchIsAddedInOrderWithOneWriteOrNotAtAll(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestBatchIsAddedAtomicallyAndInOrder(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		waiting := w.add("waiting", func(j *social.NewJob) { j.Key = "taken" })
 		time.Sleep(time.Millisecond)
 		batch := numbered(6)
@@ -36,15 +36,15 @@ func TestABatchIsAddedInOrderWithOneWriteOrNotAtAll(t *testing.T) {
 			t.Errorf("%d writes added %+v", after-before, added)
 		}
 		synctest.Wait()
-		w.gets("waiting", "0", "2", "3", "5")
+		w.wantLeased("waiting", "0", "2", "3", "5")
 	})
 }
 
 func TestARepeatedBatchReturnsItsJobsAndAddsNone(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		first, err := w.service.AddBatch(t.Context(), w.who, "q", "k", numbered(3))
 		w.must(err)
-		w.finish(w.gets("0", "1", "2"))
+		w.finish(w.wantLeased("0", "1", "2"))
 		again, err := w.service.AddBatch(t.Context(), w.who, "q", "k", numbered(3))
 		w.must(err)
 		for i, j := range again {
@@ -52,20 +52,20 @@ func TestARepeatedBatchReturnsItsJobsAndAddsNone(t *testing.T) {
 				t.Errorf("job %s was repeated as %+v", first[i].ID, j)
 			}
 		}
-		w.gets()
+		w.wantLeased()
 	})
 }
 
 func TestEveryNodeDerivesTheSameIDFromAnIdempotencyKey(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		made := w.add("one", once("k"))
 		if read, err := w.service.Get(t.Context(), w.who, made.ID); err != nil || !reflect.DeepEqual(read, made) || time.Since(made.CreatedAt) > time.Millisecond {
 			t.Errorf("job %+v is read as %+v, %v", made, read, err)
 		}
 		time.Sleep(time.Minute)
 		other := jobs.New(jobs.Config{Rows: servicetest.New(nil)})
-		if twin, err := other.Add(t.Context(), w.who, social.NewJob{Queue: "q", Payload: made.Payload, Once: "k"}); err != nil || twin.ID != made.ID {
-			t.Errorf("another node made %s, %v, want %s", twin.ID, err, made.ID)
+		if duplicate, err := other.Add(t.Context(), w.who, social.NewJob{Queue: "q", Payload: made.Payload, Once: "k"}); err != nil || duplicate.ID != made.ID {
+			t.Errorf("another node made %s, %v, want %s", duplicate.ID, err, made.ID)
 		}
 		if w.add("two", once("other")).ID == made.ID {
 			t.Error("two keys have one id")
@@ -73,8 +73,8 @@ func TestEveryNodeDerivesTheSameIDFromAnIdempotencyKey(t *testing.T) {
 	})
 }
 
-func TestJobsWithAndWithoutAnIdempotencyKeyKeepTheirOrderWithinAMillisecond(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestIdempotencyKeyPreservesOrderWithinMillisecond(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		want := strings.Fields("a b key-c key-d key-e f key-g h key-i key-j")
 		for _, text := range want {
 			time.Sleep(10 * time.Microsecond)
@@ -85,12 +85,12 @@ func TestJobsWithAndWithoutAnIdempotencyKeyKeepTheirOrderWithinAMillisecond(t *t
 			}
 		}
 		synctest.Wait()
-		w.gets(want...)
+		w.wantLeased(want...)
 	})
 }
 
 func TestAnIdempotencyKeyLastsTwoDaysAndAsLongAsItsJob(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		const many = 400 // writes, some of which look for expired keys
 		for i := range many {
 			w.add("any", once(fmt.Sprint(i)))
@@ -108,12 +108,12 @@ func TestAnIdempotencyKeyLastsTwoDaysAndAsLongAsItsJob(t *testing.T) {
 	})
 }
 
-func TestAnIdempotencyKeyRemembersTheJobThatWaitedWithTheSameKey(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestIdempotencyKeyRemembersDeduplicatedJob(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		keyed := func(j *social.NewJob) { j.Key = "k" }
 		first := w.add("first", keyed)
 		w.add("second", keyed, once("request"))
-		w.finish(w.gets("first"))
+		w.finish(w.wantLeased("first"))
 		if again := w.add("second", keyed, once("request")); again.ID != first.ID {
 			t.Errorf("the repeated request made job %s beside %s", again.ID, first.ID)
 		}

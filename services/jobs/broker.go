@@ -54,18 +54,18 @@ type Broker struct {
 	swept   time.Time
 
 	mu         sync.Mutex
-	followed   uint64                   // the last change that was processed
-	parts      map[store.Partition]bool // partitions that this node leads
-	queues     map[store.Key]*queue     // queues that are paused or have jobs or workers, by row key
-	awaited    map[*queue]bool          // queues with waiting workers; true if rows must be read
-	inFlight   map[store.Key]bool       // places whose job is being leased; true if they must be reread afterwards
-	recheck    []store.Key              // rows to reread
-	leases     timers                   // the places of leased jobs
-	schedules  timers                   // by their next time
-	unverified timers                   // queues that have jobs, but may have been deleted
-	duplicates timers                   // jobs that were added twice
-	own        map[string]*ownQueues    // the built-in queues, by name
-	tasks      int                      // timer rows being handled
+	followed   uint64                    // the last change that was processed
+	parts      map[store.Partition]bool  // partitions that this node leads
+	queues     map[store.Key]*queue      // queues that are paused or have jobs or workers, by row key
+	awaited    map[*queue]bool           // queues with waiting workers; true if rows must be read
+	inFlight   map[store.Key]bool        // places whose job is being leased; true if they must be reread afterwards
+	recheck    []store.Key               // rows to reread
+	leases     timers                    // the places of leased jobs
+	schedules  timers                    // by their next time
+	unverified timers                    // queues that have jobs, but may have been deleted
+	duplicates timers                    // jobs that were added twice
+	builtin    map[string]*builtinQueues // the built-in queues, by name
+	tasks      int                       // timer rows being handled
 }
 
 // NewBroker returns a Broker, which does nothing before Run.
@@ -79,13 +79,13 @@ func NewBroker(cfg BrokerConfig) *Broker {
 	b := &Broker{
 		cfg: cfg, moves: moves{cfg.Rows}, wakeups: make(chan struct{}, 1), swept: cfg.Now(),
 		parts: map[store.Partition]bool{}, queues: map[store.Key]*queue{}, awaited: map[*queue]bool{}, inFlight: map[store.Key]bool{},
-		leases: newTimers(), schedules: newTimers(), unverified: newTimers(), duplicates: newTimers(), own: map[string]*ownQueues{},
+		leases: newTimers(), schedules: newTimers(), unverified: newTimers(), duplicates: newTimers(), builtin: map[string]*builtinQueues{},
 	}
 	b.metrics = newMetrics(cfg.Metrics, b)
 	b.log = logtail.New(logtail.Config{
 		Log: cfg.Log, Consumer: consumer, Name: "the job broker", Logger: cfg.Logger,
 		Families: []store.Family{schema.FamilyJobPlace, schema.FamilySchedule, schema.FamilyQueue},
-		Chunk:    readChunk, Take: b.follow, Periodic: b.tend, Due: b.due, Wake: b.wakeups,
+		Chunk:    readChunk, Take: b.follow, Periodic: b.syncLeadership, Due: b.due, Wake: b.wakeups,
 	})
 	return b
 }
@@ -128,8 +128,8 @@ func (b *Broker) queue(user, name string) *queue {
 // changed is called after each change to a queue. It drops the queue from memory if it is idle. The
 // caller holds b.mu.
 func (b *Broker) changed(q *queue) {
-	if isOwn(q.name) {
-		b.ownQueues(q.name).note(q, b.cfg.Now())
+	if isBuiltin(q.name) {
+		b.builtinQueues(q.name).note(q, b.cfg.Now())
 		if len(q.low()) > 0 {
 			b.awaited[q] = true // deliveries are leased without take, which would request the next rows
 		}
@@ -176,7 +176,7 @@ func (b *Broker) refresh(ctx context.Context, keys []store.Key) error {
 	defer b.mu.Unlock()
 	for i, k := range keys {
 		if b.parts[b.cfg.PartitionOf(k.Slot)] {
-			touched[b.note(store.Entry{Key: k, Row: rows[i]})] = true
+			touched[b.indexRow(store.Entry{Key: k, Row: rows[i]})] = true
 		}
 	}
 	delete(touched, nil)
@@ -189,10 +189,10 @@ func (b *Broker) refresh(ctx context.Context, keys []store.Key) error {
 
 // indexRow updates the index with a row, and returns the queue that changed, if any. The caller
 // holds b.mu.
-func (b *Broker) note(e store.Entry) *queue {
+func (b *Broker) indexRow(e store.Entry) *queue {
 	switch e.Key.Family {
 	case schema.FamilySchedule:
-		b.noteSchedule(e)
+		b.indexSchedule(e)
 		return nil
 	case schema.FamilyQueue:
 		user, name, _ := schema.Split(e.Key)
@@ -231,7 +231,7 @@ func (b *Broker) note(e store.Entry) *queue {
 	return q
 }
 
-func (b *Broker) noteSchedule(e store.Entry) {
+func (b *Broker) indexSchedule(e store.Entry) {
 	if !e.Row.Exists() {
 		b.schedules.remove(e.Key)
 		return

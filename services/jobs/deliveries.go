@@ -58,10 +58,10 @@ func (s *Service) Deliveries(b *Broker, sender Sender) delivery.Kind {
 func (w worker) deliver(ctx context.Context, place store.Key, _ int) (result delivery.Result, _ error) {
 	user, _, p, _ := schema.SplitPlace(place)
 	if !w.hasMajority(ctx, user) {
-		return delivery.Result{Again: w.cfg.Now().Add(repeat), Pause: repeat}, nil
+		return delivery.Result{Again: w.cfg.Now().Add(retryDelay), Pause: retryDelay}, nil
 	}
 	ctx = store.WithRequest(ctx, &store.Request{})
-	reply, err := w.broker.give(ctx, w.request(user), []schema.JobPlace{p})
+	reply, err := w.broker.grant(ctx, w.request(user), []schema.JobPlace{p})
 	if err != nil {
 		return result, err
 	}

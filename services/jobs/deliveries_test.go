@@ -19,7 +19,7 @@ import (
 
 // outbox sends the jobs of the push queue. The payload of each is its destination.
 type outbox struct {
-	*world
+	*fixture
 	answer func(ctx context.Context, to string, attempt int) error
 
 	lock sync.Mutex
@@ -83,8 +83,8 @@ func (o *outbox) ended(j social.Job, state social.JobState, attempts int) {
 }
 
 func TestASlowDestinationDelaysNoOtherJobOfTheQueue(t *testing.T) {
-	inBubble(t, func(_ *testing.T, w *world) {
-		o := &outbox{world: w, sent: map[string]int{}, answer: func(ctx context.Context, to string, _ int) error {
+	inBubble(t, func(_ *testing.T, w *fixture) {
+		o := &outbox{fixture: w, sent: map[string]int{}, answer: func(ctx context.Context, to string, _ int) error {
 			if to == "slow" {
 				<-ctx.Done()
 			}
@@ -100,8 +100,8 @@ func TestASlowDestinationDelaysNoOtherJobOfTheQueue(t *testing.T) {
 }
 
 func TestRetryAfterHoldsBackAllJobsOfTheDestinationWithoutUsingAttempts(t *testing.T) {
-	inBubble(t, func(_ *testing.T, w *world) {
-		o := &outbox{world: w, sent: map[string]int{}, answer: func(_ context.Context, to string, attempt int) error {
+	inBubble(t, func(_ *testing.T, w *fixture) {
+		o := &outbox{fixture: w, sent: map[string]int{}, answer: func(_ context.Context, to string, attempt int) error {
 			if to == "busy" && attempt == 1 {
 				return &social.RetryError{Reason: "429", After: time.Hour}
 			}
@@ -119,8 +119,8 @@ func TestRetryAfterHoldsBackAllJobsOfTheDestinationWithoutUsingAttempts(t *testi
 
 // The previous release sends these jobs with Serve, and the two alternate during an upgrade.
 func TestJobsThatServeLeftWaitingLeasedOrDeadAreDelivered(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		o := &outbox{world: w, sent: map[string]int{}, answer: func(ctx context.Context, to string, attempt int) error {
+	inBubble(t, func(t *testing.T, w *fixture) {
+		o := &outbox{fixture: w, sent: map[string]int{}, answer: func(ctx context.Context, to string, attempt int) error {
 			switch {
 			case attempt > 1 || to == "new":
 				return nil
@@ -150,8 +150,8 @@ func TestJobsThatServeLeftWaitingLeasedOrDeadAreDelivered(t *testing.T) {
 }
 
 func TestADeletedJobOrQueueIsNotDelivered(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		o := &outbox{world: w, sent: map[string]int{}, answer: func(context.Context, string, int) error {
+	inBubble(t, func(t *testing.T, w *fixture) {
+		o := &outbox{fixture: w, sent: map[string]int{}, answer: func(context.Context, string, int) error {
 			return &social.RetryError{Reason: "503", After: time.Minute}
 		}}
 		o.run()

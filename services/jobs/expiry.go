@@ -16,7 +16,7 @@ const (
 	// still be in flight.
 	grace = 250 * time.Millisecond
 	// retryDelay is the delay before due work is attempted again.
-	repeat = 2 * time.Second
+	retryDelay = 2 * time.Second
 	// maxTasks is the maximum number of timer rows handled concurrently.
 	maxTasks = 64
 	// orphanWait is how long jobs may exist without their queue's row, which may not have reached
@@ -33,7 +33,7 @@ func (b *Broker) startDue(ctx context.Context, a *timers, now time.Time, do func
 			return left
 		}
 		row := first.row
-		a.set(row, now.Add(repeat)) // retry if it fails
+		a.set(row, now.Add(retryDelay)) // retry if it fails
 		b.tasks++
 		b.work.Go(func() { b.run(ctx, row, do) })
 	}

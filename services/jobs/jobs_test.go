@@ -15,8 +15,8 @@ import (
 	"grapevine/store"
 )
 
-func TestAWaitingWorkerGetsAJobAtOnceAndEndsIt(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestWaitingWorkerGetsJobAtOnceAndCompletesIt(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		var got []social.LeasedJob
 		var worker sync.WaitGroup
 		worker.Go(func() { got = w.lease(5, 30*time.Second) })
@@ -36,12 +36,12 @@ func TestAWaitingWorkerGetsAJobAtOnceAndEndsIt(t *testing.T) {
 				t.Errorf("the completed job is %+v, %v", done, err)
 			}
 		}
-		w.gets()
+		w.wantLeased()
 	})
 }
 
-func TestJobsAreLeasedByPriorityAndThenByTheTimeWhenTheyAreDue(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestJobsAreLeasedByPriorityThenDueTime(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		urgent := func(n int) func(*social.NewJob) { return func(j *social.NewJob) { j.Priority = n } }
 		in := func(d time.Duration) func(*social.NewJob) {
 			return func(j *social.NewJob) { j.RunAt = time.Now().Add(d) }
@@ -51,29 +51,29 @@ func TestJobsAreLeasedByPriorityAndThenByTheTimeWhenTheyAreDue(t *testing.T) {
 			w.add(text, urgent([]int{0, 0, -5, 7}[i]))
 			time.Sleep(time.Millisecond)
 		}
-		w.finish(w.gets("high", "first", "second", "low"))
+		w.finish(w.wantLeased("high", "first", "second", "low"))
 		began := time.Now()
-		if got := texts(w.lease(1, time.Minute)); len(got) > 0 {
+		if got := payloads(w.lease(1, time.Minute)); len(got) > 0 {
 			t.Errorf("%q came before its time", got)
 		}
 		for time.Since(began) < time.Hour-30*time.Second {
 			time.Sleep(time.Minute / 2)
 		}
-		if got := texts(w.lease(1, time.Minute)); !slices.Contains(got, "later") || time.Since(began) > time.Hour+time.Second {
+		if got := payloads(w.lease(1, time.Minute)); !slices.Contains(got, "later") || time.Since(began) > time.Hour+time.Second {
 			t.Errorf("after %s the worker got %q", time.Since(began), got)
 		}
 	})
 }
 
-func TestALeaseThatRunsOutReturnsTheJobAndIsRefused(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestExpiredLeaseRequeuesJobAndIsRejected(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		j := w.add("one", func(j *social.NewJob) { j.MaxAttempts = 2 })
-		old := w.gets("one")[0]
+		old := w.wantLeased("one")[0]
 		time.Sleep(50 * time.Second)
 		_, err := w.service.Extend(t.Context(), w.who, j.ID, old.Lease, time.Minute)
 		w.must(err)
 		time.Sleep(50 * time.Second)
-		w.gets() // still leased
+		w.wantLeased() // still leased
 		again := w.lease(1, 30*time.Second)
 		if len(again) != 1 || again[0].Attempt != 2 {
 			t.Fatalf("after its lease ran out, the job was leased as %+v", again)
@@ -89,8 +89,8 @@ func TestALeaseThatRunsOutReturnsTheJobAndIsRefused(t *testing.T) {
 	})
 }
 
-func TestAFailedJobWaitsLongerEachTimeAndEndsAmongTheDeadFromWhereItIsSentAgain(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestFailedJobBacksOffDiesAndCanBeRetried(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		j := w.add("one", func(j *social.NewJob) { j.MaxAttempts = 4 })
 		var before time.Duration
 		for attempt := 1; attempt <= 4; attempt++ {
@@ -107,27 +107,27 @@ func TestAFailedJobWaitsLongerEachTimeAndEndsAmongTheDeadFromWhereItIsSentAgain(
 		if err != nil || len(dead.Items) != 1 || dead.Items[0].Error != "no luck" || dead.Items[0].Attempts != 4 {
 			t.Fatalf("the dead are %+v, %v", dead, err)
 		}
-		w.gets()
+		w.wantLeased()
 		_, err = w.service.Retry(t.Context(), w.who, j.ID)
 		w.must(err)
 		soon := time.Minute
-		_, err = w.service.Fail(t.Context(), w.who, j.ID, w.gets("one")[0].Lease, "", &soon)
+		_, err = w.service.Fail(t.Context(), w.who, j.ID, w.wantLeased("one")[0].Lease, "", &soon)
 		w.must(err)
-		w.gets()
+		w.wantLeased()
 		time.Sleep(soon)
 		synctest.Wait()
-		w.gets("one")
+		w.wantLeased("one")
 	})
 }
 
 func TestAKeyMakesAJobUniqueWhileItWaits(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		keyed := func(j *social.NewJob) { j.Key = "k" }
 		first := w.add("first", keyed)
 		if same := w.add("second", keyed); same.ID != first.ID {
 			t.Errorf("a second job %s was made beside %s", same.ID, first.ID)
 		}
-		leased := w.gets("first")
+		leased := w.wantLeased("first")
 		other := w.add("third", keyed)
 		if other.ID == first.ID {
 			t.Error("the key still named a job that is leased")
@@ -136,7 +136,7 @@ func TestAKeyMakesAJobUniqueWhileItWaits(t *testing.T) {
 		_, err := w.service.Fail(t.Context(), w.who, first.ID, leased[0].Lease, "", &none)
 		w.must(err)
 		w.must(w.service.Delete(t.Context(), w.who, other.ID))
-		w.gets("first")
+		w.wantLeased("first")
 		if w.add("fourth", keyed).ID == other.ID {
 			t.Error("the key names a deleted job")
 		}
@@ -145,7 +145,7 @@ func TestAKeyMakesAJobUniqueWhileItWaits(t *testing.T) {
 
 // The in-memory windows are smaller than the queue, and jobs arrive while they are refilled.
 func TestManyWorkersShareALongQueueWithoutLossOrRepetition(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		const before, during = 5000, 500
 		for i := range before {
 			w.add(fmt.Sprint(i), func(j *social.NewJob) { j.Priority = i % 2 })
@@ -163,7 +163,7 @@ func TestManyWorkersShareALongQueueWithoutLossOrRepetition(t *testing.T) {
 						return
 					}
 					mu.Lock()
-					for _, text := range texts(got) {
+					for _, text := range payloads(got) {
 						times[text]++
 					}
 					mu.Unlock()
@@ -187,10 +187,10 @@ func TestManyWorkersShareALongQueueWithoutLossOrRepetition(t *testing.T) {
 	})
 }
 
-func TestAnotherNodeTakesOverTheWorkersTheLeasesAndTheSchedules(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestNewLeaderTakesOverWorkersLeasesAndSchedules(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		w.add("one")
-		w.gets("one")
+		w.wantLeased("one")
 		stop := w.start("b")
 		var got []social.LeasedJob
 		var worker sync.WaitGroup
@@ -200,34 +200,34 @@ func TestAnotherNodeTakesOverTheWorkersTheLeasesAndTheSchedules(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		w.add("two")
 		worker.Wait()
-		if !slices.Equal(texts(got), []string{"two"}) {
-			t.Errorf("the worker that waited at the former leader got %q", texts(got))
+		if !slices.Equal(payloads(got), []string{"two"}) {
+			t.Errorf("the worker that waited at the former leader got %q", payloads(got))
 		}
 		w.lead("a")
 		stop()
 		time.Sleep(time.Minute)
-		w.gets("one", "two") // their leases have expired
+		w.wantLeased("one", "two") // their leases have expired
 	})
 }
 
-func TestAScheduleMakesOneJobForEachTimeAndOneForAllThatWereMissed(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestScheduleCreatesOneJobPerRunAndCoalescesMissedRuns(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		payload := json.RawMessage(`"tick"`)
 		s, err := w.service.SetSchedule(t.Context(), w.who, social.JobSchedule{Queue: "q", Name: "s", Cron: "*/10 * * * *", Zone: "Europe/Paris", Payload: payload})
 		w.must(err)
 		time.Sleep(time.Until(s.NextAt) + 35*time.Minute)
-		w.finish(w.gets("tick", "tick", "tick", "tick"))
+		w.finish(w.wantLeased("tick", "tick", "tick", "tick"))
 		w.lead("nobody")
 		time.Sleep(3 * time.Hour)
 		w.lead("a")
-		w.finish(w.gets("tick"))
+		w.finish(w.wantLeased("tick"))
 		time.Sleep(10 * time.Minute)
-		w.gets("tick")
+		w.wantLeased("tick")
 	})
 }
 
-func TestAJobThatMovedOnIsNotListed(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestJobIsListedOnlyInItsCurrentState(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		for i := range 30 {
 			w.add(fmt.Sprint(i))
 			time.Sleep(time.Millisecond)
@@ -262,11 +262,11 @@ func TestAJobThatMovedOnIsNotListed(t *testing.T) {
 	})
 }
 
-func TestEndedJobsGoAfterTheStatedTime(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestEndedJobsAreDeletedAfterRetention(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		for _, text := range []string{"done", "dead"} {
 			w.add(text, func(j *social.NewJob) { j.MaxAttempts = 1 })
-			leased := w.gets(text)[0]
+			leased := w.wantLeased(text)[0]
 			var err error
 			if text == "done" {
 				_, err = w.service.Complete(t.Context(), w.who, leased.ID, leased.Lease, nil)
@@ -280,7 +280,7 @@ func TestEndedJobsGoAfterTheStatedTime(t *testing.T) {
 			after time.Duration
 			rows  int
 		}{{social.DoneJobRetention - time.Hour, 4}, {2 * time.Hour, 2}, {social.DeadJobRetention, 0}} {
-			w.pass(c.after)
+			w.advance(c.after)
 			if n := left(); n != c.rows {
 				t.Errorf("%s later there are %d rows, want %d", c.after, n, c.rows)
 			}
@@ -290,7 +290,7 @@ func TestEndedJobsGoAfterTheStatedTime(t *testing.T) {
 
 // A failed write may or may not have been applied; only the rows show which.
 func TestNoJobIsLostWhenALeaseCannotBeWritten(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		w.add("one")
 		w.rows.Fail(func(keys []store.Key, write bool) error {
 			if write {
@@ -303,12 +303,12 @@ func TestNoJobIsLostWhenALeaseCannotBeWritten(t *testing.T) {
 		}
 		w.rows.Fail(nil)
 		time.Sleep(2 * time.Second)
-		w.gets("one")
+		w.wantLeased("one")
 	})
 }
 
-func TestBadInputIsRefusedWithTheField(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestInvalidInputErrorNamesField(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		fine := social.NewJob{Queue: "q", Payload: json.RawMessage("1")}
 		for field, spoil := range map[string]func(*social.NewJob){
 			"queue": func(j *social.NewJob) { j.Queue = "a/b" },
@@ -339,12 +339,12 @@ func TestBadInputIsRefusedWithTheField(t *testing.T) {
 	})
 }
 
-func TestAJobThatReturnsWhileItsLeaseWaitsForCopiesIsGivenAgain(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestJobRequeuedDuringLeaseReplicationIsLeasedAgain(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		w.add("slow")
-		w.linger.Store(int64(1500 * time.Millisecond))
+		w.writeDelay.Store(int64(1500 * time.Millisecond))
 		_, err := w.service.Lease(t.Context(), w.who, "q", 1, time.Second, 0)
 		w.must(err)
-		w.gets("slow")
+		w.wantLeased("slow")
 	})
 }

@@ -55,7 +55,7 @@ type leasedJob struct {
 // Lease leases up to most jobs from one of who's queues, for the duration lease. It waits up to
 // wait for the first one, and may return fewer than are available.
 func (s *Service) Lease(ctx context.Context, who social.Identity, queue string, most int, lease, wait time.Duration) ([]social.LeasedJob, error) {
-	if err := checkOpen(who, queue); err != nil {
+	if err := checkUserQueue(who, queue); err != nil {
 		return nil, err
 	}
 	if err := checkSeconds(lease); err != nil {
@@ -80,17 +80,17 @@ func (s *Service) Lease(ctx context.Context, who social.Identity, queue string, 
 			err = s.checkToken(ctx, who) // it may have been revoked while the worker waited
 		}
 		if err != nil {
-			s.giveBack(context.WithoutCancel(ctx), who, reply.Jobs)
+			s.returnJobs(context.WithoutCancel(ctx), who, reply.Jobs)
 			return nil, err
 		}
 		if len(reply.Jobs) > 0 || left <= maxPoll {
-			return s.given(ctx, reply)
+			return s.acceptLeases(ctx, reply)
 		}
 	}
 }
 
 // acceptLeases returns the jobs in a Broker's reply, and adds its write to the session.
-func (s *Service) given(ctx context.Context, reply leaseReply) ([]social.LeasedJob, error) {
+func (s *Service) acceptLeases(ctx context.Context, reply leaseReply) ([]social.LeasedJob, error) {
 	jobs := make([]social.LeasedJob, len(reply.Jobs))
 	for i, j := range reply.Jobs {
 		jobs[i] = social.LeasedJob{
@@ -109,7 +109,7 @@ func (s *Service) given(ctx context.Context, reply leaseReply) ([]social.LeasedJ
 
 // returnJobs requeues jobs that were leased to a worker that disconnected while waiting. If that
 // fails, they are requeued when their leases expire.
-func (s *Service) giveBack(ctx context.Context, who social.Identity, jobs []leasedJob) {
+func (s *Service) returnJobs(ctx context.Context, who social.Identity, jobs []leasedJob) {
 	ctx, cancel := context.WithTimeout(ctx, leaderWait)
 	defer cancel()
 	for _, given := range jobs {

@@ -16,18 +16,18 @@ const readJobs = 8
 
 // List lists the jobs of one state in a queue of who: waiting ones in the order in which they
 // will be leased, ended ones latest first.
-func (s *Service) List(ctx context.Context, who social.Identity, queue string, state social.JobState, cut social.PageRequest) (social.Page[social.Job], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, queue string, state social.JobState, pageReq social.PageRequest) (social.Page[social.Job], error) {
 	page := social.Page[social.Job]{Items: []social.Job{}}
 	if err := checkQueue(who, queue); err != nil {
 		return page, err
 	}
-	if cut.Limit == 0 {
-		cut.Limit = social.DefaultPage
+	if pageReq.Limit == 0 {
+		pageReq.Limit = social.DefaultPage
 	}
-	if cut.Limit < 1 || cut.Limit > social.MaxPage {
+	if pageReq.Limit < 1 || pageReq.Limit > social.MaxPage {
 		return page, social.InvalidField("limit", "must be 1 to %d", social.MaxPage)
 	}
-	places, next, err := s.places(ctx, who.User, queue, state, cut)
+	places, next, err := s.places(ctx, who.User, queue, state, pageReq)
 	if err != nil {
 		return page, err
 	}
@@ -57,18 +57,18 @@ func isCursor(user, queue string, state social.JobState, text string) bool {
 }
 
 // places returns a page of the places of one state, and the cursor of the next page, if any.
-func (s *Service) places(ctx context.Context, user, queue string, state social.JobState, cut social.PageRequest) (_ []store.Entry, next string, _ error) {
-	if !isCursor(user, queue, state, cut.Cursor) {
+func (s *Service) places(ctx context.Context, user, queue string, state social.JobState, pageReq social.PageRequest) (_ []store.Entry, next string, _ error) {
+	if !isCursor(user, queue, state, pageReq.Cursor) {
 		return nil, "", social.InvalidField("cursor", "is not a valid cursor for this list")
 	}
 	ended := state == social.JobDone || state == social.JobDead
-	places, err := s.cfg.Rows.Scan(ctx, schema.JobPlaces(user, queue, state, cut.Cursor, ended, cut.Limit+1))
+	places, err := s.cfg.Rows.Scan(ctx, schema.JobPlaces(user, queue, state, pageReq.Cursor, ended, pageReq.Limit+1))
 	if err != nil {
 		return nil, "", fmt.Errorf("read the %s jobs of %s: %w", state, queue, err)
 	}
-	if len(places) > cut.Limit {
-		places = places[:cut.Limit]
-		_, _, last, _ := schema.SplitPlace(places[cut.Limit-1].Key)
+	if len(places) > pageReq.Limit {
+		places = places[:pageReq.Limit]
+		_, _, last, _ := schema.SplitPlace(places[pageReq.Limit-1].Key)
 		next = last.Text()
 	}
 	return places, next, nil

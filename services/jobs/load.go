@@ -11,7 +11,7 @@ import (
 )
 
 // syncLeadership loads and drops queues to match the partitions that this node leads.
-func (b *Broker) tend(ctx context.Context) error {
+func (b *Broker) syncLeadership(ctx context.Context) error {
 	wanted := b.checkLeadership()
 	if len(wanted) > 0 {
 		if err := b.load(ctx, wanted); err != nil {
@@ -56,7 +56,7 @@ func (b *Broker) drop(p store.Partition) {
 			q.wakeAll()
 			delete(b.queues, k)
 			delete(b.awaited, q)
-			if r := b.own[q.name]; r != nil {
+			if r := b.builtin[q.name]; r != nil {
 				r.remove(k)
 			}
 		}
@@ -126,7 +126,7 @@ func (b *Broker) loadQueue(ctx context.Context, user, queue string) error {
 		if err != nil {
 			return err
 		}
-		b.noteAll(leased)
+		b.indexAll(leased)
 		if len(leased) < readChunk {
 			break
 		}
@@ -141,7 +141,7 @@ func (b *Broker) loadQueue(ctx context.Context, user, queue string) error {
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
-	b.noteAll(append(schedules, store.Entry{Key: schema.Queue(user, queue), Row: row}))
+	b.indexAll(append(schedules, store.Entry{Key: schema.Queue(user, queue), Row: row}))
 	return eachPriority(ctx, b.cfg.Rows, user, queue, func(first schema.JobPlace) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
@@ -150,10 +150,10 @@ func (b *Broker) loadQueue(ctx context.Context, user, queue string) error {
 	})
 }
 
-func (b *Broker) noteAll(entries []store.Entry) {
+func (b *Broker) indexAll(entries []store.Entry) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, e := range entries {
-		b.note(e)
+		b.indexRow(e)
 	}
 }

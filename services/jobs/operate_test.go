@@ -13,19 +13,19 @@ import (
 	"grapevine/store"
 )
 
-func TestAPausedQueueGivesNoJobsUntilItIsResumed(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestPausedQueueLeasesNoJobsUntilResumed(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		w.add("begun")
-		begun := w.gets("begun")
+		begun := w.wantLeased("begun")
 		w.add("before")
 		time.Sleep(time.Second)
 		w.must(w.service.Pause(t.Context(), w.who, "q"))
-		w.gets()
+		w.wantLeased()
 		w.finish(begun)
 		w.add("during")
 		w.start("b")
 		w.lead("b")
-		if w.gets(); !w.queue().Paused {
+		if w.wantLeased(); !w.queue().Paused {
 			t.Errorf("the queue is %+v", w.queue())
 		}
 		var got []social.LeasedJob
@@ -35,20 +35,20 @@ func TestAPausedQueueGivesNoJobsUntilItIsResumed(t *testing.T) {
 		resumed := time.Now()
 		w.must(w.service.Resume(t.Context(), w.who, "q"))
 		worker.Wait()
-		if !slices.Equal(texts(got), []string{"before", "during"}) || time.Since(resumed) > 0 {
-			t.Errorf("%s after the pause the worker got %q", time.Since(resumed), texts(got))
+		if !slices.Equal(payloads(got), []string{"before", "during"}) || time.Since(resumed) > 0 {
+			t.Errorf("%s after the pause the worker got %q", time.Since(resumed), payloads(got))
 		}
 
 		w.must(w.service.Pause(t.Context(), w.who, "q"))
 		w.must(w.service.DeleteQueue(t.Context(), w.who, "q"))
 		w.add("in a new queue")
-		w.gets("in a new queue")
+		w.wantLeased("in a new queue")
 		refusedFor(t, "queue", w.service.Pause(t.Context(), w.who, social.HeldQueue))
 	})
 }
 
 func TestAllDeadJobsAreRetriedOnceOverSeveralCalls(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		giveUp := func() (n int) {
 			for leased := w.lease(100, 0); len(leased) > 0; leased = w.lease(100, 0) {
 				for _, j := range leased {
@@ -89,11 +89,11 @@ func TestAllDeadJobsAreRetriedOnceOverSeveralCalls(t *testing.T) {
 	})
 }
 
-func TestASnoozedJobReturnsWithoutHavingUsedAnAttempt(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+func TestSnoozeDoesNotUseAnAttempt(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		j := w.add("one", func(j *social.NewJob) { j.MaxAttempts = 1 })
 		for range 3 {
-			leased := w.gets("one")[0]
+			leased := w.wantLeased("one")[0]
 			for range 2 { // the reply may be lost
 				now, err := w.service.Snooze(t.Context(), w.who, j.ID, leased.Lease, time.Minute)
 				if err != nil || leased.Attempt != 1 || now.State != social.JobWaiting || now.Attempts != 0 || now.Errors != nil {
@@ -103,28 +103,28 @@ func TestASnoozedJobReturnsWithoutHavingUsedAnAttempt(t *testing.T) {
 			_, err := w.service.Fail(t.Context(), w.who, j.ID, leased.Lease, "", nil)
 			refusedWith(t, social.Conflict, err)
 			time.Sleep(59 * time.Second)
-			w.gets()
+			w.wantLeased()
 			time.Sleep(time.Second)
 		}
 	})
 }
 
 func TestAJobKeepsTheErrorsOfItsLatestAttempts(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		j := w.add("one", func(j *social.NewJob) { j.MaxAttempts = 50 })
 		for i := range social.MaxJobErrors {
-			_, err := w.service.Fail(t.Context(), w.who, j.ID, w.gets("one")[0].Lease, fmt.Sprint("error ", i+1), new(time.Duration))
+			_, err := w.service.Fail(t.Context(), w.who, j.ID, w.wantLeased("one")[0].Lease, fmt.Sprint("error ", i+1), new(time.Duration))
 			w.must(err)
 		}
-		w.gets("one")
+		w.wantLeased("one")
 		time.Sleep(61 * time.Second) // the lease expires
-		dead, err := w.service.GiveUp(t.Context(), w.who, j.ID, w.gets("one")[0].Lease, "hopeless")
+		dead, err := w.service.GiveUp(t.Context(), w.who, j.ID, w.wantLeased("one")[0].Lease, "hopeless")
 		if err != nil || dead.State != social.JobDead || dead.Attempts != 22 {
 			t.Fatalf("the job that was given up is %+v, %v", dead, err)
 		}
 		_, err = w.service.RetryDead(t.Context(), w.who, "q", "")
 		w.must(err)
-		w.finish(w.gets("one"))
+		w.finish(w.wantLeased("one"))
 		j, err = w.service.Get(t.Context(), w.who, j.ID)
 		w.must(err)
 		last := social.JobError{Attempt: 22, At: *dead.FinishedAt, Error: "hopeless"}
@@ -134,14 +134,14 @@ func TestAJobKeepsTheErrorsOfItsLatestAttempts(t *testing.T) {
 	})
 }
 
-func TestAScheduleIsRemovedAfterItsLastTime(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) { // it is New Year 2000
+func TestScheduleIsRemovedAfterLastRun(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) { // it is New Year 2000
 		for name, cron := range map[string]string{"once": "2 0 1 1 * 2000", "often": "@every 70s"} {
 			_, err := w.service.SetSchedule(t.Context(), w.who, social.JobSchedule{Queue: "q", Name: name, Cron: cron, Payload: json.RawMessage(`"` + name + `"`)})
 			w.must(err)
 		}
 		time.Sleep(3 * time.Minute)
-		w.gets("often", "once", "often")
+		w.wantLeased("often", "once", "often")
 		left, err := w.service.Schedules(t.Context(), w.who, "q")
 		if err != nil || len(left) != 1 || len(w.rows.Keys(schema.FamilySchedule)) != 1 {
 			t.Errorf("the schedules are %+v, %v", left, err)

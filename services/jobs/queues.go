@@ -13,7 +13,7 @@ import (
 // Pause stops workers from leasing the jobs of one of who's queues, creating the queue if needed.
 // Jobs can still be added, and leased jobs can be ended.
 func (s *Service) Pause(ctx context.Context, who social.Identity, queue string) error {
-	if err := checkOpen(who, queue); err != nil {
+	if err := checkUserQueue(who, queue); err != nil {
 		return err
 	}
 	return s.inQueue(ctx, who.User, queue, store.Write{Serial: true, Mutations: []store.Mutation{setPaused(who.User, queue, true)}})
@@ -21,7 +21,7 @@ func (s *Service) Pause(ctx context.Context, who social.Identity, queue string) 
 
 // Resume ends a Pause. It does nothing if there is no such queue.
 func (s *Service) Resume(ctx context.Context, who social.Identity, queue string) error {
-	if err := checkOpen(who, queue); err != nil {
+	if err := checkUserQueue(who, queue); err != nil {
 		return err
 	}
 	m := setPaused(who.User, queue, false)
@@ -72,7 +72,7 @@ func (s *Service) open(ctx context.Context, user, queue string) error {
 	if err != nil {
 		return err
 	}
-	if n >= social.MaxQueues && !isOwn(queue) {
+	if n >= social.MaxQueues && !isBuiltin(queue) {
 		return social.Errorf(social.Conflict, "you have reached the limit of %d queues; use one of them, or delete one", n)
 	}
 	_, err = s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.Queue(user, queue), Op: store.Put, If: store.IfAbsent}}})

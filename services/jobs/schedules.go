@@ -13,7 +13,7 @@ import (
 // SetSchedule creates a schedule for one of who's queues, or replaces the one with the same name.
 func (s *Service) SetSchedule(ctx context.Context, who social.Identity, in social.JobSchedule) (social.JobSchedule, error) {
 	none := social.JobSchedule{}
-	if err := checkOpen(who, in.Queue); err != nil {
+	if err := checkUserQueue(who, in.Queue); err != nil {
 		return none, err
 	}
 	if !isName(in.Name) {

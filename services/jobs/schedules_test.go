@@ -43,7 +43,7 @@ func TestAScheduleFollowsTheClockOfItsZone(t *testing.T) {
 	}
 }
 
-func TestTheSpellingsOfCommonCronsAreAccepted(t *testing.T) {
+func TestCommonCronDialectsAreAccepted(t *testing.T) {
 	t.Parallel()
 	// Keyed by the first two runs after Thursday, 1 January 2026, 0:00.
 	for want, spellings := range map[string][]string{
@@ -106,7 +106,7 @@ func TestARandomValueIsChosenOnceForEachSchedule(t *testing.T) {
 
 // Around every clock change, a schedule must match a reference that checks the local time every 15
 // minutes.
-func TestSkippedTimesComeAfterTheGapAndRepeatedOnesOnceInEveryZone(t *testing.T) {
+func TestSkippedTimesRunAfterGapAndRepeatedTimesRunOnce(t *testing.T) {
 	t.Parallel()
 	checked := map[string]bool{} // many zones have the same transitions
 	for _, zone := range allZones(t) {

@@ -86,7 +86,7 @@ func (s *Service) Snooze(ctx context.Context, who social.Identity, id, lease str
 
 // fail records a failed attempt: the job is due now or, after its last attempt, dead.
 func fail(j *schema.JobRecord, why string, now time.Time) {
-	j.State, j.At, j.Error = social.JobWaiting, dueAt(time.Time{}, now), cut(why)
+	j.State, j.At, j.Error = social.JobWaiting, dueAt(time.Time{}, now), truncate(why)
 	j.Errors = append(j.Errors, social.JobError{Attempt: j.Attempts, At: j.At, Error: j.Error})
 	j.Errors = j.Errors[max(len(j.Errors)-social.MaxJobErrors, 0):]
 	if j.Attempts >= j.MaxAttempts {
@@ -95,7 +95,7 @@ func fail(j *schema.JobRecord, why string, now time.Time) {
 }
 
 // truncate shortens a human-readable text.
-func cut(text string) string {
+func truncate(text string) string {
 	if len(text) <= social.MaxJobError {
 		return text
 	}
@@ -136,12 +136,12 @@ func isLease(lease string) bool {
 
 // settled handles a report for a lease that has ended. It succeeds if the worker is repeating an
 // earlier report whose reply was lost.
-func (s *Service) settled(ctx context.Context, who social.Identity, said schema.JobRecord) (social.Job, error) {
-	j, err := s.latest(ctx, who, said.ID)
+func (s *Service) settled(ctx context.Context, who social.Identity, reported schema.JobRecord) (social.Job, error) {
+	j, err := s.latest(ctx, who, reported.ID)
 	if err != nil {
 		return social.Job{}, err
 	}
-	if j.Lease == said.Lease && j.State == said.State && j.Attempts == said.Attempts && j.Error == said.Error {
+	if j.Lease == reported.Lease && j.State == reported.State && j.Attempts == reported.Attempts && j.Error == reported.Error {
 		return shown(j, time.Time{}), nil
 	}
 	return social.Job{}, errLeaseEnded()

@@ -74,7 +74,7 @@ func (s *Service) readToken(ctx context.Context, user, queue, id string) (social
 // method returns the secret. It fails with Conflict if the queue has social.MaxWorkerTokens.
 func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, description, once string) (social.WorkerToken, error) {
 	var none social.WorkerToken
-	if err := checkOpen(who, queue); err != nil {
+	if err := checkUserQueue(who, queue); err != nil {
 		return none, err
 	}
 	if strings.ContainsFunc(description, unicode.IsControl) || utf8.RuneCountInString(description) > social.MaxKeyDescription {

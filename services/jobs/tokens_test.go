@@ -9,7 +9,7 @@ import (
 )
 
 func TestAWorkerTokenIsShownOnceAndEndsWithItsAccount(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	inBubble(t, func(t *testing.T, w *fixture) {
 		account := schema.User(w.who.User)
 		write := func(m store.Mutation) {
 			_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{m}})

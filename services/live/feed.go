@@ -43,12 +43,12 @@ type feed struct {
 func (f *feed) ready() bool { return f.now != nil || f.list.isPosts() || f.list.spans() }
 
 // append adds new entries, oldest first. lost means that others may be missing.
-func (f *feed) append(news []entry, lost bool) {
+func (f *feed) append(added []entry, lost bool) {
 	if lost {
 		f.ring, f.end = nil, f.end+1 // a position that no tail can have reached
 	}
-	f.ring = append(f.ring, news...)
-	f.end += uint64(len(news))
+	f.ring = append(f.ring, added...)
+	f.end += uint64(len(added))
 	if extra := len(f.ring) - maxEntries; extra > 0 {
 		f.ring = slices.Clone(f.ring[extra:])
 	}

@@ -314,7 +314,7 @@ func (h *hub) read(ctx context.Context, f *feed) error {
 	if need != nil {
 		ctx = store.WithRequest(ctx, need)
 	}
-	rows, now, err := h.cfg.Store.News(ctx, f.list.newest(limit), seen)
+	rows, now, err := h.cfg.Store.ScanUnseen(ctx, f.list.newest(limit), seen)
 	if err != nil {
 		return err
 	}

@@ -43,9 +43,9 @@ type Inbox interface {
 type Store interface {
 	Rows
 	store.ChangeLog
-	// News returns the rows among the first of r, within its limit, that were created by writes not
+	// ScanUnseen returns the rows among the first of r, within its limit, that were created by writes not
 	// in seen. now is the union of seen and all writes that the answering owner has applied.
-	News(ctx context.Context, r store.Range, seen *causal.Vector) (news []store.Entry, now *causal.Vector, err error)
+	ScanUnseen(ctx context.Context, r store.Range, seen *causal.Vector) (unseen []store.Entry, now *causal.Vector, err error)
 }
 
 // Rows is the part of store.Rows that streams use.

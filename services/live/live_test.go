@@ -37,8 +37,8 @@ type world struct {
 
 	mu   sync.Mutex
 	host int             // index of the node that owns all partitions
-	news int             // calls of News
-	lags []time.Duration // delays of the next calls of News
+	news int             // calls of ScanUnseen
+	lags []time.Duration // delays of the next calls of ScanUnseen
 
 	hidden  map[string]bool // posts that nobody may see
 	early   string          // a post that only one owner has yet
@@ -95,8 +95,8 @@ func dataOf(e live.Event) string {
 	return string(b)
 }
 
-// News reads the change log, which contains all writes.
-func (w *world) News(ctx context.Context, r store.Range, seen *causal.Vector) ([]store.Entry, *causal.Vector, error) {
+// ScanUnseen reads the change log, which contains all writes.
+func (w *world) ScanUnseen(ctx context.Context, r store.Range, seen *causal.Vector) ([]store.Entry, *causal.Vector, error) {
 	w.mu.Lock()
 	w.news++
 	var lag time.Duration

@@ -67,14 +67,14 @@ func (h *hub) publish(posts []entry, lost bool) {
 	if f == nil {
 		return
 	}
-	var news []entry
+	var added []entry
 	for _, e := range posts {
 		if !f.has(e.ID) {
-			news = append(news, e)
+			added = append(added, e)
 		}
 	}
-	if len(news) > 0 {
-		f.append(news, lost)
+	if len(added) > 0 {
+		f.append(added, lost)
 	}
 }
 

@@ -85,8 +85,8 @@ const (
 	// maxAuthors is the maximum number of authors whose posts a stream merges into the home
 	// timeline.
 	maxAuthors = 200
-	// authorNews is the maximum number of posts per such author that a resumed stream examines.
-	authorNews = 20
+	// postsPerAuthor is the maximum number of posts per such author that a resumed stream examines.
+	postsPerAuthor = 20
 )
 
 // mergeAuthors follows the authors whose posts are not written to the viewer's home. If
@@ -114,7 +114,7 @@ func (st *Stream) mergeAuthors(ctx context.Context, since time.Time) error {
 		if _, err := h.known(ctx, t.feed); err != nil {
 			return err
 		}
-		posts, err := st.s.cfg.Store.Scan(ctx, schema.Of(schema.FamilyAuthorPost, author, "", true, authorNews))
+		posts, err := st.s.cfg.Store.Scan(ctx, schema.Of(schema.FamilyAuthorPost, author, "", true, postsPerAuthor))
 		if err != nil {
 			return err
 		}

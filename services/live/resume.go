@@ -15,7 +15,7 @@ func (h *hub) resume(ctx context.Context, t *tail) error {
 		return err
 	}
 	for {
-		rows, now, err := h.cfg.Store.News(ctx, t.feed.list.newest(maxEntries), t.seen)
+		rows, now, err := h.cfg.Store.ScanUnseen(ctx, t.feed.list.newest(maxEntries), t.seen)
 		if err != nil {
 			return err
 		}

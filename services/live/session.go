@@ -51,7 +51,7 @@ func (h *hub) answer(ctx context.Context, node string, encoded []byte) ([]byte, 
 	switch {
 	case s == nil:
 	case r.Poll:
-		a.News, err = h.awaitNews(ctx, s)
+		a.Updates, err = h.awaitUpdates(ctx, s)
 	default:
 		err = h.follow(ctx, s, r)
 	}
@@ -150,8 +150,8 @@ func (h *hub) joinFor(s *session, w joinRequest) (*tail, bool, error) {
 	return t, resume, nil
 }
 
-// awaitNews waits for new entries in a session's lists and returns them.
-func (h *hub) awaitNews(ctx context.Context, s *session) ([]news, error) {
+// awaitUpdates waits for new entries in a session's lists and returns them.
+func (h *hub) awaitUpdates(ctx context.Context, s *session) ([]listUpdate, error) {
 	timer := time.NewTimer(pollTime)
 	defer timer.Stop()
 	for {
@@ -171,14 +171,14 @@ func (h *hub) awaitNews(ctx context.Context, s *session) ([]news, error) {
 }
 
 // collect takes the new entries of a session's tails, up to maxAnswerEntries and maxAnswer.
-func (h *hub) collect(s *session) []news {
-	var all []news
+func (h *hub) collect(s *session) []listUpdate {
+	var all []listUpdate
 	for count, room := 0, maxAnswer; count < maxAnswerEntries && room >= maxEntry; {
 		t, c := h.next(s.w, min(maxEntries, room/maxEntry))
 		if t == nil {
 			return all
 		}
-		n := news{ID: t.tag, Gap: c.gap}
+		n := listUpdate{ID: t.tag, Gap: c.gap}
 		n.Entries, n.Changes = splitEntries(c.entries)
 		if !c.more {
 			n.Now = encodeVector(c.next.seen)

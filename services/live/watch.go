@@ -41,13 +41,13 @@ type joinRequest struct {
 
 // answer holds new entries of lists. Unknown means that the session does not exist.
 type answer struct {
-	Unknown bool   `cbor:"1,keyasint,omitempty"`
-	News    []news `cbor:"2,keyasint,omitempty"`
+	Unknown bool         `cbor:"1,keyasint,omitempty"`
+	Updates []listUpdate `cbor:"2,keyasint,omitempty"`
 }
 
-// news holds the new entries of a list, and the vector of what has been seen with them.
+// listUpdate holds the new entries of a list, and the vector of what has been seen with them.
 // Gap means that there were more.
-type news struct {
+type listUpdate struct {
 	ID      uint64  `cbor:"1,keyasint"`
 	Entries []entry `cbor:"2,keyasint,omitempty"`
 	Now     []byte  `cbor:"3,keyasint,omitempty"`
@@ -56,8 +56,8 @@ type news struct {
 	Changes []change `cbor:"5,keyasint,omitempty"`
 }
 
-// size returns an upper bound on the encoded size of the news, in bytes.
-func (n news) size() int {
+// size returns an upper bound on the encoded size of the update, in bytes.
+func (n listUpdate) size() int {
 	const perText, perEntry, perChange = 3, 40, 160 // bytes besides the lengths that are added below
 	size := perEntry + len(n.Now)
 	for _, e := range n.Entries {
@@ -175,7 +175,7 @@ func (h *hub) poll(ctx context.Context, p *peer) error {
 			return err
 		}
 		h.mu.Lock()
-		for _, n := range a.News {
+		for _, n := range a.Updates {
 			if f := p.feeds[n.ID]; f != nil && err == nil {
 				err = h.take(f, n)
 			}
@@ -188,7 +188,7 @@ func (h *hub) poll(ctx context.Context, p *peer) error {
 }
 
 // take adds new entries from a host to a feed. The caller holds h.mu.
-func (h *hub) take(f *feed, n news) error {
+func (h *hub) take(f *feed, n listUpdate) error {
 	if f.list.Family == schema.FamilyPost {
 		h.takePosts(f, n.Entries, n.Gap)
 		h.broadcast(f, n.Changes...)

@@ -22,11 +22,11 @@ func channelOf(name string) (string, error) {
 // History lists the messages of a channel that the viewer may see, newest first: at most
 // the newest social.MaxChannelHistory, none older than social.ChannelHistory. It omits
 // messages of accounts that the viewer mutes, blocks or is blocked by.
-func (s *Service) History(ctx context.Context, viewer social.Identity, channel string, cut social.PageRequest) (social.Page[social.ChannelMessage], error) {
+func (s *Service) History(ctx context.Context, viewer social.Identity, channel string, pageReq social.PageRequest) (social.Page[social.ChannelMessage], error) {
 	if err := loggedIn(viewer, "read channels"); err != nil {
 		return social.Page[social.ChannelMessage]{}, err
 	}
-	channel, err := s.entered(ctx, viewer, channel)
+	channel, err := s.accessibleChannel(ctx, viewer, channel)
 	if err != nil {
 		return social.Page[social.ChannelMessage]{}, err
 	}
@@ -47,7 +47,7 @@ func (s *Service) History(ctx context.Context, viewer social.Identity, channel s
 		},
 		Hidden: func(m social.ChannelMessage) bool { return m.ID == "" },
 		Since:  s.now().Add(-social.ChannelHistory),
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 }
 
 // Messages returns messages of a channel in the order
@@ -56,7 +56,7 @@ func (s *Service) Messages(ctx context.Context, viewer social.Identity, channel 
 	if err := loggedIn(viewer, "read channels"); err != nil {
 		return nil, err
 	}
-	channel, err := s.entered(ctx, viewer, channel)
+	channel, err := s.accessibleChannel(ctx, viewer, channel)
 	if social.KindOf(err) == social.NotFound {
 		return make([]*social.ChannelMessage, len(ids)), nil
 	}

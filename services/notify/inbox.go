@@ -14,7 +14,7 @@ import (
 // entry is a notification of an inbox.
 type entry struct {
 	id        string
-	told      schema.StoredNotification
+	stored    schema.StoredNotification
 	read      bool
 	dismissed bool
 }
@@ -42,19 +42,19 @@ func (s *Service) inbox(ctx context.Context, who social.Identity, unreadOnly boo
 		}
 		all = append(all, e)
 	}
-	return s.sift(ctx, who, all)
+	return s.filter(ctx, who, all)
 }
 
 func newEntry(id string, row crdt.Row, mark schema.ReadMark) (entry, error) {
-	told, err := schema.DecodeNotification(row)
-	return entry{id: id, told: told, read: mark.Has(id), dismissed: schema.IsSet(row, schema.FieldDismissed)}, err
+	stored, err := schema.DecodeNotification(row)
+	return entry{id: id, stored: stored, read: mark.Has(id), dismissed: schema.IsSet(row, schema.FieldDismissed)}, err
 }
 
 // filter removes notifications that were dismissed or are of an unknown kind, whose cause is gone,
 // whose actor is blocked or muted, that came after their thread was muted, or that who's
 // preferences exclude. The rest may still refer to a post that who cannot see.
-func (s *Service) sift(ctx context.Context, who social.Identity, all []entry) ([]entry, error) {
-	all, err := s.unmuted(ctx, who, slices.DeleteFunc(all, func(e entry) bool { return e.dismissed || e.told.Kind == "" }))
+func (s *Service) filter(ctx context.Context, who social.Identity, all []entry) ([]entry, error) {
+	all, err := s.unmuted(ctx, who, slices.DeleteFunc(all, func(e entry) bool { return e.dismissed || e.stored.Kind == "" }))
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (s *Service) sift(ctx context.Context, who social.Identity, all []entry) ([
 	if err != nil {
 		return nil, err
 	}
-	known, err := s.known(ctx, who.User, all, wanted)
+	relatedRows, err := s.relatedRows(ctx, who.User, all, wanted)
 	if err != nil {
 		return nil, err
 	}
@@ -72,13 +72,13 @@ func (s *Service) sift(ctx context.Context, who social.Identity, all []entry) ([
 	}
 	var shown []entry
 	for _, e := range all {
-		stands, err := known.stands(who.User, e)
+		isCurrent, err := relatedRows.isCurrent(who.User, e)
 		if err != nil {
 			return nil, err
 		}
-		from := *wanted.Of(e.told.Kind)
-		if !stands || hidden(e.told.Actor) || from == social.NotifyOff ||
-			from == social.NotifyFollowing && e.told.Actor != who.User && !known[schema.Following(who.User, e.told.Actor)].Exists() {
+		from := *wanted.Of(e.stored.Kind)
+		if !isCurrent || hidden(e.stored.Actor) || from == social.NotifyOff ||
+			from == social.NotifyFollowing && e.stored.Actor != who.User && !relatedRows[schema.Following(who.User, e.stored.Actor)].Exists() {
 			continue
 		}
 		shown = append(shown, e)
@@ -93,7 +93,7 @@ func (s *Service) unmuted(ctx context.Context, who social.Identity, all []entry)
 	}
 	posts := make([]string, len(all))
 	for i, e := range all {
-		posts[i] = e.told.Post
+		posts[i] = e.stored.Post
 	}
 	since, err := s.posts.MutedSince(ctx, who, posts)
 	if err != nil || since == nil {
@@ -113,7 +113,7 @@ func actors(all []entry) []string {
 	var ids []string
 	seen := map[string]bool{}
 	for _, e := range all {
-		if id := e.told.Actor; id != "" && !seen[id] {
+		if id := e.stored.Actor; id != "" && !seen[id] {
 			ids, seen[id] = append(ids, id), true
 		}
 	}
@@ -121,12 +121,12 @@ func actors(all []entry) []string {
 }
 
 // relatedRows holds rows of a user's slot by key.
-type known map[store.Key]crdt.Row
+type relatedRows map[store.Key]crdt.Row
 
 // relatedRows reads the causes of notifications, the posts they are about and, if the preferences
 // require it, whether the user follows the actors.
-func (s *Service) known(ctx context.Context, user string, all []entry, wanted social.NotificationPreferences) (known, error) {
-	rows := known{}
+func (s *Service) relatedRows(ctx context.Context, user string, all []entry, wanted social.NotificationPreferences) (relatedRows, error) {
+	rows := relatedRows{}
 	var keys []store.Key
 	want := func(k store.Key) {
 		if _, wanted := rows[k]; !wanted {
@@ -134,11 +134,11 @@ func (s *Service) known(ctx context.Context, user string, all []entry, wanted so
 		}
 	}
 	for _, e := range all {
-		want(e.told.Cause(user))
-		if *wanted.Of(e.told.Kind) == social.NotifyFollowing {
-			want(schema.Following(user, e.told.Actor))
+		want(e.stored.Cause(user))
+		if *wanted.Of(e.stored.Kind) == social.NotifyFollowing {
+			want(schema.Following(user, e.stored.Actor))
 		}
-		if about := e.told.About(); about != "" {
+		if about := e.stored.About(); about != "" {
 			want(schema.Post(about))
 		}
 	}
@@ -154,14 +154,14 @@ func (s *Service) known(ctx context.Context, user string, all []entry, wanted so
 
 // isCurrent reports whether a notification still matches its cause. It does not if the action was
 // undone, even if it has been repeated since.
-func (k known) stands(user string, e entry) (bool, error) {
-	row := k[e.told.Cause(user)]
-	if about := e.told.About(); !row.Exists() || about != "" && !k[schema.Post(about)].Exists() {
+func (k relatedRows) isCurrent(user string, e entry) (bool, error) {
+	row := k[e.stored.Cause(user)]
+	if about := e.stored.About(); !row.Exists() || about != "" && !k[schema.Post(about)].Exists() {
 		return false, nil
 	}
 	cause, err := schema.DecodeCause(row)
 	if err != nil {
 		return false, err
 	}
-	return e.told.ID(user, cause.At) == e.id, nil
+	return e.stored.ID(user, cause.At) == e.id, nil
 }

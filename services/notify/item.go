@@ -16,16 +16,16 @@ type item struct {
 func (i item) id() string { return i.entries[0].id }
 
 // post returns the id of the post that an item shows, "" for none.
-func (i item) post() string { return i.entries[0].told.Post }
+func (i item) post() string { return i.entries[0].stored.Post }
 
 // groupKey returns the same key for notifications that are grouped into one item, and ""
 // for one that is never grouped.
 func groupKey(e entry) string {
-	switch social.NotificationInfo(e.told.Kind).Grouping {
+	switch social.NotificationInfo(e.stored.Kind).Grouping {
 	case social.GroupByPost:
-		return string(e.told.Kind) + ":" + e.told.Post
+		return string(e.stored.Kind) + ":" + e.stored.Post
 	case social.GroupByDay:
-		return string(e.told.Kind) + ":" + social.TimeOf(e.id).Format(time.DateOnly)
+		return string(e.stored.Kind) + ":" + social.TimeOf(e.id).Format(time.DateOnly)
 	}
 	return ""
 }
@@ -66,10 +66,10 @@ func selected(all []entry, q social.NotificationQuery) items {
 	at := map[string]int{}
 	for i, e := range all {
 		key := groupKey(e)
-		if q.Kinds != nil && !slices.Contains(q.Kinds, e.told.Kind) || q.Actor != "" && q.Actor != e.told.Actor || q.Group != "" && q.Group != key {
+		if q.Kinds != nil && !slices.Contains(q.Kinds, e.stored.Kind) || q.Actor != "" && q.Actor != e.stored.Actor || q.Group != "" && q.Group != key {
 			continue
 		}
-		if key != "" && slices.Contains(q.Grouped, e.told.Kind) {
+		if key != "" && slices.Contains(q.Grouped, e.stored.Kind) {
 			if first, known := at[key]; known {
 				found[first].entries = append(found[first].entries, e)
 				continue

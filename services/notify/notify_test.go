@@ -21,7 +21,7 @@ import (
 )
 
 // fixture holds the services over one store. The tests write the rows that fan-out would write.
-type house struct {
+type fixture struct {
 	*notify.Service
 	t     *testing.T
 	rows  *servicetest.Store
@@ -32,9 +32,9 @@ type house struct {
 	ada   social.Identity
 }
 
-func build(t *testing.T) *house {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	h := &house{t: t, now: time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)}
+	h := &fixture{t: t, now: time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)}
 	now := func() time.Time { return h.now }
 	h.rows = servicetest.New(now)
 	var err error
@@ -49,52 +49,52 @@ func build(t *testing.T) *house {
 	return h
 }
 
-func (h *house) must(err error) {
+func (h *fixture) must(err error) {
 	h.t.Helper()
 	if err != nil {
 		h.t.Fatal(err)
 	}
 }
 
-func (h *house) signUp(name string) social.Identity {
+func (h *fixture) signUp(name string) social.Identity {
 	h.t.Helper()
 	s, err := h.users.Create(h.t.Context(), social.NewUser{Username: name, Password: "correct horse"})
 	h.must(err)
 	return social.Identity{User: s.User.ID}
 }
 
-func (h *house) put(k store.Key, value []byte) {
+func (h *fixture) put(k store.Key, value []byte) {
 	h.t.Helper()
 	_, err := h.rows.Write(h.t.Context(), store.Write{Mutations: []store.Mutation{{Key: k, Op: store.Put, Value: value}}})
 	h.must(err)
 }
 
 // notify writes the rows that fan-out writes for an action one second after the previous one.
-func (h *house) tell(told schema.StoredNotification) string {
+func (h *fixture) notify(stored schema.StoredNotification) string {
 	h.t.Helper()
 	h.now = h.now.Add(time.Second)
-	return h.tellOf(told, h.now)
+	return h.notifyAt(stored, h.now)
 }
 
-func (h *house) tellOf(told schema.StoredNotification, at time.Time) string {
+func (h *fixture) notifyAt(stored schema.StoredNotification, at time.Time) string {
 	h.t.Helper()
-	cause := schema.Cause{At: hlc.At(at), By: told.Actor}
-	id := told.ID(h.ada.User, cause.At)
-	h.put(told.Cause(h.ada.User), schema.EncodeCause(cause))
-	h.put(schema.Notification(h.ada.User, id), schema.EncodeNotification(told))
+	cause := schema.Cause{At: hlc.At(at), By: stored.Actor}
+	id := stored.ID(h.ada.User, cause.At)
+	h.put(stored.Cause(h.ada.User), schema.EncodeCause(cause))
+	h.put(schema.Notification(h.ada.User, id), schema.EncodeNotification(stored))
 	return id
 }
 
-func (h *house) post(who social.Identity, text string, v social.Visibility) string {
+func (h *fixture) post(who social.Identity, text string, v social.Visibility) string {
 	h.t.Helper()
 	p, err := h.posts.Create(h.t.Context(), who, social.NewPost{Text: text, Visibility: v})
 	h.must(err)
 	return p.ID
 }
 
-func (h *house) page(grouped bool, cut social.PageRequest) social.NotificationPage[*social.Post] {
+func (h *fixture) page(grouped bool, pageReq social.PageRequest) social.NotificationPage[*social.Post] {
 	h.t.Helper()
-	p, err := h.List(h.t.Context(), h.ada, grouped, cut)
+	p, err := h.List(h.t.Context(), h.ada, grouped, pageReq)
 	h.must(err)
 	return p
 }
@@ -107,16 +107,16 @@ func idsOf(p social.NotificationPage[*social.Post]) []string {
 	return ids
 }
 
-func TestPagesOfAnInboxGoBothWaysAndGroupsAreWhole(t *testing.T) {
+func TestInboxPagesBothWaysWithoutSplittingGroups(t *testing.T) {
 	t.Parallel()
-	h := build(t)
+	h := newFixture(t)
 	var liked []string
 	for i := range 3 {
 		liked = append(liked, h.post(h.ada, fmt.Sprint(i), social.Public))
 	}
 	count := map[string]int{}
 	for i := range 30 {
-		h.tell(schema.StoredNotification{Kind: social.NotifyLike, Post: liked[i%3], Actor: h.signUp(fmt.Sprintf("fan%d", i)).User})
+		h.notify(schema.StoredNotification{Kind: social.NotifyLike, Post: liked[i%3], Actor: h.signUp(fmt.Sprintf("fan%d", i)).User})
 		count["like:"+liked[i%3]]++
 	}
 	all := h.page(true, social.PageRequest{})
@@ -124,9 +124,9 @@ func TestPagesOfAnInboxGoBothWaysAndGroupsAreWhole(t *testing.T) {
 		t.Fatalf("%d items, %d unread", len(all.Items), all.Unread)
 	}
 	var down []string
-	cut := social.PageRequest{Limit: 1}
+	pageReq := social.PageRequest{Limit: 1}
 	for {
-		p := h.page(true, cut)
+		p := h.page(true, pageReq)
 		down = append(down, idsOf(p)...)
 		if n := p.Items[0]; n.Count != count[n.GroupKey] || len(n.Actors) != social.MaxActors {
 			t.Errorf("%+v", n)
@@ -138,7 +138,7 @@ func TestPagesOfAnInboxGoBothWaysAndGroupsAreWhole(t *testing.T) {
 			}
 			break
 		}
-		cut.Cursor = p.Next
+		pageReq.Cursor = p.Next
 	}
 	if !slices.Equal(down, idsOf(all)) {
 		t.Errorf("by one: %v, want %v", down, idsOf(all))
@@ -148,11 +148,11 @@ func TestPagesOfAnInboxGoBothWaysAndGroupsAreWhole(t *testing.T) {
 	}
 }
 
-func TestAFollowOfAnotherDayIsAnotherItem(t *testing.T) {
+func TestFollowsAreGroupedByDay(t *testing.T) {
 	t.Parallel()
-	h := build(t)
+	h := newFixture(t)
 	for i, name := range []string{"bob", "cat", "dan"} {
-		h.tellOf(schema.StoredNotification{Kind: social.NotifyFollow, Actor: h.signUp(name).User}, h.now.Add(time.Duration(i)*8*time.Hour))
+		h.notifyAt(schema.StoredNotification{Kind: social.NotifyFollow, Actor: h.signUp(name).User}, h.now.Add(time.Duration(i)*8*time.Hour))
 	}
 	p := h.page(true, social.PageRequest{})
 	if len(p.Items) != 2 || p.Items[0].GroupKey != "follow:2026-11-24" || p.Items[1].Count != 2 {
@@ -160,15 +160,15 @@ func TestAFollowOfAnotherDayIsAnotherItem(t *testing.T) {
 	}
 }
 
-func TestWhatIsGoneOrNotToBeSeenIsNotTold(t *testing.T) {
+func TestDeletedOrHiddenContentHasNoNotification(t *testing.T) {
 	t.Parallel()
-	h := build(t)
+	h := newFixture(t)
 	bob := h.signUp("bob")
 	mine := h.post(h.ada, "mine", social.Public)
 	secret := h.post(bob, "@ada secret", social.Followers)
 	like := schema.StoredNotification{Kind: social.NotifyLike, Post: mine, Actor: bob.User}
-	likeID := h.tell(like)
-	mentionID := h.tell(schema.StoredNotification{Kind: social.NotifyMention, Post: secret, Actor: bob.User})
+	likeID := h.notify(like)
+	mentionID := h.notify(schema.StoredNotification{Kind: social.NotifyMention, Post: secret, Actor: bob.User})
 	want := func(what string, want ...string) {
 		t.Helper()
 		p := h.page(true, social.PageRequest{})
@@ -199,20 +199,20 @@ func TestWhatIsGoneOrNotToBeSeenIsNotTold(t *testing.T) {
 	again := h.now.Add(time.Minute)
 	h.put(schema.Like(mine, bob.User), schema.EncodeCause(schema.Cause{At: hlc.At(again)}))
 	want("a like that is another by now", mentionID)
-	likeID = h.tellOf(like, again)
-	want("and is told", likeID, mentionID)
+	likeID = h.notifyAt(like, again)
+	want("and is notified", likeID, mentionID)
 	h.must(h.posts.Delete(t.Context(), h.ada, mine))
 	want("of a post that is gone", mentionID)
 	h.must(h.posts.Delete(t.Context(), bob, secret))
 	want("nothing is left")
 }
 
-func TestMarkersUniteAndOnlyWhatWasThereIsRead(t *testing.T) {
+func TestMarkersMergeAndCoverOnlyExistingNotifications(t *testing.T) {
 	t.Parallel()
-	h := build(t)
+	h := newFixture(t)
 	mine := h.post(h.ada, "mine", social.Public)
 	like := func(name string, at time.Time) string {
-		return h.tellOf(schema.StoredNotification{Kind: social.NotifyLike, Post: mine, Actor: h.signUp(name).User}, at)
+		return h.notifyAt(schema.StoredNotification{Kind: social.NotifyLike, Post: mine, Actor: h.signUp(name).User}, at)
 	}
 	one, two, three := like("bob", h.now.Add(1*time.Second)), like("cat", h.now.Add(2*time.Second)), like("dan", h.now.Add(3*time.Second))
 	unread := func(want ...string) {
@@ -249,8 +249,8 @@ func TestMarkersUniteAndOnlyWhatWasThereIsRead(t *testing.T) {
 
 func TestKindsOfALaterReleaseAreSkipped(t *testing.T) {
 	t.Parallel()
-	h := build(t)
-	follow := h.tell(schema.StoredNotification{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
+	h := newFixture(t)
+	follow := h.notify(schema.StoredNotification{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
 	unknown := schema.StoredNotification{Kind: "later"}.ID(h.ada.User, hlc.At(h.now))
 	h.put(schema.Notification(h.ada.User, unknown), []byte{0x85, 1, 0x18, 200, 0x61, 'a', 0x60, 0x60}) // code 200
 	if page := h.page(true, social.PageRequest{}); !slices.Equal(idsOf(page), []string{follow}) || page.Unread != 1 {
@@ -294,8 +294,8 @@ func (l laggingOwner) GetMany(ctx context.Context, keys []store.Key) ([]crdt.Row
 
 func TestMarkersAdvanceThroughALaggingOwner(t *testing.T) {
 	t.Parallel()
-	h := build(t)
-	id := h.tell(schema.StoredNotification{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
+	h := newFixture(t)
+	id := h.notify(schema.StoredNotification{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
 	lagging := notify.New(notify.Config{Rows: laggingOwner{h.rows}})
 	for _, timeline := range []string{social.HomeMarker, social.NotificationsMarker} {
 		for version := 1; version <= 2; version++ {
@@ -309,9 +309,9 @@ func TestMarkersAdvanceThroughALaggingOwner(t *testing.T) {
 	}
 }
 
-func TestConcurrentPreferencesOfTwoKindsBothHold(t *testing.T) {
+func TestConcurrentPreferencesForTwoKindsAreBothKept(t *testing.T) {
 	t.Parallel()
-	h := build(t)
+	h := newFixture(t)
 	_, err := h.Prefer(t.Context(), h.ada, social.NotificationPreferences{Like: social.NotifyOff})
 	h.must(err)
 	h.rows.Concurrently(schema.NotifyPreference(h.ada.User, social.NotifyFollow), []byte(social.NotifyFollowing))
@@ -328,7 +328,7 @@ func TestConcurrentPreferencesOfTwoKindsBothHold(t *testing.T) {
 
 func TestAMessageWithAKeyIsPublishedOnce(t *testing.T) {
 	t.Parallel()
-	h := build(t)
+	h := newFixture(t)
 	in := social.NewChannelMessage{Channel: "News", Message: "hello", Key: "k"}
 	first, err := h.Publish(t.Context(), h.ada, in)
 	h.must(err)
@@ -352,9 +352,9 @@ func TestAMessageWithAKeyIsPublishedOnce(t *testing.T) {
 	}
 }
 
-func TestAChannelShowsWhatIsNewAndNotHidden(t *testing.T) {
+func TestChannelShowsRecentVisibleMessages(t *testing.T) {
 	t.Parallel()
-	h := build(t)
+	h := newFixture(t)
 	bob, cat := h.signUp("bob"), h.signUp("cat")
 	say := func(who social.Identity, text string) string {
 		h.now = h.now.Add(time.Second)
@@ -396,9 +396,9 @@ func TestAChannelShowsWhatIsNewAndNotHidden(t *testing.T) {
 	}
 }
 
-func TestNobodyWithoutALogInIsToldAnything(t *testing.T) {
+func TestNotificationsRequireLogin(t *testing.T) {
 	t.Parallel()
-	h := build(t)
+	h := newFixture(t)
 	nobody := social.Identity{}
 	_, list := h.List(t.Context(), nobody, true, social.PageRequest{})
 	_, unread := h.Unread(t.Context(), nobody)
@@ -414,16 +414,16 @@ func TestNobodyWithoutALogInIsToldAnything(t *testing.T) {
 	}
 }
 
-func TestWhatIsMutedDoesNotComeThroughAMentionOrAQuote(t *testing.T) {
+func TestMutesApplyToMentionsAndQuotes(t *testing.T) {
 	t.Parallel()
-	h := build(t)
+	h := newFixture(t)
 	ctx, bob, eve := t.Context(), h.signUp("bob"), h.signUp("eve")
 	h.must(h.users.MuteWords(ctx, h.ada, h.ada.User, []string{"spoiler"}))
 	h.must(h.graph.Mute(ctx, h.ada, h.ada.User, eve.User))
-	mention := func(n social.NewPost) (post, told string) {
+	mention := func(n social.NewPost) (post, stored string) {
 		p, err := h.posts.Create(ctx, bob, n)
 		h.must(err)
-		return p.ID, h.tell(schema.StoredNotification{Kind: social.NotifyMention, Actor: bob.User, Post: p.ID})
+		return p.ID, h.notify(schema.StoredNotification{Kind: social.NotifyMention, Actor: bob.User, Post: p.ID})
 	}
 	var muted []string
 	for _, n := range []social.NewPost{
@@ -436,9 +436,9 @@ func TestWhatIsMutedDoesNotComeThroughAMentionOrAQuote(t *testing.T) {
 		muted = append(muted, post)
 	}
 	_, welcome := mention(social.NewPost{Text: "@ada look", Quote: h.post(bob, "hello", social.Public)})
-	like := h.tell(schema.StoredNotification{Kind: social.NotifyLike, Actor: bob.User, Post: h.post(h.ada, "my own spoiler", social.Public)})
+	like := h.notify(schema.StoredNotification{Kind: social.NotifyLike, Actor: bob.User, Post: h.post(h.ada, "my own spoiler", social.Public)})
 	if p := h.page(false, social.PageRequest{}); !slices.Equal(idsOf(p), []string{like, welcome}) || p.Unread != 2 {
-		t.Errorf("ada is told of %v, and %d are unread", idsOf(p), p.Unread)
+		t.Errorf("ada is notified of %v, and %d are unread", idsOf(p), p.Unread)
 	}
 	home, err := h.posts.Select(ctx, h.ada, muted, social.PostFilter{Unmuted: true})
 	if err != nil || slices.ContainsFunc(home, func(p *social.Post) bool { return p != nil }) {

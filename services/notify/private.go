@@ -31,7 +31,7 @@ func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, ke
 			{Key: schema.Channel(who.User, id), Op: store.Put, Value: []byte(title)},
 			{Key: schema.ChannelMember(who.User, id, who.User), Op: store.Put},
 		}}
-		err := s.room(ctx, schema.Of(schema.FamilyChannel, who.User, "", false, social.MaxChannels))
+		err := s.checkLimit(ctx, schema.Of(schema.FamilyChannel, who.User, "", false, social.MaxChannels))
 		if err == nil {
 			err = remember(ctx, &w, id)
 		}
@@ -43,7 +43,7 @@ func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, ke
 }
 
 // checkLimit fails with Conflict if a range has as many rows as its limit.
-func (s *Service) room(ctx context.Context, r store.Range) error {
+func (s *Service) checkLimit(ctx context.Context, r store.Range) error {
 	n, err := s.rows.Count(ctx, r)
 	if err == nil && n == r.Limit {
 		err = social.Errorf(social.Conflict, "there can be no more than %d %s; remove one first", n, schema.KindOf(r.Family).Name)
@@ -112,7 +112,7 @@ func (s *Service) private(ctx context.Context, who social.Identity, name string)
 }
 
 // accessibleChannel returns the folded name of a channel, if it is open or who is a member.
-func (s *Service) entered(ctx context.Context, who social.Identity, name string) (string, error) {
+func (s *Service) accessibleChannel(ctx context.Context, who social.Identity, name string) (string, error) {
 	name, err := channelOf(name)
 	if _, _, private := social.SplitChannel(name); private {
 		_, err = s.private(ctx, who, name)
@@ -122,7 +122,7 @@ func (s *Service) entered(ctx context.Context, who social.Identity, name string)
 
 // authorizeChannel returns the owner and id of a private channel. It fails unless who is a member
 // and, if owned is set, the owner.
-func (s *Service) governed(ctx context.Context, who social.Identity, name string, owned bool) (owner, id string, err error) {
+func (s *Service) authorizeChannel(ctx context.Context, who social.Identity, name string, owned bool) (owner, id string, err error) {
 	c, err := s.private(ctx, who, name)
 	if err == nil && owned && c.Owner != who.User {
 		err = social.Errorf(social.Forbidden, "only the owner of the channel can do this")
@@ -133,16 +133,16 @@ func (s *Service) governed(ctx context.Context, who social.Identity, name string
 
 // DeleteChannel deletes a private channel of who. Fan-out removes its members and messages.
 func (s *Service) DeleteChannel(ctx context.Context, who social.Identity, name string) error {
-	owner, id, err := s.governed(ctx, who, name, true)
+	owner, id, err := s.authorizeChannel(ctx, who, name, true)
 	if err != nil {
 		return err
 	}
-	return schema.NotFoundAsBehind(s.decide(ctx, store.Mutation{Key: schema.Channel(owner, id), Op: store.Remove, If: store.IfExists}))
+	return schema.NotFoundAsBehind(s.writeAccess(ctx, store.Mutation{Key: schema.Channel(owner, id), Op: store.Remove, If: store.IfExists}))
 }
 
 // Members lists the members of a private channel for one of them, oldest account first.
-func (s *Service) Members(ctx context.Context, who social.Identity, name string, cut social.PageRequest) (social.Page[social.User], error) {
-	owner, id, err := s.governed(ctx, who, name, false)
+func (s *Service) Members(ctx context.Context, who social.Identity, name string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	owner, id, err := s.authorizeChannel(ctx, who, name, false)
 	if err != nil {
 		return social.Page[social.User]{}, err
 	}
@@ -163,13 +163,13 @@ func (s *Service) Members(ctx context.Context, who social.Identity, name string,
 			return users, err
 		},
 		Hidden: func(u social.User) bool { return u.ID == "" },
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 }
 
 // AddMember adds another account to one of who's private channels. The new member can read earlier
 // messages too.
 func (s *Service) AddMember(ctx context.Context, who social.Identity, name, other string) error {
-	owner, id, err := s.governed(ctx, who, name, true)
+	owner, id, err := s.authorizeChannel(ctx, who, name, true)
 	if err != nil {
 		return err
 	}
@@ -184,10 +184,10 @@ func (s *Service) AddMember(ctx context.Context, who social.Identity, name, othe
 	if blocked[member] {
 		return social.Errorf(social.Forbidden, "cannot add the member: one of the two accounts blocks the other")
 	}
-	if err := s.room(ctx, schema.Below(schema.Channel(owner, id), schema.FamilyChannelMember, "", social.MaxChannelMembers)); err != nil {
+	if err := s.checkLimit(ctx, schema.Below(schema.Channel(owner, id), schema.FamilyChannelMember, "", social.MaxChannelMembers)); err != nil {
 		return err
 	}
-	return s.decide(ctx, store.Mutation{Key: schema.ChannelMember(owner, id, member), Op: store.Put})
+	return s.writeAccess(ctx, store.Mutation{Key: schema.ChannelMember(owner, id, member), Op: store.Put})
 }
 
 // RemoveMember removes an account from a private channel. Members can remove themselves, and the
@@ -197,18 +197,18 @@ func (s *Service) RemoveMember(ctx context.Context, who social.Identity, name, o
 	if err != nil {
 		return err
 	}
-	owner, id, err := s.governed(ctx, who, name, member != who.User)
+	owner, id, err := s.authorizeChannel(ctx, who, name, member != who.User)
 	if err != nil {
 		return err
 	}
 	if member == owner {
 		return social.Errorf(social.Conflict, "the owner cannot leave; delete the channel instead")
 	}
-	return s.decide(ctx, store.Mutation{Key: schema.ChannelMember(owner, id, member), Op: store.Remove})
+	return s.writeAccess(ctx, store.Mutation{Key: schema.ChannelMember(owner, id, member), Op: store.Remove})
 }
 
 // writeAccess changes who may read a channel, on all reachable owners before it returns.
-func (s *Service) decide(ctx context.Context, m store.Mutation) error {
+func (s *Service) writeAccess(ctx context.Context, m store.Mutation) error {
 	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: []store.Mutation{m}}); err != nil {
 		return fmt.Errorf("write %s: %w", m.Key, err)
 	}

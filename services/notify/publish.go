@@ -19,7 +19,7 @@ import (
 func (s *Service) Publish(ctx context.Context, who social.Identity, n social.NewChannelMessage) (social.ChannelMessage, error) {
 	m, err := s.compose(who, n)
 	if err == nil {
-		_, err = s.entered(ctx, who, m.Channel)
+		_, err = s.accessibleChannel(ctx, who, m.Channel)
 	}
 	if err == nil {
 		err = s.screen(ctx, "message", m.Message)

@@ -114,8 +114,8 @@ func (s *Service) unread(ctx context.Context, who social.Identity, all []entry) 
 		for ; at < len(all) && n < social.MaxUnread && len(posts) < social.MaxUnread; at++ {
 			switch e := all[at]; {
 			case e.read:
-			case e.told.Post != "" && e.told.Post != e.told.About(): // not the user's own
-				posts = append(posts, e.told.Post)
+			case e.stored.Post != "" && e.stored.Post != e.stored.About(): // not the user's own
+				posts = append(posts, e.stored.Post)
 			default:
 				n++
 			}

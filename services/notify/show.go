@@ -18,16 +18,16 @@ var notified = social.PostFilter{Unmuted: true, Context: social.InNotifications}
 
 // List returns a page of who's notifications, newest first. If grouped, likes or reposts
 // of one post, and follows on one day, become one item each, with the id of the newest.
-func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, cut social.PageRequest) (social.NotificationPage[*social.Post], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error) {
 	var q social.NotificationQuery
 	if grouped {
 		q.Grouped = social.NotificationKinds()
 	}
-	return s.Find(ctx, who, q, cut)
+	return s.Find(ctx, who, q, pageReq)
 }
 
 // Find is List for the notifications that q selects. The page counts all that are unread.
-func (s *Service) Find(ctx context.Context, who social.Identity, q social.NotificationQuery, cut social.PageRequest) (social.NotificationPage[*social.Post], error) {
+func (s *Service) Find(ctx context.Context, who social.Identity, q social.NotificationQuery, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error) {
 	none := social.NotificationPage[*social.Post]{}
 	if err := loggedIn(who, "see your notifications"); err != nil {
 		return none, err
@@ -45,7 +45,7 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 			return s.show(ctx, who, items.of(ids))
 		},
 		Hidden: func(n shown) bool { return n.ID == "" },
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 	if err != nil {
 		return none, err
 	}
@@ -86,7 +86,7 @@ func (s *Service) Notifications(ctx context.Context, who social.Identity, ids []
 	if err != nil {
 		return nil, err
 	}
-	if all, err = s.sift(ctx, who, all); err != nil {
+	if all, err = s.filter(ctx, who, all); err != nil {
 		return nil, err
 	}
 	found, err := s.show(ctx, who, singles(all))
@@ -104,14 +104,14 @@ func (s *Service) Public(ctx context.Context, user string, ids []string) ([]*soc
 	if err != nil {
 		return nil, err
 	}
-	all = slices.DeleteFunc(all, func(e entry) bool { return !social.NotificationInfo(e.told.Kind).Public })
-	known, err := s.known(ctx, user, all, social.NotificationPreferences{})
+	all = slices.DeleteFunc(all, func(e entry) bool { return !social.NotificationInfo(e.stored.Kind).Public })
+	known, err := s.relatedRows(ctx, user, all, social.NotificationPreferences{})
 	if err != nil {
 		return nil, err
 	}
 	var public []entry
 	for _, e := range all {
-		stands, err := known.stands(user, e)
+		stands, err := known.isCurrent(user, e)
 		if err != nil {
 			return nil, err
 		}
@@ -215,12 +215,12 @@ func (s *Service) actors(ctx context.Context, all items) (map[string]social.User
 // shown returns the item as it is served, without an ID if none of its actors is known.
 func (it item) shown(users map[string]social.User, post *social.Post) shown {
 	n := shown{
-		ID: it.id(), Kind: it.entries[0].told.Kind, GroupKey: it.key, Count: len(it.entries),
+		ID: it.id(), Kind: it.entries[0].stored.Kind, GroupKey: it.key, Count: len(it.entries),
 		Post: post, CreatedAt: social.TimeOf(it.id()), Read: true,
 	}
 	for _, e := range it.entries {
 		n.Read = n.Read && e.read
-		if u, known := users[e.told.Actor]; known && len(n.Actors) < social.MaxActors {
+		if u, known := users[e.stored.Actor]; known && len(n.Actors) < social.MaxActors {
 			n.Actors = append(n.Actors, u)
 		}
 	}

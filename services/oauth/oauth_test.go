@@ -359,10 +359,10 @@ func TestOnlyRecentTokenIsAcceptedWhileOwnersAreDown(t *testing.T) {
 	w := newWorld(t)
 	old := w.token()
 	w.now = w.now.Add(31 * day)
-	young := w.token()
+	recent := w.token()
 	w.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
-	if _, err := w.users.Authenticate(t.Context(), old); !errors.Is(err, store.ErrUnavailable) || !w.valid(young) {
-		t.Errorf("the old token: %v; the young one is valid: %v", err, w.valid(young))
+	if _, err := w.users.Authenticate(t.Context(), old); !errors.Is(err, store.ErrUnavailable) || !w.valid(recent) {
+		t.Errorf("the old token: %v; the young one is valid: %v", err, w.valid(recent))
 	}
 }
 

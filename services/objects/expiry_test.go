@@ -33,12 +33,12 @@ func TestIncompleteUploadExpiresAfterAWeek(t *testing.T) {
 		go expiry.Run(t.Context())
 		old := begin()
 		time.Sleep(24 * time.Hour)
-		young := begin()
+		recent := begin()
 		time.Sleep(objects.UploadLife - 12*time.Hour)
 		if _, err := w.objects.Upload(t.Context(), b, "film", old); !errors.Is(err, objects.ErrNoUpload) {
 			t.Errorf("an upload of %s ago: %v", objects.UploadLife+12*time.Hour, err)
 		}
-		if _, err := w.objects.Upload(t.Context(), b, "film", young); err != nil {
+		if _, err := w.objects.Upload(t.Context(), b, "film", recent); err != nil {
 			t.Errorf("an upload of %s ago: %v", objects.UploadLife-12*time.Hour, err)
 		}
 	})

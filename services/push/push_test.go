@@ -21,7 +21,7 @@ import (
 const endpoint = "https://push.example/device"
 
 // fixture has an account with a device, and fakes the other services and the push service.
-type world struct {
+type fixture struct {
 	*push.Service
 	t     *testing.T
 	now   time.Time
@@ -48,9 +48,9 @@ type request struct {
 	body   []byte
 }
 
-func newWorld(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	t.Parallel()
-	w := &world{t: t, now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), answer: answer{status: 201}, payload: "hello"}
+	w := &fixture{t: t, now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), answer: answer{status: 201}, payload: "hello"}
 	now := func() time.Time { return w.now }
 	w.rows, w.key, w.auth = servicetest.New(now), must(ecdh.P256().GenerateKey(rand.Reader)), []byte(rand.Text()[:16])
 	w.who, w.actor = social.Identity{User: social.NewID(1, w.now), TokenID: social.NewID(1, w.now)}, social.NewID(2, w.now)
@@ -64,18 +64,18 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-func (w *world) Authenticate(context.Context, string) (social.Identity, error) {
+func (w *fixture) Authenticate(context.Context, string) (social.Identity, error) {
 	return w.who, w.tokenErr
 }
 
-type pushService struct{ *world }
+type pushService struct{ *fixture }
 
 func (p pushService) Send(_ context.Context, r delivery.Request) (delivery.Reply, error) {
 	p.sent = append(p.sent, request{r.Header, r.Body})
 	return delivery.Reply{Status: p.answer.status, RetryAfter: p.answer.pause}, p.answer.err
 }
 
-type inbox struct{ *world }
+type inbox struct{ *fixture }
 
 func (i inbox) Get(_ context.Context, _ social.Identity, id string) (*social.Notification[*social.Post], error) {
 	return &social.Notification[*social.Post]{ID: id, Actors: []social.User{{ID: i.actor}}}, nil
@@ -91,32 +91,32 @@ func must[T any](v T, err error) T {
 var base64URL = base64.RawURLEncoding
 
 // subscription returns a valid subscription, for a test to modify.
-func (w *world) subscription() social.PushSubscription {
+func (w *fixture) subscription() social.PushSubscription {
 	return social.PushSubscription{
 		Endpoint: endpoint, Standard: true, Origin: "https://social.example",
 		PublicKey: base64URL.EncodeToString(w.key.PublicKey().Bytes()), Auth: base64URL.EncodeToString(w.auth),
 	}
 }
 
-func (w *world) subscribe(sub social.PushSubscription) {
+func (w *fixture) subscribe(sub social.PushSubscription) {
 	w.now = w.now.Add(time.Second)
 	must(w.Subscribe(w.t.Context(), w.who, "a token", sub))
 }
 
-func (w *world) subscribed() bool {
+func (w *fixture) subscribed() bool {
 	_, err := w.Get(w.t.Context(), w.who)
 	return err == nil
 }
 
 // send runs the job for a notification of the given age.
-func (w *world) send(age time.Duration) error {
+func (w *fixture) send(age time.Duration) error {
 	order := schema.PushPayload{Token: w.who.TokenID, Notification: social.NewID(1, w.now.Add(-age))}
 	_, err := w.Send(w.t.Context(), social.Identity{User: w.who.User}, social.LeasedJob{Payload: schema.Document(order)})
 	return err
 }
 
 // delivered sends a message, and returns the request that the push service got.
-func (w *world) delivered() request {
+func (w *fixture) delivered() request {
 	w.t.Helper()
 	w.sent = nil
 	if err := w.send(0); err != nil || len(w.sent) != 1 {
@@ -125,8 +125,8 @@ func (w *world) delivered() request {
 	return w.sent[0]
 }
 
-func TestAWrongSubscriptionNamesItsField(t *testing.T) {
-	w := newWorld(t)
+func TestInvalidSubscriptionErrorNamesField(t *testing.T) {
+	w := newFixture(t)
 	for field, change := range map[string]func(*social.PushSubscription){
 		"subscription[keys][p256dh]": func(s *social.PushSubscription) { s.PublicKey = s.PublicKey[4:] },
 		"subscription[keys][auth]":   func(s *social.PushSubscription) { s.Auth = "AAAA" },
@@ -141,8 +141,8 @@ func TestAWrongSubscriptionNamesItsField(t *testing.T) {
 	}
 }
 
-func TestANewSubscriptionReplacesOneWithItsEndpointOrTheOldest(t *testing.T) {
-	w := newWorld(t)
+func TestNewSubscriptionReplacesSameEndpointOrOldest(t *testing.T) {
+	w := newFixture(t)
 	logIn := func(device int) social.Identity {
 		sub := w.subscription()
 		sub.Endpoint += fmt.Sprint(device)

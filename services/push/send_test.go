@@ -23,7 +23,7 @@ import (
 )
 
 // decrypt decrypts the body of a message as a device does (RFC 8291, 3.4).
-func (w *world) decrypt(body []byte) string {
+func (w *fixture) decrypt(body []byte) string {
 	salt, sender, record := body[:16], body[21:86], body[86:]
 	shared := must(w.key.ECDH(must(ecdh.P256().NewPublicKey(sender))))
 	secret := must(hkdf.Key(sha256.New, shared, w.auth, "WebPush: info\x00"+string(w.key.PublicKey().Bytes())+string(sender), 32))
@@ -33,7 +33,7 @@ func (w *world) decrypt(body []byte) string {
 }
 
 func TestTheLargestPayloadFillsOneRecordAndALargerOneIsNotRetried(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.subscribe(w.subscription())
 	w.payload = strings.Repeat("x", 3991)
 	if body := w.delivered().body; !push.Fits(w.payload) || len(body) != 4096 || w.decrypt(body) != `"`+w.payload+`"` {
@@ -45,8 +45,8 @@ func TestTheLargestPayloadFillsOneRecordAndALargerOneIsNotRetried(t *testing.T) 
 	}
 }
 
-func TestTheSignatureNamesTheOriginOfTheEndpointAndAnHTTPSContact(t *testing.T) {
-	w := newWorld(t)
+func TestVAPIDHasEndpointOriginAndHTTPSContact(t *testing.T) {
+	w := newFixture(t)
 	key := must(ecdsa.ParseUncompressedPublicKey(elliptic.P256(), must(base64.URLEncoding.DecodeString(w.PublicKey()))))
 	for _, c := range []struct{ endpoint, aud, origin, sub string }{
 		{"https://push.example/a?b", "https://push.example", "https://social.example", "https://social.example"},
@@ -70,8 +70,8 @@ func TestTheSignatureNamesTheOriginOfTheEndpointAndAnHTTPSContact(t *testing.T) 
 	}
 }
 
-func TestTheAnswerOfThePushServiceDecidesWhatHappensNext(t *testing.T) {
-	w := newWorld(t)
+func TestPushServiceStatusDeterminesOutcome(t *testing.T) {
+	w := newFixture(t)
 	for a, want := range map[answer]struct{ retried, subscribed bool }{
 		{status: 201}: {false, true}, {status: 400}: {false, true}, {status: 413}: {false, true},
 		{status: 404}: {false, false}, {status: 410}: {false, false},
@@ -87,8 +87,8 @@ func TestTheAnswerOfThePushServiceDecidesWhatHappensNext(t *testing.T) {
 	}
 }
 
-func TestRetryAfterIsPassedOnUpToTheLifeOfAMessage(t *testing.T) {
-	w := newWorld(t)
+func TestRetryAfterIsCappedAtMessageLifetime(t *testing.T) {
+	w := newFixture(t)
 	w.subscribe(w.subscription())
 	for asked, want := range map[time.Duration]time.Duration{time.Hour: time.Hour, 1000 * time.Hour: 48 * time.Hour} {
 		w.answer, w.sent = answer{status: 429, pause: asked}, nil
@@ -99,8 +99,8 @@ func TestRetryAfterIsPassedOnUpToTheLifeOfAMessage(t *testing.T) {
 	}
 }
 
-func TestAMessageGoesToItsSubscriptionAtTheOriginOfTheEndpoint(t *testing.T) {
-	w := newWorld(t)
+func TestMessageIsRoutedBySubscriptionAndEndpointOrigin(t *testing.T) {
+	w := newFixture(t)
 	order := schema.Document(schema.PushPayload{Token: w.who.TokenID})
 	if to, host, err := w.To(t.Context(), w.who.User, order); to != "" || host != "" || err != nil {
 		t.Errorf("without a subscription it goes to %q at %q: %v", to, host, err)
@@ -112,7 +112,7 @@ func TestAMessageGoesToItsSubscriptionAtTheOriginOfTheEndpoint(t *testing.T) {
 }
 
 func TestAPolicySelectsWhoseNotificationsAreSent(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	must(w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{{Key: schema.Following(w.who.User, w.actor), Op: store.Put}}}))
 	for policy, want := range map[string]int{social.PushAll: 1, social.PushFollowed: 1, social.PushFollower: 0, social.PushNone: 0} {
 		sub := w.subscription()
@@ -125,7 +125,7 @@ func TestAPolicySelectsWhoseNotificationsAreSent(t *testing.T) {
 }
 
 func TestNothingIsSentForAnOldNotificationOrWithoutAValidToken(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.subscribe(w.subscription())
 	skipped := func(what string, age time.Duration, subscribed bool) {
 		t.Helper()

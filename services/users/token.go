@@ -23,9 +23,9 @@ import (
 // Tokens are PASETO v4.local: encrypted and authenticated under a key that every
 // node derives from the cluster's secret.
 const (
-	tokenLife   = 30 * 24 * time.Hour
-	maxToken    = 2048 // bytes; ours have about 250, and up to 1,500 with scopes
-	cachedTexts = 16384
+	tokenLife       = 30 * 24 * time.Hour
+	maxToken        = 2048 // bytes; ours have about 250, and up to 1,500 with scopes
+	maxCachedTokens = 16384
 )
 
 // Implicit assertions bind tokens to their use without being part of them. Tokens of apps have their
@@ -116,7 +116,7 @@ type openedToken struct {
 
 func newTokenCache() (*tokenCache, error) {
 	opened, err := otter.New(&otter.Options[[sha256.Size]byte, *openedToken]{
-		MaximumSize:   cachedTexts,
+		MaximumSize:   maxCachedTokens,
 		StatsRecorder: stats.NewCounter(),
 		Executor:      func(fn func()) { fn() }, // start no background goroutines
 	})

@@ -24,10 +24,10 @@ type Content interface {
 
 // contents returns the content of deliveries to a user's webhook, in the same order, with nil for
 // one that is gone, must not be shown, or is the zero Delivery. It makes one call per source.
-func contents(ctx context.Context, from Content, user, webhook string, told []schema.Delivery) ([]json.RawMessage, error) {
-	all := make([]json.RawMessage, len(told))
+func contents(ctx context.Context, from Content, user, webhook string, deliveries []schema.Delivery) ([]json.RawMessage, error) {
+	all := make([]json.RawMessage, len(deliveries))
 	sources := map[source][]int{} // indexes into deliveries
-	for i, d := range told {
+	for i, d := range deliveries {
 		switch d.Event {
 		case "":
 		case social.WebhookTest:
@@ -40,7 +40,7 @@ func contents(ctx context.Context, from Content, user, webhook string, told []sc
 	for s, places := range sources {
 		some := make([]schema.Delivery, len(places))
 		for n, i := range places {
-			some[n] = told[i]
+			some[n] = deliveries[i]
 		}
 		found, err := s.read(ctx, from, user, some)
 		if err != nil {
@@ -58,7 +58,7 @@ func contents(ctx context.Context, from Content, user, webhook string, told []sc
 type source struct {
 	channel       string
 	gone, present bool
-	told          string
+	recipient     string
 }
 
 func sourceOf(d schema.Delivery) source {
@@ -71,17 +71,17 @@ func sourceOf(d schema.Delivery) source {
 	case d.Details.Post.ID != "":
 		return source{present: true}
 	}
-	return source{told: d.Details.User}
+	return source{recipient: d.Details.User}
 }
 
 // read returns the content of events from the source.
-func (s source) read(ctx context.Context, from Content, user string, told []schema.Delivery) ([]json.RawMessage, error) {
+func (s source) read(ctx context.Context, from Content, user string, deliveries []schema.Delivery) ([]json.RawMessage, error) {
 	who, filter := social.Identity{User: user}, social.PostFilter{Unmuted: true}
 	if user == social.Operators {
 		who, filter = social.Identity{}, social.PostFilter{Public: true}
 	}
-	ids, posts := make([]string, len(told)), make([]social.Post, len(told))
-	for i, d := range told {
+	ids, posts := make([]string, len(deliveries)), make([]social.Post, len(deliveries))
+	for i, d := range deliveries {
 		ids[i], posts[i] = d.Subject, d.Details.Post
 		if s.present {
 			ids[i] = d.Details.Post.ID
@@ -92,8 +92,8 @@ func (s source) read(ctx context.Context, from Content, user string, told []sche
 		return goneFrom(ctx, from, who, posts, filter)
 	case s.present:
 		return from.Select(ctx, who, ids, filter)
-	case s.told != "":
-		return from.Public(ctx, s.told, ids)
+	case s.recipient != "":
+		return from.Public(ctx, s.recipient, ids)
 	case s.channel != "":
 		return from.Messages(ctx, social.Identity{User: user}, s.channel, ids)
 	}

@@ -59,7 +59,7 @@ func testDelivery(id string) social.WebhookDelivery {
 // about social.MaxFinishedDeliveries of those that finished in the last social.DeliveryRetention.
 // It omits those whose content who may not see. If state is not empty, it lists only those in that
 // state.
-func (s *Service) Deliveries(ctx context.Context, who social.Identity, id string, state social.DeliveryState, cut social.PageRequest) (social.Page[social.WebhookDelivery], error) {
+func (s *Service) Deliveries(ctx context.Context, who social.Identity, id string, state social.DeliveryState, pageReq social.PageRequest) (social.Page[social.WebhookDelivery], error) {
 	if _, err := s.hook(ctx, who, id); err != nil {
 		return social.Page[social.WebhookDelivery]{Items: []social.WebhookDelivery{}}, err
 	}
@@ -79,27 +79,27 @@ func (s *Service) Deliveries(ctx context.Context, who social.Identity, id string
 			return ids, nil
 		},
 		Load: func(ctx context.Context, ids []string) ([]social.WebhookDelivery, error) {
-			told := make([]schema.Delivery, len(ids))
+			deliveries := make([]schema.Delivery, len(ids))
 			for i, id := range ids {
 				d, err := schema.DecodeDelivery(rows[id])
 				if err != nil {
 					return nil, err
 				}
 				if p := d.Progress; (state == "" || p.State == state) && (p.Finished.IsZero() || !p.Finished.Before(oldest)) {
-					told[i] = d
+					deliveries[i] = d
 				}
 			}
-			found, err := contents(ctx, s.cfg.Content, who.User, id, told)
+			found, err := contents(ctx, s.cfg.Content, who.User, id, deliveries)
 			all := make([]social.WebhookDelivery, len(found))
 			for i, content := range found {
 				if content != nil {
-					all[i] = shown(ids[i], told[i])
+					all[i] = shown(ids[i], deliveries[i])
 				}
 			}
 			return all, err
 		},
 		Hidden: func(d social.WebhookDelivery) bool { return d.ID == "" },
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 }
 
 // Redeliver sends a delivery to one of who's webhooks again, under the same id and with

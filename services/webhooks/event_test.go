@@ -15,17 +15,17 @@ import (
 )
 
 // like writes the delivery of a like notification.
-func (w *world) like(h social.Webhook) (notification string) {
+func (w *fixture) like(h social.Webhook) (notification string) {
 	w.t.Helper()
 	id := social.NewID(4711, time.Now())
 	w.mu.Lock()
-	w.acts[id] = `{"id":"` + id + `","kind":"like","actors":[{"id":"ann"}],"post":{"id":"p"}}`
+	w.actions[id] = `{"id":"` + id + `","kind":"like","actors":[{"id":"ann"}],"post":{"id":"p"}}`
 	w.mu.Unlock()
-	w.tellOf(h, "like", id)
+	w.enqueueFor(h, "like", id)
 	return id
 }
 
-func TestAnActThatIsUndoneAndRepeatedIsSentOnce(t *testing.T) {
+func TestUndoneAndRepeatedActionIsSentOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		statuses []int
 		want     int
@@ -36,7 +36,7 @@ func TestAnActThatIsUndoneAndRepeatedIsSentOnce(t *testing.T) {
 		"answered after a rest": {[]int{204}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+			inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 				r.answer = status(c.statuses...)
 				h := w.create("https://a.example/hook", "like")
 				block := make(chan struct{})
@@ -45,14 +45,14 @@ func TestAnActThatIsUndoneAndRepeatedIsSentOnce(t *testing.T) {
 				}
 				w.run(w.config(r))
 				first := w.like(h)
-				rest(time.Millisecond)
+				advance(time.Millisecond)
 				if name != "refused at first" {
 					w.hide(first) // it was undone, and is another notification now
 				}
 				w.like(h)
-				rest(time.Second)
+				advance(time.Second)
 				close(block)
-				rest(time.Hour)
+				advance(time.Hour)
 				if got := r.ids(); len(got) != c.want {
 					t.Errorf("%d requests, want %d", len(got), c.want)
 				}
@@ -65,7 +65,7 @@ func TestAnActThatIsUndoneAndRepeatedIsSentOnce(t *testing.T) {
 }
 
 func TestAnEventNamesItsRecipient(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		account, ada := w.who, social.NewID(1, time.Now())
 		p := social.Post{ID: social.NewID(2, time.Now()), Author: ada, Visibility: social.Public}
 		w.run(w.config(r))
@@ -87,7 +87,7 @@ func TestAnEventNamesItsRecipient(t *testing.T) {
 			if _, err := w.rows.Write(context.Background(), store.Write{Mutations: []store.Mutation{m}}); err != nil {
 				t.Fatal(err)
 			}
-			rest(time.Second)
+			advance(time.Second)
 			if len(r.ids()) != before+1 {
 				t.Fatalf("%+v: not sent", c)
 			}
@@ -99,7 +99,7 @@ func TestAnEventNamesItsRecipient(t *testing.T) {
 	})
 }
 
-func TestOperatorsAndAccountsGetWhatIsTheirs(t *testing.T) {
+func TestAllowedEventsDifferForOperatorsAndAccounts(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		user, event string
@@ -108,7 +108,7 @@ func TestOperatorsAndAccountsGetWhatIsTheirs(t *testing.T) {
 		{"", social.PostCreated, false}, {"", "friend_request", true}, {"", social.PostEdited, true},
 		{social.Operators, social.PostCreated, true}, {social.Operators, "friend_request", false}, {social.Operators, "*", true},
 	} {
-		w := newWorld(t)
+		w := newFixture(t)
 		if c.user != "" {
 			w.who.User = c.user
 		}
@@ -120,9 +120,9 @@ func TestOperatorsAndAccountsGetWhatIsTheirs(t *testing.T) {
 	}
 }
 
-var _ webhooks.Content = (*world)(nil)
+var _ webhooks.Content = (*fixture)(nil)
 
-func TestEveryNotificationIsNoOtherEvent(t *testing.T) {
+func TestWildcardMatchesOnlyNotifications(t *testing.T) {
 	t.Parallel()
 	all := social.Webhook{Events: []string{social.EveryNotification}}
 	for _, event := range []string{social.PostCreated, social.PostEdited, social.PostRemoved, social.MessageEvent + "news"} {

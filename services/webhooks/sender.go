@@ -121,7 +121,7 @@ func (s *sender) attempt(ctx context.Context, key store.Key, waiting int) (done 
 	if h.Enabled && d.Progress.Next.After(s.Now()) {
 		return delivery.Result{Again: d.Progress.Next}, nil // another leader attempted it
 	}
-	body, act, err := s.body(ctx, user, h.Webhook, id, d)
+	body, actionKey, err := s.body(ctx, user, h.Webhook, id, d)
 	later := delivery.Result{Again: s.Now().Add(delivery.Backoff(firstBackoff, 1))}
 	switch born, _ := rows[0].First(); {
 	case err != nil:
@@ -134,23 +134,23 @@ func (s *sender) attempt(ctx context.Context, key store.Key, waiting int) (done 
 		return s.giveUp(ctx, key, d.Progress, "the webhook is disabled: "+h.Reason)
 	case d.Progress.Last.IsZero() && waiting >= social.MaxWaitingDeliveries:
 		return s.giveUp(ctx, key, d.Progress, fmt.Sprintf("%d other deliveries were pending", social.MaxWaitingDeliveries))
-	case act != "": // an action that is undone and repeated has a second delivery
-		if _, busy := s.sending.LoadOrStore(webhook+act, nil); busy {
+	case actionKey != "": // an action that is undone and repeated has a second delivery
+		if _, busy := s.sending.LoadOrStore(webhook+actionKey, nil); busy {
 			return later, nil
 		}
-		defer s.sending.Delete(webhook + act)
-		if sent, err := s.wasSent(ctx, key, act); err != nil {
+		defer s.sending.Delete(webhook + actionKey)
+		if sent, err := s.wasSent(ctx, key, actionKey); err != nil {
 			return done, err
 		} else if sent {
 			return done, s.remove(ctx, key, "repeated")
 		}
 	}
-	return s.send(ctx, key, h, d.Progress, body, act)
+	return s.send(ctx, key, h, d.Progress, body, actionKey)
 }
 
 // body returns the body of the request, or nil if the event is no longer wanted, is gone, or must
 // not be shown. It sets actionKey if the event is an action that can be repeated.
-func (s *sender) body(ctx context.Context, user string, h social.Webhook, id string, d schema.Delivery) (body []byte, act string, err error) {
+func (s *sender) body(ctx context.Context, user string, h social.Webhook, id string, d schema.Delivery) (body []byte, actionKey string, err error) {
 	if h.ID == "" || !h.Wants(d.Event) {
 		return nil, "", nil
 	}
@@ -161,24 +161,24 @@ func (s *sender) body(ctx context.Context, user string, h social.Webhook, id str
 	if err != nil || data[0] == nil {
 		return nil, "", err
 	}
-	act = social.NotificationDedupKey(data[0])
+	actionKey = social.NotificationDedupKey(data[0])
 	if user == social.Operators {
 		user = d.Details.User
-		if act != "" {
-			act += " " + user
+		if actionKey != "" {
+			actionKey += " " + user
 		}
 	}
 	body, err = social.JSON(social.WebhookEvent{Type: d.Event, Timestamp: social.TimeOf(id), User: user, Data: data[0]})
-	return body, act, err
+	return body, actionKey, err
 }
 
 // wasSent reports whether another of the webhook's newest deliveries has sent an action.
-func (s *sender) wasSent(ctx context.Context, key store.Key, act string) (bool, error) {
+func (s *sender) wasSent(ctx context.Context, key store.Key, actionKey string) (bool, error) {
 	user, webhook, _ := schema.SplitWebhook(key)
 	entries, err := s.Rows.Scan(ctx, schema.WebhookDeliveries(user, webhook, "", true, maxCompared))
 	for _, e := range entries {
 		d, err := schema.DecodeDelivery(e.Row)
-		if err == nil && e.Key != key && d.Progress.Act == act && s.Now().Sub(d.Progress.Finished) < social.NotificationDedupWindow {
+		if err == nil && e.Key != key && d.Progress.Act == actionKey && s.Now().Sub(d.Progress.Finished) < social.NotificationDedupWindow {
 			return true, nil
 		}
 	}
@@ -186,7 +186,7 @@ func (s *sender) wasSent(ctx context.Context, key store.Key, act string) (bool, 
 }
 
 // send makes the request and records its outcome.
-func (s *sender) send(ctx context.Context, key store.Key, h schema.Hook, p schema.Progress, body []byte, act string) (delivery.Result, error) {
+func (s *sender) send(ctx context.Context, key store.Key, h schema.Hook, p schema.Progress, body []byte, actionKey string) (delivery.Result, error) {
 	user, _, id := schema.SplitWebhook(key)
 	began := s.Now()
 	limited, cancel := context.WithTimeout(ctx, delivery.Timeout)
@@ -199,12 +199,12 @@ func (s *sender) send(ctx context.Context, key store.Key, h schema.Hook, p schem
 	p.Status, p.Error, p.Last, p.Next = reply.Status, fmt.Sprintf("the receiver answered %d", reply.Status), began, time.Time{}
 	outcome := "refused"
 	if failure != nil {
-		outcome, p.Status, p.Error = "unreachable", 0, cut(failure.Error())
+		outcome, p.Status, p.Error = "unreachable", 0, truncate(failure.Error())
 	}
 	var disable []store.Mutation
 	switch {
 	case p.Status/100 == 2:
-		outcome, p.State, p.Error, p.Finished, p.Act = "accepted", social.DeliveryDelivered, "", s.Now(), act
+		outcome, p.State, p.Error, p.Finished, p.Act = "accepted", social.DeliveryDelivered, "", s.Now(), actionKey
 	case p.Status == statusGone:
 		reason := schema.Text(schema.FieldWebhookDisabled, "the receiver answered 410 Gone")
 		disable = append(disable, store.Mutation{Key: schema.Webhook(user, h.ID), Op: store.Update, Fields: []store.FieldValue{reason}})
@@ -219,7 +219,7 @@ func (s *sender) send(ctx context.Context, key store.Key, h schema.Hook, p schem
 }
 
 // truncate shortens a human-readable text.
-func cut(text string) string {
+func truncate(text string) string {
 	text = strings.ToValidUTF8(text, "")
 	if len(text) <= maxError {
 		return text

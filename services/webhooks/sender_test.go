@@ -62,25 +62,25 @@ func status(codes ...int) func(int, delivery.Request) (delivery.Reply, error) {
 }
 
 // inVirtualTime runs a test in a synctest bubble.
-func inVirtualTime(t *testing.T, test func(t *testing.T, w *world, r *receiver)) {
+func inVirtualTime(t *testing.T, test func(t *testing.T, w *fixture, r *receiver)) {
 	t.Helper()
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) { test(t, newWorld(t), &receiver{}) })
+	synctest.Test(t, func(t *testing.T) { test(t, newFixture(t), &receiver{}) })
 }
 
 // advance advances virtual time, and waits for the resulting work.
-func rest(d time.Duration) {
+func advance(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-func TestWhatIsToldIsSentOnceToAReceiverThatAcceptsIt(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestAcceptedDeliveryIsSentOnce(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		h := w.create("https://a.example/hook", "like")
 		w.run(w.config(r))
 		synctest.Wait()
-		id := w.tell(h, "like")
-		rest(time.Hour)
+		id := w.enqueue(h, "like")
+		advance(time.Hour)
 		if got := r.ids(); len(got) != 1 || got[0] != id {
 			t.Fatalf("got %q, want %q once", got, id)
 		}
@@ -91,17 +91,17 @@ func TestWhatIsToldIsSentOnceToAReceiverThatAcceptsIt(t *testing.T) {
 	})
 }
 
-func TestAReceiverThatFailsIsTriedAgainUnderTheSameIdLaterAndLater(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestFailedDeliveryIsRetriedWithBackoffAndSameID(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		r.answer = status(500, 500, 503, 200)
 		h := w.create("https://a.example/hook", "*")
 		w.run(w.config(r))
-		id := w.tell(h, "reply")
-		rest(10 * time.Second)
+		id := w.enqueue(h, "reply")
+		advance(10 * time.Second)
 		if p := w.deliveries(h, social.DeliveryPending); len(p) != 1 || p[0].LastStatus != 500 || p[0].NextAttemptAt == nil || p[0].LastError == "" {
 			t.Errorf("between attempts it shows %+v", p)
 		}
-		rest(time.Hour)
+		advance(time.Hour)
 		if got := strings.Join(r.ids(), " "); got != strings.Join([]string{id, id, id, id}, " ") {
 			t.Fatalf("got %s", got)
 		}
@@ -113,15 +113,15 @@ func TestAReceiverThatFailsIsTriedAgainUnderTheSameIdLaterAndLater(t *testing.T)
 	})
 }
 
-func TestADeliveryIsDeadAfterADayOfFailuresAndCanBeAskedForAgain(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestDeliveryDiesAfterADayAndCanBeRedelivered(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		r.answer = func(int, delivery.Request) (delivery.Reply, error) {
 			return delivery.Reply{}, errors.New("the connection was refused")
 		}
 		h := w.create("https://a.example/hook", "*")
 		w.run(w.config(r))
-		id := w.tell(h, "reply")
-		rest(30 * time.Hour)
+		id := w.enqueue(h, "reply")
+		advance(30 * time.Hour)
 		dead := w.deliveries(h, social.DeliveryDead)
 		if len(dead) != 1 || dead[0].Attempts != webhooks.MaxAttempts || dead[0].LastError != "the connection was refused" {
 			t.Fatalf("after %d attempts shown is %+v", len(r.got), dead)
@@ -135,27 +135,27 @@ func TestADeliveryIsDeadAfterADayOfFailuresAndCanBeAskedForAgain(t *testing.T) {
 		if _, err := w.service.Redeliver(context.Background(), w.who, h.ID, id); err != nil {
 			t.Fatal(err)
 		}
-		rest(time.Minute)
+		advance(time.Minute)
 		if got := w.deliveries(h, social.DeliveryDelivered); len(got) != 1 || got[0].ID != id {
 			t.Errorf("asked for again it shows %+v", got)
 		}
 	})
 }
 
-func TestANodeThatStopsBetweenSendingAndRecordingLeavesTheDeliveryToTheNext(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestNextLeaderResendsUnrecordedDelivery(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		never := make(chan struct{})
 		r.blocked = map[string]chan struct{}{"https://a.example/hook": never}
 		h := w.create("https://a.example/hook", "*")
 		stop := w.run(w.config(r))
-		id := w.tell(h, "reply")
-		rest(time.Second)
+		id := w.enqueue(h, "reply")
+		advance(time.Second)
 		stop()
 		r.mu.Lock()
 		r.blocked = nil
 		r.mu.Unlock()
 		w.run(w.config(r))
-		rest(10 * time.Second)
+		advance(10 * time.Second)
 		if got := strings.Join(r.ids(), " "); got != id+" "+id {
 			t.Fatalf("got %s, want %s from each node", got, id)
 		}
@@ -165,10 +165,10 @@ func TestANodeThatStopsBetweenSendingAndRecordingLeavesTheDeliveryToTheNext(t *t
 	})
 }
 
-func TestWhatCannotBeRecordedIsNotSentAgainByTheNodeThatSentIt(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestFailureToRecordDoesNotResendOnSameNode(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		h := w.create("https://a.example/hook", "*")
-		w.tell(h, "reply")
+		w.enqueue(h, "reply")
 		w.rows.Fail(func(_ []store.Key, write bool) error {
 			if write {
 				return store.ErrUnavailable
@@ -176,9 +176,9 @@ func TestWhatCannotBeRecordedIsNotSentAgainByTheNodeThatSentIt(t *testing.T) {
 			return nil
 		})
 		w.run(w.config(r))
-		rest(time.Hour)
+		advance(time.Hour)
 		w.rows.Fail(nil)
-		rest(time.Hour)
+		advance(time.Hour)
 		if got := r.ids(); len(got) != 1 {
 			t.Errorf("sent %d times", len(got))
 		}
@@ -188,8 +188,8 @@ func TestWhatCannotBeRecordedIsNotSentAgainByTheNodeThatSentIt(t *testing.T) {
 	})
 }
 
-func TestOnlyTheLeaderSendsAndWhoComesToLeadTakesOver(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestOnlyLeaderSendsAndNewLeaderTakesOver(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		var mu sync.Mutex
 		leads := false
 		cfg := w.config(r)
@@ -200,30 +200,30 @@ func TestOnlyTheLeaderSendsAndWhoComesToLeadTakesOver(t *testing.T) {
 		}
 		h := w.create("https://a.example/hook", "*")
 		w.run(cfg)
-		w.tell(h, "reply")
-		rest(time.Hour)
+		w.enqueue(h, "reply")
+		advance(time.Hour)
 		if got := r.ids(); len(got) != 0 {
 			t.Fatalf("a node that does not lead sent %q", got)
 		}
 		mu.Lock()
 		leads = true
 		mu.Unlock()
-		rest(2 * time.Second)
+		advance(2 * time.Second)
 		if got := r.ids(); len(got) != 1 {
 			t.Fatalf("the new leader sent %q", got)
 		}
 	})
 }
 
-func TestAReceiverThatIsGoneDisablesItsWebhookAndWhatWaits(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestStatusGoneDisablesWebhookAndFailsPendingDeliveries(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		r.answer = status(410)
 		h := w.create("https://a.example/hook", "*")
-		w.tell(h, "reply")
+		w.enqueue(h, "reply")
 		w.run(w.config(r))
-		rest(time.Minute)
-		w.tell(h, "like")
-		rest(time.Minute)
+		advance(time.Minute)
+		w.enqueue(h, "like")
+		advance(time.Minute)
 		got, err := w.service.Get(context.Background(), w.who, h.ID)
 		if err != nil || got.Enabled || !strings.Contains(got.Reason, "410") {
 			t.Errorf("the webhook is %+v, %v", got, err)
@@ -241,27 +241,27 @@ func TestAReceiverThatIsGoneDisablesItsWebhookAndWhatWaits(t *testing.T) {
 	})
 }
 
-func TestWhatWaitsForAWebhookIsDeadWhenItIsDisabledAndNotWhenItWasDue(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestDisablingWebhookFailsPendingDeliveriesAtOnce(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		r.answer = status(500)
 		h := w.create("https://a.example/hook", "*")
-		w.tell(h, "reply")
-		w.tell(h, "like")
+		w.enqueue(h, "reply")
+		w.enqueue(h, "like")
 		w.run(w.config(r))
-		rest(time.Hour)
+		advance(time.Hour)
 		attempts, off := len(r.ids()), false
 		if _, err := w.service.Update(context.Background(), w.who, h.ID, social.WebhookPatch{Enabled: &off}); err != nil {
 			t.Fatal(err)
 		}
-		rest(time.Second)
+		advance(time.Second)
 		if dead := w.deliveries(h, social.DeliveryDead); len(dead) != 2 || len(r.ids()) != attempts {
 			t.Errorf("%d attempts after %d, dead are %+v", len(r.ids()), attempts, dead)
 		}
 	})
 }
 
-func TestWhatMayNotBeSeenIsNeitherSentNorKept(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestHiddenContentIsNeitherSentNorKept(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		on, off := w.create("https://on.example/", "*"), w.create("https://off.example/", "*")
 		disabled := false
 		if _, err := w.service.Update(context.Background(), w.who, off.ID, social.WebhookPatch{Enabled: &disabled}); err != nil {
@@ -270,15 +270,15 @@ func TestWhatMayNotBeSeenIsNeitherSentNorKept(t *testing.T) {
 		r.answer = status(500)
 		w.run(w.config(r))
 		seen := social.NewID(4711, time.Now())
-		w.tellOf(on, "reply", seen)
-		rest(10 * time.Second)
+		w.enqueueFor(on, "reply", seen)
+		advance(10 * time.Second)
 		attempts := len(r.ids())
 		w.hide(seen) // between two attempts
 		hidden := social.NewID(4711, time.Now())
 		w.hide(hidden)
-		w.tellOf(on, "mention", hidden)
-		w.tellOf(off, "mention", hidden)
-		rest(10 * time.Minute)
+		w.enqueueFor(on, "mention", hidden)
+		w.enqueueFor(off, "mention", hidden)
+		advance(10 * time.Minute)
 		if got := len(r.ids()); attempts == 0 || got != attempts {
 			t.Errorf("%d attempts, and %d after it was hidden", attempts, got-attempts)
 		}
@@ -289,21 +289,21 @@ func TestWhatMayNotBeSeenIsNeitherSentNorKept(t *testing.T) {
 }
 
 func TestARestoredDeliveryWaitsForTheRowsThatMayHideIt(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		h := w.create("https://one.example/", "*")
 		hidden := social.NewID(4711, time.Now())
-		w.tellOf(h, "mention", hidden)
-		shown := w.tell(h, "mention")
-		rest(time.Hour)
+		w.enqueueFor(h, "mention", hidden)
+		shown := w.enqueue(h, "mention")
+		advance(time.Hour)
 		mark := store.FieldValue{ID: schema.FieldWebhookRestored, Value: schema.EncodeTime(time.Now())}
 		restored := store.Mutation{Key: schema.Webhook(w.who.User, h.ID), Op: store.Update, Fields: []store.FieldValue{mark}}
 		if _, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{restored}}); err != nil {
 			t.Fatal(err)
 		}
 		w.run(w.config(r))
-		rest(time.Second)
+		advance(time.Second)
 		w.hide(hidden)
-		rest(time.Minute)
+		advance(time.Minute)
 		if got := r.ids(); len(got) != 1 || got[0] != shown {
 			t.Errorf("sent are %v, want only %s", got, shown)
 		}
@@ -311,16 +311,16 @@ func TestARestoredDeliveryWaitsForTheRowsThatMayHideIt(t *testing.T) {
 }
 
 func TestASlowReceiverDoesNotHoldUpOthers(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		slow := w.create("https://slow.example/hook", "*")
 		quick := w.create("https://quick.example/hook", "*")
 		r.blocked = map[string]chan struct{}{slow.URL: make(chan struct{})}
 		w.run(w.config(r))
 		for range 100 {
-			w.tell(slow, "like")
+			w.enqueue(slow, "like")
 		}
-		w.tell(quick, "like")
-		rest(time.Second)
+		w.enqueue(quick, "like")
+		advance(time.Second)
 		if got := w.deliveries(quick, social.DeliveryDelivered); len(got) != 1 {
 			t.Errorf("the quick one got %+v", got)
 		}
@@ -332,20 +332,20 @@ func TestASlowReceiverDoesNotHoldUpOthers(t *testing.T) {
 	})
 }
 
-func TestWithTooLittleRoomInMemoryAllIsSentNevertheless(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestDeliveriesBeyondMemoryLimitAreSent(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		h := w.create("https://a.example/hook", "*")
 		want := map[string]bool{}
 		for range 50 {
-			want[w.tell(h, "like")] = true
+			want[w.enqueue(h, "like")] = true
 		}
 		cfg := w.config(r)
 		cfg.Limits.Held = 4
 		w.run(cfg)
 		for range 20 {
-			want[w.tell(h, "like")] = true
+			want[w.enqueue(h, "like")] = true
 		}
-		rest(5 * time.Minute)
+		advance(5 * time.Minute)
 		for _, id := range r.ids() {
 			delete(want, id)
 		}
@@ -355,8 +355,8 @@ func TestWithTooLittleRoomInMemoryAllIsSentNevertheless(t *testing.T) {
 	})
 }
 
-func TestAReceiverThatAsksForTimeGetsIt(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestRetryAfterIsHonored(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		r.answer = func(n int, _ delivery.Request) (delivery.Reply, error) {
 			if n == 1 {
 				return delivery.Reply{Status: 429, RetryAfter: time.Hour}, nil
@@ -365,29 +365,29 @@ func TestAReceiverThatAsksForTimeGetsIt(t *testing.T) {
 		}
 		h := w.create("https://a.example/hook", "*")
 		w.run(w.config(r))
-		w.tell(h, "like")
-		rest(2 * time.Hour)
+		w.enqueue(h, "like")
+		advance(2 * time.Hour)
 		if len(r.at) != 2 || r.at[1].Sub(r.at[0]) < time.Hour {
 			t.Errorf("attempts at %v", r.at)
 		}
 	})
 }
 
-func TestOnlyTheNewestOfWhatIsFinishedIsKept(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestOnlyNewestFinishedDeliveriesAreKept(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		h := w.create("https://a.example/hook", "*")
 		stop := w.run(w.config(r))
 		for range 400 {
-			w.tell(h, "like")
-			rest(time.Millisecond)
+			w.enqueue(h, "like")
+			advance(time.Millisecond)
 		}
-		rest(time.Minute)
+		advance(time.Minute)
 		entries, err := w.rows.Scan(context.Background(), schema.WebhookDeliveries(w.who.User, h.ID, "", false, 1000))
 		if err != nil || len(entries) < social.MaxFinishedDeliveries || len(entries) > 3*social.MaxFinishedDeliveries {
 			t.Errorf("%d are kept, %v", len(entries), err)
 		}
 		stop()
-		rest(social.DeliveryRetention)
+		advance(social.DeliveryRetention)
 		if got := w.deliveries(h, ""); len(got) != 0 {
 			t.Error(fmt.Sprint(len(got), " are shown after a week"))
 		}
@@ -396,7 +396,7 @@ func TestOnlyTheNewestOfWhatIsFinishedIsKept(t *testing.T) {
 
 // The values are literals, so that a change to the encoders cannot hide a change to the format.
 func TestDeliveriesStoredByEarlierReleasesAreSentListedAndRetried(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		h := w.create("https://a.example/hook", "*")
 		stored := func(progress string) string {
 			id := social.NewID(4711, time.Now())
@@ -415,7 +415,7 @@ func TestDeliveriesStoredByEarlierReleasesAreSentListedAndRetried(t *testing.T) 
 		dead := stored("\x88\x01\x02\x0c\x19\x01\xf4\x63500" + now + "\x00" + now)
 		sent := func(after time.Duration, want ...string) {
 			t.Helper()
-			if rest(after); !slices.Equal(r.ids(), want) {
+			if advance(after); !slices.Equal(r.ids(), want) {
 				t.Fatalf("sent are %q, want %q", r.ids(), want)
 			}
 		}

@@ -19,9 +19,9 @@ import (
 	"grapevine/services/webhooks"
 )
 
-func TestAWebhookThatNothingCanBeSentToIsRefusedByField(t *testing.T) {
+func TestInvalidWebhookErrorNamesField(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	w := newFixture(t)
 	w.service = webhooks.New(webhooks.Config{Rows: w.rows, Key: key, Permitted: func(a netip.Addr) bool { return !a.IsLoopback() }})
 	ok, like := "https://example.com/hook?x=1", []string{"like"}
 	for _, c := range []struct {
@@ -71,9 +71,9 @@ func TestAWebhookThatNothingCanBeSentToIsRefusedByField(t *testing.T) {
 	}
 }
 
-func TestAnAccountHasTenWebhooksAtMostAndOnlyItsOwn(t *testing.T) {
+func TestWebhooksAreLimitedToTenAndPrivate(t *testing.T) {
 	t.Parallel()
-	w, ctx := newWorld(t), context.Background()
+	w, ctx := newFixture(t), context.Background()
 	var first social.Webhook
 	for range social.MaxWebhooks {
 		if h := w.create("https://example.com/", "like"); first.ID == "" || h.ID < first.ID {
@@ -98,7 +98,7 @@ func TestAnAccountHasTenWebhooksAtMostAndOnlyItsOwn(t *testing.T) {
 
 func TestAnIdempotencyKeyRegistersOneWebhookAndGivesItsSecretAgain(t *testing.T) {
 	t.Parallel()
-	w, ctx := newWorld(t), context.Background()
+	w, ctx := newFixture(t), context.Background()
 	in := social.NewWebhook{URL: "https://example.com/", Events: []string{"like"}, Key: "k"}
 	first, err := w.service.Create(ctx, w.who, in)
 	if err != nil {
@@ -119,7 +119,7 @@ func TestAnIdempotencyKeyRegistersOneWebhookAndGivesItsSecretAgain(t *testing.T)
 
 func TestAnIdempotencyKeySendsOneTestOfEachWebhook(t *testing.T) {
 	t.Parallel()
-	w, ctx := newWorld(t), context.Background()
+	w, ctx := newFixture(t), context.Background()
 	one, two := w.create("https://example.com/1", "like"), w.create("https://example.com/2", "like")
 	sent := map[string]bool{}
 	for _, c := range []struct{ hook, key string }{
@@ -140,14 +140,14 @@ func TestAnIdempotencyKeySendsOneTestOfEachWebhook(t *testing.T) {
 	}
 }
 
-func TestADeliveryOfWhatTheAccountMayNotSeeIsAsGoodAsNone(t *testing.T) {
+func TestDeliveryOfHiddenContentIsNotFound(t *testing.T) {
 	t.Parallel()
-	w, ctx := newWorld(t), context.Background()
+	w, ctx := newFixture(t), context.Background()
 	h := w.create("https://example.com/", "*", "message:news")
 	subject := social.NewID(4711, time.Now())
 	for _, event := range []string{"mention", social.MessageEvent + "news"} {
-		w.tell(h, event)
-		hidden := w.tellOf(h, event, subject)
+		w.enqueue(h, event)
+		hidden := w.enqueueFor(h, event, subject)
 		w.hide(subject)
 		for _, state := range []social.DeliveryState{"", social.DeliveryPending} {
 			for _, d := range w.deliveries(h, state) {
@@ -167,9 +167,9 @@ func TestADeliveryOfWhatTheAccountMayNotSeeIsAsGoodAsNone(t *testing.T) {
 	}
 }
 
-func TestAChangeOfEventsChangesTheChannelsThatAreListenedTo(t *testing.T) {
+func TestChangingEventsUpdatesChannelSubscriptions(t *testing.T) {
 	t.Parallel()
-	w, ctx := newWorld(t), context.Background()
+	w, ctx := newFixture(t), context.Background()
 	h := w.create("https://example.com/", "message:b", "message:A", "like", "message:a")
 	if !slices.Equal(h.Events, []string{"like", "message:a", "message:b"}) {
 		t.Errorf("events are %q", h.Events)
@@ -213,15 +213,15 @@ func verify(secret string, header map[string]string, body []byte) bool {
 	return false
 }
 
-func TestWhatIsSentIsSignedAndForADayAfterARotationByTheFormerSecretToo(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+func TestFormerSecretAlsoSignsForADayAfterRotation(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *fixture, r *receiver) {
 		h := w.create("https://example.com/", "*")
 		stranger := w.create("https://example.org/", "follow")
 		w.run(w.config(r))
 		send := func() delivery.Request {
 			n := len(r.ids())
-			w.tell(h, "like")
-			rest(time.Second)
+			w.enqueue(h, "like")
+			advance(time.Second)
 			return r.got[n]
 		}
 		q := send()
@@ -243,16 +243,16 @@ func TestWhatIsSentIsSignedAndForADayAfterARotationByTheFormerSecretToo(t *testi
 		if q := send(); !verify(next.Secret, q.Header, q.Body) || !verify(h.Secret, q.Header, q.Body) {
 			t.Error("after a rotation both secrets should do")
 		}
-		rest(webhooks.FormerKey)
+		advance(webhooks.FormerKey)
 		if q := send(); !verify(next.Secret, q.Header, q.Body) || verify(h.Secret, q.Header, q.Body) {
 			t.Error("a day after a rotation the new secret alone should do")
 		}
 	})
 }
 
-func TestTheNodesKeyIsNeededToSign(t *testing.T) {
+func TestSigningRequiresNodeKey(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	w := newFixture(t)
 	h := w.create("https://example.com/", "*")
 	row, err := w.rows.Get(context.Background(), schema.Webhook(w.who.User, h.ID))
 	if err != nil {

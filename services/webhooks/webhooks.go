@@ -119,7 +119,7 @@ func (s *Service) hook(ctx context.Context, who social.Identity, id string) (sch
 }
 
 // List lists who's webhooks, oldest first.
-func (s *Service) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Webhook], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Webhook], error) {
 	if who.Anonymous() {
 		return social.Page[social.Webhook]{Items: []social.Webhook{}}, anonymous()
 	}
@@ -127,7 +127,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, cut social.Page
 		h, err := schema.DecodeWebhook(id, row)
 		return h.Webhook, err
 	}
-	return schema.Owned(s.cfg.Rows, schema.FamilyWebhook, who.User, decode).Page(ctx, cut)
+	return schema.Owned(s.cfg.Rows, schema.FamilyWebhook, who.User, decode).Page(ctx, pageReq)
 }
 
 // disabledByOwner is the reason shown for a webhook that its owner disabled.

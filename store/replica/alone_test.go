@@ -9,7 +9,7 @@ import (
 
 // TestFounderRestoredToSingleNodeStateReusesNoDot restores a disk whose ring has no other member to
 // ask. The rows that the node wrote later, which the others still have, must not look removed.
-func TestAFounderPutBackToWhenItWasAloneUsesNoDotTwice(t *testing.T) {
+func TestFounderRestoredToSingleNodeStateReusesNoDot(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, simnet.Options{}, func(c *cluster) {
 		ctx := context.Background()

@@ -64,7 +64,7 @@ func TestSmallEditsOfLargeRowsAreApplied(t *testing.T) {
 	})
 }
 
-func TestTheApplierGivesWayOnlyWhileThatBringsWork(t *testing.T) {
+func TestApplierYieldsOnlyWhileQueueGrows(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ brought, want int }{{0, 1}, {1, maxYields}, {largeGroup / 2, 2}} {
 		s, yields := &Store{queue: make(chan queued, queueLen)}, 0
@@ -97,7 +97,7 @@ func (d *slowDisk) Commit(ctx context.Context, b *store.Batch) error {
 	return err
 }
 
-func TestAThousandEntriesOfHomesShareACommitAndLargeWritesStillFitOne(t *testing.T) {
+func TestCommitsGroupManyRowsWithinBatchLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &slowDisk{Engine: memdb.New()}
 		s, stop := founder(t, disk)

@@ -63,7 +63,7 @@ func content(r crdt.Row) string {
 }
 
 // writeMixedRows writes every kind of row to the cluster, including one with two births.
-func contested(c *cluster) {
+func writeMixedRows(c *cluster) {
 	for i := range 40 {
 		ctx := store.WithRequest(context.Background(), new(store.Request)) // one session, which sees its own writes
 		k := key(i*1600, fmt.Sprint("row ", i))
@@ -86,13 +86,13 @@ func contested(c *cluster) {
 	c.settle()
 }
 
-func TestABackupRestoresIntoAClusterOfAnotherShape(t *testing.T) {
+func TestBackupRestoresIntoDifferentTopology(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
 	var rows []store.Entry
 	want := map[store.Key]string{}
 	simulate(t, 3, simnet.Options{}, func(c *cluster) {
-		contested(c)
+		writeMixedRows(c)
 		rows = c.backup(ctx)
 	})
 	for i := range rows { // as if two replicas of an earlier build had counted in each
@@ -171,7 +171,7 @@ func (c *cluster) holds(ctx context.Context, want map[store.Key]string) {
 	}
 }
 
-func TestANodeThatIsNoOwnerGivesNoBackupUnlessAskedForWhatItHas(t *testing.T) {
+func TestNonOwnerExportsOnlyWithAsIs(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
 	simulate(t, 5, simnet.Options{}, func(c *cluster) {

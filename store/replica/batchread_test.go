@@ -53,7 +53,7 @@ func (c *cluster) readsBy(from p2p.NodeID, during func()) map[p2p.NodeID]int64 {
 	return reads
 }
 
-func TestABatchTakesOneRequestToEachOfFewPeers(t *testing.T) {
+func TestBatchReadSendsOneRequestEachToFewPeers(t *testing.T) {
 	t.Parallel()
 	simulateBits(t, 6, 6, lan, func(c *cluster) {
 		written := c.fill(200, "v")
@@ -73,11 +73,11 @@ func TestABatchTakesOneRequestToEachOfFewPeers(t *testing.T) {
 	})
 }
 
-func TestABatchIsReadElsewhereIfAPeerHangsOrIsGone(t *testing.T) {
+func TestBatchReadFailsOverWhenPeerHangsOrCrashes(t *testing.T) {
 	t.Parallel()
 	for name, fail := range map[string]func(*cluster, p2p.NodeID){"hangs": (*cluster).hang, "is gone": (*cluster).crash} {
 		for peer := 1; peer < 6; peer++ {
-			simulateBits(t, 6, 6, trusting, func(c *cluster) {
+			simulateBits(t, 6, 6, noFailureDetection, func(c *cluster) {
 				written := c.fill(200, "v")
 				c.settle()
 				fail(c, id(peer))
@@ -100,7 +100,7 @@ func TestABatchMayBeLargerThanAMessage(t *testing.T) {
 	})
 }
 
-func TestANodeWithoutACopyReadsAllThatAnOwnerCan(t *testing.T) {
+func TestNonOwnerHandlesOversizedReads(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, lan, func(c *cluster) {
 		ctx := c.t.Context()
@@ -134,9 +134,9 @@ func TestANodeWithoutACopyReadsAllThatAnOwnerCan(t *testing.T) {
 	})
 }
 
-func TestABatchHasWhatItsSessionWrote(t *testing.T) {
+func TestBatchReadSeesSessionWrites(t *testing.T) {
 	t.Parallel()
-	simulateBits(t, 6, 6, trusting, func(c *cluster) {
+	simulateBits(t, 6, 6, noFailureDetection, func(c *cluster) {
 		k, owners, _ := c.away()
 		written := c.fill(50, "v")
 		c.settle()

@@ -29,7 +29,7 @@ func (c *cluster) bytesTo(to p2p.NodeID, protocols ...string) (bytes uint64) {
 
 // TestCatchUpTrafficMatchesMissedWrites compares the bytes that a node fetches with the size of the
 // batches that it missed.
-func TestCatchUpCostsWhatWasMissed(t *testing.T) {
+func TestCatchUpTrafficMatchesMissedWrites(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		c.fill(2000, strings.Repeat("old", 50))
 		c.settle()
@@ -75,7 +75,7 @@ func (c *cluster) concurrently(n int, write func(i int) store.Write) {
 }
 
 // TestIdleNodesExchangeFewBytes uses 256 partitions without writes.
-func TestAnIdlePairExchangesLittle(t *testing.T) {
+func TestIdleNodesExchangeFewBytes(t *testing.T) {
 	simulateBits(t, 8, 3, lan, func(c *cluster) {
 		c.fill(500, "v")
 		c.settle()
@@ -115,7 +115,7 @@ func (c *cluster) stored(id p2p.NodeID) uint64 {
 
 // TestChurnLeavesNoGarbage updates and deletes a few rows many times. Afterwards the cluster must
 // store about as much as a fresh one with the remaining rows.
-func TestChurnLeavesNothingBehind(t *testing.T) {
+func TestChurnLeavesNoGarbage(t *testing.T) {
 	rounds := 100
 	if testing.Short() {
 		rounds = 10
@@ -150,7 +150,7 @@ func TestChurnLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-func TestBatchesGoByGossipOnlyWhileAnOwnerIsHardToReachAndNobodyRelays(t *testing.T) {
+func TestBatchesUseGossipOnlyWithoutDirectLinkOrRelay(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(c *cluster) {
 		gossips := func() (does bool) {
@@ -192,7 +192,7 @@ func (c *cluster) burst(ctx context.Context, n int) time.Duration {
 	return time.Since(began)
 }
 
-func TestABusyCoordinatorSparesTheCopyThatNobodyWaitsFor(t *testing.T) {
+func TestBusyCoordinatorDelaysUnawaitedCopy(t *testing.T) {
 	t.Parallel()
 	const writes, delay = 500, 100 * time.Microsecond
 	simulate(t, 3, simnet.Options{MinDelay: delay, MaxDelay: delay}, func(c *cluster) {
@@ -224,7 +224,7 @@ func TestABusyCoordinatorSparesTheCopyThatNobodyWaitsFor(t *testing.T) {
 	})
 }
 
-func TestASessionDoesNotWaitForACopyThatIsHeldBack(t *testing.T) {
+func TestSessionDoesNotWaitForDelayedCopy(t *testing.T) {
 	t.Parallel()
 	const writes, delay = 100, 100 * time.Microsecond
 	simulate(t, 3, simnet.Options{MinDelay: delay, MaxDelay: delay}, func(c *cluster) {
@@ -242,7 +242,7 @@ func TestASessionDoesNotWaitForACopyThatIsHeldBack(t *testing.T) {
 	})
 }
 
-func TestABusyCoordinatorTurnsToTheOtherOwnerWhenOneFallsSilent(t *testing.T) {
+func TestBusyCoordinatorSwitchesFromUnresponsiveOwner(t *testing.T) {
 	t.Parallel()
 	const writes, delay = 100, 100 * time.Microsecond
 	for _, silent := range []p2p.NodeID{id(1), id(2)} {
@@ -256,7 +256,7 @@ func TestABusyCoordinatorTurnsToTheOtherOwnerWhenOneFallsSilent(t *testing.T) {
 	}
 }
 
-func TestAStoreIsSteadyOnlyAWhileAfterAllAreInReach(t *testing.T) {
+func TestSteadyRequiresAllMembersReachableForAWhile(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(c *cluster) {
 		steady := func(when string, after time.Duration, want bool) {
@@ -273,7 +273,7 @@ func TestAStoreIsSteadyOnlyAWhileAfterAllAreInReach(t *testing.T) {
 	})
 }
 
-func TestAWriteStopsWaitingForCopiesSoonAfterItsClientHasGone(t *testing.T) {
+func TestCancelledWriteStopsWaitingForCopies(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, simnet.Options{MinDelay: 200 * time.Millisecond, MaxDelay: 200 * time.Millisecond}, func(c *cluster) {
 		c.fill(1, "v")

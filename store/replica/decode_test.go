@@ -54,7 +54,7 @@ func entries(n int, start string, value []byte) *batch {
 	return &batch{coordinator: "node-a", deltas: []delta{d, someDelta(), d}}
 }
 
-func TestAPackedBatchSaysTheSameInFewerBytes(t *testing.T) {
+func TestPackedBatchIsEquivalentAndSmaller(t *testing.T) {
 	t.Parallel()
 	b := entries(100, strings.Repeat("h", 35), nil)
 	plain, envelope := b.appendPlain(nil), b.append(nil)
@@ -70,7 +70,7 @@ func TestAPackedBatchSaysTheSameInFewerBytes(t *testing.T) {
 	}
 }
 
-func TestAPackedBatchStandsForNoMoreThanAMessageHolds(t *testing.T) {
+func TestPackedBatchCannotExpandBeyondMessageLimit(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 1000)
 	for what, b := range map[string]*batch{"keys": entries(600, long, nil), "rows": entries(600, "", []byte(long))} {

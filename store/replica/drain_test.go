@@ -8,7 +8,7 @@ import (
 	"grapevine/p2p/simnet"
 )
 
-func TestPeersGiveNothingToANodeThatDrainsWhileOthersCanDoIt(t *testing.T) {
+func TestPeersAvoidDrainingNodeWhileOthersAreAvailable(t *testing.T) {
 	simulate(t, 4, simnet.Options{Seed: 1}, func(c *cluster) {
 		ctx := c.t.Context()
 		draining := c.on(id(3))

@@ -41,8 +41,8 @@ func (s *Store) proofs(ids []store.Partition) (map[store.Partition]*causal.Vecto
 	asked := map[p2p.NodeID][]store.Partition{}
 	for _, id := range ids {
 		owners := s.placement.Load().sets[id].owners
-		hopeless := func(o p2p.NodeID) bool { return s.partitions[id].peerMayLack(o) || !s.alive(o) } // without sending a request
-		if len(owners) == 0 || slices.ContainsFunc(owners, hopeless) {
+		cannotConfirm := func(o p2p.NodeID) bool { return s.partitions[id].peerMayLack(o) || !s.alive(o) } // without sending a request
+		if len(owners) == 0 || slices.ContainsFunc(owners, cannotConfirm) {
 			continue
 		}
 		proved[id] = s.partitions[id].snapshot()

@@ -51,7 +51,7 @@ func (s *Store) dropCopy(t *testing.T) {
 	}
 }
 
-func TestACopyThatIsDroppedWhileItIsReadIsNotTakenForEmpty(t *testing.T) {
+func TestCopyDroppedDuringReadIsNotReportedEmpty(t *testing.T) {
 	alone(t, func(s *Store, engine *slowReader) {
 		ctx := context.Background()
 		if _, err := s.Write(ctx, putOf(hinted)); err != nil {
@@ -80,7 +80,7 @@ func TestACopyThatIsDroppedWhileItIsReadIsNotTakenForEmpty(t *testing.T) {
 }
 
 // TestHintArrivingAtEndOfDropIsKept puts the hint and the last step of the drop into one commit.
-func TestAHintThatComesWithTheLastOfADropIsKeptWhole(t *testing.T) {
+func TestHintArrivingAtEndOfDropIsKept(t *testing.T) {
 	alone(t, func(s *Store, _ *slowReader) {
 		ctx := context.Background()
 		if _, err := s.Write(ctx, putOf(hinted)); err != nil {

@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-func TestAnEdgeNodeServesByAskingAndNobodyMissesIt(t *testing.T) {
+func TestEdgeNodeForwardsRequestsAndStaysOutOfRing(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, simnet.Options{}, func(c *cluster) {
 		ctx, edge := context.Background(), id(3)

@@ -17,7 +17,7 @@ import (
 
 // TestWritesOfReplacedOwnerAreHandedOver cuts an owner off, lets a new node replace it in some
 // partitions, and reads the writes that only this owner had acknowledged.
-func TestAWriteOnANodeThatLosesItsPlaceMeanwhileIsHandedOver(t *testing.T) {
+func TestWritesOfReplacedOwnerAreHandedOver(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx := context.Background()
 		c.net.Partition([]p2p.NodeID{id(0)}, []p2p.NodeID{id(1), id(2), id(3)})
@@ -51,7 +51,7 @@ func TestAWriteOnANodeThatLosesItsPlaceMeanwhileIsHandedOver(t *testing.T) {
 
 // TestManyWritesToOneRowFitIntoCatchUpPages uses dots that are small in a message and large in an
 // engine.
-func TestManyWritesToOneRowFitIntoThePagesOfCatchUp(t *testing.T) {
+func TestManyWritesToOneRowFitIntoCatchUpPages(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx, _ := session(1, "")
 		c.crash(id(2))
@@ -75,7 +75,7 @@ func TestManyWritesToOneRowFitIntoThePagesOfCatchUp(t *testing.T) {
 	})
 }
 
-func TestTooFewReachableOwnersAreSaidAtOnce(t *testing.T) {
+func TestTooFewReachableOwnersIsReportedImmediately(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		c.crash(id(2))
 		time.Sleep(3 * time.Second)
@@ -88,7 +88,7 @@ func TestTooFewReachableOwnersAreSaidAtOnce(t *testing.T) {
 	})
 }
 
-func TestAPeerThatAppearsIsSyncedWithAtOnce(t *testing.T) {
+func TestNewlyReachablePeerIsSyncedImmediately(t *testing.T) {
 	simulate(t, 2, lan, func(c *cluster) {
 		for range 10 {
 			c.net.Cut(id(0), id(1))
@@ -109,7 +109,7 @@ func TestAPeerThatAppearsIsSyncedWithAtOnce(t *testing.T) {
 	})
 }
 
-func TestAnOperationThatThisBuildLacksIsRefused(t *testing.T) {
+func TestUnknownOperationIsRejected(t *testing.T) {
 	simulate(t, 1, lan, func(c *cluster) {
 		c.write(context.Background(), id(0), put(key(1, "k"), "v"))
 		for _, op := range []store.Op{0, store.Remove + 1} {
@@ -140,13 +140,13 @@ func (c *cluster) hang(id p2p.NodeID) {
 	}
 }
 
-var trusting = simnet.Options{
+var noFailureDetection = simnet.Options{
 	Seed: 3, MinDelay: 200 * time.Microsecond, MaxDelay: 2 * time.Millisecond,
 	DetectAfter: time.Hour, // dead nodes are believed alive
 }
 
-func TestAnOwnerThatNeverAnswersHoldsNobodyUp(t *testing.T) {
-	simulate(t, 3, trusting, func(c *cluster) {
+func TestUnresponsiveOwnerDoesNotBlockRequests(t *testing.T) {
+	simulate(t, 3, noFailureDetection, func(c *cluster) {
 		ctx := context.Background()
 		c.write(ctx, id(0), put(key(1, "before"), "v"))
 		c.hang(id(2))
@@ -176,7 +176,7 @@ func TestAnOwnerThatNeverAnswersHoldsNobodyUp(t *testing.T) {
 
 // TestJoinsUnderRandomFaultsLoseNothing grows a cluster while nodes crash, lose power together, and
 // are cut off.
-func TestJoinsUnderAnyScheduleOfFaultsLoseNothing(t *testing.T) {
+func TestJoinsUnderRandomFaultsLoseNothing(t *testing.T) {
 	underFaults(t, 40, func(seed int) int { return 1 + seed%4 }, grow)
 }
 
@@ -230,16 +230,16 @@ func grow(t *testing.T, c *cluster, seed uint64) {
 
 // TestNoWriteIsAppliedTwice puts rows while owners crash and are cut off. If a coordinator is lost
 // before it replies, it may have applied the write, so no other owner may coordinate it.
-func TestNoWriteIsMadeTwice(t *testing.T) {
+func TestNoWriteIsAppliedTwice(t *testing.T) {
 	underFaults(t, 30, func(seed int) int { return 3 + seed%3 }, putOnce)
 }
 
 func putOnce(t *testing.T, c *cluster, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	acknowledged := map[store.Key]bool{}
-	var makers sync.Map // the coordinator of each write, by row key
+	var coordinatorOf sync.Map // the coordinator of each write, by row key
 	note := func(by p2p.NodeID, rows []store.Entry) {
-		if first, again := makers.LoadOrStore(rows[0].Key, by); again {
+		if first, again := coordinatorOf.LoadOrStore(rows[0].Key, by); again {
 			t.Errorf("%s makes the write of %v that %s has made", by, rows[0].Key, first)
 		}
 	}
@@ -286,7 +286,7 @@ func (c *cluster) startAll() {
 
 // TestWriteWithKCopiesSurvivesLossOfKMinusOneDisks removes disks permanently right after the last
 // acknowledgement.
-func TestAWriteOnKCopiesOutlivesKMinusOneDisks(t *testing.T) {
+func TestWriteWithKCopiesSurvivesLossOfKMinusOneDisks(t *testing.T) {
 	for seed := range 20 {
 		for lost := 1; lost <= 2; lost++ {
 			lossy := lan
@@ -319,8 +319,8 @@ func TestAWriteOnKCopiesOutlivesKMinusOneDisks(t *testing.T) {
 
 // TestPeerRequestsDoNotStarveAntiEntropy checks that anti-entropy rounds deliver the writes that
 // were not pushed, under any load.
-func TestRoundsGoOnHoweverOftenPeersAskForSomethingElse(t *testing.T) {
-	simulate(t, 3, trusting, func(c *cluster) {
+func TestPeerRequestsDoNotStarveAntiEntropy(t *testing.T) {
+	simulate(t, 3, noFailureDetection, func(c *cluster) {
 		c.net.CutOneWay(id(0), id(2))
 		c.net.CutOneWay(id(1), id(2))
 		ctx, _ := session(1, "")
@@ -345,8 +345,8 @@ func TestRoundsGoOnHoweverOftenPeersAskForSomethingElse(t *testing.T) {
 
 // TestUnresponsiveMemberDoesNotBlockWritesAfterRestart checks that restarted nodes can write,
 // although the unresponsive member might know of writes that they have lost.
-func TestAMemberThatNeverAnswersDoesNotKeepRestartedOnesFromWriting(t *testing.T) {
-	simulate(t, 3, trusting, func(c *cluster) {
+func TestUnresponsiveMemberDoesNotBlockWritesAfterRestart(t *testing.T) {
+	simulate(t, 3, noFailureDetection, func(c *cluster) {
 		c.fill(20, "v")
 		c.crash(id(0))
 		c.crash(id(1))

@@ -70,7 +70,7 @@ var errBanned = &p2p.RemoteError{Code: "shunned", Message: "too many malformed m
 func (s *Store) guarded(h p2p.Handler) p2p.Handler {
 	return func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 		if s.guard.isBanned(from, time.Now()) {
-			s.metrics.shunned.Inc()
+			s.metrics.banned.Inc()
 			return nil, errBanned
 		}
 		return h(ctx, from, request)

@@ -28,7 +28,7 @@ func (r othersRead) Order(op replica.Op, candidates []replica.Candidate) []p2p.N
 
 // Fan-out, streams and caches depend on the writes applied on their node, and would treat rows that
 // another owner lacks as deleted.
-func TestWhatANodeHasAppliedItReadsHoweverItFares(t *testing.T) {
+func TestOwnerReadsLocallyRegardlessOfRouterOrder(t *testing.T) {
 	simulate(t, 3, simnet.Options{MinDelay: time.Millisecond, MaxDelay: 2 * time.Millisecond}, func(c *cluster) {
 		c.settle()
 		c.crash(id(0))
@@ -63,7 +63,7 @@ func TestWhatANodeHasAppliedItReadsHoweverItFares(t *testing.T) {
 
 // With five nodes, none owns all partitions: each counts some ranges itself and asks
 // others for the rest.
-func TestManyRangesAreCountedInTheirOrderFromAnyNode(t *testing.T) {
+func TestCountManyPreservesOrderOnAnyNode(t *testing.T) {
 	simulate(t, 5, simnet.Options{MinDelay: time.Millisecond, MaxDelay: 2 * time.Millisecond}, func(c *cluster) {
 		c.settle()
 		var ranges []store.Range
@@ -86,17 +86,17 @@ func TestManyRangesAreCountedInTheirOrderFromAnyNode(t *testing.T) {
 }
 
 // A consumer of the log reads the rows that a change names, and may do so through a cache.
-func TestTheLogHasNoChangeBeforeTheCachesKnowOfIt(t *testing.T) {
+func TestCachesAreInvalidatedBeforeChangeIsVisibleInLog(t *testing.T) {
 	simulate(t, 1, simnet.Options{}, func(c *cluster) {
 		c.settle()
 		s, looked := c.on(id(0)), false
-		look := func(p2p.NodeID) {
+		checkLog := func(p2p.NodeID) {
 			looked = true
 			if early, err := s.Changes(context.Background(), s.Last(), 10); err != nil || len(early) > 0 {
 				t.Errorf("the log has %v, %v", early, err)
 			}
 		}
-		c.invalidated.Store(&look)
+		c.invalidated.Store(&checkLog)
 		c.write(context.Background(), id(0), put(key(7, "k"), "v"))
 		if !looked {
 			t.Error("the caches were not told")
@@ -104,7 +104,7 @@ func TestTheLogHasNoChangeBeforeTheCachesKnowOfIt(t *testing.T) {
 	})
 }
 
-func TestAWriteNamesEachKeyOnceInAnyOrder(t *testing.T) {
+func TestWriteRejectsDuplicateKeys(t *testing.T) {
 	simulate(t, 1, simnet.Options{}, func(c *cluster) {
 		c.settle()
 		for sorts, fine := range map[string]bool{"abc": true, "cab": true, "abb": false, "aba": false} {

@@ -48,7 +48,7 @@ const ackMark = 0
 // receiveBatch applies a batch that came by gossip.
 func (s *Store) receiveBatch(from p2p.NodeID, message []byte) {
 	if s.guard.isBanned(from, time.Now()) {
-		s.metrics.shunned.Inc()
+		s.metrics.banned.Inc()
 		return
 	}
 	b, err := decodeBatch(message, s.partitionOf)

@@ -14,14 +14,14 @@ import (
 // halfReachable is a transport that cannot open a connection to one peer.
 type halfReachable struct {
 	p2p.Transport
-	dark p2p.NodeID
-	sent chan []byte
+	unreachable p2p.NodeID
+	sent        chan []byte
 }
 
 func (halfReachable) Handle(string, p2p.Handler) {}
 
 func (t halfReachable) Send(ctx context.Context, to p2p.NodeID, _ string, message []byte) error {
-	if to == t.dark {
+	if to == t.unreachable {
 		<-ctx.Done()
 		return ctx.Err()
 	}
@@ -31,10 +31,10 @@ func (t halfReachable) Send(ctx context.Context, to p2p.NodeID, _ string, messag
 
 // TestUnreachableCoordinatorDoesNotDelayOtherAcks checks that acknowledgements to such a
 // coordinator do not delay others. Its batches still arrive through other peers.
-func TestACoordinatorThatCannotBeReachedHoldsNobodyUp(t *testing.T) {
+func TestUnreachableCoordinatorDoesNotDelayOtherAcks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan []byte, 10)
-		s := &Store{links: relay.New(relay.Config{Transport: halfReachable{dark: "dark", sent: sent}}), log: slog.New(slog.DiscardHandler)}
+		s := &Store{links: relay.New(relay.Config{Transport: halfReachable{unreachable: "dark", sent: sent}}), log: slog.New(slog.DiscardHandler)}
 		s.acks, s.senders = acks{}, newSenders()
 		s.ctx, s.cancel = context.WithCancel(t.Context())
 		for number := range uint64(3) {

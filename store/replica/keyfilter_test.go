@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAKeyThatWasWrittenIsNeverTakenForAbsentAndANewOneMostlyIs(t *testing.T) {
+func TestKeyFilterHasNoFalseNegativesAndFewFalsePositives(t *testing.T) {
 	t.Parallel()
 	y, random := keyFilter{horizon: []uint64{1000, 0}}, rand.New(rand.NewPCG(1, 2))
 	y.add(1, keySummary{stamp: 1 << 60})       // from a wrong clock

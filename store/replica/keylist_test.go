@@ -21,7 +21,7 @@ func TestLogsOfEarlierDataFormatsAreRead(t *testing.T) {
 	}
 }
 
-func TestWhatKeysShareIsLoggedOnceButNotTakenFromAPageOfDots(t *testing.T) {
+func TestPackedKeysAreLoggedButRejectedInPages(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 100)
 	for _, sorts := range [][2]string{{long + "1", long + "2"}, {"1" + long, "2" + long}} {

@@ -62,11 +62,11 @@ func TestAnIndexScanReturnsMoreRowsThanFitIntoAMessage(t *testing.T) {
 	})
 }
 
-func TestNewsOfLargeRowsReachANodeThatDoesNotOwnThem(t *testing.T) {
+func TestScanUnseenReturnsLargeRowsOnNonOwner(t *testing.T) {
 	t.Parallel()
 	withEdge(t, func(c *cluster, edge p2p.NodeID) {
 		keys := c.largeRows()
-		news, _, err := c.on(edge).News(c.t.Context(), store.Range{Slot: 7, Family: indexed, Limit: 200}, causal.NewVector())
+		news, _, err := c.on(edge).ScanUnseen(c.t.Context(), store.Range{Slot: 7, Family: indexed, Limit: 200}, causal.NewVector())
 		if err != nil || !slices.Equal(keysOfEntries(news), keys) {
 			t.Errorf("%d of %d rows: %v", len(news), len(keys), err)
 		}
@@ -96,7 +96,7 @@ func TestABatchMayHaveMoreKeysThanFitIntoAMessage(t *testing.T) {
 }
 
 // A batch of jobs is one small write, and each job may get a large result afterwards.
-func TestAnOwnerCatchesUpWithAWriteWhoseRowsHaveOutgrownAMessage(t *testing.T) {
+func TestCatchUpHandlesWriteWhoseRowsExceedMessageLimit(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, simnet.Options{}, func(c *cluster) {
 		var batch store.Write

@@ -9,7 +9,7 @@ import (
 	"grapevine/store"
 )
 
-func TestRowsOfAFamilyThatOnlyTheNextBuildIndexesAreFoundByIt(t *testing.T) {
+func TestUpgradeIndexesExistingRowsOfNewlyIndexedFamily(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, simnet.Options{}, func(c *cluster) {
 		ctx := context.Background()

@@ -79,7 +79,7 @@ func (c *cluster) away() (k store.Key, owners, others []p2p.NodeID) {
 	return
 }
 
-func TestWhenEveryOwnerHasAllNothingIsLoggedAnyMore(t *testing.T) {
+func TestLogIsPrunedOnceAllOwnersHaveAllWrites(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		written := c.fill(300, "v")
 		for k := range written {
@@ -98,7 +98,7 @@ func TestWhenEveryOwnerHasAllNothingIsLoggedAnyMore(t *testing.T) {
 	})
 }
 
-func TestADeadMemberHoldsTheLogBackAndIsNamed(t *testing.T) {
+func TestDeadMemberBlocksPruningAndIsReported(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		c.quiet()
 		c.crash(id(2))
@@ -121,7 +121,7 @@ func TestADeadMemberHoldsTheLogBackAndIsNamed(t *testing.T) {
 }
 
 // TestEmptyNodeCatchesUpBySnapshot adds nodes when the writes are no longer logged anywhere.
-func TestAnEmptyNodeTakesSnapshots(t *testing.T) {
+func TestEmptyNodeCatchesUpBySnapshot(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		written := c.fill(500, "v")
 		c.quiet()
@@ -135,7 +135,7 @@ func TestAnEmptyNodeTakesSnapshots(t *testing.T) {
 
 // TestLongAbsentNodeLearnsOfPrunedRemovals uses a node that was forgotten, so that no owner kept
 // the log for it.
-func TestALongAbsentNodeLearnsOfRemovalsItCanFindInNoLog(t *testing.T) {
+func TestLongAbsentNodeLearnsOfPrunedRemovals(t *testing.T) {
 	simulate(t, 4, lan, func(c *cluster) {
 		ctx := context.Background()
 		removed := c.fill(200, "old")
@@ -170,7 +170,7 @@ func TestALongAbsentNodeLearnsOfRemovalsItCanFindInNoLog(t *testing.T) {
 
 // TestForgottenNodesWritesAreRecoveredWhenItReturns checks writes that were acknowledged with one
 // copy, on a node that the others then forgot.
-func TestWhatAForgottenNodeAloneHadIsTakenUpWhenItReturns(t *testing.T) {
+func TestForgottenNodesWritesAreRecoveredWhenItReturns(t *testing.T) {
 	simulate(t, 4, lan, func(c *cluster) {
 		ctx := context.Background()
 		c.net.Partition([]p2p.NodeID{id(3)}, []p2p.NodeID{id(0), id(1), id(2)})
@@ -191,7 +191,7 @@ func TestWhatAForgottenNodeAloneHadIsTakenUpWhenItReturns(t *testing.T) {
 	})
 }
 
-func TestAnyNodeTakesAWriteWhoseOwnersAreAllAway(t *testing.T) {
+func TestAnyNodeAcceptsWriteWhenAllOwnersAreDown(t *testing.T) {
 	simulate(t, 5, lan, func(c *cluster) {
 		ctx, request := session(store.Default, "")
 		k, owners, others := c.away()
@@ -224,7 +224,7 @@ func TestAnyNodeTakesAWriteWhoseOwnersAreAllAway(t *testing.T) {
 
 // TestHintHolderReplacesUnreachableOwners checks that a write gets two durable copies although only
 // one owner is reachable.
-func TestAHintHolderMakesUpForOwnersThatAreAway(t *testing.T) {
+func TestHintHolderReplacesUnreachableOwners(t *testing.T) {
 	simulate(t, 5, lan, func(c *cluster) {
 		k, owners, _ := c.away()
 		c.crash(owners[1])
@@ -274,7 +274,7 @@ func TestANodeLeavesWithoutLoss(t *testing.T) {
 // TestLeavingNodeResendsWritesThatAnOwnerLost restores an earlier state of an owner's disk when the
 // owner learns that the node is gone. The owner was known to have everything. The other owner is
 // down and has missed the write.
-func TestAnOwnerThatLostWhatItTookIsGivenItBeforeANodeHasLeft(t *testing.T) {
+func TestLeavingNodeResendsWritesThatAnOwnerLost(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		earlier := c.nodes[id(1)].db.Clone()
 		c.crash(id(2))
@@ -355,7 +355,7 @@ func TestCopiesAreRestoredWhenAMemberIsForgotten(t *testing.T) {
 
 // TestRestoredDiskReusesNoDot restores an older state of a node's disk. The node must write under a
 // new incarnation, whether or not other members can report the rollback immediately.
-func TestARestoredDiskUsesNoDotTwice(t *testing.T) {
+func TestRestoredDiskReusesNoDot(t *testing.T) {
 	for _, cut := range []bool{false, true} {
 		t.Run(fmt.Sprint("cut off ", cut), func(t *testing.T) {
 			simulate(t, 3, lan, func(c *cluster) {
@@ -412,7 +412,7 @@ func TestARestartAmongReachablePeersKeepsTheIncarnation(t *testing.T) {
 
 // TestEmptyDiskDoesNotServeReads checks that a node with an empty disk does not report rows as
 // absent while it is alone.
-func TestAnEmptyDiskDoesNotAnswerForAFullOne(t *testing.T) {
+func TestEmptyDiskDoesNotServeReads(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		written := c.fill(50, "v")
 		c.crash(id(0))
@@ -438,7 +438,7 @@ func TestAnEmptyDiskDoesNotAnswerForAFullOne(t *testing.T) {
 	})
 }
 
-func TestAPeerThatSendsGarbageGoesUnread(t *testing.T) {
+func TestPeerSendingGarbageIsBanned(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		for range 100 {
 			for _, protocol := range []string{"push", "hold", "bundle/4", "writes/4", "ack", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write", "write/4"} {
@@ -453,7 +453,7 @@ func TestAPeerThatSendsGarbageGoesUnread(t *testing.T) {
 	})
 }
 
-func TestANodeThatGoesUnreadFindsThePeersUnavailable(t *testing.T) {
+func TestBannedNodeGetsErrUnavailable(t *testing.T) {
 	simulate(t, 2, lan, func(c *cluster) {
 		for range 100 {
 			c.net.Inject(id(1), id(0), "replica/read", []byte("garbage"))
@@ -468,7 +468,7 @@ func TestANodeThatGoesUnreadFindsThePeersUnavailable(t *testing.T) {
 
 // TestSessionSeesItsEarlierWrites uses an owner that was cut off: it gets the newest batch
 // immediately, but the missed writes only by anti-entropy.
-func TestASessionSeesItsEarlierWritesToo(t *testing.T) {
+func TestSessionSeesItsEarlierWrites(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx, request := session(store.Default, "")
 		c.net.Partition([]p2p.NodeID{id(2)}, []p2p.NodeID{id(0), id(1)})
@@ -486,7 +486,7 @@ func TestASessionSeesItsEarlierWritesToo(t *testing.T) {
 	})
 }
 
-func TestRowsAreCountedWhereTheyLie(t *testing.T) {
+func TestRowsAreCountedOnTheirOwner(t *testing.T) {
 	simulate(t, 5, lan, func(c *cluster) {
 		for i := range 30 {
 			c.write(context.Background(), id(i%5), put(key(4711, fmt.Sprintf("of-%02d", i)), "v"))
@@ -506,7 +506,7 @@ func TestRowsAreCountedWhereTheyLie(t *testing.T) {
 
 // TestHintHolderRejectsSessionRemovalOfStaleRow checks a removal that would leave the session's own
 // newer write in place.
-func TestAHintHolderDoesNotRemoveForASessionWhatItSeesAnOldStateOf(t *testing.T) {
+func TestHintHolderRejectsSessionRemovalOfStaleRow(t *testing.T) {
 	simulate(t, 5, lan, func(c *cluster) {
 		k, owners, others := c.away()
 		c.net.Partition(others, owners)
@@ -533,7 +533,7 @@ func TestAHintHolderDoesNotRemoveForASessionWhatItSeesAnOldStateOf(t *testing.T)
 
 // TestSessionSeesEarlierWritesOfUnknownIncarnation gives the coordinator a new incarnation while
 // the reader is cut off.
-func TestASessionSeesItsEarlierWritesOfAnIncarnationThatIsNewsToTheReader(t *testing.T) {
+func TestSessionSeesEarlierWritesOfUnknownIncarnation(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		c.fill(8, "v")
 		c.net.Partition([]p2p.NodeID{id(2)}, []p2p.NodeID{id(0), id(1)})
@@ -560,7 +560,7 @@ func TestASessionSeesItsEarlierWritesOfAnIncarnationThatIsNewsToTheReader(t *tes
 
 // TestFullDiskDoesNotServeStaleRows checks that others answer until the node has space again and
 // has caught up.
-func TestAFullDiskDoesNotAnswerWithWhatItHasMissed(t *testing.T) {
+func TestFullDiskDoesNotServeStaleRows(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx := context.Background()
 		full := c.nodes[id(2)].db
@@ -585,10 +585,10 @@ func TestAFullDiskDoesNotAnswerWithWhatItHasMissed(t *testing.T) {
 
 // TestPeersLearnOfDepartureWithoutGossip loses all gossip and stops the node as soon as it has
 // left.
-func TestWhoHasLeftIsKnownToHave(t *testing.T) {
-	deaf := lan
-	deaf.Loss = 1
-	simulate(t, 4, deaf, func(c *cluster) {
+func TestPeersLearnOfDepartureWithoutGossip(t *testing.T) {
+	noGossip := lan
+	noGossip.Loss = 1
+	simulate(t, 4, noGossip, func(c *cluster) {
 		leaver := c.on(id(1))
 		if err := leaver.Leave(); err != nil {
 			t.Fatal(err)

@@ -20,7 +20,7 @@ var linkFailures = map[string]func(*simnet.Network, p2p.NodeID, p2p.NodeID){
 	"inbound":  func(n *simnet.Network, a, b p2p.NodeID) { n.CutOneWay(b, a) },
 }
 
-func TestADeletionReachesAnOwnerThatIsCutOffFromTheOthersThroughOtherNodes(t *testing.T) {
+func TestDeletionReachesCutOffOwnerThroughRelay(t *testing.T) {
 	t.Parallel()
 	for name, fail := range linkFailures {
 		t.Run(name, func(t *testing.T) {
@@ -66,7 +66,7 @@ func TestWritesToAllOwnersAreQuickAndCompleteWhileALinkIsCut(t *testing.T) {
 	}
 }
 
-func TestAWriteDoesNotWaitForALivingOwnerThatNobodyReaches(t *testing.T) {
+func TestWriteDoesNotWaitForLiveButUnreachableOwner(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(c *cluster) {
 		c.net.Sever(id(0), id(1))
@@ -83,7 +83,7 @@ func TestAWriteDoesNotWaitForALivingOwnerThatNobodyReaches(t *testing.T) {
 	})
 }
 
-func TestTheLastWritesOfACrashedCoordinatorReachTheOtherOwnersWithinSeconds(t *testing.T) {
+func TestCrashedCoordinatorsLastWritesSpreadWithinSeconds(t *testing.T) {
 	t.Parallel()
 	simulateBits(t, 4, 12, lan, func(c *cluster) { // large enough that each peer is synced only every 11 seconds
 		for n := 1; n < 12; n++ {
@@ -139,7 +139,7 @@ func TestASingleNodeServesAtOnceAfterAPause(t *testing.T) {
 	})
 }
 
-func TestAnOwnerWithAFullDiskStopsServingWhatItCannotCatchUpWith(t *testing.T) {
+func TestOwnerWithFullDiskStopsServingStalePartitions(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(c *cluster) {
 		k := key(1, "k")
@@ -154,7 +154,7 @@ func TestAnOwnerWithAFullDiskStopsServingWhatItCannotCatchUpWith(t *testing.T) {
 	})
 }
 
-func TestAWriteToAllOwnersGetsASecondCopyElsewhereIfOnlyOneOwnerIsLeft(t *testing.T) {
+func TestWriteToAllOwnersUsesHintWhenOneOwnerIsLeft(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(c *cluster) {
 		k, owners, _ := c.away()

@@ -16,7 +16,7 @@ type metrics struct {
 	hints        prometheus.Counter
 	dropped      prometheus.Counter
 	incarnations prometheus.Counter
-	shunned      prometheus.Counter
+	banned       prometheus.Counter
 	repairs      prometheus.Counter
 	waited       prometheus.Histogram
 }
@@ -39,7 +39,7 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 	m.hints = counter("hints_total", "Writes stored as hints because no owner was reachable.")
 	m.dropped = counter("dropped_copies_total", "Partition copies dropped after all owners confirmed theirs.")
 	m.incarnations = counter("incarnations_total", "New incarnations of this node, started because its disk may have been out of date.")
-	m.shunned = counter("shunned_messages_total", "Messages ignored because their sender sent too many malformed ones.")
+	m.banned = counter("shunned_messages_total", "Messages ignored because their sender sent too many malformed ones.")
 	m.repairs = counter("repaired_partitions_total", "Partitions whose rows differed from another owner's despite equal version vectors.")
 	m.waited = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: "grapevine", Subsystem: "replica", Name: "queue_seconds",
@@ -62,7 +62,7 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 		Help: "Running members that this node cannot reach directly.",
 	}, func() float64 { return float64(s.links.Failing()) })
 	r.MustRegister(failing, m.applied, m.published, m.pushed, m.rounds, m.fetched, m.malformed, m.clockAhead, unacked,
-		m.fetchedBytes, m.snapshots, m.hints, m.dropped, m.incarnations, m.shunned, m.repairs, m.waited)
+		m.fetchedBytes, m.snapshots, m.hints, m.dropped, m.incarnations, m.banned, m.repairs, m.waited)
 	total := func(name, help string, of func(Totals) int64) {
 		r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "grapevine", Subsystem: "replica", Name: name, Help: help},
 			func() float64 { return float64(of(s.Totals())) }))

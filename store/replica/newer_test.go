@@ -12,10 +12,10 @@ import (
 	"grapevine/store/ring"
 )
 
-func TestAPeerOfALaterBuildIsToldApartAndNotShunned(t *testing.T) {
+func TestPeerWithNewerVersionIsNotBanned(t *testing.T) {
 	t.Parallel()
-	var said strings.Builder
-	s := &Store{log: slog.New(slog.NewTextHandler(&said, nil)), newerWarning: rate.Sometimes{Interval: newerWarningInterval}}
+	var logs strings.Builder
+	s := &Store{log: slog.New(slog.NewTextHandler(&logs, nil)), newerWarning: rate.Sometimes{Interval: newerWarningInterval}}
 	b := batch{coordinator: "node-a", number: 7, deltas: []delta{someDelta()}}
 	later := b.append(nil)
 	later[0]++
@@ -34,7 +34,7 @@ func TestAPeerOfALaterBuildIsToldApartAndNotShunned(t *testing.T) {
 	if s.guard.isBanned("node-b", time.Now()) {
 		t.Error("the peer is shunned")
 	}
-	if n := strings.Count(said.String(), "a peer runs a newer version"); n != 1 {
-		t.Errorf("said %d times: %s", n, &said)
+	if n := strings.Count(logs.String(), "a peer runs a newer version"); n != 1 {
+		t.Errorf("said %d times: %s", n, &logs)
 	}
 }

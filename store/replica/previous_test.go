@@ -65,7 +65,7 @@ func TestAWriteToANewFamilyNeedsAnUpgradedOwner(t *testing.T) {
 	})
 }
 
-func TestRowsOfFamiliesThatABuildDoesNotKnowAreKeptAndPassedOn(t *testing.T) {
+func TestRowsOfUnknownFamiliesAreStoredAndReplicated(t *testing.T) {
 	t.Parallel()
 	amongPrevious(t, func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID) {
 		ctx := context.Background()

@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-func TestThePublicIndexHasThePublicRowsWhicheverBuildWroteThem(t *testing.T) {
+func TestPublicIndexIncludesRowsWrittenByAnyBuild(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, simnet.Options{}, func(c *cluster) {
 		isPublic := func(_ store.Family, row crdt.Row) bool { return string(row.Births[0].Value) == "public" }

@@ -28,7 +28,7 @@ func session(durability int, token string) (context.Context, *store.Request) {
 	return store.WithRequest(context.Background(), r), r
 }
 
-func TestAWriteStandsOnTwoDisksWhenItReturns(t *testing.T) {
+func TestWriteIsOnTwoDisksWhenItReturns(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx, request := session(store.Default, "")
 		receipt := c.write(ctx, id(0), put(key(1, "k"), "v"))
@@ -92,7 +92,7 @@ func TestConditionsAreCheckedByTheCoordinator(t *testing.T) {
 	})
 }
 
-func TestAWriteThatFindsItsStateStandingSaysOnHowManyCopies(t *testing.T) {
+func TestNoOpWriteReportsExistingCopies(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		k := key(9, "k")
 		ctx, _ := session(store.All, "") // so that the next coordinator has the row
@@ -119,7 +119,7 @@ func TestAWriteThatFindsItsStateStandingSaysOnHowManyCopies(t *testing.T) {
 	})
 }
 
-func TestAListOverAllSlotsHonoursTheSession(t *testing.T) {
+func TestIndexScanSeesSessionWrites(t *testing.T) {
 	mute := lan
 	mute.Loss = 1
 	simulate(t, 3, mute, func(c *cluster) {
@@ -166,7 +166,7 @@ func TestTwoOfThreeServeEverythingAndTheThirdCatchesUp(t *testing.T) {
 	})
 }
 
-func TestBothSidesOfACutTakeWritesAndAgreeAfterwards(t *testing.T) {
+func TestBothSidesOfSplitAcceptWritesAndConverge(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx := context.Background()
 		shared := key(77, "shared")
@@ -196,7 +196,7 @@ func TestBothSidesOfACutTakeWritesAndAgreeAfterwards(t *testing.T) {
 	})
 }
 
-func TestAGrowingClusterMovesDataAndServesItAllTheWhile(t *testing.T) {
+func TestGrowingClusterKeepsServingWhileDataMoves(t *testing.T) {
 	simulate(t, 1, lan, func(c *cluster) {
 		ctx := context.Background()
 		for i := range 200 {
@@ -221,7 +221,7 @@ func TestAGrowingClusterMovesDataAndServesItAllTheWhile(t *testing.T) {
 	})
 }
 
-func TestAQuorumReadSeesWhatAnyMajorityHas(t *testing.T) {
+func TestQuorumReadSeesWritesOnAnyMajority(t *testing.T) {
 	lossy := lan
 	lossy.Loss = 1 // gossip never arrives; only awaited batches are pushed
 	simulate(t, 3, lossy, func(c *cluster) {
@@ -240,7 +240,7 @@ func TestAQuorumReadSeesWhatAnyMajorityHas(t *testing.T) {
 
 // TestQuorumReadsShareOnlyExchangesNotYetStarted reads on a node that is sent no writes, and that
 // always has exchanges with the others in progress.
-func TestQuorumReadsShareExchangesButNoneThatHasBegun(t *testing.T) {
+func TestQuorumReadsShareOnlyExchangesNotYetStarted(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		const clients, each = 100, 5
 		far := simnet.Conditions{MinDelay: 40 * time.Millisecond, MaxDelay: 40 * time.Millisecond, Loss: 1}
@@ -297,7 +297,7 @@ func quorum() context.Context {
 }
 
 // TestReadFromAllOwnersSeesSingleCopyWrite reads a write that no other owner has acknowledged.
-func TestAReadFromEveryoneSeesWhatOneOwnerHas(t *testing.T) {
+func TestReadFromAllOwnersSeesSingleCopyWrite(t *testing.T) {
 	lossy := lan
 	lossy.Loss = 1
 	simulate(t, 3, lossy, func(c *cluster) {
@@ -313,7 +313,7 @@ func TestAReadFromEveryoneSeesWhatOneOwnerHas(t *testing.T) {
 	})
 }
 
-func TestAReadFromEveryoneTellsWhetherAnOwnerWasMissing(t *testing.T) {
+func TestReadFromAllOwnersReportsMissingOwner(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		missed := func() bool {
 			r := &store.Request{Consistency: store.Everyone}

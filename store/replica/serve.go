@@ -27,7 +27,7 @@ type readRequest struct {
 	Index     *store.IndexRange      `cbor:"5,keyasint,omitempty"`
 	Wanted    []bool                 `cbor:"6,keyasint,omitempty"` // partitions of Index
 	Needs     []wire.PartitionDemand `cbor:"7,keyasint,omitempty"`
-	Seen      []byte                 `cbor:"9,keyasint,omitempty"` // a vector: return only the rows in Range that are not in it (see News)
+	Seen      []byte                 `cbor:"9,keyasint,omitempty"` // a vector: return only the rows in Range that are not in it (see ScanUnseen)
 	ID        string                 `cbor:"10,keyasint,omitempty"`
 	Counted   []store.Range          `cbor:"11,keyasint,omitempty"` // return the number of rows in each
 	Partial   bool                   `cbor:"12,keyasint,omitempty"` // the sender understands readReply.More

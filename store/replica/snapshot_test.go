@@ -14,7 +14,7 @@ import (
 
 // TestSnapshotIncludesLastRow varies where a page reaches the size limit of one commit: rows with
 // long keys are larger in the engine than in a page.
-func TestASnapshotBringsItsLastRowToo(t *testing.T) {
+func TestSnapshotIncludesLastRow(t *testing.T) {
 	for rows := 148; rows < 158; rows++ {
 		simulate(t, 3, lan, func(c *cluster) {
 			written := map[store.Key]string{}
@@ -35,7 +35,7 @@ func TestASnapshotBringsItsLastRowToo(t *testing.T) {
 
 // TestRemovedRowStaysRemovedDuringSnapshot interrupts a snapshot after a row that was removed
 // earlier. A node that missed the removal sends the row's birth before the snapshot resumes.
-func TestWhatEndedBeforeASnapshotBeganDoesNotComeBackWhileItIsTaken(t *testing.T) {
+func TestRemovedRowStaysRemovedDuringSnapshot(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		ctx := context.Background()
 		first := key(0, "a")
@@ -90,7 +90,7 @@ func TestWhatEndedBeforeASnapshotBeganDoesNotComeBackWhileItIsTaken(t *testing.T
 
 // TestSnapshotFinishesWhileRowsAreReplaced uses rows that each mark a birth that the snapshot makes
 // known, and that together are too large for one commit.
-func TestASnapshotOfRowsThatAreReplacedMeanwhileEnds(t *testing.T) {
+func TestSnapshotFinishesWhileRowsAreReplaced(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		empty := c.nodes[id(2)].db.Clone() // except for the ring view
 		written := map[store.Key]string{}

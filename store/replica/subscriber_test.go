@@ -141,7 +141,7 @@ func TestScansAndCountsAreCachedAndFollowChanges(t *testing.T) {
 
 func TestAWriteToAllOwnersWaitsUntilNoCacheServesTheOldRow(t *testing.T) {
 	t.Parallel()
-	subscribing(t, trusting, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, noFailureDetection, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		for i := range 40 { // more than are pushed at once
 			c.write(everywhere(), owners[i%3], put(k, strconv.Itoa(i)))
 			cache.shows("", k, strconv.Itoa(i))
@@ -152,7 +152,7 @@ func TestAWriteToAllOwnersWaitsUntilNoCacheServesTheOldRow(t *testing.T) {
 	})
 }
 
-func TestANodeReadsWhatWasWrittenThroughItWithoutASession(t *testing.T) {
+func TestNodeReadsItsForwardedWritesWithoutSession(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, _ []p2p.NodeID) {
 		for i := range 40 {
@@ -163,7 +163,7 @@ func TestANodeReadsWhatWasWrittenThroughItWithoutASession(t *testing.T) {
 	})
 }
 
-func TestARequestThatWritesDecidesOnWhatItsSourceHasNow(t *testing.T) {
+func TestWritingRequestReadsLatestRowsFromSource(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, _ cacheReader, k store.Key, owners []p2p.NodeID) {
 		for i := range 40 { // more than are pushed at once
@@ -200,7 +200,7 @@ func TestManyChangesAreBatched(t *testing.T) {
 	})
 }
 
-func TestRowsThatNobodyReadsAreNoLongerPushed(t *testing.T) {
+func TestUnreadRowsAreNoLongerPushed(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		other := store.Key{Slot: k.Slot, Family: recent, Sort: "keeps the lease"}
@@ -225,7 +225,7 @@ func TestRowsThatNobodyReadsAreNoLongerPushed(t *testing.T) {
 	})
 }
 
-func TestSubscriptionsCostNothingWithoutReadersAndOneRequestForMany(t *testing.T) {
+func TestRenewalsStopWhenIdleAndAreSharedByReaders(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		if reads := c.readsBy(id(0), func() { time.Sleep(time.Minute) }); len(reads) > 0 {
@@ -267,7 +267,7 @@ func TestOnlyBriefReadsOfOneOwnerUseSubscriptions(t *testing.T) {
 
 func TestASessionUsesACacheOnlyIfItsSourceHasTheSessionsWrites(t *testing.T) {
 	t.Parallel()
-	subscribing(t, trusting, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, noFailureDetection, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		c.net.Partition(owners[:1], owners[1:])
 		ctx, request := session(store.Default, "")
 		c.write(ctx, owners[1], put(k, "second"))
@@ -279,9 +279,9 @@ func TestASessionUsesACacheOnlyIfItsSourceHasTheSessionsWrites(t *testing.T) {
 	})
 }
 
-func TestWhatAnotherOwnerAnswersMustNotBeCached(t *testing.T) {
+func TestRowsFromNonSourceOwnerAreNotCached(t *testing.T) {
 	t.Parallel()
-	subscribing(t, trusting, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, noFailureDetection, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		unread := store.Key{Slot: k.Slot, Family: recent, Sort: k.Sort}
 		c.net.Partition(owners[:1], owners[1:])
 		ctx, _ := session(1, "")
@@ -302,7 +302,7 @@ func TestWhatAnotherOwnerAnswersMustNotBeCached(t *testing.T) {
 	})
 }
 
-func TestARowIsStaleForNoLongerThanTheLeaseWhateverBefallsItsSource(t *testing.T) {
+func TestLeaseLimitsStalenessWhenSourceFails(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(*cluster, p2p.NodeID){
 		"hangs":   (*cluster).hang,
@@ -357,9 +357,9 @@ func TestASourceThatBecomesSlowIsReplaced(t *testing.T) {
 
 // TestCachesStayConsistentUnderChaos reads rows on all nodes while they are written and the cluster
 // is under faults. A session always sees its write, and in the end every cache matches the owners.
-func TestCachesStayTrueInAStorm(t *testing.T) {
+func TestCachesStayConsistentUnderChaos(t *testing.T) {
 	underFaults(t, 20, func(seed int) int { return 4 + seed%3 }, func(t *testing.T, c *cluster, seed uint64) {
-		s := &storm{cluster: c, rng: rand.New(rand.NewPCG(seed, 4)), next: len(c.nodes), shared: []*shared{{key: key(1, "shared")}}}
+		s := &chaos{cluster: c, rng: rand.New(rand.NewPCG(seed, 4)), next: len(c.nodes), shared: []*shared{{key: key(1, "shared")}}}
 		ks := []store.Key{key(0, "a"), key(20000, "b"), key(40000, "c"), key(60000, "d")}
 		all := func(do func(cacheReader)) *sync.WaitGroup {
 			var readers sync.WaitGroup
@@ -369,7 +369,7 @@ func TestCachesStayTrueInAStorm(t *testing.T) {
 			return &readers
 		}
 		for step := range 100 {
-			s.act(step)
+			s.randomAction(step)
 			k, value, up := ks[s.rng.IntN(len(ks))], fmt.Sprint("value-", step), c.running()
 			readers := all(func(cache cacheReader) {
 				for range 3 {

@@ -6,7 +6,7 @@ import (
 	"grapevine/store"
 )
 
-func TestTheTailAnswersWithoutAGapOrNotAtAll(t *testing.T) {
+func TestTailNeverReturnsGaps(t *testing.T) {
 	t.Parallel()
 	var newest tail
 	if _, ok := newest.after(0, 10); ok {
@@ -33,7 +33,7 @@ func TestTheTailAnswersWithoutAGapOrNotAtAll(t *testing.T) {
 	}
 }
 
-func TestAReaderIsWokenForItsFamiliesAndBeforeItLosesTheTail(t *testing.T) {
+func TestReaderWakesForItsFamiliesAndBeforeFallingBehindTail(t *testing.T) {
 	t.Parallel()
 	var rs readers
 	all, _ := rs.subscribe(nil)

@@ -13,7 +13,7 @@ import (
 
 // TestLeavingTopicDoesNotBlockPublishing guards against a deadlock: closing a topic waits for the
 // message being received, which may wait for the applier, which may wait for the publisher.
-func TestLeavingATopicDoesNotHoldUpPublishing(t *testing.T) {
+func TestLeavingTopicDoesNotBlockPublishing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := simnet.New(simnet.Options{})
 		defer net.Close()

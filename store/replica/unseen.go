@@ -10,12 +10,12 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// News returns the first rows of a range, within its limit, that were created by a write
+// ScanUnseen returns the first rows of a range, within its limit, that were created by a write
 // not in seen. It also returns seen merged with everything that the answering owner has
 // applied, to be passed to the next call, on this node or any other. In whatever order
 // writes reach the owners, no row is returned twice or missed, except those beyond the
 // limit. The rows have their births, but no values or fields, so that they fit into one message.
-func (s *Store) News(ctx context.Context, r store.Range, seen *causal.Vector) (entries []store.Entry, now *causal.Vector, err error) {
+func (s *Store) ScanUnseen(ctx context.Context, r store.Range, seen *causal.Vector) (entries []store.Entry, now *causal.Vector, err error) {
 	p := s.partitionOf(r.Slot)
 	d := wire.DemandOf(ctx, p)
 	type unseen struct {
@@ -76,7 +76,7 @@ func (s *Store) unseenRemote(ctx context.Context, node p2p.NodeID, p store.Parti
 	return entries, now, err
 }
 
-// handleUnseen answers a call of News on another node.
+// handleUnseen answers a call of ScanUnseen on another node.
 func (s *Store) handleUnseen(r store.Range, request readRequest) (readReply, error) {
 	seen, _, err := causal.ConsumeVector(request.Seen)
 	if err != nil {

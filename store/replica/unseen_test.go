@@ -11,9 +11,9 @@ import (
 	"grapevine/store"
 )
 
-// TestNewsReturnsEveryRowToReaderThatSwitchesNodes uses writes that reach the nodes late and in any
+// TestScanUnseenReturnsEveryRowToReaderThatSwitchesNodes uses writes that reach the nodes late and in any
 // order, and keys that are not in the order of their writes.
-func TestNewsGivesEveryRowToAReaderThatWandersFromNodeToNode(t *testing.T) {
+func TestScanUnseenReturnsEveryRowToReaderThatSwitchesNodes(t *testing.T) {
 	underFaults(t, 20, func(seed int) int { return 2 + seed%4 }, func(t *testing.T, c *cluster, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		ctx := context.Background()
@@ -23,7 +23,7 @@ func TestNewsGivesEveryRowToAReaderThatWandersFromNodeToNode(t *testing.T) {
 		seen := causal.NewVector()
 		listen := func() {
 			up := c.running()
-			news, now, err := up[rng.IntN(len(up))].store.News(ctx, list, seen)
+			news, now, err := up[rng.IntN(len(up))].store.ScanUnseen(ctx, list, seen)
 			if err != nil {
 				return
 			}

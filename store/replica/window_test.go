@@ -13,7 +13,7 @@ import (
 
 // TestUnresponsiveOwnerDoesNotThrottleOthers writes far more than the window of unacknowledged
 // bytes while one of three owners is paused but still believed alive.
-func TestASilentOwnerDoesNotThrottleTheOthers(t *testing.T) {
+func TestUnresponsiveOwnerDoesNotThrottleOthers(t *testing.T) {
 	simulate(t, 3, simnet.Options{MinDelay: time.Millisecond, MaxDelay: 2 * time.Millisecond, DetectAfter: 5 * time.Second}, func(c *cluster) {
 		c.net.Pause(id(2))
 		var writers sync.WaitGroup

@@ -66,7 +66,7 @@ func (c *cluster) messages(prefixes ...string) (n int64) {
 	return n
 }
 
-func TestBackgroundWritesCostMessagesByPeerAndNotByPartition(t *testing.T) {
+func TestBackgroundWritesAreBatchedPerPeer(t *testing.T) {
 	t.Parallel()
 	const nodes, calls = 6, 60
 	simulateBits(t, 6, nodes, simnet.Options{MinDelay: 100 * time.Microsecond, MaxDelay: 100 * time.Microsecond}, func(c *cluster) {
@@ -83,7 +83,7 @@ func TestBackgroundWritesCostMessagesByPeerAndNotByPartition(t *testing.T) {
 	})
 }
 
-func TestABackgroundWriteThatIsRefusedFailsAlone(t *testing.T) {
+func TestRejectedBackgroundWriteDoesNotFailOthers(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(c *cluster) {
 		c.mustWriteMany(acrossRing(putV, "taken"))
@@ -104,7 +104,7 @@ func TestABackgroundWriteThatIsRefusedFailsAlone(t *testing.T) {
 	})
 }
 
-func TestBackgroundWritesGoAroundAPeerThatFails(t *testing.T) {
+func TestBackgroundWritesAvoidFailedPeer(t *testing.T) {
 	t.Parallel()
 	for name, harm := range map[string]func(*cluster){
 		"crashed": func(c *cluster) { c.crash(id(1)) },

@@ -3,7 +3,7 @@
 //	crossvet DIR OS/ARCH…
 //
 // `GOOS=darwin go vet ./...` first compiles every dependency, which takes minutes for each
-// platform. This reads only their declarations, from source.
+// platform. crossvet only parses their declarations.
 package main
 
 import (
@@ -63,7 +63,7 @@ func check(dir, platform string) error {
 	return errors.Join(found...)
 }
 
-// load type-checks the packages of a module as .ci/release builds them.
+// load type-checks the packages of a module with the build settings of .ci/release.
 func load(dir, platform string) ([]*packages.Package, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -85,13 +85,13 @@ func load(dir, platform string) ([]*packages.Package, error) {
 			return file, err
 		},
 	}, "./...")
-	// Without their bodies, dependencies have unused imports. That must not stop the analyzers.
+	// Dropping function bodies leaves unused imports in dependencies, which must not stop the analyzers.
 	packages.Visit(ours, nil, func(p *packages.Package) { p.IllTyped = false })
 	generated := func(p *packages.Package) bool { return strings.HasSuffix(p.ID, ".test") }
 	return slices.DeleteFunc(ours, generated), err
 }
 
-// dropBodies replaces the body of each function by an endless loop, which suits any signature.
+// dropBodies replaces each function body with an infinite loop, which type-checks for any signature.
 func dropBodies(file *ast.File) {
 	for _, decl := range file.Decls {
 		if f, ok := decl.(*ast.FuncDecl); ok && f.Body != nil {

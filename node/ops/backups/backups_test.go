@@ -22,7 +22,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
 	"grapevine/store/archive"
-	"grapevine/store/depot"
+	"grapevine/store/backupstore"
 )
 
 // cluster has workers in virtual time, which begins at 2000-01-01 00:00. They share one directory,
@@ -49,7 +49,7 @@ func inCluster(t *testing.T, test func(*cluster)) {
 
 // start runs a worker that keeps two backups, after change has altered its configuration.
 func (c *cluster) start(id p2p.NodeID, change func(*backups.Config)) *backups.Worker {
-	d, err := depot.Open(archive.Location{Dir: c.dir}, "")
+	d, err := backupstore.Open(archive.Location{Dir: c.dir}, "")
 	if err != nil {
 		c.Fatal(err)
 	}

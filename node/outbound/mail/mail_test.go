@@ -26,7 +26,7 @@ import (
 )
 
 // fixture is a service with its job queue and its SMTP server.
-type world struct {
+type fixture struct {
 	*mail.Service
 	jobs []social.NewJob
 
@@ -35,7 +35,7 @@ type world struct {
 	messages []string
 }
 
-func (w *world) Order(_ context.Context, _ social.Identity, job social.NewJob, _ []string) (social.Job, error) {
+func (w *fixture) Order(_ context.Context, _ social.Identity, job social.NewJob, _ []string) (social.Job, error) {
 	if job.Once == "" || !slices.ContainsFunc(w.jobs, func(j social.NewJob) bool { return j.Once == job.Once }) {
 		w.jobs = append(w.jobs, job)
 	}
@@ -43,7 +43,7 @@ func (w *world) Order(_ context.Context, _ social.Identity, job social.NewJob, _
 }
 
 // serve answers one connection.
-func (w *world) serve(conn net.Conn) {
+func (w *fixture) serve(conn net.Conn) {
 	defer conn.Close()
 	c := textproto.NewConn(conn)
 	usual := map[string]string{"": "220 here", "EHLO": "250-hello\r\n250 AUTH NTLM CRAM-MD5 PLAIN", "AUTH": "235 welcome", "DATA": "354 go on", "QUIT": "221 bye"}
@@ -69,7 +69,7 @@ func (w *world) serve(conn net.Conn) {
 	}
 }
 
-func (w *world) open(cfg mail.Config) (err error) {
+func (w *fixture) open(cfg mail.Config) (err error) {
 	cfg.Server, cfg.From = cmp.Or(cfg.Server, "smtp://localhost"), "Town <hello@example.org>"
 	cfg.Key, cfg.Jobs, cfg.Now, cfg.Log = make([]byte, 32), w, time.Now, slog.New(slog.DiscardHandler)
 	cfg.Resets = func(_ context.Context, _, address string) ([]social.MailMessage, error) {
@@ -85,10 +85,10 @@ func (w *world) open(cfg mail.Config) (err error) {
 }
 
 // withFixture runs a test in virtual time, with one message in the queue.
-func inWorld(t *testing.T, cfg mail.Config, test func(t *testing.T, w *world)) {
+func withFixture(t *testing.T, cfg mail.Config, test func(t *testing.T, w *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := new(world)
+		w := new(fixture)
 		if err := w.open(cfg); err != nil {
 			t.Fatal(err)
 		}
@@ -103,7 +103,7 @@ func inWorld(t *testing.T, cfg mail.Config, test func(t *testing.T, w *world)) {
 var reset = social.MailMessage{Template: social.MailReset, To: "ada@example.org", Username: "ada", Code: "SECRETCODE", Path: "/#/reset/SECRETCODE"}
 
 // work runs the i-th job, and returns how the queue would treat the outcome.
-func (w *world) work(i int) string {
+func (w *fixture) work(i int) string {
 	_, err := w.Work(context.Background(), social.Identity{}, social.LeasedJob{Payload: w.jobs[i].Payload, Attempt: 1})
 	synctest.Wait()
 	switch {
@@ -123,10 +123,10 @@ func fileWith(t *testing.T, name, content string) string {
 	return path
 }
 
-func TestAMessageHasTheOperatorsTextAndWaitsEncrypted(t *testing.T) {
+func TestMessageUsesOperatorTemplateAndIsQueuedEncrypted(t *testing.T) {
 	t.Parallel()
 	templates := filepath.Dir(fileWith(t, "reset.txt", "\ufeffFür {{.Username}}\r\n\r\nÖffne {{.URL}}\r\n"))
-	inWorld(t, mail.Config{PublicURL: "https://example.org/", Templates: templates}, func(t *testing.T, w *world) {
+	withFixture(t, mail.Config{PublicURL: "https://example.org/", Templates: templates}, func(t *testing.T, w *fixture) {
 		var stored []byte
 		if err := json.Unmarshal(w.jobs[0].Payload, &stored); err != nil || bytes.Contains(stored, []byte(reset.Code)) || bytes.Contains(stored, []byte(reset.To)) {
 			t.Errorf("the queue has %q: %v", stored, err)
@@ -148,7 +148,7 @@ func TestAMessageHasTheOperatorsTextAndWaitsEncrypted(t *testing.T) {
 	})
 }
 
-func TestAMessageIsTriedAgainOnlyIfThatMayHelp(t *testing.T) {
+func TestOnlyTemporaryFailuresAreRetried(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ command, reply, want string }{
 		{"", "421 busy", "retry"},
@@ -160,7 +160,7 @@ func TestAMessageIsTriedAgainOnlyIfThatMayHelp(t *testing.T) {
 		{"RSET", "502 not implemented", "done"},
 		{"QUIT", "", "done"},
 	} {
-		inWorld(t, mail.Config{}, func(t *testing.T, w *world) {
+		withFixture(t, mail.Config{}, func(t *testing.T, w *fixture) {
 			w.replies = map[string]string{c.command: c.reply}
 			if got := w.work(0); got != c.want {
 				t.Errorf("after %q to %q: %s, want %s", c.reply, c.command, got, c.want)
@@ -169,14 +169,14 @@ func TestAMessageIsTriedAgainOnlyIfThatMayHelp(t *testing.T) {
 	}
 }
 
-func TestTheGreetingHasADomainAndTheLogInPrefersPlain(t *testing.T) {
+func TestEHLOHasDomainAndAuthPrefersPlain(t *testing.T) {
 	t.Parallel()
 	for public, domain := range map[string]string{
 		"https://social.example.org:8443": "social.example.org", "https://bücher.example": "xn--bcher-kva.example",
 		"": "example.org", "http://localhost:7400": "example.org", "http://192.0.2.1": "example.org",
 	} {
 		cfg := mail.Config{Server: "smtps://ada@localhost", PasswordFile: fileWith(t, "password", "secret\n"), PublicURL: public}
-		inWorld(t, cfg, func(t *testing.T, w *world) {
+		withFixture(t, cfg, func(t *testing.T, w *fixture) {
 			if got := w.work(0); got != "done" || w.commands[0] != "EHLO "+domain || !strings.HasPrefix(w.commands[1], "AUTH PLAIN ") {
 				t.Errorf("with %q: %s after %q", public, got, w.commands)
 			}
@@ -186,7 +186,7 @@ func TestTheGreetingHasADomainAndTheLogInPrefersPlain(t *testing.T) {
 
 func TestEachMessageOfAResetIsOneJob(t *testing.T) {
 	t.Parallel()
-	inWorld(t, mail.Config{}, func(t *testing.T, w *world) {
+	withFixture(t, mail.Config{}, func(t *testing.T, w *fixture) {
 		if err := w.SendReset(t.Context(), "", "family@example.org"); err != nil {
 			t.Fatal(err)
 		}
@@ -196,7 +196,7 @@ func TestEachMessageOfAResetIsOneJob(t *testing.T) {
 	})
 }
 
-func TestWhatIsUnfitIsRefusedAtTheStart(t *testing.T) {
+func TestInvalidConfigIsRejectedAtStartup(t *testing.T) {
 	t.Parallel()
 	missing := filepath.Join(t.TempDir(), "missing")
 	for says, cfg := range map[string]mail.Config{
@@ -204,7 +204,7 @@ func TestWhatIsUnfitIsRefusedAtTheStart(t *testing.T) {
 		"--mail-templates":     {Templates: missing},
 		"--smtp-password-file": {Server: "smtp://ada@127.0.0.1", PasswordFile: missing},
 	} {
-		if err := new(world).open(cfg); err == nil || !strings.Contains(err.Error(), says) {
+		if err := new(fixture).open(cfg); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("got %v, want an error that names %s", err, says)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"grapevine/services/social"
 )
 
-func TestTheResultOfAnImportLosesItsLastDetailsToFitIntoAJob(t *testing.T) {
+func TestImportResultIsTruncatedToFitJob(t *testing.T) {
 	t.Parallel()
 	done := brief(social.Imported{Skipped: slices.Repeat([]social.Skip{{Count: 9, Detail: strings.Repeat("x", 4000)}}, 6)})
 	encoded, err := social.JSON(done)

@@ -25,7 +25,7 @@ import (
 )
 
 // fixture has the real services on one store, and a clock that tests set. Tests run jobs manually.
-type world struct {
+type fixture struct {
 	*builtin.Service
 	t        *testing.T
 	at       time.Time
@@ -33,21 +33,21 @@ type world struct {
 	ada, bob social.Identity
 }
 
-func newWorld(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	t.Parallel()
-	w := &world{t: t, at: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
+	w := &fixture{t: t, at: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	now := func() time.Time { return w.at }
 	w.rows = servicetest.New(now)
 	accounts, err := users.New(users.Config{Rows: w.rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
 	relations, err := graph.New(graph.Config{Rows: w.rows, Users: accounts, Now: now})
 	w.must(err)
-	texts, err := posts.New(posts.Config{Rows: w.rows, Users: accounts, Now: now})
+	postService, err := posts.New(posts.Config{Rows: w.rows, Users: accounts, Now: now})
 	w.must(err)
 	kept := files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}, Now: now})
 	w.Service = &builtin.Service{
-		Jobs: jobs.New(jobs.Config{Rows: w.rows, Now: now}), Posts: texts, Files: kept, Now: now,
-		Takeout: takeout.New(accounts, texts, relations,
+		Jobs: jobs.New(jobs.Config{Rows: w.rows, Now: now}), Posts: postService, Files: kept, Now: now,
+		Takeout: takeout.New(accounts, postService, relations,
 			lists.New(lists.Config{Rows: w.rows, Users: accounts, Relations: relations, Now: now}),
 			&filters.Service{Rows: w.rows, Now: now},
 			media.New(media.Config{Rows: w.rows, Files: kept, Dir: t.TempDir()}), now),
@@ -60,14 +60,14 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-func (w *world) must(err error) {
+func (w *fixture) must(err error) {
 	w.t.Helper()
 	if err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func (w *world) refused(kind social.Kind, err error) {
+func (w *fixture) refused(kind social.Kind, err error) {
 	w.t.Helper()
 	if social.KindOf(err) != kind {
 		w.t.Errorf("got %v, want an error of kind %d", err, kind)
@@ -75,7 +75,7 @@ func (w *world) refused(kind social.Kind, err error) {
 }
 
 // do makes an attempt at a job, records that it is done, and returns its result.
-func (w *world) do(work jobs.Work, who social.Identity, j social.Job) string {
+func (w *fixture) do(work jobs.Work, who social.Identity, j social.Job) string {
 	w.t.Helper()
 	result, err := work(w.t.Context(), who, social.LeasedJob{ID: j.ID, Payload: j.Payload})
 	w.must(err)
@@ -87,15 +87,15 @@ func (w *world) do(work jobs.Work, who social.Identity, j social.Job) string {
 	return string(done.Result)
 }
 
-func (w *world) hasPosts(want int) {
+func (w *fixture) hasPosts(want int) {
 	w.t.Helper()
 	if got := len(w.rows.Keys(schema.FamilyPost)); got != want {
 		w.t.Errorf("there are %d posts, want %d", got, want)
 	}
 }
 
-func TestAScheduledPostIsPublishedOnceHoweverOftenItsJobOrItsRequestIsRepeated(t *testing.T) {
-	w := newWorld(t)
+func TestScheduledPostIsPublishedOnceDespiteRetries(t *testing.T) {
+	w := newFixture(t)
 	post, at := social.NewPost{Text: "good morning", Key: "k"}, w.at.Add(time.Hour)
 	j, err := w.Schedule(t.Context(), w.ada, post, at)
 	if err != nil || j.Queue != social.PostsQueue || !j.RunAt.Equal(at) {
@@ -112,8 +112,8 @@ func TestAScheduledPostIsPublishedOnceHoweverOftenItsJobOrItsRequestIsRepeated(t
 	w.hasPosts(1)
 }
 
-func TestAKeyThatHasExpiredSchedulesAnotherPost(t *testing.T) {
-	w := newWorld(t)
+func TestExpiredKeySchedulesAnotherPost(t *testing.T) {
+	w := newFixture(t)
 	for n := range 2 {
 		w.at = w.at.AddDate(0, 0, 7)
 		j, err := w.Schedule(t.Context(), w.ada, social.NewPost{Text: "a new week", Key: "monday"}, w.at)
@@ -128,8 +128,8 @@ func TestAKeyThatHasExpiredSchedulesAnotherPost(t *testing.T) {
 	}
 }
 
-func TestWhatCouldNotBePublishedIsNotScheduled(t *testing.T) {
-	w := newWorld(t)
+func TestUnpublishablePostIsNotScheduled(t *testing.T) {
+	w := newFixture(t)
 	for text, in := range map[string]time.Duration{"late": -time.Hour, "early": social.MaxJobDelay + time.Hour, "": time.Hour} {
 		_, err := w.Schedule(t.Context(), w.ada, social.NewPost{Text: text, Key: text}, w.at.Add(in))
 		w.refused(social.Invalid, err)
@@ -139,8 +139,8 @@ func TestWhatCouldNotBePublishedIsNotScheduled(t *testing.T) {
 	}
 }
 
-func TestAnExportIsLoadedByItsOwnerWhenItIsDoneAndImportedOnce(t *testing.T) {
-	w := newWorld(t)
+func TestOwnerDownloadsFinishedExportAndImportsItOnce(t *testing.T) {
+	w := newFixture(t)
 	ctx := t.Context()
 	_, err := w.Posts.Create(ctx, w.ada, social.NewPost{Text: "worth keeping"})
 	w.must(err)
@@ -176,8 +176,8 @@ func TestAnExportIsLoadedByItsOwnerWhenItIsDoneAndImportedOnce(t *testing.T) {
 	w.refused(social.NotFound, err)
 }
 
-func TestAnUploadThatBreaksOffMakesNoJob(t *testing.T) {
-	w := newWorld(t)
+func TestInterruptedUploadCreatesNoJob(t *testing.T) {
+	w := newFixture(t)
 	r, pipe := io.Pipe()
 	pipe.CloseWithError(context.Canceled)
 	if j, err := w.StartImport(t.Context(), r, w.ada, "@ada", "", ""); err == nil || len(w.rows.Keys(schema.FamilyJob)) > 0 {

@@ -23,7 +23,7 @@ import (
 // fixture has a dispatcher with the kinds a and b. A delivery is named
 // KIND.HOST.DESTINATION.NUMBER. An attempt to a host whose name begins with "slow" hangs until
 // release is closed.
-type world struct {
+type fixture struct {
 	t        *testing.T
 	rows     *servicetest.Store
 	user     string
@@ -35,10 +35,10 @@ type world struct {
 	started []string
 }
 
-func inWorld(t *testing.T, test func(*testing.T, *world)) {
+func withFixture(t *testing.T, test func(*testing.T, *fixture)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, rows: servicetest.New(nil), user: social.NewID(1, time.Now()), metrics: prometheus.NewRegistry(), release: make(chan struct{})}
+		w := &fixture{t: t, rows: servicetest.New(nil), user: social.NewID(1, time.Now()), metrics: prometheus.NewRegistry(), release: make(chan struct{})}
 		w.put(schema.Webhook(w.user, "a"))
 		w.put(schema.Webhook(w.user, "b"))
 		d := delivery.New(delivery.Config{
@@ -58,7 +58,7 @@ func inWorld(t *testing.T, test func(*testing.T, *world)) {
 	})
 }
 
-func (w *world) kind(name string) delivery.Kind {
+func (w *fixture) kind(name string) delivery.Kind {
 	return delivery.Kind{
 		Name: name, Family: schema.FamilyWebhookDelivery, Parent: schema.FamilyWebhook, Limits: delivery.Limits{Total: 10},
 		Under: func(parent store.Key) (store.Range, bool) {
@@ -89,14 +89,14 @@ func (w *world) kind(name string) delivery.Kind {
 	}
 }
 
-func (w *world) put(k store.Key) {
+func (w *fixture) put(k store.Key) {
 	if _, err := w.rows.Write(w.t.Context(), store.Write{Mutations: []store.Mutation{{Key: k, Op: store.Put}}}); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
 // add adds n deliveries, whose names are made from a format and their numbers.
-func (w *world) add(n int, format string) {
+func (w *fixture) add(n int, format string) {
 	for i := range n {
 		w.put(schema.WebhookDelivery(w.user, format[:1], fmt.Sprintf(format, i)))
 	}
@@ -104,7 +104,7 @@ func (w *world) add(n int, format string) {
 }
 
 // attempted checks the number of attempts whose names begin with a prefix.
-func (w *world) attempted(want int, prefix string) {
+func (w *fixture) attempted(want int, prefix string) {
 	w.t.Helper()
 	synctest.Wait()
 	w.mu.Lock()
@@ -115,7 +115,7 @@ func (w *world) attempted(want int, prefix string) {
 }
 
 func TestAttemptsAreLimitedPerDestinationHostAndKind(t *testing.T) {
-	inWorld(t, func(_ *testing.T, w *world) {
+	withFixture(t, func(_ *testing.T, w *fixture) {
 		w.add(20, "a.slow.one.%d")
 		w.attempted(2, "a.slow.one.")
 		w.add(20, "a.slow.%d.1")
@@ -131,8 +131,8 @@ func TestAttemptsAreLimitedPerDestinationHostAndKind(t *testing.T) {
 	})
 }
 
-func TestARowThatChangesDuringItsAttemptIsAttemptedAfterIt(t *testing.T) {
-	inWorld(t, func(_ *testing.T, w *world) {
+func TestRowChangedDuringAttemptIsAttemptedAgain(t *testing.T) {
+	withFixture(t, func(_ *testing.T, w *fixture) {
 		w.add(1, "a.slow.one.%d")
 		w.add(1, "a.slow.one.%d")
 		w.attempted(1, "a.")
@@ -141,8 +141,8 @@ func TestARowThatChangesDuringItsAttemptIsAttemptedAfterIt(t *testing.T) {
 	})
 }
 
-func TestANodeStartsNothingWhileItDoesNotLead(t *testing.T) {
-	inWorld(t, func(_ *testing.T, w *world) {
+func TestOnlyLeaderStartsAttempts(t *testing.T) {
+	withFixture(t, func(_ *testing.T, w *fixture) {
 		w.add(600, "a.slow.one.%d") // more than one read
 		w.follower.Store(true)
 		time.Sleep(2 * time.Second)
@@ -155,7 +155,7 @@ func TestANodeStartsNothingWhileItDoesNotLead(t *testing.T) {
 }
 
 func TestGaugesShowTheBacklogOfEachKind(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	withFixture(t, func(t *testing.T, w *fixture) {
 		w.add(5, "a.slow.one.%d")
 		time.Sleep(time.Minute)
 		families, err := w.metrics.Gather()

@@ -66,7 +66,7 @@ func (d *Dispatcher) Run(ctx context.Context) {
 	}
 	logtail.New(logtail.Config{
 		Log: d.cfg.Log, Consumer: consumer, Name: "outbound delivery", Logger: d.cfg.Logger,
-		Families: families, Chunk: readChunk, Take: d.follow, Periodic: d.tend, Due: d.startDue, Wake: d.ended,
+		Families: families, Chunk: readChunk, Take: d.follow, Periodic: d.syncLeadership, Due: d.startDue, Wake: d.ended,
 	}).Run(ctx)
 }
 
@@ -96,7 +96,7 @@ func (d *Dispatcher) follow(ctx context.Context, changes []store.Change) (err er
 
 // syncLeadership loads the partitions that this node now leads, and drops those that it no longer
 // leads.
-func (d *Dispatcher) tend(ctx context.Context) (failed error) {
+func (d *Dispatcher) syncLeadership(ctx context.Context) (failed error) {
 	leads := make([]bool, d.cfg.Partitions())
 	for p := range leads {
 		leads[p] = d.cfg.Leads(store.Partition(p))
@@ -132,7 +132,7 @@ func (d *Dispatcher) loadParent(ctx context.Context, s *schedule, parent store.K
 		r.After, r.Limit = after, readChunk
 		return d.cfg.Rows.Scan(ctx, r)
 	}
-	return each(scan, func(row store.Entry) error { return s.note(ctx, row) })
+	return each(scan, func(row store.Entry) error { return s.update(ctx, row) })
 }
 
 func (d *Dispatcher) loadRow(ctx context.Context, s *schedule, key store.Key) error {
@@ -140,7 +140,7 @@ func (d *Dispatcher) loadRow(ctx context.Context, s *schedule, key store.Key) er
 	if err != nil {
 		return err
 	}
-	return s.note(ctx, store.Entry{Key: key, Row: rows[0]})
+	return s.update(ctx, store.Entry{Key: key, Row: rows[0]})
 }
 
 // each visits all rows of a scan that returns readChunk of them at a time.

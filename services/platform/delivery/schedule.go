@@ -123,7 +123,7 @@ func (s *schedule) drop(parts []store.Partition) {
 }
 
 // update schedules a delivery according to its row, or forgets it if it is finished or deleted.
-func (s *schedule) note(ctx context.Context, row store.Entry) (err error) {
+func (s *schedule) update(ctx context.Context, row store.Entry) (err error) {
 	var route *Route
 	if row.Row.Exists() {
 		if route, err = s.Route(ctx, row); err != nil {

@@ -30,7 +30,7 @@ func inBubble(t *testing.T, test func(*collectorFixture)) {
 		rows, kb := servicetest.New(nil), &servicetest.Blocks{}
 		k := &collectorFixture{fixture: &fixture{T: t, rows: rows, blocks: kb, owner: social.NewID(7, time.Now())}}
 		k.Service = files.New(files.Config{Rows: rows, Blocks: kb})
-		keeper := files.NewCollector(files.CollectorConfig{
+		collector := files.NewCollector(files.CollectorConfig{
 			Log: rows, Rows: rows, Owners: func(store.Slot) int { return 3 },
 			Leads: func(store.Slot) bool { return true },
 			Held: func(r store.IndexRange) ([]store.Entry, error) {
@@ -46,7 +46,7 @@ func inBubble(t *testing.T, test func(*collectorFixture)) {
 		})
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
-		running.Go(func() { keeper.Run(ctx) })
+		running.Go(func() { collector.Run(ctx) })
 		defer running.Wait()
 		defer cancel()
 		test(k)

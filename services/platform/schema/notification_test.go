@@ -17,12 +17,12 @@ func FuzzDecodeNotification(f *testing.F) {
 		f.Add(schema.EncodeNotification(schema.StoredNotification{Kind: kind, Actor: "a", Post: "p", Answers: "q"}))
 	}
 	f.Fuzz(func(t *testing.T, value []byte) {
-		told, err := schema.DecodeNotification(born(value))
+		decoded, err := schema.DecodeNotification(born(value))
 		if refused(t, err) {
 			return
 		}
-		again, err := schema.DecodeNotification(born(schema.EncodeNotification(told)))
-		same(t, told, again, err)
+		again, err := schema.DecodeNotification(born(schema.EncodeNotification(decoded)))
+		same(t, decoded, again, err)
 	})
 }
 

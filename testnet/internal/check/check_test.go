@@ -198,16 +198,16 @@ func TestGuestActivityIsIgnoredUnlessNameIsKnown(t *testing.T) {
 func TestAnswerCorrectedBeforeTimeoutPasses(t *testing.T) {
 	t.Parallel()
 	withSampleData(t, func(t *testing.T, c *nodetest.Cluster, cfg Config) {
-		asked, told := 0, 0
-		cfg.Waiting = func(wrong int) { told = wrong }
+		asked, reported := 0, 0
+		cfg.Waiting = func(wrong int) { reported = wrong }
 		c.After = homes(t, func(posts []item) []item {
 			if asked++; asked < 20 {
 				return nil
 			}
 			return posts
 		})
-		if r := cfg.verdict(t); !r.OK() || told == 0 {
-			t.Errorf("%+v, told of %d", r, told)
+		if r := cfg.verdict(t); !r.OK() || reported == 0 {
+			t.Errorf("%+v, told of %d", r, reported)
 		}
 	})
 }

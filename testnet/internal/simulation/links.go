@@ -93,7 +93,7 @@ func (w *world) garbage(a Action) {
 		noise[i] = byte(rng.Uint32())
 	}
 	noise[0] = byte(a.N % 3) // the versions of formats are small
-	for _, protocol := range []string{"ack", "push", "hold", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write"} {
+	for _, protocol := range []string{"ack", "push", "hold", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write", "write/4", "bundle/4"} {
 		w.net.Inject(w.id(a.Node), w.id(a.Peer), "replica/"+protocol, noise)
 	}
 	w.net.Inject(w.id(a.Node), w.id(a.Peer), "node/progress", noise)

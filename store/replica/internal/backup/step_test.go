@@ -8,7 +8,7 @@ import (
 	"grapevine/crdt/causal"
 )
 
-func TestABirthComesBackWithItsTimeItsFieldsAndItsSum(t *testing.T) {
+func TestRestoredBirthKeepsTimeFieldsAndCounterSum(t *testing.T) {
 	t.Parallel()
 	a, b := causal.Dot{Replica: 1, Seq: 5}, causal.Dot{Replica: 2, Seq: 9}
 	saved := crdt.Row{
@@ -55,7 +55,7 @@ func TestABirthComesBackWithItsTimeItsFieldsAndItsSum(t *testing.T) {
 	}
 }
 
-func TestARowThatAnotherWroteIsNotRestored(t *testing.T) {
+func TestRestoreSkipsRowFromAnotherWrite(t *testing.T) {
 	t.Parallel()
 	saved := crdt.Row{Births: []crdt.Birth{{Dot: causal.Dot{Replica: 1, Seq: 5}, Time: 50}}}
 	other := crdt.Row{Births: []crdt.Birth{{Dot: causal.Dot{Replica: 7, Seq: 1}, Time: 51}}}

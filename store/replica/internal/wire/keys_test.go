@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-func TestKeysComeBackFromALogWhetherTheyWerePackedOrNot(t *testing.T) {
+func TestPackedAndUnpackedKeysRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		var keys []store.Key

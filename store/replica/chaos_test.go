@@ -17,16 +17,16 @@ import (
 
 // chaos is a random schedule of all kinds of faults and changes to a cluster, with a record of the
 // acknowledged writes that must survive.
-type storm struct {
+type chaos struct {
 	*cluster
-	rng    *rand.Rand
-	next   int // the number of nodes ever started
-	facts  []*fact
-	shared []*shared
+	rng         *rand.Rand
+	next        int // the number of nodes ever started
+	ackedWrites []*ackedWrite
+	shared      []*shared
 }
 
 // ackedWrite is an acknowledged write to a row that nothing else writes.
-type fact struct {
+type ackedWrite struct {
 	key     store.Key
 	token   string // of the session that wrote it
 	copies  int    // minus the disks lost since
@@ -43,7 +43,7 @@ type shared struct {
 // TestChaosLosesNoAcknowledgedWrite checks that writes acknowledged with k copies survive the loss
 // of k-1 disks, that removed rows stay removed, and that concurrent edits of a row do not replace
 // each other.
-func TestAStormLosesNothing(t *testing.T) {
+func TestChaosLosesNoAcknowledgedWrite(t *testing.T) {
 	seeds := 60
 	if testing.Short() {
 		seeds = 10
@@ -51,17 +51,17 @@ func TestAStormLosesNothing(t *testing.T) {
 	for seed := range seeds {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
-			runStorm(t, uint64(seed))
+			runChaos(t, uint64(seed))
 		})
 	}
 }
 
-func runStorm(t *testing.T, seed uint64) {
+func runChaos(t *testing.T, seed uint64) {
 	faulty := simnet.Options{
 		Seed: seed, MinDelay: 100 * time.Microsecond, MaxDelay: 30 * time.Millisecond, Loss: 0.2, Duplicate: 0.2,
 	}
 	simulate(t, 3+int(seed%3), faulty, func(c *cluster) {
-		s := &storm{cluster: c, rng: rand.New(rand.NewPCG(seed, 3)), next: len(c.nodes)}
+		s := &chaos{cluster: c, rng: rand.New(rand.NewPCG(seed, 3)), next: len(c.nodes)}
 		for i := range 3 {
 			k := key(s.rng.IntN(1<<16), fmt.Sprint("shared-", i))
 			c.write(context.Background(), id(0), put(k, ""))
@@ -69,7 +69,7 @@ func runStorm(t *testing.T, seed uint64) {
 		}
 		c.settle()
 		for step := range 200 {
-			s.act(step)
+			s.randomAction(step)
 		}
 		s.idle()
 		s.verify()
@@ -77,7 +77,7 @@ func runStorm(t *testing.T, seed uint64) {
 }
 
 // startDown starts all nodes that are down.
-func (s *storm) startDown() {
+func (s *chaos) startDown() {
 	for _, n := range slices.Sorted(maps.Keys(s.nodes)) {
 		if !s.nodes[n].up {
 			s.start(n)
@@ -90,7 +90,7 @@ func (s *storm) startDown() {
 const safe = 1 << 20
 
 // idle ends all faults and waits until the cluster has settled.
-func (s *storm) idle() {
+func (s *chaos) idle() {
 	s.t.Helper()
 	s.net.Heal()
 	s.startDown()
@@ -110,7 +110,7 @@ func (s *storm) idle() {
 		return nil
 	})
 	s.settle()
-	for _, f := range s.facts {
+	for _, f := range s.ackedWrites {
 		if f.copies > 0 {
 			f.copies = safe
 		}
@@ -124,7 +124,7 @@ func (s *storm) idle() {
 	}
 }
 
-func (s *storm) act(step int) {
+func (s *chaos) randomAction(step int) {
 	up := s.running()
 	n := up[s.rng.IntN(len(up))]
 	switch roll := s.rng.IntN(200); {
@@ -151,14 +151,14 @@ func (s *storm) act(step int) {
 		s.idle()
 	case roll < 100:
 		s.edit(n)
-	case roll < 130 && len(s.facts) > 0:
+	case roll < 130 && len(s.ackedWrites) > 0:
 		s.remove(n)
 	default:
 		s.put(n, step)
 	}
 }
 
-func (s *storm) cutSome(up []*node) {
+func (s *chaos) cutSome(up []*node) {
 	other := up[s.rng.IntN(len(up))]
 	switch n := up[s.rng.IntN(len(up))]; s.rng.IntN(4) {
 	case 0:
@@ -176,8 +176,8 @@ func (s *storm) cutSome(up []*node) {
 }
 
 // lost records the loss of a disk, as if it had a copy of every write.
-func (s *storm) lost() {
-	for _, f := range s.facts {
+func (s *chaos) lost() {
+	for _, f := range s.ackedWrites {
 		f.copies--
 	}
 	for _, c := range s.shared {
@@ -188,7 +188,7 @@ func (s *storm) lost() {
 }
 
 // loseDisk restarts a node with an empty disk or an older state of its disk.
-func (s *storm) loseDisk(n *node) {
+func (s *chaos) loseDisk(n *node) {
 	s.lost()
 	s.crash(n.id)
 	if s.rng.IntN(2) == 0 {
@@ -201,7 +201,7 @@ func (s *storm) loseDisk(n *node) {
 }
 
 // active returns the number of active members.
-func (s *storm) active() (active int) {
+func (s *chaos) active() (active int) {
 	for _, n := range s.running() {
 		if n.store.Active() {
 			active++
@@ -211,7 +211,7 @@ func (s *storm) active() (active int) {
 }
 
 // leave makes a node leave if it can within a limited time.
-func (s *storm) leave(n *node) {
+func (s *chaos) leave(n *node) {
 	if n.store.Leave() != nil {
 		return
 	}
@@ -224,7 +224,7 @@ func (s *storm) leave(n *node) {
 	}
 }
 
-func (s *storm) forgetSome(by *node) {
+func (s *chaos) forgetSome(by *node) {
 	for _, other := range slices.Sorted(maps.Keys(s.nodes)) {
 		if by.store.Forget(other) == nil {
 			return
@@ -232,18 +232,18 @@ func (s *storm) forgetSome(by *node) {
 	}
 }
 
-func (s *storm) put(n *node, step int) {
-	f := &fact{key: key(s.rng.IntN(1<<16), fmt.Sprint("fact-", step))}
+func (s *chaos) put(n *node, step int) {
+	f := &ackedWrite{key: key(s.rng.IntN(1<<16), fmt.Sprint("fact-", step))}
 	ctx, request := session(store.Default, "")
 	receipt, err := n.store.Write(ctx, put(f.key, "v"))
 	if err == nil {
 		f.copies, f.token = receipt.Copies, request.Token()
-		s.facts = append(s.facts, f)
+		s.ackedWrites = append(s.ackedWrites, f)
 	}
 }
 
-func (s *storm) remove(n *node) {
-	f := s.facts[s.rng.IntN(len(s.facts))]
+func (s *chaos) remove(n *node) {
+	f := s.ackedWrites[s.rng.IntN(len(s.ackedWrites))]
 	if f.removed || f.unsure || f.copies < 1 {
 		return
 	}
@@ -258,7 +258,7 @@ func (s *storm) remove(n *node) {
 	f.removed, f.copies = true, min(f.copies, receipt.Copies)
 }
 
-func (s *storm) edit(n *node) {
+func (s *chaos) edit(n *node) {
 	c := s.shared[s.rng.IntN(len(s.shared))]
 	receipt, err := n.store.Write(context.Background(), edit(c.key, uint8(len(c.copies)), "v"))
 	if err != nil {
@@ -267,11 +267,11 @@ func (s *storm) edit(n *node) {
 	c.copies = append(c.copies, receipt.Copies)
 }
 
-func (s *storm) verify() {
+func (s *chaos) verify() {
 	s.t.Helper()
 	ctx := context.Background()
 	for _, n := range s.running() {
-		for _, f := range s.facts {
+		for _, f := range s.ackedWrites {
 			got := s.value(ctx, n.id, f.key)
 			if f.copies > 0 && !f.unsure && (got == "") != f.removed {
 				s.t.Errorf("%s reads %v as %q; removed %v, on %d copies", n.id, f.key, got, f.removed, f.copies)

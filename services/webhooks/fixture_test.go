@@ -20,25 +20,25 @@ import (
 var key = []byte("the key that only nodes have")
 
 // fixture is an account with a store and the content of its events.
-type world struct {
+type fixture struct {
 	t       testing.TB
 	rows    *servicetest.Store
 	service *webhooks.Service
 	who     social.Identity
 
-	mu   sync.Mutex
-	gone map[string]bool   // events whose content is gone or hidden
-	acts map[string]string // explicit content, by event id
+	mu      sync.Mutex
+	gone    map[string]bool   // events whose content is gone or hidden
+	actions map[string]string // explicit content, by event id
 }
 
-func newWorld(t testing.TB) *world {
-	w := &world{t: t, rows: servicetest.New(nil), gone: map[string]bool{}, acts: map[string]string{}}
+func newFixture(t testing.TB) *fixture {
+	w := &fixture{t: t, rows: servicetest.New(nil), gone: map[string]bool{}, actions: map[string]string{}}
 	w.who.User = social.NewID(4711, time.Now())
 	w.service = webhooks.New(webhooks.Config{Rows: w.rows, Content: w, Key: key})
 	return w
 }
 
-func (w *world) create(url string, events ...string) social.Webhook {
+func (w *fixture) create(url string, events ...string) social.Webhook {
 	w.t.Helper()
 	h, err := w.service.Create(context.Background(), w.who, social.NewWebhook{URL: url, Events: events})
 	if err != nil {
@@ -48,18 +48,18 @@ func (w *world) create(url string, events ...string) social.Webhook {
 }
 
 // enqueue writes a delivery as fan-out does, and returns its id.
-func (w *world) tell(h social.Webhook, event string) string {
-	return w.tellOf(h, event, social.NewID(4711, time.Now()))
+func (w *fixture) enqueue(h social.Webhook, event string) string {
+	return w.enqueueFor(h, event, social.NewID(4711, time.Now()))
 }
 
 // hide makes the content of an event invisible to the account.
-func (w *world) hide(subject string) {
+func (w *fixture) hide(subject string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.gone[subject] = true
 }
 
-func (w *world) tellOf(h social.Webhook, event, subject string) string {
+func (w *fixture) enqueueFor(h social.Webhook, event, subject string) string {
 	w.t.Helper()
 	m := schema.NewDelivery(w.who.User, h.ID, event, subject)
 	if _, err := w.rows.Write(context.Background(), store.Write{Mutations: []store.Mutation{m}}); err != nil {
@@ -70,22 +70,22 @@ func (w *world) tellOf(h social.Webhook, event, subject string) string {
 }
 
 // Notifications implements webhooks.Content.
-func (w *world) Notifications(_ context.Context, who social.Identity, ids []string) ([]json.RawMessage, error) {
+func (w *fixture) Notifications(_ context.Context, who social.Identity, ids []string) ([]json.RawMessage, error) {
 	return w.show(who, ids)
 }
 
 // Messages implements webhooks.Content.
-func (w *world) Messages(_ context.Context, who social.Identity, _ string, ids []string) ([]json.RawMessage, error) {
+func (w *fixture) Messages(_ context.Context, who social.Identity, _ string, ids []string) ([]json.RawMessage, error) {
 	return w.show(who, ids)
 }
 
 // Public implements webhooks.Content.
-func (w *world) Public(_ context.Context, user string, ids []string) ([]json.RawMessage, error) {
+func (w *fixture) Public(_ context.Context, user string, ids []string) ([]json.RawMessage, error) {
 	return w.show(social.Identity{User: user}, ids)
 }
 
 // Select implements webhooks.Content.
-func (w *world) Select(_ context.Context, who social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error) {
+func (w *fixture) Select(_ context.Context, who social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error) {
 	if f.Public != who.Anonymous() || f.Unmuted == f.Public {
 		return nil, fmt.Errorf("%+v for %+v", f, who)
 	}
@@ -93,7 +93,7 @@ func (w *world) Select(_ context.Context, who social.Identity, ids []string, f s
 }
 
 // Withdrawn implements webhooks.Content.
-func (w *world) Withdrawn(ctx context.Context, who social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error) {
+func (w *fixture) Withdrawn(ctx context.Context, who social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error) {
 	ids := make([]string, len(gone))
 	for i, p := range gone {
 		ids[i] = p.ID
@@ -106,13 +106,13 @@ func (w *world) Withdrawn(ctx context.Context, who social.Identity, gone []socia
 	return all, err
 }
 
-func (w *world) show(who social.Identity, ids []string) ([]json.RawMessage, error) {
+func (w *fixture) show(who social.Identity, ids []string) ([]json.RawMessage, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	all := make([]json.RawMessage, len(ids))
 	for i, id := range ids {
-		if act := w.acts[id]; act != "" && !w.gone[id] {
-			all[i] = json.RawMessage(act)
+		if action := w.actions[id]; action != "" && !w.gone[id] {
+			all[i] = json.RawMessage(action)
 		} else if !w.gone[id] {
 			all[i] = json.RawMessage(fmt.Sprintf(`{"id":%q,"for":%q}`, id, who.User))
 		}
@@ -126,7 +126,7 @@ type node struct {
 	delivery.Kind
 }
 
-func (w *world) config(p delivery.Poster) node {
+func (w *fixture) config(p delivery.Poster) node {
 	log := slog.New(slog.DiscardHandler)
 	return node{delivery.Config{
 		Log: w.rows, Rows: w.rows, Leads: func(store.Partition) bool { return true }, Now: time.Now, Logger: log,
@@ -139,7 +139,7 @@ func (w *world) config(p delivery.Poster) node {
 }
 
 // run runs a dispatcher until stop is called.
-func (w *world) run(n node) (stop func()) {
+func (w *fixture) run(n node) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
@@ -151,7 +151,7 @@ func (w *world) run(n node) (stop func()) {
 	return stop
 }
 
-func (w *world) deliveries(h social.Webhook, state social.DeliveryState) []social.WebhookDelivery {
+func (w *fixture) deliveries(h social.Webhook, state social.DeliveryState) []social.WebhookDelivery {
 	w.t.Helper()
 	page, err := w.service.Deliveries(context.Background(), w.who, h.ID, state, social.PageRequest{})
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package depot implements archive.Storage for directories and for buckets in S3-compatible object
+// Package backupstore implements archive.Storage for directories and for buckets in S3-compatible object
 // stores.
-package depot
+package backupstore
 
 import (
 	"grapevine/store/archive"

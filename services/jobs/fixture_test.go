@@ -21,12 +21,12 @@ import (
 
 // fixture is an account with a store and nodes, one of which is the leader. It runs in a synctest
 // bubble.
-type world struct {
-	t       *testing.T
-	rows    *servicetest.Store
-	who     social.Identity
-	service *jobs.Service
-	linger  atomic.Int64 // see slowWrite
+type fixture struct {
+	t          *testing.T
+	rows       *servicetest.Store
+	who        social.Identity
+	service    *jobs.Service
+	writeDelay atomic.Int64 // see slowWrite
 
 	mu     sync.Mutex
 	passed time.Duration // how far the clocks were advanced
@@ -35,20 +35,20 @@ type world struct {
 }
 
 // slowWrite delays the return of a Broker's next write, as if it were waiting for a replica.
-type lingering struct {
+type slowWrite struct {
 	store.Rows
 	next *atomic.Int64 // the delay
 }
 
-func (l lingering) Write(ctx context.Context, w store.Write) (store.Receipt, error) {
+func (l slowWrite) Write(ctx context.Context, w store.Write) (store.Receipt, error) {
 	defer time.Sleep(time.Duration(l.next.Swap(0)))
 	return l.Rows.Write(ctx, w)
 }
 
-func inBubble(t *testing.T, test func(*testing.T, *world)) {
+func inBubble(t *testing.T, test func(*testing.T, *fixture)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, rows: servicetest.New(nil), nodes: map[string]*jobs.Broker{}}
+		w := &fixture{t: t, rows: servicetest.New(nil), nodes: map[string]*jobs.Broker{}}
 		w.who.User = social.NewID(4711, time.Now())
 		w.service = jobs.New(jobs.Config{Rows: w.rows, Nodes: w, TokenKey: []byte("secret"), Now: w.now})
 		w.start("a")
@@ -57,14 +57,14 @@ func inBubble(t *testing.T, test func(*testing.T, *world)) {
 	})
 }
 
-func (w *world) now() time.Time {
+func (w *fixture) now() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return time.Now().Add(w.passed)
 }
 
 // advance makes the clocks jump forward.
-func (w *world) pass(d time.Duration) {
+func (w *fixture) advance(d time.Duration) {
 	w.mu.Lock()
 	w.passed += d
 	w.mu.Unlock()
@@ -72,7 +72,7 @@ func (w *world) pass(d time.Duration) {
 }
 
 // Owners implements jobs.Nodes.
-func (w *world) Owners(store.Slot) []string {
+func (w *fixture) Owners(store.Slot) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var names []string
@@ -84,7 +84,7 @@ func (w *world) Owners(store.Slot) []string {
 }
 
 // Ask implements jobs.Nodes.
-func (w *world) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+func (w *fixture) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	w.mu.Lock()
 	b := w.nodes[node]
 	w.mu.Unlock()
@@ -95,7 +95,7 @@ func (w *world) Ask(ctx context.Context, node string, request []byte) ([]byte, e
 }
 
 // lead makes a node the leader of all partitions, and waits until it has noticed.
-func (w *world) lead(node string) {
+func (w *fixture) lead(node string) {
 	w.mu.Lock()
 	w.leader = node
 	w.mu.Unlock()
@@ -103,9 +103,9 @@ func (w *world) lead(node string) {
 }
 
 // start starts a node, until stop is called.
-func (w *world) start(name string) (stop func()) {
+func (w *fixture) start(name string) (stop func()) {
 	b := jobs.NewBroker(jobs.BrokerConfig{
-		Log: w.rows, Rows: lingering{w.rows, &w.linger}, Now: w.now, Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
+		Log: w.rows, Rows: slowWrite{w.rows, &w.writeDelay}, Now: w.now, Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
 		Leads: func(store.Partition) bool {
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -136,7 +136,7 @@ func (w *world) start(name string) (stop func()) {
 	return stop
 }
 
-func (w *world) must(err error) {
+func (w *fixture) must(err error) {
 	w.t.Helper()
 	if err != nil {
 		w.t.Fatal(err)
@@ -144,7 +144,7 @@ func (w *world) must(err error) {
 }
 
 // add puts a job into the queue q. Its payload is a text.
-func (w *world) add(text string, change ...func(*social.NewJob)) social.Job {
+func (w *fixture) add(text string, change ...func(*social.NewJob)) social.Job {
 	w.t.Helper()
 	payload, _ := json.Marshal(text)
 	in := social.NewJob{Queue: "q", Payload: payload}
@@ -157,15 +157,15 @@ func (w *world) add(text string, change ...func(*social.NewJob)) social.Job {
 }
 
 // lease leases up to most jobs of the queue q for a minute.
-func (w *world) lease(most int, wait time.Duration) []social.LeasedJob {
+func (w *fixture) lease(most int, wait time.Duration) []social.LeasedJob {
 	w.t.Helper()
 	got, err := w.service.Lease(w.t.Context(), w.who, "q", most, time.Minute, wait)
 	w.must(err)
 	return got
 }
 
-// texts returns the payloads of jobs.
-func texts(leased []social.LeasedJob) []string {
+// payloads returns the payloads of jobs.
+func payloads(leased []social.LeasedJob) []string {
 	all := []string{}
 	for _, j := range leased {
 		var text string
@@ -176,17 +176,17 @@ func texts(leased []social.LeasedJob) []string {
 }
 
 // wantLeased checks which jobs a worker gets without waiting.
-func (w *world) gets(want ...string) []social.LeasedJob {
+func (w *fixture) wantLeased(want ...string) []social.LeasedJob {
 	w.t.Helper()
 	got := w.lease(100, 0)
-	if !slices.Equal(texts(got), append([]string{}, want...)) {
-		w.t.Fatalf("a worker got %q, want %q", texts(got), want)
+	if !slices.Equal(payloads(got), append([]string{}, want...)) {
+		w.t.Fatalf("a worker got %q, want %q", payloads(got), want)
 	}
 	return got
 }
 
 // finish completes jobs.
-func (w *world) finish(leased []social.LeasedJob) {
+func (w *fixture) finish(leased []social.LeasedJob) {
 	w.t.Helper()
 	for _, j := range leased {
 		_, err := w.service.Complete(w.t.Context(), w.who, j.ID, j.Lease, nil)
@@ -211,7 +211,7 @@ func refusedFor(t *testing.T, field string, err error) {
 }
 
 // queue returns the queue q as it is listed.
-func (w *world) queue() social.Queue {
+func (w *fixture) queue() social.Queue {
 	w.t.Helper()
 	queues, err := w.service.Queues(w.t.Context(), w.who)
 	w.must(err)

@@ -53,7 +53,7 @@ func (b *Broker) lease(ctx context.Context, r leaseRequest) (leaseReply, error) 
 			return leaseReply{Away: true}, nil
 		}
 		if len(taken) > 0 {
-			reply, err := b.give(ctx, r, taken)
+			reply, err := b.grant(ctx, r, taken)
 			if err != nil || len(reply.Jobs) > 0 {
 				return reply, err
 			}
@@ -124,7 +124,7 @@ func (b *Broker) leave(r leaseRequest, worker chan struct{}) {
 
 // grant leases jobs that were taken from their queue, with one write. It skips those that are no
 // longer there.
-func (b *Broker) give(ctx context.Context, r leaseRequest, taken []schema.JobPlace) (given leaseReply, _ error) {
+func (b *Broker) grant(ctx context.Context, r leaseRequest, taken []schema.JobPlace) (given leaseReply, _ error) {
 	keys := placesOf(r, taken)
 	defer func() { b.release(keys, len(given.Jobs) == len(keys)) }()
 	for {

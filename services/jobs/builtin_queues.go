@@ -17,9 +17,9 @@ import (
 
 const (
 	// builtinLease is how long a built-in job waits for another node if the node running it dies.
-	ownLease = 15 * time.Second
+	builtinLease = 15 * time.Second
 	// builtinWorkers is the number of built-in jobs of one kind that a node runs concurrently.
-	ownWorkers = 2
+	builtinWorkers = 2
 )
 
 // Work runs a built-in job for an account, and returns its result. It may be called again for the
@@ -27,12 +27,12 @@ const (
 // errors the job is retried; a social.RetryError sets the minimum delay.
 type Work = func(ctx context.Context, who social.Identity, job social.LeasedJob) (result any, err error)
 
-func isOwn(queue string) bool { return strings.HasPrefix(queue, social.BuiltinQueuePrefix) }
+func isBuiltin(queue string) bool { return strings.HasPrefix(queue, social.BuiltinQueuePrefix) }
 
 // checkUserQueue is like checkQueue, but also rejects built-in queues, whose jobs programs may not
 // add or lease.
-func checkOpen(who social.Identity, queue string) error {
-	if err := checkQueue(who, queue); err != nil || !isOwn(queue) {
+func checkUserQueue(who social.Identity, queue string) error {
+	if err := checkQueue(who, queue); err != nil || !isBuiltin(queue) {
 		return err
 	}
 	return social.InvalidField("queue", "names that start with %q are reserved; choose another", social.BuiltinQueuePrefix)
@@ -40,21 +40,21 @@ func checkOpen(who social.Identity, queue string) error {
 
 // builtinQueues tracks when each built-in queue of one name next has a due job. Broker.mu guards
 // it.
-type ownQueues struct {
+type builtinQueues struct {
 	timers
 	changed chan struct{}
 }
 
 // builtinQueues returns the built-in queues with a name. The caller holds b.mu.
-func (b *Broker) ownQueues(name string) *ownQueues {
-	if b.own[name] == nil {
-		b.own[name] = &ownQueues{newTimers(), make(chan struct{}, 1)}
+func (b *Broker) builtinQueues(name string) *builtinQueues {
+	if b.builtin[name] == nil {
+		b.builtin[name] = &builtinQueues{newTimers(), make(chan struct{}, 1)}
 	}
-	return b.own[name]
+	return b.builtin[name]
 }
 
 // note updates the timer of a changed queue, and wakes a worker.
-func (r *ownQueues) note(q *queue, now time.Time) {
+func (r *builtinQueues) note(q *queue, now time.Time) {
 	k := schema.Queue(q.user, q.name)
 	if len(q.levels) == 0 {
 		r.remove(k)
@@ -74,11 +74,11 @@ func (b *Broker) await(ctx context.Context, name string) string {
 	for ctx.Err() == nil {
 		var due <-chan time.Time
 		b.mu.Lock()
-		r := b.ownQueues(name)
+		r := b.builtinQueues(name)
 		if len(r.entries) > 0 {
 			first, now := r.entries[0], b.cfg.Now()
 			if !first.at.After(now) {
-				r.set(first.row, now.Add(repeat)) // retry if no job is leased
+				r.set(first.row, now.Add(retryDelay)) // retry if no job is leased
 				b.mu.Unlock()
 				return schema.Account(first.row)
 			}
@@ -100,7 +100,7 @@ func (s *Service) Serve(ctx context.Context, b *Broker, works map[string]Work) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	for name, work := range works {
-		for range ownWorkers {
+		for range builtinWorkers {
 			workers.Go(func() { worker{s, b, name, work}.run(ctx) })
 		}
 	}
@@ -131,7 +131,7 @@ func (w worker) run(ctx context.Context) {
 		}
 		if w.report(ctx, err); err != nil {
 			select {
-			case <-time.After(repeat):
+			case <-time.After(retryDelay):
 			case <-ctx.Done():
 			}
 		}
@@ -146,7 +146,7 @@ func (w worker) hasMajority(ctx context.Context, user string) bool {
 }
 
 func (w worker) request(user string) leaseRequest {
-	return leaseRequest{User: user, Queue: w.queue, Max: 1, For: ownLease}
+	return leaseRequest{User: user, Queue: w.queue, Max: 1, For: builtinLease}
 }
 
 func (w worker) report(ctx context.Context, err error) {
@@ -158,7 +158,7 @@ func (w worker) report(ctx context.Context, err error) {
 // do runs the leased job in a reply, if there is one, and ends its lease. It returns the error of
 // the Work as failed, and an error that the operator should see as err.
 func (w worker) do(ctx context.Context, user string, reply leaseReply) (failed, err error) {
-	leased, err := w.given(ctx, reply)
+	leased, err := w.acceptLeases(ctx, reply)
 	if err != nil || len(leased) == 0 {
 		return nil, err
 	}
@@ -194,7 +194,7 @@ func (w worker) attempt(ctx context.Context, who social.Identity, job social.Lea
 	defer stop()
 	keeping.Go(func() {
 		defer stop()
-		w.keep(ctx, who, job)
+		w.renewLease(ctx, who, job)
 	})
 	defer func() {
 		if p := recover(); p != nil { // otherwise the job would crash one node after another
@@ -208,15 +208,15 @@ func (w worker) attempt(ctx context.Context, who social.Identity, job social.Lea
 	return social.JSON(done)
 }
 
-// keep extends a lease until it is lost, or ctx ends.
-func (w worker) keep(ctx context.Context, who social.Identity, job social.LeasedJob) {
+// renewLease extends a lease until it is lost, or ctx ends.
+func (w worker) renewLease(ctx context.Context, who social.Identity, job social.LeasedJob) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(ownLease / 3):
+		case <-time.After(builtinLease / 3):
 		}
-		_, err := w.Extend(ctx, who, job.ID, job.Lease, ownLease)
+		_, err := w.Extend(ctx, who, job.ID, job.Lease, builtinLease)
 		if kind := social.KindOf(err); kind == social.NotFound || kind == social.Conflict {
 			return
 		}

@@ -1,4 +1,4 @@
-package depot_test
+package backupstore_test
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ import (
 	"github.com/rclone/gofakes3/s3mem"
 
 	"grapevine/store/archive"
-	"grapevine/store/depot"
+	"grapevine/store/backupstore"
 )
 
 // TestMain sets the object store credentials for all tests.
@@ -52,7 +52,7 @@ func open(t *testing.T, location string) archive.Storage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := depot.Open(at, t.TempDir())
+	d, err := backupstore.Open(at, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
