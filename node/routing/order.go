@@ -99,6 +99,8 @@ func (r *Router) rank(op replica.Op, c replica.Candidate, now time.Time) ranked 
 		out.place, out.cost = here, h.delay(now)
 	case !r.cfg.Alive(c.Node):
 		out.rank = dead
+	case op == replica.OpWrite && r.sluggish(c.Node, now):
+		out.place = slow // whatever slows its reads slows writes too, and those cannot be hedged
 	case c.Near:
 		out.place = near
 	}

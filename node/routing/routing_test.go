@@ -232,6 +232,18 @@ func TestWritesAvoidNodeThatLeavesReadsUnanswered(t *testing.T) {
 	expect("it has answered another", "a")
 }
 
+func TestWritesAvoidNodeWithSlowReads(t *testing.T) {
+	t.Parallel()
+	w := newWorld()
+	w.call(replica.OpWrite, "a", 2*time.Millisecond, replica.Answered)
+	w.call(replica.OpWrite, "b", 9*time.Millisecond, replica.Answered)
+	w.answer("b", time.Millisecond)
+	w.answer("a", 400*time.Millisecond)
+	if got := w.router.Order(replica.OpWrite, candidates("a", "b")); got[0] != "b" {
+		t.Errorf("writes go to %v", got)
+	}
+}
+
 func TestHeardIsTrueWhileLastReplyIsRecent(t *testing.T) {
 	t.Parallel()
 	w := newWorld()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"grapevine/p2p"
@@ -170,6 +171,14 @@ type outbox struct {
 	freed   chan struct{} // closed and replaced when fewer bytes may be in flight
 	kick    chan struct{} // wakes the pusher
 	pushing map[p2p.NodeID]bool
+	// slow is the peer that was expected to acknowledge a write first and made it wait for another.
+	// No owner set relies on it until it is first again.
+	slow atomic.Pointer[p2p.NodeID]
+}
+
+func (o *outbox) isSlow(peer p2p.NodeID) bool {
+	slow := o.slow.Load()
+	return slow != nil && *slow == peer
 }
 
 func newOutbox(first uint64) *outbox {
@@ -250,7 +259,13 @@ func (o *outbox) acked(number uint64, from p2p.NodeID, lags bool, now time.Time,
 	}
 	o.latency += (now.Sub(d.sent) - o.latency) / 16
 	o.mu.Unlock()
+	expected := d.topic.fastest.Load()
 	first, done := d.ack(from, !lags), len(d.outstanding(alive)) == 0
+	if first && o.isSlow(from) {
+		o.slow.Store(nil)
+	} else if expected != nil && expected != d.topic.fastest.Load() && now.Sub(d.sent) >= linger {
+		o.slow.Store(expected)
+	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if done {

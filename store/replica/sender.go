@@ -214,7 +214,7 @@ func (s *Store) dispatch(d *delivery, direct bool) {
 		switch {
 		case d.urgency == background:
 			patience = backgroundLinger
-		case d.urgency == onePeer && fastest != nil && peer != *fastest:
+		case d.urgency == onePeer && fastest != nil && peer != *fastest && !s.outbox.isSlow(*fastest):
 			patience = linger
 		}
 		s.send(peer, envelope{d.message, d}, patience)
