@@ -59,7 +59,7 @@ func (c *Client) restore(ctx context.Context, block []byte, resume bool, only st
 	}
 	ctx, cancel := context.WithTimeout(ctx, streamIdleTimeout)
 	defer cancel()
-	resp, err := c.open(ctx, http.MethodPost, path, block) //nolint:bodyclose // readReply does
+	resp, err := c.open(ctx, http.MethodPost, path, block)
 	if err != nil {
 		return Restored{}, err
 	}

@@ -22,7 +22,7 @@ func (c *Client) call(ctx context.Context, method, path string, in, out any, hea
 	if err != nil {
 		return err
 	}
-	resp, err := c.send(c.http, req) //nolint:bodyclose // readReply does
+	resp, err := c.send(c.http, req)
 	if err != nil {
 		return err // a *url.Error, which names method and URL
 	}
@@ -37,7 +37,7 @@ func list[T any](ctx context.Context, c *Client, path string, page social.PageRe
 
 // upload sends the content of r, and decodes the JSON reply.
 func upload[T any](ctx context.Context, c *Client, method, path string, r io.Reader, header ...string) (out T, err error) {
-	resp, err := c.stream(ctx, method, path, r, header...) //nolint:bodyclose // readReply does
+	resp, err := c.stream(ctx, method, path, r, header...)
 	if err != nil {
 		return out, err
 	}
