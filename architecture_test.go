@@ -15,7 +15,7 @@ import (
 // log. Tests in the package itself may also import its own layer; tests in package x_test may
 // import any layer.
 var layers = [][]string{
-	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit"},
+	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit", "testnet/testenv"},
 	1: {"store", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/rowcache", "store/storetest", "store/archive", "store/replica/internal/wire", "node/apitypes"},
 	3: {"store/replica", "store/replica/internal/subscription", "store/replica/internal/membership", "store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks", "services/platform/schema", "services/platform/cache", "services/platform/scatter", "services/platform/logtail"},
@@ -37,7 +37,7 @@ var families = [][]string{
 }
 
 // helpers are packages for tests. Only tests and other helpers may import them.
-var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest"}
+var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv"}
 
 // boundary restricts an import to a few packages.
 type boundary struct {

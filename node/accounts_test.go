@@ -12,6 +12,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/testnet/testenv"
 )
 
 // ownView is an account as its owner sees it.
@@ -344,7 +345,7 @@ func TestDeletedAccountLeavesNoNamesOrNotices(t *testing.T) {
 // Whatever links broke in the meantime, each account ends up with one unique name, is
 // found by it, and can log in with it.
 func TestNamesAreUniqueAfterRandomClaimsDuringSplits(t *testing.T) {
-	for seed := range uint64(seeds(24)) {
+	for seed := range testenv.Seeds(uint64(24)) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			uneven := simnet.Options{Seed: seed, MinDelay: time.Millisecond, MaxDelay: 100 * time.Millisecond, Loss: 0.1}

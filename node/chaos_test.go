@@ -15,11 +15,12 @@ import (
 	"grapevine/p2p/simnet"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/testnet/testenv"
 )
 
 var (
 	chaosSeed  = flag.Uint64("chaos.seed", 1, "first seed of the runs with random actions and faults")
-	chaosSeeds = flag.Uint64("chaos.seeds", 12, "number of such runs")
+	chaosSeeds = flag.Uint64("chaos.seeds", testenv.Seeds(uint64(12)), "number of such runs")
 )
 
 // TestDerivedStateIsCorrectAfterRandomFaults makes five accounts act at random while links break
@@ -27,7 +28,7 @@ var (
 // must show exactly the consequences of the actions that were not undone.
 func TestDerivedStateIsCorrectAfterRandomFaults(t *testing.T) {
 	t.Parallel()
-	for seed := *chaosSeed; seed < *chaosSeed+uint64(seeds(int(*chaosSeeds))); seed++ {
+	for seed := *chaosSeed; seed < *chaosSeed+*chaosSeeds; seed++ {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			uneven := simnet.Options{Seed: seed, MinDelay: time.Millisecond, MaxDelay: 80 * time.Millisecond, Loss: 0.1}

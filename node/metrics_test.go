@@ -51,9 +51,16 @@ func exposition(t *testing.T) string {
 	return scraped
 }
 
-func TestMetricsFollowPrometheusConventions(t *testing.T) {
+func TestServedMetrics(t *testing.T) {
 	t.Parallel()
-	problems, err := promlint.New(strings.NewReader(exposition(t))).Lint()
+	served := exposition(t)
+	t.Run("follow the conventions of Prometheus", func(t *testing.T) { checkConventions(t, served) })
+	t.Run("include those of the alerts and the dashboard", func(t *testing.T) { checkMetricsAreServed(t, served) })
+	t.Run("have the labels that the alerts and the dashboard use", func(t *testing.T) { checkLabels(t, served) })
+}
+
+func checkConventions(t *testing.T, served string) {
+	problems, err := promlint.New(strings.NewReader(served)).Lint()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,9 +71,7 @@ func TestMetricsFollowPrometheusConventions(t *testing.T) {
 	}
 }
 
-func TestEveryMetricOfTheAlertsAndTheDashboardIsServed(t *testing.T) {
-	t.Parallel()
-	served := exposition(t)
+func checkMetricsAreServed(t *testing.T, served string) {
 	for file, exprs := range map[string][]string{"alerts.yaml": alertExprs(t), "dashboard.json": dashboardExprs(t)} {
 		if len(exprs) < 10 {
 			t.Errorf("%s has %d expressions", file, len(exprs))
@@ -121,9 +126,7 @@ func TestEveryAlertIsTestedFiringAndInactive(t *testing.T) {
 	}
 }
 
-func TestAlertAndDashboardLabelsMatchMetrics(t *testing.T) {
-	t.Parallel()
-	served := exposition(t)
+func checkLabels(t *testing.T, served string) {
 	for _, expr := range append(alertExprs(t), dashboardExprs(t)...) {
 		for _, selector := range metricSelector.FindAllStringSubmatch(expr, -1) {
 			for _, match := range labelMatcher.FindAllStringSubmatch(selector[2], -1) {

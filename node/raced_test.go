@@ -10,6 +10,3 @@ func skipRaced(t *testing.T) {
 	t.Helper()
 	t.Skip("it runs without the race detector")
 }
-
-// seeds reduces the number of random runs to what is enough to find races.
-func seeds(all int) int { return (all + 3) / 4 }

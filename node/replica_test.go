@@ -1,3 +1,7 @@
+//go:build !race
+
+// The SQL drivers would take long to compile for the race detector.
+
 package node_test
 
 import (

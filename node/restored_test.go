@@ -17,6 +17,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/services/social"
+	"grapevine/testnet/testenv"
 )
 
 // TestRestoredClusterRepliesLikeOriginal makes users act at random, and compares every reply to
@@ -25,7 +26,7 @@ import (
 func TestRestoredClusterRepliesLikeOriginal(t *testing.T) {
 	t.Parallel()
 	skipRaced(t)
-	for seed := range uint64(3) {
+	for seed := range testenv.Seeds(uint64(3)) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			file, err := os.Create(filepath.Join(t.TempDir(), "backup"))

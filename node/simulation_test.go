@@ -23,6 +23,7 @@ import (
 	"grapevine/store/archive"
 	blockstore "grapevine/store/blocks"
 	"grapevine/store/memdb"
+	"grapevine/testnet/testenv"
 )
 
 // simulation is a cluster of complete nodes with the production wiring, on in-memory
@@ -407,7 +408,7 @@ func TestOwnersLeaveFanOutToLiveLeaderWithoutGossip(t *testing.T) {
 }
 
 func TestNoDeliveryIsLostWhileLeaderRestarts(t *testing.T) {
-	for seed := range seeds(20) {
+	for seed := range testenv.Seeds(20) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			uneven := simnet.Options{Seed: uint64(seed), MinDelay: time.Millisecond, MaxDelay: 150 * time.Millisecond, Loss: 0.3}

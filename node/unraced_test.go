@@ -5,5 +5,3 @@ package node_test
 import "testing"
 
 func skipRaced(*testing.T) {}
-
-func seeds(all int) int { return all }

@@ -138,6 +138,7 @@ func TestTheTestnetConvergesThroughACrashAndAPartition(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real processes")
 	}
+	t.Parallel()
 	c := build(t)
 	c.up()
 	if got := c.mustRun("check"); !strings.Contains(got, "verdict: OK") {

@@ -21,12 +21,14 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/testnet/internal/torture/lab"
+	"grapevine/testnet/testenv"
 )
 
 // TestMain lets the test program also act as the program that runs in the namespaces.
 func TestMain(m *testing.M) {
 	scenarios := map[string]func(hosts) error{"suspicion": isolatedNodeScenario, "proxy": proxyFailoverScenario}
 	if len(os.Args) != 4 || scenarios[os.Args[1]] == nil {
+		testenv.RaiseParallelism()
 		m.Run()
 		os.RemoveAll(programDir)
 		return
@@ -41,6 +43,7 @@ func TestOnSeparateHosts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real processes")
 	}
+	t.Parallel()
 	binary := build(t).program
 	t.Run("the status is whole, and a node that is cut off suspects itself", func(t *testing.T) {
 		t.Parallel()

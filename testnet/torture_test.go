@@ -25,6 +25,7 @@ func TestTortureInjectsFaultsAndChecksAgainstJournal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real processes")
 	}
+	t.Parallel()
 	c := build(t)
 	out, err := c.runTorture("-for", "12s", "-n", "3", "-seed", "2")
 	if err != nil {
@@ -60,6 +61,7 @@ func TestAnInterruptedTortureLeavesNothingBehind(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real processes")
 	}
+	t.Parallel()
 	c := build(t)
 	out := &lines{new: make(chan struct{}, 1)}
 	cmd := exec.Command(c.self, "torture", "-bin", c.program, "-keep", c.data, "-n", "2", "-for", "1m")

@@ -21,6 +21,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/testnet/testenv"
 )
 
 func TestMain(m *testing.M) {
@@ -32,6 +33,7 @@ type cleanupRunner struct{ *testing.M }
 
 func (m cleanupRunner) Run() int {
 	defer os.RemoveAll(programDir)
+	testenv.RaiseParallelism()
 	return m.M.Run()
 }
 

@@ -13,6 +13,7 @@ import (
 	"grapevine/p2p/simnet"
 	"grapevine/store"
 	"grapevine/store/memdb"
+	"grapevine/testnet/testenv"
 )
 
 // chaos is a random schedule of all kinds of faults and changes to a cluster, with a record of the
@@ -44,11 +45,7 @@ type shared struct {
 // of k-1 disks, that removed rows stay removed, and that concurrent edits of a row do not replace
 // each other.
 func TestChaosLosesNoAcknowledgedWrite(t *testing.T) {
-	seeds := 60
-	if testing.Short() {
-		seeds = 10
-	}
-	for seed := range seeds {
+	for seed := range testenv.Seeds(60) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			runChaos(t, uint64(seed))

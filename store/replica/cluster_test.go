@@ -20,6 +20,7 @@ import (
 	"grapevine/store/memdb"
 	"grapevine/store/replica"
 	"grapevine/store/ring"
+	"grapevine/testnet/testenv"
 )
 
 // cluster is a set of replicated stores on one simulated network, in the virtual time of
@@ -83,10 +84,7 @@ func simulateBits(t *testing.T, bits uint8, n int, options simnet.Options, test 
 // underFaults runs a test once per seed, on a network that delays, loses and repeats
 // messages.
 func underFaults(t *testing.T, seeds int, nodes func(seed int) int, test func(*testing.T, *cluster, uint64)) {
-	if testing.Short() {
-		seeds = 10
-	}
-	for seed := range seeds {
+	for seed := range testenv.Seeds(seeds) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			faulty := simnet.Options{

@@ -1,3 +1,7 @@
+//go:build !race
+
+// These tests have no concurrency, and bleve would take long to compile for the race detector.
+
 package segments_test
 
 import (
@@ -5,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"math"
 	"os"
 	"path/filepath"
@@ -185,23 +188,6 @@ func (c cranfield) ours(t *testing.T, n int) func(string) []string {
 			ids = append(ids, h.ID)
 		}
 		return ids
-	}
-}
-
-func open(t testing.TB, dir string) *segments.Index {
-	t.Helper()
-	x, err := segments.Open(filepath.Join(dir, "search"), slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = x.Close() })
-	return x
-}
-
-func view(t testing.TB, e text.Engine, read func(text.Snapshot) error) {
-	t.Helper()
-	if err := e.View(read); err != nil {
-		t.Fatal(err)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -17,6 +18,23 @@ import (
 	"grapevine/services/search/text"
 	"grapevine/services/social"
 )
+
+func open(t testing.TB, dir string) *segments.Index {
+	t.Helper()
+	x, err := segments.Open(filepath.Join(dir, "search"), slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = x.Close() })
+	return x
+}
+
+func view(t testing.TB, e text.Engine, read func(text.Snapshot) error) {
+	t.Helper()
+	if err := e.View(read); err != nil {
+		t.Fatal(err)
+	}
+}
 
 func makePost(i int, s string) text.Post {
 	return text.Post{

@@ -6,6 +6,8 @@ import (
 	"os"
 	"testing"
 	"testing/synctest"
+
+	"grapevine/testnet/testenv"
 )
 
 func countTraffic(t *testing.T, cfg TrafficConfig, nodes int) (all []Traffic) {
@@ -47,8 +49,8 @@ func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 		{Nodes: 48, Messages: 46, Bytes: 9000, RoundTrips: 4.8},
 	} {
 		t.Run(fmt.Sprint(most.Nodes, " nodes"), func(t *testing.T) {
-			if testing.Short() && most.Nodes > 3 {
-				t.Skip("many nodes")
+			if most.Nodes > 12 {
+				testenv.RequireLong(t)
 			}
 			all := countTraffic(t, TrafficConfig{Rate: 2000, Requests: 600, Accounts: 30, Follows: 15}, most.Nodes)
 			idle, mixture, home := all[0], all[1], all[2]

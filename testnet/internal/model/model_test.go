@@ -11,6 +11,7 @@ import (
 	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/model"
 	"grapevine/testnet/internal/nodetest"
+	"grapevine/testnet/testenv"
 )
 
 // pushLimits are assigned to the seeds in turn. With 2, an account becomes high-follower with its
@@ -57,7 +58,7 @@ func must(t *testing.T, err error) {
 
 func TestClusterMatchesModel(t *testing.T) {
 	for _, n := range []int{1, 3, 5} {
-		for seed := range uint64(3) {
+		for seed := range testenv.Seeds(uint64(6)) { // at least one for each push limit
 			t.Run(fmt.Sprintf("%d-nodes-seed-%d", n, seed), func(t *testing.T) {
 				t.Parallel()
 				play(t, n, seed, func(t *testing.T, _ *nodetest.Cluster, p *model.Player, nodes *loadgen.Nodes) {
@@ -75,7 +76,7 @@ func TestClusterMatchesModel(t *testing.T) {
 }
 
 func TestClusterMatchesModelAfterNodeIsKilled(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range testenv.Seeds(uint64(8)) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			play(t, 3, seed, func(t *testing.T, c *nodetest.Cluster, p *model.Player, nodes *loadgen.Nodes) {

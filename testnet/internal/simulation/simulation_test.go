@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"grapevine/testnet/internal/simulation"
+	"grapevine/testnet/testenv"
 )
 
 // TestSchedule is the entry point for runs that package host starts in a process of their
@@ -25,11 +26,7 @@ func TestSchedule(t *testing.T) {
 }
 
 func TestInvariantsHoldUnderAnySchedule(t *testing.T) {
-	seeds := uint64(16)
-	if testing.Short() {
-		seeds = 4
-	}
-	for seed := range seeds {
+	for seed := range testenv.Seeds(uint64(16)) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {

@@ -7,13 +7,12 @@ import (
 	"time"
 
 	"grapevine/testnet/internal/simulation"
+	"grapevine/testnet/testenv"
 )
 
 func newHost(t *testing.T, cfg Config) *Host {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("it builds a program")
-	}
+	testenv.RequireLong(t) // it builds the whole program again
 	cfg.Dir = t.TempDir()
 	h, err := New(t.Context(), cfg)
 	if err != nil {
@@ -29,9 +28,6 @@ func newHost(t *testing.T, cfg Config) *Host {
 
 func TestRunIsDeterministic(t *testing.T) {
 	t.Parallel()
-	if deadline, ok := t.Deadline(); ok && time.Until(deadline) < 15*time.Minute {
-		t.Skip("a first build for WebAssembly can take ten minutes: go test -timeout 30m, as .ci/run does")
-	}
 	h := newHost(t, Config{})
 	for _, seed := range []uint64{5, 6} {
 		job := simulation.Job{Schedule: simulation.NewSchedule(seed), Trace: true, Verbose: true}

@@ -1,0 +1,36 @@
+// Package testenv decides how much the tests run, and how many at once. A plain `go test` is for
+// everyday use; .ci/release-checks sets LONG_TESTS=1 to run everything.
+package testenv
+
+import (
+	"flag"
+	"os"
+	"runtime"
+	"strconv"
+	"testing"
+)
+
+func long() bool { return os.Getenv("LONG_TESTS") != "" }
+
+// RequireLong skips a test unless LONG_TESTS is set.
+func RequireLong(t *testing.T) {
+	t.Helper()
+	if !long() {
+		t.Skip("a long test; set LONG_TESTS=1 to run it")
+	}
+}
+
+// Seeds returns how many of a randomized test's seeds to run: all of them if LONG_TESTS is set, and
+// otherwise a quarter, rounded up.
+func Seeds[N int | uint64](all N) N {
+	if long() {
+		return all
+	}
+	return (all + 3) / 4
+}
+
+// RaiseParallelism doubles the default of -parallel. TestMain calls it in packages whose tests mostly
+// wait for real processes, which would otherwise leave the processors idle.
+func RaiseParallelism() {
+	_ = flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0))) // the command line is parsed later, and overrides it
+}
