@@ -33,7 +33,7 @@ func TestExternalGoProgramBuildsAsDocumented(t *testing.T) {
 	}
 	node := startCluster(t, 1, 2, "").nodes[0].HTTP
 	shell := exec.CommandContext(t.Context(), "sh", "-e")
-	shell.Dir, shell.Env = dir, append(os.Environ(), "GOWORK=", "GOFLAGS=-buildvcs=false")
+	shell.Dir, shell.Env = dir, append(os.Environ(), "GOWORK=", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false")
 	shell.Stdin = strings.NewReader(strings.ReplaceAll(lines, "127.0.0.1:PORT", node))
 	if out, err := shell.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), " Hello from Go.\n") {
 		t.Errorf("%v: %s", err, out)
