@@ -8,7 +8,16 @@ import (
 )
 
 // SignUp is the body of POST /v1/users. Key, when not empty, is sent as the Idempotency-Key.
-type SignUp social.NewUser
+type SignUp struct {
+	Username    string `json:"username" minLength:"1" maxLength:"32" doc:"ASCII letters, digits and _. It is converted to lower case and trimmed. Names that look official, such as admin, or have a special meaning, such as me, are reserved."`
+	Password    string `json:"password" minLength:"8" maxLength:"256"`
+	DisplayName string `json:"display_name,omitempty" maxLength:"64" doc:"Defaults to the username."`
+	Bio         string `json:"bio,omitempty" maxLength:"500"`
+	Device      string `json:"device,omitempty" maxLength:"64" doc:"A name for this login. Defaults to a description of the User-Agent."`
+	Key         string `json:"-"`
+	Invite      string `json:"invite,omitempty" maxLength:"64" doc:"An invitation code, if the community requires one."`
+	Reason      string `json:"reason,omitempty" maxLength:"500" doc:"Why you want to join. Shown to moderators if sign-ups need approval."`
+}
 
 // SignedUp is the reply of POST /v1/users: the new account, logged in.
 type SignedUp struct {

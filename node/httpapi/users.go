@@ -119,7 +119,10 @@ func (a *api) signUp(ctx context.Context, in *struct {
 	Body apitypes.SignUp
 }) (*signUpReply, error) {
 	in.Body.Key, in.Body.Device = in.Key, deviceOf(ctx, in.Body.Device)
-	s, err := a.Users.Create(ctx, social.NewUser(in.Body))
+	b := in.Body
+	s, err := a.Users.Create(ctx, social.NewUser{
+		Username: b.Username, Password: b.Password, DisplayName: b.DisplayName, Bio: b.Bio, Device: b.Device, Invite: b.Invite, Reason: b.Reason, Key: b.Key,
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -34,16 +34,16 @@ type ProfileField struct {
 
 // NewUser is the input for signing up.
 type NewUser struct {
-	Username    string `json:"username" minLength:"1" maxLength:"32" doc:"ASCII letters, digits and _. It is converted to lower case and trimmed. Names that look official, such as admin, or have a special meaning, such as me, are reserved."`
-	Password    string `json:"password" minLength:"8" maxLength:"256"`
-	DisplayName string `json:"display_name,omitempty" maxLength:"64" doc:"Defaults to the username."`
-	Bio         string `json:"bio,omitempty" maxLength:"500"`
-	Device      string `json:"device,omitempty" maxLength:"64" doc:"A name for this login. Defaults to a description of the User-Agent."`
-	Invite      string `json:"invite,omitempty" maxLength:"64" doc:"An invitation code, if the community requires one."`
-	Reason      string `json:"reason,omitempty" maxLength:"500" doc:"Why you want to join. Shown to moderators if sign-ups need approval."`
+	Username    string
+	Password    string
+	DisplayName string // the username when empty
+	Bio         string
+	Device      string // names the login that comes with the account
+	Invite      string // the code of an invitation
+	Reason      string // for moderators who approve sign-ups
 	// Key makes the sign-up safe to repeat: the same key and password lead to the same
 	// account. It has at most MaxKey bytes; empty means none.
-	Key string `json:"-"`
+	Key string
 }
 
 // UserPatch changes the fields that are not nil. It is the body of PATCH /v1/users/{user}.
