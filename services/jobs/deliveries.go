@@ -58,6 +58,9 @@ func (s *Service) Deliveries(b *Broker, sender Sender) delivery.Kind {
 func (w worker) deliver(ctx context.Context, place store.Key, _ int) (result delivery.Result, _ error) {
 	user, _, p, _ := schema.SplitPlace(place)
 	if !w.hasMajority(ctx, user) {
+		if _, err := w.cfg.Rows.Get(ctx, place); errors.Is(err, store.ErrNotFound) {
+			return result, nil // deleted with its queue
+		}
 		return delivery.Result{Again: w.cfg.Now().Add(retryDelay), Pause: retryDelay}, nil
 	}
 	ctx = store.WithRequest(ctx, &store.Request{})

@@ -12,6 +12,7 @@ import (
 
 	"grapevine/services/jobs"
 	"grapevine/services/platform/delivery"
+	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -161,5 +162,21 @@ func TestADeletedJobOrQueueIsNotDelivered(t *testing.T) {
 		o.after(0, "kept", 2)
 		w.must(w.service.DeleteQueue(t.Context(), w.who, social.PushQueue))
 		o.after(5*time.Minute, "kept", 2)
+	})
+}
+
+func TestAJobDeletedWithItsQueueIsNotAttemptedAgain(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
+		o := &outbox{fixture: w}
+		o.order("gone", 1)
+		place := w.rows.Keys(schema.FamilyJobPlace)[0]
+		_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{
+			{Key: place, Op: store.Remove}, {Key: schema.Queue(w.who.User, social.PushQueue), Op: store.Remove},
+		}})
+		w.must(err)
+		kind := w.service.Deliveries(w.nodes["a"], jobs.Sender{Queue: social.PushQueue})
+		if result, err := kind.Attempt(t.Context(), place, 0); err != nil || !result.Again.IsZero() || result.Pause != 0 {
+			t.Errorf("the attempt ended with %+v, %v", result, err)
+		}
 	})
 }
