@@ -43,9 +43,20 @@ func TestRequestsOfThePreviousReleaseAreServed(t *testing.T) {
 		if _, err := s.links.Call(t.Context(), s.cfg.Self, "replica/ack", []byte{ackCopy}); err != nil {
 			t.Errorf("an acknowledgement: %v", err)
 		}
-		b := batch{coordinator: "node-b", deltas: []delta{someDelta()}}
-		if _, err := s.links.Call(t.Context(), s.cfg.Self, "replica/push", b.appendPlain(nil)); err != nil || !s.Applied(store.Seen{Dot: b.deltas[0].dot}) {
-			t.Errorf("a plain batch was not applied: %v", err)
-		}
 	})
+}
+
+func TestPlainBatchesOfThePreviousReleaseAreApplied(t *testing.T) {
+	for _, protocol := range []string{"replica/push", "replica/letter/2"} {
+		synctest.Test(t, func(t *testing.T) {
+			s, stop := founder(t, memdb.New())
+			defer stop()
+			synctest.Wait()
+			b := batch{coordinator: "node-b", deltas: []delta{someDelta()}}
+			_, err := s.links.Call(t.Context(), s.cfg.Self, protocol, b.appendPlain(nil))
+			if synctest.Wait(); err != nil || !s.Applied(store.Seen{Dot: b.deltas[0].dot}) {
+				t.Errorf("%s: the batch was not applied: %v", protocol, err)
+			}
+		})
+	}
 }
