@@ -28,11 +28,11 @@ type NodeReport struct {
 	Error  string          `json:"error,omitempty" doc:"Why the node did not answer."`
 	Health *Health         `json:"health,omitempty"`
 	Load   *Load           `json:"load,omitempty"`
-	Rates  *Rates          `json:"rates,omitempty" doc:"Over the last 10 seconds. Absent just after a start, and from older builds."`
+	Rates  *Rates          `json:"rates,omitempty" doc:"Over the last 10 seconds. Absent just after a start."`
 	Links  *Links          `json:"links,omitempty"`
 	Held   []HeldPartition `json:"held,omitempty" doc:"The partitions that the node holds, with ?partitions=true."`
 
-	Settings *NodeSettings `json:"settings,omitempty" doc:"Absent from older builds."`
+	Settings *NodeSettings `json:"settings,omitempty"`
 	Sees     []Contact     `json:"sees,omitempty" doc:"How it sees the other members of the ring."`
 	Rows     int           `json:"rows,omitempty" doc:"Rows of the partitions that it owns."`
 }

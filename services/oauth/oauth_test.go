@@ -362,7 +362,7 @@ func TestOnlyRecentTokenIsAcceptedWhileOwnersAreDown(t *testing.T) {
 	recent := w.token()
 	w.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
 	if _, err := w.users.Authenticate(t.Context(), old); !errors.Is(err, store.ErrUnavailable) || !w.valid(recent) {
-		t.Errorf("the old token: %v; the young one is valid: %v", err, w.valid(recent))
+		t.Errorf("the old token: %v; the recent one is valid: %v", err, w.valid(recent))
 	}
 }
 

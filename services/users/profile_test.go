@@ -174,7 +174,7 @@ func TestStaleClaimOfIncompleteRenameIsTakenOver(t *testing.T) {
 		t.Errorf("a name that nobody bears: %v", err)
 	}
 	_, err := f.Create(t.Context(), social.NewUser{Username: "anna", Password: "correct horse"})
-	wantKind(t, "a young claim", err, social.Conflict, "username")
+	wantKind(t, "a recent claim", err, social.Conflict, "username")
 	f.clock.pass(61 * time.Second)
 	f.signUp(t, "anna")
 	if u, err := f.Get(t.Context(), ann.User); err != nil || u.Username != "ann" {

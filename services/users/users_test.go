@@ -238,7 +238,7 @@ func TestAnAbandonedClaimIsTakenOverOnceItIsOld(t *testing.T) {
 	}
 	f.rows.Fail(nil)
 	_, err := f.Create(t.Context(), social.NewUser{Username: "ann", Password: "correct horse"})
-	wantKind(t, "a young claim", err, social.Conflict, "username")
+	wantKind(t, "a recent claim", err, social.Conflict, "username")
 	f.clock.pass(61 * time.Second)
 	f.signUp(t, "ann")
 	f.clock.pass(time.Hour)

@@ -53,7 +53,7 @@ type Config struct {
 	Stamp func(store.Key) uint64
 	// WriteVersion returns the version of the replica/write protocol used to send a Put in a family
 	// to its coordinator. A family that earlier builds do not know needs a later version, since
-	// those builds would not derive its effects. Nil means 1 for all.
+	// those builds would not derive its effects. Versions below previousWire are raised to it.
 	WriteVersion func(store.Family) int
 	// Cached reports whether brief requests may read a family from the row cache. Nil means all.
 	Cached func(store.Family) bool

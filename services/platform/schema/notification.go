@@ -125,7 +125,7 @@ type notificationRecord struct {
 }
 
 // causeFamilies has, for each kind of notification, the family of the rows from which it is derived. They lie
-// in the recipient's slot, and the kind's Subject determines their key: see Told.Cause.
+// in the recipient's slot, and the kind's Subject determines their key: see StoredNotification.Cause.
 var causeFamilies = map[social.NotificationKind]store.Family{
 	social.NotifyMention:       FamilyMentioned,
 	social.NotifyReply:         FamilyReply,
@@ -143,7 +143,7 @@ var causeFamilies = map[social.NotificationKind]store.Family{
 // notificationCauses is the Origin of notifications.
 var notificationCauses = from(slices.Compact(slices.Sorted(maps.Values(causeFamilies)))...)
 
-// NotificationOf returns the notification that is derived from a row: the inverse of Told.Cause. If kinds share
+// NotificationOf returns the notification that is derived from a row: the inverse of StoredNotification.Cause. If kinds share
 // the row's family, it has the first of them. It is zero if the family causes no notification.
 func NotificationOf(k store.Key, cause Cause) StoredNotification {
 	first, second, _ := Split(k)
