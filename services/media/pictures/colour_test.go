@@ -151,7 +151,7 @@ func TestAnIndependentDecoderSeesTheSameColours(t *testing.T) {
 		return must(cmd.Output())
 	}
 	look := func(file []byte) color.Color {
-		return pixels(convert(file, "- -profile screen.icc -scale 1x1! -strip png32:-")).At(0, 0)
+		return pixels(convert(file, "- -profile screen.icc -alpha set -scale 1x1! -strip png32:-")).At(0, 0) // without -alpha, a grey image gets random opacity
 	}
 	const translucent = "-alpha set -channel A -evaluate set 60% +channel "
 	for _, args := range []string{
