@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -21,6 +22,9 @@ func (s *Service) resolveNames(ctx context.Context, t string, hosts []string, ea
 		return found, nil, nil
 	}
 	ids, err := s.users.IDs(ctx, names)
+	if err == nil && slices.Contains(ids, "") { // the name may just have been claimed through another node
+		ids, err = schema.Latest(ctx, func(ctx context.Context) ([]string, error) { return s.users.IDs(ctx, names) })
+	}
 	if err != nil {
 		return found, nil, fmt.Errorf("resolve mentions: %w", err)
 	}

@@ -280,3 +280,21 @@ func TestPostsRepostsAndReportsShareOneLimit(t *testing.T) {
 	}
 	w.post("bob", social.NewPost{Text: "another account"})
 }
+
+// laggingNames knows no username unless a majority is asked.
+type laggingNames struct{ *users.Service }
+
+func (l laggingNames) IDs(ctx context.Context, names []string) ([]string, error) {
+	if r := store.RequestOf(ctx); r == nil || r.Consistency != store.Quorum {
+		return make([]string, len(names)), nil
+	}
+	return l.Service.IDs(ctx, names)
+}
+
+func TestANameThatOneOwnerLacksIsStillMentioned(t *testing.T) {
+	w := newFixture(t, "")
+	w.Posts = must(posts.New(posts.Config{Rows: w.rows, Users: laggingNames{w.users}}))
+	if p := w.post("ann", social.NewPost{Text: "welcome, @bob"}); !slices.Equal(p.Mentions, []string{w.who["bob"].User}) {
+		t.Errorf("the post mentions %v", p.Mentions)
+	}
+}

@@ -126,12 +126,15 @@ type app struct {
 func visitor(t testing.TB) *app { return &app{t: t, cluster: sharedCluster(t)} }
 
 // signUp returns the app of a new account on the shared cluster, whose name begins with name.
-func signUp(t testing.TB, name string) *app { return sharedCluster(t).signUp(t, name) }
+// Every owner has the account.
+func signUp(t testing.TB, name string) *app {
+	return sharedCluster(t).signUp(t, name, client.WithDurability("all"))
+}
 
-func (c *cluster) signUp(t testing.TB, name string) *app {
+func (c *cluster) signUp(t testing.TB, name string, options ...client.Option) *app {
 	t.Helper()
 	name += "_" + strconv.FormatInt(c.names.Add(1), 10)
-	made, err := client.New(c.url()).SignUp(t.Context(), client.SignUp{Username: name, Password: password})
+	made, err := client.New(c.url(), options...).SignUp(t.Context(), client.SignUp{Username: name, Password: password})
 	if err != nil {
 		t.Fatal(err)
 	}
