@@ -147,6 +147,7 @@ func TestTwoOfThreeServeEverythingAndTheThirdCatchesUp(t *testing.T) {
 		for i := range 30 {
 			c.write(ctx, id(i%3), put(key(i*2111, "before"), "v"))
 		}
+		c.settle() // a removal affects only what its coordinator has
 		c.crash(id(2))
 		for i := range 300 {
 			if receipt := c.write(ctx, id(i%2), put(key(i*211, "during"), "v")); receipt.Copies != 2 {
