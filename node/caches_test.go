@@ -34,7 +34,7 @@ func TestMetricsReportHitsAndSizeOfEachCache(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		for _, cache := range []string{
-			"tokens", "posts", "post_counts", "post_marks", "blocks", "relation_counts", "home_pages", "merged_authors", "author_pages", "followers", "encoded_posts",
+			"tokens", "posts", "post_counts", "post_marks", "blocks", "relation_counts", "followers", "encoded_posts",
 		} {
 			for _, figure := range []string{"hits_total", "misses_total", "evictions_total", "entries", "bytes"} {
 				if s.cacheMetric(0, figure, cache) != 0 {

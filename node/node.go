@@ -150,13 +150,10 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("posts: %w", err)
 	}
-	timelines, err := timeline.New(timeline.Config{Rows: n.store, Posts: postService, Current: n.store.Current, Subscriptions: n.store})
-	if err != nil {
-		return fmt.Errorf("timelines: %w", err)
-	}
+	timelines := timeline.New(timeline.Config{Rows: n.store, Posts: postService, Subscriptions: n.store})
 	// The order matters: the pages that postService caches are built from the caches listed before
 	// it.
-	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, postService.Invalidate, timelines.Invalidate, rules.Invalidate})
+	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, postService.Invalidate, rules.Invalidate})
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
 	n.parts.add("poll closing", n.onceServing(func(ctx context.Context) {
 		postService.ClosePolls(ctx, n.store, func(slot store.Slot) bool { return n.store.Leads(n.store.Ring().PartitionOf(slot)) })
@@ -168,7 +165,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("cache of encoded posts: %w", err)
 	}
-	if err := metrics.Register(cachesOf(encoder, accounts, relations, postService, timelines, n.fanout)); err != nil {
+	if err := metrics.Register(cachesOf(encoder, accounts, relations, postService, n.fanout)); err != nil {
 		return fmt.Errorf("metrics of caches: %w", err)
 	}
 	n.files = n.startFiles()

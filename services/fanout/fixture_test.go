@@ -44,12 +44,8 @@ func newFixture(t *testing.T) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	timelines, err := timeline.New(timeline.Config{Rows: rows, Posts: postService, Current: rows.Current})
-	if err != nil {
-		t.Fatal(err)
-	}
+	timelines := timeline.New(timeline.Config{Rows: rows, Posts: postService})
 	rows.OnChange(postService.Invalidate)
-	rows.OnChange(timelines.Invalidate)
 	return &fixture{t, rows, accounts, relations, postService, timelines}
 }
 

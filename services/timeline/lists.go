@@ -22,13 +22,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, list string, f 
 		return none, err
 	}
 	f.Context = social.InHome
-	return s.page(ctx, who, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
-		lists, err := s.byAuthors(ctx, members, after, older, limit)
-		if err != nil {
-			return nil, err
-		}
-		return merge(lists, older, limit), nil
-	})
+	return s.page(ctx, who, f, cut, func(ctx context.Context, u *union) error { return s.merge(ctx, u, u.postsBy(members)) })
 }
 
 // members returns the ids of a list's members, or NotFound.

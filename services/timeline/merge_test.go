@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/timeline"
 	"grapevine/store"
@@ -91,31 +91,38 @@ func upwards(t *testing.T, get page, id string, limit int) (ids []string) {
 	}
 }
 
-func TestCachedHomeReadsNothingUntilMergedAuthorPosts(t *testing.T) {
+// rowCounter counts the rows of authors' lists that scans return.
+type rowCounter struct {
+	store.Rows
+	rows atomic.Int64
+}
+
+func (c *rowCounter) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
+	entries, err := c.Rows.Scan(ctx, r)
+	if r.Family == schema.FamilyAuthorPost {
+		c.rows.Add(int64(len(entries)))
+	}
+	return entries, err
+}
+
+func TestMergingReadsOneRowOfAuthorsWhoCannotReachThePage(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	var authors []string
-	for i := range uint16(50) {
-		author := f.merging(t, i*1000)
-		authors = append(authors, author)
-		f.post(t, author, 1000+int(i))
-	}
-	read := func() (first string, reads int) {
-		before, _ := f.rows.Counts()
-		p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{Limit: 10})
-		if err != nil || len(p.Items) != 10 {
-			t.Fatalf("%d posts, %v", len(p.Items), err)
+	const authors, limit = 100, 20
+	f, r := newFixture(t), rand.New(rand.NewPCG(1, 2))
+	var want []string
+	for i := range uint16(authors) {
+		author := f.merging(t, i*600)
+		for range limit {
+			want = append(want, f.post(t, author, 1000+r.IntN(100_000)))
 		}
-		after, _ := f.rows.Counts()
-		return p.Items[0].ID, after - before
 	}
-	read()
-	if _, reads := read(); reads != 0 {
-		t.Errorf("%d reads of the store for a page that nothing changed", reads)
+	counter := &rowCounter{Rows: f.rows}
+	p, err := timeline.New(timeline.Config{Rows: counter, Posts: f.posts}).Home(t.Context(), f.reader, everything, social.PageRequest{Limit: limit})
+	if err != nil || !slices.EqualFunc(p.Items, newestFirst(want)[:limit], func(p *social.Post, id string) bool { return p.ID == id }) {
+		t.Fatalf("%v, %v", p.Items, err)
 	}
-	late := f.post(t, authors[7], 5000)
-	if first, reads := read(); first != late || reads != 1 {
-		t.Errorf("after a post home begins with %s after %d reads, want %s after 1", first, reads, late)
+	if n := counter.rows.Load(); n > authors+5*limit {
+		t.Errorf("a page of %d read %d rows of %d authors", limit, n, authors)
 	}
 }
 
@@ -153,28 +160,6 @@ func TestUnreachableAuthorIsSkipped(t *testing.T) {
 	p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{})
 	if err != nil || len(p.Items) != 1 || p.Items[0].ID != kept {
 		t.Errorf("%v, %v, want %v", p.Items, err, kept)
-	}
-}
-
-func TestMergedPostsAreCachedOnlyWhileChangesAreTracked(t *testing.T) {
-	t.Parallel()
-	here := false
-	f := fixture{rows: servicetest.New(nil), posts: shown{}, reader: social.Identity{User: social.NewID(1, time.UnixMilli(1))}}
-	var err error
-	f.Service, err = timeline.New(timeline.Config{
-		Rows: f.rows, Posts: f.posts,
-		Current: func(context.Context, store.Slot) bool { return here },
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	author := f.merging(t, 7)
-	for i, owned := range []bool{false, false, true, false} { // nothing invalidates the cache here
-		here = owned
-		f.post(t, author, 1000+i)
-		if p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); err != nil || len(p.Items) != i+1 {
-			t.Errorf("%d posts, %v, want %d", len(p.Items), err, i+1)
-		}
 	}
 }
 

@@ -43,11 +43,7 @@ type fixture struct {
 func newFixture(t *testing.T) fixture {
 	t.Helper()
 	rows, posts := servicetest.New(nil), shown{}
-	s, err := timeline.New(timeline.Config{Rows: rows, Posts: posts, Current: rows.Current})
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows.OnChange(s.Invalidate)
+	s := timeline.New(timeline.Config{Rows: rows, Posts: posts})
 	return fixture{s, rows, posts, social.Identity{User: social.NewID(1, time.UnixMilli(1))}}
 }
 
@@ -167,46 +163,9 @@ func TestHomeRequiresLoginAndValidCut(t *testing.T) {
 	if p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); err != nil || p.Items == nil || p.Next != "" {
 		t.Errorf("an empty home: %+v, %v", p, err)
 	}
-	f.put(t, schema.Home(f.reader.User, social.NewID(1, time.UnixMilli(2)))) // what was cached is outdated
 	f.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
 	if _, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("unreachable: %v", err)
-	}
-}
-
-func TestTheNewestPageIsServedFromMemoryUntilHomeChanges(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	var ids []string
-	for i := range 6 {
-		id := social.NewID(2, time.UnixMilli(int64(2000-i)))
-		ids, f.posts[id] = append(ids, id), ""
-		f.put(t, schema.Home(f.reader.User, id))
-	}
-	newest := func() []string {
-		p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{Limit: 2})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var got []string
-		for _, post := range p.Items {
-			got = append(got, post.ID)
-		}
-		return got
-	}
-	newest()
-	before, _ := f.rows.Counts()
-	if got := newest(); !slices.Equal(got, ids[:2]) {
-		t.Errorf("home begins %v, want %v", got, ids[:2])
-	}
-	if after, _ := f.rows.Counts(); after != before {
-		t.Errorf("%d reads of the store for a page that nothing changed", after-before)
-	}
-	late := social.NewID(3, time.UnixMilli(5000))
-	f.posts[late] = ""
-	f.put(t, schema.Home(f.reader.User, late))
-	if got := newest(); !slices.Equal(got, []string{late, ids[0]}) {
-		t.Errorf("after a new entry home begins %v", got)
 	}
 }
 
