@@ -39,6 +39,7 @@ require (
 	github.com/oklog/ulid/v2 v2.1.2 // IDs that sort by time
 	github.com/parquet-go/parquet-go v0.31.0 // Parquet exports
 	github.com/pquerna/otp v1.5.0 // TOTP codes and their QR codes
+	github.com/pbnjay/memory v0.0.0-20210728143218-7b4eea64cf58 // the machine's memory, which sizes the caches
 	github.com/prometheus/client_golang v1.25.0 // metrics
 	github.com/prometheus/client_model v0.6.3 // reads the node's own metrics
 	github.com/prometheus/procfs v0.22.0 // process statistics from /proc
@@ -151,7 +152,6 @@ require (
 	github.com/multiformats/go-multihash v0.2.3 // indirect
 	github.com/multiformats/go-varint v0.1.0 // indirect
 	github.com/munnerz/goautoneg v0.0.0-20191010083416-a7dc8b61c822 // indirect
-	github.com/pbnjay/memory v0.0.0-20210728143218-7b4eea64cf58 // indirect
 	github.com/philhofer/fwd v1.2.0 // indirect
 	github.com/prometheus/common v0.72.0 // indirect
 	github.com/rivo/uniseg v0.4.7 // indirect

@@ -1,34 +1,76 @@
 package node
 
 import (
-	"maps"
+	"cmp"
+	"fmt"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/services/platform/cache"
+	"grapevine/node/apitypes"
+	"grapevine/node/config"
+	"grapevine/services/platform/schema"
+	"grapevine/store"
 )
 
-// cacheCollector is a Prometheus collector for the services' caches, by name. It reads their
-// counters at each scrape.
-type cacheCollector map[string]cache.Measured
+// smallCacheMB is the memory for caches of an assembled node whose Config has none, as in a simulation.
+const smallCacheMB = 128
 
-// cachesOf returns the caches of services, whose names must be unique.
-func cachesOf(services ...interface {
-	Caches() map[string]cache.Measured
-}) cacheCollector {
-	all := cacheCollector{}
-	for _, s := range services {
-		maps.Copy(all, s.Caches())
+// cacheSizes has the size limit of each cache, in bytes.
+type cacheSizes struct {
+	blocks uint64 // of the engine's tables
+	rows   uint64
+	values uint64 // computed from rows; only these have many pointers for the garbage collector to follow
+}
+
+// cacheSizesOf divides --cache-mb among the caches.
+func cacheSizesOf(cfg config.Config) cacheSizes {
+	total := uint64(cmp.Or(cfg.CacheMB, smallCacheMB)) << 20
+	return cacheSizes{blocks: total / 4, rows: total * 3 / 8, values: total * 3 / 8}
+}
+
+// openCache creates the cache that the services share.
+func (n *Node) openCache(metrics prometheus.Registerer) (err error) {
+	if n.cache, err = schema.NewCache(n.store, cacheSizesOf(n.cfg).values); err != nil {
+		return fmt.Errorf("cache: %w", err)
 	}
+	n.onChange(n.cache.Invalidate)
+	return metrics.Register(cacheCollector(n.cacheStats))
+}
+
+// cacheStats returns the statistics of the caches by name.
+func (n *Node) cacheStats() map[string]store.CacheStats {
+	all := n.cache.Stats()
+	all[apitypes.RowCache] = n.store.CacheStats()
 	return all
 }
+
+// onChange registers a function for changed rows. It is only for use during startup.
+func (n *Node) onChange(invalidate store.Invalidator) {
+	all := []store.Invalidator{invalidate}
+	if earlier := n.invalidators.Load(); earlier != nil {
+		all = slices.Concat(*earlier, all)
+	}
+	n.invalidators.Store(&all)
+}
+
+func (n *Node) invalidate(keys []store.Key) {
+	if all := n.invalidators.Load(); all != nil {
+		for _, invalidate := range *all {
+			invalidate(keys)
+		}
+	}
+}
+
+// cacheCollector is a Prometheus collector for caches. It reads their counters at each scrape.
+type cacheCollector func() map[string]store.CacheStats
 
 var (
 	cacheHits      = cacheDesc("hits_total", "Cache hits.")
 	cacheMisses    = cacheDesc("misses_total", "Cache misses.")
 	cacheEvictions = cacheDesc("evictions_total", "Cache evictions.")
 	cacheEntries   = cacheDesc("entries", "Values in a cache.")
-	cacheBytes     = cacheDesc("bytes", "Total weight of the values in a cache.")
+	cacheBytes     = cacheDesc("bytes", "Estimated memory of the values in a cache.")
 )
 
 func cacheDesc(name, help string) *prometheus.Desc {
@@ -44,8 +86,7 @@ func (c cacheCollector) Describe(descs chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c cacheCollector) Collect(metrics chan<- prometheus.Metric) {
-	for name, cache := range c {
-		f := cache.Stats()
+	for name, f := range c() {
 		counter := func(d *prometheus.Desc, v uint64) {
 			metrics <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(v), name)
 		}

@@ -33,9 +33,7 @@ func (s *simulation) metric(i int, series string) float64 {
 func TestMetricsReportHitsAndSizeOfEachCache(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
-		for _, cache := range []string{
-			"tokens", "posts", "post_counts", "post_marks", "blocks", "relation_counts", "followers", "encoded_posts",
-		} {
+		for _, cache := range []string{"tokens", "posts", "post_counts", "blocks", "relation_counts", "followers", "encoded_posts"} {
 			for _, figure := range []string{"hits_total", "misses_total", "evictions_total", "entries", "bytes"} {
 				if s.cacheMetric(0, figure, cache) != 0 {
 					s.t.Errorf("%s of %s is %v on a fresh node", figure, cache, s.cacheMetric(0, figure, cache))
@@ -56,8 +54,9 @@ func TestMetricsReportHitsAndSizeOfEachCache(t *testing.T) {
 			s.t.Errorf("of one token that was used again, %v hits and %v entries",
 				s.cacheMetric(0, "hits_total", "tokens"), s.cacheMetric(0, "entries", "tokens"))
 		}
-		if n := s.cacheMetric(0, "entries", "posts"); n != 0 {
-			s.t.Errorf("the deleted post is still among %v", n)
+		s.expect(http.StatusNotFound, 0, nil, "GET", "/v1/posts/"+post, nil, nil)
+		if hits, misses := s.cacheMetric(0, "hits_total", "rows"), s.cacheMetric(0, "misses_total", "rows"); hits < 1 || misses < 1 {
+			s.t.Errorf("the row cache has %v hits and %v misses", hits, misses)
 		}
 	})
 }

@@ -50,7 +50,7 @@ func (n *Node) followLogIns() (err error) {
 		return fmt.Errorf("login topic: %w", err)
 	}
 	n.parts.add("the login topic", n.logIns.Close)
-	n.addCache(n.live.Invalidate)
+	n.onChange(n.live.Invalidate)
 	return nil
 }
 

@@ -58,6 +58,9 @@ func New(ctx context.Context, cfg config.Config, log *slog.Logger) (*Machine, er
 	if err := cfg.Verify(); err != nil {
 		return nil, err
 	}
+	if cfg.CacheMB == 0 {
+		cfg.CacheMB = config.DefaultCacheMB()
+	}
 	m := &Machine{log: log}
 	if err := m.open(ctx, cfg, log); err != nil {
 		return nil, errors.Join(err, m.Close())
@@ -80,7 +83,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if err := claimFormat(cfg.Data); err != nil {
 		return err
 	}
-	db, err := badgerdb.Open(ctx, badgerdb.Config{Dir: cfg.StoreDir(), Log: log, Metrics: metrics})
+	db, err := badgerdb.Open(ctx, badgerdb.Config{Dir: cfg.StoreDir(), CacheBytes: cacheSizesOf(cfg).blocks, Log: log, Metrics: metrics})
 	if err != nil {
 		return err
 	}

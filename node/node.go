@@ -50,6 +50,7 @@ import (
 	"grapevine/services/users"
 	"grapevine/store"
 	"grapevine/store/blocks"
+	"grapevine/store/memo"
 	"grapevine/store/replica"
 )
 
@@ -69,6 +70,7 @@ type Node struct {
 	deps    Deps
 	log     *slog.Logger
 	store   *replica.Store
+	cache   *memo.Cache
 	blocks  *blocks.Store
 	files   *files.Service
 	fanout  *fanout.Worker
@@ -86,12 +88,11 @@ type Node struct {
 	heat     *operator.Heat
 	tracer   *trace.Tracer
 
-	// caches are invalidated when rows change. The store starts before the services that
-	// cache exist, hence the pointer.
-	caches   atomic.Pointer[[]store.Invalidator]
-	stopping atomic.Bool
-	draining atomic.Bool // not ready, but still serving
-	crowded  atomic.Bool // the API has too many connections
+	// invalidators are called when rows change. The store starts before they exist, hence the pointer.
+	invalidators atomic.Pointer[[]store.Invalidator]
+	stopping     atomic.Bool
+	draining     atomic.Bool // not ready, but still serving
+	crowded      atomic.Bool // the API has too many connections
 }
 
 // Assemble creates a node from deps and starts everything except the HTTP server. Closing
@@ -122,7 +123,11 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err := n.openStore(metrics); err != nil {
 		return err
 	}
+	if err := n.openCache(metrics); err != nil {
+		return err
+	}
 	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now}
+	n.onChange(rules.Invalidate)
 	broker := n.startJobs(metrics)
 	var accounts *users.Service // it sends mail, and also builds the password reset messages
 	err := n.startMail(func(ctx context.Context, username, address string) ([]social.MailMessage, error) {
@@ -133,40 +138,24 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	homes := n.startHomes()
 	accounts, err = users.New(users.Config{
-		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store, Ended: n.logInEnded,
+		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Cache: n.cache, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
 	}
-	relations, err := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store})
-	if err != nil {
-		return fmt.Errorf("graph: %w", err)
-	}
-	postService, err := posts.New(posts.Config{
+	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache})
+	postService := posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, PublicURL: n.cfg.PublicURL,
-		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store,
+		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
 	})
-	if err != nil {
-		return fmt.Errorf("posts: %w", err)
-	}
 	timelines := timeline.New(timeline.Config{Rows: n.store, Posts: postService, Subscriptions: n.store})
-	// The order matters: the pages that postService caches are built from the caches listed before
-	// it.
-	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, postService.Invalidate, rules.Invalidate})
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
 	n.parts.add("poll closing", n.onceServing(func(ctx context.Context) {
 		postService.ClosePolls(ctx, n.store, func(slot store.Slot) bool { return n.store.Leads(n.store.Ring().PartitionOf(slot)) })
 	}))
 	if err := n.startFanout(metrics); err != nil {
 		return err
-	}
-	encoder, err := httpapi.NewPostEncoder()
-	if err != nil {
-		return fmt.Errorf("cache of encoded posts: %w", err)
-	}
-	if err := metrics.Register(cachesOf(encoder, accounts, relations, postService, n.fanout)); err != nil {
-		return fmt.Errorf("metrics of caches: %w", err)
 	}
 	n.files = n.startFiles()
 	n.objects = objects.New(objects.Config{
@@ -235,7 +224,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Now: n.deps.Now},
 		SealKey:      n.deps.Secret.Key("cursors and event ids"),
 		Log:          n.log, Metrics: metrics, Process: n.deps.Process,
-		Gateway: gw, Encoder: encoder, Apps: grants,
+		Gateway: gw, Encoder: httpapi.NewPostEncoder(n.cache), Apps: grants,
 	}
 	if err := n.followLogIns(); err != nil {
 		return err
@@ -247,16 +236,14 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return err
 	}
-	apps, err := mastodon.New(mastodon.Config{
+	apps := mastodon.New(mastodon.Config{
 		Gateway: gw, PublicURL: n.cfg.PublicURL, PostLimit: publisher.Limit, Now: n.deps.Now,
 		OAuth: grants,
 		Users: accounts, Graph: relations, Posts: postService, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: listService,
 		Notifications: inbox, Search: searchService, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: scheduler,
 		Filters: filterService, Conversations: conversationService, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
+		Cache: n.cache,
 	})
-	if err != nil {
-		return err
-	}
 	n.handler = apps.Before(v1)
 	n.parts.add("forwarded requests", gw.AcceptForwarded(n.handler))
 	return nil
@@ -288,7 +275,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Router: n.deps.Router, Yield: n.deps.Yield,
 		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
 		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Invalidate: n.invalidate, Coordinated: n.coordinated,
-		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges,
+		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cacheSizesOf(n.cfg).rows,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})
 	if err != nil {
@@ -328,22 +315,6 @@ func (n *Node) coordinated(p store.Partition, dot causal.Dot, rows []store.Entry
 	}
 }
 
-// addCache registers another cache for invalidation. It is only for use during startup.
-func (n *Node) addCache(invalidate store.Invalidator) {
-	caches := append(slices.Clone(*n.caches.Load()), invalidate)
-	n.caches.Store(&caches)
-}
-
-func (n *Node) invalidate(keys []store.Key) {
-	caches := n.caches.Load()
-	if caches == nil {
-		return
-	}
-	for _, invalidate := range *caches {
-		invalidate(keys)
-	}
-}
-
 func (n *Node) startFanout(metrics prometheus.Registerer) error {
 	var fanoutProgress *progress
 	n.fanout = fanout.New(fanout.Config{
@@ -352,11 +323,11 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Announce:    func(done []store.Seen) { fanoutProgress.announce(done) },
 		Steady:      n.store.Steady,
 		Current:     n.store.Current,
+		Cache:       n.cache,
 		PushLimit:   n.deps.PushLimit,
 		Gather:      true,
 		Logger:      n.log, Metrics: metrics,
 	})
-	n.addCache(n.fanout.Invalidate)
 	var err error
 	if fanoutProgress, err = newProgress(n.deps, n.store.Ring, n.log, n.fanout.Done); err != nil {
 		return err
@@ -395,6 +366,9 @@ func (n *Node) Record(ctx context.Context) { n.operator.Record(ctx) }
 
 // Active reports whether the node is a full member of the ring and has caught up.
 func (n *Node) Active() bool { return n.store.Active() }
+
+// Cache returns the cache of values that are computed from rows.
+func (n *Node) Cache() *memo.Cache { return n.cache }
 
 // Store returns the node's part of the replicated store.
 func (n *Node) Store() *replica.Store { return n.store }

@@ -8,23 +8,20 @@ import "context"
 // or retain the slice.
 type Invalidator func(keys []Key)
 
-// Subscriptions lets caches hold values derived from rows that other nodes own. Owners push changes
-// to the rows that this node has read, and the Invalidator is called for them. Cache a value with
-// the Version obtained before its rows were read, and only if Subscribed was true at that point.
-type Subscriptions interface {
-	// Subscribed reports whether a request may use a slot's cached values whose Version is still
-	// current. Such values reflect the session's writes and an owner's state at most a second ago.
-	// It may wait for one round trip.
-	Subscribed(ctx context.Context, slot Slot) bool
-	// Expect starts the round trip that Subscribed would wait for, so that several waits overlap.
-	Expect(ctx context.Context, slot Slot)
-	// Version returns a number that changes whenever changes to the given families in a slot may
-	// have been missed. No families means all families. It is 0 if and only if this node serves the
-	// slot itself.
-	Version(slot Slot, families ...Family) uint64
+// Prefetcher fills the row cache ahead of reads.
+type Prefetcher interface {
 	// Prefetch prepares for upcoming reads with one request per owner. Each list belongs to one
 	// slot, and is fetched only if its first read would have to query another node.
 	Prefetch(ctx context.Context, lists ...[]Read)
+}
+
+// CacheStats holds a cache's statistics since it was created, and its current size.
+type CacheStats struct {
+	Hits      uint64 // lookups that found a value
+	Misses    uint64 // lookups that did not
+	Evictions uint64 // values removed to make room
+	Entries   int    // values held now
+	Bytes     uint64 // an estimate of their memory
 }
 
 // ReadKind identifies a read method of Rows.

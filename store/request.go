@@ -40,7 +40,7 @@ type Request struct {
 	// or write.
 	ID string
 	// Brief promises that the call does not wait for events, so rows as of just before its start
-	// are fresh enough. Subscriptions and the row cache are used only if it is set.
+	// are fresh enough. Cached rows of other nodes are used only if it is set.
 	Brief bool
 	// Writes means that the call may write. Its decisions must be based on an owner's state at the
 	// start of the call, so it first renews the lease on cached rows.
@@ -127,7 +127,8 @@ func (r *Request) Gaps() uint64 {
 	return r.gaps.Load()
 }
 
-// AllowsSubscriptions reports whether the request may be served from Subscriptions. r may be nil.
+// AllowsSubscriptions reports whether the request may be served from cached rows of other nodes. r
+// may be nil.
 func (r *Request) AllowsSubscriptions() bool { return r != nil && r.Brief && r.Consistency == One }
 
 // AllowsStale reports whether the request may be served cached values that expire by age. r may be

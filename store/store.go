@@ -160,6 +160,8 @@ type Rows interface {
 	GetMany(ctx context.Context, ks []Key) ([]crdt.Row, error)
 	// Scan returns the existing rows of a range in order.
 	Scan(ctx context.Context, r Range) ([]Entry, error)
+	// ScanMany returns the Scan of each range, in order.
+	ScanMany(ctx context.Context, rs ...Range) ([][]Entry, error)
 	// Count returns the number of existing rows in a range, up to its Limit. The owner
 	// reads and counts them; they are not transferred.
 	Count(ctx context.Context, r Range) (int, error)

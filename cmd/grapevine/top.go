@@ -29,6 +29,9 @@ Columns:
 
   FANOUT, SEARCH   changes not yet in timelines, and not yet in the search index
   UNACKED          bytes that some owner of the data has not confirmed
+  ROW HITS         share of reads that the cache of rows answered
+  VALUE HITS       the same for decoded posts, counts, tokens and other computed values
+  CACHED           memory of both; --cache-mb sets the limit
 
 Hot partitions and keys are shown only with the operator token.`
 }
@@ -89,6 +92,37 @@ type topNode struct {
 	Name  string `json:"name,omitempty"`
 	Error string `json:"error,omitempty"` // why there are no rates
 	client.Rates
+	// The hit rates are from 0 to 1, and absent if there were no lookups.
+	RowHits   *float64 `json:"row_hit_rate,omitempty"`
+	ValueHits *float64 `json:"value_hit_rate,omitempty"`
+	Cached    float64  `json:"cached_bytes"`
+}
+
+// cacheTotals sums the loads of a node's row cache, and those of its other caches.
+func cacheTotals(load client.Load) (rows, values client.CacheLoad) {
+	for _, c := range load.Caches {
+		sum := &values
+		if c.Name == client.RowCache {
+			sum = &rows
+		}
+		sum.Hits, sum.Misses, sum.Bytes = sum.Hits+c.Hits, sum.Misses+c.Misses, sum.Bytes+c.Bytes
+	}
+	return rows, values
+}
+
+func hitRate(before, now client.CacheLoad) *float64 {
+	hits, misses := now.Hits-before.Hits, now.Misses-before.Misses
+	if hits+misses <= 0 {
+		return nil
+	}
+	return new(hits / (hits + misses))
+}
+
+func hitPercent(rate *float64) string {
+	if rate == nil {
+		return "-"
+	}
+	return fmt.Sprintf("%.0f%%", 100**rate)
 }
 
 // compare computes rates from two measurements of the cluster. It is pure.
@@ -106,6 +140,9 @@ func compare(before, now []answer[client.Load]) topReport {
 			continue
 		}
 		n := topNode{ID: a.member.ID, Name: a.member.Name, Rates: client.RatesOf(before[i].value, a.value)}
+		rowsBefore, valuesBefore := cacheTotals(before[i].value)
+		rows, values := cacheTotals(a.value)
+		n.RowHits, n.ValueHits, n.Cached = hitRate(rowsBefore, rows), hitRate(valuesBefore, values), rows.Bytes+values.Bytes
 		r.Nodes = append(r.Nodes, n)
 		r.Requests += n.Requests
 		r.Seconds = max(r.Seconds, a.value.UptimeSeconds-before[i].value.UptimeSeconds)
@@ -136,15 +173,16 @@ func compare(before, now []answer[client.Load]) topReport {
 func (r topReport) print(c *console, hot int) {
 	fmt.Fprintf(c.out, "%.0f requests/s on %s, measured over %.1f s\n\n", r.Requests, count(len(r.Nodes), "node"), r.Seconds)
 	t := head("node", "req/s", "5xx/s", "in flight", "p50 ms", "p99 ms", "writes/s", "syncs/s", "sync p99 ms",
-		"fanout", "search", "unacked", "sent/s", "received/s", "cpu", "memory")
+		"fanout", "search", "unacked", "sent/s", "received/s", "cpu", "memory", "row hits", "value hits", "cached")
 	for _, n := range r.Nodes {
 		if n.Error != "" {
-			t.add(slices.Concat([]any{c.nameOf(n.ID)}, slices.Repeat([]any{"-"}, 15))...)
+			t.add(slices.Concat([]any{c.nameOf(n.ID)}, slices.Repeat([]any{"-"}, 18))...)
 			continue
 		}
 		t.add(c.nameOf(n.ID), rounded(n.Requests), rounded(n.Failed), n.InFlight, rounded(n.P50), rounded(n.P99),
 			rounded(n.Writes), rounded(n.Syncs), rounded(n.SyncP99), n.Fanout, n.Search, size(int64(n.Unacked)),
-			size(int64(n.Sent)), size(int64(n.Received)), fmt.Sprintf("%.2f", n.CPU), size(int64(n.Memory)))
+			size(int64(n.Sent)), size(int64(n.Received)), fmt.Sprintf("%.2f", n.CPU), size(int64(n.Memory)),
+			hitPercent(n.RowHits), hitPercent(n.ValueHits), size(int64(n.Cached)))
 	}
 	c.table(t)
 	for _, n := range r.Nodes {

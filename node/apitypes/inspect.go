@@ -24,16 +24,28 @@ type Link struct {
 // Load has a node's load metrics: totals since it started, and current backlogs. Rates
 // are the differences between two replies.
 type Load struct {
-	Node          string    `json:"node" doc:"The ID of the answering node."`
-	At            time.Time `json:"at" doc:"By the answering node's clock."`
-	UptimeSeconds float64   `json:"uptime_s"`
-	Requests      Requests  `json:"requests" doc:"Requests to the API, including probes."`
-	Writes        float64   `json:"writes" doc:"Writes applied, no matter which node coordinated them."`
-	Disk          Disk      `json:"disk"`
-	Waiting       Waiting   `json:"waiting"`
-	Network       Network   `json:"network"`
-	Process       Process   `json:"process"`
-	Hot           Hot       `json:"hot"`
+	Node          string      `json:"node" doc:"The ID of the answering node."`
+	At            time.Time   `json:"at" doc:"By the answering node's clock."`
+	UptimeSeconds float64     `json:"uptime_s"`
+	Requests      Requests    `json:"requests" doc:"Requests to the API, including probes."`
+	Writes        float64     `json:"writes" doc:"Writes applied, no matter which node coordinated them."`
+	Disk          Disk        `json:"disk"`
+	Waiting       Waiting     `json:"waiting"`
+	Network       Network     `json:"network"`
+	Process       Process     `json:"process"`
+	Hot           Hot         `json:"hot"`
+	Caches        []CacheLoad `json:"caches,omitempty"`
+}
+
+// RowCache is the name of the cache of rows. The other caches hold values that are computed from rows.
+const RowCache = "rows"
+
+// CacheLoad counts the lookups in a cache since the start.
+type CacheLoad struct {
+	Name   string  `json:"name" doc:"rows, or the name of a kind of value that is computed from rows."`
+	Hits   float64 `json:"hits"`
+	Misses float64 `json:"misses"`
+	Bytes  float64 `json:"bytes" doc:"An estimate of its memory."`
 }
 
 // Requests counts requests since the start.

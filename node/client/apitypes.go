@@ -71,6 +71,7 @@ type (
 	Network        = apitypes.Network
 	Process        = apitypes.Process
 	Hot            = apitypes.Hot
+	CacheLoad      = apitypes.CacheLoad
 	HotPartition   = apitypes.HotPartition
 	HotKey         = apitypes.HotKey
 	Explanation    = apitypes.Explanation
@@ -177,6 +178,9 @@ func IsForOperators(path string) bool { return apitypes.IsForOperators(path) }
 
 // RetryAfter returns the delay in the Retry-After header, or 0 if there is none.
 func RetryAfter(h http.Header) time.Duration { return apitypes.RetryAfter(h) }
+
+// RowCache is the name of the cache of rows in Load.Caches.
+const RowCache = apitypes.RowCache
 
 // RatesOf computes rates from two reports of one node, without a restart between them.
 func RatesOf(before, now Load) Rates { return apitypes.RatesOf(before, now) }

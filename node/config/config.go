@@ -41,6 +41,7 @@ type Config struct {
 
 	DrainSeconds int `name:"drain-seconds" default:"2" placeholder:"N" help:"How long a stopping node keeps serving while /readyz and DNS report it as not ready, so that clients can move to other nodes. Set it higher than your load balancer's health check interval. A node without peers stops immediately."`
 
+	CacheMB   int `name:"cache-mb" default:"0" placeholder:"N" help:"Memory for all caches together, in MiB. A busy node with full caches takes about twice as much, plus 200 MiB. 0 means a quarter of the memory that the machine, container or service allows."`
 	FileCache int `name:"file-cache" default:"1024" placeholder:"MIB" help:"Disk space for caching files that are stored on other nodes, in MiB. 0 disables the cache."`
 
 	SignUpsPerMinute int `name:"signups-per-minute" default:"0" placeholder:"N" help:"Maximum number of new accounts per minute from one client address; 0 means no limit. Set it if the API is public."`
@@ -107,6 +108,8 @@ const (
 	MaxCopies        = 7
 	MaxPartitionBits = 12
 	MaxZone          = 32 // bytes
+	MinCacheMB       = 16
+	MaxCacheMB       = 1 << 20
 	maxInFlight      = 1 << 16
 	maxStreams       = 1 << 20
 	maxPerMinute     = 1_000_000

@@ -72,6 +72,7 @@ func (v *verifier) service() {
 	c := v.config
 	v.wrong(c.MaxStreams < 1 || c.MaxStreams > maxStreams, "max-streams", "%d must be 1 to %d", c.MaxStreams, maxStreams)
 	v.wrong(c.MaxInFlight < 1 || c.MaxInFlight > maxInFlight, "max-in-flight", "%d must be 1 to %d", c.MaxInFlight, maxInFlight)
+	v.wrong(c.CacheMB != 0 && c.CacheMB < MinCacheMB || c.CacheMB > MaxCacheMB, "cache-mb", "%d must be %d to %d MiB, or 0 for a quarter of the memory", c.CacheMB, MinCacheMB, MaxCacheMB)
 	v.wrong(c.FileCache < 0 || c.FileCache > maxCache, "file-cache", "%d must be 0 to %d MiB", c.FileCache, maxCache)
 	v.wrong(c.DrainSeconds < 0 || c.DrainSeconds > maxDrain, "drain-seconds", "%d must be 0 to %d", c.DrainSeconds, maxDrain)
 	v.wrong(c.SignUpsPerMinute < 0 || c.SignUpsPerMinute > maxPerMinute, "signups-per-minute", "%d must be 0 to %d; 0 means no limit", c.SignUpsPerMinute, maxPerMinute)

@@ -2,54 +2,41 @@ package httpapi
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
-	"sync/atomic"
 
-	"grapevine/services/platform/cache"
 	"grapevine/services/social"
+	"grapevine/store/memo"
 )
 
-// encodedBytes is the capacity of the cache of encoded posts.
-const encodedBytes = 16 << 20
-
-// PostEncoder encodes posts and caches the latest JSON of each: most viewers see the same post, and
-// comparing it costs much less than encoding it. An entry is used only for an equal post, so
+// PostEncoder encodes posts and caches the latest JSON of each. The posts service returns the same
+// pointer while a post looks the same, to whichever viewer. An entry is used only for that pointer, so
 // nothing needs invalidation and no viewer gets another viewer's version.
 type PostEncoder struct {
-	cache *cache.Cache[*encodedPost]
+	cache memo.Table[*encodedPost]
 }
 
 type encodedPost struct {
-	post atomic.Pointer[social.Post] // the latest equal post, since services often return the same pointer
+	post *social.Post
 	json []byte
 }
 
-// NewPostEncoder returns a PostEncoder with an empty cache.
-func NewPostEncoder() (*PostEncoder, error) {
-	const overhead = 768 // of an entry and its post, excluding strings
-	c, err := cache.New(encodedBytes, func(_ string, e *encodedPost) uint32 { return uint32(2*len(e.json) + overhead) })
-	return &PostEncoder{c}, err
-}
-
-// Caches returns the encoder's cache, keyed by its name in metrics.
-func (c *PostEncoder) Caches() map[string]cache.Measured {
-	return map[string]cache.Measured{"encoded_posts": c.cache}
+// NewPostEncoder returns a PostEncoder that uses a cache, which may be nil.
+func NewPostEncoder(c *memo.Cache) *PostEncoder {
+	const postBytes = 768 // which the entry may keep in memory, besides its texts
+	return &PostEncoder{memo.NewTable(c, "encoded_posts", func(e *encodedPost) int { return 2*len(e.json) + postBytes })}
 }
 
 // encode returns the JSON of a post. Neither may be modified afterwards.
 func (c *PostEncoder) encode(p *social.Post) ([]byte, error) {
-	if e, ok := c.cache.Get(p.ID); ok && (e.post.Load() == p || reflect.DeepEqual(e.post.Load(), p)) {
-		e.post.Store(p)
+	if e, ok := c.cache.Get(p.ID); ok && e.post == p {
 		return e.json, nil
 	}
 	b, err := social.JSON(p)
 	if err != nil {
 		return nil, fmt.Errorf("encode post %s: %w", p.ID, err)
 	}
-	e := &encodedPost{json: slices.Clip(b)}
-	e.post.Store(p)
-	c.cache.Put(p.ID, e, 0) // entries are never invalidated
+	e := &encodedPost{p, slices.Clip(b)}
+	c.cache.Put(p.ID, e)
 	return e.json, nil
 }
 

@@ -386,9 +386,7 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 	if c.Gateway, err = gateway.New(g); err != nil {
 		t.Fatal(err)
 	}
-	if c.Encoder, err = NewPostEncoder(); err != nil {
-		t.Fatal(err)
-	}
+	c.Encoder = NewPostEncoder(nil)
 	h, err := New(c)
 	if err != nil {
 		t.Fatal(err)

@@ -42,8 +42,7 @@ func newWorld(t *testing.T) *world {
 	var err error
 	w.users, err = users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
-	w.posts, err = posts.New(posts.Config{Rows: w.rows, Users: w.users})
-	w.must(err)
+	w.posts = posts.New(posts.Config{Rows: w.rows, Users: w.users})
 	w.Service = bulk.New(bulk.Config{Rows: w.rows, Users: w.users, Posts: w.posts, PartitionOf: servicetest.PartitionOf, Now: time.Now})
 	return w
 }

@@ -35,8 +35,8 @@ func inWorld(t *testing.T, test func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, ctx: t.Context(), rows: servicetest.New(nil)}
 		accounts := mustGet(users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
-		w.graph = mustGet(graph.New(graph.Config{Rows: w.rows, Users: accounts}))
-		w.posts = mustGet(posts.New(posts.Config{Rows: w.rows, Users: accounts, Relations: w.graph}))
+		w.graph = graph.New(graph.Config{Rows: w.rows, Users: accounts})
+		w.posts = posts.New(posts.Config{Rows: w.rows, Users: accounts, Relations: w.graph})
 		w.Service = conversations.New(w.rows, w.posts, accounts)
 		for name, who := range map[string]*social.Identity{"ann": &w.ann, "bob": &w.bob, "eve": &w.eve} {
 			who.User = mustGet(accounts.Create(w.ctx, social.NewUser{Username: name, Password: "a long password"})).User.ID

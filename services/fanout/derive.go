@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/store/memo"
 )
 
 // Limits on a derivation's memory.
@@ -32,7 +33,7 @@ type derivation struct {
 	since           map[store.Key]hlc.Timestamp // rows to write again if they are older than this
 	inboxes         map[string]bool             // users whose inboxes may be too long
 	operators       func(context.Context) []schema.Hook
-	readerships     *readerships
+	readerships     *memo.Memo[readership]
 	tombstones      map[store.Key]bool // author post rows of deleted posts, to be removed later
 	postponed       map[store.Key]bool // rows that returned errPostponed, to be derived again
 	overdue         bool               // the rows have been postponed for maxPostponement

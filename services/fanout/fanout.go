@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/store"
+	"grapevine/store/memo"
 )
 
 // Rules is the version of the rules by which this build derives consequences. It grows
@@ -54,8 +55,9 @@ type Config struct {
 	// PartitionOf returns the partition of a slot, by which mutations are grouped into
 	// writes.
 	PartitionOf func(store.Slot) store.Partition
-	// Current reports whether this node serves a slot, so that Invalidate is called for all its
-	// changes. Nil means never; then nothing is cached.
+	// Cache holds the followers of authors. If nil, nothing is cached.
+	Cache *memo.Cache
+	// Current reports whether this node serves a slot. Nil means never.
 	Current func(context.Context, store.Slot) bool
 	// Announce notifies the other owners, on a best-effort basis, of the writes whose consequences
 	// are written; they pass these to Done. It must not block. Nil disables announcements.
@@ -130,7 +132,7 @@ type Worker struct {
 	cfg             Config
 	out             *outbox
 	hooks           operators
-	readerships     *readerships
+	readerships     *memo.Memo[readership]
 	deletionLookups *deletionLookups
 	metrics         *metrics
 	slots           chan struct{}  // one per partition being processed

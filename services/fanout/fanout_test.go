@@ -332,7 +332,7 @@ func TestTheFollowersOfAnAuthorAreReadAgainOnlyWhenTheyChange(t *testing.T) {
 		ids = append(ids, post(), post())
 		wantIDs(t, "the home of a new follower", w.home(cyd), ids)
 		wantIDs(t, "the home of a former one", w.home(bob), nil)
-		if f := n.Caches()["followers"].Stats(); f.Misses != 2 || f.Hits != 2 {
+		if f := n.cache.Stats()["followers"]; f.Misses != 2 || f.Hits != 2 {
 			t.Errorf("%d posts found the followers cached and %d did not", f.Hits, f.Misses)
 		}
 	})

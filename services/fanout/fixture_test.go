@@ -17,6 +17,7 @@ import (
 	"grapevine/services/timeline"
 	"grapevine/services/users"
 	"grapevine/store"
+	"grapevine/store/memo"
 )
 
 // fixture holds the services over one store, for use in a synctest bubble.
@@ -36,16 +37,9 @@ func newFixture(t *testing.T) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	relations, err := graph.New(graph.Config{Rows: rows, Users: accounts})
-	if err != nil {
-		t.Fatal(err)
-	}
-	postService, err := posts.New(posts.Config{Rows: rows, Users: accounts, Relations: relations, Current: rows.Current})
-	if err != nil {
-		t.Fatal(err)
-	}
+	relations := graph.New(graph.Config{Rows: rows, Users: accounts})
+	postService := posts.New(posts.Config{Rows: rows, Users: accounts, Relations: relations, Cache: rows.NewCache()})
 	timelines := timeline.New(timeline.Config{Rows: rows, Posts: postService})
-	rows.OnChange(postService.Invalidate)
 	return &fixture{t, rows, accounts, relations, postService, timelines}
 }
 
@@ -159,6 +153,7 @@ func (l *log) saved() uint64 { seq, _ := l.Cursor(context.Background(), "fanout"
 // node is a running worker.
 type node struct {
 	*fanout.Worker
+	cache     *memo.Cache
 	log       *log
 	leads     atomic.Bool
 	announced chan []store.Seen // what it announced
@@ -170,10 +165,10 @@ func newLog(w *fixture) *log { return &log{Store: w.rows, cursors: map[string]ui
 // start runs a worker that leads every partition, or none, until the test ends or
 // stop is called.
 func (w *fixture) start(l *log, leads bool, change func(*fanout.Config)) *node {
-	n := &node{log: l, announced: make(chan []store.Seen, 1000)}
+	n := &node{log: l, cache: w.rows.NewCache(), announced: make(chan []store.Seen, 1000)}
 	n.leads.Store(leads)
 	cfg := fanout.Config{
-		Log: l, Rows: w.rows, PartitionOf: servicetest.PartitionOf, Current: w.rows.Current,
+		Log: l, Rows: w.rows, PartitionOf: servicetest.PartitionOf, Current: w.rows.Current, Cache: n.cache,
 		Leads:    func(store.Partition) bool { return n.leads.Load() },
 		Announce: func(done []store.Seen) { n.announced <- done },
 	}
@@ -181,7 +176,6 @@ func (w *fixture) start(l *log, leads bool, change func(*fanout.Config)) *node {
 		change(&cfg)
 	}
 	n.Worker = fanout.New(cfg)
-	w.rows.OnChange(n.Invalidate)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()

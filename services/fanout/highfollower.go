@@ -25,7 +25,7 @@ func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt
 	if a.Visibility == social.Direct {
 		return d.deliverDirect(ctx, author, id, a.Mentions, entry)
 	}
-	r, err := d.readerships.of(d.reads, author)
+	r, err := d.readerships.Get(d.reads, author)
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func newWorld(t *testing.T) *world {
 	now := func() time.Time { return w.at }
 	rows := servicetest.New(now)
 	accounts := must(users.New(users.Config{Rows: rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
-	w.Service, w.posts = &filters.Service{Rows: rows, Now: now}, must(posts.New(posts.Config{Rows: rows, Users: accounts, Now: now}))
+	w.Service, w.posts = &filters.Service{Rows: rows, Now: now}, posts.New(posts.Config{Rows: rows, Users: accounts, Now: now})
 	for name, who := range map[string]*social.Identity{"ann": &w.ann, "bob": &w.bob} {
 		who.User = must(accounts.Create(t.Context(), social.NewUser{Username: name, Password: "correct horse"})).User.ID
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"grapevine/services/platform/cache"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -17,17 +16,11 @@ const MaxCount = 1_000_000
 // counted holds cached counts and the time when they were computed.
 type counted struct {
 	social.RelationCounts
-	hidden  int // rows of suspended accounts
-	at      time.Time
-	version uint64 // of the rows, if another node owns them
+	hidden int // rows of suspended accounts
+	at     time.Time
 }
 
-// countedFamilies lists the families that counts are computed from.
-var countedFamilies = []store.Family{schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked, schema.FamilyDiscounted}
-
-const countedBytes = 192
-
-func weighCounted(string, counted) uint32 { return countedBytes }
+func (counted) size() int { return 64 }
 
 // cheap reports whether the counts are quick to recompute.
 func (c counted) cheap() bool { return c.Following+c.Followers+c.Friends+c.hidden <= cheapCount }
@@ -43,30 +36,17 @@ const (
 // Counts returns the numbers of followers, accounts followed and friends of a user, without
 // suspended accounts.
 func (s *Service) Counts(ctx context.Context, user string) (social.RelationCounts, error) {
-	version, current := cache.Track(ctx, s.current, s.subscriptions, schema.User(user).Slot, countedFamilies...)
-	recent := func(c counted) bool { return store.RequestOf(ctx).AllowsStale() && s.now().Sub(c.at) < costLife }
-	if c, ok := s.counts.Get(user); ok && (c.cheap() && current && c.version == version || !c.cheap() && recent(c)) {
-		return c.RelationCounts, nil
-	}
-	drops := s.counts.Drops(user)
-	c := counted{at: s.now(), version: version}
-	if err := s.count(ctx, user, &c); err != nil {
-		return c.RelationCounts, err
-	}
-	if current || !c.cheap() {
-		s.counts.Put(user, c, drops)
-	}
-	return c.RelationCounts, nil
+	c, err := s.counts.Get(ctx, user)
+	return c.RelationCounts, err
 }
 
-// invalidateCounts drops the cached counts of a user if they are cheap to recompute.
-func (s *Service) invalidateCounts(user string) {
-	if c, ok := s.counts.Get(user); !ok || c.cheap() {
-		s.counts.Drop(user)
-	}
+// tolerates reports whether counts that may have changed are recent enough for a request.
+func (s *Service) tolerates(ctx context.Context, c counted, _ bool) bool {
+	return !c.cheap() && store.RequestOf(ctx).AllowsStale() && s.now().Sub(c.at) < costLife
 }
 
-func (s *Service) count(ctx context.Context, user string, c *counted) error {
+func (s *Service) count(ctx context.Context, user string) (counted, error) {
+	c := counted{at: s.now()}
 	ranges := []store.Range{
 		schema.Of(schema.FamilyFollowing, user, "", false, MaxCount), schema.Of(schema.FamilyFollower, user, "", false, MaxCount),
 		schema.Of(schema.FamilyDiscounted, user, "", false, 1),
@@ -77,7 +57,7 @@ func (s *Service) count(ctx context.Context, user string, c *counted) error {
 		discounts, err = schema.Discounts(ctx, s.rows, user)
 	}
 	if err != nil {
-		return fmt.Errorf("count relations of %s: %w", user, err)
+		return c, fmt.Errorf("count relations of %s: %w", user, err)
 	}
 	suspended := map[string]bool{}
 	for _, k := range discounts {
@@ -90,7 +70,7 @@ func (s *Service) count(ctx context.Context, user string, c *counted) error {
 	}
 	c.Following, c.Followers, c.hidden = rows[0], rows[1], len(discounts)
 	c.Friends, err = s.countFriends(ctx, user, c.RelationCounts, suspended)
-	return err
+	return c, err
 }
 
 // MaxFriendsScanned is the maximum number of rows scanned to count friends.

@@ -3,8 +3,6 @@ package graph
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	"grapevine/services/platform/schema"
 	"grapevine/store"
@@ -13,39 +11,28 @@ import (
 // followed holds the accounts that a reader follows: all of them, or none if there are
 // too many to cache.
 type followed struct {
-	ids  map[string]struct{}
+	ids  idSet
 	many bool
 }
 
 // maxFollowed is the maximum number of follows cached per reader.
 const maxFollowed = 2000
 
-func weighFollowed(_ string, f followed) uint32 {
-	return uint32(entryOverhead + accountBytes*len(f.ids))
-}
+func (f followed) size() int { return len(f.ids) }
 
 // Follows returns the authors whom the reader follows. It costs as much as Blocked.
 func (s *Service) Follows(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
 	if reader == "" || len(authors) == 0 {
 		return nil, nil
 	}
-	f := followed{many: true}
-	if s.caches(ctx, reader) {
-		var err error
-		if f, err = s.allFollowed(ctx, reader); err != nil {
-			return nil, err
-		}
+	f, err := s.cachedFollowed(ctx, reader)
+	if err != nil {
+		return nil, err
 	}
 	if f.many {
 		return s.lookUpFollowed(ctx, reader, authors)
 	}
-	found := make(map[string]bool, len(authors))
-	for _, author := range authors {
-		if _, follows := f.ids[author]; follows {
-			found[author] = true
-		}
-	}
-	return found, nil
+	return f.ids.among(authors), nil
 }
 
 // Followed returns up to limit accounts that the reader follows, those with the oldest
@@ -54,15 +41,12 @@ func (s *Service) Followed(ctx context.Context, reader string, limit int) ([]str
 	if reader == "" {
 		return nil, nil
 	}
-	if s.caches(ctx, reader) {
-		f, err := s.allFollowed(ctx, reader)
-		if err != nil {
-			return nil, err
-		}
-		if !f.many {
-			ids := slices.Sorted(maps.Keys(f.ids))
-			return ids[:min(len(ids), limit)], nil
-		}
+	f, err := s.cachedFollowed(ctx, reader)
+	if err != nil {
+		return nil, err
+	}
+	if !f.many {
+		return f.ids.all()[:min(f.ids.len(), limit)], nil
 	}
 	var ids []string
 	for after := ""; len(ids) < limit; after = ids[len(ids)-1] {
@@ -78,24 +62,23 @@ func (s *Service) Followed(ctx context.Context, reader string, limit int) ([]str
 	return ids, nil
 }
 
-func (s *Service) allFollowed(ctx context.Context, reader string) (followed, error) {
-	if f, ok := s.followed.Get(reader); ok {
-		return f, nil
+// cachedFollowed returns a reader's follows, or sets many if they cannot be cached.
+func (s *Service) cachedFollowed(ctx context.Context, reader string) (followed, error) {
+	if !s.cache.Tracks(ctx, reader) {
+		return followed{many: true}, nil
 	}
-	drops := s.followed.Drops(reader)
+	return s.followed.Get(ctx, reader)
+}
+
+func (s *Service) readFollowed(ctx context.Context, reader string) (followed, error) {
 	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyFollowing, reader, "", false, maxFollowed+1))
 	if err != nil {
 		return followed{}, fmt.Errorf("read follows of %s: %w", reader, err)
 	}
-	f := followed{many: len(entries) > maxFollowed}
-	if !f.many {
-		f.ids = make(map[string]struct{}, len(entries))
-		for _, id := range schema.Others(entries) {
-			f.ids[id] = struct{}{}
-		}
+	if len(entries) > maxFollowed {
+		return followed{many: true}, nil
 	}
-	s.followed.Put(reader, f, drops)
-	return f, nil
+	return followed{ids: newIDSet(schema.Others(entries))}, nil
 }
 
 // lookUpFollowed looks up only the given authors in the reader's slot.

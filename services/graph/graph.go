@@ -19,10 +19,10 @@ import (
 	"time"
 
 	"grapevine/crdt"
-	"grapevine/services/platform/cache"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/memo"
 )
 
 // Directory finds users.
@@ -40,79 +40,31 @@ type Config struct {
 	Users Directory
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
-	// Current reports whether this node owns a slot and has applied all writes of ctx's
-	// session there. If so, a cache entry that Invalidate has not dropped is valid. Nil
-	// means never; then only counts that are slow to compute are cached.
-	Current func(ctx context.Context, slot store.Slot) bool
-	// Subscriptions, which may be nil, lets the caches answer for other slots too.
-	Subscriptions store.Subscriptions
-	// CacheBytes is the size limit of each of the three caches: blocks and mutes, follows, and
-	// counts. 0 means 8 MiB.
-	CacheBytes uint64
+	// Cache holds readers' blocks, mutes and follows, and counts. If nil, nothing is cached.
+	Cache *memo.Cache
 }
 
 // Service implements the operations on relations. It is safe for concurrent use.
 type Service struct {
-	rows          store.Rows
-	users         Directory
-	now           func() time.Time
-	current       func(context.Context, store.Slot) bool
-	subscriptions store.Subscriptions // may be nil
-	hiddenCache   *cache.Cache[hiddenSet]
-	followed      *cache.Cache[followed]
-	counts        *cache.Cache[counted]
+	rows     store.Rows
+	users    Directory
+	now      func() time.Time
+	cache    *memo.Cache // may be nil
+	hidden   *memo.Memo[hiddenSet]
+	followed *memo.Memo[followed]
+	counts   *memo.Memo[counted]
 }
 
-const defaultCache = 8 << 20
-
-// New returns a Service. It fails only when a limit in cfg is out of range.
-func New(cfg Config) (*Service, error) {
+// New returns a Service.
+func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.Current == nil {
-		cfg.Current = func(context.Context, store.Slot) bool { return false }
-	}
-	if cfg.CacheBytes == 0 {
-		cfg.CacheBytes = defaultCache
-	}
-	hidden, err := cache.New(cfg.CacheBytes, weighHidden)
-	if err != nil {
-		return nil, fmt.Errorf("create block cache: %w", err)
-	}
-	follows, err := cache.New(cfg.CacheBytes, weighFollowed)
-	if err != nil {
-		return nil, fmt.Errorf("create follow cache: %w", err)
-	}
-	counts, err := cache.New(cfg.CacheBytes, weighCounted)
-	if err != nil {
-		return nil, fmt.Errorf("create count cache: %w", err)
-	}
-	hidden.Subscribe(cfg.Subscriptions, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute)
-	follows.Subscribe(cfg.Subscriptions, schema.FamilyFollowing)
-	return &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, hiddenCache: hidden, followed: follows, counts: counts}, nil
-}
-
-// caches reports whether a reader's blocks, mutes and follows may be cached.
-func (s *Service) caches(ctx context.Context, reader string) bool {
-	slot := schema.User(reader).Slot
-	return s.current(ctx, slot) || s.hiddenCache.Subscribed(ctx, slot)
-}
-
-// Invalidate is a store.Invalidator: it must be called for every change applied on this
-// node.
-func (s *Service) Invalidate(keys []store.Key) {
-	for _, k := range keys {
-		switch k.Family {
-		case schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute:
-			s.hiddenCache.Drop(schema.First(k))
-		case schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked, schema.FamilyDiscounted:
-			s.invalidateCounts(schema.First(k))
-		}
-		if k.Family == schema.FamilyFollowing {
-			s.followed.Drop(schema.First(k))
-		}
-	}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, cache: cfg.Cache}
+	s.hidden = memo.New(cfg.Cache, memo.Func[hiddenSet]{Name: "blocks", Compute: memo.Each(s.readHidden), Size: hiddenSet.size})
+	s.followed = memo.New(cfg.Cache, memo.Func[followed]{Name: "follows", Compute: memo.Each(s.readFollowed), Size: followed.size})
+	s.counts = memo.New(cfg.Cache, memo.Func[counted]{Name: "relation_counts", Compute: memo.Each(s.count), Size: counted.size, Tolerates: s.tolerates})
+	return s
 }
 
 // Follow makes the authenticated user, whom the ref follower must name, follow the user that the
@@ -261,9 +213,4 @@ func (s *Service) pair(ctx context.Context, who social.Identity, ref, other, fie
 		return "", social.InvalidField(field, "must not be your own account")
 	}
 	return id, nil
-}
-
-// Caches returns the service's caches by their names in metrics.
-func (s *Service) Caches() map[string]cache.Measured {
-	return map[string]cache.Measured{"blocks": s.hiddenCache, "follows": s.followed, "relation_counts": s.counts}
 }

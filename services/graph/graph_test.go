@@ -45,11 +45,7 @@ type fixture struct {
 // newFixture returns a graph of n users without follows.
 func newFixture(n int) fixture {
 	rows, users := servicetest.New(nil), directory{}
-	service, err := graph.New(graph.Config{Rows: rows, Users: users, Current: rows.Current})
-	if err != nil {
-		panic(err) // the configuration is constant
-	}
-	rows.OnChange(service.Invalidate)
+	service := graph.New(graph.Config{Rows: rows, Users: users, Cache: rows.NewCache()})
 	f := fixture{service, rows, users, nil}
 	for i := range n {
 		id := social.NewID(uint16(i*1000), time.UnixMilli(int64(1000+i)))

@@ -3,7 +3,6 @@ package graph
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"grapevine/services/platform/schema"
@@ -31,7 +30,7 @@ func (k kind) keys(reader, author string) []store.Key {
 // hiddenSet holds the accounts hidden from a reader, by kind: all of them, or none if there
 // are too many to cache.
 type hiddenSet struct {
-	ids  [kinds]map[string]struct{}
+	ids  [kinds]idSet
 	many bool
 }
 
@@ -39,16 +38,7 @@ type hiddenSet struct {
 // more, but one may be blocked by thousands.
 const maxHidden = 500
 
-// entryOverhead and accountBytes estimate the size of a cache entry and of each account
-// in it.
-const (
-	entryOverhead = 192
-	accountBytes  = 64
-)
-
-func weighHidden(_ string, b hiddenSet) uint32 {
-	return uint32(entryOverhead + accountBytes*(len(b.ids[blocks])+len(b.ids[mutes])))
-}
+func (b hiddenSet) size() int { return len(b.ids[blocks]) + len(b.ids[mutes]) }
 
 // Blocked returns the authors hidden from the reader by a block in either direction.
 //
@@ -71,32 +61,18 @@ func (s *Service) Hidden(ctx context.Context, reader string, muted bool) ([]stri
 	if reader == "" {
 		return nil, nil
 	}
-	b, err := s.hidden(ctx, reader)
+	b, err := s.hidden.Get(ctx, reader)
 	if err != nil || b.many {
 		return nil, err
 	}
-	ids := maps.Clone(b.ids[blocks])
 	if muted {
-		maps.Copy(ids, b.ids[mutes])
+		return sortedUnion(b.ids[blocks].all(), b.ids[mutes].all()), nil
 	}
-	return slices.Sorted(maps.Keys(ids)), nil
+	return b.ids[blocks].all(), nil
 }
 
-// hidden returns all accounts that are hidden from a reader, from the cache if this node receives
-// invalidations for them.
-func (s *Service) hidden(ctx context.Context, reader string) (hiddenSet, error) {
-	if !s.caches(ctx, reader) {
-		return s.allHidden(ctx, reader)
-	}
-	if b, ok := s.hiddenCache.Get(reader); ok {
-		return b, nil
-	}
-	drops := s.hiddenCache.Drops(reader)
-	b, err := s.allHidden(ctx, reader)
-	if err == nil {
-		s.hiddenCache.Put(reader, b, drops)
-	}
-	return b, err
+func sortedUnion(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(append(a, b...))))
 }
 
 // named returns the authors that the reader's rows of a kind name.
@@ -104,43 +80,24 @@ func (s *Service) named(ctx context.Context, reader string, authors []string, k 
 	if reader == "" || len(authors) == 0 {
 		return nil, nil
 	}
-	if !s.caches(ctx, reader) {
-		return s.lookUpHidden(ctx, reader, authors, k)
-	}
-	b, err := s.hidden(ctx, reader)
-	if err != nil {
-		return nil, err
-	}
-	if b.many {
-		return s.lookUpHidden(ctx, reader, authors, k)
-	}
-	if len(b.ids[k]) == 0 {
-		return nil, nil
-	}
-	found := map[string]bool{}
-	for _, author := range authors {
-		if _, ok := b.ids[k][author]; ok {
-			found[author] = true
+	if s.cache.Tracks(ctx, reader) {
+		if b, err := s.hidden.Get(ctx, reader); err != nil || !b.many {
+			return b.ids[k].among(authors), err
 		}
 	}
-	return found, nil
+	return s.lookUpHidden(ctx, reader, authors, k)
 }
 
-// allHidden reads all accounts that are hidden from a reader.
-func (s *Service) allHidden(ctx context.Context, reader string) (hiddenSet, error) {
+// readHidden reads all accounts that are hidden from a reader.
+func (s *Service) readHidden(ctx context.Context, reader string) (b hiddenSet, _ error) {
 	of := func(family store.Family) store.Range { return schema.Of(family, reader, "", false, maxHidden+1) }
-	found, err := schema.ScanEach(ctx, s.rows, of(schema.FamilyBlock), of(schema.FamilyBlockedBy), of(schema.FamilyMute))
+	found, err := s.rows.ScanMany(ctx, of(schema.FamilyBlock), of(schema.FamilyBlockedBy), of(schema.FamilyMute))
 	if err != nil {
-		return hiddenSet{}, fmt.Errorf("read blocks of %s: %w", reader, err)
+		return b, fmt.Errorf("read blocks of %s: %w", reader, err)
 	}
-	b := hiddenSet{ids: [kinds]map[string]struct{}{{}, {}}}
-	for i, k := range [...]kind{blocks, blocks, mutes} {
-		if len(found[i]) > maxHidden {
-			return hiddenSet{many: true}, nil
-		}
-		for _, id := range schema.Others(found[i]) {
-			b.ids[k][id] = struct{}{}
-		}
+	if b.many = max(len(found[0]), len(found[1]), len(found[2])) > maxHidden; !b.many {
+		b.ids[blocks] = newIDSet(sortedUnion(schema.Others(found[0]), schema.Others(found[1])))
+		b.ids[mutes] = newIDSet(schema.Others(found[2]))
 	}
 	return b, nil
 }

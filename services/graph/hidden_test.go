@@ -118,10 +118,7 @@ func TestBlockSucceedsWhenReverseIndexWriteFails(t *testing.T) {
 // nonOwner returns the service of a node that does not own the users' slots.
 func (f fixture) nonOwner(t *testing.T) *graph.Service {
 	t.Helper()
-	s, err := graph.New(graph.Config{Rows: f.rows, Users: f.users})
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := graph.New(graph.Config{Rows: f.rows, Users: f.users})
 	return s
 }
 
@@ -185,11 +182,7 @@ func TestAnAccountWith100000FollowersIsListedAndCountedInBoundedReads(t *testing
 	now := time.UnixMilli(1 << 40)
 	f := newFixture(1)
 	hub := f.ids[0]
-	s, err := graph.New(graph.Config{Rows: f.rows, Users: f.users, Current: f.rows.Current, Now: func() time.Time { return now }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.rows.OnChange(s.Invalidate)
+	s := graph.New(graph.Config{Rows: f.rows, Users: f.users, Cache: f.rows.NewCache(), Now: func() time.Time { return now }})
 	for first := 0; first < n; first += 500 {
 		var ms []store.Mutation
 		for i := first; i < first+500; i++ {

@@ -40,10 +40,8 @@ func simulate(t *testing.T, test func(t *testing.T, w *world)) {
 		var err error
 		w.users, err = users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 		w.must(err)
-		w.posts, err = posts.New(posts.Config{Rows: w.rows, Users: w.users})
-		w.must(err)
-		w.graph, err = graph.New(graph.Config{Rows: w.rows, Users: w.users})
-		w.must(err)
+		w.posts = posts.New(posts.Config{Rows: w.rows, Users: w.users})
+		w.graph = graph.New(graph.Config{Rows: w.rows, Users: w.users})
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		for i := range w.nodes {

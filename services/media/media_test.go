@@ -38,9 +38,7 @@ func newWorld(t *testing.T) *world {
 	var err error
 	w.users, err = users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
-	w.posts, err = posts.New(posts.Config{Rows: w.rows, Users: w.users, Current: w.rows.Current})
-	w.must(err)
-	w.rows.OnChange(w.posts.Invalidate)
+	w.posts = posts.New(posts.Config{Rows: w.rows, Users: w.users, Cache: w.rows.NewCache()})
 	w.Service = media.New(media.Config{
 		Rows: w.rows, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}}), Dir: t.TempDir(), MaxBytes: 1 << 20, MaxPixels: 1_000_000,
 	})
@@ -267,8 +265,7 @@ func TestMediaIsAttachedToPostAndDeletedWithIt(t *testing.T) {
 func TestExpiringUploadCannotBeAttached(t *testing.T) {
 	w := newWorld(t)
 	m := w.upload(w.ann, photo(t, 20, 10))
-	tomorrow, err := posts.New(posts.Config{Rows: w.rows, Users: w.users, Now: func() time.Time { return time.Now().Add(24 * time.Hour) }})
-	w.must(err)
+	tomorrow := posts.New(posts.Config{Rows: w.rows, Users: w.users, Now: func() time.Time { return time.Now().Add(24 * time.Hour) }})
 	if _, err := tomorrow.Create(t.Context(), w.ann, social.NewPost{Media: []string{m.ID}}); social.KindOf(err) != social.Invalid {
 		t.Errorf("a day later: %v", err)
 	}

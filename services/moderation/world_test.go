@@ -39,7 +39,7 @@ func inWorld(t *testing.T, test func(*world)) {
 		w := &world{t: t, ctx: t.Context(), rows: rows}
 		rules := &policy.Service{Rows: rows, Current: rows.Current, Now: time.Now}
 		accounts := mustGet(users.New(users.Config{Rows: rows, Policy: rules, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
-		postService := mustGet(posts.New(posts.Config{Rows: rows, Users: accounts, Policy: rules}))
+		postService := posts.New(posts.Config{Rows: rows, Users: accounts, Policy: rules})
 		rows.OnChange(rules.Invalidate)
 		w.Service = &moderation.Service{
 			Rows: rows, Users: accounts, Posts: postService, Policy: rules, Jobs: jobs.New(jobs.Config{Rows: rows}), Now: time.Now,

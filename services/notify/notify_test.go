@@ -40,10 +40,8 @@ func newFixture(t *testing.T) *fixture {
 	var err error
 	h.users, err = users.New(users.Config{Rows: h.rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	h.must(err)
-	h.graph, err = graph.New(graph.Config{Rows: h.rows, Users: h.users, Now: now})
-	h.must(err)
-	h.posts, err = posts.New(posts.Config{Rows: h.rows, Users: h.users, Relations: h.graph, Now: now})
-	h.must(err)
+	h.graph = graph.New(graph.Config{Rows: h.rows, Users: h.users, Now: now})
+	h.posts = posts.New(posts.Config{Rows: h.rows, Users: h.users, Relations: h.graph, Now: now})
 	h.Service = notify.New(notify.Config{Rows: h.rows, Posts: h.posts, Users: h.users, Relations: h.graph, Now: now})
 	h.ada = h.signUp("ada")
 	return h

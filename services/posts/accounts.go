@@ -22,11 +22,6 @@ type account struct {
 	defaults     social.PostingDefaults // zero if there is no such account
 }
 
-// accountBytes estimates the size of a cache entry.
-const accountBytes = 200
-
-func weighAccount(string, account) uint32 { return accountBytes }
-
 func accountOf(row crdt.Row) account {
 	if !row.Exists() {
 		return account{}
@@ -38,33 +33,22 @@ func accountOf(row crdt.Row) account {
 	}
 }
 
-// accounts returns the account of each id. Those that are not cached are fetched in one read.
+// accounts returns the account of each id.
 func (s *Service) accounts(ctx context.Context, ids ...string) ([]account, error) {
-	all := make([]account, len(ids))
-	var wanted []want
-	var keys []store.Key
-	for i, id := range ids {
-		k, cached := schema.User(id), false
-		current := s.current(ctx, k.Slot) || s.accountCache.Subscribed(ctx, k.Slot)
-		if current {
-			all[i], cached = s.accountCache.Get(id)
-		}
-		if !cached {
-			wanted, keys = append(wanted, want{at: i, current: current, changes: s.accountCache.Drops(id)}), append(keys, k)
-		}
+	if len(ids) == 0 {
+		return nil, nil
 	}
-	if len(keys) == 0 {
-		return all, nil
+	keys := make([]store.Key, len(ids))
+	for i, id := range ids {
+		keys[i] = schema.User(id)
 	}
 	rows, err := s.rows.GetMany(ctx, keys)
 	if err != nil {
 		return nil, fmt.Errorf("read %d accounts: %w", len(keys), err)
 	}
-	for i, w := range wanted {
-		all[w.at] = accountOf(rows[i])
-		if w.current {
-			s.accountCache.Put(ids[w.at], all[w.at], w.changes)
-		}
+	all := make([]account, len(ids))
+	for i, row := range rows {
+		all[i] = accountOf(row)
 	}
 	return all, nil
 }

@@ -42,7 +42,7 @@ func (s *Service) Archive(ctx context.Context, author, after string, limit int) 
 			return nil, "", err
 		}
 		if p.Poll != nil {
-			r, err := s.result(ctx, p.ID)
+			r, err := s.results.Get(ctx, p.ID)
 			if err != nil {
 				return nil, "", err
 			}

@@ -49,10 +49,7 @@ func (f fixture) related(t *testing.T) (*posts.Service, *relations) {
 	r := &relations{blocked: map[[2]string]bool{}, muted: map[[2]string]bool{}}
 	now := func() time.Time { return time.UnixMilli(f.at.Add(1)) }
 	users := directory{"ann": f.ann.User, "bob": f.bob.User, "eve": f.eve.User}
-	s, err := posts.New(posts.Config{Rows: f.rows, Users: users, Relations: r, Now: now})
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := posts.New(posts.Config{Rows: f.rows, Users: users, Relations: r, Now: now})
 	return s, r
 }
 

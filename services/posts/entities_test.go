@@ -17,11 +17,7 @@ func newNames(t *testing.T) (fixture, directory) {
 	t.Helper()
 	f := newFixture(t)
 	names := directory{"ann": f.ann.User, "bob": f.bob.User, "eve": f.eve.User}
-	s, err := posts.New(posts.Config{Rows: f.rows, Users: names, Now: func() time.Time { return time.UnixMilli(f.at.Load()) }, Current: f.rows.Current})
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.rows.OnChange(s.Invalidate)
+	s := posts.New(posts.Config{Rows: f.rows, Users: names, Now: func() time.Time { return time.UnixMilli(f.at.Load()) }, Cache: f.rows.NewCache()})
 	f.Service = s
 	return f, names
 }
@@ -125,10 +121,7 @@ func TestPostIsShownWhileMentionedUsersAreUnreadable(t *testing.T) {
 	t.Parallel()
 	f, _ := newNames(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "@bob #x"})
-	var err error
-	if f.Service, err = posts.New(posts.Config{Rows: f.rows, Users: unreachable{}}); err != nil {
-		t.Fatal(err)
-	}
+	f.Service = posts.New(posts.Config{Rows: f.rows, Users: unreachable{}})
 	if got, want := linkTargets(f.page(t, p.ID)), "mention:@bob>"+f.bob.User+"/ tag:#x>/x"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}

@@ -39,9 +39,6 @@ func (s *Service) Filter(ctx context.Context, f social.PostFilter) (social.PostF
 // Select is like Views, but omits posts that do not match f, which must come from
 // Filter. The caller applies f's times, and modifies neither ids nor the result.
 func (s *Service) Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error) {
-	if f == (social.PostFilter{Followed: true, Unmuted: true}) && !viewer.Anonymous() {
-		return s.home(ctx, viewer, ids, f)
-	}
 	shown, _, err := s.Fresh(ctx, viewer, ids, f)
 	return shown, err
 }

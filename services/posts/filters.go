@@ -1,7 +1,6 @@
 package posts
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,12 +25,12 @@ type compiledFilter struct {
 	keywords text.Keywords
 }
 
-func weighFilters(_ string, s viewerFilters) uint32 {
-	entries := len(s.threads)
-	for _, f := range s.filters {
+func (sc viewerFilters) size() int {
+	entries := len(sc.threads)
+	for _, f := range sc.filters {
 		entries += 2 + 2*len(f.Keywords) + len(f.Posts)
 	}
-	return uint32(accountBytes * (1 + entries))
+	return 200 * entries
 }
 
 // filtersOf returns a viewer's filters and muted threads, or none if they cannot be read. The
@@ -43,20 +42,9 @@ func (s *Service) filtersOf(ctx context.Context, viewer social.Identity) (viewer
 	if self, err := s.self(ctx, viewer); err != nil || !self.filters {
 		return viewerFilters{}, err
 	}
-	slot := schema.User(viewer.User).Slot
-	current := s.current(ctx, slot) || s.viewerFilters.Subscribed(ctx, slot)
-	if current {
-		if found, ok := s.viewerFilters.Get(viewer.User); ok {
-			return found, nil
-		}
-	}
-	drops := s.viewerFilters.Drops(viewer.User)
-	found, err := s.readFilters(ctx, viewer.User)
+	found, err := s.filters.Get(ctx, viewer.User)
 	if errors.Is(err, store.ErrUnavailable) {
-		return viewerFilters{}, nil
-	}
-	if err == nil && current {
-		s.viewerFilters.Put(viewer.User, found, drops)
+		err = nil
 	}
 	return found, err
 }
@@ -88,13 +76,6 @@ func (s *Service) readFilters(ctx context.Context, user string) (viewerFilters, 
 // active returns the filters that are in effect in a context.
 func (sc viewerFilters) active(in social.FilterContext, now time.Time) []compiledFilter {
 	return slices.DeleteFunc(slices.Clone(sc.filters), func(f compiledFilter) bool { return !f.Applies(in, now) })
-}
-
-// expiring reports whether one of the viewer's filters may still expire, which changes pages
-// without any write.
-func (s *Service) expiring(ctx context.Context, viewer social.Identity) bool {
-	sc, err := s.filtersOf(ctx, viewer)
-	return err != nil || slices.ContainsFunc(sc.active("", s.now()), func(f compiledFilter) bool { return f.ExpiresAt != nil })
 }
 
 // contextOf returns the context of the list that f selects, "" if no filter hides posts from it.
@@ -168,8 +149,8 @@ func (s *Service) hideFiltered(ctx context.Context, viewer social.Identity, seen
 	return nil
 }
 
-// annotate records in posts which of the viewer's filters match them, and whether their threads are muted.
-func (s *Service) annotate(ctx context.Context, viewer social.Identity, seen []resolved, shown []*social.Post) error {
+// annotate records which of the viewer's filters match each post, and whether its thread is muted.
+func (s *Service) annotate(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	sc, err := s.filtersOf(ctx, viewer)
 	if err != nil || len(sc.filters)+len(sc.threads) == 0 {
 		return err
@@ -180,14 +161,8 @@ func (s *Service) annotate(ctx context.Context, viewer social.Identity, seen []r
 	}
 	muted, err := s.mutedSince(ctx, sc, subjects)
 	for i, v := range seen {
-		if v.view == nil {
-			continue
-		}
-		subject := cmp.Or(shown[i].Reposted, shown[i])
-		subject.Filtered = matches(sc.active(v.in, s.now()), viewer, v.subject(), v.quoted)
-		shown[i].Filtered = subject.Filtered
-		if subject.Viewer != nil && !muted[i].IsZero() {
-			subject.Viewer.Muted = true
+		if v.view != nil {
+			seen[i].filtered, seen[i].muted = matches(sc.active(v.in, s.now()), viewer, v.subject(), v.quoted), !muted[i].IsZero()
 		}
 	}
 	return err

@@ -177,10 +177,11 @@ func TestRemoteCountsMayBeStaleButMarksAreReread(t *testing.T) {
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
 	now := time.UnixMilli(1_900_000_000_000)
-	far, err := posts.New(posts.Config{Rows: f.rows, Users: directory{}, Now: func() time.Time { return now }})
+	cache, err := schema.NewCache(ownership{new(false)}, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
+	far := posts.New(posts.Config{Rows: f.rows, Users: directory{}, Cache: cache, Now: func() time.Time { return now }})
 	remote := fixture{far, f.rows, f.ann, f.bob, f.eve, f.at}
 	if got := remote.shown(t, f.bob, p.ID); got.Counts.Likes != 0 || got.Viewer.Liked {
 		t.Fatalf("%+v %+v", got.Counts, got.Viewer)
@@ -200,7 +201,7 @@ func TestPostIsShownWithoutCountsIfTheyAreUnreachable(t *testing.T) {
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
 	f.rows.Fail(func(keys []store.Key, _ bool) error {
-		if keys[0].Family == schema.FamilyPost {
+		if keys[0].Family == schema.FamilyPost || keys[0].Family == schema.FamilyUser {
 			return nil
 		}
 		return store.ErrUnavailable

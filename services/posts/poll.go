@@ -83,7 +83,7 @@ type result struct {
 	at time.Time
 }
 
-func weighResult(string, result) uint32 { return 2 * countedBytes }
+func (result) size() int { return 160 }
 
 // addPolls sets the current state of the posts' polls for the viewer.
 func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []resolved) error {
@@ -94,7 +94,7 @@ func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []r
 			continue
 		}
 		p := v.subject().post
-		r, err := s.result(ctx, p.ID)
+		r, err := s.results.Get(ctx, p.ID)
 		if err != nil {
 			return err
 		}
@@ -111,21 +111,12 @@ func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []r
 	return err
 }
 
-func (s *Service) result(ctx context.Context, post string) (result, error) {
-	current := s.current(ctx, schema.Post(post).Slot)
-	if r, ok := s.results.Get(post); ok && (r.Voters <= countSmall && current || r.Voters > countSmall && store.RequestOf(ctx).AllowsStale() && s.now().Sub(r.at) < countAge) {
-		return r, nil
-	}
-	at, drops := s.now(), s.results.Drops(post)
+func (s *Service) countVotes(ctx context.Context, post string) (result, error) {
+	at := s.now()
 	tally, err := schema.CountVotes(post, func(r store.Range) ([]store.Entry, error) { return s.rows.Scan(ctx, r) })
-	if err != nil {
-		return result{}, err
-	}
-	r := result{tally, at}
-	if r.Voters > countSmall {
-		s.results.Put(post, r, s.results.Drops(post)) // expires by age, regardless of concurrent changes
-	} else if current {
-		s.results.Put(post, r, drops)
-	}
-	return r, nil
+	return result{tally, at}, err
+}
+
+func (s *Service) toleratesResult(ctx context.Context, r result, _ bool) bool {
+	return r.Voters > countSmall && store.RequestOf(ctx).AllowsStale() && s.now().Sub(r.at) < countAge
 }

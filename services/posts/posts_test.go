@@ -67,11 +67,7 @@ func newFixture(t testing.TB) fixture {
 	for i, name := range []string{"ann", "bob", "eve"} {
 		users[name] = social.NewID(uint16(i*9000), now())
 	}
-	s, err := posts.New(posts.Config{Rows: rows, Users: users, Now: now, Current: rows.Current})
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows.OnChange(s.Invalidate)
+	s := posts.New(posts.Config{Rows: rows, Users: users, Now: now, Cache: rows.NewCache()})
 	as := func(name string) social.Identity { return social.Identity{User: users[name]} }
 	return fixture{s, rows, as("ann"), as("bob"), as("eve"), at}
 }
@@ -281,10 +277,7 @@ func TestIdempotencyKeyWorksWithoutMajority(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	alone := minorityStore{f.rows}
-	s, err := posts.New(posts.Config{Rows: alone, Users: directory{}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := posts.New(posts.Config{Rows: alone, Users: directory{}})
 	first, err := s.Create(t.Context(), f.ann, social.NewPost{Text: "x", Key: "k"})
 	if err != nil {
 		t.Fatal(err)
@@ -309,10 +302,7 @@ func TestConcurrentRetryReturnsFirstPost(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	first := f.post(t, f.ann, social.NewPost{Text: "x", Key: "k"})
-	s, err := posts.New(posts.Config{Rows: lagging{f.rows}, Users: directory{}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := posts.New(posts.Config{Rows: lagging{f.rows}, Users: directory{}})
 	second, err := s.Create(store.WithRequest(t.Context(), &store.Request{}), f.ann, social.NewPost{Text: "x", Key: "k"})
 	if err != nil || second.ID != first.ID {
 		t.Errorf("post %q, %v; want %s", second.ID, err, first.ID)
@@ -350,15 +340,12 @@ func TestOldKeysAreForgotten(t *testing.T) {
 func TestFailedMentionLookupBlocksOnlyDirectPosts(t *testing.T) {
 	t.Parallel()
 	rows := servicetest.New(nil)
-	s, err := posts.New(posts.Config{Rows: rows, Users: unreachable{}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := posts.New(posts.Config{Rows: rows, Users: unreachable{}})
 	who := social.Identity{User: social.NewID(1, time.Now())}
 	if p, err := s.Create(t.Context(), who, social.NewPost{Text: "hi @ann"}); err != nil || len(p.Mentions) != 0 {
 		t.Errorf("%+v, %v", p, err)
 	}
-	_, err = s.Create(t.Context(), who, social.NewPost{Text: "hi @ann", Visibility: social.Direct})
+	_, err := s.Create(t.Context(), who, social.NewPost{Text: "hi @ann", Visibility: social.Direct})
 	if !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("%v, want ErrUnavailable", err)
 	}
@@ -381,10 +368,7 @@ func (discard) Write(context.Context, store.Write) (store.Receipt, error) {
 
 func BenchmarkCreate(b *testing.B) {
 	b.ReportAllocs()
-	s, err := posts.New(posts.Config{Rows: discard{}, Users: directory{}})
-	if err != nil {
-		b.Fatal(err)
-	}
+	s := posts.New(posts.Config{Rows: discard{}, Users: directory{}})
 	who := social.Identity{User: social.NewID(1, time.Now())}
 	post := social.NewPost{Text: strings.Repeat("some words ", 15)}
 	for b.Loop() {
@@ -398,10 +382,7 @@ func TestAccountWithTwoNamesIsMentionedOnce(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	now := func() time.Time { return time.UnixMilli(f.at.Add(1)) }
-	s, err := posts.New(posts.Config{Rows: f.rows, Users: directory{"bob": f.bob.User, "bobby": f.bob.User}, Now: now})
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := posts.New(posts.Config{Rows: f.rows, Users: directory{"bob": f.bob.User, "bobby": f.bob.User}, Now: now})
 	p, err := s.Create(t.Context(), f.ann, social.NewPost{Text: "@bob, soon @bobby"})
 	if err != nil || !slices.Equal(p.Mentions, []string{f.bob.User}) {
 		t.Errorf("mentions %v, %v, want bob once", p.Mentions, err)

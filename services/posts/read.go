@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -171,111 +170,4 @@ func (s *Service) hideUnfollowed(ctx context.Context, viewer social.Identity, vi
 		}
 	}
 	return nil
-}
-
-// load returns the views of posts, nil for one that does not exist. Posts that are not
-// cached are fetched in one read.
-func (s *Service) load(ctx context.Context, ids []string) ([]*view, error) {
-	views := make([]*view, len(ids))
-	var wanted []want
-	var remote []int
-	lookup := func(i int, current bool) {
-		var ok bool
-		if views[i], ok = s.cached(ids[i], current); !ok {
-			wanted = append(wanted, want{at: i, key: schema.Post(ids[i]), current: current, changes: s.cache.Drops(ids[i])})
-		}
-	}
-	for i, id := range ids {
-		switch slot, ok := social.SlotOf(id); {
-		case !ok:
-		case s.current(ctx, store.Slot(slot)):
-			lookup(i, true)
-		default:
-			s.cache.Expect(ctx, store.Slot(slot))
-			remote = append(remote, i)
-		}
-	}
-	for _, i := range remote {
-		lookup(i, s.cache.Subscribed(ctx, schema.Post(ids[i]).Slot))
-	}
-	if len(wanted) == 0 {
-		return views, nil
-	}
-	if len(remote) > 0 {
-		s.prefetch(ctx, wanted)
-	}
-	return views, s.fetch(ctx, wanted, views)
-}
-
-// cached returns a view from the cache if this node is current for the post's slot.
-func (s *Service) cached(id string, current bool) (*view, bool) {
-	if !current {
-		return nil, false
-	}
-	return s.cache.Get(id)
-}
-
-// want is a post to be read from the store.
-type want struct {
-	at      int // its index in the page
-	key     store.Key
-	current bool   // whether it may be cached
-	changes uint64 // the cache's drop count before the read
-}
-
-// slotAccounts is more accounts than a slot usually has.
-const slotAccounts = 32
-
-// prefetch fetches posts that other nodes own, together with their counts and authors, which are in
-// the same slots.
-func (s *Service) prefetch(ctx context.Context, wanted []want) {
-	var lists [][]store.Read
-	for _, w := range wanted {
-		if !w.current || s.current(ctx, w.key.Slot) {
-			continue
-		}
-		reads := append(make([]store.Read, 0, 2+len(countedKinds)),
-			store.RowRead(w.key), store.RangeRead(store.Range{Slot: w.key.Slot, Family: schema.FamilyUser, Limit: slotAccounts}))
-		for _, family := range countedKinds {
-			reads = append(reads, store.CountRead(schema.Of(family, w.key.Sort, "", false, social.MaxCount)))
-		}
-		lists = append(lists, reads)
-	}
-	if len(lists) > 0 {
-		s.subscriptions.Prefetch(ctx, lists...)
-	}
-}
-
-// fetch reads posts from the store into views, and caches those that may be cached.
-func (s *Service) fetch(ctx context.Context, wanted []want, views []*view) error {
-	keys := make([]store.Key, len(wanted))
-	for i, w := range wanted {
-		keys[i] = w.key
-	}
-	rows, err := s.rows.GetMany(ctx, keys)
-	if err != nil {
-		return fmt.Errorf("read %d posts: %w", len(keys), err)
-	}
-	for i, w := range wanted {
-		if !rows[i].Exists() {
-			continue
-		}
-		v, err := newView(w.key.Sort, w.key.Slot, rows[i])
-		if err != nil {
-			return err
-		}
-		views[w.at] = v
-		if w.current {
-			s.cache.Put(v.post.ID, v, w.changes)
-		}
-	}
-	return nil
-}
-
-func newView(id string, slot store.Slot, row crdt.Row) (*view, error) {
-	p, err := schema.DecodePost(id, row)
-	if err != nil {
-		return nil, err
-	}
-	return &view{post: p, slot: slot, thread: schema.TextOf(row, schema.FieldThread)}, nil
 }

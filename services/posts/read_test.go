@@ -127,10 +127,7 @@ func TestReplyParentIsShownOnlyIfVisible(t *testing.T) {
 func TestParentsOfAPageAreReadInOneBatch(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	uncached, err := posts.New(posts.Config{Rows: f.rows, Users: directory{"ann": f.ann.User, "bob": f.bob.User}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	uncached := posts.New(posts.Config{Rows: f.rows, Users: directory{"ann": f.ann.User, "bob": f.bob.User}})
 	for range 40 {
 		f.post(t, f.bob, social.NewPost{Text: "y", ReplyTo: f.post(t, f.ann, social.NewPost{Text: "x"}).ID})
 	}
@@ -184,8 +181,9 @@ func TestCachedPostsAreNotReadAgainAndOthersInOneRead(t *testing.T) {
 	for range 40 {
 		ids = append(ids, f.post(t, f.ann, social.NewPost{Text: "x"}).ID)
 	}
-	// The posts, all their counts, bob's three lists of marks, and whether he has filters.
-	for round, want := range []int{1 + 1 + 3 + 1, 0} {
+	// The posts and their counts are read once. The authors, bob's marks and his account are read
+	// each time, which on a node the row cache answers.
+	for round, want := range []int{2 + 3, 3} {
 		before, _ := f.rows.Counts()
 		if _, err := f.Views(t.Context(), f.bob, ids); err != nil {
 			t.Fatal(err)
@@ -233,17 +231,25 @@ func TestNoReaderSeesATextOlderThanAnAcknowledgedEdit(t *testing.T) {
 	readers.Wait()
 }
 
+// ownership is a store that owns either all slots or none, and has no subscriptions.
+type ownership struct{ owned *bool }
+
+func (o ownership) Versions(_ context.Context, slots []store.Slot) []uint64 {
+	if *o.owned {
+		return slices.Repeat([]uint64{1}, len(slots))
+	}
+	return make([]uint64, len(slots))
+}
+
 func TestAPostOfAPartitionThatIsNotOwnedIsNotCached(t *testing.T) {
 	t.Parallel()
 	rows := servicetest.New(nil)
 	owned := false
-	s, err := posts.New(posts.Config{
-		Rows: rows, Users: directory{},
-		Current: func(context.Context, store.Slot) bool { return owned },
-	})
+	cache, err := schema.NewCache(ownership{&owned}, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
+	s := posts.New(posts.Config{Rows: rows, Users: directory{}, Cache: cache})
 	who := social.Identity{User: social.NewID(1, time.Now())}
 	p, err := s.Create(t.Context(), who, social.NewPost{Text: "old"})
 	if err != nil {

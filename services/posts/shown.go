@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -21,6 +20,8 @@ type resolved struct {
 	quoted   *view                // set like parent
 	poll     *social.Poll         // set by addPolls
 	in       social.FilterContext // the context of the list that shows it, if any
+	filtered []social.FilterMatch // set by annotate, like muted
+	muted    bool
 }
 
 // subject returns the post itself, or the original of a repost. Likes and counts refer to
@@ -154,11 +155,11 @@ func (s *Service) show(ctx context.Context, viewer social.Identity, seen []resol
 
 // complete is show for posts whose parents were found.
 func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []resolved) ([]*social.Post, error) {
-	subjects := make([]*view, 0, len(seen))
+	subjects := make([]string, 0, len(seen))
 	var mentionedIDs []string
 	for _, v := range seen {
 		if v.view != nil {
-			subjects = append(subjects, v.subject())
+			subjects = append(subjects, v.subject().post.ID)
 			mentionedIDs = mentioned(mentionedIDs, v.subject().post)
 		}
 		if v.quoted != nil {
@@ -166,7 +167,7 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 		}
 	}
 	// Counts and marks that are unavailable are omitted; the posts are still served.
-	counts, err := optional(s.counts(ctx, subjects))
+	counts, err := optional(s.counts.GetMany(ctx, subjects))
 	if err != nil {
 		return nil, err
 	}
@@ -177,6 +178,9 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 	if err := s.addPolls(ctx, viewer, seen); err != nil {
 		return nil, err
 	}
+	if err := s.annotate(ctx, viewer, seen); err != nil {
+		return nil, err
+	}
 	names, err := s.usernames(ctx, mentionedIDs)
 	if err != nil {
 		return nil, err
@@ -184,11 +188,11 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 	shown, next := make([]*social.Post, len(seen)), 0
 	for i, v := range seen {
 		if v.view != nil {
-			shown[i] = v.assemble(names, at(counts, next).shown(), at(marks, next))
+			shown[i] = v.assemble(names, at(counts, next), at(marks, next))
 			next++
 		}
 	}
-	return shown, s.annotate(ctx, viewer, seen, shown)
+	return shown, nil
 }
 
 // optional turns ErrUnavailable into an empty result.
@@ -204,27 +208,4 @@ func at[T any](all []T, i int) *T {
 		return &all[i]
 	}
 	return nil
-}
-
-// assemble returns the post as its viewer sees it, given the names of the mentioned users. It
-// shares slices with the cached post.
-func (s resolved) assemble(names map[string]string, counts *social.PostCounts, marks *social.PostViewer) *social.Post {
-	p := s.post
-	p.ReplyTo, p.ReplyToAuthor, p.Quote, p.Poll = "", "", "", nil
-	if s.original != nil {
-		s.view, s.original = s.original, nil
-		p.Reposted = s.assemble(names, counts, marks)
-		return &p
-	}
-	if slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Type == text.Mention }) {
-		p.Entities = currentEntities(p, names)
-	}
-	if s.parent != nil {
-		p.ReplyTo, p.ReplyToAuthor = s.parent.post.ID, s.parent.post.Author
-	}
-	if s.quoted != nil {
-		p.Quote, p.Quoted = s.quoted.post.ID, resolved{view: s.quoted}.assemble(names, nil, nil)
-	}
-	p.Poll, p.Counts, p.Viewer = s.poll, counts, marks
-	return &p
 }

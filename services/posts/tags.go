@@ -39,7 +39,7 @@ func (s *Service) UnfollowTag(ctx context.Context, who social.Identity, tag stri
 }
 
 // FollowedTags returns the hashtags that who follows, folded and sorted. For an account that has
-// never followed one, the cached account row is enough.
+// never followed one, the account row is enough.
 func (s *Service) FollowedTags(ctx context.Context, who social.Identity) ([]string, error) {
 	if who.Anonymous() {
 		return nil, nil

@@ -207,16 +207,16 @@ func (w *walk) through(ctx context.Context, ids []string) (stopped bool, err err
 
 // leaves returns the ids of posts that are known to have no replies.
 func (w *walk) leaves(ctx context.Context, seen []resolved) (map[string]bool, error) {
-	var views []*view
+	var ids []string
 	for _, v := range seen {
 		if v.view != nil {
-			views = append(views, v.view)
+			ids = append(ids, v.post.ID)
 		}
 	}
-	counts, err := optional(w.counts(ctx, views))
+	counts, err := optional(w.counts.GetMany(ctx, ids))
 	leaves := map[string]bool{}
 	for i, c := range counts {
-		leaves[views[i].post.ID] = c.Replies+c.hidden == 0
+		leaves[ids[i]] = c.Replies+c.hidden == 0
 	}
 	return leaves, err
 }

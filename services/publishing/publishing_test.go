@@ -40,10 +40,10 @@ func newFixture(t *testing.T, publicURL string) *fixture {
 	t.Parallel()
 	w := &fixture{t: t, rows: servicetest.New(nil), who: map[string]social.Identity{}}
 	w.users = must(users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
-	w.graph = must(graph.New(graph.Config{Rows: w.rows, Users: w.users}))
-	w.posts = must(posts.New(posts.Config{
+	w.graph = graph.New(graph.Config{Rows: w.rows, Users: w.users})
+	w.posts = posts.New(posts.Config{
 		Rows: w.rows, Users: w.users, Relations: w.graph, Policy: w, PublicURL: publicURL, HasOlderNode: func() bool { return w.upgrading },
-	}))
+	})
 	w.Service = publishing.Service{Posts: w.posts, Scheduler: w, Moderation: w}
 	for _, name := range names {
 		w.who[name] = social.Identity{User: must(w.users.Create(t.Context(), social.NewUser{Username: name, Password: "correct horse"})).User.ID}
@@ -293,7 +293,7 @@ func (l laggingNames) IDs(ctx context.Context, names []string) ([]string, error)
 
 func TestANameThatOneOwnerLacksIsStillMentioned(t *testing.T) {
 	w := newFixture(t, "")
-	w.Posts = must(posts.New(posts.Config{Rows: w.rows, Users: laggingNames{w.users}}))
+	w.Posts = posts.New(posts.Config{Rows: w.rows, Users: laggingNames{w.users}})
 	if p := w.post("ann", social.NewPost{Text: "welcome, @bob"}); !slices.Equal(p.Mentions, []string{w.who["bob"].User}) {
 		t.Errorf("the post mentions %v", p.Mentions)
 	}

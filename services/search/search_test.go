@@ -62,10 +62,7 @@ func simulate(t *testing.T, n int, test func(*testing.T, *world)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, names: map[string]string{}, all: servicetest.New(nil)}
-		var err error
-		if w.postService, err = posts.New(posts.Config{Rows: w.all, Users: w, Relations: w}); err != nil {
-			t.Fatal(err)
-		}
+		w.postService = posts.New(posts.Config{Rows: w.all, Users: w, Relations: w})
 		w.Service = search.New(search.ServiceConfig{Posts: w.postService, Users: w, Relations: w, Nodes: w})
 		for i := range n {
 			m := &machine{rows: servicetest.New(nil), engine: new(text.Memory)}

@@ -46,10 +46,8 @@ func newWorld(t *testing.T) *world {
 	var err error
 	w.users, err = users.New(users.Config{Rows: w.rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
-	w.posts, err = posts.New(posts.Config{Rows: w.rows, Users: w.users, Now: now})
-	w.must(err)
-	w.graph, err = graph.New(graph.Config{Rows: w.rows, Users: w.users, Now: now})
-	w.must(err)
+	w.posts = posts.New(posts.Config{Rows: w.rows, Users: w.users, Now: now})
+	w.graph = graph.New(graph.Config{Rows: w.rows, Users: w.users, Now: now})
 	w.lists = lists.New(lists.Config{Rows: w.rows, Users: w.users, Relations: w.graph, Now: now})
 	w.media = media.New(media.Config{Rows: w.rows, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}, Now: now}), Dir: t.TempDir()})
 	w.Service = takeout.New(w.users, w.posts, w.graph, w.lists, &filters.Service{Rows: w.rows, Now: now}, w.media, now)

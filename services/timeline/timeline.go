@@ -31,14 +31,14 @@ type Config struct {
 	Rows  store.Rows
 	Posts Posts
 	// Subscriptions, which may be nil, fetches the rows of a page with one request per owner.
-	Subscriptions store.Subscriptions
+	Subscriptions store.Prefetcher
 }
 
 // Service builds timelines. It is safe for concurrent use.
 type Service struct {
 	rows          store.Rows
 	posts         Posts
-	subscriptions store.Subscriptions // may be nil
+	subscriptions store.Prefetcher // may be nil
 }
 
 // New returns the service.

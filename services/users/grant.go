@@ -121,7 +121,7 @@ func (s *Service) Claims(token string) (who social.Identity, ok bool) {
 	if err != nil {
 		return who, false
 	}
-	return t.Identity, true
+	return t, true
 }
 
 // CreateForApp is like Create, but does not log in: the caller grants access to the returned

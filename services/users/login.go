@@ -114,7 +114,7 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Pa
 	recorded := map[string]store.Entry{}
 	return schema.List[social.LogIn]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
-			found, err := schema.ScanEach(ctx, s.rows, schema.Of(schema.FamilyLogIn, who.User, after, true, limit), schema.Of(schema.FamilyGrant, who.User, after, true, limit))
+			found, err := s.rows.ScanMany(ctx, schema.Of(schema.FamilyLogIn, who.User, after, true, limit), schema.Of(schema.FamilyGrant, who.User, after, true, limit))
 			if err != nil {
 				return nil, fmt.Errorf("read logins: %w", err)
 			}

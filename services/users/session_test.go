@@ -110,20 +110,6 @@ func TestATokenIsRefusedWhenForgedExpiredOrOfADeletedUser(t *testing.T) {
 	wantKind(t, "a token of a deleted user", err, social.Unauthenticated, "")
 }
 
-func TestATokenInUseIsNotLookedUpAgain(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	session, _ := f.signUp(t, "ann")
-	before, _ := f.rows.Counts()
-	for range 10 {
-		if _, err := f.Authenticate(t.Context(), session.Token); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if after, _ := f.rows.Counts(); after != before {
-		t.Errorf("%d reads", after-before)
-	}
-}
 
 func TestAValidTokenIsAcceptedWhileItsOwnersCannotBeReached(t *testing.T) {
 	t.Parallel()

@@ -6,15 +6,11 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"aidanwoods.dev/go-paseto"
-	"github.com/maypok86/otter/v2"
-	"github.com/maypok86/otter/v2/stats"
 
 	"grapevine/crdt"
-	"grapevine/services/platform/cache"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -23,9 +19,10 @@ import (
 // Tokens are PASETO v4.local: encrypted and authenticated under a key that every
 // node derives from the cluster's secret.
 const (
-	tokenLife       = 30 * 24 * time.Hour
-	maxToken        = 2048 // bytes; ours have about 250, and up to 1,500 with scopes
-	maxCachedTokens = 16384
+	tokenLife = 30 * 24 * time.Hour
+	maxToken  = 2048 // bytes; ours have about 250, and up to 1,500 with scopes
+	// identityBytes estimates the memory of a decrypted token, besides its scopes.
+	identityBytes = 256
 )
 
 // Implicit assertions bind tokens to their use without being part of them. Tokens of apps have their
@@ -98,47 +95,6 @@ func open(key paseto.V4SymmetricKey, token string) (g social.Identity, err error
 	return g, err
 }
 
-// tokenCache holds decrypted tokens, by hash, and when the store last confirmed them.
-// changes counts, per group of slots, the changes to accounts and revocations: a
-// confirmation is valid while the count stays the same.
-type tokenCache struct {
-	opened  *otter.Cache[[sha256.Size]byte, *openedToken]
-	changes [4096]atomic.Uint64
-}
-
-type openedToken struct {
-	social.Identity
-	slot store.Slot
-	// validAt is one more than the change count at which the store confirmed the token, 0 for
-	// never.
-	validAt atomic.Uint64
-}
-
-func newTokenCache() (*tokenCache, error) {
-	opened, err := otter.New(&otter.Options[[sha256.Size]byte, *openedToken]{
-		MaximumSize:   maxCachedTokens,
-		StatsRecorder: stats.NewCounter(),
-		Executor:      func(fn func()) { fn() }, // start no background goroutines
-	})
-	if err != nil {
-		return nil, fmt.Errorf("create token cache: %w", err)
-	}
-	return &tokenCache{opened: opened}, nil
-}
-
-func (c *tokenCache) count(s store.Slot) *atomic.Uint64 { return &c.changes[int(s)%len(c.changes)] }
-
-// Invalidate implements store.Invalidator. It must be called for every change applied on
-// this node.
-func (s *Service) Invalidate(keys []store.Key) {
-	for _, k := range keys {
-		switch k.Family {
-		case schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked:
-			s.tokens.count(k.Slot).Add(1)
-		}
-	}
-}
-
 var errBadToken = social.Errorf(social.Unauthenticated, "the token is not valid; log in again")
 
 // Authenticate returns the identity that a token stands for. It fails with
@@ -150,24 +106,16 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	if err != nil || !s.now().Before(t.Expires) {
 		return social.Identity{}, errBadToken
 	}
-	changes, current := cache.Track(ctx, s.current, s.subscriptions, t.slot, schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked)
-	changes += s.tokens.count(t.slot).Load() // after Track, which may wait for changes to arrive
-	if current && t.validAt.Load() == changes+1 {
-		return t.Identity, nil
-	}
-	good, err := s.isValid(ctx, t.Identity)
+	good, err := s.isValid(ctx, t)
 	switch {
 	case errors.Is(err, store.ErrUnavailable) && (t.App == "" || s.now().Sub(social.TimeOf(t.TokenID)) < tokenLife):
-		return t.Identity, nil // only recent app tokens: an older one may have been revoked long ago
+		return t, nil // only recent app tokens: an older one may have been revoked long ago
 	case err != nil:
 		return social.Identity{}, fmt.Errorf("check token: %w", err)
 	case !good:
 		return social.Identity{}, errBadToken
 	}
-	if current {
-		t.validAt.Store(changes + 1)
-	}
-	return t.Identity, nil
+	return t, nil
 }
 
 // AccountOf returns the id of the account that a token was issued to, or "". It reads no rows,
@@ -181,22 +129,20 @@ func (s *Service) AccountOf(token string) string {
 }
 
 // decrypt returns a decrypted token, from the cache if possible.
-func (s *Service) decrypt(token string) (*openedToken, error) {
+func (s *Service) decrypt(token string) (social.Identity, error) {
 	hash := sha256.Sum256([]byte(token))
-	if t, ok := s.tokens.opened.GetIfPresent(hash); ok {
-		return t, nil
+	if g, ok := s.tokens.Get(string(hash[:])); ok {
+		return g, nil
 	}
 	g, err := open(s.key, token)
 	if err != nil {
-		return nil, err
+		return g, err
 	}
-	slot, ok := social.SlotOf(g.User)
-	if !ok {
-		return nil, errors.New("token has no user")
+	if _, ok := social.SlotOf(g.User); !ok {
+		return g, errors.New("token has no user")
 	}
-	t := &openedToken{Identity: g, slot: store.Slot(slot)}
-	s.tokens.opened.Set(hash, t)
-	return t, nil
+	s.tokens.Put(string(hash[:]), g)
+	return g, nil
 }
 
 // isValid reports whether the token's user exists, has not logged the token out, and has not
@@ -237,22 +183,4 @@ func (s *Service) confirmed(ctx context.Context, g social.Identity, keys []store
 		return here, nil
 	}
 	return rows, err
-}
-
-// openedBytes estimates the memory of a decrypted token: its hash, ids and names, and the
-// cache's overhead.
-const openedBytes = 512
-
-// Caches returns the service's caches by their names in the metrics.
-func (s *Service) Caches() map[string]cache.Measured {
-	return map[string]cache.Measured{"tokens": s.tokens}
-}
-
-// Stats implements cache.Measured.
-func (c *tokenCache) Stats() cache.Stats {
-	s, entries := c.opened.Stats(), c.opened.EstimatedSize()
-	return cache.Stats{
-		Hits: s.Hits, Misses: s.Misses, Evictions: s.Evictions,
-		Entries: entries, Bytes: uint64(entries) * openedBytes,
-	}
 }

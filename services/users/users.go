@@ -33,6 +33,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/memo"
 )
 
 // Policy applies the rules of the community.
@@ -53,12 +54,8 @@ type Config struct {
 	Secret [32]byte
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
-	// Current reports whether this node owns a slot and has applied all writes of ctx's
-	// session there, so that Invalidate was called for every change. Nil means never;
-	// then every Authenticate reads the store.
-	Current func(ctx context.Context, slot store.Slot) bool
-	// Subscriptions, which may be nil, avoids that read for other slots too.
-	Subscriptions store.Subscriptions
+	// Cache holds decrypted tokens. If nil, none are cached.
+	Cache *memo.Cache
 	// Ended is called after tokens of an account were revoked: from then on, all reachable owners
 	// reject them. It may be nil.
 	Ended func(ctx context.Context, user string)
@@ -82,29 +79,24 @@ type Config struct {
 
 // Service manages accounts. It is safe for concurrent use.
 type Service struct {
-	rows          store.Rows
-	now           func() time.Time
-	current       func(context.Context, store.Slot) bool
-	subscriptions store.Subscriptions // may be nil
-	ended         func(context.Context, string)
-	policy        Policy // may be nil
-	mail          Mail
-	codeKey       []byte
-	passwords     *hasher
-	key           paseto.V4SymmetricKey
-	tokens        *tokenCache
-	limits        *limits
-	countGuess    func(context.Context, Guess) (time.Duration, error)
-	signUps       *ratelimit.Limiter
+	rows       store.Rows
+	now        func() time.Time
+	ended      func(context.Context, string)
+	policy     Policy // may be nil
+	mail       Mail
+	codeKey    []byte
+	passwords  *hasher
+	key        paseto.V4SymmetricKey
+	tokens     memo.Table[social.Identity] // by the hash of the token
+	limits     *limits
+	countGuess func(context.Context, Guess) (time.Duration, error)
+	signUps    *ratelimit.Limiter
 }
 
 // New returns the service. It fails only if a limit in cfg is out of range.
 func New(cfg Config) (*Service, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
-	}
-	if cfg.Current == nil {
-		cfg.Current = func(context.Context, store.Slot) bool { return false }
 	}
 	if cfg.Ended == nil {
 		cfg.Ended = func(context.Context, string) {}
@@ -125,12 +117,9 @@ func New(cfg Config) (*Service, error) {
 	if err != nil {
 		return nil, fmt.Errorf("derive the key of codes: %w", err)
 	}
-	tokens, err := newTokenCache()
-	if err != nil {
-		return nil, err
-	}
+	tokens := memo.NewTable(cfg.Cache, "tokens", func(g social.Identity) int { return identityBytes + len(g.Scopes) })
 	return &Service{
-		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, ended: cfg.Ended,
+		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}, nil

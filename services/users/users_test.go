@@ -49,11 +49,10 @@ func newFixture(t testing.TB) fixture {
 	t.Helper()
 	c := &clock{at: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	rows := servicetest.New(c.now)
-	s, err := users.New(users.Config{Rows: rows, Now: c.now, Current: rows.Current, HashCost: cheap})
+	s, err := users.New(users.Config{Rows: rows, Now: c.now, Cache: rows.NewCache(), HashCost: cheap})
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows.OnChange(s.Invalidate)
 	return fixture{s, rows, c}
 }
 

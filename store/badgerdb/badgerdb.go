@@ -36,6 +36,8 @@ type Config struct {
 	// Dir is the data directory. It is created if missing. Only one DB may use it at a
 	// time.
 	Dir string
+	// CacheBytes is the size limit of the cache of decompressed blocks. 0 means 16 MiB.
+	CacheBytes uint64
 	// Log receives Badger's messages. Nil discards them.
 	Log *slog.Logger
 	// Metrics is the registerer of the engine's metrics until Close. Nil registers none.

@@ -1,6 +1,7 @@
 package badgerdb
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -49,7 +50,7 @@ func badgerOptions(cfg Config) badger.Options {
 	o.MetricsEnabled = false  // they are global to the process; see metrics.go
 	o.MemTableSize = memTable
 	o.NumMemtables = 2
-	o.BlockCacheSize = 16 << 20
+	o.BlockCacheSize = int64(cmp.Or(cfg.CacheBytes, 16<<20))
 	o.IndexCacheSize = 8 << 20
 	o.NumCompactors = 0 // compactor.go runs compactions and delays moves
 	o.NumLevelZeroTablesStall = math.MaxInt

@@ -9,7 +9,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/p2p"
 	"grapevine/store"
-	"grapevine/store/replica/internal/subscription"
+	"grapevine/store/memo"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/rowcache"
 )
@@ -26,6 +26,11 @@ func (s *Store) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error)
 		}
 	}
 	return rows, err
+}
+
+// ScanMany implements store.Rows.
+func (s *Store) ScanMany(ctx context.Context, rs ...store.Range) ([][]store.Entry, error) {
+	return s.scans().run(ctx, rs)
 }
 
 // CountMany implements store.Rows.
@@ -60,25 +65,39 @@ func (s *Store) counts() batchRead[store.Range, int] {
 	}
 }
 
-// scans returns the batchRead for range scans. Its batches hold a single range.
 func (s *Store) scans() batchRead[store.Range, []store.Entry] {
 	return batchRead[store.Range, []store.Entry]{
 		s: s, op: OpScan, asRead: store.RangeRead, answer: func(a rowcache.Answer) []store.Entry { return a.Entries },
-		local: func(s *Store, rs []store.Range) ([][]store.Entry, error) {
-			found, err := s.scanLocal(rs[0])
-			return [][]store.Entry{found}, err
-		},
-		at: func(s *Store, ctx context.Context, p store.Partition, rs []store.Range) ([][]store.Entry, error) {
-			found, err := s.scanAt(ctx, p, rs[0])
-			return [][]store.Entry{found}, err
-		},
+		local: (*Store).scanManyLocal, at: (*Store).scanManyAt,
 	}
 }
 
-func (m batchRead[Q, A]) slot(q Q) store.Slot { return m.asRead(q).Slot }
-func (m batchRead[Q, A]) group(q Q) subscription.Group {
-	return subscription.GroupOfRange(m.asRead(q).Range)
+func (s *Store) scanManyLocal(rs []store.Range) (found [][]store.Entry, err error) {
+	found = make([][]store.Entry, len(rs))
+	for i := 0; i < len(rs) && err == nil; i++ {
+		found[i], err = s.scanLocal(rs[i])
+	}
+	return found, err
 }
+
+// scanManyAt scans ranges of one partition concurrently, since each may take several round trips.
+func (s *Store) scanManyAt(ctx context.Context, p store.Partition, rs []store.Range) (found [][]store.Entry, err error) {
+	found = make([][]store.Entry, len(rs))
+	if len(rs) == 1 {
+		found[0], err = s.scanAt(ctx, p, rs[0])
+		return found, err
+	}
+	group, ctx := groupWithLimit(ctx, maxConcurrentReads)
+	for i, r := range rs {
+		group.Go(func() (err error) {
+			found[i], err = s.scanAt(ctx, p, r)
+			return err
+		})
+	}
+	return found, group.Wait()
+}
+
+func (m batchRead[Q, A]) slot(q Q) store.Slot { return m.asRead(q).Slot }
 
 // readGroup is a set of queries that are read together: those sent to one node or, if node is "",
 // those of one partition.
@@ -95,19 +114,22 @@ const maxConcurrentReads = 16
 // one is like run, for a single query.
 func (m batchRead[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
 	if qs := []Q{q}; !m.caches(ctx, qs) {
+		memo.Observe(ctx, qs, m.asRead)
 		as, err := m.at(m.s, ctx, m.s.partitionOf(m.slot(q)), qs)
 		return as, noteGap(ctx, err)
 	}
 	return m.run(ctx, []Q{q})
 }
 
-// caches reports whether any of the queries uses the row cache.
+// caches reports whether any of the queries uses the row cache, at least for this node's own rows.
 func (m batchRead[Q, A]) caches(ctx context.Context, qs []Q) bool {
-	return store.RequestOf(ctx).AllowsSubscriptions() && slices.ContainsFunc(qs, func(q Q) bool { return m.s.cfg.Cached(m.asRead(q).Family) })
+	r := store.RequestOf(ctx)
+	return r != nil && r.Consistency == store.One && slices.ContainsFunc(qs, func(q Q) bool { return m.s.cfg.Cached(m.asRead(q).Family) })
 }
 
 // run answers a batch from the cache, and reads the rest.
 func (m batchRead[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
+	memo.Observe(ctx, qs, m.asRead)
 	if !m.caches(ctx, qs) {
 		return m.uncached(ctx, qs)
 	}
@@ -283,12 +305,12 @@ func (m batchRead[Q, A]) ask(ctx context.Context, b *readGroup[Q]) (as []A, err 
 			request.Needs = append(request.Needs, wire.PartitionDemand{Partition: p, Demand: d})
 		}
 	}
-	if m.lookup == nil || m.s.subscriber.Follows(b.node) && m.caches(ctx, b.queries) {
+	if m.lookup == nil || m.s.subscriber.Follows(b.node) && store.RequestOf(ctx).AllowsSubscriptions() && m.caches(ctx, b.queries) {
 		as, err = m.fill(b.queries, func(reads []store.Read) ([]rowcache.Result, error) {
 			return m.s.subscriber.FillFrom(ctx, b.node, request.Needs, reads)
 		})
 	} else if as, err = m.lookup(m.s, ctx, b.node, request, b.queries); err == nil {
-		untracked(ctx, m.s, m.group, b.queries...)
+		memo.Untracked(ctx)
 	}
 	if errors.Is(err, wire.ErrNotServing) {
 		for _, p := range b.partitions {

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -16,73 +17,89 @@ import (
 	"grapevine/store/rowcache"
 )
 
-// cacheBytes is the maximum size of the row cache.
-const cacheBytes = 32 << 20
+// defaultCacheBytes is the default of Config.CacheBytes.
+const defaultCacheBytes = 32 << 20
 
 // openCache creates the row cache and the feeds for the caches of other nodes.
 func (s *Store) openCache() {
 	s.subscriber = subscription.NewSubscriber(subscription.Config{
-		Cluster: cacheHost{s}, Cache: must(rowcache.New(cacheBytes)), Cached: s.cfg.Cached, Invalidate: s.cfg.Invalidate,
+		Cluster: cacheHost{s}, Cache: must(rowcache.New(cmp.Or(s.cfg.CacheBytes, defaultCacheBytes))), Cached: s.cfg.Cached, Invalidate: s.cfg.Invalidate,
 		Spawn: func(fn func(context.Context)) { s.spawn(func() { fn(s.ctx) }) },
 	})
 	// Only the applier starts feeds, and Close is waiting for it.
 	s.publisher = subscription.NewPublisher(cacheHost{s}, func(fn func(context.Context)) { s.done.Go(func() { fn(s.ctx) }) })
 }
 
-// fromCache calls hit for each of n reads that the cache answers, and returns the indexes of the others.
-// It waits for all expired leases at once.
-func (s *Store) fromCache(ctx context.Context, n int, read func(int) store.Read, hit func(int, rowcache.Answer)) (missed []int) {
-	try := func(i int, r store.Read, usable bool) {
-		if usable {
-			if a, ok := s.subscriber.Answer(r); ok {
-				hit(i, a)
-				return
-			}
-		}
-		missed = append(missed, i)
-	}
+// CacheStats returns the statistics of the row cache.
+func (s *Store) CacheStats() store.CacheStats { return s.subscriber.CacheStats() }
+
+// eachUsable calls fn for each of n slots, in any order, with the reason why the request may use cached
+// rows of it, if there is one. slot returns false for rows that are never cached. It waits for all
+// expired leases at once.
+func (s *Store) eachUsable(ctx context.Context, n int, slot func(int) (store.Slot, bool), fn func(i int, local, subscribed bool)) {
 	var waiting []int
 	for i := range n {
-		r := read(i)
-		if !s.cfg.Cached(r.Family) {
-			try(i, r, false)
-		} else if s.Current(ctx, r.Slot) {
-			try(i, r, true)
-		} else if ok, pending := s.subscriber.Poll(ctx, r.Slot); !pending {
-			try(i, r, ok)
+		if at, cached := slot(i); !cached || s.Current(ctx, at) {
+			fn(i, cached, false)
+		} else if ok, pending := s.subscriber.Poll(ctx, at); !pending {
+			fn(i, false, ok)
 		} else {
 			waiting = append(waiting, i)
 		}
 	}
 	for _, i := range waiting {
-		try(i, read(i), s.Subscribed(ctx, read(i).Slot))
+		at, _ := slot(i)
+		fn(i, false, s.subscriber.Subscribed(ctx, at))
 	}
+}
+
+// fromCache calls hit for each of n reads that the cache answers, and returns the indexes of the others.
+func (s *Store) fromCache(ctx context.Context, n int, read func(int) store.Read, hit func(int, rowcache.Answer)) (missed []int) {
+	slot := func(i int) (store.Slot, bool) {
+		r := read(i)
+		return r.Slot, s.cfg.Cached(r.Family)
+	}
+	s.eachUsable(ctx, n, slot, func(i int, local, subscribed bool) {
+		if local || subscribed {
+			if a, ok := s.subscriber.Answer(read(i)); ok {
+				hit(i, a)
+				return
+			}
+		}
+		missed = append(missed, i)
+	})
 	return missed
 }
 
-// Subscribed implements store.Subscriptions.
-func (s *Store) Subscribed(ctx context.Context, slot store.Slot) bool {
-	return s.subscriber.Subscribed(ctx, slot)
+// Versions implements memo.Versions.
+func (s *Store) Versions(ctx context.Context, slots []store.Slot) []uint64 {
+	versions := make([]uint64, len(slots))
+	s.eachUsable(ctx, len(slots), func(i int) (store.Slot, bool) { return slots[i], true }, func(i int, local, subscribed bool) {
+		if local {
+			versions[i] = 1 // no change is ever missed
+		} else if subscribed {
+			versions[i] = s.subscriber.SlotVersion(slots[i])
+		}
+	})
+	return versions
 }
 
-// Expect implements store.Subscriptions.
-func (s *Store) Expect(ctx context.Context, slot store.Slot) { s.subscriber.Poll(ctx, slot) }
-
-// Version implements store.Subscriptions.
-func (s *Store) Version(slot store.Slot, families ...store.Family) uint64 {
-	return s.subscriber.Version(slot, families...)
-}
-
-// Prefetch implements store.Subscriptions.
+// Prefetch implements store.Prefetcher.
 func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
-	if !store.RequestOf(ctx).AllowsSubscriptions() {
+	if !store.RequestOf(ctx).AllowsSubscriptions() || s.placement.Load() == nil {
 		return
+	}
+	var remote [][]store.Read
+	for _, list := range lists {
+		if !s.stores(s.partitionOf(list[0].Slot)) {
+			remote = append(remote, list)
+		}
 	}
 	var reads, missed []store.Read
 	ignore := func(int, rowcache.Answer) {}
-	for _, i := range s.fromCache(ctx, len(lists), func(i int) store.Read { return lists[i][0] }, ignore) {
-		if s.subscriber.SourceFor(ctx, s.partitionOf(lists[i][0].Slot)) != "" {
-			reads = append(reads, lists[i]...)
+	for _, i := range s.fromCache(ctx, len(remote), func(i int) store.Read { return remote[i][0] }, ignore) {
+		if s.subscriber.SourceFor(ctx, s.partitionOf(remote[i][0].Slot)) != "" {
+			reads = append(reads, remote[i]...)
 		}
 	}
 	for _, i := range s.fromCache(ctx, len(reads), func(i int) store.Read { return reads[i] }, ignore) {
@@ -148,17 +165,6 @@ func (s *Store) flushOwners(ctx context.Context, p store.Partition, groups []sub
 		}
 	}
 	owners.Wait()
-}
-
-// untracked must be called after each read that a peer answered without a fill. No feed carries the
-// changes of these rows, so they must not be cached, even by a request that was allowed to cache
-// them.
-func untracked[Q any](ctx context.Context, s *Store, of func(Q) subscription.Group, qs ...Q) {
-	if store.RequestOf(ctx).AllowsSubscriptions() {
-		for _, q := range qs {
-			s.subscriber.Invalidate(of(q))
-		}
-	}
 }
 
 // cacheHost implements subscription.Cluster and subscription.Node.

@@ -11,6 +11,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/memo"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -26,6 +27,7 @@ type share struct {
 // ScanIndex implements store.Rows. If an owner fails, another one is asked for its
 // partitions.
 func (s *Store) ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entry, store.Coverage, error) {
+	memo.Untracked(ctx)
 	place := s.placement.Load()
 	if place == nil {
 		return nil, store.Coverage{}, store.ErrUnavailable

@@ -67,7 +67,7 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 		r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "grapevine", Subsystem: "replica", Name: name, Help: help},
 			func() float64 { return float64(of(s.Totals())) }))
 	}
-	total("cached_row_bytes", "Estimated memory of the cache of rows.", func(Totals) int64 { return int64(s.subscriber.CachedBytes()) })
+	total("cached_row_bytes", "Estimated memory of the cache of rows.", func(Totals) int64 { return int64(s.CacheStats().Bytes) })
 	total("log_entries", "Writes logged until every owner is known to have them.", func(t Totals) int64 { return t.LogEntries })
 	total("marked_rows", "Tombstones waiting for the write that they remove.", func(t Totals) int64 { return t.Marks })
 	total("hint_bytes", "Bytes of hints held for unreachable owners.", func(t Totals) int64 { return t.HintBytes })

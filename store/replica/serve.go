@@ -13,7 +13,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
-	"grapevine/store/replica/internal/subscription"
+	"grapevine/store/memo"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -248,13 +248,13 @@ func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partitio
 			rows = append(rows, row)
 		}
 	}
-	untracked(ctx, s, subscription.GroupOfKey, ks...)
+	memo.Untracked(ctx)
 	return rows, nil
 }
 
 // countRemote counts ranges on another node, in as many requests as their keys need.
 func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, rs []store.Range) ([]int, error) {
-	defer untracked(ctx, s, subscription.GroupOfRange, rs...)
+	memo.Untracked(ctx)
 	counts := make([]int, 0, len(rs))
 	for len(counts) < len(rs) {
 		part := fitting(rs[len(counts):], func(r store.Range) int { return len(r.Prefix) + len(r.After) })
@@ -272,7 +272,7 @@ func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partit
 
 // scanRemote scans a range on another node.
 func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, r store.Range) ([]store.Entry, error) {
-	defer untracked(ctx, s, subscription.GroupOfRange, r)
+	memo.Untracked(ctx)
 	return s.scanPages(ctx, node, r.After, r.Limit, func(after string, limit int) readRequest {
 		part := r
 		part.After, part.Limit = after, limit

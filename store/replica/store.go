@@ -59,6 +59,8 @@ type Config struct {
 	Cached func(store.Family) bool
 	// Invalidate is called with the keys of all changed rows.
 	Invalidate store.Invalidator
+	// CacheBytes is the size limit of the row cache. 0 means 32 MiB.
+	CacheBytes uint64
 	// Attachments, if not nil, is other per-partition data that follows the same placement.
 	Attachments Attachments
 	// Coordinated, if not nil, is called for every write that this node coordinated, with
@@ -87,7 +89,7 @@ type noAttachments struct{}
 func (noAttachments) Ready(*ring.Ring) bool            { return true }
 func (noAttachments) HandedOver(*ring.Ring, bool) bool { return true }
 
-// Store is a node's part of the replicated store. It implements store.Rows, store.Subscriptions and
+// Store is a node's part of the replicated store. It implements store.Rows, store.Prefetcher and
 // store.ChangeLog and is safe for concurrent use.
 type Store struct {
 	cfg     Config

@@ -14,6 +14,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
 	"grapevine/store"
+	"grapevine/store/memo"
 )
 
 // cacheReader reads a node's rows as requests do.
@@ -255,12 +256,13 @@ func TestOnlyBriefReadsOfOneOwnerUseSubscriptions(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, _ cacheReader, k store.Key, owners []p2p.NodeID) {
 		for _, r := range []*store.Request{nil, {}, {Brief: true, Consistency: store.Quorum}} {
-			if c.on(id(0)).Subscribed(store.WithRequest(c.t.Context(), r), k.Slot) {
+			if c.on(id(0)).Versions(store.WithRequest(c.t.Context(), r), []store.Slot{k.Slot})[0] != 0 {
 				t.Errorf("%+v uses a subscription", r)
 			}
 		}
-		if c.on(owners[0]).Version(k.Slot, k.Family) != 0 || c.on(id(0)).Version(k.Slot, k.Family) == 0 {
-			t.Error("the version is not 0 exactly for owners")
+		own, cached := c.on(owners[0]).Versions(brief(""), []store.Slot{k.Slot})[0], c.on(id(0)).Versions(brief(""), []store.Slot{k.Slot})[0]
+		if own == 0 || cached == 0 || own == cached {
+			t.Errorf("an owner has version %d, and a subscriber %d", own, cached)
 		}
 	})
 }
@@ -292,12 +294,23 @@ func TestRowsFromNonSourceOwnerAreNotCached(t *testing.T) {
 			}
 		}
 		c.calling.Store(&slow)
-		version := c.on(id(0)).Version(k.Slot, recent)
-		cache.shows("", unread, "") // answered by a hedged request
-		if c.on(id(0)).Version(k.Slot, recent) == version {
-			t.Error("the version still holds")
+		values, err := memo.NewCache(memo.Config{
+			Store: c.on(id(0)), Bytes: 1 << 20, SlotOf: func(string) (uint16, bool) { return uint16(k.Slot), true }, IDOf: func(k store.Key) string { return k.Sort },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		exists := memo.New(values, memo.Func[bool]{Size: func(bool) int { return 1 }, Compute: memo.Each(func(ctx context.Context, _ string) (bool, error) {
+			rows, err := c.on(id(0)).GetMany(ctx, []store.Key{unread})
+			return err == nil && rows[0].Exists(), err
+		})})
+		if found, err := exists.Get(brief(""), k.Sort); found || err != nil { // answered by a hedged request
+			t.Errorf("from another owner: %v, %v", found, err)
 		}
 		c.calling.Store(nil)
+		if found, err := exists.Get(brief(""), k.Sort); !found || err != nil {
+			t.Errorf("from the source: %v, %v", found, err)
+		}
 		cache.keeps("", unread, "on the source alone")
 	})
 }

@@ -2,7 +2,6 @@ package rowcache
 
 import (
 	"slices"
-	"sort"
 	"sync"
 
 	"grapevine/crdt"
@@ -20,8 +19,8 @@ const (
 	// maxGroupBytes is the maximum size of a group. It also limits the cost of inserting a row.
 	maxGroupBytes = 1 << 20
 
-	// Estimates of the memory that a group, a row and a span take besides their keys and values.
-	groupBytes, rowBytes, fieldBytes, spanBytes = 320, 224, 80, 192
+	// Estimates of the memory that a group and a span take.
+	groupBytes, spanBytes = 320, 192
 )
 
 // group is the cached rows of one family in one slot.
@@ -37,66 +36,37 @@ type group struct {
 
 // content is the cached data of a group.
 type content struct {
-	rows     []store.Entry // all existing rows in known, ascending
-	known    spans         // the examined keys, plus all keys after the last row that existed at the first read
-	examined spans         // the keys that reads have examined
-	hasLast  bool          // known extends to infinity
-	bytes    int
-	added    int // rows that changes have added
-}
-
-func sizeOf(e store.Entry) int {
-	n := rowBytes + len(e.Key.Sort)
-	for _, b := range e.Row.Births {
-		n += len(b.Value)
-	}
-	for _, f := range e.Row.Fields {
-		n += fieldBytes + len(f.Value)
-	}
-	return n
-}
-
-// index returns the position of the first row whose key is not less than key.
-func (c *content) index(key string) int {
-	return sort.Search(len(c.rows), func(i int) bool { return c.rows[i].Key.Sort >= key })
+	rows     packed // all existing rows in known, and those that were read one by one
+	known    spans  // the examined keys, plus all keys after the last row that existed at the first read
+	examined spans  // the keys that scans have examined, and those that were found absent
+	hasLast  bool   // known extends to infinity
+	added    int    // rows that changes have added
 }
 
 // get returns a row, and whether it is known. A row counts as absent only if a read found it
 // absent: a caller that learns of a new row in another way, such as from a timeline, may request it
 // before its change arrives.
 func (c *content) get(key string) (crdt.Row, bool) {
-	if i := c.index(key); i < len(c.rows) && c.rows[i].Key.Sort == key {
-		return c.rows[i].Row, true
+	if i, found := c.rows.search(key); found {
+		return c.rows.row(i), true
 	}
 	return crdt.Row{}, c.examined.has(key)
 }
 
-// scan returns the rows of a range in ascending order, without copying them, and whether they are known.
-func (c *content) scan(r store.Range) ([]store.Entry, bool) {
+// scan returns the positions of the rows of a range, and whether they are known.
+func (c *content) scan(r store.Range) (from, to int, known bool) {
 	s := spanOf(r)
-	rows := c.rows[c.index(s.lo):c.index(max(s.lo, s.hi))]
+	from, to = c.rows.within(s)
 	switch {
-	case len(rows) < r.Limit:
+	case to-from < r.Limit:
 	case r.Reverse:
-		rows = rows[len(rows)-r.Limit:]
-		s.lo = rows[0].Key.Sort
+		from = to - r.Limit
+		s.lo = string(c.rows.key(from))
 	default:
-		rows = rows[:r.Limit]
-		s.hi = next(rows[len(rows)-1].Key.Sort)
+		to = from + r.Limit
+		s.hi = next(string(c.rows.key(to - 1)))
 	}
-	return rows, c.known.covers(s)
-}
-
-// replace replaces the rows in a span. rows must be in ascending order.
-func (c *content) replace(s span, rows ...store.Entry) {
-	from, to := c.index(s.lo), c.index(max(s.lo, s.hi))
-	for _, e := range c.rows[from:to] {
-		c.bytes -= sizeOf(e)
-	}
-	for _, e := range rows {
-		c.bytes += sizeOf(e)
-	}
-	c.rows = slices.Replace(c.rows, from, to, rows...)
+	return from, to, c.known.covers(s)
 }
 
 // addResult adds the result of a read.
@@ -107,7 +77,7 @@ func (c *content) addResult(read store.Read, result Result) {
 	if result.Count != len(result.Entries) {
 		return
 	}
-	s, rows := span{read.Prefix, next(read.Prefix)}, result.Entries
+	s, rows := only(read.Prefix), result.Entries
 	if read.Kind != store.ReadRow {
 		s = examined(read.Range, rows)
 	}
@@ -115,23 +85,38 @@ func (c *content) addResult(read store.Read, result Result) {
 		rows = slices.Clone(rows)
 		slices.Reverse(rows)
 	}
-	c.replace(s, rows...)
+	from, to := c.rows.within(s)
+	c.rows.replace(from, to, rows...)
+	if read.Kind != store.ReadRow || len(rows) == 0 {
+		c.examine(s)
+	}
+}
+
+func (c *content) examine(s span) {
 	c.known, c.examined = c.known.with(s), c.examined.with(s)
 }
 
-// change applies the new state of a row whose key is known.
-func (c *content) change(e store.Entry) {
-	s, before := span{e.Key.Sort, next(e.Key.Sort)}, len(c.rows)
-	if e.Row.Exists() {
-		c.replace(s, e)
-	} else {
-		c.replace(s)
+// change applies the new state of a row, if the row is cached or would be.
+func (c *content) change(k store.Key, state func() crdt.Row) {
+	i, found := c.rows.search(k.Sort)
+	if !found && !c.known.has(k.Sort) {
+		return
 	}
-	c.added += len(c.rows) - before
+	switch e := (store.Entry{Key: k, Row: state()}); {
+	case e.Row.Exists() && found:
+		c.rows.replace(i, i+1, e)
+	case e.Row.Exists():
+		c.rows.replace(i, i, e)
+		c.added++
+	case found:
+		c.rows.replace(i, i+1)
+		c.examine(only(k.Sort))
+		c.added--
+	}
 }
 
-func (c *content) size() int { return groupBytes + c.bytes + spanBytes*len(c.examined) }
+func (c *content) size() int { return groupBytes + c.rows.size() + spanBytes*len(c.examined) }
 
 func (c *content) overgrown() bool {
-	return c.size() > maxGroupBytes || c.added > max(minGrowth, len(c.rows)/2)
+	return c.size() > maxGroupBytes || c.added > max(minGrowth, c.rows.len()/2)
 }

@@ -14,15 +14,17 @@ import (
 	"slices"
 
 	"github.com/maypok86/otter/v2"
+	"github.com/maypok86/otter/v2/stats"
 
 	"grapevine/crdt"
 	"grapevine/store"
 )
 
-// Cache is a size-limited row cache. It is safe for concurrent use. Callers must not modify the
-// rows that they pass in or receive.
+// Cache is a size-limited row cache. It is safe for concurrent use. It copies the rows that it
+// is given and those that it returns.
 type Cache struct {
 	groups *otter.Cache[uint32, weighed]
+	counts *stats.Counter
 }
 
 // weighed is a group with its size at some moment.
@@ -33,18 +35,27 @@ type weighed struct {
 
 // New returns a cache of about maxBytes.
 func New(maxBytes uint64) (*Cache, error) {
+	counts := stats.NewCounter()
 	groups, err := otter.New(&otter.Options[uint32, weighed]{
 		MaximumWeight: maxBytes,
 		Weigher:       func(_ uint32, w weighed) uint32 { return w.bytes },
 		Executor:      func(fn func()) { fn() }, // start no background goroutines
+		OnAtomicDeletion: func(e otter.DeletionEvent[uint32, weighed]) {
+			if e.WasEvicted() {
+				counts.RecordEviction(e.Value.bytes)
+			}
+		},
 	})
-	return &Cache{groups}, err
+	return &Cache{groups, counts}, err
 }
 
 func keyOf(slot store.Slot, family store.Family) uint32 { return uint32(family)<<16 | uint32(slot) }
 
-// Bytes estimates the memory that the cache takes.
-func (c *Cache) Bytes() uint64 { return c.groups.WeightedSize() }
+// Stats counts reads. Its entries are row groups.
+func (c *Cache) Stats() store.CacheStats {
+	s := c.counts.Snapshot()
+	return store.CacheStats{Hits: s.Hits, Misses: s.Misses, Evictions: s.Evictions, Entries: c.groups.EstimatedSize(), Bytes: c.groups.WeightedSize()}
+}
 
 // Answer is the answer to a read. Only the field for the read's kind is set.
 type Answer struct {
@@ -53,12 +64,19 @@ type Answer struct {
 	Count   int
 }
 
-// Answer answers a read, if the cache can.
+// Answer answers a read, if the cache can. It counts a hit; Begin counts a miss.
 func (c *Cache) Answer(read store.Read, version uint64) (a Answer, ok bool) {
 	g, ok := c.groups.GetIfPresent(keyOf(read.Slot, read.Family))
 	if !ok || g.version != version {
 		return a, false
 	}
+	if a, ok = g.answer(read); ok {
+		c.counts.RecordHits(1)
+	}
+	return a, ok
+}
+
+func (g *group) answer(read store.Read) (a Answer, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.unread = 0
@@ -66,9 +84,9 @@ func (c *Cache) Answer(read store.Read, version uint64) (a Answer, ok bool) {
 		a.Row, ok = g.get(read.Prefix)
 		return a, ok
 	}
-	rows, ok := g.scan(read.Range)
-	if a.Count = len(rows); ok && read.Kind == store.ReadRange && len(rows) > 0 {
-		if a.Entries = slices.Clone(rows); read.Reverse {
+	from, to, ok := g.scan(read.Range)
+	if a.Count = to - from; ok && read.Kind == store.ReadRange {
+		if a.Entries = g.rows.entries(read.Range, from, to); read.Reverse {
 			slices.Reverse(a.Entries)
 		}
 	}
@@ -106,6 +124,7 @@ type Fill struct {
 
 // Begin must be called before the store is read.
 func (c *Cache) Begin(read store.Read, version uint64) Fill {
+	c.counts.RecordMisses(1)
 	g, _ := c.groups.Compute(keyOf(read.Slot, read.Family), func(old weighed, found bool) (weighed, otter.ComputeOp) {
 		if found && old.version == version {
 			return old, otter.CancelOp
@@ -128,9 +147,8 @@ func (f Fill) End(result Result, position uint64) {
 	f.cache.unlock(keyOf(f.read.Slot, f.read.Family), g)
 }
 
-// Apply applies a change. row returns the new state, in memory that the cache may retain; it is
-// called only if needed. Apply reports whether the cache wants further changes to the family in the
-// slot.
+// Apply applies a change. row returns the new state, and is called only if needed. Apply reports
+// whether the cache wants further changes to the family in the slot.
 func (c *Cache) Apply(k store.Key, row func() crdt.Row, version, position uint64) (wanted bool) {
 	key := keyOf(k.Slot, k.Family)
 	held, ok := c.groups.GetEntryQuietly(key)
@@ -146,9 +164,7 @@ func (c *Cache) Apply(k store.Key, row func() crdt.Row, version, position uint64
 		c.groups.Invalidate(key)
 		return false
 	}
-	if g.known.has(k.Sort) {
-		g.change(store.Entry{Key: k, Row: row()})
-	}
+	g.change(k, row)
 	c.unlock(key, g)
 	return true
 }

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"grapevine/crdt"
+	"grapevine/crdt/causal"
 	"grapevine/store"
 	"grapevine/store/rowcache"
 )
@@ -33,7 +34,7 @@ func newFixture(t rapid.TB, bytes uint64) *fixture {
 // set writes a row, or removes it if value is empty, and reports whether the cache wants more changes.
 func (w *fixture) set(key, value string) bool {
 	if delete(w.rows, key); value != "" {
-		w.rows[key] = crdt.Row{Births: []crdt.Birth{{Value: []byte(value)}}}
+		w.rows[key] = crdt.Row{Births: []crdt.Birth{{Dot: causal.Dot{Replica: 1, Seq: 1}, Value: []byte(value)}}}
 	}
 	w.position++
 	return w.cache.Apply(store.Key{Sort: key}, func() crdt.Row { return w.rows[key] }, 0, w.position)
@@ -172,7 +173,7 @@ func TestUnreadTimelineGrowthIsLimited(t *testing.T) {
 			misses++
 		}
 	}
-	if bytes := w.cache.Bytes(); bytes > 30_000 || misses > 20 {
+	if bytes := w.cache.Stats().Bytes; bytes > 30_000 || misses > 20 {
 		t.Errorf("%d bytes and %d misses for 1000 reads of 20 rows", bytes, misses)
 	}
 }

@@ -17,6 +17,9 @@ var infinity = strings.Repeat("\xff", store.MaxSort+1)
 // next returns the least string that is greater than s.
 func next(s string) string { return s + "\x00" }
 
+// only returns the span of one key.
+func only(key string) span { return span{key, next(key)} }
+
 // spanOf returns the keys that a range selects, whatever its limit.
 func spanOf(r store.Range) span {
 	s := span{r.Prefix, infinity}

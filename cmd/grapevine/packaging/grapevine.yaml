@@ -70,6 +70,11 @@
 # interval. A node without peers stops immediately.
 #drain-seconds: 2
 
+# Memory for all caches together, in MiB. A busy node with full caches takes about twice as
+# much, plus 200 MiB. 0 means a quarter of the memory that the machine, container or service
+# allows.
+#cache-mb: 0
+
 # Disk space for caching files that are stored on other nodes, in MiB. 0 disables the cache.
 #file-cache: 1024
 

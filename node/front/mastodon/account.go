@@ -63,12 +63,11 @@ var roles = map[social.Role]accountRole{
 
 // account renders a user with current counts, for a profile.
 func (c *call) account(u social.User) (*account, error) {
-	c.f.counts.Drop(u.ID)
-	all, err := c.accounts([]social.User{u})
-	if err != nil {
+	p := person{user: u}
+	if err := unlessUnavailable(c.count(u.ID, &p.counts)); err != nil {
 		return nil, err
 	}
-	return all[0], nil
+	return c.renderAccount(p), nil
 }
 
 // accounts renders users in order. Their counts may be stale; see countAge.
@@ -88,6 +87,14 @@ func (c *call) accounts(users []social.User) ([]*account, error) {
 type person struct {
 	user   social.User
 	counts accountCounts
+}
+
+// equal reports whether two people look the same.
+func (p person) equal(other person) bool {
+	if a, b := p.user.Fields, other.user.Fields; a != nil && b != nil && slices.Equal(*a, *b) {
+		p.user.Fields = b
+	}
+	return p == other
 }
 
 // people loads users by id, omitting those that do not exist. Ids may repeat.

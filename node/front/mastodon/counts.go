@@ -5,20 +5,18 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"grapevine/services/platform/cache"
 	"grapevine/services/posts"
 	"grapevine/services/social"
+	"grapevine/store/memo"
 )
 
 // Every status contains its author's counts, which apps show only on a profile. Counting for each
 // page would cost more than the page itself, so lists use cached counts. These are up to countAge
 // old, plus a second for each post that had to be examined, up to maxCountAge.
 const (
-	countAge        = time.Minute
-	maxCountAge     = 10 * time.Minute
-	countCacheBytes = 8 << 20
-	countEntryBytes = 224
-	countsAtOnce    = 8
+	countAge     = time.Minute
+	maxCountAge  = 10 * time.Minute
+	countsAtOnce = 8
 )
 
 type accountCounts struct {
@@ -27,8 +25,8 @@ type accountCounts struct {
 	expires   time.Time
 }
 
-func newCountCache() (*cache.Cache[accountCounts], error) {
-	return cache.New(countCacheBytes, func(string, accountCounts) uint32 { return countEntryBytes })
+func newCountCache(c *memo.Cache) memo.Table[accountCounts] {
+	return memo.NewTable(c, "account_counts", func(accountCounts) int { return 96 })
 }
 
 // countsOf returns the counts of users, in order. Counts that cannot be read now are stale or zero.
@@ -47,7 +45,6 @@ func (c *call) countsOf(users []social.User) ([]accountCounts, error) {
 // count sets into to the current counts of a user, and caches them.
 func (c *call) count(user string, into *accountCounts) (err error) {
 	var n accountCounts
-	drops := c.f.counts.Drops(user)
 	if n.relations, err = c.f.Graph.Counts(c.ctx, user); err != nil {
 		return err
 	}
@@ -55,7 +52,7 @@ func (c *call) count(user string, into *accountCounts) (err error) {
 		return err
 	}
 	n.expires = c.f.Now().Add(min(countAge+time.Duration(n.posts.Open)*time.Second, maxCountAge))
-	c.f.counts.Put(user, n, drops)
+	c.f.counts.Put(user, n)
 	*into = n
 	return nil
 }

@@ -2,33 +2,27 @@ package mastodon
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
-	"sync/atomic"
 
-	"grapevine/services/platform/cache"
 	"grapevine/services/social"
+	"grapevine/store/memo"
 )
 
 // rawJSON is a reply that is already encoded.
 type rawJSON []byte
 
-// encodedStatus is the JSON of a status, with all the input that it was rendered from. Most viewers
-// see the same post, and comparing costs much less than rendering. An entry is used only for equal
-// input, so nothing needs invalidation and no viewer gets another viewer's version.
+// encodedStatus is the JSON of a status, with all the input that it was rendered from. The posts service
+// returns the same pointer while a post looks the same, to whichever viewer. An entry is used only for the
+// same input, so nothing needs invalidation and no viewer gets another viewer's version.
 type encodedStatus struct {
-	post   atomic.Pointer[social.Post] // the latest equal post, since services often return the same pointer
-	people []person                    // in the order of appendPeople
+	post   *social.Post
+	people []person // in the order of appendPeople
 	json   []byte
 }
 
-const (
-	statusCacheBytes = 32 << 20
-	statusEntryBytes = 1024 // of an entry and its post, excluding strings
-)
-
-func newStatusCache() (*cache.Cache[*encodedStatus], error) {
-	return cache.New(statusCacheBytes, func(_ string, e *encodedStatus) uint32 { return uint32(len(e.json)*3/2 + statusEntryBytes) })
+func newStatusCache(c *memo.Cache) memo.Table[*encodedStatus] {
+	const inputBytes = 1024 // besides its texts
+	return memo.NewTable(c, "encoded_statuses", func(e *encodedStatus) int { return len(e.json)*3/2 + inputBytes })
 }
 
 // encodeStatuses is like statuses, but returns JSON, for a page that is the whole reply.
@@ -65,11 +59,8 @@ func (c *call) encodeStatus(p *social.Post, people map[string]person) ([]byte, e
 	if slices.Contains(ids, c.who.User) { // the viewer's own account and posts show more
 		key += " " + c.who.User
 	}
-	same := func(id string, cached person) bool {
-		return people[id] == cached || reflect.DeepEqual(people[id], cached)
-	}
-	if e, ok := c.f.encoded.Get(key); ok && slices.EqualFunc(ids, e.people, same) && (e.post.Load() == p || reflect.DeepEqual(e.post.Load(), p)) {
-		e.post.Store(p)
+	same := func(id string, cached person) bool { return cached.equal(people[id]) }
+	if e, ok := c.f.encoded.Get(key); ok && e.post == p && slices.EqualFunc(ids, e.people, same) {
 		return e.json, nil
 	}
 	s := c.renderStatus(p, people)
@@ -80,11 +71,10 @@ func (c *call) encodeStatus(p *social.Post, people map[string]person) ([]byte, e
 	if err != nil {
 		return nil, fmt.Errorf("encode post %s: %w", p.ID, err)
 	}
-	e := &encodedStatus{json: slices.Clip(b)}
-	e.post.Store(p)
+	e := &encodedStatus{post: p, json: slices.Clip(b)}
 	for _, id := range ids {
 		e.people = append(e.people, people[id])
 	}
-	c.f.encoded.Put(key, e, c.f.encoded.Drops(key))
+	c.f.encoded.Put(key, e)
 	return e.json, nil
 }

@@ -6,7 +6,6 @@ package mastodon
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -26,7 +25,6 @@ import (
 	"grapevine/services/moderation"
 	"grapevine/services/notify"
 	"grapevine/services/oauth"
-	"grapevine/services/platform/cache"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/posts"
 	"grapevine/services/push"
@@ -35,6 +33,7 @@ import (
 	"grapevine/services/timeline"
 	"grapevine/services/trends"
 	"grapevine/services/users"
+	"grapevine/store/memo"
 )
 
 // Config holds the services that the front calls. Only PublicURL and PostLimit are optional.
@@ -69,6 +68,7 @@ type Config struct {
 	Census        *insights.Census
 	Jobs          *jobs.Service
 	Scheduler     *builtin.Service
+	Cache         *memo.Cache
 }
 
 // Publishing is what the front needs of services/publishing.
@@ -87,26 +87,18 @@ type Front struct {
 	mux     *http.ServeMux
 	table   []*route
 	mounted http.Handler
-	counts  *cache.Cache[accountCounts]
-	encoded *cache.Cache[*encodedStatus]
+	counts  memo.Table[accountCounts]
+	encoded memo.Table[*encodedStatus]
 }
 
 // New returns the front.
-func New(cfg Config) (*Front, error) {
+func New(cfg Config) *Front {
 	cfg.PublicURL = strings.TrimSuffix(cfg.PublicURL, "/")
-	counts, err := newCountCache()
-	if err != nil {
-		return nil, fmt.Errorf("mastodon: create the count cache: %w", err)
-	}
-	encoded, err := newStatusCache()
-	if err != nil {
-		return nil, fmt.Errorf("mastodon: create the status cache: %w", err)
-	}
-	f := &Front{Config: cfg, mux: http.NewServeMux(), counts: counts, encoded: encoded}
+	f := &Front{Config: cfg, mux: http.NewServeMux(), counts: newCountCache(cfg.Cache), encoded: newStatusCache(cfg.Cache)}
 	f.routes()
 	f.mux.HandleFunc("/", f.noRoute)
 	f.mounted = cfg.Gateway.Mount(f)
-	return f, nil
+	return f
 }
 
 // routes fills the route table.

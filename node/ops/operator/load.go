@@ -42,7 +42,7 @@ func (s *Service) Load(context.Context) (apitypes.Load, error) {
 			CPUSeconds: f.sum("process_cpu_seconds_total"), MemoryBytes: f.sum("process_resident_memory_bytes"),
 			Goroutines: float64(runtime.NumGoroutine()),
 		},
-		Hot: s.cfg.Heat.top(),
+		Hot: s.cfg.Heat.top(), Caches: f.caches(),
 	}, nil
 }
 
@@ -70,6 +70,18 @@ func (f metricSet) sum(name string) (total float64) {
 		total += m.GetCounter().GetValue() + m.GetGauge().GetValue()
 	}
 	return total
+}
+
+// caches returns the load of each cache, in the order of names.
+func (f metricSet) caches() (all []apitypes.CacheLoad) {
+	hits, misses, bytes := f["grapevine_cache_hits_total"], f["grapevine_cache_misses_total"], f["grapevine_cache_bytes"]
+	for i := range min(len(hits), len(misses), len(bytes)) { // each is sorted by its only label
+		all = append(all, apitypes.CacheLoad{
+			Name: hits[i].GetLabel()[0].GetValue(), Hits: hits[i].GetCounter().GetValue(),
+			Misses: misses[i].GetCounter().GetValue(), Bytes: bytes[i].GetGauge().GetValue(),
+		})
+	}
+	return all
 }
 
 // times is a histogram of durations in seconds.

@@ -40,10 +40,8 @@ func newFixture(t *testing.T) *fixture {
 	w.rows = servicetest.New(now)
 	accounts, err := users.New(users.Config{Rows: w.rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
-	relations, err := graph.New(graph.Config{Rows: w.rows, Users: accounts, Now: now})
-	w.must(err)
-	postService, err := posts.New(posts.Config{Rows: w.rows, Users: accounts, Now: now})
-	w.must(err)
+	relations := graph.New(graph.Config{Rows: w.rows, Users: accounts, Now: now})
+	postService := posts.New(posts.Config{Rows: w.rows, Users: accounts, Now: now})
 	kept := files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}, Now: now})
 	w.Service = &builtin.Service{
 		Jobs: jobs.New(jobs.Config{Rows: w.rows, Now: now}), Posts: postService, Files: kept, Now: now,

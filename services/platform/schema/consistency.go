@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"golang.org/x/sync/errgroup"
-
 	"grapevine/crdt"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -88,7 +86,7 @@ func GetConfirmed(ctx context.Context, rows store.Rows, keys ...store.Key) ([]cr
 const fewRows = 512
 
 // ReaderRows returns reads of the rows that affect how every page looks to a user, for
-// Subscriptions.Prefetch.
+// Prefetcher.Prefetch.
 func ReaderRows(user string) []store.Read {
 	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)))
 	for _, family := range [...]store.Family{
@@ -98,19 +96,6 @@ func ReaderRows(user string) []store.Read {
 		reads = append(reads, store.RangeRead(Of(family, user, "", true, fewRows)))
 	}
 	return reads
-}
-
-// ScanEach scans several ranges concurrently, since each may take a round trip.
-func ScanEach(ctx context.Context, rows store.Rows, rs ...store.Range) ([][]store.Entry, error) {
-	found := make([][]store.Entry, len(rs))
-	var group errgroup.Group
-	for i, r := range rs {
-		group.Go(func() (err error) {
-			found[i], err = rows.Scan(ctx, r)
-			return err
-		})
-	}
-	return found, group.Wait()
 }
 
 // NotFoundAsBehind converts store.ErrNotFound, from a write's condition on a row that was just

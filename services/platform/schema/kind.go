@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/memo"
 )
 
 // KindOf returns the declaration of a family, and the zero Kind for a family that this
@@ -31,7 +33,7 @@ func Indexed(f store.Family) bool { return kinds[f].Trait == indexed }
 // pages and profiles are built from. Others are rarely read twice, or determine what a write does.
 func Cached(f store.Family) bool {
 	switch f {
-	case FamilyUser, FamilyCredential, FamilyRevoked, FamilyName,
+	case FamilyUser, FamilyCredential, FamilyRevoked, FamilyGrant, FamilyName,
 		FamilyFollowing, FamilyFollower, FamilyApplied, FamilyApplicant, FamilyAgreed, FamilyAsked, FamilyBlock, FamilyBlockedBy, FamilyMute,
 		FamilyPost, FamilyAuthorPost, FamilyHome, FamilyMerged, FamilyTagged, FamilyFollowedTag, FamilyMentioned, FamilyPinned,
 		FamilyLiked, FamilyLike, FamilyReposted, FamilyRepost, FamilyBookmarked, FamilyReply, FamilyUncounted, FamilyDiscounted, FamilyVote,
@@ -40,6 +42,12 @@ func Cached(f store.Family) bool {
 	default:
 		return false
 	}
+}
+
+// NewCache returns a cache of the given size for values that are computed from the rows of an account
+// or a post.
+func NewCache(rows memo.Versions, bytes uint64) (*memo.Cache, error) {
+	return memo.NewCache(memo.Config{Store: rows, Bytes: bytes, SlotOf: social.SlotOf, IDOf: First})
 }
 
 // Stamp returns a number that increases with the time of the post in a key, for the families in

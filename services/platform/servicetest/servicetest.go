@@ -15,6 +15,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/store/memo"
 )
 
 // Partitions is the number of partitions of a Store.
@@ -56,6 +57,21 @@ func New(now func() time.Time) *Store {
 
 // Current returns true: the store is local and complete.
 func (s *Store) Current(context.Context, store.Slot) bool { return true }
+
+// Versions implements memo.Versions: the store is local and complete.
+func (s *Store) Versions(_ context.Context, slots []store.Slot) []uint64 {
+	return slices.Repeat([]uint64{1}, len(slots))
+}
+
+// NewCache returns a cache for values that are computed from the store's rows.
+func (s *Store) NewCache() *memo.Cache {
+	c, err := schema.NewCache(s, 32<<20)
+	if err != nil {
+		panic(err) // the size is in range
+	}
+	s.OnChange(c.Invalidate)
+	return c
+}
 
 // OnChange registers a function that is called with the keys of each change.
 func (s *Store) OnChange(f store.Invalidator) {
@@ -130,7 +146,8 @@ func (s *Store) reading(keys ...store.Key) error {
 }
 
 // Get implements store.Rows.
-func (s *Store) Get(_ context.Context, k store.Key) (crdt.Row, error) {
+func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
+	memo.Observe(ctx, []store.Key{k}, store.RowRead)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.reading(k); err != nil {
@@ -143,7 +160,8 @@ func (s *Store) Get(_ context.Context, k store.Key) (crdt.Row, error) {
 }
 
 // GetMany implements store.Rows.
-func (s *Store) GetMany(_ context.Context, ks []store.Key) ([]crdt.Row, error) {
+func (s *Store) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
+	memo.Observe(ctx, ks, store.RowRead)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.reading(ks...); err != nil {
@@ -157,7 +175,8 @@ func (s *Store) GetMany(_ context.Context, ks []store.Key) ([]crdt.Row, error) {
 }
 
 // Scan implements store.Rows.
-func (s *Store) Scan(_ context.Context, r store.Range) ([]store.Entry, error) {
+func (s *Store) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
+	memo.Observe(ctx, []store.Range{r}, store.RangeRead)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.reading(store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix}); err != nil {
@@ -182,26 +201,37 @@ func (s *Store) Count(ctx context.Context, r store.Range) (int, error) {
 	return len(entries), err
 }
 
-// CountMany implements store.Rows. It counts as one read call.
-func (s *Store) CountMany(_ context.Context, rs []store.Range) ([]int, error) {
+// ScanMany implements store.Rows. It counts as one read call.
+func (s *Store) ScanMany(ctx context.Context, rs ...store.Range) ([][]store.Entry, error) {
+	memo.Observe(ctx, rs, store.RangeRead)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	keys := make([]store.Key, len(rs))
+	keys, found := make([]store.Key, len(rs)), make([][]store.Entry, len(rs))
 	for i, r := range rs {
-		keys[i] = store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix}
+		keys[i], found[i] = store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix}, s.scan(r)
 	}
 	if err := s.reading(keys...); err != nil {
 		return nil, err
 	}
+	return found, nil
+}
+
+// CountMany implements store.Rows. It counts as one read call.
+func (s *Store) CountMany(ctx context.Context, rs []store.Range) ([]int, error) {
+	found, err := s.ScanMany(ctx, rs...)
+	if err != nil {
+		return nil, err
+	}
 	counts := make([]int, len(rs))
-	for i, r := range rs {
-		counts[i] = len(s.scan(r))
+	for i, entries := range found {
+		counts[i] = len(entries)
 	}
 	return counts, nil
 }
 
 // ScanIndex implements store.Rows.
-func (s *Store) ScanIndex(_ context.Context, r store.IndexRange) ([]store.Entry, store.Coverage, error) {
+func (s *Store) ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entry, store.Coverage, error) {
+	memo.Untracked(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.reading(store.Key{Family: r.Family}); err != nil {

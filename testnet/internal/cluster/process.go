@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"grapevine/node/config"
+
 	"github.com/prometheus/procfs"
 )
 
@@ -92,7 +94,8 @@ func spawn(binary string, node Node, args []string, log, out string) (*child, er
 	cmd := exec.Command(binary, args...)
 	// Use variables, since earlier builds would reject the flags. A few accounts generate all the
 	// load.
-	cmd.Env = append(os.Environ(), fmt.Sprintf("GRAPEVINE_NAME=node%d", node.Index), "GRAPEVINE_S3="+node.S3, "GRAPEVINE_POSTS_PER_MINUTE=0")
+	cmd.Env = append([]string{fmt.Sprint("GRAPEVINE_CACHE_MB=", cacheMB())}, os.Environ()...) // the last value counts
+	cmd.Env = append(cmd.Env, fmt.Sprintf("GRAPEVINE_NAME=node%d", node.Index), "GRAPEVINE_S3="+node.S3, "GRAPEVINE_POSTS_PER_MINUTE=0")
 	cmd.Stdout, cmd.Stderr = outFile, logFile
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := cmd.Start(); err != nil {
@@ -181,3 +184,10 @@ func tail(path string) string {
 	}
 	return fmt.Sprintf("end of %s:\n%s", path, b)
 }
+
+// usualNodes is the size of the largest testnet that is run often. Nodes can be added at any time, so the
+// actual size is not known when one starts.
+const usualNodes = 12
+
+// cacheMB returns a node's part of the memory that a single node would use for caches.
+func cacheMB() int { return max(config.DefaultCacheMB()/usualNodes, config.MinCacheMB) }

@@ -269,11 +269,11 @@ func (w *world) judgeCaches() {
 	}
 	time.Sleep(cacheLease)
 	for _, p := range w.peers {
-		n, _ := p.running()
+		n, l := p.running()
 		if n == nil {
 			continue
 		}
-		cached, err := n.Store().GetMany(store.WithRequest(context.Background(), &store.Request{Brief: true}), keys)
+		cached, err := l.rows.GetMany(store.WithRequest(context.Background(), &store.Request{Brief: true}), idsOf(keys...))
 		stored, failed := n.Store().GetMany(context.Background(), keys)
 		for i := 0; i < len(keys) && err == nil && failed == nil; i++ {
 			if got, want := describe(cached[i]), describe(stored[i]); got != want && (cached[i].Exists() || stored[i].Exists()) {

@@ -172,8 +172,12 @@ func (s *session) read(a Action, consistency store.Consistency) {
 	k := key(a.Row)
 	request := &store.Request{Consistency: consistency, Brief: true}
 	var row crdt.Row
-	replied, err := s.call(a, request, "a read", func(ctx context.Context, n *node.Node) error {
-		found, err := n.Store().GetMany(ctx, []store.Key{k})
+	_, life := s.w.peer(a.Node).running()
+	if life == nil {
+		return
+	}
+	replied, err := s.call(a, request, "a read", func(ctx context.Context, _ *node.Node) error {
+		found, err := life.rows.GetMany(ctx, idsOf(k))
 		if err == nil {
 			row = found[0]
 		}

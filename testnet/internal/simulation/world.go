@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/node"
 	"grapevine/node/client"
@@ -23,6 +24,7 @@ import (
 	"grapevine/store"
 	"grapevine/store/blocks"
 	"grapevine/store/memdb"
+	"grapevine/store/memo"
 	"grapevine/testnet/internal/people"
 )
 
@@ -90,6 +92,7 @@ type life struct {
 	context.Context
 	end   context.CancelFunc
 	began time.Time
+	rows  *memo.Memo[crdt.Row]
 }
 
 func newWorld(s Schedule, t *trace) *world {
@@ -218,7 +221,7 @@ func (w *world) refused(p *peer, err error) {
 func (p *peer) live(n *node.Node) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l := &life{began: time.Now()}
+	l := &life{began: time.Now(), rows: newRowMemo(n)}
 	l.Context, l.end = context.WithCancel(context.Background())
 	p.node, p.life = n, l
 }

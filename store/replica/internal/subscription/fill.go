@@ -7,6 +7,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/memo"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/rowcache"
 )
@@ -147,7 +148,7 @@ func (s *Subscriber) FillFrom(ctx context.Context, node p2p.NodeID, needs []wire
 	fills := make([]rowcache.Fill, len(reads))
 	for i, r := range reads {
 		request.Reads[i] = fillReadOf(r)
-		if version := s.Version(r.Slot, r.Family); version != localVersion && s.cfg.Cached(r.Family) && s.feedsSlot(from, r.Slot) {
+		if version := s.version(r.Slot, r.Family); version != localVersion && s.cfg.Cached(r.Family) && s.feedsSlot(from, r.Slot) {
 			fills[i] = s.cache.Begin(r, version)
 			request.Reads[i].Track, request.Reads[i].Last = true, fills[i].WantsLast
 			s.want(from, GroupOfRange(r.Range))
@@ -166,7 +167,7 @@ func (s *Subscriber) FillFrom(ctx context.Context, node p2p.NodeID, needs []wire
 		if tracked && request.Reads[i].Track && s.feedsSlot(from, r.Slot) {
 			fills[i].End(results[i], reply.Position)
 		} else {
-			s.Invalidate(GroupOfRange(r.Range))
+			memo.Untracked(ctx)
 		}
 	}
 	return results, nil

@@ -1,7 +1,6 @@
 package subscription
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"slices"
@@ -140,21 +139,18 @@ func (s *Subscriber) SetPartitions(n int) { s.subscriptions = make([]subscriptio
 // Answer answers a read from the cache, if it can. The caller must have checked that this node's
 // own copy is current or that it is Subscribed.
 func (s *Subscriber) Answer(r store.Read) (rowcache.Answer, bool) {
-	return s.cache.Answer(r, s.Version(r.Slot, r.Family))
+	return s.cache.Answer(r, s.version(r.Slot, r.Family))
 }
 
-// CachedBytes estimates the memory that the cache takes.
-func (s *Subscriber) CachedBytes() uint64 { return s.cache.Bytes() }
+// CacheStats returns the statistics of the cache.
+func (s *Subscriber) CacheStats() store.CacheStats { return s.cache.Stats() }
 
 // Committed applies the changed rows of a local commit to the cache. It does not retain the rows
 // that rowOf returns. Calls must be in commit order.
 func (s *Subscriber) Committed(changed []store.Key, rowOf func(store.Key) crdt.Row) {
 	position := s.commits.Add(1)
 	for _, k := range changed {
-		s.cache.Apply(k, func() crdt.Row {
-			row, _, _ := crdt.ConsumeRow(rowOf(k).Append(nil)) // a deep copy
-			return row
-		}, localVersion, position)
+		s.cache.Apply(k, func() crdt.Row { return rowOf(k) }, localVersion, position)
 	}
 	s.cfg.Invalidate(changed)
 }
@@ -167,8 +163,8 @@ func (s *Subscriber) counter(g Group) *atomic.Uint32 {
 	return &s.groups[uint32(g)*0x9e3779b1>>(32-counterBits)] // Fibonacci hashing
 }
 
-// Invalidate changes the version of a row group, so that its cached data is not used again.
-func (s *Subscriber) Invalidate(g Group) {
+// invalidate changes the version of a row group, so that its cached data is not used again.
+func (s *Subscriber) invalidate(g Group) {
 	s.counter(g).Add(1)
 	s.slots[g.slot()].Add(1)
 }
@@ -197,23 +193,27 @@ func (s *Subscriber) feedsSlot(from *source, slot store.Slot) bool {
 	return s.subscriptions[s.cluster.Ring().PartitionOf(slot)].from.Load() == from
 }
 
-// Version implements store.Subscriptions.
-func (s *Subscriber) Version(slot store.Slot, families ...store.Family) uint64 {
+// version returns the version of a row group in the cache. It changes whenever changes to the group
+// may have been missed.
+func (s *Subscriber) version(slot store.Slot, family store.Family) uint64 {
+	return s.versionWith(slot, s.counter(groupOf(slot, family)))
+}
+
+// SlotVersion changes whenever the version of one of a slot's row groups does. It is 0 if and only if
+// this node serves the slot itself.
+func (s *Subscriber) SlotVersion(slot store.Slot) uint64 { return s.versionWith(slot, &s.slots[slot]) }
+
+func (s *Subscriber) versionWith(slot store.Slot, invalidations *atomic.Uint32) uint64 {
 	place := s.cluster.Ring()
 	if place == nil || s.cluster.Serves(place.PartitionOf(slot)) {
 		return localVersion
 	}
-	version := 1<<63 | s.subscriptions[place.PartitionOf(slot)].term.Load()<<32
-	if len(families) == 0 {
-		version += uint64(s.slots[slot].Load())
-	}
-	for _, family := range families {
-		version += uint64(s.counter(groupOf(slot, family)).Load())
-	}
-	return version
+	return 1<<63 | s.subscriptions[place.PartitionOf(slot)].term.Load()<<32 + uint64(invalidations.Load())
 }
 
-// Subscribed implements store.Subscriptions.
+// Subscribed reports whether a request may use the cached rows of a slot that this node does not store.
+// They then reflect the session's writes, and an owner's state at most a second ago. It may wait for one
+// round trip.
 func (s *Subscriber) Subscribed(ctx context.Context, slot store.Slot) bool {
 	good, r := s.subscribed(ctx, slot)
 	if r == nil {
@@ -384,7 +384,7 @@ func (s *Subscriber) endRenewal(from *source, request RenewRequest, reply *Renew
 	// must not stay cached either.
 	for _, g := range request.Unwanted {
 		if s.feedsSlot(from, g.slot()) {
-			s.Invalidate(g)
+			s.invalidate(g)
 		}
 	}
 	if from.confirmed = request.From; !continued {
@@ -462,10 +462,10 @@ func (s *Subscriber) applyFeed(from *source, part FeedPart) bool {
 		}
 		rest, keys = after, append(keys, k)
 		row := func() crdt.Row {
-			row, _, _ := crdt.ConsumeRow(bytes.Clone(encoded)) // encoded by the row's owner
+			row, _, _ := crdt.ConsumeRow(encoded) // encoded by the row's owner
 			return row
 		}
-		version := s.Version(k.Slot, k.Family)
+		version := s.version(k.Slot, k.Family)
 		if version == localVersion || !s.feedsSlot(from, k.Slot) || !s.cache.Apply(k, row, version, end-uint64(len(rest))) {
 			unwanted = append(unwanted, GroupOfKey(k))
 		}

@@ -200,10 +200,10 @@ func TestSessionSeesItsWriteBeforeThePush(t *testing.T) {
 
 func TestFeedOverflowInvalidatesTheCache(t *testing.T) {
 	withPair(t, func(t *testing.T, p *pair) {
-		version := p.subscriber.Version(key.Slot, key.Family)
+		version := p.subscriber.SlotVersion(key.Slot)
 		p.write(strings.Repeat("x", maxFeed))
 		p.expect(brief(), miss)
-		if p.subscriber.Version(key.Slot, key.Family) == version {
+		if p.subscriber.SlotVersion(key.Slot) == version {
 			t.Error("the version did not change")
 		}
 	})

@@ -109,7 +109,8 @@ var knownSchedules = map[string]simulation.Schedule{
 		simulation.Action{Kind: "work", Node: 2, Session: 2, Row: 1, After: time.Second}, // by a worker that disappears
 	),
 	// Nodes that own no copy have cached rows which are then removed, or which their session then changes.
-	"skip-feed": onNodes(5, slices.Concat(putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2), eachRow("remove", 1, 1))...),
+	"skip-feed":            onNodes(5, slices.Concat(putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2), eachRow("remove", 1, 1))...),
+	"memo-ignores-changes": onNodes(5, slices.Concat(putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2), eachRow("remove", 1, 1))...),
 	"cache-ignores-session": onNodes(5, slices.Concat(
 		putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2),
 		[]simulation.Action{{Kind: "read", Node: 2, Session: 2, Row: 1, After: time.Second}},

@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/posts"
 	"grapevine/services/social"
 )
 
 var home = social.PostFilter{Followed: true, Unmuted: true}
 
-func TestRepeatedPageIsCachedUntilItChanges(t *testing.T) {
+func TestPostKeepsItsPointerUntilItLooksDifferent(t *testing.T) {
 	t.Parallel()
 	f, names := newNames(t)
 	ctx, far := t.Context(), social.Identity{User: social.NewID(50_000, time.UnixMilli(f.at.Load()))}
@@ -30,7 +31,7 @@ func TestRepeatedPageIsCachedUntilItChanges(t *testing.T) {
 		}
 		return raw
 	}
-	read()
+	uncached := posts.New(posts.Config{Rows: f.rows, Users: names})
 	for i, change := range []func() error{
 		func() error { f.put(t, schema.Liked(f.ann.User, original.ID)); return nil },
 		func() error { f.put(t, schema.Like(original.ID, f.ann.User)); return nil },
@@ -47,13 +48,13 @@ func TestRepeatedPageIsCachedUntilItChanges(t *testing.T) {
 		func() error { return f.Delete(ctx, f.eve, original.ID) },
 	} {
 		before := read()
-		if f.put(t, schema.Home(f.bob.User, quoted.ID)); &read()[0] != &before[0] {
-			t.Errorf("before change %d, the page is made anew", i)
+		if f.put(t, schema.Home(f.bob.User, quoted.ID)); read()[0] != before[0] {
+			t.Errorf("before change %d, the post is made anew", i)
 		}
 		if err := change(); err != nil {
 			t.Fatal(err)
 		}
-		if want, _, _ := f.Fresh(ctx, f.ann, ids, home); !reflect.DeepEqual(read(), want) || reflect.DeepEqual(before, want) {
+		if want, _ := uncached.Select(ctx, f.ann, ids, home); !reflect.DeepEqual(read(), want) || reflect.DeepEqual(before, want) {
 			t.Errorf("after change %d: %v, want %v, was %v", i, read(), want, before)
 		}
 	}

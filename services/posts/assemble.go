@@ -1,0 +1,81 @@
+package posts
+
+import (
+	"slices"
+
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+)
+
+// additions are the comparable parts of a shown post that are not in its view.
+type additions struct {
+	counts                 social.PostCounts
+	marks                  social.PostViewer
+	hasCounts, hasMarks    bool
+	replyTo, replyToAuthor string
+	reposted, quoted       *social.Post
+}
+
+// shownPost is a post as some viewers see it.
+type shownPost struct {
+	additions
+	post social.Post
+}
+
+// assemble returns the post as its viewer sees it, given the names of the mentioned users. counts and
+// marks may be nil.
+func (s resolved) assemble(names map[string]string, counts *counted, marks *social.PostViewer) *social.Post {
+	var a additions
+	if repost := s.view; s.original != nil {
+		s.view, s.original = s.original, nil
+		a.reposted = s.assemble(names, counts, marks)
+		return repost.show(a, repost.post.Entities, nil, s.filtered)
+	}
+	entities := s.post.Entities
+	if slices.ContainsFunc(entities, func(e text.Entity) bool { return e.Type == text.Mention }) {
+		entities = currentEntities(s.post, names)
+	}
+	if s.parent != nil {
+		a.replyTo, a.replyToAuthor = s.parent.post.ID, s.parent.post.Author
+	}
+	if s.quoted != nil {
+		a.quoted = resolved{view: s.quoted}.assemble(names, nil, nil)
+	}
+	if a.hasCounts = counts != nil; a.hasCounts {
+		a.counts = counts.PostCounts
+	}
+	if a.hasMarks = marks != nil; a.hasMarks {
+		a.marks = *marks
+		a.marks.Muted = s.muted
+	}
+	return s.show(a, entities, s.poll, s.filtered)
+}
+
+// show returns the post with the parts that depend on the viewer or on other rows. If they are the same
+// as last time, so is the pointer, by which the APIs find the post's JSON.
+func (v *view) show(a additions, entities []text.Entity, poll *social.Poll, filtered []social.FilterMatch) *social.Post {
+	shared, kept := poll == nil && filtered == nil, &v.last
+	if !a.hasCounts && a.reposted == nil {
+		kept = &v.lastQuoted
+	}
+	if last := kept.Load(); shared && last != nil && last.additions == a && slices.Equal(last.post.Entities, entities) {
+		return &last.post
+	}
+	shown := &shownPost{a, v.post}
+	p := &shown.post
+	p.ReplyTo, p.ReplyToAuthor, p.Reposted, p.Quote, p.Quoted = a.replyTo, a.replyToAuthor, a.reposted, "", a.quoted
+	p.Entities, p.Poll, p.Filtered = entities, poll, filtered
+	if a.quoted != nil {
+		p.Quote = a.quoted.ID
+	}
+	if a.hasCounts {
+		p.Counts = &shown.counts
+	}
+	if a.hasMarks {
+		p.Viewer = &shown.marks
+	}
+	if shared {
+		kept.Store(shown)
+	}
+	return p
+}

@@ -1,0 +1,96 @@
+package posts
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// view is a post as it is stored, without the parts that depend on the viewer or on other rows.
+type view struct {
+	post   social.Post
+	slot   store.Slot
+	thread string // of a reply, if its row records it
+	// The forms in which the post was last shown, on its own and inside a quote. Most viewers see the same.
+	last, lastQuoted atomic.Pointer[shownPost]
+}
+
+// Estimated memory of a view with its last form, besides its texts, in bytes.
+const (
+	viewBytes   = 1280
+	entityBytes = 160
+)
+
+func (v *view) size() int {
+	if v == nil {
+		return 0
+	}
+	size := viewBytes + (len(v.post.Entities)+len(v.post.Media))*entityBytes
+	if v.post.RepostOf != "" || v.post.Quote != "" {
+		size += 2 * viewBytes // its last form keeps the other post in memory
+	}
+	for _, t := range v.post.Texts() {
+		size += len(t)
+	}
+	return size
+}
+
+// load returns the views of posts, nil for one that does not exist. Posts that are not
+// cached are fetched in one read.
+func (s *Service) load(ctx context.Context, ids []string) ([]*view, error) {
+	return s.views.GetMany(ctx, ids)
+}
+
+func (s *Service) readViews(ctx context.Context, ids []string) ([]*view, error) {
+	var keys []store.Key
+	var places []int
+	for i, id := range ids {
+		if _, ok := social.SlotOf(id); ok {
+			keys, places = append(keys, schema.Post(id)), append(places, i)
+		}
+	}
+	views := make([]*view, len(ids))
+	if len(keys) == 0 {
+		return views, nil
+	}
+	s.prefetch(ctx, keys)
+	rows, err := s.rows.GetMany(ctx, keys)
+	if err != nil {
+		return nil, fmt.Errorf("read %d posts: %w", len(keys), err)
+	}
+	for i, row := range rows {
+		if !row.Exists() {
+			continue
+		}
+		p, err := schema.DecodePost(keys[i].Sort, row)
+		if err != nil {
+			return nil, err
+		}
+		views[places[i]] = &view{post: p, slot: keys[i].Slot, thread: schema.TextOf(row, schema.FieldThread)}
+	}
+	return views, nil
+}
+
+// slotAccounts is more accounts than a slot usually has.
+const slotAccounts = 32
+
+// prefetch fetches posts that other nodes own, together with their counts and authors, which are in
+// the same slots.
+func (s *Service) prefetch(ctx context.Context, posts []store.Key) {
+	if s.prefetcher == nil {
+		return
+	}
+	lists := make([][]store.Read, len(posts))
+	for i, k := range posts {
+		lists[i] = append(make([]store.Read, 0, 2+len(countedKinds)),
+			store.RowRead(k), store.RangeRead(store.Range{Slot: k.Slot, Family: schema.FamilyUser, Limit: slotAccounts}))
+		for _, family := range countedKinds {
+			lists[i] = append(lists[i], store.CountRead(schema.Of(family, k.Sort, "", false, social.MaxCount)))
+		}
+	}
+	s.prefetcher.Prefetch(ctx, lists...)
+}
