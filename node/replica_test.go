@@ -1,7 +1,3 @@
-//go:build !race
-
-// The SQL drivers would take long to compile for the race detector.
-
 package node_test
 
 import (

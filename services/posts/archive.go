@@ -79,7 +79,7 @@ const importBytes = store.MaxWrite / 4
 // clockSlack is how far the time of an archived post may be ahead of this node's clock.
 const clockSlack = time.Minute
 
-// Import creates copies of up to 100 archived posts for who. It returns a result
+// Import creates copies of archived posts for who. It returns a result
 // for each.
 //
 // The id of a copy is derived from the account and the archived id, so that importing
@@ -150,7 +150,7 @@ func (s *Service) newImporter(who social.Identity, n int) *importer {
 	return &importer{Service: s, who: who, slot: slot, skipped: make([]string, n), ids: map[string]string{}}
 }
 
-// ImportEdits records up to 100 archived texts of posts that Import created for
+// ImportEdits records archived texts of posts that Import created for
 // who. For each it returns the reason for skipping it, or "".
 func (s *Service) ImportEdits(ctx context.Context, who social.Identity, edits []social.ArchivedEdit) (skipped []string, err error) {
 	im := s.newImporter(who, len(edits))
