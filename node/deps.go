@@ -18,6 +18,7 @@ import (
 	"grapevine/services/platform/delivery"
 	"grapevine/services/previews"
 	"grapevine/services/search/text"
+	"grapevine/services/timeline"
 	"grapevine/services/users"
 	"grapevine/store"
 	"grapevine/store/archive"
@@ -91,6 +92,8 @@ type Deps struct {
 	// PushLimit is the number of followers up to which an author's posts are written to
 	// home timelines; zero means the default of fanout.Config.
 	PushLimit int
+	// HomeLimits bound what is stored of home timelines; zero means the defaults.
+	HomeLimits timeline.Limits
 }
 
 // faults implements httpapi.Faults.

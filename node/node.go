@@ -66,23 +66,24 @@ const (
 
 // Node is one member of a cluster.
 type Node struct {
-	cfg     config.Config
-	deps    Deps
-	log     *slog.Logger
-	store   *replica.Store
-	cache   *memo.Cache
-	blocks  *blocks.Store
-	files   *files.Service
-	fanout  *fanout.Worker
-	objects *objects.Service
-	jobs    *jobs.Service
-	mail    *mail.Service
-	live    *live.Service
-	changes *changes.Service
-	logIns  p2p.Topic
-	handler http.Handler
-	started time.Time
-	parts   closers
+	cfg       config.Config
+	deps      Deps
+	log       *slog.Logger
+	store     *replica.Store
+	cache     *memo.Cache
+	blocks    *blocks.Store
+	files     *files.Service
+	fanout    *fanout.Worker
+	retention *timeline.Retention
+	objects   *objects.Service
+	jobs      *jobs.Service
+	mail      *mail.Service
+	live      *live.Service
+	changes   *changes.Service
+	logIns    p2p.Topic
+	handler   http.Handler
+	started   time.Time
+	parts     closers
 
 	operator *operator.Service
 	heat     *operator.Heat
@@ -149,7 +150,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, PublicURL: n.cfg.PublicURL,
 		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
 	})
-	timelines := timeline.New(timeline.Config{Rows: n.store, Posts: postService, Subscriptions: n.store})
+	timelines := n.startTimelines(postService)
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
 	n.parts.add("poll closing", n.onceServing(func(ctx context.Context) {
 		postService.ClosePolls(ctx, n.store, func(slot store.Slot) bool { return n.store.Leads(n.store.Ring().PartitionOf(slot)) })
@@ -325,6 +326,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Current:     n.store.Current,
 		Cache:       n.cache,
 		PushLimit:   n.deps.PushLimit,
+		Observe:     n.retention.Observe,
 		Gather:      true,
 		Logger:      n.log, Metrics: metrics,
 	})

@@ -110,6 +110,7 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 	} {
 		w.write(store.Mutation{Key: k, Op: store.Put})
 	}
+	w.write(schema.StoredHome{Away: true}.Put(ann.User))
 	synctest.Wait()
 	l.hold(true)
 	name := "anna"

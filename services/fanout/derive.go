@@ -109,6 +109,15 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.markedHighFollower(ctx, owner, row.Exists())
 	case schema.FamilyMerged:
 		return d.merged(ctx, owner, other, row.Exists())
+	case schema.FamilyHomeState:
+		return d.homeState(ctx, owner)
+	case schema.FamilyPaused:
+		return d.paused(ctx, owner, other, row.Exists())
+	case schema.FamilyPausedFollower:
+		if row.Exists() {
+			return nil
+		}
+		return d.resumed(ctx, owner, other)
 	case schema.FamilyList, schema.FamilyWebhook, schema.FamilyFile, schema.FamilyBucket, schema.FamilyUpload, schema.FamilyQueue:
 		if row.Exists() {
 			return nil

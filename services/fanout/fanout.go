@@ -62,6 +62,9 @@ type Config struct {
 	// Announce notifies the other owners, on a best-effort basis, of the writes whose consequences
 	// are written; they pass these to Done. It must not block. Nil disables announcements.
 	Announce func(done []store.Seen)
+	// Observe, which may be nil, is called with every change that is read from the log. It must be
+	// cheap, and must not block.
+	Observe func(store.Change)
 	// Gather lets a busy worker pause between reads of the log and between rounds of writes, so
 	// that it wakes less often and consequences share writes and messages.
 	Gather bool
@@ -88,6 +91,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.Current == nil {
 		c.Current = func(context.Context, store.Slot) bool { return false }
+	}
+	if c.Observe == nil {
+		c.Observe = func(store.Change) {}
 	}
 	if c.Lags == nil {
 		c.Lags = func(store.Partition) bool { return false }

@@ -35,10 +35,18 @@ func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt
 	if made, _ := listed.First(); entry && made.Time < r.restored {
 		return d.redeliver(ctx, author, id, made.Time)
 	}
+	if r.many {
+		if r.paused, err = d.pausedFollowers(author); err != nil {
+			return err
+		}
+	}
 	readers := 0
 	visit := func(follower string) error {
 		if readers++; entry && readers > d.pushLimit {
 			return errTooMany
+		}
+		if r.paused[follower] {
+			return nil
 		}
 		return d.add(ctx, present(schema.Home(follower, id), entry))
 	}
@@ -189,8 +197,7 @@ func (d *derivation) unmerge(ctx context.Context, reader, author string, follows
 // an earlier follow, whose unfollow may still remove them.
 func (d *derivation) fillHome(ctx context.Context, author, follower string, follow crdt.Row) error {
 	visit := func(e store.Entry) error {
-		audience, err := schema.DecodeAudience(e.Row)
-		if err != nil || audience.Visibility == social.Direct || schema.IsGone(e.Row) {
+		if ok, err := forFollowers(e.Row); !ok {
 			return err
 		}
 		entry := schema.Home(follower, schema.Other(e.Key))

@@ -81,6 +81,7 @@ func (w *Worker) accept(ctx context.Context, changes []store.Change) {
 	defer w.mu.Unlock()
 	for _, c := range changes {
 		w.hooks.note(c)
+		w.cfg.Observe(c)
 		it := w.backlog.add(c, now)
 		w.pace.note(c, it != nil)
 		switch {

@@ -11,13 +11,14 @@ import (
 
 // readership describes which home timelines receive an author's posts.
 type readership struct {
-	highFollower hlc.Timestamp // when the author became high-follower; 0 if never
-	restored     hlc.Timestamp // when a backup was restored into the author's slot; 0 if never
-	followers    []string      // empty if many is set
-	many         bool          // followers must be scanned: the author is high-follower, or they fill a page
+	highFollower hlc.Timestamp   // when the author became high-follower; 0 if never
+	restored     hlc.Timestamp   // when a backup was restored into the author's slot; 0 if never
+	followers    []string        // empty if many is set
+	paused       map[string]bool // the followers who are away; empty if many is set
+	many         bool            // followers must be scanned: the author is high-follower, or they fill a page
 }
 
-func (r readership) size() int { return 80 * len(r.followers) }
+func (r readership) size() int { return 80 * (len(r.followers) + len(r.paused)) }
 
 // newReaderships caches each author's readership. The store invalidates an entry before it logs the
 // change, so a lane sees everything here that it would see in the rows.
@@ -36,9 +37,17 @@ func readReadership(ctx context.Context, rows store.Rows, author string) (reader
 	if first, ok := marks[0].First(); ok {
 		return readership{highFollower: first.Time, many: true}, nil
 	}
-	page, err := rows.Scan(ctx, schema.Of(schema.FamilyFollower, author, "", false, pageRows))
-	if len(page) == pageRows {
-		return readership{restored: marks[1].Time(), many: true}, err
+	of := func(f store.Family) store.Range { return schema.Of(f, author, "", false, pageRows) }
+	pages, err := rows.ScanMany(ctx, of(schema.FamilyFollower), of(schema.FamilyPausedFollower))
+	if err != nil {
+		return readership{}, err
 	}
-	return readership{restored: marks[1].Time(), followers: schema.Others(page)}, err
+	r := readership{restored: marks[1].Time(), many: len(pages[0]) == pageRows}
+	if !r.many {
+		r.followers, r.paused = schema.Others(pages[0]), map[string]bool{}
+		for _, follower := range schema.Others(pages[1]) {
+			r.paused[follower] = true
+		}
+	}
+	return r, nil
 }

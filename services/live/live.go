@@ -15,6 +15,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -76,6 +77,9 @@ type Config struct {
 	Nodes Nodes
 	Posts Posts
 	Inbox Inbox
+	// Visit reports that a reader is following a home timeline, and returns what is stored of it. Nil
+	// means that all of it always is.
+	Visit func(ctx context.Context, reader string) (schema.StoredHome, error)
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// MaxStreams is the maximum number of streams on this node. 0 means DefaultMaxStreams.

@@ -230,17 +230,22 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 	if err := st.beginSources(ctx); err != nil {
 		return err
 	}
-	st.queueOpenEvent()
+	gaps, err := st.absenceGaps(ctx, from)
+	if err != nil {
+		return err
+	}
+	st.queueOpenEvent(gaps)
 	return nil
 }
 
-// queueOpenEvent creates the first event.
-func (st *Stream) queueOpenEvent() {
+// queueOpenEvent creates the first event, and queues others after it.
+func (st *Stream) queueOpenEvent(then []Event) {
 	names := make([]string, len(st.channels))
 	for i, c := range st.channels {
 		names[i] = c.name
 	}
-	st.pending = []Event{{ID: st.cursor(), Kind: KindOpen, Data: social.StreamOpened{Channels: names}}}
+	st.pending = append([]Event{{Kind: KindOpen, Data: social.StreamOpened{Channels: names}}}, then...)
+	st.pending[len(then)].ID = st.cursor()
 }
 
 // resumePublic adds the posts made since the stream's position to the tail of public.
@@ -271,6 +276,8 @@ func (st *Stream) cursor() string {
 		switch {
 		case i == st.home:
 			m.at = st.at
+		case st.channels[i].readsHome():
+			m.at = st.s.cfg.Now()
 		case st.channels[i].list == public:
 			m.sentPublic = st.sentPublic
 		}
@@ -302,6 +309,7 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 		}
 		if st.s.cfg.Now().Sub(st.refreshed) >= refreshAge {
 			st.refresh(ctx)
+			_, _ = st.visit(ctx) // repeated with the next refresh
 		}
 		if t, c := h.next(st.w, batch); t != nil {
 			events, err := st.take(ctx, t, c)

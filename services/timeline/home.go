@@ -25,11 +25,12 @@ func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFi
 }
 
 // home adds the entries that fan-out wrote, the posts of authors with too many followers to write
-// to each, and the posts with followed hashtags.
+// to each, and the posts with followed hashtags. If that reaches beyond what is stored, it adds the
+// posts of all followed accounts.
 func (s *Service) home(ctx context.Context, who social.Identity, u *union) error {
 	entries := u.of(schema.FamilyHome, who.User)
-	if s.subscriptions != nil {
-		s.subscriptions.Prefetch(ctx, append([]store.Read{store.RangeRead(entries)}, schema.ReaderRows(who.User)...))
+	if s.prefetcher != nil {
+		s.prefetcher.Prefetch(ctx, append([]store.Read{store.RangeRead(entries)}, schema.ReaderRows(who.User)...))
 	}
 	if err := s.read(ctx, u, entries); err != nil {
 		return err
@@ -46,7 +47,29 @@ func (s *Service) home(ctx context.Context, who social.Identity, u *union) error
 	for _, tag := range tags {
 		lists = append(lists, schema.TaggedWith(tag, u.after, u.older, u.limit))
 	}
-	return s.merge(ctx, u, lists)
+	if err := s.merge(ctx, u, lists); err != nil || s.retention == nil {
+		return err
+	}
+	// This is read after the entries, because they are removed after it is written.
+	stored, err := s.retention.Visit(ctx, who.User)
+	if err != nil || stored.CompleteAfter(u.oldest()) {
+		return err
+	}
+	return s.mergeFollowed(ctx, who.User, u)
+}
+
+// mergeFollowed adds the posts of a reader and of all accounts that the reader follows.
+func (s *Service) mergeFollowed(ctx context.Context, reader string, u *union) error {
+	for after, authors := "", []string{reader}; ; authors = nil {
+		follows, err := s.scan(ctx, schema.Of(schema.FamilyFollowing, reader, after, false, pageRows))
+		if err != nil {
+			return err
+		}
+		if err := s.merge(ctx, u, u.postsBy(append(authors, schema.Others(follows)...))); err != nil || len(follows) < pageRows {
+			return err
+		}
+		after = schema.Other(follows[pageRows-1].Key)
+	}
 }
 
 // mergedInto returns the high-follower authors whose posts are merged into a reader's home timeline.

@@ -39,7 +39,18 @@ func (u *union) precedes(a, b string) bool { return a != b && (a > b) == u.older
 // wantsAfter reports whether an id that follows this one could still be among the first.
 func (u *union) wantsAfter(id string) bool { return !u.full() || u.precedes(id, u.ids[u.limit-1]) }
 
-// add adds the ids of a scan. An id that is too late costs one comparison, and ends the scan's turn.
+// oldest returns an id that is older than any that could still be added, or "".
+func (u *union) oldest() string {
+	switch {
+	case !u.older:
+		return u.after
+	case u.full():
+		return u.ids[u.limit-1]
+	}
+	return ""
+}
+
+// add adds the ids of a scan, up to the first that comes too late.
 func (u *union) add(entries []store.Entry) {
 	u.ids = slices.Grow(u.ids, min(len(entries), u.limit-len(u.ids)))
 	for _, e := range entries {
@@ -102,12 +113,12 @@ func (s *Service) merge(ctx context.Context, u *union, lists []store.Range) erro
 // scanReachable scans lists with one request per owner. It leaves out those whose owners cannot be
 // reached, since their posts could not be shown either. The store notes that as a gap.
 func (s *Service) scanReachable(ctx context.Context, lists []store.Range) ([][]store.Entry, error) {
-	if s.subscriptions != nil && len(lists) > 1 {
+	if s.prefetcher != nil && len(lists) > 1 {
 		reads := make([][]store.Read, len(lists))
 		for i, list := range lists {
 			reads[i] = []store.Read{store.RangeRead(list)}
 		}
-		s.subscriptions.Prefetch(ctx, reads...)
+		s.prefetcher.Prefetch(ctx, reads...)
 	}
 	found := make([][]store.Entry, len(lists))
 	var taken atomic.Int64

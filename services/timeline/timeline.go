@@ -1,8 +1,9 @@
 // Package timeline builds pages of posts by many authors: home timelines, mentions, the posts of a
 // list's members, the posts with a hashtag, and all public posts. Each is a list of references,
 // newest first, which services/posts turns into posts. Fan-out writes the entries of home
-// timelines, except for posts by authors with very many followers. Those are merged in from the
-// authors' own lists when a home timeline is read, as are the posts of a list's members.
+// timelines, and Retention bounds them. What is not stored is merged in from the authors' own lists
+// when a home timeline is read: old posts, those for a reader who was away, and those by authors
+// with very many followers. So are the posts of a list's members.
 package timeline
 
 import (
@@ -30,20 +31,23 @@ type Posts interface {
 type Config struct {
 	Rows  store.Rows
 	Posts Posts
-	// Subscriptions, which may be nil, fetches the rows of a page with one request per owner.
-	Subscriptions store.Prefetcher
+	// Retention says which entries of a home timeline are stored. Nil means all.
+	Retention *Retention
+	// Prefetcher, which may be nil, fetches the rows of a page with one request per owner.
+	Prefetcher store.Prefetcher
 }
 
 // Service builds timelines. It is safe for concurrent use.
 type Service struct {
-	rows          store.Rows
-	posts         Posts
-	subscriptions store.Prefetcher // may be nil
+	rows       store.Rows
+	posts      Posts
+	retention  *Retention       // may be nil
+	prefetcher store.Prefetcher // may be nil
 }
 
 // New returns the service.
 func New(cfg Config) *Service {
-	return &Service{rows: cfg.Rows, posts: cfg.Posts, subscriptions: cfg.Subscriptions}
+	return &Service{rows: cfg.Rows, posts: cfg.Posts, retention: cfg.Retention, prefetcher: cfg.Prefetcher}
 }
 
 // Mentions lists the posts that mention who, as far as who may see them.

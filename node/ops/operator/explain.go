@@ -116,7 +116,7 @@ func (e *explanation) sees(k store.Key, row crdt.Row) bool {
 	case schema.FamilyName:
 		claim, claimed := row.First()
 		return claimed && e.seesAccounts(string(claim.Value))
-	case schema.FamilyCredential:
+	case schema.FamilyCredential, schema.FamilyHomeState:
 		return own
 	case schema.FamilyMerged:
 		return own && e.seesAccounts(other)
@@ -263,7 +263,7 @@ func (e *explanation) home(reader string, p social.Post) {
 	)
 	var verdict string
 	switch {
-	case p.Author == reader && written:
+	case p.Author == reader && (written || !e.storesEntry(reader, p.ID)):
 		verdict = "the home timeline shows it: it is the reader's own post"
 	case p.Visibility == social.Direct && !slices.Contains(p.Mentions, reader):
 		verdict = absent + "it is a direct post to others"
@@ -273,6 +273,8 @@ func (e *explanation) home(reader string, p social.Post) {
 		verdict = shown + "it was written to the timeline"
 	case merged:
 		verdict = shown + many
+	case !e.storesEntry(reader, p.ID):
+		verdict = shown + "only the newest entries of active readers are stored, and the other posts are merged in when a timeline is read"
 	case highFollower:
 		verdict = absent + many + ", and this timeline does not merge the author yet; the partition's leader normally fixes that within seconds"
 	default:
@@ -280,6 +282,13 @@ func (e *explanation) home(reader string, p social.Post) {
 			"the posts from before the follow, only the newest are added"
 	}
 	e.out.Verdict = append(e.out.Verdict, verdict)
+}
+
+// storesEntry reports whether a post is in the stored part of a reader's home timeline.
+func (e *explanation) storesEntry(reader, post string) bool {
+	home, err := schema.DecodeStoredHome(e.fetch(schema.HomeState(reader))[0].row)
+	e.rows = e.rows[:len(e.rows)-1] // the row would reveal when the reader was last here
+	return err != nil || !home.Away && post > home.Floor
 }
 
 // conclude adds the rows that some node has a record of, the nodes that their replica ids belong

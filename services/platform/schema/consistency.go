@@ -88,7 +88,7 @@ const fewRows = 512
 // ReaderRows returns reads of the rows that affect how every page looks to a user, for
 // Prefetcher.Prefetch.
 func ReaderRows(user string) []store.Read {
-	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)))
+	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)), store.RowRead(HomeState(user)))
 	for _, family := range [...]store.Family{
 		FamilyFollowing, FamilyMerged, FamilyFollowedTag, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyLiked, FamilyReposted, FamilyBookmarked,
 		FamilyContentFilter, FamilyMutedThread,

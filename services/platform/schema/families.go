@@ -125,6 +125,11 @@ const (
 	FamilyPollEnded     store.Family = 136
 	FamilyPush          store.Family = 137
 
+	// What is stored of home timelines.
+	FamilyHomeState      store.Family = 140
+	FamilyPaused         store.Family = 141
+	FamilyPausedFollower store.Family = 142
+
 	// Backups.
 	FamilyRestored store.Family = 120
 )
@@ -194,6 +199,11 @@ var kinds = [256]Kind{
 	FamilyMentioned:    {"mentions", "user/post", causedBy(FamilyAuthorPost, FamilyEdit), withPost, leader, notExported, plain, 1},
 	FamilyReply:        {"replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, notExported, plain, 1},
 	FamilyUncounted:    {"uncounted replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, notExported, plain, 2},
+
+	// What is stored of a home timeline, and the follows of a reader who is away.
+	FamilyHomeState:      {"state of the home timeline", "user/state", from(FamilyHome), withAccount, leader, notExported, private, 5},
+	FamilyPaused:         {"paused follows", "user/author", from(FamilyHomeState, FamilyFollowing), withAccount, leader, notExported, private, 5},
+	FamilyPausedFollower: {"paused followers", "user/follower", reverseOf(FamilyPaused), withAccount, leader, notExported, private, 5},
 
 	// Conversations: the direct posts of an account, sent and received.
 	FamilyDirect:           {"direct posts", "user/post", from(FamilyAuthorPost), withPost, nobody, notExported, plain, 3},

@@ -52,7 +52,12 @@ func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Expe
 	}
 	var home []social.Post
 	if err == nil {
-		home, err = loadgen.All(ctx, social.MaxPage, homeLimit, func(cut social.PageRequest) (social.Page[social.Post], error) { return at.Home(ctx, cut) })
+		home, err = loadgen.All(ctx, social.MaxPage, homeLimit, func(cut social.PageRequest) (social.Page[social.Post], error) {
+			if cut.Cursor == "" {
+				cut.Limit = 1 // a page that is longer than the stored entries would hide that one is missing
+			}
+			return at.Home(ctx, cut)
+		})
 	}
 	for _, post := range listed {
 		a.Posts[post.ID] = post.Text

@@ -15,6 +15,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/ops/loadgen"
 	"grapevine/p2p"
+	"grapevine/services/timeline"
 	"grapevine/testnet/internal/people"
 )
 
@@ -157,6 +158,18 @@ func (w *world) setFollow(a Action, follows bool) {
 // home reads the person's home timeline, which must contain the person's own posts
 // immediately.
 func (w *world) home(a Action) { w.as(a, w.crowd.ReadHome) }
+
+// homeLimits are so small that most home timelines are trimmed, and most people are away at times.
+var homeLimits = timeline.Limits{Entries: 3, AwayAfter: 5 * time.Second}
+
+// sweepHomes makes all running nodes do at once what they do to home timelines in a day.
+func (w *world) sweepHomes(a Action) {
+	for _, p := range w.peers {
+		if n, life := p.running(); n != nil {
+			w.person(a.Session).queue <- func() { _ = n.Retention().Sweep(life) } // faults make it fail
+		}
+	}
+}
 
 // judgePeople compares the API's answers with what people were promised: accounts and posts
 // immediately, home timelines within propagationTime.

@@ -116,6 +116,19 @@ var knownSchedules = map[string]simulation.Schedule{
 		[]simulation.Action{{Kind: "read", Node: 2, Session: 2, Row: 1, After: time.Second}},
 		writeAndRead(),
 	)...),
+	"trim-above-floor": onNodes(3, slices.Concat(
+		[]simulation.Action{{Kind: "sign-up", Node: 1, Session: 1}},
+		slices.Repeat([]simulation.Action{{Kind: "post", Node: 1, Session: 1, After: time.Second}}, 5),
+	)...),
+	// A reader who is away posts twice, and returns just after a followed account has posted.
+	"skip-paused-posts": onNodes(3,
+		simulation.Action{Kind: "sign-up", Node: 1, Session: 1}, simulation.Action{Kind: "sign-up", Node: 1, Session: 2},
+		simulation.Action{Kind: "follow", Node: 1, Session: 1, Row: 2, After: 2 * time.Second},
+		simulation.Action{Kind: "sweep-homes", After: time.Second}, simulation.Action{Kind: "sweep-homes", After: 7 * time.Second},
+		simulation.Action{Kind: "post", Node: 1, Session: 1, After: 2 * time.Second}, simulation.Action{Kind: "post", Node: 1, Session: 1},
+		simulation.Action{Kind: "post", Node: 2, Session: 2, After: time.Second},
+		simulation.Action{Kind: "home", Node: 3, Session: 1, After: time.Second}, simulation.Action{Kind: "quiet", N: 3},
+	),
 	"skip-relay": onNodes(5, cutFromEachPair()...),
 	// The home node has a slow disk, and another node serves a write.
 	"forget-session": inEveryOrder(func(home, second, _ int) []simulation.Action {

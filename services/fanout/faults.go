@@ -1,0 +1,6 @@
+package fanout
+
+// fault names a deliberate fault, as in store/replica.
+type fault string
+
+const skipPausedPosts fault = "skip-paused-posts" // posts made while a reader returns are not delivered
