@@ -27,7 +27,7 @@ func (st *Stream) absenceGaps(ctx context.Context, from cursor) (gaps []Event, _
 		return nil, err
 	}
 	for i, c := range st.channels {
-		if m, resumed := from[c.key()]; resumed && c.readsHome() && !home.CompleteAfter(schema.Earliest(m.at)) {
+		if m, resumed := from[c.key()]; resumed && c.readsHome() && st.wants(c.kind) && !home.CompleteAfter(schema.Earliest(m.at)) {
 			st.s.metrics.gaps.Inc()
 			if gaps = append(gaps, gapEvent(c, "")); i == st.home {
 				st.at = st.s.cfg.Now()
