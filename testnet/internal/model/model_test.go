@@ -24,6 +24,9 @@ func play(t *testing.T, n int, seed uint64, test func(t *testing.T, c *nodetest.
 		c := nodetest.New(t, seed)
 		defer c.Close()
 		c.PushLimit = pushLimits[seed%uint64(len(pushLimits))]
+		if seed%3 == 2 { // not always, because merged pages would hide a lost delivery
+			c.HomeLimits.Entries = 2
+		}
 		nodes := c.Connect(n)
 		p := model.NewPlayer(nodes, rand.New(rand.NewPCG(seed, 1)))
 		p.Moderate(config.Secret{1}.OperatorToken())

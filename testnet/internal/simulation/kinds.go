@@ -45,7 +45,7 @@ var kinds = map[string]kind{
 	"post":        {8, "people", "durability", nil, (*generator).person, (*world).post},
 	"delete-post": {3, "people", "durability", nil, (*generator).person, (*world).deletePost},
 	"home":        {3, "people", "", nil, (*generator).person, (*world).home},
-	"sweep-homes": {4, "people", "", nil, (*generator).person, (*world).sweepHomes},
+	"sweep-homes": {6, "short homes", "", nil, (*generator).person, (*world).sweepHomes},
 
 	"app-post":   {6, "apps", "", nil, (*generator).app, (*world).appPost},
 	"app-rename": {3, "apps", "", nil, (*generator).app, (*world).appRename},

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strconv"
 	"sync"
 	"syscall"
@@ -159,8 +160,14 @@ func (w *world) setFollow(a Action, follows bool) {
 // immediately.
 func (w *world) home(a Action) { w.as(a, w.crowd.ReadHome) }
 
-// homeLimits are so small that most home timelines are trimmed, and most people are away at times.
-var homeLimits = timeline.Limits{Entries: 3, AwayAfter: 5 * time.Second}
+// homeLimits are so small in schedules with sweeps that most home timelines are trimmed, and most
+// people are away at times. Others keep the defaults, because merged pages would hide a lost delivery.
+func (s Schedule) homeLimits() timeline.Limits {
+	if !slices.ContainsFunc(s.Acts, func(a Action) bool { return a.Kind == "sweep-homes" }) {
+		return timeline.Limits{}
+	}
+	return timeline.Limits{Entries: 3, AwayAfter: 5 * time.Second}
+}
 
 // sweepHomes makes all running nodes do at once what they do to home timelines in a day.
 func (w *world) sweepHomes(a Action) {

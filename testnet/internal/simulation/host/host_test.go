@@ -117,7 +117,7 @@ var knownSchedules = map[string]simulation.Schedule{
 		writeAndRead(),
 	)...),
 	"trim-above-floor": onNodes(3, slices.Concat(
-		[]simulation.Action{{Kind: "sign-up", Node: 1, Session: 1}},
+		[]simulation.Action{{Kind: "sweep-homes"}, {Kind: "sign-up", Node: 1, Session: 1}},
 		slices.Repeat([]simulation.Action{{Kind: "post", Node: 1, Session: 1, After: time.Second}}, 5),
 	)...),
 	// A reader who is away posts twice, and returns just after a followed account has posted.
