@@ -39,17 +39,12 @@ func (w params) parse() (*text.Query, error) {
 	return text.ParsePosts(w.Query, text.Filter{Author: w.Author, Tag: w.Tag, Language: w.Language})
 }
 
-// inTimeRange reports whether an id's time is in the range that is searched.
-func (w params) inTimeRange(id string) bool {
-	if w.Since == 0 && w.Until == 0 {
-		return true
+// firstID returns the least id of a time in Unix milliseconds, and "" for 0.
+func firstID(at int64) string {
+	if at <= 0 {
+		return ""
 	}
-	u, err := ulid.ParseStrict(id)
-	if err != nil {
-		return false
-	}
-	at := int64(u.Time())
-	return (w.Since == 0 || at >= w.Since) && (w.Until == 0 || at < w.Until)
+	return ulid.MustNew(min(uint64(at), ulid.MaxTime()), nil).String()
 }
 
 // parseParams validates a client's search and converts it, except for the author.

@@ -95,16 +95,15 @@ func (x *Indexer) look(ctx context.Context, snap text.Snapshot, r request, wante
 		return err
 	}
 	if r.Step == stepCount {
-		a.Stats, err = q.Statistics(snap)
-		return err
+		a.Stats = q.Statistics(snap)
+		return nil
 	}
 	within := func(id string) bool {
 		slot, ok := social.SlotOf(id)
 		return ok && wanted[x.cfg.PartitionOf(store.Slot(slot))]
 	}
 	cut := text.Selection{
-		Limit: r.Limit, After: r.After, Newest: r.Params.Newest,
-		Wanted:  func(id string) bool { return within(id) && r.Params.inTimeRange(id) },
+		Limit: r.Limit, After: r.After, Newest: r.Params.Newest, From: firstID(r.Params.Since), Until: firstID(r.Params.Until), Wanted: within,
 		Without: idStrings(r.Without), Following: slices.DeleteFunc(idStrings(r.Following), func(id string) bool { return !within(id) }),
 	}
 	a.Hits, err = q.Search(ctx, snap, r.Stats, cut)
@@ -118,10 +117,10 @@ func (x *Indexer) findTags(snap text.Snapshot, r request, wanted map[store.Parti
 	if err != nil || prefix == "" {
 		return err
 	}
-	tags, err := text.Tags(snap, prefix, func(p uint16) bool { return wanted[store.Partition(p)] })
+	tags := text.Tags(snap, prefix, func(p uint16) bool { return wanted[store.Partition(p)] })
 	slices.SortFunc(tags, compareTags)
 	a.Tags = tags[:min(len(tags), maxHits)]
-	return err
+	return nil
 }
 
 // verify checks that an answer is valid for the request.

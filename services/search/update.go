@@ -217,9 +217,9 @@ func (x *Indexer) drop(p store.Partition) error {
 func (x *Indexer) sweep(p store.Partition) error {
 	for {
 		var ids []string
-		err := x.cfg.Engine.View(func(s text.Snapshot) (err error) {
-			ids, err = text.PartitionIDs(s, uint16(p), applyChunk)
-			return err
+		err := x.cfg.Engine.View(func(s text.Snapshot) error {
+			ids = text.PartitionIDs(s, uint16(p), applyChunk)
+			return nil
 		})
 		if err != nil || len(ids) == 0 {
 			return err

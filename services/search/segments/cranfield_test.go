@@ -170,9 +170,8 @@ func (c cranfield) ours(t *testing.T, n int) func(string) []string {
 		var stats text.Statistics
 		for _, node := range nodes {
 			view(t, node, func(s text.Snapshot) error {
-				its, err := q.Statistics(s)
-				stats.Add(its)
-				return err
+				stats.Add(q.Statistics(s))
+				return nil
 			})
 		}
 		var hits []text.Hit

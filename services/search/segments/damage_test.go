@@ -25,8 +25,8 @@ func TestIndexIsRebuiltAfterOpenFilesAreDamaged(t *testing.T) {
 		{"segments cut in the middle", "*.segment", cut(0.5)},
 		{"segments of noise", "*.segment", corrupt},
 		{"segments removed", "*.segment", os.Remove},
-		{"the list of segments emptied", "manifest", cut(0)},
-		{"the list of segments of noise", "manifest", corrupt},
+		{"the list of segments emptied", "manifest-2", cut(0)},
+		{"the list of segments of noise", "manifest-2", corrupt},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -8,71 +8,135 @@ import (
 )
 
 // A posting is the delta from the previous posting's document, and a number n, both as varints. If
-// n is odd, n/2 bytes of positions follow, also as varints. Otherwise the term occurs n/2 times. In
-// a file, postings are grouped into blocks that a search can skip: each begins with the delta to
-// its last document, and its length.
+// n is odd, n/2 bytes of positions follow, also as varints. Otherwise the term occurs n/2 times.
+//
+// A list in a file consists of
+//   - the number and the length of its postings, as varints, and the postings;
+//   - for each block of postings but the last, its last document and its end offset (4 bytes each);
+//   - if it has several blocks, the list of those of its documents that have the term more often:
+//     at least twice, then three times, and so on up to text.MaxRepeats or the greatest number.
 
-// blockBytes is the length at which a block is full.
-const blockBytes = 256
+const (
+	blockPostings = 16
+	skipBytes     = 8
+)
 
 // list reads the postings of a term in a segment. Documents are numbered from 1.
 type list struct {
-	n           uint32 // total number of postings
-	block, rest []byte // the remainder of the current block, and the following blocks
-	last        uint32 // the last document of the current block
+	n, most  uint32 // the number of postings, and the greatest number of occurrences in one
+	last     uint32 // the last document; known only in memory
+	postings []byte
+	after    []byte // what follows the postings in a file
+	skips    uint32 // the number of entries for blocks that after begins with
+
+	passed      uint32 // how many of those blocks lie before the current posting
 	document    uint32 // of the current posting
-	occurrences []byte // its n and positions
+	offset, end uint32 // of its n and positions
+}
+
+// readList returns the list at the start of b.
+func readList(b []byte, most uint32) list {
+	n, b := uvarint(b)
+	size, b := uvarint(b)
+	return list{n: n, most: most, postings: b[:size], after: b[size:], skips: (n - 1) / blockPostings}
+}
+
+// atLeast returns the shortest stored list that has all documents with n occurrences or more.
+func (l list) atLeast(n uint32) list {
+	if n > l.most {
+		return list{}
+	}
+	for ; n > 1 && l.skips > 0; n-- {
+		l = readList(l.after[skipBytes*l.skips:], l.most)
+	}
+	return l
 }
 
 // seek moves to the first posting at or after a document, and reports whether there is one.
 func (l *list) seek(document uint32) bool {
-	for l.last < document {
-		if len(l.rest) == 0 {
+	if l.passed < l.skips && l.lastOf(l.passed) < document {
+		l.skipTo(document)
+	}
+	at, end := l.document, l.end
+	for at < document {
+		if int(end) == len(l.postings) {
+			l.document, l.end = at, end
 			return false
 		}
-		distance, b := uvarint(l.rest)
-		size, b := uvarint(b)
-		l.document, l.last, l.block, l.rest = l.last, l.last+distance, b[:size], b[size:]
-	}
-	for l.document < document {
-		distance, b := uvarint(l.block)
+		distance, b := uvarint(l.postings[end:])
 		n, rest := uvarint(b)
-		rest = rest[n%2*(n/2):]
-		l.document, l.occurrences, l.block = l.document+distance, b[:len(b)-len(rest)], rest
+		l.offset = uint32(len(l.postings) - len(b))
+		at, end = at+distance, uint32(len(l.postings)-len(rest))+n%2*(n/2)
 	}
+	l.document, l.end = at, end
 	return true
 }
 
 func (l *list) next() bool { return l.seek(l.document + 1) }
 
-// skip skips postings in the current block, and returns them: about wanted bytes, or all of them if
-// less than a full block would remain.
-func (l *list) skip(wanted int) (skipped []byte) {
-	document, rest := l.document, l.block
-	if len(rest) < wanted+blockBytes {
-		document, rest = l.last, nil
+func (l *list) lastOf(block uint32) uint32 { return binary.BigEndian.Uint32(l.after[skipBytes*block:]) }
+
+// skipTo passes all blocks before a document, of which there is at least one. Its steps grow and
+// then shrink, so the time depends on the distance and not on the length of the list.
+func (l *list) skipTo(document uint32) {
+	block, step := l.passed, uint32(1)
+	before := func() bool { return block+step < l.skips && l.lastOf(block+step) < document }
+	for ; before(); step *= 2 {
+		block += step
 	}
-	for len(rest) > max(0, len(l.block)-wanted) {
-		distance, b := uvarint(rest)
-		n, b := uvarint(b)
-		document, rest = document+distance, b[n%2*(n/2):]
+	for step /= 2; step > 0; step /= 2 {
+		if before() {
+			block += step
+		}
 	}
-	skipped, l.block, l.document = l.block[:len(l.block)-len(rest)], rest, document
-	return skipped
+	l.passed, l.document, l.end = block+1, l.lastOf(block), binary.BigEndian.Uint32(l.after[skipBytes*block+4:])
 }
 
-// positions returns how often the term occurs in the current document, and appends its positions to
-// at.
-func (l *list) positions(at []uint32) (int, []uint32) {
-	n, b := uvarint(l.occurrences)
+// encoded returns the n and positions of the current posting.
+func (l *list) encoded() []byte { return l.postings[l.offset:l.end] }
+
+// occurrences returns how often a term occurs, given the n and positions of its posting.
+func occurrences(encoded []byte) (count uint32) {
+	n, positions := uvarint(encoded)
 	if n%2 == 0 {
-		return int(n / 2), at
+		return n / 2
 	}
-	for len(b) > 0 {
-		n, b = uvarint(b)
-		at = append(at, n)
+	for _, c := range positions {
+		count += uint32(^c >> 7) // the last byte of a varint
 	}
-	return len(at), at
+	return count
+}
+
+// positions appends the term's positions in the current document.
+func (l *list) positions(to []uint32) []uint32 {
+	for _, b := uvarint(l.encoded()); len(b) > 0; {
+		var at uint32
+		at, b = uvarint(b)
+		to = append(to, at)
+	}
+	return to
+}
+
+// listWriter encodes lists for a file.
+type listWriter struct {
+	postings, skips []byte
+	n, last         uint32
+}
+
+// add adds the posting of a document, given its n and positions.
+func (w *listWriter) add(document uint32, encoded []byte) {
+	if w.n > 0 && w.n%blockPostings == 0 {
+		w.skips = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(w.skips, w.last), uint32(len(w.postings)))
+	}
+	w.postings = append(appendUvarint(w.postings, document-w.last), encoded...)
+	w.n, w.last = w.n+1, document
+}
+
+// flush appends the list to b, and begins the next one.
+func (w *listWriter) flush(b []byte) []byte {
+	b = append(append(appendUvarint(appendUvarint(b, w.n), len(w.postings)), w.postings...), w.skips...)
+	*w = listWriter{postings: w.postings[:0], skips: w.skips[:0]}
+	return b
 }
 
 // countIn returns how many documents of an unread list are in a set.

@@ -29,13 +29,14 @@ type document struct {
 
 // memTerm is a key with its postings, as one block.
 type memTerm struct {
-	key, block []byte
-	hash       uint64
-	n, last    uint32
-	tail       uint32 // offset in block of the last posting's occurrences
+	key, block    []byte
+	hash          uint64
+	n, last       uint32
+	repeats, most uint32 // occurrences in the last document, and in any
+	tail          uint32 // offset in block of the last posting's occurrences
 }
 
-func (g *memTerm) list() list { return list{n: g.n, block: g.block, last: g.last} }
+func (g *memTerm) list() list { return list{n: g.n, most: g.most, last: g.last, postings: g.block} }
 
 func newMemSegment() *memSegment { return &memSegment{terms: make([]*memTerm, 64)} }
 
@@ -62,11 +63,12 @@ func (f *memSegment) addPostings(field text.Field) {
 		block := g.block
 		if g.last != number {
 			block = append(appendUvarint(block, number-g.last), 0)
-			g.n, g.last, g.tail = g.n+1, number, uint32(len(block)-1)
+			g.n, g.last, g.tail, g.repeats = g.n+1, number, uint32(len(block)-1), 0
 		}
 		block = addOccurrence(block, int(g.tail), field.Positions, t.At)
 		f.bytes += len(block) - len(g.block)
-		g.block = block
+		g.block, g.repeats = block, g.repeats+1
+		g.most = max(g.most, g.repeats)
 	}
 }
 
@@ -168,8 +170,12 @@ func (f *memSegment) document(number uint32) document {
 	return f.documents[number-1]
 }
 
-func (f *memSegment) id(number uint32) string     { return f.document(number).id }
-func (f *memSegment) length(number uint32) uint32 { return f.document(number).length }
+func (f *memSegment) id(number uint32) string { return f.document(number).id }
+
+// run returns one document, since they are in no order.
+func (f *memSegment) run(number uint32) (length, end, shorter uint32) {
+	return f.document(number).length, number + 1, number + 1
+}
 
 func (f *memSegment) count(l list, p part) (n uint32) {
 	if l.last <= p.n {

@@ -39,7 +39,7 @@ type manifest struct {
 	Notes map[string][]byte
 }
 
-const manifestName = "manifest"
+const manifestName = "manifest-2"
 
 type listed struct {
 	fileMeta

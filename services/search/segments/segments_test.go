@@ -118,10 +118,7 @@ func TestFollowersOnlyPostsOnDiskDoNotAffectOtherViewers(t *testing.T) {
 		}
 		gets := func(x *segments.Index) (all string) {
 			view(t, x, func(s text.Snapshot) error {
-				stats, err := q.Statistics(s)
-				if err != nil {
-					return err
-				}
+				stats := q.Statistics(s)
 				hits, err := q.Search(t.Context(), s, stats, text.Selection{Limit: 50, Wanted: func(string) bool { return true }})
 				all = fmt.Sprint(stats, hits)
 				return err
@@ -141,13 +138,10 @@ func hitsOf(t *testing.T, e text.Engine, query string) (hits []text.Hit) {
 		t.Fatal(err)
 	}
 	view(t, e, func(s text.Snapshot) error {
-		stats, err := q.Statistics(s)
-		if err == nil {
-			hits, err = q.Search(t.Context(), s, stats, text.Selection{
-				Limit: 30, Wanted: func(string) bool { return true },
-				Following: []string{"author0", "author1", "author2", "author3"},
-			})
-		}
+		hits, err = q.Search(t.Context(), s, q.Statistics(s), text.Selection{
+			Limit: 30, Wanted: func(string) bool { return true },
+			Following: []string{"author0", "author1", "author2", "author3"},
+		})
 		return err
 	})
 	return hits
@@ -155,9 +149,9 @@ func hitsOf(t *testing.T, e text.Engine, query string) (hits []text.Hit) {
 
 func tagsOf(t *testing.T, e text.Engine, prefix string) (tags []text.Tag) {
 	t.Helper()
-	view(t, e, func(s text.Snapshot) (err error) {
-		tags, err = text.Tags(s, prefix, func(p uint16) bool { return p < 3 })
-		return err
+	view(t, e, func(s text.Snapshot) error {
+		tags = text.Tags(s, prefix, func(p uint16) bool { return p < 3 })
+		return nil
 	})
 	return tags
 }
@@ -283,67 +277,12 @@ func BenchmarkIndex(b *testing.B) {
 	b.ReportMetric(float64(batch*b.N)/b.Elapsed().Seconds(), "posts/s")
 }
 
-func BenchmarkSearch(b *testing.B) {
-	random := rand.New(rand.NewPCG(1, 2))
-	zipf := rand.NewZipf(random, 1.1, 1, 50_000)
-	x := open(b, b.TempDir())
-	for i := 0; i < 100_000; i += 1000 {
-		var chunk text.Batch
-		for j := range 1000 {
-			chunk.Put = append(chunk.Put, new(text.Analyzer).Post(makePost(i+j, sentence(zipf, random))))
-		}
-		if err := x.Apply(chunk); err != nil {
-			b.Fatal(err)
-		}
-	}
-	word := func() string { return fmt.Sprintf("w%x", zipf.Uint64()) }
-	for _, c := range []struct {
-		name   string
-		newest bool
-		query  func() string
-	}{
-		{"one word", false, word},
-		{"three words", false, func() string { return word() + " " + word() + " " + word() }},
-		{"a common word", false, func() string { return "the" }},
-		{"a common word, newest first", true, func() string { return "the" }},
-		{"a phrase", false, func() string { return `"` + word() + " " + word() + `"` }},
-		{"a prefix", false, func() string { return "w1" + "*" }},
-		{"fuzzy", false, func() string { return word() + "~" }},
-		{"ten words", false, func() string {
-			return strings.Repeat("w"+word()+" ", 1) + word() + " " + word() + " " + word() + " the and of " + word() + " " + word()
-		}},
-	} {
-		b.Run(c.name, func(b *testing.B) {
-			var times []time.Duration
-			for b.Loop() {
-				begun := time.Now()
-				q, err := text.ParsePosts(c.query(), text.Filter{})
-				if err != nil {
-					b.Fatal(err)
-				}
-				view(b, x, func(s text.Snapshot) error {
-					stats, err := q.Statistics(s)
-					if err == nil {
-						_, err = q.Search(b.Context(), s, stats, text.Selection{Limit: 41, Newest: c.newest, Wanted: func(string) bool { return true }})
-					}
-					return err
-				})
-				times = append(times, time.Since(begun))
-			}
-			slices.Sort(times)
-			b.ReportMetric(float64(times[len(times)/2].Microseconds()), "p50-µs")
-			b.ReportMetric(float64(times[len(times)*99/100].Microseconds()), "p99-µs")
-		})
-	}
-}
-
 // postingsOf describes a snapshot's postings for all words with a prefix.
 func postingsOf(s text.Snapshot, prefix string) (all []string) {
-	_ = s.Terms("w", prefix, func(term string, _ uint64) bool {
-		list, _ := s.Postings("w", term)
-		for p, ok, _ := list.Seek(0); ok; p, ok, _ = list.Seek(p.Document + 1) {
-			id, _ := s.ID(p.Document)
-			all = append(all, fmt.Sprint(term, list.Count(), id, p.Length, p.At))
+	s.Terms("w", prefix, func(term string, _ text.Postings) bool {
+		list := s.Postings("w", term)
+		for at := list.Seek(0); at != text.End; at = list.Seek(at + 1) {
+			all = append(all, fmt.Sprint(term, list.Count(), s.ID(at), s.Run(at).Length, list.Positions(nil)))
 		}
 		return true
 	})

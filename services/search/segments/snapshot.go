@@ -2,7 +2,6 @@ package segments
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/RoaringBitmap/roaring/v2"
 
@@ -22,7 +21,8 @@ type segment interface {
 	find(key []byte) list
 	from(key []byte) keys
 	id(number uint32) string
-	length(number uint32) uint32
+	// run describes the text.Run that begins at a document.
+	run(number uint32) (length, end, shorter uint32)
 	// count returns how many documents of an unread list belong to a part.
 	count(list, part) uint32
 	size() int
@@ -101,8 +101,16 @@ func (s snapshot) hold(more int32) {
 }
 
 func (s snapshot) Note(name string) ([]byte, error) { return s.notes[name], nil }
-func (s snapshot) ID(number uint64) (string, error) {
-	return s.parts[number>>32].id(uint32(number)), nil
+func (s snapshot) ID(number uint64) string          { return s.parts[number>>32].id(uint32(number)) }
+
+func (s snapshot) Run(number uint64) text.Run {
+	for i := number >> 32; i < uint64(len(s.parts)); i++ {
+		if first := max(number, i<<32+1); uint32(first) <= s.parts[i].n {
+			length, end, shorter := s.parts[i].run(uint32(first))
+			return text.Run{First: first, End: i<<32 + uint64(end), Length: float64(length), Shorter: i<<32 + uint64(shorter)}
+		}
+	}
+	return text.Run{First: text.End}
 }
 
 func (s snapshot) Documents() (n uint64, err error) {
@@ -112,67 +120,88 @@ func (s snapshot) Documents() (n uint64, err error) {
 	return n, nil
 }
 
-func (s snapshot) Has(field, term string) (bool, error) {
-	key := appendKey(nil, field, term)
-	for _, p := range s.parts {
-		if l := p.find(key); p.seek(&l, 1) {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-func (s snapshot) Terms(field, prefix string, visit func(string, uint64) bool) error {
+func (s snapshot) Terms(field, prefix string, visit func(string, text.Postings) bool) {
+	all := new(postings)
 	eachKey(s.parts, appendKey(nil, field, prefix), func(key []byte, lists []list) bool {
-		var n uint64
 		for i := range lists {
-			l := &lists[i]
-			if later := l.last > s.parts[i].n && l.next() && l.document > s.parts[i].n; !later {
-				n += uint64(l.n)
+			if n := s.parts[i].n; lists[i].last > n {
+				if first := lists[i]; first.next() && first.document > n { // a term of later documents
+					lists[i] = list{}
+				}
 			}
 		}
-		return n == 0 || visit(string(key[len(field)+1:]), n)
+		*all = postings{parts: s.parts, lists: lists, least: 1}
+		return all.Size() == 0 || visit(string(key[len(field)+1:]), all)
 	})
-	return nil
 }
 
-func (s snapshot) Postings(field, term string) (text.Postings, error) {
-	key, all := appendKey(nil, field, term), &postings{parts: s.parts}
+func (s snapshot) Postings(field, term string) text.Postings {
+	key, all := appendKey(nil, field, term), &postings{parts: s.parts, least: 1}
 	for i, p := range s.parts {
 		if l := p.find(key); l.n > 0 {
-			all.lists = slices.Grow(all.lists, len(s.parts)-i)
-			all.lists = append(all.lists, partList{l, uint64(i)})
-			all.n += uint64(p.count(l, p))
+			if all.lists == nil {
+				all.lists = make([]list, len(s.parts))
+			}
+			all.lists[i] = l
 		}
 	}
-	return all, nil
+	return all
 }
 
+// postings is a text.Postings.
 type postings struct {
 	parts []part
-	lists []partList // those that are not yet exhausted
-	n     uint64
-	now   text.Posting
+	lists []list // by part, and never read; empty if no part has the term
+	least uint32 // occurrences
+
+	now   list // the one being read
+	begun int  // the number of parts up to and including that one
 }
 
-// partList is a list with the index of its part.
-type partList struct {
-	list
-	place uint64
-}
-
-func (p *postings) Count() uint64 { return p.n }
-func (p *postings) Close() error  { return nil }
-
-func (p *postings) Seek(number uint64) (*text.Posting, bool, error) {
-	for ; len(p.lists) > 0; p.lists = p.lists[1:] {
-		l := &p.lists[0]
-		of, from := &p.parts[l.place], max(number, l.place<<32+1)
-		if from>>32 == l.place && of.seek(&l.list, uint32(from)) {
-			p.now.Document, p.now.Length = l.place<<32|uint64(l.document), float64(of.length(l.document))
-			p.now.Count, p.now.At = l.positions(p.now.At[:0])
-			return &p.now, true, nil
+func (p *postings) Count() (n uint64) {
+	for i, l := range p.lists {
+		if l.n > 0 {
+			n += uint64(p.parts[i].count(l, p.parts[i]))
 		}
 	}
-	return nil, false, nil
+	return n
 }
+
+func (p *postings) Size() (n uint64) {
+	for i := range p.lists {
+		if l := &p.lists[i]; p.least == 1 {
+			n += uint64(l.n)
+		} else {
+			n += uint64(l.atLeast(p.least).n)
+		}
+	}
+	return n
+}
+
+func (p *postings) MostOccurrences() (most int) {
+	for i := range p.lists {
+		most = max(most, int(p.lists[i].most))
+	}
+	return most
+}
+
+func (p *postings) AtLeast(n int) text.Postings {
+	return &postings{parts: p.parts, lists: p.lists, least: uint32(n)}
+}
+
+func (p *postings) Seek(number uint64) uint64 {
+	for i := max(int(number>>32), p.begun-1); i < len(p.lists); i++ {
+		if i >= p.begun {
+			p.now, p.begun = p.lists[i].atLeast(p.least), i+1
+		}
+		for from := uint32(max(number, uint64(i)<<32+1)); p.parts[i].seek(&p.now, from); from = p.now.document + 1 {
+			if p.least == 1 || occurrences(p.now.encoded()) >= p.least {
+				return uint64(i)<<32 | uint64(p.now.document)
+			}
+		}
+	}
+	return text.End
+}
+
+func (p *postings) Occurrences() int               { return int(occurrences(p.now.encoded())) }
+func (p *postings) Positions(to []uint32) []uint32 { return p.now.positions(to) }

@@ -8,6 +8,7 @@ package text
 import (
 	"errors"
 	"hash/maphash"
+	"math"
 )
 
 // ErrDamaged is wrapped by errors of a damaged engine. It must be emptied and filled
@@ -66,41 +67,54 @@ func Hash(text string) uint64 { return maphash.String(seed, text) }
 
 var seed = maphash.MakeSeed()
 
+// End is greater than the number of any document.
+const End = math.MaxUint64
+
+// MaxRepeats is the greatest argument of Postings.AtLeast. The format of files depends on it.
+const MaxRepeats = 8
+
 // Snapshot is a consistent view of an index. Documents have numbers, which are valid only
 // within one snapshot.
 type Snapshot interface {
-	// Has reports whether a document contains a term. It may also return true for one that
-	// was removed.
-	Has(field, term string) (bool, error)
 	// Postings returns the documents that contain a term.
-	Postings(field, term string) (Postings, error)
+	Postings(field, term string) Postings
 	// Terms visits the terms of a field that begin with prefix, ascending, until visit returns
-	// false. In a field with positions, documents is the number of documents that have the term,
-	// possibly including removed ones. In other fields it is unspecified.
-	Terms(field, prefix string, visit func(term string, documents uint64) bool) error
-	// ID returns the id of a document.
-	ID(number uint64) (string, error)
+	// false. They may include terms of removed documents. The postings are valid during the visit.
+	Terms(field, prefix string, visit func(term string, list Postings) bool)
+	// Run returns the run that begins at a number, or else the next one. Its First is End if there
+	// is none.
+	Run(number uint64) Run
+	// ID returns the id of a document in a run.
+	ID(number uint64) string
 	// Documents returns the number of documents.
 	Documents() (uint64, error)
 	// Note returns the metadata stored under a name, nil if there is none.
 	Note(name string) ([]byte, error)
 }
 
+// Run is a range of documents that have the same length and descending ids. It may include removed
+// ones. The longer an engine's runs are, the more a search can skip.
+type Run struct {
+	First, End uint64  // End is excluded
+	Length     float64 // in words
+	Shorter    uint64  // no document from First up to this one, which is excluded, is shorter
+}
+
 // Postings iterates over the documents that contain a term, by ascending number.
 type Postings interface {
 	// Count returns the number of documents.
 	Count() uint64
-	// Seek returns the first posting of a document at or after number, and false at the
-	// end. number must not decrease between calls. The posting is valid until the next
-	// call.
-	Seek(number uint64) (*Posting, bool, error)
-	Close() error
-}
-
-// Posting is the occurrence of a term in a document.
-type Posting struct {
-	Document uint64
-	Count    int      // occurrences
-	Length   float64  // approximate length of the document in words
-	At       []uint32 // positions, in a field that has them
+	// Size returns Count or more. It takes no time, since it may include removed documents.
+	Size() uint64
+	// MostOccurrences returns a limit on the occurrences in one document, 0 only if there are none.
+	MostOccurrences() int
+	// AtLeast returns the documents with at least n occurrences. Only Size and Seek apply to them.
+	AtLeast(n int) Postings
+	// Seek moves to the first document at or after number, and returns it or End. number must not
+	// decrease between calls, and no call may follow End.
+	Seek(number uint64) uint64
+	// Occurrences returns how often the term occurs in the current document.
+	Occurrences() int
+	// Positions appends the term's positions in the current document, in a field that has them.
+	Positions(to []uint32) []uint32
 }

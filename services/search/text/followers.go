@@ -35,17 +35,13 @@ type forFollowers struct {
 	author string
 }
 
-func (f forFollowers) Has(field, term string) (bool, error) {
-	return f.Snapshot.Has(followersPrefix+field, followersOnlyTerm(f.author, field, term))
-}
-
-func (f forFollowers) Postings(field, term string) (Postings, error) {
+func (f forFollowers) Postings(field, term string) Postings {
 	return f.Snapshot.Postings(followersPrefix+field, followersOnlyTerm(f.author, field, term))
 }
 
-func (f forFollowers) Terms(field, prefix string, visit func(string, uint64) bool) error {
+func (f forFollowers) Terms(field, prefix string, visit func(string, Postings) bool) {
 	own := len(followersOnlyTerm(f.author, field, ""))
-	return f.Snapshot.Terms(followersPrefix+field, followersOnlyTerm(f.author, field, prefix), func(term string, n uint64) bool {
-		return visit(term[own:], n)
+	f.Snapshot.Terms(followersPrefix+field, followersOnlyTerm(f.author, field, prefix), func(term string, list Postings) bool {
+		return visit(term[own:], list)
 	})
 }

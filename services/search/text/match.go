@@ -1,379 +1,223 @@
 package text
 
-import (
-	"cmp"
-	"context"
-	"errors"
-	"slices"
-)
+import "slices"
 
-// cursor iterates over matching documents, by ascending number.
-type cursor interface {
-	// seek returns the first match at or after number, and false at the end.
-	seek(number uint64) (uint64, bool, error)
-	// score returns the score of the document that seek returned last.
-	score() float64
-	// documents returns the approximate number of documents to visit.
-	documents() uint64
-	close() error
+// clause is a query or a part of it. It judges the document that a matcher is at, whose length is
+// given. Both methods return false if the document does not match.
+type clause interface {
+	// bound returns the greatest score that the document can have, if it has every term that the
+	// matcher has not ruled out. It does not increase with the length.
+	bound(length float64) (float64, bool)
+	// score returns the exact score. The matcher must have looked up all terms.
+	score(document uint64, length float64) (float64, bool)
 }
 
-// part is a position in the postings of one term.
-type part struct {
-	Postings
-	weight      float64
-	now         *Posting
-	end         bool
-	cancelCheck *cancelCheck
-}
+// rating returns the score for a weighted number of occurrences. A nil rating scores 0.
+type rating func(occurrences, length float64) float64
 
-// cancelCheck stops a search when its context ends, even if the search finds nothing.
-type cancelCheck struct {
-	ctx   context.Context
-	steps int
-}
-
-// checkEvery is the number of postings read between checks of the context.
-const checkEvery = 4096
-
-func (w *cancelCheck) step() error {
-	if w.steps++; w.steps%checkEvery != 0 {
-		return nil
+func (r rating) of(occurrences, length float64) (float64, bool) {
+	if r == nil || occurrences == 0 {
+		return 0, occurrences > 0
 	}
-	return w.ctx.Err()
+	return r(occurrences, length), true
 }
 
-func (p *part) seek(number uint64) error {
-	if p.end || p.now != nil && p.now.Document >= number {
-		return nil
-	}
-	if err := p.cancelCheck.step(); err != nil {
-		return err
-	}
-	now, ok, err := p.Seek(number)
-	p.now, p.end = now, !ok
-	return err
-}
-
-type parts []*part
-
-func partsOf(s *sources, w *cancelCheck) parts {
-	out := make(parts, len(s.postings))
-	for i, p := range s.postings {
-		out[i] = &part{Postings: p, weight: s.weights[i], cancelCheck: w}
-	}
-	return out
-}
-
-func (ps parts) documents() uint64 {
-	n := uint64(0)
-	for _, p := range ps {
-		n += p.Count()
-	}
-	return n
-}
-
-func (ps parts) close() error {
-	var first error
-	for _, p := range ps {
-		if err := p.Close(); err != nil && first == nil {
-			first = err
-		}
-	}
-	return first
-}
-
-// anyOf matches documents that contain any of a leaf's terms, which count as one term for scoring.
-// The parts are a heap ordered by their current document, since a prefix can have many.
+// anyOf matches documents that contain any of its terms, which count as one term for scoring.
+// Weights are small multiples of 1/4, so their sums are exact, and the same in any order.
 type anyOf struct {
-	parts
-	begun  bool
-	rating bm25
+	terms []*cursor
+	most  float64 // the sum of the weights of the cursors that the matcher has not ruled out
+	rating
+
+	last struct{ most, length, bound float64 } // a step changes only one clause of a query
 }
 
-func (c *anyOf) seek(number uint64) (uint64, bool, error) {
-	if err := c.begin(number); err != nil {
-		return 0, false, err
+func (c *anyOf) bound(length float64) (float64, bool) {
+	if l := &c.last; l.most != c.most || l.length != length {
+		l.most, l.length = c.most, length
+		l.bound, _ = c.of(c.most, length)
 	}
-	for len(c.parts) > 0 && c.parts[0].now.Document < number {
-		if err := c.parts[0].seek(number); err != nil {
-			return 0, false, err
-		}
-		if err := c.siftDown(0); err != nil {
-			return 0, false, err
-		}
-	}
-	if len(c.parts) == 0 {
-		return 0, false, nil
-	}
-	return c.parts[0].now.Document, true, nil
+	return c.last.bound, c.most > 0
 }
 
-// begin moves all parts to their first documents and builds the heap.
-func (c *anyOf) begin(number uint64) error {
-	if c.begun {
-		return nil
-	}
-	c.begun = true
-	for _, p := range c.parts {
-		if err := p.seek(number); err != nil {
-			return err
-		}
-	}
-	for i := len(c.parts) - 1; i >= 0; i-- {
-		if err := c.siftDown(i); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// siftDown moves the part at i down to its position in the heap. An exhausted part is closed and
-// removed.
-func (c *anyOf) siftDown(i int) error {
-	var err error
-	if c.parts[i].end {
-		last := len(c.parts) - 1
-		err = c.parts[i].Close()
-		c.parts[i] = c.parts[last]
-		if c.parts = c.parts[:last]; i == last {
-			return err
-		}
-		if c.parts[i].end { // only while the heap is built
-			return errors.Join(err, c.siftDown(i))
-		}
-	}
-	for {
-		least := i
-		for kid := 2*i + 1; kid <= 2*i+2 && kid < len(c.parts); kid++ {
-			if c.parts[kid].now.Document < c.parts[least].now.Document {
-				least = kid
-			}
-		}
-		if least == i {
-			return err
-		}
-		c.parts[i], c.parts[least] = c.parts[least], c.parts[i]
-		i = least
-	}
-}
-
-func (c *anyOf) score() float64 {
+func (c *anyOf) score(document uint64, length float64) (float64, bool) {
 	occurrences := 0.0
-	c.each(0, c.parts[0].now.Document, func(p *part) { occurrences += p.weight * float64(p.now.Count) })
-	return c.rating.of(occurrences, c.parts[0].now.Length)
-}
-
-// each visits the parts at a document. They form a subtree at the root of the heap.
-func (c *anyOf) each(i int, document uint64, visit func(*part)) {
-	if i >= len(c.parts) || c.parts[i].now.Document != document {
-		return
+	for _, t := range c.terms {
+		if t.at == document {
+			occurrences += t.weight * float64(t.Occurrences())
+		}
 	}
-	visit(c.parts[i])
-	c.each(2*i+1, document, visit)
-	c.each(2*i+2, document, visit)
+	return c.of(occurrences, length)
 }
 
-// inOrder matches documents that contain the words of a phrase in sequence.
+// inOrder matches documents that contain the words of a phrase in sequence. It occurs at most as
+// often as its first word, which has the rating. It can occur more often than the others, because
+// consecutive signs share a position.
 type inOrder struct {
-	parts
-	offsets []uint32 // of each word from the first
-	rating  bm25
-	count   float64
+	words        []*anyOf // of one term each
+	offsets      []uint32 // of each word from the first
+	starts, next []uint32 // buffers for positions
 }
 
-func (c *inOrder) seek(number uint64) (uint64, bool, error) {
-	for {
-		at, ok, err := c.nextWithAll(number)
-		if !ok || err != nil {
-			return 0, false, err
-		}
-		if c.count = c.occurrences(); c.count > 0 {
-			return at, true, nil
-		}
-		number = at + 1
-	}
-}
-
-// nextWithAll returns the next document that contains all words.
-func (c *inOrder) nextWithAll(number uint64) (uint64, bool, error) {
-	for agreed := 0; agreed < len(c.parts); {
-		agreed = 0
-		for _, p := range c.parts {
-			if err := p.seek(number); err != nil || p.end {
-				return 0, false, err
-			}
-			if p.now.Document == number {
-				agreed++
-			} else {
-				number = p.now.Document
-			}
+func (c *inOrder) bound(length float64) (float64, bool) {
+	for _, w := range c.words[1:] {
+		if w.most == 0 {
+			return 0, false
 		}
 	}
-	return number, true, nil
+	return c.words[0].bound(length)
 }
 
-func (c *inOrder) occurrences() float64 {
-	n := 0.0
-	for _, start := range c.parts[0].now.At {
-		fits := true
-		for i, p := range c.parts[1:] {
-			if _, fits = slices.BinarySearch(p.now.At, start+c.offsets[i+1]); !fits {
-				break
-			}
-		}
-		if fits {
-			n++
-		}
+func (c *inOrder) score(_ uint64, length float64) (float64, bool) {
+	if _, hasAll := c.bound(length); !hasAll {
+		return 0, false
 	}
-	return n
+	c.starts = c.words[0].terms[0].Positions(c.starts[:0])
+	for i, w := range c.words[1:] {
+		c.next = w.terms[0].Positions(c.next[:0])
+		c.starts = slices.DeleteFunc(c.starts, func(start uint32) bool {
+			_, follows := slices.BinarySearch(c.next, start+c.offsets[i+1])
+			return !follows
+		})
+	}
+	return c.words[0].of(float64(len(c.starts)), length)
 }
 
-func (c *inOrder) score() float64 { return c.rating.of(c.count, c.parts[0].now.Length) }
-
-// unscored matches like its cursor but adds nothing to the score.
-type unscored struct{ cursor }
-
-func (unscored) score() float64 { return 0 }
-
-// someOf matches documents that at least min of n cursors match. Any n-min+1 of the
-// cursors together find every such document. So the n-min+1 rarest lead, the other kids
-// are only checked for documents that these find.
+// someOf matches documents that at least min of kids match, and none of not. Scores are added in the
+// order of kids, so that sums are equal on all nodes, and equal to their bounds where these are exact.
 type someOf struct {
-	kids []cursor // scores are added in this order, for equal sums on all nodes
-	at   []uint64 // current document of each kid
-	live []bool   // not exhausted
-	lead []int    // kids that lead
-	tail []int    // and the others
-	min  int
-	now  uint64
+	min       int
+	kids, not []clause
 }
 
-func newSomeOf(min int, kids []cursor) *someOf {
-	c := &someOf{kids: kids, at: make([]uint64, len(kids)), live: make([]bool, len(kids)), min: min}
-	order := make([]int, len(kids))
-	for i := range kids {
-		order[i], c.live[i] = i, true
+func (c *someOf) bound(length float64) (float64, bool) {
+	sum, n := 0.0, 0
+	for _, kid := range c.kids {
+		if score, ok := kid.bound(length); ok {
+			sum, n = sum+score, n+1
+		}
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(kids[a].documents(), kids[b].documents()) })
-	c.lead, c.tail = order[:len(kids)-min+1], order[len(kids)-min+1:]
+	return sum, n >= c.min
+}
+
+func (c *someOf) score(document uint64, length float64) (float64, bool) {
+	for _, kid := range c.not {
+		if _, ok := kid.score(document, length); ok {
+			return 0, false
+		}
+	}
+	sum, n := 0.0, 0
+	for _, kid := range c.kids {
+		if score, ok := kid.score(document, length); ok {
+			sum, n = sum+score, n+1
+		}
+	}
+	return sum, n >= c.min
+}
+
+// builder builds the clauses of a query, and a cursor for each of their terms.
+type builder struct {
+	q       *Query
+	snap    Snapshot
+	stats   Statistics
+	cursors []*cursor
+}
+
+// query returns the clause for the whole query, without the posts of some authors.
+func (b *builder) query(scored bool, without []string) clause {
+	all := &someOf{}
+	for i, whole := range b.q.whole {
+		all.kids = append(all.kids, b.user(whole, b.q.users[i], scored))
+	}
+	for _, f := range b.q.filters {
+		all.kids = append(all.kids, b.anyOf(nil, b.term(f.field, f.term, 1)))
+	}
+	if b.q.root != nil {
+		all.kids = append(all.kids, b.node(b.q.root, scored))
+	}
+	var authors []source
+	for _, author := range without {
+		authors = append(authors, b.term(fieldAuthor, author, 1))
+	}
+	all.min, all.not = len(all.kids), []clause{b.anyOf(nil, authors...)}
+	return all
+}
+
+func (b *builder) node(n *node, scored bool) clause {
+	if n.leaf != nil {
+		return b.leaf(n.leaf, scored)
+	}
+	c := &someOf{min: n.min}
+	for _, kid := range n.kids {
+		c.kids = append(c.kids, b.node(kid, scored))
+	}
+	for _, kid := range n.not {
+		c.not = append(c.not, b.node(kid, false))
+	}
 	return c
 }
 
-func (c *someOf) seek(number uint64) (uint64, bool, error) {
-	for ; ; number++ {
-		found := false
-		next := uint64(0)
-		for _, i := range c.lead {
-			if err := c.advance(i, number); err != nil {
-				return 0, false, err
+func (b *builder) leaf(l *leaf, scored bool) clause {
+	var r rating
+	if scored {
+		r = newBM25(b.stats, slices.Index(b.q.leafs, l)).of
+	}
+	terms := l.sources(b.snap)
+	if l.kind != phraseLeaf {
+		return b.anyOf(r, terms...)
+	}
+	c := &inOrder{words: []*anyOf{b.anyOf(r, terms[0])}, offsets: []uint32{0}}
+	for i, w := range l.words[1:] {
+		c.words, c.offsets = append(c.words, b.anyOf(nil, terms[i+1])), append(c.offsets, w.at-l.words[0].at)
+	}
+	if l.compound == "" {
+		return c
+	}
+	return &someOf{min: 1, kids: []clause{c, b.anyOf(r, b.term(fieldWord, l.compound, 1))}}
+}
+
+// Scores of matches in a user's name. They add up: a whole name is also a prefix of itself.
+const (
+	wholeName  = 2
+	namePrefix = 2 // of the name, or of one of its parts
+	partPrefix = 1 // of a word of the display name
+)
+
+func (b *builder) user(whole string, ws []word, scored bool) clause {
+	var r rating
+	if scored {
+		r = func(weights, _ float64) float64 { return weights }
+	}
+	shown := &someOf{min: len(ws)}
+	for _, w := range ws {
+		shown.kids = append(shown.kids, b.anyOf(r, b.term(fieldDisplayName, truncatePrefix(w.folded), partPrefix)))
+	}
+	named := b.anyOf(r, b.term(fieldName, whole, wholeName), b.term(fieldNamePrefix, truncatePrefix(whole), namePrefix))
+	return &someOf{min: 1, kids: []clause{named, shown}}
+}
+
+func (b *builder) term(field, term string, weight float64) source {
+	return source{b.snap.Postings(field, term), weight}
+}
+
+// anyOf gives each term one cursor for the documents that have it, and if it is scored, one for those
+// that have it twice, and so on. Each adds one occurrence to the bound, and the last all the rest.
+func (b *builder) anyOf(r rating, terms ...source) *anyOf {
+	c := &anyOf{rating: r}
+	for _, t := range terms {
+		most := t.MostOccurrences()
+		if most == 0 {
+			continue
+		}
+		once := &cursor{Postings: t.Postings, weight: t.weight, clause: c}
+		c.terms, b.cursors = append(c.terms, once), append(b.cursors, once)
+		for n := 2; r != nil && n <= min(most, MaxRepeats); n++ {
+			more := &cursor{Postings: t.AtLeast(n), weight: t.weight, clause: c}
+			if n == MaxRepeats {
+				more.weight *= float64(most - n + 1)
 			}
-			if c.live[i] && (!found || c.at[i] < next) {
-				next, found = c.at[i], true
-			}
-		}
-		if !found {
-			return 0, false, nil
-		}
-		number = next
-		if enough, err := c.enough(number); enough || err != nil {
-			c.now = number
-			return number, enough, err
+			b.cursors = append(b.cursors, more)
 		}
 	}
-}
-
-// enough reports whether at least min cursors match the document.
-func (c *someOf) enough(number uint64) (bool, error) {
-	n := 0
-	for _, i := range c.lead {
-		if c.live[i] && c.at[i] == number {
-			n++
-		}
-	}
-	for _, i := range c.tail {
-		if err := c.advance(i, number); err != nil {
-			return false, err
-		}
-		if c.live[i] && c.at[i] == number {
-			n++
-		}
-	}
-	return n >= c.min, nil
-}
-
-func (c *someOf) advance(i int, number uint64) error {
-	if !c.live[i] || c.at[i] >= number && c.at[i] != 0 {
-		return nil
-	}
-	var err error
-	c.at[i], c.live[i], err = c.kids[i].seek(number)
-	return err
-}
-
-func (c *someOf) score() float64 {
-	sum := 0.0
-	for i, kid := range c.kids {
-		if c.live[i] && c.at[i] == c.now {
-			sum += kid.score()
-		}
-	}
-	return sum
-}
-
-func (c *someOf) documents() uint64 {
-	n := uint64(0)
-	for _, i := range c.lead {
-		n += c.kids[i].documents()
-	}
-	return n
-}
-
-func (c *someOf) close() error { return closeAll(c.kids) }
-
-func closeAll(cs []cursor) error {
-	var first error
-	for _, c := range cs {
-		if err := c.close(); err != nil && first == nil {
-			first = err
-		}
-	}
-	return first
-}
-
-// without matches the documents of cursor, except those of not.
-type without struct {
-	cursor
-	not  cursor
-	at   uint64
-	live bool
-}
-
-func (c *without) seek(number uint64) (uint64, bool, error) {
-	for {
-		at, ok, err := c.cursor.seek(number)
-		if !ok || err != nil {
-			return 0, false, err
-		}
-		if c.live && (c.at < at || c.at == 0) {
-			if c.at, c.live, err = c.not.seek(at); err != nil {
-				return 0, false, err
-			}
-		}
-		if !c.live || c.at != at {
-			return at, true, nil
-		}
-		number = at + 1
-	}
-}
-
-func (c *without) close() error { return closeAll([]cursor{c.cursor, c.not}) }
-
-// maxWeight scores a document by the greatest weight among its matching parts.
-type maxWeight struct{ anyOf }
-
-func (c *maxWeight) score() float64 {
-	best := 0.0
-	c.each(0, c.parts[0].now.Document, func(p *part) { best = max(best, p.weight) })
-	return best
+	return c
 }

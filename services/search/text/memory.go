@@ -1,6 +1,7 @@
 package text
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -14,15 +15,23 @@ type Memory struct {
 	next  uint64
 	ids   map[uint64]string
 	docs  map[string]stored
-	terms map[termKey][]Posting // ascending
+	terms map[termKey][]posting // ascending
 	notes map[string][]byte
 }
 
 type termKey struct{ field, term string }
 
-// stored holds the data needed to remove a document.
+// posting is the occurrences of a term in a document.
+type posting struct {
+	document    uint64
+	occurrences int
+	at          []uint32
+}
+
+// stored describes a document.
 type stored struct {
 	number uint64
+	length int
 	terms  []termKey
 }
 
@@ -49,22 +58,22 @@ func (m *Memory) Apply(b Batch) error {
 
 func (m *Memory) reset() {
 	m.ids, m.docs = map[uint64]string{}, map[string]stored{}
-	m.terms, m.notes = map[termKey][]Posting{}, map[string][]byte{}
+	m.terms, m.notes = map[termKey][]posting{}, map[string][]byte{}
 }
 
 func (m *Memory) add(d Document) {
 	m.next++
-	s := stored{number: m.next}
+	s := stored{number: m.next, length: d.Length}
 	for _, f := range d.Fields {
 		for _, t := range f.Terms {
 			k := termKey{f.Name, t.Text}
 			at, known := find(m.terms[k], s.number)
 			if !known {
-				m.terms[k], s.terms = append(m.terms[k], Posting{Document: s.number, Length: float64(d.Length)}), append(s.terms, k)
+				m.terms[k], s.terms = append(m.terms[k], posting{document: s.number}), append(s.terms, k)
 			}
 			p := &m.terms[k][at]
-			if p.Count++; f.Positions {
-				p.At = append(p.At, t.At)
+			if p.occurrences++; f.Positions {
+				p.at = append(p.at, t.At)
 			}
 		}
 	}
@@ -89,16 +98,8 @@ func (m *Memory) remove(id string) {
 	}
 }
 
-func find(list []Posting, number uint64) (int, bool) {
-	return slices.BinarySearchFunc(list, number, func(p Posting, n uint64) int {
-		if p.Document < n {
-			return -1
-		}
-		if p.Document > n {
-			return 1
-		}
-		return 0
-	})
+func find(list []posting, number uint64) (int, bool) {
+	return slices.BinarySearchFunc(list, number, func(p posting, n uint64) int { return cmp.Compare(p.document, n) })
 }
 
 // View implements Engine. Apply blocks until read returns.
@@ -121,15 +122,11 @@ func (m *Memory) Close() error { return nil }
 
 type memorySnapshot Memory
 
-func (m *memorySnapshot) Has(field, term string) (bool, error) {
-	return len(m.terms[termKey{field, term}]) > 0, nil
+func (m *memorySnapshot) Postings(field, term string) Postings {
+	return &memoryPostings{list: m.terms[termKey{field, term}]}
 }
 
-func (m *memorySnapshot) Postings(field, term string) (Postings, error) {
-	return &memoryPostings{list: m.terms[termKey{field, term}]}, nil
-}
-
-func (m *memorySnapshot) Terms(field, prefix string, visit func(string, uint64) bool) error {
+func (m *memorySnapshot) Terms(field, prefix string, visit func(string, Postings) bool) {
 	var found []string
 	for k := range m.terms {
 		if k.field == field && strings.HasPrefix(k.term, prefix) {
@@ -138,29 +135,51 @@ func (m *memorySnapshot) Terms(field, prefix string, visit func(string, uint64) 
 	}
 	slices.Sort(found)
 	for _, term := range found {
-		if !visit(term, uint64(len(m.terms[termKey{field, term}]))) {
+		if !visit(term, m.Postings(field, term)) {
 			break
 		}
 	}
-	return nil
 }
 
-func (m *memorySnapshot) ID(number uint64) (string, error) { return m.ids[number], nil }
+// Run returns one document, since they are in no order.
+func (m *memorySnapshot) Run(number uint64) Run {
+	for ; number <= m.next; number++ {
+		if id, ok := m.ids[number]; ok {
+			return Run{First: number, End: number + 1, Length: float64(m.docs[id].length), Shorter: number + 1}
+		}
+	}
+	return Run{First: End}
+}
+
+func (m *memorySnapshot) ID(number uint64) string          { return m.ids[number] }
 func (m *memorySnapshot) Documents() (uint64, error)       { return uint64(len(m.docs)), nil }
 func (m *memorySnapshot) Note(name string) ([]byte, error) { return m.notes[name], nil }
 
 type memoryPostings struct {
-	list []Posting
+	list []posting
 	at   int
 }
 
-func (p *memoryPostings) Count() uint64 { return uint64(len(p.list)) }
-func (p *memoryPostings) Close() error  { return nil }
+func (p *memoryPostings) Count() uint64                  { return uint64(len(p.list)) }
+func (p *memoryPostings) Size() uint64                   { return p.Count() }
+func (p *memoryPostings) Occurrences() int               { return p.list[p.at].occurrences }
+func (p *memoryPostings) Positions(to []uint32) []uint32 { return append(to, p.list[p.at].at...) }
 
-func (p *memoryPostings) Seek(number uint64) (*Posting, bool, error) {
+func (p *memoryPostings) MostOccurrences() (most int) {
+	for _, each := range p.list {
+		most = max(most, each.occurrences)
+	}
+	return most
+}
+
+func (p *memoryPostings) AtLeast(n int) Postings {
+	return &memoryPostings{list: slices.DeleteFunc(slices.Clone(p.list), func(each posting) bool { return each.occurrences < n })}
+}
+
+func (p *memoryPostings) Seek(number uint64) uint64 {
 	after, _ := find(p.list[p.at:], number)
 	if p.at += after; p.at == len(p.list) {
-		return nil, false, nil
+		return End
 	}
-	return &p.list[p.at], true, nil
+	return p.list[p.at].document
 }

@@ -1,9 +1,6 @@
 package text
 
-import (
-	"cmp"
-	"math"
-)
+import "math"
 
 // Statistics holds the data about all public posts that ranking depends on. With the same
 // statistics, every node gives a document the same score.
@@ -26,44 +23,39 @@ func (s *Statistics) Add(other Statistics) {
 }
 
 // Statistics computes this node's statistics for the query.
-func (q *Query) Statistics(snap Snapshot) (Statistics, error) {
+func (q *Query) Statistics(snap Snapshot) Statistics {
 	var s Statistics
-	var failed error
-	err := snap.Terms(fieldLength, "", func(term string, _ uint64) bool {
+	snap.Terms(fieldLength, "", func(term string, list Postings) bool {
 		length := uint64(0)
 		for _, c := range term {
 			length = length*10 + uint64(c-'0')
 		}
-		var n uint64
-		n, failed = count(snap, fieldLength, term)
+		n := list.Count()
 		s.Documents += n
 		s.Words += n * length
-		return failed == nil
+		return true
 	})
-	if err = cmp.Or(failed, err); err != nil {
-		return s, err
-	}
 	for _, l := range q.leafs {
-		src, err := q.sources(snap, l)
-		if err != nil {
-			return s, err
-		}
-		s.Found = append(s.Found, src.documents)
-		if err := src.close(); err != nil {
-			return s, err
-		}
+		s.Found = append(s.Found, l.found(snap))
 	}
-	return s, nil
+	return s
 }
 
-// count returns the number of documents with a term. Unlike the number that Snapshot.Terms
-// gives, it does not depend on which files the index has merged.
-func count(snap Snapshot, field, term string) (uint64, error) {
-	list, err := snap.Postings(field, term)
-	if err != nil {
-		return 0, err
+// found returns the approximate number of documents that match a leaf. It does not depend on which
+// files the index has merged.
+func (l *leaf) found(snap Snapshot) (n uint64) {
+	for i, s := range l.sources(snap) {
+		switch {
+		case l.kind == phraseLeaf && i > 0:
+			n = min(n, s.Count())
+		case l.kind != wordLeaf || s.weight != asWritten:
+			n += s.Count()
+		}
 	}
-	return list.Count(), list.Close()
+	if l.kind == phraseLeaf && l.compound != "" {
+		n += snap.Postings(fieldWord, l.compound).Count()
+	}
+	return n
 }
 
 // The parameters of BM25: saturation (k1) controls how quickly further occurrences of a word stop

@@ -14,91 +14,37 @@ const (
 	maxExpansion  = 64
 )
 
-// sources holds the postings of the terms of a leaf.
-type sources struct {
-	postings  []Postings
-	weights   []float64 // weight of an occurrence of each
-	documents uint64    // approximate number of documents that match the leaf
-}
-
-func (s *sources) close() error {
-	var first error
-	for _, p := range s.postings {
-		if err := p.Close(); err != nil && first == nil {
-			first = err
-		}
-	}
-	return first
+// source is one of the terms of a leaf.
+type source struct {
+	Postings
+	weight float64 // of an occurrence
 }
 
 // asWritten is the additional weight of a word that occurs exactly as in the query.
 const asWritten = 0.25
 
-func (q *Query) sources(snap Snapshot, l *leaf) (*sources, error) {
-	s := &sources{}
-	var err error
+// sources returns the terms of a leaf. Those of a phrase are its words, in order.
+func (l *leaf) sources(snap Snapshot) (all []source) {
 	switch l.kind {
 	case wordLeaf:
-		err = s.addWord(snap, l)
+		for _, stem := range l.stems {
+			all = append(all, source{snap.Postings(fieldStem, stem), 1})
+		}
+		for _, form := range l.words[0].forms() {
+			all = append(all, source{snap.Postings(fieldWord, form), asWritten})
+		}
 	case phraseLeaf:
-		err = s.addPhrase(snap, l)
+		for _, w := range l.words {
+			all = append(all, source{snap.Postings(fieldWord, w.folded), 1})
+		}
 	case tagLeaf:
-		err = s.add(snap, fieldTag, l.tag, 1)
+		all = append(all, source{snap.Postings(fieldTag, l.tag), 1})
 	case prefixLeaf, fuzzyLeaf:
-		err = s.expand(snap, l)
-	}
-	return s, err
-}
-
-func (s *sources) add(snap Snapshot, field, term string, weight float64) error {
-	p, err := snap.Postings(field, term)
-	if err != nil {
-		return err
-	}
-	n := p.Count()
-	if n == 0 {
-		return p.Close()
-	}
-	s.postings, s.weights = append(s.postings, p), append(s.weights, weight)
-	if weight >= 1 {
-		s.documents += n
-	}
-	return nil
-}
-
-func (s *sources) addWord(snap Snapshot, l *leaf) error {
-	for _, stem := range l.stems {
-		if err := s.add(snap, fieldStem, stem, 1); err != nil {
-			return err
+		for _, c := range expand(snap, l) {
+			all = append(all, source{c.list, math.Ldexp(1, -c.off)})
 		}
 	}
-	for _, form := range l.words[0].forms() {
-		if err := s.add(snap, fieldWord, form, asWritten); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// addPhrase adds the postings of each word, in order and even if empty: a phrase needs
-// all of its words.
-func (s *sources) addPhrase(snap Snapshot, l *leaf) error {
-	fewest := ^uint64(0)
-	for _, w := range l.words {
-		p, err := snap.Postings(fieldWord, w.folded)
-		if err != nil {
-			return err
-		}
-		s.postings, s.weights = append(s.postings, p), append(s.weights, 1)
-		fewest = min(fewest, p.Count())
-	}
-	s.documents = fewest
-	if l.compound == "" {
-		return nil
-	}
-	n, err := count(snap, fieldWord, l.compound)
-	s.documents += n
-	return err
+	return all
 }
 
 // candidate is a word that matches a prefix or a fuzzy word.
@@ -114,60 +60,43 @@ func compareCandidates(a, b candidate) int {
 	return cmp.Or(a.off-b.off, cmp.Compare(b.n, a.n), strings.Compare(a.term, b.term))
 }
 
-// expand adds the best words that match a prefix or a fuzzy word.
-func (s *sources) expand(snap Snapshot, l *leaf) error {
-	fit, err := candidates(snap, l)
-	if err != nil {
-		return err
-	}
+// expand returns the best words that match a prefix or a fuzzy word.
+func expand(snap Snapshot, l *leaf) (best []candidate) {
+	fit := candidates(snap, l)
 	slices.SortFunc(fit, compareCandidates)
-	var best []candidate
 	for _, c := range fit {
-		full := len(best) == maxExpansion
-		if full && compareCandidates(best[maxExpansion-1], c) < 0 {
+		if len(best) == maxExpansion && compareCandidates(best[maxExpansion-1], c) < 0 {
 			break // neither this nor any later candidate is better
 		}
-		if c.list, err = snap.Postings(fieldWord, c.term); err != nil {
-			break
-		}
+		c.list = snap.Postings(fieldWord, c.term)
 		c.n = c.list.Count()
 		at, _ := slices.BinarySearchFunc(best, c, compareCandidates)
-		if best = slices.Insert(best, at, c); full {
-			err = best[maxExpansion].list.Close()
-			best = best[:maxExpansion]
-		}
-		if err != nil {
-			break
-		}
+		best = slices.Insert(best, at, c)
+		best = best[:min(len(best), maxExpansion)]
 	}
-	for _, c := range best {
-		// Sums of powers of two are exact, and so the same in any order.
-		s.postings, s.weights = append(s.postings, c.list), append(s.weights, math.Ldexp(1, -c.off))
-		s.documents += c.n
-	}
-	return err
+	return best
 }
 
 // candidates returns the words that match a prefix or a fuzzy word.
-func candidates(snap Snapshot, l *leaf) (fit []candidate, err error) {
+func candidates(snap Snapshot, l *leaf) (fit []candidate) {
 	asked := l.words[0].folded
 	prefix := asked
 	if l.kind == fuzzyLeaf {
 		prefix = asked[:len(asked)-len(strings.TrimLeftFunc(asked, first()))] // typing errors are rarely in the first letter
 	}
 	considered, spell := 0, newSpeller(asked, l.edits)
-	err = snap.Terms(fieldWord, prefix, func(term string, n uint64) bool {
+	snap.Terms(fieldWord, prefix, func(term string, list Postings) bool {
 		considered++
 		off := 0
 		if l.kind == fuzzyLeaf {
 			off = spell.distance(term)
 		}
 		if off <= l.edits {
-			fit = append(fit, candidate{term: term, off: off, n: n})
+			fit = append(fit, candidate{term: term, off: off, n: list.Size()})
 		}
 		return considered < maxConsidered || l.kind == fuzzyLeaf && considered < 10*maxConsidered
 	})
-	return fit, err
+	return fit
 }
 
 // first returns a function that returns true only for the first call.

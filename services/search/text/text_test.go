@@ -51,10 +51,7 @@ func (c *corpus) find(t testing.TB, query string, f text.Filter, cut text.Select
 	}
 	found := []int{}
 	err = c.View(func(s text.Snapshot) error {
-		stats, err := q.Statistics(s)
-		if err != nil {
-			return err
-		}
+		stats := q.Statistics(s)
 		hits, err := q.Search(t.Context(), s, stats, cut)
 		for _, h := range hits {
 			found = append(found, slices.Index(c.ids, h.ID))
@@ -210,11 +207,10 @@ func TestFollowersOnlyPostsAreFoundByFollowersAndNotCounted(t *testing.T) {
 		}
 		ask := func(e *text.Memory, following, without []string) (stats text.Statistics, hits []text.Hit) {
 			err := e.View(func(s text.Snapshot) error {
-				if stats, err = q.Statistics(s); err == nil {
-					hits, err = q.Search(t.Context(), s, stats, text.Selection{
-						Limit: 200, Wanted: func(string) bool { return true }, Following: following, Without: without,
-					})
-				}
+				stats = q.Statistics(s)
+				hits, err = q.Search(t.Context(), s, stats, text.Selection{
+					Limit: 200, Wanted: func(string) bool { return true }, Following: following, Without: without,
+				})
 				return err
 			})
 			if err != nil {
@@ -303,7 +299,7 @@ func TestPagingIsStableWhileIndexing(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	view(func(s text.Snapshot) error { stats, err = q.Statistics(s); return err })
+	view(func(s text.Snapshot) error { stats = q.Statistics(s); return nil })
 	search := func(cut text.Selection) (hits []text.Hit) {
 		cut.Wanted = func(id string) bool { return slices.Contains(c.ids, id) }
 		view(func(s text.Snapshot) error { hits, err = q.Search(t.Context(), s, stats, cut); return err })
