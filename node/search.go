@@ -35,7 +35,9 @@ func (n *Node) startSearch(metrics prometheus.Registerer, posts search.Posts, us
 		return indexer.Answer(ctx, request)
 	})
 	n.parts.add("the search index", n.onceActive(indexer.Run))
-	return search.New(search.ServiceConfig{Posts: posts, Users: users, Relations: relations, Nodes: (*searchNodes)(n), Metrics: metrics}), indexer
+	return search.New(search.ServiceConfig{
+		Posts: posts, Users: users, Relations: relations, Nodes: (*searchNodes)(n), Self: string(n.deps.Transport.Self()), Metrics: metrics,
+	}), indexer
 }
 
 func (n *Node) partitions() int {

@@ -116,7 +116,7 @@ func (s *Service) statistics(ctx context.Context, w params, keys []string) (text
 		return stats, nil
 	}
 	stats, nodes := text.Statistics{Found: make([]uint64, len(keys))}, 0
-	coverage, err := s.gather(ctx, request{Step: stepCount, Params: w}, func(a answer) {
+	coverage, err := s.gather(ctx, "", &request{Step: stepCount, Params: w}, func(a answer) {
 		stats.Add(a.Stats)
 		nodes++
 	})
@@ -139,29 +139,37 @@ func (sc *scan) at(h text.Hit) string {
 }
 
 // next returns up to limit further hits. The scan's coverage is the worst of all calls.
+//
+// This node searches first, which takes no round trip, and the others only for hits that beat its own.
 func (sc *scan) next(ctx context.Context, limit int) ([]text.Hit, error) {
 	var all []text.Hit
-	r := request{Step: stepFind, Params: sc.params, Stats: sc.stats, After: sc.after, Limit: limit, audience: sc.audience}
-	coverage, err := sc.s.gather(ctx, r, func(a answer) { all = append(all, a.Hits...) })
+	r := &request{Step: stepFind, Params: sc.params, Stats: sc.stats, After: sc.after, Limit: limit, audience: sc.audience}
+	coverage, err := sc.s.gather(ctx, sc.s.cfg.Self, r, func(a answer) {
+		all = append(all, a.Hits...)
+		slices.SortFunc(all, text.Compare)
+		all = slices.CompactFunc(all, func(a, b text.Hit) bool { return a.ID == b.ID })
+		if len(all) >= limit {
+			last := all[limit-1]
+			all, r.Before = all[:limit], &last
+		}
+	})
 	if err != nil {
 		return nil, err
 	}
 	if sc.coverage.Asked == 0 || coverage.Answered < sc.coverage.Answered {
 		sc.coverage = coverage
 	}
-	slices.SortFunc(all, text.Compare)
-	all = slices.CompactFunc(all, func(a, b text.Hit) bool { return a.ID == b.ID })
-	return all[:min(len(all), limit)], nil
+	return all, nil
 }
 
 // gather queries each partition once, on a node that serves it, and reports how many answered. It
-// fails only if none did.
-func (s *Service) gather(ctx context.Context, r request, take func(answer)) (store.Coverage, error) {
+// fails only if none did. The node first, if any, is asked before the others; take may change the request.
+func (s *Service) gather(ctx context.Context, first string, r *request, take func(answer)) (store.Coverage, error) {
 	ask := func(ctx context.Context, node string, partitions []store.Partition) (answer, []store.Partition, error) {
-		a, err := s.askOne(ctx, node, r, partitions)
+		a, err := s.askOne(ctx, node, *r, partitions)
 		return a, a.Unanswered, err
 	}
-	coverage, err := scatter.Gather(ctx, s.cfg.Nodes, ask, take)
+	coverage, err := scatter.GatherAfter(ctx, first, s.cfg.Nodes, ask, take)
 	s.metrics.unanswered.Add(float64(coverage.Asked - coverage.Answered))
 	if errors.Is(err, store.ErrUnavailable) {
 		err = fmt.Errorf("search: %w", err)

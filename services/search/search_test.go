@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fxamacker/cbor/v2"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/services/platform/schema"
@@ -33,6 +34,7 @@ type world struct {
 	postService    *posts.Service
 	names          map[string]string
 	asked          int // requests to nodes
+	found          int // hits in their answers
 	blocked, muted map[string]bool
 	cut            error // returned when blocks are read
 
@@ -63,7 +65,7 @@ func simulate(t *testing.T, n int, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, names: map[string]string{}, all: servicetest.New(nil)}
 		w.postService = posts.New(posts.Config{Rows: w.all, Users: w, Relations: w})
-		w.Service = search.New(search.ServiceConfig{Posts: w.postService, Users: w, Relations: w, Nodes: w})
+		w.Service = search.New(search.ServiceConfig{Posts: w.postService, Users: w, Relations: w, Nodes: w, Self: "0"})
 		for i := range n {
 			m := &machine{rows: servicetest.New(nil), engine: new(text.Memory)}
 			m.owned = func(p store.Partition) bool { return int(p)%n == i || (int(p)+1)%n == i }
@@ -189,7 +191,15 @@ func (w *world) Ask(ctx context.Context, node string, request []byte) ([]byte, e
 		<-ctx.Done() // simulates a hanging node
 		return nil, ctx.Err()
 	}
-	return m.Answer(ctx, request)
+	reply, err := m.Answer(ctx, request)
+	var answer struct {
+		Hits []text.Hit `cbor:"3,keyasint"`
+	}
+	_ = cbor.Unmarshal(reply, &answer) // an error has no hits
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.found += len(answer.Hits)
+	return reply, err
 }
 
 // Resolve implements search.Users.
@@ -354,6 +364,32 @@ func TestPostsAreFoundOnAllNodesOnceEach(t *testing.T) {
 		slices.Sort(want)
 		if !slices.Equal(ranked, want) {
 			t.Errorf("by relevance: %q", ranked)
+		}
+	})
+}
+
+func TestOtherNodesSendOnlyHitsThatBeatTheCoordinators(t *testing.T) {
+	simulate(t, 5, func(t *testing.T, w *world) {
+		var users []social.Identity
+		for i := range 30 {
+			users = append(users, w.signUp(fmt.Sprint("user", i), ""))
+			w.post(users[i], "grape, old", social.Public)
+		}
+		own := func(u social.Identity) bool {
+			slot, _ := social.SlotOf(u.User)
+			return w.nodes[0].owns(servicetest.PartitionOf(store.Slot(slot)))
+		}
+		for range 3 {
+			w.post(users[slices.IndexFunc(users, own)], "grape, here", social.Public)
+		}
+		w.post(users[slices.IndexFunc(users, func(u social.Identity) bool { return !own(u) })], "grape, elsewhere", social.Public)
+		w.waitIndexed()
+		page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: "grape"}, social.PageRequest{Limit: 2})
+		if err != nil || len(page.Items) != 2 || page.Items[0].Post.Text != "grape, elsewhere" || page.Items[1].Post.Text != "grape, here" {
+			t.Fatalf("%+v, %v", page, err)
+		}
+		if w.found != 4 {
+			t.Errorf("the nodes sent %d hits, want the coordinator's three and one more", w.found)
 		}
 	})
 }

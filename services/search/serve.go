@@ -32,6 +32,7 @@ type request struct {
 	After      *text.Hit         `cbor:"5,keyasint,omitempty"`
 	Limit      int               `cbor:"6,keyasint"`
 	audience
+	Before *text.Hit `cbor:"9,keyasint,omitempty"` // later hits are not needed; older nodes send them anyway
 }
 
 // answer is a node's result. Unanswered lists the partitions that it does not serve or
@@ -103,7 +104,8 @@ func (x *Indexer) look(ctx context.Context, snap text.Snapshot, r request, wante
 		return ok && wanted[x.cfg.PartitionOf(store.Slot(slot))]
 	}
 	cut := text.Selection{
-		Limit: r.Limit, After: r.After, Newest: r.Params.Newest, From: firstID(r.Params.Since), Until: firstID(r.Params.Until), Wanted: within,
+		Limit: r.Limit, After: r.After, Before: r.Before, Newest: r.Params.Newest,
+		From: firstID(r.Params.Since), Until: firstID(r.Params.Until), Wanted: within,
 		Without: idStrings(r.Without), Following: slices.DeleteFunc(idStrings(r.Following), func(id string) bool { return !within(id) }),
 	}
 	a.Hits, err = q.Search(ctx, snap, r.Stats, cut)

@@ -58,6 +58,7 @@ type ServiceConfig struct {
 	Users     Users
 	Relations Relations
 	Nodes     Nodes
+	Self      string                // this node's name among Nodes
 	Metrics   prometheus.Registerer // nil means none
 }
 
@@ -180,7 +181,7 @@ func (s *Service) Tags(ctx context.Context, in social.Search, cut social.PageReq
 		return page, s.fullCoverage(), nil
 	}
 	posts := map[string]int{}
-	coverage, err := s.gather(ctx, request{Step: stepFind, Params: w}, func(a answer) {
+	coverage, err := s.gather(ctx, "", &request{Step: stepFind, Params: w}, func(a answer) {
 		for _, t := range a.Tags {
 			if name := social.FoldTag(t.Name); name != "" { // the index keeps stored tags that no longer fold to a hashtag
 				posts[name] += t.Posts

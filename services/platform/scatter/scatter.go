@@ -4,6 +4,7 @@ package scatter
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"time"
 
@@ -68,6 +69,16 @@ func Gather[A any](ctx context.Context, nodes Nodes, ask Ask[A], take func(A)) (
 
 // GatherWithin is like Gather, for queries that take longer than QueryTimeout.
 func GatherWithin[A any](ctx context.Context, timeout time.Duration, nodes Nodes, ask Ask[A], take func(A)) (store.Coverage, error) {
+	return gather(ctx, timeout, "", nodes, ask, take)
+}
+
+// GatherAfter is like Gather, but takes the answer of the node first, if it has a share, before it
+// queries the others. So that answer can narrow their queries.
+func GatherAfter[A any](ctx context.Context, first string, nodes Nodes, ask Ask[A], take func(A)) (store.Coverage, error) {
+	return gather(ctx, QueryTimeout, first, nodes, ask, take)
+}
+
+func gather[A any](ctx context.Context, timeout time.Duration, first string, nodes Nodes, ask Ask[A], take func(A)) (store.Coverage, error) {
 	coverage := store.Coverage{Asked: nodes.Partitions()}
 	missing := make([]store.Partition, coverage.Asked)
 	for i := range missing {
@@ -81,7 +92,7 @@ func GatherWithin[A any](ctx context.Context, timeout time.Duration, nodes Nodes
 			break
 		}
 		left := len(missing)
-		for _, sh := range askAll(ctx, timeout, assignment, ask) {
+		for sh := range askAfter(ctx, timeout, first, assignment, ask) {
 			for _, p := range sh.unanswered {
 				tried.empty[nodePartition{sh.node, p}] = true
 			}
@@ -114,6 +125,19 @@ func without(total int, missing, given, unanswered []store.Partition) []store.Pa
 		answered[p] = !slices.Contains(unanswered, p)
 	}
 	return slices.DeleteFunc(slices.Clone(missing), func(p store.Partition) bool { return answered[p] })
+}
+
+// askAfter yields the share of the node first, and only then queries the other nodes.
+func askAfter[A any](ctx context.Context, timeout time.Duration, first string, assignment map[string][]store.Partition, ask Ask[A]) iter.Seq[share[A]] {
+	return func(yield func(share[A]) bool) {
+		if its := assignment[first]; its != nil && len(assignment) > 1 {
+			delete(assignment, first)
+			if !yield(askAll(ctx, timeout, map[string][]store.Partition{first: its}, ask)[0]) {
+				return
+			}
+		}
+		slices.Values(askAll(ctx, timeout, assignment, ask))(yield)
+	}
 }
 
 // askAll queries all nodes concurrently.

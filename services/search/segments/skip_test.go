@@ -100,6 +100,9 @@ func TestSkippingChangesNoPage(t *testing.T) {
 				want = slices.DeleteFunc(want, func(h text.Hit) bool {
 					return !cut.Wanted(h.ID) || h.ID < cut.From || cut.Until != "" && h.ID >= cut.Until
 				})
+				if n := random.IntN(len(want) + 1); n < len(want) && random.IntN(3) == 0 {
+					cut.Before, want = &want[n], want[:n]
+				}
 				for range 3 {
 					page := want[:min(len(want), cut.Limit)]
 					for _, e := range []text.Engine{disk, memory} {

@@ -25,6 +25,7 @@ func Compare(a, b Hit) int {
 type Selection struct {
 	Limit  int
 	After  *Hit // return hits after this one; nil for the first page
+	Before *Hit // return hits before this one; nil for no limit
 	Newest bool // order by age only: all scores are 0
 	// Only ids at or after From and before Until are returned. Empty means no limit.
 	From, Until string
@@ -64,7 +65,7 @@ func (q *Query) Search(ctx context.Context, snap Snapshot, stats Statistics, cut
 }
 
 // collector holds the best hits so far, from all segments and all parts of an index. Once it has
-// enough, the last one is the threshold that any other document must beat.
+// enough, the last one replaces Before as the threshold that any other document must beat.
 type collector struct {
 	Selection
 	snap Snapshot
@@ -117,13 +118,12 @@ func (c *collector) collect(ctx context.Context, query clause, m *matcher) error
 // skip returns the first document, from one in a run on, that a score of bound could make a hit.
 func (c *collector) skip(run Run, document uint64, bound float64) uint64 {
 	oldest := c.From
-	if len(c.best) == c.Limit {
-		switch last := c.best[c.Limit-1]; {
-		case bound < last.Score:
-			return run.Shorter
-		case bound == last.Score:
-			oldest = last.ID
-		}
+	switch last := c.Before; {
+	case last == nil || bound > last.Score:
+	case bound == last.Score:
+		oldest = max(oldest, last.ID)
+	default:
+		return run.Shorter
 	}
 	if oldest == "" && c.Until == "" {
 		return document
@@ -145,16 +145,17 @@ func (c *collector) idOf(document uint64) string {
 }
 
 func (c *collector) offer(document uint64, score float64) {
-	if len(c.best) == c.Limit && score < c.best[c.Limit-1].Score {
+	if c.Before != nil && score < c.Before.Score {
 		return // before reading its id, which is the most expensive step
 	}
 	hit := Hit{score, c.idOf(document)}
-	if c.After != nil && Compare(hit, *c.After) <= 0 || !c.Wanted(hit.ID) {
+	if c.After != nil && Compare(hit, *c.After) <= 0 || c.Before != nil && Compare(hit, *c.Before) >= 0 || !c.Wanted(hit.ID) {
 		return
 	}
 	at, _ := slices.BinarySearchFunc(c.best, hit, Compare)
-	c.best = slices.Insert(c.best, at, hit)
-	c.best = c.best[:min(len(c.best), c.Limit)]
+	if c.best = slices.Insert(c.best, at, hit); len(c.best) >= c.Limit {
+		c.best, c.Before = c.best[:c.Limit], &c.best[c.Limit-1]
+	}
 }
 
 // Tag is a hashtag with the number of public posts that have it.
