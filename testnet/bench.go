@@ -21,8 +21,8 @@ import (
 	"grapevine/testnet/internal/peers"
 )
 
-// defaultGraph is the default location of SNAP's Facebook graph.
-const defaultGraph = "../shared/data/graph-facebook"
+// defaultWords is the default location of real posts.
+const defaultWords = "../shared/data/posts-irc"
 
 func benchFlags(f *flag.FlagSet, o *options) {
 	o.sizes = []int{3}
@@ -30,12 +30,15 @@ func benchFlags(f *flag.FlagSet, o *options) {
 		o.sizes, err = parseSizes(list, maxNodes)
 		return err
 	})
-	f.Var(&o.against, "against", "compare with this `build`: a grapevine program, or a commit; may be repeated")
-	f.StringVar(&o.graph, "graph", "", "`DIR` with the edges.txt of the mixture (default: "+defaultGraph+" if it is there, else a generated graph)")
+	f.Var(&o.against, "against", "compare with this `build`: a grapevine program, or a commit, after any variables for its nodes, as in 'GOGC=200 main'; may be repeated")
+	f.StringVar(&o.words, "words", "", "`DIR` with a posts.ndjson whose word frequencies the community uses (default: "+defaultWords+" if it is there, else invented words)")
+	f.StringVar(&o.reuse, "reuse", "", "keep the clusters in `DIR`, so that a run with the same flags but other programs need not load the community again")
+	f.StringVar(&o.profiles, "profile", "", "write CPU profiles of all nodes to `DIR`, from an extra round of each mixture")
 	f.DurationVar(&o.duration, "duration", 5*time.Second, "length of each measurement in each round")
 	f.IntVar(&o.rounds, "rounds", 3, "number of rounds; the median is reported")
 	f.IntVar(&o.clients, "clients", 64, "number of clients, each with its own connection")
-	f.IntVar(&o.accounts, "accounts", bench.DefaultAccounts, "number of accounts in the mixture")
+	f.IntVar(&o.accounts, "accounts", bench.DefaultAccounts, "number of accounts in the community; loading the default takes minutes")
+	f.IntVar(&o.readers, "readers", 0, "accounts that send the requests (default: one in 25, but at least 400)")
 	f.Func("only", "measure only these `parts`, of "+strings.Join(bench.Parts(false), ",")+"; rates is posts,reads", func(list string) error {
 		o.only = strings.Split(strings.ReplaceAll(list, "rates", "posts,reads"), ",")
 		return nil
@@ -44,7 +47,7 @@ func benchFlags(f *flag.FlagSet, o *options) {
 	f.BoolVar(&o.files, "files", false, "measure files instead, through S3 too")
 	f.IntVar(&o.large, "large", 512, "with -files, `MiB` of the large file; 5120 needs 15 GB of disk")
 	f.IntVar(&o.keys, "keys", 10_000, "with -files, number of objects in the listed bucket; 100000 takes minutes")
-	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one")
+	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one; it may follow variables, as in -against")
 	f.StringVar(&o.output, "o", "table", "table or json")
 }
 
@@ -70,6 +73,9 @@ func (o *options) verifyBench() error {
 	if o.accounts < 10 {
 		return errors.New("-accounts must be at least 10, to fill the lists that are read")
 	}
+	if o.readers != 0 && (o.readers < 10 || o.readers > o.accounts) {
+		return errors.New("-readers must be at least 10, and at most -accounts")
+	}
 	parts := bench.Parts(o.comparing())
 	for _, name := range o.only {
 		if !slices.Contains(parts, name) {
@@ -84,56 +90,57 @@ var errGoals = errors.New("not every goal was met")
 // runBench measures the running testnet, or starts a cluster for each build and size.
 func runBench(ctx context.Context, o *options) (err error) {
 	cfg := bench.Config{
-		Accounts: o.accounts, Clients: o.clients, Rounds: o.rounds, Duration: o.duration, Baseline: []string{"baseline"}, Gateway: []string{"gateway"},
+		Shape: dataset.ShapeOf(o.accounts), Profiles: o.profiles, Clients: o.clients, Rounds: o.rounds, Duration: o.duration, Baseline: []string{"baseline"}, Gateway: []string{"gateway"},
 		Only: o.only, Peers: o.peers, Files: o.files, Large: o.large, Keys: o.keys,
 		Say: func(what string) { fmt.Fprintln(o.stderr, what) },
 	}
-	if cfg.Graph, err = openGraph(o.graph); err != nil {
+	cfg.Shape.Readers = cmp.Or(o.readers, cfg.Shape.Readers)
+	if cfg.Words, err = openWords(o); err != nil {
 		return err
 	}
 	c, err := cluster.Open(o.dir())
-	if o.comparing() || errors.Is(err, cluster.ErrNotRunning) {
+	if o.comparing() || o.reuse != "" || errors.Is(err, cluster.ErrNotRunning) {
 		return benchNew(ctx, o, cfg)
 	}
 	if err != nil {
 		return err
 	}
-	cfg.Dir, cfg.Revive = c.Dir(), func(ctx context.Context, index int) error {
-		_, err := c.Restart(ctx, index)
-		return err
-	}
 	if err := include(&cfg, "the running testnet", c); err != nil {
 		return err
 	}
+	cfg.Dir, cfg.Clusters[0].Borrowed = c.Dir(), true
 	return measure(ctx, o, cfg)
 }
 
-// openGraph reads the graph in dir or, if dir is empty, the default one. The result is empty if
-// that is missing.
-func openGraph(dir string) (*dataset.Dataset, error) {
-	sets, err := openData(cmp.Or(dir, defaultGraph), 0)
-	if dir == "" && errors.Is(err, fs.ErrNotExist) {
-		return &dataset.Dataset{}, nil
+// openWords returns the vocabulary of the posts in -words or in the default directory, or an
+// invented one if the latter is missing.
+func openWords(o *options) (*dataset.Vocabulary, error) {
+	sets, err := openData(cmp.Or(o.words, defaultWords), 0)
+	if o.words == "" && errors.Is(err, fs.ErrNotExist) {
+		fmt.Fprintf(o.stderr, "there is no %s, so posts have invented words\n", defaultWords)
+		return dataset.InventedVocabulary(), nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("-graph: %w", err)
+		return nil, fmt.Errorf("-words: %w", err)
 	}
-	return sets[0], nil
+	return dataset.VocabularyOf(sets[len(sets)-1].Posts)
 }
 
-// benchNew measures temporary clusters.
+// benchNew starts clusters, measures them and stops them.
 func benchNew(ctx context.Context, o *options, cfg bench.Config) (err error) {
 	if cfg.Dir, err = os.MkdirTemp("", "grapevine-bench-"); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(cfg.Dir)) }()
-	for i, build := range append([]string{o.bin}, o.against...) {
+	for i, given := range append([]string{o.bin}, o.against...) {
 		one := *o
+		env, build := cutVariables(given)
 		if one.bin, err = program(ctx, o, build, filepath.Join(cfg.Dir, "grapevine"+strconv.Itoa(i))); err != nil {
 			return err
 		}
+		name := strings.Join(append(slices.Clone(env), filepath.Base(cmp.Or(build, "this build"))), " ")
 		for _, size := range o.sizes {
-			one.nodes, one.data = size, filepath.Join(cfg.Dir, "cluster"+strconv.Itoa(len(cfg.Clusters)))
+			one.nodes, one.env, one.data = size, env, filepath.Join(cmp.Or(o.reuse, cfg.Dir), fmt.Sprintf("build%d-nodes%d", i, size))
 			c, failed := start(ctx, &one, func(int, error) {})
 			if c != nil {
 				defer func() { err = errors.Join(err, c.Stop()) }()
@@ -141,12 +148,24 @@ func benchNew(ctx context.Context, o *options, cfg bench.Config) (err error) {
 			if failed != nil {
 				return failed
 			}
-			if err := include(&cfg, fmt.Sprintf("%s, %d nodes", filepath.Base(cmp.Or(build, "this build")), size), c); err != nil {
+			c.ReadyTimeout = time.Hour // a node that joins a large community is ready only when it has indexed its share
+			if err := include(&cfg, name, c); err != nil {
 				return err
 			}
 		}
 	}
 	return measure(ctx, o, cfg)
+}
+
+// cutVariables splits the leading NAME=VALUE words off the name of a build.
+func cutVariables(given string) (env []string, build string) {
+	for {
+		word, rest, _ := strings.Cut(given, " ")
+		if name, _, ok := strings.Cut(word, "="); !ok || strings.Contains(name, "/") {
+			return env, given
+		}
+		env, given = append(env, word), rest
+	}
 }
 
 // program returns the path of a build. Build is an existing file, a commit, or empty for the
@@ -171,28 +190,44 @@ func include(cfg *bench.Config, name string, c *cluster.Cluster) error {
 	if err != nil {
 		return err
 	}
-	measured := bench.Cluster{Name: name}
-	for _, n := range s.RunningNodes() {
-		measured.Nodes = append(measured.Nodes, bench.Node{Index: n.Index, ID: n.ID, Addr: n.HTTP, S3: n.S3, PID: n.Process.PID})
+	describe := func(n cluster.Node) bench.Node {
+		return bench.Node{Index: n.Index, ID: n.ID, Addr: n.HTTP, S3: n.S3, PID: n.Process.PID, Dir: c.DataDir(n.Index)}
 	}
-	if cfg.Kill == nil {
-		cfg.Kill = func(index int) error { return c.Kill(s.Nodes[index-1]) }
+	byIndex := func(stop func(cluster.Node) error) func(int) error {
+		return func(index int) error {
+			n, err := c.Node(index)
+			if err != nil {
+				return err
+			}
+			return stop(n)
+		}
+	}
+	measured := bench.Cluster{
+		Name: fmt.Sprintf("%s, %d nodes", name, len(s.RunningNodes())), Dir: c.Dir(), Kill: byIndex(c.Kill), End: byIndex(c.End),
+		Start: func(ctx context.Context, index int) (bench.Node, error) {
+			n, err := c.Restart(ctx, index)
+			return describe(n), err
+		},
+	}
+	for _, n := range s.RunningNodes() {
+		measured.Nodes = append(measured.Nodes, describe(n))
 	}
 	measured.Operator, err = c.OperatorToken()
 	cfg.Clusters = append(cfg.Clusters, measured)
 	return err
 }
 
-// measure runs the benchmark and prints its report.
+// measure runs the benchmark, and prints results as they become known.
 func measure(ctx context.Context, o *options, cfg bench.Config) error {
-	report, err := bench.Run(ctx, cfg)
-	if len(report.Lines) == 0 {
-		return err
-	}
+	tables := o.stdout
 	if o.output == "json" {
+		tables = o.stderr
+	}
+	var unprinted error
+	cfg.Show = func(r bench.Report) { unprinted = cmp.Or(unprinted, r.Print(tables)) }
+	report, err := bench.Run(ctx, cfg)
+	if err = errors.Join(err, unprinted); o.output == "json" && len(report.Lines) > 0 {
 		err = errors.Join(err, json.NewEncoder(o.stdout).Encode(report))
-	} else {
-		err = errors.Join(err, report.Print(o.stdout))
 	}
 	if err == nil && !report.Met() {
 		err = errGoals

@@ -51,6 +51,15 @@ func TestDefaultsMatchContract(t *testing.T) {
 	}
 }
 
+func TestABuildMayFollowVariablesForItsNodes(t *testing.T) {
+	t.Parallel()
+	for given, want := range map[string]string{"main": "|main", "A=1 B=/x my build": "A=1,B=/x|my build", "A=1": "A=1|", "./a=b": "|./a=b"} {
+		if env, build := cutVariables(given); strings.Join(env, ",")+"|"+build != want {
+			t.Errorf("%q: variables %q, build %q", given, env, build)
+		}
+	}
+}
+
 func TestMistakesAreUsageErrors(t *testing.T) {
 	t.Parallel()
 	devNull, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
@@ -62,6 +71,7 @@ func TestMistakesAreUsageErrors(t *testing.T) {
 		"harvest", "-n 0", "-n 33", "-n many", "-vintage 1982", "kill", "partition", "partition 1|2 3",
 		"heal 1", "check -o xml", "bench -duration 1ms", "load", "load D -workers 0", "kill 1 -n 3",
 		"bench -n 3,0", "bench -only harvest", "bench -n 3,6 -only crowd", "bench -against HEAD -files",
+		"bench -accounts 400 -readers 401",
 	} {
 		if code := run(t.Context(), strings.Fields(line), devNull, devNull); code != exitUsage {
 			t.Errorf("%s: exit %d, want %d", line, code, exitUsage)

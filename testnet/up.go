@@ -60,6 +60,7 @@ func start(ctx context.Context, o *options, exited func(int, error)) (*cluster.C
 	if err != nil {
 		return nil, err
 	}
+	c.Env = o.env
 	if o.bin == "" {
 		begun := time.Now()
 		fmt.Fprintln(o.stderr, "building cmd/grapevine (the first time takes a minute)")

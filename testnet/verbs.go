@@ -61,6 +61,7 @@ type options struct {
 
 	data  string
 	bin   string
+	env   []string // of the nodes
 	nodes int
 	keep  bool
 	loads list
@@ -79,7 +80,10 @@ type options struct {
 	accounts int
 	sizes    []int
 	against  list
-	graph    string
+	readers  int
+	words    string
+	profiles string
+	reuse    string
 	only     []string
 	peers    bool
 	files    bool

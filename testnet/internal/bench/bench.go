@@ -6,6 +6,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -31,6 +32,7 @@ type Node struct {
 	ID       string
 	Addr, S3 string
 	PID      int
+	Dir      string // its data directory
 }
 
 // URL is the base of the node's API.
@@ -39,14 +41,21 @@ func (n Node) URL() string { return "http://" + n.Addr }
 // Cluster is a cluster to measure. Operator is its operator token.
 type Cluster struct {
 	Name, Operator string
+	Dir            string // keeps the record of what was imported
 	Nodes          []Node
+	// Kill crashes a node, and End stops it in order. Start starts it again, or adds a node, and
+	// returns when that is ready.
+	Kill, End func(index int) error
+	Start     func(ctx context.Context, index int) (Node, error)
+	// Borrowed is set if the cluster was running before. It is then not given a node.
+	Borrowed bool
 }
 
 // Config configures a benchmark.
 type Config struct {
-	Clusters []Cluster        // at least one; the others are compared with the first
-	Graph    *dataset.Dataset // the follow graph of the mixture; see dataset.Circle
-	Accounts int              // of the mixture
+	Clusters []Cluster           // at least one; the others are compared with the first
+	Shape    dataset.Shape       // of the community
+	Words    *dataset.Vocabulary // of its posts and queries
 	Clients  int
 	Rounds   int
 	Duration time.Duration // of each measurement in each round
@@ -58,11 +67,13 @@ type Config struct {
 	Files    bool          // measure files instead of posts
 	Large    int           // size of the large file in MiB
 	Keys     int           // in the bucket that is listed
-	// Kill crashes a node of the first cluster. Revive, which may be nil, restarts it at the end.
-	Kill   func(index int) error
-	Revive func(ctx context.Context, index int) error
-	Say    func(string) // called with what is being measured
+	Profiles string        // directory for CPU profiles of the mixtures; empty for none
+	Say      func(string)  // called with what is being measured
+	Show     func(Report)  // called with the new lines whenever results are known; may be nil
 }
+
+// DefaultAccounts is the size of the community for which figures are stated.
+const DefaultAccounts = 50_000
 
 // Goals of the product, for a three-node cluster on one machine of two cores.
 const (
@@ -88,6 +99,7 @@ type bench struct {
 	homes     *peers.Homes
 	gts       *peers.GoToSocial // nil unless it is being measured
 	report    Report
+	shown     int // lines of the report
 
 	fewest atomic.Int64 // fewest copies of any measured post
 }
@@ -110,9 +122,19 @@ func (b *bench) label(what string, t *target) string {
 	return what + ": " + t.Name
 }
 
-// Run makes all measurements. Failover is measured only with three or more nodes.
+// show passes on the lines that were reported since the last call.
+func (b *bench) show() {
+	if lines := b.report.Lines[b.shown:]; len(lines) > 0 && b.Show != nil {
+		b.Show(Report{lines})
+	}
+	b.shown = len(b.report.Lines)
+}
+
+// Run makes all measurements. Failover is measured only with three or more nodes. A part that
+// fails does not end the run, since loading the community again would take minutes.
 func Run(ctx context.Context, cfg Config) (report Report, err error) {
 	b := newBench(cfg)
+	defer b.show()
 	for _, t := range b.targets {
 		defer t.nodes.Close()
 	}
@@ -138,21 +160,33 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 		}
 	}
 	before := machineTimes()
+	if slices.ContainsFunc(parts(), func(p part) bool { return b.wants(p) && p.mixes }) {
+		if err := b.populate(ctx); err != nil {
+			return b.report, fmt.Errorf("bench: load the community: %w", err)
+		}
+	}
 	for _, part := range parts() {
-		if !b.wants(part) {
+		if !b.wants(part) || ctx.Err() != nil {
 			continue
 		}
 		if !part.mixes {
-			if err := b.prepare(ctx); err != nil {
-				return b.report, fmt.Errorf("bench: prepare: %w", err)
+			if failed := b.prepare(ctx); failed != nil {
+				return b.report, errors.Join(err, fmt.Errorf("bench: prepare: %w", failed))
 			}
 		}
-		if err := part.run(b, ctx); err != nil {
-			return b.report, fmt.Errorf("bench: %s: %w", part.name, err)
+		if failed := part.run(b, ctx); failed != nil {
+			b.Say(fmt.Sprintf("%s failed: %v", part.name, failed))
+			err = errors.Join(err, fmt.Errorf("bench: %s: %w", part.name, failed))
+		}
+		b.show()
+	}
+	for _, t := range b.targets {
+		if t.population != nil {
+			err = errors.Join(err, b.footprint(t, "at the end"))
 		}
 	}
 	b.report.add(stolen(before, machineTimes()))
-	return b.report, nil
+	return b.report, cmp.Or(err, ctx.Err())
 }
 
 type part struct {
@@ -178,6 +212,8 @@ func parts() []part {
 		{name: "idleness", run: (*bench).idle},
 		{name: "flood", run: (*bench).flood},
 		{name: "failover", run: (*bench).failover},
+		{name: "join", run: (*bench).join, compares: true, mixes: true},
+		{name: "restart", run: (*bench).restart, compares: true, mixes: true},
 	}
 }
 

@@ -62,10 +62,7 @@ func (b *bench) failover(ctx context.Context) error {
 		note += fmt.Sprintf("; one was %.160q", w.first)
 	}
 	b.report.add(Line{What: "errors after the kill", Value: float64(w.errors), Unit: "requests", Note: note})
-	if b.Revive != nil {
-		return b.Revive(ctx, victim.Index)
-	}
-	return nil
+	return b.start(ctx, victim.Index)
 }
 
 // watch alternately posts and reads until ctx ends.

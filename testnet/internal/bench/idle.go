@@ -52,6 +52,7 @@ func (b *bench) idle(ctx context.Context) error {
 type usage struct {
 	cpu             float64
 	resident, files uint64
+	peak            uint64 // of resident
 }
 
 func usageOf(pid int) (usage, error) {
@@ -64,7 +65,7 @@ func usageOf(pid int) (usage, error) {
 		return usage{}, err
 	}
 	status, err := p.NewStatus()
-	return usage{stat.CPUTime(), status.VmRSS, status.RssFile}, err
+	return usage{stat.CPUTime(), status.VmRSS, status.RssFile, status.VmHWM}, err
 }
 
 // machineTimes returns how the processors have spent their time, or zeros if that is unknown.

@@ -28,10 +28,10 @@ func throughMastodon() []kind {
 		"a post":        func(v *requestSource) []byte { return v.asApp("GET", "/api/v1/statuses/"+v.post(), nil) },
 		"notifications": func(v *requestSource) []byte { return v.asApp("GET", "/api/v1/notifications?"+limit, nil) },
 		"a profile's posts": func(v *requestSource) []byte {
-			return v.asApp("GET", "/api/v1/accounts/"+v.friend().ID+"/statuses?"+limit, nil)
+			return v.asApp("GET", "/api/v1/accounts/"+v.author()+"/statuses?"+limit, nil)
 		},
 		"search": func(v *requestSource) []byte {
-			return v.asApp("GET", "/api/v2/search?type=statuses&q="+url.QueryEscape(v.query())+"&"+limit, nil)
+			return v.asApp("GET", "/api/v2/search?type=statuses&q="+url.QueryEscape(v.words.Query(v.random))+"&"+limit, nil)
 		},
 		"liking": func(v *requestSource) []byte {
 			return v.asApp("POST", "/api/v1/statuses/"+v.post()+"/favourite", []byte("{}"))
@@ -42,7 +42,7 @@ func throughMastodon() []kind {
 	}
 	kinds := ordinary()
 	for i, k := range kinds {
-		kinds[i].request = requests[k.name]
+		kinds[i].api, kinds[i].request = "Mastodon", requests[k.name]
 	}
 	return kinds
 }
@@ -98,10 +98,14 @@ func (b *bench) mastodon(ctx context.Context) (err error) {
 	return nil
 }
 
-// goToSocial starts and loads GoToSocial, and returns its series. That is nil if Peers is not set
-// or the program is missing.
+// goToSocial starts and loads GoToSocial, and returns its series. That is nil if Peers is not set,
+// the program is missing, or the community is too large.
 func (b *bench) goToSocial(ctx context.Context) (_ *costSeries, err error) {
 	if !b.Peers {
+		return nil, nil
+	}
+	if b.Shape.Readers < b.Shape.Accounts {
+		b.Say("GoToSocial has no bulk import: to compare with it, use a community in which all are readers, such as -accounts 50")
 		return nil, nil
 	}
 	b.Say("start GoToSocial")
@@ -111,9 +115,9 @@ func (b *bench) goToSocial(ctx context.Context) (_ *costSeries, err error) {
 	} else if err != nil {
 		return nil, err
 	}
-	t := &target{Cluster: Cluster{Name: "GoToSocial"}, foreign: true}
-	b.sayLoading(t)
-	if t.population, err = enrolApps(ctx, b.gts, b.circle()); err != nil {
+	t := &target{Cluster: Cluster{Name: "GoToSocial"}, foreign: true, warm: map[string]bool{}}
+	t.population = newPopulation(dataset.Community(b.Shape, b.Words), b.Shape.Readers, b.Words)
+	if err := t.population.enrolApps(ctx, b.gts); err != nil {
 		return nil, err
 	}
 	t.Nodes = []Node{{Addr: b.gts.Addr, PID: b.gts.PID()}}
@@ -123,7 +127,17 @@ func (b *bench) goToSocial(ctx context.Context) (_ *costSeries, err error) {
 			kinds[i].least = 0 // it looks only at the account's own posts and the replies to it
 		}
 	}
-	if err := b.fill(ctx, t, kinds); err != nil {
+	_, err = t.drain(ctx)
+	if err == nil {
+		err = b.fill(ctx, t, kindNamed(kinds, "posting"), dataset.ReaderPosts)
+	}
+	if err == nil {
+		err = b.fill(ctx, t, likedBy(kindNamed(kinds, "liking")), likesEach)
+	}
+	if err == nil {
+		err = t.population.verify(b.gts.Addr, kinds)
+	}
+	if err != nil {
 		return nil, err
 	}
 	c, err := b.warmed(ctx, t, "GoToSocial", kinds)
@@ -143,8 +157,7 @@ func (c *conn) ask(method, path, token string, body []byte, into any) error {
 }
 
 // enrolApps loads accounts and their follows into GoToSocial.
-func enrolApps(ctx context.Context, server *peers.GoToSocial, d *dataset.Dataset) (*population, error) {
-	p := newPopulation(d)
+func (p *population) enrolApps(ctx context.Context, server *peers.GoToSocial) error {
 	err := p.each(ctx, server.Addr, func(_ *conn, m *member) error { return server.SignUp(ctx, m.name) })
 	if err == nil {
 		err = server.ApproveAll(ctx)
@@ -158,9 +171,9 @@ func enrolApps(ctx context.Context, server *peers.GoToSocial, d *dataset.Dataset
 		})
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return p, p.each(ctx, server.Addr, func(c *conn, m *member) error {
+	return p.each(ctx, server.Addr, func(c *conn, m *member) error {
 		for _, other := range m.follows {
 			if err := c.ask("POST", "/api/v1/accounts/"+p.members[other].ID+"/follow", m.Token, []byte("{}"), &struct{}{}); err != nil {
 				return err

@@ -1,13 +1,12 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
 	"net/url"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"grapevine/node/ops/loadgen"
@@ -16,9 +15,11 @@ import (
 // kind is a kind of request in the ordinary mixture.
 type kind struct {
 	name    string
-	share   int // of 100 requests
+	api     string // empty for /v1
+	share   int    // of 100 requests
 	request func(*requestSource) []byte
 	creates bool // the reply is a new post
+	cached  bool // repeating it is answered from caches
 	least   int  // minimum items in a reply once the population is loaded; 0 if it is not a list
 }
 
@@ -30,20 +31,20 @@ const pageSize = 20
 func ordinary() []kind {
 	limit := "limit=" + strconv.Itoa(pageSize)
 	return []kind{
-		{name: "home", share: 60, least: pageSize, request: func(v *requestSource) []byte {
+		{name: "home", share: 60, cached: true, least: pageSize, request: func(v *requestSource) []byte {
 			return v.request("GET", "/v1/timelines/home?"+limit, nil)
 		}},
-		{name: "a post", share: 10, request: func(v *requestSource) []byte {
+		{name: "a post", share: 10, cached: true, request: func(v *requestSource) []byte {
 			return v.request("GET", "/v1/posts/"+v.post(), nil)
 		}},
-		{name: "notifications", share: 8, least: 1, request: func(v *requestSource) []byte {
+		{name: "notifications", share: 8, cached: true, least: 1, request: func(v *requestSource) []byte {
 			return v.request("GET", "/v1/notifications?"+limit, nil)
 		}},
-		{name: "a profile's posts", share: 8, least: 1, request: func(v *requestSource) []byte {
-			return v.request("GET", "/v1/users/"+v.friend().ID+"/posts?"+limit, nil)
+		{name: "a profile's posts", share: 8, cached: true, least: 1, request: func(v *requestSource) []byte {
+			return v.request("GET", "/v1/users/"+v.author()+"/posts?"+limit, nil)
 		}},
 		{name: "search", share: 2, least: 1, request: func(v *requestSource) []byte {
-			return v.request("GET", "/v1/search?q="+url.QueryEscape(v.query())+"&"+limit, nil)
+			return v.request("GET", "/v1/search?q="+url.QueryEscape(v.words.Query(v.random))+"&"+limit, nil)
 		}},
 		{name: "liking", share: 6, request: like},
 		{name: "posting", share: 6, creates: true, request: publish},
@@ -56,14 +57,22 @@ func publish(v *requestSource) []byte {
 	return v.request("POST", "/v1/posts", []byte(`{"text":"`+v.text()+`"}`))
 }
 
-// draw picks one of kinds, by their shares.
-func draw(kinds []kind, random *rand.Rand) kind {
-	total := 0
+func kindNamed(kinds []kind, name string) kind {
+	return kinds[slices.IndexFunc(kinds, func(k kind) bool { return k.name == name })]
+}
+
+// shares returns the sum of the shares of kinds.
+func shares(kinds []kind) (total int) {
 	for _, k := range kinds {
 		total += k.share
 	}
+	return total
+}
+
+// draw picks one of kinds, by their shares.
+func draw(kinds []kind, random *rand.Rand) kind {
 	i := 0
-	for n := random.IntN(total); n >= kinds[i].share; i++ {
+	for n := random.IntN(shares(kinds)); n >= kinds[i].share; i++ {
 		n -= kinds[i].share
 	}
 	return kinds[i]
@@ -86,10 +95,6 @@ func (b *bench) kinds(ctx context.Context) error {
 
 // mix measures a mixture of requests on every cluster, in alternation.
 func (b *bench) mix(ctx context.Context, name string, kinds ...kind) error {
-	if b.population == nil {
-		b.report.add(Line{What: "accounts of the mixture", Value: float64(b.Accounts), Unit: "accounts",
-			Note: fmt.Sprintf("%d follows each, from %s", b.follows(), cmp.Or(b.Graph.Source, "a generated graph"))})
-	}
 	var all []*costSeries
 	for _, t := range b.targets {
 		c, err := b.warmed(ctx, t, b.label(name, t), kinds)
@@ -101,84 +106,79 @@ func (b *bench) mix(ctx context.Context, name string, kinds ...kind) error {
 	return b.compare(ctx, all)
 }
 
-// warmed returns the series of a mixture on a target, after a turn that warms the caches.
+// warmed returns the series of a mixture on a target, whose caches it has warmed.
 func (b *bench) warmed(ctx context.Context, t *target, name string, kinds []kind) (*costSeries, error) {
-	if err := b.populate(ctx, t); err != nil {
-		return nil, fmt.Errorf("load %s: %w", t.Name, err)
-	}
 	s := &series{name: name, run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
 		return t.population.send(ctx, t.addrs(), b.Clients, d, 0, kinds)
 	}}
-	// A cluster with more nodes has more caches, so the mixture warms them by request count, not by
-	// time.
-	d, count := b.Duration/2, 0
-	if len(kinds) > 1 {
-		d, count = time.Hour, 2*len(t.population.members)*len(t.addrs())
+	err := b.warm(ctx, t, kinds)
+	if err == nil && b.Profiles != "" && !t.foreign {
+		err = b.profile(ctx, t, s)
 	}
-	if _, err := t.population.send(ctx, t.addrs(), b.Clients, d, count, kinds); err != nil {
-		return nil, fmt.Errorf("%s: %w", s.name, err)
+	if err == nil {
+		_, err = t.awaitIdle(ctx, 0)
 	}
-	_, err := t.awaitIdle(ctx, 0)
-	return t.costSeries(s), err
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return t.costSeries(s), nil
+}
+
+// warm warms the caches with a number of requests that does not depend on the build's speed. Every
+// reader sends each cached kind to every node, unless it has before. Then they send their share of
+// two requests of the mixture each.
+func (b *bench) warm(ctx context.Context, t *target, kinds []kind) error {
+	p := t.population
+	for _, k := range kinds {
+		if !k.cached || t.warm[k.api+k.name] {
+			continue
+		}
+		b.Say(fmt.Sprintf("%s: warm the caches: %s", t.Name, k.name))
+		for _, addr := range t.addrs() {
+			if _, err := p.send(ctx, []string{addr}, b.Clients, forever, p.readers, []kind{k}); err != nil {
+				return err
+			}
+		}
+		t.warm[k.api+k.name] = true
+	}
+	_, err := p.send(ctx, t.addrs(), b.Clients, forever, max(1, 2*p.readers*shares(kinds)/100), kinds)
+	return err
 }
 
 // requestSource makes the random choices for the requests of one client.
 type requestSource struct {
 	*population
 	random *rand.Rand
-	words  *rand.Zipf
-	user   int // the sender of the next request
+	user   int         // the sender of the next request
+	feed   []knownPost // what it chooses from
 }
 
-const (
-	vocabulary, commonWords, hashtags = 10_000, 20, 50
-	wordsPerPost                      = 18
-)
-
-func (p *population) requestSource(random *rand.Rand) *requestSource {
-	return &requestSource{population: p, random: random, words: rand.NewZipf(random, 1.1, 10, vocabulary-1)}
+// as sets the sender of the next request.
+func (v *requestSource) as(reader int) *requestSource {
+	v.user, v.feed = reader, v.members[reader].feed
+	return v
 }
 
 func (v *requestSource) request(method, path string, body []byte) []byte {
 	return withHeader(render(method, path, v.members[v.user].Token, body), "Accept-Encoding", "gzip")
 }
 
-// friend returns somebody whom the user follows.
-func (v *requestSource) friend() *member {
-	follows := v.members[v.user].follows
-	return &v.members[follows[v.random.IntN(len(follows))]]
+// meanDepth is how many newer posts there are, on average, than the one that a reader chooses.
+const meanDepth = 30
+
+// recent returns a post of the feed, most likely a recent one.
+func (v *requestSource) recent() knownPost {
+	return v.feed[len(v.feed)-1-int(v.random.ExpFloat64()*meanDepth)%len(v.feed)]
 }
 
-// post returns the id of a recent post of a friend.
-func (v *requestSource) post() string {
-	posts := v.friend().posts
-	return posts[v.random.IntN(len(posts))]
-}
+// post returns the id of a recent post.
+func (v *requestSource) post() string { return v.recent().id }
 
-// text returns the text of a new post. It has a hashtag, and one in three mentions a friend.
+// author returns the id of the author of a recent post.
+func (v *requestSource) author() string { return v.members[v.recent().author].ID }
+
+// text returns the text of a new post, which may mention somebody whom the user follows.
 func (v *requestSource) text() string {
-	var b strings.Builder
-	if v.random.IntN(3) == 0 {
-		b.WriteString("@" + v.friend().name + " ")
-	}
-	for range wordsPerPost {
-		b.WriteString(word(int(v.words.Uint64())) + " ")
-	}
-	return b.String() + "#" + word(vocabulary+v.random.IntN(hashtags))
-}
-
-// query returns two different common words.
-func (v *requestSource) query() string {
-	first := v.random.IntN(commonWords)
-	return word(first) + " " + word((first+1+v.random.IntN(commonWords-1))%commonWords)
-}
-
-// word returns the n-th word of an invented language.
-func word(n int) string {
-	const consonants, vowels = "bdfgklmnprtvz", "aou"
-	var b []byte
-	for n += len(consonants) * len(vowels); n > 0; n /= len(consonants) * len(vowels) {
-		b = append(b, consonants[n%len(consonants)], vowels[n/len(consonants)%len(vowels)])
-	}
-	return string(b)
+	follows := v.members[v.user].follows
+	return v.words.Text(v.random, v.members[follows[v.random.IntN(len(follows))]].name)
 }

@@ -14,14 +14,16 @@ import (
 	"time"
 
 	"grapevine/node/ops/loadgen"
+	"grapevine/testnet/internal/dataset"
 	"grapevine/testnet/internal/load"
 )
 
 func smallPopulation() *population {
-	p := &population{}
-	for i := range 4 {
-		id := strconv.Itoa(i)
-		p.members = append(p.members, member{Account: load.Account{ID: id, Token: id}, name: "u" + id, follows: []int{(i + 1) % 4}, posts: []string{"old"}})
+	words := dataset.InventedVocabulary()
+	p := newPopulation(dataset.Community(dataset.ShapeOf(4), words), 4, words)
+	for i := range p.members {
+		p.members[i].Account = load.Account{ID: strconv.Itoa(i), Token: strconv.Itoa(i)}
+		p.add(knownPost{i, "old"})
 	}
 	return p
 }
@@ -72,8 +74,51 @@ func TestTheMixtureHasItsSharesAndSendsAnyAccountToAnyNode(t *testing.T) {
 	if len(pairs) != len(addrs)*len(p.members) {
 		t.Errorf("accounts at nodes: %v", pairs)
 	}
-	if got := p.members[0].posts; len(got) != recent || got[0] != "new" {
+	if got := p.members[0].feed; got[len(got)-1].id != "new" {
 		t.Errorf("recent posts: %v", got)
+	}
+}
+
+func TestReadersChooseMostlyRecentPosts(t *testing.T) {
+	t.Parallel()
+	p := smallPopulation()
+	for i := range 2 * feedLength {
+		p.add(knownPost{1, strconv.Itoa(i)})
+	}
+	v, chosen := p.nextTurn(1)[0].as(0), make([]float64, 1000)
+	for i := range chosen {
+		chosen[i], _ = strconv.ParseFloat(v.post(), 64)
+	}
+	if depth := 2*feedLength - loadgen.Median(chosen); len(v.feed) != feedLength || depth < 10 || depth > meanDepth {
+		t.Errorf("the median choice is post %g of %d", depth, len(v.feed))
+	}
+}
+
+func TestTheWarmUpSendsEveryReaderToEveryNodeOnce(t *testing.T) {
+	t.Parallel()
+	var mu sync.Mutex
+	seen, total := map[string]bool{}, 0
+	var c Cluster
+	for i := range 3 {
+		server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			mu.Lock()
+			defer mu.Unlock()
+			seen[fmt.Sprint(i, r.Header["Authorization"])] = true
+			total++
+		}))
+		defer server.Close()
+		c.Nodes = append(c.Nodes, Node{Index: i + 1, Addr: server.Listener.Addr().String()})
+	}
+	b := newBench(Config{Clusters: []Cluster{c}, Clients: 3, Say: func(string) {}})
+	b.population = smallPopulation()
+	const pairs, mixed = 3 * 4, 2 * 4 * 60 / 100
+	for _, want := range []int{pairs + mixed, pairs + 2*mixed} {
+		err := b.warm(t.Context(), b.target, ordinary()[:1])
+		mu.Lock()
+		if err != nil || len(seen) != pairs || total != want {
+			t.Errorf("%d requests, want %d; readers at nodes: %v; %v", total, want, seen, err)
+		}
+		mu.Unlock()
 	}
 }
 

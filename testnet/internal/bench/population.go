@@ -6,144 +6,96 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/dataset"
 	"grapevine/testnet/internal/load"
-	"grapevine/testnet/internal/progress"
 )
 
-// The size of the population of the ordinary mixture.
 const (
-	// DefaultAccounts is the default of Config.Accounts.
-	DefaultAccounts = 400
-	followsEach     = 45
-	// recent is how many posts and likes each account begins with, and how many of its newest posts
-	// others read and like.
-	recent = 10
+	// feedLength is the number of posts that a reader chooses from.
+	feedLength = 500
+	// forever is the duration of a turn that ends after a number of requests.
+	forever = 24 * time.Hour
 )
 
-// population is the accounts that send the ordinary mixture to one cluster.
+// population is the accounts of the community on one cluster.
 type population struct {
 	members []member
+	readers int // the first members, which send the requests
+	words   *dataset.Vocabulary
 	turns   uint64 // seeds the next turn, so that all clusters get the same sequence of choices
 }
 
 type member struct {
 	load.Account
-	name    string
-	follows []int    // indices of members
-	posts   []string // the recent ones
+	name      string
+	follows   []int // indices of members; only of readers
+	followers []int // only those that are readers
+	// posts are its own, and feed those of the accounts that it follows. Both are oldest first.
+	posts, feed []knownPost
 }
 
-// populate gives a cluster its population, unless it has one.
-func (b *bench) populate(ctx context.Context, t *target) (err error) {
-	if t.population != nil {
-		return nil
-	}
-	b.sayLoading(t)
-	if t.population, err = b.enrol(ctx, t, b.circle()); err != nil {
-		return err
-	}
-	return b.fill(ctx, t, ordinary())
+// knownPost is a post, with the index of its author.
+type knownPost struct {
+	author int
+	id     string
 }
 
-func (b *bench) follows() int { return min(followsEach, b.Accounts-1) }
-
-func (b *bench) circle() *dataset.Dataset {
-	return dataset.Circle(b.Graph, unique("mix"), b.Accounts, b.follows())
-}
-
-func (b *bench) sayLoading(t *target) {
-	b.Say(fmt.Sprintf("%s: load %d accounts with %d follows, %d posts and %[4]d likes each", t.Name, b.Accounts, b.follows(), recent))
-}
-
-// fill gives the members of a target their posts and likes, with the requests of a mixture.
-func (b *bench) fill(ctx context.Context, t *target, kinds []kind) error {
-	for _, name := range []string{"posting", "liking"} {
-		if err := t.settled(ctx); err != nil {
-			return err
-		}
-		one := kinds[slices.IndexFunc(kinds, func(k kind) bool { return k.name == name })]
-		if _, err := t.population.send(ctx, t.addrs(), b.Clients, time.Hour, recent*len(t.population.members), []kind{one}); err != nil {
-			return err
-		}
-	}
-	if _, err := t.awaitIdle(ctx, min(2*b.Duration, reviewTime)); err != nil {
-		return err
-	}
-	return t.population.verify(t.addrs()[0], kinds)
-}
-
-// newPopulation returns the members of a dataset, without their accounts.
-func newPopulation(d *dataset.Dataset) *population {
-	p := &population{members: make([]member, len(d.Users))}
+// newPopulation returns the members of a dataset, without their accounts and posts.
+func newPopulation(d *dataset.Dataset, readers int, words *dataset.Vocabulary) *population {
+	p := &population{members: make([]member, len(d.Users)), readers: readers, words: words}
 	for i, u := range d.Users {
 		p.members[i].name = u.Username
 	}
 	for _, f := range d.Follows {
-		p.members[f.From].follows = append(p.members[f.From].follows, f.To)
+		if from, to := &p.members[f.From], &p.members[f.To]; f.From < readers {
+			from.follows, to.followers = append(from.follows, f.To), append(to.followers, f.From)
+		}
 	}
 	return p
 }
 
-// enrol loads accounts and their follows, and logs them in.
-func (b *bench) enrol(ctx context.Context, t *target, d *dataset.Dataset) (*population, error) {
-	dir, err := os.MkdirTemp(b.Dir, "journal-") // separate from the journals that `testnet check` verifies
-	if err != nil {
-		return nil, err
+// add makes a post the newest that the author's followers read and like.
+func (p *population) add(post knownPost) {
+	push := func(list *[]knownPost) { *list = append((*list)[max(0, len(*list)+1-feedLength):], post) }
+	push(&p.members[post.author].posts)
+	for _, reader := range p.members[post.author].followers {
+		push(&p.members[reader].feed)
 	}
-	defer os.RemoveAll(dir)
-	journal, err := load.OpenJournal(dir, d)
-	if err != nil {
-		return nil, err
+}
+
+// nextTurn returns a source of requests for each client.
+func (p *population) nextTurn(clients int) []*requestSource {
+	p.turns++
+	sources := make([]*requestSource, clients)
+	for i := range sources {
+		sources[i] = &requestSource{population: p, random: rand.New(rand.NewPCG(p.turns, uint64(i)))}
 	}
-	defer journal.Close()
-	cfg := load.Config{Nodes: t.nodes, Journal: journal, Data: d, Meter: func(string, int) load.Meter { return progress.Silent{} }}
-	if _, err := load.InBulk(ctx, cfg, t.Operator); err != nil {
-		return nil, err
-	}
-	p := newPopulation(d)
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(8)
-	for i, u := range d.Users {
-		group.Go(func() (err error) {
-			p.members[i].Account, err = load.LogIn(ctx, t.nodes, u.Username, d.Password(i))
-			return err
-		})
-	}
-	return p, group.Wait()
+	return sources
 }
 
 // errEnough ends a loop that has sent all its requests.
 var errEnough = errors.New("all requests were sent")
 
 // send has clients send a mixture of requests for the duration d. Each request comes from a random
-// member; if count is positive, the members take turns instead, until they have sent that many. New
+// reader; if count is positive, the readers take turns instead, until they have sent that many. New
 // posts are read and liked from the next call on, when all nodes have them.
 func (p *population) send(ctx context.Context, addrs []string, clients int, d time.Duration, count int, kinds []kind) (loadgen.Outcome, error) {
-	type created struct {
-		user int
-		id   string
-	}
-	conns, sources, news := connect(clients, addrs), make([]*requestSource, clients), make([][]created, clients)
+	conns, sources, news := connect(clients, addrs), p.nextTurn(clients), make([][]knownPost, clients)
 	defer conns.close()
-	p.turns++
-	for i := range sources {
-		sources[i] = p.requestSource(rand.New(rand.NewPCG(p.turns, uint64(i))))
-	}
 	var sent atomic.Int64
 	o, err := loadgen.Loop(ctx, clients, d, func(_ context.Context, client, _ int) error {
 		v := sources[client]
-		if n := int(sent.Add(1)); count == 0 {
-			v.user = v.random.IntN(len(p.members))
-		} else if v.user = n % len(p.members); n > count {
+		switch n := int(sent.Add(1)); {
+		case count == 0:
+			v.as(v.random.IntN(p.readers))
+		case n <= count:
+			v.as(n % p.readers)
+		default:
 			return errEnough
 		}
 		k := draw(kinds, v.random)
@@ -151,15 +103,12 @@ func (p *population) send(ctx context.Context, addrs []string, clients int, d ti
 		if err == nil && k.creates {
 			var post struct{ ID string }
 			err = conns[client].decode(&post)
-			news[client] = append(news[client], created{v.user, post.ID})
+			news[client] = append(news[client], knownPost{v.user, post.ID})
 		}
 		return err
 	})
-	for _, posts := range news {
-		for _, post := range posts {
-			m := &p.members[post.user]
-			m.posts = append(m.posts[max(0, len(m.posts)+1-recent):], post.id)
-		}
+	for _, post := range slices.Concat(news...) {
+		p.add(post)
 	}
 	if errors.Is(err, errEnough) {
 		err = nil
@@ -169,7 +118,7 @@ func (p *population) send(ctx context.Context, addrs []string, clients int, d ti
 
 // verify checks that lists are not empty, which would make them unrealistically cheap.
 func (p *population) verify(addr string, kinds []kind) error {
-	c, v := &conn{addr: addr}, p.requestSource(rand.New(rand.NewPCG(0, 0)))
+	c, v := &conn{addr: addr}, p.nextTurn(1)[0].as(0)
 	defer c.close()
 	for _, k := range kinds {
 		if k.least == 0 {

@@ -53,6 +53,7 @@ func (b *bench) compare(ctx context.Context, clusters []*costSeries, others ...*
 		return err
 	}
 	b.report.clusters(clusters, others...)
+	b.show()
 	return nil
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math"
 	"net/http"
 	"slices"
 	"strconv"
@@ -20,13 +19,15 @@ import (
 type target struct {
 	Cluster
 	nodes      *loadgen.Nodes
-	people     []person    // one for each client; nobody follows them
-	population *population // nil until the mixture needs it
-	foreign    bool        // it is not Grapevine, so only its CPU time shows whether it has work left
+	people     []person        // one for each client; nobody follows them
+	population *population     // nil until the mixture needs it
+	importCPU  float64         // seconds that importing the population took; 0 if an earlier run did it
+	warm       map[string]bool // the kinds of request that the caches were warmed with
+	foreign    bool            // it is not Grapevine, so only its CPU time shows whether it has work left
 }
 
 func newTarget(c Cluster) *target {
-	t := &target{Cluster: c, nodes: loadgen.Connect(callTimeout)}
+	t := &target{Cluster: c, nodes: loadgen.Connect(callTimeout), warm: map[string]bool{}}
 	for _, n := range c.Nodes {
 		t.nodes.Set(n.Index, client.New(n.URL()))
 	}
@@ -38,6 +39,21 @@ func (t *target) addrs() (out []string) {
 		out = append(out, n.Addr)
 	}
 	return out
+}
+
+// start starts a stopped node, or a new one.
+func (t *target) start(ctx context.Context, index int) error {
+	n, err := t.Start(ctx, index)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(t.Nodes, func(n Node) bool { return n.Index == index }); i >= 0 {
+		t.Nodes[i] = n
+	} else {
+		t.Nodes = append(t.Nodes, n)
+	}
+	t.nodes.Set(index, client.New(n.URL()))
+	return nil
 }
 
 // costSeries is a series of requests to a cluster, with their cost. A round lasts until the nodes
@@ -64,8 +80,8 @@ func (t *target) costSeries(s *series) *costSeries {
 			return o, err
 		}
 		requests, took := float64(max(o.Latency.Count, 1)), time.Since(begun)
-		after, err := t.quiet(ctx, min(d, tidyTime))
-		c.cpu, c.sustained = append(c.cpu, 1000*(after-before)/requests), append(c.sustained, requests/took.Seconds())
+		after, err := t.quiet(ctx, min(d, tidyTime), idleTimeout)
+		c.cpu, c.sustained = append(c.cpu, 1000*(after.cpu-before.cpu)/requests), append(c.sustained, requests/took.Seconds())
 		return o, err
 	}
 	return c
@@ -78,12 +94,17 @@ func (c *costSeries) cost() Line {
 // settled waits until no node has changes left to fan out or to index.
 func (t *target) settled(ctx context.Context) error {
 	if t.foreign {
-		_, err := t.quiet(ctx, idleStep)
+		_, err := t.quiet(ctx, idleStep, drainTimeout)
 		return err
 	}
+	return t.awaitZero(ctx, backlogs)
+}
+
+// awaitZero waits for each node in turn until some of its metrics are zero.
+func (t *target) awaitZero(ctx context.Context, metrics []string) error {
 	for _, n := range t.Nodes {
 		for {
-			left, err := pending(ctx, n.URL())
+			left, err := sumOf(ctx, n.URL(), metrics)
 			if err != nil {
 				return fmt.Errorf("backlog of node %d: %w", n.Index, err)
 			}
@@ -104,50 +125,68 @@ const (
 	tidyTime, reviewTime = 3 * time.Second, 10 * time.Second
 	// idleShare is the largest share of a core that an idle node uses, measured over idleStep.
 	idleShare, idleStep = 0.05, 500 * time.Millisecond
-	// idleTimeout limits the wait for nodes that have other work.
-	idleTimeout = 30 * time.Second
+	// idleTimeout limits the wait for nodes that have other work, and drainTimeout that for work
+	// which grows with the community.
+	idleTimeout, drainTimeout = 30 * time.Second, time.Hour
 )
 
-// awaitIdle waits until the nodes have settled, and then been idle for a time. It returns the
-// seconds of CPU time that they had used when they became idle.
-func (t *target) awaitIdle(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
-	if err := t.settled(ctx); err != nil {
-		return 0, err
+// moment is a time, with the seconds of CPU time that all nodes had used until then.
+type moment struct {
+	at  time.Time
+	cpu float64
+}
+
+func (t *target) now() (moment, error) {
+	m := moment{at: time.Now()}
+	for _, n := range t.Nodes {
+		used, err := usageOf(n.PID)
+		if err != nil {
+			return m, err
+		}
+		m.cpu += used.cpu
 	}
-	return t.quiet(ctx, lasting)
+	return m, nil
+}
+
+// awaitIdle waits until the nodes have settled, and then been idle for a time. It returns the
+// moment at which they became idle.
+func (t *target) awaitIdle(ctx context.Context, lasting time.Duration) (moment, error) {
+	if err := t.settled(ctx); err != nil {
+		return moment{}, err
+	}
+	return t.quiet(ctx, lasting, idleTimeout)
+}
+
+// drain is awaitIdle after work that may take the nodes minutes to finish and to review.
+func (t *target) drain(ctx context.Context) (moment, error) {
+	if err := t.settled(ctx); err != nil {
+		return moment{}, err
+	}
+	return t.quiet(ctx, reviewTime, drainTimeout)
 }
 
 // quiet is awaitIdle for nodes that have already settled. Querying them again would cost as much as
 // dozens of posts.
-func (t *target) quiet(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
-	begun, timeout := time.Now(), idleTimeout
-	if t.foreign {
-		timeout *= 20 // its backlog has not been waited for
-	}
-	for since, last := begun, math.Inf(-1); err == nil; err = loadgen.Pause(ctx, idleStep) {
-		var now float64
-		for _, n := range t.Nodes {
-			used, err := usageOf(n.PID)
-			if err != nil {
-				return 0, err
-			}
-			now += used.cpu
+func (t *target) quiet(ctx context.Context, lasting, timeout time.Duration) (moment, error) {
+	first, err := t.now()
+	idle, last := first, first
+	for err == nil && time.Since(idle.at) < lasting && time.Since(first.at) <= timeout {
+		if err := loadgen.Pause(ctx, idleStep); err != nil {
+			return idle, err
 		}
-		if now-last > idleShare*idleStep.Seconds()*float64(len(t.Nodes)) {
-			cpu, since = now, time.Now()
-		}
-		if last = now; time.Since(since) >= lasting || time.Since(begun) > timeout {
-			break
+		before := last
+		if last, err = t.now(); last.cpu-before.cpu > idleShare*idleStep.Seconds()*float64(len(t.Nodes)) {
+			idle = last
 		}
 	}
-	return cpu, err
+	return idle, err
 }
 
 // backlogs are the metrics that count changes which a node has not processed yet.
 var backlogs = []string{"grapevine_fanout_pending_changes", "grapevine_search_lag_changes"}
 
-// pending returns the sum of the backlogs of a node.
-func pending(ctx context.Context, url string) (sum float64, err error) {
+// sumOf returns the sum of some metrics of a node.
+func sumOf(ctx context.Context, url string, metrics []string) (sum float64, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/metrics", nil)
 	if err != nil {
 		return 0, err
@@ -160,12 +199,12 @@ func pending(ctx context.Context, url string) (sum float64, err error) {
 	defer reply.Body.Close()
 	lines, found := bufio.NewScanner(io.LimitReader(reply.Body, 8<<20)), 0
 	for lines.Scan() {
-		if name, value, _ := strings.Cut(lines.Text(), " "); slices.Contains(backlogs, name) {
+		if name, value, _ := strings.Cut(lines.Text(), " "); slices.Contains(metrics, name) {
 			n, err := strconv.ParseFloat(value, 64)
-			if sum, found = sum+n, found+1; err != nil || found == len(backlogs) {
+			if sum, found = sum+n, found+1; err != nil || found == len(metrics) {
 				return sum, err
 			}
 		}
 	}
-	return 0, fmt.Errorf("%s: not all of %s (%w)", reply.Status, backlogs, lines.Err())
+	return 0, fmt.Errorf("%s: not all of %s (%w)", reply.Status, metrics, lines.Err())
 }

@@ -28,13 +28,13 @@ import (
 const TrafficVariable = "GRAPEVINE_TRAFFIC"
 
 // TrafficConfig configures a count of the messages that requests cause between the nodes of a
-// simulated cluster.
+// simulated cluster. The load and the community grow with the cluster, as they do in practice.
 type TrafficConfig struct {
-	Sizes    []int // of the clusters
-	Rate     int   // requests per second, to the whole cluster
-	Requests int   // of the mixture; each kind alone gets a tenth
-	Kinds    bool  // also count each kind alone
-	Accounts int
+	Sizes    []int  // of the clusters
+	Rate     int    // requests per second and node
+	Requests int    // of the mixture, per node; each kind alone gets a tenth
+	Kinds    bool   // also count each kind alone
+	Accounts int    // per node; all are readers
 	Follows  int    // of each account
 	Dir      string // for temporary files
 }
@@ -69,6 +69,7 @@ func CountTraffic(ctx context.Context, cfg TrafficConfig, nodes int) (all []Traf
 	if err != nil {
 		return nil, err
 	}
+	cfg.Rate, cfg.Requests, cfg.Accounts = cfg.Rate*nodes, cfg.Requests*nodes, cfg.Accounts*nodes
 	m := &meter{TrafficConfig: cfg, cluster: c, random: rand.New(rand.NewPCG(1, 1))}
 	if err := m.populate(ctx); err != nil {
 		return nil, fmt.Errorf("load %d nodes: %w", nodes, err)
@@ -113,10 +114,10 @@ func CountTraffic(ctx context.Context, cfg TrafficConfig, nodes int) (all []Traf
 
 // meter sends requests to a simulated cluster.
 type meter struct {
-	TrafficConfig
-	cluster    *simulated
-	population *population
-	random     *rand.Rand
+	TrafficConfig // for the whole cluster
+	cluster       *simulated
+	population    *population
+	random        *rand.Rand
 }
 
 // plannedRequest is a member's request, and the node that receives it.
@@ -126,39 +127,48 @@ type plannedRequest struct {
 	request    []byte
 }
 
-// populate gives each account posts and likes, half as many as on real clusters.
-func (m *meter) populate(ctx context.Context) (err error) {
-	b := &bench{Config: Config{Dir: m.Dir}}
-	t := &target{Cluster: Cluster{Operator: simulatedSecret().OperatorToken()}, nodes: m.cluster.clients()}
-	defer t.nodes.Close()
-	if m.population, err = b.enrol(ctx, t, dataset.Circle(&dataset.Dataset{}, "mix", m.Accounts, m.Follows)); err != nil {
+// populate loads the community and warms the caches, in the same way as on real clusters.
+func (m *meter) populate(ctx context.Context) error {
+	nodes, words := m.cluster.clients(), dataset.InventedVocabulary()
+	defer nodes.Close()
+	d := dataset.Community(dataset.Shape{Accounts: m.Accounts, Readers: m.Accounts, Follows: m.Follows}, words)
+	m.population = newPopulation(d, m.Accounts, words)
+	if _, err := m.population.importOnce(ctx, nodes, simulatedSecret().OperatorToken(), m.Dir, d); err != nil {
 		return err
 	}
-	for _, k := range []kind{{share: 1, request: publish, creates: true}, {share: 1, request: like}} {
-		time.Sleep(time.Second)
-		requests := make([]plannedRequest, recent/2*m.Accounts)
-		for i := range requests {
-			requests[i] = m.plannedRequest(i%m.Accounts, k)
+	time.Sleep(aftermath)
+	if err := m.population.logIn(ctx, nodes, d); err != nil {
+		return err
+	}
+	if _, err := m.send(m.draw(likesEach*m.Accounts, likedBy(kindNamed(ordinary(), "liking")))); err != nil {
+		return err
+	}
+	time.Sleep(aftermath)
+	for _, k := range ordinary() {
+		if !k.cached {
+			continue
+		}
+		requests := make([]plannedRequest, m.Accounts*len(m.cluster.nodes))
+		for i, pair := range m.random.Perm(len(requests)) {
+			requests[i] = m.plannedRequest(pair%m.Accounts, pair/m.Accounts, k)
 		}
 		if _, err := m.send(requests); err != nil {
 			return err
 		}
 	}
-	time.Sleep(aftermath)
 	return nil
 }
 
-func (m *meter) plannedRequest(user int, k kind) plannedRequest {
-	v := m.population.requestSource(m.random)
-	v.user = user
-	return plannedRequest{user, m.random.IntN(len(m.cluster.nodes)), k, k.request(v)}
+func (m *meter) plannedRequest(user, node int, k kind) plannedRequest {
+	v := &requestSource{population: m.population, random: m.random}
+	return plannedRequest{user, node, k, k.request(v.as(user))}
 }
 
 // draw returns n requests of random members to random nodes.
 func (m *meter) draw(n int, kinds ...kind) []plannedRequest {
 	requests := make([]plannedRequest, n)
 	for i := range requests {
-		requests[i] = m.plannedRequest(m.random.IntN(m.Accounts), draw(kinds, m.random))
+		requests[i] = m.plannedRequest(m.random.IntN(m.Accounts), m.random.IntN(len(m.cluster.nodes)), draw(kinds, m.random))
 	}
 	return requests
 }
@@ -189,8 +199,8 @@ func (m *meter) send(requests []plannedRequest) (trips []float64, err error) {
 	}
 	err = group.Wait()
 	for i, post := range created {
-		if author := &m.population.members[requests[i].user]; post.ID != "" {
-			author.posts = append(author.posts[max(0, len(author.posts)+1-recent):], post.ID)
+		if post.ID != "" {
+			m.population.add(knownPost{requests[i].user, post.ID})
 		}
 	}
 	return trips, err

@@ -40,7 +40,7 @@ func TestTrafficTable(t *testing.T) {
 }
 
 // TestTheTrafficOfARequestStaysWithinItsBounds is kept quick by a small community and a short run,
-// so its caches are colder and its counts higher than those of `testnet traffic`. The bounds leave a
+// so its counts differ from those of `testnet traffic`. The bounds leave a
 // margin of 40% or more, since scheduling changes the counts.
 func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 	for _, most := range []Traffic{
@@ -52,7 +52,7 @@ func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 			if most.Nodes > 12 {
 				testenv.RequireLong(t)
 			}
-			all := countTraffic(t, TrafficConfig{Rate: 2000, Requests: 600, Accounts: 30, Follows: 15}, most.Nodes)
+			all := countTraffic(t, TrafficConfig{Rate: 500, Requests: 100, Accounts: 4, Follows: 10}, most.Nodes)
 			idle, mixture, home := all[0], all[1], all[2]
 			if idle.Messages > 4 {
 				t.Errorf("an idle node sends %.1f messages a second", idle.Messages)

@@ -7,6 +7,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -23,6 +24,11 @@ import (
 // Cluster controls the nodes of one run directory: its own child processes, and those
 // that the state file lists.
 type Cluster struct {
+	// Env holds further NAME=VALUE variables for the nodes that are started from now on.
+	Env []string
+	// ReadyTimeout is how long they may take to become ready; 0 means a minute.
+	ReadyTimeout time.Duration
+
 	dir    string
 	exited func(index int, err error)
 	place  Placement
@@ -155,7 +161,7 @@ func (c *Cluster) Restart(ctx context.Context, index int) (Node, error) {
 func (c *Cluster) launch(ctx context.Context, s State, node Node) (Node, error) {
 	var child *child
 	err := c.place.Enter(node.Index, func() (err error) {
-		child, err = spawn(s.Binary, node, c.arguments(s, node), c.Log(node.Index), c.out(node.Index))
+		child, err = spawn(s.Binary, node, c.arguments(s, node), c.Env, c.Log(node.Index), c.out(node.Index))
 		return err
 	})
 	if err != nil {
@@ -166,7 +172,7 @@ func (c *Cluster) launch(ctx context.Context, s State, node Node) (Node, error) 
 		c.exited(node.Index, child.err)
 	})
 	node.Process = identify(child.pid)
-	ready, err := child.awaitReady(ctx)
+	ready, err := child.awaitReady(ctx, cmp.Or(c.ReadyTimeout, readyTimeout))
 	if err != nil {
 		child.kill()
 		return node, fmt.Errorf("cluster: node %d: %w\n%s", node.Index, err, tail(c.Log(node.Index)))

@@ -80,7 +80,7 @@ type child struct {
 // spawn starts a node in its own process group, so that a Ctrl-C at the terminal reaches
 // it only through the testnet. Its output goes to files, since the node may outlive this
 // process.
-func spawn(binary string, node Node, args []string, log, out string) (*child, error) {
+func spawn(binary string, node Node, args, env []string, log, out string) (*child, error) {
 	logFile, err := os.OpenFile(log, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
@@ -96,6 +96,7 @@ func spawn(binary string, node Node, args []string, log, out string) (*child, er
 	// load.
 	cmd.Env = append([]string{fmt.Sprint("GRAPEVINE_CACHE_MB=", cacheMB())}, os.Environ()...) // the last value counts
 	cmd.Env = append(cmd.Env, fmt.Sprintf("GRAPEVINE_NAME=node%d", node.Index), "GRAPEVINE_S3="+node.S3, "GRAPEVINE_POSTS_PER_MINUTE=0")
+	cmd.Env = append(cmd.Env, env...)
 	cmd.Stdout, cmd.Stderr = outFile, logFile
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := cmd.Start(); err != nil {
@@ -121,8 +122,8 @@ type ready struct {
 }
 
 // awaitReady waits until the node has printed its ready line, and returns it.
-func (c *child) awaitReady(ctx context.Context) (ready, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, errors.New("not ready after "+readyTimeout.String()))
+func (c *child) awaitReady(ctx context.Context, timeout time.Duration) (ready, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errors.New("not ready after "+timeout.String()))
 	defer cancel()
 	ticker := time.NewTicker(poll)
 	defer ticker.Stop()

@@ -1,4 +1,4 @@
-// Package dataset reads the data that the testnet loads: users, follows and posts. The
+// Package dataset reads or generates the data that the testnet loads: users, follows and posts. The
 // result depends on the file and the arguments alone, so that a resumed load and a later
 // check see the same data.
 package dataset
@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/zeebo/xxh3"
 )
@@ -34,13 +35,15 @@ type Post struct {
 	Author  int
 	Text    string
 	ReplyTo int
+	Age     time.Duration `json:",omitempty"` // at the time of a bulk import
 }
 
 // Dataset is a set of users, follows and posts to load. Follows are loaded before Posts.
 type Dataset struct {
-	Kind    string // names the format, and the journal of the load
-	Source  string // absolute path of the file; empty for the sample data
-	Limit   int    // maximum number of posts that were read; 0 means all
+	Kind    string        // names the format, and the journal of the load
+	Source  string        // absolute path of the file; empty for the sample data
+	Limit   int           // maximum number of posts that were read; 0 means all
+	Age     time.Duration // of the accounts, at the time of a bulk import
 	Users   []User
 	Follows []Follow
 	Posts   []Post

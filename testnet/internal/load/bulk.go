@@ -33,7 +33,8 @@ type part struct {
 // existing data is left unchanged.
 func InBulk(ctx context.Context, cfg Config, operator string) ([]Phase, error) {
 	var phases []Phase
-	for _, p := range []part{cfg.userLines(), cfg.followLines(), cfg.postLines(time.Now())} {
+	now := time.Now()
+	for _, p := range []part{cfg.userLines(now), cfg.followLines(), cfg.postLines(now)} {
 		phase, err := cfg.inBulk(ctx, operator, p)
 		phases = append(phases, phase)
 		if err != nil {
@@ -48,12 +49,14 @@ func InBulk(ctx context.Context, cfg Config, operator string) ([]Phase, error) {
 	return phases, nil
 }
 
-func (c Config) userLines() part {
+func (c Config) userLines(now time.Time) part {
+	created := now.Add(-c.Data.Age)
 	cheap := users.Cost{Memory: 8, Time: 1, Threads: 1} // the passwords are not secret
 	return part{"users", len(c.Data.Users), func(i int) any {
 		u := c.Data.Users[i]
 		return social.BulkUser{
 			Type: "user", ID: strconv.Itoa(i), Username: u.Username, DisplayName: u.DisplayName, Bio: u.Bio, PasswordHash: users.Hash(c.Data.Password(i), cheap),
+			CreatedAt: &created,
 		}
 	}, func(i int, l social.BulkLine) error {
 		if l.ID == "" {
@@ -75,7 +78,7 @@ func (c Config) followLines() part {
 // postLines gives posts times that keep their order, up to now.
 func (c Config) postLines(now time.Time) part {
 	return part{"posts", len(c.Data.Posts), func(i int) any {
-		p, at := c.Data.Posts[i], now.Add(time.Duration(i-len(c.Data.Posts))*time.Millisecond)
+		p, at := c.Data.Posts[i], now.Add(time.Duration(i-len(c.Data.Posts))*time.Millisecond-c.Data.Posts[i].Age)
 		l := social.BulkPost{Type: "post", ID: strconv.Itoa(i), Author: strconv.Itoa(p.Author), Text: p.Text, CreatedAt: &at}
 		if p.ReplyTo != dataset.NoReply {
 			l.ReplyTo = strconv.Itoa(p.ReplyTo)
