@@ -12,8 +12,9 @@ import (
 
 // The light load that clients send while a node joins.
 const (
-	lightRate  = 50 // requests per second
-	beforeJoin = 20 * time.Second
+	lightRate    = 50 // requests per second
+	beforeJoin   = 20 * time.Second
+	lightBacklog = 50 // changes that the load alone may leave waiting on a node
 )
 
 // transfers are the metrics that count the partitions which a node has yet to receive or give up.
@@ -73,7 +74,7 @@ func (b *bench) joinOne(ctx context.Context, t *target) error {
 	if err != nil {
 		return err
 	}
-	busy, err := b.underLightLoad(ctx, t, func() error { return t.grow(ctx) })
+	busy, err := b.underLightLoad(ctx, t, func() error { return b.grow(ctx, t) })
 	if err != nil {
 		return err
 	}
@@ -101,7 +102,8 @@ func (b *bench) joinOne(ctx context.Context, t *target) error {
 }
 
 // grow adds a node, and waits until its partitions have moved and their changes are processed.
-func (t *target) grow(ctx context.Context) error {
+func (b *bench) grow(ctx context.Context, t *target) error {
+	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	if err := t.start(ctx, len(t.Nodes)+1); err != nil {
@@ -117,10 +119,12 @@ func (t *target) grow(ctx context.Context) error {
 			return fmt.Errorf("the new node is %q instead of active: %w", health.RingState, stop)
 		}
 	}
-	if err := t.awaitZero(ctx, transfers); err != nil {
+	b.Say(fmt.Sprintf("%s: the new node is active after %s", t.Name, time.Since(began).Round(time.Second)))
+	if err := t.awaitAtMost(ctx, 0, transfers); err != nil {
 		return err
 	}
-	return t.settled(ctx)
+	b.Say(fmt.Sprintf("%s: the others have dropped its partitions after %s", t.Name, time.Since(began).Round(time.Second)))
+	return t.awaitAtMost(ctx, lightBacklog, backlogs)
 }
 
 // period is what clients observed between two moments.

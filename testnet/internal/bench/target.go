@@ -97,21 +97,23 @@ func (t *target) settled(ctx context.Context) error {
 		_, err := t.quiet(ctx, idleStep, drainTimeout)
 		return err
 	}
-	return t.awaitZero(ctx, backlogs)
+	return t.awaitAtMost(ctx, 0, backlogs)
 }
 
-// awaitZero waits for each node in turn until some of its metrics are zero.
-func (t *target) awaitZero(ctx context.Context, metrics []string) error {
+// awaitAtMost waits for each node in turn until the sum of some of its metrics is at most limit. It
+// asks less often as the wait grows, since the answers cost the nodes CPU time.
+func (t *target) awaitAtMost(ctx context.Context, limit float64, metrics []string) error {
+	began := time.Now()
 	for _, n := range t.Nodes {
 		for {
 			left, err := sumOf(ctx, n.URL(), metrics)
 			if err != nil {
 				return fmt.Errorf("backlog of node %d: %w", n.Index, err)
 			}
-			if left == 0 {
+			if left <= limit {
 				break
 			}
-			if err := loadgen.Pause(ctx, 200*time.Millisecond); err != nil {
+			if err := loadgen.Pause(ctx, max(200*time.Millisecond, time.Since(began)/50)); err != nil {
 				return err
 			}
 		}

@@ -28,7 +28,7 @@ const (
 
 	postingPeriod, accountAge = 21 * 24 * time.Hour, 60 * 24 * time.Hour
 
-	// tailIndex is that of the Pareto distribution. It gives one of 50,000 accounts more than 10,000
+	// tailIndex is that of the Pareto distribution. It gives one of 50,000 accounts nearly 10,000
 	// followers, while half of them have fewer than 10.
 	tailIndex = 1.4
 )
