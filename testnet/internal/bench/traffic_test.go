@@ -52,7 +52,7 @@ func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 			if most.Nodes > 12 {
 				testenv.RequireLong(t)
 			}
-			all := countTraffic(t, TrafficConfig{Rate: 1000, Requests: 600 / most.Nodes, Accounts: 4, Follows: 10}, most.Nodes)
+			all := countTraffic(t, TrafficConfig{Rate: 1000, Requests: max(600/most.Nodes, 50), Accounts: 4, Follows: 10}, most.Nodes)
 			idle, mixture, home := all[0], all[1], all[2]
 			if idle.Messages > 4 {
 				t.Errorf("an idle node sends %.1f messages a second", idle.Messages)
