@@ -55,7 +55,7 @@ func (front) WriteError(x *Exchange, e *Error) {
 	fmt.Fprintf(x, "%s(%s)", e.Name, e.Field)
 }
 
-func newGateway(t *testing.T, cfg Config) *Gateway {
+func newGateway(t testing.TB, cfg Config) *Gateway {
 	t.Helper()
 	cfg.Users, cfg.OperatorToken, cfg.Log = users{}, operatorToken, slog.New(slog.DiscardHandler)
 	g, err := New(cfg)
