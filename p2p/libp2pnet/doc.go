@@ -6,7 +6,7 @@
 // outbound stream per peer, called a lane, which is opened on first use and stays open. Frames of
 // any number of concurrent calls share the lane and are written in batches; replies return on it in
 // any order. A protocol that transfers bulk data or has slow handlers therefore does not delay the
-// others.
+// others. Handlers run on reused goroutines, and a batch of up to 64 KiB takes one system call.
 //
 // Every resource is limited: bytes queued on a lane, bytes and count of requests in progress per
 // lane, gossip queues, the rate of dialling a dead peer, the unfinished handshakes per address, and

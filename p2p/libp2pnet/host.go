@@ -34,6 +34,7 @@ type Host struct {
 	nonce   atomic.Uint64 // of the last message published
 	blocked atomic.Pointer[func(p2p.NodeID) bool]
 
+	workers  workers
 	offences *offences
 	logLimit rate.Sometimes // rate-limits log entries that peers can trigger
 

@@ -130,7 +130,7 @@ func (in *inbound) startHandler(f frame) error {
 	if err := in.handling.Acquire(in.host.ctx, weight); err != nil {
 		return err
 	}
-	started := in.host.spawn(func() {
+	started := in.host.work(func() {
 		defer in.handling.Release(weight)
 		in.answer(f)
 	})

@@ -61,7 +61,7 @@ func newTransport(key crypto.PrivKey, psk pnet.PSK, resources network.ResourceMa
 	if err != nil {
 		return nil, err
 	}
-	upgrades, err := upgrader.New([]sec.SecureTransport{tls}, muxers, psk, resources, gate)
+	upgrades, err := upgrader.New([]sec.SecureTransport{joinRecords(tls)}, muxers, psk, resources, gate)
 	if err != nil {
 		return nil, err
 	}
