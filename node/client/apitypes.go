@@ -137,6 +137,7 @@ const (
 
 	HeaderSession     = apitypes.HeaderSession
 	HeaderCopies      = apitypes.HeaderCopies
+	HeaderHome        = apitypes.HeaderHome
 	HeaderIdempotency = apitypes.HeaderIdempotency
 	HeaderRequestID   = apitypes.HeaderRequestID
 	HeaderAdmin       = apitypes.HeaderAdmin

@@ -9,6 +9,7 @@ package client
 import (
 	"context"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,8 +27,10 @@ type Client struct {
 	durability  string
 	consistency string
 	session     *session
-	admin       string  // see WithAdmin
-	admins      *admins // shared like the connections
+	nodes       map[string]*url.URL // see WithNodes; not changed
+	home        *home               // of the token
+	admin       string              // see WithAdmin
+	admins      *admins             // shared like the connections
 }
 
 // session is shared by the clients that With derives from one another.
@@ -41,7 +44,7 @@ type Option func(*Client)
 
 // WithToken authorizes requests with an account's token, from SignUp or LogIn, or with
 // the operator token.
-func WithToken(token string) Option { return func(c *Client) { c.token = token } }
+func WithToken(token string) Option { return func(c *Client) { c.token, c.home = token, &home{} } }
 
 // WithHTTPClient replaces the HTTP client and its connections.
 func WithHTTPClient(h *http.Client) Option { return func(c *Client) { c.http = h } }
@@ -65,6 +68,7 @@ func New(baseURL string, opts ...Option) *Client {
 		base:    strings.TrimRight(baseURL, "/"),
 		http:    &http.Client{Transport: newTransport(), Timeout: 30 * time.Second},
 		session: &session{},
+		home:    &home{},
 		admins:  &admins{},
 	}
 	return c.With(opts...)
@@ -80,11 +84,11 @@ func (c *Client) With(opts ...Option) *Client {
 	return &derived
 }
 
-// newTransport returns a transport that keeps up to 256 idle connections to its one host.
+// newTransport returns a transport that keeps up to 256 idle connections to a host.
 // With the default of two, a busy client would open a new connection for most requests.
 func newTransport() *http.Transport {
 	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.MaxIdleConns = 256
+	t.MaxIdleConns = 1024
 	t.MaxIdleConnsPerHost = 256
 	t.ForceAttemptHTTP2 = false
 	t.DisableCompression = true // within one site, it costs more time than it saves
@@ -120,8 +124,9 @@ func Capture(ctx context.Context, r *Reply) context.Context {
 	return context.WithValue(ctx, replyKey{}, r)
 }
 
-// recordReply stores the reply's session token, and fills the Reply of Capture.
+// recordReply stores the reply's session token and home node, and fills the Reply of Capture.
 func (c *Client) recordReply(ctx context.Context, resp *http.Response) {
+	c.home.learn(resp)
 	token := resp.Header.Get(HeaderSession)
 	if token != "" {
 		c.session.merge(token)

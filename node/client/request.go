@@ -22,7 +22,7 @@ func (c *Client) call(ctx context.Context, method, path string, in, out any, hea
 	if err != nil {
 		return err
 	}
-	resp, err := c.send(c.http, req)
+	resp, err := c.sendHome(req)
 	if err != nil {
 		return err // a *url.Error, which names method and URL
 	}

@@ -9,10 +9,10 @@ import (
 )
 
 // At returns a client of another node with the same settings. Both share connections,
-// certificates, token and session.
+// certificates, token and session. It ignores WithNodes.
 func (c *Client) At(baseURL string) *Client {
 	other := *c
-	other.base = strings.TrimRight(baseURL, "/")
+	other.base, other.nodes = strings.TrimRight(baseURL, "/"), nil
 	return &other
 }
 
