@@ -186,8 +186,12 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	gw, err := gateway.New(gateway.Config{
 		Users: accounts, OperatorToken: n.deps.Secret.OperatorToken(), MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
-		Cluster: &gateway.Cluster{Transport: n.deps.Transport, Homes: homes, AccountOf: accounts.AccountOf, Draining: n.draining.Load},
-		Log:     n.log, Tracer: n.tracer, Metrics: metrics,
+		Cluster: &gateway.Cluster{
+			Transport: n.deps.Transport, Homes: homes, AccountOf: accounts.AccountOf, Draining: n.draining.Load,
+			// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
+			PublicAddresses: n.cfg.Admin == "" && n.cfg.PublicURL == "" && len(n.cfg.Proxies()) == 0,
+		},
+		Log: n.log, Tracer: n.tracer, Metrics: metrics,
 	})
 	if err != nil {
 		return err

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/danielgtaylor/huma/v2/queryparam"
+
 	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 	"grapevine/services/social"
@@ -25,13 +27,13 @@ func (a *api) Policy(r *http.Request) gateway.Policy {
 	if !isVersioned(path) {
 		return p
 	}
-	p.Session = true
+	p.Session, p.NameHome = true, true
 	if r.Body != http.NoBody && !isUpload(r) && a.hasRoute(r) {
 		p.MaxBody = MaxBody
 	}
-	if len(forwarded) > 0 {
+	if r.Method == http.MethodGet && queryparam.Get(r.URL.RawQuery, "consistency") != "quorum" { // which uses no cache
 		_, pattern := a.mux.Handler(r)
-		p.Forward = forwarded[pattern]
+		p.PreferHome = forwarded[pattern]
 	}
 	if !strings.HasPrefix(path, "/v1/cluster/") {
 		p.CORS = &cors
@@ -45,18 +47,24 @@ func (a *api) Policy(r *http.Request) gateway.Policy {
 	return p
 }
 
-// forwarded has the patterns of the routes that an account's home node serves, such as
-// "GET /v1/timelines/home". Clients of /v1 send session tokens, so a route belongs here only if
-// that node's caches save more than the extra hop costs.
-var forwarded = map[string]bool{}
+// forwarded has the patterns of the reads that an account's home node serves. Clients of /v1 send
+// session tokens, so a route belongs here only if that node's caches save more than the hop costs.
+var forwarded = map[string]bool{
+	"GET /v1/timelines/home":       true,
+	"GET /v1/timelines/mentions":   true,
+	"GET /v1/timelines/lists/{id}": true,
+	"GET /v1/notifications":        true,
+	"GET /v1/conversations":        true,
+}
 
 var cors = gateway.CORS{
 	RequestHeaders: strings.Join([]string{
 		"Authorization", "Content-Type", "If-None-Match", "Last-Event-ID", apitypes.HeaderIdempotency, apitypes.HeaderRequestID, apitypes.HeaderSession,
-		"Traceparent", "Tracestate",
+		apitypes.HeaderHome, "Traceparent", "Tracestate",
 	}, ", "),
 	ReplyHeaders: strings.Join([]string{
 		"ETag", "Location", "RateLimit", "RateLimit-Policy", "Retry-After", apitypes.HeaderCopies, apitypes.HeaderRequestID, apitypes.HeaderSession,
+		apitypes.HeaderHome,
 	}, ", "),
 }
 

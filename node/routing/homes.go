@@ -46,7 +46,8 @@ type HomesConfig struct {
 // such nodes. All nodes of a zone that see the same members choose the same one. It is safe
 // for concurrent use.
 type Homes struct {
-	cfg HomesConfig
+	cfg   HomesConfig
+	tries *Router // how peers answer Try, which takes longer than a read of rows
 
 	mu   sync.Mutex // serializes updates of view
 	view atomic.Pointer[homeView]
@@ -54,14 +55,15 @@ type Homes struct {
 
 // homeView is an immutable view of the ring and the members.
 type homeView struct {
-	ring  *ring.Ring
-	moved []time.Time // by partition: when its owners last changed
-	peers map[p2p.NodeID]homePeer
+	ring   *ring.Ring
+	moved  []time.Time // by partition: when its owners last changed
+	peers  map[p2p.NodeID]homePeer
+	stores bool // this node owns a partition
 }
 
 type homePeer struct {
-	usable  bool      // it is alive
-	changed time.Time // when usable last changed
+	p2p.Member
+	changed time.Time // when Alive last changed
 	*contact
 }
 
@@ -77,7 +79,7 @@ func within(t *atomic.Pointer[time.Time], d time.Duration) bool {
 
 // NewHomes returns a Homes, which tracks the cluster while Run is running.
 func NewHomes(cfg HomesConfig) *Homes {
-	h := &Homes{cfg: cfg}
+	h := &Homes{cfg: cfg, tries: New(Config{Self: cfg.Transport.Self(), Alive: cfg.Members.Alive})}
 	h.view.Store(&homeView{})
 	h.update()
 	cfg.Transport.Handle(protoPing, func(context.Context, p2p.NodeID, []byte) ([]byte, error) { return nil, nil })
@@ -105,20 +107,22 @@ func (h *Homes) update() *homeView {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	old, now := h.view.Load(), time.Now()
-	v := &homeView{ring: h.cfg.Ring(), moved: old.moved, peers: make(map[p2p.NodeID]homePeer, len(old.peers))}
+	v := &homeView{ring: h.cfg.Ring(), moved: old.moved, stores: old.stores, peers: make(map[p2p.NodeID]homePeer, len(old.peers))}
 	for _, m := range h.cfg.Members.Members() {
 		p, known := old.peers[m.ID]
 		if !known {
 			p.contact = new(contact)
 		}
-		if m.Alive != p.usable {
-			p.usable, p.changed = m.Alive, now
+		if m.Alive != p.Alive {
+			p.changed = now
 		}
+		p.Member = m
 		v.peers[m.ID] = p
 	}
 	if v.ring != old.ring && v.ring != nil {
-		v.moved = make([]time.Time, v.ring.Partitions())
+		v.moved, v.stores = make([]time.Time, v.ring.Partitions()), false
 		for p := range v.moved {
+			v.stores = v.stores || v.ring.Owns(h.cfg.Transport.Self(), store.Partition(p))
 			v.moved[p] = now
 			if p < len(old.moved) && sameOwners(old.ring, v.ring, store.Partition(p)) {
 				v.moved[p] = old.moved[p]
@@ -163,7 +167,7 @@ func (h *Homes) Of(account string) (order, homes []p2p.NodeID, settled bool) {
 		if len(order) == 0 && time.Since(peer.changed) < SettleTime {
 			settled = false
 		}
-		if !peer.usable {
+		if !peer.Alive {
 			continue
 		}
 		order = append(order, node)
@@ -173,6 +177,9 @@ func (h *Homes) Of(account string) (order, homes []p2p.NodeID, settled bool) {
 	}
 	return order, homes, settled && len(order) > 0
 }
+
+// Older reports whether a node runs the previous release.
+func (h *Homes) Older(node p2p.NodeID) bool { return h.view.Load().peers[node].Older }
 
 var errSilent = fmt.Errorf("%w: it does not answer", p2p.ErrUnreachable)
 

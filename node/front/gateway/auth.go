@@ -42,7 +42,11 @@ func (x *Exchange) bearer() string {
 
 // Authenticate returns the account of the request's token.
 func (x *Exchange) Authenticate() (social.Identity, error) {
-	return x.authenticate(x.Request.Context())
+	who, err := x.authenticate(x.Request.Context())
+	if err == nil && !x.policy.PreferHome { // otherwise preferHome has named it
+		x.nameHome(who.User)
+	}
+	return who, err
 }
 
 func (x *Exchange) authenticate(ctx context.Context) (social.Identity, error) {

@@ -77,7 +77,7 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer leave()
-	if x.findAccount(); x.forward() {
+	if x.findAccount(); x.forward() || x.preferHome() {
 		return
 	}
 	x.recallSession()
@@ -112,7 +112,7 @@ func (x *Exchange) requestID() string {
 
 // resumeSession reads the session tokens of the request.
 func (x *Exchange) resumeSession() error {
-	if !x.policy.Session {
+	if !x.policy.Session || faulty(dropSession) && x.inbound != nil && x.policy.PreferHome {
 		return nil
 	}
 	// A browser joins headers of the same name with commas. A token contains no comma.
@@ -186,6 +186,8 @@ func (x *Exchange) finish() {
 	switch {
 	case x.inbound != nil && p != nil && begun:
 		x.inbound.failure = http.ErrAbortHandler
+	case x.inbound != nil && x.senderMayDoBetter():
+		x.inbound.failure = declined("the node could not serve the read in full")
 	case x.inbound != nil:
 		x.inbound.reply.Pattern = x.Request.Pattern
 	case p != nil && begun:

@@ -33,9 +33,13 @@ const (
 type Homes interface {
 	Of(account string) (order, homes []p2p.NodeID, settled bool)
 	Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte, repeatable bool) ([]byte, error)
+	Older(node p2p.NodeID) bool
+	Preferred(account string) (home p2p.Member, owner bool)
+	Healthy(node p2p.NodeID) bool
+	Try(ctx context.Context, to p2p.NodeID, protocol string, request []byte) ([]byte, error)
 }
 
-// Cluster holds the dependencies of Policy.Forward. All fields are required.
+// Cluster holds the dependencies of the policies about home nodes. All but PublicAddresses are required.
 type Cluster struct {
 	Transport p2p.Transport
 	Homes     Homes
@@ -43,6 +47,8 @@ type Cluster struct {
 	AccountOf func(token string) string
 	// Draining reports whether the node is about to stop, and so accepts no forwarded requests.
 	Draining func() bool
+	// PublicAddresses allows replies to reveal the HTTP addresses of nodes.
+	PublicAddresses bool
 }
 
 // forwardedRequest is a client's request on its way to the account's home node.
@@ -142,26 +148,13 @@ func (x *Exchange) forward() bool {
 		return false
 	}
 	order, _, settled := f.Homes.Of(x.account)
-	if len(order) == 0 || order[0] == f.self {
-		return false
-	}
-	message, err := cbor.Marshal(forwardedRequest{
-		Method: r.Method, Target: r.URL.RequestURI(), Host: r.Host, Header: r.Header, Body: x.body, TLS: r.TLS != nil,
-		Origin: x.Origin(), Client: x.ClientAddress(), ID: x.ID(), Unsettled: !settled,
-	})
-	if err != nil {
-		return false
-	}
 	repeatable := x.reads() || faulty(forwardTwice)
 	for _, node := range order {
 		if node == f.self || r.Context().Err() != nil {
 			break
 		}
-		answer, err := f.Homes.Call(r.Context(), node, protoForward, message, repeatable)
-		var reply forwardedReply
-		if err == nil && f.decoder.Unmarshal(answer, &reply) == nil && reply.Status >= 200 && reply.Status < 600 {
-			f.counts.WithLabelValues("sent").Inc()
-			x.relay(&reply)
+		answer, err := f.Homes.Call(r.Context(), node, protoForward, x.asForwarded(!settled), repeatable)
+		if err == nil && x.relay(answer) {
 			return true
 		}
 		if !repeatable && !notBegun(err) {
@@ -172,6 +165,15 @@ func (x *Exchange) forward() bool {
 		f.counts.WithLabelValues("failed").Inc()
 	}
 	return false
+}
+
+func (x *Exchange) asForwarded(unsettled bool) []byte {
+	r := x.Request
+	message, _ := cbor.Marshal(forwardedRequest{ // the type of every field can be encoded
+		Method: r.Method, Target: r.URL.RequestURI(), Host: r.Host, Header: r.Header, Body: x.body, TLS: r.TLS != nil,
+		Origin: x.Origin(), Client: x.ClientAddress(), ID: x.ID(), Unsettled: unsettled,
+	})
+	return message
 }
 
 // forwardable reports whether a request and its reply fit into one message each.
@@ -188,8 +190,13 @@ func notBegun(err error) bool {
 	return !errors.Is(err, p2p.ErrLost) && (errors.Is(err, p2p.ErrUnreachable) || errors.Is(err, p2p.ErrOverloaded) || errors.Is(err, p2p.ErrTooLarge))
 }
 
-// relay passes another node's reply to the client.
-func (x *Exchange) relay(reply *forwardedReply) {
+// relay passes another node's reply to the client, unless it is malformed.
+func (x *Exchange) relay(answer []byte) bool {
+	var reply forwardedReply
+	if x.gateway.forwarder.decoder.Unmarshal(answer, &reply) != nil || reply.Status < 200 || reply.Status >= 600 {
+		return false
+	}
+	x.gateway.forwarder.counts.WithLabelValues("sent").Inc()
 	maps.Copy(x.Header(), reply.Header)
 	x.Request.Pattern, x.status, x.relayed = reply.Pattern, reply.Status, true
 	if len(reply.Body) > 0 {
@@ -197,6 +204,7 @@ func (x *Exchange) relay(reply *forwardedReply) {
 	}
 	x.w.WriteHeader(reply.Status)
 	_, _ = x.Write(reply.Body) // the client may have gone
+	return true
 }
 
 // inbound is a forwarded request on the node that serves it, and the http.ResponseWriter that

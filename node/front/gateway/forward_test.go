@@ -39,9 +39,17 @@ type cluster struct {
 	account        string
 	owners, others []p2p.NodeID
 
+	older  bool // nodes take each other for the previous release
 	writes atomic.Uint64
 	serve  func(*Exchange) // replaces the front's reply
 }
+
+type releases struct {
+	Homes
+	c *cluster
+}
+
+func (r releases) Older(p2p.NodeID) bool { return r.c.older }
 
 type member struct {
 	*Gateway
@@ -79,13 +87,15 @@ func onCluster(t *testing.T, zones []string, test func(*cluster)) {
 }
 
 func (c *cluster) start(id p2p.NodeID) {
-	net, m := c.net.Join(id, p2p.Addrs{}), &member{c: c, id: id}
+	net, m := c.net.Join(id, p2p.Addrs{HTTP: string(id) + ":7400"}), &member{c: c, id: id}
 	homes := routing.NewHomes(routing.HomesConfig{
 		Transport: net.Transport(), Members: net.Members(), Router: routing.New(routing.Config{Self: id, Alive: net.Members().Alive}),
 		Ring: func() *ring.Ring { return c.ring }, Zone: c.ring.Zone(id),
 	})
 	accountOf := func(token string) string { return map[string]string{c.account: c.account}[token] }
-	m.Gateway = newGateway(c.t, Config{MaxInFlight: 1, Cluster: &Cluster{net.Transport(), homes, accountOf, m.draining.Load}})
+	m.Gateway = newGateway(c.t, Config{MaxInFlight: 1, Cluster: &Cluster{
+		Transport: net.Transport(), Homes: releases{homes, c}, AccountOf: accountOf, Draining: m.draining.Load,
+	}})
 	m.handler = m.Mount(m)
 	closed := m.AcceptForwarded(m.handler)
 	ctx, cancel := context.WithCancel(c.t.Context())
@@ -106,8 +116,11 @@ func (c *cluster) crash(id p2p.NodeID) {
 
 func (*member) Policy(r *http.Request) Policy {
 	p := Policy{Forward: true, Session: true, Compress: true, MaxBody: 100}
-	if r.URL.Path == "/upload" {
+	switch r.URL.Path {
+	case "/upload":
 		p.MaxBody = 0
+	case "/named", "/own":
+		p.Forward, p.NameHome, p.PreferHome = false, true, r.URL.Path == "/own"
 	}
 	return p
 }

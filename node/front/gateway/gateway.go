@@ -95,6 +95,12 @@ type Policy struct {
 	// Local makes a request with Forward be served on the node where it arrives. It is for replies
 	// that are large, or that depend on the connection.
 	Local bool
+	// NameHome adds apitypes.HeaderHome to the reply once Authenticate has found the account. It
+	// is for fronts without Forward.
+	NameHome bool
+	// PreferHome marks a read with NameHome that the account's home node serves more cheaply. It is
+	// served where it arrives if that node fails or is slow. Its session is only the client's token.
+	PreferHome bool
 	// MaxBody, if positive, makes the gateway read a body of up to this many bytes before
 	// admission, so that a slow sender does not count against the concurrency limit. Exchange.Body
 	// returns it.

@@ -129,7 +129,8 @@ var knownSchedules = map[string]simulation.Schedule{
 		simulation.Action{Kind: "post", Node: 2, Session: 2, After: time.Second},
 		simulation.Action{Kind: "home", Node: 3, Session: 1, After: time.Second}, simulation.Action{Kind: "quiet", N: 3},
 	),
-	"skip-relay": onNodes(5, cutFromEachPair()...),
+	"skip-relay":   onNodes(5, cutFromEachPair()...),
+	"drop-session": onNodes(4, readHomeWithEachDiskSlow()...),
 	// The home node has a slow disk, and another node serves a write.
 	"forget-session": inEveryOrder(func(home, second, _ int) []simulation.Action {
 		return []simulation.Action{{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-rename", Node: second, Peer: second}}
@@ -177,6 +178,22 @@ func inEveryOrder(actions func(home, second, third int) []simulation.Action) sim
 		all = append(all, actions(order[0], order[1], order[2])...)
 	}
 	return onNodes(3, append(all, simulation.Action{Kind: "quiet", N: 3})...)
+}
+
+// readHomeWithEachDiskSlow returns actions in which each of four nodes in turn is slow to commit a
+// post, which its author then reads through every node.
+func readHomeWithEachDiskSlow() []simulation.Action {
+	actions := []simulation.Action{{Kind: "sign-up", Node: 1, Session: 1}}
+	for slow := 1; slow <= 4; slow++ {
+		for via := 1; via <= 4; via++ {
+			actions = append(actions,
+				simulation.Action{Kind: "slow-disk", Node: slow, N: 200, After: time.Second},
+				simulation.Action{Kind: "post", Node: via, Session: 1},
+				simulation.Action{Kind: "home", Node: via, Session: 1})
+		}
+		actions = append(actions, simulation.Action{Kind: "check", After: 3 * time.Second})
+	}
+	return actions
 }
 
 // putAll returns actions in which a session puts all rows through node 1, which is the only one to

@@ -1,0 +1,58 @@
+package node_test
+
+import (
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"grapevine/node/client"
+)
+
+func TestForwardedReadHasTheRepliesOfALocalOne(t *testing.T) {
+	withCommunity(t, 4, func(w *community) {
+		w.postText("ada", 0, "news")
+		w.settle()
+		owners, other := w.ownersOf("ada"), 0
+		for slices.Contains(owners, other) {
+			other++
+		}
+		get := func(node int, path, etag string) (reply *httptest.ResponseRecorder, hops int) {
+			r, reply := httptest.NewRequest(http.MethodGet, path, nil), httptest.NewRecorder()
+			r.Header = http.Header{"Authorization": {"Bearer " + w.tokens["ada"]}, "If-None-Match": {etag}, "Origin": {"http://page"}, client.HeaderRequestID: {"id"}}
+			w.net.ResetTraffic()
+			w.nodes[node].Handler().ServeHTTP(reply, r)
+			for flow, sent := range w.net.Traffic() {
+				if flow.From == w.nodes[node].id && flow.Protocol == "gateway/forward/5" {
+					hops += int(sent.Messages)
+				}
+			}
+			reply.Header().Del("Content-Length") // net/http adds it to a short local reply
+			return reply, hops
+		}
+		first, _ := get(owners[0], "/v1/timelines/home", "")
+		home := first.Header().Get(client.HeaderHome)
+		if !strings.HasPrefix(home, "http://node-") {
+			w.t.Errorf("the home node is %q", home)
+		}
+		for _, test := range []struct {
+			path, etag   string
+			status, hops int
+		}{
+			{"/v1/timelines/home", "", http.StatusOK, 1},
+			{"/v1/timelines/home", first.Header().Get("ETag"), http.StatusNotModified, 1},
+			{"/v1/timelines/home?limit=0x", "", http.StatusUnprocessableEntity, 1},
+			{"/v1/timelines/home?consistency=quorum", "", http.StatusOK, 0},
+			{"/v1/users/me", "", http.StatusOK, 0},
+		} {
+			want, none := get(owners[0], test.path, test.etag)
+			got, hops := get(other, test.path, test.etag)
+			if got.Code != test.status || hops != test.hops || none != 0 || got.Body.String() != want.Body.String() || got.Header().Get(client.HeaderHome) != home ||
+				!maps.EqualFunc(got.Header(), want.Header(), slices.Equal) {
+				w.t.Errorf("%s after %d hops: %d %v %s\nan owner after %d: %d %v %s", test.path, hops, got.Code, got.Header(), got.Body, none, want.Code, want.Header(), want.Body)
+			}
+		}
+	})
+}
