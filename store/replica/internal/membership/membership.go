@@ -11,6 +11,8 @@ import (
 	"log/slog"
 	"sync/atomic"
 
+	"golang.org/x/time/rate"
+
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
@@ -72,6 +74,8 @@ type Manager struct {
 	topic p2p.Topic
 
 	adopting chan struct{} // serializes changes of the view; sending acquires it
+	installs *rate.Limiter
+	waiting  waitingViews
 	diverged peerSet
 	leaving  leaving
 	draining atomic.Bool
@@ -81,6 +85,7 @@ type Manager struct {
 // registers Handle for Protocol, and calls LearnView and then Run.
 func Open(ctx context.Context, cfg Config) (_ *Manager, err error) {
 	mg := &Manager{cfg: cfg, node: cfg.Node, ctx: ctx, adopting: make(chan struct{}, 1), leaving: leaving{left: make(chan struct{})}}
+	mg.installs = rate.NewLimiter(rate.Every(installEvery), installBurst)
 	if mg.topic, err = cfg.Broadcaster.Join(topic, mg.receive); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -18,6 +19,11 @@ const (
 
 	topic           = "ring"
 	exchangeTimeout = 2 * time.Second
+
+	// Installing a view costs a sync, a new placement, an announcement and a round with every peer.
+	// So after a burst of installs, views are merged and installed together every installEvery.
+	installBurst = 4
+	installEvery = 200 * time.Millisecond
 )
 
 // View returns a copy of the ring view, or nil before this node has one.
@@ -28,9 +34,10 @@ func (mg *Manager) View() *ring.View {
 	return nil
 }
 
-// adopt merges a view into this node's. It makes the result durable before it acts on it and
-// announces it.
+// adopt merges a view into this node's, along with all others that are waiting. It makes the result
+// durable before it acts on it and announces it.
 func (mg *Manager) adopt(v *ring.View) error {
+	mg.waiting.add(mg.View(), v)
 	select {
 	case mg.adopting <- struct{}{}:
 		defer func() { <-mg.adopting }()
@@ -45,7 +52,35 @@ func (mg *Manager) adopt(v *ring.View) error {
 		}
 		merged = mine
 	}
+	if mg.installs.Wait(mg.ctx) != nil {
+		return store.ErrEngineClosed
+	}
+	mg.waiting.moveTo(merged)
 	return mg.node.Install(merged)
+}
+
+// waitingViews is the union of the views that have arrived since the last install.
+type waitingViews struct {
+	mu    sync.Mutex
+	union *ring.View
+}
+
+// add ignores a view of a cluster other than that of mine, which may be nil and is modified.
+func (w *waitingViews) add(mine, v *ring.View) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.union = cmp.Or(w.union, mine); w.union != nil {
+		_, _ = w.union.Merge(v) // adopt reports another cluster
+	}
+}
+
+func (w *waitingViews) moveTo(v *ring.View) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.union != nil {
+		_, _ = v.Merge(w.union) // both began as this node's view
+		w.union = nil
+	}
 }
 
 // announce publishes a changed view to all members. If a message is lost, the digests
@@ -64,8 +99,13 @@ func (mg *Manager) receive(from p2p.NodeID, message []byte) {
 		_ = mg.cfg.Malformed(from, err) // a published message has no reply
 		return
 	}
-	if mg.View() == nil {
+	if mg.node.Ring() == nil {
 		return // not joined: the view is requested explicitly
+	}
+	if mg.installs.Tokens() < 1 {
+		// Waiting would hold up the next messages. The next round of anti-entropy exchanges views.
+		mg.waiting.add(mg.View(), v)
+		return
 	}
 	if err := mg.adopt(v); err != nil {
 		mg.cfg.Log.Warn("rejected a peer's ring view", "error", err)
