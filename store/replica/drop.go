@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"slices"
+	"time"
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
@@ -106,12 +107,16 @@ func lastOf(d causal.Dot, r causal.Replica) uint64 {
 
 // finishDrop deletes the entries of a dropped copy.
 func (s *Store) finishDrop(ctx context.Context, id store.Partition) error {
-	for s.partitions[id].record().dropping {
-		if err := s.do(ctx, &sweepWork{partition: id, done: make(chan error, 1)}); err != nil {
+	for w := (&sweepWork{partition: id, done: make(chan error, 1)}); s.partitions[id].record().dropping; w.after = w.reached {
+		began := time.Now()
+		if err := s.do(ctx, w); err != nil {
 			return err
 		}
+		s.yield(ctx, began)
 	}
-	s.kickSync("") // the partition may be needed again by now
+	if s.stores(id) { // it is needed again by now
+		s.kickSync("")
+	}
 	return nil
 }
 
@@ -121,7 +126,10 @@ const sweepChunk = 1024
 // sweepWork deletes some entries of a dropped copy.
 type sweepWork struct {
 	partition store.Partition
-	done      chan error
+	// The rows up to the engine key after are deleted, so the scan skips the engine's tombstones.
+	// The work sets reached to the last row that it deletes.
+	after, reached []byte
+	done           chan error
 }
 
 func (w *sweepWork) size() int64      { return 0 }
@@ -133,13 +141,15 @@ func (w *sweepWork) add(t *txn) error {
 		return nil
 	}
 	left := sweepChunk
-	err := t.s.scanPartition(t.snapshot, w.partition, nil, func(key, _ []byte) (bool, error) {
+	err := t.s.scanPartition(t.snapshot, w.partition, w.after, func(key, _ []byte) (bool, error) {
 		k, err := parseDataKey(key)
 		if err != nil {
 			return false, err
 		}
 		t.drop(k)
-		left--
+		if left--; left == 0 {
+			w.reached = bytes.Clone(key)
+		}
 		return left > 0, nil
 	})
 	if err != nil {

@@ -69,7 +69,7 @@ func (s *Store) resetNewCopies(previous, next *placement) {
 func (s *Store) forgetDisks(previous, next *ring.View) {
 	for _, m := range next.Members() {
 		old, known := previous.Member(m.Node)
-		if m.State != ring.Gone && (!known || old.Replica == m.Replica && old.State != ring.Gone) {
+		if m == old || m.State != ring.Gone && (!known || old.Replica == m.Replica && old.State != ring.Gone) {
 			continue
 		}
 		for _, p := range s.partitions {

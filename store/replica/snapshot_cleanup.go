@@ -69,6 +69,9 @@ func (w *snapshotCleanup) add(t *txn) error {
 
 // settle drops unnecessary marks and returns the key at which it stopped.
 func (w *snapshotCleanup) settle(t *txn, after []byte) (last []byte, err error) {
+	if t.s.partitions[w.partition].stats.marks == 0 { // only the applier changes it
+		return nil, nil
+	}
 	seen := 0
 	err = t.s.scanPartition(t.snapshot, w.partition, after, func(key, value []byte) (bool, error) {
 		seen++
