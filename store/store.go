@@ -183,13 +183,23 @@ type Rows interface {
 
 // Change is a write that was applied on this node, by whatever route it arrived. It lists
 // the keys of the changed rows; their current state is read from the store. A change
-// without a dot lists rows that arrived with a snapshot: the original writes are in the
-// logs of the partition's previous owners.
+// without a dot lists rows that arrived with a snapshot, or work that a previous owner
+// of the partition had not finished.
 type Change struct {
 	Seq       uint64 // position in this node's log
 	Partition Partition
 	Dot       causal.Dot
 	Keys      []Key
+	// Done is the number of Stages that have nothing to do, because they ran on a previous owner.
+	Done int
+	// Inherited is the dot of the write, if the change is the unfinished work of a previous owner.
+	Inherited causal.Dot
+}
+
+// Stage is a consumer of the change log whose work need not be repeated by a partition's new owner.
+type Stage struct {
+	Consumer string            // the name of its cursor
+	Reads    func(Family) bool // whether it processes changes to a family
 }
 
 // ChangeLog is a node's durable log of applied writes, in the order in which

@@ -63,24 +63,29 @@ func (b *backlog) cursor() uint64 {
 }
 
 // add returns a new item for a change that was read, or nil if there is nothing to do: the change
-// has no consequences, another node has announced them, or it has no dot. Rows without a dot came
-// with a snapshot; the nodes that logged the original writes process those. A change for which
-// needsEveryOwner is true always becomes an item.
+// has no consequences, a previous owner has derived them, or another node has announced them.
+// Nobody announces the rows of a snapshot, or a change for which needsEveryOwner is true.
 func (b *backlog) add(c store.Change, now time.Time) *item {
-	b.read = c.Seq
-	keys := consequential(c.Keys)
-	seen := store.Seen{Partition: c.Partition, Dot: c.Dot}
-	everywhere := slices.ContainsFunc(keys, needsEveryOwner)
-	if len(keys) == 0 || !everywhere && (c.Dot.IsZero() || b.settled.has(seen)) {
+	if b.read = c.Seq; c.Done > deriving {
 		return nil
 	}
-	it := &item{seq: c.Seq, seen: seen, keys: keys, read: now, replayed: !b.replayed, everywhere: everywhere}
+	keys, seen := consequential(c.Keys), writeOf(c)
+	everywhere := seen.Dot.IsZero() || slices.ContainsFunc(keys, needsEveryOwner)
+	if len(keys) == 0 || !everywhere && b.settled.has(seen) {
+		return nil
+	}
+	it := &item{seq: c.Seq, seen: seen, keys: keys, read: now, replayed: !b.replayed, takenOver: !c.Inherited.IsZero(), everywhere: everywhere}
 	b.items, b.undone = append(b.items, it), b.undone+1
 	if !everywhere {
 		it.duplicate = b.bySeen[seen]
 		b.bySeen[seen] = it
 	}
 	return it
+}
+
+// writeOf returns the write that a change stands for. Its dot is zero for the rows of a snapshot.
+func writeOf(c store.Change) store.Seen {
+	return store.Seen{Partition: c.Partition, Dot: cmp.Or(c.Dot, c.Inherited)}
 }
 
 // needsEveryOwner reports whether a row's consequences depend on other rows that some owners may

@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 	"grapevine/store/memo"
 )
@@ -26,6 +27,20 @@ const Rules = 3
 
 // consumer is the name of the worker's cursor in the change log.
 const consumer = "fanout"
+
+// Stages returns the worker and its review, whose progress moves with a partition.
+func Stages() []store.Stage {
+	return []store.Stage{
+		deriving:  {Consumer: consumer, Reads: func(f store.Family) bool { return schema.KindOf(f).HasConsequences() }},
+		reviewing: {Consumer: reviewer, Reads: isReviewed},
+	}
+}
+
+// The indexes of Stages. A stage skips a change whose Done is higher than its index.
+const (
+	deriving = iota
+	reviewing
+)
 
 // Config holds the dependencies and limits of a Worker. Log, Rows, Leads and PartitionOf
 // are required.

@@ -253,7 +253,7 @@ func (w *Worker) finish(items []*item) {
 			continue
 		}
 		w.backlog.finish(it)
-		if !it.seen.Dot.IsZero() && !it.everywhere {
+		if !it.everywhere {
 			w.finished = append(w.finished, it.seen)
 		}
 	}
@@ -393,9 +393,6 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 func (w *Worker) keysOf(ctx context.Context, d *derivation, it *item) ([]store.Key, error) {
 	if it.due.IsZero() {
 		d.again = d.again || it.replayed || it.takenOver || it.tried
-		if isHistorical, err := w.isHistorical(ctx, it); err != nil || isHistorical {
-			return nil, err
-		}
 		return it.keys, nil
 	}
 	for _, k := range it.tombstones {
@@ -414,27 +411,4 @@ func among(keys []store.Key, set map[store.Key]bool) []store.Key {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(keys), func(k store.Key) bool { return !set[k] })
-}
-
-// historicalAfter is the age at which an arriving write counts as historical. It is longer than
-// network splits last.
-const historicalAfter = 7 * 24 * time.Hour
-
-// isHistorical reports whether a change that another node should have processed was already old
-// when it arrived here. Such a change came with a partition transfer. The owners at the time of the
-// write have derived its consequences, or still will.
-func (w *Worker) isHistorical(ctx context.Context, it *item) (bool, error) {
-	if !it.takenOver || it.replayed {
-		return false, nil
-	}
-	rows, err := w.cfg.Rows.GetMany(ctx, it.keys)
-	if err != nil {
-		return false, err
-	}
-	for _, row := range rows {
-		if !row.Exists() || it.read.Sub(row.Time().Time()) < historicalAfter {
-			return false, nil
-		}
-	}
-	return true, nil
 }

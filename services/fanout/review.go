@@ -56,11 +56,10 @@ func (p pair) matchSource(source crdt.Row) store.Mutation {
 // edit or a row that may be orphaned.
 type reviewItem struct {
 	pair
-	changed  store.Key
-	seq      uint64
-	seen     store.Seen
-	received time.Time
-	due      time.Time
+	changed store.Key
+	seq     uint64
+	seen    store.Seen
+	due     time.Time
 }
 
 // review reads the change log with a cursor of its own, behind the worker.
@@ -130,6 +129,11 @@ var reviewed = func() (families []store.Family) {
 	return families
 }()
 
+func isReviewed(f store.Family) bool {
+	_, is := slices.BinarySearch(reviewed, f)
+	return is
+}
+
 // read reads changes until the end of the log, or until too many pairs are waiting.
 func (r *review) read(ctx context.Context) {
 	for r.more = true; r.more; {
@@ -147,23 +151,22 @@ func (r *review) read(ctx context.Context) {
 	}
 }
 
-// note queues the review items for a change. It skips rows of a snapshot, which the sender has
+// note queues the review items for a change. It skips what a previous owner has
 // reviewed, and hints, which their owners will review.
 func (r *review) note(c store.Change) {
 	r.after = c.Seq
-	if c.Dot.IsZero() || r.worker.cfg.Hinted(c.Partition) {
+	if c.Done > reviewing || r.worker.cfg.Hinted(c.Partition) {
 		return
 	}
 	for _, k := range c.Keys {
-		if _, ok := slices.BinarySearch(reviewed, k.Family); !ok {
+		if !isReviewed(k.Family) {
 			continue
 		}
 		now, wait := time.Now(), r.worker.cfg.TakeOver
 		if !r.worker.cfg.Leads(c.Partition) {
 			wait *= 2 // the leader usually repairs the pair first
 		}
-		seen := store.Seen{Partition: c.Partition, Dot: c.Dot}
-		r.items = append(r.items, reviewItem{pair: reviewedWith(k), changed: k, seq: c.Seq, seen: seen, received: now, due: now.Add(wait)})
+		r.items = append(r.items, reviewItem{pair: reviewedWith(k), changed: k, seq: c.Seq, seen: writeOf(c), due: now.Add(wait)})
 	}
 }
 
@@ -268,7 +271,7 @@ func (r *review) compare(ctx context.Context, items []reviewItem) (mismatched []
 		return r.compareApart(ctx, items)
 	}
 	for i, l := range items {
-		if m, differ := l.difference(rows[2*i], rows[2*i+1]); differ && !l.isHistorical(rows[2*i], rows[2*i+1]) {
+		if m, differ := l.difference(rows[2*i], rows[2*i+1]); differ {
 			mismatched, ms = append(mismatched, l), append(ms, m)
 		}
 	}
@@ -290,16 +293,6 @@ func (r *review) compareApart(ctx context.Context, items []reviewItem) (mismatch
 		mismatched, ms, unread = append(mismatched, u...), append(ms, m...), append(unread, n...)
 	}
 	return mismatched, ms, unread
-}
-
-// isHistorical reports whether the change was already old when it arrived, like
-// Worker.isHistorical. The owners at that time have reviewed it.
-func (l reviewItem) isHistorical(source, reverse crdt.Row) bool {
-	row := source
-	if l.changed == l.reverse {
-		row = reverse
-	}
-	return row.Exists() && l.received.Sub(row.Time().Time()) >= historicalAfter
 }
 
 // difference returns the mutation that makes the reverse index row match the source, and whether it

@@ -453,20 +453,55 @@ func TestOnlyTakeoverReadsFromMajority(t *testing.T) {
 	})
 }
 
-func TestOldChangesFromPartitionTransferAreSkipped(t *testing.T) {
-	inBubble(t, func(w *fixture) {
-		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
-		l := newLog(w)
-		l.hold(true)
-		w.start(l, false, nil)
-		w.follow(bob, ann)
-		time.Sleep(8 * 24 * time.Hour)
-		l.hold(false) // the new node receives an old follow and a new one
-		w.follow(eve, ann)
-		time.Sleep(time.Minute)
-		synctest.Wait()
-		wantIDs(t, "followers", w.rowsOf(schema.FamilyFollower, ann), []string{eve.User})
-	})
+// movedLog presents the changes as they are logged when a partition moves.
+type movedLog struct {
+	*log
+	as func(*store.Change)
+}
+
+func (l movedLog) Changes(ctx context.Context, after uint64, limit int) ([]store.Change, error) {
+	changes, err := l.log.Changes(ctx, after, limit)
+	changes = slices.Clone(changes)
+	for i := range changes {
+		l.as(&changes[i])
+	}
+	return changes, err
+}
+
+func TestNewOwnerDoesOnlyWhatPreviousOwnersLeftUnfinished(t *testing.T) {
+	inherited := func(c *store.Change) { c.Dot, c.Inherited = c.Inherited, c.Dot }
+	for name, tt := range map[string]struct {
+		as        func(*store.Change)
+		announced bool
+		followers int
+	}{
+		"finished":               {as: func(c *store.Change) { c.Done = 2 }},
+		"left to review":         {as: func(c *store.Change) { inherited(c); c.Done = 1 }, followers: 1},
+		"unfinished":             {as: inherited, followers: 1},
+		"unfinished until later": {as: inherited, announced: true},
+		"unknown":                {as: func(c *store.Change) { c.Dot = c.Inherited }, followers: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(w *fixture) {
+				ann, bob := w.signUp("ann"), w.signUp("bob")
+				l := newLog(w)
+				n := w.start(l, false, func(cfg *fanout.Config) { cfg.Log = movedLog{l, tt.as} })
+				w.follow(bob, ann)
+				synctest.Wait()
+				wait := 15 * time.Second // for the review
+				if tt.announced {
+					last, err := w.rows.Changes(t.Context(), w.rows.Last()-1, 1)
+					w.must(err)
+					n.Done([]store.Seen{{Partition: last[0].Partition, Dot: last[0].Dot}})
+					wait = 8 * time.Second // for a takeover
+				}
+				time.Sleep(wait)
+				if got := w.rowsOf(schema.FamilyFollower, ann); len(got) != tt.followers {
+					t.Errorf("followers %v, want %d", got, tt.followers)
+				}
+			})
+		})
+	}
 }
 
 // TestHomesConvergeToTheModel runs two workers, either of which may lead, stop or fail at any time,

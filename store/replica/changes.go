@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -34,7 +35,8 @@ func (l *changeLog) committed(changes []store.Change) {
 }
 
 // appendChanges encodes the changes of one commit: the sequence number of the first, then
-// all changes without their numbers.
+// all changes without their numbers, then the progress of each if any has some. Earlier releases
+// ignore that part.
 func appendChanges(b []byte, changes []store.Change) []byte {
 	b = binary.BigEndian.AppendUint64(b, changes[0].Seq)
 	b = binary.AppendUvarint(b, uint64(len(changes)))
@@ -42,6 +44,11 @@ func appendChanges(b []byte, changes []store.Change) []byte {
 		b = binary.BigEndian.AppendUint16(b, uint16(c.Partition))
 		b = causal.AppendDot(b, c.Dot)
 		b = wire.Packed().AppendAll(b, c.Keys)
+	}
+	if slices.ContainsFunc(changes, func(c store.Change) bool { return c.Done > 0 || !c.Inherited.IsZero() }) {
+		for _, c := range changes {
+			b = causal.AppendDot(append(b, byte(c.Done)), c.Inherited)
+		}
 	}
 	return b
 }
@@ -70,6 +77,12 @@ func consumeChanges(b []byte) ([]store.Change, error) {
 			return nil, err
 		}
 		changes = append(changes, c)
+	}
+	for i := 0; i < len(changes) && len(b) > 0; i++ {
+		changes[i].Done = int(b[0])
+		if changes[i].Inherited, b, err = causal.ConsumeDot(b[1:]); err != nil {
+			return nil, err
+		}
 	}
 	return changes, nil
 }
@@ -113,16 +126,20 @@ func (l *changeLog) Appended(families ...store.Family) (<-chan struct{}, func())
 }
 
 // Cursor implements store.ChangeLog.
-func (l *changeLog) Cursor(_ context.Context, consumer string) (uint64, error) {
-	var seq uint64
-	err := l.engine.View(func(snapshot store.Snapshot) error {
-		value, ok, err := snapshot.Get(metaKey(metaCursor + consumer))
-		if ok && len(value) == 8 {
-			seq = binary.BigEndian.Uint64(value)
-		}
+func (l *changeLog) Cursor(_ context.Context, consumer string) (seq uint64, err error) {
+	err = l.engine.View(func(snapshot store.Snapshot) (err error) {
+		seq, err = readCursor(snapshot, consumer)
 		return err
 	})
 	return seq, err
+}
+
+func readCursor(snapshot store.Snapshot, consumer string) (uint64, error) {
+	value, _, err := snapshot.Get(metaKey(metaCursor + consumer))
+	if len(value) != 8 {
+		return 0, err
+	}
+	return binary.BigEndian.Uint64(value), err
 }
 
 const (

@@ -32,6 +32,8 @@ type cluster struct {
 	bits  uint8 // there are 2^bits partitions
 	// routes, if not nil, wraps the router of nodes that start.
 	routes func(replica.Router) replica.Router
+	// engines, if not nil, wraps the engine of nodes that start.
+	engines func(store.Engine) store.Engine
 	// previous has the nodes that start without the protocols that the previous release lacks.
 	previous map[p2p.NodeID]bool
 	// edges has the nodes that start as edge nodes.
@@ -112,9 +114,13 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		found = &ring.Cluster{ID: "test", PartitionBits: c.bits, Copies: 3}
 	}
 	net := c.net.Join(id, p2p.Addrs{})
+	var engine store.Engine = n.db
+	if c.engines != nil {
+		engine = c.engines(engine)
+	}
 	var err error
 	n.store, err = replica.Open(replica.Config{
-		Self: id, Engine: n.db, Found: found, Weight: 100, Edge: c.edges[id],
+		Self: id, Engine: engine, Stages: stages, Found: found, Weight: 100, Edge: c.edges[id],
 		Transport: c.transport(net.Transport()), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
 		Indexed: c.indexed,

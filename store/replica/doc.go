@@ -14,6 +14,7 @@
 //
 //	route.go, batchread.go  reads
 //	sync.go, snapshot.go    anti-entropy
+//	inherit.go              the progress of fan-out, which moves with a partition
 //	catchup.go              when a copy may serve reads
 //	hints.go, drop.go       copies that are kept for their owners
 //	stability.go            pruning the log of dots

@@ -16,5 +16,6 @@ const (
 	serveBeforeCaughtUp fault = "serve-before-caught-up" // a copy that lacks writes answers reads
 	trustOldDisk        fault = "trust-old-disk"         // a restored disk keeps its old replica id
 	passChange          fault = "pass-change"            // View.Changes skips the first change
+	dropUnfinished      fault = "drop-unfinished"        // a partition moves without the changes that fan-out has not finished
 	skipRelay           fault = "skip-relay"             // owners that believe each other dead do not look for a relay
 )

@@ -57,6 +57,9 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 		return errBusy
 	}
 	defer p.fetching.Unlock()
+	if err := s.inherit(ctx, peer, id, p.missing(theirs)); err != nil {
+		return err
+	}
 	transfer := p.beginTransfer(peer, time.Now())
 	defer p.endTransfer()
 	_, generation := p.context()

@@ -28,6 +28,7 @@ const (
 	protoVecs     = "replica/vecs"     // version vectors
 	protoFetch    = "replica/fetch"    // missing dots -> page
 	protoSnapshot = "replica/snapshot" // key -> page of the rows after it
+	protoProgress = "replica/progress/5"
 	protoCompare  = "replica/compare"  // digests of vector and rows -> whether they are equal
 	protoRead     = "replica/read"     // read on behalf of another node
 	protoLookup   = "replica/lookup/2" // keys or ranges of any partitions -> their rows or counts

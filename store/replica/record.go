@@ -29,6 +29,9 @@ type record struct {
 	// hinted counts the bytes of writes accepted as hints.
 	hinted   int64
 	snapshot *snapshotProgress
+	// inherited has the dots that previous owners have processed or passed on (inherit.go). It is
+	// empty once the copy is complete.
+	inherited *causal.Vector
 }
 
 // snapshotProgress is the progress of a snapshot that is being copied to this node.
@@ -48,24 +51,25 @@ const (
 	purging                       // dropping log entries that the new base contains
 )
 
-func newRecord() *record { return &record{base: causal.NewVector()} }
+func newRecord() *record { return &record{base: causal.NewVector(), inherited: causal.NewVector()} }
 
 func (r *record) clone() *record {
 	c := *r
-	c.base = r.base.Clone()
+	c.base, c.inherited = r.base.Clone(), r.inherited.Clone()
 	return &c
 }
 
 // wireRecord is the encoding of a record.
 type wireRecord struct {
-	Base     []byte        `cbor:"1,keyasint"`
-	Last     []byte        `cbor:"2,keyasint"`
-	Complete bool          `cbor:"3,keyasint,omitempty"`
-	Dropping bool          `cbor:"4,keyasint,omitempty"`
-	Hinted   int64         `cbor:"5,keyasint,omitempty"`
-	Stable   []byte        `cbor:"6,keyasint,omitempty"`
-	Phase    snapshotPhase `cbor:"7,keyasint,omitempty"`
-	After    []byte        `cbor:"8,keyasint,omitempty"`
+	Base      []byte        `cbor:"1,keyasint"`
+	Last      []byte        `cbor:"2,keyasint"`
+	Complete  bool          `cbor:"3,keyasint,omitempty"`
+	Dropping  bool          `cbor:"4,keyasint,omitempty"`
+	Hinted    int64         `cbor:"5,keyasint,omitempty"`
+	Stable    []byte        `cbor:"6,keyasint,omitempty"`
+	Phase     snapshotPhase `cbor:"7,keyasint,omitempty"`
+	After     []byte        `cbor:"8,keyasint,omitempty"`
+	Inherited []byte        `cbor:"9,keyasint,omitempty"`
 }
 
 func (r *record) encode() []byte {
@@ -76,6 +80,9 @@ func (r *record) encode() []byte {
 	if sn := r.snapshot; sn != nil {
 		w.Stable, w.Phase, w.After = sn.stable.Append(nil), sn.phase, sn.after
 	}
+	if !r.inherited.Empty() {
+		w.Inherited = r.inherited.Append(nil)
+	}
 	return must(cbor.Marshal(w))
 }
 
@@ -84,13 +91,18 @@ func decodeRecord(b []byte) (*record, error) {
 	if err := decoding.Unmarshal(b, &w); err != nil {
 		return nil, fmt.Errorf("record of a partition: %w", err)
 	}
-	r := &record{complete: w.Complete, dropping: w.Dropping, hinted: w.Hinted}
+	r := &record{complete: w.Complete, dropping: w.Dropping, hinted: w.Hinted, inherited: causal.NewVector()}
 	var err error
 	if r.base, _, err = causal.ConsumeVector(w.Base); err != nil {
 		return nil, err
 	}
 	if r.last, _, err = causal.ConsumeDot(w.Last); err != nil {
 		return nil, err
+	}
+	if w.Inherited != nil {
+		if r.inherited, _, err = causal.ConsumeVector(w.Inherited); err != nil {
+			return nil, err
+		}
 	}
 	if w.Stable == nil {
 		return r, nil

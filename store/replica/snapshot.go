@@ -51,25 +51,22 @@ func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshot
 	} else {
 		reply.Base = rec.base.Append(nil)
 	}
-	size := 0
+	size, encoded := 0, make([]byte, 0, maxPage)
 	err := s.engine.View(func(snapshot store.Snapshot) error {
 		return s.scanPartition(snapshot, request.Partition, request.After, func(key, value []byte) (bool, error) {
-			if size > maxPage {
-				return false, nil
-			}
 			k, err := parseDataKey(key)
 			if err != nil {
 				return false, err
 			}
-			reply.Rows = append(reply.Rows, append(wire.AppendKey(nil, k), value...))
-			reply.Last = bytes.Clone(key)
-			size += len(key) + len(value) + wire.RowOverhead
-			return true, nil
+			from := len(encoded)
+			encoded = append(wire.AppendKey(encoded, k), value...)
+			reply.Rows = append(reply.Rows, encoded[from:])
+			if size += len(key) + len(value) + wire.RowOverhead; size > maxPage {
+				reply.Last = bytes.Clone(key)
+			}
+			return size <= maxPage, nil
 		})
 	})
-	if size <= maxPage {
-		reply.Last = nil
-	}
 	if err == nil && !p.hasGeneration(generation) {
 		err = wire.ErrNotServing
 	}
@@ -156,18 +153,19 @@ func (s *Store) snapshotPage(ctx context.Context, peer p2p.NodeID, request snaps
 	if w.rows, w.bytes, err = readRows(request.Partition, reply.Rows, s.partitionOf); err != nil {
 		return nil, err
 	}
-	for i, e := range w.rows {
-		key := dataKey(e.Key)
-		inOrder := bytes.Compare(key, w.after) > 0 && (len(w.last) == 0 || bytes.Compare(key, w.last) <= 0)
-		if i > 0 {
-			inOrder = inOrder && bytes.Compare(key, dataKey(w.rows[i-1].Key)) > 0
-		}
-		if !inOrder {
+	for i := 1; i < len(w.rows); i++ {
+		if w.rows[i].Key.Compare(w.rows[i-1].Key) <= 0 {
 			return nil, wire.ErrMalformed
 		}
 	}
+	if n := len(w.rows); n > 0 && (bytes.Compare(dataKey(w.rows[0].Key), w.after) <= 0 || isAfter(dataKey(w.rows[n-1].Key), w.last)) {
+		return nil, wire.ErrMalformed
+	}
 	return w, nil
 }
+
+// isAfter reports whether an engine key follows the end of a range, which is empty if there is none.
+func isAfter(key, end []byte) bool { return len(end) > 0 && bytes.Compare(key, end) > 0 }
 
 // do submits work that reports its result on a channel, and waits for it.
 func (s *Store) do(ctx context.Context, w interface {
@@ -216,12 +214,17 @@ func (w *snapshotPage) add(t *txn) error {
 	var changed []store.Key
 	remote, done := w.rows, w.after
 	for len(remote)+len(local) > 0 && t.size() <= budget {
-		e := nextEntry(&local, &remote)
+		e, stored := nextEntry(&local, &remote)
 		key := dataKey(e.Key)
-		if len(reached) > 0 && bytes.Compare(key, reached) > 0 {
+		if isAfter(key, reached) {
 			break
 		}
-		done = key
+		if done = key; faulty(snapshotKeepsAbsent) && e.Row.IsZero() {
+			continue
+		}
+		if !stored {
+			t.stage(e.Key).unread = false // the scan has shown that the engine lacks it
+		}
 		dirty, err := t.mergeState(e.Key, t.context(w.partition), e.Row, w.theirs)
 		if err != nil {
 			return err
@@ -230,7 +233,7 @@ func (w *snapshotPage) add(t *txn) error {
 			changed = append(changed, e.Key)
 		}
 	}
-	t.derive(w.partition, changed)
+	t.logPage(w, changed)
 	if len(local) == 0 && len(remote) == 0 {
 		done = reached
 	}
@@ -264,21 +267,16 @@ func (w *snapshotPage) progress(t *txn, done []byte) {
 	}
 }
 
-// nextEntry removes the next key from two ascending lists and returns its remote row,
-// which is the zero Row if the sender has none.
-func nextEntry(local *[]store.Key, remote *[]store.Entry) store.Entry {
-	switch {
-	case len(*local) == 0:
-	case len(*remote) == 0 || bytes.Compare(dataKey((*local)[0]), dataKey((*remote)[0].Key)) < 0:
-		e := store.Entry{Key: (*local)[0]}
-		*local = (*local)[1:]
-		return e
-	case (*local)[0] == (*remote)[0].Key:
-		*local = (*local)[1:]
+// nextEntry removes the next key from two ascending lists. It returns its remote row, which is
+// the zero Row if the sender has none, and whether the key is among the local ones.
+func nextEntry(local *[]store.Key, remote *[]store.Entry) (e store.Entry, stored bool) {
+	if stored = len(*local) > 0 && (len(*remote) == 0 || (*local)[0].Compare((*remote)[0].Key) <= 0); stored {
+		e.Key, *local = (*local)[0], (*local)[1:]
 	}
-	e := (*remote)[0]
-	*remote = (*remote)[1:]
-	return e
+	if len(*remote) > 0 && (!stored || e.Key == (*remote)[0].Key) {
+		e, *remote = (*remote)[0], (*remote)[1:]
+	}
+	return e, stored
 }
 
 // localChunk is the maximum number of local rows that one page is compared with.
@@ -288,11 +286,8 @@ const localChunk = 4096
 // empty, to the end of the partition. If there are too many, cut is the key at which it
 // stopped.
 func (t *txn) localRows(p store.Partition, after, last []byte) (keys []store.Key, cut []byte, err error) {
-	if faulty(snapshotKeepsAbsent) {
-		return nil, nil, nil
-	}
 	err = t.s.scanPartition(t.snapshot, p, after, func(key, _ []byte) (bool, error) {
-		if len(last) > 0 && bytes.Compare(key, last) > 0 {
+		if isAfter(key, last) {
 			return false, nil
 		}
 		k, err := parseDataKey(key)
@@ -347,17 +342,10 @@ func (t *txn) mergeState(k store.Key, mine causal.Context, remote crdt.Row, thei
 	if err != nil {
 		return false, err
 	}
-	merged := crdt.Merge(r.row, mine, remote, theirs)
-	if bytes.Equal(merged.Append(nil), r.row.Append(nil)) {
+	if !r.row.IsZero() && bytes.Equal(crdt.Merge(r.row, mine, remote, theirs).Append(nil), r.row.Append(nil)) {
 		return false, nil
 	}
-	return true, t.merge(k, mine, remote, theirs)
-}
-
-// derive logs a change without a dot: these rows result from writes that are in the logs
-// of the other owners.
-func (t *txn) derive(p store.Partition, keys []store.Key) {
-	if len(keys) > 0 {
-		t.changes = append(t.changes, store.Change{Partition: p, Keys: keys})
-	}
+	was := r.row
+	t.mergeInto(r, mine, remote, theirs)
+	return !was.IsZero() || !r.row.IsZero(), nil
 }

@@ -70,6 +70,11 @@ type Config struct {
 	// Yield, if not nil, yields the calling thread's core to other runnable threads.
 	Yield func()
 
+	// Stages are the consumers whose progress moves with a partition, in the order in which they
+	// process a change; default none. Rules is the version of their work: progress under a lower
+	// one does not count.
+	Stages []store.Stage
+	Rules  int
 	// KeepChanges is how many changes stay in the log for up to a day after all consumers have
 	// passed them. They let readers of store.Copies resume after an outage; default none.
 	KeepChanges uint64
@@ -238,6 +243,7 @@ func (s *Store) register() {
 	handle(s, protoVecs, s.handleVecs)
 	handle(s, protoFetch, s.handleFetch)
 	handle(s, protoSnapshot, s.handleSnapshot)
+	handle(s, protoProgress, s.handleProgress)
 	handle(s, protoSeen, s.handleSeen)
 	handle(s, protoCompare, s.handleCompare)
 	handle(s, protoRead, unlessDraining(s, s.handleRead))

@@ -403,7 +403,7 @@ func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
 	of.adding.Add(d)
 	of.statsDelta.logged++
 	t.batch.Put(t.keep(appendDotKey(t.bytes, p, d)), t.keep(appendTouched(t.bytes, wire.Packed(), rows)))
-	t.changes = append(t.changes, store.Change{Partition: p, Dot: d, Keys: keys})
+	t.logWrite(p, d, keys)
 }
 
 // finish adds the operations for all staged rows to the batch. Changes are numbered from

@@ -131,6 +131,19 @@ var knownSchedules = map[string]simulation.Schedule{
 	),
 	"skip-relay":   onNodes(5, cutFromEachPair()...),
 	"drop-session": onNodes(4, readHomeWithEachDiskSlow()...),
+	// On the only node with a disk, a post waits behind an unfollow, which needs a majority. The node hands
+	// everything over and leaves between two of its attempts.
+	"drop-unfinished": onNodes(3, slices.Concat(
+		[]simulation.Action{
+			{Kind: "sign-up", Node: 1, Session: 1}, {Kind: "sign-up", Node: 1, Session: 2}, {Kind: "sign-up", Node: 1, Session: 3},
+			{Kind: "follow", Node: 1, Session: 2, Row: 1, After: time.Second}, {Kind: "follow", Node: 1, Session: 3, Row: 1},
+			{Kind: "post", Node: 1, Session: 1}, {Kind: "check", After: time.Second}, {Kind: "lose-disk", Node: 2}, {Kind: "lose-disk", Node: 3},
+			{Kind: "unfollow", Node: 1, Session: 2, Row: 1, After: 5 * time.Second}, {Kind: "post", Node: 1, Session: 1, After: time.Second},
+			{Kind: "restart", Node: 2, After: 16 * time.Second}, {Kind: "restart", Node: 3}, {Kind: "quiet", N: 1},
+		},
+		eachRow("read", 1, 1), // meanwhile the simulation notices that both are members again
+		[]simulation.Action{{Kind: "leave", Node: 1}, {Kind: "heal", After: 1500 * time.Millisecond}},
+	)...),
 	// The home node has a slow disk, and another node serves a write.
 	"forget-session": inEveryOrder(func(home, second, _ int) []simulation.Action {
 		return []simulation.Action{{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-rename", Node: second, Peer: second}}

@@ -1,0 +1,169 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
+)
+
+// A partition moves together with the progress of Config.Stages. Before a new copy fetches writes, it
+// asks the sender which of them the stages have not finished there, and logs those as its own work.
+// All other writes of the sender are then logged as done. Without an answer, nothing is.
+
+const (
+	// maxUnfinished is the maximum size of the unfinished changes of a partition, in bytes.
+	maxUnfinished = store.MaxWrite
+	// maxSearched is the maximum number of logged keys that are searched for them.
+	maxSearched = 1 << 21
+)
+
+// progressReply says that the stages have finished all writes in Vector, except the listed changes.
+// It is empty if the sender cannot tell.
+type progressReply struct {
+	Vector     []byte `cbor:"1,keyasint,omitempty"`
+	Unfinished []byte `cbor:"2,keyasint,omitempty"` // encoded like an entry of the change log
+	Rules      int    `cbor:"3,keyasint,omitempty"` // the sender's Config.Rules
+}
+
+// handleProgress reads the vector before the log, so each of its dots is logged or finished.
+func (s *Store) handleProgress(_ context.Context, _ p2p.NodeID, id store.Partition) (reply progressReply, err error) {
+	if int(id) >= len(s.partitions) {
+		return reply, wire.ErrMalformed
+	}
+	vector := s.partitions[id].snapshot()
+	if s.partitions[id].record().hinted > 0 {
+		return reply, nil // the stages pass hints without processing them
+	}
+	err = s.engine.View(func(snapshot store.Snapshot) error {
+		changes, all, err := s.unfinished(snapshot, id)
+		if err != nil || !all {
+			return err
+		}
+		reply = progressReply{Vector: vector.Append(nil), Rules: s.cfg.Rules}
+		if len(changes) > 0 && !faulty(dropUnfinished) {
+			reply.Unfinished = appendChanges(nil, changes)
+		}
+		return nil
+	})
+	return reply, err
+}
+
+// unfinished returns the changes of a partition that some stage has yet to process, with the keys that
+// concern it. all is false if there are too many.
+func (s *Store) unfinished(snapshot store.Snapshot, id store.Partition) (changes []store.Change, all bool, err error) {
+	stages, cursors, from := s.cfg.Stages, make([]uint64, len(s.cfg.Stages)), s.Last()
+	for i, stage := range stages {
+		if cursors[i], err = readCursor(snapshot, stage.Consumer); err != nil {
+			return nil, false, err
+		}
+		from = min(from, cursors[i])
+	}
+	size, searched := 0, 0
+	err = snapshotReader{s, snapshot}.Changes(from, func(c store.Change) bool {
+		if searched += len(c.Keys); c.Partition != id {
+			return searched <= maxSearched
+		}
+		for c.Done < len(stages) && cursors[c.Done] >= c.Seq {
+			c.Done++
+		}
+		c.Keys = slices.DeleteFunc(c.Keys, func(k store.Key) bool {
+			return !slices.ContainsFunc(stages[min(c.Done, len(stages)):], func(stage store.Stage) bool { return stage.Reads(k.Family) })
+		})
+		if len(c.Keys) > 0 {
+			c.Dot, c.Inherited = causal.Dot{}, cmp.Or(c.Dot, c.Inherited)
+			changes = append(changes, c)
+			size += len(appendChanges(nil, changes[len(changes)-1:]))
+		}
+		return size <= maxUnfinished
+	})
+	return changes, size <= maxUnfinished && searched <= maxSearched, err
+}
+
+// inherit takes over a peer's progress before the missing dots are fetched from it. Only a copy that has
+// never been complete does so. Any other may have writes that the peer's stages did not see.
+func (s *Store) inherit(ctx context.Context, peer p2p.NodeID, id store.Partition, missing *causal.Vector) error {
+	if rec := s.partitions[id].record(); len(s.cfg.Stages) == 0 || rec.complete || rec.inherited.Covers(missing) {
+		return nil
+	}
+	within, cancel := context.WithTimeout(ctx, syncTimeout)
+	defer cancel()
+	var reply progressReply
+	err := s.call(within, peer, protoProgress, id, &reply)
+	if errors.Is(err, wire.ErrNotServing) || err == nil && (reply.Vector == nil || reply.Rules < s.cfg.Rules) {
+		return nil // the peer runs an earlier release, or cannot tell
+	}
+	if err != nil {
+		return err
+	}
+	w := &inheritWork{partition: id, bytes: int64(len(reply.Unfinished)), done: make(chan error, 1)}
+	if w.vector, _, err = causal.ConsumeVector(reply.Vector); err == nil && reply.Unfinished != nil {
+		w.unfinished, err = consumeChanges(reply.Unfinished)
+	}
+	if err != nil {
+		return err
+	}
+	elsewhere := func(k store.Key) bool { return s.partitionOf(k.Slot) != id }
+	for _, c := range w.unfinished {
+		if c.Partition != id || !c.Dot.IsZero() || slices.ContainsFunc(c.Keys, elsewhere) {
+			return wire.ErrMalformed
+		}
+	}
+	return s.do(ctx, w)
+}
+
+// inheritWork logs a peer's unfinished changes, and records its vector in the same commit.
+type inheritWork struct {
+	partition  store.Partition
+	vector     *causal.Vector
+	unfinished []store.Change
+	bytes      int64
+	done       chan error
+}
+
+func (w *inheritWork) size() int64      { return w.bytes }
+func (w *inheritWork) finish(err error) { w.done <- err }
+func (w *inheritWork) wait() error      { return <-w.done }
+
+func (w *inheritWork) add(t *txn) error {
+	if !t.stores(w.partition) || t.peek(w.partition).complete {
+		return nil
+	}
+	rec := t.record(w.partition)
+	for _, c := range w.unfinished {
+		if !rec.inherited.Contains(c.Inherited) { // otherwise an earlier answer has decided
+			t.changes = append(t.changes, c)
+		}
+	}
+	rec.inherited.Merge(w.vector)
+	t.staged += int(w.bytes)
+	return nil
+}
+
+// logWrite logs the change that a dot made.
+func (t *txn) logWrite(p store.Partition, d causal.Dot, keys []store.Key) {
+	c := store.Change{Partition: p, Dot: d, Keys: keys}
+	if t.peek(p).inherited.Contains(d) {
+		c.Done = len(t.s.cfg.Stages)
+	}
+	t.changes = append(t.changes, c)
+}
+
+// logPage logs the rows that a page of a snapshot has changed. They stand for the dots of the sender's
+// base. If those are done, only rows of indexed families are logged: a reader that needs the others
+// loads a partition when this node begins to serve it.
+func (t *txn) logPage(w *snapshotPage, keys []store.Key) {
+	c, rec := store.Change{Partition: w.partition, Keys: keys}, t.peek(w.partition)
+	if !rec.inherited.Empty() && rec.inherited.Covers(t.context(w.partition).applied.Missing(w.stable)) {
+		c.Done = len(t.s.cfg.Stages)
+		c.Keys = slices.Clone(slices.DeleteFunc(keys, func(k store.Key) bool { return !t.s.cfg.Indexed(k.Family) }))
+	}
+	if len(c.Keys) > 0 {
+		t.changes = append(t.changes, c)
+	}
+}
