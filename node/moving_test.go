@@ -40,16 +40,16 @@ func TestNewOwnersDoNotRepeatFinishedFanOut(t *testing.T) {
 			}
 		}
 		s.circle("ada")
-		s.nodes = append(s.nodes, &simulated{id: "node-d", db: memdb.New()})
-		s.start(3)
-		expectWork("a join", 0, 3)
-
 		s.crash(1)
 		time.Sleep(5 * time.Second)
 		s.circle("bob") // stays in the logs of dots, since an owner lacks it
 		s.nodes[1].db = memdb.New()
 		s.start(1)
 		expectWork("a new disk", 0, 1)
+
+		s.nodes = append(s.nodes, &simulated{id: "node-d", db: memdb.New()})
+		s.start(3)
+		expectWork("a join", 0, 3)
 
 		before := s.fanoutWork(0, 1, 3)
 		if err := s.nodes[2].Store().Leave(); err != nil {

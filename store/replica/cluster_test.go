@@ -59,8 +59,9 @@ type node struct {
 }
 
 const (
-	indexed store.Family = 9
-	recent  store.Family = 60
+	indexed   store.Family = 9
+	recent    store.Family = 60
+	unstamped store.Family = 61 // the key filter knows nothing of its rows
 )
 
 // simulate runs a test on a cluster of n nodes with few partitions.
@@ -125,7 +126,12 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
 		Indexed: c.indexed,
 		Public:  c.public,
-		Stamp:   func(k store.Key) uint64 { return uint64(len(k.Sort)) + uint64(k.Slot%4) },
+		Stamp: func(k store.Key) uint64 {
+			if k.Family == unstamped {
+				return 0
+			}
+			return uint64(len(k.Sort)) + uint64(k.Slot%4)
+		},
 		WriteVersion: func(f store.Family) int {
 			if f == recent {
 				return replica.Wire

@@ -157,7 +157,7 @@ func TestNewCopyReadsNoRowsAndWritesLittleElse(t *testing.T) {
 		for slot := range 8 {
 			var w store.Write
 			for i := range rows / 8 {
-				k := store.Key{Slot: store.Slot(slot), Family: indexed + 1, Sort: fmt.Sprintf("%x", uint64(i)*0x9e3779b97f4a7c15)}
+				k := store.Key{Slot: store.Slot(slot), Family: unstamped, Sort: fmt.Sprintf("%x", uint64(i)*0x9e3779b97f4a7c15)}
 				w.Mutations = append(w.Mutations, store.Mutation{Key: k, Op: store.Put})
 			}
 			c.write(context.Background(), id(0), w)
@@ -191,7 +191,7 @@ func TestNodesThatJoinAtOnceInstallFewViews(t *testing.T) {
 				announced += int(volume.Messages)
 			}
 		}
-		if each := announced / nodes / (nodes - 1); each > 12 {
+		if each := announced / nodes / (nodes - 1); each > nodes*3/4 {
 			t.Errorf("a node installs and announces %d views", each)
 		}
 	})

@@ -85,7 +85,7 @@ type Manager struct {
 // registers Handle for Protocol, and calls LearnView and then Run.
 func Open(ctx context.Context, cfg Config) (_ *Manager, err error) {
 	mg := &Manager{cfg: cfg, node: cfg.Node, ctx: ctx, adopting: make(chan struct{}, 1), leaving: leaving{left: make(chan struct{})}}
-	mg.installs = rate.NewLimiter(rate.Every(installEvery), installBurst)
+	mg.installs = rate.NewLimiter(installRate, installBurst)
 	if mg.topic, err = cfg.Broadcaster.Join(topic, mg.receive); err != nil {
 		return nil, err
 	}

@@ -21,9 +21,11 @@ const (
 	exchangeTimeout = 2 * time.Second
 
 	// Installing a view costs a sync, a new placement, an announcement and a round with every peer.
-	// So after a burst of installs, views are merged and installed together every installEvery.
-	installBurst = 4
-	installEvery = 200 * time.Millisecond
+	// It takes up to installTokens from a bucket. While that is empty, views are merged and then
+	// installed together: in a large cluster, five times a second after a burst of four.
+	installTokens = 48
+	installBurst  = 4 * installTokens
+	installRate   = 5 * installTokens // per second
 )
 
 // View returns a copy of the ring view, or nil before this node has one.
@@ -52,11 +54,18 @@ func (mg *Manager) adopt(v *ring.View) error {
 		}
 		merged = mine
 	}
-	if mg.installs.Wait(mg.ctx) != nil {
+	if mg.installs.WaitN(mg.ctx, tokensFor(merged)) != nil {
 		return store.ErrEngineClosed
 	}
 	mg.waiting.moveTo(merged)
 	return mg.node.Install(merged)
+}
+
+// tokensFor grows with the square of the members, like the cost of a placement, so that a small cluster
+// does not wait.
+func tokensFor(v *ring.View) int {
+	n := len(v.Members())
+	return min(n*n/4, installTokens)
 }
 
 // waitingViews is the union of the views that have arrived since the last install.
@@ -102,7 +111,7 @@ func (mg *Manager) receive(from p2p.NodeID, message []byte) {
 	if mg.node.Ring() == nil {
 		return // not joined: the view is requested explicitly
 	}
-	if mg.installs.Tokens() < 1 {
+	if mg.installs.Tokens() < float64(tokensFor(v)) {
 		// Waiting would hold up the next messages. The next round of anti-entropy exchanges views.
 		mg.waiting.add(mg.View(), v)
 		return
