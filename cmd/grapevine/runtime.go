@@ -10,11 +10,10 @@ import (
 )
 
 const (
-	// minGCPercent is GOGC for an idle node and for a large heap. It is half of Go's default,
-	// because nodes often share a machine with an app.
-	minGCPercent = 50
-	// busyGarbage is how much a busy node may allocate between collections, if that is more than
-	// minGCPercent allows.
+	// idleGCPercent is GOGC for an idle node. It is half of Go's default, because nodes often share a
+	// machine with an app.
+	idleGCPercent = 50
+	// A busy node allocates as much as its live heap between collections, and at least busyGarbage.
 	busyGarbage = 96 << 20
 	// A node is idle after idleSeconds consecutive seconds with fewer than busyObjects allocations
 	// each.
@@ -33,9 +32,9 @@ func paceGC(ctx context.Context) {
 		}
 		objects = heap[0].Value.Uint64()
 		if idle < idleSeconds {
-			debug.SetGCPercent(max(minGCPercent, int(100*busyGarbage/max(heap[1].Value.Uint64(), 16<<20))))
+			debug.SetGCPercent(max(100, int(100*busyGarbage/max(heap[1].Value.Uint64(), 16<<20))))
 		} else if idle == idleSeconds {
-			debug.SetGCPercent(minGCPercent)
+			debug.SetGCPercent(idleGCPercent)
 			debug.FreeOSMemory()
 		}
 		select {

@@ -35,9 +35,12 @@ func accountOf(row crdt.Row) account {
 
 // accounts returns the account of each id.
 func (s *Service) accounts(ctx context.Context, ids ...string) ([]account, error) {
-	if len(ids) == 0 {
-		return nil, nil
-	}
+	return s.authors.GetMany(ctx, ids)
+}
+
+func (account) size() int { return 96 }
+
+func (s *Service) readAccounts(ctx context.Context, ids []string) ([]account, error) {
 	keys := make([]store.Key, len(ids))
 	for i, id := range ids {
 		keys[i] = schema.User(id)

@@ -201,7 +201,7 @@ func TestPostIsShownWithoutCountsIfTheyAreUnreachable(t *testing.T) {
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
 	f.rows.Fail(func(keys []store.Key, _ bool) error {
-		if keys[0].Family == schema.FamilyPost || keys[0].Family == schema.FamilyUser {
+		if keys[0].Family == schema.FamilyPost {
 			return nil
 		}
 		return store.ErrUnavailable

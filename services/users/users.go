@@ -28,7 +28,6 @@ import (
 
 	"aidanwoods.dev/go-paseto"
 
-	"grapevine/crdt"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -54,7 +53,7 @@ type Config struct {
 	Secret [32]byte
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
-	// Cache holds decrypted tokens. If nil, none are cached.
+	// Cache holds decrypted tokens and decoded users. If nil, nothing is cached.
 	Cache *memo.Cache
 	// Ended is called after tokens of an account were revoked: from then on, all reachable owners
 	// reject them. It may be nil.
@@ -88,6 +87,7 @@ type Service struct {
 	passwords  *hasher
 	key        paseto.V4SymmetricKey
 	tokens     memo.Table[social.Identity] // by the hash of the token
+	profiles   *memo.Memo[*social.User]
 	limits     *limits
 	countGuess func(context.Context, Guess) (time.Duration, error)
 	signUps    *ratelimit.Limiter
@@ -118,11 +118,13 @@ func New(cfg Config) (*Service, error) {
 		return nil, fmt.Errorf("derive the key of codes: %w", err)
 	}
 	tokens := memo.NewTable(cfg.Cache, "tokens", func(g social.Identity) int { return identityBytes + len(g.Scopes) })
-	return &Service{
+	s := &Service{
 		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
-	}, nil
+	}
+	s.profiles = memo.New(cfg.Cache, memo.Func[*social.User]{Name: "profiles", Compute: s.readProfiles, Size: profileSize})
+	return s, nil
 }
 
 // Get returns the user that ref names, by id or @name. Here and in all lists, an account whose
@@ -188,6 +190,21 @@ func noUser(ref string) error {
 // GetMany returns the users of the ids in their order, leaving out those that
 // do not exist.
 func (s *Service) GetMany(ctx context.Context, ids []string) ([]social.User, error) {
+	found, err := s.profiles.GetMany(ctx, ids)
+	if err != nil {
+		return nil, err
+	}
+	users := make([]social.User, 0, len(ids))
+	for _, u := range found {
+		if u != nil {
+			users = append(users, *u)
+		}
+	}
+	return users, nil
+}
+
+// readProfiles returns the user of each id, or nil for one that does not exist or is hidden.
+func (s *Service) readProfiles(ctx context.Context, ids []string) ([]*social.User, error) {
 	keys := make([]store.Key, len(ids))
 	for i, id := range ids {
 		keys[i] = schema.User(id)
@@ -196,11 +213,7 @@ func (s *Service) GetMany(ctx context.Context, ids []string) ([]social.User, err
 	if err != nil {
 		return nil, fmt.Errorf("read %d users: %w", len(ids), err)
 	}
-	return decodeAll(ids, rows)
-}
-
-func decodeAll(ids []string, rows []crdt.Row) ([]social.User, error) {
-	users := make([]social.User, 0, len(ids))
+	users := make([]*social.User, len(ids))
 	for i, row := range rows {
 		if !row.Exists() || schema.StandingOf(row).Hidden() {
 			continue
@@ -209,9 +222,21 @@ func decodeAll(ids []string, rows []crdt.Row) ([]social.User, error) {
 		if err != nil {
 			return nil, err
 		}
-		users = append(users, u)
+		users[i] = &u
 	}
 	return users, nil
+}
+
+// profileSize estimates the memory of a user, in bytes.
+func profileSize(u *social.User) int {
+	if u == nil {
+		return 0
+	}
+	size := 256 + len(u.DisplayName) + len(u.Bio) + len(u.Avatar) + len(u.Header)
+	if u.Fields != nil {
+		size += 256 * len(*u.Fields)
+	}
+	return size
 }
 
 // List returns all users, newest first, and how many partitions answered.

@@ -149,17 +149,29 @@ func (t *txn) stage(k store.Key) *staged {
 
 // load reads the rows that have not been read yet. Checking them in one loop lets the CPU overlap
 // the filter lookups.
-func (t *txn) load(p store.Partition, rows ...*staged) (err error) {
+func (t *txn) load(p store.Partition, rows ...*staged) error {
 	for _, r := range rows {
-		if r.unread && !t.s.keyFilter.absent(p, r.summary) {
-			if r.row, r.size, err = readRow(t.snapshot, r.key); err != nil {
+		r.unread = r.unread && !t.s.keyFilter.absent(p, r.summary)
+	}
+	if err := t.loadAdjacent(rows); err != nil {
+		return err
+	}
+	for _, r := range rows {
+		if r.unread {
+			row, size, err := readRow(t.snapshot, r.key)
+			if err != nil {
 				return err
 			}
-			r.existed, r.marked = r.row.Exists(), len(r.row.Removed) > 0
+			r.loaded(row, size)
 		}
-		r.unread = false
 	}
 	return nil
+}
+
+// loaded records the stored state of a row, and the size of its entry.
+func (r *staged) loaded(row crdt.Row, size int) {
+	r.row, r.size, r.unread = row, size, false
+	r.existed, r.marked = row.Exists(), len(row.Removed) > 0
 }
 
 func (t *txn) read(k store.Key) (*staged, error) {

@@ -89,14 +89,6 @@ type person struct {
 	counts accountCounts
 }
 
-// equal reports whether two people look the same.
-func (p person) equal(other person) bool {
-	if a, b := p.user.Fields, other.user.Fields; a != nil && b != nil && slices.Equal(*a, *b) {
-		p.user.Fields = b
-	}
-	return p == other
-}
-
 // people loads users by id, omitting those that do not exist. Ids may repeat.
 func (c *call) people(ids []string) (map[string]person, error) {
 	if len(ids) == 0 {

@@ -59,7 +59,7 @@ func (c *call) encodeStatus(p *social.Post, people map[string]person) ([]byte, e
 	if slices.Contains(ids, c.who.User) { // the viewer's own account and posts show more
 		key += " " + c.who.User
 	}
-	same := func(id string, cached person) bool { return cached.equal(people[id]) }
+	same := func(id string, cached person) bool { return people[id] == cached }
 	if e, ok := c.f.encoded.Get(key); ok && e.post == p && slices.EqualFunc(ids, e.people, same) {
 		return e.json, nil
 	}
