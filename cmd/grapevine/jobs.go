@@ -73,14 +73,14 @@ func (v *listJobsVerb) Run(c *console) error {
 		return err
 	}
 	all := []social.Job{}
-	for cut := (social.PageRequest{}); len(all) < v.Limit; {
-		cut.Limit = min(v.Limit-len(all), social.MaxPage)
-		page, err := c.client.Jobs(c.ctx, v.Queue, v.State, cut)
+	for pageReq := (social.PageRequest{}); len(all) < v.Limit; {
+		pageReq.Limit = min(v.Limit-len(all), social.MaxPage)
+		page, err := c.client.Jobs(c.ctx, v.Queue, v.State, pageReq)
 		if err != nil {
 			return withJobAdvice(c, err)
 		}
 		all = append(all, page.Items...)
-		if cut.Cursor = page.Next; cut.Cursor == "" {
+		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 			break
 		}
 	}

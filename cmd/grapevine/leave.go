@@ -37,11 +37,11 @@ const pollEvery = 250 * time.Millisecond
 func (leaveVerb) onOneNode() bool { return true }
 
 func (v *leaveVerb) Run(c *console) error {
-	asked, err := v.client(c)
+	api, err := v.client(c)
 	if err != nil {
 		return err
 	}
-	members, err := asked.Members(c.ctx)
+	members, err := api.Members(c.ctx)
 	if err != nil {
 		return c.withAdvice(err)
 	}
@@ -52,14 +52,14 @@ func (v *leaveVerb) Run(c *console) error {
 	if err := v.confirm(c, "remove node %s from its cluster for good", nameAndID(selfOf(members))); err != nil {
 		return err
 	}
-	d, err := asked.Leave(c.ctx)
+	d, err := api.Leave(c.ctx)
 	if err != nil {
 		return c.withAdvice(err)
 	}
 	if !v.NoWait {
 		ctx, cancel := context.WithTimeout(c.ctx, v.Timeout)
 		defer cancel()
-		w := leaveWatcher{c: c, node: d.Node, clients: clientsOf(asked, members), names: health.NamesOf(members), grace: exitGrace}
+		w := leaveWatcher{c: c, node: d.Node, clients: clientsOf(api, members), names: health.NamesOf(members), grace: exitGrace}
 		if err := w.wait(ctx); err != nil {
 			return err
 		}
@@ -100,11 +100,11 @@ type leaveWatcher struct {
 const exitGrace = 10 * time.Second
 
 // clientsOf returns clients for all members, the queried node first.
-func clientsOf(asked *client.Client, members []client.Member) []*client.Client {
-	out := []*client.Client{asked}
+func clientsOf(api *client.Client, members []client.Member) []*client.Client {
+	out := []*client.Client{api}
 	for _, m := range members {
 		if !m.Self && m.HTTP != "" {
-			out = append(out, asked.At(client.URL(m.HTTP)))
+			out = append(out, api.At(client.URL(m.HTTP)))
 		}
 	}
 	return out
@@ -222,12 +222,12 @@ To remove a running node, use grapevine leave.`
 }
 
 func (v *forgetVerb) Run(c *console) error {
-	asked, err := v.client(c)
+	api, err := v.client(c)
 	if err != nil {
 		return err
 	}
-	c.client = asked // the operator may see more node names
-	members, err := asked.Members(c.ctx)
+	c.client = api // the operator may see more node names
+	members, err := api.Members(c.ctx)
 	if err != nil {
 		return c.withAdvice(err)
 	}
@@ -240,7 +240,7 @@ func (v *forgetVerb) Run(c *console) error {
 	if err := v.confirm(c, "forget node %s and the writes that only it has", target); err != nil {
 		return err
 	}
-	d, err := asked.Forget(c.ctx, v.Member)
+	d, err := api.Forget(c.ctx, v.Member)
 	switch client.StatusOf(err) {
 	case 404:
 		return &hinted{err, "`grapevine ring` lists the members; give a name, an id or a short id"}

@@ -49,13 +49,13 @@ func (v *logInsVerb) Run(c *console) error {
 		return err
 	}
 	all := []social.LogIn{}
-	for cut := (social.PageRequest{Limit: 100}); ; {
-		page, err := c.client.LogIns(c.ctx, cut)
+	for pageReq := (social.PageRequest{Limit: 100}); ; {
+		page, err := c.client.LogIns(c.ctx, pageReq)
 		if err != nil {
 			return withAccountAdvice(c, err)
 		}
 		all = append(all, page.Items...)
-		if cut.Cursor = page.Next; cut.Cursor == "" {
+		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 			break
 		}
 	}

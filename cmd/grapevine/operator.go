@@ -26,7 +26,7 @@ const noSecret = "pass the cluster secret with --secret-file FILE, or the data d
 // whether it does. It is for verbs that show more to the operator. If only the context names a
 // secret file, that file may be missing.
 func (o operator) withToken(c *console) (within *console, operates bool, err error) {
-	asked, err := o.client(c)
+	api, err := o.client(c)
 	if err != nil && o == (operator{}) {
 		return c, false, nil
 	}
@@ -37,7 +37,7 @@ func (o operator) withToken(c *console) (within *console, operates bool, err err
 		return nil, false, err
 	}
 	as := *c
-	as.client = asked
+	as.client = api
 	return &as, true, nil
 }
 
@@ -139,11 +139,11 @@ node sync with all others immediately.
 func (repairVerb) onOneNode() bool { return true }
 
 func (v *repairVerb) Run(c *console) error {
-	asked, err := v.client(c)
+	api, err := v.client(c)
 	if err != nil {
 		return err
 	}
-	if err := asked.Repair(c.ctx); err != nil {
+	if err := api.Repair(c.ctx); err != nil {
 		return c.withAdvice(err)
 	}
 	if c.json {

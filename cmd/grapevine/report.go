@@ -22,9 +22,9 @@ type reportVerbs struct {
 // newest returns the first items of a list, and warns if some partitions did not respond.
 func newest[T any](c *console, limit int, list func(context.Context, social.PageRequest) (client.Gathered[T], error)) ([]T, error) {
 	all := []T{}
-	for cut := (social.PageRequest{}); len(all) < limit; {
-		cut.Limit = min(limit-len(all), social.MaxPage)
-		page, err := list(c.ctx, cut)
+	for pageReq := (social.PageRequest{}); len(all) < limit; {
+		pageReq.Limit = min(limit-len(all), social.MaxPage)
+		page, err := list(c.ctx, pageReq)
 		if err != nil {
 			return nil, err
 		}
@@ -32,7 +32,7 @@ func newest[T any](c *console, limit int, list func(context.Context, social.Page
 			fmt.Fprintf(c.err, "only %d of %d partitions answered; see `grapevine status`\n", page.Shards.Answered, page.Shards.Asked)
 		}
 		all = append(all, page.Items...)
-		if cut.Cursor = page.Next; cut.Cursor == "" {
+		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 			break
 		}
 	}
@@ -64,8 +64,8 @@ func (reportsVerb) Help() string {
 
 func (v *reportsVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
-		all, err := newest(c, v.Limit, func(ctx context.Context, cut social.PageRequest) (client.Gathered[social.Report], error) {
-			return as.Reports(ctx, v.State, cut)
+		all, err := newest(c, v.Limit, func(ctx context.Context, pageReq social.PageRequest) (client.Gathered[social.Report], error) {
+			return as.Reports(ctx, v.State, pageReq)
 		})
 		if err != nil {
 			return err

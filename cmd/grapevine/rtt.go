@@ -27,12 +27,12 @@ the cluster's median. Exit code 1 means that a link is down. This needs the oper
 }
 
 func (v *rttVerb) Run(c *console) error {
-	asked, err := v.client(c)
+	api, err := v.client(c)
 	if err != nil {
 		return err
 	}
 	within := *c
-	within.client = asked
+	within.client = api
 	return v.run(&within, func(c *console) error {
 		o, err := fetchOverview(c, v.Timeout, true)
 		if err != nil {

@@ -19,11 +19,11 @@ type webhookListVerb struct {
 }
 
 func (v *webhookListVerb) Run(c *console) error {
-	asked, err := v.client(c)
+	api, err := v.client(c)
 	if err != nil {
 		return err
 	}
-	page, err := asked.Webhooks(c.ctx, social.PageRequest{Limit: social.MaxWebhooks})
+	page, err := api.Webhooks(c.ctx, social.PageRequest{Limit: social.MaxWebhooks})
 	if err != nil {
 		return c.withAdvice(err)
 	}
@@ -53,11 +53,11 @@ The printed secret signs the events, as specified by standardwebhooks.com. It is
 }
 
 func (v *webhookAddVerb) Run(c *console) error {
-	asked, err := v.client(c)
+	api, err := v.client(c)
 	if err != nil {
 		return err
 	}
-	w, err := asked.CreateWebhook(c.ctx, client.NewWebhook{URL: v.URL, Events: v.Events, Description: v.Description})
+	w, err := api.CreateWebhook(c.ctx, client.NewWebhook{URL: v.URL, Events: v.Events, Description: v.Description})
 	if err != nil {
 		return c.withAdvice(err)
 	}
@@ -73,14 +73,14 @@ type webhookRemoveVerb struct {
 }
 
 func (v *webhookRemoveVerb) Run(c *console) error {
-	asked, err := v.client(c)
+	api, err := v.client(c)
 	if err != nil {
 		return err
 	}
 	if err := v.confirm(c, "remove webhook %s", v.ID); err != nil {
 		return err
 	}
-	if err := asked.DeleteWebhook(c.ctx, v.ID); err != nil {
+	if err := api.DeleteWebhook(c.ctx, v.ID); err != nil {
 		return c.withAdvice(err)
 	}
 	return c.say(map[string]string{"removed": v.ID}, "webhook removed")

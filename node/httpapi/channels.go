@@ -15,7 +15,7 @@ type Channels interface {
 	NewChannel(ctx context.Context, who social.Identity, title, key string) (social.Channel, error)
 	Channels(ctx context.Context, who social.Identity) ([]social.Channel, error)
 	DeleteChannel(ctx context.Context, who social.Identity, name string) error
-	Members(ctx context.Context, who social.Identity, name string, cut social.PageRequest) (social.Page[social.User], error)
+	Members(ctx context.Context, who social.Identity, name string, pageReq social.PageRequest) (social.Page[social.User], error)
 	AddMember(ctx context.Context, who social.Identity, name, other string) error
 	RemoveMember(ctx context.Context, who social.Identity, name, other string) error
 }
@@ -55,7 +55,7 @@ func (a *api) privateChannelRoutes() {
 		ChannelInput
 		Paging
 	}) (*pageReply[social.User], error) {
-		return page(a.Channels.Members(ctx, viewer(ctx), in.Channel, in.cut()))
+		return page(a.Channels.Members(ctx, viewer(ctx), in.Channel, in.pageRequest()))
 	})
 	member := func(id, method, summary string, do func(ctx context.Context, who social.Identity, name, other string) error) {
 		register(a, account, huma.Operation{

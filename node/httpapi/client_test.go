@@ -36,7 +36,7 @@ func serve(t *testing.T, change func(*Config)) (*client.Client, *fakeBackend) {
 func TestTheClientSpeaksEveryRoute(t *testing.T) {
 	t.Parallel()
 	c, w := serve(t, func(c *Config) { c.Faults = c.Cluster.(fakeCluster) })
-	ctx, cut := t.Context(), social.PageRequest{Limit: 3, Cursor: "a b"}
+	ctx, pageReq := t.Context(), social.PageRequest{Limit: 3, Cursor: "a b"}
 	for name, call := range map[string]func() error{
 		"SignUp": func() error {
 			s, err := c.SignUp(ctx, client.SignUp{Username: "alice", Password: "correct horse"})
@@ -58,8 +58,11 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			_, err := c.LogInAs(ctx, client.Login{Username: "alice", Password: "correct horse", Device: "a phone"})
 			return got(err, w.refs[0] == "a phone")
 		},
-		"Renew":    func() error { s, err := c.Renew(ctx); return got(err, s.Token == aliceToken) },
-		"LogIns":   func() error { p, err := c.LogIns(ctx, cut); return got(err, p.Items[0].Current && w.cut == cut) },
+		"Renew": func() error { s, err := c.Renew(ctx); return got(err, s.Token == aliceToken) },
+		"LogIns": func() error {
+			p, err := c.LogIns(ctx, pageReq)
+			return got(err, p.Items[0].Current && w.cut == pageReq)
+		},
 		"EndLogIn": func() error { return got(c.EndLogIn(ctx, postID), w.refs[0] == postID) },
 		"CurrentSession": func() error {
 			s, err := c.CurrentSession(ctx)
@@ -71,7 +74,7 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		},
 		"User": func() error { u, err := c.User(ctx, "@alice"); return got(err, u == alice) },
 		"Users": func() error {
-			p, err := c.Users(ctx, cut)
+			p, err := c.Users(ctx, pageReq)
 			return got(err, len(p.Items) == 1 && p.Next == cursorOf("/v1/users", "", "more"))
 		},
 		"UsersByID": func() error {
@@ -149,8 +152,8 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"RetryJob":  func() error { j, err := c.RetryJob(ctx, postID); return got(err, j.Queue == "thumbnails") },
 		"DeleteJob": func() error { return got(c.DeleteJob(ctx, postID), w.refs[0] == postID) },
 		"Jobs": func() error {
-			p, err := c.Jobs(ctx, "thumbnails", social.JobDead, cut)
-			return got(err, p.Items[0].State == social.JobDead && w.cut == cut)
+			p, err := c.Jobs(ctx, "thumbnails", social.JobDead, pageReq)
+			return got(err, p.Items[0].State == social.JobDead && w.cut == pageReq)
 		},
 		"Queues":      func() error { p, err := c.Queues(ctx); return got(err, p.Items[0].Waiting == 3) },
 		"DeleteQueue": func() error { return got(c.DeleteQueue(ctx, "thumbnails"), w.refs[0] == "thumbnails") },
@@ -200,15 +203,15 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		},
 		"Follow":    func() error { return c.Follow(ctx, "@alice", "@bob") },
 		"Unfollow":  func() error { return c.Unfollow(ctx, "@alice", "@bob") },
-		"Following": func() error { p, err := c.Following(ctx, "@alice", cut); return got(err, p.Items != nil) },
-		"Followers": func() error { p, err := c.Followers(ctx, "@alice", cut); return got(err, p.Items != nil) },
-		"Friends":   func() error { p, err := c.Friends(ctx, "@alice", cut); return got(err, p.Items != nil) },
+		"Following": func() error { p, err := c.Following(ctx, "@alice", pageReq); return got(err, p.Items != nil) },
+		"Followers": func() error { p, err := c.Followers(ctx, "@alice", pageReq); return got(err, p.Items != nil) },
+		"Friends":   func() error { p, err := c.Friends(ctx, "@alice", pageReq); return got(err, p.Items != nil) },
 		"Mutuals": func() error {
-			_, err := c.Mutuals(ctx, "@alice", "a b/c", cut)
-			return got(err, w.refs[1] == "a b/c" && w.cut == cut)
+			_, err := c.Mutuals(ctx, "@alice", "a b/c", pageReq)
+			return got(err, w.refs[1] == "a b/c" && w.cut == pageReq)
 		},
 		"Suggestions": func() error {
-			p, err := c.Suggestions(ctx, "@alice", cut)
+			p, err := c.Suggestions(ctx, "@alice", pageReq)
 			return got(err, p.Items[0].User == alice && p.Items[0].Reason.Count == 1)
 		},
 		"Path": func() error { p, err := c.Path(ctx, "@alice", "@bob"); return got(err, p.Path[0] == alice) },
@@ -223,15 +226,15 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		},
 		"Unfriend": func() error { return c.Unfriend(ctx, "@alice", "@bob") },
 		"FriendRequests": func() error {
-			p, err := c.FriendRequests(ctx, "@alice", social.Outgoing, cut)
-			return got(err, p.Items[0] == alice && w.cut == cut)
+			p, err := c.FriendRequests(ctx, "@alice", social.Outgoing, pageReq)
+			return got(err, p.Items[0] == alice && w.cut == pageReq)
 		},
 		"BlockUser":   func() error { return c.BlockUser(ctx, "@alice", "@bob") },
 		"UnblockUser": func() error { return c.UnblockUser(ctx, "@alice", "@bob") },
-		"Blocks":      func() error { p, err := c.Blocks(ctx, "@alice", cut); return got(err, p.Items[0] == alice) },
+		"Blocks":      func() error { p, err := c.Blocks(ctx, "@alice", pageReq); return got(err, p.Items[0] == alice) },
 		"MuteUser":    func() error { return c.MuteUser(ctx, "@alice", "@bob") },
 		"UnmuteUser":  func() error { return c.UnmuteUser(ctx, "@alice", "@bob") },
-		"Mutes":       func() error { p, err := c.Mutes(ctx, "@alice", cut); return got(err, p.Items[0] == alice) },
+		"Mutes":       func() error { p, err := c.Mutes(ctx, "@alice", pageReq); return got(err, p.Items[0] == alice) },
 		"filters": func() error {
 			made, err1 := c.CreateContentFilter(ctx, client.NewContentFilter{Title: "wine", Contexts: wine.Contexts})
 			all, err2 := c.ContentFilters(ctx)
@@ -251,11 +254,11 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"UnreadConversations": func() error { n, err := c.UnreadConversations(ctx); return got(err, n.Count == 2) },
 		"OpenReports":         func() error { _, err := c.OpenReports(ctx); return err },
 		"Conversations": func() error {
-			p, err := c.Conversations(ctx, cut)
-			return got(err, p.Items[0].LastPost.ID == postID && p.Items[0].Unread && w.cut == cut)
+			p, err := c.Conversations(ctx, pageReq)
+			return got(err, p.Items[0].LastPost.ID == postID && p.Items[0].Unread && w.cut == pageReq)
 		},
 		"ConversationPosts": func() error {
-			p, err := c.ConversationPosts(ctx, postID, cut)
+			p, err := c.ConversationPosts(ctx, postID, pageReq)
 			return got(err, p.Items[0].ID == postID && w.refs[0] == postID)
 		},
 		"ReadConversation": func() error {
@@ -265,19 +268,19 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"GetPost":    func() error { p, err := c.GetPost(ctx, postID); return got(err, p.Text == hello.Text) },
 		"EditPost":   func() error { p, err := c.EditPost(ctx, postID, "y"); return got(err, p.ID == postID) },
 		"DeletePost": func() error { return c.DeletePost(ctx, postID) },
-		"UserPosts":  func() error { p, err := c.UserPosts(ctx, "@alice", cut); return got(err, len(p.Items) == 1) },
+		"UserPosts":  func() error { p, err := c.UserPosts(ctx, "@alice", pageReq); return got(err, len(p.Items) == 1) },
 		"Like":       func() error { return c.Like(ctx, postID) },
 		"Unlike":     func() error { return c.Unlike(ctx, postID) },
-		"Likes":      func() error { p, err := c.Likes(ctx, postID, cut); return got(err, p.Items[0] == alice) },
+		"Likes":      func() error { p, err := c.Likes(ctx, postID, pageReq); return got(err, p.Items[0] == alice) },
 		"Repost":     func() error { return c.Repost(ctx, postID) },
 		"Unrepost":   func() error { return c.Unrepost(ctx, postID) },
-		"Reposts":    func() error { p, err := c.Reposts(ctx, postID, cut); return got(err, p.Items[0] == alice) },
+		"Reposts":    func() error { p, err := c.Reposts(ctx, postID, pageReq); return got(err, p.Items[0] == alice) },
 		"Thread": func() error {
-			p, err := c.Thread(ctx, postID, cut)
+			p, err := c.Thread(ctx, postID, pageReq)
 			return got(err, len(p.Ancestors) == 2 && p.Post.ID == postID && p.Next == cursorOf("/v1/posts/{id}/thread", postID, "n.1"))
 		},
 		"PostHistory": func() error {
-			p, err := c.PostHistory(ctx, postID, cut)
+			p, err := c.PostHistory(ctx, postID, pageReq)
 			return got(err, p.Items[0] == social.PostVersion{Text: "first", At: madeAt})
 		},
 		"Upload": func() error {
@@ -315,8 +318,8 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			return got(errors.Join(err1, err2), a == b && a.Visibility == social.Unlisted)
 		},
 		"the latest likes and bookmarks": func() error {
-			likes, err1 := c.LatestLiked(ctx, cut)
-			bookmarks, err2 := c.LatestBookmarks(ctx, cut)
+			likes, err1 := c.LatestLiked(ctx, pageReq)
+			bookmarks, err2 := c.LatestBookmarks(ctx, pageReq)
 			return got(errors.Join(err1, err2), likes.Next == cursorOf("/v1/likes", "", "like") && bookmarks.Next == cursorOf("/v1/bookmarks", "", "bookmark"))
 		},
 		"RemoveAvatar": func() error { return c.RemoveAvatar(ctx, "@alice") },
@@ -325,23 +328,23 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			p, err := c.Preview(ctx, postID)
 			return got(err, p.Title == "Example" && w.refs[0] == postID)
 		},
-		"Mentions": func() error { p, err := c.Mentions(ctx, cut); return got(err, len(p.Items) == 1) },
+		"Mentions": func() error { p, err := c.Mentions(ctx, pageReq); return got(err, len(p.Items) == 1) },
 		"Tagged": func() error {
 			replies := true
 			only := social.PostFilter{Author: "@a b", Since: madeAt, Until: madeAt.Add(time.Nanosecond), Replies: &replies}
-			p, err := c.Tagged(ctx, "größe/", cut, only)
-			return got(err, len(p.Items) == 1 && w.refs[0] == "größe/" && reflect.DeepEqual(w.only, only) && w.cut == cut)
+			p, err := c.Tagged(ctx, "größe/", pageReq, only)
+			return got(err, len(p.Items) == 1 && w.refs[0] == "größe/" && reflect.DeepEqual(w.only, only) && w.cut == pageReq)
 		},
 		"HomeFiltered": func() error {
-			_, err := c.Home(ctx, cut, social.PostFilter{Author: "@a", Tag: "t"})
+			_, err := c.Home(ctx, pageReq, social.PostFilter{Author: "@a", Tag: "t"})
 			return got(err, w.only == social.PostFilter{Author: "@a", Tag: "t"})
 		},
 		"Home": func() error {
-			p, err := c.Home(ctx, cut)
+			p, err := c.Home(ctx, pageReq)
 			return got(err, len(p.Items) == 2 && p.Next == cursorOf("/v1/timelines/home", "", `n"1`) && p.Prev == cursorOf("/v1/timelines/home", "", `p"1`))
 		},
 		"Public": func() error {
-			p, err := c.Public(ctx, cut)
+			p, err := c.Public(ctx, pageReq)
 			return got(err, p.Items != nil && p.Shards.Answered == 250)
 		},
 		"Members": func() error { m, err := c.Members(ctx); return got(err, len(m) == 1 && m[0].Self) },

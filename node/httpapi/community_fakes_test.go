@@ -25,8 +25,8 @@ func (f fakeUsers) MuteWords(ctx context.Context, who social.Identity, ref strin
 	return f.recordRefs(ref).write(ctx, who)
 }
 
-func (f fakeGraph) FollowRequests(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref).do(ctx, who, cut)
+func (f fakeGraph) FollowRequests(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref).do(ctx, who, pageReq)
 }
 func (f fakeGraph) Approve(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.recordRefs(ref, other).write(ctx, who)
@@ -53,14 +53,14 @@ func (f fakePosts) Pin(ctx context.Context, who social.Identity, id string) erro
 func (f fakePosts) Unpin(ctx context.Context, who social.Identity, id string) error {
 	return f.recordRefs(id).write(ctx, who)
 }
-func (f fakePosts) Bookmarks(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Next: "more"}, f.do(ctx, who, cut)
+func (f fakePosts) Bookmarks(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Next: "more"}, f.do(ctx, who, pageReq)
 }
-func (f fakePosts) Liked(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Next: "more"}, f.do(ctx, who, cut)
+func (f fakePosts) Liked(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Next: "more"}, f.do(ctx, who, pageReq)
 }
-func (f fakePosts) Saved(ctx context.Context, who social.Identity, mark social.MarkKind, _ string, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Next: string(mark)}, f.do(ctx, who, cut)
+func (f fakePosts) Saved(ctx context.Context, who social.Identity, mark social.MarkKind, _ string, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Next: string(mark)}, f.do(ctx, who, pageReq)
 }
 func (f fakePosts) FollowTag(ctx context.Context, who social.Identity, tag string) error {
 	return f.recordRefs(tag).write(ctx, who)
@@ -77,8 +77,8 @@ func (f fakeUsers) PostingDefaults(ctx context.Context, who social.Identity, ref
 func (f fakeUsers) SetPostingDefaults(ctx context.Context, who social.Identity, ref string, _ social.PostingDefaultsPatch) (social.PostingDefaults, error) {
 	return social.PostingDefaults{Visibility: social.Unlisted}, f.recordRefs(ref).write(ctx, who)
 }
-func (f fakePosts) Pinned(ctx context.Context, who social.Identity, ref string, _ social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Next: "more"}, f.recordRefs(ref).do(ctx, who, cut)
+func (f fakePosts) Pinned(ctx context.Context, who social.Identity, ref string, _ social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Next: "more"}, f.recordRefs(ref).do(ctx, who, pageReq)
 }
 
 func (f fakeModeration) Report(ctx context.Context, who social.Identity, in social.NewReport) (social.Report, error) {
@@ -90,14 +90,14 @@ func (f fakeModeration) Appeal(ctx context.Context, who social.Identity, action,
 func (f fakeModeration) Hold(ctx context.Context, who social.Identity, in social.NewPost) (social.Job, error) {
 	return social.Job{}, f.write(ctx, who)
 }
-func (f fakeModeration) Reports(ctx context.Context, who social.Identity, state string, cut social.PageRequest) (social.Page[social.Report], store.Coverage, error) {
-	return social.Page[social.Report]{Items: []social.Report{complaint}, Next: "more"}, store.Coverage{}, f.do(ctx, who, cut)
+func (f fakeModeration) Reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest) (social.Page[social.Report], store.Coverage, error) {
+	return social.Page[social.Report]{Items: []social.Report{complaint}, Next: "more"}, store.Coverage{}, f.do(ctx, who, pageReq)
 }
 func (f fakeModeration) Act(ctx context.Context, who social.Identity, in social.NewAction) (social.Action, error) {
 	return social.Action{}, f.write(ctx, who)
 }
-func (f fakeModeration) Log(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Action], store.Coverage, error) {
-	return social.Page[social.Action]{Next: "more"}, store.Coverage{}, f.do(ctx, who, cut)
+func (f fakeModeration) Log(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Action], store.Coverage, error) {
+	return social.Page[social.Action]{Next: "more"}, store.Coverage{}, f.do(ctx, who, pageReq)
 }
 func (f fakeModeration) File(ctx context.Context, who social.Identity, media string) (string, error) {
 	return media, f.do(ctx, who, social.PageRequest{})
@@ -135,8 +135,8 @@ func (f fakeModeration) AddFilter(ctx context.Context, who social.Identity, in s
 func (f fakeModeration) RemoveFilter(ctx context.Context, who social.Identity, id string) error {
 	return f.recordRefs(id).write(ctx, who)
 }
-func (f fakeModeration) Invites(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
-	return social.Page[social.Invite]{Next: "more"}, store.Coverage{}, f.do(ctx, who, cut)
+func (f fakeModeration) Invites(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
+	return social.Page[social.Invite]{Next: "more"}, store.Coverage{}, f.do(ctx, who, pageReq)
 }
 func (f fakeModeration) Invite(ctx context.Context, who social.Identity, in social.NewInvite) (social.Invite, error) {
 	return social.Invite{}, f.write(ctx, who)
@@ -182,8 +182,8 @@ func (f fakeChannels) Channels(ctx context.Context, who social.Identity) ([]soci
 func (f fakeChannels) DeleteChannel(ctx context.Context, who social.Identity, name string) error {
 	return f.recordRefs(name).write(ctx, who)
 }
-func (f fakeChannels) Members(ctx context.Context, who social.Identity, name string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Next: "more"}, f.recordRefs(name).do(ctx, who, cut)
+func (f fakeChannels) Members(ctx context.Context, who social.Identity, name string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return social.Page[social.User]{Next: "more"}, f.recordRefs(name).do(ctx, who, pageReq)
 }
 func (f fakeChannels) AddMember(ctx context.Context, who social.Identity, name, other string) error {
 	return f.recordRefs(name, other).write(ctx, who)

@@ -12,8 +12,8 @@ import (
 
 // Conversations manages the direct posts of accounts.
 type Conversations interface {
-	List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Conversation[*social.Post]], error)
-	Posts(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error)
+	List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Conversation[*social.Post]], error)
+	Posts(ctx context.Context, who social.Identity, id string, pageReq social.PageRequest) (social.Page[*social.Post], error)
 	Read(ctx context.Context, who social.Identity, id, upTo string) error
 	Unread(ctx context.Context, who social.Identity) (int, error)
 	Hide(ctx context.Context, who social.Identity, id string) error
@@ -33,7 +33,7 @@ func (a *api) conversationRoutes() {
 			"the participants in `to`. Without `to`, everyone mentioned in the text can read it too. Only your newest 10,000 direct posts are " +
 			"considered.",
 	}), func(ctx context.Context, in *Paging) (*rawReply, error) {
-		p, err := a.Conversations.List(ctx, viewer(ctx), in.cut())
+		p, err := a.Conversations.List(ctx, viewer(ctx), in.pageRequest())
 		if err != nil {
 			return nil, err
 		}
@@ -46,7 +46,7 @@ func (a *api) conversationRoutes() {
 		ConversationInput
 		Paging
 	}) (*rawReply, error) {
-		return a.pageOfPosts(a.Conversations.Posts(ctx, viewer(ctx), in.ID, in.cut()))
+		return a.pageOfPosts(a.Conversations.Posts(ctx, viewer(ctx), in.ID, in.pageRequest()))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "read-conversation", Method: http.MethodPost, Path: "/v1/conversations/{id}/read", Tags: tags,

@@ -8,13 +8,13 @@ import (
 
 type fakeConversations struct{ *fakeBackend }
 
-func (f fakeConversations) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Conversation[*social.Post]], error) {
+func (f fakeConversations) List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Conversation[*social.Post]], error) {
 	one := social.Conversation[*social.Post]{ID: postID, People: []social.User{alice}, LastPost: &hello, Unread: true}
-	return social.Page[social.Conversation[*social.Post]]{Items: []social.Conversation[*social.Post]{one}, Next: "more"}, f.do(ctx, who, cut)
+	return social.Page[social.Conversation[*social.Post]]{Items: []social.Conversation[*social.Post]{one}, Next: "more"}, f.do(ctx, who, pageReq)
 }
 
-func (f fakeConversations) Posts(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(id).do(ctx, who, cut)
+func (f fakeConversations) Posts(ctx context.Context, who social.Identity, id string, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(id).do(ctx, who, pageReq)
 }
 
 func (f fakeConversations) Read(ctx context.Context, who social.Identity, id, upTo string) error {

@@ -58,8 +58,8 @@ type fakeBackend struct {
 	req    *store.Request
 }
 
-func (w *fakeBackend) do(ctx context.Context, who social.Identity, cut social.PageRequest) error {
-	w.who, w.cut, w.req = who, cut, store.RequestOf(ctx)
+func (w *fakeBackend) do(ctx context.Context, who social.Identity, pageReq social.PageRequest) error {
+	w.who, w.cut, w.req = who, pageReq, store.RequestOf(ctx)
 	if w.onCall != nil {
 		return w.onCall(ctx)
 	}
@@ -92,8 +92,8 @@ func (f fakeUsers) Create(ctx context.Context, in social.NewUser) (social.Sessio
 func (f fakeUsers) LogIn(ctx context.Context, _, _, _, device string) (social.Session, error) {
 	return login, f.recordRefs(device).do(ctx, social.Identity{}, social.PageRequest{}) // the token is not stored in any row
 }
-func (f fakeUsers) LogIns(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.LogIn], error) {
-	return social.Page[social.LogIn]{Items: []social.LogIn{{ID: postID, Device: "a phone", Current: true}}, Next: "more"}, f.do(ctx, who, cut)
+func (f fakeUsers) LogIns(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.LogIn], error) {
+	return social.Page[social.LogIn]{Items: []social.LogIn{{ID: postID, Device: "a phone", Current: true}}, Next: "more"}, f.do(ctx, who, pageReq)
 }
 func (f fakeUsers) Renew(ctx context.Context, who social.Identity, device string) (string, time.Time, error) {
 	return aliceToken, login.ExpiresAt, f.recordRefs(device).do(ctx, who, social.PageRequest{})
@@ -117,8 +117,8 @@ func (f fakeUsers) Update(ctx context.Context, who social.Identity, ref string, 
 func (f fakeUsers) Delete(ctx context.Context, who social.Identity, ref string) error {
 	return f.recordRefs(ref).write(ctx, who)
 }
-func (f fakeUsers) List(ctx context.Context, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
-	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.do(ctx, social.Identity{}, cut)
+func (f fakeUsers) List(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error) {
+	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.do(ctx, social.Identity{}, pageReq)
 }
 func (f fakeUsers) GetMany(ctx context.Context, ids []string) ([]social.User, error) {
 	return []social.User{alice}, f.recordRefs(ids...).do(ctx, social.Identity{}, social.PageRequest{})
@@ -179,21 +179,21 @@ func (f fakeGraph) Follow(ctx context.Context, who social.Identity, ref, other s
 func (f fakeGraph) Unfollow(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.recordRefs(ref, other).write(ctx, who)
 }
-func (f fakeGraph) list(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref).do(ctx, social.Identity{}, cut)
+func (f fakeGraph) list(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref).do(ctx, social.Identity{}, pageReq)
 }
-func (f fakeGraph) Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return f.list(ctx, ref, cut)
+func (f fakeGraph) Following(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return f.list(ctx, ref, pageReq)
 }
-func (f fakeGraph) Followers(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return f.list(ctx, ref, cut)
+func (f fakeGraph) Followers(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return f.list(ctx, ref, pageReq)
 }
-func (f fakeGraph) Mutuals(ctx context.Context, ref, other string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref, other).do(ctx, social.Identity{}, cut)
+func (f fakeGraph) Mutuals(ctx context.Context, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref, other).do(ctx, social.Identity{}, pageReq)
 }
-func (f fakeGraph) Suggestions(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.Suggestion], error) {
+func (f fakeGraph) Suggestions(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Suggestion], error) {
 	because := social.SuggestionCause{Common: []string{"alice"}, Count: 1}
-	return social.Page[social.Suggestion]{Items: []social.Suggestion{{User: alice, Reason: because}}, Next: "more"}, f.recordRefs(ref).do(ctx, viewer, cut)
+	return social.Page[social.Suggestion]{Items: []social.Suggestion{{User: alice, Reason: because}}, Next: "more"}, f.recordRefs(ref).do(ctx, viewer, pageReq)
 }
 func (f fakeGraph) Path(ctx context.Context, ref, other string) ([]social.User, error) {
 	return []social.User{alice}, f.recordRefs(ref, other).do(ctx, social.Identity{}, social.PageRequest{})
@@ -207,11 +207,11 @@ func (f fakeGraph) Befriend(ctx context.Context, who social.Identity, ref, frien
 func (f fakeGraph) Unfriend(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)
 }
-func (f fakeGraph) private(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(ref).do(ctx, who, cut)
+func (f fakeGraph) private(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(ref).do(ctx, who, pageReq)
 }
-func (f fakeGraph) Requests(ctx context.Context, who social.Identity, ref string, _ social.RequestDirection, cut social.PageRequest) (social.Page[social.User], error) {
-	return f.private(ctx, who, ref, cut)
+func (f fakeGraph) Requests(ctx context.Context, who social.Identity, ref string, _ social.RequestDirection, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return f.private(ctx, who, ref, pageReq)
 }
 func (f fakeGraph) Relations(ctx context.Context, who social.Identity, ids []string) ([]social.Related, error) {
 	return []social.Related{{User: alice, Relation: social.Relation{Following: true}}}, f.recordRefs(ids...).do(ctx, who, social.PageRequest{})
@@ -225,8 +225,8 @@ func (f fakeGraph) Block(ctx context.Context, who social.Identity, ref, other st
 func (f fakeGraph) Unblock(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)
 }
-func (f fakeGraph) Blocks(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return f.private(ctx, who, ref, cut)
+func (f fakeGraph) Blocks(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return f.private(ctx, who, ref, pageReq)
 }
 func (f fakeGraph) Mute(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)
@@ -234,11 +234,11 @@ func (f fakeGraph) Mute(ctx context.Context, who social.Identity, ref, other str
 func (f fakeGraph) Unmute(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)
 }
-func (f fakeGraph) Mutes(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return f.private(ctx, who, ref, cut)
+func (f fakeGraph) Mutes(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return f.private(ctx, who, ref, pageReq)
 }
-func (f fakeGraph) Friends(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return f.list(ctx, ref, cut)
+func (f fakeGraph) Friends(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return f.list(ctx, ref, pageReq)
 }
 
 type fakePreviews struct{ *fakeBackend }
@@ -271,8 +271,8 @@ func (f fakePosts) Revise(ctx context.Context, who social.Identity, id string, _
 func (f fakePosts) Delete(ctx context.Context, who social.Identity, id string) error {
 	return f.recordRefs(id).write(ctx, who)
 }
-func (f fakePosts) ByAuthor(ctx context.Context, viewer social.Identity, ref string, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(ref).recordFilter(only).do(ctx, viewer, cut)
+func (f fakePosts) ByAuthor(ctx context.Context, viewer social.Identity, ref string, only social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(ref).recordFilter(only).do(ctx, viewer, pageReq)
 }
 func (f fakePosts) Like(ctx context.Context, who social.Identity, id string) error {
 	return f.recordRefs(id).write(ctx, who)
@@ -286,34 +286,34 @@ func (f fakePosts) Repost(ctx context.Context, who social.Identity, id string) e
 func (f fakePosts) Unrepost(ctx context.Context, who social.Identity, id string) error {
 	return f.recordRefs(id).write(ctx, who)
 }
-func (f fakePosts) Likes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(id).do(ctx, viewer, cut)
+func (f fakePosts) Likes(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(id).do(ctx, viewer, pageReq)
 }
-func (f fakePosts) Reposts(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(id).do(ctx, viewer, cut)
+func (f fakePosts) Reposts(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(id).do(ctx, viewer, pageReq)
 }
-func (f fakePosts) Thread(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Thread[*social.Post], error) {
+func (f fakePosts) Thread(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Thread[*social.Post], error) {
 	return social.Thread[*social.Post]{
 		Ancestors: []*social.Post{&hello, &hello}, Post: &hello, Next: "n.1",
-	}, f.recordRefs(id).do(ctx, viewer, cut)
+	}, f.recordRefs(id).do(ctx, viewer, pageReq)
 }
-func (f fakePosts) History(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.PostVersion], error) {
-	return social.Page[social.PostVersion]{Items: []social.PostVersion{{Text: "first", At: madeAt}}, Next: "more"}, f.recordRefs(id).do(ctx, viewer, cut)
+func (f fakePosts) History(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.PostVersion], error) {
+	return social.Page[social.PostVersion]{Items: []social.PostVersion{{Text: "first", At: madeAt}}, Next: "more"}, f.recordRefs(id).do(ctx, viewer, pageReq)
 }
 
 type fakeTimelines struct{ *fakeBackend }
 
-func (f fakeTimelines) Home(ctx context.Context, who social.Identity, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello, &hello}, Next: "n\"1", Prev: "p\"1"}, f.recordFilter(only).do(ctx, who, cut)
+func (f fakeTimelines) Home(ctx context.Context, who social.Identity, only social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello, &hello}, Next: "n\"1", Prev: "p\"1"}, f.recordFilter(only).do(ctx, who, pageReq)
 }
-func (f fakeTimelines) Mentions(ctx context.Context, who social.Identity, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordFilter(only).do(ctx, who, cut)
+func (f fakeTimelines) Mentions(ctx context.Context, who social.Identity, only social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordFilter(only).do(ctx, who, pageReq)
 }
-func (f fakeTimelines) Tagged(ctx context.Context, viewer social.Identity, tag string, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(tag).recordFilter(only).do(ctx, viewer, cut)
+func (f fakeTimelines) Tagged(ctx context.Context, viewer social.Identity, tag string, only social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(tag).recordFilter(only).do(ctx, viewer, pageReq)
 }
-func (f fakeTimelines) Public(ctx context.Context, viewer social.Identity, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], store.Coverage, error) {
-	return social.Page[*social.Post]{Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.recordFilter(only).do(ctx, viewer, cut)
+func (f fakeTimelines) Public(ctx context.Context, viewer social.Identity, only social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], store.Coverage, error) {
+	return social.Page[*social.Post]{Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.recordFilter(only).do(ctx, viewer, pageReq)
 }
 
 type fakeCluster struct{ *fakeBackend }

@@ -39,14 +39,14 @@ func (a *api) followRoutes() {
 		PairInput
 		Paging
 	}) (*pageReply[social.User], error) {
-		return page(a.Graph.Mutuals(ctx, in.User, in.Other, in.cut()))
+		return page(a.Graph.Mutuals(ctx, in.User, in.Other, in.pageRequest()))
 	})
 	register(a, visitor, huma.Operation{
 		OperationID: "list-suggestions", Method: http.MethodGet, Path: "/v1/users/{user}/suggestions", Tags: tags,
 		Summary:     "List follow suggestions for an account, with reasons",
 		Description: "Suggests accounts followed by the accounts that this one follows, most common first. Your own suggestions exclude accounts that you block or mute, or that block you.",
 	}, func(ctx context.Context, in *RelationInput) (*pageReply[social.Suggestion], error) {
-		return page(a.Graph.Suggestions(ctx, viewer(ctx), in.User, in.cut()))
+		return page(a.Graph.Suggestions(ctx, viewer(ctx), in.User, in.pageRequest()))
 	})
 	register(a, visitor, huma.Operation{
 		OperationID: "get-path", Method: http.MethodGet, Path: "/v1/users/{user}/path/{other}", Tags: tags,
@@ -81,7 +81,7 @@ func (a *api) relation(name string, tags []string, summary string, list func(con
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/users/{user}/" + name,
 		Summary: summary, Tags: tags,
 	}, func(ctx context.Context, in *RelationInput) (*pageReply[social.User], error) {
-		return page(list(ctx, in.User, in.cut()))
+		return page(list(ctx, in.User, in.pageRequest()))
 	})
 }
 
@@ -91,7 +91,7 @@ func (a *api) privateRelation(name string, tags []string, summary string, list f
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/users/{user}/" + name,
 		Summary: summary, Tags: tags, Errors: []int{http.StatusForbidden},
 	}, func(ctx context.Context, in *RelationInput) (*pageReply[social.User], error) {
-		return page(list(ctx, viewer(ctx), in.User, in.cut()))
+		return page(list(ctx, viewer(ctx), in.User, in.pageRequest()))
 	})
 }
 
@@ -111,7 +111,7 @@ func (a *api) friendRoutes() {
 		RelationInput
 		Direction social.RequestDirection `query:"direction" enum:"in,out" default:"in" doc:"in: requests waiting for your answer. out: your requests waiting for an answer."`
 	}) (*pageReply[social.User], error) {
-		return page(a.Graph.Requests(ctx, viewer(ctx), in.User, in.Direction, in.cut()))
+		return page(a.Graph.Requests(ctx, viewer(ctx), in.User, in.Direction, in.pageRequest()))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "get-relation", Method: http.MethodGet, Path: "/v1/users/{user}/relations/{other}", Tags: tags,

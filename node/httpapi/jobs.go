@@ -28,7 +28,7 @@ type Jobs interface {
 	Get(ctx context.Context, who social.Identity, id string) (social.Job, error)
 	Retry(ctx context.Context, who social.Identity, id string) (social.Job, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
-	List(ctx context.Context, who social.Identity, queue string, state social.JobState, cut social.PageRequest) (social.Page[social.Job], error)
+	List(ctx context.Context, who social.Identity, queue string, state social.JobState, pageReq social.PageRequest) (social.Page[social.Job], error)
 
 	Queues(ctx context.Context, who social.Identity) ([]social.Queue, error)
 	Pause(ctx context.Context, who social.Identity, queue string) error
@@ -253,7 +253,7 @@ func (a *api) queueRoutes() {
 		State social.JobState `query:"state" enum:"waiting,leased,done,dead" default:"waiting"`
 		Paging
 	}) (*pageReply[social.Job], error) {
-		return page(a.Jobs.List(ctx, viewer(ctx), in.Queue, in.State, in.cut()))
+		return page(a.Jobs.List(ctx, viewer(ctx), in.Queue, in.State, in.pageRequest()))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "retry-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/retry", Tags: tags,

@@ -96,10 +96,10 @@ func (f fakeJobs) Delete(ctx context.Context, who social.Identity, id string) er
 	return f.recordRefs(id).write(ctx, who)
 }
 
-func (f fakeJobs) List(ctx context.Context, who social.Identity, queue string, state social.JobState, cut social.PageRequest) (social.Page[social.Job], error) {
+func (f fakeJobs) List(ctx context.Context, who social.Identity, queue string, state social.JobState, pageReq social.PageRequest) (social.Page[social.Job], error) {
 	j := thumbnail
 	j.State = state
-	return social.Page[social.Job]{Items: []social.Job{j}, Next: "more"}, f.recordRefs(queue).do(ctx, who, cut)
+	return social.Page[social.Job]{Items: []social.Job{j}, Next: "more"}, f.recordRefs(queue).do(ctx, who, pageReq)
 }
 
 func (f fakeJobs) Queues(ctx context.Context, who social.Identity) ([]social.Queue, error) {

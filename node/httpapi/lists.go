@@ -15,8 +15,8 @@ type Lists interface {
 	Get(ctx context.Context, who social.Identity, id string) (social.List, error)
 	Rename(ctx context.Context, who social.Identity, id, title string) (social.List, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
-	List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.List], error)
-	Members(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error)
+	List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.List], error)
+	Members(ctx context.Context, who social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Add(ctx context.Context, who social.Identity, id, ref string) error
 	Remove(ctx context.Context, who social.Identity, id, ref string) error
 }
@@ -58,7 +58,7 @@ func (a *api) listRoutes() {
 		OperationID: "list-lists", Method: http.MethodGet, Path: "/v1/lists", Tags: tags,
 		Summary: "List your lists, oldest first",
 	}, func(ctx context.Context, in *Paging) (*pageReply[social.List], error) {
-		return page(a.Lists.List(ctx, viewer(ctx), in.cut()))
+		return page(a.Lists.List(ctx, viewer(ctx), in.pageRequest()))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "get-list", Method: http.MethodGet, Path: "/v1/lists/{id}", Tags: tags,
@@ -94,7 +94,7 @@ func (a *api) listMemberRoutes(tags []string) {
 		ListInput
 		Paging
 	}) (*pageReply[social.User], error) {
-		return page(a.Lists.Members(ctx, viewer(ctx), in.ID, in.cut()))
+		return page(a.Lists.Members(ctx, viewer(ctx), in.ID, in.pageRequest()))
 	})
 	for _, action := range []struct {
 		method, id, summary string
@@ -119,6 +119,6 @@ func (a *api) listMemberRoutes(tags []string) {
 		ListInput
 		PostFilter
 	}) (*rawReply, error) {
-		return a.pageOfPosts(a.Timelines.List(ctx, viewer(ctx), in.ID, in.filter(), in.cut()))
+		return a.pageOfPosts(a.Timelines.List(ctx, viewer(ctx), in.ID, in.filter(), in.pageRequest()))
 	})
 }

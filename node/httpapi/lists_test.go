@@ -25,11 +25,11 @@ func (f fakeLists) Rename(ctx context.Context, who social.Identity, id, title st
 func (f fakeLists) Delete(ctx context.Context, who social.Identity, id string) error {
 	return f.recordRefs(id).write(ctx, who)
 }
-func (f fakeLists) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.List], error) {
-	return social.Page[social.List]{Items: []social.List{friendsList}, Next: "more"}, f.do(ctx, who, cut)
+func (f fakeLists) List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.List], error) {
+	return social.Page[social.List]{Items: []social.List{friendsList}, Next: "more"}, f.do(ctx, who, pageReq)
 }
-func (f fakeLists) Members(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(id).do(ctx, who, cut)
+func (f fakeLists) Members(ctx context.Context, who social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(id).do(ctx, who, pageReq)
 }
 func (f fakeLists) Add(ctx context.Context, who social.Identity, id, ref string) error {
 	return f.recordRefs(id, ref).write(ctx, who)
@@ -38,8 +38,8 @@ func (f fakeLists) Remove(ctx context.Context, who social.Identity, id, ref stri
 	return f.recordRefs(id, ref).write(ctx, who)
 }
 
-func (f fakeTimelines) List(ctx context.Context, who social.Identity, list string, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(list).recordFilter(only).do(ctx, who, cut)
+func (f fakeTimelines) List(ctx context.Context, who social.Identity, list string, only social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.recordRefs(list).recordFilter(only).do(ctx, who, pageReq)
 }
 
 func TestListNeedsValidTitle(t *testing.T) {

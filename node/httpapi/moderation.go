@@ -15,9 +15,9 @@ import (
 // Moderation handles reports and moderator actions. It checks the caller's role.
 type Moderation interface {
 	Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error)
-	Reports(ctx context.Context, who social.Identity, state string, cut social.PageRequest) (social.Page[social.Report], store.Coverage, error)
+	Reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest) (social.Page[social.Report], store.Coverage, error)
 	Act(ctx context.Context, who social.Identity, in social.NewAction) (social.Action, error)
-	Log(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Action], store.Coverage, error)
+	Log(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Action], store.Coverage, error)
 	// File returns the id under which Media.Inspect opens media for a moderator.
 	File(ctx context.Context, who social.Identity, media string) (string, error)
 
@@ -34,7 +34,7 @@ type Moderation interface {
 	Filters(ctx context.Context, who social.Identity) ([]social.Filter, error)
 	AddFilter(ctx context.Context, who social.Identity, in social.NewFilter) (social.Filter, error)
 	RemoveFilter(ctx context.Context, who social.Identity, id string) error
-	Invites(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Invite], store.Coverage, error)
+	Invites(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Invite], store.Coverage, error)
 	Invite(ctx context.Context, who social.Identity, in social.NewInvite) (social.Invite, error)
 	EndInvite(ctx context.Context, who social.Identity, code string) error
 }
@@ -72,7 +72,7 @@ func (a *api) reportRoutes() {
 			Paging
 			State string `query:"state" enum:"open,resolved" default:"open"`
 		}) (*gatheredReply[social.Report], error) {
-			return gathered(a.Moderation.Reports(ctx, viewer(ctx), in.State, in.cut()))
+			return gathered(a.Moderation.Reports(ctx, viewer(ctx), in.State, in.pageRequest()))
 		})
 	register(a, accountOrOperator, moderationOp("count-reports", http.MethodGet, "queue", "Count the open reports, up to 100"),
 		func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
@@ -89,7 +89,7 @@ func (a *api) reportRoutes() {
 		})
 	register(a, accountOrOperator, moderationOp("list-actions", http.MethodGet, "log", "List the audit log, newest first"),
 		func(ctx context.Context, in *Paging) (*gatheredReply[social.Action], error) {
-			return gathered(a.Moderation.Log(ctx, viewer(ctx), in.cut()))
+			return gathered(a.Moderation.Log(ctx, viewer(ctx), in.pageRequest()))
 		})
 	register(a, accountOrOperator, moderationOp("inspect-user", http.MethodGet, "users/{user}", "Get an account, even if it is suspended or awaiting approval"),
 		func(ctx context.Context, in *UserInput) (*bodyReply[social.User], error) {
@@ -101,7 +101,7 @@ func (a *api) reportRoutes() {
 			if err != nil {
 				return nil, err
 			}
-			return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), u.ID, social.PostFilter{}, in.cut()))
+			return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), u.ID, social.PostFilter{}, in.pageRequest()))
 		})
 	register(a, accountOrOperator, moderationOp("give-reset-code", http.MethodPost, "users/{user}/reset", "Create a password reset code for an account, valid for a day"),
 		func(ctx context.Context, in *struct {
@@ -157,7 +157,7 @@ func (a *api) ruleRoutes() {
 		})
 	register(a, accountOrOperator, moderationOp("list-invites", http.MethodGet, "invites", "List invitations, newest first"),
 		func(ctx context.Context, in *Paging) (*gatheredReply[social.Invite], error) {
-			return gathered(a.Moderation.Invites(ctx, viewer(ctx), in.cut()))
+			return gathered(a.Moderation.Invites(ctx, viewer(ctx), in.pageRequest()))
 		})
 	register(a, accountOrOperator, moderationOp("invite", http.MethodPost, "invites", "Create an invitation with a use limit and an expiry"),
 		func(ctx context.Context, in *struct {

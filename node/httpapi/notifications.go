@@ -12,7 +12,7 @@ import (
 
 // Notifications manages notifications and channels.
 type Notifications interface {
-	List(ctx context.Context, who social.Identity, grouped bool, cut social.PageRequest) (social.NotificationPage[*social.Post], error)
+	List(ctx context.Context, who social.Identity, grouped bool, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error)
 	Unread(ctx context.Context, who social.Identity) (int, error)
 	Read(ctx context.Context, who social.Identity, upTo string) error
 	Dismiss(ctx context.Context, who social.Identity, id string) error
@@ -21,7 +21,7 @@ type Notifications interface {
 	Mark(ctx context.Context, who social.Identity, timeline, id string) (social.Marker, error)
 	Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error)
 	Prefer(ctx context.Context, who social.Identity, change social.NotificationPreferences) (social.NotificationPreferences, error)
-	History(ctx context.Context, viewer social.Identity, channel string, cut social.PageRequest) (social.Page[social.ChannelMessage], error)
+	History(ctx context.Context, viewer social.Identity, channel string, pageReq social.PageRequest) (social.Page[social.ChannelMessage], error)
 }
 
 // notificationKindEnum stands for social.NotificationKind in the OpenAPI document.
@@ -141,7 +141,7 @@ func (a *api) channelRoutes() {
 		Channel string `path:"channel" maxLength:"64"`
 		Paging
 	}) (*pageReply[social.ChannelMessage], error) {
-		return page(a.Notifications.History(ctx, viewer(ctx), in.Channel, in.cut()))
+		return page(a.Notifications.History(ctx, viewer(ctx), in.Channel, in.pageRequest()))
 	})
 }
 
@@ -157,7 +157,7 @@ func (a *api) notifications(ctx context.Context, in *struct {
 	Paging
 	Grouped bool `query:"grouped" default:"true" doc:"Whether similar notifications are combined into one item."`
 }) (*rawReply, error) {
-	p, err := a.Notifications.List(ctx, viewer(ctx), in.Grouped, in.cut())
+	p, err := a.Notifications.List(ctx, viewer(ctx), in.Grouped, in.pageRequest())
 	if err != nil {
 		return nil, err
 	}

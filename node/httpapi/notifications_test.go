@@ -13,7 +13,7 @@ import (
 
 type fakeNotifications struct{ *fakeBackend }
 
-func (f fakeNotifications) List(ctx context.Context, who social.Identity, grouped bool, cut social.PageRequest) (social.NotificationPage[*social.Post], error) {
+func (f fakeNotifications) List(ctx context.Context, who social.Identity, grouped bool, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error) {
 	n := social.Notification[*social.Post]{
 		ID: postID, Kind: social.NotifyLike, Actors: []social.User{alice}, Count: 1, Post: &hello, CreatedAt: madeAt,
 	}
@@ -23,7 +23,7 @@ func (f fakeNotifications) List(ctx context.Context, who social.Identity, groupe
 	p := social.NotificationPage[*social.Post]{Unread: 3}
 	p.Next = "more"
 	p.Items = []social.Notification[*social.Post]{n, {ID: postID, Kind: social.NotifyFollow, Actors: []social.User{alice}, Count: 1}}
-	return p, f.do(ctx, who, cut)
+	return p, f.do(ctx, who, pageReq)
 }
 func (f fakeNotifications) Unread(ctx context.Context, who social.Identity) (int, error) {
 	return 3, f.do(ctx, who, social.PageRequest{})
@@ -53,8 +53,8 @@ func (f fakeNotifications) Publish(ctx context.Context, who social.Identity, in 
 	m := social.ChannelMessage{ID: postID, Channel: in.Channel, Author: who.User, Message: in.Message + in.Key, CreatedAt: madeAt}
 	return m, f.write(ctx, who)
 }
-func (f fakeNotifications) History(ctx context.Context, viewer social.Identity, channel string, cut social.PageRequest) (social.Page[social.ChannelMessage], error) {
-	return social.Page[social.ChannelMessage]{Next: "more"}, f.recordRefs(channel).do(ctx, viewer, cut)
+func (f fakeNotifications) History(ctx context.Context, viewer social.Identity, channel string, pageReq social.PageRequest) (social.Page[social.ChannelMessage], error) {
+	return social.Page[social.ChannelMessage]{Next: "more"}, f.recordRefs(channel).do(ctx, viewer, pageReq)
 }
 
 func TestNotificationsIncludePostAndAreGroupedByDefault(t *testing.T) {

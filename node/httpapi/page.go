@@ -48,7 +48,9 @@ type Paging struct {
 	Cursor string `query:"cursor" maxLength:"2048" doc:"The next value of the previous page or, for lists of posts, the prev value of the following one."`
 }
 
-func (p Paging) cut() social.PageRequest { return social.PageRequest{Cursor: p.Cursor, Limit: p.Limit} }
+func (p Paging) pageRequest() social.PageRequest {
+	return social.PageRequest{Cursor: p.Cursor, Limit: p.Limit}
+}
 
 // pageReply is a page that huma encodes.
 type pageReply[T any] struct{ Body social.Page[T] }

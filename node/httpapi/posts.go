@@ -59,7 +59,7 @@ func (a *api) postRoutes() {
 		PostSpan
 		TagFilter
 	}) (*rawReply, error) {
-		return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), in.User, in.filter("", in.Tag), in.cut()))
+		return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), in.User, in.filter("", in.Tag), in.pageRequest()))
 	})
 }
 
@@ -166,7 +166,7 @@ func (a *api) markRoutes() {
 		OperationID: "get-post-history", Method: http.MethodGet, Path: "/v1/posts/{id}/history", Tags: []string{"posts"},
 		Summary: "List all versions of a post's text, newest first",
 	}, func(ctx context.Context, in *PartsInput) (*pageReply[social.PostVersion], error) {
-		return page(a.Posts.History(ctx, viewer(ctx), in.ID, in.cut()))
+		return page(a.Posts.History(ctx, viewer(ctx), in.ID, in.pageRequest()))
 	})
 }
 
@@ -185,7 +185,7 @@ func (a *api) collectionRoutes() {
 	register(a, account, listing("list-bookmarks", "/v1/bookmarks", "List your bookmarks"), a.saved(social.MarkBookmark, a.Posts.Bookmarks))
 	register(a, account, listing("list-liked", "/v1/likes", "List the posts that you liked"), a.saved(social.MarkLike, a.Posts.Liked))
 	register(a, visitor, listing("list-pins", "/v1/users/{user}/pins", "List the posts that an account has pinned"), func(ctx context.Context, in *RelationInput) (*rawReply, error) {
-		return a.pageOfPosts(a.Posts.Pinned(ctx, viewer(ctx), in.User, social.PostFilter{}, in.cut()))
+		return a.pageOfPosts(a.Posts.Pinned(ctx, viewer(ctx), in.User, social.PostFilter{}, in.pageRequest()))
 	})
 }
 
@@ -199,9 +199,9 @@ type SavedInput struct {
 func (a *api) saved(mark social.MarkKind, byPost func(context.Context, social.Identity, social.PageRequest) (social.Page[*social.Post], error)) func(context.Context, *SavedInput) (*rawReply, error) {
 	return func(ctx context.Context, in *SavedInput) (*rawReply, error) {
 		if in.Sort == "saved" {
-			return a.pageOfPosts(a.Posts.Saved(ctx, viewer(ctx), mark, "", in.cut()))
+			return a.pageOfPosts(a.Posts.Saved(ctx, viewer(ctx), mark, "", in.pageRequest()))
 		}
-		return a.pageOfPosts(byPost(ctx, viewer(ctx), in.cut()))
+		return a.pageOfPosts(byPost(ctx, viewer(ctx), in.pageRequest()))
 	}
 }
 
@@ -248,12 +248,12 @@ func (a *api) markers(name, summary string, list func(context.Context, social.Id
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/posts/{id}/" + name, Tags: []string{"posts"},
 		Summary: summary, Description: onReposts,
 	}, func(ctx context.Context, in *PartsInput) (*pageReply[social.User], error) {
-		return page(list(ctx, viewer(ctx), in.ID, in.cut()))
+		return page(list(ctx, viewer(ctx), in.ID, in.pageRequest()))
 	})
 }
 
 func (a *api) thread(ctx context.Context, in *PartsInput) (*rawReply, error) {
-	t, err := a.Posts.Thread(ctx, viewer(ctx), in.ID, in.cut())
+	t, err := a.Posts.Thread(ctx, viewer(ctx), in.ID, in.pageRequest())
 	if err != nil {
 		return nil, err
 	}

@@ -16,9 +16,9 @@ import (
 
 // Search searches posts, users and hashtags, and returns how many partitions answered.
 type Search interface {
-	Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[search.Finding], store.Coverage, error)
-	Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[social.User], store.Coverage, error)
-	Tags(ctx context.Context, in social.Search, cut social.PageRequest) (social.Page[social.TagFinding], store.Coverage, error)
+	Posts(ctx context.Context, viewer social.Identity, in social.Search, pageReq social.PageRequest) (social.Page[search.Finding], store.Coverage, error)
+	Users(ctx context.Context, viewer social.Identity, in social.Search, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error)
+	Tags(ctx context.Context, in social.Search, pageReq social.PageRequest) (social.Page[social.TagFinding], store.Coverage, error)
 }
 
 const searchHelp = "Posts: words match in any grammatical form, ignoring case and accents. With up to four words, all must match; with more, at least " +
@@ -73,13 +73,13 @@ func (a *api) search(ctx context.Context, in *SearchInput) (*rawReply, error) {
 	}
 	switch in.Type {
 	case social.SearchUsers:
-		p, shards, err := a.Search.Users(ctx, viewer(ctx), s, in.cut())
+		p, shards, err := a.Search.Users(ctx, viewer(ctx), s, in.pageRequest())
 		return found(in.Type, p, shards, err)
 	case social.SearchTags:
-		p, shards, err := a.Search.Tags(ctx, s, in.cut())
+		p, shards, err := a.Search.Tags(ctx, s, in.pageRequest())
 		return found(in.Type, p, shards, err)
 	default:
-		p, shards, err := a.Search.Posts(ctx, viewer(ctx), s, in.cut())
+		p, shards, err := a.Search.Posts(ctx, viewer(ctx), s, in.pageRequest())
 		encoded := social.Page[social.SearchHit]{Items: make([]social.SearchHit, len(p.Items)), Next: p.Next, Prev: p.Prev}
 		for i := 0; i < len(p.Items) && err == nil; i++ {
 			encoded.Items[i].Highlight = p.Items[i].Highlight

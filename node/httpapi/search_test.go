@@ -19,20 +19,20 @@ type fakeSearch struct{ *fakeBackend }
 
 var shards = store.Coverage{Asked: 256, Answered: 250}
 
-func (f fakeSearch) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[search.Finding], store.Coverage, error) {
+func (f fakeSearch) Posts(ctx context.Context, viewer social.Identity, in social.Search, pageReq social.PageRequest) (social.Page[search.Finding], store.Coverage, error) {
 	f.search = in
 	found := search.Finding{Post: &hello, Highlight: "<mark>hello</mark> &lt;b&gt;"}
-	return social.Page[search.Finding]{Items: []search.Finding{found}, Next: "more"}, shards, f.do(ctx, viewer, cut)
+	return social.Page[search.Finding]{Items: []search.Finding{found}, Next: "more"}, shards, f.do(ctx, viewer, pageReq)
 }
 
-func (f fakeSearch) Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
+func (f fakeSearch) Users(ctx context.Context, viewer social.Identity, in social.Search, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	f.search = in
-	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, shards, f.do(ctx, viewer, cut)
+	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, shards, f.do(ctx, viewer, pageReq)
 }
 
-func (f fakeSearch) Tags(ctx context.Context, in social.Search, cut social.PageRequest) (social.Page[social.TagFinding], store.Coverage, error) {
+func (f fakeSearch) Tags(ctx context.Context, in social.Search, pageReq social.PageRequest) (social.Page[social.TagFinding], store.Coverage, error) {
 	f.search = in
-	return social.Page[social.TagFinding]{}, shards, f.do(ctx, social.Identity{}, cut)
+	return social.Page[social.TagFinding]{}, shards, f.do(ctx, social.Identity{}, pageReq)
 }
 
 func TestSearchReadsFiltersFromURLAndReturnsPageByType(t *testing.T) {

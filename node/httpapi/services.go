@@ -15,7 +15,7 @@ import (
 type Users interface {
 	Create(ctx context.Context, in social.NewUser) (social.Session, error)
 	LogIn(ctx context.Context, username, password, code, device string) (social.Session, error)
-	LogIns(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.LogIn], error)
+	LogIns(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.LogIn], error)
 	// Renew returns another token for the same login. If the login has no device name, it gets
 	// device.
 	Renew(ctx context.Context, who social.Identity, device string) (token string, expires time.Time, err error)
@@ -25,7 +25,7 @@ type Users interface {
 	Get(ctx context.Context, ref string) (social.User, error)
 	Update(ctx context.Context, who social.Identity, ref string, in social.UserPatch) (social.User, error)
 	Delete(ctx context.Context, who social.Identity, ref string) error
-	List(ctx context.Context, cut social.PageRequest) (social.Page[social.User], store.Coverage, error)
+	List(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error)
 	// GetMany returns the users with the given ids, in order, omitting those that do not exist.
 	GetMany(ctx context.Context, ids []string) ([]social.User, error)
 	SetPassword(ctx context.Context, who social.Identity, ref, current, next string) error
@@ -49,32 +49,32 @@ type Takeout interface {
 type Graph interface {
 	Follow(ctx context.Context, who social.Identity, ref, other string) error
 	Unfollow(ctx context.Context, who social.Identity, ref, other string) error
-	Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error)
-	Followers(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error)
-	Mutuals(ctx context.Context, ref, other string, cut social.PageRequest) (social.Page[social.User], error)
-	Suggestions(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.Suggestion], error)
+	Following(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Followers(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Mutuals(ctx context.Context, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Suggestions(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Suggestion], error)
 	Path(ctx context.Context, ref, other string) ([]social.User, error)
 	// Counts takes a user id.
 	Counts(ctx context.Context, user string) (social.RelationCounts, error)
 
-	FollowRequests(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error)
+	FollowRequests(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Approve(ctx context.Context, who social.Identity, ref, other string) error
 	Decline(ctx context.Context, who social.Identity, ref, other string) error
 	RemoveFollower(ctx context.Context, who social.Identity, ref, other string) error
 
 	Befriend(ctx context.Context, who social.Identity, ref, friend string) (social.Friendship, error)
 	Unfriend(ctx context.Context, who social.Identity, ref, other string) error
-	Friends(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error)
-	Requests(ctx context.Context, who social.Identity, ref string, d social.RequestDirection, cut social.PageRequest) (social.Page[social.User], error)
+	Friends(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Requests(ctx context.Context, who social.Identity, ref string, d social.RequestDirection, pageReq social.PageRequest) (social.Page[social.User], error)
 	Relation(ctx context.Context, who social.Identity, ref, other string) (social.Relation, error)
 	Relations(ctx context.Context, who social.Identity, ids []string) ([]social.Related, error)
 
 	Block(ctx context.Context, who social.Identity, ref, other string) error
 	Unblock(ctx context.Context, who social.Identity, ref, other string) error
-	Blocks(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error)
+	Blocks(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Mute(ctx context.Context, who social.Identity, ref, other string) error
 	Unmute(ctx context.Context, who social.Identity, ref, other string) error
-	Mutes(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error)
+	Mutes(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 }
 
 // Publishing handles the actions that count against the posting rate limit.
@@ -93,12 +93,12 @@ type Posts interface {
 	View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error)
 	Revise(ctx context.Context, who social.Identity, id string, patch social.PostPatch) (social.Post, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
-	ByAuthor(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error)
+	ByAuthor(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error)
 	Like(ctx context.Context, who social.Identity, id string) error
 	Unlike(ctx context.Context, who social.Identity, id string) error
 	Unrepost(ctx context.Context, who social.Identity, id string) error
-	Likes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error)
-	Reposts(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error)
+	Likes(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Reposts(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Vote(ctx context.Context, who social.Identity, id string, choices []int) error
 	Bookmark(ctx context.Context, who social.Identity, id string) error
 	Unbookmark(ctx context.Context, who social.Identity, id string) error
@@ -106,16 +106,16 @@ type Posts interface {
 	MuteThread(ctx context.Context, who social.Identity, id string) error
 	UnmuteThread(ctx context.Context, who social.Identity, id string) error
 	Unpin(ctx context.Context, who social.Identity, id string) error
-	Bookmarks(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error)
-	Liked(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error)
+	Bookmarks(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[*social.Post], error)
+	Liked(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[*social.Post], error)
 	// Saved lists likes or bookmarks by the time at which they were made.
-	Saved(ctx context.Context, who social.Identity, mark social.MarkKind, since string, cut social.PageRequest) (social.Page[*social.Post], error)
+	Saved(ctx context.Context, who social.Identity, mark social.MarkKind, since string, pageReq social.PageRequest) (social.Page[*social.Post], error)
 	FollowTag(ctx context.Context, who social.Identity, tag string) error
 	UnfollowTag(ctx context.Context, who social.Identity, tag string) error
 	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
-	Pinned(ctx context.Context, who social.Identity, ref string, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error)
-	Thread(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Thread[*social.Post], error)
-	History(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.PostVersion], error)
+	Pinned(ctx context.Context, who social.Identity, ref string, only social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error)
+	Thread(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Thread[*social.Post], error)
+	History(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.PostVersion], error)
 }
 
 // Media stores the images, video and audio of posts and profiles.
@@ -140,12 +140,12 @@ type Previews interface {
 
 // Timelines returns pages of posts, newest first.
 type Timelines interface {
-	Home(ctx context.Context, who social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error)
-	Mentions(ctx context.Context, who social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error)
-	Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error)
+	Home(ctx context.Context, who social.Identity, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error)
+	Mentions(ctx context.Context, who social.Identity, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error)
+	Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error)
 	// List returns the posts of the accounts in one of the caller's lists.
-	List(ctx context.Context, who social.Identity, list string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error)
-	Public(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], store.Coverage, error)
+	List(ctx context.Context, who social.Identity, list string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error)
+	Public(ctx context.Context, viewer social.Identity, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], store.Coverage, error)
 }
 
 // Cluster returns the state of the cluster as the node sees it, and executes operators'

@@ -55,7 +55,7 @@ func (a *api) sessionRoutes() {
 		Summary:     "List your logins, newest first",
 		Description: "Lists at most 100 logins. Beyond that, those that expire first are omitted but stay valid. Logins from before an upgrade are listed once they are renewed.",
 	}, func(ctx context.Context, in *Paging) (*pageReply[social.LogIn], error) {
-		return page(a.Users.LogIns(ctx, viewer(ctx), in.cut()))
+		return page(a.Users.LogIns(ctx, viewer(ctx), in.pageRequest()))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "end-session", Method: http.MethodDelete, Path: "/v1/sessions/{id}", Tags: tags,

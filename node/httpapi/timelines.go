@@ -65,13 +65,13 @@ func (a *api) timelineRoutes() {
 		OperationID: "home-timeline", Method: http.MethodGet, Path: "/v1/timelines/home", Tags: tags,
 		Summary: "List the posts of the accounts and hashtags you follow, newest first", Description: directions,
 	}), func(ctx context.Context, in *PostFilter) (*rawReply, error) {
-		return a.pageOfPosts(a.Timelines.Home(ctx, viewer(ctx), in.filter(), in.cut()))
+		return a.pageOfPosts(a.Timelines.Home(ctx, viewer(ctx), in.filter(), in.pageRequest()))
 	})
 	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "mentions-timeline", Method: http.MethodGet, Path: "/v1/timelines/mentions", Tags: tags,
 		Summary: "List the posts that mention you, newest first", Description: directions,
 	}), func(ctx context.Context, in *PostFilter) (*rawReply, error) {
-		return a.pageOfPosts(a.Timelines.Mentions(ctx, viewer(ctx), in.filter(), in.cut()))
+		return a.pageOfPosts(a.Timelines.Mentions(ctx, viewer(ctx), in.filter(), in.pageRequest()))
 	})
 	register(a, visitor, replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "tag-timeline", Method: http.MethodGet, Path: "/v1/timelines/tags/{tag}", Tags: tags,
@@ -81,7 +81,7 @@ func (a *api) timelineRoutes() {
 		PostSpan
 		AuthorFilter
 	}) (*rawReply, error) {
-		return a.pageOfPosts(a.Timelines.Tagged(ctx, viewer(ctx), in.Of, in.filter(in.Author, ""), in.cut()))
+		return a.pageOfPosts(a.Timelines.Tagged(ctx, viewer(ctx), in.Of, in.filter(in.Author, ""), in.pageRequest()))
 	})
 	register(a, visitor, replies[apitypes.PublicPage](a, huma.Operation{
 		OperationID: "public-timeline", Method: http.MethodGet, Path: "/v1/timelines/public", Tags: tags,
@@ -123,7 +123,7 @@ func (a *api) followedTagRoutes() {
 }
 
 func (a *api) publicTimeline(ctx context.Context, in *PostFilter) (*rawReply, error) {
-	p, shards, err := a.Timelines.Public(ctx, viewer(ctx), in.filter(), in.cut())
+	p, shards, err := a.Timelines.Public(ctx, viewer(ctx), in.filter(), in.pageRequest())
 	if err != nil {
 		return nil, err
 	}

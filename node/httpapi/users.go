@@ -105,7 +105,7 @@ func (a *api) listUsers(ctx context.Context, in *struct {
 		}
 		return &usersReply{apitypes.UsersPage{Page: social.Page[social.User]{Items: users}}}, err
 	}
-	p, shards, err := a.Users.List(ctx, in.cut())
+	p, shards, err := a.Users.List(ctx, in.pageRequest())
 	return &usersReply{apitypes.UsersPage{Page: p, Shards: shards}}, err
 }
 

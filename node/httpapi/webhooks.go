@@ -13,13 +13,13 @@ import (
 type Webhooks interface {
 	Create(ctx context.Context, who social.Identity, in social.NewWebhook) (social.Webhook, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.Webhook, error)
-	List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Webhook], error)
+	List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Webhook], error)
 	Update(ctx context.Context, who social.Identity, id string, patch social.WebhookPatch) (social.Webhook, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
 	Rotate(ctx context.Context, who social.Identity, id, key string) (social.Webhook, error)
 	Test(ctx context.Context, who social.Identity, id, key string) (social.WebhookDelivery, error)
 	// Deliveries lists the deliveries in a state, or all if state is empty.
-	Deliveries(ctx context.Context, who social.Identity, id string, state social.DeliveryState, cut social.PageRequest) (social.Page[social.WebhookDelivery], error)
+	Deliveries(ctx context.Context, who social.Identity, id string, state social.DeliveryState, pageReq social.PageRequest) (social.Page[social.WebhookDelivery], error)
 	Redeliver(ctx context.Context, who social.Identity, id, delivery string) (social.WebhookDelivery, error)
 }
 
@@ -69,7 +69,7 @@ func (a *api) webhookRoutes() {
 		OperationID: "list-webhooks", Method: http.MethodGet, Path: "/v1/webhooks", Tags: tags,
 		Summary: "List your webhooks, oldest first",
 	}, func(ctx context.Context, in *Paging) (*pageReply[social.Webhook], error) {
-		return page(a.Webhooks.List(ctx, viewer(ctx), in.cut()))
+		return page(a.Webhooks.List(ctx, viewer(ctx), in.pageRequest()))
 	})
 	register(a, accountOrOperator, huma.Operation{
 		OperationID: "get-webhook", Method: http.MethodGet, Path: "/v1/webhooks/{id}", Tags: tags,
@@ -129,7 +129,7 @@ func (a *api) deliveryRoutes(tags []string) {
 		State social.DeliveryState `query:"state" enum:"pending,delivered,dead" doc:"Only deliveries in this state."`
 		Paging
 	}) (*pageReply[social.WebhookDelivery], error) {
-		return page(a.Webhooks.Deliveries(ctx, viewer(ctx), in.ID, in.State, in.cut()))
+		return page(a.Webhooks.Deliveries(ctx, viewer(ctx), in.ID, in.State, in.pageRequest()))
 	})
 	register(a, accountOrOperator, huma.Operation{
 		OperationID: "redeliver", Method: http.MethodPost, Path: "/v1/webhooks/{id}/deliveries/{delivery}/redeliver", Tags: tags,

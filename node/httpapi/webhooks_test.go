@@ -18,8 +18,8 @@ func (f fakeWebhooks) Create(ctx context.Context, who social.Identity, _ social.
 func (f fakeWebhooks) Get(ctx context.Context, who social.Identity, id string) (social.Webhook, error) {
 	return someWebhook, f.recordRefs(id).do(ctx, who, social.PageRequest{})
 }
-func (f fakeWebhooks) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Webhook], error) {
-	return social.Page[social.Webhook]{Items: []social.Webhook{someWebhook}, Next: "more"}, f.do(ctx, who, cut)
+func (f fakeWebhooks) List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Webhook], error) {
+	return social.Page[social.Webhook]{Items: []social.Webhook{someWebhook}, Next: "more"}, f.do(ctx, who, pageReq)
 }
 func (f fakeWebhooks) Update(ctx context.Context, who social.Identity, id string, _ social.WebhookPatch) (social.Webhook, error) {
 	return someWebhook, f.recordRefs(id).write(ctx, who)
@@ -33,8 +33,8 @@ func (f fakeWebhooks) Rotate(ctx context.Context, who social.Identity, id, _ str
 func (f fakeWebhooks) Test(ctx context.Context, who social.Identity, id, _ string) (social.WebhookDelivery, error) {
 	return someDelivery, f.recordRefs(id).write(ctx, who)
 }
-func (f fakeWebhooks) Deliveries(ctx context.Context, who social.Identity, id string, _ social.DeliveryState, cut social.PageRequest) (social.Page[social.WebhookDelivery], error) {
-	return social.Page[social.WebhookDelivery]{Items: []social.WebhookDelivery{}, Next: "more"}, f.recordRefs(id).do(ctx, who, cut)
+func (f fakeWebhooks) Deliveries(ctx context.Context, who social.Identity, id string, _ social.DeliveryState, pageReq social.PageRequest) (social.Page[social.WebhookDelivery], error) {
+	return social.Page[social.WebhookDelivery]{Items: []social.WebhookDelivery{}, Next: "more"}, f.recordRefs(id).do(ctx, who, pageReq)
 }
 func (f fakeWebhooks) Redeliver(ctx context.Context, who social.Identity, id, delivery string) (social.WebhookDelivery, error) {
 	return someDelivery, f.recordRefs(id, delivery).write(ctx, who)

@@ -48,12 +48,12 @@ var unmuted = social.PostFilter{Unmuted: true, Context: social.InThread}
 
 // List lists the user's conversations, those with the newest posts first. It considers only the
 // user's newest social.MaxDirect direct posts.
-func (s *Service) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[conversation], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[conversation], error) {
 	page := social.Page[conversation]{Items: []conversation{}}
 	if who.Anonymous() {
 		return page, anonymous()
 	}
-	cut, err := schema.Verify(cut)
+	pageReq, err := schema.Verify(pageReq)
 	if err == nil {
 		err = s.backfill(store.WithRequest(ctx, nil), who) // a read must not add writes to the session
 	}
@@ -63,12 +63,12 @@ func (s *Service) List(ctx context.Context, who social.Identity, cut social.Page
 	// The posts newer than the cursor determine which conversations were on earlier pages, so each
 	// page scans them again.
 	found := latest{Service: s, who: who, seen: map[string]bool{}}
-	for after := ""; len(found.last) <= cut.Limit && found.examined < social.MaxDirect; {
+	for after := ""; len(found.last) <= pageReq.Limit && found.examined < social.MaxDirect; {
 		rows, err := s.scan(ctx, who, after, true, chunk)
 		if err != nil {
 			return page, err
 		}
-		if err := found.add(ctx, rows, cut.Cursor); err != nil {
+		if err := found.add(ctx, rows, pageReq.Cursor); err != nil {
 			return page, err
 		}
 		if len(rows) < chunk {
@@ -76,9 +76,9 @@ func (s *Service) List(ctx context.Context, who social.Identity, cut social.Page
 		}
 		after = rows[len(rows)-1].id
 	}
-	if len(found.last) > cut.Limit {
-		found.last = found.last[:cut.Limit]
-		page.Next = found.last[cut.Limit-1].id
+	if len(found.last) > pageReq.Limit {
+		found.last = found.last[:pageReq.Limit]
+		page.Next = found.last[pageReq.Limit-1].id
 	}
 	page.Items, err = s.render(ctx, who, found.last)
 	return page, err
@@ -206,7 +206,7 @@ func others(user string, people []string) []string {
 
 // Posts lists the posts of one of the user's conversations, newest first, as the JSON of
 // social.Post.
-func (s *Service) Posts(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error) {
+func (s *Service) Posts(ctx context.Context, who social.Identity, id string, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	if _, err := s.newest(ctx, who, id); err != nil {
 		return social.Page[*social.Post]{Items: []*social.Post{}}, err
 	}
@@ -218,7 +218,7 @@ func (s *Service) Posts(ctx context.Context, who social.Identity, id string, cut
 			return s.posts.Select(ctx, who, ids, unmuted)
 		},
 		Hidden: func(post *social.Post) bool { return post == nil },
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 }
 
 // within returns up to limit posts of a conversation, starting after the given post.

@@ -79,8 +79,8 @@ func (w *world) sendDirect(who social.Identity, text string, to ...string) (post
 func (w *world) wantList(who social.Identity, want ...string) {
 	w.t.Helper()
 	var got []string
-	for cut, more := (social.PageRequest{Limit: 1}), true; more; more = cut.Cursor != "" {
-		page := mustGet(w.List(w.ctx, who, cut))
+	for pageReq, more := (social.PageRequest{Limit: 1}), true; more; more = pageReq.Cursor != "" {
+		page := mustGet(w.List(w.ctx, who, pageReq))
 		for _, c := range page.Items {
 			var names []string
 			for _, u := range c.People {
@@ -89,7 +89,7 @@ func (w *world) wantList(who social.Identity, want ...string) {
 			slices.Sort(names)
 			got = append(got, strings.Join(names, ",")+": "+c.LastPost.Text+map[bool]string{true: " *"}[c.Unread])
 		}
-		cut.Cursor = page.Next
+		pageReq.Cursor = page.Next
 	}
 	if !slices.Equal(got, want) {
 		w.t.Errorf("the conversations are %q, want %q", got, want)

@@ -21,8 +21,8 @@ func (w *fixture) conversations() *conversations.Service {
 // if unread. It reads them in pages of two.
 func (w *fixture) conversationsOf(who social.Identity) (all []string) {
 	w.t.Helper()
-	for cut := (social.PageRequest{Limit: 2}); ; {
-		page, err := w.conversations().List(w.t.Context(), who, cut)
+	for pageReq := (social.PageRequest{Limit: 2}); ; {
+		page, err := w.conversations().List(w.t.Context(), who, pageReq)
 		w.must(err)
 		for _, c := range page.Items {
 			var names []string
@@ -36,7 +36,7 @@ func (w *fixture) conversationsOf(who social.Identity) (all []string) {
 			}
 			all = append(all, line)
 		}
-		if cut.Cursor = page.Next; cut.Cursor == "" {
+		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 			return all
 		}
 	}

@@ -287,7 +287,7 @@ func (a *actions) lists(viewer social.Identity) {
 	a.t.Helper()
 	ctx, me := a.t.Context(), viewer.User
 	type page = social.Page[*social.Post]
-	type lister = func(f social.PostFilter, cut social.PageRequest) (page, error)
+	type lister = func(f social.PostFilter, pageReq social.PageRequest) (page, error)
 	check := func(what string, get lister, rule func(social.Post) bool) {
 		replies := true
 		for _, f := range []social.PostFilter{{}, {Tag: "tag1"}, {Author: "@p1"}, {Replies: &replies}} {
@@ -299,20 +299,20 @@ func (a *actions) lists(viewer social.Identity) {
 				return rule(p) && (f.Tag == "" || slices.Contains(subject.Tags, f.Tag)) &&
 					(f.Author == "" || p.Author == a.n.people[1].User) && (f.Replies == nil || a.n.parent(me, p) != "")
 			})
-			a.bothWays(fmt.Sprintf("%s of %.6s with %+v", what, me, f), func(cut social.PageRequest) (page, error) { return get(f, cut) }, want)
+			a.bothWays(fmt.Sprintf("%s of %.6s with %+v", what, me, f), func(pageReq social.PageRequest) (page, error) { return get(f, pageReq) }, want)
 		}
 	}
-	check("public", func(f social.PostFilter, cut social.PageRequest) (page, error) {
-		p, _, err := a.timelines.Public(ctx, viewer, f, cut)
+	check("public", func(f social.PostFilter, pageReq social.PageRequest) (page, error) {
+		p, _, err := a.timelines.Public(ctx, viewer, f, pageReq)
 		return p, err
 	}, func(p social.Post) bool { return written(p) && p.Visibility == social.Public })
-	check("author", func(f social.PostFilter, cut social.PageRequest) (page, error) {
+	check("author", func(f social.PostFilter, pageReq social.PageRequest) (page, error) {
 		f.Author = ""
-		return a.posts.ByAuthor(ctx, viewer, "@p1", f, cut)
+		return a.posts.ByAuthor(ctx, viewer, "@p1", f, pageReq)
 	}, func(p social.Post) bool { return p.Author == a.n.people[1].User })
-	check("tag", func(f social.PostFilter, cut social.PageRequest) (page, error) {
+	check("tag", func(f social.PostFilter, pageReq social.PageRequest) (page, error) {
 		f.Tag = ""
-		return a.timelines.Tagged(ctx, viewer, "TAG1", f, cut)
+		return a.timelines.Tagged(ctx, viewer, "TAG1", f, pageReq)
 	}, func(p social.Post) bool {
 		return p.Visibility == social.Public && slices.Contains(p.Tags, "tag1")
 	})
@@ -320,37 +320,37 @@ func (a *actions) lists(viewer social.Identity) {
 		return
 	}
 	homes := a.n.home(me)
-	check("home", func(f social.PostFilter, cut social.PageRequest) (page, error) {
-		return a.timelines.Home(ctx, viewer, f, cut)
+	check("home", func(f social.PostFilter, pageReq social.PageRequest) (page, error) {
+		return a.timelines.Home(ctx, viewer, f, pageReq)
 	}, func(p social.Post) bool { return slices.Contains(homes, p.ID) })
-	check("mentions", func(f social.PostFilter, cut social.PageRequest) (page, error) {
-		return a.timelines.Mentions(ctx, viewer, f, cut)
+	check("mentions", func(f social.PostFilter, pageReq social.PageRequest) (page, error) {
+		return a.timelines.Mentions(ctx, viewer, f, pageReq)
 	}, func(p social.Post) bool { return p.Author != me && slices.Contains(p.Mentions, me) })
 }
 
 // bothWays reads a list forwards by next and backwards by prev.
 func (a *actions) bothWays(what string, get func(social.PageRequest) (social.Page[*social.Post], error), want []string) {
 	a.t.Helper()
-	cut := social.PageRequest{Limit: 1 + a.random.IntN(30)}
+	pageReq := social.PageRequest{Limit: 1 + a.random.IntN(30)}
 	var down, up, lowest []string
 	for {
-		p, err := get(cut)
+		p, err := get(pageReq)
 		a.must(err)
 		down = append(down, a.ids(p.Items)...)
 		if p.Next == "" {
-			lowest, cut.Cursor = a.ids(p.Items), p.Prev
+			lowest, pageReq.Cursor = a.ids(p.Items), p.Prev
 			break
 		}
-		cut.Cursor = p.Next
+		pageReq.Cursor = p.Next
 	}
 	wantIDs(a.t, what, down, want)
-	for cut.Cursor != "" {
-		p, err := get(cut)
+	for pageReq.Cursor != "" {
+		p, err := get(pageReq)
 		a.must(err)
 		if len(p.Items) == 0 {
 			break
 		}
-		up, cut.Cursor = append(a.ids(p.Items), up...), p.Prev
+		up, pageReq.Cursor = append(a.ids(p.Items), up...), p.Prev
 	}
 	wantIDs(a.t, what+", upwards", append(up, lowest...), want)
 }
@@ -390,11 +390,11 @@ func (a *actions) compareOne(viewer social.Identity, id string, p social.Post) {
 		a.t.Errorf("%s is liked by its viewer: %t", id, got.Viewer.Liked)
 	}
 	var below []string
-	for cut := (social.PageRequest{Limit: 1 + a.random.IntN(10)}); ; {
-		thread, err := a.posts.Thread(a.t.Context(), viewer, id, cut)
+	for pageReq := (social.PageRequest{Limit: 1 + a.random.IntN(10)}); ; {
+		thread, err := a.posts.Thread(a.t.Context(), viewer, id, pageReq)
 		a.must(err)
 		below = append(below, a.ids(thread.Descendants)...)
-		if cut.Cursor = thread.Next; thread.Next == "" {
+		if pageReq.Cursor = thread.Next; thread.Next == "" {
 			break
 		}
 	}

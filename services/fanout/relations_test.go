@@ -124,13 +124,13 @@ func (w *fixture) do(what string, e edge) error {
 func (w *fixture) ids(list func(social.PageRequest) (social.Page[social.User], error)) []string {
 	w.t.Helper()
 	ids := []string{}
-	for cut := (social.PageRequest{Limit: 3}); ; {
-		page, err := list(cut)
+	for pageReq := (social.PageRequest{Limit: 3}); ; {
+		page, err := list(pageReq)
 		w.must(err)
 		for _, u := range page.Items {
 			ids = append(ids, u.ID)
 		}
-		if cut.Cursor = page.Next; cut.Cursor == "" {
+		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 			return ids
 		}
 	}

@@ -14,8 +14,8 @@ import (
 
 // FollowRequests lists the accounts that have requested to follow the authenticated user, whom ref
 // must name.
-func (s *Service) FollowRequests(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyApplicant}})
+func (s *Service) FollowRequests(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.private(ctx, who, ref, pageReq, relation{families: []store.Family{schema.FamilyApplicant}})
 }
 
 // Approve lets another account follow the authenticated user, whom ref must name. It fails with

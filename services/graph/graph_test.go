@@ -74,16 +74,16 @@ type lister func(context.Context, string, social.PageRequest) (social.Page[socia
 func all(t *testing.T, list lister, ref string, limit int) []string {
 	t.Helper()
 	var ids []string
-	cut := social.PageRequest{Limit: limit}
+	pageReq := social.PageRequest{Limit: limit}
 	for {
-		page, err := list(t.Context(), ref, cut)
+		page, err := list(t.Context(), ref, pageReq)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, u := range page.Items {
 			ids = append(ids, u.ID)
 		}
-		if cut.Cursor = page.Next; page.Next == "" {
+		if pageReq.Cursor = page.Next; page.Next == "" {
 			return ids
 		}
 	}

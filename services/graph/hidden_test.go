@@ -227,13 +227,13 @@ func TestAnAccountWith100000FollowersIsListedAndCountedInBoundedReads(t *testing
 	})
 	for _, from := range []int{0, n / 2, n - 150} {
 		reads("two pages of followers", 2, func() {
-			cut := social.PageRequest{Cursor: f.ids[from], Limit: 100}
+			pageReq := social.PageRequest{Cursor: f.ids[from], Limit: 100}
 			for at := from + 1; at <= n && at < from+200; at += 100 {
-				page, err := s.Followers(t.Context(), hub, cut)
+				page, err := s.Followers(t.Context(), hub, pageReq)
 				if err != nil || len(page.Items) != min(100, n-at+1) || page.Items[0].ID != f.ids[at] {
 					t.Fatalf("from %d: %d followers, %v", at, len(page.Items), err)
 				}
-				cut.Cursor = page.Next
+				pageReq.Cursor = page.Next
 			}
 		})
 	}

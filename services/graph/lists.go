@@ -11,58 +11,58 @@ import (
 	"grapevine/store"
 )
 
-// All lists are ordered by the age of the accounts in them, oldest first unless the cut
+// All lists are ordered by the age of the accounts in them, oldest first unless the request
 // asks otherwise.
 
 // Following lists the accounts followed by the user that ref names.
-func (s *Service) Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.of(ctx, ref, cut, relation{families: []store.Family{schema.FamilyFollowing}})
+func (s *Service) Following(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.of(ctx, ref, pageReq, relation{families: []store.Family{schema.FamilyFollowing}})
 }
 
 // Followers lists the followers of the user that ref names.
-func (s *Service) Followers(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.of(ctx, ref, cut, relation{families: []store.Family{schema.FamilyFollower}})
+func (s *Service) Followers(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.of(ctx, ref, pageReq, relation{families: []store.Family{schema.FamilyFollower}})
 }
 
 // Friends lists the friends of the user that ref names, each once: mutual follows and mutual
 // agreements.
-func (s *Service) Friends(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.of(ctx, ref, cut, friends)
+func (s *Service) Friends(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.of(ctx, ref, pageReq, friends)
 }
 
 // Agreed lists the accounts with which the authenticated user, whom ref must name, has agreed to be
 // friends: actual friends and open requests.
-func (s *Service) Agreed(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyAgreed}})
+func (s *Service) Agreed(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.private(ctx, who, ref, pageReq, relation{families: []store.Family{schema.FamilyAgreed}})
 }
 
 // Requests lists the open friend requests received or sent by the authenticated user, whom ref must
 // name.
-func (s *Service) Requests(ctx context.Context, who social.Identity, ref string, d social.RequestDirection, cut social.PageRequest) (social.Page[social.User], error) {
+func (s *Service) Requests(ctx context.Context, who social.Identity, ref string, d social.RequestDirection, pageReq social.PageRequest) (social.Page[social.User], error) {
 	switch d {
 	case social.Incoming:
-		return s.private(ctx, who, ref, cut, lacking(schema.FamilyAsked, schema.Agreed))
+		return s.private(ctx, who, ref, pageReq, lacking(schema.FamilyAsked, schema.Agreed))
 	case social.Outgoing:
-		return s.private(ctx, who, ref, cut, lacking(schema.FamilyAgreed, schema.Asked))
+		return s.private(ctx, who, ref, pageReq, lacking(schema.FamilyAgreed, schema.Asked))
 	}
 	return social.Page[social.User]{}, social.InvalidField("direction", "must be in or out")
 }
 
 // Blocks lists the accounts blocked by the authenticated user, whom ref must name.
-func (s *Service) Blocks(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyBlock}})
+func (s *Service) Blocks(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.private(ctx, who, ref, pageReq, relation{families: []store.Family{schema.FamilyBlock}})
 }
 
 // Mutes lists the accounts muted by the authenticated user, whom ref must name.
-func (s *Service) Mutes(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyMute}})
+func (s *Service) Mutes(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.private(ctx, who, ref, pageReq, relation{families: []store.Family{schema.FamilyMute}})
 }
 
 // Mutuals lists the accounts that follow both of two users. It scans the followers of the user who
 // has fewer.
-func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.PageRequest) (social.Page[social.User], error) {
+func (s *Service) Mutuals(ctx context.Context, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	none := social.Page[social.User]{Items: []social.User{}}
-	if _, err := schema.Verify(cut); err != nil {
+	if _, err := schema.Verify(pageReq); err != nil {
 		return none, err
 	}
 	ids := make([]string, 2)
@@ -81,7 +81,7 @@ func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.Pag
 	if sizes[1] < sizes[0] {
 		slices.Reverse(ids)
 	}
-	return s.list(ctx, ids[0], cut, relation{
+	return s.list(ctx, ids[0], pageReq, relation{
 		families: []store.Family{schema.FamilyFollower},
 		keys:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(ids[1], id) }},
 		holds:    func(rows []crdt.Row) bool { return rows[0].Exists() },
@@ -90,11 +90,11 @@ func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.Pag
 
 // Familiar lists the accounts that the authenticated user follows and that follow another user,
 // given by id. It is empty if that user blocks the authenticated user.
-func (s *Service) Familiar(ctx context.Context, who social.Identity, other string, cut social.PageRequest) (social.Page[social.User], error) {
+func (s *Service) Familiar(ctx context.Context, who social.Identity, other string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	if blocked, err := s.isBlockedBy(ctx, who.User, other); err != nil || blocked {
 		return social.Page[social.User]{Items: []social.User{}}, err
 	}
-	return s.private(ctx, who, who.User, cut, relation{
+	return s.private(ctx, who, who.User, pageReq, relation{
 		families: []store.Family{schema.FamilyFollowing},
 		keys:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(other, id) }},
 		holds:    func(rows []crdt.Row) bool { return rows[0].Exists() },
@@ -129,27 +129,27 @@ func lacking(f store.Family, answer func(user, other string) store.Key) relation
 }
 
 // of lists a relation of the user that ref names.
-func (s *Service) of(ctx context.Context, ref string, cut social.PageRequest, r relation) (social.Page[social.User], error) {
-	if _, err := schema.Verify(cut); err != nil {
+func (s *Service) of(ctx context.Context, ref string, pageReq social.PageRequest, r relation) (social.Page[social.User], error) {
+	if _, err := schema.Verify(pageReq); err != nil {
 		return social.Page[social.User]{}, err
 	}
 	user, err := s.users.Resolve(ctx, ref)
 	if err != nil {
 		return social.Page[social.User]{}, err
 	}
-	return s.list(ctx, user, cut, r)
+	return s.list(ctx, user, pageReq, r)
 }
 
 // private lists a relation that only the user may see.
-func (s *Service) private(ctx context.Context, who social.Identity, ref string, cut social.PageRequest, r relation) (social.Page[social.User], error) {
+func (s *Service) private(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest, r relation) (social.Page[social.User], error) {
 	user, err := s.own(ctx, who, ref)
 	if err != nil {
 		return social.Page[social.User]{}, err
 	}
-	return s.list(ctx, user, cut, r)
+	return s.list(ctx, user, pageReq, r)
 }
 
-func (s *Service) list(ctx context.Context, user string, cut social.PageRequest, r relation) (social.Page[social.User], error) {
+func (s *Service) list(ctx context.Context, user string, pageReq social.PageRequest, r relation) (social.Page[social.User], error) {
 	return schema.Timeline[social.User]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			return s.candidates(ctx, user, r, after, older, limit)
@@ -162,7 +162,7 @@ func (s *Service) list(ctx context.Context, user string, cut social.PageRequest,
 			return s.load(ctx, ids, shown)
 		},
 		Hidden: func(u social.User) bool { return u.ID == "" },
-	}.Accounts(ctx, cut)
+	}.Accounts(ctx, pageReq)
 }
 
 // candidates returns up to limit distinct ids that follow after, ascending unless older is set.

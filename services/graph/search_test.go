@@ -132,8 +132,8 @@ func TestSuggestionsAreFriendsOfFriendsMostInCommonFirst(t *testing.T) {
 			}
 			for _, limit := range []int{1, 7, 100} {
 				got := []string{}
-				for cut := (social.PageRequest{Limit: limit}); ; {
-					page, err := f.Suggestions(t.Context(), viewer, "@"+user, cut)
+				for pageReq := (social.PageRequest{Limit: limit}); ; {
+					page, err := f.Suggestions(t.Context(), viewer, "@"+user, pageReq)
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -143,7 +143,7 @@ func TestSuggestionsAreFriendsOfFriendsMostInCommonFirst(t *testing.T) {
 							t.Errorf("%d names of %d in common", len(s.Reason.Common), s.Reason.Count)
 						}
 					}
-					if cut.Cursor = page.Next; cut.Cursor == "" {
+					if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 						break
 					}
 				}
@@ -167,15 +167,15 @@ func TestMutualsFollowBoth(t *testing.T) {
 			}
 		}
 		var got []string
-		for cut := (social.PageRequest{Limit: 2}); ; {
-			page, err := f.Mutuals(t.Context(), pair[0], pair[1], cut)
+		for pageReq := (social.PageRequest{Limit: 2}); ; {
+			page, err := f.Mutuals(t.Context(), pair[0], pair[1], pageReq)
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, u := range page.Items {
 				got = append(got, u.ID)
 			}
-			if cut.Cursor = page.Next; cut.Cursor == "" {
+			if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 				break
 			}
 		}

@@ -12,18 +12,18 @@ import (
 
 // FollowingFor is Following as a viewer sees it. The list is empty if the user blocks the viewer.
 // Unless it is the viewer's own, it leaves out accounts that the viewer blocks, mutes or is blocked by.
-func (s *Service) FollowingFor(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.listFor(ctx, viewer, ref, cut, schema.FamilyFollowing)
+func (s *Service) FollowingFor(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.listFor(ctx, viewer, ref, pageReq, schema.FamilyFollowing)
 }
 
 // FollowersFor is Followers as a viewer sees it, by the rules of FollowingFor.
-func (s *Service) FollowersFor(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.listFor(ctx, viewer, ref, cut, schema.FamilyFollower)
+func (s *Service) FollowersFor(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.listFor(ctx, viewer, ref, pageReq, schema.FamilyFollower)
 }
 
-func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest, family store.Family) (social.Page[social.User], error) {
+func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest, family store.Family) (social.Page[social.User], error) {
 	none, r := social.Page[social.User]{Items: []social.User{}}, relation{families: []store.Family{family}}
-	if _, err := schema.Verify(cut); err != nil {
+	if _, err := schema.Verify(pageReq); err != nil {
 		return none, err
 	}
 	user, err := s.users.Resolve(ctx, ref)
@@ -31,7 +31,7 @@ func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref strin
 		return none, err
 	}
 	if viewer.Anonymous() || viewer.User == user {
-		return s.list(ctx, user, cut, r)
+		return s.list(ctx, user, pageReq, r)
 	}
 	if blocked, err := s.isBlockedBy(ctx, viewer.User, user); err != nil || blocked {
 		return none, err
@@ -40,7 +40,7 @@ func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref strin
 		r.keys = append(r.keys, func(_, id string) store.Key { return key(viewer.User, id) })
 	}
 	r.holds = func(rows []crdt.Row) bool { return !slices.ContainsFunc(rows, crdt.Row.Exists) }
-	return s.list(ctx, user, cut, r)
+	return s.list(ctx, user, pageReq, r)
 }
 
 // isBlockedBy reports whether another account blocks a user. Either row may arrive first.

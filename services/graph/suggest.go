@@ -45,14 +45,14 @@ func (c candidate) before(o candidate) int {
 // followees do. Those with the most such followers come first, and silenced accounts are omitted.
 // Accounts that the user blocks, is blocked by or mutes are omitted only if the viewer is the user,
 // since others must not learn of them.
-func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.Suggestion], error) {
+func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Suggestion], error) {
 	page := social.Page[social.Suggestion]{Items: []social.Suggestion{}}
-	after, err := parseRank(cut.Cursor)
+	after, err := parseRank(pageReq.Cursor)
 	if err != nil {
 		return page, err
 	}
-	cut.Cursor = ""
-	if cut, err = schema.Verify(cut); err != nil {
+	pageReq.Cursor = ""
+	if pageReq, err = schema.Verify(pageReq); err != nil {
 		return page, err
 	}
 	user, err := s.users.Resolve(ctx, ref)
@@ -70,7 +70,7 @@ func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref s
 		}
 		ranked = ranked[from:]
 	}
-	return s.fill(ctx, user, viewer.User == user, ranked, cut.Limit)
+	return s.fill(ctx, user, viewer.User == user, ranked, pageReq.Limit)
 }
 
 // fill returns a page of the first candidates that can be shown. It sets a next cursor only if

@@ -236,9 +236,9 @@ func TestJobIsListedOnlyInItsCurrentState(t *testing.T) {
 		_, err := w.service.Complete(t.Context(), w.who, leased[0].ID, leased[0].Lease, nil)
 		w.must(err)
 		for state, want := range map[social.JobState]int{social.JobWaiting: 20, social.JobLeased: 9, social.JobDone: 1, social.JobDead: 0} {
-			n, cut := 0, social.PageRequest{Limit: 7}
+			n, pageReq := 0, social.PageRequest{Limit: 7}
 			for {
-				page, err := w.service.List(t.Context(), w.who, "q", state, cut)
+				page, err := w.service.List(t.Context(), w.who, "q", state, pageReq)
 				w.must(err)
 				for _, j := range page.Items {
 					if j.State != state {
@@ -246,7 +246,7 @@ func TestJobIsListedOnlyInItsCurrentState(t *testing.T) {
 					}
 				}
 				n += len(page.Items)
-				if cut.Cursor = page.Next; page.Next == "" {
+				if pageReq.Cursor = page.Next; page.Next == "" {
 					break
 				}
 			}

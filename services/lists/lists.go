@@ -139,11 +139,11 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 }
 
 // List lists the user's lists, oldest first.
-func (s *Service) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.List], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.List], error) {
 	if who.Anonymous() {
 		return social.Page[social.List]{Items: []social.List{}}, anonymous()
 	}
-	return schema.Owned(s.cfg.Rows, schema.FamilyList, who.User, schema.DecodeList).Page(ctx, cut)
+	return schema.Owned(s.cfg.Rows, schema.FamilyList, who.User, schema.DecodeList).Page(ctx, pageReq)
 }
 
 // check refuses anonymous visitors and invalid titles.

@@ -94,15 +94,15 @@ func TestListShowsItsLatestTitle(t *testing.T) {
 		}
 	}
 	var titles []string
-	for cut := (social.PageRequest{Limit: 2}); ; {
-		p, err := s.List(t.Context(), ann, cut)
+	for pageReq := (social.PageRequest{Limit: 2}); ; {
+		p, err := s.List(t.Context(), ann, pageReq)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, l := range p.Items {
 			titles = append(titles, l.Title)
 		}
-		if cut.Cursor = p.Next; p.Next == "" {
+		if pageReq.Cursor = p.Next; p.Next == "" {
 			break
 		}
 	}

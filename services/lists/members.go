@@ -12,7 +12,7 @@ import (
 
 // Members lists the accounts in one of the user's lists, oldest account first. It omits accounts
 // that the user blocks or is blocked by.
-func (s *Service) Members(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
+func (s *Service) Members(ctx context.Context, who social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	if _, err := s.Get(ctx, who, id); err != nil {
 		return social.Page[social.User]{Items: []social.User{}}, err
 	}
@@ -32,7 +32,7 @@ func (s *Service) Members(ctx context.Context, who social.Identity, id string, c
 		},
 		Load:   func(ctx context.Context, ids []string) ([]social.User, error) { return s.load(ctx, who, ids) },
 		Hidden: func(u social.User) bool { return u.ID == "" },
-	}.Accounts(ctx, cut)
+	}.Accounts(ctx, pageReq)
 }
 
 // Containing returns the user's lists that contain the account that ref names, oldest first.

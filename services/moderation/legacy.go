@@ -40,8 +40,8 @@ func (s *Service) recount(ctx context.Context) error {
 		return err
 	}
 	seen := map[string]bool{}
-	for cut := (social.PageRequest{Limit: social.MaxPage}); ; {
-		page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), cut, func(a social.Action) bool {
+	for pageReq := (social.PageRequest{Limit: social.MaxPage}); ; {
+		page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), pageReq, func(a social.Action) bool {
 			return a.Action != social.ActSilence && a.Action != social.ActSuspend
 		})
 		if err == nil && coverage.Answered < coverage.Asked {
@@ -55,7 +55,7 @@ func (s *Service) recount(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("recount: %w", err)
 		}
-		if cut.Cursor = page.Next; page.Next == "" {
+		if pageReq.Cursor = page.Next; page.Next == "" {
 			break
 		}
 	}

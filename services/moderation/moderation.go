@@ -125,11 +125,11 @@ func missing(k store.Key) error {
 }
 
 // Log lists moderation actions, newest first. It does not reveal reports about the requesting user.
-func (s *Service) Log(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Action], store.Coverage, error) {
+func (s *Service) Log(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Action], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Action]{}, store.Coverage{}, err
 	}
-	page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), cut, func(a social.Action) bool {
+	page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), pageReq, func(a social.Action) bool {
 		return a.User == who.User && a.Action == social.ActDismiss
 	})
 	for i, a := range page.Items {

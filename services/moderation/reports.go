@@ -110,11 +110,11 @@ func against(r social.Report, who social.Identity) bool {
 }
 
 // Reports lists the reports in a state, newest first, without complaints about the requesting user.
-func (s *Service) Reports(ctx context.Context, who social.Identity, state string, cut social.PageRequest) (social.Page[social.Report], store.Coverage, error) {
+func (s *Service) Reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest) (social.Page[social.Report], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Report]{}, store.Coverage{}, err
 	}
-	return schema.Documents(ctx, s.Rows, schema.Report(state, ""), cut, func(r social.Report) bool { return against(r, who) })
+	return schema.Documents(ctx, s.Rows, schema.Report(state, ""), pageReq, func(r social.Report) bool { return against(r, who) })
 }
 
 // Appeal appeals an action that the user was notified of. Each action can be appealed once.

@@ -106,11 +106,11 @@ func terms(i social.Invite) string {
 }
 
 // Invites lists the invitations, newest first.
-func (s *Service) Invites(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
+func (s *Service) Invites(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Invite]{}, store.Coverage{}, err
 	}
-	return s.Policy.Invites(ctx, cut)
+	return s.Policy.Invites(ctx, pageReq)
 }
 
 // EndInvite deletes an invitation. Accounts that were created with it are unaffected.

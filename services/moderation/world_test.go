@@ -88,15 +88,15 @@ func (w *world) act(who social.Identity, n social.NewAction) (social.Action, err
 // them one by one.
 func (w *world) queue(who social.Identity, state string) (reasons []string) {
 	w.t.Helper()
-	for cut := (social.PageRequest{Limit: 1}); ; {
-		page, _, err := w.Reports(w.ctx, who, state, cut)
-		if err != nil || cut.Cursor != "" && len(page.Items) == 0 {
+	for pageReq := (social.PageRequest{Limit: 1}); ; {
+		page, _, err := w.Reports(w.ctx, who, state, pageReq)
+		if err != nil || pageReq.Cursor != "" && len(page.Items) == 0 {
 			w.t.Fatalf("a page has %d reports: %v", len(page.Items), err)
 		}
 		for _, r := range page.Items {
 			reasons = append(reasons, r.Reason)
 		}
-		if cut.Cursor = page.Next; page.Next == "" {
+		if pageReq.Cursor = page.Next; page.Next == "" {
 			return reasons
 		}
 	}

@@ -25,33 +25,33 @@ func (s *Service) Unbookmark(ctx context.Context, who social.Identity, id string
 }
 
 // Bookmarks lists the posts that who has bookmarked and may still see, newest post first.
-func (s *Service) Bookmarks(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return s.listed(ctx, who, schema.FamilyBookmarked, who.User, social.PostFilter{}, cut)
+func (s *Service) Bookmarks(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return s.listed(ctx, who, schema.FamilyBookmarked, who.User, social.PostFilter{}, pageReq)
 }
 
 // Liked lists the posts that who likes and may still see, newest post first.
-func (s *Service) Liked(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error) {
-	return s.listed(ctx, who, schema.FamilyLiked, who.User, social.PostFilter{}, cut)
+func (s *Service) Liked(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return s.listed(ctx, who, schema.FamilyLiked, who.User, social.PostFilter{}, pageReq)
 }
 
 // Pinned lists the posts that the user of a ref has pinned and the viewer may see, newest first.
 // Of the filter, only WithMedia and Tag apply.
-func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
+func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	user, err := s.users.Resolve(ctx, ref)
 	if err != nil {
 		return social.Page[*social.Post]{}, err
 	}
 	tag := cmp.Or(social.FoldTag(f.Tag), f.Tag) // an invalid one matches nothing
-	return s.listed(ctx, viewer, schema.FamilyPinned, user, social.PostFilter{WithMedia: f.WithMedia, Tag: tag}, cut)
+	return s.listed(ctx, viewer, schema.FamilyPinned, user, social.PostFilter{WithMedia: f.WithMedia, Tag: tag}, pageReq)
 }
 
 // Quotes lists the posts that quote a post and that the viewer may see, newest first.
-func (s *Service) Quotes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error) {
+func (s *Service) Quotes(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	v, err := s.resolveOne(ctx, viewer, id)
 	if err != nil {
 		return social.Page[*social.Post]{}, err
 	}
-	return s.listed(ctx, viewer, schema.FamilyQuote, v.subject().post.ID, social.PostFilter{Unmuted: true, Context: social.InThread}, cut)
+	return s.listed(ctx, viewer, schema.FamilyQuote, v.subject().post.ID, social.PostFilter{Unmuted: true, Context: social.InThread}, pageReq)
 }
 
 // Pin shows a post of who at the top of the profile. It fails with Conflict beyond social.MaxPins.
@@ -90,7 +90,7 @@ func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
 
 // listed returns a page of the posts referenced by a family's rows under a user or post, newest
 // first.
-func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
+func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	return schema.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			entries, err := s.rows.Scan(ctx, schema.Of(family, user, after, older, limit))
@@ -104,5 +104,5 @@ func (s *Service) listed(ctx context.Context, viewer social.Identity, family sto
 		},
 		Hidden: func(shown *social.Post) bool { return shown == nil },
 		Since:  f.Since, Until: f.Until,
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 }

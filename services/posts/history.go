@@ -16,8 +16,8 @@ import (
 // History lists all texts that a post has had, newest first; the last is the original.
 // The viewer must be able to see the post. Versions are ordered by the store's clocks,
 // which also decide the current text.
-func (s *Service) History(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.PostVersion], error) {
-	if _, err := schema.Verify(cut); err != nil {
+func (s *Service) History(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.PostVersion], error) {
+	if _, err := schema.Verify(pageReq); err != nil {
 		return social.Page[social.PostVersion]{}, err
 	}
 	v, err := s.resolveOne(ctx, s.reviewer(ctx, viewer), id)
@@ -32,7 +32,7 @@ func (s *Service) History(ctx context.Context, viewer social.Identity, id string
 		Scan:   h.scan,
 		Load:   h.load,
 		Hidden: func(v social.PostVersion) bool { return v.At.IsZero() },
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 }
 
 // history holds the versions of a post, with its edits newest first.

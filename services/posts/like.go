@@ -88,18 +88,18 @@ func (s *Service) confirmed(ctx context.Context, viewer social.Identity, id stri
 }
 
 // Likes lists the users who like a post that the viewer may see, oldest account first.
-func (s *Service) Likes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.listMarkingUsers(ctx, viewer, schema.FamilyLike, id, cut, s.unblocked(viewer))
+func (s *Service) Likes(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.listMarkingUsers(ctx, viewer, schema.FamilyLike, id, pageReq, s.unblocked(viewer))
 }
 
 // Reposts lists the users who reposted a post that the viewer may see, oldest account
 // first.
-func (s *Service) Reposts(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.listMarkingUsers(ctx, viewer, schema.FamilyRepost, id, cut, s.unblocked(viewer))
+func (s *Service) Reposts(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.listMarkingUsers(ctx, viewer, schema.FamilyRepost, id, pageReq, s.unblocked(viewer))
 }
 
-func (s *Service) listMarkingUsers(ctx context.Context, viewer social.Identity, family store.Family, id string, cut social.PageRequest, load userLoader) (social.Page[social.User], error) {
-	if _, err := schema.Verify(cut); err != nil {
+func (s *Service) listMarkingUsers(ctx context.Context, viewer social.Identity, family store.Family, id string, pageReq social.PageRequest, load userLoader) (social.Page[social.User], error) {
+	if _, err := schema.Verify(pageReq); err != nil {
 		return social.Page[social.User]{}, err
 	}
 	v, err := s.resolveOne(ctx, viewer, id)
@@ -117,7 +117,7 @@ func (s *Service) listMarkingUsers(ctx context.Context, viewer social.Identity, 
 		},
 		Load:   load,
 		Hidden: func(u social.User) bool { return u.ID == "" },
-	}.Accounts(ctx, cut)
+	}.Accounts(ctx, pageReq)
 }
 
 // loadUsers returns the users with these ids, with a zero User for one that does not

@@ -241,8 +241,8 @@ func TestAHistoryHasEveryTextNewestFirstOverAllPages(t *testing.T) {
 	}
 	for _, limit := range []int{1, 3, 5, 10, 40} {
 		var texts string
-		for cut := (social.PageRequest{Limit: limit}); ; {
-			page, err := f.History(t.Context(), f.bob, p.ID, cut)
+		for pageReq := (social.PageRequest{Limit: limit}); ; {
+			page, err := f.History(t.Context(), f.bob, p.ID, pageReq)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -251,7 +251,7 @@ func TestAHistoryHasEveryTextNewestFirstOverAllPages(t *testing.T) {
 					t.Errorf("%+v is older than the post", v)
 				}
 			}
-			if cut.Cursor = page.Next; page.Next == "" {
+			if pageReq.Cursor = page.Next; page.Next == "" {
 				break
 			}
 		}
@@ -274,15 +274,15 @@ func TestEditsInSameMillisecondKeepTheirOrder(t *testing.T) {
 		}
 	}
 	var texts string
-	for cut := (social.PageRequest{Limit: 2}); ; {
-		page, err := f.History(t.Context(), f.bob, p.ID, cut)
+	for pageReq := (social.PageRequest{Limit: 2}); ; {
+		page, err := f.History(t.Context(), f.bob, p.ID, pageReq)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, v := range page.Items {
 			texts += v.Text
 		}
-		if cut.Cursor = page.Next; page.Next == "" {
+		if pageReq.Cursor = page.Next; page.Next == "" {
 			break
 		}
 	}
@@ -342,15 +342,15 @@ func TestThreadPagesCoverWholeThread(t *testing.T) {
 	want = append(want, answer(root.ID, ""))
 	for _, limit := range []int{1, 7, 100} {
 		var got []string
-		for cut := (social.PageRequest{Limit: limit}); ; {
-			thread, err := f.Thread(t.Context(), f.eve, root.ID, cut)
+		for pageReq := (social.PageRequest{Limit: limit}); ; {
+			thread, err := f.Thread(t.Context(), f.eve, root.ID, pageReq)
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, p := range thread.Descendants {
 				got = append(got, p.ID)
 			}
-			if cut.Cursor = thread.Next; thread.Next == "" {
+			if pageReq.Cursor = thread.Next; thread.Next == "" {
 				break
 			}
 		}

@@ -50,7 +50,7 @@ func (s *Service) Views(ctx context.Context, viewer social.Identity, ids []strin
 
 // ByAuthor lists the posts of the user that ref names, newest first. It omits
 // posts that the viewer may not see or that do not match f.
-func (s *Service) ByAuthor(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
+func (s *Service) ByAuthor(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	none := social.Page[*social.Post]{}
 	f, err := s.Filter(ctx, f)
 	if err != nil {
@@ -62,7 +62,7 @@ func (s *Service) ByAuthor(ctx context.Context, viewer social.Identity, ref stri
 		return none, err
 	}
 	f.Context = social.InAccount
-	return s.listed(ctx, viewer, schema.FamilyAuthorPost, author, f, cut)
+	return s.listed(ctx, viewer, schema.FamilyAuthorPost, author, f, pageReq)
 }
 
 // resolveOne returns a post as the viewer sees it, or NotFound.

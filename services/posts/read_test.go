@@ -154,23 +154,23 @@ func TestByAuthorGivesEveryPostOnceNewestFirst(t *testing.T) {
 		want = append([]string{p.ID}, want...)
 	}
 	var got []string
-	cut := social.PageRequest{Limit: 10}
+	pageReq := social.PageRequest{Limit: 10}
 	for {
-		page, err := f.ByAuthor(t.Context(), f.bob, "@ann", social.PostFilter{}, cut)
+		page, err := f.ByAuthor(t.Context(), f.bob, "@ann", social.PostFilter{}, pageReq)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, p := range page.Items {
 			got = append(got, p.ID)
 		}
-		if cut.Cursor = page.Next; page.Next == "" {
+		if pageReq.Cursor = page.Next; page.Next == "" {
 			break
 		}
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("%d posts, want %d", len(got), len(want))
 	}
-	_, err := f.ByAuthor(t.Context(), f.bob, "@nobody", social.PostFilter{}, cut)
+	_, err := f.ByAuthor(t.Context(), f.bob, "@nobody", social.PostFilter{}, pageReq)
 	wantKind(t, "posts of nobody", err, social.NotFound, "")
 }
 

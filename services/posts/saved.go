@@ -21,7 +21,7 @@ const savedAtOnce = 1000
 //
 // The rows are keyed by post, so each page reads and sorts them all, up to those of the
 // social.MaxCount newest posts. An index by time would make every like cost more instead.
-func (s *Service) Saved(ctx context.Context, who social.Identity, mark social.MarkKind, since string, cut social.PageRequest) (social.Page[*social.Post], error) {
+func (s *Service) Saved(ctx context.Context, who social.Identity, mark social.MarkKind, since string, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	postAt := map[string]string{} // by position
 	sorted := sync.OnceValues(func() ([]string, error) {
 		var positions []string
@@ -56,7 +56,7 @@ func (s *Service) Saved(ctx context.Context, who social.Identity, mark social.Ma
 			return s.Views(ctx, who, ids)
 		},
 		Hidden: func(shown *social.Post) bool { return shown == nil },
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 }
 
 // position returns an id that sorts by the time at which a like or bookmark was made. The clock's

@@ -22,13 +22,13 @@ const (
 // is hidden, and a page of its descendants, depth first with the oldest reply first.
 // Replies by users whom the viewer mutes are omitted, as is everything below a hidden
 // post.
-func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Thread[*social.Post], error) {
+func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Thread[*social.Post], error) {
 	var none social.Thread[*social.Post]
-	from, err := threadCursor(cut.Cursor)
+	from, err := threadCursor(pageReq.Cursor)
 	if err != nil {
 		return none, err
 	}
-	if cut, err = schema.Verify(social.PageRequest{Limit: cut.Limit}); err != nil {
+	if pageReq, err = schema.Verify(social.PageRequest{Limit: pageReq.Limit}); err != nil {
 		return none, err
 	}
 	root, err := s.resolveOne(ctx, viewer, id)
@@ -40,7 +40,7 @@ func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string,
 	if err != nil {
 		return none, err
 	}
-	w := walk{Service: s, viewer: viewer, limit: cut.Limit}
+	w := walk{Service: s, viewer: viewer, limit: pageReq.Limit}
 	more, err := w.under(ctx, root.post.ID, from)
 	if err != nil {
 		return none, err

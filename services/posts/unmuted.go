@@ -10,13 +10,13 @@ import (
 )
 
 // UnmutedLikes is Likes without the accounts that the viewer mutes.
-func (s *Service) UnmutedLikes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.listMarkingUsers(ctx, viewer, schema.FamilyLike, id, cut, s.unmutedUsers(viewer))
+func (s *Service) UnmutedLikes(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.listMarkingUsers(ctx, viewer, schema.FamilyLike, id, pageReq, s.unmutedUsers(viewer))
 }
 
 // UnmutedReposts is Reposts without the accounts that the viewer mutes.
-func (s *Service) UnmutedReposts(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
-	return s.listMarkingUsers(ctx, viewer, schema.FamilyRepost, id, cut, s.unmutedUsers(viewer))
+func (s *Service) UnmutedReposts(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.listMarkingUsers(ctx, viewer, schema.FamilyRepost, id, pageReq, s.unmutedUsers(viewer))
 }
 
 // userLoader returns the users with some ids, with a zero User for each that is not shown.

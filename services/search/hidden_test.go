@@ -76,9 +76,9 @@ func (w *world) postAt(who social.Identity, text string, v social.Visibility, at
 func (w *world) transcript(who social.Identity, in social.Search, limit int) string {
 	w.t.Helper()
 	var b strings.Builder
-	for cut := (social.PageRequest{Limit: limit}); ; {
+	for pageReq := (social.PageRequest{Limit: limit}); ; {
 		before := w.asked
-		page, shards, err := w.Posts(w.t.Context(), who, in, cut)
+		page, shards, err := w.Posts(w.t.Context(), who, in, pageReq)
 		if err != nil {
 			w.t.Fatalf("%+v: %v", in, err)
 		}
@@ -87,7 +87,7 @@ func (w *world) transcript(who social.Identity, in social.Search, limit int) str
 			w.t.Fatal(err)
 		}
 		fmt.Fprintln(&b, string(raw), shards, w.asked-before, "requests")
-		if cut.Cursor = page.Next; page.Next == "" {
+		if pageReq.Cursor = page.Next; page.Next == "" {
 			return b.String()
 		}
 	}

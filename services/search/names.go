@@ -10,12 +10,12 @@ import (
 // UsersByName is Users for a name that is being typed. The account with exactly that username comes first,
 // even before the index has it, and a name that is not a valid query finds nobody else. If onlyFollowed is
 // set, a viewer who is logged in finds only the accounts that they follow.
-func (s *Service) UsersByName(ctx context.Context, viewer social.Identity, name string, onlyFollowed bool, cut social.PageRequest) (social.Page[social.User], error) {
-	page, _, err := s.Users(ctx, viewer, social.Search{Query: name}, cut)
+func (s *Service) UsersByName(ctx context.Context, viewer social.Identity, name string, onlyFollowed bool, pageReq social.PageRequest) (social.Page[social.User], error) {
+	page, _, err := s.Users(ctx, viewer, social.Search{Query: name}, pageReq)
 	if err = unlessNoMatch(err); err != nil {
 		return page, err
 	}
-	if cut.Cursor == "" {
+	if pageReq.Cursor == "" {
 		if page.Items, err = s.exactFirst(ctx, viewer, name, page.Items); err != nil {
 			return page, err
 		}

@@ -21,10 +21,10 @@ const maxExamined = 2000
 // find fills a page with the items that load returns for hits. load returns nil for an item that
 // must not be shown. The page's cursor refers to its last item. If the page ends early, because
 // maxExamined hits in a row cannot be shown, it refers to the last of those hits.
-func find[T any](ctx context.Context, s *Service, w params, aud audience, cut social.PageRequest, parsed func(*text.Query), load func(context.Context, []string) ([]*T, error)) (social.Page[T], store.Coverage, error) {
+func find[T any](ctx context.Context, s *Service, w params, aud audience, pageReq social.PageRequest, parsed func(*text.Query), load func(context.Context, []string) ([]*T, error)) (social.Page[T], store.Coverage, error) {
 	defer s.metrics.time(w.Type)()
 	page := social.Page[T]{Items: []T{}}
-	scan, limit, err := s.begin(ctx, w, cut, parsed)
+	scan, limit, err := s.begin(ctx, w, pageReq, parsed)
 	if err != nil {
 		return page, store.Coverage{}, err
 	}
@@ -83,8 +83,8 @@ type scan struct {
 
 // begin validates the query and the cursor of a search. On the first page, it gathers the ranking
 // statistics. It returns nil if the query has no search terms.
-func (s *Service) begin(ctx context.Context, w params, cut social.PageRequest, parsed func(*text.Query)) (*scan, int, error) {
-	limit, cursor, err := verify(cut)
+func (s *Service) begin(ctx context.Context, w params, pageReq social.PageRequest, parsed func(*text.Query)) (*scan, int, error) {
+	limit, cursor, err := verify(pageReq)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -126,11 +126,11 @@ func (s *Service) statistics(ctx context.Context, w params, keys []string) (text
 	return stats, err
 }
 
-// verify validates a cut and returns its limit and cursor. The cursor's format differs from that of
+// verify validates a page request and returns its limit and cursor. The cursor's format differs from that of
 // other lists.
-func verify(cut social.PageRequest) (int, string, error) {
-	plain, err := schema.Verify(social.PageRequest{Limit: cut.Limit})
-	return plain.Limit, cut.Cursor, err
+func verify(pageReq social.PageRequest) (int, string, error) {
+	plain, err := schema.Verify(social.PageRequest{Limit: pageReq.Limit})
+	return plain.Limit, pageReq.Cursor, err
 }
 
 // at returns the cursor of the page that begins after a hit.

@@ -321,8 +321,8 @@ func (w *world) waitIndexed() {
 func (w *world) finds(who social.Identity, in social.Search) []string {
 	w.t.Helper()
 	out := []string{}
-	for cut := (social.PageRequest{Limit: 3}); ; {
-		page, shards, err := w.Posts(w.t.Context(), who, in, cut)
+	for pageReq := (social.PageRequest{Limit: 3}); ; {
+		page, shards, err := w.Posts(w.t.Context(), who, in, pageReq)
 		if err != nil {
 			w.t.Fatalf("search %+v: %v", in, err)
 		}
@@ -333,7 +333,7 @@ func (w *world) finds(who social.Identity, in social.Search) []string {
 			p := *f.Post
 			out = append(out, p.Text)
 		}
-		if cut.Cursor = page.Next; page.Next == "" {
+		if pageReq.Cursor = page.Next; page.Next == "" {
 			return out
 		}
 	}
@@ -521,13 +521,13 @@ func TestUsersAndTagsAreFoundAsTheyAreTyped(t *testing.T) {
 			t.Errorf("users %+v, %v", page, err)
 		}
 		var tags []social.TagFinding
-		for cut := (social.PageRequest{Limit: 1}); ; {
-			page, shards, err := w.Tags(t.Context(), social.Search{Query: "#vin"}, cut)
+		for pageReq := (social.PageRequest{Limit: 1}); ; {
+			page, shards, err := w.Tags(t.Context(), social.Search{Query: "#vin"}, pageReq)
 			if err != nil || shards.Answered != shards.Asked {
 				t.Fatalf("%+v, %v", shards, err)
 			}
 			tags = append(tags, page.Items...)
-			if cut.Cursor = page.Next; page.Next == "" {
+			if pageReq.Cursor = page.Next; page.Next == "" {
 				break
 			}
 		}

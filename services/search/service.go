@@ -84,7 +84,7 @@ type Finding struct {
 // Posts finds posts that the viewer may see. Posts of muted authors are omitted, unless the search
 // specifies that author. The index is queried only for posts that the viewer may see. Since it can
 // be stale, each post is also read and checked as for a timeline.
-func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[Finding], store.Coverage, error) {
+func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.Search, pageReq social.PageRequest) (social.Page[Finding], store.Coverage, error) {
 	in.Type = social.SearchPosts
 	author := in.Author
 	w, err := parseParams(in)
@@ -102,7 +102,7 @@ func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.S
 		return social.Page[Finding]{}, store.Coverage{}, err
 	}
 	var q *text.Query
-	return find(ctx, s, w, aud, cut, func(parsed *text.Query) { q = parsed }, func(ctx context.Context, ids []string) ([]*Finding, error) {
+	return find(ctx, s, w, aud, pageReq, func(parsed *text.Query) { q = parsed }, func(ctx context.Context, ids []string) ([]*Finding, error) {
 		shown, err := s.cfg.Posts.Select(ctx, viewer, ids, social.PostFilter{Unmuted: author == "", Searchable: true})
 		if err != nil {
 			return nil, err
@@ -134,13 +134,13 @@ func (s *Service) author(ctx context.Context, ref string) (string, error) {
 
 // Users finds users by name prefix. It omits users with a block between them and the viewer, unless
 // the viewer's blocks cannot be read.
-func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
+func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.Search, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	in.Type = social.SearchUsers
 	w, err := parseParams(in)
 	if err != nil {
 		return social.Page[social.User]{}, store.Coverage{}, err
 	}
-	return find(ctx, s, w, audience{}, cut, func(*text.Query) {}, func(ctx context.Context, ids []string) ([]*social.User, error) {
+	return find(ctx, s, w, audience{}, pageReq, func(*text.Query) {}, func(ctx context.Context, ids []string) ([]*social.User, error) {
 		out := make([]*social.User, len(ids))
 		users, err := s.cfg.Users.GetMany(ctx, ids)
 		if err != nil {
@@ -162,7 +162,7 @@ func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.S
 }
 
 // Tags finds hashtags by prefix, most posts first.
-func (s *Service) Tags(ctx context.Context, in social.Search, cut social.PageRequest) (social.Page[social.TagFinding], store.Coverage, error) {
+func (s *Service) Tags(ctx context.Context, in social.Search, pageReq social.PageRequest) (social.Page[social.TagFinding], store.Coverage, error) {
 	defer s.metrics.time(social.SearchTags)()
 	in.Type = social.SearchTags
 	page := social.Page[social.TagFinding]{Items: []social.TagFinding{}}
@@ -170,7 +170,7 @@ func (s *Service) Tags(ctx context.Context, in social.Search, cut social.PageReq
 	if err == nil {
 		w.Query, err = text.ParseTag(in.Query)
 	}
-	limit, cursor, err2 := verify(cut)
+	limit, cursor, err2 := verify(pageReq)
 	after, err3 := parseCursor(cursor, w.Type, 0)
 	for _, err := range []error{err, err2, err3} {
 		if err != nil {

@@ -106,8 +106,8 @@ func (s *Service) exportPosts(ctx context.Context, out *writer, who social.Ident
 
 // exportEdits writes the texts of a post except the first, which is in the post's line.
 func (s *Service) exportEdits(ctx context.Context, out *writer, who social.Identity, p social.ArchivedPost) error {
-	for cut := (social.PageRequest{Limit: batch}); p.EditedAt != nil; {
-		page, err := s.posts.History(ctx, who, p.ID, cut)
+	for pageReq := (social.PageRequest{Limit: batch}); p.EditedAt != nil; {
+		page, err := s.posts.History(ctx, who, p.ID, pageReq)
 		if social.KindOf(err) == social.NotFound {
 			return nil // deleted meanwhile
 		}
@@ -122,7 +122,7 @@ func (s *Service) exportEdits(ctx context.Context, out *writer, who social.Ident
 				return err
 			}
 		}
-		if cut.Cursor = page.Next; cut.Cursor == "" {
+		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 			return nil
 		}
 	}
@@ -130,15 +130,15 @@ func (s *Service) exportEdits(ctx context.Context, out *writer, who social.Ident
 }
 
 func (s *Service) exportMarks(ctx context.Context, out *writer, mark social.MarkKind, who social.Identity) error {
-	return exportPages(ctx, out, func(ctx context.Context, cut social.PageRequest) (page social.Page[string], err error) {
-		page.Items, page.Next, err = s.posts.ArchiveMarks(ctx, mark, who.User, cut.Cursor, cut.Limit)
+	return exportPages(ctx, out, func(ctx context.Context, pageReq social.PageRequest) (page social.Page[string], err error) {
+		page.Items, page.Next, err = s.posts.ArchiveMarks(ctx, mark, who.User, pageReq.Cursor, pageReq.Limit)
 		return page, err
 	}, func(post string) any { return markLine{mark, post} })
 }
 
 func (s *Service) exportVotes(ctx context.Context, out *writer, who social.Identity) error {
-	return exportPages(ctx, out, func(ctx context.Context, cut social.PageRequest) (page social.Page[social.ArchivedVote], err error) {
-		page.Items, page.Next, err = s.posts.ArchiveVotes(ctx, who.User, cut.Cursor, cut.Limit)
+	return exportPages(ctx, out, func(ctx context.Context, pageReq social.PageRequest) (page social.Page[social.ArchivedVote], err error) {
+		page.Items, page.Next, err = s.posts.ArchiveVotes(ctx, who.User, pageReq.Cursor, pageReq.Limit)
 		return page, err
 	}, func(v social.ArchivedVote) any { return voteLine{typeVote, v} })
 }
@@ -147,13 +147,13 @@ func (s *Service) exportVotes(ctx context.Context, out *writer, who social.Ident
 func (s *Service) exportRelations(ctx context.Context, out *writer, who social.Identity) error {
 	type list func(context.Context, social.PageRequest) (social.Page[social.User], error)
 	public := func(of func(context.Context, string, social.PageRequest) (social.Page[social.User], error)) list {
-		return func(ctx context.Context, cut social.PageRequest) (social.Page[social.User], error) {
-			return of(ctx, who.User, cut)
+		return func(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], error) {
+			return of(ctx, who.User, pageReq)
 		}
 	}
 	private := func(of func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) list {
-		return func(ctx context.Context, cut social.PageRequest) (social.Page[social.User], error) {
-			return of(ctx, who, who.User, cut)
+		return func(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], error) {
+			return of(ctx, who, who.User, pageReq)
 		}
 	}
 	for _, relation := range []struct {
@@ -181,8 +181,8 @@ func (s *Service) exportLists(ctx context.Context, out *writer, who social.Ident
 		if err := out.line(listLine{typeList, l}); err != nil {
 			return err
 		}
-		members := func(ctx context.Context, cut social.PageRequest) (social.Page[social.User], error) {
-			return s.lists.Members(ctx, who, l.ID, cut)
+		members := func(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], error) {
+			return s.lists.Members(ctx, who, l.ID, pageReq)
 		}
 		err := exportPages(ctx, out, members, func(u social.User) any { return memberLine{typeMember, l.ID, person{ID: u.ID, Username: u.Username}} })
 		if err != nil && social.KindOf(err) != social.NotFound { // deleted meanwhile
@@ -193,13 +193,13 @@ func (s *Service) exportLists(ctx context.Context, out *writer, who social.Ident
 }
 
 func (s *Service) ownLists(ctx context.Context, who social.Identity) (lists []social.List, err error) {
-	for cut := (social.PageRequest{Limit: batch}); ; {
-		page, err := s.lists.List(ctx, who, cut)
+	for pageReq := (social.PageRequest{Limit: batch}); ; {
+		page, err := s.lists.List(ctx, who, pageReq)
 		if err != nil {
 			return nil, err
 		}
 		lists = append(lists, page.Items...)
-		if cut.Cursor = page.Next; cut.Cursor == "" {
+		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 			return lists, nil
 		}
 	}
@@ -207,8 +207,8 @@ func (s *Service) ownLists(ctx context.Context, who social.Identity) (lists []so
 
 // exportPages writes a line for each item of a list.
 func exportPages[T any](ctx context.Context, out *writer, list func(context.Context, social.PageRequest) (social.Page[T], error), line func(T) any) error {
-	for cut := (social.PageRequest{Limit: batch}); ; {
-		page, err := list(ctx, cut)
+	for pageReq := (social.PageRequest{Limit: batch}); ; {
+		page, err := list(ctx, pageReq)
 		if err != nil {
 			return err
 		}
@@ -217,7 +217,7 @@ func exportPages[T any](ctx context.Context, out *writer, list func(context.Cont
 				return err
 			}
 		}
-		if cut.Cursor = page.Next; cut.Cursor == "" {
+		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 			return nil
 		}
 	}

@@ -31,7 +31,7 @@ type Users interface {
 // Posts is what the service needs of services/posts.
 type Posts interface {
 	Archive(ctx context.Context, author, after string, limit int) (posts []social.ArchivedPost, last string, err error)
-	History(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.PostVersion], error)
+	History(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.PostVersion], error)
 	Import(ctx context.Context, who social.Identity, posts []social.ArchivedPost) ([]social.PostImport, error)
 	ImportEdits(ctx context.Context, who social.Identity, edits []social.ArchivedEdit) (skipped []string, err error)
 	ArchiveMarks(ctx context.Context, mark social.MarkKind, user, after string, limit int) (posts []string, last string, err error)
@@ -45,20 +45,20 @@ type Posts interface {
 // Graph is what the service needs of services/graph.
 type Graph interface {
 	Follow(ctx context.Context, who social.Identity, ref, other string) error
-	Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error)
-	Followers(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error)
+	Following(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Followers(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Befriend(ctx context.Context, who social.Identity, ref, friend string) (social.Friendship, error)
 	Block(ctx context.Context, who social.Identity, ref, other string) error
 	Mute(ctx context.Context, who social.Identity, ref, other string) error
-	Agreed(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error)
-	Blocks(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error)
-	Mutes(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error)
+	Agreed(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Blocks(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Mutes(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 }
 
 // Lists is what the service needs of services/lists.
 type Lists interface {
-	List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.List], error)
-	Members(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error)
+	List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.List], error)
+	Members(ctx context.Context, who social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Create(ctx context.Context, who social.Identity, in social.NewList) (social.List, error)
 	Add(ctx context.Context, who social.Identity, id, ref string) error
 	Import(ctx context.Context, who social.Identity, l social.List) (made bool, err error)

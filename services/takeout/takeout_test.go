@@ -94,13 +94,13 @@ func (w *world) importFile(who social.Identity, file string) social.Imported {
 func (w *world) shown(viewer, author social.Identity) []social.Post {
 	w.t.Helper()
 	var all []social.Post
-	for cut := (social.PageRequest{Limit: 100}); ; {
-		page, err := w.posts.ByAuthor(w.t.Context(), viewer, author.User, social.PostFilter{}, cut)
+	for pageReq := (social.PageRequest{Limit: 100}); ; {
+		page, err := w.posts.ByAuthor(w.t.Context(), viewer, author.User, social.PostFilter{}, pageReq)
 		w.must(err)
 		for _, p := range page.Items {
 			all = append(all, *p)
 		}
-		if cut.Cursor = page.Next; cut.Cursor == "" {
+		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
 			return all
 		}
 	}

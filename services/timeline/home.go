@@ -16,12 +16,12 @@ const maxMerged = 1000
 
 // Home lists the posts of the accounts that who follows, who's own, and the public posts
 // with hashtags that who follows.
-func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
+func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	if who.Anonymous() {
 		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see your home timeline")
 	}
 	f.Followed = true
-	return s.page(ctx, who, f, cut, func(ctx context.Context, u *union) error { return s.home(ctx, who, u) })
+	return s.page(ctx, who, f, pageReq, func(ctx context.Context, u *union) error { return s.home(ctx, who, u) })
 }
 
 // home adds the entries that fan-out wrote, the posts of authors with too many followers to write

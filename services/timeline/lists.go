@@ -12,7 +12,7 @@ import (
 
 // List lists the posts by members of one of who's lists, as far as who may see them.
 // Others get NotFound.
-func (s *Service) List(ctx context.Context, who social.Identity, list string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, list string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	none := social.Page[*social.Post]{}
 	if who.Anonymous() {
 		return none, social.Errorf(social.Unauthenticated, "log in to see your lists")
@@ -22,7 +22,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, list string, f 
 		return none, err
 	}
 	f.Context = social.InHome
-	return s.page(ctx, who, f, cut, func(ctx context.Context, u *union) error { return s.merge(ctx, u, u.postsBy(members)) })
+	return s.page(ctx, who, f, pageReq, func(ctx context.Context, u *union) error { return s.merge(ctx, u, u.postsBy(members)) })
 }
 
 // members returns the ids of a list's members, or NotFound.

@@ -59,8 +59,8 @@ func TestHomeIsUnionOfPushedAndMergedPosts(t *testing.T) {
 		}
 		want = newestFirst(want)
 		for _, limit := range []int{7, 40, 100} {
-			home := func(cut social.PageRequest) (social.Page[*social.Post], error) {
-				return f.Home(t.Context(), f.reader, everything, cut)
+			home := func(pageReq social.PageRequest) (social.Page[*social.Post], error) {
+				return f.Home(t.Context(), f.reader, everything, pageReq)
 			}
 			if got := all(t, home, limit); !slices.Equal(got, want) {
 				t.Errorf("seed %d by %d: %d posts downwards, want %d", seed, limit, len(got), len(want))
@@ -75,8 +75,8 @@ func TestHomeIsUnionOfPushedAndMergedPosts(t *testing.T) {
 // upwards returns all posts newer than an id, newest first.
 func upwards(t *testing.T, get page, id string, limit int) (ids []string) {
 	t.Helper()
-	for cut := (social.PageRequest{Cursor: "~" + id, Limit: limit}); ; {
-		p, err := get(cut)
+	for pageReq := (social.PageRequest{Cursor: "~" + id, Limit: limit}); ; {
+		p, err := get(pageReq)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -87,7 +87,7 @@ func upwards(t *testing.T, get page, id string, limit int) (ids []string) {
 		for _, post := range p.Items {
 			more = append(more, post.ID)
 		}
-		ids, cut.Cursor = append(more, ids...), p.Prev
+		ids, pageReq.Cursor = append(more, ids...), p.Prev
 	}
 }
 
@@ -181,8 +181,8 @@ func TestListShowsMembersPostsToItsOwner(t *testing.T) {
 		}
 	}
 	get := func(who social.Identity, id string) page {
-		return func(cut social.PageRequest) (social.Page[*social.Post], error) {
-			return f.List(t.Context(), who, id, everything, cut)
+		return func(pageReq social.PageRequest) (social.Page[*social.Post], error) {
+			return f.List(t.Context(), who, id, everything, pageReq)
 		}
 	}
 	want = newestFirst(want)

@@ -85,8 +85,8 @@ func (b *bounded) stored(t *testing.T) schema.StoredHome {
 // shows pages through the home timeline in both directions.
 func (b *bounded) shows(t *testing.T, want []string, limits ...int) {
 	t.Helper()
-	home := func(cut social.PageRequest) (social.Page[*social.Post], error) {
-		return b.Home(t.Context(), b.reader, everything, cut)
+	home := func(pageReq social.PageRequest) (social.Page[*social.Post], error) {
+		return b.Home(t.Context(), b.reader, everything, pageReq)
 	}
 	for _, limit := range limits {
 		if got := all(t, home, limit); !slices.Equal(got, want) {

@@ -51,24 +51,24 @@ func New(cfg Config) *Service {
 }
 
 // Mentions lists the posts that mention who, as far as who may see them.
-func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
+func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	if who.Anonymous() {
 		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see your mentions")
 	}
 	f.Context = social.InNotifications
-	return s.page(ctx, who, f, cut, func(ctx context.Context, u *union) error {
+	return s.page(ctx, who, f, pageReq, func(ctx context.Context, u *union) error {
 		return s.read(ctx, u, u.of(schema.FamilyMentioned, who.User))
 	})
 }
 
 // Tagged lists the public posts that have a hashtag, in any of its spellings.
-func (s *Service) Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
+func (s *Service) Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	forms := text.Spellings(tag)
 	if len(forms) == 0 {
 		return social.Page[*social.Post]{}, social.InvalidField("tag", "must be letters, digits and _ in any script, not only digits, and at most %d characters", social.MaxTag)
 	}
 	f.Tag, f.Public = forms[0], true
-	return s.page(ctx, viewer, f, cut, func(ctx context.Context, u *union) error {
+	return s.page(ctx, viewer, f, pageReq, func(ctx context.Context, u *union) error {
 		lists := make([]store.Range, len(forms))
 		for i, form := range forms {
 			lists[i] = schema.TaggedWith(form, u.after, u.older, u.limit)
@@ -99,10 +99,10 @@ func (s *Service) scan(ctx context.Context, r store.Range) ([]store.Entry, error
 
 // Public lists all public posts except reposts, and returns how many partitions answered:
 // posts of the others are missing.
-func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], store.Coverage, error) {
+func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], store.Coverage, error) {
 	var coverage store.Coverage
 	f.Public = true
-	page, err := s.page(ctx, viewer, f, cut, func(ctx context.Context, u *union) error {
+	page, err := s.page(ctx, viewer, f, pageReq, func(ctx context.Context, u *union) error {
 		entries, c, err := s.rows.ScanIndex(ctx, store.IndexRange{
 			Family: schema.FamilyPost, After: u.after, Reverse: u.older, Limit: u.limit, Public: true, KeysOnly: true,
 		})
@@ -122,7 +122,7 @@ func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.P
 }
 
 // page returns a page of the posts whose ids fill adds to a union.
-func (s *Service) page(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.PageRequest, fill func(context.Context, *union) error) (social.Page[*social.Post], error) {
+func (s *Service) page(ctx context.Context, viewer social.Identity, f social.PostFilter, pageReq social.PageRequest, fill func(context.Context, *union) error) (social.Page[*social.Post], error) {
 	f.Unmuted = true
 	f, err := s.posts.Filter(ctx, f)
 	if err != nil {
@@ -139,5 +139,5 @@ func (s *Service) page(ctx context.Context, viewer social.Identity, f social.Pos
 		},
 		Hidden: func(post *social.Post) bool { return post == nil },
 		Since:  f.Since, Until: f.Until,
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 }

@@ -84,9 +84,9 @@ type page func(social.PageRequest) (social.Page[*social.Post], error)
 func all(t *testing.T, get page, limit int) []string {
 	t.Helper()
 	var ids []string
-	cut := social.PageRequest{Limit: limit}
+	pageReq := social.PageRequest{Limit: limit}
 	for {
-		p, err := get(cut)
+		p, err := get(pageReq)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,7 +96,7 @@ func all(t *testing.T, get page, limit int) []string {
 		for _, post := range p.Items {
 			ids = append(ids, post.ID)
 		}
-		if cut.Cursor = p.Next; p.Next == "" {
+		if pageReq.Cursor = p.Next; p.Next == "" {
 			return ids
 		}
 	}
@@ -107,8 +107,8 @@ func TestHomeGivesEveryVisiblePostOnceNewestFirst(t *testing.T) {
 	f := newFixture(t)
 	want, _ := f.fill(t, 100)
 	for _, limit := range []int{1, 10, 40, 100} {
-		got := all(t, func(cut social.PageRequest) (social.Page[*social.Post], error) {
-			return f.Home(t.Context(), f.reader, everything, cut)
+		got := all(t, func(pageReq social.PageRequest) (social.Page[*social.Post], error) {
+			return f.Home(t.Context(), f.reader, everything, pageReq)
 		}, limit)
 		if !slices.Equal(got, want) {
 			t.Errorf("by %d: %d posts, want %d", limit, len(got), len(want))
@@ -138,8 +138,8 @@ func TestPublicTimelineIsTheSameForEveryViewer(t *testing.T) {
 	f := newFixture(t)
 	_, want := f.fill(t, 100)
 	for _, viewer := range []social.Identity{{}, f.reader} {
-		got := all(t, func(cut social.PageRequest) (social.Page[*social.Post], error) {
-			p, coverage, err := f.Public(t.Context(), viewer, everything, cut)
+		got := all(t, func(pageReq social.PageRequest) (social.Page[*social.Post], error) {
+			p, coverage, err := f.Public(t.Context(), viewer, everything, pageReq)
 			if coverage.Asked != servicetest.Partitions || coverage.Answered != coverage.Asked {
 				t.Errorf("coverage %+v", coverage)
 			}
@@ -232,8 +232,8 @@ func TestAPageIsBoundedByTimesInEitherDirection(t *testing.T) {
 		}
 	}
 	span := social.PostFilter{Since: time.UnixMilli(1020), Until: time.UnixMilli(1040)}
-	get := func(cut social.PageRequest) (social.Page[*social.Post], error) {
-		return f.Home(t.Context(), f.reader, span, cut)
+	get := func(pageReq social.PageRequest) (social.Page[*social.Post], error) {
+		return f.Home(t.Context(), f.reader, span, pageReq)
 	}
 	for _, limit := range []int{1, 7, 40} {
 		if got := all(t, get, limit); !slices.Equal(got, want) {
@@ -273,15 +273,15 @@ func TestTagAndMentionTimelinesShowOnlyVisiblePosts(t *testing.T) {
 	tagged = append([]string{newer}, tagged...)
 	for _, spelling := range []string{"#GRÖSSE", "#GRÖßE", "größe"} {
 		for _, limit := range []int{1, 10} {
-			if got := all(t, func(cut social.PageRequest) (social.Page[*social.Post], error) {
-				return f.Tagged(t.Context(), f.reader, spelling, everything, cut)
+			if got := all(t, func(pageReq social.PageRequest) (social.Page[*social.Post], error) {
+				return f.Tagged(t.Context(), f.reader, spelling, everything, pageReq)
 			}, limit); !slices.Equal(got, tagged) {
 				t.Errorf("%s by %d: %v, want %v", spelling, limit, got, tagged)
 			}
 		}
 	}
-	if got := all(t, func(cut social.PageRequest) (social.Page[*social.Post], error) {
-		return f.Mentions(t.Context(), f.reader, everything, cut)
+	if got := all(t, func(pageReq social.PageRequest) (social.Page[*social.Post], error) {
+		return f.Mentions(t.Context(), f.reader, everything, pageReq)
 	}, 10); !slices.Equal(got, mentions) {
 		t.Errorf("mentions %v, want %v", got, mentions)
 	}

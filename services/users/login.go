@@ -107,7 +107,7 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 }
 
 // LogIns returns the user's active logins and authorized apps, newest first.
-func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.LogIn], error) {
+func (s *Service) LogIns(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.LogIn], error) {
 	if who.Anonymous() {
 		return social.Page[social.LogIn]{}, errNoSession
 	}
@@ -135,7 +135,7 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Pa
 			return s.logIns(ctx, who, ids, recorded)
 		},
 		Hidden: func(l social.LogIn) bool { return l.ID == "" },
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 }
 
 // logIns returns the logins with these ids, with the zero LogIn for those that have ended.

@@ -138,8 +138,8 @@ func TestTheListOfLogInsIsBoundedAndReadInPages(t *testing.T) {
 	}
 	f.identity(t, first.Token)
 	seen, current := map[string]bool{}, 0
-	for cut := (social.PageRequest{Limit: 7}); ; {
-		page, err := f.LogIns(t.Context(), own, cut)
+	for pageReq := (social.PageRequest{Limit: 7}); ; {
+		page, err := f.LogIns(t.Context(), own, pageReq)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -149,7 +149,7 @@ func TestTheListOfLogInsIsBoundedAndReadInPages(t *testing.T) {
 				current++
 			}
 		}
-		if cut.Cursor = page.Next; page.Next == "" {
+		if pageReq.Cursor = page.Next; page.Next == "" {
 			break
 		}
 	}

@@ -240,7 +240,7 @@ func profileSize(u *social.User) int {
 }
 
 // List returns all users, newest first, and how many partitions answered.
-func (s *Service) List(ctx context.Context, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
+func (s *Service) List(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	var coverage store.Coverage
 	var entries []store.Entry
 	page, err := schema.List[social.User]{
@@ -268,7 +268,7 @@ func (s *Service) List(ctx context.Context, cut social.PageRequest) (social.Page
 			return all, nil
 		},
 		Hidden: func(u social.User) bool { return u.Standing.Hidden() },
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 	return page, coverage, err
 }
 

@@ -371,16 +371,16 @@ func TestListReturnsAllUsersNewestFirst(t *testing.T) {
 		f.clock.pass(time.Second)
 	}
 	var got []string
-	cut := social.PageRequest{Limit: 3}
+	pageReq := social.PageRequest{Limit: 3}
 	for {
-		page, coverage, err := f.List(t.Context(), cut)
+		page, coverage, err := f.List(t.Context(), pageReq)
 		if err != nil || coverage.Answered != coverage.Asked {
 			t.Fatal(coverage, err)
 		}
 		for _, u := range page.Items {
 			got = append(got, u.Username)
 		}
-		if cut.Cursor = page.Next; page.Next == "" {
+		if pageReq.Cursor = page.Next; page.Next == "" {
 			break
 		}
 	}

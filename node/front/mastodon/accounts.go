@@ -21,9 +21,9 @@ type userPage = social.Page[social.User]
 
 // accountList answers with a page of a list of accounts, newest account first.
 func (c *call) accountList(fetch func(social.PageRequest) (userPage, error)) ([]*account, error) {
-	users, err := pageByID(c, accountPage, func(u social.User) string { return u.ID }, func(cut social.PageRequest) (userPage, error) {
-		cut.NewestFirst = true
-		return fetch(cut)
+	users, err := pageByID(c, accountPage, func(u social.User) string { return u.ID }, func(pageReq social.PageRequest) (userPage, error) {
+		pageReq.NewestFirst = true
+		return fetch(pageReq)
 	})
 	if err != nil {
 		return nil, err
@@ -35,7 +35,7 @@ func (c *call) accountList(fetch func(social.PageRequest) (userPage, error)) ([]
 // them.
 func accountsOf(list func(context.Context, social.Identity, string, social.PageRequest) (userPage, error)) handler {
 	return func(c *call) (any, error) {
-		return c.accountList(func(cut social.PageRequest) (userPage, error) { return list(c.ctx, c.who, c.id(), cut) })
+		return c.accountList(func(pageReq social.PageRequest) (userPage, error) { return list(c.ctx, c.who, c.id(), pageReq) })
 	}
 }
 
@@ -101,8 +101,8 @@ func (f *Front) getAccounts(c *call) (any, error) {
 
 // directory lists the discoverable accounts, newest first.
 func (f *Front) directory(c *call) (any, error) {
-	users, err := pageByOffset(c, accountPage, func(cut social.PageRequest) (userPage, error) {
-		page, _, err := f.Users.List(c.ctx, cut)
+	users, err := pageByOffset(c, accountPage, func(pageReq social.PageRequest) (userPage, error) {
+		page, _, err := f.Users.List(c.ctx, pageReq)
 		if err == nil {
 			page.Items, err = f.Graph.Discoverable(c.ctx, c.who, page.Items)
 		}

@@ -21,11 +21,11 @@ var errIncomplete = social.Errorf(social.Unavailable, "some of the data for this
 // fetchComplete returns a page only if all of its data could be read. Services omit items in
 // unreachable partitions. This API cannot report that, and an app would page past the gap and never
 // see those items.
-func fetchComplete[T any](c *call, cut social.PageRequest, fetch func(social.PageRequest) (social.Page[T], error)) (social.Page[T], error) {
+func fetchComplete[T any](c *call, pageReq social.PageRequest, fetch func(social.PageRequest) (social.Page[T], error)) (social.Page[T], error) {
 	request, deadline := store.RequestOf(c.ctx), time.Now().Add(retryWithin)
 	for pause := firstPause; ; pause *= 2 {
 		before := request.Gaps()
-		page, err := fetch(cut)
+		page, err := fetch(pageReq)
 		if request.Gaps() == before || err != nil && !errors.Is(err, store.ErrUnavailable) {
 			return page, err
 		}

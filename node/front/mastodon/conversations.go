@@ -45,17 +45,17 @@ func (f *Front) conversationRoutes() {
 
 // fetchConversations adds support for the newer-items cursor to the service's list, which only
 // pages towards older items.
-func (c *call) fetchConversations(cut social.PageRequest) (social.Page[socialConversation], error) {
-	above, newer := strings.CutPrefix(cut.Cursor, newerCursor)
+func (c *call) fetchConversations(pageReq social.PageRequest) (social.Page[socialConversation], error) {
+	above, newer := strings.CutPrefix(pageReq.Cursor, newerCursor)
 	if !newer {
-		return c.f.Conversations.List(c.ctx, c.who, cut)
+		return c.f.Conversations.List(c.ctx, c.who, pageReq)
 	}
 	var found []socialConversation
 	for next := ""; ; {
 		page, err := c.f.Conversations.List(c.ctx, c.who, social.PageRequest{Limit: social.MaxPage, Cursor: next})
 		found = append(found, slices.DeleteFunc(page.Items, func(t socialConversation) bool { return t.LastPost.ID <= above })...)
 		if next = page.Next; err != nil || next <= above {
-			return social.Page[socialConversation]{Items: found[max(len(found)-cut.Limit, 0):], Next: above}, err
+			return social.Page[socialConversation]{Items: found[max(len(found)-pageReq.Limit, 0):], Next: above}, err
 		}
 	}
 }

@@ -82,7 +82,9 @@ func (f *Front) updateList(c *call) (any, error) {
 }
 
 func (f *Front) listMembers(c *call) (any, error) {
-	fetch := func(cut social.PageRequest) (userPage, error) { return f.Lists.Members(c.ctx, c.who, c.id(), cut) }
+	fetch := func(pageReq social.PageRequest) (userPage, error) {
+		return f.Lists.Members(c.ctx, c.who, c.id(), pageReq)
+	}
 	if c.param("limit") != "0" { // 0 means all
 		return c.accountList(fetch)
 	}

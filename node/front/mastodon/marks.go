@@ -93,17 +93,17 @@ func (f *Front) saved(kind social.MarkKind) handler {
 		if err != nil {
 			return nil, err
 		}
-		cut, since := social.PageRequest{Limit: p.Limit}, ""
+		pageReq, since := social.PageRequest{Limit: p.Limit}, ""
 		switch {
 		case p.MinID != "":
-			cut.Cursor = newerCursor + idAtOrBelow(p.MinID)
+			pageReq.Cursor = newerCursor + idAtOrBelow(p.MinID)
 		case p.MaxID != "":
-			cut.Cursor = idAtOrAbove(p.MaxID)
+			pageReq.Cursor = idAtOrAbove(p.MaxID)
 		}
 		if p.SinceID != "" {
 			since = idAtOrBelow(p.SinceID)
 		}
-		page, err := f.Posts.Saved(c.ctx, c.who, kind, since, cut)
+		page, err := f.Posts.Saved(c.ctx, c.who, kind, since, pageReq)
 		if err != nil {
 			return nil, err
 		}

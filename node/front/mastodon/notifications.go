@@ -84,8 +84,8 @@ func (c *call) findNotifications(q social.NotificationQuery) ([]inboxItem, error
 			c.params[name] = c.notificationID(bound, last)
 		}
 	}
-	return pageByID(c, notificationPage, func(n inboxItem) string { return n.ID }, func(cut social.PageRequest) (social.Page[inboxItem], error) {
-		page, err := c.f.Notifications.Find(c.ctx, c.who, q, cut)
+	return pageByID(c, notificationPage, func(n inboxItem) string { return n.ID }, func(pageReq social.PageRequest) (social.Page[inboxItem], error) {
+		page, err := c.f.Notifications.Find(c.ctx, c.who, q, pageReq)
 		return page.Page, err
 	})
 }

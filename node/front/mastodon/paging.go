@@ -65,29 +65,29 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 	if err != nil {
 		return nil, err
 	}
-	cut, above, below := social.PageRequest{Limit: p.Limit}, "", ""
+	pageReq, above, below := social.PageRequest{Limit: p.Limit}, "", ""
 	if p.MaxID != "" {
 		below = idAtOrAbove(p.MaxID)
-		cut.Cursor = below
+		pageReq.Cursor = below
 	}
 	if lower := cmp.Or(p.MinID, p.SinceID); lower != "" {
 		above = idAtOrBelow(lower)
 	}
 	if p.MinID != "" {
-		cut.Cursor = newerCursor + above
+		pageReq.Cursor = newerCursor + above
 	}
 	var page social.Page[T]
 	// Apps treat an empty page as the end of the list, so look beyond a long run of hidden items.
 	for range maxPages {
-		if page, err = fetchComplete(c, cut, fetch); err != nil {
+		if page, err = fetchComplete(c, pageReq, fetch); err != nil {
 			return nil, err
 		}
-		at := stoppedAt(page, id, cut)
+		at := stoppedAt(page, id, pageReq)
 		if len(page.Items) > 0 || at <= above {
 			break
 		}
-		if cut.Cursor = at; p.MinID != "" {
-			cut.Cursor = newerCursor + at
+		if pageReq.Cursor = at; p.MinID != "" {
+			pageReq.Cursor = newerCursor + at
 		}
 	}
 	items := slices.DeleteFunc(slices.Clone(page.Items), func(item T) bool { return id(item) <= above || below != "" && id(item) >= below })
@@ -103,10 +103,10 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 
 // stoppedAt returns the id at which a service stopped scanning for a page that is not full, or ""
 // if the page is full or the list has ended.
-func stoppedAt[T any](page social.Page[T], id func(T) string, cut social.PageRequest) string {
-	newest, newer := strings.CutPrefix(cut.Cursor, newerCursor)
+func stoppedAt[T any](page social.Page[T], id func(T) string, pageReq social.PageRequest) string {
+	newest, newer := strings.CutPrefix(pageReq.Cursor, newerCursor)
 	switch {
-	case len(page.Items) >= cut.Limit:
+	case len(page.Items) >= pageReq.Limit:
 		return ""
 	case !newer:
 		return page.Next
@@ -121,18 +121,18 @@ func stoppedAt[T any](page social.Page[T], id func(T) string, cut social.PageReq
 
 // mergePages returns the page of the union of several lists, given the page of each. It ends where
 // the first of them stopped, because that list may have further items.
-func mergePages[T any](pages []social.Page[T], id func(T) string, cut social.PageRequest) social.Page[T] {
-	newer := strings.HasPrefix(cut.Cursor, newerCursor)
+func mergePages[T any](pages []social.Page[T], id func(T) string, pageReq social.PageRequest) social.Page[T] {
+	newer := strings.HasPrefix(pageReq.Cursor, newerCursor)
 	beyond := func(a, b string) bool { return newer && a > b || !newer && a < b }
 	var all []T
 	end, more := "", false
 	for _, page := range pages {
 		all, more = append(all, page.Items...), more || page.Next != ""
-		if at := stoppedAt(page, id, cut); at != "" && (end == "" || beyond(end, at)) {
+		if at := stoppedAt(page, id, pageReq); at != "" && (end == "" || beyond(end, at)) {
 			end = at
 		}
 	}
-	merged := slicePage(slices.DeleteFunc(all, func(item T) bool { return end != "" && beyond(id(item), end) }), id, cut)
+	merged := slicePage(slices.DeleteFunc(all, func(item T) bool { return end != "" && beyond(id(item), end) }), id, pageReq)
 	switch n := len(merged.Items); {
 	case n > 0 && more:
 		merged.Next = id(merged.Items[n-1])
@@ -146,12 +146,12 @@ func mergePages[T any](pages []social.Page[T], id func(T) string, cut social.Pag
 
 // slicePage returns a page, as pageByID expects it, of in-memory items that may be unsorted and
 // contain duplicates.
-func slicePage[T any](items []T, id func(T) string, cut social.PageRequest) (page social.Page[T]) {
-	bound, newer := strings.CutPrefix(cut.Cursor, newerCursor)
+func slicePage[T any](items []T, id func(T) string, pageReq social.PageRequest) (page social.Page[T]) {
+	bound, newer := strings.CutPrefix(pageReq.Cursor, newerCursor)
 	items = slices.SortedFunc(slices.Values(items), func(a, b T) int { return cmp.Compare(id(b), id(a)) })
 	items = slices.CompactFunc(items, func(a, b T) bool { return id(a) == id(b) })
 	items = slices.DeleteFunc(items, func(item T) bool { return newer && id(item) <= bound || !newer && bound != "" && id(item) >= bound })
-	n := min(len(items), cut.Limit)
+	n := min(len(items), pageReq.Limit)
 	if page.Items = items[:n]; newer {
 		page.Items = items[len(items)-n:]
 	}
@@ -166,16 +166,16 @@ const maxPages = 10
 
 // collect returns the first n items of a list, or as many as maxPages pages have.
 func collect[T any](n int, fetch func(social.PageRequest) (social.Page[T], error)) (items []T, _ error) {
-	cut := social.PageRequest{Limit: min(n, social.MaxPage)}
+	pageReq := social.PageRequest{Limit: min(n, social.MaxPage)}
 	for range maxPages {
-		page, err := fetch(cut)
+		page, err := fetch(pageReq)
 		if err != nil {
 			return nil, err
 		}
 		if items = append(items, page.Items...); len(items) >= n || page.Next == "" {
 			break
 		}
-		cut = social.PageRequest{Cursor: page.Next, Limit: social.MaxPage}
+		pageReq = social.PageRequest{Cursor: page.Next, Limit: social.MaxPage}
 	}
 	return items[:min(n, len(items))], nil
 }
@@ -195,7 +195,7 @@ func pageByOffset[T any](c *call, size pageSize, fetch func(social.PageRequest) 
 	if in.Offset >= maxPages*social.MaxPage {
 		return nil, nil
 	}
-	items, err := collect(in.Offset+p.Limit, func(cut social.PageRequest) (social.Page[T], error) { return fetchComplete(c, cut, fetch) })
+	items, err := collect(in.Offset+p.Limit, func(pageReq social.PageRequest) (social.Page[T], error) { return fetchComplete(c, pageReq, fetch) })
 	return items[min(in.Offset, len(items)):], err
 }
 

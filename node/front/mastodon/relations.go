@@ -130,7 +130,7 @@ func (f *Front) approve(c *call) (any, error) {
 // ownRelations lists a relation that only the token's account may see.
 func ownRelations(list func(context.Context, social.Identity, string, social.PageRequest) (userPage, error)) handler {
 	return func(c *call) (any, error) {
-		return c.accountList(func(cut social.PageRequest) (userPage, error) { return list(c.ctx, c.who, c.who.User, cut) })
+		return c.accountList(func(pageReq social.PageRequest) (userPage, error) { return list(c.ctx, c.who, c.who.User, pageReq) })
 	}
 }
 

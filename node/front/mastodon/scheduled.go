@@ -74,14 +74,16 @@ const maxScheduled = 300
 
 func (f *Front) listScheduled(c *call) (any, error) {
 	// The queue is in the order of publication, and apps page by id.
-	waiting, err := collect(maxScheduled, func(cut social.PageRequest) (social.Page[social.Job], error) {
-		return f.Jobs.List(c.ctx, c.who, social.PostsQueue, social.JobWaiting, cut)
+	waiting, err := collect(maxScheduled, func(pageReq social.PageRequest) (social.Page[social.Job], error) {
+		return f.Jobs.List(c.ctx, c.who, social.PostsQueue, social.JobWaiting, pageReq)
 	})
 	if err != nil {
 		return nil, err
 	}
 	id := func(job social.Job) string { return job.ID }
-	jobs, err := pageByID(c, statusPage, id, func(cut social.PageRequest) (social.Page[social.Job], error) { return slicePage(waiting, id, cut), nil })
+	jobs, err := pageByID(c, statusPage, id, func(pageReq social.PageRequest) (social.Page[social.Job], error) {
+		return slicePage(waiting, id, pageReq), nil
+	})
 	if err != nil {
 		return nil, err
 	}

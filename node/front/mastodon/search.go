@@ -91,8 +91,8 @@ func (c *call) findAccounts(in searchInput, size pageSize) ([]*account, error) {
 	if name == "" || strings.Contains(name, "@") { // of another server
 		return nil, nil
 	}
-	users, err := pageByOffset(c, size, func(cut social.PageRequest) (userPage, error) {
-		return c.f.Search.UsersByName(c.ctx, c.who, name, in.Following, cut)
+	users, err := pageByOffset(c, size, func(pageReq social.PageRequest) (userPage, error) {
+		return c.f.Search.UsersByName(c.ctx, c.who, name, in.Following, pageReq)
 	})
 	if err != nil {
 		return nil, err
@@ -116,8 +116,8 @@ func (c *call) findStatuses(in searchInput) ([]*status, error) {
 		above = idAtOrBelow(lower)
 		query.Since = social.TimeOf(above)
 	}
-	posts, err := pageByOffset(c, statusPage, func(cut social.PageRequest) (postPage, error) {
-		found, _, err := c.f.Search.Posts(c.ctx, c.who, query, cut)
+	posts, err := pageByOffset(c, statusPage, func(pageReq social.PageRequest) (postPage, error) {
+		found, _, err := c.f.Search.Posts(c.ctx, c.who, query, pageReq)
 		page := postPage{Next: found.Next}
 		for _, hit := range found.Items {
 			if above < hit.Post.ID && hit.Post.ID < below {
@@ -133,8 +133,8 @@ func (c *call) findStatuses(in searchInput) ([]*status, error) {
 }
 
 func (c *call) findTags(in searchInput) ([]tag, error) {
-	found, err := pageByOffset(c, statusPage, func(cut social.PageRequest) (social.Page[social.TagFinding], error) {
-		page, _, err := c.f.Search.Tags(c.ctx, social.Search{Query: in.Query}, cut)
+	found, err := pageByOffset(c, statusPage, func(pageReq social.PageRequest) (social.Page[social.TagFinding], error) {
+		page, _, err := c.f.Search.Tags(c.ctx, social.Search{Query: in.Query}, pageReq)
 		return page, unlessNoMatch(err)
 	})
 	if err != nil {

@@ -50,14 +50,14 @@ const maxThreadPages = 5
 
 func (f *Front) getContext(c *call) (any, error) {
 	var ancestors, descendants []*social.Post
-	cut := social.PageRequest{Limit: social.MaxPage}
+	pageReq := social.PageRequest{Limit: social.MaxPage}
 	for range maxThreadPages {
-		thread, err := f.Posts.Thread(c.ctx, c.who, c.id(), cut)
+		thread, err := f.Posts.Thread(c.ctx, c.who, c.id(), pageReq)
 		if err != nil {
 			return nil, err
 		}
 		ancestors, descendants = thread.Ancestors, append(descendants, thread.Descendants...)
-		if cut.Cursor = thread.Next; cut.Cursor == "" {
+		if pageReq.Cursor = thread.Next; pageReq.Cursor == "" {
 			break
 		}
 	}

@@ -30,19 +30,21 @@ func (c *call) timeline(fetch func(social.PageRequest) (postPage, error)) (rawJS
 }
 
 func (f *Front) homeTimeline(c *call) (any, error) {
-	return c.timeline(func(cut social.PageRequest) (postPage, error) {
-		return f.Timelines.Home(c.ctx, c.who, social.PostFilter{}, cut)
+	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
+		return f.Timelines.Home(c.ctx, c.who, social.PostFilter{}, pageReq)
 	})
 }
 
 func (f *Front) listTimeline(c *call) (any, error) {
-	return c.timeline(func(cut social.PageRequest) (postPage, error) {
-		return f.Timelines.List(c.ctx, c.who, c.id(), social.PostFilter{}, cut)
+	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
+		return f.Timelines.List(c.ctx, c.who, c.id(), social.PostFilter{}, pageReq)
 	})
 }
 
 func (f *Front) quoteTimeline(c *call) (any, error) {
-	return c.timeline(func(cut social.PageRequest) (postPage, error) { return f.Posts.Quotes(c.ctx, c.who, c.id(), cut) })
+	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
+		return f.Posts.Quotes(c.ctx, c.who, c.id(), pageReq)
+	})
 }
 
 // publicInput filters public timelines. All posts are local.
@@ -56,8 +58,8 @@ func (f *Front) publicTimeline(c *call) (any, error) {
 	if err := c.bind(&in); err != nil || in.Remote {
 		return none{}, err
 	}
-	return c.timeline(func(cut social.PageRequest) (postPage, error) {
-		page, _, err := f.Timelines.Public(c.ctx, c.who, social.PostFilter{WithMedia: in.OnlyMedia}, cut)
+	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
+		page, _, err := f.Timelines.Public(c.ctx, c.who, social.PostFilter{WithMedia: in.OnlyMedia}, pageReq)
 		return page, err
 	})
 }
@@ -87,16 +89,16 @@ func (f *Front) tagTimeline(c *call) (any, error) {
 	}
 	tags := append(foldTags([]string{c.Request.PathValue("tag")}), foldTags(in.Any)...)
 	filter := social.PostFilter{WithMedia: in.OnlyMedia, AllTags: strings.Join(foldTags(in.All), " "), NoTags: strings.Join(foldTags(in.None), " ")}
-	return c.timeline(func(cut social.PageRequest) (postPage, error) {
+	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
 		var pages []postPage
 		for _, tag := range tags {
-			page, err := f.Timelines.Tagged(c.ctx, c.who, tag, filter, cut)
+			page, err := f.Timelines.Tagged(c.ctx, c.who, tag, filter, pageReq)
 			if err != nil {
 				return page, err
 			}
 			pages = append(pages, page)
 		}
-		return mergePages(pages, postID, cut), nil
+		return mergePages(pages, postID, pageReq), nil
 	})
 }
 
@@ -115,10 +117,10 @@ func (f *Front) accountTimeline(c *call) (any, error) {
 	if in.ExcludeReplies {
 		filter.Replies = new(false)
 	}
-	return c.timeline(func(cut social.PageRequest) (postPage, error) {
+	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
 		if in.Pinned {
-			return f.Posts.Pinned(c.ctx, c.who, c.id(), filter, cut)
+			return f.Posts.Pinned(c.ctx, c.who, c.id(), filter, pageReq)
 		}
-		return f.Posts.ByAuthor(c.ctx, c.who, c.id(), filter, cut)
+		return f.Posts.ByAuthor(c.ctx, c.who, c.id(), filter, pageReq)
 	})
 }

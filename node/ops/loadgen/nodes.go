@@ -156,10 +156,10 @@ var errEndless = errors.New("the list's cursor repeats")
 // most that many items.
 func All[T any](ctx context.Context, size, most int, page func(social.PageRequest) (social.Page[T], error)) ([]T, error) {
 	var items []T
-	for cut := (social.PageRequest{Limit: size}); ; {
+	for pageReq := (social.PageRequest{Limit: size}); ; {
 		var got social.Page[T]
 		err := Retry(ctx, listRetryTime, func() (err error) {
-			got, err = page(cut)
+			got, err = page(pageReq)
 			return err
 		})
 		if err != nil {
@@ -171,10 +171,10 @@ func All[T any](ctx context.Context, size, most int, page func(social.PageReques
 			return items[:most], nil
 		case got.Next == "":
 			return items, nil
-		case got.Next == cut.Cursor:
+		case got.Next == pageReq.Cursor:
 			return nil, errEndless
 		}
-		cut.Cursor = got.Next
+		pageReq.Cursor = got.Next
 	}
 }
 

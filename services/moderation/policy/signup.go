@@ -73,8 +73,8 @@ func (s *Service) Invite(ctx context.Context, code string) (social.Invite, error
 }
 
 // Invites lists the invitations with their uses, newest first.
-func (s *Service) Invites(ctx context.Context, cut social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
-	page, coverage, err := schema.Documents[social.Invite](ctx, s.Rows, schema.Invite(""), cut, nil)
+func (s *Service) Invites(ctx context.Context, pageReq social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
+	page, coverage, err := schema.Documents[social.Invite](ctx, s.Rows, schema.Invite(""), pageReq, nil)
 	if err != nil {
 		return page, coverage, err
 	}

@@ -153,9 +153,9 @@ func FuzzVerifyCursor(f *testing.F) {
 	f.Add(social.DerivedID(1, at))
 	f.Add("")
 	f.Fuzz(func(t *testing.T, cursor string) {
-		cut, err := schema.Verify(social.PageRequest{Cursor: cursor})
-		if _, isID := social.SlotOf(cursor); (err == nil) != (isID || cursor == "") || cut.Cursor != cursor {
-			t.Errorf("%q: got %+v, %v", cursor, cut, err)
+		pageReq, err := schema.Verify(social.PageRequest{Cursor: cursor})
+		if _, isID := social.SlotOf(cursor); (err == nil) != (isID || cursor == "") || pageReq.Cursor != cursor {
+			t.Errorf("%q: got %+v, %v", cursor, pageReq, err)
 		}
 	})
 }

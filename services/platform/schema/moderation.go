@@ -133,7 +133,7 @@ func RecoveryCode(user, code string) store.Key {
 // Documents returns a page of the documents of an indexed family whose keys end in an id, newest
 // first, and how many partitions answered. first is their key prefix, without the id. hidden, which
 // may be nil, selects documents to leave out.
-func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, cut social.PageRequest, hidden func(T) bool) (social.Page[T], store.Coverage, error) {
+func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, pageReq social.PageRequest, hidden func(T) bool) (social.Page[T], store.Coverage, error) {
 	var least store.Coverage
 	var entries []store.Entry
 	page, err := List[T]{
@@ -163,6 +163,6 @@ func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, cut
 			return items, nil
 		},
 		Hidden: func(item T) bool { return hidden != nil && hidden(item) },
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 	return page, least, err
 }

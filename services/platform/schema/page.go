@@ -15,23 +15,23 @@ import (
 // maxScanned is the maximum number of rows that one page scans for visible items.
 const maxScanned = 2000
 
-// Verify returns a cut with its limit filled in, or an Invalid error. The cursor
+// Verify returns a request with its limit filled in, or an Invalid error. The cursor
 // must be empty or an id, which is what all lists are ordered by.
-func Verify(cut social.PageRequest) (social.PageRequest, error) {
-	if cut.Limit == 0 {
-		cut.Limit = social.DefaultPage
+func Verify(pageReq social.PageRequest) (social.PageRequest, error) {
+	if pageReq.Limit == 0 {
+		pageReq.Limit = social.DefaultPage
 	}
-	if cut.Limit < 1 || cut.Limit > social.MaxPage {
-		return cut, social.InvalidField("limit", "must be 1 to %d", social.MaxPage)
+	if pageReq.Limit < 1 || pageReq.Limit > social.MaxPage {
+		return pageReq, social.InvalidField("limit", "must be 1 to %d", social.MaxPage)
 	}
-	id := cut.Cursor
-	if cut.NewestFirst {
+	id := pageReq.Cursor
+	if pageReq.NewestFirst {
 		id = strings.TrimPrefix(id, newer)
 	}
-	if _, ok := social.SlotOf(id); cut.Cursor != "" && !ok {
-		return cut, social.InvalidField("cursor", "is not a valid cursor for this list")
+	if _, ok := social.SlotOf(id); pageReq.Cursor != "" && !ok {
+		return pageReq, social.InvalidField("cursor", "is not a valid cursor for this list")
 	}
-	return cut, nil
+	return pageReq, nil
 }
 
 // List defines how a list is paginated.
@@ -48,21 +48,21 @@ type List[T any] struct {
 
 // Page fills one page. It scans past hidden items, up to a limit. A page, or the next page that it
 // points to, is empty only after a long run of hidden items.
-func (l List[T]) Page(ctx context.Context, cut social.PageRequest) (social.Page[T], error) {
-	page, _, err := l.page(ctx, cut)
+func (l List[T]) Page(ctx context.Context, pageReq social.PageRequest) (social.Page[T], error) {
+	page, _, err := l.page(ctx, pageReq)
 	return page, err
 }
 
 // ends are the ids of the first and the last item of a page.
 type ends struct{ first, last string }
 
-func (l List[T]) page(ctx context.Context, cut social.PageRequest) (page social.Page[T], e ends, err error) {
+func (l List[T]) page(ctx context.Context, pageReq social.PageRequest) (page social.Page[T], e ends, err error) {
 	page.Items = []T{}
-	if cut, err = Verify(cut); err != nil {
+	if pageReq, err = Verify(pageReq); err != nil {
 		return page, e, err
 	}
 	// Reading one extra item shows whether there is a next page.
-	after, limit := cut.Cursor, cut.Limit+1
+	after, limit := pageReq.Cursor, pageReq.Limit+1
 	for scanned := 0; scanned < maxScanned; limit = social.MaxPage {
 		ids, err := l.Scan(ctx, after, limit)
 		if err != nil {
@@ -72,12 +72,12 @@ func (l List[T]) page(ctx context.Context, cut social.PageRequest) (page social.
 		if err != nil {
 			return page, e, err
 		}
-		page.Items = slices.Grow(page.Items, min(len(items), cut.Limit-len(page.Items)))
+		page.Items = slices.Grow(page.Items, min(len(items), pageReq.Limit-len(page.Items)))
 		for i, item := range items {
 			if l.Hidden(item) {
 				continue
 			}
-			if len(page.Items) == cut.Limit {
+			if len(page.Items) == pageReq.Limit {
 				page.Next = e.last
 				return page, e, nil
 			}

@@ -164,9 +164,9 @@ func TestPagesReturnEveryVisibleItemOnceInOrder(t *testing.T) {
 	}
 	for _, limit := range []int{1, 2, 7, 40, 100} {
 		var got []string
-		cut := social.PageRequest{Limit: limit}
+		pageReq := social.PageRequest{Limit: limit}
 		for {
-			page, err := list(ids, hidden).Page(t.Context(), cut)
+			page, err := list(ids, hidden).Page(t.Context(), pageReq)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -176,7 +176,7 @@ func TestPagesReturnEveryVisibleItemOnceInOrder(t *testing.T) {
 			if got = append(got, page.Items...); page.Next == "" {
 				break
 			}
-			cut.Cursor = page.Next
+			pageReq.Cursor = page.Next
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("limit %d: %d items, want %d", limit, len(got), len(want))
@@ -210,29 +210,29 @@ func TestLongHiddenRunEndsPageWithNextCursor(t *testing.T) {
 	for _, id := range ids[:4999] {
 		hidden[id] = true
 	}
-	cut := social.PageRequest{Limit: 10}
+	pageReq := social.PageRequest{Limit: 10}
 	for range 5 {
-		page, err := list(ids, hidden).Page(t.Context(), cut)
+		page, err := list(ids, hidden).Page(t.Context(), pageReq)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if len(page.Items) == 1 && page.Items[0] == ids[4999] {
 			return
 		}
-		cut.Cursor = page.Next
+		pageReq.Cursor = page.Next
 	}
 	t.Error("the last item was not reached")
 }
 
 func TestMalformedCutIsInvalid(t *testing.T) {
-	for field, cut := range map[string]social.PageRequest{
+	for field, pageReq := range map[string]social.PageRequest{
 		"limit":  {Limit: social.MaxPage + 1},
 		"cursor": {Cursor: "garbage"},
 	} {
-		_, err := schema.Verify(cut)
+		_, err := schema.Verify(pageReq)
 		var e *social.Error
 		if !errors.As(err, &e) || e.Kind != social.Invalid || e.Field != field {
-			t.Errorf("%+v: %v, want Invalid %s", cut, err, field)
+			t.Errorf("%+v: %v, want Invalid %s", pageReq, err, field)
 		}
 	}
 }

@@ -32,8 +32,8 @@ type Timeline[T any] struct {
 
 // Page returns one page. The cursor is an id, to get older items, or newer followed by an
 // id, to get newer ones.
-func (l Timeline[T]) Page(ctx context.Context, cut social.PageRequest) (social.Page[T], error) {
-	after, wantsNewer := cut.Cursor, false
+func (l Timeline[T]) Page(ctx context.Context, pageReq social.PageRequest) (social.Page[T], error) {
+	after, wantsNewer := pageReq.Cursor, false
 	if len(after) > 0 && after[:1] == newer {
 		after, wantsNewer = after[1:], true
 		if after == "" {
@@ -46,7 +46,7 @@ func (l Timeline[T]) Page(ctx context.Context, cut social.PageRequest) (social.P
 		},
 		Load: l.Load, Hidden: l.Hidden,
 	}
-	page, e, err := pages.page(ctx, social.PageRequest{Cursor: after, Limit: cut.Limit})
+	page, e, err := pages.page(ctx, social.PageRequest{Cursor: after, Limit: pageReq.Limit})
 	switch {
 	case err != nil:
 		return social.Page[T]{Items: []T{}}, err
@@ -58,18 +58,18 @@ func (l Timeline[T]) Page(ctx context.Context, cut social.PageRequest) (social.P
 	return page, nil
 }
 
-// Accounts is like Page, for a list of accounts, which is oldest first unless the cut requests
+// Accounts is like Page, for a list of accounts, which is oldest first unless the request asks for
 // otherwise.
-func (l Timeline[T]) Accounts(ctx context.Context, cut social.PageRequest) (social.Page[T], error) {
-	if cut.NewestFirst {
-		return l.Page(ctx, cut)
+func (l Timeline[T]) Accounts(ctx context.Context, pageReq social.PageRequest) (social.Page[T], error) {
+	if pageReq.NewestFirst {
+		return l.Page(ctx, pageReq)
 	}
 	return List[T]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			return l.Scan(ctx, after, false, limit)
 		},
 		Load: l.Load, Hidden: l.Hidden,
-	}.Page(ctx, cut)
+	}.Page(ctx, pageReq)
 }
 
 // reversePage puts a page of newer items, which were found oldest first, into the usual order. It

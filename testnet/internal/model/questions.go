@@ -88,14 +88,20 @@ func (m *Model) Differs(ctx context.Context, c *client.Client, user, what string
 func (m *Model) list(ctx context.Context, viewer, id, what string) question {
 	switch what {
 	case "following":
-		return m.people(ctx, what+" of "+id, sorted(m.users[id].follows), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Following(ctx, id, cut) })
+		return m.people(ctx, what+" of "+id, sorted(m.users[id].follows), func(c *client.Client, pageReq social.PageRequest) (users, error) {
+			return c.Following(ctx, id, pageReq)
+		})
 	case "followers":
-		return m.people(ctx, what+" of "+id, m.followers(id), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Followers(ctx, id, cut) })
+		return m.people(ctx, what+" of "+id, m.followers(id), func(c *client.Client, pageReq social.PageRequest) (users, error) {
+			return c.Followers(ctx, id, pageReq)
+		})
 	case "posts":
-		return m.timeline(ctx, what+" of "+id, m.by(viewer, id), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.UserPosts(ctx, id, cut) })
+		return m.timeline(ctx, what+" of "+id, m.by(viewer, id), func(c *client.Client, pageReq social.PageRequest) (posts, error) {
+			return c.UserPosts(ctx, id, pageReq)
+		})
 	default:
 		home := m.home(id)
-		return m.timeline(ctx, what+" of "+id, home[:min(len(home), MaxHome)], func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Home(ctx, cut) })
+		return m.timeline(ctx, what+" of "+id, home[:min(len(home), MaxHome)], func(c *client.Client, pageReq social.PageRequest) (posts, error) { return c.Home(ctx, pageReq) })
 	}
 }
 
@@ -109,7 +115,7 @@ type (
 // all). Items with the key "" are ignored.
 func read[T any](ctx context.Context, m *Model, what string, most int, expected []string, key func(T) string, page func(*client.Client, social.PageRequest) (social.Page[T], error)) question {
 	return question{what, func(c *client.Client) (any, error) {
-		items, err := loadgen.All(ctx, m.PageSize, most, func(cut social.PageRequest) (social.Page[T], error) { return page(c, cut) })
+		items, err := loadgen.All(ctx, m.PageSize, most, func(pageReq social.PageRequest) (social.Page[T], error) { return page(c, pageReq) })
 		keys := []string{}
 		for _, item := range items {
 			if k := key(item); k != "" {
@@ -187,8 +193,8 @@ var prefixes = []string{"user1", "user2", "w00", "w013x"}
 
 func (m *Model) questions(ctx context.Context, viewer string, about, made []string) []question {
 	qs := []question{
-		m.timeline(ctx, "public timeline", m.all(viewer), func(c *client.Client, cut social.PageRequest) (posts, error) {
-			page, err := c.Public(ctx, cut)
+		m.timeline(ctx, "public timeline", m.all(viewer), func(c *client.Client, pageReq social.PageRequest) (posts, error) {
+			page, err := c.Public(ctx, pageReq)
 			return page.Page, err
 		}),
 		{"trends", func(c *client.Client) (any, error) {
@@ -197,13 +203,15 @@ func (m *Model) questions(ctx context.Context, viewer string, about, made []stri
 		}, m.trends()},
 	}
 	for n := range tags {
-		qs = append(qs, m.timeline(ctx, "tag "+tag(n), m.tagged(viewer, tag(n)), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Tagged(ctx, tag(n), cut) }))
+		qs = append(qs, m.timeline(ctx, "tag "+tag(n), m.tagged(viewer, tag(n)), func(c *client.Client, pageReq social.PageRequest) (posts, error) {
+			return c.Tagged(ctx, tag(n), pageReq)
+		}))
 	}
 	// The model does not rank by relevance, so results are compared in id order.
 	for _, prefix := range prefixes {
 		qs = append(qs, question{"users " + prefix, func(c *client.Client) (any, error) {
-			found, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (users, error) {
-				page, err := c.SearchUsers(ctx, social.Search{Query: prefix}, cut)
+			found, err := loadgen.All(ctx, m.PageSize, 0, func(pageReq social.PageRequest) (users, error) {
+				page, err := c.SearchUsers(ctx, social.Search{Query: prefix}, pageReq)
 				return page.Page, err
 			})
 			return keys(found, func(u social.User) string { return u.ID }), err
@@ -211,8 +219,8 @@ func (m *Model) questions(ctx context.Context, viewer string, about, made []stri
 	}
 	for n := range words {
 		qs = append(qs, question{"search for " + word(n), func(c *client.Client) (any, error) {
-			found, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (social.Page[client.FoundPost], error) {
-				page, err := c.SearchPosts(ctx, social.Search{Query: word(n)}, cut)
+			found, err := loadgen.All(ctx, m.PageSize, 0, func(pageReq social.PageRequest) (social.Page[client.FoundPost], error) {
+				page, err := c.SearchPosts(ctx, social.Search{Query: word(n)}, pageReq)
 				return page.Page, err
 			})
 			return keys(found, func(f client.FoundPost) string { return f.Post.ID }), err
@@ -246,23 +254,29 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 	u := m.users[viewer]
 	qs := []question{
 		m.list(ctx, viewer, viewer, "home"),
-		m.timeline(ctx, "mentions", m.mentioning(viewer), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Mentions(ctx, cut) }),
-		m.people(ctx, "friend requests", m.requests(viewer), func(c *client.Client, cut social.PageRequest) (users, error) {
-			return c.FriendRequests(ctx, viewer, social.Incoming, cut)
+		m.timeline(ctx, "mentions", m.mentioning(viewer), func(c *client.Client, pageReq social.PageRequest) (posts, error) { return c.Mentions(ctx, pageReq) }),
+		m.people(ctx, "friend requests", m.requests(viewer), func(c *client.Client, pageReq social.PageRequest) (users, error) {
+			return c.FriendRequests(ctx, viewer, social.Incoming, pageReq)
 		}),
-		m.people(ctx, "follow requests", m.applicants(viewer), func(c *client.Client, cut social.PageRequest) (users, error) { return c.FollowRequests(ctx, cut) }),
-		m.timeline(ctx, "bookmarks", m.where(viewer, func(p *post) bool { return p.bookmarks[viewer] }), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Bookmarks(ctx, cut) }),
-		m.timeline(ctx, "likes", m.where(viewer, func(p *post) bool { return p.likes[viewer] }), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Liked(ctx, cut) }),
+		m.people(ctx, "follow requests", m.applicants(viewer), func(c *client.Client, pageReq social.PageRequest) (users, error) {
+			return c.FollowRequests(ctx, pageReq)
+		}),
+		m.timeline(ctx, "bookmarks", m.where(viewer, func(p *post) bool { return p.bookmarks[viewer] }), func(c *client.Client, pageReq social.PageRequest) (posts, error) { return c.Bookmarks(ctx, pageReq) }),
+		m.timeline(ctx, "likes", m.where(viewer, func(p *post) bool { return p.likes[viewer] }), func(c *client.Client, pageReq social.PageRequest) (posts, error) { return c.Liked(ctx, pageReq) }),
 		{"muted words", func(c *client.Client) (any, error) { return c.MutedWords(ctx) }, client.MutedWords{Words: []string{u.mutedWord}}},
-		m.people(ctx, "blocks", sorted(u.blocks), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Blocks(ctx, viewer, cut) }),
-		m.people(ctx, "mutes", sorted(u.mutes), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Mutes(ctx, viewer, cut) }),
+		m.people(ctx, "blocks", sorted(u.blocks), func(c *client.Client, pageReq social.PageRequest) (users, error) {
+			return c.Blocks(ctx, viewer, pageReq)
+		}),
+		m.people(ctx, "mutes", sorted(u.mutes), func(c *client.Client, pageReq social.PageRequest) (users, error) {
+			return c.Mutes(ctx, viewer, pageReq)
+		}),
 		read(ctx, m, "lists", 0, m.titles(viewer), func(l social.List) string {
 			if m.uncertainLists[l.Title] {
 				return ""
 			}
 			return l.Title
-		}, func(c *client.Client, cut social.PageRequest) (social.Page[social.List], error) {
-			return c.Lists(ctx, cut)
+		}, func(c *client.Client, pageReq social.PageRequest) (social.Page[social.List], error) {
+			return c.Lists(ctx, pageReq)
 		}),
 		{"preferences", func(c *client.Client) (any, error) { return c.NotificationPreferences(ctx) }, m.preferences(viewer)},
 		{"export", func(c *client.Client) (any, error) {
@@ -275,13 +289,17 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 	}
 	for _, l := range u.lists {
 		qs = append(qs,
-			m.people(ctx, "members of "+l.title, m.shown(viewer, l.members), func(c *client.Client, cut social.PageRequest) (users, error) { return c.ListMembers(ctx, l.id, cut) }),
-			m.timeline(ctx, "timeline of "+l.title, m.listTimeline(viewer, l), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.ListTimeline(ctx, l.id, cut) }))
+			m.people(ctx, "members of "+l.title, m.shown(viewer, l.members), func(c *client.Client, pageReq social.PageRequest) (users, error) {
+				return c.ListMembers(ctx, l.id, pageReq)
+			}),
+			m.timeline(ctx, "timeline of "+l.title, m.listTimeline(viewer, l), func(c *client.Client, pageReq social.PageRequest) (posts, error) {
+				return c.ListTimeline(ctx, l.id, pageReq)
+			}))
 	}
 	for n := range channels {
 		qs = append(qs, read(ctx, m, channel(n), 0, m.channelMessages(viewer, channel(n)), func(msg social.ChannelMessage) string { return msg.Message },
-			func(c *client.Client, cut social.PageRequest) (social.Page[social.ChannelMessage], error) {
-				return c.Channel(ctx, channel(n), cut)
+			func(c *client.Client, pageReq social.PageRequest) (social.Page[social.ChannelMessage], error) {
+				return c.Channel(ctx, channel(n), pageReq)
 			}))
 	}
 	if u.notificationCount > social.MaxNotifications { // beyond that, fan-out removes the oldest at some later time
@@ -290,8 +308,8 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 	inbox, unread := m.inbox(viewer), m.unread(viewer)
 	list := func(what string, list func(*client.Client, context.Context, social.PageRequest) (client.NotificationPage, error), expected [][]notice) question {
 		return question{what, func(c *client.Client) (any, error) {
-			shown, err := m.notices(ctx, func(ctx context.Context, cut social.PageRequest) (client.NotificationPage, error) {
-				return list(c, ctx, cut)
+			shown, err := m.notices(ctx, func(ctx context.Context, pageReq social.PageRequest) (client.NotificationPage, error) {
+				return list(c, ctx, pageReq)
 			})
 			return shownViews(shown), err
 		}, views(expected)}
@@ -321,7 +339,9 @@ func (m *Model) aboutUser(ctx context.Context, viewer, id string) []question {
 			return []any{a.ID, a.Username, a.DisplayName, a.Bio, a.Following, a.Followers, a.Friends}, err
 		}, []any{id, u.name, u.display, u.bio, m.count(sorted(u.follows)), m.count(m.followers(id)), m.count(m.friends(id))}},
 		m.list(ctx, viewer, id, "following"), m.list(ctx, viewer, id, "followers"), m.list(ctx, viewer, id, "posts"),
-		m.people(ctx, "friends of "+id, m.friends(id), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Friends(ctx, "@"+u.name, cut) }),
+		m.people(ctx, "friends of "+id, m.friends(id), func(c *client.Client, pageReq social.PageRequest) (users, error) {
+			return c.Friends(ctx, "@"+u.name, pageReq)
+		}),
 	}
 	if viewer == "" || viewer == id {
 		return qs
@@ -333,7 +353,9 @@ func (m *Model) aboutUser(ctx context.Context, viewer, id string) []question {
 		Blocking: me.blocks[id], Muting: me.mutes[id], FollowRequested: me.followRequests[id], FollowAsked: u.followRequests[viewer],
 	}
 	return append(qs,
-		m.people(ctx, "mutuals with "+id, m.mutuals(viewer, id), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Mutuals(ctx, viewer, id, cut) }),
+		m.people(ctx, "mutuals with "+id, m.mutuals(viewer, id), func(c *client.Client, pageReq social.PageRequest) (users, error) {
+			return c.Mutuals(ctx, viewer, id, pageReq)
+		}),
 		question{"relation to " + id, func(c *client.Client) (any, error) { return c.Relation(ctx, viewer, id) }, expected},
 		question{"path to " + id, func(c *client.Client) (any, error) {
 			path, err := c.Path(ctx, viewer, id)
@@ -361,19 +383,19 @@ func (m *Model) aboutPost(ctx context.Context, viewer, id string) []question {
 			post.author, w.text(), m.parent(viewer, w), post.repostOf, m.count(sorted(w.likes)), m.count(sorted(reposters)), m.publicReplies(w.id),
 			w.likes[viewer], w.reposts[viewer] != "", m.extras(viewer, w),
 		}},
-		m.people(ctx, "likes of "+id, m.shown(viewer, w.likes), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Likes(ctx, id, cut) }),
-		m.people(ctx, "reposts of "+id, m.shown(viewer, reposters), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Reposts(ctx, id, cut) }),
+		m.people(ctx, "likes of "+id, m.shown(viewer, w.likes), func(c *client.Client, pageReq social.PageRequest) (users, error) { return c.Likes(ctx, id, pageReq) }),
+		m.people(ctx, "reposts of "+id, m.shown(viewer, reposters), func(c *client.Client, pageReq social.PageRequest) (users, error) { return c.Reposts(ctx, id, pageReq) }),
 		{"thread of " + id, func(c *client.Client) (any, error) {
 			var t social.Thread[social.Post]
-			down, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (page posts, err error) {
-				t, err = c.Thread(ctx, id, cut)
+			down, err := loadgen.All(ctx, m.PageSize, 0, func(pageReq social.PageRequest) (page posts, err error) {
+				t, err = c.Thread(ctx, id, pageReq)
 				return posts{Items: t.Descendants, Next: t.Next}, err
 			})
 			return []any{ids(t.Ancestors), t.Post.ID, ids(down)}, err
 		}, []any{m.ancestors(viewer, w.id), w.id, m.descendants(viewer, w.id)}},
 		{"history of " + id, func(c *client.Client) (any, error) {
-			versions, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (social.Page[social.PostVersion], error) {
-				return c.PostHistory(ctx, id, cut)
+			versions, err := loadgen.All(ctx, m.PageSize, 0, func(pageReq social.PageRequest) (social.Page[social.PostVersion], error) {
+				return c.PostHistory(ctx, id, pageReq)
 			})
 			var texts []string
 			for _, v := range versions {
@@ -414,8 +436,8 @@ func view(p social.Post) []any {
 
 // notices reads all pages of an inbox.
 func (m *Model) notices(ctx context.Context, list func(context.Context, social.PageRequest) (client.NotificationPage, error)) ([]social.Notification[*social.Post], error) {
-	return loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (social.Page[social.Notification[*social.Post]], error) {
-		page, err := list(ctx, cut)
+	return loadgen.All(ctx, m.PageSize, 0, func(pageReq social.PageRequest) (social.Page[social.Notification[*social.Post]], error) {
+		page, err := list(ctx, pageReq)
 		return page.Page, err
 	})
 }

@@ -41,22 +41,26 @@ const (
 func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Expected) (Answers, error) {
 	a := Answers{Node: n.Index, User: p.ID, Posts: map[string]string{}, Follows: map[string]bool{}, Read: map[string]bool{}, BadSounds: map[string]string{}, LeftoverSounds: map[string]bool{}}
 	at := n.With(client.WithToken(p.token), client.WithSession(""))
-	listed, err := loadgen.All(ctx, social.MaxPage, 0, func(cut social.PageRequest) (social.Page[social.Post], error) { return at.UserPosts(ctx, p.ID, cut) })
+	listed, err := loadgen.All(ctx, social.MaxPage, 0, func(pageReq social.PageRequest) (social.Page[social.Post], error) {
+		return at.UserPosts(ctx, p.ID, pageReq)
+	})
 	if client.StatusOf(err) == http.StatusNotFound {
 		return a, nil
 	}
 	a.Known = true
 	var following []social.User
 	if err == nil {
-		following, err = loadgen.All(ctx, social.MaxPage, 0, func(cut social.PageRequest) (social.Page[social.User], error) { return at.Following(ctx, p.ID, cut) })
+		following, err = loadgen.All(ctx, social.MaxPage, 0, func(pageReq social.PageRequest) (social.Page[social.User], error) {
+			return at.Following(ctx, p.ID, pageReq)
+		})
 	}
 	var home []social.Post
 	if err == nil {
-		home, err = loadgen.All(ctx, social.MaxPage, homeLimit, func(cut social.PageRequest) (social.Page[social.Post], error) {
-			if cut.Cursor == "" {
-				cut.Limit = 1 // a page that is longer than the stored entries would hide that one is missing
+		home, err = loadgen.All(ctx, social.MaxPage, homeLimit, func(pageReq social.PageRequest) (social.Page[social.Post], error) {
+			if pageReq.Cursor == "" {
+				pageReq.Limit = 1 // a page that is longer than the stored entries would hide that one is missing
 			}
-			return at.Home(ctx, cut)
+			return at.Home(ctx, pageReq)
 		})
 	}
 	for _, post := range listed {

@@ -37,11 +37,11 @@ func (u *upgrade) keepTokens(ctx context.Context) error {
 		return c.With(client.WithSession(session)).GetPost(ctx, second.ID)
 	})
 	for what, list := range map[string]func(context.Context, *client.Client, social.PageRequest) (social.Page[social.Post], error){
-		"the home timeline": func(ctx context.Context, c *client.Client, cut social.PageRequest) (social.Page[social.Post], error) {
-			return c.Home(ctx, cut)
+		"the home timeline": func(ctx context.Context, c *client.Client, pageReq social.PageRequest) (social.Page[social.Post], error) {
+			return c.Home(ctx, pageReq)
 		},
-		"a user's posts": func(ctx context.Context, c *client.Client, cut social.PageRequest) (social.Page[social.Post], error) {
-			return c.UserPosts(ctx, who.ID, cut)
+		"a user's posts": func(ctx context.Context, c *client.Client, pageReq social.PageRequest) (social.Page[social.Post], error) {
+			return c.UserPosts(ctx, who.ID, pageReq)
 		},
 	} {
 		page, err := list(ctx, who.client, social.PageRequest{Limit: 1})
