@@ -25,7 +25,7 @@ func TestForwardedReadHasTheRepliesOfALocalOne(t *testing.T) {
 			w.net.ResetTraffic()
 			w.nodes[node].Handler().ServeHTTP(reply, r)
 			for flow, sent := range w.net.Traffic() {
-				if flow.From == w.nodes[node].id && flow.Protocol == "gateway/forward/5" {
+				if flow.From == w.nodes[node].id && flow.Protocol == "gateway/forward" {
 					hops += int(sent.Messages)
 				}
 			}

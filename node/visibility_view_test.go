@@ -57,7 +57,8 @@ func (v *viewing) ask(op *apiOperation, question string, q request) *httptest.Re
 	}
 	header := w.Header().Clone()
 	header.Del("Content-Length")
-	header.Del("ETag") // derived from the body
+	header.Del("Grapevine-Home") // it depends on the size of the cluster
+	header.Del("ETag")           // derived from the body
 	if op.method != "GET" {
 		header.Del("Grapevine-Session") // it names the write
 	}

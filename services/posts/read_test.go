@@ -181,9 +181,9 @@ func TestCachedPostsAreNotReadAgainAndOthersInOneRead(t *testing.T) {
 	for range 40 {
 		ids = append(ids, f.post(t, f.ann, social.NewPost{Text: "x"}).ID)
 	}
-	// The posts, their counts, their author and bob's account are read once. His marks are read each
+	// The posts, their counts and bob's account are read once. His marks are read each
 	// time, which on a node the row cache answers.
-	for round, want := range []int{4 + 1, 1} {
+	for round, want := range []int{3 + 1, 1} {
 		before, _ := f.rows.Counts()
 		if _, err := f.Views(t.Context(), f.bob, ids); err != nil {
 			t.Fatal(err)

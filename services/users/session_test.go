@@ -110,7 +110,6 @@ func TestATokenIsRefusedWhenForgedExpiredOrOfADeletedUser(t *testing.T) {
 	wantKind(t, "a token of a deleted user", err, social.Unauthenticated, "")
 }
 
-
 func TestAValidTokenIsAcceptedWhileItsOwnersCannotBeReached(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

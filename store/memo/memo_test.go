@@ -161,7 +161,8 @@ func TestValueIsNotCachedIfChangesCouldBeMissed(t *testing.T) {
 		"another slot":      {"1a", func(ctx context.Context, _ string) int { return f.read(ctx, key(1, "3a")) }},
 		"another memo":      {"1a", func(ctx context.Context, id string) int { n, _ := inner.Get(ctx, id); return n }},
 	} {
-		if m := f.memo(c.compute); f.cached(m, c.id) || f.cached(m, c.id) {
+		m := f.memo(c.compute)
+		if f.cached(m, c.id); f.cached(m, c.id) {
 			t.Errorf("a value from %s is cached", name)
 		}
 	}

@@ -41,12 +41,12 @@ func TestTrafficTable(t *testing.T) {
 
 // TestTheTrafficOfARequestStaysWithinItsBounds is kept quick by a small community and a short run,
 // so its counts differ from those of `testnet traffic`. The bounds leave a
-// margin of 40% or more, since scheduling changes the counts.
+// margin of a quarter or more, since scheduling changes the counts.
 func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 	for _, most := range []Traffic{
 		{Nodes: 3, Messages: 1, Bytes: 400, RoundTrips: 0.3},
-		{Nodes: 12, Messages: 14, Bytes: 3200, RoundTrips: 1.8},
-		{Nodes: 48, Messages: 46, Bytes: 9000, RoundTrips: 4.8},
+		{Nodes: 12, Messages: 11, Bytes: 3200, RoundTrips: 1.8},
+		{Nodes: 48, Messages: 24, Bytes: 7000, RoundTrips: 2.8},
 	} {
 		t.Run(fmt.Sprint(most.Nodes, " nodes"), func(t *testing.T) {
 			if most.Nodes > 12 {
