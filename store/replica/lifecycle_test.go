@@ -415,6 +415,7 @@ func TestARestartAmongReachablePeersKeepsTheIncarnation(t *testing.T) {
 func TestEmptyDiskDoesNotServeReads(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		written := c.fill(50, "v")
+		c.settle() // otherwise the new disk may catch up with an owner that lacks the last rows too
 		c.crash(id(0))
 		c.nodes[id(0)].db = memdb.New()
 		c.start(id(0))
