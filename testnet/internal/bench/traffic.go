@@ -183,7 +183,9 @@ func (m *meter) send(requests []plannedRequest) (trips []float64, err error) {
 			if err != nil {
 				return err
 			}
-			r.Header.Del("Accept-Encoding") // compression causes no messages
+			if v.kind.creates { // its reply is decoded below, and is never forwarded
+				r.Header.Del("Accept-Encoding")
+			}
 			began := time.Now()
 			reply := m.cluster.serve(v.node, r)
 			trips[i] = math.Round(10*float64(time.Since(began))/float64(2*linkDelay)) / 10
