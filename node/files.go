@@ -47,7 +47,7 @@ func (n *Node) leadsSlot(slot store.Slot) bool {
 func (n *Node) startFiles() *files.Service {
 	collector := files.NewCollector(files.CollectorConfig{
 		Log: n.store, Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot,
-		Owners:  func(slot store.Slot) int { r := n.store.Ring(); return len(r.Owners(r.PartitionOf(slot))) },
+		Owners:  n.ownerCount,
 		Changed: n.blocks.Changed, Now: n.deps.Now, Logger: n.log,
 	})
 	uploads := &objects.Expiry{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot, Log: n.log, Now: n.deps.Now}

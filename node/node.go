@@ -308,6 +308,12 @@ func (n *Node) startOperator(metrics *prometheus.Registry, postService *posts.Se
 	})
 }
 
+// ownerCount returns the number of nodes that own a slot.
+func (n *Node) ownerCount(slot store.Slot) int {
+	r := n.store.Ring()
+	return len(r.Owners(r.PartitionOf(slot)))
+}
+
 // joins reports whether --join names a node besides this one.
 func (n *Node) joins() bool {
 	return len(n.cfg.Join) > 0 && (n.deps.Founders == nil || len(n.deps.Founders()) > 1)

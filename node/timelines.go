@@ -7,7 +7,7 @@ import (
 // startTimelines returns the timeline service, and starts the work that bounds home timelines.
 func (n *Node) startTimelines(posts timeline.Posts) *timeline.Service {
 	n.retention = timeline.NewRetention(timeline.RetentionConfig{
-		Rows: n.store, View: n.store.View, Partitions: (*liveNodes)(n).Partitions, Leads: n.store.Leads,
+		Rows: n.store, View: n.store.View, Partitions: (*liveNodes)(n).Partitions, Leads: n.store.Leads, Owners: n.ownerCount,
 		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Limits: n.deps.HomeLimits, Logger: n.log,
 	})
 	n.parts.add("the trimming of home timelines", n.onceServing(n.retention.Run))

@@ -42,9 +42,7 @@ func (s *simulation) holds(i int, who *account, f store.Family, want int) {
 func (s *simulation) sweepHomes() {
 	s.t.Helper()
 	for _, n := range s.nodes {
-		if err := n.Retention().Sweep(s.t.Context()); err != nil {
-			s.t.Fatal(err)
-		}
+		s.eventually("a sweep", func() error { return n.Retention().Sweep(s.t.Context()) })
 	}
 }
 
@@ -95,6 +93,8 @@ func TestTrimmedHomeShowsEveryPostThroughAnyNode(t *testing.T) {
 		s.older.Clear()
 		s.net.Cut(s.nodes[0].id, s.nodes[1].id)
 		s.post(2, ada, "f")
+		s.homeShowsOneByOne(2, bob, "f", "e", "d", "c", "b", "a")
+		s.sweepHomes()
 		s.holds(2, bob, schema.FamilyHome, 3)
 		for i := range s.nodes {
 			s.homeShowsOneByOne(i, bob, "f", "e", "d", "c", "b", "a")
@@ -103,6 +103,19 @@ func TestTrimmedHomeShowsEveryPostThroughAnyNode(t *testing.T) {
 		if err := checkVerdict(s.explained(2, first+":@bob"), "the home timeline shows it, unless one of the two blocks the other or the reader mutes the author: only the newest"); err != nil {
 			t.Error(err)
 		}
+	})
+}
+
+func TestSingleNodeTrimsHomes(t *testing.T) {
+	t.Parallel()
+	layout{nodes: 1, copies: 3}.simulateShortHomes(t, func(s *simulation) {
+		ada := s.signUp(0, "ada")
+		for _, text := range []string{"a", "b", "c", "d"} {
+			s.post(0, ada, text)
+		}
+		s.sweepHomes()
+		s.holds(0, ada, schema.FamilyHome, 3)
+		s.homeShowsOneByOne(0, ada, "d", "c", "b", "a")
 	})
 }
 

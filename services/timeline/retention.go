@@ -44,6 +44,8 @@ type RetentionConfig struct {
 	Partitions func() int
 	// Leads reports whether this node is the partition's first healthy owner.
 	Leads func(store.Partition) bool
+	// Owners returns the number of owners of a slot.
+	Owners func(store.Slot) int
 	// HasOlderNode reports whether the cluster has a node of the previous release, which shows only
 	// stored entries.
 	HasOlderNode func() bool
@@ -263,8 +265,11 @@ func (r *Retention) removeFrom(ctx context.Context, home schema.StoredHome, entr
 	if !faulty(trimAboveFloor) {
 		home.Floor = max(home.Floor, id)
 	}
-	if err := r.write(store.WithRequest(ctx, &store.Request{Durability: store.All}), home.Put(reader)); err != nil {
-		return err
+	all := store.WithRequest(ctx, &store.Request{Durability: store.All})
+	receipt, err := r.cfg.Rows.Write(all, store.Write{Mutations: []store.Mutation{home.Put(reader)}})
+	// A small cluster has fewer owners than the configured number of copies.
+	if err != nil && (!errors.Is(err, store.ErrDurability) || receipt.Copies < r.cfg.Owners(entry.Slot)) {
+		return fmt.Errorf("raise the floor of the home timeline of %s: %w", reader, err)
 	}
 	for removals := []store.Mutation{{Key: entry, Op: store.Remove}}; ; removals = nil {
 		older, err := r.cfg.Rows.Scan(ctx, schema.Of(schema.FamilyHome, reader, id, true, pageRows))

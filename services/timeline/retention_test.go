@@ -33,7 +33,7 @@ func withRetention(t *testing.T, test func(*testing.T, *bounded)) {
 		b.retention = timeline.NewRetention(timeline.RetentionConfig{
 			Rows: b.rows, View: b.rows.View, Partitions: func() int { return servicetest.Partitions },
 			Leads: func(store.Partition) bool { return true }, HasOlderNode: b.older.Load,
-			Now: time.Now, Limits: timeline.Limits{Entries: 16},
+			Owners: func(store.Slot) int { return 1 }, Now: time.Now, Limits: timeline.Limits{Entries: 16},
 		})
 		b.Service = timeline.New(timeline.Config{Rows: b.rows, Posts: b.posts, Retention: b.retention})
 		b.put(t, schema.User(b.reader.User))
