@@ -27,6 +27,7 @@ type derivation struct {
 	pushLimit       int
 	reads           context.Context // the context for reads
 	again           bool            // the consequences may have been written before
+	copied          bool            // some rows came with a snapshot, and may be of any age
 	backlogged      bool            // the lane has more changes than fit in one batch
 	deletedAccounts map[string]bool // whether accounts are deleted, for those that were prefetched
 	gathered        []store.Mutation

@@ -393,6 +393,7 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 func (w *Worker) keysOf(ctx context.Context, d *derivation, it *item) ([]store.Key, error) {
 	if it.due.IsZero() {
 		d.again = d.again || it.replayed || it.takenOver || it.tried
+		d.copied = d.copied || it.seen.Dot.IsZero()
 		return it.keys, nil
 	}
 	for _, k := range it.tombstones {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -72,6 +73,8 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 	switch exists, restored := rows[0].Exists(), cause.At < rows[1].Time(); {
 	case exists && !d.again: // on a retry, webhook deliveries may still have to be queued
 		return nil
+	case d.isHistory(cause.At.Time()):
+		return nil
 	case !exists && restored:
 		if before, err := d.notifiedBefore(user, stored, cause.At); err != nil || before {
 			return err
@@ -94,6 +97,13 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 	}
 	return err
 }
+
+// historyAge is longer than network splits last.
+const historyAge = 7 * 24 * time.Hour
+
+// isHistory reports whether an action is too old to be announced. It came with a snapshot, so its
+// previous owners have done that, although its notification or delivery may be gone by now.
+func (d *derivation) isHistory(at time.Time) bool { return d.copied && time.Since(at) > historyAge }
 
 // notifies reports whether notifications are derived from a row.
 func notifies(k store.Key) bool { return schema.KindOf(schema.FamilyNotification).From(k.Family) }

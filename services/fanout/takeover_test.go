@@ -468,6 +468,24 @@ func (l movedLog) Changes(ctx context.Context, after uint64, limit int) ([]store
 	return changes, err
 }
 
+func TestOldActionsInASnapshotNotifyNobody(t *testing.T) {
+	for age, want := range map[time.Duration]int{time.Hour: 1, 8 * 24 * time.Hour: 0} {
+		t.Run(age.String(), func(t *testing.T) {
+			inBubble(t, func(w *fixture) {
+				ann, bob := w.signUp("ann"), w.signUp("bob")
+				w.follow(bob, ann)
+				time.Sleep(age)
+				l := newLog(w)
+				w.start(l, true, func(cfg *fanout.Config) { cfg.Log = movedLog{l, func(c *store.Change) { c.Dot = c.Inherited }} })
+				synctest.Wait()
+				if followers, got := w.rowsOf(schema.FamilyFollower, ann), w.rowsOf(schema.FamilyNotification, ann); len(followers) != 1 || len(got) != want {
+					t.Errorf("after %s: followers %v, notifications %v", age, followers, got)
+				}
+			})
+		})
+	}
+}
+
 func TestNewOwnerDoesOnlyWhatPreviousOwnersLeftUnfinished(t *testing.T) {
 	inherited := func(c *store.Change) { c.Dot, c.Inherited = c.Inherited, c.Dot }
 	for name, tt := range map[string]struct {

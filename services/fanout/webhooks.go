@@ -86,7 +86,7 @@ func (d *derivation) hookPost(ctx context.Context, event, subject string, p soci
 // hookNew queues a new public post for the operators' webhooks. Reposts are sent as notifications
 // instead.
 func (d *derivation) hookNew(ctx context.Context, author, id string, a schema.Audience) error {
-	if a.Visibility != social.Public || len(d.operators(d.reads)) == 0 {
+	if a.Visibility != social.Public || d.isHistory(social.TimeOf(id)) || len(d.operators(d.reads)) == 0 {
 		return nil
 	}
 	row, err := d.get(schema.Post(id))

@@ -100,6 +100,7 @@ func (w *completeWork) add(t *txn) error {
 		}
 		if rec := t.peek(p); !rec.complete || rec.hinted > 0 {
 			rec = t.record(p)
+			rec.hadHints = rec.hadHints || rec.hinted > 0
 			rec.complete, rec.hinted = true, 0 // any hints are now the owner's own rows
 			rec.inherited.Clear()
 		}

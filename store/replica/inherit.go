@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
@@ -21,6 +22,8 @@ const (
 	maxUnfinished = store.MaxWrite
 	// maxSearched is the maximum number of logged keys that are searched for them.
 	maxSearched = 1 << 21
+	// askAgainAfter spares a peer that could not tell, and is probably busy, another search.
+	askAgainAfter = 10 * time.Second
 )
 
 // progressReply says that the stages have finished all writes in Vector, except the listed changes.
@@ -37,7 +40,7 @@ func (s *Store) handleProgress(_ context.Context, _ p2p.NodeID, id store.Partiti
 		return reply, wire.ErrMalformed
 	}
 	vector := s.partitions[id].snapshot()
-	if s.partitions[id].record().hinted > 0 {
+	if rec := s.partitions[id].record(); rec.hinted > 0 || rec.hadHints {
 		return reply, nil // the stages pass hints without processing them
 	}
 	err = s.engine.View(func(snapshot store.Snapshot) error {
@@ -91,11 +94,16 @@ func (s *Store) inherit(ctx context.Context, peer p2p.NodeID, id store.Partition
 	if rec := s.partitions[id].record(); len(s.cfg.Stages) == 0 || rec.complete || rec.inherited.Covers(missing) {
 		return nil
 	}
+	p := s.partitions[id]
+	if p.noProgress.peer == peer && time.Since(p.noProgress.at) < askAgainAfter {
+		return nil
+	}
 	within, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	var reply progressReply
 	err := s.call(within, peer, protoProgress, id, &reply)
 	if errors.Is(err, wire.ErrNotServing) || err == nil && (reply.Vector == nil || reply.Rules < s.cfg.Rules) {
+		p.noProgress.peer, p.noProgress.at = peer, time.Now()
 		return nil // the peer runs an earlier release, or cannot tell
 	}
 	if err != nil {

@@ -49,6 +49,11 @@ type partition struct {
 
 	// fetching is held while fetching from a peer, so that nothing is transferred twice.
 	fetching sync.Mutex
+	// noProgress is the last peer that gave no progress to inherit. It is guarded by fetching.
+	noProgress struct {
+		peer p2p.NodeID
+		at   time.Time
+	}
 }
 
 // stats counts the stored data of a partition.

@@ -27,7 +27,9 @@ type record struct {
 	// still in the engine.
 	dropping bool
 	// hinted counts the bytes of writes accepted as hints.
-	hinted   int64
+	hinted int64
+	// hadHints means that the copy began with hints, which Config.Stages have passed without processing.
+	hadHints bool
 	snapshot *snapshotProgress
 	// inherited has the dots that previous owners have processed or passed on (inherit.go). It is
 	// empty once the copy is complete.
@@ -70,12 +72,13 @@ type wireRecord struct {
 	Phase     snapshotPhase `cbor:"7,keyasint,omitempty"`
 	After     []byte        `cbor:"8,keyasint,omitempty"`
 	Inherited []byte        `cbor:"9,keyasint,omitempty"`
+	HadHints  bool          `cbor:"10,keyasint,omitempty"`
 }
 
 func (r *record) encode() []byte {
 	w := wireRecord{
 		Base: r.base.Append(nil), Last: causal.AppendDot(nil, r.last),
-		Complete: r.complete, Dropping: r.dropping, Hinted: r.hinted,
+		Complete: r.complete, Dropping: r.dropping, Hinted: r.hinted, HadHints: r.hadHints,
 	}
 	if sn := r.snapshot; sn != nil {
 		w.Stable, w.Phase, w.After = sn.stable.Append(nil), sn.phase, sn.after
@@ -91,7 +94,7 @@ func decodeRecord(b []byte) (*record, error) {
 	if err := decoding.Unmarshal(b, &w); err != nil {
 		return nil, fmt.Errorf("record of a partition: %w", err)
 	}
-	r := &record{complete: w.Complete, dropping: w.Dropping, hinted: w.Hinted, inherited: causal.NewVector()}
+	r := &record{complete: w.Complete, dropping: w.Dropping, hinted: w.Hinted, hadHints: w.HadHints, inherited: causal.NewVector()}
 	var err error
 	if r.base, _, err = causal.ConsumeVector(w.Base); err != nil {
 		return nil, err
