@@ -400,6 +400,7 @@ func TestCachesStayConsistentUnderChaos(t *testing.T) {
 			}).Wait()
 		}
 		s.idle()
+		time.Sleep(lease) // the owners agree, but a push to a cache may have been lost
 		for _, k := range ks {
 			want := c.value(c.t.Context(), c.running()[0].id, k)
 			for _, n := range c.running() {
