@@ -79,7 +79,10 @@ func TestWriteDoesNotWaitForLiveButUnreachableOwner(t *testing.T) {
 		}
 		c.net.Heal()
 		c.settle()
-		c.write(everywhere(), id(1), put(key(1, "k"), "w"))
+		c.eventually("writes wait for the owner again", func() error { // after the next probe of its link
+			_, err := c.on(id(1)).Write(everywhere(), put(key(1, "k"), "w"))
+			return err
+		})
 	})
 }
 
