@@ -38,8 +38,8 @@ require (
 	github.com/multiformats/go-multistream v0.6.1 // libp2p's error for an unsupported protocol
 	github.com/oklog/ulid/v2 v2.1.2 // IDs that sort by time
 	github.com/parquet-go/parquet-go v0.31.0 // Parquet exports
-	github.com/pquerna/otp v1.5.0 // TOTP codes and their QR codes
 	github.com/pbnjay/memory v0.0.0-20210728143218-7b4eea64cf58 // the machine's memory, which sizes the caches
+	github.com/pquerna/otp v1.5.0 // TOTP codes and their QR codes
 	github.com/prometheus/client_golang v1.25.0 // metrics
 	github.com/prometheus/client_model v0.6.3 // reads the node's own metrics
 	github.com/prometheus/procfs v0.22.0 // process statistics from /proc
