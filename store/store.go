@@ -109,7 +109,7 @@ type Condition uint8
 const (
 	Always   Condition = iota
 	IfAbsent           // fail with ErrExists when the row exists
-	IfExists           // fail with ErrNotFound when it does not
+	IfExists           // fail with ErrNotFound when it does not, even after catching up with a reachable majority
 )
 
 // FieldValue is a new value of a row's field.

@@ -68,7 +68,7 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 		return social.Post{}, err
 	}
 	if _, err := s.rows.Write(ctx, write); err != nil {
-		return social.Post{}, fmt.Errorf("write post %s: %w", p.ID, err)
+		return social.Post{}, fmt.Errorf("write post %s: %w", p.ID, schema.NotFoundAsBehind(err))
 	}
 	return p, nil
 }

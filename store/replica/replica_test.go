@@ -239,6 +239,18 @@ func TestQuorumReadSeesWritesOnAnyMajority(t *testing.T) {
 	})
 }
 
+func TestAnyOwnerUpdatesARowThatAMajorityHas(t *testing.T) {
+	lossy := lan
+	lossy.Loss = 1 // gossip never arrives; only awaited batches are pushed
+	simulate(t, 3, lossy, func(c *cluster) {
+		for i := range 21 {
+			k := key(i*3000, "k")
+			c.write(c.t.Context(), id(0), put(k, "v"))
+			c.write(c.t.Context(), id(i%3), edit(k, 1, "edited"))
+		}
+	})
+}
+
 // TestQuorumReadsShareOnlyExchangesNotYetStarted reads on a node that is sent no writes, and that
 // always has exchanges with the others in progress.
 func TestQuorumReadsShareOnlyExchangesNotYetStarted(t *testing.T) {

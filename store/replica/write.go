@@ -135,15 +135,15 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 		return store.Receipt{}, err
 	}
 	s.lastLocal.Store(int64(time.Since(s.started)))
-	local, wanted := newLocalWrite(p, w, size), s.wantedCopies(durability)
-	if wanted <= 2 {
-		local.urgency = onePeer
+	wanted := s.wantedCopies(durability)
+	local, err := s.commitHere(ctx, p, w, size, wanted)
+	// The row may have been acknowledged by other owners, and still be on its way here.
+	if err == nil && errors.Is(local.err, store.ErrNotFound) && s.fetchQuorum(ctx, p, false) == nil {
+		local, err = s.commitHere(ctx, p, w, size, wanted)
 	}
-	if err := s.submit(ctx, local); err != nil {
+	if err != nil {
 		return store.Receipt{}, err
 	}
-	// Once queued, the write happens even if its client gives up.
-	<-local.done
 	exists := errors.Is(local.err, store.ErrExists)
 	if local.err != nil && !exists {
 		return store.Receipt{}, local.err
@@ -157,6 +157,20 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 		return receipt, store.ErrExists
 	}
 	return receipt, enough(receipt.Copies, wanted, durability)
+}
+
+// commitHere hands a write to the applier, and waits for the result. Once queued, the write happens even
+// if its client gives up.
+func (s *Store) commitHere(ctx context.Context, p store.Partition, w store.Write, size, copies int) (*localWrite, error) {
+	local := newLocalWrite(p, w, size)
+	if copies <= 2 {
+		local.urgency = onePeer
+	}
+	if err := s.submit(ctx, local); err != nil {
+		return nil, err
+	}
+	<-local.done
+	return local, nil
 }
 
 // confirm returns the number of copies, up to wanted, for a write that changed nothing:
