@@ -331,6 +331,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 	var fanoutProgress *progress
 	n.fanout = fanout.New(fanout.Config{
 		Log: n.store, Rows: n.store, Leads: n.store.Leads, Lags: n.store.Lags, Hinted: n.store.Hinted, Applied: n.store.Applied,
+		Generation:  n.store.Generation,
 		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },
 		Announce:    func(done []store.Seen) { fanoutProgress.announce(done) },
 		Steady:      n.store.Steady,

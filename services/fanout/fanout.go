@@ -55,6 +55,9 @@ type Config struct {
 	// node's log. A missing row would prove nothing, so the worker waits. Nil means
 	// never.
 	Lags func(store.Partition) bool
+	// Generation returns a number that changes whenever Lags becomes true. Work during which it has
+	// changed is repeated. Nil means that it never changes.
+	Generation func(store.Partition) int
 	// Hinted reports whether this node stores the partition's writes only as hints for
 	// owners that it could not reach. Those owners derive the consequences once they have
 	// the writes. Nil means never.
@@ -112,6 +115,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.Lags == nil {
 		c.Lags = func(store.Partition) bool { return false }
+	}
+	if c.Generation == nil {
+		c.Generation = func(store.Partition) int { return 0 }
 	}
 	if c.Hinted == nil {
 		c.Hinted = func(store.Partition) bool { return false }

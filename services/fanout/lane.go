@@ -337,7 +337,9 @@ func (w *Worker) derivation(reads context.Context) *derivation {
 
 // attempt writes the consequences of items once.
 func (w *Worker) attempt(ctx context.Context, items []*item) error {
-	if w.cfg.Lags(items[0].seen.Partition) {
+	p := items[0].seen.Partition
+	generation := w.cfg.Generation(p)
+	if w.cfg.Lags(p) {
 		return errLags
 	}
 	select {
@@ -365,7 +367,7 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 			}
 		}
 	}
-	if d.again && !w.cfg.Leads(items[0].seen.Partition) {
+	if d.again && !w.cfg.Leads(p) {
 		// Another node leads. This one may lack rows that exist, so a majority has to
 		// confirm that a row is absent.
 		d.reads = schema.Majority(ctx)
@@ -382,6 +384,9 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 	}
 	if err != nil {
 		return err
+	}
+	if w.cfg.Generation(p) != generation {
+		return errLags // another owner may have answered reads, without the changes in question
 	}
 	for _, it := range items {
 		it.tombstones, it.postponed = among(it.keys, d.tombstones), among(it.keys, d.postponed)

@@ -587,3 +587,38 @@ func converge(w *fixture, r *rand.Rand) {
 		wantIDs(w.t, "home", w.shown(reader), want)
 	}
 }
+
+// otherOwner answers reads as an owner that has received nothing, while behind is set.
+type otherOwner struct {
+	store.Rows
+	behind func() bool
+}
+
+func (o otherOwner) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
+	if o.behind() {
+		return make([]crdt.Row, len(ks)), nil
+	}
+	return o.Rows.GetMany(ctx, ks)
+}
+
+func TestWorkIsRepeatedIfTheCopyFellBehindMeanwhile(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		w.follow(bob, ann)
+		var paused atomic.Bool
+		var generation atomic.Int64
+		w.start(newLog(w), true, func(c *fanout.Config) {
+			c.Generation = func(store.Partition) int { return int(generation.Load()) }
+			c.Rows = otherOwner{c.Rows, func() bool { // the first read after a pause notices it
+				return paused.Swap(false) && generation.Add(1) > 0
+			}}
+		})
+		time.Sleep(time.Minute)
+		paused.Store(true)
+		post := w.post(ann, social.NewPost{Text: "just before the pause"})
+		time.Sleep(time.Minute)
+		if home := w.home(bob); generation.Load() != 1 || !slices.Equal(home, []string{post}) {
+			t.Errorf("after %d pauses the follower's home has %v", generation.Load(), home)
+		}
+	})
+}

@@ -123,6 +123,10 @@ func (s *Store) allCaughtUp() bool {
 
 // Lags reports whether this node owns a partition but has not caught up with it.
 func (s *Store) Lags(p store.Partition) bool {
+	s.checkPause()
 	place := s.placement.Load()
 	return place != nil && place.own[p] && !s.partitions[p].ready()
 }
+
+// Generation returns a number that changes whenever this node's copy of a partition falls behind.
+func (s *Store) Generation(p store.Partition) int { return s.partitions[p].currentGeneration() }

@@ -123,7 +123,12 @@ func TestAnOwnerThatWasPausedCatchesUpBeforeItServes(t *testing.T) {
 		c.write(c.t.Context(), owners[1], remove(k))
 		time.Sleep(10 * time.Second)
 		c.net.Resume(paused.node)
-		c.on(paused.node).Paused(13 * time.Second)
+		s := c.on(paused.node)
+		p := s.Ring().PartitionOf(k.Slot)
+		generation := s.Generation(p)
+		if s.Paused(13 * time.Second); !s.Lags(p) || s.Generation(p) == generation {
+			t.Error("background work is not told of the pause")
+		}
 		paused.shows("", k, "")
 		time.Sleep(time.Second)
 		if !c.on(paused.node).Current(brief(""), k.Slot) {
