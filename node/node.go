@@ -187,7 +187,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	gw, err := gateway.New(gateway.Config{
 		Users: accounts, OperatorToken: n.deps.Secret.OperatorToken(), MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
 		Cluster: &gateway.Cluster{
-			Transport: n.deps.Transport, Homes: homes, AccountOf: accounts.AccountOf, Draining: n.draining.Load,
+			Transport: n.deps.Transport, Homes: homes, AccountOf: accounts.AccountOf, Draining: n.draining.Load, CacheFull: n.store.CacheFull,
 			// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
 			PublicAddresses: n.cfg.Admin == "" && n.cfg.PublicURL == "" && len(n.cfg.Proxies()) == 0,
 		},

@@ -22,8 +22,9 @@ const defaultCacheBytes = 32 << 20
 
 // openCache creates the row cache and the feeds for the caches of other nodes.
 func (s *Store) openCache() {
+	s.cache = must(rowcache.New(cmp.Or(s.cfg.CacheBytes, defaultCacheBytes)))
 	s.subscriber = subscription.NewSubscriber(subscription.Config{
-		Cluster: cacheHost{s}, Cache: must(rowcache.New(cmp.Or(s.cfg.CacheBytes, defaultCacheBytes))), Cached: s.cfg.Cached, Invalidate: s.cfg.Invalidate,
+		Cluster: cacheHost{s}, Cache: s.cache, Cached: s.cfg.Cached, Invalidate: s.cfg.Invalidate,
 		Spawn: func(fn func(context.Context)) { s.spawn(func() { fn(s.ctx) }) },
 	})
 	// Only the applier starts feeds, and Close is waiting for it.
@@ -31,7 +32,10 @@ func (s *Store) openCache() {
 }
 
 // CacheStats returns the statistics of the row cache.
-func (s *Store) CacheStats() store.CacheStats { return s.subscriber.CacheStats() }
+func (s *Store) CacheStats() store.CacheStats { return s.cache.Stats() }
+
+// CacheFull reports whether the row cache has had to evict rows.
+func (s *Store) CacheFull() bool { return s.cache.Full() }
 
 // eachUsable calls fn for each of n slots, in any order, with the reason why the request may use cached
 // rows of it, if there is one. slot returns false for rows that are never cached. It waits for all

@@ -23,6 +23,7 @@ import (
 	"grapevine/store/replica/internal/subscription"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
+	"grapevine/store/rowcache"
 )
 
 // Config configures a Store. All fields without a stated default are required.
@@ -110,6 +111,7 @@ type Store struct {
 
 	*changeLog
 	membership *membership.Manager
+	cache      *rowcache.Cache
 	subscriber *subscription.Subscriber
 	publisher  *subscription.Publisher
 

@@ -12,6 +12,7 @@ package rowcache
 
 import (
 	"slices"
+	"sync/atomic"
 
 	"github.com/maypok86/otter/v2"
 	"github.com/maypok86/otter/v2/stats"
@@ -25,6 +26,7 @@ import (
 type Cache struct {
 	groups *otter.Cache[uint32, weighed]
 	counts *stats.Counter
+	full   atomic.Bool
 }
 
 // weighed is a group with its size at some moment.
@@ -34,20 +36,24 @@ type weighed struct {
 }
 
 // New returns a cache of about maxBytes.
-func New(maxBytes uint64) (*Cache, error) {
-	counts := stats.NewCounter()
-	groups, err := otter.New(&otter.Options[uint32, weighed]{
+func New(maxBytes uint64) (c *Cache, err error) {
+	c = &Cache{counts: stats.NewCounter()}
+	c.groups, err = otter.New(&otter.Options[uint32, weighed]{
 		MaximumWeight: maxBytes,
 		Weigher:       func(_ uint32, w weighed) uint32 { return w.bytes },
 		Executor:      func(fn func()) { fn() }, // start no background goroutines
 		OnAtomicDeletion: func(e otter.DeletionEvent[uint32, weighed]) {
 			if e.WasEvicted() {
-				counts.RecordEviction(e.Value.bytes)
+				c.counts.RecordEviction(e.Value.bytes)
+				c.full.Store(true)
 			}
 		},
 	})
-	return &Cache{groups, counts}, err
+	return c, err
 }
+
+// Full reports whether the cache has had to evict rows.
+func (c *Cache) Full() bool { return c.full.Load() }
 
 func keyOf(slot store.Slot, family store.Family) uint32 { return uint32(family)<<16 | uint32(slot) }
 

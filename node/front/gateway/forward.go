@@ -47,6 +47,8 @@ type Cluster struct {
 	AccountOf func(token string) string
 	// Draining reports whether the node is about to stop, and so accepts no forwarded requests.
 	Draining func() bool
+	// CacheFull reports whether the node has more rows to cache than memory.
+	CacheFull func() bool
 	// PublicAddresses allows replies to reveal the HTTP addresses of nodes.
 	PublicAddresses bool
 }

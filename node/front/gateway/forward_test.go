@@ -40,6 +40,7 @@ type cluster struct {
 	owners, others []p2p.NodeID
 
 	older  bool // nodes take each other for the previous release
+	roomy  bool // the caches have room
 	writes atomic.Uint64
 	serve  func(*Exchange) // replaces the front's reply
 }
@@ -95,6 +96,7 @@ func (c *cluster) start(id p2p.NodeID) {
 	accountOf := func(token string) string { return map[string]string{c.account: c.account}[token] }
 	m.Gateway = newGateway(c.t, Config{MaxInFlight: 1, Cluster: &Cluster{
 		Transport: net.Transport(), Homes: releases{homes, c}, AccountOf: accountOf, Draining: m.draining.Load,
+		CacheFull: func() bool { return !c.roomy },
 	}})
 	m.handler = m.Mount(m)
 	closed := m.AcceptForwarded(m.handler)

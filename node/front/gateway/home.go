@@ -27,7 +27,8 @@ func (x *Exchange) nameHome(account string) (home p2p.Member, owner bool) {
 // request has been answered. If anything fails, it has not.
 func (x *Exchange) preferHome() bool {
 	f := x.gateway.forwarder
-	if f == nil || !x.policy.PreferHome || x.inbound != nil || !x.HasCredentials() {
+	// While there is room, caching the account's rows here costs less than a hop for each read.
+	if f == nil || !x.policy.PreferHome || x.inbound != nil || !x.HasCredentials() || !f.CacheFull() {
 		return false
 	}
 	// An owner has the account's rows on its own disk, so the hop would save it little.

@@ -45,6 +45,13 @@ func TestOnlyANodeWithoutTheAccountsRowsHandsAReadToTheHomeNode(t *testing.T) {
 	})
 }
 
+func TestANodeWhoseCacheHasRoomServesReadsItself(t *testing.T) {
+	onCluster(t, nil, func(c *cluster) {
+		c.roomy = true
+		c.expect(c.others[0], "GET /own", c.others[0], "[]")
+	})
+}
+
 func TestRepliesNameTheHomeNodeAndItsAddressOnlyIfPublic(t *testing.T) {
 	onCluster(t, nil, func(c *cluster) {
 		home := c.owners[0]

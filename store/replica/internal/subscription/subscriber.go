@@ -142,9 +142,6 @@ func (s *Subscriber) Answer(r store.Read) (rowcache.Answer, bool) {
 	return s.cache.Answer(r, s.version(r.Slot, r.Family))
 }
 
-// CacheStats returns the statistics of the cache.
-func (s *Subscriber) CacheStats() store.CacheStats { return s.cache.Stats() }
-
 // Committed applies the changed rows of a local commit to the cache. It does not retain the rows
 // that rowOf returns. Calls must be in commit order.
 func (s *Subscriber) Committed(changed []store.Key, rowOf func(store.Key) crdt.Row) {
