@@ -81,6 +81,8 @@ type Deps struct {
 	Coordinated func(store.Partition, causal.Dot, []store.Entry)
 	// Cached reports whether a family may be read from the row cache; nil means schema.Cached.
 	Cached func(store.Family) bool
+	// RowCacheBytes is the size limit of the row cache; zero means its share of --cache-mb.
+	RowCacheBytes uint64
 	// HashCost is the cost of password hashes; zero means the default.
 	HashCost users.Cost
 	// Webhooks sends webhooks and push messages; nil means over HTTP.

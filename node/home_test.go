@@ -12,7 +12,7 @@ import (
 )
 
 func TestForwardedReadHasTheRepliesOfALocalOne(t *testing.T) {
-	withCommunity(t, 4, func(w *community) {
+	layout{nodes: 4, copies: 3, rowCache: 1 << 10}.withCommunity(t, func(w *community) {
 		w.postText("ada", 0, "news")
 		w.settle()
 		owners, other := w.ownersOf("ada"), 0
@@ -33,6 +33,7 @@ func TestForwardedReadHasTheRepliesOfALocalOne(t *testing.T) {
 			return reply, hops
 		}
 		first, _ := get(owners[0], "/v1/timelines/home", "")
+		get(other, "/v1/timelines/home", "") // fills its cache
 		home := first.Header().Get(client.HeaderHome)
 		if !strings.HasPrefix(home, "http://node-") {
 			w.t.Errorf("the home node is %q", home)

@@ -3,6 +3,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -280,7 +281,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Router: n.deps.Router, Yield: n.deps.Yield,
 		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
 		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Invalidate: n.invalidate, Coordinated: n.coordinated,
-		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cacheSizesOf(n.cfg).rows,
+		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
 		Stages: fanout.Stages(), Rules: fanout.Rules,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})

@@ -71,7 +71,8 @@ func (r releases) Members() []p2p.Member {
 // layout is the shape of a simulated cluster.
 type layout struct {
 	nodes, copies int
-	bare          bool // node 0 owns nothing
+	bare          bool   // node 0 owns nothing
+	rowCache      uint64 // node.Deps.RowCacheBytes
 }
 
 // Feature tests use these layouts. With three copies, up to three nodes each store everything,
@@ -134,7 +135,8 @@ func (s *simulation) start(i int) {
 	}
 	net := s.net.Join(n.id, p2p.Addrs{HTTP: string(n.id) + ":7400"})
 	deps := node.Deps{
-		Engine: n.db, Blocks: n.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: releases{net.Members(), &s.older},
+		RowCacheBytes: s.layout.rowCache,
+		Engine:        n.db, Blocks: n.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: releases{net.Members(), &s.older},
 		Secret:   config.Secret{1},
 		Now:      func() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) },
 		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, PushLimit: 2, Webhooks: s.hooks, Web: fakeWeb{},

@@ -5,6 +5,7 @@ import (
 	"crypto/subtle"
 	"strings"
 
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -43,7 +44,7 @@ func (x *Exchange) bearer() string {
 // Authenticate returns the account of the request's token.
 func (x *Exchange) Authenticate() (social.Identity, error) {
 	who, err := x.authenticate(x.Request.Context())
-	if err == nil && !x.policy.PreferHome { // otherwise preferHome has named it
+	if err == nil && x.Header().Get(apitypes.HeaderHome) == "" { // otherwise preferHome has named it
 		x.nameHome(who.User)
 	}
 	return who, err

@@ -40,9 +40,10 @@ func (a Action) String() string {
 type Schedule struct {
 	Seed      uint64        `json:"seed"` // of the network, the disks, and all random choices
 	Nodes     int           `json:"nodes"`
-	MaxDelay  time.Duration `json:"max_delay"` // of a message, one way
-	Loss      float64       `json:"loss"`      // of gossip, as a probability
-	Duplicate float64       `json:"duplicate"` // of gossip, as a probability
+	MaxDelay  time.Duration `json:"max_delay"`           // of a message, one way
+	Loss      float64       `json:"loss"`                // of gossip, as a probability
+	Duplicate float64       `json:"duplicate"`           // of gossip, as a probability
+	RowCache  uint64        `json:"row_cache,omitempty"` // its size in bytes; 0 is more than any run needs
 	Acts      []Action      `json:"acts,omitempty"`
 }
 

@@ -38,6 +38,9 @@ func NewSchedule(seed uint64) Schedule {
 		MaxDelay: m.delay(),
 		Loss:     float64(m.rng.IntN(4)) * 0.1, Duplicate: float64(m.rng.IntN(3)) * 0.1,
 	}
+	if seed%3 == 0 { // rows are evicted, and reads go to home nodes
+		s.RowCache = 8 << 10
+	}
 	m.nodes = s.Nodes
 	names, weights := m.swarm()
 	for length := minActions + m.rng.IntN(maxActions-minActions); len(s.Acts) < length; {

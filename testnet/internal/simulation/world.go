@@ -194,8 +194,9 @@ func (w *world) start(p *peer) {
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: p.disk, Blocks: p.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, HomeLimits: w.schedule.homeLimits(),
-		Now:    func() time.Time { return time.Now().Add(time.Duration(p.skew.Load())) },
-		Cached: func(f store.Family) bool { return f == family || schema.Cached(f) },
+		RowCacheBytes: w.schedule.RowCache,
+		Now:           func() time.Time { return time.Now().Add(time.Duration(p.skew.Load())) },
+		Cached:        func(f store.Family) bool { return f == family || schema.Cached(f) },
 		Coordinated: func(at store.Partition, d causal.Dot, rows []store.Entry) {
 			w.coordinated(p, at, d, rows)
 		},

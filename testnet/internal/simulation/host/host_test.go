@@ -130,7 +130,7 @@ var knownSchedules = map[string]simulation.Schedule{
 		simulation.Action{Kind: "home", Node: 3, Session: 1, After: time.Second}, simulation.Action{Kind: "quiet", N: 3},
 	),
 	"skip-relay":   onNodes(5, cutFromEachPair()...),
-	"drop-session": onNodes(4, readHomeWithEachDiskSlow()...),
+	"drop-session": {Seed: 1, Nodes: 4, MaxDelay: 5 * time.Millisecond, RowCache: 1 << 10, Acts: readHomeWithEachDiskSlow()},
 	// On the only node with a disk, a post waits behind an unfollow, which needs a majority. The node hands
 	// everything over and leaves between two of its attempts.
 	"drop-unfinished": onNodes(3, slices.Concat(
