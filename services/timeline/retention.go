@@ -60,8 +60,8 @@ type RetentionConfig struct {
 type Retention struct {
 	cfg     RetentionConfig
 	overlap time.Duration
-	grown   chan string // readers whose timelines may be too long
-	visited chan string // readers whose visits are to be written
+	changed chan store.Key // a sample of the entries that were added or removed
+	visited chan string    // readers whose visits are to be written
 }
 
 // NewRetention returns a Retention. Run starts it.
@@ -71,7 +71,7 @@ func NewRetention(cfg RetentionConfig) *Retention {
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	return &Retention{
 		cfg: cfg, overlap: min(returnOverlap, cfg.Limits.AwayAfter),
-		grown: make(chan string, queueLength), visited: make(chan string, queueLength),
+		changed: make(chan store.Key, queueLength), visited: make(chan string, queueLength),
 	}
 }
 
@@ -79,8 +79,8 @@ func NewRetention(cfg RetentionConfig) *Retention {
 func (r *Retention) Run(ctx context.Context) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
-	workers.Go(func() { r.serve(ctx, r.visited, r.recordVisit) })
-	workers.Go(func() { r.serve(ctx, r.grown, r.trim) })
+	workers.Go(func() { serve(ctx, r.visited, r.recordVisit, r.report) })
+	workers.Go(func() { serve(ctx, r.changed, r.trimIfAdded, r.report) })
 	partitions := r.cfg.Partitions()
 	turn := sweepEvery / time.Duration(partitions)
 	turns := time.NewTicker(turn)
@@ -95,13 +95,13 @@ func (r *Retention) Run(ctx context.Context) {
 	}
 }
 
-func (r *Retention) serve(ctx context.Context, readers <-chan string, work func(context.Context, string) error) {
+func serve[T any](ctx context.Context, queue <-chan T, work func(context.Context, T) error, report func(error)) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case reader := <-readers:
-			r.report(work(ctx, reader))
+		case item := <-queue:
+			report(work(ctx, item))
 		}
 	}
 }
@@ -113,10 +113,10 @@ func (r *Retention) report(err error) {
 	}
 }
 
-// offer adds a reader to a queue unless it is full.
-func offer(queue chan<- string, reader string) {
+// offer adds an item to a queue unless it is full.
+func offer[T any](queue chan<- T, item T) {
 	select {
-	case queue <- reader:
+	case queue <- item:
 	default:
 	}
 }
@@ -127,7 +127,7 @@ func (r *Retention) Observe(c store.Change) {
 	sample := uint64(max(r.cfg.Limits.Entries/4, 1))
 	for _, k := range c.Keys {
 		if k.Family == schema.FamilyHome && xxh3.HashString(k.Sort)%sample == 0 && r.cfg.Leads(c.Partition) {
-			offer(r.grown, schema.First(k))
+			offer(r.changed, k)
 		}
 	}
 }
@@ -220,7 +220,7 @@ func (r *Retention) check(ctx context.Context, reader string) error {
 	case home.Away || r.cfg.Now().Sub(home.Seen) > r.cfg.Limits.AwayAfter:
 		return r.empty(ctx, reader, home)
 	}
-	return r.trim(ctx, reader)
+	return r.trim(ctx, reader, "")
 }
 
 // empty marks a reader as away and removes the entries. Some arrive even then: the reader's own
@@ -236,11 +236,28 @@ func (r *Retention) empty(ctx context.Context, reader string, home schema.Stored
 	return r.removeFrom(ctx, home, newest[0].Key)
 }
 
-// trim removes the entries beyond the limit, once there are enough to be worth two writes.
-func (r *Retention) trim(ctx context.Context, reader string) error {
+// trimIfAdded trims the timeline of an entry, unless the change has removed it.
+func (r *Retention) trimIfAdded(ctx context.Context, entry store.Key) error {
+	reader, id, _ := schema.Split(entry)
+	rows, err := r.cfg.Rows.GetMany(ctx, []store.Key{entry, schema.HomeState(reader)})
+	if err != nil || !rows[0].Exists() {
+		return err
+	}
+	home, err := schema.DecodeStoredHome(rows[1])
+	if err != nil {
+		return err
+	}
+	if id <= home.Floor {
+		return r.trim(ctx, reader, "")
+	}
+	return r.trim(ctx, reader, home.Floor) // below it, the engine would step over every removed entry
+}
+
+// trim removes the entries beyond the limit, once enough come after the given id to be worth two writes.
+func (r *Retention) trim(ctx context.Context, reader, after string) error {
 	keep := r.cfg.Limits.Entries
 	tooMany := keep + keep/8 + 1
-	n, err := r.cfg.Rows.Count(ctx, schema.Of(schema.FamilyHome, reader, "", true, tooMany))
+	n, err := r.cfg.Rows.Count(ctx, schema.Of(schema.FamilyHome, reader, after, false, tooMany))
 	if err != nil || n < tooMany || r.cfg.HasOlderNode() {
 		return err
 	}

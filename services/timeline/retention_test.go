@@ -108,6 +108,21 @@ func TestNewEntriesTrimAHomeThatStillShowsEveryPost(t *testing.T) {
 	})
 }
 
+func TestRemovedEntriesTriggerNoCount(t *testing.T) {
+	withRetention(t, func(t *testing.T, b *bounded) {
+		b.older.Store(true)
+		b.deliver(t, 5, 100)
+		b.older.Store(false)
+		for i := range 100 {
+			b.retention.Observe(store.Change{Keys: []store.Key{schema.Home(b.reader.User, social.NewID(1, time.UnixMilli(int64(i))))}})
+			synctest.Wait()
+		}
+		if n := b.entries(); n != 100 {
+			t.Errorf("%d entries are left", n)
+		}
+	})
+}
+
 func TestOldPagesMergeMoreAuthorsThanOneScanReturns(t *testing.T) {
 	withRetention(t, func(t *testing.T, b *bounded) {
 		b.older.Store(true)
