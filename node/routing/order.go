@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -65,28 +66,44 @@ type ranked struct {
 func (r *Router) Order(op replica.Op, candidates []replica.Candidate) []p2p.NodeID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	list := r.sorted(op, candidates)
+	r.choose(best(list))
+	return nodesOf(list)
+}
+
+// Best implements replica.Router.
+func (r *Router) Best(op replica.Op, candidates []replica.Candidate) []p2p.NodeID {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return nodesOf(best(r.sorted(op, candidates)))
+}
+
+func (r *Router) sorted(op replica.Op, candidates []replica.Candidate) []ranked {
 	now := r.cfg.Now()
 	list := make([]ranked, len(candidates))
 	for i, c := range candidates {
 		list[i] = r.rank(op, c, now)
 	}
 	r.demote(op, list, now)
-	slices.SortStableFunc(list, func(a, b ranked) int {
-		switch {
-		case a.rank != b.rank:
-			return a.rank - b.rank
-		case a.place != b.place:
-			return a.place - b.place
-		default:
-			return int(a.cost - b.cost)
-		}
-	})
-	r.choose(list)
-	out := make([]p2p.NodeID, len(list))
-	for i, c := range list {
-		out[i] = c.node
+	slices.SortStableFunc(list, func(a, b ranked) int { return cmp.Or(a.rank-b.rank, a.place-b.place, cmp.Compare(a.cost, b.cost)) })
+	return list
+}
+
+// best returns the nodes of a sorted list that have the same rank and place as the first.
+func best(list []ranked) []ranked {
+	n := 0
+	for n < len(list) && list[n].rank == list[0].rank && list[n].place == list[0].place {
+		n++
 	}
-	return out
+	return list[:n]
+}
+
+func nodesOf(list []ranked) []p2p.NodeID {
+	nodes := make([]p2p.NodeID, len(list))
+	for i, c := range list {
+		nodes[i] = c.node
+	}
+	return nodes
 }
 
 func (r *Router) rank(op replica.Op, c replica.Candidate, now time.Time) ranked {
@@ -123,14 +140,10 @@ func (r *Router) demote(op replica.Op, list []ranked, now time.Time) {
 	}
 }
 
-// choose moves the better of two random nodes to the front, drawn from those with the same rank and
-// place as the first. If it always chose the best, all callers would overload that node at once. If
-// the two have similar costs, either may be chosen.
+// choose moves the better of two random nodes to the front. If it always chose the best, all callers
+// would overload that node at once. If the two have similar costs, either may be chosen.
 func (r *Router) choose(list []ranked) {
-	n := 0
-	for n < len(list) && list[n].rank == list[0].rank && list[n].place == list[0].place {
-		n++
-	}
+	n := len(list)
 	if n < 2 {
 		return
 	}

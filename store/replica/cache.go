@@ -3,6 +3,7 @@ package replica
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -179,12 +180,15 @@ func (h cacheHost) Serves(p store.Partition) bool           { return h.serves(p)
 func (h cacheHost) Vector(p store.Partition) *causal.Vector { return h.partitions[p].snapshot() }
 func (h cacheHost) Patience() time.Duration                 { return probeFactor * h.cfg.Router.HedgeAfter(OpRead) }
 
+// Choose takes the first of the best owners that follows this node. So a few sources feed most
+// partitions, and they share pushes, renewals and fills.
 func (h cacheHost) Choose(p store.Partition) p2p.NodeID {
-	order := h.orderFor(OpRead, p)
-	if len(order) == 0 || order[0] == h.cfg.Self || !h.linked(order[0]) {
-		return ""
-	}
-	return order[0]
+	place, now := h.placement.Load(), time.Now()
+	usable := slices.DeleteFunc(slices.Clone(place.sets[p].owners), func(node p2p.NodeID) bool {
+		return !h.linked(node) || h.refusals.recent(node, p, now)
+	})
+	best := h.cfg.Router.Best(OpRead, h.candidates(usable))
+	return place.firstOwner(p, place.owners, func(node p2p.NodeID) bool { return slices.Contains(best, node) })
 }
 
 func (h cacheHost) Healthy(node p2p.NodeID) bool {

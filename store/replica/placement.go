@@ -25,7 +25,7 @@ type placement struct {
 	sets   []*ownerSet  // by partition
 	own    []bool       // by partition: this node is an owner
 	hold   []bool       // by partition: this node is an owner, or is becoming one
-	owners []p2p.NodeID // of any partition, except this node
+	owners []p2p.NodeID // of any partition, except this node, in id order from this node on
 	// replicas has the incarnations of the members that are not gone.
 	replicas map[causal.Replica]bool
 	// members has their ids.
@@ -67,6 +67,8 @@ func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {
 	}
 	slices.Sort(pl.owners)
 	pl.owners = slices.Compact(pl.owners)
+	at, _ := slices.BinarySearch(pl.owners, self)
+	pl.owners = slices.Concat(pl.owners[at:], pl.owners[:at])
 	return pl
 }
 

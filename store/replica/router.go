@@ -49,6 +49,8 @@ type Router interface {
 	// Order returns all candidates, best first. Those believed dead come last, since they
 	// may still answer.
 	Order(op Op, candidates []Candidate) []p2p.NodeID
+	// Best returns the candidates that Order may put first: those of about the same health and distance.
+	Best(op Op, candidates []Candidate) []p2p.NodeID
 	// WritesHere reports whether Order would put this node first for a write, among any candidates.
 	WritesHere() bool
 	// Begin records the start of a call to a node. done is called once, when the call
@@ -65,14 +67,18 @@ type Router interface {
 	Again() bool
 }
 
-// ordered returns the nodes in the order in which to ask them. Those whose link has failed come last.
-func (s *Store) ordered(op Op, nodes []p2p.NodeID) []p2p.NodeID {
+func (s *Store) candidates(nodes []p2p.NodeID) []Candidate {
 	place := s.placement.Load()
 	candidates := make([]Candidate, len(nodes))
 	for i, node := range nodes {
 		candidates[i] = Candidate{Node: node, Near: s.cfg.Zone != "" && place.ring.Zone(node) == s.cfg.Zone}
 	}
-	order := s.cfg.Router.Order(op, candidates)
+	return candidates
+}
+
+// ordered returns the nodes in the order in which to ask them. Those whose link has failed come last.
+func (s *Store) ordered(op Op, nodes []p2p.NodeID) []p2p.NodeID {
+	order := s.cfg.Router.Order(op, s.candidates(nodes))
 	if s.links.Failing() > 0 {
 		slices.SortStableFunc(order, func(a, b p2p.NodeID) int { return one(!s.linked(a)) - one(!s.linked(b)) })
 	}

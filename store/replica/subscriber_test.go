@@ -350,6 +350,22 @@ func TestLeaseLimitsStalenessWhenSourceFails(t *testing.T) {
 	}
 }
 
+func TestFewSourcesFeedMostPartitions(t *testing.T) {
+	t.Parallel()
+	simulateBits(t, 6, 8, lan, func(c *cluster) {
+		cache, first := cacheReader{c, id(0)}, id(1)
+		ring := c.on(cache.node).Ring()
+		for slot := 0; slot < store.Slots; slot += store.Slots >> 6 {
+			k := key(slot, "k")
+			if p := ring.PartitionOf(k.Slot); !ring.Owns(cache.node, p) && ring.Owns(first, p) {
+				if asked := cache.fetches(func() { _, _ = cache.read("", k) }); len(asked) != 1 || asked[first] == 0 {
+					t.Errorf("partition %d is read from %v", p, asked)
+				}
+			}
+		}
+	})
+}
+
 func TestASourceThatBecomesSlowIsReplaced(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {

@@ -85,8 +85,7 @@ func (s *Store) coordinators() func(store.Partition) p2p.NodeID {
 	if place == nil {
 		return func(store.Partition) p2p.NodeID { return "" }
 	}
-	at, _ := slices.BinarySearch(place.owners, s.cfg.Self)
-	order := slices.DeleteFunc(slices.Concat(place.owners[at:], place.owners[:at]), func(node p2p.NodeID) bool {
+	order := slices.DeleteFunc(slices.Clone(place.owners), func(node p2p.NodeID) bool {
 		return !s.alive(node) || s.senders.failedLately(node, now) || s.cfg.Router.Ejected(OpWrite, node)
 	})
 	return func(p store.Partition) p2p.NodeID {

@@ -45,7 +45,7 @@ func TestTrafficTable(t *testing.T) {
 func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 	for _, most := range []Traffic{
 		{Nodes: 3, Messages: 1, Bytes: 400, RoundTrips: 0.3},
-		{Nodes: 12, Messages: 11, Bytes: 3200, RoundTrips: 1.8},
+		{Nodes: 12, Messages: 8.5, Bytes: 1800, RoundTrips: 1},
 		{Nodes: 48, Messages: 24, Bytes: 7000, RoundTrips: 2.8},
 	} {
 		t.Run(fmt.Sprint(most.Nodes, " nodes"), func(t *testing.T) {
