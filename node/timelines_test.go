@@ -3,12 +3,16 @@ package node_test
 import (
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"grapevine/node"
+	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
@@ -176,4 +180,48 @@ func TestPostsMadeAcrossASplitFromAReturnAreDelivered(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRestoredHomesStayTrimmedAndShowEveryPost(t *testing.T) {
+	t.Parallel()
+	backup, err := os.Create(filepath.Join(t.TempDir(), "backup"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer backup.Close()
+	var bob, eve *account
+	operator := func(s *simulation) *client.Client {
+		return client.New("http://node", client.WithToken(config.Secret{1}.OperatorToken()),
+			client.WithHTTPClient(&http.Client{Transport: handlerTransport{s.nodes[0].Handler()}}))
+	}
+	layout{nodes: 1, copies: 3}.simulateShortHomes(t, func(s *simulation) {
+		ada := s.signUp(0, "ada")
+		bob, eve = s.signUp(0, "bob"), s.signUp(0, "eve")
+		s.follows(bob, ada.ID)
+		s.follows(eve, ada.ID)
+		present := s.listen(0, bob, "home", "")
+		defer present.stop()
+		for _, text := range strings.Fields("a b c d e") {
+			s.post(0, ada, text)
+		}
+		s.stayAway()
+		s.holds(0, bob, schema.FamilyHome, 3)
+		s.holds(0, eve, schema.FamilyHome, 0)
+		if _, err := operator(s).BackUp(s.t.Context(), backup, false, nil); err != nil {
+			s.t.Fatal(err)
+		}
+	})
+	sharded.simulate(t, lan, func(s *simulation) { // with the default limits, so nothing is trimmed again
+		time.Sleep(time.Hour) // until after the backup
+		if _, err := operator(s).RestoreAll(s.t.Context(), backup, false, nil); err != nil {
+			s.t.Fatal(err)
+		}
+		s.converge()
+		time.Sleep(time.Minute)
+		bob.seen, eve.seen = "", ""
+		s.holds(0, bob, schema.FamilyHome, 3)
+		s.holds(0, eve, schema.FamilyHome, 0)
+		s.homeShowsOneByOne(0, bob, "e", "d", "c", "b", "a")
+		s.homeShowsOneByOne(0, eve, "e", "d", "c", "b", "a")
+	})
 }

@@ -28,6 +28,7 @@ type derivation struct {
 	reads           context.Context // the context for reads
 	again           bool            // the consequences may have been written before
 	copied          bool            // some rows came with a snapshot, and may be of any age
+	restored        bool            // some rows came from a backup
 	backlogged      bool            // the lane has more changes than fit in one batch
 	deletedAccounts map[string]bool // whether accounts are deleted, for those that were prefetched
 	gathered        []store.Mutation
@@ -224,11 +225,16 @@ func (d *derivation) flush(ctx context.Context) error {
 	urgent := d.backlogged || len(ms) >= gatherLimit // more work is waiting
 	d.gathered = ms[:0]
 	defer clear(d.since)
-	if d.again {
-		var err error
-		if ms, err = d.needed(ms); err != nil {
-			return err
-		}
+	var err error
+	old := d.copied || d.restored
+	if old {
+		ms, err = d.withoutTrimmed(ms)
+	}
+	if (old || d.again) && err == nil { // streams would send rows that are written again as new
+		ms, err = d.needed(ms)
+	}
+	if err != nil {
+		return err
 	}
 	return d.out.send(ctx, ms, urgent)
 }

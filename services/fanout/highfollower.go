@@ -201,7 +201,7 @@ func (d *derivation) fillHome(ctx context.Context, author, follower string, foll
 			return err
 		}
 		entry := schema.Home(follower, schema.Other(e.Key))
-		if d.again {
+		if d.again || d.copied {
 			d.since[entry] = follow.Time()
 		}
 		return d.add(ctx, present(entry, true))

@@ -2,6 +2,7 @@ package fanout
 
 import (
 	"context"
+	"slices"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -95,6 +96,34 @@ func (d *derivation) resumed(ctx context.Context, author, reader string) error {
 			return err
 		}
 	}
+}
+
+// withoutTrimmed drops the puts of entries that their home timelines no longer store. Posts of any age
+// are derived again after a snapshot or a restore, which would otherwise undo the trimming.
+func (d *derivation) withoutTrimmed(ms []store.Mutation) ([]store.Mutation, error) {
+	isEntry := func(m store.Mutation) bool { return m.Key.Family == schema.FamilyHome && m.Op == store.Put }
+	var keys []store.Key
+	homes := map[string]schema.StoredHome{}
+	for _, m := range ms {
+		if !isEntry(m) {
+			continue
+		}
+		reader := schema.First(m.Key)
+		if _, listed := homes[reader]; !listed {
+			homes[reader], keys = schema.StoredHome{}, append(keys, schema.HomeState(reader))
+		}
+	}
+	rows, err := d.rows.GetMany(d.reads, keys)
+	for i := 0; i < len(rows) && err == nil; i++ {
+		homes[schema.First(keys[i])], err = schema.DecodeStoredHome(rows[i])
+	}
+	return slices.DeleteFunc(ms, func(m store.Mutation) bool {
+		if !isEntry(m) {
+			return false
+		}
+		home := homes[schema.First(m.Key)]
+		return home.Away || schema.Other(m.Key) <= home.Floor
+	}), err
 }
 
 // forFollowers reports whether the post of an author post row belongs in followers' home timelines.

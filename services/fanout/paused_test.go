@@ -3,7 +3,9 @@ package fanout_test
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"grapevine/services/fanout"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -71,5 +73,33 @@ func TestDeletingAReaderWhoIsAwayDeliversNothing(t *testing.T) {
 		synctest.Wait()
 		wantIDs(t, "paused", w.rowsOf(schema.FamilyPausedFollower, ann), nil)
 		wantIDs(t, "home", w.home(bob), nil)
+	})
+}
+
+func TestPostsOfASnapshotAddOnlyMissingEntriesAboveTheFloor(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		first := w.start(newLog(w), true, nil)
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		w.follow(bob, ann)
+		trimmed, stored := w.post(ann, social.NewPost{Text: "trimmed"}), w.post(ann, social.NewPost{Text: "stored"})
+		w.setAway(bob, false, trimmed)
+		w.write(store.Mutation{Key: schema.Home(bob.User, trimmed), Op: store.Remove})
+		time.Sleep(time.Minute)
+		first.stop()
+		before, err := w.rows.Get(t.Context(), schema.Home(bob.User, stored))
+		w.must(err)
+		missing := w.post(ann, social.NewPost{Text: "missing"})
+
+		l := newLog(w)
+		l.hold(true) // so that the changes do not count as replayed after a restart
+		w.start(l, true, func(cfg *fanout.Config) { cfg.Log = movedLog{l, func(c *store.Change) { c.Dot = c.Inherited }} })
+		synctest.Wait()
+		l.hold(false)
+		w.signUp("eve") // wakes the worker
+		time.Sleep(time.Minute)
+		wantIDs(t, "home", w.home(bob), []string{stored, missing})
+		if after, err := w.rows.Get(t.Context(), schema.Home(bob.User, stored)); err != nil || after.Time() != before.Time() {
+			t.Errorf("an entry was written again, so streams would repeat it: %v", err)
+		}
 	})
 }

@@ -22,6 +22,7 @@ func (d *derivation) restoredAt(slot store.Slot) (hlc.Timestamp, error) {
 // redeliver adds a restored post to the home timelines of users who followed its author when it was
 // created. The entries of later followers are in the backup.
 func (d *derivation) redeliver(ctx context.Context, author, id string, made hlc.Timestamp) error {
+	d.restored = true
 	return d.pages(schema.FamilyFollower, schema.User(author), func(page []store.Entry) error {
 		followers := schema.Others(page)
 		keys := make([]store.Key, len(followers))
@@ -47,6 +48,7 @@ func (d *derivation) restoredFollow(follower, author string) (hlc.Timestamp, err
 	}
 	following, err := d.get(schema.Following(follower, author))
 	if follow, ok := following.First(); ok && follow.Time < restored {
+		d.restored = true
 		return follow.Time, nil
 	}
 	return 0, err

@@ -29,7 +29,7 @@ type StoredHome struct {
 	Floor string
 	// Seen is when the reader last read the timeline, to within about a day.
 	Seen time.Time
-	// Away means that entries are not written at all.
+	// Away means that the posts of followed accounts are not delivered.
 	Away bool
 
 	births []causal.Dot // that it was decoded from
