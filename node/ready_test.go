@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"testing"
@@ -114,6 +115,14 @@ func TestANodeDoesNotWaitForItsIndexWhileOtherOwnersAnswer(t *testing.T) {
 			t.Errorf("it took %s to be ready", took)
 		}
 		s.answersInFull(1, "ada")
+		s.expect(http.StatusServiceUnavailable, 1, nil, "GET", "/readyz?for=restart", nil, nil)
+		s.setIndexDelay(0)
+		s.eventually("the next node may be restarted", func() error {
+			if status := s.do(1, nil, "GET", "/readyz?for=restart", nil, nil); status != http.StatusOK {
+				return fmt.Errorf("status %d", status)
+			}
+			return nil
+		})
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -390,6 +391,38 @@ func TestOtherNodesSendOnlyHitsThatBeatTheCoordinators(t *testing.T) {
 		}
 		if w.found != 4 {
 			t.Errorf("the nodes sent %d hits, want the coordinator's three and one more", w.found)
+		}
+	})
+}
+
+func TestTheCoordinatorsThresholdChangesNoPage(t *testing.T) {
+	simulate(t, 5, func(t *testing.T, w *world) {
+		random := rand.New(rand.NewPCG(1, 2))
+		for i := range 40 {
+			who := w.signUp(fmt.Sprint("user", i), "")
+			for range 3 {
+				w.post(who, strings.Repeat("grape ", 1+random.IntN(4))+strings.Repeat("vine ", random.IntN(9)), social.Public)
+			}
+		}
+		w.waitIndexed()
+		stranger := search.New(search.ServiceConfig{Posts: w.postService, Users: w, Relations: w, Nodes: w}) // has no hits of its own
+		pages := func(s *search.Service, limit int) (ids []string) {
+			for cursor, more := "", true; more; more = cursor != "" {
+				page, _, err := s.Posts(t.Context(), anyone, social.Search{Query: "grape"}, social.PageRequest{Limit: limit, Cursor: cursor})
+				if err != nil {
+					t.Fatal(err)
+				}
+				for _, hit := range page.Items {
+					ids = append(ids, hit.Post.ID)
+				}
+				ids, cursor = append(ids, "end of page"), page.Next
+			}
+			return ids
+		}
+		for _, limit := range []int{1, 4, 20} {
+			if got, want := pages(w.Service, limit), pages(stranger, limit); len(got) < 120 || !slices.Equal(got, want) {
+				t.Errorf("by %d: %v, want %v", limit, got, want)
+			}
 		}
 	})
 }

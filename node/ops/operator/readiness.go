@@ -242,6 +242,9 @@ func (s *Service) restartBlockers(status []replica.PartitionStatus) []string {
 		if len(p.Owners) == 1 {
 			lone++
 		}
+		if p.CaughtUp && !s.cfg.Indexed(p.ID) {
+			faults[fmt.Sprintf("node %s is building its search index", self.Short())] = true
+		}
 		for _, o := range p.Owners {
 			if fault := s.faultOf(p, o, answers); fault != "" {
 				faults[fault] = true

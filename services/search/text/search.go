@@ -55,6 +55,9 @@ func (q *Query) Search(ctx context.Context, snap Snapshot, stats Statistics, cut
 		return nil, err
 	}
 	for _, author := range cut.Following {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
 		if its := (forFollowers{snap, author}); its.Postings(fieldAuthor, author).Size() > 0 {
 			if err := search(its, nil); err != nil {
 				return nil, err
