@@ -47,7 +47,7 @@ func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string
 
 // Quotes lists the posts that quote a post and that the viewer may see, newest first.
 func (s *Service) Quotes(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[*social.Post], error) {
-	v, err := s.resolveOne(ctx, viewer, id)
+	v, err := s.confirmed(ctx, viewer, id)
 	if err != nil {
 		return social.Page[*social.Post]{}, err
 	}

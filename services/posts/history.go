@@ -20,7 +20,7 @@ func (s *Service) History(ctx context.Context, viewer social.Identity, id string
 	if _, err := schema.Verify(pageReq); err != nil {
 		return social.Page[social.PostVersion]{}, err
 	}
-	v, err := s.resolveOne(ctx, s.reviewer(ctx, viewer), id)
+	v, err := s.confirmed(ctx, s.reviewer(ctx, viewer), id)
 	if err != nil {
 		return social.Page[social.PostVersion]{}, err
 	}

@@ -102,7 +102,7 @@ func (s *Service) listMarkingUsers(ctx context.Context, viewer social.Identity, 
 	if _, err := schema.Verify(pageReq); err != nil {
 		return social.Page[social.User]{}, err
 	}
-	v, err := s.resolveOne(ctx, viewer, id)
+	v, err := s.confirmed(ctx, viewer, id)
 	if err != nil {
 		return social.Page[social.User]{}, err
 	}

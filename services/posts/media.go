@@ -24,7 +24,7 @@ func (s *Service) media(ctx context.Context, who social.Identity, post string, i
 		if slices.Contains(ids[:i], id) {
 			return nil, social.InvalidField(field, "is listed twice")
 		}
-		m, err := schema.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) { return s.medium(ctx, who, id) })
+		m, err := schema.Latest(ctx, func(ctx context.Context) (schema.Medium, error) { return s.medium(ctx, who, id) })
 		if social.KindOf(err) == social.NotFound {
 			return nil, social.InvalidField(field, "%v", err)
 		}

@@ -31,7 +31,7 @@ func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string,
 	if pageReq, err = schema.Verify(social.PageRequest{Limit: pageReq.Limit}); err != nil {
 		return none, err
 	}
-	root, err := s.resolveOne(ctx, viewer, id)
+	root, err := s.confirmed(ctx, viewer, id)
 	if err != nil {
 		return none, err
 	}

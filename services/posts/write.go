@@ -252,7 +252,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 	} else if patch == (social.PostPatch{Host: patch.Host}) {
 		return social.Post{}, social.InvalidField("text", "is required unless you set media")
 	}
-	p, err := s.own(ctx, who, id)
+	p, err := schema.Latest(ctx, func(ctx context.Context) (social.Post, error) { return s.own(ctx, who, id) })
 	if err == nil {
 		p, err = s.single(ctx, who, p)
 	}

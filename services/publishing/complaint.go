@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 
@@ -19,12 +20,15 @@ func (s *Service) Complain(ctx context.Context, who social.Identity, c social.Co
 	if err != nil {
 		return last, "", err
 	}
-	posts, err := s.Posts.Views(ctx, who, c.Posts)
+	posts, err := schema.Confirm(ctx, func(ctx context.Context) ([]*social.Post, error) {
+		posts, err := s.Posts.Views(ctx, who, c.Posts)
+		if err == nil && slices.ContainsFunc(posts, func(p *social.Post) bool { return p == nil || p.Author != c.User }) {
+			err = social.Errorf(social.NotFound, "the posts must be those of the account that you report")
+		}
+		return posts, err
+	})
 	if err != nil {
 		return last, "", err
-	}
-	if slices.ContainsFunc(posts, func(p *social.Post) bool { return p == nil || p.Author != c.User }) {
-		return last, "", social.Errorf(social.NotFound, "the posts must be those of the account that you report")
 	}
 	for i := range max(len(posts), 1) {
 		n := social.NewReport{User: c.User, Reason: reason, Comment: c.Comment}

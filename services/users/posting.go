@@ -42,6 +42,7 @@ func (s *Service) SetPostingDefaults(ctx context.Context, who social.Identity, r
 	if err := cmp.Or(err, d.Visibility.Validate()); err != nil {
 		return social.PostingDefaults{}, err
 	}
-	_, err = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.Set(schema.User(who.User), fields...)}})
+	// The next post must get these defaults, through whichever node.
+	err = schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{schema.Set(schema.User(who.User), fields...)}})
 	return d, schema.NotFoundAsBehind(err)
 }

@@ -28,7 +28,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 	if err := validatePatch(patch); err != nil {
 		return social.User{}, err
 	}
-	u, err := s.own(ctx, who, ref)
+	u, err := schema.Latest(ctx, func(ctx context.Context) (social.User, error) { return s.own(ctx, who, ref) })
 	if err != nil {
 		return social.User{}, err
 	}

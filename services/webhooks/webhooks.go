@@ -106,7 +106,7 @@ func (s *Service) hook(ctx context.Context, who social.Identity, id string) (sch
 	if who.Anonymous() {
 		return schema.Hook{}, anonymous()
 	}
-	return schema.Confirm(ctx, func(ctx context.Context) (schema.Hook, error) {
+	return schema.Latest(ctx, func(ctx context.Context) (schema.Hook, error) {
 		row, err := s.cfg.Rows.Get(ctx, schema.Webhook(who.User, id))
 		if errors.Is(err, store.ErrNotFound) {
 			return schema.Hook{}, noWebhook(id)
