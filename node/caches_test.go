@@ -33,7 +33,7 @@ func (s *simulation) metric(i int, series string) float64 {
 func TestMetricsReportHitsAndSizeOfEachCache(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
-		for _, cache := range []string{"tokens", "posts", "post_counts", "blocks", "relation_counts", "followers", "encoded_posts"} {
+		for _, cache := range []string{"tokens", "posts", "post_counts", "blocks", "relation_counts", "followers", "encoded_posts", "post_marks", "home_pages"} {
 			for _, figure := range []string{"hits_total", "misses_total", "evictions_total", "entries", "bytes"} {
 				if s.cacheMetric(0, figure, cache) != 0 {
 					s.t.Errorf("%s of %s is %v on a fresh node", figure, cache, s.cacheMetric(0, figure, cache))

@@ -9,7 +9,7 @@ import (
 )
 
 // PostEncoder encodes posts and caches the latest JSON of each. The posts service returns the same
-// pointer while a post looks the same, to whichever viewer. An entry is used only for that pointer, so
+// pointer, to whichever viewer, only while a post looks the same. An entry is used only for that pointer, so
 // nothing needs invalidation and no viewer gets another viewer's version.
 type PostEncoder struct {
 	cache memo.Table[*encodedPost]

@@ -52,7 +52,7 @@ func (s resolved) assemble(names map[string]string, counts *counted, marks *soci
 }
 
 // show returns the post with the parts that depend on the viewer or on other rows. If they are the same
-// as last time, so is the pointer, by which the APIs find the post's JSON.
+// as last time, it usually returns the same pointer, by which the APIs find the post's JSON.
 func (v *view) show(a additions, entities []text.Entity, poll *social.Poll, filtered []social.FilterMatch) *social.Post {
 	shared, kept := poll == nil && filtered == nil, &v.last
 	if !a.hasCounts && a.reposted == nil {
@@ -74,8 +74,18 @@ func (v *view) show(a additions, entities []text.Entity, poll *social.Poll, filt
 	if a.hasMarks {
 		p.Viewer = &shown.marks
 	}
-	if shared {
+	if shared && textBytes(a.reposted)+textBytes(a.quoted) <= viewBytes { // as much as view.size allows for
 		kept.Store(shown)
 	}
 	return p
+}
+
+// textBytes returns the size of the texts of a post, which may be nil, and of the post that it quotes.
+func textBytes(p *social.Post) (size int) {
+	for ; p != nil; p = p.Quoted {
+		for _, t := range p.Texts() {
+			size += len(t)
+		}
+	}
+	return size
 }

@@ -29,12 +29,9 @@ func (v *view) size() int {
 	if v == nil {
 		return 0
 	}
-	size := viewBytes + (len(v.post.Entities)+len(v.post.Media))*entityBytes
+	size := viewBytes + (len(v.post.Entities)+len(v.post.Media))*entityBytes + textBytes(&v.post)
 	if v.post.RepostOf != "" || v.post.Quote != "" {
 		size += 2 * viewBytes // its last form keeps the other post in memory
-	}
-	for _, t := range v.post.Texts() {
-		size += len(t)
 	}
 	return size
 }

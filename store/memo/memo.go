@@ -13,7 +13,7 @@ type Func[V any] struct {
 	// Name identifies it in metrics.
 	Name string
 	// Compute returns the value of each ID, from rows that it reads with ctx. A value must not depend
-	// on anything else, nor on the other IDs. It is cached only if all the rows are in the ID's slot.
+	// on anything else, nor on the other IDs or their rows. A read outside the IDs' slots makes all values untracked.
 	Compute func(ctx context.Context, ids []string) ([]V, error)
 	// Size estimates the memory of a value, in bytes.
 	Size func(V) int

@@ -358,7 +358,7 @@ func TestFewSourcesFeedMostPartitions(t *testing.T) {
 		for slot := 0; slot < store.Slots; slot += store.Slots >> 6 {
 			k := key(slot, "k")
 			if p := ring.PartitionOf(k.Slot); !ring.Owns(cache.node, p) && ring.Owns(first, p) {
-				if asked := cache.fetches(func() { _, _ = cache.read("", k) }); len(asked) != 1 || asked[first] == 0 {
+				if asked := cache.fetches(func() { _, _ = cache.read("", k) }); asked[first] == 0 { // a hedge may ask another too
 					t.Errorf("partition %d is read from %v", p, asked)
 				}
 			}

@@ -12,7 +12,7 @@ import (
 type rawJSON []byte
 
 // encodedStatus is the JSON of a status, with all the input that it was rendered from. The posts service
-// returns the same pointer while a post looks the same, to whichever viewer. An entry is used only for the
+// returns the same pointer, to whichever viewer, only while a post looks the same. An entry is used only for the
 // same input, so nothing needs invalidation and no viewer gets another viewer's version.
 type encodedStatus struct {
 	post   *social.Post
