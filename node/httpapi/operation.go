@@ -29,6 +29,8 @@ const guide = "Grapevine is a social backend. Every node serves the whole API.\n
 	"Reading your own writes: send the `Grapevine-Session` header of a response with your next request, and any node will reflect your " +
 	"writes. After parallel requests, send the tokens from all responses, as separate headers or comma-separated; the response merges " +
 	"them into one.\n\n" +
+	"Home nodes: a response may name, in `Grapevine-Home`, the node that has the account's data in its caches. It is only a hint: any " +
+	"node serves any request.\n\n" +
 	"Polling: GET responses have an `ETag`. Send it as `If-None-Match` to get a 304 with no body if nothing has changed. Responses are " +
 	"compressed for clients that accept gzip or zstd.\n\n" +
 	"Compatibility: later releases may add fields to responses and events to streams. Ignore those that you do not recognize."
