@@ -115,9 +115,16 @@ func (s *Service) threadField(ctx context.Context, p social.Post) ([]store.Field
 	if p.ReplyTo == "" {
 		return nil, nil
 	}
-	threads, err := s.threads(ctx, []*view{{post: p}})
+	// The parent may be so new that only a majority is sure to have it.
+	threads, err := schema.Confirm(ctx, func(ctx context.Context) ([]string, error) {
+		parent, err := s.load(ctx, []string{p.ReplyTo})
+		if err != nil || parent[0] == nil {
+			return nil, cmp.Or(err, noPost(p.ReplyTo))
+		}
+		return s.threads(ctx, parent)
+	})
 	switch {
-	case errors.Is(err, store.ErrUnavailable):
+	case errors.Is(err, store.ErrUnavailable), social.KindOf(err) == social.NotFound:
 		return nil, nil
 	case err != nil:
 		return nil, err

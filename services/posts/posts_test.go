@@ -388,3 +388,31 @@ func TestAccountWithTwoNamesIsMentionedOnce(t *testing.T) {
 		t.Errorf("mentions %v, %v, want bob once", p.Mentions, err)
 	}
 }
+
+// minority is an owner that lacks one row, which only reads from a majority find.
+type minority struct {
+	store.Rows
+	late store.Key
+}
+
+func (l minority) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
+	rows, err := l.Rows.GetMany(ctx, ks)
+	if i := slices.Index(ks, l.late); err == nil && i >= 0 && store.RequestOf(ctx).AllowsStale() {
+		rows[i] = crdt.Row{}
+	}
+	return rows, err
+}
+
+func TestAReplyToAPostThatOnlyAMajorityHasRecordsItsThread(t *testing.T) {
+	f := newFixture(t)
+	root := f.post(t, f.ann, social.NewPost{Text: "root"})
+	parent := f.post(t, f.bob, social.NewPost{Text: "parent", ReplyTo: root.ID})
+	behind := posts.New(posts.Config{Rows: minority{f.rows, schema.Post(parent.ID)}, Users: directory{}})
+	reply, err := behind.Create(t.Context(), f.ann, social.NewPost{Text: "reply", ReplyTo: parent.ID, Visibility: social.Public})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if row, err := f.rows.Get(t.Context(), schema.Post(reply.ID)); err != nil || schema.TextOf(row, schema.FieldThread) != root.ID {
+		t.Errorf("the thread is %q, %v", schema.TextOf(row, schema.FieldThread), err)
+	}
+}

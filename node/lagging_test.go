@@ -1,0 +1,63 @@
+package node_test
+
+import (
+	"bytes"
+	"image"
+	"image/png"
+	"net/http"
+	"testing"
+	"time"
+
+	"grapevine/p2p/simnet"
+	"grapevine/services/social"
+)
+
+// TestARequestBuildsOnTheLastWriteWithoutASessionToken writes through node 0, and sends the next request at
+// once to node 2, whose copies arrive late.
+func TestARequestBuildsOnTheLastWriteWithoutASessionToken(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, lan, func(s *simulation) {
+		account := s.signUp(0, "ada")
+		s.converge()
+		for _, from := range s.nodes[:2] {
+			s.net.SetLink(from.id, s.nodes[2].id, simnet.Conditions{MinDelay: 100 * time.Millisecond, MaxDelay: 100 * time.Millisecond})
+		}
+		send := func(node int, method, path string, body any) (p social.Post) {
+			s.t.Helper()
+			account.seen = ""
+			if status := s.do(node, account, method, path, body, &p); status >= http.StatusMultipleChoices {
+				s.t.Fatalf("%s %s on node %d: %d", method, path, node, status)
+			}
+			return p
+		}
+		post := func(node int, body fields) social.Post {
+			body["text"] = "first"
+			return send(node, "POST", "/v1/posts", body)
+		}
+
+		send(2, "GET", "/v1/posts/"+post(0, fields{}).ID+"/thread", nil)
+
+		edited := "/v1/posts/" + post(0, fields{}).ID
+		s.converge()
+		send(0, "PATCH", edited, fields{"text": "second"})
+		if p := send(2, "PATCH", edited, fields{"content_warning": "w", "media": []string{}}); p.Text != "second" {
+			s.t.Errorf("another edit has set the text to %q", p.Text)
+		}
+
+		var picture bytes.Buffer
+		if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 3, 2))); err != nil {
+			s.t.Fatal(err)
+		}
+		upload := s.submit(http.StatusCreated, 0, account, "/v1/media", picture.Bytes())
+		s.converge()
+		send(0, "PATCH", "/v1/media/"+upload, fields{"description": "grey"})
+		if p := post(2, fields{"media": []string{upload}}); p.Media[0].Description != "grey" {
+			s.t.Errorf("the image is described as %q", p.Media[0].Description)
+		}
+
+		send(0, "PATCH", "/v1/users/me/posting-defaults", fields{"visibility": "followers"})
+		if p := post(2, fields{}); p.Visibility != social.Followers {
+			s.t.Errorf("a post is %s, against the default", p.Visibility)
+		}
+	})
+}
