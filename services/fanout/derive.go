@@ -252,9 +252,10 @@ func (d *derivation) needed(ms []store.Mutation) ([]store.Mutation, error) {
 		return nil, err
 	}
 	var lacking []store.Mutation
+	changed := map[store.Key]bool{} // a put after a removal is needed even if the row exists now
 	for i, m := range ms {
-		if changes(m, rows[i]) || rows[i].Time() < d.since[m.Key] {
-			lacking = append(lacking, m)
+		if changed[m.Key] || changes(m, rows[i]) || rows[i].Time() < d.since[m.Key] {
+			lacking, changed[m.Key] = append(lacking, m), true
 		}
 	}
 	return lacking, nil

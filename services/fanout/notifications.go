@@ -55,7 +55,7 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 		return err
 	}
 	if !row.Exists() {
-		return d.removeNotifications(ctx, user, func(t schema.StoredNotification) bool { return t.Cause(user) == k })
+		return d.removeUncaused(ctx, user, k)
 	}
 	cause, err := schema.DecodeCause(row)
 	if err != nil || cause.At == 0 {
@@ -167,15 +167,38 @@ func (d *derivation) friendNotification(user, other string, cause schema.Cause) 
 	return schema.StoredNotification{Kind: social.NotifyFriendRequest, Actor: other}, err
 }
 
+// notificationRemovals returns the removals of those notifications of a user for which gone returns true.
+func (d *derivation) notificationRemovals(user string, gone func(schema.StoredNotification) bool) (ms []store.Mutation, err error) {
+	err = d.each(schema.FamilyNotification, schema.User(user), func(e store.Entry) error {
+		stored, err := schema.DecodeNotification(e.Row)
+		if err == nil && gone(stored) {
+			ms = append(ms, present(e.Key, false))
+		}
+		return err
+	})
+	return ms, err
+}
+
 // removeNotifications removes the notifications of a user for which gone returns true.
 func (d *derivation) removeNotifications(ctx context.Context, user string, gone func(schema.StoredNotification) bool) error {
-	return d.each(schema.FamilyNotification, schema.User(user), func(e store.Entry) error {
-		stored, err := schema.DecodeNotification(e.Row)
-		if err != nil || !gone(stored) {
-			return err
-		}
-		return d.add(ctx, present(e.Key, false))
-	})
+	ms, err := d.notificationRemovals(user, gone)
+	if err != nil {
+		return err
+	}
+	return d.add(ctx, ms...)
+}
+
+// removeUncaused removes the notifications of an action that was undone. It looks for their cause again
+// after it has found them, since they may belong to a repetition that has just arrived.
+func (d *derivation) removeUncaused(ctx context.Context, user string, cause store.Key) error {
+	ms, err := d.notificationRemovals(user, func(t schema.StoredNotification) bool { return t.Cause(user) == cause })
+	if err != nil || len(ms) == 0 {
+		return err
+	}
+	if _, err := d.rows.Get(schema.Everyone(d.reads), cause); !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	return d.add(ctx, ms...)
 }
 
 // triggersTrim reports whether adding a notification or channel message with this id triggers a

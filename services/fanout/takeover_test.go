@@ -622,3 +622,42 @@ func TestWorkIsRepeatedIfTheCopyFellBehindMeanwhile(t *testing.T) {
 		}
 	})
 }
+
+// beforeScan calls a function before each scan.
+type beforeScan struct {
+	store.Rows
+	call func(store.Range)
+}
+
+func (b beforeScan) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
+	b.call(r)
+	return b.Rows.Scan(ctx, r)
+}
+
+func TestAnUnfollowKeepsTheNotificationOfAFollowThatArrivesMeanwhile(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		var arrive atomic.Pointer[func()]
+		l := newLog(w)
+		w.start(l, true, func(c *fanout.Config) {
+			c.Rows = beforeScan{c.Rows, func(r store.Range) {
+				if r.Family == schema.FamilyNotification && arrive.Load() != nil {
+					(*arrive.Swap(nil))()
+				}
+			}}
+		})
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		w.follow(bob, ann)
+		time.Sleep(time.Minute)
+		follow, err := w.rows.Get(t.Context(), schema.Follower(ann.User, bob.User))
+		w.must(err)
+		arrive.Store(new(func() {
+			l.hold(true) // the node that wrote it has done its work
+			w.rows.Restore(store.Entry{Key: schema.Follower(ann.User, bob.User), Row: follow})
+		}))
+		w.unfollow(bob, ann)
+		time.Sleep(time.Second)
+		if got := w.rowsOf(schema.FamilyNotification, ann); arrive.Load() != nil || len(got) != 1 {
+			t.Errorf("notifications: %v", got)
+		}
+	})
+}

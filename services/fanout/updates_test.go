@@ -2,10 +2,12 @@ package fanout_test
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"grapevine/services/fanout"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -105,5 +107,36 @@ func TestTheEndOfAPollNotifiesAuthorAndVotersEvenWithoutItsLeader(t *testing.T) 
 		w.waitForReview()
 		w.waitForTombstones()
 		w.wantNone(schema.FamilyPollDeadline, schema.FamilyPollEnded, schema.FamilyNotification)
+	})
+}
+
+func TestARetryKeepsANotificationOfAnEditThatArrivesMeanwhile(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		first := w.start(newLog(w), true, nil)
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		post := w.post(ann, social.NewPost{Text: "hello"})
+		w.must(w.posts.Repost(t.Context(), bob, post))
+		time.Sleep(time.Second)
+		_, err := w.posts.Revise(t.Context(), ann, post, social.PostPatch{Text: new("edited")})
+		w.must(err)
+		time.Sleep(time.Minute)
+		first.stop()
+		key := schema.Notification(bob.User, w.rowsOf(schema.FamilyNotification, bob)[0])
+		row, err := w.rows.Get(t.Context(), key)
+		w.must(err)
+		w.write(store.Mutation{Key: key, Op: store.Remove})
+
+		arrive := sync.OnceFunc(func() { w.rows.Restore(store.Entry{Key: key, Row: row}) })
+		w.start(newLog(w), true, func(c *fanout.Config) {
+			c.Rows = beforeScan{c.Rows, func(r store.Range) {
+				if r.Family == schema.FamilyNotification && r.Slot == key.Slot { // for earlier edits
+					arrive()
+				}
+			}}
+		})
+		time.Sleep(time.Minute)
+		if got := w.rowsOf(schema.FamilyNotification, bob); len(got) != 1 {
+			t.Errorf("notifications: %v", got)
+		}
 	})
 }
