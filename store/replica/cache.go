@@ -182,11 +182,14 @@ func (h cacheHost) Patience() time.Duration                 { return probeFactor
 
 // Choose takes the first of the best owners that follows this node. So a few sources feed most
 // partitions, and they share pushes, renewals and fills.
-func (h cacheHost) Choose(p store.Partition) p2p.NodeID {
+func (h cacheHost) Choose(p store.Partition, avoid p2p.NodeID) p2p.NodeID {
 	place, now := h.placement.Load(), time.Now()
 	usable := slices.DeleteFunc(slices.Clone(place.sets[p].owners), func(node p2p.NodeID) bool {
 		return !h.linked(node) || h.refusals.recent(node, p, now)
 	})
+	if len(usable) > 1 {
+		usable = slices.DeleteFunc(usable, func(node p2p.NodeID) bool { return node == avoid })
+	}
 	best := h.cfg.Router.Best(OpRead, h.candidates(usable))
 	return place.firstOwner(p, place.owners, func(node p2p.NodeID) bool { return slices.Contains(best, node) })
 }

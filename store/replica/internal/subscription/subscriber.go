@@ -37,7 +37,10 @@ type subscription struct {
 	term   atomic.Uint64                 // the clock when all cached rows were last invalidated
 	after  atomic.Uint64                 // the clock at this node's last write: only a later renewal counts
 	vector atomic.Pointer[causal.Vector] // writes whose changes have arrived; may be nil
-	until  time.Time                     // the end of the subscription, or of the pause after it; guarded by Subscriber.mu
+
+	// The rest is guarded by Subscriber.mu.
+	until  time.Time  // the end of the subscription, or of the pause after it
+	failed p2p.NodeID // the last source, if it ended the subscription early
 }
 
 // source is an owner whose feed this node follows.
@@ -81,8 +84,9 @@ type Cluster interface {
 	Stores(store.Partition) bool
 	// Serves reports whether this node owns a partition and has caught up with it.
 	Serves(store.Partition) bool
-	// Choose returns the best peer to be the source of a partition, or "" if there is none.
-	Choose(store.Partition) p2p.NodeID
+	// Choose returns the best peer to be the source of a partition, or "" if there is none. It
+	// returns avoid only if there is no other.
+	Choose(p store.Partition, avoid p2p.NodeID) p2p.NodeID
 	// Healthy reports whether a node is a peer with a direct link that answers as fast as others.
 	Healthy(p2p.NodeID) bool
 	// Patience returns how long a request waits for a renewal: enough for one in progress and the next.
@@ -294,7 +298,7 @@ func (s *Subscriber) sourceOf(p store.Partition) *source {
 	if from := l.from.Load(); from != nil || now.Before(l.until) {
 		return from
 	}
-	node := s.cluster.Choose(p)
+	node := s.cluster.Choose(p, l.failed)
 	if node == "" {
 		return nil
 	}
@@ -420,6 +424,9 @@ func (s *Subscriber) reviewSubscriptions(from *source, reply *RenewReply, contin
 		l, owners := &s.subscriptions[p], place.Owners(p)
 		over := !reply.serves(p) || !slices.Contains(owners, from.node) || now.After(l.until) || slow && slices.ContainsFunc(owners, s.cluster.Healthy)
 		if over {
+			if l.failed = from.node; now.After(l.until) {
+				l.failed = ""
+			}
 			l.until = now.Add(subscriptionPause)
 			s.restart(l, nil)
 		} else if !continued {

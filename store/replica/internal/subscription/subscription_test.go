@@ -75,7 +75,7 @@ func (nonOwner) Serves(store.Partition) bool { return false }
 func (p *pair) Ring() *ring.Ring                                    { return p.ring }
 func (p *pair) Stores(store.Partition) bool                         { return false }
 func (p *pair) Serves(store.Partition) bool                         { return true }
-func (p *pair) Choose(store.Partition) p2p.NodeID                   { return "owner" }
+func (p *pair) Choose(store.Partition, p2p.NodeID) p2p.NodeID       { return "owner" }
 func (p *pair) Healthy(p2p.NodeID) bool                             { return true }
 func (p *pair) Patience() time.Duration                             { return 100 * time.Millisecond }
 func (p *pair) Await(context.Context, []wire.PartitionDemand) error { return nil }
