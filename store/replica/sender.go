@@ -67,7 +67,8 @@ func (s *Store) send(to p2p.NodeID, e envelope, patience time.Duration) {
 	defer s.senders.mu.Unlock()
 	c := s.senders.queues[to]
 	if c == nil {
-		c = &sender{urgent: make(chan struct{}, 1), timer: time.NewTimer(0)}
+		c = &sender{urgent: make(chan struct{}, 1), timer: time.NewTimer(senderIdleTime)}
+		c.timer.Stop()
 		s.senders.queues[to] = c
 		s.done.Go(func() { s.runSender(to, c) })
 	}
