@@ -121,7 +121,29 @@ func (b *bench) warmed(ctx context.Context, t *target, name string, kinds []kind
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	return t.costSeries(s), nil
+	c := t.costSeries(s)
+	measure := c.run
+	c.run = func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+		// Cached values expire while the other clusters have their turns.
+		if err := b.sendToEveryNode(ctx, t, kinds[0]); err != nil {
+			return loadgen.Outcome{}, err
+		}
+		return measure(ctx, d)
+	}
+	return c, nil
+}
+
+// sendToEveryNode has every reader send a kind of request to every node, if it is a cached kind.
+func (b *bench) sendToEveryNode(ctx context.Context, t *target, k kind) error {
+	if !k.cached {
+		return nil
+	}
+	for _, addr := range t.addrs() {
+		if _, err := t.population.send(ctx, []string{addr}, b.Clients, forever, t.population.readers, []kind{k}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // warm warms the caches with a number of requests that does not depend on the build's speed. Every
@@ -134,10 +156,8 @@ func (b *bench) warm(ctx context.Context, t *target, kinds []kind) error {
 			continue
 		}
 		b.Say(fmt.Sprintf("%s: warm the caches: %s", t.Name, k.name))
-		for _, addr := range t.addrs() {
-			if _, err := p.send(ctx, []string{addr}, b.Clients, forever, p.readers, []kind{k}); err != nil {
-				return err
-			}
+		if err := b.sendToEveryNode(ctx, t, k); err != nil {
+			return err
 		}
 		t.warm[k.api+k.name] = true
 	}
