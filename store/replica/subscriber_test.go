@@ -350,6 +350,21 @@ func TestLeaseLimitsStalenessWhenSourceFails(t *testing.T) {
 	}
 }
 
+func TestRowsStayCachedWhileTheirSourceIsTheBest(t *testing.T) {
+	t.Parallel()
+	subscribing(t, lan, func(_ *cluster, cache cacheReader, k store.Key, _ []p2p.NodeID) {
+		fetched := 0
+		for range 20 {
+			if time.Sleep(time.Minute); !cache.shows("", k, "first") {
+				fetched++
+			}
+		}
+		if fetched > 0 {
+			t.Errorf("the row was fetched again %d times", fetched)
+		}
+	})
+}
+
 func TestFewSourcesFeedMostPartitions(t *testing.T) {
 	t.Parallel()
 	simulateBits(t, 6, 8, lan, func(c *cluster) {

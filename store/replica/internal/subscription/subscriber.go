@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// A subscription lasts between one and two times subscriptionTime, so that owners that were
-	// down get their share of subscribers again.
+	// After one to two times subscriptionTime, a subscription ends if another owner would be chosen
+	// now. So owners that were down get their share of subscribers again.
 	subscriptionTime = 5 * time.Minute
 	// subscriptionPause is the time between two subscriptions to a partition.
 	subscriptionPause = time.Second
@@ -422,6 +422,9 @@ func (s *Subscriber) reviewSubscriptions(from *source, reply *RenewReply, contin
 	slow := !s.cluster.Healthy(from.node)
 	from.partitions = slices.DeleteFunc(from.partitions, func(p store.Partition) bool {
 		l, owners := &s.subscriptions[p], place.Owners(p)
+		if now.After(l.until) && s.cluster.Choose(p, "") == from.node {
+			l.until = now.Add(subscriptionTime)
+		}
 		over := !reply.serves(p) || !slices.Contains(owners, from.node) || now.After(l.until) || slow && slices.ContainsFunc(owners, s.cluster.Healthy)
 		if over {
 			if l.failed = from.node; now.After(l.until) {
