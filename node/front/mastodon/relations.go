@@ -16,7 +16,7 @@ func (f *Front) relationRoutes() {
 	f.handle(account+"mute", member, "write:mutes", f.mute)
 	f.handle(account+"unmute", member, "write:mutes", relate(f.Graph.Unmute))
 	f.handle(request+"authorize", member, "write:follows", f.approve)
-	f.handle(request+"reject", member, "write:follows", relate(f.Graph.Decline))
+	f.handle(request+"reject", member, "write:follows", f.decline)
 
 	f.handle("GET /api/v1/accounts/relationships", member, "read:follows", f.getRelationships)
 	f.handle("GET /api/v1/accounts/familiar_followers", member, "read:follows", f.familiarFollowers)
@@ -123,7 +123,13 @@ func (f *Front) mute(c *call) (any, error) {
 
 func (f *Front) approve(c *call) (any, error) {
 	r, err := c.relate(f.Graph.Approve)
-	r.FollowedBy = true // the list of followers has it only after fan-out
+	r.FollowedBy, r.RequestedBy = true, false // the lists may show this only after fan-out
+	return r, err
+}
+
+func (f *Front) decline(c *call) (any, error) {
+	r, err := c.relate(f.Graph.Decline)
+	r.RequestedBy = false // as in approve
 	return r, err
 }
 
