@@ -39,10 +39,12 @@ type cluster struct {
 	account        string
 	owners, others []p2p.NodeID
 
-	older  bool // nodes take each other for the previous release
-	roomy  bool // the caches have room
-	writes atomic.Uint64
-	serve  func(*Exchange) // replaces the front's reply
+	older bool // nodes take each other for the previous release
+	roomy bool // the caches have room
+
+	changing sync.Mutex // held to replace ring while nodes run
+	writes   atomic.Uint64
+	serve    func(*Exchange) // replaces the front's reply
 }
 
 type releases struct {
@@ -87,11 +89,17 @@ func onCluster(t *testing.T, zones []string, test func(*cluster)) {
 	})
 }
 
+func (c *cluster) currentRing() *ring.Ring {
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	return c.ring
+}
+
 func (c *cluster) start(id p2p.NodeID) {
 	net, m := c.net.Join(id, p2p.Addrs{HTTP: string(id) + ":7400"}), &member{c: c, id: id}
 	homes := routing.NewHomes(routing.HomesConfig{
 		Transport: net.Transport(), Members: net.Members(), Router: routing.New(routing.Config{Self: id, Alive: net.Members().Alive}),
-		Ring: func() *ring.Ring { return c.ring }, Zone: c.ring.Zone(id),
+		Ring: c.currentRing, Zone: c.ring.Zone(id),
 	})
 	accountOf := func(token string) string { return map[string]string{c.account: c.account}[token] }
 	m.Gateway = newGateway(c.t, Config{MaxInFlight: 1, Cluster: &Cluster{

@@ -73,7 +73,9 @@ func TestNodeWithoutDataOrInAnotherZoneKeepsItsClients(t *testing.T) {
 	onCluster(t, []string{"a", "b", "c", "d", "e"}, func(c *cluster) {
 		view := c.ring.View()
 		view.Set(ring.Member{Node: "edge", Replica: 9, State: ring.Active, Zone: c.ring.Zone(c.owners[0]), Epoch: 1})
+		c.changing.Lock()
 		c.ring = ring.New(view)
+		c.changing.Unlock()
 		c.start("edge")
 		defer c.nodes["edge"].stop()
 		for _, via := range []p2p.NodeID{"edge", c.others[0]} {
