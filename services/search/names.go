@@ -8,15 +8,16 @@ import (
 )
 
 // UsersByName is Users for a name that is being typed. The account with exactly that username comes first,
-// even before the index has it, and a name that is not a valid query finds nobody else. If onlyFollowed is
-// set, a viewer who is logged in finds only the accounts that they follow.
+// even before the index has it, and despite a block or a silence: apps search for an account to unblock it.
+// A name that is not a valid query finds nobody else. If onlyFollowed is set, a viewer who is logged in
+// finds only the accounts that they follow.
 func (s *Service) UsersByName(ctx context.Context, viewer social.Identity, name string, onlyFollowed bool, pageReq social.PageRequest) (social.Page[social.User], error) {
 	page, _, err := s.Users(ctx, viewer, social.Search{Query: name}, pageReq)
 	if err = unlessNoMatch(err); err != nil {
 		return page, err
 	}
 	if pageReq.Cursor == "" {
-		if page.Items, err = s.exactFirst(ctx, viewer, name, page.Items); err != nil {
+		if page.Items, err = s.exactFirst(ctx, name, page.Items); err != nil {
 			return page, err
 		}
 	}
@@ -32,16 +33,15 @@ func (s *Service) UsersByName(ctx context.Context, viewer social.Identity, name 
 	return page, err
 }
 
-// exactFirst puts the account with a username before the others, if the viewer may find it.
-func (s *Service) exactFirst(ctx context.Context, viewer social.Identity, name string, others []social.User) ([]social.User, error) {
+// exactFirst puts the account with a username before the others, unless it has opted out of search.
+func (s *Service) exactFirst(ctx context.Context, name string, others []social.User) ([]social.User, error) {
 	exact, err := s.cfg.Users.Get(ctx, "@"+name)
 	if err != nil {
 		return others, unlessNoMatch(err)
 	}
 	others = slices.DeleteFunc(others, func(u social.User) bool { return u.ID == exact.ID })
-	blocked, err := s.cfg.Relations.Blocked(ctx, viewer.User, []string{exact.ID})
-	if err != nil || blocked[exact.ID] || !searchable(exact) {
-		return others, err
+	if exact.Unsearchable {
+		return others, nil
 	}
 	return slices.Insert(others, 0, exact), nil
 }

@@ -570,10 +570,10 @@ func TestUsersAndTagsAreFoundAsTheyAreTyped(t *testing.T) {
 	})
 }
 
-func TestExactUsernameComesFirstUnlessItIsBlocked(t *testing.T) {
+func TestExactUsernameComesFirstEvenIfItIsBlocked(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		ada, bob := w.signUp("ada", "Ada Lovelace"), w.signUp("bob", "")
-		w.signUp("adam", "Ada")
+		adam := w.signUp("adam", "Ada")
 		w.waitIndexed()
 		want := func(onlyFollowed bool, names ...string) {
 			t.Helper()
@@ -584,8 +584,8 @@ func TestExactUsernameComesFirstUnlessItIsBlocked(t *testing.T) {
 		}
 		want(false, "ada", "adam")
 		want(true)
-		w.blocked = map[string]bool{ada.User: true}
-		want(false, "adam")
+		w.blocked = map[string]bool{ada.User: true, adam.User: true}
+		want(false, "ada")
 	})
 }
 
