@@ -195,6 +195,7 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	do(ada, "PATCH", "/v1/users/me", object{
 		"display_name": "Ada", "bio": "counts", "avatar": "https://example.org/a", "header": "https://example.org/h",
 		"fields": []object{{"name": "web", "value": "example.org"}}, "locked": true, "unsearchable": true,
+		"undiscoverable": true, "unindexed": true, "private_follows": true, "bot": true,
 	})
 	earlier := social.Post{ID: social.NewID(1, time.Now().Add(-time.Hour)), Text: "from elsewhere", Visibility: social.Public}
 	earlier.Poll = (&social.NewPoll{Options: []string{"was", "were"}, EndsAt: time.Now().Add(-time.Minute)}).Poll()

@@ -142,6 +142,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	accounts, err = users.New(users.Config{
 		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Cache: n.cache, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
+		HasOlderNode: n.hasOlderNode,
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)

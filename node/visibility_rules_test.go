@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -18,6 +19,8 @@ type rule struct {
 	user    string
 	queries []string // appended to the path; for the first two, lists are also read page by page
 	body    string
+	// tag, if set, is the only value of {tag}, so that a write changes nothing that other viewers see.
+	tag string
 	// aggregates marks replies with totals over all accounts, which differ even between equivalent
 	// worlds. They name nothing that the viewer may not see.
 	aggregates bool
@@ -78,6 +81,7 @@ var rules = map[string]rule{
 	"vote": {id: "hidden", body: `{"choices":[0]}`}, "bookmark-post": {id: "hidden"}, "unbookmark-post": {id: "hidden"}, "pin-post": {id: "hidden"}, "unpin-post": {id: "hidden"},
 	"get-posting-defaults": {}, "set-posting-defaults": {user: others, body: `{"sensitive":true}`},
 	"list-followed-tags": {}, "follow-tag": {}, "unfollow-tag": {},
+	"list-featured-tags": {}, "feature-tag": {tag: "123"}, "unfeature-tag": {tag: "late"},
 	"get-community": {}, "describe-community": {body: `{"rules":[" "]}`}, "set-community-picture": {body: "x"}, "remove-community-picture": {},
 	"list-bookmarks": {queries: []string{"", "?sort=saved"}}, "list-liked": {queries: []string{"", "?sort=saved"}}, "list-pins": {}, "get-muted-words": {}, "mute-words": {user: others, body: `{"words":[]}`},
 	"list-follow-requests": {}, "approve-follower": {user: others}, "decline-follower": {user: others}, "remove-follower": {user: others},
@@ -155,7 +159,7 @@ func (v *viewing) requests(op *apiOperation) []request {
 		name   string
 		values []string
 	}{
-		{"id", ids}, {"user", v.persons(r.user)}, {"other", []string{"@ada", "@eve", v.who["blocker"].ID, v.who[banned].ID}}, {"tag", []string{"grape", "hush", "late"}},
+		{"id", ids}, {"user", v.persons(r.user)}, {"other", []string{"@ada", "@eve", v.who["blocker"].ID, v.who[banned].ID}}, {"tag", strings.Fields(cmp.Or(r.tag, "grape hush late"))},
 		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"access_key", []string{"a-guess"}}, {"node", []string{"node-a"}},
 		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}}, {"timeline", []string{"home"}},
 	} {

@@ -346,6 +346,8 @@ func (w *world) postAndReact() {
 		w.write(worldPost{name: author + "-public", by: author, to: social.Public, text: "a common thing by " + author + " #grape"})
 		w.write(worldPost{name: author + "-followers", by: author, to: social.Followers, text: "a common secret plan is zanzibar, " + author + " tells @stranger @ada @blocked #grape #hush"})
 		w.write(worldPost{name: author + "-direct", by: author, to: social.Direct, text: "a common word for @mentioned and @follower #grape #hush"})
+		w.does(nil, author, "PUT", "/v1/featured-tags/grape", nil)
+		w.does(nil, author, "PUT", "/v1/featured-tags/hush", nil)
 	}
 	w.write(worldPost{name: "named-direct", by: "ada", to: social.Direct, named: true, mentions: []string{"friend"}, text: "a common suspicion of @follower and @banned"})
 	w.write(worldPost{name: "named-followers", by: "ada", to: social.Followers, named: true, mentions: []string{"mentioned", "blocked"}, text: "a common confidence #hush"})

@@ -308,6 +308,10 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			d, err3 := c.SetCommunityPicture(ctx, strings.NewReader("f"))
 			return got(errors.Join(err1, err2, err3, c.RemoveCommunityPicture(ctx)), a.Name+b.Name+d.Name == "TeaTeaTea")
 		},
+		"featured hashtags": func() error {
+			p, err := c.FeaturedTags(ctx, "@alice")
+			return got(errors.Join(err, c.FeatureTag(ctx, "#Tea"), c.UnfeatureTag(ctx, "größe")), len(p.Items) == 1 && w.refs[0] == "größe")
+		},
 		"followed hashtags": func() error {
 			p, err := c.FollowedTags(ctx)
 			return got(errors.Join(err, c.FollowTag(ctx, "#tea"), c.UnfollowTag(ctx, "größe")), len(p.Items) == 1 && w.refs[0] == "größe")

@@ -62,6 +62,15 @@ func (f fakePosts) Liked(ctx context.Context, who social.Identity, pageReq socia
 func (f fakePosts) Saved(ctx context.Context, who social.Identity, mark social.MarkKind, _ string, pageReq social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Next: string(mark)}, f.do(ctx, who, pageReq)
 }
+func (f fakePosts) FeatureTag(ctx context.Context, who social.Identity, name string) error {
+	return f.recordRefs(name).write(ctx, who)
+}
+func (f fakePosts) UnfeatureTag(ctx context.Context, who social.Identity, name string) error {
+	return f.recordRefs(name).write(ctx, who)
+}
+func (f fakePosts) FeaturedTags(ctx context.Context, viewer social.Identity, ref string) ([]social.FeaturedTag, error) {
+	return []social.FeaturedTag{{Tag: "tea", Name: "Tea"}}, f.recordRefs(ref).do(ctx, viewer, social.PageRequest{})
+}
 func (f fakePosts) FollowTag(ctx context.Context, who social.Identity, tag string) error {
 	return f.recordRefs(tag).write(ctx, who)
 }

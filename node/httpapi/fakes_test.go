@@ -182,20 +182,20 @@ func (f fakeGraph) Unfollow(ctx context.Context, who social.Identity, ref, other
 func (f fakeGraph) list(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref).do(ctx, social.Identity{}, pageReq)
 }
-func (f fakeGraph) Following(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+func (f fakeGraph) Following(ctx context.Context, _ social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	return f.list(ctx, ref, pageReq)
 }
-func (f fakeGraph) Followers(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+func (f fakeGraph) Followers(ctx context.Context, _ social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	return f.list(ctx, ref, pageReq)
 }
-func (f fakeGraph) Mutuals(ctx context.Context, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error) {
+func (f fakeGraph) Mutuals(ctx context.Context, _ social.Identity, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref, other).do(ctx, social.Identity{}, pageReq)
 }
 func (f fakeGraph) Suggestions(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Suggestion], error) {
 	because := social.SuggestionCause{Common: []string{"alice"}, Count: 1}
 	return social.Page[social.Suggestion]{Items: []social.Suggestion{{User: alice, Reason: because}}, Next: "more"}, f.recordRefs(ref).do(ctx, viewer, pageReq)
 }
-func (f fakeGraph) Path(ctx context.Context, ref, other string) ([]social.User, error) {
+func (f fakeGraph) Path(ctx context.Context, _ social.Identity, ref, other string) ([]social.User, error) {
 	return []social.User{alice}, f.recordRefs(ref, other).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeGraph) Counts(context.Context, string) (social.RelationCounts, error) {
@@ -237,7 +237,7 @@ func (f fakeGraph) Unmute(ctx context.Context, who social.Identity, ref, other s
 func (f fakeGraph) Mutes(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	return f.private(ctx, who, ref, pageReq)
 }
-func (f fakeGraph) Friends(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+func (f fakeGraph) Friends(ctx context.Context, _ social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	return f.list(ctx, ref, pageReq)
 }
 

@@ -39,7 +39,7 @@ func (a *api) followRoutes() {
 		PairInput
 		Paging
 	}) (*pageReply[social.User], error) {
-		return page(a.Graph.Mutuals(ctx, in.User, in.Other, in.pageRequest()))
+		return page(a.Graph.Mutuals(ctx, viewer(ctx), in.User, in.Other, in.pageRequest()))
 	})
 	register(a, visitor, huma.Operation{
 		OperationID: "list-suggestions", Method: http.MethodGet, Path: "/v1/users/{user}/suggestions", Tags: tags,
@@ -58,7 +58,7 @@ func (a *api) followRoutes() {
 type pathReply struct{ Body apitypes.Path }
 
 func (a *api) path(ctx context.Context, in *PairInput) (*pathReply, error) {
-	users, err := a.Graph.Path(ctx, in.User, in.Other)
+	users, err := a.Graph.Path(ctx, viewer(ctx), in.User, in.Other)
 	if users == nil {
 		users = []social.User{}
 	}
@@ -76,12 +76,12 @@ func (a *api) relationAction(method, id, how string, tags []string, summary stri
 }
 
 // relation registers a public list of the accounts that are related to one.
-func (a *api) relation(name string, tags []string, summary string, list func(context.Context, string, social.PageRequest) (social.Page[social.User], error)) {
+func (a *api) relation(name string, tags []string, summary string, list func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) {
 	register(a, visitor, huma.Operation{
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/users/{user}/" + name,
-		Summary: summary, Tags: tags,
+		Summary: summary, Tags: tags, Description: "If the account has `private_follows`, the list is empty for everybody else.",
 	}, func(ctx context.Context, in *RelationInput) (*pageReply[social.User], error) {
-		return page(list(ctx, in.User, in.pageRequest()))
+		return page(list(ctx, viewer(ctx), in.User, in.pageRequest()))
 	})
 }
 

@@ -127,6 +127,7 @@ func (a *api) routes() {
 	a.contentRoutes()
 	a.timelineRoutes()
 	a.followedTagRoutes()
+	a.featuredTagRoutes()
 	a.streamRoutes()
 	a.changeRoutes()
 	a.groupRoutes()

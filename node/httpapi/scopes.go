@@ -25,8 +25,8 @@ var scopeOperations = map[social.Scope]string{
 	anyScope:  "log-out stream",
 	"profile": "get-current-session",
 
-	"read:accounts":  "get-user list-users list-followers list-following list-friends list-mutuals list-suggestions get-path list-likes list-reposts get-posting-defaults",
-	"write:accounts": "update-user set-avatar remove-avatar set-header remove-header dismiss-notice pin-post unpin-post set-posting-defaults",
+	"read:accounts":  "get-user list-featured-tags list-users list-followers list-following list-friends list-mutuals list-suggestions get-path list-likes list-reposts get-posting-defaults",
+	"write:accounts": "update-user feature-tag unfeature-tag set-avatar remove-avatar set-header remove-header dismiss-notice pin-post unpin-post set-posting-defaults",
 	"read:follows":   "get-relation list-relations list-follow-requests list-friend-requests list-followed-tags",
 	"write:follows":  "follow unfollow approve-follower decline-follower remove-follower befriend unfriend follow-tag unfollow-tag",
 	"read:blocks":    "list-blocks",

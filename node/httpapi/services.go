@@ -49,11 +49,11 @@ type Takeout interface {
 type Graph interface {
 	Follow(ctx context.Context, who social.Identity, ref, other string) error
 	Unfollow(ctx context.Context, who social.Identity, ref, other string) error
-	Following(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
-	Followers(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
-	Mutuals(ctx context.Context, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Following(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Followers(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Mutuals(ctx context.Context, viewer social.Identity, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Suggestions(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Suggestion], error)
-	Path(ctx context.Context, ref, other string) ([]social.User, error)
+	Path(ctx context.Context, viewer social.Identity, ref, other string) ([]social.User, error)
 	// Counts takes a user id.
 	Counts(ctx context.Context, user string) (social.RelationCounts, error)
 
@@ -64,7 +64,7 @@ type Graph interface {
 
 	Befriend(ctx context.Context, who social.Identity, ref, friend string) (social.Friendship, error)
 	Unfriend(ctx context.Context, who social.Identity, ref, other string) error
-	Friends(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Friends(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Requests(ctx context.Context, who social.Identity, ref string, d social.RequestDirection, pageReq social.PageRequest) (social.Page[social.User], error)
 	Relation(ctx context.Context, who social.Identity, ref, other string) (social.Relation, error)
 	Relations(ctx context.Context, who social.Identity, ids []string) ([]social.Related, error)
@@ -110,6 +110,9 @@ type Posts interface {
 	Liked(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[*social.Post], error)
 	// Saved lists likes or bookmarks by the time at which they were made.
 	Saved(ctx context.Context, who social.Identity, mark social.MarkKind, since string, pageReq social.PageRequest) (social.Page[*social.Post], error)
+	FeatureTag(ctx context.Context, who social.Identity, name string) error
+	UnfeatureTag(ctx context.Context, who social.Identity, name string) error
+	FeaturedTags(ctx context.Context, viewer social.Identity, ref string) ([]social.FeaturedTag, error)
 	FollowTag(ctx context.Context, who social.Identity, tag string) error
 	UnfollowTag(ctx context.Context, who social.Identity, tag string) error
 	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)

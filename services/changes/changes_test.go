@@ -299,6 +299,36 @@ func TestPublicReaderSeesNoRequestsOrHiddenReplyParents(t *testing.T) {
 	})
 }
 
+func TestPublicReaderLosesFollowsThatBecomePrivate(t *testing.T) {
+	inWorld(t, func(w *world) {
+		ada, bob, cyd := w.signUp("ada"), w.signUp("bob"), w.signUp("cyd")
+		m, public := &mirror{cursor: changes.Beginning}, changes.Filter{Public: true, Types: []string{social.TypeFollow}}
+		hide := func(on bool) {
+			w.write(schema.Set(schema.User(ada), schema.Flag(schema.FieldPrivateFollows, on)), schema.ReachChanged(ada, schema.ReachFollows))
+		}
+		w.write(follows(ada, bob))
+		w.read(m, public)
+		hide(true)
+		w.write(follows(ada, cyd))
+		if w.read(m, public); len(m.objects) > 0 || strings.Contains(fmt.Sprint(m.lines), cyd) {
+			t.Errorf("the reader got %q and has %s", m.lines, m.objects)
+		}
+		w.write(store.Mutation{Key: schema.Following(ada, cyd), Op: store.Remove})
+		w.read(m, public)
+		m.wants(t, "after a private follow ended")
+		hide(false)
+		if w.read(m, public); len(m.objects) != 1 {
+			t.Errorf("the reader has %s, want the remaining follow", m.objects)
+		}
+		hide(true)
+		w.read(m, public)
+		w.write(store.Mutation{Key: schema.User(ada), Op: store.Remove}, store.Mutation{Key: schema.NeverPublicFollows(ada), Op: store.Put})
+		w.write(store.Mutation{Key: schema.Following(ada, bob), Op: store.Remove})
+		w.read(m, public)
+		m.wants(t, "after the account was deleted")
+	})
+}
+
 // The reader can resume from any page.
 func TestLargePartitionIsSentInPages(t *testing.T) {
 	inWorld(t, func(w *world) {

@@ -235,6 +235,9 @@ func (v *view) parentRow(k store.Key) (crdt.Row, error) {
 func (v *view) change(k store.Key, row crdt.Row) (c social.Change, above store.Entry, ok bool, err error) {
 	of := kinds[k.Family]
 	c = social.Change{Op: social.OpDelete, Type: of.of, ID: idOf(k)}
+	if private, err := v.privateFollow(k); private || err != nil {
+		return c, above, false, err
+	}
 	if !row.Exists() {
 		never, err := v.neverPublic(k)
 		return c, above, err == nil && !never, err

@@ -32,6 +32,21 @@ func (v *view) hides(k store.Key, row crdt.Row) (bool, error) {
 	return marker.Exists(), err
 }
 
+// privateFollow reports whether the reader is public-only and the key is that of a follow by an
+// account that hides its follows, or did so when it was deleted.
+func (v *view) privateFollow(k store.Key) (bool, error) {
+	if !v.filter.Public || k.Family != schema.FamilyFollowing {
+		return false, nil
+	}
+	follower := schema.Account(k)
+	account, err := v.parentRow(schema.User(follower))
+	if err != nil || account.Exists() {
+		return schema.IsSet(account, schema.FieldPrivateFollows), err
+	}
+	mark, err := v.storeView.Get(schema.NeverPublicFollows(follower))
+	return mark.Exists(), err
+}
+
 // conceal removes the parent's id from replies, unless the parent is known to be public. The parent
 // is in another partition, so the owner that sent the reply could not check it.
 func (s *Service) conceal(ctx context.Context, changes []wireChange) error {

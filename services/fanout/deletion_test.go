@@ -80,6 +80,7 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 	_, err := w.posts.Revise(ctx, ann, post, social.PostPatch{Text: new("#other @eve")})
 	w.must(err)
 	w.must(w.posts.FollowTag(ctx, ann, "tag"))
+	w.must(w.posts.FeatureTag(ctx, ann, "tag"))
 	w.listOf(ann, bob)
 	w.must(w.lists().Add(ctx, bob, bobsList, ann.User))
 	w.say(ann, "news")

@@ -140,9 +140,6 @@ func (w *fixture) ids(list func(social.PageRequest) (social.Page[social.User], e
 func (w *fixture) compare(n *network, id string) {
 	w.t.Helper()
 	who, ctx := social.Identity{User: id}, w.t.Context()
-	public := func(list func(context.Context, string, social.PageRequest) (social.Page[social.User], error)) []string {
-		return w.ids(func(c social.PageRequest) (social.Page[social.User], error) { return list(ctx, id, c) })
-	}
 	requests := func(d social.RequestDirection) []string {
 		return w.ids(func(c social.PageRequest) (social.Page[social.User], error) {
 			return w.graph.Requests(ctx, who, id, d, c)
@@ -153,9 +150,9 @@ func (w *fixture) compare(n *network, id string) {
 	}
 	open := func(e edge) bool { return !n.agreed[e.back()] }
 	for what, lists := range map[string][2][]string{
-		"following": {public(w.graph.Following), from(n.follows, id, nil)},
-		"followers": {public(w.graph.Followers), from(reversed(n.follows), id, nil)},
-		"friends":   {public(w.graph.Friends), n.friends(id)},
+		"following": {own(w.graph.Following), from(n.follows, id, nil)},
+		"followers": {own(w.graph.Followers), from(reversed(n.follows), id, nil)},
+		"friends":   {own(w.graph.Friends), n.friends(id)},
 		"asked":     {requests(social.Outgoing), from(n.agreed, id, open)},
 		"asking":    {requests(social.Incoming), from(reversed(n.agreed), id, func(e edge) bool { return !n.agreed[e] })},
 		"blocks":    {own(w.graph.Blocks), from(n.blocks, id, nil)},

@@ -69,14 +69,14 @@ func (f fixture) reverse(t *testing.T) {
 	}
 }
 
-type lister func(context.Context, string, social.PageRequest) (social.Page[social.User], error)
+type lister func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)
 
 func all(t *testing.T, list lister, ref string, limit int) []string {
 	t.Helper()
 	var ids []string
 	pageReq := social.PageRequest{Limit: limit}
 	for {
-		page, err := list(t.Context(), ref, pageReq)
+		page, err := list(t.Context(), social.Identity{}, ref, pageReq)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -222,9 +222,9 @@ func TestADeletedUserIsLeftOutOfAListWithoutLosingOthers(t *testing.T) {
 func TestListsRejectUnknownUsersAndInvalidPaging(t *testing.T) {
 	t.Parallel()
 	f := newFixture(1)
-	_, err := f.Following(t.Context(), "@nobody", social.PageRequest{Limit: 10})
+	_, err := f.Following(t.Context(), social.Identity{}, "@nobody", social.PageRequest{Limit: 10})
 	wantKind(t, "list of nobody", err, social.NotFound)
-	_, err = f.Followers(t.Context(), f.ids[0], social.PageRequest{Cursor: "garbage"})
+	_, err = f.Followers(t.Context(), social.Identity{}, f.ids[0], social.PageRequest{Cursor: "garbage"})
 	wantKind(t, "garbage cursor", err, social.Invalid)
 }
 
@@ -235,7 +235,7 @@ func TestAStoreThatFailsIsReported(t *testing.T) {
 	if err := f.Follow(t.Context(), as(f.ids[0]), f.ids[0], f.ids[1]); !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("follow: %v", err)
 	}
-	if _, err := f.Friends(t.Context(), f.ids[0], social.PageRequest{}); !errors.Is(err, store.ErrUnavailable) {
+	if _, err := f.Friends(t.Context(), social.Identity{}, f.ids[0], social.PageRequest{}); !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("friends: %v", err)
 	}
 }

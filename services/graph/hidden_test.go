@@ -229,7 +229,7 @@ func TestAnAccountWith100000FollowersIsListedAndCountedInBoundedReads(t *testing
 		reads("two pages of followers", 2, func() {
 			pageReq := social.PageRequest{Cursor: f.ids[from], Limit: 100}
 			for at := from + 1; at <= n && at < from+200; at += 100 {
-				page, err := s.Followers(t.Context(), hub, pageReq)
+				page, err := s.Followers(t.Context(), social.Identity{}, hub, pageReq)
 				if err != nil || len(page.Items) != min(100, n-at+1) || page.Items[0].ID != f.ids[at] {
 					t.Fatalf("from %d: %d followers, %v", at, len(page.Items), err)
 				}
@@ -239,7 +239,7 @@ func TestAnAccountWith100000FollowersIsListedAndCountedInBoundedReads(t *testing
 	}
 	f.put(t, schema.Follower(ten[0], ten[1]))
 	reads("mutuals with an account that has one follower", 8, func() {
-		page, err := s.Mutuals(t.Context(), hub, ten[0], social.PageRequest{})
+		page, err := s.Mutuals(t.Context(), social.Identity{}, hub, ten[0], social.PageRequest{})
 		if err != nil || len(page.Items) != 1 || page.Items[0].ID != ten[1] {
 			t.Errorf("%+v, %v", page, err)
 		}

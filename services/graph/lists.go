@@ -12,22 +12,22 @@ import (
 )
 
 // All lists are ordered by the age of the accounts in them, oldest first unless the request
-// asks otherwise.
+// asks otherwise. A list is empty if its account hides its follows from the viewer.
 
 // Following lists the accounts followed by the user that ref names.
-func (s *Service) Following(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
-	return s.of(ctx, ref, pageReq, relation{families: []store.Family{schema.FamilyFollowing}})
+func (s *Service) Following(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.of(ctx, viewer, ref, pageReq, relation{families: []store.Family{schema.FamilyFollowing}})
 }
 
 // Followers lists the followers of the user that ref names.
-func (s *Service) Followers(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
-	return s.of(ctx, ref, pageReq, relation{families: []store.Family{schema.FamilyFollower}})
+func (s *Service) Followers(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.of(ctx, viewer, ref, pageReq, relation{families: []store.Family{schema.FamilyFollower}})
 }
 
 // Friends lists the friends of the user that ref names, each once: mutual follows and mutual
 // agreements.
-func (s *Service) Friends(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
-	return s.of(ctx, ref, pageReq, friends)
+func (s *Service) Friends(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.of(ctx, viewer, ref, pageReq, friends)
 }
 
 // Agreed lists the accounts with which the authenticated user, whom ref must name, has agreed to be
@@ -60,7 +60,7 @@ func (s *Service) Mutes(ctx context.Context, who social.Identity, ref string, pa
 
 // Mutuals lists the accounts that follow both of two users. It scans the followers of the user who
 // has fewer.
-func (s *Service) Mutuals(ctx context.Context, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error) {
+func (s *Service) Mutuals(ctx context.Context, viewer social.Identity, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	none := social.Page[social.User]{Items: []social.User{}}
 	if _, err := schema.Verify(pageReq); err != nil {
 		return none, err
@@ -78,6 +78,9 @@ func (s *Service) Mutuals(ctx context.Context, ref, other string, pageReq social
 		}
 		sizes[i] = counts.Followers
 	}
+	if hidden, err := s.hidesFollows(ctx, viewer, ids...); err != nil || hidden {
+		return none, err
+	}
 	if sizes[1] < sizes[0] {
 		slices.Reverse(ids)
 	}
@@ -89,12 +92,17 @@ func (s *Service) Mutuals(ctx context.Context, ref, other string, pageReq social
 }
 
 // Familiar lists the accounts that the authenticated user follows and that follow another user,
-// given by id. It is empty if that user blocks the authenticated user.
+// given by id. It is empty if that user blocks the authenticated user or hides its follows, and omits
+// accounts that hide theirs.
 func (s *Service) Familiar(ctx context.Context, who social.Identity, other string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	if blocked, err := s.isBlockedBy(ctx, who.User, other); err != nil || blocked {
 		return social.Page[social.User]{Items: []social.User{}}, err
 	}
+	if hidden, err := s.hidesFollows(ctx, who, other); err != nil || hidden {
+		return social.Page[social.User]{Items: []social.User{}}, err
+	}
 	return s.private(ctx, who, who.User, pageReq, relation{
+		omits:    func(u social.User) bool { return u.PrivateFollows && other != who.User },
 		families: []store.Family{schema.FamilyFollowing},
 		keys:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(other, id) }},
 		holds:    func(rows []crdt.Row) bool { return rows[0].Exists() },
@@ -108,6 +116,7 @@ type relation struct {
 	families []store.Family
 	keys     []func(user, other string) store.Key
 	holds    func(rows []crdt.Row) bool
+	omits    func(u social.User) bool // may be nil
 }
 
 // friends selects a user's friends.
@@ -129,13 +138,16 @@ func lacking(f store.Family, answer func(user, other string) store.Key) relation
 }
 
 // of lists a relation of the user that ref names.
-func (s *Service) of(ctx context.Context, ref string, pageReq social.PageRequest, r relation) (social.Page[social.User], error) {
+func (s *Service) of(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest, r relation) (social.Page[social.User], error) {
 	if _, err := schema.Verify(pageReq); err != nil {
 		return social.Page[social.User]{}, err
 	}
 	user, err := s.users.Resolve(ctx, ref)
 	if err != nil {
 		return social.Page[social.User]{}, err
+	}
+	if hidden, err := s.hidesFollows(ctx, viewer, user); err != nil || hidden {
+		return social.Page[social.User]{Items: []social.User{}}, err
 	}
 	return s.list(ctx, user, pageReq, r)
 }
@@ -161,7 +173,7 @@ func (s *Service) list(ctx context.Context, user string, pageReq social.PageRequ
 			}
 			return s.load(ctx, ids, shown)
 		},
-		Hidden: func(u social.User) bool { return u.ID == "" },
+		Hidden: func(u social.User) bool { return u.ID == "" || r.omits != nil && r.omits(u) },
 	}.Accounts(ctx, pageReq)
 }
 

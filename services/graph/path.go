@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -27,8 +28,8 @@ const (
 // the next. It searches breadth first from both ends, up to social.MaxPathSteps follows. An end
 // with more than MaxPathEdges follows to examine is abandoned, and the search continues from the
 // other end. So a path that is found is always a shortest one, and NotFound means that there is
-// none within these limits.
-func (s *Service) Path(ctx context.Context, ref, other string) ([]social.User, error) {
+// none within these limits. No path has an account that hides its follows from the viewer.
+func (s *Service) Path(ctx context.Context, viewer social.Identity, ref, other string) ([]social.User, error) {
 	from, err := s.users.Resolve(ctx, ref)
 	if err != nil {
 		return nil, err
@@ -37,7 +38,11 @@ func (s *Service) Path(ctx context.Context, ref, other string) ([]social.User, e
 	if err != nil {
 		return nil, err
 	}
-	// Few accounts are suspended or just deleted, so only those on a path are looked up.
+	if hidden, err := s.hidesFollows(ctx, viewer, from, to); err != nil || hidden {
+		return nil, cmp.Or(err, errNoPath)
+	}
+	// Few accounts are private, suspended or just deleted, so only those on a path are looked up.
+	unusable := func(u social.User) bool { return u.ID == "" || u.HidesFollowsFrom(viewer.User) }
 	avoided := map[string]bool{}
 	for range pathDetours {
 		ids, err := s.search(ctx, newSearchEnd(schema.FamilyFollowing, from, avoided), newSearchEnd(schema.FamilyFollower, to, avoided))
@@ -48,16 +53,18 @@ func (s *Service) Path(ctx context.Context, ref, other string) ([]social.User, e
 			break
 		}
 		users, err := s.load(ctx, ids, ids)
-		if err != nil || !slices.Contains(users, social.User{}) {
+		if err != nil || !slices.ContainsFunc(users, unusable) {
 			return users, err
 		}
 		for i, u := range users {
-			avoided[ids[i]] = u.ID == ""
+			avoided[ids[i]] = unusable(u)
 		}
 	}
-	return nil, social.Errorf(social.NotFound,
-		"no path of at most %d follows was found after examining up to %d follows from each end", social.MaxPathSteps, MaxPathEdges)
+	return nil, errNoPath
 }
+
+var errNoPath error = social.Errorf(social.NotFound,
+	"no path of at most %d follows was found after examining up to %d follows from each end", social.MaxPathSteps, MaxPathEdges)
 
 // searchEnd is the state of the search from one end.
 type searchEnd struct {

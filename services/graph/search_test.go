@@ -64,7 +64,7 @@ func TestPathIsShortestWithinSixSteps(t *testing.T) {
 		for _, from := range f.ids[:10] {
 			away := distances(follows, from)
 			for _, to := range f.ids {
-				path, err := f.Path(t.Context(), from, "@"+to)
+				path, err := f.Path(t.Context(), social.Identity{}, from, "@"+to)
 				steps, reachable := away[to]
 				if !reachable || steps > social.MaxPathSteps {
 					wantKind(t, fmt.Sprint("no path, of ", steps), err, social.NotFound)
@@ -88,7 +88,7 @@ func TestPathThroughDeletedAccountIsNotFound(t *testing.T) {
 	f := newFixture(3)
 	f.put(t, schema.Following(f.ids[0], f.ids[1]), schema.Following(f.ids[1], f.ids[2]), schema.Follower(f.ids[2], f.ids[1]))
 	delete(f.users, f.ids[1])
-	_, err := f.Path(t.Context(), f.ids[0], f.ids[2])
+	_, err := f.Path(t.Context(), social.Identity{}, f.ids[0], f.ids[2])
 	wantKind(t, "path", err, social.NotFound)
 }
 
@@ -168,7 +168,7 @@ func TestMutualsFollowBoth(t *testing.T) {
 		}
 		var got []string
 		for pageReq := (social.PageRequest{Limit: 2}); ; {
-			page, err := f.Mutuals(t.Context(), pair[0], pair[1], pageReq)
+			page, err := f.Mutuals(t.Context(), social.Identity{}, pair[0], pair[1], pageReq)
 			if err != nil {
 				t.Fatal(err)
 			}

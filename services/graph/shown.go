@@ -30,6 +30,9 @@ func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref strin
 	if err != nil {
 		return none, err
 	}
+	if hidden, err := s.hidesFollows(ctx, viewer, user); err != nil || hidden {
+		return none, err
+	}
 	if viewer.Anonymous() || viewer.User == user {
 		return s.list(ctx, user, pageReq, r)
 	}
@@ -49,7 +52,7 @@ func (s *Service) isBlockedBy(ctx context.Context, user, other string) (bool, er
 	return slices.ContainsFunc(rows, crdt.Row.Exists), err
 }
 
-// Discoverable returns the users that a directory shows to a viewer: not those that opted out of search or
+// Discoverable returns the users that a directory shows to a viewer: not those that are not discoverable or
 // that moderators limit, and none that the viewer mutes, blocks or is blocked by.
 func (s *Service) Discoverable(ctx context.Context, viewer social.Identity, users []social.User) ([]social.User, error) {
 	ids := idsOf(users)
@@ -62,7 +65,7 @@ func (s *Service) Discoverable(ctx context.Context, viewer social.Identity, user
 		return nil, err
 	}
 	return slices.DeleteFunc(slices.Clone(users), func(u social.User) bool {
-		return u.Unsearchable || u.Standing != "" || blocked[u.ID] || muted[u.ID]
+		return !u.Discoverable() || u.Standing != "" || blocked[u.ID] || muted[u.ID]
 	}), nil
 }
 

@@ -42,7 +42,8 @@ func (c candidate) before(o candidate) int {
 }
 
 // Suggestions lists accounts that the user named by ref does not follow, but that the user's
-// followees do. Those with the most such followers come first, and silenced accounts are omitted.
+// followees do. Those with the most such followers come first, and silenced and undiscoverable
+// accounts are omitted. Private follows do not count.
 // Accounts that the user blocks, is blocked by or mutes are omitted only if the viewer is the user,
 // since others must not learn of them.
 func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Suggestion], error) {
@@ -57,6 +58,9 @@ func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref s
 	}
 	user, err := s.users.Resolve(ctx, ref)
 	if err != nil {
+		return page, err
+	}
+	if hidden, err := s.hidesFollows(ctx, viewer, user); err != nil || hidden {
 		return page, err
 	}
 	ranked, err := s.rank(ctx, user, viewer.User == user)
@@ -129,7 +133,7 @@ func (s *Service) suggestions(ctx context.Context, user string, own bool, chunk 
 	}
 	out := make([]social.Suggestion, len(chunk))
 	for i, c := range chunk {
-		if u, ok := users[c.id]; ok && u.Standing != social.Silenced && !hidden[c.id] && !slices.Contains(follows, c.id) {
+		if u, ok := users[c.id]; ok && u.Standing != social.Silenced && !u.Undiscoverable && !hidden[c.id] && !slices.Contains(follows, c.id) {
 			out[i] = social.Suggestion{User: u, Reason: c.reason(users)}
 		}
 	}
@@ -162,7 +166,7 @@ func (s *Service) rank(ctx context.Context, user string, own bool) ([]candidate,
 	}
 	followees = followees[:0]
 	for _, u := range shown {
-		if !unwanted[u.ID] {
+		if !unwanted[u.ID] && !u.PrivateFollows {
 			followees = append(followees, u.ID)
 		}
 	}

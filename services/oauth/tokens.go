@@ -66,12 +66,12 @@ func (s *Service) PasswordGrant(ctx context.Context, app App, scope string, c Cr
 	return token, asGrantError(err)
 }
 
-// SignUp creates an account for the app of a client token, and returns a token with the same
+// SignUp creates an account for the app that a token was issued to, and returns a token with the same
 // scopes. The e-mail address may be empty. If the account needs approval, the token works only
 // after that.
 func (s *Service) SignUp(ctx context.Context, client social.Identity, n social.NewUser, address string) (Token, error) {
-	if client.App == "" || !client.Anonymous() {
-		return Token{}, social.Errorf(social.Forbidden, "signing up needs the app's own token; get one with the grant client_credentials")
+	if client.App == "" {
+		return Token{}, social.Errorf(social.Forbidden, "signing up needs the token of an app; get one with the grant client_credentials")
 	}
 	if err := client.Need("write:accounts"); err != nil {
 		return Token{}, err
@@ -84,7 +84,6 @@ func (s *Service) SignUp(ctx context.Context, client social.Identity, n social.N
 	if err != nil {
 		return Token{}, err
 	}
-	who.TokenID = s.newID(who.User)
 	return s.grant(ctx, app, who, client.Scopes)
 }
 

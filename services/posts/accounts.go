@@ -16,6 +16,7 @@ import (
 type account struct {
 	standing     social.Standing
 	unsearchable bool
+	unindexed    bool
 	staff        bool
 	followsTags  bool
 	filters      bool                   // it may have muted words, filters or muted threads
@@ -27,7 +28,7 @@ func accountOf(row crdt.Row) account {
 		return account{}
 	}
 	return account{
-		defaults: schema.PostingDefaults(row),
+		defaults: schema.PostingDefaults(row), unindexed: schema.IsSet(row, schema.FieldUnindexed),
 		standing: schema.StandingOf(row), unsearchable: schema.IsSet(row, schema.FieldUnsearchable), staff: schema.IsSet(row, schema.FieldRole),
 		filters: schema.IsSet(row, schema.FieldFilters) || schema.IsSet(row, schema.FieldMutedWords), followsTags: schema.IsSet(row, schema.FieldFollowsTags),
 	}
@@ -142,8 +143,9 @@ func (s *Service) hideFromReviewer(ctx context.Context, viewer social.Identity, 
 	return s.hideBlocked(ctx, viewer, views, others)
 }
 
-// hideUnsearchable clears the posts of accounts that have opted out of search.
-func (s *Service) hideUnsearchable(ctx context.Context, seen []resolved) error {
+// hideUnsearchable clears the posts of accounts that have opted out of search. The posts of an
+// unindexed account remain for their author.
+func (s *Service) hideUnsearchable(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	var authors []string
 	var places []int
 	for i, v := range seen {
@@ -153,7 +155,7 @@ func (s *Service) hideUnsearchable(ctx context.Context, seen []resolved) error {
 	}
 	all, err := s.accounts(ctx, authors...)
 	for i, a := range all {
-		if a.unsearchable {
+		if a.unsearchable || a.unindexed && authors[i] != viewer.User {
 			seen[places[i]] = resolved{}
 		}
 	}

@@ -84,7 +84,7 @@ func (s *Service) applyFilter(ctx context.Context, viewer social.Identity, seen 
 		return err
 	}
 	if f.Searchable {
-		if err := s.hideUnsearchable(ctx, seen); err != nil {
+		if err := s.hideUnsearchable(ctx, viewer, seen); err != nil {
 			return err
 		}
 	}

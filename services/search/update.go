@@ -127,9 +127,11 @@ func (x *Indexer) addPost(b *text.Batch, p *social.Post, author crdt.Row) {
 	for i, tag := range p.Tags {
 		p.Tags[i] = cmp.Or(social.FoldTag(tag), tag) // an earlier build folded fewer characters
 	}
+	// The author still finds an unindexed post. Posts.Select hides it from followers.
+	limited := standing == social.Silenced || schema.IsSet(author, schema.FieldUnindexed)
 	b.Put = append(b.Put, x.analyzer.Post(text.Post{
 		ID: p.ID, Author: p.Author, Text: p.Text, More: p.OtherTexts(), Tags: p.Tags,
-		Public: p.Visibility == social.Public && standing != social.Silenced, Partition: x.partitionOf(p.ID),
+		Public: p.Visibility == social.Public && !limited, Partition: x.partitionOf(p.ID),
 	}))
 }
 

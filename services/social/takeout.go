@@ -56,6 +56,7 @@ type Imported struct {
 	Lists     int    `json:"lists" doc:"Lists created."`
 	Members   int    `json:"list_members" doc:"Accounts now on lists, including those that already were."`
 	Tags      int    `json:"followed_tags" doc:"Hashtags now followed, including those that already were."`
+	Featured  int    `json:"featured_tags,omitempty" doc:"Hashtags now featured, including those that already were."`
 	Files     int    `json:"files" doc:"Media files uploaded."`
 	Skipped   []Skip `json:"skipped" nullable:"false" doc:"What was skipped, and why."`
 	Complete  bool   `json:"complete" doc:"Whether the archive has its end line. If not, part of it is missing."`

@@ -24,7 +24,22 @@ type User struct {
 	Unsearchable bool     `json:"unsearchable,omitempty" doc:"Whether the account and its posts are excluded from search."`
 	Role         Role     `json:"role,omitempty" enum:"admin,moderator,member" doc:"Absent means member."`
 	Standing     Standing `json:"standing,omitempty" enum:"silenced,suspended,pending" doc:"silenced: only followers see its activity. pending: its sign-up is awaiting approval. Only moderators can see suspended and pending accounts."`
+
+	Undiscoverable bool `json:"undiscoverable,omitempty" doc:"Whether the account is excluded from suggestions and the directory of Mastodon apps, and its posts from trending posts."`
+	Unindexed      bool `json:"unindexed,omitempty" doc:"Whether its posts are excluded from other people's search results. The account can still be found."`
+	PrivateFollows bool `json:"private_follows,omitempty" doc:"Whether only the account can list its followers, follows and friends. Their numbers are public."`
+	Bot            bool `json:"bot,omitempty" doc:"Whether the account says that it is automated."`
 }
+
+// Discoverable reports whether the account may be recommended to strangers.
+func (u User) Discoverable() bool { return !u.Undiscoverable && !u.Unsearchable }
+
+// Indexable reports whether other people can search the account's posts.
+func (u User) Indexable() bool { return !u.Unindexed && !u.Unsearchable }
+
+// HidesFollowsFrom reports whether a viewer, given by id, may not list the account's followers,
+// follows and friends.
+func (u User) HidesFollowsFrom(viewer string) bool { return u.PrivateFollows && u.ID != viewer }
 
 // ProfileField is a custom field that a user adds to the profile, such as a website.
 type ProfileField struct {
@@ -41,6 +56,7 @@ type NewUser struct {
 	Device      string // names the login that comes with the account
 	Invite      string // the code of an invitation
 	Reason      string // for moderators who approve sign-ups
+	Language    string // the default language of its posts
 	// Key makes the sign-up safe to repeat: the same key and password lead to the same
 	// account. It has at most MaxKey bytes; empty means none.
 	Key string
@@ -58,6 +74,11 @@ type UserPatch struct {
 
 	Locked       *bool `json:"locked,omitempty" doc:"Whether new followers need your approval. Your public posts stay public. Unlocking approves all pending requests."`
 	Unsearchable *bool `json:"unsearchable,omitempty" doc:"Whether your account and posts are excluded from search."`
+
+	Undiscoverable *bool `json:"undiscoverable,omitempty" doc:"Whether your account is excluded from suggestions and the directory of Mastodon apps, and your posts from trending posts."`
+	Unindexed      *bool `json:"unindexed,omitempty" doc:"Whether your posts are excluded from other people's search results."`
+	PrivateFollows *bool `json:"private_follows,omitempty" doc:"Whether only you can list your followers, follows and friends. You still appear in other people's lists."`
+	Bot            *bool `json:"bot,omitempty" doc:"Whether your account is marked as automated."`
 }
 
 // Notice informs an account's owner of what the system or a moderator did to the account.

@@ -64,6 +64,9 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 	if err := s.exportPreferences(ctx, out, who); err != nil {
 		return err
 	}
+	if err := s.exportFeaturedTags(ctx, out, who); err != nil {
+		return err
+	}
 	if err := s.exportRelations(ctx, out, who); err != nil {
 		return err
 	}
@@ -146,11 +149,6 @@ func (s *Service) exportVotes(ctx context.Context, out *writer, who social.Ident
 // exportRelations writes the account's relations to others.
 func (s *Service) exportRelations(ctx context.Context, out *writer, who social.Identity) error {
 	type list func(context.Context, social.PageRequest) (social.Page[social.User], error)
-	public := func(of func(context.Context, string, social.PageRequest) (social.Page[social.User], error)) list {
-		return func(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], error) {
-			return of(ctx, who.User, pageReq)
-		}
-	}
 	private := func(of func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) list {
 		return func(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], error) {
 			return of(ctx, who, who.User, pageReq)
@@ -160,7 +158,7 @@ func (s *Service) exportRelations(ctx context.Context, out *writer, who social.I
 		kind string
 		list list
 	}{
-		{typeFollowing, public(s.graph.Following)}, {typeFollower, public(s.graph.Followers)},
+		{typeFollowing, private(s.graph.Following)}, {typeFollower, private(s.graph.Followers)},
 		{typeFriend, private(s.graph.Agreed)}, {typeBlock, private(s.graph.Blocks)}, {typeMute, private(s.graph.Mutes)},
 	} {
 		err := exportPages(ctx, out, relation.list, func(u social.User) any { return personLine{relation.kind, person{ID: u.ID, Username: u.Username}} })

@@ -206,6 +206,8 @@ func (im *importer) importLine(ctx context.Context, b []byte) error {
 		return im.postingDefaults(ctx, b)
 	case typeTag:
 		return im.followedTag(ctx, b)
+	case typeFeatured:
+		return im.featuredTag(ctx, b)
 	case typeFollowing, typeFriend, typeBlock, typeMute:
 		return im.relate(ctx, l.Type, b)
 	case typeList:
@@ -241,6 +243,7 @@ func (im *importer) profile(ctx context.Context, b []byte) error {
 	_, err := im.users.Update(ctx, im.who, im.who.User, social.UserPatch{
 		DisplayName: &l.DisplayName, Bio: &l.Bio, Avatar: externalURL(l.Avatar), Header: externalURL(l.Header), Fields: cmp.Or(l.Fields, &[]social.ProfileField{}),
 		Locked: enableOnly(l.Locked), Unsearchable: enableOnly(l.Unsearchable),
+		Undiscoverable: enableOnly(l.Undiscoverable), Unindexed: enableOnly(l.Unindexed), PrivateFollows: enableOnly(l.PrivateFollows), Bot: enableOnly(l.Bot),
 	})
 	if err == nil && len(l.MutedWords) > 0 {
 		err = im.muteWords(ctx, l.MutedWords)

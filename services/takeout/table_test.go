@@ -56,7 +56,7 @@ func TestCSVImportFollowsLocalAccountsAndReportsTheRest(t *testing.T) {
 		w := newWorld(t)
 		ann, bob, cyd := w.signUp("ann"), w.signUp("bob"), w.signUp("cyd")
 		done := w.importFile(ann, file)
-		following, err := w.graph.Following(t.Context(), ann.User, social.PageRequest{Limit: 9})
+		following, err := w.graph.Following(t.Context(), social.Identity{}, ann.User, social.PageRequest{Limit: 9})
 		if err != nil || len(following.Items) != 2 || !slices.ContainsFunc(following.Items, func(u social.User) bool { return u.ID == bob.User }) ||
 			!slices.ContainsFunc(following.Items, func(u social.User) bool { return u.ID == cyd.User }) {
 			t.Errorf("%s: follows %+v, %v", how, following.Items, err)

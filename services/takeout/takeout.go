@@ -40,13 +40,15 @@ type Posts interface {
 	ImportVote(ctx context.Context, who social.Identity, vote social.ArchivedVote) error
 	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
 	FollowTag(ctx context.Context, who social.Identity, tag string) error
+	FeaturedTags(ctx context.Context, viewer social.Identity, ref string) ([]social.FeaturedTag, error)
+	FeatureTag(ctx context.Context, who social.Identity, name string) error
 }
 
 // Graph is what the service needs of services/graph.
 type Graph interface {
 	Follow(ctx context.Context, who social.Identity, ref, other string) error
-	Following(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
-	Followers(ctx context.Context, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Following(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Followers(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Befriend(ctx context.Context, who social.Identity, ref, friend string) (social.Friendship, error)
 	Block(ctx context.Context, who social.Identity, ref, other string) error
 	Mute(ctx context.Context, who social.Identity, ref, other string) error
@@ -104,6 +106,7 @@ const (
 	typeVote      = "vote"
 	typeDefaults  = "posting-defaults"
 	typeTag       = "followed-tag"
+	typeFeatured  = "featured-tag"
 	typeFollowing = "following"
 	typeFollower  = "follower"
 	typeFriend    = "friend" // or an account that was sent a friend request

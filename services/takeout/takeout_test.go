@@ -195,7 +195,7 @@ func TestArchiveIsImportedIntoAnotherCluster(t *testing.T) {
 	if err != nil || u.Username != "mia" || u.DisplayName != "mia" || u.Bio != bio || u.Avatar != avatar || u.Header != header || u.Fields == nil || !slices.Equal(*u.Fields, fields) {
 		t.Errorf("profile %+v, %v", u, err)
 	}
-	following, err := w.graph.Following(t.Context(), me.User, social.PageRequest{})
+	following, err := w.graph.Following(t.Context(), social.Identity{}, me.User, social.PageRequest{})
 	if err != nil || len(following.Items) != 1 || following.Items[0].ID != other.User {
 		t.Errorf("following %+v, %v", following.Items, err)
 	}
@@ -240,6 +240,7 @@ func TestImportCoversTheFamiliesDeclaredInSchema(t *testing.T) {
 	old.must(err)
 	old.must(old.posts.Like(t.Context(), ann, own.ID))
 	old.must(old.posts.FollowTag(t.Context(), ann, "tea"))
+	old.must(old.posts.FeatureTag(t.Context(), ann, "Tea"))
 	old.must(old.posts.Repost(t.Context(), ann, old.post(bob, social.NewPost{Text: "bob's"}).ID))
 	old.must(old.posts.MuteThread(t.Context(), ann, own.ID))
 	_, err = (&filters.Service{Rows: old.rows, Now: time.Now}).Create(t.Context(), ann, social.NewContentFilter{Title: "wine", Contexts: social.FilterContexts()})

@@ -125,8 +125,8 @@ func (s *Service) Claims(token string) (who social.Identity, ok bool) {
 }
 
 // CreateForApp is like Create, but does not log in: the caller grants access to the returned
-// identity. The e-mail address may be empty. Its owner can log in with it immediately, and is sent
-// a confirmation code.
+// identity, whose TokenID is the account's id, by which ResendConfirmation knows the token. The e-mail
+// address may be empty. Its owner can log in with it immediately, and is sent a confirmation code.
 func (s *Service) CreateForApp(ctx context.Context, n social.NewUser, address string) (_ social.Identity, err error) {
 	if address != "" {
 		if address, err = addressOf(address); err != nil {
@@ -151,5 +151,5 @@ func (s *Service) CreateForApp(ctx context.Context, n social.NewUser, address st
 			_ = s.sendConfirmation(ctx, a) // the owner can ask for another code
 		}
 	}
-	return social.Identity{User: who.User}, nil
+	return social.Identity{User: who.User, TokenID: who.User}, nil
 }

@@ -42,19 +42,18 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 	if err != nil {
 		return social.User{}, err
 	}
-	if patch.Locked != nil {
-		ended = append(ended, schema.ReachChanged(u.ID, schema.ReachLock))
+	reach, err := s.reachChanges(u, patch)
+	if err != nil {
+		return social.User{}, err
 	}
-	if patch.Unsearchable != nil {
-		ended = append(ended, schema.ReachChanged(u.ID, schema.ReachSearch))
-	}
+	ended = append(ended, reach...)
 	switch {
 	case patch.Username != nil && *patch.Username != u.Username:
 		if u.DisplayName == u.Username && patch.DisplayName == nil {
 			patch.DisplayName = new(string) // it follows the username
 		}
 		err = s.rename(ctx, u, patch, ended)
-	case patch.Locked != nil || patch.Unsearchable != nil:
+	case len(reach) > 0:
 		err = schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: append(ended, edit(u.ID, patch))})
 	default:
 		// Write even a patch without fields, so that the reply can say how many copies
@@ -82,11 +81,8 @@ func edit(user string, patch social.UserPatch) store.Mutation {
 	if patch.Fields != nil {
 		m.Fields = append(m.Fields, store.FieldValue{ID: schema.FieldProfile, Value: schema.EncodeProfile(*patch.Fields)})
 	}
-	if patch.Locked != nil {
-		m.Fields = append(m.Fields, schema.Flag(schema.FieldLocked, *patch.Locked))
-	}
-	if patch.Unsearchable != nil {
-		m.Fields = append(m.Fields, schema.Flag(schema.FieldUnsearchable, *patch.Unsearchable))
+	for _, f := range patchedFlags(new(social.User), patch) {
+		m.Fields = append(m.Fields, schema.Flag(f.field, *f.wanted))
 	}
 	return m
 }
@@ -184,7 +180,9 @@ func patched(u social.User, patch social.UserPatch) social.User {
 	set(&u.Bio, patch.Bio)
 	set(&u.Avatar, patch.Avatar)
 	set(&u.Header, patch.Header)
-	u.Locked, u.Unsearchable = *cmp.Or(patch.Locked, &u.Locked), *cmp.Or(patch.Unsearchable, &u.Unsearchable)
+	for _, f := range patchedFlags(&u, patch) {
+		*f.is = *f.wanted
+	}
 	if patch.Fields != nil {
 		if u.Fields = patch.Fields; len(*u.Fields) == 0 {
 			u.Fields = nil

@@ -30,6 +30,10 @@ func (s *Service) Create(ctx context.Context, n social.NewUser) (social.Session,
 	if err := validateNew(n); err != nil {
 		return social.Session{}, err
 	}
+	var err error
+	if n.Language, err = social.ParseLanguage(n.Language); err != nil {
+		return social.Session{}, err
+	}
 	session, known, err := s.repeated(ctx, n)
 	if err != nil || known {
 		return session, err
@@ -86,6 +90,9 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 				ID: u.ID, Kind: social.ReportSignUp, State: social.ReportOpen, CreatedAt: u.CreatedAt, User: u.ID, Username: u.Username, Reason: n.Reason, Comment: u.Bio,
 			})...)
 		}
+	}
+	if n.Language != "" {
+		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldDefaultLanguage, n.Language))
 	}
 	session, who := s.session(patched(u, social.UserPatch{}), "")
 	_, err := s.rows.Write(ctx, store.Write{Mutations: append([]store.Mutation{recorded(who, n.Device)}, ms...)})

@@ -74,6 +74,8 @@ type Config struct {
 	HashCost Cost
 	// SignUpsPerMinute limits the sign-ups from one client address; 0 means no limit.
 	SignUpsPerMinute int
+	// HasOlderNode reports whether the cluster has a node of the previous release. Nil means never.
+	HasOlderNode func() bool
 }
 
 // Service manages accounts. It is safe for concurrent use.
@@ -91,6 +93,8 @@ type Service struct {
 	limits     *limits
 	countGuess func(context.Context, Guess) (time.Duration, error)
 	signUps    *ratelimit.Limiter
+
+	hasOlderNode func() bool
 }
 
 // New returns the service. It fails only if a limit in cfg is out of range.
@@ -100,6 +104,9 @@ func New(cfg Config) (*Service, error) {
 	}
 	if cfg.Ended == nil {
 		cfg.Ended = func(context.Context, string) {}
+	}
+	if cfg.HasOlderNode == nil {
+		cfg.HasOlderNode = func() bool { return false }
 	}
 	if cfg.CountGuess == nil {
 		counter := NewGuessCounter()
@@ -119,7 +126,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	tokens := memo.NewTable(cfg.Cache, "tokens", func(g social.Identity) int { return identityBytes + len(g.Scopes) })
 	s := &Service{
-		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended,
+		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended, hasOlderNode: cfg.HasOlderNode,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}
@@ -279,7 +286,11 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) e
 	if err != nil {
 		return err
 	}
-	if err := s.revokeTokens(ctx, u.ID, store.Write{Mutations: schema.UserRemoval(u.ID)}); err != nil {
+	removal := schema.UserRemoval(u.ID)
+	if u.PrivateFollows {
+		removal = append(removal, store.Mutation{Key: schema.NeverPublicFollows(u.ID), Op: store.Put})
+	}
+	if err := s.revokeTokens(ctx, u.ID, store.Write{Mutations: removal}); err != nil {
 		return fmt.Errorf("delete user %s: %w", u.ID, schema.NotFoundAsBehind(err))
 	}
 	return nil

@@ -1,8 +1,10 @@
 package users
 
 import (
+	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -11,6 +13,30 @@ import (
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
+
+// The causes of Invalid errors for which apps have messages of their own.
+var (
+	ErrReserved = errors.New("users: reserved")
+	ErrTooShort = errors.New("users: too short")
+	ErrTooLong  = errors.New("users: too long")
+)
+
+// SignUpProblems returns an Invalid error for each of the username, password and e-mail address
+// that is malformed, so that a form can show them all at once. The address may be empty.
+func SignUpProblems(n social.NewUser, address string) []error {
+	name, _ := cutName(n.Username)
+	problems := []error{validateName(name), validatePassword("password", n.Password)}
+	if _, err := addressOf(address); address != "" {
+		problems = append(problems, err)
+	}
+	return slices.DeleteFunc(problems, func(err error) bool { return err == nil })
+}
+
+// because sets the cause of an error.
+func because(cause error, err *social.Error) error {
+	err.Err = cause
+	return err
+}
 
 func validateNew(n social.NewUser) error {
 	if err := validateName(n.Username); err != nil {
@@ -31,10 +57,14 @@ func validateNew(n social.NewUser) error {
 // validateName checks a folded name that a user wants.
 func validateName(name string) error {
 	if !validName(name) {
-		return social.InvalidField("username", "must be 1 to %d characters from a-z, 0-9 and _", social.MaxUsername)
+		err := social.InvalidField("username", "must be 1 to %d characters from a-z, 0-9 and _", social.MaxUsername)
+		if utf8.RuneCountInString(name) > social.MaxUsername {
+			return because(ErrTooLong, err)
+		}
+		return err
 	}
 	if social.Reserved(name) {
-		return social.InvalidField("username", "%s is reserved; choose another", name)
+		return because(ErrReserved, social.InvalidField("username", "%s is reserved; choose another", name))
 	}
 	return nil
 }
@@ -44,7 +74,11 @@ func validatePassword(field, p string) error {
 		return social.InvalidField(field, "must be valid UTF-8")
 	}
 	if n := utf8.RuneCountInString(text.Password(p)); n < social.MinPassword || n > social.MaxPassword {
-		return social.InvalidField(field, "must have %d to %d characters", social.MinPassword, social.MaxPassword)
+		err := social.InvalidField(field, "must have %d to %d characters", social.MinPassword, social.MaxPassword)
+		if n < social.MinPassword {
+			return because(ErrTooShort, err)
+		}
+		return because(ErrTooLong, err)
 	}
 	if strings.ContainsFunc(p, unicode.IsControl) {
 		return social.InvalidField(field, "must not contain control characters such as line breaks")

@@ -26,11 +26,16 @@ var all = []*Table{
 			{Name: "locked", Kind: Boolean, Optional: true, Doc: "Whether new followers must be approved."},
 			{Name: "unsearchable", Kind: Boolean, Optional: true, Doc: "Whether the account and its posts are excluded from search."},
 			{Name: "role", Kind: Text, Optional: true, Doc: "admin, moderator or member."},
+			{Name: "undiscoverable", Kind: Boolean, Optional: true, Doc: "Whether the account is excluded from suggestions, trending posts and the directory of Mastodon apps."},
+			{Name: "unindexed", Kind: Boolean, Optional: true, Doc: "Whether its posts are excluded from other people's search results."},
+			{Name: "private_follows", Kind: Boolean, Optional: true, Doc: "Whether only the account can list its followers, follows and friends."},
+			{Name: "bot", Kind: Boolean, Optional: true, Doc: "Whether the account says that it is automated."},
 		},
 		Indexes: []string{"username", "created_at"},
 		rows: of(func(u *social.User) [][]any {
 			return one(u.ID, u.Username, u.DisplayName, u.Bio, optional(u.Avatar), optional(u.Header), u.CreatedAt,
-				optional(string(u.Standing)), u.Locked, u.Unsearchable, cmp.Or(string(u.Role), "member"))
+				optional(string(u.Standing)), u.Locked, u.Unsearchable, cmp.Or(string(u.Role), "member"),
+				u.Undiscoverable, u.Unindexed, u.PrivateFollows, u.Bot)
 		}),
 	},
 	{

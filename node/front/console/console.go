@@ -73,13 +73,15 @@ func New() (map[string]http.Handler, error) {
 }
 
 // Permalink returns the console's address for a path of the kind that Mastodon apps link to:
-// /@NAME, /@NAME/POST or /tags/TAG. It returns "" for any other path.
+// /@NAME, /@NAME/POST, /@NAME/tagged/TAG or /tags/TAG. It returns "" for any other path.
 func Permalink(path string) string {
 	if !strings.HasPrefix(path, "/@") && !strings.HasPrefix(path, "/tags/") {
 		return ""
 	}
 	first, rest, _ := strings.Cut(strings.TrimSuffix(path[1:], "/"), "/")
-	switch {
+	switch tag, tagged := strings.CutPrefix(rest, "tagged/"); {
+	case tagged && first != "@" && first != "tags" && !strings.Contains(tag, "/"):
+		return "/#/user/" + url.PathEscape(first) + "/tagged/" + url.PathEscape(tag)
 	case first == "@" || strings.Contains(rest, "/") || first == "tags" && rest == "":
 		return ""
 	case first == "tags":

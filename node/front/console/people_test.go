@@ -60,6 +60,7 @@ func TestPeople(t *testing.T) {
 		"videos and sounds are chosen, and play":                        videoAndAudioUpload,
 		"what is no picture is refused where it is dropped":             dropping,
 		"a profile gets its pictures":                                   profileImages,
+		"a featured hashtag becomes a tab of the profile":               featuredHashtag,
 		"a link shows what is behind it":                                previews,
 		"markup that users write stays text":                            markup,
 		"names and hashtags are completed":                              completion,
@@ -303,6 +304,18 @@ func visitors(t *testing.T, s *fixture) {
 	p.shows("h1", "#visited") // rather than "there is no such page"
 	p.click(".post .like")
 	p.visible("#login")
+}
+
+func featuredHashtag(t *testing.T, s *fixture) {
+	writer := s.join(t, "featuring")
+	writer.post("with #oolong")
+	writer.post("without")
+	p := s.page(writer, "#/settings")
+	p.send(`[aria-label="Feature a hashtag"]`, "tag", "#Oolong")
+	p.shows("#featured-tags", "1 post")
+	p.do(chromedp.Navigate(s.v.urls[0] + "/@featuring/tagged/oolong"))
+	p.shows(".tabs [aria-current]", "#Oolong")
+	p.shows(".post:first-child", "with #oolong")
 }
 
 func marker(t *testing.T, s *fixture) {

@@ -22,6 +22,7 @@ type account struct {
 	Group          bool           `json:"group"`
 	Discoverable   bool           `json:"discoverable"`
 	Indexable      bool           `json:"indexable"`
+	HidesFollows   bool           `json:"hide_collections"`
 	CreatedAt      time.Time      `json:"created_at"`
 	Note           string         `json:"note"`
 	URL            string         `json:"url"`
@@ -115,7 +116,7 @@ func (c *call) renderAccount(p person) *account {
 	address, avatar, header := c.profileURL(u.Username), c.pictureURL(u.Avatar, defaultAvatar), c.pictureURL(u.Header, defaultHeader)
 	a := &account{
 		ID: u.ID, Username: u.Username, Acct: u.Username, DisplayName: u.DisplayName, Locked: u.Locked,
-		Discoverable: !u.Unsearchable, Indexable: !u.Unsearchable, Limited: u.Standing == social.Silenced,
+		Bot: u.Bot, Discoverable: u.Discoverable(), Indexable: u.Indexable(), HidesFollows: u.PrivateFollows, Limited: u.Standing == social.Silenced,
 		CreatedAt: u.CreatedAt, Note: c.paragraphs(u.Bio, text.Entities(u.Bio)), URL: address, URI: address,
 		Avatar: avatar, AvatarStatic: avatar, Header: header, HeaderStatic: header,
 		FollowersCount: n.relations.Followers, FollowingCount: n.relations.Following, StatusesCount: n.posts.Open,

@@ -9,7 +9,7 @@ import (
 )
 
 func (f *Front) accountRoutes() {
-	f.handle("POST /api/v1/accounts", anyToken, "write:accounts", f.signUp).policy.Slow = true
+	f.signUpRoutes()
 	f.handle("GET /api/v1/accounts", visitor, "read:accounts", f.getAccounts)
 	f.handle("GET /api/v1/accounts/{id}", visitor, "read:accounts", f.getAccount)
 	f.handle("GET /api/v1/accounts/lookup", visitor, "read:accounts", f.lookUpAccount)
@@ -37,28 +37,6 @@ func accountsOf(list func(context.Context, social.Identity, string, social.PageR
 	return func(c *call) (any, error) {
 		return c.accountList(func(pageReq social.PageRequest) (userPage, error) { return list(c.ctx, c.who, c.id(), pageReq) })
 	}
-}
-
-func (f *Front) signUp(c *call) (any, error) {
-	var in struct {
-		Username  string `param:"username"`
-		Email     string `param:"email"`
-		Password  string `param:"password"`
-		Agreement bool   `param:"agreement"`
-		Reason    string `param:"reason"`
-		Invite    string `param:"invite_code"`
-	}
-	if err := c.bind(&in); err != nil {
-		return nil, err
-	}
-	if !in.Agreement {
-		return nil, social.InvalidField("agreement", "must be true: accept the community's rules to sign up")
-	}
-	token, err := f.OAuth.SignUp(c.ctx, c.who, social.NewUser{Username: in.Username, Password: in.Password, Reason: in.Reason, Invite: in.Invite}, in.Email)
-	if err == nil {
-		c.ActsFor(token.User)
-	}
-	return token, err
 }
 
 func (f *Front) getAccount(c *call) (any, error) { return c.profileOf(c.id()) }
@@ -93,21 +71,6 @@ func (f *Front) getAccounts(c *call) (any, error) {
 		return nil, err
 	}
 	users, err := f.Users.GetMany(c.ctx, ids)
-	if err != nil {
-		return nil, err
-	}
-	return c.accounts(users)
-}
-
-// directory lists the discoverable accounts, newest first.
-func (f *Front) directory(c *call) (any, error) {
-	users, err := pageByOffset(c, accountPage, func(pageReq social.PageRequest) (userPage, error) {
-		page, _, err := f.Users.List(c.ctx, pageReq)
-		if err == nil {
-			page.Items, err = f.Graph.Discoverable(c.ctx, c.who, page.Items)
-		}
-		return page, err
-	})
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ func TestProfileCanBeUpdated(t *testing.T) {
 	}
 	ada.get("/api/v1/preferences").has("posting:default:visibility", "private")
 	ada.post(statuses, object{"status": "quiet"}).has("visibility", "private")
-	ada.do("PATCH", accounts+"update_credentials", object{"discoverable": false, "indexable": true, "bot": false}).has("indexable", false, "display_name", "Ada", "statuses_count", 1)
+	ada.do("PATCH", accounts+"update_credentials", object{"discoverable": false, "indexable": true, "bot": false}).has("discoverable", false, "indexable", true, "display_name", "Ada", "statuses_count", 1)
 	if avatar := ada.do("DELETE", "/api/v1/profile/avatar", nil).at("avatar"); !strings.HasSuffix(avatar, "/missing.png") {
 		t.Errorf("the avatar is still %s", avatar)
 	}

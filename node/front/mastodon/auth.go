@@ -9,10 +9,11 @@ import (
 type access uint8
 
 const (
-	anyone   access = iota // the token is ignored
-	visitor                // a token is optional, but an invalid one is rejected
-	anyToken               // needs an account's token or an app's own token
-	member                 // needs the token of an account
+	anyone    access = iota // the token is ignored
+	visitor                 // a token is optional, but an invalid one is rejected
+	anyToken                // needs an account's token or an app's own token
+	member                  // needs the token of an account
+	applicant               // like member, but the account may await approval
 )
 
 // authorize checks the token of a request and its scope, and sets c.who.
@@ -23,6 +24,8 @@ func (c *call) authorize(rt *route) error {
 	token, err := c.Token()
 	switch {
 	case err != nil:
+	case rt.need == applicant:
+		c.who, err = c.f.Users.AuthenticateApplicant(c.ctx, token)
 	case !social.IsClientToken(token):
 		c.who, err = c.Authenticate()
 	case rt.need == member:

@@ -27,7 +27,7 @@ func (f *Front) trendingTags(c *call) (any, error) {
 // suggested returns accounts that are followed by the accounts that the viewer follows.
 func (c *call) suggested() ([]*account, error) {
 	found, err := pageByOffset(c, accountPage, func(pageReq social.PageRequest) (social.Page[social.Suggestion], error) {
-		return c.f.Graph.Suggestions(c.ctx, c.who, c.who.User, pageReq)
+		return c.f.Graph.DiscoverableSuggestions(c.ctx, c.who, pageReq)
 	})
 	if err != nil {
 		return nil, err

@@ -137,7 +137,7 @@ func (f *Front) limits() object {
 	pictureBytes, pixels := f.Media.MaxPicture()
 	return object{
 		"accounts": object{
-			"max_featured_tags": 0, "max_pinned_statuses": social.MaxPins, "max_display_name_length": social.MaxDisplayName,
+			"max_featured_tags": social.MaxFeaturedTags, "max_pinned_statuses": social.MaxPins, "max_display_name_length": social.MaxDisplayName,
 			"max_note_length": social.MaxBio, "max_profile_fields": social.MaxProfileFields,
 			"profile_field_name_limit": social.MaxFieldName, "profile_field_value_limit": social.MaxFieldValue,
 		},

@@ -10,7 +10,10 @@ import (
 
 func (f *Front) profileRoutes() {
 	f.handle("GET /api/v1/accounts/verify_credentials", member, "profile", f.ownAccount)
-	f.handle("PATCH /api/v1/accounts/update_credentials", member, "write:accounts", f.updateProfile).takesFiles = true
+	f.handle("PATCH /api/v1/accounts/update_credentials", member, "write:accounts", func(c *call) (any, error) {
+		return f.updateProfile(c, f.ownAccount)
+	}).takesFiles = true
+	f.editableProfileRoutes()
 	f.handle("DELETE /api/v1/profile/avatar", member, "write:accounts", f.removePicture(media.Avatar))
 	f.handle("DELETE /api/v1/profile/header", member, "write:accounts", f.removePicture(media.Header))
 	f.handle("GET /api/v1/preferences", member, "read:accounts", f.preferences)
@@ -33,6 +36,8 @@ type accountSource struct {
 	FollowRequestsCount int            `json:"follow_requests_count"`
 	Discoverable        bool           `json:"discoverable"`
 	Indexable           bool           `json:"indexable"`
+	HidesFollows        bool           `json:"hide_collections"`
+	AttributionDomains  none           `json:"attribution_domains"`
 	QuotePolicy         string         `json:"quote_policy"`
 }
 
@@ -63,14 +68,10 @@ func (f *Front) ownAccount(c *call) (any, error) {
 	own := credentialAccount{
 		account: a, Role: role{accountRole: cmp.Or(roles[u.Role], everyone), Permissions: "0", Highlighted: len(a.Roles) > 0},
 		Source: accountSource{
+			Fields: rawFields(u), HidesFollows: a.HidesFollows,
 			Note: u.Bio, Privacy: visibilityName(defaults.Visibility), Sensitive: defaults.Sensitive, Language: defaults.Language,
 			FollowRequestsCount: len(requests.Items), Discoverable: a.Discoverable, Indexable: a.Indexable, QuotePolicy: "public",
 		},
-	}
-	if u.Fields != nil {
-		for _, field := range *u.Fields {
-			own.Source.Fields = append(own.Source.Fields, profileField{Name: field.Name, Value: field.Value})
-		}
 	}
 	return own, unlessUnavailable(err)
 }
@@ -81,8 +82,8 @@ type profileInput struct {
 	Locked          *bool   `param:"locked"`
 	Discoverable    *bool   `param:"discoverable"`
 	Indexable       *bool   `param:"indexable"`
-	Bot             bool    `param:"bot"`
-	HideCollections bool    `param:"hide_collections"`
+	Bot             *bool   `param:"bot"`
+	HideCollections *bool   `param:"hide_collections"`
 	Avatar          string  `param:"avatar"` // only if it was not sent as a file
 	Header          string  `param:"header"`
 	Fields          *[]struct {
@@ -96,7 +97,8 @@ type profileInput struct {
 	} `param:"source"`
 }
 
-func (f *Front) updateProfile(c *call) (any, error) {
+// updateProfile applies the request's changes, and then answers with reply.
+func (f *Front) updateProfile(c *call, reply handler) (any, error) {
 	u, err := f.Users.Get(c.ctx, c.who.User)
 	if err != nil {
 		return nil, err
@@ -114,12 +116,10 @@ func (f *Front) updateProfile(c *call) (any, error) {
 	if err := c.bind(&in); err != nil {
 		return nil, err
 	}
-	switch {
-	case in.Bot:
-		return nil, unsupported("marking an account as a bot")
-	case in.HideCollections:
-		return nil, unsupported("hiding an account's followers")
-	case in.Avatar != "" || in.Header != "":
+	if err := c.refuseProfileExtras(); err != nil {
+		return nil, err
+	}
+	if in.Avatar != "" || in.Header != "" {
 		return nil, social.Errorf(social.Invalid, "send avatar and header as files in a multipart form")
 	}
 	if _, err := f.Users.Update(c.ctx, c.who, u.ID, in.patch(u)); err != nil {
@@ -137,20 +137,20 @@ func (f *Front) updateProfile(c *call) (any, error) {
 			return nil, err
 		}
 	}
-	return f.ownAccount(c)
+	return reply(c)
 }
 
 // patch returns the changes to a profile. Apps send the whole form, so a flag counts only if it
-// differs. Grapevine has one flag for both discoverable and indexable.
+// differs.
 func (in profileInput) patch(u social.User) social.UserPatch {
-	patch := social.UserPatch{DisplayName: in.DisplayName, Bio: in.Note}
-	if in.Locked != nil && *in.Locked != u.Locked {
-		patch.Locked = in.Locked
+	patch := social.UserPatch{
+		DisplayName: in.DisplayName, Bio: in.Note, Bot: in.Bot, Locked: ifNot(u.Locked, in.Locked), PrivateFollows: ifNot(u.PrivateFollows, in.HideCollections),
 	}
-	for _, findable := range []*bool{in.Discoverable, in.Indexable} {
-		if findable != nil && *findable == u.Unsearchable {
-			patch.Unsearchable = new(!u.Unsearchable)
-		}
+	// Unsearchable turns both of these off, so it must go if either is turned on.
+	discoverable, indexable := *cmp.Or(in.Discoverable, new(u.Discoverable())), *cmp.Or(in.Indexable, new(u.Indexable()))
+	if discoverable != u.Discoverable() || indexable != u.Indexable() {
+		patch.Unsearchable = ifNot(u.Unsearchable, new(false))
+		patch.Undiscoverable, patch.Unindexed = ifNot(u.Undiscoverable, new(!discoverable)), ifNot(u.Unindexed, new(!indexable))
 	}
 	if in.Fields != nil {
 		fields := []social.ProfileField{}
@@ -162,6 +162,14 @@ func (in profileInput) patch(u social.User) social.UserPatch {
 		patch.Fields = &fields
 	}
 	return patch
+}
+
+// ifNot returns wanted, or nil if it equals the current value.
+func ifNot(current bool, wanted *bool) *bool {
+	if wanted != nil && *wanted == current {
+		return nil
+	}
+	return wanted
 }
 
 func (f *Front) removePicture(place media.Place) handler {

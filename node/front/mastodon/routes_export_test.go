@@ -13,7 +13,7 @@ var Routes = sync.OnceValue(func() map[string]bool {
 	f.routes()
 	all := map[string]bool{}
 	for _, rt := range f.table {
-		all[rt.pattern] = rt.need == member
+		all[rt.pattern] = rt.need == member || rt.need == applicant
 	}
 	return all
 })

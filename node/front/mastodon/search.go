@@ -26,6 +26,10 @@ type searchInput struct {
 	Type      string `param:"type"`
 	Following bool   `param:"following"`
 	AccountID string `param:"account_id"`
+	// Resolve applies to URLs. There are no other servers to ask for an account.
+	Resolve *bool `param:"resolve"`
+	// OnlyReviewed excludes nothing, because hashtags need no review.
+	OnlyReviewed bool `param:"exclude_unreviewed"`
 }
 
 // searchResults is Mastodon's Search.
@@ -44,8 +48,8 @@ func (f *Front) search(c *call) (any, error) {
 	case !slices.Contains([]string{"", "accounts", "statuses", "hashtags"}, in.Type):
 		return nil, social.InvalidField("type", "must be accounts, statuses or hashtags")
 	}
-	if path, ours := strings.CutPrefix(in.Query, c.base+"/@"); ours {
-		return c.resolve(path)
+	if path, ours := strings.CutPrefix(in.Query, c.base+"/@"); ours && (in.Resolve == nil || *in.Resolve) {
+		return c.resolve(path, in.Type)
 	}
 	var found searchResults
 	wanted := func(kind string) bool { return err == nil && (in.Type == "" || in.Type == kind) }
@@ -61,14 +65,15 @@ func (f *Front) search(c *call) (any, error) {
 	return found, err
 }
 
-// resolve finds the profile or post at a URL, given the part of its path after the @.
-func (c *call) resolve(path string) (found searchResults, err error) {
-	if name, id, _ := strings.Cut(path, "/"); id != "" {
+// resolve finds the profile or post at a URL, given the part of its path after the @, if it is of
+// the wanted type.
+func (c *call) resolve(path, wanted string) (found searchResults, err error) {
+	if name, id, _ := strings.Cut(path, "/"); id != "" && cmp.Or(wanted, "statuses") == "statuses" {
 		var s *status
 		if s, err = c.statusByID(id); err == nil {
 			found.Statuses = []*status{s}
 		}
-	} else {
+	} else if id == "" && cmp.Or(wanted, "accounts") == "accounts" {
 		var a *account
 		if a, err = c.profileOf("@" + name); err == nil {
 			found.Accounts = []*account{a}

@@ -15,6 +15,7 @@ func (f *Front) tagRoutes() {
 	f.handle("POST /api/v1/tags/{id}/follow", member, "write:follows", func(c *call) (any, error) { return c.namedTag(f.Posts.FollowTag) })
 	f.handle("POST /api/v1/tags/{id}/unfollow", member, "write:follows", func(c *call) (any, error) { return c.namedTag(f.Posts.UnfollowTag) })
 	f.handle("GET /api/v1/followed_tags", member, "read:follows", f.followedTags)
+	f.featuredTagRoutes()
 }
 
 // tag is Mastodon's Tag. Its id is its name.
@@ -24,6 +25,7 @@ type tag struct {
 	URL       string   `json:"url"`
 	History   []tagDay `json:"history"`
 	Following bool     `json:"following"`
+	Featuring bool     `json:"featuring"`
 }
 
 // tagDay is the use of a hashtag on one day. Mastodon sends these numbers as strings.
@@ -39,6 +41,10 @@ func (c *call) tags(names []string) ([]tag, error) {
 	if unlessUnavailable(err) != nil {
 		return nil, err
 	}
+	featured, err := c.f.Posts.Featuring(c.ctx, c.who)
+	if unlessUnavailable(err) != nil {
+		return nil, err
+	}
 	histories, err := c.f.Trends.Histories(c.ctx, names)
 	if unlessUnavailable(err) != nil {
 		return nil, err
@@ -46,7 +52,7 @@ func (c *call) tags(names []string) ([]tag, error) {
 	today := c.f.Now().UTC().Truncate(24 * time.Hour)
 	all := make([]tag, len(names))
 	for i, name := range names {
-		all[i] = tag{ID: name, Name: name, URL: c.tagURL(name), Following: slices.Contains(followed, name)}
+		all[i] = tag{ID: name, Name: name, URL: c.tagURL(name), Following: slices.Contains(followed, name), Featuring: slices.Contains(featured, name)}
 		for ago, n := range histories[i] {
 			all[i].History = append(all[i].History, tagDay{unixText(today.AddDate(0, 0, -ago)), strconv.Itoa(n.Posts), strconv.Itoa(n.Authors)})
 		}
@@ -64,7 +70,7 @@ func (c *call) namedTag(action func(context.Context, social.Identity, string) er
 		return nil, social.Errorf(social.NotFound, "%.70q is not a hashtag", c.id())
 	}
 	if action != nil {
-		if err := action(c.ctx, c.who, name); err != nil {
+		if err := action(c.ctx, c.who, c.id()); err != nil {
 			return nil, err
 		}
 	}

@@ -13,14 +13,11 @@ func (f *Front) unsupportedRoutes() {
 		{"trends/statuses", anyone, ""},
 		{"trends/links", anyone, ""},
 		{"timelines/link", anyone, ""},
-		{"accounts/{id}/featured_tags", anyone, ""},
 		{"accounts/{id}/endorsements", anyone, ""},
 		{"accounts/{id}/identity_proofs", anyone, ""},
 		{"announcements", member, "read:accounts"},
 		{"domain_blocks", member, "read:blocks"},
 		{"endorsements", member, "read:accounts"},
-		{"featured_tags", member, "read:accounts"},
-		{"featured_tags/suggestions", member, "read:accounts"},
 	} {
 		f.handle("GET /api/v1/"+r.path, r.need, r.scope, func(*call) (any, error) { return none{}, nil })
 	}
@@ -36,10 +33,6 @@ func (f *Front) unsupportedRoutes() {
 		{"POST", "collections", "write:collections", "collections"},
 		{"POST", "domain_blocks", "write:blocks", "domain blocks, since it does not federate"},
 		{"DELETE", "domain_blocks", "write:blocks", "domain blocks, since it does not federate"},
-		{"POST", "featured_tags", "write:accounts", "featured hashtags"},
-		{"DELETE", "featured_tags/{id}", "write:accounts", "featured hashtags"},
-		{"POST", "tags/{id}/feature", "write:accounts", "featured hashtags"},
-		{"POST", "tags/{id}/unfeature", "write:accounts", "featured hashtags"},
 		{"PUT", "statuses/{id}/interaction_policy", "write:statuses", "limiting who may quote a post"},
 		{"POST", "statuses/{id}/quotes/{quote}/revoke", "write:statuses", "revoking quotes"},
 		{"POST", "statuses/{id}/translate", "write:statuses", "translation"},

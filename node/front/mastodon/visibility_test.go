@@ -61,6 +61,13 @@ var visibilityRules = []visibilityRule{
 	{theAuthor, "POST", "accounts/{id}/remove_from_followers, follow_requests/{id}/authorize, follow_requests/{id}/reject", ""},
 	{theTag, "GET", "timelines/tag/{tag}, tags/{id}, /.well-known/webfinger, /api/v2/search, accounts/search, accounts/lookup", "q=ID&acct=ID&resource=ID"},
 	{theTag, "POST", "tags/{id}/follow, tags/{id}/unfollow", ""},
+	{theTag, "POST", "featured_tags, tags/{id}/feature, tags/{id}/unfeature", "name=ID"},
+	{theTag, "DELETE", "featured_tags/{id}", ""},
+	{theAuthor, "GET", "accounts/{id}/featured_tags", ""},
+	{nothing, "GET", "featured_tags, featured_tags/suggestions, profile, emails/check_confirmation", ""},
+	{nothing, "POST", "emails/confirmations", ""},
+	{nothing, "PUT", "profile", ""},
+	{nothing, "PATCH", "profile", ""},
 
 	{nothing, "GET", "timelines/home, timelines/public, favourites, bookmarks, scheduled_statuses, lists, blocks, mutes, follow_requests, followed_tags", ""},
 	{nothing, "GET", "accounts/verify_credentials, preferences, directory, trends, trends/tags, suggestions, /api/v2/suggestions, apps/verify_credentials", ""},
@@ -76,13 +83,13 @@ var visibilityRules = []visibilityRule{
 	{nothing, "DELETE", "profile/avatar, profile/header, push/subscription", ""},
 
 	// These have the same reply for everyone.
-	{nothing, "GET", "custom_emojis, announcements, domain_blocks, endorsements, featured_tags, featured_tags/suggestions, trends/statuses, trends/links, timelines/link", ""},
-	{nothing, "GET", "accounts/{id}/featured_tags, accounts/{id}/endorsements, accounts/{id}/identity_proofs, peers/search, instance/peers, instance/domain_blocks", ""},
+	{nothing, "GET", "custom_emojis, announcements, domain_blocks, endorsements, trends/statuses, trends/links, timelines/link", ""},
+	{nothing, "GET", "accounts/{id}/endorsements, accounts/{id}/identity_proofs, peers/search, instance/peers, instance/domain_blocks", ""},
 	{nothing, "GET", "instance/translation_languages, instance/privacy_policy, instance/terms_of_service, instance/terms_of_service/{date}", ""},
 	{nothing, "POST", "accounts/{id}/endorse, accounts/{id}/unendorse, accounts/{id}/pin, accounts/{id}/unpin, accounts/{id}/note, announcements/{id}/dismiss, collections", ""},
-	{nothing, "POST", "domain_blocks, featured_tags, tags/{id}/feature, tags/{id}/unfeature, statuses/{id}/translate, statuses/{id}/quotes/{quote}/revoke", ""},
+	{nothing, "POST", "domain_blocks, statuses/{id}/translate, statuses/{id}/quotes/{quote}/revoke", ""},
 	{nothing, "PUT", "announcements/{id}/reactions/{name}, statuses/{id}/interaction_policy", ""},
-	{nothing, "DELETE", "announcements/{id}/reactions/{name}, domain_blocks, featured_tags/{id}, suggestions/{id}", ""},
+	{nothing, "DELETE", "announcements/{id}/reactions/{name}, domain_blocks, suggestions/{id}", ""},
 
 	// The tests of OAuth and of streaming cover these.
 	{elsewhere, "GET", "/oauth/authorize, streaming, streaming/{stream...}", ""},

@@ -109,10 +109,10 @@ func (e *explanation) sees(k store.Key, row crdt.Row) bool {
 	owner, other, _ := schema.Split(k)
 	own := !e.viewer.Anonymous() && owner == e.viewer.User
 	switch k.Family {
-	case schema.FamilyUser, schema.FamilyHighFollower: // profiles, follows and their number are public
+	case schema.FamilyUser, schema.FamilyHighFollower: // profiles and their numbers of follows are public
 		return e.seesAccounts(owner)
 	case schema.FamilyFollowing, schema.FamilyFollower:
-		return e.seesAccounts(owner, other)
+		return e.seesAccounts(owner, other) && e.seesFollow(owner, other)
 	case schema.FamilyName:
 		claim, claimed := row.First()
 		return claimed && e.seesAccounts(string(claim.Value))
@@ -132,11 +132,18 @@ func (e *explanation) sees(k store.Key, row crdt.Row) bool {
 
 // seesAccounts reports whether none of the accounts is suspended or awaiting approval.
 func (e *explanation) seesAccounts(ids ...string) bool {
-	return !slices.ContainsFunc(ids, func(id string) bool {
-		k := schema.User(id)
-		answers := e.gather(e.ctx, e.cfg.Store.Ring().PartitionOf(k.Slot), []store.Key{k})
-		return schema.StandingOf(mergeHeld(k, 0, answers).row).Hidden()
-	})
+	return !slices.ContainsFunc(ids, func(id string) bool { return schema.StandingOf(e.userRow(id)).Hidden() })
+}
+
+// seesFollow reports whether the viewer is one of the accounts, or none of them hides its follows.
+func (e *explanation) seesFollow(ids ...string) bool {
+	return slices.Contains(ids, e.viewer.User) ||
+		!slices.ContainsFunc(ids, func(id string) bool { return schema.IsSet(e.userRow(id), schema.FieldPrivateFollows) })
+}
+
+func (e *explanation) userRow(id string) crdt.Row {
+	k := schema.User(id)
+	return mergeHeld(k, 0, e.gather(e.ctx, e.cfg.Store.Ring().PartitionOf(k.Slot), []store.Key{k})).row
 }
 
 func (e *explanation) seesPost(id string) bool {

@@ -88,6 +88,8 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 		}
 	}
 	u.Locked, u.Unsearchable = IsSet(row, FieldLocked), IsSet(row, FieldUnsearchable)
+	u.Undiscoverable, u.Unindexed = IsSet(row, FieldUndiscoverable), IsSet(row, FieldUnindexed)
+	u.PrivateFollows, u.Bot = IsSet(row, FieldPrivateFollows), IsSet(row, FieldBot)
 	u.Role, u.Standing = social.Role(TextOf(row, FieldRole)), StandingOf(row)
 	if u.DisplayName == "" {
 		u.DisplayName = u.Username

@@ -43,3 +43,8 @@ func ApplicationKey(kind, id string) store.Key {
 func NeverPublic(id string) store.Key {
 	return single(FamilyNeverPublic, social.DerivedID(uint16(slot(id)), time.UnixMilli(0), "never public", id))
 }
+
+// NeverPublicFollows is like NeverPublic, for the follows of a deleted account that kept them private.
+func NeverPublicFollows(user string) store.Key {
+	return single(FamilyNeverPublic, social.DerivedID(uint16(slot(user)), time.UnixMilli(0), "private follows", user))
+}

@@ -100,6 +100,9 @@ const (
 	FamilyDiscounted  store.Family = 88
 	FamilyNeverPublic store.Family = 89
 
+	// Profiles.
+	FamilyFeaturedTag store.Family = 190
+
 	// Polls, bookmarks, pins and private channels.
 	FamilyVote          store.Family = 90
 	FamilyVoted         store.Family = 91
@@ -163,6 +166,9 @@ var kinds = [256]Kind{
 	FamilyImported:    {"imported ids", "name", source, never, nobody, notExported, plain, 3},
 	FamilyIdempotency: {"idempotency keys", "user/key", source, withAccount, nobody, notExported, plain, 1},
 	FamilyReach:       {"changes of visibility", "user/what", source, withAccount, leader, notExported, plain, 3},
+
+	// Profiles.
+	FamilyFeaturedTag: {"featured hashtags", "user/tag", source, withAccount, leader, imported, plain, 5},
 
 	// Account recovery.
 	FamilyAddress:      {"email addresses", "user/address", source, withAccount, leader, notExported, private, 3},

@@ -30,6 +30,11 @@ const (
 	FieldDefaultSensitive  uint8 = 22
 	FieldFollowsTags       uint8 = 23 // the account has followed a hashtag at some time
 	FieldFilters           uint8 = 30 // the account has had filters or muted threads at some time
+
+	FieldUndiscoverable uint8 = 51
+	FieldUnindexed      uint8 = 52
+	FieldPrivateFollows uint8 = 53
+	FieldBot            uint8 = 54
 )
 
 // The fields of a credential row. It also has FieldUsername, because the row outlives the user row,
@@ -62,6 +67,9 @@ const FieldExpires uint8 = 1
 
 // FieldSince is the time at which an imported follow or like was originally made.
 const FieldSince uint8 = 1
+
+// FieldSpelling is a featured hashtag as its account wrote it.
+const FieldSpelling uint8 = 1
 
 // FieldRepeated marks an idempotency row whose request was repeated.
 const FieldRepeated uint8 = 1
@@ -194,6 +202,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldDisplayName: "display name", FieldBio: "bio", FieldAvatar: "avatar", FieldUsername: "username",
 		FieldSignedUp: "sign-up repeated", FieldHeader: "header", FieldProfile: "profile fields",
 		FieldLocked: "locked", FieldUnsearchable: "unsearchable", FieldMutedWords: "muted words", FieldFilters: "has filters",
+		FieldUndiscoverable: "undiscoverable", FieldUnindexed: "unindexed", FieldPrivateFollows: "private follows", FieldBot: "bot",
 		FieldRole: "role", FieldSilenced: "silenced", FieldSuspended: "suspended", FieldPending: "awaiting approval",
 		FieldDefaultVisibility: "default visibility", FieldDefaultLanguage: "default language", FieldDefaultSensitive: "sensitive by default",
 		FieldFollowsTags: "follows hashtags",
@@ -207,6 +216,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyName:        {FieldClaimKey: "sign-up key"},
 	FamilyFollowing:   {FieldSince: "created at the source"},
 	FamilyLiked:       {FieldSince: "created at the source"},
+	FamilyFeaturedTag: {FieldSpelling: "spelling"},
 	FamilyLogIn:       {FieldExpires: "expiry"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {

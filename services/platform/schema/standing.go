@@ -76,6 +76,7 @@ const (
 	ReachStanding = "standing"
 	ReachSearch   = "search"
 	ReachLock     = "lock"
+	ReachFollows  = "follows"
 )
 
 // ReachChanged returns the mutation to write along with a change in who can find or follow an
@@ -92,7 +93,7 @@ const affectedChunk = 500
 // ReachChanged row.
 func VisitAffectedPosts(ctx context.Context, rows store.Rows, reach store.Key, visit func(context.Context, []store.Key) error) error {
 	user, what, _ := Split(reach)
-	for after, more := "", what != ReachLock; more; {
+	for after, more := "", what != ReachLock && what != ReachFollows; more; {
 		entries, err := rows.Scan(ctx, Of(FamilyAuthorPost, user, after, false, affectedChunk))
 		if err != nil {
 			return fmt.Errorf("list posts of %s: %w", user, err)

@@ -26,7 +26,7 @@ const views = [
   [/^\/tags$/, timelines.followedTags, true], [/^\/mentions$/, timelines.mentions, true], [/^\/lists$/, timelines.lists, true], [/^\/list\/(.+)$/, timelines.list, true],
   [/^\/post\/([^/]+)$/, threads.thread], [/^\/post\/([^/]+)\/likes$/, threads.likes], [/^\/post\/([^/]+)\/reposts$/, threads.reposts], [/^\/post\/([^/]+)\/history$/, threads.versions],
   [/^\/me$/, () => { location.replace(`#/user/${part(viewer().id)}`); return el('p'); }, true],
-  [/^\/user\/([^/]+)$/, people.profile], [/^\/user\/([^/]+)\/(replies|common)$/, people.profile], [/^\/(following|followers|friends)\/(.+)$/, people.related],
+  [/^\/user\/([^/]+)$/, people.profile], [/^\/user\/([^/]+)\/(replies|common)$/, people.profile], [/^\/user\/([^/]+)\/(tagged)\/(.+)$/, people.profile], [/^\/(following|followers|friends)\/(.+)$/, people.related],
   [/^\/blocked$/, people.blocked, true], [/^\/muted$/, people.muted, true],
   [/^\/search(?:\?(.*))?$/, search],
   [/^\/notifications$/, inbox.notifications, true], [/^\/channel\/(.+)$/, inbox.channel, true],

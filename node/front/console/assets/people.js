@@ -82,7 +82,7 @@ function head(user) {
   return [
     banner && el('img', { class: 'banner', src: banner, alt: '', onerror: ({ target }) => target.remove() }),
     el('div', { class: 'row beside' }, face(user), el('div', { class: 'grow' }, el('h1', { dir: 'auto' }, nameOf(user)), el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`),
-      [roles[user.role], standings[user.standing], user.locked && 'Approves followers'].map((word) => word && [' ', el('span', { class: 'pill' }, word)]))),
+      [user.bot && 'Automated', roles[user.role], standings[user.standing], user.locked && 'Approves followers'].map((word) => word && [' ', el('span', { class: 'pill' }, word)]))),
     isElsewhere && el('p', { class: 'dim' }, 'The images in this profile are hosted on another website, which would see your IP address. ',
       button('Show images', () => { pictures.show(true); dispatchEvent(new Event('account')); again(); }, { class: 'quiet' })),
   ];
@@ -90,18 +90,19 @@ function head(user) {
 
 const fields = (user) => user.fields?.length > 0 && el('dl', { class: 'fields' }, user.fields.map((f) => el('div', {}, el('dt', { dir: 'auto' }, f.name), el('dd', { dir: 'auto' }, rich(f.value)))));
 
-export async function profile(ref, tab) {
+export async function profile(ref, tab, tag) {
   const user = await get(`/v1/users/${part(ref)}`);
   learn(user);
   if (tab === 'common') return el('div', {}, el('h1', {}, `People who follow you and ${nameOf(user)}`), people(`/v1/users/${part(viewer().id)}/mutuals/${part(user.id)}`, 'No one yet.'));
   const base = `#/user/${part(user.id)}`;
-  const f = feed(`/v1/users/${part(user.id)}/posts${tab === 'replies' ? '' : '?replies=false'}`, 'No posts yet.');
+  const f = feed(`/v1/users/${part(user.id)}/posts${tag ? `?tag=${part(tag)}` : tab === 'replies' ? '' : '?replies=false'}`, 'No posts yet.');
   const link = (what, count, one) => el('a', { href: `#/${what}/${part(user.id)}` }, el('strong', {}, number(count)), ` ${one && count === 1 ? one : what}`);
   const card = el('section', { class: 'card profile' }, head(user),
     user.bio && el('p', { class: 'bio', dir: 'auto' }, rich(user.bio)), fields(user),
     el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'Joined ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
     viewer()?.id === user.id ? el('div', { class: 'row' }, el('a', { class: 'button', href: '#/settings' }, 'Edit profile'), el('a', { class: 'button', href: '#/scheduled' }, 'Scheduled posts')) : viewer() && await relations(user));
-  const tabs = el('nav', { class: 'tabs', 'aria-label': 'Posts' }, [['', 'Posts'], ['replies', 'Posts and replies']].map(([name, label]) => el('a', { href: `${base}${name && `/${name}`}`, 'aria-current': name === (tab ?? '') ? 'page' : undefined }, label)));
+  const featured = (await get(`/v1/users/${part(user.id)}/featured-tags`)).items.map((t) => [`tagged/${part(t.tag)}`, `#${t.name}`]);
+  const tabs = el('nav', { class: 'tabs', 'aria-label': 'Posts' }, [['', 'Posts'], ['replies', 'Posts and replies'], ...featured].map(([name, label]) => el('a', { href: `${base}${name && `/${name}`}`, 'aria-current': name === (tag ? `tagged/${part(tag)}` : tab ?? '') ? 'page' : undefined }, label)));
   const { items: pins } = await get(`/v1/users/${part(user.id)}/pins`);
   await meetAuthors(pins);
   return { node: el('div', {}, card, pins.length > 0 && el('section', { class: 'feed', id: 'pins', 'aria-label': 'Pinned posts' }, pins.map((p) => postCard(p))), tabs, f.node), channels: [], refresh: f.refresh };
@@ -123,7 +124,7 @@ export async function related(what, ref) {
     const asking = el('section', { id: 'requests' }, el('h2', {}, many(items.length, `${kind} request`)), el('ul', { class: 'plain feed' }, items.map((u) => item(u, () => answers(u, again)))));
     if (items.length) page.append(asking);
   }
-  page.append(people(`/v1/users/${part(user.id)}/${what}`, 'No one yet.', (u) => isMe && what === 'followers' && button('Remove', async () => { await put(`/v1/users/me/followers/${part(u.id)}`, false); again(); })));
+  page.append(people(`/v1/users/${part(user.id)}/${what}`, user.private_follows && !isMe ? 'This list is private.' : 'No one yet.', (u) => isMe && what === 'followers' && button('Remove', async () => { await put(`/v1/users/me/followers/${part(u.id)}`, false); again(); })));
   return page;
 }
 
@@ -141,7 +142,7 @@ export function suggestions(most = 8) {
     if (items.length) return show(items.map((s) => s.user));
     const [all, mine] = await Promise.all([get('/v1/users?limit=40'), get(`${base}/following?limit=100`)]);
     const known = new Set([viewer().id, ...mine.items.map((u) => u.id)]);
-    return show(all.items.filter((u) => !known.has(u.id) && !u.standing).slice(0, most));
+    return show(all.items.filter((u) => !known.has(u.id) && !u.standing && !u.undiscoverable).slice(0, most));
   }
   if (viewer()) load().catch(() => box.remove());
   return box;

@@ -2,7 +2,7 @@
 // what is being typed in another.
 
 import { again, area, ask, button, choice, dialog, editor, el, field, form, input, many, say, secret, submit } from './dom.js';
-import { call, get, logIn, logOut, part, post, postingDefaults, remember, send, viewer } from './api.js';
+import { call, get, logIn, logOut, part, post, postingDefaults, put, remember, send, viewer } from './api.js';
 import { kinds } from './inbox.js';
 import { languages } from './languages.js';
 import { imageField } from './media.js';
@@ -44,6 +44,20 @@ function profile(user, path) {
   el('details', { class: 'field', open: Boolean(external('avatar') || external('header')) }, el('summary', { class: 'dim' }, 'Use images from another website'), address('Avatar URL', 'avatar'), address('Header image URL', 'header')),
   el('fieldset', {}, el('legend', {}, 'Extra fields'), pairs.map((pair) => el('div', {}, pair.map((control) => el('div', { class: 'field' }, control))))));
   return section('Profile', f);
+}
+
+function featuredTags(tags, path) {
+  const change = async (tag, on) => {
+    await put(`/v1/featured-tags/${part(tag)}`, on);
+    node.replaceWith(featuredTags((await get(`${path}/featured-tags`)).items, path));
+    document.getElementById('featured-tag').focus();
+  };
+  const row = (t) => el('li', { class: 'row beside setting' }, el('span', { class: 'grow text', dir: 'auto' }, `#${t.name}`, el('span', { class: 'dim line' }, many(t.posts, 'post'))),
+    button(['Remove', el('span', { class: 'visually-hidden' }, ` #${t.name}`)], () => change(t.tag, false)));
+  const node = section('Featured hashtags', tags.length > 0 && el('ul', { id: 'featured-tags', class: 'plain' }, tags.map(row)),
+    form({ 'aria-label': 'Feature a hashtag', draft: false }, (f) => change(f.elements.tag.value.trim(), true),
+      field('Hashtag', el('input', { id: 'featured-tag', name: 'tag', required: true, maxlength: 65, dir: 'auto', autocapitalize: 'none' }), 'Your profile gets a tab with your posts that have it.'), el('button', { type: 'submit' }, 'Add hashtag')));
+  return node;
 }
 
 const posting = (d, path) => section('Posting defaults', editor({ id: 'posting', 'aria-label': 'Posting defaults' }, async ({ elements: { visibility, language } }) => {
@@ -151,9 +165,11 @@ links(['#/filters', 'Filters with warnings, contexts and expiry'], ['#/muted', '
 
 export async function settings() {
   const path = `/v1/users/${part(viewer().id)}`;
-  const [user, preferences, safety, muted, defaults] = await Promise.all([path, '/v1/notifications/preferences', `${path}/security`, `${path}/muted-words`, `${path}/posting-defaults`].map(get));
-  return el('div', { class: 'settings' }, el('h1', {}, 'Settings'), notices(), profile(user, path), posting(defaults, path), notifications(preferences),
+  const [user, preferences, safety, muted, defaults, featured] = await Promise.all([path, '/v1/notifications/preferences', `${path}/security`, `${path}/muted-words`, `${path}/posting-defaults`, `${path}/featured-tags`].map(get));
+  return el('div', { class: 'settings' }, el('h1', {}, 'Settings'), notices(), profile(user, path), featuredTags(featured.items, path), posting(defaults, path), notifications(preferences),
     section('Privacy', protection(user, path, 'locked', 'Approve new followers manually'), protection(user, path, 'unsearchable', 'Hide my profile and posts from search'),
+      protection(user, path, 'unindexed', 'Hide only my posts from search'), protection(user, path, 'undiscoverable', 'Do not suggest my profile or posts to others'),
+      protection(user, path, 'private_follows', 'Hide my followers, follows and friends'), protection(user, path, 'bot', 'Mark this account as automated'),
       toggle('pictures', 'Load profile images from other websites', pictures.areShown(), ({ target }) => { pictures.show(target.checked); dispatchEvent(new Event('account')); }),
       el('p', { class: 'dim' }, 'Those websites can see your IP address and when you view their images.')),
     filtering(muted, path), password(path), security(safety, path), sessions(), data(path),

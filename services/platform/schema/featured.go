@@ -1,0 +1,14 @@
+package schema
+
+import (
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// FeaturedTag is the key that records that a user features a hashtag, which must be folded.
+func FeaturedTag(user, tag string) store.Key { return pair(FamilyFeaturedTag, user, tag) }
+
+// FeaturedTags selects the hashtags that a user features. Concurrent requests can exceed the limit a little.
+func FeaturedTags(user string) store.Range {
+	return Of(FamilyFeaturedTag, user, "", false, 4*social.MaxFeaturedTags)
+}

@@ -1,0 +1,67 @@
+package users
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// AuthenticateApplicant is like Authenticate, but also accepts an account that awaits approval. The
+// identity is only for EmailConfirmed and ResendConfirmation.
+func (s *Service) AuthenticateApplicant(ctx context.Context, token string) (social.Identity, error) {
+	who, err := s.Authenticate(ctx, token)
+	if errors.Is(err, errPending) {
+		return s.decrypt(token)
+	}
+	return who, err
+}
+
+// EmailConfirmed reports whether the user has a confirmed e-mail address.
+func (s *Service) EmailConfirmed(ctx context.Context, who social.Identity) (bool, error) {
+	a, err := s.latest(ctx, who.User)
+	return a.Email != "", err
+}
+
+// ResendConfirmation mails another code to the address that awaits confirmation, and fails with
+// Forbidden if there is none. If address is not empty, it replaces that address first. Whoever
+// controls the address can reset the password, so only the token that CreateForApp led to may do
+// this, and only until an address is confirmed.
+func (s *Service) ResendConfirmation(ctx context.Context, who social.Identity, address string) error {
+	a, err := s.latest(ctx, who.User)
+	if err != nil {
+		return err
+	}
+	old := a.NewEmail
+	if old == "" {
+		return social.Errorf(social.Forbidden, "no email address is awaiting confirmation")
+	}
+	if address != "" {
+		if a.NewEmail, err = addressOf(address); err != nil {
+			return err
+		}
+	}
+	if a.NewEmail != old && (who.TokenID != who.User || a.Email != "") {
+		return &social.Error{Kind: social.Forbidden, Field: "email", Detail: "can be corrected only with the token of the sign-up; change it in the account's settings"}
+	}
+	if err := s.limitMail(ctx, "from "+who.User); err != nil {
+		return err
+	}
+	if err := s.limits.recipients.Take(time.Now(), "to "+strings.ToLower(a.NewEmail)); err != nil {
+		return err
+	}
+	if a.NewEmail != old {
+		ms := []store.Mutation{{Key: schema.Address(who.User, unconfirmed(a.NewEmail)), Op: store.Put}}
+		if k := schema.Address(who.User, unconfirmed(old)); k != ms[0].Key {
+			ms = append(ms, store.Mutation{Key: k, Op: store.Remove})
+		}
+		if err := s.updateCredential(ctx, who.User, ms, schema.Text(schema.FieldNewEmail, a.NewEmail)); err != nil {
+			return err
+		}
+	}
+	return s.sendConfirmation(ctx, a)
+}
