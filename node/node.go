@@ -147,7 +147,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
 	}
-	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache})
+	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache})
 	postService := posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, PublicURL: n.cfg.PublicURL,
 		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
@@ -342,7 +342,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		PushLimit:   n.deps.PushLimit,
 		Observe:     n.retention.Observe,
 		Gather:      true,
-		Logger:      n.log, Metrics: metrics,
+		Logger:      n.log, Metrics: metrics, HasOlderNode: n.hasOlderNode,
 	})
 	var err error
 	if fanoutProgress, err = newProgress(n.deps, n.store.Ring, n.log, n.fanout.Done); err != nil {

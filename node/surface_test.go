@@ -231,7 +231,7 @@ func (f *surface) named(name string) string {
 		return "ada@example.org"
 	case "cron":
 		return "@daily"
-	case "language":
+	case "language", "languages":
 		return "en"
 	case "timeline":
 		return "home"
@@ -375,9 +375,9 @@ func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
 
 // mustNameBrokenPart reports whether the problem must name the broken part. It need not for a
 // restore or an import, which read their file before they check the rest, nor where one of several
-// members is required, which the document cannot express.
+// members is required or the other account must be followed, which the document cannot express.
 func (f *surface) mustNameBrokenPart(a *attempt, field string) bool {
-	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "report": {"post"}, "moderate": {"user", "reason"}}[a.op.ID], field) {
+	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "moderate": {"user", "reason"}}[a.op.ID], field) {
 		return false
 	}
 	return a.op.RequestBody == nil || f.doc.bodySchema(a.op) != nil || field != "body"

@@ -72,6 +72,9 @@ var rules = map[string]rule{
 	"list-followers": {}, "list-following": {}, "list-friends": {}, "list-mutuals": {}, "get-path": {}, "list-suggestions": {},
 	"get-relation": {}, "list-relations": {queries: []string{"?ids={other}"}}, "list-friend-requests": {queries: []string{"?direction=in", "?direction=out"}}, "list-blocks": {}, "list-mutes": {},
 	"follow": {user: others}, "unfollow": {user: others}, "befriend": {user: others, body: `{"friend":"@ada"}`}, "unfriend": {user: others},
+	"list-featured-accounts": {}, "feature-account": {user: others}, "unfeature-account": {user: others},
+	"set-follow-options": {user: others, body: `{"notify":true}`}, "set-mute-options": {user: others, body: "{}"},
+	"set-account-note": {user: others, body: `{"text":"x"}`}, "dismiss-suggestion": {user: others},
 	"block": {user: others}, "unblock": {user: others}, "mute": {user: others}, "unmute": {user: others},
 
 	"list-notifications": {queries: []string{"", "?grouped=true"}}, "count-unread": {}, "read-notifications": {id: "hidden", body: `{"up_to":"{id}"}`},

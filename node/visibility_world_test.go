@@ -267,6 +267,10 @@ func (w *world) relate() {
 			w.does(among(who), who, "PUT", "/v1/users/@"+who+"/mutes/@"+other, nil)
 		}
 	}
+	w.does(among("follower"), "follower", "PUT", "/v1/users/@follower/notes/@ada", map[string]string{"text": "a private remark"})
+	w.does(among("follower"), "follower", "DELETE", "/v1/users/@follower/suggestions/@friend", nil)
+	w.does(among("follower"), "follower", "PATCH", "/v1/users/@follower/following/@eve/options", map[string]bool{"notify": true})
+	w.does(nil, "ada", "PUT", "/v1/users/@ada/featured-accounts/@eve", nil)
 	w.does(nil, "friend", "POST", "/v1/users/@friend/friends", map[string]string{"friend": "@ada"})
 	w.does(nil, "ada", "POST", "/v1/users/@ada/friends", map[string]string{"friend": "@friend"})
 	w.does(among("ada", "stranger"), "stranger", "POST", "/v1/users/@stranger/friends", map[string]string{"friend": "@ada"})

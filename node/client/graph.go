@@ -12,6 +12,11 @@ func (c *Client) Follow(ctx context.Context, ref, other string) error {
 	return c.call(ctx, "PUT", userPath(ref)+"/following/"+url.PathEscape(other), nil, nil)
 }
 
+// FollowWith makes the client's account follow another, and changes the options that patch names.
+func (c *Client) FollowWith(ctx context.Context, other string, patch FollowPatch) error {
+	return c.call(ctx, "PUT", relationPath(Me, "following", other), patch, nil)
+}
+
 // Unfollow ends a follow.
 func (c *Client) Unfollow(ctx context.Context, ref, other string) error {
 	return c.call(ctx, "DELETE", userPath(ref)+"/following/"+url.PathEscape(other), nil, nil)
@@ -40,6 +45,31 @@ func (c *Client) Mutuals(ctx context.Context, ref, other string, page social.Pag
 // Suggestions lists accounts that an account might want to follow.
 func (c *Client) Suggestions(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.Suggestion], error) {
 	return list[social.Suggestion](ctx, c, userPath(ref)+"/suggestions", page)
+}
+
+// DismissSuggestion stops suggesting an account to the client's account.
+func (c *Client) DismissSuggestion(ctx context.Context, other string) error {
+	return c.call(ctx, "DELETE", relationPath(Me, "suggestions", other), nil, nil)
+}
+
+// FeaturedAccounts lists the accounts that an account features on its profile.
+func (c *Client) FeaturedAccounts(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, userPath(ref)+"/featured-accounts", page)
+}
+
+// FeatureAccount shows an account on the profile of the client's account, which must follow it.
+func (c *Client) FeatureAccount(ctx context.Context, other string) error {
+	return c.call(ctx, "PUT", relationPath(Me, "featured-accounts", other), nil, nil)
+}
+
+// UnfeatureAccount undoes FeatureAccount.
+func (c *Client) UnfeatureAccount(ctx context.Context, other string) error {
+	return c.call(ctx, "DELETE", relationPath(Me, "featured-accounts", other), nil, nil)
+}
+
+// SetAccountNote replaces the private note about an account, which Relation returns. An empty text removes it.
+func (c *Client) SetAccountNote(ctx context.Context, other, text string) error {
+	return c.call(ctx, "PUT", relationPath(Me, "notes", other), social.AccountNote{Text: text}, nil)
 }
 
 // Path returns a shortest chain of follows from one account to another.
@@ -95,6 +125,11 @@ func (c *Client) Blocks(ctx context.Context, ref string, page social.PageRequest
 // MuteUser makes the client's own account mute another.
 func (c *Client) MuteUser(ctx context.Context, ref, other string) error {
 	return c.call(ctx, "PUT", relationPath(ref, "mutes", other), nil, nil)
+}
+
+// MuteUserWith makes the client's account mute another, and replaces the options of the mute.
+func (c *Client) MuteUserWith(ctx context.Context, other string, o MuteOptions) error {
+	return c.call(ctx, "PUT", relationPath(Me, "mutes", other), o, nil)
 }
 
 // UnmuteUser ends a mute.

@@ -23,6 +23,8 @@ type (
 	LogIn            = social.LogIn
 	AuthorizedApp    = social.AuthorizedApp
 	Relation         = social.Relation
+	FollowPatch      = social.FollowPatch
+	MuteOptions      = social.MuteOptions
 	Related          = social.Related
 	RelationCounts   = social.RelationCounts
 	Friendship       = social.Friendship
@@ -197,6 +199,7 @@ const (
 	NotifyQuote         = social.NotifyQuote
 	NotifyPoll          = social.NotifyPoll
 	NotifyEdit          = social.NotifyEdit
+	NotifyNewPost       = social.NotifyNewPost
 	NotifyAll           = social.NotifyAll
 	NotifyFollowing     = social.NotifyFollowing
 	NotifyOff           = social.NotifyOff

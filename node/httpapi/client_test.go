@@ -242,6 +242,13 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			_, err4 := c.UpdateContentFilter(ctx, made.ID, client.ContentFilterPatch{Title: &made.Title})
 			return got(errors.Join(err1, err2, err3, err4, c.DeleteContentFilter(ctx, made.ID)), all.Items[0].Title == made.Title && w.refs[0] == postID)
 		},
+		"settings for accounts": func() error {
+			p, err := c.FeaturedAccounts(ctx, "@alice", pageReq)
+			err = errors.Join(err, c.FeatureAccount(ctx, "@bob"), c.UnfeatureAccount(ctx, "@bob"), c.DismissSuggestion(ctx, "@bob"),
+				c.FollowWith(ctx, "@bob", client.FollowPatch{Notify: new(true)}), c.MuteUserWith(ctx, "@bob", client.MuteOptions{KeepNotifications: true}),
+				c.SetAccountNote(ctx, "@bob", "kind"))
+			return got(err, p.Items != nil)
+		},
 		"muted threads": func() error { return errors.Join(c.MuteThread(ctx, postID), c.UnmuteThread(ctx, postID)) },
 		"markers": func() error {
 			all, err1 := c.Markers(ctx)

@@ -173,6 +173,9 @@ func (f fakeInsights) Insights(ctx context.Context, by string) (social.Insights,
 
 type fakeGraph struct{ *fakeBackend }
 
+func (f fakeGraph) FollowWith(ctx context.Context, who social.Identity, ref, other string, _ social.FollowPatch) error {
+	return f.Follow(ctx, who, ref, other)
+}
 func (f fakeGraph) Follow(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.recordRefs(ref, other).write(ctx, who)
 }
@@ -187,6 +190,21 @@ func (f fakeGraph) Following(ctx context.Context, _ social.Identity, ref string,
 }
 func (f fakeGraph) Followers(ctx context.Context, _ social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	return f.list(ctx, ref, pageReq)
+}
+func (f fakeGraph) Featured(ctx context.Context, _ social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return f.list(ctx, ref, pageReq)
+}
+func (f fakeGraph) Feature(ctx context.Context, who social.Identity, ref, other string) error {
+	return f.recordRefs(ref, other).write(ctx, who)
+}
+func (f fakeGraph) Unfeature(ctx context.Context, who social.Identity, ref, other string) error {
+	return f.recordRefs(ref, other).write(ctx, who)
+}
+func (f fakeGraph) DismissSuggestion(ctx context.Context, who social.Identity, ref, other string) error {
+	return f.recordRefs(ref, other).write(ctx, who)
+}
+func (f fakeGraph) SetNote(ctx context.Context, who social.Identity, ref, other, _ string) error {
+	return f.recordRefs(ref, other).write(ctx, who)
 }
 func (f fakeGraph) Mutuals(ctx context.Context, _ social.Identity, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Next: "more"}, f.recordRefs(ref, other).do(ctx, social.Identity{}, pageReq)
@@ -227,6 +245,9 @@ func (f fakeGraph) Unblock(ctx context.Context, who social.Identity, ref, other 
 }
 func (f fakeGraph) Blocks(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	return f.private(ctx, who, ref, pageReq)
+}
+func (f fakeGraph) MuteWith(ctx context.Context, who social.Identity, ref, other string, _ social.MuteOptions) error {
+	return f.Mute(ctx, who, ref, other)
 }
 func (f fakeGraph) Mute(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
@@ -24,7 +25,8 @@ type RelationInput struct {
 
 func (a *api) followRoutes() {
 	tags := []string{"follows"}
-	a.relationAction(http.MethodPut, "follow", "following", tags, "Follow an account, or send a follow request if it is locked", a.Graph.Follow)
+	relationSetting(a, "follow", "following", tags, "Follow an account, or send a follow request if it is locked",
+		"The optional body changes the options that it names, of a new or an existing follow. Options end with the follow.", a.Graph.FollowWith)
 	a.relationAction(http.MethodDelete, "unfollow", "following", tags, "Unfollow an account, or withdraw your request", a.Graph.Unfollow)
 	a.privateRelation("follow-requests", tags, "List your pending follow requests", a.Graph.FollowRequests)
 	a.relationAction(http.MethodPut, "approve-follower", "follow-requests", tags, "Approve a follow request", a.Graph.Approve)
@@ -32,6 +34,15 @@ func (a *api) followRoutes() {
 	a.relationAction(http.MethodDelete, "remove-follower", "followers", tags, "Remove a follower without notifying them", a.Graph.RemoveFollower)
 	a.relation("following", tags, "List the accounts that an account follows", a.Graph.Following)
 	a.relation("followers", tags, "List an account's followers", a.Graph.Followers)
+	a.relation("featured-accounts", tags, "List the accounts that an account features on its profile", a.Graph.Featured)
+	a.relationAction(http.MethodPut, "feature-account", "featured-accounts", tags, "Feature an account that you follow on your profile", a.Graph.Feature)
+	a.relationAction(http.MethodDelete, "unfeature-account", "featured-accounts", tags, "Stop featuring an account", a.Graph.Unfeature)
+	a.relationAction(http.MethodDelete, "dismiss-suggestion", "suggestions", tags, "Remove an account from your suggestions permanently", a.Graph.DismissSuggestion)
+	relationSetting(a, "set-account-note", "notes", tags, "Set your private note about an account",
+		"Only you see it, in your relationship with the account. Without a body, the note is removed.",
+		func(ctx context.Context, who social.Identity, ref, other string, note social.AccountNote) error {
+			return a.Graph.SetNote(ctx, who, ref, other, note.Text)
+		})
 	register(a, visitor, huma.Operation{
 		OperationID: "list-mutuals", Method: http.MethodGet, Path: "/v1/users/{user}/mutuals/{other}", Tags: tags,
 		Summary: "List the followers that two accounts have in common",
@@ -44,7 +55,7 @@ func (a *api) followRoutes() {
 	register(a, visitor, huma.Operation{
 		OperationID: "list-suggestions", Method: http.MethodGet, Path: "/v1/users/{user}/suggestions", Tags: tags,
 		Summary:     "List follow suggestions for an account, with reasons",
-		Description: "Suggests accounts followed by the accounts that this one follows, most common first. Your own suggestions exclude accounts that you block or mute, or that block you.",
+		Description: "Suggests accounts followed by the accounts that this one follows, most common first. Your own suggestions exclude accounts that you block, mute or have dismissed, or that block you.",
 	}, func(ctx context.Context, in *RelationInput) (*pageReply[social.Suggestion], error) {
 		return page(a.Graph.Suggestions(ctx, viewer(ctx), in.User, in.pageRequest()))
 	})
@@ -75,11 +86,24 @@ func (a *api) relationAction(method, id, how string, tags []string, summary stri
 	})
 }
 
+// relationSetting is like relationAction, for a PUT with an optional body.
+func relationSetting[B any](a *api, id, how string, tags []string, summary, description string, do func(ctx context.Context, who social.Identity, ref, other string, body B) error) {
+	register(a, account, huma.Operation{
+		OperationID: id, Method: http.MethodPut, Path: "/v1/users/{user}/" + how + "/{other}", Tags: tags,
+		Summary: summary, Description: description, DefaultStatus: http.StatusNoContent,
+	}, func(ctx context.Context, in *struct {
+		PairInput
+		Body *B
+	}) (*struct{}, error) {
+		return nil, do(ctx, viewer(ctx), in.User, in.Other, *cmp.Or(in.Body, new(B)))
+	})
+}
+
 // relation registers a public list of the accounts that are related to one.
 func (a *api) relation(name string, tags []string, summary string, list func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) {
 	register(a, visitor, huma.Operation{
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/users/{user}/" + name,
-		Summary: summary, Tags: tags, Description: "If the account has `private_follows`, the list is empty for everybody else.",
+		Summary: summary, Tags: tags, Description: "If the account has `private_follows`, its followers, follows and friends are empty for everybody else.",
 	}, func(ctx context.Context, in *RelationInput) (*pageReply[social.User], error) {
 		return page(list(ctx, viewer(ctx), in.User, in.pageRequest()))
 	})
@@ -150,7 +174,8 @@ func (a *api) blockRoutes() {
 	tags := []string{"blocks"}
 	a.relationAction(http.MethodPut, "block", "blocks", tags, "Block an account: remove follows and friendship, and hide each other's posts", a.Graph.Block)
 	a.relationAction(http.MethodDelete, "unblock", "blocks", tags, "Unblock an account; follows and friendship are not restored", a.Graph.Unblock)
-	a.relationAction(http.MethodPut, "mute", "mutes", tags, "Mute an account: hide it from your timelines, notifications, searches, streams and threads", a.Graph.Mute)
+	relationSetting(a, "mute", "mutes", tags, "Mute an account: hide it from your timelines, notifications, searches, streams and threads",
+		"The optional body limits the mute. Muting again replaces these options.", a.Graph.MuteWith)
 	a.relationAction(http.MethodDelete, "unmute", "mutes", tags, "Unmute an account", a.Graph.Unmute)
 	a.privateRelation("blocks", tags, "List the accounts that you block", a.Graph.Blocks)
 	a.privateRelation("mutes", tags, "List the accounts that you mute", a.Graph.Mutes)

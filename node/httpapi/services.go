@@ -48,6 +48,7 @@ type Takeout interface {
 // Graph manages the relations between accounts.
 type Graph interface {
 	Follow(ctx context.Context, who social.Identity, ref, other string) error
+	FollowWith(ctx context.Context, who social.Identity, ref, other string, patch social.FollowPatch) error
 	Unfollow(ctx context.Context, who social.Identity, ref, other string) error
 	Following(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Followers(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
@@ -56,6 +57,12 @@ type Graph interface {
 	Path(ctx context.Context, viewer social.Identity, ref, other string) ([]social.User, error)
 	// Counts takes a user id.
 	Counts(ctx context.Context, user string) (social.RelationCounts, error)
+
+	Feature(ctx context.Context, who social.Identity, ref, other string) error
+	Unfeature(ctx context.Context, who social.Identity, ref, other string) error
+	Featured(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	DismissSuggestion(ctx context.Context, who social.Identity, ref, other string) error
+	SetNote(ctx context.Context, who social.Identity, ref, other, text string) error
 
 	FollowRequests(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Approve(ctx context.Context, who social.Identity, ref, other string) error
@@ -73,6 +80,7 @@ type Graph interface {
 	Unblock(ctx context.Context, who social.Identity, ref, other string) error
 	Blocks(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Mute(ctx context.Context, who social.Identity, ref, other string) error
+	MuteWith(ctx context.Context, who social.Identity, ref, other string, o social.MuteOptions) error
 	Unmute(ctx context.Context, who social.Identity, ref, other string) error
 	Mutes(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 }

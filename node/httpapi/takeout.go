@@ -25,7 +25,8 @@ func (a *api) takeoutRoutes() {
 		OperationID: "export-user", Method: http.MethodGet, Path: "/v1/users/{user}/export", Tags: tags,
 		Summary: "Export your account",
 		Description: "One JSON object per line. Its type is one of: grapevine-export (first), file (a chunk of a media file, before the line that uses it), " +
-			"profile, post, edit, like, bookmark, pin, vote, following, follower, friend (also requested), block, mute, list, list-member, end " +
+			"profile, post, edit, like, bookmark, pin, vote, following, follower, friend (also requested), block, mute, featured-account, " +
+			"account-note, dismissed-suggestion, list, list-member, end " +
 			"(last). A file without an end line is incomplete. Notifications, channel messages, login settings, webhooks, jobs and buckets are " +
 			"not exported.",
 		Parameters: []*huma.Param{userParam()},
@@ -44,7 +45,8 @@ func (a *api) takeoutRoutes() {
 			"GiB: split a larger file, and repeat its first line in each part.\n\n" +
 			"You can also import a CSV list of accounts, such as Mastodon's exports of follows, mutes, blocks and lists. Accounts with the " +
 			"same username here are followed, muted, blocked or added to the list; `skipped` lists the rest. A file without a header needs " +
-			"`type`. Any separator is accepted, in UTF-8 or UTF-16.",
+			"`type`. The columns Show boosts, Notify on new posts, Languages and Hide notifications set the options of a follow or mute; " +
+			"`skipped_columns` names unknown ones. Any separator is accepted, in UTF-8 or UTF-16.",
 		Responses: map[string]*huma.Response{"200": {
 			Description: "What was imported and what was skipped.", Content: map[string]*huma.MediaType{"application/json": {Schema: imported}},
 		}},

@@ -53,7 +53,11 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 	ctx := w.t.Context()
 	ann = w.signUp("ann")
 	w.hook(ann, "*", "message:news")
-	w.follow(bob, ann)
+	w.setAllOptions(bob, ann)
+	for who, other := range map[social.Identity]string{ann: bob.User, bob: ann.User} {
+		w.must(w.graph.SetNote(ctx, who, who.User, other, "a note"))
+		w.must(w.graph.DismissSuggestion(ctx, who, who.User, other))
+	}
 	synctest.Wait()
 	post := w.post(ann, social.NewPost{Text: "#tag @bob", Key: "k", Media: []string{w.picture(ann)}})
 	w.write(schema.UseMedia(schema.ProfilePicture(ann.User, w.picture(ann)))...)

@@ -35,6 +35,7 @@ type derivation struct {
 	since           map[store.Key]hlc.Timestamp // rows to write again if they are older than this
 	inboxes         map[string]bool             // users whose inboxes may be too long
 	operators       func(context.Context) []schema.Hook
+	hasOlderNode    func() bool
 	readerships     *memo.Memo[readership]
 	tombstones      map[store.Key]bool // author post rows of deleted posts, to be removed later
 	postponed       map[store.Key]bool // rows that returned errPostponed, to be derived again
@@ -83,6 +84,12 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 	case schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked,
 		schema.FamilyEnded, schema.FamilyBlock, schema.FamilyApplied, schema.FamilyApplicant, schema.FamilyReach:
 		return d.relation(ctx, k, row)
+	case schema.FamilySubscribed, schema.FamilyHiddenReposts, schema.FamilyFollowedLanguages, schema.FamilyFeaturedAccount:
+		return d.relation(ctx, k, row)
+	case schema.FamilySubscriber:
+		return d.subscriberArrived(ctx, store.Entry{Key: k, Row: row})
+	case schema.FamilyPosted:
+		return d.postedArrived(ctx, k, row)
 	case schema.FamilyAuthorPost:
 		return d.post(ctx, owner, other, row)
 	case schema.FamilyReposted:

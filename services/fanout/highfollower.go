@@ -29,6 +29,11 @@ func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt
 	if err != nil {
 		return err
 	}
+	if r.subscribers {
+		if err := d.tellSubscribers(ctx, author, id, listed, entry); err != nil {
+			return err
+		}
+	}
 	if r.highFollower != 0 && (entry || social.TimeOf(id).After(r.highFollower.Time())) {
 		return nil // merged when homes are read, and never pushed
 	}

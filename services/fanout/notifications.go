@@ -151,6 +151,10 @@ func (d *derivation) notificationFor(user string, k store.Key, cause schema.Caus
 	switch {
 	case stored.Kind == social.NotifyFriendRequest:
 		return d.friendNotification(user, stored.Actor, cause)
+	case stored.Kind == social.NotifyNewPost:
+		if wanted, err := d.wantsPost(user, stored.Actor, stored.Post); !wanted {
+			return schema.StoredNotification{}, err
+		}
 	case stored.Kind == social.NotifyMention && cause.Answers == user:
 		return schema.StoredNotification{}, nil
 	}

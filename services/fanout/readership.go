@@ -16,6 +16,7 @@ type readership struct {
 	followers    []string        // empty if many is set
 	paused       map[string]bool // the followers who are away; empty if many is set
 	many         bool            // followers must be scanned: the author is high-follower, or they fill a page
+	subscribers  bool            // some followers want notifications of new posts
 }
 
 func (r readership) size() int { return 80 * (len(r.followers) + len(r.paused)) }
@@ -34,15 +35,17 @@ func readReadership(ctx context.Context, rows store.Rows, author string) (reader
 	if err != nil {
 		return readership{}, err
 	}
+	anySubscriber := schema.Of(schema.FamilySubscriber, author, "", false, 1)
 	if first, ok := marks[0].First(); ok {
-		return readership{highFollower: first.Time, many: true}, nil
+		found, err := rows.Scan(ctx, anySubscriber)
+		return readership{highFollower: first.Time, many: true, subscribers: len(found) > 0}, err
 	}
 	of := func(f store.Family) store.Range { return schema.Of(f, author, "", false, pageRows) }
-	pages, err := rows.ScanMany(ctx, of(schema.FamilyFollower), of(schema.FamilyPausedFollower))
+	pages, err := rows.ScanMany(ctx, of(schema.FamilyFollower), of(schema.FamilyPausedFollower), anySubscriber)
 	if err != nil {
 		return readership{}, err
 	}
-	r := readership{restored: marks[1].Time(), many: len(pages[0]) == pageRows}
+	r := readership{restored: marks[1].Time(), many: len(pages[0]) == pageRows, subscribers: len(pages[2]) > 0}
 	if !r.many {
 		r.followers, r.paused = schema.Others(pages[0]), map[string]bool{}
 		for _, follower := range schema.Others(pages[1]) {

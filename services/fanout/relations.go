@@ -20,7 +20,15 @@ import (
 // relation derives the consequences of a row about two accounts.
 func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) error {
 	user, other, _ := schema.Split(k)
+	isFollow := k.Family == schema.FamilyFollowing || k.Family == schema.FamilyApplied
+	if isFollow && !row.Exists() || row.Exists() && slices.Contains(schema.FollowOptions(user, other), k) {
+		if err := d.endOptions(ctx, user, other); err != nil {
+			return err
+		}
+	}
 	switch k.Family {
+	case schema.FamilySubscribed:
+		return d.subscribed(ctx, user, other, row)
 	case schema.FamilyFollowing:
 		if err := d.unmerge(ctx, user, other, row.Exists()); err != nil {
 			return err
@@ -58,6 +66,29 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 		return d.block(ctx, user, other, row.Exists())
 	}
 	return nil
+}
+
+// endOptions removes the options of a follow if neither it nor a request for it exists. It reads the
+// options first and removes only what it read, so those of a new follow made meanwhile stay.
+func (d *derivation) endOptions(ctx context.Context, user, followee string) error {
+	keys := schema.FollowOptions(user, followee)
+	options, err := d.rows.GetMany(d.reads, keys)
+	if err != nil || !slices.ContainsFunc(options, crdt.Row.Exists) {
+		return err
+	}
+	// The follow is read twice, because a request can become a follow between two reads, or the reverse.
+	for _, k := range []store.Key{schema.Following(user, followee), schema.Applied(user, followee), schema.Following(user, followee)} {
+		if gone, err := d.gone(k); err != nil || !gone {
+			return err
+		}
+	}
+	var ms []store.Mutation
+	for i, row := range options {
+		if row.Exists() {
+			ms = append(ms, store.Mutation{Key: keys[i], Op: store.Remove, Ends: dots(row.Births)})
+		}
+	}
+	return d.add(ctx, ms...)
 }
 
 // reverseUnlessBlocked makes the reverse index row of a row match it. If the user blocks the other,

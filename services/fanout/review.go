@@ -46,7 +46,7 @@ func reviewedWith(k store.Key) pair {
 
 // matchSource returns the mutation that makes the reverse index row match the source.
 func (p pair) matchSource(source crdt.Row) store.Mutation {
-	if notifies(p.reverse) {
+	if notifies(p.reverse) || p.reverse.Family == schema.FamilySubscriber { // these need the time of the action
 		return reverse(p.reverse, source)
 	}
 	return present(p.reverse, source.Exists())

@@ -71,30 +71,3 @@ func (s *Service) Unblock(ctx context.Context, who social.Identity, ref, other s
 	}
 	return err
 }
-
-// Mute hides another account's posts from the timelines of the authenticated user, whom ref must
-// name. The muted account is not notified.
-func (s *Service) Mute(ctx context.Context, who social.Identity, ref, other string) error {
-	return s.setMute(ctx, who, ref, other, store.Put)
-}
-
-// Unmute removes a mute. It does nothing if there is none.
-func (s *Service) Unmute(ctx context.Context, who social.Identity, ref, other string) error {
-	return s.setMute(ctx, who, ref, other, store.Remove)
-}
-
-// setMute adds or removes a mute by the authenticated user, whom ref must name.
-func (s *Service) setMute(ctx context.Context, who social.Identity, ref, other string, op store.Op) error {
-	id, err := s.pair(ctx, who, ref, other, "other")
-	if err != nil {
-		return err
-	}
-	m := store.Mutation{Key: schema.Mute(who.User, id), Op: op}
-	if op == store.Put {
-		m.If = store.IfAbsent
-	}
-	if err = s.changeEverywhere(ctx, m); errors.Is(err, store.ErrExists) {
-		return nil
-	}
-	return err
-}

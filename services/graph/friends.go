@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -33,7 +32,8 @@ func (s *Service) Befriend(ctx context.Context, who social.Identity, ref, friend
 			state = social.Friends
 		}
 	}
-	return state, s.agree(ctx, other, schema.Agreed(who.User, other), rows[0].Exists())
+	_, err = s.agree(ctx, other, schema.Agreed(who.User, other), rows[0].Exists())
+	return state, err
 }
 
 // ending reports whether a user ended a relation to which another had agreed, and fan-out
@@ -92,57 +92,4 @@ func (s *Service) endings(ctx context.Context, user, other string, e schema.Endi
 		ms = append(ms, store.Mutation{Key: schema.Ended(user, other, act), Op: store.Put, Value: schema.EncodeEnding(e)})
 	}
 	return ms, nil
-}
-
-// Relation returns the relation of the authenticated user, whom ref must name, to another account.
-func (s *Service) Relation(ctx context.Context, who social.Identity, ref, other string) (social.Relation, error) {
-	id, err := s.pair(ctx, who, ref, other, "other")
-	if err != nil {
-		return social.Relation{}, err
-	}
-	rows, err := s.between(ctx, relationKeys(who.User, id)...)
-	if err != nil {
-		return social.Relation{}, err
-	}
-	return relationOf(rows), nil
-}
-
-// Relations returns the user's relations to the accounts with these ids, in the same order,
-// omitting those that do not exist.
-func (s *Service) Relations(ctx context.Context, who social.Identity, ids []string) ([]social.Related, error) {
-	users, err := s.users.GetMany(ctx, ids)
-	if err != nil || len(users) == 0 {
-		return nil, err
-	}
-	var keys []store.Key
-	for _, u := range users {
-		keys = append(keys, relationKeys(who.User, u.ID)...)
-	}
-	rows, err := s.between(ctx, keys...)
-	if err != nil {
-		return nil, err
-	}
-	all := make([]social.Related, len(users))
-	for i, u := range users {
-		all[i] = social.Related{User: u, Relation: relationOf(rows[i*len(rows)/len(users):])}
-	}
-	return all, nil
-}
-
-// relationKeys returns the keys of the rows that describe a user's relation to another.
-func relationKeys(user, other string) []store.Key {
-	return []store.Key{
-		schema.Following(user, other), schema.Follower(user, other), schema.Agreed(user, other), schema.Asked(user, other),
-		schema.Block(user, other), schema.Mute(user, other), schema.Applied(user, other), schema.Applicant(user, other),
-	}
-}
-
-// relationOf decodes the rows named by relationKeys.
-func relationOf(rows []crdt.Row) social.Relation {
-	agreed, asked := rows[2].Exists(), rows[3].Exists()
-	return social.Relation{
-		Following: rows[0].Exists(), FollowedBy: rows[1].Exists(),
-		Friends: agreed && asked, Requested: agreed && !asked, Asked: asked && !agreed,
-		Blocking: rows[4].Exists(), Muting: rows[5].Exists(), FollowRequested: rows[6].Exists(), FollowAsked: rows[7].Exists(),
-	}
 }

@@ -9,13 +9,14 @@
 // ends all follows and friendships between two accounts and prevents new ones; neither
 // sees the other's posts. Unblocking restores nothing. A mute only hides the muted
 // account's activity from the muter's timelines, notifications, searches and streams, and
-// from the replies under posts.
+// from the replies under posts. It can expire, and can spare notifications.
 package graph
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"grapevine/crdt"
@@ -38,6 +39,8 @@ type Directory interface {
 type Config struct {
 	Rows  store.Rows
 	Users Directory
+	// HasOlderNode reports whether the cluster has a node of the previous release. Nil means never.
+	HasOlderNode func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Cache holds readers' blocks, mutes and follows, and counts. If nil, nothing is cached.
@@ -53,6 +56,8 @@ type Service struct {
 	hidden   *memo.Memo[hiddenSet]
 	followed *memo.Memo[followed]
 	counts   *memo.Memo[counted]
+
+	hasOlderNode func() bool
 }
 
 // New returns a Service.
@@ -60,7 +65,10 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, cache: cfg.Cache}
+	if cfg.HasOlderNode == nil {
+		cfg.HasOlderNode = func() bool { return false }
+	}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, cache: cfg.Cache, hasOlderNode: cfg.HasOlderNode}
 	s.hidden = memo.New(cfg.Cache, memo.Func[hiddenSet]{Name: "blocks", Compute: memo.Each(s.readHidden), Size: hiddenSet.size})
 	s.followed = memo.New(cfg.Cache, memo.Func[followed]{Name: "follows", Compute: memo.Each(s.readFollowed), Size: followed.size})
 	s.counts = memo.New(cfg.Cache, memo.Func[counted]{Name: "relation_counts", Compute: memo.Each(s.count), Size: counted.size, Tolerates: s.tolerates})
@@ -71,47 +79,75 @@ func New(cfg Config) *Service {
 // ref followee names. If that account is locked, it sends a follow request. It is idempotent. It
 // returns Forbidden if either account blocks the other.
 func (s *Service) Follow(ctx context.Context, who social.Identity, follower, followee string) error {
+	return s.FollowWith(ctx, who, follower, followee, social.FollowPatch{})
+}
+
+// FollowWith is Follow, and also changes the options that patch names. Options apply to a request
+// once it is approved, and end with the follow.
+func (s *Service) FollowWith(ctx context.Context, who social.Identity, follower, followee string, patch social.FollowPatch) error {
 	other, err := s.pair(ctx, who, follower, followee, "other")
 	if err != nil {
 		return err
 	}
-	rows, err := s.unlessBlocked(ctx, "follow", who.User, other, schema.Following(who.User, other), schema.User(other), schema.Applied(who.User, other))
+	changes, err := s.optionChanges(who.User, other, patch)
 	if err != nil {
 		return err
 	}
-	following, account, applied := rows[0], rows[1], rows[2]
-	if schema.IsSet(account, schema.FieldLocked) && !following.Exists() {
-		return s.agree(ctx, other, schema.Applied(who.User, other), applied.Exists())
+	isNew, err := s.follow(ctx, who.User, other)
+	if err != nil || len(changes) == 0 || isNew && !slices.ContainsFunc(changes, isPut) {
+		return err
 	}
-	if applied.Exists() { // left over from when the account was locked
-		if err := s.change(ctx, store.Mutation{Key: schema.Applied(who.User, other), Op: store.Remove}); err != nil {
-			return err
-		}
-	}
-	return s.agree(ctx, other, schema.Following(who.User, other), following.Exists())
+	return s.changeOptions(ctx, who.User, changes)
 }
 
-// agree writes k, a follow or an agreement to be friends. If the row exists, it is
-// written again only while the other account is ending the relation: an ending removes
-// older rows, and the new one must outlast it.
-func (s *Service) agree(ctx context.Context, other string, k store.Key, exists bool) error {
+// follow writes a follow or a request, and reports whether it is new and so has no options.
+func (s *Service) follow(ctx context.Context, user, other string) (isNew bool, _ error) {
+	options := schema.FollowOptions(user, other)
+	rows, err := s.unlessBlocked(ctx, "follow", user, other, append([]store.Key{schema.Following(user, other), schema.User(other), schema.Applied(user, other)}, options...)...)
+	if err != nil {
+		return false, err
+	}
+	following, account, applied := rows[0], rows[1], rows[2]
+	var reset []store.Mutation // fan-out may not have removed the options of an earlier follow yet
+	for i, row := range rows[3:] {
+		if row.Exists() && !applied.Exists() {
+			reset = append(reset, store.Mutation{Key: options[i], Op: store.Remove})
+		}
+	}
+	switch {
+	case schema.IsSet(account, schema.FieldLocked) && !following.Exists():
+		isNew, err = s.agree(ctx, other, schema.Applied(user, other), applied.Exists(), reset...)
+	case applied.Exists(): // left over from when the account was locked
+		if _, err = s.agree(ctx, other, schema.Following(user, other), following.Exists()); err == nil {
+			err = s.change(ctx, store.Mutation{Key: schema.Applied(user, other), Op: store.Remove})
+		}
+	default:
+		isNew, err = s.agree(ctx, other, schema.Following(user, other), following.Exists(), reset...)
+	}
+	return isNew && !applied.Exists(), err
+}
+
+// agree writes k, a follow or an agreement to be friends, together with further mutations. If the
+// row exists, they are written only while the other account is ending the relation: an ending
+// removes older rows, and the new one must outlast it.
+func (s *Service) agree(ctx context.Context, other string, k store.Key, exists bool, further ...store.Mutation) (written bool, _ error) {
 	put := store.Mutation{Key: k, Op: store.Put, If: store.IfAbsent}
 	if exists {
 		user, _, _ := schema.Split(k)
 		ending, err := s.ending(ctx, other, user)
 		if err != nil {
-			return err
+			return false, err
 		}
 		if ending {
 			put.If = store.Always
 		}
 	}
 	// Sent even if it changes nothing, so that the reply states the number of copies.
-	err := s.change(ctx, put)
+	err := s.change(ctx, append(further, put)...)
 	if errors.Is(err, store.ErrExists) {
-		return nil
+		return false, nil
 	}
-	return err
+	return err == nil, err
 }
 
 // Unfollow removes the follow or follow request from the authenticated user, whom the ref follower

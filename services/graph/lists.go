@@ -55,7 +55,11 @@ func (s *Service) Blocks(ctx context.Context, who social.Identity, ref string, p
 
 // Mutes lists the accounts muted by the authenticated user, whom ref must name.
 func (s *Service) Mutes(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
-	return s.private(ctx, who, ref, pageReq, relation{families: []store.Family{schema.FamilyMute}})
+	return s.private(ctx, who, ref, pageReq, relation{
+		families: []store.Family{schema.FamilyMute},
+		keys:     []func(user, other string) store.Key{schema.Mute},
+		holds:    func(rows []crdt.Row) bool { return schema.IsMuting(rows[0], s.now()) },
+	})
 }
 
 // Mutuals lists the accounts that follow both of two users. It scans the followers of the user who
@@ -84,11 +88,7 @@ func (s *Service) Mutuals(ctx context.Context, viewer social.Identity, ref, othe
 	if sizes[1] < sizes[0] {
 		slices.Reverse(ids)
 	}
-	return s.list(ctx, ids[0], pageReq, relation{
-		families: []store.Family{schema.FamilyFollower},
-		keys:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(ids[1], id) }},
-		holds:    func(rows []crdt.Row) bool { return rows[0].Exists() },
-	})
+	return s.list(ctx, ids[0], pageReq, having(func(_, id string) store.Key { return schema.Follower(ids[1], id) }, schema.FamilyFollower))
 }
 
 // Familiar lists the accounts that the authenticated user follows and that follow another user,
@@ -101,12 +101,9 @@ func (s *Service) Familiar(ctx context.Context, who social.Identity, other strin
 	if hidden, err := s.hidesFollows(ctx, who, other); err != nil || hidden {
 		return social.Page[social.User]{Items: []social.User{}}, err
 	}
-	return s.private(ctx, who, who.User, pageReq, relation{
-		omits:    func(u social.User) bool { return u.PrivateFollows && other != who.User },
-		families: []store.Family{schema.FamilyFollowing},
-		keys:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(other, id) }},
-		holds:    func(rows []crdt.Row) bool { return rows[0].Exists() },
-	})
+	r := having(func(_, id string) store.Key { return schema.Follower(other, id) }, schema.FamilyFollowing)
+	r.omits = func(u social.User) bool { return u.PrivateFollows && other != who.User }
+	return s.private(ctx, who, who.User, pageReq, r)
 }
 
 // relation selects accounts that are related to a user. Candidates come from the user's rows in
@@ -128,6 +125,15 @@ var friends = relation{
 	},
 }
 
+// having selects the candidates from some families for which the row key exists.
+func having(key func(user, other string) store.Key, families ...store.Family) relation {
+	return relation{
+		families: families,
+		keys:     []func(user, other string) store.Key{key},
+		holds:    func(rows []crdt.Row) bool { return rows[0].Exists() },
+	}
+}
+
 // lacking selects the accounts in f for which the row answer does not exist.
 func lacking(f store.Family, answer func(user, other string) store.Key) relation {
 	return relation{
@@ -146,7 +152,7 @@ func (s *Service) of(ctx context.Context, viewer social.Identity, ref string, pa
 	if err != nil {
 		return social.Page[social.User]{}, err
 	}
-	if hidden, err := s.hidesFollows(ctx, viewer, user); err != nil || hidden {
+	if hidden, err := s.hidesFollows(ctx, viewer, user); err != nil || hidden && !r.isFeatured() {
 		return social.Page[social.User]{Items: []social.User{}}, err
 	}
 	return s.list(ctx, user, pageReq, r)

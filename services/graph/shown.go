@@ -13,16 +13,16 @@ import (
 // FollowingFor is Following as a viewer sees it. The list is empty if the user blocks the viewer.
 // Unless it is the viewer's own, it leaves out accounts that the viewer blocks, mutes or is blocked by.
 func (s *Service) FollowingFor(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
-	return s.listFor(ctx, viewer, ref, pageReq, schema.FamilyFollowing)
+	return s.listFor(ctx, viewer, ref, pageReq, relation{families: []store.Family{schema.FamilyFollowing}})
 }
 
 // FollowersFor is Followers as a viewer sees it, by the rules of FollowingFor.
 func (s *Service) FollowersFor(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
-	return s.listFor(ctx, viewer, ref, pageReq, schema.FamilyFollower)
+	return s.listFor(ctx, viewer, ref, pageReq, relation{families: []store.Family{schema.FamilyFollower}})
 }
 
-func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest, family store.Family) (social.Page[social.User], error) {
-	none, r := social.Page[social.User]{Items: []social.User{}}, relation{families: []store.Family{family}}
+func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest, r relation) (social.Page[social.User], error) {
+	none := social.Page[social.User]{Items: []social.User{}}
 	if _, err := schema.Verify(pageReq); err != nil {
 		return none, err
 	}
@@ -30,7 +30,7 @@ func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref strin
 	if err != nil {
 		return none, err
 	}
-	if hidden, err := s.hidesFollows(ctx, viewer, user); err != nil || hidden {
+	if hidden, err := s.hidesFollows(ctx, viewer, user); err != nil || hidden && !r.isFeatured() {
 		return none, err
 	}
 	if viewer.Anonymous() || viewer.User == user {
@@ -39,11 +39,19 @@ func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref strin
 	if blocked, err := s.isBlockedBy(ctx, viewer.User, user); err != nil || blocked {
 		return none, err
 	}
+	shown := relation{families: r.families, holds: func(rows []crdt.Row) bool {
+		return !rows[0].Exists() && !rows[1].Exists() && !schema.IsMuting(rows[2], s.now()) && (r.holds == nil || r.holds(rows[3:]))
+	}}
 	for _, key := range []func(reader, other string) store.Key{schema.Block, schema.BlockedBy, schema.Mute} {
-		r.keys = append(r.keys, func(_, id string) store.Key { return key(viewer.User, id) })
+		shown.keys = append(shown.keys, func(_, id string) store.Key { return key(viewer.User, id) })
 	}
-	r.holds = func(rows []crdt.Row) bool { return !slices.ContainsFunc(rows, crdt.Row.Exists) }
-	return s.list(ctx, user, pageReq, r)
+	shown.keys = append(shown.keys, r.keys...)
+	return s.list(ctx, user, pageReq, shown)
+}
+
+// Blockers returns those of the accounts with these ids that block the user.
+func (s *Service) Blockers(ctx context.Context, who social.Identity, ids []string) ([]string, error) {
+	return s.among(ctx, who.User, having(schema.BlockedBy), ids)
 }
 
 // isBlockedBy reports whether another account blocks a user. Either row may arrive first.

@@ -44,8 +44,8 @@ func (c candidate) before(o candidate) int {
 // Suggestions lists accounts that the user named by ref does not follow, but that the user's
 // followees do. Those with the most such followers come first, and silenced and undiscoverable
 // accounts are omitted. Private follows do not count.
-// Accounts that the user blocks, is blocked by or mutes are omitted only if the viewer is the user,
-// since others must not learn of them.
+// Accounts that the user blocks, is blocked by, mutes or has dismissed are omitted only if the viewer
+// is the user, since others must not learn of them.
 func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Suggestion], error) {
 	page := social.Page[social.Suggestion]{Items: []social.Suggestion{}}
 	after, err := parseRank(pageReq.Cursor)
@@ -75,6 +75,20 @@ func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref s
 		ranked = ranked[from:]
 	}
 	return s.fill(ctx, user, viewer.User == user, ranked, pageReq.Limit)
+}
+
+// DismissSuggestion stops suggesting an account to the authenticated user, whom ref must name.
+func (s *Service) DismissSuggestion(ctx context.Context, who social.Identity, ref, other string) error {
+	id, err := s.pair(ctx, who, ref, other, "other")
+	if err != nil {
+		return err
+	}
+	return s.set(ctx, present(schema.DismissedSuggestion(who.User, id), true, nil))
+}
+
+// DismissedSuggestions lists the accounts that the authenticated user, whom ref must name, has dismissed.
+func (s *Service) DismissedSuggestions(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error) {
+	return s.private(ctx, who, ref, pageReq, relation{families: []store.Family{schema.FamilyDismissedSuggestion}})
 }
 
 // fill returns a page of the first candidates that can be shown. It sets a next cursor only if
@@ -111,9 +125,9 @@ func (s *Service) suggestions(ctx context.Context, user string, own bool, chunk 
 		ids[i] = c.id
 		wanted = append(append(wanted, c.id), c.common...)
 	}
-	follows, err := s.among(ctx, user, relation{
-		keys:  []func(user, other string) store.Key{schema.Following},
-		holds: func(rows []crdt.Row) bool { return rows[0].Exists() },
+	known, err := s.among(ctx, user, relation{
+		keys:  []func(user, other string) store.Key{schema.Following, schema.DismissedSuggestion},
+		holds: func(rows []crdt.Row) bool { return rows[0].Exists() || own && rows[1].Exists() },
 	}, ids)
 	if err != nil {
 		return nil, err
@@ -133,7 +147,7 @@ func (s *Service) suggestions(ctx context.Context, user string, own bool, chunk 
 	}
 	out := make([]social.Suggestion, len(chunk))
 	for i, c := range chunk {
-		if u, ok := users[c.id]; ok && u.Standing != social.Silenced && !u.Undiscoverable && !hidden[c.id] && !slices.Contains(follows, c.id) {
+		if u, ok := users[c.id]; ok && u.Standing != social.Silenced && !u.Undiscoverable && !hidden[c.id] && !slices.Contains(known, c.id) {
 			out[i] = social.Suggestion{User: u, Reason: c.reason(users)}
 		}
 	}
@@ -192,7 +206,7 @@ func (s *Service) unwanted(ctx context.Context, user string, own bool, ids []str
 	if !own {
 		return all, nil
 	}
-	for k := range kinds {
+	for _, k := range []kind{blocks, mutes} {
 		found, err := s.named(ctx, user, ids, k)
 		if err != nil {
 			return nil, err

@@ -96,7 +96,7 @@ func (s *Service) messages(ctx context.Context, viewer social.Identity, channel 
 			}
 		}
 	}
-	hidden, err := s.hidden(ctx, viewer, authors)
+	hidden, err := s.hidden(ctx, viewer, authors, s.relations.Muted)
 	if err != nil {
 		return nil, err
 	}

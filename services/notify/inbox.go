@@ -66,7 +66,7 @@ func (s *Service) filter(ctx context.Context, who social.Identity, all []entry) 
 	if err != nil {
 		return nil, err
 	}
-	hidden, err := s.hidden(ctx, who, actors(all))
+	hidden, err := s.hidden(ctx, who, actors(all), s.relations.MutedNotifications)
 	if err != nil {
 		return nil, err
 	}

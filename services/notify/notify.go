@@ -46,6 +46,8 @@ type Relations interface {
 	Blocked(ctx context.Context, reader string, accounts []string) (map[string]bool, error)
 	// Muted returns the accounts that the reader mutes.
 	Muted(ctx context.Context, reader string, accounts []string) (map[string]bool, error)
+	// MutedNotifications returns those of the muted accounts whose notifications the reader mutes too.
+	MutedNotifications(ctx context.Context, reader string, accounts []string) (map[string]bool, error)
 }
 
 // Config holds the dependencies of a Service. All but Screen and Now are required.
@@ -89,8 +91,8 @@ func loggedIn(who social.Identity, to string) error {
 }
 
 // hidden returns a function that reports whether one of the accounts is hidden from who
-// by a block, a mute or moderators.
-func (s *Service) hidden(ctx context.Context, who social.Identity, accounts []string) (func(account string) bool, error) {
+// by a block, by moderators, or by a mute that mutes finds.
+func (s *Service) hidden(ctx context.Context, who social.Identity, accounts []string, mutes func(context.Context, string, []string) (map[string]bool, error)) (func(account string) bool, error) {
 	blocked, err := s.relations.Blocked(ctx, who.User, accounts)
 	if err != nil {
 		return nil, err
@@ -99,6 +101,6 @@ func (s *Service) hidden(ctx context.Context, who social.Identity, accounts []st
 	if err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return nil, err
 	}
-	muted, err := s.relations.Muted(ctx, who.User, accounts)
+	muted, err := mutes(ctx, who.User, accounts)
 	return func(account string) bool { return blocked[account] || withheld[account] || muted[account] }, err
 }

@@ -21,6 +21,8 @@ type account struct {
 	followsTags  bool
 	filters      bool                   // it may have muted words, filters or muted threads
 	defaults     social.PostingDefaults // zero if there is no such account
+
+	filtersFollows bool // it may hide reposts or languages of accounts that it follows
 }
 
 func accountOf(row crdt.Row) account {
@@ -31,6 +33,7 @@ func accountOf(row crdt.Row) account {
 		defaults: schema.PostingDefaults(row), unindexed: schema.IsSet(row, schema.FieldUnindexed),
 		standing: schema.StandingOf(row), unsearchable: schema.IsSet(row, schema.FieldUnsearchable), staff: schema.IsSet(row, schema.FieldRole),
 		filters: schema.IsSet(row, schema.FieldFilters) || schema.IsSet(row, schema.FieldMutedWords), followsTags: schema.IsSet(row, schema.FieldFollowsTags),
+		filtersFollows: schema.IsSet(row, schema.FieldFiltersFollows),
 	}
 }
 

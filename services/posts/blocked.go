@@ -18,6 +18,8 @@ type Relations interface {
 	// Muted returns the authors whom the reader mutes, and so hides from timelines and
 	// replies.
 	Muted(ctx context.Context, reader string, authors []string) (map[string]bool, error)
+	// MutedNotifications returns those of the muted authors whose notifications the reader mutes too.
+	MutedNotifications(ctx context.Context, reader string, authors []string) (map[string]bool, error)
 	// Follows returns the authors whom the reader follows.
 	Follows(ctx context.Context, reader string, authors []string) (map[string]bool, error)
 }
@@ -67,7 +69,7 @@ func (s *Service) unblocked(viewer social.Identity) func(ctx context.Context, id
 
 // hideMuted clears posts by users whom the viewer mutes, their reposts, and the posts of
 // others that quote them.
-func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []resolved) error {
+func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []resolved, in social.FilterContext) error {
 	if s.relations == nil || viewer.Anonymous() {
 		return nil
 	}
@@ -92,7 +94,11 @@ func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []
 			return err
 		}
 	}
-	muted, err := s.relations.Muted(ctx, viewer.User, authorsOf(viewer, append(views, quoted...)))
+	mutes := s.relations.Muted
+	if in == social.InNotifications {
+		mutes = s.relations.MutedNotifications
+	}
+	muted, err := mutes(ctx, viewer.User, authorsOf(viewer, append(views, quoted...)))
 	if err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return err
 	}

@@ -43,6 +43,10 @@ func (r *relations) Muted(_ context.Context, reader string, authors []string) (m
 	return r.among(r.muted, reader, authors)
 }
 
+func (r *relations) MutedNotifications(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
+	return r.Muted(ctx, reader, authors)
+}
+
 // related returns a service with relations over a fixture's rows.
 func (f fixture) related(t *testing.T) (*posts.Service, *relations) {
 	t.Helper()

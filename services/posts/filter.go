@@ -76,7 +76,7 @@ func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []strin
 // parents.
 func (s *Service) applyFilter(ctx context.Context, viewer social.Identity, seen []resolved, f social.PostFilter) error {
 	if f.Unmuted {
-		if err := s.hideMuted(ctx, viewer, seen); err != nil {
+		if err := s.hideMuted(ctx, viewer, seen, f.Context); err != nil {
 			return err
 		}
 	}
@@ -90,6 +90,11 @@ func (s *Service) applyFilter(ctx context.Context, viewer social.Identity, seen 
 	}
 	if f.Followed {
 		if err := s.hideStrangers(ctx, viewer, seen); err != nil {
+			return err
+		}
+	}
+	if f.Followed || f.Context == social.InHome {
+		if err := s.applyFollowOptions(ctx, viewer, seen); err != nil {
 			return err
 		}
 	}

@@ -257,6 +257,10 @@ func (w *world) Muted(_ context.Context, reader string, _ []string) (map[string]
 }
 
 // Follows implements posts.Relations and search.Relations.
+func (w *world) MutedNotifications(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
+	return w.Muted(ctx, reader, authors)
+}
+
 func (w *world) Follows(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
 	found := map[string]bool{}
 	all, err := w.Followed(ctx, reader, 1000)

@@ -16,6 +16,8 @@ const (
 	NotifyQuote         NotificationKind = "quote"
 	NotifyPoll          NotificationKind = "poll" // a poll ended that the user made or voted in
 	NotifyEdit          NotificationKind = "edit" // of a post that the user reposted
+
+	NotifyNewPost NotificationKind = "new_post" // of an account that the user follows with Notify
 )
 
 // notificationKinds describes every kind. Code that treats kinds differently reads this table;
@@ -73,6 +75,11 @@ var notificationKinds = [...]NotificationKindInfo{
 		Kind: NotifyEdit, Code: 11, Subject: SubjectActorsPost, Solicited: true, Recurs: true,
 		MastodonType: "update", PushTitle: "%s edited a post",
 		preference: func(p *NotificationPreferences) *NotifyFrom { return &p.Edit },
+	},
+	{
+		Kind: NotifyNewPost, Code: 12, Subject: SubjectActorsPost, Solicited: true,
+		MastodonType: "status", PushTitle: "%s just posted",
+		preference: func(p *NotificationPreferences) *NotifyFrom { return &p.NewPost },
 	},
 }
 
@@ -178,6 +185,7 @@ type NotificationPreferences struct {
 	Quote         NotifyFrom `json:"quote,omitempty" enum:"all,following,off"`
 	Poll          NotifyFrom `json:"poll,omitempty" enum:"all,following,off"`
 	Edit          NotifyFrom `json:"edit,omitempty" enum:"all,following,off"`
+	NewPost       NotifyFrom `json:"new_post,omitempty" enum:"all,following,off"`
 }
 
 // Of returns a pointer to the preference for a kind, or nil for an unknown kind.

@@ -39,7 +39,7 @@ func TestEveryNotificationKindIsFullyDescribed(t *testing.T) {
 
 func TestStoredNotificationCodesNeverChange(t *testing.T) {
 	t.Parallel()
-	for i, want := range strings.Fields("mention reply like repost follow friend_request friend_accept follow_request quote poll edit") {
+	for i, want := range strings.Fields("mention reply like repost follow friend_request friend_accept follow_request quote poll edit new_post") {
 		if got := social.NotificationKindOf(uint8(i + 1)); string(got) != want {
 			t.Errorf("code %d is %q, want %q", i+1, got, want)
 		}

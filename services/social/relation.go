@@ -1,5 +1,7 @@
 package social
 
+import "time"
+
 // Friendship is the state between two accounts after one asked the other to be friends.
 type Friendship string
 
@@ -37,7 +39,44 @@ type Relation struct {
 
 	FollowRequested bool `json:"follow_requested,omitempty" doc:"The account has requested to follow the other."`
 	FollowAsked     bool `json:"follow_asked,omitempty" doc:"The other has requested to follow the account."`
+
+	Notify      bool      `json:"notify,omitempty" doc:"The account is notified of the other's new posts."`
+	HideReposts bool      `json:"hide_reposts,omitempty" doc:"The other's reposts are left out of the account's home timeline and lists."`
+	Languages   *[]string `json:"languages,omitempty" doc:"The other's posts in other languages are left out of the account's home timeline and lists."`
+	Featured    bool      `json:"featured,omitempty" doc:"The account features the other on its profile."`
+
+	Mute MuteOptions `json:"mute,omitzero" doc:"The options of the mute, if it has any."`
+	Note string      `json:"note,omitempty" doc:"The account's private note about the other."`
 }
+
+// FollowPatch changes the options of a follow. Nil leaves an option unchanged.
+type FollowPatch struct {
+	Notify      *bool     `json:"notify,omitempty" doc:"Be notified of the account's new posts, except reposts, direct posts and replies to others."`
+	HideReposts *bool     `json:"hide_reposts,omitempty" doc:"Leave the account's reposts out of your home timeline and lists."`
+	Languages   *[]string `json:"languages,omitempty" maxItems:"300" doc:"Receive only the posts in these languages, and those without a language. pt includes pt-BR. An empty list means all."`
+}
+
+// MuteOptions limit a mute. The zero value hides everything until the mute is removed.
+type MuteOptions struct {
+	ExpiresAt         *time.Time `json:"expires_at,omitempty" doc:"When the mute ends."`
+	KeepNotifications bool       `json:"keep_notifications,omitempty" doc:"Still receive notifications and mentions from the account."`
+}
+
+// Expired reports whether the mute has ended.
+func (m MuteOptions) Expired(now time.Time) bool {
+	return m.ExpiresAt != nil && !now.Before(*m.ExpiresAt)
+}
+
+// AccountNote is a private note about another account.
+type AccountNote struct {
+	Text string `json:"text" maxLength:"2000" doc:"An empty text removes the note."`
+}
+
+// Limits of an account's settings for another.
+const (
+	MaxFollowLanguages = 300
+	MaxAccountNote     = 2000 // characters
+)
 
 // Related is another account with the relation to it.
 type Related struct {

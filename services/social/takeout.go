@@ -40,26 +40,31 @@ const (
 
 // Imported is the result of an import.
 type Imported struct {
-	Profile   bool   `json:"profile" doc:"Whether the profile was imported."`
-	Posts     int    `json:"posts" doc:"Posts created."`
-	Edits     int    `json:"edits" doc:"Versions of edited posts that were imported."`
-	Following int    `json:"following" doc:"Accounts now followed, including those that already were."`
-	Likes     int    `json:"likes" doc:"Posts now liked, including those that already were."`
-	Bookmarks int    `json:"bookmarks" doc:"Posts now bookmarked, including those that already were."`
-	Pins      int    `json:"pins" doc:"Posts now pinned, including those that already were."`
-	Votes     int    `json:"votes" doc:"Polls now voted in, including those that already were."`
-	Friends   int    `json:"friends" doc:"Accounts now friends or asked to be, including those that already were."`
-	Blocks    int    `json:"blocks" doc:"Accounts now blocked, including those that already were."`
-	Mutes     int    `json:"mutes" doc:"Accounts now muted, including those that already were."`
-	Threads   int    `json:"muted_threads,omitempty" doc:"Threads now muted, including those that already were."`
-	Filters   int    `json:"filters,omitempty" doc:"Filters now present, including those that already were."`
-	Lists     int    `json:"lists" doc:"Lists created."`
-	Members   int    `json:"list_members" doc:"Accounts now on lists, including those that already were."`
-	Tags      int    `json:"followed_tags" doc:"Hashtags now followed, including those that already were."`
-	Featured  int    `json:"featured_tags,omitempty" doc:"Hashtags now featured, including those that already were."`
-	Files     int    `json:"files" doc:"Media files uploaded."`
-	Skipped   []Skip `json:"skipped" nullable:"false" doc:"What was skipped, and why."`
-	Complete  bool   `json:"complete" doc:"Whether the archive has its end line. If not, part of it is missing."`
+	Profile      bool   `json:"profile" doc:"Whether the profile was imported."`
+	Posts        int    `json:"posts" doc:"Posts created."`
+	Edits        int    `json:"edits" doc:"Versions of edited posts that were imported."`
+	Following    int    `json:"following" doc:"Accounts now followed, including those that already were."`
+	Likes        int    `json:"likes" doc:"Posts now liked, including those that already were."`
+	Bookmarks    int    `json:"bookmarks" doc:"Posts now bookmarked, including those that already were."`
+	Pins         int    `json:"pins" doc:"Posts now pinned, including those that already were."`
+	Votes        int    `json:"votes" doc:"Polls now voted in, including those that already were."`
+	Friends      int    `json:"friends" doc:"Accounts now friends or asked to be, including those that already were."`
+	Blocks       int    `json:"blocks" doc:"Accounts now blocked, including those that already were."`
+	Mutes        int    `json:"mutes" doc:"Accounts now muted, including those that already were."`
+	Featured     int    `json:"featured_accounts,omitempty" doc:"Accounts now featured, including those that already were."`
+	Notes        int    `json:"notes,omitempty" doc:"Private notes about accounts that were set."`
+	Dismissed    int    `json:"dismissed_suggestions,omitempty" doc:"Accounts that are no longer suggested, including those that already were not."`
+	Threads      int    `json:"muted_threads,omitempty" doc:"Threads now muted, including those that already were."`
+	Filters      int    `json:"filters,omitempty" doc:"Filters now present, including those that already were."`
+	Lists        int    `json:"lists" doc:"Lists created."`
+	Members      int    `json:"list_members" doc:"Accounts now on lists, including those that already were."`
+	Tags         int    `json:"followed_tags" doc:"Hashtags now followed, including those that already were."`
+	FeaturedTags int    `json:"featured_tags,omitempty" doc:"Hashtags now featured, including those that already were."`
+	Files        int    `json:"files" doc:"Media files uploaded."`
+	Skipped      []Skip `json:"skipped" nullable:"false" doc:"What was skipped, and why."`
+	Complete     bool   `json:"complete" doc:"Whether the archive has its end line. If not, part of it is missing."`
+
+	SkippedColumns []string `json:"skipped_columns,omitempty" doc:"The columns of a CSV file that are unknown and were not imported, by name or else by number."`
 }
 
 // Skip counts the lines of an archive that were skipped for one reason.

@@ -160,13 +160,44 @@ func (s *Service) exportRelations(ctx context.Context, out *writer, who social.I
 	}{
 		{typeFollowing, private(s.graph.Following)}, {typeFollower, private(s.graph.Followers)},
 		{typeFriend, private(s.graph.Agreed)}, {typeBlock, private(s.graph.Blocks)}, {typeMute, private(s.graph.Mutes)},
+		{typeFeatured, private(s.graph.Featured)}, {typeNote, private(s.graph.Noted)}, {typeDismissed, private(s.graph.DismissedSuggestions)},
 	} {
-		err := exportPages(ctx, out, relation.list, func(u social.User) any { return personLine{relation.kind, person{ID: u.ID, Username: u.Username}} })
+		err := exportPages(ctx, out, func(ctx context.Context, pageReq social.PageRequest) (social.Page[personLine], error) {
+			page, err := relation.list(ctx, pageReq)
+			if err != nil {
+				return social.Page[personLine]{}, err
+			}
+			lines, err := s.personLines(ctx, who, relation.kind, page.Items)
+			return social.Page[personLine]{Items: lines, Next: page.Next}, err
+		}, func(l personLine) any { return l })
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// personLines returns the lines of one kind of relation to some users, with their settings.
+func (s *Service) personLines(ctx context.Context, who social.Identity, kind string, users []social.User) ([]personLine, error) {
+	lines, ids := make([]personLine, len(users)), make([]string, len(users))
+	for i, u := range users {
+		lines[i], ids[i] = personLine{Type: kind, person: person{ID: u.ID, Username: u.Username}}, u.ID
+	}
+	if kind != typeFollowing && kind != typeMute && kind != typeNote {
+		return lines, nil
+	}
+	relations, err := s.graph.RelationsTo(ctx, who, ids)
+	for i, r := range relations {
+		switch kind {
+		case typeFollowing:
+			lines[i].FollowPatch = social.FollowPatch{Notify: enableOnly(r.Notify), HideReposts: enableOnly(r.HideReposts), Languages: r.Languages}
+		case typeMute:
+			lines[i].MuteOptions = r.Mute
+		case typeNote:
+			lines[i].Note = r.Note
+		}
+	}
+	return lines, err
 }
 
 // exportLists writes lists, each before its members.

@@ -15,14 +15,14 @@ func (s *Service) exportFeaturedTags(ctx context.Context, out *writer, who socia
 	return exportPages(ctx, out, func(ctx context.Context, _ social.PageRequest) (page social.Page[social.FeaturedTag], err error) {
 		page.Items, err = s.posts.FeaturedTags(ctx, who, who.User)
 		return page, err
-	}, func(t social.FeaturedTag) any { return featuredTagLine{typeFeatured, t.Name} })
+	}, func(t social.FeaturedTag) any { return featuredTagLine{typeFeaturedTag, t.Name} })
 }
 
 func (im *importer) featuredTag(ctx context.Context, b []byte) error {
-	return importOne(im, typeFeatured, b, func(l featuredTagLine) error {
+	return importOne(im, typeFeaturedTag, b, func(l featuredTagLine) error {
 		err := im.posts.FeatureTag(ctx, im.who, l.Name)
 		if err == nil {
-			im.done.Featured++
+			im.done.FeaturedTags++
 		}
 		return err
 	})

@@ -206,9 +206,9 @@ func (im *importer) importLine(ctx context.Context, b []byte) error {
 		return im.postingDefaults(ctx, b)
 	case typeTag:
 		return im.followedTag(ctx, b)
-	case typeFeatured:
+	case typeFeaturedTag:
 		return im.featuredTag(ctx, b)
-	case typeFollowing, typeFriend, typeBlock, typeMute:
+	case typeFollowing, typeFriend, typeBlock, typeMute, typeFeatured, typeNote, typeDismissed:
 		return im.relate(ctx, l.Type, b)
 	case typeList:
 		return im.list(ctx, b)

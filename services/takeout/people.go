@@ -11,22 +11,37 @@ import (
 // relation is a kind of relation to other accounts, with its pending lines.
 type relation struct {
 	kind    string
-	act     func(ctx context.Context, who social.Identity, ref, other string) error
+	act     action
 	taken   *int
-	pending pending[person]
+	pending pending[personLine]
 }
+
+// action imports a line about the account with the id other.
+type action func(ctx context.Context, other string, l personLine) error
 
 // newRelations returns the relations in the order in which they are flushed at the end.
 func (im *importer) newRelations() []*relation {
-	befriend := func(ctx context.Context, who social.Identity, ref, other string) error {
-		_, err := im.graph.Befriend(ctx, who, ref, other)
-		return err
+	who, me := im.who, im.who.User
+	plain := func(do func(ctx context.Context, who social.Identity, ref, other string) error) action {
+		return func(ctx context.Context, other string, _ personLine) error { return do(ctx, who, me, other) }
 	}
 	return []*relation{
-		{kind: typeFollowing, act: im.graph.Follow, taken: &im.done.Following},
-		{kind: typeFriend, act: befriend, taken: &im.done.Friends},
-		{kind: typeBlock, act: im.graph.Block, taken: &im.done.Blocks},
-		{kind: typeMute, act: im.graph.Mute, taken: &im.done.Mutes},
+		{kind: typeFollowing, taken: &im.done.Following, act: func(ctx context.Context, other string, l personLine) error {
+			return im.graph.FollowWith(ctx, who, me, other, l.FollowPatch)
+		}},
+		{kind: typeFriend, taken: &im.done.Friends, act: func(ctx context.Context, other string, _ personLine) error {
+			_, err := im.graph.Befriend(ctx, who, me, other)
+			return err
+		}},
+		{kind: typeBlock, taken: &im.done.Blocks, act: plain(im.graph.Block)},
+		{kind: typeMute, taken: &im.done.Mutes, act: func(ctx context.Context, other string, l personLine) error {
+			return im.graph.MuteWith(ctx, who, me, other, l.MuteOptions)
+		}},
+		{kind: typeFeatured, taken: &im.done.Featured, act: plain(im.graph.Feature)},
+		{kind: typeNote, taken: &im.done.Notes, act: func(ctx context.Context, other string, l personLine) error {
+			return im.graph.SetNote(ctx, who, me, other, l.Note)
+		}},
+		{kind: typeDismissed, taken: &im.done.Dismissed, act: plain(im.graph.DismissSuggestion)},
 	}
 }
 
@@ -37,14 +52,23 @@ func (im *importer) relationOf(kind string) *relation {
 // relate handles a line that describes a relation.
 func (im *importer) relate(ctx context.Context, kind string, b []byte) error {
 	r := im.relationOf(kind)
-	if queueLine(im, &r.pending, kind, b, func(l personLine) person { return l.person }) {
+	if queueLine(im, &r.pending, kind, b, func(l personLine) personLine { return l }) {
 		return im.flushPeople(ctx, r)
 	}
 	return nil
 }
 
 func (im *importer) flushPeople(ctx context.Context, r *relation) error {
-	ids, err := im.localIDs(ctx, r.pending.items)
+	if r.kind == typeFeatured { // only followed accounts can be featured
+		if err := im.flushPeople(ctx, im.relationOf(typeFollowing)); err != nil {
+			return err
+		}
+	}
+	people := make([]person, len(r.pending.items))
+	for i, l := range r.pending.items {
+		people[i] = l.person
+	}
+	ids, err := im.localIDs(ctx, people)
 	if err != nil {
 		return err
 	}
@@ -56,7 +80,7 @@ func (im *importer) flushPeople(ctx context.Context, r *relation) error {
 		case im.who.User:
 			reasons[i] = social.SkipYourself
 		default:
-			if reasons[i], err = skipReason(r.act(ctx, im.who, im.who.User, id), social.SkipNoSuchUser); err != nil {
+			if reasons[i], err = skipReason(r.act(ctx, id, r.pending.items[i]), social.SkipNoSuchUser); err != nil {
 				return err
 			}
 		}

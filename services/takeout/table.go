@@ -18,18 +18,6 @@ import (
 // MaxTable is the maximum size in bytes of a CSV list of accounts.
 const MaxTable = 4 << 20
 
-// accountColumn is the first column of Mastodon's lists of accounts. The other columns indicate the
-// type of relation. Mastodon's files of blocks, and of lists with their titles, have no header.
-const accountColumn = "account address"
-
-var kindOfColumn = map[string]string{
-	"show boosts": typeFollowing, "notify on new posts": typeFollowing, "languages": typeFollowing, "hide notifications": typeMute,
-	"list name": typeMember,
-}
-
-// otherColumns holds the first columns of Mastodon's files that are not lists of accounts.
-var otherColumns = map[string]string{"#domain": "domains", "#uri": "bookmarks"}
-
 // kindOf maps the list types that an import accepts to line types.
 var kindOf = map[string]string{"following": typeFollowing, "blocks": typeBlock, "mutes": typeMute, "lists": typeMember}
 
@@ -40,6 +28,7 @@ var (
 
 // table is a list of accounts as CSV.
 type table struct {
+	header   []string // nil if the file has none
 	rows     [][]string
 	lines    []int // the line number at which each row starts
 	kind     string
@@ -62,19 +51,22 @@ func readTable(r io.Reader, kind string) (*table, error) {
 	if first, rest, _ := bytes.Cut(file, []byte("\n")); bytes.HasPrefix(first, []byte("sep=")) && len(first) == len("sep=,") {
 		separators, file = string(first[4:]), append([]byte("\n"), rest...) // for spreadsheets
 	}
-	for _, separator := range separators {
-		t := &table{kind: kind, address: fullAddress}
-		if kind != "" {
-			t.address = anyAddress
-		}
-		t.split(file, separator)
-		if len(t.rows) > 0 {
-			if other := otherColumns[strings.ToLower(t.rows[0][0])]; other != "" {
-				return nil, social.InvalidField("body", "is a list of %s, which cannot be imported; send a list of accounts", other)
+	// A header decides the separator. Addresses alone could also be found with a wrong one.
+	for _, find := range []func(*table) bool{(*table).findHeader, (*table).findAddresses} {
+		for _, separator := range separators {
+			t := &table{kind: kind, address: fullAddress}
+			if kind != "" {
+				t.address = anyAddress
 			}
-		}
-		if t.findHeader() || t.findAddresses() {
-			return t, t.resolveKind()
+			t.split(file, separator)
+			if len(t.rows) > 0 {
+				if other := otherColumns[strings.ToLower(t.rows[0][0])]; other != "" {
+					return nil, social.InvalidField("body", "has the column %s, so it is a list of %s, which cannot be imported; send a list of accounts", t.rows[0][0], other)
+				}
+			}
+			if find(t) {
+				return t, t.resolveKind()
+			}
 		}
 	}
 	return nil, errNoFile
@@ -136,11 +128,11 @@ func (t *table) findHeader() bool {
 			continue
 		}
 		for _, name := range names {
-			if kind := kindOfColumn[name]; kind != "" {
+			if kind := columns[name].kind; kind != "" {
 				t.declared = append(t.declared, kind)
 			}
 		}
-		t.address = anyAddress
+		t.header, t.address = row, anyAddress
 		t.rows, t.lines = t.rows[i+1:], t.lines[i+1:]
 		return true
 	}
@@ -159,7 +151,8 @@ func (t *table) findAddresses() bool {
 		// Mastodon's lists have a title and an address. A number in place of the title is a
 		// spreadsheet's row number.
 		titled := len(row) == 2 && t.account == 1 && strings.Trim(row[0], "0123456789.") != ""
-		if titled && fullAddress.MatchString(row[1]) || t.kind == "" && t.title(row) != "" {
+		_, isOption := parseBool(t.title(row)) // of follows or mutes whose header was removed
+		if titled && fullAddress.MatchString(row[1]) || t.kind == "" && t.title(row) != "" && !isOption {
 			t.declared = []string{typeMember}
 		}
 		t.rows, t.lines = t.rows[i:], t.lines[i:]
@@ -180,12 +173,24 @@ func last(row []string, address *regexp.Regexp) int {
 
 // title returns the title of the list to which the account of a row belongs.
 func (t *table) title(row []string) string {
-	for i, cell := range row {
-		if i != t.account && cell != "" {
-			return cell
-		}
+	if i := t.titleAt(row); i >= 0 && i < len(row) {
+		return row[i]
 	}
 	return ""
+}
+
+// titleAt returns the column of the title: the one with that name, or else the first other cell
+// that is not empty, or -1.
+func (t *table) titleAt(row []string) int {
+	if i := slices.IndexFunc(t.header, func(name string) bool { return strings.EqualFold(name, titleColumn) }); i >= 0 {
+		return i
+	}
+	for i, cell := range row {
+		if i != t.account && cell != "" {
+			return i
+		}
+	}
+	return -1
 }
 
 // importTable imports a list of accounts. Accounts are matched by name only.
@@ -203,11 +208,15 @@ func (im *importer) importTable(ctx context.Context, t *table) error {
 			im.skip(t.kind, social.SkipMalformed, "not an address like ada@example.org", im.line)
 			continue
 		}
-		p := person{Username: address[1], address: address[0]}
-		var err error
+		l := personLine{person: person{Username: address[1], address: address[0]}}
+		err := im.readCells(t, row, &l)
+		if err != nil {
+			im.skip(t.kind, social.SkipInvalid, err.Error(), im.line)
+			continue
+		}
 		if t.kind == typeMember {
-			err = im.addTo(ctx, t.title(row), p)
-		} else if r := im.relationOf(t.kind); queueItem(im, &r.pending, p) {
+			err = im.addTo(ctx, t.title(row), l.person)
+		} else if r := im.relationOf(t.kind); queueItem(im, &r.pending, l) {
 			err = im.flushPeople(ctx, r)
 		}
 		if err != nil {

@@ -46,12 +46,19 @@ type Posts interface {
 
 // Graph is what the service needs of services/graph.
 type Graph interface {
-	Follow(ctx context.Context, who social.Identity, ref, other string) error
+	FollowWith(ctx context.Context, who social.Identity, ref, other string, patch social.FollowPatch) error
 	Following(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Followers(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Befriend(ctx context.Context, who social.Identity, ref, friend string) (social.Friendship, error)
 	Block(ctx context.Context, who social.Identity, ref, other string) error
-	Mute(ctx context.Context, who social.Identity, ref, other string) error
+	MuteWith(ctx context.Context, who social.Identity, ref, other string, o social.MuteOptions) error
+	Feature(ctx context.Context, who social.Identity, ref, other string) error
+	SetNote(ctx context.Context, who social.Identity, ref, other, text string) error
+	DismissSuggestion(ctx context.Context, who social.Identity, ref, other string) error
+	RelationsTo(ctx context.Context, who social.Identity, ids []string) ([]social.Relation, error)
+	Featured(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	Noted(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
+	DismissedSuggestions(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Agreed(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Blocks(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Mutes(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.User], error)
@@ -98,24 +105,27 @@ func New(users Users, posts Posts, graph Graph, lists Lists, filters Filters, me
 
 // The types of lines, in file order.
 const (
-	typeHeader    = "grapevine-export"
-	typeFile      = "file" // before the line that uses it
-	typeProfile   = "profile"
-	typePost      = "post"
-	typeEdit      = "edit" // after its post, latest first
-	typeVote      = "vote"
-	typeDefaults  = "posting-defaults"
-	typeTag       = "followed-tag"
-	typeFeatured  = "featured-tag"
-	typeFollowing = "following"
-	typeFollower  = "follower"
-	typeFriend    = "friend" // or an account that was sent a friend request
-	typeBlock     = "block"
-	typeMute      = "mute"
-	typeList      = "list"
-	typeMember    = "list-member" // after its list
-	typeFilter    = "filter"
-	typeEnd       = "end"
+	typeHeader      = "grapevine-export"
+	typeFile        = "file" // before the line that uses it
+	typeProfile     = "profile"
+	typePost        = "post"
+	typeEdit        = "edit" // after its post, latest first
+	typeVote        = "vote"
+	typeDefaults    = "posting-defaults"
+	typeTag         = "followed-tag"
+	typeFeaturedTag = "featured-tag"
+	typeFollowing   = "following"
+	typeFollower    = "follower"
+	typeFriend      = "friend" // or an account that was sent a friend request
+	typeBlock       = "block"
+	typeMute        = "mute"
+	typeFeatured    = "featured-account" // after its follow
+	typeNote        = "account-note"
+	typeDismissed   = "dismissed-suggestion"
+	typeList        = "list"
+	typeMember      = "list-member" // after its list
+	typeFilter      = "filter"
+	typeEnd         = "end"
 )
 
 // marks are the types of the lines that follow the posts.
@@ -167,6 +177,9 @@ type (
 	personLine struct {
 		Type string `json:"type"`
 		person
+		social.FollowPatch        // of a follow
+		social.MuteOptions        // of a mute
+		Note               string `json:"note,omitempty"`
 	}
 	markLine struct {
 		Type social.MarkKind `json:"type"`

@@ -233,7 +233,7 @@ func TestImportCoversTheFamiliesDeclaredInSchema(t *testing.T) {
 	old, w := newWorld(t), newWorld(t)
 	ann, bob, cyd, dan := old.signUp("ann"), old.signUp("bob"), old.signUp("cyd"), old.signUp("dan")
 	old.addRelations(ann, bob, cyd, dan)
-	old.must(old.graph.Follow(t.Context(), ann, ann.User, bob.User))
+	old.addSettings(ann, bob)
 	own := old.post(ann, social.NewPost{Text: "own", Key: "k"})
 	old.at = old.at.Add(time.Minute)
 	_, err := old.posts.Revise(t.Context(), ann, own.ID, social.PostPatch{Text: new("edited")})

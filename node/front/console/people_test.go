@@ -67,6 +67,7 @@ func TestPeople(t *testing.T) {
 		"a friend request is accepted where it is announced":            friends,
 		"looking at notifications reads them":                           reading,
 		"blocked and muted accounts are listed":                         blocked,
+		"a profile has settings for its account":                        accountSettings,
 		"pictures from other websites need consent":                     pictures,
 		"a refused value is explained at its field":                     refusals,
 		"settings change the password, export and delete the account":   settings,
@@ -710,6 +711,25 @@ func blocked(t *testing.T, s *fixture) {
 			t.Errorf("%s: %v", c.relation, left)
 		}
 	}
+}
+
+func accountSettings(t *testing.T, s *fixture) {
+	a, b := s.join(t, "admirer"), s.join(t, "admired")
+	a.call("PUT", "/v1/users/me/following/"+b.id, nil)
+	p := s.page(a, "#/user/"+b.id)
+	p.press("Notify me of posts")
+	p.until(`document.querySelector('.profile').textContent.includes('Stop notifying')`)
+	p.press("Add note")
+	p.send("dialog", "text", "met <b>once</b>")
+	p.shows("#note", "met <b>once</b>")
+	p.press("Mute with options")
+	p.run(`document.querySelector('dialog select').value = '3600'`)
+	p.send("dialog")
+	p.shows(".profile", "Muted until")
+	p.press("Feature on my profile")
+	p.until(`document.querySelector('.profile').textContent.includes('Stop featuring')`)
+	p.goTo("#/user/" + a.id)
+	p.shows("#featured", "@admired")
 }
 
 func pictures(t *testing.T, s *fixture) {

@@ -60,7 +60,7 @@ func TestRelationsAreChangedAndListed(t *testing.T) {
 	ada.post(accounts+bob.id+"/remove_from_followers", nil)
 	bob.await(accounts+"relationships?id[]="+ada.id, "0.following", false)
 
-	cy.try("POST", accounts+bob.id+"/mute", object{"duration": 60}).is(422)
+	cy.try("POST", accounts+bob.id+"/mute", object{"duration": -1}).is(422)
 	cy.post(accounts+bob.id+"/mute", object{"duration": 0}).has("muting", true)
 	cy.get("/api/v1/mutes").has("*.id", bob.id)
 	cy.post(accounts+bob.id+"/unmute", nil).has("muting", false)

@@ -23,7 +23,7 @@ type pushSubscription struct {
 // alertTypes returns the types that a subscription can ask for. Those that Grapevine lacks are kept, so that an
 // app's settings stay as its user left them.
 func alertTypes() []string {
-	types := []string{"status", "quoted_update", "admin.sign_up", "admin.report"}
+	types := []string{"quoted_update", "admin.sign_up", "admin.report"}
 	for _, kind := range kindsOf(func(string) bool { return true }) {
 		types = append(types, social.NotificationInfo(kind).MastodonType)
 	}

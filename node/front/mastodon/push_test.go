@@ -156,6 +156,14 @@ func TestWebPush(t *testing.T) {
 		})
 	}
 
+	t.Run("a new post of an account with notify is pushed", func(t *testing.T) {
+		ada, bob, p := c.signUp(t, "ada"), c.signUp(t, "bob"), newPhone(t)
+		ada.post(pushPath, p.subscription(true, object{"alerts": object{"status": true}})).has("alerts.status", true)
+		ada.post(accounts+bob.id+"/follow", object{"notify": true})
+		bob.publish("news")
+		p.next()
+	})
+
 	t.Run("alerts and policy select, failures are repeated, and a dead subscription goes", func(t *testing.T) {
 		ada, bob, eve, p := c.signUp(t, "ada"), c.signUp(t, "bob"), c.signUp(t, "eve"), newPhone(t)
 		ada.post("/api/v1/accounts/"+bob.id+"/follow", nil)

@@ -13,20 +13,13 @@ func (f *Front) unsupportedRoutes() {
 		{"trends/statuses", anyone, ""},
 		{"trends/links", anyone, ""},
 		{"timelines/link", anyone, ""},
-		{"accounts/{id}/endorsements", anyone, ""},
 		{"accounts/{id}/identity_proofs", anyone, ""},
 		{"announcements", member, "read:accounts"},
 		{"domain_blocks", member, "read:blocks"},
-		{"endorsements", member, "read:accounts"},
 	} {
 		f.handle("GET /api/v1/"+r.path, r.need, r.scope, func(*call) (any, error) { return none{}, nil })
 	}
 	for _, r := range []struct{ method, path, scope, what string }{
-		{"POST", "accounts/{id}/endorse", "write:accounts", "endorsements"},
-		{"POST", "accounts/{id}/unendorse", "write:accounts", "endorsements"},
-		{"POST", "accounts/{id}/pin", "write:accounts", "endorsements"},
-		{"POST", "accounts/{id}/unpin", "write:accounts", "endorsements"},
-		{"POST", "accounts/{id}/note", "write:accounts", "private notes on accounts"},
 		{"POST", "announcements/{id}/dismiss", "write:accounts", "announcements"},
 		{"PUT", "announcements/{id}/reactions/{name}", "write:favourites", "announcements"},
 		{"DELETE", "announcements/{id}/reactions/{name}", "write:favourites", "announcements"},
@@ -36,7 +29,6 @@ func (f *Front) unsupportedRoutes() {
 		{"PUT", "statuses/{id}/interaction_policy", "write:statuses", "limiting who may quote a post"},
 		{"POST", "statuses/{id}/quotes/{quote}/revoke", "write:statuses", "revoking quotes"},
 		{"POST", "statuses/{id}/translate", "write:statuses", "translation"},
-		{"DELETE", "suggestions/{id}", "write:accounts", "dismissing suggestions"},
 	} {
 		f.handle(r.method+" /api/v1/"+r.path, member, r.scope, func(*call) (any, error) { return nil, unsupported(r.what) })
 	}

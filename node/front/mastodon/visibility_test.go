@@ -57,6 +57,9 @@ var visibilityRules = []visibilityRule{
 	{theAuthor, "GET", "accounts/{id}/statuses", "pinned=true"},
 	{theAuthor, "GET", "accounts/{id}/statuses", "only_media=true"},
 	{theAuthor, "GET", "accounts/relationships, accounts/familiar_followers", "id[]=ID"},
+	{theAuthor, "GET", "accounts/{id}/endorsements, endorsements, accounts/relationships", "id[]=ID&with_suspended=true"},
+	{theAuthor, "POST", "accounts/{id}/endorse, accounts/{id}/unendorse, accounts/{id}/pin, accounts/{id}/unpin, accounts/{id}/note", ""},
+	{theAuthor, "DELETE", "suggestions/{id}", ""},
 	{theAuthor, "POST", "accounts/{id}/follow, accounts/{id}/unfollow, accounts/{id}/block, accounts/{id}/unblock, accounts/{id}/mute, accounts/{id}/unmute", ""},
 	{theAuthor, "POST", "accounts/{id}/remove_from_followers, follow_requests/{id}/authorize, follow_requests/{id}/reject", ""},
 	{theTag, "GET", "timelines/tag/{tag}, tags/{id}, /.well-known/webfinger, /api/v2/search, accounts/search, accounts/lookup", "q=ID&acct=ID&resource=ID"},
@@ -83,13 +86,13 @@ var visibilityRules = []visibilityRule{
 	{nothing, "DELETE", "profile/avatar, profile/header, push/subscription", ""},
 
 	// These have the same reply for everyone.
-	{nothing, "GET", "custom_emojis, announcements, domain_blocks, endorsements, trends/statuses, trends/links, timelines/link", ""},
-	{nothing, "GET", "accounts/{id}/endorsements, accounts/{id}/identity_proofs, peers/search, instance/peers, instance/domain_blocks", ""},
+	{nothing, "GET", "custom_emojis, announcements, domain_blocks, trends/statuses, trends/links, timelines/link", ""},
+	{nothing, "GET", "accounts/{id}/identity_proofs, peers/search, instance/peers, instance/domain_blocks", ""},
 	{nothing, "GET", "instance/translation_languages, instance/privacy_policy, instance/terms_of_service, instance/terms_of_service/{date}", ""},
-	{nothing, "POST", "accounts/{id}/endorse, accounts/{id}/unendorse, accounts/{id}/pin, accounts/{id}/unpin, accounts/{id}/note, announcements/{id}/dismiss, collections", ""},
+	{nothing, "POST", "announcements/{id}/dismiss, collections", ""},
 	{nothing, "POST", "domain_blocks, statuses/{id}/translate, statuses/{id}/quotes/{quote}/revoke", ""},
 	{nothing, "PUT", "announcements/{id}/reactions/{name}, statuses/{id}/interaction_policy", ""},
-	{nothing, "DELETE", "announcements/{id}/reactions/{name}, domain_blocks, suggestions/{id}", ""},
+	{nothing, "DELETE", "announcements/{id}/reactions/{name}, domain_blocks", ""},
 
 	// The tests of OAuth and of streaming cover these.
 	{elsewhere, "GET", "/oauth/authorize, streaming, streaming/{stream...}", ""},
@@ -176,6 +179,10 @@ func makeSecrets(t *testing.T) *secrets {
 	add("upload", false, "", upload)
 	add("scheduled", false, "", func(mark string) string { return ada.publish(mark, "scheduled_at", time.Now().Add(time.Hour)) })
 	add("list", false, "", func(mark string) string { return ada.post("/api/v1/lists", object{"title": mark}).at("id") })
+	add("note", false, "", func(mark string) string {
+		ada.post(accounts+follower.id+"/note", object{"comment": mark})
+		return social.NewID(0, time.Now()) // a note has no id
+	})
 	var made reply
 	filter := add("filter", false, "", func(mark string) string {
 		made = ada.post("/api/v2/filters", object{"title": mark, "context": []string{"home"}, "keywords_attributes": []object{{"keyword": mark}}})

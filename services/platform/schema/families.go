@@ -133,6 +133,18 @@ const (
 	FamilyPaused         store.Family = 141
 	FamilyPausedFollower store.Family = 142
 
+	// An account's settings for another.
+	FamilySubscribed          store.Family = 175
+	FamilySubscriber          store.Family = 176
+	FamilyPosted              store.Family = 177
+	FamilyHiddenReposts       store.Family = 178
+	FamilyFollowedLanguages   store.Family = 179
+	FamilyFeaturedAccount     store.Family = 180
+	FamilyAccountNote         store.Family = 181
+	FamilyNotedBy             store.Family = 182
+	FamilyDismissedSuggestion store.Family = 183
+	FamilyDismissedBy         store.Family = 184
+
 	// Backups.
 	FamilyRestored store.Family = 120
 )
@@ -192,6 +204,20 @@ var kinds = [256]Kind{
 	FamilyBlockedBy: {"blocks by others", "user/blocker", reverseOf(FamilyBlock), withAccount, leader, notExported, private, 1},
 	FamilyMute:      {"mutes", "user/muted", source, withAccount, leader, imported, private, 1},
 	FamilyMutedBy:   {"mutes by others", "user/muter", reverseOf(FamilyMute), withAccount, leader, notExported, private, 1},
+
+	// The options of a follow, which are removed with it, and the posts of which a subscriber is notified.
+	FamilySubscribed:        {"subscriptions to posts", "user/followee", source, withAccount, leader, imported, private, 5},
+	FamilySubscriber:        {"subscribers", "user/follower", reverseOf(FamilySubscribed), withAccount, leader, notExported, private, 5},
+	FamilyPosted:            {"posts of subscriptions", "user/post", causedBy(FamilyAuthorPost, FamilySubscriber), withPost, leader, notExported, private, 5},
+	FamilyHiddenReposts:     {"hidden reposts", "user/followee", source, withAccount, leader, imported, private, 5},
+	FamilyFollowedLanguages: {"followed languages", "user/followee", source, withAccount, leader, imported, private, 5},
+	FamilyFeaturedAccount:   {"featured accounts", "user/followee", source, withAccount, leader, imported, plain, 5},
+
+	// Private notes and dismissed suggestions. The reverse index rows serve only account deletion.
+	FamilyAccountNote:         {"notes on accounts", "user/other", source, withAccount, leader, imported, private, 5},
+	FamilyNotedBy:             {"notes by others", "user/other", reverseOf(FamilyAccountNote), withAccount, leader, notExported, private, 5},
+	FamilyDismissedSuggestion: {"dismissed suggestions", "user/other", source, withAccount, leader, imported, private, 5},
+	FamilyDismissedBy:         {"dismissals by others", "user/other", reverseOf(FamilyDismissedSuggestion), withAccount, leader, notExported, private, 5},
 
 	// Posts and their indexes.
 	FamilyPost:         {"post", "post", source, withPost, nobody, imported, indexed, 1},

@@ -71,6 +71,15 @@ const FieldSince uint8 = 1
 // FieldSpelling is a featured hashtag as its account wrote it.
 const FieldSpelling uint8 = 1
 
+// FieldFiltersFollows marks a user row whose account has hidden reposts or languages of a followee at some time.
+const FieldFiltersFollows uint8 = 47
+
+// The fields of a mute row.
+const (
+	FieldMuteExpires       uint8 = 47
+	FieldKeepNotifications uint8 = 48
+)
+
 // FieldRepeated marks an idempotency row whose request was repeated.
 const FieldRepeated uint8 = 1
 
@@ -205,7 +214,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldUndiscoverable: "undiscoverable", FieldUnindexed: "unindexed", FieldPrivateFollows: "private follows", FieldBot: "bot",
 		FieldRole: "role", FieldSilenced: "silenced", FieldSuspended: "suspended", FieldPending: "awaiting approval",
 		FieldDefaultVisibility: "default visibility", FieldDefaultLanguage: "default language", FieldDefaultSensitive: "sensitive by default",
-		FieldFollowsTags: "follows hashtags",
+		FieldFollowsTags: "follows hashtags", FieldFiltersFollows: "filters follows",
 	},
 	FamilyCredential: {
 		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username",
@@ -215,6 +224,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyNotice:      {FieldNoticeAct: "act", FieldNoticeReason: "reason", FieldNoticePost: "post", FieldNoticeText: "excerpt"},
 	FamilyName:        {FieldClaimKey: "sign-up key"},
 	FamilyFollowing:   {FieldSince: "created at the source"},
+	FamilyMute:        {FieldMuteExpires: "expiry", FieldKeepNotifications: "keeps notifications"},
 	FamilyLiked:       {FieldSince: "created at the source"},
 	FamilyFeaturedTag: {FieldSpelling: "spelling"},
 	FamilyLogIn:       {FieldExpires: "expiry"},

@@ -35,6 +35,7 @@ func Cached(f store.Family) bool {
 	switch f {
 	case FamilyUser, FamilyCredential, FamilyRevoked, FamilyGrant, FamilyName, FamilyFeaturedTag,
 		FamilyFollowing, FamilyFollower, FamilyApplied, FamilyApplicant, FamilyAgreed, FamilyAsked, FamilyBlock, FamilyBlockedBy, FamilyMute,
+		FamilySubscribed, FamilyPosted, FamilyHiddenReposts, FamilyFollowedLanguages, FamilyFeaturedAccount, FamilyAccountNote, FamilyDismissedSuggestion,
 		FamilyPost, FamilyAuthorPost, FamilyHome, FamilyHomeState, FamilyMerged, FamilyTagged, FamilyFollowedTag, FamilyMentioned, FamilyPinned,
 		FamilyLiked, FamilyLike, FamilyReposted, FamilyRepost, FamilyBookmarked, FamilyReply, FamilyUncounted, FamilyDiscounted, FamilyVote,
 		FamilyNotification, FamilyNotificationRead, FamilyNotifyPreference, FamilyQuote, FamilyEdited, FamilyPollEnded, FamilyContentFilter, FamilyMutedThread:

@@ -138,6 +138,7 @@ var causeFamilies = map[social.NotificationKind]store.Family{
 	social.NotifyQuote:         FamilyQuote,
 	social.NotifyPoll:          FamilyPollEnded,
 	social.NotifyEdit:          FamilyEdited,
+	social.NotifyNewPost:       FamilyPosted,
 }
 
 // notificationCauses is the Origin of notifications.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -67,6 +68,40 @@ func Mute(muter, muted string) store.Key { return pair(FamilyMute, muter, muted)
 // MutedBy is the key of Mute's reverse index row on the muted user's side. It is never shown, and
 // is used to find the rows to remove with an account.
 func MutedBy(muted, muter string) store.Key { return pair(FamilyMutedBy, muted, muter) }
+
+// PutMute returns the mutation that writes a Mute row, replacing any earlier options.
+func PutMute(muter, muted string, o social.MuteOptions) store.Mutation {
+	m := store.Mutation{Key: Mute(muter, muted), Op: store.Put}
+	if o.ExpiresAt != nil {
+		m.Fields = append(m.Fields, Time(FieldMuteExpires, *o.ExpiresAt))
+	}
+	if o.KeepNotifications {
+		m.Fields = append(m.Fields, Flag(FieldKeepNotifications, true))
+	}
+	return m
+}
+
+// MuteOptions reads a Mute row.
+func MuteOptions(row crdt.Row) social.MuteOptions {
+	o := social.MuteOptions{KeepNotifications: IsSet(row, FieldKeepNotifications)}
+	if at := TimeOf(row, FieldMuteExpires); !at.IsZero() {
+		o.ExpiresAt = &at
+	}
+	return o
+}
+
+// IsMuting reports whether a Mute row exists and has not expired.
+func IsMuting(row crdt.Row, now time.Time) bool {
+	return row.Exists() && !MuteOptions(row).Expired(now)
+}
+
+// AccountNote is the key of a user's private note about another account. Its value is the text.
+func AccountNote(user, other string) store.Key { return pair(FamilyAccountNote, user, other) }
+
+// DismissedSuggestion is the key of an account that is no longer suggested to a user.
+func DismissedSuggestion(user, other string) store.Key {
+	return pair(FamilyDismissedSuggestion, user, other)
+}
 
 // Ending specifies what an action ends: the other user's agreement to be friends, or both that and
 // the other user's follow.

@@ -19,6 +19,7 @@ export const kinds = {
   quote: ['repost', 'quoted your post', 'Quotes'],
   poll: ['poll', 'A poll you voted in has ended', 'Poll results'],
   edit: ['write', 'edited a post you reposted', 'Edits of posts I reposted'],
+  new_post: ['write', 'published a post', 'Posts of accounts I get notified about'],
   follow: ['user', 'followed you', 'New followers'],
   follow_request: ['user', 'requested to follow you', 'Follow requests'],
   friend_request: ['user', 'sent you a friend request', 'Friend requests'],

@@ -1,7 +1,7 @@
 // Profiles, relationships, and lists of accounts.
 
-import { again, button, el, empty, many, number, say } from './dom.js';
-import { get, learn, part, post, put, viewer } from './api.js';
+import { again, area, ask, button, check, choice, el, empty, input, many, number, say } from './dom.js';
+import { call, get, learn, part, post, put, viewer } from './api.js';
 import { report } from './notices.js';
 import { menu } from './menus.js';
 import { card as postCard, meetAuthors } from './posts.js';
@@ -46,6 +46,27 @@ export function approval(user, done) {
   return el('div', { class: 'row answers' }, answer('Approve', true), answer('Decline', false));
 }
 
+const muteLengths = { 0: 'Until I unmute', 3600: '1 hour', 86400: '1 day', 604800: '7 days', 2592000: '30 days' };
+
+// settings returns the menu items for the viewer's settings for a user, to whom the relation is r. They call done after a change.
+function settings(user, r, done) {
+  const set = async (path, body) => { await call('PUT', `/v1/users/me/${path}/${part(user.id)}`, body); await done(); };
+  const dialog = (title, act, ...controls) => ask({ title, verb: 'Save' }, act, ...controls);
+  return [
+    r.following && [
+      button(r.notify ? 'Stop notifying me of posts' : 'Notify me of posts', () => set('following', { notify: !r.notify })),
+      button(r.hide_reposts ? 'Show reposts' : 'Hide reposts', () => set('following', { hide_reposts: !r.hide_reposts })),
+      button('Choose languages', () => dialog('Choose languages', (v) => set('following', { languages: v.languages?.match(/[^\s,]+/g) ?? [] }),
+        input('Languages', 'languages', { required: false, value: r.languages?.join(', ') ?? '' }, 'Codes such as en, de. Leave this empty to get posts in all languages.'))),
+      button(r.featured ? 'Stop featuring' : 'Feature on my profile', async () => { await put(`/v1/users/me/featured-accounts/${part(user.id)}`, !r.featured); await done(); }),
+    ],
+    button(r.note ? 'Edit note' : 'Add note', () => dialog('Private note', (v) => set('notes', { text: v.text ?? '' }), area('Note', 'text', { value: r.note ?? '' }, 'Only you see it.'))),
+    button('Mute with options', () => dialog('Mute with options',
+      (v) => set('mutes', { keep_notifications: 'keep' in v, expires_at: Number(v.seconds) ? new Date(Date.now() + v.seconds * 1000) : undefined }),
+      choice('Duration', 'seconds', muteLengths, '0'), check('Still notify me', { name: 'keep', checked: r.mute?.keep_notifications ?? false }))),
+  ];
+}
+
 async function relations(user) {
   const base = `/v1/users/${part(viewer().id)}`;
   const box = el('div', { class: 'row' });
@@ -64,13 +85,14 @@ async function relations(user) {
         el('a', { href: `#/user/${part(user.id)}/common` }, 'Mutual followers'),
         r.followed_by && act('Remove follower', 'followers', false),
         button('Report', () => report({ user: user.id })), viewer().role && el('a', { href: `#/moderation/user/${part(user.id)}` }, 'Moderate'),
-        act(r.muting ? 'Unmute' : 'Mute', 'mutes', !r.muting),
+        act(r.muting ? 'Unmute' : 'Mute', 'mutes', !r.muting), settings(user, r, draw),
         button(r.blocking ? 'Unblock' : 'Block', async () => {
           if (!r.blocking && !confirm(`Block @${user.username}? You will no longer follow each other or be friends.`)) return;
           await put(`${base}/blocks/${part(user.id)}`, !r.blocking);
           await draw();
         })),
-      r.followed_by ? el('span', { class: 'pill' }, 'Follows you') : '', r.muting ? el('span', { class: 'pill' }, 'Muted') : '', r.blocking ? el('span', { class: 'pill failing' }, 'Blocked') : '');
+      r.followed_by ? el('span', { class: 'pill' }, 'Follows you') : '', r.muting ? el('span', { class: 'pill' }, r.mute?.expires_at ? `Muted until ${new Date(r.mute.expires_at).toLocaleString()}` : 'Muted') : '',
+      r.blocking ? el('span', { class: 'pill failing' }, 'Blocked') : '', r.note ? el('p', { class: 'dim bio', id: 'note', dir: 'auto' }, 'Your note: ', r.note) : '');
   }
   await draw();
   return box;
@@ -101,9 +123,9 @@ export async function profile(ref, tab, tag) {
     user.bio && el('p', { class: 'bio', dir: 'auto' }, rich(user.bio)), fields(user),
     el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'Joined ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
     viewer()?.id === user.id ? el('div', { class: 'row' }, el('a', { class: 'button', href: '#/settings' }, 'Edit profile'), el('a', { class: 'button', href: '#/scheduled' }, 'Scheduled posts')) : viewer() && await relations(user));
-  const featured = (await get(`/v1/users/${part(user.id)}/featured-tags`)).items.map((t) => [`tagged/${part(t.tag)}`, `#${t.name}`]);
-  const tabs = el('nav', { class: 'tabs', 'aria-label': 'Posts' }, [['', 'Posts'], ['replies', 'Posts and replies'], ...featured].map(([name, label]) => el('a', { href: `${base}${name && `/${name}`}`, 'aria-current': name === (tag ? `tagged/${part(tag)}` : tab ?? '') ? 'page' : undefined }, label)));
-  const { items: pins } = await get(`/v1/users/${part(user.id)}/pins`);
+  const [tags, pins, featured] = await Promise.all(['featured-tags', 'pins', 'featured-accounts'].map(async (what) => (await get(`/v1/users/${part(user.id)}/${what}`)).items));
+  const tabs = el('nav', { class: 'tabs', 'aria-label': 'Posts' }, [['', 'Posts'], ['replies', 'Posts and replies'], ...tags.map((t) => [`tagged/${part(t.tag)}`, `#${t.name}`])].map(([name, label]) => el('a', { href: `${base}${name && `/${name}`}`, 'aria-current': name === (tag ? `tagged/${part(tag)}` : tab ?? '') ? 'page' : undefined }, label)));
+  if (featured.length) card.append(el('p', { class: 'row', id: 'featured' }, el('span', { class: 'dim' }, 'Featured accounts'), featured.map((u) => person(u))));
   await meetAuthors(pins);
   return { node: el('div', {}, card, pins.length > 0 && el('section', { class: 'feed', id: 'pins', 'aria-label': 'Pinned posts' }, pins.map((p) => postCard(p))), tabs, f.node), channels: [], refresh: f.refresh };
 }
@@ -135,11 +157,15 @@ export const muted = barred('Muted accounts', 'mutes', ['Mute', 'Unmute'], 'You 
 // suggestions returns some accounts that the viewer might follow.
 export function suggestions(most = 8) {
   const box = el('section', { class: 'suggestions' });
-  const show = (items) => box.replaceChildren(el('h2', {}, 'Who to follow'), items.length ? el('ul', { class: 'plain feed' }, items.map((u) => item(u, followButton))) : empty('No suggestions yet.'));
+  const dismissible = (u) => [followButton(u), button(['Dismiss', el('span', { class: 'visually-hidden' }, ` @${u.username}`)], async () => {
+    await put(`/v1/users/me/suggestions/${part(u.id)}`, false);
+    box.querySelector(`[data-id="${u.id}"]`).remove();
+  }, { class: 'quiet' })];
+  const show = (items, act = followButton) => box.replaceChildren(el('h2', {}, 'Who to follow'), items.length ? el('ul', { class: 'plain feed' }, items.map((u) => item(u, act))) : empty('No suggestions yet.'));
   async function load() {
     const base = `/v1/users/${part(viewer().id)}`;
     const { items } = await get(`${base}/suggestions?limit=${most}`);
-    if (items.length) return show(items.map((s) => s.user));
+    if (items.length) return show(items.map((s) => s.user), dismissible);
     const [all, mine] = await Promise.all([get('/v1/users?limit=40'), get(`${base}/following?limit=100`)]);
     const known = new Set([viewer().id, ...mine.items.map((u) => u.id)]);
     return show(all.items.filter((u) => !known.has(u.id) && !u.standing && !u.undiscoverable).slice(0, most));
