@@ -14,7 +14,7 @@ func (c *Client) Follow(ctx context.Context, ref, other string) error {
 
 // FollowWith makes the client's account follow another, and changes the options that patch names.
 func (c *Client) FollowWith(ctx context.Context, other string, patch FollowPatch) error {
-	return c.call(ctx, "PUT", relationPath(Me, "following", other), patch, nil)
+	return c.call(ctx, "PATCH", relationPath(Me, "following", other)+"/options", patch, nil)
 }
 
 // Unfollow ends a follow.
@@ -129,7 +129,7 @@ func (c *Client) MuteUser(ctx context.Context, ref, other string) error {
 
 // MuteUserWith makes the client's account mute another, and replaces the options of the mute.
 func (c *Client) MuteUserWith(ctx context.Context, other string, o MuteOptions) error {
-	return c.call(ctx, "PUT", relationPath(Me, "mutes", other), o, nil)
+	return c.call(ctx, "PUT", relationPath(Me, "mutes", other)+"/options", o, nil)
 }
 
 // UnmuteUser ends a mute.

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 
@@ -25,8 +24,9 @@ type RelationInput struct {
 
 func (a *api) followRoutes() {
 	tags := []string{"follows"}
-	relationSetting(a, "follow", "following", tags, "Follow an account, or send a follow request if it is locked",
-		"The optional body changes the options that it names, of a new or an existing follow. Options end with the follow.", a.Graph.FollowWith)
+	a.relationAction(http.MethodPut, "follow", "following", tags, "Follow an account, or send a follow request if it is locked", a.Graph.Follow)
+	relationSetting(a, http.MethodPatch, "set-follow-options", "following/{other}/options", tags, "Follow an account with options, or change them",
+		"Options that the body omits are unchanged. They apply to a follow request once it is approved, and end with the follow.", a.Graph.FollowWith)
 	a.relationAction(http.MethodDelete, "unfollow", "following", tags, "Unfollow an account, or withdraw your request", a.Graph.Unfollow)
 	a.privateRelation("follow-requests", tags, "List your pending follow requests", a.Graph.FollowRequests)
 	a.relationAction(http.MethodPut, "approve-follower", "follow-requests", tags, "Approve a follow request", a.Graph.Approve)
@@ -38,8 +38,8 @@ func (a *api) followRoutes() {
 	a.relationAction(http.MethodPut, "feature-account", "featured-accounts", tags, "Feature an account that you follow on your profile", a.Graph.Feature)
 	a.relationAction(http.MethodDelete, "unfeature-account", "featured-accounts", tags, "Stop featuring an account", a.Graph.Unfeature)
 	a.relationAction(http.MethodDelete, "dismiss-suggestion", "suggestions", tags, "Remove an account from your suggestions permanently", a.Graph.DismissSuggestion)
-	relationSetting(a, "set-account-note", "notes", tags, "Set your private note about an account",
-		"Only you see it, in your relationship with the account. Without a body, the note is removed.",
+	relationSetting(a, http.MethodPut, "set-account-note", "notes/{other}", tags, "Set your private note about an account",
+		"Only you see it, in your relationship with the account.",
 		func(ctx context.Context, who social.Identity, ref, other string, note social.AccountNote) error {
 			return a.Graph.SetNote(ctx, who, ref, other, note.Text)
 		})
@@ -86,16 +86,16 @@ func (a *api) relationAction(method, id, how string, tags []string, summary stri
 	})
 }
 
-// relationSetting is like relationAction, for a PUT with an optional body.
-func relationSetting[B any](a *api, id, how string, tags []string, summary, description string, do func(ctx context.Context, who social.Identity, ref, other string, body B) error) {
+// relationSetting is like relationAction, for an operation with a body.
+func relationSetting[B any](a *api, method, id, path string, tags []string, summary, description string, do func(ctx context.Context, who social.Identity, ref, other string, body B) error) {
 	register(a, account, huma.Operation{
-		OperationID: id, Method: http.MethodPut, Path: "/v1/users/{user}/" + how + "/{other}", Tags: tags,
+		OperationID: id, Method: method, Path: "/v1/users/{user}/" + path, Tags: tags,
 		Summary: summary, Description: description, DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *struct {
 		PairInput
-		Body *B
+		Body B
 	}) (*struct{}, error) {
-		return nil, do(ctx, viewer(ctx), in.User, in.Other, *cmp.Or(in.Body, new(B)))
+		return nil, do(ctx, viewer(ctx), in.User, in.Other, in.Body)
 	})
 }
 
@@ -174,8 +174,9 @@ func (a *api) blockRoutes() {
 	tags := []string{"blocks"}
 	a.relationAction(http.MethodPut, "block", "blocks", tags, "Block an account: remove follows and friendship, and hide each other's posts", a.Graph.Block)
 	a.relationAction(http.MethodDelete, "unblock", "blocks", tags, "Unblock an account; follows and friendship are not restored", a.Graph.Unblock)
-	relationSetting(a, "mute", "mutes", tags, "Mute an account: hide it from your timelines, notifications, searches, streams and threads",
-		"The optional body limits the mute. Muting again replaces these options.", a.Graph.MuteWith)
+	a.relationAction(http.MethodPut, "mute", "mutes", tags, "Mute an account: hide it from your timelines, notifications, searches, streams and threads", a.Graph.Mute)
+	relationSetting(a, http.MethodPut, "set-mute-options", "mutes/{other}/options", tags, "Mute an account for a while, or except for its notifications",
+		"Muting again, with or without options, replaces them.", a.Graph.MuteWith)
 	a.relationAction(http.MethodDelete, "unmute", "mutes", tags, "Unmute an account", a.Graph.Unmute)
 	a.privateRelation("blocks", tags, "List the accounts that you block", a.Graph.Blocks)
 	a.privateRelation("mutes", tags, "List the accounts that you mute", a.Graph.Mutes)

@@ -50,19 +50,21 @@ const muteLengths = { 0: 'Until I unmute', 3600: '1 hour', 86400: '1 day', 60480
 
 // settings returns the menu items for the viewer's settings for a user, to whom the relation is r. They call done after a change.
 function settings(user, r, done) {
-  const set = async (path, body) => { await call('PUT', `/v1/users/me/${path}/${part(user.id)}`, body); await done(); };
+  const id = part(user.id);
+  const set = async (method, path, body) => { await call(method, `/v1/users/me/${path}`, body); await done(); };
+  const follow = (options) => set('PATCH', `following/${id}/options`, options);
   const dialog = (title, act, ...controls) => ask({ title, verb: 'Save' }, act, ...controls);
   return [
     r.following && [
-      button(r.notify ? 'Stop notifying me of posts' : 'Notify me of posts', () => set('following', { notify: !r.notify })),
-      button(r.hide_reposts ? 'Show reposts' : 'Hide reposts', () => set('following', { hide_reposts: !r.hide_reposts })),
-      button('Choose languages', () => dialog('Choose languages', (v) => set('following', { languages: v.languages?.match(/[^\s,]+/g) ?? [] }),
+      button(r.notify ? 'Stop notifying me of posts' : 'Notify me of posts', () => follow({ notify: !r.notify })),
+      button(r.hide_reposts ? 'Show reposts' : 'Hide reposts', () => follow({ hide_reposts: !r.hide_reposts })),
+      button('Choose languages', () => dialog('Choose languages', (v) => follow({ languages: v.languages?.match(/[^\s,]+/g) ?? [] }),
         input('Languages', 'languages', { required: false, value: r.languages?.join(', ') ?? '' }, 'Codes such as en, de. Leave this empty to get posts in all languages.'))),
-      button(r.featured ? 'Stop featuring' : 'Feature on my profile', async () => { await put(`/v1/users/me/featured-accounts/${part(user.id)}`, !r.featured); await done(); }),
+      button(r.featured ? 'Stop featuring' : 'Feature on my profile', () => set(r.featured ? 'DELETE' : 'PUT', `featured-accounts/${id}`)),
     ],
-    button(r.note ? 'Edit note' : 'Add note', () => dialog('Private note', (v) => set('notes', { text: v.text ?? '' }), area('Note', 'text', { value: r.note ?? '' }, 'Only you see it.'))),
+    button(r.note ? 'Edit note' : 'Add note', () => dialog('Private note', (v) => set('PUT', `notes/${id}`, { text: v.text ?? '' }), area('Note', 'text', { value: r.note ?? '' }, 'Only you see it.'))),
     button('Mute with options', () => dialog('Mute with options',
-      (v) => set('mutes', { keep_notifications: 'keep' in v, expires_at: Number(v.seconds) ? new Date(Date.now() + v.seconds * 1000) : undefined }),
+      (v) => set('PUT', `mutes/${id}/options`, { keep_notifications: 'keep' in v, expires_at: Number(v.seconds) ? new Date(Date.now() + v.seconds * 1000) : undefined }),
       choice('Duration', 'seconds', muteLengths, '0'), check('Still notify me', { name: 'keep', checked: r.mute?.keep_notifications ?? false }))),
   ];
 }
