@@ -168,11 +168,11 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("previews: %w", err)
 	}
-	inbox := notify.New(notify.Config{Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen, Now: n.deps.Now})
+	inbox := notify.New(notify.Config{Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen, HasOlderNode: n.hasOlderNode, Now: n.deps.Now})
 	listService := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
 	uploads := n.makeMedia(rules)
 	filterService := &filters.Service{Rows: n.store, Now: n.deps.Now}
-	archives := takeout.New(accounts, postService, relations, listService, filterService, uploads, n.deps.Now)
+	archives := takeout.New(accounts, postService, relations, listService, filterService, uploads, inbox, n.deps.Now)
 	moderators := &moderation.Service{
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Now: n.deps.Now,
 	}

@@ -78,6 +78,8 @@ var rules = map[string]rule{
 	"block": {user: others}, "unblock": {user: others}, "mute": {user: others}, "unmute": {user: others},
 
 	"list-notifications": {queries: []string{"", "?grouped=true"}}, "count-unread": {}, "read-notifications": {id: "hidden", body: `{"up_to":"{id}"}`},
+	"get-notification-policy": {}, "set-notification-policy": {body: `{"for_new_accounts":"accept"}`}, "list-filtered-notifications": {},
+	"list-notification-requests": {}, "accept-notification-request": {id: "hidden"}, "dismiss-notification-request": {id: "hidden"},
 	"get-notification-preferences": {}, "set-notification-preferences": {body: `{"like":"all"}`},
 	"list-channel": {}, "publish": {body: `{"channel":"nobody-listens","message":"x"}`},
 

@@ -255,6 +255,16 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			set, err2 := c.SetMarker(ctx, "home", postID)
 			return got(errors.Join(err1, err2), all.Home != nil && set.LastReadID == postID && w.refs[0] == "home")
 		},
+		"notification policy": func() error {
+			policy, err1 := c.NotificationPolicy(ctx)
+			set, err2 := c.SetNotificationPolicy(ctx, client.NotificationPolicy{NewAccounts: client.PolicyFilter})
+			_, err3 := c.FilteredNotifications(ctx, pageReq)
+			return got(errors.Join(err1, err2, err3), policy.NewAccounts == client.PolicyAccept && set.NewAccounts == client.PolicyFilter)
+		},
+		"notification requests": func() error {
+			p, err := c.NotificationRequests(ctx, pageReq)
+			return got(errors.Join(err, c.AcceptNotificationRequest(ctx, postID), c.DismissNotificationRequest(ctx, postID)), p.Items[0].From == alice && w.refs[0] == postID)
+		},
 		"dismissing": func() error {
 			return errors.Join(c.DismissNotification(ctx, postID), c.ClearNotifications(ctx), c.HideConversation(ctx, postID))
 		},

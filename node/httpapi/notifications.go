@@ -12,6 +12,7 @@ import (
 
 // Notifications manages notifications and channels.
 type Notifications interface {
+	NotificationPolicies
 	List(ctx context.Context, who social.Identity, grouped bool, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error)
 	Unread(ctx context.Context, who social.Identity) (int, error)
 	Read(ctx context.Context, who social.Identity, upTo string) error
@@ -82,6 +83,7 @@ func (a *api) notificationRoutes() {
 	})
 	a.markerRoutes(tags)
 	a.preferenceRoutes(tags)
+	a.notificationPolicyRoutes(tags)
 	a.channelRoutes()
 }
 

@@ -49,6 +49,25 @@ func (f fakeNotifications) Preferences(ctx context.Context, who social.Identity)
 func (f fakeNotifications) Prefer(ctx context.Context, who social.Identity, change social.NotificationPreferences) (social.NotificationPreferences, error) {
 	return change, f.write(ctx, who)
 }
+func (f fakeNotifications) Policy(ctx context.Context, who social.Identity) (social.NotificationPolicy, error) {
+	return social.DefaultNotificationPolicy(), f.do(ctx, who, social.PageRequest{})
+}
+func (f fakeNotifications) SetPolicy(ctx context.Context, who social.Identity, change social.NotificationPolicy) (social.NotificationPolicy, error) {
+	return change, f.write(ctx, who)
+}
+func (f fakeNotifications) Find(ctx context.Context, who social.Identity, _ social.NotificationQuery, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error) {
+	return f.List(ctx, who, false, pageReq)
+}
+func (f fakeNotifications) Requests(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.NotificationRequest], error) {
+	request := social.NotificationRequest{ID: postID, From: alice, Count: 1, LastPost: &hello, CreatedAt: madeAt, UpdatedAt: madeAt}
+	return social.Page[social.NotificationRequest]{Items: []social.NotificationRequest{request}, Next: "more"}, f.do(ctx, who, pageReq)
+}
+func (f fakeNotifications) AcceptRequests(ctx context.Context, who social.Identity, ids ...string) error {
+	return f.recordRefs(ids...).write(ctx, who)
+}
+func (f fakeNotifications) DismissRequests(ctx context.Context, who social.Identity, ids ...string) error {
+	return f.recordRefs(ids...).write(ctx, who)
+}
 func (f fakeNotifications) Publish(ctx context.Context, who social.Identity, in social.NewChannelMessage) (social.ChannelMessage, error) {
 	m := social.ChannelMessage{ID: postID, Channel: in.Channel, Author: who.User, Message: in.Message + in.Key, CreatedAt: madeAt}
 	return m, f.write(ctx, who)

@@ -149,6 +149,7 @@ var bodies = map[string]any{
 	"read-notifications":           client.ReadUpTo{UpTo: postID},
 	"publish":                      client.NewMessage{Channel: "news", Message: "hello"},
 	"set-notification-preferences": social.NotificationPreferences{Like: social.NotifyOff},
+	"set-notification-policy":      social.NotificationPolicy{NewAccounts: social.PolicyFilter},
 	"create-access-key":            client.NewAccessKey{Description: "laptop"},
 	"acknowledge-changes":          client.Acknowledged{Cursor: "A"},
 	"create-application-key":       social.NewApplicationKey{Application: "warehouse"},

@@ -50,8 +50,10 @@ var scopeOperations = map[social.Scope]string{
 	"read:search":         "search",
 	"write:reports":       "report appeal",
 
-	"read:notifications": "list-notifications count-unread get-notification-preferences list-channels list-channel list-channel-members",
+	"read:notifications": `list-notifications count-unread get-notification-preferences list-channels list-channel list-channel-members
+		get-notification-policy list-filtered-notifications list-notification-requests`,
 	"write:notifications": `read-notifications dismiss-notification clear-notifications set-notification-preferences
+		set-notification-policy accept-notification-request dismiss-notification-request
 		publish create-channel delete-channel add-channel-member remove-channel-member`,
 
 	"admin:read":          "list-actions list-filters",

@@ -91,8 +91,9 @@ const chunk = 100
 type entry struct {
 	id string
 	schema.DirectEntry
-	post   *social.Post
-	unread bool
+	post     *social.Post
+	unread   bool
+	filtered bool // by the user's notification policy
 }
 
 func (s *Service) scan(ctx context.Context, who social.Identity, after string, older bool, limit int) ([]entry, error) {
@@ -105,7 +106,7 @@ func (s *Service) scan(ctx context.Context, who social.Identity, after string, o
 		if all[i].DirectEntry, err = schema.DecodeDirect(r.Row); err != nil {
 			return nil, err
 		}
-		all[i].id = schema.Other(r.Key)
+		all[i].id, all[i].filtered = schema.Other(r.Key), schema.IsSet(r.Row, schema.FieldFiltered)
 	}
 	return all, nil
 }
@@ -122,9 +123,9 @@ type latest struct {
 // add processes more posts, newest first.
 func (l *latest) add(ctx context.Context, rows []entry, cursor string) error {
 	l.examined += len(rows)
-	rows = slices.DeleteFunc(slices.Clone(rows), func(e entry) bool { return l.seen[e.Conversation] })
-	if len(rows) == 0 {
-		return nil
+	rows, err := l.unfiltered(ctx, l.who, slices.DeleteFunc(slices.Clone(rows), func(e entry) bool { return l.seen[e.Conversation] }))
+	if err != nil || len(rows) == 0 {
+		return err
 	}
 	ids := make([]string, len(rows))
 	for i, e := range rows {

@@ -77,5 +77,26 @@ func (s *Service) received(ctx context.Context, who social.Identity) (ms []store
 			}
 		}
 	}
-	return ms, nil
+	return s.unlisted(ctx, ms)
+}
+
+// unlisted returns the mutations whose rows are missing. Putting an existing row would erase its fields.
+func (s *Service) unlisted(ctx context.Context, ms []store.Mutation) (missing []store.Mutation, _ error) {
+	if len(ms) == 0 {
+		return nil, nil
+	}
+	keys := make([]store.Key, len(ms))
+	for i, m := range ms {
+		keys[i] = m.Key
+	}
+	rows, err := schema.GetConfirmed(ctx, s.rows, keys...)
+	if err != nil {
+		return nil, fmt.Errorf("read %d direct posts: %w", len(keys), err)
+	}
+	for i, m := range ms {
+		if !rows[i].Exists() {
+			missing = append(missing, m)
+		}
+	}
+	return missing, nil
 }

@@ -110,6 +110,7 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 	w.write(schema.Set(schema.User(ann.User), schema.Flag(schema.FieldSilenced, true)), schema.ReachChanged(ann.User, schema.ReachStanding))
 	for _, k := range []store.Key{
 		schema.Grant(ann.User, notice.ID),
+		schema.NotificationPolicy(ann.User), schema.AcceptedSender(ann.User, bob.User), schema.AcceptedSender(bob.User, ann.User),
 		schema.Address(ann.User, "ann@example.org"), schema.RecoveryCode(ann.User, "code"), schema.Applied(ann.User, eve.User),
 		schema.Channel(ann.User, notice.ID), schema.ChannelMember(ann.User, notice.ID, bob.User),
 	} {

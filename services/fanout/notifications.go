@@ -66,7 +66,7 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 		return err
 	}
 	id := stored.ID(user, cause.At)
-	rows, err := d.rows.GetMany(d.reads, []store.Key{schema.Notification(user, id), schema.Restored(k.Slot)})
+	rows, err := d.rows.GetMany(d.reads, []store.Key{schema.Notification(user, id), schema.Restored(k.Slot), schema.NotificationPolicy(user)})
 	if err != nil {
 		return err
 	}
@@ -83,8 +83,8 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 	if social.NotificationInfo(stored.Kind).Recurs { // it replaces the previous one
 		err = d.removeNotifications(ctx, user, func(t schema.StoredNotification) bool { return t == stored && !rows[0].Exists() })
 	}
-	if err == nil {
-		err = d.add(ctx, schema.PutNotification(user, id, stored))
+	if err == nil && !rows[0].Exists() {
+		err = d.addNotification(ctx, user, stored, cause, schema.DecodeNotificationPolicy(rows[2]))
 	}
 	if err == nil {
 		err = d.hook(ctx, user, string(stored.Kind), id)

@@ -22,7 +22,7 @@ func (d *derivation) push(ctx context.Context, user string, kind social.Notifica
 		if err != nil {
 			return err
 		}
-		if !slices.Contains(s.Kinds, kind) || s.Policy == social.PushNone || social.TimeOf(notification).Before(social.TimeOf(s.ID)) {
+		if !s.Wants(kind) || s.Policy == social.PushNone || social.TimeOf(notification).Before(social.TimeOf(s.ID)) {
 			continue
 		}
 		job := schema.NewPushJob(user, schema.PushPayload{Token: schema.Other(e.Key), Notification: notification})

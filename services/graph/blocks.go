@@ -24,6 +24,11 @@ func (s *Service) Block(ctx context.Context, who social.Identity, ref, other str
 	if err != nil {
 		return err
 	}
+	forgotten, err := schema.ForgetSender(ctx, s.rows, user, id)
+	if err != nil {
+		return err
+	}
+	ms = append(ms, forgotten...)
 	block := store.Mutation{Key: schema.Block(user, id), Op: store.Put}
 	if len(ms) == 0 {
 		block.If = store.IfAbsent

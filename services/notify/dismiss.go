@@ -20,21 +20,34 @@ func (s *Service) Dismiss(ctx context.Context, who social.Identity, id string) e
 }
 
 // Clear dismisses all notifications of who or, if group is not empty, those with that group key.
+// Filtered ones stay, since who has not seen them.
 func (s *Service) Clear(ctx context.Context, who social.Identity, group string) error {
 	if err := loggedIn(who, "clear your notifications"); err != nil {
 		return err
 	}
-	rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, "", true, 2*social.MaxNotifications))
+	return s.dismissWhere(ctx, who, func(e entry) bool { return !e.filtered && (group == "" || groupKey(e) == group) })
+}
+
+// dismissWhere dismisses the notifications that match, including those that are hidden.
+func (s *Service) dismissWhere(ctx context.Context, who social.Identity, match func(entry) bool) error {
+	rows, err := schema.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) {
+		return s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, "", true, 2*social.MaxNotifications))
+	})
 	if err != nil {
 		return fmt.Errorf("read notifications of %s: %w", who.User, err)
 	}
-	var ids []string
-	for _, r := range rows {
-		e, err := newEntry(schema.Other(r.Key), r.Row, schema.ReadMark{})
-		if err != nil {
+	all := make([]entry, len(rows))
+	for i, r := range rows {
+		if all[i], err = newEntry(schema.Other(r.Key), r.Row, schema.ReadMark{}); err != nil {
 			return err
 		}
-		if !e.dismissed && (group == "" || groupKey(e) == group) {
+	}
+	if err := s.unfilterAccepted(ctx, who.User, all); err != nil {
+		return err
+	}
+	var ids []string
+	for _, e := range all {
+		if !e.dismissed && match(e) {
 			ids = append(ids, e.id)
 		}
 	}
@@ -44,7 +57,6 @@ func (s *Service) Clear(ctx context.Context, who social.Identity, group string) 
 // dismissedAtOnce is the batch size, which keeps a write well below store.MaxWrite.
 const dismissedAtOnce = 500
 
-// dismiss marks notifications instead of removing them, since fan-out would derive them again.
 func (s *Service) dismiss(ctx context.Context, who social.Identity, ids []string) error {
 	if len(ids) == 0 { // written anyway, so that the reply states the number of copies
 		ids = []string{"none"}
@@ -52,9 +64,7 @@ func (s *Service) dismiss(ctx context.Context, who social.Identity, ids []string
 	for some := range slices.Chunk(ids, dismissedAtOnce) {
 		var w store.Write
 		for _, id := range some {
-			w.Mutations = append(w.Mutations, store.Mutation{
-				Key: schema.Notification(who.User, id), Op: store.Update, Fields: []store.FieldValue{schema.Flag(schema.FieldDismissed, true)},
-			})
+			w.Mutations = append(w.Mutations, schema.Dismissal(schema.Notification(who.User, id)))
 		}
 		w.Serial = true // the first owner derives notifications, and so has them all
 		if _, err := s.rows.Write(ctx, w); err != nil {

@@ -17,6 +17,13 @@ type entry struct {
 	stored    schema.StoredNotification
 	read      bool
 	dismissed bool
+	filtered  bool // by the user's policy
+	admitted  bool // by the user's policy, although the actor was silenced
+}
+
+// showsOthersPost reports whether the notification shows a post that is not the user's own.
+func (e entry) showsOthersPost() bool {
+	return e.stored.Post != "" && e.stored.Post != e.stored.About()
 }
 
 // inbox returns the notifications of who, newest first: all, whose number is bounded, or
@@ -47,7 +54,10 @@ func (s *Service) inbox(ctx context.Context, who social.Identity, unreadOnly boo
 
 func newEntry(id string, row crdt.Row, mark schema.ReadMark) (entry, error) {
 	stored, err := schema.DecodeNotification(row)
-	return entry{id: id, stored: stored, read: mark.Has(id), dismissed: schema.IsSet(row, schema.FieldDismissed)}, err
+	return entry{
+		id: id, stored: stored, read: mark.Has(id), dismissed: schema.IsSet(row, schema.FieldDismissed),
+		filtered: schema.IsSet(row, schema.FieldFiltered), admitted: schema.IsSet(row, schema.FieldAdmitted),
+	}, err
 }
 
 // filter removes notifications that were dismissed or are of an unknown kind, whose cause is gone,
@@ -70,6 +80,12 @@ func (s *Service) filter(ctx context.Context, who social.Identity, all []entry) 
 	if err != nil {
 		return nil, err
 	}
+	stillHidden := hidden
+	if viewer := admitting(who, all); viewer.Admitted != "" {
+		if stillHidden, err = s.hidden(ctx, viewer, actors(all), s.relations.MutedNotifications); err != nil {
+			return nil, err
+		}
+	}
 	var shown []entry
 	for _, e := range all {
 		isCurrent, err := relatedRows.isCurrent(who.User, e)
@@ -77,13 +93,13 @@ func (s *Service) filter(ctx context.Context, who social.Identity, all []entry) 
 			return nil, err
 		}
 		from := *wanted.Of(e.stored.Kind)
-		if !isCurrent || hidden(e.stored.Actor) || from == social.NotifyOff ||
+		if !isCurrent || hidden(e.stored.Actor) && (!e.admitted || stillHidden(e.stored.Actor)) || from == social.NotifyOff ||
 			from == social.NotifyFollowing && e.stored.Actor != who.User && !relatedRows[schema.Following(who.User, e.stored.Actor)].Exists() {
 			continue
 		}
 		shown = append(shown, e)
 	}
-	return shown, nil
+	return shown, s.unfilterAccepted(ctx, who.User, shown)
 }
 
 // unmuted drops the notifications that came after who muted their thread.
@@ -91,11 +107,7 @@ func (s *Service) unmuted(ctx context.Context, who social.Identity, all []entry)
 	if len(all) == 0 {
 		return nil, nil
 	}
-	posts := make([]string, len(all))
-	for i, e := range all {
-		posts[i] = e.stored.Post
-	}
-	since, err := s.posts.MutedSince(ctx, who, posts)
+	since, err := s.posts.MutedSince(ctx, who, postsOf(all))
 	if err != nil || since == nil {
 		return all, err
 	}
@@ -108,12 +120,24 @@ func (s *Service) unmuted(ctx context.Context, who social.Identity, all []entry)
 	return kept, nil
 }
 
+// postsOf returns the post that each notification shows, "" for none.
+func postsOf(all []entry) []string {
+	posts := make([]string, len(all))
+	for i, e := range all {
+		posts[i] = e.stored.Post
+	}
+	return posts
+}
+
 // actors returns the distinct accounts that caused the notifications.
-func actors(all []entry) []string {
+func actors(all []entry) []string { return actorsWhere(all, func(entry) bool { return true }) }
+
+// actorsWhere is actors for the notifications that match.
+func actorsWhere(all []entry, match func(entry) bool) []string {
 	var ids []string
 	seen := map[string]bool{}
 	for _, e := range all {
-		if id := e.stored.Actor; id != "" && !seen[id] {
+		if id := e.stored.Actor; match(e) && id != "" && !seen[id] {
 			ids, seen[id] = append(ids, id), true
 		}
 	}

@@ -34,12 +34,12 @@ func groupKey(e entry) string {
 type items []item
 
 // scan returns the ids of up to limit items before or after an id.
-func (all items) scan(after string, older bool, limit int) []string {
+func (all items) scan(idOf func(item) string, after string, older bool, limit int) []string {
 	var ids []string
 	for i := range all {
-		id := all[i].id()
+		id := idOf(all[i])
 		if !older {
-			id = all[len(all)-1-i].id()
+			id = idOf(all[len(all)-1-i])
 		}
 		if beyond := after == "" || id != after && id < after == older; beyond && len(ids) < limit {
 			ids = append(ids, id)
@@ -49,16 +49,13 @@ func (all items) scan(after string, older bool, limit int) []string {
 }
 
 // of returns the items with ids that scan returned.
-func (all items) of(ids []string) items {
+func (all items) of(idOf func(item) string, ids []string) items {
 	found := make(items, len(ids))
 	for i, id := range ids {
-		found[i] = all[slices.IndexFunc(all, func(it item) bool { return it.id() == id })]
+		found[i] = all[slices.IndexFunc(all, func(it item) bool { return idOf(it) == id })]
 	}
 	return found
 }
-
-// singles returns one item per notification.
-func singles(all []entry) items { return selected(all, social.NotificationQuery{}) }
 
 // selected returns the items that a query selects from the notifications, newest first.
 func selected(all []entry, q social.NotificationQuery) items {
@@ -66,6 +63,9 @@ func selected(all []entry, q social.NotificationQuery) items {
 	at := map[string]int{}
 	for i, e := range all {
 		key := groupKey(e)
+		if !q.Filtered.Selects(e.filtered) {
+			continue
+		}
 		if q.Kinds != nil && !slices.Contains(q.Kinds, e.stored.Kind) || q.Actor != "" && q.Actor != e.stored.Actor || q.Group != "" && q.Group != key {
 			continue
 		}

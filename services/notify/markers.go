@@ -36,6 +36,16 @@ func marker(id string, row crdt.Row) *social.Marker {
 // Mark moves one of who's markers, and returns it. The marker of the home timeline moves in both
 // directions, and the latest move wins. That of notifications is set as by Read, and never moves back.
 func (s *Service) Mark(ctx context.Context, who social.Identity, timeline, id string) (social.Marker, error) {
+	return s.mark(ctx, who, timeline, id, false)
+}
+
+// MoveMarker is like Mark, except that the marker of notifications also moves back, which makes the
+// newer ones unread.
+func (s *Service) MoveMarker(ctx context.Context, who social.Identity, timeline, id string) (social.Marker, error) {
+	return s.mark(ctx, who, timeline, id, true)
+}
+
+func (s *Service) mark(ctx context.Context, who social.Identity, timeline, id string, rewind bool) (social.Marker, error) {
 	if err := loggedIn(who, "set your read markers"); err != nil {
 		return social.Marker{}, err
 	}
@@ -44,7 +54,7 @@ func (s *Service) Mark(ctx context.Context, who social.Identity, timeline, id st
 	}
 	switch timeline {
 	case social.NotificationsMarker:
-		return s.read(ctx, who, id)
+		return s.read(ctx, who, id, rewind)
 	case social.HomeMarker:
 		before, err := schema.GetConfirmed(ctx, s.rows, schema.HomeMarker(who.User))
 		if err != nil {

@@ -50,7 +50,7 @@ type Relations interface {
 	MutedNotifications(ctx context.Context, reader string, accounts []string) (map[string]bool, error)
 }
 
-// Config holds the dependencies of a Service. All but Screen and Now are required.
+// Config holds the dependencies of a Service. All but Screen, HasOlderNode and Now are required.
 type Config struct {
 	Rows      store.Rows
 	Posts     Posts
@@ -58,6 +58,8 @@ type Config struct {
 	Relations Relations
 	// Screen rejects texts that the community does not allow. Nil allows all.
 	Screen func(ctx context.Context, field string, texts ...string) error
+	// HasOlderNode reports whether a node of the previous release is in the cluster. Nil means none is.
+	HasOlderNode func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
@@ -70,6 +72,8 @@ type Service struct {
 	relations Relations
 	screen    func(ctx context.Context, field string, texts ...string) error
 	now       func() time.Time
+
+	hasOlderNode func() bool
 }
 
 // New returns a Service.
@@ -80,7 +84,10 @@ func New(cfg Config) *Service {
 	if cfg.Screen == nil {
 		cfg.Screen = func(context.Context, string, ...string) error { return nil }
 	}
-	return &Service{rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, now: cfg.Now}
+	if cfg.HasOlderNode == nil {
+		cfg.HasOlderNode = func() bool { return false }
+	}
+	return &Service{rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, now: cfg.Now, hasOlderNode: cfg.HasOlderNode}
 }
 
 func loggedIn(who social.Identity, to string) error {

@@ -37,12 +37,12 @@ func (s *Service) Read(ctx context.Context, who social.Identity, upTo string) er
 	if _, ok := social.SlotOf(upTo); !ok {
 		return social.InvalidField("up_to", "must be the id of a notification")
 	}
-	_, err := s.read(ctx, who, upTo)
+	_, err := s.read(ctx, who, upTo, false)
 	return err
 }
 
-// read implements Read, and returns the new marker.
-func (s *Service) read(ctx context.Context, who social.Identity, upTo string) (social.Marker, error) {
+// read implements Read, and returns the new marker. With rewind, notifications after upTo become unread.
+func (s *Service) read(ctx context.Context, who social.Identity, upTo string, rewind bool) (social.Marker, error) {
 	var mark schema.ReadMark
 	var markers []store.Entry
 	there, err := schema.Latest(ctx, func(ctx context.Context) (_ []store.Entry, err error) {
@@ -56,7 +56,7 @@ func (s *Service) read(ctx context.Context, who social.Identity, upTo string) (s
 	}
 	var read []string
 	for _, id := range schema.Others(there) {
-		if id <= upTo || mark.Has(id) {
+		if id <= upTo || !rewind && mark.Has(id) {
 			read = append(read, id)
 		}
 	}
@@ -65,7 +65,9 @@ func (s *Service) read(ctx context.Context, who social.Identity, upTo string) (s
 	}
 	m := social.Marker{LastReadID: upTo, Version: 1, UpdatedAt: s.now().UTC()}
 	for _, e := range markers {
-		m.LastReadID, m.Version = max(m.LastReadID, schema.Other(e.Key)), max(m.Version, schema.MarkerVersion(e.Row)+1)
+		if m.Version = max(m.Version, schema.MarkerVersion(e.Row)+1); !rewind {
+			m.LastReadID = max(m.LastReadID, schema.Other(e.Key))
+		}
 	}
 	if _, err = s.rows.Write(ctx, store.Write{Serial: true, Mutations: marking(who.User, m, read, markers)}); err != nil {
 		return m, fmt.Errorf("mark notifications of %s: %w", who.User, err)
@@ -84,13 +86,13 @@ func marking(user string, m social.Marker, read []string, markers []store.Entry)
 	return ms
 }
 
-// Unread counts the notifications that who has not read, up to social.MaxUnread.
+// Unread counts the notifications that who has not read, up to social.MaxUnread. Filtered ones never count.
 func (s *Service) Unread(ctx context.Context, who social.Identity) (int, error) {
-	return s.CountUnread(ctx, who, social.NotificationQuery{})
+	return s.CountUnread(ctx, who, social.NotificationQuery{}, social.MaxUnread)
 }
 
-// CountUnread is Unread for the notifications that q selects. A group counts once.
-func (s *Service) CountUnread(ctx context.Context, who social.Identity, q social.NotificationQuery) (int, error) {
+// CountUnread is Unread for the notifications that q selects, up to limit. A group counts once.
+func (s *Service) CountUnread(ctx context.Context, who social.Identity, q social.NotificationQuery, limit int) (int, error) {
 	if err := loggedIn(who, "see your notifications"); err != nil {
 		return 0, err
 	}
@@ -102,25 +104,25 @@ func (s *Service) CountUnread(ctx context.Context, who social.Identity, q social
 	for _, it := range selected(all, q) {
 		newest = append(newest, it.entries[0])
 	}
-	return s.unread(ctx, who, newest)
+	return s.unread(ctx, who, newest, limit)
 }
 
-// unread returns the number of unread notifications whose posts are visible.
-func (s *Service) unread(ctx context.Context, who social.Identity, all []entry) (int, error) {
-	n := 0
-	for len(all) > 0 && n < social.MaxUnread {
+// unread returns the number of unread notifications whose posts are visible, up to limit.
+func (s *Service) unread(ctx context.Context, who social.Identity, all []entry, limit int) (int, error) {
+	n, viewer := 0, admitting(who, all)
+	for len(all) > 0 && n < limit {
 		var posts []string
 		at := 0
-		for ; at < len(all) && n < social.MaxUnread && len(posts) < social.MaxUnread; at++ {
+		for ; at < len(all) && n < limit && len(posts) < social.MaxUnread; at++ {
 			switch e := all[at]; {
-			case e.read:
-			case e.stored.Post != "" && e.stored.Post != e.stored.About(): // not the user's own
+			case e.read || e.filtered:
+			case e.showsOthersPost():
 				posts = append(posts, e.stored.Post)
 			default:
 				n++
 			}
 		}
-		seen, err := s.posts.Seen(ctx, who, posts, notified)
+		seen, err := s.posts.Seen(ctx, viewer, posts, notified)
 		if err != nil {
 			return 0, err
 		}
@@ -131,5 +133,5 @@ func (s *Service) unread(ctx context.Context, who social.Identity, all []entry) 
 		}
 		all = all[at:]
 	}
-	return min(n, social.MaxUnread), nil
+	return min(n, limit), nil
 }

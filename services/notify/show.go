@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -39,42 +40,60 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 	items := selected(all, q)
 	page, err := schema.Timeline[shown]{
 		Scan: func(_ context.Context, after string, older bool, limit int) ([]string, error) {
-			return items.scan(after, older, limit), nil
+			return items.scan(item.id, after, older, limit), nil
 		},
 		Load: func(ctx context.Context, ids []string) ([]shown, error) {
-			return s.show(ctx, who, items.of(ids))
+			return s.show(ctx, who, items.of(item.id, ids))
 		},
 		Hidden: func(n shown) bool { return n.ID == "" },
 	}.Page(ctx, pageReq)
 	if err != nil {
 		return none, err
 	}
-	unread, err := s.unread(ctx, who, all)
+	unread, err := s.unread(ctx, who, all, social.MaxUnread)
 	return social.NotificationPage[*social.Post]{Page: page, Unread: unread}, err
 }
 
-// Get returns one of who's notifications, or NotFound. Absence is confirmed by a majority, since a
-// stream or a push message may announce it before all owners have it.
+// Get returns one of who's notifications, even if it is filtered, or NotFound. Absence is confirmed by
+// a majority, since a stream or a push message may announce it before all owners have it.
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (*social.Notification[*social.Post], error) {
-	none := social.Errorf(social.NotFound, "you have no notification %.40q", id)
-	if _, ok := social.SlotOf(id); !ok {
+	return s.GetBetween(ctx, who, id, id)
+}
+
+// maxBetween is the number of notifications that GetBetween considers.
+const maxBetween = 8
+
+// GetBetween is Get for a caller that knows only the start of the id. It returns the oldest
+// notification whose id is at least first and at most last.
+func (s *Service) GetBetween(ctx context.Context, who social.Identity, first, last string) (*social.Notification[*social.Post], error) {
+	none := social.Errorf(social.NotFound, "you have no notification %.40q", first)
+	if _, ok := social.SlotOf(first); !ok {
 		return nil, none
 	}
 	return schema.Confirm(ctx, func(ctx context.Context) (*shown, error) {
-		found, err := s.Notifications(ctx, who, []string{id})
-		switch {
-		case err != nil:
-			return nil, err
-		case found[0] == nil:
-			return nil, none
+		ids := []string{first}
+		if first != last {
+			rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, first, false, maxBetween))
+			if err != nil {
+				return nil, fmt.Errorf("read notifications of %s: %w", who.User, err)
+			}
+			ids = append(ids, slices.DeleteFunc(schema.Others(rows), func(id string) bool { return id > last })...)
 		}
-		return found[0], nil
+		found, err := s.byID(ctx, who, ids, social.WithFiltered)
+		if n := cmp.Or(found...); n != nil || err != nil {
+			return n, err
+		}
+		return nil, none
 	})
 }
 
 // Notifications returns notifications of who, ungrouped,
-// in the order of ids, with nil for one that is gone or hidden.
+// in the order of ids, with nil for one that is gone, hidden or filtered.
 func (s *Service) Notifications(ctx context.Context, who social.Identity, ids []string) ([]*social.Notification[*social.Post], error) {
+	return s.byID(ctx, who, ids, social.WithoutFiltered)
+}
+
+func (s *Service) byID(ctx context.Context, who social.Identity, ids []string, filtered social.FilteredSelection) ([]*shown, error) {
 	if err := loggedIn(who, "see your notifications"); err != nil {
 		return nil, err
 	}
@@ -89,7 +108,7 @@ func (s *Service) Notifications(ctx context.Context, who social.Identity, ids []
 	if all, err = s.filter(ctx, who, all); err != nil {
 		return nil, err
 	}
-	found, err := s.show(ctx, who, singles(all))
+	found, err := s.show(ctx, who, selected(all, social.NotificationQuery{Filtered: filtered}))
 	if err != nil {
 		return nil, err
 	}
@@ -97,8 +116,8 @@ func (s *Service) Notifications(ctx context.Context, who social.Identity, ids []
 }
 
 // Public returns notifications of a user in the order of ids, with nil for one that is gone or
-// refers to content that a visitor may not see. The user's mutes, blocks and read markers are
-// ignored.
+// refers to content that a visitor may not see. The user's mutes, blocks, policy and read markers
+// are ignored.
 func (s *Service) Public(ctx context.Context, user string, ids []string) ([]*social.Notification[*social.Post], error) {
 	all, err := s.entries(ctx, user, ids, schema.ReadMark{})
 	if err != nil {
@@ -115,11 +134,11 @@ func (s *Service) Public(ctx context.Context, user string, ids []string) ([]*soc
 		if err != nil {
 			return nil, err
 		}
-		if stands {
+		if e.filtered, e.admitted = false, false; stands {
 			public = append(public, e)
 		}
 	}
-	found, err := s.show(ctx, social.Identity{}, singles(public))
+	found, err := s.show(ctx, social.Identity{}, selected(public, social.NotificationQuery{}))
 	if err != nil {
 		return nil, err
 	}
@@ -173,6 +192,9 @@ func (s *Service) show(ctx context.Context, who social.Identity, all items) ([]s
 		if id := it.post(); id != "" {
 			ids = append(ids, id)
 		}
+		if e := it.entries[0]; e.admitted {
+			who.Admitted += e.stored.Actor + " "
+		}
 	}
 	posts, err := s.posts.Select(ctx, who, ids, notified)
 	if err != nil {
@@ -216,7 +238,7 @@ func (s *Service) actors(ctx context.Context, all items) (map[string]social.User
 func (it item) shown(users map[string]social.User, post *social.Post) shown {
 	n := shown{
 		ID: it.id(), Kind: it.entries[0].stored.Kind, GroupKey: it.key, Count: len(it.entries),
-		Post: post, CreatedAt: social.TimeOf(it.id()), Read: true,
+		Post: post, CreatedAt: social.TimeOf(it.id()), Read: true, Filtered: it.entries[0].filtered,
 	}
 	for _, e := range it.entries {
 		n.Read = n.Read && e.read

@@ -82,6 +82,9 @@ func (s *Service) Withheld(ctx context.Context, viewer social.Identity, ids []st
 		if a.standing == "" || ids[i] == viewer.User {
 			continue
 		}
+		if a.standing == social.Silenced && strings.Contains(viewer.Admitted, ids[i]) {
+			continue
+		}
 		withheld[ids[i]] = true
 		if a.standing == social.Silenced && !viewer.Anonymous() {
 			follows = append(follows, schema.Following(viewer.User, ids[i]))

@@ -100,6 +100,9 @@ func (s *Service) message(ctx context.Context, key store.Key, sub stored, notifi
 	if err != nil {
 		return Message{}, err
 	}
+	if n.Filtered {
+		return Message{}, social.Errorf(social.Forbidden, "the notification is filtered")
+	}
 	allowed, err := s.allows(ctx, sub.Policy, who.User, n.Actors[0].ID)
 	if err == nil && !allowed {
 		err = social.Errorf(social.Forbidden, "the policy of the subscription excludes the account")

@@ -17,6 +17,7 @@ type Notification[P any] struct {
 	Post      P                `json:"post,omitempty" doc:"The post that was liked, reposted or edited, that mentions, quotes or replies to you, or whose poll has ended."`
 	CreatedAt time.Time        `json:"created_at"`
 	Read      bool             `json:"read"`
+	Filtered  bool             `json:"filtered,omitempty" doc:"Whether your notification policy has set it aside."`
 }
 
 // NotificationDedupKey returns what a notification of one act, encoded as JSON, tells: its kind, who did it
@@ -45,12 +46,14 @@ type NotificationPage[P any] struct {
 	Unread int `json:"unread" doc:"The total number of unread notifications before grouping, up to 100."`
 }
 
-// NotificationQuery selects and groups notifications. The zero value selects all, one by one.
+// NotificationQuery selects and groups notifications. The zero value selects all that are not filtered, one by one.
 type NotificationQuery struct {
 	Kinds   []NotificationKind // if not nil, only these
 	Actor   string             // only those caused by the account with this id
 	Group   string             // only those with this group key
 	Grouped []NotificationKind // the kinds to combine, of those that have a Grouping
+
+	Filtered FilteredSelection
 }
 
 // The timelines that have a Marker.

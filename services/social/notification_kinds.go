@@ -53,7 +53,7 @@ var notificationKinds = [...]NotificationKindInfo{
 		preference: func(p *NotificationPreferences) *NotifyFrom { return &p.FriendRequest },
 	},
 	{
-		Kind: NotifyFriendAccept, Code: 7, Subject: SubjectAccount, Public: true,
+		Kind: NotifyFriendAccept, Code: 7, Subject: SubjectAccount, Public: true, Solicited: true,
 		preference: func(p *NotificationPreferences) *NotifyFrom { return &p.FriendAccept },
 	},
 	{

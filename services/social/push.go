@@ -1,5 +1,7 @@
 package social
 
+import "slices"
+
 // PushSubscription subscribes a device to an account's notifications through Web Push.
 type PushSubscription struct {
 	ID        string `json:"id"`
@@ -16,6 +18,11 @@ type PushSettings struct {
 	Kinds  []NotificationKind `json:"kinds"`
 	Alerts map[string]bool    `json:"alerts"` // the same in the app's terms
 	Policy string             `json:"policy"`
+}
+
+// Wants reports whether a kind is selected. Kinds lacks those that were added after the subscription was made.
+func (s PushSettings) Wants(kind NotificationKind) bool {
+	return slices.Contains(s.Kinds, kind) || s.Alerts[NotificationInfo(kind).MastodonType]
 }
 
 // The policies of a PushSubscription, which select notifications by their actor.

@@ -46,6 +46,9 @@ type Identity struct {
 	// Reviewing is set for a moderator who requests an account's posts or a single post. These are
 	// shown even if their author is silenced or suspended.
 	Reviewing bool
+	// Admitted holds the ids, separated by spaces, of silenced accounts that are shown as if the user followed
+	// them. It is set while notifications are read that the user's policy let through.
+	Admitted string
 }
 
 // Anonymous reports whether nobody is logged in.

@@ -76,6 +76,9 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 	if err := s.exportFilters(ctx, out, who); err != nil {
 		return err
 	}
+	if err := s.exportPolicy(ctx, out, who); err != nil {
+		return err
+	}
 	if err := out.line(endLine{typeEnd, out.lines}); err != nil {
 		return err
 	}

@@ -214,6 +214,10 @@ func (im *importer) importLine(ctx context.Context, b []byte) error {
 		return im.list(ctx, b)
 	case typeFilter:
 		return im.filter(ctx, b)
+	case typePolicy:
+		return im.policy(ctx, b)
+	case typeSender:
+		return im.acceptedSender(ctx, b)
 	case typeMember:
 		if queueLine(im, &im.pendingMembers, typeMember, b, func(l memberLine) member { return member{l.List, l.person} }) {
 			return im.flushMembers(ctx)

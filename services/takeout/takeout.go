@@ -96,11 +96,13 @@ type Service struct {
 	filters Filters
 	media   Media
 	now     func() time.Time
+
+	notifications Notifications
 }
 
 // New returns the service. Now is the wall clock.
-func New(users Users, posts Posts, graph Graph, lists Lists, filters Filters, media Media, now func() time.Time) *Service {
-	return &Service{users: users, posts: posts, graph: graph, lists: lists, filters: filters, media: media, now: now}
+func New(users Users, posts Posts, graph Graph, lists Lists, filters Filters, media Media, notifications Notifications, now func() time.Time) *Service {
+	return &Service{users: users, posts: posts, graph: graph, lists: lists, filters: filters, media: media, notifications: notifications, now: now}
 }
 
 // The types of lines, in file order.

@@ -15,6 +15,7 @@ import (
 	"grapevine/services/graph"
 	"grapevine/services/lists"
 	"grapevine/services/media"
+	"grapevine/services/notify"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
@@ -50,8 +51,12 @@ func newWorld(t *testing.T) *world {
 	w.graph = graph.New(graph.Config{Rows: w.rows, Users: w.users, Now: now})
 	w.lists = lists.New(lists.Config{Rows: w.rows, Users: w.users, Relations: w.graph, Now: now})
 	w.media = media.New(media.Config{Rows: w.rows, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}, Now: now}), Dir: t.TempDir()})
-	w.Service = takeout.New(w.users, w.posts, w.graph, w.lists, &filters.Service{Rows: w.rows, Now: now}, w.media, now)
+	w.Service = takeout.New(w.users, w.posts, w.graph, w.lists, &filters.Service{Rows: w.rows, Now: now}, w.media, w.inbox(), now)
 	return w
+}
+
+func (w *world) inbox() *notify.Service {
+	return notify.New(notify.Config{Rows: w.rows, Users: w.users})
 }
 
 func (w *world) must(err error) {
@@ -245,6 +250,9 @@ func TestImportCoversTheFamiliesDeclaredInSchema(t *testing.T) {
 	old.must(old.posts.MuteThread(t.Context(), ann, own.ID))
 	_, err = (&filters.Service{Rows: old.rows, Now: time.Now}).Create(t.Context(), ann, social.NewContentFilter{Title: "wine", Contexts: social.FilterContexts()})
 	old.must(err)
+	_, err = old.inbox().SetPolicy(t.Context(), ann, social.NotificationPolicy{NewAccounts: social.PolicyFilter})
+	old.must(err)
+	old.must(old.inbox().AcceptSenders(t.Context(), ann, bob.User))
 	w.at = old.at.Add(time.Hour)
 	for _, name := range []string{"bob", "cyd", "dan"} {
 		w.signUp(name)

@@ -50,6 +50,8 @@ func TestEveryViewIsAccessibleAtAllWidths(t *testing.T) {
 	ready := map[string]string{
 		"#/home": ".post .person", "#/public": ".post .person", "#/search": "#q", "#/notifications": "#notifications", "#/messages": ".foot .empty", "#/channel/lobby": "#message",
 		"#/lists": "#list-title", "#/user/@ada": ".profile", "#/tag/aloud": ".post .person", "#/menu": ".links", "#/settings": "#bio", "#/muted": ".foot .empty", "#/jobs": "#queues", "#/about": "#server", "#/jobs/work/dead": ".foot .empty",
+		"#/notifications/requests": "#policy",
+
 		"#/cluster": "#copies", "#/cluster/nodes": "table", "#/cluster/node/node-a": "#facts", "#/cluster/partitions": "#all", "#/cluster/traffic": ".spans", "#/cluster/explain": "#explain-id",
 	}
 	for _, theme := range []string{"light", "dark"} {

@@ -65,6 +65,7 @@ func TestPeople(t *testing.T) {
 		"markup that users write stays text":                            markup,
 		"names and hashtags are completed":                              completion,
 		"a friend request is accepted where it is announced":            friends,
+		"a filtered mention waits until its request is accepted":        notificationRequests,
 		"looking at notifications reads them":                           reading,
 		"blocked and muted accounts are listed":                         blocked,
 		"a profile has settings for its account":                        accountSettings,

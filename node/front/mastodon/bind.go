@@ -14,7 +14,7 @@ import (
 )
 
 // bind fills the struct that into points to from the request parameters, using its param tags.
-// Fields may be strings, booleans, integers, times and structs, and pointers to and slices of
+// Fields may be strings, booleans, integers, times and structs, and pointers to, maps and slices of
 // these. An absent or null parameter leaves its field unchanged, as does an empty one unless the
 // field is a string or a slice.
 func (c *call) bind(into any) error { return assign(reflect.ValueOf(into).Elem(), "", c.params) }
@@ -54,6 +54,8 @@ func assign(to reflect.Value, name string, value any) error {
 	switch {
 	case t.Kind() == reflect.Slice:
 		return assignList(to, name, value)
+	case t.Kind() == reflect.Map:
+		return assignMap(to, name, value)
 	case t.Kind() == reflect.Struct && t != reflect.TypeFor[time.Time]():
 		return assignObject(to, name, value)
 	}
@@ -82,6 +84,23 @@ func assignObject(to reflect.Value, name string, value any) error {
 		if err := assign(to.Field(i), path, inner); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// assignMap accepts an object whose members are not known in advance.
+func assignMap(to reflect.Value, name string, value any) error {
+	object, ok := value.(params)
+	if !ok {
+		return social.InvalidField(name, "must be an object")
+	}
+	to.Set(reflect.MakeMap(to.Type()))
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		element := reflect.New(to.Type().Elem()).Elem()
+		if err := assign(element, name+"["+key+"]", object[key]); err != nil {
+			return err
+		}
+		to.SetMapIndex(reflect.ValueOf(key), element)
 	}
 	return nil
 }

@@ -41,12 +41,18 @@ func (c *call) setMarkers() (any, error) {
 	if err := c.bind(&in); err != nil {
 		return nil, err
 	}
+	read := c.notificationID(in.Notifications.ID, true)
+	if read != in.Notifications.ID { // a number, whose notification may be gone
+		if n, err := c.findNotification(in.Notifications.ID); err == nil {
+			read = n.ID
+		}
+	}
 	set := map[string]social.Marker{}
-	for _, to := range [][2]string{{social.HomeMarker, in.Home.ID}, {social.NotificationsMarker, c.notificationID(in.Notifications.ID, true)}} {
+	for _, to := range [][2]string{{social.HomeMarker, in.Home.ID}, {social.NotificationsMarker, read}} {
 		if to[1] == "" {
 			continue
 		}
-		m, err := c.f.Notifications.Mark(c.ctx, c.who, to[0], to[1])
+		m, err := c.f.Notifications.MoveMarker(c.ctx, c.who, to[0], to[1])
 		if err != nil {
 			return nil, err
 		}

@@ -1,7 +1,9 @@
 package mastodon
 
 import (
+	"cmp"
 	"encoding/binary"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,9 +17,31 @@ import (
 // groupedNotifications is Mastodon's GroupedNotificationsResults.
 type groupedNotifications struct {
 	Accounts []*account          `json:"accounts"`
-	Partial  none                `json:"partial_accounts"` // all accounts are complete
+	Partial  []partialAccount    `json:"partial_accounts"`
 	Statuses []*status           `json:"statuses"`
 	Groups   []notificationGroup `json:"notification_groups"`
+}
+
+// partialAccount is Mastodon's PartialAccountWithAvatar.
+type partialAccount struct {
+	ID           string `json:"id"`
+	Acct         string `json:"acct"`
+	URL          string `json:"url"`
+	Avatar       string `json:"avatar"`
+	AvatarStatic string `json:"avatar_static"`
+	Locked       bool   `json:"locked"`
+	Bot          bool   `json:"bot"`
+}
+
+// shortenAccounts moves the accounts that are not the first of any group to Partial.
+func (all *groupedNotifications) shortenAccounts() {
+	all.Accounts = slices.DeleteFunc(all.Accounts, func(a *account) bool {
+		partial := !slices.ContainsFunc(all.Groups, func(g notificationGroup) bool { return g.AccountIDs[0] == a.ID })
+		if partial {
+			all.Partial = append(all.Partial, partialAccount{a.ID, a.Acct, a.URL, a.Avatar, a.AvatarStatic, a.Locked, a.Bot})
+		}
+		return partial
+	})
 }
 
 // notificationGroup is Mastodon's NotificationGroup. A group is never split across pages: it has
@@ -32,6 +56,7 @@ type notificationGroup struct {
 	Latest     time.Time `json:"latest_page_notification_at"`
 	AccountIDs []string  `json:"sample_account_ids"`
 	StatusID   string    `json:"status_id,omitzero"`
+	Fallback   *fallback `json:"fallback,omitzero"`
 }
 
 // ungrouped is the prefix of the group key of an ungrouped notification. The notification's id
@@ -70,7 +95,15 @@ func (f *Front) notificationGroupRoutes() {
 				page[i].GroupKey = ""
 			}
 		}
-		return c.notificationGroups(page)
+		all, err := c.notificationGroups(page)
+		switch c.param("expand_accounts") {
+		case "", "full":
+		case "partial_avatars":
+			all.shortenAccounts()
+		default:
+			return nil, social.InvalidField("expand_accounts", "must be full or partial_avatars")
+		}
+		return all, err
 	})
 	f.handle("GET /api/v2/notifications/unread_count", member, "read:notifications", func(c *call) (any, error) { return c.unreadCount(true) })
 	f.handle("GET /api/v2/notifications/{id}", member, "read:notifications", func(c *call) (any, error) {
@@ -97,7 +130,7 @@ func (f *Front) notificationGroupRoutes() {
 	f.handle("POST /api/v2/notifications/{id}/dismiss", member, "write:notifications", func(c *call) (any, error) {
 		key, id := c.group()
 		if key == "" {
-			return nil, f.Notifications.Dismiss(c.ctx, c.who, id)
+			return nil, c.dismissNotification(id)
 		}
 		return nil, f.Notifications.Clear(c.ctx, c.who, key)
 	})
@@ -110,7 +143,7 @@ func (c *call) findGroup(grouped []social.NotificationKind) ([]inboxItem, error)
 	if key != "" {
 		return c.findNotifications(social.NotificationQuery{Group: key, Grouped: grouped})
 	}
-	e, err := c.f.Notifications.Get(c.ctx, c.who, id)
+	e, err := c.findNotification(id)
 	if err != nil {
 		return nil, err
 	}
@@ -119,8 +152,9 @@ func (c *call) findGroup(grouped []social.NotificationKind) ([]inboxItem, error)
 }
 
 func (c *call) notificationGroups(items []inboxItem) (all groupedNotifications, _ error) {
+	var supported supportedTypes
 	people, err := c.peopleOf(items)
-	if err != nil {
+	if err = cmp.Or(err, c.bind(&supported)); err != nil {
 		return all, err
 	}
 	for _, e := range items {
@@ -130,6 +164,7 @@ func (c *call) notificationGroups(items []inboxItem) (all groupedNotifications, 
 		}
 		g := notificationGroup{
 			Key: n.GroupKey, Count: e.Count, Type: n.Type, MostRecent: notificationNumber(e.ID), PageMinID: e.ID, PageMaxID: e.ID, Latest: e.CreatedAt,
+			Fallback: supported.fallback(e),
 		}
 		for _, u := range e.Actors {
 			a := c.renderAccount(people[u.ID])
@@ -150,9 +185,9 @@ func (c *call) notificationGroups(items []inboxItem) (all groupedNotifications, 
 	return all, nil
 }
 
-// Apps decode most_recent_notification_id as an integer, and send it back as a marker or as the bound of
-// a page. So a notification also has a number: the time of its id, and the first numberBits bits after
-// the slot. It sorts like the id within an inbox, and is exact in JavaScript.
+// Apps decode most_recent_notification_id and the notification_id of a push message as integers, and send
+// them back in place of an id. So a notification also has a number: the time of its id, and the first
+// numberBits bits after the slot. It sorts like the id within an inbox, and is exact in JavaScript.
 const numberBits = 11
 
 func notificationNumber(id string) uint64 {
@@ -163,8 +198,8 @@ func notificationNumber(id string) uint64 {
 // notificationID turns the number of a notification into the first or the last id that has this number.
 // It returns anything else unchanged.
 func (c *call) notificationID(s string, last bool) string {
-	number, err := strconv.ParseUint(s, 10, 48+numberBits)
-	if err != nil || len(s) == len(firstID) {
+	number, err := strconv.ParseUint(s, 10, 48+numberBits) // a greater one becomes the greatest
+	if errors.Is(err, strconv.ErrSyntax) || len(s) >= len(firstID) {
 		return s
 	}
 	var u ulid.ULID

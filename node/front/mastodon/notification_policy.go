@@ -1,82 +1,87 @@
 package mastodon
 
-import (
-	"maps"
-	"slices"
+import "grapevine/services/social"
 
-	"grapevine/services/social"
-)
-
-// In Mastodon's notification policy, for_not_following is derived from the preferences. The other
-// members are fixed. Nothing is held for review, so there are never any notification requests.
-const (
-	policyAccept = "accept"
-	policyDrop   = "drop"
-)
-
-var fixedPolicy = map[string]string{
-	"for_not_followers": policyAccept, "for_new_accounts": policyAccept, "for_private_mentions": policyAccept, "for_limited_accounts": policyDrop,
+// notificationPolicy is Mastodon's NotificationPolicy.
+type notificationPolicy struct {
+	social.NotificationPolicy
+	Summary social.PendingNotifications `json:"summary"`
 }
 
-// policyKinds are the kinds of notification that the policy applies to.
-var policyKinds = social.NotificationKindsWhere(func(k social.NotificationKindInfo) bool { return k.MastodonType != "" && !k.Solicited })
+// notificationPolicyV1 is Mastodon's V1::NotificationPolicy, which the official apps use.
+type notificationPolicyV1 struct {
+	NotFollowing    bool                        `json:"filter_not_following"`
+	NotFollowers    bool                        `json:"filter_not_followers"`
+	NewAccounts     bool                        `json:"filter_new_accounts"`
+	PrivateMentions bool                        `json:"filter_private_mentions"`
+	Summary         social.PendingNotifications `json:"summary"`
+}
 
 func (f *Front) notificationPolicyRoutes() {
-	f.handle("GET /api/v2/notifications/policy", member, "read:notifications", func(c *call) (any, error) {
-		p, err := f.Notifications.Preferences(c.ctx, c.who)
-		return renderPolicy(p), err
-	})
-	for _, method := range []string{"PATCH", "PUT"} {
-		f.handle(method+" /api/v2/notifications/policy", member, "write:notifications", (*call).changePolicy)
+	const v1, v2 = " /api/v1/notifications/policy", " /api/v2/notifications/policy"
+	f.handle("GET"+v1, member, "read:notifications", func(c *call) (any, error) { return c.policyV1(f.Notifications.Policy(c.ctx, c.who)) })
+	f.handle("GET"+v2, member, "read:notifications", func(c *call) (any, error) { return c.policy(f.Notifications.Policy(c.ctx, c.who)) })
+	for _, method := range updates {
+		f.handle(method+v1, member, "write:notifications", (*call).changePolicyV1)
+		f.handle(method+v2, member, "write:notifications", (*call).changePolicy)
 	}
-	f.handle("GET /api/v1/notifications/requests", member, "read:notifications", func(*call) (any, error) { return []struct{}{}, nil })
-	f.handle("GET /api/v1/notifications/requests/merged", member, "read:notifications", func(*call) (any, error) {
-		return map[string]bool{"merged": true}, nil
-	})
-	for _, verb := range []string{"accept", "dismiss"} {
-		f.handle("POST /api/v1/notifications/requests/"+verb, member, "write:notifications", func(*call) (any, error) { return nil, nil })
-	}
-}
-
-func renderPolicy(p social.NotificationPreferences) map[string]any {
-	policy := map[string]any{
-		"for_not_following": policyAccept, "summary": map[string]int{"pending_requests_count": 0, "pending_notifications_count": 0},
-	}
-	for name, value := range fixedPolicy {
-		policy[name] = value
-	}
-	if !slices.ContainsFunc(policyKinds, func(kind social.NotificationKind) bool { return *p.Of(kind) == social.NotifyAll }) {
-		policy["for_not_following"] = policyDrop
-	}
-	return policy
 }
 
 func (c *call) changePolicy() (any, error) {
-	for _, name := range slices.Sorted(maps.Keys(fixedPolicy)) {
-		if value := c.param(name); value != "" && (value == policyAccept) != (fixedPolicy[name] == policyAccept) {
-			return nil, unsupported("changing " + name)
-		}
+	var in struct {
+		NotFollowing    social.PolicyAction `param:"for_not_following"`
+		NotFollowers    social.PolicyAction `param:"for_not_followers"`
+		NewAccounts     social.PolicyAction `param:"for_new_accounts"`
+		PrivateMentions social.PolicyAction `param:"for_private_mentions"`
+		LimitedAccounts social.PolicyAction `param:"for_limited_accounts"`
 	}
-	p, err := c.f.Notifications.Preferences(c.ctx, c.who)
+	if err := c.bind(&in); err != nil {
+		return nil, err
+	}
+	return c.policy(c.f.Notifications.SetPolicy(c.ctx, c.who, social.NotificationPolicy(in)))
+}
+
+func (c *call) changePolicyV1() (any, error) {
+	var in struct {
+		NotFollowing    *bool `param:"filter_not_following"`
+		NotFollowers    *bool `param:"filter_not_followers"`
+		NewAccounts     *bool `param:"filter_new_accounts"`
+		PrivateMentions *bool `param:"filter_private_mentions"`
+	}
+	if err := c.bind(&in); err != nil {
+		return nil, err
+	}
+	p, err := c.f.Notifications.Policy(c.ctx, c.who)
 	if err != nil {
 		return nil, err
 	}
-	from := social.NotifyFollowing
-	switch value := c.param("for_not_following"); value {
-	case "", renderPolicy(p)["for_not_following"]: // keep the finer-grained preferences
-		return renderPolicy(p), nil
-	case policyAccept:
-		from = social.NotifyAll
-	case policyDrop, "filter": // in both cases they reappear when the policy is set to accept
-	default:
-		return nil, social.InvalidField("for_not_following", "must be accept, filter or drop")
-	}
-	var change social.NotificationPreferences
-	for _, kind := range policyKinds {
-		if *p.Of(kind) != social.NotifyOff {
-			*change.Of(kind) = from
+	action := func(filter *bool, current social.PolicyAction) social.PolicyAction {
+		switch {
+		case filter == nil, *filter && current == social.PolicyDrop: // apps send back what they were shown
+			return ""
+		case *filter:
+			return social.PolicyFilter
 		}
+		return social.PolicyAccept
 	}
-	p, err = c.f.Notifications.Prefer(c.ctx, c.who, change)
-	return renderPolicy(p), err
+	return c.policyV1(c.f.Notifications.SetPolicy(c.ctx, c.who, social.NotificationPolicy{
+		NotFollowing: action(in.NotFollowing, p.NotFollowing), NotFollowers: action(in.NotFollowers, p.NotFollowers),
+		NewAccounts: action(in.NewAccounts, p.NewAccounts), PrivateMentions: action(in.PrivateMentions, p.PrivateMentions),
+	}))
+}
+
+func (c *call) policy(p social.NotificationPolicy, err error) (notificationPolicy, error) {
+	rendered := notificationPolicy{NotificationPolicy: p}
+	if err == nil {
+		rendered.Summary, err = c.f.Notifications.Pending(c.ctx, c.who)
+	}
+	return rendered, err
+}
+
+func (c *call) policyV1(p social.NotificationPolicy, err error) (notificationPolicyV1, error) {
+	v2, err := c.policy(p, err)
+	return notificationPolicyV1{
+		NotFollowing: p.NotFollowing != social.PolicyAccept, NotFollowers: p.NotFollowers != social.PolicyAccept,
+		NewAccounts: p.NewAccounts != social.PolicyAccept, PrivateMentions: p.PrivateMentions != social.PolicyAccept, Summary: v2.Summary,
+	}, err
 }

@@ -1,6 +1,8 @@
 package mastodon
 
 import (
+	"cmp"
+	"html"
 	"slices"
 	"time"
 
@@ -26,6 +28,27 @@ type notification struct {
 	CreatedAt time.Time `json:"created_at"`
 	Account   *account  `json:"account"`
 	Status    *status   `json:"status,omitzero"`
+	Filtered  bool      `json:"filtered,omitzero"`
+	Fallback  *fallback `json:"fallback,omitzero"`
+}
+
+// fallback is Mastodon's NotificationFallback: HTML that an app shows for a type that it does not support.
+type fallback struct {
+	Title   string  `json:"title"`
+	Summary string  `json:"summary"`
+	Details *string `json:"details"`
+}
+
+// supportedTypes are the types of notification that an app can show. If it names none, it gets no fallbacks.
+type supportedTypes struct {
+	Types []string `param:"supported_types"`
+}
+
+func (s supportedTypes) fallback(e inboxItem) *fallback {
+	if len(s.Types) == 0 || slices.Contains(s.Types, social.NotificationInfo(e.Kind).MastodonType) {
+		return nil
+	}
+	return &fallback{Title: html.EscapeString(notificationTitle(e)), Summary: "This app cannot show more. Open the website to see it."}
 }
 
 func (f *Front) notificationRoutes() {
@@ -41,7 +64,7 @@ func (f *Front) notificationRoutes() {
 		return c.notifications(page)
 	})
 	f.handle("GET /api/v1/notifications/{id}", member, "read:notifications", func(c *call) (any, error) {
-		n, err := f.Notifications.Get(c.ctx, c.who, c.id())
+		n, err := c.findNotification(c.id())
 		if err != nil {
 			return nil, err
 		}
@@ -49,13 +72,14 @@ func (f *Front) notificationRoutes() {
 	})
 	f.handle("GET /api/v1/notifications/unread_count", member, "read:notifications", func(c *call) (any, error) { return c.unreadCount(false) })
 	f.handle("POST /api/v1/notifications/{id}/dismiss", member, "write:notifications", func(c *call) (any, error) {
-		return nil, f.Notifications.Dismiss(c.ctx, c.who, c.id())
+		return nil, c.dismissNotification(c.id())
 	})
 	f.handle("POST /api/v1/notifications/clear", member, "write:notifications", func(c *call) (any, error) {
 		return nil, f.Notifications.Clear(c.ctx, c.who, "")
 	})
 	f.notificationGroupRoutes()
 	f.notificationPolicyRoutes()
+	f.notificationRequestRoutes()
 }
 
 // notificationQuery reads the parameters that select and, if grouped is set, group notifications.
@@ -65,9 +89,12 @@ func (c *call) notificationQuery(grouped bool) (q social.NotificationQuery, _ er
 		Excluded []string `param:"exclude_types"`
 		Grouped  []string `param:"grouped_types"`
 		Account  string   `param:"account_id"`
+		Filtered bool     `param:"include_filtered"`
 	}
 	err := c.bind(&in)
-	q.Actor = in.Account
+	if q.Actor = in.Account; in.Filtered || q.Actor != "" { // apps open a request with account_id alone
+		q.Filtered = social.WithFiltered
+	}
 	q.Kinds = kindsOf(func(name string) bool {
 		return (len(in.Types) == 0 || slices.Contains(in.Types, name)) && !slices.Contains(in.Excluded, name)
 	})
@@ -75,6 +102,19 @@ func (c *call) notificationQuery(grouped bool) (q social.NotificationQuery, _ er
 		q.Grouped = kindsOf(func(name string) bool { return len(in.Grouped) == 0 || slices.Contains(in.Grouped, name) })
 	}
 	return q, err
+}
+
+// findNotification returns the notification with an id or a number.
+func (c *call) findNotification(ref string) (*inboxItem, error) {
+	return c.f.Notifications.GetBetween(c.ctx, c.who, c.notificationID(ref, false), c.notificationID(ref, true))
+}
+
+func (c *call) dismissNotification(ref string) error {
+	n, err := c.findNotification(ref)
+	if err != nil {
+		return err
+	}
+	return c.f.Notifications.Dismiss(c.ctx, c.who, n.ID)
 }
 
 // findNotifications returns the requested page.
@@ -101,10 +141,8 @@ func (c *call) unreadCount(grouped bool) (any, error) {
 	if err := c.bind(&in); err != nil {
 		return nil, err
 	}
-	n, err := c.f.Notifications.CountUnread(c.ctx, c.who, q)
-	if in.Limit > 0 {
-		n = min(n, in.Limit)
-	}
+	q.Filtered = social.WithoutFiltered
+	n, err := c.f.Notifications.CountUnread(c.ctx, c.who, q, cmp.Or(max(in.Limit, -in.Limit), social.MaxUnread))
 	return map[string]int{"count": n}, err
 }
 
@@ -123,14 +161,15 @@ func (c *call) notification(n *inboxItem) (*notification, error) {
 
 // notifications renders notifications in order, omitting those that cannot be shown.
 func (c *call) notifications(items []inboxItem) ([]*notification, error) {
+	var supported supportedTypes
 	people, err := c.peopleOf(items)
-	if err != nil {
+	if err = cmp.Or(err, c.bind(&supported)); err != nil {
 		return nil, err
 	}
 	var all []*notification
 	for _, e := range items {
 		if n := c.renderNotification(e, people); n != nil {
-			all = append(all, n)
+			n.Fallback, all = supported.fallback(e), append(all, n)
 		}
 	}
 	return all, nil
@@ -151,7 +190,7 @@ func (c *call) peopleOf(items []inboxItem) (map[string]person, error) {
 func (c *call) renderNotification(e inboxItem, people map[string]person) *notification {
 	n := &notification{
 		ID: e.ID, Type: social.NotificationInfo(e.Kind).MastodonType, GroupKey: groupKey(e), CreatedAt: e.CreatedAt,
-		Account: c.renderAccount(people[e.Actors[0].ID]), Status: c.renderStatus(e.Post, people),
+		Account: c.renderAccount(people[e.Actors[0].ID]), Status: c.renderStatus(e.Post, people), Filtered: e.Filtered,
 	}
 	if n.Type == "" || n.Account == nil || e.Post != nil && n.Status == nil {
 		return nil

@@ -57,12 +57,6 @@ func TestNotificationsAreSelectedPagedAndDismissed(t *testing.T) {
 	ada.get(inboxPath).has("*.type", "quote reblog favourite follow")
 	ada.try("GET", inboxPath+"/"+ids[1], nil).is(404)
 
-	ada.do("PATCH", groupsPath+"/policy", object{"for_not_following": "drop"}).has("for_not_following", "drop")
-	ada.get(inboxPath).has("#", 0)
-	ada.try("PATCH", groupsPath+"/policy", object{"for_new_accounts": "drop"}).is(422)
-	ada.do("PATCH", groupsPath+"/policy", object{"for_not_following": "accept"})
-	ada.get(inboxPath).has("#", 4)
-
 	ada.post(inboxPath+"/clear", nil)
 	ada.get(inboxPath).has("#", 0)
 	ada.get(inboxPath+"/unread_count").has("count", 0)
@@ -80,6 +74,11 @@ func TestGroupsOfNotificationsAndMarkersAgreeWithV1(t *testing.T) {
 		"notification_groups.0.sample_account_ids.*", eve.id+" "+bob.id, "accounts.#", 2, "statuses.#", 2)
 	ada.get(groupsPath+"?grouped_types[]=reblog").has("notification_groups.*.group_key", "ungrouped-"+strings.Join(ids, " ungrouped-"))
 	ada.get(groupsPath+"/unread_count").has("count", 2)
+	ada.get(groupsPath+"/unread_count?limit=1").has("count", 1)
+	ada.get(groupsPath+"?types[]=favourite&expand_accounts=partial_avatars").has("accounts.*.id", eve.id, "partial_accounts.*.acct", bob.name)
+	ada.try("GET", groupsPath+"?expand_accounts=some", nil).is(422)
+	ada.get(groupsPath+"?supported_types[]=mention").has("notification_groups.0.fallback.title", eve.name+" liked your post", "notification_groups.1.fallback", nil)
+	ada.get(inboxPath+"/"+ids[1]+"?supported_types[]=follow").has("fallback.title", bob.name+" mentioned you")
 	likes, mention := groupsPath+"/"+all.at("notification_groups.0.group_key"), groupsPath+"/"+all.at("notification_groups.1.group_key")
 	ada.get(likes).has("notification_groups.*.notifications_count", 2)
 	ada.get(likes+"/accounts").has("*.id", eve.id+" "+bob.id)
@@ -97,15 +96,22 @@ func TestGroupsOfNotificationsAndMarkersAgreeWithV1(t *testing.T) {
 	number := strconv.FormatInt(numbers.Groups[1].Newest, 10)
 	ada.get(inboxPath+"?since_id="+number).has("*.id", ids[0])
 	ada.get(inboxPath+"?max_id="+number).has("*.id", ids[2])
+	ada.get(inboxPath+"?max_id=9223372036854775807").has("#", 3)
+	ada.get(inboxPath+"/"+number).has("id", ids[1])
+	ada.get(groupsPath+"/ungrouped-"+number).has("notification_groups.0.page_max_id", ids[1])
+	bob.try("GET", inboxPath+"/"+number, nil).is(404)
 	const markers = "/api/v1/markers?timeline[]=home&timeline[]=notifications"
 	ada.get(markers).has("home", nil, "notifications", nil)
-	ada.post("/api/v1/markers", url.Values{"home[last_read_id]": {post}, "notifications[last_read_id]": {number}}).has("home.version", 1)
+	ada.post("/api/v1/markers", url.Values{"home[last_read_id]": {post}, "notifications[last_read_id]": {number}}).
+		has("home.version", 1, "notifications.last_read_id", ids[1])
 	ada.await("/v1/notifications/unread", "count", 1)
 	if err := ada.v1().ReadNotifications(t.Context(), ids[0]); err != nil {
 		t.Fatal(err)
 	}
 	ada.await(markers, "notifications.last_read_id", ids[0]).has("home.last_read_id", post, "notifications.version", 2)
 	ada.get(groupsPath+"/unread_count").has("count", 0)
+	ada.post("/api/v1/markers", object{"notifications": object{"last_read_id": ids[2]}}).has("notifications.last_read_id", ids[2])
+	ada.get(inboxPath+"/unread_count").has("count", 2)
 	ada.try("POST", "/api/v1/markers", object{"home": object{"last_read_id": "what?"}}).is(422)
 
 	ada.post(likes+"/dismiss", nil)

@@ -3,7 +3,8 @@ package mastodon
 import (
 	"cmp"
 	"fmt"
-	"reflect"
+	"hash/crc32"
+	"math"
 	"strings"
 
 	"grapevine/services/push"
@@ -12,7 +13,7 @@ import (
 
 // pushSubscription is Mastodon's WebPushSubscription.
 type pushSubscription struct {
-	ID        string          `json:"id"`
+	ID        int32           `json:"id"` // apps decode it so, although Mastodon documents a string
 	Endpoint  string          `json:"endpoint"`
 	Standard  bool            `json:"standard"`
 	Alerts    map[string]bool `json:"alerts"`
@@ -23,7 +24,7 @@ type pushSubscription struct {
 // alertTypes returns the types that a subscription can ask for. Those that Grapevine lacks are kept, so that an
 // app's settings stay as its user left them.
 func alertTypes() []string {
-	types := []string{"quoted_update", "admin.sign_up", "admin.report"}
+	types := []string{"quoted_update", "admin.sign_up", "admin.report", "severed_relationships", "moderation_warning"}
 	for _, kind := range kindsOf(func(string) bool { return true }) {
 		types = append(types, social.NotificationInfo(kind).MastodonType)
 	}
@@ -76,23 +77,42 @@ func (c *call) subscribeToPush() (any, error) {
 
 // pushSettings reads the alerts and the policy. An alert that is left out is off.
 func (c *call) pushSettings() (social.PushSettings, error) {
-	data, _ := c.params["data"].(params)
-	given, _ := data["alerts"].(params)
-	policy, _ := scalar(data["policy"])
-	s := social.PushSettings{Alerts: map[string]bool{}, Policy: cmp.Or(policy, c.param("policy"))}
-	for _, name := range alertTypes() {
-		var on bool
-		if err := assign(reflect.ValueOf(&on).Elem(), "data[alerts]["+name+"]", given[name]); err != nil {
-			return s, err
-		}
-		s.Alerts[name] = on
+	var in struct {
+		Data struct {
+			Alerts map[string]bool `param:"alerts"`
+			Policy string          `param:"policy"`
+		} `param:"data"`
+		Policy string `param:"policy"`
 	}
-	s.Kinds = kindsOf(func(name string) bool { return s.Alerts[name] })
-	return s, nil
+	err := c.bind(&in)
+	alerts := everyAlert(in.Data.Alerts)
+	return social.PushSettings{Alerts: alerts, Kinds: kindsOf(func(name string) bool { return alerts[name] }), Policy: cmp.Or(in.Data.Policy, in.Policy)}, err
+}
+
+// everyAlert returns the setting of each of the alertTypes, since apps require them all.
+func everyAlert(given map[string]bool) map[string]bool {
+	alerts := map[string]bool{}
+	for _, name := range alertTypes() {
+		alerts[name] = given[name]
+	}
+	return alerts
 }
 
 func (c *call) pushSubscription(s social.PushSubscription, err error) (any, error) {
-	return pushSubscription{ID: s.ID, Endpoint: s.Endpoint, Standard: s.Standard, Alerts: s.Alerts, Policy: s.Policy, ServerKey: c.f.Push.PublicKey()}, err
+	return pushSubscription{
+		ID:       int32(crc32.ChecksumIEEE([]byte(s.ID))%math.MaxInt32) + 1, // no route takes it
+		Endpoint: s.Endpoint, Standard: s.Standard, Alerts: everyAlert(s.Alerts), Policy: s.Policy, ServerKey: c.f.Push.PublicKey(),
+	}, err
+}
+
+// notificationTitle says in plain text what happened.
+func notificationTitle(n inboxItem) string {
+	kind, actor := social.NotificationInfo(n.Kind), n.Actors[0]
+	title := kind.PushTitle
+	if n.Post != nil && n.Post.Visibility == social.Direct && kind.MastodonType == "mention" {
+		title = "%s sent you a message"
+	}
+	return fmt.Sprintf(title, cmp.Or(actor.DisplayName, actor.Username))
 }
 
 // maxPushBody is the maximum length of a push message's body, in characters.
@@ -102,20 +122,17 @@ const maxPushBody = 140
 // to identify the account and to fetch the notification.
 func PushPayload(m push.Message) any {
 	n, actor := m.Notification, m.Notification.Actors[0]
-	kind := social.NotificationInfo(n.Kind)
-	title, body := kind.PushTitle, actor.Bio
+	body := actor.Bio
 	if p := n.Post; p != nil {
-		if body = cmp.Or(p.ContentWarning, p.Text); p.Visibility == social.Direct && kind.MastodonType == "mention" {
-			title = "%s sent you a message"
-		}
+		body = cmp.Or(p.ContentWarning, p.Text)
 	}
 	body = strings.TrimSpace(body)
 	if letters := []rune(body); len(letters) > maxPushBody {
 		body = string(letters[:maxPushBody-1]) + "…"
 	}
-	payload := map[string]string{
-		"access_token": m.Token, "preferred_locale": "en", "notification_id": n.ID, "notification_type": kind.MastodonType,
-		"title": fmt.Sprintf(title, cmp.Or(actor.DisplayName, actor.Username)), "body": body,
+	payload := map[string]any{
+		"access_token": m.Token, "preferred_locale": "en", "notification_id": notificationNumber(n.ID),
+		"notification_type": social.NotificationInfo(n.Kind).MastodonType, "title": notificationTitle(*n), "body": body,
 	}
 	// Everything else fits even if every character is escaped, but the icon's URL may not.
 	c := &call{base: m.Origin}

@@ -22,7 +22,7 @@ func TestEveryPushPayloadFitsAfterEscaping(t *testing.T) {
 			ID: strings.Repeat("0", 26), Kind: social.NotifyMention, Post: &social.Post{Text: c.text},
 			Actors: []social.User{{DisplayName: escaped(social.MaxDisplayName), Avatar: c.avatar}},
 		}})
-		if icon := payload.(map[string]string)["icon"]; !push.Fits(payload) || icon != c.icon {
+		if icon := payload.(map[string]any)["icon"]; !push.Fits(payload) || icon != c.icon {
 			t.Errorf("%s: %d bytes, with the icon %.80q", name, len(must(social.JSON(payload))), icon)
 		}
 	}

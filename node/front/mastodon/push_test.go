@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -138,6 +139,8 @@ func TestWebPush(t *testing.T) {
 		t.Run("another implementation decrypts "+encoding, func(t *testing.T) {
 			ada, bob, p := c.signUp(t, "ada"), c.signUp(t, "bob"), newPhone(t)
 			vapid := ada.post(pushPath, p.subscription(standard, mentions)).has("standard", standard, "policy", "all", "alerts.follow", false).at("server_key")
+			var subscription nativeSubscription
+			ada.get(pushPath).decodeStrictly(&subscription)
 			for range c.nodes {
 				ada.get("/api/v2/instance").has("configuration.vapid.public_key", vapid)
 			}
@@ -152,7 +155,15 @@ func TestWebPush(t *testing.T) {
 				t.Skip("needs Node.js and http_ece")
 			}
 			payload := p.decrypt(m).has("notification_type", "mention", "access_token", ada.token, "title", bob.name+" mentioned you", "body", "a <secret> 🍇 for @"+ada.name)
-			ada.get(inboxPath+"/"+payload.at("notification_id")).has("account.id", bob.id)
+			var message nativeMessage
+			payload.decodeStrictly(&message)
+			path := inboxPath + "/" + strconv.FormatInt(message.Notification, 10)
+			for range c.nodes {
+				ada.get(path).has("account.id", bob.id)
+			}
+			bob.try("GET", path, nil).is(404)
+			ada.post(path+"/dismiss", nil)
+			ada.try("GET", path, nil).is(404)
 		})
 	}
 
@@ -184,6 +195,17 @@ func TestWebPush(t *testing.T) {
 		p.answer.Store(http.StatusGone)
 		bob.publish("again, @" + ada.name)
 		eventually(t, "the subscription is gone", func() bool { return ada.try("GET", pushPath, nil).status == http.StatusNotFound })
+	})
+
+	t.Run("a filtered notification is not sent", func(t *testing.T) {
+		ada, bob, p := c.signUp(t, "ada"), c.signUp(t, "bob"), newPhone(t)
+		ada.do("PATCH", groupsPath+"/policy", object{"for_not_following": "filter"})
+		ada.post(pushPath, p.subscription(false, mentions))
+		bob.publish("hi @" + ada.name)
+		ada.await("/v1/queues/grapevine.push/jobs?state=done", "items.#", 1)
+		if len(p.messages) > 0 {
+			t.Error("a message was sent")
+		}
 	})
 
 	t.Run("a subscription needs keys, hides its token and goes with it", func(t *testing.T) {

@@ -39,6 +39,11 @@ var loadReference = sync.OnceValues(func() (*reference, error) {
 		return nil, err
 	}
 	r := &reference{compiler: jsonschema.NewCompiler(), paths: document.(object)["paths"].(object)}
+	// Where the document and the apps disagree, the apps are right. It also lacks a route that they call.
+	schemas := document.(object)["components"].(object)["schemas"].(object)
+	schemas["WebPushSubscription"].(object)["properties"].(object)["id"] = object{"type": "integer"}
+	policy := object{"application/json": object{"schema": object{"$ref": "#/components/schemas/V1NotificationPolicy"}}}
+	r.paths["/api/v1/notifications/policy"] = object{"get": object{"responses": object{"200": object{"content": policy}}}}
 	r.compiler.AssertFormat()
 	return r, r.compiler.AddResource("urn:mastodon", document)
 })

@@ -47,6 +47,8 @@ var visibilityRules = []visibilityRule{
 	{hiddenThing, "POST", "statuses/{id}/mute, statuses/{id}/unmute, conversations/{id}/read, conversations/{id}/unread", ""},
 	{hiddenThing, "GET", "notifications/{id}, /api/v2/notifications/{id}, /api/v2/notifications/{id}/accounts", ""},
 	{hiddenThing, "POST", "notifications/{id}/dismiss, /api/v2/notifications/{id}/dismiss", ""},
+	{hiddenThing, "GET", "notifications/requests/{id}", ""},
+	{hiddenThing, "POST", "notifications/requests/{id}/accept, notifications/requests/{id}/dismiss, notifications/requests/accept, notifications/requests/dismiss", "id[]=ID"},
 	{hiddenThing, "GET", "filters/{id}, /api/v2/filters/{id}, /api/v2/filters/{id}/{part}, /api/v2/filters/keywords/{id}, /api/v2/filters/statuses/{id}", ""},
 	{hiddenThing, "POST", "/api/v2/filters/{id}/keywords, /api/v2/filters/{id}/statuses", "keyword=x&status_id=ID"},
 	{hiddenThing, "PUT", "filters/{id}, /api/v2/filters/{id}, /api/v2/filters/keywords/{id}", "phrase=x&keyword=x&title=x"},
@@ -80,8 +82,10 @@ var visibilityRules = []visibilityRule{
 	{nothing, "POST", "accounts, lists, media, /api/v2/media, /oauth/userinfo", ""},
 	{nothing, "GET", "notifications, notifications/unread_count, notifications/requests, notifications/requests/merged, conversations, markers, push/subscription", ""},
 	{nothing, "GET", "/api/v2/notifications, /api/v2/notifications/unread_count, /api/v2/notifications/policy, filters, /api/v2/filters", ""},
-	{nothing, "POST", "notifications/clear, notifications/requests/accept, notifications/requests/dismiss, markers, push/subscription, filters, /api/v2/filters", ""},
-	{nothing, "PUT", "/api/v2/notifications/policy, push/subscription", ""},
+	{nothing, "POST", "notifications/clear, markers, push/subscription, filters, /api/v2/filters", ""},
+	{nothing, "GET", "notifications/policy", ""},
+	{nothing, "PATCH", "notifications/policy", ""},
+	{nothing, "PUT", "notifications/policy, /api/v2/notifications/policy, push/subscription", ""},
 	{nothing, "PATCH", "accounts/update_credentials, /api/v2/notifications/policy, push/subscription", ""},
 	{nothing, "DELETE", "profile/avatar, profile/header, push/subscription", ""},
 
@@ -194,6 +198,11 @@ func makeSecrets(t *testing.T) *secrets {
 	})
 	add("notification", false, "", func(string) string { return ada.await("/api/v1/notifications?types[]=favourite", "#", 1).at("0.id") })
 	add("conversation", false, "mentioned", func(string) string { return ada.await("/api/v1/conversations", "#", 1).at("0.id") })
+	ada.do("PATCH", "/api/v2/notifications/policy", object{"for_not_following": "filter"})
+	add("request", false, "", func(mark string) string {
+		signUp(t, "sender").publish(mark+" @"+ada.name, "visibility", "direct")
+		return ada.await("/api/v1/notifications/requests", "#", 1).at("0.id")
+	})
 	ada.post(accounts+blocked.id+"/block", nil)
 
 	// Wait for the asynchronous effects that could leak.

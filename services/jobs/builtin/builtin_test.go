@@ -14,6 +14,7 @@ import (
 	"grapevine/services/jobs/builtin"
 	"grapevine/services/lists"
 	"grapevine/services/media"
+	"grapevine/services/notify"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
@@ -48,7 +49,8 @@ func newFixture(t *testing.T) *fixture {
 		Takeout: takeout.New(accounts, postService, relations,
 			lists.New(lists.Config{Rows: w.rows, Users: accounts, Relations: relations, Now: now}),
 			&filters.Service{Rows: w.rows, Now: now},
-			media.New(media.Config{Rows: w.rows, Files: kept, Dir: t.TempDir()}), now),
+			media.New(media.Config{Rows: w.rows, Files: kept, Dir: t.TempDir()}),
+			notify.New(notify.Config{Rows: w.rows, Users: accounts}), now),
 	}
 	for name, who := range map[string]*social.Identity{"ada": &w.ada, "bob": &w.bob} {
 		s, err := accounts.Create(t.Context(), social.NewUser{Username: name, Password: "correct horse"})

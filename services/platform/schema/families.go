@@ -145,6 +145,11 @@ const (
 	FamilyDismissedSuggestion store.Family = 183
 	FamilyDismissedBy         store.Family = 184
 
+	// Notification policies.
+	FamilyNotificationPolicy store.Family = 150
+	FamilyAcceptedSender     store.Family = 151
+	FamilyAcceptedBy         store.Family = 152
+
 	// Backups.
 	FamilyRestored store.Family = 120
 )
@@ -271,6 +276,11 @@ var kinds = [256]Kind{
 	FamilyContentFilter: {"filters", "user/filter/part", source, withAccount, leader, imported, private, 4},
 	FamilyMutedThread:   {"muted threads", "user/thread", source, withAccount, leader, imported, private, 4},
 	FamilyHomeMarker:    {"home marker", "user/timeline", source, withAccount, leader, notExported, private, 4},
+
+	// Notification policies, and the accounts that are exempt from them.
+	FamilyNotificationPolicy: {"notification policy", "user/what", source, withAccount, leader, imported, private, 5},
+	FamilyAcceptedSender:     {"accepted senders", "user/sender", source, withAccount, leader, imported, private, 5},
+	FamilyAcceptedBy:         {"acceptances by others", "user/recipient", reverseOf(FamilyAcceptedSender), withAccount, leader, notExported, private, 5},
 
 	// Web Push.
 	FamilyPush: {"push subscriptions", "user/token", source, withAccount, leader, notExported, private, 4},

@@ -86,6 +86,7 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 		schema.Subscribed(user, other):                  schema.Subscriber(other, user),
 		schema.AccountNote(user, other):                 {Slot: 9, Family: schema.FamilyNotedBy, Sort: other + "/" + user},
 		schema.DismissedSuggestion(user, other):         {Slot: 9, Family: schema.FamilyDismissedBy, Sort: other + "/" + user},
+		schema.AcceptedSender(user, other):              {Slot: 9, Family: schema.FamilyAcceptedBy, Sort: other + "/" + user},
 		schema.Liked(user, other):                       schema.Like(other, user),
 		schema.Reposted(user, other):                    schema.Repost(other, user),
 		schema.ListMember(user, "list", other):          schema.InList(other, user, "list"),

@@ -122,6 +122,18 @@ const (
 const (
 	FieldKind      uint8 = 1 // see legacy.go
 	FieldDismissed uint8 = 2
+
+	FieldFiltered uint8 = 35 // by the recipient's policy. The row of a direct post has it if that filtered or dropped its notification
+	FieldAdmitted uint8 = 36 // the actor was silenced, and the recipient's policy did not drop such accounts
+)
+
+// The fields of a notification policy.
+const (
+	FieldNotFollowing    uint8 = 1
+	FieldNotFollowers    uint8 = 2
+	FieldNewAccounts     uint8 = 3
+	FieldPrivateMentions uint8 = 4
+	FieldLimitedAccounts uint8 = 5
 )
 
 // FieldVersion counts how often a marker row was updated.
@@ -240,11 +252,16 @@ var fields = map[store.Family]map[uint8]string{
 		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",
 		FieldUnlisted: "unlisted", FieldUndecided: "widest visibility", FieldDecided: "audience",
 	},
-	FamilyNotification:     {FieldKind: "kind", FieldDismissed: "dismissed"},
+	FamilyNotification:     {FieldKind: "kind", FieldDismissed: "dismissed", FieldFiltered: "filtered", FieldAdmitted: "from a silenced account"},
+	FamilyDirect:           {FieldFiltered: "filtered"},
 	FamilyNotificationRead: {FieldVersion: "version"},
 	FamilyHomeMarker:       {FieldVersion: "version"},
 	FamilyContentFilter:    {FieldFilterPart: "content"},
 	FamilyList:             {FieldTitle: "title"},
+	FamilyNotificationPolicy: {
+		FieldNotFollowing: "accounts not followed", FieldNotFollowers: "accounts not following", FieldNewAccounts: "new accounts",
+		FieldPrivateMentions: "direct posts", FieldLimitedAccounts: "silenced accounts",
+	},
 	FamilyWebhook: {
 		FieldWebhookURL: "address", FieldWebhookEvents: "events", FieldWebhookDescription: "description",
 		FieldWebhookKeys: "keys", FieldWebhookDisabled: "disabled", FieldWebhookRestored: "restored",

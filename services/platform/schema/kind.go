@@ -37,6 +37,7 @@ func Cached(f store.Family) bool {
 		FamilyFollowing, FamilyFollower, FamilyApplied, FamilyApplicant, FamilyAgreed, FamilyAsked, FamilyBlock, FamilyBlockedBy, FamilyMute,
 		FamilySubscribed, FamilyPosted, FamilyHiddenReposts, FamilyFollowedLanguages, FamilyFeaturedAccount, FamilyAccountNote, FamilyDismissedSuggestion,
 		FamilyPost, FamilyAuthorPost, FamilyHome, FamilyHomeState, FamilyMerged, FamilyTagged, FamilyFollowedTag, FamilyMentioned, FamilyPinned,
+		FamilyNotificationPolicy, FamilyAcceptedSender,
 		FamilyLiked, FamilyLike, FamilyReposted, FamilyRepost, FamilyBookmarked, FamilyReply, FamilyUncounted, FamilyDiscounted, FamilyVote,
 		FamilyNotification, FamilyNotificationRead, FamilyNotifyPreference, FamilyQuote, FamilyEdited, FamilyPollEnded, FamilyContentFilter, FamilyMutedThread:
 		return true

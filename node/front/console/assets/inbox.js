@@ -57,6 +57,13 @@ async function offer(box, user, waits, buttons) {
   box.append(answers);
 }
 
+// filtered links to the notification policy and its requests, and says how many there are.
+function filtered() {
+  const link = el('a', { href: '#/notifications/requests' }, 'Filtered');
+  get('/v1/notifications/requests').then(({ items, next }) => { if (items.length) link.append(` (${items.length}${next ? '+' : ''})`); }, () => {});
+  return link;
+}
+
 export function notifications() {
   const path = '/v1/notifications';
   const list = el('ul', { class: 'plain feed' });
@@ -84,7 +91,7 @@ export function notifications() {
     foot.querySelector('.empty')?.remove();
     await read(items);
   }
-  return { node: el('div', {}, el('h1', {}, 'Notifications'), notices(), el('section', { id: 'notifications', 'aria-label': 'Notifications' }, list, foot)), channels: [], onNotification: refresh, refresh };
+  return { node: el('div', {}, el('div', { class: 'row title' }, el('h1', { class: 'grow' }, 'Notifications'), filtered()), notices(), el('section', { id: 'notifications', 'aria-label': 'Notifications' }, list, foot)), channels: [], onNotification: refresh, refresh };
 }
 
 const message = (m) => el('div', { class: 'row message', 'data-id': m.id }, face(whoIs(m.author)), el('div', { class: 'grow' }, el('div', {}, person(whoIs(m.author)), ' ', el('span', { class: 'dim' }, ago(m.created_at))), el('p', { class: 'text', dir: 'auto' }, rich(m.message))));

@@ -30,6 +30,7 @@ const views = [
   [/^\/blocked$/, people.blocked, true], [/^\/muted$/, people.muted, true],
   [/^\/search(?:\?(.*))?$/, search],
   [/^\/notifications$/, inbox.notifications, true], [/^\/channel\/(.+)$/, inbox.channel, true],
+  [/^\/notifications\/requests$/, async () => (await import('./requests.js')).requests(), true],
   [/^\/messages$/, messages.conversations, true], [/^\/messages\/post\/(.+)$/, messages.conversationOf, true], [/^\/messages\/(.+)$/, messages.conversation, true],
   [/^\/scheduled$/, async () => (await import('./scheduled.js')).scheduled(), true], [/^\/filters$/, async () => (await import('./filters.js')).filters(), true],
   [/^\/jobs$/, async () => (await import('./jobs.js')).queues(), true], [/^\/jobs\/([^/]+)\/(waiting|leased|done|dead)$/, async (name, state) => (await import('./jobs.js')).queue(name, state), true],
