@@ -202,7 +202,7 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	do(ada, "POST", "/v1/users/me/import", `{"type":"grapevine-export","version":1}`+"\n"+`{"type":"post",`+string(schema.Document(earlier))[1:])
 	theirs := do(bob, "POST", "/v1/posts", object{"text": "theirs"})
 	first := do(ada, "POST", "/v1/posts", object{
-		"text": "#tea for @bob", "content_warning": "hot", "sensitive": true, "quote": theirs, "language": "en",
+		"text": "#tea for @bob", "content_warning": "hot", "sensitive": true, "quote": theirs, "language": "en", "quote_policy": "followers",
 		"media": []string{do(ada, "POST", "/v1/media?description=dark", picture.String())},
 	})
 	const wav = "RIFF\x2c\x01\x00\x00WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x40\x1f\x00\x00\x01\x00\x08\x00data\x08\x01\x00\x00" // 264 samples
@@ -212,6 +212,7 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	do(ada, "POST", "/v1/posts", object{"text": "for some", "visibility": "followers", "to": []string{"@bob"}})
 	question := object{"options": []string{"green", "black"}, "multiple": true, "ends_at": time.Now().Add(time.Hour)}
 	poll := do(ada, "POST", "/v1/posts", object{"text": "which?", "visibility": "unlisted", "reply_to": theirs, "quote": first, "poll": question})
+	do(ada, "POST", "/v1/posts", object{"text": "guess", "poll": object{"options": []string{"hot", "cold"}, "hide_totals": true, "ends_at": time.Now().Add(time.Hour)}})
 	other := do(bob, "POST", "/v1/posts", object{"text": "and you?", "poll": question})
 	s.converge()
 	beforeVotes()

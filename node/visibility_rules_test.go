@@ -46,6 +46,7 @@ var rules = map[string]rule{
 	"create-post": {id: "hidden", body: `{"text":"an answer","reply_to":"{id}","visibility":"direct"}`},
 	"edit-post":   {id: "hidden", body: `{"text":"another text"}`}, "delete-post": {id: "hidden"},
 	"like-post": {id: "hidden"}, "unlike-post": {id: "hidden"}, "repost-post": {id: "hidden"}, "unrepost-post": {id: "hidden"},
+	"list-quotes": {id: "posts"}, "set-quote-policy": {id: "hidden", body: `{"quote_policy":"nobody"}`}, "revoke-quote": {id: "hidden"},
 
 	"upload-media": {body: "x"}, "get-media": {id: "posts"}, "describe-media": {id: "hidden", body: `{"description":"x"}`}, "delete-media": {id: "hidden"},
 	"get-media-original": {id: "posts"}, "get-media-preview": {id: "posts"},
@@ -167,6 +168,7 @@ func (v *viewing) requests(op *apiOperation) []request {
 		{"id", ids}, {"user", v.persons(r.user)}, {"other", []string{"@ada", "@eve", v.who["blocker"].ID, v.who[banned].ID}}, {"tag", strings.Fields(cmp.Or(r.tag, "grape hush late"))},
 		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"access_key", []string{"a-guess"}}, {"node", []string{"node-a"}},
 		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}}, {"timeline", []string{"home"}},
+		{"quote", ids[:min(1, len(ids))]},
 	} {
 		all = fill(all, "{"+p.name+"}", p.values)
 	}

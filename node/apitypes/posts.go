@@ -8,12 +8,20 @@ import (
 // PostPatch is the body of PATCH /v1/posts/{id}. It cannot be social.PostPatch: both types are
 // public, and Text is a pointer only there.
 type PostPatch struct {
-	Text  string    `json:"text,omitempty" minLength:"1" maxLength:"5000" doc:"If omitted, the text is unchanged."`
+	Text  string    `json:"text,omitempty" minLength:"1" maxLength:"60000" doc:"If omitted, the text is unchanged. It has the same limit as in a new post."`
 	Media *[]string `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"The complete new list of media, with the same rules as for a new post. Media that you remove is deleted."`
 
-	ContentWarning *string `json:"content_warning,omitempty" maxLength:"500" doc:"Empty for none."`
+	ContentWarning *string `json:"content_warning,omitempty" maxLength:"60000" doc:"Empty for none."`
 	Sensitive      *bool   `json:"sensitive,omitempty"`
 	Language       *string `json:"language,omitempty" maxLength:"35" doc:"Empty for none."`
+
+	Poll       *social.NewPoll `json:"poll,omitempty" doc:"Adds or replaces the poll. Its votes are discarded if options or multiple change."`
+	RemovePoll bool            `json:"remove_poll,omitempty"`
+}
+
+// NewQuotePolicy is the body of PUT /v1/posts/{id}/quote-policy.
+type NewQuotePolicy struct {
+	QuotePolicy social.QuotePolicy `json:"quote_policy" enum:"public,followers,nobody" doc:"Who may quote the post, besides you."`
 }
 
 // PublicPage is a page of the public timeline, with the number of partitions that

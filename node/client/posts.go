@@ -66,6 +66,11 @@ func (c *Client) Repost(ctx context.Context, id string) error {
 	return c.call(ctx, "PUT", postPath(id)+"/repost", nil, nil)
 }
 
+// RepostAs is Repost with a visibility: public, unlisted or followers.
+func (c *Client) RepostAs(ctx context.Context, id string, v Visibility) error {
+	return c.call(ctx, "PUT", postPath(id)+"/repost?visibility="+url.QueryEscape(string(v)), nil, nil)
+}
+
 // Unrepost removes a repost.
 func (c *Client) Unrepost(ctx context.Context, id string) error {
 	return c.call(ctx, "DELETE", postPath(id)+"/repost", nil, nil)
@@ -81,7 +86,7 @@ func (c *Client) Thread(ctx context.Context, id string, page social.PageRequest)
 	return out, c.call(ctx, "GET", postPath(id)+"/thread"+pageQuery(page), nil, &out)
 }
 
-// PostHistory lists the versions of a post's text, newest first.
+// PostHistory lists the versions of a post, newest first.
 func (c *Client) PostHistory(ctx context.Context, id string, page social.PageRequest) (social.Page[social.PostVersion], error) {
 	return list[social.PostVersion](ctx, c, postPath(id)+"/history", page)
 }

@@ -296,6 +296,11 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			p, err := c.Thread(ctx, postID, pageReq)
 			return got(err, len(p.Ancestors) == 2 && p.Post.ID == postID && p.Next == cursorOf("/v1/posts/{id}/thread", postID, "n.1"))
 		},
+		"quotes": func() error {
+			p, err := c.Quotes(ctx, postID, pageReq)
+			return got(errors.Join(err, c.SetQuotePolicy(ctx, postID, social.QuoteNobody), c.RevokeQuote(ctx, postID, aliceID)), p.Next != "")
+		},
+		"RepostAs": func() error { return c.RepostAs(ctx, postID, social.Followers) },
 		"PostHistory": func() error {
 			p, err := c.PostHistory(ctx, postID, pageReq)
 			return got(err, p.Items[0] == social.PostVersion{Text: "first", At: madeAt})

@@ -41,6 +41,15 @@ func (f fakeGraph) RemoveFollower(ctx context.Context, who social.Identity, ref,
 func (f fakePosts) Vote(ctx context.Context, who social.Identity, id string, choices []int) error {
 	return f.recordRefs(id).write(ctx, who)
 }
+func (f fakePosts) Quotes(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+	return f.Pinned(ctx, viewer, id, social.PostFilter{}, pageReq)
+}
+func (f fakePosts) SetQuotePolicy(ctx context.Context, who social.Identity, id string, _ social.QuotePolicy) error {
+	return f.recordRefs(id).write(ctx, who)
+}
+func (f fakePosts) RevokeQuote(ctx context.Context, who social.Identity, id, quote string) error {
+	return f.recordRefs(id, quote).write(ctx, who)
+}
 func (f fakePosts) Bookmark(ctx context.Context, who social.Identity, id string) error {
 	return f.recordRefs(id).write(ctx, who)
 }

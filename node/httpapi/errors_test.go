@@ -116,7 +116,7 @@ func TestInvalidInputErrorNamesField(t *testing.T) {
 		"empty text":             {"POST", "/v1/posts", `{"text":""}`, 422, "text", "body.text"},
 		"null text":              {"POST", "/v1/posts", `{"text":null}`, 422, "text", "body.text"},
 		"number for text":        {"POST", "/v1/posts", `{"text":1}`, 422, "text", "body.text"},
-		"text too long":          {"POST", "/v1/posts", `{"text":"` + strings.Repeat("ä", social.MaxText+1) + `"}`, 422, "text", "body.text"},
+		"text too long":          {"POST", "/v1/posts", `{"text":"` + strings.Repeat("a", social.MaxTextBytes+1) + `"}`, 422, "text", "body.text"},
 		"unknown field":          {"POST", "/v1/posts", `{"text":"x","txet":"y"}`, 422, "txet", "body.txet"},
 		"unknown visibility":     {"POST", "/v1/posts", `{"text":"x","visibility":"some"}`, 422, "visibility", "body.visibility"},
 		"short password":         {"POST", "/v1/users", `{"username":"a","password":"hunter2"}`, 422, "password", "body.password"},

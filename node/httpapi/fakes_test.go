@@ -301,7 +301,7 @@ func (f fakePosts) Like(ctx context.Context, who social.Identity, id string) err
 func (f fakePosts) Unlike(ctx context.Context, who social.Identity, id string) error {
 	return f.recordRefs(id).write(ctx, who)
 }
-func (f fakePosts) Repost(ctx context.Context, who social.Identity, id string) error {
+func (f fakePosts) RepostAs(ctx context.Context, who social.Identity, id string, _ social.Visibility) error {
 	return f.recordRefs(id).write(ctx, who)
 }
 func (f fakePosts) Unrepost(ctx context.Context, who social.Identity, id string) error {

@@ -120,6 +120,7 @@ func (a *api) routes() {
 	a.blockRoutes()
 	a.postRoutes()
 	a.markRoutes()
+	a.quoteRoutes()
 	a.postingDefaultsRoutes()
 	a.collectionRoutes()
 	a.previewRoutes()

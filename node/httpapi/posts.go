@@ -43,7 +43,7 @@ func (a *api) postRoutes() {
 		Summary: "Edit your post",
 		Description: "Hashtags and mentions are updated from the new text: newly mentioned users are notified, and notifications of users no longer " +
 			"mentioned disappear. The recipients of a post never change. Once a poll has a vote, its text and media cannot be changed " +
-			"(409).",
+			"(409) unless you also send `poll` or `remove_poll`.",
 	}, a.editPost)
 	register(a, account, huma.Operation{
 		OperationID: "delete-post", Method: http.MethodDelete, Path: "/v1/posts/{id}", Tags: tags,
@@ -124,6 +124,7 @@ func (a *api) editPost(ctx context.Context, in *struct {
 	Body apitypes.PostPatch
 }) (*postReply, error) {
 	patch := social.PostPatch{Media: in.Body.Media, ContentWarning: in.Body.ContentWarning, Sensitive: in.Body.Sensitive, Language: in.Body.Language, Host: hostOf(ctx)}
+	patch.Poll, patch.RemovePoll = in.Body.Poll, in.Body.RemovePoll
 	if in.Body.Text != "" {
 		patch.Text = &in.Body.Text
 	}
@@ -142,7 +143,15 @@ const onReposts = "For a repost, this applies to the original post."
 func (a *api) markRoutes() {
 	a.mark(http.MethodPut, "like", "Like a post", a.Posts.Like)
 	a.mark(http.MethodDelete, "like", "Remove your like from a post", a.Posts.Unlike)
-	a.mark(http.MethodPut, "repost", "Repost a public or unlisted post to your followers", a.Publishing.Repost)
+	register(a, account, huma.Operation{
+		OperationID: "repost-post", Method: http.MethodPut, Path: "/v1/posts/{id}/repost", Tags: []string{"posts"}, DefaultStatus: http.StatusNoContent,
+		Summary: "Repost a public or unlisted post to your followers", Description: onReposts,
+	}, func(ctx context.Context, in *struct {
+		PostInput
+		Visibility social.Visibility `query:"visibility" enum:"public,unlisted,followers" default:"public" doc:"Who sees the repost. A followers-only repost is not counted or listed, notifies nobody, and can also be of your own followers-only post."`
+	}) (*struct{}, error) {
+		return nil, a.Publishing.RepostAs(ctx, viewer(ctx), in.ID, in.Visibility)
+	})
 	a.mark(http.MethodDelete, "repost", "Remove your repost of a post", a.Posts.Unrepost)
 	register(a, account, huma.Operation{
 		OperationID: "vote", Method: http.MethodPut, Path: "/v1/posts/{id}/vote", Tags: []string{"posts"}, DefaultStatus: http.StatusNoContent,
@@ -164,7 +173,7 @@ func (a *api) markRoutes() {
 	}), a.thread)
 	register(a, visitor, huma.Operation{
 		OperationID: "get-post-history", Method: http.MethodGet, Path: "/v1/posts/{id}/history", Tags: []string{"posts"},
-		Summary: "List all versions of a post's text, newest first",
+		Summary: "List all versions of a post, newest first",
 	}, func(ctx context.Context, in *PartsInput) (*pageReply[social.PostVersion], error) {
 		return page(a.Posts.History(ctx, viewer(ctx), in.ID, in.pageRequest()))
 	})
@@ -209,7 +218,7 @@ func (a *api) postingDefaultsRoutes() {
 	const path = "/v1/users/{user}/posting-defaults"
 	register(a, account, huma.Operation{
 		OperationID: "get-posting-defaults", Method: http.MethodGet, Path: path, Tags: []string{"posts"}, Errors: []int{http.StatusForbidden},
-		Summary:     "Get your default visibility, language and sensitivity for new posts",
+		Summary:     "Get your defaults for new posts",
 		Description: "They apply to every new post that omits them.",
 	}, func(ctx context.Context, in *UserInput) (*bodyReply[social.PostingDefaults], error) {
 		return with(a.Users.PostingDefaults(ctx, viewer(ctx), in.User))

@@ -38,9 +38,9 @@ var scopeOperations = map[social.Scope]string{
 	"read:lists":     "list-lists get-list list-list-members list-timeline",
 	"write:lists":    "create-list rename-list delete-list add-to-list remove-from-list",
 
-	"read:statuses": `get-post get-thread get-post-history get-preview list-user-posts list-pins get-media-original get-media-preview explain
+	"read:statuses": `get-post get-thread get-post-history list-quotes get-preview list-user-posts list-pins get-media-original get-media-preview explain
 		home-timeline mentions-timeline public-timeline tag-timeline list-trending-tags list-conversations list-conversation-posts count-unread-conversations get-markers`,
-	"write:statuses":      "create-post edit-post delete-post repost-post unrepost-post vote set-marker",
+	"write:statuses":      "create-post edit-post delete-post repost-post unrepost-post set-quote-policy revoke-quote vote set-marker",
 	"write:media":         "upload-media get-media describe-media delete-media",
 	"write:conversations": "read-conversation hide-conversation",
 	"read:favourites":     "list-liked",

@@ -89,7 +89,7 @@ type Graph interface {
 type Publishing interface {
 	// Post returns the post or, if it is scheduled or held, the job that will publish it.
 	Post(ctx context.Context, who social.Identity, in social.NewPost, at *time.Time) (*social.Post, *social.Job, error)
-	Repost(ctx context.Context, who social.Identity, id string) error
+	RepostAs(ctx context.Context, who social.Identity, id string, v social.Visibility) error
 	Message(ctx context.Context, who social.Identity, in social.NewChannelMessage) (social.ChannelMessage, error)
 	Report(ctx context.Context, who social.Identity, in social.NewReport) (social.Report, error)
 	Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error)
@@ -108,6 +108,9 @@ type Posts interface {
 	Likes(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Reposts(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Vote(ctx context.Context, who social.Identity, id string, choices []int) error
+	Quotes(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[*social.Post], error)
+	SetQuotePolicy(ctx context.Context, who social.Identity, id string, q social.QuotePolicy) error
+	RevokeQuote(ctx context.Context, who social.Identity, id, quote string) error
 	Bookmark(ctx context.Context, who social.Identity, id string) error
 	Unbookmark(ctx context.Context, who social.Identity, id string) error
 	Pin(ctx context.Context, who social.Identity, id string) error

@@ -65,7 +65,7 @@ func TestTheLongestTextFitsABodyHoweverItIsEscaped(t *testing.T) {
 		if rec.Code != 201 || w.new.Text != strings.Repeat("🍇", social.MaxText) {
 			t.Errorf("%s: status %d", grape, rec.Code)
 		}
-		longer, _ := json.Marshal(map[string]string{"text": strings.Repeat("🍇", social.MaxText+1)})
+		longer, _ := json.Marshal(map[string]string{"text": strings.Repeat("x", social.MaxTextBytes+1)})
 		if rec := send(a, "POST", "/v1/posts", string(longer), asAlice...); rec.Code != 422 || problemOf(t, rec).Field != "text" {
 			t.Errorf("one character more: status %d", rec.Code)
 		}

@@ -97,7 +97,10 @@ func postOf(v *view, k store.Key, row crdt.Row) (any, error) {
 		if err != nil {
 			return nil, err
 		}
+		hides := p.Poll.HideTotals
+		p.Poll.HideTotals = hides && v.filter.Public // copies need the totals, and the end of a poll is no change
 		p.Poll = tally.Fill(*p.Poll, v.now())
+		p.Poll.HideTotals = hides
 	}
 	return p, nil
 }

@@ -140,6 +140,12 @@ func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
 			return err
 		}
 		return d.add(ctx, append(schema.RepostRemoval(other, owner, reposted), present(e.Key, false))...)
+	case schema.FamilyPrivateRepost:
+		reposted, err := d.getFromAnyOwner(schema.PrivatelyReposted(other, owner))
+		if err != nil {
+			return err
+		}
+		return d.add(ctx, append(schema.PrivateRepostRemoval(other, owner, reposted), present(e.Key, false))...)
 	}
 	if source, reverse, paired := schema.Pair(e.Key); paired {
 		return d.add(ctx, present(source, false), present(reverse, false))

@@ -101,6 +101,11 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 	w.must(w.posts.Pin(ctx, ann, post))
 	w.post(ann, social.NewPost{Text: "which?", Quote: bobs, Poll: &social.NewPoll{Options: []string{"a", "b"}, EndsAt: time.Now().Add(time.Hour)}})
 	w.must(w.posts.MuteThread(ctx, ann, bobs))
+	w.write(store.Mutation{Key: schema.CountedQuote(post, bobs), Op: store.Put, Value: schema.EncodeCause(schema.Cause{At: 1, By: bob.User})})
+	own := w.post(ann, social.NewPost{Text: "again"})
+	w.must(w.posts.RepostAs(ctx, ann, own, social.Followers))
+	w.must(w.posts.RepostAs(ctx, bob, own, social.Followers))
+	w.must(w.posts.RevokeQuote(ctx, bob, bobs, w.post(ann, social.NewPost{Text: "look", Quote: bobs})))
 	w.write(schema.PutMarker(schema.HomeMarker(ann.User), []byte(bobs), 1), store.Mutation{Key: schema.FilterPart(ann.User, notice.ID, notice.ID), Op: store.Put, Fields: []store.FieldValue{schema.Text(schema.FieldFilterPart, "{}")}})
 	w.write(store.Mutation{Key: schema.Push(ann.User, notice.ID), Op: store.Put, Value: schema.Document(schema.PushRecord{})})
 	for _, k := range []store.Key{schema.Edited(bob.User, post), schema.PollEnded(bob.User, post)} {

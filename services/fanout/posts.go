@@ -48,7 +48,13 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 		}
 	}
 	if links.Quote != "" {
-		ms = append(ms, store.Mutation{Key: schema.Quote(links.Quote, id), Value: cause})
+		quote, counted, err := d.quoteRows(author, id, row, listed)
+		if err == nil {
+			err = d.add(ctx, quote, counted)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	if links.ReplyTo != "" {
 		ms = append(ms, store.Mutation{Key: schema.Reply(links.ReplyTo, id), Value: cause})
@@ -104,7 +110,7 @@ func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.R
 	if err != nil {
 		return err
 	}
-	if err := d.add(ctx, ever.removals(id)...); err != nil {
+	if err := d.add(ctx, ever.removals(author, id)...); err != nil {
 		return err
 	}
 	return d.removePostChildren(ctx, id, false)
@@ -169,19 +175,23 @@ func (d *derivation) reposted(ctx context.Context, k store.Key, row crdt.Row) er
 	return d.add(ctx, reverse(schema.Repost(post, user), row))
 }
 
-// revisions holds everything that the edits of a post ever linked to: hashtags, and
+// revisions holds everything that the edits of a post ever linked to: hashtags, deadlines of polls, and
 // mentioned users with the time of the first edit that mentioned them.
 type revisions struct {
 	tags     map[string]bool
 	mentions map[string]hlc.Timestamp
+	polls    []store.Key
 }
 
 func (d *derivation) revisions(id string) (revisions, error) {
-	ever := revisions{map[string]bool{}, map[string]hlc.Timestamp{}}
+	ever := revisions{tags: map[string]bool{}, mentions: map[string]hlc.Timestamp{}}
 	err := d.each(schema.FamilyEdit, schema.Post(id), func(e store.Entry) error {
 		edit, err := schema.DecodeEdit(e.Row)
 		for _, tag := range append(text.Tags(edit.Text), text.FormerTags(edit.Text)...) {
 			ever.tags[tag] = true
+		}
+		if !edit.PollEnd.IsZero() {
+			ever.polls = append(ever.polls, schema.PollDeadline(id, edit.PollEnd))
 		}
 		first, _ := e.Row.First()
 		for _, user := range edit.Mentions {
@@ -195,8 +205,11 @@ func (d *derivation) revisions(id string) (revisions, error) {
 }
 
 // removals returns the mutations that remove all links made by edits.
-func (r revisions) removals(id string) []store.Mutation {
+func (r revisions) removals(author, id string) []store.Mutation {
 	var ms []store.Mutation
+	for _, deadline := range r.polls {
+		ms = append(ms, present(deadline, false), present(schema.PollEnded(author, id), false))
+	}
 	for tag := range r.tags {
 		ms = append(ms, present(schema.Tagged(tag, id), false))
 	}

@@ -70,7 +70,7 @@ func (d *derivation) deadline(ctx context.Context, author, id string, row crdt.R
 }
 
 // pollClosed notifies the author and voters of a poll whose deadline row was removed, unless the
-// post is deleted too.
+// post is deleted too, or an edit has changed the deadline.
 func (d *derivation) pollClosed(ctx context.Context, deadline store.Key) error {
 	id := schema.Other(deadline)
 	row, err := d.get(schema.Post(id))
@@ -78,7 +78,7 @@ func (d *derivation) pollClosed(ctx context.Context, deadline store.Key) error {
 		return err
 	}
 	p, err := schema.DecodePost(id, row)
-	if err != nil || p.Poll == nil {
+	if err != nil || p.Poll == nil || schema.PollDeadline(id, p.Poll.EndsAt) != deadline {
 		return err
 	}
 	cause := schema.Cause{At: hlc.At(p.Poll.EndsAt), By: p.Author}
@@ -87,8 +87,10 @@ func (d *derivation) pollClosed(ctx context.Context, deadline store.Key) error {
 	}
 	return d.pages(schema.FamilyVote, schema.Post(id), func(page []store.Entry) error {
 		var keys []store.Key
-		for _, voter := range schema.Others(page) {
-			keys = append(keys, schema.PollEnded(voter, id))
+		for _, vote := range page {
+			if schema.Choices(vote.Row, p.Poll.Revision) != nil {
+				keys = append(keys, schema.PollEnded(schema.Other(vote.Key), id))
+			}
 		}
 		return d.putCause(ctx, cause, keys...)
 	})

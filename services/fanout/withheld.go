@@ -72,6 +72,9 @@ func (d *derivation) withholdAll(ctx context.Context, user string) error {
 	if err != nil {
 		return err
 	}
+	if err := d.recountQuotes(ctx, user); err != nil {
+		return err
+	}
 	standing := schema.StandingOf(account)
 	if standing == "" {
 		return d.each(schema.FamilyWithheld, schema.User(user), func(e store.Entry) error { return d.add(ctx, present(e.Key, false)) })

@@ -270,7 +270,11 @@ func (s *Service) check(who social.Identity, in *social.NewJob) error {
 	if in.MaxAttempts == 0 {
 		in.MaxAttempts = social.DefaultJobAttempts
 	}
-	if err := checkJSON("payload", in.Payload, social.MaxJobPayload); err != nil {
+	most := social.MaxJobPayload
+	if isBuiltin(in.Queue) {
+		most *= 2 // for the longest post
+	}
+	if err := checkJSON("payload", in.Payload, most); err != nil {
 		return err
 	}
 	switch {

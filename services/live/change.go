@@ -57,7 +57,7 @@ func (h *hub) changesOf(c store.Change) (edits []change, listed []store.Key) {
 	for _, k := range c.Keys {
 		post, other, _ := schema.Split(k)
 		switch k.Family {
-		case schema.FamilyEdit:
+		case schema.FamilyEdit, schema.FamilyRevokedQuote:
 			edits = append(edits, change{Kind: KindUpdated, Post: post, Dot: c.Dot})
 		case schema.FamilyAuthorPost:
 			listed = append(listed, k)

@@ -20,6 +20,7 @@ type account struct {
 	staff        bool
 	followsTags  bool
 	filters      bool                   // it may have muted words, filters or muted threads
+	reposts      bool                   // it may have followers-only reposts
 	defaults     social.PostingDefaults // zero if there is no such account
 
 	filtersFollows bool // it may hide reposts or languages of accounts that it follows
@@ -30,7 +31,7 @@ func accountOf(row crdt.Row) account {
 		return account{}
 	}
 	return account{
-		defaults: schema.PostingDefaults(row), unindexed: schema.IsSet(row, schema.FieldUnindexed),
+		defaults: schema.PostingDefaults(row), unindexed: schema.IsSet(row, schema.FieldUnindexed), reposts: schema.IsSet(row, schema.FieldRepostsPrivately),
 		standing: schema.StandingOf(row), unsearchable: schema.IsSet(row, schema.FieldUnsearchable), staff: schema.IsSet(row, schema.FieldRole),
 		filters: schema.IsSet(row, schema.FieldFilters) || schema.IsSet(row, schema.FieldMutedWords), followsTags: schema.IsSet(row, schema.FieldFollowsTags),
 		filtersFollows: schema.IsSet(row, schema.FieldFiltersFollows),
@@ -42,7 +43,7 @@ func (s *Service) accounts(ctx context.Context, ids ...string) ([]account, error
 	return s.authors.GetMany(ctx, ids)
 }
 
-func (account) size() int { return 96 }
+func (account) size() int { return 112 }
 
 func (s *Service) readAccounts(ctx context.Context, ids []string) ([]account, error) {
 	keys := make([]store.Key, len(ids))

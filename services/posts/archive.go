@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -102,8 +103,16 @@ func (s *Service) Import(ctx context.Context, who social.Identity, posts []socia
 	copies := make([]social.ArchivedPost, len(posts))
 	for i, p := range posts {
 		p.ReplyTo, p.Quote = here[p.ReplyTo].ID, here[p.Quote].ID
-		if !quotable(here[posts[i].Quote].Visibility, p.Visibility) {
+		quoted := here[posts[i].Quote]
+		denied, err := s.quoteDenied(ctx, who, &quoted)
+		if err != nil {
+			return nil, err
+		}
+		if denied || !quotable(who, quoted, p.Visibility) {
 			p.Quote = ""
+		}
+		if p.Text == "" && len(p.Media) == 0 && p.Quote == "" { // it was only a quote
+			im.skipped[i] = cmp.Or(im.skipped[i], social.SkipInvalid)
 		}
 		copies[i] = p
 	}
@@ -125,7 +134,7 @@ func lost(archived, made social.Post) (all []social.Skip) {
 		all = append(all, social.Skip{Type: "reply", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it replies to does not exist here"})
 	}
 	if archived.Quote != "" && made.Quote == "" {
-		all = append(all, social.Skip{Type: "quote", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it quotes does not exist here or is not public"})
+		all = append(all, social.Skip{Type: "quote", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it quotes does not exist here or cannot be quoted"})
 	}
 	if archived.Poll != nil && archived.Poll.Voters > 0 {
 		all = append(all, social.Skip{Type: "poll-votes", Reason: social.SkipNotImportable, Detail: "the poll was imported without its votes, which belong to the voters"})
@@ -138,7 +147,7 @@ func withoutVotes(p *social.Poll) *social.NewPoll {
 	if p == nil {
 		return nil
 	}
-	n := &social.NewPoll{Multiple: p.Multiple, EndsAt: p.EndsAt}
+	n := &social.NewPoll{Multiple: p.Multiple, EndsAt: p.EndsAt, HideTotals: p.HideTotals}
 	for _, o := range p.Options {
 		n.Options = append(n.Options, o.Text)
 	}
@@ -159,7 +168,7 @@ func (s *Service) ImportEdits(ctx context.Context, who social.Identity, edits []
 		_, isID := social.SlotOf(e.Post)
 		post := im.derived(e.Post)
 		edit := ""
-		if !isID || validateText(e.Text) != nil || !im.validEditTime(e.Post, e.At) {
+		if !isID || validateTexts(e.Text, "") != nil || !im.validEditTime(e.Post, e.At) {
 			im.skipped[i] = social.SkipInvalid
 		} else {
 			edit = importedEdit(im.slot, e.At, post)
@@ -217,14 +226,11 @@ func (im *importer) derived(id string) string {
 func (im *importer) skipReason(p social.ArchivedPost) string {
 	_, isID := social.SlotOf(p.ID)
 	_, repeated := im.ids[p.ID]
-	first := p.Text
-	if p.EditedAt != nil && validateText(p.OriginalText) != nil {
-		first = p.OriginalText
-	}
+	current := social.NewPost{Text: p.Text, Visibility: p.Visibility, Media: mediaIDs(p), ContentWarning: p.ContentWarning, Quote: p.Quote, QuotePolicy: p.QuotePolicy}
 	switch {
 	case p.RepostOf != "":
 		return social.SkipNotImportable
-	case !isID, validate(social.NewPost{Text: first, Visibility: p.Visibility, Media: mediaIDs(p), ContentWarning: p.ContentWarning}) != nil:
+	case !isID, validate(current) != nil, p.EditedAt != nil && validateTexts(p.OriginalText, "") != nil:
 		return social.SkipInvalid
 	case p.EditedAt != nil && !im.validEditTime(p.ID, *p.EditedAt), validatePoll(withoutVotes(p.Poll), time.Time{}) != nil:
 		return social.SkipInvalid
@@ -299,7 +305,7 @@ func (im *importer) referred(ctx context.Context, posts []social.ArchivedPost) (
 	}
 	for i, p := range posts {
 		if im.skipped[i] == "" {
-			here[p.ID] = social.Post{ID: im.ids[p.ID], Visibility: p.Visibility}
+			here[p.ID] = social.Post{ID: im.ids[p.ID], Author: im.who.User, Visibility: p.Visibility}
 		}
 	}
 	return here, nil
@@ -339,14 +345,16 @@ type batch struct {
 	bytes     int // of their texts
 }
 
-// add adds mutations that contain the given number of bytes of text, and flushes the batch once it
-// exceeds importBytes.
+// add adds mutations that contain the given number of bytes of text, after flushing the batch if it
+// would exceed importBytes.
 func (b *batch) add(ctx context.Context, rows store.Rows, bytes int, ms ...store.Mutation) error {
-	b.mutations = append(b.mutations, ms...)
-	if b.bytes += bytes; b.bytes <= importBytes {
-		return nil
+	if b.bytes+bytes > importBytes {
+		if err := b.flush(ctx, rows); err != nil {
+			return err
+		}
 	}
-	return b.flush(ctx, rows)
+	b.mutations, b.bytes = append(b.mutations, ms...), b.bytes+bytes
+	return nil
 }
 
 func (b *batch) flush(ctx context.Context, rows store.Rows) error {
@@ -366,6 +374,7 @@ func importMutations(p social.ArchivedPost, id, author string, media []social.Me
 	first := social.Post{ID: id, Author: author, Text: p.Text, ReplyTo: p.ReplyTo, Visibility: p.Visibility, Tags: text.Tags(p.Text), Media: media}
 	first.ContentWarning, first.Sensitive, first.Poll, first.Quote = p.ContentWarning, p.Sensitive, p.Poll, p.Quote
 	first.Sensitive = first.Sensitive || hasMediaAndWarning(first)
+	first.QuotePolicy = quotePolicy(p.Visibility, p.QuotePolicy)
 	first.Language, _ = social.ParseLanguage(p.Language) // an invalid one is dropped
 	fields := append(schema.Named(p.Text, nil), store.FieldValue{ID: schema.FieldImported, Value: schema.EncodeTime(at)})
 	if p.EditedAt != nil {
@@ -444,9 +453,16 @@ func (s *Service) ArchiveVotes(ctx context.Context, user, after string, limit in
 	if err != nil {
 		return nil, "", fmt.Errorf("read votes of %s: %w", user, err)
 	}
+	views, err := s.load(ctx, posts)
+	if err != nil {
+		return nil, "", err
+	}
 	for i, row := range rows {
-		if row.Exists() {
-			votes = append(votes, social.ArchivedVote{Post: posts[i], Choices: schema.Choices(row)})
+		if views[i] == nil || views[i].post.Poll == nil {
+			continue
+		}
+		if choices := schema.Choices(row, views[i].post.Poll.Revision); choices != nil {
+			votes = append(votes, social.ArchivedVote{Post: posts[i], Choices: choices})
 		}
 	}
 	if len(posts) == limit {

@@ -12,6 +12,7 @@ type additions struct {
 	counts                 social.PostCounts
 	marks                  social.PostViewer
 	hasCounts, hasMarks    bool
+	noQuote                bool
 	replyTo, replyToAuthor string
 	reposted, quoted       *social.Post
 }
@@ -38,7 +39,7 @@ func (s resolved) assemble(names map[string]string, counts *counted, marks *soci
 	if s.parent != nil {
 		a.replyTo, a.replyToAuthor = s.parent.post.ID, s.parent.post.Author
 	}
-	if s.quoted != nil {
+	if a.noQuote = s.noQuote; s.quoted != nil {
 		a.quoted = resolved{view: s.quoted}.assemble(names, nil, nil)
 	}
 	if a.hasCounts = counts != nil; a.hasCounts {
@@ -46,7 +47,7 @@ func (s resolved) assemble(names map[string]string, counts *counted, marks *soci
 	}
 	if a.hasMarks = marks != nil; a.hasMarks {
 		a.marks = *marks
-		a.marks.Muted = s.muted
+		a.marks.Muted, a.marks.Reposted = s.muted, marks.Reposted || s.reposted
 	}
 	return s.show(a, entities, s.poll, s.filtered)
 }
@@ -67,6 +68,9 @@ func (v *view) show(a additions, entities []text.Entity, poll *social.Poll, filt
 	p.Entities, p.Poll, p.Filtered = entities, poll, filtered
 	if a.quoted != nil {
 		p.Quote = a.quoted.ID
+	}
+	if a.noQuote {
+		p.MissingQuote = social.QuoteDeleted
 	}
 	if a.hasCounts {
 		p.Counts = &shown.counts

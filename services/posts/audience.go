@@ -132,6 +132,17 @@ func union(a, b []string) []string {
 	return all
 }
 
+// checkMentions fails if a post mentions accounts outside allowed, unless that is nil.
+func checkMentions(mentioned, allowed []string) error {
+	if allowed == nil {
+		return nil
+	}
+	if others := slices.DeleteFunc(slices.Clone(mentioned), func(id string) bool { return slices.Contains(allowed, id) }); len(others) > 0 {
+		return &social.UnexpectedMentionsError{Users: others}
+	}
+	return nil
+}
+
 // unknown lists the names that match no account, each prefixed with @.
 func unknown(users map[string]string) string {
 	var names []string

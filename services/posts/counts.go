@@ -27,9 +27,11 @@ type counted struct {
 	at     time.Time
 }
 
-func (c counted) small() bool { return max(c.Likes, c.Reposts, c.Replies, c.hidden) <= countSmall }
+func (c counted) small() bool {
+	return max(c.Likes, c.Reposts, c.Replies, c.Quotes, c.hidden) <= countSmall
+}
 
-func (counted) size() int { return 64 }
+func (counted) size() int { return 72 }
 
 // countedKinds are the families of counted rows under a post.
 var countedKinds = [...]store.Family{schema.FamilyLike, schema.FamilyRepost, schema.FamilyReply, schema.FamilyUncounted, schema.FamilyDiscounted}

@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ func (s *Service) CreateWithDefaults(ctx context.Context, who social.Identity, n
 }
 
 // WithDefaults fills in what a post leaves to its author's defaults. If they cannot be read, the post
-// gets no default language or sensitivity, but its visibility is never guessed.
+// gets no other defaults, but its visibility is never guessed.
 func (s *Service) WithDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.NewPost, error) {
 	n, _, err := s.applyDefaults(ctx, who, n)
 	return n, err
@@ -29,6 +30,11 @@ func (s *Service) WithDefaults(ctx context.Context, who social.Identity, n socia
 func (s *Service) applyDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.NewPost, account, error) {
 	if who.Anonymous() {
 		return n, account{}, errAnonymous
+	}
+	// The previous release would not enforce a quote policy. A default one is stored all the same, so
+	// that its account can go on posting.
+	if quotePolicy(cmp.Or(n.Visibility, social.Public), n.QuotePolicy) != "" && s.hasOlderNode() {
+		return n, account{}, social.ErrUpgrading
 	}
 	author, err := s.confirmedAccount(ctx, who.User)
 	if errors.Is(err, store.ErrUnavailable) {
@@ -41,6 +47,7 @@ func (s *Service) applyDefaults(ctx context.Context, who social.Identity, n soci
 	if n.Language == "" && !n.NoLanguage {
 		n.Language = author.defaults.Language
 	}
+	n.QuotePolicy = cmp.Or(n.QuotePolicy, author.defaults.QuotePolicy)
 	n.Sensitive = n.Sensitive || author.defaults.Sensitive && !n.NotSensitive
 	return n, author, err
 }

@@ -39,8 +39,17 @@ func (s *Service) filtersOf(ctx context.Context, viewer social.Identity) (viewer
 	if viewer.Anonymous() {
 		return viewerFilters{}, nil
 	}
-	if self, err := s.self(ctx, viewer); err != nil || !self.filters {
+	self, err := s.self(ctx, viewer)
+	if err != nil {
 		return viewerFilters{}, err
+	}
+	return s.filtersFor(ctx, viewer, self)
+}
+
+// filtersFor is filtersOf for a caller that has read the viewer's account.
+func (s *Service) filtersFor(ctx context.Context, viewer social.Identity, self account) (viewerFilters, error) {
+	if !self.filters {
+		return viewerFilters{}, nil
 	}
 	found, err := s.filters.Get(ctx, viewer.User)
 	if errors.Is(err, store.ErrUnavailable) {
@@ -149,9 +158,20 @@ func (s *Service) hideFiltered(ctx context.Context, viewer social.Identity, seen
 	return nil
 }
 
-// annotate records which of the viewer's filters match each post, and whether its thread is muted.
+// annotate records which of the viewer's filters match each post, whether its thread is muted, and
+// whether the viewer has reposted it privately.
 func (s *Service) annotate(ctx context.Context, viewer social.Identity, seen []resolved) error {
-	sc, err := s.filtersOf(ctx, viewer)
+	if viewer.Anonymous() {
+		return nil
+	}
+	self, err := s.self(ctx, viewer)
+	if err == nil && self.reposts {
+		err = s.markPrivateReposts(ctx, viewer, seen)
+	}
+	if err != nil {
+		return err
+	}
+	sc, err := s.filtersFor(ctx, viewer, self)
 	if err != nil || len(sc.filters)+len(sc.threads) == 0 {
 		return err
 	}

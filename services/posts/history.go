@@ -13,7 +13,7 @@ import (
 	"grapevine/store"
 )
 
-// History lists all texts that a post has had, newest first; the last is the original.
+// History lists all versions that a post has had, newest first; the last is the original.
 // The viewer must be able to see the post. Versions are ordered by the store's clocks,
 // which also decide the current text.
 func (s *Service) History(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.PostVersion], error) {
@@ -46,6 +46,8 @@ type history struct {
 type edition struct {
 	id    string
 	birth crdt.Birth
+	// replaced is nil if an import or an earlier release made the edit.
+	replaced *schema.Details
 }
 
 // compare orders editions newest first. Edits from one import are ordered by the times in
@@ -65,7 +67,11 @@ func (h *history) read(ctx context.Context) error {
 		}
 		for _, r := range rows {
 			after = schema.Other(r.Key)
-			h.edits = append(h.edits, h.edition(after, r.Row))
+			e := h.edition(after, r.Row)
+			if e.replaced, err = schema.Replaced(r.Row); err != nil {
+				return fmt.Errorf("edit %s of post %s: %w", after, h.post.ID, err)
+			}
+			h.edits = append(h.edits, e)
 		}
 		if len(rows) < historyChunk {
 			break
@@ -83,7 +89,7 @@ func (h *history) edition(id string, row crdt.Row) edition {
 	if slot, _ := social.SlotOf(id); id == importedEdit(slot, at, h.post.ID) {
 		birth.Time = hlc.At(at)
 	}
-	return edition{id, crdt.Birth{Time: birth.Time, Dot: birth.Dot}}
+	return edition{id: id, birth: crdt.Birth{Time: birth.Time, Dot: birth.Dot}}
 }
 
 // scan returns the ids of versions. The post's own id stands for its original text.
@@ -130,6 +136,30 @@ func (h *history) load(ctx context.Context, ids []string) ([]social.PostVersion,
 		if err != nil {
 			return nil, err
 		}
+		h.addDetails(&versions[i], ids[i])
 	}
 	return versions, nil
+}
+
+func detailsOf(p social.Post) *schema.Details {
+	return &schema.Details{
+		ContentWarning: p.ContentWarning, Sensitive: p.Sensitive, Poll: withoutVotes(p.Poll), Media: mediaIDs(social.ArchivedPost{Post: p}),
+	}
+}
+
+// addDetails gives the version with an id what the next edit replaced or, for the latest, what the post has.
+func (h *history) addDetails(v *social.PostVersion, id string) {
+	d := detailsOf(h.post)
+	for _, e := range h.edits {
+		if e.id == id {
+			break
+		}
+		d = cmp.Or(e.replaced, d)
+	}
+	v.ContentWarning, v.Sensitive, v.Poll = d.ContentWarning, d.Sensitive, d.Poll
+	media := slices.DeleteFunc(slices.Clone(h.post.Media), func(m social.Media) bool { return !slices.Contains(d.Media, m.ID) })
+	if len(media) > 0 {
+		// A moderator may have marked them since.
+		v.Media, v.Sensitive = &media, v.Sensitive || h.post.Sensitive
+	}
 }

@@ -91,9 +91,6 @@ func (s *Service) replaceMedia(ctx context.Context, who social.Identity, p *soci
 	if err != nil {
 		return nil, err
 	}
-	if len(has) == 0 && p.Text == "" {
-		return nil, social.InvalidField("media", "a post without text needs at least one attachment; add text, or delete the post")
-	}
 	edit[0].Fields = append(edit[0].Fields, schema.MediaFields(has)...)
 	had := p.Media
 	p.Media = has

@@ -2,6 +2,7 @@ package posts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -21,13 +22,16 @@ func validatePoll(p *social.NewPoll, now time.Time) error {
 		return nil
 	case len(p.Options) < 2 || len(p.Options) > social.MaxOptions:
 		return social.InvalidField("poll.options", "must be 2 to %d", social.MaxOptions)
-	case !p.EndsAt.After(now) || p.EndsAt.After(maxPollEnd):
+	case p.Duration <= 0 && !p.EndsAt.After(now) || p.EndsAt.After(maxPollEnd):
 		return social.InvalidField("poll.ends_at", "must be after the post is published")
 	}
 	for i, option := range p.Options {
 		field := fmt.Sprintf("poll.options[%d]", i)
 		if err := validateField(field, option, social.MaxOption); err != nil {
 			return err
+		}
+		if jsonBytes(option) > social.MaxOptionBytes {
+			return social.InvalidField(field, "must have at most %d bytes in JSON; shorten it", social.MaxOptionBytes)
 		}
 		if slices.ContainsFunc(p.Options[:i], func(other string) bool { return text.Name(other) == text.Name(option) }) {
 			return social.InvalidField(field, "is listed twice; remove one")
@@ -36,35 +40,130 @@ func validatePoll(p *social.NewPoll, now time.Time) error {
 	return nil
 }
 
+// openPoll returns the poll of a post that is published now, nil if n is.
+func openPoll(n *social.NewPoll, now time.Time) *social.Poll {
+	p := n.Poll()
+	if p != nil && n.Duration > 0 {
+		p.EndsAt = now.Add(n.Duration).UTC()
+	}
+	return p
+}
+
+// CheckMove returns an error unless a scheduled post can be moved to a time, given its poll, which may be nil.
+func (s *Service) CheckMove(p *social.NewPoll, at time.Time) error {
+	switch {
+	case p == nil:
+		return nil
+	case p.Duration > 0 && s.hasOlderNode(): // it would keep the end
+		return social.ErrUpgrading
+	case p.Duration == 0 && !p.EndsAt.After(at):
+		return social.InvalidField("publish_at", "must be before the post's poll ends; delete the post and schedule it again")
+	}
+	return nil
+}
+
 // Vote casts who's vote in the poll of a post, replacing an earlier one. Choices are zero-based
 // indexes into the options. It fails with Conflict if the poll has ended.
 func (s *Service) Vote(ctx context.Context, who social.Identity, id string, choices []int) error {
+	vote, _, err := s.ballot(ctx, who, id, choices)
+	if err != nil {
+		return err
+	}
+	return s.mark(ctx, vote)
+}
+
+var errVoted = social.Errorf(social.Conflict, "You have already voted on this poll")
+
+// VoteOnce is like Vote, but fails with Conflict if who has voted.
+func (s *Service) VoteOnce(ctx context.Context, who social.Identity, id string, choices []int) error {
+	vote, revision, err := s.ballot(ctx, who, id, choices)
+	if err != nil {
+		return err
+	}
+	earlier, err := schema.GetConfirmed(ctx, s.rows, vote.Key)
+	switch {
+	case err != nil:
+		return fmt.Errorf("read a vote on post %s: %w", id, err)
+	case schema.Choices(earlier[0], revision) != nil:
+		return errVoted
+	case !earlier[0].Exists(): // otherwise an edit has discarded it
+		vote.If = store.IfAbsent
+	}
+	if err = s.mark(ctx, vote); errors.Is(err, store.ErrExists) {
+		return errVoted
+	}
+	return err
+}
+
+// ballot returns the mutation that casts a vote, and the revision of its poll.
+func (s *Service) ballot(ctx context.Context, who social.Identity, id string, choices []int) (vote store.Mutation, revision string, _ error) {
 	p, err := s.Subject(ctx, who, id)
 	switch {
 	case err != nil:
-		return err
+		return vote, "", err
 	case p.Poll == nil:
-		return social.Errorf(social.Conflict, "the post has no poll")
+		return vote, "", social.Errorf(social.Conflict, "the post has no poll")
 	case !s.now().Before(p.Poll.EndsAt):
-		return social.Errorf(social.Conflict, "the poll has ended")
+		return vote, "", social.Errorf(social.Conflict, "the poll has ended")
 	case len(choices) == 0 || len(choices) > 1 && !p.Poll.Multiple:
-		return social.InvalidField("choices", "must be one choice, or several if the poll allows multiple")
+		return vote, "", social.InvalidField("choices", "must be one choice, or several if the poll allows multiple")
 	}
-	var ballot []byte
+	var chosen []byte
 	for _, c := range slices.Sorted(slices.Values(choices)) {
-		if c < 0 || c >= len(p.Poll.Options) || slices.Contains(ballot, byte(c)) {
-			return social.InvalidField("choices", "must be distinct numbers from 0 to %d", len(p.Poll.Options)-1)
+		if c < 0 || c >= len(p.Poll.Options) {
+			return vote, "", social.InvalidField("choices", "The chosen vote option does not exist; use numbers from 0 to %d", len(p.Poll.Options)-1)
 		}
-		ballot = append(ballot, byte(c))
+		if slices.Contains(chosen, byte(c)) {
+			return vote, "", social.InvalidField("choices", "must be distinct")
+		}
+		chosen = append(chosen, byte(c))
 	}
-	return s.mark(ctx, store.Mutation{Key: schema.Vote(p.ID, who.User), Op: store.Put, Value: ballot})
+	return store.Mutation{Key: schema.Vote(p.ID, who.User), Op: store.Put, Value: schema.Ballot(chosen, p.Poll.Revision)}, p.Poll.Revision, nil
 }
 
-// checkPollEdit fails with Conflict if a patch changes the text or the media of a poll that has votes.
+// replacePoll applies a patch to the poll of p, and adds that to the mutations from setText.
+func (s *Service) replacePoll(p *social.Post, patch social.PostPatch, edit []store.Mutation) ([]store.Mutation, error) {
+	had := p.Poll
+	switch {
+	case patch.Poll == nil && (had == nil || !patch.RemovePoll):
+		return edit, nil
+	case patch.Poll != nil && patch.RemovePoll:
+		return nil, social.InvalidField("remove_poll", "cannot be combined with poll; omit one")
+	case s.hasOlderNode(): // it would count discarded votes
+		return nil, social.ErrUpgrading
+	case patch.RemovePoll:
+		p.Poll, edit[0].Fields = nil, append(edit[0].Fields, schema.PollField(nil))
+		return edit, nil
+	}
+	n, now := *patch.Poll, s.now()
+	after := now
+	if n.EndsAt.IsZero() && had != nil {
+		n.EndsAt = had.EndsAt
+	}
+	if had != nil && n.EndsAt.Equal(had.EndsAt) {
+		after = time.Time{} // it may have ended
+	}
+	if err := validatePoll(&n, after); err != nil {
+		return nil, err
+	}
+	p.Poll = openPoll(&n, now)
+	if p.Poll.Revision = schema.Other(edit[1].Key); had != nil && had.Multiple == n.Multiple && slices.Equal(withoutVotes(had).Options, n.Options) {
+		p.Poll.Revision = had.Revision
+	}
+	edit[0].Fields = append(edit[0].Fields, schema.PollField(p.Poll))
+	if p.Poll.EndsAt.After(now) { // fan-out ignores the former deadline
+		edit[1].Fields = append(edit[1].Fields, schema.Time(schema.FieldPollEnd, p.Poll.EndsAt))
+		edit = append(edit, store.Mutation{Key: schema.PollDeadline(p.ID, p.Poll.EndsAt), Op: store.Put})
+	}
+	return edit, nil
+}
+
+// checkPollEdit fails with Conflict if a patch changes the text or the media of a poll that has votes,
+// and does not say what becomes of the poll.
 func (s *Service) checkPollEdit(ctx context.Context, p social.Post, patch social.PostPatch) error {
 	sameText := patch.Text == nil || *patch.Text == p.Text
 	sameMedia := patch.Media == nil || slices.EqualFunc(*patch.Media, p.Media, func(id string, m social.Media) bool { return id == m.ID })
-	if p.Poll == nil || sameText && sameMedia {
+	if p.Poll == nil || patch.Poll != nil || patch.RemovePoll || sameText && sameMedia {
 		return nil
 	}
 	votes, err := s.rows.Scan(schema.Majority(ctx), schema.Of(schema.FamilyVote, p.ID, "", false, 1))
@@ -72,7 +171,7 @@ func (s *Service) checkPollEdit(ctx context.Context, p social.Post, patch social
 		return fmt.Errorf("read the votes of post %s: %w", p.ID, err)
 	}
 	if len(votes) > 0 {
-		return social.Errorf(social.Conflict, "the text and media cannot be changed because the poll has votes; reply to the post, or delete it and post again")
+		return social.Errorf(social.Conflict, "the text and media cannot be changed because the poll has votes; send the poll with your change, or reply to the post")
 	}
 	return nil
 }
@@ -83,7 +182,7 @@ type result struct {
 	at time.Time
 }
 
-func (result) size() int { return 160 }
+func (r result) size() int { return 160 * (1 + len(r.Revisions)) }
 
 // addPolls sets the current state of the posts' polls for the viewer.
 func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []resolved) error {
@@ -106,7 +205,7 @@ func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []r
 	}
 	rows, err := s.rows.GetMany(ctx, votes)
 	for i, row := range rows {
-		polls[i].Choices = schema.Choices(row)
+		polls[i].Choices = schema.Choices(row, polls[i].Revision)
 	}
 	return err
 }

@@ -13,39 +13,99 @@ import (
 	"grapevine/store"
 )
 
-// Repost shares a public or unlisted post, or the original of a repost, with who's followers. A
-// repost is a post by who, recorded in a Reposted row. Repeating it has no effect.
+// Repost is RepostAs for a public repost.
 func (s *Service) Repost(ctx context.Context, who social.Identity, id string) error {
+	return s.RepostAs(ctx, who, id, social.Public)
+}
+
+// RepostAs shares a post, or the original of a repost, with who's followers. A repost is a post by
+// who, recorded in a Reposted row or, if it is followers-only, a PrivatelyReposted row. Repeating
+// it has no effect, whatever the visibility.
+func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, v social.Visibility) error {
+	if !v.Open() && v != social.Followers {
+		return social.InvalidField("visibility", "a repost cannot be %.20s; choose a wider visibility", v)
+	}
 	original, err := s.Subject(ctx, who, id)
+	switch {
+	case err != nil:
+		return err
+	case !repostable(&original, who.User, v):
+		return social.Errorf(social.Forbidden, "only public and unlisted posts can be reposted, and your own followers-only posts to your followers")
+	case v == social.Followers && s.hasOlderNode():
+		return social.ErrUpgrading
+	}
+	self, err := s.self(ctx, who)
 	if err != nil {
 		return err
 	}
-	if !original.Visibility.Open() {
-		return social.Errorf(social.Forbidden, "only public and unlisted posts can be reposted")
+	if v == social.Followers || self.reposts { // the condition of the write covers only one of the two rows
+		if rows, err := s.repostRows(ctx, who, original.ID); err != nil || rows[0].Exists() || rows[1].Exists() {
+			return err
+		}
 	}
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)
 	p := social.Post{
-		ID: social.OrderedID(slot, now), Author: who.User, Visibility: social.Public,
+		ID: social.OrderedID(slot, now), Author: who.User, Visibility: v,
 		CreatedAt: now.UTC().Truncate(time.Millisecond), RepostOf: original.ID,
 	}
-	err = s.mark(ctx, append(creation(p, "").Mutations, store.Mutation{
-		Key: schema.Reposted(who.User, original.ID), Op: store.Put, If: store.IfAbsent, Value: []byte(p.ID),
-	})...)
+	ms, key := creation(p, "").Mutations, schema.Reposted(who.User, original.ID)
+	if v == social.Followers {
+		if key = schema.PrivatelyReposted(who.User, original.ID); !self.reposts {
+			ms = append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldRepostsPrivately, true)))
+		}
+	}
+	err = s.mark(ctx, append(ms, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent, Value: []byte(p.ID)})...)
 	if errors.Is(err, store.ErrExists) {
 		return nil
 	}
-	return err
+	return schema.NotFoundAsBehind(err)
+}
+
+// repostable reports whether a user may repost a post with a visibility.
+func repostable(p *social.Post, user string, v social.Visibility) bool {
+	return p.Visibility.Open() || p.Visibility == social.Followers && v == social.Followers && p.Author == user
+}
+
+// repostRows returns who's Reposted and PrivatelyReposted rows for a post.
+func (s *Service) repostRows(ctx context.Context, who social.Identity, original string) (both [2]crdt.Row, _ error) {
+	rows, err := s.rows.GetMany(ctx, []store.Key{schema.Reposted(who.User, original), schema.PrivatelyReposted(who.User, original)})
+	if err != nil {
+		return both, fmt.Errorf("read repost of %s: %w", original, err)
+	}
+	return [2]crdt.Row(rows), nil
 }
 
 // RepostOf returns who's repost of a post, or NotFound.
 func (s *Service) RepostOf(ctx context.Context, who social.Identity, original string) (*social.Post, error) {
-	row, err := s.rows.Get(ctx, schema.Reposted(who.User, original))
-	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		return nil, fmt.Errorf("read repost of %s: %w", original, err)
+	rows, err := s.repostRows(ctx, who, original)
+	if err != nil {
+		return nil, err
 	}
-	birth, _ := row.Last()
+	birth, found := rows[0].Last()
+	if !found {
+		birth, _ = rows[1].Last()
+	}
 	return s.View(ctx, who, string(birth.Value))
+}
+
+// markPrivateReposts records which posts the viewer is known to have reposted to followers only.
+func (s *Service) markPrivateReposts(ctx context.Context, viewer social.Identity, seen []resolved) error {
+	var keys []store.Key
+	var marks []*bool
+	for i, v := range seen {
+		if v.view != nil {
+			keys, marks = append(keys, schema.PrivatelyReposted(viewer.User, v.subject().post.ID)), append(marks, &seen[i].reposted)
+		}
+	}
+	if len(keys) == 0 {
+		return nil
+	}
+	rows, err := optional(s.rows.GetMany(ctx, keys))
+	for i, row := range rows {
+		*marks[i] = row.Exists()
+	}
+	return err
 }
 
 // Unrepost removes who's repost of a post. Like Unlike, it also works if who may no
@@ -64,17 +124,19 @@ func (s *Service) Unrepost(ctx context.Context, who social.Identity, id string) 
 // removeReposts removes all of who's reposts of a post; there are two if both sides of a network
 // split created one. It also removes the reposts in further.
 func (s *Service) removeReposts(ctx context.Context, who social.Identity, original string, further ...string) error {
-	key := schema.Reposted(who.User, original)
-	row, err := s.rows.Get(ctx, key)
-	if errors.Is(err, store.ErrNotFound) {
-		row, err = s.rows.Get(schema.Majority(ctx), key)
+	rows, err := s.repostRows(ctx, who, original)
+	if err == nil && !rows[0].Exists() && !rows[1].Exists() {
+		rows, err = s.repostRows(schema.Majority(ctx), who, original)
 	}
-	if err != nil && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrUnavailable) {
-		return fmt.Errorf("read repost of %s: %w", original, err)
+	if err != nil && !errors.Is(err, store.ErrUnavailable) {
+		return err
 	}
-	ms := schema.RepostRemoval(who.User, original, row)
+	ms := schema.RepostRemoval(who.User, original, rows[0])
+	if rows[1].Exists() {
+		ms = append(ms, schema.PrivateRepostRemoval(who.User, original, rows[1])...)
+	}
 	for _, id := range further {
-		if !slices.ContainsFunc(row.Births, func(b crdt.Birth) bool { return string(b.Value) == id }) {
+		if !slices.ContainsFunc(slices.Concat(rows[0].Births, rows[1].Births), func(b crdt.Birth) bool { return string(b.Value) == id }) {
 			ms = append(ms, schema.PostRemoval(who.User, id)...)
 		}
 	}

@@ -22,6 +22,8 @@ type resolved struct {
 	in       social.FilterContext // the context of the list that shows it, if any
 	filtered []social.FilterMatch // set by annotate, like muted
 	muted    bool
+	reposted bool // privately, by the viewer; set by annotate
+	noQuote  bool // the quoted post is deleted or hidden; set like parent
 }
 
 // subject returns the post itself, or the original of a repost. Likes and counts refer to
@@ -66,7 +68,7 @@ func (s *Service) addOriginals(ctx context.Context, viewer social.Identity, all 
 		if v.view == nil || v.post.RepostOf == "" {
 			continue
 		}
-		if all[i].original = views[0]; views[0] == nil || !views[0].post.Visibility.Open() {
+		if all[i].original = views[0]; views[0] == nil || !repostable(&views[0].post, v.post.Author, v.post.Visibility) {
 			all[i] = resolved{absent: absent[0]}
 		}
 		views, absent = views[1:], absent[1:]
@@ -114,6 +116,7 @@ func (s *Service) findParents(ctx context.Context, viewer social.Identity, seen 
 		}
 		id := v.subject().post.ReplyTo
 		seen[i].absent, seen[i].parent, seen[i].quoted = gone[id], shown[id], shown[v.subject().post.Quote]
+		seen[i].noQuote = seen[i].quoted == nil && v.subject().post.Quote != ""
 	}
 	return nil
 }
@@ -173,6 +176,9 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 	}
 	marks, err := optional(s.marks(ctx, viewer, subjects))
 	if err != nil {
+		return nil, err
+	}
+	if err := s.addQuotes(ctx, viewer, seen, counts, marks); err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return nil, err
 	}
 	if err := s.addPolls(ctx, viewer, seen); err != nil {

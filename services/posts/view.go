@@ -15,6 +15,8 @@ type view struct {
 	post   social.Post
 	slot   store.Slot
 	thread string // of a reply, if its row records it
+	// hasQuotes says that the post may have quotes to count.
+	hasQuotes bool
 	// The forms in which the post was last shown, on its own and inside a quote. Most viewers see the same.
 	last, lastQuoted atomic.Pointer[shownPost]
 }
@@ -67,7 +69,7 @@ func (s *Service) readViews(ctx context.Context, ids []string) ([]*view, error) 
 		if err != nil {
 			return nil, err
 		}
-		views[places[i]] = &view{post: p, slot: keys[i].Slot, thread: schema.TextOf(row, schema.FieldThread)}
+		views[places[i]] = &view{post: p, slot: keys[i].Slot, thread: schema.TextOf(row, schema.FieldThread), hasQuotes: schema.IsSet(row, schema.FieldHasQuotes)}
 	}
 	return views, nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"time"
-	"unicode/utf8"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -87,7 +86,7 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 		return n, err
 	case isUndecided(n, p):
 		return n, errNoDefault
-	case kept.To != nil && p.Visibility == social.Followers && s.hasOlderNode(): // an earlier release would refuse it
+	case (kept.To != nil && p.Visibility == social.Followers || !olderNodeAccepts(kept)) && s.hasOlderNode(): // an earlier release would refuse it
 		return n, social.ErrUpgrading
 	}
 	if len(kept.Names) == 0 {
@@ -112,33 +111,11 @@ func prepare(who social.Identity, n *social.NewPost) error {
 }
 
 func validate(n social.NewPost) error {
-	if err := cmp.Or(n.Visibility.Validate(), validateTo(n), validateWarning(n.ContentWarning)); err != nil {
+	if err := cmp.Or(n.Visibility.Validate(), validateTo(n), n.QuotePolicy.Validate(), validateTexts(n.Text, n.ContentWarning)); err != nil {
 		return err
 	}
-	if n.Text == "" && len(n.Media) > 0 {
-		return nil
-	}
-	return validateText(n.Text)
-}
-
-func validateText(s string) error { return validateField("text", s, social.MaxText) }
-
-func validateWarning(s string) error {
-	if s == "" {
-		return nil
-	}
-	return validateField("content_warning", s, social.MaxWarning)
-}
-
-func validateField(field, s string, most int) error {
-	if !utf8.ValidString(s) {
-		return social.InvalidField(field, "must be valid UTF-8")
-	}
-	if n := utf8.RuneCountInString(s); n > most {
-		return social.InvalidField(field, "must have at most %d characters, has %d", most, n)
-	}
-	if !text.Visible(s) {
-		return social.InvalidField(field, "must not be blank")
+	if n.Text == "" && len(n.Media) == 0 && n.Quote == "" {
+		return blank("text")
 	}
 	return nil
 }
@@ -158,20 +135,18 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 		}
 	}
 	if n.Quote != "" {
-		quoted, err := s.referred(ctx, who, "quote", n.Quote)
-		if err == nil && !quotable(quoted.Visibility, n.Visibility) {
-			err = social.InvalidField("quote", "must be a public post, or an unlisted one if your post is not public")
-		}
-		if err != nil {
+		if err := s.quote(ctx, who, n); err != nil {
 			return p, err
 		}
-		n.Quote = quoted.ID
 	}
 	found, err := s.mentionsIn(ctx, n)
 	if err != nil {
 		return p, err
 	}
 	mentions := text.UsersOf(found)
+	if err := checkMentions(mentions, n.AllowedMentions); err != nil {
+		return p, err
+	}
 	to, err := s.recipients(ctx, who, n, parent, mentions)
 	if err != nil {
 		return p, err
@@ -183,13 +158,17 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 	if err != nil {
 		return p, err
 	}
+	if n.Poll != nil && n.Poll.HideTotals && s.hasOlderNode() { // it would show them
+		return p, social.ErrUpgrading
+	}
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)
 	p = social.Post{
 		ID: social.OrderedID(slot, now), Author: who.User, Text: n.Text, ReplyTo: parent.ID, ReplyToAuthor: parent.Author,
 		Visibility: n.Visibility, CreatedAt: now.UTC().Truncate(time.Millisecond), Mentions: union(mentions, to), To: to,
 		Tags: text.TagsOf(found), Entities: found, Media: media,
-		ContentWarning: n.ContentWarning, Poll: n.Poll.Poll(), Quote: n.Quote, Language: n.Language,
+		ContentWarning: n.ContentWarning, Poll: openPoll(n.Poll, now), Quote: n.Quote, Language: n.Language,
+		QuotePolicy: quotePolicy(n.Visibility, n.QuotePolicy),
 	}
 	p.Sensitive = n.Sensitive || hasMediaAndWarning(p)
 	return p, nil
@@ -198,12 +177,6 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 // hasMediaAndWarning reports whether a post has both media and a content warning. That makes it
 // sensitive, because apps hide only the text behind the warning.
 func hasMediaAndWarning(p social.Post) bool { return p.ContentWarning != "" && len(p.Media) > 0 }
-
-// quotable reports whether one post may be quoted by another. A public post would expose an
-// unlisted one in public timelines.
-func quotable(quoted, by social.Visibility) bool {
-	return quoted == social.Public || quoted == social.Unlisted && by != social.Public
-}
 
 // referred returns the post that a field names, which who must be able to see; for a repost, the
 // original. Absence is confirmed by a majority, since a client may reply on another node
@@ -244,15 +217,12 @@ func creation(p social.Post, answered string) store.Write {
 // that the post no longer has are deleted.
 func (s *Service) Revise(ctx context.Context, who social.Identity, id string, patch social.PostPatch) (social.Post, error) {
 	if patch.Text != nil {
-		t := text.Lines(*patch.Text)
-		if err := validateText(t); err != nil {
-			return social.Post{}, err
-		}
-		patch.Text = &t
+		patch.Text = new(text.Lines(*patch.Text))
 	} else if patch == (social.PostPatch{Host: patch.Host}) {
 		return social.Post{}, social.InvalidField("text", "is required unless you set media")
 	}
 	p, err := schema.Latest(ctx, func(ctx context.Context) (social.Post, error) { return s.own(ctx, who, id) })
+	stored := p
 	if err == nil {
 		p, err = s.single(ctx, who, p)
 	}
@@ -262,7 +232,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 	if err := s.editable(ctx, p); err != nil {
 		return social.Post{}, err
 	}
-	if err := s.checkPollEdit(ctx, p, patch); err != nil {
+	if err := cmp.Or(validatePatch(stored, patch), s.checkPollEdit(ctx, p, patch)); err != nil {
 		return social.Post{}, err
 	}
 	t := p.Text
@@ -274,7 +244,11 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 		edit, err = s.replaceMedia(ctx, who, &p, *patch.Media, edit)
 	}
 	if err == nil {
-		err = cmp.Or(setWarning(&p, patch, &edit[0]), setLanguage(&p, patch.Language, &edit[0]))
+		setWarning(&p, patch, &edit[0])
+		err = cmp.Or(setLanguage(&p, patch.Language, &edit[0]), s.setQuotePolicy(&p, patch.QuotePolicy, &edit[0]))
+	}
+	if err == nil {
+		edit, err = s.replacePoll(&p, patch, edit)
 	}
 	if err == nil {
 		err = s.vet(ctx, p, false)
@@ -282,18 +256,39 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 	if err != nil {
 		return social.Post{}, err
 	}
-	if _, err = s.rows.Write(ctx, store.Write{Mutations: edit}); err != nil {
+	edit[1].Fields = append(edit[1].Fields, store.FieldValue{ID: schema.FieldReplaced, Value: schema.Document(detailsOf(stored))})
+	if stored.Poll != nil || p.Poll != nil || stored.QuotePolicy != p.QuotePolicy { // the next vote or quote depends on it
+		err = schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: edit})
+	} else {
+		_, err = s.rows.Write(ctx, store.Write{Mutations: edit})
+	}
+	if err != nil {
 		return social.Post{}, fmt.Errorf("edit post %s: %w", id, schema.NotFoundAsBehind(err))
 	}
-	if patch.Sensitive != nil {
-		return s.Get(ctx, who, id) // a moderator's sensitive flag still applies
+	if patch.Sensitive != nil || patch.Poll != nil {
+		return s.Get(ctx, who, id) // a moderator's sensitive flag still applies, and votes may
 	}
 	return p, nil
 }
 
+// validatePatch checks the texts that a post would have after a patch.
+func validatePatch(p social.Post, patch social.PostPatch) error {
+	t, hasMedia := *cmp.Or(patch.Text, &p.Text), len(p.Media) > 0
+	if patch.Media != nil {
+		hasMedia = len(*patch.Media) > 0
+	}
+	switch {
+	case t != "" || hasMedia || p.Quote != "" || p.MissingQuote != "":
+		return validateTexts(t, *cmp.Or(patch.ContentWarning, &p.ContentWarning))
+	case patch.Text != nil:
+		return blank("text")
+	}
+	return social.InvalidField("media", "a post without text needs at least one attachment; add text, or delete the post")
+}
+
 // setWarning changes the content warning and sensitive flag of p, and adds them to the mutation of
 // its row.
-func setWarning(p *social.Post, patch social.PostPatch, m *store.Mutation) error {
+func setWarning(p *social.Post, patch social.PostPatch, m *store.Mutation) {
 	if patch.ContentWarning != nil {
 		p.ContentWarning, m.Fields = *patch.ContentWarning, append(m.Fields, schema.Text(schema.FieldWarning, *patch.ContentWarning))
 	}
@@ -303,7 +298,6 @@ func setWarning(p *social.Post, patch social.PostPatch, m *store.Mutation) error
 	if patch.Sensitive != nil {
 		p.Sensitive, m.Fields = *patch.Sensitive, append(m.Fields, schema.Flag(schema.FieldSensitive, *patch.Sensitive))
 	}
-	return validateWarning(p.ContentWarning)
 }
 
 // setLanguage changes the language of p unless to is nil, and adds that to the mutation of its row.
@@ -316,7 +310,7 @@ func setLanguage(p *social.Post, to *string, m *store.Mutation) (err error) {
 }
 
 // setText replaces the text of p, and returns the mutations for that. The first one changes the
-// post row.
+// post row, and the second creates the edit row.
 func (s *Service) setText(ctx context.Context, p *social.Post, t, host string) ([]store.Mutation, error) {
 	at := s.now().UTC().Truncate(time.Millisecond)
 	found, users, err := s.resolveNames(ctx, t, append(s.hosts(host), text.HostsOf(p.Text, p.Entities)...), nil)

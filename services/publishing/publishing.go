@@ -22,7 +22,7 @@ type Service struct {
 		CreateWithDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.Post, error)
 		Check(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error)
 		WithDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.NewPost, error)
-		Repost(ctx context.Context, who social.Identity, id string) error
+		RepostAs(ctx context.Context, who social.Identity, id string, v social.Visibility) error
 		Views(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error)
 		Delete(ctx context.Context, who social.Identity, id string) error
 	}
@@ -99,12 +99,17 @@ func (s *Service) Redraft(ctx context.Context, who social.Identity, p *social.Po
 	return files, s.Posts.Delete(ctx, who, p.ID)
 }
 
-// Repost shares a public post with the account's followers.
+// Repost is RepostAs for a public repost.
 func (s *Service) Repost(ctx context.Context, who social.Identity, id string) error {
+	return s.RepostAs(ctx, who, id, social.Public)
+}
+
+// RepostAs shares a post with the account's followers, in a repost that has a visibility.
+func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, v social.Visibility) error {
 	if err := s.admit(ctx, who); err != nil {
 		return err
 	}
-	return s.Posts.Repost(ctx, who, id)
+	return s.Posts.RepostAs(ctx, who, id, v)
 }
 
 // Message publishes a message in a channel.

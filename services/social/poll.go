@@ -7,6 +7,11 @@ type NewPoll struct {
 	Options  []string  `json:"options" minItems:"2" maxItems:"10" nullable:"false" doc:"Each of up to 100 characters."`
 	Multiple bool      `json:"multiple,omitempty" doc:"Whether voters can choose several options."`
 	EndsAt   time.Time `json:"ends_at"`
+
+	HideTotals bool `json:"hide_totals,omitempty" doc:"Whether the votes of each option are hidden until the poll ends."`
+	// Duration, unless zero, is how long the poll is open once its post is published, whenever that
+	// is. It overrides EndsAt.
+	Duration time.Duration `json:"-"`
 }
 
 // Poll is a poll in a post, with its votes so far.
@@ -17,6 +22,12 @@ type Poll struct {
 	Closed   bool         `json:"closed"`
 	Voters   int          `json:"voters" doc:"The accounts that have voted; up to 100000 are counted."`
 	Choices  []int        `json:"choices,omitempty" nullable:"false" doc:"Your vote, as zero-based indexes into options."`
+
+	HideTotals bool `json:"hide_totals,omitempty" doc:"Whether every option shows 0 votes until the poll ends."`
+	// HiddenVotes is the sum of the votes that HideTotals hides.
+	HiddenVotes int `json:"-"`
+	// Revision is the id of the edit that last discarded the votes, if any. Only votes with the same revision count.
+	Revision string `json:"-"`
 }
 
 // PollOption is an answer to a Poll.
@@ -29,6 +40,8 @@ type PollOption struct {
 const (
 	MaxOptions = 10
 	MaxOption  = 100 // characters
+
+	MaxOptionBytes = 2500
 )
 
 // Poll returns the poll without votes, nil if n is.
@@ -36,7 +49,7 @@ func (n *NewPoll) Poll() *Poll {
 	if n == nil {
 		return nil
 	}
-	p := &Poll{Multiple: n.Multiple, EndsAt: n.EndsAt.UTC()}
+	p := &Poll{Multiple: n.Multiple, EndsAt: n.EndsAt.UTC(), HideTotals: n.HideTotals}
 	for _, option := range n.Options {
 		p.Options = append(p.Options, PollOption{Text: option})
 	}

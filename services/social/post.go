@@ -54,6 +54,9 @@ type Post struct {
 	Pinned         bool   `json:"pinned,omitempty" doc:"Whether the post is pinned to the author's profile."`
 	Language       string `json:"language,omitempty" doc:"The language that the author gave, as a BCP 47 tag such as en or pt-BR."`
 
+	QuotePolicy  QuotePolicy  `json:"quote_policy,omitempty" enum:"followers,nobody" doc:"Who may quote this public or unlisted post, besides its author. Absent means everyone."`
+	MissingQuote MissingQuote `json:"-"`
+
 	Entities      []Entity      `json:"entities,omitempty" nullable:"false" doc:"The mentions, hashtags and links in the text, in order and without overlaps. Offsets count code points, not bytes or UTF-16 units. An entity's text is [...text].slice(start, end).join('') in JavaScript, String(String.UnicodeScalarView(Array(text.unicodeScalars)[start..<end])) in Swift, text.substring(text.offsetByCodePoints(0, start), text.offsetByCodePoints(0, end)) in Java, string([]rune(text)[start:end]) in Go and text[start:end] in Python."`
 	ReplyTo       string        `json:"reply_to,omitempty" doc:"The ID of the post that this is a reply to. Absent if you may not see that post, or if it was deleted."`
 	ReplyToAuthor string        `json:"reply_to_author,omitempty" doc:"The user ID of the author of that post. Absent if reply_to is."`
@@ -91,19 +94,21 @@ func (p Post) Recipients() []string {
 // NewPost is the input for posting, and the body of POST /v1/posts. Key, when not empty, is the
 // Idempotency-Key: posting again with the same key returns the first post.
 type NewPost struct {
-	Text       string     `json:"text,omitempty" maxLength:"5000" doc:"Optional if the post has media."`
+	Text       string     `json:"text,omitempty" maxLength:"60000" doc:"Up to 5000 characters as readers see them. A link counts as at most 23, and the domain of a mention is free. Optional if the post has media."`
 	ReplyTo    string     `json:"reply_to,omitempty" maxLength:"26" doc:"The ID of the post that this is a reply to."`
 	Visibility Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to your default visibility or, for a reply, to its parent's if that is narrower. An unlisted post can be read by anyone, but is left out of the public and hashtag timelines, search and trends."`
 	Media      []string   `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"Upload IDs from POST /v1/media: up to four images, or one video or audio file."`
 	Key        string     `json:"-"`
 
-	ContentWarning string   `json:"content_warning,omitempty" maxLength:"500" doc:"A warning shown in place of the post until the reader expands it."`
+	ContentWarning string   `json:"content_warning,omitempty" maxLength:"60000" doc:"A warning shown in place of the post until the reader expands it. Up to 500 characters, or as many as the text leaves of its 5000."`
 	Sensitive      bool     `json:"sensitive,omitempty" doc:"Whether the post is hidden until the reader reveals it. If omitted, your default applies."`
 	Poll           *NewPoll `json:"poll,omitempty"`
-	Quote          string   `json:"quote,omitempty" maxLength:"26" doc:"The ID of a post to show below this one: a public post, or an unlisted one if this post is not public."`
+	Quote          string   `json:"quote,omitempty" maxLength:"26" doc:"The ID of a post to show below this one: a public post, an unlisted one if this post is not public, or your own followers-only post if this one is followers-only or direct. Its quote_policy must allow it."`
 	To             []string `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The recipients of a direct or followers-only post, each an ID or @name. They never change. A followers-only post is for them and your followers. A direct post is only for them; if this is omitted, it is for the mentioned accounts and the participants of the direct post that it replies to."`
 	ToMentions     bool     `json:"to_mentions,omitempty" doc:"Adds the accounts that the text mentions to the recipients of a direct or followers-only post."`
 	Language       string   `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR."`
+
+	QuotePolicy QuotePolicy `json:"quote_policy,omitempty" enum:"public,followers,nobody" doc:"Who may quote the post, besides you. If omitted, your default applies. Others can never quote a followers-only or direct post."`
 
 	// The node sets the remaining fields. They are not part of a request.
 
@@ -119,6 +124,23 @@ type NewPost struct {
 	Host string `json:"-"`
 	// Names has the ids of the accounts that the text mentioned when the post was scheduled or held.
 	Names map[string]string `json:"-"`
+	// NarrowToQuote makes the post no more public than the post that it quotes, instead of rejecting it.
+	NarrowToQuote bool `json:"-"`
+	// AllowedMentions, unless nil, has the ids of all accounts that the text may mention. If it mentions
+	// others, the error is an *UnexpectedMentionsError.
+	AllowedMentions []string `json:"-"`
+}
+
+// UnexpectedMentionsError rejects a post that mentions accounts outside its AllowedMentions.
+type UnexpectedMentionsError struct {
+	Users []string // their ids
+}
+
+func (e *UnexpectedMentionsError) Error() string { return e.Unwrap().Error() }
+
+// Unwrap makes the error Invalid.
+func (e *UnexpectedMentionsError) Unwrap() error {
+	return InvalidField("allowed_mentions", "lacks accounts that the text mentions; add them, or remove the mentions")
 }
 
 // PostingDefaults are the settings that an account's new posts get unless they have their own.
@@ -126,6 +148,8 @@ type PostingDefaults struct {
 	Visibility Visibility `json:"visibility" enum:"public,unlisted,followers,direct"`
 	Language   string     `json:"language" doc:"A BCP 47 tag such as en or pt-BR. Empty for none."`
 	Sensitive  bool       `json:"sensitive"`
+
+	QuotePolicy QuotePolicy `json:"quote_policy,omitempty" enum:"followers,nobody" doc:"Who may quote your posts. Absent means everyone."`
 }
 
 // PostingDefaultsPatch changes the PostingDefaults that are not nil.
@@ -133,6 +157,8 @@ type PostingDefaultsPatch struct {
 	Visibility *Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct"`
 	Language   *string     `json:"language,omitempty" maxLength:"35" doc:"A BCP 47 tag such as en or pt-BR. Empty for none."`
 	Sensitive  *bool       `json:"sensitive,omitempty"`
+
+	QuotePolicy *QuotePolicy `json:"quote_policy,omitempty" enum:"public,followers,nobody"`
 }
 
 // Validate returns an Invalid error unless v is one of the visibilities.
@@ -180,11 +206,12 @@ func (p Post) appendAttached(texts []string) []string {
 	return texts
 }
 
-// PostCounts counts the likes, reposts and public replies of a post, each up to MaxCount.
+// PostCounts counts the likes of a post, and the reposts, replies and quotes that anyone may read, each up to MaxCount.
 type PostCounts struct {
 	Likes   int `json:"likes"`
 	Reposts int `json:"reposts"`
 	Replies int `json:"replies"`
+	Quotes  int `json:"quotes,omitempty"`
 }
 
 // PostViewer describes the viewer's actions on a post.
@@ -193,6 +220,8 @@ type PostViewer struct {
 	Reposted   bool `json:"reposted"`
 	Bookmarked bool `json:"bookmarked,omitempty"`
 	Muted      bool `json:"muted,omitempty" doc:"You have muted the thread of the post."`
+
+	QuoteDenied bool `json:"quote_denied,omitempty" doc:"The post's quote_policy excludes you."`
 }
 
 // PostPatch changes the fields of a post that are not nil.
@@ -204,13 +233,26 @@ type PostPatch struct {
 	Sensitive      *bool
 	Language       *string // none when empty
 
+	QuotePolicy QuotePolicy // unchanged when empty
+
+	// Poll adds or replaces the poll, and keeps its end if EndsAt is zero. Votes are discarded if its
+	// options or Multiple change. Without Poll or RemovePoll, the text and media of a poll with votes cannot change.
+	Poll       *NewPoll
+	RemovePoll bool
+
 	Host string // as in NewPost
 }
 
-// PostVersion is a former or the current text of a post.
+// PostVersion is a former or the current version of a post.
 type PostVersion struct {
 	Text string    `json:"text"`
 	At   time.Time `json:"at" doc:"When this version was written."`
+
+	ContentWarning string   `json:"content_warning,omitempty"`
+	Sensitive      bool     `json:"sensitive,omitempty"`
+	Poll           *NewPoll `json:"poll,omitempty"`
+	// Media is nil if there are none. It is a pointer so that versions can be compared.
+	Media *[]Media `json:"media,omitempty" nullable:"false" doc:"Those of the version's media that the post still has."`
 }
 
 // PostFilter selects posts of a list. The zero value of each field excludes nothing.
@@ -247,7 +289,11 @@ type Thread[T any] struct {
 	Next        string `json:"next,omitempty" doc:"The cursor for more replies."`
 }
 
-// Limits of a post. MaxText is in characters.
+// MaxTextBytes limits the text and the content warning of a post together, as they are encoded in JSON.
+const MaxTextBytes = 60_000
+
+// Limits of a post. MaxText and MaxWarning are in characters, with a link counted as at most 23.
+// A content warning may also use what the text leaves of MaxText.
 const (
 	MaxEdits    = 1000
 	MaxCount    = 100_000 // counts of likes, reposts and replies are capped at this

@@ -39,7 +39,11 @@ func (s *Service) SetPostingDefaults(ctx context.Context, who social.Identity, r
 	if patch.Sensitive != nil {
 		d.Sensitive, fields = *patch.Sensitive, append(fields, schema.Flag(schema.FieldDefaultSensitive, *patch.Sensitive))
 	}
-	if err := cmp.Or(err, d.Visibility.Validate()); err != nil {
+	if patch.QuotePolicy != nil {
+		d.QuotePolicy = patch.QuotePolicy.Limit()
+		fields = append(fields, schema.Text(schema.FieldDefaultQuotePolicy, string(d.QuotePolicy)))
+	}
+	if err := cmp.Or(err, d.Visibility.Validate(), d.QuotePolicy.Validate()); err != nil {
 		return social.PostingDefaults{}, err
 	}
 	// The next post must get these defaults, through whichever node.

@@ -70,11 +70,12 @@ var all = []*Table{
 			{Name: "sensitive", Kind: Boolean, Optional: true, Doc: "Whether the author or a moderator marked the post as sensitive."},
 			{Name: "pinned", Kind: Boolean, Optional: true, Doc: "Whether the post is pinned to the author's profile."},
 			{Name: "language", Kind: Text, Optional: true, Doc: "The BCP 47 tag that the author gave."},
+			{Name: "quote_policy", Kind: Text, Optional: true, Doc: "Who may quote the post: followers or nobody. Null for everyone."},
 		},
 		Indexes: []string{"author_id", "created_at", "reply_to_id", "quote_id"},
 		rows: of(func(p *social.Post) [][]any {
 			return one(p.ID, p.Author, p.Text, string(p.Visibility), optional(p.ReplyTo), p.CreatedAt, when(p.EditedAt), when(p.ImportedAt),
-				optional(p.Quote), optional(p.ContentWarning), p.Sensitive, p.Pinned, optional(p.Language))
+				optional(p.Quote), optional(p.ContentWarning), p.Sensitive, p.Pinned, optional(p.Language), optional(string(p.QuotePolicy)))
 		}),
 	},
 	{
@@ -129,12 +130,13 @@ var all = []*Table{
 			{Name: "multiple", Kind: Boolean, Doc: "Whether voters can choose several options."},
 			{Name: "ends_at", Kind: Time},
 			{Name: "voters", Kind: Integer},
+			{Name: "hide_totals", Kind: Boolean, Optional: true, Doc: "Whether readers see the votes of each option only after the poll ends."},
 		},
 		rows: of(func(p *social.Post) [][]any {
 			if p.Poll == nil {
 				return nil
 			}
-			return one(p.ID, p.Poll.Multiple, p.Poll.EndsAt.Truncate(time.Millisecond), int64(p.Poll.Voters))
+			return one(p.ID, p.Poll.Multiple, p.Poll.EndsAt.Truncate(time.Millisecond), int64(p.Poll.Voters), p.Poll.HideTotals)
 		}),
 	},
 	{

@@ -16,6 +16,7 @@ var paramNames = map[string]string{
 	"media": "media_ids", "reply_to": "in_reply_to_id", "quote": "quoted_status_id", "content_warning": "spoiler_text",
 	"publish_at": "scheduled_at", "poll.ends_at": "poll[expires_in]", "poll.options": "poll[options]", "bio": "note",
 	"fields": "fields_attributes", "cursor": "max_id", "text": "status", "invite": "invite_code", "contexts": "context", "action": "filter_action",
+	"quote_policy":   "quote_approval_policy",
 	"reported_posts": "status_ids", "broken_rules": "rule_ids",
 }
 

@@ -70,10 +70,20 @@ func recount(n int, was, is bool) int {
 
 // reblog returns the repost, with the original in it.
 func (f *Front) reblog(c *call) (any, error) {
-	if v := c.param("visibility"); v == private || v == string(social.Direct) {
-		return nil, unsupported("private boosts")
+	v, err := parseVisibility("visibility", cmp.Or(c.param("visibility"), string(social.Public)))
+	if err != nil {
+		return nil, err
 	}
-	original, err := c.mark(f.Publishing.Repost)
+	p, err := c.subject()
+	if err != nil {
+		return nil, err
+	}
+	if p.Visibility == social.Followers { // apps do not ask for that
+		v = v.Narrower(social.Followers)
+	}
+	original, err := c.mark(func(ctx context.Context, who social.Identity, id string) error {
+		return f.Publishing.RepostAs(ctx, who, id, v)
+	})
 	if err != nil {
 		return nil, err
 	}

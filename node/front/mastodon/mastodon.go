@@ -74,7 +74,7 @@ type Config struct {
 // Publishing is what the front needs of services/publishing.
 type Publishing interface {
 	Post(ctx context.Context, who social.Identity, in social.NewPost, at *time.Time) (*social.Post, *social.Job, error)
-	Repost(ctx context.Context, who social.Identity, id string) error
+	RepostAs(ctx context.Context, who social.Identity, id string, v social.Visibility) error
 	Redraft(ctx context.Context, who social.Identity, p *social.Post) ([]social.Media, error)
 	Complain(ctx context.Context, who social.Identity, c social.Complaint) (last social.Report, category string, err error)
 	Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error)
@@ -110,6 +110,7 @@ func (f *Front) routes() {
 	f.statusRoutes()
 	f.postingRoutes()
 	f.markRoutes()
+	f.quoteRoutes()
 	f.pollRoutes()
 	f.scheduledRoutes()
 	f.mediaRoutes()

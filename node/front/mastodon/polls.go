@@ -27,22 +27,59 @@ type poll struct {
 
 type pollOption struct {
 	Title      string `json:"title"`
-	VotesCount int    `json:"votes_count"`
+	VotesCount *int   `json:"votes_count"` // nil while it is hidden
 }
 
-// renderPoll returns the poll of a post, or nil.
-func renderPoll(p *social.Post) *poll {
+// pollInput is a poll in a request. One without options is no poll.
+type pollInput struct {
+	Options    []string `param:"options"`
+	ExpiresIn  int      `param:"expires_in"` // seconds
+	Multiple   bool     `param:"multiple"`
+	HideTotals bool     `param:"hide_totals"`
+}
+
+// opening returns the poll as it opens at a time, or nil. It has no end if the input has no duration.
+func (in pollInput) opening(at time.Time) *social.NewPoll {
+	if len(in.Options) == 0 {
+		return nil
+	}
+	n := &social.NewPoll{Options: in.Options, Multiple: in.Multiple, HideTotals: in.HideTotals}
+	if in.ExpiresIn > 0 {
+		n.Duration = time.Duration(in.ExpiresIn) * time.Second
+		n.EndsAt = at.Add(n.Duration)
+	}
+	return n
+}
+
+// renderPoll returns the poll of a post, or nil. Its author counts as having voted, so that apps show the results.
+func (c *call) renderPoll(p *social.Post) *poll {
 	in := p.Poll
 	if in == nil {
 		return nil
 	}
 	out := &poll{
 		ID: p.ID, ExpiresAt: in.EndsAt, Expired: in.Closed, Multiple: in.Multiple,
-		VotersCount: in.Voters, Voted: len(in.Choices) > 0, OwnVotes: in.Choices,
+		VotesCount: in.HiddenVotes, VotersCount: in.Voters, Voted: len(in.Choices) > 0 || p.Author == c.who.User, OwnVotes: in.Choices,
 	}
 	for _, o := range in.Options {
-		out.Options = append(out.Options, pollOption{Title: o.Text, VotesCount: o.Votes})
-		out.VotesCount += o.Votes
+		option := pollOption{Title: o.Text}
+		if in.Closed || !in.HideTotals {
+			option.VotesCount = &o.Votes
+		}
+		out.Options, out.VotesCount = append(out.Options, option), out.VotesCount+o.Votes
+	}
+	return out
+}
+
+// formerPoll returns the poll of a version of a post, without votes, or nil. Mastodon sends only its
+// options, but Tusky needs all members.
+func (c *call) formerPoll(id string, n *social.NewPoll) *poll {
+	if n == nil {
+		return nil
+	}
+	out := &poll{ID: id, ExpiresAt: n.EndsAt, Expired: !c.f.Now().Before(n.EndsAt), Multiple: n.Multiple}
+	for _, title := range n.Options {
+		out.Options = append(out.Options, pollOption{Title: title})
 	}
 	return out
 }
@@ -55,7 +92,7 @@ func (f *Front) getPoll(c *call) (any, error) {
 	if p.Poll == nil {
 		return nil, social.Errorf(social.NotFound, "the post has no poll")
 	}
-	return renderPoll(p), nil
+	return c.renderPoll(p), nil
 }
 
 func (f *Front) vote(c *call) (any, error) {
@@ -65,7 +102,7 @@ func (f *Front) vote(c *call) (any, error) {
 	if err := c.bind(&in); err != nil {
 		return nil, err
 	}
-	if err := f.Posts.Vote(c.ctx, c.who, c.id(), in.Choices); err != nil {
+	if err := f.Posts.VoteOnce(c.ctx, c.who, c.id(), in.Choices); err != nil {
 		return nil, err
 	}
 	return f.getPoll(c)

@@ -1,6 +1,8 @@
 package mastodon
 
 import (
+	"errors"
+	"net/http"
 	"net/url"
 	"slices"
 	"time"
@@ -31,11 +33,9 @@ type statusInput struct {
 		ID          string  `param:"id"`
 		Description *string `param:"description"`
 	} `param:"media_attributes"`
-	Poll struct {
-		Options   []string `param:"options"`
-		ExpiresIn int      `param:"expires_in"` // seconds
-		Multiple  bool     `param:"multiple"`
-	} `param:"poll"`
+	Poll pollInput `param:"poll"`
+
+	AllowedMentions []string `param:"allowed_mentions"`
 }
 
 func (f *Front) createStatus(c *call) (any, error) {
@@ -53,7 +53,9 @@ func (f *Front) createStatus(c *call) (any, error) {
 		return nil, err
 	}
 	p, job, err := f.Publishing.Post(c.ctx, c.who, n, at)
-	switch {
+	switch e, unexpected := errors.AsType[*social.UnexpectedMentionsError](err); {
+	case unexpected:
+		return nil, c.rejectMentions(e)
 	case err != nil:
 		return nil, err
 	case at != nil:
@@ -74,31 +76,32 @@ func (c *call) newPost(in statusInput, at time.Time) (n social.NewPost, err erro
 		NotSensitive: in.Sensitive != nil && !*in.Sensitive, Host: c.postingHost(),
 		ToMentions: in.Visibility == "" || in.Visibility == private, // apps have no other way to address a post
 	}
-	if in.Status == "" && len(in.MediaIDs) == 0 {
-		return n, social.InvalidField("status", "must not be empty, unless the post has media")
-	}
-	if len(in.Poll.Options) > 0 {
-		if in.Poll.ExpiresIn <= 0 {
-			return n, social.InvalidField("poll[expires_in]", "must be the number of seconds for which the poll is open")
-		}
-		n.Poll = &social.NewPoll{Options: in.Poll.Options, Multiple: in.Poll.Multiple, EndsAt: at.Add(time.Duration(in.Poll.ExpiresIn) * time.Second)}
-	}
-	if in.Visibility != "" {
-		if n.Visibility, err = parseVisibility("visibility", in.Visibility); err != nil {
-			return n, err
-		}
-	}
-	if in.QuotePolicy == "" || in.QuotePolicy == "public" {
-		return n, nil
-	}
-	defaults := social.PostingDefaults{Visibility: n.Visibility}
-	if n.Visibility == "" {
-		defaults, err = c.f.Users.PostingDefaults(c.ctx, c.who, c.who.User)
-	}
-	if defaults.Visibility.Open() { // posts with other visibilities cannot be quoted anyway
-		err = unsupported("limiting who may quote a post")
+	n.Poll, n.QuotePolicy, n.NarrowToQuote, n.AllowedMentions = in.Poll.opening(at), social.QuotePolicy(in.QuotePolicy), true, in.AllowedMentions
+	switch {
+	case in.Status == "" && len(in.MediaIDs) == 0 && in.QuotedID == "":
+		err = social.InvalidField("status", "must not be empty, unless the post has media or a quote")
+	case n.Poll != nil && n.Poll.Duration == 0:
+		err = social.InvalidField("poll[expires_in]", "must be the number of seconds for which the poll is open")
+	case in.Visibility != "":
+		n.Visibility, err = parseVisibility("visibility", in.Visibility)
 	}
 	return n, err
+}
+
+// rejectMentions answers with the accounts that a post must not mention, so that the app can ask its user.
+func (c *call) rejectMentions(e *social.UnexpectedMentionsError) error {
+	people, err := c.people(e.Users)
+	if err != nil {
+		return err
+	}
+	var accounts []*account
+	for _, id := range e.Users {
+		if p := people[id]; p.user.ID != "" {
+			accounts = append(accounts, c.renderAccount(p))
+		}
+	}
+	c.reply(http.StatusUnprocessableEntity, map[string]any{"error": e.Error(), "unexpected_accounts": accounts})
+	return nil
 }
 
 // postingHost returns the host on which an address such as @ada@example.org is a mention.
@@ -109,8 +112,8 @@ func (c *call) postingHost() string {
 	return ""
 }
 
-// editStatus replaces a status: as in Mastodon, a content warning or media that the request omits
-// are removed.
+// editStatus replaces a status: as in Mastodon, a content warning, media or a poll that the request
+// omits are removed, and a poll runs for its duration from now.
 func (f *Front) editStatus(c *call) (any, error) {
 	var in statusInput
 	if err := c.bind(&in); err != nil {
@@ -120,11 +123,8 @@ func (f *Front) editStatus(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	same := func(title string, o social.PollOption) bool { return title == o.Text }
-	if len(in.Poll.Options) > 0 && (p.Poll == nil || !slices.EqualFunc(in.Poll.Options, p.Poll.Options, same)) {
-		return nil, unsupported("changing a poll; delete the post and ask again")
-	}
 	patch := social.PostPatch{Media: &in.MediaIDs, ContentWarning: &in.SpoilerText, Sensitive: in.Sensitive, Host: c.postingHost()}
+	patch.Poll, patch.RemovePoll, patch.QuotePolicy = in.Poll.opening(f.Now()), len(in.Poll.Options) == 0, social.QuotePolicy(in.QuotePolicy)
 	if in.Status != p.Text {
 		patch.Text = &in.Status
 	}

@@ -70,7 +70,7 @@ func (f *Front) ownAccount(c *call) (any, error) {
 		Source: accountSource{
 			Fields: rawFields(u), HidesFollows: a.HidesFollows,
 			Note: u.Bio, Privacy: visibilityName(defaults.Visibility), Sensitive: defaults.Sensitive, Language: defaults.Language,
-			FollowRequestsCount: len(requests.Items), Discoverable: a.Discoverable, Indexable: a.Indexable, QuotePolicy: "public",
+			FollowRequestsCount: len(requests.Items), Discoverable: a.Discoverable, Indexable: a.Indexable, QuotePolicy: quotePolicyName(defaults.QuotePolicy),
 		},
 	}
 	return own, unlessUnavailable(err)
@@ -94,6 +94,8 @@ type profileInput struct {
 		Privacy   string  `param:"privacy"`
 		Sensitive *bool   `param:"sensitive"`
 		Language  *string `param:"language"`
+
+		QuotePolicy social.QuotePolicy `param:"quote_policy"`
 	} `param:"source"`
 }
 
@@ -126,6 +128,11 @@ func (f *Front) updateProfile(c *call, reply handler) (any, error) {
 		return nil, err
 	}
 	defaults := social.PostingDefaultsPatch{Sensitive: in.Source.Sensitive, Language: in.Source.Language}
+	if in.Source.QuotePolicy != "" {
+		if defaults.QuotePolicy = &in.Source.QuotePolicy; defaults.QuotePolicy.Validate() != nil {
+			return nil, social.InvalidField("source[quote_policy]", "must be public, followers or nobody")
+		}
+	}
 	if in.Source.Privacy != "" {
 		v, err := parseVisibility("source[privacy]", in.Source.Privacy)
 		if defaults.Visibility = &v; err != nil {
@@ -189,7 +196,7 @@ func (f *Front) preferences(c *call) (any, error) {
 	defaults, err := f.Users.PostingDefaults(c.ctx, c.who, c.who.User)
 	return map[string]any{
 		"posting:default:visibility": visibilityName(defaults.Visibility), "posting:default:sensitive": defaults.Sensitive,
-		"posting:default:language": languageCode(defaults.Language), "posting:default:quote_policy": "public",
+		"posting:default:language": languageCode(defaults.Language), "posting:default:quote_policy": quotePolicyName(defaults.QuotePolicy),
 		"reading:expand:media": "default", "reading:expand:spoilers": false, "reading:autoplay:gifs": false,
 	}, err
 }

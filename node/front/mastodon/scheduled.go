@@ -1,6 +1,7 @@
 package mastodon
 
 import (
+	"cmp"
 	"time"
 
 	"grapevine/services/jobs/builtin"
@@ -30,6 +31,7 @@ type scheduledParams struct {
 	Language       *string        `json:"language"`
 	InReplyToID    *string        `json:"in_reply_to_id"`
 	QuotedStatusID *string        `json:"quoted_status_id"`
+	QuotePolicy    string         `json:"quote_approval_policy"`
 	MediaIDs       []string       `json:"media_ids"`
 	Poll           *scheduledPoll `json:"poll"`
 	ScheduledAt    *time.Time     `json:"scheduled_at"`
@@ -53,10 +55,11 @@ func (c *call) scheduledStatus(job social.Job) (*scheduledStatus, error) {
 	}
 	s := &scheduledStatus{ID: job.ID, ScheduledAt: *job.RunAt, Params: scheduledParams{
 		Text: n.Text, SpoilerText: n.ContentWarning, Sensitive: n.Sensitive, Visibility: visibilityName(n.Visibility), Language: languageCode(n.Language),
-		InReplyToID: nullable(n.ReplyTo), QuotedStatusID: nullable(n.Quote), MediaIDs: n.Media,
+		InReplyToID: nullable(n.ReplyTo), QuotedStatusID: nullable(n.Quote), QuotePolicy: quotePolicyName(n.QuotePolicy), MediaIDs: n.Media,
 	}}
 	if p := n.Poll; p != nil {
-		s.Params.Poll = &scheduledPoll{Options: p.Options, Multiple: p.Multiple, ExpiresIn: int(p.EndsAt.Sub(s.ScheduledAt).Round(time.Second).Seconds())}
+		open := cmp.Or(p.Duration, p.EndsAt.Sub(s.ScheduledAt))
+		s.Params.Poll = &scheduledPoll{Options: p.Options, Multiple: p.Multiple, HideTotals: p.HideTotals, ExpiresIn: int(open.Round(time.Second).Seconds())}
 	}
 	for _, id := range n.Media {
 		if m, err := c.f.Media.Get(c.ctx, c.who, id); err == nil {

@@ -26,6 +26,7 @@ type status struct {
 	RepliesCount       int            `json:"replies_count"`
 	ReblogsCount       int            `json:"reblogs_count"`
 	FavouritesCount    int            `json:"favourites_count"`
+	QuotesCount        int            `json:"quotes_count"`
 	Favourited         bool           `json:"favourited"`
 	Reblogged          bool           `json:"reblogged"`
 	Bookmarked         bool           `json:"bookmarked"`
@@ -35,6 +36,7 @@ type status struct {
 	Content            string         `json:"content"`
 	Text               *string        `json:"text,omitzero"` // only in the reply to a deletion
 	Reblog             *status        `json:"reblog"`
+	Application        *struct{}      `json:"application"`
 	Account            *account       `json:"account"`
 	MediaAttachments   []attachment   `json:"media_attachments"`
 	Mentions           []mention      `json:"mentions"`
@@ -89,8 +91,15 @@ func parseVisibility(param, name string) (social.Visibility, error) {
 	return "", social.InvalidField(param, "must be public, unlisted, private or direct")
 }
 
-// languageCode returns the language of a BCP 47 tag without its region or script, as apps expect it.
+// languageCode returns the code by which Mastodon knows the language of a BCP 47 tag. Only a few keep
+// their region or script.
 func languageCode(tag string) *string {
+	switch tag {
+	case "zh-CN", "zh-HK", "zh-TW", "nan-TW", "mn-Mong", "ms-Arab":
+		return &tag
+	case "yue":
+		return new("zh-YUE")
+	}
 	code, _, _ := strings.Cut(tag, "-")
 	return nullable(code)
 }
@@ -152,13 +161,13 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 		Sensitive: p.Sensitive || p.ContentWarning != "", SpoilerText: p.ContentWarning, Visibility: visibilityName(p.Visibility), Language: languageCode(p.Language),
 		URI: address, URL: address,
 		Pinned: p.Pinned && p.Author == c.who.User, Content: c.paragraphs(p.Text, p.Entities), Account: author,
-		MediaAttachments: c.attachments(p.Media), Mentions: c.mentions(p, people), Poll: renderPoll(p), QuoteApproval: approvalOf(p),
+		MediaAttachments: c.attachments(p.Media), Mentions: c.mentions(p, people), Poll: c.renderPoll(p), QuoteApproval: c.approvalOf(p),
 	}
 	for _, name := range p.Tags {
 		s.Tags = append(s.Tags, statusTag{Name: name, URL: c.tagURL(name)})
 	}
 	if n := p.Counts; n != nil {
-		s.RepliesCount, s.ReblogsCount, s.FavouritesCount = n.Replies, n.Reposts, n.Likes
+		s.RepliesCount, s.ReblogsCount, s.FavouritesCount, s.QuotesCount = n.Replies, n.Reposts, n.Likes, n.Quotes
 	}
 	s.Filtered = filterResults(p.Filtered)
 	if v := p.Viewer; v != nil {
@@ -170,6 +179,8 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 		s.Quote = &quote{State: "accepted", QuotedStatus: quoted}
 		// Apps that show quotes hide this class; the others show the link.
 		s.Content += `<p class="quote-inline">RE: ` + c.anchor(text.Entity{Type: text.Link, URL: quoted.URL}, quoted.URL) + `</p>`
+	} else if p.MissingQuote != "" {
+		s.Quote = &quote{State: string(p.MissingQuote)}
 	}
 	if p.RepostOf != "" {
 		if s.Reblog = c.renderStatus(p.Reposted, people); s.Reblog == nil {
@@ -195,13 +206,6 @@ func (c *call) mentions(p *social.Post, people map[string]person) []mention {
 		add(id, people[id].user.Username)
 	}
 	return all
-}
-
-func approvalOf(p *social.Post) quoteApproval {
-	if !p.Visibility.Open() {
-		return quoteApproval{CurrentUser: "denied"}
-	}
-	return quoteApproval{Automatic: []string{"public"}, CurrentUser: "automatic"}
 }
 
 // nullable returns nil for "", which is encoded as null.

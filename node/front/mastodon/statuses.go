@@ -1,6 +1,7 @@
 package mastodon
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -69,8 +70,7 @@ func (f *Front) getContext(c *call) (any, error) {
 	return map[string][]*status{"ancestors": above, "descendants": below}, err
 }
 
-// statusEdit is Mastodon's StatusEdit. Only the text is versioned; the other members have their
-// current values.
+// statusEdit is Mastodon's StatusEdit.
 type statusEdit struct {
 	Content          string       `json:"content"`
 	SpoilerText      string       `json:"spoiler_text"`
@@ -97,7 +97,8 @@ func (f *Front) getHistory(c *call) (any, error) {
 	for _, v := range slices.Backward(versions.Items) {
 		edits = append(edits, statusEdit{
 			Content: c.paragraphs(v.Text, text.Entities(v.Text)), CreatedAt: v.At,
-			SpoilerText: s.SpoilerText, Sensitive: s.Sensitive, Account: s.Account, Poll: s.Poll, MediaAttachments: s.MediaAttachments,
+			SpoilerText: v.ContentWarning, Sensitive: v.Sensitive || v.ContentWarning != "", Account: s.Account,
+			Poll: c.formerPoll(p.ID, v.Poll), MediaAttachments: c.attachments(*cmp.Or(v.Media, new([]social.Media))),
 		})
 	}
 	return edits, err

@@ -141,7 +141,7 @@ func TestRescheduledStatusKeepsItsID(t *testing.T) {
 	other := ada.post(statuses, object{"status": "which?", "scheduled_at": in(2 * time.Hour), "poll": object{"options": []string{"a", "b"}, "expires_in": 300}}).
 		has("params.poll.expires_in", 300).at("id")
 	ada.get(all).has("*.id", other+" "+id)
-	ada.try("PUT", all+"/"+other, object{"scheduled_at": in(3 * time.Hour)}).is(422)
+	ada.try("PUT", all+"/"+other, object{"scheduled_at": in(3 * time.Hour)}).is(200).has("params.poll.expires_in", 300)
 	ada.do("DELETE", all+"/"+other, nil)
 	later := in(5 * time.Hour)
 	ada.do("PUT", all+"/"+id, object{"scheduled_at": later}).has("id", id, "scheduled_at", later)

@@ -26,8 +26,6 @@ func (f *Front) unsupportedRoutes() {
 		{"POST", "collections", "write:collections", "collections"},
 		{"POST", "domain_blocks", "write:blocks", "domain blocks, since it does not federate"},
 		{"DELETE", "domain_blocks", "write:blocks", "domain blocks, since it does not federate"},
-		{"PUT", "statuses/{id}/interaction_policy", "write:statuses", "limiting who may quote a post"},
-		{"POST", "statuses/{id}/quotes/{quote}/revoke", "write:statuses", "revoking quotes"},
 		{"POST", "statuses/{id}/translate", "write:statuses", "translation"},
 	} {
 		f.handle(r.method+" /api/v1/"+r.path, member, r.scope, func(*call) (any, error) { return nil, unsupported(r.what) })

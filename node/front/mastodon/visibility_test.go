@@ -38,6 +38,8 @@ var visibilityRules = []visibilityRule{
 	{hiddenThing, "POST", "statuses/{id}/bookmark, statuses/{id}/unbookmark, statuses/{id}/pin, statuses/{id}/unpin, polls/{id}/votes", "choices[]=0"},
 	{hiddenThing, "POST", "statuses", "status=x&in_reply_to_id=ID"},
 	{hiddenThing, "POST", "statuses", "status=x&quoted_status_id=ID"},
+	{hiddenThing, "POST", "statuses/{id}/quotes/{quote}/revoke, statuses/{id}/reblog", "visibility=private"},
+	{hiddenThing, "PUT", "statuses/{id}/interaction_policy", "quote_approval_policy=nobody"},
 	{hiddenThing, "POST", "statuses", "media_ids[]=ID"},
 	{hiddenThing, "POST", "reports", "account_id=AUTHOR&status_ids[]=ID"},
 	{hiddenThing, "POST", "lists/{id}/accounts", "account_ids[]=AUTHOR"},
@@ -94,8 +96,8 @@ var visibilityRules = []visibilityRule{
 	{nothing, "GET", "accounts/{id}/identity_proofs, peers/search, instance/peers, instance/domain_blocks", ""},
 	{nothing, "GET", "instance/translation_languages, instance/privacy_policy, instance/terms_of_service, instance/terms_of_service/{date}", ""},
 	{nothing, "POST", "announcements/{id}/dismiss, collections", ""},
-	{nothing, "POST", "domain_blocks, statuses/{id}/translate, statuses/{id}/quotes/{quote}/revoke", ""},
-	{nothing, "PUT", "announcements/{id}/reactions/{name}, statuses/{id}/interaction_policy", ""},
+	{nothing, "POST", "domain_blocks, statuses/{id}/translate", ""},
+	{nothing, "PUT", "announcements/{id}/reactions/{name}", ""},
 	{nothing, "DELETE", "announcements/{id}/reactions/{name}, domain_blocks", ""},
 
 	// The tests of OAuth and of streaming cover these.

@@ -75,17 +75,15 @@ func ScheduledPost(job social.Job) (n social.NewPost, err error) {
 	return schema.DecodePendingPost(job.ID, job.Payload)
 }
 
-// Reschedule moves a scheduled post to another time. The end time of its poll is unchanged.
+// Reschedule moves a scheduled post to another time. A poll keeps its duration if it was given one, and
+// otherwise its end.
 func (s *Service) Reschedule(ctx context.Context, who social.Identity, id string, at time.Time) (social.Job, error) {
 	job, err := s.Jobs.Get(ctx, who, id)
 	if err != nil {
 		return job, err
 	}
 	n, err := ScheduledPost(job)
-	if err == nil && n.Poll != nil && !n.Poll.EndsAt.After(at) {
-		err = social.InvalidField("publish_at", "must be before the post's poll ends; delete the post and schedule it again")
-	}
-	if err = cmp.Or(err, s.checkTime(at)); err != nil {
+	if err = cmp.Or(err, s.Posts.CheckMove(n.Poll, at), s.checkTime(at)); err != nil {
 		return job, err
 	}
 	return s.Jobs.Reschedule(ctx, who, id, at)

@@ -150,6 +150,12 @@ const (
 	FamilyAcceptedSender     store.Family = 151
 	FamilyAcceptedBy         store.Family = 152
 
+	// Quotes and followers-only reposts.
+	FamilyCountedQuote      store.Family = 165
+	FamilyRevokedQuote      store.Family = 166
+	FamilyPrivatelyReposted store.Family = 167
+	FamilyPrivateRepost     store.Family = 168
+
 	// Backups.
 	FamilyRestored store.Family = 120
 )
@@ -256,6 +262,14 @@ var kinds = [256]Kind{
 	FamilyVote:       {"votes", "post/user", source, withPost, leader, notExported, private, 3},
 	FamilyVoted:      {"votes given", "user/post", reverseOf(FamilyVote), withPost, leader, notExported, private, 3},
 	FamilyPinned:     {"pinned posts", "user/post", source, withAccount, leader, notExported, plain, 3},
+
+	// The quotes that a post's count includes, and revocations, which are under the quoting post.
+	FamilyCountedQuote: {"counted quotes", "post/quote", causedBy(FamilyAuthorPost), withPost, leader, notExported, plain, 5},
+	FamilyRevokedQuote: {"revoked quotes", "post/quoted", source, withPost, leader, notExported, plain, 5},
+
+	// Followers-only reposts, which are not counted, listed or notified.
+	FamilyPrivatelyReposted: {"followers-only reposts made", "user/post", source, withPost, leader, notExported, private, 5},
+	FamilyPrivateRepost:     {"followers-only reposts", "post/user", reverseOf(FamilyPrivatelyReposted), withPost, leader, notExported, private, 5},
 
 	// Lists of accounts.
 	FamilyList:       {"lists", "user/list", source, withList, leader, imported, plain, 2},

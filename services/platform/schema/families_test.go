@@ -92,6 +92,7 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 		schema.ListMember(user, "list", other):          schema.InList(other, user, "list"),
 		schema.WebhookChannel(user, "hook", "news"):     schema.WebhookListener("news", user, "hook"),
 		schema.Withheld(user, schema.Like(other, user)): {Slot: 9, Family: schema.FamilyDiscounted, Sort: other + "/" + user + "/21/" + user},
+		schema.PrivatelyReposted(user, other):           {Slot: 9, Family: schema.FamilyPrivateRepost, Sort: other + "/" + user},
 		schema.Paused(user, other):                      schema.PausedFollower(other, user),
 		schema.Applied(user, other):                     schema.Applicant(other, user),
 		schema.Vote(user, other):                        {Slot: 9, Family: schema.FamilyVoted, Sort: other + "/" + user},

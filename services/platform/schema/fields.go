@@ -18,6 +18,9 @@ const (
 	FieldUnsearchable uint8 = 9
 	FieldMutedWords   uint8 = 10
 
+	FieldDefaultQuotePolicy uint8 = 39
+	FieldRepostsPrivately   uint8 = 40 // the account has made a followers-only repost at some time
+
 	// The account's owner never writes these, so the owner's writes during a split cannot undo
 	// them.
 	FieldRole      uint8 = 11
@@ -104,6 +107,17 @@ const (
 	FieldRepostOf      uint8 = 20
 	FieldImported      uint8 = 32
 )
+
+// The fields of a post row about quotes.
+const (
+	FieldQuotePolicy  uint8 = 39
+	FieldQuoteRevoked uint8 = 40 // FieldQuote is then empty
+	FieldHasQuotes    uint8 = 41 // the post has had a counted quote at some time
+)
+
+// FieldReplaced holds, on an edit row, the Details that the post had before. The row of an edit
+// that sets a poll also has FieldPollEnd.
+const FieldReplaced uint8 = 39
 
 // The fields of an author post row other than FieldGone, which list what else is derived from the
 // post. They are here because the row outlives the post. Tags are those of a public post's original
@@ -227,6 +241,8 @@ var fields = map[store.Family]map[uint8]string{
 		FieldRole: "role", FieldSilenced: "silenced", FieldSuspended: "suspended", FieldPending: "awaiting approval",
 		FieldDefaultVisibility: "default visibility", FieldDefaultLanguage: "default language", FieldDefaultSensitive: "sensitive by default",
 		FieldFollowsTags: "follows hashtags", FieldFiltersFollows: "filters follows",
+
+		FieldDefaultQuotePolicy: "default quote policy", FieldRepostsPrivately: "has followers-only reposts",
 	},
 	FamilyCredential: {
 		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username",
@@ -245,8 +261,9 @@ var fields = map[store.Family]map[uint8]string{
 		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldMediaDuration: "duration of media", FieldRepostOf: "repost of", FieldImported: "imported",
 		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned", FieldThread: "thread",
 		FieldUnlisted: "unlisted", FieldLanguage: "language", FieldTo: "recipients", FieldDecided: "audience",
+		FieldQuotePolicy: "quote policy", FieldQuoteRevoked: "quote revoked", FieldHasQuotes: "has quotes",
 	},
-	FamilyEdit: {FieldEditMentions: "mentions"},
+	FamilyEdit: {FieldEditMentions: "mentions", FieldReplaced: "replaced details", FieldPollEnd: "end of the poll"},
 	FamilyAuthorPost: {
 		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the parent post",
 		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",

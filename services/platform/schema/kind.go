@@ -39,6 +39,7 @@ func Cached(f store.Family) bool {
 		FamilyPost, FamilyAuthorPost, FamilyHome, FamilyHomeState, FamilyMerged, FamilyTagged, FamilyFollowedTag, FamilyMentioned, FamilyPinned,
 		FamilyNotificationPolicy, FamilyAcceptedSender,
 		FamilyLiked, FamilyLike, FamilyReposted, FamilyRepost, FamilyBookmarked, FamilyReply, FamilyUncounted, FamilyDiscounted, FamilyVote,
+		FamilyCountedQuote, FamilyPrivatelyReposted,
 		FamilyNotification, FamilyNotificationRead, FamilyNotifyPreference, FamilyQuote, FamilyEdited, FamilyPollEnded, FamilyContentFilter, FamilyMutedThread:
 		return true
 	default:

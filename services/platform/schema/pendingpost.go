@@ -3,6 +3,7 @@ package schema
 import (
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"grapevine/services/social"
 )
@@ -12,10 +13,18 @@ type pendingPost struct {
 	social.NewPost
 	Host  string            `json:"host,omitempty"`
 	Names map[string]string `json:"names,omitempty"`
+
+	PollDuration time.Duration `json:"poll_duration,omitempty"`
 }
 
 // PendingPost returns the payload of a job that keeps a scheduled or held post, to be encoded as JSON.
-func PendingPost(n social.NewPost) any { return pendingPost{n, n.Host, n.Names} }
+func PendingPost(n social.NewPost) any {
+	p := pendingPost{NewPost: n, Host: n.Host, Names: n.Names}
+	if n.Poll != nil {
+		p.PollDuration = n.Poll.Duration
+	}
+	return p
+}
 
 // DecodePendingPost reads the payload of such a job.
 func DecodePendingPost(jobID string, payload []byte) (social.NewPost, error) {
@@ -24,5 +33,8 @@ func DecodePendingPost(jobID string, payload []byte) (social.NewPost, error) {
 		return social.NewPost{}, fmt.Errorf("job %s: %w", jobID, err)
 	}
 	p.NewPost.Host, p.NewPost.Names = p.Host, p.Names
+	if p.Poll != nil {
+		p.Poll.Duration = p.PollDuration
+	}
 	return p.NewPost, nil
 }

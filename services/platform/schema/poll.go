@@ -23,21 +23,63 @@ func Deadline(k store.Key) time.Time {
 	return time.UnixMilli(ms)
 }
 
-// Choices reads the row of a vote: zero-based indexes into the poll's options.
-func Choices(vote crdt.Row) (choices []int) {
-	last, _ := vote.Last()
-	for _, c := range last.Value {
-		if c < social.MaxOptions {
-			choices = append(choices, int(c))
-		}
+// storedPoll is the Document in FieldPoll.
+type storedPoll struct {
+	*social.Poll
+	Revision string `json:"revision,omitempty"`
+}
+
+// PollField returns the field that gives a post a poll or, if that is nil, removes its poll.
+func PollField(p *social.Poll) store.FieldValue {
+	stored := storedPoll{Poll: p}
+	if p != nil {
+		stored.Revision = p.Revision
 	}
-	return choices
+	return store.FieldValue{ID: FieldPoll, Value: Document(stored)}
+}
+
+func decodePoll(value []byte) (*social.Poll, error) {
+	var stored storedPoll
+	if err := decodeDocument(value, &stored); err != nil || stored.Poll == nil {
+		return nil, err
+	}
+	stored.Poll.Revision = stored.Revision
+	return stored.Poll, nil
+}
+
+// Ballot returns the value of a vote: a byte for each choice, and then the poll's revision, none
+// of whose characters is a valid choice. So a vote never counts for options that its voter did not see.
+func Ballot(choices []byte, revision string) []byte { return append(choices, revision...) }
+
+func decodeBallot(vote crdt.Row) (choices []int, revision string) {
+	last, _ := vote.Last()
+	for i, c := range last.Value {
+		if c >= social.MaxOptions {
+			return choices, string(last.Value[i:])
+		}
+		choices = append(choices, int(c))
+	}
+	return choices, ""
+}
+
+// Choices reads the row of a vote: zero-based indexes into the poll's options. There are none if
+// the vote is for another revision of the poll.
+func Choices(vote crdt.Row, revision string) []int {
+	if choices, of := decodeBallot(vote); of == revision {
+		return choices
+	}
+	return nil
 }
 
 // Tally is the vote count of a poll.
 type Tally struct {
-	Votes  [social.MaxOptions]int
-	Voters int
+	Voters    int // in all revisions
+	Revisions map[string]votes
+}
+
+type votes struct {
+	options [social.MaxOptions]int
+	voters  int
 }
 
 // votesAtOnce is the maximum number of rows per scan.
@@ -50,6 +92,7 @@ func CountVotes(post string, scan func(store.Range) ([]store.Entry, error)) (t T
 	if err != nil {
 		return t, err
 	}
+	t.Revisions = map[string]votes{}
 	for after, more := "", true; more && t.Voters < social.MaxCount; {
 		entries, err := scan(Of(FamilyVote, post, after, false, votesAtOnce))
 		if err != nil {
@@ -59,9 +102,13 @@ func CountVotes(post string, scan func(store.Range) ([]store.Entry, error)) (t T
 			if after = Other(e.Key); marked[e.Key] {
 				continue
 			}
-			for _, c := range Choices(e.Row) {
-				t.Votes[c]++
+			choices, revision := decodeBallot(e.Row)
+			v := t.Revisions[revision]
+			for _, c := range choices {
+				v.options[c]++
 			}
+			v.voters++
+			t.Revisions[revision] = v
 			t.Voters++
 		}
 		more = len(entries) == votesAtOnce
@@ -69,11 +116,16 @@ func CountVotes(post string, scan func(store.Range) ([]store.Entry, error)) (t T
 	return t, nil
 }
 
-// Fill returns a copy of a poll with this tally, as of now.
+// Fill returns a copy of a poll with this tally, as of now, and without the totals that it hides.
 func (t Tally) Fill(poll social.Poll, now time.Time) *social.Poll {
-	poll.Options, poll.Voters, poll.Closed = slices.Clone(poll.Options), t.Voters, !now.Before(poll.EndsAt)
-	for n := range min(len(poll.Options), len(t.Votes)) {
-		poll.Options[n].Votes = t.Votes[n]
+	v := t.Revisions[poll.Revision]
+	poll.Options, poll.Voters, poll.Closed = slices.Clone(poll.Options), v.voters, !now.Before(poll.EndsAt)
+	for n := range min(len(poll.Options), len(v.options)) {
+		if poll.HideTotals && !poll.Closed {
+			poll.HiddenVotes += v.options[n]
+		} else {
+			poll.Options[n].Votes = v.options[n]
+		}
 	}
 	return &poll
 }

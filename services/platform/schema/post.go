@@ -25,13 +25,16 @@ func Reposted(user, post string) store.Key { return pair(FamilyReposted, user, p
 // Repost is the key of Reposted's reverse index row, under the post.
 func Repost(post, user string) store.Key { return pair(FamilyRepost, post, user) }
 
+// PrivatelyReposted is like Reposted, for a followers-only repost.
+func PrivatelyReposted(user, post string) store.Key { return pair(FamilyPrivatelyReposted, user, post) }
+
 // Bookmarked is the key of a user's bookmark of a post.
 func Bookmarked(user, post string) store.Key { return pair(FamilyBookmarked, user, post) }
 
 // Pinned is the key of a post that its author has pinned. The post has FieldPinned.
 func Pinned(user, post string) store.Key { return pair(FamilyPinned, user, post) }
 
-// Vote is the key of a user's vote in the poll of a post. Its value has a byte for each choice. Votes
+// Vote is the key of a user's vote in the poll of a post. Its value is a Ballot. Votes
 // on both sides of a split are births of one row, of which the last counts.
 func Vote(post, user string) store.Key { return pair(FamilyVote, post, user) }
 
@@ -40,6 +43,13 @@ func Reply(post, reply string) store.Key { return pair(FamilyReply, post, reply)
 
 // Quote is the key of a quoting post, under the post that it quotes.
 func Quote(post, quote string) store.Key { return pair(FamilyQuote, post, quote) }
+
+// CountedQuote is like Quote, for the quotes that anyone may read. The quoted post has FieldHasQuotes.
+func CountedQuote(post, quote string) store.Key { return pair(FamilyCountedQuote, post, quote) }
+
+// RevokedQuote is the key that records that the author of a post has revoked a quote of it. The
+// quoting post has FieldQuoteRevoked.
+func RevokedQuote(quote, post string) store.Key { return pair(FamilyRevokedQuote, quote, post) }
 
 // Uncounted is the key that marks a post's Reply row as not public. The reply is excluded from the
 // reply count, which everybody sees.
@@ -146,6 +156,23 @@ type Revision struct {
 	social.PostVersion
 	// Mentions are the users that the text mentions, if the row records them.
 	Mentions []string
+	PollEnd  time.Time // zero unless the edit sets a poll
+}
+
+// Details are the parts of a version of a post other than its text.
+type Details struct {
+	ContentWarning string          `json:"content_warning,omitempty"`
+	Sensitive      bool            `json:"sensitive,omitempty"`
+	Media          []string        `json:"media,omitempty"` // their ids
+	Poll           *social.NewPoll `json:"poll,omitempty"`
+}
+
+// Replaced returns the Details that an edit replaced, or nil if its row does not record them.
+func Replaced(edit crdt.Row) (d *Details, err error) {
+	if f, ok := edit.Field(FieldReplaced); ok {
+		err = decodeDocument(f.Value, &d)
+	}
+	return d, err
 }
 
 // DecodeEdit reads an edit row.
@@ -154,7 +181,7 @@ func DecodeEdit(row crdt.Row) (Revision, error) {
 	if err != nil {
 		return Revision{}, err
 	}
-	var r Revision
+	r := Revision{PollEnd: TimeOf(row, FieldPollEnd)}
 	if r.PostVersion, err = decodeEdit(value); err != nil {
 		return Revision{}, err
 	}
@@ -166,7 +193,19 @@ func DecodeEdit(row crdt.Row) (Revision, error) {
 // row, which names them. A repost that is not in row yet keeps its Reposted entry, since that is
 // the only way to find it.
 func RepostRemoval(user, post string, row crdt.Row) []store.Mutation {
-	removal := store.Mutation{Key: Reposted(user, post), Op: store.Remove, Ends: []causal.Dot{}}
+	return repostRemoval(Reposted(user, post), row)
+}
+
+// PrivateRepostRemoval is RepostRemoval for a PrivatelyReposted row.
+func PrivateRepostRemoval(user, post string, row crdt.Row) (ms []store.Mutation) {
+	for _, birth := range row.Births {
+		ms = append(ms, store.Mutation{Key: NeverPublic(string(birth.Value)), Op: store.Put})
+	}
+	return append(ms, repostRemoval(PrivatelyReposted(user, post), row)...)
+}
+
+func repostRemoval(k store.Key, row crdt.Row) []store.Mutation {
+	user, removal := First(k), store.Mutation{Key: k, Op: store.Remove, Ends: []causal.Dot{}}
 	var ms []store.Mutation
 	for _, birth := range row.Births {
 		removal.Ends = append(removal.Ends, birth.Dot)
@@ -305,11 +344,12 @@ func Extras(p social.Post) (fields []store.FieldValue) {
 		fields = append(fields, store.FieldValue{ID: FieldTo, Value: EncodeTexts(p.To)})
 	}
 	if p.Poll != nil {
-		fields = append(fields, store.FieldValue{ID: FieldPoll, Value: Document(p.Poll)})
+		fields = append(fields, PollField(p.Poll))
 	}
 	for _, f := range []store.FieldValue{
 		Text(FieldWarning, p.ContentWarning), Flag(FieldSensitive, p.Sensitive), Text(FieldQuote, p.Quote),
 		Flag(FieldUnlisted, p.Visibility == social.Unlisted), Text(FieldLanguage, p.Language),
+		Text(FieldQuotePolicy, string(p.QuotePolicy)),
 	} {
 		if len(f.Value) > 0 {
 			fields = append(fields, f)
@@ -324,14 +364,17 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 	}
 	p.ContentWarning, p.Quote, p.Pinned = TextOf(row, FieldWarning), TextOf(row, FieldQuote), IsSet(row, FieldPinned)
 	p.Sensitive, p.Language = IsSet(row, FieldSensitive) || IsSet(row, FieldMarked), TextOf(row, FieldLanguage)
+	p.QuotePolicy = social.QuotePolicy(TextOf(row, FieldQuotePolicy))
+	if IsSet(row, FieldQuoteRevoked) {
+		p.MissingQuote = social.QuoteRevoked
+	}
 	if f, ok := row.Field(FieldMedia); ok {
 		if p.Media, err = decodeMedia(f.Value, TextOf(row, FieldMediaDuration)); err != nil {
 			return fmt.Errorf("media of post %s: %w", p.ID, err)
 		}
 	}
 	if f, ok := row.Field(FieldPoll); ok {
-		p.Poll = new(social.Poll)
-		if err := decodeDocument(f.Value, p.Poll); err != nil {
+		if p.Poll, err = decodePoll(f.Value); err != nil {
 			return fmt.Errorf("poll of post %s: %w", p.ID, err)
 		}
 	}

@@ -19,6 +19,8 @@ func PostingDefaults(row crdt.Row) social.PostingDefaults {
 		Visibility: cmp.Or(social.Visibility(TextOf(row, FieldDefaultVisibility)), social.Public),
 		Language:   TextOf(row, FieldDefaultLanguage),
 		Sensitive:  IsSet(row, FieldDefaultSensitive),
+
+		QuotePolicy: social.QuotePolicy(TextOf(row, FieldDefaultQuotePolicy)),
 	}
 }
 

@@ -1,6 +1,6 @@
 // The form that writes and edits posts.
 
-import { area, check, choice, dateTime, dialog, el, field, form, input, say, takeOut } from './dom.js';
+import { area, check, choice, dateTime, dialog, el, field, form, input, many, say, takeOut } from './dom.js';
 import { call, meet, newKey, part, post, postingDefaults, viewer, whoIs } from './api.js';
 import { complete } from './complete.js';
 import { draft } from './drafts.js';
@@ -10,6 +10,12 @@ import { audiences, gist, readersOf } from './text.js';
 import { nameOf } from './users.js';
 
 const maxText = 5000;
+// lengthOf counts much as the server does: characters as readers see them, and a link as at most 23.
+const lengthOf = (text) => {
+  const counted = text.replace(/https?:\/\/\S+/gi, (link) => link.slice(0, 23)).replace(/(@\w+)@[\w.-]*\w/g, '$1');
+  return [...(Intl.Segmenter ? new Intl.Segmenter().segment(counted) : counted)].length;
+};
+export const quotePolicies = { public: 'Anyone', followers: 'Your followers', nobody: 'Only you' };
 const order = ['direct', 'followers', 'unlisted', 'public'];
 const narrower = (a, b = a) => order.find((v) => v === a || v === b);
 const durations = { 1: '1 hour', 6: '6 hours', 24: '1 day', 72: '3 days', 168: '7 days' };
@@ -29,7 +35,7 @@ function composer({ id, done, replyTo, quote, edit, start = '', audience }) {
   };
   const verb = edit ? 'Save' : replyTo ? 'Reply' : 'Post';
   id ??= verb.toLowerCase();
-  const text = el('textarea', { id: `${id}-text`, name: 'text', dir: 'auto', rows: 3, maxlength: maxText, 'aria-label': 'Post text', placeholder: replyTo ? 'Write your reply' : "What's new?", value: was.text });
+  const text = el('textarea', { id: `${id}-text`, name: 'text', dir: 'auto', rows: 3, 'aria-label': 'Post text', placeholder: replyTo ? 'Write your reply' : "What's new?", value: was.text });
   const visibility = select(id, 'visibility', 'Visibility', audiences, was.visibility);
   const language = select(id, 'language', 'Language', languages(was.language, 'Language'), was.language);
   const time = el('input', { id: `${id}-time`, name: 'publish_at', type: 'datetime-local', value: was.time });
@@ -45,7 +51,8 @@ function composer({ id, done, replyTo, quote, edit, start = '', audience }) {
   const answered = replyTo && replyTo.author !== viewer().id ? [replyTo.author] : undefined;
   const recipients = () => (continues() ? { to: readersOf(replyTo) } : visibility.value === 'followers' ? { to: answered, to_mentions: true } : {});
   function hint() {
-    const left = maxText - text.value.length;
+    const left = maxText - lengthOf(text.value);
+    if (left < 0) return `${many(-left, 'character')} too many`;
     if (left < 200) return `${left} characters left`;
     if (edit) return ['followers', 'direct'].includes(edit.visibility) ? 'An edit does not change who can see this.' : '';
     if (continues()) return `Only for ${readersOf(replyTo).map((user) => nameOf(whoIs(user))).join(', ')}.`;
@@ -58,7 +65,7 @@ function composer({ id, done, replyTo, quote, edit, start = '', audience }) {
   }
   const entered = ({ elements: e } = f) => ({
     text: text.value, visibility: visibility.value, language: language.value, media: attached.all(), time: time.value, warning: e.content_warning.value, sensitive: e.sensitive.checked,
-    answers: e['poll.options']?.value ?? '', hours: e.hours?.value, multiple: e.multiple?.checked,
+    answers: e['poll.options']?.value ?? '', hours: e.hours?.value, multiple: e.multiple?.checked, hidden: e.hide_totals?.checked, quoting: e.quote_policy?.value,
   });
   function update() {
     text.required = attached.isEmpty();
@@ -85,8 +92,8 @@ function composer({ id, done, replyTo, quote, edit, start = '', audience }) {
     const made = edit
       ? await call('PATCH', `/v1/posts/${part(edit.id)}`, { ...content, text: sent.text || undefined, media })
       : await post('/v1/posts', {
-        ...content, text: sent.text, visibility: sent.visibility, ...recipients(), quote: quote?.id, reply_to: replyTo?.id, media: media.length ? media : undefined, publish_at: at || undefined,
-        poll: options.length ? { options, multiple: sent.multiple, ends_at: new Date(Number(at || Date.now()) + sent.hours * 36e5) } : undefined,
+        ...content, text: sent.text, visibility: sent.visibility, ...recipients(), quote: quote?.id, quote_policy: sent.quoting || undefined, reply_to: replyTo?.id, media: media.length ? media : undefined, publish_at: at || undefined,
+        poll: options.length ? { options, multiple: sent.multiple, hide_totals: sent.hidden || undefined, ends_at: new Date(Number(at || Date.now()) + sent.hours * 36e5) } : undefined,
       }, key);
     // What was typed while the request was in flight belongs to the next post.
     for (const [control, value] of [[time, sent.time], [f.elements.content_warning, sent.warning], [f.elements['poll.options'], sent.answers]]) if (control?.value === value) control.value = '';
@@ -102,9 +109,11 @@ function composer({ id, done, replyTo, quote, edit, start = '', audience }) {
     el('div', { class: 'field' }, text), note, attached.node,
     el('div', { class: 'extras' },
       !edit && option('Schedule', was.time, field('Publish at', time), el('a', { href: '#/scheduled' }, 'Your scheduled posts')),
-      option('Content warning', was.warning || was.sensitive, input('Warning text', 'content_warning', { value: was.warning, maxlength: 500, required: false }), check('Mark as sensitive', { name: 'sensitive', checked: was.sensitive })),
+      option('Content warning', was.warning || was.sensitive, input('Warning text', 'content_warning', { value: was.warning, required: false }), check('Mark as sensitive', { name: 'sensitive', checked: was.sensitive })),
       !edit && option('Poll', was.answers, area('Options, one per line', 'poll.options', { id: `${id}-options`, class: 'lines', value: was.answers }),
-        choice('Poll duration', 'hours', durations, was.hours), check('Allow multiple choices', { name: 'multiple', checked: was.multiple }))),
+        choice('Poll duration', 'hours', durations, was.hours), check('Allow multiple choices', { name: 'multiple', checked: was.multiple }),
+        check('Hide the results until it ends', { name: 'hide_totals', checked: was.hidden })),
+      !edit && option('Quotes', was.quoting, choice('Who may quote this', 'quote_policy', { '': 'Your default', ...quotePolicies }, was.quoting ?? ''))),
     el('div', { class: 'row' }, !edit && visibility, language, el('span', { class: 'grow' }), send));
   text.addEventListener('keydown', (event) => {
     if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) f.requestSubmit();

@@ -24,7 +24,9 @@ function more(p) {
   return menu(item('copy', 'Copy link'),
     el('a', { href: `${base}/likes` }, 'View likes'), el('a', { href: `${base}/reposts` }, 'View reposts'),
     p.edited_at && el('a', { href: `${base}/history` }, 'Edit history'),
-    isShareable(p) && item('quote', 'Quote'), item('bookmark', p.viewer?.bookmarked ? 'Remove bookmark' : 'Bookmark'),
+    isShareable(p) && !p.viewer?.quote_denied && item('quote', 'Quote'),
+    p.quoted && !isMine && p.quoted.author === viewer()?.id && item('revoke', 'Remove my post from this quote'),
+    item('bookmark', p.viewer?.bookmarked ? 'Remove bookmark' : 'Bookmark'),
     viewer() && item('mute', p.viewer?.muted ? 'Unmute thread' : 'Mute thread'),
     isMine ? p.visibility !== 'direct' && item('pin', p.pinned ? 'Unpin from profile' : 'Pin to profile') : item('report', 'Report'),
     !isMine && viewer()?.role && el('a', { href: `#/moderation/post/${part(p.id)}` }, 'Moderate'),
@@ -40,7 +42,7 @@ const quoted = (p) => p && el('a', { class: 'preview quote', href: `#/post/${par
 // poll hides the results until the reader has voted, so that they do not sway the vote.
 function poll({ poll: q, author }) {
   if (!q) return null;
-  const isShown = q.closed || q.choices || author === viewer()?.id;
+  const isShown = q.closed || (!q.hide_totals && (q.choices || author === viewer()?.id));
   return el('div', { class: 'poll' }, q.options.map((o, i) => el('button', { type: 'button', 'data-act': 'vote', 'data-choice': i, disabled: q.closed, 'aria-pressed': String(Boolean(q.choices?.includes(i))) },
     el('span', { class: 'grow', dir: 'auto' }, o.text), isShown && `${Math.round(100 * o.votes / (q.voters || 1))}%`)),
   el('small', {}, `${many(q.voters, 'vote')} · ${q.closed ? 'Closed' : `${q.multiple ? 'Multiple choice · ' : ''}Ends ${dateTime(q.ends_at)}`}`));
@@ -145,6 +147,12 @@ const acts = {
   repost: toggle('reposted', 'reposts', 'repost', 'Reposted', 'Repost removed'),
   edit: (p) => write('Edit post', { edit: p, done: (changed) => change(p.id, (q) => ({ ...q, text: changed.text, content_warning: changed.content_warning, sensitive: changed.sensitive, entities: changed.entities, media: changed.media, language: changed.language, edited_at: changed.edited_at })) }),
   quote: (p) => write('Quote post', { id: 'quote', quote: p }),
+  async revoke(p) {
+    if (!confirm('Remove your post from this quote? This cannot be undone.')) return;
+    await call('DELETE', `/v1/posts/${part(p.quote)}/quotes/${part(p.id)}`);
+    change(p.id, (q) => ({ ...q, quote: undefined, quoted: undefined }));
+    say('Your post was removed from the quote');
+  },
   report: (p) => report({ post: p.id }),
   bookmark: (p) => set(p, 'bookmark', !p.viewer?.bookmarked, p.viewer?.bookmarked ? 'Bookmark removed' : 'Bookmarked'),
   async mute(p) {

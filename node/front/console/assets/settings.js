@@ -4,6 +4,7 @@
 import { again, area, ask, button, choice, dialog, editor, el, field, form, input, many, say, secret, submit } from './dom.js';
 import { call, get, logIn, logOut, part, post, postingDefaults, put, remember, send, viewer } from './api.js';
 import { kinds } from './inbox.js';
+import { quotePolicies } from './composer.js';
 import { languages } from './languages.js';
 import { imageField } from './media.js';
 import { notices } from './notices.js';
@@ -60,9 +61,10 @@ function featuredTags(tags, path) {
   return node;
 }
 
-const posting = (d, path) => section('Posting defaults', editor({ id: 'posting', 'aria-label': 'Posting defaults' }, async ({ elements: { visibility, language } }) => {
-  postingDefaults.set(await call('PATCH', `${path}/posting-defaults`, { visibility: visibility.value, language: language.value }));
-}, choice('Visibility', 'visibility', audiences, d.visibility), choice('Language', 'language', languages(d.language, 'Not set'), d.language)));
+const posting = (d, path) => section('Posting defaults', editor({ id: 'posting', 'aria-label': 'Posting defaults' }, async ({ elements: { visibility, language, quote_policy: quoting } }) => {
+  postingDefaults.set(await call('PATCH', `${path}/posting-defaults`, { visibility: visibility.value, language: language.value, quote_policy: quoting.value }));
+}, choice('Visibility', 'visibility', audiences, d.visibility), choice('Language', 'language', languages(d.language, 'Not set'), d.language),
+choice('Who may quote your posts', 'quote_policy', quotePolicies, d.quote_policy ?? 'public')));
 
 function password(path) {
   const word = (id, name, label, autocomplete, help) => field(label, el('input', { id, name, type: 'password', autocomplete, required: true, maxlength: 256, minlength: help && 8 }), help);

@@ -1,0 +1,166 @@
+package posts
+
+import (
+	"context"
+	"fmt"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// quote checks that who may quote the post that n names, and replaces a repost with its original.
+func (s *Service) quote(ctx context.Context, who social.Identity, n *social.NewPost) error {
+	quoted, err := s.referred(ctx, who, "quote", n.Quote)
+	if err != nil {
+		return err
+	}
+	if narrow := n.Visibility.Narrower(quoted.Visibility); n.NarrowToQuote && narrow != n.Visibility {
+		n.Visibility, n.ToMentions = narrow, true
+	}
+	if !quotable(who, quoted, n.Visibility) {
+		return social.InvalidField("quote", "must be a public post, or an unlisted one or your own followers-only post if your post is no more public")
+	}
+	if quoted.Visibility == social.Followers && s.hasOlderNode() {
+		return social.ErrUpgrading
+	}
+	denied, err := s.quoteDenied(ctx, who, &quoted)
+	if denied { // who may just have followed the author through another node
+		denied, err = schema.Latest(ctx, func(ctx context.Context) (bool, error) { return s.quoteDenied(ctx, who, &quoted) })
+	}
+	if n.Quote = quoted.ID; denied && err == nil {
+		err = social.InvalidField("quote", "the author does not allow you to quote this post")
+	}
+	return err
+}
+
+// quotable reports whether the visibility of a post lets who quote it in a post of another visibility.
+// A public post would expose an unlisted one in public timelines.
+func quotable(who social.Identity, quoted social.Post, by social.Visibility) bool {
+	return by.Narrower(quoted.Visibility) == by && (quoted.Visibility.Open() || quoted.Visibility == social.Followers && quoted.Author == who.User)
+}
+
+// quoteDenied reports whether the quote policy of a post excludes who.
+func (s *Service) quoteDenied(ctx context.Context, who social.Identity, p *social.Post) (bool, error) {
+	switch {
+	case p.QuotePolicy == "" || p.Author == who.User:
+		return false, nil
+	case p.QuotePolicy != social.QuoteFollowers || s.relations == nil:
+		return true, nil
+	}
+	follows, err := s.relations.Follows(ctx, who.User, []string{p.Author})
+	return !follows[p.Author], err
+}
+
+// quotePolicy returns the policy that a post stores. Only a public or unlisted post needs one.
+func quotePolicy(v social.Visibility, q social.QuotePolicy) social.QuotePolicy {
+	if !v.Open() {
+		return ""
+	}
+	return q.Limit()
+}
+
+// SetQuotePolicy changes who may quote a post by who. It is not an edit, and existing quotes stay.
+func (s *Service) SetQuotePolicy(ctx context.Context, who social.Identity, id string, q social.QuotePolicy) error {
+	p, err := s.own(ctx, who, id)
+	switch {
+	case err != nil:
+		return err
+	case p.RepostOf != "":
+		return social.Errorf(social.Conflict, "a repost has no quote policy")
+	case q == "":
+		return social.InvalidField("quote_policy", "is required: public, followers or nobody")
+	}
+	m := schema.Set(schema.Post(id))
+	if err := s.setQuotePolicy(&p, q, &m); err != nil {
+		return err
+	}
+	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{m}}); err != nil {
+		return fmt.Errorf("set the quote policy of post %s: %w", id, schema.NotFoundAsBehind(err))
+	}
+	return nil
+}
+
+// setQuotePolicy changes the policy of p unless q is empty, and adds that to the mutation of its row.
+func (s *Service) setQuotePolicy(p *social.Post, q social.QuotePolicy, m *store.Mutation) error {
+	if err := q.Validate(); err != nil || q == "" {
+		return err
+	}
+	if p.QuotePolicy = quotePolicy(p.Visibility, q); p.QuotePolicy != "" && s.hasOlderNode() {
+		return social.ErrUpgrading
+	}
+	m.Fields = append(m.Fields, schema.Text(schema.FieldQuotePolicy, string(p.QuotePolicy)))
+	return nil
+}
+
+// RevokeQuote detaches a post by who from a post that quotes it, for good. It fails with NotFound
+// unless who can see such a quote.
+func (s *Service) RevokeQuote(ctx context.Context, who social.Identity, id, quote string) error {
+	if _, err := s.own(ctx, who, id); err != nil {
+		return err
+	}
+	v, err := s.confirmed(ctx, who, quote)
+	switch {
+	case social.KindOf(err) == social.NotFound, err == nil && v.post.Quote != id:
+		return social.Errorf(social.NotFound, "the post has no quote %.40q", quote)
+	case err != nil:
+		return err
+	case s.hasOlderNode():
+		return social.ErrUpgrading
+	}
+	err = schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{
+		schema.Set(schema.Post(quote), schema.Text(schema.FieldQuote, ""), schema.Flag(schema.FieldQuoteRevoked, true)),
+		{Key: schema.RevokedQuote(quote, id), Op: store.Put},
+	}})
+	if err != nil {
+		return fmt.Errorf("revoke quote %s: %w", quote, schema.NotFoundAsBehind(err))
+	}
+	return nil
+}
+
+// addQuotes completes the counts and the viewer's marks of the visible posts in seen. Either may be
+// nil. It reads nothing for a post that was never quoted and has no quote policy.
+func (s *Service) addQuotes(ctx context.Context, viewer social.Identity, seen []resolved, counts []counted, marks []social.PostViewer) (err error) {
+	var quoted []string
+	var totals []*int
+	next := 0
+	for _, v := range seen {
+		if v.view == nil {
+			continue
+		}
+		subject := v.subject()
+		if subject.hasQuotes && counts != nil {
+			quoted, totals = append(quoted, subject.post.ID), append(totals, &counts[next].Quotes)
+		}
+		if marks != nil {
+			if marks[next].QuoteDenied, err = s.quoteDenied(ctx, viewer, &subject.post); err != nil {
+				return err
+			}
+		}
+		next++
+	}
+	if len(quoted) == 0 {
+		return nil
+	}
+	found, err := s.quotes.GetMany(ctx, quoted)
+	for i, c := range found {
+		*totals[i] = c.Quotes
+	}
+	return err
+}
+
+func (s *Service) countQuotes(ctx context.Context, posts []string) ([]counted, error) {
+	ranges, now := make([]store.Range, len(posts)), s.now()
+	for i, id := range posts {
+		ranges[i] = schema.Of(schema.FamilyCountedQuote, id, "", false, social.MaxCount)
+	}
+	counts, err := s.rows.CountMany(ctx, ranges)
+	if err != nil {
+		return nil, fmt.Errorf("count quotes of %d posts: %w", len(posts), err)
+	}
+	all := make([]counted, len(posts))
+	for i, n := range counts {
+		all[i].Quotes, all[i].at = n, now
+	}
+	return all, nil
+}

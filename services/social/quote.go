@@ -1,0 +1,36 @@
+package social
+
+// QuotePolicy says who may quote a public or unlisted post, besides its author.
+type QuotePolicy string
+
+// The quote policies. Posts and defaults have the empty policy in place of QuotePublic.
+const (
+	QuotePublic    QuotePolicy = "public"
+	QuoteFollowers QuotePolicy = "followers"
+	QuoteNobody    QuotePolicy = "nobody"
+)
+
+// Limit returns the policy if it excludes someone, and otherwise the empty policy.
+func (q QuotePolicy) Limit() QuotePolicy {
+	if q == QuotePublic {
+		return ""
+	}
+	return q
+}
+
+// Validate returns an Invalid error unless q is one of the policies, or empty.
+func (q QuotePolicy) Validate() error {
+	if q.Limit() != "" && q != QuoteFollowers && q != QuoteNobody {
+		return InvalidField("quote_policy", "must be public, followers or nobody")
+	}
+	return nil
+}
+
+// MissingQuote says why a post is shown without the post that it quoted.
+type MissingQuote string
+
+// The reasons for a missing quote.
+const (
+	QuoteRevoked MissingQuote = "revoked" // by the author of the quoted post
+	QuoteDeleted MissingQuote = "deleted" // or hidden from the viewer, who must not learn which
+)
