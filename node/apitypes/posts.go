@@ -16,7 +16,7 @@ type PostPatch struct {
 	Language       *string `json:"language,omitempty" maxLength:"35" doc:"Empty for none."`
 
 	Poll       *social.NewPoll `json:"poll,omitempty" doc:"Adds or replaces the poll. Its votes are discarded if options or multiple change."`
-	RemovePoll bool            `json:"remove_poll,omitempty"`
+	RemovePoll bool            `json:"remove_poll,omitempty" doc:"Removes the poll and its votes. If you also send poll, that is a new one."`
 }
 
 // NewQuotePolicy is the body of PUT /v1/posts/{id}/quote-policy.

@@ -127,13 +127,13 @@ func (s *Service) replacePoll(p *social.Post, patch social.PostPatch, edit []sto
 	switch {
 	case patch.Poll == nil && (had == nil || !patch.RemovePoll):
 		return edit, nil
-	case patch.Poll != nil && patch.RemovePoll:
-		return nil, social.InvalidField("remove_poll", "cannot be combined with poll; omit one")
 	case s.hasOlderNode(): // it would count discarded votes
 		return nil, social.ErrUpgrading
-	case patch.RemovePoll:
+	case patch.Poll == nil:
 		p.Poll, edit[0].Fields = nil, append(edit[0].Fields, schema.PollField(nil))
 		return edit, nil
+	case patch.RemovePoll:
+		had = nil
 	}
 	n, now := *patch.Poll, s.now()
 	after := now
