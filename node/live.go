@@ -19,9 +19,9 @@ import (
 const protoLive = "node/live"
 
 // startLive starts the live service, which feeds the streams.
-func (n *Node) startLive(metrics prometheus.Registerer, posts live.Posts, inbox live.Inbox) streams {
+func (n *Node) startLive(metrics prometheus.Registerer, posts live.Posts, inbox live.Inbox, timelines live.Timelines) streams {
 	n.live = live.New(live.Config{
-		Store: n.store, Nodes: (*liveNodes)(n), Posts: posts, Inbox: inbox, Visit: n.retention.Visit,
+		Store: n.store, Nodes: (*liveNodes)(n), Posts: posts, Inbox: inbox, Timelines: timelines, Visit: n.retention.Visit,
 		Now: n.deps.Now, MaxStreams: n.cfg.MaxStreams, Logger: n.log, Metrics: metrics,
 	})
 	n.deps.Transport.Handle(protoLive, func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {

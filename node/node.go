@@ -215,7 +215,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Notifications: inbox,
 		Filters:       filterService,
 		Conversations: conversationService,
-		Live:          n.startLive(metrics, postService, inbox),
+		Live:          n.startLive(metrics, postService, inbox, timelines),
 		Changes:       feed,
 		Webhooks:      hooks,
 		Jobs:          n.jobs,

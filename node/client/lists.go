@@ -7,6 +7,20 @@ import (
 	"grapevine/services/social"
 )
 
+// The settings of lists.
+type (
+	ListPatch     = social.ListPatch
+	RepliesPolicy = social.RepliesPolicy
+)
+
+// The replies policies of lists.
+const (
+	RepliesAll      = social.RepliesAll
+	RepliesFollowed = social.RepliesFollowed
+	RepliesList     = social.RepliesList
+	RepliesNone     = social.RepliesNone
+)
+
 // CreateList creates a list of accounts.
 func (c *Client) CreateList(ctx context.Context, in NewList) (out social.List, err error) {
 	return out, c.call(ctx, "POST", "/v1/lists", in, &out, HeaderIdempotency, in.Key)
@@ -24,7 +38,12 @@ func (c *Client) GetList(ctx context.Context, id string) (out social.List, err e
 
 // RenameList changes the title of a list of the client's own account.
 func (c *Client) RenameList(ctx context.Context, id, title string) (out social.List, err error) {
-	return out, c.call(ctx, "PATCH", listPath(id), NewList{Title: title}, &out)
+	return c.UpdateList(ctx, id, ListPatch{Title: &title})
+}
+
+// UpdateList changes the title or settings of a list of the client's own account.
+func (c *Client) UpdateList(ctx context.Context, id string, patch ListPatch) (out social.List, err error) {
+	return out, c.call(ctx, "PATCH", listPath(id), patch, &out)
 }
 
 // DeleteList deletes a list of the client's own account.

@@ -126,6 +126,11 @@ func addFilter(q url.Values, f social.PostFilter) {
 	}
 	if f.Replies != nil {
 		q.Set("replies", strconv.FormatBool(*f.Replies))
+	} else if f.SelfReplies {
+		q.Set("replies", "self")
+	}
+	if f.Concise {
+		q.Set("concise", "true")
 	}
 }
 
@@ -136,6 +141,9 @@ func pageValues(page social.PageRequest) url.Values {
 	}
 	if page.Limit != 0 {
 		q.Set("limit", strconv.Itoa(page.Limit))
+	}
+	if page.AuthorFirst {
+		q.Set("author_first", "true")
 	}
 	return q
 }

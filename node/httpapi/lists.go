@@ -13,7 +13,7 @@ import (
 type Lists interface {
 	Create(ctx context.Context, who social.Identity, in social.NewList) (social.List, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.List, error)
-	Rename(ctx context.Context, who social.Identity, id, title string) (social.List, error)
+	Update(ctx context.Context, who social.Identity, id string, patch social.ListPatch) (social.List, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
 	List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.List], error)
 	Members(ctx context.Context, who social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error)
@@ -69,12 +69,12 @@ func (a *api) listRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "rename-list", Method: http.MethodPatch, Path: "/v1/lists/{id}", Tags: tags,
-		Summary: "Rename one of your lists",
+		Summary: "Change the title or settings of one of your lists",
 	}, func(ctx context.Context, in *struct {
 		ListInput
-		Body social.NewList
+		Body social.ListPatch
 	}) (*listReply, error) {
-		l, err := a.Lists.Rename(ctx, viewer(ctx), in.ID, in.Body.Title)
+		l, err := a.Lists.Update(ctx, viewer(ctx), in.ID, in.Body)
 		return &listReply{l}, err
 	})
 	register(a, account, huma.Operation{
@@ -114,7 +114,7 @@ func (a *api) listMemberRoutes(tags []string) {
 	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "list-timeline", Method: http.MethodGet, Path: "/v1/timelines/lists/{id}", Tags: []string{"timelines"},
 		Summary:     "List the posts of the accounts in one of your lists, newest first",
-		Description: "Includes all posts that you can see, whether or not you follow the accounts. " + directions,
+		Description: "Includes the posts that you can see, whether or not you follow the accounts, with replies as the list's replies_policy says. " + directions,
 	}), func(ctx context.Context, in *struct {
 		ListInput
 		PostFilter

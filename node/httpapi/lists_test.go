@@ -19,7 +19,7 @@ func (f fakeLists) Create(ctx context.Context, who social.Identity, in social.Ne
 func (f fakeLists) Get(ctx context.Context, who social.Identity, id string) (social.List, error) {
 	return friendsList, f.recordRefs(id).do(ctx, who, social.PageRequest{})
 }
-func (f fakeLists) Rename(ctx context.Context, who social.Identity, id, title string) (social.List, error) {
+func (f fakeLists) Update(ctx context.Context, who social.Identity, id string, _ social.ListPatch) (social.List, error) {
 	return friendsList, f.recordRefs(id).write(ctx, who)
 }
 func (f fakeLists) Delete(ctx context.Context, who social.Identity, id string) error {

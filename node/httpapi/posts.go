@@ -261,8 +261,11 @@ func (a *api) markers(name, summary string, list func(context.Context, social.Id
 	})
 }
 
-func (a *api) thread(ctx context.Context, in *PartsInput) (*rawReply, error) {
-	t, err := a.Posts.Thread(ctx, viewer(ctx), in.ID, in.pageRequest())
+func (a *api) thread(ctx context.Context, in *struct {
+	PartsInput
+	AuthorFirst bool `query:"author_first" doc:"Order the thread as Mastodon does: the replies with which its author continues it come first. It then has up to 1,000 ancestors and 1,000 replies at any depth, and a muted post is left out without the replies to it."`
+}) (*rawReply, error) {
+	t, err := a.Posts.Thread(ctx, viewer(ctx), in.ID, social.PageRequest{Cursor: in.Cursor, Limit: in.Limit, AuthorFirst: in.AuthorFirst})
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 // Import creates a list for the user from one in an archive. made is false if the list already
 // existed, so an import can be repeated.
 func (s *Service) Import(ctx context.Context, who social.Identity, l social.List) (made bool, err error) {
-	if err := s.check(who, l.Title); err != nil {
+	if err := s.check(who, l); err != nil {
 		return false, err
 	}
 	if _, isID := social.SlotOf(l.ID); !isID {
@@ -20,7 +20,8 @@ func (s *Service) Import(ctx context.Context, who social.Identity, l social.List
 	if _, err := s.Imported(ctx, who, l.ID); social.KindOf(err) != social.NotFound {
 		return false, err
 	}
-	_, err = s.make(ctx, who, derived(who, l.ID), l.Title, func(context.Context, *store.Write, string) error { return nil })
+	l.ID = derived(who, l.ID)
+	_, err = s.make(ctx, who, l, func(context.Context, *store.Write, string) error { return nil })
 	if errors.Is(err, store.ErrExists) {
 		return false, nil // a concurrent import created it
 	}

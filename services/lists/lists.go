@@ -3,6 +3,7 @@
 package lists
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,34 +55,44 @@ func New(cfg Config) *Service {
 // Create creates a list for the user, or returns the one created by an earlier request with the
 // same key. It fails with Conflict if the user already has social.MaxLists lists.
 func (s *Service) Create(ctx context.Context, who social.Identity, in social.NewList) (social.List, error) {
-	if err := s.check(who, in.Title); err != nil {
+	slot, _ := social.SlotOf(who.User)
+	l := social.List{ID: social.OrderedID(slot, s.cfg.Now()), Title: in.Title, RepliesPolicy: in.RepliesPolicy, Exclusive: in.Exclusive}
+	if err := s.check(who, l); err != nil {
 		return social.List{}, err
 	}
-	slot, _ := social.SlotOf(who.User)
-	id := social.OrderedID(slot, s.cfg.Now())
 	once := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "list", Key: in.Key}
 	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.List, error) {
 		return s.Get(ctx, who, id)
 	}, func(remember schema.Remember) (social.List, error) {
-		return s.make(ctx, who, id, in.Title, remember)
+		return s.make(ctx, who, l, remember)
 	})
 }
 
-func (s *Service) make(ctx context.Context, who social.Identity, id, title string, remember schema.Remember) (social.List, error) {
+func (s *Service) make(ctx context.Context, who social.Identity, l social.List, remember schema.Remember) (social.List, error) {
 	if err := s.checkLimit(ctx, schema.Of(schema.FamilyList, who.User, "", false, social.MaxLists), "lists, which is the limit; delete one first"); err != nil {
 		return social.List{}, err
 	}
-	l := social.List{ID: id, Title: title, CreatedAt: social.TimeOf(id)}
-	w := store.Write{Serial: true, Mutations: []store.Mutation{
-		{Key: schema.UserList(who.User, id), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeList(l)},
-	}}
-	if err := remember(ctx, &w, id); err != nil {
+	l.CreatedAt, l.RepliesPolicy = social.TimeOf(l.ID), cmp.Or(l.RepliesPolicy, social.RepliesAll)
+	w := store.Write{Serial: true, Mutations: withFlag(who, l, store.Mutation{
+		Key: schema.UserList(who.User, l.ID), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeList(l),
+		Fields: []store.FieldValue{schema.Text(schema.FieldRepliesPolicy, string(l.RepliesPolicy)), schema.Flag(schema.FieldExclusive, l.Exclusive)},
+	})}
+	if err := remember(ctx, &w, l.ID); err != nil {
 		return l, err
 	}
 	if _, err := s.cfg.Rows.Write(ctx, w); err != nil {
-		return l, fmt.Errorf("write list %s: %w", id, err)
+		return l, fmt.Errorf("write list %s: %w", l.ID, schema.NotFoundAsBehind(err))
 	}
 	return l, nil
+}
+
+// withFlag returns a mutation of a list and, if the list is exclusive, the flag on its owner's account
+// without which the home timeline does not look for such lists.
+func withFlag(who social.Identity, l social.List, m store.Mutation) []store.Mutation {
+	if !l.Exclusive {
+		return []store.Mutation{m}
+	}
+	return []store.Mutation{m, schema.Set(schema.User(who.User), schema.Flag(schema.FieldExclusiveLists, true))}
 }
 
 // Get returns one of the user's lists, or NotFound.
@@ -101,20 +112,30 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 	})
 }
 
-// Rename changes the title of one of the user's lists.
-func (s *Service) Rename(ctx context.Context, who social.Identity, id, title string) (social.List, error) {
-	if err := s.check(who, title); err != nil {
-		return social.List{}, err
-	}
-	l, err := s.Get(ctx, who, id)
+// Update changes one of the user's lists.
+func (s *Service) Update(ctx context.Context, who social.Identity, id string, patch social.ListPatch) (social.List, error) {
+	l, err := schema.Latest(ctx, func(ctx context.Context) (social.List, error) { return s.Get(ctx, who, id) })
 	if err != nil {
 		return social.List{}, err
 	}
-	l.Title = title
-	err = s.write(ctx, store.Mutation{
-		Key: schema.UserList(who.User, id), Op: store.Update, If: store.IfExists,
-		Fields: []store.FieldValue{{ID: schema.FieldTitle, Value: []byte(title)}},
-	})
+	var fields []store.FieldValue
+	if patch.Title != nil {
+		l.Title, fields = *patch.Title, append(fields, schema.Text(schema.FieldTitle, *patch.Title))
+	}
+	if patch.RepliesPolicy != nil {
+		l.RepliesPolicy = cmp.Or(*patch.RepliesPolicy, social.RepliesAll)
+		fields = append(fields, schema.Text(schema.FieldRepliesPolicy, string(l.RepliesPolicy)))
+	}
+	if patch.Exclusive != nil {
+		l.Exclusive, fields = *patch.Exclusive, append(fields, schema.Flag(schema.FieldExclusive, *patch.Exclusive))
+	}
+	if len(fields) == 0 {
+		return social.List{}, social.InvalidField("title", "is required unless replies_policy or exclusive is given")
+	}
+	if err := s.check(who, l); err != nil {
+		return social.List{}, err
+	}
+	err = s.write(ctx, withFlag(who, l, schema.Set(schema.UserList(who.User, id), fields...))...)
 	if errors.Is(err, store.ErrNotFound) {
 		return social.List{}, noList(id)
 	}
@@ -146,18 +167,18 @@ func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.
 	return schema.Owned(s.cfg.Rows, schema.FamilyList, who.User, schema.DecodeList).Page(ctx, pageReq)
 }
 
-// check refuses anonymous visitors and invalid titles.
-func (s *Service) check(who social.Identity, title string) error {
+// check refuses anonymous visitors and invalid lists.
+func (s *Service) check(who social.Identity, l social.List) error {
 	if who.Anonymous() {
 		return anonymous()
 	}
-	if !utf8.ValidString(title) || strings.ContainsFunc(title, unicode.IsControl) {
+	if !utf8.ValidString(l.Title) || strings.ContainsFunc(l.Title, unicode.IsControl) {
 		return social.InvalidField("title", "must be valid UTF-8 without control characters")
 	}
-	if n := utf8.RuneCountInString(title); n > social.MaxListTitle || !text.Visible(title) {
+	if n := utf8.RuneCountInString(l.Title); n > social.MaxListTitle || !text.Visible(l.Title) {
 		return social.InvalidField("title", "must have 1 to %d characters, and must not be blank", social.MaxListTitle)
 	}
-	return nil
+	return cmp.Or(l.RepliesPolicy, social.RepliesAll).Validate()
 }
 
 // checkLimit fails with Conflict if a range already has as many rows as its limit.

@@ -67,7 +67,7 @@ func TestOnlyOwnerCanAccessList(t *testing.T) {
 	}
 	_, err = s.Get(t.Context(), bob, l.ID)
 	wantKind(t, "get another's", err, social.NotFound)
-	_, err = s.Rename(t.Context(), bob, l.ID, "x")
+	_, err = s.Update(t.Context(), bob, l.ID, social.ListPatch{Title: new("x")})
 	wantKind(t, "rename another's", err, social.NotFound)
 	_, err = s.Members(t.Context(), bob, l.ID, social.PageRequest{})
 	wantKind(t, "members of another's", err, social.NotFound)
@@ -89,7 +89,7 @@ func TestListShowsItsLatestTitle(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Rename(t.Context(), ann, l.ID, fmt.Sprint("list ", i)); err != nil {
+		if _, err := s.Update(t.Context(), ann, l.ID, social.ListPatch{Title: new(fmt.Sprint("list ", i))}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -45,7 +45,7 @@ func (a *accounts) remove(user string, w *waiter) {
 }
 
 // Recheck makes an account's streams return from Next, so that their tokens are checked again. They
-// also reload the account's followed hashtags and list members.
+// also reload the account's followed hashtags, list members and concise timelines.
 func (s *Service) Recheck(user string) {
 	a := &s.hub.accounts
 	a.mu.Lock()
@@ -56,10 +56,13 @@ func (s *Service) Recheck(user string) {
 	}
 }
 
-// Invalidate is a store.Invalidator. It calls Recheck for accounts whose logins have changed.
+// Invalidate is a store.Invalidator. It calls Recheck for accounts whose logins have changed, or what
+// their timelines select.
 func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
-		if k.Family == schema.FamilyRevoked || k.Family == schema.FamilyCredential {
+		switch k.Family {
+		case schema.FamilyRevoked, schema.FamilyCredential,
+			schema.FamilyFollowing, schema.FamilyFollowedTag, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute, schema.FamilyList, schema.FamilyListMember:
 			s.Recheck(schema.Account(k))
 		}
 	}

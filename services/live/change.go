@@ -170,7 +170,7 @@ func (st *Stream) takeChanges(ctx context.Context, t *tail, c delivery) ([]Event
 			}
 			found, err := st.changesIn(ctx, ch, some)
 			if err != nil {
-				return nil, st.retryLater(ctx, t, err)
+				return events, st.retryLater(ctx, t, err) // a repeat does no harm
 			}
 			events = append(events, found...)
 		}
@@ -184,12 +184,13 @@ func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Eve
 	need := &store.Request{}
 	var present []entry
 	var gone []social.Post
+	all = ch.shown.withReposts(all)
 	for _, e := range all {
 		if e.change.Kind == KindDeleted {
 			gone = append(gone, e.change.post())
 			continue
 		}
-		n, _ := social.SlotOf(e.ID)
+		n, _ := social.SlotOf(e.change.Post)
 		need.Record(store.Receipt{Partition: st.s.cfg.Nodes.PartitionOf(store.Slot(n)), Dot: e.change.Dot})
 		present = append(present, e)
 	}
@@ -198,31 +199,59 @@ func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Eve
 	if err != nil {
 		return nil, err
 	}
-	seen, err := st.s.cfg.Posts.Withdrawn(ctx, st.who, gone, ch.filter)
+	filter := ch.filter
+	filter.WithMedia = false // it is not known of a deleted post
+	seen, err := st.s.cfg.Posts.Withdrawn(ctx, st.who, gone, filter)
 	if err != nil {
 		return nil, err
 	}
 	var events []Event
 	for _, e := range all {
-		var data any
 		if e.change.Kind == KindDeleted {
-			if seen[0] && ch.includes(&gone[0]) {
-				data = social.PostDeleted{ID: e.ID}
-			}
+			events = append(events, st.deletion(ch, e.ID, gone[0], seen[0])...)
 			seen, gone = seen[1:], gone[1:]
-		} else {
-			data, items = items[0], items[1:]
-		}
-		if post, ok := data.(*social.Post); ok && e.change.Kind == KindCounts {
-			data = social.PostCounted{ID: post.ID, Counts: *cmp.Or(post.Counts, &social.PostCounts{})}
-		}
-		if data == nil {
 			continue
 		}
-		events = append(events, Event{Kind: e.change.Kind, Channel: ch.name, Data: data})
-		st.s.metrics.events.WithLabelValues(string(e.change.Kind)).Inc()
+		post, _ := items[0].(*social.Post)
+		switch items = items[1:]; {
+		case e.change.Kind == KindUpdated:
+			events = append(events, st.edit(ch, e.ID, post)...)
+		case post != nil:
+			events = append(events, st.event(ch, KindCounts, social.PostCounted{ID: post.ID, Counts: *cmp.Or(post.Counts, &social.PostCounts{})}))
+		}
 	}
 	return events, nil
+}
+
+// deletion returns the events for a deleted post or, if id is another, for a repost of it. seen says
+// whether the post passed the channel's filter.
+func (st *Stream) deletion(ch channel, id string, gone social.Post, seen bool) []Event {
+	if !ch.shown.remove(id) && (id != gone.ID || !seen || !ch.includes(&gone)) {
+		return nil
+	}
+	if gone.RepostOf != "" {
+		ch.shown.invalidate() // another repost may take its place
+	}
+	data := social.PostDeleted{ID: id}
+	if ch.name == "direct" {
+		data.Conversation = schema.ConversationID(gone.Author, gone.Mentions)
+	}
+	return []Event{st.event(ch, KindDeleted, data)}
+}
+
+// edit returns the events for an edited post, which is nil if the channel does not have it now.
+func (st *Stream) edit(ch channel, id string, post *social.Post) (events []Event) {
+	switch {
+	case post == nil && ch.shown.remove(id):
+		ch.shown.invalidate() // a repost may take its place
+		return []Event{st.event(ch, KindDeleted, social.PostDeleted{ID: id})}
+	case post == nil:
+		return nil
+	case ch.shown.lacks(id):
+		ch.shown.add(post, true)
+		events = append(events, st.event(ch, KindPost, post))
+	}
+	return append(events, st.event(ch, KindUpdated, post))
 }
 
 // post returns the known fields of a deleted post.

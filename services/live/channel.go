@@ -22,7 +22,12 @@ type channel struct {
 	filter social.PostFilter
 	// members holds the authors of a list channel. It is nil for other channels.
 	members map[string]bool
+	// shown is set for a concise channel whose client applies deletions.
+	shown *shown
 }
+
+// concisePrefix, before the name of a timeline's channel, selects posts as social.PostFilter.Concise does.
+const concisePrefix = "concise:"
 
 // includes reports whether a post that passes the channel's filter belongs in the channel.
 func (c channel) includes(p *social.Post) bool {
@@ -45,7 +50,9 @@ func parseChannels(who social.Identity, names []string) ([]channel, error) {
 		}
 		known := false
 		for _, o := range all {
-			known = known || o.name == c.name
+			if known = known || o.name == c.name; !known && o.filter.Followed && c.filter.Followed {
+				return nil, social.InvalidField("channels", "has both home and concise:home; choose one")
+			}
 		}
 		if !known {
 			all = append(all, c)
@@ -66,6 +73,7 @@ func (c channel) scope() social.Scope {
 }
 
 func parseChannel(who social.Identity, name string) (c channel, err error) {
+	name, concise := strings.CutPrefix(name, concisePrefix)
 	kind, of, named := strings.Cut(name, ":")
 	c = channel{name: kind, owner: who.User, kind: KindPost, filter: social.PostFilter{Unmuted: true}}
 	needsAccount := true
@@ -74,13 +82,14 @@ func parseChannel(who social.Identity, name string) (c channel, err error) {
 		c.filter.Followed = true
 		c.list = listOf(schema.Home(who.User, ""))
 	case name == "direct": // each direct post is in the home timelines of its author and recipients
-		c.list = listOf(schema.Home(who.User, ""))
+		c.list, c.filter.Context = listOf(schema.Home(who.User, "")), social.InThread
 	case kind == "list" && named: // the viewer may be a member; refresh adds the others
 		c.name, c.owner, c.members = name, of, map[string]bool{}
-		c.list, c.filter.Context = listOf(schema.AuthorPost(who.User, "")), social.InHome
+		c.list, c.filter.Context, c.filter.List = listOf(schema.AuthorPost(who.User, "")), social.InHome, of
 	case name == "notifications":
 		c.kind, c.list = KindNotification, listOf(schema.Notification(who.User, ""))
-	case name == "public":
+	case name == "public" || name == "public:media":
+		c.name, c.filter.WithMedia = name, named
 		c.owner, c.list, c.filter.Public, needsAccount = "", public, true, false
 	case kind == "tag" && named:
 		c.owner, needsAccount = social.FoldTag(of), false
@@ -96,6 +105,12 @@ func parseChannel(who social.Identity, name string) (c channel, err error) {
 		}
 	default:
 		return c, social.InvalidField("channels", "there is no channel %.80q; use home, notifications, direct, public, list:ID, tag:NAME or channel:NAME", name)
+	}
+	if concise {
+		if c.kind != KindPost || name == "direct" {
+			return c, social.InvalidField("channels", "%.80q cannot be concise; only home, public, list:ID and tag:NAME can", name)
+		}
+		c.name, c.filter.Concise = concisePrefix+c.name, true
 	}
 	if needsAccount && who.Anonymous() {
 		return c, &social.Error{Kind: social.Unauthenticated, Field: "Authorization", Detail: "log in to stream " + c.name + "; public and tag:NAME need no token"}

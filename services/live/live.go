@@ -33,6 +33,14 @@ type Posts interface {
 	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
 }
 
+// Timelines reads the timeline that a channel's filter selects.
+type Timelines interface {
+	// Newest returns its first page.
+	Newest(ctx context.Context, viewer social.Identity, f social.PostFilter, limit int) (social.Page[*social.Post], error)
+	// IsRepeat reports whether it leaves out a repost because it shows the same post a little earlier.
+	IsRepeat(ctx context.Context, viewer social.Identity, f social.PostFilter, repost *social.Post) (bool, error)
+}
+
 // Inbox returns notifications and messages in the order of ids, with nil for one
 // that is gone or hidden.
 type Inbox interface {
@@ -77,6 +85,8 @@ type Config struct {
 	Nodes Nodes
 	Posts Posts
 	Inbox Inbox
+	// Timelines is required for concise channels.
+	Timelines Timelines
 	// Visit reports that a reader is following a home timeline, and returns what is stored of it. Nil
 	// means that all of it always is.
 	Visit func(ctx context.Context, reader string) (schema.StoredHome, error)

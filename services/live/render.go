@@ -57,7 +57,16 @@ func (st *Stream) load(ctx context.Context, ch channel, ids []string) (items []a
 		posts, absent, err = st.s.cfg.Posts.Fresh(ctx, st.who, ids, ch.filter)
 		items, err = untyped(posts, err)
 		for i, p := range posts {
-			if p != nil && !ch.includes(p) {
+			omit := p == nil || !ch.includes(p)
+			if !omit && ch.filter.Concise && p.RepostOf != "" {
+				if omit, err = st.s.cfg.Timelines.IsRepeat(ctx, st.who, ch.filter, p); social.KindOf(err) == social.NotFound {
+					omit, err = true, nil // the list was deleted
+				}
+			}
+			if err != nil {
+				return nil, nil, err
+			}
+			if omit {
 				items[i] = nil
 			}
 		}

@@ -46,12 +46,17 @@ func (st *Stream) beginSources(ctx context.Context) error {
 		}
 	}
 	st.refreshFromMajority(ctx)
+	st.awaitSources(ctx)
+	return nil
+}
+
+// awaitSources waits until the sources are being followed.
+func (st *Stream) awaitSources(ctx context.Context) {
 	for _, t := range st.sources {
 		if _, err := st.s.hub.known(ctx, t.feed); err != nil {
 			break // like a page of the home timeline, a stream tolerates an owner that is down
 		}
 	}
-	return nil
 }
 
 // refresh makes the sources match the viewer's followed hashtags and list members. If these cannot

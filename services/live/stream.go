@@ -79,7 +79,8 @@ type Stream struct {
 }
 
 // Open starts a stream of 1 to MaxChannels channels for a user: home, notifications, public,
-// direct, list:ID, tag:NAME, channel:NAME. after, if not empty, is the id of the last event that
+// public:media, direct, list:ID, tag:NAME, channel:NAME, or a timeline with the prefix concise:.
+// after, if not empty, is the id of the last event that
 // the client received from any node; newer items of the channels in that stream are sent first.
 // types are the kinds of event to send; the default is posts, notifications and messages. Errors
 // are Invalid for malformed channels, Unauthenticated for channels that need an account, ErrCursor,
@@ -204,7 +205,7 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 		case c.list == public && m.sentPublic != nil:
 			st.sentPublic = m.sentPublic
 			err = st.resumePublic(ctx, t)
-		case c.name == "home":
+		case c.filter.Followed:
 			if st.home = i; !m.at.IsZero() {
 				st.at = m.at
 			}
@@ -230,6 +231,7 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 	if err := st.beginSources(ctx); err != nil {
 		return err
 	}
+	st.beginShown(ctx)
 	gaps, err := st.absenceGaps(ctx, from)
 	if err != nil {
 		return err
@@ -305,11 +307,17 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 		}
 		if st.w.recheck.Swap(false) {
 			st.refreshFromMajority(ctx)
+			for _, ch := range st.channels {
+				ch.shown.invalidate()
+			}
 			return nil, nil
 		}
 		if st.s.cfg.Now().Sub(st.refreshed) >= refreshAge {
 			st.refresh(ctx)
 			_, _ = st.visit(ctx) // repeated with the next refresh
+		}
+		if events := st.reloadStale(ctx); len(events) > 0 {
+			return events, nil
 		}
 		if t, c := h.next(st.w, batch); t != nil {
 			events, err := st.take(ctx, t, c)
@@ -337,6 +345,9 @@ func (st *Stream) take(ctx context.Context, t *tail, c delivery) ([]Event, error
 	if t.feed.list.Family == schema.FamilyMerged {
 		if err := st.mergeAuthors(ctx, st.at); err != nil {
 			return nil, st.retryLater(ctx, t, err)
+		}
+		if len(c.entries) > 0 {
+			st.channels[st.home].shown.invalidate() // the author's earlier posts appear
 		}
 		h.advance(t, c)
 		return nil, nil
@@ -381,7 +392,7 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 		if n, ok := item.(*social.Notification[*social.Post]); ok && st.isRepeated(n) {
 			continue
 		}
-		if id := entries[i].ID; item != nil && (at != st.home || !st.wasSent(id)) {
+		if id := entries[i].ID; item != nil && !st.isDuplicate(at, id, item) {
 			events = append(events, Event{Kind: ch.kind, Channel: ch.name, Data: item})
 			first = cmp.Or(first, id)
 			st.s.metrics.recordSent(ch.kind, id, now)
@@ -401,6 +412,20 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 		events[len(events)-1].ID = st.cursor()
 	}
 	return events
+}
+
+// isDuplicate reports whether an item of a channel was already sent, and remembers it if not.
+func (st *Stream) isDuplicate(channel int, id string, item any) bool {
+	if shown := st.channels[channel].shown; shown != nil {
+		return shown.add(item.(*social.Post), true)
+	}
+	return channel == st.home && st.wasSent(id)
+}
+
+// event returns an event that has no position in a list, and counts it.
+func (st *Stream) event(ch channel, kind Kind, data any) Event {
+	st.s.metrics.events.WithLabelValues(string(kind)).Inc()
+	return Event{Kind: kind, Channel: ch.name, Data: data}
 }
 
 // gapEvent returns an event that reports skipped items before the one with the id first, which may

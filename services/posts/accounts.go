@@ -24,6 +24,8 @@ type account struct {
 	defaults     social.PostingDefaults // zero if there is no such account
 
 	filtersFollows bool // it may hide reposts or languages of accounts that it follows
+
+	exclusiveLists bool // it may have some
 }
 
 func accountOf(row crdt.Row) account {
@@ -35,6 +37,7 @@ func accountOf(row crdt.Row) account {
 		standing: schema.StandingOf(row), unsearchable: schema.IsSet(row, schema.FieldUnsearchable), staff: schema.IsSet(row, schema.FieldRole),
 		filters: schema.IsSet(row, schema.FieldFilters) || schema.IsSet(row, schema.FieldMutedWords), followsTags: schema.IsSet(row, schema.FieldFollowsTags),
 		filtersFollows: schema.IsSet(row, schema.FieldFiltersFollows),
+		exclusiveLists: schema.IsSet(row, schema.FieldExclusiveLists),
 	}
 }
 

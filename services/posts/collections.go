@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -34,15 +35,30 @@ func (s *Service) Liked(ctx context.Context, who social.Identity, pageReq social
 	return s.listed(ctx, who, schema.FamilyLiked, who.User, social.PostFilter{}, pageReq)
 }
 
-// Pinned lists the posts that the user of a ref has pinned and the viewer may see, newest first.
-// Of the filter, only WithMedia and Tag apply.
-func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
+// Pinned lists the posts that the user of a ref has pinned and the viewer may see, newest first. With
+// f.Concise, a page that has them all begins with the one that was pinned last.
+func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, pageReq social.PageRequest) (page social.Page[*social.Post], err error) {
+	if f, err = s.Filter(ctx, f); err != nil {
+		return page, err
+	}
 	user, err := s.users.Resolve(ctx, ref)
 	if err != nil {
-		return social.Page[*social.Post]{}, err
+		return page, err
 	}
-	tag := cmp.Or(social.FoldTag(f.Tag), f.Tag) // an invalid one matches nothing
-	return s.listed(ctx, viewer, schema.FamilyPinned, user, social.PostFilter{WithMedia: f.WithMedia, Tag: tag}, pageReq)
+	page, err = s.listed(ctx, viewer, schema.FamilyPinned, user, f, pageReq)
+	if err != nil || !f.Concise || len(page.Items) < 2 || pageReq.Cursor != "" || page.Next != "" {
+		return page, err
+	}
+	pins, err := s.rows.Scan(ctx, schema.Of(schema.FamilyPinned, user, "", true, social.MaxPage))
+	if err != nil {
+		return page, fmt.Errorf("list pins of %s: %w", user, err)
+	}
+	pinned := map[string]string{}
+	for _, e := range pins {
+		pinned[schema.Other(e.Key)] = position(e)
+	}
+	slices.SortStableFunc(page.Items, func(a, b *social.Post) int { return cmp.Compare(pinned[b.ID], pinned[a.ID]) })
+	return page, nil
 }
 
 // Quotes lists the posts that quote a post and that the viewer may see, newest first.

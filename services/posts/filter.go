@@ -68,6 +68,9 @@ func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []strin
 			seen[i] = resolved{}
 		}
 	}
+	if err := unlessUnavailable(s.hideReplies(ctx, viewer, seen, f)); err != nil {
+		return nil, nil, err
+	}
 	shown, err = s.complete(ctx, viewer, seen)
 	return shown, absent, err
 }
@@ -83,12 +86,20 @@ func (s *Service) applyFilter(ctx context.Context, viewer social.Identity, seen 
 	if err := s.hideFiltered(ctx, viewer, seen, contextOf(f)); err != nil {
 		return err
 	}
+	if f.Concise {
+		if err := s.applyConcise(ctx, viewer, seen, f); err != nil {
+			return err
+		}
+	}
 	if f.Searchable {
 		if err := s.hideUnsearchable(ctx, viewer, seen); err != nil {
 			return err
 		}
 	}
 	if f.Followed {
+		if err := unlessUnavailable(s.hideExclusive(ctx, viewer, seen)); err != nil {
+			return err
+		}
 		if err := s.hideStrangers(ctx, viewer, seen); err != nil {
 			return err
 		}
@@ -114,6 +125,7 @@ func passes(v resolved, f social.PostFilter) bool {
 		f.Searchable && v.post.Visibility == social.Unlisted,
 		f.Author != "" && v.post.Author != f.Author,
 		f.WithMedia && len(v.post.Media) == 0,
+		(f.NoDirect || f.Concise && f.List != "") && v.post.Visibility == social.Direct,
 		f.NoReposts && v.original != nil,
 		slices.ContainsFunc(strings.Fields(f.AllTags), func(tag string) bool { return !slices.Contains(v.subject().post.Tags, tag) }),
 		slices.ContainsFunc(strings.Fields(f.NoTags), func(tag string) bool { return slices.Contains(v.subject().post.Tags, tag) }),

@@ -36,6 +36,8 @@ type StreamClosed struct {
 // PostDeleted is the data of post.deleted.
 type PostDeleted struct {
 	ID string `json:"id" doc:"The ID of the post."`
+	// Conversation is the id of the post's conversation, in the channel of direct posts.
+	Conversation string `json:"-"`
 }
 
 // PostCounted is the data of post.counts.

@@ -277,6 +277,13 @@ type PostFilter struct {
 	// Searchable leaves out unlisted posts, and the posts of accounts that have opted out of
 	// search.
 	Searchable bool
+	// List is the id of the viewer's list whose timeline this is. Its RepliesPolicy applies.
+	List string
+	// SelfReplies leaves out replies, except those that continue the author's own thread. NoDirect
+	// leaves out direct posts.
+	SelfReplies, NoDirect bool
+	// Concise leaves out what Mastodon leaves out of the same timeline. services/DESIGN.md has the rules.
+	Concise bool
 }
 
 // Thread is a post with its ancestors and replies. T is the type of a post. Ancestors begin with

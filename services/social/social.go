@@ -25,6 +25,9 @@ type PageRequest struct {
 	Limit  int
 	// NewestFirst reverses a list of accounts, and gives it cursors like those of a list of posts.
 	NewestFirst bool
+	// AuthorFirst orders a thread as Mastodon does: the replies with which its author continues it come
+	// first, and a muted post does not hide the replies below it.
+	AuthorFirst bool
 }
 
 // Identity is the account that a request acts for. The zero Identity is an

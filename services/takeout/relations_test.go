@@ -15,7 +15,7 @@ func (w *world) addRelations(ann, bob, cyd, dan social.Identity) (list string) {
 	w.must(err)
 	w.must(w.graph.Block(w.t.Context(), ann, ann.User, cyd.User))
 	w.must(w.graph.Mute(w.t.Context(), ann, ann.User, dan.User))
-	l, err := w.lists.Create(w.t.Context(), ann, social.NewList{Title: "friends"})
+	l, err := w.lists.Create(w.t.Context(), ann, social.NewList{Title: "friends", RepliesPolicy: social.RepliesNone, Exclusive: true})
 	w.must(err)
 	w.must(w.lists.Add(w.t.Context(), ann, l.ID, bob.User))
 	return l.ID
@@ -42,6 +42,10 @@ func TestLikesRelationsAndListsAreImportedOnce(t *testing.T) {
 			done.Blocks != 1 || done.Mutes != 1 || done.Members != 1 || done.Lists+skipped(done, "list", social.SkipExists) != 1 {
 			t.Errorf("done %+v", done)
 		}
+	}
+	lists, err := w.lists.List(t.Context(), me, social.PageRequest{})
+	if err != nil || len(lists.Items) != 1 || lists.Items[0].RepliesPolicy != social.RepliesNone || !lists.Items[0].Exclusive {
+		t.Errorf("lists %+v, %v", lists.Items, err)
 	}
 	for name, want := range map[string]social.Relation{"bob": {Requested: true}, "cyd": {Blocking: true}, "dan": {Muting: true}} {
 		if got, err := w.graph.Relation(t.Context(), me, me.User, others[name].User); err != nil || got != want {

@@ -17,12 +17,12 @@ func (s *Service) List(ctx context.Context, who social.Identity, list string, f 
 	if who.Anonymous() {
 		return none, social.Errorf(social.Unauthenticated, "log in to see your lists")
 	}
-	members, err := schema.Confirm(ctx, func(ctx context.Context) ([]string, error) { return s.members(ctx, who.User, list) })
+	f.Context, f.List = social.InHome, list
+	fill, err := s.entriesOf(ctx, who, f)
 	if err != nil {
 		return none, err
 	}
-	f.Context = social.InHome
-	return s.page(ctx, who, f, pageReq, func(ctx context.Context, u *union) error { return s.merge(ctx, u, u.postsBy(members)) })
+	return s.page(ctx, who, f, pageReq, fill)
 }
 
 // members returns the ids of a list's members, or NotFound.

@@ -9,6 +9,7 @@ package timeline
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -23,6 +24,8 @@ type Posts interface {
 	// Select returns posts in a slice as long as ids. It returns nil for a post
 	// that does not exist, that the viewer may not see, or that the filter excludes.
 	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error)
+	// Originals returns ids with each repost replaced by the post that it reposts.
+	Originals(ctx context.Context, ids []string) ([]string, error)
 	// FollowedTags returns the hashtags that the user follows.
 	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
 }
@@ -121,8 +124,36 @@ func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.P
 	return page, coverage, err
 }
 
+// Newest returns the first page of the timeline that f selects: home, a list, a hashtag or all public
+// posts.
+func (s *Service) Newest(ctx context.Context, viewer social.Identity, f social.PostFilter, limit int) (social.Page[*social.Post], error) {
+	pageReq := social.PageRequest{Limit: limit}
+	switch {
+	case f.Followed:
+		return s.Home(ctx, viewer, f, pageReq)
+	case f.List != "":
+		return s.List(ctx, viewer, f.List, f, pageReq)
+	case f.Tag != "":
+		return s.Tagged(ctx, viewer, f.Tag, f, pageReq)
+	}
+	page, _, err := s.Public(ctx, viewer, f, pageReq)
+	return page, err
+}
+
+// entries adds the ids of a timeline's posts to a union.
+type entries func(context.Context, *union) error
+
+// entriesOf returns the entries of the home timeline if f.Followed is set, and otherwise those of f.List.
+func (s *Service) entriesOf(ctx context.Context, who social.Identity, f social.PostFilter) (entries, error) {
+	if f.Followed {
+		return func(ctx context.Context, u *union) error { return s.home(ctx, who, u) }, nil
+	}
+	members, err := schema.Confirm(ctx, func(ctx context.Context) ([]string, error) { return s.members(ctx, who.User, f.List) })
+	return func(ctx context.Context, u *union) error { return s.merge(ctx, u, u.postsBy(members)) }, err
+}
+
 // page returns a page of the posts whose ids fill adds to a union.
-func (s *Service) page(ctx context.Context, viewer social.Identity, f social.PostFilter, pageReq social.PageRequest, fill func(context.Context, *union) error) (social.Page[*social.Post], error) {
+func (s *Service) page(ctx context.Context, viewer social.Identity, f social.PostFilter, pageReq social.PageRequest, fill entries) (social.Page[*social.Post], error) {
 	f.Unmuted = true
 	f, err := s.posts.Filter(ctx, f)
 	if err != nil {
@@ -135,7 +166,18 @@ func (s *Service) page(ctx context.Context, viewer social.Identity, f social.Pos
 			return u.ids, err
 		},
 		Load: func(ctx context.Context, ids []string) ([]*social.Post, error) {
-			return s.posts.Select(ctx, viewer, ids, f)
+			posts, err := s.posts.Select(ctx, viewer, ids, f)
+			if err != nil || !f.Concise {
+				return posts, err
+			}
+			repeats, err := s.repeats(ctx, viewer, f, fill, ids, posts)
+			if len(repeats) > 0 {
+				posts = slices.Clone(posts)
+			}
+			for _, id := range repeats {
+				posts[slices.Index(ids, id)] = nil
+			}
+			return posts, err
 		},
 		Hidden: func(post *social.Post) bool { return post == nil },
 		Since:  f.Since, Until: f.Until,

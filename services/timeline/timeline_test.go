@@ -23,6 +23,8 @@ func (s shown) Filter(_ context.Context, f social.PostFilter) (social.PostFilter
 
 func (shown) FollowedTags(context.Context, social.Identity) ([]string, error) { return nil, nil }
 
+func (shown) Originals(_ context.Context, ids []string) ([]string, error) { return ids, nil }
+
 func (s shown) Select(_ context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error) {
 	post := make([]*social.Post, len(ids))
 	for i, id := range ids {

@@ -165,9 +165,14 @@ var all = []*Table{
 	},
 	{
 		Name: "lists", Doc: "Users' private lists of accounts.", Type: social.TypeList, ID: 1, Key: 1,
-		Columns: []Column{{Name: "id", Kind: Text}, owner("owner_id"), {Name: "title", Kind: Text}, created("")},
+		Columns: []Column{{Name: "id", Kind: Text}, owner("owner_id"), {Name: "title", Kind: Text}, created(""),
+			{Name: "replies_policy", Kind: Text, Optional: true, Doc: "Which replies its timeline has: all, followed, list or none."},
+			{Name: "exclusive", Kind: Boolean, Optional: true, Doc: "Whether its members are left out of the owner's home timeline."},
+		},
 		Indexes: []string{"owner_id"},
-		rows:    of(func(l *social.OwnedList) [][]any { return one(l.ID, l.User, l.Title, l.CreatedAt) }),
+		rows: of(func(l *social.OwnedList) [][]any {
+			return one(l.ID, l.User, l.Title, l.CreatedAt, optional(string(l.RepliesPolicy)), l.Exclusive)
+		}),
 	},
 	{
 		Name: "list_members", Doc: "Who is on which list.", Type: social.TypeListMember, ID: 2, Key: 2,

@@ -1,6 +1,7 @@
 package mastodon
 
 import (
+	"cmp"
 	"context"
 
 	"grapevine/node/apitypes"
@@ -28,17 +29,19 @@ func (f *Front) listRoutes() {
 	f.handle("DELETE /api/v1/lists/{id}/accounts", member, "write:lists", changeMembers(f.Lists.Remove))
 }
 
-// list is Mastodon's List. A list shows all replies of its members; "followed" is the closest
-// replies policy.
+// list is Mastodon's List.
 type list struct {
-	ID            string `json:"id"`
-	Title         string `json:"title"`
-	RepliesPolicy string `json:"replies_policy"`
-	Exclusive     bool   `json:"exclusive"`
+	ID            string               `json:"id"`
+	Title         string               `json:"title"`
+	RepliesPolicy social.RepliesPolicy `json:"replies_policy"`
+	Exclusive     bool                 `json:"exclusive"`
 }
 
 func renderList(l social.List, err error) (list, error) {
-	return list{ID: l.ID, Title: l.Title, RepliesPolicy: "followed"}, err
+	if l.RepliesPolicy == social.RepliesAll {
+		l.RepliesPolicy = social.RepliesFollowed // which is what its concise timeline shows
+	}
+	return list{ID: l.ID, Title: l.Title, RepliesPolicy: l.RepliesPolicy, Exclusive: l.Exclusive}, err
 }
 
 func renderLists(lists []social.List, err error) ([]list, error) {
@@ -49,36 +52,40 @@ func renderLists(lists []social.List, err error) ([]list, error) {
 	return all, err
 }
 
-// listTitle returns the title that a request gives a list. Apps always send a replies_policy, so that is ignored.
-func (c *call) listTitle() (string, error) {
+// listPatch returns what a request sets of a list.
+func (c *call) listPatch() (social.ListPatch, error) {
 	var in struct {
-		Title     string `param:"title"`
-		Exclusive bool   `param:"exclusive"`
+		Title         *string               `param:"title"`
+		RepliesPolicy *social.RepliesPolicy `param:"replies_policy"`
+		Exclusive     *bool                 `param:"exclusive"`
 	}
 	err := c.bind(&in)
-	if err == nil && in.Exclusive {
-		err = unsupported("hiding a list's members from the home timeline")
+	if p := in.RepliesPolicy; err == nil && p != nil && (p.Validate() != nil || *p == social.RepliesAll) {
+		err = social.InvalidField("replies_policy", "must be followed, list or none")
 	}
-	return in.Title, err
+	return social.ListPatch(in), err
 }
 
 func (f *Front) createList(c *call) (any, error) {
-	title, err := c.listTitle()
+	in, err := c.listPatch()
 	if err != nil {
 		return nil, err
 	}
-	return renderList(f.Lists.Create(c.ctx, c.who, social.NewList{Title: title, Key: c.Request.Header.Get(apitypes.HeaderIdempotency)}))
+	return renderList(f.Lists.Create(c.ctx, c.who, social.NewList{
+		Title: *cmp.Or(in.Title, new("")), RepliesPolicy: *cmp.Or(in.RepliesPolicy, new(social.RepliesList)), Exclusive: *cmp.Or(in.Exclusive, new(false)),
+		Key: c.Request.Header.Get(apitypes.HeaderIdempotency),
+	}))
 }
 
 func (f *Front) updateList(c *call) (any, error) {
-	title, err := c.listTitle()
+	patch, err := c.listPatch()
 	if err != nil {
 		return nil, err
 	}
-	if c.params["title"] == nil {
+	if patch == (social.ListPatch{}) {
 		return renderList(f.Lists.Get(c.ctx, c.who, c.id()))
 	}
-	return renderList(f.Lists.Rename(c.ctx, c.who, c.id(), title))
+	return renderList(f.Lists.Update(c.ctx, c.who, c.id(), patch))
 }
 
 func (f *Front) listMembers(c *call) (any, error) {

@@ -46,27 +46,16 @@ func (f *Front) getStatuses(c *call) (any, error) {
 	return c.statuses(posts)
 }
 
-// maxThreadPages limits a context, which Mastodon does not page, to 500 replies.
-const maxThreadPages = 5
-
 func (f *Front) getContext(c *call) (any, error) {
-	var ancestors, descendants []*social.Post
-	pageReq := social.PageRequest{Limit: social.MaxPage}
-	for range maxThreadPages {
-		thread, err := f.Posts.Thread(c.ctx, c.who, c.id(), pageReq)
-		if err != nil {
-			return nil, err
-		}
-		ancestors, descendants = thread.Ancestors, append(descendants, thread.Descendants...)
-		if pageReq.Cursor = thread.Next; pageReq.Cursor == "" {
-			break
-		}
-	}
-	above, err := c.statuses(ancestors)
+	thread, err := f.Posts.WholeThread(c.ctx, c.who, c.id())
 	if err != nil {
 		return nil, err
 	}
-	below, err := c.statuses(descendants)
+	above, err := c.statuses(thread.Ancestors)
+	if err != nil {
+		return nil, err
+	}
+	below, err := c.statuses(thread.Descendants)
 	return map[string][]*status{"ancestors": above, "descendants": below}, err
 }
 

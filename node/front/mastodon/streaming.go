@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -40,7 +41,7 @@ func streamingToken(r *http.Request) string {
 
 // changesStreams reports whether a route changes what the open streams of an account should send.
 func (rt *route) changesStreams() bool {
-	return rt.scope == "write:filters" || rt.scope == "write:lists" || strings.HasPrefix(rt.pattern, "POST /api/v1/tags/")
+	return slices.Contains([]string{"write:filters", "write:lists", "write:follows", "write:blocks", "write:mutes"}, rt.scope)
 }
 
 // event is a message of a stream.
@@ -114,7 +115,7 @@ func (f *Front) stream(c *call) (any, error) {
 func (c *call) requestedTopic() topic {
 	t := topic{Stream: strings.ReplaceAll(c.Request.PathValue("stream"), "/", ":"), Tag: c.param("tag"), List: c.param("list")}
 	t.Stream = cmp.Or(t.Stream, c.param("stream"))
-	if only := c.param("only_media"); strings.HasPrefix(t.Stream, "public") && (only == "true" || only == "1") {
+	if in := (publicInput{}); strings.HasPrefix(t.Stream, "public") && c.bind(&in) == nil && in.OnlyMedia {
 		t.Stream = strings.TrimSuffix(t.Stream, ":media") + ":media"
 	}
 	return t

@@ -140,7 +140,6 @@ func TestOneSocketCarriesManyStreams(t *testing.T) {
 	l.next("direct", "conversation").has("last_status.id", message, "accounts.*.id", bob.id, "unread", true)
 	l.next("user", "notification").has("type", "mention", "status.id", message)
 	l.next("user", "update").has("id", message)
-	l.next("list "+list, "update").has("id", message)
 	ada.post("/api/v2/filters", object{"title": "nothing", "context": []string{"home"}})
 	l.next("user", "filters_changed")
 	l.buffered = slices.DeleteFunc(l.buffered, func(f frame) bool { // fan-out may list the post again for its edit

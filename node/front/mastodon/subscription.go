@@ -10,6 +10,7 @@ import (
 	"grapevine/services/live"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // topic is what a client subscribes to.
@@ -45,27 +46,29 @@ func (t topic) channels(who social.Identity) ([]string, error) {
 	switch t.Stream {
 	case "user":
 		if !who.Allows("read:notifications") {
-			return []string{"home"}, nil
+			return []string{"concise:home"}, nil
 		}
-		return []string{"home", "notifications"}, nil
+		return []string{"concise:home", "notifications"}, nil
 	case "user:notification":
 		return []string{"notifications"}, nil
 	case "direct":
 		return []string{"direct"}, nil
-	case "public", "public:local", "public:media", "public:local:media":
-		return []string{"public"}, nil
+	case "public", "public:local":
+		return []string{"concise:public"}, nil
+	case "public:media", "public:local:media":
+		return []string{"concise:public:media"}, nil
 	case "public:remote", "public:remote:media":
 		return nil, nil
 	case "hashtag", "hashtag:local":
 		if social.FoldTag(t.Tag) == "" {
 			return nil, malformed("tag must name a hashtag")
 		}
-		return []string{"tag:" + t.Tag}, nil
+		return []string{"concise:tag:" + t.Tag}, nil
 	case "list":
 		if t.List == "" {
 			return nil, malformed("list must be the id of one of your lists")
 		}
-		return []string{"list:" + t.List}, nil
+		return []string{"concise:list:" + t.List}, nil
 	}
 	return nil, malformed("stream must be user, user:notification, public, public:local, hashtag, list or direct")
 }
@@ -173,11 +176,28 @@ func (s *subscription) forward(events []live.Event) error {
 		if err == nil {
 			err = s.send(name, entity)
 		}
+		if gone, ok := e.Data.(social.PostDeleted); ok && err == nil && gone.Conversation != "" {
+			err = s.sendRemainder(gone)
+		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// sendRemainder sends a conversation whose last post was deleted, if it has another.
+func (s *subscription) sendRemainder(gone social.PostDeleted) error {
+	reader := s.call
+	reader.ctx = schema.Everyone(s.ctx) // the deletion may have reached only one owner
+	rest, err := reader.conversation(gone.Conversation)
+	if social.KindOf(err) == social.NotFound || errors.Is(err, store.ErrUnavailable) {
+		return nil
+	}
+	if err != nil || rest.LastStatus == nil || rest.LastStatus.ID >= gone.ID {
+		return err
+	}
+	return s.send("conversation", rest)
 }
 
 // translate returns the name and entity of Mastodon's event. The name is empty if there is none.
@@ -190,7 +210,6 @@ func (s *subscription) translate(e live.Event) (name string, entity any, err err
 		return "notification", entity, err
 	case *social.Post:
 		switch {
-		case strings.HasSuffix(s.topic.Stream, ":media") && len(data.Media) == 0:
 		case e.Kind == live.KindUpdated:
 			entity, err = s.status(data)
 			return "status.update", entity, err

@@ -1,6 +1,7 @@
 package mastodon
 
 import (
+	"cmp"
 	"strings"
 
 	"grapevine/services/social"
@@ -31,13 +32,13 @@ func (c *call) timeline(fetch func(social.PageRequest) (postPage, error)) (rawJS
 
 func (f *Front) homeTimeline(c *call) (any, error) {
 	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
-		return f.Timelines.Home(c.ctx, c.who, social.PostFilter{}, pageReq)
+		return f.Timelines.Home(c.ctx, c.who, social.PostFilter{Concise: true}, pageReq)
 	})
 }
 
 func (f *Front) listTimeline(c *call) (any, error) {
 	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
-		return f.Timelines.List(c.ctx, c.who, c.id(), social.PostFilter{}, pageReq)
+		return f.Timelines.List(c.ctx, c.who, c.id(), social.PostFilter{Concise: true}, pageReq)
 	})
 }
 
@@ -49,17 +50,21 @@ func (f *Front) quoteTimeline(c *call) (any, error) {
 
 // publicInput filters public timelines. All posts are local.
 type publicInput struct {
+	Local     bool `param:"local"`
 	Remote    bool `param:"remote"`
 	OnlyMedia bool `param:"only_media"`
 }
 
+// onlyRemote reports whether only posts of other servers are wanted. Asking for both kinds selects all.
+func (in publicInput) onlyRemote() bool { return in.Remote && !in.Local }
+
 func (f *Front) publicTimeline(c *call) (any, error) {
 	var in publicInput
-	if err := c.bind(&in); err != nil || in.Remote {
+	if err := c.bind(&in); err != nil || in.onlyRemote() {
 		return none{}, err
 	}
 	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
-		page, _, err := f.Timelines.Public(c.ctx, c.who, social.PostFilter{WithMedia: in.OnlyMedia}, pageReq)
+		page, _, err := f.Timelines.Public(c.ctx, c.who, social.PostFilter{Concise: true, WithMedia: in.OnlyMedia}, pageReq)
 		return page, err
 	})
 }
@@ -67,14 +72,21 @@ func (f *Front) publicTimeline(c *call) (any, error) {
 // maxMoreTags is the maximum number of hashtags in each of any, all and none, as in Mastodon.
 const maxMoreTags = 4
 
-// foldTags returns the first valid hashtags of a list, folded.
-func foldTags(names []string) (tags []string) {
+// foldTags returns the valid hashtags of a list, folded. No post has the others.
+func foldTags(names ...string) (tags []string) {
 	for _, name := range names {
-		if tag := social.FoldTag(name); tag != "" && len(tags) < maxMoreTags {
+		if tag := social.FoldTag(name); tag != "" {
 			tags = append(tags, tag)
 		}
 	}
 	return tags
+}
+
+func checkMoreTags(param string, names []string) error {
+	if len(names) > maxMoreTags {
+		return social.InvalidField(param, "must be at most %d hashtags", maxMoreTags)
+	}
+	return nil
 }
 
 func (f *Front) tagTimeline(c *call) (any, error) {
@@ -84,11 +96,16 @@ func (f *Front) tagTimeline(c *call) (any, error) {
 		All  []string `param:"all"`
 		None []string `param:"none"`
 	}
-	if err := c.bind(&in); err != nil || in.Remote {
+	if err := c.bind(&in); err != nil {
+		return nil, err
+	}
+	all := foldTags(in.All...)
+	err := cmp.Or(checkMoreTags("any", in.Any), checkMoreTags("all", in.All), checkMoreTags("none", in.None))
+	if err != nil || in.onlyRemote() || len(all) < len(in.All) {
 		return none{}, err
 	}
-	tags := append(foldTags([]string{c.Request.PathValue("tag")}), foldTags(in.Any)...)
-	filter := social.PostFilter{WithMedia: in.OnlyMedia, AllTags: strings.Join(foldTags(in.All), " "), NoTags: strings.Join(foldTags(in.None), " ")}
+	tags := foldTags(append(in.Any, c.Request.PathValue("tag"))...)
+	filter := social.PostFilter{Concise: true, WithMedia: in.OnlyMedia, AllTags: strings.Join(all, " "), NoTags: strings.Join(foldTags(in.None...), " ")}
 	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
 		var pages []postPage
 		for _, tag := range tags {
@@ -108,14 +125,15 @@ func (f *Front) accountTimeline(c *call) (any, error) {
 		OnlyMedia      bool   `param:"only_media"`
 		ExcludeReplies bool   `param:"exclude_replies"`
 		ExcludeReblogs bool   `param:"exclude_reblogs"`
+		ExcludeDirect  bool   `param:"exclude_direct"`
 		Tagged         string `param:"tagged"`
 	}
-	if err := c.bind(&in); err != nil {
-		return nil, err
+	if err := c.bind(&in); err != nil || in.Tagged != "" && social.FoldTag(in.Tagged) == "" {
+		return none{}, err
 	}
-	filter := social.PostFilter{WithMedia: in.OnlyMedia, NoReposts: in.ExcludeReblogs || in.Tagged != "", Tag: in.Tagged}
-	if in.ExcludeReplies {
-		filter.Replies = new(false)
+	filter := social.PostFilter{
+		Concise: true, Context: social.InAccount, WithMedia: in.OnlyMedia, Tag: in.Tagged,
+		SelfReplies: in.ExcludeReplies, NoReposts: in.ExcludeReblogs || in.Tagged != "", NoDirect: in.ExcludeDirect,
 	}
 	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
 		if in.Pinned {

@@ -156,8 +156,15 @@ const FieldVersion uint8 = 1
 // FieldFilterPart holds the Document of a filter's rule, keyword or post.
 const FieldFilterPart uint8 = 1
 
-// FieldTitle is the title of a renamed list.
-const FieldTitle uint8 = 1
+// The fields of a list row.
+const (
+	FieldTitle         uint8 = 1 // of a renamed list
+	FieldRepliesPolicy uint8 = 37
+	FieldExclusive     uint8 = 38
+)
+
+// FieldExclusiveLists marks the user row of an account that has had an exclusive list at some time.
+const FieldExclusiveLists uint8 = 37
 
 // The fields of a webhook row.
 const (
@@ -240,7 +247,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldUndiscoverable: "undiscoverable", FieldUnindexed: "unindexed", FieldPrivateFollows: "private follows", FieldBot: "bot",
 		FieldRole: "role", FieldSilenced: "silenced", FieldSuspended: "suspended", FieldPending: "awaiting approval",
 		FieldDefaultVisibility: "default visibility", FieldDefaultLanguage: "default language", FieldDefaultSensitive: "sensitive by default",
-		FieldFollowsTags: "follows hashtags", FieldFiltersFollows: "filters follows",
+		FieldFollowsTags: "follows hashtags", FieldFiltersFollows: "filters follows", FieldExclusiveLists: "has exclusive lists",
 
 		FieldDefaultQuotePolicy: "default quote policy", FieldRepostsPrivately: "has followers-only reposts",
 	},
@@ -274,7 +281,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyNotificationRead: {FieldVersion: "version"},
 	FamilyHomeMarker:       {FieldVersion: "version"},
 	FamilyContentFilter:    {FieldFilterPart: "content"},
-	FamilyList:             {FieldTitle: "title"},
+	FamilyList:             {FieldTitle: "title", FieldRepliesPolicy: "replies policy", FieldExclusive: "exclusive"},
 	FamilyNotificationPolicy: {
 		FieldNotFollowing: "accounts not followed", FieldNotFollowers: "accounts not following", FieldNewAccounts: "new accounts",
 		FieldPrivateMentions: "direct posts", FieldLimitedAccounts: "silenced accounts",

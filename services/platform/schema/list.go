@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 
 	"grapevine/crdt"
@@ -59,9 +60,14 @@ func DecodeList(id string, row crdt.Row) (social.List, error) {
 	if err := decode(value, &rec, &rec.Version, listVersion); err != nil {
 		return social.List{}, fmt.Errorf("list %s: %w", id, err)
 	}
-	l := social.List{ID: id, Title: rec.Title, CreatedAt: social.TimeOf(id)}
+	l := social.List{ID: id, Title: rec.Title, CreatedAt: social.TimeOf(id), RepliesPolicy: RepliesPolicyOf(row), Exclusive: IsSet(row, FieldExclusive)}
 	if f, ok := row.Field(FieldTitle); ok {
 		l.Title = string(f.Value)
 	}
 	return l, nil
+}
+
+// RepliesPolicyOf reads the policy in a list row. A list without one shows all replies.
+func RepliesPolicyOf(row crdt.Row) social.RepliesPolicy {
+	return cmp.Or(social.RepliesPolicy(TextOf(row, FieldRepliesPolicy)), social.RepliesAll)
 }

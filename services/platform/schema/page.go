@@ -63,7 +63,7 @@ func (l List[T]) page(ctx context.Context, pageReq social.PageRequest) (page soc
 	}
 	// Reading one extra item shows whether there is a next page.
 	after, limit := pageReq.Cursor, pageReq.Limit+1
-	for scanned := 0; scanned < maxScanned; limit = social.MaxPage {
+	for scanned := 0; scanned < maxScanned; {
 		ids, err := l.Scan(ctx, after, limit)
 		if err != nil {
 			return page, e, err
@@ -87,6 +87,8 @@ func (l List[T]) page(ctx context.Context, pageReq social.PageRequest) (page soc
 			return page, e, nil
 		}
 		after, scanned = ids[len(ids)-1], scanned+len(ids)
+		// Read twice as many as would fill the page at the rate so far.
+		limit = min(2*(pageReq.Limit+1-len(page.Items))*scanned/max(len(page.Items), 1), social.MaxPage)
 	}
 	page.Next = after
 	return page, e, nil

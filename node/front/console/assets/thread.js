@@ -15,11 +15,11 @@ export async function thread(id) {
   let pages = 1;
 
   async function load() {
-    const t = await get(`${path}?limit=50`);
+    const t = await get(`${path}?author_first=true&limit=50`);
     let next = t.next;
     const items = [...(t.items ?? [])];
     for (let i = 1; i < pages && next; i++) {
-      const page = await get(`${path}?limit=50&cursor=${part(next)}`);
+      const page = await get(`${path}?author_first=true&limit=50&cursor=${part(next)}`);
       items.push(...page.items);
       next = page.next;
     }

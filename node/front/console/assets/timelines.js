@@ -1,6 +1,6 @@
 // Timelines and lists.
 
-import { again, button, el, empty, field, form, many, say, tabs as tabBar } from './dom.js';
+import { again, button, check, choice, el, empty, field, form, many, say, tabs as tabBar } from './dom.js';
 import { call, get, part, post, put, viewer } from './api.js';
 import { inlineComposer } from './composer.js';
 import { feed } from './feed.js';
@@ -67,6 +67,8 @@ export async function lists() {
     : '', make);
 }
 
+const repliesPolicies = { all: 'Anyone', followed: 'Accounts that you follow', list: 'Members of the list', none: 'No one else' };
+
 export async function list(id) {
   const path = `/v1/lists/${part(id)}`;
   const [l, members] = await Promise.all([get(path), get(`${path}/members?limit=100`)]);
@@ -80,10 +82,11 @@ export async function list(id) {
       say('Added');
       again();
     }, field('Add a member', name), el('button', { type: 'submit' }, 'Add')),
-    form({ 'aria-label': 'Rename list' }, async () => {
-      await call('PATCH', path, { title: title.value });
+    form({ 'aria-label': 'List settings' }, async ({ elements }) => {
+      await call('PATCH', path, { title: title.value, replies_policy: elements.replies_policy.value, exclusive: elements.exclusive.checked });
       again();
-    }, field('Title', title), el('button', { type: 'submit' }, 'Rename')),
+    }, field('Title', title), choice('Show replies to', 'replies_policy', repliesPolicies, l.replies_policy),
+    check('Hide the members’ posts from Home', { name: 'exclusive', checked: l.exclusive }), el('button', { type: 'submit' }, 'Save')),
     button('Delete list', async () => {
       if (!confirm('Delete this list? You will still follow the same accounts.')) return;
       await call('DELETE', path);
