@@ -25,6 +25,7 @@ var notCarried = map[string]map[string]string{
 		"post.counts": "follows from likes, reposts and replies", "post.viewer": "depends on the reader", "post.filtered": "depends on the reader", "post.poll.choices": "depends on the reader",
 		"post.quoted": "another post", "post.reposted": "another post", "post.reply_to_author": "of another post",
 		"post.repost_of": "reposts are copied as such", "post.entities": "follow from the text",
+		"post.card": "is fetched from the link",
 	},
 	"import": {
 		"user.id": "stays", "user.username": "stays", "user.created_at": "stays", "user.role": "is given by others", "user.standing": "is given by others",

@@ -25,9 +25,9 @@ func (n *Node) permitted() func(netip.Addr) bool {
 	return outbound.Public
 }
 
-// startDelivery starts to send webhooks, push messages and mail, and returns the services that
-// manage the first two. It needs n.jobs and n.mail.
-func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker, accounts *users.Service, events content) (*webhooks.Service, *push.Service, error) {
+// startDelivery starts to send webhooks, push messages and mail and to fetch previews, and returns the
+// services that manage the first two. It needs n.jobs and n.mail.
+func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker, accounts *users.Service, events content, previews delivery.Kind) (*webhooks.Service, *push.Service, error) {
 	permitted, poster := n.permitted(), n.deps.Webhooks
 	if poster == nil {
 		overHTTP := outbound.NewPoster(permitted)
@@ -54,6 +54,7 @@ func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker,
 		// A few push services take most messages, so each may get more at once.
 		n.jobs.Deliveries(broker, jobs.Sender{Name: "push", Queue: social.PushQueue, Limits: delivery.Limits{PerHost: 16}, To: pushes.To, Send: pushes.Send}),
 		n.jobs.Deliveries(broker, jobs.Sender{Name: "mail", Queue: social.MailQueue, Send: n.mail.Work}),
+		previews,
 	)
 	n.parts.add("outbound delivery", n.onceServing(dispatcher.Run))
 	return hooks, pushes, nil

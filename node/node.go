@@ -164,13 +164,10 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	n.objects = objects.New(objects.Config{
 		Rows: n.store, Users: accounts, Files: n.files, Key: n.deps.Secret.Key("access keys"), Now: n.deps.Now,
 	})
-	previewService, err := n.makePreviews(postService)
-	if err != nil {
-		return fmt.Errorf("previews: %w", err)
-	}
 	inbox := notify.New(notify.Config{Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen, HasOlderNode: n.hasOlderNode, Now: n.deps.Now})
 	listService := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
 	uploads := n.makeMedia(rules)
+	previewService := n.makePreviews(postService, uploads)
 	filterService := &filters.Service{Rows: n.store, Now: n.deps.Now}
 	archives := takeout.New(accounts, postService, relations, listService, filterService, uploads, inbox, n.deps.Now)
 	moderators := &moderation.Service{
@@ -178,7 +175,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
 	scheduler := n.startOwnJobs(broker, postService, archives, moderators)
-	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, postService})
+	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, postService}, previewService.Kind())
 	if err != nil {
 		return err
 	}
@@ -341,6 +338,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Cache:       n.cache,
 		PushLimit:   n.deps.PushLimit,
 		Observe:     n.retention.Observe,
+		WantedCard:  n.wantedCard(),
 		Gather:      true,
 		Logger:      n.log, Metrics: metrics, HasOlderNode: n.hasOlderNode,
 	})

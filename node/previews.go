@@ -3,13 +3,30 @@ package node
 import (
 	"grapevine/node/outbound"
 	"grapevine/services/previews"
+	"grapevine/services/social"
 )
 
-// makePreviews returns the service that previews links.
-func (n *Node) makePreviews(posts previews.Posts) (*previews.Service, error) {
-	web := n.deps.Web
-	if web == nil && n.cfg.LinkPreviews {
-		web = outbound.NewReader(n.permitted(), n.cfg.WebhookAllowPrivate)
+// web returns what fetches the pages that posts link to, or nil if there are no previews.
+func (n *Node) web() previews.Web {
+	if n.deps.Web == nil && n.cfg.LinkPreviews {
+		return outbound.NewReader(n.permitted(), n.cfg.WebhookAllowPrivate)
 	}
-	return previews.New(posts, web, n.deps.Now)
+	return n.deps.Web
+}
+
+func (n *Node) links() previews.Links {
+	return previews.Links{PublicURL: n.cfg.PublicURL, HasOlderNode: n.hasOlderNode, Now: n.deps.Now}
+}
+
+// wantedCard returns fanout.Config.WantedCard.
+func (n *Node) wantedCard() func(social.Post) string {
+	if n.web() == nil {
+		return nil
+	}
+	return n.links().Wanted
+}
+
+// makePreviews returns the service that previews links.
+func (n *Node) makePreviews(posts previews.Posts, media previews.Media) *previews.Service {
+	return &previews.Service{Links: n.links(), Rows: n.store, Posts: posts, Media: media, Web: n.web()}
 }

@@ -137,7 +137,7 @@ func (v *viewing) paginate(op *apiOperation, path string) {
 var (
 	anyNext   = regexp.MustCompile(`"next":"[^"<]+"`)
 	anyPrev   = regexp.MustCompile(`"prev":"[^"<]+"`)
-	anyCounts = regexp.MustCompile(`,"counts":{[^}]*}`)
+	anyCounts = regexp.MustCompile(`,"(counts|card)":{[^}]*}`)
 	anySecret = regexp.MustCompile(`"(secret|token)":"[^"]*"`)
 	anyPlaces = regexp.MustCompile(`("places":\[\{[^\]]*\]\})(,\{[^\]]*\]\})*`)
 )
@@ -229,8 +229,8 @@ func (v *viewing) recordPublicFeed() {
 	}
 }
 
-// events records the items of a stream by channel, and closes it. Counts are left out, because they
-// depend on timing.
+// events records the items of a stream by channel, and closes it. Counts and cards are left out, because
+// they depend on timing.
 func (v *viewing) events(question string, l *listener) {
 	l.stop()
 	if odd := oddTimes(l.body(), ""); odd != "" {

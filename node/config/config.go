@@ -51,7 +51,7 @@ type Config struct {
 	MaxMegapixels int `name:"max-megapixels" default:"50" placeholder:"N" help:"Maximum size of an image, in megapixels. Concurrent image processing shares about 10 MB of memory per megapixel of this limit."`
 
 	WebhookAllowPrivate bool `name:"webhook-allow-private" help:"Allow webhooks, push messages and link previews to reach loopback and private network addresses. By default only public addresses are allowed."`
-	LinkPreviews        bool `name:"link-previews" help:"Enable link previews: when someone reads a post with a link, the node fetches the page's title and description. Off by default."`
+	LinkPreviews        bool `name:"link-previews" help:"Enable link previews: the cluster fetches the title, description and image of the page that a new post links to. Off by default."`
 
 	SMTP             string `name:"smtp" placeholder:"URL" help:"SMTP server for email such as password resets: smtp://USER@HOST:587, which must support STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default email is written to the log, so anyone who can read the log can reset passwords."`
 	SMTPPasswordFile string `name:"smtp-password-file" placeholder:"FILE" help:"File with the password of the user in --smtp."`

@@ -60,7 +60,7 @@ func (g *Reader) Get(ctx context.Context, address string) (string, io.ReadCloser
 		return "", nil, err
 	}
 	request.Header.Set("User-Agent", "Grapevine-Previews/1")
-	request.Header.Set("Accept", "text/html, application/xhtml+xml")
+	request.Header.Set("Accept", "text/html, application/xhtml+xml, image/*;q=0.5")
 	reply, err := g.client.Do(request)
 	switch {
 	case errors.Is(err, errRedirects):

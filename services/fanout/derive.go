@@ -9,6 +9,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
 )
@@ -36,6 +37,7 @@ type derivation struct {
 	inboxes         map[string]bool             // users whose inboxes may be too long
 	operators       func(context.Context) []schema.Hook
 	hasOlderNode    func() bool
+	wantedCard      func(social.Post) string
 	readerships     *memo.Memo[readership]
 	tombstones      map[store.Key]bool // author post rows of deleted posts, to be removed later
 	postponed       map[store.Key]bool // rows that returned errPostponed, to be derived again
@@ -179,6 +181,9 @@ func (d *derivation) post(ctx context.Context, author, id string, row crdt.Row) 
 		return err
 	}
 	if err := d.link(ctx, author, id, row, true); err != nil {
+		return err
+	}
+	if err := d.firstCard(ctx, id, row); err != nil {
 		return err
 	}
 	return d.hookNew(ctx, author, id, audience)

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
 )
@@ -85,6 +86,9 @@ type Config struct {
 	// Observe, which may be nil, is called with every change that is read from the log. It must be
 	// cheap, and must not block.
 	Observe func(store.Change)
+	// WantedCard returns the link for which a new or edited post needs a card, or "". Nil means that
+	// there are no cards.
+	WantedCard func(social.Post) string
 	// Gather lets a busy worker pause between reads of the log and between rounds of writes, so
 	// that it wakes less often and consequences share writes and messages.
 	Gather bool

@@ -32,6 +32,9 @@ func (v *view) size() int {
 		return 0
 	}
 	size := viewBytes + (len(v.post.Entities)+len(v.post.Media))*entityBytes + textBytes(&v.post)
+	if v.post.Card != nil {
+		size += viewBytes
+	}
 	if v.post.RepostOf != "" || v.post.Quote != "" {
 		size += 2 * viewBytes // its last form keeps the other post in memory
 	}

@@ -265,6 +265,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 	if err != nil {
 		return social.Post{}, fmt.Errorf("edit post %s: %w", id, schema.NotFoundAsBehind(err))
 	}
+	p.Card = p.CurrentCard()
 	if patch.Sensitive != nil || patch.Poll != nil {
 		return s.Get(ctx, who, id) // a moderator's sensitive flag still applies, and votes may
 	}

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -28,25 +29,29 @@ var (
 )
 
 // read builds a preview from the metadata in a page's head. The texts are plain text, even where
-// they look like markup.
-func read(r io.Reader, contentType string) (social.Preview, error) {
+// they look like markup. image is the address of the page's image as the page gives it, or "".
+func read(r io.Reader, contentType string) (_ social.Preview, image string, _ error) {
 	if kind, _, err := mime.ParseMediaType(contentType); err != nil || kind != "text/html" && kind != "application/xhtml+xml" {
-		return social.Preview{}, errNoPage
+		return social.Preview{}, "", errNoPage
 	}
 	page := bufio.NewReader(r)
 	if _, err := page.Peek(1); err != nil {
-		return social.Preview{}, errNoPage // it is empty
+		return social.Preview{}, "", errNoPage // it is empty
 	}
 	meta := decodedHead(page, contentType)
 	p := social.Preview{
 		Title:       clean(cmp.Or(meta["og:title"], meta["twitter:title"], meta["title"]), social.MaxPreviewTitle),
 		Description: clean(cmp.Or(meta["og:description"], meta["twitter:description"], meta["description"]), social.MaxPreviewDescription),
 		Site:        clean(meta["og:site_name"], social.MaxPreviewSite),
+		Author:      clean(cmp.Or(meta["og:author"], meta["author"]), social.MaxPreviewSite),
 	}
 	if p.Title == "" {
-		return social.Preview{}, errNoTitle
+		return social.Preview{}, "", errNoTitle
 	}
-	return p, nil
+	if at, err := time.Parse(time.RFC3339, meta["article:published_time"]); err == nil && at.Year() > 1000 && at.Year() < 9000 {
+		p.PublishedAt = new(at.UTC().Truncate(time.Second))
+	}
+	return p, cmp.Or(meta["og:image"], meta["twitter:image"]), nil
 }
 
 // decodedHead is like head, for a page in any charset. The charset comes from the byte order mark,

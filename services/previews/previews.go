@@ -1,26 +1,33 @@
-// Package previews creates previews of the links in posts. A node fetches a page only for a user
-// who can see a post with the link, so nobody can make it fetch a URL secretly. The result is
-// cached for later viewers.
+// Package previews fetches the pages that posts link to, and stores their previews in the posts' rows.
+//
+// Fan-out writes a request into the slot of the link. Outbound delivery runs the requests for a link
+// one at a time, on the leader of that slot: the first fetches the page, and the others find it in
+// the cache. Each post gets its own copy of the image, which is deleted with it.
+//
+// Only posts that anyone may read fill the cache. Otherwise a card that is older than its post would
+// reveal that someone has sent the link in private.
 package previews
 
 import (
 	"context"
+	"fmt"
 	"io"
+	"net/url"
+	"strings"
 	"time"
 
-	"github.com/maypok86/otter/v2"
-
-	"grapevine/services/platform/text"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 const (
-	cacheTTL      = 24 * time.Hour
-	errorTTL      = 10 * time.Minute // for pages that could not be read
-	maxCacheBytes = 4 << 20          // bytes of all previews
-	maxTime       = 6 * time.Second  // for one page
-	maxPage       = 1 << 20          // bytes read per page
-	maxFetches    = 16               // pages fetched concurrently
+	cacheTTL = 24 * time.Hour
+	errorTTL = 10 * time.Minute // for pages that could not be read
+	// maxPostAge keeps a restore or a repair, which derive old posts again, from fetching all their links.
+	maxPostAge = 24 * time.Hour
+	maxWait    = maxTime + 2*time.Second // in Of
+	pollEvery  = 100 * time.Millisecond
 )
 
 // Posts returns posts to viewers who may see them.
@@ -29,101 +36,146 @@ type Posts interface {
 	View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error)
 }
 
-// Web fetches pages from other websites.
+// Media is the part of services/media that stores the images of pages.
+type Media interface {
+	UploadCardPicture(ctx context.Context, owner string, r io.Reader) (social.Media, error)
+	CopyCardPicture(ctx context.Context, owner, id string) (social.Media, error)
+}
+
+// Web fetches pages and images from other websites.
 type Web interface {
 	// Get returns a page's content type and its content, which the caller must close. Error
 	// messages must be safe to show to any user.
 	Get(ctx context.Context, url string) (contentType string, content io.ReadCloser, err error)
 }
 
+// Links decides which links are fetched.
+type Links struct {
+	// PublicURL is the cluster's address, if it is known. Links to it get no card.
+	PublicURL string
+	// HasOlderNode reports whether the cluster has a node of the previous release, which would not
+	// index the requests.
+	HasOlderNode func() bool
+	Now          func() time.Time
+}
+
+// Wanted returns the link for which a new or edited post needs a card, or "".
+func (l Links) Wanted(p social.Post) string {
+	written := p.CreatedAt
+	if p.EditedAt != nil {
+		written = *p.EditedAt
+	}
+	link, isCard := l.choose(p)
+	if !isCard || p.Card != nil && p.Card.URL == link || l.Now().Sub(written) > maxPostAge || l.HasOlderNode() {
+		return ""
+	}
+	return link
+}
+
+// choose returns the link of a post's card or, if it gets none, its first link or "".
+func (l Links) choose(p social.Post) (link string, isCard bool) {
+	own, _ := url.Parse(l.PublicURL) // nil if it is invalid
+	for _, link := range p.CardLinks() {
+		if u, err := url.Parse(link); err == nil && (own == nil || !strings.EqualFold(u.Host, own.Host)) {
+			return link, true
+		}
+	}
+	for _, e := range p.Entities {
+		if e.Type == social.EntityLink {
+			return e.URL, false
+		}
+	}
+	return "", false
+}
+
+// isFresh reports whether an outcome is about a link, and recent enough to be used for it.
+func (l Links) isFresh(f schema.FetchedPreview, link string) bool {
+	age := l.Now().Sub(f.At).Abs()
+	return f.URL == link && (age < errorTTL || f.Missing == "" && age < cacheTTL)
+}
+
+// isFinal reports whether a post that has this outcome for a link needs no other.
+func (l Links) isFinal(f schema.FetchedPreview, link string) bool {
+	return f.URL == link && f.Missing == "" || l.isFresh(f, link)
+}
+
 // Service creates previews. It is safe for concurrent use.
 type Service struct {
-	posts Posts
-	web   Web
-	asked chan struct{}
-	pages *otter.Cache[string, social.Preview]
+	Links
+	Rows  store.Rows
+	Posts Posts
+	Media Media
+	Web   Web // nil means that there are no previews
 }
 
-// New returns a Service. If web is nil, there are no previews.
-func New(posts Posts, web Web, now func() time.Time) (*Service, error) {
-	pages, err := otter.New(&otter.Options[string, social.Preview]{
-		MaximumWeight: maxCacheBytes,
-		Weigher: func(url string, p social.Preview) uint32 {
-			return uint32(100 + 2*len(url) + len(p.Title) + len(p.Description) + len(p.Site) + len(p.Missing))
-		},
-		ExpiryCalculator: otter.ExpiryWritingFunc(func(e otter.Entry[string, social.Preview]) time.Duration {
-			if e.Value.Missing != "" {
-				return errorTTL
-			}
-			return cacheTTL
-		}),
-		Clock:    clock(now),
-		Executor: func(fn func()) { fn() }, // start no background goroutines
-	})
-	return &Service{posts: posts, web: web, asked: make(chan struct{}, maxFetches), pages: pages}, err
-}
-
-// clock provides the time to the cache. It does not tick, so the cache needs no goroutine: expired
-// entries are removed when they are looked up or evicted.
-type clock func() time.Time
-
-func (c clock) NowNano() int64                      { return c().UnixNano() }
-func (c clock) Tick(time.Duration) <-chan time.Time { return nil }
-
-// Of returns the preview of the first link in a post, or of the original of a repost. It
-// fails with NotFound if the viewer may not see the post or it has no link, and with
-// Overloaded if too many pages are being read.
+// Of returns the card of a post, or of the original of a repost. If the post gets no card, it returns
+// the preview of its first link. It requests a preview that the post lacks, and waits for it. It
+// fails with NotFound if the viewer may not see the post or it has no link.
 func (s *Service) Of(ctx context.Context, viewer social.Identity, id string) (social.Preview, error) {
-	none := social.Preview{}
-	post, err := s.posts.View(ctx, viewer, id)
+	post, err := s.Posts.View(ctx, viewer, id)
 	if err != nil {
-		return none, err
+		return social.Preview{}, err
 	}
 	if post.Reposted != nil {
 		post = post.Reposted
 	}
-	url := firstLink(post.Text)
-	if url == "" {
-		return none, social.Errorf(social.NotFound, "the post has no link")
+	switch link, _ := s.choose(*post); {
+	case link == "":
+		return social.Preview{}, errNoLink
+	case post.Card != nil:
+		return *post.Card, nil
+	case s.Web == nil:
+		return social.Preview{URL: link, Missing: "link previews are disabled; the operator can enable them with --link-previews"}, nil
 	}
-	if s.web == nil {
-		return social.Preview{URL: url, Missing: "link previews are disabled; the operator can enable them with --link-previews"}, nil
-	}
-	return s.pages.Get(ctx, url, otter.LoaderFunc[string, social.Preview](s.load))
+	return s.await(ctx, post.ID)
 }
 
-// load fetches a page. It continues if the first requester cancels, since others may be waiting.
-func (s *Service) load(ctx context.Context, url string) (social.Preview, error) {
-	select {
-	case s.asked <- struct{}{}:
-		defer func() { <-s.asked }()
-	default:
-		return social.Preview{}, social.Errorf(social.Overloaded, "this node is fetching too many pages; try again shortly")
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), maxTime)
-	defer cancel()
-	contentType, content, err := s.web.Get(ctx, url)
-	if err != nil {
-		return social.Preview{URL: url, Missing: err.Error()}, nil
-	}
-	defer content.Close()
-	p, err := read(io.LimitReader(content, maxPage), contentType)
-	if err != nil {
-		return social.Preview{URL: url, Missing: err.Error()}, nil
-	}
-	p.URL = url
-	if p.Site == "" {
-		p.Site = hostOf(url)
-	}
-	return p, nil
-}
+var errNoLink = social.Errorf(social.NotFound, "the post has no link")
 
-// firstLink returns the URL of the first link in a text, or "".
-func firstLink(s string) string {
-	for _, e := range text.Entities(s) {
-		if e.Type == text.Link {
-			return e.URL
+// await returns the preview of a post, and first requests it if the post has none.
+func (s *Service) await(ctx context.Context, id string) (social.Preview, error) {
+	for waited := time.Duration(0); ; waited += pollEvery {
+		p, stored, err := s.post(ctx, id)
+		link, _ := s.choose(p)
+		switch {
+		case err != nil:
+			return social.Preview{}, err
+		case link == "":
+			return social.Preview{}, errNoLink
+		case s.isFinal(stored, link):
+			return stored.Preview, nil
+		case waited >= maxWait || s.HasOlderNode():
+			return social.Preview{URL: link, Missing: "the page has not been fetched yet; try again later"}, nil
+		case waited == 0:
+			if err := s.write(ctx, schema.RequestPreview(link, p.ID)); err != nil {
+				return social.Preview{}, err
+			}
+		}
+		select {
+		case <-time.After(pollEvery):
+		case <-ctx.Done():
+			return social.Preview{}, ctx.Err()
 		}
 	}
-	return ""
+}
+
+// post returns a post and its preview, both zero if it is gone. It asks all owners, since fan-out can
+// write a request before a majority has the post.
+func (s *Service) post(ctx context.Context, id string) (social.Post, schema.FetchedPreview, error) {
+	rows, err := s.Rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Post(id)})
+	if err != nil {
+		return social.Post{}, schema.FetchedPreview{}, fmt.Errorf("read post %s: %w", id, err)
+	}
+	if !rows[0].Exists() {
+		return social.Post{}, schema.FetchedPreview{}, nil
+	}
+	p, err := schema.DecodePost(id, rows[0])
+	return p, schema.PreviewOf(rows[0]), err
+}
+
+func (s *Service) write(ctx context.Context, ms ...store.Mutation) error {
+	if _, err := s.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
+		return fmt.Errorf("write %s: %w", ms[0].Key, err)
+	}
+	return nil
 }

@@ -49,6 +49,8 @@ type Post struct {
 	RepostOf   string     `json:"repost_of,omitempty" doc:"The ID of the reposted post; text is empty then."`
 	Media      []Media    `json:"media,omitempty" nullable:"false" doc:"Images, or one video or audio file."`
 
+	Card *Preview `json:"card,omitempty" doc:"A preview of the first link that is written with its scheme and leads to another site, unless the post has media or a quote. It is added shortly after the post or its edit, if the operator has enabled link-previews."`
+
 	ContentWarning string `json:"content_warning,omitempty" doc:"Show this in place of the post until the reader expands it."`
 	Sensitive      bool   `json:"sensitive,omitempty" doc:"Whether the author or a moderator marked the post as sensitive."`
 	Pinned         bool   `json:"pinned,omitempty" doc:"Whether the post is pinned to the author's profile."`

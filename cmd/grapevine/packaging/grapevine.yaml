@@ -97,8 +97,8 @@
 # addresses. By default only public addresses are allowed.
 #webhook-allow-private: false
 
-# Enable link previews: when someone reads a post with a link, the node fetches the page's
-# title and description. Off by default.
+# Enable link previews: the cluster fetches the title, description and image of the page that
+# a new post links to. Off by default.
 #link-previews: false
 
 # SMTP server for email such as password resets: smtp://USER@HOST:587, which must support

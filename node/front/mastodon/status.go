@@ -42,7 +42,7 @@ type status struct {
 	Mentions           []mention      `json:"mentions"`
 	Tags               []statusTag    `json:"tags"`
 	Emojis             none           `json:"emojis"`
-	Card               *struct{}      `json:"card"`
+	Card               *card          `json:"card"`
 	Poll               *poll          `json:"poll"`
 	Quote              *quote         `json:"quote"`
 	QuoteApproval      quoteApproval  `json:"quote_approval"`
@@ -163,6 +163,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 		Pinned: p.Pinned && p.Author == c.who.User, Content: c.paragraphs(p.Text, p.Entities), Account: author,
 		MediaAttachments: c.attachments(p.Media), Mentions: c.mentions(p, people), Poll: c.renderPoll(p), QuoteApproval: c.approvalOf(p),
 	}
+	s.Card = c.card(p.Card)
 	for _, name := range p.Tags {
 		s.Tags = append(s.Tags, statusTag{Name: name, URL: c.tagURL(name)})
 	}

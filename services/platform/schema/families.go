@@ -156,6 +156,11 @@ const (
 	FamilyPrivatelyReposted store.Family = 167
 	FamilyPrivateRepost     store.Family = 168
 
+	// Link previews and trends.
+	FamilyPreviewRequest store.Family = 200
+	FamilyCachedPreview  store.Family = 201
+	FamilyRemovedTrend   store.Family = 202
+
 	// Backups.
 	FamilyRestored store.Family = 120
 )
@@ -327,6 +332,11 @@ var kinds = [256]Kind{
 	FamilyWebhookListener: {"webhooks of the channel", "channel/user/webhook", reverseOf(FamilyWebhookChannel), withWebhook, leader, notExported, plain, 2},
 	FamilyWebhookDelivery: {"webhook deliveries", "user/webhook/delivery",
 		from(FamilyNotification, FamilyChannelMessage), withWebhook, nobody, notExported, plain, 2},
+
+	// Link previews and trends. services/previews removes a request once it has handled it.
+	FamilyPreviewRequest: {"requests for a link preview", "name/post", from(FamilyAuthorPost, FamilyEdit), never, nobody, notExported, indexed, 5},
+	FamilyCachedPreview:  {"cached link preview", "slot", from(FamilyPreviewRequest), never, nobody, notExported, plain, 5},
+	FamilyRemovedTrend:   {"removed trends", "community/trend", source, never, nobody, notExported, plain, 5},
 
 	// When a backup was restored into a slot.
 	FamilyRestored: {"restore mark", "slot", from(FamilyUser), never, nobody, notExported, plain, 3},

@@ -132,6 +132,12 @@ const (
 	FieldUndecided   uint8 = 24 // see Undecided
 )
 
+// The fields of link previews.
+const (
+	FieldPreview uint8 = 57 // of a post row: see FetchedPreview
+	FieldHasLink uint8 = 58 // of an author post row: the original text has a link that can get a card
+)
+
 // The fields of a notification row.
 const (
 	FieldKind      uint8 = 1 // see legacy.go
@@ -265,6 +271,8 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyLogIn:       {FieldExpires: "expiry"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
+		FieldPreview: "link preview",
+
 		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldMediaDuration: "duration of media", FieldRepostOf: "repost of", FieldImported: "imported",
 		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned", FieldThread: "thread",
 		FieldUnlisted: "unlisted", FieldLanguage: "language", FieldTo: "recipients", FieldDecided: "audience",
@@ -272,6 +280,8 @@ var fields = map[store.Family]map[uint8]string{
 	},
 	FamilyEdit: {FieldEditMentions: "mentions", FieldReplaced: "replaced details", FieldPollEnd: "end of the poll"},
 	FamilyAuthorPost: {
+		FieldHasLink: "has a link",
+
 		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the parent post",
 		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",
 		FieldUnlisted: "unlisted", FieldUndecided: "widest visibility", FieldDecided: "audience",

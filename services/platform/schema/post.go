@@ -116,6 +116,9 @@ func NewAuthorPost(p social.Post, answered string) store.Mutation {
 	if answered != "" {
 		m.Fields = append(m.Fields, store.FieldValue{ID: FieldReplyAuthor, Value: []byte(answered)})
 	}
+	if len(p.CardLinks()) > 0 {
+		m.Fields = append(m.Fields, Flag(FieldHasLink, true))
+	}
 	if p.Quote != "" {
 		m.Fields = append(m.Fields, Text(FieldQuoted, p.Quote))
 	}
@@ -332,6 +335,7 @@ func DecodePost(id string, row crdt.Row) (social.Post, error) {
 		p.ImportedAt = &at
 	}
 	err = decodeExtras(&p, row)
+	setCard(&p, row)
 	return p, err
 }
 

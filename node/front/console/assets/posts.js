@@ -70,7 +70,7 @@ function draw(p, { isFocus, isWhole, isOpen, depth, filter, mediaFilter }) {
         shown.visibility !== 'public' && el('span', { class: 'pill' }, icon(shown.visibility), audiences[shown.visibility])),
       shown.reply_to && !isFocus && depth === undefined && el('a', { class: 'note dim', href: `#/post/${part(shown.id)}` }, icon('reply'), `Replying to ${nameOf(whoIs(shown.reply_to_author))}`),
       covered && cover(covered),
-      (isOpen || !covered) && [body, media, poll(shown), quoted(shown.quoted), preview(body),
+      (isOpen || !covered) && [body, media, poll(shown), quoted(shown.quoted), preview(shown, body),
         isLong(shown.text) && !isFocus && el('button', { type: 'button', class: 'more', 'data-act': 'whole', 'aria-expanded': String(Boolean(isWhole)) }, isWhole ? 'Show less' : 'Read more')],
       el('div', { class: 'acts' },
         act('reply', 'Reply', counts.replies),
