@@ -199,7 +199,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Posts: postService, Scheduler: scheduler, Moderation: moderators, Channels: inbox, Media: uploads, Limit: publishing.NewLimit(n.cfg.PostsPerMinute),
 	}
 	searchService, indexer := n.startSearch(metrics, postService, accounts, relations)
-	trending, counter := n.startTrends(metrics)
+	trending, counter := n.startTrends(metrics, postService)
 	n.startOperator(metrics, postService, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
 	conversationService := conversations.New(n.store, postService, accounts)
 	insightService, census := n.startInsights()

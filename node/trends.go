@@ -7,19 +7,20 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
+	"grapevine/services/posts"
 	"grapevine/services/trends"
 	"grapevine/store"
 )
 
-// protoTrends requests a node's hashtag counts for some partitions. The messages are defined in
+// protoTrends requests a node's counts for some partitions. The messages are defined in
 // services/trends.
 const protoTrends = "node/trends"
 
-// startTrends starts counting hashtags, and returns the service that combines the counts
+// startTrends starts counting trends, and returns the service that combines the counts
 // of all nodes, and this node's counter.
-func (n *Node) startTrends(metrics prometheus.Registerer) (*trends.Service, *trends.Counter) {
+func (n *Node) startTrends(metrics prometheus.Registerer, postService *posts.Service) (*trends.Service, *trends.Counter) {
 	counter := trends.NewCounter(trends.CounterConfig{
-		Log: n.store, Rows: n.store, Partitions: n.partitions,
+		Log: n.store, Rows: n.store, Partitions: n.partitions, Views: postService.Views,
 		Posts: func(wanted []store.Partition, before string, limit int) ([]store.Entry, error) {
 			return n.store.ScanIndexHere(store.IndexRange{Family: schema.FamilyPost, After: before, Reverse: true, Limit: limit}, wanted)
 		},
@@ -31,7 +32,7 @@ func (n *Node) startTrends(metrics prometheus.Registerer) (*trends.Service, *tre
 		return counter.Answer(ctx, request)
 	})
 	n.parts.add("trend counting", n.onceActive(counter.Run))
-	return trends.New(trendNodes{(*searchNodes)(n)}), counter
+	return trends.New(trendNodes{(*searchNodes)(n)}).With(postService, n.store), counter
 }
 
 // trendNodes implements trends.Nodes. Partitions are assigned to nodes as for a search.

@@ -14,6 +14,8 @@ import (
 
 // Moderation handles reports and moderator actions. It checks the caller's role.
 type Moderation interface {
+	TrendModeration
+
 	Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error)
 	Reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest) (social.Page[social.Report], store.Coverage, error)
 	Act(ctx context.Context, who social.Identity, in social.NewAction) (social.Action, error)

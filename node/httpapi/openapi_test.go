@@ -180,6 +180,7 @@ var bodies = map[string]any{
 	"set-role":                     client.NewRole{Role: social.RoleAdmin},
 	"change-settings":              social.SettingsPatch{},
 	"add-filter":                   social.NewFilter{Phrase: "spam", Action: social.FilterHold},
+	"remove-trend":                 social.Trend{Kind: social.TrendTag, Subject: "spam"},
 	"invite":                       social.NewInvite{},
 	"set-email":                    client.NewEmail{Proof: client.Proof{Password: "correct horse"}},
 	"ask-for-reset":                client.LostPassword{Username: "alice"},
@@ -211,7 +212,7 @@ func TestEveryDocumentedRouteAnswersAsDocumented(t *testing.T) {
 		if op.OperationID == "set-marker" {
 			ref = "home"
 		}
-		r := httptest.NewRequest(op.Method, target(op.path, ref)+"?key=k&partitions=1&partition=1&channels=public", bytes.NewReader(body))
+		r := httptest.NewRequest(op.Method, target(op.path, ref)+"?key=k&partitions=1&partition=1&channels=public&url=x", bytes.NewReader(body))
 		op.authorize(r)
 		rec := httptest.NewRecorder()
 		a.ServeHTTP(rec, r)
@@ -239,7 +240,7 @@ func TestPagedRepliesHaveItems(t *testing.T) {
 		if !slices.ContainsFunc(op.Parameters, func(p *huma.Param) bool { return p.Name == "cursor" }) {
 			continue
 		}
-		r := httptest.NewRequest(op.Method, target(op.path, aliceID)+"?q=x", nil)
+		r := httptest.NewRequest(op.Method, target(op.path, aliceID)+"?q=x&url=x", nil)
 		op.authorize(r)
 		rec := httptest.NewRecorder()
 		a.ServeHTTP(rec, r)

@@ -39,7 +39,8 @@ var scopeOperations = map[social.Scope]string{
 	"write:lists":    "create-list rename-list delete-list add-to-list remove-from-list",
 
 	"read:statuses": `get-post get-thread get-post-history list-quotes get-preview list-user-posts list-pins get-media-original get-media-preview explain
-		home-timeline mentions-timeline public-timeline tag-timeline list-trending-tags list-conversations list-conversation-posts count-unread-conversations get-markers`,
+		home-timeline mentions-timeline public-timeline tag-timeline list-trending-tags list-conversations list-conversation-posts count-unread-conversations get-markers
+		list-trending-posts list-trending-links link-timeline`,
 	"write:statuses":      "create-post edit-post delete-post repost-post unrepost-post set-quote-policy revoke-quote vote set-marker",
 	"write:media":         "upload-media get-media describe-media delete-media",
 	"write:conversations": "read-conversation hide-conversation",
@@ -56,10 +57,10 @@ var scopeOperations = map[social.Scope]string{
 		set-notification-policy accept-notification-request dismiss-notification-request
 		publish create-channel delete-channel add-channel-member remove-channel-member`,
 
-	"admin:read":          "list-actions list-filters",
+	"admin:read":          "list-actions list-filters list-removed-trends",
 	"admin:read:accounts": "inspect-user inspect-posts",
 	"admin:read:reports":  "list-reports count-reports",
-	"admin:write":         "moderate add-filter remove-filter list-invites invite end-invite change-settings set-role describe-community set-community-picture remove-community-picture",
+	"admin:write":         "moderate remove-trend restore-trend add-filter remove-filter list-invites invite end-invite change-settings set-role describe-community set-community-picture remove-community-picture",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor

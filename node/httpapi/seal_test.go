@@ -32,7 +32,7 @@ func pathOf(op documented) string {
 			parts[i] = postID
 		}
 	}
-	return strings.Join(parts, "/") + "?q=x"
+	return strings.Join(parts, "/") + "?url=x&q=x"
 }
 
 // sealKey is the SealKey of every API in these tests.

@@ -6,15 +6,17 @@ import "time"
 type use struct {
 	author string
 	tags   []string
+	link   string // see linkOf
 	hour   int64
 }
 
-// count holds the usage of a tag.
+// count holds the usage of a tag or link.
 type count struct {
 	posts   int // in the window
 	authors int // in the window
 	usual   int // sum of the daily author counts over the baseline
 	days    history
+	newest  string // of a link: the id of its newest post
 }
 
 // history has the posts and authors of the window, and then of each day of the baseline.
@@ -28,7 +30,7 @@ func (h history) plus(g history) history {
 }
 
 func (n count) plus(m count) count {
-	return count{n.posts + m.posts, n.authors + m.authors, n.usual + m.usual, n.days.plus(m.days)}
+	return count{n.posts + m.posts, n.authors + m.authors, n.usual + m.usual, n.days.plus(m.days), max(n.newest, m.newest)}
 }
 
 // maxCountAge is the maximum age of counts while posts change.
@@ -39,13 +41,15 @@ type part struct {
 	uses  map[string]use // by the post's id
 	first int64          // lower bound on the hours of the uses
 
+	candidates map[string]*candidate // by id
+
 	// counts is computed from uses at some time; changed is set if uses has changed since.
-	counts  map[string]count
+	counts  map[kind]map[string]count
 	at      time.Time
 	changed bool
 }
 
-func newPart() *part { return &part{uses: map[string]use{}} }
+func newPart() *part { return &part{uses: map[string]use{}, candidates: map[string]*candidate{}} }
 
 // put stores a post, and returns by how many posts the part grew.
 func (p *part) put(id string, u use) int {
@@ -83,37 +87,44 @@ func (p *part) removeBefore(from int64) int {
 	return before - len(p.uses)
 }
 
-// count returns the count of each tag, at most maxCountAge old. Callers must not modify it.
-func (p *part) count(now time.Time) map[string]count {
+// count returns the count of each tag and link, at most maxCountAge old. Callers must not modify it.
+func (p *part) count(now time.Time) map[kind]map[string]count {
 	if p.counts != nil && hour(p.at) == hour(now) && (!p.changed || now.Sub(p.at) < maxCountAge) {
 		return p.counts
 	}
 	type writer struct {
-		tag, author string
-		day         int64
+		name, author string
+		day          int64
 	}
-	seen, counts := map[writer]bool{}, map[string]count{}
-	for _, u := range p.uses {
+	seen, tags, links := map[writer]bool{}, map[string]count{}, map[string]count{}
+	add := func(counts map[string]count, name string, u use, id string) {
 		day := max(0, hour(now)-u.hour) / 24 // 0 is the window; max allows for clock skew
-		for _, tag := range u.tags {
-			n := counts[tag]
-			daily := &n.days[min(day, baselineDays)]
-			daily[0]++
+		n := counts[name]
+		daily := &n.days[min(day, baselineDays)]
+		daily[0]++
+		if day == 0 {
+			n.posts++
+		}
+		if w := (writer{name, u.author, day}); !seen[w] {
+			seen[w] = true
+			daily[1]++
 			if day == 0 {
-				n.posts++
+				n.authors++
+			} else {
+				n.usual++
 			}
-			if w := (writer{tag, u.author, day}); !seen[w] {
-				seen[w] = true
-				daily[1]++
-				if day == 0 {
-					n.authors++
-				} else {
-					n.usual++
-				}
-			}
-			counts[tag] = n
+		}
+		n.newest = max(n.newest, id)
+		counts[name] = n
+	}
+	for id, u := range p.uses {
+		for _, tag := range u.tags {
+			add(tags, tag, u, "")
+		}
+		if u.link != "" {
+			add(links, u.link, u, id)
 		}
 	}
-	p.counts, p.at, p.changed = counts, now, false
-	return counts
+	p.counts, p.at, p.changed = map[kind]map[string]count{tagCounts: tags, linkCounts: links}, now, false
+	return p.counts
 }

@@ -33,6 +33,8 @@ func (c *Counter) handleChanges(ctx context.Context, changes []store.Change) err
 	for _, change := range changes {
 		for _, k := range change.Keys {
 			switch {
+			case k.Family == schema.FamilyLike || k.Family == schema.FamilyRepost || k.Family == schema.FamilyDiscounted:
+				c.touch(change.Partition, schema.First(k))
 			case k.Family != schema.FamilyPost && k.Family != schema.FamilyReach:
 			case k.Family == schema.FamilyReach && c.cfg.Serves(change.Partition):
 				if err := schema.VisitAffectedPosts(ctx, c.cfg.Rows, k, c.refresh); err != nil {
@@ -50,6 +52,15 @@ func (c *Counter) handleChanges(ctx context.Context, changes []store.Change) err
 	return c.refresh(ctx, changed)
 }
 
+// touch notes that the likes or reposts of a post have changed.
+func (c *Counter) touch(id store.Partition, post string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if p := c.parts[id]; p != nil {
+		p.touch(post)
+	}
+}
+
 // refresh counts posts in their current state.
 func (c *Counter) refresh(ctx context.Context, keys []store.Key) error {
 	for chunk := range slices.Chunk(keys, readChunk) {
@@ -59,7 +70,7 @@ func (c *Counter) refresh(ctx context.Context, keys []store.Key) error {
 		}
 		var entries []store.Entry
 		for i, k := range chunk {
-			if schema.MayHaveTags(rows[i]) {
+			if mayCount(rows[i]) {
 				entries = append(entries, store.Entry{Key: k, Row: rows[i]})
 			}
 		}
@@ -145,6 +156,10 @@ func (c *Counter) readBack(ctx context.Context, wanted []store.Partition, into m
 			return 0, 0, err
 		}
 		for _, e := range entries {
+			// Their likes are unknown, so the newest posts are candidates.
+			if p := into[c.cfg.PartitionOf(e.Key.Slot)]; len(p.candidates) < maxCandidates && schema.Public(e.Key.Family, e.Row) {
+				p.touch(e.Key.Sort)
+			}
 			switch use, counts := uses[e.Key.Sort]; {
 			case !counts:
 			case use.hour < from:

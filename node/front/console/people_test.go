@@ -37,6 +37,7 @@ func TestPeople(t *testing.T) {
 		"a poll behind a warning is answered, kept, pinned and quoted":  pollWithWarning,
 		"followers are approved, and a channel is private":              lockedAccountAndChannel,
 		"hashtags, filters, markers and muted threads shape a timeline": timelineFilters,
+		"trends are explored, removed and restored":                     exploring,
 		"a login lasts in other tabs":                                   login,
 		"seven tabs share one stream":                                   sevenTabs,
 		"a thread opens at the chosen post and takes new replies":       threads,

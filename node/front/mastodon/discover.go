@@ -3,25 +3,10 @@ package mastodon
 import "grapevine/services/social"
 
 func (f *Front) discoveryRoutes() {
-	f.handle("GET /api/v1/trends", visitor, "read:statuses", f.trendingTags)
-	f.handle("GET /api/v1/trends/tags", visitor, "read:statuses", f.trendingTags)
+	f.trendRoutes()
+	f.adminTrendRoutes()
 	f.handle("GET /api/v1/suggestions", member, "read:accounts", func(c *call) (any, error) { return c.suggested() })
 	f.handle("GET /api/v2/suggestions", member, "read:accounts", f.suggestions)
-}
-
-func (f *Front) trendingTags(c *call) (any, error) {
-	trending, err := pageByOffset(c, social.DefaultTrends, func(social.PageRequest) (social.Page[social.TrendingTag], error) {
-		all, _, err := f.Trends.Tags(c.ctx, social.MaxPage)
-		return social.Page[social.TrendingTag]{Items: all}, err
-	})
-	if err != nil {
-		return nil, err
-	}
-	names := make([]string, len(trending))
-	for i, t := range trending {
-		names[i] = t.Tag
-	}
-	return c.tags(names)
 }
 
 // suggested returns accounts that are followed by the accounts that the viewer follows.

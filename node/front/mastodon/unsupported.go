@@ -10,9 +10,6 @@ func (f *Front) unsupportedRoutes() {
 		scope string
 	}{
 		{"custom_emojis", anyone, ""},
-		{"trends/statuses", anyone, ""},
-		{"trends/links", anyone, ""},
-		{"timelines/link", anyone, ""},
 		{"accounts/{id}/identity_proofs", anyone, ""},
 		{"announcements", member, "read:accounts"},
 		{"domain_blocks", member, "read:blocks"},

@@ -91,8 +91,14 @@ var visibilityRules = []visibilityRule{
 	{nothing, "PATCH", "accounts/update_credentials, /api/v2/notifications/policy, push/subscription", ""},
 	{nothing, "DELETE", "profile/avatar, profile/header, push/subscription", ""},
 
+	// TestTrendsShowOnlyWhatTheViewerMaySee covers what only a cluster with cards can show.
+	{nothing, "GET", "trends/statuses, trends/links, admin/trends/statuses, admin/trends/links, admin/trends/links/publishers, admin/trends/tags", ""},
+	{hiddenThing, "GET", "timelines/link", "url=ID"},
+	{hiddenThing, "POST", "admin/trends/statuses/{id}/approve, admin/trends/statuses/{id}/reject, admin/trends/links/{id}/approve, admin/trends/links/{id}/reject", ""},
+	{theTag, "POST", "admin/trends/tags/{id}/approve, admin/trends/tags/{id}/reject", ""},
+
 	// These have the same reply for everyone.
-	{nothing, "GET", "custom_emojis, announcements, domain_blocks, trends/statuses, trends/links, timelines/link", ""},
+	{nothing, "GET", "custom_emojis, announcements, domain_blocks", ""},
 	{nothing, "GET", "accounts/{id}/identity_proofs, peers/search, instance/peers, instance/domain_blocks", ""},
 	{nothing, "GET", "instance/translation_languages, instance/privacy_policy, instance/terms_of_service, instance/terms_of_service/{date}", ""},
 	{nothing, "POST", "announcements/{id}/dismiss, collections", ""},

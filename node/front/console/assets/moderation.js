@@ -6,6 +6,7 @@ import { counters } from './badges.js';
 import { loadCommunity } from './community.js';
 import { endless } from './feed.js';
 import { imageField, lightbox } from './media.js';
+import { moderateTrends } from './trends.js';
 import { roles, standings } from './users.js';
 
 const base = '/v1/moderation';
@@ -35,7 +36,7 @@ const words = (text, name = 'p', label = '') => text && el(name, { class: 'text'
 const logged = {
   warn: 'warned', remove: 'removed a post by', mark_sensitive: 'marked as sensitive a post by', silence: 'silenced', suspend: 'suspended', restore: 'restored', delete: 'deleted', approve: 'approved',
   dismiss: 'dismissed a report about', role: 'changed the role of', reset: 'created a password reset link for', settings: 'changed the registration settings', community: 'edited the community’s details',
-  add_filter: 'added a filter', remove_filter: 'removed a filter', invite: 'created an invite', end_invite: 'revoked an invite',
+  add_filter: 'added a filter', remove_filter: 'removed a filter', remove_trend: 'removed a trend', restore_trend: 'restored a trend', invite: 'created an invite', end_invite: 'revoked an invite',
 };
 const deed = (a) => [a.moderator_name ? `@${a.moderator_name}` : 'The operator', ' ', el('strong', {}, logged[a.action] ?? a.action), ' ', a.user && account(a.user, a.username), ' ', el('span', { class: 'dim' }, ago(a.created_at)), words(a.reason)];
 
@@ -103,6 +104,7 @@ const pages = {
   log: () => listed('log', 'No moderation actions yet.', deed),
   filters: () => [card('filter', (f) => post(`${base}/filters`, f), 'Add filter', input('Phrase or domain', 'phrase', { maxlength: 100 }), choice('Posts that contain it are', 'action', { hold: 'Held for review', block: 'Blocked' })),
     listed('filters', 'No filters.', (f) => removable(`filters/${f.id}`, 'Remove', [el('span', { class: 'pill' }, f.action === 'hold' ? 'Held for review' : 'Blocked'), ' ', f.phrase]))],
+  trends: moderateTrends,
   async joining() {
     const s = await get(`${base}/settings`);
     return [isAdmin() && editor({ class: 'card', id: 'rules', 'aria-label': 'Registrations' }, (f) => call('PATCH', `${base}/settings`, values(f)),
@@ -149,6 +151,6 @@ const pages = {
 };
 
 export async function moderation(page = 'open', id) {
-  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Accounts', filters: 'Filters', joining: 'Registrations', ...(isAdmin() && { community: 'Community' }), log: 'Audit log' };
+  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Accounts', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(isAdmin() && { community: 'Community' }), log: 'Audit log' };
   return el('div', { class: 'moderation' }, el('h1', {}, 'Moderation'), tabs('Moderation', Object.entries(titles).map(([name, label]) => [`#/moderation/${name}`, label]), `#/moderation/${page}`), await pages[page](id));
 }

@@ -4,6 +4,7 @@ import { el, empty, form, icon, many } from './dom.js';
 import { get, part, viewer } from './api.js';
 import { feed } from './feed.js';
 import { people, suggestions } from './people.js';
+import { linkCard } from './previews.js';
 
 const kinds = { posts: 'Posts', users: 'People', tags: 'Hashtags' };
 
@@ -18,7 +19,23 @@ export function trends() {
   return box;
 }
 
+function trendingLinks() {
+  const box = el('section', { class: 'card', id: 'links', hidden: true }, el('h2', {}, 'Trending links'));
+  get('/v1/trends/links?limit=5').then(({ items }) => {
+    box.hidden = !items.length;
+    box.append(...items.flatMap((l) => [linkCard(l.card), el('a', { href: `#/search?${new URLSearchParams({ q: l.card.url, type: 'link' })}` }, many(l.posts, 'post'))]));
+  }, () => {}); // the page does without them
+  return box;
+}
+
+// explore is what the page shows before a search.
+function explore() {
+  const f = feed('/v1/trends/posts?limit=20', 'No posts are trending right now.', { isOrdered: false });
+  return { node: el('div', {}, trends(), trendingLinks(), viewer() ? suggestions() : '', el('h2', {}, 'Trending posts'), f.node), refresh: f.refresh };
+}
+
 function found(q, type) {
+  if (type === 'link') return feed(`/v1/timelines/link?url=${part(q)}`, 'No posts have this link.');
   const path = `/v1/search?${new URLSearchParams({ q, type })}`;
   if (type === 'posts') {
     const f = feed(path, 'No posts found. Try fewer or different words.', { isOrdered: false });
@@ -36,7 +53,7 @@ export function search(query) {
   const input = el('input', { id: 'q', type: 'search', name: 'q', value: q, maxlength: 500, required: true, placeholder: 'Search posts, people and hashtags', enterkeyhint: 'search' });
   const box = form({ role: 'search', class: 'row search', 'aria-label': 'Search' }, () => { location.hash = `#/search?${new URLSearchParams({ q: input.value, type })}`; },
     el('label', { class: 'visually-hidden', for: 'q' }, 'Search terms'), input, el('button', { type: 'submit', class: 'main', title: 'Search' }, icon('search'), el('span', { class: 'visually-hidden' }, 'Search')));
-  const result = q ? found(q, type) : { node: el('div', {}, trends(), viewer() ? suggestions() : '') };
-  const tabs = q && el('nav', { class: 'tabs', 'aria-label': 'Result type' }, Object.entries(kinds).map(([k, label]) => el('a', { href: `#/search?${new URLSearchParams({ q, type: k })}`, 'aria-current': k === type ? 'page' : undefined }, label)));
+  const result = q ? found(q, type) : explore();
+  const tabs = q && type !== 'link' && el('nav', { class: 'tabs', 'aria-label': 'Result type' }, Object.entries(kinds).map(([k, label]) => el('a', { href: `#/search?${new URLSearchParams({ q, type: k })}`, 'aria-current': k === type ? 'page' : undefined }, label)));
   return { node: el('div', {}, el('h1', {}, 'Search'), box, tabs, el('div', { id: 'found' }, result.node)), channels: [], refresh: result.refresh };
 }
