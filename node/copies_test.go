@@ -7,6 +7,7 @@ import (
 	"image"
 	"image/png"
 	"net/http"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -32,11 +33,11 @@ var notCarried = map[string]map[string]string{
 		"post.mentions": "an import notifies nobody", "post.to": "an import addresses nobody",
 		"post.poll.voters": "reported as skipped", "post.poll.options.votes": "reported as skipped",
 	},
-	"tables": {"post.poll.closed": "follows from ends_at"},
+	"tables": {"post.poll.closed": "follows from ends_at", "post.media.thumbnail": "preview_url shows it"},
 }
 
 // reassigned lists the fields that get new values on import.
-var reassigned = []string{"post.id", "post.author", "post.imported_at", "post.reply_to", "post.quote", "post.media.id", "post.media.url", "post.media.preview_url"}
+var reassigned = []string{"post.id", "post.author", "post.imported_at", "post.reply_to", "post.quote", "post.media.id", "post.media.url", "post.media.preview_url", "post.media.video_url", "post.media.thumbnail.id"}
 
 func carries(to, field string) bool {
 	for name := field; strings.Contains(name, "."); name = name[:strings.LastIndex(name, ".")] {
@@ -208,6 +209,10 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	})
 	const wav = "RIFF\x2c\x01\x00\x00WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x40\x1f\x00\x00\x01\x00\x08\x00data\x08\x01\x00\x00" // 264 samples
 	do(ada, "POST", "/v1/posts", object{"media": []string{do(ada, "POST", "/v1/media", wav+strings.Repeat("\x80", 264))}})
+	film := do(ada, "POST", "/v1/media", string(mustValue(os.ReadFile("../services/media/testdata/red.m4v"))))
+	do(ada, "PATCH", "/v1/media/"+film, object{"focus": object{"x": 0.5, "y": -1}, "thumbnail": do(ada, "POST", "/v1/media", picture.String())})
+	do(ada, "POST", "/v1/posts", object{"media": []string{film}})
+	do(ada, "POST", "/v1/posts", object{"media": []string{do(ada, "POST", "/v1/media", string(mustValue(os.ReadFile("../services/media/pictures/testdata/moving.gif"))))}})
 	do(ada, "PATCH", "/v1/posts/"+first, object{"text": "more #tea for @bob"})
 	do(ada, "PUT", "/v1/posts/"+first+"/pin", "")
 	do(ada, "POST", "/v1/posts", object{"text": "for some", "visibility": "followers", "to": []string{"@bob"}})

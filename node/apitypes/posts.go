@@ -39,7 +39,7 @@ type Vote struct {
 // ConversationPage is the reply of GET /v1/conversations.
 type ConversationPage = social.Page[social.Conversation[*social.Post]]
 
-// MediaPatch is the body of PATCH /v1/media/{id}.
+// MediaPatch is a body of PATCH /v1/media/{id} that changes only the description.
 type MediaPatch struct {
 	Description string `json:"description" maxLength:"1500" doc:"Alt text. Empty for none."`
 }

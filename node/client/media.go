@@ -9,6 +9,13 @@ import (
 	"grapevine/services/social"
 )
 
+// The types for changing an upload.
+type (
+	MediaChange = social.MediaChange
+	Focus       = social.Focus
+	Thumbnail   = social.Thumbnail
+)
+
 // Upload uploads an image, video or audio file. Use its id in NewPost.Media within a day.
 func (c *Client) Upload(ctx context.Context, file io.Reader, description string) (social.Media, error) {
 	path := "/v1/media"
@@ -26,6 +33,11 @@ func (c *Client) Media(ctx context.Context, id string) (out social.Media, err er
 // DescribeMedia changes the description of an upload of the client's account.
 func (c *Client) DescribeMedia(ctx context.Context, id, description string) (out social.Media, err error) {
 	return out, c.call(ctx, "PATCH", mediaPath(id), MediaPatch{Description: description}, &out)
+}
+
+// UpdateMedia changes the description, focal point or thumbnail of an upload of the client's account.
+func (c *Client) UpdateMedia(ctx context.Context, id string, change social.MediaChange) (out social.Media, err error) {
+	return out, c.call(ctx, "PATCH", mediaPath(id), change, &out)
 }
 
 // DeleteMedia deletes an upload of the client's account that is not attached to a post.

@@ -21,18 +21,19 @@ func (a *api) contentRoutes() {
 		types[t] = &huma.MediaType{}
 	}
 	file := func(id, name, summary string) {
-		a.stream(visitorOrOperator, func(x *exchange) error { return a.loadFile(x, name == "preview") }, huma.Operation{
+		a.stream(visitorOrOperator, func(x *exchange) error { return a.loadFile(x, name) }, huma.Operation{
 			OperationID: id, Method: http.MethodGet, Path: "/v1/media/{id}/" + name, Tags: []string{"media"},
 			Summary: summary,
 			Description: "No token is needed, so that web pages can embed the file: anyone with the URL can download it until it is deleted. Caches may keep it " +
 				"for an hour; shared caches only if it belongs to a public post or a profile. With a moderator's token, you can also download the " +
-				"files of suspended accounts, and deleted files while a report on their post is open.",
+				"originals and previews of suspended accounts, and deleted files while a report on their post is open.",
 			Parameters: []*huma.Param{mediaID()},
 			Responses:  map[string]*huma.Response{"200": {Description: "The file.", Content: types}},
 		})
 	}
 	file("get-media-original", "original", "Download an image, video or audio file")
 	file("get-media-preview", "preview", "Download the preview of an image or video")
+	file("get-media-video", "video", "Download an animated GIF as an MP4 video")
 }
 
 // Cache-Control values for files. The lifetime limits how long caches serve a deleted or hidden
@@ -42,11 +43,13 @@ const (
 	privateFile = "private, max-age=3600"
 )
 
-func (a *api) loadFile(x *exchange, preview bool) error {
+func (a *api) loadFile(x *exchange, name string) (err error) {
 	ctx, id, caching := context.WithoutCancel(x.r.Context()), x.r.PathValue("id"), privateFile
-	c, err := a.Media.Open(ctx, id, preview)
-	if social.KindOf(err) == social.NotFound && x.HasCredentials() {
-		c, err = a.inspectFile(ctx, x, preview, err)
+	var c media.Content
+	if name == "video" {
+		c, err = a.Media.OpenVideo(ctx, id)
+	} else if c, err = a.Media.Open(ctx, id, name == "preview"); social.KindOf(err) == social.NotFound && x.HasCredentials() {
+		c, err = a.inspectFile(ctx, x, name == "preview", err)
 		caching = "no-store"
 	}
 	if err != nil {
@@ -79,7 +82,7 @@ func (a *api) inspectFile(ctx context.Context, x *exchange, preview bool, absent
 
 // isContent reports whether a request is for a file.
 func isContent(path string) bool {
-	return strings.HasPrefix(path, "/v1/media/") && (strings.HasSuffix(path, "/original") || strings.HasSuffix(path, "/preview")) ||
+	return strings.HasPrefix(path, "/v1/media/") && (strings.HasSuffix(path, "/original") || strings.HasSuffix(path, "/preview") || strings.HasSuffix(path, "/video")) ||
 		strings.HasPrefix(path, "/v1/users/") && strings.Contains(path, "/exports/")
 }
 

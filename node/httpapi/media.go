@@ -12,7 +12,6 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 	"grapevine/services/media"
 	"grapevine/services/social"
@@ -44,7 +43,7 @@ func (a *api) mediaRoutes() {
 		Summary: "Upload an image, video or audio file for a post",
 		Description: "Send a multipart form with a `file` part, or the raw bytes. Then put the ID in a post's `media`. Uploads that are not attached to a " +
 			"post are deleted after a day. Images can be JPEG, PNG, GIF, WebP, HEIC or AVIF. HEIC and AVIF are converted to JPEG, or to PNG if " +
-			"they have transparency. Images are rotated upright and get a preview and a BlurHash. Video and audio can be MP4 (including " +
+			"they have transparency. Images are rotated upright and get a preview and a BlurHash; an animated GIF also gets a video. Video and audio can be MP4 (including " +
 			"QuickTime and 3GP), WebM or Ogg, and audio can also be MP3, AAC, FLAC or WAV. The file's tracks determine whether it is video or " +
 			"audio. Both get a duration; video also gets its dimensions and, if ffmpeg is installed, a preview. Location, time and device " +
 			"metadata are removed.",
@@ -66,12 +65,12 @@ func (a *api) mediaRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "describe-media", Method: http.MethodPatch, Path: "/v1/media/{id}", Tags: tags,
-		Summary: "Change the description of an upload, even after it is posted",
+		Summary: "Change the description, focal point or thumbnail of an upload, even after it is posted",
 	}, func(ctx context.Context, in *struct {
 		MediaInput
-		Body apitypes.MediaPatch
+		Body social.MediaChange
 	}) (*mediaReply, error) {
-		m, err := a.Media.Describe(ctx, viewer(ctx), in.ID, in.Body.Description)
+		m, err := a.Media.Update(ctx, viewer(ctx), in.ID, in.Body)
 		return &mediaReply{m}, err
 	})
 	register(a, account, huma.Operation{
@@ -107,7 +106,8 @@ func (a *api) mediaRoutes() {
 // isMediaUpload reports whether the body of a request is an image, video or audio file.
 func isMediaUpload(r *http.Request) bool {
 	return r.Method == http.MethodPost && r.URL.Path == "/v1/media" ||
-		r.Method == http.MethodPut && (r.URL.Path == communityPicturePath || strings.HasSuffix(r.URL.Path, "/avatar") || strings.HasSuffix(r.URL.Path, "/header"))
+		r.Method == http.MethodPut && (r.URL.Path == communityPicturePath ||
+			strings.HasSuffix(r.URL.Path, "/avatar") || strings.HasSuffix(r.URL.Path, "/header"))
 }
 
 func (a *api) uploadMedia(x *exchange) error {
@@ -116,7 +116,7 @@ func (a *api) uploadMedia(x *exchange) error {
 		m, err = a.Publishing.Upload(ctx, x.who, file, description)
 		return err
 	}, func(ctx context.Context, description string) (err error) {
-		m, err = a.Media.Describe(ctx, x.who, m.ID, description)
+		m, err = a.Media.Update(ctx, x.who, m.ID, social.MediaChange{Description: &description})
 		return err
 	})
 	if err != nil {

@@ -29,8 +29,15 @@ func (f fakeMedia) Get(ctx context.Context, who social.Identity, id string) (soc
 func (f fakeMedia) Duplicate(ctx context.Context, who social.Identity, id string) (social.Media, error) {
 	return social.Media{ID: postID}, f.recordRefs(id).write(ctx, who)
 }
-func (f fakeMedia) Describe(ctx context.Context, who social.Identity, id, description string) (social.Media, error) {
-	return social.Media{ID: postID, Description: description}, f.recordRefs(id).write(ctx, who)
+func (f fakeMedia) Update(ctx context.Context, who social.Identity, id string, change social.MediaChange) (social.Media, error) {
+	m := social.Media{ID: postID, Focus: change.Focus}
+	if change.Description != nil {
+		m.Description = *change.Description
+	}
+	return m, f.recordRefs(id).write(ctx, who)
+}
+func (f fakeMedia) OpenVideo(ctx context.Context, id string) (media.Content, error) {
+	return f.Open(ctx, id, false)
 }
 func (f fakeMedia) Delete(ctx context.Context, who social.Identity, id string) error {
 	return f.recordRefs(id).write(ctx, who)

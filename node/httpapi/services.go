@@ -135,10 +135,11 @@ type Posts interface {
 // Media stores the images, video and audio of posts and profiles.
 type Media interface {
 	Get(ctx context.Context, who social.Identity, id string) (social.Media, error)
-	Describe(ctx context.Context, who social.Identity, id, description string) (social.Media, error)
+	Update(ctx context.Context, who social.Identity, id string, change social.MediaChange) (social.Media, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
 	// Open opens an original or a preview for anybody.
 	Open(ctx context.Context, id string, preview bool) (media.Content, error)
+	OpenVideo(ctx context.Context, id string) (media.Content, error)
 	Inspect(ctx context.Context, id string, preview bool) (media.Content, error)
 	// RemovePicture removes an image from the caller's profile. User is the current state of the
 	// account.

@@ -120,7 +120,7 @@ func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
 		return d.removeBucket(ctx, e.Key)
 	case schema.FamilyObject, schema.FamilyUploadPart:
 		return d.removeContent(ctx, e.Key, e.Row.Births)
-	case schema.FamilyPostMedia, schema.FamilyProfilePicture:
+	case schema.FamilyPostMedia, schema.FamilyProfilePicture, schema.FamilyThumbnail:
 		return d.add(ctx, schema.EndMedia(e.Key)...)
 	case schema.FamilyReported:
 		id := schema.Last(e.Key)

@@ -60,7 +60,9 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 	}
 	synctest.Wait()
 	post := w.post(ann, social.NewPost{Text: "#tag @bob", Key: "k", Media: []string{w.picture(ann)}})
-	w.write(schema.UseMedia(schema.ProfilePicture(ann.User, w.picture(ann)))...)
+	avatar := w.picture(ann)
+	w.write(schema.UseMedia(schema.ProfilePicture(ann.User, avatar))...)
+	w.write(schema.UseMedia(schema.Thumbnail(avatar, w.picture(ann)))...)
 	synctest.Wait()
 	w.follow(eve, ann)
 	w.follow(ann, bob)

@@ -1,9 +1,9 @@
 // Package media stores the images, video and audio of posts and profiles, and serves them to anyone
 // who has their URL.
 //
-// Each upload is a file in services/platform/files, with its metadata in the file's row. An image
-// and its preview are one file, so they are deleted together. A file that no post or profile uses
-// is deleted after a day.
+// Each upload is a file in services/platform/files, with its metadata in the file's row. An image,
+// its preview and the video of an animated GIF are one file, so they are deleted together. A file
+// that nothing uses is deleted after a day.
 package media
 
 import (
@@ -15,7 +15,6 @@ import (
 	"maps"
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	"golang.org/x/sync/semaphore"
 
@@ -42,6 +41,8 @@ type Config struct {
 	FFmpeg string
 	// Screen rejects texts that the community does not allow. Nil allows all.
 	Screen func(ctx context.Context, field string, texts ...string) error
+	// HasOlderNode reports whether a node of the previous release is in the cluster. Nil means no.
+	HasOlderNode func() bool
 }
 
 const (
@@ -127,72 +128,6 @@ func (s *Service) find(ctx context.Context, id string) (schema.Medium, error) {
 	return m, err
 }
 
-// Describe changes the description of one of the user's uploads, and updates the post that uses it.
-func (s *Service) Describe(ctx context.Context, who social.Identity, id, description string) (social.Media, error) {
-	if err := checkDescription(description); err != nil {
-		return social.Media{}, err
-	}
-	m, err := s.own(ctx, who, id)
-	if err != nil {
-		return social.Media{}, err
-	}
-	if m.UsedBy != "" && s.cfg.Screen != nil { // otherwise it is screened with its post
-		if err := s.cfg.Screen(ctx, "description", description); err != nil {
-			return social.Media{}, err
-		}
-	}
-	m.Description = description
-	ms := []store.Mutation{{
-		Key: schema.File(id), Op: store.Update, If: store.IfExists,
-		Fields: []store.FieldValue{{ID: schema.FieldDescription, Value: []byte(description)}},
-	}}
-	if m.UsedBy != "" && m.UsedBy != who.User {
-		shown, err := s.describeIn(ctx, m)
-		if err != nil {
-			return social.Media{}, err
-		}
-		ms = append(ms, shown...)
-	}
-	if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
-		return social.Media{}, fmt.Errorf("describe media %s: %w", id, err)
-	}
-	return m.Media, nil
-}
-
-// describeIn returns the mutation that updates the post that uses m.
-func (s *Service) describeIn(ctx context.Context, m schema.Medium) ([]store.Mutation, error) {
-	row, err := s.cfg.Rows.Get(ctx, schema.Post(m.UsedBy))
-	if errors.Is(err, store.ErrNotFound) {
-		return nil, nil // m is about to be deleted too
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read the post of media %s: %w", m.ID, err)
-	}
-	p, err := schema.DecodePost(m.UsedBy, row)
-	if err != nil {
-		return nil, err
-	}
-	for i, shown := range p.Media {
-		if shown.ID == m.ID {
-			p.Media[i].Description = m.Description
-		}
-	}
-	return []store.Mutation{{
-		Key: schema.Post(m.UsedBy), Op: store.Update, If: store.IfExists,
-		Fields: schema.MediaFields(p.Media),
-	}}, nil
-}
-
-func checkDescription(d string) error {
-	if !utf8.ValidString(d) {
-		return social.InvalidField("description", "must be valid UTF-8")
-	}
-	if n := utf8.RuneCountInString(d); n > social.MaxDescription {
-		return social.InvalidField("description", "must have at most %d characters, has %d", social.MaxDescription, n)
-	}
-	return nil
-}
-
 // Delete deletes one of the user's uploads that is not in use.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
 	m, err := s.own(ctx, who, id)
@@ -208,7 +143,23 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 	return nil
 }
 
-// Content is an opened original or preview.
+// version is one of the parts of a file, in the order in which they are stored.
+type version int
+
+const (
+	original version = iota
+	preview
+	video
+)
+
+func previewIf(wanted bool) version {
+	if wanted {
+		return preview
+	}
+	return original
+}
+
+// Content is an opened original, preview or video.
 type Content struct {
 	io.ReadSeekCloser
 	ID, Type string
@@ -220,6 +171,15 @@ type Content struct {
 // Open opens the original or the preview without an access check, because the id is disclosed only
 // to users who may see it.
 func (s *Service) Open(ctx context.Context, id string, preview bool) (Content, error) {
+	return s.openShown(ctx, id, previewIf(preview))
+}
+
+// OpenVideo is like Open, for the video of an animated GIF.
+func (s *Service) OpenVideo(ctx context.Context, id string) (Content, error) {
+	return s.openShown(ctx, id, video)
+}
+
+func (s *Service) openShown(ctx context.Context, id string, v version) (Content, error) {
 	m, err := s.confirmed(ctx, id)
 	if err != nil {
 		return Content{}, err
@@ -228,7 +188,7 @@ func (s *Service) Open(ctx context.Context, id string, preview bool) (Content, e
 	if hidden {
 		return Content{}, none(id)
 	}
-	c, err := s.open(ctx, m, preview)
+	c, err := s.open(ctx, m, v)
 	c.Public = public
 	return c, err
 }
@@ -254,11 +214,18 @@ func (s *Service) Inspect(ctx context.Context, id string, preview bool) (Content
 	if err != nil {
 		return Content{}, err
 	}
-	return s.open(ctx, m, preview)
+	return s.open(ctx, m, previewIf(preview))
 }
 
-func (s *Service) open(ctx context.Context, m schema.Medium, preview bool) (Content, error) {
-	if preview && m.PreviewSize == 0 {
+func (s *Service) open(ctx context.Context, m schema.Medium, v version) (Content, error) {
+	from, size, kind := int64(0), m.Size, m.Type
+	switch v {
+	case preview:
+		from, size, kind = m.Size, m.PreviewSize, m.PreviewType
+	case video:
+		from, size, kind = m.Size+m.PreviewSize, m.VideoSize, "video/mp4"
+	}
+	if size == 0 && v != original {
 		return Content{}, none(m.ID)
 	}
 	f, err := s.cfg.Files.Open(ctx, m.ID)
@@ -268,10 +235,7 @@ func (s *Service) open(ctx context.Context, m schema.Medium, preview bool) (Cont
 	if err != nil {
 		return Content{}, err
 	}
-	if preview {
-		return Content{ReadSeekCloser: &part{f, m.Size, m.PreviewSize, 0}, ID: m.ID, Type: m.PreviewType, Size: m.PreviewSize}, nil
-	}
-	return Content{ReadSeekCloser: &part{f, 0, m.Size, 0}, ID: m.ID, Type: m.Type, Size: m.Size}, nil
+	return Content{ReadSeekCloser: &part{f, from, size, 0}, ID: m.ID, Type: kind, Size: size}, nil
 }
 
 // Preserve copies media as evidence for a report, and returns the id of the copy. The copy is kept
@@ -300,7 +264,14 @@ func (s *Service) Duplicate(ctx context.Context, who social.Identity, id string)
 	if err != nil {
 		return social.Media{}, fmt.Errorf("duplicate media %s: %w", id, err)
 	}
-	return s.Get(ctx, who, copied)
+	if m.Thumbnail == nil {
+		return s.Get(ctx, who, copied)
+	}
+	thumbnail, err := s.Duplicate(ctx, who, m.Thumbnail.ID)
+	if err != nil {
+		return social.Media{}, err
+	}
+	return s.Update(ctx, who, copied, social.MediaChange{Thumbnail: thumbnail.ID})
 }
 
 // Copy writes the original to w.

@@ -47,10 +47,7 @@ func (s *Service) UploadCommunityPicture(ctx context.Context, r io.Reader) (soci
 // uploadPicture stores an image, scaled down to at most side pixels each way.
 func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, side int) (social.Media, error) {
 	body := bufio.NewReaderSize(r, headBytes)
-	kind, err := detectType(body)
-	if err == nil && playableTypes[kind] != "" {
-		err = social.InvalidField("file", "is %s, but must be an image", kind)
-	}
+	kind, err := detectPicture(body)
 	if err != nil {
 		return social.Media{}, err
 	}
@@ -58,7 +55,7 @@ func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, 
 	if err != nil {
 		return social.Media{}, err
 	}
-	return s.storePicture(ctx, schema.Medium{Owner: owner}, p)
+	return s.storePicture(ctx, schema.Medium{Owner: owner}, p, nil)
 }
 
 // SetPictureFrom is like SetPicture, but uses the content of an upload. place is the name of a

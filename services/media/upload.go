@@ -33,8 +33,8 @@ var playableTypes = map[string]string{
 const headBytes = 3072
 
 // Upload stores the content of r for use in one of the user's posts. An image is rotated upright,
-// stripped of metadata, and given a preview. Video and audio are also stripped of metadata, and are
-// measured.
+// stripped of metadata, and given a preview; an animated GIF also gets a video. Video and audio are
+// also stripped of metadata, and are measured.
 func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, description string) (social.Media, error) {
 	if who.Anonymous() {
 		return social.Media{}, social.Errorf(social.Unauthenticated, "log in to upload")
@@ -49,14 +49,30 @@ func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, 
 	if err != nil {
 		return social.Media{}, err
 	}
-	if playableTypes[kind] == "" {
-		p, err := s.picture(ctx, kind, body, 0)
-		if err != nil {
-			return social.Media{}, err
-		}
-		return s.storePicture(ctx, m, p)
+	if playableTypes[kind] != "" {
+		return s.storeRecording(ctx, m, kind, body)
 	}
-	return s.storeRecording(ctx, m, kind, body)
+	p, err := s.picture(ctx, kind, body, 0)
+	if err != nil {
+		return social.Media{}, err
+	}
+	waiting, cancel := context.WithTimeout(ctx, maxWait)
+	defer cancel()
+	animation, err := s.processor.Animate(waiting, p)
+	if err != nil {
+		return social.Media{}, timeoutAsOverload(err)
+	}
+	m.Duration = float64(animation.Duration.Milliseconds()) / 1000
+	return s.storePicture(ctx, m, p, animation.Video)
+}
+
+// detectPicture is like detectType, for a file that must be an image.
+func detectPicture(r *bufio.Reader) (string, error) {
+	kind, err := detectType(r)
+	if err == nil && playableTypes[kind] != "" {
+		err = social.InvalidField("file", "is %s, but must be an image", kind)
+	}
+	return kind, err
 }
 
 // detectType detects the type of a file from its first bytes.
@@ -122,22 +138,26 @@ func (s *Service) picture(ctx context.Context, kind string, r io.Reader, side in
 	waiting, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
 	p, err := s.processor.Prepare(waiting, kind, io.NewSectionReader(file, 0, size), side)
+	return p, timeoutAsOverload(err)
+}
+
+func timeoutAsOverload(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = social.Errorf(social.Overloaded, "too many images are being uploaded; try again in a moment")
+		return social.Errorf(social.Overloaded, "too many images are being uploaded; try again in a moment")
 	}
-	return p, err
+	return err
 }
 
-// storePicture stores an image and its preview as one file.
-func (s *Service) storePicture(ctx context.Context, m schema.Medium, p pictures.Picture) (social.Media, error) {
+// storePicture stores an image, its preview and its video, which may be nil, as one file.
+func (s *Service) storePicture(ctx context.Context, m schema.Medium, p pictures.Picture, video []byte) (social.Media, error) {
 	m.Type, m.Size, m.Width, m.Height, m.BlurHash = p.Type, int64(len(p.Data)), p.Width, p.Height, p.BlurHash
-	m.PreviewType, m.PreviewSize = p.PreviewType, int64(len(p.Preview))
-	return s.add(ctx, m, io.MultiReader(bytes.NewReader(p.Data), bytes.NewReader(p.Preview)))
+	m.PreviewType, m.PreviewSize, m.VideoSize = p.PreviewType, int64(len(p.Preview)), int64(len(video))
+	return s.add(ctx, m, io.MultiReader(bytes.NewReader(p.Data), bytes.NewReader(p.Preview), bytes.NewReader(video)))
 }
 
-// add stores the media that m describes. content is the original followed by the preview.
+// add stores the media that m describes. content is the original, the preview and the video.
 func (s *Service) add(ctx context.Context, m schema.Medium, content io.Reader) (social.Media, error) {
-	f, err := s.cfg.Files.Create(ctx, m.Owner, content, m.Size+m.PreviewSize)
+	f, err := s.cfg.Files.Create(ctx, m.Owner, content, m.Size+m.PreviewSize+m.VideoSize)
 	if err != nil {
 		return social.Media{}, err
 	}

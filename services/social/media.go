@@ -9,11 +9,36 @@ type Media struct {
 	Size        int64   `json:"size" doc:"The size of the stored file in bytes."`
 	Width       int     `json:"width,omitempty" doc:"In pixels, as displayed, for an image or video."`
 	Height      int     `json:"height,omitempty"`
-	Duration    float64 `json:"duration,omitempty" doc:"In seconds, for video or audio."`
+	Duration    float64 `json:"duration,omitempty" doc:"In seconds, for video, audio, and a GIF that has a video_url."`
 	URL         string  `json:"url" doc:"A path on any node. Anyone who has it can download the file without a token; it is given only to those who can see the post."`
-	PreviewURL  string  `json:"preview_url,omitempty" doc:"The path of a preview of at most 800 × 800 pixels, or url for a small image. For a video it is the first frame, if the node that received the upload has ffmpeg."`
+	PreviewURL  string  `json:"preview_url,omitempty" doc:"The path of a preview of at most 800 × 800 pixels, or url for a small image. For a video it is the first frame, if the node that received the upload has ffmpeg. For video and audio with a thumbnail, it is that."`
 	BlurHash    string  `json:"blurhash,omitempty" doc:"A placeholder to show while the image loads; see blurha.sh."`
 	Description string  `json:"description" doc:"Alt text."`
+
+	Focus     *Focus     `json:"focus,omitempty" doc:"The point to keep in view when the preview is cropped. The default is the centre."`
+	Thumbnail *Thumbnail `json:"thumbnail,omitempty" doc:"The preview that the uploader chose, for video or audio."`
+	Silent    bool       `json:"silent,omitempty" doc:"Set for a video without an audio track."`
+	VideoURL  string     `json:"video_url,omitempty" doc:"For an animated GIF: the path of the same animation as an MP4 video. Absent if the GIF is very large."`
+}
+
+// Focus is a point of an image.
+type Focus struct {
+	X float64 `json:"x" minimum:"-1" maximum:"1" doc:"From -1 at the left edge to 1 at the right."`
+	Y float64 `json:"y" minimum:"-1" maximum:"1" doc:"From -1 at the bottom edge to 1 at the top."`
+}
+
+// Thumbnail is an uploaded image that serves as the preview of video or audio.
+type Thumbnail struct {
+	ID     string `json:"id" doc:"The ID of the image."`
+	Width  int    `json:"width" doc:"Of the image, in pixels. Its preview may be smaller."`
+	Height int    `json:"height"`
+}
+
+// MediaChange changes the fields of an upload that are not nil or empty.
+type MediaChange struct {
+	Description *string `json:"description,omitempty" maxLength:"1500" doc:"Alt text. Empty for none."`
+	Focus       *Focus  `json:"focus,omitempty"`
+	Thumbnail   string  `json:"thumbnail,omitempty" maxLength:"26" doc:"For video or audio: the ID of an image that you uploaded and have not used. It becomes the preview, and is deleted with the file."`
 }
 
 // IsPicture reports whether m is an image.
@@ -35,6 +60,9 @@ func MediaURL(id string, preview bool) string {
 	}
 	return mediaPath + id + "/original"
 }
+
+// VideoURL returns the path of the video that was made from an animated GIF.
+func VideoURL(id string) string { return mediaPath + id + "/video" }
 
 // MediaOf returns the media id in a path from MediaURL, and "" for any other URL.
 func MediaOf(url string) string {

@@ -20,15 +20,25 @@ type fileLine struct {
 	Description string `json:"description,omitempty"`
 	Data        []byte `json:"data"` // in base64
 	More        bool   `json:"more,omitempty"`
+
+	Focus     *social.Focus `json:"focus,omitempty"`
+	Thumbnail string        `json:"thumbnail,omitempty"` // the id of an earlier file
 }
 
-// exportFile writes the lines of a file. One that was deleted meanwhile is left out.
+// exportFile writes the lines of a file and its thumbnail. One that was deleted meanwhile is left out.
 func (s *Service) exportFile(ctx context.Context, out *writer, m social.Media) error {
+	var thumbnail string
+	if m.Thumbnail != nil {
+		thumbnail = m.Thumbnail.ID
+		if err := s.exportFile(ctx, out, social.Media{ID: thumbnail}); err != nil {
+			return err
+		}
+	}
 	piece := make([]byte, 0, filePiece)
 	err := s.media.Copy(ctx, m.ID, writerFunc(func(b []byte) (int, error) {
 		for rest := b; len(rest) > 0; {
 			if len(piece) == filePiece {
-				if err := out.line(fileLine{typeFile, m.ID, m.Description, piece, true}); err != nil {
+				if err := out.line(fileLine{typeFile, m.ID, m.Description, piece, true, m.Focus, thumbnail}); err != nil {
 					return 0, err
 				}
 				piece = piece[:0]
@@ -44,7 +54,7 @@ func (s *Service) exportFile(ctx context.Context, out *writer, m social.Media) e
 	if err != nil {
 		return err
 	}
-	return out.line(fileLine{typeFile, m.ID, m.Description, piece, false})
+	return out.line(fileLine{typeFile, m.ID, m.Description, piece, false, m.Focus, thumbnail})
 }
 
 type writerFunc func([]byte) (int, error)
@@ -81,10 +91,14 @@ func (im *importer) file(ctx context.Context, b []byte) error {
 		from, to := io.Pipe()
 		t := &fileImport{id: l.ID, line: im.line, to: to, done: make(chan error, 1)}
 		im.currentFile = t
+		change := social.MediaChange{Focus: l.Focus, Thumbnail: im.files[l.Thumbnail].ID}
 		go func() {
 			var err error
 			t.made, err = im.media.Upload(ctx, im.who, from, l.Description)
 			from.CloseWithError(io.ErrClosedPipe) // unblock the writer of the remaining data
+			if err == nil && change != (social.MediaChange{}) {
+				t.made, err = im.media.Update(ctx, im.who, t.made.ID, change)
+			}
 			t.done <- err
 		}()
 	}

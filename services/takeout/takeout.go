@@ -84,6 +84,7 @@ type Filters interface {
 type Media interface {
 	Copy(ctx context.Context, id string, w io.Writer) error
 	Upload(ctx context.Context, who social.Identity, r io.Reader, description string) (social.Media, error)
+	Update(ctx context.Context, who social.Identity, id string, change social.MediaChange) (social.Media, error)
 	SetPictureFrom(ctx context.Context, who social.Identity, user social.User, place, id string) error
 }
 

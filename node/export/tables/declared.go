@@ -2,6 +2,7 @@ package tables
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -114,11 +115,18 @@ var all = []*Table{
 			{Name: "preview_url", Kind: Text, Optional: true, Doc: "A path on any node."},
 			{Name: "blurhash", Kind: Text, Optional: true},
 			{Name: "duration_ms", Kind: Integer, Optional: true, Doc: "In milliseconds, for video or audio."},
+			{Name: "focus", Kind: Text, Optional: true, Doc: "The focal point as x,y, each from -1 to 1."},
+			{Name: "silent", Kind: Boolean, Optional: true, Doc: "Whether it is a video without sound."},
+			{Name: "video_url", Kind: Text, Optional: true, Doc: "A path on any node, for an animated GIF."},
 		},
 		rows: of(func(p *social.Post) (rows [][]any) {
 			for i, m := range p.Media {
+				var focus any
+				if m.Focus != nil {
+					focus = fmt.Sprintf("%g,%g", m.Focus.X, m.Focus.Y)
+				}
 				rows = append(rows, []any{p.ID, m.ID, int64(i), m.Type, m.Size, positive(m.Width), positive(m.Height), m.URL, m.Description,
-					optional(m.PreviewURL), optional(m.BlurHash), positive(int(math.Round(m.Duration * 1000)))})
+					optional(m.PreviewURL), optional(m.BlurHash), positive(int(math.Round(m.Duration * 1000))), focus, m.Silent, optional(m.VideoURL)})
 			}
 			return rows
 		}),

@@ -28,6 +28,9 @@ func pasting(t *testing.T, s *fixture) {
 	p.run(pastes)
 	p.visible(".tray li img")
 	p.fill(".tray [aria-label='Alt text']", "The sea")
+	p.click(".tray [aria-label='Set focal point']")
+	p.run(`Object.assign(document.querySelector('#focus-x'), { value: 0.5 }).dispatchEvent(new Event('input'))`)
+	p.click("dialog .main")
 	p.run(pastes)
 	p.until(`document.querySelectorAll('.tray img').length === 2`)
 	p.click(".composer .main")
@@ -35,6 +38,7 @@ func pasting(t *testing.T, s *fixture) {
 	bob.url = s.v.urls[1]
 	other := s.page(bob, "#/user/@sailor")
 	other.until(`document.querySelector('.post .media img')?.naturalWidth === 800 && document.querySelector('.post .media canvas') !== null`)
+	other.until(`document.querySelector('.post .media img').style.objectPosition === '75% 50%'`)
 	other.click(".post .picture")
 	other.until(`(img => img?.naturalWidth === 900 && img.alt === 'The sea' && img.width > 0.95 * innerWidth)(document.querySelector('dialog img'))`)
 	other.click("dialog .next")

@@ -1,7 +1,10 @@
 package mastodon
 
 import (
+	"cmp"
+	"errors"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,7 +15,7 @@ func (f *Front) mediaRoutes() {
 	f.handle("POST /api/v1/media", member, "write:media", f.uploadMedia).takesFiles = true
 	f.handle("POST /api/v2/media", member, "write:media", f.uploadMedia).takesFiles = true
 	f.handle("GET /api/v1/media/{id}", member, "write:media", f.getMedia)
-	f.handle("PUT /api/v1/media/{id}", member, "write:media", f.describeMedia)
+	f.handle("PUT /api/v1/media/{id}", member, "write:media", f.updateMedia).takesFiles = true
 	f.handle("DELETE /api/v1/media/{id}", member, "write:media", func(c *call) (any, error) {
 		return nil, f.Media.Delete(c.ctx, c.who, c.id())
 	})
@@ -28,8 +31,10 @@ type attachment struct {
 	Description *string `json:"description"`
 	BlurHash    *string `json:"blurhash"`
 	Meta        struct {
-		Original dimensions `json:"original"`
-		Small    dimensions `json:"small,omitzero"`
+		Original dimensions    `json:"original"`
+		Small    dimensions    `json:"small,omitzero"`
+		Focus    *social.Focus `json:"focus,omitzero"`
+		Duration float64       `json:"duration,omitzero"` // where Tusky and the iOS app look for it
 	} `json:"meta"`
 }
 
@@ -64,30 +69,108 @@ func (c *call) attachment(m social.Media) attachment {
 	kind, _, _ := strings.Cut(m.Type, "/")
 	a := attachment{ID: m.ID, Type: kind, URL: c.base + m.URL, Description: nullable(m.Description), BlurHash: nullable(m.BlurHash)}
 	a.Meta.Original = dimensionsOf(m.Width, m.Height)
-	a.Meta.Original.Duration = m.Duration
+	a.Meta.Original.Duration, a.Meta.Duration, a.Meta.Focus = m.Duration, m.Duration, m.Focus
 	switch {
 	case m.PreviewURL != "":
-		longer := max(m.Width, m.Height, previewSide)
-		a.PreviewURL, a.Meta.Small = new(c.base+m.PreviewURL), dimensionsOf(m.Width*previewSide/longer, m.Height*previewSide/longer)
+		width, height := m.Width, m.Height
+		if t := m.Thumbnail; t != nil {
+			width, height = t.Width, t.Height
+		}
+		longer := max(width, height, previewSide)
+		a.PreviewURL, a.Meta.Small = new(c.base+m.PreviewURL), dimensionsOf(width*previewSide/longer, height*previewSide/longer)
 	case kind == "video": // apps expect an image for every video
 		a.PreviewURL = new(c.base + defaultHeader)
 	}
+	if m.Silent || m.VideoURL != "" { // apps give its URL to a video player, so a GIF without a video stays an image
+		a.Type, a.URL = "gifv", c.base+cmp.Or(m.VideoURL, m.URL)
+	}
 	return a
+}
+
+// mediaInput is what an app can change of an upload, besides its thumbnail.
+type mediaInput struct {
+	Description *string `param:"description"`
+	Focus       string  `param:"focus"`
+	Thumbnail   string  `param:"thumbnail"` // only to refuse one that is not a file
+}
+
+// mediaAttributes is an item of media_attributes, in the edit of a status.
+type mediaAttributes struct {
+	ID string `param:"id"`
+	mediaInput
+}
+
+func (in mediaInput) change() (social.MediaChange, error) {
+	change := social.MediaChange{Description: in.Description}
+	if in.Thumbnail != "" {
+		return change, social.InvalidField("thumbnail", "must be a file in a multipart form, sent to /api/v1/media/:id")
+	}
+	if in.Focus == "" {
+		return change, nil
+	}
+	left, right, _ := strings.Cut(in.Focus, ",")
+	x, badX := strconv.ParseFloat(strings.TrimSpace(left), 64)
+	y, badY := strconv.ParseFloat(strings.TrimSpace(right), 64)
+	if badX != nil || badY != nil {
+		return change, social.InvalidField("focus", "must be two numbers between -1 and 1, such as -0.5,0.25")
+	}
+	change.Focus = &social.Focus{X: x, Y: y}
+	return change, nil
+}
+
+// applyMediaAttributes changes those of the uploads that are attached to the status.
+func (c *call) applyMediaAttributes(all []mediaAttributes, attached []string) error {
+	for _, in := range all {
+		change, err := in.change()
+		if err == nil && slices.Contains(attached, in.ID) {
+			_, err = c.f.Media.Update(c.ctx, c.who, in.ID, change)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readMediaForm reads the parameters of a media route, and uploads its thumbnail. The handlers take
+// its other files.
+func (c *call) readMediaForm(handlers map[string]func(io.Reader) error) (change social.MediaChange, err error) {
+	var thumbnail social.Media
+	handlers["thumbnail"] = func(file io.Reader) (err error) {
+		thumbnail, err = c.f.Publishing.Upload(c.ctx, c.who, file, "")
+		if e, ok := errors.AsType[*social.Error](err); ok && e.Field == "file" {
+			return social.InvalidField("thumbnail", "%s", e.Detail)
+		}
+		return err
+	}
+	if err := c.readFiles(handlers); err != nil {
+		return change, err
+	}
+	var in mediaInput
+	if err := c.bind(&in); err != nil {
+		return change, err
+	}
+	change, err = in.change()
+	change.Thumbnail = thumbnail.ID
+	return change, err
 }
 
 // uploadMedia answers when the file is ready, so apps never have to poll for it.
 func (f *Front) uploadMedia(c *call) (any, error) {
 	var m social.Media
-	err := c.readFiles(map[string]func(io.Reader) error{"file": func(file io.Reader) (err error) {
+	change, err := c.readMediaForm(map[string]func(io.Reader) error{"file": func(file io.Reader) (err error) {
 		m, err = f.Publishing.Upload(c.ctx, c.who, file, c.param("description"))
 		return err
 	}})
-	switch description := c.param("description"); {
+	if c.param("description") == m.Description { // it came before the file
+		change.Description = nil
+	}
+	switch {
 	case err != nil:
 	case m.ID == "":
 		err = social.InvalidField("file", "is missing or empty; send it in a multipart form")
-	case description != m.Description: // it came after the file
-		m, err = f.Media.Describe(c.ctx, c.who, m.ID, description)
+	case change != social.MediaChange{}:
+		m, err = f.Media.Update(c.ctx, c.who, m.ID, change)
 	}
 	return c.attachment(m), err
 }
@@ -97,10 +180,11 @@ func (f *Front) getMedia(c *call) (any, error) {
 	return c.attachment(m), err
 }
 
-func (f *Front) describeMedia(c *call) (any, error) {
-	if c.params["description"] == nil { // for example, the request sets only a focal point, which is not stored
-		return f.getMedia(c)
+func (f *Front) updateMedia(c *call) (any, error) {
+	change, err := c.readMediaForm(map[string]func(io.Reader) error{})
+	if err != nil {
+		return nil, err
 	}
-	m, err := f.Media.Describe(c.ctx, c.who, c.id(), c.param("description"))
+	m, err := f.Media.Update(c.ctx, c.who, c.id(), change)
 	return c.attachment(m), err
 }

@@ -103,9 +103,6 @@ func parseMultipart(into params, form *multipart.Reader, take func(*multipart.Pa
 				continue
 			}
 		}
-		if part.FormName() == "thumbnail" { // previews are made by the server
-			continue
-		}
 		value, err := io.ReadAll(io.LimitReader(part, left+1))
 		if left -= int64(len(value)); err != nil || left < 0 {
 			return malformed("the fields of the form are too long or incomplete")

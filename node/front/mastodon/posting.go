@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"slices"
 	"time"
 
 	"grapevine/node/apitypes"
@@ -19,21 +18,18 @@ func (f *Front) postingRoutes() {
 
 // statusInput is the input for creating and editing a status.
 type statusInput struct {
-	Status      string    `param:"status"`
-	SpoilerText string    `param:"spoiler_text"`
-	Sensitive   *bool     `param:"sensitive"`
-	Language    string    `param:"language"`
-	Visibility  string    `param:"visibility"`
-	InReplyToID string    `param:"in_reply_to_id"`
-	QuotedID    string    `param:"quoted_status_id"`
-	QuotePolicy string    `param:"quote_approval_policy"`
-	ScheduledAt time.Time `param:"scheduled_at"`
-	MediaIDs    []string  `param:"media_ids"`
-	Media       []struct {
-		ID          string  `param:"id"`
-		Description *string `param:"description"`
-	} `param:"media_attributes"`
-	Poll pollInput `param:"poll"`
+	Status      string            `param:"status"`
+	SpoilerText string            `param:"spoiler_text"`
+	Sensitive   *bool             `param:"sensitive"`
+	Language    string            `param:"language"`
+	Visibility  string            `param:"visibility"`
+	InReplyToID string            `param:"in_reply_to_id"`
+	QuotedID    string            `param:"quoted_status_id"`
+	QuotePolicy string            `param:"quote_approval_policy"`
+	ScheduledAt time.Time         `param:"scheduled_at"`
+	MediaIDs    []string          `param:"media_ids"`
+	Media       []mediaAttributes `param:"media_attributes"`
+	Poll        pollInput         `param:"poll"`
 
 	AllowedMentions []string `param:"allowed_mentions"`
 }
@@ -134,12 +130,8 @@ func (f *Front) editStatus(c *call) (any, error) {
 	if _, err := f.Posts.Revise(c.ctx, c.who, p.ID, patch); err != nil {
 		return nil, err
 	}
-	for _, m := range in.Media {
-		if m.Description != nil && slices.Contains(in.MediaIDs, m.ID) {
-			if _, err := f.Media.Describe(c.ctx, c.who, m.ID, *m.Description); err != nil {
-				return nil, err
-			}
-		}
+	if err := c.applyMediaAttributes(in.Media, in.MediaIDs); err != nil {
+		return nil, err
 	}
 	return c.statusByID(p.ID)
 }

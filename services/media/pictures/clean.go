@@ -15,6 +15,7 @@ type cleaned struct {
 	data        []byte
 	orientation int // see upright
 	space       colourSpace
+	frames      int // of a GIF
 }
 
 // clean removes the metadata from a file. It returns nil if the file cannot be parsed to its end.
@@ -173,6 +174,7 @@ func (c *cleaned) gif(b []byte) bool {
 				return false
 			}
 			kept, size = true, 10+table(b[9])+1
+			c.frames++
 		default:
 			return false
 		}

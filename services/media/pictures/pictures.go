@@ -1,5 +1,5 @@
 // Package pictures prepares uploaded images for display. It rotates them upright, removes metadata
-// (location, time, camera), and creates a preview and a BlurHash.
+// (location, time, camera), and creates a preview, a BlurHash and, for an animated GIF, a video.
 //
 // An image that would decode to too many pixels is rejected before memory is allocated, and
 // concurrent images share a fixed memory budget.
@@ -58,6 +58,8 @@ type Picture struct {
 	// Preview is nil if the image is small enough to be its own preview.
 	Preview     []byte
 	PreviewType string
+
+	frames int // of a GIF
 }
 
 // Processor prepares images. It is safe for concurrent use.
@@ -104,17 +106,25 @@ func (s *Processor) Prepare(ctx context.Context, kind string, file io.ReadSeeker
 	if most := min(s.pixels, int(s.memory)/m.bytes); m.Width > most/m.Height {
 		return Picture{}, tooManyPixels(m.Width, m.Height, most)
 	}
-	// Process at most one image per CPU at a time.
-	need := max(int64(m.Width)*int64(m.Height)*int64(m.bytes), s.memory/int64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())))
-	if err := s.budget.Acquire(ctx, need); err != nil {
-		return Picture{}, fmt.Errorf("wait for other images: %w", err)
+	release, err := s.reserve(ctx, int64(m.Width)*int64(m.Height)*int64(m.bytes))
+	if err != nil {
+		return Picture{}, err
 	}
-	defer s.budget.Release(need)
+	defer release()
 	data, err := io.ReadAll(file)
 	if err != nil {
 		return Picture{}, fmt.Errorf("read the image: %w", err)
 	}
 	return prepare(kind, data, side)
+}
+
+// reserve waits for memory. At most one image per CPU is processed at a time.
+func (s *Processor) reserve(ctx context.Context, bytes int64) (release func(), err error) {
+	bytes = max(bytes, s.memory/int64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())))
+	if err := s.budget.Acquire(ctx, bytes); err != nil {
+		return nil, fmt.Errorf("wait for other images: %w", err)
+	}
+	return func() { s.budget.Release(bytes) }, nil
 }
 
 func tooManyPixels(width, height, most int) error {
@@ -137,7 +147,7 @@ func prepare(kind string, file []byte, side int) (Picture, error) {
 	if c == nil {
 		return Picture{}, unreadable(io.ErrUnexpectedEOF)
 	}
-	p := Picture{Type: kind, Data: c.data}
+	p := Picture{Type: kind, Data: c.data, frames: c.frames}
 	m = upright(m, c.orientation)
 	if side > 0 {
 		m = shrink(m, side)

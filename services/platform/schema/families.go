@@ -77,6 +77,8 @@ const (
 
 	FamilyPostMedia      store.Family = 66
 	FamilyProfilePicture store.Family = 67
+	FamilyEmoji          store.Family = 210
+	FamilyThumbnail      store.Family = 211
 
 	// Jobs.
 	FamilyQueue       store.Family = 70
@@ -363,6 +365,8 @@ var kinds = [256]Kind{
 	// Images, video and audio. Their files are deleted with these rows.
 	FamilyPostMedia:      {"post media", "post/file", source, withPost, leader, notExported, plain, 3},
 	FamilyProfilePicture: {"profile images", "user/file", source, withAccount, leader, notExported, plain, 3},
+	FamilyThumbnail:      {"thumbnails", "file/image", source, withFile, leader, notExported, plain, 5},
+	FamilyEmoji:          {"custom emoji", "community/shortcode", source, never, nobody, notExported, plain, 5},
 
 	// Jobs. They change often, and only services/jobs acts on the changes. A job is deleted with
 	// its JobPlace row.

@@ -206,6 +206,20 @@ const (
 	FieldDuration    uint8 = 15 // of video or audio, in milliseconds
 )
 
+// Further fields of media. The first is of a post row, the others of a file row.
+const (
+	FieldMediaDetails uint8 = 59 // of each file, what FieldMedia has no place for
+	FieldFocus        uint8 = 59
+	FieldThumbnail    uint8 = 60
+	FieldPlayback     uint8 = 61 // whether a video is silent, and the size of a GIF's video
+)
+
+// The fields of a custom emoji's row.
+const (
+	FieldEmojiCategory uint8 = 1
+	FieldEmojiHidden   uint8 = 2
+)
+
 // The fields of a bucket row.
 const (
 	FieldBucketPolicy uint8 = 1
@@ -277,6 +291,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned", FieldThread: "thread",
 		FieldUnlisted: "unlisted", FieldLanguage: "language", FieldTo: "recipients", FieldDecided: "audience",
 		FieldQuotePolicy: "quote policy", FieldQuoteRevoked: "quote revoked", FieldHasQuotes: "has quotes",
+		FieldMediaDetails: "details of media",
 	},
 	FamilyEdit: {FieldEditMentions: "mentions", FieldReplaced: "replaced details", FieldPollEnd: "end of the poll"},
 	FamilyAuthorPost: {
@@ -303,7 +318,9 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyWebhookDelivery: {FieldProgress: "progress", FieldEventDetails: "matter", FieldAct: "act"},
 	FamilyFile: {
 		FieldContent: "content", FieldKept: "kept", FieldDue: "expires at", FieldHeld: "held for", FieldReport: "evidence of", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by", FieldDuration: "duration",
+		FieldFocus: "focal point", FieldThumbnail: "thumbnail", FieldPlayback: "playback",
 	},
+	FamilyEmoji:    {FieldEmojiCategory: "category", FieldEmojiHidden: "hidden"},
 	FamilyReport:   {FieldEvidence: "evidence"},
 	FamilyBucket:   {FieldBucketPolicy: "policy", FieldBucketCORS: "CORS", FieldBucketTags: "tags", FieldBucketPublic: "public", FieldBucketNoACLs: "no ACLs"},
 	FamilyObject:   {FieldObjectTags: "tags", FieldObjectPublic: "public", FieldObjectPartSums: "checksums of the parts"},

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -11,13 +12,14 @@ import (
 )
 
 // Medium is the metadata in the row of an image, video or audio file. If an image or video has a
-// separate preview, it follows the original in the same file.
+// separate preview, it follows the original in the same file. The video of an animated GIF comes last.
 type Medium struct {
 	social.Media
 	Owner       string // the account that uploaded it
 	PreviewType string
 	PreviewSize int64
-	UsedBy      string // the post that it is attached to, or the account if it is a profile image
+	VideoSize   int64
+	UsedBy      string // the post that it is attached to, the account if it is a profile image, or the file if it is a thumbnail
 }
 
 // mediumVersion is the version of both records below.
@@ -49,13 +51,71 @@ type postMediaRecord struct {
 	Description   string
 }
 
+// playback is the Document in FieldPlayback.
+type playback struct {
+	Silent    bool  `json:"silent,omitzero"`
+	VideoSize int64 `json:"video_size,omitzero"`
+}
+
+// thumbnail is the Document in FieldThumbnail: the image, and the preview that it gives.
+type thumbnail struct {
+	social.Thumbnail
+	PreviewURL string `json:"preview_url"`
+	BlurHash   string `json:"blurhash"`
+}
+
+func thumbnailOf(m social.Media) *thumbnail {
+	if m.Thumbnail == nil {
+		return nil
+	}
+	return &thumbnail{*m.Thumbnail, m.PreviewURL, m.BlurHash}
+}
+
+// showIn makes t, unless it is nil, the preview of m.
+func (t *thumbnail) showIn(m *social.Media) {
+	if t != nil {
+		m.Thumbnail, m.PreviewURL, m.BlurHash = &t.Thumbnail, t.PreviewURL, t.BlurHash
+	}
+}
+
+// mediaDetails is an element of a post's FieldMediaDetails, a Document that maps the ids of files
+// to them. Older builds leave that field unchanged when they replace the media.
+type mediaDetails struct {
+	Focus     *social.Focus `json:"focus,omitzero"`
+	Thumbnail *thumbnail    `json:"thumbnail,omitzero"`
+	Silent    bool          `json:"silent,omitzero"`
+	Animation float64       `json:"animation,omitzero"` // the duration of a GIF's video, in seconds
+}
+
+// Thumbnail is the key that attaches an image to video or audio. The image is deleted with this row.
+func Thumbnail(file, image string) store.Key { return pair(FamilyThumbnail, file, image) }
+
+// FocusField returns the field of a file's row with its focal point.
+func FocusField(focus social.Focus) store.FieldValue {
+	return store.FieldValue{ID: FieldFocus, Value: Document(focus)}
+}
+
+// ThumbnailField returns the field of a file's row with the thumbnail and the preview of m.
+func ThumbnailField(m social.Media) store.FieldValue {
+	return store.FieldValue{ID: FieldThumbnail, Value: Document(thumbnailOf(m))}
+}
+
+// decodeOptional reads the Document in a field into v, if the row has that field.
+func decodeOptional(row crdt.Row, field uint8, v any) error {
+	if f, ok := row.Field(field); ok {
+		return decodeDocument(f.Value, v)
+	}
+	return nil
+}
+
 // PostMedia is the key that attaches a file to a post. The file is deleted with this row.
 func PostMedia(post, file string) store.Key { return pair(FamilyPostMedia, post, file) }
 
 // ProfilePicture is the key that attaches a file to a profile. The file is deleted with this row.
 func ProfilePicture(user, file string) store.Key { return pair(FamilyProfilePicture, user, file) }
 
-// EncodeMedium returns the fields that mark a file as media.
+// EncodeMedium returns the fields that mark a file as media. They leave out its thumbnail, which
+// belongs to one file only.
 func EncodeMedium(m Medium) []store.FieldValue {
 	fields := []store.FieldValue{
 		{ID: FieldMedium, Value: encode(mediumRecord{
@@ -66,6 +126,12 @@ func EncodeMedium(m Medium) []store.FieldValue {
 	}
 	if m.Duration > 0 {
 		fields = append(fields, Text(FieldDuration, formatSeconds(m.Duration)))
+	}
+	if m.Focus != nil {
+		fields = append(fields, FocusField(*m.Focus))
+	}
+	if p := (playback{m.Silent, m.VideoSize}); p != (playback{}) {
+		fields = append(fields, store.FieldValue{ID: FieldPlayback, Value: Document(p)})
 	}
 	return fields
 }
@@ -85,23 +151,31 @@ func DecodeMedium(file string, row crdt.Row) (m Medium, ok bool, err error) {
 		return m, false, nil
 	}
 	var rec mediumRecord
-	if err := decode(f.Value, &rec, &rec.Version, mediumVersion); err != nil {
+	var play playback
+	var focus *social.Focus
+	var custom *thumbnail
+	err = errors.Join(decode(f.Value, &rec, &rec.Version, mediumVersion),
+		decodeOptional(row, FieldPlayback, &play), decodeOptional(row, FieldFocus, &focus), decodeOptional(row, FieldThumbnail, &custom))
+	if err != nil {
 		return m, false, fmt.Errorf("media %s: %w", file, err)
 	}
-	description, _ := row.Field(FieldDescription)
-	usedBy, _ := row.Field(FieldUsedBy)
-	return Medium{
-		Media: shownMedia(social.Media{
-			ID: file, Type: rec.Type, Size: rec.Size, Width: rec.Width, Height: rec.Height, BlurHash: rec.BlurHash, Description: string(description.Value),
-			Duration: parseSeconds(TextOf(row, FieldDuration)),
-		}, rec.PreviewSize > 0),
-		Owner: rec.Owner, PreviewType: rec.PreviewType, PreviewSize: rec.PreviewSize, UsedBy: string(usedBy.Value),
-	}, true, nil
+	m = Medium{
+		Media: social.Media{
+			Type: rec.Type, Size: rec.Size, Width: rec.Width, Height: rec.Height, BlurHash: rec.BlurHash, Description: TextOf(row, FieldDescription),
+			Duration: parseSeconds(TextOf(row, FieldDuration)), Focus: focus, Silent: play.Silent,
+		},
+		Owner: rec.Owner, PreviewType: rec.PreviewType, PreviewSize: rec.PreviewSize, VideoSize: play.VideoSize, UsedBy: TextOf(row, FieldUsedBy),
+	}
+	m.Media = Shown(file, m)
+	custom.showIn(&m.Media)
+	return m, true, nil
 }
 
 // Shown returns m as the API shows it.
 func Shown(file string, m Medium) social.Media {
-	m.ID = file
+	if m.ID = file; m.VideoSize > 0 {
+		m.VideoURL = social.VideoURL(file)
+	}
 	return shownMedia(m.Media, m.PreviewSize > 0)
 }
 
@@ -119,20 +193,36 @@ func shownMedia(m social.Media, hasPreview bool) social.Media {
 // those builds leave it unchanged when they replace the media.
 func MediaFields(all []social.Media) []store.FieldValue {
 	records := make([]postMediaRecord, len(all))
+	details := map[string]mediaDetails{}
 	for i, m := range all {
+		d := mediaDetails{Focus: m.Focus, Thumbnail: thumbnailOf(m), Silent: m.Silent}
+		if m.VideoURL != "" {
+			d.Animation = m.Duration
+		}
+		if d != (mediaDetails{}) {
+			details[m.ID] = d
+		}
 		records[i] = postMediaRecord{
 			Version: mediumVersion, ID: m.ID, Type: m.Type, Size: m.Size, Width: m.Width, Height: m.Height,
-			BlurHash: m.BlurHash, HasPreview: m.PreviewURL != "" && m.PreviewURL != m.URL, Description: m.Description,
+			BlurHash: m.BlurHash, HasPreview: m.PreviewURL == social.MediaURL(m.ID, true), Description: m.Description,
 		}
 	}
 	fields := []store.FieldValue{{ID: FieldMedia, Value: encode(records)}}
 	if len(all) == 1 && all[0].Duration > 0 {
 		fields = append(fields, Text(FieldMediaDuration, all[0].ID+" "+formatSeconds(all[0].Duration)))
 	}
+	if len(details) > 0 {
+		fields = append(fields, store.FieldValue{ID: FieldMediaDetails, Value: Document(details)})
+	}
 	return fields
 }
 
-func decodeMedia(value []byte, duration string) ([]social.Media, error) {
+// decodeMedia reads the media of a post, given the value of its FieldMedia.
+func decodeMedia(value []byte, post crdt.Row) ([]social.Media, error) {
+	var details map[string]mediaDetails
+	if err := decodeOptional(post, FieldMediaDetails, &details); err != nil {
+		return nil, err
+	}
 	var records []postMediaRecord
 	if err := decoding.Unmarshal(value, &records); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
@@ -142,21 +232,31 @@ func decodeMedia(value []byte, duration string) ([]social.Media, error) {
 		if r.Version != mediumVersion {
 			return nil, fmt.Errorf("%w: version %d of media", ErrMalformed, r.Version)
 		}
-		all = append(all, shownMedia(social.Media{
+		d := details[r.ID]
+		m := shownMedia(social.Media{
 			ID: r.ID, Type: r.Type, Size: r.Size, Width: r.Width, Height: r.Height, BlurHash: r.BlurHash, Description: r.Description,
-			Duration: parseSeconds(strings.TrimPrefix(duration, r.ID+" ")),
-		}, r.HasPreview))
+			Duration: parseSeconds(strings.TrimPrefix(TextOf(post, FieldMediaDuration), r.ID+" ")), Focus: d.Focus, Silent: d.Silent,
+		}, r.HasPreview)
+		if d.Animation > 0 {
+			m.VideoURL, m.Duration = social.VideoURL(r.ID), d.Animation
+		}
+		d.Thumbnail.showIn(&m)
+		all = append(all, m)
 	}
 	return all, nil
 }
 
-// UseMedia returns the mutations that permanently attach a file to a post or a profile. use is a
-// PostMedia or ProfilePicture key.
+// UseMedia returns the mutations that permanently attach a file to a post, a profile or another
+// file. use is a PostMedia, ProfilePicture or Thumbnail key.
 func UseMedia(use store.Key) []store.Mutation {
 	by, file, _ := Split(use)
+	return []store.Mutation{{Key: use, Op: store.Put}, keepMedia(file, by)}
+}
+
+func keepMedia(file, usedBy string) store.Mutation {
 	keep := KeepFile(file)
-	keep.Fields = append(keep.Fields, store.FieldValue{ID: FieldUsedBy, Value: []byte(by)})
-	return []store.Mutation{{Key: use, Op: store.Put}, keep}
+	keep.Fields = append(keep.Fields, Text(FieldUsedBy, usedBy))
+	return keep
 }
 
 // EndMedia returns the mutations that undo UseMedia, and remove the file.

@@ -1,6 +1,6 @@
 // Images, video and audio: galleries, the lightbox, and the composer's attachments.
 
-import { button, dialog, el, icon, say } from './dom.js';
+import { button, dialog, el, field, icon, say } from './dom.js';
 import { call, part, upload } from './api.js';
 import { mediaKind } from './text.js';
 
@@ -65,12 +65,37 @@ function enlarge(event) {
   lightbox(links.map((a) => ({ url: a.href, description: a.firstChild.alt })), links.indexOf(event.currentTarget));
 }
 
+// place returns a focal point as the distances from the left and the top.
+const place = ({ x, y }) => [`${50 + 50 * x}%`, `${50 - 50 * y}%`];
+
+// focused returns the attributes that keep an image's focal point in view. The security policy allows no style attribute.
+const focused = (m) => m.focus && { 'data-focus': place(m.focus).join(' '), onload: ({ target }) => { target.style.objectPosition = target.dataset.focus; } };
+
+// chooseFocus lets the reader move the focal point of an image, by a click or with sliders, and calls moved with each new one.
+function chooseFocus(m, moved) {
+  const slider = (axis) => el('input', { id: `focus-${axis}`, type: 'range', min: -1, max: 1, step: 0.01, value: m.focus?.[axis] ?? 0, oninput: () => moved(draw()) });
+  const x = slider('x'), y = slider('y'), ring = el('span');
+  function draw() {
+    const focus = { x: x.valueAsNumber, y: y.valueAsNumber };
+    [ring.style.left, ring.style.top] = place(focus);
+    return focus;
+  }
+  const image = el('img', { src: m.preview_url, alt: m.description ?? '', onclick({ offsetX, offsetY }) {
+    x.value = (2 * offsetX) / image.width - 1;
+    y.value = 1 - (2 * offsetY) / image.height;
+    moved(draw());
+  } });
+  const d = dialog('Focal point', el('p', { class: 'dim' }, 'Choose the part that stays in view when the image is cropped.'), el('div', { class: 'focal' }, image, ring),
+    field('Left to right', x), field('Bottom to top', y), button('Done', () => d.close(), { class: 'main' }));
+  draw();
+}
+
 const picture = (m) => el('a', { class: 'picture', href: m.url, target: '_blank', 'aria-label': m.description ? undefined : 'Image', onclick: enlarge },
-  el('img', { src: m.preview_url, alt: m.description ?? '', title: m.description || false, width: m.width, height: m.height, loading: 'lazy' }),
+  el('img', { src: m.preview_url, alt: m.description ?? '', title: m.description || false, width: m.width, height: m.height, loading: 'lazy', ...focused(m) }),
   m.blurhash && m.type === 'image/jpeg' && blur(m.blurhash)); // other formats may be transparent
 
-// Width and height reserve a video's space before it loads.
-const player = (m) => el(m.type.startsWith('video/') ? 'video' : 'audio', {
+// Width and height reserve a video's space before it loads. Only a video element shows the thumbnail of audio.
+const player = (m) => el(m.type.startsWith('video/') || m.thumbnail ? 'video' : 'audio', {
   src: m.url, controls: true, poster: m.preview_url ?? false, width: m.width ?? false, height: m.height ?? false,
   preload: 'metadata', 'aria-label': m.description || false, title: m.description || false,
 });
@@ -80,7 +105,7 @@ export const gallery = (all) => all?.length > 0 && el('div', { class: `media of$
 
 // thumbnails shows small previews, for use inside a link.
 export const thumbnails = (all) => all?.length > 0 && el('span', { class: `thumbnails of${all.length}` },
-  all.map((m) => (m.preview_url ? el('img', { src: m.preview_url, alt: m.description || mediaKind(m), loading: 'lazy' }) : el('span', { class: 'pill' }, mediaKind(m)))));
+  all.map((m) => (m.preview_url ? el('img', { src: m.preview_url, alt: m.description || mediaKind(m), loading: 'lazy', ...focused(m) }) : el('span', { class: 'pill' }, mediaKind(m)))));
 
 // tray returns the attachments of the text area box, starting with begun. It calls changed after each change.
 export function tray(id, box, begun, changed) {
@@ -91,10 +116,11 @@ export function tray(id, box, begun, changed) {
 
   function show(item, m) {
     item.media = m;
-    const description = el('input', { type: 'text', 'aria-label': 'Alt text', placeholder: m.type.startsWith('audio/') ? 'Describe this for people who are deaf or hard of hearing' : 'Alt text: describe this for people who cannot see it', maxlength: 1500, dir: 'auto', value: m.description, oninput() {
-      item.media = { ...m, description: description.value, isEdited: true };
-    } });
-    item.row.replaceChildren(m.preview_url ? el('img', { src: m.preview_url, alt: '' }) : el('span', { class: 'dim' }, mediaKind(m)), description, remover(item));
+    const edit = (change) => { item.media = { ...item.media, ...change, isEdited: true }; };
+    const description = el('input', { type: 'text', 'aria-label': 'Alt text', placeholder: m.type.startsWith('audio/') ? 'Describe this for people who are deaf or hard of hearing' : 'Alt text: describe this for people who cannot see it', maxlength: 1500, dir: 'auto', value: m.description, oninput: () => edit({ description: description.value }) });
+    const preview = m.preview_url ? el('img', { src: m.preview_url, alt: '' }) : el('span', { class: 'dim' }, mediaKind(m));
+    const aim = () => chooseFocus(item.media, (focus) => { edit({ focus }); changed(); });
+    item.row.replaceChildren(isPicture(m) ? button(preview, aim, { class: 'quiet aim', title: 'Set focal point', 'aria-label': 'Set focal point' }) : preview, description, remover(item));
   }
   const remover = (item) => el('button', { type: 'button', class: 'quiet', 'aria-label': 'Remove attachment', onclick() {
     item.row.remove();
@@ -135,10 +161,10 @@ export function tray(id, box, begun, changed) {
     drop: (ids) => items.forEach(({ media }, row) => { if (ids.includes(media?.id) && items.delete(row)) row.remove(); }),
     all: () => [...items.values()].map((item) => item.media).filter(Boolean),
     isEmpty: () => items.size === 0,
-    // ready finishes the uploads and saves their alt texts.
+    // ready finishes the uploads and saves their alt texts and focal points.
     ready: () => Promise.all([...items.values()].map(async (item) => {
       await item.ready;
-      if (item.media.isEdited) await call('PATCH', `/v1/media/${part(item.media.id)}`, { description: item.media.description });
+      if (item.media.isEdited) await call('PATCH', `/v1/media/${part(item.media.id)}`, { description: item.media.description, focus: item.media.focus });
     })),
   };
 }

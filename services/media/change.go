@@ -1,0 +1,138 @@
+package media
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"unicode/utf8"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Describe is Update for only the description.
+func (s *Service) Describe(ctx context.Context, who social.Identity, id, description string) (social.Media, error) {
+	return s.Update(ctx, who, id, social.MediaChange{Description: &description})
+}
+
+// Update changes one of the user's uploads, and the post that uses it.
+func (s *Service) Update(ctx context.Context, who social.Identity, id string, change social.MediaChange) (social.Media, error) {
+	m, err := s.latest(ctx, who, id)
+	if err != nil {
+		return social.Media{}, err
+	}
+	var fields []store.FieldValue
+	var ms []store.Mutation
+	if d := change.Description; d != nil {
+		err := checkDescription(*d)
+		if err == nil && m.UsedBy != "" && s.cfg.Screen != nil { // otherwise it is screened with its post
+			err = s.cfg.Screen(ctx, "description", *d)
+		}
+		if err != nil {
+			return social.Media{}, err
+		}
+		m.Description, fields = *d, append(fields, schema.Text(schema.FieldDescription, *d))
+	}
+	if f := change.Focus; f != nil {
+		if !(math.Abs(f.X) <= 1 && math.Abs(f.Y) <= 1) { // also for NaN
+			return social.Media{}, social.InvalidField("focus", "x and y must be between -1 and 1")
+		}
+		m.Focus, fields = f, append(fields, schema.FocusField(*f))
+	}
+	if change.Thumbnail != "" && (m.Thumbnail == nil || m.Thumbnail.ID != change.Thumbnail) {
+		if ms, err = s.setThumbnail(ctx, who, &m.Media, change.Thumbnail); err != nil {
+			return social.Media{}, err
+		}
+		fields = append(fields, schema.ThumbnailField(m.Media))
+	}
+	if len(fields) == 0 {
+		return m.Media, nil
+	}
+	shown, err := s.updatePost(ctx, m)
+	if err != nil {
+		return social.Media{}, err
+	}
+	if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: slices.Concat(ms, shown, []store.Mutation{schema.Set(schema.File(id), fields...)})}); err != nil {
+		return social.Media{}, fmt.Errorf("change media %s: %w", id, schema.NotFoundAsBehind(err))
+	}
+	return m.Media, nil
+}
+
+// latest is like own, for an upload that a write is computed from.
+func (s *Service) latest(ctx context.Context, who social.Identity, id string) (schema.Medium, error) {
+	return schema.Latest(ctx, func(ctx context.Context) (schema.Medium, error) { return s.own(ctx, who, id) })
+}
+
+func checkDescription(d string) error {
+	if !utf8.ValidString(d) {
+		return social.InvalidField("description", "must be valid UTF-8")
+	}
+	if n := utf8.RuneCountInString(d); n > social.MaxDescription {
+		return social.InvalidField("description", "must have at most %d characters, has %d", social.MaxDescription, n)
+	}
+	return nil
+}
+
+// setThumbnail makes an upload the thumbnail of m. It returns the mutations that keep the image for
+// as long as m exists, and delete the previous one.
+func (s *Service) setThumbnail(ctx context.Context, who social.Identity, m *social.Media, id string) ([]store.Mutation, error) {
+	if m.IsPicture() {
+		return nil, social.InvalidField("thumbnail", "is only for video and audio; an image is its own preview")
+	}
+	if s.cfg.HasOlderNode != nil && s.cfg.HasOlderNode() { // it would not delete the image with the file
+		return nil, social.ErrUpgrading
+	}
+	image, err := s.latest(ctx, who, id)
+	var content Content
+	if err == nil {
+		content, err = s.open(ctx, image, original) // see files.Keep
+	}
+	if social.KindOf(err) == social.NotFound {
+		err = social.InvalidField("thumbnail", "%v", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer content.Close()
+	switch {
+	case !image.IsPicture():
+		return nil, social.InvalidField("thumbnail", "is %s, but must be an image", image.Type)
+	case image.UsedBy != "":
+		return nil, social.InvalidField("thumbnail", "is already in use; upload it again")
+	}
+	ms := schema.UseMedia(schema.Thumbnail(m.ID, id))
+	if m.Thumbnail != nil {
+		ms = append(ms, schema.EndMedia(schema.Thumbnail(m.ID, m.Thumbnail.ID))...)
+	}
+	m.Thumbnail, m.PreviewURL, m.BlurHash = &social.Thumbnail{ID: id, Width: image.Width, Height: image.Height}, image.PreviewURL, image.BlurHash
+	return ms, nil
+}
+
+// updatePost returns the mutation that shows m in the post that uses it, if there is one.
+func (s *Service) updatePost(ctx context.Context, m schema.Medium) ([]store.Mutation, error) {
+	if m.UsedBy == "" || m.UsedBy == m.Owner {
+		return nil, nil
+	}
+	p, err := schema.Latest(ctx, func(ctx context.Context) (social.Post, error) {
+		row, err := s.cfg.Rows.Get(ctx, schema.Post(m.UsedBy))
+		if err != nil {
+			return social.Post{}, err
+		}
+		return schema.DecodePost(m.UsedBy, row)
+	})
+	if errors.Is(err, store.ErrNotFound) {
+		return nil, nil // m is a thumbnail, or is about to be deleted too
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the post of media %s: %w", m.ID, err)
+	}
+	for i, shown := range p.Media {
+		if shown.ID == m.ID {
+			p.Media[i] = m.Media
+		}
+	}
+	return []store.Mutation{schema.Set(schema.Post(m.UsedBy), schema.MediaFields(p.Media)...)}, nil
+}
