@@ -45,7 +45,12 @@ const logInsTopic = "log-ins"
 // Owners notice the changed rows; all other nodes are notified. A stream that misses both closes at
 // its next token check.
 func (n *Node) followLogIns() (err error) {
-	n.logIns, err = n.deps.Broadcaster.Join(logInsTopic, func(_ p2p.NodeID, user []byte) { n.live.Recheck(string(user)) })
+	n.logIns, err = n.deps.Broadcaster.Join(logInsTopic, func(_ p2p.NodeID, user []byte) {
+		n.live.Recheck(string(user))
+		if string(user) == social.Operators {
+			n.emoji.Reload()
+		}
+	})
 	if err != nil {
 		return fmt.Errorf("login topic: %w", err)
 	}

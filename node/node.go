@@ -30,6 +30,7 @@ import (
 	"grapevine/services/bulk"
 	"grapevine/services/changes"
 	"grapevine/services/conversations"
+	"grapevine/services/emoji"
 	"grapevine/services/fanout"
 	"grapevine/services/filters"
 	"grapevine/services/graph"
@@ -74,6 +75,7 @@ type Node struct {
 	cache     *memo.Cache
 	blocks    *blocks.Store
 	files     *files.Service
+	emoji     *emoji.Service
 	fanout    *fanout.Worker
 	retention *timeline.Retention
 	objects   *objects.Service
@@ -174,6 +176,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Now: n.deps.Now,
 	}
 	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
+	n.makeEmoji(uploads, moderators)
 	scheduler := n.startOwnJobs(broker, postService, archives, moderators)
 	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, postService}, previewService.Kind())
 	if err != nil {
@@ -209,6 +212,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Publishing: publisher,
 		Moderation: moderators, Security: accounts, Channels: inbox,
 		Media:         uploads,
+		Emoji:         n.emoji,
 		Notifications: inbox,
 		Filters:       filterService,
 		Conversations: conversationService,
@@ -243,6 +247,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	apps := mastodon.New(mastodon.Config{
 		Gateway: gw, PublicURL: n.cfg.PublicURL, PostLimit: publisher.Limit, Now: n.deps.Now,
 		OAuth: grants,
+		Emoji: n.emoji,
 		Users: accounts, Graph: relations, Posts: postService, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: listService,
 		Notifications: inbox, Search: searchService, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: scheduler,
 		Filters: filterService, Conversations: conversationService, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),

@@ -49,7 +49,8 @@ var rules = map[string]rule{
 	"list-quotes": {id: "posts"}, "set-quote-policy": {id: "hidden", body: `{"quote_policy":"nobody"}`}, "revoke-quote": {id: "hidden"},
 
 	"upload-media": {body: "x"}, "get-media": {id: "posts"}, "describe-media": {id: "hidden", body: `{"description":"x"}`}, "delete-media": {id: "hidden"},
-	"get-media-original": {id: "posts"}, "get-media-preview": {id: "posts"},
+	"get-media-original": {id: "posts"}, "get-media-preview": {id: "posts"}, "get-media-video": {id: "posts"},
+	"list-emoji": {}, "put-emoji": {body: "x"}, "update-emoji": {body: `{"hidden":true}`}, "remove-emoji": {},
 	"set-avatar": {user: others, body: "x"}, "remove-avatar": {user: others}, "set-header": {user: others, body: "x"}, "remove-header": {user: others},
 
 	"home-timeline": {queries: filters}, "mentions-timeline": {queries: filters}, "public-timeline": {queries: filters}, "tag-timeline": {queries: filters},
@@ -173,6 +174,7 @@ func (v *viewing) requests(op *apiOperation) []request {
 		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"access_key", []string{"a-guess"}}, {"node", []string{"node-a"}},
 		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}}, {"timeline", []string{"home"}},
 		{"quote", ids[:min(1, len(ids))]},
+		{"shortcode", []string{"tea"}},
 	} {
 		all = fill(all, "{"+p.name+"}", p.values)
 	}

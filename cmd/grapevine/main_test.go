@@ -50,7 +50,9 @@ func TestTheCommandDoesAsItsManualSays(t *testing.T) {
 			if program := os.Getenv("GRAPEVINE_INSTALLED"); program != "" {
 				e.Setenv("PATH", filepath.Dir(program)+string(os.PathListSeparator)+e.Getenv("PATH"))
 			}
-			return nil
+			picture, err := filepath.Abs("../../services/media/pictures/testdata/moving.gif")
+			e.Setenv("PICTURE", picture)
+			return err
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"start":   start,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"net"
 	"reflect"
 	"slices"
@@ -315,6 +316,16 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"LoadMedia": func() error {
 			var b strings.Builder
 			return got(c.LoadMedia(ctx, social.MediaURL(postID, true), &b), b.String() == "preview")
+		},
+		"UpdateMedia": func() error {
+			m, err := c.UpdateMedia(ctx, postID, client.MediaChange{Focus: &client.Focus{X: 1}})
+			return got(errors.Join(err, c.LoadMedia(ctx, social.VideoURL(postID), io.Discard)), m.Focus != nil)
+		},
+		"custom emoji": func() error {
+			all, err1 := c.Emoji(ctx)
+			a, err2 := c.PutEmoji(ctx, "tea", strings.NewReader("f"))
+			b, err3 := c.UpdateEmoji(ctx, "tea", client.EmojiPatch{Hidden: new(true)})
+			return got(errors.Join(err1, err2, err3, c.RemoveEmoji(ctx, "tea")), len(all.Items) == 1 && a.Shortcode+b.Shortcode == "teatea")
 		},
 		"SetAvatar": func() error {
 			u, err := c.SetAvatar(ctx, "@alice", strings.NewReader("f"))

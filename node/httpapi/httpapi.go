@@ -31,6 +31,7 @@ type Config struct {
 	Publishing    Publishing
 	Previews      Previews
 	Media         Media
+	Emoji         Emoji
 	Timelines     Timelines
 	Live          Live
 	Changes       ChangeFeed
@@ -126,6 +127,7 @@ func (a *api) routes() {
 	a.previewRoutes()
 	a.mediaRoutes()
 	a.contentRoutes()
+	a.emojiRoutes()
 	a.timelineRoutes()
 	a.followedTagRoutes()
 	a.featuredTagRoutes()

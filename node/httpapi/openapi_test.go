@@ -193,6 +193,7 @@ var bodies = map[string]any{
 	"set-marker":                   client.NewMarker{LastReadID: postID},
 	"create-content-filter":        social.NewContentFilter{Title: "spoilers", Contexts: []social.FilterContext{social.InHome}},
 	"update-content-filter":        social.ContentFilterPatch{},
+	"update-emoji":                 social.EmojiPatch{Hidden: new(true)},
 	"describe-media":               client.MediaPatch{Description: "a cat"},
 }
 

@@ -38,7 +38,7 @@ var scopeOperations = map[social.Scope]string{
 	"read:lists":     "list-lists get-list list-list-members list-timeline",
 	"write:lists":    "create-list rename-list delete-list add-to-list remove-from-list",
 
-	"read:statuses": `get-post get-thread get-post-history list-quotes get-preview list-user-posts list-pins get-media-original get-media-preview explain
+	"read:statuses": `get-post get-thread get-post-history list-quotes get-preview list-user-posts list-pins get-media-original get-media-preview get-media-video explain
 		home-timeline mentions-timeline public-timeline tag-timeline list-trending-tags list-conversations list-conversation-posts count-unread-conversations get-markers
 		list-trending-posts list-trending-links link-timeline`,
 	"write:statuses":      "create-post edit-post delete-post repost-post unrepost-post set-quote-policy revoke-quote vote set-marker",
@@ -60,7 +60,7 @@ var scopeOperations = map[social.Scope]string{
 	"admin:read":          "list-actions list-filters list-removed-trends",
 	"admin:read:accounts": "inspect-user inspect-posts",
 	"admin:read:reports":  "list-reports count-reports",
-	"admin:write":         "moderate remove-trend restore-trend add-filter remove-filter list-invites invite end-invite change-settings set-role describe-community set-community-picture remove-community-picture",
+	"admin:write":         "moderate remove-trend restore-trend add-filter remove-filter list-invites invite end-invite change-settings set-role describe-community set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor

@@ -125,7 +125,7 @@ type NewAction struct {
 // Action is an entry of the audit log. It is kept permanently.
 type Action struct {
 	ID            string    `json:"id"`
-	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, remove_trend, restore_trend, invite, end_invite."`
+	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, remove_trend, restore_trend, invite, end_invite, set_emoji, remove_emoji."`
 	CreatedAt     time.Time `json:"created_at"`
 	Moderator     string    `json:"moderator" doc:"The ID of the moderator, or \"operator\"."`
 	ModeratorName string    `json:"moderator_name,omitempty" doc:"Its username at the time."`

@@ -57,6 +57,7 @@ func TestPeople(t *testing.T) {
 		"an answer that comes late does not undo a live edit":           lateReplyAfterEdit,
 		"people write to one another":                                   messages,
 		"an app is revoked, and another session logged out":             devices,
+		"an admin adds an emoji, which names and posts show":            customEmoji,
 		"a picture is pasted, described, and seen on another node":      pasting,
 		"videos and sounds are chosen, and play":                        videoAndAudioUpload,
 		"what is no picture is refused where it is dropped":             dropping,

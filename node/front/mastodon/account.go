@@ -36,7 +36,7 @@ type account struct {
 	StatusesCount  int            `json:"statuses_count"`
 	LastStatusAt   *string        `json:"last_status_at"`
 	Limited        bool           `json:"limited,omitzero"`
-	Emojis         none           `json:"emojis"`
+	Emojis         []customEmoji  `json:"emojis"`
 	Roles          []accountRole  `json:"roles"`
 	Fields         []profileField `json:"fields"`
 }
@@ -121,6 +121,7 @@ func (c *call) renderAccount(p person) *account {
 		Avatar: avatar, AvatarStatic: avatar, Header: header, HeaderStatic: header,
 		FollowersCount: n.relations.Followers, FollowingCount: n.relations.Following, StatusesCount: n.posts.Open,
 	}
+	a.Emojis = c.accountEmojis(u)
 	if u.ID == c.who.User {
 		a.StatusesCount += n.posts.Followers
 	}

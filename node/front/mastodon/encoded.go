@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/emoji"
 	"grapevine/services/social"
 	"grapevine/store/memo"
 )
@@ -17,6 +18,7 @@ type rawJSON []byte
 type encodedStatus struct {
 	post   *social.Post
 	people []person // in the order of appendPeople
+	emoji  *emoji.Set
 	json   []byte
 }
 
@@ -60,7 +62,8 @@ func (c *call) encodeStatus(p *social.Post, people map[string]person) ([]byte, e
 		key += " " + c.who.User
 	}
 	same := func(id string, cached person) bool { return people[id] == cached }
-	if e, ok := c.f.encoded.Get(key); ok && e.post == p && slices.EqualFunc(ids, e.people, same) {
+	current := c.f.Emoji.Current() // before rendering, so that an entry never claims newer emoji than it has
+	if e, ok := c.f.encoded.Get(key); ok && e.post == p && e.emoji == current && slices.EqualFunc(ids, e.people, same) {
 		return e.json, nil
 	}
 	s := c.renderStatus(p, people)
@@ -71,7 +74,7 @@ func (c *call) encodeStatus(p *social.Post, people map[string]person) ([]byte, e
 	if err != nil {
 		return nil, fmt.Errorf("encode post %s: %w", p.ID, err)
 	}
-	e := &encodedStatus{post: p, json: slices.Clip(b)}
+	e := &encodedStatus{post: p, emoji: current, json: slices.Clip(b)}
 	for _, id := range ids {
 		e.people = append(e.people, people[id])
 	}

@@ -14,6 +14,7 @@ import (
 
 	"grapevine/node/front/gateway"
 	"grapevine/services/conversations"
+	"grapevine/services/emoji"
 	"grapevine/services/filters"
 	"grapevine/services/graph"
 	"grapevine/services/insights"
@@ -55,6 +56,7 @@ type Config struct {
 	Posts         *posts.Service
 	Publishing    Publishing
 	Media         *media.Service
+	Emoji         *emoji.Service
 	Timelines     *timeline.Service
 	Lists         *lists.Service
 	Notifications *notify.Service
@@ -114,6 +116,7 @@ func (f *Front) routes() {
 	f.pollRoutes()
 	f.scheduledRoutes()
 	f.mediaRoutes()
+	f.emojiRoutes()
 	f.listRoutes()
 	f.searchRoutes()
 	f.discoveryRoutes()

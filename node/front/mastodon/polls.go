@@ -13,16 +13,16 @@ func (f *Front) pollRoutes() {
 
 // poll is Mastodon's Poll. It has the id of its post.
 type poll struct {
-	ID          string       `json:"id"`
-	ExpiresAt   time.Time    `json:"expires_at"`
-	Expired     bool         `json:"expired"`
-	Multiple    bool         `json:"multiple"`
-	VotesCount  int          `json:"votes_count"`
-	VotersCount int          `json:"voters_count"`
-	Voted       bool         `json:"voted"`
-	OwnVotes    []int        `json:"own_votes"`
-	Options     []pollOption `json:"options"`
-	Emojis      none         `json:"emojis"`
+	ID          string        `json:"id"`
+	ExpiresAt   time.Time     `json:"expires_at"`
+	Expired     bool          `json:"expired"`
+	Multiple    bool          `json:"multiple"`
+	VotesCount  int           `json:"votes_count"`
+	VotersCount int           `json:"voters_count"`
+	Voted       bool          `json:"voted"`
+	OwnVotes    []int         `json:"own_votes"`
+	Options     []pollOption  `json:"options"`
+	Emojis      []customEmoji `json:"emojis"`
 }
 
 type pollOption struct {
@@ -61,6 +61,7 @@ func (c *call) renderPoll(p *social.Post) *poll {
 		ID: p.ID, ExpiresAt: in.EndsAt, Expired: in.Closed, Multiple: in.Multiple,
 		VotesCount: in.HiddenVotes, VotersCount: in.Voters, Voted: len(in.Choices) > 0 || p.Author == c.who.User, OwnVotes: in.Choices,
 	}
+	out.Emojis = c.pollEmojis(in)
 	for _, o := range in.Options {
 		option := pollOption{Title: o.Text}
 		if in.Closed || !in.HideTotals {

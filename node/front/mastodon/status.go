@@ -41,7 +41,7 @@ type status struct {
 	MediaAttachments   []attachment   `json:"media_attachments"`
 	Mentions           []mention      `json:"mentions"`
 	Tags               []statusTag    `json:"tags"`
-	Emojis             none           `json:"emojis"`
+	Emojis             []customEmoji  `json:"emojis"`
 	Card               *card          `json:"card"`
 	Poll               *poll          `json:"poll"`
 	Quote              *quote         `json:"quote"`
@@ -164,6 +164,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 		MediaAttachments: c.attachments(p.Media), Mentions: c.mentions(p, people), Poll: c.renderPoll(p), QuoteApproval: c.approvalOf(p),
 	}
 	s.Card = c.card(p.Card)
+	s.Emojis = c.postEmojis(p.ContentWarning, p.Text, p.Poll)
 	for _, name := range p.Tags {
 		s.Tags = append(s.Tags, statusTag{Name: name, URL: c.tagURL(name)})
 	}

@@ -61,14 +61,14 @@ func (f *Front) getContext(c *call) (any, error) {
 
 // statusEdit is Mastodon's StatusEdit.
 type statusEdit struct {
-	Content          string       `json:"content"`
-	SpoilerText      string       `json:"spoiler_text"`
-	Sensitive        bool         `json:"sensitive"`
-	CreatedAt        time.Time    `json:"created_at"`
-	Account          *account     `json:"account"`
-	Poll             *poll        `json:"poll,omitzero"`
-	MediaAttachments []attachment `json:"media_attachments"`
-	Emojis           none         `json:"emojis"`
+	Content          string        `json:"content"`
+	SpoilerText      string        `json:"spoiler_text"`
+	Sensitive        bool          `json:"sensitive"`
+	CreatedAt        time.Time     `json:"created_at"`
+	Account          *account      `json:"account"`
+	Poll             *poll         `json:"poll,omitzero"`
+	MediaAttachments []attachment  `json:"media_attachments"`
+	Emojis           []customEmoji `json:"emojis"`
 }
 
 // getHistory returns the latest 100 versions of a post, oldest first.
@@ -85,7 +85,7 @@ func (f *Front) getHistory(c *call) (any, error) {
 	var edits []statusEdit
 	for _, v := range slices.Backward(versions.Items) {
 		edits = append(edits, statusEdit{
-			Content: c.paragraphs(v.Text, text.Entities(v.Text)), CreatedAt: v.At,
+			Content: c.paragraphs(v.Text, text.Entities(v.Text)), CreatedAt: v.At, Emojis: c.postEmojis(v.ContentWarning, v.Text, v.Poll.Poll()),
 			SpoilerText: v.ContentWarning, Sensitive: v.Sensitive || v.ContentWarning != "", Account: s.Account,
 			Poll: c.formerPoll(p.ID, v.Poll), MediaAttachments: c.attachments(*cmp.Or(v.Media, new([]social.Media))),
 		})

@@ -173,7 +173,6 @@ func TestErrorsHaveMastodonsStatusesAndNames(t *testing.T) {
 	ada.try("POST", "/api/v1/featured_tags", object{"name": "x"}).is(422)
 	ada.try("PATCH", statuses, nil).is(405)
 	ada.try("GET", "/api/v1/nothing", nil).is(404)
-	ada.get("/api/v1/custom_emojis").has("#", 0)
 	visitor(t).try("GET", "/api/v1/timelines/home", nil).is(401)
 
 	visitor(t).try("OPTIONS", statuses, nil, "Origin", "https://app.example", "Access-Control-Request-Method", "POST").is(http.StatusNoContent)

@@ -9,7 +9,6 @@ func (f *Front) unsupportedRoutes() {
 		need  access
 		scope string
 	}{
-		{"custom_emojis", anyone, ""},
 		{"accounts/{id}/identity_proofs", anyone, ""},
 		{"announcements", member, "read:accounts"},
 		{"domain_blocks", member, "read:blocks"},

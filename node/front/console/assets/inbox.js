@@ -6,6 +6,7 @@ import { counters } from './badges.js';
 import { endless } from './feed.js';
 import { notices } from './notices.js';
 import { approval, friendship, people as accounts } from './people.js';
+import { emojify } from './emoji.js';
 import { gist, rich } from './text.js';
 import { face, nameOf, person } from './users.js';
 
@@ -38,7 +39,7 @@ export function sentence(n, name = nameOf, link = (text) => text) {
 function item(n) {
   const people = n.actors ?? [], kind = kindOf(n);
   const href = kind === 'direct' ? `#/messages/post/${part(n.post.id)}` : n.post ? `#/post/${part(n.post.id)}` : `#/user/${part(people[0]?.id ?? '')}`;
-  const name = (u) => el('a', { class: 'person', href: `#/user/${part(u.id)}`, title: `@${u.username}` }, el('strong', { dir: 'auto' }, nameOf(u)));
+  const name = (u) => el('a', { class: 'person', href: `#/user/${part(u.id)}`, title: `@${u.username}` }, el('strong', { dir: 'auto' }, emojify(nameOf(u))));
   const node = el('li', { class: `item notice${n.read ? '' : ' unread'}`, 'data-id': n.id },
     el('span', { class: `sign ${kind}` }, icon(kinds[kind]?.[0] ?? 'bell')),
     el('div', { class: 'grow' }, el('div', { class: 'row faces' }, people.map(face), el('span', { class: 'grow' }), el('span', { class: 'dim' }, ago(n.created_at))),

@@ -7,6 +7,7 @@ import { about, community, loadCommunity, serverDetails, summary } from './commu
 import { write } from './composer.js';
 import { connect } from './stream.js';
 import { change, keptViews } from './posts.js';
+import { emojify, loadEmoji } from './emoji.js';
 import { face, nameOf, person } from './users.js';
 import { help, press } from './keys.js';
 import { search, trends } from './search.js';
@@ -21,7 +22,7 @@ const views = [
   [/^\/?$/, welcome], [/^\/login$/, welcome], [/^\/menu$/, menu], [/^\/about$/, about],
   [/^\/join\/(.+)$/, welcome], [/^\/reset(?:\/(.+))?$/, reset], [/^\/confirm(?:\/(.+))?$/, confirmation],
   [/^\/bookmarks$/, timelines.bookmarks, true], [/^\/likes$/, timelines.likes, true],
-  [/^\/moderation(?:\/(open|resolved|log|filters|trends|joining|community|user|post)(?:\/(.+))?)?$/, async (page, id) => (await import('./moderation.js')).moderation(page, id), true],
+  [/^\/moderation(?:\/(open|resolved|log|filters|trends|joining|community|emoji|user|post)(?:\/(.+))?)?$/, async (page, id) => (await import('./moderation.js')).moderation(page, id), true],
   [/^\/home$/, timelines.home, true], [/^\/public$/, timelines.everybody], [/^\/tag\/(.+)$/, timelines.tagged],
   [/^\/tags$/, timelines.followedTags, true], [/^\/mentions$/, timelines.mentions, true], [/^\/lists$/, timelines.lists, true], [/^\/list\/(.+)$/, timelines.list, true],
   [/^\/post\/([^/]+)$/, threads.thread], [/^\/post\/([^/]+)\/likes$/, threads.likes], [/^\/post\/([^/]+)\/reposts$/, threads.reposts], [/^\/post\/([^/]+)\/history$/, threads.versions],
@@ -201,7 +202,7 @@ function decode(text) {
 
 function drawAccount() {
   const user = viewer();
-  byID('account').replaceChildren(...(user ? [el('a', { class: 'person row beside', href: '#/me', title: nameOf(user) }, face(user), el('span', { class: 'grow' }, el('strong', { dir: 'auto' }, nameOf(user)), el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`))),
+  byID('account').replaceChildren(...(user ? [el('a', { class: 'person row beside', href: '#/me', title: nameOf(user) }, face(user), el('span', { class: 'grow' }, el('strong', { dir: 'auto' }, emojify(nameOf(user))), el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`))),
     button([icon('leave'), el('span', { class: 'visually-hidden' }, 'Log out')], () => logOut(), { class: 'quiet', title: 'Log out' })] : []));
   byID('discover').replaceChildren(trends(), user ? people.suggestions(3) : '');
 }
@@ -286,6 +287,7 @@ drawAccount();
 recount();
 loadAccount();
 loadCommunity().then(drawCommunity);
+loadEmoji().catch(() => {}); // texts then show their shortcodes
 setInterval(checkNode, 10000);
 setInterval(refresh, 20000);
 setInterval(age, 10000);

@@ -4,6 +4,7 @@ import { again, ago, area, ask, button, choice, copyButton, editor, el, empty, f
 import { call, get, meet, newKey, part, post, put, send, viewer, whoIs } from './api.js';
 import { counters } from './badges.js';
 import { loadCommunity } from './community.js';
+import { emojiPage } from './emoji-admin.js';
 import { endless } from './feed.js';
 import { imageField, lightbox } from './media.js';
 import { moderateTrends } from './trends.js';
@@ -37,6 +38,7 @@ const logged = {
   warn: 'warned', remove: 'removed a post by', mark_sensitive: 'marked as sensitive a post by', silence: 'silenced', suspend: 'suspended', restore: 'restored', delete: 'deleted', approve: 'approved',
   dismiss: 'dismissed a report about', role: 'changed the role of', reset: 'created a password reset link for', settings: 'changed the registration settings', community: 'edited the community’s details',
   add_filter: 'added a filter', remove_filter: 'removed a filter', remove_trend: 'removed a trend', restore_trend: 'restored a trend', invite: 'created an invite', end_invite: 'revoked an invite',
+  set_emoji: 'added or changed an emoji', remove_emoji: 'removed an emoji',
 };
 const deed = (a) => [a.moderator_name ? `@${a.moderator_name}` : 'The operator', ' ', el('strong', {}, logged[a.action] ?? a.action), ' ', a.user && account(a.user, a.username), ' ', el('span', { class: 'dim' }, ago(a.created_at)), words(a.reason)];
 
@@ -129,6 +131,7 @@ const pages = {
     input('Contact account', 'contact_user', { value: c.contact_user && `@${whoIs(c.contact_user).username}`, placeholder: '@username', maxlength: 64, required: false }),
     imageField('Cover image', 'picture', '/v1/community/picture', () => c.picture?.preview_url, async () => { c = await loadCommunity(); }));
   },
+  emoji: () => (isAdmin() ? emojiPage() : empty('Only admins can manage custom emoji.')),
   async user(ref) {
     const find = form({ class: 'card', 'aria-label': 'Find an account' }, (f) => { location.hash = `#/moderation/user/@${part(values(f).user.replace('@', ''))}`; }, input('Username', 'user'), submit('Find account'));
     if (!ref) return find;
@@ -151,6 +154,6 @@ const pages = {
 };
 
 export async function moderation(page = 'open', id) {
-  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Accounts', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(isAdmin() && { community: 'Community' }), log: 'Audit log' };
+  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Accounts', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(isAdmin() && { community: 'Community', emoji: 'Emoji' }), log: 'Audit log' };
   return el('div', { class: 'moderation' }, el('h1', {}, 'Moderation'), tabs('Moderation', Object.entries(titles).map(([name, label]) => [`#/moderation/${name}`, label]), `#/moderation/${page}`), await pages[page](id));
 }

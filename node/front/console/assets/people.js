@@ -5,6 +5,7 @@ import { call, get, learn, part, post, put, viewer } from './api.js';
 import { report } from './notices.js';
 import { menu } from './menus.js';
 import { card as postCard, meetAuthors } from './posts.js';
+import { emojify } from './emoji.js';
 import { rich } from './text.js';
 import { face, nameOf, person, picture, pictures, roles, standings } from './users.js';
 import { endless, feed } from './feed.js';
@@ -105,14 +106,14 @@ function head(user) {
   const banner = picture(user.header);
   return [
     banner && el('img', { class: 'banner', src: banner, alt: '', onerror: ({ target }) => target.remove() }),
-    el('div', { class: 'row beside' }, face(user), el('div', { class: 'grow' }, el('h1', { dir: 'auto' }, nameOf(user)), el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`),
+    el('div', { class: 'row beside' }, face(user), el('div', { class: 'grow' }, el('h1', { dir: 'auto' }, emojify(nameOf(user))), el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`),
       [user.bot && 'Automated', roles[user.role], standings[user.standing], user.locked && 'Approves followers'].map((word) => word && [' ', el('span', { class: 'pill' }, word)]))),
     isElsewhere && el('p', { class: 'dim' }, 'The images in this profile are hosted on another website, which would see your IP address. ',
       button('Show images', () => { pictures.show(true); dispatchEvent(new Event('account')); again(); }, { class: 'quiet' })),
   ];
 }
 
-const fields = (user) => user.fields?.length > 0 && el('dl', { class: 'fields' }, user.fields.map((f) => el('div', {}, el('dt', { dir: 'auto' }, f.name), el('dd', { dir: 'auto' }, rich(f.value)))));
+const fields = (user) => user.fields?.length > 0 && el('dl', { class: 'fields' }, user.fields.map((f) => el('div', {}, el('dt', { dir: 'auto' }, emojify(f.name)), el('dd', { dir: 'auto' }, rich(f.value)))));
 
 export async function profile(ref, tab, tag) {
   const user = await get(`/v1/users/${part(ref)}`);

@@ -3,6 +3,7 @@
 import { ago, copy, dateTime, el, guard, icon, many, morph, say } from './dom.js';
 import { call, get, meet, part, put, viewer, whoIs } from './api.js';
 import { write } from './composer.js';
+import { emojify } from './emoji.js';
 import { languageName } from './languages.js';
 import { gallery, thumbnails } from './media.js';
 import { menu } from './menus.js';
@@ -37,14 +38,14 @@ const isShareable = (p) => p.visibility === 'public' || p.visibility === 'unlist
 
 const quoted = (p) => p && el('a', { class: 'preview quote', href: `#/post/${part(p.id)}` },
   el('span', { class: 'who' }, el('span', {}, face(whoIs(p.author)), el('span', { class: 'person' }, byline(whoIs(p.author))), el('span', { class: 'dim when' }, ago(p.created_at)))),
-  el('span', { class: 'text short', dir: 'auto' }, warning(p) ? gist(p) : p.text), !warning(p) && thumbnails(p.media));
+  el('span', { class: 'text short', dir: 'auto' }, emojify(warning(p) ? gist(p) : p.text)), !warning(p) && thumbnails(p.media));
 
 // poll hides the results until the reader has voted, so that they do not sway the vote.
 function poll({ poll: q, author }) {
   if (!q) return null;
   const isShown = q.closed || (!q.hide_totals && (q.choices || author === viewer()?.id));
   return el('div', { class: 'poll' }, q.options.map((o, i) => el('button', { type: 'button', 'data-act': 'vote', 'data-choice': i, disabled: q.closed, 'aria-pressed': String(Boolean(q.choices?.includes(i))) },
-    el('span', { class: 'grow', dir: 'auto' }, o.text), isShown && `${Math.round(100 * o.votes / (q.voters || 1))}%`)),
+    el('span', { class: 'grow', dir: 'auto' }, emojify(o.text)), isShown && `${Math.round(100 * o.votes / (q.voters || 1))}%`)),
   el('small', {}, `${many(q.voters, 'vote')} · ${q.closed ? 'Closed' : `${q.multiple ? 'Multiple choice · ' : ''}Ends ${dateTime(q.ends_at)}`}`));
 }
 
@@ -53,7 +54,7 @@ function draw(p, { isFocus, isWhole, isOpen, depth, filter, mediaFilter }) {
   const author = whoIs(shown.author);
   const counts = shown.counts ?? {}, mine = shown.viewer ?? {};
   const covered = [filter, warning(shown)].filter(Boolean).join(' · ');
-  const cover = (label) => el('button', { type: 'button', class: 'cover', 'data-act': 'uncover', 'aria-expanded': String(Boolean(isOpen)) }, el('span', { class: 'grow', dir: 'auto' }, label), isOpen ? 'Hide' : 'Show');
+  const cover = (label) => el('button', { type: 'button', class: 'cover', 'data-act': 'uncover', 'aria-expanded': String(Boolean(isOpen)) }, el('span', { class: 'grow', dir: 'auto' }, emojify(label)), isOpen ? 'Hide' : 'Show');
   const media = mediaFilter && !covered && shown.media?.length ? [cover(mediaFilter), isOpen && gallery(shown.media)] : gallery(shown.media);
   const body = p.repost_of && !p.reposted
     ? el('p', { class: 'dim' }, 'The original post is no longer available.')

@@ -2,6 +2,7 @@
 
 import { el } from './dom.js';
 import { part, viewer } from './api.js';
+import { emojify } from './emoji.js';
 
 function link(address, piece) {
   if (!URL.canParse(address)) return piece;
@@ -15,24 +16,24 @@ const leads = {
   link: (e, piece) => link(e.url, piece),
 };
 
-// rich turns mentions, hashtags and URLs into links. For posts the server supplies their positions,
-// in code points rather than UTF-16 units.
+// rich turns mentions, hashtags and URLs into links, and shortcodes into emoji. For posts the server
+// supplies the positions of the links, in code points rather than UTF-16 units.
 export function rich(text, entities) {
-  if (!entities) return text.split(/(\s+)/).map(word);
+  if (!entities) return text.split(/(\s+)/).flatMap(word);
   const chars = [...text], pieces = [];
   let at = 0;
   for (const e of entities) {
     const piece = chars.slice(e.start, e.end).join('');
-    pieces.push(chars.slice(at, e.start).join(''), leads[e.type]?.(e, piece) ?? piece);
+    pieces.push(...emojify(chars.slice(at, e.start).join('')), leads[e.type]?.(e, piece) ?? piece);
     at = e.end;
   }
-  return [...pieces, chars.slice(at).join('')];
+  return [...pieces, ...emojify(chars.slice(at).join(''))];
 }
 
 // word links a URL or a mention in text that has no entities, such as a bio.
 function word(w) {
   if (/^@\w+$/.test(w)) return leads.mention({ user: w }, w);
-  return /^https?:/i.test(w) ? link(w, w) : w;
+  return /^https?:/i.test(w) ? link(w, w) : emojify(w);
 }
 
 export const audiences = { public: 'Public', unlisted: 'Unlisted', followers: 'Followers only', direct: 'Direct message' };

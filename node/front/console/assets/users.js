@@ -2,6 +2,7 @@
 
 import { el } from './dom.js';
 import { part } from './api.js';
+import { emojify } from './emoji.js';
 
 export const pictures = {
   areShown: () => localStorage.getItem('pictures') === 'all',
@@ -24,7 +25,7 @@ export function face(user) {
     src && el('img', { src, alt: '', loading: 'lazy', onerror: ({ target }) => target.remove() }));
 }
 
-export const byline = (user) => [el('strong', { dir: 'auto' }, nameOf(user)), ' ', user.username && el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`)];
+export const byline = (user) => [el('strong', { dir: 'auto' }, emojify(nameOf(user))), ' ', user.username && el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`)];
 
 // person links to an account.
 export const person = (user) => el('a', { class: 'person', href: `#/user/${part(user.id)}` }, byline(user));

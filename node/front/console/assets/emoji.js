@@ -1,0 +1,28 @@
+// Custom emoji in texts.
+
+import { el } from './dom.js';
+import { get } from './api.js';
+
+let known = new Map();
+const shortcodes = /(?<![\p{L}\p{Nd}:]):(\w{2,128}):(?![\p{L}\p{Nd}:])/u;
+
+export const emojiImage = (e) => el('img', {
+  class: 'emoji', src: matchMedia('(prefers-reduced-motion: reduce)').matches ? e.static_url : e.url, alt: `:${e.shortcode}:`, title: `:${e.shortcode}:`,
+});
+
+function fill(place) {
+  const { shortcode } = place.dataset;
+  place.replaceChildren(known.has(shortcode) ? emojiImage(known.get(shortcode)) : `:${shortcode}:`);
+  return place;
+}
+
+// emojify returns the pieces of a text, with images for its shortcodes.
+export const emojify = (text) => text.split(shortcodes).map((piece, i) => (i % 2 ? fill(el('span', { 'data-shortcode': piece })) : piece));
+
+// loadEmoji reads and returns all emoji, and updates what is already on the page.
+export async function loadEmoji() {
+  const { items } = await get('/v1/emoji');
+  known = new Map(items.map((e) => [e.shortcode, e]));
+  document.querySelectorAll('[data-shortcode]').forEach(fill);
+  return items;
+}
