@@ -15,6 +15,12 @@ type (
 	EmojiPatch = social.EmojiPatch
 )
 
+// The entries of the audit log for custom emoji.
+const (
+	ActSetEmoji    = social.ActSetEmoji
+	ActRemoveEmoji = social.ActRemoveEmoji
+)
+
 // Emoji lists all custom emoji. It needs no token.
 func (c *Client) Emoji(ctx context.Context) (social.Page[social.Emoji], error) {
 	return list[social.Emoji](ctx, c, "/v1/emoji", social.PageRequest{})

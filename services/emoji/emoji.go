@@ -144,7 +144,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, shortcode str
 			e.Hidden = *patch.Hidden
 		}
 		if patch == (social.EmojiPatch{}) {
-			return nil, social.Errorf(social.Invalid, "there is nothing to change; send category or hidden")
+			return nil, nil
 		}
 		return []store.Mutation{schema.Set(schema.Emoji(shortcode), schema.EmojiFields(patch)...)}, nil
 	})

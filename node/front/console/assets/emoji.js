@@ -4,6 +4,7 @@ import { el } from './dom.js';
 import { get } from './api.js';
 
 let known = new Map();
+let early = []; // the places that were drawn before the first answer, which may not be on the page yet
 const shortcodes = /(?<![\p{L}\p{Nd}:]):(\w{2,128}):(?![\p{L}\p{Nd}:])/u;
 
 export const emojiImage = (e) => el('img', {
@@ -13,6 +14,7 @@ export const emojiImage = (e) => el('img', {
 function fill(place) {
   const { shortcode } = place.dataset;
   place.replaceChildren(known.has(shortcode) ? emojiImage(known.get(shortcode)) : `:${shortcode}:`);
+  early?.push(place);
   return place;
 }
 
@@ -21,8 +23,9 @@ export const emojify = (text) => text.split(shortcodes).map((piece, i) => (i % 2
 
 // loadEmoji reads and returns all emoji, and updates what is already on the page.
 export async function loadEmoji() {
-  const { items } = await get('/v1/emoji');
+  const drawn = early ?? [];
+  const { items } = await get('/v1/emoji').finally(() => { early = undefined; });
   known = new Map(items.map((e) => [e.shortcode, e]));
-  document.querySelectorAll('[data-shortcode]').forEach(fill);
+  [...drawn, ...document.querySelectorAll('[data-shortcode]')].forEach(fill);
   return items;
 }
