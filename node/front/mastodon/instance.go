@@ -28,6 +28,7 @@ func (f *Front) instanceRoutes() {
 	for _, path := range []string{"instance/peers", "instance/domain_blocks", "peers/search"} { // there is no federation
 		f.handle("GET /api/v1/"+path, anyone, "", func(*call) (any, error) { return none{}, nil })
 	}
+	f.handle("GET /api/v1/instance/languages", anyone, "", func(*call) (any, error) { return postLanguages(), nil })
 	f.handle("GET /api/v1/instance/translation_languages", anyone, "", func(*call) (any, error) { return struct{}{}, nil })
 	for _, path := range []string{"privacy_policy", "terms_of_service", "terms_of_service/{date}"} {
 		f.handle("GET /api/v1/instance/"+path, anyone, "", func(*call) (any, error) {

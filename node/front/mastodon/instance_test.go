@@ -57,8 +57,21 @@ func TestInstanceShowsAdminSettings(t *testing.T) {
 		ada.post("/api/v1/statuses", object{"status": "hello", "visibility": visibility})
 	}
 	info := anyone.get("/.well-known/nodeinfo").at("links.0.href")
-	anyone.await(info, "usage.localPosts", 2).has("software.name", "grapevine", "metadata.nodeName", "Tea Club", "usage.users.total", 1, "usage.users.activeMonth", 1)
+	anyone.await(info, "usage.localPosts", 2).has("software.name", "grapevine", "metadata.nodeName", "Tea Club", "metadata.upstream.name", "mastodon", "usage.users.total", 1, "usage.users.activeMonth", 1)
 	anyone.await("/api/v1/instance/activity", "#", 12)
+}
+
+func TestInstanceListsLanguagesByName(t *testing.T) {
+	t.Parallel()
+	body := string(visitor(t).get("/api/v1/instance/languages").body)
+	for _, want := range []string{`{"code":"de","name":"German"}`, `{"code":"he","name":"Hebrew"}`, `{"code":"zh-TW","name":"Chinese (Taiwan)"}`} {
+		if !strings.Contains(body, want) {
+			t.Errorf("%s is not in %s", want, body)
+		}
+	}
+	if strings.Contains(body, `"iw"`) {
+		t.Error("Hebrew is listed again, under its former code")
+	}
 }
 
 func TestFollowedHashtagAddsPublicPostsToHome(t *testing.T) {

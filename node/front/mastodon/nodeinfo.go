@@ -24,6 +24,9 @@ func (c *call) nodeInfo(version string, about community) object {
 		"protocols": none{}, "services": object{"inbound": none{}, "outbound": none{}}, // there is no federation
 		"openRegistrations": about.open(),
 		"usage":             object{"users": object{"total": totals.Users, "activeMonth": totals.Active}, "localPosts": totals.Posts},
-		"metadata":          object{"nodeName": about.Name, "nodeDescription": about.summary()},
+		"metadata": object{
+			"nodeName": about.Name, "nodeDescription": about.summary(),
+			"upstream": object{"name": "mastodon", "version": mastodonVersion}, // tells libraries such as megalodon which API to use
+		},
 	}
 }
