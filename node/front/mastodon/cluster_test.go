@@ -202,6 +202,7 @@ func (a *app) try(method, path string, body any, headers ...string) reply {
 	defer answer.Body.Close()
 	got := reply{a.t, method + " " + path, answer.StatusCode, answer.Header, must(io.ReadAll(answer.Body))}
 	checkSchema(a.t, r, got)
+	checkNativeModels(a.t, r, got)
 	return got
 }
 

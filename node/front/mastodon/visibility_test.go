@@ -100,7 +100,7 @@ var visibilityRules = []visibilityRule{
 	// These have the same reply for everyone.
 	{nothing, "GET", "custom_emojis, announcements, domain_blocks", ""},
 	{nothing, "GET", "accounts/{id}/identity_proofs, peers/search, instance/peers, instance/domain_blocks", ""},
-	{nothing, "GET", "instance/translation_languages, instance/privacy_policy, instance/terms_of_service, instance/terms_of_service/{date}", ""},
+	{nothing, "GET", "instance/languages, instance/translation_languages, instance/privacy_policy, instance/terms_of_service, instance/terms_of_service/{date}", ""},
 	{nothing, "POST", "announcements/{id}/dismiss, collections", ""},
 	{nothing, "POST", "domain_blocks, statuses/{id}/translate", ""},
 	{nothing, "PUT", "announcements/{id}/reactions/{name}", ""},
@@ -111,8 +111,10 @@ var visibilityRules = []visibilityRule{
 	{elsewhere, "POST", "/oauth/authorize, /oauth/token, /oauth/revoke, apps", ""},
 }
 
-func (r visibilityRule) paths() []string {
-	paths := strings.Split(r.routes, ", ")
+func (r visibilityRule) paths() []string { return fullPaths(r.routes) }
+
+func fullPaths(routes string) []string {
+	paths := strings.Split(routes, ", ")
 	for i, path := range paths {
 		if !strings.HasPrefix(path, "/") {
 			paths[i] = "/api/v1/" + path
