@@ -22,7 +22,7 @@ func (s *Service) CopyCardPicture(ctx context.Context, owner, id string) (social
 	if err != nil {
 		return social.Media{}, err
 	}
-	content, err := s.open(ctx, m, false)
+	content, err := s.open(ctx, m, original)
 	if err != nil {
 		return social.Media{}, err
 	}
