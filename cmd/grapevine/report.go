@@ -81,7 +81,7 @@ func (v *reportsVerb) Run(c *console) error {
 type resolveVerb struct {
 	staff       `embed:""`
 	ID          string     `arg:"" help:"The id of the report, from grapevine report."`
-	Action      social.Act `arg:"" enum:"dismiss,approve,warn,remove,mark_sensitive,silence,suspend,restore,delete" help:"One of ${enum}."`
+	Action      social.Act `arg:"" enum:"dismiss,approve,warn,remove,mark_sensitive,silence,suspend,restore,delete,assign,unassign,reopen" help:"One of ${enum}."`
 	actionFlags `embed:""`
 }
 

@@ -200,6 +200,9 @@ const (
 	NotifyPoll          = social.NotifyPoll
 	NotifyEdit          = social.NotifyEdit
 	NotifyNewPost       = social.NotifyNewPost
+	NotifySignUp        = social.NotifySignUp
+	NotifyReport        = social.NotifyReport
+	NotifyWarning       = social.NotifyWarning
 	NotifyAll           = social.NotifyAll
 	NotifyFollowing     = social.NotifyFollowing
 	NotifyOff           = social.NotifyOff
@@ -226,6 +229,10 @@ const (
 	ActDelete        = social.ActDelete
 	ActApprove       = social.ActApprove
 	ActDismiss       = social.ActDismiss
+	ActAssign        = social.ActAssign
+	ActUnassign      = social.ActUnassign
+	ActReopen        = social.ActReopen
+	ActClassify      = social.ActClassify
 	ActRole          = social.ActRole
 	ActReset         = social.ActReset
 	ActSettings      = social.ActSettings

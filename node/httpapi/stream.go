@@ -64,7 +64,7 @@ func (a *api) streamRoutes() {
 		Summary: "Receive new posts, notifications and messages live", Description: streamText,
 		Parameters: []*huma.Param{
 			{Name: "channels", In: "query", Required: true, Schema: text, Description: fmt.Sprintf("1 to %d of home, notifications, direct, public, public:media, list:ID, tag:NAME and channel:NAME, separated by commas. Public and tag need no token. With the prefix concise:, as in concise:home, a timeline has the posts of ?concise=true; if types has post.deleted, it also reports recent posts that appear or disappear because of an edit, a follow, a block, a mute or a list.", live.MaxChannels)},
-			{Name: "types", In: "query", Schema: text, Description: "The types of event to send, separated by commas: post, notification, message, post.updated, post.deleted, post.counts. Defaults to the first three."},
+			{Name: "types", In: "query", Schema: text, Description: "The types of event to send, separated by commas: post, notification, message, post.updated, post.deleted, post.counts. Defaults to the first three. With notification.moderation, notifications include the kinds sign_up, report and warning."},
 			{Name: "last_event_id", In: "query", Schema: text, Description: "The same as Last-Event-ID, for clients that cannot set headers."},
 			{Name: "access_token", In: "query", Schema: text, Description: "The token, for clients that cannot set headers."},
 			{Name: apitypes.HeaderLastEventID, In: "header", Schema: text, Description: "The ID of the last event received, from any node."},

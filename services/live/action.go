@@ -16,6 +16,14 @@ type action struct {
 	at  time.Time
 }
 
+// omits reports whether the stream leaves out a notification.
+func (st *Stream) omits(n *social.Notification[*social.Post]) bool {
+	if social.NotificationInfo(n.Kind).Moderation {
+		return !st.wants(KindModeration)
+	}
+	return st.isRepeated(n)
+}
+
 // isRepeated reports whether the stream has already sent a notification for the same action, such
 // as a like that was undone and repeated. It records the action.
 func (st *Stream) isRepeated(n *social.Notification[*social.Post]) bool {

@@ -29,6 +29,9 @@ const (
 	KindUpdated      Kind = "post.updated"
 	KindDeleted      Kind = "post.deleted"
 	KindCounts       Kind = "post.counts"
+
+	// KindModeration is no event. Requesting it adds sign-ups, reports and warnings to notifications.
+	KindModeration Kind = "notification.moderation"
 )
 
 // defaultKinds are the kinds of event that a stream gets if it requests none. optionalKinds must be
@@ -134,7 +137,7 @@ func parseKinds(types []string) ([]Kind, error) {
 	}
 	kinds := make([]Kind, len(types))
 	for i, name := range types {
-		if kinds[i] = Kind(name); !slices.Contains(defaultKinds, kinds[i]) && !slices.Contains(optionalKinds, kinds[i]) {
+		if kinds[i] = Kind(name); !slices.Contains(defaultKinds, kinds[i]) && !slices.Contains(optionalKinds, kinds[i]) && kinds[i] != KindModeration {
 			return nil, social.InvalidField("types", "there is no type %.40q; use post, notification, message, post.updated, post.deleted or post.counts", name)
 		}
 	}
@@ -389,7 +392,7 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 	var events []Event
 	first, now := "", st.s.cfg.Now()
 	for i, item := range items {
-		if n, ok := item.(*social.Notification[*social.Post]); ok && st.isRepeated(n) {
+		if n, ok := item.(*social.Notification[*social.Post]); ok && st.omits(n) {
 			continue
 		}
 		if id := entries[i].ID; item != nil && !st.isDuplicate(at, id, item) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -62,35 +63,42 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 	if n.Action == social.ActDelete && n.Post != "" {
 		n.Action = social.ActRemove
 	}
-	if !text.Visible(n.Reason) && !slices.Contains([]social.Act{social.ActRestore, social.ActApprove, social.ActDismiss}, n.Action) {
+	optional := n.ReasonOptional || n.Action.OnReport() || slices.Contains([]social.Act{social.ActRestore, social.ActApprove, social.ActDismiss}, n.Action)
+	if !text.Visible(n.Reason) && !optional {
 		return social.Action{}, social.InvalidField("reason", "is required, because it is shown to the user")
 	}
 	m, err := s.find(ctx, who, n)
 	if err == nil {
-		err = by.checkOutranks(m.user)
+		err = cmp.Or(by.checkOutranks(m.user), checkInput(n, m.user))
 	}
 	if err != nil {
 		return social.Action{}, err
 	}
 	once := schema.Once{Rows: s.Rows, Now: s.Now, User: m.user.ID, Scope: "action " + by.id, Key: n.Key}
-	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.Action, error) {
-		return document[social.Action](ctx, s.Rows, schema.Action(id))
-	}, func(remember schema.Remember) (social.Action, error) {
+	return schema.Perform(ctx, once, s.action, func(remember schema.Remember) (social.Action, error) {
 		a := s.entryOn(by, n.Action, m.user, text.Lines(n.Reason))
 		a.Post, a.Report = m.post.ID, m.report.ID
-		err := s.perform(ctx, &a, m, remember)
+		err := s.perform(ctx, &a, n, m, remember)
 		return a, err
 	})
+}
+
+// checkInput checks the length of an action's reason, and the standing that the action requires.
+func checkInput(n social.NewAction, u social.User) error {
+	switch {
+	case utf8.RuneCountInString(n.Reason) > maxComment:
+		return social.InvalidField("reason", "must have at most %d characters", maxComment)
+	case n.Standing.Hidden() && u.Standing != n.Standing:
+		return social.Errorf(social.Forbidden, "this applies only to an account that is %s, and @%s is not", n.Standing, u.Username)
+	}
+	return nil
 }
 
 // find loads the target of an action.
 func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAction) (m target, err error) {
 	if n.Report != "" {
-		if m.report, err = document[social.Report](ctx, s.Rows, schema.Report(social.ReportResolved, n.Report), schema.Report(social.ReportOpen, n.Report)); err != nil {
+		if m.report, err = s.report(ctx, who, n.Report); err != nil {
 			return m, err
-		}
-		if against(m.report, who) {
-			return m, missing(schema.Report(social.ReportOpen, n.Report))
 		}
 		if n.Action == social.ActRemove || n.Action == social.ActMarkSensitive {
 			n.Post = cmp.Or(n.Post, m.report.Post)
@@ -135,28 +143,30 @@ func (s *Service) post(ctx context.Context, who social.Identity, n social.NewAct
 	return social.Post{ID: c.Post, Author: c.User}, true, nil
 }
 
-func (s *Service) perform(ctx context.Context, a *social.Action, m target, remember schema.Remember) (err error) {
+func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAction, m target, remember schema.Remember) (err error) {
 	var w store.Write
 	held := m.report.Kind == social.ReportHeld && m.report.State == social.ReportOpen
 	switch {
+	case a.Action.OnReport():
+		w.Mutations, err = s.changeReport(*a, m.report)
 	case held && a.Action == social.ActApprove:
 		a.Post, err = s.release(ctx, m.report)
 	case held && a.Action == social.ActRemove && a.Post == "": // its job is deleted below
 	case m.deleted && a.Action == social.ActRemove: // only its reports remain to be resolved
 	default:
-		w.Mutations, err = effect(*a, m)
+		w.Mutations, err = effect(*a, m, n.Standing)
 	}
 	if err != nil {
 		return err
 	}
-	resolved, err := s.resolved(ctx, *a, m.report)
+	resolved, err := s.resolved(ctx, *a, m.report, n.ResolveAll)
 	if err != nil {
 		return err
 	}
 	w.Mutations = append(w.Mutations, resolved...)
-	notify := a.Action != social.ActDismiss || m.report.Kind != social.ReportComplaint
+	notify := !a.Action.OnReport() && (a.Action != social.ActDismiss || m.report.Kind != social.ReportComplaint)
 	if notify {
-		w.Mutations = append(w.Mutations, schema.PutActionNotice(*a, m.excerpt(a.Action)))
+		w.Mutations = append(append(w.Mutations, schema.PutActionNotice(*a, m.excerpt(a.Action))), s.notifyUser(*a)...)
 	}
 	if err := remember(ctx, &w, a.ID); err != nil {
 		return err
@@ -170,15 +180,16 @@ func (s *Service) perform(ctx context.Context, a *social.Action, m target, remem
 	if held {
 		_ = s.Jobs.Delete(ctx, social.Identity{User: a.User}, m.report.Job) // otherwise it expires
 	}
-	if notify && m.address != "" {
+	if notify && m.address != "" && !n.NoEmail {
 		message := social.MailMessage{Template: social.MailModerated, To: m.address, Username: a.Username, Action: a.Action, Reason: a.Reason}
 		_ = s.Mail.Send(ctx, message) // the notice has the same information
 	}
 	return nil
 }
 
-// effect returns the mutations that an action applies to its account or post.
-func effect(a social.Action, m target) ([]store.Mutation, error) {
+// effect returns the mutations that an action applies to its account or post. If only is set, restore
+// lifts no other standing.
+func effect(a social.Action, m target, only social.Standing) ([]store.Mutation, error) {
 	standing := func(fields ...store.FieldValue) []store.Mutation {
 		return []store.Mutation{schema.Set(schema.User(a.User), fields...), schema.ReachChanged(a.User, schema.ReachStanding)}
 	}
@@ -201,11 +212,15 @@ func effect(a social.Action, m target) ([]store.Mutation, error) {
 		switch {
 		case a.Post != "":
 			return marked, nil
-		case m.user.Standing != social.Suspended: // keep a suspension that has not reached this node
+		case m.user.Standing != social.Suspended || only == social.Silenced: // keep a suspension that has not reached this node
 			return standing(schema.Flag(schema.FieldSilenced, false)), nil
 		}
+		lifted := []store.FieldValue{schema.Flag(schema.FieldSuspended, false)}
+		if only == "" {
+			lifted = append(lifted, schema.Flag(schema.FieldSilenced, false))
+		}
 		// Also end logins from the other side of a network split.
-		return append(standing(schema.Flag(schema.FieldSilenced, false), schema.Flag(schema.FieldSuspended, false)), schema.NextGeneration(a.User, a.CreatedAt)), nil
+		return append(standing(lifted...), schema.NextGeneration(a.User, a.CreatedAt)), nil
 	case social.ActDelete:
 		if m.user.Standing == social.Pending {
 			return append(schema.UserRemoval(a.User), store.Mutation{Key: schema.NeverPublic(a.User), Op: store.Put}), nil
@@ -226,16 +241,29 @@ func effect(a social.Action, m target) ([]store.Mutation, error) {
 }
 
 // resolved returns the mutations that resolve the report that an action names, and related reports:
-// those on a removed post, a suspended account or an approved sign-up.
-func (s *Service) resolved(ctx context.Context, a social.Action, named social.Report) (ms []store.Mutation, _ error) {
+// those on a removed post, a suspended account or an approved sign-up or, with all, every complaint
+// about the account.
+func (s *Service) resolved(ctx context.Context, a social.Action, named social.Report, all bool) (ms []store.Mutation, _ error) {
+	if a.Action.OnReport() {
+		return nil, nil
+	}
 	if named.State == social.ReportOpen {
 		ms = resolution(named, a)
 	}
 	subject := map[social.Act]string{social.ActRemove: a.Post, social.ActSuspend: social.ReportComplaint, social.ActApprove: social.ReportSignUp}[a.Action]
-	if subject == "" {
-		return ms, nil
+	var related []social.Report
+	var err error
+	switch {
+	case all:
+		_, err = s.complaint(ctx, social.Identity{}, a.User, func(c complaint) bool {
+			if c.User == a.User {
+				related = append(related, c.Report)
+			}
+			return len(related) == maxRelated
+		})
+	case subject != "":
+		related, err = s.open(ctx, schema.ReportsOn(a.User, subject, maxRelated))
 	}
-	related, err := s.open(ctx, schema.ReportsOn(a.User, subject, maxRelated))
 	size := 0
 	for _, r := range related {
 		end := resolution(r, a)

@@ -65,7 +65,7 @@ func (s *Service) complaint(ctx context.Context, who social.Identity, relatedID 
 		}
 		for _, e := range entries {
 			var c complaint
-			if c.Report, err = schema.DecodeDocument[social.Report](e.Row); err == nil {
+			if c.Report, err = schema.DecodeReport(e.Row); err == nil {
 				c.copies, err = schema.Evidence(e.Row)
 			}
 			if err != nil || c.Kind == social.ReportComplaint && !against(c.Report, who) && matches(c) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"grapevine/services/platform/schema"
@@ -11,49 +12,64 @@ import (
 	"grapevine/store"
 )
 
-// This file corrects counts that were stored under rules version 2, which included the actions of
-// silenced and suspended accounts.
+// This file adds what earlier releases did not store. Under rules version 2, counts included the
+// actions of silenced and suspended accounts. Up to 76f63e4, there was no list of staff.
 
-// recountRetry is the pause between attempts of Recount.
-const recountRetry = 5 * time.Second
+// replayRetry is the pause before each attempt of Recount and ListStaff.
+const replayRetry = 5 * time.Second
 
 // Recount takes the accounts that an earlier release has silenced or suspended out of counts. It
 // returns when the work is done or ctx ends.
 func (s *Service) Recount(ctx context.Context) {
+	retry(ctx, func() error { return s.replay(ctx, "recounted", s.touch, social.ActSilence, social.ActSuspend) })
+}
+
+// ListStaff adds the moderators and admins of an earlier release to the list of staff, once all nodes
+// are upgraded. It returns when the work is done or ctx ends.
+func (s *Service) ListStaff(ctx context.Context) {
+	retry(ctx, func() error {
+		if s.Policy.Upgrading() {
+			return social.ErrUpgrading
+		}
+		return s.replay(ctx, "staff listed", s.recordRole, social.ActRole)
+	})
+}
+
+func retry(ctx context.Context, attempt func() error) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(recountRetry):
+		case <-time.After(replayRetry):
 		}
-		if s.recount(ctx) == nil {
+		if attempt() == nil {
 			return
 		}
 	}
 }
 
-// recount makes fan-out reprocess each account in the log that is still silenced or suspended. An
-// empty setting records that it has run.
-func (s *Service) recount(ctx context.Context) error {
-	done := schema.Setting("recounted")
+// replay visits each account that has one of some actions in the log. An empty setting with the given
+// name records that it has run.
+func (s *Service) replay(ctx context.Context, name string, visit func(ctx context.Context, user string) error, acts ...social.Act) error {
+	done := schema.Setting(name)
 	if _, err := s.Rows.Get(ctx, done); !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
 	seen := map[string]bool{}
 	for pageReq := (social.PageRequest{Limit: social.MaxPage}); ; {
 		page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), pageReq, func(a social.Action) bool {
-			return a.Action != social.ActSilence && a.Action != social.ActSuspend
+			return !slices.Contains(acts, a.Action)
 		})
 		if err == nil && coverage.Answered < coverage.Asked {
 			err = store.ErrUnavailable
 		}
 		for _, a := range page.Items {
 			if err == nil && !seen[a.User] {
-				seen[a.User], err = true, s.touch(ctx, a.User)
+				seen[a.User], err = true, visit(ctx, a.User)
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("recount: %w", err)
+			return fmt.Errorf("read the audit log: %w", err)
 		}
 		if pageReq.Cursor = page.Next; page.Next == "" {
 			break
@@ -66,10 +82,22 @@ func (s *Service) recount(ctx context.Context) error {
 	return err
 }
 
+// touch makes fan-out reprocess an account that is still silenced or suspended.
 func (s *Service) touch(ctx context.Context, user string) error {
 	rows, err := s.Rows.GetMany(ctx, []store.Key{schema.User(user)})
 	if err == nil && schema.StandingOf(rows[0]) != "" {
 		_, err = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.ReachChanged(user, schema.ReachStanding)}})
+	}
+	return err
+}
+
+// recordRole writes the row that lists an account as staff, if it still has a role. Fan-out derives the
+// list from it again, which a node of the previous release did not do.
+func (s *Service) recordRole(ctx context.Context, user string) error {
+	_, listed, _ := schema.Pair(schema.Role(user))
+	rows, err := schema.GetConfirmed(ctx, s.Rows, schema.User(user), schema.Role(user), listed)
+	if err == nil && schema.IsSet(rows[0], schema.FieldRole) && (!rows[1].Exists() || !rows[2].Exists()) {
+		_, err = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: schema.Role(user), Op: store.Put}}})
 	}
 	return err
 }

@@ -7,9 +7,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"sync/atomic"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
@@ -106,18 +108,25 @@ func (s *Service) commit(ctx context.Context, a social.Action, ms ...store.Mutat
 	return nil
 }
 
-// document decodes the first of the rows that exists, or returns NotFound.
-func document[T any](ctx context.Context, rows store.Rows, keys ...store.Key) (none T, _ error) {
-	found, err := schema.GetConfirmed(ctx, rows, keys...)
+// action returns an entry of the audit log, or NotFound.
+func (s *Service) action(ctx context.Context, id string) (social.Action, error) {
+	row, err := s.first(ctx, schema.Action(id))
 	if err != nil {
-		return none, fmt.Errorf("read %s: %w", keys[0], err)
+		return social.Action{}, err
 	}
-	for _, row := range found {
-		if row.Exists() {
-			return schema.DecodeDocument[T](row)
-		}
+	return schema.DecodeDocument[social.Action](row)
+}
+
+// first returns the first of the rows that exists, or NotFound.
+func (s *Service) first(ctx context.Context, keys ...store.Key) (crdt.Row, error) {
+	found, err := schema.GetConfirmed(ctx, s.Rows, keys...)
+	if err != nil {
+		return crdt.Row{}, fmt.Errorf("read %s: %w", keys[0], err)
 	}
-	return none, missing(keys[0])
+	if i := slices.IndexFunc(found, crdt.Row.Exists); i >= 0 {
+		return found[i], nil
+	}
+	return crdt.Row{}, missing(keys[0])
 }
 
 func missing(k store.Key) error {
@@ -130,7 +139,7 @@ func (s *Service) Log(ctx context.Context, who social.Identity, pageReq social.P
 		return social.Page[social.Action]{}, store.Coverage{}, err
 	}
 	page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), pageReq, func(a social.Action) bool {
-		return a.User == who.User && a.Action == social.ActDismiss
+		return a.User == who.User && (a.Action == social.ActDismiss || a.Action.OnReport())
 	})
 	for i, a := range page.Items {
 		if a.User == who.User {
@@ -168,11 +177,15 @@ func (s *Service) SetRole(ctx context.Context, who social.Identity, ref string, 
 	if err != nil {
 		return u, err
 	}
-	field := schema.Text(schema.FieldRole, string(role))
+	field, listed := schema.Text(schema.FieldRole, string(role)), store.Mutation{Key: schema.Role(u.ID), Op: store.Put}
 	if u.Role = role; role == social.RoleMember {
-		field.Value = nil
+		field.Value, listed.Op = nil, store.Remove
 	}
-	return u, s.commit(ctx, s.entryOn(by, social.ActRole, u, string(role)), schema.Set(schema.User(u.ID), field))
+	err = s.commit(ctx, s.entryOn(by, social.ActRole, u, string(role)), schema.Set(schema.User(u.ID), field), listed)
+	if err == nil && role != social.RoleMember {
+		s.listStaff(ctx, u.ID)
+	}
+	return u, err
 }
 
 // Reset returns a password reset code for an account, and sends its owner a notice. With unlock,

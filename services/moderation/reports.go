@@ -46,7 +46,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	switch {
 	case err != nil:
 		return r, err
-	case len(earlier) > 0:
+	case len(earlier) > 0 && (!n.Distinct || earlier[0].Reason == r.Reason && earlier[0].Comment == r.Comment):
 		return earlier[0], nil
 	}
 	r.ID = s.newID(u.ID)
@@ -69,7 +69,11 @@ func attachPost(r *social.Report, p social.Post) {
 func (s *Service) file(ctx context.Context, u social.User, r social.Report, fields ...store.FieldValue) (social.Report, error) {
 	id := s.newID(u.ID)
 	r.ID, r.CreatedAt, r.State, r.User, r.Username = cmp.Or(r.ID, id), social.TimeOf(id), social.ReportOpen, u.ID, u.Username
-	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: schema.FileReport(r, fields...)}); err != nil {
+	notifications, err := s.notifyStaff(ctx, r)
+	if err != nil {
+		return r, err
+	}
+	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: append(schema.FileReport(r, fields...), notifications...)}); err != nil {
 		return r, fmt.Errorf("write report %s: %w", r.ID, err)
 	}
 	return r, nil
@@ -87,7 +91,7 @@ func (s *Service) open(ctx context.Context, under store.Range) (found []social.R
 	}
 	rows, err := s.Rows.GetMany(ctx, keys)
 	for _, row := range rows {
-		if r, err := schema.DecodeDocument[social.Report](row); err == nil {
+		if r, err := schema.DecodeReport(row); err == nil {
 			found = append(found, r)
 		}
 	}
@@ -111,10 +115,33 @@ func against(r social.Report, who social.Identity) bool {
 
 // Reports lists the reports in a state, newest first, without complaints about the requesting user.
 func (s *Service) Reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest) (social.Page[social.Report], store.Coverage, error) {
+	page, coverage, err := s.reports(ctx, who, state, pageReq, func(social.Report) bool { return true })
+	page.Prev = ""
+	return page, coverage, err
+}
+
+func (s *Service) reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest, matches func(social.Report) bool) (social.Page[social.Report], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Report]{}, store.Coverage{}, err
 	}
-	return schema.Documents(ctx, s.Rows, schema.Report(state, ""), pageReq, func(r social.Report) bool { return against(r, who) })
+	return schema.Index(ctx, s.Rows, schema.Report(state, ""), pageReq,
+		func(e store.Entry) (social.Report, error) { return schema.DecodeReport(e.Row) }, func(r social.Report) bool { return against(r, who) || !matches(r) })
+}
+
+// report returns a report in any state. It fails with NotFound for a complaint about the user.
+func (s *Service) report(ctx context.Context, who social.Identity, id string) (social.Report, error) {
+	if _, ok := social.SlotOf(id); !ok {
+		return social.Report{}, missing(schema.Report(social.ReportOpen, id))
+	}
+	row, err := s.first(ctx, schema.Report(social.ReportResolved, id), schema.Report(social.ReportOpen, id))
+	if err != nil {
+		return social.Report{}, err
+	}
+	r, err := schema.DecodeReport(row)
+	if against(r, who) {
+		return social.Report{}, missing(schema.Report(social.ReportOpen, id))
+	}
+	return r, err
 }
 
 // Appeal appeals an action that the user was notified of. Each action can be appealed once.
@@ -126,8 +153,8 @@ func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answe
 	if err != nil {
 		return social.Report{}, err
 	}
-	a, err := document[social.Action](ctx, s.Rows, schema.Action(action))
-	if social.KindOf(err) == social.NotFound || err == nil && (a.User != u.ID || a.Action == social.ActDismiss) {
+	a, err := s.action(ctx, action)
+	if social.KindOf(err) == social.NotFound || err == nil && (a.User != u.ID || a.Action == social.ActDismiss || a.Action.OnReport()) {
 		err = &social.Error{Kind: social.NotFound, Field: "action", Detail: "must be the id of one of your notices"}
 	}
 	if err != nil {

@@ -65,6 +65,9 @@ func newEntry(id string, row crdt.Row, mark schema.ReadMark) (entry, error) {
 // preferences exclude. The rest may still refer to a post that who cannot see.
 func (s *Service) filter(ctx context.Context, who social.Identity, all []entry) ([]entry, error) {
 	all, err := s.unmuted(ctx, who, slices.DeleteFunc(all, func(e entry) bool { return e.dismissed || e.stored.Kind == "" }))
+	if err == nil {
+		all, err = s.permitted(ctx, who, all)
+	}
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}
@@ -93,7 +96,7 @@ func (s *Service) filter(ctx context.Context, who social.Identity, all []entry) 
 			return nil, err
 		}
 		from := *wanted.Of(e.stored.Kind)
-		if !isCurrent || hidden(e.stored.Actor) && (!e.admitted || stillHidden(e.stored.Actor)) || from == social.NotifyOff ||
+		if !isCurrent || hidden(e.stored.Actor) && (!e.admitted || stillHidden(e.stored.Actor)) && !e.ofModeration() || from == social.NotifyOff ||
 			from == social.NotifyFollowing && e.stored.Actor != who.User && !relatedRows[schema.Following(who.User, e.stored.Actor)].Exists() {
 			continue
 		}

@@ -101,7 +101,7 @@ func (s *Service) CountUnread(ctx context.Context, who social.Identity, q social
 		return 0, err
 	}
 	var newest []entry
-	for _, it := range selected(all, q) {
+	for _, it := range selected(requested(all, q), q) {
 		newest = append(newest, it.entries[0])
 	}
 	return s.unread(ctx, who, newest, limit)

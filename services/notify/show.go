@@ -37,6 +37,7 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 	if err != nil {
 		return none, err
 	}
+	all = requested(all, q)
 	items := selected(all, q)
 	page, err := schema.Timeline[shown]{
 		Scan: func(_ context.Context, after string, older bool, limit int) ([]string, error) {
@@ -214,7 +215,7 @@ func (s *Service) show(ctx context.Context, who social.Identity, all items) ([]s
 		}
 		found[i] = it.shown(users, post)
 	}
-	return found, nil
+	return found, s.showModeration(ctx, all, found)
 }
 
 // actors returns the users that the items show, by id.

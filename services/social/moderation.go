@@ -43,6 +43,9 @@ type NewReport struct {
 	Post    string `json:"post,omitempty" maxLength:"64" doc:"The ID of a post that you can see. Moderators get a copy, whatever its visibility."`
 	Reason  string `json:"reason" minLength:"1" maxLength:"500" doc:"A short category, such as spam or harassment."`
 	Comment string `json:"comment,omitempty" maxLength:"2000"`
+	// Distinct files the report even if the reporter has an open one on the same target, unless that has the
+	// same reason and comment.
+	Distinct bool `json:"-"`
 }
 
 // Complaint reports an account, or some of its posts, under a category instead of a free-form reason.
@@ -52,6 +55,7 @@ type Complaint struct {
 	Rules    []string // numbers of the community's rules that it broke
 	Category string   // spam, legal, violation or other; empty means other, and Rules imply violation
 	Comment  string
+	Distinct bool // as in NewReport
 }
 
 // The kinds and states of a Report.
@@ -81,6 +85,7 @@ type Report struct {
 	Media     []string  `json:"media,omitempty" nullable:"false" doc:"The paths of the post's media. Moderators can download them while the report is open, even if the author has deleted them."`
 	Job       string    `json:"job,omitempty" doc:"The ID of the job that contains the held post."`
 	Against   string    `json:"against,omitempty" doc:"The ID of the action being appealed."`
+	Assignee  string    `json:"assignee,omitempty" doc:"The ID of the moderator who has taken it on."`
 	Outcome   *Action   `json:"outcome,omitempty" doc:"The action that resolved it."`
 }
 
@@ -98,7 +103,16 @@ const (
 	ActDelete        Act = "delete"
 	ActApprove       Act = "approve"
 	ActDismiss       Act = "dismiss"
+	ActAssign        Act = "assign"
+	ActUnassign      Act = "unassign"
+	ActReopen        Act = "reopen"
+	ActClassify      Act = "classify"
 )
+
+// OnReport reports whether an action concerns only a report, so that the account is not told of it.
+func (a Act) OnReport() bool {
+	return a == ActAssign || a == ActUnassign || a == ActReopen || a == ActClassify
+}
 
 // Other actions that appear in the audit log.
 const (
@@ -114,18 +128,25 @@ const (
 
 // NewAction is the input for a moderator action. Key, when not empty, is the Idempotency-Key.
 type NewAction struct {
-	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss" doc:"warn: send a warning. remove, mark_sensitive: act on a post. silence, suspend: act on an account, or on a post's author. restore: undo a silence or suspension or, with post, its sensitive mark. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action."`
+	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen,classify" doc:"warn: send a warning. remove, mark_sensitive: act on a post. silence, suspend: act on an account, or on a post's author. restore: undo a silence or suspension or, with post, its sensitive mark. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action. assign, unassign: take on a user's report, or give it up. reopen: put it back in the queue. classify: replace its reason."`
 	User   string `json:"user,omitempty" maxLength:"64" doc:"An ID or @name."`
 	Post   string `json:"post,omitempty" maxLength:"64"`
 	Report string `json:"report,omitempty" maxLength:"64" doc:"The report to resolve. Without user and post, the action applies to the report's subject."`
-	Reason string `json:"reason,omitempty" maxLength:"2000" doc:"Shown to the user. Optional only for restore, approve and dismiss."`
+	Reason string `json:"reason,omitempty" maxLength:"2000" doc:"Shown to the user. Optional only for restore, approve, dismiss, assign, unassign and reopen."`
 	Key    string `json:"-"`
+
+	// If Standing is set, restore lifts only that one, and if it is Suspended or Pending,
+	// the action fails with Forbidden unless the account has it.
+	Standing       Standing `json:"-"`
+	ReasonOptional bool     `json:"-"`
+	NoEmail        bool     `json:"-"` // the user gets only the notice
+	ResolveAll     bool     `json:"-"` // it resolves the account's other reports too
 }
 
 // Action is an entry of the audit log. It is kept permanently.
 type Action struct {
 	ID            string    `json:"id"`
-	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, remove_trend, restore_trend, invite, end_invite, set_emoji, remove_emoji."`
+	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, remove_trend, restore_trend, invite, end_invite, set_emoji, remove_emoji, announce, change_announcement, remove_announcement."`
 	CreatedAt     time.Time `json:"created_at"`
 	Moderator     string    `json:"moderator" doc:"The ID of the moderator, or \"operator\"."`
 	ModeratorName string    `json:"moderator_name,omitempty" doc:"Its username at the time."`

@@ -18,6 +18,10 @@ type Notification[P any] struct {
 	CreatedAt time.Time        `json:"created_at"`
 	Read      bool             `json:"read"`
 	Filtered  bool             `json:"filtered,omitempty" doc:"Whether your notification policy has set it aside."`
+
+	Report   *Report `json:"report,omitempty" doc:"For the kind report: the report, without its copy of the post."`
+	Reported *User   `json:"reported,omitempty" doc:"For the kind report: the account that it is about."`
+	Notice   *Notice `json:"notice,omitempty" doc:"For the kind warning: what the moderator did, and why."`
 }
 
 // NotificationDedupKey returns what a notification of one act, encoded as JSON, tells: its kind, who did it
@@ -30,7 +34,7 @@ func NotificationDedupKey(notification []byte) string {
 	if err := json.Unmarshal(notification, &n); err != nil || n.Kind == "" || len(n.Actors) != 1 {
 		return ""
 	}
-	if NotificationInfo(n.Kind).Recurs {
+	if info := NotificationInfo(n.Kind); info.Recurs || info.Subject == SubjectRecord {
 		return n.ID
 	}
 	return string(n.Kind) + " " + n.Actors[0].ID + " " + n.Post.ID
@@ -46,7 +50,8 @@ type NotificationPage[P any] struct {
 	Unread int `json:"unread" doc:"The total number of unread notifications before grouping, up to 100."`
 }
 
-// NotificationQuery selects and groups notifications. The zero value selects all that are not filtered, one by one.
+// NotificationQuery selects and groups notifications. The zero value selects them one by one, without
+// filtered ones and those of moderation.
 type NotificationQuery struct {
 	Kinds   []NotificationKind // if not nil, only these
 	Actor   string             // only those caused by the account with this id

@@ -18,6 +18,10 @@ const (
 	NotifyEdit          NotificationKind = "edit" // of a post that the user reposted
 
 	NotifyNewPost NotificationKind = "new_post" // of an account that the user follows with Notify
+
+	NotifySignUp  NotificationKind = "sign_up" // for moderators
+	NotifyReport  NotificationKind = "report"  // for moderators
+	NotifyWarning NotificationKind = "warning" // a moderator acted against the user
 )
 
 // notificationKinds describes every kind. Code that treats kinds differently reads this table;
@@ -81,6 +85,21 @@ var notificationKinds = [...]NotificationKindInfo{
 		MastodonType: "status", PushTitle: "%s just posted",
 		preference: func(p *NotificationPreferences) *NotifyFrom { return &p.NewPost },
 	},
+	{
+		Kind: NotifySignUp, Code: 13, Subject: SubjectAccount, Grouping: GroupByDay, Solicited: true, Moderation: true, ForStaff: true,
+		MastodonType: "admin.sign_up", PushTitle: "%s signed up",
+		preference: func(p *NotificationPreferences) *NotifyFrom { return &p.SignUp },
+	},
+	{
+		Kind: NotifyReport, Code: 14, Subject: SubjectRecord, Solicited: true, Moderation: true, ForStaff: true,
+		MastodonType: "admin.report", PushTitle: "%s filed a report",
+		preference: func(p *NotificationPreferences) *NotifyFrom { return &p.Report },
+	},
+	{
+		Kind: NotifyWarning, Code: 15, Subject: SubjectRecord, Solicited: true, NotifiesActor: true, Moderation: true,
+		MastodonType: "moderation_warning", PushTitle: "A moderator has warned %s",
+		preference: func(p *NotificationPreferences) *NotifyFrom { return &p.Warning },
+	},
 }
 
 // NotificationKindInfo describes a kind of notification.
@@ -95,6 +114,11 @@ type NotificationKindInfo struct {
 	Solicited     bool // it follows from something that the recipient did, so policies against strangers do not apply
 	NotifiesActor bool // the actor can be the recipient
 	Recurs        bool // a repetition is a new event, whose notification replaces the previous one
+
+	// Moderation marks the kinds that repeat what /v1 has in the moderators' queue and in notices. Lists,
+	// streams and webhooks get them only on request. Blocks and mutes do not hide them.
+	Moderation bool
+	ForStaff   bool // it is shown only while the recipient is a moderator or an admin
 
 	// MastodonType is the kind's name in Mastodon's API. If it is empty, apps neither list the kind
 	// nor get push messages for it.
@@ -114,6 +138,7 @@ const (
 	SubjectOwnPost                                   // a post of the recipient
 	SubjectActorsPost                                // a post of the actor
 	SubjectResponse                                  // a post of the actor that refers to one of the recipient
+	SubjectRecord                                    // a report or a moderator's action; there is no post
 )
 
 // NotificationGrouping says which notifications of one kind can be shown as one item. Zero means none.
@@ -186,6 +211,10 @@ type NotificationPreferences struct {
 	Poll          NotifyFrom `json:"poll,omitempty" enum:"all,following,off"`
 	Edit          NotifyFrom `json:"edit,omitempty" enum:"all,following,off"`
 	NewPost       NotifyFrom `json:"new_post,omitempty" enum:"all,following,off"`
+
+	SignUp  NotifyFrom `json:"sign_up,omitempty" enum:"all,following,off"`
+	Report  NotifyFrom `json:"report,omitempty" enum:"all,following,off"`
+	Warning NotifyFrom `json:"warning,omitempty" enum:"all,following,off"`
 }
 
 // Of returns a pointer to the preference for a kind, or nil for an unknown kind.

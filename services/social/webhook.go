@@ -10,7 +10,7 @@ import (
 type Webhook struct {
 	ID          string   `json:"id"`
 	URL         string   `json:"url"`
-	Events      []string `json:"events" nullable:"false" doc:"The events to send: notification kinds, * for all of them, message:CHANNEL for a channel's messages, post.updated, post.deleted, or (for operators) post."`
+	Events      []string `json:"events" nullable:"false" doc:"The events to send: notification kinds, * for all but sign_up, report and warning, message:CHANNEL for a channel's messages, post.updated, post.deleted, or (for operators) post."`
 	Description string   `json:"description,omitempty"`
 	Enabled     bool     `json:"enabled" doc:"Whether events are sent. A receiver that answers 410 Gone disables its webhook."`
 	Reason      string   `json:"disabled_reason,omitempty" doc:"Why it is disabled."`
@@ -24,7 +24,8 @@ func (w Webhook) Wants(event string) bool {
 	if event == WebhookTest || slices.Contains(w.Events, event) {
 		return true
 	}
-	return slices.Contains(w.Events, EveryNotification) && NotificationInfo(NotificationKind(event)).Code != 0
+	kind := NotificationInfo(NotificationKind(event))
+	return slices.Contains(w.Events, EveryNotification) && kind.Code != 0 && !kind.Moderation
 }
 
 // WebhookKinds returns the kinds of notification that the webhooks of operators, or of an account, can receive.
@@ -67,7 +68,7 @@ const (
 // Idempotency-Key: registering again with the same key returns the first webhook.
 type NewWebhook struct {
 	URL         string   `json:"url" minLength:"1" maxLength:"2048" doc:"An http or https URL of a public host, unless the operator set webhook-allow-private. No user, password or fragment."`
-	Events      []string `json:"events" minItems:"1" maxItems:"32" nullable:"false" doc:"Kinds of notification (any kind of a Notification), * for all of them, message:CHANNEL for the messages of a channel, post.updated and post.deleted. Operator webhooks can also use post, but only the kinds that are public."`
+	Events      []string `json:"events" minItems:"1" maxItems:"32" nullable:"false" doc:"Kinds of notification (any kind of a Notification), * for all but sign_up, report and warning, message:CHANNEL for the messages of a channel, post.updated and post.deleted. Operator webhooks can also use post, but only the kinds that are public."`
 	Description string   `json:"description,omitempty" maxLength:"200"`
 	Key         string   `json:"-"`
 }

@@ -90,6 +90,9 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 				ID: u.ID, Kind: social.ReportSignUp, State: social.ReportOpen, CreatedAt: u.CreatedAt, User: u.ID, Username: u.Username, Reason: n.Reason, Comment: u.Bio,
 			})...)
 		}
+		for _, moderator := range s.policy.Staff(ctx) {
+			ms = append(ms, store.Mutation{Key: schema.SignUpSent(u.ID, moderator), Op: store.Put})
+		}
 	}
 	if n.Language != "" {
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldDefaultLanguage, n.Language))

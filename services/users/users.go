@@ -42,6 +42,8 @@ type Policy interface {
 	// Admit accepts a sign-up request, and reports whether the account needs a moderator's
 	// approval.
 	Admit(ctx context.Context, n social.NewUser) (pending bool, err error)
+	// Staff returns the ids of the accounts to notify of a sign-up.
+	Staff(ctx context.Context) []string
 	// Screen refuses texts that are not allowed.
 	Screen(ctx context.Context, field string, texts ...string) error
 }

@@ -57,6 +57,7 @@ type notificationGroup struct {
 	AccountIDs []string  `json:"sample_account_ids"`
 	StatusID   string    `json:"status_id,omitzero"`
 	Fallback   *fallback `json:"fallback,omitzero"`
+	moderationDetails
 }
 
 // ungrouped is the prefix of the group key of an ungrouped notification. The notification's id
@@ -164,7 +165,8 @@ func (c *call) notificationGroups(items []inboxItem) (all groupedNotifications, 
 		}
 		g := notificationGroup{
 			Key: n.GroupKey, Count: e.Count, Type: n.Type, MostRecent: notificationNumber(e.ID), PageMinID: e.ID, PageMaxID: e.ID, Latest: e.CreatedAt,
-			Fallback: supported.fallback(e),
+			Fallback:          supported.fallback(e),
+			moderationDetails: n.moderationDetails,
 		}
 		for _, u := range e.Actors {
 			a := c.renderAccount(people[u.ID])

@@ -30,6 +30,7 @@ type notification struct {
 	Status    *status   `json:"status,omitzero"`
 	Filtered  bool      `json:"filtered,omitzero"`
 	Fallback  *fallback `json:"fallback,omitzero"`
+	moderationDetails
 }
 
 // fallback is Mastodon's NotificationFallback: HTML that an app shows for a type that it does not support.
@@ -184,13 +185,18 @@ func (c *call) peopleOf(items []inboxItem) (map[string]person, error) {
 			ids = append(ids, u.ID)
 		}
 	}
-	return c.people(ids)
+	people, err := c.people(ids)
+	if err != nil {
+		return nil, err
+	}
+	return people, c.addModerated(people, items)
 }
 
 func (c *call) renderNotification(e inboxItem, people map[string]person) *notification {
 	n := &notification{
 		ID: e.ID, Type: social.NotificationInfo(e.Kind).MastodonType, GroupKey: groupKey(e), CreatedAt: e.CreatedAt,
 		Account: c.renderAccount(people[e.Actors[0].ID]), Status: c.renderStatus(e.Post, people), Filtered: e.Filtered,
+		moderationDetails: c.renderModeration(e, people),
 	}
 	if n.Type == "" || n.Account == nil || e.Post != nil && n.Status == nil {
 		return nil

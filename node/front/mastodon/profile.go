@@ -1,7 +1,6 @@
 package mastodon
 
 import (
-	"cmp"
 	"io"
 
 	"grapevine/services/media"
@@ -41,7 +40,7 @@ type accountSource struct {
 	QuotePolicy         string         `json:"quote_policy"`
 }
 
-// role grants no permissions, since any would make apps offer Mastodon's admin API.
+// role is Mastodon's Role.
 type role struct {
 	accountRole
 	Permissions string `json:"permissions"`
@@ -66,7 +65,7 @@ func (f *Front) ownAccount(c *call) (any, error) {
 	}
 	requests, err := f.Graph.FollowRequests(c.ctx, c.who, u.ID, social.PageRequest{})
 	own := credentialAccount{
-		account: a, Role: role{accountRole: cmp.Or(roles[u.Role], everyone), Permissions: "0", Highlighted: len(a.Roles) > 0},
+		account: a, Role: renderRole(u.Role),
 		Source: accountSource{
 			Fields: rawFields(u), HidesFollows: a.HidesFollows,
 			Note: u.Bio, Privacy: visibilityName(defaults.Visibility), Sensitive: defaults.Sensitive, Language: defaults.Language,

@@ -24,7 +24,7 @@ type pushSubscription struct {
 // alertTypes returns the types that a subscription can ask for. Those that Grapevine lacks are kept, so that an
 // app's settings stay as its user left them.
 func alertTypes() []string {
-	types := []string{"quoted_update", "admin.sign_up", "admin.report", "severed_relationships", "moderation_warning"}
+	types := []string{"quoted_update", "severed_relationships"}
 	for _, kind := range kindsOf(func(string) bool { return true }) {
 		types = append(types, social.NotificationInfo(kind).MastodonType)
 	}
@@ -122,7 +122,7 @@ const maxPushBody = 140
 // to identify the account and to fetch the notification.
 func PushPayload(m push.Message) any {
 	n, actor := m.Notification, m.Notification.Actors[0]
-	body := actor.Bio
+	body := moderationBody(n, actor.Bio)
 	if p := n.Post; p != nil {
 		body = cmp.Or(p.ContentWarning, p.Text)
 	}

@@ -25,15 +25,18 @@ const (
 	refreshTimeout = 250 * time.Millisecond // how long a post waits for newer rules
 )
 
-// Service applies the rules. Its fields are required. It is safe for concurrent use.
+// Service applies the rules. All its fields but HasOlderNode are required. It is safe for concurrent use.
 type Service struct {
 	Rows store.Rows
 	// Current reports whether Invalidate was called for every change of a slot that ctx's session
 	// must see.
 	Current func(ctx context.Context, slot store.Slot) bool
 	Now     func() time.Time
+	// HasOlderNode reports whether a node of the previous release is in the cluster.
+	HasOlderNode func() bool
 
 	last    atomic.Pointer[rules]
+	staff   atomic.Pointer[[]string]
 	changes atomic.Uint64
 	asked   atomic.Int64 // when other nodes were last queried, in Unix nanoseconds
 }
@@ -62,6 +65,7 @@ func (s *Service) Run(ctx context.Context) {
 		if _, err := s.read(ctx); err != nil && s.last.Load() == nil {
 			wait = maxAge
 		}
+		s.Staff(ctx)
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():

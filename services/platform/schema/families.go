@@ -163,6 +163,19 @@ const (
 	FamilyCachedPreview  store.Family = 201
 	FamilyRemovedTrend   store.Family = 202
 
+	// Announcements, and notifications of moderation.
+	FamilyAnnouncement     store.Family = 220
+	FamilyReaction         store.Family = 221
+	FamilyReacted          store.Family = 222
+	FamilyAnnouncementRead store.Family = 223
+	FamilyRole             store.Family = 224
+	FamilyStaff            store.Family = 225
+	FamilySignUpSent       store.Family = 226
+	FamilySignUpReceived   store.Family = 227
+	FamilyReportSent       store.Family = 228
+	FamilyReportReceived   store.Family = 229
+	FamilyWarned           store.Family = 230
+
 	// Backups.
 	FamilyRestored store.Family = 120
 )
@@ -323,6 +336,21 @@ var kinds = [256]Kind{
 	FamilyInvite:    {"invitation", "invite", source, never, nobody, notExported, indexed, 3},
 	FamilyInviteUse: {"invitation uses", "invite/number", source, never, nobody, notExported, plain, 3},
 
+	// Who moderates, and the causes of notifications of moderation.
+	FamilyRole:           {"role", "user/community", from(FamilyUser), withAccount, leader, notExported, plain, 5},
+	FamilyStaff:          {"moderators", "community/user", reverseOf(FamilyRole), withAccount, leader, notExported, plain, 5},
+	FamilySignUpSent:     {"moderators told of the sign-up", "user/moderator", source, withAccount, leader, notExported, private, 5},
+	FamilySignUpReceived: {"sign-ups received", "user/other", reverseOf(FamilySignUpSent), withAccount, leader, notExported, private, 5},
+	FamilyReportSent:     {"moderators told of reports", "user/report/reporter/moderator", source, withAccount, leader, notExported, private, 5},
+	FamilyReportReceived: {"reports received", "user/other/report/reporter", reverseOf(FamilyReportSent), withAccount, leader, notExported, private, 5},
+	FamilyWarned:         {"warnings", "user/action/actor", from(FamilyAction), withAccount, leader, notExported, private, 5},
+
+	// Announcements.
+	FamilyAnnouncement:     {"announcement", "announcement", source, never, leader, notExported, plain, 5},
+	FamilyReaction:         {"reactions", "announcement/emoji/user", source, withAnnouncement, leader, notExported, private, 5},
+	FamilyReacted:          {"reactions given", "user/announcement/emoji", reverseOf(FamilyReaction), withAnnouncement, leader, notExported, private, 5},
+	FamilyAnnouncementRead: {"announcements read", "user/announcement", source, withAccount, leader, notExported, private, 5},
+
 	// Actions of suspended and silenced accounts. The target, and the first part of the reverse
 	// row's key, may be a post.
 	FamilyWithheld:   {"withheld interactions", "user/family/other/target", from(FamilyReach), withAccount, leader, notExported, private, 4},
@@ -429,6 +457,7 @@ const (
 	withUpload
 	withQueue
 	withChannel
+	withAnnouncement
 )
 
 // Handler specifies which owners process a change to a row.

@@ -24,7 +24,7 @@ func TestEveryKindOfRowIsDeclaredInFull(t *testing.T) {
 				t.Errorf("family %d, %s: %s is left open", f, k.Name, v.Type().Field(i).Name)
 			}
 		}
-		if owner, _, _ := strings.Cut(k.Key, "/"); !slices.Contains([]string{"user", "post", "name", "tag", "channel", "file", "block", "group", "address", "state", "action", "community", "invite", "slot", "deadline", "app"}, owner) {
+		if owner, _, _ := strings.Cut(k.Key, "/"); !slices.Contains([]string{"user", "post", "name", "tag", "channel", "file", "block", "group", "address", "state", "action", "community", "invite", "slot", "deadline", "app", "announcement"}, owner) {
 			t.Errorf("family %d, %s: the key %q does not say in whose slot the rows lie", f, k.Name, k.Key)
 		}
 	}
@@ -77,6 +77,7 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 	t.Parallel()
 	user, other := social.NewID(7, at), social.NewID(9, at)
 	block := strings.Repeat("abcd", 16)
+	report := social.Report{ID: "id", User: user, Reporter: "by"}
 	reverses := map[store.Family]bool{}
 	for source, reverse := range map[store.Key]store.Key{
 		schema.Following(user, other):                   schema.Follower(other, user),
@@ -100,6 +101,11 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 		schema.ChannelMember(user, "id", other):         {Slot: 9, Family: schema.FamilyJoined, Sort: other + "/" + user + "/id"},
 		schema.Address(user, "A@b"):                     {Slot: store.Slot(social.NameSlot("a@b")), Family: schema.FamilyAddressee, Sort: schema.AddressID("a@b") + "/" + user},
 		schema.Piece(user, 1<<20, block):                {Slot: 0xabcd, Family: schema.FamilyBlockUse, Sort: block + "/" + user + "/0000000000100000"},
+
+		schema.Role(user):                 {Family: schema.FamilyStaff, Sort: social.Operators + "/" + user},
+		schema.SignUpSent(user, other):    {Slot: 9, Family: schema.FamilySignUpReceived, Sort: other + "/" + user},
+		schema.Reaction(user, "x", other): {Slot: 9, Family: schema.FamilyReacted, Sort: other + "/" + user + "/x"},
+		schema.ReportSent(report, other):  {Slot: 9, Family: schema.FamilyReportReceived, Sort: other + "/" + user + "/id/by"},
 	} {
 		reverses[reverse.Family] = true
 		for _, k := range []store.Key{source, reverse} {

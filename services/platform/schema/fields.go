@@ -240,6 +240,15 @@ const (
 // their copies.
 const FieldEvidence uint8 = 1
 
+// The fields with which moderators change a report.
+const (
+	FieldAssignee     uint8 = 62
+	FieldReportReason uint8 = 63
+)
+
+// FieldAnnouncement holds the Document of an announcement.
+const FieldAnnouncement uint8 = 1
+
 // The fields of a job row.
 const (
 	FieldJobStatus uint8 = 1 // a single register, so that a state is never combined with the time of another
@@ -321,7 +330,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldFocus: "focal point", FieldThumbnail: "thumbnail", FieldPlayback: "playback",
 	},
 	FamilyEmoji:    {FieldEmojiCategory: "category", FieldEmojiHidden: "hidden"},
-	FamilyReport:   {FieldEvidence: "evidence"},
+	FamilyReport:   {FieldEvidence: "evidence", FieldAssignee: "assignee", FieldReportReason: "reason"},
 	FamilyBucket:   {FieldBucketPolicy: "policy", FieldBucketCORS: "CORS", FieldBucketTags: "tags", FieldBucketPublic: "public", FieldBucketNoACLs: "no ACLs"},
 	FamilyObject:   {FieldObjectTags: "tags", FieldObjectPublic: "public", FieldObjectPartSums: "checksums of the parts"},
 	FamilyUpload:   {FieldObjectPublic: "public"},
@@ -329,6 +338,8 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyJob:      {FieldJobStatus: "status", FieldResult: "result", FieldJobErrors: "errors", FieldJobOrigin: "origin"},
 	FamilyJobPlace: {FieldUntil: "leased until"},
 	FamilySchedule: {FieldPlanned: "planned up to"},
+
+	FamilyAnnouncement: {FieldAnnouncement: "content"},
 }
 
 // FieldName returns the name of a field as shown to operators, or "" if the kind of row has no such

@@ -36,6 +36,7 @@ func Cached(f store.Family) bool {
 	case FamilyUser, FamilyCredential, FamilyRevoked, FamilyGrant, FamilyName, FamilyFeaturedTag,
 		FamilyFollowing, FamilyFollower, FamilyApplied, FamilyApplicant, FamilyAgreed, FamilyAsked, FamilyBlock, FamilyBlockedBy, FamilyMute,
 		FamilySubscribed, FamilyPosted, FamilyHiddenReposts, FamilyFollowedLanguages, FamilyFeaturedAccount, FamilyAccountNote, FamilyDismissedSuggestion,
+		FamilySignUpReceived, FamilyReportReceived, FamilyWarned,
 		FamilyPost, FamilyAuthorPost, FamilyHome, FamilyHomeState, FamilyMerged, FamilyTagged, FamilyFollowedTag, FamilyMentioned, FamilyPinned,
 		FamilyNotificationPolicy, FamilyAcceptedSender,
 		FamilyLiked, FamilyLike, FamilyReposted, FamilyRepost, FamilyBookmarked, FamilyReply, FamilyUncounted, FamilyDiscounted, FamilyVote,
@@ -103,7 +104,7 @@ func (k Kind) IsImported() bool { return k.Takeout == imported }
 
 // parent returns the family of the parent that rows are deleted with, or 0 if there is none.
 func (e Lifetime) parent() store.Family {
-	return [...]store.Family{withAccount: FamilyUser, withPost: FamilyPost, withList: FamilyList, withWebhook: FamilyWebhook, withFile: FamilyFile, withBucket: FamilyBucket, withUpload: FamilyUpload, withQueue: FamilyQueue, withChannel: FamilyChannel}[e]
+	return [...]store.Family{withAccount: FamilyUser, withPost: FamilyPost, withList: FamilyList, withWebhook: FamilyWebhook, withFile: FamilyFile, withBucket: FamilyBucket, withUpload: FamilyUpload, withQueue: FamilyQueue, withChannel: FamilyChannel, withAnnouncement: FamilyAnnouncement}[e]
 }
 
 // DeletedWith reports whether rows are deleted with a parent: an account (FamilyUser), post, list,

@@ -29,6 +29,21 @@ func OpenReportsInSlot(id, after string, limit int) store.Range {
 	return r
 }
 
+// DecodeReport reads the row of a report, with the changes that moderators have made to it.
+func DecodeReport(row crdt.Row) (social.Report, error) {
+	r, err := DecodeDocument[social.Report](row)
+	if f, ok := row.Field(FieldAssignee); ok {
+		r.Assignee = string(f.Value)
+	}
+	if reason := TextOf(row, FieldReportReason); reason != "" {
+		if category, _ := social.CategoryOf(r.Reason); category == "" { // keep the reporter's own words
+			r.Comment = strings.TrimSpace(r.Reason + "\n\n" + r.Comment)
+		}
+		r.Reason = reason
+	}
+	return r, err
+}
+
 // Evidence reads FieldEvidence.
 func Evidence(report crdt.Row) (copies map[string]string, err error) {
 	if f, ok := report.Field(FieldEvidence); ok {
@@ -134,12 +149,19 @@ func RecoveryCode(user, code string) store.Key {
 // first, and how many partitions answered. first is their key prefix, without the id. hidden, which
 // may be nil, selects documents to leave out.
 func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, pageReq social.PageRequest, hidden func(T) bool) (social.Page[T], store.Coverage, error) {
+	page, coverage, err := Index(ctx, rows, first, pageReq, func(e store.Entry) (T, error) { return DecodeDocument[T](e.Row) }, hidden)
+	page.Prev = ""
+	return page, coverage, err
+}
+
+// Index is Documents for rows that decode reads, with the cursors of a Timeline.
+func Index[T any](ctx context.Context, rows store.Rows, first store.Key, pageReq social.PageRequest, decode func(store.Entry) (T, error), hidden func(T) bool) (social.Page[T], store.Coverage, error) {
 	var least store.Coverage
 	var entries []store.Entry
-	page, err := List[T]{
-		Scan: func(ctx context.Context, after string, limit int) (ids []string, err error) {
+	page, err := Timeline[T]{
+		Scan: func(ctx context.Context, after string, older bool, limit int) (ids []string, err error) {
 			var coverage store.Coverage
-			entries, coverage, err = rows.ScanIndex(ctx, store.IndexRange{Family: first.Family, After: first.Sort + cmp.Or(after, maxID), Reverse: true, Limit: limit})
+			entries, coverage, err = rows.ScanIndex(ctx, store.IndexRange{Family: first.Family, After: first.Sort + cmp.Or(after, maxID), Reverse: older, Limit: limit})
 			if err != nil {
 				return nil, fmt.Errorf("list rows of the kind %q: %w", KindOf(first.Family).Name, err)
 			}
@@ -156,7 +178,7 @@ func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, pag
 		Load: func(_ context.Context, ids []string) (items []T, err error) {
 			items = make([]T, len(ids))
 			for i := range ids {
-				if items[i], err = DecodeDocument[T](entries[i].Row); err != nil {
+				if items[i], err = decode(entries[i]); err != nil {
 					return nil, err
 				}
 			}

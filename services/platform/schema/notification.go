@@ -113,6 +113,7 @@ type StoredNotification struct {
 	Actor   string
 	Post    string // the post that is shown; empty for follows and friendships
 	Answers string // for a reply or a quote: the user's post that it refers to
+	Record  string // for SubjectRecord: the part of the key of its cause between the user and the actor
 }
 
 type notificationRecord struct {
@@ -139,6 +140,10 @@ var causeFamilies = map[social.NotificationKind]store.Family{
 	social.NotifyPoll:          FamilyPollEnded,
 	social.NotifyEdit:          FamilyEdited,
 	social.NotifyNewPost:       FamilyPosted,
+
+	social.NotifySignUp:  FamilySignUpReceived,
+	social.NotifyReport:  FamilyReportReceived,
+	social.NotifyWarning: FamilyWarned,
 }
 
 // notificationCauses is the Origin of notifications.
@@ -161,6 +166,8 @@ func NotificationOf(k store.Key, cause Cause) StoredNotification {
 			return StoredNotification{Kind: kind, Actor: cause.By, Post: second}
 		case social.SubjectResponse:
 			return StoredNotification{Kind: kind, Actor: cause.By, Post: second, Answers: first}
+		case social.SubjectRecord:
+			return StoredNotification{Kind: kind, Actor: Last(k), Record: strings.TrimSuffix(second, separator+Last(k))}
 		}
 	}
 	return StoredNotification{}
@@ -170,7 +177,7 @@ func NotificationOf(k store.Key, cause Cause) StoredNotification {
 // so that a notification derived twice is stored once.
 func (t StoredNotification) ID(user string, at hlc.Timestamp) string {
 	n, _ := social.SlotOf(user)
-	return social.DerivedID(n, at.Time(), string(t.Kind), t.Post, t.Actor)
+	return social.DerivedID(n, at.Time(), string(t.Kind), t.Post+t.Record, t.Actor)
 }
 
 // Cause returns the key of the reverse index row in the user's slot from which the notification
@@ -186,6 +193,8 @@ func (t StoredNotification) Cause(user string) store.Key {
 		return pair(family, user, t.Post)
 	case social.SubjectResponse:
 		return pair(family, t.Answers, t.Post)
+	case social.SubjectRecord:
+		return pair(family, user, t.Record+separator+t.Actor)
 	}
 	return store.Key{}
 }
@@ -207,7 +216,7 @@ func PutNotification(user, id string, t StoredNotification) store.Mutation {
 
 // EncodeNotification returns the value of a notification row.
 func EncodeNotification(t StoredNotification) []byte {
-	return encode(notificationRecord{Version: notificationVersion, Kind: social.NotificationInfo(t.Kind).Code, Actor: t.Actor, Post: t.Post, Answers: t.Answers})
+	return encode(notificationRecord{Version: notificationVersion, Kind: social.NotificationInfo(t.Kind).Code, Actor: t.Actor, Post: t.Post + t.Record, Answers: t.Answers})
 }
 
 // DecodeNotification reads a notification row. An unknown code is no error: the Kind is then empty, and the
@@ -222,6 +231,9 @@ func DecodeNotification(row crdt.Row) (StoredNotification, error) {
 		return StoredNotification{}, fmt.Errorf("notification: %w", err)
 	}
 	kind := fromLegacyKind(social.NotificationKindOf(rec.Kind), row)
+	if social.NotificationInfo(kind).Subject == social.SubjectRecord {
+		return StoredNotification{Kind: kind, Actor: rec.Actor, Record: rec.Post}, nil
+	}
 	return StoredNotification{Kind: kind, Actor: rec.Actor, Post: rec.Post, Answers: rec.Answers}, nil
 }
 

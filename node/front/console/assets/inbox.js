@@ -25,6 +25,9 @@ export const kinds = {
   follow_request: ['user', 'requested to follow you', 'Follow requests'],
   friend_request: ['user', 'sent you a friend request', 'Friend requests'],
   friend_accept: ['user', 'accepted your friend request', 'New friends'],
+  sign_up: ['user', 'signed up', 'Sign-ups, in apps'],
+  report: ['shield', 'filed a report', 'Reports, in apps'],
+  warning: ['shield', 'got a warning', 'Warnings from moderators, in apps'],
 };
 const kindOf = (n) => (n.post?.visibility === 'direct' && ['mention', 'reply'].includes(n.kind) ? 'direct' : n.kind);
 

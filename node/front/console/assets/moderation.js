@@ -2,6 +2,7 @@
 
 import { again, ago, area, ask, button, choice, copyButton, editor, el, empty, form, input, many, say, secret, submit, tabs, values } from './dom.js';
 import { call, get, meet, newKey, part, post, put, send, viewer, whoIs } from './api.js';
+import { manageAnnouncements } from './announcements.js';
 import { counters } from './badges.js';
 import { loadCommunity } from './community.js';
 import { emojiPage } from './emoji-admin.js';
@@ -11,7 +12,7 @@ import { moderateTrends } from './trends.js';
 import { roles, standings } from './users.js';
 
 const base = '/v1/moderation';
-const labels = { warn: 'Warn', remove: 'Remove post', mark_sensitive: 'Mark as sensitive', silence: 'Silence', suspend: 'Suspend', restore: 'Restore', delete: 'Delete account', approve: 'Approve', dismiss: 'Dismiss' };
+const labels = { warn: 'Warn', remove: 'Remove post', mark_sensitive: 'Mark as sensitive', silence: 'Silence', suspend: 'Suspend', restore: 'Restore', delete: 'Delete account', approve: 'Approve', dismiss: 'Dismiss', reopen: 'Reopen' };
 const effects = {
   silence: 'Only followers will see this account’s posts.', suspend: 'The account is logged out, and its profile and posts are hidden until you restore it.',
   remove: 'This cannot be undone.', delete: 'This cannot be undone.',
@@ -19,7 +20,7 @@ const effects = {
 
 // actions returns buttons that ask for a reason, and then act on {user}, {post} or {report}. renamed overrides labels.
 const actions = (on, names, renamed) => el('div', { class: 'row answers' }, names.map((action) => {
-  const title = renamed?.[action] ?? labels[action], required = !['restore', 'approve', 'dismiss'].includes(action);
+  const title = renamed?.[action] ?? labels[action], required = !['restore', 'approve', 'dismiss', 'reopen'].includes(action);
   return button(title, () => {
     const key = newKey();
     ask({ title, about: on }, async (why) => {
@@ -39,6 +40,8 @@ const logged = {
   dismiss: 'dismissed a report about', role: 'changed the role of', reset: 'created a password reset link for', settings: 'changed the registration settings', community: 'edited the community’s details',
   add_filter: 'added a filter', remove_filter: 'removed a filter', remove_trend: 'removed a trend', restore_trend: 'restored a trend', invite: 'created an invite', end_invite: 'revoked an invite',
   set_emoji: 'added or changed an emoji', remove_emoji: 'removed an emoji',
+  assign: 'took on a report about', unassign: 'gave up a report about', reopen: 'reopened a report about', classify: 'changed the reason of a report about',
+  announce: 'made an announcement', change_announcement: 'edited an announcement', remove_announcement: 'removed an announcement',
 };
 const deed = (a) => [a.moderator_name ? `@${a.moderator_name}` : 'The operator', ' ', el('strong', {}, logged[a.action] ?? a.action), ' ', a.user && account(a.user, a.username), ' ', el('span', { class: 'dim' }, ago(a.created_at)), words(a.reason)];
 
@@ -79,17 +82,17 @@ const kinds = {
 
 function report(r) {
   const [title, reason, comment, names, renamed] = kinds[r.kind];
-  return [el('span', { class: 'pill' }, title), ' ', account(r.user, r.username), ' ', el('span', { class: 'dim' }, r.reporter && `reported by @${whoIs(r.reporter).username} · `, ago(r.created_at)),
+  return [el('span', { class: 'pill' }, title), ' ', account(r.user, r.username), ' ', el('span', { class: 'dim' }, r.reporter && `reported by @${whoIs(r.reporter).username} · `, r.assignee && `assigned to @${whoIs(r.assignee).username} · `, ago(r.created_at)),
     words(r.reason, 'p', reason), words(r.comment, 'p', comment), words(r.text, 'blockquote'), attachments(r.media),
     r.post && el('p', {}, el('a', { href: `#/moderation/post/${part(r.post)}` }, 'View post')),
-    r.outcome ? el('div', {}, deed(r.outcome)) : actions({ report: r.id }, r.kind === 'report' && r.post ? ['remove', 'mark_sensitive', ...names] : names, renamed)];
+    r.outcome ? el('div', {}, deed(r.outcome), r.kind === 'report' && actions({ report: r.id }, ['reopen'])) : actions({ report: r.id }, r.kind === 'report' && r.post ? ['remove', 'mark_sensitive', ...names] : names, renamed)];
 }
 
 function listed(path, nothing, draw) {
   const list = el('ul', { class: 'plain feed' });
   const { foot } = endless(`${base}/${path}`, list, nothing, async (items, _, { shards }) => {
     if (shards?.answered < shards?.asked) say('Some servers did not respond, so this list may be incomplete', true);
-    await meet(items.map((item) => item.reporter));
+    await meet(items.flatMap((item) => [item.reporter, item.assignee]));
     list.append(...items.map((item) => el('li', { class: 'item' }, draw(item))));
   });
   return el('section', {}, list, foot);
@@ -132,6 +135,7 @@ const pages = {
     imageField('Cover image', 'picture', '/v1/community/picture', () => c.picture?.preview_url, async () => { c = await loadCommunity(); }));
   },
   emoji: () => (isAdmin() ? emojiPage() : empty('Only admins can manage custom emoji.')),
+  announcements: () => (isAdmin() ? manageAnnouncements() : empty('Only admins can make announcements.')),
   async user(ref) {
     const find = form({ class: 'card', 'aria-label': 'Find an account' }, (f) => { location.hash = `#/moderation/user/@${part(values(f).user.replace('@', ''))}`; }, input('Username', 'user'), submit('Find account'));
     if (!ref) return find;
@@ -154,6 +158,6 @@ const pages = {
 };
 
 export async function moderation(page = 'open', id) {
-  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Accounts', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(isAdmin() && { community: 'Community', emoji: 'Emoji' }), log: 'Audit log' };
+  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Accounts', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(isAdmin() && { community: 'Community', emoji: 'Emoji', announcements: 'Announcements' }), log: 'Audit log' };
   return el('div', { class: 'moderation' }, el('h1', {}, 'Moderation'), tabs('Moderation', Object.entries(titles).map(([name, label]) => [`#/moderation/${name}`, label]), `#/moderation/${page}`), await pages[page](id));
 }

@@ -81,7 +81,7 @@ function password(path) {
 const from = { all: 'From everyone', following: 'From people I follow', off: 'Off' };
 
 function notifications(preferences) {
-  return section('Notifications', Object.entries(kinds).filter(([, [, , label]]) => label).map(([kind, [, , label]]) => {
+  return section('Notifications', Object.entries(kinds).filter(([kind, [, , label]]) => label && (viewer().role || !['sign_up', 'report'].includes(kind))).map(([kind, [, , label]]) => {
     const select = el('select', { id: `about-${kind}` }, Object.entries(from).map(([v, l]) => el('option', { value: v, selected: v === (preferences[kind] ?? 'all') }, l)));
     select.addEventListener('change', () => call('PATCH', '/v1/notifications/preferences', { [kind]: select.value }).then(() => say('Changes saved'), (error) => say(error.message, true)));
     return el('div', { class: 'row setting' }, el('label', { class: 'grow', for: select.id }, label), select);

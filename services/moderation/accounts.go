@@ -1,0 +1,102 @@
+package moderation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Account is an account as moderators see it. They do not see its email address or its logins.
+type Account struct {
+	social.User
+	Silenced bool   // also while it is suspended
+	Request  string // the reason for joining, if its sign-up needed approval
+}
+
+// AccountQuery selects accounts. The zero value selects all.
+type AccountQuery struct {
+	Active, Pending, Silenced, Suspended bool          // Active means neither pending nor suspended
+	Roles                                []social.Role // if not nil, only accounts with one of these
+	Username, DisplayName                string        // how the names begin, ignoring case
+	Nobody                               bool          // selects no account
+}
+
+func (q AccountQuery) matches(a Account) bool {
+	return (!q.Active || !a.Standing.Hidden()) && (!q.Silenced || a.Silenced) &&
+		(!q.Pending || a.Standing == social.Pending) && (!q.Suspended || a.Standing == social.Suspended) &&
+		(q.Roles == nil || slices.ContainsFunc(q.Roles, func(r social.Role) bool { return r.Rank() == a.Role.Rank() })) &&
+		strings.HasPrefix(a.Username, text.Username(q.Username)) && strings.HasPrefix(strings.ToLower(a.DisplayName), strings.ToLower(q.DisplayName))
+}
+
+func decodeAccount(id string, row crdt.Row) (Account, error) {
+	u, err := schema.DecodeUser(id, row)
+	return Account{User: u, Silenced: schema.IsSet(row, schema.FieldSilenced)}, err
+}
+
+// Accounts lists accounts, newest first, including hidden ones.
+func (s *Service) Accounts(ctx context.Context, who social.Identity, q AccountQuery, pageReq social.PageRequest) (social.Page[Account], error) {
+	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil || q.Nobody {
+		return social.Page[Account]{}, err
+	}
+	page, _, err := schema.Index(ctx, s.Rows, schema.User(""), pageReq,
+		func(e store.Entry) (Account, error) { return decodeAccount(e.Key.Sort, e.Row) }, func(a Account) bool { return !q.matches(a) })
+	if err != nil {
+		return page, err
+	}
+	return page, s.addRequests(ctx, page.Items)
+}
+
+// AccountsOf returns the accounts with some ids, including hidden ones. It omits those that do not exist.
+func (s *Service) AccountsOf(ctx context.Context, who social.Identity, ids ...string) (found []Account, _ error) {
+	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
+		return nil, err
+	}
+	var keys []store.Key
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
+		if _, ok := social.SlotOf(id); ok {
+			keys = append(keys, schema.User(id))
+		}
+	}
+	rows, err := schema.GetConfirmed(ctx, s.Rows, keys...)
+	if err != nil {
+		return nil, fmt.Errorf("read %d accounts: %w", len(keys), err)
+	}
+	for i, row := range rows {
+		if !row.Exists() {
+			continue
+		}
+		a, err := decodeAccount(keys[i].Sort, row)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, a)
+	}
+	return found, s.addRequests(ctx, found)
+}
+
+// addRequests sets Request from the reports of sign-ups, which have the ids of their accounts.
+func (s *Service) addRequests(ctx context.Context, accounts []Account) error {
+	keys := make([]store.Key, len(accounts))
+	for i, a := range accounts {
+		if keys[i] = schema.Report(social.ReportResolved, a.ID); a.Standing == social.Pending {
+			keys[i] = schema.Report(social.ReportOpen, a.ID)
+		}
+	}
+	rows, err := s.Rows.GetMany(ctx, keys)
+	if err != nil {
+		return fmt.Errorf("read %d sign-ups: %w", len(keys), err)
+	}
+	for i, row := range rows {
+		if r, err := schema.DecodeReport(row); err == nil {
+			accounts[i].Request = r.Reason
+		}
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+package moderation
+
+import (
+	"context"
+	"strconv"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// ComplaintQuery selects users' reports in a state. Reporter and User are ids, and empty for any.
+type ComplaintQuery struct{ State, Reporter, User string }
+
+// Complaints is Reports for users' reports alone, with the cursors of a schema.Timeline.
+func (s *Service) Complaints(ctx context.Context, who social.Identity, q ComplaintQuery, pageReq social.PageRequest) (social.Page[social.Report], error) {
+	page, _, err := s.reports(ctx, who, q.State, pageReq, func(r social.Report) bool {
+		return r.Kind == social.ReportComplaint && (q.Reporter == "" || q.Reporter == r.Reporter) && (q.User == "" || q.User == r.User)
+	})
+	return page, err
+}
+
+// Complaint returns a user's report. It fails with NotFound for one about the requesting user.
+func (s *Service) Complaint(ctx context.Context, who social.Identity, id string) (social.Report, error) {
+	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
+		return social.Report{}, err
+	}
+	r, err := s.report(ctx, who, id)
+	if err == nil && r.Kind != social.ReportComplaint {
+		return social.Report{}, missing(schema.Report(social.ReportOpen, id))
+	}
+	return r, err
+}
+
+// CheckRules fails with Invalid unless the community has rules with these numbers, counted from 1.
+func (s *Service) CheckRules(ctx context.Context, numbers []string) error {
+	if len(numbers) == 0 {
+		return nil
+	}
+	c, err := s.Community(ctx)
+	if err != nil {
+		return err
+	}
+	for _, number := range numbers {
+		if n, _ := strconv.Atoi(number); n < 1 || n > len(c.Rules) || strconv.Itoa(n) != number {
+			return social.InvalidField("broken_rules", "the community has no rule %.10q; use the ids of its rules", number)
+		}
+	}
+	return nil
+}
+
+// maxReason is the maximum length of a report's reason in characters.
+const maxReason = 500
+
+// changeReport returns the mutations of an action that concerns only a report.
+func (s *Service) changeReport(a social.Action, r social.Report) ([]store.Mutation, error) {
+	open := schema.Report(social.ReportOpen, r.ID)
+	switch {
+	case r.Kind != social.ReportComplaint:
+		return nil, social.InvalidField("report", "must be a user's report for %s", a.Action)
+	case s.Policy.Upgrading(): // the previous release would show the log entry to a moderator whom the report is about
+		return nil, social.ErrUpgrading
+	case a.Action == social.ActReopen && r.State == social.ReportOpen:
+		return nil, nil
+	case a.Action == social.ActReopen:
+		r.State, r.Outcome = social.ReportOpen, nil
+		return []store.Mutation{
+			{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Remove}, {Key: open, Op: store.Put, Value: schema.Document(r)},
+		}, nil
+	}
+	field := schema.Text(schema.FieldAssignee, "")
+	switch {
+	case a.Action == social.ActAssign:
+		field = schema.Text(schema.FieldAssignee, a.Moderator)
+	case a.Action == social.ActUnassign:
+	case !text.Visible(a.Reason) || len([]rune(a.Reason)) > maxReason:
+		return nil, social.InvalidField("reason", "must have 1 to %d characters", maxReason)
+	default:
+		field = schema.Text(schema.FieldReportReason, a.Reason)
+	}
+	return []store.Mutation{schema.Set(schema.Report(r.State, r.ID), field)}, nil
+}

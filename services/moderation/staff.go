@@ -1,0 +1,53 @@
+package moderation
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// A notification of moderation is caused by a row that is written with the report or the action, so
+// neither exists without the other.
+
+// listTimeout is how long SetRole waits for the owners of the list of staff.
+const listTimeout = 3 * time.Second
+
+// listStaff adds an account to the list of staff at once, so that it is notified of the next report.
+// Otherwise fan-out does so a little later.
+func (s *Service) listStaff(ctx context.Context, user string) {
+	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, &store.Request{Durability: store.All}), listTimeout)
+	defer cancel()
+	_, listed, _ := schema.Pair(schema.Role(user))
+	_, _ = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: listed, Op: store.Put}}})
+}
+
+// notifyStaff returns the mutations that notify the staff of a new report. As in Mastodon, there are none
+// while another complaint about the account is open.
+func (s *Service) notifyStaff(ctx context.Context, r social.Report) (ms []store.Mutation, _ error) {
+	if r.Kind != social.ReportComplaint {
+		return nil, nil
+	}
+	other, err := s.complaint(ctx, social.Identity{}, r.User, func(c complaint) bool { return c.User == r.User })
+	if err != nil || other.ID != "" {
+		return nil, err
+	}
+	for _, id := range s.Policy.Staff(ctx) {
+		if id != r.User && id != r.Reporter {
+			ms = append(ms, store.Mutation{Key: schema.ReportSent(r, id), Op: store.Put})
+		}
+	}
+	return ms, nil
+}
+
+// notifyUser returns the mutations that add a warning to the notifications of an action's account.
+func (s *Service) notifyUser(a social.Action) []store.Mutation {
+	warnings := []social.Act{social.ActWarn, social.ActRemove, social.ActMarkSensitive, social.ActSilence, social.ActSuspend}
+	if !slices.Contains(warnings, a.Action) || s.Policy.Upgrading() {
+		return nil
+	}
+	return []store.Mutation{{Key: schema.Warned(a), Op: store.Put}}
+}

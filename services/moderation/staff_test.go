@@ -1,0 +1,62 @@
+package moderation_test
+
+import (
+	"testing"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// told returns the accounts that the rows of a family notify.
+func (w *world) told(f store.Family) (ids []string) {
+	for _, k := range w.rows.Keys(f) {
+		ids = append(ids, schema.Last(k))
+	}
+	return ids
+}
+
+func TestStaffAreToldOfTheFirstOpenComplaintUnlessItIsAboutThem(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.report(w.bob, social.NewReport{User: "@mia", Reason: "unfair"})
+		w.report(w.eve, social.NewReport{User: "@mia", Reason: "rude"})
+		w.wantText("["+w.ada.User+"]", w.told(schema.FamilyReportSent))
+	})
+}
+
+func TestNothingThatThePreviousReleaseMishandlesIsWrittenDuringAnUpgrade(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.Policy.HasOlderNode = func() bool { return true }
+		w.signUp("dan")
+		r := w.report(w.bob, social.NewReport{User: "@eve", Reason: "rude"})
+		w.fails(social.Unavailable)(w.act(w.mia, social.NewAction{Action: social.ActAssign, Report: r.ID}))
+		mustGet(w.act(w.mia, social.NewAction{Action: social.ActWarn, Report: r.ID}))
+		w.wantText("[] [] []", w.told(schema.FamilySignUpSent), w.told(schema.FamilyReportSent), w.told(schema.FamilyWarned))
+	})
+}
+
+func TestModeratorsOfAnEarlierReleaseAreListed(t *testing.T) {
+	inWorld(t, func(w *world) {
+		mustGet(w.SetRole(w.ctx, operator, "@ada", social.RoleMember))
+		mustGet(w.rows.Write(w.ctx, store.Write{Mutations: []store.Mutation{{Key: schema.Role(w.mia.User), Op: store.Remove}}}))
+		w.ListStaff(w.ctx)
+		if got := w.rows.Keys(schema.FamilyRole); len(got) != 1 || got[0] != schema.Role(w.mia.User) {
+			w.t.Errorf("the list has %v", got)
+		}
+	})
+}
+
+func TestWorkOnAReportIsHiddenFromTheModeratorWhomItIsAbout(t *testing.T) {
+	inWorld(t, func(w *world) {
+		r := w.report(w.bob, social.NewReport{User: "@mia", Reason: "unfair"})
+		before := len(w.log(w.mia))
+		for _, act := range []social.Act{social.ActAssign, social.ActClassify, social.ActDismiss, social.ActReopen} {
+			a := mustGet(w.act(w.ada, social.NewAction{Action: act, Report: r.ID}))
+			w.fails(social.NotFound)(w.Appeal(w.ctx, w.mia, a.ID, "why?"))
+		}
+		w.fails(social.NotFound)(w.Complaint(w.ctx, w.mia, r.ID))
+		w.wantText("0 0", len(w.log(w.mia))-before, len(mustGet(w.Users.Notices(w.ctx, w.mia))))
+		r = w.newest()
+		w.wantText("the rules unfair "+w.ada.User, r.Reason, r.Comment, r.Assignee)
+	})
+}

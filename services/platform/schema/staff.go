@@ -1,0 +1,34 @@
+package schema
+
+import (
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// maxStaff is the maximum number of moderators and admins who are notified of sign-ups and reports.
+const maxStaff = 200
+
+// Role is the key that records that an account is a moderator or an admin. Its reverse index rows
+// list them all. Only FieldRole grants anything.
+func Role(user string) store.Key { return pair(FamilyRole, user, social.Operators) }
+
+// Staff selects the reverse index rows of Role.
+func Staff() store.Range { return Of(FamilyStaff, social.Operators, "", false, maxStaff) }
+
+// SignUpSent is the key that notifies a moderator of a sign-up. It is written with the account.
+func SignUpSent(user, moderator string) store.Key { return pair(FamilySignUpSent, user, moderator) }
+
+// ReportSent is the key that notifies a moderator of a complaint. It is written with the report.
+func ReportSent(r social.Report, moderator string) store.Key {
+	return pair(FamilyReportSent, r.User, r.ID+separator+r.Reporter+separator+moderator)
+}
+
+// Warned is the key that notifies an account of an action. The account is also the notification's
+// actor, since the moderator is not named.
+func Warned(a social.Action) store.Key { return pair(FamilyWarned, a.User, a.ID+separator+a.User) }
+
+// RecordID returns the id of the report or action that a notification is about, or "".
+func (t StoredNotification) RecordID() string { return Last(store.Key{Sort: t.Record}) }
+
+// Reported returns the id of the account that a notification of a report is about.
+func (t StoredNotification) Reported() string { return First(store.Key{Sort: t.Record}) }
