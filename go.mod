@@ -14,6 +14,7 @@ require (
 	github.com/danielgtaylor/huma/v2 v2.37.2 // validation and the OpenAPI document, from one declaration
 	github.com/dgraph-io/badger/v4 v4.9.6 // the disk engine
 	github.com/dgraph-io/ristretto/v2 v2.2.0 // the memory-mapped files that Badger opens tables from
+	github.com/forPelevin/gomoji v1.4.1 // the list of Unicode emoji, for reactions
 	github.com/fxamacker/cbor/v2 v2.10.0 // deterministic encoding of records and rare messages
 	github.com/gabriel-vasile/mimetype v1.4.13 // detects the type of an upload from its content
 	github.com/gen2brain/avif v0.4.4 // decodes AVIF without cgo

@@ -27,6 +27,7 @@ import (
 	"grapevine/node/outbound/mail"
 	"grapevine/node/routing"
 	"grapevine/p2p"
+	"grapevine/services/announcements"
 	"grapevine/services/bulk"
 	"grapevine/services/changes"
 	"grapevine/services/conversations"
@@ -130,7 +131,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err := n.openCache(metrics); err != nil {
 		return err
 	}
-	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now}
+	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, HasOlderNode: n.hasOlderNode}
 	n.onChange(rules.Invalidate)
 	broker := n.startJobs(metrics)
 	var accounts *users.Service // it sends mail, and also builds the password reset messages
@@ -177,6 +178,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
 	n.makeEmoji(uploads, moderators)
+	n.parts.add("the list of staff after an upgrade", n.onceServing(moderators.ListStaff))
+	news := &announcements.Service{Rows: n.store, Admins: moderators, Users: accounts, Now: n.deps.Now}
+	n.parts.add("the events of announcements", until(news.Run))
 	scheduler := n.startOwnJobs(broker, postService, archives, moderators)
 	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, postService}, previewService.Kind())
 	if err != nil {
@@ -216,6 +220,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Notifications: inbox,
 		Filters:       filterService,
 		Conversations: conversationService,
+		Announcements: news,
 		Live:          n.startLive(metrics, postService, inbox, timelines),
 		Changes:       feed,
 		Webhooks:      hooks,
@@ -246,9 +251,10 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	apps := mastodon.New(mastodon.Config{
 		Gateway: gw, PublicURL: n.cfg.PublicURL, PostLimit: publisher.Limit, Now: n.deps.Now,
-		OAuth: grants,
-		Emoji: n.emoji,
-		Users: accounts, Graph: relations, Posts: postService, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: listService,
+		OAuth:         grants,
+		Emoji:         n.emoji,
+		Announcements: news,
+		Users:         accounts, Graph: relations, Posts: postService, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: listService,
 		Notifications: inbox, Search: searchService, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: scheduler,
 		Filters: filterService, Conversations: conversationService, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
 		Cache: n.cache,

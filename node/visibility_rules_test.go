@@ -107,6 +107,9 @@ var rules = map[string]rule{
 	"give-reset-code": {user: "deleted"}, "set-role": {user: "deleted", body: `{"role":"admin"}`}, "get-settings": {}, "change-settings": {body: "{}"},
 	"list-filters": {}, "add-filter": {body: `{"phrase":" ","action":"hold"}`}, "remove-filter": {id: "list-ada"}, "list-invites": {}, "invite": {body: "{}"}, "end-invite": {},
 
+	"list-announcements": {}, "dismiss-announcement": {id: "hidden"}, "add-reaction": {id: "hidden"}, "remove-reaction": {id: "hidden"}, "list-all-announcements": {},
+	"create-announcement": {body: `{"text":" "}`}, "replace-announcement": {id: "hidden", body: `{"text":"x"}`}, "remove-announcement": {id: "hidden"},
+
 	"list-content-filters": {}, "create-content-filter": {body: `{"title":" ","contexts":["home"]}`}, "get-content-filter": {id: "list-ada"},
 	"update-content-filter": {id: "list-ada", body: "{}"}, "delete-content-filter": {id: "list-ada"}, "mute-post": {id: "hidden"}, "unmute-post": {id: "hidden"},
 	"get-markers": {}, "set-marker": {id: "hidden", body: `{"last_read_id":"{id}"}`}, "dismiss-notification": {id: "hidden"}, "clear-notifications": {queries: []string{"?group_key=none"}},

@@ -54,6 +54,7 @@ type grammar struct {
 	Community  communityVerbs   `cmd:"" help:"Decide who may sign up and which words are kept out, and invite people."`
 	Trends     trendVerbs       `cmd:"" help:"Remove a post, link or hashtag from the trends, or put it back."`
 	Emoji      emojiVerbs       `cmd:"" help:"List, add or remove custom emoji."`
+	Announce   announceVerbs    `cmd:"" name:"announcements" help:"Publish, change or remove announcements to all members."`
 	LogIns     logInVerbs       `cmd:"" name:"logins" help:"List or revoke an account's logins."`
 	Keys       keyVerbs         `cmd:"" help:"List, create or revoke an account's S3 access keys."`
 	Jobs       jobVerbs         `cmd:"" help:"List and manage an account's queues and jobs."`

@@ -335,6 +335,14 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			u, err := c.SetHeader(ctx, "@alice", strings.NewReader("f"))
 			return got(err, u.Bio == "header f")
 		},
+		"announcements": func() error {
+			a, err1 := c.CreateAnnouncement(ctx, client.NewAnnouncement{Text: "Tea at five."})
+			b, err2 := c.ReplaceAnnouncement(ctx, a.ID, client.NewAnnouncement{Text: "Tea at six."})
+			shown, err3 := c.Announcements(ctx)
+			all, err4 := c.AllAnnouncements(ctx)
+			return got(errors.Join(err1, err2, err3, err4, c.DismissAnnouncement(ctx, a.ID), c.AddReaction(ctx, a.ID, "🍵"), c.RemoveReaction(ctx, a.ID, "🍵"),
+				c.RemoveAnnouncement(ctx, a.ID)), b.ID == postID && len(shown.Items)+len(all.Items) == 2)
+		},
 		"the community": func() error {
 			a, err1 := c.Community(ctx)
 			b, err2 := c.DescribeCommunity(ctx, social.CommunityPatch{Name: new("Tea")})

@@ -44,6 +44,7 @@ type Config struct {
 	Filters       Filters
 	Channels      Channels
 	Moderation    Moderation
+	Announcements Announcements
 	Security      Security
 	Webhooks      Webhooks
 	Jobs          Jobs
@@ -113,6 +114,7 @@ func (a *api) routes() {
 	a.reportRoutes()
 	a.ruleRoutes()
 	a.communityRoutes()
+	a.announcementRoutes()
 	a.takeoutRoutes()
 	a.backgroundRoutes()
 	a.bulkRoutes()

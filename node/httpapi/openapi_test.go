@@ -177,6 +177,8 @@ var bodies = map[string]any{
 	"report":                       social.NewReport{Post: postID, Reason: "spam"},
 	"appeal":                       client.Appeal{Action: postID, Text: "it was a joke"},
 	"moderate":                     social.NewAction{Action: social.ActWarn},
+	"create-announcement":          social.NewAnnouncement{Text: "Tea at five."},
+	"replace-announcement":         social.NewAnnouncement{Text: "Tea at six."},
 	"set-role":                     client.NewRole{Role: social.RoleAdmin},
 	"change-settings":              social.SettingsPatch{},
 	"add-filter":                   social.NewFilter{Phrase: "spam", Action: social.FilterHold},

@@ -25,8 +25,8 @@ var scopeOperations = map[social.Scope]string{
 	anyScope:  "log-out stream",
 	"profile": "get-current-session",
 
-	"read:accounts":  "get-user list-featured-tags list-users list-followers list-following list-friends list-mutuals list-suggestions list-featured-accounts get-path list-likes list-reposts get-posting-defaults",
-	"write:accounts": "update-user feature-tag unfeature-tag set-avatar remove-avatar set-header remove-header dismiss-notice feature-account unfeature-account set-account-note dismiss-suggestion pin-post unpin-post set-posting-defaults",
+	"read:accounts":  "list-announcements get-user list-featured-tags list-users list-followers list-following list-friends list-mutuals list-suggestions list-featured-accounts get-path list-likes list-reposts get-posting-defaults",
+	"write:accounts": "update-user feature-tag unfeature-tag set-avatar remove-avatar set-header remove-header dismiss-notice feature-account unfeature-account set-account-note dismiss-suggestion dismiss-announcement pin-post unpin-post set-posting-defaults",
 	"read:follows":   "get-relation list-relations list-follow-requests list-friend-requests list-followed-tags",
 	"write:follows":  "follow set-follow-options unfollow approve-follower decline-follower remove-follower befriend unfriend follow-tag unfollow-tag",
 	"read:blocks":    "list-blocks",
@@ -45,7 +45,7 @@ var scopeOperations = map[social.Scope]string{
 	"write:media":         "upload-media get-media describe-media delete-media",
 	"write:conversations": "read-conversation hide-conversation",
 	"read:favourites":     "list-liked",
-	"write:favourites":    "like-post unlike-post",
+	"write:favourites":    "like-post unlike-post add-reaction remove-reaction",
 	"read:bookmarks":      "list-bookmarks",
 	"write:bookmarks":     "bookmark-post unbookmark-post",
 	"read:search":         "search",
@@ -57,10 +57,10 @@ var scopeOperations = map[social.Scope]string{
 		set-notification-policy accept-notification-request dismiss-notification-request
 		publish create-channel delete-channel add-channel-member remove-channel-member`,
 
-	"admin:read":          "list-actions list-filters list-removed-trends",
+	"admin:read":          "list-actions list-filters list-removed-trends list-all-announcements",
 	"admin:read:accounts": "inspect-user inspect-posts",
 	"admin:read:reports":  "list-reports count-reports",
-	"admin:write":         "moderate remove-trend restore-trend add-filter remove-filter list-invites invite end-invite change-settings set-role describe-community set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
+	"admin:write":         "moderate remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter list-invites invite end-invite change-settings set-role describe-community set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor

@@ -47,6 +47,8 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 	w.follow(dan, bob)
 	synctest.Wait()
 	bobs, bobsList := w.post(bob, social.NewPost{Text: "hello"}), w.listOf(bob, eve)
+	announcement := schema.NewAnnouncementID(time.Now())
+	w.write(store.Mutation{Key: schema.Announcement(announcement), Op: store.Put})
 	synctest.Wait()
 	before = w.entries(nil)
 
@@ -120,6 +122,9 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 		schema.NotificationPolicy(ann.User), schema.AcceptedSender(ann.User, bob.User), schema.AcceptedSender(bob.User, ann.User),
 		schema.Address(ann.User, "ann@example.org"), schema.RecoveryCode(ann.User, "code"), schema.Applied(ann.User, eve.User),
 		schema.Channel(ann.User, notice.ID), schema.ChannelMember(ann.User, notice.ID, bob.User),
+		schema.Role(ann.User), schema.SignUpSent(ann.User, bob.User), schema.Warned(social.Action{ID: notice.ID, User: ann.User}),
+		schema.ReportSent(social.Report{ID: notice.ID, User: ann.User, Reporter: eve.User}, bob.User),
+		schema.Reaction(announcement, "🍵", ann.User), schema.AnnouncementRead(ann.User, announcement),
 	} {
 		w.write(store.Mutation{Key: k, Op: store.Put})
 	}
@@ -372,6 +377,24 @@ func TestNothingOutlivesItsPostListOrWebhook(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestReactionsAreRemovedWithTheirAnnouncement(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		w.start(newLog(w), true, pushTo(1))
+		id := schema.NewAnnouncementID(time.Now())
+		react := func(name string) {
+			w.write(store.Mutation{Key: schema.Reaction(id, "🍵", w.signUp(name).User), Op: store.Put})
+			w.waitForReview()
+		}
+		w.write(store.Mutation{Key: schema.Announcement(id), Op: store.Put})
+		react("ann")
+		w.write(store.Mutation{Key: schema.Announcement(id), Op: store.Remove})
+		react("late")
+		if left := append(w.rows.Keys(schema.FamilyReaction), w.rows.Keys(schema.FamilyReacted)...); len(left) > 0 {
+			t.Errorf("%v are left", left)
+		}
+	})
 }
 
 // refersTo reports whether a row refers to an id. A reply still names the post that it replied to.

@@ -133,7 +133,7 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 			return nil
 		}
 		return d.resumed(ctx, owner, other)
-	case schema.FamilyList, schema.FamilyWebhook, schema.FamilyFile, schema.FamilyBucket, schema.FamilyUpload, schema.FamilyQueue:
+	case schema.FamilyList, schema.FamilyWebhook, schema.FamilyFile, schema.FamilyBucket, schema.FamilyUpload, schema.FamilyQueue, schema.FamilyAnnouncement:
 		if row.Exists() {
 			return nil
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"grapevine/node/front/gateway"
+	"grapevine/services/announcements"
 	"grapevine/services/conversations"
 	"grapevine/services/emoji"
 	"grapevine/services/filters"
@@ -64,6 +65,7 @@ type Config struct {
 	Search        *search.Service
 	Trends        *trends.Service
 	Moderation    *moderation.Service
+	Announcements *announcements.Service
 	Filters       *filters.Service
 	Conversations *conversations.Service
 	Live          *live.Service
@@ -121,6 +123,9 @@ func (f *Front) routes() {
 	f.searchRoutes()
 	f.discoveryRoutes()
 	f.reportRoutes()
+	f.adminAccountRoutes()
+	f.adminReportRoutes()
+	f.announcementRoutes()
 	f.unsupportedRoutes()
 
 	f.timelineRoutes()

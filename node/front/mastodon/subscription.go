@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/announcements"
 	"grapevine/services/live"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -84,6 +85,8 @@ type subscription struct {
 	// The user stream reports changes to the account's filters.
 	filters     []byte // as JSON
 	filtersRead time.Time
+
+	announced *announcements.Watcher // nil unless it is the user stream
 }
 
 // subscribe opens a subscription, which the caller must run or close. It returns nil if the connection
@@ -97,13 +100,16 @@ func (c *connection) subscribe(ctx context.Context, t topic) (*subscription, err
 	case len(c.subscriptions) >= maxSubscriptions:
 		return nil, social.Errorf(social.Invalid, "a connection has at most %d subscriptions; unsubscribe from one first", maxSubscriptions)
 	}
-	stream, err := c.f.Live.Open(ctx, c.who, channels, "", string(live.KindPost), string(live.KindUpdated), string(live.KindDeleted), string(live.KindNotification))
+	stream, err := c.f.Live.Open(ctx, c.who, channels, "", string(live.KindPost), string(live.KindUpdated), string(live.KindDeleted), string(live.KindNotification), string(live.KindModeration))
 	if err != nil {
 		return nil, err
 	}
 	s := &subscription{call: *c.call, topic: t, conn: c, stream: stream}
 	s.ctx, s.cancel = context.WithCancel(c.open)
 	s.filtersChanged(ctx)
+	if t.Stream == "user" {
+		s.announced = c.f.Announcements.Watch(ctx)
+	}
 	c.subscriptions[t] = s
 	return s, nil
 }
@@ -118,11 +124,17 @@ func (c *connection) unsubscribe(t topic) {
 func (s *subscription) close() {
 	s.cancel()
 	s.stream.Close()
+	if s.announced != nil {
+		s.announced.Close()
+	}
 }
 
 // run sends events until the subscription is cancelled. If that fails, it ends the connection.
 func (s *subscription) run() {
 	defer s.close()
+	if s.announced != nil {
+		s.conn.workers.Go(s.forwardAnnouncements)
+	}
 	for s.ctx.Err() == nil {
 		// Next must return periodically, so that new hashtags and list members are picked up.
 		ctx, cancel := context.WithTimeout(s.ctx, heartbeat)

@@ -10,15 +10,11 @@ func (f *Front) unsupportedRoutes() {
 		scope string
 	}{
 		{"accounts/{id}/identity_proofs", anyone, ""},
-		{"announcements", member, "read:accounts"},
 		{"domain_blocks", member, "read:blocks"},
 	} {
 		f.handle("GET /api/v1/"+r.path, r.need, r.scope, func(*call) (any, error) { return none{}, nil })
 	}
 	for _, r := range []struct{ method, path, scope, what string }{
-		{"POST", "announcements/{id}/dismiss", "write:accounts", "announcements"},
-		{"PUT", "announcements/{id}/reactions/{name}", "write:favourites", "announcements"},
-		{"DELETE", "announcements/{id}/reactions/{name}", "write:favourites", "announcements"},
 		{"POST", "collections", "write:collections", "collections"},
 		{"POST", "domain_blocks", "write:blocks", "domain blocks, since it does not federate"},
 		{"DELETE", "domain_blocks", "write:blocks", "domain blocks, since it does not federate"},

@@ -97,14 +97,24 @@ var visibilityRules = []visibilityRule{
 	{hiddenThing, "POST", "admin/trends/statuses/{id}/approve, admin/trends/statuses/{id}/reject, admin/trends/links/{id}/approve, admin/trends/links/{id}/reject", ""},
 	{theTag, "POST", "admin/trends/tags/{id}/approve, admin/trends/tags/{id}/reject", ""},
 
+	// A scheduled announcement and a report are among the secrets, and no viewer is a moderator.
+	{nothing, "GET", "announcements, admin/accounts, /api/v2/admin/accounts, admin/reports", ""},
+	{hiddenThing, "GET", "admin/accounts/{id}, admin/reports/{id}", ""},
+	{hiddenThing, "POST", "announcements/{id}/dismiss, admin/accounts/{id}/action, admin/accounts/{id}/approve, admin/accounts/{id}/reject", "type=none"},
+	{hiddenThing, "POST", "admin/accounts/{id}/enable, admin/accounts/{id}/unsilence, admin/accounts/{id}/unsuspend, admin/accounts/{id}/unsensitive", ""},
+	{hiddenThing, "POST", "admin/reports/{id}/assign_to_self, admin/reports/{id}/unassign, admin/reports/{id}/resolve, admin/reports/{id}/reopen", ""},
+	{hiddenThing, "PUT", "announcements/{id}/reactions/{name}, admin/reports/{id}", "category=spam"},
+	{hiddenThing, "PATCH", "admin/reports/{id}", "category=spam"},
+	{hiddenThing, "DELETE", "announcements/{id}/reactions/{name}, admin/accounts/{id}", ""},
+
 	// These have the same reply for everyone.
-	{nothing, "GET", "custom_emojis, announcements, domain_blocks", ""},
+	{nothing, "GET", "custom_emojis, domain_blocks", ""},
 	{nothing, "GET", "accounts/{id}/identity_proofs, peers/search, instance/peers, instance/domain_blocks", ""},
 	{nothing, "GET", "instance/languages, instance/translation_languages, instance/privacy_policy, instance/terms_of_service, instance/terms_of_service/{date}", ""},
-	{nothing, "POST", "announcements/{id}/dismiss, collections", ""},
+	{nothing, "POST", "collections", ""},
 	{nothing, "POST", "domain_blocks, statuses/{id}/translate", ""},
-	{nothing, "PUT", "announcements/{id}/reactions/{name}", ""},
-	{nothing, "DELETE", "announcements/{id}/reactions/{name}, domain_blocks", ""},
+	{nothing, "PUT", "", ""},
+	{nothing, "DELETE", "domain_blocks", ""},
 
 	// The tests of OAuth and of streaming cover these.
 	{elsewhere, "GET", "/oauth/authorize, streaming, streaming/{stream...}", ""},
@@ -190,6 +200,12 @@ func makeSecrets(t *testing.T) *secrets {
 	answer := write("answer", everyone, "visibility", "public", "in_reply_to_id", private)
 	ada.do("DELETE", statuses+"/"+write("deleted", "", "in_reply_to_id", public), nil)
 	w.all[len(w.all)-1].post = false
+	add("report", false, "", func(mark string) string {
+		return ada.post("/api/v1/reports", object{"account_id": follower.id, "comment": mark}).at("id")
+	})
+	add("announcement", false, "", func(mark string) string {
+		return must(ada.cluster.asOperator().CreateAnnouncement(t.Context(), social.NewAnnouncement{Text: mark, PublishAt: new(time.Now().Add(time.Hour))})).ID
+	})
 	add("upload", false, "", upload)
 	add("scheduled", false, "", func(mark string) string { return ada.publish(mark, "scheduled_at", time.Now().Add(time.Hour)) })
 	add("list", false, "", func(mark string) string { return ada.post("/api/v1/lists", object{"title": mark}).at("id") })

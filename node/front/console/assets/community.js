@@ -2,6 +2,7 @@
 
 import { check, el } from './dom.js';
 import { get, isApart, meet, whoIs } from './api.js';
+import { announcements } from './announcements.js';
 import { rich } from './text.js';
 import { person } from './users.js';
 
@@ -40,7 +41,7 @@ export async function about() {
   const c = await loadCommunity();
   await meet([c.contact_user]);
   const contact = /^[^\s@]+@[^\s@]+$/.test(c.contact) ? el('a', { href: `mailto:${c.contact}` }, c.contact) : rich(c.contact);
-  return el('div', {}, hero(c), rules(c),
+  return el('div', {}, hero(c), announcements(), rules(c),
     (c.contact || c.contact_user) && el('section', { class: 'card' }, el('h2', {}, 'Contact'), c.contact_user && el('p', {}, person(whoIs(c.contact_user))), el('p', { class: 'text' }, contact)),
     el('section', { class: 'card' }, el('h2', {}, 'Apps'), el('p', {}, 'You can use Mastodon apps with this community. When an app asks for a server, enter ', el('code', {}, location.host), '.'),
       el('p', {}, 'Developers can read the ', el('a', { href: '/docs' }, 'API reference'), '.')),

@@ -2,6 +2,7 @@
 
 import { again, button, check, choice, el, empty, field, form, many, say, tabs as tabBar } from './dom.js';
 import { call, get, part, post, put, viewer } from './api.js';
+import { announcements } from './announcements.js';
 import { inlineComposer } from './composer.js';
 import { feed } from './feed.js';
 import { readMarker } from './markers.js';
@@ -23,7 +24,7 @@ const mine = () => tabs(['#/home', 'Following'], ['#/public', 'Public'], ['#/men
 
 const isPublic = (p) => p.visibility === 'public';
 
-export const home = () => timeline('Home', '/v1/timelines/home', 'home', el('div', {}, empty('Nothing here yet. Follow people or hashtags to see their posts.'), suggestions()), { tabs: mine(), above: notices(), start: '', hasMarker: true, has: () => true });
+export const home = () => timeline('Home', '/v1/timelines/home', 'home', el('div', {}, empty('Nothing here yet. Follow people or hashtags to see their posts.'), suggestions()), { tabs: mine(), above: [notices(), announcements({ unread: true })], start: '', hasMarker: true, has: () => true });
 export const everybody = () => timeline('Public', '/v1/timelines/public', 'public', 'No public posts yet.', { tabs: mine(), start: '', has: isPublic });
 export const mentions = () => timeline('Mentions', '/v1/timelines/mentions', '', 'No mentions yet.', { tabs: mine() });
 const kept = () => tabs(['#/bookmarks', 'Bookmarks'], ['#/likes', 'Likes']);
