@@ -13,7 +13,7 @@ import (
 // under the id of the operators, who have no logins.
 func (n *Node) makeEmoji(uploads *media.Service, moderators *moderation.Service) {
 	n.emoji = emoji.New(emoji.Config{
-		Rows: n.store, Upload: uploads.UploadEmoji, Administer: moderators.Administer,
+		Rows: n.store, Upload: uploads.UploadEmoji, Admins: moderators,
 		Announce: func(ctx context.Context) {
 			n.emoji.Reload()
 			n.logInEnded(ctx, social.Operators)

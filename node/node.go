@@ -179,7 +179,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
 	n.makeEmoji(uploads, moderators)
 	n.parts.add("the list of staff after an upgrade", n.onceServing(moderators.ListStaff))
-	news := &announcements.Service{Rows: n.store, Admins: moderators, Users: accounts, Now: n.deps.Now}
+	news := &announcements.Service{Rows: n.store, Admins: moderators, Users: accounts, Now: n.deps.Now, IsCustomEmoji: n.emoji.Has}
 	n.parts.add("the events of announcements", until(news.Run))
 	scheduler := n.startOwnJobs(broker, postService, archives, moderators)
 	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, postService}, previewService.Kind())

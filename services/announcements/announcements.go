@@ -37,6 +37,8 @@ type Service struct {
 	Admins Admins
 	Users  Directory
 	Now    func() time.Time
+	// IsCustomEmoji reports whether the community has an emoji with a shortcode.
+	IsCustomEmoji func(shortcode string) bool
 
 	watch watch
 }

@@ -25,7 +25,7 @@ func inCommunity(t *testing.T, test func(t *testing.T, s *announcements.Service,
 		accounts := must(users.New(users.Config{Rows: rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
 		ada := must(accounts.Create(t.Context(), social.NewUser{Username: "ada", Password: "a long password"})).User
 		admins := &moderation.Service{Rows: rows, Users: accounts, Now: time.Now}
-		test(t, &announcements.Service{Rows: rows, Admins: admins, Users: accounts, Now: time.Now}, social.Identity{User: ada.ID})
+		test(t, &announcements.Service{Rows: rows, Admins: admins, Users: accounts, Now: time.Now, IsCustomEmoji: func(string) bool { return false }}, social.Identity{User: ada.ID})
 	})
 }
 

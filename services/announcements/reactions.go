@@ -19,13 +19,13 @@ const (
 	maxShown = 4 * social.MaxReactions
 )
 
-// React adds who's reaction to an announcement. It fails with Invalid for anything but one emoji, and
-// with Conflict for a further emoji beyond social.MaxReactions.
+// React adds who's reaction to an announcement. It fails with Invalid for anything but one emoji or the
+// shortcode of a custom one, and with Conflict for a further emoji beyond social.MaxReactions.
 func (s *Service) React(ctx context.Context, who social.Identity, id, emoji string) error {
 	if err := s.checkShown(ctx, who, id); err != nil {
 		return err
 	}
-	if _, err := gomoji.GetInfo(emoji); err != nil {
+	if _, err := gomoji.GetInfo(emoji); err != nil && !s.IsCustomEmoji(emoji) {
 		return errNoEmoji
 	}
 	used, err := s.emojiOf(ctx, id)
@@ -38,7 +38,7 @@ func (s *Service) React(ctx context.Context, who social.Identity, id, emoji stri
 	return s.write(ctx, store.Mutation{Key: schema.Reaction(id, emoji, who.User), Op: store.Put})
 }
 
-var errNoEmoji = social.InvalidField("emoji", "must be one emoji")
+var errNoEmoji = social.InvalidField("emoji", "must be one emoji, or the shortcode of a custom one without colons")
 
 // Unreact removes who's reaction to an announcement, if there is one.
 func (s *Service) Unreact(ctx context.Context, who social.Identity, id, emoji string) error {

@@ -27,13 +27,18 @@ const (
 	listTimeout = time.Second // how long List waits for an owner before it answers from memory
 )
 
+// Admins is the part of services/moderation that checks roles and keeps the audit log.
+type Admins interface {
+	CheckAdmin(ctx context.Context, who social.Identity) error
+	Administer(ctx context.Context, who social.Identity, act social.Act, reason string, ms ...store.Mutation) error
+}
+
 // Config holds the dependencies of a Service. All are required.
 type Config struct {
 	Rows store.Rows
+	Admins Admins
 	// Upload is UploadEmoji of services/media.
 	Upload func(ctx context.Context, image io.Reader) (social.Media, error)
-	// Administer is that of services/moderation.
-	Administer func(ctx context.Context, who social.Identity, act social.Act, reason string, change func() ([]store.Mutation, error)) error
 	// Announce has Reload called on all reachable nodes.
 	Announce func(ctx context.Context)
 }
@@ -50,6 +55,12 @@ func New(cfg Config) *Service { return &Service{cfg: cfg, changed: make(chan str
 
 // Current returns the emoji that this node has in memory. The pointer changes only if they do.
 func (s *Service) Current() *Set { return s.current.Load() }
+
+// Has reports whether Current has an emoji with a shortcode.
+func (s *Service) Has(shortcode string) bool {
+	_, ok := s.Current().Get(shortcode)
+	return ok
+}
 
 // Reload makes Run read the emoji again. It does not wait.
 func (s *Service) Reload() {
@@ -167,18 +178,23 @@ func none(shortcode string) error {
 
 // change writes the mutations that edit returns for the row of an emoji, and tells all nodes.
 func (s *Service) change(ctx context.Context, who social.Identity, act social.Act, shortcode string, edit func(crdt.Row) ([]store.Mutation, error)) error {
-	err := s.cfg.Administer(ctx, who, act, ":"+shortcode+":", func() ([]store.Mutation, error) {
-		if !isShortcode(shortcode) {
-			return nil, social.InvalidField("shortcode", "must have 2 to %d ASCII letters, digits or underscores, without colons", social.MaxShortcode)
-		}
-		rows, err := schema.GetConfirmed(ctx, s.cfg.Rows, schema.Emoji(shortcode))
-		if err != nil {
-			return nil, fmt.Errorf("read emoji %s: %w", shortcode, err)
-		}
-		return edit(rows[0])
-	})
-	if err == nil {
-		s.cfg.Announce(ctx)
+	if err := s.cfg.Admins.CheckAdmin(ctx, who); err != nil {
+		return err
 	}
-	return err
+	if !isShortcode(shortcode) {
+		return social.InvalidField("shortcode", "must have 2 to %d ASCII letters, digits or underscores, without colons", social.MaxShortcode)
+	}
+	rows, err := schema.GetConfirmed(ctx, s.cfg.Rows, schema.Emoji(shortcode))
+	if err != nil {
+		return fmt.Errorf("read emoji %s: %w", shortcode, err)
+	}
+	ms, err := edit(rows[0])
+	if err != nil {
+		return err
+	}
+	if err := s.cfg.Admins.Administer(ctx, who, act, ":"+shortcode+":", ms...); err != nil {
+		return err
+	}
+	s.cfg.Announce(ctx)
+	return nil
 }

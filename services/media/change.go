@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"unicode/utf8"
 
@@ -37,8 +36,8 @@ func (s *Service) Update(ctx context.Context, who social.Identity, id string, ch
 		m.Description, fields = *d, append(fields, schema.Text(schema.FieldDescription, *d))
 	}
 	if f := change.Focus; f != nil {
-		if !(math.Abs(f.X) <= 1 && math.Abs(f.Y) <= 1) { // also for NaN
-			return social.Media{}, social.InvalidField("focus", "x and y must be between -1 and 1")
+		if err := f.Check(); err != nil {
+			return social.Media{}, err
 		}
 		m.Focus, fields = f, append(fields, schema.FocusField(*f))
 	}

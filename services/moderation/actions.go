@@ -222,10 +222,7 @@ func effect(a social.Action, m target, only social.Standing) ([]store.Mutation, 
 		// Also end logins from the other side of a network split.
 		return append(standing(lifted...), schema.NextGeneration(a.User, a.CreatedAt)), nil
 	case social.ActDelete:
-		if m.user.Standing == social.Pending {
-			return append(schema.UserRemoval(a.User), store.Mutation{Key: schema.NeverPublic(a.User), Op: store.Put}), nil
-		}
-		return schema.UserRemoval(a.User), nil
+		return schema.UserRemoval(m.user), nil
 	case social.ActApprove:
 		if m.user.Standing != social.Pending {
 			return nil, social.Errorf(social.Conflict, "nothing is awaiting approval; specify a pending account, or the open report of a held post")

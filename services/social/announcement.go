@@ -38,7 +38,7 @@ func (a Announcement) ShownAt(t time.Time) bool {
 
 // AnnouncementReaction is an emoji with which members have reacted to an announcement.
 type AnnouncementReaction struct {
-	Emoji string `json:"emoji"`
+	Emoji string `json:"emoji" doc:"An emoji, or the shortcode of a custom one."`
 	Count int    `json:"count"`
 	Mine  bool   `json:"mine,omitempty" doc:"Whether you are one of them."`
 }

@@ -27,6 +27,14 @@ type Focus struct {
 	Y float64 `json:"y" minimum:"-1" maximum:"1" doc:"From -1 at the bottom edge to 1 at the top."`
 }
 
+// Check fails with Invalid for a point outside the image.
+func (f Focus) Check() error {
+	if f.X >= -1 && f.X <= 1 && f.Y >= -1 && f.Y <= 1 { // false for NaN
+		return nil
+	}
+	return InvalidField("focus", "x and y must be between -1 and 1")
+}
+
 // Thumbnail is an uploaded image that serves as the preview of video or audio.
 type Thumbnail struct {
 	ID     string `json:"id" doc:"The ID of the image."`

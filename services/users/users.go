@@ -288,11 +288,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) e
 	if err != nil {
 		return err
 	}
-	removal := schema.UserRemoval(u.ID)
-	if u.PrivateFollows {
-		removal = append(removal, store.Mutation{Key: schema.NeverPublicFollows(u.ID), Op: store.Put})
-	}
-	if err := s.revokeTokens(ctx, u.ID, store.Write{Mutations: removal}); err != nil {
+	if err := s.revokeTokens(ctx, u.ID, store.Write{Mutations: schema.UserRemoval(u)}); err != nil {
 		return fmt.Errorf("delete user %s: %w", u.ID, schema.NotFoundAsBehind(err))
 	}
 	return nil

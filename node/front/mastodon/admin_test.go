@@ -1,7 +1,9 @@
 package mastodon_test
 
 import (
+	"bytes"
 	"net/url"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -50,7 +52,7 @@ func testAnnouncements(t *testing.T, c *cluster) {
 	ada, bob := c.member(t, "ada"), c.member(t, "bob")
 	stream := ada.listen(t, "?stream=user")
 	stream.sendCommands()
-	id := must(c.asOperator().CreateAnnouncement(t.Context(), social.NewAnnouncement{Text: "<b>#Tea with @" + bob.name, EndsAt: new(time.Now().Add(time.Hour))})).ID
+	id := must(c.asOperator().CreateAnnouncement(t.Context(), social.NewAnnouncement{Text: "<b>#Tea :pot: with @" + bob.name, EndsAt: new(time.Now().Add(time.Hour))})).ID
 	stream.next("user", "announcement").has("id", id, "read", nil)
 	shown := ada.get(path).has("#", 1, "0.read", false, "0.mentions.0.id", bob.id, "0.tags.0.name", "tea", "0.starts_at", nil)
 	if content := shown.at("0.content"); !strings.HasPrefix(content, "<p>&lt;b&gt;") {
@@ -66,6 +68,13 @@ func testAnnouncements(t *testing.T, c *cluster) {
 	ada.await(path, "0.reactions.0.me", false).has("0.read", false)
 	bob.do("DELETE", reaction, nil)
 	bob.get(path).has("0.reactions.#", 0)
+
+	pot := must(c.asOperator().PutEmoji(t.Context(), "pot", bytes.NewReader(must(os.ReadFile(movingGIF)))))
+	eventually(t, "a custom emoji is accepted", func() bool { return bob.try("PUT", path+"/"+id+"/reactions/pot", nil).status == 200 })
+	eventually(t, "it is shown", func() bool {
+		shown := bob.get(path)
+		return strings.HasSuffix(shown.at("0.reactions.0.url"), pot.URL) && shown.at("0.emojis.*.shortcode") == "pot"
+	})
 
 	if err := c.asOperator().RemoveAnnouncement(t.Context(), id); err != nil {
 		t.Fatal(err)

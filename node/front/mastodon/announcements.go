@@ -10,25 +10,27 @@ import (
 
 // announcement is Mastodon's Announcement.
 type announcement struct {
-	ID          string      `json:"id"`
-	Content     string      `json:"content"`
-	StartsAt    *time.Time  `json:"starts_at"`
-	EndsAt      *time.Time  `json:"ends_at"`
-	AllDay      bool        `json:"all_day"`
-	PublishedAt time.Time   `json:"published_at"`
-	UpdatedAt   time.Time   `json:"updated_at"`
-	Read        *bool       `json:"read,omitzero"` // absent in streams
-	Mentions    []mention   `json:"mentions"`
-	Statuses    none        `json:"statuses"` // links to posts stay links
-	Tags        []statusTag `json:"tags"`
-	Emojis      none        `json:"emojis"`
-	Reactions   []reaction  `json:"reactions"`
+	ID          string        `json:"id"`
+	Content     string        `json:"content"`
+	StartsAt    *time.Time    `json:"starts_at"`
+	EndsAt      *time.Time    `json:"ends_at"`
+	AllDay      bool          `json:"all_day"`
+	PublishedAt time.Time     `json:"published_at"`
+	UpdatedAt   time.Time     `json:"updated_at"`
+	Read        *bool         `json:"read,omitzero"` // absent in streams
+	Mentions    []mention     `json:"mentions"`
+	Statuses    none          `json:"statuses"` // links to posts stay links
+	Tags        []statusTag   `json:"tags"`
+	Emojis      []customEmoji `json:"emojis"`
+	Reactions   []reaction    `json:"reactions"`
 }
 
 // reaction is Mastodon's Reaction.
 type reaction struct {
 	Name           string `json:"name"`
 	Count          int    `json:"count"`
+	URL            string `json:"url,omitzero"` // of a custom emoji
+	StaticURL      string `json:"static_url,omitzero"`
 	Me             *bool  `json:"me,omitzero"`              // absent in streams
 	AnnouncementID string `json:"announcement_id,omitzero"` // only in the event of a reaction
 }
@@ -65,7 +67,7 @@ func (c *call) listAnnouncements() (any, error) {
 func (c *call) renderAnnouncement(a social.Announcement) announcement {
 	shown := announcement{
 		ID: a.ID, Content: c.paragraphs(a.Text, a.Entities), StartsAt: a.StartsAt, EndsAt: a.EndsAt, AllDay: a.AllDay && (a.StartsAt != nil || a.EndsAt != nil),
-		PublishedAt: a.PublishedAt, UpdatedAt: a.UpdatedAt, Mentions: c.mentions(&social.Post{Entities: a.Entities}, nil),
+		PublishedAt: a.PublishedAt, UpdatedAt: a.UpdatedAt, Mentions: c.mentions(&social.Post{Entities: a.Entities}, nil), Emojis: c.emojis(a.Text),
 	}
 	for _, e := range a.Entities {
 		if tag := (statusTag{Name: e.Tag, URL: c.tagURL(e.Tag)}); e.Tag != "" && !slices.Contains(shown.Tags, tag) {
@@ -79,7 +81,11 @@ func (c *call) renderAnnouncement(a social.Announcement) announcement {
 }
 
 func (c *call) renderReaction(r social.AnnouncementReaction) reaction {
-	return reaction{Name: r.Emoji, Count: r.Count}
+	shown := reaction{Name: r.Emoji, Count: r.Count}
+	if e, ok := c.f.Emoji.Current().Get(r.Emoji); ok {
+		shown.URL, shown.StaticURL = c.base+e.URL, c.base+e.StaticURL
+	}
+	return shown
 }
 
 // forwardAnnouncements sends the events of announcements until the subscription ends.

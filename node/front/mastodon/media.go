@@ -115,21 +115,22 @@ func (in mediaInput) change() (social.MediaChange, error) {
 		return change, social.InvalidField("focus", "must be two numbers between -1 and 1, such as -0.5,0.25")
 	}
 	change.Focus = &social.Focus{X: x, Y: y}
-	return change, nil
+	return change, change.Focus.Check()
 }
 
-// applyMediaAttributes changes those of the uploads that are attached to the status.
-func (c *call) applyMediaAttributes(all []mediaAttributes, attached []string) error {
+// mediaChanges validates media_attributes, and returns the changes of the attached uploads by their ids.
+func mediaChanges(all []mediaAttributes, attached []string) (map[string]social.MediaChange, error) {
+	changes := map[string]social.MediaChange{}
 	for _, in := range all {
 		change, err := in.change()
-		if err == nil && slices.Contains(attached, in.ID) {
-			_, err = c.f.Media.Update(c.ctx, c.who, in.ID, change)
-		}
 		if err != nil {
-			return err
+			return nil, err
+		}
+		if slices.Contains(attached, in.ID) {
+			changes[in.ID] = change
 		}
 	}
-	return nil
+	return changes, nil
 }
 
 // readMediaForm reads the parameters of a media route, and uploads its thumbnail. The handlers take

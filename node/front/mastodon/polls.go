@@ -78,7 +78,7 @@ func (c *call) formerPoll(id string, n *social.NewPoll) *poll {
 	if n == nil {
 		return nil
 	}
-	out := &poll{ID: id, ExpiresAt: n.EndsAt, Expired: !c.f.Now().Before(n.EndsAt), Multiple: n.Multiple}
+	out := &poll{ID: id, ExpiresAt: n.EndsAt, Expired: !c.f.Now().Before(n.EndsAt), Multiple: n.Multiple, Emojis: c.emojis(n.Options...)}
 	for _, title := range n.Options {
 		out.Options = append(out.Options, pollOption{Title: title})
 	}

@@ -115,6 +115,10 @@ func (f *Front) editStatus(c *call) (any, error) {
 	if err := c.bind(&in); err != nil {
 		return nil, err
 	}
+	changes, err := mediaChanges(in.Media, in.MediaIDs)
+	if err != nil {
+		return nil, err
+	}
 	p, err := f.Posts.View(c.ctx, c.who, c.id())
 	if err != nil {
 		return nil, err
@@ -130,8 +134,10 @@ func (f *Front) editStatus(c *call) (any, error) {
 	if _, err := f.Posts.Revise(c.ctx, c.who, p.ID, patch); err != nil {
 		return nil, err
 	}
-	if err := c.applyMediaAttributes(in.Media, in.MediaIDs); err != nil {
-		return nil, err
+	for id, change := range changes {
+		if _, err := f.Media.Update(c.ctx, c.who, id, change); err != nil {
+			return nil, err
+		}
 	}
 	return c.statusByID(p.ID)
 }

@@ -1,6 +1,7 @@
 package mastodon
 
 import (
+	"cmp"
 	"io"
 
 	"grapevine/services/media"

@@ -177,8 +177,15 @@ func NextGeneration(user string, now time.Time, further ...store.FieldValue) sto
 }
 
 // UserRemoval returns the mutations that delete an account. Fan-out removes its data.
-func UserRemoval(user string) []store.Mutation {
-	return []store.Mutation{{Key: User(user), Op: store.Remove, If: store.IfExists}, Gone(Credential(user))}
+func UserRemoval(u social.User) []store.Mutation {
+	ms := []store.Mutation{{Key: User(u.ID), Op: store.Remove, If: store.IfExists}, Gone(Credential(u.ID))}
+	if u.Standing == social.Pending {
+		ms = append(ms, store.Mutation{Key: NeverPublic(u.ID), Op: store.Put})
+	}
+	if u.PrivateFollows {
+		ms = append(ms, store.Mutation{Key: NeverPublicFollows(u.ID), Op: store.Put})
+	}
+	return ms
 }
 
 // Rename returns the mutations that change a user's name; the first one changes the user row. The

@@ -2,12 +2,15 @@
 
 import { again, ago, area, ask, button, check, dateTime, el, empty, form, input, submit, values } from './dom.js';
 import { call, get, part, post, put, viewer } from './api.js';
+import { emojify } from './emoji.js';
 import { rich } from './text.js';
 
 const path = '/v1/announcements', managed = '/v1/moderation/announcements';
 const offered = ['👍', '❤️', '🎉'], maxReactions = 8;
 
 const words = (a) => el('p', { class: 'text', dir: 'auto' }, rich(a.text, a.entities ?? []));
+
+const counted = (r) => [...emojify(/^\w+$/.test(r.emoji) ? `:${r.emoji}:` : r.emoji), r.count ? ` ${r.count}` : ''];
 
 function period(a) {
   const when = (at) => (a.all_day ? new Date(at).toLocaleDateString([], { dateStyle: 'medium' }) : dateTime(at));
@@ -20,7 +23,7 @@ function card(a, load) {
   const change = async (what, on) => { await put(`${path}/${part(a.id)}/${what}`, on); await load(); };
   return el('section', { class: 'card announcement', 'data-id': a.id }, el('h2', {}, 'Announcement ', el('span', { class: 'dim' }, ago(a.published_at))), period(a), words(a),
     el('div', { class: 'row answers' },
-      [...used, ...unused].map((r) => button(r.count ? `${r.emoji} ${r.count}` : r.emoji, () => change(`reactions/${part(r.emoji)}`, !r.mine), { class: r.mine ? 'main' : 'quiet', 'aria-pressed': String(Boolean(r.mine)) })),
+      [...used, ...unused].map((r) => button(counted(r), () => change(`reactions/${part(r.emoji)}`, !r.mine), { class: r.mine ? 'main' : 'quiet', 'aria-pressed': String(Boolean(r.mine)) })),
       button('Dismiss', () => change('dismissed'), { hidden: a.dismissed })));
 }
 
@@ -48,7 +51,7 @@ function state(a) {
   return new Date(a.ends_at) <= Date.now() ? 'Ended' : 'Published';
 }
 
-const item = (a) => el('li', { class: 'item', 'data-id': a.id }, el('span', { class: 'pill' }, state(a)), ' ', (a.reactions ?? []).map((r) => `${r.emoji} ${r.count} `), period(a), words(a),
+const item = (a) => el('li', { class: 'item', 'data-id': a.id }, el('span', { class: 'pill' }, state(a)), ' ', (a.reactions ?? []).flatMap((r) => [...counted(r), ' ']), period(a), words(a),
   el('div', { class: 'row answers' },
     button('Edit', () => ask({ title: 'Edit announcement', verb: 'Save', about: a.id }, async (it) => { await call('PUT', `${managed}/${part(a.id)}`, body(it)); again(); }, ...fields(a))),
     button('Remove', async () => {
