@@ -42,7 +42,11 @@ func accountsOf(list func(context.Context, social.Identity, string, social.PageR
 func (f *Front) getAccount(c *call) (any, error) { return c.profileOf(c.id()) }
 
 func (f *Front) lookUpAccount(c *call) (any, error) {
-	return c.profileOf("@" + c.localName(c.param("acct")))
+	acct, err := c.text("acct")
+	if err != nil {
+		return nil, err
+	}
+	return c.profileOf("@" + c.localName(acct))
 }
 
 // profileOf renders the user of a ref, an id or @name.

@@ -19,7 +19,13 @@ import (
 // field is a string or a slice.
 func (c *call) bind(into any) error { return assign(reflect.ValueOf(into).Elem(), "", c.params) }
 
-// param returns a parameter as text, or "".
+// text is bind for one string.
+func (c *call) text(name string) (text string, err error) {
+	err = assign(reflect.ValueOf(&text).Elem(), name, c.params[name])
+	return text, err
+}
+
+// param is like text, but returns "" for a malformed value. Use it only where that is rejected too, or was checked.
 func (c *call) param(name string) string {
 	text, _ := scalar(c.params[name])
 	return text

@@ -70,7 +70,11 @@ func recount(n int, was, is bool) int {
 
 // reblog returns the repost, with the original in it.
 func (f *Front) reblog(c *call) (any, error) {
-	v, err := parseVisibility("visibility", cmp.Or(c.param("visibility"), string(social.Public)))
+	asked, err := c.text("visibility")
+	if err != nil {
+		return nil, err
+	}
+	v, err := parseVisibility("visibility", cmp.Or(asked, string(social.Public)))
 	if err != nil {
 		return nil, err
 	}

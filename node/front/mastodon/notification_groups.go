@@ -96,8 +96,12 @@ func (f *Front) notificationGroupRoutes() {
 				page[i].GroupKey = ""
 			}
 		}
+		expand, err := c.text("expand_accounts")
+		if err != nil {
+			return nil, err
+		}
 		all, err := c.notificationGroups(page)
-		switch c.param("expand_accounts") {
+		switch expand {
 		case "", "full":
 		case "partial_avatars":
 			all.shortenAccounts()

@@ -36,7 +36,11 @@ func (c *call) approvalOf(p *social.Post) quoteApproval {
 }
 
 func (f *Front) setQuotePolicy(c *call) (any, error) {
-	if err := f.Posts.SetQuotePolicy(c.ctx, c.who, c.id(), social.QuotePolicy(c.param("quote_approval_policy"))); err != nil {
+	policy, err := c.text("quote_approval_policy")
+	if err != nil {
+		return nil, err
+	}
+	if err := f.Posts.SetQuotePolicy(c.ctx, c.who, c.id(), social.QuotePolicy(policy)); err != nil {
 		return nil, err
 	}
 	return c.statusByID(c.id())

@@ -21,8 +21,8 @@ const schemaFile = "../../../../shared/data/mastodon-api/schema.json"
 
 type reference struct {
 	sync.Mutex
-	compiler *jsonschema.Compiler
-	paths    object
+	compiler       *jsonschema.Compiler
+	paths, schemas object
 }
 
 // loadReference returns nil if there is no document.
@@ -40,8 +40,8 @@ var loadReference = sync.OnceValues(func() (*reference, error) {
 	}
 	r := &reference{compiler: jsonschema.NewCompiler(), paths: document.(object)["paths"].(object)}
 	// Where the document and the apps disagree, the apps are right. It also lacks a route that they call.
-	schemas := document.(object)["components"].(object)["schemas"].(object)
-	schemas["WebPushSubscription"].(object)["properties"].(object)["id"] = object{"type": "integer"}
+	r.schemas = document.(object)["components"].(object)["schemas"].(object)
+	r.schemas["WebPushSubscription"].(object)["properties"].(object)["id"] = object{"type": "integer"}
 	policy := object{"application/json": object{"schema": object{"$ref": "#/components/schemas/V1NotificationPolicy"}}}
 	r.paths["/api/v1/notifications/policy"] = object{"get": object{"responses": object{"200": object{"content": policy}}}}
 	r.compiler.AssertFormat()

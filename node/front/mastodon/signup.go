@@ -14,7 +14,11 @@ import (
 func (f *Front) signUpRoutes() {
 	f.handle("POST /api/v1/accounts", anyToken, "write:accounts", f.signUp).policy.Slow = true
 	f.handle("POST /api/v1/emails/confirmations", applicant, "write:accounts", func(c *call) (any, error) {
-		return nil, f.Users.ResendConfirmation(c.ctx, c.who, c.param("email"))
+		email, err := c.text("email")
+		if err != nil {
+			return nil, err
+		}
+		return nil, f.Users.ResendConfirmation(c.ctx, c.who, email)
 	})
 	f.handle("GET /api/v1/emails/check_confirmation", applicant, "read:accounts", func(c *call) (any, error) {
 		return f.Users.EmailConfirmed(c.ctx, c.who)

@@ -88,8 +88,12 @@ func (f *Front) stream(c *call) (any, error) {
 	defer end(nil)
 
 	upgrade := strings.EqualFold(c.Request.Header.Get("Upgrade"), "websocket")
+	t, err := c.requestedTopic()
+	if err != nil {
+		return nil, err
+	}
 	var first *subscription
-	if t := c.requestedTopic(); t.Stream != "" || !upgrade {
+	if t.Stream != "" || !upgrade {
 		if first, err = conn.subscribe(c.ctx, t); err != nil {
 			return nil, err
 		}
@@ -112,13 +116,19 @@ func (f *Front) stream(c *call) (any, error) {
 }
 
 // requestedTopic returns the topic in the path or the query, if any.
-func (c *call) requestedTopic() topic {
-	t := topic{Stream: strings.ReplaceAll(c.Request.PathValue("stream"), "/", ":"), Tag: c.param("tag"), List: c.param("list")}
-	t.Stream = cmp.Or(t.Stream, c.param("stream"))
-	if in := (publicInput{}); strings.HasPrefix(t.Stream, "public") && c.bind(&in) == nil && in.OnlyMedia {
+func (c *call) requestedTopic() (topic, error) {
+	var in struct {
+		Stream    string `param:"stream"`
+		Tag       string `param:"tag"`
+		List      string `param:"list"`
+		OnlyMedia bool   `param:"only_media"`
+	}
+	err := c.bind(&in)
+	t := topic{Stream: cmp.Or(strings.ReplaceAll(c.Request.PathValue("stream"), "/", ":"), in.Stream), Tag: in.Tag, List: in.List}
+	if in.OnlyMedia && strings.HasPrefix(t.Stream, "public") {
 		t.Stream = strings.TrimSuffix(t.Stream, ":media") + ":media"
 	}
-	return t
+	return t, err
 }
 
 // watch sends keep-alives and checks the token until the connection ends, and returns the reason.

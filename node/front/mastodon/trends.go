@@ -24,8 +24,12 @@ func (f *Front) trendRoutes() {
 		return c.encodeStatuses(posts)
 	})
 	f.handle("GET /api/v1/timelines/link", visitor, "read:statuses", func(c *call) (any, error) {
+		link, err := c.text("url")
+		if err != nil {
+			return nil, err
+		}
 		return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
-			page, _, err := f.Trends.Linking(c.ctx, c.who, c.param("url"), pageReq)
+			page, _, err := f.Trends.Linking(c.ctx, c.who, link, pageReq)
 			return page, err
 		})
 	})
