@@ -24,7 +24,7 @@ import (
 // Rules is the version of the rules by which this build derives consequences. It grows
 // when an action gets a new consequence. A worker accepts announcements (Done) only of
 // work done by its own rules or later ones.
-const Rules = 3
+const Rules = 4
 
 // consumer is the name of the worker's cursor in the change log.
 const consumer = "fanout"
