@@ -13,6 +13,17 @@ type (
 	QuotePolicy = social.QuotePolicy
 	// NewQuotePolicy is the body that SetQuotePolicy sends.
 	NewQuotePolicy = apitypes.NewQuotePolicy
+	// MissingQuote says why a post is shown without the post that it quoted.
+	MissingQuote = social.MissingQuote
+)
+
+// The values of QuotePolicy and MissingQuote.
+const (
+	QuotePublic    = social.QuotePublic
+	QuoteFollowers = social.QuoteFollowers
+	QuoteNobody    = social.QuoteNobody
+	QuoteRevoked   = social.QuoteRevoked
+	QuoteDeleted   = social.QuoteDeleted
 )
 
 // Quotes lists the posts that quote a post.
