@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
 
@@ -142,9 +143,7 @@ func (f *Front) limits() object {
 			"max_note_length": social.MaxBio, "max_profile_fields": social.MaxProfileFields,
 			"profile_field_name_limit": social.MaxFieldName, "profile_field_value_limit": social.MaxFieldValue,
 		},
-		// Links count at their full length, which this member cannot express, so it has Mastodon's
-		// value.
-		"statuses": object{"max_characters": social.MaxText, "max_media_attachments": social.MaxPictures, "characters_reserved_per_url": 23},
+		"statuses": object{"max_characters": social.MaxText, "max_media_attachments": social.MaxPictures, "characters_reserved_per_url": text.LinkLength},
 		"media_attachments": object{
 			"supported_mime_types": f.Media.Types(), "description_limit": social.MaxDescription,
 			"image_size_limit": pictureBytes, "image_matrix_limit": pixels,
