@@ -58,7 +58,15 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 // EndingWith is Get for the conversation whose last post is p, a direct post that the user may see.
 func (s *Service) EndingWith(ctx context.Context, who social.Identity, p *social.Post) (social.Conversation[*social.Post], error) {
 	id := schema.ConversationID(p.Author, p.Mentions)
-	last, err := s.listed(ctx, who, []entry{{id: p.ID, DirectEntry: schema.DirectEntry{Conversation: id, By: p.Author}, post: p}})
+	rows, err := s.rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Direct(who.User, p.ID)}) // a new row may be on one owner only
+	if err != nil {
+		return conversation{}, fmt.Errorf("read direct post %s: %w", p.ID, err)
+	}
+	e := entry{id: p.ID, DirectEntry: schema.DirectEntry{Conversation: id, By: p.Author}, post: p, filtered: schema.IsSet(rows[0], schema.FieldFiltered)}
+	last, err := s.unfiltered(ctx, who, []entry{e})
+	if err == nil {
+		last, err = s.listed(ctx, who, last)
+	}
 	if err != nil {
 		return conversation{}, err
 	}

@@ -23,7 +23,7 @@ var errTooMany = errors.New("too many followers to fan out posts")
 // its author post row.
 func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt.Row, a schema.Audience, entry bool) error {
 	if a.Visibility == social.Direct {
-		return d.deliverDirect(ctx, author, id, a.Mentions, entry)
+		return d.deliverDirect(ctx, author, id, listed, a.Mentions, entry)
 	}
 	r, err := d.readerships.Get(d.reads, author)
 	if err != nil {
@@ -71,14 +71,17 @@ func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt
 // deliverDirect adds a direct post to its recipients' home timelines and conversations, or removes
 // it if entry is false. The author's own entries are written with the post, but a build with rules
 // version 1 writes no conversation entry.
-func (d *derivation) deliverDirect(ctx context.Context, author, id string, readers []string, entry bool) error {
+func (d *derivation) deliverDirect(ctx context.Context, author, id string, listed crdt.Row, readers []string, entry bool) error {
 	for _, reader := range readers {
 		if reader == author {
 			continue
 		}
 		ms := []store.Mutation{present(schema.Home(reader, id), entry), present(schema.Direct(reader, id), false)}
 		if entry {
-			ms[1] = schema.NewDirect(reader, id, author, readers)
+			var err error
+			if ms[1], err = d.newDirect(reader, id, author, readers, listed); err != nil {
+				return err
+			}
 		}
 		if err := d.add(ctx, ms...); err != nil {
 			return err

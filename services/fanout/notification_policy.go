@@ -3,6 +3,7 @@ package fanout
 import (
 	"context"
 	"slices"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -20,26 +21,45 @@ func (d *derivation) addNotification(ctx context.Context, user string, n schema.
 	if p == social.DefaultNotificationPolicy() || social.NotificationInfo(n.Kind).Solicited {
 		return d.add(ctx, put)
 	}
-	s, err := d.senderOf(user, n, cause)
+	s, err := d.senderOf(user, n, cause.At.Time())
+	if err == nil && (n.Kind == social.NotifyMention || n.Kind == social.NotifyReply || n.Kind == social.NotifyQuote) {
+		err = d.describeDirect(&s, user, n, cause)
+	}
 	if err != nil {
 		return err
 	}
 	if s.silenced && p.LimitedAccounts != social.PolicyDrop {
 		put.Fields = append(put.Fields, schema.Flag(schema.FieldAdmitted, true))
 	}
-	filtered := schema.Flag(schema.FieldFiltered, true)
 	switch actions := s.actions(p); {
 	case slices.Contains(actions, social.PolicyDrop):
 		put.Fields = append(put.Fields, schema.Flag(schema.FieldDismissed, true))
 	case slices.Contains(actions, social.PolicyFilter):
-		put.Fields = append(put.Fields, filtered)
-	default:
-		return d.add(ctx, put)
-	}
-	if s.direct { // it is left out of the conversations too
-		return d.add(ctx, store.Mutation{Key: schema.Direct(user, n.Post), Op: store.Update, Fields: []store.FieldValue{filtered}}, put)
+		put.Fields = append(put.Fields, schema.Flag(schema.FieldFiltered, true))
 	}
 	return d.add(ctx, put)
+}
+
+// newDirect returns the mutation that lists a direct post for a recipient. The row says from the start
+// whether the recipient's policy keeps it out of the conversations, since streams send it at once.
+func (d *derivation) newDirect(user, id, author string, readers []string, listed crdt.Row) (store.Mutation, error) {
+	put := schema.NewDirect(user, id, author, readers)
+	rows, err := schema.GetConfirmed(d.reads, d.rows, schema.NotificationPolicy(user), put.Key)
+	if err != nil {
+		return put, err
+	}
+	p, made := schema.DecodeNotificationPolicy(rows[0]), social.TimeOf(id)
+	if p == social.DefaultNotificationPolicy() || rows[1].Exists() || d.isHistory(made) {
+		return put, nil
+	}
+	s, err := d.senderOf(user, schema.StoredNotification{Kind: social.NotifyMention, Actor: author}, made)
+	if s.direct = true; err == nil && schema.IsSet(listed, schema.FieldReplyTo) {
+		s.answers, err = d.wroteIn(user, schema.ConversationID(author, readers), schema.TextOf(listed, schema.FieldReplyTo))
+	}
+	if actions := s.actions(p); slices.Contains(actions, social.PolicyDrop) || slices.Contains(actions, social.PolicyFilter) {
+		put.Fields = append(put.Fields, schema.Flag(schema.FieldFiltered, true))
+	}
+	return put, err
 }
 
 // sender is what a policy needs to know of the actor of a notification, and of its post.
@@ -68,48 +88,51 @@ func (s sender) actions(p social.NotificationPolicy) (all []social.PolicyAction)
 	return all
 }
 
-// senderOf describes the actor of a notification. The row of a direct post is written before the
-// cause of its notification, so it has arrived.
-func (d *derivation) senderOf(user string, n schema.StoredNotification, cause schema.Cause) (s sender, _ error) {
+// senderOf describes the actor of a notification at a time.
+func (d *derivation) senderOf(user string, n schema.StoredNotification, at time.Time) (s sender, _ error) {
 	rows, err := schema.GetConfirmed(d.reads, d.rows,
-		schema.User(n.Actor), schema.AcceptedSender(user, n.Actor), schema.Following(user, n.Actor), schema.Follower(user, n.Actor), schema.Direct(user, n.Post))
+		schema.User(n.Actor), schema.AcceptedSender(user, n.Actor), schema.Following(user, n.Actor), schema.Follower(user, n.Actor))
 	if err != nil {
 		return s, err
 	}
-	account, accepted, following, follower, direct := rows[0], rows[1], rows[2], rows[3], rows[4]
-	at, mentions := cause.At.Time(), n.Kind == social.NotifyMention || n.Kind == social.NotifyReply
+	account, accepted, following, follower := rows[0], rows[1], rows[2], rows[3]
+	mentions := n.Kind == social.NotifyMention || n.Kind == social.NotifyReply
 	s = sender{
 		exempt:   accepted.Exists() || mentions && schema.IsSet(account, schema.FieldRole),
 		followed: following.Exists(),
 		isNew:    at.Sub(social.TimeOf(n.Actor)) < social.NewAccountAge,
 		silenced: schema.StandingOf(account) == social.Silenced,
-		direct:   mentions && direct.Exists(),
 	}
-	if follower.Exists() {
-		follow, err := schema.DecodeCause(follower) // an imported one has no time, and counts as old
-		if err != nil {
-			return s, err
-		}
-		s.follower = at.Sub(follow.At.Time()) >= social.NewFollowAge
+	if !follower.Exists() {
+		return s, nil
 	}
-	if s.direct && cause.Answers != "" {
-		s.answers, err = d.wroteIn(user, direct, n.Answers)
-	}
+	follow, err := schema.DecodeCause(follower) // an imported one has no time, and counts as old
+	s.follower = at.Sub(follow.At.Time()) >= social.NewFollowAge
 	return s, err
+}
+
+// describeDirect completes a sender if the post of its notification is direct. The row of a direct post
+// is written before the cause of its notification, so it has arrived.
+func (d *derivation) describeDirect(s *sender, user string, n schema.StoredNotification, cause schema.Cause) error {
+	rows, err := schema.GetConfirmed(d.reads, d.rows, schema.Direct(user, n.Post))
+	if err != nil || !rows[0].Exists() {
+		return err
+	}
+	received, err := schema.DecodeDirect(rows[0])
+	if s.direct = true; err == nil && cause.Answers != "" {
+		s.answers, err = d.wroteIn(user, received.Conversation, n.Answers)
+	}
+	return err
 }
 
 // wroteIn reports whether a user's recent direct posts include the parent of a direct reply, or one
 // in its conversation.
-func (d *derivation) wroteIn(user string, reply crdt.Row, parent string) (bool, error) {
-	received, err := schema.DecodeDirect(reply)
-	if err != nil {
-		return false, err
-	}
+func (d *derivation) wroteIn(user, conversation, parent string) (bool, error) {
 	recent, err := schema.Latest(d.reads, func(ctx context.Context) ([]store.Entry, error) {
 		return d.rows.Scan(ctx, schema.Of(schema.FamilyDirect, user, "", true, pageRows))
 	})
 	return slices.ContainsFunc(recent, func(e store.Entry) bool {
 		post, err := schema.DecodeDirect(e.Row)
-		return err == nil && post.By == user && (post.Conversation == received.Conversation || schema.Other(e.Key) == parent)
+		return err == nil && post.By == user && (post.Conversation == conversation || schema.Other(e.Key) == parent)
 	}), err
 }

@@ -93,6 +93,10 @@ func TestAPolicyLetsRepliesToOwnDirectPostsThrough(t *testing.T) {
 		if got := w.outcome(ann, bob, reply(w.post(ann, social.NewPost{Text: "for all"}))); got != social.PolicyDrop {
 			t.Errorf("a direct reply to a public post gets %s", got)
 		}
+		quote := social.NewPost{Text: "@ann", Quote: w.post(ann, social.NewPost{Text: "quotable"}), Visibility: social.Direct}
+		if got := w.outcome(ann, bob, quote); got != social.PolicyDrop {
+			t.Errorf("a direct quote gets %s", got)
+		}
 		answer := w.post(bob, reply(w.post(ann, social.NewPost{Text: "@bob", Visibility: social.Direct})))
 		if got := w.outcome(ann, bob, reply(answer)); got != social.PolicyAccept {
 			t.Errorf("a second reply to a direct post gets %s", got)

@@ -76,3 +76,17 @@ func TestFilteredNotificationsWaitInRequests(t *testing.T) {
 	ada.post(requestsPath+"/accept?id[]="+ada.await(requestsPath, "*.notifications_count", 1).at("0.id"), nil)
 	ada.get(inboxPath).has("*.account.id", cyd.id+" "+bob.id+" "+bob.id)
 }
+
+func TestAFilteredDirectPostIsNotStreamedAsAConversation(t *testing.T) {
+	t.Parallel()
+	ada, stranger, friend := signUp(t, "ada"), signUp(t, "sam"), signUp(t, "eve")
+	ada.post(accounts+friend.id+"/follow", nil)
+	ada.do("PATCH", policyPath, object{"for_private_mentions": "filter"})
+	l := ada.listen(t, "?stream=direct")
+	l.sendCommands()
+	filtered := stranger.publish("@"+ada.name, "visibility", "direct")
+	ada.await(inboxPath+"?include_filtered=true", "*.status.id", filtered)
+	wanted := friend.publish("@"+ada.name, "visibility", "direct")
+	l.next("direct", "conversation").has("last_status.id", wanted)
+	ada.await("/api/v1/conversations", "*.last_status.id", wanted)
+}
