@@ -85,6 +85,9 @@ func (d *derivation) endOptions(ctx context.Context, user, followee string) erro
 	var ms []store.Mutation
 	for i, row := range options {
 		if row.Exists() {
+			if err := d.awaitRestore(keys[i], row); err != nil {
+				return err
+			}
 			ms = append(ms, store.Mutation{Key: keys[i], Op: store.Remove, Ends: dots(row.Births)})
 		}
 	}

@@ -3,6 +3,7 @@ package fanout
 import (
 	"context"
 
+	"grapevine/crdt"
 	"grapevine/crdt/hlc"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -17,6 +18,15 @@ import (
 func (d *derivation) restoredAt(slot store.Slot) (hlc.Timestamp, error) {
 	mark, err := d.get(schema.Restored(slot))
 	return mark.Time(), err
+}
+
+// awaitRestore postpones work on a restored row for a while, since a row that it needs may still be restored.
+func (d *derivation) awaitRestore(k store.Key, row crdt.Row) error {
+	restored, err := d.restoredAt(k.Slot)
+	if err == nil && row.Time() < restored && !d.overdue {
+		return errPostponed
+	}
+	return err
 }
 
 // redeliver adds a restored post to the home timelines of users who followed its author when it was

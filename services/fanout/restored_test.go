@@ -59,6 +59,8 @@ func TestRestoreIsIndependentOfRowOrder(t *testing.T) {
 		}
 		then(nil)
 		then(w.graph.Follow(t.Context(), cy, cy.User, ann.User))
+		w.setAllOptions(cy, ann)
+		then(nil)
 		w.post(ann, social.NewPost{Text: "after"})
 		// Rows that are removed if their parent is missing.
 		_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{

@@ -82,6 +82,13 @@ func (d *derivation) postedArrived(ctx context.Context, k store.Key, row crdt.Ro
 	if err != nil {
 		return err
 	}
+	subscription, err := d.get(schema.Subscribed(user, cause.By))
+	if err == nil && !subscription.Exists() {
+		err = d.awaitRestore(k, row)
+	}
+	if err != nil {
+		return err
+	}
 	if err := d.removeWithAction(ctx, k, schema.Subscribed(user, cause.By)); err != nil || !triggersTrim(id) {
 		return err
 	}
