@@ -245,6 +245,20 @@ func TestMarkersMergeAndCoverOnlyExistingNotifications(t *testing.T) {
 	}
 }
 
+func TestOperatorsAreNotToldOfHiddenFollows(t *testing.T) {
+	t.Parallel()
+	h := newFixture(t)
+	bob := h.signUp("bob")
+	follow := h.notify(schema.StoredNotification{Kind: social.NotifyFollow, Actor: bob.User})
+	for _, hidden := range []bool{false, true} {
+		_, err := h.users.Update(t.Context(), bob, bob.User, social.UserPatch{PrivateFollows: &hidden})
+		h.must(err)
+		if public, err := h.Public(t.Context(), h.ada.User, []string{follow}); err != nil || (public[0] == nil) != hidden {
+			t.Errorf("with private_follows %t, operators get %v: %v", hidden, public[0], err)
+		}
+	}
+}
+
 func TestKindsOfALaterReleaseAreSkipped(t *testing.T) {
 	t.Parallel()
 	h := newFixture(t)

@@ -117,8 +117,8 @@ func (s *Service) byID(ctx context.Context, who social.Identity, ids []string, f
 }
 
 // Public returns notifications of a user in the order of ids, with nil for one that is gone or
-// refers to content that a visitor may not see. The user's mutes, blocks, policy and read markers
-// are ignored.
+// refers to content that a visitor may not see, such as a hidden follow. The user's mutes, blocks, policy
+// and read markers are ignored.
 func (s *Service) Public(ctx context.Context, user string, ids []string) ([]*social.Notification[*social.Post], error) {
 	all, err := s.entries(ctx, user, ids, schema.ReadMark{})
 	if err != nil {
@@ -143,6 +143,9 @@ func (s *Service) Public(ctx context.Context, user string, ids []string) ([]*soc
 	if err != nil {
 		return nil, err
 	}
+	found = slices.DeleteFunc(found, func(n shown) bool {
+		return n.ID != "" && social.NotificationInfo(n.Kind).Subject == social.SubjectAccount && n.Actors[0].PrivateFollows
+	})
 	return inOrder(ids, found, func(n shown) string { return n.ID }), nil
 }
 
