@@ -371,7 +371,7 @@ func (t *scan) emitModerated(l store.View, p *part, k store.Key) error {
 		}
 	} else if user, what, _ := schema.Split(k); what == schema.ReachStanding {
 		return errors.Join(t.emit(l, p, schema.User(user)), t.emitChildren(l, p, schema.User(user)))
-	} else if what == schema.ReachFollows && t.view.wants(schema.FamilyFollowing) {
+	} else if what == schema.ReachFollows && t.view.filter.Public && t.view.wants(schema.FamilyFollowing) {
 		p.mark.resync, *p.moved = true, true // deletions would name the follows that are now private
 	}
 	return nil

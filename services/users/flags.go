@@ -37,6 +37,9 @@ func (s *Service) reachChanges(u social.User, patch social.UserPatch) (ms []stor
 		if f.recent && *f.wanted && !*f.is && s.hasOlderNode() {
 			return nil, social.ErrUpgrading
 		}
+		if f.reach == schema.ReachFollows && !*f.wanted && !*f.is {
+			continue // apps send this with every edit of a profile, and it makes the public change feed start over
+		}
 		m := schema.ReachChanged(u.ID, f.reach)
 		if f.reach != "" && !slices.ContainsFunc(ms, func(other store.Mutation) bool { return other.Key == m.Key }) {
 			ms = append(ms, m)
