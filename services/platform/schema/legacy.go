@@ -61,13 +61,17 @@ func fromLegacyKind(stored social.NotificationKind, row crdt.Row) social.Notific
 	return stored
 }
 
-// legacyPreferencePrefix begins the keys of the preferences for the same three kinds.
+// legacyPreferencePrefix begins the keys of the preferences for the same three kinds. The keys of later kinds
+// have it twice, because a release reads only as many rows as it has kinds.
 const legacyPreferencePrefix = "~"
 
 // legacyPreferenceName returns the name of a kind in the key of its preference.
 func legacyPreferenceName(kind social.NotificationKind) string {
-	if isLegacyKind(kind) {
+	switch {
+	case isLegacyKind(kind):
 		return legacyPreferencePrefix + string(kind)
+	case social.NotificationInfo(kind).Code >= social.NotificationInfo(social.NotifyNewPost).Code:
+		return legacyPreferencePrefix + legacyPreferencePrefix + string(kind)
 	}
 	return string(kind)
 }

@@ -33,7 +33,7 @@ func NotifyPreference(user string, kind social.NotificationKind) store.Key {
 
 // PreferenceKind returns the kind in a key of NotifyPreference.
 func PreferenceKind(k store.Key) social.NotificationKind {
-	return social.NotificationKind(strings.TrimPrefix(Other(k), legacyPreferencePrefix))
+	return social.NotificationKind(strings.TrimLeft(Other(k), legacyPreferencePrefix))
 }
 
 // Edited is the key of the latest edit of a post that a user had reposted before.
