@@ -62,7 +62,8 @@ func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
 		switch k.Family {
 		case schema.FamilyRevoked, schema.FamilyCredential,
-			schema.FamilyFollowing, schema.FamilyFollowedTag, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute, schema.FamilyList, schema.FamilyListMember:
+			schema.FamilyFollowing, schema.FamilyFollowedTag, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute, schema.FamilyList, schema.FamilyListMember,
+			schema.FamilyHiddenReposts, schema.FamilyFollowedLanguages:
 			s.Recheck(schema.Account(k))
 		}
 	}
