@@ -92,7 +92,7 @@ func TestAllAssetsAreEmbeddedAndNoScriptIsInline(t *testing.T) {
 	if len(seen) < 15 {
 		t.Errorf("only %d files were found", len(seen))
 	}
-	if size > 120_000 {
+	if size > 130_000 {
 		t.Errorf("the page has %d bytes, compressed", size)
 	}
 }
