@@ -154,10 +154,10 @@ func TestCountsMatchLists(t *testing.T) {
 				w.equal(fmt.Sprint(a.Followers, p.Counts.Likes), len(mustValue(c.Followers(ctx, "@ada", firstPage)).Items), len(mustValue(c.Likes(ctx, post, firstPage)).Items))
 			}
 		}
-		const all, without = "{2 2 2} 1 {2 2 2} [{yes 1} {no 1}] 1 4", "{1 1 1} 0 {1 1 1} [{yes 0} {no 1}] 0 2"
+		const all, without = "{2 2 2} 1 {2 2 2 0} [{yes 1} {no 1}] 1 4", "{1 1 1} 0 {1 1 1 0} [{yes 0} {no 1}] 0 2"
 		counts(all)
 		w.moderate(0, social.NewAction{Action: social.ActSilence, User: "@bob"})
-		counts("{2 2 2} 1 {2 2 1} [{yes 1} {no 1}] 0 4")
+		counts("{2 2 2} 1 {2 2 1 0} [{yes 1} {no 1}] 0 4")
 		w.moderate(1, social.NewAction{Action: social.ActSuspend, User: "@bob"})
 		counts(without)
 		w.moderate(2, social.NewAction{Action: social.ActRestore, User: "@bob"})

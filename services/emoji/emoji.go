@@ -35,7 +35,7 @@ type Admins interface {
 
 // Config holds the dependencies of a Service. All are required.
 type Config struct {
-	Rows store.Rows
+	Rows   store.Rows
 	Admins Admins
 	// Upload is UploadEmoji of services/media.
 	Upload func(ctx context.Context, image io.Reader) (social.Media, error)

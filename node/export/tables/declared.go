@@ -54,7 +54,7 @@ var all = []*Table{
 	relationTable("follows", "Following and followers.", social.TypeFollow, "follower_id", "followed_id"),
 	relationTable("friends", "Accepted friendships, with one row for each side.", social.TypeFriend, "user_id", "friend_id"),
 	relationTable("blocks", "Who blocks whom.", social.TypeBlock, "blocker_id", "blocked_id"),
-	relationTable("mutes", "Who mutes whom.", social.TypeMute, "muter_id", "muted_id"),
+	relationTable("mutes", "Who mutes whom, including mutes that have expired.", social.TypeMute, "muter_id", "muted_id"),
 	{
 		Name: "posts", Doc: "Posts, including replies. Reposts are in their own table. Join users to exclude suspended accounts.", Type: social.TypePost, ID: 1, Key: 1,
 		Columns: []Column{

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"grapevine/services/platform/text"
-	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
 

@@ -170,7 +170,7 @@ func TestErrorsHaveMastodonsStatusesAndNames(t *testing.T) {
 	ada.try("POST", statuses, []byte("{")).is(400)
 	ada.try("POST", statuses, make([]byte, 300<<10)).is(413)
 	ada.try("POST", "/api/v2/media", object{}).is(422)
-	ada.try("POST", "/api/v1/featured_tags", object{"name": "x"}).is(422)
+	ada.try("POST", "/api/v1/collections", object{"name": "x"}).is(422)
 	ada.try("PATCH", statuses, nil).is(405)
 	ada.try("GET", "/api/v1/nothing", nil).is(404)
 	visitor(t).try("GET", "/api/v1/timelines/home", nil).is(401)

@@ -113,7 +113,6 @@ var visibilityRules = []visibilityRule{
 	{nothing, "GET", "instance/languages, instance/translation_languages, instance/privacy_policy, instance/terms_of_service, instance/terms_of_service/{date}", ""},
 	{nothing, "POST", "collections", ""},
 	{nothing, "POST", "domain_blocks, statuses/{id}/translate", ""},
-	{nothing, "PUT", "", ""},
 	{nothing, "DELETE", "domain_blocks", ""},
 
 	// The tests of OAuth and of streaming cover these.
