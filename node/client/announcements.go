@@ -7,10 +7,12 @@ import (
 	"grapevine/services/social"
 )
 
-// The types of announcements.
 type (
-	Announcement         = social.Announcement
-	NewAnnouncement      = social.NewAnnouncement
+	// Announcement is an admin's message to all members.
+	Announcement = social.Announcement
+	// NewAnnouncement is the input for creating or replacing an announcement.
+	NewAnnouncement = social.NewAnnouncement
+	// AnnouncementReaction is an emoji, and how many members have reacted with it.
 	AnnouncementReaction = social.AnnouncementReaction
 )
 

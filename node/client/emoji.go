@@ -9,9 +9,10 @@ import (
 	"grapevine/services/social"
 )
 
-// The types of custom emoji.
 type (
-	Emoji      = social.Emoji
+	// Emoji is a custom emoji.
+	Emoji = social.Emoji
+	// EmojiPatch changes the settings of a custom emoji.
 	EmojiPatch = social.EmojiPatch
 )
 

@@ -7,9 +7,10 @@ import (
 	"grapevine/services/social"
 )
 
-// The settings of lists.
 type (
-	ListPatch     = social.ListPatch
+	// ListPatch changes the title or settings of a list.
+	ListPatch = social.ListPatch
+	// RepliesPolicy says which replies a list shows.
 	RepliesPolicy = social.RepliesPolicy
 )
 

@@ -9,11 +9,13 @@ import (
 	"grapevine/services/social"
 )
 
-// The types for changing an upload.
 type (
+	// MediaChange changes an upload.
 	MediaChange = social.MediaChange
-	Focus       = social.Focus
-	Thumbnail   = social.Thumbnail
+	// Focus is the point of an image that stays in view when it is cropped.
+	Focus = social.Focus
+	// Thumbnail is the image that stands for a video or audio file.
+	Thumbnail = social.Thumbnail
 )
 
 // Upload uploads an image, video or audio file. Use its id in NewPost.Media within a day.

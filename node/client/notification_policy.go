@@ -7,11 +7,13 @@ import (
 	"grapevine/services/social"
 )
 
-// The types of notification policies.
 type (
-	NotificationPolicy  = social.NotificationPolicy
+	// NotificationPolicy says whose notifications are accepted, filtered or dropped.
+	NotificationPolicy = social.NotificationPolicy
+	// NotificationRequest stands for the filtered notifications from one account.
 	NotificationRequest = social.NotificationRequest
-	PolicyAction        = social.PolicyAction
+	// PolicyAction is what a rule of a notification policy does.
+	PolicyAction = social.PolicyAction
 )
 
 // The actions of a notification policy.

@@ -7,12 +7,16 @@ import (
 	"grapevine/services/social"
 )
 
-// The types of trending links and of their moderation.
 type (
+	// TrendingLink is a link that more accounts post than usual.
 	TrendingLink = social.TrendingLink
-	TagHistory   = social.TagHistory
-	Trend        = social.Trend
-	TrendKind    = social.TrendKind
+	// TagHistory is the use of a hashtag or a link on each of the last seven days.
+	TagHistory = social.TagHistory
+	// Trend names a post, a link or a hashtag for moderation.
+	Trend = social.Trend
+	// TrendKind says which of these a Trend names.
+	TrendKind = social.TrendKind
+	// RemovedTrend is a trend that a moderator has removed.
 	RemovedTrend = social.RemovedTrend
 )
 

@@ -30,7 +30,7 @@ type AnnouncementInput struct {
 // ReactionInput is the path parameters of a reaction to an announcement.
 type ReactionInput struct {
 	AnnouncementInput
-	Name string `path:"name" maxLength:"128" doc:"One emoji."`
+	Name string `path:"name" maxLength:"128" doc:"One emoji, or the shortcode of a custom one."`
 }
 
 func (a *api) announcementRoutes() {
