@@ -212,6 +212,7 @@ func TestEveryDocumentedRouteAnswersAsDocumented(t *testing.T) {
 			body, _ = json.Marshal(bodies[op.OperationID])
 		}
 		ref := aliceID
+		w.refs = nil
 		if op.OperationID == "set-marker" {
 			ref = "home"
 		}
