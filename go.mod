@@ -48,6 +48,7 @@ require (
 	github.com/rogpeppe/go-internal v1.16.0 // tests: CLI scripts (testscript)
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests: validates responses against Mastodon's API schema
 	github.com/schollz/progressbar/v3 v3.19.1 // progress bars in the testnet
+	github.com/tdewolff/minify/v2 v2.25.0 // minifies the scripts of the console
 	github.com/tetratelabs/wazero v1.12.0 // runs simulations deterministically, in WebAssembly
 	github.com/tidwall/btree v1.8.2 // ordered maps for the memory engine and the write buffers
 	github.com/tink-crypto/tink-go/v2 v2.9.0 // AES-SIV encryption of cursors
@@ -238,5 +239,6 @@ require (
 	github.com/kovidgoyal/go-parallel v1.1.1 // indirect
 	github.com/parquet-go/bitpack v1.0.0 // indirect
 	github.com/parquet-go/jsonlite v1.0.0 // indirect
+	github.com/tdewolff/parse/v2 v2.25.0 // indirect
 	github.com/twpayne/go-geom v1.6.1 // indirect
 )

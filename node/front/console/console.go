@@ -17,6 +17,8 @@ import (
 	"path"
 	"strings"
 	"sync"
+
+	"github.com/tdewolff/minify/v2/js"
 )
 
 //go:embed assets
@@ -35,12 +37,11 @@ const PublicPage = "public"
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' https: data: blob:; media-src 'self' blob:; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// asset is an embedded file, plain and compressed. It is compressed on first use, not at node
-// startup.
+// asset is an embedded file, plain and compressed. It is minified and compressed on first use,
+// not at node startup.
 type asset struct {
 	contentType, tag string
-	plain            []byte
-	packed           func() []byte
+	plain, packed    func() []byte
 }
 
 // New returns the handlers of / and of the assets under Prefix, by path, and PublicPage. It fails
@@ -54,9 +55,6 @@ func New() (map[string]http.Handler, error) {
 		content, err := embedded.ReadFile(name)
 		if err != nil {
 			return err
-		}
-		if path.Ext(name) == ".js" {
-			content = stripComments(content)
 		}
 		at := Prefix + path.Base(name)
 		if path.Base(name) == "index.html" {
@@ -92,22 +90,22 @@ func Permalink(path string) string {
 	return "/#/user/" + url.PathEscape(first)
 }
 
-// stripComments blanks a script's comment lines, which preserves line numbers.
-func stripComments(script []byte) []byte {
-	kept := make([]byte, 0, len(script))
-	for line := range bytes.Lines(script) {
-		if bytes.HasPrefix(bytes.TrimLeft(line, " "), []byte("// ")) {
-			line = []byte("\n")
-		}
-		kept = append(kept, line...)
-	}
-	return kept
+func newAsset(name string, source []byte) asset {
+	sum := sha256.Sum256(source)
+	plain := sync.OnceValue(func() []byte { return minified(name, source) })
+	packed := sync.OnceValue(func() []byte { return pack(plain()) })
+	return asset{mime.TypeByExtension(path.Ext(name)), hex.EncodeToString(sum[:12]), plain, packed}
 }
 
-func newAsset(name string, content []byte) asset {
-	sum := sha256.Sum256(content)
-	packed := sync.OnceValue(func() []byte { return pack(content) })
-	return asset{mime.TypeByExtension(path.Ext(name)), hex.EncodeToString(sum[:12]), content, packed}
+// minified returns a script without comments and whitespace, and other files as they are. It keeps
+// names, so that stack traces can be read, and licenses. A script that it cannot parse is left to the browser.
+func minified(name string, source []byte) []byte {
+	var out bytes.Buffer
+	minifier := js.Minifier{KeepVarNames: true}
+	if path.Ext(name) != ".js" || minifier.Minify(nil, &out, bytes.NewReader(source), nil) != nil {
+		return source
+	}
+	return out.Bytes()
 }
 
 func pack(content []byte) []byte {
@@ -121,7 +119,7 @@ func pack(content []byte) []byte {
 // ServeHTTP implements http.Handler. Browsers revalidate each time, and get a short 304
 // if their copy is current.
 func (a asset) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	header, content, tag := w.Header(), func() []byte { return a.plain }, `"`+a.tag+`"`
+	header, content, tag := w.Header(), a.plain, `"`+a.tag+`"`
 	if acceptsGzip(r) {
 		header.Set("Content-Encoding", "gzip")
 		content, tag = a.packed, `"`+a.tag+`-gzip"`

@@ -5,6 +5,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -67,7 +69,7 @@ func TestAllAssetsAreEmbeddedAndNoScriptIsInline(t *testing.T) {
 	if found := regexp.MustCompile(`(?i)https?://|\son\w+=|style=|<script>`).FindString(page.Body.String()); found != "" {
 		t.Errorf("the page has %q", found)
 	}
-	wanted := regexp.MustCompile(`["'](/console/[^"']+)["']|from '\./([^']+)'|import\('\./([^']+)'\)`)
+	wanted := regexp.MustCompile(`["'](/console/[^"']+)["']|from"\./([^"]+)"|import\(["\x60]\./([^"\x60]+)`)
 	seen, queue, size := map[string]bool{}, []string{"/"}, 0
 	for len(queue) > 0 {
 		path := queue[0]
@@ -89,12 +91,28 @@ func TestAllAssetsAreEmbeddedAndNoScriptIsInline(t *testing.T) {
 			}
 		}
 	}
-	if len(seen) < 15 {
-		t.Errorf("only %d files were found", len(seen))
+	scripts, err := filepath.Glob("assets/*.js")
+	if err != nil || len(seen) < 15 {
+		t.Errorf("only %d files were found: %v", len(seen), err)
 	}
-	if size > 130_000 {
+	for _, name := range scripts {
+		if !seen[console.Prefix+filepath.Base(name)] {
+			t.Errorf("nothing loads %s", name)
+		}
+	}
+	if size > 120_000 {
 		t.Errorf("the page has %d bytes, compressed", size)
 	}
+}
+
+// source returns an asset as it is written.
+func source(t *testing.T, name string) string {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join("assets", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
 }
 
 func TestModulesHaveNoImportCycles(t *testing.T) {
@@ -110,7 +128,7 @@ func TestModulesHaveNoImportCycles(t *testing.T) {
 		if done[module] {
 			return
 		}
-		for _, m := range imports.FindAllStringSubmatch(serve(t, console.Prefix+module).Body.String(), -1) {
+		for _, m := range imports.FindAllStringSubmatch(source(t, module), -1) {
 			visit(append(chain, m[1])...)
 		}
 		done[module] = true
@@ -127,7 +145,7 @@ func TestModulesHaveNoImportCycles(t *testing.T) {
 
 func TestConsoleHasWordingForEveryNotificationKind(t *testing.T) {
 	t.Parallel()
-	script := serve(t, "/console/inbox.js").Body.String()
+	script := source(t, "inbox.js")
 	for _, kind := range social.NotificationKinds() {
 		if !regexp.MustCompile(`(?m)^  ` + string(kind) + `: \['.+', '.+', '.+'\],$`).MatchString(script) {
 			t.Errorf("kinds in inbox.js needs an icon, a wording and a label for %s", kind)
