@@ -90,7 +90,7 @@ func TestFollowedHashtagAddsPublicPostsToHome(t *testing.T) {
 		bob.post("/api/v1/statuses", object{"status": "#" + tag, "visibility": visibility})
 	}
 	public := bob.post("/api/v1/statuses", object{"status": "#" + tag + " #" + other}).at("id")
-	own := ada.post("/api/v1/statuses", object{"status": "mine"}).at("id")
+	own := ada.then().post("/api/v1/statuses", object{"status": "mine"}).at("id")
 	ada.await("/api/v1/timelines/home", "*.id", own+" "+public)
 	visitor(t).await("/api/v1/tags/"+tag, "history.0.uses", 1)
 
