@@ -18,6 +18,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/tdewolff/minify/v2"
+	"github.com/tdewolff/minify/v2/css"
 	"github.com/tdewolff/minify/v2/js"
 )
 
@@ -97,12 +99,12 @@ func newAsset(name string, source []byte) asset {
 	return asset{mime.TypeByExtension(path.Ext(name)), hex.EncodeToString(sum[:12]), plain, packed}
 }
 
-// minified returns a script without comments and whitespace, and other files as they are. It keeps
-// names, so that stack traces can be read, and licenses. A script that it cannot parse is left to the browser.
+// minified returns a script or style sheet in its shortest form, with its licenses, and other files
+// as they are. A file that it cannot parse is left to the browser.
 func minified(name string, source []byte) []byte {
 	var out bytes.Buffer
-	minifier := js.Minifier{KeepVarNames: true}
-	if path.Ext(name) != ".js" || minifier.Minify(nil, &out, bytes.NewReader(source), nil) != nil {
+	shorten := map[string]minify.MinifierFunc{".js": js.Minify, ".css": css.Minify}[path.Ext(name)]
+	if shorten == nil || shorten(minify.New(), &out, bytes.NewReader(source), nil) != nil {
 		return source
 	}
 	return out.Bytes()

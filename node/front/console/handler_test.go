@@ -100,6 +100,7 @@ func TestAllAssetsAreEmbeddedAndNoScriptIsInline(t *testing.T) {
 			t.Errorf("nothing loads %s", name)
 		}
 	}
+	t.Log(size, "bytes, compressed")
 	if size > 120_000 {
 		t.Errorf("the page has %d bytes, compressed", size)
 	}
