@@ -168,11 +168,12 @@ const (
 	SignUpClosed   SignUpMode = "closed"
 )
 
-// Settings are a community's rules for sign-ups and new accounts.
+// Settings are a community's rules for sign-ups, new accounts and visitors.
 type Settings struct {
 	SignUp        SignUpMode `json:"sign_up" enum:"open,invite,approval,closed" doc:"Who can sign up: anyone, people with an invitation, people who are approved or invited, or nobody."`
 	NewcomerDays  int        `json:"newcomer_days" doc:"An account is new until its first post is this many days old. 0 turns the restrictions off."`
 	NewcomerPosts int        `json:"newcomer_posts" doc:"How many posts a new account can make in 24 hours. Posts with a link or more than five mentions are held for review."`
+	MembersOnly   bool       `json:"members_only" doc:"Without an account, nothing is served but the community's description, log-in and sign-up."`
 }
 
 // SettingsPatch changes the Settings that are not nil.
@@ -180,6 +181,7 @@ type SettingsPatch struct {
 	SignUp        *SignUpMode `json:"sign_up,omitempty" enum:"open,invite,approval,closed"`
 	NewcomerDays  *int        `json:"newcomer_days,omitempty" minimum:"0" maximum:"365"`
 	NewcomerPosts *int        `json:"newcomer_posts,omitempty" minimum:"1" maximum:"1000"`
+	MembersOnly   *bool       `json:"members_only,omitempty"`
 }
 
 // NewFilter is the input for creating a Filter.

@@ -142,6 +142,7 @@ func PatchMutations(patch social.SettingsPatch) (ms []store.Mutation) {
 	set("sign_up", social.SettingsPatch{SignUp: patch.SignUp})
 	set("newcomer_days", social.SettingsPatch{NewcomerDays: patch.NewcomerDays})
 	set("newcomer_posts", social.SettingsPatch{NewcomerPosts: patch.NewcomerPosts})
+	set("members_only", social.SettingsPatch{MembersOnly: patch.MembersOnly})
 	return ms
 }
 
@@ -156,6 +157,8 @@ func (s *Service) settings(ctx context.Context) (social.Settings, error) {
 			all.NewcomerDays = *p.NewcomerDays
 		case p.NewcomerPosts != nil:
 			all.NewcomerPosts = *p.NewcomerPosts
+		case p.MembersOnly != nil:
+			all.MembersOnly = *p.MembersOnly
 		}
 	}
 	return all, err
