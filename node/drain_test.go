@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"runtime"
 	"strings"
 	"sync"
@@ -114,12 +115,12 @@ func TestRequestOnAcceptedConnectionIsAnswered(t *testing.T) {
 	ended := make(chan struct{})
 	go func() { defer close(ended); stop() }()
 	await(t, "the node accepts no connection", func() bool {
-		late, err := net.Dial("tcp", address)
-		if err != nil {
-			return true
+		// A closing listener drops SYNs, and the kernel resends one only after the node has exited.
+		late, err := net.DialTimeout("tcp", address, 50*time.Millisecond)
+		if err == nil {
+			late.Close()
 		}
-		late.Close()
-		return false
+		return err != nil && !os.IsTimeout(err)
 	})
 	if _, err := io.WriteString(early, "GET /v1/users?limit=1 HTTP/1.1\r\nHost: node\r\n\r\n"); err != nil {
 		t.Fatal(err)
