@@ -227,7 +227,7 @@ type inviteVerb struct {
 
 // Help implements kong.HelpProvider.
 func (inviteVerb) Help() string {
-	return `The link points to the node that you query, but its path works on every node.
+	return `The link begins with the node's --public-url, or else with its address. Its path works on every node.
 
   grapevine community invite --uses 20 --days 30 --secret-file secret`
 }
@@ -238,6 +238,19 @@ func (v *inviteVerb) Run(c *console) error {
 		if err != nil {
 			return err
 		}
-		return c.say(i, as.Base()+i.URL)
+		return c.say(i, publicURL(c, as)+i.URL)
 	})
+}
+
+// publicURL returns the queried node's --public-url, or else the address at which it was reached.
+// Only the operator can ask for that setting; a moderator has used the public address anyway.
+func publicURL(c *console, as *client.Client) string {
+	if o, err := as.Overview(c.ctx, false, false); err == nil {
+		for _, n := range o.Nodes {
+			if n.Member.Self && n.Settings != nil && n.Settings.PublicURL != "" {
+				return n.Settings.PublicURL
+			}
+		}
+	}
+	return as.Base()
 }

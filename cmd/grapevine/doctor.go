@@ -23,15 +23,16 @@ type doctorVerb struct {
 // Help implements kong.HelpProvider.
 func (doctorVerb) Help() string {
 	return `Checks what status checks, and also: clock differences, one-way links, slow or nearly full disks,
-mixed versions, inconsistent zones, addresses and settings, and growing backlogs. Each finding says
+mixed versions, inconsistent zones, addresses and settings, and growing backlogs. With a
+--public-url, it also checks for email, backups, a sign-up limit and open metrics. Each finding says
 what to do. Exit code 0 means that nothing was found.
 
   grapevine doctor --secret-file secret
   grapevine doctor --secret-file secret --bundle help.tar.gz
   grapevine doctor -o json | jq -r '.findings[] | "\(.check): \(.what)"'
 
-Clocks, links and settings are checked only with the operator token. Disk speed is measured over
-three seconds, from the writes that happen in that time: run this while the cluster is in use.
+Clocks, links, settings and public access are checked only with the operator token. Disk speed is measured
+over three seconds, from the writes that happen in that time: run this while the cluster is in use.
 
 The support bundle contains the status and metrics of all nodes. It has no secrets, tokens, posts or
 usernames, but it does include node addresses, so review it before you share it.`
@@ -134,6 +135,7 @@ func checks() []check {
 		{"versions", examination.versions, false},
 		{"configuration", examination.misconfigured, false},
 		{"settings", examination.mismatchedSettings, true},
+		{"public access", examination.unfitForPublic, true},
 		{"backlogs", examination.backlogs, false},
 		{"stability", examination.stuck, false},
 	}

@@ -48,6 +48,8 @@ type Contact struct {
 type NodeSettings struct {
 	Common []string `json:"common" nullable:"false" doc:"Names of the settings in use that should be the same on all nodes: admin, tls-cert, trusted-proxies, signups-per-minute, webhook-allow-private, link-previews, drain-seconds, otlp-endpoint, unsafe-faults."`
 	Admin  string   `json:"admin,omitempty" doc:"URL of its --admin, if it has one."`
+
+	PublicURL string `json:"public_url,omitempty" doc:"Its --public-url, if it has one."`
 }
 
 // HeldPartition is a node's copy of a partition.

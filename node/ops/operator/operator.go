@@ -57,6 +57,8 @@ type Config struct {
 	Edge bool
 	// Admin is the URL at which the node serves operators; "" means the API's URL.
 	Admin string
+	// PublicURL is the URL at which the public reaches the cluster, or "".
+	PublicURL string
 	// Settings names the settings in use that should be set on all nodes or on none.
 	Settings []string
 	// History is the file that stores the node's load history and events; "" means in memory.

@@ -209,8 +209,8 @@ func (s *Service) report(ctx context.Context, flags byte) (report, error) {
 	own, ring := s.Health(ctx), s.Ring(ctx)
 	r := report{
 		NodeReport: apitypes.NodeReport{
-			Health: &own, Load: &load, Rates: s.past.Latest(), Settings: &apitypes.NodeSettings{Common: s.cfg.Settings, Admin: s.cfg.Admin},
-			Sees: health.Contacts(s.Members(ctx)), Rows: s.rows(),
+			Health: &own, Load: &load, Rates: s.past.Latest(), Sees: health.Contacts(s.Members(ctx)), Rows: s.rows(),
+			Settings: &apitypes.NodeSettings{Common: s.cfg.Settings, Admin: s.cfg.Admin, PublicURL: s.cfg.PublicURL},
 		},
 		Cluster: ring.Cluster, Digest: ring.Digest, Whole: s.completePartitions(),
 	}

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"grapevine/node/client"
+)
+
+// publicCluster returns three nodes with the given public URL and settings.
+func publicCluster(url string, settings ...string) examination {
+	x := examination{overview: cluster(3), links: healthyLinks(), earlier: loadsAt(1), loads: loadsAt(3)}
+	for i := range x.overview.Nodes {
+		n := &x.overview.Nodes[i]
+		n.Member.HTTP, n.Settings = "127.0.0.1:7400", &client.NodeSettings{Common: settings, PublicURL: url}
+	}
+	return x
+}
+
+// wantFindings checks that doctor finds one problem for each text, in this order, and nothing else.
+func wantFindings(t *testing.T, x examination, texts ...string) {
+	t.Helper()
+	found := x.diagnose().Findings
+	if !slices.EqualFunc(found, texts, func(f checkFinding, text string) bool { return strings.Contains(f.What+" → "+f.Do, text) }) {
+		t.Errorf("found %+v, want %q", found, texts)
+	}
+}
+
+func TestDoctorNamesWhatAPublicClusterLacks(t *testing.T) {
+	t.Parallel()
+	const url = "https://social.example.org"
+	complete := []string{"smtp", "backup-to", "signups-per-minute", "admin", "trusted-proxies"}
+	wantFindings(t, publicCluster(""))
+	wantFindings(t, publicCluster(url, complete...))
+	wantFindings(t, publicCluster(url), "reset codes", "no scheduled backups", "no sign-up limit", "/metrics", "proxy is not trusted")
+	for i, setting := range complete {
+		wantFindings(t, publicCluster(url, slices.Delete(slices.Clone(complete), i, i+1)...), "→ set --"+setting)
+	}
+	wantFindings(t, publicCluster("http://social.example.org", complete...), "not HTTPS")
+	wantFindings(t, publicCluster("http://localhost:7400", complete...))
+}
+
+func TestDoctorKnowsThatACMEHidesMetricsAndNeedsNoProxy(t *testing.T) {
+	t.Parallel()
+	x := publicCluster("https://social.example.org", "acme", "smtp", "backup-to", "signups-per-minute")
+	wantFindings(t, x)
+	x.overview.Nodes[1].Member.HTTP = "203.0.113.7:7400"
+	wantFindings(t, x, "on node-b, /metrics")
+}
+
+func TestDoctorFindsNodesWithAnotherPublicURL(t *testing.T) {
+	t.Parallel()
+	x := publicCluster("https://social.example.org", "acme", "smtp", "backup-to", "signups-per-minute")
+	x.overview.Nodes[2].Settings.PublicURL = "https://example.org"
+	wantFindings(t, x, "https://example.org on node-c and https://social.example.org on node-a, node-b")
+}
