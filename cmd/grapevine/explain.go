@@ -25,9 +25,9 @@ asked for its copy.
 
 For each write, the output groups the nodes by its state there:
 
-  HAS     they have it, and it is in effect
-  ENDED   they have seen it, but it was deleted or overwritten since
-  LACKS   it has not reached them yet
+  IN EFFECT ON    they have it, and it is in effect
+  SUPERSEDED ON   they have seen it, but it was deleted or overwritten since
+  MISSING ON      it has not reached them yet
 
 Text is shown only as its size and a digest; equal digests mean equal text.
 
@@ -75,7 +75,7 @@ func printExplanation(c *console, e client.Explanation) {
 			state += ", and its owners do not agree yet"
 		}
 		fmt.Fprintf(c.out, "\n%s %s in partition %d: %s\n\n", r.Name, r.Key, r.Partition, state)
-		t := head("what", "outcome", "time", "dot", "of", "bytes", "digest", "has", "ended", "lacks", "why")
+		t := head("what", "outcome", "time", "dot", "coordinator", "bytes", "digest", "in effect on", "superseded on", "missing on", "why")
 		for _, w := range r.Writes {
 			replica, _, _ := strings.Cut(w.Dot, ":")
 			time := "-"

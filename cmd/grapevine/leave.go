@@ -191,7 +191,10 @@ func (d *leaveWatcher) printProgress(text string) {
 func (d *leaveWatcher) progress(h client.Health) string {
 	switch h.RingState {
 	case "leaving":
-		text := fmt.Sprintf("leaving: the other nodes are copying %s", count(h.Partitions.Owned, "partition"))
+		text := "leaving: it has no partitions to hand over"
+		if h.Partitions.Owned > 0 {
+			text = "leaving: the other nodes are copying " + count(h.Partitions.Owned, "partition")
+		}
 		for _, p := range h.Problems {
 			if strings.Contains(p.What, health.BlocksLeave) {
 				text += "\n- " + d.names.In(p.What) + "\n  To do: " + d.c.adaptAdvice(d.names.Short(p.Do), operator{})
@@ -199,7 +202,10 @@ func (d *leaveWatcher) progress(h client.Health) string {
 		}
 		return text
 	case "gone":
-		return fmt.Sprintf("out of the ring: waiting for the other nodes to confirm %s", count(h.Kept.Moved, "partition"))
+		if h.Kept.Moved == 0 {
+			return "out of the ring: all partitions are handed over; waiting for the node to stop"
+		}
+		return fmt.Sprintf("out of the ring: waiting for the other nodes to confirm their copies of %s", count(h.Kept.Moved, "partition"))
 	}
 	return "about to leave"
 }

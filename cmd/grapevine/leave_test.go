@@ -70,11 +70,11 @@ func TestLeavingNodeIsWatchedThroughPeersAfterItExits(t *testing.T) {
 		gone        bool
 		want        string // part of the output and the error
 	}{
-		"it copies":                      {own: "leaving", others: "leaving", want: "leaving: the other nodes are copying 3 partitions\n"},
-		"it is out, and waits for proof": {own: "gone", others: "gone", want: "out of the ring: waiting for the other nodes to confirm 0 partitions\n"},
-		"it has left":                    {others: "gone", gone: true},
-		"it ended before it had left":    {others: "leaving", want: "has stopped, but is still leaving in the ring"},
-		"nobody answers":                 {want: "has stopped, and no other node is reachable from here"},
+		"it copies":                       {own: "leaving", others: "leaving", want: "leaving: the other nodes are copying 3 partitions\n"},
+		"it has handed over all its data": {own: "gone", others: "gone", want: "out of the ring: all partitions are handed over; waiting for the node to stop\n"},
+		"it has left":                     {others: "gone", gone: true},
+		"it ended before it had left":     {others: "leaving", want: "has stopped, but is still leaving in the ring"},
+		"nobody answers":                  {want: "has stopped, and no other node is reachable from here"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -119,7 +119,7 @@ func printPlan(c *console, p client.Plan) {
 			count(p.Copies, "partition"), 100*p.Share, about, size(p.Bytes), formatDuration(p.Seconds), size(p.BytesPerSec))
 	}
 	fmt.Fprintln(c.out)
-	t := head("node", "weight", "zone", "owns", "will own", "takes", "gives", "takes data", "gives data", "id")
+	t := head("node", "weight", "zone", "owns", "will own", "moving in", "moving out", "data in", "data out", "id")
 	for _, n := range p.Nodes {
 		t.add(c.nameOf(n.ID), n.Weight, orDash(n.Zone), n.Before, n.After, n.Takes, n.Gives, size(n.TakesBytes), size(n.GivesBytes), n.ID)
 	}

@@ -26,15 +26,15 @@ func (statusVerb) Help() string {
 
 The columns:
 
-  OWNED       partitions that the node should have a copy of
-  CAUGHT UP   owned partitions that are complete and up to date
-  TAKING      partitions that it is still copying and will then own
-  LOG         writes that it keeps until all owners have them
-  MARKS       tombstones that it keeps until all owners have them
-  REQ/S       requests per second; this and the next three cover the last 5 s
-  MS          mean time of a request
-  QUEUE MS    time that a write waits for its turn
-  HEAD-ROOM   spare capacity of the scarcest resource: CPU, requests or disk`
+  OWNED         partitions that the node should have a copy of
+  CAUGHT UP     owned partitions that are complete and up to date
+  COPYING       partitions that it is still copying and will then own
+  LOG ENTRIES   writes that it keeps until all owners have them
+  TOMBSTONES    deletions that it keeps until all owners have them
+  REQ/S         requests per second; this and the next three cover the last 5 s
+  LATENCY       mean time of a request
+  QUEUED        mean time that a write waits for its turn
+  LOAD          use of the busiest resource: CPU, the request limit or disk space`
 }
 
 // Run fails if there is a problem.
@@ -122,13 +122,15 @@ type nodeStatus struct {
 	Load *client.LoadEstimate `json:"load,omitempty"` // nil in the first seconds after a start
 }
 
-// load formats the columns for the load and the spare capacity.
-func (n nodeStatus) load() (requests, response, queue, headRoom string) {
+// load formats the columns for the load.
+func (n nodeStatus) load() (requests, response, queue, used string) {
 	l := n.Load
 	if l == nil {
 		return "-", "-", "-", "-"
 	}
-	return rounded(l.Requests), rounded(l.ResponseMillis), rounded(l.QueueMillis), fmt.Sprintf("%.0f%% %s", 100*l.HeadRoom.Least, l.HeadRoom.Limit)
+	resource := map[string]string{"cpu": "CPU", "requests": "request limit", "disk": "disk"}[l.HeadRoom.Limit]
+	used = fmt.Sprintf("%.0f%% of %s", 100*(1-l.HeadRoom.Least), resource)
+	return rounded(l.Requests), rounded(l.ResponseMillis) + " ms", rounded(l.QueueMillis) + " ms", used
 }
 
 func (r statusReport) print(c *console) {
@@ -148,11 +150,11 @@ func (r statusReport) print(c *console) {
 		verdict = c.paint(red, "Unhealthy: "+count(len(r.Problems), "problem")+".")
 	}
 	fmt.Fprintf(c.out, "%s\n\n", verdict)
-	t := head("node", "health", "alive", "ring", "zone", "owned", "caught up", "taking", "rows", "log", "marks", "req/s", "ms", "queue ms", "head-room", "up", "http")
+	t := head("node", "health", "alive", "ring", "zone", "owned", "caught up", "copying", "rows", "log entries", "tombstones", "req/s", "latency", "queued", "load", "uptime", "http")
 	for _, n := range r.Nodes {
-		requests, response, queue, headRoom := n.load()
+		requests, response, queue, used := n.load()
 		t.add(c.nameOf(n.ID), cmp.Or(n.Health, "no answer"), yes(n.Alive), orDash(ringRole(n.State, n.Edge)), orDash(n.Zone),
-			n.Owned, n.CaughtUp, n.Taking, n.Rows, n.Log, n.Marks, requests, response, queue, headRoom, uptime(n.Uptime), orDash(n.HTTP))
+			n.Owned, n.CaughtUp, n.Taking, n.Rows, n.Log, n.Marks, requests, response, queue, used, uptime(n.Uptime), orDash(n.HTTP))
 	}
 	c.table(t)
 	for _, p := range r.Problems {

@@ -194,7 +194,7 @@ func (r topReport) print(c *console, hot int) {
 		return
 	}
 	fmt.Fprintf(c.out, "\nWritten most in the last %.0f s:\n\n", r.HotSeconds)
-	h := head("partition", "writes", "", "key", "of", "partition", "writes")
+	h := head("partition", "writes", "", "key", "owner", "partition", "writes")
 	for i := range min(hot, max(len(r.Partitions), len(r.Keys))) {
 		row := []any{"", "", "", "", "", "", ""}
 		if i < len(r.Partitions) {

@@ -113,7 +113,7 @@ func TestOperatorDashboardShowsClusterState(t *testing.T) {
 	p.do(chromedp.Reload())
 	p.until(earlier("node-c 42")) // from the other nodes' history
 	p.goTo("#/cluster/nodes")
-	p.shows("th", "Headroom")
+	p.shows("th", "Load")
 	p.shows("tbody tr", "unreachable")
 	// The refresh every two seconds keeps the focus.
 	p.run(`window.asked = () => performance.getEntriesByType('resource').filter((r) => r.name.includes('overview')).length`)

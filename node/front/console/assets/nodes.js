@@ -20,13 +20,14 @@ export const two = (figure, note) => [figure, el('small', {}, note)];
 const mean = (seconds, count) => (count ? `${number((1000 * seconds) / count, 2)} ms` : '–');
 const percent = (share) => `${number(100 * share)} %`;
 
-// estimated returns three cells: a node's request rate, its response time, and the free
-// share of its scarcest resource.
+// estimated returns three cells: a node's request rate, its response time, and the use of
+// its busiest resource.
 function estimated(e, inFlight) {
   if (!e) return Array(3).fill('–');
-  const all = `cpu ${percent(e.head_room.cpu)}, requests ${percent(e.head_room.requests)}, disk ${percent(e.head_room.disk)}`;
+  const names = { cpu: 'CPU', requests: 'request limit', disk: 'disk' };
+  const all = Object.entries(names).map(([key, name]) => `${percent(1 - e.head_room[key])} of ${name}`).join(', ');
   return [two(`${number(e.requests_per_s, 1)} /s`, `${number(inFlight)} in flight`), two(`${number(e.response_ms, 1)} ms`, `queue ${number(e.queue_ms, 1)} ms`),
-    el('span', { title: all }, two(percent(e.head_room.least), e.head_room.limit))];
+    el('span', { title: all }, two(percent(1 - e.head_room.least), `of ${names[e.head_room.limit]}`))];
 }
 
 const placeOf = (m) => (m.edge ? 'edge node' : m.ring_state || 'not in the ring');
@@ -41,7 +42,7 @@ export function nodes(o) {
       two(number(l.waiting.fanout_changes + l.waiting.search_changes), 'changes'), two(bytes(l.disk.used_bytes), `${bytes(l.disk.free_bytes)} free`), mean(l.disk.sync_s, l.disk.syncs),
       bytes(l.process.memory_bytes), two(`${number(h.stability.log_entries)} writes`, many(h.stability.marks, 'tombstone')), h.version];
   });
-  return [el('section', { class: 'card' }, el('h2', {}, 'Nodes'), table('Nodes', ['Node', 'Health', 'Ring', 'Caught up', 'Requests', 'Latency', 'Headroom', 'Backlog', 'Disk', 'Mean sync', 'Memory', 'Log', 'Version'], rows)),
+  return [el('section', { class: 'card' }, el('h2', {}, 'Nodes'), table('Nodes', ['Node', 'Health', 'Ring', 'Caught up', 'Requests', 'Latency', 'Load', 'Backlog', 'Disk', 'Mean sync', 'Memory', 'Log', 'Version'], rows)),
     el('section', { class: 'card' }, el('h2', {}, 'Round-trip times and clock offsets'), matrix(o)), hot(o)];
 }
 
