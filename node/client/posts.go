@@ -129,6 +129,9 @@ func addFilter(q url.Values, f social.PostFilter) {
 	} else if f.SelfReplies {
 		q.Set("replies", "self")
 	}
+	if f.NoDirect {
+		q.Set("exclude_direct", "true")
+	}
 	if f.Concise {
 		q.Set("concise", "true")
 	}

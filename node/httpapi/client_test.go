@@ -376,7 +376,7 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"Mentions": func() error { p, err := c.Mentions(ctx, pageReq); return got(err, len(p.Items) == 1) },
 		"Tagged": func() error {
 			replies := true
-			only := social.PostFilter{Author: "@a b", Since: madeAt, Until: madeAt.Add(time.Nanosecond), Replies: &replies}
+			only := social.PostFilter{Author: "@a b", Since: madeAt, Until: madeAt.Add(time.Nanosecond), Replies: &replies, NoDirect: true}
 			p, err := c.Tagged(ctx, "größe/", pageReq, only)
 			return got(err, len(p.Items) == 1 && w.refs[0] == "größe/" && reflect.DeepEqual(w.only, only) && w.cut == pageReq)
 		},

@@ -19,6 +19,8 @@ type PostSpan struct {
 	Until   time.Time `query:"until" doc:"Only posts created before this time."`
 	Replies string    `query:"replies" enum:"true,false,self" doc:"true: only replies. false: no replies. self: no replies but those that continue an author's own thread."`
 	Concise bool      `query:"concise" doc:"Select posts as Mastodon does. Home and lists leave out replies to accounts that you do not follow, posts that mention accounts that you block or mute, and reposts of what they have just shown; lists also direct posts. The public timeline leaves out replies to others; it and hashtags, silenced accounts; and a profile, reposts of accounts that you mute."`
+
+	ExcludeDirect bool `query:"exclude_direct" doc:"Leave out direct messages."`
 }
 
 // AuthorFilter is the additional input of lists with posts by many authors.
@@ -39,7 +41,9 @@ type PostFilter struct {
 }
 
 func (s PostSpan) filter(author, tag string) social.PostFilter {
-	f := social.PostFilter{Author: author, Tag: tag, Since: s.Since, Until: s.Until, SelfReplies: s.Replies == "self", Concise: s.Concise}
+	f := social.PostFilter{
+		Author: author, Tag: tag, Since: s.Since, Until: s.Until, SelfReplies: s.Replies == "self", Concise: s.Concise, NoDirect: s.ExcludeDirect,
+	}
 	if s.Replies != "" && !f.SelfReplies {
 		replies := s.Replies == "true"
 		f.Replies = &replies
