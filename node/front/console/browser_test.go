@@ -28,8 +28,11 @@ import (
 
 var (
 	shots = flag.String("console.shots", "", "directory to write pictures of the console to")
-	axe   = flag.String("console.axe", "", "the file axe.min.js of axe-core, to check every view with it")
+	axe   = flag.String("console.axe", installedAxe, "the file axe.min.js of axe-core, to check every view with it")
 )
+
+// installedAxe is where .ci/test-programs installs axe-core.
+const installedAxe = "/usr/local/lib/axe-core/node_modules/axe-core/axe.min.js"
 
 // waitTimeout is how long to wait for a page to show something.
 const waitTimeout = 12 * time.Second
@@ -287,14 +290,16 @@ func (p *tab) screenshot(name string, width, height int64) {
 // checkAccessible checks the page with axe, if that is available.
 func (p *tab) checkAccessible(what string) {
 	p.t.Helper()
-	if *axe == "" {
+	program, err := os.ReadFile(*axe)
+	if *axe == "" || *axe == installedAxe && err != nil {
 		return
 	}
-	program, err := os.ReadFile(*axe)
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	p.run(string(program))
+	if isLoaded, _ := chromedp.Run(p.ctx, chromedp.Evaluate[bool](`'axe' in window`)); !isLoaded {
+		p.run(string(program))
+	}
 	p.run(`delete window.violations; axe.run({ resultTypes: ['violations'] }).then(r => { window.violations = r.violations })`)
 	p.until(`Boolean(window.violations)`)
 	found, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`violations.map(v => v.help + ': ' + v.nodes.map(n => n.html).join(', ')).join('\n')`))

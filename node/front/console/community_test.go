@@ -154,9 +154,9 @@ func passwordReset(t *testing.T, s *fixture) {
 
 func pollWithWarning(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "polls"), "#/home")
-	p.visible("#post-text")
-	p.run(`document.querySelectorAll('.extras details:not(:first-child)').forEach(d => { d.open = true })`)
-	p.send(".composer", "text", "Which one?", "content_warning", "Wine", "poll.options", "Red\nWhite\n")
+	p.click("button[aria-label='Content warning']")
+	p.click("button[aria-label=Poll]")
+	p.send(".composer", "text", "Which one?", "content_warning", "Wine", "poll.options[0]", "Red", "poll.options[1]", "White")
 	p.shows(".post .cover", "Wine")
 	p.until(`!document.querySelector('.post .text')`)
 	p.click(".post .cover")

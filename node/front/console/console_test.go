@@ -1,7 +1,7 @@
 package console_test
 
 import (
-	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -43,30 +43,41 @@ func TestEveryViewIsAccessibleAtAllWidths(t *testing.T) {
 	t.Parallel()
 	v := newTestCluster(t, 1)
 	p := open(chromium(t), t, v.urls[0])
+	p.visible("#signup")
+	p.checkLayout("welcome")
 	p.signUp("ada", "Ada")
 	p.goTo("#/home")
 	p.post("To be read by @ada #aloud")
+	operator := &account{t: t, url: v.urls[0], token: config.Secret{1}.OperatorToken()}
+	operator.call("PUT", "/v1/users/@ada/role", map[string]string{"role": "admin"})
+	p.run(`location.reload()`)
+	p.shows("#nav", "Moderation")
 	p.run(`sessionStorage.setItem('operator-token', '` + config.Secret{1}.OperatorToken() + `')`)
+	p.run(`window.shownAt = location.hash; addEventListener('shown', () => { window.shownAt = location.hash })`)
 	ready := map[string]string{
 		"#/home": ".post .person", "#/public": ".post .person", "#/search": "#q", "#/notifications": "#notifications", "#/messages": ".foot .empty", "#/channel/lobby": "#message",
 		"#/lists": "#list-title", "#/user/@ada": ".profile", "#/tag/aloud": ".post .person", "#/menu": ".links", "#/settings": "#bio", "#/muted": ".foot .empty", "#/jobs": "#queues", "#/about": "#server", "#/jobs/work/dead": ".foot .empty",
-		"#/notifications/requests": "#policy",
+		"#/notifications/requests": "#policy", "#/scheduled": ".foot .empty", "#/filters": "h1", "#/tags": ".empty", "#/bookmarks": ".foot .empty", "#/search?q=aloud": ".tabs",
+
+		"#/moderation": ".tabs", "#/moderation/log": ".item", "#/moderation/filters": "#filter", "#/moderation/trends": ".tabs", "#/moderation/joining": "#invite", "#/moderation/community": "#details",
+		"#/moderation/emoji": "#emoji", "#/moderation/announcements": "#announce", "#/moderation/user/@ada": ".item",
 
 		"#/cluster": "#copies", "#/cluster/nodes": "table", "#/cluster/node/node-a": "#facts", "#/cluster/partitions": "#all", "#/cluster/traffic": ".spans", "#/cluster/explain": "#explain-id",
 	}
-	for _, theme := range []string{"light", "dark"} {
-		p.run(`document.documentElement.dataset.theme = '` + theme + `'`)
-		for hash, selector := range ready {
-			p.goTo(hash)
-			p.visible(selector)
+	for hash, selector := range ready {
+		p.goTo(hash)
+		p.until(`window.shownAt === location.hash`)
+		p.visible(selector)
+		for _, theme := range []string{"light", "dark"} {
+			p.run(`document.documentElement.dataset.theme = '` + theme + `'`)
 			for _, width := range []int64{360, 1600} {
 				p.do(chromedp.EmulateViewport(width, 800))
 				if bad, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](unnamed)); err != nil || bad != "" {
 					t.Errorf("%s, %s, %d wide: %v %s", hash, theme, width, err, bad)
 				}
-				p.checkAccessible(fmt.Sprintf("%s, %s, %d wide", hash, theme, width))
 			}
 		}
+		p.checkLayout(strings.ReplaceAll(hash[2:], "/", "-"))
 	}
 	p.checkNoErrors()
 }

@@ -21,4 +21,10 @@ func customEmoji(t *testing.T, s *fixture) {
 	reader := s.page(ada, "#/user/@potter")
 	reader.until(`['h1', '.post .person', '.post .text'].every(place => document.querySelector(place + ' img[alt=":teapot:"]')?.naturalWidth > 0)`)
 	reader.shows(".post .text", "or :nothing:")
+
+	reader.click("#nav .new")
+	reader.fill("#new-text", "tea")
+	reader.click("button[aria-label=Emoji]")
+	reader.click(".picker [aria-label=Tea] [title=teapot]:has(img)")
+	reader.has("#new-text", "tea :teapot: ")
 }

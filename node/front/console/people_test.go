@@ -57,6 +57,15 @@ func TestPeople(t *testing.T) {
 		"edits, counts and deletions come live":                         live,
 		"an answer that comes late does not undo a live edit":           lateReplyAfterEdit,
 		"people write to one another":                                   messages,
+		"a message goes to its recipients, whomever it mentions":        newMessage,
+		"every way to write a direct post names its recipients":         directPosts,
+		"a profile leaves out direct messages":                          profileWithoutMessages,
+		"the composer follows the account's defaults":                   postingDefaults,
+		"a poll is written by keyboard, edited and removed":             pollEditing,
+		"an emoji is picked by keyboard, and lands at the caret":        emojiPicker,
+		"the counter counts as the server does":                         counter,
+		"a toast and a dialog do not cover each other":                  toasts,
+		"hashtags, mentions and URLs in a profile are links":            bioLinks,
 		"an app is revoked, and another session logged out":             devices,
 		"an admin adds an emoji, which names and posts show":            customEmoji,
 		"a picture is pasted, described, and seen on another node":      pasting,
@@ -586,12 +595,13 @@ func chatting(t *testing.T, s *fixture) {
 func scheduling(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "plans"), "#/home")
 	p.fill("#post-text", "see you next week")
-	p.click(".composer summary")
+	p.click("button[aria-label=Schedule]")
 	p.run(`document.querySelector('#post-time').value = '` + time.Now().AddDate(0, 0, 7).Format("2006-01-02T15:04") + `'`)
 	p.checkAccessible("the time of a post")
 	p.click(".composer button[type=submit]")
 	p.until(`document.querySelector('#post-text').value === ''`)
-	p.click(".composer details a")
+	p.click("button[aria-label=Schedule]")
+	p.click(".composer fieldset a")
 	p.shows(".item p", "see you next week")
 	p.until(`new Date(document.querySelector('.item time').dateTime) > Date.now() + 6 * 864e5 && !/attempt|payload/i.test(document.querySelector('main').textContent)`)
 	p.press("Publish now")

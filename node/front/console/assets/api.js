@@ -46,7 +46,13 @@ export const postingDefaults = {
     localStorage.setItem('posting', JSON.stringify(value));
     dispatchEvent(new Event('defaults'));
   },
+  // load reads them again, since an app may have changed them. If that fails, the stored ones stay in use.
+  async load() {
+    const asker = token.get(), now = asker && await get('/v1/users/me/posting-defaults').catch(() => {});
+    if (now && asker === token.get()) postingDefaults.set(now);
+  },
 };
+addEventListener('storage', ({ key }) => { if (key === 'posting' && viewer()) dispatchEvent(new Event('defaults')); });
 
 // plain rewords schema validation errors.
 function plain(text) {

@@ -45,19 +45,35 @@ const drawings = {
   info: 'M20.5 12a8.5 8.5 0 1 1-17 0 8.5 8.5 0 0 1 17 0M12 11v5.5M12 7.5v.5',
   unlisted: 'M6 11h12v9H6zM8.5 11V7.5a3.5 3.5 0 0 1 6.8-1.2',
   poll: 'M6 20v-9M12 20V4M18 20v-6',
+  media: 'M4 5h16v14H4zM4 16l5-5 4 4 2.5-2.5L20 17M15.5 9h.01',
+  warning: 'M12 4l9 16H3zM12 10v4.5M12 17v.5',
+  emoji: 'M20.5 12a8.5 8.5 0 1 1-17 0 8.5 8.5 0 0 1 17 0M9 9.5v.5M15 9.5v.5M8.5 14c1.5 3 5.5 3 7 0',
+  clock: 'M20.5 12a8.5 8.5 0 1 1-17 0 8.5 8.5 0 0 1 17 0M12 7v5l3 2',
+  language: 'M3 6h11M8.5 4v2M12 6c-1 4-4 7-8 9M6 9c1 2 3 4 5 5M12.5 20l4-9 4 9M14 17h5',
+  quote: 'M10 12H4.5V6.5H10V13c0 3-1.5 4.5-4 5M19.5 12H14V6.5h5.5V13c0 3-1.5 4.5-4 5',
+  close: 'M7 7l10 10M17 7L7 17',
   leave: 'M10 4H5v16h5M14 8l4 4-4 4M18 12H9',
 };
 export const icon = (name) => svg('svg', { class: `icon icon-${name}`, viewBox: '0 0 24 24', 'aria-hidden': 'true' }, svg('path', { d: drawings[name] }));
 
 export const byID = (id) => document.getElementById(id);
 
+const toast = byID('say');
+
+// seatToast makes the toast a part of the topmost dialog, below its content, or else of the page. So
+// neither covers the other, and screen readers, which ignore the page behind a dialog, still announce it.
+function seatToast() {
+  const seat = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document.body;
+  if (toast.parentNode !== seat) seat.append(toast);
+}
+
 // say shows a message for a few seconds. Screen readers announce it.
 export function say(text, isError) {
-  const place = byID('say');
-  place.textContent = text;
-  place.className = isError ? 'error' : '';
+  seatToast();
+  toast.textContent = text;
+  toast.className = isError ? 'error' : '';
   clearTimeout(say.timer);
-  say.timer = setTimeout(() => { place.className = 'hushed'; }, isError ? 8000 : 3000);
+  say.timer = setTimeout(() => { toast.className = 'hushed'; }, isError ? 8000 : 3000);
 }
 
 // guard returns an event handler that runs act, one call at a time, and shows its error.
@@ -82,6 +98,9 @@ export function button(label, act, attributes) {
   return b;
 }
 
+// tool returns a button that shows only an icon.
+export const tool = (sign, label, act, attributes) => button(icon(sign), act, { class: 'tool', title: label, 'aria-label': label, ...attributes });
+
 export function field(label, input, help) {
   const id = input.id || (input.id = `f-${label.toLowerCase().replaceAll(/\W+/g, '-')}`);
   const hint = help && el('small', { id: `${id}-help` }, help);
@@ -93,7 +112,8 @@ export function field(label, input, help) {
 let inputs = 0;
 export const input = (label, name, attributes, help) => field(label, el('input', { id: `input-${++inputs}`, name, required: true, dir: 'auto', ...attributes }), help);
 export const area = (label, name, attributes, help) => field(label, el('textarea', { id: `input-${++inputs}`, name, dir: 'auto', ...attributes }), help);
-export const choice = (label, name, options, chosen) => field(label, el('select', { id: `input-${++inputs}`, name }, Object.entries(options).map(([value, text]) => el('option', { value, selected: value === chosen }, text))));
+export const options = (all, chosen) => Object.entries(all).map(([value, text]) => el('option', { value, selected: value === chosen }, text));
+export const choice = (label, name, all, chosen) => field(label, el('select', { id: `input-${++inputs}`, name }, options(all, chosen)));
 export const check = (label, attributes) => el('label', { class: 'check' }, el('input', { type: 'checkbox', ...attributes }), label);
 export const submit = (label) => el('button', { type: 'submit', class: 'main' }, label);
 
@@ -117,6 +137,7 @@ export function form({ draft: name, ...attributes }, act, ...children) {
     general.textContent = '';
     f.querySelectorAll('[aria-invalid]').forEach((control) => { control.ariaInvalid = null; control.parentElement.querySelector('.wrong')?.remove(); });
   };
+  f.addEventListener('input', ({ target }) => { if (target.ariaInvalid) clear(); });
   f.addEventListener('submit', guard(send, async () => {
     clear();
     const sent = f.draft?.get();
@@ -161,13 +182,15 @@ export function takeOut(control, sent, start = '') {
 // closes it, unless it holds a password or a secret, which could not be restored.
 export function dialog(title, ...content) {
   const d = el('dialog', { 'aria-label': title }, el('div', {},
-    el('div', { class: 'row' }, el('h2', { class: 'grow' }, title), el('button', { type: 'button', class: 'quiet', 'aria-label': 'Close', onclick: () => d.close() }, '✕')), content));
+    el('div', { class: 'row' }, el('h2', { class: 'grow' }, title), tool('close', 'Close', () => d.close())), content));
   let pressed; // a selection that is dragged out of the dialog also ends in a click on it
-  d.addEventListener('close', () => d.remove());
+  d.addEventListener('close', () => { d.remove(); seatToast(); });
   d.addEventListener('pointerdown', ({ target }) => { pressed = target; });
   d.addEventListener('click', ({ target }) => { if (target === d && pressed === d && !d.querySelector('.secret, [type=password]')) d.close(); });
   document.body.append(d);
   d.showModal();
+  toast.className = 'hushed'; // it is about something else
+  seatToast();
   return d;
 }
 
@@ -193,14 +216,7 @@ export async function copy(text) {
   say('Copied');
 }
 
-export function copyButton(text, label = 'Copy') {
-  const b = button(label, async () => {
-    await copy(text);
-    b.textContent = 'Copied'; // a dialog covers the status message
-    setTimeout(() => { b.textContent = label; }, 2000);
-  });
-  return b;
-}
+export const copyButton = (text, label = 'Copy') => button(label, () => copy(text));
 
 // secret shows a code or link that the reader must take away, with a button to copy it.
 export const secret = (text, attributes) => el('div', { class: 'secret' }, el('pre', { tabindex: 0, ...attributes }, text), copyButton(text));

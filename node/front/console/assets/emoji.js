@@ -7,8 +7,8 @@ let known = new Map();
 let early = []; // the places that were drawn before the first answer, which may not be on the page yet
 const shortcodes = /(?<![\p{L}\p{Nd}:]):(\w{2,128}):(?![\p{L}\p{Nd}:])/u;
 
-export const emojiImage = (e) => el('img', {
-  class: 'emoji', src: matchMedia('(prefers-reduced-motion: reduce)').matches ? e.static_url : e.url, alt: `:${e.shortcode}:`, title: `:${e.shortcode}:`,
+export const emojiImage = (e, loading) => el('img', {
+  class: 'emoji', loading, src: matchMedia('(prefers-reduced-motion: reduce)').matches ? e.static_url : e.url, alt: `:${e.shortcode}:`, title: `:${e.shortcode}:`,
 });
 
 function fill(place) {
@@ -17,6 +17,8 @@ function fill(place) {
   early?.push(place);
   return place;
 }
+
+export const offeredEmoji = () => [...known.values()].filter((e) => !e.hidden);
 
 // emojify returns the pieces of a text, with images for its shortcodes.
 export const emojify = (text) => text.split(shortcodes).map((piece, i) => (i % 2 ? fill(el('span', { 'data-shortcode': piece })) : piece));

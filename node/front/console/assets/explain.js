@@ -4,12 +4,12 @@ import { el, empty, field, form, table } from './dom.js';
 import { asOperator, part } from './api.js';
 
 export function explorer() {
-  const input = el('input', { id: 'explain-id', name: 'id', required: true, maxlength: 128, placeholder: '@name, id, FOLLOWER:FOLLOWEE or POST:READER', spellcheck: 'false' });
+  const input = el('input', { id: 'explain-id', name: 'id', required: true, maxlength: 128, spellcheck: 'false' });
   const send = el('button', { type: 'submit', class: 'main' }, 'Explain');
   const out = el('div', { id: 'explained', 'aria-live': 'polite' }, empty('Enter a user, a post or a relationship to see which replicas have it, which writes won, and why it may not be visible yet.'));
   return el('div', {}, form({ class: 'card', 'aria-label': 'Explain' }, async () => {
     out.replaceChildren(await asOperator(`/v1/cluster/explain/${part(input.value.trim())}`).then(explanation, (error) => el('p', { class: 'wrong', role: 'alert' }, error.message)));
-  }, field('User, post or relationship', input), send), out);
+  }, field('User, post or relationship', input, '@name, an ID, FOLLOWER:FOLLOWEE or POST:READER'), send), out);
 }
 
 const short = (ids) => ids.map((id) => id.slice(-8)).join(', ') || '–';

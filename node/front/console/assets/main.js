@@ -169,7 +169,6 @@ async function show(from) {
   keep(key, next);
   document.body.dataset.view = path.split(/[/?]/)[1];
   main.replaceChildren(next.node);
-  main.querySelector('.tabs [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }); // the tabs may not fit
   next.shown?.();
   if (left) {
     scrollTo(0, left.top);
@@ -250,7 +249,7 @@ function loadAccount() {
   const { id } = viewer() ?? {}, ignore = () => {}; // the stored values stay in use
   if (!id) return;
   get('/v1/sessions/current').then(({ user: now }) => { if (id === viewer()?.id && JSON.stringify(now) !== JSON.stringify(viewer())) remember(now); }, ignore);
-  get('/v1/users/me/posting-defaults').then((defaults) => { if (id === viewer()?.id) postingDefaults.set(defaults); }, ignore);
+  postingDefaults.load();
 }
 
 history.scrollRestoration = 'manual';
@@ -277,7 +276,7 @@ addEventListener('account', () => {
   show();
 });
 addEventListener('keydown', press);
-addEventListener('visibilitychange', () => { checkNode(); refresh(); });
+addEventListener('visibilitychange', () => { checkNode(); refresh(); if (!document.hidden) postingDefaults.load(); });
 document.querySelector('.skip').addEventListener('click', (event) => { event.preventDefault(); byID('main').focus(); });
 byID('theme').addEventListener('click', changeTheme);
 drawTheme();

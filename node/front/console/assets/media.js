@@ -1,6 +1,6 @@
 // Images, video and audio: galleries, the lightbox, and the composer's attachments.
 
-import { button, dialog, el, field, icon, say } from './dom.js';
+import { button, dialog, el, field, icon, say, tool } from './dom.js';
 import { call, part, upload } from './api.js';
 import { mediaKind } from './text.js';
 
@@ -111,22 +111,23 @@ export const thumbnails = (all) => all?.length > 0 && el('span', { class: `thumb
 export function tray(id, box, begun, changed) {
   const items = new Map(); // by the element of each
   const list = el('ul', { class: 'plain' });
-  const input = el('input', { id: `${id}-files`, type: 'file', accept: `${pictureTypes},image/avif,.heic,video/*,audio/*`, multiple: true, class: 'visually-hidden', onchange() { take(input.files); input.value = ''; } });
-  const node = el('div', { class: 'tray' }, list, el('label', { for: input.id, class: 'button' }, 'Add images, video or audio'), input);
+  const input = el('input', { id: `${id}-files`, type: 'file', accept: `${pictureTypes},image/avif,.heic,video/*,audio/*`, multiple: true, hidden: true, 'aria-label': 'Files', onchange() { take(input.files); input.value = ''; } });
+  const node = el('div', { class: 'tray' }, list, input);
 
   function show(item, m) {
     item.media = m;
     const edit = (change) => { item.media = { ...item.media, ...change, isEdited: true }; };
-    const description = el('input', { type: 'text', 'aria-label': 'Alt text', placeholder: m.type.startsWith('audio/') ? 'Describe this for people who are deaf or hard of hearing' : 'Alt text: describe this for people who cannot see it', maxlength: 1500, dir: 'auto', value: m.description, oninput: () => edit({ description: description.value }) });
+    const description = el('input', { type: 'text', 'aria-label': 'Alt text', placeholder: 'Alt text', title: 'Describe this for people who cannot see or hear it', maxlength: 1500, dir: 'auto', value: m.description, oninput: () => edit({ description: description.value }) });
     const preview = m.preview_url ? el('img', { src: m.preview_url, alt: '' }) : el('span', { class: 'dim' }, mediaKind(m));
     const aim = () => chooseFocus(item.media, (focus) => { edit({ focus }); changed(); });
     item.row.replaceChildren(isPicture(m) ? button(preview, aim, { class: 'quiet aim', title: 'Set focal point', 'aria-label': 'Set focal point' }) : preview, description, remover(item));
   }
-  const remover = (item) => el('button', { type: 'button', class: 'quiet', 'aria-label': 'Remove attachment', onclick() {
+  const remover = (item) => tool('close', 'Remove attachment', () => {
     item.row.remove();
     items.delete(item.row);
     changed();
-  } }, '✕');
+    box.focus();
+  });
   function add() {
     const item = { row: el('li', { class: 'row' }) };
     items.set(item.row, item);
@@ -143,6 +144,7 @@ export function tray(id, box, begun, changed) {
       item.ready.catch((error) => {
         item.row.remove();
         items.delete(item.row);
+        changed();
         say(`${file.name}: ${error.text ?? error.message}`, true);
       });
     }
@@ -158,6 +160,7 @@ export function tray(id, box, begun, changed) {
   begun?.forEach((m) => show(add(), m));
   return {
     node,
+    button: tool('media', 'Add images, video or audio', () => input.click()),
     drop: (ids) => items.forEach(({ media }, row) => { if (ids.includes(media?.id) && items.delete(row)) row.remove(); }),
     all: () => [...items.values()].map((item) => item.media).filter(Boolean),
     isEmpty: () => items.size === 0,

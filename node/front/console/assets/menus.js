@@ -4,8 +4,9 @@ import { el, icon } from './dom.js';
 
 const margin = 8; // pixels
 
-// place puts a box below its anchor, or above it if there is more room there.
-export function place(box, anchor) {
+// place puts a box below its anchor, or above it if there is more room there. Their right edges
+// align, or with isLeft their left ones.
+export function place(box, anchor, isLeft) {
   const at = anchor.getBoundingClientRect(), { offsetTop, height } = visualViewport; // without an on-screen keyboard
   const bar = document.querySelector('header').getBoundingClientRect(); // at the bottom on phones
   const top = offsetTop + margin, bottom = Math.min(offsetTop + height, bar.top > 0 && !box.closest('dialog') ? bar.top : Infinity) - margin;
@@ -13,7 +14,7 @@ export function place(box, anchor) {
   const isBelow = bottom - at.bottom >= Math.min(box.offsetHeight, at.top - top);
   const clamp = (n, least, most) => `${Math.max(least, Math.min(n, most))}px`;
   box.style.top = clamp(isBelow ? at.bottom : at.top - box.offsetHeight, top, bottom - box.offsetHeight);
-  box.style.left = clamp(at.right - box.offsetWidth, margin, document.documentElement.clientWidth - margin - box.offsetWidth);
+  box.style.left = clamp(isLeft ? at.left : at.right - box.offsetWidth, margin, document.documentElement.clientWidth - margin - box.offsetWidth);
 }
 
 // menu returns a "More" button that opens a list of links and buttons.

@@ -1,29 +1,28 @@
 // Conversations: direct messages, grouped by their participants.
 
-import { again, ago, button, el, form, icon, takeOut } from './dom.js';
-import { get, newKey, part, post, viewer, whoIs } from './api.js';
+import { ago, button, el, icon } from './dom.js';
+import { get, part, post, viewer, whoIs } from './api.js';
 import { counters } from './badges.js';
-import { write } from './composer.js';
+import { composer, writeMessage } from './composer.js';
 import { endless } from './feed.js';
 import { gallery } from './media.js';
 import { meetAuthors } from './posts.js';
-import { filteredBy, gist, readersOf, rich, warning } from './text.js';
+import { filteredBy, gist, namesOf, readersOf, rich, warning } from './text.js';
 import { face, nameOf } from './users.js';
 
 const path = (id) => `/v1/conversations/${part(id)}`;
-const others = (c) => c.people.map(nameOf).join(', ');
 
 function item(c) {
   const last = c.last_post;
   return el('li', { class: `item notice${c.unread ? ' unread' : ''}`, 'data-id': c.id },
     el('span', { class: 'row faces' }, c.people.slice(0, 3).map(face)),
-    el('a', { class: 'grow person', href: `#/messages/${part(c.id)}` }, el('span', { class: 'row beside' }, el('strong', { class: 'grow', dir: 'auto' }, others(c)), el('span', { class: 'dim' }, ago(last.created_at))),
+    el('a', { class: 'grow person', href: `#/messages/${part(c.id)}` }, el('span', { class: 'row beside' }, el('strong', { class: 'grow', dir: 'auto' }, c.people.map(nameOf).join(', ')), el('span', { class: 'dim' }, ago(last.created_at))),
       el('span', { class: 'dim text short', dir: 'auto' }, last.author === viewer().id && 'You: ', gist(last))));
 }
 
 export function conversations() {
   const list = el('ul', { class: 'plain feed' });
-  const { foot, loaded } = endless('/v1/conversations', list, 'No messages yet. Only the people you mention can see a direct message.', (items) => list.append(...items.map(item)));
+  const { foot, loaded } = endless('/v1/conversations', list, 'No messages yet. Only its recipients can see a direct message.', (items) => list.append(...items.map(item)));
   async function refresh() {
     await loaded;
     const { items } = await get('/v1/conversations');
@@ -32,14 +31,17 @@ export function conversations() {
     list.prepend(...items.map(item));
     if (items.length) foot.querySelector('.empty')?.remove();
   }
-  const start = button('New message', () => write('New message', { id: 'new', start: '@', audience: 'direct', done: again }));
+  const start = button('New message', () => writeMessage(), { class: 'main' });
   return { node: el('div', {}, el('div', { class: 'row title' }, el('h1', { class: 'grow' }, 'Messages'), start), list, foot), channels: ['home'], onPost: refresh, onNotification: refresh, refresh };
 }
 
-const message = (p, ofMany) => el('div', { class: `said${p.author === viewer().id ? ' mine' : ''}`, 'data-id': p.id },
-  p.author !== viewer().id && face(whoIs(p.author)),
-  el('div', {}, warning(p) || filteredBy(p, 'warn') ? el('p', { class: 'text', dir: 'auto' }, el('a', { href: `#/post/${part(p.id)}` }, gist(p))) : [p.text && el('p', { class: 'text', dir: 'auto' }, rich(p.text, p.entities ?? [])), gallery(p.media)],
-    el('span', { class: 'dim' }, ofMany && p.author !== viewer().id && `${nameOf(whoIs(p.author))} · `, el('a', { class: 'dim', href: `#/post/${part(p.id)}` }, ago(p.created_at)))));
+function message(p) {
+  const isMine = p.author === viewer().id, href = `#/post/${part(p.id)}`;
+  const content = [p.text && el('p', { class: 'text', dir: 'auto' }, rich(p.text, p.entities ?? [])), gallery(p.media), (p.poll || p.quote) && el('p', {}, el('a', { href }, p.poll ? 'View poll' : 'View quote'))];
+  return el('div', { class: `said${isMine ? ' mine' : ''}`, 'data-id': p.id }, !isMine && face(whoIs(p.author)),
+    el('div', {}, warning(p) || filteredBy(p, 'warn') ? el('details', {}, el('summary', { class: 'text', dir: 'auto' }, gist(p)), content) : content,
+      el('span', { class: 'dim' }, !isMine && readersOf(p).length > 1 && `${namesOf([p.author])} · `, el('a', { class: 'dim', href }, ago(p.created_at)))));
+}
 
 // conversationOf opens the conversation that contains a direct message.
 export async function conversationOf(id) {
@@ -53,23 +55,21 @@ export async function conversationOf(id) {
 export async function conversation(id) {
   const list = el('div', { class: 'card messages', role: 'log', tabindex: '0', 'aria-label': 'Messages' });
   const earlier = el('div', { class: 'foot' });
-  const it = (await get('/v1/conversations?limit=100')).items.find((c) => c.id === id);
-  let newest, key = newKey();
+  let newest;
 
   async function load(cursor) {
     const page = await get(`${path(id)}/posts?limit=50${cursor ? `&cursor=${part(cursor)}` : ''}`);
     await meetAuthors(page.items);
-    const draw = (p) => message(p, it?.people.length > 1);
     const fresh = page.items.filter((p) => !list.querySelector(`[data-id="${CSS.escape(p.id)}"]`)).reverse();
     if (cursor) {
       const below = list.scrollHeight - list.scrollTop;
-      earlier.after(...fresh.map(draw));
+      earlier.after(...fresh.map(message));
       list.scrollTop = list.scrollHeight - below;
     } else {
-      if (fresh.length) list.append(...fresh.map(draw));
+      if (fresh.length) list.append(...fresh.map(message));
       if (fresh.length) list.scrollTop = list.scrollHeight;
       if (page.items[0] && page.items[0].id !== newest?.id && !document.hidden) await post(`${path(id)}/read`).then(counters.messages.refresh);
-      newest = page.items[0];
+      newest = page.items[0] ?? newest;
     }
     if (cursor || !earlier.isConnected) {
       earlier.replaceChildren(page.next ? button('Load older messages', () => load(page.next), { class: 'quiet' }) : '');
@@ -77,21 +77,10 @@ export async function conversation(id) {
     }
   }
   await load();
-  const text = el('textarea', { id: 'message', name: 'text', dir: 'auto', rows: 1, required: true, maxlength: 5000, 'aria-label': 'Message', placeholder: 'Message', oninput: () => { key = newKey(); } });
-  const say = form({ class: 'row say', 'aria-label': 'Write a message' }, async () => {
-    const sent = text.value;
-    await post('/v1/posts', { text: sent, reply_to: newest.id, visibility: 'direct', to: readersOf(newest) }, key);
-    takeOut(text, sent);
-    await load();
-  }, text, el('button', { type: 'submit', class: 'main' }, 'Send'));
-  text.addEventListener('keydown', (event) => {
-    if (event.key !== 'Enter' || event.shiftKey || event.isComposing) return;
-    event.preventDefault();
-    say.requestSubmit();
-  });
-  const refresh = () => load();
+  const refresh = () => load(), to = readersOf(newest).sort();
   return {
-    node: el('div', {}, el('div', { class: 'row title' }, el('a', { class: 'button quiet', href: '#/messages', 'aria-label': 'All messages' }, icon('back')), el('h1', { dir: 'auto' }, it ? others(it) : 'Conversation')), list, say),
+    node: el('div', { class: 'chat' }, el('div', { class: 'row beside title' }, el('a', { class: 'tool', href: '#/messages', 'aria-label': 'All messages' }, icon('back')), el('h1', { dir: 'auto' }, namesOf(to))),
+      list, el('div', { class: 'card' }, composer({ id: 'message', to, chat: () => newest, done: refresh }))),
     channels: ['home'], onPost: refresh, onNotification: refresh, refresh, shown: () => { list.scrollTop = list.scrollHeight; },
   };
 }

@@ -2,6 +2,7 @@
 
 import { again, area, ask, button, check, choice, el, empty, input, many, number, say } from './dom.js';
 import { call, get, learn, part, post, put, viewer } from './api.js';
+import { writeMessage } from './composer.js';
 import { report } from './notices.js';
 import { menu } from './menus.js';
 import { card as postCard, meetAuthors } from './posts.js';
@@ -10,7 +11,7 @@ import { rich } from './text.js';
 import { face, nameOf, person, picture, pictures, roles, standings } from './users.js';
 import { endless, feed } from './feed.js';
 
-export const userItem = (u) => el('div', { class: 'row beside grow' }, face(u), el('div', {}, person(u), u.bio && el('p', { class: 'dim bio short', dir: 'auto' }, u.bio)));
+export const userItem = (u) => el('div', { class: 'row beside grow' }, face(u), el('div', {}, person(u), u.bio && el('p', { class: 'dim bio short', dir: 'auto' }, rich(u.bio))));
 
 const item = (u, act) => el('li', { class: 'item row beside', 'data-id': u.id }, userItem(u), act?.(u));
 
@@ -83,7 +84,7 @@ async function relations(user) {
           : button('Add friend', async () => { await post(`${base}/friends`, { friend: user.id }); await draw(); });
     box.replaceChildren(
       act(r.following ? 'Unfollow' : r.follow_requested ? 'Cancel request' : user.locked ? 'Request to follow' : 'Follow', 'following', !isOn, { class: isOn ? '' : 'main', id: 'follow' }),
-      friend,
+      r.blocking ? '' : button('Message', () => writeMessage(user.id)), friend,
       menu(
         el('a', { href: `#/user/${part(user.id)}/common` }, 'Mutual followers'),
         r.followed_by && act('Remove follower', 'followers', false),
@@ -120,7 +121,7 @@ export async function profile(ref, tab, tag) {
   learn(user);
   if (tab === 'common') return el('div', {}, el('h1', {}, `People who follow you and ${nameOf(user)}`), people(`/v1/users/${part(viewer().id)}/mutuals/${part(user.id)}`, 'No one yet.'));
   const base = `#/user/${part(user.id)}`;
-  const f = feed(`/v1/users/${part(user.id)}/posts${tag ? `?tag=${part(tag)}` : tab === 'replies' ? '' : '?replies=false'}`, 'No posts yet.');
+  const f = feed(`/v1/users/${part(user.id)}/posts?exclude_direct=true${tag ? `&tag=${part(tag)}` : tab === 'replies' ? '' : '&replies=false'}`, 'No posts yet.');
   const link = (what, count, one) => el('a', { href: `#/${what}/${part(user.id)}` }, el('strong', {}, number(count)), ` ${one && count === 1 ? one : what}`);
   const card = el('section', { class: 'card profile' }, head(user),
     user.bio && el('p', { class: 'bio', dir: 'auto' }, rich(user.bio)), fields(user),

@@ -9,7 +9,7 @@ import { gallery, thumbnails } from './media.js';
 import { menu } from './menus.js';
 import { report } from './notices.js';
 import { looker, preview } from './previews.js';
-import { audiences, filteredBy, gist, rich, warning } from './text.js';
+import { audiences, filteredBy, gist, namesOf, rich, warning } from './text.js';
 import { byline, face, nameOf, person } from './users.js';
 
 const isLong = (text) => text.length > 1000 || text.split('\n').length > 15;
@@ -70,6 +70,7 @@ function draw(p, { isFocus, isWhole, isOpen, depth, filter, mediaFilter }) {
         shown.pinned && el('span', { class: 'pill' }, 'Pinned'),
         shown.visibility !== 'public' && el('span', { class: 'pill' }, icon(shown.visibility), audiences[shown.visibility])),
       shown.reply_to && !isFocus && depth === undefined && el('a', { class: 'note dim', href: `#/post/${part(shown.id)}` }, icon('reply'), `Replying to ${nameOf(whoIs(shown.reply_to_author))}`),
+      shown.visibility === 'direct' && shown.mentions && el('p', { class: 'note' }, `To ${namesOf(shown.mentions)}`),
       covered && cover(covered),
       (isOpen || !covered) && [body, media, poll(shown), quoted(shown.quoted), preview(shown, body),
         isLong(shown.text) && !isFocus && el('button', { type: 'button', class: 'more', 'data-act': 'whole', 'aria-expanded': String(Boolean(isWhole)) }, isWhole ? 'Show less' : 'Read more')],
@@ -97,7 +98,7 @@ function redraw(node, p, options) {
 
 const look = looker((node) => redraw(node, node.post));
 
-export const meetAuthors = (posts) => meet(posts.flatMap((p) => [p, p.reposted ?? p]).flatMap((p) => [p.author, p.reply_to_author, p.quoted?.author]));
+export const meetAuthors = (posts) => meet(posts.flatMap((p) => [p, p.reposted ?? p]).flatMap((p) => [p.author, p.reply_to_author, p.quoted?.author, ...(p.visibility === 'direct' && p.mentions) || []]));
 
 // arrange shows posts in a box in order, reusing the existing elements.
 export function arrange(box, posts, optionsOf = () => ({})) {
@@ -146,7 +147,7 @@ const acts = {
   }),
   like: toggle('liked', 'likes', 'like', 'Liked', 'Like removed'),
   repost: toggle('reposted', 'reposts', 'repost', 'Reposted', 'Repost removed'),
-  edit: (p) => write('Edit post', { edit: p, done: (changed) => change(p.id, (q) => ({ ...q, text: changed.text, content_warning: changed.content_warning, sensitive: changed.sensitive, entities: changed.entities, media: changed.media, language: changed.language, edited_at: changed.edited_at })) }),
+  edit: (p) => write('Edit post', { edit: p, done: (changed) => change(p.id, (q) => ({ ...q, text: changed.text, content_warning: changed.content_warning, sensitive: changed.sensitive, entities: changed.entities, media: changed.media, poll: changed.poll, language: changed.language, edited_at: changed.edited_at })) }),
   quote: (p) => write('Quote post', { id: 'quote', quote: p }),
   async revoke(p) {
     if (!confirm('Remove your post from this quote? This cannot be undone.')) return;

@@ -1,9 +1,9 @@
 // The viewer's scheduled posts. Each is a job in the queue grapevine.posts.
 
 import { button, el, empty, fixedTime, icon, say } from './dom.js';
-import { call, get, part } from './api.js';
+import { call, get, meet, part } from './api.js';
 import { thumbnails } from './media.js';
-import { audiences } from './text.js';
+import { audiences, namesOf } from './text.js';
 
 // jobs returns all jobs in a state.
 async function jobs(state, cursor) {
@@ -17,6 +17,7 @@ function item(job, reload) {
   Promise.all((p.media ?? []).map((id) => get(`/v1/media/${part(id)}`))).then((all) => media.append(thumbnails(all) || ''), () => media.append(el('p', { class: 'dim' }, 'Attachments could not be loaded.')));
   return el('li', { class: 'item', 'data-id': job.id },
     el('div', { class: 'row' }, el('strong', { class: 'grow' }, hasFailed ? 'Could not be published' : fixedTime(job.run_at)), el('span', { class: 'pill' }, icon(p.visibility ?? 'public'), audiences[p.visibility ?? 'public'])),
+    p.visibility === 'direct' && p.to && el('p', { class: 'note' }, `To ${namesOf(p.to)}`),
     p.reply_to && el('a', { class: 'note', href: `#/post/${part(p.reply_to)}` }, icon('reply'), 'Reply to a post'),
     p.quote && el('a', { class: 'note', href: `#/post/${part(p.quote)}` }, icon('repost'), 'Quotes a post'),
     p.content_warning && el('p', { class: 'dim', dir: 'auto' }, `Content warning: ${p.content_warning}`),
@@ -42,6 +43,7 @@ export async function scheduled() {
   async function refresh() {
     const [failed, waiting] = await Promise.all([jobs('dead'), jobs('waiting')]);
     const all = [...failed, ...waiting.sort((a, b) => Date.parse(a.run_at) - Date.parse(b.run_at))];
+    await meet(all.flatMap((job) => job.payload.to));
     if (shown === JSON.stringify(all)) return;
     shown = JSON.stringify(all);
     list.replaceChildren(...all.map((job) => item(job, refresh)));

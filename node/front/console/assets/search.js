@@ -50,7 +50,7 @@ function found(q, type) {
 export function search(query) {
   const words = new URLSearchParams(query);
   const q = words.get('q') ?? '', type = words.get('type') ?? 'posts';
-  const input = el('input', { id: 'q', type: 'search', name: 'q', value: q, maxlength: 500, required: true, placeholder: 'Search posts, people and hashtags', enterkeyhint: 'search' });
+  const input = el('input', { id: 'q', type: 'search', name: 'q', value: q, maxlength: 500, required: true, placeholder: 'Posts, people, tags', enterkeyhint: 'search' });
   const box = form({ role: 'search', class: 'row search', 'aria-label': 'Search' }, () => { location.hash = `#/search?${new URLSearchParams({ q: input.value, type })}`; },
     el('label', { class: 'visually-hidden', for: 'q' }, 'Search terms'), input, el('button', { type: 'submit', class: 'main', title: 'Search' }, icon('search'), el('span', { class: 'visually-hidden' }, 'Search')));
   const result = q ? found(q, type) : explore();

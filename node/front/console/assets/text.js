@@ -1,8 +1,9 @@
 // The text of posts and profiles, and who can read a post.
 
 import { el } from './dom.js';
-import { part, viewer } from './api.js';
+import { part, viewer, whoIs } from './api.js';
 import { emojify } from './emoji.js';
+import { nameOf } from './users.js';
 
 function link(address, piece) {
   if (!URL.canParse(address)) return piece;
@@ -19,7 +20,7 @@ const leads = {
 // rich turns mentions, hashtags and URLs into links, and shortcodes into emoji. For posts the server
 // supplies the positions of the links, in code points rather than UTF-16 units.
 export function rich(text, entities) {
-  if (!entities) return text.split(/(\s+)/).flatMap(word);
+  if (!entities) return text.split(linked).flatMap((piece, i) => (i % 2 ? guess(piece) : emojify(piece)));
   const chars = [...text], pieces = [];
   let at = 0;
   for (const e of entities) {
@@ -30,11 +31,24 @@ export function rich(text, entities) {
   return [...pieces, ...emojify(chars.slice(at).join(''))];
 }
 
-// word links a URL or a mention in text that has no entities, such as a bio.
-function word(w) {
-  if (/^@\w+$/.test(w)) return leads.mention({ user: w }, w);
-  return /^https?:/i.test(w) ? link(w, w) : emojify(w);
+// linked finds URLs, mentions and hashtags in text that has no entities, such as a bio. A URL does not end
+// in punctuation or in a bracket that it did not open. Without a scheme, it needs www or a common domain.
+const linked = /(?<![\p{L}\p{N}_@#&/=.-])((?:https?:\/\/|www\.|(?=[a-z\d][a-z\d.-]*\.(?:com|org|net|io|dev|social)(?![\w@-]|\.\w)))(?:\([^\s()]*\)|[^\s()<>"])+(?<![.,;:!?'’”\]])|@\w+(?![\p{L}\w@]|\.\w)|#[\p{N}_]*\p{L}[\p{L}\p{M}\p{N}_]*)/iu;
+
+function guess(piece) {
+  if (piece[0] === '@') return leads.mention({ user: piece }, piece);
+  if (piece[0] === '#') return leads.tag({ tag: piece.slice(1) }, piece);
+  return link(/^https?:/i.test(piece) ? piece : `https://${piece}`, piece);
 }
+
+const linkLength = 23;
+const clusters = (text) => [...(Intl.Segmenter ? new Intl.Segmenter().segment(text) : text)].length;
+const asLink = (address) => 'x'.repeat(Math.min(clusters(address), linkLength));
+
+// lengthOf counts as the server does: characters as readers see them, a link as at most 23, and a mention without
+// its domain. Only the server knows all top-level domains, which links without a scheme need.
+export const lengthOf = (text) => clusters(text.replace(/https?:\/\/\S+/gi, asLink).replace(/(@\w[\w.-]*)@[\p{L}\p{N}_.-]*[\p{L}\p{N}_]/gu, '$1')
+  .replace(/(?<![\w.@+-])[\w.@+-]+\.[a-z]{2,}\b(?:[/?#]\S*[\w/])?/g, asLink));
 
 export const audiences = { public: 'Public', unlisted: 'Unlisted', followers: 'Followers only', direct: 'Direct message' };
 
@@ -44,6 +58,8 @@ export function readersOf(p) {
   const others = [...new Set([p.author, ...(p.mentions ?? [])])].filter((id) => id !== viewer().id);
   return others.length ? others : [viewer().id];
 }
+
+export const namesOf = (ids) => ids.map((id) => nameOf(whoIs(id))).join(', ');
 
 // warning returns what covers a post until the reader opens it, if anything does.
 export const warning = (p) => p.content_warning ?? (p.sensitive ? 'Sensitive content' : undefined);
