@@ -11,33 +11,36 @@ import (
 // accounts holds the waiters of each account's streams. It has its own lock, since it is used while
 // rows are being applied.
 type accounts struct {
-	mu sync.Mutex
-	of map[string][]*waiter
+	mu       sync.Mutex
+	of       map[string][]*waiter
+	visitors map[*waiter]struct{}
 }
 
-// add adds a waiter, unless the account has reached the limit. Visitors are not counted.
+// add adds a waiter, unless the account has reached the limit. Visitors have no limit.
 func (a *accounts) add(user string, w *waiter, most int) bool {
-	if user == "" {
-		return true
-	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.of == nil {
+		a.of, a.visitors = map[string][]*waiter{}, map[*waiter]struct{}{}
+	}
+	if user == "" {
+		a.visitors[w] = struct{}{}
+		return true
+	}
 	if len(a.of[user]) >= most {
 		return false
-	}
-	if a.of == nil {
-		a.of = map[string][]*waiter{}
 	}
 	a.of[user] = append(a.of[user], w)
 	return true
 }
 
 func (a *accounts) remove(user string, w *waiter) {
-	if user == "" {
-		return
-	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if user == "" {
+		delete(a.visitors, w)
+		return
+	}
 	a.of[user] = slices.DeleteFunc(a.of[user], func(other *waiter) bool { return other == w })
 	if len(a.of[user]) == 0 {
 		delete(a.of, user)
@@ -51,6 +54,17 @@ func (s *Service) Recheck(user string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, w := range a.of[user] {
+		w.recheck.Store(true)
+		signal(w.woken)
+	}
+}
+
+// RecheckVisitors makes all streams without an account return from Next, so that they can be ended.
+func (s *Service) RecheckVisitors() {
+	a := &s.hub.accounts
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for w := range a.visitors {
 		w.recheck.Store(true)
 		signal(w.woken)
 	}

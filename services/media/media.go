@@ -1,5 +1,5 @@
 // Package media stores the images, video and audio of posts and profiles, and serves them to anyone
-// who has their URL.
+// who has their URL. In a members-only community, that URL needs a signature (see Signer).
 //
 // Each upload is a file in services/platform/files, with its metadata in the file's row. An image,
 // its preview and the video of an animated GIF are one file, so they are deleted together. A file

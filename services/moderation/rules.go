@@ -23,8 +23,14 @@ func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 // Configure changes settings, and returns them all.
 func (s *Service) Configure(ctx context.Context, who social.Identity, patch social.SettingsPatch) (social.Settings, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
+	if err == nil && patch.MembersOnly != nil && *patch.MembersOnly && s.Policy.Upgrading() {
+		err = social.ErrUpgrading // the previous release would keep serving visitors
+	}
 	if err == nil {
 		err = s.commit(ctx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), policy.PatchMutations(patch)...)
+	}
+	if err == nil && patch.MembersOnly != nil {
+		err = s.Policy.ReadAccess(ctx) // so that this node applies it before it replies
 	}
 	if err != nil {
 		return social.Settings{}, err

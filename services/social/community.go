@@ -8,7 +8,7 @@ type Community struct {
 	Description string    `json:"description" doc:"Plain text. Apps use the first paragraph as a summary."`
 	Rules       []string  `json:"rules" nullable:"false" doc:"Plain text, in the admin's order."`
 	Contact     string    `json:"contact" doc:"How to reach the admins, usually an email address."`
-	ContactUser string    `json:"contact_user,omitempty" doc:"The ID of the account to contact. It may have been deleted since."`
+	ContactUser string    `json:"contact_user,omitempty" doc:"The ID of the account to contact. It may have been deleted since. A members-only community shows it only to members."`
 	Picture     *Media    `json:"picture,omitempty"`
 	UpdatedAt   time.Time `json:"updated_at,omitzero" required:"false" doc:"When an admin last changed any of this."`
 }

@@ -10,7 +10,7 @@ type Media struct {
 	Width       int     `json:"width,omitempty" doc:"In pixels, as displayed, for an image or video."`
 	Height      int     `json:"height,omitempty"`
 	Duration    float64 `json:"duration,omitempty" doc:"In seconds, for video, audio, and a GIF that has a video_url."`
-	URL         string  `json:"url" doc:"A path on any node. Anyone who has it can download the file without a token; it is given only to those who can see the post."`
+	URL         string  `json:"url" doc:"A path on any node. Anyone who has it can download the file without a token; it is given only to those who can see the post. In a members-only community it has a signature, which expires after one to two days."`
 	PreviewURL  string  `json:"preview_url,omitempty" doc:"The path of a preview of at most 800 × 800 pixels, or url for a small image. For a video it is the first frame, if the node that received the upload has ffmpeg. For video and audio with a thumbnail, it is that."`
 	BlurHash    string  `json:"blurhash,omitempty" doc:"A placeholder to show while the image loads; see blurha.sh."`
 	Description string  `json:"description" doc:"Alt text."`
@@ -58,23 +58,23 @@ const (
 	MaxDescription = 1500
 )
 
-// mediaPath is where the API serves media.
-const mediaPath = "/v1/media/"
+// MediaPath is where the API serves media.
+const MediaPath = "/v1/media/"
 
 // MediaURL returns the path of a file of media: the original or the preview.
 func MediaURL(id string, preview bool) string {
 	if preview {
-		return mediaPath + id + "/preview"
+		return MediaPath + id + "/preview"
 	}
-	return mediaPath + id + "/original"
+	return MediaPath + id + "/original"
 }
 
 // VideoURL returns the path of the video that was made from an animated GIF.
-func VideoURL(id string) string { return mediaPath + id + "/video" }
+func VideoURL(id string) string { return MediaPath + id + "/video" }
 
 // MediaOf returns the media id in a path from MediaURL, and "" for any other URL.
 func MediaOf(url string) string {
-	rest, ok := strings.CutPrefix(url, mediaPath)
+	rest, ok := strings.CutPrefix(url, MediaPath)
 	id, _, _ := strings.Cut(rest, "/")
 	if _, isID := SlotOf(id); !ok || !isID {
 		return ""

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"unicode"
 
 	"grapevine/services/platform/schema"
@@ -25,6 +26,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 		bio := text.Lines(*patch.Bio)
 		patch.Bio = &bio
 	}
+	patch.Avatar, patch.Header = unsigned(patch.Avatar), unsigned(patch.Header)
 	if err := validatePatch(patch); err != nil {
 		return social.User{}, err
 	}
@@ -132,6 +134,16 @@ func (s *Service) MuteWords(ctx context.Context, who social.Identity, ref string
 		schema.Set(schema.User(who.User), store.FieldValue{ID: schema.FieldMutedWords, Value: schema.EncodeTexts(words)}),
 	}})
 	return schema.NotFoundAsBehind(err)
+}
+
+// unsigned returns the path of an uploaded image without its signature, so that a client can send back
+// the profile that it has read. It returns any other picture unchanged.
+func unsigned(picture *string) *string {
+	if picture == nil || social.MediaOf(*picture) == "" {
+		return picture
+	}
+	path, _, _ := strings.Cut(*picture, "?")
+	return &path
 }
 
 // pictureRemovals returns the mutations that delete the uploaded images that a patch replaces. It

@@ -101,6 +101,9 @@ var errBadToken = social.Errorf(social.Unauthenticated, "the token is not valid;
 // Unauthenticated if the token is malformed, expired or logged out, alone or with all
 // others, or if its user was deleted or is suspended. It fails with Forbidden while the user waits
 // for approval, since the token will work afterwards.
+//
+// If the account is unreachable, the token is trusted, except in a members-only community: there it
+// would let applicants and suspended accounts read everything.
 func (s *Service) Authenticate(ctx context.Context, token string) (social.Identity, error) {
 	t, err := s.decrypt(token)
 	if err != nil || !s.now().Before(t.Expires) {
@@ -108,7 +111,7 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	}
 	good, err := s.isValid(ctx, t)
 	switch {
-	case errors.Is(err, store.ErrUnavailable) && (t.App == "" || s.now().Sub(social.TimeOf(t.TokenID)) < tokenLife):
+	case errors.Is(err, store.ErrUnavailable) && !s.membersOnly() && (t.App == "" || s.now().Sub(social.TimeOf(t.TokenID)) < tokenLife):
 		return t, nil // only recent app tokens: an older one may have been revoked long ago
 	case err != nil:
 		return social.Identity{}, fmt.Errorf("check token: %w", err)

@@ -78,6 +78,8 @@ type Config struct {
 	SignUpsPerMinute int
 	// HasOlderNode reports whether the cluster has a node of the previous release. Nil means never.
 	HasOlderNode func() bool
+	// MembersOnly reports whether only members may read the community. Nil means never.
+	MembersOnly func() bool
 }
 
 // Service manages accounts. It is safe for concurrent use.
@@ -97,6 +99,7 @@ type Service struct {
 	signUps    *ratelimit.Limiter
 
 	hasOlderNode func() bool
+	membersOnly  func() bool
 }
 
 // New returns the service. It fails only if a limit in cfg is out of range.
@@ -106,6 +109,9 @@ func New(cfg Config) (*Service, error) {
 	}
 	if cfg.Ended == nil {
 		cfg.Ended = func(context.Context, string) {}
+	}
+	if cfg.MembersOnly == nil {
+		cfg.MembersOnly = func() bool { return false }
 	}
 	if cfg.HasOlderNode == nil {
 		cfg.HasOlderNode = func() bool { return false }
@@ -128,7 +134,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	tokens := memo.NewTable(cfg.Cache, "tokens", func(g social.Identity) int { return identityBytes + len(g.Scopes) })
 	s := &Service{
-		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended, hasOlderNode: cfg.HasOlderNode,
+		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended, hasOlderNode: cfg.HasOlderNode, membersOnly: cfg.MembersOnly,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}

@@ -1,10 +1,10 @@
-// Package policy enforces a community's rules: who may sign up, which words are filtered, and what
+// Package policy enforces a community's rules: who may read and sign up, which words are filtered, and what
 // new accounts may do. services/moderation changes the rules.
 //
 // The rules are stored in one slot, and every node caches them in memory. An owner's cache is
 // invalidated when the rows change; another node's is up to a second old. While no owner is
 // reachable, the last known rules apply. A node that has never read the rules accepts posts, but no
-// sign-ups.
+// sign-ups. The members-only setting has stricter rules, which are in visitors.go.
 package policy
 
 import (
@@ -25,7 +25,7 @@ const (
 	refreshTimeout = 250 * time.Millisecond // how long a post waits for newer rules
 )
 
-// Service applies the rules. All its fields but HasOlderNode are required. It is safe for concurrent use.
+// Service applies the rules. All its fields but HasOlderNode and Sharing are required. It is safe for concurrent use.
 type Service struct {
 	Rows store.Rows
 	// Current reports whether Invalidate was called for every change of a slot that ctx's session
@@ -34,7 +34,9 @@ type Service struct {
 	Now     func() time.Time
 	// HasOlderNode reports whether a node of the previous release is in the cluster.
 	HasOlderNode func() bool
+	Sharing      AccessSharing
 
+	access  accessCache
 	last    atomic.Pointer[rules]
 	staff   atomic.Pointer[[]string]
 	changes atomic.Uint64
@@ -53,6 +55,9 @@ func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
 		if k.Family == schema.FamilySetting || k.Family == schema.FamilyFilter {
 			s.changes.Add(1)
+		}
+		if k.Family == schema.FamilySetting {
+			s.access.invalidate()
 		}
 	}
 }
@@ -142,7 +147,7 @@ func PatchMutations(patch social.SettingsPatch) (ms []store.Mutation) {
 	set("sign_up", social.SettingsPatch{SignUp: patch.SignUp})
 	set("newcomer_days", social.SettingsPatch{NewcomerDays: patch.NewcomerDays})
 	set("newcomer_posts", social.SettingsPatch{NewcomerPosts: patch.NewcomerPosts})
-	set("members_only", social.SettingsPatch{MembersOnly: patch.MembersOnly})
+	set(membersOnlySetting, social.SettingsPatch{MembersOnly: patch.MembersOnly})
 	return ms
 }
 

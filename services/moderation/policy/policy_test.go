@@ -203,7 +203,7 @@ func TestAChangeOfOneSettingLeavesTheOthers(t *testing.T) {
 	inCommunity(t, func(c *community) {
 		c.set(social.SettingsPatch{SignUp: new(social.SignUpClosed), NewcomerDays: new(3)})
 		c.set(social.SettingsPatch{NewcomerDays: new(0)})
-		if got, err := c.Settings(c.t.Context()); fmt.Sprint(got, err) != "{closed 0 20} <nil>" {
+		if got, err := c.Settings(c.t.Context()); fmt.Sprint(got, err) != "{closed 0 20 false} <nil>" {
 			c.t.Errorf("the settings are %v, %v", got, err)
 		}
 	})

@@ -2,14 +2,188 @@ package policy
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
 
+	"golang.org/x/sync/singleflight"
+
+	"grapevine/crdt/hlc"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
-// AdmitVisitor returns social.ErrMembersOnly if people without an account may not read the community.
+// membersOnlySetting names the row of social.Settings.MembersOnly.
+const membersOnlySetting = "members_only"
+
+var errAccessUnknown = social.Errorf(social.Unavailable, "this node cannot tell yet whether the community is open to visitors; try again, or log in")
+
+// Access is a version of the members-only setting. A node applies the latest version that it has
+// seen, wherever that came from, so a replica that lags cannot reopen the community.
+type Access struct {
+	MembersOnly bool `json:"members_only"`
+	// Version is the time of the change, and 0 if the setting was never changed.
+	Version hlc.Timestamp `json:"version"`
+}
+
+// AccessSharing keeps the members-only setting known while its row cannot be read.
+type AccessSharing interface {
+	// Changed is called with each version that the node adopts, in order.
+	Changed(Access)
+	// Announce passes a version to LearnAccess on the other nodes. It may be lost.
+	Announce(ctx context.Context, a Access)
+	// Ask returns the KnownAccess of some other nodes.
+	Ask(ctx context.Context) []Access
+}
+
+// accessCache is what a node knows of the members-only setting.
+type accessCache struct {
+	known    atomic.Pointer[Access]
+	learning sync.Mutex // held while known changes
+
+	reads     singleflight.Group
+	readAt    atomic.Pointer[time.Time] // when the last successful read began
+	changes   atomic.Uint64             // of the row on this node
+	readAfter atomic.Uint64             // changes before that read
+	confirmed atomic.Bool               // by an owner or another node, since this one started
+	cutOff    atomic.Bool               // WatchAccess cannot read the row, and keeps trying
+
+	makeWoken sync.Once
+	woken     chan struct{}
+}
+
+// wakeUps returns the channel on which WatchAccess waits.
+func (c *accessCache) wakeUps() chan struct{} {
+	c.makeWoken.Do(func() { c.woken = make(chan struct{}, 1) })
+	return c.woken
+}
+
+func (c *accessCache) wake() {
+	select {
+	case c.wakeUps() <- struct{}{}:
+	default:
+	}
+}
+
+func (c *accessCache) invalidate() {
+	c.changes.Add(1)
+	c.wake()
+}
+
+func (c *accessCache) stale() bool {
+	at := c.readAt.Load()
+	return at == nil || time.Since(*at) > maxAge || c.readAfter.Load() != c.changes.Load()
+}
+
+// AdmitVisitor returns social.ErrMembersOnly if people without an account may not read the
+// community, and Unavailable if this node has no way to know. While an owner is reachable, the answer
+// is at most a second old, and all callers together cause one read per second.
 func (s *Service) AdmitVisitor(ctx context.Context) error {
-	if s.cached(ctx).MembersOnly {
+	if c := &s.access; c.stale() && (!c.cutOff.Load() || c.known.Load() == nil) {
+		// Others wait for the same read, so one client's session or disconnection must not affect it.
+		if s.refreshAccess(store.WithRequest(context.WithoutCancel(ctx), nil)) != nil {
+			c.wake() // from now on WatchAccess waits for the owners, not the visitors
+		}
+	}
+	switch a, known := s.KnownAccess(); {
+	case !known:
+		return errAccessUnknown
+	case a.MembersOnly:
 		return social.ErrMembersOnly
+	}
+	return nil
+}
+
+// MembersOnly reports whether the community is members-only, or may be. It never reads, so it costs
+// members' requests nothing, but it misses a change whose announcement was lost for up to a minute.
+// Only AdmitVisitor decides about visitors.
+func (s *Service) MembersOnly() bool {
+	a, known := s.KnownAccess()
+	return a.MembersOnly || !known && s.access.cutOff.Load()
+}
+
+// KnownAccess returns the version of the setting that this node applies, if it has any.
+func (s *Service) KnownAccess() (_ Access, known bool) {
+	if a := s.access.known.Load(); a != nil {
+		return *a, true
+	}
+	return Access{}, false
+}
+
+// LearnAccess adopts a version of the setting if it is later than the known one, and reports whether it is.
+func (s *Service) LearnAccess(a Access) bool {
+	s.access.learning.Lock()
+	defer s.access.learning.Unlock()
+	// Of two changes at the same time, the one that closes the community wins.
+	if last, known := s.KnownAccess(); known && (a.Version < last.Version || a.Version == last.Version && (last.MembersOnly || !a.MembersOnly)) {
+		return false
+	}
+	s.access.known.Store(&a)
+	if s.Sharing != nil {
+		s.Sharing.Changed(a)
+	}
+	return true
+}
+
+// WatchAccess keeps the setting current on a node without visitors, until ctx ends.
+func (s *Service) WatchAccess(ctx context.Context) {
+	for {
+		failed, wait := s.refreshAccess(ctx) != nil, idleAge
+		if s.access.cutOff.Store(failed); failed {
+			wait = maxAge
+		}
+		select {
+		case <-time.After(wait):
+		case <-s.access.wakeUps():
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// refreshAccess reads the setting, or waits for the read that is in progress. If that fails on a node that
+// has just started, it asks other nodes, since the setting may have changed while this one was down.
+func (s *Service) refreshAccess(ctx context.Context) error {
+	c := &s.access
+	_, err, _ := c.reads.Do("", func() (any, error) {
+		reading, cancel := context.WithTimeout(ctx, maxAge)
+		defer cancel()
+		began, changes := time.Now(), c.changes.Load()
+		err := s.ReadAccess(reading)
+		switch {
+		case err == nil:
+			c.readAfter.Store(changes)
+			c.readAt.Store(&began)
+			c.confirmed.Store(true)
+		case !c.confirmed.Load() && s.Sharing != nil:
+			asking, cancel := context.WithTimeout(ctx, maxAge)
+			defer cancel()
+			for _, a := range s.Sharing.Ask(asking) {
+				s.LearnAccess(a)
+				c.confirmed.Store(true)
+			}
+		}
+		return nil, err
+	})
+	return err
+}
+
+// ReadAccess reads the setting from its row, as ctx's session must see it, and announces a change.
+func (s *Service) ReadAccess(ctx context.Context) error {
+	var stored social.SettingsPatch
+	row, err := s.Rows.Get(ctx, schema.Setting(membersOnlySetting))
+	if err == nil {
+		stored, err = schema.DecodeDocument[social.SettingsPatch](row)
+	}
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		return fmt.Errorf("read the members-only setting: %w", err)
+	}
+	a := Access{MembersOnly: stored.MembersOnly != nil && *stored.MembersOnly, Version: row.Time()}
+	if s.LearnAccess(a) && a.Version != 0 && s.Sharing != nil {
+		s.Sharing.Announce(ctx, a)
 	}
 	return nil
 }
