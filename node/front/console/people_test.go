@@ -33,6 +33,7 @@ func TestPeople(t *testing.T) {
 		"a reply has the visibility of its parent":                      audience,
 		"a followers-only reply reaches those whom it addresses":        addressing,
 		"a report leads to a removal, a suspension and an appeal":       moderating,
+		"a members-only community asks visitors to log in":              membersOnly,
 		"an announcement is made, answered and dismissed":               announcing,
 		"a lost password is set anew, behind a second factor":           passwordReset,
 		"a poll behind a warning is answered, kept, pinned and quoted":  pollWithWarning,

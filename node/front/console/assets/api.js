@@ -179,16 +179,19 @@ export async function logOut(everywhere) {
 const users = new Map(); // by id, most recently seen last
 const maxUsers = 2000;
 const maxLookup = 100;
+const recent = new Set(); // ids of users that need no lookup; after an hour they do, since the URLs of images may expire
+setInterval(() => recent.clear(), 36e5);
 
 export function learn(user) {
   users.delete(user.id);
   users.set(user.id, user);
+  recent.add(user.id);
   if (users.size > maxUsers) users.delete(users.keys().next().value);
 }
 
 // meet looks up the users of some ids, so that whoIs knows them.
 export async function meet(ids) {
-  const missing = [...new Set(ids)].filter((id) => id && !users.has(id));
+  const missing = [...new Set(ids)].filter((id) => id && !(users.has(id) && recent.has(id)));
   for (let i = 0; i < missing.length; i += maxLookup) {
     const asked = missing.slice(i, i + maxLookup);
     try {

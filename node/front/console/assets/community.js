@@ -1,16 +1,19 @@
 // The community's name, description, rules and contact.
 
 import { check, el } from './dom.js';
-import { get, isApart, meet, whoIs } from './api.js';
+import { get, isApart, meet, viewer, whoIs } from './api.js';
 import { announcements } from './announcements.js';
 import { rich } from './text.js';
 import { person } from './users.js';
 
-export let community = { name: 'Grapevine', description: '', rules: [], contact: '' };
+export let community = { name: 'Grapevine', description: '', rules: [], contact: '', settings: {} };
+
+// isShutOut reports whether the reader is a visitor of a members-only community.
+export const isShutOut = () => community.settings.members_only && !viewer();
 
 // loadCommunity reads the community, and announces it if it is new or has changed.
 export async function loadCommunity() {
-  const now = await get('/v1/community').catch(() => community); // the page works without it
+  const now = await Promise.all([get('/v1/community'), get('/v1/moderation/settings')]).then(([c, settings]) => ({ ...c, settings }), () => community); // the page works without it
   const isNew = JSON.stringify(now) !== JSON.stringify(community);
   community = now;
   if (isNew) dispatchEvent(new Event('community'));

@@ -3,7 +3,7 @@
 import { age, button, byID, el, empty, icon, say } from './dom.js';
 import { get, isApart, logOut, operatorToken, part, postingDefaults, remember, viewer } from './api.js';
 import { counters, recount } from './badges.js';
-import { about, community, loadCommunity, serverDetails, summary } from './community.js';
+import { about, community, isShutOut, loadCommunity, serverDetails, summary } from './community.js';
 import { write } from './composer.js';
 import { connect } from './stream.js';
 import { change, keptViews } from './posts.js';
@@ -40,10 +40,10 @@ const views = [
   [/^\/cluster(?:\/(.*))?$/, async (view) => (isApart ? failed('Cluster', 'The cluster dashboard is only available at this node’s --admin address.') : (await import('./operator.js')).operator(view))],
 ];
 
-const always = () => true, loggedIn = viewer, loggedOut = () => !viewer(), staff = () => ['admin', 'moderator'].includes(viewer()?.role);
+const always = () => true, canRead = () => !isShutOut(), loggedIn = viewer, loggedOut = () => !viewer(), staff = () => ['admin', 'moderator'].includes(viewer()?.role);
 const asksForCluster = () => !isApart && (serverDetails.areShown() || operatorToken.get() || location.hash.startsWith('#/cluster'));
 const links = [ // href, label, icon, when it is shown, whether phones have it in the bottom bar, unread counter
-  ['#/home', 'Home', 'home', loggedIn, true], ['#/public', 'Public', 'public', loggedOut, true], ['#/search', 'Search', 'search', always, true],
+  ['#/home', 'Home', 'home', loggedIn, true], ['#/public', 'Public', 'public', () => loggedOut() && canRead(), true], ['#/search', 'Search', 'search', canRead, true],
   ['#/notifications', 'Notifications', 'bell', loggedIn, true, counters.notifications], ['#/messages', 'Messages', 'direct', loggedIn, true, counters.messages],
   ['#/channel/lobby', 'Channels', 'hash', loggedIn], ['#/lists', 'Lists', 'list', loggedIn], ['#/bookmarks', 'Bookmarks', 'bookmark', loggedIn],
   ['#/moderation', 'Moderation', 'shield', staff, false, counters.moderation], ['#/me', 'Profile', 'user', loggedIn], ['#/settings', 'Settings', 'settings', loggedIn],
@@ -136,10 +136,12 @@ const failed = (heading, ...why) => el('div', {}, el('h1', {}, heading), empty(w
 async function view(path) {
   const [pattern, draw, needs] = views.find(([p]) => p.test(path)) ?? [/^/, () => failed('Page not found', el('a', { href: '#/' }, 'Go to the home page'))];
   if (needs && !viewer()) return welcome();
+  if (!viewer() && !/^\/(menu|about|join|reset|confirm|cluster)/.test(path) && await known.then(isShutOut)) return welcome();
   const args = path.match(pattern).slice(1).map((a) => (a === undefined ? undefined : pattern.source.includes('search') ? a : decode(a)));
   try {
     return await draw(...args);
   } catch (error) {
+    if (error.status === 401 && !viewer()) return welcome(); // the community has just become members-only
     return failed(error.status === 404 ? 'Not found' : 'Could not load this page', `${error.message} `, button('Try again', () => show(), { class: 'quiet' }));
   }
 }
@@ -203,7 +205,7 @@ function drawAccount() {
   const user = viewer();
   byID('account').replaceChildren(...(user ? [el('a', { class: 'person row beside', href: '#/me', title: nameOf(user) }, face(user), el('span', { class: 'grow' }, el('strong', { dir: 'auto' }, emojify(nameOf(user))), el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`))),
     button([icon('leave'), el('span', { class: 'visually-hidden' }, 'Log out')], () => logOut(), { class: 'quiet', title: 'Log out' })] : []));
-  byID('discover').replaceChildren(trends(), user ? people.suggestions(3) : '');
+  byID('discover').replaceChildren(canRead() ? trends() : '', user ? people.suggestions(3) : '');
 }
 
 const isDark = () => (localStorage.getItem('theme') ?? (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light')) === 'dark';
@@ -225,7 +227,7 @@ async function checkNode() {
   if (document.hidden) return;
   const pill = byID('node'), lost = byID('lost');
   try {
-    const isNamed = asksForCluster(), health = await get(isNamed ? '/v1/cluster/health' : '/healthz');
+    const isNamed = asksForCluster() && canRead(), health = await get(isNamed ? '/v1/cluster/health' : '/healthz');
     if (!lost.hidden) refresh();
     lost.hidden = true;
     pill.textContent = isNamed ? health.name ?? `node ${health.node.slice(-8)}` : '';
@@ -260,7 +262,7 @@ addEventListener('again', () => show());
 addEventListener('operator', () => { drawNav(); if (location.hash.startsWith('#/cluster')) show(); });
 addEventListener('counted', entitle);
 addEventListener('stale', refresh);
-addEventListener('community', drawCommunity);
+addEventListener('community', () => { drawCommunity(); drawNav(); });
 addEventListener('details', () => { drawNav(); checkNode(); });
 addEventListener('scroll', () => shown.onScroll?.(), { passive: true });
 addEventListener('posted', ({ detail }) => (shown.onPosted ?? refresh)(detail));
@@ -273,6 +275,7 @@ addEventListener('account', () => {
   user = viewer()?.id;
   keptViews.clear();
   loadAccount();
+  if (community.settings.members_only) loadShared();
   show();
 });
 addEventListener('keydown', press);
@@ -280,13 +283,14 @@ addEventListener('visibilitychange', () => { checkNode(); refresh(); if (!docume
 document.querySelector('.skip').addEventListener('click', (event) => { event.preventDefault(); byID('main').focus(); });
 byID('theme').addEventListener('click', changeTheme);
 drawTheme();
-checkNode();
+const known = loadCommunity();
+const loadShared = () => canRead() && loadEmoji().catch(() => {}); // texts then show their shortcodes
 show();
-drawAccount();
 recount();
 loadAccount();
-loadCommunity().then(drawCommunity);
-loadEmoji().catch(() => {}); // texts then show their shortcodes
+known.then(drawCommunity);
+(viewer() ? Promise.resolve() : known).then(() => { checkNode(); drawAccount(); loadShared(); }); // visitors may be shut out
 setInterval(checkNode, 10000);
 setInterval(refresh, 20000);
 setInterval(age, 10000);
+setInterval(() => { loadAccount(); loadShared(); }, 36e5); // the URLs of images may expire

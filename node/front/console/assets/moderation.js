@@ -53,7 +53,7 @@ async function load(path) {
 
 // thumbnail returns the URL of a file's preview. A small image is its own preview; video and audio may have none.
 async function thumbnail(path) {
-  const response = await send('GET', path.replace(/original$/, 'preview')).catch(() => send('GET', path));
+  const response = await send('GET', path.replace('/original', '/preview')).catch(() => send('GET', path));
   return response.headers.get('Content-Type').startsWith('image/') ? URL.createObjectURL(await response.blob()) : response.body.cancel();
 }
 
@@ -103,6 +103,10 @@ const card = (id, act, label, ...fields) => form({ class: 'card', id, 'aria-labe
 const count = (label, name, value, min, max, help) => input(label, name, { type: 'number', value, min, max }, help);
 const isAdmin = () => viewer().role === 'admin';
 
+// accessNote says what the settings do not achieve, where that is easy to assume.
+const accessNote = ({ sign_up: mode, members_only: isClosed }) => (`${isClosed}` === 'true' ? (mode === 'open' ? 'Anyone can still sign up, and then read everything that members can.' : '')
+  : mode === 'open' ? '' : 'Anyone can still read public posts and profiles. To prevent that, choose “Members only”.');
+
 const pages = {
   open: () => listed('reports', 'No open reports.', report),
   resolved: () => listed('reports?state=resolved', 'No resolved reports.', report),
@@ -112,8 +116,10 @@ const pages = {
   trends: moderateTrends,
   async joining() {
     const s = await get(`${base}/settings`);
-    return [isAdmin() && editor({ class: 'card', id: 'rules', 'aria-label': 'Registrations' }, (f) => call('PATCH', `${base}/settings`, values(f)),
+    const note = el('p', { class: 'dim', role: 'status' }, accessNote(s));
+    return [isAdmin() && editor({ class: 'card', id: 'rules', 'aria-label': 'Registrations', onchange: ({ currentTarget: f }) => { note.textContent = accessNote(values(f)); } }, (f) => call('PATCH', `${base}/settings`, { ...values(f), members_only: f.elements.members_only.value === 'true' }).then(loadCommunity),
       choice('Who can sign up', 'sign_up', { open: 'Anyone', approval: 'Approval or invite required', invite: 'Invite only', closed: 'No one' }, s.sign_up),
+      choice('Who can read', 'members_only', { false: 'Anyone', true: 'Members only' }, `${s.members_only}`), note,
       count('Days an account counts as new', 'newcomer_days', s.newcomer_days, 0, 365, 'Counted from its first post. Posts with links from new accounts are held for review.'), count('Daily post limit for new accounts', 'newcomer_posts', s.newcomer_posts, 1, 1000)),
     card('invite', (f) => post(`${base}/invites`, { max_uses: f.uses, expires_at: new Date(Date.now() + f.days * 864e5) }), 'Create invite', count('Maximum number of uses', 'uses', 1, 1, 1000), count('Days until it expires', 'days', 7, 1, 365)),
     listed('invites', 'No invites.', (i) => removable(`invites/${i.code}`, 'Revoke',

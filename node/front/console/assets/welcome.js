@@ -1,7 +1,7 @@
 // The landing page, sign-up, login and account recovery.
 
 import { area, button, el, field, form, input, say, submit, values } from './dom.js';
-import { call, get, logIn, part, signUp, viewer } from './api.js';
+import { call, logIn, part, signUp, viewer } from './api.js';
 import { hero, loadCommunity, rules } from './community.js';
 import { appeal } from './notices.js';
 
@@ -42,12 +42,12 @@ export async function welcome(invite) {
     location.replace('#/home');
     return el('p');
   }
-  const [c, { sign_up: mode }] = await Promise.all([loadCommunity(), get('/v1/moderation/settings').catch(() => ({}))]);
-  const forms = [signingUp(mode, invite, c), loggingIn()];
+  const c = await loadCommunity();
+  const forms = [signingUp(c.settings.sign_up, invite, c), loggingIn()];
   const isReturning = location.hash.length > 2 && !invite; // a visitor with a deep link probably has an account
   const pair = el('div', { class: 'pair' }, isReturning ? forms.reverse() : forms);
   return el('div', {}, hero(c), isReturning ? [pair, rules(c)] : [rules(c), pair],
-    el('p', { class: 'dim' }, el('a', { href: '#/public' }, 'Browse public posts'), ' · ', el('a', { href: '#/about' }, 'About this community')));
+    el('p', { class: 'dim' }, c.settings.members_only ? 'Only members can read this community' : el('a', { href: '#/public' }, 'Browse public posts'), ' · ', el('a', { href: '#/about' }, 'About this community')));
 }
 
 export const reset = (code) => el('div', {}, el('h1', {}, 'Reset your password'),
