@@ -48,23 +48,30 @@ func claimFormat(dir string) error {
 	return nil
 }
 
-// writeFormat writes the number atomically: after a crash, the file has the old one or
-// the new one.
+// writeFormat records this build's format.
 func writeFormat(dir, path string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("data directory format: %w", err)
 	}
-	next, err := os.CreateTemp(dir, formatFile+".*")
-	if err != nil {
+	if err := replaceFile(path, fmt.Appendf(nil, "%d\n", DataFormat)); err != nil {
 		return fmt.Errorf("data directory format: %w", err)
 	}
-	_, err = fmt.Fprintf(next, "%d\n", DataFormat)
+	return nil
+}
+
+// replaceFile writes a file atomically: after a crash, it has the old content or the new.
+func replaceFile(path string, content []byte) error {
+	next, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
+	if err != nil {
+		return err
+	}
+	_, err = next.Write(content)
 	err = errors.Join(err, next.Sync(), next.Close())
 	if err == nil {
 		err = os.Rename(next.Name(), path)
 	}
 	if err != nil {
-		return fmt.Errorf("data directory format: %w", errors.Join(err, os.Remove(next.Name())))
+		return errors.Join(err, os.Remove(next.Name()))
 	}
 	return nil
 }

@@ -38,7 +38,8 @@ func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker,
 		Rows: n.store, Content: events, Key: n.deps.Secret.Key("signatures of webhooks"), Permitted: permitted, Now: n.deps.Now,
 	})
 	pushes, err := push.New(push.Config{
-		Rows: n.store, Users: accounts, Inbox: events.inbox, Key: n.deps.Secret.Key, Payload: mastodon.PushPayload, Poster: poster, Now: n.deps.Now,
+		Rows: n.store, Users: accounts, Inbox: events.inbox, Key: n.deps.Secret.Key, Poster: poster, Now: n.deps.Now,
+		Payload:  func(m push.Message) any { return mastodon.PushPayload(m, events.signer) },
 		CheckURL: func(field, url string) error { return webhooks.CheckURL(field, url, permitted) },
 	})
 	if err != nil {

@@ -47,6 +47,8 @@ type Deps struct {
 	Uploads string
 	// History is the file that stores the node's load history and events; "" means in memory.
 	History string
+	// AccessFile is the file that remembers the members-only setting across restarts; "" means none.
+	AccessFile string
 	// BackupStorage stores the scheduled backups; nil disables them.
 	BackupStorage archive.Storage
 	// Rejoins means that this node has been a member of a cluster. With an empty disk it

@@ -85,6 +85,7 @@ type Node struct {
 	mail      *mail.Service
 	live      *live.Service
 	changes   *changes.Service
+	policy    *policy.Service
 	logIns    p2p.Topic
 	handler   http.Handler
 	started   time.Time
@@ -134,6 +135,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, HasOlderNode: n.hasOlderNode}
 	n.onChange(rules.Invalidate)
+	n.policy = rules
+	signer := n.newSigner()
 	broker := n.startJobs(metrics)
 	var accounts *users.Service // it sends mail, and also builds the password reset messages
 	err := n.startMail(func(ctx context.Context, username, address string) ([]social.MailMessage, error) {
@@ -146,7 +149,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	accounts, err = users.New(users.Config{
 		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Cache: n.cache, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
-		HasOlderNode: n.hasOlderNode,
+		HasOlderNode: n.hasOlderNode, MembersOnly: rules.MembersOnly,
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
@@ -183,7 +186,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	news := &announcements.Service{Rows: n.store, Admins: moderators, Users: accounts, Now: n.deps.Now, IsCustomEmoji: n.emoji.Has}
 	n.parts.add("the events of announcements", until(news.Run))
 	scheduler := n.startOwnJobs(broker, postService, archives, moderators)
-	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, postService}, previewService.Kind())
+	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, postService, signer}, previewService.Kind())
 	if err != nil {
 		return err
 	}
@@ -198,7 +201,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 			// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
 			PublicAddresses: n.cfg.Admin == "" && n.cfg.PublicURL == "" && len(n.cfg.Proxies()) == 0,
 		},
-		Log: n.log, Tracer: n.tracer, Metrics: metrics,
+		Visitors: rules, Log: n.log, Tracer: n.tracer, Metrics: metrics,
 	})
 	if err != nil {
 		return err
@@ -238,9 +241,12 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Now: n.deps.Now},
 		SealKey:      n.deps.Secret.Key("cursors and event ids"),
 		Log:          n.log, Metrics: metrics, Process: n.deps.Process,
-		Gateway: gw, Encoder: httpapi.NewPostEncoder(n.cache), Apps: grants,
+		Gateway: gw, Encoder: httpapi.NewPostEncoder(n.cache), Apps: grants, Signer: signer,
 	}
 	if err := n.followLogIns(); err != nil {
+		return err
+	}
+	if err := n.shareAccess(); err != nil {
 		return err
 	}
 	if n.cfg.UnsafeFaults && n.deps.Block != nil {
@@ -258,7 +264,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Users:         accounts, Graph: relations, Posts: postService, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: listService,
 		Notifications: inbox, Search: searchService, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: scheduler,
 		Filters: filterService, Conversations: conversationService, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
-		Cache: n.cache,
+		Cache: n.cache, Signer: signer,
 	})
 	n.handler = apps.Before(v1)
 	n.parts.add("forwarded requests", gw.AcceptForwarded(n.handler))

@@ -14,7 +14,7 @@ func (m *Machine) serveS3(cfg config.Config) error {
 	if m.s3 == nil {
 		return nil
 	}
-	gateway := s3.New(s3.Config{Objects: m.objects, Log: m.log, MaxConnections: cfg.MaxInFlight})
+	gateway := s3.New(s3.Config{Objects: m.objects, Visitors: m.policy, Log: m.log, MaxConnections: cfg.MaxInFlight})
 	served := until(func(context.Context) {
 		if err := gateway.Serve(m.s3); err != nil {
 			m.log.Error("the S3 server stopped", "error", err)

@@ -90,7 +90,7 @@ func (f *surface) accounts() {
 func (f *surface) resetRules() {
 	var op account
 	op.Session.Token = config.Secret{1}.OperatorToken()
-	f.expect(http.StatusOK, 0, &op, "PATCH", "/v1/moderation/settings", map[string]int{"newcomer_days": 0}, nil)
+	f.expect(http.StatusOK, 0, &op, "PATCH", "/v1/moderation/settings", map[string]any{"newcomer_days": 0, "members_only": false}, nil)
 	var filters page
 	f.expect(http.StatusOK, 0, &op, "GET", "/v1/moderation/filters", nil, &filters)
 	for _, filter := range filters.Items {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"grapevine/services/media"
 	"grapevine/services/notify"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -11,28 +12,37 @@ import (
 
 // content implements webhooks.Content. Webhook bodies use the JSON of /v1.
 type content struct {
-	inbox *notify.Service
-	posts *posts.Service
+	inbox  *notify.Service
+	posts  *posts.Service
+	signer *media.Signer
 }
 
 // Notifications implements webhooks.Content.
 func (c content) Notifications(ctx context.Context, who social.Identity, ids []string) ([]json.RawMessage, error) {
-	return encodeEach(c.inbox.Notifications(ctx, who, ids))
+	return c.signed(encodeEach(c.inbox.Notifications(ctx, who, ids)))
 }
 
 // Messages implements webhooks.Content.
 func (c content) Messages(ctx context.Context, who social.Identity, channel string, ids []string) ([]json.RawMessage, error) {
-	return encodeEach(c.inbox.Messages(ctx, who, channel, ids))
+	return c.signed(encodeEach(c.inbox.Messages(ctx, who, channel, ids)))
 }
 
 // Public implements webhooks.Content.
 func (c content) Public(ctx context.Context, user string, ids []string) ([]json.RawMessage, error) {
-	return encodeEach(c.inbox.Public(ctx, user, ids))
+	return c.signed(encodeEach(c.inbox.Public(ctx, user, ids)))
 }
 
 // Select implements webhooks.Content.
 func (c content) Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error) {
-	return encodeEach(c.posts.Select(ctx, viewer, ids, f))
+	return c.signed(encodeEach(c.posts.Select(ctx, viewer, ids, f)))
+}
+
+// signed signs the media URLs in items, if they need it, because a webhook's receiver has no token.
+func (c content) signed(items []json.RawMessage, err error) ([]json.RawMessage, error) {
+	for i, item := range items {
+		items[i] = c.signer.SignJSON(item, "")
+	}
+	return items, err
 }
 
 // encodeEach returns the JSON of each item, and nil for a nil one.

@@ -91,6 +91,7 @@ func (a *api) stream(need access, h func(*exchange) error, op huma.Operation) {
 		}
 	}
 	a.huma.OpenAPI().AddOperation(&op)
+	a.needs[op.Method+" "+op.Path] = need
 	a.mux.HandleFunc(op.Method+" "+op.Path, func(_ http.ResponseWriter, r *http.Request) {
 		x := exchangeOf(r.Context())
 		if err := x.identify(need, scope); err != nil {

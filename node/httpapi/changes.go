@@ -142,6 +142,9 @@ func (a *api) changes(x *exchange) error {
 	if err != nil {
 		return err
 	}
+	if err := x.admitKey(x.r.Context()); err != nil {
+		return err
+	}
 	asked.filter.Public = x.key.Public
 	reader, err := a.Changes.Open(asked.after, asked.filter, asked.group)
 	switch {
@@ -175,7 +178,7 @@ func (x *exchange) sendChanges(reader ChangeReader, out *lineWriter, once bool) 
 		case ctx.Err() != nil:
 			out.close("")
 			return nil
-		case x.keyInvalid(ctx):
+		case x.keyInvalid(ctx), x.admitKey(ctx) != nil:
 			out.close("token")
 			return nil
 		case errors.Is(err, context.DeadlineExceeded) && time.Since(written) < heartbeat:

@@ -22,7 +22,11 @@ func (a *api) communityRoutes() {
 		OperationID: "get-community", Method: http.MethodGet, Path: communityPath, Tags: tags,
 		Summary: "Get the community's name, description, rules, contact and picture",
 	}, func(ctx context.Context, _ *struct{}) (*bodyReply[social.Community], error) {
-		return with(a.Moderation.Community(ctx))
+		c, err := a.Moderation.Community(ctx)
+		if c.ContactUser != "" && !exchangeOf(ctx).seesMembers() {
+			c.ContactUser = ""
+		}
+		return with(c, err)
 	})
 	register(a, accountOrOperator, huma.Operation{
 		OperationID: "describe-community", Method: http.MethodPatch, Path: communityPath, Tags: tags, Errors: refused,

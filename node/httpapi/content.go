@@ -26,9 +26,12 @@ func (a *api) contentRoutes() {
 			Summary: summary,
 			Description: "No token is needed, so that web pages can embed the file: anyone with the URL can download it until it is deleted. Caches may keep it " +
 				"for an hour; shared caches only if it belongs to a public post or a profile. With a moderator's token, you can also download the " +
-				"originals and previews of suspended accounts, and deleted files while a report on their post is open.",
-			Parameters: []*huma.Param{mediaID()},
-			Responses:  map[string]*huma.Response{"200": {Description: "The file.", Content: types}},
+				"originals and previews of suspended accounts, and deleted files while a report on their post is open.\n\n" +
+				"A members-only community requires a token or the signature that is in its members' URLs, and allows no shared caches.",
+			Parameters: []*huma.Param{mediaID(), {
+				Name: media.SignatureParam, In: "query", Schema: &huma.Schema{Type: huma.TypeString}, Description: "Part of the URLs that a members-only community gives to its members.",
+			}},
+			Responses: map[string]*huma.Response{"200": {Description: "The file.", Content: types}},
 		})
 	}
 	file("get-media-original", "original", "Download an image, video or audio file")
@@ -56,7 +59,7 @@ func (a *api) loadFile(x *exchange, name string) (err error) {
 		return err
 	}
 	defer c.Close()
-	if c.Public {
+	if c.Public && x.AdmitVisitor(ctx) == nil {
 		caching = publicFile
 	}
 	c.ID = id // do not reveal the copy's id to the moderator

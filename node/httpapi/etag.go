@@ -12,8 +12,11 @@ import (
 // WriteHeader implements http.ResponseWriter. A JSON reply to a GET gets an ETag, so its header is
 // delayed until the body is written. The whole body must come in the first Write.
 func (x *exchange) WriteHeader(status int) {
-	x.awaitsETag = status == http.StatusOK && x.Status() == 0 && x.Header().Get("Content-Type") == "application/json" &&
-		(x.r.Method == http.MethodGet || x.r.Method == http.MethodHead)
+	isJSON := x.Status() == 0 && x.Header().Get("Content-Type") == "application/json"
+	if x.signs = isJSON && x.signsMedia(); x.signs {
+		x.Header().Del("Content-Length") // the body will grow
+	}
+	x.awaitsETag = isJSON && status == http.StatusOK && (x.r.Method == http.MethodGet || x.r.Method == http.MethodHead)
 	if !x.awaitsETag {
 		x.Exchange.WriteHeader(status)
 	}
@@ -24,14 +27,19 @@ func (x *exchange) Write(b []byte) (int, error) {
 	if x.Status() == 0 {
 		x.WriteHeader(http.StatusOK)
 	}
+	body := b
+	if x.signs {
+		body = x.api.Signer.SignJSON(b, "") // first, so that the ETag changes with the signatures
+	}
 	if x.awaitsETag {
 		x.awaitsETag = false
-		x.writeETag(b)
+		x.writeETag(body)
 	}
 	if x.Status() == http.StatusNotModified {
 		return len(b), nil
 	}
-	return x.Exchange.Write(b)
+	n, err := x.Exchange.Write(body)
+	return min(n, len(b)), err
 }
 
 // writeETag sends the header of a reply with this body, or 304 if the client already has the body.

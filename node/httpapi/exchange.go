@@ -23,6 +23,8 @@ type exchange struct {
 	who social.Identity
 	key changes.Key // of the application that reads the change feed; zero for an operator
 
+	isMember   bool // the client has proved an account, although the route does not set who
+	signs      bool // the body is JSON whose media URLs need signatures
 	awaitsETag bool // the header is held back until the body is written
 }
 
@@ -43,6 +45,10 @@ func (a *api) Serve(g *gateway.Exchange) {
 	x.r = g.Request.WithContext(context.WithValue(ctx, exchangeKey{}, x))
 	g.Request = x.r
 	if err := x.check(); err != nil {
+		x.Fail(err)
+		return
+	}
+	if err := x.admit(); err != nil {
 		x.Fail(err)
 		return
 	}

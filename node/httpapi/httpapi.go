@@ -19,6 +19,7 @@ import (
 
 	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
+	"grapevine/services/media"
 )
 
 //go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent -update .
@@ -60,6 +61,8 @@ type Config struct {
 	Encoder       *PostEncoder
 	// Apps, when not nil, lets an app's own token, which has no account, read public data.
 	Apps Apps
+	// Signer, when not nil, signs the media URLs of a members-only community.
+	Signer *media.Signer
 	// Faults, when not nil, mounts POST /v1/unsafe/faults.
 	Faults Faults
 	// SealKey is the key from which the encryption key for cursors and event ids is derived. It
@@ -83,6 +86,7 @@ type api struct {
 	http.Handler // the gateway's, which calls Serve
 
 	mux       *http.ServeMux
+	needs     map[string]access // by pattern; routes that check no token may be missing
 	huma      huma.API
 	setUp     func()                 // registers the routes on the first request, because that takes longer than the rest of node startup
 	openapi   func() ([]byte, error) // generated on first use
@@ -93,7 +97,7 @@ type api struct {
 // New returns the handler of a node's HTTP API.
 func New(c Config) (http.Handler, error) {
 	c.Log, c.Metrics = cmp.Or(c.Log, slog.Default()), cmp.Or(c.Metrics, prometheus.NewRegistry())
-	a := &api{Config: c, mux: http.NewServeMux()}
+	a := &api{Config: c, mux: http.NewServeMux(), needs: map[string]access{}}
 	var err error
 	if a.seals, err = newSeals(a.SealKey); err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)

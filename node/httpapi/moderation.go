@@ -135,11 +135,11 @@ func (a *api) appeal(ctx context.Context, in *struct{ Body apitypes.Appeal }) (*
 }
 
 func (a *api) ruleRoutes() {
-	register(a, anyone, moderationOp("get-settings", http.MethodGet, "settings", "Get the sign-up policy and the limits for new accounts (public)"),
+	register(a, anyone, moderationOp("get-settings", http.MethodGet, "settings", "Get who can read and sign up, and the limits for new accounts (public)"),
 		func(ctx context.Context, _ *struct{}) (*bodyReply[social.Settings], error) {
 			return with(a.Moderation.Settings(ctx))
 		})
-	register(a, accountOrOperator, moderationOp("change-settings", http.MethodPatch, "settings", "Change the sign-up policy and the limits for new accounts (admins)"),
+	register(a, accountOrOperator, moderationOp("change-settings", http.MethodPatch, "settings", "Change who can read and sign up, and the limits for new accounts (admins)"),
 		func(ctx context.Context, in *struct{ Body social.SettingsPatch }) (*bodyReply[social.Settings], error) {
 			return with(a.Moderation.Configure(ctx, viewer(ctx), in.Body))
 		})

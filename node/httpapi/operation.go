@@ -21,6 +21,8 @@ import (
 const guide = "Grapevine is a social backend. Every node serves the whole API.\n\n" +
 	"Authentication: sign up with POST /v1/users or log in with POST /v1/sessions, and send the returned token as `Authorization: " +
 	"Bearer TOKEN`.\n\n" +
+	"Members-only communities: if `members_only` is set in GET /v1/moderation/settings, requests without an account's token get a 401, " +
+	"except for the community's description, log-in, sign-up and account recovery. Media URLs then have a signature, and expire after one to two days.\n\n" +
 	"Accounts: where a path has {user}, use an account's ID, its @name, or `me` for your own account.\n\n" +
 	"Pagination: a list is {items, next}. Send `next` as `cursor` to get the next page. The last page has no `next`.\n\n" +
 	"Errors: an error is a Problem (RFC 9457). `detail` says what is wrong, and `field` says where. After a 429 or 503, wait for the " +
@@ -167,6 +169,7 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 		restorePlus(exchangeOf(ctx.Context()).r.URL, ctx.Operation().Parameters)
 		next(ctx)
 	})
+	a.needs[op.Method+" "+op.Path] = need
 	huma.Register(a.huma, op, wrapHandler(h))
 }
 
@@ -200,7 +203,7 @@ func usualErrors(op *huma.Operation, need access, hasBody bool) []int {
 			statuses = append(statuses, http.StatusTooManyRequests)
 		}
 	}
-	if need != anyone {
+	if need != anyone || !openRoutes[op.Method+" "+op.Path] {
 		statuses = append(statuses, http.StatusUnauthorized)
 	}
 	if strings.Contains(op.Path, "{") {

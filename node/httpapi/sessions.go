@@ -32,6 +32,7 @@ func (a *api) sessionRoutes() {
 		Errors: []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests},
 	}, func(ctx context.Context, in *struct{ Body apitypes.Login }) (*sessionReply, error) {
 		s, err := a.Users.LogIn(ctx, in.Body.Username, in.Body.Password, in.Body.Code, deviceOf(ctx, in.Body.Device))
+		exchangeOf(ctx).isMember = err == nil
 		return &sessionReply{s}, err
 	})
 	register(a, account, huma.Operation{

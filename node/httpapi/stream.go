@@ -47,7 +47,7 @@ const streamText = "Events arrive as `text/event-stream` or, if the request upgr
 	"`gap` means that the client fell behind: items of the channel older than `before` were skipped, and can be fetched from its list. " +
 	"`post.updated` carries an edited post, `post.deleted` the `id` of a deleted post, and `post.counts` a post's `id` and new " +
 	"`counts`, at most once per second. These three are sent only if listed in `types`, and are not replayed: after reconnecting, " +
-	"fetch the list again. `closed` comes last, with a `reason`: `token` if the token is no longer valid, or `draining` if the node is " +
+	"fetch the list again. `closed` comes last, with a `reason`: `token` if the token is no longer valid or the community now requires one, or `draining` if the node is " +
 	"stopping, in which case connect to another node.\n\n" +
 	"To resume, send the last `id` that you received as `Last-Event-ID`, to any node. Not every event has an `id`, so items can arrive " +
 	"twice; ignore duplicates.\n\n" +
@@ -153,6 +153,9 @@ func (x *exchange) sendEvents(s Stream, out eventSink) error {
 		case err != nil && !errors.Is(err, context.DeadlineExceeded):
 			return err
 		}
+		if refused := x.shutOut(ctx); refused != nil {
+			return x.end(out, "token", refused.Error())
+		}
 		recheck := err == nil
 		err = nil
 		if len(events) > 0 {
@@ -184,6 +187,9 @@ func (x *exchange) writeEvents(out eventSink, events ...live.Event) (err error) 
 		}
 		if err != nil {
 			return err
+		}
+		if x.signsMedia() {
+			encoded[i].Data = x.api.Signer.SignJSON(encoded[i].Data, "")
 		}
 	}
 	return out.write(encoded)

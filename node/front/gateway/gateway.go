@@ -38,6 +38,8 @@ const (
 // Config configures a Gateway. Users is required.
 type Config struct {
 	Users Authenticator
+	// Visitors may be nil; then the community is public.
+	Visitors Visitors
 	// OperatorToken identifies the operator. If it is empty, nobody is the operator.
 	OperatorToken string
 	// MaxInFlight limits the requests served at once and, separately, the requests whose bodies are

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/insights"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
@@ -117,13 +118,18 @@ func (f *Front) compatibleVersion() string {
 	return mastodonVersion + " (compatible; Grapevine " + f.release() + ")"
 }
 
-// contact returns the community's contact account, or nil.
-func (c *call) contact(about community) (*account, error) {
+// members returns the community's contact account, or nil, and its statistics. Visitors of a
+// members-only community get neither.
+func (c *call) members(about community) (contact *account, totals insights.Totals, _ error) {
+	if admitted := c.admitReader() == nil; !admitted {
+		return nil, totals, nil
+	}
+	totals = c.f.Census.Totals(c.ctx)
 	if about.ContactUser == "" {
-		return nil, nil
+		return nil, totals, nil
 	}
 	people, err := c.people([]string{about.ContactUser})
-	return c.renderAccount(people[about.ContactUser]), unlessUnavailable(err)
+	return c.renderAccount(people[about.ContactUser]), totals, unlessUnavailable(err)
 }
 
 func (c *call) thumbnail(about community) object {
@@ -156,8 +162,8 @@ func (f *Front) limits() object {
 var languages = []string{"en"}
 
 func (c *call) instanceV1(about community) (any, error) {
-	contact, err := c.contact(about)
-	site, totals := c.site(), c.f.Census.Totals(c.ctx)
+	contact, totals, err := c.members(about)
+	site := c.site()
 	return object{
 		"uri": site.Host, "title": about.Name, "version": c.f.compatibleVersion(), "languages": languages,
 		"short_description": about.summary(), "description": c.paragraphs(about.Description, text.Entities(about.Description)),
@@ -170,7 +176,7 @@ func (c *call) instanceV1(about community) (any, error) {
 }
 
 func (c *call) instanceV2(about community) (any, error) {
-	contact, err := c.contact(about)
+	contact, totals, err := c.members(about)
 	site, configuration := c.site(), c.f.limits()
 	configuration["urls"] = object{"streaming": c.streamingURL(), "about": c.base + "/#/about"}
 	configuration["vapid"] = object{"public_key": c.f.Push.PublicKey()}
@@ -179,7 +185,7 @@ func (c *call) instanceV2(about community) (any, error) {
 		"domain": site.Host, "title": about.Name, "description": about.summary(), "languages": languages,
 		"version": c.f.compatibleVersion(), "api_versions": object{"mastodon": apiVersion}, "source_url": c.base + "/docs",
 		"thumbnail": c.thumbnail(about), "icon": none{}, "rules": about.rules(), "configuration": configuration,
-		"usage":         object{"users": object{"active_month": c.f.Census.Totals(c.ctx).Active}},
+		"usage":         object{"users": object{"active_month": totals.Active}},
 		"contact":       object{"email": about.email(site), "account": contact},
 		"registrations": object{"enabled": about.open(), "approval_required": about.signUp == social.SignUpApproval, "reason_required": false, "message": nil},
 	}, err

@@ -38,7 +38,7 @@ import (
 	"grapevine/store/memo"
 )
 
-// Config holds the services that the front calls. Only PublicURL and PostLimit are optional.
+// Config holds the services that the front calls. Only PublicURL, PostLimit and Signer are optional.
 type Config struct {
 	Gateway *gateway.Gateway
 	// PublicURL is the prefix of all absolute URLs. If it is empty, the request's address is used.
@@ -57,6 +57,7 @@ type Config struct {
 	Posts         *posts.Service
 	Publishing    Publishing
 	Media         *media.Service
+	Signer        *media.Signer
 	Emoji         *emoji.Service
 	Timelines     *timeline.Service
 	Lists         *lists.Service

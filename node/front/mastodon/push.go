@@ -7,6 +7,7 @@ import (
 	"math"
 	"strings"
 
+	"grapevine/services/media"
 	"grapevine/services/push"
 	"grapevine/services/social"
 )
@@ -120,7 +121,7 @@ const maxPushBody = 140
 
 // PushPayload returns the payload that Mastodon apps expect in a push message. They use its token
 // to identify the account and to fetch the notification.
-func PushPayload(m push.Message) any {
+func PushPayload(m push.Message, signer *media.Signer) any {
 	n, actor := m.Notification, m.Notification.Actors[0]
 	body := moderationBody(n, actor.Bio)
 	if p := n.Post; p != nil {
@@ -136,7 +137,7 @@ func PushPayload(m push.Message) any {
 	}
 	// Everything else fits even if every character is escaped, but the icon's URL may not.
 	c := &call{base: m.Origin}
-	for _, icon := range []string{c.pictureURL(actor.Avatar, defaultAvatar), c.pictureURL("", defaultAvatar), ""} {
+	for _, icon := range []string{c.pictureURL(signer.Sign(actor.Avatar), defaultAvatar), c.pictureURL("", defaultAvatar), ""} {
 		if payload["icon"] = icon; push.Fits(payload) {
 			break
 		}

@@ -3,8 +3,10 @@ package mastodon_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"grapevine/node/front/mastodon"
+	"grapevine/services/media"
 	"grapevine/services/push"
 	"grapevine/services/social"
 )
@@ -21,9 +23,21 @@ func TestEveryPushPayloadFitsAfterEscaping(t *testing.T) {
 		payload := mastodon.PushPayload(push.Message{Token: strings.Repeat("t", 2048), Origin: c.origin, Notification: &social.Notification[*social.Post]{
 			ID: strings.Repeat("0", 26), Kind: social.NotifyMention, Post: &social.Post{Text: c.text},
 			Actors: []social.User{{DisplayName: escaped(social.MaxDisplayName), Avatar: c.avatar}},
-		}})
+		}}, nil)
 		if icon := payload.(map[string]any)["icon"]; !push.Fits(payload) || icon != c.icon {
 			t.Errorf("%s: %d bytes, with the icon %.80q", name, len(must(social.JSON(payload))), icon)
 		}
+	}
+}
+
+func TestThePushIconOfAMembersOnlyCommunityIsSigned(t *testing.T) {
+	t.Parallel()
+	signer := &media.Signer{Key: []byte("key"), Now: time.Now, Required: func() bool { return true }}
+	avatar := social.MediaURL(social.NewID(1, time.Now()), false)
+	payload := mastodon.PushPayload(push.Message{Origin: "https://social.example", Notification: &social.Notification[*social.Post]{
+		ID: strings.Repeat("0", 26), Kind: social.NotifyFollow, Actors: []social.User{{Avatar: avatar}},
+	}}, signer)
+	if icon := payload.(map[string]any)["icon"].(string); !strings.HasPrefix(icon, "https://social.example"+avatar+"?signature=") {
+		t.Errorf("the icon is %s", icon)
 	}
 }

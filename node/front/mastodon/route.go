@@ -78,11 +78,12 @@ func (f *Front) Policy(r *http.Request) gateway.Policy {
 // call is a request that is being served.
 type call struct {
 	*gateway.Exchange
-	f      *Front
-	ctx    context.Context
-	who    social.Identity // anonymous unless the request has an account's token
-	base   string          // prefix of absolute URLs
-	params params          // of the query and the body
+	f        *Front
+	ctx      context.Context
+	who      social.Identity // anonymous unless the request has an account's token
+	base     string          // prefix of absolute URLs
+	isMember bool            // set by admit
+	params   params          // of the query and the body
 }
 
 // Serve implements gateway.Front.
@@ -121,6 +122,9 @@ func (rt *route) run(c *call) (any, error) {
 	if err := c.authorize(rt); err != nil {
 		return nil, err
 	}
+	if err := c.admit(rt); err != nil {
+		return nil, err
+	}
 	if !c.who.Anonymous() {
 		c.reportQuota(c.f.PostLimit.Quota(time.Now(), c.who.User))
 	}
@@ -137,7 +141,7 @@ func (c *call) id() string { return c.Request.PathValue("id") }
 // reply sends a value as JSON.
 func (c *call) reply(status int, v any) {
 	if body, encoded := v.(rawJSON); encoded {
-		writeJSON(c.Exchange, status, body)
+		writeJSON(c.Exchange, status, c.signMedia(body))
 		return
 	}
 	body, err := social.JSON(v)
@@ -145,7 +149,7 @@ func (c *call) reply(status int, v any) {
 		c.Fail(err)
 		return
 	}
-	writeJSON(c.Exchange, status, body)
+	writeJSON(c.Exchange, status, c.signMedia(body))
 }
 
 func writeJSON(x *gateway.Exchange, status int, body []byte) {

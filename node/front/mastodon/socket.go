@@ -34,7 +34,7 @@ func (c *connection) serveSocket(start func()) error {
 	c.workers.Go(func() { c.end(c.readCommands(out)) })
 	// An error from closing means that the client is gone.
 	switch err := c.watch(); {
-	case errors.Is(err, errRevoked):
+	case errors.Is(err, errRevoked), errors.Is(err, social.ErrMembersOnly):
 		_ = conn.Close(websocket.StatusPolicyViolation, err.Error())
 	case errors.Is(err, live.ErrDraining):
 		_ = conn.Close(websocket.StatusGoingAway, "the node is stopping; connect again")

@@ -137,6 +137,9 @@ func (c *connection) watch() error {
 		if c.who.User != "" && c.Revoked(c.open) {
 			return errRevoked
 		}
+		if err := c.shutOut(c.open); err != nil {
+			return err
+		}
 		ctx, cancel := context.WithTimeout(c.open, heartbeat)
 		_, err := c.held.Next(ctx)
 		cancel()

@@ -257,7 +257,10 @@ func (s *subscription) send(name string, entity any) error {
 		if err != nil {
 			return err
 		}
-		payload = string(encoded)
+		payload = string(s.conn.signMedia(encoded))
+	}
+	if err := s.conn.shutOut(s.ctx); err != nil {
+		return err
 	}
 	if err := s.ctx.Err(); err != nil {
 		return err

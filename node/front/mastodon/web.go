@@ -56,6 +56,9 @@ func picture(width, height int, foreground func(x, y int) bool) handler {
 		}
 		c.Header().Set("Content-Type", "image/png")
 		c.Header().Set("Cache-Control", "public, max-age=604800")
+		if c.f.Signer.Signs() { // a members-only community leaves nothing in shared caches
+			c.Header().Set("Cache-Control", "private, max-age=604800")
+		}
 		_, err = c.Write(file)
 		return nil, err
 	}

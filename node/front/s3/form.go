@@ -145,7 +145,7 @@ func (g *Gateway) verifyForm(ctx fiber.Ctx, f *form) error {
 	}
 	if document+access+signature == "" {
 		utils.ContextKeyPublicBucket.Set(ctx, true)
-		return nil
+		return g.admitVisitor()
 	}
 	if document == "" || access == "" || signature == "" {
 		return invalid("A signed form must have policy, and x-amz-credential and x-amz-signature or AWSAccessKeyId and signature.")

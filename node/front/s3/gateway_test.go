@@ -87,7 +87,8 @@ func signUp(t *testing.T, n *node.Node, name string) (id string, key social.Acce
 // testGateway is a gateway on a node that has no copy of the rows of its first account. The library
 // allows one gateway at a time in a process, so tests that use one are not parallel.
 type testGateway struct {
-	env []string // for child processes
+	env  []string // for child processes
+	node *node.Node
 }
 
 func newTestGateway(t *testing.T) *testGateway {
@@ -102,7 +103,7 @@ func newTestGateway(t *testing.T) *testGateway {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := s3.New(s3.Config{Objects: stranger.Objects(), Log: slog.New(slog.NewTextHandler(t.Output(), nil)), MaxConnections: 64})
+	g := s3.New(s3.Config{Objects: stranger.Objects(), Visitors: stranger.Policy(), Log: slog.New(slog.NewTextHandler(t.Output(), nil)), MaxConnections: 64})
 	served := make(chan error)
 	go func() { served <- g.Serve(l) }()
 	t.Cleanup(func() {
@@ -116,7 +117,7 @@ func newTestGateway(t *testing.T) *testGateway {
 	return &testGateway{[]string{
 		"AWS_ACCESS_KEY_ID=" + ada.AccessKey, "AWS_SECRET_ACCESS_KEY=" + ada.SecretKey, "OTHER_ACCESS_KEY_ID=" + bob.AccessKey, "OTHER_SECRET_ACCESS_KEY=" + bob.SecretKey,
 		"AWS_ENDPOINT_URL=http://" + l.Addr().String(), "AWS_DEFAULT_REGION=" + s3.Region, "AWS_EC2_METADATA_DISABLED=true",
-	}}
+	}, stranger}
 }
 
 // run runs a program with the keys in its environment, where all S3 clients look for them.

@@ -181,6 +181,7 @@ func (g *Gateway) handler(r route) fiber.Handler {
 		steps = append(steps, queryAsHeaders, g.readForm)
 	} else {
 		steps = append(steps,
+			g.admitUnsigned,
 			middlewares.AuthorizePublicBucketAccess(g, r.name, r.needs, r.level, Region, stream),
 			g.verifyLink(stream),
 			unless(utils.ContextKeyAuthenticated, middlewares.VerifyPresignedV4Signature(g.root, iamService{g}, Region, stream)),

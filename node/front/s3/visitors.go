@@ -1,0 +1,69 @@
+package s3
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/gofiber/fiber/v3"
+	"github.com/versity/versitygw/s3api/utils"
+	"github.com/versity/versitygw/s3err"
+
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Visitors decides whether public buckets and objects can be used without a signature.
+type Visitors interface {
+	// AdmitVisitor fails with social.ErrMembersOnly if they cannot, and with another error if that is unknown.
+	AdmitVisitor(ctx context.Context) error
+	// MembersOnly reports the last known setting.
+	MembersOnly() bool
+}
+
+var errMembersOnly = s3err.APIError{
+	Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,
+	Description: "This community is for members only. Sign the request with an access key, or use a presigned URL.",
+}
+
+// admitVisitor fails unless requests without a signature are allowed.
+func (g *Gateway) admitVisitor() error {
+	switch err := g.cfg.Visitors.AdmitVisitor(g.ctx); {
+	case err == nil:
+		return nil
+	case errors.Is(err, social.ErrMembersOnly):
+		return errMembersOnly
+	default:
+		return g.s3Error(errors.Join(store.ErrUnavailable, err), "", "")
+	}
+}
+
+// admitUnsigned applies admitVisitor to a request without a signature. It comes before the steps that
+// would reveal which buckets and objects exist. Those steps verify any signature.
+func (g *Gateway) admitUnsigned(ctx fiber.Ctx) error {
+	if ctx.Get(fiber.HeaderAuthorization) != "" || utils.IsPresignedURLAuth(ctx) {
+		return nil
+	}
+	return g.admitVisitor()
+}
+
+// keepPrivate keeps shared caches from storing the replies of a members-only community, whatever an
+// object's Cache-Control says. Without that header, they store only replies to requests without Authorization.
+func (g *Gateway) keepPrivate(ctx fiber.Ctx) error {
+	err := ctx.Next()
+	asked := ctx.GetRespHeader(cacheControl)
+	if !g.cfg.Visitors.MembersOnly() || asked == "" && ctx.Get(fiber.HeaderAuthorization) != "" {
+		return err
+	}
+	directives := []string{"private"}
+	for directive := range strings.SplitSeq(asked, ",") {
+		directive = strings.TrimSpace(directive)
+		if name, _, _ := strings.Cut(strings.ToLower(directive), "="); !slices.Contains([]string{"", "public", "private", "s-maxage"}, name) {
+			directives = append(directives, directive)
+		}
+	}
+	ctx.Set(cacheControl, strings.Join(directives, ", "))
+	return err
+}

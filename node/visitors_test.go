@@ -1,0 +1,408 @@
+package node_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"image"
+	"image/png"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"grapevine/node"
+	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/p2p"
+	"grapevine/services/platform/delivery"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
+
+// openOperations are all that a members-only community serves without an account.
+var openOperations = []string{
+	"GET /v1/community", "GET /v1/moderation/settings",
+	"POST /v1/users", "POST /v1/sessions", "POST /v1/appeals",
+	"POST /v1/password-resets", "POST /v1/password-resets/{code}", "POST /v1/email-confirmations/{code}",
+	"GET /healthz", "GET /readyz", "GET /metrics", "GET /docs", "GET /openapi.json",
+}
+
+const publicTimeline = "/v1/timelines/public"
+
+// bareURL matches a media URL without a signature in JSON.
+var bareURL = regexp.MustCompile(`/v1/media/\w{26}/(original|preview|video)"`)
+
+func (w *community) setMembersOnly(node int, on bool) {
+	w.t.Helper()
+	w.succeeds(w.as(operator, node).ChangeSettings(w.t.Context(), social.SettingsPatch{MembersOnly: &on}))
+}
+
+// ask sends a request with an empty object as its body. A stream ends after a second.
+func (w *community) ask(node int, token, method, path string) *httptest.ResponseRecorder {
+	ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
+	defer cancel()
+	var body io.Reader
+	if method != "GET" && method != "HEAD" {
+		body = strings.NewReader("{}")
+	}
+	r, reply := httptest.NewRequestWithContext(ctx, method, path, body), httptest.NewRecorder()
+	if r.Header.Set("Content-Type", "application/json"); token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+	w.nodes[node].Handler().ServeHTTP(reply, r)
+	return reply
+}
+
+// answers checks the status of a GET.
+func (w *community) answers(status, node int, token, path string) *httptest.ResponseRecorder {
+	w.t.Helper()
+	reply := w.ask(node, token, "GET", path)
+	if reply.Code != status {
+		w.t.Errorf("GET %s on node %d: %d %.200s, want %d", path, node, reply.Code, reply.Body, status)
+	}
+	return reply
+}
+
+// largePicture is large enough to get a preview of its own.
+func largePicture() io.Reader {
+	var file bytes.Buffer
+	_ = png.Encode(&file, image.NewGray(image.Rect(0, 0, 900, 2))) // a buffer takes it
+	return &file
+}
+
+func (w *community) postPicture(name, text string) social.Post {
+	m := mustValue(w.as(name, 0).Upload(w.t.Context(), largePicture(), ""))
+	return mustValue(w.as(name, 0).Post(w.t.Context(), client.NewPost{Text: text, Media: []string{m.ID}}))
+}
+
+// appToken returns the token of an app that has no account.
+func (w *community) appToken() string {
+	var app, granted map[string]any
+	w.expect(200, 0, nil, "POST", "/api/v1/apps", map[string]string{"client_name": "Owl", "redirect_uris": "owl://back"}, &app)
+	w.expect(200, 0, nil, "POST", "/oauth/token", map[string]any{"grant_type": "client_credentials", "client_id": app["client_id"], "client_secret": app["client_secret"]}, &granted)
+	return granted["access_token"].(string)
+}
+
+// outsiders returns the tokens of all who are not members.
+func (w *community) outsiders() map[string]string {
+	ctx, admin := w.t.Context(), w.as(operator, 0)
+	w.join("suspended", "deleted")
+	w.succeeds(admin.Moderate(ctx, social.NewAction{Action: "suspend", User: "@suspended", Reason: "Spam"}))
+	w.succeeds(admin.Moderate(ctx, social.NewAction{Action: "delete", User: "@deleted", Reason: "Spam"}))
+	w.succeeds(admin.ChangeSettings(ctx, social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
+	w.join("applicant")
+	return map[string]string{
+		"a visitor": "", "garbage": "garbage", "an app": w.appToken(), "a forged worker": social.WorkerTokenPrefix + "a.b.c.d",
+		"suspended": w.tokens["suspended"], "deleted": w.tokens["deleted"], "an applicant": w.tokens["applicant"],
+	}
+}
+
+func TestAMembersOnlyCommunityServesOnlyOpenRoutesToOutsiders(t *testing.T) {
+	sharded.withCommunity(t, func(w *community) {
+		ctx, admin := w.t.Context(), w.as(operator, 0)
+		w.join("zebedee")
+		post := w.postPicture("zebedee", "a #gooseberry")
+		w.succeeds(w.as("zebedee", 0).SetAvatar(ctx, "me", largePicture()))
+		w.succeeds(admin.PutEmoji(ctx, "gooseberry", largePicture()))
+		w.succeeds(admin.DescribeCommunity(ctx, social.CommunityPatch{ContactUser: new("@zebedee")}))
+		outsiders, member := w.outsiders(), w.tokens["zebedee"]
+		var doc apiDocument
+		w.succeeds(json.Unmarshal(mustValue(os.ReadFile("httpapi/openapi.json")), &doc))
+		pathOf := func(op *apiOperation) string {
+			path := strings.NewReplacer("/v1/media/{id}", "/v1/media/"+post.Media[0].ID, "{id}", post.ID, "{user}", post.Author, "{other}", post.Author).Replace(op.path)
+			return regexp.MustCompile(`\{\w+\}`).ReplaceAllString(path, "gooseberry") + "?q=gooseberry&channels=public&key=@zebedee"
+		}
+		before := map[string]int{}
+		for _, op := range doc.operations() {
+			if op.method == "GET" {
+				before[op.ID] = w.ask(0, member, "GET", pathOf(op)).Code
+			}
+		}
+
+		w.setMembersOnly(1, true)
+		time.Sleep(time.Second)
+		unused := slices.Clone(openOperations)
+		for i, op := range doc.operations() {
+			name := op.method + " " + op.path
+			unused = slices.DeleteFunc(unused, func(open string) bool { return open == name })
+			for who, token := range outsiders {
+				reply := w.ask(i%len(w.nodes), token, op.method, pathOf(op))
+				refused := reply.Code == http.StatusUnauthorized || reply.Code == http.StatusForbidden && who == "an applicant"
+				if isOpen := slices.Contains(openOperations, name); !isOpen && !refused || isOpen && refused && token == "" || reply.Code >= 500 {
+					w.t.Errorf("%s answers %s with %d %.200s", name, who, reply.Code, reply.Body)
+				}
+				for _, secret := range []string{"zebedee", "gooseberry", post.Author, post.ID, "signature="} {
+					if strings.Contains(reply.Body.String(), secret) {
+						w.t.Errorf("%s shows %s to %s", name, secret, who)
+					}
+				}
+			}
+			if op.method != "GET" {
+				continue
+			}
+			if head := w.ask(0, "", "HEAD", pathOf(op)); (head.Code == http.StatusUnauthorized) == slices.Contains(openOperations, name) {
+				w.t.Errorf("HEAD %s answers a visitor with %d", op.path, head.Code)
+			}
+			reply := w.answers(before[op.ID], 0, member, pathOf(op))
+			if caching := reply.Header().Get("Cache-Control"); !strings.Contains(caching, "private") && caching != "no-store" {
+				w.t.Errorf("%s has Cache-Control %q", name, caching)
+			}
+			if bare := bareURL.FindString(reply.Body.String()); bare != "" && reply.Header().Get("Content-Type") == "application/json" {
+				w.t.Errorf("%s gives a member %s", name, bare)
+			}
+		}
+		w.equal("[]", unused)
+		for path, status := range map[string]int{"/": 200, "/console/main.js": 200, "/docs/docs.css": 200, "/debug/pprof/": 401, "/v1/nothing": 404} {
+			w.answers(status, 0, "", path)
+		}
+		w.equal(post.Author, mustValue(w.as("ada", 0).Community(ctx)).ContactUser)
+		w.answers(200, 0, w.tokens[operator], "/v1/cluster/status")
+		w.succeeds(w.as("ada", 0).AddJob(ctx, "chores", client.NewJob{Payload: json.RawMessage("1")}))
+		worker := mustValue(w.as("ada", 0).CreateWorkerToken(ctx, "chores", client.NewWorkerToken{}))
+		w.equal("200", w.ask(0, worker.Token, "POST", "/v1/queues/chores/lease").Code)
+
+		w.setMembersOnly(1, false)
+		time.Sleep(time.Second)
+		w.equal(post.Media[0].URL, mustValue(w.as("ada", 0).GetPost(ctx, post.ID)).Media[0].URL)
+		w.equal("public, max-age=3600", w.answers(200, 0, "", post.Media[0].URL).Header().Get("Cache-Control"))
+	})
+}
+
+// bodyRecorder keeps the bodies of webhook requests.
+type bodyRecorder struct{ bodies chan string }
+
+func (r bodyRecorder) Send(_ context.Context, request delivery.Request) (delivery.Reply, error) {
+	r.bodies <- string(request.Body)
+	return delivery.Reply{Status: http.StatusOK}, nil
+}
+
+// withConfigured is sharded.withCommunity for nodes with other dependencies.
+func withConfigured(t *testing.T, configure func(*config.Config, *node.Deps), test func(*community)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := sharded.open(t, lan, nil)
+		s.configure = configure
+		s.run(func(s *simulation) {
+			w := &community{s, map[string]string{operator: config.Secret{1}.OperatorToken()}}
+			w.join("ada", "bob")
+			test(w)
+		})
+	})
+}
+
+func TestMediaOfAMembersOnlyCommunityNeedsASignatureOrAToken(t *testing.T) {
+	hooks := bodyRecorder{make(chan string, 16)}
+	withConfigured(t, func(_ *config.Config, deps *node.Deps) { deps.Webhooks = hooks }, func(w *community) {
+		ctx, ada, bob := w.t.Context(), w.as("ada", 0), w.as("bob", 0)
+		cover := mustValue(w.as(operator, 0).SetCommunityPicture(ctx, largePicture())).Picture
+		old, other := w.postPicture("ada", "before"), w.postPicture("ada", "another")
+		w.succeeds(bob.CreateWebhook(ctx, client.NewWebhook{URL: "https://hooks.example/bob", Events: []string{"mention"}}))
+		w.settle()
+		bare, tag := old.Media[0], w.answers(200, 0, w.tokens["bob"], "/v1/posts/"+old.ID).Header().Get("ETag")
+		stream := w.listen(2, &account{Session: struct {
+			Token string `json:"token"`
+		}{w.tokens["bob"]}}, "public", "")
+		defer stream.stop()
+
+		w.setMembersOnly(1, true)
+		time.Sleep(time.Second)
+		signed := mustValue(bob.GetPost(ctx, old.ID)).Media[0]
+		_, signature, _ := strings.Cut(signed.URL, "?")
+		for i := range w.nodes {
+			for _, url := range []string{bare.URL, bare.PreviewURL, signed.URL + "x", other.Media[0].URL + "?" + signature, "/v1/media/" + bare.ID + "?" + signature} {
+				w.answers(401, i, "", url)
+			}
+			for url, token := range map[string]string{signed.URL: "", signed.PreviewURL: "", bare.URL: w.tokens["bob"], cover.URL: "", cover.PreviewURL: ""} {
+				w.equal("private, max-age=3600", w.answers(200, i, token, url).Header().Get("Cache-Control"))
+			}
+			w.equal(signed.URL, mustValue(w.as("ada", i).GetPost(ctx, old.ID)).Media[0].URL)
+		}
+		if w.answers(200, 0, w.tokens["bob"], "/v1/posts/"+old.ID).Header().Get("ETag") == tag {
+			w.t.Error("a cached reply with bare URLs is still current")
+		}
+
+		w.equal(bare.URL, mustValue(ada.Post(ctx, client.NewPost{Text: bare.URL})).Text)
+		fresh := w.postPicture("ada", "for @bob")
+		w.answers(200, 3, "", fresh.Media[0].URL)
+		w.settle()
+		for what, body := range map[string]string{"stream": stream.body(), "webhook": <-hooks.bodies} {
+			if !strings.Contains(body, fresh.Media[0].URL) {
+				w.t.Errorf("the %s lacks %s: %s", what, fresh.Media[0].URL, body)
+			}
+		}
+
+		avatar := mustValue(ada.SetAvatar(ctx, "me", largePicture())).Avatar
+		w.equal(avatar, mustValue(ada.UpdateUser(ctx, "me", client.UserPatch{Avatar: &avatar})).Avatar)
+		w.settle()
+		var session struct{ User social.User }
+		w.expect(201, 4, nil, "POST", "/v1/sessions", map[string]string{"username": "ada", "password": testPassword}, &session)
+		w.answers(200, 0, "", session.User.Avatar)
+		if export := w.answers(200, 0, w.tokens["ada"], "/v1/users/me/export").Body.String(); strings.Contains(export, "signature=") {
+			w.t.Errorf("an export has URLs that expire: %s", export)
+		}
+
+		w.nodes[0].ahead.Store(int64(48 * time.Hour))
+		w.answers(401, 0, "", signed.URL)
+		w.answers(200, 0, "", mustValue(bob.GetPost(ctx, old.ID)).Media[0].URL)
+	})
+}
+
+func TestTurningMembersOnlyOnEndsWhatVisitorsHaveOpen(t *testing.T) {
+	sharded.withCommunity(t, func(w *community) {
+		key := func(public bool) string {
+			return mustValue(w.as(operator, 0).CreateApplicationKey(w.t.Context(), client.NewApplicationKey{Application: "site", PublicOnly: public, Days: 1})).Key
+		}
+		public, full := key(true), key(false)
+		var open sync.WaitGroup
+		for i := range w.nodes {
+			for path, token := range map[string]string{"/v1/stream?channels=public": "", "/api/v1/streaming/public": "", "/v1/changes": public} {
+				open.Go(func() {
+					ctx, cancel := context.WithTimeout(w.t.Context(), 6500*time.Millisecond)
+					defer cancel()
+					r, reply := httptest.NewRequestWithContext(ctx, "GET", path, nil), httptest.NewRecorder()
+					if token != "" {
+						r.Header.Set("Authorization", "Bearer "+token)
+					}
+					w.nodes[i].Handler().ServeHTTP(reply, r)
+					if body := reply.Body.String(); ctx.Err() != nil || !strings.Contains(body, "for everyone") {
+						w.t.Errorf("%s on node %d ended with %v: %s", path, i, ctx.Err(), body)
+					}
+				})
+			}
+		}
+		time.Sleep(2 * time.Second)
+		w.succeeds(w.as("ada", 0).Post(w.t.Context(), client.NewPost{Text: "for everyone"}))
+		time.Sleep(3 * time.Second)
+		w.setMembersOnly(1, true)
+		open.Wait()
+		w.answers(401, 0, public, "/v1/changes")
+		w.answers(200, 0, full, "/v1/changes")
+	})
+}
+
+// settingOwners returns the nodes that store the settings, and the others.
+func (w *community) settingOwners() (owners, others []int) {
+	ring := w.nodes[0].Store().Ring()
+	ids := ring.Owners(ring.PartitionOf(schema.Setting("members_only").Slot))
+	for i, n := range w.nodes {
+		if slices.Contains(ids, n.id) {
+			owners = append(owners, i)
+		} else {
+			others = append(others, i)
+		}
+	}
+	return owners, others
+}
+
+func TestARestartedNodeFailsClosedUnlessItRemembersOrIsTold(t *testing.T) {
+	for _, membersOnly := range []bool{false, true} {
+		t.Run(fmt.Sprint("members-only=", membersOnly), func(t *testing.T) {
+			const needsNoData = "/api/v1/instance/peers"
+			dir := t.TempDir()
+			withConfigured(t, func(_ *config.Config, deps *node.Deps) {
+				deps.AccessFile = filepath.Join(dir, string(deps.Transport.Self()))
+			}, func(w *community) {
+				restart := func(i int) {
+					w.crash(i)
+					w.start(i)
+					time.Sleep(5 * time.Second)
+				}
+				forget := func(i int) { w.succeeds(os.Remove(filepath.Join(dir, string(w.nodes[i].id)))) }
+				want := http.StatusOK
+				if membersOnly {
+					want = http.StatusUnauthorized
+					w.setMembersOnly(1, true)
+					time.Sleep(time.Second)
+				}
+				owners, others := w.settingOwners()
+				for _, i := range owners {
+					w.crash(i)
+				}
+				forget(0)
+				restart(0)
+				w.answers(want, 0, "", needsNoData) // from the other node
+
+				w.crash(others[1])
+				restart(0)
+				w.answers(want, 0, "", needsNoData) // from the file
+
+				forget(0)
+				restart(0)
+				for _, path := range []string{needsNoData, publicTimeline} {
+					if body := w.answers(503, 0, "", path).Body.String(); !strings.Contains(body, "open to visitors") {
+						w.t.Errorf("%s says %s", path, body)
+					}
+				}
+				w.answers(200, 0, "", "/v1/cluster/members")
+				for _, i := range owners {
+					w.start(i)
+				}
+				w.eventually("the node has read the setting", func() error {
+					if got := w.ask(0, "", "GET", publicTimeline).Code; got != want {
+						return fmt.Errorf("status %d", got)
+					}
+					return nil
+				})
+			})
+		})
+	}
+}
+
+func TestAnUnreachableAccountIsNoMemberOfAMembersOnlyCommunity(t *testing.T) {
+	sharded.withCommunity(t, func(w *community) {
+		applicant := w.outsiders()["an applicant"]
+		w.setMembersOnly(0, true)
+		w.net.Partition([]p2p.NodeID{w.nodes[0].id}, []p2p.NodeID{w.nodes[1].id, w.nodes[2].id, w.nodes[3].id, w.nodes[4].id})
+		w.settle()
+		w.answers(503, 0, applicant, "/v1/cluster/members")
+	})
+}
+
+func TestVisitorsOfAPublicCommunityCostOneReadASecond(t *testing.T) {
+	sharded.withCommunity(t, func(w *community) {
+		calls := func(requests int, token string) (n int64) {
+			w.net.ResetTraffic()
+			for range requests {
+				w.answers(200, 0, token, "/v1/cluster/ring")
+				time.Sleep(4 * time.Second / time.Duration(requests))
+			}
+			for flow, sent := range w.net.Traffic() {
+				if flow.From == w.nodes[0].id && strings.HasPrefix(flow.Protocol, "replica/read") {
+					n += sent.Messages
+				}
+			}
+			return n
+		}
+		if idle, busy := calls(400, w.tokens[operator]), calls(400, ""); busy <= idle || busy > idle+5 {
+			w.t.Errorf("in four seconds, visitors raise the reads from %d to %d: %v", idle, busy, w.net.Traffic())
+		}
+	})
+}
+
+func TestMembersOnlyWaitsForTheUpgradeAndIsLogged(t *testing.T) {
+	scattered.withCommunity(t, func(w *community) {
+		ctx := w.t.Context()
+		w.older.Store(w.nodes[2].id, true)
+		w.settle()
+		w.refused(503, "upgraded")(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
+		w.setMembersOnly(0, false)
+		w.older.Clear()
+		w.settle()
+		w.refused(403, "admin")(w.as("mia", 0).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
+		w.setMembersOnly(0, true)
+		w.answers(401, 0, "", publicTimeline)
+		if latest := mustValue(w.as(operator, 0).AuditLog(ctx, firstPage)).Items[0]; latest.Action != social.ActSettings || !strings.Contains(latest.Reason, "members") {
+			w.t.Errorf("the audit log has %+v", latest)
+		}
+	})
+}
