@@ -15,7 +15,7 @@ import (
 // communityVerbs show and change the rules of the community.
 type communityVerbs struct {
 	Show     rulesVerb    `cmd:"" default:"withargs" help:"Show the settings, the filters and the newest invitations."`
-	Set      setRulesVerb `cmd:"" help:"Change the sign-up policy and the limits for new accounts."`
+	Set      setRulesVerb `cmd:"" help:"Change who can read and sign up, and the limits for new accounts."`
 	Describe describeVerb `cmd:"" help:"Show or change the name, description, rules, contact and picture."`
 	Block    filterVerb   `cmd:"" help:"Reject text that contains certain words or links."`
 	Hold     filterVerb   `cmd:"" help:"Hold posts that contain certain words or links for review."`
@@ -63,6 +63,7 @@ func (v *rulesVerb) Run(c *console) error {
 func ruleRows(s social.Settings) *rows {
 	t := head("rule", "value", "id")
 	t.add("sign-up", s.SignUp, "-")
+	t.add("members-only", s.MembersOnly, "-")
 	t.add("newcomer-days", s.NewcomerDays, "-")
 	t.add("newcomer-posts", s.NewcomerPosts, "-")
 	return t
@@ -71,6 +72,7 @@ func ruleRows(s social.Settings) *rows {
 type setRulesVerb struct {
 	staff         `embed:""`
 	SignUp        *social.SignUpMode `enum:"open,invite,approval,closed" placeholder:"MODE" help:"Who may sign up: ${enum}."`
+	MembersOnly   *bool              `negatable:"" help:"Serve only the description, log-in and sign-up to people without an account."`
 	NewcomerDays  *int               `placeholder:"N" help:"An account is new until its first post is this many days old; 0 turns the restrictions off."`
 	NewcomerPosts *int               `placeholder:"N" help:"How many posts a new account can make in 24 hours."`
 }
@@ -79,17 +81,39 @@ type setRulesVerb struct {
 func (setRulesVerb) Help() string {
 	return `Posts by new accounts are held for review if they have a link or more than five mentions.
 
-  grapevine community set --sign-up approval --newcomer-days 3 --secret-file secret`
+  grapevine community set --sign-up approval --newcomer-days 3 --secret-file secret
+
+--sign-up decides who can join, and --members-only whether others can read:
+
+  grapevine community set --sign-up invite --members-only --secret-file secret
+  grapevine community set --no-members-only --secret-file secret`
 }
 
 func (v *setRulesVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
-		s, err := as.ChangeSettings(c.ctx, social.SettingsPatch{SignUp: v.SignUp, NewcomerDays: v.NewcomerDays, NewcomerPosts: v.NewcomerPosts})
+		patch := social.SettingsPatch{SignUp: v.SignUp, MembersOnly: v.MembersOnly, NewcomerDays: v.NewcomerDays, NewcomerPosts: v.NewcomerPosts}
+		s, err := as.ChangeSettings(c.ctx, patch)
 		if err != nil {
 			return err
 		}
+		if note := accessNote(patch, s); note != "" {
+			defer fmt.Fprintln(c.err, "Note:", note) // below the table
+		}
 		return c.show(s, ruleRows(s))
 	})
+}
+
+// accessNote says what a change of the settings does not achieve, where that is easy to assume. It is
+// empty otherwise.
+func accessNote(changed social.SettingsPatch, now social.Settings) string {
+	switch {
+	case changed.SignUp == nil && changed.MembersOnly == nil:
+	case now.MembersOnly && now.SignUp == social.SignUpOpen:
+		return "anyone can still sign up, and then read everything that members can. To choose who joins, run `grapevine community set --sign-up invite` or `--sign-up approval`."
+	case !now.MembersOnly && now.SignUp != social.SignUpOpen:
+		return "anyone can still read public posts, profiles and the member directory without an account. To prevent that, run `grapevine community set --members-only`."
+	}
+	return ""
 }
 
 type describeVerb struct {

@@ -18,7 +18,9 @@ type emojiVerbs struct {
 	Remove removeEmojiVerb `cmd:"" help:"Remove an emoji."`
 }
 
-type listEmojiVerb struct{}
+type listEmojiVerb struct {
+	staff `embed:""`
+}
 
 // Help implements kong.HelpProvider.
 func (listEmojiVerb) Help() string {
@@ -27,8 +29,12 @@ func (listEmojiVerb) Help() string {
   grapevine emoji`
 }
 
-func (listEmojiVerb) Run(c *console) error {
-	all, err := c.client.Emoji(c.ctx)
+func (v *listEmojiVerb) Run(c *console) error {
+	api := v.withOptionalToken(c).client // a members-only community needs a token
+	if v.AccountToken != "" {
+		api = c.client.With(client.WithToken(v.AccountToken))
+	}
+	all, err := api.Emoji(c.ctx)
 	if err != nil {
 		return c.withAdvice(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"grapevine/node/client"
+	"grapevine/services/social"
 )
 
 // Exit codes.
@@ -236,6 +237,8 @@ func (c *console) withAdvice(err error) error {
 				"run this command on the node's machine"
 		case p.RetryAfter > 0:
 			do = "try again in a moment, or try another node with --node URL"
+		case p.Detail == social.ErrMembersOnly.Error():
+			do = noSecret
 		case p.Status == http.StatusUnauthorized || p.Status == http.StatusForbidden:
 			do = "pass this cluster's secret with --secret-file FILE"
 		case p.Status == http.StatusNotFound || p.Status == http.StatusUnprocessableEntity:
