@@ -1,6 +1,7 @@
 package emoji
 
 import (
+	"iter"
 	"slices"
 	"strings"
 	"unicode"
@@ -26,28 +27,40 @@ func (s *Set) Get(shortcode string) (e social.Emoji, ok bool) {
 	return e, ok
 }
 
-// In returns the emoji that texts use, each once, in order. As in Mastodon, a :shortcode: does not
-// count if it touches a letter, a digit or another colon.
+// In returns the emoji that texts use, each once, in order.
 func (s *Set) In(texts ...string) (used []social.Emoji) {
-	if s == nil || len(s.all) == 0 {
-		return nil
-	}
 	for _, text := range texts {
+		for _, e := range s.Find(text) {
+			if !slices.Contains(used, e) {
+				used = append(used, e)
+			}
+		}
+	}
+	return used
+}
+
+// Find yields each use of an emoji in a text, with the byte offset of its first colon. As in Mastodon,
+// a :shortcode: does not count if it touches a letter, a digit or another colon.
+func (s *Set) Find(text string) iter.Seq2[int, social.Emoji] {
+	return func(yield func(int, social.Emoji) bool) {
+		if s == nil || len(s.all) == 0 {
+			return
+		}
 		before, rest, more := strings.Cut(text, ":")
 		for isFirst := true; more; isFirst = false {
+			at := len(text) - len(rest) - 1
 			var shortcode string
 			shortcode, rest, more = strings.Cut(rest, ":")
 			left, _ := utf8.DecodeLastRuneInString(before)
 			right, _ := utf8.DecodeRuneInString(rest)
 			if more && (isFirst || before != "") && !joins(left) && !joins(right) {
-				if e, ok := s.Get(shortcode); ok && !slices.Contains(used, e) {
-					used = append(used, e)
+				if e, ok := s.Get(shortcode); ok && !yield(at, e) {
+					return
 				}
 			}
 			before = shortcode
 		}
 	}
-	return used
 }
 
 func joins(r rune) bool { return r == ':' || unicode.IsLetter(r) || unicode.IsDigit(r) }
