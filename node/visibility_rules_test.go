@@ -94,6 +94,7 @@ var rules = map[string]rule{
 	"list-followed-tags": {}, "follow-tag": {}, "unfollow-tag": {},
 	"list-featured-tags": {}, "feature-tag": {tag: "123"}, "unfeature-tag": {tag: "late"},
 	"get-community": {}, "describe-community": {body: `{"rules":[" "]}`}, "set-community-picture": {body: "x"}, "remove-community-picture": {},
+	"get-terms": {}, "set-terms": {body: `{"text":"x"}`}, "get-privacy-policy": {}, "set-privacy-policy": {body: `{"text":"x"}`},
 	"list-bookmarks": {queries: []string{"", "?sort=saved"}}, "list-liked": {queries: []string{"", "?sort=saved"}}, "list-pins": {}, "get-muted-words": {}, "mute-words": {user: others, body: `{"words":[]}`},
 	"list-follow-requests": {}, "approve-follower": {user: others}, "decline-follower": {user: others}, "remove-follower": {user: others},
 	"list-channels": {}, "create-channel": {body: `{"title":" "}`}, "delete-channel": {}, "list-channel-members": {}, "add-channel-member": {user: "ada"}, "remove-channel-member": {user: "ada"},

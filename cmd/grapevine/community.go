@@ -16,7 +16,7 @@ import (
 type communityVerbs struct {
 	Show     rulesVerb    `cmd:"" default:"withargs" help:"Show the settings, the filters and the newest invitations."`
 	Set      setRulesVerb `cmd:"" help:"Change who can read and sign up, and the limits for new accounts."`
-	Describe describeVerb `cmd:"" help:"Show or change the name, description, rules, contact and picture."`
+	Describe describeVerb `cmd:"" help:"Show or change the name, description, rules, contact, picture, terms and privacy policy."`
 	Block    filterVerb   `cmd:"" help:"Reject text that contains certain words or links."`
 	Hold     filterVerb   `cmd:"" help:"Hold posts that contain certain words or links for review."`
 	Allow    endRuleVerb  `cmd:"" help:"Remove a filter."`
@@ -124,6 +124,9 @@ type describeVerb struct {
 	Contact     *string  `placeholder:"ADDRESS" help:"How to reach the admins, usually an email address."`
 	ContactUser *string  `placeholder:"USER" help:"The account to contact, as an id or @name."`
 	Picture     *string  `placeholder:"FILE" help:"A picture to upload."`
+
+	Terms         *string `placeholder:"FILE" help:"A text file with the terms of service."`
+	PrivacyPolicy *string `placeholder:"FILE" help:"A text file with the privacy policy."`
 }
 
 // Help implements kong.HelpProvider.
@@ -131,7 +134,8 @@ func (describeVerb) Help() string {
 	return `Anyone can read these, in the console and in apps. An empty value clears one.
 
   grapevine community describe --name "Tea Club" --contact admin@example.org --secret-file secret
-  grapevine community describe --rule "Be kind." --rule "No ads." --picture tea.jpg --secret-file secret`
+  grapevine community describe --rule "Be kind." --rule "No ads." --picture tea.jpg --secret-file secret
+  grapevine community describe --terms terms.txt --privacy-policy privacy.txt --secret-file secret`
 }
 
 func (v *describeVerb) Run(c *console) error {
@@ -159,12 +163,27 @@ func (v *describeVerb) Run(c *console) error {
 		if about.Picture != nil {
 			t.add("picture", about.Picture.URL)
 		}
+		if about.HasTerms {
+			t.add("terms", "/terms-of-service")
+		}
+		if about.HasPrivacyPolicy {
+			t.add("privacy-policy", "/privacy-policy")
+		}
 		return c.show(about, t)
 	})
 }
 
 // change applies the flags that were given.
 func (v *describeVerb) change(c *console, as *client.Client) error {
+	documents, err := v.documents()
+	if err != nil {
+		return err
+	}
+	for kind, text := range documents {
+		if _, err := as.SetDocument(c.ctx, kind, text); err != nil {
+			return err
+		}
+	}
 	patch := social.CommunityPatch{Name: v.Name, Description: v.Description, Contact: v.Contact, ContactUser: v.ContactUser}
 	if v.Rule != nil {
 		patch.Rules = new(slices.DeleteFunc(v.Rule, func(rule string) bool { return rule == "" }))

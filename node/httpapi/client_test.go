@@ -349,6 +349,13 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			d, err3 := c.SetCommunityPicture(ctx, strings.NewReader("f"))
 			return got(errors.Join(err1, err2, err3, c.RemoveCommunityPicture(ctx)), a.Name+b.Name+d.Name == "TeaTeaTea")
 		},
+		"the terms and the privacy policy": func() error {
+			a, err1 := c.Document(ctx, client.Terms)
+			b, err2 := c.SetDocument(ctx, client.Terms, " new ")
+			d, err3 := c.Document(ctx, client.PrivacyPolicy)
+			e, err4 := c.SetDocument(ctx, client.PrivacyPolicy, " new ")
+			return got(errors.Join(err1, err2, err3, err4), a.Text+b.Text == "terms new terms" && d.Text+e.Text == "privacy_policy new privacy_policy")
+		},
 		"featured hashtags": func() error {
 			p, err := c.FeaturedTags(ctx, "@alice")
 			return got(errors.Join(err, c.FeatureTag(ctx, "#Tea"), c.UnfeatureTag(ctx, "größe")), len(p.Items) == 1 && w.refs[0] == "größe")

@@ -141,6 +141,12 @@ func (f fakeModeration) Community(ctx context.Context) (social.Community, error)
 func (f fakeModeration) Describe(ctx context.Context, who social.Identity, _ social.CommunityPatch) (social.Community, error) {
 	return social.Community{Name: "Tea"}, f.write(ctx, who)
 }
+func (f fakeModeration) Document(ctx context.Context, kind social.DocumentKind) (social.Document, error) {
+	return social.Document{Text: string(kind)}, f.do(ctx, social.Identity{}, social.PageRequest{})
+}
+func (f fakeModeration) SetDocument(ctx context.Context, who social.Identity, kind social.DocumentKind, in social.NewDocument) (social.Document, error) {
+	return social.Document{Text: in.Text + string(kind)}, f.write(ctx, who)
+}
 func (f fakeModeration) SetCommunityPicture(ctx context.Context, who social.Identity, _ io.Reader) (social.Community, error) {
 	return social.Community{Name: "Tea"}, f.write(ctx, who)
 }

@@ -118,6 +118,7 @@ func (a *api) routes() {
 	a.reportRoutes()
 	a.ruleRoutes()
 	a.communityRoutes()
+	a.documentRoutes()
 	a.announcementRoutes()
 	a.takeoutRoutes()
 	a.backgroundRoutes()

@@ -31,6 +31,8 @@ type Moderation interface {
 	Configure(ctx context.Context, who social.Identity, in social.SettingsPatch) (social.Settings, error)
 	Community(ctx context.Context) (social.Community, error)
 	Describe(ctx context.Context, who social.Identity, in social.CommunityPatch) (social.Community, error)
+	Document(ctx context.Context, kind social.DocumentKind) (social.Document, error)
+	SetDocument(ctx context.Context, who social.Identity, kind social.DocumentKind, in social.NewDocument) (social.Document, error)
 	// SetCommunityPicture removes the image if file is nil.
 	SetCommunityPicture(ctx context.Context, who social.Identity, file io.Reader) (social.Community, error)
 	Filters(ctx context.Context, who social.Identity) ([]social.Filter, error)

@@ -191,6 +191,8 @@ var bodies = map[string]any{
 	"enable-two-factor":            client.Factor{Code: "123456"},
 	"disable-two-factor":           client.Proof{Password: "correct horse"},
 	"describe-community":           social.CommunityPatch{},
+	"set-terms":                    social.NewDocument{},
+	"set-privacy-policy":           social.NewDocument{},
 	"set-posting-defaults":         social.PostingDefaultsPatch{},
 	"set-marker":                   client.NewMarker{LastReadID: postID},
 	"create-content-filter":        social.NewContentFilter{Title: "spoilers", Contexts: []social.FilterContext{social.InHome}},

@@ -29,7 +29,7 @@ func (a *api) Policy(r *http.Request) gateway.Policy {
 	}
 	p.Session, p.NameHome = true, true
 	if r.Body != http.NoBody && !isUpload(r) && a.hasRoute(r) {
-		p.MaxBody = MaxBody
+		p.MaxBody = bodyLimit(path)
 	}
 	if r.Method == http.MethodGet && queryparam.Get(r.URL.RawQuery, "consistency") != "quorum" { // which uses no cache
 		_, pattern := a.mux.Handler(r)

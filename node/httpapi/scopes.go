@@ -60,7 +60,7 @@ var scopeOperations = map[social.Scope]string{
 	"admin:read":          "list-actions list-filters list-removed-trends list-all-announcements",
 	"admin:read:accounts": "inspect-user inspect-posts",
 	"admin:read:reports":  "list-reports count-reports",
-	"admin:write":         "moderate remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter list-invites invite end-invite change-settings set-role describe-community set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
+	"admin:write":         "moderate remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor

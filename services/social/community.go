@@ -11,6 +11,9 @@ type Community struct {
 	ContactUser string    `json:"contact_user,omitempty" doc:"The ID of the account to contact. It may have been deleted since. A members-only community shows it only to members."`
 	Picture     *Media    `json:"picture,omitempty"`
 	UpdatedAt   time.Time `json:"updated_at,omitzero" required:"false" doc:"When an admin last changed any of this."`
+
+	HasTerms         bool `json:"has_terms,omitempty" doc:"Whether there are terms of service, at /v1/community/terms and on the page /terms-of-service."`
+	HasPrivacyPolicy bool `json:"has_privacy_policy,omitempty" doc:"Whether there is a privacy policy, at /v1/community/privacy-policy and on the page /privacy-policy."`
 }
 
 // CommunityPatch changes the fields of the Community that are not nil. An empty value clears a

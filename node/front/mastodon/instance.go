@@ -31,11 +31,7 @@ func (f *Front) instanceRoutes() {
 	}
 	f.handle("GET /api/v1/instance/languages", anyone, "", func(*call) (any, error) { return postLanguages(), nil })
 	f.handle("GET /api/v1/instance/translation_languages", anyone, "", func(*call) (any, error) { return struct{}{}, nil })
-	for _, path := range []string{"privacy_policy", "terms_of_service", "terms_of_service/{date}"} {
-		f.handle("GET /api/v1/instance/"+path, anyone, "", func(*call) (any, error) {
-			return nil, social.Errorf(social.NotFound, "this server has no such document; see its description and rules")
-		})
-	}
+	f.documentRoutes()
 	f.nodeInfoRoutes()
 }
 
@@ -178,7 +174,10 @@ func (c *call) instanceV1(about community) (any, error) {
 func (c *call) instanceV2(about community) (any, error) {
 	contact, totals, err := c.members(about)
 	site, configuration := c.site(), c.f.limits()
-	configuration["urls"] = object{"streaming": c.streamingURL(), "about": c.base + "/#/about"}
+	configuration["urls"] = object{
+		"streaming": c.streamingURL(), "about": c.base + "/about",
+		"terms_of_service": c.documentURL(about.HasTerms, "/terms-of-service"), "privacy_policy": c.documentURL(about.HasPrivacyPolicy, "/privacy-policy"),
+	}
 	configuration["vapid"] = object{"public_key": c.f.Push.PublicKey()}
 	configuration["translation"] = object{"enabled": false}
 	return object{

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"grapevine/node/client"
 	"grapevine/node/config"
@@ -52,6 +53,17 @@ func TestInstanceShowsAdminSettings(t *testing.T) {
 	anyone.get("/api/v1/instance/extended_description").has("content", "<p>Tea &amp; &lt;b&gt;cake&lt;/b&gt;</p><p>More.</p>")
 	anyone.get("/api/v1/instance/peers").has("#", 0)
 	anyone.try("GET", "/api/v1/instance/terms_of_service", nil).is(http.StatusNotFound)
+	anyone.try("GET", "/api/v1/instance/privacy_policy", nil).is(http.StatusNotFound)
+	written := must(operator.SetDocument(ctx, client.Terms, "Be <b>good</b>.\r\n\r\nAlways.")).UpdatedAt.UTC().Format(time.DateOnly)
+	must(operator.SetDocument(ctx, client.PrivacyPolicy, "We keep little."))
+	for _, path := range []string{"terms_of_service", "terms_of_service/" + written} {
+		anyone.get("/api/v1/instance/"+path).has("content", "<p>Be &lt;b&gt;good&lt;/b&gt;.</p><p>Always.</p>", "effective_date", written, "effective", true)
+	}
+	anyone.try("GET", "/api/v1/instance/terms_of_service/1999-01-01", nil).is(http.StatusNotFound)
+	anyone.get("/api/v1/instance/privacy_policy").has("content", "<p>We keep little.</p>")
+	base := c.servers[0].URL
+	anyone.get(base+"/api/v2/instance").has("configuration.urls.about", base+"/about",
+		"configuration.urls.terms_of_service", base+"/terms-of-service", "configuration.urls.privacy_policy", base+"/privacy-policy")
 
 	for _, visibility := range []string{"direct", "private", "unlisted", "public"} {
 		ada.post("/api/v1/statuses", object{"status": "hello", "visibility": visibility})

@@ -30,7 +30,7 @@ func (f *Front) webRoutes() {
 	f.handle("GET "+defaultHeader, anyone, "", picture(600, 200, func(int, int) bool { return false }))
 }
 
-// profileURL and tagURL open the console. They have Mastodon's form, which apps recognize.
+// profileURL and tagURL are served by node/front/pages. They have Mastodon's form, which apps recognize.
 
 func (c *call) profileURL(username string) string { return c.base + "/@" + username }
 

@@ -119,6 +119,15 @@ func CommunityPart(name string) store.Key { return pair(FamilySetting, community
 // CommunityParts selects all rows of CommunityPart.
 func CommunityParts() store.Range { return Of(FamilySetting, community, "", false, social.MaxPage) }
 
+// communityDocuments is like community. Its rows are long, so CommunityParts does not select them.
+var communityDocuments = social.DerivedID(0, time.UnixMilli(0), "community documents")
+
+// CommunityDocument is the key of the terms or the privacy policy. Its value is a Document of a
+// social.Document.
+func CommunityDocument(kind social.DocumentKind) store.Key {
+	return pair(FamilySetting, communityDocuments, string(kind))
+}
+
 // Filter is the key of a filter.
 func Filter(id string) store.Key { return pair(FamilyFilter, social.Operators, id) }
 
