@@ -22,6 +22,7 @@ import (
 	"grapevine/node/config"
 	"grapevine/node/front/gateway"
 	"grapevine/node/front/mastodon"
+	"grapevine/node/front/pages"
 	"grapevine/node/httpapi"
 	"grapevine/node/ops/operator"
 	"grapevine/node/ops/trace"
@@ -252,6 +253,11 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if n.cfg.UnsafeFaults && n.deps.Block != nil {
 		api.Faults = faults{n.deps.Block}
 	}
+	site := pages.New(pages.Config{
+		Gateway: gw, PublicURL: n.cfg.PublicURL, Rules: rules,
+		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Moderation: moderators, Emoji: n.emoji,
+	})
+	api.Pages = site
 	v1, err := httpapi.New(api)
 	if err != nil {
 		return err
@@ -266,7 +272,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Filters: filterService, Conversations: conversationService, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
 		Cache: n.cache, Signer: signer,
 	})
-	n.handler = apps.Before(v1)
+	n.handler = site.Before(apps.Before(v1))
 	n.parts.add("forwarded requests", gw.AcceptForwarded(n.handler))
 	return nil
 }

@@ -138,6 +138,7 @@ func (w *world) observe(viewer string) *viewing {
 	}
 	if viewer == visitor {
 		v.recordPublicFeed()
+		v.recordPages()
 	}
 	time.Sleep(time.Until(turn.Add(10 * time.Second)))
 	if w.viewer == "" && viewer != "deleted" && viewer != operator {

@@ -21,16 +21,3 @@ func TestConsoleIsServedAtRootAndMissingAssetIsProblem(t *testing.T) {
 		t.Errorf("POST /: %d", rec.Code)
 	}
 }
-
-func TestPermalinksRedirectIntoTheConsole(t *testing.T) {
-	t.Parallel()
-	a, _ := newAPI(t, nil)
-	for target, want := range map[string]string{
-		"/@ada": "/#/user/@ada", "/@ada/": "/#/user/@ada", "/@ada/0123": "/#/post/0123", "/tags/gr%C3%BCn": "/#/tag/gr%C3%BCn",
-		"/@": "", "/tags/": "", "/@ada/0123/embed": "",
-	} {
-		if rec := send(a, "GET", target, ""); rec.Header().Get("Location") != want || (rec.Code == http.StatusFound) != (want != "") {
-			t.Errorf("%s: %d to %q, want %q", target, rec.Code, rec.Header().Get("Location"), want)
-		}
-	}
-}

@@ -17,7 +17,6 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
 	"grapevine/services/media"
 )
@@ -63,6 +62,8 @@ type Config struct {
 	Apps Apps
 	// Signer, when not nil, signs the media URLs of a members-only community.
 	Signer *media.Signer
+	// Pages, when not nil, describes the community at /, and answers browsers that ask for an unknown path.
+	Pages Pages
 	// Faults, when not nil, mounts POST /v1/unsafe/faults.
 	Faults Faults
 	// SealKey is the key from which the encryption key for cursors and event ids is derived. It
@@ -172,16 +173,13 @@ func (a *api) routes() {
 	a.mux.HandleFunc("/", a.noRoute)
 }
 
-// noRoute handles requests that match no other pattern: a permalink into the console, a CORS
-// preflight, 405 if the path accepts other methods, and 404 otherwise.
-func (a *api) noRoute(w http.ResponseWriter, r *http.Request) {
-	if to := console.Permalink(r.URL.Path); to != "" && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
-		w.Header().Set("Location", to)
-		w.WriteHeader(http.StatusFound)
-		return
-	}
+// noRoute handles requests that match no other pattern: a CORS preflight, 405 if the path accepts
+// other methods, and 404 otherwise.
+func (a *api) noRoute(_ http.ResponseWriter, r *http.Request) {
 	x, allowed := exchangeOf(r.Context()), strings.Join(a.methods(r), ", ")
-	if allowed == "" {
+	if allowed == "" && a.Pages != nil && wantsPage(r) {
+		a.Pages.NotFound(x.Exchange)
+	} else if allowed == "" {
 		x.Fail(gateway.NewError(gateway.NotFound, "", "no such path; /openapi.json lists all paths"))
 	} else if !x.Preflight(allowed) {
 		x.Header().Set("Allow", allowed)
@@ -212,27 +210,3 @@ func (a *api) methods(r *http.Request) []string {
 type logger struct{ log *slog.Logger }
 
 func (l logger) Println(v ...any) { l.log.Warn("serving metrics", "error", fmt.Sprint(v...)) }
-
-// consoleRoutes registers the console at / and its assets.
-func (a *api) consoleRoutes() {
-	files, err := console.New()
-	if err != nil {
-		panic(err) // they are embedded
-	}
-	a.mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) {
-		if adminOf(r.Context()) != "" {
-			files[console.PublicPage].ServeHTTP(w, r)
-			return
-		}
-		files["/"].ServeHTTP(w, r)
-	})
-	for path, file := range files {
-		if strings.HasPrefix(path, console.Prefix) {
-			a.mux.Handle("GET "+path, file)
-		}
-	}
-}
-
-// isConsole reports whether a request is for the console's files. They bypass admission,
-// because operators need the console most when the node is busy.
-func isConsole(path string) bool { return path == "/" || strings.HasPrefix(path, console.Prefix) }

@@ -13,7 +13,6 @@ import (
 	"io/fs"
 	"mime"
 	"net/http"
-	"net/url"
 	"path"
 	"strings"
 	"sync"
@@ -29,15 +28,11 @@ var embedded embed.FS
 // Prefix is the path prefix of the page's assets.
 const Prefix = "/console/"
 
-// PublicPage is the key of the page to serve at / on a listener without operator routes. It omits
-// the operator views.
-const PublicPage = "public"
-
 // policy allows the page to run its own modules, to call its own node and to show images, and
 // nothing else. With trusted types, browsers refuse to parse strings as markup, so user content
 // cannot inject any, even where our code forgets to escape it.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' https: data: blob:; media-src 'self' blob:; " +
-	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
+	"manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
 // asset is an embedded file, plain and compressed. It is minified and compressed on first use,
 // not at node startup.
@@ -46,8 +41,8 @@ type asset struct {
 	plain, packed    func() []byte
 }
 
-// New returns the handlers of / and of the assets under Prefix, by path, and PublicPage. It fails
-// only if the embedded files cannot be read.
+// New returns the handlers of / and of the assets under Prefix, by path. It fails only if
+// the embedded files cannot be read.
 func New() (map[string]http.Handler, error) {
 	h := map[string]http.Handler{}
 	err := fs.WalkDir(embedded, "assets", func(name string, entry fs.DirEntry, err error) error {
@@ -58,12 +53,11 @@ func New() (map[string]http.Handler, error) {
 		if err != nil {
 			return err
 		}
-		at := Prefix + path.Base(name)
-		if path.Base(name) == "index.html" {
-			at = "/"
-			h[PublicPage] = newAsset(name, bytes.Replace(content, []byte("<html"), []byte("<html data-apart"), 1))
+		if name == indexFile {
+			h["/"] = newAsset(name, Frame{}.fill(content))
+		} else {
+			h[Prefix+path.Base(name)] = newAsset(name, content)
 		}
-		h[at] = newAsset(name, content)
 		return nil
 	})
 	if err != nil {
@@ -72,25 +66,9 @@ func New() (map[string]http.Handler, error) {
 	return h, nil
 }
 
-// Permalink returns the console's address for a path of the kind that Mastodon apps link to:
-// /@NAME, /@NAME/POST, /@NAME/tagged/TAG or /tags/TAG. It returns "" for any other path.
-func Permalink(path string) string {
-	if !strings.HasPrefix(path, "/@") && !strings.HasPrefix(path, "/tags/") {
-		return ""
-	}
-	first, rest, _ := strings.Cut(strings.TrimSuffix(path[1:], "/"), "/")
-	switch tag, tagged := strings.CutPrefix(rest, "tagged/"); {
-	case tagged && first != "@" && first != "tags" && !strings.Contains(tag, "/"):
-		return "/#/user/" + url.PathEscape(first) + "/tagged/" + url.PathEscape(tag)
-	case first == "@" || strings.Contains(rest, "/") || first == "tags" && rest == "":
-		return ""
-	case first == "tags":
-		return "/#/tag/" + url.PathEscape(rest)
-	case rest != "":
-		return "/#/post/" + url.PathEscape(rest)
-	}
-	return "/#/user/" + url.PathEscape(first)
-}
+// Asset returns a handler that serves a static file in the same way as the console's own. The
+// extension of name determines its type.
+func Asset(name string, source []byte) http.Handler { return newAsset(name, source) }
 
 func newAsset(name string, source []byte) asset {
 	sum := sha256.Sum256(source)

@@ -75,6 +75,7 @@ func TestPeople(t *testing.T) {
 		"a profile gets its pictures":                                   profileImages,
 		"a featured hashtag becomes a tab of the profile":               featuredHashtag,
 		"a link shows what is behind it":                                previews,
+		"public pages lead members on, and visitors to the login":       publicPages,
 		"markup that users write stays text":                            markup,
 		"names and hashtags are completed":                              completion,
 		"a friend request is accepted where it is announced":            friends,
@@ -312,6 +313,13 @@ func visitors(t *testing.T, s *fixture) {
 	p.do(chromedp.Navigate(s.v.urls[0] + "/@visited"))
 	p.shows(".profile h1", "VISITED")
 	p.do(chromedp.Navigate(s.v.urls[0] + "/tags/visited"))
+	p.do(chromedp.KeyEvent(kb.Tab))
+	p.until(`document.activeElement.className === 'skip'`)
+	p.do(chromedp.KeyEvent(kb.Enter))
+	p.until(`document.activeElement.id === 'main'`)
+	p.shows("h1", "#visited")
+	p.do(chromedp.Navigate(s.v.urls[0] + "/#/tag/visited"))
+	p.visible(".post .like")
 	p.do(chromedp.KeyEvent(kb.Tab))
 	p.until(`document.activeElement.className === 'skip'`)
 	p.do(chromedp.KeyEvent(kb.Enter))

@@ -107,7 +107,7 @@ type Policy struct {
 	// admission, so that a slow sender does not count against the concurrency limit. Exchange.Body
 	// returns it.
 	MaxBody int64
-	// Compress allows gzip and zstd for JSON and HTML of 1 KiB or more. Only replies to GET
+	// Compress allows gzip and zstd for JSON, HTML and RSS of 1 KiB or more. Only replies to GET
 	// are compressed: those to POST may contain secrets, which their length could reveal (BREACH).
 	Compress bool
 	// CORS, if not nil, lets pages of any origin make the request.
@@ -136,7 +136,7 @@ func New(cfg Config) (*Gateway, error) {
 	cfg.MaxInFlight = cmp.Or(cfg.MaxInFlight, DefaultMaxInFlight)
 	cfg.Timeout = cmp.Or(cfg.Timeout, DefaultTimeout)
 	cfg.Log = cmp.Or(cfg.Log, slog.Default())
-	compress, err := gzhttp.NewWrapper(gzhttp.ContentTypes([]string{"application/json", "text/html"}), gzhttp.CompressionLevel(gzip.BestSpeed))
+	compress, err := gzhttp.NewWrapper(gzhttp.ContentTypes([]string{"application/json", "text/html", "application/rss+xml"}), gzhttp.CompressionLevel(gzip.BestSpeed))
 	if err != nil {
 		return nil, fmt.Errorf("gateway: set up compression: %w", err)
 	}

@@ -1,7 +1,7 @@
 // The community's name, description, rules and contact.
 
-import { check, el } from './dom.js';
-import { get, isApart, meet, viewer, whoIs } from './api.js';
+import { area, check, editor, el } from './dom.js';
+import { call, get, isApart, meet, viewer, whoIs } from './api.js';
 import { announcements } from './announcements.js';
 import { rich } from './text.js';
 import { person } from './users.js';
@@ -36,6 +36,21 @@ export const hero = (c) => el('section', { class: 'hero' }, c.picture && el('img
 export const rules = (c) => c.rules.length > 0 && el('section', { class: 'card', id: 'community-rules' }, el('h2', {}, 'Rules'),
   el('ol', { class: 'rules' }, c.rules.map((rule) => el('li', { dir: 'auto' }, rule))));
 
+// documents returns links to those of the terms and the privacy policy that exist. They open in
+// another tab, so that a half-filled form stays as it is.
+export const documents = (c) => [[c.has_terms, '/terms-of-service', 'Terms of service'], [c.has_privacy_policy, '/privacy-policy', 'Privacy policy']]
+  .filter(([exists]) => exists).map(([, href, label]) => el('a', { href, target: '_blank' }, label));
+
+// agreement is the line above the sign-up button.
+export const agreement = (c) => documents(c).length > 0 && el('p', { class: 'row dim' }, 'Please read before you sign up:', documents(c));
+
+// documentEditors returns the forms in which an admin writes the documents.
+export const documentEditors = () => Promise.all(Object.entries({ terms: 'Terms of service', 'privacy-policy': 'Privacy policy' }).map(async ([id, label]) => {
+  const path = `/v1/community/${id}`;
+  return editor({ class: 'card', id, 'aria-label': label }, (f) => call('PUT', path, { text: f.elements.text.value }).then(loadCommunity),
+    area(label, 'text', { value: (await get(path)).text }, 'Plain text that anyone can read. Leave it empty to have none.'));
+}));
+
 // summary is the community's card in the sidebar.
 export const summary = (c) => el('section', { class: 'card summary' }, c.picture && el('img', { class: 'banner', src: c.picture.preview_url, alt: '' }),
   el('h2', { dir: 'auto' }, c.name), el('p', { class: 'dim short', dir: 'auto' }, c.description.split(/\n\s*\n/)[0]), el('a', { href: '#/about' }, c.rules.length ? 'About and rules' : 'About'));
@@ -44,7 +59,7 @@ export async function about() {
   const c = await loadCommunity();
   await meet([c.contact_user]);
   const contact = /^[^\s@]+@[^\s@]+$/.test(c.contact) ? el('a', { href: `mailto:${c.contact}` }, c.contact) : rich(c.contact);
-  return el('div', {}, hero(c), announcements(), rules(c),
+  return el('div', {}, hero(c), announcements(), rules(c), documents(c).length > 0 && el('p', { class: 'card row' }, documents(c)),
     (c.contact || c.contact_user) && el('section', { class: 'card' }, el('h2', {}, 'Contact'), c.contact_user && el('p', {}, person(whoIs(c.contact_user))), el('p', { class: 'text' }, contact)),
     el('section', { class: 'card' }, el('h2', {}, 'Apps'), el('p', {}, 'You can use Mastodon apps with this community. When an app asks for a server, enter ', el('code', {}, location.host), '.'),
       el('p', {}, 'Developers can read the ', el('a', { href: '/docs' }, 'API reference'), '.')),

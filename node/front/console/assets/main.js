@@ -21,6 +21,8 @@ import * as messages from './messages.js';
 const views = [
   [/^\/?$/, welcome], [/^\/login$/, welcome], [/^\/menu$/, menu], [/^\/about$/, about],
   [/^\/join\/(.+)$/, welcome], [/^\/reset(?:\/(.+))?$/, reset], [/^\/confirm(?:\/(.+))?$/, confirmation],
+  [/^\/login\/./, () => { location.replace(location.hash.replace('/login', '')); return el('p'); }, true], // public pages lead here, with the view to show after the login
+  [/^\/share(?:\?.*)?$/, async () => (await import('./share.js')).share(), true],
   [/^\/bookmarks$/, timelines.bookmarks, true], [/^\/likes$/, timelines.likes, true],
   [/^\/moderation(?:\/(open|resolved|log|filters|trends|joining|community|emoji|announcements|user|post)(?:\/(.+))?)?$/, async (page, id) => (await import('./moderation.js')).moderation(page, id), true],
   [/^\/home$/, timelines.home, true], [/^\/public$/, timelines.everybody], [/^\/tag\/(.+)$/, timelines.tagged],

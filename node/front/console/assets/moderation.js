@@ -4,7 +4,7 @@ import { again, ago, area, ask, button, choice, copyButton, editor, el, empty, f
 import { call, get, meet, newKey, part, post, put, send, viewer, whoIs } from './api.js';
 import { manageAnnouncements } from './announcements.js';
 import { counters } from './badges.js';
-import { loadCommunity } from './community.js';
+import { documentEditors, loadCommunity } from './community.js';
 import { emojiPage } from './emoji-admin.js';
 import { endless } from './feed.js';
 import { imageField, lightbox } from './media.js';
@@ -129,7 +129,7 @@ const pages = {
     if (!isAdmin()) return empty('Only admins can edit the community’s details.');
     let c = await loadCommunity();
     await meet([c.contact_user]);
-    return editor({ class: 'card', id: 'details', 'aria-label': 'Community' }, async (f) => {
+    return [editor({ class: 'card', id: 'details', 'aria-label': 'Community' }, async (f) => {
       const { rules, contact_user: user, ...rest } = Object.fromEntries(new FormData(f));
       await call('PATCH', '/v1/community', { ...rest, contact_user: user.trim().replace(/^@?(?=.)/, '@'), rules: rules.split('\n').map((rule) => rule.trim()).filter(Boolean) });
       await loadCommunity();
@@ -138,7 +138,7 @@ const pages = {
     area('Rules, one per line', 'rules', { value: c.rules.join('\n') }, 'Shown at sign-up and on the About page.'),
     input('Contact email', 'contact', { value: c.contact, maxlength: 254, required: false }),
     input('Contact account', 'contact_user', { value: c.contact_user && `@${whoIs(c.contact_user).username}`, placeholder: '@username', maxlength: 64, required: false }),
-    imageField('Cover image', 'picture', '/v1/community/picture', () => c.picture?.preview_url, async () => { c = await loadCommunity(); }));
+    imageField('Cover image', 'picture', '/v1/community/picture', () => c.picture?.preview_url, async () => { c = await loadCommunity(); })), await documentEditors()];
   },
   emoji: () => (isAdmin() ? emojiPage() : empty('Only admins can manage custom emoji.')),
   announcements: () => (isAdmin() ? manageAnnouncements() : empty('Only admins can make announcements.')),

@@ -1,6 +1,6 @@
 // Profiles, relationships, and lists of accounts.
 
-import { again, area, ask, button, check, choice, el, empty, input, many, number, say } from './dom.js';
+import { again, area, ask, button, check, choice, copy, el, empty, input, many, number, say } from './dom.js';
 import { call, get, learn, part, post, put, viewer } from './api.js';
 import { writeMessage } from './composer.js';
 import { report } from './notices.js';
@@ -86,6 +86,7 @@ async function relations(user) {
       act(r.following ? 'Unfollow' : r.follow_requested ? 'Cancel request' : user.locked ? 'Request to follow' : 'Follow', 'following', !isOn, { class: isOn ? '' : 'main', id: 'follow' }),
       r.blocking ? '' : button('Message', () => writeMessage(user.id)), friend,
       menu(
+        button('Copy link', () => copy(`${location.origin}/@${user.username}`)),
         el('a', { href: `#/user/${part(user.id)}/common` }, 'Mutual followers'),
         r.followed_by && act('Remove follower', 'followers', false),
         button('Report', () => report({ user: user.id })), viewer().role && el('a', { href: `#/moderation/user/${part(user.id)}` }, 'Moderate'),
@@ -126,7 +127,7 @@ export async function profile(ref, tab, tag) {
   const card = el('section', { class: 'card profile' }, head(user),
     user.bio && el('p', { class: 'bio', dir: 'auto' }, rich(user.bio)), fields(user),
     el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'Joined ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
-    viewer()?.id === user.id ? el('div', { class: 'row' }, el('a', { class: 'button', href: '#/settings' }, 'Edit profile'), el('a', { class: 'button', href: '#/scheduled' }, 'Scheduled posts')) : viewer() && await relations(user));
+    viewer()?.id === user.id ? el('div', { class: 'row' }, el('a', { class: 'button', href: '#/settings' }, 'Edit profile'), el('a', { class: 'button', href: '#/scheduled' }, 'Scheduled posts'), button('Copy link', () => copy(`${location.origin}/@${user.username}`))) : viewer() && await relations(user));
   const [tags, pins, featured] = await Promise.all(['featured-tags', 'pins', 'featured-accounts'].map(async (what) => (await get(`/v1/users/${part(user.id)}/${what}`)).items));
   const tabs = el('nav', { class: 'tabs', 'aria-label': 'Posts' }, [['', 'Posts'], ['replies', 'Posts and replies'], ...tags.map((t) => [`tagged/${part(t.tag)}`, `#${t.name}`])].map(([name, label]) => el('a', { href: `${base}${name && `/${name}`}`, 'aria-current': name === (tag ? `tagged/${part(tag)}` : tab ?? '') ? 'page' : undefined }, label)));
   if (featured.length) card.append(el('p', { class: 'row', id: 'featured' }, el('span', { class: 'dim' }, 'Featured accounts'), featured.map((u) => person(u))));

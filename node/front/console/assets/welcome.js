@@ -2,7 +2,7 @@
 
 import { area, button, el, field, form, input, say, submit, values } from './dom.js';
 import { call, logIn, part, signUp, viewer } from './api.js';
-import { hero, loadCommunity, rules } from './community.js';
+import { agreement, hero, loadCommunity, rules } from './community.js';
 import { appeal } from './notices.js';
 
 const username = (id, attributes) => el('input', { id: `${id}-name`, name: 'username', autocomplete: 'username', required: true, maxlength: 32, autocapitalize: 'none', spellcheck: 'false', ...attributes });
@@ -21,7 +21,7 @@ function signingUp(mode, invite, c) {
   field('Password', password('signup', 'new-password', 8), 'At least 8 characters'),
   invite || mode === 'invite' ? input('Invite code', 'invite', { value: invite })
     : mode === 'approval' && area('Why do you want to join?', 'reason', { maxlength: 500 }, 'New accounts need approval. Only moderators see your answer.'),
-  c.rules.length > 0 && el('p', { class: 'dim' }, 'By signing up, you agree to follow the rules of this community.'), submit('Sign up'));
+  c.rules.length > 0 && el('p', { class: 'dim' }, 'By signing up, you agree to follow the rules of this community.'), agreement(c), submit('Sign up'));
 }
 
 function loggingIn() {

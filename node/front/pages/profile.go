@@ -1,0 +1,168 @@
+package pages
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+)
+
+// tab is a selection of an account's posts.
+type tab struct {
+	label, suffix string
+	filter        social.PostFilter
+}
+
+var (
+	// SelfReplies would also leave out a reply to a hidden post, and so tell that there is one.
+	postsTab   = tab{"Posts", "", social.PostFilter{Replies: new(false)}}
+	repliesTab = tab{"Posts and replies", "/with_replies", social.PostFilter{}}
+	mediaTab   = tab{"Media", "/media", social.PostFilter{WithMedia: true, NoReposts: true}}
+)
+
+func tagTab(name, tag string) tab {
+	return tab{"#" + name, "/tagged/" + url.PathEscape(tag), social.PostFilter{Tag: name, NoReposts: true}}
+}
+
+// withTag serves the tab of the hashtag in the path.
+func withTag(serve func(tab, *visit) error) func(*visit) error {
+	return func(v *visit) error {
+		name, tag, err := v.tag()
+		if err != nil {
+			return err
+		}
+		return serve(tagTab(name, tag), v)
+	}
+}
+
+// title names the tab of an account.
+func (t tab) title(u social.User) string {
+	if t == postsTab {
+		return titleOf(u)
+	}
+	return titleOf(u) + ": " + t.label
+}
+
+// account returns the account in the path, which may have this server's domain.
+func (v *visit) account() (social.User, error) {
+	name := v.values["name"]
+	if site, err := url.Parse(v.base); err == nil {
+		if local, ok := text.LocalName(name, site.Host, site.Hostname()); ok {
+			name = local
+		}
+	}
+	u, err := v.f.Users.Get(v.ctx, "@"+name)
+	if social.KindOf(err) == social.Invalid {
+		err = errNotFound
+	}
+	v.noIndex = !u.Indexable() || u.Standing == social.Silenced
+	return u, err
+}
+
+func describe(u social.User) string {
+	return cmp.Or(excerpt(u.Bio, descriptionLength), "Public posts by @"+u.Username)
+}
+
+type profile struct {
+	User   social.User
+	Person *person
+	Header string
+	Bio    []piece
+	Fields []field
+	Counts *social.RelationCounts // nil if they could not be read
+	Tabs   []link
+	Pinned []*post
+	List   list
+}
+
+type field struct{ Name, Value []piece }
+
+type link struct {
+	Label, Path string
+	IsCurrent   bool
+}
+
+func (t tab) page(v *visit) error {
+	u, err := v.account()
+	if err != nil {
+		return err
+	}
+	asked, err := v.pageRequest()
+	if err != nil {
+		return err
+	}
+	found, err := v.f.Posts.ByAuthor(v.ctx, visitor, u.ID, t.filter, asked)
+	if err != nil {
+		return err
+	}
+	var pinned social.Page[*social.Post]
+	if t == postsTab && asked.Cursor == "" {
+		pinned, err = v.f.Posts.Pinned(v.ctx, visitor, u.ID, social.PostFilter{}, social.PageRequest{Limit: pageSize})
+	}
+	if err = cmp.Or(err, v.meet(slices.Concat(pinned.Items, found.Items)...)); err != nil {
+		return err
+	}
+	content := profile{
+		User: u, Person: v.person(u), Header: uploaded(u.Header), Bio: v.linked(u.Bio), Fields: v.fields(u), Tabs: v.tabs(u, t), Pinned: v.posts(pinned.Items),
+	}
+	for _, p := range content.Pinned {
+		p.IsPinned = true
+	}
+	if counts, err := v.f.Graph.Counts(v.ctx, u.ID); err == nil {
+		content.Counts = &counts
+	} else {
+		v.partial = true
+	}
+	path := profilePath(u.Username) + t.suffix
+	p := page{Title: t.title(u), Description: describe(u), Feed: path + ".rss", Image: avatarOf(u), Content: &content}
+	content.List, p.Path = v.list(path, asked, found)
+	return v.show("profile", p)
+}
+
+func (v *visit) fields(u social.User) (all []field) {
+	if u.Fields == nil {
+		return nil
+	}
+	for _, f := range *u.Fields {
+		value := v.linked(f.Value)
+		for i := range value {
+			value[i].Rel = strings.TrimSpace("me " + value[i].Rel) // with which other sites verify a link back to the profile
+		}
+		all = append(all, field{v.withEmoji(f.Name), value})
+	}
+	return all
+}
+
+// tabs returns the usual tabs, those of the account's featured hashtags, and the current one.
+func (v *visit) tabs(u social.User, current tab) (links []link) {
+	featured, err := v.f.Posts.FeaturedTags(v.ctx, visitor, u.ID)
+	v.partial = v.partial || err != nil
+	all := []tab{postsTab, repliesTab, mediaTab}
+	for _, f := range featured {
+		all = append(all, tagTab(f.Name, f.Tag))
+	}
+	if !slices.ContainsFunc(all, func(t tab) bool { return t.suffix == current.suffix }) {
+		all = append(all, current)
+	}
+	for _, t := range all {
+		links = append(links, link{t.label, profilePath(u.Username) + t.suffix, t.suffix == current.suffix})
+	}
+	return links
+}
+
+func (t tab) feed(v *visit) error {
+	u, err := v.account()
+	if err != nil {
+		return err
+	}
+	filter := t.filter
+	filter.NoReposts = true
+	found, err := v.f.Posts.ByAuthor(v.ctx, visitor, u.ID, filter, social.PageRequest{Limit: pageSize})
+	if err != nil {
+		return err
+	}
+	return v.sendFeed(t.title(u), describe(u), profilePath(u.Username)+t.suffix, found.Items)
+}

@@ -1,0 +1,38 @@
+// Takes a member from a public page to the same view in the console. It runs before the page is
+// drawn, and on error pages too: a member may be allowed to see what a visitor is not.
+(() => {
+  const views = [
+    [/^\/@([^/@]+)[^/]*\/(followers|following)$/, '/$2/@$1'],
+    [/^\/@([^/@]+)[^/]*\/with_replies$/, '/user/@$1/replies'],
+    [/^\/@([^/@]+)[^/]*(\/tagged\/[^/]+)$/, '/user/@$1$2'],
+    [/^\/@([^/@]+)[^/]*(\/media|\/featured)?$/, '/user/@$1'],
+    [/^\/@[^/]+\/([^/]+)\/history$/, '/post/$1/history'],
+    [/^\/@[^/]+\/([^/]+)(\/.*)?$/, '/post/$1'],
+    [/^\/tags\/([^/]+)$/, '/tag/$1'],
+    [/^\/about$/, '/about'],
+  ];
+  const path = location.pathname.replaceAll('%40', '@').replace(/(\.rss)?\/?$/, '');
+  const [pattern, target] = views.find(([p]) => p.test(path)) ?? [];
+  const view = pattern && path.replace(pattern, target);
+
+  const stored = (name) => {
+    try {
+      return localStorage.getItem(name);
+    } catch {
+      return null; // the browser blocks storage
+    }
+  };
+  const isMember = Boolean(stored('token'));
+  if (isMember && view) return location.replace(`/#${view}`);
+  if (stored('theme')) document.documentElement.dataset.theme = stored('theme');
+
+  addEventListener('DOMContentLoaded', () => {
+    for (const link of document.querySelectorAll('[data-login]')) {
+      if (isMember) Object.assign(link, { href: '/#/home', textContent: 'Home' });
+      else if (view) link.href += view;
+    }
+    for (const time of document.querySelectorAll('time[data-local]')) {
+      time.textContent = new Date(time.dateTime).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
+    }
+  });
+})();

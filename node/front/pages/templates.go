@@ -1,0 +1,98 @@
+package pages
+
+import (
+	"cmp"
+	"embed"
+	"html/template"
+	"io/fs"
+	"net/http"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+
+	"grapevine/node/front/console"
+	"grapevine/services/social"
+)
+
+//go:embed templates static
+var embedded embed.FS
+
+// page is what the layout needs. Content is for the page's own template.
+type page struct {
+	Title       string // without the community's name; empty for the community itself
+	Headline    string // replaces Title in previews
+	Description string // for previews and search results
+	Path        string // canonical; empty for an error
+	Feed        string // the path of its RSS feed, if any
+	Image       *image // for previews; nil means the community's
+	Published   time.Time
+	Content     any
+
+	Community social.Community
+	Base      string
+	NoIndex   bool
+}
+
+// image is the picture of a preview.
+type image struct {
+	Path, Description string
+	Large             bool
+}
+
+// Preview returns the page's image, or else the community's.
+func (p page) Preview() image {
+	switch picture := p.Community.Picture; {
+	case p.Image != nil:
+		return *p.Image
+	case picture != nil:
+		return image{cmp.Or(picture.PreviewURL, picture.URL), picture.Description, true}
+	}
+	return image{Path: largeIconPath}
+}
+
+// templates has the templates of each kind of page, by the name of its file.
+type templates map[string]*template.Template
+
+func parseTemplates() templates {
+	shared := template.Must(template.New("").Funcs(template.FuncMap{
+		"count":    count,
+		"datetime": func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
+		"date":     func(t time.Time, layout string) string { return t.UTC().Format(layout) },
+	}).ParseFS(embedded, "templates/layout.html", "templates/post.html"))
+	all := templates{}
+	for _, name := range []string{"about", "document", "error", "history", "profile", "tag", "thread"} {
+		all[name] = template.Must(template.Must(shared.Clone()).ParseFS(embedded, "templates/"+name+".html"))
+	}
+	return all
+}
+
+// count returns a number with the right form of its noun.
+func count(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return strconv.Itoa(n) + " " + many
+}
+
+const (
+	staticPrefix  = "/pages/"
+	iconPath      = staticPrefix + "icon-192.png"
+	largeIconPath = staticPrefix + "icon-512.png"
+)
+
+func staticRoutes() (all []route) {
+	names, _ := fs.Glob(embedded, "static/*") // the pattern is valid
+	for _, name := range names {
+		source, _ := embedded.ReadFile(name) // it is embedded
+		all = append(all, newRoute(staticPrefix+strings.TrimPrefix(name, "static/"), everyone, serveFile(console.Asset(path.Base(name), source))))
+	}
+	return all
+}
+
+func serveFile(file http.Handler) func(*visit) error {
+	return func(v *visit) error {
+		file.ServeHTTP(v, v.Request)
+		return nil
+	}
+}

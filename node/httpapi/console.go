@@ -1,0 +1,48 @@
+package httpapi
+
+import (
+	"html/template"
+	"net/http"
+	"strings"
+
+	"grapevine/node/front/console"
+	"grapevine/node/front/gateway"
+)
+
+// Pages is what this front needs of node/front/pages.
+type Pages interface {
+	// Introduce returns the parts of a console.Frame that describe the community.
+	Introduce(x *gateway.Exchange) (head, intro template.HTML)
+	// NotFound answers with a 404 in HTML.
+	NotFound(x *gateway.Exchange)
+}
+
+// consoleRoutes registers the console at / and its assets.
+func (a *api) consoleRoutes() {
+	files, err := console.New()
+	if err != nil {
+		panic(err) // they are embedded
+	}
+	var index console.Index
+	a.mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) {
+		frame := console.Frame{Apart: adminOf(r.Context()) != ""}
+		if a.Pages != nil {
+			frame.Head, frame.Intro = a.Pages.Introduce(exchangeOf(r.Context()).Exchange)
+		}
+		index.Serve(w, r, frame)
+	})
+	for path, file := range files {
+		if strings.HasPrefix(path, console.Prefix) {
+			a.mux.Handle("GET "+path, file)
+		}
+	}
+}
+
+// isConsole reports whether a request is for the console's files. They bypass admission,
+// because operators need the console most when the node is busy.
+func isConsole(path string) bool { return path == "/" || strings.HasPrefix(path, console.Prefix) }
+
+// wantsPage reports whether a browser has navigated to a path outside the API.
+func wantsPage(r *http.Request) bool {
+	return (r.Method == http.MethodGet || r.Method == http.MethodHead) && !isVersioned(r.URL.Path+"/") && strings.Contains(r.Header.Get("Accept"), "text/html")
+}
