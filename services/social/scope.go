@@ -72,6 +72,29 @@ func (s Scope) includes(need Scope) bool {
 	return false
 }
 
+// Meaning says what a scope allows, to the user who grants it.
+func (s Scope) Meaning() string {
+	if whole, ok := map[Scope]string{
+		"read":           "Read everything in your account, including direct messages",
+		"write":          "Post, follow and change your profile in your name",
+		"follow":         "See and change whom you follow, mute and block",
+		"push":           "Send you push notifications",
+		"profile":        "See your profile",
+		"admin:read":     "Read what you can read as a moderator or admin",
+		"admin:write":    "Act with your rights as a moderator or admin",
+		"read:search":    "Search in your name",
+		"read:accounts":  "See your profile and those of others",
+		"read:statuses":  "Read posts and timelines, including direct messages",
+		"write:accounts": "Change your profile",
+		"write:statuses": "Write, edit and delete your posts",
+		"write:media":    "Upload images, video and audio",
+		"write:reports":  "Report posts and accounts",
+	}[s]; ok {
+		return whole
+	}
+	return strings.NewReplacer("admin:read:", "As a moderator, read ", "admin:write:", "As a moderator, manage ", "read:", "See your ", "write:", "Change your ", "_", " ").Replace(string(s))
+}
+
 // Allows reports whether the token has a scope. Only tokens of apps are limited by scopes.
 func (i Identity) Allows(need Scope) bool { return i.App == "" || i.Scopes.Include(need) }
 
@@ -95,4 +118,6 @@ type AuthorizedApp struct {
 	Name    string   `json:"name" doc:"Chosen by whoever registered the app, and not verified."`
 	Website string   `json:"website,omitempty"`
 	Scopes  []string `json:"scopes" nullable:"false" doc:"What its token may do."`
+	// Permissions is not stored.
+	Permissions []string `json:"permissions,omitempty" nullable:"false" doc:"The scopes, worded for people."`
 }

@@ -29,10 +29,14 @@ type MailMessage struct {
 	Template string
 	To       string
 	Username string
-	Code     string // of MailConfirm and MailReset
+	Code     string // of MailConfirm and MailReset, and of an approval that goes to an unconfirmed address
 	Path     string // of the page that takes the code
 	Action   Act    // of MailModerated
 	Reason   string
+	// About is what the Action applied to: ReportSignUp, ReportHeld, ReportAppeal, "post", or "" for the account.
+	About string
+	// Once, if not empty, makes the cluster send only the first of the messages with this value.
+	Once string `json:"-"`
 }
 
 // The templates of e-mail.

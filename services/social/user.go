@@ -53,6 +53,7 @@ type NewUser struct {
 	Password    string
 	DisplayName string // the username when empty
 	Bio         string
+	Email       string // optional; it is sent a confirmation code
 	Device      string // names the login that comes with the account
 	Invite      string // the code of an invitation
 	Reason      string // for moderators who approve sign-ups

@@ -3,8 +3,6 @@ package users
 import (
 	"context"
 	"errors"
-	"strings"
-	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -51,7 +49,7 @@ func (s *Service) ResendConfirmation(ctx context.Context, who social.Identity, a
 	if err := s.limitMail(ctx, "from "+who.User); err != nil {
 		return err
 	}
-	if err := s.limits.recipients.Take(time.Now(), "to "+strings.ToLower(a.NewEmail)); err != nil {
+	if err := s.limitConfirmation(ctx, a.NewEmail); err != nil {
 		return err
 	}
 	if a.NewEmail != old {
@@ -64,4 +62,17 @@ func (s *Service) ResendConfirmation(ctx context.Context, who social.Identity, a
 		}
 	}
 	return s.sendConfirmation(ctx, a)
+}
+
+// SendToUnconfirmed sends a message to the address that awaits an account's confirmation, if there is
+// one, together with a new code. It counts against the limit of that address.
+func (s *Service) SendToUnconfirmed(ctx context.Context, user string, m social.MailMessage) error {
+	a, err := s.latest(ctx, user)
+	if err != nil || a.NewEmail == "" {
+		return err
+	}
+	if err := s.limitShared(ctx, tooManyEmails, toMailbox(a.NewEmail)); err != nil {
+		return err
+	}
+	return s.mail.Send(ctx, s.toNewAddress(a, m))
 }

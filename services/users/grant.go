@@ -48,6 +48,32 @@ func (s *Service) CheckCode(ctx context.Context, who social.Identity, code strin
 	return s.checkSecondFactor(ctx, a, code)
 }
 
+// CheckLogInToken is CheckPassword and CheckCode for a user who is logged in. The token must be that of
+// a login: an app's token has fewer rights, and must not obtain more. Unlike Authenticate, it does not
+// trust a token that it cannot check, because a grant outlives the login.
+func (s *Service) CheckLogInToken(ctx context.Context, token string) (social.Identity, error) {
+	ended := social.Errorf(social.Unauthenticated, "you are no longer logged in; enter your password")
+	t, err := s.decrypt(token)
+	if err != nil || t.App != "" || !s.now().Before(t.Expires) {
+		return social.Identity{}, ended
+	}
+	rows, err := schema.GetConfirmed(ctx, s.rows, schema.User(t.User), schema.Credential(t.User), schema.Revoked(t.User, t.TokenID))
+	if err != nil {
+		return social.Identity{}, fmt.Errorf("check token: %w", err)
+	}
+	a, err := accountOf(t.User, rows)
+	switch {
+	case social.KindOf(err) == social.NotFound, err == nil && (a.Generation != t.Generation || rows[2].Exists()):
+		err = ended
+	case err == nil:
+		err = s.standingError(ctx, a)
+	}
+	if err != nil {
+		return social.Identity{}, err
+	}
+	return social.Identity{User: t.User, Generation: t.Generation}, nil
+}
+
 // unchanged returns the user's account, unless its tokens were revoked since the user logged in.
 func (s *Service) unchanged(ctx context.Context, who social.Identity) (account, error) {
 	a, err := s.latest(ctx, who.User)
@@ -126,30 +152,18 @@ func (s *Service) Claims(token string) (who social.Identity, ok bool) {
 
 // CreateForApp is like Create, but does not log in: the caller grants access to the returned
 // identity, whose TokenID is the account's id, by which ResendConfirmation knows the token. The e-mail
-// address may be empty. Its owner can log in with it immediately, and is sent a confirmation code.
-func (s *Service) CreateForApp(ctx context.Context, n social.NewUser, address string) (_ social.Identity, err error) {
-	if address != "" {
-		if address, err = addressOf(address); err != nil {
-			return social.Identity{}, err
-		}
-	}
-	n.Key = "" // a repeated sign-up would log in
+// address may be empty.
+func (s *Service) CreateForApp(ctx context.Context, n social.NewUser, address string) (social.Identity, error) {
+	n.Email, n.Key = address, "" // a repeated sign-up would log in
 	session, err := s.Create(ctx, n)
 	if err != nil {
 		return social.Identity{}, err
 	}
 	who, _ := s.Claims(session.Token)
-	ms := []store.Mutation{{Key: schema.LogIn(who.User, who.TokenID), Op: store.Remove}}
-	if address != "" {
-		ms = append(ms, store.Mutation{Key: schema.Address(who.User, unconfirmed(address)), Op: store.Put})
-	}
-	if err := s.updateCredential(ctx, who.User, ms, schema.Text(schema.FieldNewEmail, address)); err != nil {
-		return social.Identity{}, err
-	}
-	if address != "" && s.mail != nil && s.limitMail(ctx, "to "+strings.ToLower(address)) == nil {
-		if a, err := s.latest(ctx, who.User); err == nil {
-			_ = s.sendConfirmation(ctx, a) // the owner can ask for another code
-		}
+	// The app may use its token on any node at once, so the account must reach all owners.
+	w := store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.LogIn(who.User, who.TokenID), Op: store.Remove}}}
+	if err := schema.WriteEverywhere(ctx, s.rows, w); err != nil {
+		return social.Identity{}, fmt.Errorf("remove the first login of %s: %w", who.User, err)
 	}
 	return social.Identity{User: who.User, TokenID: who.User}, nil
 }

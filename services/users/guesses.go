@@ -21,13 +21,19 @@ type Guess struct {
 	Client string `cbor:"2,keyasint"`
 	// Wrong makes the guess count. Otherwise the limits are only checked.
 	Wrong bool `cbor:"3,keyasint,omitempty"`
+	// Email counts an email to an unconfirmed address instead of a password. Account then stands for
+	// the recipient's mailbox.
+	Email bool `cbor:"4,keyasint,omitempty"`
 }
 
-// GuessCounter counts wrong passwords in memory. It is safe for concurrent use.
+// GuessCounter counts wrong passwords, and emails to unconfirmed addresses, in memory. It is safe for
+// concurrent use.
 type GuessCounter struct {
 	mu sync.Mutex // makes a guess count in all its buckets or in none
 	// For one account from one client, for one account, and from one client.
 	pair, account, client *ratelimit.Limiter
+	// Emails to one mailbox, and from one client.
+	mailbox, sender *ratelimit.Limiter
 }
 
 const tooManyGuesses = "too many wrong passwords"
@@ -38,13 +44,20 @@ func NewGuessCounter() *GuessCounter {
 		pair:    ratelimit.New(10, 30*time.Second, tooManyGuesses),
 		account: ratelimit.New(100, 10*time.Second, tooManyGuesses),
 		client:  ratelimit.New(300, 2*time.Second, tooManyGuesses),
+		mailbox: ratelimit.New(5, 2*time.Hour, tooManyEmails),
+		sender:  ratelimit.New(30, 5*time.Minute, tooManyEmails),
 	}
 }
 
-// Count returns how long a guess must wait. If that is 0 and the guess is wrong, it is counted.
+// Count returns how long a guess must wait. If that is 0 and the guess is wrong or an email, it is counted.
 func (c *GuessCounter) Count(g Guess) (wait time.Duration) {
 	buckets := map[*ratelimit.Limiter]string{c.client: g.Client}
-	if g.Account != "" {
+	switch {
+	case g.Email && g.Account != "":
+		buckets = map[*ratelimit.Limiter]string{c.mailbox: g.Account}
+	case g.Email:
+		buckets = map[*ratelimit.Limiter]string{c.sender: g.Client}
+	case g.Account != "":
 		buckets = map[*ratelimit.Limiter]string{c.pair: g.Account + " " + g.Client, c.account: g.Account}
 	}
 	c.mu.Lock()
@@ -55,7 +68,7 @@ func (c *GuessCounter) Count(g Guess) (wait time.Duration) {
 			delete(buckets, limiter)
 		}
 	}
-	if wait > 0 || !g.Wrong {
+	if wait > 0 || !g.Wrong && !g.Email {
 		for limiter, key := range buckets {
 			limiter.Refund(key)
 		}
@@ -88,13 +101,18 @@ func (s *Service) guess(ctx context.Context, account, password, phc string) (boo
 // limitGuess applies the limits of an account, and then that of the request's client.
 func (s *Service) limitGuess(ctx context.Context, account string, wrong bool) error {
 	client := guessID("client", ratelimit.Client(ctx))
-	for _, g := range []Guess{{account, client, wrong}, {"", client, wrong}} {
+	return s.limitShared(ctx, tooManyGuesses, Guess{Account: account, Client: client, Wrong: wrong}, Guess{Client: client, Wrong: wrong})
+}
+
+// limitShared counts guesses in order, and fails with a ratelimit.Error for the first that must wait.
+func (s *Service) limitShared(ctx context.Context, reason string, guesses ...Guess) error {
+	for _, g := range guesses {
 		wait, err := s.countGuess(ctx, g)
 		if err != nil {
-			return fmt.Errorf("count wrong passwords: %w", err)
+			return fmt.Errorf("check a rate limit: %w", err)
 		}
 		if wait > 0 {
-			return &ratelimit.Error{Reason: tooManyGuesses, RetryAfter: wait}
+			return &ratelimit.Error{Reason: reason, RetryAfter: wait}
 		}
 	}
 	return nil

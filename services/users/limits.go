@@ -18,9 +18,10 @@ import (
 // address.
 type limits struct{ senders, recipients *ratelimit.Limiter }
 
+const tooManyEmails = "too many emails were requested"
+
 func newLimits() *limits {
-	const reason = "too many emails were requested"
-	return &limits{senders: ratelimit.New(300, 10*time.Second, reason), recipients: ratelimit.New(10, 10*time.Minute, reason)}
+	return &limits{senders: ratelimit.New(300, 10*time.Second, tooManyEmails), recipients: ratelimit.New(10, 10*time.Minute, tooManyEmails)}
 }
 
 // limitMail counts a request for e-mail, whether or not any will be sent.
@@ -29,6 +30,20 @@ func (s *Service) limitMail(ctx context.Context, about string) error {
 		return err
 	}
 	return s.limits.recipients.Take(time.Now(), about)
+}
+
+// limitConfirmation counts an email to an unconfirmed address. Anybody can enter a stranger's, so these
+// have lower limits than other mail, which hold for the whole cluster.
+func (s *Service) limitConfirmation(ctx context.Context, address string) error {
+	return s.limitShared(ctx, tooManyEmails, Guess{Client: guessID("client", ratelimit.Client(ctx)), Email: true}, toMailbox(address))
+}
+
+// toMailbox returns the Guess for an email to an address. Spellings that usually reach the same mailbox,
+// such as Ada+1@ and a.da@, share one limit.
+func toMailbox(address string) Guess {
+	name, domain, _ := strings.Cut(strings.ToLower(address), "@")
+	name, _, _ = strings.Cut(name, "+")
+	return Guess{Account: guessID("mailbox", strings.ReplaceAll(name+"@"+domain, ".", "")), Email: true}
 }
 
 // A second-factor code has only six digits, so attempts are counted for the whole cluster.

@@ -159,6 +159,9 @@ func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string,
 			var g schema.GrantRecord
 			g, err = schema.DecodeDocument[schema.GrantRecord](e.Row)
 			l, app = schema.LogInRecord{Device: g.App.Name, Generation: g.Generation, Renewed: social.TimeOf(id), Expires: never}, &g.App
+			for _, scope := range app.Scopes {
+				app.Permissions = append(app.Permissions, social.Scope(scope).Meaning())
+			}
 		}
 		if err != nil {
 			return nil, err

@@ -66,6 +66,9 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 	if err := s.limitMail(ctx, "from "+who.User); err != nil {
 		return err
 	}
+	if err := s.limitConfirmation(ctx, a.NewEmail); err != nil {
+		return err
+	}
 	if err := s.updateCredential(ctx, who.User, nil, schema.Text(schema.FieldNewEmail, a.NewEmail)); err != nil {
 		return err
 	}
@@ -74,11 +77,17 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 
 // sendConfirmation mails a code to an account's new address.
 func (s *Service) sendConfirmation(ctx context.Context, a account) error {
-	code := s.newCode(a, purposeConfirm, s.now().Add(codeLife))
-	return s.mail.Send(ctx, social.MailMessage{Template: social.MailConfirm, To: a.NewEmail, Username: a.user.Username, Code: code, Path: "/#/confirm/" + code})
+	return s.mail.Send(ctx, s.toNewAddress(a, social.MailMessage{Template: social.MailConfirm, Username: a.user.Username}))
 }
 
-// ConfirmEmail confirms an address with a code from SetEmail.
+// toNewAddress addresses a message to an account's new address, with a code that confirms it.
+func (s *Service) toNewAddress(a account, m social.MailMessage) social.MailMessage {
+	m.To, m.Code = a.NewEmail, s.newCode(a, purposeConfirm, s.now().Add(codeLife))
+	m.Path = "/#/confirm/" + m.Code
+	return m
+}
+
+// ConfirmEmail confirms an address with the code that was sent to it.
 func (s *Service) ConfirmEmail(ctx context.Context, code string) error {
 	a, p, err := s.openCode(ctx, code)
 	if err == nil && p != purposeConfirm {

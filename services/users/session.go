@@ -34,6 +34,11 @@ func (s *Service) Create(ctx context.Context, n social.NewUser) (social.Session,
 	if n.Language, err = social.ParseLanguage(n.Language); err != nil {
 		return social.Session{}, err
 	}
+	if n.Email != "" {
+		if n.Email, err = addressOf(n.Email); err != nil {
+			return social.Session{}, err
+		}
+	}
 	session, known, err := s.repeated(ctx, n)
 	if err != nil || known {
 		return session, err
@@ -71,20 +76,20 @@ func (s *Service) signUp(ctx context.Context, n social.NewUser) (social.Session,
 	return s.open(ctx, n, u, phc, claimed.Dot)
 }
 
-// open writes the account after its name was claimed, and records its first login. If the write
-// fails but the account may exist, it keeps the claim; without an account, the claim counts as
-// abandoned after a while.
+// open writes the account after its name was claimed, records its first login, and mails a code to
+// its address. If the write fails but the account may exist, it keeps the claim; without an account,
+// the claim counts as abandoned after a while.
 func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc string, claim causal.Dot) (social.Session, error) {
 	ms := []store.Mutation{
 		{Key: schema.User(u.ID), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeUser(u)},
 		{Key: schema.Credential(u.ID), Op: store.Put, Value: schema.EncodeCredential(u.Username, phc)},
 	}
 	if s.policy != nil {
-		pending, err := s.policy.Admit(ctx, n)
+		waits, err := s.policy.Admit(ctx, n)
 		if err != nil {
 			return social.Session{}, s.releaseOnFailure(ctx, u.Username, claim, err)
 		}
-		if pending {
+		if waits {
 			u.Standing, ms[0].Fields = social.Pending, []store.FieldValue{schema.Flag(schema.FieldPending, true)}
 			ms = append(ms, schema.FileReport(social.Report{
 				ID: u.ID, Kind: social.ReportSignUp, State: social.ReportOpen, CreatedAt: u.CreatedAt, User: u.ID, Username: u.Username, Reason: n.Reason, Comment: u.Bio,
@@ -97,12 +102,21 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 	if n.Language != "" {
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldDefaultLanguage, n.Language))
 	}
+	if n.Email != "" {
+		ms[1].Fields = []store.FieldValue{schema.Text(schema.FieldNewEmail, n.Email)}
+		ms = append(ms, store.Mutation{Key: schema.Address(u.ID, unconfirmed(n.Email)), Op: store.Put})
+	}
 	session, who := s.session(patched(u, social.UserPatch{}), "")
 	_, err := s.rows.Write(ctx, store.Write{Mutations: append([]store.Mutation{recorded(who, n.Device)}, ms...)})
 	if err != nil {
-		err = fmt.Errorf("write user %s: %w", u.ID, err)
+		return session, s.releaseOnFailure(ctx, u.Username, claim, fmt.Errorf("write user %s: %w", u.ID, err))
 	}
-	return session, s.releaseOnFailure(ctx, u.Username, claim, err)
+	// The account does not depend on the email: a member can ask for another code, and an applicant
+	// gets one with the approval.
+	if n.Email != "" && s.mail != nil && s.limitConfirmation(ctx, n.Email) == nil {
+		_ = s.sendConfirmation(ctx, account{user: u, CredentialRecord: schema.CredentialRecord{PHC: phc, NewEmail: n.Email}})
+	}
+	return session, nil
 }
 
 // releaseOnFailure releases a claim if the write that it was made for has definitely failed. It
@@ -138,13 +152,8 @@ func (s *Service) LogIn(ctx context.Context, username, password, code, device st
 
 // checkLogin returns the account for a username or an e-mail address if the password is correct and
 // the account may log in.
-func (s *Service) checkLogin(ctx context.Context, name, password string) (a account, _ error) {
-	names, err := s.usernames(ctx, name)
-	for _, name := range names {
-		if a, err = s.verifyPassword(ctx, name, password); !errors.Is(err, errWrongLogin) {
-			break
-		}
-	}
+func (s *Service) checkLogin(ctx context.Context, name, password string) (account, error) {
+	a, err := s.identify(ctx, name, password)
 	if err == nil {
 		err = s.standingError(ctx, a)
 	}
@@ -157,11 +166,22 @@ func (s *Service) checkLogin(ctx context.Context, name, password string) (a acco
 // Suspension authenticates the owner of a suspended account, who has no token, and also returns the
 // id of the action.
 func (s *Service) Suspension(ctx context.Context, username, password string) (who social.Identity, action string, err error) {
-	a, err := s.verifyPassword(ctx, username, password)
+	a, err := s.identify(ctx, username, password)
 	if err == nil && a.suspension == "" {
 		err = social.Errorf(social.Conflict, "the account is not suspended; log in and use its token")
 	}
 	return social.Identity{User: a.user.ID}, a.suspension, err
+}
+
+// identify is verifyPassword for a username or an e-mail address.
+func (s *Service) identify(ctx context.Context, name, password string) (a account, _ error) {
+	names, err := s.usernames(ctx, name)
+	for _, name := range names {
+		if a, err = s.verifyPassword(ctx, name, password); !errors.Is(err, errWrongLogin) {
+			break
+		}
+	}
+	return a, err
 }
 
 // verifyPassword returns the account for a username and its password. An unknown name and a wrong
@@ -184,7 +204,10 @@ func (s *Service) verifyPassword(ctx context.Context, username, password string)
 func (s *Service) standingError(ctx context.Context, a account) error {
 	switch a.user.Standing {
 	case social.Pending:
-		return errPending
+		if address := cmp.Or(a.Email, a.NewEmail); address != "" {
+			return social.Errorf(social.Forbidden, "%s; an email will go to %s when it is approved", pending, address)
+		}
+		return social.Errorf(social.Forbidden, "%s; it has no email address to notify, so try logging in again later", pending)
 	case social.Suspended:
 		row, err := s.rows.Get(ctx, schema.Action(a.suspension))
 		if err != nil {
@@ -199,9 +222,11 @@ func (s *Service) standingError(ctx context.Context, a account) error {
 	return nil
 }
 
+const pending = "the account is pending a moderator's approval"
+
 var (
 	errWrongLogin = social.Errorf(social.Unauthenticated, "the username or the password is wrong")
-	errPending    = social.Errorf(social.Forbidden, "the account is pending a moderator's approval; try again later")
+	errPending    = social.Errorf(social.Forbidden, "%s; try again later", pending)
 )
 
 // account is a user with its credentials.

@@ -11,6 +11,7 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -100,7 +101,16 @@ func New(cfg Config) (*Service, error) {
 
 // Send queues a message for sending.
 func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
-	return s.submit(ctx, task{Message: &m})
+	if m.Once == "" {
+		return s.submit(ctx, task{Message: &m})
+	}
+	// Only the queue knows what other nodes have sent. If it is out of reach, this node sends the
+	// message, and the recipient's mailbox can drop a duplicate by its ID.
+	t := task{ID: fmt.Sprintf("%.16x", sha256.Sum256([]byte(m.Once))), At: s.cfg.Now(), Message: &m}
+	if err := s.enqueue(ctx, t, t.ID); !errors.Is(err, store.ErrUnavailable) {
+		return err
+	}
+	return s.keep(t)
 }
 
 // SendReset queues a request to send the messages that Config.Resets returns. That is called later,
@@ -115,6 +125,11 @@ func (s *Service) submit(ctx context.Context, t task) error {
 	if s.server != nil {
 		return s.enqueue(ctx, t, "")
 	}
+	return s.keep(t)
+}
+
+// keep leaves a task to this node's Run.
+func (s *Service) keep(t task) error {
 	select {
 	case s.local <- t:
 		return nil
@@ -170,7 +185,7 @@ func (s *Service) decrypt(payload json.RawMessage) (t task, _ error) {
 	return t, json.Unmarshal(plain, &t)
 }
 
-// Run handles the tasks that submit left to this node, until ctx ends. Failed tasks are added to
+// Run handles the tasks that were left to this node, until ctx ends. Failed tasks are added to
 // the job queue.
 func (s *Service) Run(ctx context.Context) {
 	for {
