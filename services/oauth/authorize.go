@@ -82,8 +82,22 @@ func (s *Service) Consent(ctx context.Context, a Authorization, c Credentials) (
 		}
 		return Consent{Ticket: s.seal("ticket", who, a)}, err
 	}
+	return s.consent(who, a), nil
+}
+
+// ConsentLoggedIn is Consent for a user who has the token of a login. It fails with Unauthenticated for
+// any other token, so an app can neither authorize another app nor widen its own scopes.
+func (s *Service) ConsentLoggedIn(ctx context.Context, a Authorization, token string) (Consent, error) {
+	who, err := s.cfg.Users.CheckLogInToken(ctx, token)
+	if err != nil {
+		return Consent{}, err
+	}
+	return s.consent(who, a), nil
+}
+
+func (s *Service) consent(who social.Identity, a Authorization) Consent {
 	who.TokenID = s.newID(who.User)
-	return Consent{User: who.User, Code: s.seal("code", who, a)}, nil
+	return Consent{User: who.User, Code: s.seal("code", who, a)}
 }
 
 func (s *Service) firstFactor(ctx context.Context, a Authorization, c Credentials) (social.Identity, error) {

@@ -32,31 +32,38 @@ var consentTemplate = sync.OnceValue(func() *template.Template { return template
 // Code is, and otherwise only the message.
 type consentPage struct {
 	Community, Host string
-	Nonce           string // of the style sheet
+	Nonce           string // of the style sheet and the script
 	Message         string
 
 	App         string
 	Website     string
 	Destination string // where the browser goes next; empty if the code is shown instead
-	Permissions []permission
+	Permissions []string
 	Hidden      map[string]string
 	Username    string
 	NeedsCode   bool
+	OffersLogin bool // the page has a script that offers the console's login instead of the password
 
 	Code string
 }
 
-// permission is a scope with its meaning.
-type permission struct{ Scope, Meaning string }
-
 // showConsentForm shows the form on which a user logs in and authorizes an app. There are no
-// cookies: every consent needs the password, so another site cannot forge it.
+// cookies: every consent needs the password or the token that the console has stored in the browser.
+// Another site can read neither, so it cannot forge a consent.
 func (f *Front) showConsentForm(c *call) (any, error) {
 	a, err := f.authorization(c)
 	if err != nil {
 		return nil, c.showProblem(consentPage{}, err)
 	}
-	return nil, c.show(http.StatusOK, c.consentForm(a))
+	page := c.consentForm(a)
+	page.OffersLogin = !c.forcesLogin()
+	return nil, c.show(http.StatusOK, page)
+}
+
+// forcesLogin reports whether the app wants the password to be entered. As in Mastodon, every value
+// counts that does not mean false.
+func (c *call) forcesLogin() bool {
+	return !slices.Contains([]string{"", "0", "f", "false", "off"}, strings.ToLower(c.param("force_login")))
 }
 
 // submitConsentForm handles the submitted form.
@@ -72,7 +79,12 @@ func (f *Front) submitConsentForm(c *call) (any, error) {
 		denial := url.Values{"error": {oauth.AccessDenied}, "error_description": {"The user denied the request."}}
 		return nil, c.answerApp(a, denial, consentPage{Message: a.App.Name + " was not given access. You can close this page."})
 	}
-	consent, err := f.OAuth.Consent(c.ctx, a, c.credentials())
+	var consent oauth.Consent
+	if token := c.param("login_token"); token != "" && !c.forcesLogin() {
+		consent, err = f.OAuth.ConsentLoggedIn(c.ctx, a, token)
+	} else {
+		consent, err = f.OAuth.Consent(c.ctx, a, c.credentials())
+	}
 	if err == nil {
 		c.ActsFor(consent.User)
 		return nil, c.answerApp(a, url.Values{"code": {consent.Code}}, consentPage{Code: consent.Code})
@@ -101,7 +113,7 @@ func (f *Front) authorization(c *call) (oauth.Authorization, error) {
 
 func (c *call) consentForm(a oauth.Authorization) consentPage {
 	page := consentPage{App: a.App.Name, Website: a.App.Website, Username: c.param("username"), Hidden: map[string]string{"scope": string(a.Scopes)}}
-	for _, name := range []string{"response_type", "response_mode", "client_id", "redirect_uri", "state", "code_challenge", "code_challenge_method"} {
+	for _, name := range []string{"response_type", "response_mode", "client_id", "redirect_uri", "state", "code_challenge", "code_challenge_method", "force_login"} {
 		if value := c.param(name); value != "" {
 			page.Hidden[name] = value
 		}
@@ -114,32 +126,9 @@ func (c *call) consentForm(a oauth.Authorization) consentPage {
 		page.Destination = "the app that opens " + to.Scheme + ": links"
 	}
 	for _, scope := range a.Scopes.List() {
-		page.Permissions = append(page.Permissions, permission{scope, describeScope(scope)})
+		page.Permissions = append(page.Permissions, social.Scope(scope).Meaning())
 	}
 	return page
-}
-
-// describeScope describes what a scope allows.
-func describeScope(scope string) string {
-	if whole, ok := map[string]string{
-		"read":           "Read everything in your account, including direct messages",
-		"write":          "Post, follow and change your profile in your name",
-		"follow":         "See and change whom you follow, mute and block",
-		"push":           "Send you push notifications",
-		"profile":        "See your profile",
-		"admin:read":     "Read what you can read as a moderator or admin",
-		"admin:write":    "Act with your rights as a moderator or admin",
-		"read:search":    "Search in your name",
-		"read:accounts":  "See your profile and those of others",
-		"read:statuses":  "Read posts and timelines, including direct messages",
-		"write:accounts": "Change your profile",
-		"write:statuses": "Write, edit and delete your posts",
-		"write:media":    "Upload images, video and audio",
-		"write:reports":  "Report posts and accounts",
-	}[scope]; ok {
-		return whole
-	}
-	return strings.NewReplacer("admin:read:", "As a moderator, read ", "admin:write:", "As a moderator, manage ", "read:", "See your ", "write:", "Change your ", "_", " ").Replace(scope)
 }
 
 // answerApp redirects the browser to the app with a result, or shows a page if the app has no URI.
@@ -170,12 +159,12 @@ func (c *call) showProblem(page consentPage, err error) error {
 	}
 	e := c.Classify(err)
 	maps.Copy(c.Header(), e.Header)
-	page.Message = strings.TrimSpace(e.Field + " " + e.Detail)
+	page.Message = strings.TrimSpace(e.Field + " " + strings.Replace(e.Detail, "with POST /v1/appeals", "on the community's login page", 1))
 	page.Message = strings.ToUpper(page.Message[:1]) + page.Message[1:] + "."
 	return c.show(e.Status, page)
 }
 
-// show sends a page that runs no scripts and cannot be framed.
+// show sends a page that runs no script but its own, and cannot be framed.
 func (c *call) show(status int, page consentPage) error {
 	_, page.Host, _ = strings.Cut(c.base, "://")
 	community, _ := c.f.Moderation.Community(c.ctx) // optional for the page
@@ -187,7 +176,11 @@ func (c *call) show(status int, page consentPage) error {
 	h := c.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	// Omit form-action, which browsers also apply to the redirect to the app.
-	h.Set("Content-Security-Policy", "default-src 'none'; img-src data:; style-src 'nonce-"+page.Nonce+"'; base-uri 'none'; frame-ancestors 'none'")
+	policy := "default-src 'none'; img-src data:; style-src 'nonce-" + page.Nonce + "'; base-uri 'none'; frame-ancestors 'none'"
+	if page.OffersLogin {
+		policy += "; script-src 'nonce-" + page.Nonce + "'; connect-src 'self'; require-trusted-types-for 'script'"
+	}
+	h.Set("Content-Security-Policy", policy)
 	h.Set("X-Frame-Options", "DENY")
 	h.Set("Referrer-Policy", "same-origin")
 	c.WriteHeader(status)

@@ -235,3 +235,39 @@ func TestEveryRouteThatTakesATokenEnforcesAScope(t *testing.T) {
 // routesForAnyScope take a token, but either reveal nothing about its account or check the scope
 // themselves.
 var routesForAnyScope = []string{"GET /api/v1/apps/verify_credentials", "GET /api/v1/streaming", "GET /api/v1/streaming/{stream...}"}
+
+func TestOnlyALoginTokenReplacesThePasswordOnTheConsentPage(t *testing.T) {
+	t.Parallel()
+	ada, c := signUp(t, "ada"), registerClient(t)
+	login := ada.try("POST", "/v1/sessions", object{"username": ada.name, "password": password}).at("token")
+	page := c.consentPage(callback).is(200)
+	code := redirected(c.submit(page, "login_token", login)).Get("code")
+	granted := c.send("/oauth/token", "grant_type", "authorization_code", "code", code, "redirect_uri", callback, "code_verifier", verifier)
+	owl := c.withToken(granted.has("scope", "read write:statuses"))
+	owl.get("/oauth/userinfo").has("preferred_username", ada.name)
+
+	asksForPassword := func(what string, r reply) {
+		t.Helper()
+		if body := string(r.body); r.status != 401 || !strings.Contains(body, `type="password"`) || strings.Contains(body, "<script") || strings.Contains(body, login) {
+			t.Errorf("%s: %d %s", what, r.status, body)
+		}
+	}
+	own := c.send("/oauth/token", "grant_type", "client_credentials").at("access_token")
+	for what, token := range map[string]string{"the app's token": owl.token, "one with all scopes": c.logIn(ada.name, "read write follow push").token, "a client token": own, "nonsense": "x"} {
+		asksForPassword(what, c.submit(page, "login_token", token))
+	}
+	c.send("/oauth/token", "grant_type", "password", "login_token", login).is(400)
+	c.try("POST", "/oauth/authorize", filledIn(page, "login_token", login), "Origin", "https://other.example").is(403)
+
+	forced := c.try("GET", "/oauth/authorize?"+filledIn(page, "force_login", "true").Encode(), nil).is(200)
+	if strings.Contains(string(forced.body)+forced.header.Get("Content-Security-Policy"), "script") {
+		t.Errorf("with force_login, the page has or allows a script: %s", forced.body)
+	}
+	asksForPassword("force_login", c.submit(forced, "login_token", login))
+	redirected(c.submit(page, "login_token", login, "force_login", "False"))
+
+	(&app{t: t, cluster: c.cluster, token: login}).try("DELETE", "/v1/sessions/current", nil).is(204)
+	for range c.cluster.servers {
+		asksForPassword("after logging out", c.submit(page, "login_token", login))
+	}
+}
