@@ -104,7 +104,7 @@ var rules = map[string]rule{
 	"enrol-two-factor": {user: others, body: `{"password":"x"}`}, "enable-two-factor": {user: others, body: `{"code":"1"}`}, "disable-two-factor": {user: others, body: `{"password":"x"}`},
 
 	"report": {id: "hidden", body: `{"post":"{id}","reason":"spam"}`}, "appeal": {id: "list-ada", body: `{"action":"{id}","text":"x"}`},
-	"moderate": {id: "hidden", body: `{"post":"{id}","action":"remove","reason":"spam"}`}, "list-reports": {}, "list-actions": {}, "inspect-user": {}, "inspect-posts": {},
+	"moderate": {id: "hidden", body: `{"post":"{id}","action":"remove","reason":"spam"}`}, "list-reports": {}, "list-actions": {}, "inspect-users": {}, "inspect-user": {}, "inspect-posts": {},
 	"give-reset-code": {user: "deleted"}, "set-role": {user: "deleted", body: `{"role":"admin"}`}, "get-settings": {}, "change-settings": {body: "{}"},
 	"list-filters": {}, "add-filter": {body: `{"phrase":" ","action":"hold"}`}, "remove-filter": {id: "list-ada"}, "list-invites": {}, "invite": {body: "{}"}, "end-invite": {},
 

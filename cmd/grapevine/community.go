@@ -159,7 +159,7 @@ func (v *describeVerb) Run(c *console) error {
 			add("rule", rule)
 		}
 		add("contact", about.Contact)
-		add("contact-user", about.ContactUser)
+		add("contact-user", handleOf(c, as, about.ContactUser))
 		if about.Picture != nil {
 			t.add("picture", about.Picture.URL)
 		}
@@ -171,6 +171,18 @@ func (v *describeVerb) Run(c *console) error {
 		}
 		return c.show(about, t)
 	})
+}
+
+// handleOf returns the @name of an account, or its id if that cannot be read.
+func handleOf(c *console, as *client.Client, id string) string {
+	if id == "" {
+		return ""
+	}
+	u, err := as.InspectUser(c.ctx, id)
+	if err != nil {
+		return id
+	}
+	return "@" + u.Username
 }
 
 // change applies the flags that were given.

@@ -40,8 +40,10 @@ func newest[T any](c *console, limit int, list func(context.Context, social.Page
 }
 
 // excerpt returns the start of a user's text, on one line and without terminal control characters.
-func excerpt(s string) string {
-	const most = 60
+func excerpt(s string) string { return oneLine(s, 60) }
+
+// oneLine is excerpt for at most the given number of characters.
+func oneLine(s string, most int) string {
 	line := []rune(strings.Join(strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }), " "))
 	if len(line) > most {
 		line = append(line[:most-1], '…')
@@ -72,10 +74,26 @@ func (v *reportsVerb) Run(c *console) error {
 		}
 		t := head("id", "since", "kind", "account", "reason", "text")
 		for _, r := range all {
-			t.add(r.ID, minute(r.CreatedAt), r.Kind, "@"+r.Username, excerpt(r.Reason), excerpt(cmp.Or(r.Text, r.Comment)))
+			kind := map[string]string{social.ReportHeld: "held post", social.ReportSignUp: "sign-up"}[r.Kind]
+			t.add(r.ID, minute(r.CreatedAt), cmp.Or(kind, r.Kind), "@"+r.Username, oneLine(reasonOf(r), maxWorded), excerpt(cmp.Or(r.Text, r.Comment)))
 		}
 		return c.show(all, t)
 	})
+}
+
+// maxWorded is the width of a column that the node has worded. Nodes of the previous release word
+// nothing, so these columns fall back to the stored values.
+const maxWorded = 160
+
+// reasonOf returns the reason of a report, with the rules that it cites.
+func reasonOf(r social.Report) string {
+	reason := cmp.Or(r.Summary, r.Reason)
+	for _, rule := range r.Rules {
+		if rule.Text != "" {
+			reason += " “" + excerpt(rule.Text) + "”"
+		}
+	}
+	return reason
 }
 
 type resolveVerb struct {
@@ -137,15 +155,16 @@ func (v *logVerb) Run(c *console) error {
 }
 
 func logRows(all ...social.Action) *rows {
-	named := func(name, otherwise string) string {
-		if name == "" {
-			return otherwise
-		}
-		return "@" + name
-	}
-	t := head("when", "by", "action", "account", "post", "reason")
+	t := head("when", "by", "action", "post", "details")
 	for _, a := range all {
-		t.add(minute(a.CreatedAt), named(a.ModeratorName, a.Moderator), a.Action, named(a.Username, "-"), orDash(a.Post), excerpt(a.Reason))
+		by := a.Moderator
+		if a.ModeratorName != "" {
+			by = "@" + a.ModeratorName
+		}
+		if a.Summary == "" {
+			a.Summary, a.Details = string(a.Action)+" "+a.Username, a.Reason
+		}
+		t.add(minute(a.CreatedAt), by, oneLine(a.Summary, maxWorded), orDash(a.Post), oneLine(a.Details, maxWorded))
 	}
 	return t
 }

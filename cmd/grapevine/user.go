@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -81,17 +82,18 @@ func describeLoss(n social.NewAction) string {
 	return ""
 }
 
-// userVerbs act on one account.
+// userVerbs list accounts, and act on one.
 type userVerbs struct {
-	Show    showUserVerb `cmd:"" help:"Show an account's role and standing."`
-	Role    roleVerb     `cmd:"" help:"Make an account an admin, a moderator or a member."`
-	Reset   resetVerb    `cmd:"" help:"Print a password reset code."`
-	Warn    actionVerb   `cmd:"" help:"Send it a warning."`
-	Silence actionVerb   `cmd:"" help:"Show its activity only to its followers."`
-	Suspend actionVerb   `cmd:"" help:"Log it out and hide all its content."`
-	Restore actionVerb   `cmd:"" help:"Undo a silence or suspension."`
-	Approve actionVerb   `cmd:"" help:"Approve its sign-up."`
-	Delete  actionVerb   `cmd:"" help:"Delete it permanently."`
+	List    listUsersVerb `cmd:"" help:"List or search all accounts, newest first."`
+	Show    showUserVerb  `cmd:"" help:"Show an account's role and standing."`
+	Role    roleVerb      `cmd:"" help:"Make an account an admin, a moderator or a member."`
+	Reset   resetVerb     `cmd:"" help:"Print a password reset code."`
+	Warn    actionVerb    `cmd:"" help:"Send it a warning."`
+	Silence actionVerb    `cmd:"" help:"Show its activity only to its followers."`
+	Suspend actionVerb    `cmd:"" help:"Log it out and hide all its content."`
+	Restore actionVerb    `cmd:"" help:"Undo a silence or suspension."`
+	Approve actionVerb    `cmd:"" help:"Approve its sign-up."`
+	Delete  actionVerb    `cmd:"" help:"Delete it permanently."`
 }
 
 // subject has the argument that names an account.
@@ -115,9 +117,48 @@ func (s subject) show(c *console, get func(*client.Client) (social.User, error))
 		if err != nil {
 			return err
 		}
-		t := head("account", "role", "standing", "since", "id")
-		t.add("@"+u.Username, cmp.Or(u.Role, social.RoleMember), cmp.Or(u.Standing, "good"), minute(u.CreatedAt), u.ID)
-		return c.show(u, t)
+		return c.show(u, userRows(u))
+	})
+}
+
+func userRows(all ...social.User) *rows {
+	t := head("account", "role", "standing", "since", "id", "name")
+	for _, u := range all {
+		standing := cmp.Or(u.Standing, "good")
+		if standing == social.Pending {
+			standing = "awaiting approval"
+		}
+		t.add("@"+u.Username, cmp.Or(u.Role, social.RoleMember), standing, minute(u.CreatedAt), u.ID, excerpt(u.DisplayName))
+	}
+	return t
+}
+
+type listUsersVerb struct {
+	staff `embed:""`
+	Name  string       `arg:"" optional:"" help:"A part of the username or the display name."`
+	State *string      `enum:"active,pending,silenced,suspended" placeholder:"STATE" help:"List only those in this state: ${enum}."`
+	Role  *social.Role `enum:"admin,moderator,member" placeholder:"ROLE" help:"List only those with this role: ${enum}."`
+	Limit int          `default:"100" help:"Maximum number of accounts to list. (${default})"`
+}
+
+// Help implements kong.HelpProvider.
+func (listUsersVerb) Help() string {
+	return `It includes accounts that are suspended, awaiting approval, or hidden from search.
+
+  grapevine user list ada --secret-file secret
+  grapevine user list --state pending --secret-file secret`
+}
+
+func (v *listUsersVerb) Run(c *console) error {
+	q := social.MemberQuery{Name: v.Name, State: *cmp.Or(v.State, new(string)), Role: *cmp.Or(v.Role, new(social.Role))}
+	return v.do(c, func(as *client.Client) error {
+		all, err := newest(c, v.Limit, func(ctx context.Context, pageReq social.PageRequest) (client.Gathered[social.User], error) {
+			return as.InspectUsers(ctx, q, pageReq)
+		})
+		if err != nil {
+			return err
+		}
+		return c.show(all, userRows(all...))
 	})
 }
 

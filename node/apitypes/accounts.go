@@ -13,6 +13,7 @@ type SignUp struct {
 	Password    string `json:"password" minLength:"8" maxLength:"256"`
 	DisplayName string `json:"display_name,omitempty" maxLength:"64" doc:"Defaults to the username."`
 	Bio         string `json:"bio,omitempty" maxLength:"500"`
+	Email       string `json:"email,omitempty" maxLength:"254" doc:"For password resets and messages from moderators, such as the approval of the sign-up. It is private. A confirmation code is sent to it, unless too many were requested."`
 	Device      string `json:"device,omitempty" maxLength:"64" doc:"A name for this login. Defaults to a description of the User-Agent."`
 	Key         string `json:"-"`
 	Invite      string `json:"invite,omitempty" maxLength:"64" doc:"An invitation code, if the community requires one."`

@@ -20,6 +20,6 @@ type NewRole struct {
 type Appeal struct {
 	Text     string `json:"text" minLength:"1" maxLength:"2000"`
 	Action   string `json:"action,omitempty" maxLength:"26" doc:"The ID of the notice that you are appealing."`
-	Username string `json:"username,omitempty" maxLength:"64" doc:"Only for a suspended account."`
+	Username string `json:"username,omitempty" maxLength:"254" doc:"Only for a suspended account: its username or email address."`
 	Password string `json:"password,omitempty" maxLength:"256"`
 }

@@ -39,6 +39,17 @@ func (c *Client) AuditLog(ctx context.Context, page social.PageRequest) (out Gat
 	return out, c.call(ctx, "GET", moderationPath+"log"+pageQuery(page), nil, &out)
 }
 
+// InspectUsers lists accounts, newest first, including hidden ones. A page can be empty and still have a next one.
+func (c *Client) InspectUsers(ctx context.Context, in social.MemberQuery, page social.PageRequest) (out Gathered[social.User], err error) {
+	q := pageValues(page)
+	for name, value := range map[string]string{"q": in.Name, "state": in.State, "role": string(in.Role)} {
+		if value != "" {
+			q.Set(name, value)
+		}
+	}
+	return out, c.call(ctx, "GET", moderationPath+"users?"+q.Encode(), nil, &out)
+}
+
 // InspectUser returns an account, even if it is suspended or awaiting approval.
 func (c *Client) InspectUser(ctx context.Context, ref string) (out social.User, err error) {
 	return out, c.call(ctx, "GET", moderationPath+"users/"+url.PathEscape(ref), nil, &out)

@@ -117,6 +117,8 @@ type (
 	Standing      = social.Standing
 	Report        = social.Report
 	NewReport     = social.NewReport
+	CitedRule     = social.CitedRule
+	MemberQuery   = social.MemberQuery
 	Act           = social.Act
 	Action        = social.Action
 	NewAction     = social.NewAction

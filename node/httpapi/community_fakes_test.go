@@ -120,6 +120,9 @@ func (f fakeModeration) Log(ctx context.Context, who social.Identity, pageReq so
 func (f fakeModeration) File(ctx context.Context, who social.Identity, media string) (string, error) {
 	return media, f.do(ctx, who, social.PageRequest{})
 }
+func (f fakeModeration) Members(ctx context.Context, who social.Identity, _ social.MemberQuery, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error) {
+	return social.Page[social.User]{Next: "more"}, store.Coverage{}, f.do(ctx, who, pageReq)
+}
 func (f fakeModeration) User(ctx context.Context, who social.Identity, ref string) (social.User, error) {
 	return alice, f.recordRefs(ref).do(ctx, who, social.PageRequest{})
 }

@@ -23,6 +23,7 @@ type Moderation interface {
 	// File returns the id under which Media.Inspect opens media for a moderator.
 	File(ctx context.Context, who social.Identity, media string) (string, error)
 
+	Members(ctx context.Context, who social.Identity, q social.MemberQuery, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error)
 	User(ctx context.Context, who social.Identity, ref string) (social.User, error)
 	SetRole(ctx context.Context, who social.Identity, ref string, role social.Role) (social.User, error)
 	Reset(ctx context.Context, who social.Identity, ref string, unlock bool) (social.ResetCode, error)
@@ -95,6 +96,16 @@ func (a *api) reportRoutes() {
 		func(ctx context.Context, in *Paging) (*gatheredReply[social.Action], error) {
 			return gathered(a.Moderation.Log(ctx, viewer(ctx), in.pageRequest()))
 		})
+	members := moderationOp("inspect-users", http.MethodGet, "users", "List or search all accounts, newest first, including suspended and pending ones")
+	members.Description = "A page looks at about 2,000 accounts, so it can be short or empty and still have a `next`."
+	register(a, accountOrOperator, members, func(ctx context.Context, in *struct {
+		Paging
+		Name  string `query:"q" maxLength:"64" doc:"A part of the username or the display name. The account with exactly this username comes first."`
+		State string `query:"state" enum:"active,pending,silenced,suspended" doc:"active: neither pending nor suspended."`
+		Role  string `query:"role" enum:"admin,moderator,member"`
+	}) (*gatheredReply[social.User], error) {
+		return gathered(a.Moderation.Members(ctx, viewer(ctx), social.MemberQuery{Name: in.Name, State: in.State, Role: social.Role(in.Role)}, in.pageRequest()))
+	})
 	register(a, accountOrOperator, moderationOp("inspect-user", http.MethodGet, "users/{user}", "Get an account, even if it is suspended or awaiting approval"),
 		func(ctx context.Context, in *UserInput) (*bodyReply[social.User], error) {
 			return with(a.Moderation.User(ctx, viewer(ctx), in.User))

@@ -58,7 +58,7 @@ var scopeOperations = map[social.Scope]string{
 		publish create-channel delete-channel add-channel-member remove-channel-member`,
 
 	"admin:read":          "list-actions list-filters list-removed-trends list-all-announcements",
-	"admin:read:accounts": "inspect-user inspect-posts",
+	"admin:read:accounts": "inspect-users inspect-user inspect-posts",
 	"admin:read:reports":  "list-reports count-reports",
 	"admin:write":         "moderate remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
 

@@ -45,12 +45,18 @@ func (s *Service) Accounts(ctx context.Context, who social.Identity, q AccountQu
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil || q.Nobody {
 		return social.Page[Account]{}, err
 	}
-	page, _, err := schema.Index(ctx, s.Rows, schema.User(""), pageReq,
-		func(e store.Entry) (Account, error) { return decodeAccount(e.Key.Sort, e.Row) }, func(a Account) bool { return !q.matches(a) })
+	page, _, err := s.scanAccounts(ctx, pageReq, q.matches)
 	if err != nil {
 		return page, err
 	}
 	return page, s.addRequests(ctx, page.Items)
+}
+
+// scanAccounts returns a page of the matching accounts of all partitions. It reads a bounded number
+// of accounts, so a page can be short or empty and still have a next one.
+func (s *Service) scanAccounts(ctx context.Context, pageReq social.PageRequest, matches func(Account) bool) (social.Page[Account], store.Coverage, error) {
+	return schema.Index(ctx, s.Rows, schema.User(""), pageReq,
+		func(e store.Entry) (Account, error) { return decodeAccount(e.Key.Sort, e.Row) }, func(a Account) bool { return !matches(a) })
 }
 
 // AccountsOf returns the accounts with some ids, including hidden ones. It omits those that do not exist.

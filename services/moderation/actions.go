@@ -42,7 +42,7 @@ func (m target) excerpt(act social.Act) string {
 	case act == social.ActRemove && m.post.ID != "":
 		whole = strings.Join(m.post.Texts(), " ")
 		if n := len(m.post.Media); n > 0 && !text.Visible(whole) {
-			return fmt.Sprintf("[%d × %s, posted %s]", n, m.post.Media[0].Type, m.post.CreatedAt.UTC().Format("2006-01-02 15:04 MST"))
+			return fmt.Sprintf("[%s, posted on %s]", count(n, "attachment"), m.post.CreatedAt.UTC().Format("2 January 2006 at 15:04 MST"))
 		}
 	case m.report.Kind == social.ReportHeld && (act == social.ActRemove || act == social.ActDismiss):
 		whole = m.report.Text
@@ -52,6 +52,23 @@ func (m target) excerpt(act social.Act) string {
 		chars = append(chars[:maxExcerpt], '…')
 	}
 	return string(chars)
+}
+
+// decidedBy returns the kind of request that an action approves or rejects, or "".
+func (m target) decidedBy(act social.Act) string {
+	switch kind := m.report.Kind; {
+	case kind == social.ReportHeld && (act == social.ActApprove || act == social.ActDismiss || act == social.ActRemove && m.post.ID == ""),
+		kind == social.ReportAppeal && act == social.ActDismiss:
+		return kind
+	case m.user.Standing == social.Pending && (act == social.ActApprove || act == social.ActDelete):
+		return social.ReportSignUp
+	}
+	return ""
+}
+
+// isToldOf reports whether the account's owner is notified of an action.
+func (m target) isToldOf(act social.Act) bool {
+	return !act.OnReport() && (act != social.ActDismiss || m.report.Kind != social.ReportComplaint)
 }
 
 // Act performs a moderation action on an account, a post or a report, and notifies the owner.
@@ -75,12 +92,16 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 		return social.Action{}, err
 	}
 	once := schema.Once{Rows: s.Rows, Now: s.Now, User: m.user.ID, Scope: "action " + by.id, Key: n.Key}
-	return schema.Perform(ctx, once, s.action, func(remember schema.Remember) (social.Action, error) {
+	a, err := schema.Perform(ctx, once, s.action, func(remember schema.Remember) (social.Action, error) {
 		a := s.entryOn(by, n.Action, m.user, text.Lines(n.Reason))
-		a.Post, a.Report = m.post.ID, m.report.ID
+		a.Post, a.Report, a.ReportKind = m.post.ID, m.report.ID, m.decidedBy(n.Action)
 		err := s.perform(ctx, &a, n, m, remember)
 		return a, err
 	})
+	if err == nil && m.isToldOf(a.Action) && !n.NoEmail {
+		s.sendMail(ctx, a, m.address) // also for a repeated request, in case the first ended before this
+	}
+	return describeAction(a), err
 }
 
 // checkInput checks the length of an action's reason, and the standing that the action requires.
@@ -164,8 +185,7 @@ func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAct
 		return err
 	}
 	w.Mutations = append(w.Mutations, resolved...)
-	notify := !a.Action.OnReport() && (a.Action != social.ActDismiss || m.report.Kind != social.ReportComplaint)
-	if notify {
+	if m.isToldOf(a.Action) {
 		w.Mutations = append(append(w.Mutations, schema.PutActionNotice(*a, m.excerpt(a.Action))), s.notifyUser(*a)...)
 	}
 	if err := remember(ctx, &w, a.ID); err != nil {
@@ -179,10 +199,6 @@ func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAct
 	}
 	if held {
 		_ = s.Jobs.Delete(ctx, social.Identity{User: a.User}, m.report.Job) // otherwise it expires
-	}
-	if notify && m.address != "" && !n.NoEmail {
-		message := social.MailMessage{Template: social.MailModerated, To: m.address, Username: a.Username, Action: a.Action, Reason: a.Reason}
-		_ = s.Mail.Send(ctx, message) // the notice has the same information
 	}
 	return nil
 }

@@ -2,7 +2,9 @@ package moderation
 
 import (
 	"context"
+	"slices"
 	"strconv"
+	"sync"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -30,7 +32,62 @@ func (s *Service) Complaint(ctx context.Context, who social.Identity, id string)
 	if err == nil && r.Kind != social.ReportComplaint {
 		return social.Report{}, missing(schema.Report(social.ReportOpen, id))
 	}
-	return r, err
+	return s.describe(ctx, r), err
+}
+
+// cite adds rules to a new report's reason. It stores the texts of all rules that the reason names,
+// since admins may change or reorder them.
+func (s *Service) cite(ctx context.Context, r *social.Report, rules *[]int) error {
+	if rules != nil && len(*rules) > 0 {
+		if r.Reason != "violation" {
+			return social.InvalidField("rules", "must be empty unless the reason is violation")
+		}
+		c, err := s.Community(ctx)
+		if err != nil {
+			return err
+		}
+		var numbers []string
+		for _, n := range slices.Compact(slices.Sorted(slices.Values(*rules))) {
+			if n < 1 || n > len(c.Rules) {
+				return social.InvalidField("rules", "the community has no rule %d; it has %s", n, count(len(c.Rules), "rule"))
+			}
+			numbers = append(numbers, strconv.Itoa(n))
+		}
+		if r.Reason, err = (social.Complaint{Rules: numbers}).Reason(); err != nil {
+			return err
+		}
+	}
+	r.Rules = citedRules(*r, s.lazyRules(ctx))
+	return nil
+}
+
+// citedRules returns the rules that a report's reason names now, which a moderator may have changed.
+// The texts that the report has stored take precedence over the current ones.
+func citedRules(r social.Report, current func() []string) (cited []social.CitedRule) {
+	_, numbers := social.CategoryOf(r.Reason)
+	for _, number := range numbers[:min(len(numbers), social.MaxComplained)] {
+		n, err := strconv.Atoi(number)
+		if err != nil || n < 1 {
+			continue // a reporter's own words can look like a list of rules
+		}
+		rule := social.CitedRule{Number: n}
+		if i := slices.IndexFunc(r.Rules, func(stored social.CitedRule) bool { return stored.Number == n }); i >= 0 {
+			rule = r.Rules[i]
+		} else if all := current(); n <= len(all) {
+			rule.Text = all[n-1]
+		}
+		cited = append(cited, rule)
+	}
+	return cited
+}
+
+// lazyRules returns a function that reads the community's rules on its first call. Reports are still
+// listed if they cannot be read.
+func (s *Service) lazyRules(ctx context.Context) func() []string {
+	return sync.OnceValue(func() []string {
+		c, _ := s.Community(ctx)
+		return c.Rules
+	})
 }
 
 // CheckRules fails with Invalid unless the community has rules with these numbers, counted from 1.

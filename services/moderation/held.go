@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -40,6 +41,9 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 		p.Media = append(p.Media, social.Media{ID: id})
 	}
 	r := social.Report{ID: job.ID, Kind: social.ReportHeld, Job: job.ID, Reason: "held by a filter, or because the account is new"}
+	if _, err := s.Posts.Check(ctx, who, n, s.Now()); errors.Is(err, social.ErrReview) { // unless the rules have just changed
+		r.Summary = policy.WhyHeld(err)
+	}
 	attachPost(&r, p)
 	if _, err = s.file(ctx, u, r); errors.Is(err, store.ErrExists) {
 		err = nil // the request was repeated

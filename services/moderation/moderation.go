@@ -143,8 +143,9 @@ func (s *Service) Log(ctx context.Context, who social.Identity, pageReq social.P
 	})
 	for i, a := range page.Items {
 		if a.User == who.User {
-			page.Items[i].Report = ""
+			a.Report = ""
 		}
+		page.Items[i] = describeAction(a)
 	}
 	return page, coverage, err
 }

@@ -38,6 +38,9 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 		return r, social.InvalidField("post", "is required unless you set user")
 	}
 	u, err := s.Users.Get(ctx, n.User)
+	if err == nil {
+		err = s.cite(ctx, &r, n.Rules)
+	}
 	if err != nil {
 		return r, err
 	}
@@ -47,7 +50,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	case err != nil:
 		return r, err
 	case len(earlier) > 0 && (!n.Distinct || earlier[0].Reason == r.Reason && earlier[0].Comment == r.Comment):
-		return earlier[0], nil
+		return s.describe(ctx, earlier[0]), nil
 	}
 	r.ID = s.newID(u.ID)
 	evidence, err := s.preserve(ctx, r.ID, media)
@@ -76,7 +79,7 @@ func (s *Service) file(ctx context.Context, u social.User, r social.Report, fiel
 	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: append(schema.FileReport(r, fields...), notifications...)}); err != nil {
 		return r, fmt.Errorf("write report %s: %w", r.ID, err)
 	}
-	return r, nil
+	return s.describe(ctx, r), nil
 }
 
 // open returns the open reports that an account's index rows refer to.
@@ -124,8 +127,13 @@ func (s *Service) reports(ctx context.Context, who social.Identity, state string
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Report]{}, store.Coverage{}, err
 	}
-	return schema.Index(ctx, s.Rows, schema.Report(state, ""), pageReq,
+	page, coverage, err := schema.Index(ctx, s.Rows, schema.Report(state, ""), pageReq,
 		func(e store.Entry) (social.Report, error) { return schema.DecodeReport(e.Row) }, func(r social.Report) bool { return against(r, who) || !matches(r) })
+	rules := s.lazyRules(ctx)
+	for i, r := range page.Items {
+		page.Items[i] = describeReport(r, rules)
+	}
+	return page, coverage, err
 }
 
 // report returns a report in any state. It fails with NotFound for a complaint about the user.

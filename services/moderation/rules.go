@@ -107,8 +107,11 @@ func (s *Service) Invite(ctx context.Context, who social.Identity, n social.NewI
 	})
 }
 
+// termsFormat is how the audit log stores an invitation's uses and expiry.
+const termsFormat = "for %d, until %s"
+
 func terms(i social.Invite) string {
-	return fmt.Sprintf("for %d, until %s", i.MaxUses, i.ExpiresAt.Format(time.RFC3339))
+	return fmt.Sprintf(termsFormat, i.MaxUses, i.ExpiresAt.Format(time.RFC3339))
 }
 
 // Invites lists the invitations, newest first.

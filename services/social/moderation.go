@@ -37,12 +37,21 @@ const (
 // Hidden reports whether the account appears not to exist to everyone except moderators.
 func (s Standing) Hidden() bool { return s == Suspended || s == Pending }
 
+// MemberQuery selects accounts for moderators. The zero value selects all.
+type MemberQuery struct {
+	Name  string // a part of the username or the display name
+	State string // active, pending, silenced or suspended
+	Role  Role
+}
+
 // NewReport is the input for reporting a post or an account.
 type NewReport struct {
 	User    string `json:"user,omitempty" maxLength:"64" doc:"The account, by ID or @name. Not needed with post."`
 	Post    string `json:"post,omitempty" maxLength:"64" doc:"The ID of a post that you can see. Moderators get a copy, whatever its visibility."`
-	Reason  string `json:"reason" minLength:"1" maxLength:"500" doc:"A short category, such as spam or harassment."`
+	Reason  string `json:"reason" minLength:"1" maxLength:"500" doc:"One of the categories spam, legal, violation and other, or a few words of your own."`
 	Comment string `json:"comment,omitempty" maxLength:"2000"`
+	// Rules is a pointer so that reports can be compared.
+	Rules *[]int `json:"rules,omitempty" maxItems:"20" nullable:"false" doc:"With the reason violation: the community's rules that were broken, by their positions, counted from 1."`
 	// Distinct files the report even if the reporter has an open one on the same target, unless that has the
 	// same reason and comment.
 	Distinct bool `json:"-"`
@@ -87,6 +96,15 @@ type Report struct {
 	Against   string    `json:"against,omitempty" doc:"The ID of the action being appealed."`
 	Assignee  string    `json:"assignee,omitempty" doc:"The ID of the moderator who has taken it on."`
 	Outcome   *Action   `json:"outcome,omitempty" doc:"The action that resolved it."`
+
+	Summary string      `json:"summary,omitempty" doc:"The reason, worded for people. For a held post, it names the filter or the limit that held it."`
+	Rules   []CitedRule `json:"rules,omitempty" nullable:"false" doc:"The community's rules that the report cites."`
+}
+
+// CitedRule is a rule of the community that a report names.
+type CitedRule struct {
+	Number int    `json:"number" doc:"Its position among the rules, counted from 1."`
+	Text   string `json:"text" doc:"Its text when the report was filed or, if that was not stored, now. Empty if there is no such rule any more."`
 }
 
 // Act is a kind of moderator action.
@@ -155,6 +173,10 @@ type Action struct {
 	Post          string    `json:"post,omitempty"`
 	Report        string    `json:"report,omitempty"`
 	Reason        string    `json:"reason,omitempty" doc:"The reason, or the value that was set."`
+
+	ReportKind string `json:"report_kind,omitempty" enum:"held,sign_up,appeal" doc:"Set if the action approved or rejected a held post, a sign-up or an appeal. Entries of earlier releases lack it."`
+	Summary    string `json:"summary,omitempty" doc:"What the moderator did, worded for people, such as \"made @ada an admin\"."`
+	Details    string `json:"details,omitempty" doc:"The reason or the values that were set, worded for people, unless the summary has them."`
 }
 
 // SignUpMode says who may sign up.

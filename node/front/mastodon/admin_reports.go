@@ -3,6 +3,7 @@ package mastodon
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -121,10 +122,6 @@ func (c *call) classification(r social.Report) (social.NewAction, error) {
 
 // adminReports renders reports in order.
 func (c *call) adminReports(found []social.Report) ([]*adminReport, error) {
-	about, err := c.f.Moderation.Community(c.ctx)
-	if err != nil {
-		return nil, err
-	}
 	posts, err := c.reportedPosts(found)
 	if err != nil {
 		return nil, err
@@ -146,7 +143,11 @@ func (c *call) adminReports(found []social.Report) ([]*adminReport, error) {
 		all[i] = &adminReport{
 			reportDetails: plain.reportDetails, UpdatedAt: *cmp.Or(plain.ActionTakenAt, &r.CreatedAt),
 			Account: accounts[r.Reporter], TargetAccount: accounts[r.User], Assigned: accounts[r.Assignee],
-			Rules: slices.DeleteFunc(community{Community: about}.rules(), func(one rule) bool { return !slices.Contains(plain.RuleIDs, one.ID) }),
+		}
+		for _, cited := range r.Rules {
+			if cited.Text != "" {
+				all[i].Rules = append(all[i].Rules, rule{ID: strconv.Itoa(cited.Number), Text: cited.Text})
+			}
 		}
 		if r.Outcome != nil {
 			all[i].ActionTakenBy = accounts[r.Outcome.Moderator]

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/moderation"
 	"grapevine/services/social"
 )
 
@@ -78,7 +79,7 @@ func (c *call) addPeople(people map[string]person, users []social.User) error {
 func moderationBody(n *inboxItem, otherwise string) string {
 	switch {
 	case n.Report != nil:
-		return "@" + n.Reported.Username + ": " + cmp.Or(n.Report.Comment, n.Report.Reason)
+		return "@" + n.Reported.Username + ": " + cmp.Or(n.Report.Comment, moderation.DescribeCategory(n.Report.Reason))
 	case n.Notice != nil:
 		return warningText(n.Notice)
 	}

@@ -47,11 +47,28 @@ func (s *Service) Vet(ctx context.Context, p social.Post, fresh bool) error {
 		return social.Errorf(social.Forbidden, "a new account cannot import posts until its first post here is %d days old", r.NewcomerDays)
 	case isNew && fresh && today >= r.NewcomerPosts:
 		return social.Errorf(social.Forbidden, "a new account can post %d times in 24 hours, until its first post is %d days old; try again later", r.NewcomerPosts, r.NewcomerDays)
-	case r.hold.In(texts...),
-		isNew && (len(p.Mentions) > newcomerMentions || slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Type == text.Link })):
-		return social.ErrReview
+	case r.hold.In(texts...):
+		phrase, _ := r.hold.Find(texts...)
+		return heldError{fmt.Sprintf("It matches the filter “%s”", phrase)}
+	case isNew && len(p.Mentions) > newcomerMentions:
+		return heldError{fmt.Sprintf("The account is new, and the post mentions more than %d people", newcomerMentions)}
+	case isNew && slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Type == text.Link }):
+		return heldError{"The account is new, and the post has a link"}
 	}
 	return nil
+}
+
+// heldError is social.ErrReview with its cause. The message omits that, since the author may see it.
+type heldError struct{ why string }
+
+func (heldError) Error() string { return social.ErrReview.Error() }
+func (heldError) Unwrap() error { return social.ErrReview }
+
+// WhyHeld returns why Vet has asked for a review, or "" for any other error. It may name a filter, so it
+// is only for moderators.
+func WhyHeld(err error) string {
+	held, _ := errors.AsType[heldError](err)
+	return held.why
 }
 
 // history reports whether an account is new and, if so, how often it has posted within a day.

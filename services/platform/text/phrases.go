@@ -7,17 +7,17 @@ import (
 
 // Phrases finds words, sequences of words and addresses in texts, as whole words and in any
 // spelling that Word treats as equal. The zero Phrases finds nothing.
-type Phrases struct{ spaced []string }
+type Phrases struct{ given, spaced []string }
 
 // NewPhrases prepares phrases. The scheme and www of an address are ignored.
 func NewPhrases(phrases []string) (p Phrases) {
-	for _, phrase := range phrases {
-		phrase = strings.ToLower(strings.TrimSpace(phrase))
+	for _, given := range phrases {
+		phrase := strings.ToLower(strings.TrimSpace(given))
 		for _, prefix := range []string{"https://", "http://", "www."} {
 			phrase = strings.TrimPrefix(phrase, prefix)
 		}
 		if s := tokens(strings.TrimSuffix(phrase, "/")); s != " " {
-			p.spaced = append(p.spaced, s)
+			p.given, p.spaced = append(p.given, given), append(p.spaced, s)
 		}
 	}
 	return p
@@ -28,18 +28,24 @@ func (p Phrases) Len() int { return len(p.spaced) }
 
 // In reports whether any of the texts contains one of the phrases.
 func (p Phrases) In(texts ...string) bool {
+	_, found := p.Find(texts...)
+	return found
+}
+
+// Find returns a phrase that one of the texts contains, as it was given to NewPhrases.
+func (p Phrases) Find(texts ...string) (phrase string, found bool) {
 	if p.Len() == 0 {
-		return false
+		return "", false
 	}
 	for _, t := range texts {
 		t = tokens(t)
-		for _, phrase := range p.spaced {
+		for i, phrase := range p.spaced {
 			if strings.Contains(t, phrase) {
-				return true
+				return p.given[i], true
 			}
 		}
 	}
-	return false
+	return "", false
 }
 
 // apostrophes end a word here, so that Ada also matches Ada's.

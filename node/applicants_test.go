@@ -1,0 +1,117 @@
+package node_test
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"grapevine/node/client"
+	"grapevine/services/social"
+)
+
+func (w *community) apply(node int, name, address string) {
+	w.t.Helper()
+	w.succeeds(w.as(visitor, node).SignUp(w.t.Context(), client.SignUp{Username: name, Password: testPassword, Email: address}))
+}
+
+// onlyMail returns the one message since the last call, which must be to an address and contain a text.
+func (w *community) onlyMail(to, text string) mailMessage {
+	w.t.Helper()
+	sent := w.mailed()
+	if len(sent) != 1 || sent[0].To != to || !strings.Contains(sent[0].Text, text) {
+		w.t.Fatalf("sent %+v, want one message to %s with %q", sent, to, text)
+	}
+	return sent[0]
+}
+
+func TestApplicantsAreToldOfTheDecisionOnce(t *testing.T) {
+	scattered.withCommunity(t, func(w *community) {
+		ctx, outside, mia := w.t.Context(), w.as(visitor, 0), w.as("mia", 0)
+		w.succeeds(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
+		w.settle()
+		w.refused(422, "email")(outside.SignUp(ctx, client.SignUp{Username: "eve", Password: testPassword, Email: "a@example.org, b@example.org"}))
+		for _, name := range []string{"eve", "rejected", "unconfirmed", "spammer"} {
+			w.apply(0, name, name+"@example.org")
+			if code := w.onlyMail(name+"@example.org", "confirm it").Code; name == "eve" || name == "rejected" {
+				w.succeeds(w.as(visitor, 1).ConfirmEmail(ctx, code))
+			}
+		}
+		w.apply(0, "silent", "")
+		w.refused(403, "an email will go to eve@example.org")(outside.LogIn(ctx, "eve", testPassword))
+		w.refused(403, "no email address to notify")(outside.LogIn(ctx, "silent", testPassword))
+
+		var moderators sync.WaitGroup
+		for node := range w.nodes {
+			moderators.Go(func() {
+				_, _ = w.as("mia", node).Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@eve"})
+			}) // a late one gets a 409
+		}
+		moderators.Wait()
+		w.equal("", w.onlyMail("eve@example.org", "approved your sign-up").Code)
+
+		for range 2 {
+			w.succeeds(mia.Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@unconfirmed", Key: "repeated"}))
+		}
+		w.succeeds(outside.ConfirmEmail(ctx, w.onlyMail("unconfirmed@example.org", "approved your sign-up").Code))
+
+		w.succeeds(mia.Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@silent"}))
+		for _, name := range []string{"@rejected", "@spammer"} {
+			w.equal("rejected the sign-up of "+name, mustValue(mia.Moderate(ctx, social.NewAction{Action: social.ActDelete, User: name, Reason: "We are full."})).Summary)
+		}
+		w.onlyMail("rejected@example.org", "declined your sign-up. The account and your email address were deleted.\n\nWe are full.")
+		w.succeeds(outside.LogIn(ctx, "eve@example.org", testPassword))
+		w.moderate(0, social.NewAction{Action: social.ActSuspend, User: "@eve"})
+		w.succeeds(outside.Appeal(ctx, client.Appeal{Username: "eve@example.org", Password: testPassword, Text: "Sorry"}))
+	})
+}
+
+func TestEmailsToStrangersAreLimitedForTheWholeCluster(t *testing.T) {
+	scattered.withCommunity(t, func(w *community) {
+		for i := range 8 {
+			w.apply(i%len(w.nodes), fmt.Sprint("one", i), fmt.Sprintf("Vic.tim+%d@example.org", i))
+		}
+		w.refused(429, "too many emails")(w.as("ada", 0).SetEmail(w.t.Context(), "victim@example.org", testPassword))
+		w.equal("5", len(w.mailed()))
+		for i := range 25 {
+			w.apply(i%len(w.nodes), fmt.Sprint("many", i), fmt.Sprintf("stranger%d@example.org", i))
+		}
+		w.equal("21", len(w.mailed())) // what the nine requests above have left of the client's 30
+	})
+}
+
+func TestModeratorsListMembersThroughANodeWithoutData(t *testing.T) {
+	scattered.withCommunity(t, func(w *community) {
+		ctx, mia := w.t.Context(), w.as("mia", 0)
+		for _, name := range []string{"adam", "canada"} {
+			w.join(name) // one at a time, so that their ids are in order
+		}
+		w.succeeds(w.as("bob", 1).UpdateUser(ctx, client.Me, social.UserPatch{DisplayName: new("Bob of Ádana"), Unsearchable: new(true)}))
+		w.moderate(0, social.NewAction{Action: social.ActSuspend, User: "@adam"})
+		w.moderate(0, social.NewAction{Action: social.ActSilence, User: "@canada"})
+		w.settle()
+		for q, want := range map[client.MemberQuery]string{
+			{Name: "@ADA"}: "[ada canada adam bob]", {Name: "ada", State: "suspended"}: "[adam]", {Name: "adam", State: "active"}: "[]",
+			{State: "silenced"}: "[canada]", {Role: social.RoleModerator}: "[mia]", {Name: "no such name"}: "[]",
+		} {
+			for limit := 1; limit <= 3; limit++ {
+				var names []string
+				for pageReq := (social.PageRequest{Limit: limit}); ; {
+					page := mustValue(mia.InspectUsers(ctx, q, pageReq))
+					for _, u := range page.Items {
+						names = append(names, u.Username)
+					}
+					if len(page.Items) > limit {
+						w.t.Errorf("%+v: a page of %d has %d accounts", q, limit, len(page.Items))
+					}
+					if pageReq.Cursor = page.Next; page.Next == "" {
+						break
+					}
+				}
+				w.equal(want, names)
+			}
+		}
+		w.refused(403, "role")(w.as("bob", 0).InspectUsers(ctx, client.MemberQuery{}, firstPage))
+		w.refused(422, "state")(mia.InspectUsers(ctx, client.MemberQuery{State: "asleep"}, firstPage))
+	})
+}

@@ -1,0 +1,35 @@
+package moderation
+
+import (
+	"context"
+	"time"
+
+	"grapevine/services/social"
+)
+
+// mailTimeout is the timeout for queueing an email.
+const mailTimeout = 5 * time.Second
+
+// sendMail tells an account's owner of an action, once. address is the confirmed one, and may be empty.
+// Errors are ignored, because the action is done and its notice has the same information.
+func (s *Service) sendMail(ctx context.Context, a social.Action, address string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mailTimeout) // the moderator may have left
+	defer cancel()
+	m := social.MailMessage{Template: social.MailModerated, To: address, Username: a.Username, Action: a.Action, Reason: a.Reason, About: a.ReportKind, Once: a.ID}
+	switch {
+	case a.ReportKind == social.ReportSignUp: // several moderators may decide the same at once, on different nodes
+		m.Once = string(a.Action) + " " + a.User
+	case a.ReportKind != "":
+		m.Once = string(a.Action) + " " + a.Report
+	case a.Post != "":
+		m.About = "post"
+	}
+	switch {
+	case address != "":
+		_ = s.Mail.Send(ctx, m)
+	case a.ReportKind == social.ReportSignUp && a.Action == social.ActApprove:
+		// An applicant may have missed the confirmation. A rejection is not sent, since spammers enter
+		// the addresses of strangers.
+		_ = s.Users.SendToUnconfirmed(ctx, a.User, m)
+	}
+}
