@@ -34,6 +34,9 @@ func TestPeople(t *testing.T) {
 		"a followers-only reply reaches those whom it addresses":        addressing,
 		"a report leads to a removal, a suspension and an appeal":       moderating,
 		"a members-only community asks visitors to log in":              membersOnly,
+		"moderators search the members, and act on them":                memberList,
+		"a report cites rules, which moderators see":                    citingRules,
+		"an app is authorized with the console's login":                 authorizing,
 		"an announcement is made, answered and dismissed":               announcing,
 		"a lost password is set anew, behind a second factor":           passwordReset,
 		"a poll behind a warning is answered, kept, pinned and quoted":  pollWithWarning,
@@ -471,7 +474,7 @@ func devices(t *testing.T, s *fixture) {
 	})
 	p := s.page(a, "#/settings")
 	p.shows("#devices .pill", "This session")
-	p.shows("#devices li", "Permissions: read")
+	p.shows("#devices li", "Permissions: Read everything in your account")
 	p.press("Revoke Reader app")
 	p.until(`!document.querySelector('#devices').textContent.includes('Reader app')`)
 	p.shows("#devices li", "Old phone")

@@ -8,8 +8,9 @@ import { documentEditors, loadCommunity } from './community.js';
 import { emojiPage } from './emoji-admin.js';
 import { endless } from './feed.js';
 import { imageField, lightbox } from './media.js';
+import { menu } from './menus.js';
 import { moderateTrends } from './trends.js';
-import { roles, standings } from './users.js';
+import { byline, face, roles, standings } from './users.js';
 
 const base = '/v1/moderation';
 const labels = { warn: 'Warn', remove: 'Remove post', mark_sensitive: 'Mark as sensitive', silence: 'Silence', suspend: 'Suspend', restore: 'Restore', delete: 'Delete account', approve: 'Approve', dismiss: 'Dismiss', reopen: 'Reopen' };
@@ -18,8 +19,8 @@ const effects = {
   remove: 'This cannot be undone.', delete: 'This cannot be undone.',
 };
 
-// actions returns buttons that ask for a reason, and then act on {user}, {post} or {report}. renamed overrides labels.
-const actions = (on, names, renamed) => el('div', { class: 'row answers' }, names.map((action) => {
+// buttons returns buttons that ask for a reason, and then act on {user}, {post} or {report}. renamed overrides labels.
+const buttons = (on, names, renamed, whom) => names.map((action) => {
   const title = renamed?.[action] ?? labels[action], required = !['restore', 'approve', 'dismiss', 'reopen'].includes(action);
   return button(title, () => {
     const key = newKey();
@@ -28,22 +29,21 @@ const actions = (on, names, renamed) => el('div', { class: 'row answers' }, name
       say('Done');
       counters.moderation.refresh();
       again();
-    }, el('p', {}, effects[action]), area(required ? 'Reason' : 'Reason (optional)', 'reason', { maxlength: 2000, required }, 'If the user is notified, they see the reason but not your name.'));
+    }, whom && el('p', {}, byline(whom)), el('p', {}, effects[action]), area(required ? 'Reason' : 'Reason (optional)', 'reason', { maxlength: 2000, required }, 'If the user is notified, they see the reason but not your name.'));
   }, { 'data-action': action });
-}));
+});
+const actions = (...which) => el('div', { class: 'row answers' }, buttons(...which));
 
 const account = (id, name) => el('a', { href: `#/moderation/user/${part(id)}`, dir: 'ltr' }, `@${name}`);
 const words = (text, name = 'p', label = '') => text && el(name, { class: 'text', dir: 'auto' }, label && el('span', { class: 'dim' }, `${label}: `), text);
+const postLink = (id) => id && el('p', {}, el('a', { href: `#/moderation/post/${part(id)}` }, 'View post'));
 
-const logged = {
-  warn: 'warned', remove: 'removed a post by', mark_sensitive: 'marked as sensitive a post by', silence: 'silenced', suspend: 'suspended', restore: 'restored', delete: 'deleted', approve: 'approved',
-  dismiss: 'dismissed a report about', role: 'changed the role of', reset: 'created a password reset link for', settings: 'changed the registration settings', community: 'edited the community’s details',
-  add_filter: 'added a filter', remove_filter: 'removed a filter', remove_trend: 'removed a trend', restore_trend: 'restored a trend', invite: 'created an invite', end_invite: 'revoked an invite',
-  set_emoji: 'added or changed an emoji', remove_emoji: 'removed an emoji',
-  assign: 'took on a report about', unassign: 'gave up a report about', reopen: 'reopened a report about', classify: 'changed the reason of a report about',
-  announce: 'made an announcement', change_announcement: 'edited an announcement', remove_announcement: 'removed an announcement',
-};
-const deed = (a) => [a.moderator_name ? `@${a.moderator_name}` : 'The operator', ' ', el('strong', {}, logged[a.action] ?? a.action), ' ', a.user && account(a.user, a.username), ' ', el('span', { class: 'dim' }, ago(a.created_at)), words(a.reason)];
+// deed shows an entry of the audit log, which the server has worded.
+function deed(a) {
+  const [before, after] = (a.summary ?? a.action).split(`@${a.username}`);
+  return [el('strong', {}, a.moderator_name ? `@${a.moderator_name}` : 'The operator'), ' ', el('span', { class: 'text' }, before, after !== undefined && [account(a.user, a.username), after]), ' ',
+    el('span', { class: 'dim' }, ago(a.created_at)), words(a.details), a.action !== 'remove' && postLink(a.post)];
+}
 
 // load fetches a file with the moderator's token, which an img element would not send.
 async function load(path) {
@@ -75,17 +75,17 @@ const reviewed = (p) => [el('a', { class: 'dim', href: `#/moderation/post/${part
 // kinds has each kind of report's title, the labels of its reason and comment, its actions, and their own names.
 const kinds = {
   report: ['Report', 'Reason', 'Comment', ['warn', 'silence', 'suspend', 'dismiss']],
-  held: ['Post awaiting approval', 'Held because', 'Comment', ['approve', 'dismiss', 'suspend'], { dismiss: 'Reject' }],
-  sign_up: ['Sign-up awaiting approval', 'Reason for joining', 'Reason for joining', ['approve', 'delete'], { delete: 'Reject' }],
+  held: ['Post awaiting approval', 'Why it was held', 'Comment', ['approve', 'dismiss', 'suspend'], { dismiss: 'Reject' }],
+  sign_up: ['Sign-up awaiting approval', 'Reason for joining', 'Bio', ['approve', 'delete'], { delete: 'Reject' }],
   appeal: ['Appeal', 'Decision', 'Appeal', ['restore', 'warn', 'dismiss'], { dismiss: 'Reject' }],
 };
 
 function report(r) {
   const [title, reason, comment, names, renamed] = kinds[r.kind];
   return [el('span', { class: 'pill' }, title), ' ', account(r.user, r.username), ' ', el('span', { class: 'dim' }, r.reporter && `reported by @${whoIs(r.reporter).username} · `, r.assignee && `assigned to @${whoIs(r.assignee).username} · `, ago(r.created_at)),
-    words(r.reason, 'p', reason), words(r.comment, 'p', comment), words(r.text, 'blockquote'), attachments(r.media),
-    r.post && el('p', {}, el('a', { href: `#/moderation/post/${part(r.post)}` }, 'View post')),
-    r.outcome ? el('div', {}, deed(r.outcome), r.kind === 'report' && actions({ report: r.id }, ['reopen'])) : actions({ report: r.id }, r.kind === 'report' && r.post ? ['remove', 'mark_sensitive', ...names] : names, renamed)];
+    words(r.summary ?? r.reason, 'p', reason), r.rules?.map((rule) => words(rule.text || 'No longer a rule', 'p', `Rule ${rule.number}`)),
+    words(r.comment, 'p', comment), words(r.text, 'blockquote'), attachments(r.media), postLink(r.post),
+    r.outcome ? el('div', {}, deed({ ...r.outcome, post: '' }), r.kind === 'report' && actions({ report: r.id }, ['reopen'])) : actions({ report: r.id }, r.kind === 'report' && r.post ? ['remove', 'mark_sensitive', ...names] : names, renamed)];
 }
 
 function listed(path, nothing, draw) {
@@ -101,11 +101,41 @@ function listed(path, nothing, draw) {
 const removable = (path, label, what, more) => el('div', { class: 'row' }, el('div', { class: 'grow text' }, what), more, button(label, async () => { await put(`${base}/${path}`, false); again(); }));
 const card = (id, act, label, ...fields) => form({ class: 'card', id, 'aria-label': label }, async (f) => { await act(values(f)); again(); }, fields, submit(label));
 const count = (label, name, value, min, max, help) => input(label, name, { type: 'number', value, min, max }, help);
+const day = (at) => new Date(at).toLocaleDateString([], { dateStyle: 'medium' });
 const isAdmin = () => viewer().role === 'admin';
 
 // accessNote says what the settings do not achieve, where that is easy to assume.
 const accessNote = ({ sign_up: mode, members_only: isClosed }) => (`${isClosed}` === 'true' ? (mode === 'open' ? 'Anyone can still sign up, and then read everything that members can.' : '')
   : mode === 'open' ? '' : 'Anyone can still read public posts and profiles. To prevent that, choose “Members only”.');
+
+const ranks = Object.keys(roles);
+const pills = (u) => [el('span', { class: 'pill' }, roles[u.role]), ' ', el('span', { class: `pill ${u.standing === 'pending' ? 'degraded' : 'failing'}` }, standings[u.standing])];
+
+// remedies returns the buttons that apply to an account. Only someone with a higher role can act on it.
+function remedies(u) {
+  if (ranks.indexOf(u.role) >= ranks.indexOf(viewer().role)) return undefined;
+  const names = { pending: ['approve', 'delete'], suspended: ['restore', 'delete'], silenced: ['warn', 'restore', 'suspend', 'delete'] }[u.standing] ?? ['warn', 'silence', 'suspend', 'delete'];
+  return buttons({ user: u.id }, names, u.standing === 'pending' ? { delete: 'Reject' } : {}, u);
+}
+
+function member(u) {
+  const page = `#/moderation/user/${part(u.id)}`, more = menu(el('a', { href: page }, 'Posts, role and password'), remedies(u));
+  more.firstChild.ariaLabel = `Actions for @${u.username}`;
+  return el('div', { class: 'row beside member' }, face(u), el('div', { class: 'grow text' }, el('a', { class: 'person', href: page }, byline(u)), ' ', pills(u),
+    el('span', { class: 'dim line' }, `Joined ${day(u.created_at)}`)), more);
+}
+
+let sought = {}; // the last search, which is kept when an action redraws the list
+
+function members() {
+  const found = () => listed(`users?${new URLSearchParams(sought)}`, 'No accounts match.', member);
+  const f = form({ class: 'card', id: 'find-members', role: 'search', 'aria-label': 'Members', draft: false, onchange: ({ target }) => target.options && f.requestSubmit() }, () => {
+    sought = values(f);
+    f.nextSibling.replaceWith(found());
+  }, input('Username or name', 'q', { type: 'search', value: sought.q, maxlength: 64, required: false, autocapitalize: 'none' }),
+  el('div', { class: 'side-by-side' }, choice('State', 'state', { '': 'Any', active: 'Active', ...standings }, sought.state), choice('Role', 'role', { '': 'Any', ...roles }, sought.role)), submit('Search'));
+  return [f, found()];
+}
 
 const pages = {
   open: () => listed('reports', 'No open reports.', report),
@@ -123,7 +153,7 @@ const pages = {
       count('Days an account counts as new', 'newcomer_days', s.newcomer_days, 0, 365, 'Counted from its first post. Posts with links from new accounts are held for review.'), count('Daily post limit for new accounts', 'newcomer_posts', s.newcomer_posts, 1, 1000)),
     card('invite', (f) => post(`${base}/invites`, { max_uses: f.uses, expires_at: new Date(Date.now() + f.days * 864e5) }), 'Create invite', count('Maximum number of uses', 'uses', 1, 1, 1000), count('Days until it expires', 'days', 7, 1, 365)),
     listed('invites', 'No invites.', (i) => removable(`invites/${i.code}`, 'Revoke',
-      [el('code', {}, location.origin + i.url), el('span', { class: 'dim line' }, `${i.uses} of ${many(i.max_uses, 'use')} · expires ${new Date(i.expires_at).toLocaleDateString()}`)], copyButton(location.origin + i.url)))];
+      [el('code', {}, location.origin + i.url), el('span', { class: 'dim line' }, `${i.uses} of ${many(i.max_uses, 'use')} · expires ${day(i.expires_at)}`)], copyButton(location.origin + i.url)))];
   },
   async community() {
     if (!isAdmin()) return empty('Only admins can edit the community’s details.');
@@ -143,15 +173,14 @@ const pages = {
   emoji: () => (isAdmin() ? emojiPage() : empty('Only admins can manage custom emoji.')),
   announcements: () => (isAdmin() ? manageAnnouncements() : empty('Only admins can make announcements.')),
   async user(ref) {
-    const find = form({ class: 'card', 'aria-label': 'Find an account' }, (f) => { location.hash = `#/moderation/user/@${part(values(f).user.replace('@', ''))}`; }, input('Username', 'user'), submit('Find account'));
-    if (!ref) return find;
+    if (!ref) return members();
     const u = await get(`${base}/users/${part(ref)}`);
     const link = el('div', { role: 'status' });
     const reset = (label, query) => button(label, async () => link.replaceChildren(el('p', {}, 'Send this link to the account’s owner only. It is valid for 24 hours.'), secret(location.origin + (await post(`${base}/users/${u.id}/reset${query}`)).url)));
-    return [el('section', { class: 'card' }, el('h2', {}, el('a', { href: `#/user/${u.id}` }, `@${u.username}`), ' ', el('span', { class: 'pill failing' }, standings[u.standing])), words(u.bio),
-      u.standing === 'pending' ? actions({ user: u.id }, ['approve', 'delete'], { delete: 'Reject' }) : actions({ user: u.id }, ['warn', u.standing ? 'restore' : 'silence', 'suspend', 'delete']),
+    return [el('section', { class: 'card' }, el('h2', {}, el('a', { href: `#/user/${u.id}` }, `@${u.username}`), ' ', pills(u)), el('p', { class: 'dim' }, `Joined ${day(u.created_at)}`), words(u.bio),
+      el('div', { class: 'row answers' }, remedies(u)),
       el('div', { class: 'row answers' }, reset('Reset password', ''), isAdmin() && reset('Reset password and two-factor', '?two_factor=true')), link),
-    isAdmin() && (u.role !== 'admin' || u.id === viewer().id) && editor({ class: 'card', id: 'role', 'aria-label': 'Role' }, (f) => call('PUT', `/v1/users/${u.id}/role`, values(f)), choice('Role', 'role', roles, u.role)), find,
+    isAdmin() && (u.role !== 'admin' || u.id === viewer().id) && editor({ class: 'card', id: 'role', 'aria-label': 'Role' }, (f) => call('PUT', `/v1/users/${u.id}/role`, values(f)), choice('Role', 'role', roles, u.role)),
     listed(`users/${u.id}/posts`, 'No posts.', (p) => reviewed(p.reposted ?? p))];
   },
   async post(id) {
@@ -164,6 +193,6 @@ const pages = {
 };
 
 export async function moderation(page = 'open', id) {
-  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Accounts', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(isAdmin() && { community: 'Community', emoji: 'Emoji', announcements: 'Announcements' }), log: 'Audit log' };
+  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Members', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(isAdmin() && { community: 'Community', emoji: 'Emoji', announcements: 'Announcements' }), log: 'Audit log' };
   return el('div', { class: 'moderation' }, el('h1', {}, 'Moderation'), tabs('Moderation', Object.entries(titles).map(([name, label]) => [`#/moderation/${name}`, label]), `#/moderation/${page}`), await pages[page](id));
 }

@@ -1,15 +1,27 @@
 // Reports and appeals to the moderators, and their notices to a member.
 
-import { ago, area, ask, button, el, input, say } from './dom.js';
+import { ago, area, ask, button, check, choice, el, say } from './dom.js';
 import { get, part, post, put } from './api.js';
+import { loadCommunity } from './community.js';
 import { gist } from './text.js';
 
 // report asks why a post or an account is reported: about is {post} or {user}.
-export const report = (about) => ask({ title: about.post ? 'Report post' : 'Report account', verb: 'Submit report', about }, async (why) => {
-  await post('/v1/reports', { ...about, ...why });
-  say('Report sent to the moderators');
-}, el('p', { class: 'dim' }, 'Only moderators see your report. The account is not told who reported it.'),
-input('Reason', 'reason', { maxlength: 500, placeholder: 'Spam, harassment, …' }), area('Additional comments', 'comment', { maxlength: 2000 }));
+export async function report(about) {
+  const { rules } = await loadCommunity();
+  const reasons = { '': 'Choose a reason', spam: 'Spam', legal: 'Illegal content', ...(rules.length && { violation: 'It breaks the rules' }), other: 'Something else' };
+  const why = choice('Reason', 'reason', reasons), select = why.querySelector('select');
+  const broken = el('fieldset', {}, el('legend', {}, 'Which rules does it break?'), rules.map((rule, i) => check(el('span', { class: 'text', dir: 'auto' }, `${i + 1}. ${rule}`), { name: `rule-${i}`, value: i + 1 })));
+  select.required = true;
+  ask({ title: about.post ? 'Report post' : 'Report account', verb: 'Submit report', about }, async ({ reason, comment, ...checked }) => {
+    const cited = Object.values(checked).map(Number);
+    if (!broken.disabled && !cited.length) throw new Error('Choose at least one rule.');
+    await post('/v1/reports', { ...about, reason, comment, rules: cited });
+    say('Report sent to the moderators');
+  }, el('p', { class: 'dim' }, 'Only moderators see your report. The account is not told who reported it.'), why, broken, area('Additional comments', 'comment', { maxlength: 2000 }));
+  select.oninput = () => { broken.hidden = broken.disabled = select.value !== 'violation'; };
+  select.oninput(); // a draft may have chosen a reason
+  select.focus();
+}
 
 export const appeal = (of) => ask({ title: 'Appeal', verb: 'Submit appeal', about: of.action ?? of.username }, async ({ text }) => {
   await post('/v1/appeals', { ...of, text });
@@ -39,7 +51,7 @@ function subject(n) {
 }
 
 function notice(n) {
-  const why = n.kind === 'renamed' ? `Someone else registered @${n.old_username} first, during a network outage. You are now @${n.new_username}. Use this name to log in.` : n.reason && `Reason: ${n.reason}`;
+  const why = n.kind === 'renamed' ? `Someone else registered @${n.old_username} first, during a network outage. You are now @${n.new_username}. Use this name to log in.` : n.action !== 'reset' && n.reason && `Reason: ${n.reason}`;
   const node = el('section', { class: 'card told' }, el('h2', {}, title(n), ' ', el('span', { class: 'dim' }, ago(n.at))), subject(n), el('p', { class: 'text', dir: 'auto' }, why),
     el('div', { class: 'row' }, button('Dismiss', async () => { await put(`/v1/users/me/notices/${part(n.id)}`, false); node.remove(); }),
       appealable[n.action] && button('Appeal', () => appeal({ action: n.id }))));

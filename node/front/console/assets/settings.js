@@ -94,7 +94,7 @@ function sessions() {
   const row = (s) => el('li', { class: 'row beside setting' },
     el('span', { class: 'grow text' }, el('strong', { dir: 'auto' }, s.device || 'Unknown device'), ' ', s.app && el('span', { class: 'pill' }, 'App'),
       el('span', { class: 'dim line' }, `${s.app ? 'Authorized' : 'Logged in'} ${new Date(s.created_at).toLocaleDateString([], { dateStyle: 'medium' })}`, s.app?.website && ` · ${s.app.website}`),
-      s.app && el('span', { class: 'dim line' }, `Permissions: ${s.app.scopes.join(', ')}`)),
+      s.app && el('span', { class: 'dim line' }, `Permissions: ${(s.app.permissions ?? s.app.scopes).join(' · ')}`)),
     s.current ? el('span', { class: 'pill live' }, 'This session')
       : button([s.app ? 'Revoke' : 'Log out', el('span', { class: 'visually-hidden' }, ` ${s.device}`)], async () => { await call('DELETE', `/v1/sessions/${part(s.id)}`); await load(); }));
   const load = async () => list.replaceChildren(...(await get('/v1/sessions?limit=100')).items.map(row));
@@ -146,7 +146,7 @@ function security(s, path) {
   const reload = () => get(`${path}/security`).then((now) => node.replaceWith(security(now, path)), (error) => say(error.message, true));
   const row = (label, text, control) => el('div', { class: 'row beside setting' }, el('span', { class: 'grow text' }, el('strong', {}, label), el('span', { class: 'dim line' }, text)), control);
   const address = () => ask({ title: 'Change email address', verb: 'Save' }, async (f) => { await call('PUT', `${path}/email`, { email: '', ...f }); await reload(); },
-    input('Email address', 'email', { type: 'email', required: false, value: s.email }, 'Used for password resets and messages from moderators. It is not shown to anyone.'), proof());
+    input('Email address', 'email', { type: 'email', required: false, value: s.unconfirmed_email ?? s.email }, 'Used for password resets and messages from moderators. It is not shown to anyone.'), proof());
   const disable = () => ask({ title: 'Confirm your password', verb: 'Disable two-factor authentication' }, async (word) => { await post(`${path}/two-factor/disable`, word); await reload(); }, proof());
   const node = section('Security', row('Email address', s.email ?? 'Not set. Without one, only a moderator can reset your password.', button('Change', address, { id: 'email' })),
     s.unconfirmed_email && el('p', {}, el('a', { href: '#/confirm' }, `Enter the confirmation code sent to ${s.unconfirmed_email}`)),

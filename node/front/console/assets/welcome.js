@@ -11,13 +11,19 @@ const entered = (f) => ({ ...values(f), username: f.elements.username.value.trim
 const openly = (path, body) => call('POST', path, body, { anonymous: true });
 
 function signingUp(mode, invite, c) {
-  const told = (text) => el('section', { class: 'card', role: 'status' }, el('h2', {}, 'Create an account'), el('p', {}, text));
+  const told = (text) => el('section', { class: 'card', role: 'status', tabindex: -1 }, el('h2', {}, 'Create an account'), el('p', {}, text));
   if (mode === 'closed') return told('This community is not accepting new members right now.');
   return form({ class: 'card', 'aria-label': 'Sign up', id: 'signup', draft: `sign-up ${invite}` }, async (f) => {
-    if (!await signUp(entered(f))) f.replaceWith(told('Thanks for signing up. You can log in once a moderator has approved your account.'));
+    const who = entered(f), code = who.email && `Open the link in the email to ${who.email} to confirm your address.`;
+    if (await signUp(who)) return code && say(code);
+    const thanks = told(`Thanks for signing up. You can log in once a moderator has approved your account. ${code ? `You will be told by email. ${code}` : 'You gave no email address, so try logging in later.'}`);
+    f.replaceWith(thanks);
+    thanks.focus();
   }, el('h2', {}, 'Create an account'),
   field('Username', username('signup', { pattern: ' *@?[A-Za-z0-9_]+ *', title: 'Letters, numbers and underscores' }), 'Letters, numbers and underscores'),
   field('Display name', el('input', { id: 'display', name: 'display_name', autocomplete: 'name', maxlength: 64 }), 'Optional'),
+  input('Email address', 'email', { type: 'email', autocomplete: 'email', maxlength: 254, required: false },
+    `Optional and private. You need it to ${mode === 'approval' && !invite ? 'be told of your approval, and to ' : ''}reset your password.`),
   field('Password', password('signup', 'new-password', 8), 'At least 8 characters'),
   invite || mode === 'invite' ? input('Invite code', 'invite', { value: invite })
     : mode === 'approval' && area('Why do you want to join?', 'reason', { maxlength: 500 }, 'New accounts need approval. Only moderators see your answer.'),
@@ -32,7 +38,7 @@ function loggingIn() {
     const [, suspended] = error.message.match(/^(.*)[;.] [^;.]* \/v1\/appeals\b/s) ?? [];
     if (suspended) more.replaceChildren(button('Appeal this decision', () => appeal(who)));
     throw suspended ? new Error(suspended) : error;
-  }), el('h2', {}, 'Log in'), field('Username', username('login')), field('Password', password('login', 'current-password')), more,
+  }), el('h2', {}, 'Log in'), field('Username or email address', username('login', { maxlength: 254 })), field('Password', password('login', 'current-password')), more,
   el('div', { class: 'row' }, submit('Log in'), el('a', { class: 'dim', href: '#/reset' }, 'Forgot your password?')));
 }
 
@@ -67,5 +73,5 @@ export const reset = (code) => el('div', {}, el('h1', {}, 'Reset your password')
 export const confirmation = (code) => el('div', {}, el('h1', {}, 'Confirm your email address'), form({ class: 'card', 'aria-label': 'Confirm' }, async (f) => {
   await openly(`/v1/email-confirmations/${part(values(f).code)}`);
   say('Email address confirmed');
-  location.replace('#/settings');
+  location.replace(viewer() ? '#/settings' : '#/login');
 }, input('Confirmation code', 'code', { value: code, autocomplete: 'one-time-code' }), submit('Confirm')));
