@@ -250,7 +250,9 @@ func (f *surface) members(schema *apiSchema, broken, value string) []member {
 		if name == broken {
 			m.value = value
 		}
-		if name == broken || slices.Contains(schema.Required, name) || name == "text" || f.random.IntN(3) == 0 && name != "to" { // "to" is only valid with one visibility
+		// "to" is only valid with one visibility, and a report's "rules" with one reason.
+		dependent := name == "to" || name == "rules" && schema.Properties["reason"] != nil
+		if name == broken || slices.Contains(schema.Required, name) || name == "text" || f.random.IntN(3) == 0 && !dependent {
 			all = append(all, m)
 		}
 	}
