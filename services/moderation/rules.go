@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -27,7 +26,7 @@ func (s *Service) Configure(ctx context.Context, who social.Identity, patch soci
 		err = social.ErrUpgrading // the previous release would keep serving visitors
 	}
 	if err == nil {
-		err = s.commit(ctx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), policy.PatchMutations(patch)...)
+		err = s.commit(ctx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), s.Policy.PatchMutations(ctx, patch)...)
 	}
 	if err == nil && patch.MembersOnly != nil {
 		err = s.Policy.ReadAccess(ctx) // so that this node applies it before it replies

@@ -10,7 +10,6 @@ import (
 	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"grapevine/node/front/s3"
-	"grapevine/services/moderation/policy"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -65,7 +64,7 @@ func TestAMembersOnlyCommunityServesOnlySignedRequests(t *testing.T) {
 		t.Fatalf("a public object is %q, with %v", body, reply.Header)
 	}
 
-	succeeds(g.node.Store().Write(ctx, store.Write{Mutations: policy.PatchMutations(social.SettingsPatch{MembersOnly: new(true)})}))
+	succeeds(g.node.Store().Write(ctx, store.Write{Mutations: g.node.Policy().PatchMutations(ctx, social.SettingsPatch{MembersOnly: new(true)})}))
 	for deadline := time.Now().Add(time.Minute); !g.node.Policy().MembersOnly(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the node does not learn the setting")

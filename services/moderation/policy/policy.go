@@ -138,7 +138,7 @@ func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 
 // PatchMutations returns the mutations for a patch. Each setting is a row, so that the sides of a
 // network split can change different ones.
-func PatchMutations(patch social.SettingsPatch) (ms []store.Mutation) {
+func (s *Service) PatchMutations(ctx context.Context, patch social.SettingsPatch) (ms []store.Mutation) {
 	set := func(name string, one social.SettingsPatch) {
 		if one != (social.SettingsPatch{}) {
 			ms = append(ms, store.Mutation{Key: schema.Setting(name), Op: store.Put, Value: schema.Document(one)})
@@ -147,15 +147,19 @@ func PatchMutations(patch social.SettingsPatch) (ms []store.Mutation) {
 	set("sign_up", social.SettingsPatch{SignUp: patch.SignUp})
 	set("newcomer_days", social.SettingsPatch{NewcomerDays: patch.NewcomerDays})
 	set("newcomer_posts", social.SettingsPatch{NewcomerPosts: patch.NewcomerPosts})
-	set(membersOnlySetting, social.SettingsPatch{MembersOnly: patch.MembersOnly})
+	if patch.MembersOnly != nil {
+		ms = append(ms, s.accessMutation(ctx, *patch.MembersOnly))
+	}
 	return ms
 }
 
 func (s *Service) settings(ctx context.Context) (social.Settings, error) {
 	all := social.Settings{SignUp: social.SignUpOpen, NewcomerPosts: 20}
-	patches, err := documents[social.SettingsPatch](ctx, s.Rows, schema.FamilySetting)
-	for _, p := range patches {
-		switch {
+	entries, err := scan(ctx, s.Rows, schema.FamilySetting)
+	for _, e := range entries {
+		switch p, err := schema.DecodeDocument[social.SettingsPatch](e.Row); {
+		case err != nil:
+			return all, err
 		case p.SignUp != nil:
 			all.SignUp = *p.SignUp
 		case p.NewcomerDays != nil:
@@ -163,7 +167,11 @@ func (s *Service) settings(ctx context.Context) (social.Settings, error) {
 		case p.NewcomerPosts != nil:
 			all.NewcomerPosts = *p.NewcomerPosts
 		case p.MembersOnly != nil:
-			all.MembersOnly = *p.MembersOnly
+			a, err := accessOf(e.Row)
+			if err != nil {
+				return all, err
+			}
+			all.MembersOnly = a.MembersOnly
 		}
 	}
 	return all, err
@@ -171,19 +179,23 @@ func (s *Service) settings(ctx context.Context) (social.Settings, error) {
 
 // Filters returns all filters.
 func (s *Service) Filters(ctx context.Context) ([]social.Filter, error) {
-	return documents[social.Filter](ctx, s.Rows, schema.FamilyFilter)
-}
-
-func documents[T any](ctx context.Context, rows store.Rows, f store.Family) ([]T, error) {
-	entries, err := rows.Scan(ctx, schema.Of(f, social.Operators, "", false, 2*social.MaxFilters)) // both sides of a network split may add some
+	entries, err := scan(ctx, s.Rows, schema.FamilyFilter)
 	if err != nil {
-		return nil, fmt.Errorf("read the %s: %w", schema.KindOf(f).Name, err)
+		return nil, err
 	}
-	all := make([]T, len(entries))
+	all := make([]social.Filter, len(entries))
 	for i, e := range entries {
-		if all[i], err = schema.DecodeDocument[T](e.Row); err != nil {
+		if all[i], err = schema.DecodeDocument[social.Filter](e.Row); err != nil {
 			return nil, err
 		}
 	}
 	return all, nil
+}
+
+func scan(ctx context.Context, rows store.Rows, f store.Family) ([]store.Entry, error) {
+	entries, err := rows.Scan(ctx, schema.Of(f, social.Operators, "", false, 2*social.MaxFilters)) // both sides of a network split may add some
+	if err != nil {
+		return nil, fmt.Errorf("read the %s: %w", schema.KindOf(f).Name, err)
+	}
+	return entries, nil
 }

@@ -50,7 +50,9 @@ func (c *community) write(ms ...store.Mutation) {
 	}
 }
 
-func (c *community) set(patch social.SettingsPatch) { c.write(policy.PatchMutations(patch)...) }
+func (c *community) set(patch social.SettingsPatch) {
+	c.write(c.PatchMutations(c.t.Context(), patch)...)
+}
 
 func (c *community) filter(action, phrase string) {
 	f := social.Filter{ID: social.NewID(0, time.Now()), NewFilter: social.NewFilter{Phrase: phrase, Action: action}}

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"grapevine/crdt"
 	"grapevine/crdt/hlc"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -25,8 +26,39 @@ var errAccessUnknown = social.Errorf(social.Unavailable, "this node cannot tell 
 // seen, wherever that came from, so a replica that lags cannot reopen the community.
 type Access struct {
 	MembersOnly bool `json:"members_only"`
-	// Version is the time of the change, and 0 if the setting was never changed.
+	// Version is the time of the change or, if that is not later, one more than the version that it
+	// replaced. It is 0 if the setting was never changed.
 	Version hlc.Timestamp `json:"version"`
+}
+
+// replaces reports whether a is later than b. Of two changes with the same version, the one that closes
+// the community wins.
+func (a Access) replaces(b Access) bool {
+	return a.Version > b.Version || a.Version == b.Version && a.MembersOnly && !b.MembersOnly
+}
+
+// accessMutation changes the setting. It stores the lowest version that the change may have, since the
+// clock that timed the previous change may be ahead of the one that will time this one.
+func (s *Service) accessMutation(ctx context.Context, membersOnly bool) store.Mutation {
+	ctx, cancel := context.WithTimeout(ctx, maxAge)
+	defer cancel()
+	_ = s.ReadAccess(ctx) // without an owner, the known version has to do
+	last, _ := s.KnownAccess()
+	return store.Mutation{Key: schema.Setting(membersOnlySetting), Op: store.Put, Value: schema.Document(Access{membersOnly, last.Version + 1})}
+}
+
+// accessOf returns the latest of the changes in the setting's row.
+func accessOf(row crdt.Row) (latest Access, _ error) {
+	for _, birth := range row.Births {
+		a, err := schema.DecodeDocument[Access](crdt.Row{Births: []crdt.Birth{birth}})
+		if err != nil {
+			return latest, err
+		}
+		if a.Version = max(a.Version, birth.Time); a.replaces(latest) {
+			latest = a
+		}
+	}
+	return latest, nil
 }
 
 // AccessSharing keeps the members-only setting known while its row cannot be read.
@@ -117,8 +149,7 @@ func (s *Service) KnownAccess() (_ Access, known bool) {
 func (s *Service) LearnAccess(a Access) bool {
 	s.access.learning.Lock()
 	defer s.access.learning.Unlock()
-	// Of two changes at the same time, the one that closes the community wins.
-	if last, known := s.KnownAccess(); known && (a.Version < last.Version || a.Version == last.Version && (last.MembersOnly || !a.MembersOnly)) {
+	if last, known := s.KnownAccess(); known && !a.replaces(last) {
 		return false
 	}
 	s.access.known.Store(&a)
@@ -173,15 +204,14 @@ func (s *Service) refreshAccess(ctx context.Context) error {
 
 // ReadAccess reads the setting from its row, as ctx's session must see it, and announces a change.
 func (s *Service) ReadAccess(ctx context.Context) error {
-	var stored social.SettingsPatch
+	var a Access
 	row, err := s.Rows.Get(ctx, schema.Setting(membersOnlySetting))
 	if err == nil {
-		stored, err = schema.DecodeDocument[social.SettingsPatch](row)
+		a, err = accessOf(row)
 	}
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return fmt.Errorf("read the members-only setting: %w", err)
 	}
-	a := Access{MembersOnly: stored.MembersOnly != nil && *stored.MembersOnly, Version: row.Time()}
 	if s.LearnAccess(a) && a.Version != 0 && s.Sharing != nil {
 		s.Sharing.Announce(ctx, a)
 	}

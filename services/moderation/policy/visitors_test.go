@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/crdt/hlc"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -92,5 +93,23 @@ func TestALaggingOwnerDoesNotReopenTheCommunity(t *testing.T) {
 		c.wantVisitor(social.ErrMembersOnly)
 		c.set(social.SettingsPatch{MembersOnly: new(false)})
 		c.wantVisitor(nil)
+	})
+}
+
+func TestAChangeReplacesOneThatAFastClockTimed(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		other := c.nonOwner()
+		ahead := policy.Access{Version: hlc.At(time.Now().Add(time.Hour))}
+		c.LearnAccess(ahead)
+		other.LearnAccess(ahead)
+		for _, want := range []error{social.ErrMembersOnly, nil, social.ErrMembersOnly} {
+			c.set(social.SettingsPatch{MembersOnly: new(want != nil)})
+			time.Sleep(2 * time.Second)
+			c.wantVisitor(want)
+			other.wantVisitor(want)
+			if s, err := other.Settings(c.t.Context()); err != nil || s.MembersOnly != (want != nil) {
+				c.t.Errorf("the settings are %+v, %v", s, err)
+			}
+		}
 	})
 }
