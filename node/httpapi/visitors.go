@@ -16,6 +16,8 @@ import (
 // console's assets. Every other route is closed.
 var openRoutes = map[string]bool{
 	"GET " + communityPath:        true,
+	"GET " + termsPath:            true,
+	"GET " + privacyPolicyPath:    true,
 	"GET /v1/moderation/settings": true,
 
 	"POST /v1/users":                       true,

@@ -173,7 +173,7 @@ export function suggestions(most = 8) {
     if (items.length) return show(items.map((s) => s.user), dismissible);
     const [all, mine] = await Promise.all([get('/v1/users?limit=40'), get(`${base}/following?limit=100`)]);
     const known = new Set([viewer().id, ...mine.items.map((u) => u.id)]);
-    return show(all.items.filter((u) => !known.has(u.id) && !u.standing && !u.undiscoverable).slice(0, most));
+    return show(all.items.filter((u) => !known.has(u.id) && !u.standing && !u.undiscoverable && !u.unsearchable).slice(0, most));
   }
   if (viewer()) load().catch(() => box.remove());
   return box;
