@@ -15,12 +15,12 @@ import (
 // log. Tests in the package itself may also import its own layer; tests in package x_test may
 // import any layer.
 var layers = [][]string{
-	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit", "services/media/h264", "testnet/testenv"},
+	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit", "services/media/h264", "testnet/testenv", "testnet/acmetest"},
 	1: {"store", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/rowcache", "store/memo", "store/storetest", "store/archive", "store/replica/internal/wire", "node/apitypes"},
 	3: {"store/replica", "store/replica/internal/subscription", "store/replica/internal/membership", "store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks", "services/platform/schema", "services/platform/scatter", "services/platform/logtail"},
 	4: {"node/client", "node/ops/trace", "services/users", "services/moderation/policy", "services/emoji", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/filters", "services/announcements", "services/platform/files", "services/platform/delivery", "services/search/text", "services/platform/servicetest"},
-	5: {"services/fanout", "services/oauth", "services/media", "services/live", "services/changes", "services/bulk", "services/insights", "services/search", "services/search/segments", "services/webhooks", "services/push", "services/jobs", "services/jobs/builtin", "services/moderation", "node/outbound/mail", "services/previews", "services/objects", "node/config", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/loadgen", "node/ops/health", "node/export/sqlreplica", "node/export/dump"},
+	5: {"services/fanout", "services/oauth", "services/media", "services/live", "services/changes", "services/bulk", "services/insights", "services/search", "services/search/segments", "services/webhooks", "services/push", "services/jobs", "services/jobs/builtin", "services/moderation", "node/outbound/mail", "services/previews", "services/objects", "node/config", "node/certs", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/loadgen", "node/ops/health", "node/export/sqlreplica", "node/export/dump"},
 	6: {"services/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages"},
 	7: {"node"},
 	8: {"testnet/..."},
@@ -37,7 +37,7 @@ var families = [][]string{
 }
 
 // helpers are packages for tests. Only tests and other helpers may import them.
-var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv"}
+var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest"}
 
 // boundary restricts an import to a few packages.
 type boundary struct {
@@ -82,8 +82,12 @@ var boundaries = []boundary{
 		"the protocol of S3 stays behind services/objects; the library has state of its own, so simulated nodes cannot have it"},
 	{"github.com/gen2brain/...", []string{"cmd/grapevine"}, false,
 		"these decoders can be neither interrupted nor bounded, so they run in a process of their own"},
-	{"github.com/miekg/...", []string{"node/front/dns"}, false,
-		"one package knows DNS; the others know addresses of nodes"},
+	{"github.com/miekg/...", []string{"node/front/dns", "testnet/acmetest"}, false,
+		"one package knows DNS, and the test authority needs a server; the others know addresses of nodes"},
+	{"golang.org/x/crypto/acme", []string{"node/certs"}, false,
+		"one package talks to certificate authorities, so that their rate limits are respected in one place"},
+	{"github.com/letsencrypt/...", []string{"testnet/acmetest"}, false,
+		"Pebble is a certificate authority for tests, and must not be shipped"},
 	{"github.com/wneessen/...", []string{"node/outbound/mail"}, false,
 		"services write messages, and do not know how they travel"},
 	{"modernc.org/...", []string{"node/export/sqlreplica", "testnet/internal/peers"}, false,
@@ -96,7 +100,7 @@ var boundaries = []boundary{
 		"one package makes and checks tokens, so that their rules are in one place"},
 	{"golang.org/x/crypto/argon2", []string{"services/users"}, false,
 		"one package hashes passwords, so that the machine's load from it is bounded once"},
-	{"net/http", []string{"node/apitypes", "node/client", "node/ops/loadgen", "node/front/console", "node/ops/trace", "node/front/gateway", "node/httpapi", "node/outbound", "node/front/s3", "node/front/mastodon", "node/front/pages", "node", "testnet/...", "cmd/grapevine"}, false,
+	{"net/http", []string{"node/apitypes", "node/client", "node/ops/loadgen", "node/front/console", "node/ops/trace", "node/front/gateway", "node/httpapi", "node/outbound", "node/certs", "node/front/s3", "node/front/mastodon", "node/front/pages", "node", "testnet/...", "cmd/grapevine"}, false,
 		"services and store do not know that they are served over HTTP"},
 	{"log", []string{"p2p/swim"}, false,
 		"logs go to the *slog.Logger that was passed in; memberlist alone knows only the old one"},

@@ -29,6 +29,7 @@ require (
 	github.com/jedib0t/go-pretty/v6 v6.8.3 // tables in the terminal
 	github.com/klauspost/compress v1.20.1 // compression of backups and responses
 	github.com/kovidgoyal/imaging v1.9.0 // ICC colour profiles, and JPEG with unusual chroma subsampling
+	github.com/letsencrypt/pebble/v2 v2.10.3 // tests: an ACME certificate authority
 	github.com/libp2p/go-libp2p v0.51.0 // authenticated streams between peers
 	github.com/libp2p/go-libp2p-pubsub v0.19.0 // gossips write batches to owners
 	github.com/maypok86/otter/v2 v2.4.0 // bounded caches
@@ -58,7 +59,7 @@ require (
 	github.com/zeebo/xxh3 v1.1.0 // fast hashes for placement, digests and message IDs
 	go.uber.org/goleak v1.3.0 // tests: detects leaked goroutines
 	go.yaml.in/yaml/v3 v3.0.5 // the config file, with line numbers in errors
-	golang.org/x/crypto v0.58.0 // argon2id, and bcrypt for imported passwords
+	golang.org/x/crypto v0.58.0 // argon2id, bcrypt for imported passwords, and the ACME client
 	golang.org/x/image v0.47.0 // WebP and thumbnails
 	golang.org/x/net v0.61.0 // HTML parsing and charsets for link previews, IDNA, header validation, connection limits
 	golang.org/x/sync v0.24.0 // bounded groups and weighted semaphores
@@ -236,7 +237,9 @@ require (
 	github.com/blevesearch/scorch_segment_api/v2 v2.4.11 // indirect
 	github.com/boombuler/barcode v1.0.1-0.20190219062509-6c824513bacc // indirect
 	github.com/ebitengine/purego v0.8.3 // indirect
+	github.com/go-jose/go-jose/v4 v4.1.8 // indirect
 	github.com/kovidgoyal/go-parallel v1.1.1 // indirect
+	github.com/letsencrypt/challtestsrv v1.4.2 // indirect
 	github.com/parquet-go/bitpack v1.0.0 // indirect
 	github.com/parquet-go/jsonlite v1.0.0 // indirect
 	github.com/tdewolff/parse/v2 v2.25.0 // indirect

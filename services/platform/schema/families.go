@@ -178,6 +178,9 @@ const (
 
 	// Backups.
 	FamilyRestored store.Family = 120
+
+	// HTTPS.
+	FamilyCertificate store.Family = 125
 )
 
 // kinds declares every kind of row. All code that treats families differently reads this table, so
@@ -370,6 +373,9 @@ var kinds = [256]Kind{
 
 	// When a backup was restored into a slot.
 	FamilyRestored: {"restore mark", "slot", from(FamilyUser), never, nobody, notExported, plain, 3},
+
+	// The certificate of --acme and the orders for it, encrypted.
+	FamilyCertificate: {"TLS certificates", "community/part/scope/number", source, never, nobody, notExported, plain, 5},
 
 	// Readers of the change feed.
 	FamilyChangePosition: {"consumer group positions", "group/partition", source, never, nobody, notExported, plain, 3},
