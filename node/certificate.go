@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"grapevine/node/apitypes"
 	"grapevine/services/platform/text"
 )
 
@@ -29,7 +30,8 @@ type certificate struct {
 	certFile, keyFile string
 	log               *slog.Logger
 	current           atomic.Pointer[tls.Certificate]
-	seen              [2][]byte // hashes of the files as last read; only load uses them
+	refused           atomic.Pointer[string] // why the files are not loaded; nil if they are
+	seen              [2][]byte              // hashes of the files as last read; only load uses them
 	failures          prometheus.Counter
 }
 
@@ -46,11 +48,26 @@ func openCertificate(certFile, keyFile string, log *slog.Logger, metrics prometh
 	if _, err := c.load(); err != nil {
 		return nil, fmt.Errorf("--tls-cert and --tls-key: %w", err)
 	}
-	factory.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "grapevine_tls_certificate_expiry_timestamp_seconds",
-		Help: "When the current certificate expires, in Unix seconds.",
-	}, func() float64 { return float64(c.current.Load().Leaf.NotAfter.Unix()) })
 	return c, nil
+}
+
+// exportExpiry registers the metric for the expiry of a certificate, whatever its source.
+func exportExpiry(status func() apitypes.Certificate, metrics prometheus.Registerer) {
+	promauto.With(metrics).NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "grapevine_tls_certificate_expiry_timestamp_seconds",
+		Help: "When the current certificate expires, in Unix seconds; 0 if there is none.",
+	}, func() float64 { return float64(max(status().NotAfter.Unix(), 0)) })
+}
+
+// status describes the certificate that is served, and why newer files are not.
+func (c *certificate) status() apitypes.Certificate {
+	leaf := c.current.Load().Leaf
+	out := apitypes.Certificate{Source: apitypes.CertificateFile, NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter}
+	if why := c.refused.Load(); why != nil {
+		out.Failing, out.Error = true, *why
+		out.Do = "put a matching certificate and key into the files of --tls-cert and --tls-key, readable by the node; it does not start with these"
+	}
+	return out
 }
 
 // config returns a TLS configuration that serves the newest valid certificate.
@@ -77,9 +94,11 @@ func (c *certificate) watch(ctx context.Context) {
 		}
 		switch changed, err := c.load(); {
 		case err != nil:
+			c.refused.Store(new(err.Error()))
 			c.failures.Inc()
 			c.log.Error("could not load the new certificate; still serving the old one", "error", err, "until", c.current.Load().Leaf.NotAfter)
 		case changed:
+			c.refused.Store(nil)
 			c.log.Info("loaded a new certificate", "subject", c.current.Load().Leaf.Subject.String(), "until", c.current.Load().Leaf.NotAfter)
 		}
 	}

@@ -17,23 +17,28 @@ const (
 	acceptRetryDelay = 50 * time.Millisecond
 )
 
+// connectionLimit is the state that the limiting listeners of a server share.
+type connectionLimit struct {
+	log       *slog.Logger
+	canAccept func() bool  // see Deps.CanAccept
+	crowded   *atomic.Bool // replies should close their connections
+
+	mu     sync.Mutex
+	idle   map[net.Conn]time.Time // since when each connection has been idle
+	warned time.Time
+}
+
 // limitingListener accepts no connections while file descriptors are scarce. To free some, it
 // closes idle connections, and then has busy ones closed after their next reply. New clients wait
 // in the meantime.
 type limitingListener struct {
 	net.Listener
-	log       *slog.Logger
-	canAccept func() bool  // see Deps.CanAccept
-	crowded   *atomic.Bool // replies should close their connections
-	closed    atomic.Bool
-	warned    time.Time
-
-	mu   sync.Mutex
-	idle map[net.Conn]time.Time // when a message to each peer last failed
+	*connectionLimit
+	closed atomic.Bool
 }
 
 // track is the server's ConnState callback.
-func (l *limitingListener) track(c net.Conn, state http.ConnState) {
+func (l *connectionLimit) track(c net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if state == http.StateIdle {
@@ -46,10 +51,7 @@ func (l *limitingListener) track(c net.Conn, state http.ConnState) {
 // Accept implements net.Listener.
 func (l *limitingListener) Accept() (net.Conn, error) {
 	for l.canAccept != nil && !l.closed.Load() && !l.canAccept() {
-		if time.Since(l.warned) > time.Minute {
-			l.warned = time.Now()
-			l.log.Warn("running out of file descriptors; closing connections", "do", "raise the open file limit (ulimit -Hn)")
-		}
+		l.warn()
 		if l.closeIdle(); !l.canAccept() {
 			l.crowded.Store(true)
 			time.Sleep(acceptRetryDelay)
@@ -65,7 +67,17 @@ func (l *limitingListener) Close() error {
 	return l.Listener.Close()
 }
 
-func (l *limitingListener) closeIdle() {
+// warn logs the shortage, at most once a minute.
+func (l *connectionLimit) warn() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Since(l.warned) > time.Minute {
+		l.warned = time.Now()
+		l.log.Warn("running out of file descriptors; closing connections", "do", "raise the open file limit (ulimit -Hn)")
+	}
+}
+
+func (l *connectionLimit) closeIdle() {
 	var silent []net.Conn
 	l.mu.Lock()
 	before := time.Now().Add(-minIdleTime)

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/crdt/causal"
+	"grapevine/node/apitypes"
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/services/platform/delivery"
@@ -62,6 +63,8 @@ type Deps struct {
 	Founders func() []string
 	// Admin is the URL at which the node serves operators; "" means the API's URL.
 	Admin string
+	// Certificate returns the state of the node's TLS certificate. It is nil without HTTPS.
+	Certificate func() apitypes.Certificate
 	// Reachable reports whether there is a connection to a peer; nil means Members.Alive.
 	Reachable func(p2p.NodeID) bool
 	// Block cuts the node off from all peers for which blocked returns true. Nil means

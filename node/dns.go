@@ -16,6 +16,11 @@ import (
 func (n *Node) healthy() []dns.Node {
 	var out []dns.Node
 	for _, m := range n.operator.Serving(context.Background()) { // it has its own timeouts
+		if n.cfg.ACME { // clients cannot use --http, which is usually on loopback
+			host, _, _ := net.SplitHostPort(m.P2P)
+			_, port := n.cfg.PublicHost()
+			m.HTTP = "https://" + net.JoinHostPort(host, port)
+		}
 		if node, ok := endpoint(m); ok {
 			out = append(out, node)
 		}

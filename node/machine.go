@@ -3,6 +3,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -10,6 +11,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -17,6 +19,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/certs"
 	"grapevine/node/config"
 	"grapevine/node/front/dns"
 	"grapevine/p2p"
@@ -50,6 +53,10 @@ type Machine struct {
 	rejoins  bool // it has been a member of a cluster
 	ready    config.Ready
 	scheme   string // of the API's URL: http:// or https://
+
+	certificate     func() apitypes.Certificate // nil without HTTPS
+	certs           *certs.Manager              // nil without --acme
+	https, redirect net.Listener                // the public listeners of --acme
 }
 
 // New opens the data directory, binds all addresses, and starts a node. The node joins
@@ -113,8 +120,11 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 			return fmt.Errorf("--backup-to: %w", err)
 		}
 	}
-	if err := m.listen(cfg, metrics); err != nil {
+	if err := m.listen(cfg, deps.Secret, metrics); err != nil {
 		return err
+	}
+	if deps.Certificate = m.certificate; m.certificate != nil {
+		exportExpiry(m.certificate, metrics)
 	}
 	if err := m.openNetwork(ctx, cfg, deps.Secret, log, metrics); err != nil {
 		return err
@@ -134,6 +144,9 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 		m.operator.EstimateLoad(ctx, badgerdb.DefaultMinFreeBytes)
 	}))
 	m.parts.add("the load history", until(m.Record))
+	if err := m.keepCertificate(cfg); err != nil {
+		return err
+	}
 	if err := m.serveS3(cfg); err != nil {
 		return err
 	}
@@ -167,7 +180,7 @@ type listener struct {
 }
 
 // listen binds the addresses of the API, with TLS if a certificate is configured.
-func (m *Machine) listen(cfg config.Config, metrics prometheus.Registerer) error {
+func (m *Machine) listen(cfg config.Config, secret config.Secret, metrics prometheus.Registerer) error {
 	m.scheme = "http://"
 	var encrypted *tls.Config
 	if cfg.TLSCert != "" {
@@ -176,7 +189,7 @@ func (m *Machine) listen(cfg config.Config, metrics prometheus.Registerer) error
 			return err
 		}
 		m.parts.add("the certificate", until(pair.watch))
-		m.scheme, encrypted = "https://", pair.config()
+		m.scheme, encrypted, m.certificate = "https://", pair.config(), pair.status
 	}
 	var err error
 	if m.listener, err = m.bind("--http", cfg.HTTP, encrypted); err != nil {
@@ -184,6 +197,11 @@ func (m *Machine) listen(cfg config.Config, metrics prometheus.Registerer) error
 	}
 	if cfg.Admin != "" {
 		if m.admin, err = m.bind("--admin", cfg.Admin, encrypted); err != nil {
+			return err
+		}
+	}
+	if cfg.ACME {
+		if encrypted, err = m.listenPublic(cfg, secret, metrics); err != nil {
 			return err
 		}
 	}
@@ -335,12 +353,28 @@ func (m *Machine) Run(ctx context.Context) error {
 		case <-watch.Done():
 		}
 	})
-	err := m.serve(ctx, m.listener, m.admin, m.ready)
+	err := m.serve(ctx, m.apiListeners(), m.ready)
 	_ = watched() // never fails
 	if m.Left() {
 		err = errors.Join(err, markLeft(m.cfg.Data))
 	}
 	return errors.Join(m.swim.DisplacedBy(), m.engine.Err(), err, m.Close())
+}
+
+// apiListeners returns the listeners of the API. Operators are served only at --admin or, without
+// that, at --http.
+func (m *Machine) apiListeners() []apiListener {
+	all := []apiListener{{Listener: m.listener, handler: m.handler, operatorsAt: m.deps.Admin}}
+	if m.admin != nil {
+		all = append(all, apiListener{Listener: m.admin, handler: m.handler, unlimited: true})
+	}
+	if m.certs != nil {
+		operatorsAt := cmp.Or(m.deps.Admin, m.localURL(m.listener, m.ready.HTTP))
+		all = append(all,
+			apiListener{Listener: m.https, handler: http.HandlerFunc(m.answerHTTPS), operatorsAt: operatorsAt},
+			apiListener{Listener: m.redirect, handler: http.HandlerFunc(m.answerPlain), operatorsAt: operatorsAt})
+	}
+	return all
 }
 
 // Close stops the node and releases its resources.

@@ -48,7 +48,7 @@ func exposition(t *testing.T) string {
 		scraped = metricsOf(t, trusted, ready.URL)
 		return strings.Contains(scraped, "\ngrapevine_head_room_ratio{")
 	})
-	return scraped
+	return scraped + acmeExposition(t)
 }
 
 func TestServedMetrics(t *testing.T) {

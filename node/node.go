@@ -325,7 +325,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, postService *posts.Se
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed,
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"),
-		History:   n.deps.History,
+		History: n.deps.History, Certificate: n.deps.Certificate,
 		Problems:  n.withRefusedNodes(n.problems(n.startBackups(metrics))),
 		DigestKey: n.deps.Secret.Key("digests of what is explained"),
 		Now:       n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
@@ -438,28 +438,36 @@ func (n *Node) Left() bool {
 	}
 }
 
-// serve serves the API until ctx ends or the node has left the ring. If admin is not nil, only that
-// listener serves operators. On shutdown the node first drains (see linger), and then waits for
-// requests in flight.
-func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.Ready) error {
+// apiListener is a listener of the node's HTTP server.
+type apiListener struct {
+	net.Listener
+	handler http.Handler
+	// operatorsAt is the URL of the listener that serves operators; "" means this one.
+	operatorsAt string
+	// unlimited means that it may use the file descriptors that are reserved from clients.
+	unlimited bool
+}
+
+// handlerKey is the context key for the handler of a request's apiListener.
+type handlerKey struct{}
+
+// serve serves the API until ctx ends or the node has left the ring. On shutdown the node first
+// drains (see linger), and then waits for requests in flight.
+func (n *Node) serve(ctx context.Context, listeners []apiListener, ready config.Ready) error {
 	server := gateway.Server(http.HandlerFunc(n.answer), n.log)
-	limited := &limitingListener{Listener: api, log: n.log, canAccept: n.deps.CanAccept, crowded: &n.crowded, idle: map[net.Conn]time.Time{}}
-	server.ConnState = limited.track
-	listeners := []net.Listener{api}
-	if admin != nil {
-		listeners = append(listeners, admin)
-		server.BaseContext = func(l net.Listener) context.Context {
-			if l.Addr() == admin.Addr() {
-				return context.Background()
-			}
-			return httpapi.PublicListener(context.Background(), n.deps.Admin)
-		}
+	limit := &connectionLimit{log: n.log, canAccept: n.deps.CanAccept, crowded: &n.crowded, idle: map[net.Conn]time.Time{}}
+	server.ConnState = limit.track
+	server.BaseContext = func(l net.Listener) context.Context {
+		api := l.(*apiListener)
+		return httpapi.PublicListener(context.WithValue(context.Background(), handlerKey{}, api.handler), api.operatorsAt)
 	}
 	failed := make(chan error, len(listeners))
 	var serving sync.WaitGroup
-	serving.Go(func() { failed <- server.Serve(limited) })
-	if admin != nil {
-		serving.Go(func() { failed <- server.Serve(admin) })
+	for _, l := range listeners {
+		if !l.unlimited {
+			l.Listener = &limitingListener{Listener: l.Listener, connectionLimit: limit}
+		}
+		serving.Go(func() { failed <- server.Serve(&l) })
 	}
 	defer serving.Wait()
 	announced := until(func(ctx context.Context) { n.announceReady(ctx, ready) })
@@ -475,7 +483,7 @@ func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.
 	n.stopping.Store(true)
 	_ = announced() // never fails
 	if err != nil {
-		_ = server.Close() // the other listener
+		_ = server.Close() // the other listeners
 		return fmt.Errorf("serving HTTP: %w", err)
 	}
 	n.live.Drain()
@@ -497,7 +505,7 @@ var errFatal = errors.New("fatal error; stopping the node")
 //
 // An http.Server drops requests that arrive while it shuts down, and proxies do not retry a POST.
 // So linger first closes the listeners, and serves the connections already accepted.
-func (n *Node) linger(ctx context.Context, listeners []net.Listener, failed <-chan error) error {
+func (n *Node) linger(ctx context.Context, listeners []apiListener, failed <-chan error) error {
 	alone := !slices.ContainsFunc(n.deps.Members.Members(), func(m p2p.Member) bool { return m.Alive && m.ID != n.ID() })
 	if n.cfg.DrainSeconds == 0 || alone || errors.Is(context.Cause(ctx), errFatal) {
 		return nil
@@ -515,7 +523,7 @@ func (n *Node) linger(ctx context.Context, listeners []net.Listener, failed <-ch
 		return err
 	}
 	for _, l := range listeners {
-		if l, ok := l.(interface{ quiesce() }); ok {
+		if l, ok := l.Listener.(interface{ quiesce() }); ok {
 			l.quiesce()
 		}
 		_ = l.Close() // the server reports this on failed, which is no longer read
@@ -530,5 +538,5 @@ func (n *Node) answer(w http.ResponseWriter, r *http.Request) {
 	if n.draining.Load() || n.crowded.Load() {
 		w.Header().Set("Connection", "close")
 	}
-	n.handler.ServeHTTP(w, r)
+	r.Context().Value(handlerKey{}).(http.Handler).ServeHTTP(w, r)
 }

@@ -23,9 +23,9 @@ type doctorVerb struct {
 // Help implements kong.HelpProvider.
 func (doctorVerb) Help() string {
 	return `Checks what status checks, and also: clock differences, one-way links, slow or nearly full disks,
-mixed versions, inconsistent zones, addresses and settings, and growing backlogs. With a
---public-url, it also checks for email, backups, a sign-up limit and open metrics. Each finding says
-what to do. Exit code 0 means that nothing was found.
+missing or expiring certificates, mixed versions, inconsistent zones, addresses and settings, and
+growing backlogs. With a
+--public-url, it also checks for email, backups, a sign-up limit and open metrics. Each finding says what to do. Exit code 0 means that nothing was found.
 
   grapevine doctor --secret-file secret
   grapevine doctor --secret-file secret --bundle help.tar.gz
@@ -130,6 +130,7 @@ func checks() []check {
 	return []check{
 		{"disks: space", examination.fullDisks, false},
 		{"disks: speed", examination.slowDisks, false},
+		{"certificates", examination.certificates, false},
 		{"clocks", examination.clocks, true},
 		{"links", examination.missing, true},
 		{"versions", examination.versions, false},
@@ -445,6 +446,7 @@ type sharedSetting struct{ setting, consequence string }
 func sharedSettings() []sharedSetting {
 	return []sharedSetting{
 		{"admin", "the others expose cluster operations on their public API"},
+		{"acme", "the others serve no HTTPS, and fail the certificate authority's challenges"},
 		{"tls-cert", "passwords and tokens go to the others in clear text"},
 		{"s3", "S3 clients cannot use the others"},
 		{"trusted-proxies", "the others rate-limit all clients behind a proxy as one"},

@@ -240,7 +240,7 @@ func TestDiskCheckUsesOnlySyncsBetweenSamples(t *testing.T) {
 func TestDoctorExplainsEverySharedSetting(t *testing.T) {
 	t.Parallel()
 	all := config.Config{
-		Admin: "x", S3: "x", TLSCert: "x", TrustedProxies: []string{"x"}, SignUpsPerMinute: 1, WebhookAllowPrivate: true, LinkPreviews: true,
+		Admin: "x", S3: "x", ACME: true, TLSCert: "x", TrustedProxies: []string{"x"}, SignUpsPerMinute: 1, WebhookAllowPrivate: true, LinkPreviews: true,
 		DrainSeconds: 1, OTLPEndpoint: "x", UnsafeFaults: true,
 	}.Common()
 	var known []string

@@ -5,12 +5,22 @@ import (
 	"syscall"
 )
 
-// remedies holds advice for the system errors that stop a node. None of them means that data is
-// damaged.
-var remedies = []struct {
+// remedy is the advice for a system error.
+type remedy struct {
 	cause syscall.Errno
 	do    string
-}{
+}
+
+// portRemedies holds advice for an address that cannot be bound. The error names its flag.
+var portRemedies = []remedy{
+	{syscall.EADDRINUSE, "another program uses that port: stop it (ss -lnp shows which), or give that flag another port"},
+	{syscall.EADDRNOTAVAIL, "this machine does not have that address: give that flag one that it has, or only :PORT"},
+	{syscall.EACCES, "ports below 1024 need a privilege: use the systemd unit, or run `setcap cap_net_bind_service=+ep` on the program, or give that flag a higher port"},
+}
+
+// remedies holds advice for the system errors that stop a node. None of them means that data is
+// damaged.
+var remedies = []remedy{
 	{syscall.ENFILE, "the system is out of file descriptors: raise its limit (sysctl fs.file-max)"}, // contains the text of EMFILE
 	{syscall.EMFILE, "the process is out of file descriptors: raise the limit of open files (ulimit -n, or LimitNOFILE in systemd)"},
 	{syscall.EFBIG, "the file size limit is too low: raise it (ulimit -f unlimited, or LimitFSIZE in systemd)"},
@@ -26,8 +36,12 @@ var remedies = []struct {
 // remedyFor returns advice for an error that stopped a node, or otherwise if it is not a system
 // error. It compares messages because Badger's errors do not wrap their causes.
 func remedyFor(err error, otherwise string) string {
-	for _, r := range remedies {
-		if text := err.Error(); strings.Contains(text, r.cause.Error()) && !strings.Contains(text, "bind: ") {
+	known := remedies
+	if strings.Contains(err.Error(), "bind: ") {
+		known = portRemedies
+	}
+	for _, r := range known {
+		if strings.Contains(err.Error(), r.cause.Error()) {
 			return r.do + ", and start the node again"
 		}
 	}

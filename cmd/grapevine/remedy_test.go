@@ -17,7 +17,8 @@ func TestSystemErrorGetsItsOwnAdvice(t *testing.T) {
 		"open secret: " + syscall.EACCES.Error():       "owner or mode",
 		"write format: " + syscall.ENOSPC.Error():      "disk is full",
 		"read 000001.sst: " + syscall.EIO.Error():      "keep the data directory",
-		"listen :80: bind: " + syscall.EACCES.Error():  "otherwise",
+		"listen :80: bind: " + syscall.EACCES.Error():  "cap_net_bind_service",
+		"bind: " + syscall.EADDRINUSE.Error():          "another program",
 		"the data directory is damaged":                "otherwise",
 	} {
 		if got := remedyFor(fmt.Errorf("starting: %s", text), "otherwise"); !strings.Contains(got, want) {

@@ -35,6 +35,8 @@ type NodeReport struct {
 	Settings *NodeSettings `json:"settings,omitempty"`
 	Sees     []Contact     `json:"sees,omitempty" doc:"How it sees the other members of the ring."`
 	Rows     int           `json:"rows,omitempty" doc:"Rows of the partitions that it owns."`
+
+	Certificate *Certificate `json:"certificate,omitempty" doc:"Absent if the node does not serve HTTPS."`
 }
 
 // Contact is how one node sees another member of the ring.
@@ -46,7 +48,7 @@ type Contact struct {
 
 // NodeSettings are the settings that all nodes should have in common.
 type NodeSettings struct {
-	Common []string `json:"common" nullable:"false" doc:"Names of the settings in use that should be the same on all nodes: admin, tls-cert, trusted-proxies, signups-per-minute, webhook-allow-private, link-previews, drain-seconds, otlp-endpoint, unsafe-faults."`
+	Common []string `json:"common" nullable:"false" doc:"Names of the settings in use that should be the same on all nodes: admin, acme, tls-cert, trusted-proxies, signups-per-minute, webhook-allow-private, link-previews, drain-seconds, otlp-endpoint, unsafe-faults."`
 	Admin  string   `json:"admin,omitempty" doc:"URL of its --admin, if it has one."`
 
 	PublicURL string `json:"public_url,omitempty" doc:"Its --public-url, if it has one."`

@@ -105,6 +105,7 @@ type (
 	Lack          = apitypes.Lack
 	NodeReport    = apitypes.NodeReport
 	Contact       = apitypes.Contact
+	Certificate   = apitypes.Certificate
 	NodeSettings  = apitypes.NodeSettings
 	HeldPartition = apitypes.HeldPartition
 	ClusterHealth = apitypes.ClusterHealth

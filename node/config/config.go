@@ -24,7 +24,7 @@ type Config struct {
 	P2P    string `name:"p2p" default:"0.0.0.0:7401" placeholder:"HOST:PORT" help:"Address for data between nodes, encrypted."`
 	Gossip string `name:"gossip" default:"0.0.0.0:7402" placeholder:"HOST:PORT" help:"Address for failure detection between nodes, TCP and UDP, encrypted."`
 
-	S3 string `name:"s3" placeholder:"HOST:PORT" help:"Address of the S3-compatible object store. Clients use it as their endpoint, with path-style addressing and an account's access key. It uses the certificate from --tls-cert. Off by default."`
+	S3 string `name:"s3" placeholder:"HOST:PORT" help:"Address of the S3-compatible object store. Clients use it as their endpoint, with path-style addressing and an account's access key. It uses the certificate from --acme or --tls-cert. Off by default."`
 
 	Advertise  string   `name:"advertise" placeholder:"HOST" help:"Host name or address at which other nodes reach this one. Defaults to the listen address or, if that is 0.0.0.0, the machine's first private IPv4 address, or else its first public one."`
 	Join       []string `name:"join" placeholder:"HOST:PORT,…" help:"Gossip addresses of existing nodes to join. Nodes that start together with the same list form a new cluster. Without it, a new node starts a new cluster."`
@@ -64,6 +64,12 @@ type Config struct {
 	BackupKeep         int           `name:"backup-keep" default:"7" placeholder:"N" help:"Number of backups to keep; 0 keeps all. Older ones are deleted after each new one. Other files are left alone."`
 	BackupWithoutFiles bool          `name:"backup-without-files" help:"Exclude the contents of media and other files from scheduled backups."`
 
+	ACME          bool   `name:"acme" help:"Serve HTTPS at --public-url, on ports 443 and 80, with a certificate that the cluster gets and renews by itself. Set it on all nodes. Using it accepts the terms of service of the certificate authority."`
+	ACMEDirectory string `name:"acme-directory" default:"https://acme-v02.api.letsencrypt.org/directory" placeholder:"URL" help:"ACME directory of the certificate authority for --acme; the default is Let's Encrypt. For a private authority, name its root certificate in the environment variable SSL_CERT_FILE."`
+	ACMEEmail     string `name:"acme-email" placeholder:"USER@HOST" help:"Email address at which the certificate authority may contact you. Optional."`
+	PublicHTTPS   string `name:"public-https" placeholder:"HOST:PORT" help:"Address at which --acme serves HTTPS, without metrics and cluster operations. Defaults to all interfaces and the port of --public-url, usually 443."`
+	PublicHTTP    string `name:"public-http" default:":80" placeholder:"HOST:PORT" help:"Address at which --acme answers the authority's challenges, /healthz and /readyz, and redirects everything else to --public-url."`
+
 	TLSCert        string   `name:"tls-cert" placeholder:"FILE" help:"PEM file with the certificate of the API and its chain. The API is then served over HTTPS only. A renewed file is loaded without a restart."`
 	TLSKey         string   `name:"tls-key" placeholder:"FILE" help:"PEM file with the private key for --tls-cert."`
 	TrustedProxies []string `name:"trusted-proxies" placeholder:"CIDR,…" help:"Networks of proxies whose Forwarded and X-Forwarded-For headers are trusted for the client's address. By default none are."`
@@ -100,6 +106,9 @@ type Ready struct {
 	ID     string `json:"id"`
 	DNS    string `json:"dns,omitempty"`
 	S3     string `json:"s3,omitempty"`
+
+	PublicHTTPS string `json:"public_https,omitempty"`
+	PublicHTTP  string `json:"public_http,omitempty"`
 }
 
 // Limits of the settings.
@@ -127,6 +136,7 @@ func Default(data string) Config {
 		Data: data, HTTP: "127.0.0.1:0", P2P: "127.0.0.1:0", Gossip: "127.0.0.1:0",
 		Weight: 100, Copies: 3, PartitionBits: 8, MaxInFlight: 2048, MaxStreams: 16384, FileCache: 1024, MaxUploadMB: 100, MaxMegapixels: 50,
 		BackupEvery: 24 * time.Hour, BackupKeep: 7, DNSName: "grapevine.", LogLevel: "info", LogFormat: "text",
+		ACMEDirectory: letsEncrypt, PublicHTTP: ":80",
 	}
 }
 

@@ -23,6 +23,7 @@ func (c Config) Verify() error {
 	v.ring()
 	v.service()
 	v.mail()
+	v.acme()
 	return errors.Join(v.all...)
 }
 

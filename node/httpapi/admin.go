@@ -11,7 +11,7 @@ import (
 type adminKey struct{}
 
 // PublicListener returns the base context of a listener that serves no operator routes. Another
-// listener serves those, at the URL admin.
+// listener serves those, at the URL admin. If admin is "", this listener serves them after all.
 func PublicListener(ctx context.Context, admin string) context.Context {
 	return context.WithValue(ctx, adminKey{}, admin)
 }
@@ -33,7 +33,7 @@ func (x *exchange) checkListener() error {
 		return nil
 	}
 	if !x.IsOperator() {
-		return gateway.NewError(adminOnly, "", "this endpoint is served only at the node's --admin address")
+		return gateway.NewError(adminOnly, "", "this endpoint is served only at the node's --admin address or, if it has none, at its --http address")
 	}
 	e := gateway.NewError(adminOnly, "", "this endpoint is served only at "+admin)
 	e.Header.Set(apitypes.HeaderAdmin, admin)

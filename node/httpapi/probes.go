@@ -49,7 +49,7 @@ func (a *api) ready(ctx context.Context, in *struct {
 }) (*readinessReply, error) {
 	r := a.Cluster.Readiness(ctx)
 	if adminOf(ctx) != "" && len(r.WhyNot) > 0 && r.Ready {
-		r.WhyNot = []string{"the reason is shown at the node's --admin address"} // it names other nodes
+		r.WhyNot = []string{"the reason is shown at the node's --admin address or, if it has none, at its --http address"} // it names other nodes
 	}
 	switch {
 	case !r.Ready:

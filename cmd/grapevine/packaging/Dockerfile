@@ -5,6 +5,9 @@
 # Data is in /data. The API listens on all addresses of the container, in clear text
 # unless --tls-cert is given: publish it on loopback or behind a TLS proxy then. With
 # --tls-cert the health check needs the variables of --node (https://NAME:7400) and --ca.
+#
+# With --acme, publish ports 80 and 443 instead (-p 80:80 -p 443:443). Docker lets any user bind
+# them in a container; elsewhere, set the sysctl net.ipv4.ip_unprivileged_port_start=0 for it.
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
@@ -23,7 +26,7 @@ COPY --from=build /usr/share/doc/ca-certificates/copyright /usr/share/doc/ca-cer
 USER 65532:65532
 ENV GRAPEVINE_DATA=/data GRAPEVINE_HTTP=0.0.0.0:7400
 VOLUME /data
-EXPOSE 7400/tcp 7401/tcp 7402/tcp 7402/udp
+EXPOSE 80/tcp 443/tcp 7400/tcp 7401/tcp 7402/tcp 7402/udp
 HEALTHCHECK --interval=10s --timeout=3s --start-period=30s CMD ["/grapevine", "peers"]
 ENTRYPOINT ["/grapevine"]
 CMD ["node"]

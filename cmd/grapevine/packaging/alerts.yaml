@@ -163,11 +163,21 @@ groups:
           summary: "{{ $labels.instance }} is dropping gossip messages ({{ $labels.where }}); they are resent later"
           do: "`grapevine top` shows its CPU use, and `grapevine rtt --secret-file FILE` its links."
       - alert: GrapevineCertificateEnds
-        expr: grapevine_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+        # Certificates of --acme may last less than a week, and have the next rule.
+        expr: |
+          grapevine_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+            unless grapevine_acme_renewal_timestamp_seconds
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           do: "`grapevine config print` shows the file names. Replace the files; the node reloads them without a restart."
+      - alert: GrapevineCertificateOverdue
+        expr: grapevine_acme_renewal_timestamp_seconds < time()
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no certificate, or its renewal is overdue"
+          do: "`grapevine doctor --secret-file FILE` shows the expiry, the authority's last error and the fix."
       - alert: GrapevineCertificateRefused
         expr: increase(grapevine_tls_reload_failures_total[1h]) > 0
         labels: {severity: warning}

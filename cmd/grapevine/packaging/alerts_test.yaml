@@ -526,6 +526,23 @@ tests:
             exp_annotations:
               summary: "The certificate of a:7400 expires in 6d 0h 0m 0s"
               do: "`grapevine config print` shows the file names. Replace the files; the node reloads them without a restart."
+  - name: an automatic certificate is reported an hour after it is due, however short its life
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_tls_certificate_expiry_timestamp_seconds{instance="late:7400"}', values: '173400x90'}
+      - {series: 'grapevine_acme_renewal_timestamp_seconds{instance="late:7400"}', values: '600x90'}
+      - {series: 'grapevine_tls_certificate_expiry_timestamp_seconds{instance="well:7400"}', values: '518400x90'}
+      - {series: 'grapevine_acme_renewal_timestamp_seconds{instance="well:7400"}', values: '0x5 345600x85'}
+    alert_rule_test:
+      - {eval_time: 65m, alertname: GrapevineCertificateEnds}
+      - {eval_time: 65m, alertname: GrapevineCertificateOverdue}
+      - alertname: GrapevineCertificateOverdue
+        eval_time: 75m
+        exp_alerts:
+          - exp_labels: {severity: "warning", instance: "late:7400"}
+            exp_annotations:
+              summary: "late:7400 has no certificate, or its renewal is overdue"
+              do: "`grapevine doctor --secret-file FILE` shows the expiry, the authority's last error and the fix."
   - name: a certificate that cannot be taken up is told
     interval: 30s
     input_series:

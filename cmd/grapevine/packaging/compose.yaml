@@ -5,7 +5,8 @@
 #   curl localhost:7400/readyz localhost:7410/readyz localhost:7420/readyz
 #
 # In production, each node has a machine, a disk and a secret file of its own that only its
-# user can read.
+# user can read. For HTTPS, add --public-url https://HOST --acme to its command, and publish
+# "80:80" and "443:443".
 x-node: &node
   image: grapevine
   build:

@@ -23,8 +23,8 @@
 #gossip: "0.0.0.0:7402"
 
 # Address of the S3-compatible object store. Clients use it as their endpoint, with path-style
-# addressing and an account's access key. It uses the certificate from --tls-cert. Off by
-# default.
+# addressing and an account's access key. It uses the certificate from --acme or --tls-cert.
+# Off by default.
 #s3: "HOST:PORT"
 
 # Host name or address at which other nodes reach this one. Defaults to the listen address or,
@@ -135,6 +135,26 @@
 
 # Exclude the contents of media and other files from scheduled backups.
 #backup-without-files: false
+
+# Serve HTTPS at --public-url, on ports 443 and 80, with a certificate that the cluster gets
+# and renews by itself. Set it on all nodes. Using it accepts the terms of service of the
+# certificate authority.
+#acme: false
+
+# ACME directory of the certificate authority for --acme; the default is Let's Encrypt. For a
+# private authority, name its root certificate in the environment variable SSL_CERT_FILE.
+#acme-directory: "https://acme-v02.api.letsencrypt.org/directory"
+
+# Email address at which the certificate authority may contact you. Optional.
+#acme-email: "USER@HOST"
+
+# Address at which --acme serves HTTPS, without metrics and cluster operations. Defaults to
+# all interfaces and the port of --public-url, usually 443.
+#public-https: "HOST:PORT"
+
+# Address at which --acme answers the authority's challenges, /healthz and /readyz, and
+# redirects everything else to --public-url.
+#public-http: ":80"
 
 # PEM file with the certificate of the API and its chain. The API is then served over HTTPS
 # only. A renewed file is loaded without a restart.

@@ -25,7 +25,7 @@ import (
 	"grapevine/store/ring"
 )
 
-// Config gives a Service access to its node. All fields but History are required.
+// Config gives a Service access to its node. All fields but History and Certificate are required.
 type Config struct {
 	Store     replicas
 	Engine    interface{ Stats() store.EngineStats }
@@ -65,6 +65,8 @@ type Config struct {
 	History string
 	// Problems returns additional problems of the node.
 	Problems func() []apitypes.HealthProblem
+	// Certificate returns the state of the node's TLS certificate. It is nil without HTTPS.
+	Certificate func() apitypes.Certificate
 	// DigestKey is the key for the digests in explanations. It is the same on all nodes.
 	DigestKey []byte
 

@@ -214,6 +214,9 @@ func (s *Service) report(ctx context.Context, flags byte) (report, error) {
 		},
 		Cluster: ring.Cluster, Digest: ring.Digest, Whole: s.completePartitions(),
 	}
+	if s.cfg.Certificate != nil {
+		r.Certificate = new(s.cfg.Certificate())
+	}
 	if flags&wantPublic == 0 {
 		links := s.Links(ctx)
 		r.Links = &links

@@ -40,6 +40,11 @@ func (s *Service) Status(ctx context.Context) (apitypes.Overview, error) {
 // publicReport removes the details that are only for operators.
 func publicReport(r report) report {
 	r.Links, r.Settings, r.Held = nil, nil, nil
+	if r.Certificate != nil {
+		certificate := *r.Certificate
+		certificate.Error, certificate.Do = "", ""
+		r.Certificate = &certificate
+	}
 	if r.Load != nil {
 		load := *r.Load
 		load.Hot = apitypes.Hot{Seconds: load.Hot.Seconds, Partitions: []apitypes.HotPartition{}, Keys: []apitypes.HotKey{}}

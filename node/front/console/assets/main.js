@@ -39,7 +39,7 @@ const views = [
   [/^\/jobs$/, async () => (await import('./jobs.js')).queues(), true], [/^\/jobs\/([^/]+)\/(waiting|leased|done|dead)$/, async (name, state) => (await import('./jobs.js')).queue(name, state), true],
   [/^\/jobs\/([^/]+)\/tokens$/, async (name) => (await import('./jobs.js')).tokens(name), true],
   [/^\/settings$/, async () => (await import('./settings.js')).settings(), true],
-  [/^\/cluster(?:\/(.*))?$/, async (view) => (isApart ? failed('Cluster', 'The cluster dashboard is only available at this node’s --admin address.') : (await import('./operator.js')).operator(view))],
+  [/^\/cluster(?:\/(.*))?$/, async (view) => (isApart ? failed('Cluster', 'The cluster dashboard is only available at this node’s --admin address or, if it has none, at its --http address.') : (await import('./operator.js')).operator(view))],
 ];
 
 const always = () => true, canRead = () => !isShutOut(), loggedIn = viewer, loggedOut = () => !viewer(), staff = () => ['admin', 'moderator'].includes(viewer()?.role);

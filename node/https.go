@@ -1,0 +1,84 @@
+//go:build !wasip1
+
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"grapevine/node/certs"
+	"grapevine/node/config"
+)
+
+// strictTransport makes browsers use only HTTPS for the host, for 180 days. It leaves subdomains
+// alone, since those may be served by others.
+const strictTransport = "max-age=15552000"
+
+// listenPublic binds the public addresses of --acme, and returns the TLS configuration of the first.
+func (m *Machine) listenPublic(cfg config.Config, secret config.Secret, metrics prometheus.Registerer) (*tls.Config, error) {
+	host, _ := cfg.PublicHost()
+	var err error
+	m.certs, err = certs.New(certs.Config{
+		Host: host, Directory: cfg.ACMEDirectory, Email: cfg.ACMEEmail,
+		Key: secret.Key("certificates"), File: filepath.Join(cfg.Data, "certificate"),
+		Client: &http.Client{Transport: http.DefaultTransport.(*http.Transport).Clone()},
+		Now:    time.Now, Log: m.log, Metrics: metrics,
+	})
+	if err != nil {
+		return nil, err
+	}
+	m.certificate = m.certs.Status
+	encrypted := m.certs.TLSConfig()
+	if m.https, err = m.bind("--public-https", cfg.HTTPSAddr(), encrypted); err != nil {
+		return nil, err
+	}
+	m.redirect, err = m.bind("--public-http", cfg.PublicHTTP, nil)
+	return encrypted, err
+}
+
+// keepCertificate starts taking part in getting and renewing the certificate, if --acme is set.
+func (m *Machine) keepCertificate(cfg config.Config) (err error) {
+	if m.certs == nil {
+		return nil
+	}
+	m.parts.add("the certificate", m.onceServing(func(ctx context.Context) {
+		m.certs.Run(ctx, certs.Cluster{Rows: m.store, Self: m.ID(), Alive: m.swim.Alive})
+	}))
+	if m.ready.PublicHTTPS, err = advertised(cfg, cfg.HTTPSAddr(), m.https); err != nil {
+		return err
+	}
+	m.ready.PublicHTTP, err = advertised(cfg, cfg.PublicHTTP, m.redirect)
+	return err
+}
+
+// answerHTTPS serves the API at --public-https.
+func (m *Machine) answerHTTPS(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Strict-Transport-Security", strictTransport)
+	m.handler.ServeHTTP(w, r)
+}
+
+// answerPlain serves --public-http: challenges, probes, and a redirect for everything else. The
+// redirect ignores the Host header, which the client chooses.
+func (m *Machine) answerPlain(w http.ResponseWriter, r *http.Request) {
+	switch path := r.URL.Path; {
+	case strings.HasPrefix(path, certs.ChallengePath):
+		m.certs.ServeChallenge(w, r)
+	case path == "/healthz" || path == "/readyz":
+		m.handler.ServeHTTP(w, r)
+	default:
+		public, _ := url.Parse(m.cfg.PublicURL) // it has been verified
+		to := url.URL{Scheme: "https", Host: public.Host, Path: path, RawPath: r.URL.RawPath, RawQuery: r.URL.RawQuery}
+		status := http.StatusPermanentRedirect
+		if r.Method == http.MethodGet || r.Method == http.MethodHead {
+			status = http.StatusMovedPermanently
+		}
+		http.Redirect(w, r, to.String(), status)
+	}
+}

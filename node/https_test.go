@@ -1,0 +1,77 @@
+package node_test
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/testnet/acmetest"
+)
+
+// awaitingCertificate returns the settings of a node with --acme. It gets no certificate, because
+// this process does not trust the authority.
+func awaitingCertificate(t *testing.T) config.Config {
+	t.Helper()
+	cfg := config.Default(t.TempDir())
+	cfg.ACME, cfg.ACMEDirectory, cfg.PublicURL = true, acmetest.Start(t, time.Hour).Directory, "https://social.test"
+	cfg.PublicHTTPS, cfg.PublicHTTP = "127.0.0.1:0", "127.0.0.1:0"
+	return cfg
+}
+
+// acmeExposition returns the metrics that only a node with --acme has.
+func acmeExposition(t *testing.T) (text string) {
+	t.Helper()
+	web := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	for line := range strings.Lines(metricsOf(t, web, machine(t, awaitingCertificate(t)).URL)) {
+		if strings.Contains(line, "grapevine_acme_") {
+			text += line
+		}
+	}
+	return text
+}
+
+func TestDNSLeadsToThePublicPortBeforeThereIsACertificate(t *testing.T) {
+	t.Parallel()
+	cfg := awaitingCertificate(t)
+	cfg.DNS = "127.0.0.1:0"
+	names := resolver(machine(t, cfg).DNS)
+	await(t, "the node is listed with port 443", func() bool {
+		_, found, err := names.LookupSRV(t.Context(), "https", "tcp", "grapevine.")
+		return err == nil && len(found) == 1 && found[0].Port == 443
+	})
+}
+
+func TestOverviewDescribesTheCertificateFiles(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	web := trusting(pair(t, dir, "first"))
+	defer web.CloseIdleConnections()
+	var cfg *config.Config
+	ready := secure(t, dir, func(c *config.Config) { cfg = c })
+	secret, err := cfg.FindSecret()
+	if err != nil {
+		t.Fatal(err)
+	}
+	operator := client.New(ready.URL, client.WithHTTPClient(web), client.WithToken(secret.OperatorToken()))
+	status := func() client.Certificate {
+		o, err := operator.Overview(t.Context(), false, false)
+		if err != nil || o.Nodes[0].Certificate == nil {
+			t.Fatalf("%+v, %v", o.Nodes, err)
+		}
+		return *o.Nodes[0].Certificate
+	}
+	if s := status(); s.Source != "file" || s.Failing || time.Until(s.NotAfter).Round(time.Hour) != time.Hour {
+		t.Errorf("status %+v", s)
+	}
+	if err := os.Remove(filepath.Join(dir, "key.pem")); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "the missing key is reported", func() bool { return strings.Contains(status().Error, "key.pem") })
+	pair(t, dir, "second")
+	await(t, "the problem is gone", func() bool { return !status().Failing })
+}
