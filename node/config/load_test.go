@@ -51,6 +51,13 @@ func setting(c config.Config, name string) config.Setting {
 	return config.Setting{}
 }
 
+func TestAListInTheFileMayBeEmpty(t *testing.T) {
+	t.Parallel()
+	if c, err := load(t, "data: d\njoin: []\n", nil); err != nil || len(c.Join) != 0 {
+		t.Errorf("join is %q: %v", c.Join, err)
+	}
+}
+
 func TestPrecedenceIsFlagEnvironmentFileDefault(t *testing.T) {
 	t.Parallel()
 	file := "data: d\nzone: file\nweight: 7\nlog-level: warn\njoin: [a:1, b:2]\n"

@@ -186,7 +186,10 @@ func (f field) literal(value string) string {
 func (f field) set(c *Config, values []string) error {
 	at := reflect.ValueOf(c).Elem().Field(f.index)
 	if f.kind.Kind() == reflect.Slice {
-		list := strings.Split(strings.Join(values, ","), ",")
+		var list []string
+		for _, value := range values {
+			list = append(list, strings.Split(value, ",")...)
+		}
 		for i, value := range list {
 			list[i] = strings.TrimSpace(value)
 			if err := checkQuotes(list[i]); err != nil {
