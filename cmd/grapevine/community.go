@@ -293,13 +293,13 @@ func (v *inviteVerb) Run(c *console) error {
 		if err != nil {
 			return err
 		}
-		return c.say(i, publicURL(c, as)+i.URL)
+		return c.say(i, linkBase(c, as)+i.URL)
 	})
 }
 
-// publicURL returns the queried node's --public-url, or else the address at which it was reached.
+// linkBase returns the queried node's --public-url, or else the address at which it was reached.
 // Only the operator can ask for that setting; a moderator has used the public address anyway.
-func publicURL(c *console, as *client.Client) string {
+func linkBase(c *console, as *client.Client) string {
 	if o, err := as.Overview(c.ctx, false, false); err == nil {
 		for _, n := range o.Nodes {
 			if n.Member.Self && n.Settings != nil && n.Settings.PublicURL != "" {

@@ -24,8 +24,8 @@ type doctorVerb struct {
 func (doctorVerb) Help() string {
 	return `Checks what status checks, and also: clock differences, one-way links, slow or nearly full disks,
 missing or expiring certificates, mixed versions, inconsistent zones, addresses and settings, and
-growing backlogs. With a
---public-url, it also checks for email, backups, a sign-up limit and open metrics. Each finding says what to do. Exit code 0 means that nothing was found.
+growing backlogs. With a --public-url, it also checks for email, backups, a sign-up limit and open
+metrics. Each finding says what to do. Exit code 0 means that nothing was found.
 
   grapevine doctor --secret-file secret
   grapevine doctor --secret-file secret --bundle help.tar.gz

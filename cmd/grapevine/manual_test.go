@@ -14,24 +14,30 @@ import (
 	"time"
 )
 
+// shellBlocksOf returns the sh code blocks of a page.
+func shellBlocksOf(t *testing.T, page string) (blocks []string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", "..", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range regexp.MustCompile("(?ms)^```sh\n(.*?)^```$").FindAllStringSubmatch(string(text), -1) {
+		blocks = append(blocks, m[1])
+	}
+	if len(blocks) == 0 {
+		t.Fatalf("%s has no sh blocks", page)
+	}
+	return blocks
+}
+
 // shellBlocks returns the sh code blocks of the given pages as one script.
 func shellBlocks(t *testing.T, pages ...string) string {
 	t.Helper()
-	var script strings.Builder
+	var blocks []string
 	for _, page := range pages {
-		text, err := os.ReadFile(filepath.Join("..", "..", page))
-		if err != nil {
-			t.Fatal(err)
-		}
-		blocks := regexp.MustCompile("(?ms)^```sh\n(.*?)^```$").FindAllSubmatch(text, -1)
-		if len(blocks) == 0 {
-			t.Fatalf("%s has no sh blocks", page)
-		}
-		for _, b := range blocks {
-			script.Write(b[1])
-		}
+		blocks = append(blocks, shellBlocksOf(t, page)...)
 	}
-	return script.String()
+	return strings.Join(blocks, "")
 }
 
 // TestTheManualWorksAsWritten runs the sh blocks of the manual in order against a real
