@@ -19,6 +19,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/crdt/causal"
+	"grapevine/node/apitypes"
 	"grapevine/node/config"
 	"grapevine/node/front/gateway"
 	"grapevine/node/front/mastodon"
@@ -324,7 +325,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, postService *posts.Se
 		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: postService,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed,
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
-		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"),
+		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate,
 		Problems:  n.withRefusedNodes(n.problems(n.startBackups(metrics))),
 		DigestKey: n.deps.Secret.Key("digests of what is explained"),

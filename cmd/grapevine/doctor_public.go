@@ -22,7 +22,7 @@ func (n publicNode) behindProxy() bool {
 // exposesOperations reports whether the public reaches the listener that serves metrics. With
 // --acme the public has a listener of its own.
 func (n publicNode) exposesOperations() bool {
-	return !n.has("admin") && (!n.has("acme") || !client.OnLoopback(client.URL(n.Member.HTTP)))
+	return !n.has("admin") && (!n.has("acme") || !n.Settings.Loopback)
 }
 
 // publicRisk is a default or a setting that is harmless on a private node, but not on a public one.

@@ -13,7 +13,7 @@ func publicCluster(url string, settings ...string) examination {
 	x := examination{overview: cluster(3), links: healthyLinks(), earlier: loadsAt(1), loads: loadsAt(3)}
 	for i := range x.overview.Nodes {
 		n := &x.overview.Nodes[i]
-		n.Member.HTTP, n.Settings = "127.0.0.1:7400", &client.NodeSettings{Common: settings, PublicURL: url}
+		n.Member.HTTP, n.Settings = "203.0.113.7:7400", &client.NodeSettings{Common: settings, PublicURL: url, Loopback: true}
 	}
 	return x
 }
@@ -45,7 +45,7 @@ func TestDoctorKnowsThatACMEHidesMetricsAndNeedsNoProxy(t *testing.T) {
 	t.Parallel()
 	x := publicCluster("https://social.example.org", "acme", "smtp", "backup-to", "signups-per-minute")
 	wantFindings(t, x)
-	x.overview.Nodes[1].Member.HTTP = "203.0.113.7:7400"
+	x.overview.Nodes[1].Settings.Loopback = false
 	wantFindings(t, x, "on node-b, /metrics")
 }
 

@@ -1,6 +1,10 @@
 package apitypes
 
-import "strings"
+import (
+	"net"
+	"net/url"
+	"strings"
+)
 
 // Member is a node as the answering node sees it.
 type Member struct {
@@ -147,6 +151,16 @@ func URL(address string) string {
 		return address
 	}
 	return "http://" + address
+}
+
+// OnLoopback reports whether a URL refers to the local machine.
+func OnLoopback(base string) bool {
+	u, err := url.Parse(base)
+	if err != nil {
+		return false
+	}
+	ip := net.ParseIP(u.Hostname())
+	return u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // Address returns the Member.HTTP for a base URL: HOST:PORT for http, and the whole URL

@@ -52,6 +52,7 @@ type NodeSettings struct {
 	Admin  string   `json:"admin,omitempty" doc:"URL of its --admin, if it has one."`
 
 	PublicURL string `json:"public_url,omitempty" doc:"Its --public-url, if it has one."`
+	Loopback  bool   `json:"loopback,omitempty" doc:"Whether its --http listens on a loopback address only."`
 }
 
 // HeldPartition is a node's copy of a partition.

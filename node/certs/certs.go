@@ -106,6 +106,7 @@ type member struct {
 	Cluster
 	ordering atomic.Bool
 	missing  absence // of the node that is ordering
+	skew     skew
 }
 
 // Run follows the cluster's certificate, and orders one when it is due, until ctx ends. Call it once.

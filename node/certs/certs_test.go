@@ -284,6 +284,21 @@ func TestRateLimitHoldsForAsLongAsTheAuthorityAsks(t *testing.T) {
 	}
 }
 
+func TestNodeWithAFastClockDoesNotDelayTheOthers(t *testing.T) {
+	w := newWorld(t)
+	w.refuse(http.StatusTooManyRequests, "rateLimited", "60")
+	fast := w.start("fast", func(c *certs.Config, _ *certs.Cluster) {
+		c.Now = func() time.Time { return w.now().Add(365 * 24 * time.Hour) }
+	})
+	fast.await("a failure", func() bool { return fast.Status().Failing })
+	fast.stop()
+	b := w.start("b")
+	b.waitsFor(time.Minute)
+	w.advance(20 * time.Second)
+	b.probe()
+	b.waitsFor(40 * time.Second)
+}
+
 func TestUntrustedAuthorityIsReportedWithItsFix(t *testing.T) {
 	w := newWorld(t)
 	n := w.start("a", func(c *certs.Config, _ *certs.Cluster) { c.Client = distrustful() })

@@ -31,6 +31,26 @@ type absence struct {
 	since time.Time
 }
 
+// skew records how far an order's latest time was ahead of this node's clock when it was first read.
+type skew struct {
+	stamp time.Time
+	ahead time.Duration
+}
+
+// onOwnClock moves the times of an order back if they are in the future, so that a node with a fast
+// clock cannot delay the others.
+func (n *member) onOwnClock(o order, now time.Time) order {
+	if stamp := latest(o.Started, o.Ended); !stamp.Equal(n.skew.stamp) {
+		n.skew = skew{stamp, max(stamp.Sub(now), 0)}
+	}
+	for _, t := range []*time.Time{&o.Started, &o.Ended, &o.RetryAfter} {
+		if !t.IsZero() {
+			*t = t.Add(-n.skew.ahead)
+		}
+	}
+	return o
+}
+
 func backoff(failures int) time.Duration {
 	if failures == 0 {
 		return 0
@@ -40,6 +60,7 @@ func backoff(failures int) time.Duration {
 
 // schedule returns when this node may start the order after last.
 func (n *member) schedule(last order, now time.Time) time.Time {
+	last = n.onOwnClock(last, now)
 	wait := backoff(last.Failures)
 	if last.running() {
 		return latest(n.renewAt(), last.Started.Add(wait), n.abandonedAt(last, now))
@@ -108,6 +129,7 @@ func (n *member) attempt(ctx context.Context, last order) error {
 func (n *member) orderAfter(last order) (o order, err error) {
 	o = last
 	o.Number, o.Host, o.Node, o.Started, o.Ended = last.Number+1, n.cfg.Host, n.Self, n.cfg.Now(), time.Time{}
+	o.RetryAfter = time.Time{} // it has passed, and may be on another node's clock
 	if last.running() {
 		o.Failures++
 	}

@@ -2,10 +2,11 @@ package client
 
 import (
 	"cmp"
-	"net"
 	"net/http"
 	"net/url"
 	"sync"
+
+	"grapevine/node/apitypes"
 )
 
 // WithAdmin sets the URL to try if the node serves operator routes only on its --admin address and
@@ -54,11 +55,4 @@ func withAddress(req *http.Request, to *url.URL) *http.Request {
 }
 
 // OnLoopback reports whether a URL refers to the local machine.
-func OnLoopback(base string) bool {
-	u, err := url.Parse(base)
-	if err != nil {
-		return false
-	}
-	ip := net.ParseIP(u.Hostname())
-	return u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
-}
+func OnLoopback(base string) bool { return apitypes.OnLoopback(base) }

@@ -65,13 +65,10 @@ func (s *Service) ResendConfirmation(ctx context.Context, who social.Identity, a
 }
 
 // SendToUnconfirmed sends a message to the address that awaits an account's confirmation, if there is
-// one, together with a new code. It counts against the limit of that address.
+// one, together with a new code. It has no rate limit, so only a moderator's action may cause it.
 func (s *Service) SendToUnconfirmed(ctx context.Context, user string, m social.MailMessage) error {
 	a, err := s.latest(ctx, user)
 	if err != nil || a.NewEmail == "" {
-		return err
-	}
-	if err := s.limitShared(ctx, tooManyEmails, toMailbox(a.NewEmail)); err != nil {
 		return err
 	}
 	return s.mail.Send(ctx, s.toNewAddress(a, m))

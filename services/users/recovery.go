@@ -60,6 +60,10 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 	if strings.TrimSpace(address) == "" {
 		return s.setAddress(ctx, a, "")
 	}
+	var ms []store.Mutation
+	if a.NewEmail != "" && !strings.EqualFold(a.NewEmail, strings.TrimSpace(address)) {
+		ms = append(ms, store.Mutation{Key: schema.Address(who.User, unconfirmed(a.NewEmail)), Op: store.Remove})
+	}
 	if a.NewEmail, err = addressOf(address); err != nil {
 		return err
 	}
@@ -69,7 +73,7 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 	if err := s.limitConfirmation(ctx, a.NewEmail); err != nil {
 		return err
 	}
-	if err := s.updateCredential(ctx, who.User, nil, schema.Text(schema.FieldNewEmail, a.NewEmail)); err != nil {
+	if err := s.updateCredential(ctx, who.User, ms, schema.Text(schema.FieldNewEmail, a.NewEmail)); err != nil {
 		return err
 	}
 	return s.sendConfirmation(ctx, a)

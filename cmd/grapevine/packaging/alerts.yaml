@@ -138,7 +138,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its {{ $labels.resource }} left"
-          do: "`grapevine status` shows the head-room of all nodes. If all have little, add one: `grapevine ring plan --add 100 --secret-file FILE` shows what it would take over; if only this one, start it with a smaller --weight."
+          do: "`grapevine status` shows the load of all nodes. If all are nearly full, add one: `grapevine ring plan --add 100 --secret-file FILE` shows what it would take over; if only this one, start it with a smaller --weight."
       - alert: GrapevineWebhooksUnreachable
         expr: |
           sum by (instance) (rate(grapevine_webhooks_attempts_total{outcome="unreachable"}[15m]))

@@ -451,7 +451,7 @@ tests:
           - exp_labels: {severity: "warning", instance: "a:7400", resource: "cpu"}
             exp_annotations:
               summary: "a:7400 has 5% of its cpu left"
-              do: "`grapevine status` shows the head-room of all nodes. If all have little, add one: `grapevine ring plan --add 100 --secret-file FILE` shows what it would take over; if only this one, start it with a smaller --weight."
+              do: "`grapevine status` shows the load of all nodes. If all are nearly full, add one: `grapevine ring plan --add 100 --secret-file FILE` shows what it would take over; if only this one, start it with a smaller --weight."
   - name: a node that reaches no receiver has no way out, one among receivers of which some are gone does
     interval: 30s
     input_series:

@@ -2,6 +2,7 @@ package pages
 
 import (
 	"encoding/xml"
+	"html"
 	"net/http"
 	"strings"
 	"time"
@@ -63,7 +64,7 @@ func (v *visit) sendFeed(title, description, path string, posts []*social.Post) 
 		return err
 	}
 	c := channel{
-		Title: title + " · " + v.community(communityWait).Name, Link: v.base + path, Description: description,
+		Title: title + " · " + v.community(communityWait).Name, Link: v.base + path, Description: html.EscapeString(description), // readers take it for HTML
 		Self: selfLink{v.base + path + ".rss", "self", rssType},
 	}
 	for _, p := range v.posts(posts) {

@@ -20,6 +20,21 @@ func (v *visit) pageRequest() (social.PageRequest, error) {
 	return social.PageRequest{Cursor: before, Limit: pageSize}, nil
 }
 
+// maxScans limits the reads for a page on which no post has been found yet.
+const maxScans = 5
+
+// firstWithPosts reads a page of a list. A read ends early after a long run of hidden posts, so it
+// goes on while it has found none.
+func firstWithPosts(asked social.PageRequest, read func(social.PageRequest) (social.Page[*social.Post], error)) (found social.Page[*social.Post], err error) {
+	for range maxScans {
+		if found, err = read(asked); err != nil || len(found.Items) > 0 || found.Next == "" {
+			break
+		}
+		asked.Cursor = found.Next
+	}
+	return found, err
+}
+
 // list returns a page of the list at a path, and the page's own path. Call meet first.
 func (v *visit) list(path string, asked social.PageRequest, found social.Page[*social.Post]) (l list, canonical string) {
 	l.Posts, canonical = v.posts(found.Items), path

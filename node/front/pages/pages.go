@@ -78,8 +78,12 @@ func (f *Front) Before(next http.Handler) http.Handler {
 }
 
 // Policy implements gateway.Front.
-func (f *Front) Policy(*http.Request) gateway.Policy {
-	return gateway.Policy{Session: true, Compress: true}
+func (f *Front) Policy(r *http.Request) gateway.Policy {
+	p := gateway.Policy{Session: true, Compress: true}
+	if before, _, hasCode := strings.Cut(r.URL.Path, "/invite/"); hasCode {
+		p.LogPath = before + "/invite/{code}"
+	}
+	return p
 }
 
 // Serve implements gateway.Front.

@@ -94,7 +94,7 @@ func (t tab) page(v *visit) error {
 	if err != nil {
 		return err
 	}
-	found, err := v.f.Posts.ByAuthor(v.ctx, visitor, u.ID, t.filter, asked)
+	found, err := v.byAuthor(u, t.filter, asked)
 	if err != nil {
 		return err
 	}
@@ -160,9 +160,15 @@ func (t tab) feed(v *visit) error {
 	}
 	filter := t.filter
 	filter.NoReposts = true
-	found, err := v.f.Posts.ByAuthor(v.ctx, visitor, u.ID, filter, social.PageRequest{Limit: pageSize})
+	found, err := v.byAuthor(u, filter, social.PageRequest{Limit: pageSize})
 	if err != nil {
 		return err
 	}
 	return v.sendFeed(t.title(u), describe(u), profilePath(u.Username)+t.suffix, found.Items)
+}
+
+func (v *visit) byAuthor(u social.User, filter social.PostFilter, asked social.PageRequest) (social.Page[*social.Post], error) {
+	return firstWithPosts(asked, func(r social.PageRequest) (social.Page[*social.Post], error) {
+		return v.f.Posts.ByAuthor(v.ctx, visitor, u.ID, filter, r)
+	})
 }

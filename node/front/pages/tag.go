@@ -26,7 +26,7 @@ func tagPage(v *visit) error {
 	if err != nil {
 		return err
 	}
-	found, err := v.f.Timelines.Tagged(v.ctx, visitor, name, social.PostFilter{}, asked)
+	found, err := v.tagged(name, asked)
 	if err != nil {
 		return err
 	}
@@ -44,9 +44,15 @@ func tagFeed(v *visit) error {
 	if err != nil {
 		return err
 	}
-	found, err := v.f.Timelines.Tagged(v.ctx, visitor, name, social.PostFilter{}, social.PageRequest{Limit: pageSize})
+	found, err := v.tagged(name, social.PageRequest{Limit: pageSize})
 	if err != nil {
 		return err
 	}
 	return v.sendFeed("#"+name, describeTag(name), tagPath(tag), found.Items)
+}
+
+func (v *visit) tagged(name string, asked social.PageRequest) (social.Page[*social.Post], error) {
+	return firstWithPosts(asked, func(r social.PageRequest) (social.Page[*social.Post], error) {
+		return v.f.Timelines.Tagged(v.ctx, visitor, name, social.PostFilter{}, r)
+	})
 }

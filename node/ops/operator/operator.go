@@ -59,6 +59,8 @@ type Config struct {
 	Admin string
 	// PublicURL is the URL at which the public reaches the cluster, or "".
 	PublicURL string
+	// Loopback says that the API's own listener cannot be reached from other machines.
+	Loopback bool
 	// Settings names the settings in use that should be set on all nodes or on none.
 	Settings []string
 	// History is the file that stores the node's load history and events; "" means in memory.

@@ -89,7 +89,7 @@ export function recipients(id, ids, changed) {
   // addTyped adds the accounts whose usernames were typed in full. Any other name stays in the field.
   async function addTyped() {
     const typed = text.value;
-    (await Promise.all((typed.match(/[^\s,]+/g) ?? []).map((name) => get(`/v1/users/@${part(name.replace(/^@/, ''))}`).catch((error) => {
+    (await Promise.all(typed.split(/,|\s(?=@)/).map((name) => name.trim()).filter(Boolean).map((name) => get(`/v1/users/@${part(name.replace(/^@/, ''))}`).catch((error) => {
       throw error.status >= 400 && error.status < 500 ? new Problem(0, { field: 'to', detail: `There is no account ${name}` }) : error;
     })))).forEach(add);
     if (text.value === typed) takeOut(text, typed);

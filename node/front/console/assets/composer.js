@@ -34,7 +34,7 @@ function pollFields(answers, changed) {
 // With to, it writes a direct message, at first to those accounts. With chat, it continues the conversation
 // whose newest message chat returns.
 export function composer({ id, done, replyTo, quote, edit, to, chat, start = '' }) {
-  const saved = draft(edit ? `edit ${edit.id}` : replyTo ? `reply ${replyTo.id}` : quote ? `quote ${quote.id}` : to ? `${id} to ${to}` : start || 'post', localStorage);
+  const saved = draft(edit ? `edit ${edit.id}` : replyTo ? `reply ${replyTo.id}` : quote ? `quote ${quote.id}` : to ? `${id} to ${to}` : start || 'post', id === 'share' ? sessionStorage : localStorage);
   const widest = to ? 'direct' : (edit ?? replyTo ?? quote)?.visibility ?? 'public';
   const answered = replyTo && replyTo.author !== viewer().id ? [replyTo.author] : undefined;
   const addressed = edit?.visibility === 'direct' ? edit : replyTo?.visibility === 'direct' && replyTo;
@@ -45,7 +45,7 @@ export function composer({ id, done, replyTo, quote, edit, to, chat, start = '' 
   };
   const verb = edit ? 'Save' : to ? 'Send' : replyTo ? 'Reply' : 'Post';
   id ??= verb.toLowerCase();
-  let chosen = was.chosen ?? {}; // by name, the controls that no longer follow the account's defaults
+  let chosen = was.chosen ?? { visibility: Boolean(saved.get().visibility) }; // by name, the controls that no longer follow the account's defaults
   let key = newKey(); // a retry after a lost response must not post twice
   let stored = JSON.stringify(saved.get());
   let loading; // the request for the defaults
@@ -141,12 +141,14 @@ export function composer({ id, done, replyTo, quote, edit, to, chat, start = '' 
     if (visibility.value === 'direct') return { to: await readers.confirmed() };
     return visibility.value === 'followers' && { to: answered, to_mentions: true };
   }
+  // An edit leaves an unchanged poll out, since it may have ended.
+  const keepsPoll = (now) => edit?.poll && now.minutes === '0' && now.answers === edit.poll.options.map((o) => o.text).join('\n') && !now.multiple === !edit.poll.multiple && !now.hidden === !edit.poll.hide_totals;
   async function publish() {
     await Promise.all([attached.ready(), loading]);
     const sent = entered(), media = sent.media.map((m) => m.id), at = sent.time ? new Date(sent.time) : undefined;
     const content = {
       text: sent.text || undefined, media, content_warning: sent.warning.trim(), sensitive: sent.sensitive && !sensitive.hidden, language: sent.language,
-      poll: sent.answers ? {
+      poll: sent.answers && !keepsPoll(sent) ? {
         options: sent.answers.split('\n').map((o) => o.trim()), multiple: sent.multiple, hide_totals: sent.hidden || undefined,
         ends_at: sent.minutes === '0' ? edit.poll.ends_at : new Date(Number(at ?? Date.now()) + sent.minutes * 6e4),
       } : undefined,

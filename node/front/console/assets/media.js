@@ -1,7 +1,7 @@
 // Images, video and audio: galleries, the lightbox, and the composer's attachments.
 
 import { button, dialog, el, field, icon, say, tool } from './dom.js';
-import { call, part, upload } from './api.js';
+import { call, get, part, upload } from './api.js';
 import { mediaKind } from './text.js';
 
 const most = 4;
@@ -118,9 +118,14 @@ export function tray(id, box, begun, changed) {
     item.media = m;
     const edit = (change) => { item.media = { ...item.media, ...change, isEdited: true }; };
     const description = el('input', { type: 'text', 'aria-label': 'Alt text', placeholder: 'Alt text', title: 'Describe this for people who cannot see or hear it', maxlength: 1500, dir: 'auto', value: m.description, oninput: () => edit({ description: description.value }) });
-    const preview = m.preview_url ? el('img', { src: m.preview_url, alt: '' }) : el('span', { class: 'dim' }, mediaKind(m));
+    const preview = m.preview_url ? el('img', { src: m.preview_url, alt: '', onerror: () => renew(item) }) : el('span', { class: 'dim' }, mediaKind(m));
     const aim = () => chooseFocus(item.media, (focus) => { edit({ focus }); changed(); });
     item.row.replaceChildren(isPicture(m) ? button(preview, aim, { class: 'quiet aim', title: 'Set focal point', 'aria-label': 'Set focal point' }) : preview, description, remover(item));
+  }
+  // In a members-only community, the URLs in an old draft have expired.
+  async function renew(item) {
+    const { url, preview_url: fresh } = await get(`/v1/media/${part(item.media.id)}`).catch(() => item.media);
+    if (fresh !== item.media.preview_url) show(item, { ...item.media, url, preview_url: fresh });
   }
   const remover = (item) => tool('close', 'Remove attachment', () => {
     item.row.remove();

@@ -77,6 +77,7 @@ export async function conversation(id) {
     }
   }
   await load();
+  if (!newest) return el('p', { class: 'empty' }, 'This conversation has no messages.');
   const refresh = () => load(), to = readersOf(newest).sort();
   return {
     node: el('div', { class: 'chat' }, el('div', { class: 'row beside title' }, el('a', { class: 'tool', href: '#/messages', 'aria-label': 'All messages' }, icon('back')), el('h1', { dir: 'auto' }, namesOf(to))),

@@ -146,10 +146,16 @@ const pages = {
   trends: moderateTrends,
   async joining() {
     const s = await get(`${base}/settings`);
+    // Only changes are sent, so that an outdated page does not undo those of another admin.
+    async function save(f) {
+      const changes = Object.fromEntries(Object.entries({ ...values(f), members_only: f.elements.members_only.value === 'true' }).filter(([name, value]) => value !== (s[name] ?? false)));
+      if (Object.keys(changes).length) await call('PATCH', `${base}/settings`, changes).then(loadCommunity);
+      Object.assign(s, changes);
+    }
     const note = el('p', { class: 'dim', role: 'status' }, accessNote(s));
-    return [isAdmin() && editor({ class: 'card', id: 'rules', 'aria-label': 'Registrations', onchange: ({ currentTarget: f }) => { note.textContent = accessNote(values(f)); } }, (f) => call('PATCH', `${base}/settings`, { ...values(f), members_only: f.elements.members_only.value === 'true' }).then(loadCommunity),
+    return [isAdmin() && editor({ class: 'card', id: 'rules', 'aria-label': 'Registrations', onchange: ({ currentTarget: f }) => { note.textContent = accessNote(values(f)); } }, save,
       choice('Who can sign up', 'sign_up', { open: 'Anyone', approval: 'Approval or invite required', invite: 'Invite only', closed: 'No one' }, s.sign_up),
-      choice('Who can read', 'members_only', { false: 'Anyone', true: 'Members only' }, `${s.members_only}`), note,
+      choice('Who can read', 'members_only', { false: 'Anyone', true: 'Members only' }, `${Boolean(s.members_only)}`), note,
       count('Days an account counts as new', 'newcomer_days', s.newcomer_days, 0, 365, 'Counted from its first post. Posts with links from new accounts are held for review.'), count('Daily post limit for new accounts', 'newcomer_posts', s.newcomer_posts, 1, 1000)),
     card('invite', (f) => post(`${base}/invites`, { max_uses: f.uses, expires_at: new Date(Date.now() + f.days * 864e5) }), 'Create invite', count('Maximum number of uses', 'uses', 1, 1, 1000), count('Days until it expires', 'days', 7, 1, 365)),
     listed('invites', 'No invites.', (i) => removable(`invites/${i.code}`, 'Revoke',
