@@ -76,11 +76,8 @@ func (t *Transport) probe(peer p2p.NodeID) (via p2p.NodeID, answered bool) {
 	ctx, cancel := context.WithTimeout(t.ctx, probeTimeout)
 	defer cancel()
 	results, pending := make(chan result, 1+maxCandidates), 1
-	pings.Go(func() {
-		_, err := t.cfg.Transport.Call(ctx, peer, protoPing, nil)
-		var remote *p2p.RemoteError // the previous release has no ping; its error counts as an answer
-		results <- result{"", err == nil || errors.As(err, &remote)}
-	})
+	pings.Go(func() { results <- result{"", t.ping(ctx, peer)} })
+	refused := false // the direct ping has failed
 	tryRelays := sync.OnceFunc(func() {
 		for _, relay := range t.candidates(peer) {
 			pending++
@@ -93,13 +90,25 @@ func (t *Transport) probe(peer p2p.NodeID) (via p2p.NodeID, answered bool) {
 	for late := time.After(headStart); pending > 0; tryRelays() {
 		select {
 		case r := <-results:
-			if pending--; r.answered {
+			pending--
+			refused = refused || r.via == "" && !r.answered
+			if r.answered && refused && t.Via(peer) == "" && t.ping(ctx, peer) {
+				return "", true // the peer started between the two pings
+			}
+			if r.answered {
 				return r.via, true
 			}
 		case <-late:
 		}
 	}
 	return "", false
+}
+
+// ping reports whether a peer answers on the direct link.
+func (t *Transport) ping(ctx context.Context, peer p2p.NodeID) bool {
+	_, err := t.cfg.Transport.Call(ctx, peer, protoPing, nil)
+	var remote *p2p.RemoteError // the previous release has no ping; its error counts as an answer
+	return err == nil || errors.As(err, &remote)
 }
 
 // candidates returns the relays to try for a peer: the current one, and others at random.
