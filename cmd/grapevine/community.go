@@ -109,9 +109,9 @@ func accessNote(changed social.SettingsPatch, now social.Settings) string {
 	switch {
 	case changed.SignUp == nil && changed.MembersOnly == nil:
 	case now.MembersOnly && now.SignUp == social.SignUpOpen:
-		return "anyone can still sign up, and then read everything that members can. To choose who joins, run `grapevine community set --sign-up invite` or `--sign-up approval`."
+		return "anyone can still sign up, and then read everything that members can. To choose who joins, run this command again with --sign-up invite or --sign-up approval."
 	case !now.MembersOnly && now.SignUp != social.SignUpOpen:
-		return "anyone can still read public posts, profiles and the member directory without an account. To prevent that, run `grapevine community set --members-only`."
+		return "anyone can still read public posts, profiles and the member directory without an account. To prevent that, run this command again with --members-only."
 	}
 	return ""
 }

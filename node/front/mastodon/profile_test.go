@@ -2,6 +2,7 @@ package mastodon_test
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -136,8 +137,8 @@ func TestFeaturedHashtagsCountThePostsThatEverybodySees(t *testing.T) {
 	ada.do("PUT", statuses+"/"+edited, object{"status": "#tea"})
 	visitor(t).await(shown, "*.statuses_count", "3 0").has("*.name", "Tea art", "1.last_status_at", nil)
 	bob.await("/v1/users/"+ada.id+"/featured-tags", "items.*.posts", "3 0")
-	if to := visitor(t).try("GET", made.at("url"), nil).header.Get("Location"); !strings.HasSuffix(to, ada.name+"/tagged/tea") {
-		t.Errorf("its URL leads to %q", to)
+	if opened := visitor(t).try("GET", made.at("url"), nil); opened.status != http.StatusOK || !strings.HasSuffix(made.at("url"), ada.name+"/tagged/tea") {
+		t.Errorf("its URL %s is answered with %d", made.at("url"), opened.status)
 	}
 	ada.post(accounts+bob.id+"/block", nil)
 	bob.await(shown, "*.statuses_count", "0 0")

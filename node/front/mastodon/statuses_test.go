@@ -52,8 +52,8 @@ func TestStatusHTMLEscapesUserText(t *testing.T) {
 	made.has("url", base+"/@"+ada.name+"/"+made.at("id"), "content", `<p>🍇 &lt;b&gt;&amp;&lt;/b&gt; <span class="h-card"><a href="`+base+`/@`+bob.name+
 		`" class="u-url mention">@<span>`+bob.name+`</span></a></span> <a href="`+base+`/tags/wine" class="mention hashtag" rel="tag">#<span>Wine</span></a><br />`+
 		`<a href="https://example.org/?a=1&amp;b=2" target="_blank" rel="nofollow noopener noreferrer">https://example.org/?a=1&amp;b=2</a></p><p>end</p>`)
-	if opened := visitor(t).try("GET", made.at("url"), nil); opened.status >= 400 {
-		t.Errorf("the url is answered with %d", opened.status)
+	if opened := visitor(t).try("GET", made.at("url"), nil); opened.status != http.StatusNotFound {
+		t.Errorf("a visitor who opens the url of a private post gets %d", opened.status)
 	}
 	if p := must(ada.v1().GetPost(t.Context(), made.at("id"))); p.Visibility != "followers" {
 		t.Errorf("/v1 has %+v", p)

@@ -141,14 +141,12 @@ export function composer({ id, done, replyTo, quote, edit, to, chat, start = '' 
     if (visibility.value === 'direct') return { to: await readers.confirmed() };
     return visibility.value === 'followers' && { to: answered, to_mentions: true };
   }
-  // An edit leaves an unchanged poll out, since it may have ended.
-  const keepsPoll = (now) => edit?.poll && now.minutes === '0' && now.answers === edit.poll.options.map((o) => o.text).join('\n') && !now.multiple === !edit.poll.multiple && !now.hidden === !edit.poll.hide_totals;
   async function publish() {
     await Promise.all([attached.ready(), loading]);
     const sent = entered(), media = sent.media.map((m) => m.id), at = sent.time ? new Date(sent.time) : undefined;
     const content = {
       text: sent.text || undefined, media, content_warning: sent.warning.trim(), sensitive: sent.sensitive && !sensitive.hidden, language: sent.language,
-      poll: sent.answers && !keepsPoll(sent) ? {
+      poll: sent.answers ? {
         options: sent.answers.split('\n').map((o) => o.trim()), multiple: sent.multiple, hide_totals: sent.hidden || undefined,
         ends_at: sent.minutes === '0' ? edit.poll.ends_at : new Date(Number(at ?? Date.now()) + sent.minutes * 6e4),
       } : undefined,
