@@ -16,12 +16,12 @@ import (
 // import any layer.
 var layers = [][]string{
 	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit", "services/media/h264", "testnet/testenv", "testnet/acmetest"},
-	1: {"store", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/p2ptest"},
+	1: {"store", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/rowcache", "store/memo", "store/storetest", "store/archive", "store/replica/internal/wire", "node/apitypes"},
 	3: {"store/replica", "store/replica/internal/subscription", "store/replica/internal/membership", "store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks", "services/platform/schema", "services/platform/scatter", "services/platform/logtail"},
 	4: {"node/client", "node/ops/trace", "services/users", "services/moderation/policy", "services/emoji", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/filters", "services/announcements", "services/platform/files", "services/platform/delivery", "services/search/text", "services/platform/servicetest"},
-	5: {"services/fanout", "services/oauth", "services/media", "services/live", "services/changes", "services/bulk", "services/insights", "services/search", "services/search/segments", "services/webhooks", "services/push", "services/jobs", "services/jobs/builtin", "services/moderation", "node/outbound/mail", "services/previews", "services/objects", "node/config", "node/certs", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/loadgen", "node/ops/health", "node/export/sqlreplica", "node/export/dump"},
-	6: {"services/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages"},
+	5: {"services/fanout", "services/federation", "services/oauth", "services/media", "services/live", "services/changes", "services/bulk", "services/insights", "services/search", "services/search/segments", "services/webhooks", "services/push", "services/jobs", "services/jobs/builtin", "services/moderation", "node/outbound/mail", "services/previews", "services/objects", "node/config", "node/certs", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/loadgen", "node/ops/health", "node/export/sqlreplica", "node/export/dump"},
+	6: {"services/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub"},
 	7: {"node"},
 	8: {"testnet/..."},
 	9: {"cmd/grapevine"},
@@ -100,7 +100,7 @@ var boundaries = []boundary{
 		"one package makes and checks tokens, so that their rules are in one place"},
 	{"golang.org/x/crypto/argon2", []string{"services/users"}, false,
 		"one package hashes passwords, so that the machine's load from it is bounded once"},
-	{"net/http", []string{"node/apitypes", "node/client", "node/ops/loadgen", "node/front/console", "node/ops/trace", "node/front/gateway", "node/httpapi", "node/outbound", "node/certs", "node/front/s3", "node/front/mastodon", "node/front/pages", "node", "testnet/...", "cmd/grapevine"}, false,
+	{"net/http", []string{"node/apitypes", "node/client", "node/ops/loadgen", "node/front/console", "node/ops/trace", "node/front/gateway", "node/httpapi", "node/outbound", "node/certs", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "node", "testnet/...", "cmd/grapevine"}, false,
 		"services and store do not know that they are served over HTTP"},
 	{"log", []string{"p2p/swim"}, false,
 		"logs go to the *slog.Logger that was passed in; memberlist alone knows only the old one"},
@@ -124,6 +124,7 @@ var boundaries = []boundary{
 // clock.
 var pure = []string{
 	"crdt", "crdt/hlc", "crdt/causal", "p2p", "store", "store/ring", "services/social", "services/platform/text", "services/platform/schema", "node/export/tables",
+	"services/federation/activitypub",
 }
 
 func TestArchitectureRulesHold(t *testing.T) {

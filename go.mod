@@ -4,6 +4,7 @@ go 1.26.6
 
 require (
 	aidanwoods.dev/go-paseto v1.6.0 // session tokens that any node verifies
+	filippo.io/keygen v1.0.0 // RSA keys that every node derives alike, for ActivityPub
 	github.com/KimMachineGun/automemlimit v1.0.2 // sets Go's memory limit from the container or systemd service
 	github.com/alecthomas/kong v1.17.0 // command-line parsing, help and environment variables
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.109.1 // the S3 types in versitygw's interfaces
@@ -14,6 +15,7 @@ require (
 	github.com/danielgtaylor/huma/v2 v2.37.2 // validation and the OpenAPI document, from one declaration
 	github.com/dgraph-io/badger/v4 v4.9.6 // the disk engine
 	github.com/dgraph-io/ristretto/v2 v2.2.0 // the memory-mapped files that Badger opens tables from
+	github.com/dunglas/httpsfv v1.1.2 // parses the headers of HTTP message signatures (RFC 9421)
 	github.com/forPelevin/gomoji v1.4.1 // the list of Unicode emoji, for reactions
 	github.com/fxamacker/cbor/v2 v2.10.0 // deterministic encoding of records and rare messages
 	github.com/gabriel-vasile/mimetype v1.4.13 // detects the type of an upload from its content
@@ -233,6 +235,7 @@ require (
 )
 
 require (
+	filippo.io/bigmod v0.1.1-0.20260103110540-f8a47775ebe5 // indirect
 	github.com/blevesearch/bleve_index_api v1.4.1 // indirect
 	github.com/blevesearch/scorch_segment_api/v2 v2.4.11 // indirect
 	github.com/boombuler/barcode v1.0.1-0.20190219062509-6c824513bacc // indirect

@@ -25,7 +25,7 @@ func (n *Node) permitted() func(netip.Addr) bool {
 	return outbound.Public
 }
 
-// startDelivery starts to send webhooks, push messages and mail and to fetch previews, and returns the
+// startDelivery starts to send webhooks, push messages, mail and activities, and to fetch previews, and returns the
 // services that manage the first two. It needs n.jobs and n.mail.
 func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker, accounts *users.Service, events content, previews delivery.Kind) (*webhooks.Service, *push.Service, error) {
 	permitted, poster := n.permitted(), n.deps.Webhooks
@@ -50,13 +50,13 @@ func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker,
 		Leads:       func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },
 		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },
 		Now:         n.deps.Now, Logger: n.log, Metrics: metrics,
-	},
+	}, append(n.federation.Kinds(),
 		hooks.Kind(poster, n.log, metrics),
 		// A few push services take most messages, so each may get more at once.
 		n.jobs.Deliveries(broker, jobs.Sender{Name: "push", Queue: social.PushQueue, Limits: delivery.Limits{PerHost: 16}, To: pushes.To, Send: pushes.Send}),
 		n.jobs.Deliveries(broker, jobs.Sender{Name: "mail", Queue: social.MailQueue, Send: n.mail.Work}),
 		previews,
-	)
+	)...)
 	n.parts.add("outbound delivery", n.onceServing(dispatcher.Run))
 	return hooks, pushes, nil
 }

@@ -92,6 +92,8 @@ type Deps struct {
 	HashCost users.Cost
 	// Webhooks sends webhooks and push messages; nil means over HTTP.
 	Webhooks delivery.Poster
+	// Servers sends the requests to other ActivityPub servers; nil means over HTTP.
+	Servers delivery.Client
 	// DialMail connects to the SMTP server; nil means over TCP.
 	DialMail func(ctx context.Context, network, address string) (net.Conn, error)
 	// Web fetches the pages that posts link to; nil means over HTTP, if link previews are enabled.

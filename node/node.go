@@ -21,6 +21,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/node/apitypes"
 	"grapevine/node/config"
+	"grapevine/node/front/activitypub"
 	"grapevine/node/front/gateway"
 	"grapevine/node/front/mastodon"
 	"grapevine/node/front/pages"
@@ -36,6 +37,7 @@ import (
 	"grapevine/services/conversations"
 	"grapevine/services/emoji"
 	"grapevine/services/fanout"
+	"grapevine/services/federation"
 	"grapevine/services/filters"
 	"grapevine/services/graph"
 	"grapevine/services/jobs"
@@ -72,26 +74,27 @@ const (
 
 // Node is one member of a cluster.
 type Node struct {
-	cfg       config.Config
-	deps      Deps
-	log       *slog.Logger
-	store     *replica.Store
-	cache     *memo.Cache
-	blocks    *blocks.Store
-	files     *files.Service
-	emoji     *emoji.Service
-	fanout    *fanout.Worker
-	retention *timeline.Retention
-	objects   *objects.Service
-	jobs      *jobs.Service
-	mail      *mail.Service
-	live      *live.Service
-	changes   *changes.Service
-	policy    *policy.Service
-	logIns    p2p.Topic
-	handler   http.Handler
-	started   time.Time
-	parts     closers
+	cfg        config.Config
+	deps       Deps
+	log        *slog.Logger
+	store      *replica.Store
+	cache      *memo.Cache
+	blocks     *blocks.Store
+	files      *files.Service
+	emoji      *emoji.Service
+	fanout     *fanout.Worker
+	retention  *timeline.Retention
+	objects    *objects.Service
+	jobs       *jobs.Service
+	mail       *mail.Service
+	live       *live.Service
+	changes    *changes.Service
+	policy     *policy.Service
+	federation *federation.Service
+	logIns     p2p.Topic
+	handler    http.Handler
+	started    time.Time
+	parts      closers
 
 	operator *operator.Service
 	heat     *operator.Heat
@@ -135,7 +138,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err := n.openCache(metrics); err != nil {
 		return err
 	}
-	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, HasOlderNode: n.hasOlderNode}
+	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, HasOlderNode: n.hasOlderNode, PublicURL: n.cfg.PublicURL}
 	n.onChange(rules.Invalidate)
 	n.policy = rules
 	signer := n.newSigner()
@@ -157,8 +160,12 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return fmt.Errorf("users: %w", err)
 	}
 	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache})
-	postService := posts.New(posts.Config{
-		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, PublicURL: n.cfg.PublicURL,
+	var postService *posts.Service // it asks federation for remote accounts, which in turn stores posts
+	if err := n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }); err != nil {
+		return err
+	}
+	postService = posts.New(posts.Config{
+		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: n.federation, PublicURL: n.cfg.PublicURL,
 		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
 	})
 	timelines := n.startTimelines(postService)
@@ -267,13 +274,14 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Gateway: gw, PublicURL: n.cfg.PublicURL, PostLimit: publisher.Limit, Now: n.deps.Now,
 		OAuth:         grants,
 		Emoji:         n.emoji,
+		Federation:    n.federation,
 		Announcements: news,
 		Users:         accounts, Graph: relations, Posts: postService, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: listService,
 		Notifications: inbox, Search: searchService, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: scheduler,
 		Filters: filterService, Conversations: conversationService, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
 		Cache: n.cache, Signer: signer,
 	})
-	n.handler = site.Before(apps.Before(v1))
+	n.handler = activitypub.New(gw, n.federation).Before(site.Before(apps.Before(v1)))
 	n.parts.add("forwarded requests", gw.AcceptForwarded(n.handler))
 	return nil
 }
@@ -327,7 +335,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, postService *posts.Se
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate,
-		Problems:  n.withRefusedNodes(n.problems(n.startBackups(metrics))),
+		Problems:  n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics)))),
 		DigestKey: n.deps.Secret.Key("digests of what is explained"),
 		Now:       n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
 	})

@@ -11,7 +11,7 @@ func (n *Node) startTimelines(posts timeline.Posts) *timeline.Service {
 		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Limits: n.deps.HomeLimits, Logger: n.log,
 	})
 	n.parts.add("the trimming of home timelines", n.onceServing(n.retention.Run))
-	return timeline.New(timeline.Config{Rows: n.store, Posts: posts, Retention: n.retention, Prefetcher: n.store})
+	return timeline.New(timeline.Config{Rows: n.store, Posts: posts, Retention: n.retention, Prefetcher: n.store, HasFederated: n.policy.HasFederated})
 }
 
 // Retention returns what bounds the node's home timelines, so that simulations need not wait for a

@@ -71,10 +71,11 @@ func ruleRows(s social.Settings) *rows {
 
 type setRulesVerb struct {
 	staff         `embed:""`
-	SignUp        *social.SignUpMode `enum:"open,invite,approval,closed" placeholder:"MODE" help:"Who may sign up: ${enum}."`
-	MembersOnly   *bool              `negatable:"" help:"Serve only the description, log-in and sign-up to people without an account."`
-	NewcomerDays  *int               `placeholder:"N" help:"An account is new until its first post is this many days old; 0 turns the restrictions off."`
-	NewcomerPosts *int               `placeholder:"N" help:"How many posts a new account can make in 24 hours."`
+	SignUp        *social.SignUpMode     `enum:"open,invite,approval,closed" placeholder:"MODE" help:"Who may sign up: ${enum}."`
+	MembersOnly   *bool                  `negatable:"" help:"Serve only the description, log-in and sign-up to people without an account."`
+	Federation    *social.FederationMode `enum:"off,open,allow-list" placeholder:"MODE" help:"With which other servers to exchange posts: ${enum}."`
+	NewcomerDays  *int                   `placeholder:"N" help:"An account is new until its first post is this many days old; 0 turns the restrictions off."`
+	NewcomerPosts *int                   `placeholder:"N" help:"How many posts a new account can make in 24 hours."`
 }
 
 // Help implements kong.HelpProvider.
@@ -91,7 +92,7 @@ func (setRulesVerb) Help() string {
 
 func (v *setRulesVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
-		patch := social.SettingsPatch{SignUp: v.SignUp, MembersOnly: v.MembersOnly, NewcomerDays: v.NewcomerDays, NewcomerPosts: v.NewcomerPosts}
+		patch := social.SettingsPatch{SignUp: v.SignUp, MembersOnly: v.MembersOnly, Federation: v.Federation, NewcomerDays: v.NewcomerDays, NewcomerPosts: v.NewcomerPosts}
 		s, err := as.ChangeSettings(c.ctx, patch)
 		if err != nil {
 			return err

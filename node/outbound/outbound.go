@@ -38,11 +38,10 @@ type Poster struct{ client *http.Client }
 func NewPoster(permitted func(netip.Addr) bool) *Poster {
 	over := transport(permitted)
 	over.DisableCompression = true
-	return &Poster{&http.Client{
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport:     over,
-	}}
+	return &Poster{&http.Client{CheckRedirect: keepRedirect, Transport: over}}
 }
+
+func keepRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
 // transport returns a transport that dials permitted addresses only; nil permits all.
 func transport(permitted func(netip.Addr) bool) *http.Transport {

@@ -32,7 +32,7 @@ func NewReader(permitted func(netip.Addr) bool, anyPort bool) *Reader {
 		if len(before) > maxRedirects {
 			return errRedirects
 		}
-		return g.check(r.URL)
+		return checkURL(r.URL, anyPort)
 	}
 	return g
 }
@@ -42,9 +42,9 @@ var (
 	errURL       = errors.New("only URLs on ports 80 and 443, without a password, are fetched")
 )
 
-// check rejects URLs with credentials or a disallowed port.
-func (g *Reader) check(u *url.URL) error {
-	if port := u.Port(); u.User != nil || !g.anyPort && port != "" && port != "80" && port != "443" {
+// checkURL rejects URLs with credentials or a disallowed port.
+func checkURL(u *url.URL, anyPort bool) error {
+	if port := u.Port(); u.User != nil || !anyPort && port != "" && port != "80" && port != "443" {
 		return errURL
 	}
 	return nil
@@ -56,7 +56,7 @@ func (g *Reader) Get(ctx context.Context, address string) (string, io.ReadCloser
 	if err != nil {
 		return "", nil, errors.New("the address is not valid")
 	}
-	if err := g.check(request.URL); err != nil {
+	if err := checkURL(request.URL, g.anyPort); err != nil {
 		return "", nil, err
 	}
 	request.Header.Set("User-Agent", "Grapevine-Previews/1")

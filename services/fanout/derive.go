@@ -66,6 +66,9 @@ func (d *derivation) one(ctx context.Context, k store.Key) error {
 	if late {
 		return nil
 	}
+	if err := d.federate(ctx, k, row); err != nil { // first, because a deletion removes what names the audience
+		return fmt.Errorf("pass %s on to other servers: %w", k, err)
+	}
 	if err := d.applyRule(ctx, k, row); err != nil {
 		return fmt.Errorf("fan out %s: %w", k, err)
 	}
@@ -148,8 +151,12 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.message(ctx, k, row)
 	case schema.FamilyCredential:
 		return d.account(ctx, k.Sort, row)
+	case schema.FamilyUser:
+		return d.removeIfDeparted(ctx, k.Sort, row)
+	case schema.FamilyAlias:
+		return d.alias(ctx, k, row)
 	case schema.FamilyDeparted:
-		return d.purgeAccount(ctx, k.Sort)
+		return d.departure(ctx, k.Sort)
 	case schema.FamilyName:
 		return d.claims(ctx, k, row)
 	case schema.FamilyFormerName:

@@ -56,7 +56,7 @@ func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt
 		return d.add(ctx, present(schema.Home(follower, id), entry))
 	}
 	if r.many {
-		err = d.each(schema.FamilyFollower, schema.User(author), func(e store.Entry) error { return visit(schema.Other(e.Key)) })
+		err = d.eachFollower(author, visit)
 	}
 	d.gathered = slices.Grow(d.gathered, len(r.followers))
 	for i := 0; i < len(r.followers) && err == nil; i++ {
@@ -73,7 +73,7 @@ func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt
 // version 1 writes no conversation entry.
 func (d *derivation) deliverDirect(ctx context.Context, author, id string, listed crdt.Row, readers []string, entry bool) error {
 	for _, reader := range readers {
-		if reader == author {
+		if reader == author || social.IsRemote(reader) {
 			continue
 		}
 		ms := []store.Mutation{present(schema.Home(reader, id), entry), present(schema.Direct(reader, id), false)}
@@ -88,7 +88,7 @@ func (d *derivation) deliverDirect(ctx context.Context, author, id string, liste
 		}
 	}
 	switch {
-	case len(readers) == 0:
+	case len(readers) == 0 || social.IsRemote(author):
 		return nil
 	case entry:
 		return d.addAbsent(ctx, []store.Mutation{schema.NewDirect(author, id, author, readers)})
@@ -108,9 +108,7 @@ func (d *derivation) highFollower(author string) (crdt.Row, error) {
 // markHighFollower makes an author a high-follower author. It writes the merged rows of all followers, and sets the
 // mark once these are acknowledged.
 func (d *derivation) markHighFollower(ctx context.Context, author string) error {
-	err := d.each(schema.FamilyFollower, schema.User(author), func(e store.Entry) error {
-		return d.add(ctx, present(schema.Merged(schema.Other(e.Key), author), true))
-	})
+	err := d.eachFollower(author, func(follower string) error { return d.add(ctx, present(schema.Merged(follower, author), true)) })
 	if err == nil {
 		err = d.flush(ctx)
 	}
@@ -134,26 +132,17 @@ func (d *derivation) markedHighFollower(ctx context.Context, author string, exis
 	if gone {
 		return d.add(ctx, present(schema.HighFollower(author), false))
 	}
-	for after := ""; ; {
-		followers, err := d.rows.Scan(d.reads, schema.Of(schema.FamilyFollower, author, after, false, pageRows))
-		if err != nil {
-			return err
-		}
+	return d.followerPages(author, func(followers []store.Entry) error {
 		ms := make([]store.Mutation, len(followers))
 		for i, e := range followers {
 			ms[i] = present(schema.Merged(schema.Other(e.Key), author), true)
 		}
-		if ms, err = d.needed(ms); err != nil {
+		ms, err := d.needed(ms)
+		if err != nil {
 			return err
 		}
-		if err := d.add(ctx, ms...); err != nil {
-			return err
-		}
-		if len(followers) < pageRows {
-			return nil
-		}
-		after = schema.Other(followers[len(followers)-1].Key)
-	}
+		return d.add(ctx, ms...)
+	})
 }
 
 // merged makes a merged row match the reader's own rows: it exists while the reader

@@ -100,7 +100,7 @@ func (d *derivation) senderOf(user string, n schema.StoredNotification, at time.
 	s = sender{
 		exempt:   accepted.Exists() || mentions && schema.IsSet(account, schema.FieldRole),
 		followed: following.Exists(),
-		isNew:    at.Sub(social.TimeOf(n.Actor)) < social.NewAccountAge,
+		isNew:    at.Sub(schema.Joined(n.Actor, account)) < social.NewAccountAge,
 		silenced: schema.StandingOf(account) == social.Silenced,
 	}
 	if !follower.Exists() {

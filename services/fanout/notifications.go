@@ -47,7 +47,7 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 		return nil
 	}
 	user, err := d.recipient(k)
-	if err != nil || user == "" {
+	if err != nil || user == "" || social.IsRemote(user) {
 		return err
 	}
 	row, err := d.get(k)

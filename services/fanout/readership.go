@@ -5,6 +5,7 @@ import (
 
 	"grapevine/crdt/hlc"
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
 )
@@ -17,6 +18,7 @@ type readership struct {
 	paused       map[string]bool // the followers who are away; empty if many is set
 	many         bool            // followers must be scanned: the author is high-follower, or they fill a page
 	subscribers  bool            // some followers want notifications of new posts
+	remote       bool            // some followers are on other servers; they are not in followers
 }
 
 func (r readership) size() int { return 80 * (len(r.followers) + len(r.paused)) }
@@ -36,16 +38,21 @@ func readReadership(ctx context.Context, rows store.Rows, author string) (reader
 		return readership{}, err
 	}
 	anySubscriber := schema.Of(schema.FamilySubscriber, author, "", false, 1)
+	anyRemote := schema.RemoteAccounts(schema.FamilyFollower, author, "", 1)
 	if first, ok := marks[0].First(); ok {
-		found, err := rows.Scan(ctx, anySubscriber)
-		return readership{highFollower: first.Time, many: true, subscribers: len(found) > 0}, err
+		found, err := rows.ScanMany(ctx, anySubscriber, anyRemote)
+		if err != nil {
+			return readership{}, err
+		}
+		return readership{highFollower: first.Time, many: true, subscribers: len(found[0]) > 0, remote: len(found[1]) > 0}, nil
 	}
 	of := func(f store.Family) store.Range { return schema.Of(f, author, "", false, pageRows) }
-	pages, err := rows.ScanMany(ctx, of(schema.FamilyFollower), of(schema.FamilyPausedFollower), anySubscriber)
+	pages, err := rows.ScanMany(ctx, of(schema.FamilyFollower), of(schema.FamilyPausedFollower), anySubscriber, anyRemote)
 	if err != nil {
 		return readership{}, err
 	}
-	r := readership{restored: marks[1].Time(), many: len(pages[0]) == pageRows, subscribers: len(pages[2]) > 0}
+	pages[0] = localFollowers(pages[0])
+	r := readership{restored: marks[1].Time(), many: len(pages[0]) == pageRows, subscribers: len(pages[2]) > 0, remote: len(pages[3]) > 0}
 	if !r.many {
 		r.followers, r.paused = schema.Others(pages[0]), map[string]bool{}
 		for _, follower := range schema.Others(pages[1]) {
@@ -53,4 +60,39 @@ func readReadership(ctx context.Context, rows store.Rows, author string) (reader
 		}
 	}
 	return r, nil
+}
+
+// localFollowers returns a page of follower rows without the remote followers, who come last and have no
+// home timeline here.
+func localFollowers(page []store.Entry) []store.Entry {
+	for len(page) > 0 && social.IsRemote(schema.Other(page[len(page)-1].Key)) {
+		page = page[:len(page)-1]
+	}
+	return page
+}
+
+// followerPages visits the rows of an author's followers in this community, a page at a time.
+func (d *derivation) followerPages(author string, visit func([]store.Entry) error) error {
+	for after := ""; ; {
+		page, err := d.rows.Scan(d.reads, schema.Of(schema.FamilyFollower, author, after, false, pageRows))
+		if page = localFollowers(page); err == nil {
+			err = visit(page)
+		}
+		if err != nil || len(page) < pageRows {
+			return err
+		}
+		after = schema.Other(page[len(page)-1].Key)
+	}
+}
+
+// eachFollower is like followerPages, but visits one id at a time.
+func (d *derivation) eachFollower(author string, visit func(follower string) error) error {
+	return d.followerPages(author, func(page []store.Entry) error {
+		for _, e := range page {
+			if err := visit(schema.Other(e.Key)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }

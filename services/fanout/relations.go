@@ -9,6 +9,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -133,6 +134,9 @@ func (d *derivation) followerChanged(ctx context.Context, author, follower strin
 			return err
 		}
 	}
+	if social.IsRemote(follower) {
+		return nil
+	}
 	return d.fillHome(ctx, author, follower, follow)
 }
 
@@ -173,7 +177,7 @@ func (d *derivation) approve(ctx context.Context, author string, applicants ...s
 		return everLocked && !schema.IsSet(account, schema.FieldLocked)
 	}
 	account, err := d.get(schema.User(author))
-	if err != nil || len(applicants) == 0 || !unlocked(account) {
+	if err != nil || len(applicants) == 0 || !unlocked(account) || social.IsRemote(author) { // its server decides
 		return err
 	}
 	if account, err = d.getFromMajority(schema.User(author)); err != nil || !unlocked(account) { // it may be locked again

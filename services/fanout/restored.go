@@ -33,7 +33,7 @@ func (d *derivation) awaitRestore(k store.Key, row crdt.Row) error {
 // created. The entries of later followers are in the backup.
 func (d *derivation) redeliver(ctx context.Context, author, id string, made hlc.Timestamp) error {
 	d.restored = true
-	return d.pages(schema.FamilyFollower, schema.User(author), func(page []store.Entry) error {
+	return d.followerPages(author, func(page []store.Entry) error {
 		followers := schema.Others(page)
 		keys := make([]store.Key, len(followers))
 		for i, follower := range followers {

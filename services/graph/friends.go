@@ -17,6 +17,9 @@ func (s *Service) Befriend(ctx context.Context, who social.Identity, ref, friend
 	if err != nil {
 		return "", err
 	}
+	if social.IsRemote(other) {
+		return "", social.InvalidField("friend", "is on another server, which has no friend requests; follow the account instead")
+	}
 	rows, err := s.unlessBlocked(ctx, "be friends", who.User, other, schema.Agreed(who.User, other), schema.Agreed(other, who.User))
 	if err != nil {
 		return "", err

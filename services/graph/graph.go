@@ -115,7 +115,7 @@ func (s *Service) follow(ctx context.Context, user, other string) (isNew bool, _
 		}
 	}
 	switch {
-	case schema.IsSet(account, schema.FieldLocked) && !following.Exists():
+	case (schema.IsSet(account, schema.FieldLocked) || social.IsRemote(other)) && !following.Exists(): // another server must accept it
 		isNew, err = s.agree(ctx, other, schema.Applied(user, other), applied.Exists(), reset...)
 	case applied.Exists(): // left over from when the account was locked
 		if _, err = s.agree(ctx, other, schema.Following(user, other), following.Exists()); err == nil {
@@ -158,7 +158,7 @@ func (s *Service) Unfollow(ctx context.Context, who social.Identity, follower, f
 		return err
 	}
 	ms := []store.Mutation{{Key: schema.Following(who.User, other), Op: store.Remove}}
-	// Only an account that was ever locked can have a request.
+	// Only an account that was ever locked can have a request. Remote accounts all have that field.
 	if rows, err := s.between(ctx, schema.User(other)); err == nil {
 		if _, everLocked := rows[0].Field(schema.FieldLocked); everLocked {
 			ms = append(ms, store.Mutation{Key: schema.Applied(who.User, other), Op: store.Remove})

@@ -48,6 +48,9 @@ func (n *partitionCounter) accounts(p store.Partition) (map[store.Slot][]string,
 			return nil, err
 		}
 		for _, e := range page {
+			if social.IsRemote(e.Key.Sort) { // these come last
+				return slots, nil
+			}
 			newcomers := slots[e.Key.Slot]
 			if !schema.StandingOf(e.Row).Hidden() {
 				n.sum.Open.Users++
@@ -88,7 +91,7 @@ func (n *partitionCounter) slot(slot store.Slot, newcomers []string) error {
 	tags, languages := map[[2]string]bool{}, map[[2]string]bool{} // with their authors
 	err := n.each(store.Range{Slot: slot, Family: schema.FamilyPost}, func(e store.Entry) error {
 		p, err := schema.DecodePost(e.Key.Sort, e.Row)
-		if err != nil {
+		if err != nil || social.IsRemote(p.Author) {
 			return err
 		}
 		i := action(p.Author, p.CreatedAt)
@@ -123,6 +126,9 @@ func (n *partitionCounter) slot(slot store.Slot, newcomers []string) error {
 			return err
 		}
 		err = n.each(store.Range{Slot: slot, Family: family}, func(e store.Entry) error {
+			if social.IsRemote(schema.Account(e.Key)) {
+				return nil
+			}
 			since, known := schema.Since(e.Row)
 			if known { // an import does not count as activity
 				action(schema.Account(e.Key), since)

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/zeebo/xxh3"
@@ -88,13 +89,15 @@ func parseChannel(who social.Identity, name string) (c channel, err error) {
 		c.list, c.filter.Context, c.filter.List = listOf(schema.AuthorPost(who.User, "")), social.InHome, of
 	case name == "notifications":
 		c.kind, c.list = KindNotification, listOf(schema.Notification(who.User, ""))
-	case name == "public" || name == "public:media":
-		c.name, c.filter.WithMedia = name, named
+	case kind == "public" && slices.Contains([]string{"", ":local", ":remote"}, strings.TrimSuffix(name[len(kind):], ":media")):
+		c.name, c.filter.WithMedia = name, strings.HasSuffix(name, ":media")
+		c.filter.Local, c.filter.Remote = strings.HasPrefix(of, "local"), strings.HasPrefix(of, "remote")
 		c.owner, c.list, c.filter.Public, needsAccount = "", public, true, false
 	case kind == "tag" && named:
-		c.owner, needsAccount = social.FoldTag(of), false
+		tag, local := strings.CutSuffix(of, ":local")
+		c.owner, c.filter.Local, needsAccount = social.FoldTag(tag), local, false
 		c.list, c.filter.Tag, c.filter.Public = listOf(schema.Tagged(c.owner, "")), c.owner, true
-		if c.name = "tag:" + c.owner; c.owner == "" {
+		if c.name = "tag:" + c.owner + of[len(tag):]; c.owner == "" {
 			return c, social.InvalidField("channels", "%.80q: a tag must be letters, digits and _ in any script, not only digits, and at most %d characters", name, social.MaxTag)
 		}
 	case kind == "channel" && named:

@@ -41,6 +41,8 @@ type Config struct {
 	FFmpeg string
 	// Screen rejects texts that the community does not allow. Nil allows all.
 	Screen func(ctx context.Context, field string, texts ...string) error
+	// Fetch downloads a file of another server. Nil means that there are none.
+	Fetch func(ctx context.Context, url string) (io.ReadCloser, error)
 	// HasOlderNode reports whether a node of the previous release is in the cluster. Nil means no.
 	HasOlderNode func() bool
 }
@@ -56,6 +58,7 @@ type Service struct {
 	cfg       Config
 	processor *pictures.Processor
 	ffmpeg    *semaphore.Weighted // one runs at a time
+	downloads downloads
 }
 
 // New returns the service.
@@ -218,6 +221,9 @@ func (s *Service) Inspect(ctx context.Context, id string, preview bool) (Content
 }
 
 func (s *Service) open(ctx context.Context, m schema.Medium, v version) (Content, error) {
+	if m.Source != "" {
+		return s.openRemote(ctx, m, v)
+	}
 	from, size, kind := int64(0), m.Size, m.Type
 	switch v {
 	case preview:
@@ -246,7 +252,12 @@ func (s *Service) Preserve(ctx context.Context, id, report string) (string, erro
 	if err != nil {
 		return "", err
 	}
-	copied, err := s.cfg.Files.Copy(ctx, id, append(schema.EncodeMedium(m), schema.Text(schema.FieldReport, report))...)
+	if m.Source != "" {
+		if m, err = s.localCopy(ctx, m); err != nil {
+			return "", none(id) // the report must not depend on the reported server
+		}
+	}
+	copied, err := s.cfg.Files.Copy(ctx, m.ID, append(schema.EncodeMedium(m), schema.Text(schema.FieldReport, report))...)
 	if errors.Is(err, store.ErrNotFound) {
 		err = none(id)
 	}

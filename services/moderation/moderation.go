@@ -175,6 +175,9 @@ func (s *Service) SetRole(ctx context.Context, who social.Identity, ref string, 
 	if err == nil && u.ID != by.id && u.Role != role {
 		err = by.checkOutranks(u)
 	}
+	if err == nil && social.IsRemote(u.ID) {
+		err = social.Errorf(social.Conflict, "@%s is on another server; only members can have a role", u.Username)
+	}
 	if err != nil {
 		return u, err
 	}

@@ -25,8 +25,15 @@ func (s *Service) Configure(ctx context.Context, who social.Identity, patch soci
 	if err == nil && patch.MembersOnly != nil && *patch.MembersOnly && s.Policy.Upgrading() {
 		err = social.ErrUpgrading // the previous release would keep serving visitors
 	}
+	var domain []store.Mutation
 	if err == nil {
-		err = s.commit(ctx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), s.Policy.PatchMutations(ctx, patch)...)
+		domain, err = s.Policy.CheckFederation(ctx, patch)
+	}
+	if err == nil {
+		err = s.commit(ctx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), append(s.Policy.PatchMutations(ctx, patch), domain...)...)
+	}
+	if err == nil && patch.Federation != nil {
+		err = s.Policy.Refresh(ctx)
 	}
 	if err == nil && patch.MembersOnly != nil {
 		err = s.Policy.ReadAccess(ctx) // so that this node applies it before it replies

@@ -35,6 +35,9 @@ var summaries = map[social.Act]string{
 	social.ActReset:              "created a password reset link for {user}",
 	social.ActSettings:           "changed the settings",
 	social.ActCommunity:          "edited the community’s {value}",
+	social.ActBlockDomain:        "blocked the domain {value}",
+	social.ActAllowDomain:        "allowed the domain {value}",
+	social.ActRemoveDomainRule:   "removed the rule for the domain {value}",
 	social.ActAddFilter:          "added the filter “{value}”",
 	social.ActRemoveFilter:       "removed the filter “{value}”",
 	social.ActInvite:             "created an invitation",
@@ -133,6 +136,12 @@ func describeSettings(stored string) string {
 		said = append(said, "Only members can see posts and profiles.")
 	case only != nil:
 		said = append(said, "Visitors can see public posts and profiles.")
+	}
+	if patch.Federation != nil {
+		said = append(said, map[social.FederationMode]string{
+			social.FederationOff: "Federation is off.", social.FederationOpen: "The community federates with all servers that are not blocked.",
+			social.FederationAllowList: "The community federates with the servers that are allowed.",
+		}[*patch.Federation])
 	}
 	return strings.Join(said, " ")
 }

@@ -92,6 +92,14 @@ func (s *Service) addressees(ctx context.Context, refs []string, parent social.P
 		id := ref
 		if name, ok := text.LocalName(ref, hosts...); ok {
 			id = "@" + name
+		} else if _, isAddress := text.Address(ref); isAddress {
+			found, err := s.addAddresses(ctx, "@"+strings.TrimPrefix(ref, "@"), nil, nil, recipientWait)
+			if err != nil {
+				return nil, err
+			}
+			for _, user := range found {
+				id = user
+			}
 		}
 		known := id == parent.Author || parent.Visibility == social.Direct && slices.Contains(parent.Mentions, id)
 		if id == "" || !known {
@@ -180,9 +188,12 @@ func (s *Service) undecided(n social.NewPost, p social.Post) (social.Post, store
 // remain plain text, unless they determine the recipients.
 func (s *Service) mentionsIn(ctx context.Context, n *social.NewPost) ([]text.Entity, error) {
 	found, users, err := s.resolveNames(ctx, n.Text, s.hosts(n.Host), n.Names)
-	if errors.Is(err, store.ErrUnavailable) && !mentionsAreRecipients(*n) {
+	if err == nil {
+		users, err = s.addAddresses(ctx, n.Text, found, users, lookupWait(n.LocalOnly, mentionsAreRecipients(*n)))
+	}
+	if (errors.Is(err, store.ErrUnavailable) || social.KindOf(err) == social.Unavailable) && !mentionsAreRecipients(*n) {
 		err = nil
 	}
 	n.Names = users
-	return text.Resolve(found, users), err
+	return text.ResolveAddresses(n.Text, found, users), err
 }

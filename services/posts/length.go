@@ -58,5 +58,5 @@ func olderNodeAccepts(n social.NewPost) bool {
 			fits = fits && utf8.RuneCountInString(option) <= social.MaxOption
 		}
 	}
-	return fits && (n.Text != "" || len(n.Media) > 0)
+	return fits && !n.LocalOnly && (n.Text != "" || len(n.Media) > 0)
 }

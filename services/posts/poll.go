@@ -65,9 +65,12 @@ func (s *Service) CheckMove(p *social.NewPoll, at time.Time) error {
 // Vote casts who's vote in the poll of a post, replacing an earlier one. Choices are zero-based
 // indexes into the options. It fails with Conflict if the poll has ended.
 func (s *Service) Vote(ctx context.Context, who social.Identity, id string, choices []int) error {
-	vote, _, err := s.ballot(ctx, who, id, choices)
+	vote, p, err := s.ballot(ctx, who, id, choices)
 	if err != nil {
 		return err
+	}
+	if p.Origin != nil { // other servers count only the first
+		return s.VoteOnce(ctx, who, id, choices)
 	}
 	return s.mark(ctx, vote)
 }
@@ -76,7 +79,7 @@ var errVoted = social.Errorf(social.Conflict, "You have already voted on this po
 
 // VoteOnce is like Vote, but fails with Conflict if who has voted.
 func (s *Service) VoteOnce(ctx context.Context, who social.Identity, id string, choices []int) error {
-	vote, revision, err := s.ballot(ctx, who, id, choices)
+	vote, p, err := s.ballot(ctx, who, id, choices)
 	if err != nil {
 		return err
 	}
@@ -84,7 +87,7 @@ func (s *Service) VoteOnce(ctx context.Context, who social.Identity, id string, 
 	switch {
 	case err != nil:
 		return fmt.Errorf("read a vote on post %s: %w", id, err)
-	case schema.Choices(earlier[0], revision) != nil:
+	case schema.Choices(earlier[0], p.Poll.Revision) != nil:
 		return errVoted
 	case !earlier[0].Exists(): // otherwise an edit has discarded it
 		vote.If = store.IfAbsent
@@ -95,30 +98,30 @@ func (s *Service) VoteOnce(ctx context.Context, who social.Identity, id string, 
 	return err
 }
 
-// ballot returns the mutation that casts a vote, and the revision of its poll.
-func (s *Service) ballot(ctx context.Context, who social.Identity, id string, choices []int) (vote store.Mutation, revision string, _ error) {
-	p, err := s.Subject(ctx, who, id)
+// ballot returns the mutation that casts a vote, and the post with the poll.
+func (s *Service) ballot(ctx context.Context, who social.Identity, id string, choices []int) (vote store.Mutation, p social.Post, err error) {
+	p, err = s.Subject(ctx, who, id)
 	switch {
 	case err != nil:
-		return vote, "", err
+		return vote, p, err
 	case p.Poll == nil:
-		return vote, "", social.Errorf(social.Conflict, "the post has no poll")
+		return vote, p, social.Errorf(social.Conflict, "the post has no poll")
 	case !s.now().Before(p.Poll.EndsAt):
-		return vote, "", social.Errorf(social.Conflict, "the poll has ended")
+		return vote, p, social.Errorf(social.Conflict, "the poll has ended")
 	case len(choices) == 0 || len(choices) > 1 && !p.Poll.Multiple:
-		return vote, "", social.InvalidField("choices", "must be one choice, or several if the poll allows multiple")
+		return vote, p, social.InvalidField("choices", "must be one choice, or several if the poll allows multiple")
 	}
 	var chosen []byte
 	for _, c := range slices.Sorted(slices.Values(choices)) {
 		if c < 0 || c >= len(p.Poll.Options) {
-			return vote, "", social.InvalidField("choices", "The chosen vote option does not exist; use numbers from 0 to %d", len(p.Poll.Options)-1)
+			return vote, p, social.InvalidField("choices", "The chosen vote option does not exist; use numbers from 0 to %d", len(p.Poll.Options)-1)
 		}
 		if slices.Contains(chosen, byte(c)) {
-			return vote, "", social.InvalidField("choices", "must be distinct")
+			return vote, p, social.InvalidField("choices", "must be distinct")
 		}
 		chosen = append(chosen, byte(c))
 	}
-	return store.Mutation{Key: schema.Vote(p.ID, who.User), Op: store.Put, Value: schema.Ballot(chosen, p.Poll.Revision)}, p.Poll.Revision, nil
+	return store.Mutation{Key: schema.Vote(p.ID, who.User), Op: store.Put, Value: schema.Ballot(chosen, p.Poll.Revision)}, p, nil
 }
 
 // replacePoll applies a patch to the poll of p, and adds that to the mutations from setText.

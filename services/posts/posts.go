@@ -34,6 +34,8 @@ type Config struct {
 	Relations Relations
 	// Policy checks what members write. If nil, everything is allowed.
 	Policy Policy
+	// Federation finds what other servers have. If nil, there are none.
+	Federation Federation
 	// HasOlderNode reports whether the cluster has a node of the previous release. Nil means never.
 	HasOlderNode func() bool
 	// PublicURL is the cluster's address. If it is set, @name@host is a mention only for its host.
@@ -53,7 +55,8 @@ type Service struct {
 	now          func() time.Time
 	host         string // of Config.PublicURL
 	hasOlderNode func() bool
-	// These four may be nil.
+	// These five may be nil.
+	federation Federation
 	policy     Policy
 	relations  Relations
 	prefetcher store.Prefetcher
@@ -76,7 +79,7 @@ func New(cfg Config) *Service {
 	if cfg.HasOlderNode == nil {
 		cfg.HasOlderNode = func() bool { return false }
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, hasOlderNode: cfg.HasOlderNode, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, now: cfg.Now, hasOlderNode: cfg.HasOlderNode, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host
 	}

@@ -15,6 +15,7 @@ func (s *Service) quote(ctx context.Context, who social.Identity, n *social.NewP
 	if err != nil {
 		return err
 	}
+	n.LocalOnly = n.LocalOnly || quoted.LocalOnly
 	if narrow := n.Visibility.Narrower(quoted.Visibility); n.NarrowToQuote && narrow != n.Visibility {
 		n.Visibility, n.ToMentions = narrow, true
 	}
@@ -108,14 +109,7 @@ func (s *Service) RevokeQuote(ctx context.Context, who social.Identity, id, quot
 	case s.hasOlderNode():
 		return social.ErrUpgrading
 	}
-	err = schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{
-		schema.Set(schema.Post(quote), schema.Text(schema.FieldQuote, ""), schema.Flag(schema.FieldQuoteRevoked, true)),
-		{Key: schema.RevokedQuote(quote, id), Op: store.Put},
-	}})
-	if err != nil {
-		return fmt.Errorf("revoke quote %s: %w", quote, schema.NotFoundAsBehind(err))
-	}
-	return nil
+	return s.DetachQuote(ctx, quote, id)
 }
 
 // addQuotes completes the counts and the viewer's marks of the visible posts in seen. Either may be

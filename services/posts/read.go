@@ -115,6 +115,8 @@ func (s *Service) hide(ctx context.Context, viewer social.Identity, views []*vie
 	var authors []string // of followers-only posts
 	for i, v := range views {
 		switch {
+		case v != nil && v.post.LocalOnly && social.IsRemote(viewer.User):
+			views[i] = nil
 		case v == nil || v.post.Visibility.Open() || isFor(v.post, viewer):
 		case v.post.Visibility == social.Followers && !viewer.Anonymous():
 			if !slices.Contains(authors, v.post.Author) {

@@ -47,9 +47,12 @@ func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, 
 	slot, _ := social.SlotOf(who.User)
 	p := social.Post{
 		ID: social.OrderedID(slot, now), Author: who.User, Visibility: v,
-		CreatedAt: now.UTC().Truncate(time.Millisecond), RepostOf: original.ID,
+		CreatedAt: now.UTC().Truncate(time.Millisecond), RepostOf: original.ID, LocalOnly: original.LocalOnly,
 	}
 	ms, key := creation(p, "").Mutations, schema.Reposted(who.User, original.ID)
+	if social.IsRemote(original.Author) {
+		ms[1].Fields = append(ms[1].Fields, schema.Flag(schema.FieldFederates, true))
+	}
 	if v == social.Followers {
 		if key = schema.PrivatelyReposted(who.User, original.ID); !self.reposts {
 			ms = append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldRepostsPrivately, true)))

@@ -150,6 +150,9 @@ func (s *Service) withAncestors(ctx context.Context, viewer social.Identity, id 
 		return post, nil, err
 	}
 	post = resolved{view: post.subject()}
+	if post.post.Origin != nil && !viewer.Anonymous() && s.federation != nil {
+		s.federation.CompleteThread(ctx, post.post)
+	}
 	for parent := post.post.ReplyTo; parent != "" && len(up) < limit; {
 		found, err := s.resolve(ctx, viewer, []string{parent})
 		if err != nil {

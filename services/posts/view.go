@@ -32,6 +32,9 @@ func (v *view) size() int {
 		return 0
 	}
 	size := viewBytes + (len(v.post.Entities)+len(v.post.Media))*entityBytes + textBytes(&v.post)
+	if v.post.Origin != nil {
+		size += (2 + len(v.post.Origin.Emoji)) * entityBytes
+	}
 	if v.post.Card != nil {
 		size += viewBytes
 	}

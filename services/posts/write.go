@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"grapevine/services/platform/schema"
@@ -63,6 +64,7 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 		}
 	}
 	write.Mutations[0].Fields = append(write.Mutations[0].Fields, thread...)
+	write.Mutations[1].Fields = append(write.Mutations[1].Fields, s.federates(ctx, p)...)
 	if err := remember(ctx, &write, p.ID); err != nil {
 		return social.Post{}, err
 	}
@@ -129,6 +131,7 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 			return p, err
 		}
 	}
+	n.LocalOnly = n.LocalOnly || parent.LocalOnly
 	if n.Visibility == "" {
 		if err := s.inherit(ctx, who, n, parent); err != nil {
 			return p, err
@@ -151,6 +154,9 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 	if err != nil {
 		return p, err
 	}
+	if n.LocalOnly && slices.ContainsFunc(to, social.IsRemote) {
+		return p, social.InvalidField("local_only", "the post has recipients on other servers; remove them, or turn local_only off")
+	}
 	if n.Visibility == social.Direct {
 		mentions, to = to, nil
 	}
@@ -168,7 +174,7 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 		Visibility: n.Visibility, CreatedAt: now.UTC().Truncate(time.Millisecond), Mentions: union(mentions, to), To: to,
 		Tags: text.TagsOf(found), Entities: found, Media: media,
 		ContentWarning: n.ContentWarning, Poll: openPoll(n.Poll, now), Quote: n.Quote, Language: n.Language,
-		QuotePolicy: quotePolicy(n.Visibility, n.QuotePolicy),
+		QuotePolicy: quotePolicy(n.Visibility, n.QuotePolicy), LocalOnly: n.LocalOnly,
 	}
 	p.Sensitive = n.Sensitive || hasMediaAndWarning(p)
 	return p, nil
@@ -194,7 +200,7 @@ func (s *Service) referred(ctx context.Context, who social.Identity, field, id s
 
 // creation returns the write that creates a post and its entries in the index of the author's
 // posts, in the author's home timeline and, if it is direct, in the author's conversations. All are
-// in the author's slot.
+// in the author's slot. A remote author has only the first two.
 func creation(p social.Post, answered string) store.Write {
 	post := store.Mutation{Key: schema.Post(p.ID), Op: store.Put, Value: schema.EncodePost(p)}
 	post.Fields = schema.Named(p.Text, p.Entities)
@@ -202,9 +208,11 @@ func creation(p social.Post, answered string) store.Write {
 		post.Fields = []store.FieldValue{{ID: schema.FieldRepostOf, Value: []byte(p.RepostOf)}}
 	}
 	post.Fields = append(post.Fields, schema.Extras(p)...)
-	write := store.Write{Mutations: []store.Mutation{
-		post, schema.NewAuthorPost(p, answered), {Key: schema.Home(p.Author, p.ID), Op: store.Put},
-	}}
+	write := store.Write{Mutations: append(make([]store.Mutation, 0, 3), post, schema.NewAuthorPost(p, answered))}
+	if social.IsRemote(p.Author) {
+		return write
+	}
+	write.Mutations = append(write.Mutations, store.Mutation{Key: schema.Home(p.Author, p.ID), Op: store.Put})
 	if p.Visibility == social.Direct && len(p.Mentions) > 0 {
 		write.Mutations = append(write.Mutations, schema.NewDirect(p.Author, p.ID, p.Author, p.Mentions))
 	}
@@ -257,6 +265,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 		return social.Post{}, err
 	}
 	edit[1].Fields = append(edit[1].Fields, store.FieldValue{ID: schema.FieldReplaced, Value: schema.Document(detailsOf(stored))})
+	edit[1].Fields = append(edit[1].Fields, s.federates(ctx, p)...)
 	if stored.Poll != nil || p.Poll != nil || stored.QuotePolicy != p.QuotePolicy { // the next vote or quote depends on it
 		err = schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: edit})
 	} else {
@@ -324,7 +333,8 @@ func (s *Service) setText(ctx context.Context, p *social.Post, t, host string) (
 	case err != nil:
 		return nil, err
 	}
-	found = text.Resolve(found, users)
+	users, _ = s.addAddresses(ctx, t, found, users, lookupWait(p.LocalOnly, false)) // the others are resolved later
+	found = text.ResolveAddresses(t, found, users)
 	var mentioning []store.FieldValue
 	if p.Visibility != social.Direct {
 		if err == nil {

@@ -196,6 +196,9 @@ type Settings struct {
 	NewcomerDays  int        `json:"newcomer_days" doc:"An account is new until its first post is this many days old. 0 turns the restrictions off."`
 	NewcomerPosts int        `json:"newcomer_posts" doc:"How many posts a new account can make in 24 hours. Posts with a link or more than five mentions are held for review."`
 	MembersOnly   bool       `json:"members_only" doc:"Without an account, nothing is served but the community's description, log-in and sign-up."`
+
+	Federation       FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"With which other servers the community exchanges posts: none, all that are not blocked, or those that are allowed. Absent means off."`
+	FederationDomain string         `json:"federation_domain,omitempty" doc:"The host by which other servers know the community. It is recorded when federation is first turned on, and never changes."`
 }
 
 // SettingsPatch changes the Settings that are not nil.
@@ -204,6 +207,8 @@ type SettingsPatch struct {
 	NewcomerDays  *int        `json:"newcomer_days,omitempty" minimum:"0" maximum:"365"`
 	NewcomerPosts *int        `json:"newcomer_posts,omitempty" minimum:"1" maximum:"1000"`
 	MembersOnly   *bool       `json:"members_only,omitempty"`
+
+	Federation *FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"Needs an https --public-url, and excludes members_only."`
 }
 
 // NewFilter is the input for creating a Filter.

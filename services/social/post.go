@@ -56,6 +56,11 @@ type Post struct {
 	Pinned         bool   `json:"pinned,omitempty" doc:"Whether the post is pinned to the author's profile."`
 	Language       string `json:"language,omitempty" doc:"The language that the author gave, as a BCP 47 tag such as en or pt-BR."`
 
+	Origin    *Origin `json:"origin,omitempty" doc:"Set for a post of another server, but not for its reposts."`
+	LocalOnly bool    `json:"local_only,omitempty" doc:"Whether the post is kept from other servers."`
+	// QuoteApproval is the URI with which another server has approved Quote, if any.
+	QuoteApproval string `json:"-"`
+
 	QuotePolicy  QuotePolicy  `json:"quote_policy,omitempty" enum:"followers,nobody" doc:"Who may quote this public or unlisted post, besides its author. Absent means everyone."`
 	MissingQuote MissingQuote `json:"-"`
 
@@ -111,6 +116,8 @@ type NewPost struct {
 	Language       string   `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR."`
 
 	QuotePolicy QuotePolicy `json:"quote_policy,omitempty" enum:"public,followers,nobody" doc:"Who may quote the post, besides you. If omitted, your default applies. Others can never quote a followers-only or direct post."`
+
+	LocalOnly bool `json:"local_only,omitempty" doc:"Keeps the post from other servers. Replies to such a post, and quotes of it, are always local-only."`
 
 	// The node sets the remaining fields. They are not part of a request.
 
@@ -284,6 +291,10 @@ type PostFilter struct {
 	// SelfReplies leaves out replies, except those that continue the author's own thread. NoDirect
 	// leaves out direct posts.
 	SelfReplies, NoDirect bool
+	// Local selects the posts of members, and Remote those of other servers.
+	Local, Remote bool
+	// Federated leaves out local-only posts.
+	Federated bool
 	// Concise leaves out what Mastodon leaves out of the same timeline. services/DESIGN.md has the rules.
 	Concise bool
 }

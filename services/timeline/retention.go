@@ -12,6 +12,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -200,7 +201,9 @@ func (r *Retention) sweep(ctx context.Context, p store.Partition) (failed error)
 			return cmp.Or(failed, err)
 		}
 		for _, after = range accounts {
-			failed = cmp.Or(failed, r.check(ctx, after.Sort))
+			if !social.IsRemote(after.Sort) {
+				failed = cmp.Or(failed, r.check(ctx, after.Sort))
+			}
 		}
 	}
 	return failed

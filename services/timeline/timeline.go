@@ -38,6 +38,8 @@ type Config struct {
 	Retention *Retention
 	// Prefetcher, which may be nil, fetches the rows of a page with one request per owner.
 	Prefetcher store.Prefetcher
+	// HasFederated reports whether there may be posts of other servers. Nil means never.
+	HasFederated func(context.Context) bool
 }
 
 // Service builds timelines. It is safe for concurrent use.
@@ -46,11 +48,13 @@ type Service struct {
 	posts      Posts
 	retention  *Retention       // may be nil
 	prefetcher store.Prefetcher // may be nil
+
+	hasFederated func(context.Context) bool // may be nil
 }
 
 // New returns the service.
 func New(cfg Config) *Service {
-	return &Service{rows: cfg.Rows, posts: cfg.Posts, retention: cfg.Retention, prefetcher: cfg.Prefetcher}
+	return &Service{rows: cfg.Rows, posts: cfg.Posts, retention: cfg.Retention, prefetcher: cfg.Prefetcher, hasFederated: cfg.HasFederated}
 }
 
 // Mentions lists the posts that mention who, as far as who may see them.
@@ -106,22 +110,40 @@ func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.P
 	var coverage store.Coverage
 	f.Public = true
 	page, err := s.page(ctx, viewer, f, pageReq, func(ctx context.Context, u *union) error {
-		entries, c, err := s.rows.ScanIndex(ctx, store.IndexRange{
-			Family: schema.FamilyPost, After: u.after, Reverse: u.older, Limit: u.limit, Public: true, KeysOnly: true,
-		})
-		if err != nil {
-			return fmt.Errorf("read public posts: %w", err)
+		for _, index := range s.publicIndexes(ctx, f, u) {
+			entries, c, err := s.rows.ScanIndex(ctx, index)
+			if err != nil {
+				return fmt.Errorf("read public posts: %w", err)
+			}
+			if coverage.Asked == 0 || c.Answered < coverage.Answered {
+				coverage = c // the lowest coverage among the page's scans
+			}
+			for _, e := range entries {
+				u.ids = append(u.ids, schema.First(e.Key))
+			}
 		}
-		if coverage.Asked == 0 || c.Answered < coverage.Answered {
-			coverage = c // the lowest coverage among the page's scans
+		if slices.Sort(u.ids); u.older {
+			slices.Reverse(u.ids)
 		}
-		u.ids = make([]string, len(entries))
-		for i, e := range entries {
-			u.ids[i] = e.Key.Sort
-		}
+		u.ids = u.ids[:min(len(u.ids), u.limit)]
 		return nil
 	})
 	return page, coverage, err
+}
+
+// publicIndexes returns the scans for public posts: of members, of other servers, or both.
+func (s *Service) publicIndexes(ctx context.Context, f social.PostFilter, u *union) (all []store.IndexRange) {
+	r := store.IndexRange{Family: schema.FamilyPost, After: u.after, Reverse: u.older, Limit: u.limit, Public: true, KeysOnly: true}
+	if !f.Remote {
+		all = append(all, r)
+	}
+	if f.Remote || !f.Local && s.hasFederated != nil && s.hasFederated(ctx) {
+		if r.Family, r.Public = schema.FamilyRemotePublic, false; r.After != "" {
+			r.After = schema.RemotePublic(r.After).Sort
+		}
+		all = append(all, r)
+	}
+	return all
 }
 
 // Newest returns the first page of the timeline that f selects: home, a list, a hashtag or all public

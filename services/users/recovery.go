@@ -214,6 +214,9 @@ func (s *Service) resetCode(a account, p purpose, life time.Duration) social.Res
 // the account has u's role, which the caller has checked. If unlock is set, using it also disables
 // two-factor login.
 func (s *Service) ResetCode(ctx context.Context, u social.User, unlock bool) (social.ResetCode, error) {
+	if social.IsRemote(u.ID) {
+		return social.ResetCode{}, social.Errorf(social.Conflict, "@%s is on another server, and has no password here", u.Username)
+	}
 	a, err := s.latest(ctx, u.ID)
 	a.user.Role = u.Role
 	switch {

@@ -19,6 +19,7 @@
 package users
 
 import (
+	"cmp"
 	"context"
 	"crypto/hkdf"
 	"crypto/sha256"
@@ -30,6 +31,7 @@ import (
 
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
@@ -190,6 +192,9 @@ func (s *Service) Inspect(ctx context.Context, ref string) (u social.User, addre
 // lookUp returns the id that a ref stands for, without checking that the user exists.
 func (s *Service) lookUp(ctx context.Context, ref string) (string, error) {
 	if name, isName := cutName(ref); isName {
+		if address, ok := text.Address(name); ok {
+			return s.holder(ctx, address)
+		}
 		return s.claimant(ctx, name)
 	}
 	if _, ok := social.SlotOf(ref); !ok {
@@ -251,16 +256,20 @@ func profileSize(u *social.User) int {
 	if u.Fields != nil {
 		size += 256 * len(*u.Fields)
 	}
+	if u.Origin != nil {
+		size += 256 * (1 + len(u.Origin.Emoji))
+	}
 	return size
 }
 
-// List returns all users, newest first, and how many partitions answered.
+// List returns all members, newest first, and how many partitions answered.
 func (s *Service) List(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	var coverage store.Coverage
 	var entries []store.Entry
 	page, err := schema.List[social.User]{
 		Scan: func(ctx context.Context, after string, limit int) (ids []string, err error) {
 			var c store.Coverage
+			after = min(cmp.Or(after, social.RemotePrefix), social.RemotePrefix)
 			entries, c, err = s.rows.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyUser, After: after, Reverse: true, Limit: limit})
 			if err != nil {
 				return nil, fmt.Errorf("list users: %w", err)

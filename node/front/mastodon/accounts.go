@@ -59,7 +59,7 @@ func (c *call) profileOf(ref string) (*account, error) {
 }
 
 // localName returns the username in a handle such as @ada or ada@example.org. Another server's
-// domain is kept, so that the result matches no account.
+// domain is kept, since it is part of a remote account's username.
 func (c *call) localName(handle string) string {
 	handle = strings.TrimPrefix(strings.TrimSpace(handle), "@")
 	name, domain, _ := strings.Cut(handle, "@")

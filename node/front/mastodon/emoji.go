@@ -40,12 +40,19 @@ func (c *call) emojis(texts ...string) (all []customEmoji) {
 }
 
 // postEmojis renders those of a post's warning, text and poll. Some apps look for the poll's here.
-func (c *call) postEmojis(warning, text string, poll *social.Poll) []customEmoji {
-	return c.emojis(appendOptions([]string{warning, text}, poll)...)
+func (c *call) postEmojis(origin *social.Origin, warning, text string, poll *social.Poll) []customEmoji {
+	return c.emojisOf(origin, appendOptions([]string{warning, text}, poll))
 }
 
-func (c *call) pollEmojis(poll *social.Poll) []customEmoji {
-	return c.emojis(appendOptions(nil, poll)...)
+// emojisOf is like emojis, but texts of another server, whose origin is not nil, have emoji of their own.
+func (c *call) emojisOf(origin *social.Origin, texts []string) (all []customEmoji) {
+	if origin == nil {
+		return c.emojis(texts...)
+	}
+	for _, e := range origin.Emoji {
+		all = append(all, c.customEmoji(e))
+	}
+	return all
 }
 
 func appendOptions(texts []string, poll *social.Poll) []string {
@@ -64,5 +71,5 @@ func (c *call) accountEmojis(u social.User) []customEmoji {
 			texts = append(texts, f.Name, f.Value)
 		}
 	}
-	return c.emojis(texts...)
+	return c.emojisOf(u.Origin, texts)
 }

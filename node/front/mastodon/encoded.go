@@ -57,7 +57,7 @@ func (c *call) encodeStatuses(posts []*social.Post) (rawJSON, error) {
 // omitted.
 func (c *call) encodeStatus(p *social.Post, people map[string]person) ([]byte, error) {
 	ids := appendPeople(make([]string, 0, 4), p)
-	key := p.ID + c.base
+	key := p.ID + c.base + c.f.Federation.Base()
 	if slices.Contains(ids, c.who.User) { // the viewer's own account and posts show more
 		key += " " + c.who.User
 	}

@@ -1,54 +1,46 @@
 package mastodon
 
 import (
-	"html"
-	"strings"
-	"unicode/utf8"
-
+	"grapevine/services/federation"
 	"grapevine/services/platform/text"
+	"grapevine/services/social"
 )
 
-// lineBreaks turns a blank line into a new paragraph, and any other line break into <br />.
-var lineBreaks = strings.NewReplacer("\r\n\r\n", "</p><p>", "\n\n", "</p><p>", "\r\n", "<br />", "\n", "<br />")
+// html renders texts whose mentions of remote accounts are among people, which may be nil.
+func (c *call) html(people map[string]person) text.HTML {
+	return text.HTML{TagURL: c.tagURL, ProfileURL: func(e text.Entity) string { return c.mentionURL(e.Username, people[e.User].user) }}
+}
 
 // paragraphs returns a text as HTML paragraphs, with links for its entities.
 func (c *call) paragraphs(s string, entities []text.Entity) string {
-	if s == "" {
-		return ""
-	}
-	return "<p>" + lineBreaks.Replace(c.markup(s, entities)) + "</p>"
+	return c.html(nil).Paragraphs(s, entities)
 }
 
-// markup returns a text as inline HTML. The classes are those by which apps recognize mentions and
-// hashtags. Everything that the user wrote is escaped.
-func (c *call) markup(s string, entities []text.Entity) string {
-	if len(entities) == 0 {
-		return html.EscapeString(s)
+// mentionURL returns the page of a mentioned account. u is needed only if that is remote.
+func (c *call) mentionURL(username string, u social.User) string {
+	if u.Origin != nil {
+		return u.Origin.URL
 	}
-	var b strings.Builder
-	runes, at := []rune(s), 0
-	for _, e := range entities {
-		if e.Start < at || e.End <= e.Start || e.End > len(runes) {
-			continue
-		}
-		b.WriteString(html.EscapeString(string(runes[at:e.Start])))
-		b.WriteString(c.anchor(e, string(runes[e.Start:e.End])))
-		at = e.End
-	}
-	b.WriteString(html.EscapeString(string(runes[at:])))
-	return b.String()
+	return c.profileURL(username)
 }
 
-// anchor returns the link for an entity that was written as label.
-func (c *call) anchor(e text.Entity, label string) string {
-	switch {
-	case e.Type == text.Link:
-		return `<a href="` + html.EscapeString(e.URL) + `" target="_blank" rel="nofollow noopener noreferrer">` + html.EscapeString(label) + `</a>`
-	case e.Type == text.Tag:
-		_, sign := utf8.DecodeRuneInString(label)
-		return `<a href="` + html.EscapeString(c.tagURL(e.Tag)) + `" class="mention hashtag" rel="tag">#<span>` + html.EscapeString(label[sign:]) + `</span></a>`
-	case e.Type == text.Mention && e.Username != "":
-		return `<span class="h-card"><a href="` + html.EscapeString(c.profileURL(e.Username)) + `" class="u-url mention">@<span>` + html.EscapeString(e.Username) + `</span></a></span>`
+// uriOf returns the ActivityPub ID of a member's account or post, or else its page if the community does
+// not federate. path is federation.UsersPath or federation.PostsPath.
+func (c *call) uriOf(path, id, page string) string {
+	if base := c.f.Federation.Base(); base != "" {
+		return base + path + id
 	}
-	return html.EscapeString(label)
+	return page
+}
+
+// locate returns the URI and the URL of a post.
+func (c *call) locate(p *social.Post, author social.User) (uri, url string) {
+	if p.Origin != nil {
+		return p.Origin.URI, p.Origin.URL
+	}
+	url = c.profileURL(author.Username) + "/" + p.ID
+	if author.Origin != nil || p.LocalOnly {
+		return url, url
+	}
+	return c.uriOf(federation.PostsPath, p.ID, url), url
 }

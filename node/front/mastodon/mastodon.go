@@ -16,6 +16,7 @@ import (
 	"grapevine/services/announcements"
 	"grapevine/services/conversations"
 	"grapevine/services/emoji"
+	"grapevine/services/federation"
 	"grapevine/services/filters"
 	"grapevine/services/graph"
 	"grapevine/services/insights"
@@ -59,6 +60,7 @@ type Config struct {
 	Media         *media.Service
 	Signer        *media.Signer
 	Emoji         *emoji.Service
+	Federation    *federation.Service
 	Timelines     *timeline.Service
 	Lists         *lists.Service
 	Notifications *notify.Service

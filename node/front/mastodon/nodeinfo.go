@@ -19,9 +19,13 @@ func (f *Front) nodeInfoRoutes() {
 
 func (c *call) nodeInfo(version string, about community) object {
 	totals := c.f.Census.Totals(c.ctx)
+	protocols := []string{}
+	if c.f.Federation.On(c.ctx) {
+		protocols = []string{"activitypub"}
+	}
 	return object{
 		"version": version, "software": object{"name": "grapevine", "version": c.f.release()},
-		"protocols": none{}, "services": object{"inbound": none{}, "outbound": none{}}, // there is no federation
+		"protocols": protocols, "services": object{"inbound": none{}, "outbound": none{}},
 		"openRegistrations": about.open(),
 		"usage":             object{"users": object{"total": totals.Users, "activeMonth": totals.Active}, "localPosts": totals.Posts},
 		"metadata": object{

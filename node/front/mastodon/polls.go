@@ -61,7 +61,7 @@ func (c *call) renderPoll(p *social.Post) *poll {
 		ID: p.ID, ExpiresAt: in.EndsAt, Expired: in.Closed, Multiple: in.Multiple,
 		VotesCount: in.HiddenVotes, VotersCount: in.Voters, Voted: len(in.Choices) > 0 || p.Author == c.who.User, OwnVotes: in.Choices,
 	}
-	out.Emojis = c.pollEmojis(in)
+	out.Emojis = c.postEmojis(p.Origin, "", "", in)
 	for _, o := range in.Options {
 		option := pollOption{Title: o.Text}
 		if in.Closed || !in.HideTotals {

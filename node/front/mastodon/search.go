@@ -2,10 +2,13 @@ package mastodon
 
 import (
 	"cmp"
+	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"grapevine/services/federation"
 	"grapevine/services/social"
 )
 
@@ -15,6 +18,10 @@ func (f *Front) searchRoutes() {
 		var in searchInput
 		if err := c.bind(&in); err != nil {
 			return nil, err
+		}
+		in.Type = "accounts"
+		if found, isFinal, err := c.resolveRemote(in); isFinal || err != nil {
+			return found.Accounts, err
 		}
 		return c.findAccounts(in, accountPage)
 	})
@@ -26,7 +33,7 @@ type searchInput struct {
 	Type      string `param:"type"`
 	Following bool   `param:"following"`
 	AccountID string `param:"account_id"`
-	// Resolve applies to URLs. There are no other servers to ask for an account.
+	// Resolve asks other servers for an address or a URL.
 	Resolve *bool `param:"resolve"`
 	// OnlyReviewed excludes nothing, because hashtags need no review.
 	OnlyReviewed bool `param:"exclude_unreviewed"`
@@ -51,7 +58,10 @@ func (f *Front) search(c *call) (any, error) {
 	if path, ours := strings.CutPrefix(in.Query, c.base+"/@"); ours && (in.Resolve == nil || *in.Resolve) {
 		return c.resolve(path, in.Type)
 	}
-	var found searchResults
+	found, isFinal, err := c.resolveRemote(in)
+	if isFinal || err != nil {
+		return found, err
+	}
 	wanted := func(kind string) bool { return err == nil && (in.Type == "" || in.Type == kind) }
 	if wanted("accounts") {
 		found.Accounts, err = c.findAccounts(in, statusPage)
@@ -82,6 +92,28 @@ func (c *call) resolve(path, wanted string) (found searchResults, err error) {
 	return found, unlessNoMatch(err)
 }
 
+// resolveRemote finds the account or post at an address or a URL, if the input asks for that. isFinal is
+// set if there is one. A server that does not answer has no match, as in Mastodon.
+func (c *call) resolveRemote(in searchInput) (found searchResults, isFinal bool, _ error) {
+	if in.Resolve == nil || !*in.Resolve || c.who.Anonymous() || in.Following || !federation.IsResolvable(in.Query) {
+		return found, false, nil
+	}
+	resolved, err := c.f.Federation.Resolve(c.ctx, c.who, in.Query)
+	offset, _ := strconv.Atoi(c.param("offset"))
+	switch _, isRemote := errors.AsType[*social.RetryError](err); {
+	case isRemote:
+		return found, false, nil
+	case err != nil:
+		return found, false, unlessNoMatch(err)
+	case offset > 0:
+	case resolved.User != nil && cmp.Or(in.Type, "accounts") == "accounts":
+		found.Accounts, err = c.accounts([]social.User{*resolved.User})
+	case resolved.Post != nil && cmp.Or(in.Type, "statuses") == "statuses":
+		found.Statuses, err = c.statuses([]*social.Post{resolved.Post})
+	}
+	return found, true, err
+}
+
 // unlessNoMatch drops the error of a query that can match nothing. Apps search for all three types
 // while the user types, so a query is often incomplete or meant for another type.
 func unlessNoMatch(err error) error {
@@ -93,7 +125,7 @@ func unlessNoMatch(err error) error {
 
 func (c *call) findAccounts(in searchInput, size pageSize) ([]*account, error) {
 	name := c.localName(in.Query)
-	if name == "" || strings.Contains(name, "@") { // of another server
+	if name == "" {
 		return nil, nil
 	}
 	users, err := pageByOffset(c, size, func(pageReq social.PageRequest) (userPage, error) {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
 
@@ -33,6 +32,7 @@ type status struct {
 	Muted              bool           `json:"muted"`
 	Filtered           []filterResult `json:"filtered"`
 	Pinned             bool           `json:"pinned"`
+	LocalOnly          bool           `json:"local_only,omitzero"`
 	Content            string         `json:"content"`
 	Text               *string        `json:"text,omitzero"` // only in the reply to a deletion
 	Reblog             *status        `json:"reblog"`
@@ -145,7 +145,7 @@ func appendPeople(ids []string, p *social.Post) []string {
 	if p == nil {
 		return ids
 	}
-	ids = append(ids, p.Recipients()...) // the text need not mention them
+	ids = append(ids, unnamed(p)...)
 	return appendPeople(appendPeople(append(ids, p.Author), p.Reposted), p.Quoted)
 }
 
@@ -155,16 +155,16 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 		return nil
 	}
 	author := c.renderAccount(people[p.Author])
-	address := author.URL + "/" + p.ID
+	uri, url := c.locate(p, people[p.Author].user)
 	s := &status{
 		ID: p.ID, CreatedAt: p.CreatedAt, EditedAt: p.EditedAt, InReplyToID: nullable(p.ReplyTo), InReplyToAccountID: nullable(p.ReplyToAuthor),
 		Sensitive: p.Sensitive || p.ContentWarning != "", SpoilerText: p.ContentWarning, Visibility: visibilityName(p.Visibility), Language: languageCode(p.Language),
-		URI: address, URL: address,
-		Pinned: p.Pinned && p.Author == c.who.User, Content: c.paragraphs(p.Text, p.Entities), Account: author,
+		URI: uri, URL: url, LocalOnly: p.LocalOnly,
+		Pinned: p.Pinned && p.Author == c.who.User, Content: c.html(people).Paragraphs(p.Text, p.Entities), Account: author,
 		MediaAttachments: c.attachments(p.Media), Mentions: c.mentions(p, people), Poll: c.renderPoll(p), QuoteApproval: c.approvalOf(p),
 	}
 	s.Card = c.card(p.Card)
-	s.Emojis = c.postEmojis(p.ContentWarning, p.Text, p.Poll)
+	s.Emojis = c.postEmojis(p.Origin, p.ContentWarning, p.Text, p.Poll)
 	for _, name := range p.Tags {
 		s.Tags = append(s.Tags, statusTag{Name: name, URL: c.tagURL(name)})
 	}
@@ -179,8 +179,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 	}
 	if quoted := c.renderStatus(p.Quoted, people); quoted != nil {
 		s.Quote = &quote{State: "accepted", QuotedStatus: quoted}
-		// Apps that show quotes hide this class; the others show the link.
-		s.Content += `<p class="quote-inline">RE: ` + c.anchor(text.Entity{Type: text.Link, URL: quoted.URL}, quoted.URL) + `</p>`
+		s.Content += c.html(nil).QuoteLink(quoted.URL)
 	} else if p.MissingQuote != "" {
 		s.Quote = &quote{State: string(p.MissingQuote)}
 	}
@@ -198,16 +197,25 @@ func (c *call) mentions(p *social.Post, people map[string]person) []mention {
 	var all []mention
 	add := func(id, name string) {
 		if name != "" && !slices.ContainsFunc(all, func(m mention) bool { return m.ID == id }) {
-			all = append(all, mention{ID: id, Username: name, Acct: name, URL: c.profileURL(name)})
+			username, _, _ := strings.Cut(name, "@")
+			all = append(all, mention{ID: id, Username: username, Acct: name, URL: c.mentionURL(name, people[id].user)})
 		}
 	}
 	for _, e := range p.Entities {
 		add(e.User, e.Username)
 	}
-	for _, id := range p.Recipients() {
+	for _, id := range unnamed(p) {
 		add(id, people[id].user.Username)
 	}
 	return all
+}
+
+// unnamed returns the accounts of a post that its text need not mention, or whose pages are on other servers.
+func unnamed(p *social.Post) []string {
+	if p.Origin != nil || slices.ContainsFunc(p.Mentions, social.IsRemote) {
+		return p.Mentions
+	}
+	return p.Recipients()
 }
 
 // nullable returns nil for "", which is encoded as null.

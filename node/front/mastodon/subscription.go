@@ -41,8 +41,7 @@ func (t topic) name() []string {
 	return []string{t.Stream}
 }
 
-// channels returns the channels of services/live that make up the topic. There are none for posts of
-// other servers.
+// channels returns the channels of services/live that make up the topic.
 func (t topic) channels(who social.Identity) ([]string, error) {
 	switch t.Stream {
 	case "user":
@@ -54,17 +53,13 @@ func (t topic) channels(who social.Identity) ([]string, error) {
 		return []string{"notifications"}, nil
 	case "direct":
 		return []string{"direct"}, nil
-	case "public", "public:local":
-		return []string{"concise:public"}, nil
-	case "public:media", "public:local:media":
-		return []string{"concise:public:media"}, nil
-	case "public:remote", "public:remote:media":
-		return nil, nil
+	case "public", "public:local", "public:remote", "public:media", "public:local:media", "public:remote:media":
+		return []string{"concise:" + t.Stream}, nil
 	case "hashtag", "hashtag:local":
 		if social.FoldTag(t.Tag) == "" {
 			return nil, malformed("tag must name a hashtag")
 		}
-		return []string{"concise:tag:" + t.Tag}, nil
+		return []string{"concise:tag:" + t.Tag + strings.TrimPrefix(t.Stream, "hashtag")}, nil
 	case "list":
 		if t.List == "" {
 			return nil, malformed("list must be the id of one of your lists")

@@ -48,23 +48,25 @@ func (f *Front) quoteTimeline(c *call) (any, error) {
 	})
 }
 
-// publicInput filters public timelines. All posts are local.
+// publicInput filters public timelines.
 type publicInput struct {
 	Local     bool `param:"local"`
 	Remote    bool `param:"remote"`
 	OnlyMedia bool `param:"only_media"`
 }
 
-// onlyRemote reports whether only posts of other servers are wanted. Asking for both kinds selects all.
-func (in publicInput) onlyRemote() bool { return in.Remote && !in.Local }
+// filter returns the filter for the input. Asking for both local and remote posts selects all.
+func (in publicInput) filter() social.PostFilter {
+	return social.PostFilter{Concise: true, WithMedia: in.OnlyMedia, Local: in.Local && !in.Remote, Remote: in.Remote && !in.Local}
+}
 
 func (f *Front) publicTimeline(c *call) (any, error) {
 	var in publicInput
-	if err := c.bind(&in); err != nil || in.onlyRemote() {
-		return none{}, err
+	if err := c.bind(&in); err != nil {
+		return nil, err
 	}
 	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
-		page, _, err := f.Timelines.Public(c.ctx, c.who, social.PostFilter{Concise: true, WithMedia: in.OnlyMedia}, pageReq)
+		page, _, err := f.Timelines.Public(c.ctx, c.who, in.filter(), pageReq)
 		return page, err
 	})
 }
@@ -101,11 +103,12 @@ func (f *Front) tagTimeline(c *call) (any, error) {
 	}
 	all := foldTags(in.All...)
 	err := cmp.Or(checkMoreTags("any", in.Any), checkMoreTags("all", in.All), checkMoreTags("none", in.None))
-	if err != nil || in.onlyRemote() || len(all) < len(in.All) {
+	if err != nil || len(all) < len(in.All) {
 		return none{}, err
 	}
 	tags := foldTags(append(in.Any, c.Request.PathValue("tag"))...)
-	filter := social.PostFilter{Concise: true, WithMedia: in.OnlyMedia, AllTags: strings.Join(all, " "), NoTags: strings.Join(foldTags(in.None...), " ")}
+	filter := in.filter()
+	filter.AllTags, filter.NoTags = strings.Join(all, " "), strings.Join(foldTags(in.None...), " ")
 	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
 		var pages []postPage
 		for _, tag := range tags {

@@ -9,8 +9,8 @@ import (
 	"grapevine/services/social"
 )
 
-// webFingerRoutes lets apps find the server of a handle such as ada@example.org. There is no link to
-// an ActivityPub actor, so other servers do not try to federate.
+// webFingerRoutes lets apps find the server of a handle such as ada@example.org. While the community
+// federates, node/front/activitypub answers instead.
 func (f *Front) webFingerRoutes() {
 	f.handle("GET /.well-known/host-meta", anyone, "", hostMeta)
 	f.handle("GET /.well-known/webfinger", anyone, "", f.webFinger)
@@ -29,6 +29,9 @@ func (f *Front) webFinger(c *call) (any, error) {
 		return nil, malformed("resource is required, such as acct:ada@example.org")
 	}
 	u, err := f.Users.Get(c.ctx, "@"+c.localName(handle))
+	if err == nil && u.Origin != nil {
+		err = social.Errorf(social.NotFound, "@%s is on another server", u.Username)
+	}
 	if err != nil {
 		return nil, err
 	}

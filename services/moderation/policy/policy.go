@@ -25,7 +25,7 @@ const (
 	refreshTimeout = 250 * time.Millisecond // how long a post waits for newer rules
 )
 
-// Service applies the rules. All its fields but HasOlderNode and Sharing are required. It is safe for concurrent use.
+// Service applies the rules. All its fields but HasOlderNode, PublicURL and Sharing are required. It is safe for concurrent use.
 type Service struct {
 	Rows store.Rows
 	// Current reports whether Invalidate was called for every change of a slot that ctx's session
@@ -34,7 +34,9 @@ type Service struct {
 	Now     func() time.Time
 	// HasOlderNode reports whether a node of the previous release is in the cluster.
 	HasOlderNode func() bool
-	Sharing      AccessSharing
+	// PublicURL is this node's address for the public, or "".
+	PublicURL string
+	Sharing   AccessSharing
 
 	access  accessCache
 	last    atomic.Pointer[rules]
@@ -47,6 +49,7 @@ type Service struct {
 type rules struct {
 	social.Settings
 	block, hold text.Phrases
+	domains     *domains
 	changes     uint64 // the change count before the rules were read
 }
 
@@ -102,7 +105,11 @@ func (s *Service) cached(ctx context.Context) *rules {
 
 func (s *Service) read(ctx context.Context) (r *rules, err error) {
 	r = &rules{changes: s.changes.Load()}
-	if r.Settings, err = s.settings(ctx); err != nil {
+	var domainsVersion string
+	if r.Settings, domainsVersion, err = s.readSettings(ctx); err != nil {
+		return nil, err
+	}
+	if r.domains, err = s.readDomains(ctx, domainsVersion); err != nil {
 		return nil, err
 	}
 	filters, err := s.Filters(ctx)
@@ -147,6 +154,7 @@ func (s *Service) PatchMutations(ctx context.Context, patch social.SettingsPatch
 	set("sign_up", social.SettingsPatch{SignUp: patch.SignUp})
 	set("newcomer_days", social.SettingsPatch{NewcomerDays: patch.NewcomerDays})
 	set("newcomer_posts", social.SettingsPatch{NewcomerPosts: patch.NewcomerPosts})
+	set("federation", social.SettingsPatch{Federation: patch.Federation})
 	if patch.MembersOnly != nil {
 		ms = append(ms, s.accessMutation(ctx, *patch.MembersOnly))
 	}
@@ -154,12 +162,26 @@ func (s *Service) PatchMutations(ctx context.Context, patch social.SettingsPatch
 }
 
 func (s *Service) settings(ctx context.Context) (social.Settings, error) {
-	all := social.Settings{SignUp: social.SignUpOpen, NewcomerPosts: 20}
+	all, _, err := s.readSettings(ctx)
+	return all, err
+}
+
+// readSettings also returns a text that changes whenever a rule for a domain does.
+func (s *Service) readSettings(ctx context.Context) (all social.Settings, domainsVersion string, _ error) {
+	all = social.Settings{SignUp: social.SignUpOpen, NewcomerPosts: 20}
 	entries, err := scan(ctx, s.Rows, schema.FamilySetting)
 	for _, e := range entries {
 		switch p, err := schema.DecodeDocument[social.SettingsPatch](e.Row); {
 		case err != nil:
-			return all, err
+			return all, "", err
+		case e.Key == schema.Setting(domainsSetting):
+			domainsVersion = fmt.Sprint(e.Row.Births)
+		case e.Key == schema.Setting(ownDomainSetting):
+			if all.FederationDomain, err = ownDomainOf(e.Row); err != nil {
+				return all, "", err
+			}
+		case p.Federation != nil:
+			all.Federation = *p.Federation
 		case p.SignUp != nil:
 			all.SignUp = *p.SignUp
 		case p.NewcomerDays != nil:
@@ -169,12 +191,15 @@ func (s *Service) settings(ctx context.Context) (social.Settings, error) {
 		case p.MembersOnly != nil:
 			a, err := accessOf(e.Row)
 			if err != nil {
-				return all, err
+				return all, "", err
 			}
 			all.MembersOnly = a.MembersOnly
 		}
 	}
-	return all, err
+	if all.MembersOnly && all.Federation.On() { // the sides of a split have set both
+		all.Federation = social.FederationOff
+	}
+	return all, domainsVersion, err
 }
 
 // Filters returns all filters.

@@ -5,6 +5,7 @@ package delivery
 
 import (
 	"context"
+	"io"
 	"math/rand/v2"
 	"time"
 
@@ -78,6 +79,19 @@ type Reply struct {
 // was received; its text may be shown to the account.
 type Poster interface {
 	Send(ctx context.Context, r Request) (Reply, error)
+}
+
+// Response is a Reply with its content.
+type Response struct {
+	Reply
+	ContentType, Location string
+	Body                  io.ReadCloser // the caller limits what it reads, and closes it
+}
+
+// Client sends a request once, if its address is permitted, and follows no redirect. A Request without
+// a body is a GET. Errors are those of a Poster.
+type Client interface {
+	Do(ctx context.Context, r Request) (Response, error)
 }
 
 const (

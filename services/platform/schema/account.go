@@ -94,7 +94,11 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 	if u.DisplayName == "" {
 		u.DisplayName = u.Username
 	}
-	return u, nil
+	if social.IsRemote(id) {
+		u.CreatedAt = Joined(id, row)
+		u.Origin, err = decodeOrigin(row)
+	}
+	return u, err
 }
 
 // EncodeProfile returns the value of FieldProfile.

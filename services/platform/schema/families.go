@@ -181,6 +181,18 @@ const (
 
 	// HTTPS.
 	FamilyCertificate store.Family = 125
+
+	// Federation.
+	FamilyAlias            store.Family = 240
+	FamilyAliasOf          store.Family = 241
+	FamilyReceived         store.Family = 242
+	FamilySent             store.Family = 243
+	FamilySigningKey       store.Family = 244
+	FamilyRemotePublic     store.Family = 245
+	FamilyRemoteReader     store.Family = 246
+	FamilyFederationJob    store.Family = 247
+	FamilyActivityDelivery store.Family = 248
+	FamilyDomainRule       store.Family = 249
 )
 
 // kinds declares every kind of row. All code that treats families differently reads this table, so
@@ -201,7 +213,7 @@ const (
 //  8. the version of the replica/write protocol spoken by owners that know the family.
 var kinds = [256]Kind{
 	// Accounts and their names.
-	FamilyUser:        {"account", "user", source, withAccount, nobody, imported, indexed, 1},
+	FamilyUser:        {"account", "user", source, withAccount, leader, imported, indexed, 1},
 	FamilyCredential:  {"credential", "user", source, withAccount, leader, notExported, plain, 1},
 	FamilyDeparted:    {"deleted account", "user", from(FamilyCredential), never, everyOwner, notExported, plain, 1},
 	FamilyName:        {"name claim", "name", source, withAccount, everyOwner, notExported, plain, 1},
@@ -376,6 +388,18 @@ var kinds = [256]Kind{
 
 	// The certificate of --acme and the orders for it, encrypted.
 	FamilyCertificate: {"TLS certificates", "community/part/scope/number", source, never, nobody, notExported, plain, 5},
+
+	// Federation. Jobs and deliveries outlive their account, whose deletion they may carry.
+	FamilyAlias:            {"remote identifiers", "user/alias", source, withAccount, everyOwner, notExported, plain, 5},
+	FamilyAliasOf:          {"accounts of the remote identifier", "alias/user", reverseOf(FamilyAlias), withAccount, leader, notExported, plain, 5},
+	FamilyReceived:         {"activities received", "user/what", source, withAccount, leader, notExported, private, 5},
+	FamilySent:             {"activities sent", "user/what", source, withAccount, leader, notExported, private, 5},
+	FamilySigningKey:       {"signing key", "user/what", source, withAccount, leader, notExported, private, 5},
+	FamilyRemotePublic:     {"public remote post", "post/what", from(FamilyPost), withPost, leader, notExported, indexed, 5},
+	FamilyRemoteReader:     {"remote readers", "post/user", from(FamilyFederationJob), withPost, leader, notExported, private, 5},
+	FamilyFederationJob:    {"federation jobs", "actor/job", source, never, nobody, notExported, indexed, 5},
+	FamilyActivityDelivery: {"deliveries to other servers", "server/delivery", from(FamilyFederationJob), never, nobody, notExported, indexed, 5},
+	FamilyDomainRule:       {"rules for domains", "community/domain", source, never, nobody, notExported, plain, 5},
 
 	// Readers of the change feed.
 	FamilyChangePosition: {"consumer group positions", "group/partition", source, never, nobody, notExported, plain, 3},

@@ -263,6 +263,23 @@ const FieldPaused uint8 = 1
 // FieldUntil holds the expiry time of a lease, on the leased job's JobPlace row.
 const FieldUntil uint8 = 1
 
+// The fields of federation.
+const (
+	FieldOrigin uint8 = 70 // of the user or post row of another server
+
+	FieldActor  uint8 = 71 // of a user row: see Actor
+	FieldJoined uint8 = 72 // of a user row: when the account was created on its server
+
+	FieldLocalOnly     uint8 = 71 // of a post row and an author post row
+	FieldLateParent    uint8 = 72 // of a post row: its parent, if that arrived later
+	FieldLateNames     uint8 = 73 // of a post row: the accounts of addresses that were resolved later
+	FieldQuoteApproval uint8 = 74 // of a post row
+	FieldFederates     uint8 = 75 // of an author post row and an edit row: it concerns another server
+
+	FieldSource uint8 = 70 // of a file row: the URL of a file on another server
+	FieldRetry  uint8 = 1  // of a federation job or delivery: see Retry
+)
+
 // FieldPlanned holds the time from which a schedule's next run is computed.
 const FieldPlanned uint8 = 1
 
@@ -279,6 +296,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldFollowsTags: "follows hashtags", FieldFiltersFollows: "filters follows", FieldExclusiveLists: "has exclusive lists",
 
 		FieldDefaultQuotePolicy: "default quote policy", FieldRepostsPrivately: "has followers-only reposts",
+		FieldOrigin: "origin", FieldActor: "endpoints and keys", FieldJoined: "created at the origin",
 	},
 	FamilyCredential: {
 		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username",
@@ -301,10 +319,11 @@ var fields = map[store.Family]map[uint8]string{
 		FieldUnlisted: "unlisted", FieldLanguage: "language", FieldTo: "recipients", FieldDecided: "audience",
 		FieldQuotePolicy: "quote policy", FieldQuoteRevoked: "quote revoked", FieldHasQuotes: "has quotes",
 		FieldMediaDetails: "details of media",
+		FieldOrigin:       "origin", FieldLocalOnly: "local-only", FieldLateParent: "late parent", FieldLateNames: "late mentions", FieldQuoteApproval: "approval of the quote",
 	},
-	FamilyEdit: {FieldEditMentions: "mentions", FieldReplaced: "replaced details", FieldPollEnd: "end of the poll"},
+	FamilyEdit: {FieldEditMentions: "mentions", FieldReplaced: "replaced details", FieldPollEnd: "end of the poll", FieldFederates: "federates"},
 	FamilyAuthorPost: {
-		FieldHasLink: "has a link",
+		FieldHasLink: "has a link", FieldLocalOnly: "local-only", FieldFederates: "federates",
 
 		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the parent post",
 		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",
@@ -327,7 +346,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyWebhookDelivery: {FieldProgress: "progress", FieldEventDetails: "matter", FieldAct: "act"},
 	FamilyFile: {
 		FieldContent: "content", FieldKept: "kept", FieldDue: "expires at", FieldHeld: "held for", FieldReport: "evidence of", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by", FieldDuration: "duration",
-		FieldFocus: "focal point", FieldThumbnail: "thumbnail", FieldPlayback: "playback",
+		FieldFocus: "focal point", FieldThumbnail: "thumbnail", FieldPlayback: "playback", FieldSource: "source",
 	},
 	FamilyEmoji:    {FieldEmojiCategory: "category", FieldEmojiHidden: "hidden"},
 	FamilyReport:   {FieldEvidence: "evidence", FieldAssignee: "assignee", FieldReportReason: "reason"},
@@ -340,6 +359,9 @@ var fields = map[store.Family]map[uint8]string{
 	FamilySchedule: {FieldPlanned: "planned up to"},
 
 	FamilyAnnouncement: {FieldAnnouncement: "content"},
+
+	FamilyFederationJob:    {FieldRetry: "retry"},
+	FamilyActivityDelivery: {FieldRetry: "retry"},
 }
 
 // FieldName returns the name of a field as shown to operators, or "" if the kind of row has no such

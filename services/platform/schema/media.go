@@ -19,6 +19,7 @@ type Medium struct {
 	PreviewType string
 	PreviewSize int64
 	VideoSize   int64
+	Source      string // the URL of a file on another server. Its copy, once fetched, is attached like a thumbnail
 	UsedBy      string // the post that it is attached to, the account if it is a profile image, or the file if it is a thumbnail
 }
 
@@ -164,7 +165,7 @@ func DecodeMedium(file string, row crdt.Row) (m Medium, ok bool, err error) {
 			Type: rec.Type, Size: rec.Size, Width: rec.Width, Height: rec.Height, BlurHash: rec.BlurHash, Description: TextOf(row, FieldDescription),
 			Duration: parseSeconds(TextOf(row, FieldDuration)), Focus: focus, Silent: play.Silent,
 		},
-		Owner: rec.Owner, PreviewType: rec.PreviewType, PreviewSize: rec.PreviewSize, VideoSize: play.VideoSize, UsedBy: TextOf(row, FieldUsedBy),
+		Owner: rec.Owner, PreviewType: rec.PreviewType, PreviewSize: rec.PreviewSize, VideoSize: play.VideoSize, UsedBy: TextOf(row, FieldUsedBy), Source: TextOf(row, FieldSource),
 	}
 	m.Media = Shown(file, m)
 	custom.showIn(&m.Media)

@@ -2,6 +2,7 @@ package schema
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -56,7 +57,17 @@ func setEntities(p *social.Post, row crdt.Row) error {
 			hosts = append(hosts, host)
 		}
 	}
+	if IsSet(row, FieldLateNames) {
+		maps.Copy(users, LateNames(row))
+	}
 	found := text.Entities(p.Text, hosts...)
-	p.Tags, p.Entities = text.TagsOf(found), text.Resolve(found, users)
+	p.Tags, p.Entities = text.TagsOf(found), text.ResolveAddresses(p.Text, found, users)
+	if IsSet(row, FieldLateNames) {
+		for _, user := range text.UsersOf(p.Entities) {
+			if social.IsRemote(user) && !slices.Contains(p.Mentions, user) {
+				p.Mentions = append(p.Mentions, user)
+			}
+		}
+	}
 	return nil
 }

@@ -116,15 +116,16 @@ func CountVotes(post string, scan func(store.Range) ([]store.Entry, error)) (t T
 	return t, nil
 }
 
-// Fill returns a copy of a poll with this tally, as of now, and without the totals that it hides.
+// Fill returns a copy of a poll with this tally, as of now, and without the totals that it hides. The poll
+// of another server is stored with that server's totals, which soon include the votes from here.
 func (t Tally) Fill(poll social.Poll, now time.Time) *social.Poll {
 	v := t.Revisions[poll.Revision]
-	poll.Options, poll.Voters, poll.Closed = slices.Clone(poll.Options), v.voters, !now.Before(poll.EndsAt)
+	poll.Options, poll.Voters, poll.Closed = slices.Clone(poll.Options), max(poll.Voters, v.voters), !now.Before(poll.EndsAt)
 	for n := range min(len(poll.Options), len(v.options)) {
 		if poll.HideTotals && !poll.Closed {
 			poll.HiddenVotes += v.options[n]
 		} else {
-			poll.Options[n].Votes = v.options[n]
+			poll.Options[n].Votes = max(poll.Options[n].Votes, v.options[n])
 		}
 	}
 	return &poll

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"time"
@@ -118,6 +119,9 @@ func NewAuthorPost(p social.Post, answered string) store.Mutation {
 	}
 	if len(p.CardLinks()) > 0 {
 		m.Fields = append(m.Fields, Flag(FieldHasLink, true))
+	}
+	if p.LocalOnly {
+		m.Fields = append(m.Fields, Flag(FieldLocalOnly, true))
 	}
 	if p.Quote != "" {
 		m.Fields = append(m.Fields, Text(FieldQuoted, p.Quote))
@@ -353,7 +357,7 @@ func Extras(p social.Post) (fields []store.FieldValue) {
 	for _, f := range []store.FieldValue{
 		Text(FieldWarning, p.ContentWarning), Flag(FieldSensitive, p.Sensitive), Text(FieldQuote, p.Quote),
 		Flag(FieldUnlisted, p.Visibility == social.Unlisted), Text(FieldLanguage, p.Language),
-		Text(FieldQuotePolicy, string(p.QuotePolicy)),
+		Text(FieldQuotePolicy, string(p.QuotePolicy)), Flag(FieldLocalOnly, p.LocalOnly),
 	} {
 		if len(f.Value) > 0 {
 			fields = append(fields, f)
@@ -369,6 +373,10 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 	p.ContentWarning, p.Quote, p.Pinned = TextOf(row, FieldWarning), TextOf(row, FieldQuote), IsSet(row, FieldPinned)
 	p.Sensitive, p.Language = IsSet(row, FieldSensitive) || IsSet(row, FieldMarked), TextOf(row, FieldLanguage)
 	p.QuotePolicy = social.QuotePolicy(TextOf(row, FieldQuotePolicy))
+	p.LocalOnly, p.QuoteApproval, p.ReplyTo = IsSet(row, FieldLocalOnly), TextOf(row, FieldQuoteApproval), cmp.Or(p.ReplyTo, TextOf(row, FieldLateParent))
+	if p.Origin, err = decodeOrigin(row); err != nil {
+		return fmt.Errorf("origin of post %s: %w", p.ID, err)
+	}
 	if IsSet(row, FieldQuoteRevoked) {
 		p.MissingQuote = social.QuoteRevoked
 	}

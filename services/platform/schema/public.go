@@ -6,13 +6,13 @@ import (
 	"grapevine/store"
 )
 
-// Public reports whether store.IndexRange.Public selects a row: a public post that is not a repost.
+// Public reports whether store.IndexRange.Public selects a row: a member's public post that is not a repost.
 // An undecided post may become public later, but a public post stays public.
 func Public(f store.Family, row crdt.Row) bool {
 	if f != FamilyPost {
 		return false
 	}
-	if _, repost := row.Field(FieldRepostOf); repost {
+	if _, repost := row.Field(FieldRepostOf); repost || IsSet(row, FieldOrigin) {
 		return false
 	}
 	if IsSet(row, FieldDecided) {

@@ -91,3 +91,9 @@ func decodeDocument(value []byte, v any) error {
 	}
 	return nil
 }
+
+// DecodeDocumentValue reads a Document that is part of a row's value.
+func DecodeDocumentValue[T any](value []byte) (v T, err error) {
+	err = decodeDocument(value, &v)
+	return v, err
+}

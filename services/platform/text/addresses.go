@@ -29,7 +29,7 @@ func LocalName(address string, hosts ...string) (string, bool) {
 func HostsOf(s string, found []Entity) (hosts []string) {
 	var chars []rune
 	for _, e := range found {
-		if e.Type != Mention || e.End-e.Start <= len("@")+len(e.Username) {
+		if e.Type != Mention || e.End-e.Start <= len("@")+len(e.Username) || strings.Contains(e.Username, "@") {
 			continue
 		}
 		if chars == nil {
@@ -104,4 +104,65 @@ func endsHost(after string) bool {
 func isLocal(address string, hosts []string) bool {
 	last := strings.LastIndexAny(address, atSigns)
 	return last > 0 && !strings.Contains(address, "/") && strings.ContainsAny(address[:last], atSigns) && atHost(address[last:], hosts) > 0
+}
+
+// MaxAddress is the maximum size of an address, in bytes.
+const MaxAddress = 320
+
+// addressPattern is an address without its first @. Its host is in ASCII, and has a dot or a port.
+const addressPattern = `[\pL\pN_][\pL\pN_.~-]*@(?:[a-zA-Z0-9-]+(?:\.[a-zA-Z0-9-]+)*:\d{1,5}|[a-zA-Z0-9-]+(?:\.[a-zA-Z0-9-]*[a-zA-Z0-9])+)`
+
+var (
+	wholeAddress   = regexp.MustCompile(`^` + addressPattern + `$`)
+	addressMention = regexp.MustCompile(`(?:^|[^\w/=@])(@` + addressPattern + `)`)
+)
+
+// Address returns the form in which addresses are compared: in lower case and without the first @. It
+// returns false for anything but an address.
+func Address(s string) (string, bool) {
+	s = strings.ToLower(strings.TrimPrefix(strings.TrimFunc(s, invisible), "@"))
+	return s, len(s) <= MaxAddress && wholeAddress.MatchString(s)
+}
+
+// addresses returns the addresses in a text as mentions, except those within one of its links or hashtags.
+func addresses(s string, found []Entity) (all []Entity) {
+	if strings.Count(s, "@") < 2 {
+		return nil
+	}
+	read, chars := 0, 0
+	for _, at := range addressMention.FindAllStringSubmatchIndex(s, MaxEntities) {
+		e := Entity{Type: Mention, Start: chars + utf8.RuneCountInString(s[read:at[2]])}
+		e.End = e.Start + utf8.RuneCountInString(s[at[2]:at[3]])
+		read, chars = at[3], e.End
+		address, ok := Address(s[at[2]:at[3]])
+		if e.Username = address; ok && !slices.ContainsFunc(found, func(o Entity) bool { return o.Start < e.Start && e.overlaps(o) }) {
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+func (e Entity) overlaps(o Entity) bool { return e.Start < o.End && o.Start < e.End }
+
+// Addresses returns up to MaxNames distinct addresses in a text that are not on one of the hosts. found
+// holds the text's entities.
+func Addresses(s string, found []Entity, hosts ...string) (all []string) {
+	for _, e := range addresses(s, found) {
+		if _, local := LocalName(e.Username, hosts...); !local && len(all) < MaxNames && !slices.Contains(all, e.Username) {
+			all = append(all, e.Username)
+		}
+	}
+	return all
+}
+
+// ResolveAddresses is like Resolve, and also adds a mention for each address that users has an id for.
+func ResolveAddresses(s string, found []Entity, users map[string]string) []Entity {
+	remote := Resolve(addresses(s, found), users)
+	found = Resolve(found, users)
+	if len(remote) == 0 {
+		return found
+	}
+	found = append(slices.DeleteFunc(found, func(e Entity) bool { return slices.ContainsFunc(remote, e.overlaps) }), remote...)
+	slices.SortFunc(found, func(a, b Entity) int { return a.Start - b.Start })
+	return found
 }

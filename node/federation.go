@@ -1,0 +1,48 @@
+package node
+
+import (
+	"fmt"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"grapevine/node/apitypes"
+	"grapevine/node/outbound"
+	"grapevine/services/emoji"
+	"grapevine/services/federation"
+	"grapevine/services/graph"
+	"grapevine/services/posts"
+	"grapevine/services/users"
+)
+
+// makeFederation creates n.federation, which calls postService only once the node serves. It needs n.policy.
+func (n *Node) makeFederation(metrics prometheus.Registerer, accounts *users.Service, relations *graph.Service, postService func() *posts.Service) (err error) {
+	client := n.deps.Servers
+	if client == nil {
+		overHTTP := outbound.NewClient(n.permitted(), n.cfg.WebhookAllowPrivate)
+		n.parts.add("connections to other servers", overHTTP.Close)
+		client = overHTTP
+	}
+	n.federation, err = federation.New(federation.Config{
+		Rows: n.store, Users: accounts, Graph: relations, Rules: n.policy, Posts: postService, Emoji: func() *emoji.Set { return n.emoji.Current() },
+		Client: client, Key: n.deps.Secret.Key, Version: Version(), Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
+	})
+	if err != nil {
+		return fmt.Errorf("federation: %w", err)
+	}
+	return nil
+}
+
+// withWrongDomain adds a problem to those that others reports, if this node's public URL is not the one
+// by which other servers know the community.
+func (n *Node) withWrongDomain(others func() []apitypes.HealthProblem) func() []apitypes.HealthProblem {
+	return func() []apitypes.HealthProblem {
+		f := n.policy.KnownFederation()
+		if !f.Mode.On() || f.Domain == n.policy.OwnDomain() {
+			return others()
+		}
+		return append(others(), apitypes.HealthProblem{
+			What: fmt.Sprintf("other servers know this community as %s, but this node's --public-url is %q", f.Domain, n.cfg.PublicURL),
+			Do:   "restart the node with --public-url https://" + f.Domain, Severity: apitypes.HealthDegraded,
+		})
+	}
+}

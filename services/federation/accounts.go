@@ -1,0 +1,190 @@
+package federation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/services/users"
+)
+
+const (
+	// profileAge is the age at which a remote account is fetched again, when it is next active.
+	profileAge = 24 * time.Hour
+	// fingerTimeout limits the check of an address, without which the actor's own host is used.
+	fingerTimeout = 2 * time.Second
+
+	// Limits of a remote profile, in bytes. Other servers allow more than members get.
+	maxDisplayName, maxBio, maxField = 400, 6000, 1000
+	maxFields, maxEmoji              = 16, 50
+)
+
+// account is a remote account.
+type account struct {
+	social.User
+	schema.Actor
+}
+
+// stored returns a remote account by its id, without fetching.
+func (c community) stored(ctx context.Context, id string) (a account, err error) {
+	a.User, a.Actor, err = c.users.Remote(ctx, id)
+	return a, err
+}
+
+// isUnknown reports whether an error of stored means that the account may be fetched.
+func isUnknown(err error) bool {
+	return social.KindOf(err) == social.NotFound && !errors.Is(err, users.ErrDeleted)
+}
+
+// account returns the remote account with a URI, and fetches it unless it is stored.
+func (c community) account(ctx context.Context, uri string) (account, error) {
+	if err := c.admit(uri); err != nil {
+		return account{}, err
+	}
+	a, err := c.stored(ctx, social.RemoteID(uri))
+	if !isUnknown(err) {
+		return a, err
+	}
+	o, err := c.fetch(ctx, uri)
+	if err != nil {
+		return a, err
+	}
+	return c.storeAccount(ctx, o)
+}
+
+// refreshAccount fetches a stored account again, and deletes it if its server says that it is gone.
+func (c community) refreshAccount(ctx context.Context, a account) error {
+	o, err := c.fetch(ctx, a.Origin.URI)
+	switch {
+	case errors.Is(err, errGone):
+		return c.users.DeleteRemote(ctx, a.User)
+	case err == nil && o.ID == a.Origin.URI:
+		_, err = c.storeAccount(ctx, o)
+	}
+	return err
+}
+
+// storeAccount stores an actor that came from its own server.
+func (c community) storeAccount(ctx context.Context, o *activitypub.Object) (account, error) {
+	a, pictures, err := c.accountOf(o)
+	if err != nil {
+		return a, err
+	}
+	a.Username = c.addressOf(ctx, o, a.Username)
+	a.User, err = c.users.PutRemote(ctx, a.User, a.Actor, pictures)
+	return a, err
+}
+
+// addressOf returns the address of an actor, given the one on its own host. A server may use another
+// domain for addresses. Then WebFinger must confirm the address on both.
+func (c community) addressOf(ctx context.Context, o *activitypub.Object, onHost string) string {
+	asking, cancel := context.WithTimeout(ctx, fingerTimeout)
+	defer cancel()
+	f, err := c.finger(asking, onHost)
+	address, ok := text.Address(f.Address)
+	if err == nil && ok && f.Actor == o.ID && address != onHost {
+		if f, err = c.finger(asking, address); err == nil && f.Actor == o.ID {
+			return address
+		}
+	}
+	name, _, _ := strings.Cut(onHost, "@")
+	if old, unknown := c.stored(ctx, social.RemoteID(o.ID)); unknown == nil && err != nil && !isRefusal(err) && strings.HasPrefix(old.Username, name+"@") {
+		return old.Username
+	}
+	return onHost
+}
+
+var notInName = regexp.MustCompile(`^[^\pL\pN_]|[^\pL\pN_.~-]`)
+
+// accountOf translates an actor. It also returns the account's pictures.
+func (c community) accountOf(o *activitypub.Object) (a account, pictures []schema.RemoteFile, _ error) {
+	host := activitypub.Host(o.ID)
+	name := cmp.Or(notInName.ReplaceAllString(activitypub.Truncate(o.Username, 64), "_"), "_")
+	address, ok := text.Address(name + "@" + host)
+	if !o.IsActor() || o.Inbox == "" || !ok {
+		return a, nil, social.Errorf(social.NotFound, "%.100q is not an account with an inbox", o.ID)
+	}
+	now := c.cfg.Now().UTC()
+	a.Actor = schema.Actor{
+		Inbox: cmp.Or(o.SharedInbox, o.Inbox), Outbox: o.Outbox, Followers: o.Followers, Featured: o.Featured, Keys: keysOf(o), Updated: o.Updated, Fetched: now,
+	}
+	a.User = social.User{
+		ID: social.RemoteID(o.ID), Username: address, DisplayName: cmp.Or(activitypub.Truncate(activitypub.Line(o.Name), maxDisplayName), name),
+		Bio: plain(o.Summary, maxBio), Origin: originOf(o), Locked: o.Locked, Bot: o.Is("Service", "Application"), Undiscoverable: !o.Discoverable, Unindexed: !o.Indexable,
+	}
+	if o.Published.Before(now) {
+		a.CreatedAt = o.Published
+	}
+	var fields []social.ProfileField
+	for _, f := range o.Attachments {
+		if f.Type == "PropertyValue" && f.Name != "" && len(fields) < maxFields {
+			fields = append(fields, social.ProfileField{Name: activitypub.Truncate(activitypub.Line(f.Name), maxField), Value: activitypub.Line(plain(f.Value, maxField))})
+		}
+	}
+	a.Fields = &fields
+	a.Origin.Emoji, pictures = emojiOf(a.ID, o)
+	picture := func(source activitypub.Attachment, scope string) string {
+		if source.URL == "" {
+			return ""
+		}
+		pictures = append(pictures, schema.NewRemoteFile(a.ID, scope+" "+o.ID, source.URL, social.Media{Type: "image/png"}))
+		return pictures[len(pictures)-1].URL
+	}
+	a.Avatar, a.Header = picture(o.Icon, "avatar"), picture(o.Image, "header")
+	return a, pictures, nil
+}
+
+// keysOf returns the keys that an actor claims, by their URIs. They must be on its own server.
+func keysOf(o *activitypub.Object) map[string]string {
+	keys := map[string]string{}
+	for _, k := range o.Keys {
+		if activitypub.SameOrigin(k.ID, o.ID) && cmp.Or(k.Owner, o.ID) == o.ID {
+			keys[k.ID] = k.PEM
+		}
+	}
+	return keys
+}
+
+// originOf returns the origin of an actor or a post. Its page must be on the same server.
+func originOf(o *activitypub.Object) *social.Origin {
+	origin := &social.Origin{URI: o.ID, URL: o.ID, Domain: activitypub.Host(o.ID)}
+	if activitypub.SameOrigin(o.URL, o.ID) {
+		origin.URL = o.URL
+	}
+	return origin
+}
+
+// plain converts HTML to a text of at most limit bytes.
+func plain(html string, limit int) string {
+	return shorten(activitypub.Text(html, activitypub.TextOptions{}), limit)
+}
+
+func shorten(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	return activitypub.Truncate(s, limit-len("…")) + "…"
+}
+
+var shortcode = regexp.MustCompile(`^[A-Za-z0-9_]{1,128}$`)
+
+// emojiOf returns the custom emoji of an actor or a post, and their images, which belong to an account.
+func emojiOf(owner string, o *activitypub.Object) (all []social.Emoji, images []schema.RemoteFile) {
+	for _, t := range o.Tags {
+		code := strings.Trim(t.Name, ":")
+		listed := slices.ContainsFunc(all, func(e social.Emoji) bool { return e.Shortcode == code })
+		if t.Type == "Emoji" && t.Href != "" && shortcode.MatchString(code) && !listed && len(all) < maxEmoji {
+			image := schema.NewRemoteFile(owner, "emoji "+owner, t.Href, social.Media{Type: "image/png"})
+			all, images = append(all, social.Emoji{Shortcode: code, URL: image.URL, StaticURL: image.PreviewURL, Hidden: true}), append(images, image)
+		}
+	}
+	return all, images
+}

@@ -1,0 +1,164 @@
+package federation
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
+
+// inbound is an activity whose actor has signed it.
+type inbound struct {
+	community
+	actor    account
+	activity *activitypub.Object
+	object   *activitypub.Object // not nil
+}
+
+// handlerOf returns what processes a type of activity, or nil if it is ignored.
+func handlerOf(kind string) func(inbound, context.Context) error {
+	switch kind {
+	case "Create", "Update":
+		return inbound.createOrUpdate
+	case "Delete":
+		return inbound.remove
+	case "Follow", "Like", "Announce", "Block":
+		return inbound.relate
+	case "Undo":
+		return inbound.undo
+	case "Accept", "Reject":
+		return inbound.answered
+	case "Add", "Remove":
+		return inbound.feature
+	case "QuoteRequest":
+		return inbound.quoteRequest
+	}
+	return nil
+}
+
+// process applies a stored activity. It may be called more than once.
+func (c community) process(ctx context.Context, actor account, stored []byte) error {
+	var a activitypub.Object
+	if err := json.Unmarshal(stored, &a); err != nil || handlerOf(a.Type) == nil || a.Object == nil {
+		return fmt.Errorf("%w: activity of %s", schema.ErrMalformed, actor.ID)
+	}
+	return handlerOf(a.Type)(inbound{c, actor, &a, a.Object}, ctx)
+}
+
+// owns reports whether the actor may speak for an embedded post.
+func (in inbound) owns(o *activitypub.Object) bool {
+	return o.IsPost() && o.Author == in.actor.Origin.URI && activitypub.SameOrigin(o.ID, o.Author)
+}
+
+func (in inbound) createOrUpdate(ctx context.Context) error {
+	switch o := in.object; {
+	case o.ID == in.actor.Origin.URI:
+		return in.updateActor(ctx)
+	case in.owns(o) && o.Name != "" && o.Content == "" && in.ownPost(o.InReplyTo) != "":
+		if err := in.posts.AddChoice(ctx, as(in.actor.ID), in.ownPost(o.InReplyTo), o.Name); err != nil {
+			return err
+		}
+		return in.addReader(ctx, in.ownPost(o.InReplyTo), in.actor.ID)
+	case in.owns(o):
+		if len(o.To)+len(o.CC) == 0 {
+			o.To, o.CC = in.activity.To, in.activity.CC
+		}
+		_, err := in.storePost(ctx, o, arrival{})
+		return err
+	case (o.Type == "" || o.IsPost()) && activitypub.SameOrigin(o.ID, in.actor.Origin.URI):
+		_, _, err := in.refreshPost(ctx, o.ID, 0)
+		return err
+	}
+	return nil
+}
+
+// updateActor applies a change of the actor's profile, unless it is known to be outdated.
+func (in inbound) updateActor(ctx context.Context) error {
+	if !in.object.IsActor() {
+		return in.refreshAccount(ctx, in.actor)
+	}
+	if in.object.Updated.IsZero() {
+		in.object.Updated = in.activity.Published
+	}
+	if !in.object.Updated.IsZero() && in.object.Updated.Before(in.actor.Updated) {
+		return nil
+	}
+	return in.once(ctx, func() (received, error) {
+		_, err := in.storeAccount(ctx, in.object)
+		return received{}, err
+	})
+}
+
+func (in inbound) remove(ctx context.Context) error {
+	switch uri := in.object.ID; {
+	case uri == in.actor.Origin.URI:
+		return in.users.DeleteRemote(ctx, in.actor.User)
+	case !activitypub.SameOrigin(uri, in.actor.Origin.URI):
+		return nil
+	default:
+		return errors.Join(in.withdrawApproval(ctx, in.actor.ID, uri), in.posts.Retract(ctx, in.actor.ID, uri))
+	}
+}
+
+// feature pins or unpins one of the actor's posts.
+func (in inbound) feature(ctx context.Context) error {
+	if in.activity.Target == "" || in.activity.Target != in.actor.Featured || !activitypub.SameOrigin(in.object.ID, in.actor.Origin.URI) {
+		return nil
+	}
+	if in.activity.Is("Remove") {
+		p, err := in.posts.ByURI(ctx, in.object.ID)
+		if err != nil {
+			return err
+		}
+		return in.posts.Unpin(ctx, as(in.actor.ID), p.ID)
+	}
+	p, err := in.post(ctx, in.object.ID, 0)
+	if err != nil {
+		return err
+	}
+	return in.posts.Pin(ctx, as(in.actor.ID), p.ID)
+}
+
+// answered applies the actor's decision on a member's follow request or quote.
+func (in inbound) answered(ctx context.Context) error {
+	if quote, rest := in.ownID(in.object.ID, PostsPath); rest == quoteRequestSuffix {
+		return in.quoteAnswered(ctx, quote)
+	}
+	member, _ := in.ownID(in.object.ID, UsersPath)
+	isOurs := member != ""
+	if !isOurs && in.object.Is("Follow") && in.object.Object.Ref() == in.actor.Origin.URI {
+		member = in.memberOf(in.object.Actor)
+	}
+	if member == "" {
+		return nil
+	}
+	follow, err := in.sent(ctx, member, schema.SendFollow, in.actor.ID)
+	if err != nil || isOurs && follow.ID != in.object.ID { // it answers an earlier request
+		return err
+	}
+	who := as(in.actor.ID)
+	if in.activity.Is("Reject") {
+		return errors.Join(in.graph.Decline(ctx, who, who.User, member), in.graph.RemoveFollower(ctx, who, who.User, member))
+	}
+	if err := in.graph.Approve(ctx, who, who.User, member); err != nil {
+		return err
+	}
+	return in.queue(ctx, job{Actor: in.actor.ID, Kind: schema.FetchOutbox})
+}
+
+// addReader records that a remote account has one of the members' posts.
+func (c community) addReader(ctx context.Context, post, user string) error {
+	return c.addReaders(ctx, post, []string{user})
+}
+
+// addReaderOf is addReader for any post.
+func (c community) addReaderOf(ctx context.Context, p social.Post, user string) error {
+	if p.Origin != nil {
+		return nil
+	}
+	return c.addReader(ctx, p.ID, user)
+}

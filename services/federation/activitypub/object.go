@@ -1,0 +1,155 @@
+// Package activitypub reads and signs what ActivityPub servers exchange. It does no I/O, and treats all
+// input as hostile: every text and list that it returns is bounded.
+//
+// Documents are read as plain JSON, with the names that Mastodon uses. Contexts are never fetched.
+package activitypub
+
+import (
+	"slices"
+	"time"
+)
+
+// Names that the protocol defines.
+const (
+	MediaType = "application/activity+json"
+	Context   = "https://www.w3.org/ns/activitystreams"
+	Public    = Context + "#Public" // the audience that stands for everyone
+)
+
+// MaxDocument is the maximum size of a document, in bytes.
+const MaxDocument = 1 << 20
+
+// Object is any ActivityStreams object, reduced to what Grapevine uses. A reference to an object has only
+// its ID. All URLs are absolute https URLs. Its JSON form is stored in jobs, and is not ActivityStreams.
+type Object struct {
+	ID   string `json:"id,omitempty"`
+	Type string `json:"type,omitempty"`
+
+	// Of activities.
+	Actor      string  `json:"actor,omitempty"`
+	Object     *Object `json:"object,omitempty"`
+	Instrument *Object `json:"instrument,omitempty"`
+	Target     string  `json:"target,omitempty"`
+	Result     string  `json:"result,omitempty"`
+
+	// Of activities, posts and actors. Summary and Content are HTML.
+	To          []string     `json:"to,omitempty"`
+	CC          []string     `json:"cc,omitempty"`
+	Published   time.Time    `json:"published,omitzero"`
+	Updated     time.Time    `json:"updated,omitzero"`
+	Name        string       `json:"name,omitempty"`
+	Summary     string       `json:"summary,omitempty"`
+	URL         string       `json:"url,omitempty"`
+	Tags        []Tag        `json:"tags,omitempty"`
+	Attachments []Attachment `json:"attachments,omitempty"`
+	Icon        Attachment   `json:"icon,omitzero"`
+	Image       Attachment   `json:"image,omitzero"`
+
+	// Of posts.
+	Author    string  `json:"author,omitempty"`
+	Content   string  `json:"content,omitempty"`
+	Language  string  `json:"language,omitempty"`
+	Sensitive bool    `json:"sensitive,omitempty"`
+	InReplyTo string  `json:"in_reply_to,omitempty"`
+	Replies   *Object `json:"-"`
+	Poll      *Poll   `json:"poll,omitempty"`
+	Quote     Quote   `json:"quote,omitzero"`
+
+	// Of quote authorizations.
+	Quoting string `json:"-"`
+	Quoted  string `json:"-"`
+
+	// Of actors. A document that is only a key has it in Keys.
+	Username     string `json:"username,omitempty"`
+	Inbox        string `json:"inbox,omitempty"`
+	SharedInbox  string `json:"shared_inbox,omitempty"`
+	Outbox       string `json:"outbox,omitempty"`
+	Followers    string `json:"followers,omitempty"`
+	Featured     string `json:"featured,omitempty"`
+	Keys         []Key  `json:"keys,omitempty"`
+	Locked       bool   `json:"locked,omitempty"`
+	Discoverable bool   `json:"discoverable,omitempty"`
+	Indexable    bool   `json:"indexable,omitempty"`
+
+	// Of collections and their pages.
+	Items []*Object `json:"-"`
+	First *Object   `json:"-"`
+	Next  string    `json:"-"`
+}
+
+// Tag is a Mention, a Hashtag or an Emoji.
+type Tag struct {
+	Type string `json:"type"`
+	Name string `json:"name,omitempty"`
+	Href string `json:"href,omitempty"` // for an emoji, its image
+}
+
+// Attachment is a file, a link, or a field of a profile.
+type Attachment struct {
+	Type      string    `json:"type,omitempty"`
+	MediaType string    `json:"media_type,omitempty"`
+	URL       string    `json:"url,omitempty"`
+	Name      string    `json:"name,omitempty"`
+	Value     string    `json:"value,omitempty"` // HTML
+	Width     int       `json:"width,omitempty"`
+	Height    int       `json:"height,omitempty"`
+	BlurHash  string    `json:"blurhash,omitempty"`
+	Focus     []float64 `json:"focus,omitempty"`
+}
+
+// Poll is the part of a Question that a Note lacks.
+type Poll struct {
+	Options  []Option  `json:"options"`
+	Multiple bool      `json:"multiple,omitempty"`
+	Ends     time.Time `json:"ends,omitzero"`
+	Closed   bool      `json:"closed,omitempty"`
+	Voters   int       `json:"voters,omitempty"`
+}
+
+// Option is an answer of a Poll.
+type Option struct {
+	Name  string `json:"name"`
+	Votes int    `json:"votes,omitempty"`
+}
+
+// Quote is what a post says about quotes (FEP-044f).
+type Quote struct {
+	Of            string `json:"of,omitempty"`
+	Authorization string `json:"authorization,omitempty"`
+	// AsksConsent is false for software that quotes without asking.
+	AsksConsent bool `json:"asks_consent,omitempty"`
+	// Allowed has those who may quote the post without its author's review, if HasPolicy is set.
+	HasPolicy bool     `json:"has_policy,omitempty"`
+	Allowed   []string `json:"allowed,omitempty"`
+}
+
+// Key is an actor's public key.
+type Key struct {
+	ID    string `json:"id"`
+	Owner string `json:"owner,omitempty"`
+	PEM   string `json:"pem"`
+}
+
+// Ref returns the ID of an object, which may be nil.
+func (o *Object) Ref() string {
+	if o == nil {
+		return ""
+	}
+	return o.ID
+}
+
+// Is reports whether an object, which may be nil, has one of some types.
+func (o *Object) Is(types ...string) bool { return o != nil && slices.Contains(types, o.Type) }
+
+// IsActor reports whether an object is an account.
+func (o *Object) IsActor() bool {
+	return o.Is("Person", "Service", "Application", "Group", "Organization")
+}
+
+// IsNote reports whether an object is a post that is shown in full.
+func (o *Object) IsNote() bool { return o.Is("Note", "Question", "ChatMessage") }
+
+// IsPost reports whether an object is a note, or something that is shown as a post with a link.
+func (o *Object) IsPost() bool {
+	return o.IsNote() || o.Is("Article", "Page", "Video", "Audio", "Image", "Event")
+}

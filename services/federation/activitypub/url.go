@@ -1,0 +1,76 @@
+package activitypub
+
+import (
+	"mime"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// maxURL is the maximum size of a URL, in bytes.
+const maxURL = 2048
+
+// Host returns the host of an https URL in lower case, with its port unless that is 443. It returns ""
+// for any other URL, for one with a password, and for a host that is not in ASCII: normalizing that
+// could make two hosts equal.
+func Host(uri string) string {
+	if len(uri) > maxURL || strings.ContainsAny(uri, " \"<>\\") {
+		return ""
+	}
+	u, err := url.Parse(uri)
+	if err != nil || u.Scheme != "https" || u.User != nil || u.Hostname() == "" || strings.ContainsFunc(u.Host, func(r rune) bool { return r >= utf8.RuneSelf || r == '%' }) {
+		return ""
+	}
+	host := strings.ToLower(u.Host)
+	if port := strings.TrimLeft(u.Port(), "0"); u.Port() != "" || strings.HasSuffix(host, ":") {
+		if host = host[:strings.LastIndexByte(host, ':')]; u.Port() != "" && port != "443" {
+			host += ":" + port
+		}
+	}
+	return host
+}
+
+// SameOrigin reports whether two URLs are on one server.
+func SameOrigin(a, b string) bool { return Host(a) != "" && Host(a) == Host(b) }
+
+// absolute resolves a URL against base. It returns "" unless the result has a Host.
+func absolute(ref, base string) string {
+	if strings.HasPrefix(ref, "/") || strings.HasPrefix(ref, "#") {
+		ref = Resolve(base, ref)
+	}
+	if Host(ref) == "" {
+		return ""
+	}
+	return ref
+}
+
+// Resolve returns the URL to which a reference in the document at base leads, or "".
+func Resolve(base, ref string) string {
+	u, err := url.Parse(base)
+	if err == nil {
+		u, err = u.Parse(ref)
+	}
+	if err != nil {
+		return ""
+	}
+	return u.String()
+}
+
+// IsMediaType reports whether a Content-Type is that of ActivityPub. Plain JSON is not: it may be a
+// file that a user has uploaded.
+func IsMediaType(contentType string) bool {
+	kind, params, _ := mime.ParseMediaType(contentType)
+	return kind == MediaType || kind == "application/ld+json" && slices.Contains(strings.Fields(params["profile"]), Context)
+}
+
+// Truncate returns at most limit bytes of a text, without cutting a character.
+func Truncate(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	for limit > 0 && !utf8.RuneStart(s[limit]) {
+		limit--
+	}
+	return s[:limit]
+}

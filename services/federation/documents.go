@@ -1,0 +1,305 @@
+package federation
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// The documents that other servers fetch. Those that anyone may read need no signature.
+
+const pageSize = 20
+
+// ErrDeleted is returned for a member who has deleted the account.
+var ErrDeleted = social.Errorf(social.NotFound, "the account was deleted")
+
+// Document is a document for another server.
+type Document struct {
+	JSON []byte
+	Page string // the URL of the web page that shows the same, if there is one
+	// Private is set if only the signer of the request may see it.
+	Private bool
+}
+
+// Reader serves the documents that one request may see.
+type Reader struct {
+	community
+	request activitypub.Request
+}
+
+// Reader returns the reader for a request. It fails with Forbidden if the request says that it comes
+// from a server that the community does not federate with.
+func (s *Service) Reader(ctx context.Context, r activitypub.Request) (Reader, error) {
+	c, err := s.open(ctx)
+	if err == nil && r.IsSigned() {
+		if signature, _ := r.Signature(c.Domain, s.cfg.Now()); social.KindOf(c.admit(signature.KeyID)) == social.Forbidden {
+			err = c.admit(signature.KeyID)
+		}
+	}
+	return Reader{c, r}, err
+}
+
+func public(d doc, err error) (Document, error) {
+	if err != nil {
+		return Document{}, err
+	}
+	page, _ := d["url"].(string)
+	return Document{JSON: encode(d), Page: page}, nil
+}
+
+func instanceActor() social.User {
+	return social.User{ID: social.Operators, Username: instanceName, Locked: true}
+}
+
+// member returns a member by id or @name, or the instance actor.
+func (r Reader) member(ctx context.Context, ref string) (social.User, error) {
+	if ref == social.Operators || ref == "@"+instanceName {
+		return instanceActor(), nil
+	}
+	u, err := r.users.Get(ctx, ref)
+	if _, isID := social.SlotOf(ref); social.KindOf(err) == social.NotFound && isID && !social.IsRemote(ref) {
+		if rows, unread := r.rows.GetMany(ctx, []store.Key{schema.Credential(ref), schema.Departed(ref)}); unread == nil && (schema.IsGone(rows[0]) || rows[1].Exists()) {
+			err = ErrDeleted
+		}
+	}
+	if u.Origin != nil {
+		err = social.Errorf(social.NotFound, "there is no user %.40q", ref)
+	}
+	return u, err
+}
+
+// WebFinger returns the document for an address, a URI or a profile's URL.
+func (r Reader) WebFinger(ctx context.Context, resource string) (Document, error) {
+	handle := strings.TrimPrefix(strings.TrimPrefix(resource, "acct:"), "@")
+	ref := "@" + handle
+	if name, ok := text.LocalName(handle, r.Domain); ok {
+		ref = "@" + name
+	}
+	if name, ok := strings.CutPrefix(resource, r.base+"/@"); ok {
+		ref = "@" + name
+	} else if id := r.memberOf(resource); id != "" {
+		ref = id
+	} else if resource == r.actorURI(social.Operators) {
+		ref = social.Operators
+	}
+	u, err := r.member(ctx, ref)
+	if err != nil {
+		return Document{}, err
+	}
+	page := r.profileURL(u.Username)
+	if u.ID == social.Operators {
+		page = r.base + "/about"
+	}
+	return Document{JSON: schema.Document(doc{
+		"subject": "acct:" + u.Username + "@" + r.Domain, "aliases": []string{page, r.actorURI(u.ID)},
+		"links": []doc{
+			{"rel": "http://webfinger.net/rel/profile-page", "type": "text/html", "href": page},
+			{"rel": "self", "type": activitypub.MediaType, "href": r.actorURI(u.ID)},
+			{"rel": "http://ostatus.org/schema/1.0/subscribe", "template": r.base + "/search?q={uri}"},
+		},
+	})}, nil
+}
+
+// Actor returns the document of a member, by id or @name, or that of the instance actor for social.Operators.
+func (r Reader) Actor(ctx context.Context, ref string) (Document, error) {
+	u, err := r.member(ctx, ref)
+	if err != nil {
+		return Document{}, err
+	}
+	return public(r.actor(ctx, u))
+}
+
+// readable returns a member's post or repost if the request may see it. Only for a private one is the
+// signature checked. Whatever fails, a private post looks like a missing one.
+func (r Reader) readable(ctx context.Context, id string) (p social.Post, err error) {
+	missing := social.Errorf(social.NotFound, "there is no post %.40q", id)
+	if p, err = r.posts.Inspect(ctx, id); unlessRefused(err) != nil {
+		return p, err
+	}
+	var viewer social.Identity
+	if !p.Visibility.Open() && r.request.IsSigned() { // also for a missing post, so that the key's server sees no difference
+		if signature, invalid := r.request.Signature(r.Domain, r.cfg.Now()); invalid == nil {
+			signer, invalid := r.signer(ctx, signature, "")
+			if unlessRefused(invalid) != nil {
+				return p, invalid
+			}
+			if invalid == nil && !signer.Standing.Hidden() {
+				viewer = as(signer.ID)
+			}
+		}
+	}
+	if err != nil || p.LocalOnly || social.IsRemote(p.Author) {
+		return p, missing
+	}
+	if _, err = r.posts.Get(ctx, viewer, id); isRefusal(err) {
+		err = missing
+	}
+	return p, err
+}
+
+// Post returns the document of a member's post or, with asActivity, its Create. For a repost it is the Announce.
+func (r Reader) Post(ctx context.Context, id string, asActivity bool) (Document, error) {
+	p, err := r.readable(ctx, id)
+	if err != nil {
+		return Document{}, err
+	}
+	document, err := public(r.item(ctx, p, asActivity))
+	document.Private = !p.Visibility.Open()
+	return document, err
+}
+
+func (r Reader) item(ctx context.Context, p social.Post, asActivity bool) (doc, error) {
+	if p.RepostOf != "" {
+		activity, _, err := r.announce(ctx, p)
+		return activity, err
+	}
+	note, err := r.note(ctx, p)
+	if err != nil || !asActivity {
+		return note, err
+	}
+	return wrap(note, time.Time{}), nil
+}
+
+// Approval returns the authorization to quote a member's post in another, for as long as that quotes it.
+func (r Reader) Approval(ctx context.Context, id, quoteID string) (Document, error) {
+	quoted, err := r.readable(ctx, id)
+	if err != nil {
+		return Document{}, err
+	}
+	quote, err := r.posts.Inspect(ctx, quoteID)
+	if isRefusal(err) || err == nil && (quote.Quote != id || quote.LocalOnly) {
+		err = social.Errorf(social.NotFound, "there is no such quote")
+	}
+	document, err := public(r.approval(quoted, quote), err)
+	document.Private = !quoted.Visibility.Open() || !quote.Visibility.Open()
+	return document, err
+}
+
+// firstPage is the cursor of a collection's first page.
+const firstPage = "first"
+
+// collection returns a collection or, if page is not empty, one of its pages. total is left out if it is
+// negative, and the pages if read is nil.
+func collection(id string, total int, page string, read func(social.PageRequest) (items []any, next string, err error)) (Document, error) {
+	pageURI := func(cursor string) string { return id + "?page=" + url.QueryEscape(cursor) }
+	d := doc{"id": id, "type": "OrderedCollection"}
+	if total >= 0 {
+		d["totalItems"] = total
+	}
+	if read == nil {
+		return public(d, nil)
+	}
+	if page == "" {
+		d["first"] = pageURI(firstPage)
+		return public(d, nil)
+	}
+	items, next, err := read(social.PageRequest{Cursor: strings.TrimPrefix(page, firstPage), Limit: pageSize})
+	d["id"], d["type"], d["partOf"], d["orderedItems"] = pageURI(page), "OrderedCollectionPage", id, append([]any{}, items...)
+	if next != "" {
+		d["next"] = pageURI(next)
+	}
+	return public(d, err)
+}
+
+// items returns the documents of those posts of a page that other servers may have.
+func (r Reader) items(ctx context.Context, page []*social.Post, asActivities bool) (all []any, _ error) {
+	for _, p := range page {
+		if p.LocalOnly {
+			continue
+		}
+		item, err := r.item(ctx, *p, asActivities)
+		if err == nil {
+			all = append(all, item)
+		} else if !isRefusal(err) {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// Collection returns one of an actor's collections: outbox, featured, followers or following. It has what
+// a visitor may see.
+func (r Reader) Collection(ctx context.Context, user, name, page string) (Document, error) {
+	u, err := r.member(ctx, user)
+	if err != nil {
+		return Document{}, err
+	}
+	id, visitor := r.actorURI(u.ID)+"/"+name, social.Identity{}
+	switch {
+	case u.ID == social.Operators:
+		return public(doc{"id": id, "type": "OrderedCollection", "totalItems": 0, "orderedItems": []any{}}, nil)
+	case name == "featured":
+		pinned, err := r.posts.Pinned(ctx, visitor, u.ID, social.PostFilter{Concise: true}, social.PageRequest{Limit: pageSize})
+		if err != nil {
+			return Document{}, err
+		}
+		items, err := r.items(ctx, pinned.Items, false)
+		return public(doc{"id": id, "type": "OrderedCollection", "totalItems": len(items), "orderedItems": append([]any{}, items...)}, err)
+	case name == "outbox":
+		totals, err := r.posts.Totals(ctx, u.ID)
+		if err != nil {
+			return Document{}, err
+		}
+		return collection(id, totals.Open, page, func(pageReq social.PageRequest) ([]any, string, error) {
+			found, err := r.posts.ByAuthor(ctx, visitor, u.ID, social.PostFilter{Federated: true}, pageReq)
+			if err != nil {
+				return nil, "", err
+			}
+			if len(found.Items) == 0 { // then the cursor is the id of a hidden post
+				found.Next = ""
+			}
+			items, err := r.items(ctx, found.Items, true)
+			return items, found.Next, err
+		})
+	}
+	return r.follows(ctx, u, id, name == "followers", page)
+}
+
+func (r Reader) follows(ctx context.Context, u social.User, id string, followers bool, page string) (Document, error) {
+	counts, err := r.graph.Counts(ctx, u.ID)
+	if err != nil {
+		return Document{}, fmt.Errorf("count the follows of %s: %w", u.ID, err)
+	}
+	total, list := counts.Following, r.graph.Following
+	if followers {
+		total, list = counts.Followers, r.graph.Followers
+	}
+	if u.PrivateFollows {
+		return collection(id, total, "", nil)
+	}
+	return collection(id, total, page, func(pageReq social.PageRequest) (items []any, next string, err error) {
+		found, err := list(ctx, social.Identity{}, u.ID, pageReq)
+		for _, other := range found.Items {
+			items = append(items, r.userURI(other))
+		}
+		return items, found.Next, err
+	})
+}
+
+// Replies returns the collection of the posts below a member's post that a visitor may see.
+func (r Reader) Replies(ctx context.Context, id, page string) (Document, error) {
+	p, err := r.readable(ctx, id)
+	if err != nil {
+		return Document{}, err
+	}
+	document, err := collection(r.postURI(id)+"/replies", -1, page, func(pageReq social.PageRequest) (items []any, next string, err error) {
+		pageReq.AuthorFirst, pageReq.Limit = true, social.MaxPage // that order's cursor names no post
+		thread, err := r.posts.Thread(ctx, social.Identity{}, id, pageReq)
+		for _, reply := range thread.Descendants {
+			if reply.ReplyTo == id && !reply.LocalOnly {
+				items = append(items, r.objectURI(*reply))
+			}
+		}
+		return items, thread.Next, unlessRefused(err)
+	})
+	document.Private = !p.Visibility.Open()
+	return document, err
+}

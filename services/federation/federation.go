@@ -1,0 +1,216 @@
+// Package federation exchanges accounts, posts and their interactions with other servers, by ActivityPub.
+// It translates between activities and the other services, whose rules apply to remote accounts as
+// they do to members. DESIGN.md explains how.
+package federation
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+	"golang.org/x/sync/semaphore"
+
+	"grapevine/services/emoji"
+	"grapevine/services/graph"
+	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/delivery"
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/posts"
+	"grapevine/services/social"
+	"grapevine/services/users"
+	"grapevine/store"
+	"grapevine/store/memo"
+)
+
+// Config holds the dependencies of a Service. Only Cache and Metrics are optional.
+type Config struct {
+	Rows  store.Rows
+	Users *users.Service
+	Graph *graph.Service
+	Rules *policy.Service
+	// Posts and Emoji are functions because those services are created later.
+	Posts  func() *posts.Service
+	Emoji  func() *emoji.Set
+	Client delivery.Client
+	// Key derives a key of 32 bytes from the cluster secret.
+	Key     func(purpose string) []byte
+	Version string // of the program
+
+	Cache   *memo.Cache
+	Now     func() time.Time
+	Log     *slog.Logger
+	Metrics prometheus.Registerer
+}
+
+// Service is one node's part in federation. It is safe for concurrent use.
+type Service struct {
+	cfg  Config
+	keys *keyring
+
+	lookups  *semaphore.Weighted // requests that wait for another server
+	resolves *ratelimit.Limiter  // of members' lookups
+	fetches  flights             // by URL
+	recent   recent              // what was fetched or queued lately
+	paused   recent              // hosts that have asked for a pause
+
+	received, delivered *prometheus.CounterVec
+}
+
+// maxLookups is the maximum number of requests to a node that wait for other servers.
+const maxLookups = 256
+
+// New returns the service.
+func New(cfg Config) (*Service, error) {
+	keys, err := newKeyring(cfg)
+	counter := func(name, help string) *prometheus.CounterVec {
+		return promauto.With(cfg.Metrics).NewCounterVec(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "federation", Name: name, Help: help}, []string{"outcome"})
+	}
+	return &Service{
+		cfg: cfg, keys: keys, lookups: semaphore.NewWeighted(maxLookups), resolves: ratelimit.New(300, time.Second, "too many lookups on other servers"),
+		received:  counter("inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused or failed."),
+		delivered: counter("delivery_attempts_total", "Attempts to deliver an activity, by outcome: delivered, retried or dropped."),
+	}, err
+}
+
+// ErrOff is returned while the community does not federate.
+var ErrOff = social.Errorf(social.NotFound, "this community does not federate")
+
+// community is the service with the settings that apply to one request or job.
+type community struct {
+	*Service
+	policy.Federation
+	uris
+	rows  store.Rows
+	users *users.Service
+	graph *graph.Service
+	posts *posts.Service
+}
+
+// open returns the current settings, or ErrOff.
+func (s *Service) open(ctx context.Context) (community, error) {
+	f, err := s.cfg.Rules.Federation(ctx)
+	if err == nil && (!f.Mode.On() || f.Domain == "") {
+		err = ErrOff
+	}
+	return community{s, f, urisOf(f.Domain), s.cfg.Rows, s.cfg.Users, s.cfg.Graph, s.cfg.Posts()}, err
+}
+
+// On reports whether the community federates.
+func (s *Service) On(ctx context.Context) bool {
+	_, err := s.open(ctx)
+	return err == nil
+}
+
+// IsOff reports whether the community is known not to federate.
+func (s *Service) IsOff(ctx context.Context) bool {
+	_, err := s.open(ctx)
+	return errors.Is(err, ErrOff)
+}
+
+// Base returns the beginning of the community's URIs, or "" unless this node knows that it federates. It
+// reads nothing.
+func (s *Service) Base() string {
+	if f := s.cfg.Rules.KnownFederation(); f.Mode.On() {
+		return urisOf(f.Domain).base
+	}
+	return ""
+}
+
+func as(user string) social.Identity { return social.Identity{User: user} }
+
+// isRefusal reports whether an error is final: trying again would not help.
+func isRefusal(err error) bool {
+	switch social.KindOf(err) {
+	case social.Invalid, social.Unauthenticated, social.Forbidden, social.NotFound, social.Conflict, social.TooLarge:
+		return true
+	}
+	return false
+}
+
+// unlessRefused drops a final error, for a step that its caller can do without.
+func unlessRefused(err error) error {
+	if isRefusal(err) {
+		return nil
+	}
+	return err
+}
+
+// recent remembers keys for a while. When it is full, it forgets all.
+type recent struct {
+	mu    sync.Mutex
+	until map[string]time.Time
+}
+
+const maxRecent = 10_000
+
+// add remembers a key, unless it is remembered already. It reports whether the key is new.
+func (r *recent) add(key string, now time.Time, d time.Duration) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.until[key].After(now) {
+		return false
+	}
+	if r.until == nil || len(r.until) == maxRecent {
+		r.until = map[string]time.Time{}
+	}
+	r.until[key] = now.Add(d)
+	return true
+}
+
+// expiry returns until when a key is remembered.
+func (r *recent) expiry(key string) time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.until[key]
+}
+
+// flights lets concurrent callers share the result of one call, which runs in the first caller's goroutine.
+type flights struct {
+	mu     sync.Mutex
+	active map[string]*flight
+}
+
+type flight struct {
+	done      chan struct{}
+	value     any
+	err       error
+	abandoned bool // the first caller's context ended, which says nothing to the others
+}
+
+func share[T any](ctx context.Context, fs *flights, key string, call func() (T, error)) (v T, _ error) {
+	for {
+		fs.mu.Lock()
+		f := fs.active[key]
+		if f == nil {
+			if f = (&flight{done: make(chan struct{}), abandoned: true}); fs.active == nil {
+				fs.active = map[string]*flight{}
+			}
+			fs.active[key] = f
+			fs.mu.Unlock()
+			defer fs.end(key, f)
+			v, f.err = call()
+			f.value, f.abandoned = v, f.err != nil && ctx.Err() != nil
+			return v, f.err
+		}
+		fs.mu.Unlock()
+		select {
+		case <-f.done:
+			if !f.abandoned {
+				return f.value.(T), f.err
+			}
+		case <-ctx.Done():
+			return v, unreachable("the request timed out", 0)
+		}
+	}
+}
+
+func (fs *flights) end(key string, f *flight) {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	delete(fs.active, key)
+	close(f.done)
+}

@@ -1,0 +1,177 @@
+package federation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/services/users"
+	"grapevine/store"
+)
+
+const (
+	// maxBacklog is the maximum number of jobs of one remote account.
+	maxBacklog = 1000
+	// maxActivity is the maximum size of what is kept of an activity, in bytes.
+	maxActivity = 200 << 10
+	// keyAge is how long a node does not fetch a known account again because of a signature that fails.
+	keyAge = 10 * time.Second
+)
+
+// errIgnored ends the handling of an activity that is accepted, but has no effect.
+var errIgnored = errors.New("ignored")
+
+func unauthenticated(format string, args ...any) error {
+	return social.Errorf(social.Unauthenticated, format, args...)
+}
+
+// Receive verifies an activity that another server has posted to an inbox, and stores it durably for a
+// job. It fails with Unauthenticated for a bad signature, with Forbidden for a server that the community
+// does not federate with, and with Unavailable if the sender should try again.
+func (s *Service) Receive(ctx context.Context, r activitypub.Request) error {
+	c, err := s.open(ctx)
+	if err != nil {
+		return err
+	}
+	outcome := "accepted"
+	switch err = c.receive(ctx, r); {
+	case errors.Is(err, errIgnored):
+		outcome, err = "ignored", nil
+	case isRefusal(err):
+		outcome = "refused"
+	case err != nil:
+		outcome = "failed"
+	}
+	s.received.WithLabelValues(outcome).Inc()
+	return err
+}
+
+func (c community) receive(ctx context.Context, r activitypub.Request) error {
+	signature, err := r.Signature(c.Domain, c.cfg.Now())
+	if err != nil {
+		return unauthenticated("%v", err)
+	}
+	a, err := activitypub.Parse(r.Body)
+	switch {
+	case err != nil:
+		return social.Errorf(social.Invalid, "%v", err)
+	case a.Type == "":
+		return social.InvalidField("type", "is required")
+	case a.Actor == "":
+		return social.InvalidField("actor", "must be an https URL")
+	}
+	for _, uri := range []string{signature.KeyID, a.Actor} {
+		if err := c.admit(uri); err != nil && activitypub.Host(uri) != c.Domain {
+			return err
+		}
+	}
+	if a.Is("Delete") && a.Object.Ref() == a.Actor {
+		if _, err := c.stored(ctx, social.RemoteID(a.Actor)); social.KindOf(err) == social.NotFound {
+			return errIgnored // there is nothing to delete, and no key to fetch
+		}
+	}
+	signer, err := c.signer(ctx, signature, a.Actor)
+	if err != nil {
+		return err
+	}
+	j, err := c.jobFor(signer, a)
+	if err != nil {
+		return err
+	}
+	backlog, err := c.rows.Count(ctx, schema.Of(schema.FamilyFederationJob, signer.ID, "", false, maxBacklog))
+	switch {
+	case err != nil:
+		return fmt.Errorf("count the jobs of %s: %w", signer.ID, err)
+	case backlog == maxBacklog:
+		return &ratelimit.Error{Reason: "too many activities of this actor are waiting", RetryAfter: time.Minute}
+	}
+	ms := []store.Mutation{j.Put()}
+	if c.cfg.Now().Sub(signer.Fetched) > profileAge && c.recent.add("actor "+signer.ID, c.cfg.Now(), profileAge) {
+		ms = append(ms, job{Actor: signer.ID, Kind: schema.FetchProfile}.Put())
+	}
+	return c.write(ctx, ms...)
+}
+
+// jobFor returns the job for an activity with a valid signature.
+func (c community) jobFor(signer account, a *activitypub.Object) (job, error) {
+	if a.Actor != signer.Origin.URI {
+		// A server may forward the replies to its posts. That is only a reason to ask their origin.
+		if !a.Is("Create", "Update", "Delete") || a.Object.IsActor() || a.Object.Ref() == a.Actor || !activitypub.SameOrigin(a.Object.Ref(), a.Actor) {
+			return job{}, unauthenticated("the key belongs to %.100q, who is not the actor", signer.Origin.URI)
+		}
+		return job{Actor: signer.ID, Kind: schema.FetchPost, Subject: a.Object.ID}, nil
+	}
+	switch {
+	case handlerOf(a.Type) == nil || signer.Standing.Hidden() && !a.Is("Delete", "Undo"):
+		return job{}, errIgnored
+	case a.ID != "" && !activitypub.SameOrigin(a.ID, a.Actor):
+		return job{}, social.InvalidField("id", "must be on the actor's server")
+	case a.Object == nil:
+		return job{}, social.InvalidField("object", "is required")
+	}
+	j := job{Actor: signer.ID, Kind: schema.ReceiveActivity, Activity: schema.Document(a)}
+	if len(j.Put().Value) > maxActivity {
+		return j, social.Errorf(social.TooLarge, "the activity has more than %d bytes of text, tags and recipients", maxActivity)
+	}
+	return j, nil
+}
+
+// signer returns the account that has made a signature. likely is the URI of the account to try first, or
+// "". An account is stored only once its signature is valid.
+func (c community) signer(ctx context.Context, s activitypub.Signature, likely string) (a account, err error) {
+	document, _, _ := strings.Cut(s.KeyID, "#")
+	for _, uri := range []string{likely, strings.TrimSuffix(document, "/main-key")} {
+		if !activitypub.SameOrigin(uri, s.KeyID) {
+			continue
+		}
+		a, err = c.stored(ctx, social.RemoteID(uri))
+		key, known := a.Keys[s.KeyID]
+		switch {
+		case errors.Is(err, users.ErrDeleted):
+			return a, social.Errorf(social.Forbidden, "the account was deleted here")
+		case err != nil && !isUnknown(err), known && s.Verify(key):
+			return a, err
+		case known && !c.recent.add("key "+s.KeyID, c.cfg.Now(), keyAge): // otherwise it may have a new key
+			return a, errSignature
+		}
+	}
+	err = c.lookUp(ctx, lookupTimeout, func(ctx context.Context) error {
+		owner, err := c.keyOwner(ctx, s.KeyID)
+		if err != nil {
+			return err
+		}
+		if !s.Verify(keysOf(owner)[s.KeyID]) {
+			return errSignature
+		}
+		a, err = c.storeAccount(ctx, owner)
+		return err
+	})
+	if isRefusal(err) && !errors.Is(err, errSignature) {
+		err = unauthenticated("the key of the signature cannot be fetched: %v", err)
+	}
+	return a, err
+}
+
+var errSignature = unauthenticated("the signature does not match the actor's key")
+
+// keyOwner fetches the actor that a key names as its owner. The key's URI leads to the actor, to a
+// part of it, or to the key alone.
+func (c community) keyOwner(ctx context.Context, keyID string) (*activitypub.Object, error) {
+	o, err := c.fetch(ctx, keyID)
+	if document, _, _ := strings.Cut(keyID, "#"); err != nil || o.Inbox != "" && o.ID == document {
+		return o, err
+	}
+	owner := o.ID
+	for _, k := range o.Keys {
+		if k.ID == keyID && k.Owner != "" {
+			owner = k.Owner
+		}
+	}
+	return c.fetch(ctx, owner)
+}

@@ -1,0 +1,189 @@
+package federation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// A quote needs the consent of the quoted author (FEP-044f). The quoting server sends a QuoteRequest, and
+// gets the URI of an authorization, which third parties fetch. Deleting that revokes the quote.
+
+// quoteRequestSuffix follows the URI of a member's post in that of its QuoteRequest.
+const quoteRequestSuffix = "/quote-request"
+
+// quotePolicyOf translates who may quote a remote post. Software without policies lets everyone.
+func quotePolicyOf(o *activitypub.Object, author account) social.QuotePolicy {
+	switch {
+	case !o.Quote.HasPolicy || slices.Contains(o.Quote.Allowed, activitypub.Public):
+		return ""
+	case slices.Contains(o.Quote.Allowed, author.Followers):
+		return social.QuoteFollowers
+	}
+	return social.QuoteNobody
+}
+
+// quotedBy returns the post that a remote post quotes with consent, or the zero post. revoked says that
+// it has no consent, as opposed to one that cannot be checked now.
+func (c community) quotedBy(ctx context.Context, o *activitypub.Object, p social.Post, depth int) (quoted social.Post, revoked bool, err error) {
+	if o.Quote.Of == "" || o.Quote.Of == o.ID {
+		return quoted, false, nil
+	}
+	quoted, err = c.referred(ctx, o.Quote.Of, max(depth, maxDepth-2))
+	switch {
+	case err != nil:
+		return social.Post{}, false, skipped(err)
+	case quoted.Origin == nil:
+		err = c.posts.MayQuote(ctx, as(p.Author), quoted.ID, p.Visibility)
+	case quoted.Author == p.Author:
+	case o.Quote.Authorization != "":
+		err = c.checkApproval(ctx, o.Quote.Authorization, o.ID, quoted)
+		revoked = isRefusal(err)
+	case o.Quote.AsksConsent || quoted.QuotePolicy != "" || !quoted.Visibility.Open():
+		return social.Post{}, false, nil
+	}
+	if err != nil {
+		return social.Post{}, revoked, skipped(err)
+	}
+	return quoted, false, nil
+}
+
+// checkApproval fails unless the author of a remote post has authorized a quote of it.
+func (c community) checkApproval(ctx context.Context, approval, quote string, quoted social.Post) error {
+	if activitypub.SameOrigin(approval, quoted.Origin.URI) {
+		o, err := c.fetch(ctx, approval)
+		if err != nil || o.Is("QuoteAuthorization") && activitypub.SameOrigin(o.ID, approval) && social.RemoteID(o.Author) == quoted.Author && o.Quoting == quote && o.Quoted == quoted.Origin.URI {
+			return err
+		}
+	}
+	return social.Errorf(social.Forbidden, "the authorization is not for this quote")
+}
+
+// quoteRequest answers a request to quote a member's post. The member's quote policy decides.
+func (in inbound) quoteRequest(ctx context.Context) error {
+	quoted, err := in.knownPost(ctx, in.object.ID)
+	if err != nil || quoted.Origin != nil || !activitypub.SameOrigin(in.activity.Instrument.Ref(), in.actor.Origin.URI) {
+		return err
+	}
+	var quote social.Post
+	if o := in.activity.Instrument; in.owns(o) {
+		o.Quote.Of = in.object.ID
+		quote, err = in.storePost(ctx, o, arrival{})
+	} else {
+		quote, _, err = in.refreshPost(ctx, o.ID, 0)
+	}
+	if err == nil {
+		quote, err = in.posts.Inspect(ctx, quote.ID)
+	}
+	if unlessRefused(err) != nil {
+		return err
+	}
+	kind := map[bool]string{true: "Accept", false: "Reject"}[quote.Quote == quoted.ID && quote.Author == in.actor.ID]
+	answer := in.community.activity(kind, quoted.Author, fmt.Sprintf("%s/%s/%s", in.postURI(quoted.ID), pathOf(kind), social.RemoteID(in.activity.Instrument.ID)), doc{
+		"id": in.activity.ID, "type": "QuoteRequest", "actor": in.actor.Origin.URI, "object": in.object.ID, "instrument": in.activity.Instrument.ID,
+	}, in.actor.Origin.URI)
+	if kind == "Accept" {
+		answer["result"] = in.approvalURI(quoted.ID, quote.ID)
+	}
+	return in.deliverTo(ctx, in.actor, quoted.Author, "quote "+in.activity.Instrument.ID, answer)
+}
+
+// approvalOf returns the identifier under which a member's quote is listed by its authorization.
+func approvalOf(uri string) string { return "approval " + uri }
+
+// quoteAnswered applies the actor's decision on a member's post that quotes one of the actor's.
+func (in inbound) quoteAnswered(ctx context.Context, id string) error {
+	quote, err := in.posts.Inspect(ctx, id)
+	if err != nil {
+		return err
+	}
+	quoted, err := in.posts.Inspect(ctx, quote.Quote)
+	approval := in.activity.Result
+	switch {
+	case err != nil || quoted.Author != in.actor.ID:
+		return err
+	case in.activity.Is("Reject"):
+		return in.posts.DetachQuote(ctx, id, quoted.ID)
+	case !activitypub.SameOrigin(approval, in.actor.Origin.URI):
+		return nil
+	}
+	rows, err := in.rows.GetMany(schema.Majority(ctx), []store.Key{schema.Alias(in.actor.ID, approval)})
+	if err != nil {
+		return fmt.Errorf("read an authorization: %w", err)
+	}
+	if rows[0].Exists() { // its Delete came first
+		return in.posts.DetachQuote(ctx, id, quoted.ID)
+	}
+	if err := in.write(ctx, store.Mutation{Key: schema.Alias(in.actor.ID, approvalOf(approval)), Op: store.Put, Value: []byte(id)}); err != nil {
+		return err
+	}
+	if err := in.posts.ApproveQuote(ctx, id, approval); err != nil {
+		return err
+	}
+	return in.queue(ctx, job{Actor: quote.Author, Kind: schema.SendEdit, Subject: id})
+}
+
+// withdrawApproval detaches the member's quote that a remote account had authorized with a URI, if there is one.
+func (c community) withdrawApproval(ctx context.Context, author, uri string) error {
+	rows, err := schema.GetConfirmed(ctx, c.rows, schema.Alias(author, approvalOf(uri)))
+	if err != nil || !rows[0].Exists() {
+		return err
+	}
+	id, _ := rows[0].Last()
+	quote, err := c.posts.Inspect(ctx, string(id.Value))
+	if err != nil || quote.Quote == "" {
+		return unlessRefused(err)
+	}
+	return c.posts.DetachQuote(ctx, quote.ID, quote.Quote)
+}
+
+// requestQuote asks the author of the remote post that a member's post quotes for an authorization.
+func (c community) requestQuote(ctx context.Context, p social.Post) error {
+	quoted, err := c.posts.Inspect(ctx, p.Quote)
+	if err != nil || quoted.Origin == nil || p.QuoteApproval != "" {
+		return err
+	}
+	author, err := c.stored(ctx, quoted.Author)
+	if err != nil {
+		return err
+	}
+	if _, err := c.posts.Get(ctx, as(author.ID), p.ID); err != nil {
+		return err // the request would show the post to someone who may not see it
+	}
+	note, err := c.note(ctx, p)
+	if err != nil {
+		return err
+	}
+	request := c.activity("QuoteRequest", p.Author, c.postURI(p.ID)+quoteRequestSuffix, quoted.Origin.URI, author.Origin.URI)
+	request["instrument"] = note
+	return c.deliverTo(ctx, author, p.Author, "quote "+p.ID, request)
+}
+
+// approval returns the authorization to quote a member's post in another.
+func (c community) approval(quoted, quote social.Post) doc {
+	return doc{
+		"id": c.approvalURI(quoted.ID, quote.ID), "type": "QuoteAuthorization", "attributedTo": c.actorURI(quoted.Author),
+		"interactingObject": c.objectURI(quote), "interactionTarget": c.postURI(quoted.ID),
+	}
+}
+
+// sendRevocation deletes an authorization on the servers that have the quote.
+func (c community) sendRevocation(ctx context.Context, j job) error {
+	quotedID, quoteID, _ := strings.Cut(j.Subject, " ")
+	quote, err := c.posts.Inspect(ctx, quoteID)
+	if err != nil {
+		return err
+	}
+	deletion := c.activity("Delete", j.Actor, c.approvalURI(quotedID, quoteID)+"#delete", c.approval(social.Post{ID: quotedID, Author: j.Actor}, quote))
+	to := audience{accounts: []string{quote.Author}}
+	if quote.Visibility.Open() {
+		deletion["to"], to.followersOf = []string{activitypub.Public}, []string{j.Actor, quote.Author}
+	}
+	return c.broadcast(ctx, to, "revocation "+quoteID, literal(j.Actor, deletion))
+}

@@ -1,0 +1,219 @@
+package federation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Follows, likes, reposts and blocks can be undone, and an Undo may overtake its activity or arrive twice.
+// So each activity is remembered by its URI, and the latest also by its type and target.
+
+// memory is how long an activity counts as a duplicate. Servers give up on a delivery sooner, and some use an ID again.
+const memory = 4 * 24 * time.Hour
+
+// received is the Document of a schema.Received row.
+type received struct {
+	ID     string `json:"id,omitempty"`
+	Type   string `json:"type,omitempty"`
+	Target string `json:"target,omitempty"` // the id of a member or a post
+}
+
+func (r received) latestKey(actor string) store.Key {
+	return schema.Received(actor, r.Type+" "+r.Target)
+}
+
+// received reads such a row from a majority, so that the sides of a split do not decide differently. at is
+// zero if there is none.
+func (c community) received(ctx context.Context, k store.Key) (r received, at time.Time, err error) {
+	row, err := c.rows.Get(schema.Majority(ctx), k)
+	if errors.Is(err, store.ErrNotFound) {
+		return r, at, nil
+	} else if err != nil {
+		return r, at, fmt.Errorf("read a received activity: %w", err)
+	}
+	r, err = schema.DecodeDocument[received](row)
+	return r, row.Time().Time(), err
+}
+
+// once applies the activity unless it is a duplicate or was undone, and then remembers it.
+func (in inbound) once(ctx context.Context, apply func() (received, error)) error {
+	id := in.activity.ID
+	_, at, err := in.received(ctx, schema.Received(in.actor.ID, id))
+	if err != nil || id != "" && in.cfg.Now().Sub(at) < memory {
+		return err
+	}
+	r, err := apply()
+	if err != nil {
+		return err
+	}
+	r.ID = id
+	ms := []store.Mutation{{Key: schema.Received(in.actor.ID, id), Op: store.Put, Value: schema.Document(r)}}
+	if r.Target != "" {
+		ms = append(ms, store.Mutation{Key: r.latestKey(in.actor.ID), Op: store.Put, Value: ms[0].Value})
+	}
+	if r.Type == "Follow" {
+		ms = append(ms, job{Actor: in.actor.ID, Kind: schema.AnswerFollow, Subject: r.Target}.Put())
+	}
+	return in.write(ctx, ms...)
+}
+
+// relate applies a Follow, Like, Announce or Block.
+func (in inbound) relate(ctx context.Context) error {
+	if in.activity.Is("Announce") && in.object.Is("Update", "Delete") { // a group passes on what its members do
+		_, _, err := in.refreshKnownPost(ctx, in.object.Object.Ref())
+		return err
+	}
+	return in.once(ctx, func() (r received, err error) {
+		who := as(in.actor.ID)
+		if r.Type = in.activity.Type; r.Type == "Like" || r.Type == "Announce" {
+			r.Target, err = in.mark(ctx)
+			return r, err
+		}
+		switch r.Target = in.memberOf(in.object.ID); {
+		case r.Target == "":
+			return r, social.Errorf(social.NotFound, "the object is not a member")
+		case r.Type == "Block":
+			return r, in.graph.Block(ctx, who, who.User, r.Target)
+		}
+		if err = in.graph.Follow(ctx, who, who.User, r.Target); social.KindOf(err) == social.Forbidden {
+			err = nil // the answer is a Reject
+		}
+		return r, err
+	})
+}
+
+// mark likes or reposts a post, and returns its id.
+func (in inbound) mark(ctx context.Context) (_ string, err error) {
+	var p social.Post
+	switch o := announced(in.object); {
+	case in.activity.Is("Like"):
+		p, err = in.knownPost(ctx, o.Ref())
+	case in.owns(o):
+		p, err = in.storePost(ctx, o, arrival{fetched: true})
+	case o != nil && (o.Type == "" || o.IsPost()):
+		p, err = in.post(ctx, o.ID, 0)
+	default:
+		err = social.Errorf(social.Invalid, "only posts can be reposted")
+	}
+	switch {
+	case err != nil:
+	case in.activity.Is("Like"):
+		err = in.posts.Like(ctx, as(in.actor.ID), p.ID)
+	default:
+		err = in.posts.RepostAs(ctx, as(in.actor.ID), p.ID, visibilityOf(in.activity, in.actor))
+	}
+	if err != nil {
+		return "", err
+	}
+	return p.ID, in.addReaderOf(ctx, p, in.actor.ID)
+}
+
+// announced returns the post in the object of an Announce, which a group wraps in its Create.
+func announced(o *activitypub.Object) *activitypub.Object {
+	if o.Is("Create") {
+		return o.Object
+	}
+	return o
+}
+
+// undo ends a follow, like, repost or block. If that arrives later, it is ignored.
+func (in inbound) undo(ctx context.Context) error {
+	if in.object.Actor != "" && in.object.Actor != in.actor.Origin.URI {
+		return nil
+	}
+	if in.object.Is("Accept") && in.object.Object != nil {
+		in.activity, in.object = &activitypub.Object{Type: "Reject"}, in.object.Object
+		return in.answered(ctx)
+	}
+	return in.once(ctx, func() (received, error) {
+		r, isCurrent, err := in.undone(ctx)
+		if err != nil {
+			return received{}, err
+		}
+		ms := []store.Mutation{{Key: schema.Received(in.actor.ID, in.object.ID), Op: store.Put, Value: schema.Document(received{})}}
+		if isCurrent {
+			if err := unlessRefused(in.end(ctx, r)); err != nil {
+				return received{}, err
+			}
+			ms = append(ms, store.Mutation{Key: r.latestKey(in.actor.ID), Op: store.Remove})
+		}
+		return received{}, in.write(ctx, ms...)
+	})
+}
+
+// undone returns the activity that an Undo names, and whether that is to be ended: its target is known, and
+// the actor has not repeated it since.
+func (in inbound) undone(ctx context.Context) (r received, isCurrent bool, err error) {
+	if in.object.ID != "" {
+		if r, _, err = in.received(ctx, schema.Received(in.actor.ID, in.object.ID)); err != nil {
+			return r, false, err
+		}
+	}
+	if r.Target != "" {
+		latest, _, err := in.received(ctx, r.latestKey(in.actor.ID))
+		return r, latest.ID == "" || latest.ID == r.ID, err
+	}
+	target := announced(in.object.Object).Ref()
+	if r = (received{Type: in.object.Type, Target: in.memberOf(target)}); in.object.Is("Like", "Announce") {
+		p, err := in.knownPost(ctx, target)
+		r.Target = p.ID
+		return r, err == nil, unlessRefused(err)
+	}
+	return r, r.Target != "", nil
+}
+
+func (in inbound) end(ctx context.Context, r received) error {
+	switch who := as(in.actor.ID); r.Type {
+	case "Follow":
+		return in.graph.Unfollow(ctx, who, who.User, r.Target)
+	case "Block":
+		return in.graph.Unblock(ctx, who, who.User, r.Target)
+	case "Like":
+		return in.posts.Unlike(ctx, who, r.Target)
+	case "Announce":
+		return in.posts.Unrepost(ctx, who, r.Target)
+	}
+	return nil
+}
+
+// followState reports whether one account follows another, or else since when it asks to.
+func (c community) followState(ctx context.Context, follower, followee string) (follows bool, asked time.Time, _ error) {
+	for range 2 { // one may become the other between two reads
+		rows, err := c.rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Following(follower, followee), schema.Applied(follower, followee)})
+		if err != nil {
+			return false, asked, fmt.Errorf("read a follow: %w", err)
+		}
+		if request, ok := rows[1].Last(); rows[0].Exists() || ok {
+			return rows[0].Exists(), request.Time.Time(), nil
+		}
+	}
+	return false, time.Time{}, nil
+}
+
+// answerFollow tells a remote account that its Follow of a member was accepted, or that it was rejected
+// or has been ended.
+func (c community) answerFollow(ctx context.Context, follower account, member string) error {
+	key := received{Type: "Follow", Target: member}.latestKey(follower.ID)
+	follow, at, err := c.received(ctx, key)
+	if err != nil || at.IsZero() {
+		return err
+	}
+	follows, asked, err := c.followState(ctx, follower.ID, member)
+	if err != nil || !follows && !asked.IsZero() {
+		return err
+	}
+	kind := map[bool]string{true: "Accept", false: "Reject"}[follows]
+	answer := c.activity(kind, member, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(member), pathOf(kind), follower.ID, at.UnixMilli()),
+		doc{"id": follow.ID, "type": "Follow", "actor": follower.Origin.URI, "object": c.actorURI(member)}, follower.Origin.URI)
+	if err := c.deliverTo(ctx, follower, member, "answer "+follower.ID, answer); err != nil || follows {
+		return err
+	}
+	return c.write(ctx, store.Mutation{Key: key, Op: store.Remove})
+}

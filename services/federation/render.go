@@ -1,0 +1,298 @@
+package federation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+)
+
+// doc is a document for other servers.
+type doc = map[string]any
+
+// encode returns the JSON of a document, with the context that defines its names.
+func encode(d doc) []byte {
+	const toot, gts = "http://joinmastodon.org/ns#", "https://gotosocial.org/ns#"
+	link := func(name string) doc { return doc{"@id": name, "@type": "@id"} }
+	whole := doc{"@context": []any{activitypub.Context, "https://w3id.org/security/v1", doc{
+		"toot": toot, "gts": gts, "schema": "http://schema.org#",
+		"manuallyApprovesFollowers": "as:manuallyApprovesFollowers", "sensitive": "as:sensitive", "Hashtag": "as:Hashtag",
+		"Emoji": "toot:Emoji", "blurhash": "toot:blurhash", "discoverable": "toot:discoverable", "indexable": "toot:indexable", "votersCount": "toot:votersCount",
+		"featured": link("toot:featured"), "focalPoint": doc{"@id": "toot:focalPoint", "@container": "@list"},
+		"PropertyValue": "schema:PropertyValue", "value": "schema:value",
+		"quote": link("https://w3id.org/fep/044f#quote"), "quoteUri": "http://fedibird.com/ns#quoteUri", "_misskey_quote": "https://misskey-hub.net/ns#_misskey_quote",
+		"QuoteRequest": "https://w3id.org/fep/044f#QuoteRequest", "QuoteAuthorization": "https://w3id.org/fep/044f#QuoteAuthorization",
+		"quoteAuthorization": link("https://w3id.org/fep/044f#quoteAuthorization"),
+		"interactionPolicy":  link("gts:interactionPolicy"), "canQuote": link("gts:canQuote"), "automaticApproval": link("gts:automaticApproval"),
+		"interactingObject": link("gts:interactingObject"), "interactionTarget": link("gts:interactionTarget"),
+	}}}
+	maps.Copy(whole, d)
+	return schema.Document(whole)
+}
+
+func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
+
+// pathOf returns the name under which activities of a type have their URIs.
+func pathOf(kind string) string { return strings.ToLower(kind) + "s" }
+
+// activity returns an activity of a member.
+func (c community) activity(kind, actor, id string, object any, to ...string) doc {
+	a := doc{"id": id, "type": kind, "actor": c.actorURI(actor), "object": object}
+	if len(to) > 0 {
+		a["to"] = to
+	}
+	return a
+}
+
+// html renders texts whose mentions are among some accounts.
+func (c community) html(accounts []social.User) text.HTML {
+	return text.HTML{TagURL: c.tagURL, ProfileURL: func(e text.Entity) string {
+		if i := slices.IndexFunc(accounts, func(u social.User) bool { return u.ID == e.User && u.Origin != nil }); i >= 0 {
+			return accounts[i].Origin.URL
+		}
+		return c.profileURL(e.Username)
+	}}
+}
+
+// emojiTags returns the tags for the custom emoji in some texts.
+func (c community) emojiTags(texts ...string) []doc {
+	tags := []doc{}
+	for _, e := range c.cfg.Emoji().In(texts...) {
+		tags = append(tags, doc{"id": c.base + e.URL, "type": "Emoji", "name": ":" + e.Shortcode + ":", "icon": doc{"type": "Image", "url": c.base + e.URL}})
+	}
+	return tags
+}
+
+// actor returns the document of a member or, for social.Operators, of the instance actor.
+func (c community) actor(ctx context.Context, u social.User) (doc, error) {
+	key, err := c.keys.of(ctx, u.ID)
+	if err != nil {
+		return nil, err
+	}
+	id := c.actorURI(u.ID)
+	d := doc{
+		"id": id, "type": "Application", "preferredUsername": u.Username, "inbox": id + "/inbox", "outbox": id + "/outbox", "endpoints": doc{"sharedInbox": c.base + InboxPath},
+		"url": c.base + "/about", "manuallyApprovesFollowers": u.Locked,
+		"publicKey": doc{"id": c.keyURI(u.ID), "owner": id, "publicKeyPem": activitypub.EncodeKey(&key.PublicKey)},
+	}
+	if u.ID == social.Operators {
+		return d, nil
+	}
+	html, texts, fields := c.html(nil), []string{u.DisplayName, u.Bio}, []doc{}
+	if u.Fields != nil {
+		for _, f := range *u.Fields {
+			texts = append(texts, f.Name, f.Value)
+			fields = append(fields, doc{"type": "PropertyValue", "name": f.Name, "value": html.Inline(f.Value, text.Entities(f.Value))})
+		}
+	}
+	d["type"] = map[bool]string{false: "Person", true: "Service"}[u.Bot]
+	d["name"], d["summary"], d["url"], d["published"] = u.DisplayName, html.Paragraphs(u.Bio, text.Entities(u.Bio)), c.profileURL(u.Username), timestamp(u.CreatedAt)
+	d["followers"], d["following"], d["featured"] = c.followersURI(u.ID), id+"/following", c.featuredURI(u.ID)
+	d["discoverable"], d["indexable"], d["attachment"], d["tag"] = u.Discoverable(), u.Indexable(), fields, c.emojiTags(texts...)
+	for name, picture := range map[string]string{"icon": u.Avatar, "image": u.Header} {
+		if social.MediaOf(picture) != "" {
+			picture = c.base + picture
+		}
+		if activitypub.Host(picture) != "" {
+			d[name] = doc{"type": "Image", "url": picture}
+		}
+	}
+	return d, nil
+}
+
+// address returns the audience of a post or repost by a member, given the accounts that it is for.
+func (c community) address(p social.Post, accounts []string) (to, cc []string) {
+	followers := c.followersURI(p.Author)
+	switch p.Visibility {
+	case social.Public:
+		return []string{activitypub.Public}, append([]string{followers}, accounts...)
+	case social.Unlisted:
+		return []string{followers}, append([]string{activitypub.Public}, accounts...)
+	case social.Followers:
+		return []string{followers}, append([]string{}, accounts...)
+	}
+	return append([]string{}, accounts...), []string{}
+}
+
+// related returns the parent or the quoted post of a member's post. It is the zero post if that is gone,
+// or if the post would reveal it to people who may not see it.
+func (c community) related(ctx context.Context, p social.Post, id string) (social.Post, error) {
+	if id == "" {
+		return social.Post{}, nil
+	}
+	other, err := c.posts.Inspect(ctx, id)
+	if err != nil || other.LocalOnly || other.Origin == nil && p.Visibility.Open() && !other.Visibility.Open() {
+		return social.Post{}, unlessRefused(err)
+	}
+	return other, nil
+}
+
+// addressees returns the ids of the accounts that a member's post is meant to notify. Other servers let
+// those see a post, so for a private one they are only its recipients.
+func addressees(p, parent social.Post) []string {
+	if !p.Visibility.Open() {
+		return p.Recipients()
+	}
+	if parent.Visibility.Open() && parent.Author != p.Author && !slices.Contains(p.Mentions, parent.Author) {
+		return append(slices.Clip(p.Mentions), parent.Author)
+	}
+	return p.Mentions
+}
+
+// note returns the document of a member's post.
+func (c community) note(ctx context.Context, p social.Post) (doc, error) {
+	parent, err := c.related(ctx, p, p.ReplyTo)
+	if err != nil {
+		return nil, err
+	}
+	quoted, err := c.related(ctx, p, p.Quote)
+	if err != nil {
+		return nil, err
+	}
+	addressed := addressees(p, parent)
+	accounts, err := c.users.GetMany(ctx, slices.Compact(slices.Sorted(slices.Values(slices.Concat(addressed, p.Mentions, []string{p.Author, cmp.Or(quoted.Author, p.Author)})))))
+	if err != nil {
+		return nil, err
+	}
+	names, tags, uris := map[string]string{}, c.emojiTags(p.Texts()...), []string(nil)
+	for _, u := range accounts {
+		if names[u.ID] = u.Username; slices.Contains(addressed, u.ID) {
+			name := "@" + u.Username + map[bool]string{true: "@" + c.Domain}[u.Origin == nil]
+			tags, uris = append(tags, doc{"type": "Mention", "href": c.userURI(u), "name": name}), append(uris, c.userURI(u))
+		}
+	}
+	if names[p.Author] == "" {
+		return nil, social.Errorf(social.NotFound, "there is no post %s", p.ID)
+	}
+	for _, tag := range p.Tags {
+		tags = append(tags, doc{"type": "Hashtag", "href": c.tagURL(tag), "name": "#" + tag})
+	}
+	entities := slices.Clone(p.Entities)
+	for i, e := range entities {
+		entities[i].Username = names[e.User]
+	}
+	id, html := c.postURI(p.ID), c.html(accounts)
+	content := html.Paragraphs(p.Text, entities)
+	d := doc{
+		"id": id, "type": "Note", "attributedTo": c.actorURI(p.Author), "url": c.profileURL(names[p.Author]) + "/" + p.ID, "published": timestamp(p.CreatedAt),
+		"sensitive": p.Sensitive || p.ContentWarning != "", "tag": tags, "attachment": c.attachments(p), "interactionPolicy": c.interactionPolicy(p),
+		"replies": doc{"id": id + "/replies", "type": "Collection", "first": id + "/replies?page=first"},
+	}
+	d["to"], d["cc"] = c.address(p, uris)
+	if quoted.ID != "" {
+		content += html.QuoteLink(c.addQuote(d, p, quoted, names[quoted.Author]))
+	}
+	if d["content"] = content; p.Language != "" {
+		d["contentMap"] = doc{p.Language: content}
+	}
+	if p.ContentWarning != "" {
+		d["summary"] = html.Inline(p.ContentWarning, nil)
+	}
+	if p.EditedAt != nil {
+		d["updated"] = timestamp(*p.EditedAt)
+	}
+	if parent.ID != "" {
+		d["inReplyTo"] = c.objectURI(parent)
+	}
+	return d, c.addPoll(ctx, d, p)
+}
+
+// addQuote adds a quote to the document of a post, and returns the URL of the quoted post's page.
+func (c community) addQuote(d doc, p, quoted social.Post, author string) string {
+	uri := c.objectURI(quoted)
+	d["quote"], d["quoteUri"], d["_misskey_quote"] = uri, uri, uri
+	if quoted.Origin == nil {
+		d["quoteAuthorization"] = c.approvalURI(quoted.ID, p.ID)
+		return c.profileURL(cmp.Or(author, "_")) + "/" + quoted.ID
+	}
+	if p.QuoteApproval != "" {
+		d["quoteAuthorization"] = p.QuoteApproval
+	}
+	return quoted.Origin.URL
+}
+
+func (c community) interactionPolicy(p social.Post) doc {
+	allowed := c.actorURI(p.Author)
+	switch {
+	case !p.Visibility.Open():
+	case p.QuotePolicy == "":
+		allowed = activitypub.Public
+	case p.QuotePolicy == social.QuoteFollowers:
+		allowed = c.followersURI(p.Author)
+	}
+	return doc{"canQuote": doc{"automaticApproval": []string{allowed}}}
+}
+
+func (c community) attachments(p social.Post) []doc {
+	all := []doc{}
+	for _, m := range p.Media {
+		a := doc{"type": "Document", "mediaType": m.Type, "url": c.base + m.URL}
+		for name, value := range (doc{"name": m.Description, "blurhash": m.BlurHash, "width": m.Width, "height": m.Height}) {
+			if value != "" && value != 0 {
+				a[name] = value
+			}
+		}
+		if m.Focus != nil {
+			a["focalPoint"] = []float64{m.Focus.X, m.Focus.Y}
+		}
+		all = append(all, a)
+	}
+	return all
+}
+
+// addPoll turns the document of a post with a poll into a Question, with the current votes.
+func (c community) addPoll(ctx context.Context, d doc, p social.Post) error {
+	if p.Poll == nil {
+		return nil
+	}
+	counted, err := c.posts.Get(ctx, as(p.Author), p.ID)
+	if err != nil || counted.Poll == nil {
+		return err
+	}
+	poll, options := counted.Poll, []doc{}
+	for _, o := range poll.Options {
+		options = append(options, doc{"type": "Note", "name": o.Text, "replies": doc{"type": "Collection", "totalItems": o.Votes}})
+	}
+	d["type"], d["endTime"], d["votersCount"] = "Question", timestamp(poll.EndsAt), poll.Voters
+	if d[map[bool]string{false: "oneOf", true: "anyOf"}[poll.Multiple]] = options; poll.Closed {
+		d["closed"] = d["endTime"]
+	}
+	return nil
+}
+
+// wrap returns the Create of a note or, if version is not zero, its Update.
+func wrap(note doc, version time.Time) doc {
+	a := doc{"id": fmt.Sprint(note["id"], "/activity"), "type": "Create", "actor": note["attributedTo"], "published": note["published"], "to": note["to"], "cc": note["cc"], "object": note}
+	if !version.IsZero() {
+		a["id"], a["type"], a["published"] = fmt.Sprint(note["id"], "#updates/", version.UnixMilli()), "Update", timestamp(version)
+	}
+	return a
+}
+
+// announce returns the activity of a member's repost, and the id of the original's author.
+func (c community) announce(ctx context.Context, p social.Post) (doc, string, error) {
+	original, err := c.posts.Inspect(ctx, p.RepostOf)
+	if err != nil {
+		return nil, "", err
+	}
+	author, err := c.users.Get(ctx, original.Author)
+	if err != nil {
+		return nil, "", err
+	}
+	var told []string
+	if p.Visibility.Open() {
+		told = []string{c.userURI(author)}
+	}
+	a := c.activity("Announce", p.Author, c.postURI(p.ID)+"/activity", c.objectURI(original))
+	a["to"], a["cc"] = c.address(p, told)
+	a["published"] = timestamp(p.CreatedAt)
+	return a, author.ID, nil
+}

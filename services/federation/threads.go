@@ -1,0 +1,206 @@
+package federation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Limits of what is fetched unasked.
+const (
+	maxDepth    = 20 // posts above a post, and posts that these quote
+	maxReplies  = 50 // below a post that a member opens
+	maxBackfill = 20 // recent posts of an account
+	// parentTimeout is how long a reply waits for the posts above it. After that they are fetched by a job.
+	parentTimeout = 5 * time.Second
+)
+
+// parentOf returns the post that a remote post replies to, or the zero post.
+func (c community) parentOf(ctx context.Context, o *activitypub.Object, author account, depth int) (social.Post, error) {
+	if o.InReplyTo == "" || o.InReplyTo == o.ID {
+		return social.Post{}, nil
+	}
+	parent, err := c.referred(ctx, o.InReplyTo, depth)
+	if err == nil && parent.Origin == nil {
+		_, err = c.posts.Subject(ctx, as(author.ID), parent.ID) // only its own server knows who may see a remote one
+	}
+	if err != nil {
+		return social.Post{}, err
+	}
+	return parent, nil
+}
+
+// referred returns a post that another refers to. It leaves enough of ctx's time to store that one.
+func (c community) referred(ctx context.Context, uri string, depth int) (social.Post, error) {
+	wait := parentTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)*3/4)
+	}
+	waiting, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	p, err := c.post(waiting, uri, depth+1)
+	if err != nil && waiting.Err() != nil && c.ownPost(uri) == "" {
+		err = unreachable("the request timed out", 0)
+	}
+	return p, err
+}
+
+// waitingFor returns the identifier under which the replies to a missing post are listed.
+func waitingFor(uri string) string { return "replies to " + uri }
+
+// awaitParent lists a reply whose parent is missing, so that the two are joined if it arrives.
+func (c community) awaitParent(ctx context.Context, reply social.Post, parent string, retry bool, depth int) error {
+	if c.admit(parent) != nil {
+		return nil
+	}
+	alias := schema.Alias(reply.Author, waitingFor(parent))
+	rows, err := c.rows.GetMany(ctx, []store.Key{alias})
+	if err != nil || len(rows[0].Births) >= maxReplies {
+		return err
+	}
+	ms := []store.Mutation{schema.AddBirth(alias, []byte(reply.ID))}
+	if retry && depth < maxDepth {
+		ms = append(ms, job{Actor: reply.Author, Kind: schema.FetchPost, Subject: parent, Depth: depth + 1}.Put())
+	}
+	if err := errors.Join(c.write(ctx, ms...), c.write(ctx, schema.IndexAlias(alias))); err != nil {
+		return err
+	}
+	p, err := c.posts.ByURI(ctx, parent) // it may have arrived meanwhile
+	if err != nil {
+		return unlessRefused(err)
+	}
+	return c.adoptReplies(ctx, p)
+}
+
+// adoptReplies joins a remote post with the replies that arrived before it.
+func (c community) adoptReplies(ctx context.Context, parent social.Post) error {
+	identifier := waitingFor(parent.Origin.URI)
+	waiting, err := schema.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) {
+		return c.rows.Scan(ctx, schema.AliasesOf(identifier, maxReplies))
+	})
+	if err != nil {
+		return fmt.Errorf("read the replies that wait for post %s: %w", parent.ID, err)
+	}
+	for _, author := range schema.Others(waiting) {
+		alias := schema.Alias(author, identifier)
+		rows, err := schema.GetConfirmed(ctx, c.rows, alias)
+		if err != nil {
+			return fmt.Errorf("read the replies of %s that wait: %w", author, err)
+		}
+		for _, reply := range rows[0].Births {
+			if err := unlessRefused(c.posts.SetParent(ctx, string(reply.Value), parent.ID)); err != nil {
+				return err
+			}
+		}
+		if err := c.write(ctx, schema.RemoveAsRead(alias, rows[0])); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// skipped drops the error of one of many posts, unless it is a failure of the cluster.
+func skipped(err error) error {
+	if isUnreachable(err) {
+		return nil
+	}
+	return unlessRefused(err)
+}
+
+// withinJob gives a job that fetches many posts half of its time, and counts it as done when that is over.
+func withinJob(ctx context.Context, fetch func(context.Context) error) error {
+	limited, cancel := context.WithTimeout(ctx, jobTimeout/2)
+	defer cancel()
+	if err := fetch(limited); limited.Err() == nil {
+		return err
+	}
+	return ctx.Err()
+}
+
+// fetchThread brings a post up to date, and fetches the replies below it, nearest first.
+func (c community) fetchThread(ctx context.Context, uri string) error {
+	_, root, err := c.refreshPost(ctx, uri, 0)
+	if err != nil {
+		return err
+	}
+	return withinJob(ctx, func(ctx context.Context) error {
+		parents, seen := []*activitypub.Object{root}, map[string]bool{root.ID: true}
+		for i := 0; i < len(parents) && len(seen) <= maxReplies; i++ {
+			err := c.items(ctx, parents[i].Replies, parents[i].ID, 1+maxReplies-len(seen), func(item *activitypub.Object) error {
+				if seen[item.ID] {
+					return nil
+				}
+				seen[item.ID] = true
+				_, reply, err := c.refreshPost(ctx, item.ID, maxDepth)
+				if err == nil {
+					parents = append(parents, reply)
+				}
+				return skipped(err)
+			})
+			if err = skipped(err); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// fetchOutbox fetches the recent and the pinned posts of an account.
+func (c community) fetchOutbox(ctx context.Context, a account) error {
+	// own returns the account's post in an item of one of its collections.
+	own := func(ctx context.Context, item *activitypub.Object) (p social.Post, err error) {
+		if item.Type == "" && activitypub.SameOrigin(item.ID, a.Origin.URI) {
+			if item, err = c.fetch(ctx, item.ID); err != nil {
+				return p, err
+			}
+		}
+		switch o := announced(item); {
+		case o == nil || !activitypub.SameOrigin(o.ID, a.Origin.URI) || o.Type != "" && o.Author != a.Origin.URI:
+			return p, social.Errorf(social.NotFound, "the item is not a post of the account")
+		case o.Type == "":
+			return c.post(ctx, o.ID, maxDepth-1)
+		default:
+			return c.storePost(ctx, o, arrival{true, maxDepth - 1})
+		}
+	}
+	return withinJob(ctx, func(ctx context.Context) error {
+		var featured []string
+		err := c.items(ctx, &activitypub.Object{ID: a.Featured}, a.Origin.URI, social.MaxPins, func(item *activitypub.Object) error {
+			p, err := own(ctx, item)
+			featured = append(featured, p.ID)
+			return unlessRefused(err)
+		})
+		if err == nil && a.Featured != "" {
+			err = c.setPins(ctx, a.ID, featured)
+		}
+		return errors.Join(unlessRefused(err), unlessRefused(c.items(ctx, &activitypub.Object{ID: a.Outbox}, a.Origin.URI, maxBackfill, func(item *activitypub.Object) error {
+			_, err := own(ctx, item)
+			return skipped(err)
+		})))
+	})
+}
+
+// setPins makes the pinned posts of a remote account match a list, which begins with the latest pin.
+func (c community) setPins(ctx context.Context, user string, featured []string) error {
+	pinned, err := c.posts.Pinned(ctx, social.Identity{}, user, social.PostFilter{}, social.PageRequest{Limit: social.MaxPage})
+	for _, p := range pinned.Items {
+		if i := slices.Index(featured, p.ID); i >= 0 {
+			featured[i] = ""
+		} else {
+			err = errors.Join(err, unlessRefused(c.posts.Unpin(ctx, as(user), p.ID)))
+		}
+	}
+	for _, id := range slices.Backward(featured) {
+		if id != "" {
+			err = errors.Join(err, unlessRefused(c.posts.Pin(ctx, as(user), id)))
+		}
+	}
+	return err
+}

@@ -1,0 +1,112 @@
+package schema
+
+import (
+	"encoding/json"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/crdt/hlc"
+	"grapevine/store"
+)
+
+// The rows with which services/federation exchanges activities. Its DESIGN.md explains them.
+
+// Received is the key of what is remembered of a remote account's activity.
+func Received(user, what string) store.Key { return pair(FamilyReceived, user, hashID(what)) }
+
+// Sent is the key of a member's activity that may have to be undone. kind and subject are those of its job.
+func Sent(user string, kind JobKind, subject string) store.Key {
+	return pair(FamilySent, user, string(kind)+"-"+subject)
+}
+
+// SigningKey is the key of an account's encrypted private key.
+func SigningKey(user string) store.Key { return pair(FamilySigningKey, user, "rsa") }
+
+// RemoteReader is the key that records that a remote account was sent a member's post, or has
+// interacted with it. Its server is told of edits and of the deletion.
+func RemoteReader(post, user string) store.Key { return pair(FamilyRemoteReader, post, user) }
+
+// JobKind says what a FederationJob does.
+type JobKind string
+
+// The kinds of job. Their names are on disk. The comments name the subject.
+const (
+	// For a member.
+	SendPost         JobKind = "post"     // a new post or repost
+	SendEdit         JobKind = "edit"     // a changed post
+	SendTally        JobKind = "tally"    // a poll with new votes
+	SendDeletion     JobKind = "deletion" // a deleted post or repost
+	SendMentions     JobKind = "mentions" // a post with addresses that are not resolved yet
+	SendLike         JobKind = "like"     // a remote post
+	SendVote         JobKind = "vote"     // a remote post
+	SendPin          JobKind = "pin"      // a post
+	SendFollow       JobKind = "follow"   // a remote account
+	SendBlock        JobKind = "block"    // a remote account
+	SendRevocation   JobKind = "revoke"   // the member's post, a space, and a post that quoted it
+	SendProfile      JobKind = "profile"
+	SendAccountEnded JobKind = "account-deletion"
+
+	// For a remote account.
+	ReceiveActivity JobKind = "inbox"  // a hash of the activity
+	AnswerFollow    JobKind = "answer" // the member that it follows, or asks to
+	FetchPost       JobKind = "fetch"  // the URI of a post
+	FetchThread     JobKind = "thread" // the URI of a post
+	FetchProfile    JobKind = "actor"
+	FetchOutbox     JobKind = "outbox"
+)
+
+// FederationJob is the Document of work to do for an account. Jobs that are equal share a row.
+type FederationJob struct {
+	Actor   string  `json:"actor"`
+	Kind    JobKind `json:"kind"`
+	Subject string  `json:"subject,omitempty"`
+	// To has remote accounts to tell, and Followers adds the actor's followers. They are for deletions,
+	// after which the audience is no longer known.
+	To        []string `json:"to,omitempty"`
+	Followers bool     `json:"followers,omitempty"`
+	// Depth counts the posts that were fetched on the way to this one.
+	Depth    int             `json:"depth,omitempty"`
+	Activity json.RawMessage `json:"activity,omitempty"`
+	Due      time.Time       `json:"due,omitzero"`
+}
+
+// Put returns the mutation that adds the job.
+func (j FederationJob) Put() store.Mutation {
+	value := Document(j)
+	return store.Mutation{Key: pair(FamilyFederationJob, j.Actor, hashID(string(value))), Op: store.Put, Value: value}
+}
+
+// ActivityDelivery is the Document of an activity to send to an inbox.
+type ActivityDelivery struct {
+	Inbox string `json:"inbox"`
+	Actor string `json:"actor"`
+	// Activity is empty for the Create or Update of a Post, which is rendered when it is sent.
+	Activity json.RawMessage `json:"activity,omitempty"`
+	Post     string          `json:"post,omitempty"`
+	IsUpdate bool            `json:"is_update,omitempty"`
+	// For lists the accounts behind the inbox, if they are few. One of them must still be allowed to see Post.
+	For []string `json:"for,omitempty"`
+}
+
+// Put returns the mutation that adds the delivery to those for a host. It replaces a pending one of the
+// same actor, inbox and topic.
+func (d ActivityDelivery) Put(host, topic string) store.Mutation {
+	return store.Mutation{Key: pair(FamilyActivityDelivery, hashID(host), hashID(d.Inbox+" "+d.Actor+" "+topic)), Op: store.Put, Value: Document(d)}
+}
+
+// Retry is the Document in FieldRetry.
+type Retry struct {
+	Of       hlc.Timestamp `json:"of"` // the birth that has failed
+	Failures int           `json:"failures"`
+	Due      time.Time     `json:"due"`
+	Error    string        `json:"error"`
+}
+
+// RetryOf reads the row of a job or a delivery. Failures before it was last put do not count.
+func RetryOf(row crdt.Row) (r Retry) {
+	last, _ := row.Last()
+	if decodeOptional(row, FieldRetry, &r) != nil || r.Of != last.Time {
+		return Retry{Of: last.Time}
+	}
+	return r
+}

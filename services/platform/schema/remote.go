@@ -1,0 +1,191 @@
+package schema
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/crdt/causal"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// The accounts, posts and files of other servers have the same rows as local ones, and those below.
+
+// hashID returns the id that represents a URI or another text in keys. Its slot follows from the text.
+func hashID(s string) string {
+	sum := sha256.Sum256([]byte(s))
+	return social.DerivedID(binary.BigEndian.Uint16(sum[:]), time.UnixMilli(0), s)
+}
+
+// OriginField returns the field of a remote account's or post's row with its origin.
+func OriginField(o *social.Origin) store.FieldValue {
+	return store.FieldValue{ID: FieldOrigin, Value: Document(o)}
+}
+
+func decodeOrigin(row crdt.Row) (*social.Origin, error) {
+	if !IsSet(row, FieldOrigin) {
+		return nil, nil
+	}
+	o := new(social.Origin)
+	return o, decodeOptional(row, FieldOrigin, o)
+}
+
+// Joined returns when the account in a user row was created.
+func Joined(user string, row crdt.Row) time.Time {
+	if social.IsRemote(user) {
+		return TimeOf(row, FieldJoined)
+	}
+	return social.TimeOf(user)
+}
+
+// Actor is the Document in FieldActor: what federation needs of a remote account.
+type Actor struct {
+	Inbox     string            `json:"inbox"` // the shared one, if there is one
+	Outbox    string            `json:"outbox,omitempty"`
+	Followers string            `json:"followers,omitempty"`
+	Featured  string            `json:"featured,omitempty"`
+	Keys      map[string]string `json:"keys,omitempty"`   // in PEM, by their URIs
+	Updated   time.Time         `json:"updated,omitzero"` // by its server's clock
+	Fetched   time.Time         `json:"fetched"`
+}
+
+// DecodeActor reads the user row of a remote account.
+func DecodeActor(row crdt.Row) (a Actor, err error) {
+	err = decodeOptional(row, FieldActor, &a)
+	return a, err
+}
+
+// RemoteAccounts selects the rows of a two-part family whose second part is a remote account, like Of.
+func RemoteAccounts(f store.Family, owner, after string, limit int) store.Range {
+	r := Of(f, owner, after, false, limit)
+	r.Prefix += social.RemotePrefix
+	return r
+}
+
+// Alias is the key of an identifier by which another server refers to an account or to something of
+// that account's, such as its address or the URI of a post.
+func Alias(user, identifier string) store.Key { return pair(FamilyAlias, user, hashID(identifier)) }
+
+// AliasesOf selects the reverse index rows of Alias for an identifier. Their second parts are accounts.
+func AliasesOf(identifier string, limit int) store.Range {
+	return Of(FamilyAliasOf, hashID(identifier), "", false, limit)
+}
+
+// IndexAlias returns the mutation that writes the reverse index row of an Alias, for a caller that
+// cannot wait for fan-out.
+func IndexAlias(alias store.Key) store.Mutation {
+	_, reverse, _ := Pair(alias)
+	return store.Mutation{Key: reverse, Op: store.Put}
+}
+
+// AddBirth returns the mutation that adds a value to a row, and keeps its other values.
+func AddBirth(k store.Key, value []byte) store.Mutation {
+	return store.Mutation{Key: k, Op: store.Put, Value: value, Ends: []causal.Dot{}}
+}
+
+// RemoveAsRead returns the mutation that removes a row, unless it was put again since it was read.
+func RemoveAsRead(k store.Key, row crdt.Row) store.Mutation {
+	m := store.Mutation{Key: k, Op: store.Remove, Ends: []causal.Dot{}}
+	for _, birth := range row.Births {
+		m.Ends = append(m.Ends, birth.Dot)
+	}
+	return m
+}
+
+// The values of the Alias of a post's URI. The row outlives the post, so that it is not stored again.
+const (
+	postAlias    = "post " // followed by the id
+	deletedAlias = "deleted"
+)
+
+// PostAlias returns the mutation that gives the URI of a remote post an id. It fails with
+// store.ErrExists if the URI has one, or is known to be deleted.
+func PostAlias(p social.Post) store.Mutation {
+	return store.Mutation{Key: Alias(p.Author, p.Origin.URI), Op: store.Put, If: store.IfAbsent, Value: []byte(postAlias + p.ID)}
+}
+
+// DeletedAlias returns the mutation that records that an author has deleted the post with a URI.
+func DeletedAlias(author, uri string) store.Mutation {
+	return AddBirth(Alias(author, uri), []byte(deletedAlias))
+}
+
+// PostsOfAlias reads the Alias of a post's URI. The sides of a split may have written different things.
+// Then a deletion wins, or else the lowest id. The other ids are obsolete.
+func PostsOfAlias(row crdt.Row) (current string, obsolete []string) {
+	deleted := false
+	for _, birth := range row.Births {
+		if id, ok := strings.CutPrefix(string(birth.Value), postAlias); ok {
+			obsolete = append(obsolete, id)
+		}
+		deleted = deleted || string(birth.Value) == deletedAlias
+	}
+	slices.Sort(obsolete)
+	if obsolete = slices.Compact(obsolete); deleted || len(obsolete) == 0 {
+		return "", obsolete
+	}
+	return obsolete[0], obsolete[1:]
+}
+
+// RemotePublic is the key that lists a public post of another server. These have an index of their
+// own, so that they cannot crowd out the posts of members.
+func RemotePublic(post string) store.Key { return pair(FamilyRemotePublic, post, "public") }
+
+// LateNames reads the FieldLateNames of a post row: the ids of accounts, by address.
+func LateNames(row crdt.Row) (names map[string]string) {
+	_ = decodeOptional(row, FieldLateNames, &names) // without them, the addresses are plain text
+	return names
+}
+
+// RemoteFile is a file on another server. It is fetched when somebody first asks for it.
+type RemoteFile struct {
+	social.Media
+	Source string // its URL there
+}
+
+// NewRemoteFile returns the file at a URL as a post or an account of an owner shows it. scope is the
+// URI of that post or account.
+func NewRemoteFile(owner, scope, source string, m social.Media) RemoteFile {
+	m.ID = social.DerivedID(uint16(slot(owner)), time.UnixMilli(0), "remote file", scope, source)
+	return RemoteFile{shownMedia(m, m.IsPicture()), source}
+}
+
+// Use returns the mutations that create the file's row, which has no content, and attach it. use is a
+// PostMedia or ProfilePicture key.
+func (f RemoteFile) Use(owner string, use store.Key) []store.Mutation {
+	fields := append(EncodeMedium(Medium{Media: f.Media, Owner: owner}), keepMedia(f.ID, First(use)).Fields...)
+	return []store.Mutation{{Key: File(f.ID), Op: store.Put, Fields: append(fields, Text(FieldSource, f.Source))}, {Key: use, Op: store.Put}}
+}
+
+// DomainRule is the key of the Document of a social.DomainRule.
+func DomainRule(domain string) store.Key { return pair(FamilyDomainRule, social.Operators, domain) }
+
+// RemoteUser returns the fields of a remote account's row. They replace all of its profile.
+func RemoteUser(u social.User, a Actor) []store.FieldValue {
+	var profile []social.ProfileField
+	if u.Fields != nil {
+		profile = *u.Fields
+	}
+	return []store.FieldValue{
+		Text(FieldUsername, u.Username), Text(FieldDisplayName, u.DisplayName), Text(FieldBio, u.Bio), Text(FieldAvatar, u.Avatar), Text(FieldHeader, u.Header),
+		{ID: FieldProfile, Value: EncodeProfile(profile)}, {ID: FieldActor, Value: Document(a)}, OriginField(u.Origin), Time(FieldJoined, u.CreatedAt),
+		Flag(FieldLocked, u.Locked), Flag(FieldBot, u.Bot), Flag(FieldUndiscoverable, u.Undiscoverable), Flag(FieldUnindexed, u.Unindexed),
+	}
+}
+
+// DecodeRemoteUser reads the user row of a remote account.
+func DecodeRemoteUser(id string, row crdt.Row) (social.User, Actor, error) {
+	u, err := DecodeUser(id, row)
+	if err == nil && u.Origin == nil {
+		err = fmt.Errorf("%w: user %s has no origin", ErrMalformed, id)
+	}
+	if err != nil {
+		return u, Actor{}, err
+	}
+	a, err := DecodeActor(row)
+	return u, a, err
+}

@@ -1,0 +1,95 @@
+package posts
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Federation finds what other servers have.
+type Federation interface {
+	// On reports whether the community federates.
+	On(ctx context.Context) bool
+	// Accounts returns the ids of the accounts at some addresses. It asks their servers for those that
+	// are not stored, for at most wait. If some cannot be found out, it returns the others, and Unavailable.
+	Accounts(ctx context.Context, addresses []string, wait time.Duration) (map[string]string, error)
+	// CompleteThread fetches the missing replies and parents of a remote post in the background.
+	CompleteThread(ctx context.Context, p social.Post)
+}
+
+// How long a post waits for the account at an address that is new to this community.
+const (
+	// mentionWait lets the response show the mention if the server is quick. Otherwise it is added later.
+	mentionWait = 500 * time.Millisecond
+	// recipientWait is longer, because recipients never change.
+	recipientWait = 6 * time.Second
+)
+
+func lookupWait(localOnly, recipients bool) time.Duration {
+	switch {
+	case localOnly:
+		return 0
+	case recipients:
+		return recipientWait
+	}
+	return mentionWait
+}
+
+// addAddresses adds the remote accounts that a text mentions to users, which maps names to ids and may be nil.
+func (s *Service) addAddresses(ctx context.Context, t string, found []text.Entity, users map[string]string, wait time.Duration) (map[string]string, error) {
+	addresses := text.Addresses(t, found, s.hosts("")...)
+	if len(addresses) == 0 || s.federation == nil {
+		return users, nil
+	}
+	remote, err := s.federation.Accounts(ctx, addresses, wait)
+	if users == nil && len(remote) > 0 {
+		users = map[string]string{}
+	}
+	maps.Copy(users, remote)
+	return users, err
+}
+
+// Unresolved returns the addresses in a member's post that may still become mentions.
+func (s *Service) Unresolved(p social.Post) []string {
+	if !p.Visibility.Open() || p.LocalOnly {
+		return nil
+	}
+	return slices.DeleteFunc(text.Addresses(p.Text, p.Entities, s.hosts("")...), func(address string) bool {
+		return slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Username == address })
+	})
+}
+
+// federates returns the field that makes fan-out pass a post or an edit on to federation, if it cannot
+// tell from the followers, the mentions and the parent's author.
+func (s *Service) federates(ctx context.Context, p social.Post) []store.FieldValue {
+	if s.federation == nil || p.Quote == "" && len(s.Unresolved(p)) == 0 || !s.federation.On(ctx) {
+		return nil
+	}
+	return []store.FieldValue{schema.Flag(schema.FieldFederates, true)}
+}
+
+// AddMentions turns addresses in a member's post into mentions, given their accounts. It is not an edit.
+func (s *Service) AddMentions(ctx context.Context, id string, accounts map[string]string) error {
+	rows, err := schema.GetConfirmed(ctx, s.rows, schema.Post(id))
+	if err != nil {
+		return fmt.Errorf("read post %s: %w", id, err)
+	}
+	if !rows[0].Exists() || len(accounts) == 0 {
+		return nil
+	}
+	all := maps.Clone(accounts)
+	maps.Copy(all, schema.LateNames(rows[0]))
+	return s.amend(ctx, schema.Set(schema.Post(id), store.FieldValue{ID: schema.FieldLateNames, Value: schema.Document(all)}))
+}
+
+// amend changes a post that has just been read.
+func (s *Service) amend(ctx context.Context, ms ...store.Mutation) error {
+	return schema.NotFoundAsBehind(s.mark(ctx, ms...))
+}

@@ -1,0 +1,301 @@
+package posts
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// RemotePost is a post of another server, as far as the caller has verified it.
+type RemotePost struct {
+	// Post has no id, entities, hashtags or media yet. Its Mentions include its recipients.
+	social.Post
+	Names map[string]string // the ids of the accounts that its text mentions, by name or address
+	Files []schema.RemoteFile
+	Emoji []schema.RemoteFile
+	Quiet bool // it notifies nobody
+}
+
+// ErrDeleted is returned for a remote post that its author or a moderator has deleted.
+var ErrDeleted = social.Errorf(social.NotFound, "the post was deleted")
+
+// maxClaimants is the maximum number of accounts that are considered for one URI.
+const maxClaimants = 20
+
+// ByURI returns a remote post regardless of its audience, or NotFound.
+func (s *Service) ByURI(ctx context.Context, uri string) (social.Post, error) {
+	return schema.Confirm(ctx, func(ctx context.Context) (social.Post, error) {
+		entries, err := s.rows.Scan(ctx, schema.AliasesOf(uri, maxClaimants))
+		if err != nil {
+			return social.Post{}, fmt.Errorf("look up a URI: %w", err)
+		}
+		for _, author := range schema.Others(entries) {
+			if p, err := s.byAlias(ctx, author, uri); social.KindOf(err) != social.NotFound {
+				return p, err
+			}
+		}
+		return social.Post{}, noPost(uri)
+	})
+}
+
+// byAlias returns an author's post with a URI.
+func (s *Service) byAlias(ctx context.Context, author, uri string) (social.Post, error) {
+	rows, err := schema.GetConfirmed(ctx, s.rows, schema.Alias(author, uri))
+	if err != nil {
+		return social.Post{}, fmt.Errorf("look up a post of %s: %w", author, err)
+	}
+	if !rows[0].Exists() {
+		return social.Post{}, noPost(uri)
+	}
+	id, _ := schema.PostsOfAlias(rows[0])
+	p, err := s.Inspect(ctx, id)
+	if social.KindOf(err) == social.NotFound {
+		err = ErrDeleted
+	}
+	return p, err
+}
+
+// Receive stores a remote post, or brings it up to date, and returns it. Versions may arrive in any
+// order and more than once.
+func (s *Service) Receive(ctx context.Context, r RemotePost) (social.Post, error) {
+	r.Entities = text.Entities(r.Text)
+	r.Tags, r.Entities = text.TagsOf(r.Entities), text.ResolveAddresses(r.Text, r.Entities, r.Names)
+	for _, f := range r.Files {
+		r.Media = append(r.Media, f.Media)
+	}
+	r.Sensitive, r.QuotePolicy = r.Sensitive || hasMediaAndWarning(r.Post), quotePolicy(r.Visibility, r.QuotePolicy)
+	stored, err := s.byAlias(ctx, r.Author, r.Origin.URI)
+	if social.KindOf(err) == social.NotFound && !errors.Is(err, ErrDeleted) {
+		if stored, err = s.createRemote(ctx, r); !errors.Is(err, store.ErrExists) {
+			return stored, err
+		}
+		stored, err = s.byAlias(ctx, r.Author, r.Origin.URI)
+	}
+	if err != nil {
+		return stored, err
+	}
+	return stored, s.updateRemote(ctx, stored, r)
+}
+
+func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, error) {
+	p, now := r.Post, s.now()
+	if other, err := s.ByURI(ctx, p.Origin.URI); social.KindOf(err) != social.NotFound && other.Author != p.Author {
+		return p, cmp.Or(err, error(social.Errorf(social.Forbidden, "the post belongs to another account")))
+	}
+	if p.CreatedAt.Unix() <= 0 || p.CreatedAt.After(now.Add(clockSlack)) {
+		p.CreatedAt = now
+	}
+	slot, _ := social.SlotOf(p.Author)
+	p.ID = social.DerivedID(slot, p.CreatedAt, "remote post", p.Origin.URI)
+	p.CreatedAt = social.TimeOf(p.ID)
+	if p.Visibility == social.Followers {
+		p.To = p.Mentions
+	}
+	fields, err := s.threadField(ctx, p)
+	if err != nil {
+		return p, err
+	}
+	if fields = append(fields, schema.OriginField(p.Origin)); p.EditedAt != nil {
+		fields = append(fields, store.FieldValue{ID: schema.FieldEdit, Value: schema.EncodeEdit(*p.EditedAt, p.Text)})
+	}
+	if r.Quiet {
+		fields = append(fields, schema.Time(schema.FieldImported, now))
+	}
+	ms := append(creation(p, p.ReplyToAuthor).Mutations, schema.PostAlias(p))
+	ms[0].Fields = append(ms[0].Fields, fields...)
+	if p.Visibility == social.Public {
+		ms = append(ms, store.Mutation{Key: schema.RemotePublic(p.ID), Op: store.Put})
+	}
+	if err := s.mark(ctx, append(ms, r.fileMutations(p.ID)...)...); err != nil {
+		return p, err
+	}
+	_, _ = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.IndexAlias(schema.PostAlias(p).Key)}}) // otherwise fan-out writes it
+	return p, nil
+}
+
+// fileMutations attaches the files to a post. Emoji belong to the author, so that each is fetched once.
+func (r RemotePost) fileMutations(post string) (ms []store.Mutation) {
+	for _, f := range r.Files {
+		ms = append(ms, f.Use(r.Author, schema.PostMedia(post, f.ID))...)
+	}
+	for _, f := range r.Emoji {
+		ms = append(ms, f.Use(r.Author, schema.ProfilePicture(r.Author, f.ID))...)
+	}
+	return ms
+}
+
+// updateRemote applies a version of a stored post. Only a later one is an edit. An equal one can still have
+// new votes, or a parent or quote that was not available before. The audience never changes.
+func (s *Service) updateRemote(ctx context.Context, stored social.Post, r RemotePost) (err error) {
+	r.ID = stored.ID
+	if r.version(stored) > 0 { // otherwise both sides of a split could apply edits, and the older might win
+		if stored, err = s.Inspect(schema.Majority(ctx), stored.ID); err != nil {
+			return err
+		}
+	}
+	ms := []store.Mutation{schema.Set(schema.Post(r.ID))}
+	switch r.version(stored) {
+	case -1:
+		return nil
+	case 1:
+		if err := s.editable(ctx, stored); err != nil {
+			return err
+		}
+		ms = r.edit(stored)
+	}
+	ms = r.withPoll(stored, ms, s.now())
+	if r.QuotePolicy != stored.QuotePolicy {
+		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldQuotePolicy, string(r.QuotePolicy)))
+	}
+	if stored.Quote == "" && stored.MissingQuote == "" && r.Quote != "" {
+		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldQuote, r.Quote))
+		ms = append(ms, schema.Set(schema.AuthorPost(r.Author, r.ID), schema.Text(schema.FieldQuoted, r.Quote)))
+	}
+	if len(ms[0].Fields) > 0 {
+		err = s.amend(ctx, ms...)
+	}
+	if err != nil || r.ReplyTo == "" {
+		return err
+	}
+	return s.SetParent(ctx, r.ID, r.ReplyTo)
+}
+
+// version compares the time of r's last edit with that of a stored post.
+func (r RemotePost) version(stored social.Post) int {
+	never := new(time.Time)
+	return cmp.Or(r.EditedAt, never).Truncate(time.Millisecond).Compare(*cmp.Or(stored.EditedAt, never))
+}
+
+// edit returns the mutations that replace the content of a stored post. The first two are those of newText.
+func (r RemotePost) edit(stored social.Post) []store.Mutation {
+	var mentioning []store.FieldValue
+	if stored.Visibility != social.Direct {
+		mentioning = []store.FieldValue{{ID: schema.FieldEditMentions, Value: schema.EncodeTexts(union(r.Mentions, stored.To))}}
+	}
+	ms := newText(r.ID, *r.EditedAt, r.Text, mentioning)
+	ms[0].Fields = slices.Concat(ms[0].Fields, schema.Named(r.Text, r.Entities), schema.MediaFields(r.Media), []store.FieldValue{
+		schema.Text(schema.FieldWarning, r.ContentWarning), schema.Flag(schema.FieldSensitive, r.Sensitive),
+		schema.Text(schema.FieldLanguage, r.Language), schema.OriginField(r.Origin),
+	})
+	ms[1].Fields = append(ms[1].Fields, store.FieldValue{ID: schema.FieldReplaced, Value: schema.Document(detailsOf(stored))})
+	for _, m := range stored.Media {
+		if !slices.ContainsFunc(r.Media, func(kept social.Media) bool { return kept.ID == m.ID }) {
+			ms = append(ms, schema.EndMedia(schema.PostMedia(r.ID, m.ID))...)
+		}
+	}
+	return append(ms, r.fileMutations(r.ID)...)
+}
+
+// withPoll adds a change of the poll to the mutations of a post. Only an edit may change its options.
+func (r RemotePost) withPoll(stored social.Post, ms []store.Mutation, now time.Time) []store.Mutation {
+	had, isEdit := stored.Poll, len(ms) > 1
+	same := had != nil && r.Poll != nil && had.Multiple == r.Poll.Multiple && slices.Equal(withoutVotes(had).Options, withoutVotes(r.Poll).Options)
+	switch {
+	case same && (isEdit || r.Poll.Voters >= had.Voters): // fewer voters mean an older tally
+		r.Poll.Revision = had.Revision
+	case !isEdit:
+		return ms
+	case r.Poll != nil:
+		r.Poll.Revision = schema.Other(ms[1].Key)
+	}
+	if field := schema.PollField(r.Poll); !bytes.Equal(field.Value, schema.PollField(had).Value) {
+		ms[0].Fields = append(ms[0].Fields, field)
+	}
+	if isEdit && r.Poll != nil && r.Poll.EndsAt.After(now) {
+		ms[1].Fields = append(ms[1].Fields, schema.Time(schema.FieldPollEnd, r.Poll.EndsAt))
+		ms = append(ms, store.Mutation{Key: schema.PollDeadline(r.ID, r.Poll.EndsAt), Op: store.Put})
+	}
+	return ms
+}
+
+// SetParent makes a remote post a reply to one that arrived later. It does nothing if the post has a
+// parent, or if it would become its own ancestor.
+func (s *Service) SetParent(ctx context.Context, id, parentID string) error {
+	p, err := s.Inspect(ctx, id)
+	if err != nil || p.ReplyTo != "" {
+		return err
+	}
+	parent, err := s.Inspect(ctx, parentID)
+	for above, n := parent, 0; err == nil; n++ {
+		if above.ID == id || n == maxWhole {
+			return nil
+		}
+		if above.ReplyTo == "" {
+			break
+		}
+		if above, err = s.Inspect(ctx, above.ReplyTo); social.KindOf(err) == social.NotFound {
+			err = nil
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return s.amend(ctx, schema.Set(schema.Post(id), schema.Text(schema.FieldLateParent, parentID)),
+		schema.Set(schema.AuthorPost(p.Author, id), schema.Text(schema.FieldReplyTo, parentID), schema.Text(schema.FieldReplyAuthor, parent.Author)))
+}
+
+// Retract deletes a remote author's post by its URI. If the post arrives later, it is not stored.
+func (s *Service) Retract(ctx context.Context, author, uri string) error {
+	ms := []store.Mutation{schema.DeletedAlias(author, uri)}
+	switch p, err := s.byAlias(ctx, author, uri); {
+	case err == nil:
+		ms = append(ms, Removal(p)...)
+	case social.KindOf(err) != social.NotFound:
+		return err
+	}
+	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: ms}); err != nil {
+		return fmt.Errorf("delete a post of %s: %w", author, schema.NotFoundAsBehind(err))
+	}
+	return nil
+}
+
+// AddChoice records a remote account's vote for the option with a text. Other servers send one vote for
+// each choice. Unless the poll allows several, only the first counts.
+func (s *Service) AddChoice(ctx context.Context, who social.Identity, id, option string) error {
+	p, err := s.Subject(ctx, who, id)
+	if err != nil || p.Poll == nil {
+		return err
+	}
+	rows, err := s.rows.GetMany(schema.Majority(ctx), []store.Key{schema.Vote(p.ID, who.User)})
+	if err != nil {
+		return fmt.Errorf("read a vote on post %s: %w", id, err)
+	}
+	choices := schema.Choices(rows[0], p.Poll.Revision)
+	choice := slices.IndexFunc(p.Poll.Options, func(o social.PollOption) bool { return strings.TrimSpace(o.Text) == strings.TrimSpace(option) })
+	if slices.Contains(choices, choice) {
+		return nil
+	}
+	return s.Vote(ctx, who, id, append(choices, choice))
+}
+
+// MayQuote returns an Invalid error unless who may quote a post in one with a visibility.
+func (s *Service) MayQuote(ctx context.Context, who social.Identity, id string, v social.Visibility) error {
+	return s.quote(ctx, who, &social.NewPost{Quote: id, Visibility: v})
+}
+
+// ApproveQuote records the URI with which another server has approved the quote in a post.
+func (s *Service) ApproveQuote(ctx context.Context, id, approval string) error {
+	return s.amend(ctx, schema.Set(schema.Post(id), schema.Text(schema.FieldQuoteApproval, approval)))
+}
+
+// DetachQuote is RevokeQuote without its checks, for a decision of the quoted author's server.
+func (s *Service) DetachQuote(ctx context.Context, quote, id string) error {
+	err := schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{
+		schema.Set(schema.Post(quote), schema.Text(schema.FieldQuote, ""), schema.Flag(schema.FieldQuoteRevoked, true)),
+		{Key: schema.RevokedQuote(quote, id), Op: store.Put},
+	}})
+	if err != nil {
+		return fmt.Errorf("revoke quote %s: %w", quote, schema.NotFoundAsBehind(err))
+	}
+	return nil
+}

@@ -1,0 +1,117 @@
+package users
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// A remote account has a user row, and a credential without a password that records its deletion. Its
+// username is its address. That is an alias, not a claim, because its own server decides who has it.
+
+// ErrDeleted is returned for a remote account that was deleted here. It is never stored again.
+var ErrDeleted = social.Errorf(social.NotFound, "the account was deleted")
+
+// maxNamesakes is the maximum number of accounts that are considered for one address.
+const maxNamesakes = 20
+
+// Remote returns a remote account, whatever its standing. It fails with NotFound if it is not stored.
+func (s *Service) Remote(ctx context.Context, id string) (u social.User, a schema.Actor, _ error) {
+	keys := []store.Key{schema.User(id), schema.Credential(id), schema.Departed(id)}
+	rows, err := s.rows.GetMany(ctx, keys[:1])
+	if err == nil && !rows[0].Exists() {
+		rows, err = schema.GetConfirmed(ctx, s.rows, keys...)
+	}
+	switch {
+	case err != nil:
+		return u, a, fmt.Errorf("read user %s: %w", id, err)
+	case rows[0].Exists():
+		return schema.DecodeRemoteUser(id, rows[0])
+	case schema.IsGone(rows[1]) || rows[2].Exists():
+		return u, a, ErrDeleted
+	}
+	return u, a, noUser(id)
+}
+
+// PutRemote creates or updates a remote account, and returns it. pictures are its avatar, header and emoji.
+func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, pictures []schema.RemoteFile) (social.User, error) {
+	old, _, err := s.Remote(ctx, u.ID)
+	if errors.Is(err, ErrDeleted) || err != nil && social.KindOf(err) != social.NotFound {
+		return u, err
+	}
+	if u.CreatedAt.IsZero() {
+		if u.CreatedAt = old.CreatedAt; err != nil {
+			u.CreatedAt = s.now()
+		}
+	}
+	ms := []store.Mutation{schema.Set(schema.User(u.ID), schema.RemoteUser(u, a)...)}
+	if err != nil {
+		ms[0].Op, ms[0].If, ms[0].Value = store.Put, store.IfAbsent, schema.EncodeUser(social.User{Username: u.Username})
+		ms = append(ms, store.Mutation{Key: schema.Credential(u.ID), Op: store.Put, Value: schema.EncodeCredential(u.Username, "")})
+	} else if old.Unindexed != u.Unindexed || old.Undiscoverable != u.Undiscoverable {
+		ms = append(ms, schema.ReachChanged(u.ID, schema.ReachSearch))
+	}
+	alias := schema.Alias(u.ID, u.Username)
+	if old.Username != u.Username {
+		ms = append(ms, store.Mutation{Key: alias, Op: store.Put}, store.Mutation{Key: schema.Alias(u.ID, old.Username), Op: store.Remove})
+	}
+	_, err = s.rows.Write(ctx, store.Write{Serial: true, Mutations: append(ms, pictureChanges(old, u, pictures)...)})
+	if err != nil && !errors.Is(err, store.ErrExists) && !errors.Is(err, store.ErrDurability) { // another request may have created it
+		return u, fmt.Errorf("write user %s: %w", u.ID, schema.NotFoundAsBehind(err))
+	}
+	if old.Username != u.Username {
+		_, _ = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.IndexAlias(alias)}}) // otherwise fan-out writes it
+	}
+	u, _, err = s.Remote(ctx, u.ID)
+	return u, err
+}
+
+// pictureChanges returns the mutations that add the pictures of a remote account, and remove the avatar
+// and header that it no longer has. Its emoji stay, since its posts share them.
+func pictureChanges(old, u social.User, pictures []schema.RemoteFile) (ms []store.Mutation) {
+	for _, f := range pictures {
+		ms = append(ms, f.Use(u.ID, schema.ProfilePicture(u.ID, f.ID))...)
+	}
+	for _, picture := range slices.Compact([]string{old.Avatar, old.Header}) {
+		if !slices.ContainsFunc(pictures, func(f schema.RemoteFile) bool { return f.URL == picture }) {
+			ms = append(ms, schema.EndPicture(u.ID, picture)...)
+		}
+	}
+	return ms
+}
+
+// DeleteRemote deletes a remote account for good.
+func (s *Service) DeleteRemote(ctx context.Context, u social.User) error {
+	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: schema.UserRemoval(u)}); err != nil {
+		return fmt.Errorf("delete user %s: %w", u.ID, schema.NotFoundAsBehind(err))
+	}
+	return nil
+}
+
+// holder returns the id of the remote account with an address. If a server has given the address to
+// several, it is the one that was fetched last.
+func (s *Service) holder(ctx context.Context, address string) (id string, _ error) {
+	entries, err := s.rows.Scan(ctx, schema.AliasesOf(address, maxNamesakes))
+	if err != nil {
+		return "", fmt.Errorf("read address %s: %w", address, err)
+	}
+	var latest schema.Actor
+	for _, candidate := range schema.Others(entries) {
+		u, a, err := s.Remote(ctx, candidate)
+		if err != nil && social.KindOf(err) != social.NotFound {
+			return "", err
+		}
+		if u.Username == address && a.Fetched.After(latest.Fetched) {
+			id, latest = candidate, a
+		}
+	}
+	if id == "" {
+		return "", noUser("@" + address)
+	}
+	return id, nil
+}
