@@ -137,11 +137,7 @@ func (f *Front) handle(pattern string, serve func(*gateway.Exchange) error) {
 
 func requestOf(x *gateway.Exchange) activitypub.Request {
 	_, host, _ := strings.Cut(x.Origin(), "://")
-	r := activitypub.Request{Method: x.Request.Method, Host: host, Target: x.Request.URL.RequestURI(), Header: map[string]string{}, Body: x.Body()}
-	for name, values := range x.Request.Header {
-		r.Header[strings.ToLower(name)] = strings.Join(values, ", ")
-	}
-	return r
+	return activitypub.NewRequest(x.Request.Method, host, x.Request.URL.RequestURI(), x.Request.Header, x.Body())
 }
 
 func (f *Front) receive(x *gateway.Exchange) error {

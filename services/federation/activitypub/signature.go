@@ -70,6 +70,15 @@ type Request struct {
 	Body   []byte
 }
 
+// NewRequest returns the Request with the given parts.
+func NewRequest(method, host, target string, header map[string][]string, body []byte) Request {
+	r := Request{Method: method, Host: host, Target: target, Header: make(map[string]string, len(header)), Body: body}
+	for name, values := range header {
+		r.Header[strings.ToLower(name)] = strings.Join(values, ", ")
+	}
+	return r
+}
+
 // IsSigned reports whether a request claims to have a signature.
 func (r Request) IsSigned() bool { return r.Header["signature"] != "" }
 

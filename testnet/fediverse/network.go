@@ -1,0 +1,54 @@
+// Package fediverse gives tests and simulations other ActivityPub servers, in memory.
+package fediverse
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"sync"
+
+	"grapevine/node/apitypes"
+	"grapevine/services/platform/delivery"
+)
+
+// Network connects hosts. It implements delivery.Client, for node.Deps.Servers. The zero value has no hosts.
+type Network struct{ hosts sync.Map }
+
+// Serve makes a handler answer for a host. With nil, connections to it are refused.
+func (n *Network) Serve(host string, h http.Handler) { n.hosts.Store(host, h) }
+
+// Do implements delivery.Client. The handler runs in the caller's goroutine, so one that hangs must
+// return when its request's context ends.
+func (n *Network) Do(ctx context.Context, r delivery.Request) (delivery.Response, error) {
+	method := http.MethodGet
+	if r.Body != nil {
+		method = http.MethodPost
+	}
+	isolated, cancel := context.WithCancel(context.Background()) // a server shares no values with its client
+	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
+	request, err := http.NewRequestWithContext(isolated, method, r.URL, bytes.NewReader(r.Body))
+	if err != nil {
+		return delivery.Response{}, err
+	}
+	request.RemoteAddr = "192.0.2.1:1"
+	for name, value := range r.Header {
+		request.Header.Set(name, value)
+	}
+	found, _ := n.hosts.Load(request.Host)
+	h, ok := found.(http.Handler)
+	if !ok {
+		return delivery.Response{}, errors.New("the connection was refused")
+	}
+	recorder := httptest.NewRecorder()
+	if h.ServeHTTP(recorder, request); ctx.Err() != nil {
+		return delivery.Response{}, errors.New("the request timed out")
+	}
+	reply := recorder.Result()
+	return delivery.Response{
+		Reply:       delivery.Reply{Status: reply.StatusCode, RetryAfter: apitypes.RetryAfter(reply.Header)},
+		ContentType: reply.Header.Get("Content-Type"), Location: reply.Header.Get("Location"), Body: reply.Body,
+	}, nil
+}
