@@ -147,6 +147,9 @@ func addressees(p, parent social.Post) []string {
 	return p.Mentions
 }
 
+// withoutTags escapes only what could become a tag. A summary is HTML, but Mastodon shows it as plain text.
+var withoutTags = strings.NewReplacer("<", "&lt;", ">", "&gt;")
+
 // note returns the document of a member's post.
 func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 	parent, err := c.related(ctx, p, p.ReplyTo)
@@ -194,7 +197,7 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 		d["contentMap"] = doc{p.Language: content}
 	}
 	if p.ContentWarning != "" {
-		d["summary"] = html.Inline(p.ContentWarning, nil)
+		d["summary"] = withoutTags.Replace(p.ContentWarning)
 	}
 	if p.EditedAt != nil {
 		d["updated"] = timestamp(*p.EditedAt)
