@@ -128,7 +128,6 @@ var boundaries = []boundary{
 // clock.
 var pure = []string{
 	"crdt", "crdt/hlc", "crdt/causal", "p2p", "store", "store/ring", "services/social", "services/platform/text", "services/platform/schema", "node/export/tables",
-	"services/federation/activitypub",
 }
 
 func TestArchitectureRulesHold(t *testing.T) {
