@@ -83,21 +83,31 @@ func (c community) storeAccount(ctx context.Context, o *activitypub.Object) (acc
 	return a, err
 }
 
-// addressOf returns the address of an actor, given the one on its own host. A server may use another
-// domain for addresses. Then WebFinger must confirm the address on both.
+// addressOf returns the address of an actor, given the one that it claims on its own host. A server may
+// use another domain for addresses. Then WebFinger must confirm the address on both. If WebFinger gives
+// the address to another actor, this one's name gets a suffix.
 func (c community) addressOf(ctx context.Context, o *activitypub.Object, onHost string) string {
 	asking, cancel := context.WithTimeout(ctx, fingerTimeout)
 	defer cancel()
+	name, host, _ := strings.Cut(onHost, "@")
+	id := social.RemoteID(o.ID)
+	suffixed := name + "~" + strings.ToLower(id[len(id)-8:]) + "@" + host
 	f, err := c.finger(asking, onHost)
-	address, ok := text.Address(f.Address)
-	if err == nil && ok && f.Actor == o.ID && address != onHost {
-		if f, err = c.finger(asking, address); err == nil && f.Actor == o.ID {
+	if err == nil && f.Actor != o.ID {
+		if holder, err := c.fetch(asking, f.Actor); err != nil || holder.ID != o.ID { // it may have several URLs
+			return suffixed
+		}
+	}
+	if address, ok := text.Address(f.Address); ok && address != onHost {
+		actor := f.Actor
+		if f, err = c.finger(asking, address); err == nil && f.Actor == actor {
 			return address
 		}
 	}
-	name, _, _ := strings.Cut(onHost, "@")
-	if old, unknown := c.stored(ctx, social.RemoteID(o.ID)); unknown == nil && err != nil && !isRefusal(err) && strings.HasPrefix(old.Username, name+"@") {
-		return old.Username
+	if err != nil && !isRefusal(err) {
+		if old, unknown := c.stored(ctx, id); unknown == nil && (old.Username == suffixed || strings.HasPrefix(old.Username, name+"@")) {
+			return old.Username
+		}
 	}
 	return onHost
 }
@@ -160,18 +170,6 @@ func originOf(o *activitypub.Object) *social.Origin {
 		origin.URL = o.URL
 	}
 	return origin
-}
-
-// plain converts HTML to a text of at most limit bytes.
-func plain(html string, limit int) string {
-	return shorten(activitypub.Text(html, activitypub.TextOptions{}), limit)
-}
-
-func shorten(s string, limit int) string {
-	if len(s) <= limit {
-		return s
-	}
-	return activitypub.Truncate(s, limit-len("…")) + "…"
 }
 
 var shortcode = regexp.MustCompile(`^[A-Za-z0-9_]{1,128}$`)

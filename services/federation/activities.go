@@ -1,10 +1,12 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
@@ -59,10 +61,7 @@ func (in inbound) createOrUpdate(ctx context.Context) error {
 	case o.ID == in.actor.Origin.URI:
 		return in.updateActor(ctx)
 	case in.owns(o) && o.Name != "" && o.Content == "" && in.ownPost(o.InReplyTo) != "":
-		if err := in.posts.AddChoice(ctx, as(in.actor.ID), in.ownPost(o.InReplyTo), o.Name); err != nil {
-			return err
-		}
-		return in.addReader(ctx, in.ownPost(o.InReplyTo), in.actor.ID)
+		return in.vote(ctx)
 	case in.owns(o):
 		if len(o.To)+len(o.CC) == 0 {
 			o.To, o.CC = in.activity.To, in.activity.CC
@@ -74,6 +73,36 @@ func (in inbound) createOrUpdate(ctx context.Context) error {
 		return err
 	}
 	return nil
+}
+
+// vote applies a post that has only a name, which is an option of the member's poll that it replies to.
+func (in inbound) vote(ctx context.Context) error {
+	p, err := in.knownPost(ctx, in.object.InReplyTo)
+	if err == nil {
+		err = in.posts.AddChoice(ctx, as(in.actor.ID), p.ID, in.object.Name)
+	}
+	if err != nil {
+		return err
+	}
+	return in.addReaderOf(ctx, p, in.actor.ID)
+}
+
+// passedOn applies the Update or Delete of a post that a group or another server has passed on. Only the
+// post's own server is believed. Some answer for a deleted post as for one that they never had.
+func (in inbound) passedOn(ctx context.Context) error {
+	uri := in.object.Object.Ref()
+	p, err := in.posts.ByURI(ctx, uri)
+	if err != nil {
+		return err
+	}
+	err = in.briefly(ctx, uri, referenceTimeout, func(ctx context.Context) error {
+		_, _, err := in.refreshPost(ctx, uri, 0)
+		return err
+	})
+	if errors.Is(err, errMissing) && in.object.Is("Delete") && p.Visibility.Open() {
+		return in.posts.Retract(ctx, p.Author, uri)
+	}
+	return err
 }
 
 // updateActor applies a change of the actor's profile, unless it is known to be outdated.
@@ -116,11 +145,21 @@ func (in inbound) feature(ctx context.Context) error {
 		}
 		return in.posts.Unpin(ctx, as(in.actor.ID), p.ID)
 	}
-	p, err := in.post(ctx, in.object.ID, 0)
+	p, err := in.awaited(ctx, in.object.ID)
 	if err != nil {
 		return err
 	}
 	return in.posts.Pin(ctx, as(in.actor.ID), p.ID)
+}
+
+// awaited returns a post without which the activity cannot be applied. If its server is slow, a job
+// fetches it, so that the actor's other activities need not wait. This one is then retried.
+func (in inbound) awaited(ctx context.Context, uri string) (social.Post, error) {
+	p, err := in.referred(ctx, uri, 0)
+	if errors.Is(err, errSlow) && in.recent.add("post "+uri, in.cfg.Now(), time.Hour) {
+		err = cmp.Or(in.queue(ctx, job{Actor: in.actor.ID, Kind: schema.FetchPost, Subject: uri}), err)
+	}
+	return p, err
 }
 
 // answered applies the actor's decision on a member's follow request or quote.
@@ -148,17 +187,4 @@ func (in inbound) answered(ctx context.Context) error {
 		return err
 	}
 	return in.queue(ctx, job{Actor: in.actor.ID, Kind: schema.FetchOutbox})
-}
-
-// addReader records that a remote account has one of the members' posts.
-func (c community) addReader(ctx context.Context, post, user string) error {
-	return c.addReaders(ctx, post, []string{user})
-}
-
-// addReaderOf is addReader for any post.
-func (c community) addReaderOf(ctx context.Context, p social.Post, user string) error {
-	if p.Origin != nil {
-		return nil
-	}
-	return c.addReader(ctx, p.ID, user)
 }

@@ -117,30 +117,36 @@ func (r Reader) Actor(ctx context.Context, ref string) (Document, error) {
 	return public(r.actor(ctx, u))
 }
 
-// readable returns a member's post or repost if the request may see it. Only for a private one is the
-// signature checked. Whatever fails, a private post looks like a missing one.
-func (r Reader) readable(ctx context.Context, id string) (p social.Post, err error) {
-	missing := social.Errorf(social.NotFound, "there is no post %.40q", id)
-	if p, err = r.posts.Inspect(ctx, id); unlessRefused(err) != nil {
+// readable returns a member's post or repost if the request may see it. The signature is checked unless
+// anyone may. So a hidden post looks like a missing one, also to the server that is asked for the key.
+func (r Reader) readable(ctx context.Context, id string) (social.Post, error) {
+	p, err := r.shownTo(ctx, social.Identity{}, id)
+	if !isRefusal(err) {
 		return p, err
 	}
-	var viewer social.Identity
-	if !p.Visibility.Open() && r.request.IsSigned() { // also for a missing post, so that the key's server sees no difference
-		if signature, invalid := r.request.Signature(r.Domain, r.cfg.Now()); invalid == nil {
-			signer, invalid := r.signer(ctx, signature, "")
-			if unlessRefused(invalid) != nil {
-				return p, invalid
-			}
-			if invalid == nil && !signer.Standing.Hidden() {
-				viewer = as(signer.ID)
-			}
+	if signature, invalid := r.request.Signature(r.Domain, r.cfg.Now()); invalid == nil {
+		var signer account
+		if signer, err = r.signer(ctx, signature, ""); err == nil && signer.Standing.Hidden() {
+			err = errMissing
+		} else if err == nil {
+			p, err = r.shownTo(ctx, as(signer.ID), id)
 		}
 	}
-	if err != nil || p.LocalOnly || social.IsRemote(p.Author) {
-		return p, missing
+	if isRefusal(err) {
+		return social.Post{}, social.Errorf(social.NotFound, "there is no post %.40q", id)
 	}
-	if _, err = r.posts.Get(ctx, viewer, id); isRefusal(err) {
-		err = missing
+	return p, err
+}
+
+// shownTo returns a member's post or repost that may leave the community, if a viewer may see it.
+func (r Reader) shownTo(ctx context.Context, viewer social.Identity, id string) (social.Post, error) {
+	p, err := r.posts.Inspect(ctx, id)
+	switch {
+	case err != nil:
+	case p.LocalOnly || social.IsRemote(p.Author):
+		err = errMissing
+	default:
+		_, err = r.posts.Get(ctx, viewer, id)
 	}
 	return p, err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,8 +17,13 @@ import (
 
 const maxRedirects = 3
 
-// errGone is returned for an object that its server says is deleted.
-var errGone = social.Errorf(social.NotFound, "its server says that it was deleted")
+var (
+	// errGone is returned for an object that its server says is deleted.
+	errGone = social.Errorf(social.NotFound, "its server says that it was deleted")
+	// errMissing is returned for one that its server does not have, or does not show.
+	errMissing = social.Errorf(social.NotFound, "the other server answered with status 404")
+	errSlow    = unreachable("the request timed out", 0)
+)
 
 // unreachable returns the error for a failure of another server that may pass.
 func unreachable(reason string, retryAfter time.Duration) error {
@@ -33,6 +39,8 @@ func isUnreachable(err error) bool {
 // statusError returns the error for a reply that is not a success.
 func statusError(r delivery.Reply) error {
 	switch reason := fmt.Sprintf("it answered with status %d", r.Status); {
+	case r.Status == 404:
+		return errMissing
 	case r.Status == 410:
 		return errGone
 	case r.Status == 408 || r.Status == 429 || r.Status >= 500 && r.Status != 501:
@@ -81,7 +89,7 @@ func (c community) request(ctx context.Context, signer, target, accept string, b
 // get returns a successful response, and the URL from which it came. Every redirect must be admitted.
 func (c community) get(ctx context.Context, signer, target, accept string) (delivery.Response, string, error) {
 	for range 1 + maxRedirects {
-		target, _, _ = strings.Cut(target, "#")
+		target = withoutFragment(target)
 		response, err := c.request(ctx, signer, target, accept, nil)
 		if err != nil || response.Status == 200 {
 			return response, target, err
@@ -122,31 +130,84 @@ func (c community) read(ctx context.Context, signer, target, accept string) (doc
 // acceptObject is the Accept header for objects.
 const acceptObject = activitypub.MediaType + `, application/ld+json; profile="` + activitypub.Context + `"`
 
-// fetch returns the object at a URL, from the server that its ID names. That ID may differ from the URL.
-func (c community) fetch(ctx context.Context, target string) (*activitypub.Object, error) {
-	for i := range 2 {
+// fetch returns the object with a URI. Its ID may be another one, but only on the same server.
+func (c community) fetch(ctx context.Context, uri string) (*activitypub.Object, error) {
+	o, err := c.locate(ctx, uri)
+	if err == nil && !activitypub.SameOrigin(o.ID, uri) {
+		return nil, social.Errorf(social.NotFound, "%.100q leads to another server", uri)
+	}
+	return o, err
+}
+
+// locate returns the object to which a URL leads, on whatever server. A document that is not at its own ID
+// is only a reason to fetch that ID.
+func (c community) locate(ctx context.Context, start string) (*activitypub.Object, error) {
+	target := start
+	for range 2 {
 		d, err := c.read(ctx, social.Operators, target, acceptObject)
-		if err != nil {
-			return nil, err
+		var o *activitypub.Object
+		if err == nil {
+			o, err = d.object()
 		}
-		if !activitypub.IsMediaType(d.contentType) {
-			return nil, social.Errorf(social.NotFound, "%.100q is not an ActivityPub object", target)
-		}
-		o, err := activitypub.Parse(d.body)
 		switch {
+		case (errors.Is(err, errGone) || errors.Is(err, errMissing)) && !activitypub.SameOrigin(d.url, start):
+			return nil, social.Errorf(social.NotFound, "%.100q leads to another server", start)
 		case err != nil:
-			return nil, social.Errorf(social.NotFound, "%.100q: %v", target, err)
-		case o.ID == "" && i == 0: // as in some pages of collections
-			o.ID = d.url
-			return o, nil
-		case activitypub.SameOrigin(o.ID, d.url) && o.Is("Tombstone"):
-			return nil, errGone
-		case activitypub.SameOrigin(o.ID, d.url):
+			return nil, err
+		case activitypub.SameOrigin(o.ID, d.url) && (o.IsCollection() || slices.Contains([]string{d.url, withoutFragment(target)}, withoutFragment(o.ID))):
 			return o, nil
 		}
 		target = o.ID
 	}
-	return nil, social.Errorf(social.NotFound, "the object does not come from the server that its ID names")
+	return nil, social.Errorf(social.NotFound, "the object is not served at its own ID")
+}
+
+// object parses a document that its server has served as ActivityPub.
+func (d document) object() (*activitypub.Object, error) {
+	if !activitypub.IsMediaType(d.contentType) {
+		return nil, social.Errorf(social.NotFound, "%.100q is not an ActivityPub object", d.url)
+	}
+	o, err := activitypub.Parse(d.body)
+	switch {
+	case err != nil:
+		return nil, social.Errorf(social.NotFound, "%.100q: %v", d.url, err)
+	case o.Is("Tombstone"):
+		return nil, errGone
+	case o.ID == "" && o.IsCollection():
+		o.ID = d.url
+	case o.ID == "":
+		return nil, social.Errorf(social.NotFound, "the object at %.100q has no https ID", d.url)
+	}
+	return o, nil
+}
+
+func withoutFragment(uri string) string {
+	uri, _, _ = strings.Cut(uri, "#")
+	return uri
+}
+
+// A server that has let briefly wait for slowWait is left out for slowAge.
+const slowWait, slowAge = 2 * time.Second, time.Minute
+
+// briefly runs a fetch from the server of a URI for work that must not wait long for it, such as another
+// account's activity. It leaves a quarter of ctx's time for the rest of that work.
+func (c community) briefly(ctx context.Context, uri string, wait time.Duration, fetch func(context.Context) error) error {
+	slow := "slow " + activitypub.Host(uri)
+	if c.recent.expiry(slow).After(c.cfg.Now()) {
+		return errSlow
+	}
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)*3/4)
+	}
+	waiting, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	if err := fetch(waiting); err == nil || waiting.Err() == nil {
+		return err
+	}
+	if wait >= slowWait && ctx.Err() == nil {
+		c.recent.add(slow, c.cfg.Now(), slowAge)
+	}
+	return errSlow
 }
 
 // finger asks the server of an address for its actor.
@@ -174,37 +235,4 @@ func (s *Service) FetchFile(ctx context.Context, target string) (io.ReadCloser, 
 		err = social.Errorf(social.NotFound, "the file cannot be fetched: %v", err)
 	}
 	return response.Body, err
-}
-
-// items visits up to limit items of a collection, which is a reference or embedded, on a few pages of its own server.
-func (c community) items(ctx context.Context, collection *activitypub.Object, origin string, limit int, visit func(*activitypub.Object) error) (err error) {
-	const maxPages = 5
-	page := collection
-	for fetched := 0; page != nil && limit > 0; {
-		if page.Type == "" && len(page.Items) == 0 {
-			if fetched++; fetched > maxPages || !activitypub.SameOrigin(page.ID, origin) {
-				return nil
-			}
-			if page, err = c.fetch(ctx, page.ID); err != nil {
-				return err
-			}
-		}
-		for _, item := range page.Items[:min(limit, len(page.Items))] {
-			if !activitypub.SameOrigin(page.ID, origin) && page.ID != "" {
-				return nil
-			}
-			if err := visit(item); err != nil {
-				return err
-			}
-		}
-		switch limit -= len(page.Items); {
-		case page.First != nil && len(page.Items) == 0:
-			page = page.First
-		case page.Next != "":
-			page = &activitypub.Object{ID: page.Next}
-		default:
-			page = nil
-		}
-	}
-	return nil
 }

@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,20 +101,24 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 
 // jobFor returns the job for an activity with a valid signature.
 func (c community) jobFor(signer account, a *activitypub.Object) (job, error) {
-	if a.Actor != signer.Origin.URI {
-		// A server may forward the replies to its posts. That is only a reason to ask their origin.
-		if !a.Is("Create", "Update", "Delete") || a.Object.IsActor() || a.Object.Ref() == a.Actor || !activitypub.SameOrigin(a.Object.Ref(), a.Actor) {
-			return job{}, unauthenticated("the key belongs to %.100q, who is not the actor", signer.Origin.URI)
-		}
-		return job{Actor: signer.ID, Kind: schema.FetchPost, Subject: a.Object.ID}, nil
-	}
+	isOwn := a.Actor == signer.Origin.URI
 	switch {
-	case handlerOf(a.Type) == nil || signer.Standing.Hidden() && !a.Is("Delete", "Undo"):
+	case !isOwn && !isForwardable(a):
+		return job{}, unauthenticated("the key belongs to %.100q, who is not the actor", signer.Origin.URI)
+	case handlerOf(a.Type) == nil || signer.Standing.Hidden() && (!isOwn || !a.Is("Delete", "Undo")):
 		return job{}, errIgnored
 	case a.ID != "" && !activitypub.SameOrigin(a.ID, a.Actor):
 		return job{}, social.InvalidField("id", "must be on the actor's server")
 	case a.Object == nil:
 		return job{}, social.InvalidField("object", "is required")
+	case a.Is("Announce") && a.Object.Type != "" && !a.Object.IsPost() && !a.Object.Is("Create", "Update", "Delete"):
+		return job{}, errIgnored // a group passes on every vote
+	case !isOwn && a.Is("Delete") && a.Object.Quoting != "": // the quote is checked again
+		return job{Actor: signer.ID, Kind: schema.FetchPost, Subject: a.Object.Quoting}, nil
+	case !isOwn && a.Is("Delete"): // as a group would pass it on
+		a = &activitypub.Object{Type: "Announce", Object: &activitypub.Object{Type: "Delete", Object: &activitypub.Object{ID: a.Object.ID}}}
+	case !isOwn:
+		return job{Actor: signer.ID, Kind: schema.FetchPost, Subject: a.Object.ID}, nil
 	}
 	j := job{Actor: signer.ID, Kind: schema.ReceiveActivity, Activity: schema.Document(a)}
 	if len(j.Put().Value) > maxActivity {
@@ -122,56 +127,69 @@ func (c community) jobFor(signer account, a *activitypub.Object) (job, error) {
 	return j, nil
 }
 
+// isForwardable reports whether an activity may come from another server than its actor's, as the replies
+// to that server's posts do. It is then only a reason to ask the post's origin.
+func isForwardable(a *activitypub.Object) bool {
+	return a.Is("Create", "Update", "Delete") && !a.Object.IsActor() && a.Object.Ref() != a.Actor && activitypub.SameOrigin(a.Object.Ref(), a.Actor)
+}
+
+var errSignature = unauthenticated("the signature does not match the actor's key")
+
 // signer returns the account that has made a signature. likely is the URI of the account to try first, or
 // "". An account is stored only once its signature is valid.
 func (c community) signer(ctx context.Context, s activitypub.Signature, likely string) (a account, err error) {
-	document, _, _ := strings.Cut(s.KeyID, "#")
-	for _, uri := range []string{likely, strings.TrimSuffix(document, "/main-key")} {
+	var storedKey string
+	for _, uri := range []string{likely, strings.TrimSuffix(withoutFragment(s.KeyID), "/main-key")} {
 		if !activitypub.SameOrigin(uri, s.KeyID) {
 			continue
 		}
 		a, err = c.stored(ctx, social.RemoteID(uri))
-		key, known := a.Keys[s.KeyID]
-		switch {
+		switch storedKey = cmp.Or(a.Keys[s.KeyID], storedKey); {
 		case errors.Is(err, users.ErrDeleted):
 			return a, social.Errorf(social.Forbidden, "the account was deleted here")
-		case err != nil && !isUnknown(err), known && s.Verify(key):
+		case err != nil && !isUnknown(err), s.Verify(a.Keys[s.KeyID]):
 			return a, err
-		case known && !c.recent.add("key "+s.KeyID, c.cfg.Now(), keyAge): // otherwise it may have a new key
-			return a, errSignature
 		}
+	}
+	checked := "key " + s.KeyID
+	if storedKey != "" && c.recent.expiry(checked).After(c.cfg.Now()) {
+		return a, errSignature
 	}
 	err = c.lookUp(ctx, lookupTimeout, func(ctx context.Context) error {
 		owner, err := c.keyOwner(ctx, s.KeyID)
 		if err != nil {
 			return err
 		}
-		if !s.Verify(keysOf(owner)[s.KeyID]) {
+		key := keysOf(owner)[s.KeyID]
+		isValid := s.Verify(key)
+		if isValid || storedKey != "" && key != "" && key != storedKey { // or a bad signature could keep a new key out
+			a, err = c.storeAccount(ctx, owner)
+		}
+		if err == nil && !isValid {
 			return errSignature
 		}
-		a, err = c.storeAccount(ctx, owner)
 		return err
 	})
+	if isRefusal(err) && storedKey != "" {
+		c.recent.add(checked, c.cfg.Now(), keyAge)
+	}
 	if isRefusal(err) && !errors.Is(err, errSignature) {
 		err = unauthenticated("the key of the signature cannot be fetched: %v", err)
 	}
 	return a, err
 }
 
-var errSignature = unauthenticated("the signature does not match the actor's key")
-
 // keyOwner fetches the actor that a key names as its owner. The key's URI leads to the actor, to a
 // part of it, or to the key alone.
 func (c community) keyOwner(ctx context.Context, keyID string) (*activitypub.Object, error) {
 	o, err := c.fetch(ctx, keyID)
-	if document, _, _ := strings.Cut(keyID, "#"); err != nil || o.Inbox != "" && o.ID == document {
+	if err != nil || o.IsActor() {
 		return o, err
 	}
-	owner := o.ID
 	for _, k := range o.Keys {
-		if k.ID == keyID && k.Owner != "" {
-			owner = k.Owner
+		if k.ID == keyID && activitypub.SameOrigin(k.Owner, keyID) {
+			return c.fetch(ctx, k.Owner)
 		}
 	}
-	return c.fetch(ctx, owner)
+	return nil, social.Errorf(social.NotFound, "it names no owner on its server")
 }

@@ -35,7 +35,7 @@ func (c community) quotedBy(ctx context.Context, o *activitypub.Object, p social
 	if o.Quote.Of == "" || o.Quote.Of == o.ID {
 		return quoted, false, nil
 	}
-	quoted, err = c.referred(ctx, o.Quote.Of, max(depth, maxDepth-2))
+	quoted, err = c.referred(ctx, o.Quote.Of, max(depth+1, maxDepth-1))
 	switch {
 	case err != nil:
 		return social.Post{}, false, skipped(err)
@@ -43,7 +43,9 @@ func (c community) quotedBy(ctx context.Context, o *activitypub.Object, p social
 		err = c.posts.MayQuote(ctx, as(p.Author), quoted.ID, p.Visibility)
 	case quoted.Author == p.Author:
 	case o.Quote.Authorization != "":
-		err = c.checkApproval(ctx, o.Quote.Authorization, o.ID, quoted)
+		err = c.briefly(ctx, quoted.Origin.URI, referenceTimeout, func(ctx context.Context) error {
+			return c.checkApproval(ctx, o.Quote.Authorization, o.ID, quoted)
+		})
 		revoked = isRefusal(err)
 	case o.Quote.AsksConsent || quoted.QuotePolicy != "" || !quoted.Visibility.Open():
 		return social.Post{}, false, nil
@@ -58,7 +60,7 @@ func (c community) quotedBy(ctx context.Context, o *activitypub.Object, p social
 func (c community) checkApproval(ctx context.Context, approval, quote string, quoted social.Post) error {
 	if activitypub.SameOrigin(approval, quoted.Origin.URI) {
 		o, err := c.fetch(ctx, approval)
-		if err != nil || o.Is("QuoteAuthorization") && activitypub.SameOrigin(o.ID, approval) && social.RemoteID(o.Author) == quoted.Author && o.Quoting == quote && o.Quoted == quoted.Origin.URI {
+		if err != nil || o.Is("QuoteAuthorization") && social.RemoteID(o.Author) == quoted.Author && o.Quoting == quote && o.Quoted == quoted.Origin.URI {
 			return err
 		}
 	}
@@ -70,6 +72,9 @@ func (in inbound) quoteRequest(ctx context.Context) error {
 	quoted, err := in.knownPost(ctx, in.object.ID)
 	if err != nil || quoted.Origin != nil || !activitypub.SameOrigin(in.activity.Instrument.Ref(), in.actor.Origin.URI) {
 		return err
+	}
+	if _, err := in.posts.Subject(ctx, as(in.actor.ID), quoted.ID); err != nil {
+		return err // even a Reject would show that the post exists
 	}
 	var quote social.Post
 	if o := in.activity.Instrument; in.owns(o) {
@@ -94,8 +99,13 @@ func (in inbound) quoteRequest(ctx context.Context) error {
 	return in.deliverTo(ctx, in.actor, quoted.Author, "quote "+in.activity.Instrument.ID, answer)
 }
 
-// approvalOf returns the identifier under which a member's quote is listed by its authorization.
+// approvalOf returns the identifier under which a quote is listed by its authorization.
 func approvalOf(uri string) string { return "approval " + uri }
+
+// listApproved lists a quote under the authorization that a remote account has given, whose deletion revokes it.
+func (c community) listApproved(ctx context.Context, author, approval, quote string) error {
+	return c.write(ctx, store.Mutation{Key: schema.Alias(author, approvalOf(approval)), Op: store.Put, Value: []byte(quote)})
+}
 
 // quoteAnswered applies the actor's decision on a member's post that quotes one of the actor's.
 func (in inbound) quoteAnswered(ctx context.Context, id string) error {
@@ -120,7 +130,7 @@ func (in inbound) quoteAnswered(ctx context.Context, id string) error {
 	if rows[0].Exists() { // its Delete came first
 		return in.posts.DetachQuote(ctx, id, quoted.ID)
 	}
-	if err := in.write(ctx, store.Mutation{Key: schema.Alias(in.actor.ID, approvalOf(approval)), Op: store.Put, Value: []byte(id)}); err != nil {
+	if err := in.listApproved(ctx, in.actor.ID, approval, id); err != nil {
 		return err
 	}
 	if err := in.posts.ApproveQuote(ctx, id, approval); err != nil {
@@ -129,7 +139,7 @@ func (in inbound) quoteAnswered(ctx context.Context, id string) error {
 	return in.queue(ctx, job{Actor: quote.Author, Kind: schema.SendEdit, Subject: id})
 }
 
-// withdrawApproval detaches the member's quote that a remote account had authorized with a URI, if there is one.
+// withdrawApproval detaches the quote that a remote account had authorized with a URI, if there is one.
 func (c community) withdrawApproval(ctx context.Context, author, uri string) error {
 	rows, err := schema.GetConfirmed(ctx, c.rows, schema.Alias(author, approvalOf(uri)))
 	if err != nil || !rows[0].Exists() {

@@ -66,9 +66,8 @@ func (in inbound) once(ctx context.Context, apply func() (received, error)) erro
 
 // relate applies a Follow, Like, Announce or Block.
 func (in inbound) relate(ctx context.Context) error {
-	if in.activity.Is("Announce") && in.object.Is("Update", "Delete") { // a group passes on what its members do
-		_, _, err := in.refreshKnownPost(ctx, in.object.Object.Ref())
-		return err
+	if in.activity.Is("Announce") && in.object.Is("Update", "Delete") {
+		return in.passedOn(ctx)
 	}
 	return in.once(ctx, func() (r received, err error) {
 		who := as(in.actor.ID)
@@ -98,7 +97,7 @@ func (in inbound) mark(ctx context.Context) (_ string, err error) {
 	case in.owns(o):
 		p, err = in.storePost(ctx, o, arrival{fetched: true})
 	case o != nil && (o.Type == "" || o.IsPost()):
-		p, err = in.post(ctx, o.ID, 0)
+		p, err = in.awaited(ctx, o.ID)
 	default:
 		err = social.Errorf(social.Invalid, "only posts can be reposted")
 	}
@@ -106,6 +105,8 @@ func (in inbound) mark(ctx context.Context) (_ string, err error) {
 	case err != nil:
 	case in.activity.Is("Like"):
 		err = in.posts.Like(ctx, as(in.actor.ID), p.ID)
+	case in.object.Is("Create") && p.ReplyTo != "": // a group passes on every comment; those belong in their threads
+		return "", nil
 	default:
 		err = in.posts.RepostAs(ctx, as(in.actor.ID), p.ID, visibilityOf(in.activity, in.actor))
 	}

@@ -29,7 +29,7 @@ func (c community) lookUp(ctx context.Context, wait time.Duration, do func(conte
 	defer cancel()
 	err := do(waiting)
 	if err != nil && waiting.Err() != nil {
-		return unreachable("the request timed out", 0)
+		return errSlow
 	}
 	return err
 }
@@ -101,7 +101,7 @@ func (c community) resolve(ctx context.Context, query string) (user, post string
 	if p, err := c.posts.ByURI(ctx, query); err == nil {
 		return "", p.ID, nil
 	}
-	o, err := c.fetch(ctx, query)
+	o, err := c.locate(ctx, query)
 	if err == nil && o.Is("Create") && o.Object != nil {
 		o, err = c.fetch(ctx, o.Object.ID)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"grapevine/services/federation/activitypub"
@@ -15,11 +14,10 @@ import (
 
 // Limits of what is fetched unasked.
 const (
-	maxDepth    = 20 // posts above a post, and posts that these quote
-	maxReplies  = 50 // below a post that a member opens
-	maxBackfill = 20 // recent posts of an account
-	// parentTimeout is how long a reply waits for the posts above it. After that they are fetched by a job.
-	parentTimeout = 5 * time.Second
+	maxDepth   = 20 // posts above a post, and posts that these quote
+	maxReplies = 50 // below a post that a member opens
+	// referenceTimeout is how long a post or an activity waits for a post that it refers to.
+	referenceTimeout = 5 * time.Second
 )
 
 // parentOf returns the post that a remote post replies to, or the zero post.
@@ -27,7 +25,7 @@ func (c community) parentOf(ctx context.Context, o *activitypub.Object, author a
 	if o.InReplyTo == "" || o.InReplyTo == o.ID {
 		return social.Post{}, nil
 	}
-	parent, err := c.referred(ctx, o.InReplyTo, depth)
+	parent, err := c.referred(ctx, o.InReplyTo, depth+1)
 	if err == nil && parent.Origin == nil {
 		_, err = c.posts.Subject(ctx, as(author.ID), parent.ID) // only its own server knows who may see a remote one
 	}
@@ -37,18 +35,17 @@ func (c community) parentOf(ctx context.Context, o *activitypub.Object, author a
 	return parent, nil
 }
 
-// referred returns a post that another refers to. It leaves enough of ctx's time to store that one.
+// referred returns the post that another post or an activity refers to. Unless that is stored, it is
+// fetched briefly.
 func (c community) referred(ctx context.Context, uri string, depth int) (social.Post, error) {
-	wait := parentTimeout
-	if deadline, ok := ctx.Deadline(); ok {
-		wait = min(wait, time.Until(deadline)*3/4)
+	p, mayFetch, err := c.admittedPost(ctx, uri)
+	if !mayFetch || depth > maxDepth {
+		return p, err
 	}
-	waiting, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
-	p, err := c.post(waiting, uri, depth+1)
-	if err != nil && waiting.Err() != nil && c.ownPost(uri) == "" {
-		err = unreachable("the request timed out", 0)
-	}
+	err = c.briefly(ctx, uri, referenceTimeout, func(ctx context.Context) (err error) {
+		p, _, err = c.refreshPost(ctx, uri, depth)
+		return err
+	})
 	return p, err
 }
 
@@ -150,57 +147,4 @@ func (c community) fetchThread(ctx context.Context, uri string) error {
 		}
 		return nil
 	})
-}
-
-// fetchOutbox fetches the recent and the pinned posts of an account.
-func (c community) fetchOutbox(ctx context.Context, a account) error {
-	// own returns the account's post in an item of one of its collections.
-	own := func(ctx context.Context, item *activitypub.Object) (p social.Post, err error) {
-		if item.Type == "" && activitypub.SameOrigin(item.ID, a.Origin.URI) {
-			if item, err = c.fetch(ctx, item.ID); err != nil {
-				return p, err
-			}
-		}
-		switch o := announced(item); {
-		case o == nil || !activitypub.SameOrigin(o.ID, a.Origin.URI) || o.Type != "" && o.Author != a.Origin.URI:
-			return p, social.Errorf(social.NotFound, "the item is not a post of the account")
-		case o.Type == "":
-			return c.post(ctx, o.ID, maxDepth-1)
-		default:
-			return c.storePost(ctx, o, arrival{true, maxDepth - 1})
-		}
-	}
-	return withinJob(ctx, func(ctx context.Context) error {
-		var featured []string
-		err := c.items(ctx, &activitypub.Object{ID: a.Featured}, a.Origin.URI, social.MaxPins, func(item *activitypub.Object) error {
-			p, err := own(ctx, item)
-			featured = append(featured, p.ID)
-			return unlessRefused(err)
-		})
-		if err == nil && a.Featured != "" {
-			err = c.setPins(ctx, a.ID, featured)
-		}
-		return errors.Join(unlessRefused(err), unlessRefused(c.items(ctx, &activitypub.Object{ID: a.Outbox}, a.Origin.URI, maxBackfill, func(item *activitypub.Object) error {
-			_, err := own(ctx, item)
-			return skipped(err)
-		})))
-	})
-}
-
-// setPins makes the pinned posts of a remote account match a list, which begins with the latest pin.
-func (c community) setPins(ctx context.Context, user string, featured []string) error {
-	pinned, err := c.posts.Pinned(ctx, social.Identity{}, user, social.PostFilter{}, social.PageRequest{Limit: social.MaxPage})
-	for _, p := range pinned.Items {
-		if i := slices.Index(featured, p.ID); i >= 0 {
-			featured[i] = ""
-		} else {
-			err = errors.Join(err, unlessRefused(c.posts.Unpin(ctx, as(user), p.ID)))
-		}
-	}
-	for _, id := range slices.Backward(featured) {
-		if id != "" {
-			err = errors.Join(err, unlessRefused(c.posts.Pin(ctx, as(user), id)))
-		}
-	}
-	return err
 }

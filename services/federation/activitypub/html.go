@@ -2,10 +2,12 @@ package activitypub
 
 import (
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/net/html"
 )
@@ -33,6 +35,8 @@ type converter struct {
 	TextOptions
 	out     strings.Builder
 	pending string // the white space before the next text
+	// afterBullet keeps an item's first text on the line of its bullet. afterLink keeps text from extending a link.
+	afterBullet, afterLink bool
 
 	hidden      string // the element whose content is left out
 	hiddenDepth int
@@ -92,7 +96,13 @@ func (c *converter) element(t html.Token, depth int) {
 		if c.endLink(); depth > 0 {
 			c.inLink, c.href = true, attribute(t, "href")
 		}
+	case "s", "del":
+		c.text("~~")
 	case "br":
+		if c.inLink {
+			c.label.WriteByte(' ')
+			return
+		}
 		c.pending = strings.TrimLeft(c.pending, " ")
 		c.pending = strings.Repeat("\n", min(len(c.pending)+1, 2))
 	case "img":
@@ -100,18 +110,23 @@ func (c *converter) element(t html.Token, depth int) {
 			c.text(alt)
 		}
 	case "li":
+		c.afterBullet = false
 		if c.separate("\n"); depth > 0 {
 			c.write(c.bullet())
-			c.separate(" ")
+			c.pending, c.afterBullet = " ", true
 		}
 	case "tr", "dt", "dd", "figcaption":
 		c.separate("\n")
 	case "td", "th":
 		c.separate(" ")
 	case "ul", "ol":
-		if c.separate("\n\n"); depth < 0 {
+		if depth < 0 {
 			c.lists = c.lists[:max(len(c.lists)-1, 0)]
-		} else {
+		}
+		if len(c.lists) == 0 {
+			c.separate("\n\n")
+		}
+		if depth > 0 {
 			c.lists = append(c.lists, map[string]int{"ol": 1}[t.Data])
 		}
 	case "pre":
@@ -135,7 +150,7 @@ func (c *converter) bullet() string {
 
 // separate asks for white space before the next text. The widest request applies.
 func (c *converter) separate(space string) {
-	if len(space) > len(c.pending) || c.pending == " " {
+	if !c.afterBullet && (len(space) > len(c.pending) || c.pending == " ") {
 		c.pending = space
 	}
 }
@@ -145,6 +160,8 @@ func (c *converter) text(s string) {
 		switch {
 		case c.inLink && isWritten(r):
 			c.label.WriteRune(r)
+		case c.inLink:
+			c.label.WriteByte(' ')
 		case c.pre > 0 && (r == '\n' || r == '\t' || r == ' '):
 			c.write(string(r))
 		case r == ' ' || r == '\n' || r == '\t' || r == '\r':
@@ -158,19 +175,32 @@ func (c *converter) text(s string) {
 // isWritten excludes control characters, and those that reverse the text after them.
 func isWritten(r rune) bool { return !unicode.IsControl(r) && r != '\u202d' && r != '\u202e' }
 
+// written is isWritten for strings.Map.
+func written(r rune) rune {
+	if !isWritten(r) {
+		return -1
+	}
+	return r
+}
+
+func isInWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || r == '_' }
+
 // Line returns a plain text on one line, without control characters.
 func Line(s string) string {
 	return strings.Join(strings.FieldsFunc(s, func(r rune) bool { return r == ' ' || !isWritten(r) }), " ")
 }
 
 func (c *converter) write(s string) {
+	if first, _ := utf8.DecodeRuneInString(s); c.afterLink && isInWord(first) {
+		c.separate(" ")
+	}
 	if c.out.Len() > 0 {
 		c.out.WriteString(c.pending)
 	}
 	if c.quotes > 0 && (c.out.Len() == 0 || strings.HasSuffix(c.pending, "\n")) {
 		c.out.WriteString("> ")
 	}
-	c.pending = ""
+	c.pending, c.afterBullet, c.afterLink = "", false, false
 	c.out.WriteString(s)
 }
 
@@ -184,29 +214,44 @@ func (c *converter) endLink() {
 	if strings.HasPrefix(label, " ") {
 		c.separate(" ")
 	}
-	if s := c.link(strings.TrimSpace(c.href), Line(label)); s != "" {
+	if s, standsAlone := c.link(strings.TrimSpace(c.href), Line(label)); s != "" {
+		if last, _ := utf8.DecodeLastRuneInString(c.out.String()); standsAlone && (c.afterLink || isInWord(last)) {
+			c.separate(" ")
+		}
 		c.write(s)
+		c.afterLink = standsAlone
 	}
 	if strings.HasSuffix(label, " ") {
 		c.separate(" ")
 	}
 }
 
-// link returns the text for a link.
-func (c *converter) link(href, label string) string {
+// shortMention is the label of a link to an account, without its host.
+var shortMention = regexp.MustCompile(`^@[\w.-]+$`)
+
+// link returns the text for a link. standsAlone is set for a mention, a hashtag or a URL, which is
+// recognized only as a word of its own.
+func (c *converter) link(href, label string) (s string, standsAlone bool) {
 	if c.Mention != nil {
 		if mention := c.Mention(href, label); mention != "" {
-			return mention
+			return mention, true
 		}
 	}
-	u, err := url.Parse(href)
-	isHashtag := strings.HasPrefix(label, "#") && !strings.ContainsAny(label, " ./")
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || len(href) > maxURL || isHashtag {
-		return label
+	if strings.HasPrefix(label, "#") && !strings.ContainsAny(label, " ./") {
+		return label, true
 	}
+	u, err := url.Parse(strings.Map(written, href))
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || len(href) > maxURL {
+		return label, false
+	}
+	u.User = nil // it could pass for the host
+	target := strings.ReplaceAll(u.String(), " ", "%20")
 	decoded, _ := url.PathUnescape(href)
-	if shown := strings.TrimRight(label, ".…"); label == "" || strings.Contains(shown, ".") && (strings.Contains(href, shown) || strings.Contains(decoded, shown)) {
-		return u.String()
+	switch shown := strings.TrimRight(label, ".…"); {
+	case shortMention.MatchString(label) && (u.Path == "/"+label || strings.HasSuffix(u.Path, "/"+label[1:])):
+		return label + "@" + u.Host, true // without the host, it would name a member
+	case label == "" || strings.Contains(shown, ".") && (strings.Contains(href, shown) || strings.Contains(decoded, shown)):
+		return target, true
 	}
-	return label + " (" + u.String() + ")"
+	return label + " (" + target + ")", false
 }

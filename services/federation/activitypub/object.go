@@ -55,6 +55,10 @@ type Object struct {
 	Poll      *Poll   `json:"poll,omitempty"`
 	Quote     Quote   `json:"quote,omitzero"`
 
+	// Of events.
+	Starts time.Time `json:"starts,omitzero"`
+	Place  string    `json:"place,omitempty"`
+
 	// Of quote authorizations.
 	Quoting string `json:"-"`
 	Quoted  string `json:"-"`
@@ -144,6 +148,11 @@ func (o *Object) Is(types ...string) bool { return o != nil && slices.Contains(t
 // IsActor reports whether an object is an account.
 func (o *Object) IsActor() bool {
 	return o.Is("Person", "Service", "Application", "Group", "Organization")
+}
+
+// IsCollection reports whether an object is a collection or one of its pages.
+func (o *Object) IsCollection() bool {
+	return o.Is("Collection", "CollectionPage", "OrderedCollection", "OrderedCollectionPage")
 }
 
 // IsNote reports whether an object is a post that is shown in full.

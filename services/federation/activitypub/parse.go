@@ -24,6 +24,9 @@ const (
 	maxNumber      = 1 << 30
 )
 
+// maxValues limits the JSON values in a document, since each may take a thousand times its size in memory.
+const maxValues = 20_000
+
 // Parse reads a document. Properties that are unknown or have an unexpected form are ignored.
 func Parse(document []byte) (*Object, error) {
 	if len(document) > MaxDocument {
@@ -33,7 +36,25 @@ func Parse(document []byte) (*Object, error) {
 	if err := json.Unmarshal(document, &fields); err != nil || fields == nil {
 		return nil, errors.New("the document is not a JSON object")
 	}
+	if countValues(fields) > maxValues {
+		return nil, fmt.Errorf("the document has more than %d values", maxValues)
+	}
 	return node{fields: fields}.object(0), nil
+}
+
+func countValues(v any) int {
+	n := 1
+	switch v := v.(type) {
+	case []any:
+		for _, element := range v {
+			n += countValues(element)
+		}
+	case map[string]any:
+		for _, member := range v {
+			n += countValues(member)
+		}
+	}
+	return n
 }
 
 // node is a JSON object, and the URL against which its relative URLs are resolved.
@@ -154,7 +175,7 @@ func (n node) object(depth int) *Object {
 	o.Object, o.Instrument = n.child("object", depth), n.child("instrument", depth)
 	o.To, o.CC, o.Published, o.Updated = n.audience("to"), n.audience("cc"), n.time("published"), n.time("updated")
 	o.Name, o.Summary, o.URL = n.text("name", maxText), n.text("summary", maxText), n.page()
-	o.Icon, o.Image = n.node("icon").attachment(), n.node("image").attachment()
+	o.Icon, o.Image = n.picture("icon"), n.picture("image")
 	o.Quoting, o.Quoted = n.link("interactingObject"), n.link("interactionTarget")
 	for _, a := range n.nodes("attachment") {
 		if len(o.Attachments) < maxAttachments {
@@ -179,6 +200,26 @@ func (n node) page() string {
 		}
 	}
 	return ""
+}
+
+// picture returns the widest of the sizes in a property.
+func (n node) picture(name string) (widest Attachment) {
+	for _, size := range n.nodes(name) {
+		if a := size.attachment(); widest.URL == "" || a.URL != "" && a.Width > widest.Width {
+			widest = a
+		}
+	}
+	return widest
+}
+
+// author returns the account that an object is attributed to, rather than the group that it was posted in.
+func (n node) author() string {
+	for _, a := range n.nodes("attributedTo") {
+		if a.kind() != "Group" {
+			return a.url()
+		}
+	}
+	return n.link("attributedTo")
 }
 
 func (n node) attachment() Attachment {
@@ -210,13 +251,16 @@ func (n node) tags() (all []Tag) {
 }
 
 func (n node) readPost(o *Object, depth int) {
-	o.Author, o.Content, o.Sensitive, o.InReplyTo = n.link("attributedTo"), n.text("content", maxContent), n.flag("sensitive"), n.link("inReplyTo")
+	o.Author, o.Content, o.Sensitive, o.InReplyTo = n.author(), n.text("content", maxContent), n.flag("sensitive"), n.link("inReplyTo")
 	if kind := n.text("mediaType", maxName); kind == "text/plain" || kind == "text/markdown" {
 		o.Content = Truncate(strings.ReplaceAll(html.EscapeString(o.Content), "\n", "<br>"), maxContent)
 	}
 	language, _ := n.translation("content")
 	o.Language = Truncate(cmp.Or(language, n.node("language").text("identifier", maxName)), maxName)
 	o.Replies, o.Poll = n.child("replies", depth), n.poll()
+	if o.Is("Event") {
+		o.Starts, o.Place = n.time("startTime"), n.node("location").text("name", maxName)
+	}
 	policy := n.node("interactionPolicy").node("canQuote")
 	o.Quote = Quote{
 		Of:            cmp.Or(n.link("quote"), n.link("quoteUri"), n.link("quoteUrl"), n.link("_misskey_quote")),
@@ -232,7 +276,7 @@ func (n node) poll() *Poll {
 	}
 	p := &Poll{Multiple: len(n.nodes("oneOf")) == 0, Ends: cmp.Or(n.time("closed"), n.time("endTime")), Closed: n.flag("closed"), Voters: n.number("votersCount")}
 	for _, option := range options {
-		p.Options = append(p.Options, Option{option.text("name", maxName), option.node("replies").number("totalItems")})
+		p.Options = append(p.Options, Option{strings.Map(written, option.text("name", maxName)), option.node("replies").number("totalItems")})
 	}
 	return p
 }

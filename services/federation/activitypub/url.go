@@ -15,7 +15,7 @@ const maxURL = 2048
 // for any other URL, for one with a password, and for a host that is not in ASCII: normalizing that
 // could make two hosts equal.
 func Host(uri string) string {
-	if len(uri) > maxURL || strings.ContainsAny(uri, " \"<>\\") {
+	if len(uri) > maxURL || strings.ContainsAny(uri, " \"<>\\") || strings.ContainsFunc(uri, func(r rune) bool { return !isWritten(r) }) {
 		return ""
 	}
 	u, err := url.Parse(uri)
@@ -36,7 +36,8 @@ func SameOrigin(a, b string) bool { return Host(a) != "" && Host(a) == Host(b) }
 
 // absolute resolves a URL against base. It returns "" unless the result has a Host.
 func absolute(ref, base string) string {
-	if strings.HasPrefix(ref, "/") || strings.HasPrefix(ref, "#") {
+	const maxBase = 256 // or many short references would take much memory
+	if len(base) <= maxBase && (strings.HasPrefix(ref, "/") || strings.HasPrefix(ref, "#")) {
 		ref = Resolve(base, ref)
 	}
 	if Host(ref) == "" {

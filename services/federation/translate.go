@@ -1,0 +1,185 @@
+package federation
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/posts"
+	"grapevine/services/social"
+)
+
+// Limits of a remote post. Those of texts are in bytes.
+const (
+	maxText, maxExcerpt, maxWarning = 24_000, 600, 2000
+	maxFiles                        = 8
+	// maxEditAhead is how far in the future an edit may be dated. A later one would outrank all real ones.
+	maxEditAhead = 24 * time.Hour
+)
+
+// translate sets the content of a post.
+func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author account, m mentions) {
+	r.Origin, r.CreatedAt, r.Sensitive, r.QuotePolicy = originOf(o), o.Published, o.Sensitive, quotePolicyOf(o, author)
+	if o.Updated.After(o.Published) && o.Updated.Before(c.cfg.Now().Add(maxEditAhead)) {
+		r.EditedAt = &o.Updated
+	}
+	r.Language, _ = social.ParseLanguage(o.Language)
+	r.Origin.Emoji, r.Emoji = emojiOf(author.ID, o)
+	r.Names = map[string]string{}
+	for _, u := range m.byLink {
+		r.Names[u.Username] = u.ID
+	}
+	var links []string
+	r.Files, links = filesOf(o, author.ID)
+	r.Poll = pollOf(o.Poll, c.cfg.Now())
+	content := activitypub.Text(o.Content, activitypub.TextOptions{HasQuote: r.Quote != "", Mention: func(href, label string) string {
+		if u := cmp.Or(m.byLink[href], m.byLink[strings.ToLower(label)]); u.ID != "" {
+			return "@" + u.Username
+		}
+		return ""
+	}})
+	if o.Poll != nil && r.Poll == nil {
+		links = append(links, r.Origin.URL)
+	}
+	if r.Quote == "" && o.Quote.Of != "" && !strings.Contains(o.Content, "quote-inline") {
+		links = append(links, o.Quote.Of)
+	}
+	r.Text, r.ContentWarning = textOf(o, content, links)
+}
+
+// textOf returns the text and the warning of a post, given its content and links to add. Anything but a
+// note is shown as its title, an excerpt and a link.
+func textOf(o *activitypub.Object, content string, links []string) (s, warning string) {
+	title, summary, page := shorten(activitypub.Line(o.Name), maxExcerpt), plain(o.Summary, maxWarning), originOf(o).URL
+	if summary == title {
+		summary = ""
+	}
+	if o.Is("Page") && o.URL != "" { // in a link aggregator, what the post is about
+		links = append(links, o.URL)
+	}
+	if !o.IsNote() || len(content) > maxText {
+		links = append(links, page)
+	}
+	if o.IsNote() {
+		warning = activitypub.Line(summary)
+	} else {
+		content = shorten(cmp.Or(summary, content), maxExcerpt)
+	}
+	if strings.HasPrefix(content, title) {
+		title = ""
+	}
+	s = paragraphs(title, whenAndWhere(o), shorten(content, maxText))
+	var missing []string
+	for _, link := range links {
+		if !strings.Contains(s, link) && !slices.Contains(missing, link) {
+			missing = append(missing, link)
+		}
+	}
+	return paragraphs(s, strings.Join(missing, "\n"), missingHashtags(s, o.Tags)), warning
+}
+
+// whenAndWhere returns the line with the beginning and the place of an event, or "".
+func whenAndWhere(o *activitypub.Object) string {
+	if o.Starts.IsZero() {
+		return activitypub.Line(o.Place)
+	}
+	return strings.TrimSuffix(o.Starts.Format("2006-01-02 15:04 UTC, ")+activitypub.Line(o.Place), ", ")
+}
+
+// plain converts HTML to a text of at most limit bytes.
+func plain(html string, limit int) string {
+	return shorten(activitypub.Text(html, activitypub.TextOptions{}), limit)
+}
+
+// shorten returns at most limit bytes of a text. It cuts between words if it can, and never within a link,
+// which would then lead elsewhere.
+func shorten(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	s = activitypub.Truncate(s, limit-len(" …"))
+	if i := strings.LastIndexAny(s, " \n") + 1; i > limit*3/4 || strings.Contains(s[i:], "://") {
+		s = s[:i]
+	}
+	return strings.TrimSpace(strings.TrimSpace(s) + " …")
+}
+
+func paragraphs(all ...string) string {
+	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "\n\n")
+}
+
+// missingHashtags returns the hashtags that a post lists, but does not have in its text.
+func missingHashtags(s string, tags []activitypub.Tag) string {
+	has, missing := text.Tags(s), []string{}
+	for _, t := range tags {
+		if tag := text.FoldTag(t.Name); t.Type == "Hashtag" && tag != "" && !slices.Contains(has, tag) && len(has) < text.MaxTags {
+			has, missing = append(has, tag), append(missing, "#"+strings.TrimLeft(t.Name, "#＃﹟"))
+		}
+	}
+	return strings.Join(missing, " ")
+}
+
+// filesOf returns the images, video and audio of a post, and the URLs of its other attachments.
+func filesOf(o *activitypub.Object, author string) (files []schema.RemoteFile, links []string) {
+	attachments := o.Attachments
+	if picture := cmp.Or(o.Image.URL, o.Icon.URL); !o.IsNote() && picture != "" && !slices.ContainsFunc(attachments, isFile) {
+		attachments = append([]activitypub.Attachment{{Type: "Image", URL: picture}}, attachments...)
+	}
+	for _, a := range attachments {
+		m := social.Media{Type: mediaTypeOf(a), Width: a.Width, Height: a.Height, Description: shorten(activitypub.Line(a.Name), 4*social.MaxDescription)}
+		if len(a.BlurHash) >= 6 && !strings.ContainsFunc(a.BlurHash, func(r rune) bool { return r <= '"' || r > '~' }) {
+			m.BlurHash = a.BlurHash
+		}
+		if len(a.Focus) == 2 && (social.Focus{X: a.Focus[0], Y: a.Focus[1]}).Check() == nil {
+			m.Focus = &social.Focus{X: a.Focus[0], Y: a.Focus[1]}
+		}
+		switch {
+		case a.URL == "" || slices.ContainsFunc(files, func(f schema.RemoteFile) bool { return f.Source == a.URL }):
+		case len(files) == maxFiles && m.Type != "" && !o.IsNote(): // its page has them
+		case m.Type == "" || len(files) == maxFiles:
+			links = append(links, a.URL)
+		default:
+			files = append(files, schema.NewRemoteFile(author, o.ID, a.URL, m))
+		}
+	}
+	return files, links
+}
+
+func isFile(a activitypub.Attachment) bool { return mediaTypeOf(a) != "" }
+
+// mediaTypeOf returns what an attachment claims to be, or "" unless that is an image, video or audio. Its
+// content is checked when it is fetched.
+func mediaTypeOf(a activitypub.Attachment) string {
+	kind, subtype, _ := strings.Cut(strings.ToLower(a.MediaType), "/")
+	fallback := map[string]string{"image": "image/jpeg", "video": "video/mp4", "audio": "audio/mpeg"}
+	switch {
+	case strings.HasPrefix(subtype, "svg"):
+		return ""
+	case fallback[kind] != "" && shortcode.MatchString(subtype):
+		return kind + "/" + subtype
+	}
+	return cmp.Or(fallback[kind], fallback[strings.ToLower(a.Type)])
+}
+
+// pollOf translates a poll. It returns nil if there is none, or if it has more options than polls here can have.
+func pollOf(q *activitypub.Poll, now time.Time) *social.Poll {
+	if q == nil || len(q.Options) > social.MaxOptions {
+		return nil
+	}
+	p := &social.Poll{Multiple: q.Multiple, EndsAt: cmp.Or(q.Ends, time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)), Voters: q.Voters}
+	if q.Closed {
+		p.EndsAt = earliest(p.EndsAt, now.UTC())
+	}
+	sum := 0
+	for _, option := range q.Options {
+		p.Options, sum = append(p.Options, social.PollOption{Text: option.Name, Votes: option.Votes}), sum+option.Votes
+	}
+	if p.Voters == 0 || !p.Multiple {
+		p.Voters = sum
+	}
+	return p
+}
