@@ -242,6 +242,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		AccessKeys:    n.objects,
 		Lists:         listService,
 		Search:        searchService,
+		Federation:    n.federation,
 		Trends:        trending,
 		Takeout:       archives,
 		Insights:      insightService,

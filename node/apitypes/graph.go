@@ -4,7 +4,7 @@ import "grapevine/services/social"
 
 // NewFriend is the body of POST /v1/users/{user}/friends.
 type NewFriend struct {
-	Friend string `json:"friend" minLength:"1" maxLength:"64" doc:"A user ID or @name."`
+	Friend string `json:"friend" minLength:"1" maxLength:"321" doc:"A user ID or @name."`
 }
 
 // Befriended is the reply of POST /v1/users/{user}/friends.

@@ -132,6 +132,11 @@ func addFilter(q url.Values, f social.PostFilter) {
 	if f.NoDirect {
 		q.Set("exclude_direct", "true")
 	}
+	if f.Local {
+		q.Set("origin", "local")
+	} else if f.Remote {
+		q.Set("origin", "remote")
+	}
 	if f.Concise {
 		q.Set("concise", "true")
 	}

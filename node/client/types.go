@@ -130,6 +130,13 @@ type (
 	Invite        = social.Invite
 	NewInvite     = social.NewInvite
 
+	Origin         = social.Origin
+	Resolved       = social.Resolved
+	FederationMode = social.FederationMode
+	DomainRule     = social.DomainRule
+	NewDomainRule  = social.NewDomainRule
+	DomainAction   = social.DomainAction
+
 	Imported = social.Imported
 	BulkDone = social.BulkDone
 	BulkLine = social.BulkLine
@@ -183,6 +190,12 @@ const (
 	Friends   = social.Friends
 	Incoming  = social.Incoming
 	Outgoing  = social.Outgoing
+
+	FederationOff       = social.FederationOff
+	FederationOpen      = social.FederationOpen
+	FederationAllowList = social.FederationAllowList
+	DomainBlock         = social.DomainBlock
+	DomainAllow         = social.DomainAllow
 
 	SearchPosts = social.SearchPosts
 	SearchUsers = social.SearchUsers

@@ -148,7 +148,7 @@ func (a *api) inspectRoutes() {
 			"is omitted, as are the time, size and digest of writes. `POST:READER` explains a post's entry in a reader's home timeline, and " +
 			"`FOLLOWER:FOLLOWEE` explains a follow.",
 	}, func(ctx context.Context, in *struct {
-		ID string `path:"id" maxLength:"128" doc:"The ID of a user or post, an @name, or a pair joined by a colon: POST:READER, FOLLOWER:FOLLOWEE."`
+		ID string `path:"id" maxLength:"643" doc:"The ID of a user or post, an @name, or a pair joined by a colon: POST:READER, FOLLOWER:FOLLOWEE."`
 	}) (*explainReply, error) {
 		if exchangeOf(ctx).IsOperator() {
 			e, err := a.Inspector.Explain(ctx, in.ID)

@@ -396,7 +396,7 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 		Conversations: fakeConversations{w}, Filters: fakeFilters{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},
 		Cluster: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, SealKey: []byte(sealKey), Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	}
-	c.Emoji = fakeEmoji{w}
+	c.Emoji, c.Federation = fakeEmoji{w}, fakeFederation{w}
 	c.Publishing = &publishing.Service{Posts: fakePosts{w}, Scheduler: fakeBackground{w}, Moderation: fakeModeration{w}, Channels: fakeNotifications{w}, Media: fakeMedia{w}}
 	if change != nil {
 		change(&c)

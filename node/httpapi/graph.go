@@ -13,7 +13,7 @@ import (
 // PairInput is the path parameters of two accounts.
 type PairInput struct {
 	UserInput
-	Other string `path:"other" maxLength:"64" doc:"A user ID, an @name, or me."`
+	Other string `path:"other" maxLength:"321" doc:"A user ID, an @name, an @name@host, or me."`
 }
 
 // RelationInput is the input of lists that belong to an account.

@@ -37,6 +37,7 @@ type Config struct {
 	Changes       ChangeFeed
 	Applications  Applications
 	Search        Search
+	Federation    Federation
 	Trends        Trends
 	Lists         Lists
 	Notifications Notifications
@@ -155,6 +156,7 @@ func (a *api) routes() {
 	a.queueRoutes()
 	a.keyRoutes()
 	a.searchRoutes()
+	a.federationRoutes()
 	a.trendRoutes()
 	a.clusterRoutes()
 	a.planRoutes()

@@ -29,7 +29,7 @@ type ListInput struct {
 // ListMemberInput is the path parameters of a list member.
 type ListMemberInput struct {
 	ListInput
-	User string `path:"user" maxLength:"64" doc:"A user ID, an @name, or me."`
+	User string `path:"user" maxLength:"321" doc:"A user ID, an @name, an @name@host, or me."`
 }
 
 type (

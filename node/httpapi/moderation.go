@@ -15,6 +15,7 @@ import (
 // Moderation handles reports and moderator actions. It checks the caller's role.
 type Moderation interface {
 	TrendModeration
+	DomainModeration
 
 	Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error)
 	Reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest) (social.Page[social.Report], store.Coverage, error)
@@ -100,7 +101,7 @@ func (a *api) reportRoutes() {
 	members.Description = "A page looks at about 2,000 accounts, so it can be short or empty and still have a `next`."
 	register(a, accountOrOperator, members, func(ctx context.Context, in *struct {
 		Paging
-		Name  string `query:"q" maxLength:"64" doc:"A part of the username or the display name. The account with exactly this username comes first."`
+		Name  string `query:"q" maxLength:"321" doc:"A part of the username or the display name. The account with exactly this username comes first."`
 		State string `query:"state" enum:"active,pending,silenced,suspended" doc:"active: neither pending nor suspended."`
 		Role  string `query:"role" enum:"admin,moderator,member"`
 	}) (*gatheredReply[social.User], error) {

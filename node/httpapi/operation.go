@@ -23,7 +23,7 @@ const guide = "Grapevine is a social backend. Every node serves the whole API.\n
 	"Bearer TOKEN`.\n\n" +
 	"Members-only communities: if `members_only` is set in GET /v1/moderation/settings, requests without an account's token get a 401, " +
 	"except for the community's description, log-in, sign-up and account recovery. Media URLs then have a signature, and expire after one to two days.\n\n" +
-	"Accounts: where a path has {user}, use an account's ID, its @name, or `me` for your own account.\n\n" +
+	"Accounts: where a path has {user}, use an account's ID, its @name, or `me` for your own account. An account of another server is @name@host, once `GET /v1/resolve` has found it.\n\n" +
 	"Pagination: a list is {items, next}. Send `next` as `cursor` to get the next page. The last page has no `next`.\n\n" +
 	"Errors: an error is a Problem (RFC 9457). `detail` says what is wrong, and `field` says where. After a 429 or 503, wait for the " +
 	"number of seconds in `Retry-After`, then try again.\n\n" +

@@ -59,7 +59,7 @@ type SearchInput struct {
 	Query  string             `query:"q" maxLength:"500" doc:"The search query."`
 	Type   social.SearchType  `query:"type" enum:"posts,users,tags" default:"posts"`
 	Sort   social.SearchOrder `query:"sort" enum:"relevance,newest" default:"relevance" doc:"The order of posts and users."`
-	Author string             `query:"author" maxLength:"64" doc:"Only posts by this user: an ID or @name."`
+	Author string             `query:"author" maxLength:"321" doc:"Only posts by this user: an ID, @name or @name@host."`
 	Tag    string             `query:"tag" maxLength:"65" doc:"Only posts with this hashtag."`
 	Lang   string             `query:"lang" maxLength:"3" doc:"Only posts in this language: a two-letter ISO 639-1 code, or und for undetermined."`
 	Since  time.Time          `query:"since" doc:"Only posts created at this time or later."`

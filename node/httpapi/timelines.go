@@ -25,12 +25,22 @@ type PostSpan struct {
 
 // AuthorFilter is the additional input of lists with posts by many authors.
 type AuthorFilter struct {
-	Author string `query:"author" maxLength:"64" doc:"Only posts by this user: an ID or @name."`
+	Author string `query:"author" maxLength:"321" doc:"Only posts by this user: an ID, @name or @name@host."`
 }
 
 // TagFilter is the additional input of lists with posts of many hashtags.
 type TagFilter struct {
 	Tag string `query:"tag" maxLength:"65" doc:"Only posts with this hashtag."`
+}
+
+// OriginFilter is the additional input of lists with posts of many servers.
+type OriginFilter struct {
+	Origin string `query:"origin" enum:"local,remote" doc:"local: only posts of this community. remote: only posts of other servers."`
+}
+
+func (o OriginFilter) narrow(f social.PostFilter) social.PostFilter {
+	f.Local, f.Remote = o.Origin == "local", o.Origin == "remote"
+	return f
 }
 
 // PostFilter is the input of lists that mix authors and hashtags.
@@ -85,8 +95,9 @@ func (a *api) timelineRoutes() {
 		Of string `path:"tag" maxLength:"65" doc:"A hashtag, with or without the #."`
 		PostSpan
 		AuthorFilter
+		OriginFilter
 	}) (*rawReply, error) {
-		return a.pageOfPosts(a.Timelines.Tagged(ctx, viewer(ctx), in.Of, in.filter(in.Author, ""), in.pageRequest()))
+		return a.pageOfPosts(a.Timelines.Tagged(ctx, viewer(ctx), in.Of, in.narrow(in.filter(in.Author, "")), in.pageRequest()))
 	})
 	register(a, visitor, replies[apitypes.PublicPage](a, huma.Operation{
 		OperationID: "public-timeline", Method: http.MethodGet, Path: "/v1/timelines/public", Tags: tags,
@@ -127,8 +138,11 @@ func (a *api) followedTagRoutes() {
 	})
 }
 
-func (a *api) publicTimeline(ctx context.Context, in *PostFilter) (*rawReply, error) {
-	p, shards, err := a.Timelines.Public(ctx, viewer(ctx), in.filter(), in.pageRequest())
+func (a *api) publicTimeline(ctx context.Context, in *struct {
+	PostFilter
+	OriginFilter
+}) (*rawReply, error) {
+	p, shards, err := a.Timelines.Public(ctx, viewer(ctx), in.narrow(in.filter()), in.pageRequest())
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 
 // UserInput is the path parameter of an account.
 type UserInput struct {
-	User string `path:"user" maxLength:"64" doc:"A user ID, an @name, or me."`
+	User string `path:"user" maxLength:"321" doc:"A user ID, an @name, an @name@host, or me."`
 }
 
 type (

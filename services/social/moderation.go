@@ -46,7 +46,7 @@ type MemberQuery struct {
 
 // NewReport is the input for reporting a post or an account.
 type NewReport struct {
-	User    string `json:"user,omitempty" maxLength:"64" doc:"The account, by ID or @name. Not needed with post."`
+	User    string `json:"user,omitempty" maxLength:"321" doc:"The account, by ID, @name or @name@host. Not needed with post."`
 	Post    string `json:"post,omitempty" maxLength:"64" doc:"The ID of a post that you can see. Moderators get a copy, whatever its visibility."`
 	Reason  string `json:"reason" minLength:"1" maxLength:"500" doc:"One of the categories spam, legal, violation and other, or a few words of your own."`
 	Comment string `json:"comment,omitempty" maxLength:"2000"`
@@ -147,7 +147,7 @@ const (
 // NewAction is the input for a moderator action. Key, when not empty, is the Idempotency-Key.
 type NewAction struct {
 	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen,classify" doc:"warn: send a warning. remove, mark_sensitive: act on a post. silence, suspend: act on an account, or on a post's author. restore: undo a silence or suspension or, with post, its sensitive mark. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action. assign, unassign: take on a user's report, or give it up. reopen: put it back in the queue. classify: replace its reason."`
-	User   string `json:"user,omitempty" maxLength:"64" doc:"An ID or @name."`
+	User   string `json:"user,omitempty" maxLength:"321" doc:"An ID, @name or @name@host."`
 	Post   string `json:"post,omitempty" maxLength:"64"`
 	Report string `json:"report,omitempty" maxLength:"64" doc:"The report to resolve. Without user and post, the action applies to the report's subject."`
 	Reason string `json:"reason,omitempty" maxLength:"2000" doc:"Shown to the user. Optional only for restore, approve, dismiss, assign, unassign and reopen."`

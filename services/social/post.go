@@ -111,7 +111,7 @@ type NewPost struct {
 	Sensitive      bool     `json:"sensitive,omitempty" doc:"Whether the post is hidden until the reader reveals it. If omitted, your default applies."`
 	Poll           *NewPoll `json:"poll,omitempty"`
 	Quote          string   `json:"quote,omitempty" maxLength:"26" doc:"The ID of a post to show below this one: a public post, an unlisted one if this post is not public, or your own followers-only post if this one is followers-only or direct. Its quote_policy must allow it."`
-	To             []string `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The recipients of a direct or followers-only post, each an ID or @name. They never change. A followers-only post is for them and your followers. A direct post is only for them; if this is omitted, it is for the mentioned accounts and the participants of the direct post that it replies to."`
+	To             []string `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The recipients of a direct or followers-only post, each an ID, @name or @name@host. They never change. A followers-only post is for them and your followers. A direct post is only for them; if this is omitted, it is for the mentioned accounts and the participants of the direct post that it replies to."`
 	ToMentions     bool     `json:"to_mentions,omitempty" doc:"Adds the accounts that the text mentions to the recipients of a direct or followers-only post."`
 	Language       string   `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR."`
 
