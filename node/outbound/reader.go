@@ -8,6 +8,9 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"strings"
+
+	"golang.org/x/net/idna"
 )
 
 // maxRedirects is the maximum number of redirects to follow.
@@ -18,6 +21,7 @@ const maxRedirects = 5
 type Reader struct {
 	client  *http.Client
 	anyPort bool
+	blocked func(ctx context.Context, host string) bool // may be nil
 }
 
 // NewReader returns a reader that dials permitted addresses only; nil permits all. Without anyPort
@@ -26,19 +30,38 @@ type Reader struct {
 func NewReader(permitted func(netip.Addr) bool, anyPort bool) *Reader {
 	over := transport(permitted)
 	over.DisableKeepAlives = true
-	g := &Reader{&http.Client{Transport: over}, anyPort}
+	g := &Reader{client: &http.Client{Transport: over}, anyPort: anyPort}
 	g.client.CheckRedirect = func(r *http.Request, before []*http.Request) error {
 		r.Header.Del("Referer")
 		if len(before) > maxRedirects {
 			return errRedirects
 		}
-		return checkURL(r.URL, anyPort)
+		return g.check(r)
 	}
 	return g
 }
 
+// Except makes the reader refuse some hosts, also after a redirect. blocked gets a host in lower case and
+// ASCII, with its port if the URL has one. Call it before Get.
+func (g *Reader) Except(blocked func(ctx context.Context, host string) bool) *Reader {
+	g.blocked = blocked
+	return g
+}
+
+func (g *Reader) check(r *http.Request) error {
+	host := r.URL.Host
+	if ascii, err := idna.Lookup.ToASCII(r.URL.Hostname()); err == nil { // as net/http dials it
+		host = strings.Replace(host, r.URL.Hostname(), ascii, 1)
+	}
+	if g.blocked != nil && g.blocked(r.Context(), strings.ToLower(host)) {
+		return errBlocked
+	}
+	return checkURL(r.URL, g.anyPort)
+}
+
 var (
 	errRedirects = errors.New("too many redirects")
+	errBlocked   = errors.New("this community blocks the domain")
 	errURL       = errors.New("only URLs on ports 80 and 443, without a password, are fetched")
 )
 
@@ -56,7 +79,7 @@ func (g *Reader) Get(ctx context.Context, address string) (string, io.ReadCloser
 	if err != nil {
 		return "", nil, errors.New("the address is not valid")
 	}
-	if err := checkURL(request.URL, g.anyPort); err != nil {
+	if err := g.check(request); err != nil {
 		return "", nil, err
 	}
 	request.Header.Set("User-Agent", "Grapevine-Previews/1")
@@ -65,6 +88,8 @@ func (g *Reader) Get(ctx context.Context, address string) (string, io.ReadCloser
 	switch {
 	case errors.Is(err, errRedirects):
 		return "", nil, errRedirects
+	case errors.Is(err, errBlocked):
+		return "", nil, errBlocked
 	case errors.Is(err, errURL):
 		return "", nil, errURL
 	case err != nil:
