@@ -120,8 +120,9 @@ var (
 // Address returns the form in which addresses are compared: in lower case and without the first @. It
 // returns false for anything but an address.
 func Address(s string) (string, bool) {
-	s = strings.ToLower(strings.TrimPrefix(strings.TrimFunc(s, invisible), "@"))
-	return s, len(s) <= MaxAddress && wholeAddress.MatchString(s)
+	s = strings.TrimPrefix(strings.TrimFunc(s, invisible), "@")
+	lower := strings.ToLower(s) // which turns some other letters into ASCII
+	return lower, len(lower) <= MaxAddress && wholeAddress.MatchString(s)
 }
 
 // addresses returns the addresses in a text as mentions, except those within one of its links or hashtags.
