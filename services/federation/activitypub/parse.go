@@ -166,6 +166,9 @@ func (n node) child(name string, depth int) *Object {
 }
 
 func (n node) object(depth int) *Object {
+	if n.kind() == "Link" {
+		return &Object{ID: n.url()}
+	}
 	o := &Object{ID: absolute(n.text("id", maxURL+1), n.base)}
 	if depth > maxNesting {
 		return o
