@@ -25,6 +25,8 @@ type channel struct {
 	members map[string]bool
 	// shown is set for a concise channel whose client applies deletions.
 	shown *shown
+	// sentPublic is set for a public channel. Each has its own, since they share posts.
+	sentPublic *sentSet
 }
 
 // concisePrefix, before the name of a timeline's channel, selects posts as social.PostFilter.Concise does.

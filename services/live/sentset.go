@@ -15,7 +15,7 @@ import (
 // node on which a stream starts.
 const clockSlack = 2 * time.Second
 
-// sentSet records the public posts that a stream has sent, as far as needed to resume it: the
+// sentSet records the public posts that a channel has sent, as far as needed to resume it: the
 // newest maxEntries posts that are at most overlap older than the last one.
 type sentSet struct {
 	from  int64 // Unix milliseconds: older posts are not sent

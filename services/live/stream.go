@@ -63,26 +63,26 @@ const (
 
 // Stream is one client's stream. It must be used by one goroutine only.
 type Stream struct {
-	s          *Service
-	w          *waiter
-	who        social.Identity
-	channels   []channel
-	kinds      []Kind           // requested events, besides open, gap and closed
-	mains      []*tail          // one per channel, in the same order
-	actions    []action         // already notified, oldest first
-	changes    *tail            // tail of changed, nil if the stream wants no changes
-	at         time.Time        // time of the last home item, for merged authors
-	sentPublic *sentSet         // public posts already sent
-	authors    map[string]*tail // authors merged into home
-	sources    map[source]*tail // followed hashtags of home, and members of lists
-	refreshed  time.Time        // when sources were last read
-	sent       []string         // the latest posts of home, which several sources may have
-	pending    []Event          // returned by the next call of Next
-	home       int              // index of home in channels, -1 if absent
+	s         *Service
+	w         *waiter
+	who       social.Identity
+	channels  []channel
+	kinds     []Kind           // requested events, besides open, gap and closed
+	mains     []*tail          // one per channel, in the same order
+	actions   []action         // already notified, oldest first
+	changes   *tail            // tail of changed, nil if the stream wants no changes
+	at        time.Time        // time of the last home item, for merged authors
+	authors   map[string]*tail // authors merged into home
+	sources   map[source]*tail // followed hashtags of home, and members of lists
+	refreshed time.Time        // when sources were last read
+	sent      []string         // the latest posts of home, which several sources may have
+	pending   []Event          // returned by the next call of Next
+	home      int              // index of home in channels, -1 if absent
 }
 
 // Open starts a stream of 1 to MaxChannels channels for a user: home, notifications, public,
-// public:media, direct, list:ID, tag:NAME, channel:NAME, or a timeline with the prefix concise:.
+// public:local, public:remote (each also with :media), direct, tag:NAME:local,
+// list:ID, tag:NAME, channel:NAME, or a timeline with the prefix concise:.
 // after, if not empty, is the id of the last event that
 // the client received from any node; newer items of the channels in that stream are sent first.
 // types are the kinds of event to send; the default is posts, notifications and messages. Errors
@@ -107,7 +107,7 @@ func (s *Service) Open(ctx context.Context, who social.Identity, channels []stri
 	if err := s.hub.admit(who, w, s.cfg); err != nil {
 		return nil, err
 	}
-	st := &Stream{s: s, w: w, who: who, channels: all, kinds: kinds, at: s.cfg.Now(), sentPublic: newSentSet(s.cfg.Now()), home: -1}
+	st := &Stream{s: s, w: w, who: who, channels: all, kinds: kinds, at: s.cfg.Now(), home: -1}
 	ctx, cancel := context.WithTimeout(ctx, openTime)
 	defer cancel()
 	if err := st.begin(ctx, from); err != nil {
@@ -206,8 +206,10 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 		var err error
 		switch {
 		case c.list == public && m.sentPublic != nil:
-			st.sentPublic = m.sentPublic
-			err = st.resumePublic(ctx, t)
+			st.channels[i].sentPublic = m.sentPublic
+			err = st.resumePublic(ctx, t, m.sentPublic)
+		case c.list == public:
+			st.channels[i].sentPublic = newSentSet(st.s.cfg.Now())
 		case c.filter.Followed:
 			if st.home = i; !m.at.IsZero() {
 				st.at = m.at
@@ -254,12 +256,12 @@ func (st *Stream) queueOpenEvent(then []Event) {
 }
 
 // resumePublic adds the posts made since the stream's position to the tail of public.
-func (st *Stream) resumePublic(ctx context.Context, t *tail) error {
-	found, full, err := st.s.hub.newestPosts(ctx, st.sentPublic.since())
+func (st *Stream) resumePublic(ctx context.Context, t *tail, sent *sentSet) error {
+	found, full, err := st.s.hub.newestPosts(ctx, sent.since())
 	if err != nil {
 		return err
 	}
-	st.s.hub.setBacklog(t, found, full && st.sentPublic.lacks(found[0].ID))
+	st.s.hub.setBacklog(t, found, full && sent.lacks(found[0].ID))
 	return nil
 }
 
@@ -284,7 +286,7 @@ func (st *Stream) cursor() string {
 		case st.channels[i].readsHome():
 			m.at = st.s.cfg.Now()
 		case st.channels[i].list == public:
-			m.sentPublic = st.sentPublic
+			m.sentPublic = st.channels[i].sentPublic
 		}
 		c[st.channels[i].key()] = m
 	}
@@ -362,7 +364,7 @@ func (st *Stream) take(ctx context.Context, t *tail, c delivery) ([]Event, error
 	}
 	entries := c.entries
 	if ch.list == public {
-		entries = slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return !st.sentPublic.lacks(e.ID) })
+		entries = slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return !ch.sentPublic.lacks(e.ID) })
 	}
 	if t.feed.list.Family == schema.FamilyAuthorPost && int(t.tag) == st.home {
 		merged, err := st.merges(ctx, t)
@@ -400,7 +402,7 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 			first = cmp.Or(first, id)
 			st.s.metrics.recordSent(ch.kind, id, now)
 			if ch.list == public {
-				st.sentPublic.add(id)
+				ch.sentPublic.add(id)
 			}
 		}
 	}
