@@ -47,6 +47,9 @@ func (c *Client) InspectUsers(ctx context.Context, in social.MemberQuery, page s
 			q.Set(name, value)
 		}
 	}
+	if in.Remote {
+		q.Set("origin", "remote")
+	}
 	return out, c.call(ctx, "GET", moderationPath+"users?"+q.Encode(), nil, &out)
 }
 

@@ -101,11 +101,13 @@ func (a *api) reportRoutes() {
 	members.Description = "A page looks at about 2,000 accounts, so it can be short or empty and still have a `next`."
 	register(a, accountOrOperator, members, func(ctx context.Context, in *struct {
 		Paging
-		Name  string `query:"q" maxLength:"321" doc:"A part of the username or the display name. The account with exactly this username comes first."`
-		State string `query:"state" enum:"active,pending,silenced,suspended" doc:"active: neither pending nor suspended."`
-		Role  string `query:"role" enum:"admin,moderator,member"`
+		Name   string `query:"q" maxLength:"321" doc:"A part of the username or the display name. The account with exactly this username comes first."`
+		State  string `query:"state" enum:"active,pending,silenced,suspended" doc:"active: neither pending nor suspended."`
+		Role   string `query:"role" enum:"admin,moderator,member"`
+		Origin string `query:"origin" enum:"local,remote" default:"local" doc:"local: members. remote: accounts of other servers, in no useful order. An exact address in q finds one either way."`
 	}) (*gatheredReply[social.User], error) {
-		return gathered(a.Moderation.Members(ctx, viewer(ctx), social.MemberQuery{Name: in.Name, State: in.State, Role: social.Role(in.Role)}, in.pageRequest()))
+		q := social.MemberQuery{Name: in.Name, State: in.State, Role: social.Role(in.Role), Remote: in.Origin == "remote"}
+		return gathered(a.Moderation.Members(ctx, viewer(ctx), q, in.pageRequest()))
 	})
 	register(a, accountOrOperator, moderationOp("inspect-user", http.MethodGet, "users/{user}", "Get an account, even if it is suspended or awaiting approval"),
 		func(ctx context.Context, in *UserInput) (*bodyReply[social.User], error) {

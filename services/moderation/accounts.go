@@ -20,11 +20,13 @@ type Account struct {
 	Request  string // the reason for joining, if its sign-up needed approval
 }
 
-// AccountQuery selects accounts. The zero value selects all.
+// AccountQuery selects accounts. The zero value selects all members.
 type AccountQuery struct {
 	Active, Pending, Silenced, Suspended bool          // Active means neither pending nor suspended
 	Roles                                []social.Role // if not nil, only accounts with one of these
 	Username, DisplayName                string        // how the names begin, ignoring case
+	Remote                               bool          // accounts of other servers instead of members
+	Domain                               string        // if not empty, only accounts of this server
 	Nobody                               bool          // selects no account
 }
 
@@ -32,7 +34,14 @@ func (q AccountQuery) matches(a Account) bool {
 	return (!q.Active || !a.Standing.Hidden()) && (!q.Silenced || a.Silenced) &&
 		(!q.Pending || a.Standing == social.Pending) && (!q.Suspended || a.Standing == social.Suspended) &&
 		(q.Roles == nil || slices.ContainsFunc(q.Roles, func(r social.Role) bool { return r.Rank() == a.Role.Rank() })) &&
+		(q.Domain == "" || a.isOn(q.Domain)) &&
 		strings.HasPrefix(a.Username, text.Username(q.Username)) && strings.HasPrefix(strings.ToLower(a.DisplayName), strings.ToLower(q.DisplayName))
+}
+
+// isOn reports whether a domain is the host of a remote account, or the one in its address.
+func (a Account) isOn(domain string) bool {
+	domain = strings.ToLower(domain)
+	return a.Origin != nil && (a.Origin.Domain == domain || strings.HasSuffix(a.Username, "@"+domain))
 }
 
 func decodeAccount(id string, row crdt.Row) (Account, error) {
@@ -45,7 +54,7 @@ func (s *Service) Accounts(ctx context.Context, who social.Identity, q AccountQu
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil || q.Nobody {
 		return social.Page[Account]{}, err
 	}
-	page, _, err := s.scanAccounts(ctx, pageReq, q.matches)
+	page, _, err := s.scanAccounts(ctx, q.Remote, pageReq, q.matches)
 	if err != nil {
 		return page, err
 	}
@@ -54,9 +63,27 @@ func (s *Service) Accounts(ctx context.Context, who social.Identity, q AccountQu
 
 // scanAccounts returns a page of the matching accounts of all partitions. It reads a bounded number
 // of accounts, so a page can be short or empty and still have a next one.
-func (s *Service) scanAccounts(ctx context.Context, pageReq social.PageRequest, matches func(Account) bool) (social.Page[Account], store.Coverage, error) {
-	return schema.Index(ctx, s.Rows, schema.User(""), pageReq,
+func (s *Service) scanAccounts(ctx context.Context, remote bool, pageReq social.PageRequest, matches func(Account) bool) (social.Page[Account], store.Coverage, error) {
+	return schema.Index(ctx, accountIndex{s.Rows, remote}, schema.User(""), pageReq,
 		func(e store.Entry) (Account, error) { return decodeAccount(e.Key.Sort, e.Row) }, func(a Account) bool { return !matches(a) })
+}
+
+// accountIndex narrows scans of all accounts to the members or to the remote accounts, which sort after
+// them. So a page of one kind never has to read through the other.
+type accountIndex struct {
+	store.Rows
+	remote bool
+}
+
+func (x accountIndex) ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entry, store.Coverage, error) {
+	switch {
+	case r.Reverse && !x.remote:
+		r.After = min(r.After, social.RemotePrefix)
+	case !r.Reverse && x.remote:
+		r.After = max(r.After, social.RemotePrefix)
+	}
+	entries, coverage, err := x.Rows.ScanIndex(ctx, r)
+	return slices.DeleteFunc(entries, func(e store.Entry) bool { return social.IsRemote(e.Key.Sort) != x.remote }), coverage, err
 }
 
 // AccountsOf returns the accounts with some ids, including hidden ones. It omits those that do not exist.

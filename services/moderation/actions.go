@@ -68,7 +68,7 @@ func (m target) decidedBy(act social.Act) string {
 
 // isToldOf reports whether the account's owner is notified of an action.
 func (m target) isToldOf(act social.Act) bool {
-	return !act.OnReport() && (act != social.ActDismiss || m.report.Kind != social.ReportComplaint)
+	return !act.OnReport() && !social.IsRemote(m.user.ID) && (act != social.ActDismiss || m.report.Kind != social.ReportComplaint)
 }
 
 // Act performs a moderation action on an account, a post or a report, and notifies the owner.
@@ -109,6 +109,8 @@ func checkInput(n social.NewAction, u social.User) error {
 	switch {
 	case utf8.RuneCountInString(n.Reason) > maxComment:
 		return social.InvalidField("reason", "must have at most %d characters", maxComment)
+	case n.Action == social.ActWarn && social.IsRemote(u.ID):
+		return social.Errorf(social.Conflict, "@%s is on another server, and would not get a warning; choose another action, or dismiss the report", u.Username)
 	case n.Standing.Hidden() && u.Standing != n.Standing:
 		return social.Errorf(social.Forbidden, "this applies only to an account that is %s, and @%s is not", n.Standing, u.Username)
 	}

@@ -117,6 +117,8 @@ func (s *Service) contactUser(ctx context.Context, ref string) (string, error) {
 	id, err := s.Users.Resolve(ctx, ref)
 	if social.KindOf(err) == social.NotFound {
 		err = social.InvalidField("contact_user", "there is no account %.40q; use an ID or @username", ref)
+	} else if social.IsRemote(id) {
+		err = social.InvalidField("contact_user", "is on another server; choose a member")
 	}
 	return id, err
 }

@@ -4,13 +4,15 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
+
+// afterAllAccounts is a cursor that sorts after every account.
+const afterAllAccounts = social.RemotePrefix + "ZZZZZZZZZZZZZZZZ"
 
 // Members lists accounts, newest first, including hidden ones. A search reads through all accounts, a
 // bounded number for each page. So the account with exactly the name is looked up and comes first,
@@ -32,14 +34,14 @@ func (s *Service) Members(ctx context.Context, who social.Identity, q social.Mem
 		return page, store.Coverage{}, err
 	}
 	page.Items = []social.User{}
-	if exact.ID != "" && filter.matches(exact) && pageReq.Cursor == "" {
+	if exact.ID != "" && (!q.Remote || social.IsRemote(exact.ID)) && filter.matches(exact) && pageReq.Cursor == "" {
 		page.Items = append(page.Items, exact.User)
 		if pageReq.Limit--; pageReq.Limit == 0 {
-			page.Next = social.NewID(0, s.Now().Add(time.Hour)) // newer than every account
+			page.Next = afterAllAccounts
 			return page, store.Coverage{}, nil
 		}
 	}
-	others, coverage, err := s.scanAccounts(ctx, pageReq, func(a Account) bool {
+	others, coverage, err := s.scanAccounts(ctx, q.Remote, pageReq, func(a Account) bool {
 		return a.ID != exact.ID && filter.matches(a) && (strings.Contains(a.Username, name) || strings.Contains(text.Word(a.DisplayName), name))
 	})
 	for _, a := range others.Items {

@@ -37,11 +37,13 @@ const (
 // Hidden reports whether the account appears not to exist to everyone except moderators.
 func (s Standing) Hidden() bool { return s == Suspended || s == Pending }
 
-// MemberQuery selects accounts for moderators. The zero value selects all.
+// MemberQuery selects accounts for moderators. The zero value selects all members.
 type MemberQuery struct {
 	Name  string // a part of the username or the display name
 	State string // active, pending, silenced or suspended
 	Role  Role
+	// Remote selects accounts of other servers instead of members. An exact address in Name finds one either way.
+	Remote bool
 }
 
 // NewReport is the input for reporting a post or an account.
