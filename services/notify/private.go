@@ -177,6 +177,9 @@ func (s *Service) AddMember(ctx context.Context, who social.Identity, name, othe
 	if err != nil {
 		return err
 	}
+	if social.IsRemote(member) {
+		return social.InvalidField("user", "is on another server, and cannot read channels; send a direct post instead")
+	}
 	blocked, err := s.relations.Blocked(ctx, who.User, []string{member})
 	if err != nil {
 		return err

@@ -63,7 +63,7 @@ func (p *part) touch(id string) {
 // mayTrend reports whether a post and its link may be shown in the trends, given its author's row.
 func mayTrend(p *social.Post, author crdt.Row) bool {
 	u, err := schema.DecodeUser(p.Author, author)
-	return err == nil && u.Discoverable() && u.Standing == "" &&
+	return err == nil && u.Discoverable() && u.Origin == nil && u.Standing == "" &&
 		p.Visibility == social.Public && p.RepostOf == "" && p.ImportedAt == nil && !p.Sensitive && p.ContentWarning == ""
 }
 

@@ -169,8 +169,9 @@ func (c *Counter) read(ctx context.Context, entries []store.Entry) (map[string]u
 }
 
 // mayCount returns false for most rows of posts without hashtags or a card, and is faster than decoding.
+// Posts of other servers never count: trends need no approval, and any server can invent accounts.
 func mayCount(row crdt.Row) bool {
-	return schema.MayHaveTags(row) || schema.IsSet(row, schema.FieldPreview)
+	return (schema.MayHaveTags(row) || schema.IsSet(row, schema.FieldPreview)) && !schema.IsSet(row, schema.FieldOrigin)
 }
 
 // prune drops posts from before the baseline, and the oldest posts beyond MaxPosts.

@@ -133,7 +133,8 @@ const maxPrefix = 20
 func (u User) Document() Document {
 	name := text.Word(u.Name)
 	var begins, shown []string
-	for _, part := range append(strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune("_.-", r) }), name) {
+	own, _, _ := strings.Cut(name, "@") // otherwise "social" would find every account on mastodon.social
+	for _, part := range append(strings.FieldsFunc(own, func(r rune) bool { return strings.ContainsRune("_.-", r) }), name) {
 		begins = append(begins, prefixes(part)...)
 	}
 	for _, w := range words(u.DisplayName) {
