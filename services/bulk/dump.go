@@ -49,6 +49,8 @@ func normalize(line []byte, zone *time.Location) (kind string, normal []byte, _ 
 			kind = strings.ToLower(strings.Trim(text, `"`))
 		case name == "visibility":
 			members[name] = json.RawMessage(bytes.ToLower(value))
+		case name == "local_only" && (text == "0" || text == "1"): // as in MySQL and SQLite
+			members[name] = text == "1"
 		case isNumber && slices.Contains(idMembers, name):
 			whole, fraction, _ := strings.Cut(text, ".")
 			if strings.Trim(fraction, "0") != "" || strings.ContainsAny(whole, "eE") {

@@ -6,6 +6,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -20,10 +21,11 @@ type entity struct {
 	// post.
 	visibility social.Visibility
 	recipients []string
+	localOnly  bool
 }
 
 func postEntity(p social.Post, line int) entity {
-	at := entity{id: p.ID, author: p.Author, line: line, visibility: p.Visibility}
+	at := entity{id: p.ID, author: p.Author, line: line, visibility: p.Visibility, localOnly: p.LocalOnly}
 	if p.Visibility == social.Direct {
 		at.recipients = p.Mentions
 	}
@@ -87,18 +89,35 @@ func (t *importer) idsOf(ctx context.Context, refs []string) ([]string, error) {
 	}
 	for i, ref := range refs {
 		_, isID := social.SlotOf(ref)
+		_, isAddress := text.Address(ref)
 		switch {
 		case rows[i].Exists():
 			if ids[i], _, err = schema.DecodeImported(rows[i]); err != nil {
 				return nil, err
 			}
-		case isID:
+		case isID && !social.IsRemote(ref):
 			ids[i] = ref // already a local id
+		case isAddress && strings.HasPrefix(ref, "@"):
+			if ids[i], err = t.remoteID(ctx, ref); err != nil {
+				return nil, err
+			}
 		default:
 			ids[i] = named[i]
 		}
 	}
 	return ids, nil
+}
+
+// remoteID returns the id of the stored account at an address, or "". It asks no other server.
+func (t *importer) remoteID(ctx context.Context, address string) (id string, _ error) {
+	err := withRetry(ctx, func() (err error) {
+		id, err = t.Users.Resolve(ctx, address)
+		return err
+	})
+	if social.KindOf(err) == social.NotFound {
+		return "", nil
+	}
+	return id, err
 }
 
 // people returns the accounts that a line names.
@@ -197,6 +216,15 @@ func (t *importer) user(l *line, field, ref string) (string, error) {
 		return u.id, nil
 	}
 	return "", social.InvalidField(field, "does not match an existing account or an earlier line; use @name for an account that is not from this source")
+}
+
+// member is like user for the account that acts. Only its own server can act for a remote account.
+func (t *importer) member(l *line, field, ref string) (string, error) {
+	id, err := t.user(l, field, ref)
+	if social.IsRemote(id) {
+		return "", social.InvalidField(field, "is on another server; only the posts, follows and likes of members can be imported")
+	}
+	return id, err
 }
 
 // postOf returns the post that a field of a line refers to.

@@ -100,7 +100,9 @@ func (t *importer) actions(ctx context.Context, batch []*line, kept map[string]s
 	}
 	keys := make([]store.Key, len(relations))
 	for i, a := range relations {
-		keys[i] = a.mutations[0].Key
+		if keys[i] = a.mutations[0].Key; keys[i].Family == schema.FamilyApplied { // there is nothing to request if the follow exists
+			keys[i] = schema.Following(t.users[a.line.follow.User].id, t.users[a.line.follow.Other].id)
+		}
 	}
 	rows, err := t.read(ctx, keys)
 	for i, row := range rows {
@@ -113,7 +115,7 @@ func (t *importer) actions(ctx context.Context, batch []*line, kept map[string]s
 
 func (t *importer) newPost(l *line, kept string, called map[string]string) ([]store.Mutation, error) {
 	p := l.post
-	author, err := t.user(l, "author", p.Author)
+	author, err := t.member(l, "author", p.Author)
 	if err != nil {
 		return nil, err
 	}
@@ -134,6 +136,7 @@ func (t *importer) newPost(l *line, kept string, called map[string]string) ([]st
 		}
 		made.ReplyTo, made.ReplyToAuthor = parent.id, parent.author
 	}
+	made.LocalOnly = p.LocalOnly || parent.localOnly
 	if made.Visibility == "" {
 		made.Visibility = t.users[p.Author].visibility.Narrower(parent.visibility)
 		if parent.id != "" && !made.Visibility.Open() {
@@ -159,7 +162,7 @@ func (p entity) people(replying string) (ids []string) {
 }
 
 func (t *importer) newFollow(l *line) ([]store.Mutation, error) {
-	user, err := t.user(l, "user", l.follow.User)
+	user, err := t.member(l, "user", l.follow.User)
 	if err != nil {
 		return nil, err
 	}
@@ -170,11 +173,14 @@ func (t *importer) newFollow(l *line) ([]store.Mutation, error) {
 	if err != nil {
 		return nil, err
 	}
+	if social.IsRemote(other) { // its server must accept it
+		return t.putQuiet(schema.Applied(user, other), l.follow.CreatedAt)
+	}
 	return t.putQuiet(schema.Following(user, other), l.follow.CreatedAt)
 }
 
 func (t *importer) newLike(l *line) ([]store.Mutation, error) {
-	user, err := t.user(l, "user", l.like.User)
+	user, err := t.member(l, "user", l.like.User)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ type BulkUser struct {
 type BulkFollow struct {
 	Type      string     `json:"type" enum:"follow"`
 	User      string     `json:"user" doc:"The follower: an ID in the source system, or @name for an existing account."`
-	Other     string     `json:"other" doc:"The followed account, in the same form as user."`
+	Other     string     `json:"other" doc:"The followed account, in the same form as user, or @name@host for a stored account of another server, which gets a follow request."`
 	CreatedAt *time.Time `json:"created_at,omitempty" doc:"Without it, insights do not count the account as active for this follow."`
 }
 
@@ -39,6 +39,7 @@ type BulkPost struct {
 	Visibility Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to public, or to the author's default or the parent's visibility if that is narrower."`
 	ReplyTo    string     `json:"reply_to,omitempty" doc:"The ID of the parent post, in the source system or here."`
 	CreatedAt  *time.Time `json:"created_at,omitempty" doc:"Defaults to the time of the import."`
+	LocalOnly  bool       `json:"local_only,omitempty" doc:"Keeps the post from other servers. A reply to such a post is always local-only."`
 }
 
 // BulkLike makes an account like a post.

@@ -37,7 +37,7 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 		return err
 	}
 	out := &writer{Writer: bufio.NewWriterSize(w, 32<<10)}
-	if err := out.line(header{typeHeader, version, s.now().UTC(), person{ID: u.ID, Username: u.Username}}); err != nil {
+	if err := out.line(header{typeHeader, version, s.now().UTC(), personOf(u)}); err != nil {
 		return err
 	}
 	for _, url := range []string{u.Avatar, u.Header} {
@@ -184,7 +184,7 @@ func (s *Service) exportRelations(ctx context.Context, out *writer, who social.I
 func (s *Service) personLines(ctx context.Context, who social.Identity, kind string, users []social.User) ([]personLine, error) {
 	lines, ids := make([]personLine, len(users)), make([]string, len(users))
 	for i, u := range users {
-		lines[i], ids[i] = personLine{Type: kind, person: person{ID: u.ID, Username: u.Username}}, u.ID
+		lines[i], ids[i] = personLine{Type: kind, person: personOf(u)}, u.ID
 	}
 	if kind != typeFollowing && kind != typeMute && kind != typeNote {
 		return lines, nil
@@ -216,7 +216,7 @@ func (s *Service) exportLists(ctx context.Context, out *writer, who social.Ident
 		members := func(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], error) {
 			return s.lists.Members(ctx, who, l.ID, pageReq)
 		}
-		err := exportPages(ctx, out, members, func(u social.User) any { return memberLine{typeMember, l.ID, person{ID: u.ID, Username: u.Username}} })
+		err := exportPages(ctx, out, members, func(u social.User) any { return memberLine{typeMember, l.ID, personOf(u)} })
 		if err != nil && social.KindOf(err) != social.NotFound { // deleted meanwhile
 			return err
 		}

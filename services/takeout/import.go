@@ -22,7 +22,8 @@ import (
 //
 // From an export it imports the display name, bio, images and fields; posts with their files, as
 // the account's own; marks on posts that exist here; relations to accounts with the same id here
-// or, failing that, the same name; and lists. Friends get a friend request as usual.
+// or, failing that, the same name; and lists. Friends get a friend request as usual, and followed
+// accounts of other servers, which are found by their addresses, a follow request.
 //
 // It fails with Invalid if the file is not an export. A line that cannot be imported is skipped and
 // reported. Data imported before a failure is kept.
@@ -85,6 +86,8 @@ type importer struct {
 	begun bool // the first line was read
 	done  social.Imported
 	skips map[[2]string]int // type and reason → index in done.Skipped
+
+	lookups int // of accounts on other servers
 
 	currentFile *fileImport             // nil if no file is being imported
 	files       map[string]social.Media // by id in the export; a rejected file has no local id

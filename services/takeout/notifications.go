@@ -38,7 +38,7 @@ func (s *Service) exportPolicy(ctx context.Context, out *writer, who social.Iden
 	return exportPages(ctx, out, func(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], error) {
 		return s.notifications.AcceptedSenders(ctx, who, pageReq)
 	}, func(u social.User) any {
-		return personLine{Type: typeSender, person: person{ID: u.ID, Username: u.Username}}
+		return personLine{Type: typeSender, person: personOf(u)}
 	})
 }
 

@@ -184,7 +184,7 @@ func (im *importer) localIDs(ctx context.Context, people []person) ([]string, er
 	}
 	ids, names := make([]string, len(people)), make([]string, len(people))
 	for i, p := range people {
-		if _, isID := social.SlotOf(p.ID); isID {
+		if _, isID := social.SlotOf(p.ID); isID && !social.IsRemote(p.ID) {
 			ids[i] = p.ID
 		}
 		names[i] = social.FoldName(p.Username)
@@ -206,5 +206,6 @@ func (im *importer) localIDs(ctx context.Context, people []person) ([]string, er
 			ids[i] = byName[i]
 		}
 	}
+	im.findRemote(ctx, people, ids)
 	return ids, nil
 }

@@ -193,7 +193,7 @@ func (t *table) titleAt(row []string) int {
 	return -1
 }
 
-// importTable imports a list of accounts. Accounts are matched by name only.
+// importTable imports a list of accounts. Unless the community federates, they are matched by name only.
 func (im *importer) importTable(ctx context.Context, t *table) error {
 	for i, row := range t.rows {
 		im.line = t.lines[i]

@@ -90,6 +90,9 @@ type Media interface {
 
 // Service exports and imports accounts. It is safe for concurrent use.
 type Service struct {
+	// Federation, which may be nil, finds accounts of other servers. Set it before the first import.
+	Federation Federation
+
 	users   Users
 	posts   Posts
 	graph   Graph
@@ -154,6 +157,7 @@ type header struct {
 type person struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
+	URI      string `json:"uri,omitempty"` // of an account of another server, whose Username is its address
 	address  string // on another network, if the file has nothing else
 }
 
