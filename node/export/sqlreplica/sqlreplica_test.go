@@ -199,8 +199,9 @@ func changingDirectRefillsTables(t *testing.T, to string) {
 func laterBuildExtendsSchema(t *testing.T, to string) {
 	m := open(t, to)
 	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0)}})
-	// This is what a build without three columns and a table would have left.
+	// This is what a build without some columns and a table would have left.
 	m.change(t, "ALTER TABLE posts DROP COLUMN imported_at", "ALTER TABLE users DROP COLUMN header", "ALTER TABLE users DROP COLUMN locked", "DROP TABLE mutes",
+		"ALTER TABLE users DROP COLUMN origin_domain", "ALTER TABLE posts DROP COLUMN local_only",
 		"CREATE VIEW names AS SELECT username FROM users",
 		`UPDATE grapevine_replica SET shape = replace(replace(replace(shape, ' imported_at', ''), ' header', ''), 'mutes muter_id muted_id created_at', '')`)
 	if err := m.Close(); err != nil {
@@ -211,8 +212,8 @@ func laterBuildExtendsSchema(t *testing.T, to string) {
 	if got := again.queryText(t, "SELECT count(*), min(username), (SELECT count(imported_at) FROM posts), (SELECT count(*) FROM mutes) FROM names", 4); got != "1 bob 0 0" || s.after != client.Beginning {
 		t.Errorf("after %q it has %s", s.after, got)
 	}
-	if got := again.queryText(t, "SELECT username FROM users WHERE NOT locked", 1); got != "bob" {
-		t.Errorf("%s is not locked", got)
+	if got := again.queryText(t, "SELECT username FROM users WHERE NOT locked AND origin_domain IS NULL AND id IN (SELECT author_id FROM posts WHERE NOT local_only)", 1); got != "bob" {
+		t.Errorf("the new columns select %q", got)
 	}
 }
 

@@ -14,10 +14,10 @@ import (
 // them; new columns are optional and come last.
 var all = []*Table{
 	{
-		Name: "users", Doc: "The accounts.", Type: social.TypeUser, ID: 1, Key: 1,
+		Name: "users", Doc: "The accounts, including those of other servers.", Type: social.TypeUser, ID: 1, Key: 1,
 		Columns: []Column{
 			{Name: "id", Kind: Text},
-			{Name: "username", Kind: Text, Doc: "The username, without @. Unique, except briefly while two accounts swap names."},
+			{Name: "username", Kind: Text, Doc: "The username without @, or the address of an account of another server. Unique, except briefly while two accounts swap names."},
 			{Name: "display_name", Kind: Text},
 			{Name: "bio", Kind: Text},
 			{Name: "avatar", Kind: Text, Optional: true, Doc: "A path on any node, or a URL."},
@@ -31,12 +31,16 @@ var all = []*Table{
 			{Name: "unindexed", Kind: Boolean, Optional: true, Doc: "Whether its posts are excluded from other people's search results."},
 			{Name: "private_follows", Kind: Boolean, Optional: true, Doc: "Whether only the account can list its followers, follows and friends."},
 			{Name: "bot", Kind: Boolean, Optional: true, Doc: "Whether the account says that it is automated."},
+			{Name: "origin_uri", Kind: Text, Optional: true, Doc: "The ActivityPub ID of an account of another server. Null for a member."},
+			{Name: "origin_url", Kind: Text, Optional: true, Doc: "Its web page on that server."},
+			{Name: "origin_domain", Kind: Text, Optional: true, Doc: "The host name of that server. Null for a member."},
 		},
 		Indexes: []string{"username", "created_at"},
 		rows: of(func(u *social.User) [][]any {
+			origin := cmp.Or(u.Origin, new(social.Origin))
 			return one(u.ID, u.Username, u.DisplayName, u.Bio, optional(u.Avatar), optional(u.Header), u.CreatedAt,
 				optional(string(u.Standing)), u.Locked, u.Unsearchable, cmp.Or(string(u.Role), "member"),
-				u.Undiscoverable, u.Unindexed, u.PrivateFollows, u.Bot)
+				u.Undiscoverable, u.Unindexed, u.PrivateFollows, u.Bot, optional(origin.URI), optional(origin.URL), optional(origin.Domain))
 		}),
 	},
 	{
@@ -72,11 +76,17 @@ var all = []*Table{
 			{Name: "pinned", Kind: Boolean, Optional: true, Doc: "Whether the post is pinned to the author's profile."},
 			{Name: "language", Kind: Text, Optional: true, Doc: "The BCP 47 tag that the author gave."},
 			{Name: "quote_policy", Kind: Text, Optional: true, Doc: "Who may quote the post: followers or nobody. Null for everyone."},
+			{Name: "origin_uri", Kind: Text, Optional: true, Doc: "The ActivityPub ID of a post of another server. Null for a member's post."},
+			{Name: "origin_url", Kind: Text, Optional: true, Doc: "Its web page on that server."},
+			{Name: "origin_domain", Kind: Text, Optional: true, Doc: "The host name of that server. Null for a member's post."},
+			{Name: "local_only", Kind: Boolean, Optional: true, Doc: "Whether the post is kept from other servers."},
 		},
 		Indexes: []string{"author_id", "created_at", "reply_to_id", "quote_id"},
 		rows: of(func(p *social.Post) [][]any {
+			origin := cmp.Or(p.Origin, new(social.Origin))
 			return one(p.ID, p.Author, p.Text, string(p.Visibility), optional(p.ReplyTo), p.CreatedAt, when(p.EditedAt), when(p.ImportedAt),
-				optional(p.Quote), optional(p.ContentWarning), p.Sensitive, p.Pinned, optional(p.Language), optional(string(p.QuotePolicy)))
+				optional(p.Quote), optional(p.ContentWarning), p.Sensitive, p.Pinned, optional(p.Language), optional(string(p.QuotePolicy)),
+				optional(origin.URI), optional(origin.URL), optional(origin.Domain), p.LocalOnly)
 		}),
 	},
 	{
@@ -107,7 +117,7 @@ var all = []*Table{
 			{Name: "id", Kind: Text},
 			{Name: "position", Kind: Integer, Doc: "From 0."},
 			{Name: "type", Kind: Text, Doc: "The media type, such as image/jpeg."},
-			{Name: "size", Kind: Integer, Doc: "In bytes."},
+			{Name: "size", Kind: Integer, Doc: "In bytes. 0 for a file of another server."},
 			{Name: "width", Kind: Integer, Optional: true, Doc: "In pixels, for an image or video."},
 			{Name: "height", Kind: Integer, Optional: true},
 			{Name: "url", Kind: Text, Doc: "A path on any node."},
@@ -136,7 +146,7 @@ var all = []*Table{
 		Columns: []Column{
 			partOf("posts", "post_id"),
 			{Name: "multiple", Kind: Boolean, Doc: "Whether voters can choose several options."},
-			{Name: "ends_at", Kind: Time},
+			{Name: "ends_at", Kind: Time, Doc: "In the year 9999 if a poll of another server has no end."},
 			{Name: "voters", Kind: Integer},
 			{Name: "hide_totals", Kind: Boolean, Optional: true, Doc: "Whether readers see the votes of each option only after the poll ends."},
 		},
