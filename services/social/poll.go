@@ -18,7 +18,7 @@ type NewPoll struct {
 type Poll struct {
 	Options  []PollOption `json:"options" nullable:"false"`
 	Multiple bool         `json:"multiple"`
-	EndsAt   time.Time    `json:"ends_at"`
+	EndsAt   time.Time    `json:"ends_at" doc:"In the year 9999 if a poll of another server has no end."`
 	Closed   bool         `json:"closed"`
 	Voters   int          `json:"voters" doc:"The accounts that have voted; up to 100000 are counted."`
 	Choices  []int        `json:"choices,omitempty" nullable:"false" doc:"Your vote, as zero-based indexes into options."`

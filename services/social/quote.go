@@ -34,3 +34,9 @@ const (
 	QuoteRevoked MissingQuote = "revoked" // by the author of the quoted post
 	QuoteDeleted MissingQuote = "deleted" // or hidden from the viewer, who must not learn which
 )
+
+// AwaitsQuoteApproval reports whether a member's post quotes one whose server has not yet confirmed that
+// the member may. A post that anyone may quote needs no confirmation, and older servers never send one.
+func (p *Post) AwaitsQuoteApproval() bool {
+	return p.Origin == nil && p.QuoteApproval == "" && p.Quoted != nil && p.Quoted.Origin != nil && p.Quoted.QuotePolicy != ""
+}

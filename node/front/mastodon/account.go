@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"grapevine/services/federation"
-	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -118,7 +117,7 @@ func (c *call) renderAccount(p person) *account {
 	a := &account{
 		ID: u.ID, Username: u.Username, Acct: u.Username, DisplayName: u.DisplayName, Locked: u.Locked,
 		Bot: u.Bot, Discoverable: u.Discoverable(), Indexable: u.Indexable(), HidesFollows: u.PrivateFollows, Limited: u.Standing == social.Silenced,
-		CreatedAt: u.CreatedAt, Note: c.paragraphs(u.Bio, text.Entities(u.Bio)), URL: address, URI: c.uriOf(federation.UsersPath, u.ID, address),
+		CreatedAt: u.CreatedAt, Note: c.paragraphs(u.Bio, entitiesIn(u.Bio, u.Origin)), URL: address, URI: c.uriOf(federation.UsersPath, u.ID, address),
 		Avatar: avatar, AvatarStatic: avatar, Header: header, HeaderStatic: header,
 		FollowersCount: n.relations.Followers, FollowingCount: n.relations.Following, StatusesCount: n.posts.Open,
 	}
@@ -138,7 +137,7 @@ func (c *call) renderAccount(p person) *account {
 	}
 	if u.Fields != nil {
 		for _, f := range *u.Fields {
-			a.Fields = append(a.Fields, profileField{Name: f.Name, Value: c.html(nil).Inline(f.Value, text.Entities(f.Value))})
+			a.Fields = append(a.Fields, profileField{Name: f.Name, Value: c.html(nil).Inline(f.Value, entitiesIn(f.Value, u.Origin))})
 		}
 	}
 	return a

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"grapevine/services/moderation"
@@ -98,7 +99,7 @@ var staffRoles = []social.Role{social.RoleModerator, social.RoleAdmin}
 func (c *call) listAdminAccountsV1() (any, error) {
 	var in struct {
 		accountFilters
-		Local      bool `param:"local"` // all are
+		Local      bool `param:"local"` // the default
 		Remote     bool `param:"remote"`
 		Active     bool `param:"active"`
 		Pending    bool `param:"pending"`
@@ -113,7 +114,7 @@ func (c *call) listAdminAccountsV1() (any, error) {
 	}
 	q := moderation.AccountQuery{
 		Active:  in.Active || !in.Pending && !in.Silenced && !in.Suspended, // Mastodon's default in this version
-		Pending: in.Pending, Silenced: in.Silenced, Suspended: in.Suspended, Nobody: in.Remote || in.Disabled || in.Sensitized,
+		Pending: in.Pending, Silenced: in.Silenced, Suspended: in.Suspended, Remote: in.Remote, Nobody: in.Disabled || in.Sensitized,
 	}
 	if in.Staff {
 		q.Roles = staffRoles
@@ -144,7 +145,7 @@ func (c *call) listAdminAccountsV2() (any, error) {
 	}
 	q := moderation.AccountQuery{
 		Active: in.Status == "active", Pending: in.Status == "pending", Silenced: in.Status == "silenced", Suspended: in.Status == "suspended",
-		Nobody: in.Origin == "remote" || in.Status == "disabled" || in.Status == "sensitized",
+		Remote: in.Origin == "remote", Nobody: in.Origin == "local" && in.Domain != "" || in.Status == "disabled" || in.Status == "sensitized",
 	}
 	q.Roles = slices.DeleteFunc([]social.Role{social.RoleMember, social.RoleModerator, social.RoleAdmin}, func(r social.Role) bool {
 		return in.Permissions != "" && r == social.RoleMember || len(in.RoleIDs) > 0 && !slices.Contains(in.RoleIDs, renderRole(r).ID)
@@ -159,7 +160,8 @@ func (c *call) listAdminAccounts(in accountFilters, q moderation.AccountQuery) (
 	case in.IP != "":
 		return nil, social.InvalidField("ip", "this server does not store IP addresses; search by username")
 	}
-	q.Username, q.DisplayName, q.Nobody = c.localName(in.Username), in.DisplayName, q.Nobody || in.Domain != ""
+	q.Username, q.DisplayName, q.Domain = c.localName(in.Username), in.DisplayName, in.Domain
+	q.Remote = q.Remote || q.Domain != "" || strings.Contains(q.Username, "@")
 	found, err := pageByID(c, adminPage, func(a moderation.Account) string { return a.ID }, func(pageReq social.PageRequest) (social.Page[moderation.Account], error) {
 		pageReq.Limit = min(pageReq.Limit, social.MaxPage)
 		return c.f.Moderation.Accounts(c.ctx, c.who, q, pageReq)
@@ -181,8 +183,9 @@ func (c *call) adminAccounts(found []moderation.Account, people map[string]perso
 	}
 	all := make([]*adminAccount, len(found))
 	for i, a := range found {
+		username, domain, _ := strings.Cut(a.Username, "@")
 		all[i] = &adminAccount{
-			ID: a.ID, Username: a.Username, CreatedAt: a.CreatedAt, Locale: "en", InviteRequest: nullable(a.Request), Role: renderRole(a.Role),
+			ID: a.ID, Username: username, Domain: nullable(domain), CreatedAt: a.CreatedAt, Locale: "en", InviteRequest: nullable(a.Request), Role: renderRole(a.Role),
 			Confirmed: true, Approved: a.Standing != social.Pending, Silenced: a.Silenced, Suspended: a.Standing == social.Suspended,
 			Account: c.renderAccount(people[a.ID]),
 		}

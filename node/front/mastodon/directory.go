@@ -14,7 +14,7 @@ const activePosts = 200
 func (f *Front) directory(c *call) (any, error) {
 	var in struct {
 		Order string `param:"order"`
-		Local bool   `param:"local"` // every account is
+		Local bool   `param:"local"` // it lists only members anyway
 	}
 	var active []social.User
 	err := c.bind(&in)
@@ -48,11 +48,11 @@ func (f *Front) directory(c *call) (any, error) {
 	return c.accounts(users)
 }
 
-// latestAuthors returns the authors of the latest public posts, most recent first.
+// latestAuthors returns the members who wrote the latest public posts, most recent first.
 func (c *call) latestAuthors() ([]social.User, error) {
 	posts, err := collect(activePosts, func(pageReq social.PageRequest) (postPage, error) {
 		return fetchComplete(c, pageReq, func(pageReq social.PageRequest) (postPage, error) {
-			page, _, err := c.f.Timelines.Public(c.ctx, c.who, social.PostFilter{}, pageReq)
+			page, _, err := c.f.Timelines.Public(c.ctx, c.who, social.PostFilter{Local: true}, pageReq)
 			return page, err
 		})
 	})

@@ -1,6 +1,8 @@
 package mastodon
 
 import (
+	"slices"
+
 	"grapevine/services/federation"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -14,6 +16,12 @@ func (c *call) html(people map[string]person) text.HTML {
 // paragraphs returns a text as HTML paragraphs, with links for its entities.
 func (c *call) paragraphs(s string, entities []text.Entity) string {
 	return c.html(nil).Paragraphs(s, entities)
+}
+
+// entitiesIn finds the entities of a text that has none stored. In a text of another server, whose origin
+// is not nil, @name does not mean a member.
+func entitiesIn(s string, origin *social.Origin) []text.Entity {
+	return slices.DeleteFunc(text.Entities(s), func(e text.Entity) bool { return origin != nil && e.Type == text.Mention })
 }
 
 // mentionURL returns the page of a mentioned account. u is needed only if that is remote.

@@ -26,7 +26,7 @@ func (f *Front) instanceRoutes() {
 	f.handle("GET /api/v1/instance/rules", anyone, "", withCommunity(func(_ *call, about community) (any, error) { return about.rules(), nil }))
 	f.handle("GET /api/v1/instance/extended_description", anyone, "", withCommunity((*call).extendedDescription))
 	f.handle("GET /api/v1/instance/activity", anyone, "", f.activity)
-	for _, path := range []string{"instance/peers", "instance/domain_blocks", "peers/search"} { // there is no federation
+	for _, path := range []string{"instance/peers", "instance/domain_blocks", "peers/search"} { // these are not published
 		f.handle("GET /api/v1/"+path, anyone, "", func(*call) (any, error) { return none{}, nil })
 	}
 	f.handle("GET /api/v1/instance/languages", anyone, "", func(*call) (any, error) { return postLanguages(), nil })

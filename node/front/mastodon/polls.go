@@ -14,7 +14,7 @@ func (f *Front) pollRoutes() {
 // poll is Mastodon's Poll. It has the id of its post.
 type poll struct {
 	ID          string        `json:"id"`
-	ExpiresAt   time.Time     `json:"expires_at"`
+	ExpiresAt   *time.Time    `json:"expires_at"`
 	Expired     bool          `json:"expired"`
 	Multiple    bool          `json:"multiple"`
 	VotesCount  int           `json:"votes_count"`
@@ -58,7 +58,7 @@ func (c *call) renderPoll(p *social.Post) *poll {
 		return nil
 	}
 	out := &poll{
-		ID: p.ID, ExpiresAt: in.EndsAt, Expired: in.Closed, Multiple: in.Multiple,
+		ID: p.ID, ExpiresAt: expiry(in.EndsAt), Expired: in.Closed, Multiple: in.Multiple,
 		VotesCount: in.HiddenVotes, VotersCount: in.Voters, Voted: len(in.Choices) > 0 || p.Author == c.who.User, OwnVotes: in.Choices,
 	}
 	out.Emojis = c.postEmojis(p.Origin, "", "", in)
@@ -72,13 +72,21 @@ func (c *call) renderPoll(p *social.Post) *poll {
 	return out
 }
 
+// expiry returns the end of a poll, or nil if it has none; see social.Poll.
+func expiry(endsAt time.Time) *time.Time {
+	if endsAt.Year() == 9999 {
+		return nil
+	}
+	return &endsAt
+}
+
 // formerPoll returns the poll of a version of a post, without votes, or nil. Mastodon sends only its
 // options, but Tusky needs all members.
-func (c *call) formerPoll(id string, n *social.NewPoll) *poll {
+func (c *call) formerPoll(p *social.Post, n *social.NewPoll) *poll {
 	if n == nil {
 		return nil
 	}
-	out := &poll{ID: id, ExpiresAt: n.EndsAt, Expired: !c.f.Now().Before(n.EndsAt), Multiple: n.Multiple, Emojis: c.emojis(n.Options...)}
+	out := &poll{ID: p.ID, ExpiresAt: expiry(n.EndsAt), Expired: !c.f.Now().Before(n.EndsAt), Multiple: n.Multiple, Emojis: c.emojisOf(p.Origin, n.Options)}
 	for _, title := range n.Options {
 		out.Options = append(out.Options, pollOption{Title: title})
 	}

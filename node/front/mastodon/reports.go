@@ -55,7 +55,8 @@ func (f *Front) createReport(c *call) (any, error) {
 		RuleIDs       []string `param:"rule_ids"`
 		Comment       string   `param:"comment"`
 		Category      string   `param:"category"`
-		Forward       bool     `param:"forward"` // applies only to accounts of other servers
+		Forward       bool     `param:"forward"` // apps set it by default; the reply says that the report was not forwarded
+		ForwardTo     []string `param:"forward_to_domains"`
 	}
 	switch err := c.bind(&in); {
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
+	"grapevine/services/federation"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
 )
@@ -30,6 +31,8 @@ type route struct {
 	policy  gateway.Policy
 	// takesFiles leaves a multipart body to the handler; see readFiles.
 	takesFiles bool
+	// resolves marks a search, which may wait for the server of an address or a URL.
+	resolves bool
 	// token, if set, finds a bearer token outside the Authorization header.
 	token func(r *http.Request) string
 }
@@ -68,6 +71,9 @@ func (f *Front) Policy(r *http.Request) gateway.Policy {
 	p := rt.policy
 	if rt.takesFiles && boundaryOf(r) != "" {
 		p.MaxBody, p.Slow = 0, true
+	}
+	if rt.resolves && federation.IsResolvable(r.URL.Query().Get("q")) {
+		p.Slow = true
 	}
 	if rt.token != nil {
 		p.Token = rt.token(r)

@@ -9,11 +9,12 @@ import (
 	"time"
 
 	"grapevine/services/federation"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
 
 func (f *Front) searchRoutes() {
-	f.handle("GET /api/v2/search", visitor, "read:search", f.search)
+	f.handle("GET /api/v2/search", visitor, "read:search", f.search).resolves = true
 	f.handle("GET /api/v1/accounts/search", member, "read:accounts", func(c *call) (any, error) {
 		var in searchInput
 		if err := c.bind(&in); err != nil {
@@ -24,7 +25,7 @@ func (f *Front) searchRoutes() {
 			return found.Accounts, err
 		}
 		return c.findAccounts(in, accountPage)
-	})
+	}).resolves = true
 }
 
 type searchInput struct {
@@ -96,6 +97,9 @@ func (c *call) resolve(path, wanted string) (found searchResults, err error) {
 // set if there is one. A server that does not answer has no match, as in Mastodon.
 func (c *call) resolveRemote(in searchInput) (found searchResults, isFinal bool, _ error) {
 	if in.Resolve == nil || !*in.Resolve || c.who.Anonymous() || in.Following || !federation.IsResolvable(in.Query) {
+		return found, false, nil
+	}
+	if _, isMember := text.LocalName(strings.TrimSpace(in.Query), c.site().Host); isMember { // who may have opted out of search
 		return found, false, nil
 	}
 	resolved, err := c.f.Federation.Resolve(c.ctx, c.who, in.Query)

@@ -179,6 +179,9 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 	}
 	if quoted := c.renderStatus(p.Quoted, people); quoted != nil {
 		s.Quote = &quote{State: "accepted", QuotedStatus: quoted}
+		if p.AwaitsQuoteApproval() {
+			s.Quote = &quote{State: "pending"}
+		}
 		s.Content += c.html(nil).QuoteLink(quoted.URL)
 	} else if p.MissingQuote != "" {
 		s.Quote = &quote{State: string(p.MissingQuote)}

@@ -16,8 +16,8 @@ func (f *Front) unsupportedRoutes() {
 	}
 	for _, r := range []struct{ method, path, scope, what string }{
 		{"POST", "collections", "write:collections", "collections"},
-		{"POST", "domain_blocks", "write:blocks", "domain blocks, since it does not federate"},
-		{"DELETE", "domain_blocks", "write:blocks", "domain blocks, since it does not federate"},
+		{"POST", "domain_blocks", "write:blocks", "members' own domain blocks"},
+		{"DELETE", "domain_blocks", "write:blocks", "members' own domain blocks"},
 		{"POST", "statuses/{id}/translate", "write:statuses", "translation"},
 	} {
 		f.handle(r.method+" /api/v1/"+r.path, member, r.scope, func(*call) (any, error) { return nil, unsupported(r.what) })
