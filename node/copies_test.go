@@ -17,6 +17,7 @@ import (
 	"grapevine/node/export/tables"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/testnet/fediverse"
 )
 
 // notCarried lists, for each copy of the data, the account and post fields that it omits, and why.
@@ -26,14 +27,16 @@ var notCarried = map[string]map[string]string{
 		"post.counts": "follows from likes, reposts and replies", "post.viewer": "depends on the reader", "post.filtered": "depends on the reader", "post.poll.choices": "depends on the reader",
 		"post.quoted": "another post", "post.reposted": "another post", "post.reply_to_author": "of another post",
 		"post.repost_of": "reposts are copied as such", "post.entities": "follow from the text",
-		"post.card": "is fetched from the link",
+		"post.card": "is fetched from the link", "user.origin.emoji.category": "other servers send none", "post.origin.emoji.category": "other servers send none",
 	},
 	"import": {
 		"user.id": "stays", "user.username": "stays", "user.created_at": "stays", "user.role": "is given by others", "user.standing": "is given by others",
 		"post.mentions": "an import notifies nobody", "post.to": "an import addresses nobody",
+		"user.origin": "only members import", "post.origin": "only members import",
 		"post.poll.voters": "reported as skipped", "post.poll.options.votes": "reported as skipped",
 	},
-	"tables": {"post.poll.closed": "follows from ends_at", "post.media.thumbnail": "preview_url shows it"},
+	"tables": {"post.poll.closed": "follows from ends_at", "post.media.thumbnail": "preview_url shows it", "user.origin.emoji": "only for display", "post.origin.emoji": "only for display"},
+	"export": {"user.origin": "only members export", "post.origin": "only members export"},
 }
 
 // reassigned lists the fields that get new values on import.
@@ -103,9 +106,11 @@ func extractField(t *testing.T, object []byte, field string) (values []any, rest
 // not.
 func TestEveryCopyCarriesEveryField(t *testing.T) {
 	t.Parallel()
-	simulate(t, 5, lan, func(s *simulation) {
+	withNeighbours(t, layout{nodes: 5, copies: 3}, func(w *neighbours) {
+		s := w.simulation
 		live := s.follower()
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
+		remote := w.fillEveryOrigin(ada)
 		s.fillEveryField(ada, bob, func() { live.read(3, 0) })
 		live.read(4, 0)
 		late := s.follower()
@@ -134,16 +139,24 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 			s.expect(http.StatusOK, 0, who, "GET", "/v1/users/me/posts", nil, &posts)
 			return append(posts.Items, user)
 		}
-		originals, imported := shown(ada), shown(eve)
-		if len(imported) != len(originals) {
-			t.Fatalf("%d of %d were imported", len(imported), len(originals))
+		all, copies := shown(ada), shown(eve)
+		if len(copies) != len(all) {
+			t.Fatalf("%d of %d were imported", len(copies), len(all))
 		}
 		for kind, of := range map[string]reflect.Type{social.TypeUser: reflect.TypeFor[social.User](), social.TypePost: reflect.TypeFor[social.Post]()} {
 			for _, field := range fieldsOf(kind, of) {
 				tried := false
+				last := len(all) - 1 // the account
+				originals, imported := all[:last], copies[:last]
+				switch {
+				case strings.HasPrefix(field, kind+".origin."):
+					originals = []json.RawMessage{remote[kind]}
+				case kind == social.TypeUser:
+					originals, imported = all[last:], copies[last:]
+				}
 				for i, original := range originals {
 					want, without := extractField(t, original, field)
-					if (i == len(originals)-1) != (kind == social.TypeUser) || len(want) == 0 {
+					if len(want) == 0 {
 						continue
 					}
 					tried = true
@@ -152,8 +165,11 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 					for to, object := range map[string][]byte{
 						"export": exported[id], "import": imported[i], "feed": []byte(live.objects[kind+" "+id]), "feed from the beginning": []byte(late.objects[kind+" "+id]),
 					} {
+						if !carries(to, field) {
+							continue
+						}
 						got, _ := extractField(t, object, field)
-						if carries(to, field) && !reflect.DeepEqual(got, want) && (to != "import" || !slices.Contains(reassigned, field) || len(got) != len(want)) {
+						if !reflect.DeepEqual(got, want) && (to != "import" || !slices.Contains(reassigned, field) || len(got) != len(want)) {
 							t.Errorf("%s: %s is %v, want %v", to, field, got, want)
 						}
 					}
@@ -169,6 +185,17 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 			}
 		}
 	})
+}
+
+// fillEveryOrigin returns an account and a post of another server, by type, as who sees them.
+func (w *neighbours) fillEveryOrigin(who *account) map[string]json.RawMessage {
+	emoji := []fediverse.Doc{{"type": "Emoji", "name": ":tea:", "icon": fediverse.Doc{"type": "Image", "url": "https://far.example/tea.png"}}}
+	author := w.far.NewAccount("carol")
+	note := author.Note("<p>:tea:</p>")
+	author.Actor["tag"], note["tag"] = emoji, emoji
+	w.far.Publish(author.Actor)
+	p := w.create(who, author, note)
+	return map[string]json.RawMessage{social.TypeUser: schema.Document(w.resolve(who, author.URI).User), social.TypePost: schema.Document(p)}
 }
 
 // fillEveryField sets every field of an account and its posts. It calls beforeVotes once the posts
@@ -204,7 +231,7 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	do(ada, "POST", "/v1/users/me/import", `{"type":"grapevine-export","version":1}`+"\n"+`{"type":"post",`+string(schema.Document(earlier))[1:])
 	theirs := do(bob, "POST", "/v1/posts", object{"text": "theirs"})
 	first := do(ada, "POST", "/v1/posts", object{
-		"text": "#tea for @bob", "content_warning": "hot", "sensitive": true, "quote": theirs, "language": "en", "quote_policy": "followers",
+		"text": "#tea for @bob", "content_warning": "hot", "sensitive": true, "quote": theirs, "language": "en", "quote_policy": "followers", "local_only": true,
 		"media": []string{do(ada, "POST", "/v1/media?description=dark", picture.String())},
 	})
 	const wav = "RIFF\x2c\x01\x00\x00WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x40\x1f\x00\x00\x01\x00\x08\x00data\x08\x01\x00\x00" // 264 samples

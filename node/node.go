@@ -186,6 +186,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	previewService := n.makePreviews(postService, uploads)
 	filterService := &filters.Service{Rows: n.store, Now: n.deps.Now}
 	archives := takeout.New(accounts, postService, relations, listService, filterService, uploads, inbox, n.deps.Now)
+	archives.Federation = n.federation
 	moderators := &moderation.Service{
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Now: n.deps.Now,
 	}
@@ -220,7 +221,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	searchService, indexer := n.startSearch(metrics, postService, accounts, relations)
 	trending, counter := n.startTrends(metrics, postService)
-	n.startOperator(metrics, postService, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
+	n.startOperator(metrics, accounts, postService, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
 	conversationService := conversations.New(n.store, postService, accounts)
 	insightService, census := n.startInsights()
 	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Key: n.deps.Secret.Key("oauth"), Now: n.deps.Now})
@@ -329,9 +330,9 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 }
 
 // startOperator starts serving operators, and other nodes that query this one on their behalf.
-func (n *Node) startOperator(metrics *prometheus.Registry, postService *posts.Service, indexed func(store.Partition) bool) {
+func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Service, postService *posts.Service, indexed func(store.Partition) bool) {
 	n.operator = operator.New(operator.Config{
-		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: postService,
+		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: postService, Users: accounts,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed,
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),

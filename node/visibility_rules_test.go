@@ -108,6 +108,9 @@ var rules = map[string]rule{
 	"give-reset-code": {user: "deleted"}, "set-role": {user: "deleted", body: `{"role":"admin"}`}, "get-settings": {}, "change-settings": {body: "{}"},
 	"list-filters": {}, "add-filter": {body: `{"phrase":" ","action":"hold"}`}, "remove-filter": {id: "list-ada"}, "list-invites": {}, "invite": {body: "{}"}, "end-invite": {},
 
+	"resolve":           {queries: []string{"?q=@ada@example.org"}},
+	"list-domain-rules": {}, "set-domain-rule": {body: `{"action":"block"}`}, "remove-domain-rule": {},
+
 	"list-announcements": {}, "dismiss-announcement": {id: "hidden"}, "add-reaction": {id: "hidden"}, "remove-reaction": {id: "hidden"}, "list-all-announcements": {},
 	"create-announcement": {body: `{"text":" "}`}, "replace-announcement": {id: "hidden", body: `{"text":"x"}`}, "remove-announcement": {id: "hidden"},
 
@@ -178,7 +181,7 @@ func (v *viewing) requests(op *apiOperation) []request {
 		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"access_key", []string{"a-guess"}}, {"node", []string{"node-a"}},
 		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}}, {"timeline", []string{"home"}},
 		{"quote", ids[:min(1, len(ids))]},
-		{"shortcode", []string{"tea"}},
+		{"shortcode", []string{"tea"}}, {"domain", []string{"not_a_domain"}},
 	} {
 		all = fill(all, "{"+p.name+"}", p.values)
 	}

@@ -21,7 +21,7 @@ func (f fakeModeration) DomainRules(ctx context.Context, who social.Identity) ([
 }
 
 func (f fakeModeration) SetDomainRule(ctx context.Context, who social.Identity, domain string, in social.NewDomainRule) (social.DomainRule, error) {
-	return social.DomainRule{Domain: domain, Action: in.Action, Comment: in.Comment}, f.write(ctx, who)
+	return social.DomainRule{Domain: domain, Action: in.Action, Comment: in.Comment}, f.recordRefs(domain).write(ctx, who)
 }
 
 func (f fakeModeration) RemoveDomainRule(ctx context.Context, who social.Identity, domain string) error {

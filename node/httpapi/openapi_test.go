@@ -182,6 +182,7 @@ var bodies = map[string]any{
 	"set-role":                     client.NewRole{Role: social.RoleAdmin},
 	"change-settings":              social.SettingsPatch{},
 	"add-filter":                   social.NewFilter{Phrase: "spam", Action: social.FilterHold},
+	"set-domain-rule":              social.NewDomainRule{Action: social.DomainBlock},
 	"remove-trend":                 social.Trend{Kind: social.TrendTag, Subject: "spam"},
 	"invite":                       social.NewInvite{},
 	"set-email":                    client.NewEmail{Proof: client.Proof{Password: "correct horse"}},
@@ -218,7 +219,7 @@ func TestEveryDocumentedRouteAnswersAsDocumented(t *testing.T) {
 		if op.OperationID == "set-marker" {
 			ref = "home"
 		}
-		r := httptest.NewRequest(op.Method, target(op.path, ref)+"?key=k&partitions=1&partition=1&channels=public&url=x", bytes.NewReader(body))
+		r := httptest.NewRequest(op.Method, target(op.path, ref)+"?key=k&partitions=1&partition=1&channels=public&url=x&q=x", bytes.NewReader(body))
 		op.authorize(r)
 		rec := httptest.NewRecorder()
 		a.ServeHTTP(rec, r)

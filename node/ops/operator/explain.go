@@ -198,6 +198,9 @@ func (e *explanation) name(ref string) (user string, err error) {
 	if name == "" || len(name) > store.MaxSort/2 {
 		return "", badID(ref)
 	}
+	if strings.Contains(name, "@") {
+		return e.address(name)
+	}
 	claim, ok := e.fetch(schema.Name(name))[0].row.First()
 	if !ok {
 		return "", nil
@@ -205,6 +208,19 @@ func (e *explanation) name(ref string) (user string, err error) {
 	user = string(claim.Value)
 	e.fetch(schema.User(user))
 	return user, nil
+}
+
+// address is like name for an account of another server, which has no claim to its address.
+func (e *explanation) address(address string) (string, error) {
+	user, err := e.cfg.Users.Resolve(e.ctx, "@"+address)
+	if social.KindOf(err) == social.NotFound {
+		e.out.Verdict = append(e.out.Verdict, "no account with this address is stored, or it is suspended")
+		return "", nil
+	}
+	if err == nil {
+		e.fetch(schema.User(user))
+	}
+	return user, err
 }
 
 // ref resolves an id or an @name to an id.
@@ -270,6 +286,8 @@ func (e *explanation) home(reader string, p social.Post) {
 	)
 	var verdict string
 	switch {
+	case social.IsRemote(reader):
+		verdict = "the reader is on another server, and has no home timeline here"
 	case p.Author == reader && (written || !e.storesEntry(reader, p.ID)):
 		verdict = "the home timeline shows it: it is the reader's own post"
 	case p.Visibility == social.Direct && !slices.Contains(p.Mentions, reader):

@@ -35,6 +35,10 @@ type Config struct {
 	Posts interface {
 		Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error)
 	}
+	// Users finds the accounts of other servers by their addresses.
+	Users interface {
+		Resolve(ctx context.Context, ref string) (string, error)
+	}
 	// Reachable reports whether there is a connection to a peer.
 	Reachable func(p2p.NodeID) bool
 	// Draining and Stopping report whether the node is about to stop, and whether it has stopped

@@ -1,0 +1,72 @@
+package node_test
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+
+	"grapevine/node"
+	"grapevine/node/config"
+	"grapevine/services/social"
+)
+
+func TestFederationIsTurnedOnOnlyWhereItCanWork(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, lan, func(s *simulation) {
+		const path = "/v1/moderation/settings"
+		type patch = map[string]any
+		op, ada, open := theOperator(), s.signUp(0, "ada"), patch{"federation": "open"}
+		restart := func(publicURL string) {
+			s.configure = func(cfg *config.Config, _ *node.Deps) { cfg.PublicURL = publicURL }
+			s.crash(0)
+			s.start(0)
+			s.converge()
+		}
+		set := func(p patch) (now social.Settings) {
+			t.Helper()
+			s.expect(http.StatusOK, 0, op, "PATCH", path, p, &now)
+			return now
+		}
+		reported := func(want bool) {
+			t.Helper()
+			s.eventually("the health is current", func() error {
+				health := s.send(0, op, "GET", "/v1/cluster/health", "").Body.String()
+				if strings.Contains(health, "restart the node with --public-url https://tea.example") != want {
+					return errors.New(health)
+				}
+				return nil
+			})
+		}
+
+		s.rejects(http.StatusConflict, "needs an https address", op, "PATCH", path, open)
+		restart("http://tea.example")
+		s.rejects(http.StatusConflict, "needs an https address", op, "PATCH", path, open)
+		restart("https://Tea.example")
+		s.rejects(http.StatusForbidden, "admin", ada, "PATCH", path, open)
+		s.rejects(http.StatusNotFound, "does not federate", ada, "GET", "/v1/resolve?q=@bob@far.example", nil)
+
+		s.older.Store(s.nodes[2].id, true)
+		s.rejects(http.StatusServiceUnavailable, "upgrade", op, "PATCH", path, open)
+		s.older.Clear()
+
+		s.rejects(http.StatusConflict, "members-only", op, "PATCH", path, patch{"federation": "open", "members_only": true})
+		if now := set(patch{"members_only": true}); now.Federation.On() || now.FederationDomain != "" {
+			t.Errorf("refused requests have left %+v", now)
+		}
+		s.rejects(http.StatusConflict, "turn members-only off first", op, "PATCH", path, patch{"federation": "allow-list"})
+		if now := set(patch{"federation": "open", "members_only": false}); now.Federation != social.FederationOpen || now.FederationDomain != "tea.example" {
+			t.Errorf("the settings are %+v", now)
+		}
+		s.rejects(http.StatusConflict, "turn federation off first", op, "PATCH", path, patch{"members_only": true})
+		reported(false)
+
+		restart("https://coffee.example")
+		reported(true)
+		if now := set(patch{"federation": "off"}); now.FederationDomain != "tea.example" {
+			t.Errorf("the domain is forgotten: %+v", now)
+		}
+		reported(false)
+		s.rejects(http.StatusConflict, "know this community as tea.example", op, "PATCH", path, open)
+	})
+}
