@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -15,11 +16,12 @@ import (
 // communityVerbs show and change the rules of the community.
 type communityVerbs struct {
 	Show     rulesVerb    `cmd:"" default:"withargs" help:"Show the settings, the filters and the newest invitations."`
-	Set      setRulesVerb `cmd:"" help:"Change who can read and sign up, and the limits for new accounts."`
+	Set      setRulesVerb `cmd:"" help:"Change who can read and sign up, federation, and the limits for new accounts."`
 	Describe describeVerb `cmd:"" help:"Show or change the name, description, rules, contact, picture, terms and privacy policy."`
 	Block    filterVerb   `cmd:"" help:"Reject text that contains certain words or links."`
 	Hold     filterVerb   `cmd:"" help:"Hold posts that contain certain words or links for review."`
 	Allow    endRuleVerb  `cmd:"" help:"Remove a filter."`
+	Domains  domainVerbs  `cmd:"" help:"List, block and allow other servers."`
 	Invite   inviteVerb   `cmd:"" help:"Create an invitation and print its link."`
 	Uninvite endRuleVerb  `cmd:"" help:"Revoke an invitation."`
 }
@@ -64,6 +66,10 @@ func ruleRows(s social.Settings) *rows {
 	t := head("rule", "value", "id")
 	t.add("sign-up", s.SignUp, "-")
 	t.add("members-only", s.MembersOnly, "-")
+	t.add("federation", cmp.Or(s.Federation, social.FederationOff), "-")
+	if s.FederationDomain != "" {
+		t.add("federation-domain", s.FederationDomain, "-")
+	}
 	t.add("newcomer-days", s.NewcomerDays, "-")
 	t.add("newcomer-posts", s.NewcomerPosts, "-")
 	return t
@@ -73,7 +79,7 @@ type setRulesVerb struct {
 	staff         `embed:""`
 	SignUp        *social.SignUpMode     `enum:"open,invite,approval,closed" placeholder:"MODE" help:"Who may sign up: ${enum}."`
 	MembersOnly   *bool                  `negatable:"" help:"Serve only the description, log-in and sign-up to people without an account."`
-	Federation    *social.FederationMode `enum:"off,open,allow-list" placeholder:"MODE" help:"With which other servers to exchange posts: ${enum}."`
+	Federation    *social.FederationMode `enum:"off,open,allow-list" placeholder:"MODE" help:"Exchange posts with no other server (off), all that are not blocked (open), or those that are allowed (allow-list)."`
 	NewcomerDays  *int                   `placeholder:"N" help:"An account is new until its first post is this many days old; 0 turns the restrictions off."`
 	NewcomerPosts *int                   `placeholder:"N" help:"How many posts a new account can make in 24 hours."`
 }
@@ -87,7 +93,13 @@ func (setRulesVerb) Help() string {
 --sign-up decides who can join, and --members-only whether others can read:
 
   grapevine community set --sign-up invite --members-only --secret-file secret
-  grapevine community set --no-members-only --secret-file secret`
+  grapevine community set --no-members-only --secret-file secret
+
+--federation lets members follow and talk with people on other servers, by ActivityPub. It needs an
+https --public-url, and excludes --members-only. The domain of that URL becomes permanent, because
+other servers never forget it:
+
+  grapevine community set --federation open --secret-file secret`
 }
 
 func (v *setRulesVerb) Run(c *console) error {
@@ -97,10 +109,13 @@ func (v *setRulesVerb) Run(c *console) error {
 		if err != nil {
 			return err
 		}
-		if note := accessNote(patch, s); note != "" {
-			defer fmt.Fprintln(c.err, "Note:", note) // below the table
+		err = c.show(s, ruleRows(s))
+		for _, note := range []string{accessNote(patch, s), federationNote(patch, s)} {
+			if note != "" {
+				fmt.Fprintln(c.err, "Note:", note)
+			}
 		}
-		return c.show(s, ruleRows(s))
+		return err
 	})
 }
 
@@ -111,7 +126,7 @@ func accessNote(changed social.SettingsPatch, now social.Settings) string {
 	case changed.SignUp == nil && changed.MembersOnly == nil:
 	case now.MembersOnly && now.SignUp == social.SignUpOpen:
 		return "anyone can still sign up, and then read everything that members can. To choose who joins, run this command again with --sign-up invite or --sign-up approval."
-	case !now.MembersOnly && now.SignUp != social.SignUpOpen:
+	case !now.MembersOnly && now.SignUp != social.SignUpOpen && !now.Federation.On():
 		return "anyone can still read public posts, profiles and the member directory without an account. To prevent that, run this command again with --members-only."
 	}
 	return ""

@@ -52,7 +52,7 @@ type grammar struct {
 	Apps       applicationVerbs `cmd:"" name:"applications" help:"List, create or revoke application keys for the change feed."`
 	User       userVerbs        `cmd:"" help:"Moderate an account, set its role, or reset its password."`
 	Report     reportVerbs      `cmd:"" help:"List and resolve reports, or read the audit log."`
-	Community  communityVerbs   `cmd:"" help:"Decide who may sign up and which words are kept out, and invite people."`
+	Community  communityVerbs   `cmd:"" help:"Decide who may sign up and which words and servers are kept out, and invite people."`
 	Trends     trendVerbs       `cmd:"" help:"Remove a post, link or hashtag from the trends, or put it back."`
 	Emoji      emojiVerbs       `cmd:"" help:"List, add or remove custom emoji."`
 	Announce   announceVerbs    `cmd:"" name:"announcements" help:"Publish, change or remove announcements to all members."`

@@ -134,11 +134,12 @@ func userRows(all ...social.User) *rows {
 }
 
 type listUsersVerb struct {
-	staff `embed:""`
-	Name  string       `arg:"" optional:"" help:"A part of the username or the display name."`
-	State *string      `enum:"active,pending,silenced,suspended" placeholder:"STATE" help:"List only those in this state: ${enum}."`
-	Role  *social.Role `enum:"admin,moderator,member" placeholder:"ROLE" help:"List only those with this role: ${enum}."`
-	Limit int          `default:"100" help:"Maximum number of accounts to list. (${default})"`
+	staff  `embed:""`
+	Name   string       `arg:"" optional:"" help:"A part of the username or the display name."`
+	State  *string      `enum:"active,pending,silenced,suspended" placeholder:"STATE" help:"List only those in this state: ${enum}."`
+	Role   *social.Role `enum:"admin,moderator,member" placeholder:"ROLE" help:"List only those with this role: ${enum}."`
+	Remote bool         `help:"List accounts of other servers instead of members."`
+	Limit  int          `default:"100" help:"Maximum number of accounts to list. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
@@ -150,7 +151,7 @@ func (listUsersVerb) Help() string {
 }
 
 func (v *listUsersVerb) Run(c *console) error {
-	q := social.MemberQuery{Name: v.Name, State: *cmp.Or(v.State, new(string)), Role: *cmp.Or(v.Role, new(social.Role))}
+	q := social.MemberQuery{Name: v.Name, State: *cmp.Or(v.State, new(string)), Role: *cmp.Or(v.Role, new(social.Role)), Remote: v.Remote}
 	return v.do(c, func(as *client.Client) error {
 		all, err := newest(c, v.Limit, func(ctx context.Context, pageReq social.PageRequest) (client.Gathered[social.User], error) {
 			return as.InspectUsers(ctx, q, pageReq)
