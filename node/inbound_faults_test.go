@@ -312,20 +312,28 @@ func (w *inboundWorld) drip(a *fediverse.Account) string {
 
 func (w *inboundWorld) slowEndlessAndLoopingResponsesAreCutOff() {
 	mal := w.known("mal")
-	hanging, endless, loop, a, b := mal.NewID(), mal.NewID(), mal.NewID(), mal.NewID(), mal.NewID()
+	endless, loop, a, b := mal.NewID(), mal.NewID(), mal.NewID(), mal.NewID()
 	var read atomic.Int64
 	w.fedi.streams.Store(endless, func(context.Context) io.Reader {
 		return inboundReader(func(p []byte) (int, error) { read.Add(int64(len(p))); return len(p), nil })
 	})
-	mal.Handle(hanging, inboundHang)
 	mal.Handle(loop, http.RedirectHandler(loop, http.StatusFound).ServeHTTP)
 	inboundServe(mal, a, inboundWith(mal.Actor, "id", b))
 	inboundServe(mal, b, inboundWith(mal.Actor, "id", a))
-	for key, status := range map[string]int{hanging: 503, w.drip(mal): 503, endless: 401, loop: 401, a: 401} {
-		signer, start := *mal, time.Now()
+	for _, key := range []string{endless, loop, a} {
+		signer := *mal
 		signer.KeyID = key
-		w.rejects(status, "", &signer, mal.Activity("Follow", w.adaURI))
-		w.equal("true", time.Since(start) < 9*time.Second)
+		w.rejects(401, "cannot be fetched", &signer, mal.Activity("Follow", w.adaURI))
+	}
+	hanging, dripping := w.stranger("hanging"), w.stranger("dripping")
+	hanging.Handle(hanging.URI, inboundHang)
+	dripping.KeyID = w.drip(dripping)
+	for _, slow := range []*fediverse.Account{hanging, dripping} {
+		for _, limit := range []time.Duration{9 * time.Second, time.Second} { // the second request does not wait
+			start := time.Now()
+			w.rejects(503, "timed out", slow, slow.Activity("Follow", w.adaURI))
+			w.equal("true", time.Since(start) < limit)
+		}
 	}
 	w.equal("true 4 1", read.Load() <= activitypub.MaxDocument+1, inboundFetches(mal, loop), inboundFetches(mal, a))
 

@@ -151,9 +151,17 @@ func (c community) signer(ctx context.Context, s activitypub.Signature, likely s
 			return a, err
 		}
 	}
-	checked := "key " + s.KeyID
-	if storedKey != "" && c.recent.expiry(checked).After(c.cfg.Now()) {
+	return c.fetchSigner(ctx, s, storedKey)
+}
+
+// fetchSigner is signer for a key that is not stored, or that does not match as storedKey.
+func (c community) fetchSigner(ctx context.Context, s activitypub.Signature, storedKey string) (a account, err error) {
+	checked, slow := "key "+s.KeyID, "slow keys "+activitypub.Host(s.KeyID)
+	switch now := c.cfg.Now(); {
+	case storedKey != "" && c.recent.expiry(checked).After(now):
 		return a, errSignature
+	case c.recent.expiry(slow).After(now): // or one server could use up the node's lookups
+		return a, errSlow
 	}
 	err = c.lookUp(ctx, lookupTimeout, func(ctx context.Context) error {
 		owner, err := c.keyOwner(ctx, s.KeyID)
@@ -170,6 +178,9 @@ func (c community) signer(ctx context.Context, s activitypub.Signature, likely s
 		}
 		return err
 	})
+	if errors.Is(err, errSlow) && ctx.Err() == nil {
+		c.recent.add(slow, c.cfg.Now(), slowAge)
+	}
 	if isRefusal(err) && storedKey != "" {
 		c.recent.add(checked, c.cfg.Now(), keyAge)
 	}

@@ -247,9 +247,10 @@ func (c *converter) link(href, label string) (s string, standsAlone bool) {
 	u.User = nil // it could pass for the host
 	target := strings.ReplaceAll(u.String(), " ", "%20")
 	decoded, _ := url.PathUnescape(href)
+	name := strings.TrimSuffix(label, "@"+u.Host)
 	switch shown := strings.TrimRight(label, ".…"); {
-	case shortMention.MatchString(label) && (u.Path == "/"+label || strings.HasSuffix(u.Path, "/"+label[1:])):
-		return label + "@" + u.Host, true // without the host, it would name a member
+	case shortMention.MatchString(name) && (u.Path == "/"+name || strings.HasSuffix(u.Path, "/"+name[1:])):
+		return name + "@" + u.Host, true // without the host, it would name a member
 	case label == "" || strings.Contains(shown, ".") && (strings.Contains(href, shown) || strings.Contains(decoded, shown)):
 		return target, true
 	}

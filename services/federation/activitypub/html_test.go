@@ -29,6 +29,7 @@ var texts = map[string]string{
 	`見て<a href="https://a.example/b">a.example/b</a>です`:                "見て https://a.example/b です",
 	`<a href="https://a.example/t">#<b>a</b></a><a href="/t">#b</a>`:   "#a #b",
 	`<a href="https://a.example/@bob">@bob</a>`:                        "@bob@a.example",
+	`<a href="https://a.example/u/bob">@bob@a.example</a>`:             "@bob@a.example",
 	`<a href="https://a.example/login">@bob</a>`:                       "@bob (https://a.example/login)",
 	`(<a href="https://a.example/known">Ada</a>)`:                      "(@ada)",
 }
