@@ -56,7 +56,7 @@ func TestOnlyPlainHTTPSURLsHaveAHost(t *testing.T) {
 	for uri, want := range map[string]string{
 		"https://A.example/b": "a.example", "https://a.example:443": "a.example", "https://a.example:0443": "a.example", "https://a.example:/": "a.example",
 		"https://a.example:8443?b": "a.example:8443", "https://[2001:db8::1]": "[2001:db8::1]",
-		"http://a.example": "", "https://b@a.example": "", "https://ä.example": "", "https://%C3%A4.example": "", `https://a.example\b`: "", "https:///a": "", "//a.example": "",
+		"http://a.example": "", "https://b@a.example": "", "https://ä.example": "", "https://%C3%A4.example": "", `https://a.example\b`: "", "https:///a": "", "https://a.example:65536": "", "//a.example": "",
 		"https://a.example/#\n": "", "https://a.example/\u202e": "", "https://a.example/" + strings.Repeat("a", 2048): "",
 	} {
 		if got := activitypub.Host(uri); got != want {
@@ -145,7 +145,7 @@ func FuzzParseFinger(f *testing.F) {
 
 func FuzzHost(f *testing.F) {
 	f.Add("https://A.example:0443/b?c#d")
-	f.Add("https://[::1]:1")
+	f.Add("https://[::1]:0")
 	f.Fuzz(func(t *testing.T, uri string) {
 		if host := activitypub.Host(uri); host != "" && activitypub.Host("https://"+host+"/") != host {
 			t.Errorf("the host %q is not in its normal form", host)

@@ -1,9 +1,11 @@
 package activitypub
 
 import (
+	"cmp"
 	"mime"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -22,11 +24,12 @@ func Host(uri string) string {
 	if err != nil || u.Scheme != "https" || u.User != nil || u.Hostname() == "" || strings.ContainsFunc(u.Host, func(r rune) bool { return r >= utf8.RuneSelf || r == '%' }) {
 		return ""
 	}
-	host := strings.ToLower(u.Host)
-	if port := strings.TrimLeft(u.Port(), "0"); u.Port() != "" || strings.HasSuffix(host, ":") {
-		if host = host[:strings.LastIndexByte(host, ':')]; u.Port() != "" && port != "443" {
-			host += ":" + port
-		}
+	host := strings.ToLower(strings.TrimSuffix(u.Host, ":"+u.Port()))
+	switch port, err := strconv.ParseUint(cmp.Or(u.Port(), "443"), 10, 16); {
+	case err != nil || strings.Contains(host, ":") && !strings.HasPrefix(host, "["):
+		return ""
+	case port != 443:
+		return host + ":" + strconv.FormatUint(port, 10)
 	}
 	return host
 }
