@@ -175,6 +175,8 @@ func (f *surface) valid(op *apiOperation) attempt {
 		switch {
 		case p.In == "path":
 			a.path[p.Name] = f.named(p.Name)
+		case p.Name == "q" && op.ID == "resolve":
+			a.query.Set(p.Name, "@ada@example.org")
 		case p.In == "query" && (p.Required || p.Name == "q"):
 			a.query.Set(p.Name, f.named(p.Name))
 		}
