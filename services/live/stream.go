@@ -81,9 +81,8 @@ type Stream struct {
 }
 
 // Open starts a stream of 1 to MaxChannels channels for a user: home, notifications, public,
-// public:local, public:remote (each also with :media), direct, tag:NAME:local,
-// list:ID, tag:NAME, channel:NAME, or a timeline with the prefix concise:.
-// after, if not empty, is the id of the last event that
+// public:local and public:remote (each also with :media), direct, list:ID, tag:NAME, tag:NAME:local,
+// channel:NAME, or a timeline with the prefix concise:. after, if not empty, is the id of the last event that
 // the client received from any node; newer items of the channels in that stream are sent first.
 // types are the kinds of event to send; the default is posts, notifications and messages. Errors
 // are Invalid for malformed channels, Unauthenticated for channels that need an account, ErrCursor,
