@@ -35,8 +35,12 @@ func (s *Service) SetDomainRule(ctx context.Context, who social.Identity, domain
 	if err != nil {
 		return rule, fmt.Errorf("count the rules for domains: %w", err)
 	}
-	if count == social.MaxDomainRules {
-		return rule, social.Errorf(social.Conflict, "the limit of %d rules for domains has been reached; remove one first", count)
+	if count == social.MaxDomainRules { // a rule can still be replaced
+		if _, err := s.first(ctx, schema.DomainRule(domain)); social.KindOf(err) == social.NotFound {
+			return rule, social.Errorf(social.Conflict, "the limit of %d rules for domains has been reached; remove one first", count)
+		} else if err != nil {
+			return rule, err
+		}
 	}
 	entry := s.entry(by, act, social.Operators, domain)
 	rule = social.DomainRule{Domain: domain, Action: n.Action, Comment: n.Comment, CreatedAt: entry.CreatedAt}

@@ -3,7 +3,6 @@ package policy_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -205,7 +204,7 @@ func TestAChangeOfOneSettingLeavesTheOthers(t *testing.T) {
 	inCommunity(t, func(c *community) {
 		c.set(social.SettingsPatch{SignUp: new(social.SignUpClosed), NewcomerDays: new(3)})
 		c.set(social.SettingsPatch{NewcomerDays: new(0)})
-		if got, err := c.Settings(c.t.Context()); fmt.Sprint(got, err) != "{closed 0 20 false} <nil>" {
+		if got, err := c.Settings(c.t.Context()); err != nil || got != (social.Settings{SignUp: social.SignUpClosed, NewcomerPosts: 20}) {
 			c.t.Errorf("the settings are %v, %v", got, err)
 		}
 	})
