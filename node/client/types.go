@@ -257,6 +257,10 @@ const (
 	ActInvite        = social.ActInvite
 	ActEndInvite     = social.ActEndInvite
 
+	ActBlockDomain      = social.ActBlockDomain
+	ActAllowDomain      = social.ActAllowDomain
+	ActRemoveDomainRule = social.ActRemoveDomainRule
+
 	JobWaiting = social.JobWaiting
 	JobLeased  = social.JobLeased
 	JobDone    = social.JobDone
