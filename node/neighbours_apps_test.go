@@ -128,6 +128,7 @@ func (w *neighbourhood) postsAreFound(mine, theirs string) {
 		w.expect(http.StatusNoContent, 0, w.ada, "PUT", "/v1/posts/"+id+"/like", nil, nil)
 	}
 	w.answers(nil, "/api/v1/trends/statuses", "id", mine)
+	w.answers(nil, "/api/v1/tags/tea", "history.uses", "1", "0", "0", "0", "0", "0", "0")
 }
 
 func (w *neighbourhood) readersChooseWhatTheySee(theirs string) {
