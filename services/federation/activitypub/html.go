@@ -23,7 +23,7 @@ type TextOptions struct {
 // Text converts HTML to plain text. No markup survives, so nothing has to be sanitized. A link becomes its
 // URL, after its label if that says something else, so that it cannot be disguised.
 func Text(source string, options TextOptions) string {
-	c := converter{TextOptions: options}
+	c := converter{TextOptions: options, keepsSpaces: !strings.Contains(source, "\n")}
 	for tokens := html.NewTokenizer(strings.NewReader(source)); tokens.Next() != html.ErrorToken; {
 		c.token(tokens.Token())
 	}
@@ -35,6 +35,9 @@ type converter struct {
 	TextOptions
 	out     strings.Builder
 	pending string // the white space before the next text
+	// Mastodon shows the spaces that an author has typed, so they are kept, unless the source is laid out in lines.
+	keepsSpaces bool
+	spaces      int // since the last text or line break
 	// afterBullet keeps an item's first text on the line of its bullet. afterLink keeps text from extending a link.
 	afterBullet, afterLink bool
 
@@ -103,7 +106,7 @@ func (c *converter) element(t html.Token, depth int) {
 			c.label.WriteByte(' ')
 			return
 		}
-		c.pending = strings.TrimLeft(c.pending, " ")
+		c.pending, c.spaces = strings.TrimLeft(c.pending, " "), 0
 		c.pending = strings.Repeat("\n", min(len(c.pending)+1, 2))
 	case "img":
 		if alt := attribute(t, "alt"); strings.HasPrefix(alt, ":") && strings.HasSuffix(alt, ":") { // an emoji
@@ -150,6 +153,9 @@ func (c *converter) bullet() string {
 
 // separate asks for white space before the next text. The widest request applies.
 func (c *converter) separate(space string) {
+	if space != " " {
+		c.spaces = 0
+	}
 	if !c.afterBullet && (len(space) > len(c.pending) || c.pending == " ") {
 		c.pending = space
 	}
@@ -164,6 +170,9 @@ func (c *converter) text(s string) {
 			c.label.WriteByte(' ')
 		case c.pre > 0 && (r == '\n' || r == '\t' || r == ' '):
 			c.write(string(r))
+		case r == ' ' && c.keepsSpaces && !c.afterBullet:
+			c.spaces++
+			c.separate(" ")
 		case r == ' ' || r == '\n' || r == '\t' || r == '\r':
 			c.separate(" ")
 		case isWritten(r):
@@ -200,7 +209,10 @@ func (c *converter) write(s string) {
 	if c.quotes > 0 && (c.out.Len() == 0 || strings.HasSuffix(c.pending, "\n")) {
 		c.out.WriteString("> ")
 	}
-	c.pending, c.afterBullet, c.afterLink = "", false, false
+	if c.out.Len() > 0 && c.spaces > 0 {
+		c.out.WriteString(strings.Repeat(" ", c.spaces-strings.Count(c.pending, " ")))
+	}
+	c.pending, c.spaces, c.afterBullet, c.afterLink = "", 0, false, false
 	c.out.WriteString(s)
 }
 
@@ -251,8 +263,17 @@ func (c *converter) link(href, label string) (s string, standsAlone bool) {
 	switch shown := strings.TrimRight(label, ".…"); {
 	case shortMention.MatchString(name) && (u.Path == "/"+name || strings.HasSuffix(u.Path, "/"+name[1:])):
 		return name + "@" + u.Host, true // without the host, it would name a member
+	case label == href && isPlainLink(label, target):
+		return label, true
 	case label == "" || strings.Contains(shown, ".") && (strings.Contains(href, shown) || strings.Contains(decoded, shown)):
 		return target, true
 	}
 	return label + " (" + target + ")", false
+}
+
+// isPlainLink reports whether a URL differs from its encoded form only by letters in its path, such as é for %C3%A9.
+func isPlainLink(link, encoded string) bool {
+	u, err := url.Parse(link)
+	return err == nil && u.String() == encoded && strings.HasPrefix(encoded, u.Scheme+"://"+u.Host) &&
+		!strings.ContainsFunc(link, func(r rune) bool { return r == ' ' || r > unicode.MaxASCII && !isInWord(r) && !unicode.IsMark(r) })
 }

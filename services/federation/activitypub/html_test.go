@@ -32,6 +32,10 @@ var texts = map[string]string{
 	`<a href="https://a.example/u/bob">@bob@a.example</a>`:             "@bob@a.example",
 	`<a href="https://a.example/login">@bob</a>`:                       "@bob (https://a.example/login)",
 	`(<a href="https://a.example/known">Ada</a>)`:                      "(@ada)",
+
+	"<p>a  b <br>   c</p> <p>d</p>":                         "a  b\n   c\n\nd",
+	`<a href="https://a.example/é">https://a.example/é</a>`: "https://a.example/é",
+	`<a href="https://é.example/">https://é.example/</a>`:   "https://%C3%A9.example/",
 }
 
 var options = activitypub.TextOptions{HasQuote: true, Mention: func(href, _ string) string {
