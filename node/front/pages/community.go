@@ -43,7 +43,7 @@ func aboutPage(v *visit) error {
 	if refusal != nil {
 		v.emoji, v.partial = nil, !private // a visitor may not load their images
 	}
-	content := about{Description: v.linked(cmp.Or(c.Description, summary(c))), Contact: v.linked(c.Contact), SignUp: settings.SignUp, IsPrivate: private}
+	content := about{Description: v.linked(cmp.Or(c.Description, summary(c)), nil), Contact: v.linked(c.Contact, nil), SignUp: settings.SignUp, IsPrivate: private}
 	_, content.Host, _ = strings.Cut(v.base, "://")
 	if address, err := mail.ParseAddress(c.Contact); err == nil {
 		content.Email = address.Address
@@ -79,7 +79,7 @@ func documentPage(kind social.DocumentKind, title, path string) func(*visit) err
 			return v.send(http.StatusNotFound, htmlType, body)
 		}
 		v.emoji = nil // as in apps
-		return v.show("document", page{Title: title, Description: excerpt(d.Text, descriptionLength), Path: path, Content: document{v.linked(d.Text), d.UpdatedAt}})
+		return v.show("document", page{Title: title, Description: excerpt(d.Text, descriptionLength), Path: path, Content: document{v.linked(d.Text, nil), d.UpdatedAt}})
 	}
 }
 

@@ -85,7 +85,7 @@ func (v *visit) sendFeed(title, description, path string, posts []*social.Post) 
 func (v *visit) item(p *post) (item, error) {
 	content, err := v.render("thread", "item", page{Content: p})
 	it := item{
-		Title: gist(p.Post, titleLength), Link: v.base + p.Path, GUID: guid{ID: p.ID}, Published: p.CreatedAt.UTC().Format(time.RFC1123Z),
+		Title: gist(p.Post, titleLength), Link: p.Link(v.base), GUID: guid{ID: p.ID}, Published: p.CreatedAt.UTC().Format(time.RFC1123Z),
 		Creator: titleOf(v.people[p.Author]),
 		// The template writes no line breaks of its own.
 		Description: strings.ReplaceAll(string(content), "\n", "<br>"),

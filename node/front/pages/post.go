@@ -16,7 +16,8 @@ import (
 type person struct {
 	Name     []piece
 	Username string
-	Path     string
+	Link     string // its page here, or on its own server
+	IsRemote bool
 	Avatar   string // empty unless it was uploaded here
 	Initial  string
 	Hue      int // of the initial's background, as in the console
@@ -44,7 +45,10 @@ func avatarOf(u social.User) *image {
 }
 
 func (v *visit) person(u social.User) *person {
-	p := &person{Name: v.withEmoji(nameOf(u)), Username: u.Username, Path: profilePath(u.Username), Avatar: uploaded(u.Avatar)}
+	p := &person{Name: v.withEmoji(nameOf(u), u.Origin), Username: u.Username, Link: profilePath(u.Username), Avatar: uploaded(u.Avatar)}
+	if u.Origin != nil {
+		p.Link, p.IsRemote = u.Origin.URL, true
+	}
 	p.Initial = strings.ToUpper(graphemes.FromString(nameOf(u)).First())
 	for _, c := range u.ID {
 		p.Hue = (p.Hue*31 + int(c)) % 8
@@ -59,6 +63,11 @@ func (v *visit) meet(posts ...*social.Post) error {
 	add = func(p *social.Post) {
 		if p != nil {
 			ids[p.Author], ids[cmp.Or(p.ReplyToAuthor, p.Author)] = true, true
+			for _, e := range p.Entities {
+				if social.IsRemote(e.User) {
+					ids[e.User] = true
+				}
+			}
 			add(p.Reposted)
 			add(p.Quoted)
 		}
@@ -87,7 +96,7 @@ func (v *visit) author(p *social.Post) (social.User, bool) {
 type post struct {
 	*social.Post
 	By         *person
-	Path       string
+	Path       string  // of its page here
 	Warning    []piece // covers everything below until the reader opens it
 	Body       []piece
 	Results    *results
@@ -97,6 +106,14 @@ type post struct {
 	Depth      int     // of its indentation
 	IsFocus    bool
 	IsPinned   bool
+}
+
+// Link returns the URL of a remote post's original, or else base followed by the path of its page.
+func (p *post) Link(base string) string {
+	if p.Origin != nil {
+		return p.Origin.URL
+	}
+	return base + p.Path
 }
 
 // warningOf returns what covers a post, or "".
@@ -124,8 +141,8 @@ func (v *visit) post(p *social.Post) *post {
 		return original
 	}
 	shown := &post{
-		Post: p, By: v.person(author), Path: postPath(author.Username, p.ID), Warning: v.withEmoji(warningOf(p)),
-		Body: v.pieces(p.Text, p.Entities), Results: v.results(p.Poll), Quoting: v.post(p.Quoted),
+		Post: p, By: v.person(author), Path: postPath(author.Username, p.ID), Warning: v.withEmoji(warningOf(p), p.Origin),
+		Body: v.pieces(p.Text, p.Entities, p.Origin), Results: v.results(p.Poll, p.Origin), Quoting: v.post(p.Quoted),
 	}
 	if parent, ok := v.people[p.ReplyToAuthor]; ok {
 		shown.Answering = v.person(parent)
@@ -150,18 +167,21 @@ type results struct {
 	Closed, IsHidden bool
 }
 
+// HasEnd is false for a poll of another server that never ends, which is stored with the year 9999.
+func (r *results) HasEnd() bool { return r.EndsAt.Year() < 9999 }
+
 type option struct {
 	Text    []piece
 	Percent int
 }
 
-func (v *visit) results(p *social.Poll) *results {
+func (v *visit) results(p *social.Poll, from *social.Origin) *results {
 	if p == nil {
 		return nil
 	}
 	r, voters := &results{Voters: p.Voters, EndsAt: p.EndsAt, Closed: p.Closed, IsHidden: p.HideTotals && !p.Closed}, max(p.Voters, 1)
 	for _, o := range p.Options {
-		r.Options = append(r.Options, option{v.withEmoji(o.Text), (100*o.Votes + voters/2) / voters})
+		r.Options = append(r.Options, option{v.withEmoji(o.Text, from), (100*o.Votes + voters/2) / voters})
 	}
 	return r
 }

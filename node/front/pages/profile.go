@@ -46,7 +46,8 @@ func (t tab) title(u social.User) string {
 	return titleOf(u) + ": " + t.label
 }
 
-// account returns the account in the path, which may have this server's domain.
+// account returns the account in the path, which may have this server's domain. An account of another
+// server is never fetched for a visitor.
 func (v *visit) account() (social.User, error) {
 	name := v.values["name"]
 	if site, err := url.Parse(v.base); err == nil {
@@ -58,7 +59,7 @@ func (v *visit) account() (social.User, error) {
 	if social.KindOf(err) == social.Invalid {
 		err = errNotFound
 	}
-	v.noIndex = !u.Indexable() || u.Standing == social.Silenced
+	v.noIndex = !u.Indexable() || u.Standing == social.Silenced || u.Origin != nil
 	return u, err
 }
 
@@ -72,7 +73,7 @@ type profile struct {
 	Header string
 	Bio    []piece
 	Fields []field
-	Counts *social.RelationCounts // nil if they could not be read
+	Counts *social.RelationCounts // nil if they could not be read, or only another server knows them
 	Tabs   []link
 	Pinned []*post
 	List   list
@@ -106,20 +107,27 @@ func (t tab) page(v *visit) error {
 		return err
 	}
 	content := profile{
-		User: u, Person: v.person(u), Header: uploaded(u.Header), Bio: v.linked(u.Bio), Fields: v.fields(u), Tabs: v.tabs(u, t), Pinned: v.posts(pinned.Items),
+		User: u, Person: v.person(u), Header: uploaded(u.Header), Bio: v.linked(u.Bio, u.Origin), Fields: v.fields(u), Tabs: v.tabs(u, t), Pinned: v.posts(pinned.Items),
 	}
 	for _, p := range content.Pinned {
 		p.IsPinned = true
 	}
-	if counts, err := v.f.Graph.Counts(v.ctx, u.ID); err == nil {
-		content.Counts = &counts
-	} else {
-		v.partial = true
-	}
 	path := profilePath(u.Username) + t.suffix
-	p := page{Title: t.title(u), Description: describe(u), Feed: path + ".rss", Image: avatarOf(u), Content: &content}
+	p := page{Title: t.title(u), Description: describe(u), Image: avatarOf(u), Origin: u.Origin, Content: &content}
+	if u.Origin == nil {
+		p.Feed, content.Counts = path+".rss", v.counts(u)
+	}
 	content.List, p.Path = v.list(path, asked, found)
 	return v.show("profile", p)
+}
+
+func (v *visit) counts(u social.User) *social.RelationCounts {
+	counts, err := v.f.Graph.Counts(v.ctx, u.ID)
+	if err != nil {
+		v.partial = true
+		return nil
+	}
+	return &counts
 }
 
 func (v *visit) fields(u social.User) (all []field) {
@@ -127,11 +135,13 @@ func (v *visit) fields(u social.User) (all []field) {
 		return nil
 	}
 	for _, f := range *u.Fields {
-		value := v.linked(f.Value)
+		value := v.linked(f.Value, u.Origin)
 		for i := range value {
-			value[i].Rel = strings.TrimSpace("me " + value[i].Rel) // with which other sites verify a link back to the profile
+			if u.Origin == nil {
+				value[i].Rel = strings.TrimSpace("me " + value[i].Rel) // with which other sites verify a link back to the profile
+			}
 		}
-		all = append(all, field{v.withEmoji(f.Name), value})
+		all = append(all, field{v.withEmoji(f.Name, u.Origin), value})
 	}
 	return all
 }
@@ -157,6 +167,9 @@ func (t tab) feed(v *visit) error {
 	u, err := v.account()
 	if err != nil {
 		return err
+	}
+	if u.Origin != nil {
+		return errNotFound
 	}
 	filter := t.filter
 	filter.NoReposts = true

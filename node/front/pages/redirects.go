@@ -48,15 +48,20 @@ func redirectRoutes() []route {
 		{"/admin/action_logs", "/#/moderation/log"},
 		{"/admin/announcements/{rest...}", "/#/moderation/announcements"},
 		{"/admin/custom_emojis/{rest...}", "/#/moderation/emoji"},
+		{"/admin/instances/{rest...}", "/#/moderation/federation"},
+		{"/admin/domain_blocks/{rest...}", "/#/moderation/federation"},
+		{"/admin/domain_allows/{rest...}", "/#/moderation/federation"},
 		{"/admin/trends/{rest...}", "/#/moderation/trends"},
 		{"/admin/{rest...}", "/#/moderation/open"}, // reports, appeals and the dashboard
 
 		{"/home", "/#/home"},
 		{"/getting-started", "/#/home"},
+		{"/public/remote", "/#/public/all"},
 		{"/public/{rest...}", "/#/public"},
 		{"/explore/{rest...}", "/#/search"},
 		{"/directory", "/#/search"},
 		{"/search", "/#/search{query}"},
+		{"/authorize_interaction", "/#/login/search{query}"}, // other servers send a member here to follow or reply
 		{"/share", "/#/share{query}"},
 		{"/publish", "/#/share"},
 		{"/notifications/requests/{rest...}", "/#/notifications/requests"},

@@ -27,6 +27,7 @@ type page struct {
 	Feed        string // the path of its RSS feed, if any
 	Image       *image // for previews; nil means the community's
 	Published   time.Time
+	Origin      *social.Origin // of the remote account or post that the page is a copy of; it then has no preview
 	Content     any
 
 	Community social.Community

@@ -1,6 +1,8 @@
 package pages
 
 import (
+	"iter"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -22,8 +24,8 @@ type piece struct {
 // linkRel keeps members' links from passing on the community's rank or the reader's page.
 const linkRel = "nofollow noopener noreferrer ugc"
 
-// pieces splits a text at its entities and emoji.
-func (v *visit) pieces(s string, entities []text.Entity) (all []piece) {
+// pieces splits a text at its entities and emoji. from is nil for a text of this community.
+func (v *visit) pieces(s string, entities []text.Entity, from *social.Origin) (all []piece) {
 	runes, at := []rune(s), 0
 	for _, e := range entities {
 		if e.Start < at || e.End <= e.Start || e.End > len(runes) {
@@ -35,21 +37,32 @@ func (v *visit) pieces(s string, entities []text.Entity) (all []piece) {
 			link.URL, link.Rel = e.URL, linkRel
 		case e.Type == text.Tag:
 			link.Path = tagPath(e.Tag)
+		case v.people[e.User].Origin != nil:
+			link.URL, link.Rel = v.people[e.User].Origin.URL, linkRel
 		case e.Username != "":
 			link.Path = profilePath(e.Username)
 		}
-		all, at = append(append(all, v.withEmoji(string(runes[at:e.Start]))...), link), e.End
+		all, at = append(append(all, v.withEmoji(string(runes[at:e.Start]), from)...), link), e.End
 	}
-	return append(all, v.withEmoji(string(runes[at:]))...)
+	return append(all, v.withEmoji(string(runes[at:]), from)...)
 }
 
 // linked splits a text that is stored without entities, such as a bio.
-func (v *visit) linked(s string) []piece { return v.pieces(s, text.Entities(s)) }
+func (v *visit) linked(s string, from *social.Origin) []piece {
+	entities := text.Entities(s)
+	if from != nil { // there, @ada is not our member
+		entities = slices.DeleteFunc(entities, func(e text.Entity) bool { return e.Type == text.Mention })
+	}
+	return v.pieces(s, entities, from)
+}
 
 // withEmoji splits a text at its emoji.
-func (v *visit) withEmoji(s string) (all []piece) {
-	at := 0
-	for start, e := range v.emoji.Find(s) {
+func (v *visit) withEmoji(s string, from *social.Origin) (all []piece) {
+	at, uses := 0, v.emoji.Find(s)
+	if from != nil {
+		uses = findListed(s, from.Emoji)
+	}
+	for start, e := range uses {
 		if start >= at { // two shortcodes can share a colon
 			end := start + len(e.Shortcode) + len("::")
 			all, at = append(all, piece{Text: s[at:start]}, piece{Text: s[start:end], Emoji: &e}), end
@@ -59,6 +72,23 @@ func (v *visit) withEmoji(s string) (all []piece) {
 		all = append(all, piece{Text: s[at:]})
 	}
 	return all
+}
+
+// findListed yields each use of another server's emoji in a text, with its byte offset. Unlike ours, they
+// may touch letters and each other, as some servers allow.
+func findListed(s string, listed []social.Emoji) iter.Seq2[int, social.Emoji] {
+	return func(yield func(int, social.Emoji) bool) {
+		for at, r := range s {
+			if r != ':' {
+				continue
+			}
+			code, _, isClosed := strings.Cut(s[at+1:], ":")
+			i := slices.IndexFunc(listed, func(e social.Emoji) bool { return e.Shortcode == code })
+			if isClosed && i >= 0 && !yield(at, listed[i]) {
+				return
+			}
+		}
+	}
 }
 
 // Lengths of excerpts, in characters as readers see them.

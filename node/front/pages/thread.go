@@ -76,10 +76,10 @@ func indent(focus *post, replies []*post) {
 // pageOf returns the page of a post.
 func (v *visit) pageOf(p *post, content any) page {
 	author := v.people[p.Author]
-	v.noIndex = v.noIndex || p.Visibility == social.Unlisted
+	v.noIndex = v.noIndex || p.Visibility == social.Unlisted || p.Origin != nil
 	return page{
 		Title: titleOf(author) + ": " + gist(p.Post, titleLength), Headline: titleOf(author), Description: gist(p.Post, descriptionLength), Path: p.Path,
-		Image: cmp.Or(pictureOf(p.Post), avatarOf(author)), Published: p.CreatedAt, Content: content,
+		Image: cmp.Or(pictureOf(p.Post), avatarOf(author)), Published: p.CreatedAt, Origin: p.Origin, Content: content,
 	}
 }
 
@@ -106,7 +106,7 @@ func historyPage(v *visit) error {
 	for _, version := range versions.Items {
 		// A warning that was added later covers the earlier versions too.
 		p := &social.Post{
-			ID: current.ID, Author: current.Author, CreatedAt: version.At, Text: version.Text, Poll: version.Poll.Poll(),
+			ID: current.ID, Author: current.Author, Origin: current.Origin, CreatedAt: version.At, Text: version.Text, Poll: version.Poll.Poll(),
 			ContentWarning: cmp.Or(version.ContentWarning, current.ContentWarning), Sensitive: version.Sensitive || current.Sensitive,
 		}
 		if version.Media != nil {

@@ -2,16 +2,18 @@
 // drawn, and on error pages too: a member may be allowed to see what a visitor is not.
 (() => {
   const views = [
-    [/^\/@([^/@]+)[^/]*\/(followers|following)$/, '/$2/@$1'],
-    [/^\/@([^/@]+)[^/]*\/with_replies$/, '/user/@$1/replies'],
-    [/^\/@([^/@]+)[^/]*(\/tagged\/[^/]+)$/, '/user/@$1$2'],
-    [/^\/@([^/@]+)[^/]*(\/media|\/featured)?$/, '/user/@$1'],
+    [/^\/@([^/]+)\/(followers|following)$/, '/$2/@$1'],
+    [/^\/@([^/]+)\/with_replies$/, '/user/@$1/replies'],
+    [/^\/@([^/]+)(\/tagged\/[^/]+)$/, '/user/@$1$2'],
+    [/^\/@([^/]+)(\/media|\/featured)?$/, '/user/@$1'],
     [/^\/@[^/]+\/([^/]+)\/history$/, '/post/$1/history'],
     [/^\/@[^/]+\/([^/]+)(\/.*)?$/, '/post/$1'],
     [/^\/tags\/([^/]+)$/, '/tag/$1'],
     [/^\/about$/, '/about'],
   ];
-  const path = location.pathname.replaceAll('%40', '@').replace(/(\.rss)?\/?$/, '');
+  const isHere = (host) => [location.host, location.hostname].includes(host.toLowerCase());
+  const path = location.pathname.replaceAll('%40', '@').replace(/(\.rss)?\/?$/, '')
+    .replace(/^(\/@[^/@]+)@([^/]*)/, (address, name, host) => (isHere(host) ? name : address));
   const [pattern, target] = views.find(([p]) => p.test(path)) ?? [];
   const view = pattern && path.replace(pattern, target);
 
