@@ -64,7 +64,7 @@ func TestRemoteAccountsAndPostsAreShownAsCopies(t *testing.T) {
 			s.get(200, path).header("X-Robots-Tag", "noindex").meta("robots", "noindex", "og:title", "", "og:url", "").lacks(".rss", "canonical").
 				has(`href="https://far.example` + original + `" rel="nofollow noopener noreferrer ugc">View the original on far.example`)
 		}
-		s.get(200, account).has("Not your @ada", `href="https://bo.example/"`).lacks(`href="/@ada"`, `rel="me`, "follower")
+		s.get(200, account).has("Not your @ada", `href="https://bo.example/"`).lacks(`href="/@ada"`, `rel="me`, "follower", "Joined")
 		fetched := len(far.Fetched())
 		for _, path := range []string{account + ".rss", account + "/media.rss", account + "/tagged/tea.rss", "/@unknown@far.example"} {
 			s.get(404, path)
