@@ -24,6 +24,7 @@ import (
 	"grapevine/p2p/simnet"
 	"grapevine/services/users"
 	"grapevine/store/memdb"
+	"grapevine/testnet/fediverse"
 )
 
 var (
@@ -48,6 +49,8 @@ type testCluster struct {
 	up            []bool
 	historyDir    string // directory with one history file for each node
 	stopRecording []func()
+	publicURL     string
+	servers       fediverse.Network // other ActivityPub servers
 }
 
 // newTestCluster starts n nodes. Prepare runs first, and can write their history files.
@@ -74,14 +77,14 @@ func newTestCluster(t *testing.T, n int, prepare ...func(*testCluster)) *testClu
 func (v *testCluster) start(id p2p.NodeID) {
 	v.t.Helper()
 	cfg := config.Default("unused")
-	cfg.PartitionBits = 3
+	cfg.PartitionBits, cfg.PublicURL = 3, v.publicURL
 	if len(v.nodes) > 0 {
 		cfg.Join = []string{"node-a:7402"}
 	}
 	net := v.net.Join(id, p2p.Addrs{HTTP: string(id) + ":7400"})
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: memdb.New(), Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
-		History: filepath.Join(v.historyDir, string(id)), Web: fakeWeb{},
+		History: filepath.Join(v.historyDir, string(id)), Web: fakeWeb{}, Servers: &v.servers,
 		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
 	}, slog.New(slog.DiscardHandler))
 	if err != nil {

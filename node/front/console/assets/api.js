@@ -37,6 +37,9 @@ export const operatorToken = {
   },
 };
 
+// federation is set while the community federates. It is stored, so that views need not wait for the settings.
+export const federation = kept('federation', localStorage);
+
 export const viewer = () => (me.get() ? JSON.parse(me.get()) : null);
 
 // postingDefaults caches the visibility, language and sensitivity that new posts start with.
@@ -132,6 +135,16 @@ export const put = (path, on = true) => call(on ? 'PUT' : 'DELETE', path);
 export const post = (path, body, key = newKey()) => call('POST', path, body, { key });
 export const asOperator = (path) => call('GET', path, undefined, { operator: true });
 export const part = encodeURIComponent;
+
+// canResolve reports whether a text is an address or a URL that the viewer can look up on other servers.
+export const canResolve = (text) => federation.get() && viewer() && /^(@?[^\s@/]+@[^\s@/]+|https:\/\/\S+)$/i.test(text);
+export const resolve = (text) => get(`/v1/resolve?q=${part(text)}`);
+
+// findUser returns the account with an ID or an @name. For an unknown address, it asks that server.
+export const findUser = (ref) => get(`/v1/users/${part(ref)}`).catch(async (error) => {
+  if (ref[0] === '@' && canResolve(ref)) return (await resolve(ref)).user;
+  throw error;
+});
 
 function begin(session, user) {
   token.set(session.token);

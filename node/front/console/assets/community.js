@@ -1,7 +1,7 @@
 // The community's name, description, rules and contact.
 
-import { area, check, editor, el } from './dom.js';
-import { call, get, isApart, meet, viewer, whoIs } from './api.js';
+import { again, area, check, editor, el } from './dom.js';
+import { call, federation, get, isApart, meet, viewer, whoIs } from './api.js';
 import { announcements } from './announcements.js';
 import { rich } from './text.js';
 import { person } from './users.js';
@@ -17,6 +17,11 @@ export async function loadCommunity() {
   const isNew = JSON.stringify(now) !== JSON.stringify(community);
   community = now;
   if (isNew) dispatchEvent(new Event('community'));
+  const mode = now.settings.federation?.replace('off', '') ?? '';
+  if (isNew && mode !== federation.get()) {
+    federation.set(mode);
+    again();
+  }
   return community;
 }
 

@@ -1,18 +1,19 @@
 // Autocompletion of @mentions, #hashtags and the recipients of a message.
 
 import { el, say, takeOut, tool } from './dom.js';
-import { Problem, get, learn, meet, part, whoIs } from './api.js';
+import { Problem, findUser, get, learn, meet, whoIs } from './api.js';
 import { place } from './menus.js';
 import { byline, face } from './users.js';
 
-const begun = /(?<![\p{L}\p{N}_/])([@#])([\p{L}\p{N}_]+)$/u;
+const begun = /(?<![\p{L}\p{N}_/])([@#])([\p{L}\p{N}_]+(?:[\w.-]*@[\w.:-]*)?)$/u;
 const pause = 150; // milliseconds after the last keystroke
 
-// find returns the accounts or hashtags for a word, with the account of exactly that name first.
+// find returns the accounts or hashtags for a word, with the account of exactly that name first. An address
+// gets only accounts that begin with it, so that Enter cannot replace it with one on another server.
 async function find(sign, word) {
   const { items } = await get(`/v1/search?${new URLSearchParams({ q: word, type: sign === '#' ? 'tags' : 'users', limit: 6 })}`);
   const isExact = (i) => i.username === word.toLowerCase();
-  return items.sort((a, b) => isExact(b) - isExact(a));
+  return items.filter((i) => !word.includes('@') || i.username?.startsWith(word.toLowerCase())).sort((a, b) => isExact(b) - isExact(a));
 }
 
 // complete suggests completions for the word at the cursor or, with pick, accounts for the whole text, of
@@ -23,7 +24,7 @@ export function complete(text, pick) {
   for (const [name, value] of Object.entries({ 'aria-autocomplete': 'list', 'aria-controls': list.id, autocomplete: 'off' })) text.setAttribute(name, value);
   let offers = [], at = 0, timer, turn = 0, isCurrent;
 
-  const word = () => text.value.slice(0, text.selectionStart).match(pick ? /^(@?)([^@]+)$/ : begun);
+  const word = () => text.value.slice(0, text.selectionStart).match(pick ? /^(@?)([^@].*)$/ : begun);
   function show(found) {
     turn++; // an answer that is still on its way is outdated
     offers = found;
@@ -89,8 +90,8 @@ export function recipients(id, ids, changed) {
   // addTyped adds the accounts whose usernames were typed in full. Any other name stays in the field.
   async function addTyped() {
     const typed = text.value;
-    (await Promise.all(typed.split(/,|\s(?=@)/).map((name) => name.trim()).filter(Boolean).map((name) => get(`/v1/users/@${part(name.replace(/^@/, ''))}`).catch((error) => {
-      throw error.status >= 400 && error.status < 500 ? new Problem(0, { field: 'to', detail: `There is no account ${name}` }) : error;
+    (await Promise.all(typed.split(/,|\s(?=@)/).map((name) => name.trim()).filter(Boolean).map((name) => findUser(`@${name.replace(/^@/, '')}`).catch((error) => {
+      throw error.status >= 400 && error.status < 429 ? new Problem(0, { field: 'to', detail: `There is no account ${name}` }) : error;
     })))).forEach(add);
     if (text.value === typed) takeOut(text, typed);
   }

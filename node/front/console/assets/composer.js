@@ -1,7 +1,7 @@
 // The form that writes and edits posts and messages.
 
 import { check, choice, dateTime, dialog, el, form, icon, input, many, options, say, takeOut, tool } from './dom.js';
-import { call, meet, newKey, part, post, postingDefaults, viewer } from './api.js';
+import { call, federation, meet, newKey, part, post, postingDefaults, viewer } from './api.js';
 import { complete, recipients } from './complete.js';
 import { draft } from './drafts.js';
 import { languages } from './languages.js';
@@ -81,13 +81,16 @@ export function composer({ id, done, replyTo, quote, edit, to, chat, start = '' 
     check('Allow multiple choices', { name: 'multiple', checked: was.multiple }), check('Hide the results until it ends', { name: 'hide_totals', checked: was.hidden }),
     edit?.poll && el('small', {}, 'Changing the options or the number of choices discards the votes.'));
   const schedule = panel('clock', 'Schedule', was.time, input('Publish at', 'publish_at', { id: `${id}-time`, type: 'datetime-local', value: was.time }), el('a', { href: '#/scheduled' }, 'Your scheduled posts'));
+  const staysLocal = (edit ?? replyTo ?? quote)?.local_only; // the server does not allow otherwise
+  let isLocal = staysLocal || was.isLocal;
+  const local = tool('home', 'Local only', () => { isLocal = !isLocal; changed(); }, { disabled: staysLocal });
   let wasPicking; // pressing the button of an open picker closes it, before the click
   const emoji = tool('emoji', 'Emoji', async ({ detail: clicks }) => (clicks && wasPicking) || (await import('./picker.js')).pick(emoji, caret.offsetParent ? caret : text),
     { 'aria-haspopup': 'dialog', onpointerdown() { wasPicking = f.querySelector('.picker'); } });
   const note = el('small', { role: 'status' }), count = el('span', { class: 'count', title: 'Characters left' }), send = el('button', { type: 'submit', class: 'main' });
 
   const entered = ({ elements: e } = f) => ({
-    text: text.value, visibility: visibility.value, to: readers.ids(), language: language.value, quoting: quoting.value, chosen, media: attached.all(), sensitive: e.sensitive.checked,
+    text: text.value, visibility: visibility.value, to: readers.ids(), language: language.value, quoting: quoting.value, isLocal, chosen, media: attached.all(), sensitive: e.sensitive.checked,
     warning: warning.hidden ? '' : e.content_warning.value, time: schedule.hidden ? '' : e.publish_at.value,
     answers: poll.hidden ? '' : answers.texts().join('\n'), minutes: e.minutes.value, multiple: e.multiple.checked, hidden: e.hide_totals.checked,
   });
@@ -102,8 +105,10 @@ export function composer({ id, done, replyTo, quote, edit, to, chat, start = '' 
   }
   function update() {
     const now = entered(), inWarning = lengthOf(now.warning);
+    local.hidden = !federation.get() || edit || now.visibility === 'direct';
+    local.ariaPressed = Boolean(isLocal);
     const left = maxText - lengthOf(now.text) - (inWarning > maxWarning ? inWarning : 0); // a long warning shares the limit of the text
-    const said = left < 0 ? `${many(-left, 'character')} too many` : hint(now);
+    const said = left < 0 ? `${many(-left, 'character')} too many` : `${isLocal && !local.hidden ? 'Local only: this is not sent to other servers. ' : ''}${hint(now)}`;
     if (note.textContent !== said) note.textContent = said; // screen readers would repeat it
     count.textContent = left;
     count.classList.toggle('danger', left < 0);
@@ -153,7 +158,7 @@ export function composer({ id, done, replyTo, quote, edit, to, chat, start = '' 
     };
     const made = edit
       ? await call('PATCH', `/v1/posts/${part(edit.id)}`, { ...content, remove_poll: edit.poll && !sent.answers })
-      : await post('/v1/posts', { ...content, visibility: sent.visibility, reply_to: replyTo?.id, quote: quote?.id, quote_policy: chosen.quote_policy && sent.quoting, publish_at: at, ...await audience() }, key);
+      : await post('/v1/posts', { ...content, visibility: sent.visibility, reply_to: replyTo?.id, quote: quote?.id, quote_policy: chosen.quote_policy && sent.quoting, publish_at: at, local_only: (sent.isLocal && sent.visibility !== 'direct') || undefined, ...await audience() }, key);
     clear(sent, media);
     if (made.queue || !chat) say(at ? `Scheduled for ${dateTime(at)}` : made.queue ? 'Your post will be published when a moderator approves it' : edit ? 'Changes saved' : sent.visibility === 'direct' ? 'Message sent' : replyTo ? 'Reply posted' : 'Posted');
     if (made.queue) f.closest('dialog')?.close(); // there is no post to show yet
@@ -172,6 +177,7 @@ export function composer({ id, done, replyTo, quote, edit, to, chat, start = '' 
     takeOut(text, sent.text, start);
     if (isBegun()) return;
     chosen = {};
+    isLocal = staysLocal;
     if (!chat) readers.set([]);
     followDefaults();
   }
@@ -189,7 +195,7 @@ export function composer({ id, done, replyTo, quote, edit, to, chat, start = '' 
       if (sends) f.requestSubmit();
     },
   }, publish, readers.node, warning, el('div', { class: 'field' }, text), attached.node, sensitive, poll, schedule, note,
-  el('div', { class: 'toolbar' }, attached.button, !chat && poll.button, warning.button, emoji, !chat && [!edit && schedule.button, language.node, quoting.node, !edit && !to && visibility.node],
+  el('div', { class: 'toolbar' }, attached.button, !chat && poll.button, warning.button, emoji, !chat && [!edit && schedule.button, language.node, quoting.node, local, !edit && !to && visibility.node],
     el('div', { class: 'row' }, count, send)));
   complete(text);
   meet([...was.to, ...answered ?? []]).then(update);

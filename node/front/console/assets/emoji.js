@@ -20,8 +20,13 @@ function fill(place) {
 
 export const offeredEmoji = () => [...known.values()].filter((e) => !e.hidden);
 
-// emojify returns the pieces of a text, with images for its shortcodes.
-export const emojify = (text) => text.split(shortcodes).map((piece, i) => (i % 2 ? fill(el('span', { 'data-shortcode': piece })) : piece));
+// emojify returns the pieces of a text, with images for its shortcodes. A text with an origin has only the emoji
+// of that origin, which may touch letters and each other.
+export function emojify(text, origin) {
+  if (!origin) return text.split(shortcodes).map((piece, i) => (i % 2 ? fill(el('span', { 'data-shortcode': piece })) : piece));
+  const { emoji } = origin;
+  return emoji ? text.split(RegExp(`:(${emoji.map((e) => e.shortcode).join('|')}):`)).map((piece, i) => (i % 2 ? emojiImage(emoji.find((e) => e.shortcode === piece)) : piece)) : [text];
+}
 
 // loadEmoji reads and returns all emoji, and updates what is already on the page.
 export async function loadEmoji() {

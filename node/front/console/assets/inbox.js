@@ -6,9 +6,8 @@ import { counters } from './badges.js';
 import { endless } from './feed.js';
 import { notices } from './notices.js';
 import { approval, friendship, people as accounts } from './people.js';
-import { emojify } from './emoji.js';
 import { gist, rich } from './text.js';
-import { face, nameOf, person } from './users.js';
+import { face, fullName, handle, person, shownName } from './users.js';
 
 // kinds has, for each kind of notification, its icon, its wording and its label in the settings.
 export const kinds = {
@@ -32,7 +31,7 @@ export const kinds = {
 const kindOf = (n) => (n.post?.visibility === 'direct' && ['mention', 'reply'].includes(n.kind) ? 'direct' : n.kind);
 
 // sentence says what happened, such as "Ada, Bo and 2 others followed you". It formats each actor with name, and the verb with link.
-export function sentence(n, name = nameOf, link = (text) => text) {
+export function sentence(n, name = fullName, link = (text) => text) {
   const actors = n.actors ?? [], [, did] = kinds[kindOf(n)] ?? [];
   if (n.kind === 'poll') return [link(actors[0]?.id === viewer().id ? 'Your poll has ended' : did)];
   const all = [...actors.map(name), ...(n.count > actors.length ? [many(n.count - actors.length, 'other')] : [])];
@@ -42,7 +41,7 @@ export function sentence(n, name = nameOf, link = (text) => text) {
 function item(n) {
   const people = n.actors ?? [], kind = kindOf(n);
   const href = kind === 'direct' ? `#/messages/post/${part(n.post.id)}` : n.post ? `#/post/${part(n.post.id)}` : `#/user/${part(people[0]?.id ?? '')}`;
-  const name = (u) => el('a', { class: 'person', href: `#/user/${part(u.id)}`, title: `@${u.username}` }, el('strong', { dir: 'auto' }, emojify(nameOf(u))));
+  const name = (u) => el('a', { class: 'person', href: `#/user/${part(u.id)}`, title: `@${u.username}` }, el('strong', { dir: 'auto' }, shownName(u)), u.origin && [' ', handle(u)]);
   const node = el('li', { class: `item notice${n.read ? '' : ' unread'}`, 'data-id': n.id },
     el('span', { class: `sign ${kind}` }, icon(kinds[kind]?.[0] ?? 'bell')),
     el('div', { class: 'grow' }, el('div', { class: 'row faces' }, people.map(face), el('span', { class: 'grow' }), el('span', { class: 'dim' }, ago(n.created_at))),

@@ -7,8 +7,8 @@ import { about, community, isShutOut, loadCommunity, serverDetails, summary } fr
 import { write } from './composer.js';
 import { connect } from './stream.js';
 import { change, keptViews } from './posts.js';
-import { emojify, loadEmoji } from './emoji.js';
-import { face, nameOf, person } from './users.js';
+import { loadEmoji } from './emoji.js';
+import { byline, face, nameOf, person } from './users.js';
 import { help, press } from './keys.js';
 import { search, trends } from './search.js';
 import { confirmation, reset, welcome } from './welcome.js';
@@ -24,8 +24,8 @@ const views = [
   [/^\/login\/./, () => { location.replace(location.hash.replace('/login', '')); return el('p'); }, true], // public pages lead here, with the view to show after the login
   [/^\/share(?:\?.*)?$/, async () => (await import('./share.js')).share(), true],
   [/^\/bookmarks$/, timelines.bookmarks, true], [/^\/likes$/, timelines.likes, true],
-  [/^\/moderation(?:\/(open|resolved|log|filters|trends|joining|community|emoji|announcements|user|post)(?:\/(.+))?)?$/, async (page, id) => (await import('./moderation.js')).moderation(page, id), true],
-  [/^\/home$/, timelines.home, true], [/^\/public$/, timelines.everybody], [/^\/tag\/(.+)$/, timelines.tagged],
+  [/^\/moderation(?:\/(open|resolved|log|filters|trends|joining|federation|community|emoji|announcements|user|post)(?:\/(.+))?)?$/, async (page, id) => (await import('./moderation.js')).moderation(page, id), true],
+  [/^\/home$/, timelines.home, true], [/^\/public(\/all)?$/, timelines.everybody], [/^\/tag\/(.+)$/, timelines.tagged],
   [/^\/tags$/, timelines.followedTags, true], [/^\/mentions$/, timelines.mentions, true], [/^\/lists$/, timelines.lists, true], [/^\/list\/(.+)$/, timelines.list, true],
   [/^\/post\/([^/]+)$/, threads.thread], [/^\/post\/([^/]+)\/likes$/, threads.likes], [/^\/post\/([^/]+)\/reposts$/, threads.reposts], [/^\/post\/([^/]+)\/history$/, threads.versions],
   [/^\/me$/, () => { location.replace(`#/user/${part(viewer().id)}`); return el('p'); }, true],
@@ -205,7 +205,7 @@ function decode(text) {
 
 function drawAccount() {
   const user = viewer();
-  byID('account').replaceChildren(...(user ? [el('a', { class: 'person row beside', href: '#/me', title: nameOf(user) }, face(user), el('span', { class: 'grow' }, el('strong', { dir: 'auto' }, emojify(nameOf(user))), el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`))),
+  byID('account').replaceChildren(...(user ? [el('a', { class: 'person row beside', href: '#/me', title: nameOf(user) }, face(user), el('span', { class: 'grow' }, byline(user))),
     button([icon('leave'), el('span', { class: 'visually-hidden' }, 'Log out')], () => logOut(), { class: 'quiet', title: 'Log out' })] : []));
   byID('discover').replaceChildren(canRead() ? trends() : '', user ? people.suggestions(3) : '');
 }

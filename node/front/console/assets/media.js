@@ -18,7 +18,7 @@ const shade = (v) => 255 * (v <= 0.0031308 ? v * 12.92 : 1.055 * v ** (1 / 2.4) 
 function blur(hash) {
   const side = 32, canvas = el('canvas', { width: side, height: side, 'aria-hidden': 'true' }), paper = canvas.getContext('2d'), dots = paper.createImageData(side, side);
   const columns = (value(hash[0]) % 9) + 1, greatest = (value(hash[1]) + 1) / 166;
-  const waves = hash.slice(6).match(/../g)?.map((s) => [361, 19, 1].map((n) => (Math.floor(value(s) / n) % 19) - 9).map((v) => Math.sign(v) * (v / 9) ** 2 * greatest)) ?? [];
+  const waves = hash.slice(6, 166).match(/../g)?.map((s) => [361, 19, 1].map((n) => (Math.floor(value(s) / n) % 19) - 9).map((v) => Math.sign(v) * (v / 9) ** 2 * greatest)) ?? [];
   waves.unshift([65536, 256, 1].map((n) => linear(Math.floor(value(hash.slice(2, 6)) / n) % 256)));
   for (let y = 0; y < side; y++) {
     for (let x = 0; x < side; x++) {
@@ -95,9 +95,10 @@ const picture = (m) => el('a', { class: 'picture', href: m.url, target: '_blank'
   m.blurhash && m.type === 'image/jpeg' && blur(m.blurhash)); // other formats may be transparent
 
 // Width and height reserve a video's space before it loads. Only a video element shows the thumbnail of audio.
+// A remote file has no size. Preloading it would make the server download all of it.
 const player = (m) => el(m.type.startsWith('video/') || m.thumbnail ? 'video' : 'audio', {
   src: m.url, controls: true, poster: m.preview_url ?? false, width: m.width ?? false, height: m.height ?? false,
-  preload: 'metadata', 'aria-label': m.description || false, title: m.description || false,
+  preload: m.size ? 'metadata' : 'none', 'aria-label': m.description || false, title: m.description || false,
 });
 
 // gallery shows the media of a post.

@@ -8,7 +8,7 @@ import { endless } from './feed.js';
 import { gallery } from './media.js';
 import { meetAuthors } from './posts.js';
 import { filteredBy, gist, namesOf, readersOf, rich, warning } from './text.js';
-import { face, nameOf } from './users.js';
+import { face, fullName } from './users.js';
 
 const path = (id) => `/v1/conversations/${part(id)}`;
 
@@ -16,7 +16,7 @@ function item(c) {
   const last = c.last_post;
   return el('li', { class: `item notice${c.unread ? ' unread' : ''}`, 'data-id': c.id },
     el('span', { class: 'row faces' }, c.people.slice(0, 3).map(face)),
-    el('a', { class: 'grow person', href: `#/messages/${part(c.id)}` }, el('span', { class: 'row beside' }, el('strong', { class: 'grow', dir: 'auto' }, c.people.map(nameOf).join(', ')), el('span', { class: 'dim' }, ago(last.created_at))),
+    el('a', { class: 'grow person', href: `#/messages/${part(c.id)}` }, el('span', { class: 'row beside' }, el('strong', { class: 'grow', dir: 'auto' }, c.people.map(fullName).join(', ')), el('span', { class: 'dim' }, ago(last.created_at))),
       el('span', { class: 'dim text short', dir: 'auto' }, last.author === viewer().id && 'You: ', gist(last))));
 }
 
@@ -37,7 +37,7 @@ export function conversations() {
 
 function message(p) {
   const isMine = p.author === viewer().id, href = `#/post/${part(p.id)}`;
-  const content = [p.text && el('p', { class: 'text', dir: 'auto' }, rich(p.text, p.entities ?? [])), gallery(p.media), (p.poll || p.quote) && el('p', {}, el('a', { href }, p.poll ? 'View poll' : 'View quote'))];
+  const content = [p.text && el('p', { class: 'text', dir: 'auto' }, rich(p.text, p.entities ?? [], p.origin)), gallery(p.media), (p.poll || p.quote) && el('p', {}, el('a', { href }, p.poll ? 'View poll' : 'View quote'))];
   return el('div', { class: `said${isMine ? ' mine' : ''}`, 'data-id': p.id }, !isMine && face(whoIs(p.author)),
     el('div', {}, warning(p) || filteredBy(p, 'warn') ? el('details', {}, el('summary', { class: 'text', dir: 'auto' }, gist(p)), content) : content,
       el('span', { class: 'dim' }, !isMine && readersOf(p).length > 1 && `${namesOf([p.author])} · `, el('a', { class: 'dim', href }, ago(p.created_at)))));

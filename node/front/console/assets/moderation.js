@@ -1,6 +1,6 @@
 // The moderators' pages: reports, accounts, filters, registrations, the community's details and the audit log.
 
-import { again, ago, area, ask, button, choice, copyButton, editor, el, empty, form, input, many, say, secret, submit, tabs, values } from './dom.js';
+import { again, ago, area, ask, button, check, choice, copyButton, editor, el, empty, form, input, many, say, secret, submit, tabs, values } from './dom.js';
 import { call, get, meet, newKey, part, post, put, send, viewer, whoIs } from './api.js';
 import { manageAnnouncements } from './announcements.js';
 import { counters } from './badges.js';
@@ -10,7 +10,7 @@ import { endless } from './feed.js';
 import { imageField, lightbox } from './media.js';
 import { menu } from './menus.js';
 import { moderateTrends } from './trends.js';
-import { byline, face, roles, standings } from './users.js';
+import { byline, face, original, roles, standings } from './users.js';
 
 const base = '/v1/moderation';
 const labels = { warn: 'Warn', remove: 'Remove post', mark_sensitive: 'Mark as sensitive', silence: 'Silence', suspend: 'Suspend', restore: 'Restore', delete: 'Delete account', approve: 'Approve', dismiss: 'Dismiss', reopen: 'Reopen' };
@@ -32,6 +32,8 @@ const buttons = (on, names, renamed, whom) => names.map((action) => {
     }, whom && el('p', {}, byline(whom)), el('p', {}, effects[action]), area(required ? 'Reason' : 'Reason (optional)', 'reason', { maxlength: 2000, required }, 'If the user is notified, they see the reason but not your name.'));
   }, { 'data-action': action });
 });
+// Only members get warnings.
+const forAccount = (username, names) => names.filter((name) => name !== 'warn' || !username?.includes('@'));
 const actions = (...which) => el('div', { class: 'row answers' }, buttons(...which));
 
 const account = (id, name) => el('a', { href: `#/moderation/user/${part(id)}`, dir: 'ltr' }, `@${name}`);
@@ -85,7 +87,7 @@ function report(r) {
   return [el('span', { class: 'pill' }, title), ' ', account(r.user, r.username), ' ', el('span', { class: 'dim' }, r.reporter && `reported by @${whoIs(r.reporter).username} · `, r.assignee && `assigned to @${whoIs(r.assignee).username} · `, ago(r.created_at)),
     words(r.summary ?? r.reason, 'p', reason), r.rules?.map((rule) => words(rule.text || 'No longer a rule', 'p', `Rule ${rule.number}`)),
     words(r.comment, 'p', comment), words(r.text, 'blockquote'), attachments(r.media), postLink(r.post),
-    r.outcome ? el('div', {}, deed({ ...r.outcome, post: '' }), r.kind === 'report' && actions({ report: r.id }, ['reopen'])) : actions({ report: r.id }, r.kind === 'report' && r.post ? ['remove', 'mark_sensitive', ...names] : names, renamed)];
+    r.outcome ? el('div', {}, deed({ ...r.outcome, post: '' }), r.kind === 'report' && actions({ report: r.id }, ['reopen'])) : actions({ report: r.id }, forAccount(r.username, r.kind === 'report' && r.post ? ['remove', 'mark_sensitive', ...names] : names), renamed)];
 }
 
 function listed(path, nothing, draw) {
@@ -115,11 +117,11 @@ const pills = (u) => [el('span', { class: 'pill' }, roles[u.role]), ' ', el('spa
 function remedies(u) {
   if (ranks.indexOf(u.role) >= ranks.indexOf(viewer().role)) return undefined;
   const names = { pending: ['approve', 'delete'], suspended: ['restore', 'delete'], silenced: ['warn', 'restore', 'suspend', 'delete'] }[u.standing] ?? ['warn', 'silence', 'suspend', 'delete'];
-  return buttons({ user: u.id }, names, u.standing === 'pending' ? { delete: 'Reject' } : {}, u);
+  return buttons({ user: u.id }, forAccount(u.username, names), u.standing === 'pending' ? { delete: 'Reject' } : {}, u);
 }
 
 function member(u) {
-  const page = `#/moderation/user/${part(u.id)}`, more = menu(el('a', { href: page }, 'Posts, role and password'), remedies(u));
+  const page = `#/moderation/user/${part(u.id)}`, more = menu(el('a', { href: page }, u.origin ? 'Posts' : 'Posts, role and password'), remedies(u));
   more.firstChild.ariaLabel = `Actions for @${u.username}`;
   return el('div', { class: 'row beside member' }, face(u), el('div', { class: 'grow text' }, el('a', { class: 'person', href: page }, byline(u)), ' ', pills(u),
     el('span', { class: 'dim line' }, `Joined ${day(u.created_at)}`)), more);
@@ -161,6 +163,23 @@ const pages = {
     listed('invites', 'No invites.', (i) => removable(`invites/${i.code}`, 'Revoke',
       [el('code', {}, location.origin + i.url), el('span', { class: 'dim line' }, `${i.uses} of ${many(i.max_uses, 'use')} · expires ${day(i.expires_at)}`)], copyButton(location.origin + i.url)))];
   },
+  async federation() {
+    if (!isAdmin()) return empty('Only admins can manage federation.');
+    const { federation: mode = 'off', federation_domain: domain } = (await loadCommunity()).settings;
+    async function save(f) {
+      const change = values(f), apply = () => call('PATCH', `${base}/settings`, change).then(loadCommunity).then(() => say('Changes saved'));
+      if (domain || change.federation === 'off') return apply();
+      const { host } = new URL(document.querySelector('[rel=canonical]')?.href ?? location); // that of --public-url
+      return ask({ title: 'Turn on federation' }, apply, el('p', {}, 'Other servers will know this community as ', el('strong', {}, host), '. They keep copies of the posts that they get.'),
+        check('I understand that this domain is permanent', { required: true }));
+    }
+    return [form({ class: 'card', id: 'federation', 'aria-label': 'Federation', draft: false }, save,
+      choice('Exchange posts with', 'federation', { off: 'No other servers', open: 'All but blocked servers', 'allow-list': 'Only allowed servers' }, mode),
+      domain && el('p', { class: 'dim' }, `Other servers know this community as ${domain}.`), submit('Save changes')),
+    card('domain', ({ domain: name, ...rule }) => call('PUT', `${base}/domains/${part(name.trim())}`, rule), 'Add rule', input('Domain', 'domain', { autocapitalize: 'none' }, 'The rule covers its subdomains too.'),
+      choice('Action', 'action', { block: 'Block', allow: 'Allow' }, mode === 'allow-list' ? 'allow' : 'block'), input('Comment', 'comment', { maxlength: 500, required: false })),
+    listed('domains', 'No rules.', (r) => removable(`domains/${part(r.domain)}`, 'Remove', [el('span', { class: 'pill' }, r.action === 'block' ? 'Blocked' : 'Allowed'), ' ', r.domain, el('span', { class: 'dim line' }, r.comment)]))];
+  },
   async community() {
     if (!isAdmin()) return empty('Only admins can edit the community’s details.');
     let c = await loadCommunity();
@@ -183,10 +202,10 @@ const pages = {
     const u = await get(`${base}/users/${part(ref)}`);
     const link = el('div', { role: 'status' });
     const reset = (label, query) => button(label, async () => link.replaceChildren(el('p', {}, 'Send this link to the account’s owner only. It is valid for 24 hours.'), secret(location.origin + (await post(`${base}/users/${u.id}/reset${query}`)).url)));
-    return [el('section', { class: 'card' }, el('h2', {}, el('a', { href: `#/user/${u.id}` }, `@${u.username}`), ' ', pills(u)), el('p', { class: 'dim' }, `Joined ${day(u.created_at)}`), words(u.bio),
+    return [el('section', { class: 'card' }, el('h2', {}, el('a', { href: `#/user/${u.id}` }, `@${u.username}`), ' ', pills(u)), el('p', { class: 'dim' }, original(u) ?? `Joined ${day(u.created_at)}`), words(u.bio),
       el('div', { class: 'row answers' }, remedies(u)),
-      el('div', { class: 'row answers' }, reset('Reset password', ''), isAdmin() && reset('Reset password and two-factor', '?two_factor=true')), link),
-    isAdmin() && (u.role !== 'admin' || u.id === viewer().id) && editor({ class: 'card', id: 'role', 'aria-label': 'Role' }, (f) => call('PUT', `/v1/users/${u.id}/role`, values(f)), choice('Role', 'role', roles, u.role)),
+      !u.origin && el('div', { class: 'row answers' }, reset('Reset password', ''), isAdmin() && reset('Reset password and two-factor', '?two_factor=true')), link),
+    isAdmin() && !u.origin && (u.role !== 'admin' || u.id === viewer().id) && editor({ class: 'card', id: 'role', 'aria-label': 'Role' }, (f) => call('PUT', `/v1/users/${u.id}/role`, values(f)), choice('Role', 'role', roles, u.role)),
     listed(`users/${u.id}/posts`, 'No posts.', (p) => reviewed(p.reposted ?? p))];
   },
   async post(id) {
@@ -194,11 +213,11 @@ const pages = {
     if (!p) return empty('This post is no longer available.');
     const author = await get(`${base}/users/${p.author}`);
     return el('section', { class: 'card' }, account(p.author, author.username), ' ', !author.standing && el('a', { href: `#/post/${part(id)}` }, 'View thread'), ' ', reviewed(p),
-      actions({ post: id }, ['remove', p.sensitive ? 'restore' : 'mark_sensitive', 'warn'], { restore: 'Unmark as sensitive' }));
+      actions({ post: id }, forAccount(author.username, ['remove', p.sensitive ? 'restore' : 'mark_sensitive', 'warn']), { restore: 'Unmark as sensitive' }));
   },
 };
 
 export async function moderation(page = 'open', id) {
-  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Members', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(isAdmin() && { community: 'Community', emoji: 'Emoji', announcements: 'Announcements' }), log: 'Audit log' };
+  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Members', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(isAdmin() && { federation: 'Federation', community: 'Community', emoji: 'Emoji', announcements: 'Announcements' }), log: 'Audit log' };
   return el('div', { class: 'moderation' }, el('h1', {}, 'Moderation'), tabs('Moderation', Object.entries(titles).map(([name, label]) => [`#/moderation/${name}`, label]), `#/moderation/${page}`), await pages[page](id));
 }

@@ -1,17 +1,17 @@
 // Profiles, relationships, and lists of accounts.
 
 import { again, area, ask, button, check, choice, copy, el, empty, input, many, number, say } from './dom.js';
-import { call, get, learn, part, post, put, viewer } from './api.js';
+import { call, findUser, get, learn, part, post, put, viewer } from './api.js';
 import { writeMessage } from './composer.js';
 import { report } from './notices.js';
 import { menu } from './menus.js';
 import { card as postCard, meetAuthors } from './posts.js';
 import { emojify } from './emoji.js';
 import { rich } from './text.js';
-import { face, nameOf, person, picture, pictures, roles, standings } from './users.js';
+import { face, handle, nameOf, original, person, picture, pictures, roles, shownName, standings } from './users.js';
 import { endless, feed } from './feed.js';
 
-export const userItem = (u) => el('div', { class: 'row beside grow' }, face(u), el('div', {}, person(u), u.bio && el('p', { class: 'dim bio short', dir: 'auto' }, rich(u.bio))));
+export const userItem = (u) => el('div', { class: 'row beside grow' }, face(u), el('div', {}, person(u), u.bio && el('p', { class: 'dim bio short', dir: 'auto' }, rich(u.bio, undefined, u.origin))));
 
 const item = (u, act) => el('li', { class: 'item row beside', 'data-id': u.id }, userItem(u), act?.(u));
 
@@ -32,7 +32,11 @@ function toggler(user, relation, is, labels) {
   });
   return b;
 }
-const followButton = (user) => toggler(user, 'following', false, user.locked ? ['Request to follow', 'Cancel request'] : ['Follow', 'Unfollow']);
+
+// followLabels returns the labels before and after a follow. That of a remote account always waits for its server.
+const followLabels = (user) => [user.locked ? 'Request to follow' : 'Follow', user.origin ? 'Requested' : user.locked ? 'Cancel request' : 'Unfollow'];
+const followButton = (user) => toggler(user, 'following', false, followLabels(user));
+const copyLink = (user) => button('Copy link', () => copy(user.origin?.url ?? `${location.origin}/@${user.username}`));
 
 // friendship returns the buttons that answer a friend request, and calls done when one has.
 export function friendship(user, done) {
@@ -73,20 +77,27 @@ function settings(user, r, done) {
 
 async function relations(user) {
   const base = `/v1/users/${part(viewer().id)}`;
-  const box = el('div', { class: 'row' });
-  async function draw() {
-    const r = await get(`${base}/relations/${part(user.id)}`);
+  const box = el('div', { class: 'row' }), read = () => get(`${base}/relations/${part(user.id)}`);
+  // refresh shows the answer of another server to a follow, which most give within seconds.
+  box.refresh = async () => {
+    const was = r, now = user.origin && r.follow_requested && await read();
+    if (now && !now.follow_requested && was === r) await draw(now);
+  };
+  let r;
+  async function draw(now) {
+    r = now ?? await read();
     const act = (label, path, on, attributes) => button(label, async () => { await put(`${base}/${path}/${part(user.id)}`, on); await draw(); }, attributes);
     const isOn = r.following || r.follow_requested;
-    const friend = r.friends ? act('Remove friend', 'friends', false)
+    setTimeout(() => box.refresh().catch(() => {}), 3000); // the periodic refresh tries again
+    const friend = user.origin ? '' : r.friends ? act('Remove friend', 'friends', false)
       : r.requested ? act('Cancel friend request', 'friends', false)
         : r.asked ? friendship(user, draw)
           : button('Add friend', async () => { await post(`${base}/friends`, { friend: user.id }); await draw(); });
     box.replaceChildren(
-      act(r.following ? 'Unfollow' : r.follow_requested ? 'Cancel request' : user.locked ? 'Request to follow' : 'Follow', 'following', !isOn, { class: isOn ? '' : 'main', id: 'follow' }),
+      act(r.following ? 'Unfollow' : isOn ? (user.origin ? 'Requested' : 'Cancel request') : followLabels(user)[0], 'following', !isOn, { class: isOn ? '' : 'main', id: 'follow', title: r.follow_requested && 'Cancel request' }),
       r.blocking ? '' : button('Message', () => writeMessage(user.id)), friend,
       menu(
-        button('Copy link', () => copy(`${location.origin}/@${user.username}`)),
+        copyLink(user),
         el('a', { href: `#/user/${part(user.id)}/common` }, 'Mutual followers'),
         r.followed_by && act('Remove follower', 'followers', false),
         button('Report', () => report({ user: user.id })), viewer().role && el('a', { href: `#/moderation/user/${part(user.id)}` }, 'Moderate'),
@@ -108,31 +119,32 @@ function head(user) {
   const banner = picture(user.header);
   return [
     banner && el('img', { class: 'banner', src: banner, alt: '', onerror: ({ target }) => target.remove() }),
-    el('div', { class: 'row beside' }, face(user), el('div', { class: 'grow' }, el('h1', { dir: 'auto' }, emojify(nameOf(user))), el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`),
+    el('div', { class: 'row beside' }, face(user), el('div', { class: 'grow' }, el('h1', { dir: 'auto' }, shownName(user)), handle(user),
       [user.bot && 'Automated', roles[user.role], standings[user.standing], user.locked && 'Approves followers'].map((word) => word && [' ', el('span', { class: 'pill' }, word)]))),
     isElsewhere && el('p', { class: 'dim' }, 'The images in this profile are hosted on another website, which would see your IP address. ',
       button('Show images', () => { pictures.show(true); dispatchEvent(new Event('account')); again(); }, { class: 'quiet' })),
   ];
 }
 
-const fields = (user) => user.fields?.length > 0 && el('dl', { class: 'fields' }, user.fields.map((f) => el('div', {}, el('dt', { dir: 'auto' }, emojify(f.name)), el('dd', { dir: 'auto' }, rich(f.value)))));
+const fields = (user) => user.fields?.length > 0 && el('dl', { class: 'fields' }, user.fields.map((f) => el('div', {}, el('dt', { dir: 'auto' }, emojify(f.name, user.origin)), el('dd', { dir: 'auto' }, rich(f.value, undefined, user.origin)))));
 
 export async function profile(ref, tab, tag) {
-  const user = await get(`/v1/users/${part(ref)}`);
+  const user = await findUser(ref);
   learn(user);
   if (tab === 'common') return el('div', {}, el('h1', {}, `People who follow you and ${nameOf(user)}`), people(`/v1/users/${part(viewer().id)}/mutuals/${part(user.id)}`, 'No one yet.'));
   const base = `#/user/${part(user.id)}`;
   const f = feed(`/v1/users/${part(user.id)}/posts?exclude_direct=true${tag ? `&tag=${part(tag)}` : tab === 'replies' ? '' : '&replies=false'}`, 'No posts yet.');
   const link = (what, count, one) => el('a', { href: `#/${what}/${part(user.id)}` }, el('strong', {}, number(count)), ` ${one && count === 1 ? one : what}`);
+  const controls = viewer() && viewer().id !== user.id && await relations(user);
   const card = el('section', { class: 'card profile' }, head(user),
-    user.bio && el('p', { class: 'bio', dir: 'auto' }, rich(user.bio)), fields(user),
-    el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'Joined ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
-    viewer()?.id === user.id ? el('div', { class: 'row' }, el('a', { class: 'button', href: '#/settings' }, 'Edit profile'), el('a', { class: 'button', href: '#/scheduled' }, 'Scheduled posts'), button('Copy link', () => copy(`${location.origin}/@${user.username}`))) : viewer() && await relations(user));
+    user.bio && el('p', { class: 'bio', dir: 'auto' }, rich(user.bio, undefined, user.origin)), fields(user),
+    user.origin ? el('p', { class: 'dim' }, 'This account is on another server, so some posts may be missing. ', original(user)) : el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'Joined ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
+    viewer()?.id === user.id ? el('div', { class: 'row' }, el('a', { class: 'button', href: '#/settings' }, 'Edit profile'), el('a', { class: 'button', href: '#/scheduled' }, 'Scheduled posts'), copyLink(user)) : controls);
   const [tags, pins, featured] = await Promise.all(['featured-tags', 'pins', 'featured-accounts'].map(async (what) => (await get(`/v1/users/${part(user.id)}/${what}`)).items));
   const tabs = el('nav', { class: 'tabs', 'aria-label': 'Posts' }, [['', 'Posts'], ['replies', 'Posts and replies'], ...tags.map((t) => [`tagged/${part(t.tag)}`, `#${t.name}`])].map(([name, label]) => el('a', { href: `${base}${name && `/${name}`}`, 'aria-current': name === (tag ? `tagged/${part(tag)}` : tab ?? '') ? 'page' : undefined }, label)));
   if (featured.length) card.append(el('p', { class: 'row', id: 'featured' }, el('span', { class: 'dim' }, 'Featured accounts'), featured.map((u) => person(u))));
   await meetAuthors(pins);
-  return { node: el('div', {}, card, pins.length > 0 && el('section', { class: 'feed', id: 'pins', 'aria-label': 'Pinned posts' }, pins.map((p) => postCard(p))), tabs, f.node), channels: [], refresh: f.refresh };
+  return { node: el('div', {}, card, pins.length > 0 && el('section', { class: 'feed', id: 'pins', 'aria-label': 'Pinned posts' }, pins.map((p) => postCard(p))), tabs, f.node), channels: [], refresh: () => Promise.all([f.refresh(), controls?.refresh?.()]) };
 }
 
 const titles = {
@@ -142,7 +154,7 @@ const titles = {
 };
 
 export async function related(what, ref) {
-  const user = await get(`/v1/users/${part(ref)}`);
+  const user = await findUser(ref);
   const isMe = viewer()?.id === user.id;
   const page = el('div', {}, el('h1', {}, titles[what](isMe ? undefined : nameOf(user))));
   const [kind, answers] = { friends: ['friend', friendship], followers: ['follow', approval] }[what] ?? [];

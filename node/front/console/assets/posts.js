@@ -1,7 +1,7 @@
 // Posts, and the actions on them.
 
 import { ago, copy, dateTime, el, guard, icon, many, morph, say } from './dom.js';
-import { call, get, meet, part, put, viewer, whoIs } from './api.js';
+import { call, federation, get, meet, part, put, viewer, whoIs } from './api.js';
 import { write } from './composer.js';
 import { emojify } from './emoji.js';
 import { languageName } from './languages.js';
@@ -10,7 +10,7 @@ import { menu } from './menus.js';
 import { report } from './notices.js';
 import { looker, preview } from './previews.js';
 import { audiences, filteredBy, gist, namesOf, rich, warning } from './text.js';
-import { byline, face, nameOf, person } from './users.js';
+import { byline, face, nameOf, original, person } from './users.js';
 
 const isLong = (text) => text.length > 1000 || text.split('\n').length > 15;
 
@@ -22,7 +22,7 @@ function more(p) {
   const base = `#/post/${part(p.id)}`;
   const isMine = viewer()?.id === p.author;
   const item = (name, label) => el('button', { type: 'button', 'data-act': name }, label);
-  return menu(item('copy', 'Copy link'),
+  return menu(item('copy', 'Copy link'), original(p, 'View the original'),
     el('a', { href: `${base}/likes` }, 'View likes'), el('a', { href: `${base}/reposts` }, 'View reposts'),
     p.edited_at && el('a', { href: `${base}/history` }, 'Edit history'),
     isShareable(p) && !p.viewer?.quote_denied && item('quote', 'Quote'),
@@ -38,27 +38,30 @@ const isShareable = (p) => p.visibility === 'public' || p.visibility === 'unlist
 
 const quoted = (p) => p && el('a', { class: 'preview quote', href: `#/post/${part(p.id)}` },
   el('span', { class: 'who' }, el('span', {}, face(whoIs(p.author)), el('span', { class: 'person' }, byline(whoIs(p.author))), el('span', { class: 'dim when' }, ago(p.created_at)))),
-  el('span', { class: 'text short', dir: 'auto' }, emojify(warning(p) ? gist(p) : p.text)), !warning(p) && thumbnails(p.media));
+  el('span', { class: 'text short', dir: 'auto' }, emojify(warning(p) ? gist(p) : p.text, p.origin)), !warning(p) && thumbnails(p.media));
 
-// poll hides the results until the reader has voted, so that they do not sway the vote.
-function poll({ poll: q, author }) {
+// poll hides the results until the reader has voted, so that they do not sway the vote. Other servers count only
+// the first vote, so there the reader picks all choices before they are sent. A poll without an end has the year 9999.
+function poll({ poll: q, author, origin }, picked) {
   if (!q) return null;
   const isShown = q.closed || (!q.hide_totals && (q.choices || author === viewer()?.id));
-  return el('div', { class: 'poll' }, q.options.map((o, i) => el('button', { type: 'button', 'data-act': 'vote', 'data-choice': i, disabled: q.closed, 'aria-pressed': String(Boolean(q.choices?.includes(i))) },
-    el('span', { class: 'grow', dir: 'auto' }, emojify(o.text)), isShown && `${Math.round(100 * o.votes / (q.voters || 1))}%`)),
-  el('small', {}, `${many(q.voters, 'vote')} · ${q.closed ? 'Closed' : `${q.multiple ? 'Multiple choice · ' : ''}Ends ${dateTime(q.ends_at)}`}`));
+  const isOver = q.closed || Boolean(origin && q.choices);
+  return el('div', { class: 'poll' }, q.options.map((o, i) => el('button', { type: 'button', 'data-act': 'vote', 'data-choice': i, disabled: isOver, 'aria-pressed': String(Boolean((q.choices ?? picked)?.includes(i))) },
+    el('span', { class: 'grow', dir: 'auto' }, emojify(o.text, origin)), isShown && `${Math.round(100 * o.votes / (q.voters || 1))}%`)),
+  el('small', {}, [many(q.voters, 'vote'), ...(q.closed ? ['Closed'] : [q.multiple && 'Multiple choice', q.ends_at < '9999' && `Ends ${dateTime(q.ends_at)}`, origin && 'Votes cannot be changed'])].filter(Boolean).join(' · ')),
+  origin && q.multiple && !isOver && el('p', {}, el('button', { type: 'button', class: 'main', 'data-act': 'cast', disabled: !picked?.length }, 'Vote')));
 }
 
-function draw(p, { isFocus, isWhole, isOpen, depth, filter, mediaFilter }) {
+function draw(p, { isFocus, isWhole, isOpen, depth, filter, mediaFilter, picked }) {
   const shown = p.reposted ?? p;
   const author = whoIs(shown.author);
   const counts = shown.counts ?? {}, mine = shown.viewer ?? {};
   const covered = [filter, warning(shown)].filter(Boolean).join(' · ');
-  const cover = (label) => el('button', { type: 'button', class: 'cover', 'data-act': 'uncover', 'aria-expanded': String(Boolean(isOpen)) }, el('span', { class: 'grow', dir: 'auto' }, emojify(label)), isOpen ? 'Hide' : 'Show');
+  const cover = (label) => el('button', { type: 'button', class: 'cover', 'data-act': 'uncover', 'aria-expanded': String(Boolean(isOpen)) }, el('span', { class: 'grow', dir: 'auto' }, emojify(label, shown.origin)), isOpen ? 'Hide' : 'Show');
   const media = mediaFilter && !covered && shown.media?.length ? [cover(mediaFilter), isOpen && gallery(shown.media)] : gallery(shown.media);
   const body = p.repost_of && !p.reposted
     ? el('p', { class: 'dim' }, 'The original post is no longer available.')
-    : el('p', { class: `text${isLong(shown.text) && !isFocus && !isWhole ? ' short' : ''}`, dir: 'auto', lang: shown.language }, rich(shown.text, shown.entities ?? []));
+    : el('p', { class: `text${isLong(shown.text) && !isFocus && !isWhole ? ' short' : ''}`, dir: 'auto', lang: shown.language }, rich(shown.text, shown.entities ?? [], shown.origin));
   return el('article', { class: `post${isFocus ? ' focus' : ''}${depth ? ` deep${depth}` : ''}`, 'data-id': p.id, 'data-post': shown.id, tabindex: '-1', 'aria-label': `Post by ${nameOf(author)}` },
     face(author),
     el('div', { class: 'body' },
@@ -67,13 +70,15 @@ function draw(p, { isFocus, isWhole, isOpen, depth, filter, mediaFilter }) {
         shown.edited_at && el('span', { class: 'dim', title: new Date(shown.edited_at).toLocaleString() }, 'edited'),
         isFocus && shown.language && el('span', { class: 'dim' }, languageName(shown.language)),
         mine.muted && el('span', { class: 'pill' }, 'Muted'),
+        shown.local_only && federation.get() ? el('span', { class: 'pill' }, icon('home'), 'Local only') : null,
         shown.pinned && el('span', { class: 'pill' }, 'Pinned'),
         shown.visibility !== 'public' && el('span', { class: 'pill' }, icon(shown.visibility), audiences[shown.visibility])),
       shown.reply_to && !isFocus && depth === undefined && el('a', { class: 'note dim', href: `#/post/${part(shown.id)}` }, icon('reply'), `Replying to ${nameOf(whoIs(shown.reply_to_author))}`),
       shown.visibility === 'direct' && shown.mentions && el('p', { class: 'note' }, `To ${namesOf(shown.mentions)}`),
       covered && cover(covered),
-      (isOpen || !covered) && [body, media, poll(shown), quoted(shown.quoted), preview(shown, body),
+      (isOpen || !covered) && [body, media, poll(shown, picked), quoted(shown.quoted), preview(shown, body),
         isLong(shown.text) && !isFocus && el('button', { type: 'button', class: 'more', 'data-act': 'whole', 'aria-expanded': String(Boolean(isWhole)) }, isWhole ? 'Show less' : 'Read more')],
+      isFocus && shown.origin && el('p', { class: 'note' }, original(shown)),
       el('div', { class: 'acts' },
         act('reply', 'Reply', counts.replies),
         act('repost', mine.reposted ? 'Undo repost' : 'Repost', counts.reposts, { 'aria-pressed': String(Boolean(mine.reposted)), disabled: !isShareable(shown) }),
@@ -163,10 +168,12 @@ const acts = {
   },
   pin: (p) => set(p, 'pin', !p.pinned, p.pinned ? 'Unpinned' : 'Pinned'),
   vote(p, node, control) {
-    const choice = Number(control.dataset.choice), had = (p.poll.multiple && p.poll.choices) || [];
+    const choice = Number(control.dataset.choice), had = (p.poll.multiple && (p.poll.choices ?? node.options.picked)) || [];
     const choices = had.includes(choice) ? had.filter((c) => c !== choice) : [...had, choice];
+    if (p.origin && p.poll.multiple) return redraw(node, node.post, { picked: choices });
     return choices.length && set(p, 'vote', true, 'Voted', { choices });
   },
+  cast: (p, node) => set(p, 'vote', true, 'Voted', { choices: node.options.picked }),
   uncover: (p, node) => redraw(node, node.post, { isOpen: !node.options.isOpen }),
   async remove(p) {
     if (!confirm('Delete this post? This cannot be undone.')) return;
@@ -175,7 +182,7 @@ const acts = {
     say('Post deleted');
     if (location.hash === `#/post/${part(p.id)}`) history.back();
   },
-  copy: (p) => copy(`${location.origin}/@${whoIs(p.author).username || 'unknown'}/${part(p.id)}`),
+  copy: (p) => copy(p.origin?.url ?? `${location.origin}/@${whoIs(p.author).username || 'unknown'}/${part(p.id)}`),
   whole: (p, node) => redraw(node, node.post, { isWhole: !node.options.isWhole }),
 };
 const open = new Set(['copy', 'whole', 'uncover']); // actions that need no login

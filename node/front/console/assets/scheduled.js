@@ -16,7 +16,7 @@ function item(job, reload) {
   const media = el('div');
   Promise.all((p.media ?? []).map((id) => get(`/v1/media/${part(id)}`))).then((all) => media.append(thumbnails(all) || ''), () => media.append(el('p', { class: 'dim' }, 'Attachments could not be loaded.')));
   return el('li', { class: 'item', 'data-id': job.id },
-    el('div', { class: 'row' }, el('strong', { class: 'grow' }, hasFailed ? 'Could not be published' : fixedTime(job.run_at)), el('span', { class: 'pill' }, icon(p.visibility ?? 'public'), audiences[p.visibility ?? 'public'])),
+    el('div', { class: 'row' }, el('strong', { class: 'grow' }, hasFailed ? 'Could not be published' : fixedTime(job.run_at)), el('span', { class: 'pill' }, icon(p.visibility ?? 'public'), audiences[p.visibility ?? 'public'], p.local_only && ', local only')),
     p.visibility === 'direct' && p.to && el('p', { class: 'note' }, `To ${namesOf(p.to)}`),
     p.reply_to && el('a', { class: 'note', href: `#/post/${part(p.reply_to)}` }, icon('reply'), 'Reply to a post'),
     p.quote && el('a', { class: 'note', href: `#/post/${part(p.quote)}` }, icon('repost'), 'Quotes a post'),

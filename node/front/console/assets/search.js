@@ -1,9 +1,10 @@
 // Search and trends.
 
-import { el, empty, form, icon, many } from './dom.js';
-import { get, part, viewer } from './api.js';
+import { button, el, empty, form, icon, many } from './dom.js';
+import { canResolve, federation, get, part, resolve, viewer } from './api.js';
 import { feed } from './feed.js';
-import { people, suggestions } from './people.js';
+import { people, suggestions, userItem } from './people.js';
+import { card, meetAuthors } from './posts.js';
 import { linkCard } from './previews.js';
 
 const kinds = { posts: 'Posts', users: 'People', tags: 'Hashtags' };
@@ -47,13 +48,36 @@ function found(q, type) {
   return { node: box };
 }
 
+// lookUp shows the account or post at an address or a URL. The ordinary results appear only if that fails.
+function lookUp(q, results) {
+  const box = el('div', { class: 'feed', id: 'resolved', role: 'status' });
+  async function ask() {
+    results.hidden = true;
+    box.replaceChildren(empty('Asking the other server…'));
+    try {
+      const { user, post } = await resolve(q);
+      if (post) await meetAuthors([post]);
+      box.replaceChildren(post ? card(post) : el('div', { class: 'item' }, userItem(user)));
+    } catch (error) {
+      const why = { 404: 'No account or post was found at this address.', 503: 'The other server is not answering.' }[error.status];
+      box.replaceChildren(empty(`${why ?? error.text} `, button('Try again', ask, { class: 'quiet' })));
+      results.hidden = false;
+    }
+  }
+  ask();
+  return box;
+}
+
 export function search(query) {
   const words = new URLSearchParams(query);
-  const q = words.get('q') ?? '', type = words.get('type') ?? 'posts';
+  const q = words.get('q') ?? words.get('uri') ?? '', type = words.get('type') ?? 'posts'; // other servers send uri
   const input = el('input', { id: 'q', type: 'search', name: 'q', value: q, maxlength: 500, required: true, placeholder: 'Posts, people, tags', enterkeyhint: 'search' });
   const box = form({ role: 'search', class: 'row search', 'aria-label': 'Search' }, () => { location.hash = `#/search?${new URLSearchParams({ q: input.value, type })}`; },
     el('label', { class: 'visually-hidden', for: 'q' }, 'Search terms'), input, el('button', { type: 'submit', class: 'main', title: 'Search' }, icon('search'), el('span', { class: 'visually-hidden' }, 'Search')));
   const result = q ? found(q, type) : explore();
   const tabs = q && type !== 'link' && el('nav', { class: 'tabs', 'aria-label': 'Result type' }, Object.entries(kinds).map(([k, label]) => el('a', { href: `#/search?${new URLSearchParams({ q, type: k })}`, 'aria-current': k === type ? 'page' : undefined }, label)));
-  return { node: el('div', {}, el('h1', {}, 'Search'), box, tabs, el('div', { id: 'found' }, result.node)), channels: [], refresh: result.refresh };
+  const results = el('div', {}, tabs, el('div', { id: 'found' }, result.node));
+  const remote = tabs && canResolve(q.trim()) ? lookUp(q.trim(), results)
+    : !q && federation.get() && viewer() && el('p', { class: 'card dim' }, 'To find someone on another server, enter an address such as @ada@example.org, or the URL of a profile or post.');
+  return { node: el('div', {}, el('h1', {}, 'Search'), box, remote, results), channels: [], refresh: result.refresh };
 }

@@ -1,9 +1,9 @@
 // The text of posts and profiles, and who can read a post.
 
 import { el } from './dom.js';
-import { part, viewer, whoIs } from './api.js';
+import { federation, part, viewer, whoIs } from './api.js';
 import { emojify } from './emoji.js';
-import { nameOf } from './users.js';
+import { fullName } from './users.js';
 
 function link(address, piece) {
   if (!URL.canParse(address)) return piece;
@@ -18,25 +18,26 @@ const leads = {
 };
 
 // rich turns mentions, hashtags and URLs into links, and shortcodes into emoji. For posts the server
-// supplies the positions of the links, in code points rather than UTF-16 units.
-export function rich(text, entities) {
-  if (!entities) return text.split(linked).flatMap((piece, i) => (i % 2 ? guess(piece) : emojify(piece)));
+// supplies the positions of the links, in code points rather than UTF-16 units. origin is that of a remote text.
+export function rich(text, entities, origin) {
+  if (!entities) return text.split(linked).flatMap((piece, i) => (i % 2 ? guess(piece, origin) : emojify(piece, origin)));
   const chars = [...text], pieces = [];
   let at = 0;
   for (const e of entities) {
     const piece = chars.slice(e.start, e.end).join('');
-    pieces.push(...emojify(chars.slice(at, e.start).join('')), leads[e.type]?.(e, piece) ?? piece);
+    pieces.push(...emojify(chars.slice(at, e.start).join(''), origin), leads[e.type]?.(e, piece) ?? piece);
     at = e.end;
   }
-  return [...pieces, ...emojify(chars.slice(at).join(''))];
+  return [...pieces, ...emojify(chars.slice(at).join(''), origin)];
 }
 
 // linked finds URLs, mentions and hashtags in text that has no entities, such as a bio. A URL does not end
 // in punctuation or in a bracket that it did not open. Without a scheme, it needs www or a common domain.
-const linked = /(?<![\p{L}\p{N}_@#&/=.-])((?:https?:\/\/|www\.|(?=[a-z\d][a-z\d.-]*\.(?:com|org|net|io|dev|social)(?![\w@-]|\.\w)))(?:\([^\s()]*\)|[^\s()<>"])+(?<![.,;:!?'’”\]])|@\w+(?![\p{L}\w@]|\.\w)|#[\p{N}_]*\p{L}[\p{L}\p{M}\p{N}_]*)/iu;
+const linked = /(?<![\p{L}\p{N}_@#&/=.-])((?:https?:\/\/|www\.|(?=[a-z\d][a-z\d.-]*\.(?:com|org|net|io|dev|social)(?![\w@-]|\.\w)))(?:\([^\s()]*\)|[^\s()<>"])+(?<![.,;:!?'’”\]])|@\w[\w.-]*@[\w-]+(?:\.[\w-]+)+|@\w+(?![\p{L}\w@]|\.\w)|#[\p{N}_]*\p{L}[\p{L}\p{M}\p{N}_]*)/iu;
 
-function guess(piece) {
-  if (piece[0] === '@') return leads.mention({ user: piece }, piece);
+function guess(piece, origin) {
+  // On another server, @ada is not our member.
+  if (piece[0] === '@') return (piece.includes('@', 1) ? federation.get() : !origin) ? leads.mention({ user: piece }, piece) : piece;
   if (piece[0] === '#') return leads.tag({ tag: piece.slice(1) }, piece);
   return link(/^https?:/i.test(piece) ? piece : `https://${piece}`, piece);
 }
@@ -59,7 +60,7 @@ export function readersOf(p) {
   return others.length ? others : [viewer().id];
 }
 
-export const namesOf = (ids) => ids.map((id) => nameOf(whoIs(id))).join(', ');
+export const namesOf = (ids) => ids.map((id) => fullName(whoIs(id))).join(', ');
 
 // warning returns what covers a post until the reader opens it, if anything does.
 export const warning = (p) => p.content_warning ?? (p.sensitive ? 'Sensitive content' : undefined);

@@ -58,7 +58,7 @@ export const likes = who('Liked by', 'likes');
 export const reposts = who('Reposted by', 'reposts');
 
 export async function versions(id) {
-  const { items } = await get(`/v1/posts/${part(id)}/history?limit=100`);
+  const [{ items }, { origin }] = await Promise.all([get(`/v1/posts/${part(id)}/history?limit=100`), get(`/v1/posts/${part(id)}`)]);
   return el('div', {}, el('h1', {}, 'Edit history'), el('ol', { class: 'plain feed' },
-    items.map((v) => el('li', { class: 'item' }, el('span', { class: 'dim' }, ago(v.at)), el('p', { class: 'text', dir: 'auto' }, rich(v.text))))));
+    items.map((v) => el('li', { class: 'item' }, el('span', { class: 'dim' }, ago(v.at)), el('p', { class: 'text', dir: 'auto' }, rich(v.text, undefined, origin))))));
 }

@@ -1,7 +1,7 @@
 // Timelines and lists.
 
 import { again, button, check, choice, el, empty, field, form, many, say, tabs as tabBar } from './dom.js';
-import { call, get, part, post, put, viewer } from './api.js';
+import { call, federation, findUser, get, part, post, put, viewer } from './api.js';
 import { announcements } from './announcements.js';
 import { inlineComposer } from './composer.js';
 import { feed } from './feed.js';
@@ -20,12 +20,17 @@ function timeline(title, path, channel, nothing, { tabs, start, above, action, i
 }
 
 const tabs = (...links) => viewer() && tabBar('Timelines', links);
-const mine = () => tabs(['#/home', 'Following'], ['#/public', 'Public'], ['#/mentions', 'Mentions'], ['#/tags', 'Hashtags']);
+const shared = () => (federation.get() ? [['#/public', 'Local'], ['#/public/all', 'Federated']] : [['#/public', 'Public']]);
+const mine = () => tabs(['#/home', 'Following'], ...shared(), ['#/mentions', 'Mentions'], ['#/tags', 'Hashtags']);
 
 const isPublic = (p) => p.visibility === 'public';
 
 export const home = () => timeline('Home', '/v1/timelines/home', 'home', el('div', {}, empty('Nothing here yet. Follow people or hashtags to see their posts.'), suggestions()), { tabs: mine(), above: [notices(), announcements({ unread: true })], start: '', hasMarker: true, has: () => true });
-export const everybody = () => timeline('Public', '/v1/timelines/public', 'public', 'No public posts yet.', { tabs: mine(), start: '', has: isPublic });
+export function everybody(isAll) {
+  const isLocal = federation.get() && !isAll;
+  return timeline(shared().at(isAll ? -1 : 0)[1], `/v1/timelines/public${isLocal ? '?origin=local' : ''}`, isLocal ? 'public:local' : 'public', 'No public posts yet.',
+    { tabs: mine() ?? (federation.get() && tabBar('Timelines', shared())), start: '', has: isPublic });
+}
 export const mentions = () => timeline('Mentions', '/v1/timelines/mentions', '', 'No mentions yet.', { tabs: mine() });
 const kept = () => tabs(['#/bookmarks', 'Bookmarks'], ['#/likes', 'Likes']);
 export const bookmarks = () => timeline('Bookmarks', '/v1/bookmarks?sort=saved', '', 'No bookmarks yet. Choose “Bookmark” in the menu of a post. Only you can see your bookmarks.', { tabs: kept(), isOrdered: false });
@@ -73,13 +78,13 @@ const repliesPolicies = { all: 'Anyone', followed: 'Accounts that you follow', l
 export async function list(id) {
   const path = `/v1/lists/${part(id)}`;
   const [l, members] = await Promise.all([get(path), get(`${path}/members?limit=100`)]);
-  const name = el('input', { id: 'list-add', name: 'user', required: true, maxlength: 64, placeholder: '@name' });
+  const name = el('input', { id: 'list-add', name: 'user', required: true, maxlength: 320, placeholder: '@name' });
   const title = el('input', { id: 'list-title', name: 'title', required: true, maxlength: 100, value: l.title });
   const above = el('details', { class: 'card', open: !members.items.length }, el('summary', {}, `Edit list (${many(members.items.length, 'member')})`),
     el('ul', { class: 'plain' }, members.items.map((u) => el('li', { class: 'row beside item' }, userItem(u),
       button('Remove', async () => { await put(`${path}/members/${part(u.id)}`, false); again(); }, { class: 'quiet' })))),
     form({ 'aria-label': 'Add to list' }, async () => {
-      await put(`${path}/members/${part(`@${name.value.replace(/^@/, '')}`)}`);
+      await put(`${path}/members/${(await findUser(`@${name.value.replace(/^@/, '')}`)).id}`);
       say('Added');
       again();
     }, field('Add a member', name), el('button', { type: 'submit' }, 'Add')),

@@ -18,6 +18,9 @@ export const standings = { silenced: 'Silenced', suspended: 'Suspended', pending
 
 export const nameOf = (user) => user.display_name || user.username;
 
+// fullName adds the address of a remote account, whose name could be that of a member.
+export const fullName = (user) => nameOf(user) + (user.origin ? ` (@${user.username})` : '');
+
 export function face(user) {
   const hue = [...user.id].reduce((h, c) => (h * 31 + c.charCodeAt(0)) % 8, 0);
   const src = picture(user.avatar);
@@ -25,7 +28,12 @@ export function face(user) {
     src && el('img', { src, alt: '', loading: 'lazy', onerror: ({ target }) => target.remove() }));
 }
 
-export const byline = (user) => [el('strong', { dir: 'auto' }, emojify(nameOf(user))), ' ', user.username && el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`)];
+export const shownName = (user) => emojify(nameOf(user), user.origin);
+export const handle = (user) => user.username && el('span', { class: user.origin ? 'dim address' : 'dim', dir: 'ltr' }, `@${user.username}`);
+export const byline = (user) => [el('strong', { dir: 'auto' }, shownName(user)), ' ', handle(user)];
+
+// original links to a remote account or post on its own server.
+export const original = ({ origin }, label = `View the original on ${origin?.domain}`) => origin && el('a', { href: origin.url, target: '_blank', rel: 'noopener noreferrer nofollow' }, label);
 
 // person links to an account.
 export const person = (user) => el('a', { class: 'person', href: `#/user/${part(user.id)}` }, byline(user));

@@ -1,0 +1,249 @@
+package console_test
+
+import (
+	"bytes"
+	"fmt"
+	"image"
+	"image/png"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"grapevine/node/client"
+	"grapevine/services/federation"
+	"grapevine/services/federation/activitypub"
+	"grapevine/testnet/fediverse"
+)
+
+const (
+	ownHost = "tea.example"
+	farHost = "social.averylongdomainnamewithoutanyplacetobreakit.example"
+)
+
+func TestMembersTalkWithOtherServers(t *testing.T) {
+	t.Parallel()
+	s := &fixture{chromium(t), newTestCluster(t, 1, func(v *testCluster) { v.publicURL = "https://" + ownHost })}
+	s.v.servers.Serve(ownHost, s.v.nodes[0].Handler())
+	ada := s.admin(t, "ada")
+	if _, err := client.New(ada.url, client.WithToken(ada.token)).PutEmoji(t.Context(), "pot", bytes.NewReader(blackPicture(t))); err != nil {
+		t.Fatal(err)
+	}
+	p := s.page(ada, "#/public")
+	bo := newRemoteAccount(t, s.v.servers.NewServer(farHost))
+
+	turnOnFederation(p)
+	findAndFollow(p, bo)
+	readRemotePosts(p, bo)
+	writeToAddresses(p, ada, bo)
+
+	p.goTo("#/moderation/user/@" + bo.Address)
+	p.shows("main .card", "View the original")
+	p.lacks("main", "Reset password", "Role", "Warn")
+	p.checkNothingClipped("remote account for moderators")
+
+	// A public page takes a member to the remote account, not to a member of the same name.
+	p.do(chromedp.Navigate(ada.url + "/@" + bo.Address))
+	p.shows("main:not(.public-page *) .profile", bo.Address)
+	visitor := open(s.browser, t, ada.url+"/@"+bo.Address)
+	visitor.shows("#original", farHost)
+	visitor.checkLayout("remote-page")
+}
+
+// lacks fails the test if an element has one of the texts now.
+func (p *tab) lacks(selector string, texts ...string) {
+	p.t.Helper()
+	shown := p.read(selector)
+	for _, text := range texts {
+		if strings.Contains(shown, text) {
+			p.t.Errorf("%s has %q: %s", selector, text, shown)
+		}
+	}
+}
+
+type remoteAccount struct {
+	*fediverse.Account
+	t *testing.T
+}
+
+var remoteEmoji = fediverse.Doc{"type": "Emoji", "name": ":cup:", "icon": fediverse.Doc{"url": "https://" + farHost + "/picture.png"}}
+
+func blackPicture(t *testing.T) []byte {
+	var picture bytes.Buffer
+	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 30, 20))); err != nil {
+		t.Fatal(err)
+	}
+	return picture.Bytes()
+}
+
+func newRemoteAccount(t *testing.T, far *fediverse.Server) remoteAccount {
+	far.Handle("https://"+farHost+"/picture.png", fediverse.Content("image/png", blackPicture(t)))
+	a := far.NewAccount("bo")
+	a.Actor["name"], a.Actor["summary"], a.Actor["tag"] = "Bo :cup: of the Long and Winding Display Name", "Not your @ada, but @cy@other.example", []any{remoteEmoji}
+	far.Publish(a.Actor)
+	return remoteAccount{a, t}
+}
+
+func (a remoteAccount) send(kind string, object any) {
+	a.t.Helper()
+	if status, body := a.Send(a.t.Context(), "https://"+ownHost+federation.InboxPath, a.Activity(kind, object)); status != http.StatusAccepted {
+		a.t.Fatal(status, body)
+	}
+}
+
+// gets waits for an activity that contains a text.
+func (a remoteAccount) gets(text string) *activitypub.Object {
+	a.t.Helper()
+	for begun := time.Now(); time.Since(begun) < waitTimeout; time.Sleep(20 * time.Millisecond) {
+		all := a.Inbox()
+		if i := slices.IndexFunc(all, func(d fediverse.Delivery) bool { return bytes.Contains(d.Request.Body, []byte(text)) }); i >= 0 {
+			return all[i].Activity
+		}
+	}
+	a.t.Fatalf("the other server never got %q", text)
+	return nil
+}
+
+func turnOnFederation(p *tab) {
+	p.shows("h1", "Public")
+	p.lacks(".tabs", "Federated")
+	p.until(`document.querySelector('[title="Local only"]').hidden`)
+	p.shows("#nav", "Moderation")
+	p.goTo("#/moderation/federation")
+	p.fill("#federation select", "open")
+	p.click("#federation [type=submit]")
+	p.shows("dialog strong", ownHost)
+	p.until(`!document.querySelector('dialog form').checkValidity()`)
+	p.click("dialog [type=checkbox]")
+	p.screenshot("federation-confirm", 360, 800)
+	p.click("dialog [type=submit]")
+	p.shows("#federation", "know this community as "+ownHost)
+
+	p.fill("#domain [name=domain]", "not a domain")
+	p.click("#domain [type=submit]")
+	p.shows("#domain .field .wrong", "must be a domain name")
+	p.fill("#domain [name=domain]", "https://Spam."+farHost+"/")
+	p.fill("#domain [name=comment]", "Sends spam")
+	p.click("#domain [type=submit]")
+	p.shows(".item", "Blocked spam."+farHost+"Sends spam")
+	p.checkLayout("moderation-federation")
+	p.press("Remove")
+	p.shows(".foot", "No rules")
+}
+
+func findAndFollow(p *tab, bo remoteAccount) {
+	answer := make(chan struct{})
+	bo.Handle("https://"+farHost+"/slow", func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case <-answer:
+		case <-r.Context().Done():
+		}
+		w.WriteHeader(http.StatusServiceUnavailable)
+	})
+	p.goTo("#/search?q=https://" + farHost + "/slow")
+	p.shows("#resolved", "Asking the other server")
+	close(answer)
+	p.shows("#resolved", "not answering")
+	p.goTo("#/search?q=@nobody@" + farHost)
+	p.shows("#resolved", "No account or post")
+	p.screenshot("resolve-nothing", 360, 800)
+	p.goTo("#/search?q=" + bo.Publish(bo.Note("Found by its URL"))["id"].(string))
+	p.shows("#resolved .post", "Found by its URL")
+	p.goTo("#/search?q=" + bo.Address)
+	p.shows("#resolved .item", "@"+bo.Address)
+	p.checkLayout("resolve")
+
+	p.click("#resolved .person")
+	p.visible(`.profile h1 img.emoji`)
+	p.visible(`.profile [href="https://` + farHost + `/@bo"]`)
+	p.until(`[...document.querySelectorAll('.profile .bio a')].map(a => a.textContent).join() === '@cy@other.example'`)
+	p.lacks(".profile", "friend")
+	p.click("#follow")
+	p.shows("#follow", "Requested")
+	p.checkLayout("remote-profile")
+	bo.send("Accept", bo.gets(`"Follow"`).ID)
+	p.refreshed(`document.querySelector('#follow').textContent === 'Unfollow'`)
+
+	p.goTo("#/user/@" + bo.NewAccount("unknown").Address)
+	p.shows(".profile", "@unknown@"+farHost)
+}
+
+func readRemotePosts(p *tab, bo remoteAccount) {
+	p.goTo("#/public/all")
+	p.shows("h1", "Federated")
+	p.shows(".post", "Found by its URL")
+	poll := bo.Note("Which tea:cup::cup: is in the :pot:?")
+	poll["type"], poll["tag"], poll["anyOf"] = "Question", []any{remoteEmoji}, []fediverse.Doc{{"name": "Green"}, {"name": "Black"}, {"name": "White"}}
+	poll["attachment"] = []fediverse.Doc{
+		{"type": "Image", "url": "https://" + farHost + "/picture.png", "name": "A black square"},
+		{"type": "Image", "url": "https://" + farHost + "/gone.png"},
+		{"type": "Video", "url": "https://" + farHost + "/film.mp4"},
+	}
+	bo.send("Create", poll)
+	p.shows(".poll", "Votes cannot be changed")
+	p.lacks(".poll", "Ends")
+	p.shows(".post .text", ":pot:") // the community's own emoji do not apply
+	p.until(`[...document.querySelectorAll('.post .text img.emoji')].filter(i => i.naturalWidth).length === 2`)
+	p.until(`document.querySelector('.picture img').naturalWidth > 0 && [...document.querySelectorAll('.media > *')].every(n => n.offsetHeight > 100)`)
+	for _, choice := range []int{0, 2} {
+		p.click(fmt.Sprintf(`[data-choice="%d"]`, choice))
+	}
+	p.checkLayout("federated")
+	p.press("Vote")
+	bo.gets("Green")
+	bo.gets("White")
+	p.until(`document.querySelectorAll('.poll :disabled').length === 3 && !document.querySelector('[data-act=cast]')`)
+	p.click(".post .when")
+	p.visible(fmt.Sprintf(`.post.focus .note [href=%q]`, poll["id"]))
+	p.screenshot("remote-post", 360, 800)
+	if slices.Contains(bo.Fetched(), "https://"+farHost+"/film.mp4") {
+		p.t.Error("a video was downloaded before anyone played it")
+	}
+}
+
+func writeToAddresses(p *tab, ada *account, bo remoteAccount) {
+	p.do(chromedp.EmulateViewport(1280, 800)) // phones have no composer above the timeline
+	p.goTo("#/public")
+	p.shows("h1", "Local")
+	p.shows(".foot", "No public posts")
+	p.fill("#post-text", "Between us")
+	p.click(`[title="Local only"]`)
+	p.redraw()
+	p.visible(`[title="Local only"][aria-pressed=true]`)
+	p.click(".composer .main")
+	p.shows(".post .pill", "Local only")
+	p.visible(`[title="Local only"][aria-pressed=false]`)
+	p.click(".post [data-act=reply]")
+	p.visible(`dialog [title="Local only"][aria-pressed=true]:disabled`)
+	p.checkLayout("local-only")
+	p.click(`dialog [title=Close]`)
+
+	ada.finds("users", "bo")
+	p.fill("#post-text", "Hello @bo@soc")
+	p.visible(".offers li")
+	p.run(`document.querySelector('.offers li').dispatchEvent(new Event('pointerdown'))`)
+	p.has("#post-text", "Hello @"+bo.Address+" ")
+	p.click(".composer .main")
+	bo.gets("Hello")
+
+	bo.send("Like", "https://"+ownHost+federation.PostsPath+ada.newest().ID)
+	p.goTo("#/notifications")
+	p.redrawn(".notice .address")
+	p.checkNothingClipped("notification from an address")
+
+	p.goTo("#/messages")
+	p.press("New message")
+	p.fill("dialog [name=to]", "@"+bo.NewAccount("stranger").Address)
+	p.run(`document.querySelector('dialog [name=to]').dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter' }))`)
+	p.shows(".chip", "@stranger@"+farHost)
+	p.fill("dialog textarea", "In private")
+	p.checkNothingClipped("message to an address")
+	p.screenshot("to-address", 360, 800)
+	p.click("dialog [type=submit]")
+	bo.gets("In private")
+	p.shows(".chat h1", "@stranger@"+farHost)
+	p.checkNothingClipped("conversation with an address")
+}
