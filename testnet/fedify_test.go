@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"fmt"
 	"image"
@@ -403,17 +404,17 @@ func (s *fedifyStory) accountDeletions() {
 // everySignatureWasAccepted rules out that something worked only at the second attempt: after a refusal,
 // Fedify tries the other kind of signature.
 func (s *fedifyStory) everySignatureWasAccepted() {
-	kinds := map[bool]int{}
-	for server, p := range map[string]*tlsProxy{"the cluster": s.cluster.tlsProxy, "Fedify": s.fedify.tlsProxy} {
-		for _, x := range p.exchanges() {
-			if x.method == http.MethodPost && x.status != http.StatusAccepted {
-				s.t.Errorf("%s refused an activity: %+v", server, x)
-			} else if x.method == http.MethodPost && p == s.cluster.tlsProxy {
-				kinds[x.rfc9421]++
-			}
+	posted := func(p *tlsProxy) (kinds array) {
+		all := slices.DeleteFunc(p.exchanges(), func(x exchange) bool { return x.method != http.MethodPost })
+		slices.SortFunc(all, func(a, b exchange) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+		for _, x := range slices.Compact(all) {
+			kinds = append(kinds, x)
 		}
+		return kinds
 	}
-	if kinds[true] == 0 || kinds[false] == 0 {
-		s.t.Errorf("Fedify signed %d activities by RFC 9421, and %d by draft-cavage", kinds[true], kinds[false])
-	}
+	s.is("the deliveries to Fedify", posted(s.fedify.tlsProxy), array{exchange{"POST", "/inbox", false, http.StatusAccepted}})
+	s.is("the deliveries from Fedify", posted(s.cluster.tlsProxy), array{
+		exchange{"POST", "/ap/inbox", true, http.StatusAccepted},
+		exchange{"POST", "/ap/users/" + s.me.ID + "/inbox", false, http.StatusAccepted},
+	})
 }

@@ -1,6 +1,7 @@
 // @ts-check
 // An ActivityPub server made with Fedify, which fedify_test.go drives. Fedify signs, verifies, writes and
-// parses everything. The account fay signs by RFC 9421, and cal by draft-cavage.
+// parses everything. The account fay signs by RFC 9421 and delivers to shared inboxes. The account cal signs
+// by draft-cavage and delivers to personal ones.
 //
 // Usage: node fedify.mjs ORIGIN. It prints its port, on which it expects a proxy that serves ORIGIN. Then it
 // answers each line {"command", "input"} with a line {"output"} or {"error"}.
@@ -105,9 +106,17 @@ async function actor(ctx, name) {
   });
 }
 
+/** Does not remember which kind of signature a server prefers, since Fedify changes that even after a 404. */
+class Store extends MemoryKvStore {
+  /** @param {Parameters<MemoryKvStore["set"]>} entry */
+  async set(...entry) {
+    if (!entry[0].includes("httpMessageSignaturesSpec")) await super.set(...entry);
+  }
+}
+
 /** @param {import("@fedify/fedify").HttpMessageSignaturesSpec} firstKnock the kind of signature that it tries first */
 function newFederation(firstKnock) {
-  const federation = createFederation({ kv: new MemoryKvStore(), origin, firstKnock, allowPrivateAddress: true, documentLoaderTimeout: { minutes: 1 } });
+  const federation = createFederation({ kv: new Store(), origin, firstKnock, allowPrivateAddress: true, documentLoaderTimeout: { minutes: 1 } });
   federation.setActorDispatcher("/users/{identifier}", actor).setKeyPairsDispatcher((_, name) => accounts.get(name)?.keys ?? []);
   federation.setObjectDispatcher(vocab.Object, "/objects/{id}", (_, { id }) => objects.get(`${origin}/objects/${id}`) ?? null);
   federation.setFeaturedDispatcher("/users/{identifier}/featured", (_, name) => ({
