@@ -61,7 +61,7 @@ func New(cfg Config) *Gateway {
 		Immutable:     true, // bucket and object names outlive their requests, in row keys
 		CaseSensitive: true, StrictRouting: true, ErrorHandler: g.failed,
 	})
-	g.app.Use(recover.New(), rejectTruncatedBodies, g.keepPrivate, middlewares.DrainRequestBody(), middlewares.RequestIDs(), middlewares.SetDefaultValues(g.root, Region))
+	g.app.Use(recover.New(), rejectTruncatedBodies, g.keepPrivate, g.serveNoActivities, middlewares.DrainRequestBody(), middlewares.RequestIDs(), middlewares.SetDefaultValues(g.root, Region))
 	g.app.Use(controllers.WrapMiddleware(middlewares.DecodeURL, nil, nil))
 	serve := g.router()
 	for _, path := range []string{"/", "/:bucket", "/:bucket/*"} {

@@ -21,6 +21,8 @@ type Visitors interface {
 	AdmitVisitor(ctx context.Context) error
 	// MembersOnly reports the last known setting.
 	MembersOnly() bool
+	// HasFederated reports whether other ActivityPub servers may know the community's domain.
+	HasFederated(ctx context.Context) bool
 }
 
 var errMembersOnly = s3err.APIError{
