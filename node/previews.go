@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+
 	"grapevine/node/outbound"
 	"grapevine/services/previews"
 	"grapevine/services/social"
@@ -9,9 +11,19 @@ import (
 // web returns what fetches the pages that posts link to, or nil if there are no previews.
 func (n *Node) web() previews.Web {
 	if n.deps.Web == nil && n.cfg.LinkPreviews {
-		return outbound.NewReader(n.permitted(), n.cfg.WebhookAllowPrivate)
+		return outbound.NewReader(n.permitted(), n.cfg.WebhookAllowPrivate).Except(n.blocksDomain)
 	}
 	return n.deps.Web
+}
+
+// blocksDomain reports whether a rule blocks a host. An allow list does not apply to websites.
+func (n *Node) blocksDomain(_ context.Context, host string) bool {
+	f := n.policy.KnownFederation()
+	if !f.Mode.On() {
+		return false
+	}
+	f.Mode = social.FederationOpen
+	return !f.Allows(host)
 }
 
 func (n *Node) links() previews.Links {
