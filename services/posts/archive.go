@@ -117,6 +117,11 @@ func (s *Service) Import(ctx context.Context, who social.Identity, posts []socia
 		if p.Text == "" && len(p.Media) == 0 && p.Quote == "" { // it was only a quote
 			im.skipped[i] = cmp.Or(im.skipped[i], social.SkipInvalid)
 		}
+		p.LocalOnly = p.LocalOnly || here[posts[i].ReplyTo].LocalOnly || p.Quote != "" && quoted.LocalOnly
+		if own, ok := here[p.ID]; ok { // for the replies to it
+			own.LocalOnly = p.LocalOnly
+			here[p.ID] = own
+		}
 		copies[i] = p
 	}
 	if err := im.write(ctx, copies); err != nil {
@@ -376,7 +381,7 @@ func (b *batch) flush(ctx context.Context, rows store.Rows) error {
 func importMutations(p social.ArchivedPost, id, author string, media []social.Media, at time.Time) []store.Mutation {
 	first := social.Post{ID: id, Author: author, Text: p.Text, ReplyTo: p.ReplyTo, Visibility: p.Visibility, Tags: text.Tags(p.Text), Media: media}
 	first.ContentWarning, first.Sensitive, first.Poll, first.Quote = p.ContentWarning, p.Sensitive, p.Poll, p.Quote
-	first.Sensitive = first.Sensitive || hasMediaAndWarning(first)
+	first.Sensitive, first.LocalOnly = first.Sensitive || hasMediaAndWarning(first), p.LocalOnly
 	first.QuotePolicy = quotePolicy(p.Visibility, p.QuotePolicy)
 	first.Language, _ = social.ParseLanguage(p.Language) // an invalid one is dropped
 	fields := append(schema.Named(p.Text, nil), store.FieldValue{ID: schema.FieldImported, Value: schema.EncodeTime(at)})
