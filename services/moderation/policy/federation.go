@@ -73,6 +73,9 @@ func (s *Service) Federation(ctx context.Context) (Federation, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
 	defer cancel()
+	if now, err := s.settings(ctx); err == nil && !now.Federation.On() { // without reading and compiling the filters
+		return Federation{Mode: now.Federation, Domain: now.FederationDomain}, nil
+	}
 	r, err := s.read(ctx)
 	if err != nil {
 		if r = s.last.Load(); r == nil {
