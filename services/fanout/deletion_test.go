@@ -119,6 +119,8 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 	w.write(schema.Set(schema.User(ann.User), schema.Flag(schema.FieldSilenced, true)), schema.ReachChanged(ann.User, schema.ReachStanding))
 	for _, k := range []store.Key{
 		schema.Grant(ann.User, notice.ID),
+		schema.Alias(ann.User, "ann@example.org"), schema.Received(ann.User, "a like"), schema.SigningKey(ann.User),
+		schema.RemotePublic(post), schema.RemoteReader(post, bob.User),
 		schema.NotificationPolicy(ann.User), schema.AcceptedSender(ann.User, bob.User), schema.AcceptedSender(bob.User, ann.User),
 		schema.Address(ann.User, "ann@example.org"), schema.RecoveryCode(ann.User, "code"), schema.Applied(ann.User, eve.User),
 		schema.Channel(ann.User, notice.ID), schema.ChannelMember(ann.User, notice.ID, bob.User),
@@ -128,6 +130,7 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 	} {
 		w.write(store.Mutation{Key: k, Op: store.Put})
 	}
+	w.write(store.Mutation{Key: schema.Sent(ann.User, schema.SendProfile, ""), Op: store.Put, Value: schema.Document(schema.SentActivity{})})
 	w.write(schema.StoredHome{Away: true}.Put(ann.User))
 	synctest.Wait()
 	l.hold(true)

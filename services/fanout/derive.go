@@ -39,6 +39,7 @@ type derivation struct {
 	hasOlderNode    func() bool
 	wantedCard      func(social.Post) string
 	readerships     *memo.Memo[readership]
+	lastReadership  authorsReadership  // what was read for the row that is being derived
 	tombstones      map[store.Key]bool // author post rows of deleted posts, to be removed later
 	postponed       map[store.Key]bool // rows that returned errPostponed, to be derived again
 	overdue         bool               // the rows have been postponed for maxPostponement
@@ -59,6 +60,7 @@ func (d *derivation) derive(ctx context.Context, keys []store.Key) error {
 }
 
 func (d *derivation) one(ctx context.Context, k store.Key) error {
+	d.lastReadership = authorsReadership{}
 	row, late, err := d.removeIfLate(ctx, k)
 	if err != nil {
 		return fmt.Errorf("check whether %s belongs to a deleted account: %w", k, err)
@@ -153,6 +155,8 @@ func (d *derivation) applyRule(ctx context.Context, k store.Key, row crdt.Row) e
 		return d.account(ctx, k.Sort, row)
 	case schema.FamilyUser:
 		return d.removeIfDeparted(ctx, k.Sort, row)
+	case schema.FamilySent:
+		return d.removeDeletionMark(ctx, k, row)
 	case schema.FamilyAlias:
 		return d.alias(ctx, k, row)
 	case schema.FamilyDeparted:

@@ -2,6 +2,7 @@ package fanout
 
 import (
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -35,13 +36,19 @@ func (d *derivation) federate(ctx context.Context, k store.Key, row crdt.Row) er
 			return err
 		}
 	}
+	if schema.IsGone(row) && jobs[0].Kind != schema.SendPost {
+		return d.addJobsOnce(ctx, jobs)
+	}
+	return d.addJobs(ctx, jobs)
+}
+
+func (d *derivation) addJobs(ctx context.Context, jobs []job) error {
 	for _, j := range jobs {
-		if err := d.add(ctx, j.Put()); err != nil {
+		m := j.Put()
+		d.since[m.Key] = math.MaxUint64 // it is put even if it exists, since it may already have read the rows
+		if err := d.add(ctx, m); err != nil {
 			return err
 		}
-	}
-	if schema.IsGone(row) {
-		return d.flush(ctx)
 	}
 	return nil
 }
@@ -57,15 +64,10 @@ func (d *derivation) federationJobs(k store.Key, row crdt.Row) ([]job, error) {
 		return when(social.IsRemote(other), job{Actor: owner, Kind: schema.SendFollow, Subject: other}), nil
 	case schema.FamilyBlock:
 		return when(social.IsRemote(other), job{Actor: owner, Kind: schema.SendBlock, Subject: other}), nil
-	case schema.FamilyLike:
-		post, err := d.get(schema.Post(owner))
-		return when(!social.IsRemote(other) && schema.IsSet(post, schema.FieldOrigin), job{Actor: other, Kind: schema.SendLike, Subject: owner}), err
-	case schema.FamilyLiked: // the post may be gone
-		if row.Exists() {
-			return nil, nil
-		}
-		sent, err := d.get(schema.Sent(owner, schema.SendLike, other))
-		return when(sent.Exists(), job{Actor: owner, Kind: schema.SendLike, Subject: other}), err
+	case schema.FamilyLiked:
+		return d.likeJobs(owner, other, row)
+	case schema.FamilySent:
+		return d.undoJobs(k, row)
 	case schema.FamilyAuthorPost:
 		return d.postJobs(owner, other, row)
 	case schema.FamilyEdit:
@@ -77,11 +79,10 @@ func (d *derivation) federationJobs(k store.Key, row crdt.Row) ([]job, error) {
 	case schema.FamilyRevokedQuote:
 		return d.revocationJobs(owner, other, row)
 	case schema.FamilyPinned:
-		r, err := d.readerships.Get(d.reads, owner)
+		r, err := d.readership(owner)
 		return when(r.remote, job{Actor: owner, Kind: schema.SendPin, Subject: other}), err
 	case schema.FamilyUser:
-		remote, err := d.hasRemote(owner, schema.FamilyFollower, schema.FamilyFollowing)
-		return when(remote && row.Exists(), job{Actor: owner, Kind: schema.SendProfile}), err
+		return d.profileJobs(owner, row)
 	case schema.FamilyCredential:
 		if schema.IsGone(row) {
 			return d.accountDeletionJobs(owner)
@@ -97,26 +98,69 @@ func when(wanted bool, j job) []job {
 	return []job{j}
 }
 
+// likeJobs returns the job for a like of a remote post, or for its end.
+func (d *derivation) likeJobs(user, post string, liked crdt.Row) ([]job, error) {
+	like := job{Actor: user, Kind: schema.SendLike, Subject: post}
+	if liked.Exists() {
+		return when(schema.IsSet(liked, schema.FieldFederates), like), nil
+	}
+	sent, err := d.get(schema.Sent(user, like.Kind, post))
+	return when(sent.Exists(), like), err
+}
+
+// undoJobs returns the job for an activity that was recorded after its action had ended. Both rows are in
+// the member's slot, so the later change sees the earlier.
+func (d *derivation) undoJobs(k store.Key, sent crdt.Row) ([]job, error) {
+	j := schema.SplitSent(k)
+	if j.Kind == schema.SendFollow && !sent.Exists() { // the reverse: a follow that has outlived its Undo
+		following, err := d.get(schema.Following(j.Actor, j.Subject))
+		return when(following.Exists(), j), err
+	}
+	var action []store.Key
+	switch j.Kind {
+	case schema.SendLike:
+		action = []store.Key{schema.Liked(j.Actor, j.Subject)}
+	case schema.SendPost:
+		action = []store.Key{schema.Post(j.Subject)}
+	case schema.SendFollow:
+		action = []store.Key{schema.Applied(j.Actor, j.Subject), schema.Following(j.Actor, j.Subject)}
+	case schema.SendBlock:
+		action = []store.Key{schema.Block(j.Actor, j.Subject)}
+	}
+	if action == nil || !sent.Exists() {
+		return nil, nil
+	}
+	rows, err := d.rows.GetMany(d.reads, action)
+	return when(!slices.ContainsFunc(rows, crdt.Row.Exists), j), err
+}
+
+// profileJobs returns the job for a changed profile. No other server knows an account that has just signed up.
+func (d *derivation) profileJobs(user string, row crdt.Row) ([]job, error) {
+	if signUp, _ := row.First(); row.Time() == signUp.Time {
+		return nil, nil
+	}
+	remote, err := d.hasRemote(user, schema.FamilyFollower, schema.FamilyFollowing)
+	return when(remote, job{Actor: user, Kind: schema.SendProfile}), err
+}
+
 // postJobs returns the jobs for a member's new or deleted post, given its author post row.
 func (d *derivation) postJobs(author, id string, listed crdt.Row) ([]job, error) {
 	if !listed.Exists() || schema.IsSet(listed, schema.FieldLocalOnly) || schema.Undecided(listed) != "" {
 		return nil, nil
 	}
-	r, err := d.readerships.Get(d.reads, author)
+	r, err := d.readership(author)
 	if err != nil {
 		return nil, err
 	}
-	if schema.IsGone(listed) {
-		audience, err := schema.DecodeAudience(listed)
-		if err != nil {
-			return nil, err
-		}
-		deletion := job{Actor: author, Kind: schema.SendDeletion, Subject: id, Followers: r.remote && audience.Visibility != social.Direct}
-		return d.addressed(deletion, id, schema.FamilyRemoteReader)
+	send := job{Actor: author, Kind: schema.SendPost, Subject: id}
+	switch {
+	case !schema.IsGone(listed):
+		return when(r.remote || schema.IsSet(listed, schema.FieldFederates), send), nil
+	case schema.IsSet(listed, schema.FieldIsRepost):
+		sent, err := d.get(schema.Sent(author, send.Kind, id))
+		return when(sent.Exists(), send), err
 	}
-	links, err := schema.DecodeLinks(listed)
-	concerns := r.remote || schema.IsSet(listed, schema.FieldFederates) || social.IsRemote(links.ReplyAuthor) || slices.ContainsFunc(links.Mentions, social.IsRemote)
-	return when(concerns, job{Actor: author, Kind: schema.SendPost, Subject: id}), err
+	return d.deletionJobs(job{Actor: author, Kind: schema.SendDeletion, Subject: id, Followers: r.remote}, listed)
 }
 
 // memberPost returns a post of this partition if a member wrote it and other servers may have it.
@@ -138,12 +182,15 @@ func (d *derivation) editJobs(id string, changed, federates bool) ([]job, error)
 	if !ok || p.ImportedAt != nil && p.EditedAt != nil && p.EditedAt.Before(*p.ImportedAt) {
 		return nil, err
 	}
-	r, err := d.readerships.Get(d.reads, p.Author)
+	r, err := d.readership(p.Author)
 	if err != nil {
 		return nil, err
 	}
-	read, err := d.hasRemote(id, schema.FamilyRemoteReader)
-	return when(federates || r.remote || read || slices.ContainsFunc(p.Mentions, social.IsRemote), job{Actor: p.Author, Kind: schema.SendEdit, Subject: id}), err
+	concerns := federates || r.remote
+	if !concerns {
+		concerns, err = d.hasRemote(id, schema.FamilyRemoteReader)
+	}
+	return when(concerns, job{Actor: p.Author, Kind: schema.SendEdit, Subject: id}), err
 }
 
 // voteJobs returns the job that sends a member's vote on a remote poll, or the tally of a member's poll.
@@ -173,54 +220,6 @@ func (d *derivation) revocationJobs(quote, quoted string, row crdt.Row) ([]job, 
 	}
 	p, ok, err := d.memberPost(quoted)
 	return append(jobs, when(ok, job{Actor: p.Author, Kind: schema.SendRevocation, Subject: quoted + " " + quote})...), err
-}
-
-// accountDeletionJobs returns the jobs that tell the servers that know a member of the account's deletion.
-func (d *derivation) accountDeletionJobs(user string) ([]job, error) {
-	deletion := job{Actor: user, Kind: schema.SendAccountEnded}
-	jobs, err := d.addressed(deletion, user, schema.FamilyFollower, schema.FamilyFollowing, schema.FamilyApplied, schema.FamilyApplicant, schema.FamilyBlock)
-	if err != nil {
-		return nil, err
-	}
-	readers := map[string]bool{}
-	err = d.each(schema.FamilyAuthorPost, schema.User(user), func(e store.Entry) error {
-		return d.each(schema.FamilyRemoteReader, schema.Post(schema.Other(e.Key)), func(e store.Entry) error {
-			if reader := schema.Other(e.Key); !readers[reader] {
-				readers[reader], deletion.To = true, append(deletion.To, reader)
-			}
-			return nil
-		})
-	})
-	for to := range slices.Chunk(deletion.To, pageRows) {
-		deletion.To = to
-		jobs = append(jobs, deletion)
-	}
-	return jobs, err
-}
-
-// addressed returns copies of a job for the remote accounts that some families list under an account or
-// a post, a page each. Only the first is for the followers.
-func (d *derivation) addressed(j job, owner string, families ...store.Family) (jobs []job, _ error) {
-	var to []string
-	for _, f := range families {
-		for after, more := "", true; more; {
-			page, err := d.rows.Scan(d.reads, schema.RemoteAccounts(f, owner, after, pageRows))
-			if err != nil {
-				return nil, err
-			}
-			if to, more = append(to, schema.Others(page)...), len(page) == pageRows; more {
-				after = to[len(to)-1]
-			}
-		}
-	}
-	if len(to) == 0 {
-		return when(j.Followers, j), nil
-	}
-	slices.Sort(to)
-	for j.To = range slices.Chunk(slices.Compact(to), pageRows) {
-		jobs, j.Followers = append(jobs, j), false
-	}
-	return jobs, nil
 }
 
 // hasRemote reports whether one of some families lists a remote account under an account or a post.

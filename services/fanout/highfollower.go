@@ -25,7 +25,7 @@ func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt
 	if a.Visibility == social.Direct {
 		return d.deliverDirect(ctx, author, id, listed, a.Mentions, entry)
 	}
-	r, err := d.readerships.Get(d.reads, author)
+	r, err := d.readership(author)
 	if err != nil {
 		return err
 	}

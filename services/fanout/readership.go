@@ -21,6 +21,23 @@ type readership struct {
 	remote       bool            // some followers are on other servers; they are not in followers
 }
 
+type authorsReadership struct {
+	author string
+	readership
+}
+
+// readership returns an author's readership. Several rules for one row share a lookup.
+func (d *derivation) readership(author string) (readership, error) {
+	if d.lastReadership.author == author {
+		return d.lastReadership.readership, nil
+	}
+	r, err := d.readerships.Get(d.reads, author)
+	if err == nil {
+		d.lastReadership = authorsReadership{author, r}
+	}
+	return r, err
+}
+
 func (r readership) size() int { return 80 * (len(r.followers) + len(r.paused)) }
 
 // newReaderships caches each author's readership. The store invalidates an entry before it logs the
@@ -38,26 +55,28 @@ func readReadership(ctx context.Context, rows store.Rows, author string) (reader
 		return readership{}, err
 	}
 	anySubscriber := schema.Of(schema.FamilySubscriber, author, "", false, 1)
-	anyRemote := schema.RemoteAccounts(schema.FamilyFollower, author, "", 1)
 	if first, ok := marks[0].First(); ok {
-		found, err := rows.ScanMany(ctx, anySubscriber, anyRemote)
+		found, err := rows.ScanMany(ctx, anySubscriber, schema.RemoteAccounts(schema.FamilyFollower, author, "", 1))
 		if err != nil {
 			return readership{}, err
 		}
 		return readership{highFollower: first.Time, many: true, subscribers: len(found[0]) > 0, remote: len(found[1]) > 0}, nil
 	}
 	of := func(f store.Family) store.Range { return schema.Of(f, author, "", false, pageRows) }
-	pages, err := rows.ScanMany(ctx, of(schema.FamilyFollower), of(schema.FamilyPausedFollower), anySubscriber, anyRemote)
+	pages, err := rows.ScanMany(ctx, of(schema.FamilyFollower), of(schema.FamilyPausedFollower), anySubscriber)
 	if err != nil {
 		return readership{}, err
 	}
-	pages[0] = localFollowers(pages[0])
-	r := readership{restored: marks[1].Time(), many: len(pages[0]) == pageRows, subscribers: len(pages[2]) > 0, remote: len(pages[3]) > 0}
-	if !r.many {
-		r.followers, r.paused = schema.Others(pages[0]), map[string]bool{}
-		for _, follower := range schema.Others(pages[1]) {
-			r.paused[follower] = true
-		}
+	local := localFollowers(pages[0])
+	r := readership{restored: marks[1].Time(), many: len(local) == pageRows, subscribers: len(pages[2]) > 0, remote: len(local) < len(pages[0])}
+	if r.many {
+		remote, err := rows.Scan(ctx, schema.RemoteAccounts(schema.FamilyFollower, author, "", 1))
+		r.remote = len(remote) > 0
+		return r, err
+	}
+	r.followers, r.paused = schema.Others(local), map[string]bool{}
+	for _, follower := range schema.Others(pages[1]) {
+		r.paused[follower] = true
 	}
 	return r, nil
 }

@@ -1,14 +1,10 @@
 package federation
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
-	"sync"
 	"time"
 
 	"grapevine/services/federation/activitypub"
@@ -18,106 +14,9 @@ import (
 	"grapevine/store"
 )
 
-const (
-	// chunk is the number of accounts that are read, and of deliveries that are written, at once.
-	chunk = 500
-	// maxNamed is the maximum number of accounts that a delivery names.
-	maxNamed = 20
-	// maxPending is how long a delivery may wait for a server that keeps asking for pauses.
-	maxPending = 48 * time.Hour
-)
-
-// audience names the remote accounts that get an activity. Members among them are skipped.
-type audience struct {
-	accounts    []string
-	followersOf []string
-	followeesOf string
-	readersOf   string             // a post
-	wants       func(account) bool // nil means all
-}
-
-// literal returns the delivery of an activity that is sent as it is.
-func literal(actor string, activity doc) schema.ActivityDelivery {
-	return schema.ActivityDelivery{Actor: actor, Activity: schema.Document(activity)}
-}
-
-// deliverTo queues a member's activity for one account.
-func (c community) deliverTo(ctx context.Context, to account, actor, topic string, activity doc) error {
-	return c.broadcast(ctx, audience{accounts: []string{to.ID}}, topic, literal(actor, activity))
-}
-
-// broadcast queues a delivery for each inbox of an audience. It replaces pending ones with the same topic.
-func (c community) broadcast(ctx context.Context, to audience, topic string, d schema.ActivityDelivery) error {
-	inboxes, err := c.inboxes(ctx, to)
-	if err != nil {
-		return err
-	}
-	var mu sync.Mutex
-	for some := range slices.Chunk(slices.Sorted(maps.Keys(inboxes)), chunk) {
-		writes := make([]store.Write, len(some))
-		for i, inbox := range some {
-			if d.Inbox, d.For = inbox, nil; d.Post != "" && len(inboxes[inbox]) <= maxNamed {
-				d.For = inboxes[inbox]
-			}
-			writes[i].Mutations = []store.Mutation{d.Put(activitypub.Host(inbox), topic)}
-		}
-		c.rows.WriteMany(store.WithRequest(ctx, nil), writes, true, func(_ int, failed error) {
-			mu.Lock()
-			defer mu.Unlock()
-			err = cmp.Or(err, failed)
-		})
-	}
-	if err != nil {
-		return fmt.Errorf("queue deliveries: %w", err)
-	}
-	return nil
-}
-
-// inboxes returns the inboxes of an audience, each with the first accounts behind it.
-func (c community) inboxes(ctx context.Context, to audience) (map[string][]string, error) {
-	inboxes := map[string][]string{}
-	add := func(ids []string) error {
-		keys := make([]store.Key, len(ids))
-		for i, id := range ids {
-			keys[i] = schema.User(id)
-		}
-		rows, err := schema.GetConfirmed(ctx, c.rows, keys...)
-		for i, row := range rows {
-			var a account
-			var unknown error
-			if a.User, a.Actor, unknown = schema.DecodeRemoteUser(ids[i], row); unknown != nil || c.admit(a.Origin.URI) != nil || c.admit(a.Inbox) != nil {
-				continue
-			}
-			if named := inboxes[a.Inbox]; !a.Standing.Hidden() && (to.wants == nil || to.wants(a)) && len(named) <= maxNamed && !slices.Contains(named, a.ID) {
-				inboxes[a.Inbox] = append(named, a.ID)
-			}
-		}
-		return err
-	}
-	list := func(f store.Family, owner string) error {
-		for after := ""; owner != ""; {
-			entries, err := c.rows.Scan(schema.Everyone(ctx), schema.RemoteAccounts(f, owner, after, chunk))
-			if err == nil && len(entries) > 0 {
-				err = add(schema.Others(entries))
-			}
-			if err != nil || len(entries) < chunk {
-				return err
-			}
-			after = schema.Other(entries[chunk-1].Key)
-		}
-		return nil
-	}
-	err := errors.Join(list(schema.FamilyFollowing, to.followeesOf), list(schema.FamilyRemoteReader, to.readersOf))
-	for _, user := range to.followersOf {
-		err = errors.Join(err, list(schema.FamilyFollower, user))
-	}
-	if len(to.accounts) > 0 {
-		err = errors.Join(err, add(to.accounts))
-	}
-	if err != nil {
-		return nil, fmt.Errorf("find the inboxes of an activity: %w", err)
-	}
-	return inboxes, nil
+// routeDelivery keeps the activities of one actor for one inbox in order.
+func routeDelivery(_ context.Context, d schema.ActivityDelivery) (delivery.Route, error) {
+	return delivery.Route{Destination: d.Inbox + " " + d.Actor, Host: activitypub.Host(d.Inbox)}, nil
 }
 
 // deliver makes an attempt at a delivery.
@@ -137,6 +36,7 @@ func (c community) deliver(ctx context.Context, d schema.ActivityDelivery, a att
 	switch {
 	case err == nil:
 		c.delivered.WithLabelValues("delivered").Inc()
+	case !c.postponement(a, err).IsZero():
 	case isRefusal(err) || isRemote && a.isLast:
 		c.delivered.WithLabelValues("dropped").Inc()
 	default:
@@ -145,34 +45,68 @@ func (c community) deliver(ctx context.Context, d schema.ActivityDelivery, a att
 	return err
 }
 
-// body returns what a delivery sends. A post is sent as it is now, and not at all once it is deleted or
-// its recipients may no longer see it.
+// body returns what a delivery sends.
 func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attempt) ([]byte, error) {
 	if d.Post == "" {
 		activity, err := schema.DecodeDocumentValue[doc](d.Activity)
+		if err == nil && activity["type"] != "Delete" && activity["type"] != "Undo" {
+			err = c.checkNotDeleted(ctx, d.Actor)
+		}
 		return encode(activity), err
 	}
-	ctx = schema.Everyone(ctx)
+	note, err := c.noteFor(schema.Everyone(ctx), d)
+	switch {
+	case isRefusal(err):
+		return nil, missing{err}
+	case err != nil:
+		return nil, err
+	case d.IsUpdate:
+		return encode(wrap(note, a.created)), nil
+	}
+	return encode(wrap(note, time.Time{})), nil
+}
+
+// checkNotDeleted refuses a deleted member, who would otherwise reject each follower, for instance.
+func (c community) checkNotDeleted(ctx context.Context, member string) error {
+	rows, err := c.rows.GetMany(ctx, []store.Key{schema.Credential(member), schema.Departed(member)})
+	if err == nil && (schema.IsGone(rows[0]) || rows[1].Exists()) {
+		return ErrDeleted
+	}
+	return err
+}
+
+// noteFor returns the post of a delivery as it is now. It refuses once that is deleted, or is no longer
+// for any of the accounts behind the inbox.
+func (c community) noteFor(ctx context.Context, d schema.ActivityDelivery) (doc, error) {
 	p, err := c.posts.Inspect(ctx, d.Post)
 	if err != nil {
 		return nil, err
 	}
+	if editedAt(p).Before(d.Edited) {
+		return nil, social.Errorf(social.NotFound, "the edit of post %s has not arrived", p.ID)
+	}
 	for _, reader := range d.For {
-		if _, err = c.posts.Get(ctx, as(reader), p.ID); !isRefusal(err) {
+		if err = c.checkReader(ctx, p, reader); !isRefusal(err) {
 			break
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	note, err := c.note(ctx, p)
-	if err != nil {
-		return nil, err
+	return c.note(ctx, p)
+}
+
+// checkReader refuses a remote account unless it may see a member's post, and is a follower or a reader.
+func (c community) checkReader(ctx context.Context, p social.Post, reader string) error {
+	rows, err := c.rows.GetMany(ctx, []store.Key{schema.Follower(p.Author, reader), schema.RemoteReader(p.ID, reader)})
+	switch {
+	case err != nil:
+		return fmt.Errorf("read the audience of post %s: %w", p.ID, err)
+	case !rows[0].Exists() && !rows[1].Exists():
+		return social.Errorf(social.Forbidden, "the account no longer follows the author")
 	}
-	if !d.IsUpdate {
-		a.created = time.Time{}
-	}
-	return encode(wrap(note, a.created)), nil
+	_, err = c.posts.Get(ctx, as(reader), p.ID)
+	return err
 }
 
 func (c community) postTo(ctx context.Context, d schema.ActivityDelivery, body []byte) error {

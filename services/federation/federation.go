@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -26,7 +25,7 @@ import (
 	"grapevine/store/memo"
 )
 
-// Config holds the dependencies of a Service. Only Cache and Metrics are optional.
+// Config holds the dependencies of a Service. Only Steady, Cache and Metrics are optional.
 type Config struct {
 	Rows  store.Rows
 	Users *users.Service
@@ -39,6 +38,8 @@ type Config struct {
 	// Key derives a key of 32 bytes from the cluster secret.
 	Key     func(purpose string) []byte
 	Version string // of the program
+	// Steady reports whether all nodes have been reachable for a while. Nil means always.
+	Steady func() bool
 
 	Cache   *memo.Cache
 	Now     func() time.Time
@@ -65,6 +66,9 @@ const maxLookups = 256
 
 // New returns the service.
 func New(cfg Config) (*Service, error) {
+	if cfg.Steady == nil {
+		cfg.Steady = func() bool { return true }
+	}
 	keys, err := newKeyring(cfg)
 	counter := func(name, help string) *prometheus.CounterVec {
 		return promauto.With(cfg.Metrics).NewCounterVec(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "federation", Name: name, Help: help}, []string{"outcome"})
@@ -90,7 +94,7 @@ type community struct {
 	posts *posts.Service
 }
 
-// open returns the current settings, or ErrOff.
+// open returns the current settings, or ErrOff. It reads nothing while federation is on and they are cached.
 func (s *Service) open(ctx context.Context) (community, error) {
 	f, err := s.cfg.Rules.Federation(ctx)
 	if err == nil && (!f.Mode.On() || f.Domain == "") {
@@ -99,10 +103,10 @@ func (s *Service) open(ctx context.Context) (community, error) {
 	return community{s, f, urisOf(f.Domain), s.cfg.Rows, s.cfg.Users, s.cfg.Graph, s.cfg.Posts()}, err
 }
 
-// On reports whether the community federates.
+// On reports whether the community federates, by the settings that are cached for checking posts. Unlike
+// open, it does not confirm that federation is off, so it adds no reads to a member's request.
 func (s *Service) On(ctx context.Context) bool {
-	_, err := s.open(ctx)
-	return err == nil
+	return s.cfg.Rules.HasFederated(ctx) && s.cfg.Rules.KnownFederation().Mode.On()
 }
 
 // IsOff reports whether the community is known not to federate.
@@ -137,80 +141,4 @@ func unlessRefused(err error) error {
 		return nil
 	}
 	return err
-}
-
-// recent remembers keys for a while. When it is full, it forgets all.
-type recent struct {
-	mu    sync.Mutex
-	until map[string]time.Time
-}
-
-const maxRecent = 10_000
-
-// add remembers a key, unless it is remembered already. It reports whether the key is new.
-func (r *recent) add(key string, now time.Time, d time.Duration) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.until[key].After(now) {
-		return false
-	}
-	if r.until == nil || len(r.until) == maxRecent {
-		r.until = map[string]time.Time{}
-	}
-	r.until[key] = now.Add(d)
-	return true
-}
-
-// expiry returns until when a key is remembered.
-func (r *recent) expiry(key string) time.Time {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.until[key]
-}
-
-// flights lets concurrent callers share the result of one call, which runs in the first caller's goroutine.
-type flights struct {
-	mu     sync.Mutex
-	active map[string]*flight
-}
-
-type flight struct {
-	done      chan struct{}
-	value     any
-	err       error
-	abandoned bool // the first caller's context ended, which says nothing to the others
-}
-
-func share[T any](ctx context.Context, fs *flights, key string, call func() (T, error)) (v T, _ error) {
-	for {
-		fs.mu.Lock()
-		f := fs.active[key]
-		if f == nil {
-			if f = (&flight{done: make(chan struct{}), abandoned: true}); fs.active == nil {
-				fs.active = map[string]*flight{}
-			}
-			fs.active[key] = f
-			fs.mu.Unlock()
-			defer fs.end(key, f)
-			v, f.err = call()
-			f.value, f.abandoned = v, f.err != nil && ctx.Err() != nil
-			return v, f.err
-		}
-		fs.mu.Unlock()
-		select {
-		case <-f.done:
-			if !f.abandoned {
-				return f.value.(T), f.err
-			}
-		case <-ctx.Done():
-			return v, unreachable("the request timed out", 0)
-		}
-	}
-}
-
-func (fs *flights) end(key string, f *flight) {
-	fs.mu.Lock()
-	defer fs.mu.Unlock()
-	delete(fs.active, key)
-	close(f.done)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"grapevine/services/platform/schema"
@@ -15,7 +16,7 @@ import (
 
 // Federation finds what other servers have.
 type Federation interface {
-	// On reports whether the community federates.
+	// On reports whether the community federates. It must be cheap.
 	On(ctx context.Context) bool
 	// Accounts returns the ids of the accounts at some addresses. It asks their servers for those that
 	// are not stored, for at most wait. If some cannot be found out, it returns the others, and Unavailable.
@@ -44,8 +45,11 @@ func lookupWait(localOnly, recipients bool) time.Duration {
 
 // addAddresses adds the remote accounts that a text mentions to users, which maps names to ids and may be nil.
 func (s *Service) addAddresses(ctx context.Context, t string, found []text.Entity, users map[string]string, wait time.Duration) (map[string]string, error) {
+	if !mayHaveAddress(t) || s.federation == nil || !s.federation.On(ctx) {
+		return users, nil
+	}
 	addresses := text.Addresses(t, found, s.hosts("")...)
-	if len(addresses) == 0 || s.federation == nil {
+	if len(addresses) == 0 {
 		return users, nil
 	}
 	remote, err := s.federation.Accounts(ctx, addresses, wait)
@@ -55,6 +59,8 @@ func (s *Service) addAddresses(ctx context.Context, t string, found []text.Entit
 	maps.Copy(users, remote)
 	return users, err
 }
+
+func mayHaveAddress(t string) bool { return strings.Count(t, "@") >= 2 }
 
 // Unresolved returns the addresses in a member's post that may still become mentions.
 func (s *Service) Unresolved(p social.Post) []string {
@@ -66,13 +72,23 @@ func (s *Service) Unresolved(p social.Post) []string {
 	})
 }
 
-// federates returns the field that makes fan-out pass a post or an edit on to federation, if it cannot
-// tell from the followers, the mentions and the parent's author.
+// federates returns the field that makes fan-out pass a post or an edit on to federation even if its
+// author has no remote followers.
 func (s *Service) federates(ctx context.Context, p social.Post) []store.FieldValue {
-	if s.federation == nil || p.Quote == "" && len(s.Unresolved(p)) == 0 || !s.federation.On(ctx) {
-		return nil
+	namesRemote := social.IsRemote(p.ReplyToAuthor) || slices.ContainsFunc(p.Mentions, social.IsRemote) ||
+		slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return social.IsRemote(e.User) })
+	if namesRemote || s.mayConcernRemote(ctx, p) {
+		return []store.FieldValue{schema.Flag(schema.FieldFederates, true)}
 	}
-	return []store.FieldValue{schema.Flag(schema.FieldFederates, true)}
+	return nil
+}
+
+// mayConcernRemote reports whether a post has a quote or an unresolved address while the community federates.
+func (s *Service) mayConcernRemote(ctx context.Context, p social.Post) bool {
+	if p.Quote == "" && !mayHaveAddress(p.Text) || s.federation == nil || !s.federation.On(ctx) {
+		return false
+	}
+	return p.Quote != "" || len(s.Unresolved(p)) > 0
 }
 
 // AddMentions turns addresses in a member's post into mentions, given their accounts. It is not an edit.

@@ -17,12 +17,15 @@ func (s *Service) Like(ctx context.Context, who social.Identity, id string) erro
 	if err != nil {
 		return err
 	}
+	if p.Origin != nil {
+		return s.markOnce(ctx, schema.Liked(who.User, p.ID), schema.Flag(schema.FieldFederates, true))
+	}
 	return s.markOnce(ctx, schema.Liked(who.User, p.ID))
 }
 
 // markOnce creates a row unless it exists, so that repeating a request keeps the time of the first.
-func (s *Service) markOnce(ctx context.Context, k store.Key) error {
-	err := s.mark(ctx, store.Mutation{Key: k, Op: store.Put, If: store.IfAbsent})
+func (s *Service) markOnce(ctx context.Context, k store.Key, fields ...store.FieldValue) error {
+	err := s.mark(ctx, store.Mutation{Key: k, Op: store.Put, If: store.IfAbsent, Fields: fields})
 	if errors.Is(err, store.ErrExists) {
 		return nil
 	}

@@ -76,7 +76,11 @@ func (s *Service) SetQuotePolicy(ctx context.Context, who social.Identity, id st
 	if err := s.setQuotePolicy(&p, q, &m); err != nil {
 		return err
 	}
-	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{m}}); err != nil {
+	ms := []store.Mutation{m}
+	if p.Visibility.Open() && !p.LocalOnly && s.federation != nil && s.federation.On(ctx) { // fan-out does not see this change
+		ms = append(ms, schema.FederationJob{Actor: p.Author, Kind: schema.SendEdit, Subject: id}.Put())
+	}
+	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("set the quote policy of post %s: %w", id, schema.NotFoundAsBehind(err))
 	}
 	return nil

@@ -70,9 +70,7 @@ func (s *Service) byAlias(ctx context.Context, author, uri string) (social.Post,
 func (s *Service) Receive(ctx context.Context, r RemotePost) (social.Post, error) {
 	r.Entities = text.Entities(r.Text)
 	r.Tags, r.Entities = text.TagsOf(r.Entities), text.ResolveAddresses(r.Text, r.Entities, r.Names)
-	for _, f := range r.Files {
-		r.Media = append(r.Media, f.Media)
-	}
+	r.setID("")
 	r.Sensitive, r.QuotePolicy = r.Sensitive || hasMediaAndWarning(r.Post), quotePolicy(r.Visibility, r.QuotePolicy)
 	stored, err := s.byAlias(ctx, r.Author, r.Origin.URI)
 	if social.KindOf(err) == social.NotFound && !errors.Is(err, ErrDeleted) {
@@ -96,8 +94,8 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 		p.CreatedAt = now
 	}
 	slot, _ := social.SlotOf(p.Author)
-	p.ID = social.DerivedID(slot, p.CreatedAt, "remote post", p.Origin.URI)
-	p.CreatedAt = social.TimeOf(p.ID)
+	r.setID(social.DerivedID(slot, p.CreatedAt, "remote post", p.Origin.URI))
+	p.ID, p.Media, p.CreatedAt = r.ID, r.Media, social.TimeOf(r.ID)
 	if p.Visibility == social.Followers {
 		p.To = p.Mentions
 	}
@@ -123,6 +121,16 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 	return p, nil
 }
 
+// setID gives the post an id, and its files ids that follow from it. The sides of a split may store a post
+// under two ids, and removing one must not remove the files of the other.
+func (r *RemotePost) setID(id string) {
+	r.ID, r.Files, r.Media = id, slices.Clone(r.Files), nil
+	for i, f := range r.Files {
+		r.Files[i] = schema.NewRemoteFile(r.Author, id, f.Source, f.Media)
+		r.Media = append(r.Media, r.Files[i].Media)
+	}
+}
+
 // fileMutations attaches the files to a post. Emoji belong to the author, so that each is fetched once.
 func (r RemotePost) fileMutations(post string) (ms []store.Mutation) {
 	for _, f := range r.Files {
@@ -137,7 +145,7 @@ func (r RemotePost) fileMutations(post string) (ms []store.Mutation) {
 // updateRemote applies a version of a stored post. Only a later one is an edit. An equal one can still have
 // new votes, or a parent or quote that was not available before. The audience never changes.
 func (s *Service) updateRemote(ctx context.Context, stored social.Post, r RemotePost) (err error) {
-	r.ID = stored.ID
+	r.setID(stored.ID)
 	if r.version(stored) > 0 { // otherwise both sides of a split could apply edits, and the older might win
 		if stored, err = s.Inspect(schema.Majority(ctx), stored.ID); err != nil {
 			return err

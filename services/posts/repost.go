@@ -53,6 +53,9 @@ func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, 
 	if social.IsRemote(original.Author) {
 		ms[1].Fields = append(ms[1].Fields, schema.Flag(schema.FieldFederates, true))
 	}
+	if s.federation != nil && s.federation.On(ctx) { // its end is then an Undo, and not a Delete
+		ms[1].Fields = append(ms[1].Fields, schema.Flag(schema.FieldIsRepost, true))
+	}
 	if v == social.Followers {
 		if key = schema.PrivatelyReposted(who.User, original.ID); !self.reposts {
 			ms = append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldRepostsPrivately, true)))

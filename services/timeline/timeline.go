@@ -118,6 +118,7 @@ func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.P
 			if coverage.Asked == 0 || c.Answered < coverage.Answered {
 				coverage = c // the lowest coverage among the page's scans
 			}
+			u.ids = slices.Grow(u.ids, len(entries))
 			for _, e := range entries {
 				u.ids = append(u.ids, schema.First(e.Key))
 			}

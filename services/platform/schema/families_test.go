@@ -24,7 +24,7 @@ func TestEveryKindOfRowIsDeclaredInFull(t *testing.T) {
 				t.Errorf("family %d, %s: %s is left open", f, k.Name, v.Type().Field(i).Name)
 			}
 		}
-		if owner, _, _ := strings.Cut(k.Key, "/"); !slices.Contains([]string{"user", "post", "name", "tag", "channel", "file", "block", "group", "address", "state", "action", "community", "invite", "slot", "deadline", "app", "announcement"}, owner) {
+		if owner, _, _ := strings.Cut(k.Key, "/"); !slices.Contains([]string{"user", "post", "name", "tag", "channel", "file", "block", "group", "address", "state", "action", "community", "invite", "slot", "deadline", "app", "announcement", "alias", "actor", "server"}, owner) {
 			t.Errorf("family %d, %s: the key %q does not say in whose slot the rows lie", f, k.Name, k.Key)
 		}
 	}
@@ -102,6 +102,7 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 		schema.Address(user, "A@b"):                     {Slot: store.Slot(social.NameSlot("a@b")), Family: schema.FamilyAddressee, Sort: schema.AddressID("a@b") + "/" + user},
 		schema.Piece(user, 1<<20, block):                {Slot: 0xabcd, Family: schema.FamilyBlockUse, Sort: block + "/" + user + "/0000000000100000"},
 
+		schema.Alias(user, "a@b.example"): {Slot: schema.AliasesOf("a@b.example", 1).Slot, Family: schema.FamilyAliasOf, Sort: schema.AliasesOf("a@b.example", 1).Prefix + user},
 		schema.Role(user):                 {Family: schema.FamilyStaff, Sort: social.Operators + "/" + user},
 		schema.SignUpSent(user, other):    {Slot: 9, Family: schema.FamilySignUpReceived, Sort: other + "/" + user},
 		schema.Reaction(user, "x", other): {Slot: 9, Family: schema.FamilyReacted, Sort: other + "/" + user + "/x"},

@@ -2,6 +2,7 @@ package schema
 
 import (
 	"encoding/json"
+	"strings"
 	"time"
 
 	"grapevine/crdt"
@@ -14,9 +15,24 @@ import (
 // Received is the key of what is remembered of a remote account's activity.
 func Received(user, what string) store.Key { return pair(FamilyReceived, user, hashID(what)) }
 
-// Sent is the key of a member's activity that may have to be undone. kind and subject are those of its job.
+// Sent is the key of a member's activity that may have to be undone, or is not to be repeated. kind and subject are those of its job.
 func Sent(user string, kind JobKind, subject string) store.Key {
 	return pair(FamilySent, user, string(kind)+"-"+subject)
+}
+
+// SplitSent returns the job that has written a Sent row.
+func SplitSent(k store.Key) FederationJob {
+	user, what, _ := Split(k)
+	kind, subject, _ := strings.Cut(what, "-")
+	return FederationJob{Actor: user, Kind: JobKind(kind), Subject: subject}
+}
+
+// SentActivity is the Document of a Sent row: an activity, and who got it.
+type SentActivity struct {
+	ID        string          `json:"id"`
+	Activity  json.RawMessage `json:"activity,omitempty"`
+	To        []string        `json:"to,omitempty"`
+	Followers bool            `json:"followers,omitempty"`
 }
 
 // SigningKey is the key of an account's encrypted private key.
@@ -32,10 +48,10 @@ type JobKind string
 // The kinds of job. Their names are on disk. The comments name the subject.
 const (
 	// For a member.
-	SendPost         JobKind = "post"     // a new post or repost
+	SendPost         JobKind = "post"     // a new post, or a new or deleted repost
 	SendEdit         JobKind = "edit"     // a changed post
 	SendTally        JobKind = "tally"    // a poll with new votes
-	SendDeletion     JobKind = "deletion" // a deleted post or repost
+	SendDeletion     JobKind = "deletion" // a deleted post
 	SendMentions     JobKind = "mentions" // a post with addresses that are not resolved yet
 	SendLike         JobKind = "like"     // a remote post
 	SendVote         JobKind = "vote"     // a remote post
@@ -84,6 +100,8 @@ type ActivityDelivery struct {
 	Activity json.RawMessage `json:"activity,omitempty"`
 	Post     string          `json:"post,omitempty"`
 	IsUpdate bool            `json:"is_update,omitempty"`
+	// Edited is the time of the edit that an Update is to carry, or a later one.
+	Edited time.Time `json:"edited,omitzero"`
 	// For lists the accounts behind the inbox, if they are few. One of them must still be allowed to see Post.
 	For []string `json:"for,omitempty"`
 }
@@ -99,6 +117,7 @@ type Retry struct {
 	Of       hlc.Timestamp `json:"of"` // the birth that has failed
 	Failures int           `json:"failures"`
 	Due      time.Time     `json:"due"`
+	Pause    time.Duration `json:"pause"` // before Due; it limits the wait of a node whose clock differs
 	Error    string        `json:"error"`
 }
 

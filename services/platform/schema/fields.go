@@ -274,7 +274,8 @@ const (
 	FieldLateParent    uint8 = 72 // of a post row: its parent, if that arrived later
 	FieldLateNames     uint8 = 73 // of a post row: the accounts of addresses that were resolved later
 	FieldQuoteApproval uint8 = 74 // of a post row
-	FieldFederates     uint8 = 75 // of an author post row and an edit row: it concerns another server
+	FieldFederates     uint8 = 75 // of an author post, edit or liked row: it concerns another server
+	FieldIsRepost      uint8 = 76 // of an author post row, while the community federates
 
 	FieldSource uint8 = 70 // of a file row: the URL of a file on another server
 	FieldRetry  uint8 = 1  // of a federation job or delivery: see Retry
@@ -307,7 +308,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyName:        {FieldClaimKey: "sign-up key"},
 	FamilyFollowing:   {FieldSince: "created at the source"},
 	FamilyMute:        {FieldMuteExpires: "expiry", FieldKeepNotifications: "keeps notifications"},
-	FamilyLiked:       {FieldSince: "created at the source"},
+	FamilyLiked:       {FieldSince: "created at the source", FieldFederates: "federates"},
 	FamilyFeaturedTag: {FieldSpelling: "spelling"},
 	FamilyLogIn:       {FieldExpires: "expiry"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
@@ -323,7 +324,7 @@ var fields = map[store.Family]map[uint8]string{
 	},
 	FamilyEdit: {FieldEditMentions: "mentions", FieldReplaced: "replaced details", FieldPollEnd: "end of the poll", FieldFederates: "federates"},
 	FamilyAuthorPost: {
-		FieldHasLink: "has a link", FieldLocalOnly: "local-only", FieldFederates: "federates",
+		FieldHasLink: "has a link", FieldLocalOnly: "local-only", FieldFederates: "federates", FieldIsRepost: "repost",
 
 		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the parent post",
 		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",

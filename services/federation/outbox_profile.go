@@ -1,0 +1,48 @@
+package federation
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/store"
+)
+
+// sendPin adds a post to the member's featured collection on the followers' servers, or removes it.
+func (c community) sendPin(ctx context.Context, j job, a attempt) error {
+	p, err := c.posts.Inspect(schema.Everyone(ctx), j.Subject)
+	if err != nil || p.LocalOnly || !p.Visibility.Open() {
+		return err
+	}
+	kind := "Remove"
+	if p.Pinned {
+		kind = "Add"
+	}
+	activity := c.relationTo(j, kind, a.created, c.postURI(p.ID), c.followersURI(j.Actor))
+	activity["target"] = c.featuredURI(j.Actor)
+	return c.broadcast(ctx, audience{followersOf: []string{j.Actor}}, "pin "+p.ID, literal(j.Actor, activity))
+}
+
+// sendProfile sends a member's profile, unless it is the one that was sent last.
+func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
+	u, err := c.users.Get(schema.Everyone(ctx), j.Actor)
+	if err != nil {
+		return err
+	}
+	actor, err := c.actor(ctx, u)
+	if err != nil {
+		return err
+	}
+	version := sent{ID: fmt.Sprintf("%x", sha256.Sum256(schema.Document(actor)))}
+	if last, err := c.sent(ctx, j.Actor, j.Kind, ""); unlessRefused(err) != nil || last.ID == version.ID {
+		return err
+	}
+	update := c.activity("Update", j.Actor, fmt.Sprintf("%s#updates/%d", c.actorURI(j.Actor), a.created.UnixMilli()), actor, activitypub.Public)
+	update["published"], actor["updated"] = timestamp(a.created), timestamp(a.created)
+	if err := c.broadcast(ctx, audience{followersOf: []string{j.Actor}, followeesOf: j.Actor}, "profile", literal(j.Actor, update)); err != nil {
+		return err
+	}
+	return c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, ""), Op: store.Put, Value: schema.Document(version)})
+}

@@ -1,0 +1,144 @@
+package federation
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Likes, follows, blocks and reposts can be undone. What was sent is kept, because the Undo must repeat it.
+
+// since returns when a row was put, or the zero time if it does not exist.
+func (c community) since(ctx context.Context, k store.Key) (time.Time, error) {
+	rows, err := c.rows.GetMany(schema.Everyone(ctx), []store.Key{k})
+	if err != nil || !rows[0].Exists() {
+		return time.Time{}, err
+	}
+	first, _ := rows[0].First()
+	return first.Time.Time(), nil
+}
+
+// relationTo returns a member's activity whose object is a remote account or its post. Its URI has the
+// time, because other servers drop an activity that they have seen before.
+func (c community) relationTo(j job, kind string, at time.Time, object, account string) doc {
+	return c.activity(kind, j.Actor, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(j.Actor), pathOf(kind), j.Subject, at.UnixMilli()), object, account)
+}
+
+func (c community) sendLike(ctx context.Context, j job) error {
+	at, err := c.since(ctx, schema.Liked(j.Actor, j.Subject))
+	if err != nil || at.IsZero() {
+		return c.undoUnless(ctx, j, err)
+	}
+	p, author, err := c.remotePost(ctx, j.Subject)
+	if err != nil {
+		return err
+	}
+	return c.begin(ctx, j, sent{To: []string{author.ID}}, c.relationTo(j, "Like", at, p.Origin.URI, author.Origin.URI))
+}
+
+// remotePost returns a stored remote post and its author.
+func (c community) remotePost(ctx context.Context, id string) (social.Post, account, error) {
+	p, err := c.posts.Inspect(ctx, id)
+	if err != nil {
+		return p, account{}, err
+	}
+	author, err := c.stored(ctx, p.Author)
+	return p, author, err
+}
+
+func (c community) sendFollow(ctx context.Context, j job) error {
+	follows, asked, err := c.followState(ctx, j.Actor, j.Subject)
+	if follows {
+		if _, err := c.sent(ctx, j.Actor, j.Kind, j.Subject); !isRefusal(err) {
+			return err
+		}
+		// One side of a split has undone the request that the other got accepted.
+		asked, err = c.since(ctx, schema.Following(j.Actor, j.Subject))
+	}
+	if err != nil || asked.IsZero() {
+		return c.undoUnless(ctx, j, err)
+	}
+	return c.sendRelation(ctx, j, "Follow", asked)
+}
+
+func (c community) sendBlock(ctx context.Context, j job) error {
+	at, err := c.since(ctx, schema.Block(j.Actor, j.Subject))
+	if err != nil || at.IsZero() {
+		return c.undoUnless(ctx, j, err)
+	}
+	return c.sendRelation(ctx, j, "Block", at)
+}
+
+func (c community) sendRelation(ctx context.Context, j job, kind string, at time.Time) error {
+	other, err := c.stored(ctx, j.Subject)
+	if err != nil {
+		return err
+	}
+	return c.begin(ctx, j, sent{To: []string{other.ID}}, c.relationTo(j, kind, at, other.Origin.URI, other.Origin.URI))
+}
+
+type sent = schema.SentActivity
+
+// sent returns the activity that a member's job has sent, or NotFound.
+func (c community) sent(ctx context.Context, member string, kind schema.JobKind, subject string) (sent, error) {
+	rows, err := c.rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Sent(member, kind, subject)})
+	switch {
+	case err != nil:
+		return sent{}, fmt.Errorf("read a sent activity: %w", err)
+	case !rows[0].Exists():
+		return sent{}, social.Errorf(social.NotFound, "no such activity was sent")
+	}
+	return schema.DecodeDocument[sent](rows[0])
+}
+
+// tell delivers an activity or its Undo. Either replaces the other, if that is still pending.
+func (c community) tell(ctx context.Context, j job, s sent, activity doc) error {
+	to := audience{accounts: s.To}
+	if s.Followers {
+		to.followersOf = []string{j.Actor}
+	}
+	return c.broadcast(ctx, to, string(j.Kind)+" "+j.Subject, literal(j.Actor, activity))
+}
+
+// begin sends an activity that can be undone. It is recorded first, so that it is never sent without an Undo.
+func (c community) begin(ctx context.Context, j job, s sent, activity doc) error {
+	s.ID, s.Activity = fmt.Sprint(activity["id"]), schema.Document(activity)
+	last, err := c.sent(ctx, j.Actor, j.Kind, j.Subject)
+	if unlessRefused(err) == nil && last.ID != s.ID {
+		err = c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Put, Value: schema.Document(s)})
+	}
+	if err != nil {
+		return err
+	}
+	return c.tell(ctx, j, s, activity)
+}
+
+// undoUnless is undo, unless reading the state has failed.
+func (c community) undoUnless(ctx context.Context, j job, err error) error {
+	if err != nil {
+		return err
+	}
+	return c.undo(ctx, j)
+}
+
+// undo sends the Undo of what begin has sent for a job, if anything.
+func (c community) undo(ctx context.Context, j job) error {
+	s, err := c.sent(ctx, j.Actor, j.Kind, j.Subject)
+	if err != nil {
+		return unlessRefused(err)
+	}
+	original, err := schema.DecodeDocumentValue[doc](s.Activity)
+	if err != nil {
+		return err
+	}
+	undo := c.activity("Undo", j.Actor, s.ID+"#undo", original)
+	undo["to"] = original["to"]
+	if err := c.tell(ctx, j, s, undo); err != nil {
+		return err
+	}
+	return c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Remove})
+}
