@@ -44,6 +44,7 @@ type Schedule struct {
 	Loss      float64       `json:"loss"`                // of gossip, as a probability
 	Duplicate float64       `json:"duplicate"`           // of gossip, as a probability
 	RowCache  uint64        `json:"row_cache,omitempty"` // its size in bytes; 0 is more than any run needs
+	Federates bool          `json:"federates,omitempty"` // the cluster exchanges activities with two other servers
 	Acts      []Action      `json:"acts,omitempty"`
 }
 

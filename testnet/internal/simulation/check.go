@@ -36,7 +36,10 @@ func (w *world) check(Action) {
 		w.trace.fail(f.invariant, "after %v without faults: %s", settleTime, f.detail)
 		return
 	}
-	if w.finishJobs() && w.trace.failed() == nil {
+	if w.federation != nil {
+		w.federation.judge()
+	}
+	if (w.finishJobs() || w.federation != nil) && w.trace.failed() == nil {
 		if f := w.settle(); f != nil {
 			w.trace.fail(f.invariant, "after all jobs were done: %s", f.detail)
 		}

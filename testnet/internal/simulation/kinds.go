@@ -18,6 +18,9 @@ type kind struct {
 // maxSkew is the maximum clock error, in seconds.
 const maxSkew = 300
 
+// federating is the group of the kinds that only generator.federate draws.
+const federating = "federation"
+
 // kinds lists all kinds of actions by name.
 var kinds = map[string]kind{
 	"put":    {20, "", "durability", nil, (*generator).fresh, (*world).put},
@@ -50,6 +53,16 @@ var kinds = map[string]kind{
 	"app-post":   {6, "apps", "", nil, (*generator).app, (*world).appPost},
 	"app-rename": {3, "apps", "", nil, (*generator).app, (*world).appRename},
 	"app-read":   {3, "apps", "", nil, (*generator).app, (*world).appRead},
+
+	"member-post":   {6, federating, "choice", nil, (*generator).meeting, asMember((*federation).memberPosts)},
+	"member-edit":   {2, federating, "choice", nil, (*generator).meeting, asMember((*federation).memberEdits)},
+	"member-delete": {2, federating, "choice", nil, (*generator).meeting, asMember((*federation).memberDeletes)},
+	"member-relate": {6, federating, "choice", nil, (*generator).meeting, asMember((*federation).memberRelates)},
+	"remote-post":   {2, federating, "choice", nil, (*generator).meeting, asRemote((*remote).posts)},
+	"remote-edit":   {3, federating, "choice", nil, (*generator).meeting, asRemote((*remote).edits)},
+	"remote-delete": {1, federating, "choice", nil, (*generator).meeting, asRemote((*remote).deletes)},
+	"remote-relate": {6, federating, "choice", nil, (*generator).meeting, asRemote((*remote).relates)},
+	"remote-fetch":  {2, federating, "choice", nil, (*generator).meeting, asRemote((*remote).fetches)},
 
 	"crash":      {6, "crashes", "", (*generator).someUp, func(m *generator, a *Action) { a.Node = m.takeDown() }, (*world).crash},
 	"blackout":   {1, "blackouts", "", nil, func(m *generator, _ *Action) { m.down = nil }, (*world).blackout},

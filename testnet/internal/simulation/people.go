@@ -62,8 +62,10 @@ func (p *person) account() *people.Person {
 // via returns the node of an action, for a request with the action's durability.
 func (w *world) via(a Action) *loadgen.Nodes {
 	copies := ""
-	if a.N != 0 {
-		copies = map[bool]string{true: "all", false: strconv.Itoa(a.N)}[a.N < 0]
+	if a.N < 0 {
+		copies = "all"
+	} else if a.N > 0 {
+		copies = strconv.Itoa(a.N)
 	}
 	nodes := loadgen.Connect(2 * hangTime)
 	nodes.Set(a.Node, w.web.At("http://"+string(w.id(a.Node))).With(client.WithDurability(copies)))

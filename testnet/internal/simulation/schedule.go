@@ -52,7 +52,35 @@ func NewSchedule(seed uint64) Schedule {
 		kinds[name].draw(m, &a)
 		s.Acts = append(s.Acts, a)
 	}
+	if seed%7 == 3 { // only some, because RSA is slow
+		m.federate(&s)
+	}
 	return s
+}
+
+// federate turns some of a schedule's calls into actions of federation. It removes the loss of disks,
+// after which nothing makes the servers agree again.
+func (m *generator) federate(s *Schedule) {
+	s.Federates = true
+	s.Acts = slices.DeleteFunc(s.Acts, func(a Action) bool { return a.Kind == "lose-disk" || a.Kind == "roll-back" || a.Kind == "forget" })
+	var names []string
+	var weights []int
+	for _, name := range Kinds() {
+		if k := kinds[name]; k.group == federating {
+			names, weights = append(names, name), append(weights, k.weight)
+		}
+	}
+	for i, a := range s.Acts {
+		if a.Kind == "read" || a.Kind == "edit" || a.Kind == "bulk" {
+			s.Acts[i] = Action{After: a.After, Kind: names[m.weighted(weights)], Node: a.Node}
+			kinds[s.Acts[i].Kind].draw(m, &s.Acts[i])
+		}
+	}
+}
+
+// meeting draws a member, a remote account as the row, and a number that chooses among what they can do.
+func (m *generator) meeting(a *Action) {
+	a.Session, a.Row, a.N = 1+m.rng.IntN(len(memberNames)), 1+m.rng.IntN(len(remoteHosts)), m.rng.IntN(100)
 }
 
 // delay draws the maximum delay of the network: up to 30 ms, as within a region, or up to
@@ -66,7 +94,7 @@ func (m *generator) delay() time.Duration {
 
 // swarm chooses the kinds of actions: those without a group, and those of about half the groups.
 func (m *generator) swarm() (names []string, weights []int) {
-	chosen := map[string]bool{}
+	chosen := map[string]bool{federating: false}
 	for _, name := range Kinds() {
 		k := kinds[name]
 		if _, drawn := chosen[k.group]; !drawn {

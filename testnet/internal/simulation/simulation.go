@@ -65,6 +65,9 @@ func (w *world) begin() {
 		w.put(Action{Node: 1, Session: 1, Row: row, N: min(copies, len(w.peers))})
 	}
 	w.awaitClients()
+	if w.federation != nil {
+		w.federation.begin()
+	}
 }
 
 func (w *world) perform(a Action) {

@@ -39,6 +39,8 @@ const (
 	ConsequencesFollow  = "consequences-follow"   // all asynchronous effects of writes arrive
 	JobsDone            = "jobs-done"             // a job that was accepted is done, and has its result
 	ChangesDelivered    = "changes-told"          // a reader of the change feed has the same data as the cluster
+	ServersAgree        = "servers-agree"         // other servers and the cluster have the same posts, follows, likes and reposts
+	PrivateStays        = "private-stays"         // no server gets a post that is not for it
 	Starts              = "starts"                // a node with space on its disk starts
 	Terminates          = "terminates"            // calls end
 )

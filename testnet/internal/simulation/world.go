@@ -25,6 +25,7 @@ import (
 	"grapevine/store/blocks"
 	"grapevine/store/memdb"
 	"grapevine/store/memo"
+	"grapevine/testnet/fediverse"
 	"grapevine/testnet/internal/people"
 )
 
@@ -52,19 +53,20 @@ type world struct {
 	peers    []*peer    // by number, from 1; changed by the driver alone
 	values   int        // number of values written
 
-	faulty    bool      // the network has faults
-	disturbed time.Time // when its last faults ended
-	ledger    *ledger
-	sessions  []*session
-	people    []*person
-	apps      []*app
-	faults    faultCount
-	crowd     *people.Crowd
-	objects   map[string]string // the content of objects at the last check, by key
-	web       *client.Client    // not bound to a node
-	follower  *follower         // of the change feed
-	clients   sync.WaitGroup
-	watchers  sync.WaitGroup // of nodes that leave
+	faulty     bool      // the network has faults
+	disturbed  time.Time // when its last faults ended
+	ledger     *ledger
+	sessions   []*session
+	people     []*person
+	apps       []*app
+	faults     faultCount
+	crowd      *people.Crowd
+	objects    map[string]string // the content of objects at the last check, by key
+	web        *client.Client    // not bound to a node
+	follower   *follower         // of the change feed
+	federation *federation       // nil unless the schedule federates
+	clients    sync.WaitGroup
+	watchers   sync.WaitGroup // of nodes that leave
 
 	departures chan *peer // that have left
 }
@@ -114,6 +116,9 @@ func newWorld(s Schedule, t *trace) *world {
 	}
 	for i := range apps {
 		w.apps = append(w.apps, newApp(w, i+1))
+	}
+	if s.Federates {
+		w.federation = newFederation(w)
 	}
 	for range min(max(s.Nodes, 1), maxNodes) {
 		w.add()
@@ -190,13 +195,17 @@ func (w *world) start(p *peer) {
 		cfg.Join = []string{"node-1:7402"}
 	}
 	p.member, p.bootstraps = p.member || p.bootstraps, false // a cluster is bootstrapped only once
+	servers := new(fediverse.Network)
+	if w.federation != nil {
+		cfg.PublicURL, servers = base, &w.federation.network
+	}
 	net := w.net.Join(p.id, p2p.Addrs{HTTP: string(p.id) + ":7400"})
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: p.disk, Blocks: p.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, HomeLimits: w.schedule.homeLimits(),
-		RowCacheBytes: w.schedule.RowCache,
-		Now:           func() time.Time { return time.Now().Add(time.Duration(p.skew.Load())) },
-		Cached:        func(f store.Family) bool { return f == family || schema.Cached(f) },
+		RowCacheBytes: w.schedule.RowCache, Servers: servers,
+		Now:    func() time.Time { return time.Now().Add(time.Duration(p.skew.Load())) },
+		Cached: func(f store.Family) bool { return f == family || schema.Cached(f) },
 		Coordinated: func(at store.Partition, d causal.Dot, rows []store.Entry) {
 			w.coordinated(p, at, d, rows)
 		},
@@ -251,6 +260,9 @@ func (w *world) close() {
 	for _, queue := range w.queues() {
 		close(queue)
 	}
+	if w.federation != nil {
+		w.federation.stop()
+	}
 	w.clients.Wait()
 	w.watchers.Wait()
 	w.net.Close()
@@ -267,6 +279,11 @@ func (w *world) queues() []chan func() {
 	}
 	for _, p := range w.apps {
 		out = append(out, p.queue)
+	}
+	if w.federation != nil {
+		for _, m := range w.federation.members {
+			out = append(out, m.queue)
+		}
 	}
 	return out
 }
