@@ -1,0 +1,219 @@
+package node_test
+
+import (
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/testnet/fediverse"
+)
+
+func TestAnActivityMakesOneRowWhicheverNodesGetIt(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe := m.signUp(0, "ada"), m.remote("near.example")
+		post := m.post(0, ada, "a grape")
+		repost := zoe.Activity("Announce", m.note(post))
+		repost["to"] = activitypub.Public
+		for _, a := range []fediverse.Doc{zoe.Activity("Create", zoe.Note("first")), zoe.Activity("Like", m.note(post)), repost} {
+			m.deliver(zoe, a, 0, 1, 2, 3, 4)
+		}
+		m.idle()
+		m.counts(0, nil, post, social.PostCounts{Likes: 1, Reposts: 1})
+		if n := m.count(schema.FamilyAuthorPost, social.RemoteID(zoe.URI)); n != 2 {
+			t.Errorf("%d rows for a post and a repost", n)
+		}
+
+		m.split()
+		stranger := m.remote("far.example")
+		dated, undated := stranger.Note("dated"), stranger.Note("undated")
+		delete(undated, "published")
+		undated["attachment"] = []fediverse.Doc{{"type": "Image", "url": "https://far.example/grape.png"}}
+		creations := []fediverse.Doc{stranger.Activity("Create", dated), stranger.Activity("Create", undated)}
+		for _, i := range []int{1, 4} {
+			for _, a := range creations {
+				m.deliver(stranger, a, i)
+			}
+			m.stores(i, stranger, "dated", "undated")
+		}
+		m.net.Heal()
+		m.idle()
+		for i := range m.nodes {
+			m.stores(i, stranger, "dated", "undated")
+			var u social.User
+			if m.expect(http.StatusOK, i, nil, "GET", "/v1/users/@"+stranger.Address, nil, &u); u.ID != social.RemoteID(stranger.URI) {
+				t.Errorf("node %d has the address for %s", i, u.ID)
+			}
+		}
+		if n := m.count(schema.FamilyAuthorPost, social.RemoteID(stranger.URI)); n != 2 {
+			t.Errorf("%d posts are stored, want 2", n)
+		}
+		for _, p := range m.postsOf(0, stranger) {
+			for _, file := range p.Media {
+				if _, err := m.nodes[0].Store().Get(m.t.Context(), schema.File(file.ID)); err != nil {
+					t.Errorf("the file of the post that was kept: %v", err)
+				}
+			}
+		}
+	})
+}
+
+func TestADeletionOnOneSideOfASplitBeatsACreationOnTheOther(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		for _, sides := range [][2]int{{1, 4}, {4, 1}} {
+			creating, deleting := sides[0], sides[1]
+			zoe, leaver := m.remote(fmt.Sprint("near", creating, ".example")), m.remote(fmt.Sprint("far", creating, ".example"))
+			m.deliver(zoe, zoe.Activity("Create", zoe.Note("kept")), 0)
+			m.idle()
+			m.split()
+			doomed, last := zoe.Note("doomed"), leaver.Note("last words")
+			for i, note := range []fediverse.Doc{doomed, last} {
+				note["attachment"] = []fediverse.Doc{{"type": "Image", "url": fmt.Sprint("https://files.example/", i)}}
+			}
+			leaver.Actor["icon"] = fediverse.Doc{"type": "Image", "url": "https://files.example/avatar"}
+			leaver.Publish(leaver.Actor)
+			m.deliver(zoe, zoe.Activity("Delete", doomed["id"]), deleting)
+			m.deliver(zoe, zoe.Activity("Create", doomed), creating)
+			m.deliver(leaver, leaver.Activity("Create", leaver.Note("hello")), deleting)
+			m.stores(deleting, leaver, "hello")
+			m.deliver(leaver, leaver.Activity("Delete", leaver.URI), deleting)
+			m.stores(deleting, leaver)
+			m.deliver(leaver, leaver.Activity("Create", last), creating) // this side stores the account anew
+			m.stores(creating, leaver, "last words")
+			m.stores(creating, zoe, "doomed", "kept")
+			var u social.User
+			m.expect(http.StatusOK, creating, nil, "GET", "/v1/users/"+social.RemoteID(leaver.URI), nil, &u)
+			posts := []social.Post{m.postsOf(creating, zoe)[0], m.postsOf(creating, leaver)[0]}
+			files := []string{posts[0].Media[0].ID, posts[1].Media[0].ID, social.MediaOf(u.Avatar)}
+
+			m.net.Heal()
+			m.idle()
+			for i := range m.nodes {
+				m.stores(i, zoe, "kept")
+			}
+			m.nothingRemains(&account{ID: u.ID}, slices.Concat(files, []string{posts[1].ID}))
+			m.deliver(zoe, zoe.Activity("Create", doomed), creating)
+			m.idle()
+			m.stores(0, zoe, "kept")
+		}
+	})
+}
+
+func TestAnAcceptedActivitySurvivesTheDeathOfItsNode(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		zoe := m.remote("near.example")
+		var texts []string
+		for i := range m.nodes {
+			// The parent is slow, so that the job cannot have finished when the node dies.
+			note, parent := zoe.Note(fmt.Sprint("through node ", i)), zoe.NewID()
+			zoe.Handle(parent, func(w http.ResponseWriter, r *http.Request) {
+				select {
+				case <-time.After(time.Second):
+					http.NotFound(w, r)
+				case <-r.Context().Done():
+				}
+			})
+			note["inReplyTo"], texts = parent, append(texts, fmt.Sprint(note["content"]))
+			m.deliver(zoe, zoe.Activity("Create", note), i)
+			m.crash(i)
+			m.stores((i+1)%len(m.nodes), zoe, texts...)
+			m.start(i)
+			m.converge()
+		}
+	})
+}
+
+func TestALikeOfAPostFromTheOtherSideOfASplitCountsOnceItHeals(t *testing.T) {
+	t.Parallel()
+	layout{nodes: 3, copies: 3}.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe := m.signUp(0, "ada"), m.remote("near.example")
+		m.followedBy(ada, zoe)
+		m.net.Cut(m.nodes[0].id, m.nodes[1].id)
+		m.net.Cut(m.nodes[0].id, m.nodes[2].id)
+		time.Sleep(10 * time.Second)
+		post := m.post(0, ada, "from the smaller side")
+		m.deliver(zoe, zoe.Activity("Like", m.note(post)), 1)
+		time.Sleep(3 * time.Minute)
+		m.net.Heal()
+		m.idle()
+		m.counts(1, nil, post, social.PostCounts{Likes: 1})
+	})
+}
+
+// publishedKey returns the public key of a member on a node, in PEM.
+func (m noMaster) publishedKey(i int, who *account) string {
+	m.t.Helper()
+	var actor struct{ PublicKey struct{ PublicKeyPem string } }
+	status, body := m.fetch(i, m.remote("curious.example"), m.actor(who))
+	if status != http.StatusOK || json.Unmarshal([]byte(body), &actor) != nil || actor.PublicKey.PublicKeyPem == "" {
+		m.t.Fatalf("the actor on node %d: %d %s", i, status, body)
+	}
+	return actor.PublicKey.PublicKeyPem
+}
+
+func TestAllNodesPublishOneKeyAndStoreItEncrypted(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada := m.signUp(0, "ada")
+		m.split()
+		key := m.publishedKey(1, ada)
+		if m.publishedKey(4, ada) != key {
+			t.Fatal("the sides of a split publish different keys")
+		}
+		m.net.Heal()
+		m.converge()
+		for i := range m.nodes {
+			if m.publishedKey(i, ada) != key {
+				t.Errorf("node %d publishes another key", i)
+			}
+		}
+		if _, err := m.nodes[0].Store().Get(m.t.Context(), schema.SigningKey(ada.ID)); err != nil {
+			t.Errorf("the key is not stored: %v", err)
+		}
+		// Every encoding of a private key has its modulus, which is also the middle of the public key.
+		block, _ := pem.Decode([]byte(key))
+		_, err := x509.ParsePKIXPublicKey(block.Bytes)
+		m.must(err)
+		if found := m.remains([]string{string(block.Bytes[100:132]), "PRIVATE KEY"}); len(found) > 0 {
+			t.Errorf("the key is stored in clear: %v", found)
+		}
+	})
+}
+
+func TestRemoteAccountsGetNoHomeEntriesOrNotifications(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe := m.signUp(0, "ada"), m.remote("near.example")
+		id := social.RemoteID(zoe.URI)
+		m.post(0, ada, "before the follow")
+		m.deliver(zoe, zoe.Activity("Create", zoe.Note("hello")), 0)
+		m.followedBy(ada, zoe)
+		theirs := m.postsOf(0, zoe)[0].ID
+		m.create(0, ada, social.NewPost{Text: "@" + zoe.Address, ReplyTo: theirs})
+		m.create(0, ada, social.NewPost{Text: "psst", Visibility: social.Direct, To: []string{id}})
+		m.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/posts/"+theirs+"/like", nil, nil)
+		m.wantGot("Create Create Like", zoe.Server)
+		for _, f := range []store.Family{schema.FamilyHome, schema.FamilyMerged, schema.FamilyDirect, schema.FamilyNotification} {
+			if n := m.count(f, id); n > 0 {
+				t.Errorf("the remote account has %d rows of %s", n, schema.KindOf(f).Name)
+			}
+		}
+	})
+}
