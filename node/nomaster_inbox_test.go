@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/node/config"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -46,10 +47,13 @@ func TestAnActivityMakesOneRowWhicheverNodesGetIt(t *testing.T) {
 			}
 			m.stores(i, stranger, "dated", "undated")
 		}
+		// The sides have the undated post under different ids. An edit may have gone to the one that is removed.
+		undated["content"], undated["updated"] = "edited", time.Now().UTC().Format(time.RFC3339Nano)
+		stranger.Publish(undated)
 		m.net.Heal()
 		m.idle()
 		for i := range m.nodes {
-			m.stores(i, stranger, "dated", "undated")
+			m.stores(i, stranger, "dated", "edited")
 			var u social.User
 			if m.expect(http.StatusOK, i, nil, "GET", "/v1/users/@"+stranger.Address, nil, &u); u.ID != social.RemoteID(stranger.URI) {
 				t.Errorf("node %d has the address for %s", i, u.ID)
@@ -152,6 +156,24 @@ func TestALikeOfAPostFromTheOtherSideOfASplitCountsOnceItHeals(t *testing.T) {
 		m.net.Heal()
 		m.idle()
 		m.counts(1, nil, post, social.PostCounts{Likes: 1})
+	})
+}
+
+func TestANodeThatMissedTheStartOfFederationAsksSendersToRetry(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		zoe := m.remote("near.example")
+		m.signUp(0, "ada") // so that node 0 has read the settings
+		for _, n := range m.nodes[1:] {
+			m.net.Cut(m.nodes[0].id, n.id)
+		}
+		operator := &account{}
+		operator.Session.Token = config.Secret{1}.OperatorToken()
+		m.expect(http.StatusOK, 1, operator, "PATCH", "/v1/moderation/settings", map[string]string{"federation": "open"}, nil)
+		m.web.Serve(noMasterDomain, m.nodes[0].Handler())
+		if status, body := zoe.Send(m.t.Context(), noMasterBase+"/ap/inbox", zoe.Activity("Create", zoe.Note("hello"))); status != http.StatusServiceUnavailable {
+			t.Errorf("%d %s", status, body)
+		}
 	})
 }
 

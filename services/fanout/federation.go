@@ -61,9 +61,9 @@ func (d *derivation) federationJobs(k store.Key, row crdt.Row) ([]job, error) {
 	}
 	switch k.Family {
 	case schema.FamilyFollowing, schema.FamilyApplied:
-		return when(social.IsRemote(other), job{Actor: owner, Kind: schema.SendFollow, Subject: other}), nil
+		return when(social.IsRemote(other), job{Actor: owner, Kind: schema.SendFollow, Subject: other, Ended: !row.Exists()}), nil
 	case schema.FamilyBlock:
-		return when(social.IsRemote(other), job{Actor: owner, Kind: schema.SendBlock, Subject: other}), nil
+		return when(social.IsRemote(other), job{Actor: owner, Kind: schema.SendBlock, Subject: other, Ended: !row.Exists()}), nil
 	case schema.FamilyLiked:
 		return d.likeJobs(owner, other, row)
 	case schema.FamilySent:
@@ -100,7 +100,7 @@ func when(wanted bool, j job) []job {
 
 // likeJobs returns the job for a like of a remote post, or for its end.
 func (d *derivation) likeJobs(user, post string, liked crdt.Row) ([]job, error) {
-	like := job{Actor: user, Kind: schema.SendLike, Subject: post}
+	like := job{Actor: user, Kind: schema.SendLike, Subject: post, Ended: !liked.Exists()}
 	if liked.Exists() {
 		return when(schema.IsSet(liked, schema.FieldFederates), like), nil
 	}
@@ -116,17 +116,7 @@ func (d *derivation) undoJobs(k store.Key, sent crdt.Row) ([]job, error) {
 		following, err := d.get(schema.Following(j.Actor, j.Subject))
 		return when(following.Exists(), j), err
 	}
-	var action []store.Key
-	switch j.Kind {
-	case schema.SendLike:
-		action = []store.Key{schema.Liked(j.Actor, j.Subject)}
-	case schema.SendPost:
-		action = []store.Key{schema.Post(j.Subject)}
-	case schema.SendFollow:
-		action = []store.Key{schema.Applied(j.Actor, j.Subject), schema.Following(j.Actor, j.Subject)}
-	case schema.SendBlock:
-		action = []store.Key{schema.Block(j.Actor, j.Subject)}
-	}
+	action := j.Action()
 	if action == nil || !sent.Exists() {
 		return nil, nil
 	}
@@ -152,9 +142,9 @@ func (d *derivation) postJobs(author, id string, listed crdt.Row) ([]job, error)
 	if err != nil {
 		return nil, err
 	}
-	send := job{Actor: author, Kind: schema.SendPost, Subject: id}
+	send := job{Actor: author, Kind: schema.SendPost, Subject: id, Ended: schema.IsGone(listed)}
 	switch {
-	case !schema.IsGone(listed):
+	case !send.Ended:
 		return when(r.remote || schema.IsSet(listed, schema.FieldFederates), send), nil
 	case schema.IsSet(listed, schema.FieldIsRepost):
 		sent, err := d.get(schema.Sent(author, send.Kind, id))

@@ -14,7 +14,7 @@ import (
 
 // alias writes the reverse index row of an alias, and removes the posts that it has made obsolete.
 func (d *derivation) alias(ctx context.Context, k store.Key, row crdt.Row) error {
-	_, obsolete := schema.PostsOfAlias(row)
+	current, obsolete := schema.PostsOfAlias(row)
 	for _, id := range obsolete {
 		post, err := d.get(schema.Post(id))
 		if err == nil && post.Exists() {
@@ -24,8 +24,26 @@ func (d *derivation) alias(ctx context.Context, k store.Key, row crdt.Row) error
 			return err
 		}
 	}
+	if current != "" && len(obsolete) > 0 {
+		if err := d.fetchAgain(ctx, current); err != nil {
+			return err
+		}
+	}
 	p, _ := pairOf(k)
 	return d.add(ctx, p.matchSource(row))
+}
+
+// fetchAgain has a remote post brought up to date, since an edit may have gone to its obsolete twin.
+func (d *derivation) fetchAgain(ctx context.Context, id string) error {
+	row, err := d.get(schema.Post(id))
+	if err != nil || !row.Exists() {
+		return err
+	}
+	p, err := schema.DecodePost(id, row)
+	if err != nil || p.Origin == nil || !p.Visibility.Open() {
+		return err
+	}
+	return d.addJobs(ctx, []job{{Actor: p.Author, Kind: schema.FetchPost, Subject: p.Origin.URI}})
 }
 
 func (d *derivation) removeRemotePost(ctx context.Context, id string, row crdt.Row) error {

@@ -111,24 +111,11 @@ func (t task[T]) attempt(ctx context.Context, k store.Key, _ int) (delivery.Resu
 		attempts = fetchAttempts
 	}
 	a := attempt{retry.Of.Time(), retry.Failures+1 >= attempts}
-	c, err := t.openConfirmed(ctx)
+	c, err := t.open(ctx)
 	if err = cmp.Or(err, malformed); err == nil {
 		err = guarded(ctx, func(ctx context.Context) error { return t.run(c, ctx, v, a) })
 	}
 	return c.settle(ctx, k, row, a, err)
-}
-
-// openConfirmed is like open, but believes only a majority that federation is off, because all pending
-// work is then dropped.
-func (s *Service) openConfirmed(ctx context.Context) (community, error) {
-	c, err := s.open(ctx)
-	if !errors.Is(err, ErrOff) {
-		return c, err
-	}
-	if err := s.cfg.Rules.Refresh(schema.Majority(ctx)); err != nil {
-		return c, fmt.Errorf("confirm that federation is off: %w", err)
-	}
-	return s.open(ctx)
 }
 
 var errPanic = errors.New("panic")

@@ -5,7 +5,6 @@ package federation
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/ratelimit"
+	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -94,9 +94,20 @@ type community struct {
 	posts *posts.Service
 }
 
-// open returns the current settings, or ErrOff. It reads nothing while federation is on and they are cached.
-func (s *Service) open(ctx context.Context) (community, error) {
-	f, err := s.cfg.Rules.Federation(ctx)
+// confirmTimeout limits the read that confirms that federation is off.
+const confirmTimeout = 2 * time.Second
+
+// open returns the current settings. While federation is on, they are cached. It returns ErrOff only if a
+// majority agrees, because other servers then give up, and pending work is dropped.
+func (s *Service) open(ctx context.Context) (_ community, err error) {
+	if !s.On(ctx) {
+		confirming, cancel := context.WithTimeout(schema.Majority(ctx), confirmTimeout)
+		defer cancel()
+		if failed := s.cfg.Rules.Refresh(confirming); failed != nil {
+			err = social.Errorf(social.Unavailable, "this node cannot read the community's settings; try again")
+		}
+	}
+	f := s.cfg.Rules.KnownFederation()
 	if err == nil && (!f.Mode.On() || f.Domain == "") {
 		err = ErrOff
 	}
@@ -109,10 +120,10 @@ func (s *Service) On(ctx context.Context) bool {
 	return s.cfg.Rules.HasFederated(ctx) && s.cfg.Rules.KnownFederation().Mode.On()
 }
 
-// IsOff reports whether the community is known not to federate.
+// IsOff reports whether the community does not federate, as far as this node can find out at once.
 func (s *Service) IsOff(ctx context.Context) bool {
-	_, err := s.open(ctx)
-	return errors.Is(err, ErrOff)
+	f, err := s.cfg.Rules.Federation(ctx)
+	return err == nil && (!f.Mode.On() || f.Domain == "")
 }
 
 // Base returns the beginning of the community's URIs, or "" unless this node knows that it federates. It

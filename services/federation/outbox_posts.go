@@ -156,7 +156,7 @@ func (c community) sendRepost(ctx context.Context, j job, p social.Post) error {
 func (c community) sendDeletion(ctx context.Context, j job) error {
 	switch _, err := c.sent(ctx, j.Actor, schema.SendPost, j.Subject); {
 	case err == nil: // a repost through a node that did not know yet that the community federates
-		return c.undo(ctx, job{Actor: j.Actor, Kind: schema.SendPost, Subject: j.Subject})
+		return c.undo(ctx, job{Actor: j.Actor, Kind: schema.SendPost, Subject: j.Subject, Ended: true})
 	case !isRefusal(err):
 		return err
 	}

@@ -3,8 +3,10 @@ package federation
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -131,6 +133,9 @@ func (c community) undo(ctx context.Context, j job) error {
 	if err != nil {
 		return unlessRefused(err)
 	}
+	if ended, err := c.hasEnded(ctx, j); err != nil || !ended {
+		return err
+	}
 	original, err := schema.DecodeDocumentValue[doc](s.Activity)
 	if err != nil {
 		return err
@@ -141,4 +146,21 @@ func (c community) undo(ctx context.Context, j job) error {
 		return err
 	}
 	return c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Remove})
+}
+
+// hasEnded reports whether the missing action of a job was removed. Unless fan-out has seen that, it may
+// only be late, and an Undo cannot be taken back. Then all owners must lack it.
+func (c community) hasEnded(ctx context.Context, j job) (bool, error) {
+	if j.Ended {
+		return true, nil
+	}
+	everyone := schema.Everyone(ctx)
+	rows, err := c.rows.GetMany(everyone, j.Action())
+	switch {
+	case err != nil || slices.ContainsFunc(rows, crdt.Row.Exists):
+		return false, err
+	case store.RequestOf(everyone).Missed():
+		return false, &social.RetryError{Reason: "a node that may have the action is unreachable"}
+	}
+	return true, nil
 }

@@ -80,6 +80,8 @@ type FederationJob struct {
 	// after which the audience is no longer known.
 	To        []string `json:"to,omitempty"`
 	Followers bool     `json:"followers,omitempty"`
+	// Ended is set if the job follows from the removal of a row of Action.
+	Ended bool `json:"ended,omitempty"`
 	// Depth counts the posts that were fetched on the way to this one.
 	Depth    int             `json:"depth,omitempty"`
 	Activity json.RawMessage `json:"activity,omitempty"`
@@ -90,6 +92,22 @@ type FederationJob struct {
 func (j FederationJob) Put() store.Mutation {
 	value := Document(j)
 	return store.Mutation{Key: pair(FamilyFederationJob, j.Actor, hashID(string(value))), Op: store.Put, Value: value}
+}
+
+// Action returns the rows of the like, repost, follow or block that a job sends, or nil for other jobs.
+// They are in the actor's slot.
+func (j FederationJob) Action() []store.Key {
+	switch j.Kind {
+	case SendLike:
+		return []store.Key{Liked(j.Actor, j.Subject)}
+	case SendPost:
+		return []store.Key{Post(j.Subject)}
+	case SendFollow:
+		return []store.Key{Applied(j.Actor, j.Subject), Following(j.Actor, j.Subject)}
+	case SendBlock:
+		return []store.Key{Block(j.Actor, j.Subject)}
+	}
+	return nil
 }
 
 // ActivityDelivery is the Document of an activity to send to an inbox.
