@@ -24,12 +24,14 @@ import (
 // KIND.HOST.DESTINATION.NUMBER. An attempt to a host whose name begins with "slow" hangs until
 // release is closed.
 type fixture struct {
-	t        *testing.T
-	rows     *servicetest.Store
-	user     string
-	metrics  *prometheus.Registry
-	follower atomic.Bool
-	release  chan struct{}
+	t          *testing.T
+	rows       *servicetest.Store
+	user       string
+	metrics    *prometheus.Registry
+	follower   atomic.Bool
+	behind     atomic.Bool // reads miss the deliveries
+	generation atomic.Int64
+	release    chan struct{}
 
 	mu      sync.Mutex
 	started []string
@@ -43,6 +45,7 @@ func withFixture(t *testing.T, test func(*testing.T, *fixture)) {
 		w.put(schema.Webhook(w.user, "b"))
 		d := delivery.New(delivery.Config{
 			Log: w.rows, Rows: w.rows, Leads: func(store.Partition) bool { return !w.follower.Load() },
+			Generation: func(store.Partition) int { return int(w.generation.Load()) },
 			Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
 			Index: func(r store.IndexRange, _ []store.Partition) ([]store.Entry, error) {
 				entries, _, err := w.rows.ScanIndex(t.Context(), r)
@@ -69,15 +72,22 @@ func (w *fixture) kind(name string) delivery.Kind {
 		},
 		Route: func(_ context.Context, row store.Entry) (*delivery.Route, error) {
 			_, _, id := schema.SplitWebhook(row.Key)
+			if w.behind.Load() {
+				return nil, nil
+			}
 			parts := strings.Split(id, ".")
 			return &delivery.Route{Host: parts[1], Destination: parts[1] + parts[2], Created: row.Row.Time().Time()}, nil
 		},
 		Attempt: func(ctx context.Context, key store.Key, _ int) (delivery.Result, error) {
 			_, _, id := schema.SplitWebhook(key)
-			_, err := w.rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: key, Op: store.Remove}}})
 			w.mu.Lock()
 			w.started = append(w.started, id)
+			isFirst := len(w.started) == 1
 			w.mu.Unlock()
+			if isFirst && strings.Contains(id, ".unrecorded") {
+				return delivery.Result{Resume: func(context.Context) (delivery.Result, error) { return delivery.Result{}, nil }}, store.ErrNoSpace
+			}
+			_, err := w.rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: key, Op: store.Remove}}})
 			if strings.Contains(id, ".slow") {
 				select {
 				case <-w.release:
@@ -138,6 +148,29 @@ func TestRowChangedDuringAttemptIsAttemptedAgain(t *testing.T) {
 		w.attempted(1, "a.")
 		close(w.release)
 		w.attempted(2, "a.")
+	})
+}
+
+func TestRowPutAgainBeforeAnOutcomeIsRecordedIsAttemptedAgain(t *testing.T) {
+	withFixture(t, func(_ *testing.T, w *fixture) {
+		k := schema.WebhookDelivery(w.user, "a", "a.unrecorded.one.0")
+		w.put(k)
+		w.attempted(1, "a.")
+		w.put(k)
+		time.Sleep(time.Minute)
+		w.attempted(2, "a.")
+	})
+}
+
+func TestDeliveriesMissedWhileBehindAreLoadedAgain(t *testing.T) {
+	withFixture(t, func(_ *testing.T, w *fixture) {
+		w.behind.Store(true)
+		w.generation.Add(1)
+		w.add(1, "a.quick.one.%d")
+		w.attempted(0, "a.")
+		w.behind.Store(false)
+		time.Sleep(time.Minute)
+		w.attempted(1, "a.")
 	})
 }
 

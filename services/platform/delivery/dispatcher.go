@@ -25,12 +25,14 @@ const (
 	warnErrors = 4
 )
 
-// Config holds the dependencies of a Dispatcher. All fields but Metrics are required.
+// Config holds the dependencies of a Dispatcher. All fields but Generation and Metrics are required.
 type Config struct {
 	Log  store.ChangeLog
 	Rows store.Rows
 	// Leads reports whether this node is the partition's first healthy owner and has caught up.
-	Leads       func(store.Partition) bool
+	Leads func(store.Partition) bool
+	// Generation changes whenever this node falls behind in a partition. Nil means never.
+	Generation  func(store.Partition) int
 	Partitions  func() int
 	PartitionOf func(store.Slot) store.Partition
 	// Index scans an indexed family in some partitions of this node's data.
@@ -42,15 +44,16 @@ type Config struct {
 
 // Dispatcher attempts the due deliveries of the partitions that this node leads.
 type Dispatcher struct {
-	cfg       Config
-	schedules []*schedule // one for each kind
-	attempts  sync.WaitGroup
-	ended     chan struct{} // an attempt ended, so another may start
+	cfg         Config
+	schedules   []*schedule             // one for each kind
+	generations map[store.Partition]int // as syncLeadership last saw them
+	attempts    sync.WaitGroup
+	ended       chan struct{} // an attempt ended, so another may start
 }
 
 // New returns a Dispatcher, which does nothing before Run.
 func New(cfg Config, kinds ...Kind) *Dispatcher {
-	d := &Dispatcher{cfg: cfg, ended: make(chan struct{}, 1)}
+	d := &Dispatcher{cfg: cfg, ended: make(chan struct{}, 1), generations: map[store.Partition]int{}}
 	for _, kind := range kinds {
 		d.schedules = append(d.schedules, newSchedule(kind, cfg))
 	}
@@ -95,13 +98,16 @@ func (d *Dispatcher) follow(ctx context.Context, changes []store.Change) (err er
 }
 
 // syncLeadership loads the partitions that this node now leads, and drops those that it no longer
-// leads.
+// leads. It loads a partition again if this node has been behind, however briefly: other owners
+// answered its reads meanwhile, and a delivery that they lacked would never be scheduled.
 func (d *Dispatcher) syncLeadership(ctx context.Context) (failed error) {
+	behind := d.fellBehind()
 	leads := make([]bool, d.cfg.Partitions())
 	for p := range leads {
 		leads[p] = d.cfg.Leads(store.Partition(p))
 	}
 	for _, s := range d.schedules {
+		s.drop(behind)
 		wanted := s.lead(leads)
 		if err := d.load(ctx, s, wanted); err != nil {
 			s.drop(wanted)
@@ -111,6 +117,17 @@ func (d *Dispatcher) syncLeadership(ctx context.Context) (failed error) {
 		}
 	}
 	return failed
+}
+
+// fellBehind returns the partitions whose generation has changed since the last call.
+func (d *Dispatcher) fellBehind() (changed []store.Partition) {
+	for i := 0; d.cfg.Generation != nil && i < d.cfg.Partitions(); i++ {
+		p := store.Partition(i)
+		if generation := d.cfg.Generation(p); generation != d.generations[p] {
+			d.generations[p], changed = generation, append(changed, p)
+		}
+	}
+	return changed
 }
 
 func (d *Dispatcher) load(ctx context.Context, s *schedule, wanted []store.Partition) error {
@@ -175,7 +192,9 @@ func (d *Dispatcher) attempt(ctx context.Context, s *schedule, it *item, waiting
 	var result Result
 	var err error
 	if it.resume != nil {
-		result, err = it.resume(ctx)
+		if result, err = it.resume(ctx); result.Again.IsZero() {
+			result.Again = d.cfg.Now() // the row may have been put again since it was read
+		}
 	} else {
 		result, err = s.Attempt(ctx, it.key, waiting)
 	}
