@@ -242,6 +242,9 @@ func (d *derivation) edit(ctx context.Context, id, edit string, row crdt.Row) er
 	if err := d.card(ctx, p); err != nil {
 		return err
 	}
+	if err := d.fetchIfOutdated(ctx, p); err != nil {
+		return err
+	}
 	if err := d.pages(schema.FamilyRepost, schema.Post(id), func(page []store.Entry) error { return d.edited(ctx, id, post, page...) }); err != nil {
 		return err
 	}

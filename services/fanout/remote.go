@@ -46,6 +46,19 @@ func (d *derivation) fetchAgain(ctx context.Context, id string) error {
 	return d.addJobs(ctx, []job{{Actor: p.Author, Kind: schema.FetchPost, Subject: p.Origin.URI}})
 }
 
+// fetchIfOutdated fetches a remote post again if two nodes have applied edits at once, and the older has won.
+func (d *derivation) fetchIfOutdated(ctx context.Context, p social.Post) error {
+	if p.Origin == nil || p.EditedAt == nil {
+		return nil
+	}
+	return d.each(schema.FamilyEdit, schema.Post(p.ID), func(e store.Entry) error {
+		if edit, err := schema.DecodeEdit(e.Row); err != nil || !edit.At.After(*p.EditedAt) {
+			return err
+		}
+		return d.fetchAgain(ctx, p.ID)
+	})
+}
+
 func (d *derivation) removeRemotePost(ctx context.Context, id string, row crdt.Row) error {
 	p, err := schema.DecodePost(id, row)
 	if err != nil {

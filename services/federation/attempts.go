@@ -171,8 +171,9 @@ func (c community) settle(ctx context.Context, k store.Key, row crdt.Row, a atte
 	}
 	var record func(context.Context) (delivery.Result, error)
 	record = func(ctx context.Context) (delivery.Result, error) {
-		if err := c.write(ctx, outcome); err != nil && !errors.Is(err, store.ErrDurability) {
-			return delivery.Result{Resume: record}, err
+		// Serial, because another owner may lack the row. Nothing would then change, or bring up the row again.
+		if _, err := c.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{outcome}}); err != nil && !errors.Is(err, store.ErrDurability) {
+			return delivery.Result{Resume: record}, fmt.Errorf("record an attempt: %w", err)
 		}
 		return result, nil
 	}

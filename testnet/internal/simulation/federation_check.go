@@ -42,8 +42,12 @@ func (f *federation) judge() {
 func (f *federation) pending() (err error) {
 	for _, family := range []store.Family{schema.FamilyFederationJob, schema.FamilyActivityDelivery} {
 		entries, _, err := f.w.anyUp().Store().ScanIndex(f.ctx, store.IndexRange{Family: family, Limit: 1})
-		if err != nil || len(entries) > 0 {
-			return cmp.Or(err, fmt.Errorf("there are still %s", schema.KindOf(family).Name))
+		if err != nil {
+			return err
+		}
+		if len(entries) > 0 {
+			last, _ := entries[0].Row.Last()
+			return fmt.Errorf("there are still %s, such as %s from %v, with %+v", schema.KindOf(family).Name, last.Value, last.Time.Time(), schema.RetryOf(entries[0].Row))
 		}
 	}
 	f.locked(func() {
