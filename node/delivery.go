@@ -46,7 +46,7 @@ func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker,
 		return nil, nil, fmt.Errorf("push: %w", err)
 	}
 	dispatcher := delivery.New(delivery.Config{
-		Log: n.store, Rows: n.store, Index: n.store.ScanIndexHere, Partitions: n.partitions,
+		Log: n.store, Rows: n.store, Index: n.store.ScanIndexHere, Partitions: n.partitions, Generation: n.store.Generation,
 		Leads:       func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },
 		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },
 		Now:         n.deps.Now, Logger: n.log, Metrics: metrics,

@@ -24,7 +24,7 @@ func (n *Node) makeFederation(metrics prometheus.Registerer, accounts *users.Ser
 	}
 	n.federation, err = federation.New(federation.Config{
 		Rows: n.store, Users: accounts, Graph: relations, Rules: n.policy, Posts: postService, Emoji: func() *emoji.Set { return n.emoji.Current() },
-		Client: client, Key: n.deps.Secret.Key, Version: Version(), Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
+		Client: client, Key: n.deps.Secret.Key, Version: Version(), Steady: n.store.Steady, Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})
 	if err != nil {
 		return fmt.Errorf("federation: %w", err)
