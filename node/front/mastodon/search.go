@@ -96,7 +96,7 @@ func (c *call) resolve(path, wanted string) (found searchResults, err error) {
 // resolveRemote finds the account or post at an address or a URL, if the input asks for that. isFinal is
 // set if there is one. A server that does not answer has no match, as in Mastodon.
 func (c *call) resolveRemote(in searchInput) (found searchResults, isFinal bool, _ error) {
-	if in.Resolve == nil || !*in.Resolve || c.who.Anonymous() || in.Following || !federation.IsResolvable(in.Query) {
+	if in.Resolve == nil || !*in.Resolve || c.who.Anonymous() || in.Following || !federation.IsResolvable(in.Query) || c.f.Federation.IsOff(c.ctx) {
 		return found, false, nil
 	}
 	if _, isMember := text.LocalName(strings.TrimSpace(in.Query), c.site().Host); isMember { // who may have opted out of search
