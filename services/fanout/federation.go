@@ -36,7 +36,8 @@ func (d *derivation) federate(ctx context.Context, k store.Key, row crdt.Row) er
 			return err
 		}
 	}
-	if schema.IsGone(row) && jobs[0].Kind != schema.SendPost {
+	canBeGone := k.Family == schema.FamilyAuthorPost || k.Family == schema.FamilyCredential // in other rows, that field means something else
+	if canBeGone && schema.IsGone(row) && jobs[0].Kind != schema.SendPost {
 		return d.addJobsOnce(ctx, jobs)
 	}
 	return d.addJobs(ctx, jobs)
