@@ -207,6 +207,9 @@ func retryable(err error) bool {
 		p2p.ErrUnreachable, p2p.ErrOverloaded, p2p.ErrClosed)
 }
 
+// interrupted reports whether a call failed because either end went away, so that the request may have arrived.
+func interrupted(err error) bool { return isOneOf(err, p2p.ErrLost, p2p.ErrClosed) }
+
 // outcomeOf classifies the error of a call for the Router.
 func outcomeOf(err error) Outcome {
 	if err == nil {

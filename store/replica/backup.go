@@ -69,7 +69,7 @@ func (h backupHost) Forward(ctx context.Context, request backup.Request) (backup
 			ctx, cancel := context.WithTimeout(ctx, writeAttempt)
 			defer cancel()
 			err = h.call(ctx, node, protoRestore, request, &reply)
-			if errors.Is(err, p2p.ErrLost) || errors.Is(err, context.DeadlineExceeded) {
+			if interrupted(err) || errors.Is(err, context.DeadlineExceeded) {
 				err = store.ErrUncertain
 			}
 			return reply, err

@@ -276,6 +276,28 @@ func putOnce(t *testing.T, c *cluster, seed uint64) {
 	}
 }
 
+// A node whose transport closes cannot tell whether the coordinator has got its write.
+func TestANodeThatStopsDoesNotRepeatAForwardedWrite(t *testing.T) {
+	t.Parallel()
+	for sender := range 3 {
+		simulate(t, 3, lan, func(c *cluster) {
+			var coordinators atomic.Int32
+			stop := func(p2p.NodeID, []store.Entry) {
+				if coordinators.Add(1) == 1 {
+					go c.net.Crash(id(sender))
+				}
+			}
+			c.coordinated.Store(&stop)
+			w := put(key(1, "once"), "v")
+			w.Serial = true // two of the senders forward it
+			_, err := c.nodes[id(sender)].store.Write(context.Background(), w)
+			if coordinators.Load() != 1 {
+				t.Errorf("%d nodes have coordinated the write of %s: %v", coordinators.Load(), id(sender), err)
+			}
+		})
+	}
+}
+
 func (c *cluster) startAll() {
 	for i := range len(c.nodes) {
 		if !c.nodes[id(i)].up {

@@ -356,7 +356,7 @@ func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write,
 			err = store.ErrEarlierBuild
 		}
 		unsent := errors.Is(err, p2p.ErrUnreachable) && !errors.Is(err, p2p.ErrLost) // also if connecting took too long
-		if !unsent && isOneOf(err, p2p.ErrLost, context.DeadlineExceeded) {
+		if !unsent && (interrupted(err) || errors.Is(err, context.DeadlineExceeded)) {
 			// No other owner may be tried: the row could get two births, and a removal
 			// that saw only one would leave the other.
 			err = store.ErrUncertain

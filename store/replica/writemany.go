@@ -118,7 +118,7 @@ func (s *Store) writeAt(ctx context.Context, c *writeGroup, urgent bool) (applie
 		return applied, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case errors.Is(err, p2p.ErrTooLarge), retryable(err) && !errors.Is(err, p2p.ErrLost):
+	case errors.Is(err, p2p.ErrTooLarge), retryable(err) && !interrupted(err):
 		for _, w := range c.writes {
 			s.refusals.note(c.node, s.partitionOf(w.Mutations[0].Key.Slot), time.Now())
 		}
