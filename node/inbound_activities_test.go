@@ -263,8 +263,12 @@ func (w *inboundWorld) votesAreCountedInBothDirections() {
 	far := w.known("far")
 	for multiple, want := range map[bool]string{false: "1 [{red 0} {white 1}]", true: "1 [{red 1} {white 1}]"} {
 		id, own := w.write(client.NewPost{Text: "which?", Poll: &social.NewPoll{Options: []string{"red", "white"}, Multiple: multiple, EndsAt: time.Now().Add(time.Hour)}})
-		for _, option := range []string{"rosé", "white", "white", "red"} {
-			w.send(far, far.Activity("Create", inboundDoc{"id": far.NewID(), "type": "Note", "attributedTo": far.URI, "name": option, "inReplyTo": own, "to": w.adaURI}))
+		for i, option := range []string{"rosé", "white", "white", "red"} {
+			vote := inboundDoc{"id": far.NewID(), "type": "Note", "attributedTo": far.URI, "name": option, "inReplyTo": own, "to": w.adaURI}
+			if i%2 == 1 {
+				vote["content"] = "<br>" // as snac sends it
+			}
+			w.send(far, far.Activity("Create", vote))
 		}
 		p := w.view(id)
 		w.equal(want+" 0", p.Poll.Voters, p.Poll.Options, p.Counts.Replies)

@@ -60,7 +60,7 @@ func (in inbound) createOrUpdate(ctx context.Context) error {
 	switch o := in.object; {
 	case o.ID == in.actor.Origin.URI:
 		return in.updateActor(ctx)
-	case in.owns(o) && o.Name != "" && o.Content == "" && in.ownPost(o.InReplyTo) != "":
+	case in.owns(o) && o.Name != "" && in.ownPost(o.InReplyTo) != "" && activitypub.Text(o.Content, activitypub.TextOptions{}) == "":
 		return in.vote(ctx)
 	case in.owns(o):
 		if len(o.To)+len(o.CC) == 0 {
