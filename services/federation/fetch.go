@@ -68,10 +68,13 @@ func (c community) request(ctx context.Context, signer, target, accept string, b
 	if err := c.admit(target); err != nil {
 		return delivery.Response{}, err
 	}
-	header := map[string]string{}
+	method, header := "GET", map[string]string{}
+	if body != nil {
+		method = "POST"
+	}
 	if signer != "" {
 		key, err := c.keys.of(ctx, signer)
-		if method := map[bool]string{true: "GET", false: "POST"}[body == nil]; err == nil {
+		if err == nil {
 			header, err = activitypub.Sign(method, target, body, c.keyURI(signer), key, c.cfg.Now())
 		}
 		if err != nil {

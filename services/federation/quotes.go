@@ -89,7 +89,7 @@ func (in inbound) quoteRequest(ctx context.Context) error {
 	if unlessRefused(err) != nil {
 		return err
 	}
-	kind := map[bool]string{true: "Accept", false: "Reject"}[quote.Quote == quoted.ID && quote.Author == in.actor.ID]
+	kind := decision(quote.Quote == quoted.ID && quote.Author == in.actor.ID)
 	answer := in.community.activity(kind, quoted.Author, fmt.Sprintf("%s/%s/%s", in.postURI(quoted.ID), pathOf(kind), social.RemoteID(in.activity.Instrument.ID)), doc{
 		"id": in.activity.ID, "type": "QuoteRequest", "actor": in.actor.Origin.URI, "object": in.object.ID, "instrument": in.activity.Instrument.ID,
 	}, in.actor.Origin.URI)

@@ -13,7 +13,8 @@ import (
 )
 
 // Follows, likes, reposts and blocks can be undone, and an Undo may overtake its activity or arrive twice.
-// So each activity is remembered by its URI, and the latest also by its type and target.
+// So each activity is remembered by its URI, and the latest also by its type and target. While a partition's
+// leader changes, an activity and its Undo may run at once. So each writes its row before it reads the other's.
 
 // memory is how long an activity counts as a duplicate. Servers give up on a delivery sooner, and some use an ID again.
 const memory = 4 * 24 * time.Hour
@@ -29,6 +30,8 @@ func (r received) latestKey(actor string) store.Key {
 	return schema.Received(actor, r.Type+" "+r.Target)
 }
 
+func undoKey(actor, activity string) store.Key { return schema.Received(actor, "Undo "+activity) }
+
 // received reads such a row from a majority, so that the sides of a split do not decide differently. at is
 // zero if there is none.
 func (c community) received(ctx context.Context, k store.Key) (r received, at time.Time, err error) {
@@ -42,11 +45,16 @@ func (c community) received(ctx context.Context, k store.Key) (r received, at ti
 	return r, row.Time().Time(), err
 }
 
-// once applies the activity unless it is a duplicate or was undone, and then remembers it.
+// remembers reports whether there is a recent row about the activity. One without an ID has none.
+func (in inbound) remembers(ctx context.Context, key func(actor, activity string) store.Key) (bool, error) {
+	_, at, err := in.received(ctx, key(in.actor.ID, in.activity.ID))
+	return in.activity.ID != "" && in.cfg.Now().Sub(at) < memory, err
+}
+
+// once applies the activity unless it is a duplicate, and then remembers it.
 func (in inbound) once(ctx context.Context, apply func() (received, error)) error {
 	id := in.activity.ID
-	_, at, err := in.received(ctx, schema.Received(in.actor.ID, id))
-	if err != nil || id != "" && in.cfg.Now().Sub(at) < memory {
+	if isDuplicate, err := in.remembers(ctx, schema.Received); err != nil || isDuplicate {
 		return err
 	}
 	r, err := apply()
@@ -69,23 +77,34 @@ func (in inbound) relate(ctx context.Context) error {
 	if in.activity.Is("Announce") && in.object.Is("Update", "Delete") {
 		return in.passedOn(ctx)
 	}
-	return in.once(ctx, func() (r received, err error) {
-		who := as(in.actor.ID)
-		if r.Type = in.activity.Type; r.Type == "Like" || r.Type == "Announce" {
-			r.Target, err = in.mark(ctx)
-			return r, err
+	isUndone, err := in.remembers(ctx, undoKey)
+	if err == nil && !isUndone {
+		if err = in.once(ctx, func() (received, error) { return in.begin(ctx) }); err == nil {
+			isUndone, err = in.remembers(ctx, undoKey)
 		}
-		switch r.Target = in.memberOf(in.object.ID); {
-		case r.Target == "":
-			return r, social.Errorf(social.NotFound, "the object is not a member")
-		case r.Type == "Block":
-			return r, in.graph.Block(ctx, who, who.User, r.Target)
-		}
-		if err = in.graph.Follow(ctx, who, who.User, r.Target); social.KindOf(err) == social.Forbidden {
-			err = nil // the answer is a Reject
-		}
+	}
+	if err != nil || !isUndone {
+		return err
+	}
+	return in.revert(ctx, &activitypub.Object{ID: in.activity.ID})
+}
+
+func (in inbound) begin(ctx context.Context) (r received, err error) {
+	who := as(in.actor.ID)
+	if r.Type = in.activity.Type; r.Type == "Like" || r.Type == "Announce" {
+		r.Target, err = in.mark(ctx)
 		return r, err
-	})
+	}
+	switch r.Target = in.memberOf(in.object.ID); {
+	case r.Target == "":
+		return r, social.Errorf(social.NotFound, "the object is not a member")
+	case r.Type == "Block":
+		return r, in.graph.Block(ctx, who, who.User, r.Target)
+	}
+	if err = in.graph.Follow(ctx, who, who.User, r.Target); social.KindOf(err) == social.Forbidden {
+		err = nil // the answer is a Reject
+	}
+	return r, err
 }
 
 // mark likes or reposts a post, and returns its id.
@@ -134,26 +153,29 @@ func (in inbound) undo(ctx context.Context) error {
 		return in.answered(ctx)
 	}
 	return in.once(ctx, func() (received, error) {
-		r, isCurrent, err := in.undone(ctx)
-		if err != nil {
+		if err := in.write(ctx, store.Mutation{Key: undoKey(in.actor.ID, in.object.ID), Op: store.Put, Value: schema.Document(received{})}); err != nil {
 			return received{}, err
 		}
-		ms := []store.Mutation{{Key: schema.Received(in.actor.ID, in.object.ID), Op: store.Put, Value: schema.Document(received{})}}
-		if isCurrent {
-			if err := unlessRefused(in.end(ctx, r)); err != nil {
-				return received{}, err
-			}
-			ms = append(ms, store.Mutation{Key: r.latestKey(in.actor.ID), Op: store.Remove})
-		}
-		return received{}, in.write(ctx, ms...)
+		return received{}, in.revert(ctx, in.object)
 	})
 }
 
-// undone returns the activity that an Undo names, and whether that is to be ended: its target is known, and
-// the actor has not repeated it since.
-func (in inbound) undone(ctx context.Context) (r received, isCurrent bool, err error) {
-	if in.object.ID != "" {
-		if r, _, err = in.received(ctx, schema.Received(in.actor.ID, in.object.ID)); err != nil {
+// revert ends what an activity has begun, unless the actor has repeated it since.
+func (in inbound) revert(ctx context.Context, a *activitypub.Object) error {
+	r, isCurrent, err := in.undone(ctx, a)
+	if err != nil || !isCurrent {
+		return err
+	}
+	if err := unlessRefused(in.end(ctx, r)); err != nil {
+		return err
+	}
+	return in.write(ctx, store.Mutation{Key: r.latestKey(in.actor.ID), Op: store.Remove})
+}
+
+// undone returns the type and target of an activity, and whether it is the latest with these.
+func (in inbound) undone(ctx context.Context, a *activitypub.Object) (r received, isCurrent bool, err error) {
+	if a.ID != "" {
+		if r, _, err = in.received(ctx, schema.Received(in.actor.ID, a.ID)); err != nil {
 			return r, false, err
 		}
 	}
@@ -161,8 +183,8 @@ func (in inbound) undone(ctx context.Context) (r received, isCurrent bool, err e
 		latest, _, err := in.received(ctx, r.latestKey(in.actor.ID))
 		return r, latest.ID == "" || latest.ID == r.ID, err
 	}
-	target := announced(in.object.Object).Ref()
-	if r = (received{Type: in.object.Type, Target: in.memberOf(target)}); in.object.Is("Like", "Announce") {
+	target := announced(a.Object).Ref()
+	if r = (received{Type: a.Type, Target: in.memberOf(target)}); a.Is("Like", "Announce") {
 		p, err := in.knownPost(ctx, target)
 		r.Target = p.ID
 		return r, err == nil, unlessRefused(err)
@@ -210,11 +232,19 @@ func (c community) answerFollow(ctx context.Context, follower account, member st
 	if err != nil || !follows && !asked.IsZero() {
 		return err
 	}
-	kind := map[bool]string{true: "Accept", false: "Reject"}[follows]
+	kind := decision(follows)
 	answer := c.activity(kind, member, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(member), pathOf(kind), follower.ID, at.UnixMilli()),
 		doc{"id": follow.ID, "type": "Follow", "actor": follower.Origin.URI, "object": c.actorURI(member)}, follower.Origin.URI)
 	if err := c.deliverTo(ctx, follower, member, "answer "+follower.ID, answer); err != nil || follows {
 		return err
 	}
 	return c.write(ctx, store.Mutation{Key: key, Op: store.Remove})
+}
+
+// decision returns the type of the activity that answers a request.
+func decision(accepted bool) string {
+	if accepted {
+		return "Accept"
+	}
+	return "Reject"
 }
