@@ -11,7 +11,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io"
-	"log"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -87,7 +87,7 @@ type tlsProxy struct {
 
 func (a authority) proxy(t *testing.T) *tlsProxy {
 	p := &tlsProxy{ServeMux: http.NewServeMux()}
-	quiet := log.New(io.Discard, "", 0) // a killed node drops its connections
+	quiet := slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // a killed node drops its connections
 	p.Handle("/", &httputil.ReverseProxy{Transport: p, ErrorLog: quiet, Rewrite: func(r *httputil.ProxyRequest) { r.SetXForwarded() }})
 	p.server = httptest.NewUnstartedServer(p)
 	p.server.TLS, p.server.Config.ErrorLog = &tls.Config{Certificates: []tls.Certificate{a.certificate}}, quiet
