@@ -56,7 +56,7 @@ func (d *derivation) restoredFollow(follower, author string) (hlc.Timestamp, err
 	if err != nil || restored == 0 {
 		return 0, err
 	}
-	following, err := d.get(schema.Following(follower, author))
+	following, err := d.getFromAnyOwner(schema.Following(follower, author)) // its follower row may have been faster
 	if follow, ok := following.First(); ok && follow.Time < restored {
 		d.restored = true
 		return follow.Time, nil
