@@ -29,7 +29,7 @@ func (w *world) removeDeparted() {
 	for {
 		select {
 		case p := <-w.departures:
-			if n, _ := p.running(); n != nil {
+			if n, _ := p.running(); n != nil && hasLeft(n.Store().Left()) { // after a restart, it joins again
 				w.trace.event("  %s has left", p.id)
 				w.stop(p)
 				w.peersMu.Lock()
@@ -39,6 +39,15 @@ func (w *world) removeDeparted() {
 		default:
 			return
 		}
+	}
+}
+
+func hasLeft(left <-chan struct{}) bool {
+	select {
+	case <-left:
+		return true
+	default:
+		return false
 	}
 }
 
