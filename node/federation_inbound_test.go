@@ -150,15 +150,22 @@ func (w *inboundWorld) aDeletionWinsAndADuplicateChangesNothing() {
 }
 
 func (w *inboundWorld) ancestorsAreFetchedToALimitAndNeverFormACycle() {
-	far := w.known("far")
-	chain := []inboundDoc{far.Publish(far.Note("root"))}
-	for i := range 30 {
-		chain = append(chain, far.Publish(inboundWith(far.Note("reply"), "inReplyTo", chain[i]["id"])))
+	for _, latency := range []time.Duration{0, 400 * time.Millisecond} { // with the latter, a job has to fetch the rest
+		far := w.known("far")
+		w.fedi.Serve(far.Host, http.HandlerFunc(func(reply http.ResponseWriter, r *http.Request) {
+			time.Sleep(latency)
+			far.ServeHTTP(reply, r)
+		}))
+		chain := []inboundDoc{far.Publish(far.Note("root"))}
+		for i := range 30 {
+			chain = append(chain, far.Publish(inboundWith(far.Note("reply"), "inReplyTo", chain[i]["id"])))
+		}
+		w.send(far, far.Activity("Create", chain[30]))
+		w.settle()
+		w.equal("20", len(mustValue(w.ada.Thread(w.ctx, w.idOf(chain[30]), firstPage)).Ancestors))
 	}
-	w.send(far, far.Activity("Create", chain[30]))
-	w.settle()
-	w.equal("20", len(mustValue(w.ada.Thread(w.ctx, w.idOf(chain[30]), firstPage)).Ancestors))
 
+	far := w.known("far")
 	a, b, self := far.Note("a"), far.Note("b"), far.Note("self")
 	a["inReplyTo"], b["inReplyTo"], self["inReplyTo"] = b["id"], a["id"], self["id"]
 	w.send(far, far.Activity("Create", far.Publish(self)), far.Activity("Create", far.Publish(a)), far.Activity("Create", far.Publish(b)))

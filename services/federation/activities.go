@@ -95,10 +95,7 @@ func (in inbound) passedOn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = in.briefly(ctx, uri, referenceTimeout, func(ctx context.Context) error {
-		_, _, err := in.refreshPost(ctx, uri, 0)
-		return err
-	})
+	_, _, err = in.briefly(ctx, referenceTimeout).refreshPost(ctx, uri, 0)
 	if errors.Is(err, errMissing) && in.object.Is("Delete") && p.Visibility.Open() {
 		return in.posts.Retract(ctx, p.Author, uri)
 	}

@@ -92,6 +92,8 @@ type community struct {
 	users *users.Service
 	graph *graph.Service
 	posts *posts.Service
+
+	fetchUntil time.Time // set by briefly
 }
 
 // confirmTimeout limits the read that confirms that federation is off.
@@ -111,7 +113,7 @@ func (s *Service) open(ctx context.Context) (_ community, err error) {
 	if err == nil && (!f.Mode.On() || f.Domain == "") {
 		err = ErrOff
 	}
-	return community{s, f, urisOf(f.Domain), s.cfg.Rows, s.cfg.Users, s.cfg.Graph, s.cfg.Posts()}, err
+	return community{Service: s, Federation: f, uris: urisOf(f.Domain), rows: s.cfg.Rows, users: s.cfg.Users, graph: s.cfg.Graph, posts: s.cfg.Posts()}, err
 }
 
 // On reports whether the community federates, by the settings that are cached for checking posts. Unlike

@@ -112,8 +112,43 @@ type document struct {
 	body             []byte
 }
 
-// read fetches a document, within limits of time and size. Concurrent calls share one request.
+// A server that has let brief work wait for slowWait is left out of such work for slowAge.
+const slowWait, slowAge = 2 * time.Second, time.Minute
+
+// briefly returns the community for work that must not wait long for other servers, such as another account's
+// activity. Only fetches end early, so what was fetched is stored whole. A quarter of ctx's time is left for that.
+func (c community) briefly(ctx context.Context, wait time.Duration) community {
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)*3/4)
+	}
+	if until := time.Now().Add(wait); c.fetchUntil.IsZero() || until.Before(c.fetchUntil) {
+		c.fetchUntil = until
+	}
+	return c
+}
+
+// read fetches a document. It fails with errSlow if brief work cannot wait for it.
 func (c community) read(ctx context.Context, signer, target, accept string) (document, error) {
+	if c.fetchUntil.IsZero() {
+		return c.download(ctx, signer, target, accept)
+	}
+	slow, wait := "slow "+activitypub.Host(target), time.Until(c.fetchUntil)
+	if wait <= 0 || c.recent.expiry(slow).After(c.cfg.Now()) {
+		return document{}, errSlow
+	}
+	waiting, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	if d, err := c.download(waiting, signer, target, accept); err == nil || waiting.Err() == nil {
+		return d, err
+	}
+	if wait >= slowWait && ctx.Err() == nil {
+		c.recent.add(slow, c.cfg.Now(), slowAge)
+	}
+	return document{}, errSlow
+}
+
+// download fetches a document, within limits of time and size. Concurrent calls share one request.
+func (c community) download(ctx context.Context, signer, target, accept string) (document, error) {
 	return share(ctx, &c.fetches, accept+" "+target, func() (document, error) {
 		ctx, cancel := context.WithTimeout(ctx, delivery.Timeout)
 		defer cancel()
@@ -187,30 +222,6 @@ func (d document) object() (*activitypub.Object, error) {
 func withoutFragment(uri string) string {
 	uri, _, _ = strings.Cut(uri, "#")
 	return uri
-}
-
-// A server that has let briefly wait for slowWait is left out for slowAge.
-const slowWait, slowAge = 2 * time.Second, time.Minute
-
-// briefly runs a fetch from the server of a URI for work that must not wait long for it, such as another
-// account's activity. It leaves a quarter of ctx's time for the rest of that work.
-func (c community) briefly(ctx context.Context, uri string, wait time.Duration, fetch func(context.Context) error) error {
-	slow := "slow " + activitypub.Host(uri)
-	if c.recent.expiry(slow).After(c.cfg.Now()) {
-		return errSlow
-	}
-	if deadline, ok := ctx.Deadline(); ok {
-		wait = min(wait, time.Until(deadline)*3/4)
-	}
-	waiting, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
-	if err := fetch(waiting); err == nil || waiting.Err() == nil {
-		return err
-	}
-	if wait >= slowWait && ctx.Err() == nil {
-		c.recent.add(slow, c.cfg.Now(), slowAge)
-	}
-	return errSlow
 }
 
 // finger asks the server of an address for its actor.

@@ -27,7 +27,7 @@ type mentions struct {
 // An account that cannot be fetched in time is left out.
 func (c community) mentionsOf(ctx context.Context, o *activitypub.Object, v social.Visibility) (mentions, error) {
 	m := mentions{byLink: map[string]social.User{}}
-	deadline := time.Now().Add(mentionTimeout)
+	c = c.briefly(ctx, mentionTimeout)
 	tags := slices.DeleteFunc(slices.Clone(o.Tags), func(t activitypub.Tag) bool { return t.Type != "Mention" })
 	for _, uri := range slices.Concat(o.To, o.CC) {
 		if !v.Open() && c.memberOf(uri) != "" {
@@ -35,7 +35,7 @@ func (c community) mentionsOf(ctx context.Context, o *activitypub.Object, v soci
 		}
 	}
 	for _, t := range tags {
-		u, err := c.mentioned(ctx, t.Href, deadline)
+		u, err := c.mentioned(ctx, t.Href)
 		if skipped(err) != nil {
 			return m, err
 		}
@@ -55,20 +55,11 @@ func (c community) mentionsOf(ctx context.Context, o *activitypub.Object, v soci
 	return m, nil
 }
 
-// mentioned returns the account with a URI. It fetches an unknown one until a deadline.
-func (c community) mentioned(ctx context.Context, uri string, deadline time.Time) (social.User, error) {
+// mentioned returns the member or the remote account with a URI.
+func (c community) mentioned(ctx context.Context, uri string) (social.User, error) {
 	if name, ok := strings.CutPrefix(uri, c.base+"/@"); ok || c.memberOf(uri) != "" {
 		return c.users.Get(ctx, cmp.Or(c.memberOf(uri), "@"+name))
 	}
-	if err := c.admit(uri); err != nil {
-		return social.User{}, err
-	}
-	a, err := c.stored(ctx, social.RemoteID(uri))
-	if wait := time.Until(deadline); isUnknown(err) && wait > 0 {
-		err = c.briefly(ctx, uri, wait, func(ctx context.Context) (err error) {
-			a, err = c.account(ctx, uri)
-			return err
-		})
-	}
+	a, err := c.account(ctx, uri)
 	return a.User, err
 }

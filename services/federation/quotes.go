@@ -43,9 +43,7 @@ func (c community) quotedBy(ctx context.Context, o *activitypub.Object, p social
 		err = c.posts.MayQuote(ctx, as(p.Author), quoted.ID, p.Visibility)
 	case quoted.Author == p.Author:
 	case o.Quote.Authorization != "":
-		err = c.briefly(ctx, quoted.Origin.URI, referenceTimeout, func(ctx context.Context) error {
-			return c.checkApproval(ctx, o.Quote.Authorization, o.ID, quoted)
-		})
+		err = c.briefly(ctx, referenceTimeout).checkApproval(ctx, o.Quote.Authorization, o.ID, quoted)
 		revoked = isRefusal(err)
 	case o.Quote.AsksConsent || quoted.QuotePolicy != "" || !quoted.Visibility.Open():
 		return social.Post{}, false, nil

@@ -42,10 +42,7 @@ func (c community) referred(ctx context.Context, uri string, depth int) (social.
 	if !mayFetch || depth > maxDepth {
 		return p, err
 	}
-	err = c.briefly(ctx, uri, referenceTimeout, func(ctx context.Context) (err error) {
-		p, _, err = c.refreshPost(ctx, uri, depth)
-		return err
-	})
+	p, _, err = c.briefly(ctx, referenceTimeout).refreshPost(ctx, uri, depth)
 	return p, err
 }
 
