@@ -118,6 +118,7 @@ func (staticRouter) Begin(replica.Op, p2p.NodeID) func(replica.Outcome) {
 	return func(replica.Outcome) {}
 }
 func (staticRouter) Ejected(replica.Op, p2p.NodeID) bool { return false }
+func (staticRouter) Stalled(p2p.NodeID) bool             { return false }
 func (staticRouter) HedgeAfter(replica.Op) time.Duration { return time.Hour }
 func (staticRouter) Heard(p2p.NodeID) bool               { return true }
 func (staticRouter) WritesHere() bool                    { return true }

@@ -95,6 +95,14 @@ func (r *Router) Begin(op replica.Op, node p2p.NodeID) (done func(replica.Outcom
 	}
 }
 
+// Stalled implements replica.Router.
+func (r *Router) Stalled(node p2p.NodeID) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	oldest, now := r.of(replica.OpRead, node).calls.Front(), r.cfg.Now()
+	return oldest != nil && r.outlier(replica.OpRead, node, now.Sub(oldest.Value.(time.Time)), now)
+}
+
 // sluggish reports whether a node's reads currently take far longer than those of the others. Its
 // calls must not raise the hedge delay: with warm caches they can be a large share of all calls.
 // The caller holds the mutex.

@@ -262,7 +262,7 @@ func (s *Store) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(st
 		switch {
 		case !s.serves(p):
 			fit := func(node p2p.NodeID) bool { return !s.refusals.recent(node, p, now) }
-			if source := s.subscriber.SourceFor(ctx, p); slices.Contains(order, source) && fit(source) {
+			if source := s.subscriber.SourceFor(ctx, p); slices.Contains(order, source) && fit(source) && !s.cfg.Router.Stalled(source) {
 				return source
 			}
 			return place.firstOwner(p, order, fit)

@@ -60,6 +60,8 @@ type Router interface {
 	Heard(node p2p.NodeID) bool
 	// Ejected reports whether a node is avoided for being far slower than the others.
 	Ejected(op Op, node p2p.NodeID) bool
+	// Stalled reports whether a read in flight to a node has already taken far longer than those to the others.
+	Stalled(node p2p.NodeID) bool
 	// HedgeAfter returns how long to wait for a peer before a second one is asked too.
 	HedgeAfter(op Op) time.Duration
 	// Again takes one retry or hedged request from the budget. It returns false if the

@@ -308,6 +308,7 @@ func TestRowsFromNonSourceOwnerAreNotCached(t *testing.T) {
 			t.Errorf("from another owner: %v, %v", found, err)
 		}
 		c.calling.Store(nil)
+		time.Sleep(200 * time.Millisecond) // the source is avoided until the delayed call has ended
 		if found, err := exists.Get(brief(""), k.Sort); !found || err != nil {
 			t.Errorf("from the source: %v, %v", found, err)
 		}
@@ -395,6 +396,23 @@ func TestASourceThatBecomesSlowIsReplaced(t *testing.T) {
 		read()
 		if reads := c.readsBy(id(0), read); reads[owners[0]] > 0 {
 			t.Errorf("it is still asked: %v", reads)
+		}
+	})
+}
+
+func TestASourceGetsNoFillsWhileItsRenewalIsStalled(t *testing.T) {
+	t.Parallel()
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
+		c.serves(c.fill(50, "so that the others are known to be quick"))
+		time.Sleep(lease)
+		cache.keeps("", k, "first") // under a new lease
+		c.net.SetLink(owners[0], id(0), simnet.Conditions{MinDelay: 200 * time.Millisecond, MaxDelay: 200 * time.Millisecond})
+		time.Sleep(lease * 3 / 4)
+		cache.shows("", k, "first") // starts a renewal
+		time.Sleep(50 * time.Millisecond)
+		unread := store.Key{Slot: k.Slot, Family: recent, Sort: k.Sort}
+		if fetches := cache.fetches(func() { _, _ = cache.read("", unread) }); len(fetches) == 0 || fetches[owners[0]] > 0 {
+			t.Errorf("the read went to %v, and the source is %s", fetches, owners[0])
 		}
 	})
 }
