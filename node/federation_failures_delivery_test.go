@@ -182,6 +182,41 @@ func TestAPendingPostIsNotSentOnceItIsDeletedOrItsFollowerIsRemoved(t *testing.T
 	})
 }
 
+func TestALateCreateDoesNotReplaceAPendingDelete(t *testing.T) {
+	t.Parallel()
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe := m.signUp(0, "ada"), m.remote("near.example")
+		m.followedBy(ada, zoe)
+		pending := func() store.Entry {
+			var entries []store.Entry
+			m.eventually("a delivery has failed", func() (err error) {
+				entries, _, err = m.nodes[0].Store().ScanIndex(m.t.Context(), store.IndexRange{Family: schema.FamilyActivityDelivery, Limit: 2})
+				if err == nil && (len(entries) != 1 || schema.RetryOf(entries[0].Row).Failures == 0) {
+					err = fmt.Errorf("the deliveries are %v", entries)
+				}
+				return err
+			})
+			return entries[0]
+		}
+		m.web.Serve(zoe.Host, nil)
+		post := m.post(0, ada, "regretted")
+		create := pending()
+		m.web.Serve(zoe.Host, zoe.Server)
+		m.wantGot("Create", zoe.Server)
+
+		m.web.Serve(zoe.Host, nil)
+		m.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/posts/"+post, nil, nil)
+		pending()
+		// As from a node that was paused in the post's job, after it had read the post.
+		birth, _ := create.Row.Last()
+		_, err := m.nodes[1].Store().Write(m.t.Context(), store.Write{Mutations: []store.Mutation{{Key: create.Key, Op: store.Put, Value: birth.Value}}})
+		m.must(err)
+		m.web.Serve(zoe.Host, zoe.Server)
+		m.wantGot("Create Delete", zoe.Server)
+	})
+}
+
 func TestADeletionIsSentOnceAndOnlyForAPost(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {

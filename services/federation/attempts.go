@@ -66,7 +66,7 @@ func (t task[T]) kind(name string, family store.Family) delivery.Kind {
 }
 
 // oldestValue reduces a row to the births with its oldest value. If the sides of a split have put different
-// values, each gets its turn, so that a Create cannot displace its Delete.
+// values, each gets its turn, so that a Like cannot displace its Undo.
 func oldestValue(row crdt.Row) crdt.Row {
 	first, _ := row.First()
 	row.Births = slices.DeleteFunc(slices.Clone(row.Births), func(b crdt.Birth) bool { return !bytes.Equal(b.Value, first.Value) })

@@ -165,7 +165,7 @@ func (c community) sendDeletion(ctx context.Context, j job) error {
 	if j.Followers {
 		to.followersOf = []string{j.Actor}
 	}
-	return c.broadcast(ctx, to, j.Subject, literal(j.Actor, c.activity("Delete", j.Actor, id+"#delete", doc{"id": id, "type": "Tombstone"}, activitypub.Public)))
+	return c.broadcast(ctx, to, "delete "+j.Subject, literal(j.Actor, c.activity("Delete", j.Actor, id+"#delete", doc{"id": id, "type": "Tombstone"}, activitypub.Public)))
 }
 
 // sendVote sends a member's choices to the author of a remote poll, one activity each.
