@@ -154,7 +154,7 @@ func (s *Store) handleAck(_ context.Context, from p2p.NodeID, message []byte) ([
 		s.senders.flush(from)
 	}
 	for message = message[1:]; len(message) > 0; message = message[8:] {
-		s.outbox.acked(binary.BigEndian.Uint64(message), from, lags, now, s.alive)
+		s.outbox.acked(binary.BigEndian.Uint64(message), from, lags, time.Time{}, now, s.alive)
 	}
 	return nil, nil
 }

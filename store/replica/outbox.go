@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -250,14 +251,17 @@ func (o *outbox) signalFreed() {
 
 // acked records a peer's acknowledgement. The copy counts unless the peer lags. If all
 // reachable peers have the batch, its delivery is dropped.
-func (o *outbox) acked(number uint64, from p2p.NodeID, lags bool, now time.Time, alive func(p2p.NodeID) bool) {
+//
+// If the peer answers a push, pushed is when that began. The wait before it must not count as
+// latency, or every lost message would lengthen the timeout for the next one.
+func (o *outbox) acked(number uint64, from p2p.NodeID, lags bool, pushed, now time.Time, alive func(p2p.NodeID) bool) {
 	o.mu.Lock()
 	d := o.pending[number]
 	if d == nil || d.message == nil { // completed, or not sent yet, so that no peer can have it
 		o.mu.Unlock()
 		return
 	}
-	o.latency += (now.Sub(d.sent) - o.latency) / 16
+	o.latency += (now.Sub(cmp.Or(pushed, d.sent)) - o.latency) / 16
 	o.mu.Unlock()
 	expected := d.topic.fastest.Load()
 	first, done := d.ack(from, !lags), len(d.outstanding(alive)) == 0

@@ -90,11 +90,12 @@ func (s *Store) push(ctx context.Context, d *delivery, peer p2p.NodeID) error {
 	ctx, cancel := context.WithTimeout(ctx, maxAckTimeout)
 	defer cancel()
 	s.metrics.pushed.Inc()
+	began := time.Now()
 	reply, err := s.links.Call(ctx, peer, protoPush, d.message)
 	if err != nil {
 		return localError(err)
 	}
 	lags := len(reply) != 1 || reply[0] != ackCopy
-	s.outbox.acked(d.batch.number, peer, lags, time.Now(), s.alive)
+	s.outbox.acked(d.batch.number, peer, lags, began, time.Now(), s.alive)
 	return nil
 }

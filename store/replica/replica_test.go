@@ -239,6 +239,20 @@ func TestQuorumReadSeesWritesOnAnyMajority(t *testing.T) {
 	})
 }
 
+func TestWritesGetTwoCopiesHoweverManyBatchesAreLost(t *testing.T) {
+	lossy := lan
+	lossy.Loss = 1 // every batch has to be pushed
+	simulate(t, 3, lossy, func(c *cluster) {
+		for i := range 100 {
+			began := time.Now()
+			receipt := c.write(c.t.Context(), id(0), put(key(i*600, "k"), "v"))
+			if took := time.Since(began); receipt.Copies < 2 || took > 300*time.Millisecond {
+				t.Fatalf("write %d: %d copies after %v", i, receipt.Copies, took)
+			}
+		}
+	})
+}
+
 func TestAnyOwnerUpdatesARowThatAMajorityHas(t *testing.T) {
 	lossy := lan
 	lossy.Loss = 1 // gossip never arrives; only awaited batches are pushed
