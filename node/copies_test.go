@@ -32,10 +32,12 @@ var notCarried = map[string]map[string]string{
 	"import": {
 		"user.id": "stays", "user.username": "stays", "user.created_at": "stays", "user.role": "is given by others", "user.standing": "is given by others",
 		"post.mentions": "an import notifies nobody", "post.to": "an import addresses nobody",
+		"user.aliases": "an alias lets followers move, so the owner must name it", "user.moved_to": "is about the old account",
 		"user.origin": "only members import", "post.origin": "only members import",
 		"post.poll.voters": "reported as skipped", "post.poll.options.votes": "reported as skipped",
 	},
-	"tables": {"post.poll.closed": "follows from ends_at", "post.media.thumbnail": "preview_url shows it", "user.origin.emoji": "only for display", "post.origin.emoji": "only for display"},
+	"tables": {"post.poll.closed": "follows from ends_at", "post.media.thumbnail": "preview_url shows it", "user.origin.emoji": "only for display", "post.origin.emoji": "only for display",
+		"user.aliases": "only for other servers, to check a move"},
 	"export": {"user.origin": "only members export", "post.origin": "only members export"},
 }
 
@@ -112,6 +114,10 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
 		remote := w.fillEveryOrigin(ada)
 		s.fillEveryField(ada, bob, func() { live.read(3, 0) })
+		s.expect(http.StatusOK, 0, ada, "PUT", "/v1/users/me/aliases", social.Aliases{Aliases: []string{"@bob@tea.example"}}, nil)
+		s.expect(http.StatusOK, 0, bob, "PUT", "/v1/users/me/aliases", social.Aliases{Aliases: []string{"@ada@tea.example"}}, nil)
+		s.expect(http.StatusOK, 0, ada, "POST", "/v1/users/me/move", social.Move{To: "@bob@tea.example", Password: "a long password"}, nil)
+		s.converge()
 		live.read(4, 0)
 		late := s.follower()
 		late.read(2, 0)

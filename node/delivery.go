@@ -58,5 +58,6 @@ func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker,
 		previews,
 	)...)
 	n.parts.add("outbound delivery", n.onceServing(dispatcher.Run))
+	n.parts.add("the expiry of remote content", n.onceServing(n.federation.Run))
 	return hooks, pushes, nil
 }

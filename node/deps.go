@@ -46,6 +46,8 @@ type Deps struct {
 	// Uploads is the directory for images that are being processed; "" means the system's temporary
 	// directory.
 	Uploads string
+	// RemoteMedia is the directory that caches the media of other servers; "" means a temporary one.
+	RemoteMedia string
 	// History is the file that stores the node's load history and events; "" means in memory.
 	History string
 	// AccessFile is the file that remembers the members-only setting across restarts; "" means none.

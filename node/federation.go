@@ -12,10 +12,13 @@ import (
 	"grapevine/services/graph"
 	"grapevine/services/posts"
 	"grapevine/services/users"
+	"grapevine/store"
 )
 
-// makeFederation creates n.federation, which calls postService only once the node serves. It needs n.policy.
-func (n *Node) makeFederation(metrics prometheus.Registerer, accounts *users.Service, relations *graph.Service, postService func() *posts.Service) (err error) {
+// makeFederation creates n.federation, which calls postService and moderators only once the node serves. It needs n.policy.
+func (n *Node) makeFederation(
+	metrics prometheus.Registerer, accounts *users.Service, relations *graph.Service, postService func() *posts.Service, moderators func() federation.Moderation,
+) (err error) {
 	client := n.deps.Servers
 	if client == nil {
 		overHTTP := outbound.NewClient(n.permitted(), n.cfg.WebhookAllowPrivate)
@@ -25,12 +28,19 @@ func (n *Node) makeFederation(metrics prometheus.Registerer, accounts *users.Ser
 	n.federation, err = federation.New(federation.Config{
 		Rows: n.store, Users: accounts, Graph: relations, Rules: n.policy, Posts: postService, Emoji: func() *emoji.Set { return n.emoji.Current() },
 		Client: client, Key: n.deps.Secret.Key, Version: Version(), Steady: n.store.Steady, Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
+		Moderation: moderators, MaxInbox: n.cfg.MaxInFlight / 2,
+		Partitions: federation.Partitions{
+			Count: n.partitions, Index: n.store.ScanIndexHere, Leads: func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },
+		},
 	})
 	if err != nil {
 		return fmt.Errorf("federation: %w", err)
 	}
 	return nil
 }
+
+// Federation returns the node's part in federation, so that simulations need not wait for a daily sweep.
+func (n *Node) Federation() *federation.Service { return n.federation }
 
 // withWrongDomain adds a problem to those that others reports, if this node's public URL is not the one
 // by which other servers know the community.

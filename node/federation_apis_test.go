@@ -251,8 +251,8 @@ func (w *neighbourhood) moderatorsAct(theirs string) {
 	w.expect(http.StatusOK, 0, w.bob, "POST", "/api/v1/reports", map[string]any{
 		"account_id": w.id, "status_ids": []string{theirs}, "forward": true, "forward_to_domains": []string{"far.example"},
 	}, &report)
-	if report.Forwarded {
-		w.t.Error("the report claims to be forwarded")
+	if !report.Forwarded {
+		w.t.Error("the report is not forwarded")
 	}
 	w.answers(w.ada, "/api/v1/admin/reports", "target_account.domain", "far.example")
 

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -45,7 +46,8 @@ func TestTwoClustersFederateInBothDirectionsWhileEachLosesANode(t *testing.T) {
 				tell(twinStory.followBringsRecentPosts, twinStory.lookUps, twinStory.mentionOfAStranger, twinStory.visibilities, twinStory.content, twinStory.edits)
 				twinNodesDie(stories)
 				tell(twinStory.likesAndReposts, twinStory.pins, twinStory.threads, twinStory.polls, twinStory.quotes, twinStory.deletions,
-					twinStory.profiles, twinStory.followRequests, twinStory.blocks, twinStory.accountDeletion)
+					twinStory.profiles, twinStory.followRequests, twinStory.blocks, twinStory.reports, twinStory.moves, twinStory.accountDeletion)
+				stories[0].moderation()
 				vine.converge()
 				oak.converge()
 			})
@@ -393,4 +395,80 @@ func (s twinStory) accountDeletion() {
 	s.isGone(s.bob, his)
 	s.becomes("whom bob follows", "", func() any { return twinNames(s.bob.Following(s.ctx, s.bob.id, twinPage)) })
 	s.is("the account at her address", s.bob.lookUp("@"+s.ada.address), "")
+}
+
+func (s twinStory) reports() {
+	hers, his := s.shares(client.NewPost{Text: "rude"})
+	mustValue(s.cy.Report(s.ctx, social.NewReport{User: s.ada.abroad, Reason: "spam", Comment: "stays at home"}))
+	mustValue(s.bob.Report(s.ctx, social.NewReport{Post: his, Reason: "spam", Comment: "see for yourself", Forward: true}))
+	s.becomes("the reports about ada", fmt.Sprintf("[%s by %s: see for yourself]", hers, s.bob.cluster.host), func() any {
+		var about []string
+		for _, r := range mustValue(s.ada.cluster.operator.Reports(s.ctx, "open", twinPage)).Items {
+			if r.User == s.ada.id && r.Reporter != s.bob.abroad {
+				about = append(about, r.Post+" by "+r.Server+": "+r.Comment)
+			}
+		}
+		return fmt.Sprint(about)
+	})
+}
+
+// moves has an account move from ada's cluster to bob's, with followers in both.
+func (s twinStory) moves() {
+	old, now := s.ada.cluster.member("eve_old"), s.bob.cluster.member("eve_new")
+	s.ada.cluster.converge()
+	s.bob.cluster.converge()
+	s.ok(s.neighbour.Follow(s.ctx, s.neighbour.id, old.id))
+	s.ok(s.cy.Follow(s.ctx, s.cy.id, s.cy.lookUp("@"+old.address)))
+	s.ok(old.Follow(s.ctx, old.id, s.neighbour.id))
+	followers := func(m *twinMember) func() any {
+		return func() any { return twinNames(m.Followers(s.ctx, m.id, twinPage)) }
+	}
+	s.becomes("the old account's followers", "cy "+s.cy.address, followers(old))
+
+	move := social.Move{To: "@" + now.address, Password: "a long password"}
+	_, err := old.Move(s.ctx, "me", move)
+	s.is("the status of a move without an alias", client.StatusOf(err), http.StatusUnprocessableEntity)
+	mustValue(now.SetAliases(s.ctx, "me", "@"+old.address))
+	s.bob.cluster.converge()
+	mustValue(old.Move(s.ctx, "me", move))
+	s.becomes("the new account's followers", "cy "+s.neighbour.address, followers(now))
+	s.becomes("the old account's followers", "", followers(old))
+
+	var follows bytes.Buffer
+	s.ok(old.ExportTable(s.ctx, "me", "following", &follows))
+	mustValue(now.Import(s.ctx, "me", &follows))
+	s.becomes("whom the new account follows", s.neighbour.address, func() any { return twinNames(now.Following(s.ctx, now.id, twinPage)) })
+}
+
+// moderation has bob's cluster require signed fetches, and limit and suspend the other.
+func (s twinStory) moderation() {
+	admin, host := s.cy.cluster.operator, s.neighbour.cluster.host
+	mustValue(admin.ChangeSettings(s.ctx, social.SettingsPatch{SignedFetches: new(true)}))
+	s.ok(s.cy.Follow(s.ctx, s.cy.id, s.neighbour.abroad))
+	theirs := s.cy.posts(client.NewPost{Text: "for those who sign"})
+	s.becomes("the status of an unsigned fetch", http.StatusUnauthorized, func() any { return s.cy.cluster.do(0, nil, "GET", "/ap/posts/"+theirs.ID, nil, nil) })
+	s.becomes("a signed fetch finds the post", true, func() any { return s.neighbour.lookUp(s.cy.uriOf(theirs)) != "" })
+	s.becomes("cy follows", true, func() any { return mustValue(s.cy.Relation(s.ctx, s.cy.id, s.neighbour.abroad)).Following })
+
+	copied := s.arrives(s.neighbour, s.neighbour.posts(client.NewPost{Text: "loud"}), s.cy.Home)
+	public := func() any {
+		return twinTexts(mustValue(s.bob.Public(s.ctx, social.PageRequest{Limit: 1}, social.PostFilter{Author: s.neighbour.abroad})).Page, nil)
+	}
+	s.becomes("the public timeline", "loud", public)
+	mustValue(admin.SetDomainRule(s.ctx, host, social.NewDomainRule{Action: social.DomainLimit}))
+	s.becomes("the public timeline", "", public)
+	s.is("a follower's home", twinTexts(s.cy.Home(s.ctx, social.PageRequest{Limit: 1})), "loud")
+
+	if impact := mustValue(admin.DomainImpact(s.ctx, host)); impact.Servers != 1 || impact.Following == 0 || impact.Followers == 0 {
+		s.t.Errorf("the impact is %+v", impact)
+	}
+	mustValue(admin.SetDomainRule(s.ctx, host, social.NewDomainRule{Action: social.DomainSuspend}))
+	s.isGone(s.cy, copied)
+	s.becomes("the follows between the clusters", "0 0", func() any {
+		server := mustValue(admin.Servers(s.ctx, social.ServerQuery{}, twinPage)).Items[0]
+		return fmt.Sprint(server.Followers, server.Following)
+	})
+	later := s.cy.posts(client.NewPost{Text: "not for the suspended"})
+	s.cy.cluster.converge()
+	s.is("the post at its URI", s.neighbour.lookUp(s.cy.uriOf(later)), "")
 }

@@ -473,6 +473,9 @@ func (w *inboundWorld) aPrivatePostIsServedOnlyToItsAudience() {
 	missing := social.NewID(1, time.Now())
 	// look returns all that a reader learns from a request.
 	look := func(reader *fediverse.Account, path, id string) string {
+		if reader == &forger {
+			time.Sleep(inboundKeyAge)
+		}
 		r := inboundGet(inboundBase + fmt.Sprintf(path, id))
 		if reader != nil {
 			r = reader.Sign(r.URL, nil)
@@ -551,7 +554,7 @@ func (w *inboundWorld) aBlockedDomainIsRefusedAndNeverFetchedFrom() {
 	w.create(bad, old)
 	_, own := w.write(client.NewPost{Text: "public"})
 	w.rule(exempt.Host, social.DomainAllow)
-	w.rule(bad.Host, social.DomainBlock)
+	w.rule(bad.Host, social.DomainSuspend)
 	w.send(exempt, exempt.Activity("Like", own))
 	for _, blocked := range []*fediverse.Account{bad, sub, w.fedi.NewServer(bad.Host + ":8443").NewAccount("port"), w.fedi.NewServer(bad.Host + ".").NewAccount("dot")} {
 		before, note := len(blocked.Fetched()), blocked.Publish(blocked.Note("new"))

@@ -192,9 +192,11 @@ func (w *inboundWorld) aKeyThatCannotBeFetchedNowGets503AndRetryAfterIsHonoured(
 	for answer, status := range map[int]int{500: 503, 429: 503, 404: 401, 410: 401} {
 		far.Handle(far.URI, inboundStatus(answer))
 		w.rejects(status, "", far, far.Activity("Follow", w.adaURI))
+		time.Sleep(inboundKeyAge)
 	}
 	w.fedi.Serve(far.Host, nil)
 	w.rejects(503, "refused", far, far.Activity("Follow", w.adaURI))
+	time.Sleep(time.Second)
 	w.fedi.Serve(far.Host, far.Server)
 	far.Publish(far.Actor)
 
@@ -210,6 +212,9 @@ func (w *inboundWorld) aKeyThatCannotBeFetchedNowGets503AndRetryAfterIsHonoured(
 	time.Sleep(10 * time.Second)
 	w.equal("1", w.find(note).Counts.Reposts)
 }
+
+// inboundKeyAge is how long a node remembers the outcome of fetching a key.
+const inboundKeyAge = 10 * time.Second
 
 var inboundOtherKey = sync.OnceValue(func() *rsa.PrivateKey { return fediverse.NewKey("another key of an account") })
 

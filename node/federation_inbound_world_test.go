@@ -21,7 +21,6 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -90,14 +89,88 @@ func inboundCases(t *testing.T, l layout, cases ...func(*inboundWorld)) {
 func (w *inboundWorld) rest() { time.Sleep(2 * time.Second) }
 
 func (w *inboundWorld) setMode(mode social.FederationMode) {
-	w.succeeds(w.as(operator, 0).ChangeSettings(w.ctx, social.SettingsPatch{Federation: &mode}))
-	w.rest()
+	w.configure(social.SettingsPatch{Federation: &mode})
 }
 
 func (w *inboundWorld) rule(domain string, action social.DomainAction) {
-	rule := store.Mutation{Key: schema.DomainRule(domain), Op: store.Put, Value: schema.Document(social.DomainRule{Domain: domain, Action: action})}
-	w.succeeds(w.nodes[0].Store().Write(w.ctx, store.Write{Mutations: []store.Mutation{rule, policy.DomainsChanged()}}))
+	w.setRule(domain, social.NewDomainRule{Action: action})
+}
+
+// setRule sets a rule, and lets it reach the stored accounts.
+func (w *inboundWorld) setRule(domain string, n social.NewDomainRule) {
+	w.t.Helper()
+	w.succeeds(w.operator().SetDomainRule(w.ctx, domain, n))
+	time.Sleep(8 * time.Second)
+}
+
+func (w *inboundWorld) configure(patch social.SettingsPatch) {
+	w.t.Helper()
+	w.succeeds(w.operator().ChangeSettings(w.ctx, patch))
 	w.rest()
+}
+
+// advance moves all clocks forward, since simulating days takes too long.
+func (w *inboundWorld) advance(d time.Duration) {
+	w.fedi.Advance(d)
+	for _, n := range w.nodes {
+		n.ahead.Add(int64(d))
+	}
+	w.rest()
+}
+
+// server returns what operators are told of a server.
+func (w *inboundWorld) server(host string) social.Server {
+	w.t.Helper()
+	found := mustValue(w.operator().Servers(w.ctx, social.ServerQuery{Name: host}, firstPage)).Items
+	i := slices.IndexFunc(found, func(s social.Server) bool { return s.Host == host })
+	if i < 0 {
+		w.t.Fatalf("%s is not listed", host)
+	}
+	return found[i]
+}
+
+// follower returns an account on a new server that follows ada.
+func (w *inboundWorld) follower(name string) *fediverse.Account {
+	w.t.Helper()
+	a := w.stranger(name)
+	w.send(a, a.Activity("Follow", w.adaURI))
+	return a
+}
+
+// mentioning returns a new post that mentions ada.
+func (w *inboundWorld) mentioning(a *fediverse.Account, html string) inboundDoc {
+	return inboundWith(a.Note(html), "tag", inboundMention(w.adaURI))
+}
+
+// appDo sends a form to the Mastodon API for a member, and returns the body.
+func (w *inboundWorld) appDo(status int, name, method, path, form string) string {
+	w.t.Helper()
+	request, reply := httptest.NewRequest(method, inboundBase+path, strings.NewReader(form)), httptest.NewRecorder()
+	request.Header.Set("Authorization", "Bearer "+w.tokens[name])
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	if w.nodes[0].Handler().ServeHTTP(reply, request); reply.Code != status {
+		w.t.Fatalf("%s %s: %d %s, want %d", method, path, reply.Code, reply.Body, status)
+	}
+	return reply.Body.String()
+}
+
+// has checks that a text contains each of some parts.
+func (w *inboundWorld) has(text any, parts ...string) {
+	w.t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(fmt.Sprint(text), part) {
+			w.t.Errorf("%.600v lacks %s", text, part)
+		}
+	}
+}
+
+func idOf(a *fediverse.Account) string { return social.RemoteID(a.URI) }
+
+func textsOn(page social.Page[social.Post], err error) (texts []string) {
+	for _, p := range mustValue(page, err).Items {
+		texts = append(texts, p.Text)
+	}
+	return texts
 }
 
 // stranger returns an account on a new server.

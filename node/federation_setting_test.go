@@ -49,7 +49,7 @@ func TestFederationIsTurnedOnOnlyWhereItCanWork(t *testing.T) {
 		s.rejects(http.StatusForbidden, "moderator", ada, "GET", "/v1/moderation/domains", nil)
 		s.expect(http.StatusOK, 0, op, "PUT", "/v1/users/@ada/role", patch{"role": "moderator"}, nil)
 		s.expect(http.StatusOK, 0, ada, "GET", "/v1/moderation/domains", nil, nil)
-		s.rejects(http.StatusForbidden, "admin", ada, "PUT", "/v1/moderation/domains/spam.example", patch{"action": "block"})
+		s.rejects(http.StatusForbidden, "admin", ada, "PUT", "/v1/moderation/domains/spam.example", patch{"action": "suspend"})
 		s.rejects(http.StatusForbidden, "admin", ada, "DELETE", "/v1/moderation/domains/spam.example", nil)
 
 		s.older.Store(s.nodes[2].id, true)

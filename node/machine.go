@@ -77,7 +77,7 @@ func New(ctx context.Context, cfg config.Config, log *slog.Logger) (*Machine, er
 
 func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	metrics := prometheus.NewRegistry()
-	deps := Deps{Block: m.block, CanAccept: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data}
+	deps := Deps{Block: m.block, CanAccept: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data, RemoteMedia: filepath.Join(cfg.Data, "remote-media")}
 	deps.AccessFile = filepath.Join(cfg.Data, "members-only")
 	deps.Process, deps.Usage = processMetrics()
 	_, err := cfg.FindSecret()

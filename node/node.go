@@ -161,7 +161,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache})
 	var postService *posts.Service // it asks federation for remote accounts, which in turn stores posts
-	if err := n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }); err != nil {
+	var moderators *moderation.Service
+	err = n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })
+	if err != nil {
 		return err
 	}
 	postService = posts.New(posts.Config{
@@ -180,14 +182,17 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	n.objects = objects.New(objects.Config{
 		Rows: n.store, Users: accounts, Files: n.files, Key: n.deps.Secret.Key("access keys"), Now: n.deps.Now,
 	})
-	inbox := notify.New(notify.Config{Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen, HasOlderNode: n.hasOlderNode, Now: n.deps.Now})
+	inbox := notify.New(notify.Config{
+		Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen,
+		HasOlderNode: n.hasOlderNode, HasFederated: rules.HasFederated, Now: n.deps.Now,
+	})
 	listService := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
-	uploads := n.makeMedia(rules)
+	uploads := n.startMedia(metrics, rules)
 	previewService := n.makePreviews(postService, uploads)
 	filterService := &filters.Service{Rows: n.store, Now: n.deps.Now}
 	archives := takeout.New(accounts, postService, relations, listService, filterService, uploads, inbox, n.deps.Now)
-	archives.Federation = n.federation
-	moderators := &moderation.Service{
+	archives.Federation, archives.Dir = n.federation, n.deps.Uploads
+	moderators = &moderation.Service{
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Now: n.deps.Now,
 	}
 	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
@@ -333,7 +338,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Service, postService *posts.Service, indexed func(store.Partition) bool) {
 	n.operator = operator.New(operator.Config{
 		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: postService, Users: accounts,
-		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed,
+		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed, ExplainDelivery: n.federation.ExplainDelivery,
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate,

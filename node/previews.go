@@ -16,7 +16,7 @@ func (n *Node) web() previews.Web {
 	return n.deps.Web
 }
 
-// blocksDomain reports whether a rule blocks a host. An allow list does not apply to websites.
+// blocksDomain reports whether a rule suspends a host. An allow list does not apply to websites.
 func (n *Node) blocksDomain(_ context.Context, host string) bool {
 	f := n.policy.KnownFederation()
 	if !f.Mode.On() {

@@ -109,7 +109,10 @@ var rules = map[string]rule{
 	"list-filters": {}, "add-filter": {body: `{"phrase":" ","action":"hold"}`}, "remove-filter": {id: "list-ada"}, "list-invites": {}, "invite": {body: "{}"}, "end-invite": {},
 
 	"resolve":           {queries: []string{"?q=@ada@example.org"}},
-	"list-domain-rules": {}, "set-domain-rule": {body: `{"action":"block"}`}, "remove-domain-rule": {},
+	"list-domain-rules": {}, "set-domain-rule": {body: `{"action":"suspend"}`}, "remove-domain-rule": {},
+	"list-servers": {}, "get-domain-impact": {}, "export-blocklist": {}, "import-blocklist": {body: "#domain"},
+	"list-blocked-domains": {}, "block-domain": {}, "unblock-domain": {}, "load-import-failures": {id: "list-ada"},
+	"set-aliases": {body: `{"aliases":[]}`}, "move": {body: `{"to":"@ada@example.org","password":"x"}`}, "cancel-move": {},
 
 	"list-announcements": {}, "dismiss-announcement": {id: "hidden"}, "add-reaction": {id: "hidden"}, "remove-reaction": {id: "hidden"}, "list-all-announcements": {},
 	"create-announcement": {body: `{"text":" "}`}, "replace-announcement": {id: "hidden", body: `{"text":"x"}`}, "remove-announcement": {id: "hidden"},

@@ -21,7 +21,7 @@ type communityVerbs struct {
 	Block    filterVerb   `cmd:"" help:"Reject text that contains certain words or links."`
 	Hold     filterVerb   `cmd:"" help:"Hold posts that contain certain words or links for review."`
 	Allow    endRuleVerb  `cmd:"" help:"Remove a filter."`
-	Domains  domainVerbs  `cmd:"" help:"List, block and allow other servers."`
+	Domains  domainVerbs  `cmd:"" help:"Suspend, limit and allow other servers."`
 	Invite   inviteVerb   `cmd:"" help:"Create an invitation and print its link."`
 	Uninvite endRuleVerb  `cmd:"" help:"Revoke an invitation."`
 }
@@ -69,6 +69,8 @@ func ruleRows(s social.Settings) *rows {
 	t.add("federation", cmp.Or(s.Federation, social.FederationOff), "-")
 	if s.FederationDomain != "" {
 		t.add("federation-domain", s.FederationDomain, "-")
+		t.add("signed-fetches", s.SignedFetches, "-")
+		t.add("remote-days", cmp.Or(s.RemoteDays, social.DefaultRemoteDays), "-")
 	}
 	t.add("newcomer-days", s.NewcomerDays, "-")
 	t.add("newcomer-posts", s.NewcomerPosts, "-")
@@ -79,7 +81,9 @@ type setRulesVerb struct {
 	staff         `embed:""`
 	SignUp        *social.SignUpMode     `enum:"open,invite,approval,closed" placeholder:"MODE" help:"Who may sign up: ${enum}."`
 	MembersOnly   *bool                  `negatable:"" help:"Serve only the description, log-in and sign-up to people without an account."`
-	Federation    *social.FederationMode `enum:"off,open,allow-list" placeholder:"MODE" help:"Exchange posts with no other server (off), all that are not blocked (open), or those that are allowed (allow-list)."`
+	Federation    *social.FederationMode `enum:"off,open,allow-list" placeholder:"MODE" help:"Exchange posts with no other server (off), all that are not suspended (open), or those that are allowed (allow-list)."`
+	SignedFetches *bool                  `negatable:"" help:"Make other servers sign their requests for posts and profiles, so that suspended ones are refused."`
+	RemoteDays    *int                   `placeholder:"N" help:"Keep remote posts and accounts for this many days, unless a member has interacted with them."`
 	NewcomerDays  *int                   `placeholder:"N" help:"An account is new until its first post is this many days old; 0 turns the restrictions off."`
 	NewcomerPosts *int                   `placeholder:"N" help:"How many posts a new account can make in 24 hours."`
 }
@@ -104,7 +108,10 @@ other servers never forget it:
 
 func (v *setRulesVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
-		patch := social.SettingsPatch{SignUp: v.SignUp, MembersOnly: v.MembersOnly, Federation: v.Federation, NewcomerDays: v.NewcomerDays, NewcomerPosts: v.NewcomerPosts}
+		patch := social.SettingsPatch{
+			SignUp: v.SignUp, MembersOnly: v.MembersOnly, NewcomerDays: v.NewcomerDays, NewcomerPosts: v.NewcomerPosts,
+			Federation: v.Federation, SignedFetches: v.SignedFetches, RemoteDays: v.RemoteDays,
+		}
 		s, err := as.ChangeSettings(c.ctx, patch)
 		if err != nil {
 			return err

@@ -25,7 +25,8 @@ func (doctorVerb) Help() string {
 	return `Checks what status checks, and also: clock differences, one-way links, slow or nearly full disks,
 missing or expiring certificates, mixed versions, inconsistent zones, addresses and settings, and
 growing backlogs. With a --public-url, it also checks for email, backups, a sign-up limit and open
-metrics. Each finding says what to do. Exit code 0 means that nothing was found.
+metrics. If the community federates, it visits that URL as another server would.
+Each finding says what to do. Exit code 0 means that nothing was found.
 
   grapevine doctor --secret-file secret
   grapevine doctor --secret-file secret --bundle help.tar.gz
@@ -76,6 +77,8 @@ type examination struct {
 	// earlier is the previous measurement of loads. The counters start with the node, so
 	// only the difference shows the current load.
 	earlier []answer[client.Load]
+	// federation is what a visit through the public URL has found.
+	federation []client.Finding
 }
 
 func examine(c *console, wait time.Duration, operates bool) (examination, error) {
@@ -97,6 +100,7 @@ func examine(c *console, wait time.Duration, operates bool) (examination, error)
 	if operates {
 		x.links = reportParts(x.overview, linksOf)
 	}
+	x.federation = checkFederation(c, wait)
 	return x, nil
 }
 
@@ -137,6 +141,7 @@ func checks() []check {
 		{"configuration", examination.misconfigured, false},
 		{"settings", examination.mismatchedSettings, true},
 		{"public access", examination.unfitForPublic, true},
+		{"federation", func(x examination) []client.Finding { return x.federation }, false},
 		{"backlogs", examination.backlogs, false},
 		{"stability", examination.stuck, false},
 	}

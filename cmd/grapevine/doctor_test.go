@@ -46,7 +46,8 @@ type nodeFaults struct {
 	free  uint64        // free disk space in bytes; 0 means plenty
 	zone  string
 
-	proxies []string // its trusted proxies
+	proxies   []string // its trusted proxies
+	publicURL string
 }
 
 // smallDisk is an engine with little space left.
@@ -79,7 +80,7 @@ func (w *faultCluster) startNode(i int, ill nodeFaults) {
 	w.t.Helper()
 	p := &faultNode{id: p2p.NodeID(fmt.Sprintf("node-%c", 'a'+i)), server: httptest.NewUnstartedServer(nil)}
 	cfg := config.Default("unused")
-	cfg.PartitionBits, cfg.Zone, cfg.TrustedProxies = 3, ill.zone, ill.proxies
+	cfg.PartitionBits, cfg.Zone, cfg.TrustedProxies, cfg.PublicURL = 3, ill.zone, ill.proxies, ill.publicURL
 	if i > 0 {
 		cfg.Join = []string{"node-a:7402"}
 	}

@@ -2,7 +2,9 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/alecthomas/kong"
 
@@ -12,10 +14,14 @@ import (
 
 // domainVerbs show and change the rules for other servers.
 type domainVerbs struct {
-	List   listDomainsVerb  `cmd:"" default:"withargs" help:"List the domains that are blocked or allowed."`
-	Block  domainRuleVerb   `cmd:"" help:"Exchange nothing with a domain and its subdomains."`
-	Allow  domainRuleVerb   `cmd:"" help:"Put a domain on the allow list, or exempt it from the block of a parent domain."`
-	Remove removeDomainVerb `cmd:"" help:"Remove the rule for a domain."`
+	List    listDomainsVerb   `cmd:"" default:"withargs" help:"List the rules for domains."`
+	Suspend domainRuleVerb    `cmd:"" aliases:"block" help:"Exchange nothing with a domain, and remove its posts and follows."`
+	Limit   domainRuleVerb    `cmd:"" help:"Show the accounts of a domain only to their followers."`
+	Refuse  domainRuleVerb    `cmd:"" help:"Refuse only the media or the reports of a domain."`
+	Allow   domainRuleVerb    `cmd:"" help:"Put a domain on the allow list, or exempt it from the rule of a parent domain."`
+	Remove  removeDomainVerb  `cmd:"" help:"Remove the rule for a domain."`
+	Import  importDomainsVerb `cmd:"" help:"Add the rules in Mastodon's CSV file of domain blocks."`
+	Export  exportDomainsVerb `cmd:"" help:"Print the rules as such a file."`
 }
 
 type listDomainsVerb struct {
@@ -40,37 +46,84 @@ func (v *listDomainsVerb) Run(c *console) error {
 }
 
 func domainRows(rules ...social.DomainRule) *rows {
-	t := head("domain", "rule", "since", "comment")
+	t := head("domain", "rule", "refuses", "since", "comment")
 	for _, r := range rules {
-		t.add(r.Domain, r.Action, minute(r.CreatedAt), cmp.Or(excerpt(r.Comment), "-"))
+		var refuses []string
+		if r.RejectMedia {
+			refuses = append(refuses, "media")
+		}
+		if r.RejectReports {
+			refuses = append(refuses, "reports")
+		}
+		rule := string(r.Action)
+		if r.Allowed && r.Action != social.DomainAllow {
+			rule += ", allowed"
+		}
+		t.add(r.Domain, rule, orDash(strings.Join(refuses, ", ")), minute(r.CreatedAt), orDash(excerpt(cmp.Or(r.Comment, r.PublicComment))))
 	}
 	return t
 }
 
-// domainRuleVerb sets a rule whose action is the name of the verb.
+// domainRuleVerb sets a rule whose action follows from the name of the verb.
 type domainRuleVerb struct {
-	staff   `embed:""`
-	Domain  string `arg:"" help:"A domain name such as example.org."`
-	Comment string `placeholder:"TEXT" help:"A note for other moderators."`
+	staff         `embed:""`
+	destructive   `embed:""`
+	Domain        string `arg:"" help:"A domain name such as example.org."`
+	RejectMedia   bool   `help:"Do not fetch or show its pictures, video and audio."`
+	RejectReports bool   `help:"Ignore its reports."`
+	Comment       string `placeholder:"TEXT" help:"A note for other moderators."`
+	PublicComment string `placeholder:"TEXT" help:"A note for those who get the exported list."`
+	DryRun        bool   `help:"Only show how many follows the rule would cut."`
 }
 
 // Help implements kong.HelpProvider.
 func (domainRuleVerb) Help() string {
-	return `It replaces the domain's rule, if there is one. A block stops all traffic in both directions, but
-accounts and posts that have already arrived stay. To hide those, suspend the accounts.
+	return `It replaces the domain's rule, if there is one, and includes its subdomains. A suspension first says how
+many follows it would cut. These are not restored if it is lifted.
 
-  grapevine community domains block spam.example --comment "Only ads." --secret-file secret
+  grapevine community domains suspend spam.example --dry-run --secret-file secret
+  grapevine community domains suspend spam.example --comment "Only ads." --secret-file secret
+  grapevine community domains limit loud.example --secret-file secret
+  grapevine community domains refuse pictures.example --reject-media --secret-file secret
   grapevine community domains allow friends.example --secret-file secret`
 }
 
 func (v *domainRuleVerb) Run(c *console, called *kong.Context) error {
-	return v.do(c, func(as *client.Client) error {
-		rule, err := as.SetDomainRule(c.ctx, v.Domain, social.NewDomainRule{Action: social.DomainAction(called.Selected().Name), Comment: v.Comment})
+	n := social.NewDomainRule{
+		Action: social.DomainAction(called.Selected().Name), RejectMedia: v.RejectMedia, RejectReports: v.RejectReports, Comment: v.Comment, PublicComment: v.PublicComment,
+	}
+	if n.Action == "refuse" {
+		if n.Action = social.DomainNone; !n.RejectMedia && !n.RejectReports {
+			return &hinted{errors.New("the rule would refuse nothing"), "add --reject-media or --reject-reports"}
+		}
+	}
+	return v.do(c, func(as *client.Client) (err error) {
+		var impact social.DomainImpact
+		if n.Action == social.DomainSuspend {
+			if impact, err = as.DomainImpact(c.ctx, v.Domain); err == nil && !v.DryRun {
+				err = v.confirm(c, "suspend %s, which %s", v.Domain, cuts(impact))
+			}
+		}
+		switch {
+		case err != nil:
+			return err
+		case v.DryRun:
+			return c.say(impact, "the rule "+cuts(impact))
+		}
+		rule, err := as.SetDomainRule(c.ctx, v.Domain, n)
 		if err != nil {
 			return err
 		}
 		return c.show(rule, domainRows(rule))
 	})
+}
+
+// cuts words the impact of a suspension.
+func cuts(i social.DomainImpact) string {
+	if i.Followers+i.Following == 0 {
+		return "cuts no follows"
+	}
+	return fmt.Sprintf("cuts %d of the members' follows and %d of their followers", i.Following, i.Followers)
 }
 
 type removeDomainVerb struct {

@@ -21,6 +21,7 @@ asked for its copy.
   grapevine explain @ada --secret-file secret
   grapevine explain 01JCQ0M3E7ZK6V8B2N5Y4T9XWD
   grapevine explain 01JCQ0M3E7ZK6V8B2N5Y4T9XWD:@bob   # is it in bob's home?
+  grapevine explain 01JCQ0M3E7ZK6V8B2N5Y4T9XWD:@zoe@example.org   # has it reached her server?
   grapevine explain @bob:@ada                         # does bob follow ada?
 
 For each write, the output groups the nodes by its state there:

@@ -53,6 +53,7 @@ type grammar struct {
 	User       userVerbs        `cmd:"" help:"Moderate an account, set its role, or reset its password."`
 	Report     reportVerbs      `cmd:"" help:"List and resolve reports, or read the audit log."`
 	Community  communityVerbs   `cmd:"" help:"Decide who may sign up and which words and servers are kept out, and invite people."`
+	Federation federationVerb   `cmd:"" help:"List the other servers, with their followers, backlog and errors."`
 	Trends     trendVerbs       `cmd:"" help:"Remove a post, link or hashtag from the trends, or put it back."`
 	Emoji      emojiVerbs       `cmd:"" help:"List, add or remove custom emoji."`
 	Announce   announceVerbs    `cmd:"" name:"announcements" help:"Publish, change or remove announcements to all members."`

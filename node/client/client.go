@@ -49,6 +49,9 @@ func WithToken(token string) Option { return func(c *Client) { c.token, c.home =
 // WithHTTPClient replaces the HTTP client and its connections.
 func WithHTTPClient(h *http.Client) Option { return func(c *Client) { c.http = h } }
 
+// HTTPClient returns the HTTP client, which trusts the authorities of TrustCA.
+func (c *Client) HTTPClient() *http.Client { return c.http }
+
 // WithDurability requests "1", "2", "3" or "all" durable copies of each write.
 func WithDurability(copies string) Option { return func(c *Client) { c.durability = copies } }
 

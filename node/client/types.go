@@ -130,12 +130,22 @@ type (
 	Invite        = social.Invite
 	NewInvite     = social.NewInvite
 
-	Origin         = social.Origin
-	Resolved       = social.Resolved
-	FederationMode = social.FederationMode
-	DomainRule     = social.DomainRule
-	NewDomainRule  = social.NewDomainRule
-	DomainAction   = social.DomainAction
+	Origin              = social.Origin
+	Resolved            = social.Resolved
+	FederationMode      = social.FederationMode
+	DomainRule          = social.DomainRule
+	NewDomainRule       = social.NewDomainRule
+	DomainAction        = social.DomainAction
+	DomainImpact        = social.DomainImpact
+	DomainBlock         = social.DomainBlock
+	ImportedDomainRules = social.ImportedDomainRules
+	FailedRow           = social.FailedRow
+	Server              = social.Server
+	ServerFollows       = social.ServerFollows
+	ServerState         = social.ServerState
+	ServerQuery         = social.ServerQuery
+	Move                = social.Move
+	JobProgress         = social.JobProgress
 
 	Imported = social.Imported
 	BulkDone = social.BulkDone
@@ -194,7 +204,12 @@ const (
 	FederationOff       = social.FederationOff
 	FederationOpen      = social.FederationOpen
 	FederationAllowList = social.FederationAllowList
-	DomainBlock         = social.DomainBlock
+	DomainSuspend       = social.DomainSuspend
+	DomainLimit         = social.DomainLimit
+	DomainNone          = social.DomainNone
+	ServerUp            = social.ServerUp
+	ServerFailing       = social.ServerFailing
+	ServerDown          = social.ServerDown
 	DomainAllow         = social.DomainAllow
 
 	SearchPosts = social.SearchPosts
@@ -257,9 +272,12 @@ const (
 	ActInvite        = social.ActInvite
 	ActEndInvite     = social.ActEndInvite
 
-	ActBlockDomain      = social.ActBlockDomain
-	ActAllowDomain      = social.ActAllowDomain
-	ActRemoveDomainRule = social.ActRemoveDomainRule
+	ActSuspendDomain     = social.ActSuspendDomain
+	ActLimitDomain       = social.ActLimitDomain
+	ActSetDomainRule     = social.ActSetDomainRule
+	ActImportDomainRules = social.ActImportDomainRules
+	ActAllowDomain       = social.ActAllowDomain
+	ActRemoveDomainRule  = social.ActRemoveDomainRule
 
 	JobWaiting = social.JobWaiting
 	JobLeased  = social.JobLeased

@@ -48,9 +48,10 @@ type Config struct {
 	PostsPerMinute   int `name:"posts-per-minute" default:"6000" placeholder:"N" help:"Maximum number of posts, reposts and messages per minute by one account on this node; 0 means no limit. Imports are not counted."`
 
 	MaxUploadMB   int `name:"max-upload-mb" default:"100" placeholder:"N" help:"Maximum size of a video or audio upload, in MiB. Images are also limited to 40 MiB."`
+	RemoteMediaMB int `name:"remote-media-mb" default:"1024" placeholder:"N" help:"Disk space for this node's share of the cache of other servers' media, in MiB."`
 	MaxMegapixels int `name:"max-megapixels" default:"50" placeholder:"N" help:"Maximum size of an image, in megapixels. Concurrent image processing shares about 10 MB of memory per megapixel of this limit."`
 
-	WebhookAllowPrivate bool `name:"webhook-allow-private" help:"Allow webhooks, push messages and link previews to reach loopback and private network addresses. By default only public addresses are allowed."`
+	WebhookAllowPrivate bool `name:"webhook-allow-private" help:"Allow webhooks, push messages, link previews and federation to reach loopback and private network addresses. By default only public addresses are allowed."`
 	LinkPreviews        bool `name:"link-previews" help:"Enable link previews: the cluster fetches the title, description and image of the page that a new post links to. Off by default."`
 
 	SMTP             string `name:"smtp" placeholder:"URL" help:"SMTP server for email such as password resets: smtp://USER@HOST:587, which must support STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default email is written to the log, so anyone who can read the log can reset passwords."`
@@ -134,7 +135,7 @@ const (
 func Default(data string) Config {
 	return Config{
 		Data: data, HTTP: "127.0.0.1:0", P2P: "127.0.0.1:0", Gossip: "127.0.0.1:0",
-		Weight: 100, Copies: 3, PartitionBits: 8, MaxInFlight: 2048, MaxStreams: 16384, FileCache: 1024, MaxUploadMB: 100, MaxMegapixels: 50,
+		Weight: 100, Copies: 3, PartitionBits: 8, MaxInFlight: 2048, MaxStreams: 16384, FileCache: 1024, MaxUploadMB: 100, RemoteMediaMB: 1024, MaxMegapixels: 50,
 		BackupEvery: 24 * time.Hour, BackupKeep: 7, DNSName: "grapevine.", LogLevel: "info", LogFormat: "text",
 		ACMEDirectory: letsEncrypt, PublicHTTP: ":80",
 	}

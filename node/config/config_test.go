@@ -35,7 +35,7 @@ func TestVerifyReportsAllErrorsAtOnce(t *testing.T) {
 	lines := strings.Split(err.Error(), "\n")
 	want := []string{
 		"data", "http", "p2p", "gossip", "advertise", "join", "join", "zone", "weight",
-		"copies", "partition-bits", "max-streams", "max-in-flight", "max-upload-mb", "max-megapixels", "log-level", "log-format",
+		"copies", "partition-bits", "max-streams", "max-in-flight", "remote-media-mb", "max-upload-mb", "max-megapixels", "log-level", "log-format",
 	}
 	if len(lines) != len(want) {
 		t.Fatalf("%d mistakes, want %d:\n%v", len(lines), len(want), err)

@@ -78,6 +78,7 @@ func (v *verifier) service() {
 	v.wrong(c.DrainSeconds < 0 || c.DrainSeconds > maxDrain, "drain-seconds", "%d must be 0 to %d", c.DrainSeconds, maxDrain)
 	v.wrong(c.SignUpsPerMinute < 0 || c.SignUpsPerMinute > maxPerMinute, "signups-per-minute", "%d must be 0 to %d; 0 means no limit", c.SignUpsPerMinute, maxPerMinute)
 	v.wrong(c.PostsPerMinute < 0 || c.PostsPerMinute > maxPerMinute, "posts-per-minute", "%d must be 0 to %d; 0 means no limit", c.PostsPerMinute, maxPerMinute)
+	v.wrong(c.RemoteMediaMB < 1, "remote-media-mb", "%d must be at least 1", c.RemoteMediaMB)
 	v.wrong(c.MaxUploadMB < 1 || c.MaxUploadMB > maxUpload, "max-upload-mb", "%d must be 1 to %d", c.MaxUploadMB, maxUpload)
 	v.wrong(c.MaxMegapixels < 1 || c.MaxMegapixels > maxMegapixels, "max-megapixels", "%d must be 1 to %d", c.MaxMegapixels, maxMegapixels)
 	v.wrong(c.TLSCert == "" && c.TLSKey != "", "tls-cert", "is required with --tls-key: specify the certificate file")

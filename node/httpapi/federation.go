@@ -9,24 +9,15 @@ import (
 	"grapevine/services/social"
 )
 
-// Federation finds accounts and posts on other servers.
+// Federation finds accounts and posts on other servers, and moves accounts between servers.
 type Federation interface {
 	Resolve(ctx context.Context, who social.Identity, query string) (social.Resolved, error)
-}
-
-// DomainModeration blocks and allows other servers. It checks the caller's role.
-type DomainModeration interface {
-	DomainRules(ctx context.Context, who social.Identity) ([]social.DomainRule, error)
-	SetDomainRule(ctx context.Context, who social.Identity, domain string, in social.NewDomainRule) (social.DomainRule, error)
-	RemoveDomainRule(ctx context.Context, who social.Identity, domain string) error
+	SetAliases(ctx context.Context, who social.Identity, ref string, aliases []string) (social.User, error)
+	Move(ctx context.Context, who social.Identity, ref string, in social.Move) (social.User, error)
+	CancelMove(ctx context.Context, who social.Identity, ref string) (social.User, error)
 }
 
 const resolvePath = "/v1/resolve"
-
-// DomainInput is the path parameter of a rule for a domain.
-type DomainInput struct {
-	Domain string `path:"domain" maxLength:"321" doc:"A domain name such as example.org. The rule also covers its subdomains."`
-}
 
 func (a *api) federationRoutes() {
 	register(a, account, huma.Operation{
@@ -39,19 +30,30 @@ func (a *api) federationRoutes() {
 	}) (*bodyReply[social.Resolved], error) {
 		return with(a.Federation.Resolve(ctx, viewer(ctx), in.Query))
 	})
-	register(a, accountOrOperator, moderationOp("list-domain-rules", http.MethodGet, "domains", "List the domains that are blocked or allowed, alphabetically and on one page"),
-		func(ctx context.Context, _ *struct{}) (*pageReply[social.DomainRule], error) {
-			return whole(a.Moderation.DomainRules(ctx, viewer(ctx)))
-		})
-	register(a, accountOrOperator, moderationOp("set-domain-rule", http.MethodPut, "domains/{domain}", "Block or allow a domain, replacing its rule (admins)"),
+	op := func(id, method, path, summary, description string) huma.Operation {
+		return huma.Operation{
+			OperationID: id, Method: method, Path: "/v1/users/{user}/" + path, Tags: []string{"users"}, Summary: summary, Description: description, Errors: []int{http.StatusForbidden},
+		}
+	}
+	register(a, account, op("set-aliases", http.MethodPut, "aliases", "Name your other accounts, so that they can move their followers to this one", "The community must federate."),
 		func(ctx context.Context, in *struct {
-			DomainInput
-			Body social.NewDomainRule
-		}) (*bodyReply[social.DomainRule], error) {
-			return with(a.Moderation.SetDomainRule(ctx, viewer(ctx), in.Domain, in.Body))
+			UserInput
+			Body social.Aliases
+		}) (*bodyReply[social.User], error) {
+			return with(a.Federation.SetAliases(ctx, viewer(ctx), in.User, in.Body.Aliases))
 		})
-	register(a, accountOrOperator, moderationOp("remove-domain-rule", http.MethodDelete, "domains/{domain}", "Remove the rule for a domain (admins)"),
-		func(ctx context.Context, in *DomainInput) (*struct{}, error) {
-			return nil, a.Moderation.RemoveDomainRule(ctx, viewer(ctx), in.Domain)
+	register(a, account, op("move", http.MethodPost, "move", "Move your followers to another account",
+		"They follow the new account and unfollow this one, which keeps its posts and takes no new followers. Repeating the request tells their servers again."),
+		func(ctx context.Context, in *struct {
+			UserInput
+			Body social.Move
+		}) (*bodyReply[social.User], error) {
+			return with(a.Federation.Move(ctx, viewer(ctx), in.User, in.Body))
 		})
+	register(a, account, op("cancel-move", http.MethodDelete, "move", "Take followers again after a move", "Those that have moved do not come back."),
+		func(ctx context.Context, in *UserInput) (*bodyReply[social.User], error) {
+			return with(a.Federation.CancelMove(ctx, viewer(ctx), in.User))
+		})
+	a.domainBlockRoutes()
+	a.domainRuleRoutes()
 }

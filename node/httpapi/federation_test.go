@@ -3,11 +3,13 @@ package httpapi
 import (
 	"context"
 	"errors"
+	"io"
 	"slices"
 	"testing"
 
 	"grapevine/node/client"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 type fakeFederation struct{ *fakeBackend }
@@ -17,15 +19,64 @@ func (f fakeFederation) Resolve(ctx context.Context, who social.Identity, query 
 }
 
 func (f fakeModeration) DomainRules(ctx context.Context, who social.Identity) ([]social.DomainRule, error) {
-	return []social.DomainRule{{Domain: "spam.example", Action: social.DomainBlock}}, f.do(ctx, who, social.PageRequest{})
+	return []social.DomainRule{{Domain: "spam.example", NewDomainRule: social.NewDomainRule{Action: social.DomainSuspend}}}, f.do(ctx, who, social.PageRequest{})
 }
 
 func (f fakeModeration) SetDomainRule(ctx context.Context, who social.Identity, domain string, in social.NewDomainRule) (social.DomainRule, error) {
-	return social.DomainRule{Domain: domain, Action: in.Action, Comment: in.Comment}, f.recordRefs(domain).write(ctx, who)
+	return social.DomainRule{Domain: domain, NewDomainRule: in}, f.recordRefs(domain).write(ctx, who)
 }
 
 func (f fakeModeration) RemoveDomainRule(ctx context.Context, who social.Identity, domain string) error {
 	return f.recordRefs(domain).write(ctx, who)
+}
+
+func (f fakeFederation) SetAliases(ctx context.Context, who social.Identity, ref string, _ []string) (social.User, error) {
+	return alice, f.recordRefs(ref).write(ctx, who)
+}
+
+func (f fakeFederation) Move(ctx context.Context, who social.Identity, ref string, _ social.Move) (social.User, error) {
+	return f.SetAliases(ctx, who, ref, nil)
+}
+
+func (f fakeFederation) CancelMove(ctx context.Context, who social.Identity, ref string) (social.User, error) {
+	return f.SetAliases(ctx, who, ref, nil)
+}
+
+func (f fakeModeration) Servers(ctx context.Context, who social.Identity, _ social.ServerQuery, pageReq social.PageRequest) (social.Page[social.Server], store.Coverage, error) {
+	return social.Page[social.Server]{Items: []social.Server{{Host: "example.org", State: social.ServerUp}}, Next: "more"}, store.Coverage{}, f.do(ctx, who, pageReq)
+}
+
+func (f fakeModeration) DomainImpact(ctx context.Context, who social.Identity, domain string) (social.DomainImpact, error) {
+	return social.DomainImpact{}, f.recordRefs(domain).do(ctx, who, social.PageRequest{})
+}
+
+func (f fakeModeration) ExportDomainRules(ctx context.Context, who social.Identity) ([]byte, error) {
+	return []byte("#domain\n"), f.do(ctx, who, social.PageRequest{})
+}
+
+func (f fakeModeration) ImportDomainRules(ctx context.Context, who social.Identity, file io.Reader, _ bool) (social.ImportedDomainRules, error) {
+	_, err := io.Copy(io.Discard, file)
+	return social.ImportedDomainRules{Failed: []social.FailedRow{}}, errors.Join(err, f.write(ctx, who))
+}
+
+func (f fakeGraph) BlockedDomains(ctx context.Context, who social.Identity, ref string) ([]string, error) {
+	return []string{"spam.example"}, f.recordRefs(ref).do(ctx, who, social.PageRequest{})
+}
+
+func (f fakeGraph) BlockDomain(ctx context.Context, who social.Identity, ref, domain string) error {
+	return f.recordRefs(ref, domain).write(ctx, who)
+}
+
+func (f fakeGraph) UnblockDomain(ctx context.Context, who social.Identity, ref, domain string) error {
+	return f.BlockDomain(ctx, who, ref, domain)
+}
+
+func (f fakeTakeout) ExportTable(ctx context.Context, who social.Identity, ref, _ string) ([]byte, error) {
+	return []byte("spam.example\n"), f.recordRefs(ref).do(ctx, who, social.PageRequest{})
+}
+
+func (f fakeBackground) OpenFailures(ctx context.Context, who social.Identity, ref, job string) (io.ReadSeekCloser, string, error) {
+	return f.OpenExport(ctx, who, ref, job)
 }
 
 func TestClientResolvesAndManagesDomains(t *testing.T) {
@@ -39,7 +90,7 @@ func TestClientResolvesAndManagesDomains(t *testing.T) {
 		t.Fatal(err)
 	}
 	if found.User.Username != link || len(all.Items) != 1 || !slices.Contains(w.refs, "spam.example") ||
-		rule != (social.DomainRule{Domain: "example.org:8443", Action: social.DomainAllow, Comment: "friends"}) {
+		rule != (social.DomainRule{Domain: "example.org:8443", NewDomainRule: social.NewDomainRule{Action: social.DomainAllow, Comment: "friends"}}) {
 		t.Errorf("found %+v, listed %+v, set %+v, removed %q", found.User, all.Items, rule, w.refs)
 	}
 }

@@ -20,7 +20,7 @@ func (a *api) Policy(r *http.Request) gateway.Policy {
 	p := gateway.Policy{
 		Exempt:   isProbe(path) || isConsole(path),
 		Stream:   isLive(path),
-		Slow:     checksPassword(r) || isUpload(r) || strings.HasSuffix(path, "/export") || isPreview(path) || path == resolvePath || isContent(path),
+		Slow:     checksPassword(r) || isUpload(r) || strings.HasSuffix(path, "/export") || isPreview(path) || asksOtherServers(path) || isContent(path),
 		Compress: !isLive(path) && !isContent(path),
 		LogPath:  loggedPath(r),
 	}
@@ -88,13 +88,18 @@ func checksPassword(r *http.Request) bool {
 		return true
 	}
 	switch r.Method + " " + path.Base(r.URL.Path) {
-	case "PUT password", "PUT email", "POST two-factor", "POST disable":
+	case "PUT password", "PUT email", "POST two-factor", "POST disable", "POST move":
 		return true
 	}
 	return strings.HasPrefix(r.URL.Path, resetsPath)
 }
 
+// asksOtherServers reports whether a request may wait for another server.
+func asksOtherServers(path string) bool {
+	return path == resolvePath || strings.HasSuffix(path, "/aliases")
+}
+
 // isUpload reports whether a request's body has limits of its own.
 func isUpload(r *http.Request) bool {
-	return r.URL.Path == restorePath || r.URL.Path == bulkPath || isImport(r) || isMediaUpload(r)
+	return r.URL.Path == restorePath || r.URL.Path == bulkPath || r.URL.Path == blocklistPath || isImport(r) || isMediaUpload(r)
 }

@@ -29,8 +29,8 @@ var scopeOperations = map[social.Scope]string{
 	"write:accounts": "update-user feature-tag unfeature-tag set-avatar remove-avatar set-header remove-header dismiss-notice feature-account unfeature-account set-account-note dismiss-suggestion dismiss-announcement pin-post unpin-post set-posting-defaults",
 	"read:follows":   "get-relation list-relations list-follow-requests list-friend-requests list-followed-tags",
 	"write:follows":  "follow set-follow-options unfollow approve-follower decline-follower remove-follower befriend unfriend follow-tag unfollow-tag",
-	"read:blocks":    "list-blocks",
-	"write:blocks":   "block unblock",
+	"read:blocks":    "list-blocks list-blocked-domains",
+	"write:blocks":   "block unblock block-domain unblock-domain",
 	"read:mutes":     "list-mutes",
 	"write:mutes":    "mute set-mute-options unmute mute-post unmute-post",
 	"read:filters":   "get-muted-words list-content-filters get-content-filter",
@@ -57,15 +57,15 @@ var scopeOperations = map[social.Scope]string{
 		set-notification-policy accept-notification-request dismiss-notification-request
 		publish create-channel delete-channel add-channel-member remove-channel-member`,
 
-	"admin:read":          "list-actions list-filters list-domain-rules list-removed-trends list-all-announcements",
+	"admin:read":          "list-actions list-filters list-servers list-domain-rules get-domain-impact export-blocklist list-removed-trends list-all-announcements",
 	"admin:read:accounts": "inspect-users inspect-user inspect-posts",
 	"admin:read:reports":  "list-reports count-reports",
-	"admin:write":         "moderate remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter set-domain-rule remove-domain-rule list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
+	"admin:write":         "moderate remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter set-domain-rule remove-domain-rule import-blocklist list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor
 		create-access-key list-access-keys revoke-access-key
-		export-user start-export load-export import-user start-import
+		export-user start-export load-export import-user start-import load-import-failures set-aliases move cancel-move
 		create-webhook list-webhooks get-webhook update-webhook delete-webhook rotate-webhook-secret test-webhook list-webhook-deliveries redeliver
 		add-job add-jobs get-job list-jobs retry-job delete-job lease-jobs complete-job fail-job snooze-job extend-job
 		list-queues pause-queue resume-queue retry-dead-jobs delete-queue list-schedules set-schedule delete-schedule

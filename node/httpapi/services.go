@@ -42,11 +42,14 @@ type Users interface {
 type Takeout interface {
 	// Export writes nothing to w before it has checked that the export is permitted.
 	Export(ctx context.Context, w io.Writer, who social.Identity, ref string) error
+	ExportTable(ctx context.Context, who social.Identity, ref, kind string) ([]byte, error)
 	Import(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Imported, error)
 }
 
 // Graph manages the relations between accounts.
 type Graph interface {
+	DomainBlocks
+
 	Follow(ctx context.Context, who social.Identity, ref, other string) error
 	FollowWith(ctx context.Context, who social.Identity, ref, other string, patch social.FollowPatch) error
 	Unfollow(ctx context.Context, who social.Identity, ref, other string) error

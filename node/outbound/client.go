@@ -46,7 +46,9 @@ func (c *Client) Do(ctx context.Context, r delivery.Request) (delivery.Response,
 	if err != nil {
 		return delivery.Response{}, userError(err)
 	}
+	date, _ := http.ParseTime(reply.Header.Get("Date"))
 	return delivery.Response{
+		Date:        date,
 		Reply:       delivery.Reply{Status: reply.StatusCode, RetryAfter: apitypes.RetryAfter(reply.Header)},
 		ContentType: reply.Header.Get("Content-Type"), Location: reply.Header.Get("Location"), Body: reply.Body,
 	}, nil

@@ -120,6 +120,7 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 	for _, k := range []store.Key{
 		schema.Grant(ann.User, notice.ID),
 		schema.Alias(ann.User, "ann@example.org"), schema.Received(ann.User, "a like"), schema.SigningKey(ann.User),
+		schema.DomainBlock(ann.User, "far.example"), schema.CrossFollow(schema.Following(ann.User, bob.User), "far.example"),
 		schema.RemotePublic(post), schema.RemoteReader(post, bob.User),
 		schema.NotificationPolicy(ann.User), schema.AcceptedSender(ann.User, bob.User), schema.AcceptedSender(bob.User, ann.User),
 		schema.Address(ann.User, "ann@example.org"), schema.RecoveryCode(ann.User, "code"), schema.Applied(ann.User, eve.User),

@@ -17,27 +17,47 @@ import (
 
 // addNotification adds a new notification, with the outcome of the user's policy.
 func (d *derivation) addNotification(ctx context.Context, user string, n schema.StoredNotification, cause schema.Cause, p social.NotificationPolicy) error {
-	put := schema.PutNotification(user, n.ID(user, cause.At), n)
-	if p == social.DefaultNotificationPolicy() || social.NotificationInfo(n.Kind).Solicited {
-		return d.add(ctx, put)
-	}
-	s, err := d.senderOf(user, n, cause.At.Time())
-	if err == nil && (n.Kind == social.NotifyMention || n.Kind == social.NotifyReply || n.Kind == social.NotifyQuote) {
-		err = d.describeDirect(&s, user, n, cause)
+	flags, err := d.applyPolicy(user, n, cause, p)
+	if err == nil && isAddressing(n.Kind) && social.IsRemote(n.Actor) {
+		var more []uint8
+		more, err = d.screenStranger(ctx, user, n, cause.At.Time())
+		flags = append(flags, more...)
 	}
 	if err != nil {
 		return err
 	}
+	put := schema.PutNotification(user, n.ID(user, cause.At), n)
+	slices.Sort(flags)
+	for _, flag := range slices.Compact(flags) {
+		put.Fields = append(put.Fields, schema.Flag(flag, true))
+	}
+	return d.add(ctx, put)
+}
+
+// isAddressing reports whether a kind of notification comes with a post of its actor for the user.
+func isAddressing(kind social.NotificationKind) bool {
+	return kind == social.NotifyMention || kind == social.NotifyReply || kind == social.NotifyQuote
+}
+
+// applyPolicy returns the flags that the user's policy sets on a notification.
+func (d *derivation) applyPolicy(user string, n schema.StoredNotification, cause schema.Cause, p social.NotificationPolicy) (flags []uint8, _ error) {
+	if p == social.DefaultNotificationPolicy() || social.NotificationInfo(n.Kind).Solicited {
+		return nil, nil
+	}
+	s, err := d.senderOf(user, n, cause.At.Time())
+	if err == nil && isAddressing(n.Kind) {
+		err = d.describeDirect(&s, user, n, cause)
+	}
 	if s.silenced && p.LimitedAccounts != social.PolicyDrop {
-		put.Fields = append(put.Fields, schema.Flag(schema.FieldAdmitted, true))
+		flags = append(flags, schema.FieldAdmitted)
 	}
 	switch actions := s.actions(p); {
 	case slices.Contains(actions, social.PolicyDrop):
-		put.Fields = append(put.Fields, schema.Flag(schema.FieldDismissed, true))
+		flags = append(flags, schema.FieldDismissed)
 	case slices.Contains(actions, social.PolicyFilter):
-		put.Fields = append(put.Fields, schema.Flag(schema.FieldFiltered, true))
+		flags = append(flags, schema.FieldFiltered)
 	}
-	return d.add(ctx, put)
+	return flags, err
 }
 
 // newDirect returns the mutation that lists a direct post for a recipient. The row says from the start

@@ -27,6 +27,9 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 			return err
 		}
 	}
+	if err := d.countForServer(ctx, k, row); err != nil {
+		return err
+	}
 	switch k.Family {
 	case schema.FamilySubscribed:
 		return d.subscribed(ctx, user, other, row)

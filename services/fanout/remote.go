@@ -96,3 +96,20 @@ func (d *derivation) departure(ctx context.Context, user string) error {
 	}
 	return d.purgeAccount(ctx, user)
 }
+
+// countForServer lists a follow by or of a remote account under that account's server, given the row in its slot.
+func (d *derivation) countForServer(ctx context.Context, k store.Key, row crdt.Row) error {
+	user := schema.First(k)
+	if !social.IsRemote(user) || k.Family != schema.FamilyFollowing && k.Family != schema.FamilyFollower {
+		return nil
+	}
+	account, err := d.get(schema.User(user))
+	if err != nil || !account.Exists() { // the row goes with a deleted account
+		return err
+	}
+	u, _, err := schema.DecodeRemoteUser(user, account)
+	if err != nil {
+		return err
+	}
+	return d.add(ctx, present(schema.CrossFollow(k, u.Origin.Domain), row.Exists()))
+}

@@ -79,8 +79,15 @@ func (c community) storeAccount(ctx context.Context, o *activitypub.Object) (acc
 		return a, err
 	}
 	a.Username = c.addressOf(ctx, o, a.Username)
-	a.User, err = c.users.PutRemote(ctx, a.User, a.Actor, pictures)
-	return a, err
+	rule := c.ruleFor(a)
+	if a.DomainStanding = rule.Action.Standing(); rule.RejectMedia {
+		a.Avatar, a.Header, a.Origin.Emoji, pictures = "", "", nil, nil
+	}
+	if a.User, a.Actor, err = c.users.PutRemote(ctx, a.User, a.Actor, pictures); err != nil {
+		return a, err
+	}
+	c.noteServer(ctx, a, false)
+	return a, c.noteMove(ctx, a, o.MovedTo)
 }
 
 // addressOf returns the address of an actor, given the one that it claims on its own host. A server may
@@ -139,7 +146,7 @@ func (c community) accountOf(o *activitypub.Object) (a account, pictures []schem
 			fields = append(fields, social.ProfileField{Name: activitypub.Truncate(activitypub.Line(f.Name), maxField), Value: activitypub.Line(plain(f.Value, maxField))})
 		}
 	}
-	a.Fields = &fields
+	a.Fields, a.Aliases = &fields, new(o.Aliases[:min(len(o.Aliases), social.MaxAliases)])
 	a.Origin.Emoji, pictures = emojiOf(a.ID, o)
 	picture := func(source activitypub.Attachment, scope string) string {
 		if source.URL == "" {

@@ -36,6 +36,10 @@ func handlerOf(kind string) func(inbound, context.Context) error {
 		return inbound.answered
 	case "Add", "Remove":
 		return inbound.feature
+	case "Flag":
+		return inbound.flag
+	case "Move":
+		return inbound.move
 	case "QuoteRequest":
 		return inbound.quoteRequest
 	}

@@ -41,6 +41,7 @@ type task[T any] struct {
 type attempt struct {
 	created time.Time
 	isLast  bool
+	further *[]store.Mutation // to write with its outcome
 }
 
 // notBefore postpones an attempt without counting it as a failure.
@@ -53,14 +54,14 @@ type missing struct{ error }
 
 func (e missing) Unwrap() error { return e.error }
 
-// kind returns the kind of delivery in which each row is its own parent.
-func (t task[T]) kind(name string, family store.Family) delivery.Kind {
+// kind returns the kind of delivery for some rows of a family, each of which is its own parent.
+func (t task[T]) kind(name string, family store.Family, has func(owner string) bool) delivery.Kind {
 	return delivery.Kind{
 		Name: name, Limits: delivery.Limits{PerDestination: 1}, Family: family, Parent: family,
 		Under: func(k store.Key) (store.Range, bool) {
-			return store.Range{Slot: k.Slot, Family: family, Prefix: k.Sort}, true
+			return store.Range{Slot: k.Slot, Family: family, Prefix: k.Sort}, has(schema.First(k))
 		},
-		Has:   func(k store.Key) bool { return k.Family == family },
+		Has:   func(k store.Key) bool { return k.Family == family && has(schema.First(k)) },
 		Route: t.schedule, Attempt: t.attempt,
 	}
 }
@@ -110,7 +111,7 @@ func (t task[T]) attempt(ctx context.Context, k store.Key, _ int) (delivery.Resu
 	if j, ok := any(v).(job); ok && isFetch(j) {
 		attempts = fetchAttempts
 	}
-	a := attempt{retry.Of.Time(), retry.Failures+1 >= attempts}
+	a := attempt{retry.Of.Time(), retry.Failures+1 >= attempts, new([]store.Mutation)}
 	c, err := t.open(ctx)
 	if err = cmp.Or(err, malformed); err == nil {
 		err = guarded(ctx, func(ctx context.Context) error { return t.run(c, ctx, v, a) })
@@ -172,7 +173,7 @@ func (c community) settle(ctx context.Context, k store.Key, row crdt.Row, a atte
 	var record func(context.Context) (delivery.Result, error)
 	record = func(ctx context.Context) (delivery.Result, error) {
 		// Serial, because another owner may lack the row. Nothing would then change, or bring up the row again.
-		if _, err := c.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{outcome}}); err != nil && !errors.Is(err, store.ErrDurability) {
+		if _, err := c.rows.Write(ctx, store.Write{Serial: true, Mutations: append([]store.Mutation{outcome}, *a.further...)}); err != nil && !errors.Is(err, store.ErrDurability) {
 			return delivery.Result{Resume: record}, fmt.Errorf("record an attempt: %w", err)
 		}
 		return result, nil

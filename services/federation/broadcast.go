@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
@@ -15,12 +14,8 @@ import (
 	"grapevine/store"
 )
 
-const (
-	// chunk is the number of accounts that are read, and of deliveries that are written, at once.
-	chunk = 500
-	// maxNamed is the maximum number of accounts that a delivery names.
-	maxNamed = 20
-)
+// maxNamed is the maximum number of accounts that a delivery names.
+const maxNamed = 20
 
 // audience names the remote accounts that get an activity. Members among them are skipped.
 type audience struct {
@@ -47,7 +42,6 @@ func (c community) broadcast(ctx context.Context, to audience, topic string, d s
 	if err := found.addAudience(schema.Everyone(ctx), to); err != nil {
 		return fmt.Errorf("find the inboxes of an activity: %w", err)
 	}
-	var mu sync.Mutex
 	var err error
 	for some := range slices.Chunk(slices.Sorted(maps.Keys(found.named)), chunk) {
 		writes := make([]store.Write, len(some))
@@ -57,16 +51,9 @@ func (c community) broadcast(ctx context.Context, to audience, topic string, d s
 			}
 			writes[i].Mutations = []store.Mutation{d.Put(activitypub.Host(inbox), topic)}
 		}
-		c.rows.WriteMany(store.WithRequest(ctx, nil), writes, true, func(_ int, failed error) {
-			mu.Lock()
-			defer mu.Unlock()
-			err = cmp.Or(err, failed)
-		})
+		err = cmp.Or(err, c.writeAll(ctx, writes))
 	}
-	if err != nil {
-		return fmt.Errorf("queue deliveries: %w", err)
-	}
-	return found.incomplete
+	return cmp.Or(err, found.incomplete)
 }
 
 // inboxes gathers the inboxes of an audience.
@@ -90,17 +77,10 @@ func (in *inboxes) addAudience(ctx context.Context, to audience) error {
 
 // addListed adds the remote accounts that a family lists under an account or a post, unless that is "".
 func (in *inboxes) addListed(ctx context.Context, f store.Family, owner string) error {
-	for after := ""; owner != ""; {
-		entries, err := in.rows.Scan(ctx, schema.RemoteAccounts(f, owner, after, chunk))
-		if err == nil && len(entries) > 0 {
-			err = in.add(ctx, schema.Others(entries))
-		}
-		if err != nil || len(entries) < chunk {
-			return err
-		}
-		after = schema.Other(entries[chunk-1].Key)
+	if owner == "" {
+		return nil
 	}
-	return nil
+	return in.pages(ctx, schema.RemoteAccounts(f, owner, "", chunk), func(page []store.Entry) error { return in.add(ctx, schema.Others(page)) })
 }
 
 func (in *inboxes) add(ctx context.Context, ids []string) error {

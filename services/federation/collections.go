@@ -60,7 +60,7 @@ func (c community) fetchOutbox(ctx context.Context, a account) error {
 		case o.Type == "":
 			return c.referred(ctx, o.ID, maxDepth-1)
 		default:
-			return c.storePost(ctx, o, arrival{true, maxDepth - 1})
+			return c.storePost(ctx, o, arrival{fetched: true, depth: maxDepth - 1})
 		}
 	}
 	return withinJob(ctx, func(ctx context.Context) error {

@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,14 +22,8 @@ func routeDelivery(_ context.Context, d schema.ActivityDelivery) (delivery.Route
 
 // deliver makes an attempt at a delivery.
 func (c community) deliver(ctx context.Context, d schema.ActivityDelivery, a attempt) error {
-	host, now := activitypub.Host(d.Inbox), c.cfg.Now()
-	if until := c.paused.expiry(host); until.After(now) && now.Sub(a.created) < maxPending {
-		return notBefore{until}
-	}
-	body, err := c.body(ctx, d, a)
-	if err == nil {
-		err = c.postTo(ctx, d, body)
-	}
+	host := activitypub.Host(d.Inbox)
+	err := c.deliverOnce(ctx, host, d, a)
 	retry, isRemote := errors.AsType[*social.RetryError](err)
 	if isRemote && retry.After > 0 {
 		c.paused.add(host, c.cfg.Now(), min(retry.After, delivery.MaxBackoff))
@@ -45,6 +40,25 @@ func (c community) deliver(ctx context.Context, d schema.ActivityDelivery, a att
 	return err
 }
 
+func (c community) deliverOnce(ctx context.Context, host string, d schema.ActivityDelivery, a attempt) error {
+	to, err := c.server(ctx, host)
+	if err == nil {
+		err = cmp.Or(c.admit(d.Inbox), c.holdBack(to, a))
+	}
+	if err != nil {
+		return err
+	}
+	body, err := c.body(ctx, d, a)
+	if err != nil {
+		return err
+	}
+	date, err := c.postTo(ctx, d, body)
+	if err == nil || isRefusal(err) || isUnreachable(err) {
+		*a.further = c.recordOutcome(to, err, date)
+	}
+	return err
+}
+
 // body returns what a delivery sends.
 func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attempt) ([]byte, error) {
 	if d.Post == "" {
@@ -54,16 +68,23 @@ func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attemp
 		}
 		return encode(activity), err
 	}
-	note, err := c.noteFor(schema.Everyone(ctx), d)
-	switch {
-	case isRefusal(err):
-		return nil, missing{err}
-	case err != nil:
-		return nil, err
-	case d.IsUpdate:
-		return encode(wrap(note, a.created)), nil
+	ctx = schema.Everyone(ctx)
+	p, err := c.postFor(ctx, d)
+	var version time.Time
+	if d.IsUpdate {
+		version = a.created
 	}
-	return encode(wrap(note, time.Time{})), nil
+	var activity Document
+	if err == nil {
+		activity, err = c.render(p, fmt.Sprint("delivery ", version.UnixMilli()), func() (Document, error) {
+			note, err := c.note(ctx, p)
+			return public(wrap(note, version), err)
+		})
+	}
+	if isRefusal(err) {
+		return nil, missing{err}
+	}
+	return activity.JSON, err
 }
 
 // checkNotDeleted refuses a deleted member, who would otherwise reject each follower, for instance.
@@ -75,25 +96,25 @@ func (c community) checkNotDeleted(ctx context.Context, member string) error {
 	return err
 }
 
-// noteFor returns the post of a delivery as it is now. It refuses once that is deleted, or is no longer
+// postFor returns the post of a delivery as it is now. It refuses once that is deleted, or is no longer
 // for any of the accounts behind the inbox.
-func (c community) noteFor(ctx context.Context, d schema.ActivityDelivery) (doc, error) {
+func (c community) postFor(ctx context.Context, d schema.ActivityDelivery) (social.Post, error) {
 	p, err := c.posts.Inspect(ctx, d.Post)
 	if err != nil {
-		return nil, err
+		return p, err
 	}
 	if editedAt(p).Before(d.Edited) {
-		return nil, social.Errorf(social.NotFound, "the edit of post %s has not arrived", p.ID)
+		return p, social.Errorf(social.NotFound, "the edit of post %s has not arrived", p.ID)
+	}
+	if _, err := c.users.Get(ctx, p.Author); err != nil {
+		return p, err
 	}
 	for _, reader := range d.For {
 		if err = c.checkReader(ctx, p, reader); !isRefusal(err) {
 			break
 		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	return c.note(ctx, p)
+	return p, err
 }
 
 // checkReader refuses a remote account unless it may see a member's post, and is a follower or a reader.
@@ -109,20 +130,21 @@ func (c community) checkReader(ctx context.Context, p social.Post, reader string
 	return err
 }
 
-func (c community) postTo(ctx context.Context, d schema.ActivityDelivery, body []byte) error {
+// postTo sends an activity, and returns the date of the reply.
+func (c community) postTo(ctx context.Context, d schema.ActivityDelivery, body []byte) (date time.Time, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, delivery.Timeout)
 	defer cancel()
 	response, err := c.request(ctx, d.Actor, d.Inbox, activitypub.MediaType, body)
 	if err != nil {
-		return err
+		return date, err
 	}
 	defer response.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, 4<<10)) // so that the connection can be reused
 	switch {
 	case response.Status/100 == 2:
-		return nil
+		return response.Date, nil
 	case response.Status == 401: // many servers say so if they cannot fetch the key just now
-		return unreachable("it did not accept the signature", 0)
+		return response.Date, unreachable("it did not accept the signature", 0)
 	}
-	return statusError(response.Reply)
+	return response.Date, statusError(response.Reply)
 }

@@ -14,7 +14,8 @@ import (
 	"grapevine/store"
 )
 
-// The documents that other servers fetch. Those that anyone may read need no signature.
+// The documents that other servers fetch. Those that anyone may read need no signature, unless the
+// community requires signed fetches.
 
 const pageSize = 20
 
@@ -47,6 +48,22 @@ func (s *Service) Reader(ctx context.Context, r activitypub.Request) (Reader, er
 	return Reader{c, r}, err
 }
 
+// checkSigned fails unless the request has a valid signature of an account that is not suspended, or needs none.
+func (r Reader) checkSigned(ctx context.Context) error {
+	if !r.SignedFetches {
+		return nil
+	}
+	signature, err := r.request.Signature(r.Domain, r.cfg.Now())
+	if err != nil {
+		return unauthenticated("this community requires signed requests: %v", err)
+	}
+	signer, err := r.signer(ctx, signature, "")
+	if err == nil && signer.Standing.Hidden() {
+		err = social.Errorf(social.Forbidden, "the account is %s here", signer.Standing)
+	}
+	return err
+}
+
 func public(d doc, err error) (Document, error) {
 	if err != nil {
 		return Document{}, err
@@ -56,12 +73,12 @@ func public(d doc, err error) (Document, error) {
 }
 
 func instanceActor() social.User {
-	return social.User{ID: social.Operators, Username: instanceName, Locked: true}
+	return social.User{ID: social.Operators, Username: InstanceName, Locked: true}
 }
 
 // member returns a member by id or @name, or the instance actor.
 func (r Reader) member(ctx context.Context, ref string) (social.User, error) {
-	if ref == social.Operators || ref == "@"+instanceName {
+	if ref == social.Operators || ref == "@"+InstanceName {
 		return instanceActor(), nil
 	}
 	u, err := r.users.Get(ctx, ref)
@@ -114,12 +131,21 @@ func (r Reader) Actor(ctx context.Context, ref string) (Document, error) {
 	if err != nil {
 		return Document{}, err
 	}
+	if u.ID == social.Operators || r.SignedFetches && !r.request.IsSigned() { // or two such servers could never check each other
+		return public(r.keyHolder(ctx, u))
+	}
+	if err := r.checkSigned(ctx); err != nil {
+		return Document{}, err
+	}
 	return public(r.actor(ctx, u))
 }
 
 // readable returns a member's post or repost if the request may see it. The signature is checked unless
 // anyone may. So a hidden post looks like a missing one, also to the server that is asked for the key.
 func (r Reader) readable(ctx context.Context, id string) (social.Post, error) {
+	if err := r.checkSigned(ctx); err != nil {
+		return social.Post{}, err
+	}
 	p, err := r.shownTo(ctx, social.Identity{}, id)
 	if !isRefusal(err) {
 		return p, err
@@ -157,7 +183,7 @@ func (r Reader) Post(ctx context.Context, id string, asActivity bool) (Document,
 	if err != nil {
 		return Document{}, err
 	}
-	document, err := public(r.item(ctx, p, asActivity))
+	document, err := r.render(p, fmt.Sprint("activity ", asActivity), func() (Document, error) { return public(r.item(ctx, p, asActivity)) })
 	document.Private = !p.Visibility.Open()
 	return document, err
 }
@@ -235,6 +261,9 @@ func (r Reader) items(ctx context.Context, page []*social.Post, asActivities boo
 // a visitor may see.
 func (r Reader) Collection(ctx context.Context, user, name, page string) (Document, error) {
 	u, err := r.member(ctx, user)
+	if err == nil && u.ID != social.Operators {
+		err = r.checkSigned(ctx)
+	}
 	if err != nil {
 		return Document{}, err
 	}

@@ -6,6 +6,7 @@ package federation
 import (
 	"context"
 	"log/slog"
+	"runtime"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -31,15 +32,19 @@ type Config struct {
 	Users *users.Service
 	Graph *graph.Service
 	Rules *policy.Service
-	// Posts and Emoji are functions because those services are created later.
-	Posts  func() *posts.Service
-	Emoji  func() *emoji.Set
-	Client delivery.Client
+	// Posts, Emoji and Moderation are functions because those services are created later.
+	Moderation func() Moderation
+	Posts      func() *posts.Service
+	Emoji      func() *emoji.Set
+	Client     delivery.Client
 	// Key derives a key of 32 bytes from the cluster secret.
 	Key     func(purpose string) []byte
 	Version string // of the program
 	// Steady reports whether all nodes have been reachable for a while. Nil means always.
 	Steady func() bool
+	// MaxInbox is the maximum number of activities that the node receives at once.
+	MaxInbox   int
+	Partitions Partitions
 
 	Cache   *memo.Cache
 	Now     func() time.Time
@@ -47,12 +52,24 @@ type Config struct {
 	Metrics prometheus.Registerer
 }
 
+// Moderation is what the service needs of services/moderation.
+type Moderation interface {
+	ReceiveReport(ctx context.Context, from, about social.User, p social.Post, comment string) error
+	HoldRemote(ctx context.Context, author social.User, p social.Post, why error, object []byte) error
+}
+
 // Service is one node's part in federation. It is safe for concurrent use.
 type Service struct {
 	cfg  Config
 	keys *keyring
 
-	lookups  *semaphore.Weighted // requests that wait for another server
+	admission   *admission
+	signing     *semaphore.Weighted // so that members' requests never queue behind many signatures
+	rendered    memo.Table[rendered]
+	fetchedKeys memo.Table[fetchedKey]
+	keyFetches  flights // by the key's ID
+
+	lookups  *semaphore.Weighted // members' requests that wait for another server
 	resolves *ratelimit.Limiter  // of members' lookups
 	fetches  flights             // by URL
 	recent   recent              // what was fetched or queued lately
@@ -61,7 +78,7 @@ type Service struct {
 	received, delivered *prometheus.CounterVec
 }
 
-// maxLookups is the maximum number of requests to a node that wait for other servers.
+// maxLookups is the maximum number of members' requests to a node that wait for other servers.
 const maxLookups = 256
 
 // New returns the service.
@@ -73,11 +90,17 @@ func New(cfg Config) (*Service, error) {
 	counter := func(name, help string) *prometheus.CounterVec {
 		return promauto.With(cfg.Metrics).NewCounterVec(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "federation", Name: name, Help: help}, []string{"outcome"})
 	}
-	return &Service{
+	s := &Service{
 		cfg: cfg, keys: keys, lookups: semaphore.NewWeighted(maxLookups), resolves: ratelimit.New(300, time.Second, "too many lookups on other servers"),
-		received:  counter("inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused or failed."),
+		admission: newAdmission(cfg.MaxInbox), signing: semaphore.NewWeighted(int64(runtime.GOMAXPROCS(0))),
+		rendered: memo.NewTable(cfg.Cache, "activitypub_documents", rendered.size), fetchedKeys: memo.NewTable(cfg.Cache, "fetched_keys", fetchedKey.size),
+		received:  counter("inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
 		delivered: counter("delivery_attempts_total", "Attempts to deliver an activity, by outcome: delivered, retried or dropped."),
-	}, err
+	}
+	if cfg.Metrics != nil {
+		cfg.Metrics.MustRegister(&survey{Service: s})
+	}
+	return s, err
 }
 
 // ErrOff is returned while the community does not federate.
@@ -94,6 +117,7 @@ type community struct {
 	posts *posts.Service
 
 	fetchUntil time.Time // set by briefly
+	checksMove bool      // the accounts that are stored start no further check of a move
 }
 
 // confirmTimeout limits the read that confirms that federation is off.
@@ -113,7 +137,11 @@ func (s *Service) open(ctx context.Context) (_ community, err error) {
 	if err == nil && (!f.Mode.On() || f.Domain == "") {
 		err = ErrOff
 	}
-	return community{Service: s, Federation: f, uris: urisOf(f.Domain), rows: s.cfg.Rows, users: s.cfg.Users, graph: s.cfg.Graph, posts: s.cfg.Posts()}, err
+	return s.with(f), err
+}
+
+func (s *Service) with(f policy.Federation) community {
+	return community{Service: s, Federation: f, uris: urisOf(f.Domain), rows: s.cfg.Rows, users: s.cfg.Users, graph: s.cfg.Graph, posts: s.cfg.Posts()}
 }
 
 // On reports whether the community federates, by the settings that are cached for checking posts. Unlike
@@ -135,6 +163,11 @@ func (s *Service) Base() string {
 		return urisOf(f.Domain).base
 	}
 	return ""
+}
+
+// PostURI returns the URI of a member's post.
+func (s *Service) PostURI(id string) string {
+	return urisOf(s.cfg.Rules.KnownFederation().Domain).postURI(id)
 }
 
 func as(user string) social.Identity { return social.Identity{User: user} }

@@ -75,7 +75,11 @@ func (c community) request(ctx context.Context, signer, target, accept string, b
 	if signer != "" {
 		key, err := c.keys.of(ctx, signer)
 		if err == nil {
+			err = c.signing.Acquire(ctx, 1)
+		}
+		if err == nil {
 			header, err = activitypub.Sign(method, target, body, c.keyURI(signer), key, c.cfg.Now())
+			c.signing.Release(1)
 		}
 		if err != nil {
 			return delivery.Response{}, err
@@ -249,4 +253,17 @@ func (s *Service) FetchFile(ctx context.Context, target string) (io.ReadCloser, 
 		err = social.Errorf(social.NotFound, "the file cannot be fetched: %v", err)
 	}
 	return response.Body, err
+}
+
+// RefusesFile reports whether a rule for a domain forbids showing a file that an account has at a URL.
+func (s *Service) RefusesFile(ctx context.Context, owner, source string) bool {
+	if !s.cfg.Rules.HasFederated(ctx) {
+		return false
+	}
+	names := []string{activitypub.Host(source)}
+	if found, _ := s.cfg.Users.GetMany(ctx, []string{owner}); len(found) > 0 {
+		names = append(names, found[0].Domains()...)
+	}
+	rule := s.cfg.Rules.KnownFederation().RuleFor(names...)
+	return rule.RejectMedia || rule.Action == social.DomainSuspend
 }

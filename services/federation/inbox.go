@@ -1,18 +1,15 @@
 package federation
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/store"
 )
 
@@ -21,8 +18,6 @@ const (
 	maxBacklog = 1000
 	// maxActivity is the maximum size of what is kept of an activity, in bytes.
 	maxActivity = 200 << 10
-	// keyAge is how long a node does not fetch a known account again because of a signature that fails.
-	keyAge = 10 * time.Second
 )
 
 // errIgnored ends the handling of an activity that is accepted, but has no effect.
@@ -34,7 +29,7 @@ func unauthenticated(format string, args ...any) error {
 
 // Receive verifies an activity that another server has posted to an inbox, and stores it durably for a
 // job. It fails with Unauthenticated for a bad signature, with Forbidden for a server that the community
-// does not federate with, and with Unavailable if the sender should try again.
+// does not federate with, and with Unavailable or a *ratelimit.Error if the sender should try again.
 func (s *Service) Receive(ctx context.Context, r activitypub.Request) error {
 	c, err := s.open(ctx)
 	if err != nil {
@@ -46,6 +41,8 @@ func (s *Service) Receive(ctx context.Context, r activitypub.Request) error {
 		outcome, err = "ignored", nil
 	case isRefusal(err):
 		outcome = "refused"
+	case isLimited(err):
+		outcome = "limited"
 	case err != nil:
 		outcome = "failed"
 	}
@@ -53,11 +50,21 @@ func (s *Service) Receive(ctx context.Context, r activitypub.Request) error {
 	return err
 }
 
+func isLimited(err error) bool {
+	_, ok := errors.AsType[*ratelimit.Error](err)
+	return ok
+}
+
 func (c community) receive(ctx context.Context, r activitypub.Request) error {
 	signature, err := r.Signature(c.Domain, c.cfg.Now())
 	if err != nil {
 		return unauthenticated("%v", err)
 	}
+	end, err := c.admission.requests.begin(activitypub.Host(signature.KeyID))
+	if err != nil {
+		return err
+	}
+	defer end()
 	a, err := activitypub.Parse(r.Body)
 	switch {
 	case err != nil:
@@ -82,9 +89,20 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 		return err
 	}
 	j, err := c.jobFor(signer, a)
+	if err == nil {
+		err = c.admission.admitActivity(c.cfg.Now(), signer.Origin.Domain)
+	}
+	if err == nil && a.Is("Flag") {
+		err = c.admission.reports.Take(c.cfg.Now(), siteOf(signer.Origin.Domain))
+	}
 	if err != nil {
 		return err
 	}
+	return c.accept(ctx, signer, j)
+}
+
+// accept stores the job for an activity.
+func (c community) accept(ctx context.Context, signer account, j job) error {
 	backlog, err := c.rows.Count(ctx, schema.Of(schema.FamilyFederationJob, signer.ID, "", false, maxBacklog))
 	switch {
 	case err != nil:
@@ -96,7 +114,11 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 	if c.cfg.Now().Sub(signer.Fetched) > profileAge && c.recent.add("actor "+signer.ID, c.cfg.Now(), profileAge) {
 		ms = append(ms, job{Actor: signer.ID, Kind: schema.FetchProfile}.Put())
 	}
-	return c.write(ctx, ms...)
+	if err := c.write(ctx, ms...); err != nil {
+		return err
+	}
+	c.noteServer(ctx, signer, true)
+	return nil
 }
 
 // jobFor returns the job for an activity with a valid signature.
@@ -105,7 +127,7 @@ func (c community) jobFor(signer account, a *activitypub.Object) (job, error) {
 	switch {
 	case !isOwn && !isForwardable(a):
 		return job{}, unauthenticated("the key belongs to %.100q, who is not the actor", signer.Origin.URI)
-	case handlerOf(a.Type) == nil || signer.Standing.Hidden() && (!isOwn || !a.Is("Delete", "Undo")):
+	case handlerOf(a.Type) == nil || signer.Standing.Hidden() && (!isOwn || !a.Is("Delete", "Undo")), a.Is("Flag") && c.ruleFor(signer).RejectReports:
 		return job{}, errIgnored
 	case a.ID != "" && !activitypub.SameOrigin(a.ID, a.Actor):
 		return job{}, social.InvalidField("id", "must be on the actor's server")
@@ -131,76 +153,4 @@ func (c community) jobFor(signer account, a *activitypub.Object) (job, error) {
 // to that server's posts do. It is then only a reason to ask the post's origin.
 func isForwardable(a *activitypub.Object) bool {
 	return a.Is("Create", "Update", "Delete") && !a.Object.IsActor() && a.Object.Ref() != a.Actor && activitypub.SameOrigin(a.Object.Ref(), a.Actor)
-}
-
-var errSignature = unauthenticated("the signature does not match the actor's key")
-
-// signer returns the account that has made a signature. likely is the URI of the account to try first, or
-// "". An account is stored only once its signature is valid.
-func (c community) signer(ctx context.Context, s activitypub.Signature, likely string) (a account, err error) {
-	var storedKey string
-	for _, uri := range []string{likely, strings.TrimSuffix(withoutFragment(s.KeyID), "/main-key")} {
-		if !activitypub.SameOrigin(uri, s.KeyID) {
-			continue
-		}
-		a, err = c.stored(ctx, social.RemoteID(uri))
-		switch storedKey = cmp.Or(a.Keys[s.KeyID], storedKey); {
-		case errors.Is(err, users.ErrDeleted):
-			return a, social.Errorf(social.Forbidden, "the account was deleted here")
-		case err != nil && !isUnknown(err), s.Verify(a.Keys[s.KeyID]):
-			return a, err
-		}
-	}
-	return c.fetchSigner(ctx, s, storedKey)
-}
-
-// fetchSigner is signer for a key that is not stored, or that does not match as storedKey.
-func (c community) fetchSigner(ctx context.Context, s activitypub.Signature, storedKey string) (a account, err error) {
-	checked, slow := "key "+s.KeyID, "slow keys "+activitypub.Host(s.KeyID)
-	switch now := c.cfg.Now(); {
-	case storedKey != "" && c.recent.expiry(checked).After(now):
-		return a, errSignature
-	case c.recent.expiry(slow).After(now): // or one server could use up the node's lookups
-		return a, errSlow
-	}
-	err = c.lookUp(ctx, lookupTimeout, func(ctx context.Context) error {
-		owner, err := c.keyOwner(ctx, s.KeyID)
-		if err != nil {
-			return err
-		}
-		key := keysOf(owner)[s.KeyID]
-		isValid := s.Verify(key)
-		if isValid || storedKey != "" && key != "" && key != storedKey { // or a bad signature could keep a new key out
-			a, err = c.storeAccount(ctx, owner)
-		}
-		if err == nil && !isValid {
-			return errSignature
-		}
-		return err
-	})
-	if errors.Is(err, errSlow) && ctx.Err() == nil {
-		c.recent.add(slow, c.cfg.Now(), slowAge)
-	}
-	if isRefusal(err) && storedKey != "" {
-		c.recent.add(checked, c.cfg.Now(), keyAge)
-	}
-	if isRefusal(err) && !errors.Is(err, errSignature) {
-		err = unauthenticated("the key of the signature cannot be fetched: %v", err)
-	}
-	return a, err
-}
-
-// keyOwner fetches the actor that a key names as its owner. The key's URI leads to the actor, to a
-// part of it, or to the key alone.
-func (c community) keyOwner(ctx context.Context, keyID string) (*activitypub.Object, error) {
-	o, err := c.fetch(ctx, keyID)
-	if err != nil || o.IsActor() {
-		return o, err
-	}
-	for _, k := range o.Keys {
-		if k.ID == keyID && activitypub.SameOrigin(k.Owner, keyID) {
-			return c.fetch(ctx, k.Owner)
-		}
-	}
-	return nil, social.Errorf(social.NotFound, "it names no owner on its server")
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -16,19 +17,16 @@ type job = schema.FederationJob
 // queue adds a job.
 func (c community) queue(ctx context.Context, j job) error { return c.write(ctx, j.Put()) }
 
-func (c community) write(ctx context.Context, ms ...store.Mutation) error {
-	if _, err := c.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
-		return fmt.Errorf("write %s: %w", schema.KindOf(ms[0].Key.Family).Name, err)
-	}
-	return nil
-}
-
-// Kinds returns what the dispatcher of outbound deliveries runs: jobs, and deliveries to inboxes.
+// Kinds returns what the dispatcher of outbound deliveries runs: the jobs of remote accounts, those of
+// members, and deliveries to inboxes. None can delay another.
 func (s *Service) Kinds() []delivery.Kind {
-	return []delivery.Kind{
-		task[job]{s, s.routeJob, community.work}.kind("federation_jobs", schema.FamilyFederationJob),
-		task[schema.ActivityDelivery]{s, routeDelivery, community.deliver}.kind("federation", schema.FamilyActivityDelivery),
-	}
+	jobs := task[job]{s, s.routeJob, community.work}
+	inbound := jobs.kind("federation_jobs", schema.FamilyFederationJob, social.IsRemote)
+	inbound.Backlog = &s.admission.backlog
+	outbound := jobs.kind("federation_outbox", schema.FamilyFederationJob, func(actor string) bool { return !social.IsRemote(actor) })
+	deliveries := task[schema.ActivityDelivery]{s, routeDelivery, community.deliver}.kind("federation", schema.FamilyActivityDelivery, func(string) bool { return true })
+	deliveries.Limits.Total, deliveries.Limits.PerHost = 1024, 4 // so it takes 256 hanging servers to delay the others
+	return []delivery.Kind{inbound, outbound, deliveries}
 }
 
 // fetchAttempts is the number of attempts, within two minutes, at what is nice to have.
@@ -37,7 +35,7 @@ const fetchAttempts = 6
 // isFetch reports whether a job only fetches what is nice to have.
 func isFetch(j job) bool {
 	switch j.Kind {
-	case schema.FetchPost, schema.FetchThread, schema.FetchProfile, schema.FetchOutbox, schema.SendMentions:
+	case schema.FetchPost, schema.FetchThread, schema.FetchProfile, schema.FetchOutbox, schema.SendMentions, schema.CheckMove:
 		return true
 	}
 	return false
@@ -64,20 +62,51 @@ func (s *Service) routeJob(ctx context.Context, j job) (delivery.Route, error) {
 
 // work makes an attempt at a job.
 func (c community) work(ctx context.Context, j job, a attempt) error {
-	if !social.IsRemote(j.Actor) {
+	switch {
+	case j.Kind == schema.ApplyRules:
+		return c.applyRules(ctx, j.Subject)
+	case j.Kind == schema.MoveFollowers:
+		return c.moveFollowers(ctx, j.Actor, j.Subject)
+	case !social.IsRemote(j.Actor):
 		return c.send(ctx, j, a)
 	}
-	actor, err := c.stored(ctx, j.Actor)
-	if isUnknown(err) {
-		return missing{err}
+	actor, err := c.actorOf(ctx, j, a)
+	switch {
+	case err != nil:
+		return err
+	case j.Kind == schema.PurgeAccount:
+		return c.purge(ctx, actor)
+	case j.Kind == schema.ExpireAccount:
+		return c.expireAccount(ctx, actor.ID)
 	}
-	if err == nil {
-		err = c.admit(actor.Origin.URI)
-	}
-	if err != nil {
+	if err := c.admit(actor.Origin.URI); err != nil {
 		return err
 	}
+	return c.workFor(ctx, actor, j)
+}
+
+// actorOf returns the remote account of a job. If that has expired just as it sent an activity, it is fetched again.
+func (c community) actorOf(ctx context.Context, j job, a attempt) (account, error) {
+	actor, err := c.stored(ctx, j.Actor)
+	if !isUnknown(err) {
+		return actor, err
+	}
+	activity, _ := schema.DecodeDocumentValue[activitypub.Object](j.Activity)
+	if c.postponement(a, missing{err}).IsZero() && social.RemoteID(activity.Actor) == j.Actor {
+		return c.account(ctx, activity.Actor)
+	}
+	return actor, missing{err}
+}
+
+// workFor makes an attempt at a job for an account that the community federates with.
+func (c community) workFor(ctx context.Context, actor account, j job) error {
 	switch j.Kind {
+	case schema.CheckMove:
+		return c.applyMove(ctx, actor, j.Subject, false)
+	case schema.SendReport:
+		return c.sendReport(ctx, actor, j)
+	case schema.ReleasePost:
+		return c.release(ctx, j.Activity)
 	case schema.ReceiveActivity:
 		err := c.process(ctx, actor, j.Activity)
 		if social.KindOf(err) == social.NotFound && bytes.Contains(j.Activity, []byte(c.base+PathPrefix)) {

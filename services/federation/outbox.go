@@ -34,6 +34,10 @@ func (c community) send(ctx context.Context, j job, a attempt) error {
 		return c.sendRevocation(ctx, j)
 	case schema.SendProfile:
 		return c.sendProfile(ctx, j, a)
+	case schema.SendMove:
+		return c.sendMove(ctx, j, a)
+	case schema.EndFollows:
+		return c.endBlockedFollows(ctx, j.Actor)
 	case schema.SendAccountEnded:
 		deletion := c.activity("Delete", j.Actor, c.actorURI(j.Actor)+"#delete", c.actorURI(j.Actor), activitypub.Public)
 		return c.broadcast(ctx, audience{accounts: j.To}, "delete", literal(j.Actor, deletion))

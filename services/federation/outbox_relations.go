@@ -97,13 +97,16 @@ func (c community) sent(ctx context.Context, member string, kind schema.JobKind,
 	return schema.DecodeDocument[sent](rows[0])
 }
 
+// topicOf returns the topic of a job's activity, and of its Undo.
+func topicOf(j job) string { return string(j.Kind) + " " + j.Subject }
+
 // tell delivers an activity or its Undo. Either replaces the other, if that is still pending.
 func (c community) tell(ctx context.Context, j job, s sent, activity doc) error {
 	to := audience{accounts: s.To}
 	if s.Followers {
 		to.followersOf = []string{j.Actor}
 	}
-	return c.broadcast(ctx, to, string(j.Kind)+" "+j.Subject, literal(j.Actor, activity))
+	return c.broadcast(ctx, to, topicOf(j), literal(j.Actor, activity))
 }
 
 // begin sends an activity that can be undone. It is recorded first, so that it is never sent without an Undo.

@@ -20,8 +20,9 @@ const quietAge = time.Hour
 
 // arrival says how a post has reached the community.
 type arrival struct {
-	fetched bool // it was not delivered by its author
-	depth   int  // the number of posts that were fetched on the way to it
+	fetched  bool // it was not delivered by its author
+	depth    int  // the number of posts that were fetched on the way to it
+	approved bool // by a moderator
 }
 
 // storePost stores or updates a post that came from its own server.
@@ -36,7 +37,7 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 	if author.Standing.Hidden() {
 		return social.Post{}, social.Errorf(social.Forbidden, "the account is %s", author.Standing)
 	}
-	r := posts.RemotePost{Post: social.Post{Author: author.ID, Visibility: visibilityOf(o, author)}}
+	r := posts.RemotePost{Post: social.Post{Author: author.ID, Visibility: o.Visibility(author.Followers)}}
 	r.Quiet = how.fetched && c.cfg.Now().Sub(o.Published) > quietAge
 	mentions, err := c.mentionsOf(ctx, o, r.Visibility)
 	if err != nil {
@@ -56,6 +57,14 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 	}
 	r.ReplyTo, r.ReplyToAuthor, r.Quote = parent.ID, parent.Author, quoted.ID
 	c.translate(&r, o, author, mentions)
+	if !how.approved {
+		if err := c.vet(ctx, o, author, r.Shown(), quoted); err != nil {
+			if stored, unknown := c.posts.ByURI(ctx, o.ID); unknown == nil && isRefusal(err) {
+				return stored, nil // it keeps its earlier version
+			}
+			return r.Post, err
+		}
+	}
 	p, err := c.posts.Receive(ctx, r)
 	if err != nil {
 		return p, err
@@ -77,23 +86,10 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 	return p, errors.Join(err, c.adoptReplies(ctx, p))
 }
 
-// visibilityOf derives a visibility from the audience of a post or an activity, as Mastodon does.
-func visibilityOf(o *activitypub.Object, author account) social.Visibility {
-	switch {
-	case slices.Contains(o.To, activitypub.Public):
-		return social.Public
-	case slices.Contains(o.CC, activitypub.Public):
-		return social.Unlisted
-	case slices.Contains(o.To, author.Followers) || slices.Contains(o.CC, author.Followers):
-		return social.Followers
-	}
-	return social.Direct
-}
-
 // checkWanted refuses a private post that no member can read.
 func (c community) checkWanted(ctx context.Context, author account, p social.Post) error {
 	switch {
-	case p.Visibility.Open() || slices.ContainsFunc(p.Mentions, func(id string) bool { return !social.IsRemote(id) }):
+	case p.Visibility.Open() || slices.ContainsFunc(p.Mentions, isMember):
 		return nil
 	case p.Visibility == social.Followers:
 		// A request counts too, since the post may overtake its Accept.
@@ -142,7 +138,7 @@ func (c community) refreshPost(ctx context.Context, uri string, depth int) (soci
 	if err != nil {
 		return social.Post{}, nil, err
 	}
-	p, err := c.storePost(ctx, o, arrival{true, depth})
+	p, err := c.storePost(ctx, o, arrival{fetched: true, depth: depth})
 	return p, o, err
 }
 

@@ -127,7 +127,7 @@ func (in inbound) mark(ctx context.Context) (_ string, err error) {
 	case in.object.Is("Create") && p.ReplyTo != "": // a group passes on every comment; those belong in their threads
 		return "", nil
 	default:
-		err = in.posts.RepostAs(ctx, as(in.actor.ID), p.ID, visibilityOf(in.activity, in.actor))
+		err = in.posts.RepostAs(ctx, as(in.actor.ID), p.ID, in.activity.Visibility(in.actor.Followers))
 	}
 	if err != nil {
 		return "", err

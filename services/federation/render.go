@@ -22,6 +22,7 @@ func encode(d doc) []byte {
 	whole := doc{"@context": []any{activitypub.Context, "https://w3id.org/security/v1", doc{
 		"toot": toot, "gts": gts, "schema": "http://schema.org#",
 		"manuallyApprovesFollowers": "as:manuallyApprovesFollowers", "sensitive": "as:sensitive", "Hashtag": "as:Hashtag",
+		"alsoKnownAs": link("as:alsoKnownAs"), "movedTo": link("as:movedTo"),
 		"Emoji": "toot:Emoji", "blurhash": "toot:blurhash", "discoverable": "toot:discoverable", "indexable": "toot:indexable", "votersCount": "toot:votersCount",
 		"featured": link("toot:featured"), "focalPoint": doc{"@id": "toot:focalPoint", "@container": "@list"},
 		"PropertyValue": "schema:PropertyValue", "value": "schema:value",

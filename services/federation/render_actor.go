@@ -8,20 +8,31 @@ import (
 	"grapevine/services/social"
 )
 
-// actor returns the document of a member or, for social.Operators, of the instance actor.
-func (c community) actor(ctx context.Context, u social.User) (doc, error) {
+// keyHolder returns the part of an actor that other servers need to check its signatures.
+func (c community) keyHolder(ctx context.Context, u social.User) (doc, error) {
 	key, err := c.keys.of(ctx, u.ID)
 	if err != nil {
 		return nil, err
 	}
 	id := c.actorURI(u.ID)
 	d := doc{
-		"id": id, "type": "Application", "preferredUsername": u.Username, "inbox": id + "/inbox", "outbox": id + "/outbox", "endpoints": doc{"sharedInbox": c.base + InboxPath},
-		"url": c.base + "/about", "manuallyApprovesFollowers": u.Locked,
+		"id": id, "type": "Person", "preferredUsername": u.Username, "inbox": id + "/inbox", "outbox": id + "/outbox", "endpoints": doc{"sharedInbox": c.base + InboxPath},
+		"url": c.profileURL(u.Username), "manuallyApprovesFollowers": u.Locked,
 		"publicKey": doc{"id": c.keyURI(u.ID), "owner": id, "publicKeyPem": activitypub.EncodeKey(&key.PublicKey)},
 	}
 	if u.ID == social.Operators {
-		return d, nil
+		d["type"], d["url"] = "Application", c.base+"/about"
+	} else if u.Bot {
+		d["type"] = "Service"
+	}
+	return d, nil
+}
+
+// actor returns the document of a member or, for social.Operators, of the instance actor.
+func (c community) actor(ctx context.Context, u social.User) (doc, error) {
+	d, err := c.keyHolder(ctx, u)
+	if err != nil || u.ID == social.Operators {
+		return d, err
 	}
 	html, texts, fields := c.html(nil), []string{u.DisplayName, u.Bio}, []doc{}
 	if u.Fields != nil {
@@ -30,12 +41,8 @@ func (c community) actor(ctx context.Context, u social.User) (doc, error) {
 			fields = append(fields, doc{"type": "PropertyValue", "name": f.Name, "value": html.Inline(f.Value, text.Entities(f.Value))})
 		}
 	}
-	d["type"] = "Person"
-	if u.Bot {
-		d["type"] = "Service"
-	}
-	d["name"], d["summary"], d["url"], d["published"] = u.DisplayName, html.Paragraphs(u.Bio, text.Entities(u.Bio)), c.profileURL(u.Username), timestamp(u.CreatedAt)
-	d["followers"], d["following"], d["featured"] = c.followersURI(u.ID), id+"/following", c.featuredURI(u.ID)
+	d["name"], d["summary"], d["published"] = u.DisplayName, html.Paragraphs(u.Bio, text.Entities(u.Bio)), timestamp(u.CreatedAt)
+	d["followers"], d["following"], d["featured"] = c.followersURI(u.ID), c.actorURI(u.ID)+"/following", c.featuredURI(u.ID)
 	d["discoverable"], d["indexable"], d["attachment"], d["tag"] = u.Discoverable(), u.Indexable(), fields, c.emojiTags(texts...)
 	for name, picture := range map[string]string{"icon": u.Avatar, "image": u.Header} {
 		if social.MediaOf(picture) != "" {
@@ -45,5 +52,15 @@ func (c community) actor(ctx context.Context, u social.User) (doc, error) {
 			d[name] = doc{"type": "Image", "url": picture}
 		}
 	}
-	return d, nil
+	if u.Aliases != nil {
+		d["alsoKnownAs"] = *u.Aliases
+	}
+	if u.MovedTo == "" {
+		return d, nil
+	}
+	targets, err := c.users.GetMany(ctx, []string{u.MovedTo})
+	for _, target := range targets {
+		d["movedTo"] = c.userURI(target)
+	}
+	return d, err
 }

@@ -163,6 +163,34 @@ func (s *Service) Accounts(ctx context.Context, addresses []string, wait time.Du
 	return found, err
 }
 
+// Posts returns the ids of the posts at some URIs or URLs, as far as it finds them within wait. It fetches those
+// that are not stored, but not their parents.
+func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) map[string]string {
+	c, err := s.open(ctx)
+	if err != nil {
+		return nil
+	}
+	ids := make([]string, len(uris))
+	var lookups sync.WaitGroup
+	for i, uri := range uris {
+		lookups.Go(func() {
+			_ = c.lookUp(ctx, 2*wait, func(ctx context.Context) error { // the caller reports what is missing
+				p, err := c.briefly(ctx, wait).referred(ctx, uri, maxDepth)
+				if err == nil {
+					ids[i] = p.ID
+				}
+				return err
+			})
+		})
+	}
+	lookups.Wait()
+	found := map[string]string{}
+	for i, uri := range uris {
+		found[uri] = ids[i]
+	}
+	return found
+}
+
 // CompleteThread implements posts.Federation.
 func (s *Service) CompleteThread(ctx context.Context, p social.Post) {
 	if !p.Visibility.Open() || !s.recent.add("thread "+p.ID, s.cfg.Now(), threadAge) {

@@ -28,13 +28,19 @@ func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author 
 		r.EditedAt = &o.Updated
 	}
 	r.Language, _ = social.ParseLanguage(o.Language)
-	r.Origin.Emoji, r.Emoji = emojiOf(author.ID, o)
 	r.Names = map[string]string{}
 	for _, u := range m.byLink {
 		r.Names[u.Username] = u.ID
 	}
 	var links []string
-	r.Files, links = filesOf(o, author.ID)
+	if r.Files, links = filesOf(o, author.ID); c.ruleFor(author).RejectMedia {
+		if len(r.Files) > 0 {
+			links = append(links, r.Origin.URL)
+		}
+		r.Files = nil
+	} else {
+		r.Origin.Emoji, r.Emoji = emojiOf(author.ID, o)
+	}
 	r.Poll = pollOf(o.Poll, c.cfg.Now())
 	content := activitypub.Text(o.Content, activitypub.TextOptions{HasQuote: r.Quote != "", Mention: func(href, label string) string {
 		if u := cmp.Or(m.byLink[href], m.byLink[strings.ToLower(label)]); u.ID != "" {

@@ -16,8 +16,8 @@ const (
 	InstancePath = PathPrefix + "actor"
 )
 
-// instanceName is the username of the actor that signs fetches. No member's name has a dot.
-const instanceName = "instance.actor"
+// InstanceName is the username of the actor that signs fetches. No member's name has a dot.
+const InstanceName = "instance.actor"
 
 // uris builds and reads the community's own URIs.
 type uris struct{ base string }

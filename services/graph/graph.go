@@ -56,6 +56,7 @@ type Service struct {
 	hidden   *memo.Memo[hiddenSet]
 	followed *memo.Memo[followed]
 	counts   *memo.Memo[counted]
+	domains  *memo.Memo[domainSet]
 
 	hasOlderNode func() bool
 }
@@ -70,6 +71,7 @@ func New(cfg Config) *Service {
 	}
 	s := &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, cache: cfg.Cache, hasOlderNode: cfg.HasOlderNode}
 	s.hidden = memo.New(cfg.Cache, memo.Func[hiddenSet]{Name: "blocks", Compute: memo.Each(s.readHidden), Size: hiddenSet.size})
+	s.domains = memo.New(cfg.Cache, memo.Func[domainSet]{Name: "domain_blocks", Compute: memo.Each(s.readDomains), Size: domainSet.size})
 	s.followed = memo.New(cfg.Cache, memo.Func[followed]{Name: "follows", Compute: memo.Each(s.readFollowed), Size: followed.size})
 	s.counts = memo.New(cfg.Cache, memo.Func[counted]{Name: "relation_counts", Compute: memo.Each(s.count), Size: counted.size, Tolerates: s.tolerates})
 	return s
@@ -115,6 +117,8 @@ func (s *Service) follow(ctx context.Context, user, other string) (isNew bool, _
 		}
 	}
 	switch {
+	case schema.IsSet(account, schema.FieldMovedTo) && !following.Exists():
+		err = social.Errorf(social.Forbidden, "the account has moved; follow its new one instead")
 	case (schema.IsSet(account, schema.FieldLocked) || social.IsRemote(other)) && !following.Exists(): // another server must accept it
 		isNew, err = s.agree(ctx, other, schema.Applied(user, other), applied.Exists(), reset...)
 	case applied.Exists(): // left over from when the account was locked
@@ -211,7 +215,11 @@ func (s *Service) unlessBlocked(ctx context.Context, action, user, other string,
 		}
 		blocked = block[0].Exists()
 	}
-	if blocked {
+	separated, err := s.separatedByDomain(ctx, user, []string{other})
+	if err != nil {
+		return nil, err
+	}
+	if blocked || len(separated) > 0 {
 		return nil, social.Errorf(social.Forbidden, "cannot %s: one of the two accounts blocks the other", action)
 	}
 	return rows[3:], nil

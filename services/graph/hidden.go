@@ -63,13 +63,24 @@ const maxHidden = 500
 
 func (b hiddenSet) size() int { return len(b.blocks) + len(b.mutes) + 128*len(b.limited) }
 
-// Blocked returns the authors hidden from the reader by a block in either direction.
+// Blocked returns the authors hidden from the reader by a block in either direction, of an account or a domain.
 //
-// Like Muted, it makes at most one call to the store, however many authors there are, and
+// Among members it makes at most one call to the store, like Muted, however many authors there are, and
 // none if this node owns the reader's slot and the reader is cached. An empty reader sees
 // everybody.
 func (s *Service) Blocked(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
-	return s.named(ctx, reader, authors, blocks)
+	blocked, err := s.named(ctx, reader, authors, blocks)
+	if err != nil {
+		return blocked, err
+	}
+	separated, err := s.separatedByDomain(ctx, reader, authors)
+	if blocked == nil && len(separated) > 0 {
+		blocked = map[string]bool{}
+	}
+	for _, id := range separated {
+		blocked[id] = true
+	}
+	return blocked, err
 }
 
 // Muted returns the authors whom the reader mutes.

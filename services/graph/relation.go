@@ -2,6 +2,7 @@ package graph
 
 import (
 	"context"
+	"slices"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -51,11 +52,13 @@ func (s *Service) RelationsTo(ctx context.Context, who social.Identity, ids []st
 	if err != nil {
 		return nil, err
 	}
+	blocked, err := s.DomainBlocked(ctx, who.User, ids)
 	all := make([]social.Relation, len(ids))
 	for i := range all {
 		all[i] = s.relationOf(rows[i*len(rows)/len(ids):])
+		all[i].DomainBlocking = slices.Contains(blocked, ids[i])
 	}
-	return all, nil
+	return all, err
 }
 
 // relationKeys returns the keys of the rows that describe a user's relation to another.

@@ -208,6 +208,15 @@ func (w worker) attempt(ctx context.Context, who social.Identity, job social.Lea
 	return social.JSON(done)
 }
 
+// SetProgress records how far a running built-in job has got.
+func (s *Service) SetProgress(ctx context.Context, who social.Identity, id string, p social.JobProgress) error {
+	progress := store.FieldValue{ID: schema.FieldJobProgress, Value: schema.Document(p)}
+	if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: schema.Job(who.User, id), Op: store.Update, Fields: []store.FieldValue{progress}}}}); err != nil {
+		return fmt.Errorf("record the progress of job %s: %w", id, err)
+	}
+	return nil
+}
+
 // renewLease extends a lease until it is lost, or ctx ends.
 func (w worker) renewLease(ctx context.Context, who social.Identity, job social.LeasedJob) {
 	for {

@@ -75,7 +75,7 @@ func (s *Service) latest(ctx context.Context, who social.Identity, id string) (s
 func shown(j schema.JobRecord, leased time.Time) social.Job {
 	out := social.Job{
 		ID: j.ID, Queue: j.Queue, State: j.State, Payload: j.Payload, Priority: j.Priority, Key: j.Key,
-		Attempts: j.Attempts, MaxAttempts: j.MaxAttempts, Error: j.Error, Errors: j.Errors, Result: j.Result, CreatedAt: j.CreatedAt,
+		Attempts: j.Attempts, MaxAttempts: j.MaxAttempts, Error: j.Error, Errors: j.Errors, Result: j.Result, Progress: j.Progress, CreatedAt: j.CreatedAt,
 	}
 	switch {
 	case !leased.IsZero():

@@ -38,5 +38,5 @@ func (s *Service) UploadEmoji(ctx context.Context, r io.Reader) (social.Media, e
 		return social.Media{}, err
 	}
 	p.Preview, p.PreviewType = still.Data, still.Type
-	return s.storePicture(ctx, schema.Medium{Owner: social.Operators}, p, nil)
+	return storePicture(ctx, schema.Medium{Owner: social.Operators}, p, nil, s.add)
 }

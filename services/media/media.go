@@ -41,8 +41,8 @@ type Config struct {
 	FFmpeg string
 	// Screen rejects texts that the community does not allow. Nil allows all.
 	Screen func(ctx context.Context, field string, texts ...string) error
-	// Fetch downloads a file of another server. Nil means that there are none.
-	Fetch func(ctx context.Context, url string) (io.ReadCloser, error)
+	// Remote may be zero if there are no files of other servers.
+	Remote RemoteConfig
 	// HasOlderNode reports whether a node of the previous release is in the cluster. Nil means no.
 	HasOlderNode func() bool
 }
@@ -59,6 +59,7 @@ type Service struct {
 	processor *pictures.Processor
 	ffmpeg    *semaphore.Weighted // one runs at a time
 	downloads downloads
+	cache     diskCache
 }
 
 // New returns the service.
@@ -69,7 +70,10 @@ func New(cfg Config) *Service {
 	if cfg.MaxPixels == 0 {
 		cfg.MaxPixels = 50_000_000
 	}
-	return &Service{cfg: cfg, processor: pictures.New(cfg.MaxPixels, cfg.Converter...), ffmpeg: semaphore.NewWeighted(1)}
+	return &Service{
+		cfg: cfg, processor: pictures.New(cfg.MaxPixels, cfg.Converter...), ffmpeg: semaphore.NewWeighted(1),
+		cache: diskCache{dir: cfg.Remote.Dir, limit: cfg.Remote.CacheBytes},
+	}
 }
 
 // MaxBytes returns the maximum size of an upload.
@@ -155,6 +159,17 @@ const (
 	video
 )
 
+// within returns the place and the type of a version in the content of a file.
+func (v version) within(m schema.Medium) (from, size int64, kind string) {
+	switch v {
+	case preview:
+		return m.Size, m.PreviewSize, m.PreviewType
+	case video:
+		return m.Size + m.PreviewSize, m.VideoSize, "video/mp4"
+	}
+	return 0, m.Size, m.Type
+}
+
 func previewIf(wanted bool) version {
 	if wanted {
 		return preview
@@ -224,13 +239,7 @@ func (s *Service) open(ctx context.Context, m schema.Medium, v version) (Content
 	if m.Source != "" {
 		return s.openRemote(ctx, m, v)
 	}
-	from, size, kind := int64(0), m.Size, m.Type
-	switch v {
-	case preview:
-		from, size, kind = m.Size, m.PreviewSize, m.PreviewType
-	case video:
-		from, size, kind = m.Size+m.PreviewSize, m.VideoSize, "video/mp4"
-	}
+	from, size, kind := v.within(m)
 	if size == 0 && v != original {
 		return Content{}, none(m.ID)
 	}
@@ -253,7 +262,7 @@ func (s *Service) Preserve(ctx context.Context, id, report string) (string, erro
 		return "", err
 	}
 	if m.Source != "" {
-		if m, err = s.localCopy(ctx, m); err != nil {
+		if m, err = s.keepCopy(ctx, m); err != nil {
 			return "", none(id) // the report must not depend on the reported server
 		}
 	}

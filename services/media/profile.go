@@ -55,7 +55,7 @@ func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, 
 	if err != nil {
 		return social.Media{}, err
 	}
-	return s.storePicture(ctx, schema.Medium{Owner: owner}, p, nil)
+	return storePicture(ctx, schema.Medium{Owner: owner}, p, nil, s.add)
 }
 
 // SetPictureFrom is like SetPicture, but uses the content of an upload. place is the name of a

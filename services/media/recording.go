@@ -18,7 +18,7 @@ import (
 
 // storeRecording stores video or audio without its metadata and data tracks. detected is the type
 // guessed from the start of the file; the tracks determine the final type.
-func (s *Service) storeRecording(ctx context.Context, m schema.Medium, detected string, r io.Reader) (social.Media, error) {
+func (s *Service) storeRecording(ctx context.Context, m schema.Medium, detected string, r io.Reader, add keep) (social.Media, error) {
 	kind := playableTypes[detected]
 	file, size, err := s.spool(recordings.Clean(kind, r), s.cfg.MaxBytes)
 	if err != nil {
@@ -45,7 +45,7 @@ func (s *Service) storeRecording(ctx context.Context, m schema.Medium, detected 
 	preview := s.videoPreview(ctx, m, file)
 	m.BlurHash, m.PreviewType, m.PreviewSize = preview.BlurHash, preview.Type, int64(len(preview.Data))
 	content := recordings.Blank(io.NewSectionReader(file, 0, size), dataTracks)
-	return s.add(ctx, m, io.MultiReader(content, bytes.NewReader(preview.Data)))
+	return add(ctx, m, io.MultiReader(content, bytes.NewReader(preview.Data)))
 }
 
 // typeByTracks returns the media type of a recording in the container of kind.

@@ -1,9 +1,12 @@
 package media
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
-	"sync"
+	"io"
 	"time"
 
 	"grapevine/services/platform/schema"
@@ -11,131 +14,177 @@ import (
 	"grapevine/store"
 )
 
-// A file of another server has a row without content. The first request for it downloads a copy, which
-// is checked like an upload, and is deleted with that row. So readers never contact the other server.
+// A file of another server has a row without content. The first request for it downloads a copy, so readers
+// never contact that server. One node caches the copy, the first reachable owner of the row, and the others
+// read it from there. It is not replicated or backed up.
+
+// RemoteConfig holds what the service needs for the files of other servers.
+type RemoteConfig struct {
+	Fetch func(ctx context.Context, url string) (io.ReadCloser, error)
+	// Refuses reports whether a file that an account has at a URL must not be shown.
+	Refuses func(ctx context.Context, owner, url string) bool
+	// Dir holds the cache; "" means a temporary directory. CacheBytes is its size.
+	Dir        string
+	CacheBytes int64
+	// Holders returns the other nodes to ask for a file in a slot, in order, before this one caches it itself.
+	Holders func(store.Slot) []string
+	// Ask returns what Answer returns on another node.
+	Ask func(ctx context.Context, node string, request []byte) ([]byte, error)
+}
 
 const (
-	downloadTimeout = time.Minute
-	// maxDownloads limits the files that a node downloads at once, and maxDownloadsOf those of one account.
-	maxDownloads, maxDownloadsOf = 128, 32
-	// A failed download is not repeated for failureAge. Up to maxFailures are remembered.
-	failureAge, maxFailures = 30 * time.Second, 10_000
+	// pieceBytes is how much of a file is read from another node at once.
+	pieceBytes = 512 << 10
+	askTimeout = 3 * time.Second
 )
 
-// download is the download of one file.
-type download struct {
-	done  chan struct{}
-	copy  schema.Medium
-	err   error
-	ended time.Time
+// pieceRequest asks a node for a part of its copy.
+type pieceRequest struct {
+	remoteFile
+	Offset, Length int64
 }
 
-// downloads has the downloads in progress and the failed ones.
-type downloads struct {
-	mu             sync.Mutex
-	active, failed map[string]*download // by file
-	of             map[string]int       // active ones, by account
+// pieceReply is the first line of the answer. The content follows.
+type pieceReply struct {
+	Medium      schema.Medium
+	Downloading bool        `json:",omitempty"`
+	Kind        social.Kind `json:",omitempty"`
+	Error       string      `json:",omitempty"`
 }
 
-// join returns the download of a file. If isNew is set, the caller must make it, and call end.
-func (ds *downloads) join(m schema.Medium) (d *download, isNew bool, _ error) {
-	ds.mu.Lock()
-	defer ds.mu.Unlock()
-	if ds.active == nil {
-		ds.active, ds.failed, ds.of = map[string]*download{}, map[string]*download{}, map[string]int{}
+// Answer serves another node's request for a part of a remote file. It never waits for a download.
+func (s *Service) Answer(request []byte) ([]byte, error) {
+	var r pieceRequest
+	err := json.Unmarshal(request, &r)
+	if _, isID := social.SlotOf(r.ID); err != nil || !isID || r.Offset < 0 || r.Length < 0 || r.Length > pieceBytes {
+		return nil, errors.New("media: malformed request")
 	}
-	if d = ds.active[m.ID]; d != nil {
-		return d, false, nil
+	f, err := s.cached(r.remoteFile)
+	reply := pieceReply{Medium: f.Medium, Downloading: errors.Is(err, errDownloading)}
+	if failure, ok := errors.AsType[*social.Error](err); ok {
+		reply.Kind, reply.Error = failure.Kind, failure.Detail
+	} else if err != nil && !reply.Downloading {
+		return nil, err
 	}
-	if d = ds.failed[m.ID]; d != nil && time.Since(d.ended) < failureAge {
-		return d, false, nil
+	answer := bytes.NewBuffer(append(schema.Document(reply), '\n'))
+	if err != nil {
+		return answer.Bytes(), nil
 	}
-	if len(ds.active) == maxDownloads || ds.of[m.Owner] == maxDownloadsOf {
-		return nil, false, social.Errorf(social.Overloaded, "too many files are being fetched from other servers; try again in a moment")
-	}
-	ds.active[m.ID] = &download{done: make(chan struct{})}
-	ds.of[m.Owner]++
-	return ds.active[m.ID], true, nil
+	defer f.Close()
+	_, err = answer.ReadFrom(io.NewSectionReader(f, r.Offset, r.Length))
+	return answer.Bytes(), err
 }
 
-func (ds *downloads) end(m schema.Medium, d *download) {
-	ds.mu.Lock()
-	defer ds.mu.Unlock()
-	delete(ds.active, m.ID)
-	if ds.of[m.Owner]--; ds.of[m.Owner] == 0 {
-		delete(ds.of, m.Owner)
+// errNoAnswer is returned if a node cannot serve its copies.
+var errNoAnswer = fmt.Errorf("media: the node with the copy does not answer: %w", store.ErrUnavailable)
+
+// ask reads a part of another node's copy.
+func (s *Service) ask(ctx context.Context, node string, r pieceRequest) (schema.Medium, []byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	answer, err := s.cfg.Remote.Ask(ctx, node, schema.Document(r))
+	header, content, _ := bytes.Cut(answer, []byte("\n"))
+	var reply pieceReply
+	switch {
+	case err != nil || json.Unmarshal(header, &reply) != nil:
+		err = errNoAnswer
+	case reply.Downloading:
+		err = errDownloading
+	case reply.Error != "":
+		err = &social.Error{Kind: reply.Kind, Detail: reply.Error}
 	}
-	if d.ended = time.Now(); d.err != nil {
-		if len(ds.failed) >= maxFailures {
-			clear(ds.failed)
+	return reply.Medium, content, err
+}
+
+// peerFile reads the copy on another node, a piece at a time. It is not safe for concurrent use.
+type peerFile struct {
+	read  func(offset int64) ([]byte, error)
+	piece []byte
+	at    int64 // the offset of piece
+}
+
+func (f *peerFile) ReadAt(b []byte, offset int64) (n int, err error) {
+	for n < len(b) {
+		if offset < f.at || offset >= f.at+int64(len(f.piece)) {
+			if f.piece, err = f.read(offset); err != nil {
+				return n, err
+			}
+			if f.at = offset; len(f.piece) == 0 {
+				return n, io.EOF
+			}
 		}
-		ds.failed[m.ID] = d
+		copied := copy(b[n:], f.piece[offset-f.at:])
+		n, offset = n+copied, offset+int64(copied)
 	}
-	close(d.done)
+	return n, nil
 }
 
-// openRemote opens the copy of a remote file. A small image is its own preview.
+// openOn opens the copy on another node.
+func (s *Service) openOn(ctx context.Context, node string, f remoteFile) (cachedFile, error) {
+	m, _, err := s.ask(ctx, node, pieceRequest{remoteFile: f})
+	content := &peerFile{read: func(offset int64) ([]byte, error) {
+		now, piece, err := s.ask(context.WithoutCancel(ctx), node, pieceRequest{f, offset, pieceBytes})
+		if err == nil && contentSize(now) != contentSize(m) { // it was evicted, and has changed since
+			return nil, io.ErrUnexpectedEOF
+		}
+		return piece, err
+	}}
+	return cachedFile{m, io.NewSectionReader(content, 0, contentSize(m)), io.NopCloser(nil)}, err
+}
+
+// openCopy opens the copy of a remote file, and waits for its download if there is none.
+func (s *Service) openCopy(ctx context.Context, m schema.Medium) (copied cachedFile, err error) {
+	if s.cfg.Remote.Fetch == nil || s.cfg.Remote.Refuses(ctx, m.Owner, m.Source) {
+		return copied, none(m.ID)
+	}
+	f, holders := remoteFile{m.ID, m.Owner, m.Source}, s.cfg.Remote.Holders(schema.File(m.ID).Slot)
+	for pause := 5 * time.Millisecond; ; pause = min(pause*3/2, 250*time.Millisecond) {
+		for err = errNoAnswer; len(holders) > 0; holders = holders[1:] {
+			if copied, err = s.openOn(ctx, holders[0], f); !errors.Is(err, errNoAnswer) || ctx.Err() != nil {
+				break
+			}
+		}
+		if len(holders) == 0 {
+			copied, err = s.cached(f)
+		}
+		if !errors.Is(err, errDownloading) {
+			return copied, err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return copied, ctx.Err()
+		}
+	}
+}
+
+// openRemote opens a version of a remote file. A small image is its own preview.
 func (s *Service) openRemote(ctx context.Context, m schema.Medium, v version) (Content, error) {
-	stored, err := s.localCopy(ctx, m)
+	copied, err := s.openCopy(ctx, m)
 	if err != nil {
 		return Content{}, err
 	}
-	if v == preview && stored.PreviewSize == 0 && stored.IsPicture() {
+	if v == preview && copied.PreviewSize == 0 && copied.IsPicture() {
 		v = original
 	}
-	return s.open(ctx, stored, v)
+	from, size, kind := v.within(copied.Medium)
+	if size == 0 {
+		_ = copied.Close()
+		return Content{}, none(m.ID)
+	}
+	return Content{ReadSeekCloser: cachedFile{SectionReader: io.NewSectionReader(copied, from, size), Closer: copied}, ID: m.ID, Type: kind, Size: size}, nil
 }
 
-// localCopy returns the copy of a remote file, after downloading it if there is none.
-func (s *Service) localCopy(ctx context.Context, m schema.Medium) (schema.Medium, error) {
-	stored, err := schema.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) {
-		copies, err := s.cfg.Rows.Scan(ctx, schema.Of(schema.FamilyThumbnail, m.ID, "", false, 1))
-		switch {
-		case err != nil:
-			return m, fmt.Errorf("read the copy of media %s: %w", m.ID, err)
-		case len(copies) == 0:
-			return m, none(m.ID)
-		}
-		return s.find(ctx, schema.Other(copies[0].Key))
-	})
-	if social.KindOf(err) != social.NotFound || s.cfg.Fetch == nil {
-		return stored, err
-	}
-	d, isNew, err := s.downloads.join(m)
+// keepCopy stores the copy of a remote file like an upload, which expires after a day.
+func (s *Service) keepCopy(ctx context.Context, m schema.Medium) (schema.Medium, error) {
+	copied, err := s.openCopy(ctx, m)
 	if err != nil {
 		return m, err
 	}
-	if isNew {
-		func() {
-			defer s.downloads.end(m, d)
-			d.copy, d.err = s.download(ctx, m)
-		}()
-	}
-	select {
-	case <-d.done:
-		return d.copy, d.err
-	case <-ctx.Done():
-		return m, ctx.Err()
-	}
-}
-
-func (s *Service) download(ctx context.Context, m schema.Medium) (schema.Medium, error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), downloadTimeout) // others may wait for it
-	defer cancel()
-	body, err := s.cfg.Fetch(ctx, m.Source)
+	defer copied.Close()
+	kept, err := s.add(ctx, copied.Medium, copied)
 	if err != nil {
 		return m, err
 	}
-	defer body.Close()
-	stored, err := s.Upload(ctx, social.Identity{User: m.Owner}, body, "")
-	if kind := social.KindOf(err); kind == social.Invalid || kind == social.TooLarge {
-		return m, social.Errorf(social.NotFound, "the file of the other server cannot be shown: %v", err)
-	}
-	if err == nil {
-		_, err = s.cfg.Rows.Write(ctx, store.Write{Mutations: schema.UseMedia(schema.Thumbnail(m.ID, stored.ID))})
-	}
-	if err != nil {
-		return m, fmt.Errorf("store the copy of media %s: %w", m.ID, schema.NotFoundAsBehind(err))
-	}
-	return s.find(ctx, stored.ID)
+	return s.confirmed(ctx, kept.ID)
 }

@@ -44,13 +44,21 @@ func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, 
 	}
 	m := schema.Medium{Owner: who.User}
 	m.Description = description
+	return s.process(ctx, m, r, s.add)
+}
+
+// keep stores the media that m describes. content is the original, the preview and the video.
+type keep func(ctx context.Context, m schema.Medium, content io.Reader) (social.Media, error)
+
+// process checks and cleans a file, and passes the result to add.
+func (s *Service) process(ctx context.Context, m schema.Medium, r io.Reader, add keep) (social.Media, error) {
 	body := bufio.NewReaderSize(r, headBytes)
 	kind, err := detectType(body)
 	if err != nil {
 		return social.Media{}, err
 	}
 	if playableTypes[kind] != "" {
-		return s.storeRecording(ctx, m, kind, body)
+		return s.storeRecording(ctx, m, kind, body, add)
 	}
 	p, err := s.picture(ctx, kind, body, 0)
 	if err != nil {
@@ -63,7 +71,7 @@ func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, 
 		return social.Media{}, timeoutAsOverload(err)
 	}
 	m.Duration = float64(animation.Duration.Milliseconds()) / 1000
-	return s.storePicture(ctx, m, p, animation.Video)
+	return storePicture(ctx, m, p, animation.Video, add)
 }
 
 // detectPicture is like detectType, for a file that must be an image.
@@ -149,15 +157,15 @@ func timeoutAsOverload(err error) error {
 }
 
 // storePicture stores an image, its preview and its video, which may be nil, as one file.
-func (s *Service) storePicture(ctx context.Context, m schema.Medium, p pictures.Picture, video []byte) (social.Media, error) {
+func storePicture(ctx context.Context, m schema.Medium, p pictures.Picture, video []byte, add keep) (social.Media, error) {
 	m.Type, m.Size, m.Width, m.Height, m.BlurHash = p.Type, int64(len(p.Data)), p.Width, p.Height, p.BlurHash
 	m.PreviewType, m.PreviewSize, m.VideoSize = p.PreviewType, int64(len(p.Preview)), int64(len(video))
-	return s.add(ctx, m, io.MultiReader(bytes.NewReader(p.Data), bytes.NewReader(p.Preview), bytes.NewReader(video)))
+	return add(ctx, m, io.MultiReader(bytes.NewReader(p.Data), bytes.NewReader(p.Preview), bytes.NewReader(video)))
 }
 
-// add stores the media that m describes. content is the original, the preview and the video.
+// add is the keep that stores a file in the cluster.
 func (s *Service) add(ctx context.Context, m schema.Medium, content io.Reader) (social.Media, error) {
-	f, err := s.cfg.Files.Create(ctx, m.Owner, content, m.Size+m.PreviewSize+m.VideoSize)
+	f, err := s.cfg.Files.Create(ctx, m.Owner, content, contentSize(m))
 	if err != nil {
 		return social.Media{}, err
 	}

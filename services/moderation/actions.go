@@ -86,7 +86,7 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 	}
 	m, err := s.find(ctx, who, n)
 	if err == nil {
-		err = cmp.Or(by.checkOutranks(m.user), checkInput(n, m.user))
+		err = cmp.Or(by.checkOutranks(m.user), checkInput(n, m.user), s.checkDomain(n, m))
 	}
 	if err != nil {
 		return social.Action{}, err
@@ -113,6 +113,15 @@ func checkInput(n social.NewAction, u social.User) error {
 		return social.Errorf(social.Conflict, "@%s is on another server, and would not get a warning; choose another action, or dismiss the report", u.Username)
 	case n.Standing.Hidden() && u.Standing != n.Standing:
 		return social.Errorf(social.Forbidden, "this applies only to an account that is %s, and @%s is not", n.Standing, u.Username)
+	}
+	return nil
+}
+
+// checkDomain refuses to restore an account whose standing would remain, because its domain has it.
+func (s *Service) checkDomain(n social.NewAction, m target) error {
+	standing := s.Policy.KnownFederation().RuleFor(m.user.Domains()...).Action.Standing()
+	if n.Action == social.ActRestore && m.post.ID == "" && standing != "" && standing == m.user.Standing {
+		return social.Errorf(social.Conflict, "@%s is %s because its domain is; change the rule for the domain first", m.user.Username, standing)
 	}
 	return nil
 }
@@ -172,6 +181,8 @@ func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAct
 	switch {
 	case a.Action.OnReport():
 		w.Mutations, err = s.changeReport(*a, m.report)
+	case held && a.Action == social.ActApprove && social.IsRemote(a.User):
+		w.Mutations, err = s.releasing(ctx, m.report)
 	case held && a.Action == social.ActApprove:
 		a.Post, err = s.release(ctx, m.report)
 	case held && a.Action == social.ActRemove && a.Post == "": // its job is deleted below
@@ -199,7 +210,7 @@ func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAct
 	if a.Action == social.ActSuspend || a.Action == social.ActDelete {
 		s.Ended(ctx, a.User)
 	}
-	if held {
+	if held && m.report.Job != "" {
 		_ = s.Jobs.Delete(ctx, social.Identity{User: a.User}, m.report.Job) // otherwise it expires
 	}
 	return nil

@@ -3,9 +3,10 @@ package moderation
 import (
 	"context"
 	"fmt"
+	"unicode/utf8"
 
-	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -15,36 +16,76 @@ func (s *Service) DomainRules(ctx context.Context, who social.Identity) ([]socia
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return nil, err
 	}
-	return s.Policy.DomainRules(ctx)
+	return schema.Latest(ctx, s.Policy.DomainRules)
 }
 
-// SetDomainRule blocks or allows a domain, as an admin. It replaces the domain's rule, if it has one.
+// domainActs has the entry of the audit log for each action of a rule.
+var domainActs = map[social.DomainAction]social.Act{
+	social.DomainSuspend: social.ActSuspendDomain, social.DomainLimit: social.ActLimitDomain,
+	social.DomainNone: social.ActSetDomainRule, social.DomainAllow: social.ActAllowDomain,
+}
+
+// SetDomainRule sets the rule for a domain, as an admin. It replaces the domain's rule, if it has one.
 func (s *Service) SetDomainRule(ctx context.Context, who social.Identity, domain string, n social.NewDomainRule) (rule social.DomainRule, _ error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
+	if err == nil {
+		rule, err = s.newDomainRule(domain, n)
+	}
 	if err != nil {
 		return rule, err
 	}
-	if domain, err = policy.ParseDomain(domain); err != nil {
+	switch old, err := s.domainRule(ctx, rule.Domain); {
+	case err == nil:
+		rule.CreatedAt, rule.Allowed = old.CreatedAt, rule.Allowed || old.Allowed && n.Action != social.DomainSuspend
+	case social.KindOf(err) != social.NotFound:
 		return rule, err
-	}
-	act, ok := map[social.DomainAction]social.Act{social.DomainBlock: social.ActBlockDomain, social.DomainAllow: social.ActAllowDomain}[n.Action]
-	if !ok {
-		return rule, social.InvalidField("action", "must be block or allow")
-	}
-	count, err := s.Rows.Count(ctx, schema.Of(schema.FamilyDomainRule, social.Operators, "", false, social.MaxDomainRules))
-	if err != nil {
-		return rule, fmt.Errorf("count the rules for domains: %w", err)
-	}
-	if count == social.MaxDomainRules { // a rule can still be replaced
-		if _, err := s.first(ctx, schema.DomainRule(domain)); social.KindOf(err) == social.NotFound {
-			return rule, social.Errorf(social.Conflict, "the limit of %d rules for domains has been reached; remove one first", count)
-		} else if err != nil {
+	default:
+		if err := s.checkRoomForRules(ctx, 1); err != nil {
 			return rule, err
 		}
 	}
-	entry := s.entry(by, act, social.Operators, domain)
-	rule = social.DomainRule{Domain: domain, Action: n.Action, Comment: n.Comment, CreatedAt: entry.CreatedAt}
-	return rule, s.changeDomain(ctx, entry, store.Mutation{Key: schema.DomainRule(domain), Op: store.Put, Value: schema.Document(rule)})
+	return rule, s.changeDomains(ctx, s.entry(by, domainActs[n.Action], social.Operators, rule.Domain), putDomainRule(rule))
+}
+
+func (s *Service) newDomainRule(domain string, n social.NewDomainRule) (rule social.DomainRule, err error) {
+	n.Comment, n.PublicComment = text.Lines(n.Comment), text.Lines(n.PublicComment)
+	rule = social.DomainRule{NewDomainRule: n, Allowed: n.Action == social.DomainAllow, CreatedAt: social.TimeOf(s.newID(social.Operators))}
+	switch rule.Domain, err = social.ParseDomain(domain); {
+	case err != nil:
+	case domainActs[n.Action] == "":
+		err = social.InvalidField("action", "must be suspend, limit, none or allow")
+	case utf8.RuneCountInString(n.Comment) > social.MaxDomainComment:
+		err = social.InvalidField("comment", "must have at most %d characters", social.MaxDomainComment)
+	case utf8.RuneCountInString(n.PublicComment) > social.MaxDomainComment:
+		err = social.InvalidField("public_comment", "must have at most %d characters", social.MaxDomainComment)
+	}
+	return rule, err
+}
+
+func putDomainRule(rule social.DomainRule) store.Mutation {
+	return store.Mutation{Key: schema.DomainRule(rule.Domain), Op: store.Put, Value: schema.Document(rule)}
+}
+
+func (s *Service) domainRule(ctx context.Context, domain string) (social.DomainRule, error) {
+	row, err := s.first(ctx, schema.DomainRule(domain))
+	if social.KindOf(err) == social.NotFound {
+		err = social.Errorf(social.NotFound, "there is no rule for %s", domain)
+	}
+	if err != nil {
+		return social.DomainRule{}, err
+	}
+	return schema.DecodeDocument[social.DomainRule](row)
+}
+
+func (s *Service) checkRoomForRules(ctx context.Context, more int) error {
+	count, err := s.Rows.Count(ctx, schema.Of(schema.FamilyDomainRule, social.Operators, "", false, social.MaxDomainRules))
+	if err != nil {
+		return fmt.Errorf("count the rules for domains: %w", err)
+	}
+	if count+more > social.MaxDomainRules {
+		return social.Errorf(social.Conflict, "the limit is %d rules for domains, and there are %d; remove some first", social.MaxDomainRules, count)
+	}
+	return nil
 }
 
 // RemoveDomainRule removes the rule for a domain, as an admin.
@@ -53,20 +94,84 @@ func (s *Service) RemoveDomainRule(ctx context.Context, who social.Identity, dom
 	if err != nil {
 		return err
 	}
-	if domain, err = policy.ParseDomain(domain); err != nil {
+	if domain, err = social.ParseDomain(domain); err != nil {
 		return err
 	}
-	if _, err := s.first(ctx, schema.DomainRule(domain)); social.KindOf(err) == social.NotFound {
-		return social.Errorf(social.NotFound, "there is no rule for %s", domain)
-	} else if err != nil {
+	if _, err := s.domainRule(ctx, domain); err != nil {
 		return err
 	}
-	return s.changeDomain(ctx, s.entry(by, social.ActRemoveDomainRule, social.Operators, domain), store.Mutation{Key: schema.DomainRule(domain), Op: store.Remove})
+	return s.changeDomains(ctx, s.entry(by, social.ActRemoveDomainRule, social.Operators, domain), store.Mutation{Key: schema.DomainRule(domain), Op: store.Remove})
 }
 
-func (s *Service) changeDomain(ctx context.Context, entry social.Action, m store.Mutation) error {
-	if err := s.commit(ctx, entry, m, policy.DomainsChanged()); err != nil {
+// SetDomainAllowed puts a domain on the allow list or takes it off, as an admin, and keeps the rest of its rule.
+func (s *Service) SetDomainAllowed(ctx context.Context, who social.Identity, domain string, allowed bool) (rule social.DomainRule, _ error) {
+	by, err := s.staff(ctx, who, social.RoleAdmin)
+	if err == nil {
+		domain, err = social.ParseDomain(domain)
+	}
+	if err == nil {
+		rule, err = s.domainRule(ctx, domain)
+	}
+	switch {
+	case allowed && social.KindOf(err) == social.NotFound:
+		return s.SetDomainRule(ctx, who, domain, social.NewDomainRule{Action: social.DomainAllow})
+	case err != nil || rule.Allowed == allowed:
+		return rule, err
+	case rule.Action == social.DomainSuspend:
+		return rule, social.Errorf(social.Conflict, "%s is suspended; remove that rule first", domain)
+	case !rule.Restricts():
+		return rule, s.RemoveDomainRule(ctx, who, domain)
+	case rule.Action == social.DomainAllow:
+		rule.Action = social.DomainNone
+	}
+	rule.Allowed = allowed
+	return rule, s.changeDomains(ctx, s.entry(by, social.ActSetDomainRule, social.Operators, domain), putDomainRule(rule))
+}
+
+// LiftDomainRule is RemoveDomainRule, except that a domain on the allow list stays there.
+func (s *Service) LiftDomainRule(ctx context.Context, who social.Identity, domain string) error {
+	rule, err := s.domainRule(ctx, domain)
+	if err != nil || !rule.Allowed {
+		return s.RemoveDomainRule(ctx, who, domain)
+	}
+	_, err = s.SetDomainRule(ctx, who, domain, social.NewDomainRule{Action: social.DomainAllow})
+	return err
+}
+
+func (s *Service) changeDomains(ctx context.Context, entry social.Action, ms ...store.Mutation) error {
+	if err := s.commit(ctx, entry, append(ms, s.Policy.DomainsChanged()...)...); err != nil {
 		return err
 	}
 	return s.Policy.Refresh(ctx)
+}
+
+// DomainImpact returns what suspending a domain would cut.
+func (s *Service) DomainImpact(ctx context.Context, who social.Identity, domain string) (social.DomainImpact, error) {
+	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
+		return social.DomainImpact{}, err
+	}
+	rule, err := s.newDomainRule(domain, social.NewDomainRule{Action: social.DomainSuspend})
+	if err != nil {
+		return social.DomainImpact{}, err
+	}
+	return s.impact(ctx, rule)
+}
+
+// impact counts the follows of the servers that new rules would suspend. It fails rather than report too few.
+func (s *Service) impact(ctx context.Context, rules ...social.DomainRule) (impact social.DomainImpact, _ error) {
+	if err := s.Policy.Refresh(ctx); err != nil {
+		return impact, err
+	}
+	before := s.Policy.KnownFederation()
+	after := before.With(rules...)
+	cut, coverage, err := s.servers(ctx, "", maxServers, func(server social.Server) bool {
+		return before.RuleFor(server.Host, server.Domain).Action != social.DomainSuspend && after.RuleFor(server.Host, server.Domain).Action == social.DomainSuspend
+	})
+	if err == nil && coverage.Answered < coverage.Asked {
+		err = social.Errorf(social.Unavailable, "the follows cannot be counted while a part of the cluster is unreachable; try again later")
+	}
+	for _, server := range cut {
+		impact.Servers, impact.Followers, impact.Following = impact.Servers+1, impact.Followers+server.Followers, impact.Following+server.Following
+	}
+	return impact, err
 }

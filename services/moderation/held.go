@@ -15,8 +15,9 @@ import (
 // keeps its media and which the author can see and delete. A report refers to it by the job's id.
 
 const (
-	heldFor = 30 * 24 * time.Hour
-	maxHeld = 20 // held posts per account
+	heldFor    = 30 * 24 * time.Hour
+	maxHeld    = 20 // held posts per account
+	heldReason = "held by a filter, or because the account is new"
 )
 
 // Hold queues a post that failed with social.ErrReview for review by moderators.
@@ -40,12 +41,12 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 	for _, id := range n.Media {
 		p.Media = append(p.Media, social.Media{ID: id})
 	}
-	r := social.Report{ID: job.ID, Kind: social.ReportHeld, Job: job.ID, Reason: "held by a filter, or because the account is new"}
+	r := social.Report{ID: job.ID, Kind: social.ReportHeld, Job: job.ID, Reason: heldReason}
 	if _, err := s.Posts.Check(ctx, who, n, s.Now()); errors.Is(err, social.ErrReview) { // unless the rules have just changed
 		r.Summary = policy.WhyHeld(err)
 	}
 	attachPost(&r, p)
-	if _, err = s.file(ctx, u, r); errors.Is(err, store.ErrExists) {
+	if _, err = s.file(ctx, u, r, nil); errors.Is(err, store.ErrExists) {
 		err = nil // the request was repeated
 	}
 	return job, err

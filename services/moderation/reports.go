@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -21,19 +22,18 @@ const maxComment = 2000
 // already has an open report on the same target, it returns that one.
 func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewReport) (social.Report, error) {
 	r := social.Report{Kind: social.ReportComplaint, Reporter: who.User, Reason: n.Reason, Comment: text.Lines(n.Comment)}
-	var media []social.Media
+	var p social.Post
+	var err error
 	switch {
 	case !text.Visible(n.Reason):
 		return r, social.InvalidField("reason", "must describe the problem")
 	case utf8.RuneCountInString(n.Comment) > maxComment:
 		return r, social.InvalidField("comment", "must have at most %d characters", maxComment)
 	case n.Post != "":
-		p, err := s.Posts.Subject(ctx, who, n.Post)
-		if err != nil {
+		if p, err = s.Posts.Subject(ctx, who, n.Post); err != nil {
 			return r, err
 		}
-		n.User, r.Post, media = p.Author, p.ID, p.Media
-		attachPost(&r, p)
+		n.User = p.Author
 	case n.User == "":
 		return r, social.InvalidField("post", "is required unless you set user")
 	}
@@ -44,20 +44,32 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	if err != nil {
 		return r, err
 	}
-	r.User = u.ID
+	r.Forwarded = n.Forward && u.Origin != nil && s.Policy.KnownFederation().Allows(u.Origin.Domain)
+	return s.complain(ctx, u, p, r, n.Distinct)
+}
+
+// complain files a complaint about an account and, unless p is the zero post, its post. It returns an open one
+// by the same reporter instead, unless the new one is to be forwarded, or distinct is set and it says something else.
+func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r social.Report, distinct bool) (social.Report, error) {
+	if r.User, r.Post = u.ID, p.ID; p.ID != "" {
+		attachPost(&r, p)
+	}
 	earlier, err := s.open(ctx, schema.LatestDuplicate(r))
 	switch {
 	case err != nil:
 		return r, err
-	case len(earlier) > 0 && (!n.Distinct || earlier[0].Reason == r.Reason && earlier[0].Comment == r.Comment):
+	case len(earlier) > 0 && (earlier[0].Forwarded || !r.Forwarded) && (!distinct || earlier[0].Reason == r.Reason && earlier[0].Comment == r.Comment):
 		return s.describe(ctx, earlier[0]), nil
 	}
 	r.ID = s.newID(u.ID)
-	evidence, err := s.preserve(ctx, r.ID, media)
+	evidence, err := s.preserve(ctx, r.ID, p.Media)
 	if err != nil {
 		return r, err
 	}
-	return s.file(ctx, u, r, evidence...)
+	if r.Forwarded {
+		return s.file(ctx, u, r, evidence, forwarding(r, p))
+	}
+	return s.file(ctx, u, r, evidence)
 }
 
 // attachPost copies a post into a report, since its author may change or delete it.
@@ -69,14 +81,14 @@ func attachPost(r *social.Report, p social.Post) {
 }
 
 // file opens a report about an account. It fails with store.ErrExists if r has the id of an earlier one.
-func (s *Service) file(ctx context.Context, u social.User, r social.Report, fields ...store.FieldValue) (social.Report, error) {
+func (s *Service) file(ctx context.Context, u social.User, r social.Report, fields []store.FieldValue, further ...store.Mutation) (social.Report, error) {
 	id := s.newID(u.ID)
 	r.ID, r.CreatedAt, r.State, r.User, r.Username = cmp.Or(r.ID, id), social.TimeOf(id), social.ReportOpen, u.ID, u.Username
 	notifications, err := s.notifyStaff(ctx, r)
 	if err != nil {
 		return r, err
 	}
-	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: append(schema.FileReport(r, fields...), notifications...)}); err != nil {
+	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: slices.Concat(schema.FileReport(r, fields...), notifications, further)}); err != nil {
 		return r, fmt.Errorf("write report %s: %w", r.ID, err)
 	}
 	return s.describe(ctx, r), nil
@@ -175,7 +187,7 @@ func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answe
 	r, err := s.file(ctx, u, social.Report{
 		ID: social.DerivedID(slot, a.CreatedAt, "appeal", a.ID), Kind: social.ReportAppeal, Against: a.ID, Post: a.Post,
 		Reason: string(a.Action) + ": " + a.Reason, Comment: text.Lines(answer),
-	})
+	}, nil)
 	if errors.Is(err, store.ErrExists) {
 		err = social.Errorf(social.Conflict, "you have already appealed this; moderators will review your appeal")
 	}

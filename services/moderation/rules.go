@@ -32,7 +32,7 @@ func (s *Service) Configure(ctx context.Context, who social.Identity, patch soci
 	if err == nil {
 		err = s.commit(ctx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), append(s.Policy.PatchMutations(ctx, patch), domain...)...)
 	}
-	if err == nil && patch.Federation != nil {
+	if err == nil && (patch.Federation != nil || patch.SignedFetches != nil || patch.RemoteDays != nil) {
 		err = s.Policy.Refresh(ctx)
 	}
 	if err == nil && patch.MembersOnly != nil {

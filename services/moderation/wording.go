@@ -35,7 +35,10 @@ var summaries = map[social.Act]string{
 	social.ActReset:              "created a password reset link for {user}",
 	social.ActSettings:           "changed the settings",
 	social.ActCommunity:          "edited the community’s {value}",
-	social.ActBlockDomain:        "blocked the domain {value}",
+	social.ActSuspendDomain:      "suspended the domain {value}",
+	social.ActLimitDomain:        "limited the domain {value}",
+	social.ActSetDomainRule:      "set the rule for the domain {value}",
+	social.ActImportDomainRules:  "imported the rules for {value}",
 	social.ActAllowDomain:        "allowed the domain {value}",
 	social.ActRemoveDomainRule:   "removed the rule for the domain {value}",
 	social.ActAddFilter:          "added the filter “{value}”",
@@ -66,7 +69,7 @@ func describeAction(a social.Action) social.Action {
 	}
 	switch a.Action {
 	case social.ActApprove:
-		if a.Post != "" {
+		if a.Post != "" || a.ReportKind == social.ReportHeld {
 			summary = "approved a held post by {user}"
 		}
 	case social.ActDismiss, social.ActRemove, social.ActDelete:
@@ -139,9 +142,18 @@ func describeSettings(stored string) string {
 	}
 	if patch.Federation != nil {
 		said = append(said, map[social.FederationMode]string{
-			social.FederationOff: "Federation is off.", social.FederationOpen: "The community federates with all servers that are not blocked.",
+			social.FederationOff: "Federation is off.", social.FederationOpen: "The community federates with all servers that are not suspended.",
 			social.FederationAllowList: "The community federates with the servers that are allowed.",
 		}[*patch.Federation])
+	}
+	switch signed := patch.SignedFetches; {
+	case signed != nil && *signed:
+		said = append(said, "Other servers must sign their requests.")
+	case signed != nil:
+		said = append(said, "Other servers can read public posts without a signature.")
+	}
+	if patch.RemoteDays != nil {
+		said = append(said, "Remote posts expire after "+count(*patch.RemoteDays, "day")+".")
 	}
 	return strings.Join(said, " ")
 }

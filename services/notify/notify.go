@@ -50,7 +50,7 @@ type Relations interface {
 	MutedNotifications(ctx context.Context, reader string, accounts []string) (map[string]bool, error)
 }
 
-// Config holds the dependencies of a Service. All but Screen, HasOlderNode and Now are required.
+// Config holds the dependencies of a Service. Rows, Posts, Users and Relations are required.
 type Config struct {
 	Rows      store.Rows
 	Posts     Posts
@@ -60,6 +60,8 @@ type Config struct {
 	Screen func(ctx context.Context, field string, texts ...string) error
 	// HasOlderNode reports whether a node of the previous release is in the cluster. Nil means none is.
 	HasOlderNode func() bool
+	// HasFederated reports whether other servers may have caused notifications. Nil means no.
+	HasFederated func(context.Context) bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
@@ -74,6 +76,7 @@ type Service struct {
 	now       func() time.Time
 
 	hasOlderNode func() bool
+	hasFederated func(context.Context) bool
 }
 
 // New returns a Service.
@@ -87,7 +90,13 @@ func New(cfg Config) *Service {
 	if cfg.HasOlderNode == nil {
 		cfg.HasOlderNode = func() bool { return false }
 	}
-	return &Service{rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, now: cfg.Now, hasOlderNode: cfg.HasOlderNode}
+	if cfg.HasFederated == nil {
+		cfg.HasFederated = func(context.Context) bool { return false }
+	}
+	return &Service{
+		rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, now: cfg.Now,
+		hasOlderNode: cfg.HasOlderNode, hasFederated: cfg.HasFederated,
+	}
 }
 
 func loggedIn(who social.Identity, to string) error {

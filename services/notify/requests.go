@@ -29,7 +29,7 @@ func (s *Service) requests(ctx context.Context, who social.Identity) (items, err
 		return nil, err
 	}
 	policy, err := s.rows.GetMany(ctx, []store.Key{schema.NotificationPolicy(who.User)})
-	if err != nil || !policy[0].Exists() {
+	if err != nil || !policy[0].Exists() && !s.hasFederated(ctx) { // a wave from other servers is filtered without a policy
 		return nil, err
 	}
 	all, err := s.inbox(ctx, who, false)

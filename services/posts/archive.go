@@ -136,6 +136,15 @@ func (s *Service) Import(ctx context.Context, who social.Identity, posts []socia
 	return results, nil
 }
 
+// HasImported reports whether Import has made who a copy of the archived post with an id.
+func (s *Service) HasImported(ctx context.Context, who social.Identity, id string) (bool, error) {
+	rows, err := s.rows.GetMany(ctx, []store.Key{schema.Post(s.newImporter(who, 0).derived(id))})
+	if err != nil {
+		return false, fmt.Errorf("look for an imported post: %w", err)
+	}
+	return rows[0].Exists(), nil
+}
+
 // lost returns the parts of an archived post that its copy lacks.
 func lost(archived, made social.Post) (all []social.Skip) {
 	if archived.ReplyTo != "" && made.ReplyTo == "" {

@@ -26,6 +26,12 @@ type RemotePost struct {
 	Quiet bool // it notifies nobody
 }
 
+// Shown returns the post with its media, so that all its texts can be checked.
+func (r RemotePost) Shown() social.Post {
+	r.setID("")
+	return r.Post
+}
+
 // ErrDeleted is returned for a remote post that its author or a moderator has deleted.
 var ErrDeleted = social.Errorf(social.NotFound, "the post was deleted")
 
@@ -111,6 +117,7 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 	}
 	ms := append(creation(p, p.ReplyToAuthor).Mutations, schema.PostAlias(p))
 	ms[0].Fields = append(ms[0].Fields, fields...)
+	ms[1].If = store.IfAbsent // its author post row: after Forget, fan-out may still be removing it
 	if p.Visibility == social.Public {
 		ms = append(ms, store.Mutation{Key: schema.RemotePublic(p.ID), Op: store.Put})
 	}
@@ -263,6 +270,32 @@ func (s *Service) Retract(ctx context.Context, author, uri string) error {
 	}
 	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: ms}); err != nil {
 		return fmt.Errorf("delete a post of %s: %w", author, schema.NotFoundAsBehind(err))
+	}
+	return nil
+}
+
+// forgottenAtOnce is the number of posts that Forget removes in one write.
+const forgottenAtOnce = 20
+
+// Forget removes posts and reposts of one remote author. Unlike deleted ones, they can be stored again.
+func (s *Service) Forget(ctx context.Context, all []social.Post) error {
+	for some := range slices.Chunk(all, forgottenAtOnce) {
+		var ms []store.Mutation
+		for _, p := range some {
+			if p.RepostOf != "" {
+				if err := s.removeReposts(ctx, social.Identity{User: p.Author}, p.RepostOf, p.ID); err != nil {
+					return err
+				}
+				continue
+			}
+			ms = append(append(ms, Removal(p)...), store.Mutation{Key: schema.Alias(p.Author, p.Origin.URI), Op: store.Remove})
+		}
+		if len(ms) == 0 {
+			continue
+		}
+		if _, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil {
+			return fmt.Errorf("remove posts of %s: %w", some[0].Author, schema.NotFoundAsBehind(err))
+		}
 	}
 	return nil
 }

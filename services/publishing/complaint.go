@@ -30,7 +30,7 @@ func (s *Service) Complain(ctx context.Context, who social.Identity, c social.Co
 		return last, "", err
 	}
 	for i := range max(len(posts), 1) {
-		n := social.NewReport{User: c.User, Reason: reason, Comment: c.Comment, Distinct: c.Distinct}
+		n := social.NewReport{User: c.User, Reason: reason, Comment: c.Comment, Distinct: c.Distinct, Forward: c.Forward}
 		if i < len(posts) && posts[i].RepostOf == "" { // reporting a repost would accuse the original's author
 			n.Post = posts[i].ID
 		}

@@ -34,48 +34,75 @@ type FederationMode string
 // The modes.
 const (
 	FederationOff       FederationMode = "off"
-	FederationOpen      FederationMode = "open"       // with all that are not blocked
+	FederationOpen      FederationMode = "open"       // with all that are not suspended
 	FederationAllowList FederationMode = "allow-list" // with those that are allowed
 )
 
 // On reports whether the community federates at all.
 func (m FederationMode) On() bool { return m == FederationOpen || m == FederationAllowList }
 
-// DomainRule blocks or allows a domain and its subdomains. The most specific rule applies.
-type DomainRule struct {
-	Domain    string       `json:"domain" doc:"In lower case and ASCII. It has a port only if the rule is for that port."`
-	Action    DomainAction `json:"action" enum:"block,allow"`
-	Comment   string       `json:"comment,omitempty"`
-	CreatedAt time.Time    `json:"created_at"`
-}
-
-// NewDomainRule is the input for a DomainRule.
-type NewDomainRule struct {
-	Action  DomainAction `json:"action" enum:"block,allow" doc:"block: nothing is accepted from the domain, sent to it or fetched from it. allow: it is on the allow list, or exempt from the block of a parent domain."`
-	Comment string       `json:"comment,omitempty" maxLength:"500" doc:"For other moderators."`
-}
-
-// DomainAction is what a DomainRule does.
-type DomainAction string
-
-// The actions.
-const (
-	DomainBlock DomainAction = "block"
-	DomainAllow DomainAction = "allow"
-)
-
-// MaxDomainRules is the maximum number of a community's rules for domains.
-const MaxDomainRules = 10_000
-
-// The entries of the audit log for domains. Their reason is the domain.
-const (
-	ActBlockDomain      Act = "block_domain"
-	ActAllowDomain      Act = "allow_domain"
-	ActRemoveDomainRule Act = "remove_domain_rule"
-)
-
 // Resolved is what an address or a URL leads to: an account or a post.
 type Resolved struct {
 	User *User `json:"user,omitempty"`
 	Post *Post `json:"post,omitempty"`
+}
+
+// Server is what the community knows of another server.
+type Server struct {
+	Host   string       `json:"host"`
+	Domain string       `json:"domain,omitempty" doc:"The domain in its accounts' addresses, if that is not the host."`
+	State  ServerState  `json:"state" enum:"up,failing,down" doc:"failing: the last attempt to deliver failed. down: all have failed for two days, so there is only one an hour."`
+	Rule   DomainAction `json:"rule,omitempty" doc:"The action of the rule that covers it."`
+	ServerFollows
+	Backlog      int       `json:"backlog" doc:"Activities that wait to be sent to it, counted up to 100,000."`
+	LastSuccess  time.Time `json:"last_success,omitzero" doc:"When it last accepted an activity. This is recorded at most once a minute."`
+	LastReceived time.Time `json:"last_received,omitzero" doc:"When it last sent one. This is recorded about every ten minutes."`
+	LastFailure  time.Time `json:"last_failure,omitzero"`
+	LastError    string    `json:"last_error,omitempty"`
+	FailingSince time.Time `json:"failing_since,omitzero"`
+	ClockAhead   *int      `json:"clock_ahead_seconds,omitempty" doc:"How far its clock was ahead of ours in its last reply."`
+}
+
+// ServerFollows counts the follows between members and other servers.
+type ServerFollows struct {
+	Followers int `json:"followers" doc:"Follows of members by accounts there."`
+	Following int `json:"following" doc:"Follows of accounts there by members."`
+}
+
+// ServerState says whether a server accepts deliveries.
+type ServerState string
+
+// The states.
+const (
+	ServerUp      ServerState = "up"
+	ServerFailing ServerState = "failing"
+	ServerDown    ServerState = "down"
+)
+
+const (
+	// ServerDownAfter is how long all deliveries to a server must fail before it counts as down.
+	ServerDownAfter = 48 * time.Hour
+	// DefaultRemoteDays is Settings.RemoteDays unless an admin changes it.
+	DefaultRemoteDays = 30
+	// MaxAliases is the maximum number of an account's aliases.
+	MaxAliases = 10
+)
+
+// Move is the input for moving to another account.
+type Move struct {
+	To       string `json:"to" minLength:"1" maxLength:"2048" doc:"The new account, as an address such as @ada@example.org or a URL. It must list this one among its aliases."`
+	Password string `json:"password" minLength:"1" maxLength:"256" doc:"The password of this account."`
+}
+
+// ServerQuery selects other servers. The zero value selects all, ordered by host.
+type ServerQuery struct {
+	Name  string // a part of the host or the domain
+	State ServerState
+	// Order is followers, following or backlog for one page with the largest.
+	Order string
+}
+
+// Aliases is the input for the aliases of an account.
+type Aliases struct {
+	Aliases []string `json:"aliases" maxItems:"10" nullable:"false" doc:"Your other accounts, each as an address such as @ada@example.org or a URL. They replace all existing aliases."`
 }

@@ -29,11 +29,18 @@ type Job struct {
 	Error       string          `json:"error,omitempty" doc:"Why the last attempt failed."`
 	Errors      []JobError      `json:"errors,omitempty" doc:"The latest 20 failed attempts, oldest first. They are kept when the job is retried or completed."`
 	Result      json.RawMessage `json:"result,omitempty" doc:"The result that the worker reported."`
+	Progress    *JobProgress    `json:"progress,omitempty" doc:"How far an import has got, while it runs."`
 
 	CreatedAt   time.Time  `json:"created_at"`
 	RunAt       *time.Time `json:"run_at,omitempty" doc:"When a waiting job is due."`
 	LeasedUntil *time.Time `json:"leased_until,omitempty" doc:"When the lease of a leased job expires."`
 	FinishedAt  *time.Time `json:"finished_at,omitempty"`
+}
+
+// JobProgress says how much of its work a job has done.
+type JobProgress struct {
+	Done  int `json:"done" doc:"Rows, lines or posts."`
+	Total int `json:"total,omitempty" doc:"Absent if it is not known."`
 }
 
 // JobError is a failed attempt at a job.

@@ -53,7 +53,8 @@ type NewReport struct {
 	Reason  string `json:"reason" minLength:"1" maxLength:"500" doc:"One of the categories spam, legal, violation and other, or a few words of your own."`
 	Comment string `json:"comment,omitempty" maxLength:"2000"`
 	// Rules is a pointer so that reports can be compared.
-	Rules *[]int `json:"rules,omitempty" maxItems:"20" nullable:"false" doc:"With the reason violation: the community's rules that were broken, by their positions, counted from 1."`
+	Rules   *[]int `json:"rules,omitempty" maxItems:"20" nullable:"false" doc:"With the reason violation: the community's rules that were broken, by their positions, counted from 1."`
+	Forward bool   `json:"forward,omitempty" doc:"If the account is on another server, also send the comment and the post's URL to that server's moderators. You are not named."`
 	// Distinct files the report even if the reporter has an open one on the same target, unless that has the
 	// same reason and comment.
 	Distinct bool `json:"-"`
@@ -67,6 +68,7 @@ type Complaint struct {
 	Category string   // spam, legal, violation or other; empty means other, and Rules imply violation
 	Comment  string
 	Distinct bool // as in NewReport
+	Forward  bool // as in NewReport
 }
 
 // The kinds and states of a Report.
@@ -98,6 +100,9 @@ type Report struct {
 	Against   string    `json:"against,omitempty" doc:"The ID of the action being appealed."`
 	Assignee  string    `json:"assignee,omitempty" doc:"The ID of the moderator who has taken it on."`
 	Outcome   *Action   `json:"outcome,omitempty" doc:"The action that resolved it."`
+
+	Server    string `json:"server,omitempty" doc:"The other server that has sent the report. reporter is then the account with which it signs."`
+	Forwarded bool   `json:"forwarded,omitempty" doc:"Whether the report was passed on to the account's server."`
 
 	Summary string      `json:"summary,omitempty" doc:"The reason, worded for people. For a held post, it names the filter or the limit that held it."`
 	Rules   []CitedRule `json:"rules,omitempty" nullable:"false" doc:"The community's rules that the report cites."`
@@ -166,7 +171,7 @@ type NewAction struct {
 // Action is an entry of the audit log. It is kept permanently.
 type Action struct {
 	ID            string    `json:"id"`
-	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, remove_trend, restore_trend, invite, end_invite, set_emoji, remove_emoji, announce, change_announcement, remove_announcement."`
+	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, remove_trend, restore_trend, invite, end_invite, set_emoji, remove_emoji, announce, change_announcement, remove_announcement, suspend_domain, limit_domain, allow_domain, set_domain_rule, remove_domain_rule, import_domain_rules."`
 	CreatedAt     time.Time `json:"created_at"`
 	Moderator     string    `json:"moderator" doc:"The ID of the moderator, or \"operator\"."`
 	ModeratorName string    `json:"moderator_name,omitempty" doc:"Its username at the time."`
@@ -199,8 +204,10 @@ type Settings struct {
 	NewcomerPosts int        `json:"newcomer_posts" doc:"How many posts a new account can make in 24 hours. Posts with a link or more than five mentions are held for review."`
 	MembersOnly   bool       `json:"members_only" doc:"Without an account, nothing is served but the community's description, log-in and sign-up."`
 
-	Federation       FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"With which other servers the community exchanges posts: none, all that are not blocked, or those that are allowed. Absent means off."`
+	Federation       FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"With which other servers the community exchanges posts: none, all that are not suspended, or those that are allowed. Absent means off."`
 	FederationDomain string         `json:"federation_domain,omitempty" doc:"The host by which other servers know the community. It is recorded when federation is first turned on, and never changes."`
+	SignedFetches    bool           `json:"signed_fetches,omitempty" doc:"Other servers must sign their requests for posts and profiles, so that suspended ones are refused."`
+	RemoteDays       int            `json:"remote_days,omitempty" doc:"After how many days the posts and accounts of other servers expire, unless members have interacted with them. Absent means 30."`
 }
 
 // SettingsPatch changes the Settings that are not nil.
@@ -210,7 +217,9 @@ type SettingsPatch struct {
 	NewcomerPosts *int        `json:"newcomer_posts,omitempty" minimum:"1" maximum:"1000"`
 	MembersOnly   *bool       `json:"members_only,omitempty"`
 
-	Federation *FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"Needs an https --public-url, and excludes members_only."`
+	Federation    *FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"Needs an https --public-url, and excludes members_only."`
+	SignedFetches *bool           `json:"signed_fetches,omitempty"`
+	RemoteDays    *int            `json:"remote_days,omitempty" minimum:"1" maximum:"36500"`
 }
 
 // NewFilter is the input for creating a Filter.
@@ -252,4 +261,6 @@ const (
 	MaxFilters    = 1000
 	MaxMutedWords = 100
 	MaxPhrase     = 100 // characters
+	// NewcomerMentions is the number of accounts that a new account may mention without review.
+	NewcomerMentions = 5
 )

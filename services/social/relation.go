@@ -37,6 +37,7 @@ type Relation struct {
 	Blocking   bool `json:"blocking"`
 	Muting     bool `json:"muting"`
 
+	DomainBlocking  bool `json:"domain_blocking,omitempty" doc:"The account blocks the other's domain."`
 	FollowRequested bool `json:"follow_requested,omitempty" doc:"The account has requested to follow the other."`
 	FollowAsked     bool `json:"follow_asked,omitempty" doc:"The other has requested to follow the account."`
 

@@ -60,11 +60,14 @@ type Imported struct {
 	Members      int    `json:"list_members" doc:"Accounts now on lists, including those that already were."`
 	Tags         int    `json:"followed_tags" doc:"Hashtags now followed, including those that already were."`
 	FeaturedTags int    `json:"featured_tags,omitempty" doc:"Hashtags now featured, including those that already were."`
+	Domains      int    `json:"blocked_domains,omitempty" doc:"Domains now blocked, including those that already were."`
 	Files        int    `json:"files" doc:"Media files uploaded."`
 	Skipped      []Skip `json:"skipped" nullable:"false" doc:"What was skipped, and why."`
 	Complete     bool   `json:"complete" doc:"Whether the archive has its end line. If not, part of it is missing."`
 
-	SkippedColumns []string `json:"skipped_columns,omitempty" doc:"The columns of a CSV file that are unknown and were not imported, by name or else by number."`
+	SkippedColumns []string    `json:"skipped_columns,omitempty" doc:"The columns of a CSV file that are unknown and were not imported, by name or else by number."`
+	Failed         []FailedRow `json:"failed,omitempty" nullable:"false" doc:"The first rows of a CSV file that were skipped."`
+	FailedRows     int         `json:"failed_rows,omitempty" doc:"The number of all such rows."`
 }
 
 // Skip counts the lines of an archive that were skipped for one reason.

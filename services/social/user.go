@@ -31,6 +31,10 @@ type User struct {
 	Bot            bool `json:"bot,omitempty" doc:"Whether the account says that it is automated."`
 
 	Origin *Origin `json:"origin,omitempty" doc:"Set for an account of another server. Its username is then its address, such as ada@example.org."`
+
+	// Aliases is nil if there are none.
+	Aliases *[]string `json:"aliases,omitempty" nullable:"false" doc:"The ActivityPub IDs of the owner's other accounts, which may move their followers to this one."`
+	MovedTo string    `json:"moved_to,omitempty" doc:"The ID of the account to which this one has moved. It takes no new followers."`
 }
 
 // Discoverable reports whether the account may be recommended to strangers.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"grapevine/services/platform/sheet"
 	"grapevine/services/social"
 )
 
@@ -33,20 +34,13 @@ var columns = map[string]column{
 	titleColumn:           {kind: typeMember},
 }
 
-// otherColumns holds the first columns of Mastodon's files that are not lists of accounts.
-var otherColumns = map[string]string{"#domain": "domains", "#uri": "bookmarks"}
-
-// parseBool reads true and false as people type them, and as spreadsheets save them in common languages.
-func parseBool(cell string) (on, ok bool) {
-	cell = strings.ToLower(cell)
-	on = slices.Contains(strings.Fields("true t yes y on 1 x wahr vrai verdadero verdadeiro vero waar"), cell)
-	return on, on || slices.Contains(strings.Fields("false f no n off 0 falsch faux falso onwaar"), cell)
-}
+// valueColumns has the columns of Mastodon's files that are not lists of accounts, with the types of their lines.
+var valueColumns = map[string]string{"#domain": typeDomain, "#uri": typeBookmark}
 
 // boolean returns the reader of a column of true and false. An empty cell sets nothing.
 func boolean(set func(l *personLine, on bool)) func(*personLine, string) error {
 	return func(l *personLine, cell string) error {
-		if on, ok := parseBool(cell); ok {
+		if on, ok := sheet.ParseBool(cell); ok {
 			set(l, on)
 		} else if cell != "" {
 			return fmt.Errorf("must be true or false, not %.40q", cell)

@@ -70,6 +70,9 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 	if err := s.exportRelations(ctx, out, who); err != nil {
 		return err
 	}
+	if err := s.exportDomains(ctx, out, who); err != nil {
+		return err
+	}
 	if err := s.exportLists(ctx, out, who); err != nil {
 		return err
 	}
@@ -239,18 +242,25 @@ func (s *Service) ownLists(ctx context.Context, who social.Identity) (lists []so
 
 // exportPages writes a line for each item of a list.
 func exportPages[T any](ctx context.Context, out *writer, list func(context.Context, social.PageRequest) (social.Page[T], error), line func(T) any) error {
-	for pageReq := (social.PageRequest{Limit: batch}); ; {
-		page, err := list(ctx, pageReq)
-		if err != nil {
-			return err
-		}
-		for _, item := range page.Items {
+	return eachPage(ctx, list, func(items []T) error {
+		for _, item := range items {
 			if err := out.line(line(item)); err != nil {
 				return err
 			}
 		}
-		if pageReq.Cursor = page.Next; pageReq.Cursor == "" {
-			return nil
+		return nil
+	})
+}
+
+// eachPage visits all pages of a list.
+func eachPage[T any](ctx context.Context, list func(context.Context, social.PageRequest) (social.Page[T], error), visit func([]T) error) error {
+	for pageReq := (social.PageRequest{Limit: batch}); ; {
+		page, err := list(ctx, pageReq)
+		if err == nil {
+			err = visit(page.Items)
+		}
+		if pageReq.Cursor = page.Next; err != nil || pageReq.Cursor == "" {
+			return err
 		}
 	}
 }

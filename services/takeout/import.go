@@ -12,13 +12,14 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"grapevine/services/platform/sheet"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
 
-// Import reads an export, or a CSV list of accounts, from r into the authenticated user's account,
-// which ref must name. The type of a list (following, blocks, mutes or lists) comes from the file
-// or else from kind.
+// Import reads an export, Mastodon's archive or a CSV file from r into the authenticated user's account,
+// which ref must name. The type of a CSV file (following, blocks, mutes, lists, bookmarks or domains) comes
+// from the file or else from kind.
 //
 // From an export it imports the display name, bio, images and fields; posts with their files, as
 // the account's own; marks on posts that exist here; relations to accounts with the same id here
@@ -28,52 +29,72 @@ import (
 // It fails with Invalid if the file is not an export. A line that cannot be imported is skipped and
 // reported. Data imported before a failure is kept.
 func (s *Service) Import(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Imported, error) {
+	done, _, err := s.ImportWith(ctx, r, who, ref, kind, func(int, int) {})
+	return done, err
+}
+
+// ImportWith is Import for a job. It calls progress often, with a total of 0 if that is not known. It also
+// returns the rows of a CSV file that were skipped, as a file, or nil.
+func (s *Service) ImportWith(ctx context.Context, r io.Reader, who social.Identity, ref, kind string, progress func(done, total int)) (_ social.Imported, failures []byte, _ error) {
 	if err := s.Check(ctx, who, ref, kind); err != nil {
-		return social.Imported{}, err
+		return social.Imported{}, nil, err
 	}
-	im := &importer{Service: s, who: who, skips: map[[2]string]int{}, files: map[string]social.Media{}}
+	im := &importer{Service: s, who: who, progress: progress, skips: map[[2]string]int{}, files: map[string]social.Media{}}
 	defer func() { _ = im.endFile(errCutOff) }() // in case the import failed or the file is truncated
 	im.done.Skipped = []social.Skip{}
 	im.relations = im.newRelations()
-	file := bufio.NewReader(&lineEnds{from: text.ToUTF8(r)})
-	if !isArchive(file) {
+	err := im.read(ctx, bufio.NewReader(r), kind)
+	if err == nil {
+		err = im.flush(ctx)
+	}
+	failures = im.reportFailures()
+	return im.done, failures, err
+}
+
+// read imports a file of any format, except for its last batches.
+func (im *importer) read(ctx context.Context, raw *bufio.Reader, kind string) error {
+	format, file := formatOf(raw), bufio.NewReader(raw)
+	if format == "" {
+		file = bufio.NewReader(sheet.Normalize(raw))
+	}
+	switch {
+	case format == "" && !isExport(file):
 		t, err := readTable(file, kindOf[kind])
 		if err != nil {
-			return im.done, err
+			return err
 		}
-		if err := im.importTable(ctx, t); err != nil {
-			return im.done, err
-		}
-		return im.done, im.flush(ctx)
-	}
-	if kind != "" {
-		return im.done, social.InvalidField("type", "is %s, but the file is the export of a whole account; omit type to import all of it", kind)
+		return im.importTable(ctx, t)
+	case kind != "":
+		return social.InvalidField("type", "is %s, but the file is the export of a whole account; omit type to import all of it", kind)
+	case format != "":
+		return im.importArchive(ctx, file, format)
 	}
 	lines := bufio.NewScanner(file)
 	lines.Buffer(make([]byte, 0, 64<<10), MaxLine)
 	for lines.Scan() {
+		im.progress(im.line, 0)
 		im.line++
 		if err := im.importLine(ctx, lines.Bytes()); err != nil {
-			return im.done, err
+			return err
 		}
 	}
-	if err := lines.Err(); err != nil {
-		if errors.Is(err, bufio.ErrTooLong) {
-			return im.done, social.InvalidField("body", "line %d is longer than %d bytes", im.line+1, MaxLine)
-		}
-		return im.done, fmt.Errorf("read export: %w", err)
+	switch err := lines.Err(); {
+	case errors.Is(err, bufio.ErrTooLong):
+		return social.InvalidField("body", "line %d is longer than %d bytes", im.line+1, MaxLine)
+	case err != nil:
+		return fmt.Errorf("read export: %w", err)
 	}
-	return im.done, im.flush(ctx)
+	return nil
 }
 
-// isArchive reports whether a file begins like an archive.
-func isArchive(file *bufio.Reader) bool {
+// isExport reports whether a file begins like an export.
+func isExport(file *bufio.Reader) bool {
 	begin, _ := file.Peek(512) // a read error recurs on the next read
 	return bytes.HasPrefix(bytes.TrimSpace(begin), []byte("{"))
 }
 
 var errNoFile = social.InvalidField("body",
-	`must be an export, whose first line is {"type":%q,"version":%d,…}, or a list of accounts as CSV, with addresses like ada@example.org`, typeHeader, version)
+	`must be an export, whose first line is {"type":%q,"version":%d,…}; Mastodon's archive, as zip or tar.gz; or a CSV file with addresses like ada@example.org, URLs or domains`, typeHeader, version)
 
 // maxDetail is the maximum size in bytes of the reported names of unknown accounts.
 const maxDetail = 4 << 10
@@ -87,23 +108,36 @@ type importer struct {
 	done  social.Imported
 	skips map[[2]string]int // type and reason → index in done.Skipped
 
-	lookups int // of accounts on other servers
+	progress func(done, total int)
+	lookups  int       // of accounts and posts on other servers
+	table    *table    // nil unless the file is CSV
+	failures []failure // of table
 
 	currentFile *fileImport             // nil if no file is being imported
 	files       map[string]social.Media // by id in the export; a rejected file has no local id
 
-	pendingPosts   pending[social.ArchivedPost]
-	pendingEdits   pending[social.ArchivedEdit]
-	pendingMarks   [len(marks)]pending[string]
-	relations      []*relation
-	pendingMembers pending[member]
-	titled         map[string]string // ids of lists by title, for a list of accounts; nil until needed
+	pendingPosts     pending[social.ArchivedPost]
+	pendingEdits     pending[social.ArchivedEdit]
+	pendingMarks     [len(marks)]pending[string]
+	relations        []*relation
+	pendingMembers   pending[member]
+	pendingBookmarks pending[postURL]
+	titled           map[string]string // ids of lists by title, for a list of accounts; nil until needed
 }
 
 // pending is a batch of items, with their line numbers.
 type pending[T any] struct {
 	items []T
 	lines []int
+}
+
+// waiting returns the number of rows of a table that are read, but not imported yet.
+func (im *importer) waiting() int {
+	n := len(im.pendingMembers.items) + len(im.pendingBookmarks.items)
+	for _, r := range im.relations {
+		n += len(r.pending.items)
+	}
+	return n
 }
 
 // finishBatch counts the imported items, reports the skipped ones, and empties w.
@@ -139,6 +173,9 @@ func queueItem[T any](im *importer, w *pending[T], item T) (enough bool) {
 }
 
 func (im *importer) skip(kind, reason, detail string, line int) {
+	if im.table != nil {
+		im.noteFailure(reason, detail, line)
+	}
 	i, known := im.skips[[2]string{kind, reason}]
 	if !known {
 		i = len(im.done.Skipped)
@@ -203,6 +240,8 @@ func (im *importer) importLine(ctx context.Context, b []byte) error {
 		if queueLine(im, &im.pendingMarks[slices.Index(marks[:], social.MarkKind(l.Type))], l.Type, b, func(l markLine) string { return l.Post }) {
 			return im.flushMarks(ctx)
 		}
+	case typeDomain:
+		return im.domain(ctx, b)
 	case typeVote:
 		return im.vote(ctx, b)
 	case typeDefaults:
@@ -244,6 +283,10 @@ func (im *importer) profile(ctx context.Context, b []byte) error {
 		im.skip(typeProfile, social.SkipMalformed, "", im.line)
 		return nil
 	}
+	return im.setProfile(ctx, l)
+}
+
+func (im *importer) setProfile(ctx context.Context, l profileLine) error {
 	if l.DisplayName == l.Username {
 		l.DisplayName = "" // it follows the username
 	}
@@ -303,6 +346,9 @@ func (im *importer) flush(ctx context.Context) error {
 		if err := im.flushPeople(ctx, r); err != nil {
 			return err
 		}
+	}
+	if err := im.flushBookmarks(ctx); err != nil {
+		return err
 	}
 	return im.flushMembers(ctx)
 }

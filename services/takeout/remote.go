@@ -19,12 +19,15 @@ type Federation interface {
 	// Accounts returns the ids of the accounts at some addresses, even with an error. It asks their
 	// servers for those that are not stored, for at most wait.
 	Accounts(ctx context.Context, addresses []string, wait time.Duration) (map[string]string, error)
+	// Posts is like Accounts, for the posts at some URLs.
+	Posts(ctx context.Context, urls []string, wait time.Duration) map[string]string
+	PostURI(id string) string
 }
 
-// Limits on the accounts that an import asks other servers for. Those that are found are stored, so
+// Limits on the accounts and posts that an import asks other servers for. Those that are found are stored, so
 // repeating the import continues with the rest.
 const (
-	maxLookups    = 2000
+	maxLookups    = 20_000
 	lookupsAtOnce = 32
 	lookupWait    = 6 * time.Second
 )
@@ -67,4 +70,50 @@ func (im *importer) findRemote(ctx context.Context, people []person, ids []strin
 	for i, address := range addresses {
 		ids[i] = found[address]
 	}
+}
+
+// findPosts returns the ids of the posts at some URLs. It is "" for one that is not found.
+func (im *importer) findPosts(ctx context.Context, urls []string) map[string]string {
+	found := map[string]string{}
+	if im.Federation == nil || len(urls) == 0 || !im.Federation.On(ctx) {
+		return found
+	}
+	urls = slices.Compact(slices.Sorted(slices.Values(urls)))
+	urls = urls[:min(len(urls), maxLookups-im.lookups)]
+	im.lookups += len(urls)
+	for some := range slices.Chunk(urls, lookupsAtOnce) {
+		maps.Copy(found, im.Federation.Posts(ctx, some, lookupWait))
+	}
+	return found
+}
+
+// postURL is the URL of a post in a file.
+type postURL string
+
+func (u postURL) name() string { return string(u) }
+
+// bookmark queues the bookmark of the post at a URL.
+func (im *importer) bookmark(ctx context.Context, url string) error {
+	if queueItem(im, &im.pendingBookmarks, postURL(url)) {
+		return im.flushBookmarks(ctx)
+	}
+	return nil
+}
+
+func (im *importer) flushBookmarks(ctx context.Context) (err error) {
+	urls := make([]string, len(im.pendingBookmarks.items))
+	for i, url := range im.pendingBookmarks.items {
+		urls[i] = url.name()
+	}
+	ids, reasons := im.findPosts(ctx, urls), make([]string, len(urls))
+	for i, url := range urls {
+		if reasons[i] = social.SkipNoSuchPost; ids[url] == "" {
+			continue
+		}
+		if reasons[i], err = skipReason(im.posts.ImportMark(ctx, social.MarkBookmark, im.who, ids[url]), social.SkipNoSuchPost); err != nil {
+			return err
+		}
+	}
+	finishBatch(im, &im.pendingBookmarks, typeBookmark, reasons, &im.done.Bookmarks)
+	return nil
 }

@@ -1,68 +1,49 @@
 package takeout
 
 import (
-	"bytes"
 	"context"
-	"encoding/csv"
-	"fmt"
 	"io"
 	"regexp"
 	"slices"
 	"strings"
 
-	"golang.org/x/text/unicode/norm"
-
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/sheet"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
 
-// MaxTable is the maximum size in bytes of a CSV list of accounts.
-const MaxTable = 4 << 20
-
 // kindOf maps the list types that an import accepts to line types.
-var kindOf = map[string]string{"following": typeFollowing, "blocks": typeBlock, "mutes": typeMute, "lists": typeMember}
+var kindOf = map[string]string{"following": typeFollowing, "blocks": typeBlock, "mutes": typeMute, "lists": typeMember, "bookmarks": typeBookmark, "domains": typeDomain}
 
 var (
 	fullAddress = regexp.MustCompile(`^@?([0-9A-Za-z_.-]+)@[^\s@,;]+$`)
 	anyAddress  = regexp.MustCompile(`^@?([0-9A-Za-z_.-]+)(@[^\s@,;]+)?$`)
 )
 
-// table is a list of accounts as CSV.
+// table is a CSV file: a list of accounts, bookmarks or domains.
 type table struct {
-	header   []string // nil if the file has none
-	rows     [][]string
-	lines    []int // the line number at which each row starts
-	kind     string
-	declared []string // the kinds that the file itself indicates
-	account  int      // the column with the addresses
-	address  *regexp.Regexp
+	sheet.Sheet          // without the header
+	header      []string // nil if the file has none
+	kind        string
+	declared    []string // the kinds that the file itself indicates
+	account     int      // the column with the addresses, URLs or domains
+	address     *regexp.Regexp
 }
 
-// readTable reads a list of accounts with any separator. If kind is "", it is inferred from the
+// readTable reads a CSV file with any separator. If kind is "", it is inferred from the
 // file. A file that contradicts kind is rejected.
 func readTable(r io.Reader, kind string) (*table, error) {
-	file, err := io.ReadAll(io.LimitReader(r, MaxTable+1))
+	sheets, err := sheet.Read(r)
 	if err != nil {
-		return nil, fmt.Errorf("read list of accounts: %w", err)
-	}
-	if len(file) > MaxTable {
-		return nil, social.InvalidField("body", "is a list of accounts larger than %d bytes; split it", MaxTable)
-	}
-	separators := ",;\t"
-	if first, rest, _ := bytes.Cut(file, []byte("\n")); bytes.HasPrefix(first, []byte("sep=")) && len(first) == len("sep=,") {
-		separators, file = string(first[4:]), append([]byte("\n"), rest...) // for spreadsheets
+		return nil, err
 	}
 	// A header decides the separator. Addresses alone could also be found with a wrong one.
-	for _, find := range []func(*table) bool{(*table).findHeader, (*table).findAddresses} {
-		for _, separator := range separators {
-			t := &table{kind: kind, address: fullAddress}
+	for _, find := range []func(*table) bool{(*table).findHeader, (*table).findAddresses, (*table).findValues} {
+		for _, s := range sheets {
+			t := &table{Sheet: s, kind: kind, address: fullAddress}
 			if kind != "" {
 				t.address = anyAddress
-			}
-			t.split(file, separator)
-			if len(t.rows) > 0 {
-				if other := otherColumns[strings.ToLower(t.rows[0][0])]; other != "" {
-					return nil, social.InvalidField("body", "has the column %s, so it is a list of %s, which cannot be imported; send a list of accounts", t.rows[0][0], other)
-				}
 			}
 			if find(t) {
 				return t, t.resolveKind()
@@ -72,6 +53,25 @@ func readTable(r io.Reader, kind string) (*table, error) {
 	return nil, errNoFile
 }
 
+// valueChecks recognizes the cells of the lists that are not of accounts.
+var valueChecks = map[string]func(string) bool{
+	typeBookmark: func(cell string) bool { return activitypub.Host(cell) != "" },
+	typeDomain:   text.IsDomainName,
+}
+
+// findValues finds the column with the URLs or domains in a list without a header.
+func (t *table) findValues() bool {
+	for i, row := range t.Rows {
+		for kind, isValue := range valueChecks {
+			if t.account = slices.IndexFunc(row, isValue); t.account >= 0 && (t.kind == "" || t.kind == kind) {
+				t.Drop(i)
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // resolveKind sets the kind from the file if none was given, and checks that the two agree.
 func (t *table) resolveKind() error {
 	says := slices.Compact(t.declared)
@@ -79,7 +79,7 @@ func (t *table) resolveKind() error {
 	case len(says) > 1:
 		return social.InvalidField("body", "has columns of both %s and %s; remove those that do not belong", nameOf(says[0]), nameOf(says[1]))
 	case len(says) == 0 && t.kind == "":
-		return social.InvalidField("type", "is required, because the file does not say what kind of list it is: following, blocks or mutes")
+		return social.InvalidField("type", "is required, because the file does not say what kind of list it is: following, blocks, mutes, bookmarks or domains")
 	case len(says) == 0:
 	case t.kind == "":
 		t.kind = says[0]
@@ -100,32 +100,19 @@ func nameOf(kind string) string {
 	return kind
 }
 
-func (t *table) split(file []byte, separator rune) {
-	r := csv.NewReader(bytes.NewReader(file))
-	r.Comma, r.LazyQuotes, r.FieldsPerRecord, r.TrimLeadingSpace = separator, true, -1, separator != '\t'
-	for {
-		row, err := r.Read()
-		if err != nil {
-			return // end of file, or an invalid separator
-		}
-		for i, cell := range row {
-			row[i] = norm.NFC.String(strings.Join(strings.Fields(cell), " "))
-		}
-		line, _ := r.FieldPos(0)
-		t.rows, t.lines = append(t.rows, row), append(t.lines, line)
-	}
-}
-
 // findHeader finds the column names, which may follow a title, and drops the rows above the
 // accounts.
 func (t *table) findHeader() bool {
-	for i, row := range t.rows {
+	for i, row := range t.Rows {
 		names := make([]string, len(row))
 		for j, name := range row {
 			names[j] = strings.ToLower(name)
 		}
 		if t.account = slices.Index(names, accountColumn); t.account < 0 {
-			continue
+			if t.account = slices.IndexFunc(names, func(name string) bool { return valueColumns[name] != "" }); t.account < 0 {
+				continue
+			}
+			t.declared = []string{valueColumns[names[t.account]]}
 		}
 		for _, name := range names {
 			if kind := columns[name].kind; kind != "" {
@@ -133,7 +120,7 @@ func (t *table) findHeader() bool {
 			}
 		}
 		t.header, t.address = row, anyAddress
-		t.rows, t.lines = t.rows[i+1:], t.lines[i+1:]
+		t.Drop(i + 1)
 		return true
 	}
 	return false
@@ -141,7 +128,10 @@ func (t *table) findHeader() bool {
 
 // findAddresses finds the column with the addresses in a list without a header.
 func (t *table) findAddresses() bool {
-	for i, row := range t.rows {
+	if valueChecks[t.kind] != nil {
+		return false
+	}
+	for i, row := range t.Rows {
 		if t.account = last(row, fullAddress); t.account < 0 {
 			t.account = last(row, t.address)
 		}
@@ -151,11 +141,11 @@ func (t *table) findAddresses() bool {
 		// Mastodon's lists have a title and an address. A number in place of the title is a
 		// spreadsheet's row number.
 		titled := len(row) == 2 && t.account == 1 && strings.Trim(row[0], "0123456789.") != ""
-		_, isOption := parseBool(t.title(row)) // of follows or mutes whose header was removed
+		_, isOption := sheet.ParseBool(t.title(row)) // of follows or mutes whose header was removed
 		if titled && fullAddress.MatchString(row[1]) || t.kind == "" && t.title(row) != "" && !isOption {
 			t.declared = []string{typeMember}
 		}
-		t.rows, t.lines = t.rows[i:], t.lines[i:]
+		t.Drop(i)
 		return true
 	}
 	return false
@@ -193,37 +183,64 @@ func (t *table) titleAt(row []string) int {
 	return -1
 }
 
-// importTable imports a list of accounts. Unless the community federates, they are matched by name only.
+// importTable imports a CSV file. Unless the community federates, accounts are matched by name only.
 func (im *importer) importTable(ctx context.Context, t *table) error {
-	for i, row := range t.rows {
-		im.line = t.lines[i]
-		if strings.Join(row, "") == "" {
+	im.table = t
+	for i, row := range t.Rows {
+		im.progress(i-im.waiting(), len(t.Rows))
+		if im.line = t.Lines[i]; strings.Join(row, "") == "" {
 			continue
 		}
-		var address []string
-		if t.account < len(row) {
-			address = t.address.FindStringSubmatch(row[t.account])
-		}
-		if address == nil {
-			im.skip(t.kind, social.SkipMalformed, "not an address like ada@example.org", im.line)
-			continue
-		}
-		l := personLine{person: person{Username: address[1], address: address[0]}}
-		err := im.readCells(t, row, &l)
-		if err != nil {
-			im.skip(t.kind, social.SkipInvalid, err.Error(), im.line)
-			continue
-		}
-		if t.kind == typeMember {
-			err = im.addTo(ctx, t.title(row), l.person)
-		} else if r := im.relationOf(t.kind); queueItem(im, &r.pending, l) {
-			err = im.flushPeople(ctx, r)
-		}
-		if err != nil {
+		if err := im.importRow(ctx, t, row); err != nil {
 			return err
 		}
 	}
 	im.done.Complete = true
+	return nil
+}
+
+// value returns the address, URL or domain in a row.
+func (t *table) value(row []string) string {
+	if t.account < len(row) {
+		return row[t.account]
+	}
+	return ""
+}
+
+func (im *importer) importRow(ctx context.Context, t *table, row []string) error {
+	if valueChecks[t.kind] != nil {
+		_ = im.readCells(t, row, nil) // all other columns are unknown, and are reported
+	}
+	switch value := t.value(row); {
+	case t.kind == typeDomain && valueChecks[t.kind](value):
+		return im.blockDomain(ctx, value)
+	case t.kind == typeDomain:
+		im.skip(t.kind, social.SkipMalformed, "not a domain like example.org", im.line)
+	case t.kind == typeBookmark && valueChecks[t.kind](value):
+		return im.bookmark(ctx, value)
+	case t.kind == typeBookmark:
+		im.skip(t.kind, social.SkipMalformed, "not the https URL of a post", im.line)
+	case t.address.MatchString(value):
+		return im.importAccount(ctx, t, row)
+	default:
+		im.skip(t.kind, social.SkipMalformed, "not an address like ada@example.org", im.line)
+	}
+	return nil
+}
+
+func (im *importer) importAccount(ctx context.Context, t *table, row []string) error {
+	address := t.address.FindStringSubmatch(t.value(row))
+	l := personLine{person: person{Username: address[1], address: address[0]}}
+	if err := im.readCells(t, row, &l); err != nil {
+		im.skip(t.kind, social.SkipInvalid, err.Error(), im.line)
+		return nil
+	}
+	if t.kind == typeMember {
+		return im.addTo(ctx, t.title(row), l.person)
+	}
+	if r := im.relationOf(t.kind); queueItem(im, &r.pending, l) {
+		return im.flushPeople(ctx, r)
+	}
 	return nil
 }
 

@@ -115,7 +115,7 @@ func TestAFileThatDisagreesWithItsTypeIsRefused(t *testing.T) {
 		{"Friends,bob@example.social\n", "blocks", "columns of lists"},
 		{"List name,Account address\nFriends,bob@example.social\n", "mutes", "columns of lists"},
 		{"Account address,Show boosts,Hide notifications\nbob@example.social,true,true\n", "", "both following and mutes"},
-		{"#domain,#severity\nexample.social,bob\n", "blocks", "list of domains"},
+		{"#domain,#severity\nexample.social,bob\n", "blocks", "columns of domains"},
 		{w.export(ann), "blocks", "export of a whole account"},
 	} {
 		done, err := w.Import(t.Context(), strings.NewReader(c.file), ann, ann.User, c.kind)

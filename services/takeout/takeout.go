@@ -4,7 +4,7 @@
 //
 // The first line identifies the file, and the last one shows that it is complete. An import can be
 // repeated, or interrupted and restarted: existing items are skipped. The package also imports
-// lists of accounts exported by Mastodon or saved by spreadsheets.
+// Mastodon's archive, and imports and exports its CSV files.
 package takeout
 
 import (
@@ -33,6 +33,8 @@ type Posts interface {
 	Archive(ctx context.Context, author, after string, limit int) (posts []social.ArchivedPost, last string, err error)
 	History(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.PostVersion], error)
 	Import(ctx context.Context, who social.Identity, posts []social.ArchivedPost) ([]social.PostImport, error)
+	HasImported(ctx context.Context, who social.Identity, id string) (bool, error)
+	Bookmarks(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[*social.Post], error)
 	ImportEdits(ctx context.Context, who social.Identity, edits []social.ArchivedEdit) (skipped []string, err error)
 	ArchiveMarks(ctx context.Context, mark social.MarkKind, user, after string, limit int) (posts []string, last string, err error)
 	ImportMark(ctx context.Context, mark social.MarkKind, who social.Identity, id string) error
@@ -52,6 +54,8 @@ type Graph interface {
 	Befriend(ctx context.Context, who social.Identity, ref, friend string) (social.Friendship, error)
 	Block(ctx context.Context, who social.Identity, ref, other string) error
 	MuteWith(ctx context.Context, who social.Identity, ref, other string, o social.MuteOptions) error
+	BlockDomain(ctx context.Context, who social.Identity, ref, domain string) error
+	BlockedDomains(ctx context.Context, who social.Identity, ref string) ([]string, error)
 	Feature(ctx context.Context, who social.Identity, ref, other string) error
 	SetNote(ctx context.Context, who social.Identity, ref, other, text string) error
 	DismissSuggestion(ctx context.Context, who social.Identity, ref, other string) error
@@ -92,6 +96,8 @@ type Media interface {
 type Service struct {
 	// Federation, which may be nil, finds accounts of other servers. Set it before the first import.
 	Federation Federation
+	// Dir holds Mastodon's archives while they are imported; "" means the system's temporary directory.
+	Dir string
 
 	users   Users
 	posts   Posts
@@ -116,6 +122,7 @@ const (
 	typeProfile     = "profile"
 	typePost        = "post"
 	typeEdit        = "edit" // after its post, latest first
+	typeBookmark    = string(social.MarkBookmark)
 	typeVote        = "vote"
 	typeDefaults    = "posting-defaults"
 	typeTag         = "followed-tag"
@@ -125,6 +132,7 @@ const (
 	typeFriend      = "friend" // or an account that was sent a friend request
 	typeBlock       = "block"
 	typeMute        = "mute"
+	typeDomain      = "blocked-domain"
 	typeFeatured    = "featured-account" // after its follow
 	typeNote        = "account-note"
 	typeDismissed   = "dismissed-suggestion"
@@ -205,6 +213,10 @@ type (
 		List string `json:"list"`
 		person
 	}
+	domainLine struct {
+		Type   string `json:"type"`
+		Domain string `json:"domain"`
+	}
 	endLine struct {
 		Type  string `json:"type"`
 		Lines int    `json:"lines"` // before this one
@@ -218,7 +230,7 @@ func (s *Service) Check(ctx context.Context, who social.Identity, ref, kind stri
 		return err
 	}
 	if kind != "" && kindOf[kind] == "" {
-		return social.InvalidField("type", "must be following, blocks, mutes or lists")
+		return social.InvalidField("type", "must be following, blocks, mutes, lists, bookmarks or domains")
 	}
 	return nil
 }

@@ -253,6 +253,7 @@ func TestImportCoversTheFamiliesDeclaredInSchema(t *testing.T) {
 	_, err = old.inbox().SetPolicy(t.Context(), ann, social.NotificationPolicy{NewAccounts: social.PolicyFilter})
 	old.must(err)
 	old.must(old.inbox().AcceptSenders(t.Context(), ann, bob.User))
+	old.must(old.graph.BlockDomain(t.Context(), ann, ann.User, "far.example"))
 	w.at = old.at.Add(time.Hour)
 	for _, name := range []string{"bob", "cyd", "dan"} {
 		w.signUp(name)
@@ -264,8 +265,8 @@ func TestImportCoversTheFamiliesDeclaredInSchema(t *testing.T) {
 	}
 	w.importFile(me, old.export(ann))
 	for f, kind := range schema.Kinds() {
-		got := len(w.rows.Keys(f)) > before[f] || f == schema.FamilyUser // its fields were imported
-		if kind.IsSource() && got != kind.IsImported() {
+		got := len(w.rows.Keys(f)) > before[f] || f == schema.FamilyUser                    // its fields were imported
+		if kind.IsSource() && got != kind.IsImported() && f != schema.FamilyFederationJob { // blocking a domain queues one
 			t.Errorf("family %d, %s: taken %v, declared %v", f, kind.Name, got, kind.IsImported())
 		}
 	}

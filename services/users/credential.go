@@ -71,7 +71,7 @@ func (s *Service) latest(ctx context.Context, user string) (account, error) {
 
 // ownAccount returns the account of the authenticated user, whom ref must name.
 func (s *Service) ownAccount(ctx context.Context, who social.Identity, ref string) (account, error) {
-	if _, err := s.own(ctx, who, ref); err != nil {
+	if _, err := s.Own(ctx, who, ref); err != nil {
 		return account{}, err
 	}
 	return s.latest(ctx, who.User)
@@ -94,4 +94,10 @@ func (s *Service) reauthenticate(ctx context.Context, who social.Identity, ref, 
 // hasPassword reports whether password is the account's password.
 func (s *Service) hasPassword(ctx context.Context, a account, password string) (bool, error) {
 	return s.guess(ctx, a.user.ID, password, a.PHC)
+}
+
+// Reauthenticate fails unless ref names the authenticated user, and the password is that account's.
+func (s *Service) Reauthenticate(ctx context.Context, who social.Identity, ref, password string) error {
+	_, err := s.reauthenticate(ctx, who, ref, "password", password)
+	return err
 }

@@ -12,7 +12,7 @@ import (
 
 // PostingDefaults returns the defaults for new posts of the authenticated user, whom ref must name.
 func (s *Service) PostingDefaults(ctx context.Context, who social.Identity, ref string) (social.PostingDefaults, error) {
-	if _, err := s.own(ctx, who, ref); err != nil {
+	if _, err := s.Own(ctx, who, ref); err != nil {
 		return social.PostingDefaults{}, err
 	}
 	row, err := s.rows.Get(ctx, schema.User(who.User))

@@ -30,7 +30,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 	if err := validatePatch(patch); err != nil {
 		return social.User{}, err
 	}
-	u, err := schema.Latest(ctx, func(ctx context.Context) (social.User, error) { return s.own(ctx, who, ref) })
+	u, err := schema.Latest(ctx, func(ctx context.Context) (social.User, error) { return s.Own(ctx, who, ref) })
 	if err != nil {
 		return social.User{}, err
 	}
@@ -107,7 +107,7 @@ func (s *Service) screen(ctx context.Context, patch social.UserPatch) error {
 
 // MutedWords returns the phrases muted by the authenticated user, whom ref must name.
 func (s *Service) MutedWords(ctx context.Context, who social.Identity, ref string) ([]string, error) {
-	if _, err := s.own(ctx, who, ref); err != nil {
+	if _, err := s.Own(ctx, who, ref); err != nil {
 		return nil, err
 	}
 	row, err := s.rows.Get(ctx, schema.User(who.User))
@@ -119,7 +119,7 @@ func (s *Service) MutedWords(ctx context.Context, who social.Identity, ref strin
 
 // MuteWords replaces those phrases.
 func (s *Service) MuteWords(ctx context.Context, who social.Identity, ref string, words []string) error {
-	if _, err := s.own(ctx, who, ref); err != nil {
+	if _, err := s.Own(ctx, who, ref); err != nil {
 		return err
 	}
 	if len(words) > social.MaxMutedWords || text.NewPhrases(words).Len() < len(words) {
@@ -229,7 +229,7 @@ func (s *Service) Notices(ctx context.Context, who social.Identity) ([]social.No
 // Dismiss removes a notice of the authenticated user, whom ref must name. It does nothing if there
 // is no such notice.
 func (s *Service) Dismiss(ctx context.Context, who social.Identity, ref, notice string) error {
-	u, err := s.own(ctx, who, ref)
+	u, err := s.Own(ctx, who, ref)
 	if err != nil {
 		return err
 	}

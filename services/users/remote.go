@@ -39,10 +39,10 @@ func (s *Service) Remote(ctx context.Context, id string) (u social.User, a schem
 }
 
 // PutRemote creates or updates a remote account, and returns it. pictures are its avatar, header and emoji.
-func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, pictures []schema.RemoteFile) (social.User, error) {
-	old, _, err := s.Remote(ctx, u.ID)
+func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, pictures []schema.RemoteFile) (social.User, schema.Actor, error) {
+	old, was, err := s.Remote(ctx, u.ID)
 	if errors.Is(err, ErrDeleted) || err != nil && social.KindOf(err) != social.NotFound {
-		return u, err
+		return u, a, err
 	}
 	if u.CreatedAt.IsZero() {
 		if u.CreatedAt = old.CreatedAt; err != nil {
@@ -50,6 +50,11 @@ func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, 
 		}
 	}
 	ms := []store.Mutation{schema.Set(schema.User(u.ID), schema.RemoteUser(u, a)...)}
+	if a.DomainStanding != was.DomainStanding {
+		field, further := domainStanding(u.ID, a.DomainStanding)
+		ms[0].Fields = append(ms[0].Fields, field)
+		ms = append(ms, further...)
+	}
 	if err != nil {
 		ms[0].Op, ms[0].If, ms[0].Value = store.Put, store.IfAbsent, schema.EncodeUser(social.User{Username: u.Username})
 		ms = append(ms, store.Mutation{Key: schema.Credential(u.ID), Op: store.Put, Value: schema.EncodeCredential(u.Username, "")})
@@ -62,13 +67,39 @@ func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, 
 	}
 	_, err = s.rows.Write(ctx, store.Write{Serial: true, Mutations: append(ms, pictureChanges(old, u, pictures)...)})
 	if err != nil && !errors.Is(err, store.ErrExists) && !errors.Is(err, store.ErrDurability) { // another request may have created it
-		return u, fmt.Errorf("write user %s: %w", u.ID, schema.NotFoundAsBehind(err))
+		return u, a, fmt.Errorf("write user %s: %w", u.ID, schema.NotFoundAsBehind(err))
 	}
 	if old.Username != u.Username {
 		_, _ = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.IndexAlias(alias)}}) // otherwise fan-out writes it
 	}
-	u, _, err = s.Remote(ctx, u.ID)
-	return u, err
+	return s.Remote(ctx, u.ID)
+}
+
+// domainStanding returns the field and the further mutations that give an account the standing of its domain.
+func domainStanding(id string, standing social.Standing) (store.FieldValue, []store.Mutation) {
+	ms := []store.Mutation{schema.ReachChanged(id, schema.ReachStanding)}
+	if standing == social.Suspended {
+		ms = append(ms, schema.FederationJob{Actor: id, Kind: schema.PurgeAccount}.Put())
+	}
+	return schema.Text(schema.FieldDomainStanding, string(standing)), ms
+}
+
+// DomainRuleChanges returns the mutations that make a stored remote account match the rule for its domain, if any.
+func DomainRuleChanges(u social.User, a schema.Actor, rule social.NewDomainRule) []store.Mutation {
+	ms := []store.Mutation{schema.Set(schema.User(u.ID))}
+	if standing := rule.Action.Standing(); standing != a.DomainStanding {
+		field, further := domainStanding(u.ID, standing)
+		ms[0].Fields = append(ms[0].Fields, field)
+		ms = append(ms, further...)
+	}
+	if rule.RejectMedia && u.Avatar+u.Header != "" {
+		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldAvatar, ""), schema.Text(schema.FieldHeader, ""))
+		ms = append(ms, pictureChanges(u, social.User{ID: u.ID}, nil)...)
+	}
+	if len(ms[0].Fields) == 0 {
+		return nil
+	}
+	return ms
 }
 
 // pictureChanges returns the mutations that add the pictures of a remote account, and remove the avatar

@@ -256,6 +256,9 @@ func profileSize(u *social.User) int {
 	if u.Fields != nil {
 		size += 256 * len(*u.Fields)
 	}
+	if u.Aliases != nil {
+		size += 256 * len(*u.Aliases)
+	}
 	if u.Origin != nil {
 		size += 256 * (1 + len(u.Origin.Emoji))
 	}
@@ -299,7 +302,7 @@ func (s *Service) List(ctx context.Context, pageReq social.PageRequest) (social.
 // Delete deletes the account of the authenticated user, whom ref must name. The account and its
 // tokens stop working immediately; its name, posts and follows are removed soon after.
 func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) error {
-	u, err := s.own(ctx, who, ref)
+	u, err := s.Own(ctx, who, ref)
 	if err != nil {
 		return err
 	}
@@ -309,8 +312,8 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) e
 	return nil
 }
 
-// own returns the user that ref names, which must be the authenticated user.
-func (s *Service) own(ctx context.Context, who social.Identity, ref string) (social.User, error) {
+// Own returns the user that ref names, which must be the authenticated user.
+func (s *Service) Own(ctx context.Context, who social.Identity, ref string) (social.User, error) {
 	if who.Anonymous() {
 		return social.User{}, social.Errorf(social.Unauthenticated, "log in to change your account")
 	}

@@ -8,13 +8,23 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"grapevine/node/apitypes"
 	"grapevine/services/platform/delivery"
 )
 
 // Network connects hosts. It implements delivery.Client, for node.Deps.Servers. The zero value has no hosts.
-type Network struct{ hosts sync.Map }
+type Network struct {
+	hosts sync.Map
+	ahead atomic.Int64
+}
+
+// Advance moves the clocks of all servers forward.
+func (n *Network) Advance(d time.Duration) { n.ahead.Add(int64(d)) }
+
+func (n *Network) now() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) }
 
 // Serve makes a handler answer for a host. With nil, connections to it are refused.
 func (n *Network) Serve(host string, h http.Handler) { n.hosts.Store(host, h) }
@@ -47,7 +57,9 @@ func (n *Network) Do(ctx context.Context, r delivery.Request) (delivery.Response
 		return delivery.Response{}, errors.New("the request timed out")
 	}
 	reply := recorder.Result()
+	date, _ := http.ParseTime(reply.Header.Get("Date"))
 	return delivery.Response{
+		Date:        date,
 		Reply:       delivery.Reply{Status: reply.StatusCode, RetryAfter: apitypes.RetryAfter(reply.Header)},
 		ContentType: reply.Header.Get("Content-Type"), Location: reply.Header.Get("Location"), Body: reply.Body,
 	}, nil

@@ -174,7 +174,7 @@ func (s *Server) NewAccount(name string) *Account {
 // Note returns a new public post of the account, which is not published.
 func (a *Account) Note(html string) Doc {
 	return Doc{
-		"id": a.NewID(), "type": "Note", "attributedTo": a.URI, "content": html, "published": time.Now().UTC().Format(time.RFC3339Nano),
+		"id": a.NewID(), "type": "Note", "attributedTo": a.URI, "content": html, "published": a.network.now().UTC().Format(time.RFC3339Nano),
 		"to": []string{activitypub.Public}, "cc": []string{a.Followers},
 	}
 }
@@ -190,7 +190,7 @@ func (a *Account) Sign(url string, body []byte) delivery.Request {
 	if body == nil {
 		method = http.MethodGet
 	}
-	header, err := activitypub.Sign(method, url, body, a.KeyID, a.Key, time.Now())
+	header, err := activitypub.Sign(method, url, body, a.KeyID, a.Key, a.network.now())
 	if err != nil {
 		panic(err)
 	}

@@ -155,6 +155,25 @@ groups:
         annotations:
           summary: "A job has been due for {{ $value | humanizeDuration }}, and no worker has taken it"
           do: "`grapevine jobs`, with the token of the account, shows which queue it is in. Start more workers for it, or see why they fail."
+      - alert: GrapevineDeliveriesPileUp
+        # The backlog of servers that fail is expected to grow.
+        expr: |
+          sum by (job) (grapevine_federation_backlog{state="up"}) > 1000
+            and sum by (job) (grapevine_federation_backlog{state="up"}) > sum by (job) (grapevine_federation_backlog{state="up"} offset 15m)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} activities wait for servers that are up, and the backlog grows"
+          do: "`grapevine federation --secret-file FILE` lists the servers by backlog. If it is spread over all, `grapevine top` shows whether the nodes lack CPU."
+      - alert: GrapevineInboxPilesUp
+        expr: |
+          grapevine_federation_jobs_pending_deliveries > 1000
+            and grapevine_federation_jobs_pending_deliveries > grapevine_federation_jobs_pending_deliveries offset 15m
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} activities of other servers wait on {{ $labels.instance }}, and the backlog grows"
+          do: "`grapevine top` shows whether the nodes lack CPU; add one if so. `grapevine community domains suspend DOMAIN --secret-file FILE` stops a server that floods."
       - alert: GrapevineGossipLost
         expr: rate(grapevine_gossip_dropped_total[5m]) > 1
         for: 10m

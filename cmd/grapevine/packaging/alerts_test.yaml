@@ -581,3 +581,28 @@ tests:
             exp_annotations:
               summary: "The cluster has no backup from the last two intervals"
               do: "`grapevine status` names the nodes that cannot write it; their logs say why. `grapevine backup FILE --secret-file FILE` makes one by hand."
+  - name: a growing backlog is told, but not a shrinking one, nor that of servers that are down
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_federation_backlog{job="slow",instance="a:7400",state="up"}', values: '2000+10x100'}
+      - {series: 'grapevine_federation_backlog{job="well",instance="b:7400",state="up"}', values: '9000-10x100'}
+      - {series: 'grapevine_federation_backlog{job="well",instance="b:7400",state="down"}', values: '9000+100x100'}
+      - {series: 'grapevine_federation_jobs_pending_deliveries{instance="a:7400"}', values: '2000+10x100'}
+      - {series: 'grapevine_federation_jobs_pending_deliveries{instance="b:7400"}', values: '9000-10x100'}
+    alert_rule_test:
+      - {eval_time: 40m, alertname: GrapevineDeliveriesPileUp}
+      - {eval_time: 40m, alertname: GrapevineInboxPilesUp}
+      - alertname: GrapevineDeliveriesPileUp
+        eval_time: 50m
+        exp_alerts:
+          - exp_labels: {severity: "warning", job: "slow"}
+            exp_annotations:
+              summary: "2500 activities wait for servers that are up, and the backlog grows"
+              do: "`grapevine federation --secret-file FILE` lists the servers by backlog. If it is spread over all, `grapevine top` shows whether the nodes lack CPU."
+      - alertname: GrapevineInboxPilesUp
+        eval_time: 50m
+        exp_alerts:
+          - exp_labels: {severity: "warning", instance: "a:7400"}
+            exp_annotations:
+              summary: "2500 activities of other servers wait on a:7400, and the backlog grows"
+              do: "`grapevine top` shows whether the nodes lack CPU; add one if so. `grapevine community domains suspend DOMAIN --secret-file FILE` stops a server that floods."

@@ -89,12 +89,15 @@
 # Maximum size of a video or audio upload, in MiB. Images are also limited to 40 MiB.
 #max-upload-mb: 100
 
+# Disk space for this node's share of the cache of other servers' media, in MiB.
+#remote-media-mb: 1024
+
 # Maximum size of an image, in megapixels. Concurrent image processing shares about 10 MB of
 # memory per megapixel of this limit.
 #max-megapixels: 50
 
-# Allow webhooks, push messages and link previews to reach loopback and private network
-# addresses. By default only public addresses are allowed.
+# Allow webhooks, push messages, link previews and federation to reach loopback and private
+# network addresses. By default only public addresses are allowed.
 #webhook-allow-private: false
 
 # Enable link previews: the cluster fetches the title, description and image of the page that

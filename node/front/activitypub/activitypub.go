@@ -167,7 +167,7 @@ func (f *Front) serve(path string, document read) {
 		}
 		h.Set("Content-Type", activitypub.MediaType+"; charset=utf-8")
 		h.Set("Vary", "Accept")
-		if h.Set("Cache-Control", "public, max-age=30"); d.Private {
+		if h.Set("Cache-Control", "public, max-age=30"); d.Private || from.SignedFetches && path != webFingerPath {
 			h.Set("Cache-Control", "private, no-store")
 		} else {
 			h.Set("Access-Control-Allow-Origin", "*")

@@ -36,6 +36,7 @@ type account struct {
 	StatusesCount  int            `json:"statuses_count"`
 	LastStatusAt   *string        `json:"last_status_at"`
 	Limited        bool           `json:"limited,omitzero"`
+	Moved          *account       `json:"moved,omitempty"`
 	Emojis         []customEmoji  `json:"emojis"`
 	Roles          []accountRole  `json:"roles"`
 	Fields         []profileField `json:"fields"`
@@ -68,7 +69,13 @@ func (c *call) account(u social.User) (*account, error) {
 	if err := unlessUnavailable(c.count(u.ID, &p.counts)); err != nil {
 		return nil, err
 	}
-	return c.renderAccount(p), nil
+	a := c.renderAccount(p)
+	if u.MovedTo == "" {
+		return a, nil
+	}
+	found, err := c.people([]string{u.MovedTo})
+	a.Moved = c.renderAccount(found[u.MovedTo])
+	return a, unlessUnavailable(err)
 }
 
 // accounts renders users in order. Their counts may be stale; see countAge.

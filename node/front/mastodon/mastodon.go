@@ -128,6 +128,8 @@ func (f *Front) routes() {
 	f.reportRoutes()
 	f.adminAccountRoutes()
 	f.adminReportRoutes()
+	f.domainBlockRoutes()
+	f.adminDomainRoutes()
 	f.announcementRoutes()
 	f.unsupportedRoutes()
 

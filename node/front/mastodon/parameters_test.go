@@ -64,7 +64,6 @@ var unreadParameters = map[string]string{
 	"/api/v1/collections":      "refused, or not served",
 	"/api/v1/accounts/{account_id}/collections":    "not served",
 	"/api/v1/accounts/{account_id}/in_collections": "not served",
-	"/api/v1/domain_blocks":                        "refused, and the list is empty",
 	"/api/v1/statuses/{id}/translate":              "refused",
 }
 

@@ -70,7 +70,7 @@ func (c *call) relationships(ids []string) ([]relationship, error) {
 		all[i] = relationship{
 			ID: ids[i], Following: r.Following, FollowedBy: r.FollowedBy, Requested: r.FollowRequested, RequestedBy: r.FollowAsked,
 			ShowingReblogs: (r.Following || r.FollowRequested) && !r.HideReposts, Notifying: r.Notify, Languages: r.Languages, Endorsed: r.Featured,
-			Blocking: r.Blocking, BlockedBy: slices.Contains(blockers, ids[i]),
+			Blocking: r.Blocking, DomainBlocking: r.DomainBlocking, BlockedBy: slices.Contains(blockers, ids[i]),
 			Muting: r.Muting, MutingNotifications: r.Muting && !r.Mute.KeepNotifications, MutingExpiresAt: r.Mute.ExpiresAt, Note: r.Note,
 		}
 	}

@@ -2,6 +2,7 @@ package mastodon
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,7 +39,7 @@ func renderReport(r social.Report, target *account) *report {
 		r.Comment = strings.TrimSpace(r.Reason + "\n\n" + r.Comment)
 	}
 	shown := &report{
-		reportDetails: reportDetails{ID: r.ID, Category: cmp.Or(category, "other"), Comment: r.Comment, CreatedAt: r.CreatedAt},
+		reportDetails: reportDetails{ID: r.ID, Category: cmp.Or(category, "other"), Comment: r.Comment, Forwarded: r.Forwarded, CreatedAt: r.CreatedAt},
 		StatusIDs:     strings.Fields(r.Post), RuleIDs: rules, TargetAccount: target,
 	}
 	if r.Outcome != nil {
@@ -55,7 +56,7 @@ func (f *Front) createReport(c *call) (any, error) {
 		RuleIDs       []string `param:"rule_ids"`
 		Comment       string   `param:"comment"`
 		Category      string   `param:"category"`
-		Forward       bool     `param:"forward"` // apps set it by default; the reply says that the report was not forwarded
+		Forward       bool     `param:"forward"`
 		ForwardTo     []string `param:"forward_to_domains"`
 	}
 	switch err := c.bind(&in); {
@@ -73,8 +74,10 @@ func (f *Front) createReport(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	_, domain, _ := strings.Cut(target.Acct, "@")
 	filed, _, err := f.Publishing.Complain(c.ctx, c.who, social.Complaint{
 		User: target.ID, Posts: in.StatusIDs, Rules: in.RuleIDs, Category: in.Category, Comment: in.Comment, Distinct: true,
+		Forward: in.Forward && (len(in.ForwardTo) == 0 || slices.Contains(in.ForwardTo, domain)), // only the account's own server gets it
 	})
 	shown := renderReport(filed, target)
 	shown.StatusIDs = in.StatusIDs // each has its own report

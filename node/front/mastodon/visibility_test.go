@@ -85,7 +85,9 @@ var visibilityRules = []visibilityRule{
 	{nothing, "GET", "notifications, notifications/unread_count, notifications/requests, notifications/requests/merged, conversations, markers, push/subscription", ""},
 	{nothing, "GET", "/api/v2/notifications, /api/v2/notifications/unread_count, /api/v2/notifications/policy, filters, /api/v2/filters", ""},
 	{nothing, "POST", "notifications/clear, markers, push/subscription, filters, /api/v2/filters", ""},
-	{nothing, "GET", "notifications/policy", ""},
+	{nothing, "GET", "notifications/policy, domain_blocks", ""},
+	{nothing, "POST", "domain_blocks", "domain=far.example"},
+	{nothing, "DELETE", "domain_blocks", "domain=far.example"},
 	{nothing, "PATCH", "notifications/policy", ""},
 	{nothing, "PUT", "notifications/policy, /api/v2/notifications/policy, push/subscription", ""},
 	{nothing, "PATCH", "accounts/update_credentials, /api/v2/notifications/policy, push/subscription", ""},
@@ -106,14 +108,19 @@ var visibilityRules = []visibilityRule{
 	{hiddenThing, "PUT", "announcements/{id}/reactions/{name}, admin/reports/{id}", "category=spam"},
 	{hiddenThing, "PATCH", "admin/reports/{id}", "category=spam"},
 	{hiddenThing, "DELETE", "announcements/{id}/reactions/{name}, admin/accounts/{id}", ""},
+	{nothing, "GET", "admin/domain_blocks, admin/domain_allows", ""},
+	{nothing, "POST", "admin/domain_blocks, admin/domain_allows", "domain=far.example"},
+	{hiddenThing, "GET", "admin/domain_blocks/{id}, admin/domain_allows/{id}", ""},
+	{hiddenThing, "PUT", "admin/domain_blocks/{id}", "severity=silence"},
+	{hiddenThing, "PATCH", "admin/domain_blocks/{id}", "severity=silence"},
+	{hiddenThing, "DELETE", "admin/domain_blocks/{id}, admin/domain_allows/{id}", ""},
 
 	// These have the same reply for everyone.
-	{nothing, "GET", "custom_emojis, domain_blocks", ""},
+	{nothing, "GET", "custom_emojis", ""},
 	{nothing, "GET", "accounts/{id}/identity_proofs, peers/search, instance/peers, instance/domain_blocks", ""},
 	{nothing, "GET", "instance/languages, instance/translation_languages, instance/privacy_policy, instance/terms_of_service, instance/terms_of_service/{date}", ""},
 	{nothing, "POST", "collections", ""},
-	{nothing, "POST", "domain_blocks, statuses/{id}/translate", ""},
-	{nothing, "DELETE", "domain_blocks", ""},
+	{nothing, "POST", "statuses/{id}/translate", ""},
 
 	// The tests of OAuth and of streaming cover these.
 	{elsewhere, "GET", "/oauth/authorize, streaming, streaming/{stream...}", ""},

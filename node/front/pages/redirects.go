@@ -25,6 +25,9 @@ func redirectRoutes() []route {
 		{"/auth/password/{rest...}", "/#/reset"},
 		{"/auth/{rest...}", "/#/settings"}, // the password, the email address, sessions and logging out
 		{"/invite/{code}", "/#/join/{code}"},
+		{"/settings/aliases", "/#/settings/move"},
+		{"/settings/migration", "/#/settings/move"},
+		{"/domain_blocks", "/#/settings/domains"},
 		{"/settings/{rest...}", "/#/settings"},
 		{"/oauth/authorized_applications", "/#/settings"},
 		{"/disputes/{rest...}", "/#/settings"}, // it begins with the moderators' notices
@@ -48,7 +51,7 @@ func redirectRoutes() []route {
 		{"/admin/action_logs", "/#/moderation/log"},
 		{"/admin/announcements/{rest...}", "/#/moderation/announcements"},
 		{"/admin/custom_emojis/{rest...}", "/#/moderation/emoji"},
-		{"/admin/instances/{rest...}", "/#/moderation/federation"},
+		{"/admin/instances/{rest...}", "/#/moderation/servers"},
 		{"/admin/domain_blocks/{rest...}", "/#/moderation/federation"},
 		{"/admin/domain_allows/{rest...}", "/#/moderation/federation"},
 		{"/admin/trends/{rest...}", "/#/moderation/trends"},

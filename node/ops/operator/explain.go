@@ -269,8 +269,14 @@ func (e *explanation) pair(first, second string) error {
 		e.out.Verdict = append(e.out.Verdict, "the home timeline does not show it: the post is gone")
 		return nil
 	}
-	e.home(b, p)
-	return nil
+	if !social.IsRemote(b) {
+		e.home(b, p)
+		return nil
+	}
+	e.fetch(schema.Following(b, p.Author), schema.Follower(p.Author, b))
+	verdict, err := e.cfg.ExplainDelivery(e.ctx, p, b)
+	e.out.Verdict = append(e.out.Verdict, verdict)
+	return err
 }
 
 // home explains whether a reader's home timeline shows a post. It does not reveal whether either
@@ -286,8 +292,6 @@ func (e *explanation) home(reader string, p social.Post) {
 	)
 	var verdict string
 	switch {
-	case social.IsRemote(reader):
-		verdict = "the reader is on another server, and has no home timeline here"
 	case p.Author == reader && (written || !e.storesEntry(reader, p.ID)):
 		verdict = "the home timeline shows it: it is the reader's own post"
 	case p.Visibility == social.Direct && !slices.Contains(p.Mentions, reader):

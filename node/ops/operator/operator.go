@@ -46,6 +46,8 @@ type Config struct {
 	Draining, Stopping func() bool
 	// Indexed reports whether this node serves searches and trends for a partition.
 	Indexed func(store.Partition) bool
+	// ExplainDelivery says whether a post has been sent to the server of a remote account and, if not, why.
+	ExplainDelivery func(ctx context.Context, p social.Post, reader string) (string, error)
 	// Heat counts the writes that the node coordinates.
 	Heat *Heat
 

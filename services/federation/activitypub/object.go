@@ -7,6 +7,8 @@ package activitypub
 import (
 	"slices"
 	"time"
+
+	"grapevine/services/social"
 )
 
 // Names that the protocol defines.
@@ -26,11 +28,12 @@ type Object struct {
 	Type string `json:"type,omitempty"`
 
 	// Of activities.
-	Actor      string  `json:"actor,omitempty"`
-	Object     *Object `json:"object,omitempty"`
-	Instrument *Object `json:"instrument,omitempty"`
-	Target     string  `json:"target,omitempty"`
-	Result     string  `json:"result,omitempty"`
+	Actor      string   `json:"actor,omitempty"`
+	Object     *Object  `json:"object,omitempty"`
+	Instrument *Object  `json:"instrument,omitempty"`
+	Target     string   `json:"target,omitempty"`
+	Result     string   `json:"result,omitempty"`
+	Flagged    []string `json:"flagged,omitempty"` // all objects of a Flag
 
 	// Of activities, posts and actors. Summary and Content are HTML.
 	To          []string     `json:"to,omitempty"`
@@ -64,16 +67,18 @@ type Object struct {
 	Quoted  string `json:"-"`
 
 	// Of actors. A document that is only a key has it in Keys.
-	Username     string `json:"username,omitempty"`
-	Inbox        string `json:"inbox,omitempty"`
-	SharedInbox  string `json:"shared_inbox,omitempty"`
-	Outbox       string `json:"outbox,omitempty"`
-	Followers    string `json:"followers,omitempty"`
-	Featured     string `json:"featured,omitempty"`
-	Keys         []Key  `json:"keys,omitempty"`
-	Locked       bool   `json:"locked,omitempty"`
-	Discoverable bool   `json:"discoverable,omitempty"`
-	Indexable    bool   `json:"indexable,omitempty"`
+	Username     string   `json:"username,omitempty"`
+	Inbox        string   `json:"inbox,omitempty"`
+	SharedInbox  string   `json:"shared_inbox,omitempty"`
+	Outbox       string   `json:"outbox,omitempty"`
+	Followers    string   `json:"followers,omitempty"`
+	Featured     string   `json:"featured,omitempty"`
+	Keys         []Key    `json:"keys,omitempty"`
+	Aliases      []string `json:"aliases,omitempty"`
+	MovedTo      string   `json:"moved_to,omitempty"`
+	Locked       bool     `json:"locked,omitempty"`
+	Discoverable bool     `json:"discoverable,omitempty"`
+	Indexable    bool     `json:"indexable,omitempty"`
 
 	// Of collections and their pages.
 	Items []*Object `json:"-"`
@@ -161,4 +166,18 @@ func (o *Object) IsNote() bool { return o.Is("Note", "Question", "ChatMessage") 
 // IsPost reports whether an object is a note, or something that is shown as a post with a link.
 func (o *Object) IsPost() bool {
 	return o.IsNote() || o.Is("Article", "Page", "Video", "Audio", "Image", "Event")
+}
+
+// Visibility derives a visibility from the audience of a post or an activity, as Mastodon does. followers is
+// the collection of its author's followers.
+func (o *Object) Visibility(followers string) social.Visibility {
+	switch {
+	case slices.Contains(o.To, Public):
+		return social.Public
+	case slices.Contains(o.CC, Public):
+		return social.Unlisted
+	case slices.Contains(o.To, followers) || slices.Contains(o.CC, followers):
+		return social.Followers
+	}
+	return social.Direct
 }

@@ -20,6 +20,7 @@ const (
 	maxList        = 100
 	maxAttachments = 16
 	maxKeys        = 4
+	maxLinks       = 25
 	maxNesting     = 3 // as in a collection, its page, an activity and its post
 	maxNumber      = 1 << 30
 )
@@ -127,6 +128,16 @@ func (n node) url() string {
 
 func (n node) link(name string) string { return n.node(name).url() }
 
+// links returns the URLs in a property.
+func (n node) links(name string) (all []string) {
+	for _, target := range n.nodes(name) {
+		if url := target.url(); url != "" && len(all) < maxLinks {
+			all = append(all, url)
+		}
+	}
+	return all
+}
+
 func (n node) flag(name string) bool { return n.fields[name] == true }
 
 func (n node) number(name string) int {
@@ -176,6 +187,9 @@ func (n node) object(depth int) *Object {
 	n.base, o.Type = cmp.Or(o.ID, n.base), n.kind()
 	o.Actor, o.Target, o.Result = n.link("actor"), n.link("target"), n.link("result")
 	o.Object, o.Instrument = n.child("object", depth), n.child("instrument", depth)
+	if o.Type == "Flag" {
+		o.Flagged = n.links("object")
+	}
 	o.To, o.CC, o.Published, o.Updated = n.audience("to"), n.audience("cc"), n.time("published"), n.time("updated")
 	o.Name, o.Summary, o.URL = n.text("name", maxText), n.text("summary", maxText), n.page()
 	o.Icon, o.Image = n.picture("icon"), n.picture("image")
@@ -253,10 +267,13 @@ func (n node) tags() (all []Tag) {
 	return all
 }
 
+// AsHTML returns the HTML that shows a plain text.
+func AsHTML(plain string) string { return strings.ReplaceAll(html.EscapeString(plain), "\n", "<br>") }
+
 func (n node) readPost(o *Object, depth int) {
 	o.Author, o.Content, o.Sensitive, o.InReplyTo = n.author(), n.text("content", maxContent), n.flag("sensitive"), n.link("inReplyTo")
 	if kind := n.text("mediaType", maxName); kind == "text/plain" || kind == "text/markdown" {
-		o.Content = Truncate(strings.ReplaceAll(html.EscapeString(o.Content), "\n", "<br>"), maxContent)
+		o.Content = Truncate(AsHTML(o.Content), maxContent)
 	}
 	language, _ := n.translation("content")
 	o.Language = Truncate(cmp.Or(language, n.node("language").text("identifier", maxName)), maxName)
@@ -287,6 +304,7 @@ func (n node) poll() *Poll {
 func (n node) readActor(o *Object) {
 	o.Username, o.Inbox, o.SharedInbox = n.text("preferredUsername", maxName), n.link("inbox"), n.node("endpoints").link("sharedInbox")
 	o.Outbox, o.Followers, o.Featured = n.link("outbox"), n.link("followers"), n.link("featured")
+	o.Aliases, o.MovedTo = n.links("alsoKnownAs"), n.link("movedTo")
 	o.Locked, o.Discoverable, o.Indexable = n.flag("manuallyApprovesFollowers"), n.flag("discoverable"), n.flag("indexable")
 	for _, k := range append(n.nodes("publicKey"), n) {
 		if key := (Key{k.url(), k.link("owner"), k.text("publicKeyPem", maxText)}); key.ID != "" && key.PEM != "" && len(o.Keys) < maxKeys {

@@ -4,6 +4,7 @@
 package builtin
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -11,7 +12,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"sync"
 	"time"
 
@@ -29,6 +29,7 @@ type Jobs interface {
 	Ordered(ctx context.Context, who social.Identity, queue, once string) (social.Job, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.Job, error)
 	Reschedule(ctx context.Context, who social.Identity, id string, at time.Time) (social.Job, error)
+	SetProgress(ctx context.Context, who social.Identity, id string, p social.JobProgress) error
 }
 
 // Service enqueues built-in jobs and runs them. All its fields are required. It is safe for
@@ -159,8 +160,18 @@ func (s *Service) Export(ctx context.Context, who social.Identity, _ social.Leas
 // OpenExport opens the file produced by a StartExport job, and also returns its id. It fails with
 // Conflict if the job is not done.
 func (s *Service) OpenExport(ctx context.Context, who social.Identity, ref, job string) (io.ReadSeekCloser, string, error) {
-	if err := s.Takeout.Check(ctx, who, ref, ""); err != nil {
+	var done exported
+	if err := s.result(ctx, who, ref, job, social.ExportsQueue, "export", &done); err != nil {
 		return nil, "", err
+	}
+	r, err := s.open(ctx, done.File)
+	return r, done.File, err
+}
+
+// result reads the result of a job in a queue. what names such a job.
+func (s *Service) result(ctx context.Context, who social.Identity, ref, job, queue, what string, into any) error {
+	if err := s.Takeout.Check(ctx, who, ref, ""); err != nil {
+		return err
 	}
 	j, err := s.Jobs.Get(ctx, who, job)
 	if err == nil && j.State != social.JobDone { // another node may have reported it as done
@@ -170,18 +181,16 @@ func (s *Service) OpenExport(ctx context.Context, who social.Identity, ref, job 
 	}
 	switch {
 	case err != nil:
-		return nil, "", err
-	case j.Queue != social.ExportsQueue:
-		return nil, "", social.Errorf(social.NotFound, "you have no export %.40q", job)
+		return err
+	case j.Queue != queue:
+		return social.Errorf(social.NotFound, "you have no %s %.40q", what, job)
 	case j.State != social.JobDone:
-		return nil, "", social.Errorf(social.Conflict, "the export is not done; GET /v1/jobs/%s shows its state", j.ID)
+		return social.Errorf(social.Conflict, "the %s is not done; GET /v1/jobs/%s shows its state", what, j.ID)
 	}
-	var done exported
-	if err := json.Unmarshal(j.Result, &done); err != nil {
-		return nil, "", fmt.Errorf("job %s: %w", job, err)
+	if err := json.Unmarshal(j.Result, into); err != nil {
+		return fmt.Errorf("job %s: %w", job, err)
 	}
-	r, err := s.open(ctx, done.File)
-	return r, done.File, err
+	return nil
 }
 
 func (s *Service) open(ctx context.Context, file string) (io.ReadSeekCloser, error) {
@@ -227,16 +236,49 @@ func (s *Service) Import(ctx context.Context, who social.Identity, job social.Le
 		return nil, err
 	}
 	defer r.Close()
-	done, err := s.Takeout.Import(ctx, r, who, who.User, u.Type)
-	return brief(done), err
+	var reported time.Time
+	done, failures, err := s.Takeout.ImportWith(ctx, r, who, who.User, u.Type, func(done, total int) {
+		if now := s.Now(); now.Sub(reported) >= time.Second {
+			reported = now
+			_ = s.Jobs.SetProgress(ctx, who, job.ID, social.JobProgress{Done: done, Total: total}) // the import matters more
+		}
+	})
+	var file files.File
+	if err == nil && failures != nil {
+		file, err = s.Files.Create(ctx, who.User, bytes.NewReader(failures), math.MaxInt64)
+	}
+	return brief(imported{done, file.ID}), err
 }
 
-// brief drops details from the end of an import's result until it fits into a job result.
-func brief(done social.Imported) social.Imported {
-	for i := range slices.Backward(done.Skipped) {
-		if b, _ := social.JSON(done); len(b) <= social.MaxJobResult {
-			break
-		}
+// imported is the result of an import job. Like an export, its file is deleted after a day.
+type imported struct {
+	social.Imported
+	Failures string `json:"failures_file,omitempty"`
+}
+
+// OpenFailures is like OpenExport, for the rows of a CSV file that a StartImport job has skipped.
+func (s *Service) OpenFailures(ctx context.Context, who social.Identity, ref, job string) (io.ReadSeekCloser, string, error) {
+	var done imported
+	if err := s.result(ctx, who, ref, job, social.ImportsQueue, "import", &done); err != nil {
+		return nil, "", err
+	}
+	if done.Failures == "" {
+		return nil, "", social.Errorf(social.NotFound, "no row of the import has failed")
+	}
+	r, err := s.open(ctx, done.Failures)
+	return r, done.Failures, err
+}
+
+// brief drops failed rows and then details from the end of an import's result until it fits into a job result.
+func brief(done imported) imported {
+	fits := func() bool {
+		b, _ := social.JSON(done)
+		return len(b) <= social.MaxJobResult
+	}
+	for len(done.Failed) > 0 && !fits() {
+		done.Failed = done.Failed[:len(done.Failed)*3/4]
+	}
+	for i := len(done.Skipped) - 1; i >= 0 && !fits(); i-- {
 		done.Skipped[i].Detail = ""
 	}
 	return done

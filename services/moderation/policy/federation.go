@@ -1,16 +1,18 @@
 package policy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"net"
-	"net/url"
+	"iter"
+	"maps"
+	"slices"
 	"strings"
-
-	"golang.org/x/net/idna"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -25,15 +27,35 @@ const (
 
 // Federation is a snapshot of the settings for other servers.
 type Federation struct {
-	Mode    social.FederationMode
-	Domain  string // the community's own; "" if it has never federated
-	domains *domains
+	Mode          social.FederationMode
+	Domain        string // the community's own; "" if it has never federated
+	SignedFetches bool
+	Retention     time.Duration // of remote content that no member has interacted with
+	NewcomerAge   time.Duration // 0 if no account counts as new
+	domains       domains
 }
 
-// domains holds the rules for domains.
+// domains holds the rules for domains, without their comments.
 type domains struct {
 	version string
-	actions map[string]social.DomainAction
+	rules   map[string]domainRule
+}
+
+// domainRule is the effect of a social.DomainRule.
+type domainRule struct {
+	Action                              social.DomainAction
+	RejectMedia, RejectReports, Allowed bool
+}
+
+// covering yields the rules that cover a host, the most specific first.
+func (f Federation) covering(host string) iter.Seq[domainRule] {
+	return func(yield func(domainRule) bool) {
+		for domain := range text.Domains(host) {
+			if rule, ok := f.domains.rules[domain]; ok && !yield(rule) {
+				return
+			}
+		}
+	}
 }
 
 // Allows reports whether the community federates with a host, which is in lower case and may have a port.
@@ -41,27 +63,44 @@ func (f Federation) Allows(host string) bool {
 	if !f.Mode.On() || host == "" {
 		return false
 	}
-	name, port := splitPort(host)
-	for name, more := strings.TrimRight(name, "."), true; more; _, name, more = strings.Cut(name, ".") {
-		for _, domain := range [...]string{name + port, name} {
-			if action, ok := f.domains.actions[domain]; ok {
-				return action == social.DomainAllow
-			}
+	for rule := range f.covering(host) {
+		if rule.Action == social.DomainSuspend || rule.Allowed || f.Mode == social.FederationOpen {
+			return rule.Action != social.DomainSuspend
 		}
 	}
 	return f.Mode == social.FederationOpen
 }
 
-// splitPort returns the port with its colon, or "".
-func splitPort(host string) (name, port string) {
-	if _, port, err := net.SplitHostPort(host); err == nil {
-		return strings.TrimSuffix(host, ":"+port), ":" + port
+// RuleFor returns what applies to a server that is known by some names: its host, and the domain of its
+// addresses. Their rules are combined. The action is "" if there is none.
+func (f Federation) RuleFor(names ...string) (combined social.NewDomainRule) {
+	severity := []social.DomainAction{"", social.DomainAllow, social.DomainNone, social.DomainLimit, social.DomainSuspend}
+	for _, name := range names {
+		for rule := range f.covering(name) {
+			combined.Action = severity[max(slices.Index(severity, combined.Action), slices.Index(severity, rule.Action))]
+			combined.RejectMedia, combined.RejectReports = combined.RejectMedia || rule.RejectMedia, combined.RejectReports || rule.RejectReports
+			break
+		}
 	}
-	return host, ""
+	return combined
+}
+
+// With returns the settings as they would be with further rules.
+func (f Federation) With(rules ...social.DomainRule) Federation {
+	all := make(map[string]domainRule, len(f.domains.rules)+len(rules))
+	maps.Copy(all, f.domains.rules)
+	for _, r := range rules {
+		all[r.Domain] = domainRule{r.Action, r.RejectMedia, r.RejectReports, r.Allowed}
+	}
+	f.domains.rules = all
+	return f
 }
 
 func (r *rules) federation() Federation {
-	return Federation{r.Settings.Federation, r.FederationDomain, r.domains}
+	return Federation{
+		Mode: r.Settings.Federation, Domain: r.FederationDomain, SignedFetches: r.SignedFetches, domains: r.domains,
+		Retention: time.Duration(cmp.Or(r.RemoteDays, social.DefaultRemoteDays)) * day, NewcomerAge: time.Duration(r.NewcomerDays) * day,
+	}
 }
 
 // Federation returns the settings for other servers, which are up to a second old. If they say that
@@ -97,19 +136,15 @@ func (s *Service) KnownFederation() Federation {
 func (s *Service) HasFederated(ctx context.Context) bool { return s.cached(ctx).FederationDomain != "" }
 
 // readDomains returns the rules for domains. It reads them unless their version is the known one.
-func (s *Service) readDomains(ctx context.Context, version string) (*domains, error) {
+func (s *Service) readDomains(ctx context.Context, version string) (domains, error) {
 	if last := s.last.Load(); last != nil && last.domains.version == version {
 		return last.domains, nil
 	}
-	d := &domains{version, map[string]social.DomainAction{}}
 	if version == "" {
-		return d, nil
+		return domains{}, nil
 	}
 	all, err := s.DomainRules(schema.Everyone(ctx)) // the owner that had the version has them too
-	for _, rule := range all {
-		d.actions[rule.Domain] = rule.Action
-	}
-	return d, err
+	return Federation{domains: domains{version: version}}.With(all...).domains, err
 }
 
 // DomainRules returns the rules for domains, ordered by domain.
@@ -132,30 +167,14 @@ func (s *Service) DomainRules(ctx context.Context) (all []social.DomainRule, _ e
 	return all, nil
 }
 
-// DomainsChanged returns the mutation to write along with a rule for a domain.
-func DomainsChanged() store.Mutation {
-	return store.Mutation{Key: schema.Setting(domainsSetting), Op: store.Put, Value: []byte("{}")}
-}
+// applyDelay is the time within which all nodes read changed rules, and stop storing accounts by the old ones.
+const applyDelay = 2 * maxAge
 
-// ParseDomain returns a domain as rules have it. It also accepts a URL, an address and *.example.org.
-func ParseDomain(typed string) (string, error) {
-	host := strings.TrimSpace(typed)
-	if u, err := url.Parse(host); err == nil && u.Host != "" {
-		host = u.Host
-	}
-	name, port := splitPort(strings.TrimSuffix(host[strings.LastIndex(host, "@")+1:], "/"))
-	name = strings.TrimSuffix(strings.TrimPrefix(name, "*."), ".")
-	ascii, err := idna.New(idna.MapForLookup(), idna.VerifyDNSLength(true)).ToASCII(name)
-	if ip := net.ParseIP(strings.Trim(name, "[]")); ip != nil {
-		ascii, err = strings.ToLower(name), nil
-	}
-	if err != nil || strings.Trim(port, ":0123456789") != "" || len(port) > len(":65535") {
-		return "", social.InvalidField("domain", "must be a domain name such as example.org")
-	}
-	if port == ":443" || port == ":" {
-		port = ""
-	}
-	return ascii + port, nil
+// DomainsChanged returns the mutations to write along with rules for domains. They make the nodes reload
+// the rules, and start a job that applies them to the stored accounts.
+func (s *Service) DomainsChanged() []store.Mutation {
+	apply := schema.FederationJob{Actor: social.Operators, Kind: schema.ApplyRules, Due: s.Now().Truncate(time.Second).Add(applyDelay).UTC()}
+	return []store.Mutation{{Key: schema.Setting(domainsSetting), Op: store.Put, Value: []byte("{}")}, apply.Put()}
 }
 
 // OwnDomain returns the host of this node's public URL, or "" unless that is an https URL.
@@ -163,7 +182,7 @@ func (s *Service) OwnDomain() string {
 	if !strings.HasPrefix(strings.ToLower(s.PublicURL), "https://") {
 		return ""
 	}
-	domain, _ := ParseDomain(s.PublicURL)
+	domain, _ := text.Domain(s.PublicURL)
 	return domain
 }
 

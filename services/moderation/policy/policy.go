@@ -49,7 +49,7 @@ type Service struct {
 type rules struct {
 	social.Settings
 	block, hold text.Phrases
-	domains     *domains
+	domains     domains
 	changes     uint64 // the change count before the rules were read
 }
 
@@ -155,6 +155,8 @@ func (s *Service) PatchMutations(ctx context.Context, patch social.SettingsPatch
 	set("newcomer_days", social.SettingsPatch{NewcomerDays: patch.NewcomerDays})
 	set("newcomer_posts", social.SettingsPatch{NewcomerPosts: patch.NewcomerPosts})
 	set("federation", social.SettingsPatch{Federation: patch.Federation})
+	set("signed_fetches", social.SettingsPatch{SignedFetches: patch.SignedFetches})
+	set("remote_days", social.SettingsPatch{RemoteDays: patch.RemoteDays})
 	if patch.MembersOnly != nil {
 		ms = append(ms, s.accessMutation(ctx, *patch.MembersOnly))
 	}
@@ -182,6 +184,10 @@ func (s *Service) readSettings(ctx context.Context) (all social.Settings, domain
 			}
 		case p.Federation != nil:
 			all.Federation = *p.Federation
+		case p.SignedFetches != nil:
+			all.SignedFetches = *p.SignedFetches
+		case p.RemoteDays != nil:
+			all.RemoteDays = *p.RemoteDays
 		case p.SignUp != nil:
 			all.SignUp = *p.SignUp
 		case p.NewcomerDays != nil:

@@ -13,11 +13,7 @@ import (
 	"grapevine/store"
 )
 
-const (
-	day = 24 * time.Hour
-	// newcomerMentions is the number of accounts that a new account may mention without review.
-	newcomerMentions = 5
-)
+const day = 24 * time.Hour
 
 // filteredError does not name the filter, because that would help users to evade it.
 func filteredError(field string) error {
@@ -35,23 +31,42 @@ func (s *Service) Screen(ctx context.Context, field string, texts ...string) err
 // Vet rejects a post that is not allowed, and returns social.ErrReview for one that needs approval.
 // fresh is true for a new post and false for an edit.
 func (s *Service) Vet(ctx context.Context, p social.Post, fresh bool) error {
-	r, texts := s.cached(ctx), p.Texts()
-	if r.block.In(texts...) {
-		return filteredError("text")
-	}
+	r := s.cached(ctx)
 	isNew, today, err := s.history(ctx, r.Settings, p.Author)
-	switch {
-	case err != nil && !errors.Is(err, store.ErrUnavailable):
+	if err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return fmt.Errorf("read the history of %s: %w", p.Author, err)
+	}
+	return r.vet(p, isNew, fresh && today >= r.NewcomerPosts)
+}
+
+// VetRemote is Vet for the post of another server. The caller decides whether its author is new, since that
+// server can give its posts any date.
+func (s *Service) VetRemote(ctx context.Context, p social.Post, isNew bool) error {
+	r := s.cached(ctx)
+	if !isNew {
+		return r.vet(p, false, false)
+	}
+	_, today, err := s.history(ctx, r.Settings, p.Author)
+	if err != nil {
+		return fmt.Errorf("read the history of %s: %w", p.Author, err)
+	}
+	p.Entities = text.Entities(p.Text)
+	return r.vet(p, true, today >= r.NewcomerPosts)
+}
+
+func (r *rules) vet(p social.Post, isNew, overLimit bool) error {
+	switch texts := p.Texts(); {
+	case r.block.In(texts...):
+		return filteredError("text")
 	case isNew && p.ImportedAt != nil:
 		return social.Errorf(social.Forbidden, "a new account cannot import posts until its first post here is %d days old", r.NewcomerDays)
-	case isNew && fresh && today >= r.NewcomerPosts:
+	case isNew && overLimit:
 		return social.Errorf(social.Forbidden, "a new account can post %d times in 24 hours, until its first post is %d days old; try again later", r.NewcomerPosts, r.NewcomerDays)
 	case r.hold.In(texts...):
 		phrase, _ := r.hold.Find(texts...)
 		return heldError{fmt.Sprintf("It matches the filter “%s”", phrase)}
-	case isNew && len(p.Mentions) > newcomerMentions:
-		return heldError{fmt.Sprintf("The account is new, and the post mentions more than %d people", newcomerMentions)}
+	case isNew && len(p.Mentions) > social.NewcomerMentions:
+		return heldError{fmt.Sprintf("The account is new, and the post mentions more than %d people", social.NewcomerMentions)}
 	case isNew && slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Type == text.Link }):
 		return heldError{"The account is new, and the post has a link"}
 	}

@@ -17,6 +17,8 @@ type Kind struct {
 	// Name is the subsystem of the kind's metrics.
 	Name   string
 	Limits Limits
+	// Backlog, unless nil, is kept up to date by the dispatcher.
+	Backlog *Backlog
 	// Family has the rows of deliveries. Each belongs to a row of Parent, an indexed family.
 	Family, Parent store.Family
 	// Under returns the range of a parent's deliveries, without a limit, or false if it has none.
@@ -85,6 +87,7 @@ type Poster interface {
 type Response struct {
 	Reply
 	ContentType, Location string
+	Date                  time.Time     // by the other server's clock; zero if it does not say
 	Body                  io.ReadCloser // the caller limits what it reads, and closes it
 }
 

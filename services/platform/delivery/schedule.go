@@ -19,6 +19,7 @@ import (
 type schedule struct {
 	Kind
 	partitionOf func(store.Slot) store.Partition
+	now         func() time.Time
 
 	mu     sync.Mutex
 	parts  map[store.Partition]bool // loaded partitions; true if deliveries were evicted
@@ -41,6 +42,7 @@ type item struct {
 	Route
 	key     store.Key
 	active  bool
+	counted bool   // in Kind.Backlog
 	changed *Route // its new route, if its row changed during the attempt
 
 	// Only the attempt in flight uses these.
@@ -56,7 +58,7 @@ func newSchedule(kind Kind, cfg Config) *schedule {
 	l := kind.Limits
 	kind.Limits = Limits{cmp.Or(l.Total, 256), cmp.Or(l.PerHost, 8), cmp.Or(l.PerDestination, 2), cmp.Or(l.Held, 100_000)}
 	s := &schedule{
-		Kind: kind, partitionOf: cfg.PartitionOf,
+		Kind: kind, partitionOf: cfg.PartitionOf, now: cfg.Now,
 		parts: map[store.Partition]bool{}, items: map[store.Key]*item{}, queues: map[string]*queue{}, hosts: map[string]int{},
 	}
 	gauge := func(name, help string, value func() float64) {
@@ -166,6 +168,7 @@ func (s *schedule) start(now time.Time, attempt func(it *item, waiting int)) tim
 				break
 			}
 			q.waiting, it.active = slices.Delete(q.waiting, 0, 1), true
+			s.Backlog.count(it, false)
 			q.active++
 			s.active++
 			s.hosts[it.Host]++
@@ -221,6 +224,7 @@ func (s *schedule) add(it *item, route Route) {
 	it.Route, s.items[it.key], s.next = route, it, time.Time{}
 	at, _ := slices.BinarySearchFunc(q.waiting, it, compare)
 	q.waiting = slices.Insert(q.waiting, at, it)
+	s.Backlog.count(it, !it.Due.After(s.now()))
 	if s.waiting() <= s.Limits.Held {
 		return
 	}
@@ -240,5 +244,6 @@ func (s *schedule) remove(it *item) {
 	q := s.queues[it.Destination]
 	at, _ := slices.BinarySearchFunc(q.waiting, it, compare)
 	q.waiting = slices.Delete(q.waiting, at, at+1)
+	s.Backlog.count(it, false)
 	delete(s.items, it.key)
 }

@@ -94,6 +94,12 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 	if u.DisplayName == "" {
 		u.DisplayName = u.Username
 	}
+	if u.MovedTo = TextOf(row, FieldMovedTo); IsSet(row, FieldAliases) {
+		aliases, err := decodeTexts(row, FieldAliases)
+		if u.Aliases = &aliases; err != nil {
+			return social.User{}, fmt.Errorf("aliases of user %s: %w", id, err)
+		}
+	}
 	if social.IsRemote(id) {
 		u.CreatedAt = Joined(id, row)
 		u.Origin, err = decodeOrigin(row)

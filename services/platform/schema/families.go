@@ -193,6 +193,10 @@ const (
 	FamilyFederationJob    store.Family = 247
 	FamilyActivityDelivery store.Family = 248
 	FamilyDomainRule       store.Family = 249
+	FamilyDomainBlock      store.Family = 250
+	FamilyServer           store.Family = 251
+	FamilyCrossFollow      store.Family = 252
+	FamilyServerFollow     store.Family = 253
 )
 
 // kinds declares every kind of row. All code that treats families differently reads this table, so
@@ -400,6 +404,10 @@ var kinds = [256]Kind{
 	FamilyFederationJob:    {"federation jobs", "actor/job", source, never, nobody, notExported, indexed, 5},
 	FamilyActivityDelivery: {"deliveries to other servers", "server/delivery", from(FamilyFederationJob), never, nobody, notExported, indexed, 5},
 	FamilyDomainRule:       {"rules for domains", "community/domain", source, never, nobody, notExported, plain, 5},
+	FamilyDomainBlock:      {"blocked domains", "user/domain", source, withAccount, leader, imported, private, 5},
+	FamilyServer:           {"other server", "host", source, never, nobody, notExported, indexed, 5},
+	FamilyCrossFollow:      {"follows between servers", "user/member/server", from(FamilyFollowing, FamilyFollower), withAccount, leader, notExported, private, 5},
+	FamilyServerFollow:     {"follows of the server", "server/user/member", reverseOf(FamilyCrossFollow), withAccount, leader, notExported, private, 5},
 
 	// Readers of the change feed.
 	FamilyChangePosition: {"consumer group positions", "group/partition", source, never, nobody, notExported, plain, 3},

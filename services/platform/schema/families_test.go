@@ -24,7 +24,7 @@ func TestEveryKindOfRowIsDeclaredInFull(t *testing.T) {
 				t.Errorf("family %d, %s: %s is left open", f, k.Name, v.Type().Field(i).Name)
 			}
 		}
-		if owner, _, _ := strings.Cut(k.Key, "/"); !slices.Contains([]string{"user", "post", "name", "tag", "channel", "file", "block", "group", "address", "state", "action", "community", "invite", "slot", "deadline", "app", "announcement", "alias", "actor", "server"}, owner) {
+		if owner, _, _ := strings.Cut(k.Key, "/"); !slices.Contains([]string{"user", "post", "name", "tag", "channel", "file", "block", "group", "address", "state", "action", "community", "invite", "slot", "deadline", "app", "announcement", "alias", "actor", "server", "host"}, owner) {
 			t.Errorf("family %d, %s: the key %q does not say in whose slot the rows lie", f, k.Name, k.Key)
 		}
 	}
@@ -79,6 +79,8 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 	block := strings.Repeat("abcd", 16)
 	report := social.Report{ID: "id", User: user, Reporter: "by"}
 	reverses := map[store.Family]bool{}
+	crossFollow := schema.CrossFollow(schema.Following(user, other), "far.example")
+	server := crossFollow.Sort[strings.LastIndex(crossFollow.Sort, "/")+1:]
 	for source, reverse := range map[store.Key]store.Key{
 		schema.Following(user, other):                   schema.Follower(other, user),
 		schema.Agreed(user, other):                      schema.Asked(other, user),
@@ -103,6 +105,7 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 		schema.Piece(user, 1<<20, block):                {Slot: 0xabcd, Family: schema.FamilyBlockUse, Sort: block + "/" + user + "/0000000000100000"},
 
 		schema.Alias(user, "a@b.example"): {Slot: schema.AliasesOf("a@b.example", 1).Slot, Family: schema.FamilyAliasOf, Sort: schema.AliasesOf("a@b.example", 1).Prefix + user},
+		crossFollow:                       {Slot: schema.Of(schema.FamilyServerFollow, server, "", false, 1).Slot, Family: schema.FamilyServerFollow, Sort: server + "/" + user + "/" + other},
 		schema.Role(user):                 {Family: schema.FamilyStaff, Sort: social.Operators + "/" + user},
 		schema.SignUpSent(user, other):    {Slot: 9, Family: schema.FamilySignUpReceived, Sort: other + "/" + user},
 		schema.Reaction(user, "x", other): {Slot: 9, Family: schema.FamilyReacted, Sort: other + "/" + user + "/x"},
@@ -128,7 +131,7 @@ func TestPairMapsBetweenSourceAndReverseRow(t *testing.T) {
 // Families of future builds have no declaration here.
 func TestAnUnknownFamilyHasNoConsequences(t *testing.T) {
 	t.Parallel()
-	k := store.Key{Family: 250, Sort: "a/b"}
+	k := store.Key{Family: 255, Sort: "a/b"}
 	_, _, paired := schema.Pair(k)
 	_, under := schema.Parent(k)
 	kind := schema.KindOf(k.Family)

@@ -61,6 +61,14 @@ const (
 	SendRevocation   JobKind = "revoke"   // the member's post, a space, and a post that quoted it
 	SendProfile      JobKind = "profile"
 	SendAccountEnded JobKind = "account-deletion"
+	SendMove         JobKind = "move" // the account to which the member has moved
+	EndFollows       JobKind = "end-follows"
+
+	// For the operators.
+	ApplyRules JobKind = "rules" // the last account that was checked, or ""
+
+	// For any account.
+	MoveFollowers JobKind = "followers" // the account to which it has moved
 
 	// For a remote account.
 	ReceiveActivity JobKind = "inbox"  // a hash of the activity
@@ -69,6 +77,11 @@ const (
 	FetchThread     JobKind = "thread" // the URI of a post
 	FetchProfile    JobKind = "actor"
 	FetchOutbox     JobKind = "outbox"
+	CheckMove       JobKind = "moved"   // the URI of the account to which it says it has moved
+	SendReport      JobKind = "report"  // the report
+	ReleasePost     JobKind = "release" // the report that held it
+	PurgeAccount    JobKind = "purge"
+	ExpireAccount   JobKind = "expire"
 )
 
 // FederationJob is the Document of work to do for an account. Jobs that are equal share a row.
@@ -86,6 +99,12 @@ type FederationJob struct {
 	Depth    int             `json:"depth,omitempty"`
 	Activity json.RawMessage `json:"activity,omitempty"`
 	Due      time.Time       `json:"due,omitzero"`
+}
+
+// ForwardedReport is the Activity of a SendReport job. It lacks the reporter.
+type ForwardedReport struct {
+	Post    string `json:"post,omitempty"` // its URI
+	Comment string `json:"comment,omitempty"`
 }
 
 // Put returns the mutation that adds the job.
@@ -124,10 +143,15 @@ type ActivityDelivery struct {
 	For []string `json:"for,omitempty"`
 }
 
-// Put returns the mutation that adds the delivery to those for a host. It replaces a pending one of the
-// same actor, inbox and topic.
+// Key returns the key of the delivery among those for a host. A pending one of the same actor, inbox and
+// topic has the same.
+func (d ActivityDelivery) Key(host, topic string) store.Key {
+	return pair(FamilyActivityDelivery, hashID(host), hashID(d.Inbox+" "+d.Actor+" "+topic))
+}
+
+// Put returns the mutation that adds the delivery.
 func (d ActivityDelivery) Put(host, topic string) store.Mutation {
-	return store.Mutation{Key: pair(FamilyActivityDelivery, hashID(host), hashID(d.Inbox+" "+d.Actor+" "+topic)), Op: store.Put, Value: Document(d)}
+	return store.Mutation{Key: d.Key(host, topic), Op: store.Put, Value: Document(d)}
 }
 
 // Retry is the Document in FieldRetry.

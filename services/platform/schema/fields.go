@@ -251,10 +251,11 @@ const FieldAnnouncement uint8 = 1
 
 // The fields of a job row.
 const (
-	FieldJobStatus uint8 = 1 // a single register, so that a state is never combined with the time of another
-	FieldResult    uint8 = 2
-	FieldJobErrors uint8 = 3
-	FieldJobOrigin uint8 = 4 // of a job whose id is derived from an Idempotency-Key
+	FieldJobStatus   uint8 = 1 // a single register, so that a state is never combined with the time of another
+	FieldResult      uint8 = 2
+	FieldJobErrors   uint8 = 3
+	FieldJobProgress uint8 = 70
+	FieldJobOrigin   uint8 = 4 // of a job whose id is derived from an Idempotency-Key
 )
 
 // FieldPaused is set on the row of a queue whose workers get no jobs.
@@ -269,6 +270,16 @@ const (
 
 	FieldActor  uint8 = 71 // of a user row: see Actor
 	FieldJoined uint8 = 72 // of a user row: when the account was created on its server
+
+	FieldDomainStanding uint8 = 73 // of a user row: the standing that the rule for its domain gives it
+	FieldAliases        uint8 = 74 // of a user row
+	FieldMovedTo        uint8 = 75 // of a user row
+	FieldHeldPost       uint8 = 70 // of an open report: the remote post that it holds
+	FieldStranger       uint8 = 70 // of a notification: its actor was a new remote account that the user did not follow
+
+	FieldHealth        uint8 = 1 // of a server row: see Health
+	FieldLastReceived  uint8 = 2 // of a server row
+	FieldAddressDomain uint8 = 3 // of a server row
 
 	FieldLocalOnly     uint8 = 71 // of a post row and an author post row
 	FieldLateParent    uint8 = 72 // of a post row: its parent, if that arrived later
@@ -298,6 +309,7 @@ var fields = map[store.Family]map[uint8]string{
 
 		FieldDefaultQuotePolicy: "default quote policy", FieldRepostsPrivately: "has followers-only reposts",
 		FieldOrigin: "origin", FieldActor: "endpoints and keys", FieldJoined: "created at the origin",
+		FieldDomainStanding: "standing of the domain", FieldAliases: "aliases", FieldMovedTo: "moved to",
 	},
 	FamilyCredential: {
 		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username",
@@ -330,7 +342,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",
 		FieldUnlisted: "unlisted", FieldUndecided: "widest visibility", FieldDecided: "audience",
 	},
-	FamilyNotification:     {FieldKind: "kind", FieldDismissed: "dismissed", FieldFiltered: "filtered", FieldAdmitted: "from a silenced account"},
+	FamilyNotification:     {FieldKind: "kind", FieldDismissed: "dismissed", FieldFiltered: "filtered", FieldAdmitted: "from a silenced account", FieldStranger: "from a new remote account"},
 	FamilyDirect:           {FieldFiltered: "filtered"},
 	FamilyNotificationRead: {FieldVersion: "version"},
 	FamilyHomeMarker:       {FieldVersion: "version"},
@@ -350,17 +362,18 @@ var fields = map[store.Family]map[uint8]string{
 		FieldFocus: "focal point", FieldThumbnail: "thumbnail", FieldPlayback: "playback", FieldSource: "source",
 	},
 	FamilyEmoji:    {FieldEmojiCategory: "category", FieldEmojiHidden: "hidden"},
-	FamilyReport:   {FieldEvidence: "evidence", FieldAssignee: "assignee", FieldReportReason: "reason"},
+	FamilyReport:   {FieldEvidence: "evidence", FieldAssignee: "assignee", FieldReportReason: "reason", FieldHeldPost: "held post"},
 	FamilyBucket:   {FieldBucketPolicy: "policy", FieldBucketCORS: "CORS", FieldBucketTags: "tags", FieldBucketPublic: "public", FieldBucketNoACLs: "no ACLs"},
 	FamilyObject:   {FieldObjectTags: "tags", FieldObjectPublic: "public", FieldObjectPartSums: "checksums of the parts"},
 	FamilyUpload:   {FieldObjectPublic: "public"},
 	FamilyQueue:    {FieldPaused: "paused"},
-	FamilyJob:      {FieldJobStatus: "status", FieldResult: "result", FieldJobErrors: "errors", FieldJobOrigin: "origin"},
+	FamilyJob:      {FieldJobStatus: "status", FieldResult: "result", FieldJobErrors: "errors", FieldJobProgress: "progress", FieldJobOrigin: "origin"},
 	FamilyJobPlace: {FieldUntil: "leased until"},
 	FamilySchedule: {FieldPlanned: "planned up to"},
 
 	FamilyAnnouncement: {FieldAnnouncement: "content"},
 
+	FamilyServer:           {FieldHealth: "health", FieldLastReceived: "last received", FieldAddressDomain: "domain of addresses"},
 	FamilyFederationJob:    {FieldRetry: "retry"},
 	FamilyActivityDelivery: {FieldRetry: "retry"},
 }

@@ -154,8 +154,9 @@ type JobRecord struct {
 	// Once is the idempotency row of the key from which ID is derived, or zero.
 	Once store.Key
 	JobStatus
-	Errors []social.JobError
-	Result []byte // JSON, nil for none
+	Errors   []social.JobError
+	Result   []byte // JSON, nil for none
+	Progress *social.JobProgress
 
 	// Duplicates are the places in which the job was added, if several nodes added it.
 	Duplicates []JobPlace
@@ -273,6 +274,9 @@ func DecodeJob(id string, row crdt.Row) (JobRecord, error) {
 	}
 	if err := cmp.Or(j.readStatus(row), j.readOrigin(row), j.readErrors(row)); err != nil {
 		return JobRecord{}, fmt.Errorf("job %s: %w", id, err)
+	}
+	if j.State == social.JobWaiting { // or leased, which is not in this row
+		_ = decodeOptional(row, FieldJobProgress, &j.Progress) // the job is shown without it
 	}
 	if f, ok := row.Field(FieldResult); ok && j.State == social.JobDone {
 		j.Result = f.Value

@@ -34,7 +34,7 @@ func Indexed(f store.Family) bool { return kinds[f].Trait == indexed }
 func Cached(f store.Family) bool {
 	switch f {
 	case FamilyUser, FamilyCredential, FamilyRevoked, FamilyGrant, FamilyName, FamilyFeaturedTag,
-		FamilyFollowing, FamilyFollower, FamilyApplied, FamilyApplicant, FamilyAgreed, FamilyAsked, FamilyBlock, FamilyBlockedBy, FamilyMute,
+		FamilyFollowing, FamilyFollower, FamilyApplied, FamilyApplicant, FamilyAgreed, FamilyAsked, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyDomainBlock,
 		FamilySubscribed, FamilyPosted, FamilyHiddenReposts, FamilyFollowedLanguages, FamilyFeaturedAccount, FamilyAccountNote, FamilyDismissedSuggestion,
 		FamilySignUpReceived, FamilyReportReceived, FamilyWarned,
 		FamilyPost, FamilyAuthorPost, FamilyHome, FamilyHomeState, FamilyMerged, FamilyTagged, FamilyFollowedTag, FamilyMentioned, FamilyPinned,

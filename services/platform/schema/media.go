@@ -19,7 +19,7 @@ type Medium struct {
 	PreviewType string
 	PreviewSize int64
 	VideoSize   int64
-	Source      string // the URL of a file on another server. Its copy, once fetched, is attached like a thumbnail
+	Source      string // the URL of a file on another server
 	UsedBy      string // the post that it is attached to, the account if it is a profile image, or the file if it is a thumbnail
 }
 

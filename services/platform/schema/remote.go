@@ -52,12 +52,37 @@ type Actor struct {
 	Keys      map[string]string `json:"keys,omitempty"`   // in PEM, by their URIs
 	Updated   time.Time         `json:"updated,omitzero"` // by its server's clock
 	Fetched   time.Time         `json:"fetched"`
+
+	// These are not in the document.
+	FirstSeen      time.Time       `json:"-"`
+	DomainStanding social.Standing `json:"-"`
 }
 
 // DecodeActor reads the user row of a remote account.
 func DecodeActor(row crdt.Row) (a Actor, err error) {
 	err = decodeOptional(row, FieldActor, &a)
+	a.FirstSeen, a.DomainStanding = FirstSeen(row), DomainStanding(row)
 	return a, err
+}
+
+// LastFetched returns when the profile in the user row of a remote account was last stored.
+func LastFetched(row crdt.Row) time.Time {
+	a, _ := DecodeActor(row)
+	return a.Fetched
+}
+
+// FirstSeen returns when the user row of a remote account was first stored.
+func FirstSeen(row crdt.Row) time.Time {
+	first, _ := row.First()
+	return first.Time.Time()
+}
+
+// Aliases returns the field of a user row with the URIs of the account's aliases, which may be nil.
+func Aliases(uris *[]string) store.FieldValue {
+	if uris == nil || len(*uris) == 0 {
+		return store.FieldValue{ID: FieldAliases}
+	}
+	return store.FieldValue{ID: FieldAliases, Value: EncodeTexts(*uris)}
 }
 
 // RemoteAccounts selects the rows of a two-part family whose second part is a remote account, like Of.
@@ -131,6 +156,14 @@ func PostsOfAlias(row crdt.Row) (current string, obsolete []string) {
 	return obsolete[0], obsolete[1:]
 }
 
+// IsLastingAlias reports whether an Alias row must stay however old it is: it is an account's address, or the
+// URI of a post that its author has not deleted. That post is stored, or a moderator has removed it.
+func IsLastingAlias(row crdt.Row) bool {
+	current, _ := PostsOfAlias(row)
+	last, _ := row.Last()
+	return current != "" || len(last.Value) == 0
+}
+
 // RemotePublic is the key that lists a public post of another server. These have an index of their
 // own, so that they cannot crowd out the posts of members.
 func RemotePublic(post string) store.Key { return pair(FamilyRemotePublic, post, "public") }
@@ -164,6 +197,9 @@ func (f RemoteFile) Use(owner string, use store.Key) []store.Mutation {
 // DomainRule is the key of the Document of a social.DomainRule.
 func DomainRule(domain string) store.Key { return pair(FamilyDomainRule, social.Operators, domain) }
 
+// DomainBlock is the key that records that a member blocks a domain and its subdomains.
+func DomainBlock(user, domain string) store.Key { return pair(FamilyDomainBlock, user, domain) }
+
 // RemoteUser returns the fields of a remote account's row. They replace all of its profile.
 func RemoteUser(u social.User, a Actor) []store.FieldValue {
 	var profile []social.ProfileField
@@ -174,6 +210,7 @@ func RemoteUser(u social.User, a Actor) []store.FieldValue {
 		Text(FieldUsername, u.Username), Text(FieldDisplayName, u.DisplayName), Text(FieldBio, u.Bio), Text(FieldAvatar, u.Avatar), Text(FieldHeader, u.Header),
 		{ID: FieldProfile, Value: EncodeProfile(profile)}, {ID: FieldActor, Value: Document(a)}, OriginField(u.Origin), Time(FieldJoined, u.CreatedAt),
 		Flag(FieldLocked, u.Locked), Flag(FieldBot, u.Bot), Flag(FieldUndiscoverable, u.Undiscoverable), Flag(FieldUnindexed, u.Unindexed),
+		Aliases(u.Aliases),
 	}
 }
 

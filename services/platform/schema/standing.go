@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -63,9 +64,14 @@ func StandingOf(row crdt.Row) social.Standing {
 	case IsSet(row, FieldPending):
 		return social.Pending
 	case IsSet(row, FieldSilenced):
-		return social.Silenced
+		return cmp.Or(DomainStanding(row), social.Silenced)
 	}
-	return ""
+	return DomainStanding(row)
+}
+
+// DomainStanding reads the standing that the rule for its domain gives to a remote account.
+func DomainStanding(row crdt.Row) social.Standing {
+	return social.Standing(TextOf(row, FieldDomainStanding))
 }
 
 // MutedWords reads a user row.

@@ -65,7 +65,11 @@ def instance():
     same(ada.preferences()["posting:default:visibility"], "public")
     for empty in ada.instance_peers, ada.instance_rules, ada.custom_emojis, ada.announcements, ada.endorsements, ada.featured_tags, ada.domain_blocks, ada.trending_links:
         same(empty(), [])
-    fails(MastodonAPIError, ada.domain_block, "example.org")
+    ada.domain_block("Example.org")
+    same(ada.domain_blocks(), ["example.org"])
+    ada.domain_unblock("example.org")
+    same(ada.domain_blocks(), [])
+    fails(MastodonAPIError, ada.domain_block, "no domain")
 
 
 def log_ins():

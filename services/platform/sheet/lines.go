@@ -1,6 +1,13 @@
-package takeout
+package sheet
 
-import "io"
+import (
+	"io"
+
+	"grapevine/services/platform/text"
+)
+
+// Normalize returns a text file in UTF-8, with \n at the end of its lines.
+func Normalize(file io.Reader) io.Reader { return &lineEnds{from: text.ToUTF8(file)} }
 
 // lineEnds reads a file, and replaces \r\n, and \r alone, by \n.
 type lineEnds struct {

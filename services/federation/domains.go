@@ -1,0 +1,92 @@
+package federation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/services/users"
+	"grapevine/store"
+)
+
+// The rule for a domain is copied into the rows of its accounts, as their standing. So whatever hides a silenced
+// or suspended member hides them too, and no read needs to know about domains.
+
+func (c community) ruleFor(a account) social.NewDomainRule { return c.RuleFor(a.Domains()...) }
+
+// checkedAtOnce is the number of accounts that one job checks against the rules.
+const checkedAtOnce = 1000
+
+// applyRules applies the rules for domains to the accounts after an id, and queues a job for the rest.
+// The daily sweep catches those that it misses because their owners are unreachable.
+func (c community) applyRules(ctx context.Context, after string) error {
+	if err := c.cfg.Rules.Refresh(schema.Everyone(ctx)); err != nil {
+		return err
+	}
+	c = c.with(c.cfg.Rules.KnownFederation())
+	entries, _, err := c.rows.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyUser, After: max(after, social.RemotePrefix), Limit: checkedAtOnce})
+	if err != nil {
+		return fmt.Errorf("list remote accounts: %w", err)
+	}
+	var writes []store.Write
+	for _, e := range entries {
+		var a account
+		if a.User, a.Actor, err = schema.DecodeRemoteUser(e.Key.Sort, e.Row); err != nil {
+			continue
+		}
+		if ms := users.DomainRuleChanges(a.User, a.Actor, c.ruleFor(a)); ms != nil {
+			ms[0].If = store.Always // it may have been deleted since
+			writes = append(writes, store.Write{Mutations: ms})
+		}
+	}
+	if err := c.writeAll(ctx, writes); err != nil || len(entries) < checkedAtOnce {
+		return err
+	}
+	return c.queue(ctx, job{Actor: social.Operators, Kind: schema.ApplyRules, Subject: entries[len(entries)-1].Key.Sort})
+}
+
+// purge removes the posts, follows, likes and votes of an account whose domain is suspended. The account stays,
+// with the blocks and reports that name it, until it expires.
+func (c community) purge(ctx context.Context, a account) error {
+	if a.DomainStanding != social.Suspended {
+		return nil
+	}
+	for _, f := range []store.Family{
+		schema.FamilyFollower, schema.FamilyApplicant, schema.FamilyFollowing, schema.FamilyApplied, schema.FamilyLiked, schema.FamilyVoted,
+	} {
+		if err := c.pages(ctx, schema.Of(f, a.ID, "", false, chunk), func(page []store.Entry) error { return c.removeSources(ctx, page) }); err != nil {
+			return err
+		}
+	}
+	return c.eachPosts(ctx, schema.Of(schema.FamilyAuthorPost, a.ID, "", false, chunk), nil, func(all []social.Post) error { return c.posts.Forget(ctx, all) })
+}
+
+// endBlockedFollows ends the follows and requests between a member and the domains that the member blocks.
+func (c community) endBlockedFollows(ctx context.Context, member string) error {
+	everyone := schema.Everyone(ctx)
+	end := func(page []store.Entry) error {
+		blocked, err := c.graph.DomainBlocked(everyone, member, schema.Others(page))
+		if err != nil {
+			return err
+		}
+		return c.removeSources(ctx, slices.DeleteFunc(slices.Clone(page), func(e store.Entry) bool { return !slices.Contains(blocked, schema.Other(e.Key)) }))
+	}
+	var err error
+	for _, f := range []store.Family{schema.FamilyApplicant, schema.FamilyFollower, schema.FamilyApplied, schema.FamilyFollowing} {
+		err = errors.Join(err, c.pages(everyone, schema.RemoteAccounts(f, member, "", chunk), end))
+	}
+	return err
+}
+
+// removeSources undoes actions, given either of their two rows. Fan-out does the rest.
+func (c community) removeSources(ctx context.Context, actions []store.Entry) error {
+	writes := make([]store.Write, len(actions))
+	for i, e := range actions {
+		source, _, _ := schema.Pair(e.Key)
+		writes[i].Mutations = []store.Mutation{{Key: source, Op: store.Remove}}
+	}
+	return c.writeAll(ctx, writes)
+}

@@ -1,0 +1,36 @@
+package federation
+
+import (
+	"reflect"
+	"time"
+
+	"grapevine/services/social"
+)
+
+// renderedAge is how long the document of an unchanged post is reused. It also has the names of accounts, and
+// the URIs of other posts, which may change meanwhile.
+const renderedAge = 10 * time.Second
+
+// rendered is a document, and the post from which it was made.
+type rendered struct {
+	Document
+	post  social.Post
+	until time.Time
+}
+
+func (r rendered) size() int { return 1024 + 2*len(r.JSON) }
+
+// render returns one form of a post's document from the cache, or else from build. The caller has read the post
+// and checked who may see it, so a deletion or an edit takes effect at once. Polls are not cached, since their
+// votes are not part of the post.
+func (s *Service) render(p social.Post, form string, build func() (Document, error)) (Document, error) {
+	key, now := p.ID+" "+form, s.cfg.Now()
+	if r, _ := s.rendered.Get(key); r.until.After(now) && reflect.DeepEqual(r.post, p) {
+		return r.Document, nil
+	}
+	d, err := build()
+	if err == nil && p.Poll == nil && p.RepostOf == "" {
+		s.rendered.Put(key, rendered{d, p, now.Add(renderedAge)})
+	}
+	return d, err
+}

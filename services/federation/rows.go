@@ -1,0 +1,79 @@
+package federation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// chunk is the number of rows that are read or written at once.
+const chunk = 500
+
+func (c community) write(ctx context.Context, ms ...store.Mutation) error {
+	if _, err := c.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
+		return fmt.Errorf("write %s: %w", schema.KindOf(ms[0].Key.Family).Name, err)
+	}
+	return nil
+}
+
+// writeAll makes writes in any slots, and returns the first error.
+func (c community) writeAll(ctx context.Context, writes []store.Write) (err error) {
+	if len(writes) == 0 {
+		return nil
+	}
+	var mu sync.Mutex
+	c.rows.WriteMany(store.WithRequest(ctx, nil), writes, true, func(_ int, failed error) {
+		mu.Lock()
+		defer mu.Unlock()
+		err = cmp.Or(err, failed)
+	})
+	if err != nil {
+		return fmt.Errorf("write %s: %w", schema.KindOf(writes[0].Mutations[0].Key.Family).Name, err)
+	}
+	return nil
+}
+
+// pages visits all rows of a range, as many at a time as its limit.
+func (c community) pages(ctx context.Context, r store.Range, visit func([]store.Entry) error) error {
+	for {
+		page, err := c.rows.Scan(ctx, r)
+		if err != nil {
+			return fmt.Errorf("read %s: %w", schema.KindOf(r.Family).Name, err)
+		}
+		if len(page) == 0 {
+			return nil
+		}
+		r.After = page[len(page)-1].Key.Sort
+		if err := visit(page); err != nil || len(page) < r.Limit {
+			return err
+		}
+	}
+}
+
+// eachPosts visits the posts in a range of author post rows, a page at a time. Unless it is nil, wanted selects rows.
+func (c community) eachPosts(ctx context.Context, r store.Range, wanted func(store.Entry) bool, visit func([]social.Post) error) error {
+	return c.pages(ctx, r, func(page []store.Entry) error {
+		var keys []store.Key
+		for _, e := range page {
+			if wanted == nil || wanted(e) {
+				keys = append(keys, schema.Post(schema.Other(e.Key)))
+			}
+		}
+		rows, err := c.rows.GetMany(ctx, keys)
+		if err != nil {
+			return fmt.Errorf("read %d posts: %w", len(keys), err)
+		}
+		var all []social.Post
+		for i, row := range rows {
+			if p, err := schema.DecodePost(keys[i].Sort, row); err == nil {
+				all = append(all, p)
+			}
+		}
+		return visit(all)
+	})
+}

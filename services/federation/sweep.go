@@ -1,0 +1,113 @@
+package federation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/services/users"
+	"grapevine/store"
+)
+
+const (
+	// sweepEvery is the time between two checks of every remote account.
+	sweepEvery = 24 * time.Hour
+	// serverRetention is how long a server without follows is listed after its last contact.
+	serverRetention = 90 * 24 * time.Hour
+)
+
+// Partitions gives access to the partitions that this node leads.
+type Partitions struct {
+	Count func() int
+	Leads func(store.Partition) bool
+	// Index scans an indexed family in some partitions of this node's data.
+	Index func(store.IndexRange, []store.Partition) ([]store.Entry, error)
+}
+
+// each visits the rows of an indexed family in some partitions that follow a key. It goes on after an error of
+// visit, and returns the first.
+func (ps Partitions) each(ctx context.Context, f store.Family, after string, in []store.Partition, visit func(store.Entry) error) (failed error) {
+	for more := len(in) > 0; more; {
+		entries, err := ps.Index(store.IndexRange{Family: f, After: after, Limit: chunk}, in)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return fmt.Errorf("list %s: %w", schema.KindOf(f).Name, err)
+		}
+		for _, e := range entries {
+			failed, after = cmp.Or(failed, visit(e)), e.Key.Sort
+		}
+		more = len(entries) == chunk
+	}
+	return failed
+}
+
+// Run sweeps each partition that this node leads once a day, until ctx ends.
+func (s *Service) Run(ctx context.Context) {
+	partitions := s.cfg.Partitions.Count()
+	turn := sweepEvery / time.Duration(partitions)
+	turns := time.NewTicker(turn)
+	defer turns.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case now := <-turns.C: // the time selects the partition, so a restart does not begin again
+			if err := s.sweep(ctx, store.Partition(now.UnixNano()/int64(turn)%int64(partitions))); err != nil && ctx.Err() == nil {
+				s.cfg.Log.Warn("could not remove all expired remote content; will retry in a day", "err", err)
+			}
+		}
+	}
+}
+
+// Sweep does at once what Run does in the course of a day.
+func (s *Service) Sweep(ctx context.Context) (err error) {
+	for p := range s.cfg.Partitions.Count() {
+		err = cmp.Or(err, s.sweep(ctx, store.Partition(p)))
+	}
+	return err
+}
+
+// sweep applies the rules for domains to a partition's remote accounts, and removes what has expired.
+func (s *Service) sweep(ctx context.Context, p store.Partition) error {
+	ps, in := s.cfg.Partitions, []store.Partition{p}
+	if !ps.Leads(p) || !s.cfg.Rules.HasFederated(ctx) {
+		return nil
+	}
+	if err := s.cfg.Rules.Refresh(schema.Majority(ctx)); err != nil { // on the smaller side of a split, members may be acting unseen
+		return nil
+	}
+	c := s.with(s.cfg.Rules.KnownFederation())
+	return cmp.Or(
+		ps.each(ctx, schema.FamilyUser, social.RemotePrefix, in, func(e store.Entry) error { return c.sweepAccount(ctx, e) }),
+		ps.each(ctx, schema.FamilyServer, "", in, func(e store.Entry) error { return c.sweepServer(ctx, e) }))
+}
+
+func (c community) sweepAccount(ctx context.Context, e store.Entry) (err error) {
+	var a account
+	if a.User, a.Actor, err = schema.DecodeRemoteUser(e.Key.Sort, e.Row); err != nil {
+		return err
+	}
+	if ms := users.DomainRuleChanges(a.User, a.Actor, c.ruleFor(a)); ms != nil {
+		return c.write(ctx, ms...)
+	}
+	if err := cmp.Or(c.purge(ctx, a), c.expireContent(ctx, a.ID)); err != nil {
+		return err
+	}
+	if ms, err := c.accountRemoval(ctx, a.ID); err != nil || ms == nil {
+		return err
+	}
+	return c.queue(ctx, job{Actor: a.ID, Kind: schema.ExpireAccount})
+}
+
+func (c community) sweepServer(ctx context.Context, e store.Entry) error {
+	if c.cfg.Now().Sub(e.Row.Time().Time()) < serverRetention {
+		return nil
+	}
+	counted := []social.Server{schema.DecodeServer(e)}
+	if err := schema.CountServers(ctx, c.rows, counted); err != nil || counted[0].Followers+counted[0].Following+counted[0].Backlog > 0 {
+		return err
+	}
+	return c.write(ctx, schema.RemoveAsRead(e.Key, e.Row))
+}

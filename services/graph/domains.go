@@ -1,0 +1,129 @@
+package graph
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// A member's block of a domain acts as a block of every account on it and its subdomains, but no server is told.
+
+// domainSet holds the domains that a member blocks, sorted.
+type domainSet []string
+
+func (d domainSet) size() int { return 64 * len(d) }
+
+// covers reports whether the set includes the host of an account, or the domain of its address.
+func (d domainSet) covers(u social.User) bool {
+	for _, name := range u.Domains() {
+		for domain := range text.Domains(name) {
+			if _, found := slices.BinarySearch(d, domain); found {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (s *Service) readDomains(ctx context.Context, user string) (domainSet, error) {
+	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyDomainBlock, user, "", false, 2*social.MaxDomainBlocks)) // both sides of a split may add some
+	if err != nil {
+		return nil, fmt.Errorf("read the blocked domains of %s: %w", user, err)
+	}
+	return schema.Others(entries), nil
+}
+
+// DomainBlocked returns those of some accounts that are on a domain that a member blocks. Unless there are
+// remote ones among them, it reads nothing.
+func (s *Service) DomainBlocked(ctx context.Context, member string, ids []string) (found []string, _ error) {
+	if member == "" || social.IsRemote(member) || !slices.ContainsFunc(ids, social.IsRemote) {
+		return nil, nil
+	}
+	blocked, err := s.domains.Get(ctx, member)
+	if err != nil || len(blocked) == 0 {
+		return nil, err
+	}
+	users, err := s.users.GetMany(ctx, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !social.IsRemote(id) }))
+	for _, u := range users {
+		if blocked.covers(u) {
+			found = append(found, u.ID)
+		}
+	}
+	return found, err
+}
+
+// separatedByDomain returns those of some accounts that are separated from a user by a domain block of either.
+func (s *Service) separatedByDomain(ctx context.Context, user string, others []string) (found []string, _ error) {
+	if !social.IsRemote(user) {
+		return s.DomainBlocked(ctx, user, others)
+	}
+	for _, member := range others {
+		blocked, err := s.DomainBlocked(ctx, member, []string{user})
+		if err != nil {
+			return nil, err
+		}
+		if len(blocked) > 0 {
+			found = append(found, member)
+		}
+	}
+	return found, nil
+}
+
+// BlockedDomains lists the domains that the authenticated user, whom ref must name, blocks, alphabetically.
+func (s *Service) BlockedDomains(ctx context.Context, who social.Identity, ref string) ([]string, error) {
+	user, err := s.own(ctx, who, ref)
+	if err != nil {
+		return nil, err
+	}
+	return schema.Latest(ctx, func(ctx context.Context) ([]string, error) { return s.readDomains(ctx, user) })
+}
+
+// BlockDomain blocks a domain for the authenticated user, whom ref must name. A job then ends the follows
+// in both directions. It is idempotent.
+func (s *Service) BlockDomain(ctx context.Context, who social.Identity, ref, domain string) error {
+	key, err := s.domainKey(ctx, who, ref, domain)
+	if err != nil {
+		return err
+	}
+	if s.hasOlderNode() {
+		return social.ErrUpgrading
+	}
+	count, err := s.rows.Count(ctx, schema.Of(schema.FamilyDomainBlock, who.User, "", false, social.MaxDomainBlocks))
+	if err != nil {
+		return fmt.Errorf("count the blocked domains of %s: %w", who.User, err)
+	}
+	if count == social.MaxDomainBlocks {
+		if rows, err := s.between(ctx, key); err != nil || rows[0].Exists() {
+			return err
+		}
+		return social.Errorf(social.Conflict, "you block %d domains, which is the limit; unblock one first", count)
+	}
+	err = s.changeEverywhere(ctx, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent}, schema.FederationJob{Actor: who.User, Kind: schema.EndFollows}.Put())
+	if errors.Is(err, store.ErrExists) {
+		return nil
+	}
+	return err
+}
+
+// UnblockDomain removes the block of a domain. It restores no follows, and does nothing if there is no block.
+func (s *Service) UnblockDomain(ctx context.Context, who social.Identity, ref, domain string) error {
+	key, err := s.domainKey(ctx, who, ref, domain)
+	if err != nil {
+		return err
+	}
+	return s.changeEverywhere(ctx, store.Mutation{Key: key, Op: store.Remove})
+}
+
+func (s *Service) domainKey(ctx context.Context, who social.Identity, ref, domain string) (store.Key, error) {
+	user, err := s.own(ctx, who, ref)
+	if err == nil {
+		domain, err = social.ParseDomain(domain)
+	}
+	return schema.DomainBlock(user, domain), err
+}

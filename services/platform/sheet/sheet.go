@@ -1,0 +1,101 @@
+// Package sheet reads CSV files as people and spreadsheets save them, and writes files that are safe to open
+// in a spreadsheet.
+package sheet
+
+import (
+	"bytes"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/unicode/norm"
+
+	"grapevine/services/social"
+)
+
+// MaxBytes is the maximum size of a file.
+const MaxBytes = 4 << 20
+
+// Sheet is a file that was split into cells. White space in a cell is collapsed.
+type Sheet struct {
+	Rows  [][]string
+	Lines []int // the line at which each row starts, counted from 1
+}
+
+// Drop removes the first n rows.
+func (s *Sheet) Drop(n int) { s.Rows, s.Lines = s.Rows[n:], s.Lines[n:] }
+
+// Read returns a file as it is split by each separator that it may have, the comma first. The caller picks
+// the one in which it finds its columns. The error is Invalid for a file that is too large.
+func Read(r io.Reader) ([]Sheet, error) {
+	file, err := io.ReadAll(io.LimitReader(Normalize(r), MaxBytes+1))
+	if err != nil {
+		return nil, fmt.Errorf("read a CSV file: %w", err)
+	}
+	if len(file) > MaxBytes {
+		return nil, social.InvalidField("body", "is a list larger than %d bytes; split it", MaxBytes)
+	}
+	if !utf8.Valid(file) { // as Excel saves it by default
+		file, _ = charmap.Windows1252.NewDecoder().Bytes(file)
+	}
+	separators := ",;\t"
+	if first, rest, _ := bytes.Cut(file, []byte("\n")); bytes.HasPrefix(first, []byte("sep=")) && len(first) == len("sep=,") {
+		separators, file = string(first[4:]), append([]byte("\n"), rest...)
+	}
+	var all []Sheet
+	for _, separator := range separators {
+		all = append(all, split(file, separator))
+	}
+	return all, nil
+}
+
+func split(file []byte, separator rune) (s Sheet) {
+	r := csv.NewReader(bytes.NewReader(file))
+	r.Comma, r.LazyQuotes, r.FieldsPerRecord, r.TrimLeadingSpace = separator, true, -1, separator != '\t'
+	for {
+		row, err := r.Read()
+		if err != nil {
+			return s // end of file, or an invalid separator
+		}
+		for i, cell := range row {
+			if rest, ok := strings.CutPrefix(cell, "'"); ok && isFormula(rest) {
+				cell = rest
+			}
+			row[i] = norm.NFC.String(strings.Join(strings.Fields(cell), " "))
+		}
+		line, _ := r.FieldPos(0)
+		s.Rows, s.Lines = append(s.Rows, row), append(s.Lines, line)
+	}
+}
+
+// ParseBool reads true and false as people type them, and as spreadsheets save them in common languages.
+func ParseBool(cell string) (on, ok bool) {
+	cell = strings.ToLower(cell)
+	on = slices.Contains(strings.Fields("true t yes y on 1 x wahr vrai verdadero verdadeiro vero waar"), cell)
+	return on, on || slices.Contains(strings.Fields("false f no n off 0 falsch faux falso onwaar"), cell)
+}
+
+func isFormula(cell string) bool {
+	return cell != "" && strings.ContainsRune("=+-@\t\r", rune(cell[0]))
+}
+
+// Encode returns rows as CSV. A cell that a spreadsheet would run as a formula gets an apostrophe, which Read removes.
+func Encode(rows [][]string) []byte {
+	var file bytes.Buffer
+	w := csv.NewWriter(&file)
+	for _, row := range rows {
+		row = slices.Clone(row)
+		for i, cell := range row {
+			if isFormula(cell) {
+				row[i] = "'" + cell
+			}
+		}
+		_ = w.Write(row) // to memory
+	}
+	w.Flush()
+	return file.Bytes()
+}

@@ -1,0 +1,57 @@
+package sheet_test
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"grapevine/services/platform/sheet"
+	"grapevine/services/social"
+)
+
+func TestAFileIsReadAsPeopleSaveIt(t *testing.T) {
+	t.Parallel()
+	want := [][]string{{"a.example", "grün, sehr"}, {"b.example", ""}}
+	for how, file := range map[string]string{
+		"plain":            "a.example,\"grün, sehr\"\nb.example,\n",
+		"with a BOM":       "\ufeffa.example, \"grün,  sehr\"\r\nb.example,",
+		"with semicolons":  "a.example;grün, sehr\rb.example;\r",
+		"with tabs":        "a.example\tgru\u0308n, sehr\nb.example\t\n",
+		"in Windows-1252":  "a.example;gr\xfcn, sehr\r\nb.example;\r\n",
+		"with a separator": "sep=|\na.example|grün, sehr\nb.example|\n",
+	} {
+		all, err := sheet.Read(strings.NewReader(file))
+		if err != nil || !slices.ContainsFunc(all, func(s sheet.Sheet) bool { return reflect.DeepEqual(s.Rows, want) }) {
+			t.Errorf("%s: %+v, %v", how, all, err)
+		}
+	}
+}
+
+func TestRowsKnowTheirLines(t *testing.T) {
+	t.Parallel()
+	all, err := sheet.Read(strings.NewReader("a\n\n\"b\nb\"\nc\n"))
+	if err != nil || !slices.Equal(all[0].Lines, []int{1, 3, 5}) {
+		t.Errorf("%+v, %v", all, err)
+	}
+}
+
+func TestFormulasAreWrittenAsTextAndReadBack(t *testing.T) {
+	t.Parallel()
+	rows := [][]string{{"=1+1", "+1", "-1", "@ada", "it's", "'quoted'"}}
+	file := sheet.Encode(rows)
+	if want := "'=1+1,'+1,'-1,'@ada,it's,'quoted'\n"; string(file) != want {
+		t.Errorf("the file is %q, want %q", file, want)
+	}
+	if all, err := sheet.Read(bytes.NewReader(file)); err != nil || !reflect.DeepEqual(all[0].Rows, rows) {
+		t.Errorf("it reads as %+v, %v", all, err)
+	}
+}
+
+func TestAFileAboveTheLimitIsRefused(t *testing.T) {
+	t.Parallel()
+	if _, err := sheet.Read(strings.NewReader(strings.Repeat("a", sheet.MaxBytes+1))); social.KindOf(err) != social.Invalid {
+		t.Errorf("got %v", err)
+	}
+}
