@@ -6,6 +6,8 @@ import (
 	"image"
 	"image/png"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -39,6 +41,9 @@ func TestMembersTalkWithOtherServers(t *testing.T) {
 	findAndFollow(p, bo)
 	readRemotePosts(p, bo)
 	writeToAddresses(p, ada, bo)
+	moveIn(p, bo)
+	reportAndBlock(p, bo)
+	manageServers(p, bo)
 
 	p.goTo("#/moderation/user/@" + bo.Address)
 	p.shows("main .card", "View the original")
@@ -128,7 +133,9 @@ func turnOnFederation(p *tab) {
 	p.fill("#domain [name=domain]", "https://Spam."+farHost+"/")
 	p.fill("#domain [name=comment]", "Sends spam")
 	p.click("#domain [type=submit]")
-	p.shows(".item", "Blocked spam."+farHost+"Sends spam")
+	p.shows("dialog", "This ends no follows")
+	p.click("dialog [type=submit]")
+	p.shows(".item", "Suspended spam."+farHost+"Sends spam")
 	p.checkLayout("moderation-federation")
 	p.press("Remove")
 	p.shows(".foot", "No rules")
@@ -246,4 +253,74 @@ func writeToAddresses(p *tab, ada *account, bo remoteAccount) {
 	bo.gets("In private")
 	p.shows(".chat h1", "@stranger@"+farHost)
 	p.checkNothingClipped("conversation with an address")
+}
+
+// choose puts a file with a content into a file input.
+func (p *tab) choose(selector, content string) {
+	p.t.Helper()
+	name := filepath.Join(p.t.TempDir(), "list.csv")
+	if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+		p.t.Fatal(err)
+	}
+	p.do(chromedp.SetUploadFiles(selector, []string{name}))
+}
+
+func moveIn(p *tab, bo remoteAccount) {
+	old, friend := remoteAccount{bo.NewAccount("ada"), p.t}, remoteAccount{bo.NewAccount("friend"), p.t}
+	p.goTo("#/settings")
+	p.visible("#import")
+	p.choose("#archive", "Account address,Show boosts\n"+friend.Address+",true\nnobody@"+farHost+",true\n")
+	p.click("#import [type=submit]")
+	p.shows("#imported", "Imported 1 follow")
+	p.shows("#imported li", "Line 3: nobody@"+farHost)
+	p.checkNothingClipped("result of an import")
+	friend.gets(friend.URI)
+
+	p.click(`[href="#/settings/move"]`)
+	p.send("#alias", "aliases", "@"+old.Address)
+	p.shows("li.setting", old.URI)
+	p.checkLayout("move")
+	p.press("Move followers")
+	p.fill("dialog [name=to]", "@"+friend.Address)
+	p.fill("dialog [name=password]", "a long password")
+	p.click("dialog [type=submit]")
+	p.shows("dialog .wrong", "alias")
+	p.click("dialog [title=Close]")
+}
+
+func reportAndBlock(p *tab, bo remoteAccount) {
+	p.goTo("#/user/@" + bo.Address)
+	p.shows(".profile", "@"+bo.Address)
+	p.press("Report")
+	p.fill("dialog [name=reason]", "spam")
+	p.fill("dialog [name=comment]", "Look at this")
+	p.click("dialog [name=forward]")
+	p.checkNothingClipped("report of a remote account")
+	p.click("dialog [type=submit]")
+	bo.gets("Look at this")
+
+	p.goTo("#/settings/domains")
+	p.send("#block-domain", "domain", "Loud."+farHost)
+	p.shows("li.item", "loud."+farHost)
+	p.checkNothingClipped("blocked domains")
+	p.press("Unblock")
+	p.shows("main", "You have not blocked any domain")
+}
+
+func manageServers(p *tab, bo remoteAccount) {
+	p.goTo("#/moderation/servers")
+	p.shows(".item", bo.Host+" Up")
+	p.shows(".item", "1 followed")
+	p.checkLayout("servers")
+
+	p.goTo("#/moderation/federation")
+	p.visible("#import-blocklist")
+	p.choose("#blocklist", "#domain,#severity\nads.example,suspend\n"+bo.Host+",suspend\nb*d.example,suspend\n")
+	p.click("#import-blocklist [type=submit]")
+	p.shows("dialog", "It adds 2 rules")
+	p.shows("dialog", "This ends 1 follow by members")
+	p.shows("dialog li", "is obfuscated")
+	p.checkNothingClipped("import of a block list")
+	p.screenshot("blocklist", 360, 800)
+	p.click("dialog [title=Close]")
 }

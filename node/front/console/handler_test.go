@@ -69,8 +69,28 @@ func TestAllAssetsAreEmbeddedAndNoScriptIsInline(t *testing.T) {
 	if found := regexp.MustCompile(`(?i)https?://|\son\w+=|style=|<script>`).FindString(page.Body.String()); found != "" {
 		t.Errorf("the page has %q", found)
 	}
-	wanted := regexp.MustCompile(`["'](/console/[^"']+)["']|from"\./([^"]+)"|import\(["\x60]\./([^"\x60]+)`)
-	seen, queue, size := map[string]bool{}, []string{"/"}, 0
+	const atOnce = `(?:src|href)="(/console/[^"]+)"|from"\./([^"]+)"`
+	_, first := load(t, regexp.MustCompile(atOnce))
+	seen, size := load(t, regexp.MustCompile(atOnce+`|["'](/console/[^"']+)["']|import\(["\x60]\./([^"\x60]+)`))
+	scripts, err := filepath.Glob("assets/*.js")
+	if err != nil || len(seen) < 15 {
+		t.Errorf("only %d files were found: %v", len(seen), err)
+	}
+	for _, name := range scripts {
+		if !seen[console.Prefix+filepath.Base(name)] {
+			t.Errorf("nothing loads %s", name)
+		}
+	}
+	t.Log(first, "bytes at first and", size, "in all, compressed")
+	if first > 66_000 || size > 128_000 {
+		t.Errorf("the page loads %d bytes at first and %d in all, compressed", first, size)
+	}
+}
+
+// load returns the paths of the page and of all that it refers to, and their compressed size.
+func load(t *testing.T, reference *regexp.Regexp) (seen map[string]bool, size int) {
+	t.Helper()
+	seen, queue := map[string]bool{}, []string{"/"}
 	for len(queue) > 0 {
 		path := queue[0]
 		queue = queue[1:]
@@ -83,27 +103,11 @@ func TestAllAssetsAreEmbeddedAndNoScriptIsInline(t *testing.T) {
 		if w.Code != http.StatusOK {
 			t.Errorf("%s: %d", path, w.Code)
 		}
-		for _, m := range wanted.FindAllStringSubmatch(w.Body.String(), -1) {
-			if m[1] != "" {
-				queue = append(queue, m[1])
-			} else {
-				queue = append(queue, console.Prefix+m[2]+m[3])
-			}
+		for _, m := range reference.FindAllStringSubmatch(w.Body.String(), -1) {
+			queue = append(queue, console.Prefix+strings.TrimPrefix(strings.Join(m[1:], ""), console.Prefix))
 		}
 	}
-	scripts, err := filepath.Glob("assets/*.js")
-	if err != nil || len(seen) < 15 {
-		t.Errorf("only %d files were found: %v", len(seen), err)
-	}
-	for _, name := range scripts {
-		if !seen[console.Prefix+filepath.Base(name)] {
-			t.Errorf("nothing loads %s", name)
-		}
-	}
-	t.Log(size, "bytes, compressed")
-	if size > 120_000 {
-		t.Errorf("the page has %d bytes, compressed", size)
-	}
+	return seen, size
 }
 
 // source returns an asset as it is written.

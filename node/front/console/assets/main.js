@@ -24,7 +24,7 @@ const views = [
   [/^\/login\/./, () => { location.replace(location.hash.replace('/login', '')); return el('p'); }, true], // public pages lead here, with the view to show after the login
   [/^\/share(?:\?.*)?$/, async () => (await import('./share.js')).share(), true],
   [/^\/bookmarks$/, timelines.bookmarks, true], [/^\/likes$/, timelines.likes, true],
-  [/^\/moderation(?:\/(open|resolved|log|filters|trends|joining|federation|community|emoji|announcements|user|post)(?:\/(.+))?)?$/, async (page, id) => (await import('./moderation.js')).moderation(page, id), true],
+  [/^\/moderation(?:\/(open|resolved|log|filters|trends|joining|federation|servers|community|emoji|announcements|user|post)(?:\/(.+))?)?$/, async (page, id) => (await import('./moderation.js')).moderation(page, id), true],
   [/^\/home$/, timelines.home, true], [/^\/public(\/all)?$/, timelines.everybody], [/^\/tag\/(.+)$/, timelines.tagged],
   [/^\/tags$/, timelines.followedTags, true], [/^\/mentions$/, timelines.mentions, true], [/^\/lists$/, timelines.lists, true], [/^\/list\/(.+)$/, timelines.list, true],
   [/^\/post\/([^/]+)$/, threads.thread], [/^\/post\/([^/]+)\/likes$/, threads.likes], [/^\/post\/([^/]+)\/reposts$/, threads.reposts], [/^\/post\/([^/]+)\/history$/, threads.versions],
@@ -38,6 +38,7 @@ const views = [
   [/^\/scheduled$/, async () => (await import('./scheduled.js')).scheduled(), true], [/^\/filters$/, async () => (await import('./filters.js')).filters(), true],
   [/^\/jobs$/, async () => (await import('./jobs.js')).queues(), true], [/^\/jobs\/([^/]+)\/(waiting|leased|done|dead)$/, async (name, state) => (await import('./jobs.js')).queue(name, state), true],
   [/^\/jobs\/([^/]+)\/tokens$/, async (name) => (await import('./jobs.js')).tokens(name), true],
+  [/^\/settings\/move$/, async () => (await import('./moving.js')).moving(), true], [/^\/settings\/domains$/, async () => (await import('./domains.js')).blockedDomains(), true],
   [/^\/settings$/, async () => (await import('./settings.js')).settings(), true],
   [/^\/cluster(?:\/(.*))?$/, async (view) => (isApart ? failed('Cluster', 'The cluster dashboard is only available at this node’s --admin address or, if it has none, at its --http address.') : (await import('./operator.js')).operator(view))],
 ];

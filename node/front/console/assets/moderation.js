@@ -1,18 +1,18 @@
 // The moderators' pages: reports, accounts, filters, registrations, the community's details and the audit log.
 
-import { again, ago, area, ask, button, check, choice, copyButton, editor, el, empty, form, input, many, say, secret, submit, tabs, values } from './dom.js';
-import { call, get, meet, newKey, part, post, put, send, viewer, whoIs } from './api.js';
+import { again, ago, area, ask, button, choice, copyButton, editor, el, empty, form, input, many, say, secret, submit, tabs, values } from './dom.js';
+import { call, federation, get, meet, newKey, part, post, send, viewer, whoIs } from './api.js';
 import { manageAnnouncements } from './announcements.js';
 import { counters } from './badges.js';
 import { documentEditors, loadCommunity } from './community.js';
 import { emojiPage } from './emoji-admin.js';
-import { endless } from './feed.js';
+import { manageFederation, servers } from './federation.js';
 import { imageField, lightbox } from './media.js';
 import { menu } from './menus.js';
+import { base, card, count, listed, removable } from './staff.js';
 import { moderateTrends } from './trends.js';
 import { byline, face, original, roles, standings } from './users.js';
 
-const base = '/v1/moderation';
 const labels = { warn: 'Warn', remove: 'Remove post', mark_sensitive: 'Mark as sensitive', silence: 'Silence', suspend: 'Suspend', restore: 'Restore', delete: 'Delete account', approve: 'Approve', dismiss: 'Dismiss', reopen: 'Reopen' };
 const effects = {
   silence: 'Only followers will see this account’s posts.', suspend: 'The account is logged out, and its profile and posts are hidden until you restore it.',
@@ -84,25 +84,12 @@ const kinds = {
 
 function report(r) {
   const [title, reason, comment, names, renamed] = kinds[r.kind];
-  return [el('span', { class: 'pill' }, title), ' ', account(r.user, r.username), ' ', el('span', { class: 'dim' }, r.reporter && `reported by @${whoIs(r.reporter).username} · `, r.assignee && `assigned to @${whoIs(r.assignee).username} · `, ago(r.created_at)),
+  return [el('span', { class: 'pill' }, title), ' ', account(r.user, r.username), ' ', el('span', { class: 'dim' }, r.reporter && `reported by ${r.server ?? `@${whoIs(r.reporter).username}`} · `, r.forwarded && 'forwarded to its server · ', r.assignee && `assigned to @${whoIs(r.assignee).username} · `, ago(r.created_at)),
     words(r.summary ?? r.reason, 'p', reason), r.rules?.map((rule) => words(rule.text || 'No longer a rule', 'p', `Rule ${rule.number}`)),
     words(r.comment, 'p', comment), words(r.text, 'blockquote'), attachments(r.media), postLink(r.post),
     r.outcome ? el('div', {}, deed({ ...r.outcome, post: '' }), r.kind === 'report' && actions({ report: r.id }, ['reopen'])) : actions({ report: r.id }, forAccount(r.username, r.kind === 'report' && r.post ? ['remove', 'mark_sensitive', ...names] : names), renamed)];
 }
 
-function listed(path, nothing, draw) {
-  const list = el('ul', { class: 'plain feed' });
-  const { foot } = endless(`${base}/${path}`, list, nothing, async (items, _, { shards }) => {
-    if (shards?.answered < shards?.asked) say('Some servers did not respond, so this list may be incomplete', true);
-    await meet(items.flatMap((item) => [item.reporter, item.assignee]));
-    list.append(...items.map((item) => el('li', { class: 'item' }, draw(item))));
-  });
-  return el('section', {}, list, foot);
-}
-
-const removable = (path, label, what, more) => el('div', { class: 'row' }, el('div', { class: 'grow text' }, what), more, button(label, async () => { await put(`${base}/${path}`, false); again(); }));
-const card = (id, act, label, ...fields) => form({ class: 'card', id, 'aria-label': label }, async (f) => { await act(values(f)); again(); }, fields, submit(label));
-const count = (label, name, value, min, max, help) => input(label, name, { type: 'number', value, min, max }, help);
 const day = (at) => new Date(at).toLocaleDateString([], { dateStyle: 'medium' });
 const isAdmin = () => viewer().role === 'admin';
 
@@ -163,23 +150,8 @@ const pages = {
     listed('invites', 'No invites.', (i) => removable(`invites/${i.code}`, 'Revoke',
       [el('code', {}, location.origin + i.url), el('span', { class: 'dim line' }, `${i.uses} of ${many(i.max_uses, 'use')} · expires ${day(i.expires_at)}`)], copyButton(location.origin + i.url)))];
   },
-  async federation() {
-    if (!isAdmin()) return empty('Only admins can manage federation.');
-    const { federation: mode = 'off', federation_domain: domain } = (await loadCommunity()).settings;
-    async function save(f) {
-      const change = values(f), apply = () => call('PATCH', `${base}/settings`, change).then(loadCommunity).then(() => say('Changes saved'));
-      if (domain || change.federation === 'off') return apply();
-      const { host } = new URL(document.querySelector('[rel=canonical]')?.href ?? location); // that of --public-url
-      return ask({ title: 'Turn on federation' }, apply, el('p', {}, 'Other servers will know this community as ', el('strong', {}, host), '. They keep copies of the posts that they get.'),
-        check('I understand that this domain is permanent', { required: true }));
-    }
-    return [form({ class: 'card', id: 'federation', 'aria-label': 'Federation', draft: false }, save,
-      choice('Exchange posts with', 'federation', { off: 'No other servers', open: 'All but blocked servers', 'allow-list': 'Only allowed servers' }, mode),
-      domain && el('p', { class: 'dim' }, `Other servers know this community as ${domain}.`), submit('Save changes')),
-    card('domain', ({ domain: name, ...rule }) => call('PUT', `${base}/domains/${part(name.trim())}`, rule), 'Add rule', input('Domain', 'domain', { autocapitalize: 'none' }, 'The rule covers its subdomains too.'),
-      choice('Action', 'action', { block: 'Block', allow: 'Allow' }, mode === 'allow-list' ? 'allow' : 'block'), input('Comment', 'comment', { maxlength: 500, required: false })),
-    listed('domains', 'No rules.', (r) => removable(`domains/${part(r.domain)}`, 'Remove', [el('span', { class: 'pill' }, r.action === 'block' ? 'Blocked' : 'Allowed'), ' ', r.domain, el('span', { class: 'dim line' }, r.comment)]))];
-  },
+  federation: (domain) => (isAdmin() ? manageFederation(domain) : empty('Only admins can manage federation.')),
+  servers: () => servers(isAdmin()),
   async community() {
     if (!isAdmin()) return empty('Only admins can edit the community’s details.');
     let c = await loadCommunity();
@@ -218,6 +190,6 @@ const pages = {
 };
 
 export async function moderation(page = 'open', id) {
-  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Members', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(isAdmin() && { federation: 'Federation', community: 'Community', emoji: 'Emoji', announcements: 'Announcements' }), log: 'Audit log' };
+  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Members', filters: 'Filters', trends: 'Trends', joining: 'Registrations', ...(federation.get() && { servers: 'Servers' }), ...(isAdmin() && { federation: 'Federation', community: 'Community', emoji: 'Emoji', announcements: 'Announcements' }), log: 'Audit log' };
   return el('div', { class: 'moderation' }, el('h1', {}, 'Moderation'), tabs('Moderation', Object.entries(titles).map(([name, label]) => [`#/moderation/${name}`, label]), `#/moderation/${page}`), await pages[page](id));
 }

@@ -5,19 +5,20 @@ import { get, part, post, put } from './api.js';
 import { loadCommunity } from './community.js';
 import { gist } from './text.js';
 
-// report asks why a post or an account is reported: about is {post} or {user}.
-export async function report(about) {
+// report asks why a post or an account is reported: about is {post} or {user}. origin is that of a remote one.
+export async function report(about, origin) {
   const { rules } = await loadCommunity();
   const reasons = { '': 'Choose a reason', spam: 'Spam', legal: 'Illegal content', ...(rules.length && { violation: 'It breaks the rules' }), other: 'Something else' };
   const why = choice('Reason', 'reason', reasons), select = why.querySelector('select');
   const broken = el('fieldset', {}, el('legend', {}, 'Which rules does it break?'), rules.map((rule, i) => check(el('span', { class: 'text', dir: 'auto' }, `${i + 1}. ${rule}`), { name: `rule-${i}`, value: i + 1 })));
   select.required = true;
-  ask({ title: about.post ? 'Report post' : 'Report account', verb: 'Submit report', about }, async ({ reason, comment, ...checked }) => {
+  ask({ title: about.post ? 'Report post' : 'Report account', verb: 'Submit report', about }, async ({ reason, comment, forward, ...checked }) => {
     const cited = Object.values(checked).map(Number);
     if (!broken.disabled && !cited.length) throw new Error('Choose at least one rule.');
-    await post('/v1/reports', { ...about, reason, comment, rules: cited });
+    await post('/v1/reports', { ...about, reason, comment, rules: cited, forward: Boolean(forward) });
     say('Report sent to the moderators');
-  }, el('p', { class: 'dim' }, 'Only moderators see your report. The account is not told who reported it.'), why, broken, area('Additional comments', 'comment', { maxlength: 2000 }));
+  }, el('p', { class: 'dim' }, 'Only moderators see your report. The account is not told who reported it.'), why, broken, area('Additional comments', 'comment', { maxlength: 2000 }),
+  origin && check(el('span', { class: 'text' }, `Also send the report and my comments to ${origin.domain}, without my name`), { name: 'forward' }));
   select.oninput = () => { broken.hidden = broken.disabled = select.value !== 'violation'; };
   select.oninput(); // a draft may have chosen a reason
   select.focus();

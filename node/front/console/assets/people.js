@@ -1,7 +1,7 @@
 // Profiles, relationships, and lists of accounts.
 
 import { again, area, ask, button, check, choice, copy, el, empty, input, many, number, say } from './dom.js';
-import { call, findUser, get, learn, part, post, put, viewer } from './api.js';
+import { call, findUser, get, learn, meet, part, post, put, viewer, whoIs } from './api.js';
 import { writeMessage } from './composer.js';
 import { report } from './notices.js';
 import { menu } from './menus.js';
@@ -100,13 +100,19 @@ async function relations(user) {
         copyLink(user),
         el('a', { href: `#/user/${part(user.id)}/common` }, 'Mutual followers'),
         r.followed_by && act('Remove follower', 'followers', false),
-        button('Report', () => report({ user: user.id })), viewer().role && el('a', { href: `#/moderation/user/${part(user.id)}` }, 'Moderate'),
+        button('Report', () => report({ user: user.id }, user.origin)), viewer().role && el('a', { href: `#/moderation/user/${part(user.id)}` }, 'Moderate'),
         act(r.muting ? 'Unmute' : 'Mute', 'mutes', !r.muting), settings(user, r, draw),
         button(r.blocking ? 'Unblock' : 'Block', async () => {
           if (!r.blocking && !confirm(`Block @${user.username}? You will no longer follow each other or be friends.`)) return;
           await put(`${base}/blocks/${part(user.id)}`, !r.blocking);
           await draw();
+        }),
+        user.origin && !r.domain_blocking && button(`Block ${user.origin.domain}`, async () => {
+          if (!confirm(`Block all of ${user.origin.domain}? Your follows there end in both directions.`)) return;
+          await (await import('./domains.js')).setBlocked(user.origin.domain, true);
+          await draw();
         })),
+      r.domain_blocking ? el('a', { class: 'pill failing', href: '#/settings/domains' }, 'Domain blocked') : '',
       r.followed_by ? el('span', { class: 'pill' }, 'Follows you') : '', r.muting ? el('span', { class: 'pill' }, r.mute?.expires_at ? `Muted until ${new Date(r.mute.expires_at).toLocaleString()}` : 'Muted') : '',
       r.blocking ? el('span', { class: 'pill failing' }, 'Blocked') : '', r.note ? el('p', { class: 'dim bio', id: 'note', dir: 'auto' }, 'Your note: ', r.note) : '');
   }
@@ -136,7 +142,8 @@ export async function profile(ref, tab, tag) {
   const f = feed(`/v1/users/${part(user.id)}/posts?exclude_direct=true${tag ? `&tag=${part(tag)}` : tab === 'replies' ? '' : '&replies=false'}`, 'No posts yet.');
   const link = (what, count, one) => el('a', { href: `#/${what}/${part(user.id)}` }, el('strong', {}, number(count)), ` ${one && count === 1 ? one : what}`);
   const controls = viewer() && viewer().id !== user.id && await relations(user);
-  const card = el('section', { class: 'card profile' }, head(user),
+  await meet([user.moved_to]);
+  const card = el('section', { class: 'card profile' }, head(user), user.moved_to && el('p', { id: 'moved' }, 'This account has moved to ', person(whoIs(user.moved_to))),
     user.bio && el('p', { class: 'bio', dir: 'auto' }, rich(user.bio, undefined, user.origin)), fields(user),
     user.origin ? el('p', { class: 'dim' }, 'This account is on another server, so some posts may be missing. ', original(user)) : el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'Joined ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
     viewer()?.id === user.id ? el('div', { class: 'row' }, el('a', { class: 'button', href: '#/settings' }, 'Edit profile'), el('a', { class: 'button', href: '#/scheduled' }, 'Scheduled posts'), copyLink(user)) : controls);

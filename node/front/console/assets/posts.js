@@ -160,7 +160,7 @@ const acts = {
     change(p.id, (q) => ({ ...q, quote: undefined, quoted: undefined }));
     say('Your post was removed from the quote');
   },
-  report: (p) => report({ post: p.id }),
+  report: (p) => report({ post: p.id }, p.origin),
   bookmark: (p) => set(p, 'bookmark', !p.viewer?.bookmarked, p.viewer?.bookmarked ? 'Bookmark removed' : 'Bookmarked'),
   async mute(p) {
     await set(p, 'mute', !p.viewer?.muted, p.viewer?.muted ? 'Thread unmuted' : 'Thread muted. You will get no more notifications from it.');

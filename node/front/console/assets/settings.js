@@ -2,13 +2,14 @@
 // what is being typed in another.
 
 import { again, area, ask, button, choice, dialog, editor, el, field, form, input, many, say, secret, submit } from './dom.js';
-import { call, get, logIn, logOut, part, post, postingDefaults, put, remember, send, viewer } from './api.js';
+import { call, federation, get, logIn, logOut, part, post, postingDefaults, put, remember, viewer } from './api.js';
 import { kinds } from './inbox.js';
 import { quotePolicies } from './composer.js';
 import { languages } from './languages.js';
 import { imageField } from './media.js';
 import { notices } from './notices.js';
 import { audiences } from './text.js';
+import { transfer } from './transfer.js';
 import { picture, pictures } from './users.js';
 
 const maxFields = 4;
@@ -103,23 +104,6 @@ function sessions() {
     el('div', { class: 'row' }, button('Log out', () => logOut(), { id: 'leave' }), button('Log out everywhere', () => logOut(true), { id: 'leave-all' })));
 }
 
-async function save(path) {
-  const response = await send('GET', `${path}/export`);
-  const href = URL.createObjectURL(await response.blob());
-  el('a', { href, download: 'grapevine-export.ndjson' }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60000);
-}
-
-function data(path) {
-  const file = el('input', { id: 'archive', type: 'file', accept: '.ndjson', required: true });
-  return section('Import and export',
-    el('p', {}, 'Download all your data as one file. You can import it into any account, here or in another Grapevine community.'), button('Export', () => save(path), { id: 'export' }),
-    form({ 'aria-label': 'Import' }, async () => {
-      const made = await (await send('POST', `${path}/import`, { type: 'application/x-ndjson', body: file.files[0] })).json();
-      say(`Imported ${many(made.posts, 'post')} and ${many(made.following, 'follow')}${made.complete ? '' : '. The file is incomplete.'}`);
-    }, field('Import a file', file), el('button', { type: 'submit' }, 'Import')));
-}
-
 const removal = (path) => el('details', { class: 'card', id: 'removal' }, el('summary', {}, 'Delete account'), form({ 'aria-label': 'Delete account', draft: false }, async (f) => {
   if (f.elements.confirm.value !== viewer().username) throw new Error(`Type ${viewer().username} to confirm.`);
   await call('DELETE', path);
@@ -174,6 +158,7 @@ export async function settings() {
       protection(user, path, 'private_follows', 'Hide my followers, follows and friends'), protection(user, path, 'bot', 'Mark this account as automated'),
       toggle('pictures', 'Load profile images from other websites', pictures.areShown(), ({ target }) => { pictures.show(target.checked); dispatchEvent(new Event('account')); }),
       el('p', { class: 'dim' }, 'Those websites can see your IP address and when you view their images.')),
-    filtering(muted, path), password(path), security(safety, path), sessions(), data(path),
+    filtering(muted, path), password(path), security(safety, path), sessions(), section('Import and export', transfer(path)),
+    federation.get() && section('Other servers', links(['#/settings/domains', 'Blocked domains'], ['#/settings/move', 'Move account'])),
     section('Developers', links(['#/jobs', 'Job queues'], ['/docs', 'API reference'])), removal(path));
 }
