@@ -45,6 +45,8 @@ func benchFlags(f *flag.FlagSet, o *options) {
 	})
 	f.BoolVar(&o.peers, "peers", false, "also measure etcd, and PostgreSQL with Redis (Debian: etcd-server, postgresql, redis-server), and gotosocial if it is in PATH; with -files, nginx and versitygw")
 	f.BoolVar(&o.files, "files", false, "measure files instead, through S3 too")
+	f.BoolVar(&o.federation, "federation", false, "measure federation instead, with a mock network; -peers adds gotosocial")
+	f.IntVar(&o.servers, "servers", 1000, "with -federation, number of other servers, each with ten followers")
 	f.IntVar(&o.large, "large", 512, "with -files, `MiB` of the large file; 5120 needs 15 GB of disk")
 	f.IntVar(&o.keys, "keys", 10_000, "with -files, number of objects in the listed bucket; 100000 takes minutes")
 	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one; it may follow variables, as in -against")
@@ -70,6 +72,9 @@ func (o *options) verifyBench() error {
 	if o.comparing() && o.files {
 		return errors.New("-files measures one cluster: omit -against, and give -n one number")
 	}
+	if o.federation && (o.files || o.reuse != "" || len(o.only) > 0 || o.servers < 10 || o.servers > 10_000) {
+		return errors.New("-federation needs -servers from 10 to 10000, and excludes -files, -only and -reuse")
+	}
 	if o.accounts < 10 {
 		return errors.New("-accounts must be at least 10, to fill the lists that are read")
 	}
@@ -93,6 +98,9 @@ func runBench(ctx context.Context, o *options) (err error) {
 		Shape: dataset.ShapeOf(o.accounts), Profiles: o.profiles, Clients: o.clients, Rounds: o.rounds, Duration: o.duration, Baseline: []string{"baseline"}, Gateway: []string{"gateway"},
 		Only: o.only, Peers: o.peers, Files: o.files, Large: o.large, Keys: o.keys,
 		Say: func(what string) { fmt.Fprintln(o.stderr, what) },
+	}
+	if o.federation {
+		return benchNew(ctx, o, cfg)
 	}
 	cfg.Shape.Readers = cmp.Or(o.readers, cfg.Shape.Readers)
 	if cfg.Words, err = openWords(o); err != nil {
@@ -132,6 +140,14 @@ func benchNew(ctx context.Context, o *options, cfg bench.Config) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(cfg.Dir)) }()
+	var common []string // variables
+	if o.federation {
+		if cfg.Network, err = bench.NewNetwork(cfg.Dir, o.servers); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, cfg.Network.Close()) }()
+		common = cfg.Network.Env()
+	}
 	for i, given := range append([]string{o.bin}, o.against...) {
 		one := *o
 		env, build := cutVariables(given)
@@ -140,7 +156,7 @@ func benchNew(ctx context.Context, o *options, cfg bench.Config) (err error) {
 		}
 		name := strings.Join(append(slices.Clone(env), filepath.Base(cmp.Or(build, "this build"))), " ")
 		for _, size := range o.sizes {
-			one.nodes, one.env, one.data = size, env, filepath.Join(cmp.Or(o.reuse, cfg.Dir), fmt.Sprintf("build%d-nodes%d", i, size))
+			one.nodes, one.env, one.data = size, slices.Concat(common, env), filepath.Join(cmp.Or(o.reuse, cfg.Dir), fmt.Sprintf("build%d-nodes%d", i, size))
 			c, failed := start(ctx, &one, func(int, error) {})
 			if c != nil {
 				defer func() { err = errors.Join(err, c.Stop()) }()

@@ -2,13 +2,8 @@ package main
 
 import (
 	"bytes"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"fmt"
 	"io"
 	"log/slog"
@@ -27,6 +22,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/testnet/fediverse"
 	"grapevine/testnet/internal/cluster"
 )
 
@@ -45,24 +41,6 @@ func must[T any](v T, err error) func(*testing.T) T {
 		}
 		return v
 	}
-}
-
-// authority is a throwaway certificate for localhost, which is its own root.
-type authority struct {
-	certificate tls.Certificate
-	file        string
-}
-
-func newAuthority(t *testing.T) authority {
-	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
-	template := &x509.Certificate{
-		DNSNames: []string{"localhost"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
-	}
-	template.Subject.CommonName = "a test's authority"
-	der := must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))(t)
-	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	return authority{tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, filepath.Join(dataFile(t, "root.pem", string(text)), "root.pem")}
 }
 
 // exchange is a signed request that a proxy has passed on, with the status of its reply.
@@ -85,12 +63,12 @@ type tlsProxy struct {
 	signed   []exchange
 }
 
-func (a authority) proxy(t *testing.T) *tlsProxy {
+func newProxy(t *testing.T, a fediverse.Authority) *tlsProxy {
 	p := &tlsProxy{ServeMux: http.NewServeMux()}
 	quiet := slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // a killed node drops its connections
 	p.Handle("/", &httputil.ReverseProxy{Transport: p, ErrorLog: quiet, Rewrite: func(r *httputil.ProxyRequest) { r.SetXForwarded() }})
 	p.server = httptest.NewUnstartedServer(p)
-	p.server.TLS, p.server.Config.ErrorLog = &tls.Config{Certificates: []tls.Certificate{a.certificate}}, quiet
+	p.server.TLS, p.server.Config.ErrorLog = &tls.Config{Certificates: []tls.Certificate{a.Certificate}}, quiet
 	p.server.StartTLS()
 	t.Cleanup(p.server.Close)
 	t.Cleanup(p.transport.CloseIdleConnections)
@@ -169,11 +147,11 @@ type publicCluster struct {
 	operator  *client.Client
 }
 
-func startPublicCluster(t *testing.T, a authority) *publicCluster {
+func startPublicCluster(t *testing.T, a fediverse.Authority) *publicCluster {
 	command := build(t)
-	c := &publicCluster{tlsProxy: a.proxy(t), processes: must(cluster.Create(command.data, command.program, nil))(t)}
+	c := &publicCluster{tlsProxy: newProxy(t, a), processes: must(cluster.Create(command.data, command.program, nil))(t)}
 	c.processes.ReadyTimeout = fedifyPatience
-	c.processes.Env = []string{"SSL_CERT_FILE=" + a.file, "GRAPEVINE_PUBLIC_URL=" + c.origin, "GRAPEVINE_WEBHOOK_ALLOW_PRIVATE=true", "GRAPEVINE_PARTITION_BITS=3"}
+	c.processes.Env = []string{"SSL_CERT_FILE=" + a.File, "GRAPEVINE_PUBLIC_URL=" + c.origin, "GRAPEVINE_WEBHOOK_ALLOW_PRIVATE=true", "GRAPEVINE_PARTITION_BITS=3"}
 	t.Cleanup(func() {
 		for _, n := range c.nodes {
 			_ = c.processes.Kill(n) // one is dead already
@@ -208,15 +186,15 @@ type fedify struct {
 	replies  *json.Decoder
 }
 
-func startFedify(t *testing.T, a authority) *fedify {
-	f := &fedify{tlsProxy: a.proxy(t)}
+func startFedify(t *testing.T, a fediverse.Authority) *fedify {
+	f := &fedify{tlsProxy: newProxy(t, a)}
 	dir := dataFile(t, "fedify.mjs", string(must(os.ReadFile("testdata/fedify.mjs"))(t)))
 	if err := os.Symlink(fedifyModules, filepath.Join(dir, "node_modules")); err != nil {
 		t.Fatal(err)
 	}
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), "node", "fedify.mjs", f.origin)
-	cmd.Dir, cmd.Env, cmd.Stderr = dir, append(os.Environ(), "NODE_EXTRA_CA_CERTS="+a.file), &stderr
+	cmd.Dir, cmd.Env, cmd.Stderr = dir, append(os.Environ(), "NODE_EXTRA_CA_CERTS="+a.File), &stderr
 	f.commands, f.replies = json.NewEncoder(must(cmd.StdinPipe())(t)), json.NewDecoder(must(cmd.StdoutPipe())(t))
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

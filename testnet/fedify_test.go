@@ -18,6 +18,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/social"
+	"grapevine/testnet/fediverse"
 )
 
 // fedifyStory is what happens between ada, a member of a cluster, and fay and cal, whose server is made with Fedify.
@@ -65,7 +66,7 @@ func TestFiveNodesFederateWithFedifyWhileOneIsKilled(t *testing.T) {
 }
 
 func newFedifyStory(t *testing.T) *fedifyStory {
-	a := newAuthority(t)
+	a := must(fediverse.NewAuthority(t.TempDir()))(t)
 	s := &fedifyStory{t: t, fedify: startFedify(t, a), cluster: startPublicCluster(t, a), expected: map[int]bool{}}
 	s.fedify.await(t)
 	var file bytes.Buffer

@@ -91,6 +91,9 @@ type options struct {
 	keys     int
 	output   string
 
+	federation bool
+	servers    int
+
 	torture  tortureOptions
 	upgrade  upgradeOptions
 	simulate simulateOptions

@@ -65,7 +65,7 @@ func (s *Service) ExplainDelivery(ctx context.Context, p social.Post, reader str
 		return notSent + "the follow is newer than the post", nil
 	}
 	if rows[3].Exists() {
-		return "it waits for the job that finds the inboxes of its readers", nil
+		return "it is queued, and its recipients have not been looked up yet", nil
 	}
 	return describeDelivery(p, host, rows[4].Exists(), schema.RetryOf(rows[4]), schema.HealthOf(rows[5])), nil
 }
@@ -78,11 +78,11 @@ func describeDelivery(p social.Post, host string, isPending bool, retry schema.R
 	case isPending && retry.Failures > 0:
 		return fmt.Sprintf("it has not reached %s: attempt %d has failed, because %s. The next is due at %s", host, retry.Failures, retry.Error, at(retry.Due))
 	case isPending:
-		return fmt.Sprintf("it waits for its turn among the deliveries to %s, or for the end of a pause that this server has asked for", host)
+		return fmt.Sprintf("it is queued behind other deliveries to %s, or that server has asked for a pause", host)
 	case h.State() != social.ServerUp && h.FailingSince.Before(p.CreatedAt.Add(time.Second)):
 		return fmt.Sprintf("it was given up: %s has accepted nothing since %s. The last error was: %s", host, at(h.FailingSince), h.LastError)
 	case !h.LastFailure.Before(p.CreatedAt.Truncate(time.Second)):
-		return fmt.Sprintf("it no longer waits, so %s has accepted or refused it. Its last error was at %s: %s", host, at(h.LastFailure), h.LastError)
+		return fmt.Sprintf("nothing is pending, so %s has accepted or refused it. Its last error was at %s: %s", host, at(h.LastFailure), h.LastError)
 	}
-	return fmt.Sprintf("it no longer waits, and %s has reported no error since. If the reader does not see it, ask that server's admin", host)
+	return fmt.Sprintf("nothing is pending, and %s has reported no error since. If the reader does not see it, ask that server's admin", host)
 }

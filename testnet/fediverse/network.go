@@ -1,4 +1,4 @@
-// Package fediverse gives tests and simulations other ActivityPub servers, in memory.
+// Package fediverse gives tests and simulations other ActivityPub servers, in memory or on loopback.
 package fediverse
 
 import (
@@ -29,6 +29,12 @@ func (n *Network) now() time.Time { return time.Now().Add(time.Duration(n.ahead.
 // Serve makes a handler answer for a host. With nil, connections to it are refused.
 func (n *Network) Serve(host string, h http.Handler) { n.hosts.Store(host, h) }
 
+func (n *Network) handler(host string) http.Handler {
+	found, _ := n.hosts.Load(host)
+	h, _ := found.(http.Handler)
+	return h
+}
+
 // Do implements delivery.Client. The handler runs in the caller's goroutine, so one that hangs must
 // return when its request's context ends.
 func (n *Network) Do(ctx context.Context, r delivery.Request) (delivery.Response, error) {
@@ -47,9 +53,8 @@ func (n *Network) Do(ctx context.Context, r delivery.Request) (delivery.Response
 	for name, value := range r.Header {
 		request.Header.Set(name, value)
 	}
-	found, _ := n.hosts.Load(request.Host)
-	h, ok := found.(http.Handler)
-	if !ok {
+	h := n.handler(request.Host)
+	if h == nil {
 		return delivery.Response{}, errors.New("the connection was refused")
 	}
 	recorder := httptest.NewRecorder()

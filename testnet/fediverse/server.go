@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"sync"
 	"time"
@@ -165,7 +166,7 @@ func (s *Server) NewAccount(name string) *Account {
 		"inbox": uri + "/inbox", "outbox": uri + "/outbox", "followers": a.Followers, "featured": uri + "/featured", "endpoints": Doc{"sharedInbox": "https://" + s.Host + "/inbox"},
 		"publicKey": Doc{"id": a.KeyID, "owner": uri, "publicKeyPem": activitypub.EncodeKey(&a.Key.PublicKey)},
 	})
-	s.Handle("https://"+s.Host+"/.well-known/webfinger?resource=acct%3A"+name+"%40"+s.Host, Content("application/jrd+json", JSON(Doc{
+	s.Handle("https://"+s.Host+"/.well-known/webfinger?resource="+url.QueryEscape("acct:"+a.Address), Content("application/jrd+json", JSON(Doc{
 		"subject": "acct:" + a.Address, "links": []Doc{{"rel": "self", "type": activitypub.MediaType, "href": uri}},
 	})))
 	return a

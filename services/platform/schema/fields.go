@@ -143,7 +143,7 @@ const (
 	FieldKind      uint8 = 1 // see legacy.go
 	FieldDismissed uint8 = 2
 
-	FieldFiltered uint8 = 35 // by the recipient's policy. The row of a direct post has it if that filtered or dropped its notification
+	FieldFiltered uint8 = 35 // by the recipient's policy, or in a wave of strangers. The row of a direct post has it if that filtered or dropped its notification
 	FieldAdmitted uint8 = 36 // the actor was silenced, and the recipient's policy did not drop such accounts
 )
 

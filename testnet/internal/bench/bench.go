@@ -65,6 +65,7 @@ type Config struct {
 	Only     []string      // names from Parts; empty means all that can be measured
 	Peers    bool          // also measure etcd, PostgreSQL, Redis and GoToSocial, or nginx and versitygw
 	Files    bool          // measure files instead of posts
+	Network  *Network      // if set, measure federation with it instead
 	Large    int           // size of the large file in MiB
 	Keys     int           // in the bucket that is listed
 	Profiles string        // directory for CPU profiles of the mixtures; empty for none
@@ -141,6 +142,12 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 	if b.Files {
 		if err := b.files(ctx); err != nil {
 			return b.report, fmt.Errorf("bench: files: %w", err)
+		}
+		return b.report, nil
+	}
+	if b.Network != nil {
+		if err := b.federation(ctx); err != nil {
+			return b.report, fmt.Errorf("bench: federation: %w", err)
 		}
 		return b.report, nil
 	}

@@ -109,7 +109,7 @@ func (b *bench) goToSocial(ctx context.Context) (_ *costSeries, err error) {
 		return nil, nil
 	}
 	b.Say("start GoToSocial")
-	if b.gts, err = peers.StartGoToSocial(ctx, b.Dir, host); errors.Is(err, exec.ErrNotFound) {
+	if b.gts, err = peers.StartGoToSocial(ctx, b.Dir, host, ""); errors.Is(err, exec.ErrNotFound) {
 		b.Say("there is no gotosocial in PATH to compare with")
 		return nil, nil
 	} else if err != nil {

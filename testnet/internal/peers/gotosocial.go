@@ -21,10 +21,10 @@ import (
 )
 
 // goToSocialSettings are GoToSocial's defaults, with SQLite, except that it does not log requests,
-// and limits neither their rate nor sign-ups.
+// limits neither their rate nor sign-ups, and connects only to loopback.
 const goToSocialSettings = `
 host: %[1]q
-protocol: http
+protocol: %[5]s
 bind-address: 127.0.0.1
 port: %[2]d
 log-level: error
@@ -39,22 +39,30 @@ accounts-registration-daily-limit: 0
 accounts-registration-backlog-limit: 0
 advanced-rate-limit-requests: 0
 advanced-throttling-multiplier: 0
+http-client:
+  allow-ips: ["127.0.0.0/8"]
+  block-ips: ["0.0.0.0/0", "::/0"]
 `
 
 // GoToSocial is a server for Mastodon's client API that runs on one machine.
 type GoToSocial struct {
 	Addr         string
 	program, dir string
-	host         string
+	scheme, host string
+	roots        string
 	password     string // of all accounts
 	server       *server
 }
 
 // StartGoToSocial starts the gotosocial in PATH under a host name, with its data in a new directory
 // below dir. The web directory must be next to the program, as it is in a release. The error is
-// exec.ErrNotFound if there is no such program.
-func StartGoToSocial(ctx context.Context, dir, host string) (_ *GoToSocial, err error) {
-	g := &GoToSocial{host: host, password: rand.Text()}
+// exec.ErrNotFound if there is no such program. With roots, a file of certificates, it federates as if
+// it were behind a proxy for HTTPS.
+func StartGoToSocial(ctx context.Context, dir, host, roots string) (_ *GoToSocial, err error) {
+	g := &GoToSocial{scheme: "http", host: host, roots: roots, password: rand.Text()}
+	if roots != "" {
+		g.scheme = "https"
+	}
 	if g.program, err = exec.LookPath("gotosocial"); err != nil {
 		return nil, err
 	}
@@ -70,7 +78,7 @@ func StartGoToSocial(ctx context.Context, dir, host string) (_ *GoToSocial, err 
 	}
 	g.Addr = net.JoinHostPort("127.0.0.1", strconv.Itoa(free[0]))
 	web := filepath.Join(filepath.Dir(g.program), "web")
-	settings := fmt.Appendf(nil, goToSocialSettings, host, free[0], filepath.Join(web, "template"), filepath.Join(web, "assets"))
+	settings := fmt.Appendf(nil, goToSocialSettings, host, free[0], filepath.Join(web, "template"), filepath.Join(web, "assets"), g.scheme)
 	err = errors.Join(os.WriteFile(filepath.Join(g.dir, "config.yaml"), settings, 0o600), os.Mkdir(filepath.Join(g.dir, "storage"), 0o700))
 	if err == nil {
 		err = g.start(ctx)
@@ -82,7 +90,7 @@ func StartGoToSocial(ctx context.Context, dir, host string) (_ *GoToSocial, err 
 }
 
 func (g *GoToSocial) start(ctx context.Context) (err error) {
-	if g.server, err = start("", g.dir, g.program, "--config-path", "config.yaml", "server", "start"); err != nil {
+	if g.server, err = start("", g.dir, "env", "SSL_CERT_FILE="+g.roots, g.program, "--config-path", "config.yaml", "server", "start"); err != nil {
 		return err
 	}
 	// It compiles SQLite and migrates its database first, and answers 503 meanwhile.
@@ -103,8 +111,8 @@ func (g *GoToSocial) browser() *browser {
 	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, g.Addr)
 	}
-	return &browser{origin: "http://" + g.host, client: http.Client{
-		Jar: jar, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true},
+	return &browser{origin: g.scheme + "://" + g.host, client: http.Client{
+		Jar: jar, Transport: &http.Transport{DialContext: dial, DialTLSContext: dial, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
