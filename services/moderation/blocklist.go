@@ -109,7 +109,7 @@ type blocklist struct {
 }
 
 func readBlocklist(file io.Reader) (blocklist, error) {
-	sheets, err := sheet.Read(file)
+	sheets, err := sheet.Read(file, text.IsDomainName)
 	if err != nil {
 		return blocklist{}, err
 	}

@@ -34,7 +34,12 @@ type table struct {
 // readTable reads a CSV file with any separator. If kind is "", it is inferred from the
 // file. A file that contradicts kind is rejected.
 func readTable(r io.Reader, kind string) (*table, error) {
-	sheets, err := sheet.Read(r)
+	sheets, err := sheet.Read(r, func(cell string) bool {
+		if isValue := valueChecks[kind]; isValue != nil {
+			return isValue(cell)
+		}
+		return fullAddress.MatchString(cell)
+	})
 	if err != nil {
 		return nil, err
 	}

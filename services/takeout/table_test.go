@@ -95,6 +95,9 @@ func TestMutesBlocksAndListsOfMastodonAreImported(t *testing.T) {
 	if done := take("", strings.ReplaceAll("\"Work, old\",cyd@example.social\n", "\",", "\";")); done.Lists != 0 || done.Members != 1 {
 		t.Errorf("lists with semicolons: %+v", done)
 	}
+	if done := take("lists", "Tea;bob@example.social\nWork, new;cyd@example.social\n"); done.Lists != 2 || done.Members != 2 {
+		t.Errorf("lists with semicolons, and a comma in a title: %+v", done)
+	}
 	if done := take("blocks", "cyd@example.social\nno address\n"); done.Blocks != 1 || skipped(done, "block", social.SkipMalformed) != 1 {
 		t.Errorf("blocks: %+v", done)
 	}

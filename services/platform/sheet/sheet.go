@@ -24,20 +24,24 @@ const MaxBytes = 4 << 20
 type Sheet struct {
 	Rows  [][]string
 	Lines []int // the line at which each row starts, counted from 1
+	keyed int   // the number of rows with a key
 }
 
 // Drop removes the first n rows.
 func (s *Sheet) Drop(n int) { s.Rows, s.Lines = s.Rows[n:], s.Lines[n:] }
 
-// Read returns a file as it is split by each separator that it may have, the comma first. The caller picks
-// the one in which it finds its columns. The error is Invalid for a file that is too large.
-func Read(r io.Reader) ([]Sheet, error) {
+// Read returns a file as it is split by each separator that it may have. The split in which the most rows have a
+// key, such as an address, comes first. The error is Invalid for a file that is empty or too large.
+func Read(r io.Reader, isKey func(cell string) bool) ([]Sheet, error) {
 	file, err := io.ReadAll(io.LimitReader(Normalize(r), MaxBytes+1))
 	if err != nil {
 		return nil, fmt.Errorf("read a CSV file: %w", err)
 	}
 	if len(file) > MaxBytes {
 		return nil, social.InvalidField("body", "is a list larger than %d bytes; split it", MaxBytes)
+	}
+	if len(bytes.TrimSpace(file)) == 0 {
+		return nil, social.InvalidField("body", "is empty, so there is nothing to import")
 	}
 	if !utf8.Valid(file) { // as Excel saves it by default
 		file, _ = charmap.Windows1252.NewDecoder().Bytes(file)
@@ -48,8 +52,15 @@ func Read(r io.Reader) ([]Sheet, error) {
 	}
 	var all []Sheet
 	for _, separator := range separators {
-		all = append(all, split(file, separator))
+		s := split(file, separator)
+		for _, row := range s.Rows {
+			if slices.ContainsFunc(row, isKey) {
+				s.keyed++
+			}
+		}
+		all = append(all, s)
 	}
+	slices.SortStableFunc(all, func(a, b Sheet) int { return b.keyed - a.keyed })
 	return all, nil
 }
 

@@ -11,6 +11,8 @@ import (
 	"grapevine/services/social"
 )
 
+func isKey(cell string) bool { return strings.HasSuffix(cell, ".example") }
+
 func TestAFileIsReadAsPeopleSaveIt(t *testing.T) {
 	t.Parallel()
 	want := [][]string{{"a.example", "grün, sehr"}, {"b.example", ""}}
@@ -22,8 +24,8 @@ func TestAFileIsReadAsPeopleSaveIt(t *testing.T) {
 		"in Windows-1252":  "a.example;gr\xfcn, sehr\r\nb.example;\r\n",
 		"with a separator": "sep=|\na.example|grün, sehr\nb.example|\n",
 	} {
-		all, err := sheet.Read(strings.NewReader(file))
-		if err != nil || !slices.ContainsFunc(all, func(s sheet.Sheet) bool { return reflect.DeepEqual(s.Rows, want) }) {
+		all, err := sheet.Read(strings.NewReader(file), isKey)
+		if err != nil || !reflect.DeepEqual(all[0].Rows, want) {
 			t.Errorf("%s: %+v, %v", how, all, err)
 		}
 	}
@@ -31,7 +33,7 @@ func TestAFileIsReadAsPeopleSaveIt(t *testing.T) {
 
 func TestRowsKnowTheirLines(t *testing.T) {
 	t.Parallel()
-	all, err := sheet.Read(strings.NewReader("a\n\n\"b\nb\"\nc\n"))
+	all, err := sheet.Read(strings.NewReader("a\n\n\"b\nb\"\nc\n"), isKey)
 	if err != nil || !slices.Equal(all[0].Lines, []int{1, 3, 5}) {
 		t.Errorf("%+v, %v", all, err)
 	}
@@ -44,14 +46,16 @@ func TestFormulasAreWrittenAsTextAndReadBack(t *testing.T) {
 	if want := "'=1+1,'+1,'-1,'@ada,it's,'quoted'\n"; string(file) != want {
 		t.Errorf("the file is %q, want %q", file, want)
 	}
-	if all, err := sheet.Read(bytes.NewReader(file)); err != nil || !reflect.DeepEqual(all[0].Rows, rows) {
+	if all, err := sheet.Read(bytes.NewReader(file), isKey); err != nil || !reflect.DeepEqual(all[0].Rows, rows) {
 		t.Errorf("it reads as %+v, %v", all, err)
 	}
 }
 
-func TestAFileAboveTheLimitIsRefused(t *testing.T) {
+func TestAnEmptyOrHugeFileIsRefused(t *testing.T) {
 	t.Parallel()
-	if _, err := sheet.Read(strings.NewReader(strings.Repeat("a", sheet.MaxBytes+1))); social.KindOf(err) != social.Invalid {
-		t.Errorf("got %v", err)
+	for file, says := range map[string]string{"\ufeff\r\n": "is empty", strings.Repeat("a", sheet.MaxBytes+1): "split it"} {
+		if _, err := sheet.Read(strings.NewReader(file), isKey); social.KindOf(err) != social.Invalid || !strings.Contains(err.Error(), says) {
+			t.Errorf("got %v, want %q", err, says)
+		}
 	}
 }

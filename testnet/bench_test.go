@@ -1,0 +1,20 @@
+package main
+
+import (
+	"regexp"
+	"testing"
+)
+
+func TestTheFederationBenchmarkMeasuresANode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real processes")
+	}
+	t.Parallel()
+	c := build(t)
+	report := c.mustRun("bench", "-federation", "-servers", "10", "-n", "1", "-rounds", "1", "-duration", "100ms", "-bin", "GRAPEVINE_PARTITION_BITS=3 "+c.program)
+	for _, line := range []string{"activities processed", "deliveries per second of CPU time", "while others are slow or dead"} {
+		if !regexp.MustCompile(line + ` +[0-9.]*[1-9]`).MatchString(report) {
+			t.Errorf("the report has no figure for %q", line)
+		}
+	}
+}
