@@ -74,4 +74,4 @@ issues:
   max-same-issues: 0
 
 run:
-  timeout: 20m
+  timeout: 30m # in CI it runs at the lowest priority

@@ -17,5 +17,5 @@ step() {
 }
 
 # race PACKAGE... runs tests with the race detector. -short skips those that start other programs, which it
-# cannot see into. Everything is compiled again for it, and that is faster without debug information.
+# cannot see into, and long computations in one goroutine. Everything is compiled again for it, and that is faster without debug information.
 race() { go test -race -short -vet=off -gcflags=all=-dwarf=false -timeout 30m "$@"; }

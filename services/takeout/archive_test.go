@@ -117,6 +117,9 @@ func TestMastodonsArchiveIsImportedHoweverItWasPacked(t *testing.T) {
 }
 
 func TestAnArchiveThatCannotBeReadIsRefusedWithTheCause(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a long computation")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	ann := w.signUp("ann")

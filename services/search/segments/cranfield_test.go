@@ -191,6 +191,9 @@ func (c cranfield) ours(t *testing.T, n int) func(string) []string {
 }
 
 func TestRankingIsAtLeastAsGoodAsBleveDefaults(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a long computation")
+	}
 	t.Parallel()
 	c := loadCranfield(t)
 	library, ours := c.nDCG(c.bleveDefaults(t)), c.nDCG(c.ours(t, 1))
@@ -201,6 +204,9 @@ func TestRankingIsAtLeastAsGoodAsBleveDefaults(t *testing.T) {
 }
 
 func TestRankingIsTheSameWhenTheDocumentsAreSpreadOverNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a long computation")
+	}
 	t.Parallel()
 	c := loadCranfield(t)
 	one, five := c.ours(t, 1), c.ours(t, 5)

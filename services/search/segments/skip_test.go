@@ -215,6 +215,9 @@ func (k searchKind) run(t testing.TB, x *segments.Index, random *rand.Rand, look
 // Without skipping, the lookups of these searches grow tenfold. Those for the best matches of two words
 // grow with the square root of the posts at best (Fagin, Combining Fuzzy Information from Multiple Systems, 1999).
 func TestSearchForCommonWordsSkipsMostOfTenTimesThePosts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a long computation")
+	}
 	t.Parallel()
 	few, many := zipfIndex(t, 3000), zipfIndex(t, 30_000)
 	for _, k := range searchKinds {

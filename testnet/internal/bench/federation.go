@@ -202,7 +202,7 @@ func (b *bench) befriend(ctx context.Context, f *federated) error {
 	if err := b.deliver(ctx, f, accepts); err != nil {
 		return err
 	}
-	_, err := f.drain(ctx)
+	_, err := f.awaitIdle(ctx, min(2*b.Duration, reviewTime))
 	return err
 }
 
