@@ -21,9 +21,7 @@ import (
 
 // inboundIgnored has the samples that have no effect, by the reason. All others must have one.
 var inboundIgnored = map[string][]string{
-	"reports are not exchanged": {
-		"lemmy/activities/community/report_page", "lemmy/activities/community/resolve_report_page", "mastodon/activities/flag", "mbin/activities/flag",
-	},
+	"other servers cannot close reports": {"lemmy/activities/community/resolve_report_page"},
 	"there are no dislikes": {
 		"friendica/activities/dislike_page", "friendica/activities/undo_dislike_page", "lemmy/activities/voting/dislike_page",
 	},
@@ -271,6 +269,11 @@ func (s *inboundSample) seen() string {
 	}
 	if s.post != "" {
 		lines = append(lines, fmt.Sprint("likes ", s.view(s.post).Counts.Likes))
+		for _, r := range mustValue(s.operator().Reports(s.ctx, "open", firstPage)).Items {
+			if r.Post == s.post && r.Comment != "" {
+				lines = append(lines, "reported: "+r.Comment)
+			}
+		}
 	}
 	slices.Sort(lines)
 	return strings.Join(lines, "\n")

@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -48,7 +49,8 @@ func (in inbound) flag(ctx context.Context) error {
 			reported = append(reported, social.Post{Author: id})
 		}
 	}
-	comment := shorten(activitypub.Text(activitypub.AsHTML(in.activity.Content), activitypub.TextOptions{}), maxReportComment)
+	comment := cmp.Or(in.activity.Content, in.activity.Summary) // Lemmy uses the latter
+	comment = shorten(activitypub.Text(activitypub.AsHTML(comment), activitypub.TextOptions{}), maxReportComment)
 	for _, p := range reported {
 		about, err := in.users.Get(ctx, p.Author)
 		if err == nil {
