@@ -473,7 +473,8 @@ func (w *inboundWorld) aPrivatePostIsServedOnlyToItsAudience() {
 	missing := social.NewID(1, time.Now())
 	// look returns all that a reader learns from a request.
 	look := func(reader *fediverse.Account, path, id string) string {
-		if reader == &forger {
+		isForged := reader != nil && reader.KeyID == forger.KeyID
+		if isForged {
 			time.Sleep(inboundKeyAge)
 		}
 		r := inboundGet(inboundBase + fmt.Sprintf(path, id))
@@ -481,7 +482,7 @@ func (w *inboundWorld) aPrivatePostIsServedOnlyToItsAudience() {
 			r = reader.Sign(r.URL, nil)
 		}
 		before, reply := len(fan.Fetched()), w.response(r)
-		return strings.ReplaceAll(fmt.Sprint(reply.Code, reply.Header().Get("Cache-Control"), reply.Body, reader == &forger && len(fan.Fetched()) > before), id, "ID")
+		return strings.ReplaceAll(fmt.Sprint(reply.Code, reply.Header().Get("Cache-Control"), reply.Body, isForged && len(fan.Fetched()) > before), id, "ID")
 	}
 	var forFollowers string
 	for _, c := range []struct {
