@@ -303,6 +303,7 @@ func (p *tab) checkAccessible(what string) {
 	if isLoaded, _ := chromedp.Run(p.ctx, chromedp.Evaluate[bool](`'axe' in window`)); !isLoaded {
 		p.run(string(program))
 	}
+	p.until(`!document.querySelector('main[aria-busy]')`) // a view that is being replaced fades
 	p.run(`delete window.violations; axe.run({ resultTypes: ['violations'] }).then(r => { window.violations = r.violations })`)
 	p.until(`Boolean(window.violations)`)
 	found, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`violations.map(v => v.help + ': ' + v.nodes.map(n => n.html).join(', ')).join('\n')`))
