@@ -172,7 +172,7 @@ func (c community) settle(ctx context.Context, k store.Key, row crdt.Row, a atte
 	}
 	var record func(context.Context) (delivery.Result, error)
 	record = func(ctx context.Context) (delivery.Result, error) {
-		// Serial, because another owner may lack the row. Nothing would then change, or bring up the row again.
+		// Serial, because another owner may lack the row, and the attempt would then be repeated.
 		if _, err := c.rows.Write(ctx, store.Write{Serial: true, Mutations: append([]store.Mutation{outcome}, *a.further...)}); err != nil && !errors.Is(err, store.ErrDurability) {
 			return delivery.Result{Resume: record}, fmt.Errorf("record an attempt: %w", err)
 		}

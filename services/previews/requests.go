@@ -40,11 +40,7 @@ func (s *Service) handle(ctx context.Context, k store.Key) error {
 			return err
 		}
 	}
-	removal := store.Mutation{Key: k, Op: store.Remove}
-	for _, birth := range rows[0].Births {
-		removal.Ends = append(removal.Ends, birth.Dot)
-	}
-	return s.write(ctx, removal)
+	return s.write(ctx, schema.RemoveAsRead(k, rows[0]))
 }
 
 // attach stores the preview of a link in a post, unless the post has it or no longer needs it.

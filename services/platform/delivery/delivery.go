@@ -53,7 +53,8 @@ type Route struct {
 	Created     time.Time
 }
 
-// Result describes what to do after an attempt. The zero Result means nothing.
+// Result describes what to do after an attempt. The zero Result means that the delivery is
+// finished. If its row says otherwise, it is attempted again.
 type Result struct {
 	// Again is when to retry the same row.
 	Again time.Time

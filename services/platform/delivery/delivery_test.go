@@ -87,6 +87,9 @@ func (w *fixture) kind(name string) delivery.Kind {
 			if isFirst && strings.Contains(id, ".unrecorded") {
 				return delivery.Result{Resume: func(context.Context) (delivery.Result, error) { return delivery.Result{}, nil }}, store.ErrNoSpace
 			}
+			if isFirst && strings.Contains(id, ".ineffective") {
+				return delivery.Result{}, nil
+			}
 			_, err := w.rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: key, Op: store.Remove}}})
 			if strings.Contains(id, ".slow") {
 				select {
@@ -157,6 +160,16 @@ func TestRowPutAgainBeforeAnOutcomeIsRecordedIsAttemptedAgain(t *testing.T) {
 		w.put(k)
 		w.attempted(1, "a.")
 		w.put(k)
+		time.Sleep(time.Minute)
+		w.attempted(2, "a.")
+	})
+}
+
+// An owner that has not received a row yet changes nothing when it is asked to remove it.
+func TestDeliveryWhoseOutcomeChangedNothingIsAttemptedAgain(t *testing.T) {
+	withFixture(t, func(_ *testing.T, w *fixture) {
+		w.add(1, "a.ineffective.one.%d")
+		w.attempted(1, "a.")
 		time.Sleep(time.Minute)
 		w.attempted(2, "a.")
 	})

@@ -192,11 +192,12 @@ func (d *Dispatcher) attempt(ctx context.Context, s *schedule, it *item, waiting
 	var result Result
 	var err error
 	if it.resume != nil {
-		if result, err = it.resume(ctx); result.Again.IsZero() {
-			result.Again = d.cfg.Now() // the row may have been put again since it was read
-		}
+		result, err = it.resume(ctx)
 	} else {
 		result, err = s.Attempt(ctx, it.key, waiting)
+	}
+	if err == nil && result.Again.IsZero() {
+		result.Again, err = d.recheck(ctx, s, it.key)
 	}
 	if it.resume = result.Resume; err == nil {
 		it.errors = 0
@@ -212,4 +213,22 @@ func (d *Dispatcher) attempt(ctx context.Context, s *schedule, it *item, waiting
 	case d.ended <- struct{}{}:
 	default:
 	}
+}
+
+// recheck returns when to attempt a delivery that is still pending after its last attempt, or the zero
+// time. The change log cannot tell: an outcome changes nothing if the owner that writes it has not
+// received the row yet. The pause lets an outcome that another owner did write arrive here.
+func (d *Dispatcher) recheck(ctx context.Context, s *schedule, key store.Key) (time.Time, error) {
+	rows, err := d.cfg.Rows.GetMany(ctx, []store.Key{key})
+	if err != nil || !rows[0].Exists() {
+		return time.Time{}, err
+	}
+	route, err := s.Route(ctx, store.Entry{Key: key, Row: rows[0]})
+	if err != nil || route == nil {
+		return time.Time{}, err
+	}
+	if soonest := d.cfg.Now().Add(errorPause); route.Due.Before(soonest) {
+		return soonest, nil
+	}
+	return route.Due, nil
 }
