@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/crdt/causal"
 	"grapevine/services/platform/logtail"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -145,20 +146,34 @@ func (b *Broker) changed(q *queue) {
 func (b *Broker) follow(ctx context.Context, changes []store.Change) error {
 	b.findDuplicates(ctx, changes)
 	var rows []store.Key
+	queues := map[store.Key][]causal.Dot{}
 	b.mu.Lock()
 	for _, c := range changes {
 		if !b.parts[c.Partition] {
 			continue // syncLeadership reads the whole partition when this node starts to lead it
 		}
 		for _, k := range c.Keys {
-			_, _, p, ok := schema.SplitPlace(k)
-			if k.Family == schema.FamilySchedule || k.Family == schema.FamilyQueue || ok && (p.State == social.JobWaiting || p.State == social.JobLeased) {
+			if isIndexed(k) {
 				rows = append(rows, k)
+			}
+			if k.Family == schema.FamilyQueue {
+				queues[k] = append(queues[k], c.Dot)
 			}
 		}
 	}
 	b.mu.Unlock()
+	for queue, writes := range queues {
+		if err := b.loadIfNew(ctx, queue, writes); err != nil {
+			return err
+		}
+	}
 	return b.refresh(ctx, rows)
+}
+
+// isIndexed reports whether a row is a queue, a schedule, or the place of a waiting or leased job.
+func isIndexed(k store.Key) bool {
+	_, _, p, ok := schema.SplitPlace(k)
+	return k.Family == schema.FamilySchedule || k.Family == schema.FamilyQueue || ok && (p.State == social.JobWaiting || p.State == social.JobLeased)
 }
 
 // refresh updates the in-memory queues from rows of queues, places and schedules.

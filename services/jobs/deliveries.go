@@ -33,6 +33,9 @@ func (s *Service) Deliveries(b *Broker, sender Sender) delivery.Kind {
 			return schema.JobPlaces(user, queue, social.JobWaiting, "", false, 0), queue == sender.Queue
 		},
 		Has: func(k store.Key) bool {
+			if k.Family == schema.FamilyQueue { // it may arrive after its jobs
+				return schema.Other(k) == sender.Queue
+			}
 			_, queue, p, ok := schema.SplitPlace(k)
 			return ok && queue == sender.Queue && p.State == social.JobWaiting
 		},

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
+	"grapevine/crdt"
+	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -148,6 +151,34 @@ func (b *Broker) loadQueue(ctx context.Context, user, queue string) error {
 		l := q.level(first.Priority)
 		l.next, l.last, l.more = []schema.JobPlace{first}, first, true
 	})
+}
+
+// loadIfNew indexes the jobs and schedules of a queue if one of the writes created it, or if it came
+// with a snapshot. They may have arrived before it, and load finds them only through their queue.
+func (b *Broker) loadIfNew(ctx context.Context, queue store.Key, writes []causal.Dot) error {
+	rows, err := b.cfg.Rows.GetMany(ctx, []store.Key{queue})
+	if err != nil {
+		return err
+	}
+	isNew := func(birth crdt.Birth) bool {
+		return slices.Contains(writes, birth.Dot) || slices.Contains(writes, causal.Dot{})
+	}
+	if !slices.ContainsFunc(rows[0].Births, isNew) {
+		return nil
+	}
+	for _, family := range []store.Family{schema.FamilyJobPlace, schema.FamilySchedule} {
+		for after, more := "", true; more; {
+			entries, err := b.cfg.Rows.Scan(ctx, schema.Below(queue, family, after, readChunk))
+			if err != nil {
+				return err
+			}
+			if more = len(entries) == readChunk; more {
+				after = entries[readChunk-1].Key.Sort
+			}
+			b.indexAll(slices.DeleteFunc(entries, func(e store.Entry) bool { return !isIndexed(e.Key) }))
+		}
+	}
+	return nil
 }
 
 func (b *Broker) indexAll(entries []store.Entry) {

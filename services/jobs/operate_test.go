@@ -148,3 +148,19 @@ func TestScheduleIsRemovedAfterLastRun(t *testing.T) {
 		}
 	})
 }
+
+// Rows arrive in any order when an owner that has lost its disk catches up.
+func TestLeaderFindsJobsThatArrivedBeforeTheirQueue(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *fixture) {
+		w.add("early")
+		write := func(op store.Op) {
+			_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{{Key: schema.Queue(w.who.User, "q"), Op: op}}})
+			w.must(err)
+		}
+		w.lead("b")
+		write(store.Remove)
+		w.lead("a")
+		write(store.Put)
+		w.wantLeased("early")
+	})
+}
