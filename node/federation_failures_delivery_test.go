@@ -377,6 +377,38 @@ func TestTheMentionOfAnAccountOnASlowServerIsAddedLater(t *testing.T) {
 	})
 }
 
+// Other servers drop an activity whose ID they have seen. After a clock is set back, many writes get the
+// same millisecond.
+func TestActivitiesHaveDistinctIDsAfterClocksAreSetBack(t *testing.T) {
+	t.Parallel()
+	layout{nodes: 1, copies: 1}.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe := m.signUp(0, "ada"), m.remote("near.example")
+		m.followedBy(ada, zoe)
+		m.deliver(zoe, zoe.Activity("Create", zoe.Note("hello")), 0)
+		m.stores(0, zoe, "hello")
+		like, post := "/v1/posts/"+m.postsOf(0, zoe)[0].ID+"/like", "/v1/posts/"+m.post(0, ada, "first")
+		m.idle()
+		m.nodes[0].ahead.Store(int64(-30 * time.Minute))
+		for _, text := range []string{"second", "third"} {
+			m.expect(http.StatusNoContent, 0, ada, "PUT", like, nil, nil)
+			m.idle()
+			m.expect(http.StatusNoContent, 0, ada, "DELETE", like, nil, nil)
+			m.idle()
+			m.expect(http.StatusOK, 0, ada, "PATCH", post, map[string]string{"text": text}, nil)
+			m.idle()
+		}
+		m.wantGot("Create Like Undo Update Like Undo Update", zoe.Server)
+		seen := map[string]bool{}
+		for _, d := range zoe.Inbox() {
+			if seen[d.Activity.ID] && d.Activity.Type != "Accept" { // that one is repeated
+				m.t.Errorf("two activities have the ID %s", d.Activity.ID)
+			}
+			seen[d.Activity.ID] = true
+		}
+	})
+}
+
 func TestAClockThatIsAnHourOffDelaysNoActivity(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {

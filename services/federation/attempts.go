@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/crdt/hlc"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -39,7 +40,7 @@ type task[T any] struct {
 
 // attempt describes an attempt at a job or a delivery.
 type attempt struct {
-	created time.Time
+	created hlc.Timestamp
 	isLast  bool
 	further *[]store.Mutation // to write with its outcome
 }
@@ -111,7 +112,7 @@ func (t task[T]) attempt(ctx context.Context, k store.Key, _ int) (delivery.Resu
 	if j, ok := any(v).(job); ok && isFetch(j) {
 		attempts = fetchAttempts
 	}
-	a := attempt{retry.Of.Time(), retry.Failures+1 >= attempts, new([]store.Mutation)}
+	a := attempt{retry.Of, retry.Failures+1 >= attempts, new([]store.Mutation)}
 	c, err := t.open(ctx)
 	if err = cmp.Or(err, malformed); err == nil {
 		err = guarded(ctx, func(ctx context.Context) error { return t.run(c, ctx, v, a) })
@@ -140,7 +141,7 @@ func (c community) postponement(a attempt, failure error) time.Time {
 		return postponed.Time
 	}
 	now := c.cfg.Now()
-	age := now.Sub(a.created)
+	age := now.Sub(a.created.Time())
 	if _, ok := errors.AsType[missing](failure); ok && (age < arrivalTime || age < maxPending && !c.cfg.Steady()) {
 		return now.Add(max(arrivalTime, age/4))
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"grapevine/crdt/hlc"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
@@ -70,13 +71,13 @@ func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attemp
 	}
 	ctx = schema.Everyone(ctx)
 	p, err := c.postFor(ctx, d)
-	var version time.Time
+	var version hlc.Timestamp
 	if d.IsUpdate {
 		version = a.created
 	}
 	var activity Document
 	if err == nil {
-		activity, err = c.render(p, fmt.Sprint("delivery ", version.UnixMilli()), func() (Document, error) {
+		activity, err = c.render(p, fmt.Sprint("delivery ", version), func() (Document, error) {
 			note, err := c.note(ctx, p)
 			return public(wrap(note, version), err)
 		})

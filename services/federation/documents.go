@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
-	"time"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
@@ -197,7 +196,7 @@ func (r Reader) item(ctx context.Context, p social.Post, asActivity bool) (doc, 
 	if err != nil || !asActivity {
 		return note, err
 	}
-	return wrap(note, time.Time{}), nil
+	return wrap(note, 0), nil
 }
 
 // Approval returns the authorization to quote a member's post in another, for as long as that quotes it.

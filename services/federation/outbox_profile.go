@@ -39,8 +39,8 @@ func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
 	if last, err := c.sent(ctx, j.Actor, j.Kind, ""); unlessRefused(err) != nil || last.ID == version.ID {
 		return err
 	}
-	update := c.activity("Update", j.Actor, fmt.Sprintf("%s#updates/%d", c.actorURI(j.Actor), a.created.UnixMilli()), actor, activitypub.Public)
-	update["published"], actor["updated"] = timestamp(a.created), timestamp(a.created)
+	update := c.activity("Update", j.Actor, fmt.Sprintf("%s#updates/%d", c.actorURI(j.Actor), a.created), actor, activitypub.Public)
+	update["published"], actor["updated"] = timestamp(a.created.Time()), timestamp(a.created.Time())
 	if err := c.broadcast(ctx, audience{followersOf: []string{j.Actor}, followeesOf: j.Actor}, "profile", literal(j.Actor, update)); err != nil {
 		return err
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"grapevine/crdt"
+	"grapevine/crdt/hlc"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -14,25 +14,26 @@ import (
 
 // Likes, follows, blocks and reposts can be undone. What was sent is kept, because the Undo must repeat it.
 
-// since returns when a row was put, or the zero time if it does not exist.
-func (c community) since(ctx context.Context, k store.Key) (time.Time, error) {
+// since returns when a row was put, or 0 if it does not exist.
+func (c community) since(ctx context.Context, k store.Key) (hlc.Timestamp, error) {
 	rows, err := c.rows.GetMany(schema.Everyone(ctx), []store.Key{k})
 	if err != nil || !rows[0].Exists() {
-		return time.Time{}, err
+		return 0, err
 	}
 	first, _ := rows[0].First()
-	return first.Time.Time(), nil
+	return first.Time, nil
 }
 
 // relationTo returns a member's activity whose object is a remote account or its post. Its URI has the
-// time, because other servers drop an activity that they have seen before.
-func (c community) relationTo(j job, kind string, at time.Time, object, account string) doc {
-	return c.activity(kind, j.Actor, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(j.Actor), pathOf(kind), j.Subject, at.UnixMilli()), object, account)
+// timestamp, because other servers drop an activity that they have seen before. Milliseconds would not do:
+// they stand still after a clock is set back.
+func (c community) relationTo(j job, kind string, at hlc.Timestamp, object, account string) doc {
+	return c.activity(kind, j.Actor, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(j.Actor), pathOf(kind), j.Subject, at), object, account)
 }
 
 func (c community) sendLike(ctx context.Context, j job) error {
 	at, err := c.since(ctx, schema.Liked(j.Actor, j.Subject))
-	if err != nil || at.IsZero() {
+	if err != nil || at == 0 {
 		return c.undoUnless(ctx, j, err)
 	}
 	p, author, err := c.remotePost(ctx, j.Subject)
@@ -61,7 +62,7 @@ func (c community) sendFollow(ctx context.Context, j job) error {
 		// One side of a split has undone the request that the other got accepted.
 		asked, err = c.since(ctx, schema.Following(j.Actor, j.Subject))
 	}
-	if err != nil || asked.IsZero() {
+	if err != nil || asked == 0 {
 		return c.undoUnless(ctx, j, err)
 	}
 	return c.sendRelation(ctx, j, "Follow", asked)
@@ -69,13 +70,13 @@ func (c community) sendFollow(ctx context.Context, j job) error {
 
 func (c community) sendBlock(ctx context.Context, j job) error {
 	at, err := c.since(ctx, schema.Block(j.Actor, j.Subject))
-	if err != nil || at.IsZero() {
+	if err != nil || at == 0 {
 		return c.undoUnless(ctx, j, err)
 	}
 	return c.sendRelation(ctx, j, "Block", at)
 }
 
-func (c community) sendRelation(ctx context.Context, j job, kind string, at time.Time) error {
+func (c community) sendRelation(ctx context.Context, j job, kind string, at hlc.Timestamp) error {
 	other, err := c.stored(ctx, j.Subject)
 	if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/crdt/hlc"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -34,7 +35,7 @@ func undoKey(actor, activity string) store.Key { return schema.Received(actor, "
 
 // received reads such a row from a majority, so that the sides of a split do not decide differently. at is
 // zero if there is none.
-func (c community) received(ctx context.Context, k store.Key) (r received, at time.Time, err error) {
+func (c community) received(ctx context.Context, k store.Key) (r received, at hlc.Timestamp, err error) {
 	row, err := c.rows.Get(schema.Majority(ctx), k)
 	if errors.Is(err, store.ErrNotFound) {
 		return r, at, nil
@@ -42,13 +43,13 @@ func (c community) received(ctx context.Context, k store.Key) (r received, at ti
 		return r, at, fmt.Errorf("read a received activity: %w", err)
 	}
 	r, err = schema.DecodeDocument[received](row)
-	return r, row.Time().Time(), err
+	return r, row.Time(), err
 }
 
 // remembers reports whether there is a recent row about the activity. One without an ID has none.
 func (in inbound) remembers(ctx context.Context, key func(actor, activity string) store.Key) (bool, error) {
 	_, at, err := in.received(ctx, key(in.actor.ID, in.activity.ID))
-	return in.activity.ID != "" && in.cfg.Now().Sub(at) < memory, err
+	return in.activity.ID != "" && in.cfg.Now().Sub(at.Time()) < memory, err
 }
 
 // once applies the activity unless it is a duplicate, and then remembers it.
@@ -207,17 +208,17 @@ func (in inbound) end(ctx context.Context, r received) error {
 }
 
 // followState reports whether one account follows another, or else since when it asks to.
-func (c community) followState(ctx context.Context, follower, followee string) (follows bool, asked time.Time, _ error) {
+func (c community) followState(ctx context.Context, follower, followee string) (follows bool, asked hlc.Timestamp, _ error) {
 	for range 2 { // one may become the other between two reads
 		rows, err := c.rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Following(follower, followee), schema.Applied(follower, followee)})
 		if err != nil {
 			return false, asked, fmt.Errorf("read a follow: %w", err)
 		}
 		if request, ok := rows[1].Last(); rows[0].Exists() || ok {
-			return rows[0].Exists(), request.Time.Time(), nil
+			return rows[0].Exists(), request.Time, nil
 		}
 	}
-	return false, time.Time{}, nil
+	return false, 0, nil
 }
 
 // answerFollow tells a remote account that its Follow of a member was accepted, or that it was rejected
@@ -225,15 +226,15 @@ func (c community) followState(ctx context.Context, follower, followee string) (
 func (c community) answerFollow(ctx context.Context, follower account, member string) error {
 	key := received{Type: "Follow", Target: member}.latestKey(follower.ID)
 	follow, at, err := c.received(ctx, key)
-	if err != nil || at.IsZero() {
+	if err != nil || at == 0 {
 		return err
 	}
 	follows, asked, err := c.followState(ctx, follower.ID, member)
-	if err != nil || !follows && !asked.IsZero() {
+	if err != nil || !follows && asked != 0 {
 		return err
 	}
 	kind := decision(follows)
-	answer := c.activity(kind, member, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(member), pathOf(kind), follower.ID, at.UnixMilli()),
+	answer := c.activity(kind, member, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(member), pathOf(kind), follower.ID, at),
 		doc{"id": follow.ID, "type": "Follow", "actor": follower.Origin.URI, "object": c.actorURI(member)}, follower.Origin.URI)
 	if err := c.deliverTo(ctx, follower, member, "answer "+follower.ID, answer); err != nil || follows {
 		return err

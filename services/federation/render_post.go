@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
+	"grapevine/crdt/hlc"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/social"
 )
@@ -184,10 +184,10 @@ func (c community) addPoll(ctx context.Context, d doc, p social.Post) error {
 }
 
 // wrap returns the Create of a note or, if version is not zero, its Update.
-func wrap(note doc, version time.Time) doc {
+func wrap(note doc, version hlc.Timestamp) doc {
 	a := doc{"id": fmt.Sprint(note["id"], "/activity"), "type": "Create", "actor": note["attributedTo"], "published": note["published"], "to": note["to"], "cc": note["cc"], "object": note}
-	if !version.IsZero() {
-		a["id"], a["type"], a["published"] = fmt.Sprint(note["id"], "#updates/", version.UnixMilli()), "Update", timestamp(version)
+	if version != 0 {
+		a["id"], a["type"], a["published"] = fmt.Sprint(note["id"], "#updates/", version), "Update", timestamp(version.Time())
 	}
 	return a
 }

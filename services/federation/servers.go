@@ -74,7 +74,7 @@ func (c community) noteServer(ctx context.Context, a account, received bool) {
 // once the delivery has waited too long for one that is down. It lets one through now and then, as a probe.
 func (c community) holdBack(s server, a attempt) error {
 	now := c.cfg.Now()
-	isOverdue := now.Sub(a.created) >= maxPending
+	isOverdue := now.Sub(a.created.Time()) >= maxPending
 	if until := c.paused.expiry(s.host); until.After(now) && !isOverdue {
 		return notBefore{until}
 	}
