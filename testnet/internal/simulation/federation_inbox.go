@@ -73,10 +73,11 @@ func (r *remote) apply(a *activitypub.Object) {
 		case "Follow", "Like", "Announce":
 			r.received[rel] = a.ID
 		case "Undo":
-			r.seen[o.ID] = true
-			if undone := (relation{o.Type, a.Actor, o.Object.Ref()}); r.received[undone] == o.ID {
+			// A follow or like that never arrived is undone by its target, as in Mastodon and Grapevine.
+			if undone := (relation{o.Type, a.Actor, o.Object.Ref()}); r.received[undone] == o.ID || !r.seen[o.ID] && o.Type != "Announce" {
 				delete(r.received, undone)
 			}
+			r.seen[o.ID] = true
 		case "Accept", "Reject":
 			r.accepted[o.ID] = a.Type == "Accept"
 		}
