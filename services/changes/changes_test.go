@@ -25,7 +25,8 @@ type world struct {
 	*servicetest.Store
 	service *changes.Service
 	cluster string
-	cut     uint64 // the newest change that was dropped from the log
+	cut     uint64     // the newest change that was dropped from the log
+	lost    causal.Dot // a write whose rows exist, although no vector has it
 }
 
 func inWorld(t *testing.T, test func(*world)) {
@@ -47,6 +48,15 @@ func (w *world) Slots(p store.Partition) (_, _ store.Slot) {
 func (w *world) IsMember(causal.Replica) bool { return true }
 func (w *world) Ask(context.Context, string, []byte) ([]byte, error) {
 	return nil, errors.New("there is no other node")
+}
+
+func (w *world) Copy(p store.Partition) (*causal.Vector, int, bool) {
+	applied, number, ok := w.Store.Copy(p)
+	lost := causal.NewVector()
+	if !w.lost.IsZero() {
+		lost.Add(w.lost)
+	}
+	return lost.Missing(applied), number, ok
 }
 
 // View hides the changes that were dropped from the log.
@@ -382,6 +392,22 @@ func TestAccountCreatedDuringSnapshotIsSentBeforeItsPosts(t *testing.T) {
 		if account, postLine := slices.Index(m.lines, "put user "+bob), slices.Index(m.lines, "put post "+post); account < 0 || postLine < account {
 			t.Errorf("the account is line %d, and its post line %d", account, postLine)
 		}
+	})
+}
+
+// Rows can reach an owner before their write does, and the write can then be lost with a disk.
+func TestSnapshotHasThePostsOfAnAccountWhoseWriteWasLost(t *testing.T) {
+	inWorld(t, func(w *world) {
+		ada := w.signUp("ada")
+		post := w.post(ada, "hello", social.Public)
+		row, err := w.Get(w.t.Context(), schema.User(ada))
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.lost, w.cut = row.Births[0].Dot, w.Last()
+		m := &mirror{cursor: changes.Beginning}
+		w.read(m, changes.Filter{})
+		m.wants(t, "the snapshot", "put user "+ada, "put post "+post)
 	})
 }
 

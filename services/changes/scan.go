@@ -477,6 +477,7 @@ func (t *scan) copyPart(l store.View, p *part) error {
 		*p.mark = mark{delivered: p.applied}
 	}
 	*p.moved, p.included, p.ahead = true, true, true
+	clear(t.done) // a reset may have followed the rows from the log
 	after, more := p.mark.after, false
 	var failed error
 	err := l.Rows(p.id, after, t.view.inSnapshot, func(e store.Entry) bool {
@@ -485,15 +486,8 @@ func (t *scan) copyPart(l store.View, p *part) error {
 			return false
 		}
 		after = e.Key
-		c, above, ok, err := t.view.change(e.Key, e.Row)
-		// The rows of an account created after the first page are sent with the account, from the
-		// log.
-		late := above.Key != (store.Key{}) && p.isNew(above.Row)
-		if ok && err == nil && c.Op == social.OpPut && !late {
-			t.add(p, c)
-		}
-		failed = err
-		return err == nil
+		failed = t.copyRow(p, e)
+		return failed == nil
 	})
 	if p.mark.after = (store.Key{}); more {
 		p.mark.after = after
@@ -502,6 +496,27 @@ func (t *scan) copyPart(l store.View, p *part) error {
 		t.out.Remaining++
 	}
 	return errors.Join(err, failed)
+}
+
+// copyRow adds a row of a snapshot. Its account or list comes first if earlier pages may have missed it.
+// That cannot be left to the log, which lacks a write that was lost with a disk.
+func (t *scan) copyRow(p *part, e store.Entry) error {
+	if t.done[e.Key] || !t.view.wants(e.Key.Family) {
+		return nil
+	}
+	c, above, ok, err := t.view.change(e.Key, e.Row)
+	if err != nil || !ok || c.Op != social.OpPut {
+		return err
+	}
+	if above.Key != (store.Key{}) && p.isNew(above.Row) {
+		if err := t.copyRow(p, above); err != nil {
+			return err
+		}
+	}
+	if t.add(p, c); p.isNew(e.Row) {
+		t.done[e.Key] = true
+	}
+	return nil
 }
 
 // finish records which later changes the reader may have seen, and completes the answer.
