@@ -7,12 +7,15 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // followTime is the timeout of one read of the change feed, which may wait for an unreachable node.
@@ -111,7 +114,38 @@ func (w *world) judgeFollower() {
 		w.trace.fail(ChangesDelivered, "a reader of changes never had everything")
 		return
 	}
-	if odd := w.follower.difference(whole); odd != "" {
+	switch odd := w.follower.difference(whole); {
+	case odd == "":
+	case w.ledger.now() > 0 && w.hasRowsOfLostWrites():
+		w.trace.event("  the follower starts over, since rows have outlived their write: %s", odd)
+		w.follower.cursor, w.follower.objects = whole.cursor, whole.objects
+	default:
 		w.trace.fail(ChangesDelivered, "of what a reader of changes has, %s", odd)
 	}
+}
+
+// hasRowsOfLostWrites reports whether a settled cluster has a birth or a field that no version vector
+// has. Only a snapshot of the feed is sure to include it.
+func (w *world) hasRowsOfLostWrites() bool {
+	for _, peer := range w.peers {
+		for p := store.Partition(0); peer.up() && int(p) < peer.node.Store().Ring().Partitions(); p++ {
+			applied, _, ok := peer.node.Store().Copy(p)
+			if !ok {
+				continue
+			}
+			found := false
+			visit := func(e store.Entry) bool {
+				found = slices.ContainsFunc(e.Row.Births, func(b crdt.Birth) bool { return !applied.Contains(b.Dot) }) ||
+					slices.ContainsFunc(e.Row.Fields, func(f crdt.Field) bool { return !applied.Contains(f.Dot) })
+				return !found
+			}
+			err := peer.node.Store().View(context.Background(), func(v store.View) error {
+				return v.Rows(p, store.Key{}, func(store.Family) bool { return true }, visit)
+			})
+			if err == nil && found {
+				return true
+			}
+		}
+	}
+	return false
 }
