@@ -249,6 +249,9 @@ func TestNewTablesLimitOverlapAndAlignWithNextLevel(t *testing.T) {
 }
 
 func TestWriteAmplificationIsLow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes a lot of data")
+	}
 	t.Parallel()
 	db, err := badger.OpenManaged(badgerOptions(Config{Dir: t.TempDir()}).WithLogger(nil).
 		WithBlockSize(512).WithBaseTableSize(4 << 10).WithBaseLevelSize(96 << 10).WithNumLevelZeroTables(2))

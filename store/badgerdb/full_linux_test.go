@@ -72,6 +72,9 @@ func TestFullDiskServesReadsAndResumesWritesWhenFreed(t *testing.T) {
 // The engine itself fills the disk, and keeps compacting while it rejects writes. Only the space
 // that compactions need is kept free.
 func TestADiskFullOfAcknowledgedWritesKeepsThemAll(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes a lot of data")
+	}
 	t.Parallel()
 	disk := badgerdb.SmallDisk(t, "360m")
 	ballast, err := os.Create(filepath.Join(disk, "ballast"))
