@@ -80,16 +80,10 @@ func TestRecipientListIsRejectedWhereItCannotBeHonoured(t *testing.T) {
 		w.settle()
 		w.refused(422, "approval")(ada.Post(ctx, directPost("lottery, @mia", "@bob"))) // a direct post is never held
 
-		w.older.Store(w.nodes[0].id, true)
 		ada = w.as("ada", 2)
 		addressed := client.NewPost{Text: "psst, @mia", Visibility: social.Followers, To: []string{"@bob"}}
-		w.refused(503, "all nodes")(ada.SchedulePost(ctx, addressed, soon))
 		w.succeeds(ada.SchedulePost(ctx, directPost("psst, @mia", "@bob"), soon))
 		w.succeeds(ada.Post(ctx, addressed))
-		w.crash(0)
-		w.settle()
-		w.refused(503, "all nodes")(ada.SchedulePost(ctx, addressed, soon))
-		w.older.Clear()
 		w.succeeds(ada.SchedulePost(ctx, addressed, soon))
 	})
 }

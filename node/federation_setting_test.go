@@ -52,10 +52,6 @@ func TestFederationIsTurnedOnOnlyWhereItCanWork(t *testing.T) {
 		s.rejects(http.StatusForbidden, "admin", ada, "PUT", "/v1/moderation/domains/spam.example", patch{"action": "suspend"})
 		s.rejects(http.StatusForbidden, "admin", ada, "DELETE", "/v1/moderation/domains/spam.example", nil)
 
-		s.older.Store(s.nodes[2].id, true)
-		s.rejects(http.StatusServiceUnavailable, "upgrade", op, "PATCH", path, open)
-		s.older.Clear()
-
 		s.rejects(http.StatusConflict, "members-only", op, "PATCH", path, patch{"federation": "open", "members_only": true})
 		if now := set(patch{"members_only": true}); now.Federation.On() || now.FederationDomain != "" {
 			t.Errorf("refused requests have left %+v", now)

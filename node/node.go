@@ -154,12 +154,12 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	accounts, err = users.New(users.Config{
 		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Cache: n.cache, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
-		HasOlderNode: n.hasOlderNode, MembersOnly: rules.MembersOnly,
+		MembersOnly: rules.MembersOnly,
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
 	}
-	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache})
+	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache})
 	var postService *posts.Service // it asks federation for remote accounts, which in turn stores posts
 	var moderators *moderation.Service
 	err = n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })
@@ -168,7 +168,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	postService = posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: n.federation, PublicURL: n.cfg.PublicURL,
-		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
+		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
 	})
 	timelines := n.startTimelines(postService)
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
@@ -184,7 +184,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	})
 	inbox := notify.New(notify.Config{
 		Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen,
-		HasOlderNode: n.hasOlderNode, HasFederated: rules.HasFederated, Now: n.deps.Now,
+		HasFederated: rules.HasFederated, Now: n.deps.Now,
 	})
 	listService := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
 	uploads := n.startMedia(metrics, rules)
@@ -381,7 +381,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Observe:     n.retention.Observe,
 		WantedCard:  n.wantedCard(),
 		Gather:      true,
-		Logger:      n.log, Metrics: metrics, HasOlderNode: n.hasOlderNode,
+		Logger:      n.log, Metrics: metrics,
 	})
 	var err error
 	if fanoutProgress, err = newProgress(n.deps, n.store.Ring, n.log, n.fanout.Done); err != nil {

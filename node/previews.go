@@ -27,7 +27,7 @@ func (n *Node) blocksDomain(_ context.Context, host string) bool {
 }
 
 func (n *Node) links() previews.Links {
-	return previews.Links{PublicURL: n.cfg.PublicURL, HasOlderNode: n.hasOlderNode, Now: n.deps.Now}
+	return previews.Links{PublicURL: n.cfg.PublicURL, Now: n.deps.Now}
 }
 
 // wantedCard returns fanout.Config.WantedCard.

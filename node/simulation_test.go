@@ -36,8 +36,6 @@ type simulation struct {
 	hooks         *webhookRecorder
 	mail          mailbox
 	backupStorage func(node int) archive.Storage // of scheduled backups; nil for none
-	// older has the ids of the nodes that pass for the previous release.
-	older sync.Map
 	// configure, if set, adjusts the nodes that start from then on.
 	configure func(*config.Config, *node.Deps)
 }
@@ -50,22 +48,6 @@ type simulated struct {
 	blocks *blockstore.Memory
 	up     bool
 	ahead  atomic.Int64 // of its clock, in nanoseconds
-}
-
-// releases adds to the members of a simulation which of them run the previous release.
-type releases struct {
-	members
-	older *sync.Map
-}
-
-type members = p2p.Members // the interface has a method with the same name
-
-func (r releases) Members() []p2p.Member {
-	all := r.members.Members()
-	for i, m := range all {
-		_, all[i].Older = r.older.Load(m.ID)
-	}
-	return all
 }
 
 // layout is the shape of a simulated cluster.
@@ -136,7 +118,7 @@ func (s *simulation) start(i int) {
 	net := s.net.Join(n.id, p2p.Addrs{HTTP: string(n.id) + ":7400"})
 	deps := node.Deps{
 		RowCacheBytes: s.layout.rowCache,
-		Engine:        n.db, Blocks: n.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: releases{net.Members(), &s.older},
+		Engine:        n.db, Blocks: n.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Secret:   config.Secret{1},
 		Now:      func() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) },
 		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, PushLimit: 2, Webhooks: s.hooks, Web: fakeWeb{},

@@ -8,7 +8,7 @@ import (
 func (n *Node) startTimelines(posts timeline.Posts) *timeline.Service {
 	n.retention = timeline.NewRetention(timeline.RetentionConfig{
 		Rows: n.store, View: n.store.View, Partitions: (*liveNodes)(n).Partitions, Leads: n.store.Leads, Owners: n.ownerCount,
-		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Limits: n.deps.HomeLimits, Logger: n.log,
+		Now: n.deps.Now, Limits: n.deps.HomeLimits, Logger: n.log,
 	})
 	n.parts.add("the trimming of home timelines", n.onceServing(n.retention.Run))
 	return timeline.New(timeline.Config{Rows: n.store, Posts: posts, Retention: n.retention, Prefetcher: n.store, HasFederated: n.policy.HasFederated})

@@ -106,7 +106,7 @@ func (s *accessSharing) Announce(ctx context.Context, a policy.Access) {
 
 // Ask implements policy.AccessSharing.
 func (s *accessSharing) Ask(ctx context.Context) (answers []policy.Access) {
-	peers := slices.DeleteFunc(slices.Clone(s.deps.Members.Members()), func(m p2p.Member) bool { return !m.Alive || m.Older || m.ID == s.ID() })
+	peers := slices.DeleteFunc(slices.Clone(s.deps.Members.Members()), func(m p2p.Member) bool { return !m.Alive || m.ID == s.ID() })
 	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
 	var mu sync.Mutex
 	var calls sync.WaitGroup

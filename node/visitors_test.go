@@ -389,15 +389,9 @@ func TestVisitorsOfAPublicCommunityCostOneReadASecond(t *testing.T) {
 	})
 }
 
-func TestMembersOnlyWaitsForTheUpgradeAndIsLogged(t *testing.T) {
+func TestMembersOnlyNeedsAnAdminAndIsLogged(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
 		ctx := w.t.Context()
-		w.older.Store(w.nodes[2].id, true)
-		w.settle()
-		w.refused(503, "upgraded")(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
-		w.setMembersOnly(0, false)
-		w.older.Clear()
-		w.settle()
 		w.refused(403, "admin")(w.as("mia", 0).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
 		w.setMembersOnly(0, true)
 		w.answers(401, 0, "", publicTimeline)

@@ -13,7 +13,7 @@ import (
 )
 
 // latestRelease is the commit from which clusters are upgraded to this build, unless -from names another.
-const latestRelease = "76f63e4c24bd"
+const latestRelease = "881e6b1dab73"
 
 // upgradeOptions are the flags of the verb upgrade.
 type upgradeOptions struct {

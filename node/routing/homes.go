@@ -178,9 +178,6 @@ func (h *Homes) Of(account string) (order, homes []p2p.NodeID, settled bool) {
 	return order, homes, settled && len(order) > 0
 }
 
-// Older reports whether a node runs the previous release.
-func (h *Homes) Older(node p2p.NodeID) bool { return h.view.Load().peers[node].Older }
-
 var errSilent = fmt.Errorf("%w: it does not answer", p2p.ErrUnreachable)
 
 // Call sends a request to a peer, and does not wait for one that has stopped responding. A request

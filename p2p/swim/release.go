@@ -15,7 +15,7 @@ import (
 // as alive, and its connections are refused.
 
 const (
-	release         = 4 // raise it with each release
+	release         = 5 // raise it with each release
 	previousRelease = release - 1
 )
 

@@ -36,7 +36,6 @@ type derivation struct {
 	since           map[store.Key]hlc.Timestamp // rows to write again if they are older than this
 	inboxes         map[string]bool             // users whose inboxes may be too long
 	operators       func(context.Context) []schema.Hook
-	hasOlderNode    func() bool
 	wantedCard      func(social.Post) string
 	readerships     *memo.Memo[readership]
 	lastReadership  authorsReadership  // what was read for the row that is being derived

@@ -71,8 +71,6 @@ type Config struct {
 	// from the other side of a split. An announcement then counts even if it arrives shortly before
 	// its write. Nil means never.
 	Steady func() bool
-	// HasOlderNode reports whether the cluster has a node of the previous release. Nil means never.
-	HasOlderNode func() bool
 	// PartitionOf returns the partition of a slot, by which mutations are grouped into
 	// writes.
 	PartitionOf func(store.Slot) store.Partition
@@ -130,9 +128,6 @@ func (c *Config) setDefaults() {
 	}
 	if c.Applied == nil {
 		c.Applied = func(store.Seen) bool { return false }
-	}
-	if c.HasOlderNode == nil {
-		c.HasOlderNode = func() bool { return false }
 	}
 	if c.Steady == nil {
 		c.Steady = func() bool { return false }

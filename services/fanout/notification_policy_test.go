@@ -1,7 +1,6 @@
 package fanout_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -138,11 +137,11 @@ func TestABlockEndsARequestAndAnAcceptance(t *testing.T) {
 	})
 }
 
-func TestThePolicyOfThePreviousReleaseIsShownAndCanBeUndoneAfterTheUpgrade(t *testing.T) {
+func TestThePolicyOfAnEarlierReleaseIsShownAndCanBeUndone(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t)
-	ctx, ann, upgrading := t.Context(), w.signUp("ann"), true
-	inbox := notify.New(notify.Config{Rows: w.rows, HasOlderNode: func() bool { return upgrading }})
+	ctx, ann := t.Context(), w.signUp("ann")
+	inbox := notify.New(notify.Config{Rows: w.rows})
 	const followed = social.NotifyFollowing
 	_, err := inbox.Prefer(ctx, ann, social.NotificationPreferences{
 		Mention: followed, Reply: followed, Like: social.NotifyOff, Repost: followed, Follow: followed, FollowRequest: followed, Quote: followed,
@@ -152,10 +151,6 @@ func TestThePolicyOfThePreviousReleaseIsShownAndCanBeUndoneAfterTheUpgrade(t *te
 		t.Errorf("the policy is %+v, %v", p, err)
 	}
 	change := social.NotificationPolicy{NotFollowing: social.PolicyFilter}
-	if _, err := inbox.SetPolicy(ctx, ann, change); !errors.Is(err, social.ErrUpgrading) {
-		t.Errorf("during the upgrade: %v", err)
-	}
-	upgrading = false
 	_, err = inbox.SetPolicy(ctx, ann, change)
 	w.must(err)
 	if p, err := inbox.Preferences(ctx, ann); err != nil || p.Mention != social.NotifyAll || p.Like != social.NotifyOff {

@@ -35,7 +35,6 @@ func (d *derivation) quoteRows(author, id string, row crdt.Row, listed bool) (qu
 	}
 	listed = listed && !schema.IsSet(rows[0], schema.FieldQuoteRevoked)
 	open := audience.Visibility.Open() && schema.StandingOf(rows[1]) == ""
-	open = open && !d.hasOlderNode() // which would not remove the row with its post
 	return match(schema.Quote(links.Quote, id), listed), match(schema.CountedQuote(links.Quote, id), listed && open), err
 }
 

@@ -102,9 +102,6 @@ func (d *derivation) postedArrived(ctx context.Context, k store.Key, row crdt.Ro
 // wantsPost reports whether a Posted row causes a notification: the user is still subscribed, follows
 // the author and has not only requested to, and does not hide the post from home.
 func (d *derivation) wantsPost(user, author, id string) (bool, error) {
-	if d.hasOlderNode() {
-		return false, nil
-	}
 	for _, k := range []store.Key{schema.Subscribed(user, author), schema.Following(user, author)} {
 		if gone, err := d.gone(k); err != nil || gone {
 			return false, err

@@ -5,7 +5,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/fanout"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -111,17 +110,12 @@ func TestAPostThatOvertakesASubscriptionNotifies(t *testing.T) {
 
 func TestPostsThatHomeHidesDoNotNotify(t *testing.T) {
 	inBubble(t, func(w *fixture) {
-		older := false
-		w.start(newLog(w), true, func(c *fanout.Config) { c.HasOlderNode = func() bool { return older } })
+		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.setAllOptions(bob, ann)
 		w.post(ann, social.NewPost{Text: "hallo", Language: "de"})
 		w.post(ann, social.NewPost{Text: "hello", Language: "en-GB"})
 		w.wantNotifications(bob, "languages", newPostByAnn)
-		older = true
-		w.post(ann, social.NewPost{Text: "during an upgrade"})
-		w.wantNotifications(bob, "with a node of the previous release", newPostByAnn)
-		older = false
 		w.must(w.graph.MuteWith(t.Context(), bob, bob.User, ann.User, social.MuteOptions{KeepNotifications: true}))
 		w.post(ann, social.NewPost{Text: "muted"})
 		w.wantNotifications(bob, "a mute that keeps notifications", newPostByAnn)

@@ -91,9 +91,6 @@ func (s *Service) BlockDomain(ctx context.Context, who social.Identity, ref, dom
 	if err != nil {
 		return err
 	}
-	if s.hasOlderNode() {
-		return social.ErrUpgrading
-	}
 	count, err := s.rows.Count(ctx, schema.Of(schema.FamilyDomainBlock, who.User, "", false, social.MaxDomainBlocks))
 	if err != nil {
 		return fmt.Errorf("count the blocked domains of %s: %w", who.User, err)

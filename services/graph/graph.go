@@ -39,8 +39,6 @@ type Directory interface {
 type Config struct {
 	Rows  store.Rows
 	Users Directory
-	// HasOlderNode reports whether the cluster has a node of the previous release. Nil means never.
-	HasOlderNode func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Cache holds readers' blocks, mutes and follows, and counts. If nil, nothing is cached.
@@ -57,8 +55,6 @@ type Service struct {
 	followed *memo.Memo[followed]
 	counts   *memo.Memo[counted]
 	domains  *memo.Memo[domainSet]
-
-	hasOlderNode func() bool
 }
 
 // New returns a Service.
@@ -66,10 +62,7 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.HasOlderNode == nil {
-		cfg.HasOlderNode = func() bool { return false }
-	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, cache: cfg.Cache, hasOlderNode: cfg.HasOlderNode}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, cache: cfg.Cache}
 	s.hidden = memo.New(cfg.Cache, memo.Func[hiddenSet]{Name: "blocks", Compute: memo.Each(s.readHidden), Size: hiddenSet.size})
 	s.domains = memo.New(cfg.Cache, memo.Func[domainSet]{Name: "domain_blocks", Compute: memo.Each(s.readDomains), Size: domainSet.size})
 	s.followed = memo.New(cfg.Cache, memo.Func[followed]{Name: "follows", Compute: memo.Each(s.readFollowed), Size: followed.size})

@@ -30,9 +30,6 @@ func (s *Service) MuteWith(ctx context.Context, who social.Identity, ref, other 
 	if len(mute.Fields) == 0 {
 		return s.muteFully(ctx, mute)
 	}
-	if s.hasOlderNode() {
-		return social.ErrUpgrading
-	}
 	expired, err := s.expiredMutes(ctx, who.User, id)
 	if err != nil {
 		return err

@@ -54,25 +54,3 @@ func TestAMuteCanExpireAndCanKeepNotifications(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlySettingsThatOlderNodesWouldIgnoreWaitForAnUpgrade(t *testing.T) {
-	t.Parallel()
-	f := newFixture(2)
-	s := graph.New(graph.Config{Rows: f.rows, Users: f.users, HasOlderNode: func() bool { return true }})
-	ctx, me, other := t.Context(), f.ids[0], f.ids[1]
-	defaults := social.FollowPatch{Notify: new(false), HideReposts: new(false), Languages: &[]string{}}
-	if err := errors.Join(s.FollowWith(ctx, as(me), me, other, defaults), s.Mute(ctx, as(me), me, other)); err != nil {
-		t.Fatal(err)
-	}
-	for what, err := range map[string]error{
-		"notify":  s.FollowWith(ctx, as(me), me, other, social.FollowPatch{Notify: new(true)}),
-		"mute":    s.MuteWith(ctx, as(me), me, other, social.MuteOptions{KeepNotifications: true}),
-		"feature": s.Feature(ctx, as(me), me, other),
-		"note":    s.SetNote(ctx, as(me), me, other, "a note"),
-		"dismiss": s.DismissSuggestion(ctx, as(me), me, other),
-	} {
-		if !errors.Is(err, social.ErrUpgrading) {
-			t.Errorf("%s: %v", what, err)
-		}
-	}
-}

@@ -20,7 +20,7 @@ func (s *Service) SetNote(ctx context.Context, who social.Identity, ref, other, 
 	if !utf8.ValidString(text) || utf8.RuneCountInString(text) > social.MaxAccountNote {
 		return social.InvalidField("text", "must be at most %d characters of UTF-8", social.MaxAccountNote)
 	}
-	return s.set(ctx, present(schema.AccountNote(who.User, id), strings.TrimSpace(text) != "", []byte(text)))
+	return s.change(ctx, present(schema.AccountNote(who.User, id), strings.TrimSpace(text) != "", []byte(text)))
 }
 
 // Noted lists the accounts about which the authenticated user, whom ref must name, has a note.

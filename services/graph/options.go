@@ -25,9 +25,6 @@ func (s *Service) optionChanges(user, followee string, patch social.FollowPatch)
 		}
 		ms = append(ms, present(schema.FollowedLanguages(user, followee), len(languages) > 0, languages.Encode()))
 	}
-	if slices.ContainsFunc(ms, isPut) && s.hasOlderNode() {
-		return nil, social.ErrUpgrading
-	}
 	return ms, nil
 }
 
@@ -66,15 +63,6 @@ func present(k store.Key, exists bool, value []byte) store.Mutation {
 
 func isPut(m store.Mutation) bool { return m.Op == store.Put }
 
-// set writes one setting of a user for another account. The previous release would neither
-// respect it nor remove it with either account.
-func (s *Service) set(ctx context.Context, m store.Mutation) error {
-	if isPut(m) && s.hasOlderNode() {
-		return social.ErrUpgrading
-	}
-	return s.change(ctx, m)
-}
-
 // Feature shows another account on the profile of the authenticated user, whom ref must name, for as
 // long as the user follows it. It fails with Invalid if the user does not.
 func (s *Service) Feature(ctx context.Context, who social.Identity, ref, other string) error {
@@ -89,7 +77,7 @@ func (s *Service) Feature(ctx context.Context, who social.Identity, ref, other s
 	if !follow[0].Exists() {
 		return social.InvalidField("other", "must be an account that you follow; follow it before you feature it")
 	}
-	return s.set(ctx, present(schema.FeaturedAccount(who.User, id), true, nil))
+	return s.change(ctx, present(schema.FeaturedAccount(who.User, id), true, nil))
 }
 
 // Unfeature undoes Feature. It does nothing if the account is not featured.
@@ -98,7 +86,7 @@ func (s *Service) Unfeature(ctx context.Context, who social.Identity, ref, other
 	if err != nil {
 		return err
 	}
-	return s.set(ctx, present(schema.FeaturedAccount(who.User, id), false, nil))
+	return s.change(ctx, present(schema.FeaturedAccount(who.User, id), false, nil))
 }
 
 // featured selects the accounts that a user features and still follows.

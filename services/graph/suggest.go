@@ -83,7 +83,7 @@ func (s *Service) DismissSuggestion(ctx context.Context, who social.Identity, re
 	if err != nil {
 		return err
 	}
-	return s.set(ctx, present(schema.DismissedSuggestion(who.User, id), true, nil))
+	return s.change(ctx, present(schema.DismissedSuggestion(who.User, id), true, nil))
 }
 
 // DismissedSuggestions lists the accounts that the authenticated user, whom ref must name, has dismissed.

@@ -81,9 +81,6 @@ func (s *Service) setThumbnail(ctx context.Context, who social.Identity, m *soci
 	if m.IsPicture() {
 		return nil, social.InvalidField("thumbnail", "is only for video and audio; an image is its own preview")
 	}
-	if s.cfg.HasOlderNode != nil && s.cfg.HasOlderNode() { // it would not delete the image with the file
-		return nil, social.ErrUpgrading
-	}
 	image, err := s.latest(ctx, who, id)
 	var content Content
 	if err == nil {

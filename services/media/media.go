@@ -43,8 +43,6 @@ type Config struct {
 	Screen func(ctx context.Context, field string, texts ...string) error
 	// Remote may be zero if there are no files of other servers.
 	Remote RemoteConfig
-	// HasOlderNode reports whether a node of the previous release is in the cluster. Nil means no.
-	HasOlderNode func() bool
 }
 
 const (

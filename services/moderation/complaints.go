@@ -116,8 +116,6 @@ func (s *Service) changeReport(a social.Action, r social.Report) ([]store.Mutati
 	switch {
 	case r.Kind != social.ReportComplaint:
 		return nil, social.InvalidField("report", "must be a user's report for %s", a.Action)
-	case s.Policy.Upgrading(): // the previous release would show the log entry to a moderator whom the report is about
-		return nil, social.ErrUpgrading
 	case a.Action == social.ActReopen && r.State == social.ReportOpen:
 		return nil, nil
 	case a.Action == social.ActReopen:

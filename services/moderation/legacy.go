@@ -24,15 +24,10 @@ func (s *Service) Recount(ctx context.Context) {
 	retry(ctx, func() error { return s.replay(ctx, "recounted", s.touch, social.ActSilence, social.ActSuspend) })
 }
 
-// ListStaff adds the moderators and admins of an earlier release to the list of staff, once all nodes
-// are upgraded. It returns when the work is done or ctx ends.
+// ListStaff adds the moderators and admins of an earlier release to the list of staff.
+// It returns when the work is done or ctx ends.
 func (s *Service) ListStaff(ctx context.Context) {
-	retry(ctx, func() error {
-		if s.Policy.Upgrading() {
-			return social.ErrUpgrading
-		}
-		return s.replay(ctx, "staff listed", s.recordRole, social.ActRole)
-	})
+	retry(ctx, func() error { return s.replay(ctx, "staff listed", s.recordRole, social.ActRole) })
 }
 
 func retry(ctx context.Context, attempt func() error) {
@@ -92,7 +87,7 @@ func (s *Service) touch(ctx context.Context, user string) error {
 }
 
 // recordRole writes the row that lists an account as staff, if it still has a role. Fan-out derives the
-// list from it again, which a node of the previous release did not do.
+// list from it again, which an earlier release did not do.
 func (s *Service) recordRole(ctx context.Context, user string) error {
 	_, listed, _ := schema.Pair(schema.Role(user))
 	rows, err := schema.GetConfirmed(ctx, s.Rows, schema.User(user), schema.Role(user), listed)

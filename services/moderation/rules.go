@@ -22,9 +22,6 @@ func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 // Configure changes settings, and returns them all.
 func (s *Service) Configure(ctx context.Context, who social.Identity, patch social.SettingsPatch) (social.Settings, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
-	if err == nil && patch.MembersOnly != nil && *patch.MembersOnly && s.Policy.Upgrading() {
-		err = social.ErrUpgrading // the previous release would keep serving visitors
-	}
 	var domain []store.Mutation
 	if err == nil {
 		domain, err = s.Policy.CheckFederation(ctx, patch)

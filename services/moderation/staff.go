@@ -46,7 +46,7 @@ func (s *Service) notifyStaff(ctx context.Context, r social.Report) (ms []store.
 // notifyUser returns the mutations that add a warning to the notifications of an action's account.
 func (s *Service) notifyUser(a social.Action) []store.Mutation {
 	warnings := []social.Act{social.ActWarn, social.ActRemove, social.ActMarkSensitive, social.ActSilence, social.ActSuspend}
-	if !slices.Contains(warnings, a.Action) || s.Policy.Upgrading() {
+	if !slices.Contains(warnings, a.Action) {
 		return nil
 	}
 	return []store.Mutation{{Key: schema.Warned(a), Op: store.Put}}

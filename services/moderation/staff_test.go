@@ -24,17 +24,6 @@ func TestStaffAreToldOfTheFirstOpenComplaintUnlessItIsAboutThem(t *testing.T) {
 	})
 }
 
-func TestNothingThatThePreviousReleaseMishandlesIsWrittenDuringAnUpgrade(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.Policy.HasOlderNode = func() bool { return true }
-		w.signUp("dan")
-		r := w.report(w.bob, social.NewReport{User: "@eve", Reason: "rude"})
-		w.fails(social.Unavailable)(w.act(w.mia, social.NewAction{Action: social.ActAssign, Report: r.ID}))
-		mustGet(w.act(w.mia, social.NewAction{Action: social.ActWarn, Report: r.ID}))
-		w.wantText("[] [] []", w.told(schema.FamilySignUpSent), w.told(schema.FamilyReportSent), w.told(schema.FamilyWarned))
-	})
-}
-
 func TestModeratorsOfAnEarlierReleaseAreListed(t *testing.T) {
 	inWorld(t, func(w *world) {
 		mustGet(w.SetRole(w.ctx, operator, "@ada", social.RoleMember))

@@ -58,8 +58,6 @@ type Config struct {
 	Relations Relations
 	// Screen rejects texts that the community does not allow. Nil allows all.
 	Screen func(ctx context.Context, field string, texts ...string) error
-	// HasOlderNode reports whether a node of the previous release is in the cluster. Nil means none is.
-	HasOlderNode func() bool
 	// HasFederated reports whether other servers may have caused notifications. Nil means no.
 	HasFederated func(context.Context) bool
 	// Now is the wall clock. Nil means time.Now.
@@ -75,7 +73,6 @@ type Service struct {
 	screen    func(ctx context.Context, field string, texts ...string) error
 	now       func() time.Time
 
-	hasOlderNode func() bool
 	hasFederated func(context.Context) bool
 }
 
@@ -87,15 +84,12 @@ func New(cfg Config) *Service {
 	if cfg.Screen == nil {
 		cfg.Screen = func(context.Context, string, ...string) error { return nil }
 	}
-	if cfg.HasOlderNode == nil {
-		cfg.HasOlderNode = func() bool { return false }
-	}
 	if cfg.HasFederated == nil {
 		cfg.HasFederated = func(context.Context) bool { return false }
 	}
 	return &Service{
 		rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, now: cfg.Now,
-		hasOlderNode: cfg.HasOlderNode, hasFederated: cfg.HasFederated,
+		hasFederated: cfg.HasFederated,
 	}
 }
 

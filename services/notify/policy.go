@@ -47,9 +47,6 @@ func (s *Service) SetPolicy(ctx context.Context, who social.Identity, change soc
 			return p, social.InvalidField(rule.Name, "must be accept, filter or drop")
 		}
 	}
-	if s.hasOlderNode() { // it would neither apply the policy nor hide what is filtered
-		return p, social.ErrUpgrading
-	}
 	var undo []store.Mutation
 	if change.NotFollowing != "" && change.NotFollowing != social.PolicyDrop {
 		if undo, err = s.undoLegacyDrop(ctx, who.User); err != nil {
@@ -83,9 +80,6 @@ func (s *Service) AcceptedSenders(ctx context.Context, who social.Identity, page
 // AcceptSenders exempts accounts, given by id, from who's policy, until who blocks them. Their
 // filtered notifications join the others at once.
 func (s *Service) AcceptSenders(ctx context.Context, who social.Identity, senders ...string) error {
-	if s.hasOlderNode() {
-		return social.ErrUpgrading
-	}
 	w := store.Write{Serial: true}
 	for _, sender := range senders {
 		w.Mutations = append(w.Mutations, store.Mutation{Key: schema.AcceptedSender(who.User, sender), Op: store.Put})

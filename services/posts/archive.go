@@ -91,9 +91,6 @@ const clockSlack = time.Minute
 func (s *Service) Import(ctx context.Context, who social.Identity, posts []social.ArchivedPost) ([]social.PostImport, error) {
 	im := s.newImporter(who, len(posts))
 	for i, p := range posts {
-		if (p.QuotePolicy.Limit() != "" || p.Poll != nil && p.Poll.HideTotals) && s.hasOlderNode() {
-			return nil, social.ErrUpgrading
-		}
 		im.skipped[i] = im.skipReason(p)
 	}
 	if err := im.skipExisting(ctx, posts); err != nil {

@@ -171,10 +171,9 @@ func isUndecided(n social.NewPost, p social.Post) bool {
 }
 
 // undecided returns p made visible only to its author, and the write that creates it that way.
-// Fan-out then gives it the default visibility, or that of p if it is narrower. An earlier release
-// would never do that.
+// Fan-out then gives it the default visibility, or that of p if it is narrower.
 func (s *Service) undecided(n social.NewPost, p social.Post) (social.Post, store.Write, error) {
-	if n.ToMentions || s.hasOlderNode() {
+	if n.ToMentions {
 		return p, store.Write{}, errNoDefault
 	}
 	widest := p.Visibility

@@ -31,11 +31,6 @@ func (s *Service) applyDefaults(ctx context.Context, who social.Identity, n soci
 	if who.Anonymous() {
 		return n, account{}, errAnonymous
 	}
-	// The previous release would not enforce a quote policy. A default one is stored all the same, so
-	// that its account can go on posting.
-	if quotePolicy(cmp.Or(n.Visibility, social.Public), n.QuotePolicy) != "" && s.hasOlderNode() {
-		return n, account{}, social.ErrUpgrading
-	}
 	author, err := s.confirmedAccount(ctx, who.User)
 	if errors.Is(err, store.ErrUnavailable) {
 		n.DefaultUnknown = true

@@ -48,15 +48,3 @@ func validateField(field, s string, most int) error {
 }
 
 func blank(field string) error { return social.InvalidField(field, "must not be blank") }
-
-// olderNodeAccepts reports whether the previous release, which counts code points and needs text or
-// media, could publish a scheduled or held post.
-func olderNodeAccepts(n social.NewPost) bool {
-	fits := utf8.RuneCountInString(n.Text) <= social.MaxText && utf8.RuneCountInString(n.ContentWarning) <= social.MaxWarning
-	if n.Poll != nil {
-		for _, option := range n.Poll.Options {
-			fits = fits && utf8.RuneCountInString(option) <= social.MaxOption
-		}
-	}
-	return fits && !n.LocalOnly && (n.Text != "" || len(n.Media) > 0)
-}

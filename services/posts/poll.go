@@ -54,8 +54,6 @@ func (s *Service) CheckMove(p *social.NewPoll, at time.Time) error {
 	switch {
 	case p == nil:
 		return nil
-	case p.Duration > 0 && s.hasOlderNode(): // it would keep the end
-		return social.ErrUpgrading
 	case p.Duration == 0 && !p.EndsAt.After(at):
 		return social.InvalidField("publish_at", "must be before the post's poll ends; delete the post and schedule it again")
 	}
@@ -130,8 +128,6 @@ func (s *Service) replacePoll(p *social.Post, patch social.PostPatch, edit []sto
 	switch {
 	case patch.Poll == nil && (had == nil || !patch.RemovePoll):
 		return edit, nil
-	case s.hasOlderNode(): // it would count discarded votes
-		return nil, social.ErrUpgrading
 	case patch.Poll == nil:
 		p.Poll, edit[0].Fields = nil, append(edit[0].Fields, schema.PollField(nil))
 		return edit, nil

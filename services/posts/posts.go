@@ -36,8 +36,6 @@ type Config struct {
 	Policy Policy
 	// Federation finds what other servers have. If nil, there are none.
 	Federation Federation
-	// HasOlderNode reports whether the cluster has a node of the previous release. Nil means never.
-	HasOlderNode func() bool
 	// PublicURL is the cluster's address. If it is set, @name@host is a mention only for its host.
 	PublicURL string
 	// Now is the wall clock. Nil means time.Now.
@@ -50,11 +48,10 @@ type Config struct {
 
 // Service implements the operations on posts. It is safe for concurrent use.
 type Service struct {
-	rows         store.Rows
-	users        Directory
-	now          func() time.Time
-	host         string // of Config.PublicURL
-	hasOlderNode func() bool
+	rows  store.Rows
+	users Directory
+	now   func() time.Time
+	host  string // of Config.PublicURL
 	// These five may be nil.
 	federation Federation
 	policy     Policy
@@ -76,10 +73,7 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.HasOlderNode == nil {
-		cfg.HasOlderNode = func() bool { return false }
-	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, now: cfg.Now, hasOlderNode: cfg.HasOlderNode, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host
 	}

@@ -22,9 +22,6 @@ func (s *Service) quote(ctx context.Context, who social.Identity, n *social.NewP
 	if !quotable(who, quoted, n.Visibility) {
 		return social.InvalidField("quote", "must be a public post, or an unlisted one or your own followers-only post if your post is no more public")
 	}
-	if quoted.Visibility == social.Followers && s.hasOlderNode() {
-		return social.ErrUpgrading
-	}
 	denied, err := s.quoteDenied(ctx, who, &quoted)
 	if denied { // who may just have followed the author through another node
 		denied, err = schema.Latest(ctx, func(ctx context.Context) (bool, error) { return s.quoteDenied(ctx, who, &quoted) })
@@ -91,9 +88,7 @@ func (s *Service) setQuotePolicy(p *social.Post, q social.QuotePolicy, m *store.
 	if err := q.Validate(); err != nil || q == "" {
 		return err
 	}
-	if p.QuotePolicy = quotePolicy(p.Visibility, q); p.QuotePolicy != "" && s.hasOlderNode() {
-		return social.ErrUpgrading
-	}
+	p.QuotePolicy = quotePolicy(p.Visibility, q)
 	m.Fields = append(m.Fields, schema.Text(schema.FieldQuotePolicy, string(p.QuotePolicy)))
 	return nil
 }
@@ -110,8 +105,6 @@ func (s *Service) RevokeQuote(ctx context.Context, who social.Identity, id, quot
 		return social.Errorf(social.NotFound, "the post has no quote %.40q", quote)
 	case err != nil:
 		return err
-	case s.hasOlderNode():
-		return social.ErrUpgrading
 	}
 	return s.DetachQuote(ctx, quote, id)
 }

@@ -31,8 +31,6 @@ func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, 
 		return err
 	case !repostable(&original, who.User, v):
 		return social.Errorf(social.Forbidden, "only public and unlisted posts can be reposted, and your own followers-only posts to your followers")
-	case v == social.Followers && s.hasOlderNode():
-		return social.ErrUpgrading
 	}
 	self, err := s.self(ctx, who)
 	if err != nil {

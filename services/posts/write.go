@@ -88,8 +88,6 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 		return n, err
 	case isUndecided(n, p):
 		return n, errNoDefault
-	case (kept.To != nil && p.Visibility == social.Followers || !olderNodeAccepts(kept)) && s.hasOlderNode(): // an earlier release would refuse it
-		return n, social.ErrUpgrading
 	}
 	if len(kept.Names) == 0 {
 		kept.Host = ""
@@ -163,9 +161,6 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 	media, err := s.media(ctx, who, "", n.Media)
 	if err != nil {
 		return p, err
-	}
-	if n.Poll != nil && n.Poll.HideTotals && s.hasOlderNode() { // it would show them
-		return p, social.ErrUpgrading
 	}
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)

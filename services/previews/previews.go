@@ -53,10 +53,7 @@ type Web interface {
 type Links struct {
 	// PublicURL is the cluster's address, if it is known. Links to it get no card.
 	PublicURL string
-	// HasOlderNode reports whether the cluster has a node of the previous release, which would not
-	// index the requests.
-	HasOlderNode func() bool
-	Now          func() time.Time
+	Now       func() time.Time
 }
 
 // Wanted returns the link for which a new or edited post needs a card, or "".
@@ -66,7 +63,7 @@ func (l Links) Wanted(p social.Post) string {
 		written = *p.EditedAt
 	}
 	link, isCard := l.choose(p)
-	if !isCard || p.Card != nil && p.Card.URL == link || l.Now().Sub(written) > maxPostAge || l.HasOlderNode() {
+	if !isCard || p.Card != nil && p.Card.URL == link || l.Now().Sub(written) > maxPostAge {
 		return ""
 	}
 	return link
@@ -144,7 +141,7 @@ func (s *Service) await(ctx context.Context, id string) (social.Preview, error) 
 			return social.Preview{}, errNoLink
 		case s.isFinal(stored, link):
 			return stored.Preview, nil
-		case waited >= maxWait || s.HasOlderNode():
+		case waited >= maxWait:
 			return social.Preview{URL: link, Missing: "the page has not been fetched yet; try again later"}, nil
 		case waited == 0:
 			if err := s.write(ctx, schema.RequestPreview(link, p.ID)); err != nil {

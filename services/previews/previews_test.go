@@ -36,7 +36,7 @@ func simulate(t *testing.T, w previews.Web, test func(*site)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := &site{t: t, rows: servicetest.New(nil)}
-		links := previews.Links{PublicURL: "https://social.example", HasOlderNode: func() bool { return false }, Now: time.Now}
+		links := previews.Links{PublicURL: "https://social.example", Now: time.Now}
 		s.Service = &previews.Service{Links: links, Rows: s.rows, Posts: s, Web: w}
 		dispatcher := delivery.New(delivery.Config{
 			Log: s.rows, Rows: s.rows, PartitionOf: servicetest.PartitionOf, Now: time.Now, Logger: slog.New(slog.DiscardHandler),

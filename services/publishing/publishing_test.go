@@ -24,14 +24,13 @@ import (
 // stores scheduled and held posts as jobs do, and holds posts that contain the word lottery.
 type fixture struct {
 	publishing.Service
-	t         *testing.T
-	rows      *servicetest.Store
-	users     *users.Service
-	graph     *graph.Service
-	posts     *posts.Service
-	who       map[string]social.Identity
-	reports   []social.NewReport
-	upgrading bool
+	t       *testing.T
+	rows    *servicetest.Store
+	users   *users.Service
+	graph   *graph.Service
+	posts   *posts.Service
+	who     map[string]social.Identity
+	reports []social.NewReport
 }
 
 var names = []string{"ann", "bob", "cyd", "fan"}
@@ -42,7 +41,7 @@ func newFixture(t *testing.T, publicURL string) *fixture {
 	w.users = must(users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
 	w.graph = graph.New(graph.Config{Rows: w.rows, Users: w.users})
 	w.posts = posts.New(posts.Config{
-		Rows: w.rows, Users: w.users, Relations: w.graph, Policy: w, PublicURL: publicURL, HasOlderNode: func() bool { return w.upgrading },
+		Rows: w.rows, Users: w.users, Relations: w.graph, Policy: w, PublicURL: publicURL,
 	})
 	w.Service = publishing.Service{Posts: w.posts, Scheduler: w, Moderation: w}
 	for _, name := range names {
@@ -245,9 +244,6 @@ func TestDelayedPostKeepsOriginalAudience(t *testing.T) {
 		n := must(schema.DecodePendingPost(c.job.ID, c.job.Payload))
 		w.wantAudience(must(w.posts.Approve(t.Context(), ann, n)), c.want)
 	}
-
-	w.upgrading = true // an earlier release could not publish it
-	w.refuses("ann", social.NewPost{Text: "lottery", Visibility: social.Followers, To: []string{"@cyd"}}, "all nodes are upgraded")
 }
 
 func TestAVisibilityIsNeverGuessed(t *testing.T) {
@@ -262,8 +258,6 @@ func TestAVisibilityIsNeverGuessed(t *testing.T) {
 	if _, _, err := w.Post(t.Context(), w.who["ann"], social.NewPost{Text: "later"}, new(time.Now().Add(time.Hour))); !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("scheduling: %v", err)
 	}
-	w.upgrading = true
-	w.refuses("ann", social.NewPost{Text: "x"}, "default visibility")
 	w.rows.Fail(nil)
 	w.wantAudience(undecided, "direct: ann")
 	w.wantAudience(chosen, "public: "+everyone)

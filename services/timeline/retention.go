@@ -47,12 +47,9 @@ type RetentionConfig struct {
 	Leads func(store.Partition) bool
 	// Owners returns the number of owners of a slot.
 	Owners func(store.Slot) int
-	// HasOlderNode reports whether the cluster has a node of the previous release, which shows only
-	// stored entries.
-	HasOlderNode func() bool
-	Now          func() time.Time
-	Limits       Limits
-	Logger       *slog.Logger
+	Now    func() time.Time
+	Limits Limits
+	Logger *slog.Logger
 }
 
 // Retention bounds home timelines: it removes old entries, and records which readers are away. Work
@@ -189,7 +186,7 @@ func (r *Retention) Sweep(ctx context.Context) (err error) {
 
 // sweep checks the accounts of a partition, if this node leads it. It returns the first error.
 func (r *Retention) sweep(ctx context.Context, p store.Partition) (failed error) {
-	for after := (store.Key{}); r.cfg.Leads(p) && !r.cfg.HasOlderNode(); {
+	for after := (store.Key{}); r.cfg.Leads(p); {
 		var accounts []store.Key
 		err := r.cfg.View(ctx, func(v store.View) error {
 			return v.Rows(p, after, func(f store.Family) bool { return f == schema.FamilyUser }, func(e store.Entry) bool {
@@ -261,7 +258,7 @@ func (r *Retention) trim(ctx context.Context, reader, after string) error {
 	keep := r.cfg.Limits.Entries
 	tooMany := keep + keep/8 + 1
 	n, err := r.cfg.Rows.Count(ctx, schema.Of(schema.FamilyHome, reader, after, false, tooMany))
-	if err != nil || n < tooMany || r.cfg.HasOlderNode() {
+	if err != nil || n < tooMany {
 		return err
 	}
 	newest, err := r.cfg.Rows.Scan(ctx, schema.Of(schema.FamilyHome, reader, "", true, keep+1))

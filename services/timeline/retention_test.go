@@ -23,7 +23,7 @@ const day = 24 * time.Hour
 type bounded struct {
 	fixture
 	retention *timeline.Retention
-	older     atomic.Bool // the cluster has a node of the previous release
+	follows   atomic.Bool // another node leads, so this one trims nothing
 }
 
 func withRetention(t *testing.T, test func(*testing.T, *bounded)) {
@@ -32,7 +32,7 @@ func withRetention(t *testing.T, test func(*testing.T, *bounded)) {
 		b := &bounded{fixture: newFixture(t)}
 		b.retention = timeline.NewRetention(timeline.RetentionConfig{
 			Rows: b.rows, View: b.rows.View, Partitions: func() int { return servicetest.Partitions },
-			Leads: func(store.Partition) bool { return true }, HasOlderNode: b.older.Load,
+			Leads:  func(store.Partition) bool { return !b.follows.Load() },
 			Owners: func(store.Slot) int { return 1 }, Now: time.Now, Limits: timeline.Limits{Entries: 16},
 		})
 		b.Service = timeline.New(timeline.Config{Rows: b.rows, Posts: b.posts, Retention: b.retention})
@@ -110,9 +110,9 @@ func TestNewEntriesTrimAHomeThatStillShowsEveryPost(t *testing.T) {
 
 func TestRemovedEntriesTriggerNoCount(t *testing.T) {
 	withRetention(t, func(t *testing.T, b *bounded) {
-		b.older.Store(true)
+		b.follows.Store(true)
 		b.deliver(t, 5, 100)
-		b.older.Store(false)
+		b.follows.Store(false)
 		for i := range 100 {
 			b.retention.Observe(store.Change{Keys: []store.Key{schema.Home(b.reader.User, social.NewID(1, time.UnixMilli(int64(i))))}})
 			synctest.Wait()
@@ -125,9 +125,9 @@ func TestRemovedEntriesTriggerNoCount(t *testing.T) {
 
 func TestOldPagesMergeMoreAuthorsThanOneScanReturns(t *testing.T) {
 	withRetention(t, func(t *testing.T, b *bounded) {
-		b.older.Store(true)
+		b.follows.Store(true)
 		want := b.deliver(t, 510, 511)
-		b.older.Store(false)
+		b.follows.Store(false)
 		if err := b.retention.Sweep(t.Context()); err != nil || b.entries() != 16 {
 			t.Fatalf("%d entries after a sweep, %v", b.entries(), err)
 		}
@@ -167,17 +167,6 @@ func TestAHomeIsEmptiedAfterFourWeeksWithoutAVisit(t *testing.T) {
 		b.shows(t, append([]string{skipped}, want...), 3)
 		if home := b.stored(t); home.Away || home.Floor < skipped {
 			t.Errorf("after the return: %+v", home)
-		}
-	})
-}
-
-func TestNothingIsRemovedWhileThePreviousReleaseRuns(t *testing.T) {
-	withRetention(t, func(t *testing.T, b *bounded) {
-		b.older.Store(true)
-		b.deliver(t, 2, 60)
-		time.Sleep(31 * day)
-		if b.stored(t).Exists() || b.entries() != 60 {
-			t.Errorf("%+v, %d entries", b.stored(t), b.entries())
 		}
 	})
 }

@@ -44,10 +44,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 	if err != nil {
 		return social.User{}, err
 	}
-	reach, err := s.reachChanges(u, patch)
-	if err != nil {
-		return social.User{}, err
-	}
+	reach := reachChanges(u, patch)
 	ended = append(ended, reach...)
 	switch {
 	case patch.Username != nil && *patch.Username != u.Username:

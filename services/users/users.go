@@ -78,8 +78,6 @@ type Config struct {
 	HashCost Cost
 	// SignUpsPerMinute limits the sign-ups from one client address; 0 means no limit.
 	SignUpsPerMinute int
-	// HasOlderNode reports whether the cluster has a node of the previous release. Nil means never.
-	HasOlderNode func() bool
 	// MembersOnly reports whether only members may read the community. Nil means never.
 	MembersOnly func() bool
 }
@@ -100,8 +98,7 @@ type Service struct {
 	countGuess func(context.Context, Guess) (time.Duration, error)
 	signUps    *ratelimit.Limiter
 
-	hasOlderNode func() bool
-	membersOnly  func() bool
+	membersOnly func() bool
 }
 
 // New returns the service. It fails only if a limit in cfg is out of range.
@@ -114,9 +111,6 @@ func New(cfg Config) (*Service, error) {
 	}
 	if cfg.MembersOnly == nil {
 		cfg.MembersOnly = func() bool { return false }
-	}
-	if cfg.HasOlderNode == nil {
-		cfg.HasOlderNode = func() bool { return false }
 	}
 	if cfg.CountGuess == nil {
 		counter := NewGuessCounter()
@@ -136,7 +130,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	tokens := memo.NewTable(cfg.Cache, "tokens", func(g social.Identity) int { return identityBytes + len(g.Scopes) })
 	s := &Service{
-		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended, hasOlderNode: cfg.HasOlderNode, membersOnly: cfg.MembersOnly,
+		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended, membersOnly: cfg.MembersOnly,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"reflect"
 	"strconv"
@@ -183,4 +184,19 @@ func FuzzReadPage(f *testing.F) {
 			}
 		}
 	})
+}
+
+// appendPlain encodes a batch with keys that are not packed.
+func (b *batch) appendPlain(out []byte) []byte {
+	out = append(append(out, plainBatch, byte(len(b.coordinator))), b.coordinator...)
+	out = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(out, b.number), b.ring)
+	out = binary.AppendUvarint(out, uint64(len(b.deltas)))
+	for _, d := range b.deltas {
+		out = binary.BigEndian.AppendUint64(causal.AppendDot(out, d.dot), uint64(d.time))
+		out = binary.AppendUvarint(out, uint64(len(d.rows)))
+		for _, e := range d.rows {
+			out = e.Row.Append(wire.AppendKey(out, e.Key))
+		}
+	}
+	return out
 }

@@ -20,7 +20,7 @@
 //	stability.go            pruning the log of dots
 //	incarnation.go          restored and copied disks
 //	changes.go              the change log
-//	previous.go, legacy.go  the previous release's messages; older releases' data
+//	legacy.go               older releases' data
 //
 // Four features have their own packages. Each declares its dependencies on the store as an
 // interface, which one file here implements:

@@ -12,10 +12,10 @@ import (
 
 // Wire is the highest version of any protocol between nodes. A protocol name that does not
 // end in a number has version 1.
-const Wire = 5
+const Wire = 6
 
 // previousWire is the Wire of the previous release, which every peer supports.
-const previousWire = 4
+const previousWire = 5
 
 // The protocol names of this package, except membership.Protocol and writeProtocol.
 const (

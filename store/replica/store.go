@@ -259,7 +259,6 @@ func (s *Store) register() {
 	}
 	handle(s, protoWrites, unlessDraining(s, s.handleWrites))
 	handle(s, protoRestore, backupHost{s}.handleRestore)
-	s.registerPrevious()
 }
 
 // afterJoin refuses requests that need the ring before this node knows it.

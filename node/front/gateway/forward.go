@@ -33,7 +33,6 @@ const (
 type Homes interface {
 	Of(account string) (order, homes []p2p.NodeID, settled bool)
 	Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte, repeatable bool) ([]byte, error)
-	Older(node p2p.NodeID) bool
 	Preferred(account string) (home p2p.Member, owner bool)
 	Healthy(node p2p.NodeID) bool
 	Try(ctx context.Context, to p2p.NodeID, protocol string, request []byte) ([]byte, error)

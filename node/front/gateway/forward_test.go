@@ -39,20 +39,12 @@ type cluster struct {
 	account        string
 	owners, others []p2p.NodeID
 
-	older bool // nodes take each other for the previous release
 	roomy bool // the caches have room
 
 	changing sync.Mutex // held to replace ring while nodes run
 	writes   atomic.Uint64
 	serve    func(*Exchange) // replaces the front's reply
 }
-
-type releases struct {
-	Homes
-	c *cluster
-}
-
-func (r releases) Older(p2p.NodeID) bool { return r.c.older }
 
 type member struct {
 	*Gateway
@@ -103,7 +95,7 @@ func (c *cluster) start(id p2p.NodeID) {
 	})
 	accountOf := func(token string) string { return map[string]string{c.account: c.account}[token] }
 	m.Gateway = newGateway(c.t, Config{MaxInFlight: 1, Cluster: &Cluster{
-		Transport: net.Transport(), Homes: releases{homes, c}, AccountOf: accountOf, Draining: m.draining.Load,
+		Transport: net.Transport(), Homes: homes, AccountOf: accountOf, Draining: m.draining.Load,
 		CacheFull: func() bool { return !c.roomy },
 	}})
 	m.handler = m.Mount(m)

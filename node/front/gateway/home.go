@@ -33,7 +33,7 @@ func (x *Exchange) preferHome() bool {
 	}
 	// An owner has the account's rows on its own disk, so the hop would save it little.
 	home, owner := x.nameHome(f.AccountOf(x.bearer()))
-	if home.ID == "" || owner || !x.forwardable() || f.Homes.Older(home.ID) || !f.Homes.Healthy(home.ID) {
+	if home.ID == "" || owner || !x.forwardable() || !f.Homes.Healthy(home.ID) {
 		return false
 	}
 	answer, err := f.Homes.Try(x.Request.Context(), home.ID, protoForward, x.asForwarded(false))

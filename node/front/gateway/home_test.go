@@ -40,8 +40,6 @@ func TestOnlyANodeWithoutTheAccountsRowsHandsAReadToTheHomeNode(t *testing.T) {
 		if n := c.messages(); n != 0 {
 			t.Errorf("%d messages for reads that were not forwarded", n)
 		}
-		c.older = true
-		c.expect(via, "GET /own", via, "[]")
 	})
 }
 

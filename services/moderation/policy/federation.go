@@ -217,8 +217,6 @@ func (s *Service) CheckFederation(ctx context.Context, patch social.SettingsPatc
 		return nil, nil
 	case closes || now.MembersOnly && patch.MembersOnly == nil:
 		return nil, conflict("federation", "a members-only community cannot federate; turn members-only off first")
-	case s.Upgrading():
-		return nil, social.ErrUpgrading
 	case domain == "":
 		return nil, conflict("federation", "needs an https address; start all nodes with --public-url https://DOMAIN")
 	case now.FederationDomain == "":

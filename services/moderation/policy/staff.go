@@ -10,11 +10,8 @@ import (
 func (s *Service) Upgrading() bool { return s.HasOlderNode != nil && s.HasOlderNode() }
 
 // Staff returns the ids of the moderators and admins to notify: the last known ones if they cannot be
-// read, and none during an upgrade. Some may have lost their role. Callers must not modify the result.
+// read. Some may have lost their role. Callers must not modify the result.
 func (s *Service) Staff(ctx context.Context) []string {
-	if s.Upgrading() {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, maxAge)
 	defer cancel()
 	if entries, err := s.Rows.Scan(ctx, schema.Staff()); err == nil {

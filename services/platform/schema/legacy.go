@@ -37,15 +37,13 @@ func setLegacyEntities(p *social.Post, found []text.Entity, edited bool) {
 	p.Entities = text.Resolve(found, users)
 }
 
-// Release 76f63e4 stores three kinds of notification as mentions, with the real kind in FieldKind,
-// and fails to read an inbox that has their codes. So they are written that way for as long as it may
-// be in the cluster, and read in both forms. Never add a kind here.
+// Release 76f63e4 stores three kinds of notification as mentions, with the real kind in FieldKind.
+// They are still written that way, and read in both forms. Never add a kind here.
 func isLegacyKind(kind social.NotificationKind) bool {
 	return kind == social.NotifyQuote || kind == social.NotifyPoll || kind == social.NotifyEdit
 }
 
-// toLegacyKind returns the kind to store in a notification's value, and the fields of its row. It can be
-// deleted once 76f63e4 is no longer the previous release.
+// toLegacyKind returns the kind to store in a notification's value, and the fields of its row.
 func toLegacyKind(kind social.NotificationKind) (social.NotificationKind, []store.FieldValue) {
 	if isLegacyKind(kind) {
 		return social.NotifyMention, []store.FieldValue{Text(FieldKind, string(kind))}

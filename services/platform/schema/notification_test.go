@@ -81,7 +81,7 @@ func TestEveryNotificationKindHasACause(t *testing.T) {
 }
 
 // The bytes are those that 76f63e4 writes and reads. It fails on a code above 8.
-func TestNotificationsKeepTheStoredFormOfThePreviousRelease(t *testing.T) {
+func TestNotificationsKeepTheStoredFormOfEarlierReleases(t *testing.T) {
 	t.Parallel()
 	user := social.NewID(7, at)
 	for kind, want := range map[social.NotificationKind]struct {
