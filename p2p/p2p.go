@@ -49,6 +49,15 @@ const CodeUnsupported = "unsupported"
 
 func (e *RemoteError) Error() string { return fmt.Sprintf("%s (%s)", e.Message, e.Code) }
 
+// InCluster returns the name of a protocol or topic within one cluster; see p2p/cluster.
+func InCluster(name, cluster string) string { return name + "@" + cluster }
+
+// PlainName returns the name of a protocol or topic without its cluster, as metrics show it.
+func PlainName(name string) string {
+	name, _, _ = strings.Cut(name, "@")
+	return name
+}
+
 // Handler answers one request of a peer. It runs concurrently with others. An error that
 // is or wraps a *RemoteError is returned to the caller as such; any other is returned
 // with Code "internal". The context ends with the caller's deadline or with the

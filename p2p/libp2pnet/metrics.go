@@ -3,6 +3,8 @@ package libp2pnet
 import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"grapevine/p2p"
 )
 
 // gossipProtocol is the protocol label of gossip in metrics.
@@ -101,6 +103,7 @@ type traffic struct {
 // of returns the counters of a protocol. Callers pass only protocols that this node
 // itself uses or serves, so that peers cannot create labels.
 func (m trafficMetrics) of(protocol string) traffic {
+	protocol = p2p.PlainName(protocol)
 	return traffic{
 		m.sentBytes.WithLabelValues(protocol), m.receivedBytes.WithLabelValues(protocol),
 		m.sent.WithLabelValues(protocol), m.received.WithLabelValues(protocol),

@@ -102,7 +102,7 @@ func (o *offences) makeRoom(now time.Time) {
 // recordOffence records a peer's protocol violation, and closes the peer's connections if it is now
 // banned.
 func (h *Host) recordOffence(id p2p.NodeID, protocol string, weight float64, cause error) {
-	h.metrics.malformed.WithLabelValues(protocol).Inc()
+	h.metrics.malformed.WithLabelValues(p2p.PlainName(protocol)).Inc()
 	if h.offences.note(id, weight) {
 		h.log.Warn("temporarily banned a peer for repeated protocol violations", "peer", id, "protocol", protocol, "error", cause)
 		h.spawn(func() { h.disconnect(id) })

@@ -55,7 +55,9 @@ type Options struct {
 	ReplayCalls []string
 }
 
-func (o Options) replayable(protocol string) bool { return slices.Contains(o.ReplayCalls, protocol) }
+func (o Options) replayable(protocol string) bool {
+	return slices.Contains(o.ReplayCalls, p2p.PlainName(protocol))
+}
 
 // Network connects the nodes that join it. It is safe for concurrent use.
 type Network struct {

@@ -36,7 +36,7 @@ func (n *Network) ResetTraffic() {
 
 // count records a message. The caller holds n.mu.
 func (n *Network) count(from, to p2p.NodeID, protocol string, size int) {
-	f := Flow{from, to, protocol}
+	f := Flow{from, to, p2p.PlainName(protocol)}
 	v := n.traffic[f]
 	n.traffic[f] = Volume{v.Messages + 1, v.Bytes + int64(size)}
 }

@@ -180,26 +180,32 @@ func (s *Swim) displace(err error) {
 // queryIdentity challenges the process at an address to prove that it holds this node's identity
 // key.
 func (s *Swim) queryIdentity(addr string) (d description, uptime time.Duration, err error) {
-	deadline := time.Now().Add(queryTimeout)
-	conn, err := s.transport.DialTimeout(addr, queryTimeout)
-	if err != nil {
-		return d, 0, err
-	}
-	defer func() { _ = conn.Close() }()
-	_ = conn.SetDeadline(deadline)
 	challenge := make([]byte, challengeSize)
 	rand.Read(challenge) // never fails
-	question := append(append([]byte{kindIdentity}, challenge...), s.meta...)
-	raw := conn.(*sealedConn)
-	head, err := s.transport.send(raw.Conn, question, requestAD())
-	if err != nil {
-		return d, 0, err
-	}
-	answer, _, err := s.transport.receive(raw.Conn, replyAD(head))
+	answer, err := s.ask(addr, challenge)
 	if err != nil {
 		return d, 0, err
 	}
 	return s.verifyAnswer(answer, challenge)
+}
+
+// ask returns the answer of the process at an address to a challenge.
+func (s *Swim) ask(addr string, challenge []byte) ([]byte, error) {
+	deadline := time.Now().Add(queryTimeout)
+	conn, err := s.transport.DialTimeout(addr, queryTimeout)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = conn.Close() }()
+	_ = conn.SetDeadline(deadline)
+	question := append(append([]byte{kindIdentity}, challenge...), s.meta...)
+	raw := conn.(*sealedConn)
+	head, err := s.transport.send(raw.Conn, question, requestAD())
+	if err != nil {
+		return nil, err
+	}
+	answer, _, err := s.transport.receive(raw.Conn, replyAD(head))
+	return answer, err
 }
 
 // answer returns the reply to a query for this node's identity. If the querying process

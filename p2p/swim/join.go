@@ -144,6 +144,25 @@ func (s *Swim) SeedAddrs(ctx context.Context) []string {
 	return slices.Compact(out)
 }
 
+// Seeds returns the gossip addresses of the nodes that answer at the addresses in Config.Join, as those nodes
+// announce them.
+func (s *Swim) Seeds() []string {
+	found := make([]string, len(s.cfg.Join))
+	var calls sync.WaitGroup
+	for i, addr := range s.cfg.Join {
+		calls.Go(func() {
+			answer, err := s.ask(addr, make([]byte, challengeSize)) // that it is sealed with the secret is proof enough
+			if err == nil && len(answer) > answerHeader {
+				d, _ := parseBody(answer[answerHeader+1:])
+				found[i] = d.addrs.Gossip
+			}
+		})
+	}
+	calls.Wait()
+	slices.Sort(found)
+	return slices.DeleteFunc(slices.Compact(found), func(addr string) bool { return addr == "" })
+}
+
 // save passes the known addresses to Config.Save if they differ from saved, and returns
 // those now saved. If there are too many, addresses of members take precedence over
 // remembered ones.

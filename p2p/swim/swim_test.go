@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/ed25519"
 	"net/netip"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -298,4 +300,16 @@ func counted(c prometheus.Counter) float64 {
 		panic(err)
 	}
 	return m.GetCounter().GetValue()
+}
+
+func TestSeedsAreTheNodesThatAnswerUnderWhateverName(t *testing.T) {
+	t.Parallel()
+	nodes, gone := cluster(t, 2), start(t, nil)
+	_ = gone.Close()
+	s := start(t, func(c *Config) {
+		c.Join = []string{strings.Replace(nodes[0].GossipAddr(), "127.0.0.1", "localhost", 1), gone.GossipAddr()}
+	})
+	if got := s.Seeds(); !slices.Equal(got, []string{nodes[0].GossipAddr()}) {
+		t.Errorf("the seeds are %v, want %s", got, nodes[0].GossipAddr())
+	}
 }
