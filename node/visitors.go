@@ -14,6 +14,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/services/media"
 	"grapevine/services/moderation/policy"
+	"grapevine/store"
 )
 
 const (
@@ -105,15 +106,35 @@ func (s *accessSharing) Announce(ctx context.Context, a policy.Access) {
 }
 
 // Ask implements policy.AccessSharing.
-func (s *accessSharing) Ask(ctx context.Context) (answers []policy.Access) {
-	peers := slices.DeleteFunc(slices.Clone(s.deps.Members.Members()), func(m p2p.Member) bool { return !m.Alive || m.ID == s.ID() })
+func (s *accessSharing) Ask(ctx context.Context) []policy.Access {
+	var peers []p2p.NodeID
+	for _, m := range s.deps.Members.Members() {
+		if m.Alive && m.ID != s.ID() {
+			peers = append(peers, m.ID)
+		}
+	}
 	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
+	return s.ask(ctx, peers[:min(len(peers), accessPeers)])
+}
+
+// AskOwners implements policy.AccessSharing.
+func (s *accessSharing) AskOwners(ctx context.Context, slot store.Slot) ([]policy.Access, bool) {
+	r := s.store.Ring()
+	owners := r.Owners(r.PartitionOf(slot))
+	answers := s.ask(ctx, owners)
+	if slices.Contains(owners, s.ID()) {
+		return nil, len(answers) == len(owners)
+	}
+	return answers, len(answers) == len(owners)
+}
+
+func (s *accessSharing) ask(ctx context.Context, peers []p2p.NodeID) (answers []policy.Access) {
 	var mu sync.Mutex
 	var calls sync.WaitGroup
-	for _, m := range peers[:min(len(peers), accessPeers)] {
+	for _, id := range peers {
 		calls.Go(func() {
 			var a policy.Access
-			if reply, err := s.deps.Transport.Call(ctx, m.ID, protoAccess, nil); err == nil && json.Unmarshal(reply, &a) == nil {
+			if reply, err := s.deps.Transport.Call(ctx, id, protoAccess, nil); err == nil && json.Unmarshal(reply, &a) == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				answers = append(answers, a)

@@ -358,6 +358,39 @@ func TestARestartedNodeFailsClosedUnlessItRemembersOrIsTold(t *testing.T) {
 	}
 }
 
+func TestARememberedValueDoesNotOutrankTheReplicatedOne(t *testing.T) {
+	for _, membersOnly := range []bool{false, true} {
+		t.Run(fmt.Sprint("members-only=", membersOnly), func(t *testing.T) {
+			dir := t.TempDir()
+			withConfigured(t, func(_ *config.Config, deps *node.Deps) {
+				deps.AccessFile = filepath.Join(dir, string(deps.Transport.Self()))
+			}, func(w *community) {
+				w.setMembersOnly(1, membersOnly)
+				owners, _ := w.settingOwners()
+				applies := func(want bool, nodes ...int) {
+					w.t.Helper()
+					for _, i := range nodes {
+						w.answers(map[bool]int{false: 200, true: 401}[want], i, "", "/api/v1/instance/peers")
+						w.equal(fmt.Sprint(want), mustValue(w.as(operator, i).Settings(w.t.Context())).MembersOnly)
+					}
+				}
+				w.settle()
+				w.crash(owners[0])
+				for _, i := range []int{0, owners[1]} {
+					w.crash(i)
+					w.succeeds(os.WriteFile(filepath.Join(dir, string(w.nodes[i].id)), fmt.Appendf(nil, `{"members_only":%t,"version":%d}`, !membersOnly, uint64(1)<<62), 0o600))
+					w.start(i)
+					w.settle()
+				}
+				applies(true, 0, owners[1]) // the owner that is down may have closed it
+				w.start(owners[0])
+				w.settle()
+				applies(membersOnly, 0, 1, 2, 3, 4)
+			})
+		})
+	}
+}
+
 func TestAnUnreachableAccountIsNoMemberOfAMembersOnlyCommunity(t *testing.T) {
 	sharded.withCommunity(t, func(w *community) {
 		applicant := w.outsiders()["an applicant"]

@@ -129,8 +129,17 @@ func (s *Service) read(ctx context.Context) (r *rules, err error) {
 	return r, nil
 }
 
-// Settings returns the current settings or, if they cannot be read, the last known ones.
+// Settings returns the current settings or, if they cannot be read, the last known ones. MembersOnly is what
+// this node applies.
 func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
+	all, err := s.latestSettings(ctx)
+	if err == nil {
+		all.MembersOnly = s.inForce(ctx, all.MembersOnly)
+	}
+	return all, err
+}
+
+func (s *Service) latestSettings(ctx context.Context) (social.Settings, error) {
 	last := s.last.Load()
 	if last == nil {
 		return s.settings(ctx)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,7 +24,7 @@ const membersOnlySetting = "members_only"
 var errAccessUnknown = social.Errorf(social.Unavailable, "this node cannot tell yet whether the community is open to visitors; try again, or log in")
 
 // Access is a version of the members-only setting. A node applies the latest version that it has
-// seen, wherever that came from, so a replica that lags cannot reopen the community.
+// seen, so that a replica that lags cannot reopen the community, unless the owners show that they lack it.
 type Access struct {
 	MembersOnly bool `json:"members_only"`
 	// Version is the time of the change or, if that is not later, one more than the version that it
@@ -69,6 +70,9 @@ type AccessSharing interface {
 	Announce(ctx context.Context, a Access)
 	// Ask returns the KnownAccess of some other nodes.
 	Ask(ctx context.Context) []Access
+	// AskOwners returns the KnownAccess of a slot's owners, and whether all have answered. On an owner it only
+	// reports the latter, since a read there has seen what the others store.
+	AskOwners(ctx context.Context, slot store.Slot) (_ []Access, complete bool)
 }
 
 // accessCache is what a node knows of the members-only setting.
@@ -145,11 +149,20 @@ func (s *Service) KnownAccess() (_ Access, known bool) {
 	return Access{}, false
 }
 
-// LearnAccess adopts a version of the setting if it is later than the known one, and reports whether it is.
-func (s *Service) LearnAccess(a Access) bool {
+// LearnAccess adopts a version of the setting from a file or another node, if it is later than the known one.
+// It is checked against the setting's row before the next visitor is admitted.
+func (s *Service) LearnAccess(a Access) {
+	if s.adopt(a, nil) {
+		s.access.invalidate()
+	}
+}
+
+// adopt applies a version of the setting if it is later than the known one, or if that is still refuted. It
+// reports whether it did.
+func (s *Service) adopt(a Access, refuted *Access) bool {
 	s.access.learning.Lock()
 	defer s.access.learning.Unlock()
-	if last, known := s.KnownAccess(); known && !a.replaces(last) {
+	if last := s.access.known.Load(); last != nil && last != refuted && !a.replaces(*last) {
 		return false
 	}
 	s.access.known.Store(&a)
@@ -193,7 +206,7 @@ func (s *Service) refreshAccess(ctx context.Context) error {
 			asking, cancel := context.WithTimeout(ctx, maxAge)
 			defer cancel()
 			for _, a := range s.Sharing.Ask(asking) {
-				s.LearnAccess(a)
+				s.adopt(a, nil)
 				c.confirmed.Store(true)
 			}
 		}
@@ -203,17 +216,58 @@ func (s *Service) refreshAccess(ctx context.Context) error {
 }
 
 // ReadAccess reads the setting from its row, as ctx's session must see it, and announces a change.
+//
+// If this node knows a later version, either the replica lags, or that version is wrong: its write was lost, or it
+// is from a file of another cluster. So all owners are asked. While one does not answer, the stricter version applies.
 func (s *Service) ReadAccess(ctx context.Context) error {
-	var a Access
+	known := s.access.known.Load()
+	a, err := s.storedAccess(ctx)
+	if err != nil {
+		return err
+	}
+	var refuted *Access
+	if known != nil && known.replaces(a) {
+		everyone := schema.Everyone(ctx)
+		latest, err := s.storedAccess(everyone)
+		if err == nil {
+			a = latest
+		}
+		isStricter, isComplete := a.MembersOnly && !known.MembersOnly, err == nil && !store.RequestOf(everyone).Missed()
+		if known.replaces(a) && (isStricter || isComplete && s.ownersAgree(ctx, a)) {
+			refuted = known
+		}
+	}
+	if s.adopt(a, refuted) && a.Version != 0 && s.Sharing != nil {
+		s.Sharing.Announce(ctx, a)
+	}
+	return nil
+}
+
+// ownersAgree reports whether all owners of the setting answer, and none applies a later version than a.
+func (s *Service) ownersAgree(ctx context.Context, a Access) bool {
+	if s.Sharing == nil {
+		return false
+	}
+	theirs, complete := s.Sharing.AskOwners(ctx, schema.Setting(membersOnlySetting).Slot)
+	return complete && !slices.ContainsFunc(theirs, func(b Access) bool { return b.replaces(a) })
+}
+
+func (s *Service) storedAccess(ctx context.Context) (a Access, _ error) {
 	row, err := s.Rows.Get(ctx, schema.Setting(membersOnlySetting))
 	if err == nil {
 		a, err = accessOf(row)
 	}
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		return fmt.Errorf("read the members-only setting: %w", err)
+		return a, fmt.Errorf("read the members-only setting: %w", err)
 	}
-	if s.LearnAccess(a) && a.Version != 0 && s.Sharing != nil {
-		s.Sharing.Announce(ctx, a)
+	return a, nil
+}
+
+// inForce returns the value of the setting that this node applies, given one that was read from its row.
+func (s *Service) inForce(ctx context.Context, stored bool) bool {
+	a, known := s.KnownAccess()
+	if known && a.MembersOnly != stored && s.refreshAccess(context.WithoutCancel(ctx)) == nil {
+		a, _ = s.KnownAccess()
 	}
-	return nil
+	return known && a.MembersOnly || !known && stored
 }
