@@ -16,7 +16,7 @@ import (
 // import any layer.
 var layers = [][]string{
 	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit", "services/media/h264", "testnet/testenv", "testnet/acmetest"},
-	1: {"store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/p2ptest"},
+	1: {"store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/rowcache", "store/memo", "store/storetest", "store/archive", "store/replica/internal/wire", "node/apitypes"},
 	3: {"store/replica", "store/replica/internal/subscription", "store/replica/internal/membership", "store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks", "services/platform/schema", "services/platform/scatter", "services/platform/logtail"},
 	4: {"node/client", "node/ops/trace", "services/users", "services/moderation/policy", "services/emoji", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/filters", "services/announcements", "services/platform/files", "services/platform/delivery", "services/search/text", "services/platform/servicetest"},

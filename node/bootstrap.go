@@ -33,7 +33,7 @@ const (
 const inCluster = "unavailable"
 
 func (n *Node) answerBootstrapPeers(context.Context, p2p.NodeID, []byte) ([]byte, error) {
-	if n.store.RingView() != nil || n.deps.Founders == nil {
+	if n.network.ID() != "" || n.deps.Founders == nil {
 		return nil, &p2p.RemoteError{Code: inCluster, Message: "this node is in a cluster"}
 	}
 	if n.cfg.Edge {
@@ -50,6 +50,7 @@ func (n *Node) mayBootstrap() bool { return n.deps.Founders != nil && !n.cfg.Edg
 func (n *Node) bootstrap(ctx context.Context) {
 	poll := time.NewTicker(bootstrapRetry)
 	defer poll.Stop()
+	made := newCluster(n.cfg) // an attempt that fails may have bound the network to it
 	for tries := 0; ; tries++ {
 		select {
 		case <-n.store.Serving():
@@ -61,7 +62,6 @@ func (n *Node) bootstrap(ctx context.Context) {
 		if tries < bootstrapGrace || !n.shouldBootstrap(ctx) {
 			continue
 		}
-		made := newCluster(n.cfg)
 		if err := n.store.Found(made); err != nil {
 			n.log.Warn("cannot start a cluster", "error", err)
 			continue
@@ -102,7 +102,7 @@ func (n *Node) shouldBootstrap(ctx context.Context) bool {
 func (n *Node) bootstrapPeersOf(ctx context.Context, peer p2p.NodeID) (founders []string, joined bool) {
 	ctx, cancel := context.WithTimeout(ctx, bootstrapTimeout)
 	defer cancel()
-	reply, err := n.deps.Transport.Call(ctx, peer, protoBootstrapPeers, nil)
+	reply, err := n.unconfined.Call(ctx, peer, protoBootstrapPeers, nil)
 	var refused *p2p.RemoteError
 	if err != nil || json.Unmarshal(reply, &founders) != nil {
 		return nil, errors.As(err, &refused) && refused.Code == inCluster

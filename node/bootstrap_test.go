@@ -18,13 +18,14 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/social"
 	"grapevine/store/memdb"
 )
 
 // clusterOf returns the id of the cluster that a node is in, once it is ready.
 func clusterOf(t *testing.T, r config.Ready) string {
 	t.Helper()
-	c := client.New("http://" + r.HTTP)
+	c := client.New("http://"+r.HTTP, client.WithToken(mustValue(given(t, t.TempDir(), "").FindSecret()).OperatorToken()))
 	defer c.Close()
 	within(t, "it is ready", func() error { return c.Ready(t.Context()) })
 	ring, err := c.Ring(t.Context())
@@ -169,4 +170,36 @@ func TestNodeWithOwnClusterIsNotReadyIfJoinNamesAnother(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func TestAClusterWithTheSameSecretCannotOpenAMembersOnlyCommunity(t *testing.T) {
+	t.Parallel()
+	ctx, dir := t.Context(), t.TempDir()
+	original := machine(t, given(t, t.TempDir(), "127.0.0.1:0"))
+	operatorAt := func(r config.Ready) *client.Client {
+		c := client.New("http://"+r.HTTP, client.WithToken(mustValue(given(t, dir, "").FindSecret()).OperatorToken()))
+		t.Cleanup(c.Close)
+		return c
+	}
+	mustValue(operatorAt(original).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
+	t.Run("the copy starts alone", func(t *testing.T) { machine(t, given(t, dir, "127.0.0.1:0")) })
+	other := machine(t, given(t, dir, "127.0.0.1:0", original.Gossip))
+	for range 4 { // each may hear from the copy first
+		if joined := machine(t, given(t, t.TempDir(), "127.0.0.1:0", original.Gossip)); clusterOf(t, joined) != clusterOf(t, original) {
+			t.Fatal("a new node has joined the copy")
+		}
+	}
+	mustValue(operatorAt(other).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(false)}))
+	within(t, "the original lists only its own nodes", func() error {
+		o, err := operatorAt(original).Status(ctx)
+		if err == nil && (!o.Well || len(o.Nodes) != 5) {
+			err = fmt.Errorf("%d nodes, with %+v", len(o.Nodes), o.Problems)
+		}
+		return err
+	})
+	visitor := client.New("http://" + original.HTTP)
+	defer visitor.Close()
+	if _, err := visitor.Users(ctx, firstPage); client.StatusOf(err) != http.StatusUnauthorized {
+		t.Errorf("a visitor of the original gets %v", err)
+	}
 }

@@ -63,6 +63,8 @@ type Deps struct {
 	// together: those in --join and this node's own. If it is nil, a node that is given a secret
 	// creates a cluster at once without --join, and never with it.
 	Founders func() []string
+	// Seeds returns the gossip addresses of the nodes that answer at those in --join. It may be nil.
+	Seeds func() []string
 	// Admin is the URL at which the node serves operators; "" means the API's URL.
 	Admin string
 	// Certificate returns the state of the node's TLS certificate. It is nil without HTTPS.

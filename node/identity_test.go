@@ -3,7 +3,9 @@ package node_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"os"
 	"testing"
@@ -94,10 +96,14 @@ func outlastIdentityCheck(tb testing.TB) {
 	}
 }
 
-// freeAddr returns an unused loopback address.
+// freeAddr returns an unused loopback address. It prefers a host of its own, because the connections of parallel
+// tests take their ports on 127.0.0.1.
 func freeAddr(tb testing.TB) string {
 	tb.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.%d:0", 2+rand.N(250)))
+	if err != nil { // as on macOS
+		l, err = net.Listen("tcp", "127.0.0.1:0")
+	}
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -135,6 +135,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 		deps.Admin = m.scheme + m.ready.Admin
 	}
 	deps.Founders = func() []string { return m.swim.SeedAddrs(ctx) }
+	deps.Seeds = m.swim.Seeds
 	m.Node, err = assemble(cfg, deps, log, metrics)
 	if err != nil {
 		return err

@@ -31,6 +31,7 @@ import (
 	"grapevine/node/outbound/mail"
 	"grapevine/node/routing"
 	"grapevine/p2p"
+	"grapevine/p2p/cluster"
 	"grapevine/services/announcements"
 	"grapevine/services/bulk"
 	"grapevine/services/changes"
@@ -77,6 +78,8 @@ type Node struct {
 	cfg        config.Config
 	deps       Deps
 	log        *slog.Logger
+	network    *cluster.Network
+	unconfined p2p.Transport // only for nodes that have no cluster yet
 	store      *replica.Store
 	cache      *memo.Cache
 	blocks     *blocks.Store
@@ -117,12 +120,13 @@ func assemble(cfg config.Config, deps Deps, log *slog.Logger, metrics *prometheu
 	if deps.Now == nil {
 		deps.Now = time.Now
 	}
-	if deps.Reachable == nil {
-		deps.Reachable = deps.Members.Alive
-	}
 	n := &Node{
 		cfg: cfg, deps: deps, log: log, started: deps.Now(),
 		heat: operator.NewHeat(),
+	}
+	n.confineNetwork()
+	if deps.Reachable == nil {
+		n.deps.Reachable = n.deps.Members.Alive
 	}
 	n.startTracing(metrics)
 	if err := n.build(metrics); err != nil {
@@ -316,7 +320,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 	n.store, err = replica.Open(replica.Config{
 		Self: n.deps.Transport.Self(), Engine: n.deps.Engine,
 		Transport: n.deps.Transport, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members,
-		Router: n.deps.Router, Yield: n.deps.Yield,
+		Cluster: n.network, Router: n.deps.Router, Yield: n.deps.Yield,
 		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
 		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Invalidate: n.invalidate, Coordinated: n.coordinated,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
@@ -327,7 +331,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		return err
 	}
 	n.parts.add("the replicated store", n.store.Close)
-	n.deps.Transport.Handle(protoBootstrapPeers, n.answerBootstrapPeers)
+	n.unconfined.Handle(protoBootstrapPeers, n.answerBootstrapPeers)
 	if n.mayBootstrap() && n.store.RingView() == nil {
 		n.parts.add("cluster bootstrap", until(n.bootstrap))
 	}

@@ -384,6 +384,7 @@ func TestARememberedValueDoesNotOutrankTheReplicatedOne(t *testing.T) {
 				}
 				applies(true, 0, owners[1]) // the owner that is down may have closed it
 				w.start(owners[0])
+				time.Sleep(time.Minute) // an owner without visitors reads that seldom
 				w.settle()
 				applies(membersOnly, 0, 1, 2, 3, 4)
 			})

@@ -36,6 +36,8 @@ type cluster struct {
 	engines func(store.Engine) store.Engine
 	// previous has the nodes that start without the protocols that the previous release lacks.
 	previous map[p2p.NodeID]bool
+	// lacking has, by node, part of the names of protocols that it starts without.
+	lacking map[p2p.NodeID]string
 	// edges has the nodes that start as edge nodes.
 	edges map[p2p.NodeID]bool
 	// calling, if set, is called before each call between nodes.
@@ -169,7 +171,10 @@ func (c *cluster) indexed(f store.Family) bool {
 func (c *cluster) transport(t p2p.Transport) p2p.Transport {
 	t = recordingTransport{t, c}
 	if c.previous[t.Self()] {
-		return previousTransport{t}
+		return lackingTransport{t, fmt.Sprint("/", replica.Wire)}
+	}
+	if part := c.lacking[t.Self()]; part != "" {
+		return lackingTransport{t, part}
 	}
 	return t
 }
@@ -193,10 +198,13 @@ func (t recordingTransport) Send(ctx context.Context, to p2p.NodeID, protocol st
 	return t.Transport.Send(ctx, to, protocol, message)
 }
 
-type previousTransport struct{ p2p.Transport }
+type lackingTransport struct {
+	p2p.Transport
+	part string
+}
 
-func (t previousTransport) Handle(protocol string, h p2p.Handler) {
-	if !strings.HasSuffix(protocol, fmt.Sprint("/", replica.Wire)) {
+func (t lackingTransport) Handle(protocol string, h p2p.Handler) {
+	if !strings.Contains(protocol, t.part) {
 		t.Transport.Handle(protocol, h)
 	}
 }

@@ -168,7 +168,7 @@ func TestBatchesUseGossipOnlyWithoutDirectLinkOrRelay(t *testing.T) {
 			t.Errorf("with a relay: %v", c.net.Traffic())
 		}
 		c.net.Heal()
-		c.previous = map[p2p.NodeID]bool{id(1): true}
+		c.lacking = map[p2p.NodeID]string{id(1): "relay/"}
 		c.crash(id(1))
 		c.start(id(1))
 		c.settle()

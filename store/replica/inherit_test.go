@@ -86,10 +86,10 @@ func TestOnlyUnfinishedWorkMovesWithAPartition(t *testing.T) {
 	}
 }
 
-func TestRowsFromThePreviousReleaseCountAsUnfinished(t *testing.T) {
+func TestRowsFromOwnersThatReportNoProgressCountAsUnfinished(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
-		c.previous = map[p2p.NodeID]bool{id(0): true, id(1): true}
-		for node := range c.previous {
+		c.lacking = map[p2p.NodeID]string{id(0): "progress", id(1): "progress"}
+		for node := range c.lacking {
 			c.crash(node)
 			c.start(node)
 		}

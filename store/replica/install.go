@@ -19,6 +19,9 @@ func (s *Store) loadView() error {
 	}
 	if encoded != nil {
 		v, _, err := ring.ConsumeView(encoded)
+		if err == nil {
+			err = s.cfg.Cluster.Bind(v.Cluster().ID)
+		}
 		if err != nil {
 			return fmt.Errorf("ring view: %w", err)
 		}

@@ -34,6 +34,8 @@ type Config struct {
 	Broadcaster p2p.Broadcaster
 	Members     p2p.Members
 	Router      Router
+	// Cluster, if not nil, confines the network to one cluster.
+	Cluster Cluster
 
 	// Found is the cluster to found if the engine has no ring view. If nil, the view is
 	// requested from a member.
@@ -88,6 +90,9 @@ type Config struct {
 
 // Attachments is per-partition data stored outside the rows.
 type Attachments = membership.Attachments
+
+// Cluster confines a node's network to one cluster.
+type Cluster = membership.Cluster
 
 // noAttachments implements Attachments for a store that has none.
 type noAttachments struct{}
@@ -177,7 +182,7 @@ func Open(cfg Config) (*Store, error) {
 	s.outbox = newOutbox(uint64(s.clock.Now()))
 	var err error
 	s.membership, err = membership.Open(s.ctx, membership.Config{
-		Self: cfg.Self, Node: memberHost{s}, Attachments: cfg.Attachments, Weight: cfg.Weight, Zone: cfg.Zone, Edge: cfg.Edge,
+		Self: cfg.Self, Node: memberHost{s}, Cluster: cfg.Cluster, Attachments: cfg.Attachments, Weight: cfg.Weight, Zone: cfg.Zone, Edge: cfg.Edge,
 		Transport: s.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members, Malformed: s.malformed, Log: cfg.Log,
 	})
 	if err != nil {
@@ -210,6 +215,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.Attachments == nil {
 		c.Attachments = noAttachments{}
+	}
+	if c.Cluster == nil {
+		c.Cluster = membership.AnyCluster{}
 	}
 	if c.Now == nil {
 		c.Now = time.Now

@@ -92,12 +92,16 @@ func (w *world) garbage(a Action) {
 	for i := range noise {
 		noise[i] = byte(rng.Uint32())
 	}
-	noise[0] = byte(a.N % 3) // the versions of formats are small
-	for _, protocol := range []string{"ack", "push", "hold", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write", "write/4", "bundle/4"} {
-		w.net.Inject(w.id(a.Node), w.id(a.Peer), "replica/"+protocol, noise)
+	var cluster string
+	if n, _ := w.peer(a.Peer).running(); n != nil && n.Store().Ring() != nil {
+		cluster = n.Store().Ring().Cluster().ID
 	}
-	w.net.Inject(w.id(a.Node), w.id(a.Peer), "node/progress", noise)
+	noise[0] = byte(a.N % 3) // the versions of formats are small
+	for _, protocol := range []string{"push", "hold", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write/5", "bundle/4"} {
+		w.net.Inject(w.id(a.Node), w.id(a.Peer), p2p.InCluster("replica/"+protocol, cluster), noise)
+	}
+	w.net.Inject(w.id(a.Node), w.id(a.Peer), p2p.InCluster("node/progress", cluster), noise)
 	for _, topic := range []string{"ring", "progress"} {
-		w.net.InjectGossip(w.id(a.Node), topic, noise)
+		w.net.InjectGossip(w.id(a.Node), p2p.InCluster(topic, cluster), noise)
 	}
 }

@@ -63,6 +63,9 @@ func (mg *Manager) Run(caughtUp, changed <-chan struct{}) {
 
 // askForView asks the reachable members for their view until one returns it.
 func (mg *Manager) askForView() error {
+	if err := mg.cfg.Cluster.Find(mg.ctx); err != nil {
+		return err
+	}
 	err := errors.New("no member reached")
 	for _, m := range mg.cfg.Members.Members() {
 		if m.ID == mg.cfg.Self || !m.Alive {

@@ -49,10 +49,28 @@ type Attachments interface {
 	HandedOver(next *ring.Ring, final bool) bool
 }
 
+// Cluster confines a node's network to one cluster.
+type Cluster interface {
+	// Find selects the cluster that a new node is to join. It fails while there is none.
+	Find(context.Context) error
+	// Bind selects a cluster by its ID. It fails if another one was selected.
+	Bind(id string) error
+}
+
+// AnyCluster implements Cluster for a network that has only one.
+type AnyCluster struct{}
+
+// Find implements Cluster.
+func (AnyCluster) Find(context.Context) error { return nil }
+
+// Bind implements Cluster.
+func (AnyCluster) Bind(string) error { return nil }
+
 // Config configures a Manager. All fields are required, except those of the node's ring entry.
 type Config struct {
 	Self        p2p.NodeID
 	Node        Node
+	Cluster     Cluster
 	Attachments Attachments
 	Transport   p2p.Transport
 	Broadcaster p2p.Broadcaster

@@ -65,7 +65,8 @@ func withPair(t *testing.T, edge bool, test func(t *testing.T, net *simnet.Netwo
 			n.lagging.Store(id != "founder")
 			var err error
 			n.Manager, err = Open(ctx, Config{
-				Self: id, Node: n, Attachments: fakeAttachments{&n.attachmentsLagging}, Weight: 100, Edge: edge,
+				Cluster: AnyCluster{},
+				Self:    id, Node: n, Attachments: fakeAttachments{&n.attachmentsLagging}, Weight: 100, Edge: edge,
 				Transport: host.Transport(), Broadcaster: host.Broadcaster(), Members: host.Members(),
 				Malformed: func(_ p2p.NodeID, err error) error { return err }, Log: slog.New(slog.DiscardHandler),
 			})

@@ -1,0 +1,22 @@
+package node
+
+import (
+	"context"
+
+	"grapevine/p2p"
+	"grapevine/p2p/cluster"
+	"grapevine/store/replica"
+)
+
+// confineNetwork replaces the network in n.deps with one that reaches only the nodes of this node's cluster.
+func (n *Node) confineNetwork() {
+	n.unconfined = n.deps.Transport
+	n.network = cluster.New(cluster.Config{
+		Transport: n.unconfined, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members, Seeds: n.deps.Seeds, Log: n.log,
+		AskOlder: func(ctx context.Context, peer p2p.NodeID) (string, error) {
+			return replica.ClusterOf(ctx, n.unconfined, peer)
+		},
+	})
+	n.parts.add("the network of the cluster", n.network.Close)
+	n.deps.Transport, n.deps.Broadcaster, n.deps.Members = n.network.Transport(), n.network.Broadcaster(), n.network.Members()
+}
