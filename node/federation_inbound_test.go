@@ -86,7 +86,7 @@ func (w *inboundWorld) mentionsHashtagsEmojiWarningsAndLanguagesArrive() {
 	far, third := w.stranger("far"), w.stranger("ada")
 	html := fmt.Sprintf(`<p><a href="%s/@ada">@<span>ada</span></a> and <a href="%s">@<span>ada</span></a>: <a href="%s">#<span>Wine</span></a> :cork:</p><p>Zum Wohl</p>`,
 		inboundBase, third.Actor["url"], far.NewID())
-	p := w.create(far, inboundWith(far.Note(html), "summary", "alcohol &amp; more", "sensitive", true, "contentMap", inboundDoc{"de": html}, "tag", []inboundDoc{
+	p := w.create(far, inboundWith(far.Note(html), "summary", "alcohol & more", "sensitive", true, "contentMap", inboundDoc{"de": html}, "tag", []inboundDoc{
 		inboundMention(w.adaURI), inboundMention(third.URI), {"type": "Hashtag", "name": "#wine"}, {"type": "Hashtag", "name": "#Grapes"},
 		{"type": "Emoji", "name": ":cork:", "icon": inboundDoc{"url": far.NewID()}},
 	}))

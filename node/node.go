@@ -158,7 +158,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	accounts, err = users.New(users.Config{
 		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Cache: n.cache, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
-		MembersOnly: rules.MembersOnly,
+		MembersOnly: rules.MembersOnly, HasFederated: rules.HasFederated,
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
@@ -385,7 +385,11 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Observe:     n.retention.Observe,
 		WantedCard:  n.wantedCard(),
 		Gather:      true,
-		Logger:      n.log, Metrics: metrics,
+		HasFederated: func(ctx context.Context) (bool, error) {
+			f, err := n.policy.Federation(ctx)
+			return f.Domain != "", err
+		},
+		Logger: n.log, Metrics: metrics,
 	})
 	var err error
 	if fanoutProgress, err = newProgress(n.deps, n.store.Ring, n.log, n.fanout.Done); err != nil {

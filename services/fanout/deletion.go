@@ -2,7 +2,6 @@ package fanout
 
 import (
 	"context"
-	"errors"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -25,18 +24,36 @@ func (d *derivation) account(ctx context.Context, user string, row crdt.Row) err
 	if !schema.IsGone(row) {
 		return d.checkName(ctx, user, credential.Username)
 	}
-	// This needs no majority: a claim that this node lacks will count as abandoned.
-	name, err := d.rows.Get(d.reads, schema.Name(credential.Username))
-	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		return err
-	}
-	if err := d.endClaims(ctx, credential.Username, claimsOf(name, user)); err != nil {
+	if err := d.releaseName(ctx, user, credential.Username); err != nil {
 		return err
 	}
 	if err := d.purgeAccount(ctx, user); err != nil {
 		return err
 	}
-	return d.add(ctx, present(schema.Departed(user), true), present(schema.Credential(user), false))
+	contact, _ := row.Field(schema.FieldContact)
+	return d.add(ctx, store.Mutation{Key: schema.Departed(user), Op: store.Put, Value: contact.Value}, present(schema.Credential(user), false))
+}
+
+// keepsNames reports whether the names of a deleted account stay claimed, because other servers may know them. In
+// doubt they do. Then they count as abandoned if the community has never federated.
+func (d *derivation) keepsNames() bool {
+	federated, err := d.hasFederated(d.reads)
+	return federated || err != nil
+}
+
+// releaseName releases the name of a deleted account. One that was never approved has had no address.
+func (d *derivation) releaseName(ctx context.Context, user, name string) error {
+	if d.keepsNames() {
+		if applicant, err := d.get(schema.NeverPublic(user)); err != nil || !applicant.Exists() {
+			return err
+		}
+	}
+	// This needs no majority: a claim that this node lacks will count as abandoned.
+	claims, err := d.get(schema.Name(name))
+	if err != nil {
+		return err
+	}
+	return d.endClaims(ctx, name, claimsOf(claims, user))
 }
 
 // purgeAccount removes all data of a deleted account that this node knows of. Notifications are
@@ -115,7 +132,13 @@ func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
 	case schema.FamilyAuthorPost:
 		return nil // purgePosts removed the known ones; a late one triggers another clean-up
 	case schema.FamilyFormerName:
-		return d.releaseFormerName(ctx, owner, other)
+		if !d.keepsNames() {
+			return d.releaseFormerName(ctx, owner, other)
+		}
+	case schema.FamilyReceived:
+		if err := d.rejectFollow(ctx, e); err != nil {
+			return err
+		}
 	case schema.FamilyBucket:
 		return d.removeBucket(ctx, e.Key)
 	case schema.FamilyObject, schema.FamilyUploadPart:

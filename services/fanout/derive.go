@@ -37,6 +37,7 @@ type derivation struct {
 	inboxes         map[string]bool             // users whose inboxes may be too long
 	operators       func(context.Context) []schema.Hook
 	wantedCard      func(social.Post) string
+	hasFederated    func(context.Context) (bool, error)
 	readerships     *memo.Memo[readership]
 	lastReadership  authorsReadership  // what was read for the row that is being derived
 	tombstones      map[store.Key]bool // author post rows of deleted posts, to be removed later

@@ -24,7 +24,7 @@ import (
 // Rules is the version of the rules by which this build derives consequences. It grows
 // when an action gets a new consequence. A worker accepts announcements (Done) only of
 // work done by its own rules or later ones.
-const Rules = 4
+const Rules = 5
 
 // consumer is the name of the worker's cursor in the change log.
 const consumer = "fanout"
@@ -78,6 +78,9 @@ type Config struct {
 	Cache *memo.Cache
 	// Current reports whether this node serves a slot. Nil means never.
 	Current func(context.Context, store.Slot) bool
+	// HasFederated reports whether other servers may know the community's accounts. It fails if that is
+	// not known yet. Nil means that they do not.
+	HasFederated func(context.Context) (bool, error)
 	// Announce notifies the other owners, on a best-effort basis, of the writes whose consequences
 	// are written; they pass these to Done. It must not block. Nil disables announcements.
 	Announce func(done []store.Seen)
@@ -113,6 +116,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.Current == nil {
 		c.Current = func(context.Context, store.Slot) bool { return false }
+	}
+	if c.HasFederated == nil {
+		c.HasFederated = func(context.Context) (bool, error) { return false, nil }
 	}
 	if c.Observe == nil {
 		c.Observe = func(store.Change) {}

@@ -130,8 +130,14 @@ func (d *derivation) profileJobs(user string, row crdt.Row) ([]job, error) {
 	if signUp, _ := row.First(); row.Time() == signUp.Time {
 		return nil, nil
 	}
+	send := job{Actor: user, Kind: schema.SendProfile}
+	if _, wasSuspended := row.Field(schema.FieldSuspended); wasSuspended { // that concerns every server that has seen the account's key
+		if key, err := d.get(schema.SigningKey(user)); err != nil || key.Exists() {
+			return []job{send}, err
+		}
+	}
 	remote, err := d.hasRemote(user, schema.FamilyFollower, schema.FamilyFollowing)
-	return when(remote, job{Actor: user, Kind: schema.SendProfile}), err
+	return when(remote, send), err
 }
 
 // postJobs returns the jobs for a member's new or deleted post, given its author post row.
@@ -151,7 +157,33 @@ func (d *derivation) postJobs(author, id string, listed crdt.Row) ([]job, error)
 		sent, err := d.get(schema.Sent(author, send.Kind, id))
 		return when(sent.Exists(), send), err
 	}
-	return d.deletionJobs(job{Actor: author, Kind: schema.SendDeletion, Subject: id, Followers: r.remote}, listed)
+	followed, err := d.hasHadRemoteFollower(author)
+	if err != nil {
+		return nil, err
+	}
+	return d.deletionJobs(job{Actor: author, Kind: schema.SendDeletion, Subject: id, Followers: followed}, listed)
+}
+
+// hasHadRemoteFollower reports whether an account on another server follows a member, or once did.
+func (d *derivation) hasHadRemoteFollower(member string) (bool, error) {
+	if r, err := d.readership(member); err != nil || r.remote {
+		return r.remote, err
+	}
+	former, err := d.rows.Scan(d.reads, schema.FormerFollowers(member, 1))
+	return len(former) > 0, err
+}
+
+// noteFormerFollower records the server of a remote account whose follow of a member has ended.
+func (d *derivation) noteFormerFollower(ctx context.Context, follower, member string) error {
+	rows, err := d.rows.GetMany(d.reads, schema.ContactRows(follower))
+	if err != nil {
+		return err
+	}
+	contact := schema.ContactOf(follower, rows)
+	if account, err := d.get(schema.User(member)); contact.Inbox == "" || err == nil && !account.Exists() {
+		return nil
+	}
+	return d.add(ctx, schema.FormerFollower(member, follower, contact.Inbox))
 }
 
 // memberPost returns a post of this partition if a member wrote it and other servers may have it.
@@ -173,12 +205,8 @@ func (d *derivation) editJobs(id string, changed, federates bool) ([]job, error)
 	if !ok || p.ImportedAt != nil && p.EditedAt != nil && p.EditedAt.Before(*p.ImportedAt) {
 		return nil, err
 	}
-	r, err := d.readership(p.Author)
-	if err != nil {
-		return nil, err
-	}
-	concerns := federates || r.remote
-	if !concerns {
+	concerns, err := d.hasHadRemoteFollower(p.Author)
+	if concerns = concerns || federates; err == nil && !concerns {
 		concerns, err = d.hasRemote(id, schema.FamilyRemoteReader)
 	}
 	return when(concerns, job{Actor: p.Author, Kind: schema.SendEdit, Subject: id}), err

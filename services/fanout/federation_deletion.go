@@ -14,8 +14,8 @@ import (
 
 // The job of a deletion names its recipients, because the clean-up removes the rows that list them.
 
-// maxAddressed is the maximum number of accounts in a job. Each job of a deletion may send it to the same inbox.
-const maxAddressed = 5000
+// A job has at most maxAddressed accounts, and maxInboxBytes of inboxes. Each job of a deletion may send it to the same inbox.
+const maxAddressed, maxInboxBytes = 5000, 100 << 10
 
 // addJobsOnce adds the jobs of a deletion before the clean-up begins. A deletion is often derived twice, for
 // instance with the creation, so a sent row then says that it has its jobs.
@@ -77,7 +77,7 @@ func (d *derivation) accountDeletionJobs(user string) ([]job, error) {
 	if err != nil {
 		return nil, err
 	}
-	known := map[string]bool{}
+	known, inboxes := map[string]bool{}, map[string]bool{}
 	note := func(accounts []string, err error) error {
 		for _, id := range accounts {
 			known[id] = true
@@ -87,12 +87,41 @@ func (d *derivation) accountDeletionJobs(user string) ([]job, error) {
 	err = errors.Join(
 		d.each(schema.FamilySent, schema.User(user), func(e store.Entry) error {
 			sent, err := schema.DecodeDocument[schema.SentActivity](e.Row)
+			if sent.Inbox != "" {
+				inboxes[sent.Inbox] = true
+			}
 			return note(sent.To, err)
 		}),
 		d.each(schema.FamilyAuthorPost, schema.User(user), func(e store.Entry) error {
 			return note(d.remoteAccounts(schema.Other(e.Key), schema.FamilyRemoteReader))
 		}))
-	return addressed(job{Actor: user, Kind: schema.SendAccountEnded}, slices.AppendSeq(related, maps.Keys(known))), err
+	deletion := job{Actor: user, Kind: schema.SendAccountEnded}
+	jobs, next, size := addressed(deletion, slices.AppendSeq(related, maps.Keys(known))), 0, 0
+	for _, inbox := range slices.Sorted(maps.Keys(inboxes)) {
+		if size += len(inbox); size > maxInboxBytes {
+			next, size = next+1, len(inbox)
+		}
+		if next == len(jobs) {
+			jobs = append(jobs, deletion)
+		}
+		jobs[next].Inboxes = append(jobs[next].Inboxes, inbox)
+	}
+	return jobs, err
+}
+
+// rejectFollow adds the job that rejects a deleted account's activity, if that is a follow and moderators have
+// deleted the account.
+func (d *derivation) rejectFollow(ctx context.Context, received store.Entry) error {
+	user := schema.First(received.Key)
+	r, _ := schema.DecodeDocument[schema.ReceivedActivity](received.Row) // a malformed one is no follow
+	if r.Type != "Follow" || received.Key != r.LatestKey(user) {
+		return nil
+	}
+	rows, err := d.rows.GetMany(d.reads, schema.ContactRows(user))
+	if err != nil || schema.ContactOf(user, rows).URI == "" {
+		return err
+	}
+	return d.addJobs(ctx, []job{{Actor: user, Kind: schema.AnswerFollow, Subject: r.Target, Activity: schema.Document(r)}})
 }
 
 // addressed returns copies of a job that have some accounts among them. Only the first is for the followers.

@@ -331,7 +331,7 @@ func (w *Worker) derivation(reads context.Context) *derivation {
 	return &derivation{
 		rows: w.cfg.Rows, out: w.out, backfill: w.cfg.Backfill, pushLimit: w.cfg.PushLimit, reads: reads,
 		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, tombstones: map[store.Key]bool{}, postponed: map[store.Key]bool{},
-		readerships: w.readerships, operators: w.hooks.known, wantedCard: w.cfg.WantedCard,
+		readerships: w.readerships, operators: w.hooks.known, wantedCard: w.cfg.WantedCard, hasFederated: w.cfg.HasFederated,
 	}
 }
 

@@ -179,8 +179,13 @@ func (d *derivation) substitute(ctx context.Context, lost, user string) (string,
 }
 
 // releaseFormerName releases a user's former name by ending the claims older than the rename. The
-// user may have claimed the name again since.
+// user may have claimed the name again since. A name that other servers may know is kept.
 func (d *derivation) releaseFormerName(ctx context.Context, user, name string) error {
+	if federated, err := d.hasFederated(d.reads); err != nil && !d.overdue {
+		return errPostponed
+	} else if err != nil || federated {
+		return nil
+	}
 	row, err := d.getFromMajority(schema.FormerName(user, name))
 	if err != nil || !row.Exists() {
 		return err

@@ -34,6 +34,11 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 	case schema.FamilySubscribed:
 		return d.subscribed(ctx, user, other, row)
 	case schema.FamilyFollowing:
+		if social.IsRemote(user) && !row.Exists() {
+			if err := d.noteFormerFollower(ctx, user, other); err != nil {
+				return err
+			}
+		}
 		if err := d.unmerge(ctx, user, other, row.Exists()); err != nil {
 			return err
 		}

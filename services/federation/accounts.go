@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,11 +15,14 @@ import (
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/services/users"
+	"grapevine/store"
 )
 
 const (
 	// profileAge is the age at which a remote account is fetched again, when it is next active.
 	profileAge = 24 * time.Hour
+	// suspendedAge replaces it while its server has suspended it, since being active suggests that this has ended.
+	suspendedAge = time.Hour
 	// fingerTimeout limits the check of an address, without which the actor's own host is used.
 	fingerTimeout = 2 * time.Second
 
@@ -31,12 +35,57 @@ const (
 type account struct {
 	social.User
 	schema.Actor
+	isDeleted bool // by moderators; it has only its id, URI and inbox
 }
 
 // stored returns a remote account by its id, without fetching.
 func (c community) stored(ctx context.Context, id string) (a account, err error) {
 	a.User, a.Actor, err = c.users.Remote(ctx, id)
 	return a, err
+}
+
+// recipient is like stored, but also returns an account that moderators have deleted.
+func (c community) recipient(ctx context.Context, id string) (account, error) {
+	a, err := c.stored(ctx, id)
+	if !errors.Is(err, users.ErrDeleted) {
+		return a, err
+	}
+	rows, unread := schema.GetConfirmed(ctx, c.rows, schema.ContactRows(id)...)
+	if unread != nil {
+		return a, fmt.Errorf("read the deleted account %s: %w", id, unread)
+	}
+	if contact := schema.ContactOf(id, rows); contact.URI != "" {
+		a.ID, a.Origin, a.Inbox, a.isDeleted, err = id, &social.Origin{URI: contact.URI}, contact.Inbox, true, nil
+	}
+	return a, err
+}
+
+// eachAccount visits the recipients among some ids. If one is missing and not deleted, it goes on, and fails with missing.
+func (c community) eachAccount(ctx context.Context, ids []string, visit func(account)) (incomplete error) {
+	for some := range slices.Chunk(ids, chunk) {
+		keys := make([]store.Key, len(some))
+		for i, id := range some {
+			keys[i] = schema.User(id)
+		}
+		rows, err := c.rows.GetMany(ctx, keys)
+		if err != nil {
+			return fmt.Errorf("read %d accounts: %w", len(keys), err)
+		}
+		for i, id := range some {
+			var a account
+			if a.User, a.Actor, err = schema.DecodeRemoteUser(id, rows[i]); !rows[i].Exists() && social.IsRemote(id) {
+				if a, err = c.recipient(ctx, id); unlessRefused(err) != nil {
+					return err
+				} else if isUnknown(err) {
+					incomplete = missing{err}
+				}
+			}
+			if err == nil {
+				visit(a)
+			}
+		}
+	}
+	return incomplete
 }
 
 // isUnknown reports whether an error of stored means that the account may be fetched.
@@ -132,6 +181,7 @@ func (c community) accountOf(o *activitypub.Object) (a account, pictures []schem
 	now := c.cfg.Now().UTC()
 	a.Actor = schema.Actor{
 		Inbox: cmp.Or(o.SharedInbox, o.Inbox), Outbox: o.Outbox, Followers: o.Followers, Featured: o.Featured, Keys: keysOf(o), Updated: o.Updated, Fetched: now,
+		SuspendedThere: o.Suspended,
 	}
 	a.User = social.User{
 		ID: social.RemoteID(o.ID), Username: address, DisplayName: cmp.Or(activitypub.Truncate(activitypub.Line(o.Name), maxDisplayName), name),

@@ -52,6 +52,9 @@ func (c community) process(ctx context.Context, actor account, stored []byte) er
 	if err := json.Unmarshal(stored, &a); err != nil || handlerOf(a.Type) == nil || a.Object == nil {
 		return fmt.Errorf("%w: activity of %s", schema.ErrMalformed, actor.ID)
 	}
+	if err := c.synchronizeBriefly(ctx, actor, a.Sync); err != nil {
+		return err
+	}
 	return handlerOf(a.Type)(inbound{c, actor, &a, a.Object}, ctx)
 }
 
@@ -180,10 +183,10 @@ func (in inbound) answered(ctx context.Context) error {
 	if err != nil || isOurs && follow.ID != in.object.ID { // it answers an earlier request
 		return err
 	}
-	who := as(in.actor.ID)
 	if in.activity.Is("Reject") {
-		return errors.Join(in.graph.Decline(ctx, who, who.User, member), in.graph.RemoveFollower(ctx, who, who.User, member))
+		return in.graph.EndFollow(ctx, member, in.actor.ID)
 	}
+	who := as(in.actor.ID)
 	if err := in.graph.Approve(ctx, who, who.User, member); err != nil {
 		return err
 	}

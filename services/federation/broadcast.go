@@ -3,6 +3,7 @@ package federation
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,10 +21,45 @@ const maxNamed = 20
 // audience names the remote accounts that get an activity. Members among them are skipped.
 type audience struct {
 	accounts    []string
+	inboxes     []string // whoever is behind them
 	followersOf []string
 	followeesOf string
 	readersOf   string             // a post
+	holdersOf   string             // a member, of whom they were sent anything
 	wants       func(account) bool // nil means all
+}
+
+// reach says which accounts an activity may be sent to. Whoever has got something must learn that it has ended.
+type reach int
+
+const (
+	toVisible   reach = iota
+	toSuspended       // also those that are suspended
+	toAll             // also those that moderators have deleted, and suspended domains
+)
+
+func reachOf(d schema.ActivityDelivery) reach {
+	var a struct {
+		Type   string
+		Object struct{ Type string }
+	}
+	_ = json.Unmarshal(d.Activity, &a) // a post has none, and the object may be a URI
+	switch {
+	case (a.Type == "Reject" || a.Type == "Undo") && a.Object.Type == "Follow":
+		return toAll
+	case a.Type == "Reject" || a.Type == "Undo" || a.Type == "Delete":
+		return toSuspended
+	}
+	return toVisible
+}
+
+// admitFor is admit for the recipient of an activity.
+func (c community) admitFor(r reach, uri string) error {
+	err := c.admit(uri)
+	if r == toAll && social.KindOf(err) == social.Forbidden && c.RuleFor(activitypub.Host(uri)).Action == social.DomainSuspend {
+		return nil
+	}
+	return err
 }
 
 // literal returns the delivery of an activity that is sent as it is.
@@ -38,15 +74,17 @@ func (c community) deliverTo(ctx context.Context, to account, actor, topic strin
 
 // broadcast queues a delivery for each inbox of an audience. It replaces pending ones with the same topic.
 func (c community) broadcast(ctx context.Context, to audience, topic string, d schema.ActivityDelivery) error {
-	found := inboxes{community: c, wants: to.wants, named: map[string][]string{}}
-	if err := found.addAudience(schema.Everyone(ctx), to); err != nil {
-		return fmt.Errorf("find the inboxes of an activity: %w", err)
+	found, err := c.inboxesOf(ctx, to, reachOf(d))
+	if err != nil {
+		return err
 	}
-	var err error
 	for some := range slices.Chunk(slices.Sorted(maps.Keys(found.named)), chunk) {
+		if err := c.recordReached(ctx, d.Actor, some); err != nil {
+			return err
+		}
 		writes := make([]store.Write, len(some))
 		for i, inbox := range some {
-			if d.Inbox, d.For = inbox, nil; d.Post != "" && len(found.named[inbox]) <= maxNamed {
+			if d.Inbox = inbox; d.Post+d.Shows != "" {
 				d.For = found.named[inbox]
 			}
 			writes[i].Mutations = []store.Mutation{d.Put(activitypub.Host(inbox), topic)}
@@ -59,20 +97,32 @@ func (c community) broadcast(ctx context.Context, to audience, topic string, d s
 // inboxes gathers the inboxes of an audience.
 type inboxes struct {
 	community
+	reach      reach
 	wants      func(account) bool
 	named      map[string][]string // the first accounts behind each inbox
 	incomplete error               // an account is missing, and not deleted
 }
 
-func (in *inboxes) addAudience(ctx context.Context, to audience) error {
-	err := errors.Join(in.addListed(ctx, schema.FamilyFollowing, to.followeesOf), in.addListed(ctx, schema.FamilyRemoteReader, to.readersOf))
+func (c community) inboxesOf(ctx context.Context, to audience, r reach) (*inboxes, error) {
+	ctx, in := schema.Everyone(ctx), &inboxes{community: c, reach: r, wants: to.wants, named: map[string][]string{}}
+	err := errors.Join(
+		in.addListed(ctx, schema.FamilyFollowing, to.followeesOf), in.addListed(ctx, schema.FamilyRemoteReader, to.readersOf), in.addHolders(ctx, to.holdersOf))
 	for _, user := range to.followersOf {
 		err = errors.Join(err, in.addListed(ctx, schema.FamilyFollower, user))
 	}
-	for some := range slices.Chunk(to.accounts, chunk) {
-		err = errors.Join(err, in.add(ctx, some))
+	if err = errors.Join(err, in.add(ctx, to.accounts)); err != nil {
+		return nil, fmt.Errorf("find the inboxes of an activity: %w", err)
 	}
-	return err
+	for _, inbox := range to.inboxes {
+		in.addInbox(inbox)
+	}
+	return in, nil
+}
+
+func (in *inboxes) addInbox(inbox string) {
+	if _, known := in.named[inbox]; !known && in.admit(inbox) == nil {
+		in.named[inbox] = nil
+	}
 }
 
 // addListed adds the remote accounts that a family lists under an account or a post, unless that is "".
@@ -84,29 +134,17 @@ func (in *inboxes) addListed(ctx context.Context, f store.Family, owner string) 
 }
 
 func (in *inboxes) add(ctx context.Context, ids []string) error {
-	keys := make([]store.Key, len(ids))
-	for i, id := range ids {
-		keys[i] = schema.User(id)
-	}
-	rows, err := in.rows.GetMany(ctx, keys)
-	if err != nil {
-		return err
-	}
-	for i, id := range ids {
-		var a account
-		if a.User, a.Actor, err = schema.DecodeRemoteUser(id, rows[i]); !rows[i].Exists() && social.IsRemote(id) {
-			if a, err = in.stored(ctx, id); unlessRefused(err) != nil {
-				return err
-			} else if isUnknown(err) {
-				in.incomplete = missing{err}
-			}
+	err := in.eachAccount(ctx, ids, func(a account) {
+		hidden := a.Standing.Hidden() && in.reach == toVisible || a.isDeleted && in.reach != toAll
+		if hidden || in.admitFor(in.reach, a.Origin.URI) != nil || in.admitFor(in.reach, a.Inbox) != nil || in.wants != nil && !in.wants(a) {
+			return
 		}
-		if err != nil || in.admit(a.Origin.URI) != nil || in.admit(a.Inbox) != nil || a.Standing.Hidden() || in.wants != nil && !in.wants(a) {
-			continue
+		if named := in.named[a.Inbox]; len(named) < maxNamed && !slices.Contains(named, a.ID) {
+			in.named[a.Inbox] = append(named, a.ID)
 		}
-		if named := in.named[a.Inbox]; len(named) <= maxNamed && !slices.Contains(named, id) {
-			in.named[a.Inbox] = append(named, id)
-		}
+	})
+	if _, ok := errors.AsType[missing](err); ok {
+		in.incomplete, err = err, nil
 	}
-	return nil
+	return err
 }

@@ -44,54 +44,66 @@ func (c community) deliver(ctx context.Context, d schema.ActivityDelivery, a att
 func (c community) deliverOnce(ctx context.Context, host string, d schema.ActivityDelivery, a attempt) error {
 	to, err := c.server(ctx, host)
 	if err == nil {
-		err = cmp.Or(c.admit(d.Inbox), c.holdBack(to, a))
+		err = cmp.Or(c.admitFor(reachOf(d), d.Inbox), c.holdBack(to, a))
 	}
 	if err != nil {
 		return err
 	}
-	body, err := c.body(ctx, d, a)
+	body, p, err := c.body(ctx, d, a)
+	var headers []activitypub.Header
+	if err == nil && p.Visibility == social.Followers {
+		headers, err = c.syncHeader(ctx, p.Author, host)
+	}
 	if err != nil {
 		return err
 	}
-	date, err := c.postTo(ctx, d, body)
+	date, err := c.postTo(ctx, d, body, headers)
 	if err == nil || isRefusal(err) || isUnreachable(err) {
 		*a.further = c.recordOutcome(to, err, date)
 	}
 	return err
 }
 
-// body returns what a delivery sends.
-func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attempt) ([]byte, error) {
-	if d.Post == "" {
-		activity, err := schema.DecodeDocumentValue[doc](d.Activity)
-		if err == nil && activity["type"] != "Delete" && activity["type"] != "Undo" {
-			err = c.checkNotDeleted(ctx, d.Actor)
-		}
-		return encode(activity), err
-	}
-	ctx = schema.Everyone(ctx)
-	p, err := c.postFor(ctx, d)
-	var version hlc.Timestamp
-	if d.IsUpdate {
-		version = a.created
+// body returns what a delivery sends, and the post in it, if any.
+func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attempt) (_ []byte, p social.Post, err error) {
+	if d.Post+d.Shows != "" {
+		ctx = schema.Everyone(ctx)
+		p, err = c.postFor(ctx, d)
 	}
 	var activity Document
-	if err == nil {
+	switch {
+	case err != nil:
+	case d.Post == "":
+		body, err := c.literalBody(ctx, d)
+		return body, p, err
+	default:
+		var version hlc.Timestamp
+		if d.IsUpdate {
+			version = a.created
+		}
 		activity, err = c.render(p, fmt.Sprint("delivery ", version), func() (Document, error) {
 			note, err := c.note(ctx, p)
 			return public(wrap(note, version), err)
 		})
 	}
 	if isRefusal(err) {
-		return nil, missing{err}
+		err = missing{err}
 	}
-	return activity.JSON, err
+	return activity.JSON, p, err
+}
+
+func (c community) literalBody(ctx context.Context, d schema.ActivityDelivery) ([]byte, error) {
+	activity, err := schema.DecodeDocumentValue[doc](d.Activity)
+	if err == nil && activity["type"] != "Delete" && activity["type"] != "Undo" {
+		err = c.checkNotDeleted(ctx, d.Actor)
+	}
+	return encode(activity), err
 }
 
 // checkNotDeleted refuses a deleted member, who would otherwise reject each follower, for instance.
 func (c community) checkNotDeleted(ctx context.Context, member string) error {
-	rows, err := c.rows.GetMany(ctx, []store.Key{schema.Credential(member), schema.Departed(member)})
-	if err == nil && (schema.IsGone(rows[0]) || rows[1].Exists()) {
+	deleted, err := c.users.IsDeleted(ctx, member)
+	if deleted {
 		return ErrDeleted
 	}
 	return err
@@ -100,11 +112,11 @@ func (c community) checkNotDeleted(ctx context.Context, member string) error {
 // postFor returns the post of a delivery as it is now. It refuses once that is deleted, or is no longer
 // for any of the accounts behind the inbox.
 func (c community) postFor(ctx context.Context, d schema.ActivityDelivery) (social.Post, error) {
-	p, err := c.posts.Inspect(ctx, d.Post)
+	p, err := c.posts.Inspect(ctx, d.Post+d.Shows)
 	if err != nil {
 		return p, err
 	}
-	if editedAt(p).Before(d.Edited) {
+	if p.UpdatedAt().Before(d.Edited) {
 		return p, social.Errorf(social.NotFound, "the edit of post %s has not arrived", p.ID)
 	}
 	if _, err := c.users.Get(ctx, p.Author); err != nil {
@@ -112,30 +124,42 @@ func (c community) postFor(ctx context.Context, d schema.ActivityDelivery) (soci
 	}
 	for _, reader := range d.For {
 		if err = c.checkReader(ctx, p, reader); !isRefusal(err) {
-			break
+			return p, err
 		}
 	}
-	return p, err
+	if len(d.For) < maxNamed {
+		return p, err
+	}
+	outcome := err // the delivery does not name all
+	_, err = c.inboxesOf(ctx, audience{followersOf: []string{p.Author}, readersOf: p.ID, wants: func(a account) bool {
+		if a.Inbox == d.Inbox && isRefusal(outcome) {
+			outcome = c.checkReader(ctx, p, a.ID)
+		}
+		return false
+	}}, toVisible)
+	return p, cmp.Or(err, outcome)
 }
 
-// checkReader refuses a remote account unless it may see a member's post, and is a follower or a reader.
+// checkReader refuses a remote account unless it may see a member's post, is a follower or a reader, and is not suspended.
 func (c community) checkReader(ctx context.Context, p social.Post, reader string) error {
-	rows, err := c.rows.GetMany(ctx, []store.Key{schema.Follower(p.Author, reader), schema.RemoteReader(p.ID, reader)})
+	rows, err := c.rows.GetMany(ctx, []store.Key{schema.Follower(p.Author, reader), schema.RemoteReader(p.ID, reader), schema.User(reader)})
 	switch {
 	case err != nil:
 		return fmt.Errorf("read the audience of post %s: %w", p.ID, err)
 	case !rows[0].Exists() && !rows[1].Exists():
 		return social.Errorf(social.Forbidden, "the account no longer follows the author")
+	case !rows[2].Exists() || schema.StandingOf(rows[2]).Hidden():
+		return social.Errorf(social.Forbidden, "the account is deleted or suspended")
 	}
 	_, err = c.posts.Get(ctx, as(reader), p.ID)
 	return err
 }
 
 // postTo sends an activity, and returns the date of the reply.
-func (c community) postTo(ctx context.Context, d schema.ActivityDelivery, body []byte) (date time.Time, _ error) {
+func (c community) postTo(ctx context.Context, d schema.ActivityDelivery, body []byte, headers []activitypub.Header) (date time.Time, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, delivery.Timeout)
 	defer cancel()
-	response, err := c.request(ctx, d.Actor, d.Inbox, activitypub.MediaType, body)
+	response, err := c.request(ctx, d.Actor, d.Inbox, activitypub.MediaType, body, headers...)
 	if err != nil {
 		return date, err
 	}

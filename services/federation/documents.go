@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 // The documents that other servers fetch. Those that anyone may read need no signature, unless the
@@ -47,20 +47,26 @@ func (s *Service) Reader(ctx context.Context, r activitypub.Request) (Reader, er
 	return Reader{c, r}, err
 }
 
-// checkSigned fails unless the request has a valid signature of an account that is not suspended, or needs none.
-func (r Reader) checkSigned(ctx context.Context) error {
+// viewer returns who asks. That is a visitor unless the community requires signed fetches.
+func (r Reader) viewer(ctx context.Context) (social.Identity, error) {
 	if !r.SignedFetches {
-		return nil
+		return social.Identity{}, nil
 	}
+	signer, err := r.requester(ctx)
+	return as(signer.ID), err
+}
+
+// requester returns the account that has signed the request, unless it is suspended.
+func (r Reader) requester(ctx context.Context) (account, error) {
 	signature, err := r.request.Signature(r.Domain, r.cfg.Now())
 	if err != nil {
-		return unauthenticated("this community requires signed requests: %v", err)
+		return account{}, unauthenticated("this is served only to signed requests: %v", err)
 	}
 	signer, err := r.signer(ctx, signature, "")
 	if err == nil && signer.Standing.Hidden() {
 		err = social.Errorf(social.Forbidden, "the account is %s here", signer.Standing)
 	}
-	return err
+	return signer, err
 }
 
 func public(d doc, err error) (Document, error) {
@@ -75,14 +81,14 @@ func instanceActor() social.User {
 	return social.User{ID: social.Operators, Username: InstanceName, Locked: true}
 }
 
-// member returns a member by id or @name, or the instance actor.
+// member returns a member by id or @name, or the instance actor. It may be suspended.
 func (r Reader) member(ctx context.Context, ref string) (social.User, error) {
 	if ref == social.Operators || ref == "@"+InstanceName {
 		return instanceActor(), nil
 	}
-	u, err := r.users.Get(ctx, ref)
-	if _, isID := social.SlotOf(ref); social.KindOf(err) == social.NotFound && isID && !social.IsRemote(ref) {
-		if rows, unread := r.rows.GetMany(ctx, []store.Key{schema.Credential(ref), schema.Departed(ref)}); unread == nil && (schema.IsGone(rows[0]) || rows[1].Exists()) {
+	u, err := r.publicUser(ctx, ref)
+	if social.KindOf(err) == social.NotFound && !social.IsRemote(ref) {
+		if deleted, _ := r.users.IsDeleted(ctx, ref); deleted {
 			err = ErrDeleted
 		}
 	}
@@ -133,34 +139,28 @@ func (r Reader) Actor(ctx context.Context, ref string) (Document, error) {
 	if u.ID == social.Operators || r.SignedFetches && !r.request.IsSigned() { // or two such servers could never check each other
 		return public(r.keyHolder(ctx, u))
 	}
-	if err := r.checkSigned(ctx); err != nil {
+	if _, err := r.viewer(ctx); err != nil {
 		return Document{}, err
 	}
 	return public(r.actor(ctx, u))
 }
 
-// readable returns a member's post or repost if the request may see it. The signature is checked unless
-// anyone may. So a hidden post looks like a missing one, also to the server that is asked for the key.
-func (r Reader) readable(ctx context.Context, id string) (social.Post, error) {
-	if err := r.checkSigned(ctx); err != nil {
-		return social.Post{}, err
+// readable returns a member's post or repost if the request may see it, and the viewer. The signature is checked
+// unless anyone may. So a hidden post looks like a missing one, also to the server that is asked for the key.
+func (r Reader) readable(ctx context.Context, id string) (p social.Post, viewer social.Identity, err error) {
+	if viewer, err = r.viewer(ctx); err != nil {
+		return p, viewer, err
 	}
-	p, err := r.shownTo(ctx, social.Identity{}, id)
-	if !isRefusal(err) {
-		return p, err
-	}
-	if signature, invalid := r.request.Signature(r.Domain, r.cfg.Now()); invalid == nil {
+	if p, err = r.shownTo(ctx, viewer, id); isRefusal(err) && viewer.Anonymous() {
 		var signer account
-		if signer, err = r.signer(ctx, signature, ""); err == nil && signer.Standing.Hidden() {
-			err = errMissing
-		} else if err == nil {
+		if signer, err = r.requester(ctx); err == nil {
 			p, err = r.shownTo(ctx, as(signer.ID), id)
 		}
 	}
 	if isRefusal(err) {
-		return social.Post{}, social.Errorf(social.NotFound, "there is no post %.40q", id)
+		return social.Post{}, viewer, social.Errorf(social.NotFound, "there is no post %.40q", id)
 	}
-	return p, err
+	return p, viewer, err
 }
 
 // shownTo returns a member's post or repost that may leave the community, if a viewer may see it.
@@ -178,7 +178,7 @@ func (r Reader) shownTo(ctx context.Context, viewer social.Identity, id string) 
 
 // Post returns the document of a member's post or, with asActivity, its Create. For a repost it is the Announce.
 func (r Reader) Post(ctx context.Context, id string, asActivity bool) (Document, error) {
-	p, err := r.readable(ctx, id)
+	p, _, err := r.readable(ctx, id)
 	if err != nil {
 		return Document{}, err
 	}
@@ -201,7 +201,7 @@ func (r Reader) item(ctx context.Context, p social.Post, asActivity bool) (doc, 
 
 // Approval returns the authorization to quote a member's post in another, for as long as that quotes it.
 func (r Reader) Approval(ctx context.Context, id, quoteID string) (Document, error) {
-	quoted, err := r.readable(ctx, id)
+	quoted, _, err := r.readable(ctx, id)
 	if err != nil {
 		return Document{}, err
 	}
@@ -240,12 +240,20 @@ func collection(id string, total int, page string, read func(social.PageRequest)
 	return public(d, err)
 }
 
-// items returns the documents of those posts of a page that other servers may have.
+// servable returns those of the posts that a visitor sees which may leave the community, and whose authors do
+// not block the viewer.
+func (r Reader) servable(ctx context.Context, viewer social.Identity, page []*social.Post) ([]*social.Post, error) {
+	authors := make([]string, len(page))
+	for i, p := range page {
+		authors[i] = p.Author
+	}
+	blocked, err := r.graph.Blocked(ctx, viewer.User, authors)
+	return slices.DeleteFunc(slices.Clone(page), func(p *social.Post) bool { return err != nil || p.LocalOnly || blocked[p.Author] }), err
+}
+
+// items returns the documents of some posts.
 func (r Reader) items(ctx context.Context, page []*social.Post, asActivities bool) (all []any, _ error) {
 	for _, p := range page {
-		if p.LocalOnly {
-			continue
-		}
 		item, err := r.item(ctx, *p, asActivities)
 		if err == nil {
 			all = append(all, item)
@@ -260,8 +268,11 @@ func (r Reader) items(ctx context.Context, page []*social.Post, asActivities boo
 // a visitor may see.
 func (r Reader) Collection(ctx context.Context, user, name, page string) (Document, error) {
 	u, err := r.member(ctx, user)
-	if err == nil && u.ID != social.Operators {
-		err = r.checkSigned(ctx)
+	var viewer social.Identity
+	if u.Standing.Hidden() {
+		err = social.Errorf(social.NotFound, "there is no user %.40q", user)
+	} else if err == nil && u.ID != social.Operators {
+		viewer, err = r.viewer(ctx)
 	}
 	if err != nil {
 		return Document{}, err
@@ -272,6 +283,9 @@ func (r Reader) Collection(ctx context.Context, user, name, page string) (Docume
 		return public(doc{"id": id, "type": "OrderedCollection", "totalItems": 0, "orderedItems": []any{}}, nil)
 	case name == "featured":
 		pinned, err := r.posts.Pinned(ctx, visitor, u.ID, social.PostFilter{Concise: true}, social.PageRequest{Limit: pageSize})
+		if err == nil {
+			pinned.Items, err = r.servable(ctx, viewer, pinned.Items)
+		}
 		if err != nil {
 			return Document{}, err
 		}
@@ -284,6 +298,9 @@ func (r Reader) Collection(ctx context.Context, user, name, page string) (Docume
 		}
 		return collection(id, totals.Open, page, func(pageReq social.PageRequest) ([]any, string, error) {
 			found, err := r.posts.ByAuthor(ctx, visitor, u.ID, social.PostFilter{Federated: true}, pageReq)
+			if err == nil {
+				found.Items, err = r.servable(ctx, viewer, found.Items)
+			}
 			if err != nil {
 				return nil, "", err
 			}
@@ -320,19 +337,23 @@ func (r Reader) follows(ctx context.Context, u social.User, id string, followers
 
 // Replies returns the collection of the posts below a member's post that a visitor may see.
 func (r Reader) Replies(ctx context.Context, id, page string) (Document, error) {
-	p, err := r.readable(ctx, id)
+	p, viewer, err := r.readable(ctx, id)
 	if err != nil {
 		return Document{}, err
 	}
 	document, err := collection(r.postURI(id)+"/replies", -1, page, func(pageReq social.PageRequest) (items []any, next string, err error) {
 		pageReq.AuthorFirst, pageReq.Limit = true, social.MaxPage // that order's cursor names no post
 		thread, err := r.posts.Thread(ctx, social.Identity{}, id, pageReq)
-		for _, reply := range thread.Descendants {
-			if reply.ReplyTo == id && !reply.LocalOnly {
+		if err != nil {
+			return nil, "", unlessRefused(err)
+		}
+		replies, err := r.servable(ctx, viewer, thread.Descendants)
+		for _, reply := range replies {
+			if reply.ReplyTo == id {
 				items = append(items, r.objectURI(*reply))
 			}
 		}
-		return items, thread.Next, unlessRefused(err)
+		return items, thread.Next, err
 	})
 	document.Private = !p.Visibility.Open()
 	return document, err

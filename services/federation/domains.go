@@ -48,18 +48,24 @@ func (c community) applyRules(ctx context.Context, after string) error {
 	return c.queue(ctx, job{Actor: social.Operators, Kind: schema.ApplyRules, Subject: entries[len(entries)-1].Key.Sort})
 }
 
-// purge removes the posts, follows, likes and votes of an account whose domain is suspended. The account stays,
-// with the blocks and reports that name it, until it expires.
+// purge ends the follows of an account that is suspended here, because its server would go on showing it private
+// posts. If its domain is suspended, its followers, posts, likes and votes go too. The account stays, with the
+// blocks and reports that name it, until it expires.
 func (c community) purge(ctx context.Context, a account) error {
-	if a.DomainStanding != social.Suspended {
+	remove := func(families ...store.Family) (err error) {
+		for _, f := range families {
+			err = errors.Join(err, c.pages(ctx, schema.Of(f, a.ID, "", false, chunk), func(page []store.Entry) error { return c.removeSources(ctx, page) }))
+		}
+		return err
+	}
+	if !a.SuspendedHere {
 		return nil
 	}
-	for _, f := range []store.Family{
-		schema.FamilyFollower, schema.FamilyApplicant, schema.FamilyFollowing, schema.FamilyApplied, schema.FamilyLiked, schema.FamilyVoted,
-	} {
-		if err := c.pages(ctx, schema.Of(f, a.ID, "", false, chunk), func(page []store.Entry) error { return c.removeSources(ctx, page) }); err != nil {
-			return err
-		}
+	if err := remove(schema.FamilyApplied, schema.FamilyFollowing); err != nil || a.DomainStanding != social.Suspended {
+		return err
+	}
+	if err := remove(schema.FamilyApplicant, schema.FamilyFollower, schema.FamilyLiked, schema.FamilyVoted); err != nil {
+		return err
 	}
 	return c.eachPosts(ctx, schema.Of(schema.FamilyAuthorPost, a.ID, "", false, chunk), nil, func(all []social.Post) error { return c.posts.Forget(ctx, all) })
 }

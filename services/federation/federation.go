@@ -69,6 +69,9 @@ type Service struct {
 	fetchedKeys memo.Table[fetchedKey]
 	keyFetches  flights // by the key's ID
 
+	remoteFollowers *memo.Memo[[]string]
+	followerIndexes memo.Table[followerIndex]
+
 	lookups  *semaphore.Weighted // members' requests that wait for another server
 	resolves *ratelimit.Limiter  // of members' lookups
 	fetches  flights             // by URL
@@ -97,6 +100,10 @@ func New(cfg Config) (*Service, error) {
 		received:  counter("inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
 		delivered: counter("delivery_attempts_total", "Attempts to deliver an activity, by outcome: delivered, retried or dropped."),
 	}
+	s.followerIndexes = memo.NewTable(cfg.Cache, "follower_hosts", followerIndex.size)
+	s.remoteFollowers = memo.New(cfg.Cache, memo.Func[[]string]{
+		Name: "remote_followers", Compute: memo.Each(s.readRemoteFollowers), Size: func(ids []string) int { return 48 * len(ids) },
+	})
 	if cfg.Metrics != nil {
 		cfg.Metrics.MustRegister(&survey{Service: s})
 	}

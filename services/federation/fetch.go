@@ -63,11 +63,8 @@ func (c community) admit(uri string) error {
 	return nil
 }
 
-// request sends a request, signed by an account unless that is "".
-func (c community) request(ctx context.Context, signer, target, accept string, body []byte) (delivery.Response, error) {
-	if err := c.admit(target); err != nil {
-		return delivery.Response{}, err
-	}
+// request sends a request, signed by an account unless that is "". The caller has admitted the target.
+func (c community) request(ctx context.Context, signer, target, accept string, body []byte, signed ...activitypub.Header) (delivery.Response, error) {
 	method, header := "GET", map[string]string{}
 	if body != nil {
 		method = "POST"
@@ -78,7 +75,7 @@ func (c community) request(ctx context.Context, signer, target, accept string, b
 			err = c.signing.Acquire(ctx, 1)
 		}
 		if err == nil {
-			header, err = activitypub.Sign(method, target, body, c.keyURI(signer), key, c.cfg.Now())
+			header, err = activitypub.Sign(method, target, body, c.keyURI(signer), key, c.cfg.Now(), signed...)
 			c.signing.Release(1)
 		}
 		if err != nil {
@@ -97,6 +94,9 @@ func (c community) request(ctx context.Context, signer, target, accept string, b
 func (c community) get(ctx context.Context, signer, target, accept string) (delivery.Response, string, error) {
 	for range 1 + maxRedirects {
 		target = withoutFragment(target)
+		if err := c.admit(target); err != nil {
+			return delivery.Response{}, target, err
+		}
 		response, err := c.request(ctx, signer, target, accept, nil)
 		if err != nil || response.Status == 200 {
 			return response, target, err

@@ -88,6 +88,9 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 	if err != nil {
 		return err
 	}
+	if header := r.Sync(); header.Collection == signer.Followers && activitypub.SameOrigin(header.URL, signer.Origin.URI) {
+		a.Sync = header
+	}
 	j, err := c.jobFor(signer, a)
 	if err == nil {
 		err = c.admission.admitActivity(c.cfg.Now(), signer.Origin.Domain)
@@ -124,10 +127,13 @@ func (c community) accept(ctx context.Context, signer account, j job) error {
 // jobFor returns the job for an activity with a valid signature.
 func (c community) jobFor(signer account, a *activitypub.Object) (job, error) {
 	isOwn := a.Actor == signer.Origin.URI
+	isBarred := signer.Standing.Hidden() && (!isOwn || !appliesWhileSuspended(signer, a))
 	switch {
 	case !isOwn && !isForwardable(a):
 		return job{}, unauthenticated("the key belongs to %.100q, who is not the actor", signer.Origin.URI)
-	case handlerOf(a.Type) == nil || signer.Standing.Hidden() && (!isOwn || !a.Is("Delete", "Undo")), a.Is("Flag") && c.ruleFor(signer).RejectReports:
+	case isBarred && signer.SuspendedThere && c.cfg.Now().Sub(signer.Fetched) > suspendedAge && c.recent.add("actor "+signer.ID, c.cfg.Now(), suspendedAge):
+		return job{Actor: signer.ID, Kind: schema.FetchProfile}, nil
+	case handlerOf(a.Type) == nil || isBarred, a.Is("Flag") && c.ruleFor(signer).RejectReports:
 		return job{}, errIgnored
 	case a.ID != "" && !activitypub.SameOrigin(a.ID, a.Actor):
 		return job{}, social.InvalidField("id", "must be on the actor's server")
@@ -147,6 +153,13 @@ func (c community) jobFor(signer account, a *activitypub.Object) (job, error) {
 		return j, social.Errorf(social.TooLarge, "the activity has more than %d bytes of text, tags and recipients", maxActivity)
 	}
 	return j, nil
+}
+
+// appliesWhileSuspended reports whether an activity only ends something, or may change what its actor's server
+// says about the suspension.
+func appliesWhileSuspended(actor account, a *activitypub.Object) bool {
+	isProfile := a.Is("Update") && a.Object.Ref() == a.Actor
+	return a.Is("Delete", "Undo", "Reject", "Block") || isProfile && (actor.SuspendedThere || a.Object.Suspended)
 }
 
 // isForwardable reports whether an activity may come from another server than its actor's, as the replies

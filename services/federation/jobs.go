@@ -35,7 +35,7 @@ const fetchAttempts = 6
 // isFetch reports whether a job only fetches what is nice to have.
 func isFetch(j job) bool {
 	switch j.Kind {
-	case schema.FetchPost, schema.FetchThread, schema.FetchProfile, schema.FetchOutbox, schema.SendMentions, schema.CheckMove:
+	case schema.FetchPost, schema.FetchThread, schema.FetchProfile, schema.FetchOutbox, schema.FetchFollowers, schema.SendMentions, schema.CheckMove:
 		return true
 	}
 	return false
@@ -69,6 +69,8 @@ func (c community) work(ctx context.Context, j job, a attempt) error {
 		return c.moveFollowers(ctx, j.Actor, j.Subject)
 	case !social.IsRemote(j.Actor):
 		return c.send(ctx, j, a)
+	case j.Kind == schema.AnswerFollow:
+		return c.answerFollow(ctx, j, a)
 	}
 	actor, err := c.actorOf(ctx, j, a)
 	switch {
@@ -113,8 +115,12 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 			return missing{err} // the other server may have heard of it from the other side of a split
 		}
 		return err
-	case schema.AnswerFollow:
-		return c.answerFollow(ctx, actor, j.Subject)
+	case schema.FetchFollowers:
+		header, err := schema.DecodeDocumentValue[activitypub.Sync](j.Activity)
+		if err != nil {
+			return err
+		}
+		return c.synchronize(ctx, actor, header)
 	case schema.FetchPost:
 		_, _, err := c.refreshPost(ctx, j.Subject, j.Depth)
 		return err

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/delivery"
@@ -55,14 +54,7 @@ func (c community) broadcastCreate(ctx context.Context, to audience, p social.Po
 }
 
 func (c community) broadcastUpdate(ctx context.Context, to audience, p social.Post) error {
-	return c.broadcast(ctx, to, "update "+p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID, IsUpdate: true, Edited: editedAt(p)})
-}
-
-func editedAt(p social.Post) time.Time {
-	if p.EditedAt == nil {
-		return time.Time{}
-	}
-	return *p.EditedAt
+	return c.broadcast(ctx, to, "update "+p.ID, schema.ActivityDelivery{Actor: p.Author, Post: p.ID, IsUpdate: true, Edited: p.UpdatedAt()})
 }
 
 func isOnHostOf(a account, addresses []string) bool {
@@ -101,7 +93,7 @@ func (c community) sendMentions(ctx context.Context, j job, a attempt) error {
 	to.wants = func(a account) bool {
 		return slices.Contains(late, a.ID) || isOnHostOf(a, j.To) && !isOnHostOf(a, rest.To)
 	}
-	if err := c.broadcastCreate(ctx, to, p); err != nil || p.EditedAt == nil {
+	if err := c.broadcastCreate(ctx, to, p); err != nil || p.UpdatedAt().IsZero() {
 		return err
 	}
 	return c.broadcastUpdate(ctx, to, p) // a server that has the post ignores the Create
@@ -121,6 +113,12 @@ func (c community) audienceOf(ctx context.Context, p social.Post, kind schema.Jo
 	named := slices.Clone(addressees(p, parent))
 	if p.Visibility.Open() {
 		named = append(named, quoted.Author)
+	}
+	if p.Visibility.Open() && kind == schema.SendEdit {
+		_, former, err := c.formerFollowers(ctx, p.Author, p.ID)
+		if named = append(named, former...); err != nil {
+			return audience{}, err
+		}
 	}
 	named = slices.DeleteFunc(named, func(id string) bool { return !social.IsRemote(id) })
 	blocked, err := c.graph.Blocked(ctx, p.Author, named)
@@ -161,11 +159,8 @@ func (c community) sendDeletion(ctx context.Context, j job) error {
 		return err
 	}
 	id := c.postURI(j.Subject)
-	to := audience{accounts: j.To}
-	if j.Followers {
-		to.followersOf = []string{j.Actor}
-	}
-	return c.broadcast(ctx, to, "delete "+j.Subject, literal(j.Actor, c.activity("Delete", j.Actor, id+"#delete", doc{"id": id, "type": "Tombstone"}, activitypub.Public)))
+	return c.retract(ctx, j, sent{To: j.To, Followers: j.Followers}, "delete "+j.Subject,
+		c.activity("Delete", j.Actor, id+"#delete", doc{"id": id, "type": "Tombstone"}, activitypub.Public))
 }
 
 // sendVote sends a member's choices to the author of a remote poll, one activity each.

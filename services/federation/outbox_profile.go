@@ -7,6 +7,7 @@ import (
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -25,9 +26,10 @@ func (c community) sendPin(ctx context.Context, j job, a attempt) error {
 	return c.broadcast(ctx, audience{followersOf: []string{j.Actor}}, "pin "+p.ID, literal(j.Actor, activity))
 }
 
-// sendProfile sends a member's profile, unless it is the one that was sent last.
+// sendProfile sends a member's profile, unless it is the one that was sent last. A suspension and its end go to
+// every server that has something of the member.
 func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
-	u, err := c.users.Get(schema.Everyone(ctx), j.Actor)
+	u, err := c.publicUser(schema.Everyone(ctx), j.Actor)
 	if err != nil {
 		return err
 	}
@@ -35,14 +37,25 @@ func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
 	if err != nil {
 		return err
 	}
-	version := sent{ID: fmt.Sprintf("%x", sha256.Sum256(schema.Document(actor)))}
-	if last, err := c.sent(ctx, j.Actor, j.Kind, ""); unlessRefused(err) != nil || last.ID == version.ID {
+	version := sent{ID: fmt.Sprintf("%x", sha256.Sum256(schema.Document(actor))), Suspended: u.Standing == social.Suspended}
+	last, err := c.sent(ctx, j.Actor, j.Kind, "")
+	if unlessRefused(err) != nil || last.ID == version.ID {
 		return err
+	}
+	record := func(s sent) error {
+		return c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, ""), Op: store.Put, Value: schema.Document(s)})
+	}
+	to := audience{followersOf: []string{j.Actor}, followeesOf: j.Actor}
+	if version.Suspended || last.Suspended {
+		to = audience{holdersOf: j.Actor}
+		if err := record(sent{Suspended: true}); err != nil { // if this attempt fails, some servers may have either
+			return err
+		}
 	}
 	update := c.activity("Update", j.Actor, fmt.Sprintf("%s#updates/%d", c.actorURI(j.Actor), a.created), actor, activitypub.Public)
 	update["published"], actor["updated"] = timestamp(a.created.Time()), timestamp(a.created.Time())
-	if err := c.broadcast(ctx, audience{followersOf: []string{j.Actor}, followeesOf: j.Actor}, "profile", literal(j.Actor, update)); err != nil {
+	if err := c.broadcast(ctx, to, "profile", literal(j.Actor, update)); err != nil {
 		return err
 	}
-	return c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, ""), Op: store.Put, Value: schema.Document(version)})
+	return record(version)
 }

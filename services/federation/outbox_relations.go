@@ -98,16 +98,27 @@ func (c community) sent(ctx context.Context, member string, kind schema.JobKind,
 	return schema.DecodeDocument[sent](rows[0])
 }
 
-// topicOf returns the topic of a job's activity, and of its Undo.
+// topicOf returns the topic of a job's activity, and of its Undo. Either replaces the other, if that is still pending.
 func topicOf(j job) string { return string(j.Kind) + " " + j.Subject }
 
-// tell delivers an activity or its Undo. Either replaces the other, if that is still pending.
-func (c community) tell(ctx context.Context, j job, s sent, activity doc) error {
+func audienceOfSent(member string, s sent) audience {
 	to := audience{accounts: s.To}
 	if s.Followers {
-		to.followersOf = []string{j.Actor}
+		to.followersOf = []string{member}
 	}
-	return c.broadcast(ctx, to, topicOf(j), literal(j.Actor, activity))
+	return to
+}
+
+// retract delivers the Delete or Undo of what was sent. If that went to followers, it is the job's post, and
+// former ones may have it too.
+func (c community) retract(ctx context.Context, j job, s sent, topic string, activity doc) (err error) {
+	to := audienceOfSent(j.Actor, s)
+	if s.Followers {
+		if to.inboxes, _, err = c.formerFollowers(ctx, j.Actor, j.Subject); err != nil {
+			return err
+		}
+	}
+	return c.broadcast(ctx, to, topic, literal(j.Actor, activity))
 }
 
 // begin sends an activity that can be undone. It is recorded first, so that it is never sent without an Undo.
@@ -120,7 +131,11 @@ func (c community) begin(ctx context.Context, j job, s sent, activity doc) error
 	if err != nil {
 		return err
 	}
-	return c.tell(ctx, j, s, activity)
+	d := literal(j.Actor, activity)
+	if j.Kind == schema.SendPost {
+		d.Shows = j.Subject
+	}
+	return c.broadcast(ctx, audienceOfSent(j.Actor, s), topicOf(j), d)
 }
 
 // undoUnless is undo, unless reading the state has failed.
@@ -146,7 +161,7 @@ func (c community) undo(ctx context.Context, j job) error {
 	}
 	undo := c.activity("Undo", j.Actor, s.ID+"#undo", original)
 	undo["to"] = original["to"]
-	if err := c.tell(ctx, j, s, undo); err != nil {
+	if err := c.retract(ctx, j, s, topicOf(j), undo); err != nil {
 		return err
 	}
 	return c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, j.Subject), Op: store.Remove})

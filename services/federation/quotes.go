@@ -3,7 +3,6 @@ package federation
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"grapevine/services/federation/activitypub"
@@ -17,17 +16,6 @@ import (
 
 // quoteRequestSuffix follows the URI of a member's post in that of its QuoteRequest.
 const quoteRequestSuffix = "/quote-request"
-
-// quotePolicyOf translates who may quote a remote post. Software without policies lets everyone.
-func quotePolicyOf(o *activitypub.Object, author account) social.QuotePolicy {
-	switch {
-	case !o.Quote.HasPolicy || slices.Contains(o.Quote.Allowed, activitypub.Public):
-		return ""
-	case slices.Contains(o.Quote.Allowed, author.Followers):
-		return social.QuoteFollowers
-	}
-	return social.QuoteNobody
-}
 
 // quotedBy returns the post that a remote post quotes with consent, or the zero post. revoked says that
 // it has no consent, as opposed to one that cannot be checked now.
@@ -170,7 +158,12 @@ func (c community) requestQuote(ctx context.Context, p social.Post) error {
 	}
 	request := c.activity("QuoteRequest", p.Author, c.postURI(p.ID)+quoteRequestSuffix, quoted.Origin.URI, author.Origin.URI)
 	request["instrument"] = note
-	return c.deliverTo(ctx, author, p.Author, "quote "+p.ID, request)
+	d := literal(p.Author, request)
+	d.Shows = p.ID
+	if err := c.addReaders(ctx, p.ID, []string{author.ID}); err != nil {
+		return err
+	}
+	return c.broadcast(ctx, audience{accounts: []string{author.ID}}, "quote "+p.ID, d)
 }
 
 // approval returns the authorization to quote a member's post in another.

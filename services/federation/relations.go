@@ -20,16 +20,7 @@ import (
 // memory is how long an activity counts as a duplicate. Servers give up on a delivery sooner, and some use an ID again.
 const memory = 4 * 24 * time.Hour
 
-// received is the Document of a schema.Received row.
-type received struct {
-	ID     string `json:"id,omitempty"`
-	Type   string `json:"type,omitempty"`
-	Target string `json:"target,omitempty"` // the id of a member or a post
-}
-
-func (r received) latestKey(actor string) store.Key {
-	return schema.Received(actor, r.Type+" "+r.Target)
-}
+type received = schema.ReceivedActivity
 
 func undoKey(actor, activity string) store.Key { return schema.Received(actor, "Undo "+activity) }
 
@@ -65,7 +56,7 @@ func (in inbound) once(ctx context.Context, apply func() (received, error)) erro
 	r.ID = id
 	ms := []store.Mutation{{Key: schema.Received(in.actor.ID, id), Op: store.Put, Value: schema.Document(r)}}
 	if r.Target != "" {
-		ms = append(ms, store.Mutation{Key: r.latestKey(in.actor.ID), Op: store.Put, Value: ms[0].Value})
+		ms = append(ms, store.Mutation{Key: r.LatestKey(in.actor.ID), Op: store.Put, Value: ms[0].Value})
 	}
 	if r.Type == "Follow" {
 		ms = append(ms, job{Actor: in.actor.ID, Kind: schema.AnswerFollow, Subject: r.Target}.Put())
@@ -170,7 +161,7 @@ func (in inbound) revert(ctx context.Context, a *activitypub.Object) error {
 	if err := unlessRefused(in.end(ctx, r)); err != nil {
 		return err
 	}
-	return in.write(ctx, store.Mutation{Key: r.latestKey(in.actor.ID), Op: store.Remove})
+	return in.write(ctx, store.Mutation{Key: r.LatestKey(in.actor.ID), Op: store.Remove})
 }
 
 // undone returns the type and target of an activity, and whether it is the latest with these.
@@ -181,7 +172,7 @@ func (in inbound) undone(ctx context.Context, a *activitypub.Object) (r received
 		}
 	}
 	if r.Target != "" {
-		latest, _, err := in.received(ctx, r.latestKey(in.actor.ID))
+		latest, _, err := in.received(ctx, r.LatestKey(in.actor.ID))
 		return r, latest.ID == "" || latest.ID == r.ID, err
 	}
 	target := announced(a.Object).Ref()
@@ -196,7 +187,7 @@ func (in inbound) undone(ctx context.Context, a *activitypub.Object) (r received
 func (in inbound) end(ctx context.Context, r received) error {
 	switch who := as(in.actor.ID); r.Type {
 	case "Follow":
-		return in.graph.Unfollow(ctx, who, who.User, r.Target)
+		return in.graph.EndFollow(ctx, who.User, r.Target)
 	case "Block":
 		return in.graph.Unblock(ctx, who, who.User, r.Target)
 	case "Like":
@@ -205,47 +196,4 @@ func (in inbound) end(ctx context.Context, r received) error {
 		return in.posts.Unrepost(ctx, who, r.Target)
 	}
 	return nil
-}
-
-// followState reports whether one account follows another, or else since when it asks to.
-func (c community) followState(ctx context.Context, follower, followee string) (follows bool, asked hlc.Timestamp, _ error) {
-	for range 2 { // one may become the other between two reads
-		rows, err := c.rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Following(follower, followee), schema.Applied(follower, followee)})
-		if err != nil {
-			return false, asked, fmt.Errorf("read a follow: %w", err)
-		}
-		if request, ok := rows[1].Last(); rows[0].Exists() || ok {
-			return rows[0].Exists(), request.Time, nil
-		}
-	}
-	return false, 0, nil
-}
-
-// answerFollow tells a remote account that its Follow of a member was accepted, or that it was rejected
-// or has been ended.
-func (c community) answerFollow(ctx context.Context, follower account, member string) error {
-	key := received{Type: "Follow", Target: member}.latestKey(follower.ID)
-	follow, at, err := c.received(ctx, key)
-	if err != nil || at == 0 {
-		return err
-	}
-	follows, asked, err := c.followState(ctx, follower.ID, member)
-	if err != nil || !follows && asked != 0 {
-		return err
-	}
-	kind := decision(follows)
-	answer := c.activity(kind, member, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(member), pathOf(kind), follower.ID, at),
-		doc{"id": follow.ID, "type": "Follow", "actor": follower.Origin.URI, "object": c.actorURI(member)}, follower.Origin.URI)
-	if err := c.deliverTo(ctx, follower, member, "answer "+follower.ID, answer); err != nil || follows {
-		return err
-	}
-	return c.write(ctx, store.Mutation{Key: key, Op: store.Remove})
-}
-
-// decision returns the type of the activity that answers a request.
-func decision(accepted bool) string {
-	if accepted {
-		return "Accept"
-	}
-	return "Reject"
 }

@@ -23,7 +23,7 @@ func encode(d doc) []byte {
 		"toot": toot, "gts": gts, "schema": "http://schema.org#",
 		"manuallyApprovesFollowers": "as:manuallyApprovesFollowers", "sensitive": "as:sensitive", "Hashtag": "as:Hashtag",
 		"alsoKnownAs": link("as:alsoKnownAs"), "movedTo": link("as:movedTo"),
-		"Emoji": "toot:Emoji", "blurhash": "toot:blurhash", "discoverable": "toot:discoverable", "indexable": "toot:indexable", "votersCount": "toot:votersCount",
+		"Emoji": "toot:Emoji", "blurhash": "toot:blurhash", "discoverable": "toot:discoverable", "indexable": "toot:indexable", "suspended": "toot:suspended", "votersCount": "toot:votersCount",
 		"featured": link("toot:featured"), "focalPoint": doc{"@id": "toot:focalPoint", "@container": "@list"},
 		"PropertyValue": "schema:PropertyValue", "value": "schema:value",
 		"quote": link("https://w3id.org/fep/044f#quote"), "quoteUri": "http://fedibird.com/ns#quoteUri", "_misskey_quote": "https://misskey-hub.net/ns#_misskey_quote",

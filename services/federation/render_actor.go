@@ -1,12 +1,27 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
+
+// publicUser returns an account by id or @name. Of a suspended one it returns only what identifies it, because
+// other servers need its key to believe the suspension.
+func (c community) publicUser(ctx context.Context, ref string) (social.User, error) {
+	u, err := c.users.Get(ctx, ref)
+	if social.KindOf(err) != social.NotFound {
+		return u, err
+	}
+	u, _, unread := c.users.Inspect(ctx, ref)
+	if unread != nil || u.Standing != social.Suspended {
+		return social.User{}, cmp.Or(unlessRefused(unread), err)
+	}
+	return social.User{ID: u.ID, Username: u.Username, CreatedAt: u.CreatedAt, Origin: u.Origin, Standing: u.Standing, Undiscoverable: true, Unindexed: true}, nil
+}
 
 // keyHolder returns the part of an actor that other servers need to check its signatures.
 func (c community) keyHolder(ctx context.Context, u social.User) (doc, error) {
@@ -24,6 +39,9 @@ func (c community) keyHolder(ctx context.Context, u social.User) (doc, error) {
 		d["type"], d["url"] = "Application", c.base+"/about"
 	} else if u.Bot {
 		d["type"] = "Service"
+	}
+	if u.Standing == social.Suspended {
+		d["suspended"] = true
 	}
 	return d, nil
 }

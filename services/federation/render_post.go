@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"grapevine/crdt/hlc"
 	"grapevine/services/federation/activitypub"
@@ -51,9 +50,6 @@ func addressees(p, parent social.Post) []string {
 	return p.Mentions
 }
 
-// withoutTags escapes only what could become a tag. A summary is HTML, but Mastodon shows it as plain text.
-var withoutTags = strings.NewReplacer("<", "&lt;", ">", "&gt;")
-
 // note returns the document of a member's post.
 func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 	parent, err := c.related(ctx, p, p.ReplyTo)
@@ -65,6 +61,13 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 		return nil, err
 	}
 	addressed := addressees(p, parent)
+	if !p.Visibility.Open() {
+		blocked, err := c.graph.Blocked(ctx, p.Author, addressed)
+		if err != nil {
+			return nil, err
+		}
+		addressed = slices.DeleteFunc(slices.Clone(addressed), func(id string) bool { return blocked[id] })
+	}
 	accounts, err := c.users.GetMany(ctx, slices.Compact(slices.Sorted(slices.Values(slices.Concat(addressed, p.Mentions, []string{p.Author, cmp.Or(quoted.Author, p.Author)})))))
 	if err != nil {
 		return nil, err
@@ -104,10 +107,10 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 		d["contentMap"] = doc{p.Language: content}
 	}
 	if p.ContentWarning != "" {
-		d["summary"] = withoutTags.Replace(p.ContentWarning)
+		d["summary"] = p.ContentWarning // ActivityStreams says HTML, but Mastodon shows it as plain text
 	}
-	if p.EditedAt != nil {
-		d["updated"] = timestamp(*p.EditedAt)
+	if at := p.UpdatedAt(); !at.IsZero() {
+		d["updated"] = timestamp(at)
 	}
 	if parent.ID != "" {
 		d["inReplyTo"] = c.objectURI(parent)

@@ -69,7 +69,8 @@ func (s *Service) Sweep(ctx context.Context) (err error) {
 	return err
 }
 
-// sweep applies the rules for domains to a partition's remote accounts, and removes what has expired.
+// sweep applies the rules for domains to a partition's remote accounts, removes what has expired, and sends
+// the suspensions that other servers have not been told of.
 func (s *Service) sweep(ctx context.Context, p store.Partition) error {
 	ps, in := s.cfg.Partitions, []store.Partition{p}
 	if !ps.Leads(p) || !s.cfg.Rules.HasFederated(ctx) {
@@ -80,11 +81,14 @@ func (s *Service) sweep(ctx context.Context, p store.Partition) error {
 	}
 	c := s.with(s.cfg.Rules.KnownFederation())
 	return cmp.Or(
-		ps.each(ctx, schema.FamilyUser, social.RemotePrefix, in, func(e store.Entry) error { return c.sweepAccount(ctx, e) }),
+		ps.each(ctx, schema.FamilyUser, "", in, func(e store.Entry) error { return c.sweepAccount(ctx, e) }),
 		ps.each(ctx, schema.FamilyServer, "", in, func(e store.Entry) error { return c.sweepServer(ctx, e) }))
 }
 
 func (c community) sweepAccount(ctx context.Context, e store.Entry) (err error) {
+	if !social.IsRemote(e.Key.Sort) {
+		return c.sweepMember(ctx, e)
+	}
 	var a account
 	if a.User, a.Actor, err = schema.DecodeRemoteUser(e.Key.Sort, e.Row); err != nil {
 		return err
@@ -99,6 +103,22 @@ func (c community) sweepAccount(ctx context.Context, e store.Entry) (err error) 
 		return err
 	}
 	return c.queue(ctx, job{Actor: a.ID, Kind: schema.ExpireAccount})
+}
+
+// sweepMember catches up on a suspension, or its end, from a time when the community did not send it.
+func (c community) sweepMember(ctx context.Context, e store.Entry) error {
+	if _, wasSuspended := e.Row.Field(schema.FieldSuspended); !wasSuspended {
+		return nil
+	}
+	send := job{Actor: e.Key.Sort, Kind: schema.SendProfile}
+	rows, err := c.rows.GetMany(ctx, []store.Key{schema.SigningKey(send.Actor), schema.Sent(send.Actor, send.Kind, "")})
+	if err != nil || !rows[0].Exists() {
+		return err
+	}
+	if last, _ := schema.DecodeDocument[sent](rows[1]); last.Suspended == schema.IsSet(e.Row, schema.FieldSuspended) {
+		return nil
+	}
+	return c.queue(ctx, send)
 }
 
 func (c community) sweepServer(ctx context.Context, e store.Entry) error {

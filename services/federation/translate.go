@@ -23,7 +23,7 @@ const (
 
 // translate sets the content of a post.
 func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author account, m mentions) {
-	r.Origin, r.CreatedAt, r.Sensitive, r.QuotePolicy = originOf(o), o.Published, o.Sensitive, quotePolicyOf(o, author)
+	r.Origin, r.CreatedAt, r.Sensitive, r.QuotePolicy = originOf(o), o.Published, o.Sensitive, o.QuotePolicy(author.Followers)
 	if o.Updated.After(o.Published) && o.Updated.Before(c.cfg.Now().Add(maxEditAhead)) {
 		r.EditedAt = &o.Updated
 	}
@@ -71,7 +71,7 @@ func textOf(o *activitypub.Object, content string, links []string) (s, warning s
 		links = append(links, page)
 	}
 	if o.IsNote() {
-		warning = activitypub.Line(summary)
+		warning = shorten(o.Warning(), maxWarning)
 	} else {
 		content = shorten(cmp.Or(summary, content), maxExcerpt)
 	}

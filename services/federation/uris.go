@@ -14,6 +14,7 @@ const (
 	PostsPath    = PathPrefix + "posts/"
 	InboxPath    = PathPrefix + "inbox"
 	InstancePath = PathPrefix + "actor"
+	SyncSuffix   = "/followers_synchronization" // follows the path of a member
 )
 
 // InstanceName is the username of the actor that signs fetches. No member's name has a dot.
@@ -34,6 +35,7 @@ func (u uris) actorURI(user string) string {
 
 func (u uris) keyURI(user string) string       { return u.actorURI(user) + "#main-key" }
 func (u uris) followersURI(user string) string { return u.actorURI(user) + "/followers" }
+func (u uris) syncURI(user string) string      { return u.actorURI(user) + SyncSuffix }
 func (u uris) featuredURI(user string) string  { return u.actorURI(user) + "/featured" }
 func (u uris) postURI(post string) string      { return u.base + PostsPath + post }
 

@@ -49,13 +49,34 @@ func (s *Service) DomainBlocked(ctx context.Context, member string, ids []string
 	if err != nil || len(blocked) == 0 {
 		return nil, err
 	}
-	users, err := s.users.GetMany(ctx, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !social.IsRemote(id) }))
+	users, err := s.remoteUsers(ctx, ids)
 	for _, u := range users {
 		if blocked.covers(u) {
 			found = append(found, u.ID)
 		}
 	}
 	return found, err
+}
+
+// remoteUsers returns the remote accounts among some ids, also those that are suspended.
+func (s *Service) remoteUsers(ctx context.Context, ids []string) ([]social.User, error) {
+	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !social.IsRemote(id) })
+	users, err := s.users.GetMany(ctx, ids)
+	if err != nil || len(users) == len(ids) {
+		return users, err
+	}
+	keys := make([]store.Key, len(ids))
+	for i, id := range ids {
+		keys[i] = schema.User(id)
+	}
+	rows, err := s.between(ctx, keys...)
+	users = users[:0]
+	for i, row := range rows {
+		if u, unknown := schema.DecodeUser(ids[i], row); unknown == nil {
+			users = append(users, u)
+		}
+	}
+	return users, err
 }
 
 // separatedByDomain returns those of some accounts that are separated from a user by a domain block of either.

@@ -68,3 +68,10 @@ func (s *Service) removeOthersRow(ctx context.Context, removal store.Mutation, f
 	s.writeReverse(ctx, store.Mutation{Key: reverse, Op: store.Remove})
 	return nil
 }
+
+// EndFollow removes a follow or a request, whatever the standing of either account. It is for rules of
+// other services, and checks no permission.
+func (s *Service) EndFollow(ctx context.Context, follower, followee string) error {
+	return s.removeOthersRow(ctx,
+		store.Mutation{Key: schema.Following(follower, followee), Op: store.Remove}, store.Mutation{Key: schema.Applied(follower, followee), Op: store.Remove})
+}

@@ -58,6 +58,9 @@ func (st *Stream) load(ctx context.Context, ch channel, ids []string) (items []a
 		items, err = untyped(posts, err)
 		for i, p := range posts {
 			omit := p == nil || !ch.includes(p)
+			if !omit && ch.name == "direct" {
+				omit, err = st.isFiltered(ctx, p)
+			}
 			if !omit && ch.filter.Concise && p.RepostOf != "" {
 				if omit, err = st.s.cfg.Timelines.IsRepeat(ctx, st.who, ch.filter, p); social.KindOf(err) == social.NotFound {
 					omit, err = true, nil // the list was deleted
@@ -77,6 +80,19 @@ func (st *Stream) load(ctx context.Context, ch channel, ids []string) (items []a
 		}
 	}
 	return items, missing, err
+}
+
+// isFiltered reports whether the viewer's notification policy keeps a direct post out of the conversations.
+func (st *Stream) isFiltered(ctx context.Context, p *social.Post) (bool, error) {
+	if p.Author == st.who.User {
+		return false, nil
+	}
+	keys := []store.Key{schema.Direct(st.who.User, p.ID), schema.AcceptedSender(st.who.User, p.Author)}
+	rows, err := st.s.cfg.Store.GetMany(ctx, keys)
+	if err == nil && !rows[0].Exists() { // it is written with the home entry, which another owner may have reported
+		rows, err = st.s.cfg.Store.GetMany(schema.Everyone(ctx), keys)
+	}
+	return err != nil || schema.IsSet(rows[0], schema.FieldFiltered) && !rows[1].Exists(), err
 }
 
 // untyped returns items as the data of events, with nil for a nil pointer.

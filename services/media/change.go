@@ -107,7 +107,7 @@ func (s *Service) setThumbnail(ctx context.Context, who social.Identity, m *soci
 	return ms, nil
 }
 
-// updatePost returns the mutation that shows m in the post that uses it, if there is one.
+// updatePost returns the mutations that show m in the post that uses it, if there is one.
 func (s *Service) updatePost(ctx context.Context, m schema.Medium) ([]store.Mutation, error) {
 	if m.UsedBy == "" || m.UsedBy == m.Owner {
 		return nil, nil
@@ -130,5 +130,8 @@ func (s *Service) updatePost(ctx context.Context, m schema.Medium) ([]store.Muta
 			p.Media[i] = m.Media
 		}
 	}
-	return []store.Mutation{schema.Set(schema.Post(m.UsedBy), schema.MediaFields(p.Media)...)}, nil
+	if s.cfg.HasFederated == nil || !s.cfg.HasFederated(ctx) {
+		return []store.Mutation{schema.Set(schema.Post(p.ID), schema.MediaFields(p.Media)...)}, nil
+	}
+	return schema.Amend(p, s.cfg.Now(), schema.MediaFields(p.Media)...), nil
 }

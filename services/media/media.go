@@ -41,6 +41,10 @@ type Config struct {
 	FFmpeg string
 	// Screen rejects texts that the community does not allow. Nil allows all.
 	Screen func(ctx context.Context, field string, texts ...string) error
+	// HasFederated reports whether other servers may have the community's posts. Nil means that they do not.
+	HasFederated func(context.Context) bool
+	// Now is the wall clock. Only HasFederated requires it.
+	Now func() time.Time
 	// Remote may be zero if there are no files of other servers.
 	Remote RemoteConfig
 }

@@ -25,6 +25,7 @@ const (
 type target struct {
 	user    social.User
 	address string
+	actor   schema.Actor // of a remote account
 	post    social.Post
 	deleted bool // the author has deleted the post, so only its id and author are known
 	report  social.Report
@@ -86,7 +87,7 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 	}
 	m, err := s.find(ctx, who, n)
 	if err == nil {
-		err = cmp.Or(by.checkOutranks(m.user), checkInput(n, m.user), s.checkDomain(n, m))
+		err = cmp.Or(by.checkOutranks(m.user), checkInput(n, m.user), s.checkRestorable(n, m))
 	}
 	if err != nil {
 		return social.Action{}, err
@@ -117,11 +118,14 @@ func checkInput(n social.NewAction, u social.User) error {
 	return nil
 }
 
-// checkDomain refuses to restore an account whose standing would remain, because its domain has it.
-func (s *Service) checkDomain(n social.NewAction, m target) error {
-	standing := s.Policy.KnownFederation().RuleFor(m.user.Domains()...).Action.Standing()
-	if n.Action == social.ActRestore && m.post.ID == "" && standing != "" && standing == m.user.Standing {
+// checkRestorable refuses to restore an account whose standing would remain, because of its domain or its server.
+func (s *Service) checkRestorable(n social.NewAction, m target) error {
+	switch standing := s.Policy.KnownFederation().RuleFor(m.user.Domains()...).Action.Standing(); {
+	case n.Action != social.ActRestore || m.post.ID != "":
+	case standing != "" && standing == m.user.Standing:
 		return social.Errorf(social.Conflict, "@%s is %s because its domain is; change the rule for the domain first", m.user.Username, standing)
+	case m.actor.SuspendedThere && !m.actor.SuspendedHere:
+		return social.Errorf(social.Conflict, "@%s is suspended by its own server, and returns when that lifts the suspension", m.user.Username)
 	}
 	return nil
 }
@@ -157,6 +161,8 @@ func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAct
 		err = social.InvalidField("post", "is not by @%s; omit user", m.user.Username)
 	case n.Report != "" && m.report.User != m.user.ID:
 		err = social.InvalidField("report", "is not about @%s; omit it", m.user.Username)
+	case m.user.Origin != nil:
+		_, m.actor, err = s.Users.Remote(ctx, m.user.ID)
 	}
 	return m, err
 }
@@ -188,7 +194,7 @@ func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAct
 	case held && a.Action == social.ActRemove && a.Post == "": // its job is deleted below
 	case m.deleted && a.Action == social.ActRemove: // only its reports remain to be resolved
 	default:
-		w.Mutations, err = effect(*a, m, n.Standing)
+		w.Mutations, err = s.effect(ctx, *a, m, n.Standing)
 	}
 	if err != nil {
 		return err
@@ -218,11 +224,15 @@ func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAct
 
 // effect returns the mutations that an action applies to its account or post. If only is set, restore
 // lifts no other standing.
-func effect(a social.Action, m target, only social.Standing) ([]store.Mutation, error) {
+func (s *Service) effect(ctx context.Context, a social.Action, m target, only social.Standing) ([]store.Mutation, error) {
 	standing := func(fields ...store.FieldValue) []store.Mutation {
 		return []store.Mutation{schema.Set(schema.User(a.User), fields...), schema.ReachChanged(a.User, schema.ReachStanding)}
 	}
-	marked := []store.Mutation{schema.Set(schema.Post(a.Post), schema.Flag(schema.FieldMarked, a.Action == social.ActMarkSensitive))}
+	mark := schema.Flag(schema.FieldMarked, a.Action == social.ActMarkSensitive)
+	marked := []store.Mutation{schema.Set(schema.Post(a.Post), mark)}
+	if s.Policy.HasFederated(ctx) {
+		marked = schema.Amend(m.post, a.CreatedAt, mark)
+	}
 	if a.Post == "" && (a.Action == social.ActRemove || a.Action == social.ActMarkSensitive) {
 		return nil, social.InvalidField("post", "is required for %s", a.Action)
 	}
@@ -236,7 +246,11 @@ func effect(a social.Action, m target, only social.Standing) ([]store.Mutation, 
 	case social.ActSilence:
 		return standing(schema.Flag(schema.FieldSilenced, true)), nil
 	case social.ActSuspend:
-		return append(standing(schema.Text(schema.FieldSuspended, a.ID)), schema.NextGeneration(a.User, a.CreatedAt)), nil
+		ms := append(standing(schema.Text(schema.FieldSuspended, a.ID)), schema.NextGeneration(a.User, a.CreatedAt))
+		if m.user.Origin != nil {
+			ms = append(ms, schema.FederationJob{Actor: a.User, Kind: schema.PurgeAccount}.Put())
+		}
+		return ms, nil
 	case social.ActRestore:
 		switch {
 		case a.Post != "":
@@ -251,6 +265,9 @@ func effect(a social.Action, m target, only social.Standing) ([]store.Mutation, 
 		// Also end logins from the other side of a network split.
 		return append(standing(lifted...), schema.NextGeneration(a.User, a.CreatedAt)), nil
 	case social.ActDelete:
+		if m.user.Origin != nil {
+			return schema.RemoteRemoval(m.user, m.actor), nil
+		}
 		return schema.UserRemoval(m.user), nil
 	case social.ActApprove:
 		if m.user.Standing != social.Pending {

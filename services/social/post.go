@@ -60,6 +60,8 @@ type Post struct {
 	LocalOnly bool    `json:"local_only,omitempty" doc:"Whether the post is kept from other servers."`
 	// QuoteApproval is the URI with which another server has approved Quote, if any.
 	QuoteApproval string `json:"-"`
+	// AmendedAt is the time of the last change that is no edit here, but one for other servers.
+	AmendedAt *time.Time `json:"-"`
 
 	QuotePolicy  QuotePolicy  `json:"quote_policy,omitempty" enum:"followers,nobody" doc:"Who may quote this public or unlisted post, besides its author. Absent means everyone."`
 	MissingQuote MissingQuote `json:"-"`
@@ -324,3 +326,13 @@ const (
 	MaxKey      = 128
 	MaxLanguage = 35 // bytes
 )
+
+// UpdatedAt returns when a post was last edited or amended, or the zero time.
+func (p *Post) UpdatedAt() (at time.Time) {
+	for _, change := range []*time.Time{p.EditedAt, p.AmendedAt} {
+		if change != nil && change.After(at) {
+			at = *change
+		}
+	}
+	return at
+}

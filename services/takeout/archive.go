@@ -208,9 +208,14 @@ func (n archivedNote) visibility() social.Visibility { return n.Visibility(n.Aut
 // translate returns the post without its media. idOf returns the id of another post, or "".
 func (n archivedNote) translate(idOf func(uri string) string) social.Post {
 	p := social.Post{
-		ID: idOf(n.ID), Visibility: n.visibility(), ContentWarning: activitypub.Line(n.Summary), Sensitive: n.Sensitive, Language: n.Language, Quote: idOf(n.Quote.Of),
+		ID: idOf(n.ID), Visibility: n.visibility(), ContentWarning: n.Warning(), Sensitive: n.Sensitive, Language: n.Language, Quote: idOf(n.Quote.Of),
 	}
 	p.Text = text.Lines(activitypub.Text(n.Content, activitypub.TextOptions{Mention: qualified(n.Object), HasQuote: p.Quote != ""}))
+	// Hometown has a property for a post that is not federated, and glitch-soc ends its text with an eye.
+	p.LocalOnly = n.LocalOnly || strings.HasSuffix(strings.TrimSuffix(p.Text, "\ufe0f"), "👁")
+	if p.Visibility.Open() {
+		p.QuotePolicy = n.QuotePolicy(n.Author + "/followers")
+	}
 	if n.InReplyTo != "" {
 		p.ReplyTo = cmp.Or(idOf(n.InReplyTo), archivedID(n.InReplyTo, n.Published)) // a missing parent is reported
 	}

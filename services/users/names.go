@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,10 @@ import (
 // abandonedAfter is how long a claim stays valid if its account does not get the name, for example
 // because a node crashed during a sign-up or a rename.
 const abandonedAfter = time.Minute
+
+// Other servers know an account by its address. So once a community has federated, a claim outlives a rename and
+// a deletion, and a former name leads to its account. maxFormerNames limits the names that one account keeps.
+const maxFormerNames = 20
 
 // cutName returns a normalized username, and whether it was written with a leading @.
 func cutName(ref string) (name string, ok bool) {
@@ -74,7 +79,81 @@ func (s *Service) IDs(ctx context.Context, names []string) ([]string, error) {
 			ids[i] = string(first.Value)
 		}
 	}
-	return ids, nil
+	if !s.hasFederated(ctx) {
+		return ids, nil
+	}
+	users, err := s.GetMany(ctx, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" }))
+	for i, id := range ids {
+		if err == nil && id != "" && !slices.ContainsFunc(users, func(u social.User) bool { return u.ID == id }) {
+			var deleted bool
+			if deleted, err = s.IsDeleted(ctx, id); deleted {
+				ids[i] = ""
+			}
+		}
+	}
+	return ids, err
+}
+
+// IsDeleted reports whether a ref names a deleted account.
+func (s *Service) IsDeleted(ctx context.Context, ref string) (bool, error) {
+	id, err := s.lookUp(ctx, ref)
+	if social.KindOf(err) == social.NotFound {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	rows, err := s.rows.GetMany(ctx, []store.Key{schema.Credential(id), schema.Departed(id)})
+	if err != nil {
+		return false, fmt.Errorf("read account %s: %w", id, err)
+	}
+	return schema.IsGone(rows[0]) || rows[1].Exists(), nil
+}
+
+// checkNamed fails with NotFound if a ref is a name that does not lead to the user who has its claim, because that
+// is being made or released.
+func (s *Service) checkNamed(ctx context.Context, ref string, u social.User) error {
+	name, isName := cutName(ref)
+	if !isName || name == u.Username {
+		return nil
+	}
+	if kept, err := s.keepsName(ctx, u.ID, name); err != nil || kept {
+		return err
+	}
+	return noUser(ref)
+}
+
+// keepsName reports whether a name is a former one of a user, and is not going to be released.
+func (s *Service) keepsName(ctx context.Context, user, name string) (bool, error) {
+	if !validName(name) || !s.hasFederated(ctx) {
+		return false, nil
+	}
+	rows, err := s.rows.GetMany(ctx, []store.Key{schema.FormerName(user, name)})
+	if err != nil {
+		return false, fmt.Errorf("read the former names of %s: %w", user, err)
+	}
+	return rows[0].Exists(), nil
+}
+
+// claimAnother claims a name for an account that has one. The receipt is zero if the account had kept it.
+func (s *Service) claimAnother(ctx context.Context, name, user string) (store.Receipt, error) {
+	if !s.hasFederated(ctx) {
+		return s.claim(ctx, name, user, "")
+	}
+	former, err := schema.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) {
+		return s.rows.Scan(ctx, schema.Of(schema.FamilyFormerName, user, "", false, 2*maxFormerNames))
+	})
+	if err != nil {
+		return store.Receipt{}, err
+	}
+	if slices.Contains(schema.Others(former), name) {
+		if holder, _ := s.claimant(ctx, name); holder == user {
+			return store.Receipt{}, nil
+		}
+	} else if len(former) >= maxFormerNames {
+		return store.Receipt{}, &social.Error{Kind: social.Conflict, Field: "username", Detail: fmt.Sprintf(
+			"has been changed %d times, and the former names stay reserved because other servers know them; choose one of those", len(former))}
+	}
+	return s.claim(ctx, name, user, "")
 }
 
 // claim claims a name for a user, or fails with Conflict. An error that wraps store.ErrDurability
@@ -95,7 +174,7 @@ func (s *Service) claim(ctx context.Context, name, user, key string) (store.Rece
 
 // takeOver takes over an abandoned claim. The succession row lets only one of several concurrent
 // requests through. An account that is being deleted has not abandoned its claim: its credential is
-// kept until fan-out has released the name.
+// kept until fan-out has released the name. Nor has a deleted one, if other servers may know it.
 func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutation) (store.Receipt, error) {
 	confirm := schema.Majority(ctx)
 	row, err := s.rows.Get(confirm, schema.Name(name))
@@ -110,7 +189,7 @@ func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutatio
 	if s.now().Sub(first.Time.Time()) < abandonedAfter {
 		return store.Receipt{}, taken(name)
 	}
-	account, err := s.rows.GetMany(confirm, []store.Key{schema.User(holder), schema.Credential(holder), schema.FormerName(holder, name)})
+	account, err := s.rows.GetMany(confirm, []store.Key{schema.User(holder), schema.Credential(holder), schema.FormerName(holder, name), schema.Departed(holder)})
 	if err != nil {
 		return store.Receipt{}, err
 	}
@@ -118,7 +197,7 @@ func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutatio
 	if err != nil {
 		return store.Receipt{}, err
 	}
-	if bears {
+	if bears || account[3].Exists() && s.hasFederated(ctx) {
 		return store.Receipt{}, taken(name)
 	}
 	claim.Ends = []causal.Dot{first.Dot}

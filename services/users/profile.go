@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -15,8 +16,8 @@ import (
 )
 
 // Update changes the profile of the authenticated user, whom ref must name. Each field merges
-// independently. A new username is claimed first. The old one then stops working, and others can
-// claim it as soon as fan-out has released it.
+// independently. A new username is claimed first. Unless the community has federated, the old one
+// then stops working, and others can claim it as soon as fan-out has released it.
 func (s *Service) Update(ctx context.Context, who social.Identity, ref string, patch social.UserPatch) (social.User, error) {
 	if patch.Username != nil {
 		folded, _ := cutName(*patch.Username)
@@ -164,15 +165,18 @@ func pictureRemovals(u social.User, patch social.UserPatch) ([]store.Mutation, e
 }
 
 // rename claims the name in a patch and writes the whole patch, together with the row
-// that makes fan-out release the old name, and further mutations.
+// that records the old name, and further mutations.
 func (s *Service) rename(ctx context.Context, u social.User, patch social.UserPatch, further []store.Mutation) error {
 	name := *patch.Username
-	claimed, err := s.claim(ctx, name, u.ID, "")
+	claimed, err := s.claimAnother(ctx, name, u.ID)
 	if err != nil && !errors.Is(err, store.ErrDurability) {
 		return fmt.Errorf("claim name %s: %w", name, err)
 	}
 	ms := append(schema.Rename(u.ID, name, edit(u.ID, patch).Fields...),
 		store.Mutation{Key: schema.FormerName(u.ID, u.Username), Op: store.Put})
+	if claimed.Dot == (causal.Dot{}) {
+		ms = append(ms, store.Mutation{Key: schema.FormerName(u.ID, name), Op: store.Remove})
+	}
 	ms = append(ms, further...)
 	_, err = s.rows.Write(ctx, store.Write{Mutations: ms})
 	return s.releaseOnFailure(ctx, name, claimed.Dot, err)

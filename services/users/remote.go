@@ -54,6 +54,8 @@ func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, 
 		field, further := domainStanding(u.ID, a.DomainStanding)
 		ms[0].Fields = append(ms[0].Fields, field)
 		ms = append(ms, further...)
+	} else if a.SuspendedThere != was.SuspendedThere {
+		ms = append(ms, schema.ReachChanged(u.ID, schema.ReachStanding))
 	}
 	if err != nil {
 		ms[0].Op, ms[0].If, ms[0].Value = store.Put, store.IfAbsent, schema.EncodeUser(social.User{Username: u.Username})

@@ -24,12 +24,12 @@ func (s *Service) repeated(ctx context.Context, n social.NewUser) (social.Sessio
 	if err != nil || id == "" {
 		return social.Session{}, false, err
 	}
-	rows, err := s.rows.GetMany(read, []store.Key{schema.User(id), schema.Credential(id)})
+	rows, err := s.rows.GetMany(read, []store.Key{schema.User(id), schema.Credential(id), schema.Departed(id)})
 	if err != nil {
 		return social.Session{}, false, fmt.Errorf("read account %s: %w", id, err)
 	}
 	switch {
-	case !rows[0].Exists() && rows[1].Exists():
+	case !rows[0].Exists() && rows[1].Exists(), rows[2].Exists():
 		return social.Session{}, false, nil // it was deleted
 	case !rows[0].Exists():
 		return s.resume(ctx, n, id)

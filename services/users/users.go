@@ -64,6 +64,8 @@ type Config struct {
 	Ended func(ctx context.Context, user string)
 	// Policy decides who may sign up, and which words are allowed. Nil allows everything.
 	Policy Policy
+	// HasFederated reports whether other servers may know the community's accounts. Nil means that they do not.
+	HasFederated func(context.Context) bool
 	// Mail is needed for e-mail addresses and resets.
 	Mail Mail
 	// CountGuess passes a guess to the GuessCounter that tracks its limits for the whole cluster.
@@ -98,7 +100,8 @@ type Service struct {
 	countGuess func(context.Context, Guess) (time.Duration, error)
 	signUps    *ratelimit.Limiter
 
-	membersOnly func() bool
+	membersOnly  func() bool
+	hasFederated func(context.Context) bool
 }
 
 // New returns the service. It fails only if a limit in cfg is out of range.
@@ -111,6 +114,9 @@ func New(cfg Config) (*Service, error) {
 	}
 	if cfg.MembersOnly == nil {
 		cfg.MembersOnly = func() bool { return false }
+	}
+	if cfg.HasFederated == nil {
+		cfg.HasFederated = func(context.Context) bool { return false }
 	}
 	if cfg.CountGuess == nil {
 		counter := NewGuessCounter()
@@ -130,7 +136,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	tokens := memo.NewTable(cfg.Cache, "tokens", func(g social.Identity) int { return identityBytes + len(g.Scopes) })
 	s := &Service{
-		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended, membersOnly: cfg.MembersOnly,
+		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended, membersOnly: cfg.MembersOnly, hasFederated: cfg.HasFederated,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}
@@ -163,10 +169,13 @@ func (s *Service) find(ctx context.Context, ref string) (social.User, error) {
 		return social.User{}, fmt.Errorf("read user %s: %w", id, err)
 	}
 	u, err := schema.DecodeUser(id, row)
-	if name, isName := cutName(ref); err == nil && isName && name != u.Username {
-		return social.User{}, noUser(ref) // a claim that is being made or released
+	if err == nil {
+		err = s.checkNamed(ctx, ref, u)
 	}
-	return u, err
+	if err != nil {
+		return social.User{}, err
+	}
+	return u, nil
 }
 
 // Inspect returns the user that ref names, whatever its standing, and its e-mail address. It is for
@@ -177,8 +186,8 @@ func (s *Service) Inspect(ctx context.Context, ref string) (u social.User, addre
 		return u, "", err
 	}
 	a, err := s.latest(ctx, id)
-	if name, isName := cutName(ref); err == nil && isName && name != a.user.Username {
-		err = noUser(ref)
+	if err == nil {
+		err = s.checkNamed(ctx, ref, a.user)
 	}
 	return a.user, a.Email, err
 }
@@ -294,7 +303,7 @@ func (s *Service) List(ctx context.Context, pageReq social.PageRequest) (social.
 }
 
 // Delete deletes the account of the authenticated user, whom ref must name. The account and its
-// tokens stop working immediately; its name, posts and follows are removed soon after.
+// tokens stop working immediately; its posts and follows are removed soon after.
 func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) error {
 	u, err := s.Own(ctx, who, ref)
 	if err != nil {

@@ -46,6 +46,9 @@ func New(gw *gateway.Gateway, service *federation.Service) *Front {
 			return from.Collection(ctx, actorOf(r), name, r.URL.Query().Get("page"))
 		})
 	}
+	f.serve(user+federation.SyncSuffix, func(ctx context.Context, from federation.Reader, r *http.Request) (federation.Document, error) {
+		return from.Followers(ctx, r.PathValue("id"))
+	})
 	for path, asActivity := range map[string]bool{post: false, post + "/activity": true} {
 		f.serve(path, func(ctx context.Context, from federation.Reader, r *http.Request) (federation.Document, error) {
 			return from.Post(ctx, r.PathValue("id"), asActivity)

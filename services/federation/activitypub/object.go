@@ -5,7 +5,9 @@
 package activitypub
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"grapevine/services/social"
@@ -34,8 +36,9 @@ type Object struct {
 	Target     string   `json:"target,omitempty"`
 	Result     string   `json:"result,omitempty"`
 	Flagged    []string `json:"flagged,omitempty"` // all objects of a Flag
+	Sync       Sync     `json:"sync,omitzero"`     // from the request, not from the document
 
-	// Of activities, posts and actors. Summary and Content are HTML.
+	// Of activities, posts and actors. Content is HTML, and so is Summary except in a note.
 	To          []string     `json:"to,omitempty"`
 	CC          []string     `json:"cc,omitempty"`
 	Published   time.Time    `json:"published,omitzero"`
@@ -53,6 +56,8 @@ type Object struct {
 	Content   string  `json:"content,omitempty"`
 	Language  string  `json:"language,omitempty"`
 	Sensitive bool    `json:"sensitive,omitempty"`
+	Direct    bool    `json:"direct,omitempty"` // whatever its audience says
+	LocalOnly bool    `json:"-"`
 	InReplyTo string  `json:"in_reply_to,omitempty"`
 	Replies   *Object `json:"-"`
 	Poll      *Poll   `json:"poll,omitempty"`
@@ -79,6 +84,7 @@ type Object struct {
 	Locked       bool     `json:"locked,omitempty"`
 	Discoverable bool     `json:"discoverable,omitempty"`
 	Indexable    bool     `json:"indexable,omitempty"`
+	Suspended    bool     `json:"suspended,omitempty"`
 
 	// Of collections and their pages.
 	Items []*Object `json:"-"`
@@ -168,10 +174,32 @@ func (o *Object) IsPost() bool {
 	return o.IsNote() || o.Is("Article", "Page", "Video", "Audio", "Image", "Event")
 }
 
+// Warning returns the content warning of a note. Its summary is plain text, as on Mastodon. One that has nothing to
+// show still hides its post.
+func (o *Object) Warning() string {
+	if strings.TrimSpace(o.Summary) == "" {
+		return ""
+	}
+	return cmp.Or(Line(o.Summary), "…")
+}
+
+// QuotePolicy translates who may quote a post. followers is as for Visibility. Software without policies lets everyone.
+func (o *Object) QuotePolicy(followers string) social.QuotePolicy {
+	switch {
+	case !o.Quote.HasPolicy || slices.Contains(o.Quote.Allowed, Public):
+		return ""
+	case slices.Contains(o.Quote.Allowed, followers):
+		return social.QuoteFollowers
+	}
+	return social.QuoteNobody
+}
+
 // Visibility derives a visibility from the audience of a post or an activity, as Mastodon does. followers is
 // the collection of its author's followers.
 func (o *Object) Visibility(followers string) social.Visibility {
 	switch {
+	case o.Direct:
+		return social.Direct
 	case slices.Contains(o.To, Public):
 		return social.Public
 	case slices.Contains(o.CC, Public):

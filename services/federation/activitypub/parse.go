@@ -97,10 +97,10 @@ func (n node) node(name string) node {
 	return node{}
 }
 
-// text returns the first string in a property, or else in its map of translations.
+// text returns the first string in a property that is not empty, or else in its map of translations.
 func (n node) text(name string, limit int) string {
 	for _, v := range n.values(name) {
-		if s, ok := v.(string); ok {
+		if s, ok := v.(string); ok && s != "" {
 			return Truncate(s, limit)
 		}
 	}
@@ -275,6 +275,7 @@ func (n node) readPost(o *Object, depth int) {
 	if kind := n.text("mediaType", maxName); kind == "text/plain" || kind == "text/markdown" {
 		o.Content = Truncate(AsHTML(o.Content), maxContent)
 	}
+	o.Direct, o.LocalOnly = n.flag("directMessage"), n.flag("localOnly")
 	language, _ := n.translation("content")
 	o.Language = Truncate(cmp.Or(language, n.node("language").text("identifier", maxName)), maxName)
 	o.Replies, o.Poll = n.child("replies", depth), n.poll()
@@ -296,7 +297,7 @@ func (n node) poll() *Poll {
 	}
 	p := &Poll{Multiple: len(n.nodes("oneOf")) == 0, Ends: cmp.Or(n.time("closed"), n.time("endTime")), Closed: n.flag("closed"), Voters: n.number("votersCount")}
 	for _, option := range options {
-		p.Options = append(p.Options, Option{strings.Map(written, option.text("name", maxName)), option.node("replies").number("totalItems")})
+		p.Options = append(p.Options, Option{strings.Map(written, cmp.Or(option.text("name", maxName), option.text("content", maxName))), option.node("replies").number("totalItems")})
 	}
 	return p
 }
@@ -305,7 +306,7 @@ func (n node) readActor(o *Object) {
 	o.Username, o.Inbox, o.SharedInbox = n.text("preferredUsername", maxName), n.link("inbox"), n.node("endpoints").link("sharedInbox")
 	o.Outbox, o.Followers, o.Featured = n.link("outbox"), n.link("followers"), n.link("featured")
 	o.Aliases, o.MovedTo = n.links("alsoKnownAs"), n.link("movedTo")
-	o.Locked, o.Discoverable, o.Indexable = n.flag("manuallyApprovesFollowers"), n.flag("discoverable"), n.flag("indexable")
+	o.Locked, o.Discoverable, o.Indexable, o.Suspended = n.flag("manuallyApprovesFollowers"), n.flag("discoverable"), n.flag("indexable"), n.flag("suspended")
 	for _, k := range append(n.nodes("publicKey"), n) {
 		if key := (Key{k.url(), k.link("owner"), k.text("publicKeyPem", maxText)}); key.ID != "" && key.PEM != "" && len(o.Keys) < maxKeys {
 			o.Keys = append(o.Keys, key)

@@ -28,8 +28,12 @@ const (
 // httpDate is the layout of a Date header.
 const httpDate = "Mon, 02 Jan 2006 15:04:05 GMT"
 
+// Header is a header of a request. Its name is in lower case.
+type Header struct{ Name, Value string }
+
 // Sign returns the headers that sign a request by draft-cavage-http-signatures-12. body is nil for a GET.
-func Sign(method, target string, body []byte, keyID string, key *rsa.PrivateKey, now time.Time) (map[string]string, error) {
+// They include the further ones, which are signed too.
+func Sign(method, target string, body []byte, keyID string, key *rsa.PrivateKey, now time.Time, further ...Header) (map[string]string, error) {
 	u, err := url.Parse(target)
 	if err != nil {
 		return nil, err
@@ -39,6 +43,9 @@ func Sign(method, target string, body []byte, keyID string, key *rsa.PrivateKey,
 	if body != nil {
 		header["digest"], header["content-type"] = "SHA-256="+digestOf(body), MediaType
 		names = append(names, "digest", "content-type")
+	}
+	for _, h := range further {
+		header[h.Name], names = h.Value, append(names, h.Name)
 	}
 	sum := sha256.Sum256([]byte(signingString(names, header)))
 	signature, err := rsa.SignPKCS1v15(nil, key, crypto.SHA256, sum[:])
@@ -120,11 +127,17 @@ func (r Request) Signature(host string, now time.Time) (s Signature, err error) 
 
 var draftParameter = regexp.MustCompile(`(\w+)=(?:"([^"]*)"|([\d.]+))`)
 
-func (r Request) draftSignature() (s Signature, created, expires time.Time, err error) {
+// parameters reads a header in the syntax of a draft-cavage signature.
+func parameters(header string) map[string]string {
 	params := map[string]string{}
-	for _, m := range draftParameter.FindAllStringSubmatch(r.Header["signature"], maxList) {
+	for _, m := range draftParameter.FindAllStringSubmatch(header, maxList) {
 		params[m[1]] = m[2] + m[3]
 	}
+	return params
+}
+
+func (r Request) draftSignature() (s Signature, created, expires time.Time, err error) {
+	params := parameters(r.Header["signature"])
 	s.KeyID = params["keyId"]
 	if s.value, err = base64.StdEncoding.DecodeString(params["signature"]); err != nil || len(s.value) == 0 {
 		return s, created, expires, errors.New("the Signature header has no signature in Base64")

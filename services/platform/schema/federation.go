@@ -7,6 +7,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -14,6 +15,18 @@ import (
 
 // Received is the key of what is remembered of a remote account's activity.
 func Received(user, what string) store.Key { return pair(FamilyReceived, user, hashID(what)) }
+
+// ReceivedActivity is the Document of a Received row.
+type ReceivedActivity struct {
+	ID     string `json:"id,omitempty"`
+	Type   string `json:"type,omitempty"`
+	Target string `json:"target,omitempty"` // the id of a member or a post
+}
+
+// LatestKey returns the key of an account's latest activity with the same type and target.
+func (r ReceivedActivity) LatestKey(actor string) store.Key {
+	return Received(actor, r.Type+" "+r.Target)
+}
 
 // Sent is the key of a member's activity that may have to be undone, or is not to be repeated. kind and subject are those of its job.
 func Sent(user string, kind JobKind, subject string) store.Key {
@@ -33,6 +46,42 @@ type SentActivity struct {
 	Activity  json.RawMessage `json:"activity,omitempty"`
 	To        []string        `json:"to,omitempty"`
 	Followers bool            `json:"followers,omitempty"`
+	Suspended bool            `json:"suspended,omitempty"` // of a profile
+	Inbox     string          `json:"inbox,omitempty"`     // of a Reached or FormerFollower row
+}
+
+// The kinds of Sent rows that record an inbox, not an activity.
+const (
+	reached        JobKind = "reached"
+	formerFollower JobKind = "former"
+)
+
+// Reached returns the mutation that records that an inbox was sent something of a member.
+func Reached(member, inbox string) store.Mutation {
+	return store.Mutation{Key: Sent(member, reached, hashID(inbox)), Op: store.Put, Value: Document(SentActivity{Inbox: inbox})}
+}
+
+// FormerFollower returns the mutation that records that an account behind an inbox no longer follows a member. The
+// inbox may have the member's posts that are older than the row.
+func FormerFollower(member, follower, inbox string) store.Mutation {
+	return store.Mutation{Key: Sent(member, formerFollower, hashID(inbox)), Op: store.Put, Value: Document(SentActivity{To: []string{follower}, Inbox: inbox})}
+}
+
+// FormerFollowers selects a member's FormerFollower rows.
+func FormerFollowers(member string, limit int) store.Range {
+	r := Of(FamilySent, member, "", false, limit)
+	r.Prefix += string(formerFollower) + "-"
+	return r
+}
+
+// Amend returns the mutations that change fields of a post without an edit, in a community that has federated.
+// Other servers apply only an update with a later time, so a post that they may have gets one, and a job that sends it.
+func Amend(p social.Post, now time.Time, fields ...store.FieldValue) []store.Mutation {
+	if p.LocalOnly || p.Origin != nil {
+		return []store.Mutation{Set(Post(p.ID), fields...)}
+	}
+	at := time.UnixMilli(max(now.UnixMilli(), p.UpdatedAt().UnixMilli()+1, p.CreatedAt.UnixMilli()+1)).UTC()
+	return []store.Mutation{Set(Post(p.ID), append(fields, Time(FieldAmended, at))...), FederationJob{Actor: p.Author, Kind: SendEdit, Subject: p.ID}.Put()}
 }
 
 // SigningKey is the key of an account's encrypted private key.
@@ -77,6 +126,7 @@ const (
 	FetchThread     JobKind = "thread" // the URI of a post
 	FetchProfile    JobKind = "actor"
 	FetchOutbox     JobKind = "outbox"
+	FetchFollowers  JobKind = "sync"
 	CheckMove       JobKind = "moved"   // the URI of the account to which it says it has moved
 	SendReport      JobKind = "report"  // the report
 	ReleasePost     JobKind = "release" // the report that held it
@@ -89,9 +139,10 @@ type FederationJob struct {
 	Actor   string  `json:"actor"`
 	Kind    JobKind `json:"kind"`
 	Subject string  `json:"subject,omitempty"`
-	// To has remote accounts to tell, and Followers adds the actor's followers. They are for deletions,
-	// after which the audience is no longer known.
+	// To has remote accounts to tell, Inboxes further servers, and Followers adds the actor's followers. They
+	// are for deletions, after which the audience is no longer known.
 	To        []string `json:"to,omitempty"`
+	Inboxes   []string `json:"inboxes,omitempty"`
 	Followers bool     `json:"followers,omitempty"`
 	// Ended is set if the job follows from the removal of a row of Action.
 	Ended bool `json:"ended,omitempty"`
@@ -139,7 +190,9 @@ type ActivityDelivery struct {
 	IsUpdate bool            `json:"is_update,omitempty"`
 	// Edited is the time of the edit that an Update is to carry, or a later one.
 	Edited time.Time `json:"edited,omitzero"`
-	// For lists the accounts behind the inbox, if they are few. One of them must still be allowed to see Post.
+	// Shows is the post or repost that Activity contains, if any.
+	Shows string `json:"shows,omitempty"`
+	// For lists the first accounts behind the inbox. One there must still be allowed to see Post or Shows.
 	For []string `json:"for,omitempty"`
 }
 

@@ -274,6 +274,8 @@ const (
 	FieldDomainStanding uint8 = 73 // of a user row: the standing that the rule for its domain gives it
 	FieldAliases        uint8 = 74 // of a user row
 	FieldMovedTo        uint8 = 75 // of a user row
+	FieldSuspendedThere uint8 = 76 // of a user row: its own server has suspended it
+	FieldContact        uint8 = 70 // of a credential row: see Contact
 	FieldHeldPost       uint8 = 70 // of an open report: the remote post that it holds
 	FieldStranger       uint8 = 70 // of a notification: its actor was a new remote account that the user did not follow
 
@@ -287,6 +289,7 @@ const (
 	FieldQuoteApproval uint8 = 74 // of a post row
 	FieldFederates     uint8 = 75 // of an author post, edit or liked row: it concerns another server
 	FieldIsRepost      uint8 = 76 // of an author post row, while the community federates
+	FieldAmended       uint8 = 77 // of a post row: see Amend
 
 	FieldSource uint8 = 70 // of a file row: the URL of a file on another server
 	FieldRetry  uint8 = 1  // of a federation job or delivery: see Retry
@@ -309,12 +312,12 @@ var fields = map[store.Family]map[uint8]string{
 
 		FieldDefaultQuotePolicy: "default quote policy", FieldRepostsPrivately: "has followers-only reposts",
 		FieldOrigin: "origin", FieldActor: "endpoints and keys", FieldJoined: "created at the origin",
-		FieldDomainStanding: "standing of the domain", FieldAliases: "aliases", FieldMovedTo: "moved to",
+		FieldDomainStanding: "standing of the domain", FieldAliases: "aliases", FieldMovedTo: "moved to", FieldSuspendedThere: "suspended by its server",
 	},
 	FamilyCredential: {
 		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username",
 		FieldEmail: "email address", FieldNewEmail: "new email address", FieldFactor: "second factor", FieldNewFactor: "new second factor",
-		FieldFactorUsed: "last two-factor code",
+		FieldFactorUsed: "last two-factor code", FieldContact: "URI and inbox",
 	},
 	FamilyNotice:      {FieldNoticeAct: "act", FieldNoticeReason: "reason", FieldNoticePost: "post", FieldNoticeText: "excerpt"},
 	FamilyName:        {FieldClaimKey: "sign-up key"},
@@ -325,7 +328,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyLogIn:       {FieldExpires: "expiry"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
-		FieldPreview: "link preview",
+		FieldPreview: "link preview", FieldAmended: "amended at",
 
 		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldMediaDuration: "duration of media", FieldRepostOf: "repost of", FieldImported: "imported",
 		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned", FieldThread: "thread",

@@ -377,6 +377,9 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 	if p.Origin, err = decodeOrigin(row); err != nil {
 		return fmt.Errorf("origin of post %s: %w", p.ID, err)
 	}
+	if IsSet(row, FieldAmended) {
+		p.AmendedAt = new(TimeOf(row, FieldAmended))
+	}
 	if IsSet(row, FieldQuoteRevoked) {
 		p.MissingQuote = social.QuoteRevoked
 	}

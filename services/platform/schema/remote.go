@@ -56,12 +56,45 @@ type Actor struct {
 	// These are not in the document.
 	FirstSeen      time.Time       `json:"-"`
 	DomainStanding social.Standing `json:"-"`
+	SuspendedHere  bool            `json:"-"` // by moderators, or with its domain
+	SuspendedThere bool            `json:"-"` // by its own server
+}
+
+// Contact is what stays of a remote account that moderators have deleted, so that its server can be told that its
+// follows have ended. It is the Document in FieldContact, and then that of the Departed row.
+type Contact struct {
+	URI   string `json:"uri"`
+	Inbox string `json:"inbox"`
+}
+
+// RemoteRemoval is UserRemoval for an account that still exists on its own server.
+func RemoteRemoval(u social.User, a Actor) []store.Mutation {
+	ms := UserRemoval(u)
+	ms[1].Fields = append(ms[1].Fields, store.FieldValue{ID: FieldContact, Value: Document(Contact{u.Origin.URI, a.Inbox})})
+	return ms
+}
+
+// ContactRows returns the keys of the rows that ContactOf reads.
+func ContactRows(user string) []store.Key {
+	return []store.Key{User(user), Credential(user), Departed(user)}
+}
+
+// ContactOf returns the contact of a remote account, whether it is stored or deleted. It is zero if there is none.
+func ContactOf(user string, rows []crdt.Row) (c Contact) {
+	if u, a, err := DecodeRemoteUser(user, rows[0]); err == nil {
+		return Contact{u.Origin.URI, a.Inbox}
+	}
+	if _ = decodeOptional(rows[1], FieldContact, &c); c.URI == "" {
+		c, _ = DecodeDocument[Contact](rows[2]) // it is empty unless moderators deleted the account
+	}
+	return c
 }
 
 // DecodeActor reads the user row of a remote account.
 func DecodeActor(row crdt.Row) (a Actor, err error) {
 	err = decodeOptional(row, FieldActor, &a)
 	a.FirstSeen, a.DomainStanding = FirstSeen(row), DomainStanding(row)
+	a.SuspendedHere, a.SuspendedThere = IsSet(row, FieldSuspended) || a.DomainStanding == social.Suspended, IsSet(row, FieldSuspendedThere)
 	return a, err
 }
 
@@ -210,7 +243,7 @@ func RemoteUser(u social.User, a Actor) []store.FieldValue {
 		Text(FieldUsername, u.Username), Text(FieldDisplayName, u.DisplayName), Text(FieldBio, u.Bio), Text(FieldAvatar, u.Avatar), Text(FieldHeader, u.Header),
 		{ID: FieldProfile, Value: EncodeProfile(profile)}, {ID: FieldActor, Value: Document(a)}, OriginField(u.Origin), Time(FieldJoined, u.CreatedAt),
 		Flag(FieldLocked, u.Locked), Flag(FieldBot, u.Bot), Flag(FieldUndiscoverable, u.Undiscoverable), Flag(FieldUnindexed, u.Unindexed),
-		Aliases(u.Aliases),
+		Aliases(u.Aliases), Flag(FieldSuspendedThere, a.SuspendedThere),
 	}
 }
 

@@ -59,7 +59,7 @@ func Set(k store.Key, fields ...store.FieldValue) store.Mutation {
 // sides of a split set different ones, the more severe wins.
 func StandingOf(row crdt.Row) social.Standing {
 	switch {
-	case IsSet(row, FieldSuspended):
+	case IsSet(row, FieldSuspended), IsSet(row, FieldSuspendedThere):
 		return social.Suspended
 	case IsSet(row, FieldPending):
 		return social.Pending

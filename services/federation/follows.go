@@ -1,0 +1,97 @@
+package federation
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"grapevine/crdt/hlc"
+	"grapevine/services/platform/schema"
+	"grapevine/store"
+)
+
+// followState reports whether one account follows another, or else since when it asks to.
+func (c community) followState(ctx context.Context, follower, followee string) (follows bool, asked hlc.Timestamp, _ error) {
+	for range 2 { // one may become the other between two reads
+		rows, err := c.rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Following(follower, followee), schema.Applied(follower, followee)})
+		if err != nil {
+			return false, asked, fmt.Errorf("read a follow: %w", err)
+		}
+		if request, ok := rows[1].Last(); rows[0].Exists() || ok {
+			return rows[0].Exists(), request.Time, nil
+		}
+	}
+	return false, 0, nil
+}
+
+// answerFollow tells a remote account that its Follow of a member was accepted, or that it was rejected
+// or has been ended.
+func (c community) answerFollow(ctx context.Context, j job, a attempt) error {
+	member := j.Subject
+	follower, err := c.recipient(ctx, j.Actor)
+	switch {
+	case isUnknown(err):
+		return missing{err}
+	case err != nil || follower.isDeleted && j.Activity == nil:
+		return err
+	case j.Activity != nil: // the account is deleted, and its rows with it
+		follow, err := schema.DecodeDocumentValue[received](j.Activity)
+		if err != nil {
+			return err
+		}
+		return c.answer(ctx, follower, follow, a.created, false)
+	}
+	key := received{Type: "Follow", Target: member}.LatestKey(follower.ID)
+	follow, at, err := c.received(ctx, key)
+	if err != nil || at == 0 {
+		return err
+	}
+	if err := c.endIfForbidden(ctx, follower, member); err != nil {
+		return err
+	}
+	follows, asked, err := c.followState(ctx, follower.ID, member)
+	if follows {
+		err = c.awaitListed(ctx, follower.ID, member, a)
+	}
+	if err != nil || !follows && asked != 0 {
+		return err
+	}
+	if err := c.answer(ctx, follower, follow, at, follows); err != nil || follows {
+		return err
+	}
+	return c.write(ctx, store.Mutation{Key: key, Op: store.Remove})
+}
+
+// endIfForbidden ends a follow that was made just as the account was suspended, or the member blocked its domain.
+func (c community) endIfForbidden(ctx context.Context, follower account, member string) error {
+	blocked, err := c.graph.DomainBlocked(ctx, member, []string{follower.ID})
+	if err != nil || len(blocked) == 0 && !follower.SuspendedHere {
+		return err
+	}
+	return c.graph.EndFollow(ctx, follower.ID, member)
+}
+
+// awaitListed postpones an attempt until a follower is in the member's list. A server that has accepted a follow
+// would end it again if it synchronized with a list that lacks it.
+func (c community) awaitListed(ctx context.Context, follower, member string, a attempt) error {
+	at, err := c.since(ctx, schema.Follower(member, follower))
+	if age := c.cfg.Now().Sub(a.created.Time()); err == nil && at == 0 && age < maxPending {
+		return notBefore{c.cfg.Now().Add(max(50*time.Millisecond, min(age/4, time.Minute)))}
+	}
+	return err
+}
+
+func (c community) answer(ctx context.Context, follower account, follow received, at hlc.Timestamp, accepted bool) error {
+	kind, member := decision(accepted), follow.Target
+	answer := c.activity(kind, member, fmt.Sprintf("%s/%s/%s/%d", c.actorURI(member), pathOf(kind), follower.ID, at),
+		doc{"id": follow.ID, "type": "Follow", "actor": follower.Origin.URI, "object": c.actorURI(member)}, follower.Origin.URI)
+	return c.deliverTo(ctx, follower, member, "answer "+follower.ID, answer)
+}
+
+// decision returns the type of the activity that answers a request.
+func decision(accepted bool) string {
+	if accepted {
+		return "Accept"
+	}
+	return "Reject"
+}

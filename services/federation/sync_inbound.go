@@ -1,0 +1,115 @@
+package federation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"grapevine/crdt/hlc"
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// The server of a followed account decides who follows it. If the digest of its list differs from the members that
+// follow it here, the list is fetched (FEP-8fcf).
+
+const (
+	maxSyncPages = 10
+	// maxSyncExtra limits how many members that a server lists wrongly are corrected at once.
+	maxSyncExtra = 100
+)
+
+// synchronizeBriefly synchronizes before an activity is applied, so that its post reaches only true followers.
+// If the server is slow or unavailable, it leaves that to a job.
+func (c community) synchronizeBriefly(ctx context.Context, actor account, header activitypub.Sync) error {
+	if header.URL == "" {
+		return nil
+	}
+	err := c.briefly(ctx, referenceTimeout).synchronize(ctx, actor, header)
+	if err == nil || isRefusal(err) {
+		return nil
+	}
+	return c.queue(ctx, job{Actor: actor.ID, Kind: schema.FetchFollowers, Activity: schema.Document(header)})
+}
+
+// synchronize makes the members that follow a remote account agree with its server's list.
+func (c community) synchronize(ctx context.Context, actor account, header activitypub.Sync) error {
+	ours := map[string]string{} // by URI; read first, so that a follow that is accepted meanwhile stays
+	err := c.pages(ctx, schema.Of(schema.FamilyFollower, actor.ID, "", false, chunk), func(page []store.Entry) error {
+		for _, member := range schema.Others(page) {
+			ours[c.actorURI(member)] = member
+		}
+		return nil
+	})
+	if err != nil || activitypub.SyncDigest(slices.Collect(maps.Keys(ours))) == header.Digest {
+		return err
+	}
+	theirs, err := c.fetchIDs(ctx, header.URL)
+	if err != nil {
+		return err
+	}
+	var extra []string
+	for _, uri := range theirs {
+		if member := c.memberOf(uri); member != "" && ours[uri] == "" {
+			extra = append(extra, member)
+		}
+		delete(ours, uri)
+	}
+	if activitypub.SyncDigest(theirs) == header.Digest { // otherwise the list is incomplete, or has changed since
+		for _, member := range ours {
+			err = errors.Join(err, c.graph.EndFollow(ctx, member, actor.ID))
+		}
+	}
+	for _, member := range extra[:min(len(extra), maxSyncExtra)] {
+		err = errors.Join(err, unlessRefused(c.correctListed(ctx, actor, member)))
+	}
+	return err
+}
+
+// fetchIDs returns the distinct items of a collection.
+func (c community) fetchIDs(ctx context.Context, url string) (all []string, _ error) {
+	page := url
+	for fetched := 0; page != "" && fetched < maxSyncPages; fetched++ {
+		if !activitypub.SameOrigin(page, url) {
+			break
+		}
+		d, err := c.read(ctx, social.Operators, page, acceptObject)
+		if err != nil {
+			return nil, err
+		}
+		var ids []string
+		if ids, page, err = activitypub.ParseIDs(d.body); err != nil || !activitypub.SameOrigin(d.url, url) || !activitypub.IsMediaType(d.contentType) {
+			return nil, social.Errorf(social.NotFound, "%.100q is not a collection of that server", d.url)
+		}
+		all = append(all, ids...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all), nil
+}
+
+// correctListed handles a member whom a server lists as a follower, but who is none here. Either its Accept was lost,
+// or the member's Undo.
+func (c community) correctListed(ctx context.Context, actor account, member string) error {
+	if _, err := c.users.Get(ctx, member); err != nil {
+		return err
+	}
+	switch follows, asked, err := c.followState(ctx, member, actor.ID); {
+	case err != nil || follows:
+		return err
+	case asked != 0:
+		return c.graph.Approve(ctx, as(actor.ID), actor.ID, member)
+	}
+	// Fan-out undoes a Follow that was sent and has no action. That cannot overtake a new Follow.
+	j := job{Actor: member, Kind: schema.SendFollow, Subject: actor.ID}
+	follow := c.relationTo(j, "Follow", hlc.Timestamp(c.cfg.Now().UnixNano()), actor.Origin.URI, actor.Origin.URI)
+	s := sent{ID: fmt.Sprint(follow["id"]), Activity: schema.Document(follow), To: []string{actor.ID}}
+	err := c.write(ctx, store.Mutation{Key: schema.Sent(member, j.Kind, j.Subject), Op: store.Put, If: store.IfAbsent, Value: schema.Document(s)})
+	if errors.Is(err, store.ErrExists) {
+		return nil
+	}
+	return err
+}
