@@ -58,7 +58,7 @@ func (d *derivation) federationJobs(k store.Key, row crdt.Row) ([]job, error) {
 	owner, other, _ := schema.Split(k)
 	if social.IsRemote(owner) {
 		isFollow := k.Family == schema.FamilyFollowing || k.Family == schema.FamilyApplied
-		return when(isFollow, job{Actor: owner, Kind: schema.AnswerFollow, Subject: other}), nil
+		return when(isFollow && (row.Exists() || !faulty(skipRejects)), job{Actor: owner, Kind: schema.AnswerFollow, Subject: other}), nil
 	}
 	switch k.Family {
 	case schema.FamilyFollowing, schema.FamilyApplied:
@@ -84,6 +84,11 @@ func (d *derivation) federationJobs(k store.Key, row crdt.Row) ([]job, error) {
 		return when(r.remote, job{Actor: owner, Kind: schema.SendPin, Subject: other}), err
 	case schema.FamilyUser:
 		return d.profileJobs(owner, row)
+	case schema.FamilyReach:
+		if row.Exists() && (other == schema.ReachStanding || other == schema.ReachSearch) {
+			key, err := d.get(schema.SigningKey(owner)) // no server knows an account that has none
+			return when(key.Exists(), job{Actor: owner, Kind: schema.SendProfile}), err
+		}
 	case schema.FamilyCredential:
 		if schema.IsGone(row) {
 			return d.accountDeletionJobs(owner)
@@ -130,14 +135,8 @@ func (d *derivation) profileJobs(user string, row crdt.Row) ([]job, error) {
 	if signUp, _ := row.First(); row.Time() == signUp.Time {
 		return nil, nil
 	}
-	send := job{Actor: user, Kind: schema.SendProfile}
-	if _, wasSuspended := row.Field(schema.FieldSuspended); wasSuspended { // that concerns every server that has seen the account's key
-		if key, err := d.get(schema.SigningKey(user)); err != nil || key.Exists() {
-			return []job{send}, err
-		}
-	}
 	remote, err := d.hasRemote(user, schema.FamilyFollower, schema.FamilyFollowing)
-	return when(remote, send), err
+	return when(remote, job{Actor: user, Kind: schema.SendProfile}), err
 }
 
 // postJobs returns the jobs for a member's new or deleted post, given its author post row.

@@ -68,6 +68,9 @@ func (d *derivation) newDirect(user, id, author string, readers []string, listed
 	if err != nil {
 		return put, err
 	}
+	if schema.IsSet(rows[1], schema.FieldFiltered) { // the post is derived again, and the put replaces the row
+		put.Fields = append(put.Fields, schema.Flag(schema.FieldFiltered, true))
+	}
 	p, made := schema.DecodeNotificationPolicy(rows[0]), social.TimeOf(id)
 	if p == social.DefaultNotificationPolicy() || rows[1].Exists() || d.isHistory(made) {
 		return put, nil

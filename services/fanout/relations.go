@@ -150,7 +150,7 @@ func (d *derivation) followerChanged(ctx context.Context, author, follower strin
 
 // enforceLock turns follows into requests if they were made after the author locked the account,
 // through a node that had not received the lock. The lock and the follower row are both in the
-// author's slot.
+// author's slot. The follow of a remote account ends, because its server may have been told that it was accepted.
 func (d *derivation) enforceLock(ctx context.Context, author string, followers ...store.Entry) error {
 	account, err := d.get(schema.User(author))
 	if err != nil || !schema.IsSet(account, schema.FieldLocked) {
@@ -170,7 +170,7 @@ func (d *derivation) enforceLock(ctx context.Context, author string, followers .
 			continue
 		}
 		end := store.Mutation{Key: schema.Following(follower, author), Op: store.Remove, Ends: dots(follow.Births)}
-		if err := d.add(ctx, end, present(schema.Applied(follower, author), true)); err != nil {
+		if err := d.add(ctx, end, present(schema.Applied(follower, author), !social.IsRemote(follower))); err != nil {
 			return err
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // A server keeps what it was sent, also once nobody there follows the member. So inboxes are recorded, and
-// get the member's deletions and suspension.
+// get the member's deletions, and changes of the profile's limits.
 
 // recordReached records the inboxes that a member's activity is about to be queued for.
 func (c community) recordReached(ctx context.Context, member string, inboxes []string) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
@@ -26,7 +27,7 @@ func (c community) sendPin(ctx context.Context, j job, a attempt) error {
 	return c.broadcast(ctx, audience{followersOf: []string{j.Actor}}, "pin "+p.ID, literal(j.Actor, activity))
 }
 
-// sendProfile sends a member's profile, unless it is the one that was sent last. A suspension and its end go to
+// sendProfile sends a member's profile, unless it is the one that was sent last. A change of its limits goes to
 // every server that has something of the member.
 func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
 	u, err := c.publicUser(schema.Everyone(ctx), j.Actor)
@@ -37,7 +38,7 @@ func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
 	if err != nil {
 		return err
 	}
-	version := sent{ID: fmt.Sprintf("%x", sha256.Sum256(schema.Document(actor))), Suspended: u.Standing == social.Suspended}
+	version := sent{ID: fmt.Sprintf("%x", sha256.Sum256(schema.Document(actor))), Limits: limitsOf(u)}
 	last, err := c.sent(ctx, j.Actor, j.Kind, "")
 	if unlessRefused(err) != nil || last.ID == version.ID {
 		return err
@@ -46,9 +47,9 @@ func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
 		return c.write(ctx, store.Mutation{Key: schema.Sent(j.Actor, j.Kind, ""), Op: store.Put, Value: schema.Document(s)})
 	}
 	to := audience{followersOf: []string{j.Actor}, followeesOf: j.Actor}
-	if version.Suspended || last.Suspended {
+	if !slices.Equal(version.Limits, last.Limits) {
 		to = audience{holdersOf: j.Actor}
-		if err := record(sent{Suspended: true}); err != nil { // if this attempt fails, some servers may have either
+		if err := record(sent{Limits: []string{"unknown"}}); err != nil { // if this attempt fails, some servers may have either
 			return err
 		}
 	}
@@ -58,4 +59,16 @@ func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
 		return err
 	}
 	return record(version)
+}
+
+const suspended = "suspended"
+
+func limitsOf(u social.User) (limits []string) {
+	for limit, applies := range map[string]bool{suspended: u.Standing == social.Suspended, "undiscoverable": !u.Discoverable(), "unindexed": !u.Indexable()} {
+		if applies {
+			limits = append(limits, limit)
+		}
+	}
+	slices.Sort(limits)
+	return limits
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"grapevine/services/platform/schema"
@@ -115,7 +116,7 @@ func (c community) sweepMember(ctx context.Context, e store.Entry) error {
 	if err != nil || !rows[0].Exists() {
 		return err
 	}
-	if last, _ := schema.DecodeDocument[sent](rows[1]); last.Suspended == schema.IsSet(e.Row, schema.FieldSuspended) {
+	if last, _ := schema.DecodeDocument[sent](rows[1]); slices.Contains(last.Limits, suspended) == schema.IsSet(e.Row, schema.FieldSuspended) {
 		return nil
 	}
 	return c.queue(ctx, send)

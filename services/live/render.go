@@ -82,7 +82,8 @@ func (st *Stream) load(ctx context.Context, ch channel, ids []string) (items []a
 	return items, missing, err
 }
 
-// isFiltered reports whether the viewer's notification policy keeps a direct post out of the conversations.
+// isFiltered reports whether the viewer's notification policy keeps a direct post out of the conversations, or
+// has not been applied yet. An edit may be that early.
 func (st *Stream) isFiltered(ctx context.Context, p *social.Post) (bool, error) {
 	if p.Author == st.who.User {
 		return false, nil
@@ -92,7 +93,7 @@ func (st *Stream) isFiltered(ctx context.Context, p *social.Post) (bool, error) 
 	if err == nil && !rows[0].Exists() { // it is written with the home entry, which another owner may have reported
 		rows, err = st.s.cfg.Store.GetMany(schema.Everyone(ctx), keys)
 	}
-	return err != nil || schema.IsSet(rows[0], schema.FieldFiltered) && !rows[1].Exists(), err
+	return err != nil || !rows[0].Exists() || schema.IsSet(rows[0], schema.FieldFiltered) && !rows[1].Exists(), err
 }
 
 // untyped returns items as the data of events, with nil for a nil pointer.

@@ -116,6 +116,29 @@ func TestMastodonsArchiveIsImportedHoweverItWasPacked(t *testing.T) {
 	}
 }
 
+func TestThePostsOfAnArchiveKeepTheirLimits(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.Dir = t.TempDir()
+	files := mastodonArchive(w)
+	const public, followers = `"content":"<p>grün 🍇</p>",`, `"https://old.example/users/ann/followers"`
+	for i, c := range []struct{ properties, want string }{
+		{public, "public false "},
+		{public + `"localOnly":true,`, "public true "},
+		{`"content":"<p>here 👁️</p>",`, "public true "},
+		{public + `"directMessage":true,`, "direct false "},
+		{public + `"interactionPolicy":{"canQuote":{"automaticApproval":[` + followers + `]}},`, "public false followers"},
+		{public + `"interactionPolicy":{"canQuote":{"automaticApproval":["https://old.example/users/ann"]}},`, "public false nobody"},
+	} {
+		me := w.signUp(fmt.Sprint("ann", i))
+		w.importFile(me, w.zipped(with(files, "outbox.json", strings.Replace(files["outbox.json"], public, c.properties, 1)), below("")))
+		shown := w.shown(me, me)
+		if p := shown[len(shown)-1]; fmt.Sprintf("%s %t %s", p.Visibility, p.LocalOnly, p.QuotePolicy) != c.want {
+			t.Errorf("%s: got %+v, want %s", c.properties, p, c.want)
+		}
+	}
+}
+
 func TestAnArchiveThatCannotBeReadIsRefusedWithTheCause(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a long computation")

@@ -46,8 +46,8 @@ type SentActivity struct {
 	Activity  json.RawMessage `json:"activity,omitempty"`
 	To        []string        `json:"to,omitempty"`
 	Followers bool            `json:"followers,omitempty"`
-	Suspended bool            `json:"suspended,omitempty"` // of a profile
-	Inbox     string          `json:"inbox,omitempty"`     // of a Reached or FormerFollower row
+	Limits    []string        `json:"limits,omitempty"` // of a profile: whatever restricts how it is shown
+	Inbox     string          `json:"inbox,omitempty"`  // of a Reached or FormerFollower row
 }
 
 // The kinds of Sent rows that record an inbox, not an activity.

@@ -35,6 +35,11 @@ func (f *federation) judge() {
 		for _, p := range f.written {
 			p.edited = false
 		}
+		for _, r := range f.remotes {
+			for _, g := range r.guests {
+				g.gone = !r.believes(g.follow)
+			}
+		}
 	})
 }
 
@@ -71,7 +76,7 @@ func (f *federation) disagreement() error {
 	s, err := f.read()
 	f.locked(func() {
 		for _, r := range f.remotes {
-			err = cmp.Or(err, r.compareNotes(s), r.compareCopies(s), r.compareRelations(s))
+			err = cmp.Or(err, r.compareNotes(s), r.compareCopies(s), r.compareRelations(s), r.compareGuests(s))
 		}
 	})
 	return cmp.Or(err, f.pending())
@@ -88,6 +93,11 @@ func (f *federation) read() (shown, error) {
 	}
 	for _, r := range f.remotes {
 		ids, uris[r.id], readers[r.id] = append(ids, r.id), r.URI, readers[f.members[0].id]
+		f.locked(func() {
+			for _, g := range r.guests {
+				uris[social.RemoteID(g.URI)] = g.URI
+			}
+		})
 	}
 	var failed error
 	add := func(kind, object string) func(social.Page[social.User], error) {
@@ -178,7 +188,7 @@ func (r *remote) compareRelations(s shown) error {
 		compare(rel)
 	}
 	for rel, activity := range r.given {
-		if compare(rel); rel.kind == "Follow" && !r.accepted[fmt.Sprint(activity["id"])] {
+		if compare(rel); rel.kind == "Follow" && !r.believes(fmt.Sprint(activity["id"])) {
 			wrong = append(wrong, fmt.Sprintf("%v was not accepted", rel))
 		}
 	}

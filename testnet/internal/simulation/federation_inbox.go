@@ -78,8 +78,10 @@ func (r *remote) apply(a *activitypub.Object) {
 				delete(r.received, undone)
 			}
 			r.seen[o.ID] = true
-		case "Accept", "Reject":
-			r.accepted[o.ID] = a.Type == "Accept"
+		case "Accept":
+			r.accepted[o.ID] = true
+		case "Reject":
+			r.rejected[o.ID] = true
 		}
 	}
 	if a.Type == "Follow" && r.received[rel] == a.ID {
@@ -111,7 +113,8 @@ func (r *remote) checkPrivacy(body string) {
 	for _, p := range r.f.written {
 		follow := relation{"Follow", r.URI, p.author.uri}
 		_, touched := r.f.touched[follow]
-		mayRead := p.Visibility.Open() || p.to == r || p.Visibility == social.Followers && (touched || r.given[follow] != nil)
+		hasGuest := slices.ContainsFunc(r.guests, func(g *guest) bool { return g.member == p.author && !g.gone })
+		mayRead := p.Visibility.Open() || p.to == r || p.Visibility == social.Followers && (touched || r.given[follow] != nil || hasGuest)
 		if strings.Contains(body, p.marker) && (p.LocalOnly || !mayRead) || p.LocalOnly && p.id != "" && strings.Contains(body, p.id) {
 			r.f.w.trace.fail(PrivateStays, "%s got %s of %s (%s, local-only %t) in %s", r.Host, p.marker, p.author.name, p.Visibility, p.LocalOnly, body)
 		}

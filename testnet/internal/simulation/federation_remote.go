@@ -23,6 +23,8 @@ type remote struct {
 	notes    []*note                    // its posts
 	given    map[relation]fediverse.Doc // its follows, likes and reposts
 	accepted map[string]bool            // the URIs of its follows that were accepted
+	rejected map[string]bool            // and of those that were rejected, which is final
+	guests   []*guest
 
 	received map[relation]string  // the URIs of the members' follows, likes and reposts
 	copies   map[string]*postCopy // of the members' posts, by URI
@@ -41,7 +43,7 @@ type note struct {
 
 func newRemote(f *federation, host string) *remote {
 	r := &remote{
-		Account: f.network.NewServer(host).NewAccount("zoe"), f: f, given: map[relation]fediverse.Doc{}, accepted: map[string]bool{},
+		Account: f.network.NewServer(host).NewAccount("zoe"), f: f, given: map[relation]fediverse.Doc{}, accepted: map[string]bool{}, rejected: map[string]bool{},
 		received: map[relation]string{}, copies: map[string]*postCopy{}, seen: map[string]bool{}, failures: map[string]int{},
 	}
 	r.id = social.RemoteID(r.URI)

@@ -58,6 +58,8 @@ var kinds = map[string]kind{
 	"member-edit":   {2, federating, "choice", nil, (*generator).meeting, asMember((*federation).memberEdits)},
 	"member-delete": {2, federating, "choice", nil, (*generator).meeting, asMember((*federation).memberDeletes)},
 	"member-relate": {6, federating, "choice", nil, (*generator).meeting, asMember((*federation).memberRelates)},
+	"member-expel":  {3, federating, "choice", nil, (*generator).meeting, asMember((*federation).memberExpels)},
+	"remote-guest":  {3, federating, "choice", nil, (*generator).meeting, asRemote((*remote).invites)},
 	"remote-post":   {2, federating, "choice", nil, (*generator).meeting, asRemote((*remote).posts)},
 	"remote-edit":   {3, federating, "choice", nil, (*generator).meeting, asRemote((*remote).edits)},
 	"remote-delete": {1, federating, "choice", nil, (*generator).meeting, asRemote((*remote).deletes)},

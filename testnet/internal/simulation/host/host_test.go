@@ -129,6 +129,10 @@ var knownSchedules = map[string]simulation.Schedule{
 		simulation.Action{Kind: "post", Node: 2, Session: 2, After: time.Second},
 		simulation.Action{Kind: "home", Node: 3, Session: 1, After: time.Second}, simulation.Action{Kind: "quiet", N: 3},
 	),
+	// Moderators suspend an account that follows a member.
+	"skip-rejects": {Seed: 1, Nodes: 4, Federates: true, Acts: []simulation.Action{
+		{Kind: "remote-guest", Session: 1, Row: 1}, {Kind: "check"}, {Kind: "member-expel", Node: 1, Session: 1, Row: 1, N: 6},
+	}},
 	"skip-relay":   onNodes(5, cutFromEachPair()...),
 	"drop-session": {Seed: 1, Nodes: 4, MaxDelay: 5 * time.Millisecond, RowCache: 1 << 10, Acts: readHomeWithEachDiskSlow()},
 	// On the only node with a disk, a post waits behind an unfollow, which needs a majority. The node hands

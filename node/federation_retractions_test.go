@@ -1,0 +1,247 @@
+package node_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/social"
+	"grapevine/testnet/fediverse"
+)
+
+func TestModerationAndDeletionReachOtherServers(t *testing.T) {
+	inboundCases(t, sharded,
+		(*inboundWorld).aChangeThatIsNoEditIsSentAsOne,
+		(*inboundWorld).formerFollowersHearOfWhatTheyWereSent,
+		(*inboundWorld).anAccountThatItsServerSuspendsIsHiddenUntilThatEnds,
+		(*inboundWorld).aSuspensionThatWasNotSentIsSentByTheSweep,
+		(*inboundWorld).everyServerThatWasSentSomethingHearsOfTheAccount,
+	)
+}
+
+func TestAnAddressIsNeverGivenAway(t *testing.T) {
+	inboundCases(t, sharded,
+		(*inboundWorld).aFormerNameLeadsToItsAccount,
+		(*inboundWorld).aDeletedAccountKeepsItsNames,
+		(*inboundWorld).formerNamesAreLimited,
+	)
+}
+
+func TestPlainTextsKeepTheirWords(t *testing.T) {
+	inboundCases(t, sharded, (*inboundWorld).plainTextsArriveAndLeaveUnchanged)
+}
+
+// formerFollower returns an account that followed ada while something happened.
+func (w *inboundWorld) formerFollower(meanwhile func()) *fediverse.Account {
+	w.t.Helper()
+	a := w.stranger("former")
+	follow := a.Activity("Follow", w.adaURI)
+	w.send(a, follow)
+	meanwhile()
+	w.send(a, a.Activity("Undo", follow))
+	return a
+}
+
+func (w *inboundWorld) aChangeThatIsNoEditIsSentAsOne() {
+	a := w.follower("zoe")
+	picture := mustValue(w.ada.Upload(w.ctx, largePicture(), "a cat"))
+	id, uri := w.write(client.NewPost{Text: "look", Media: []string{picture.ID}})
+	last := w.got(a, "Create").Object.Published
+	becomes := func(want string) {
+		w.t.Helper()
+		note := w.got(a, "Update").Object
+		w.equal(want+" true", note.Sensitive, note.Attachments[0].Name, note.Updated.After(last)) // or Mastodon would ignore it
+		last = note.Updated
+		w.equal(fmt.Sprint(last), mustValue(activitypub.Parse([]byte(w.replies(200, "", inboundGet(uri))))).Updated)
+	}
+	w.succeeds(w.operator().Moderate(w.ctx, social.NewAction{Action: social.ActMarkSensitive, Post: id, Reason: "gore"}))
+	becomes("true a cat")
+	w.succeeds(w.ada.DescribeMedia(w.ctx, picture.ID, "a dog"))
+	becomes("true a dog")
+	w.succeeds(w.operator().Moderate(w.ctx, social.NewAction{Action: social.ActRestore, Post: id}))
+	becomes("false a dog")
+	w.equal("<nil>", w.view(id).EditedAt)
+	w.succeeds(w.ada.RemoveFollower(w.ctx, idOf(a)))
+}
+
+func (w *inboundWorld) formerFollowersHearOfWhatTheyWereSent() {
+	var public, private string
+	reposted := w.postText("bob", 0, "reposted")
+	a := w.formerFollower(func() {
+		public, _ = w.write(client.NewPost{Text: "public"})
+		private, _ = w.write(client.NewPost{Text: "private", Visibility: social.Followers})
+		w.succeeds(w.ada.Repost(w.ctx, reposted))
+		w.rest()
+	})
+	later, _ := w.write(client.NewPost{Text: "later"})
+	before := len(a.Inbox())
+	for _, id := range []string{public, private, later} {
+		w.succeeds(w.ada.EditPost(w.ctx, id, "edited"))
+		w.rest()
+		w.succeeds(w.ada.DeletePost(w.ctx, id))
+	}
+	w.succeeds(w.ada.Unrepost(w.ctx, reposted))
+	w.settle()
+	w.equal("[Delete Tombstone Delete Tombstone Undo Announce Update Note]", typesSince(a, before))
+}
+
+func (w *inboundWorld) anAccountThatItsServerSuspendsIsHiddenUntilThatEnds() {
+	a := w.followed("zoe")
+	w.send(a, a.Activity("Follow", w.adaURI))
+	p := w.create(a, a.Note("spam"))
+	isShown := func(want bool) {
+		w.t.Helper()
+		_, ofPost := w.as("", 2).GetPost(w.ctx, p.ID)
+		_, ofUser := w.as("", 3).User(w.ctx, idOf(a))
+		w.equal(fmt.Sprint(want, want, want), ofPost == nil, ofUser == nil, strings.Contains(fmt.Sprint(textsOn(w.ada.Home(w.ctx, firstPage))), "spam"))
+	}
+	suspension := func() inboundDoc { return a.Activity("Update", inboundWith(a.Actor, "suspended", true)) }
+	w.send(a, suspension())
+	isShown(false)
+	w.refused(409, "its own server")(w.operator().Moderate(w.ctx, social.NewAction{Action: social.ActRestore, User: idOf(a)}))
+	w.send(a, a.Activity("Update", a.Actor))
+	isShown(true)
+	w.equal("true true", w.relation(a).Following, w.relation(a).FollowedBy)
+
+	w.send(a, suspension())
+	w.advance(2 * time.Hour)
+	w.send(a, a.Activity("Create", a.Note("the Update that lifted it was lost")))
+	isShown(true)
+
+	w.send(a, suspension())
+	w.act(social.ActSuspend, idOf(a))
+	w.send(a, a.Activity("Update", a.Actor))
+	isShown(false)
+}
+
+func (w *inboundWorld) aSuspensionThatWasNotSentIsSentByTheSweep() {
+	a := w.follower("zoe")
+	w.setMode(social.FederationOff)
+	w.act(social.ActSuspend, "@ada")
+	w.setMode(social.FederationOpen)
+	for range 2 {
+		for _, n := range w.nodes {
+			w.succeeds(n.Federation().Sweep(w.ctx))
+		}
+		w.rest()
+	}
+	w.equal("true [Accept Follow Update Person]", w.got(a, "Update").Object.Suspended, typesSince(a, 0))
+	w.act(social.ActRestore, "@ada")
+	w.logInAgain()
+}
+
+func (w *inboundWorld) everyServerThatWasSentSomethingHearsOfTheAccount() {
+	w.succeeds(w.ada.UpdateUser(w.ctx, client.Me, client.UserPatch{Bio: new("buy now")}))
+	mentioned, liked, banned, fan, stranger := w.stranger("mentioned"), w.known("liked"), w.follower("banned"), w.follower("fan"), w.known("stranger")
+	id, _ := w.write(client.NewPost{Text: "@" + mentioned.Address})
+	w.succeeds(w.ada.DeletePost(w.ctx, id))
+	post := w.create(liked, liked.Note("liked")).ID
+	w.succeeds(w.ada.Like(w.ctx, post))
+	w.rest()
+	w.succeeds(w.ada.Unlike(w.ctx, post))
+	w.act(social.ActDelete, idOf(banned))
+	holders := []*fediverse.Account{mentioned, liked, banned, fan, w.formerFollower(func() { w.write(client.NewPost{Text: "kept"}) })}
+	w.settle()
+	allHave := func(want string, got func(*activitypub.Object) any) {
+		w.t.Helper()
+		w.settle()
+		for _, a := range holders {
+			w.equal(a.Address+" "+want, a.Address, got(lastDelivery(a).Activity))
+		}
+	}
+	profile := func(a *activitypub.Object) any {
+		return []any{a.Type, a.Object.Suspended, a.Object.Indexable, a.Object.Summary}
+	}
+
+	w.appDo(200, "ada", "PATCH", "/api/v1/accounts/update_credentials", "indexable=false")
+	allHave("[Update false false <p>buy now</p>]", profile)
+	w.act(social.ActSuspend, "@ada")
+	allHave("[Update true false ]", profile)
+	w.has(w.replies(200, `"suspended":true`, inboundGet(w.adaURI)), "publicKeyPem")
+	w.replies(200, w.adaURI, inboundGet(inboundBase+"/.well-known/webfinger?resource=acct:ada@"+inboundHost))
+	w.replies(404, "", inboundGet(w.adaURI+"/outbox"))
+	w.act(social.ActRestore, "@ada")
+	allHave("[Update false false <p>buy now</p>]", profile)
+
+	w.act(social.ActDelete, "@ada")
+	allHave("Delete "+w.adaURI, func(a *activitypub.Object) any { return a.Type + " " + a.Object.ID })
+	w.equal("[]", typesSince(stranger, 0))
+}
+
+func (w *inboundWorld) rename(c *client.Client, name string) (social.User, error) {
+	return c.UpdateUser(w.ctx, client.Me, client.UserPatch{Username: &name})
+}
+
+func (w *inboundWorld) staysTaken(name string) {
+	w.t.Helper()
+	time.Sleep(2 * time.Minute) // longer than an abandoned claim lasts
+	for node := range w.nodes {
+		w.refused(409, "is taken")(w.as("", node).SignUp(w.ctx, client.SignUp{Username: name, Password: testPassword}))
+	}
+	w.refused(409, "is taken")(w.rename(w.bob, name))
+}
+
+func fingerOf(name string) string {
+	return inboundBase + "/.well-known/webfinger?resource=acct:" + name + "@" + inboundHost
+}
+
+func (w *inboundWorld) aFormerNameLeadsToItsAccount() {
+	id := mustValue(w.rename(w.ada, "lovelace")).ID
+	w.staysTaken("ada")
+	w.has(w.replies(200, w.adaURI, inboundGet(fingerOf("ada"))), `"subject":"acct:lovelace@`)
+	w.replies(200, `"preferredUsername":"lovelace"`, inboundGet(inboundBase+"/@ada"))
+	w.answers(200, 0, "", "/@ada")
+	w.equal(id+" ["+id+"]", mustValue(w.bob.User(w.ctx, "@ada")).ID, mustValue(w.bob.Post(w.ctx, client.NewPost{Text: "hello @ada"})).Mentions)
+
+	w.succeeds(w.rename(w.ada, "ada"))
+	w.staysTaken("lovelace")
+	w.has(w.replies(200, w.adaURI, inboundGet(fingerOf("lovelace"))), `"subject":"acct:ada@`)
+}
+
+func (w *inboundWorld) aDeletedAccountKeepsItsNames() {
+	w.succeeds(w.ada.DeleteUser(w.ctx, client.Me))
+	for _, name := range []string{"ada", "lovelace"} {
+		w.staysTaken(name)
+		w.replies(410, "", inboundGet(fingerOf(name)))
+		w.equal("[]", mustValue(w.bob.Post(w.ctx, client.NewPost{Text: "hello @" + name})).Mentions)
+	}
+
+	signUp := client.SignUp{Username: "carol", Password: testPassword, Key: "once"}
+	carol := mustValue(w.as("", 0).SignUp(w.ctx, signUp))
+	w.act(social.ActDelete, carol.ID)
+	w.settle()
+	w.refused(409, "is taken")(w.as("", 0).SignUp(w.ctx, signUp))
+}
+
+func (w *inboundWorld) formerNamesAreLimited() {
+	for i := range 20 {
+		w.succeeds(w.rename(w.bob, fmt.Sprint("bob", i)))
+	}
+	w.refused(409, "choose one of those")(w.rename(w.bob, "robert"))
+	w.succeeds(w.rename(w.bob, "bob"))
+}
+
+func (w *inboundWorld) plainTextsArriveAndLeaveUnchanged() {
+	a := w.follower("zoe")
+	for _, text := range []string{"<spoilers>", "x<y and politics", "rant about <textarea> and gore", "I <3 tea & cake", "&amp; is an entity"} {
+		w.send(a, a.Activity("Update", inboundWith(a.Actor, "name", text, "attachment", inboundDoc{"type": "PropertyValue", "name": text, "value": "x"})))
+		p := w.create(a, inboundWith(w.mentioning(a, "hidden"), "summary", text, "name", text, "type", "Question", "oneOf", []inboundDoc{{"name": text}, {"name": "other"}},
+			"attachment", inboundDoc{"mediaType": "image/png", "url": a.NewID(), "name": text}))
+		u := w.profile(a)
+		w.equal(fmt.Sprint([]string{text, text, text, text, text}), []string{p.ContentWarning, p.Poll.Options[0].Text, p.Media[0].Description, u.DisplayName, (*u.Fields)[0].Name})
+
+		w.succeeds(w.ada.UpdateUser(w.ctx, client.Me, client.UserPatch{DisplayName: &text}))
+		w.write(client.NewPost{Text: "hidden", ContentWarning: text, Poll: &social.NewPoll{Options: []string{text, "other"}, EndsAt: time.Now().Add(time.Hour)}})
+		note := w.got(a, "Create").Object
+		w.equal(fmt.Sprint([]string{text, text, text}), []string{note.Summary, note.Poll.Options[0].Name, w.got(a, "Update").Object.Name})
+	}
+	for _, c := range []struct {
+		want  string
+		pairs []any
+	}{{"…", []any{"summary", "\u202e"}}, {"Essen", []any{"summary", "", "summaryMap", inboundDoc{"de": "Essen"}}}, {"", []any{"summary", ""}}} {
+		w.equal(c.want, w.create(a, inboundWith(w.mentioning(a, "hidden"), c.pairs...)).ContentWarning)
+	}
+}
