@@ -104,6 +104,21 @@ func TestAPolicyLetsRepliesToOwnDirectPostsThrough(t *testing.T) {
 	})
 }
 
+func TestADroppedDirectPostStaysFilteredWhenItIsDerivedAgain(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		w.start(newLog(w), true, nil)
+		w.setPolicy(ann, social.NotificationPolicy{NotFollowing: social.PolicyDrop})
+		id := w.post(bob, social.NewPost{Text: "@ann", Visibility: social.Direct})
+		synctest.Wait()
+		w.write(schema.Set(schema.AuthorPost(bob.User, id), schema.Flag(schema.FieldFederates, false)))
+		synctest.Wait()
+		if row, err := w.rows.Get(t.Context(), schema.Direct(ann.User, id)); !schema.IsSet(row, schema.FieldFiltered) {
+			t.Errorf("the entry is %+v, %v", row, err)
+		}
+	})
+}
+
 func TestAPolicyAffectsOnlyLaterNotifications(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)

@@ -225,6 +225,23 @@ func wantNone(w *fixture, f store.Family) {
 
 // A follow that was checked before a block and written after it finds the block in the
 // blocker's slot. The same holds for a friend request.
+func TestARemoteFollowThatMissedALockEnds(t *testing.T) {
+	inBubble(t, func(w *fixture) {
+		ann, bob, zoe := w.signUp("ann").User, w.signUp("bob").User, social.RemoteID("https://far.example/zoe")
+		w.start(newLog(w), true, nil)
+		w.write(schema.Set(schema.User(ann), schema.Flag(schema.FieldLocked, true)))
+		tick()
+		for follower, asks := range map[string]bool{bob: true, zoe: false} {
+			w.write(store.Mutation{Key: schema.Following(follower, ann), Op: store.Put})
+			synctest.Wait()
+			rows, err := w.rows.GetMany(t.Context(), []store.Key{schema.Following(follower, ann), schema.Applied(follower, ann)})
+			if w.must(err); rows[0].Exists() || rows[1].Exists() != asks {
+				t.Errorf("%s follows: %t, and asks to: %t", follower, rows[0].Exists(), rows[1].Exists())
+			}
+		}
+	})
+}
+
 func TestFollowRacingWithBlockIsRemoved(t *testing.T) {
 	for _, blockFirst := range []bool{true, false} {
 		t.Run(fmt.Sprint("block first: ", blockFirst), func(t *testing.T) {

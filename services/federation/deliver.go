@@ -50,12 +50,12 @@ func (c community) deliverOnce(ctx context.Context, host string, d schema.Activi
 		return err
 	}
 	body, p, err := c.body(ctx, d, a)
-	var headers []activitypub.Header
-	if err == nil && p.Visibility == social.Followers {
-		headers, err = c.syncHeader(ctx, p.Author, host)
-	}
 	if err != nil {
 		return err
+	}
+	var headers []activitypub.Header
+	if p.Visibility == social.Followers {
+		headers = c.syncHeader(ctx, p.Author, host)
 	}
 	date, err := c.postTo(ctx, d, body, headers)
 	if err == nil || isRefusal(err) || isUnreachable(err) {

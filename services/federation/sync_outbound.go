@@ -2,7 +2,6 @@ package federation
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"grapevine/services/federation/activitypub"
@@ -76,17 +75,18 @@ func (c community) followersOn(ctx context.Context, member, host string, ids []s
 	return uris, err
 }
 
-// syncHeader returns the header for a followers-only delivery to a host, if it gets one.
-func (c community) syncHeader(ctx context.Context, member, host string) ([]activitypub.Header, error) {
+// syncHeader returns the header for a followers-only delivery to a host. There is none if some followers cannot be
+// read, so that they do not delay what is sent to the others.
+func (c community) syncHeader(ctx context.Context, member, host string) []activitypub.Header {
 	ids, err := c.remoteFollowers.Get(ctx, member)
 	if err != nil || len(ids) > maxSynchronized {
-		return nil, err
+		return nil
 	}
 	uris, err := c.followersOn(ctx, member, host, ids)
-	if _, incomplete := errors.AsType[missing](err); incomplete {
-		return nil, nil
+	if err != nil {
+		return nil
 	}
-	return []activitypub.Header{activitypub.Sync{Collection: c.followersURI(member), URL: c.syncURI(member), Digest: activitypub.SyncDigest(uris)}.Header()}, err
+	return []activitypub.Header{activitypub.Sync{Collection: c.followersURI(member), URL: c.syncURI(member), Digest: activitypub.SyncDigest(uris)}.Header()}
 }
 
 var errIncomplete = social.Errorf(social.Unavailable, "this node cannot read all followers just now; try again")
