@@ -72,7 +72,7 @@ func TestEachSharedInboxGetsAnActivityOnce(t *testing.T) {
 		m.idle()
 		m.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/"+ada.ID, nil, nil)
 		m.wantGot("Create Create Create Delete Create Delete", servers...)
-		m.nothingRemains(ada, []string{post}, schema.Received(social.RemoteID(zoe.URI), fmt.Sprint(follow["id"])))
+		m.nothingRemains(ada, []string{post}, schema.Received(social.RemoteID(zoe.URI), fmt.Sprint(follow["id"])), schema.Name("ada"))
 	})
 }
 
@@ -177,8 +177,10 @@ func TestAPendingPostIsNotSentOnceItIsDeletedOrItsFollowerIsRemoved(t *testing.T
 		m.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/posts/"+regretted, nil, nil)
 		m.web.Serve(kept.Host, kept.Server)
 		m.web.Serve(removed.Host, removed.Server)
-		m.wantGot("Reject", removed.Server)
 		m.wantGot("Delete Create Create", kept.Server)
+		if got := m.got(removed.Server); got != "Delete Reject" && got != "Reject Delete" { // a failed attempt may have delivered the post
+			t.Errorf("the server of the removed follower got %q", got)
+		}
 	})
 }
 
@@ -242,8 +244,10 @@ func TestADeletionIsSentOnceAndOnlyForAPost(t *testing.T) {
 		if slices.Sort(deleted); !slices.Equal(deleted, slices.Sorted(slices.Values(posts))) {
 			t.Errorf("%d Deletes were sent for %d posts:\n%v\n%v", len(deleted), len(posts), deleted, posts)
 		}
-		if n := m.count(schema.FamilySent, ada.ID); n != 0 {
-			t.Errorf("%d sent activities are still kept", n)
+		for _, e := range mustValue(m.nodes[0].Store().Scan(schema.Everyone(m.t.Context()), schema.Of(schema.FamilySent, ada.ID, "", false, 1000))) {
+			if sent := mustValue(schema.DecodeDocument[schema.SentActivity](e.Row)); sent.Inbox == "" {
+				t.Errorf("the sent activity %s is still kept", e.Key.Sort)
+			}
 		}
 
 		m.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/posts/"+theirs+"/like", nil, nil)

@@ -343,7 +343,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 	n.operator = operator.New(operator.Config{
 		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: postService, Users: accounts,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed, ExplainDelivery: n.federation.ExplainDelivery,
-		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
+		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Strangers: n.network.Strangers, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate,
 		Problems:  n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics)))),

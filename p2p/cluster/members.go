@@ -151,6 +151,11 @@ func (n *Network) askUnconfirmed(ctx context.Context) (found bool) {
 // Members returns the members without those that are known to be in another cluster.
 func (n *Network) Members() p2p.Members { return members{n} }
 
+// Strangers returns the members that Members leaves out.
+func (n *Network) Strangers() []p2p.Member {
+	return slices.DeleteFunc(n.cfg.Members.Members(), func(m p2p.Member) bool { return !n.isStranger(m.ID) })
+}
+
 type members struct{ n *Network }
 
 func (m members) Members() []p2p.Member {

@@ -306,6 +306,9 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 				if e.Key.Family == schema.FamilyUnreferencedFile || e.Key.Family == schema.FamilyNeverPublic {
 					continue // services/platform/files and services/changes remove them after a while
 				}
+				if e.Key.Family == schema.FamilyFederationJob {
+					continue // services/federation runs them, also after the deletion
+				}
 				t.Errorf("%s, %v is left: %s", when, e.Key, schema.KindOf(e.Key.Family).Name)
 			}
 		}

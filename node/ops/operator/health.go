@@ -235,8 +235,8 @@ func (s *Service) notReadyAdvice(reason string) string {
 		return "wait; if this persists, check that the --join nodes are running and reachable"
 	}
 	other := "HOST:PORT of a node in the intended cluster"
-	for _, m := range s.cfg.Members.Members() {
-		if m.Alive && m.ID != s.self() {
+	for _, m := range s.cfg.Strangers() {
+		if m.Alive {
 			other = m.Addrs.Gossip
 		}
 	}

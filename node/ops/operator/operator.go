@@ -56,6 +56,8 @@ type Config struct {
 	Started time.Time
 	// Joins reports whether the node is configured to join others.
 	Joins func() bool
+	// Strangers returns the nodes that have the secret, but are in another cluster. Only Joins requires it.
+	Strangers func() []p2p.Member
 	// Bootstraps means that a node without a cluster creates one after a short wait, unless Joins
 	// is true.
 	Bootstraps bool
