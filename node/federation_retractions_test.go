@@ -3,6 +3,7 @@ package node_test
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ func TestModerationAndDeletionReachOtherServers(t *testing.T) {
 	inboundCases(t, sharded,
 		(*inboundWorld).aChangeThatIsNoEditIsSentAsOne,
 		(*inboundWorld).formerFollowersHearOfWhatTheyWereSent,
+		(*inboundWorld).aClockThatIsAheadLosesNoEditOrDeletion,
 		(*inboundWorld).anAccountThatItsServerSuspendsIsHiddenUntilThatEnds,
 		(*inboundWorld).aSuspensionThatWasNotSentIsSentByTheSweep,
 		(*inboundWorld).everyServerThatWasSentSomethingHearsOfTheAccount,
@@ -27,6 +29,7 @@ func TestAnAddressIsNeverGivenAway(t *testing.T) {
 		(*inboundWorld).aFormerNameLeadsToItsAccount,
 		(*inboundWorld).aDeletedAccountKeepsItsNames,
 		(*inboundWorld).formerNamesAreLimited,
+		(*inboundWorld).namesOfConcurrentRenamesAreAllKept,
 	)
 }
 
@@ -86,6 +89,30 @@ func (w *inboundWorld) formerFollowersHearOfWhatTheyWereSent() {
 	w.succeeds(w.ada.Unrepost(w.ctx, reposted))
 	w.settle()
 	w.equal("[Delete Tombstone Delete Tombstone Undo Announce Update Note]", typesSince(a, before))
+}
+
+func (w *inboundWorld) aClockThatIsAheadLosesNoEditOrDeletion() {
+	whileAhead := func(do func()) {
+		w.nodes[0].ahead.Add(int64(time.Hour))
+		do()
+		w.nodes[0].ahead.Add(-int64(time.Hour))
+		w.rest()
+	}
+	a := w.follower("zoe")
+	id, _ := w.write(client.NewPost{Text: "first"})
+	whileAhead(func() {
+		w.succeeds(w.as(operator, 0).Moderate(w.ctx, social.NewAction{Action: social.ActMarkSensitive, Post: id, Reason: "gore"}))
+	})
+	marked := w.got(a, "Update").Object
+	w.succeeds(w.as("ada", 1).EditPost(w.ctx, id, "second"))
+	edited := w.got(a, "Update").Object
+	w.equal("<p>second</p> true", edited.Content, edited.Updated.After(marked.Updated))
+	w.succeeds(w.ada.RemoveFollower(w.ctx, idOf(a)))
+
+	former := w.formerFollower(func() { whileAhead(func() { id = w.postText("ada", 0, "from the future") }) })
+	w.succeeds(w.ada.DeletePost(w.ctx, id))
+	w.settle()
+	w.equal("[Accept Follow Create Note Delete Tombstone]", typesSince(former, 0))
 }
 
 func (w *inboundWorld) anAccountThatItsServerSuspendsIsHiddenUntilThatEnds() {
@@ -222,6 +249,21 @@ func (w *inboundWorld) formerNamesAreLimited() {
 	}
 	w.refused(409, "choose one of those")(w.rename(w.bob, "robert"))
 	w.succeeds(w.rename(w.bob, "bob"))
+}
+
+func (w *inboundWorld) namesOfConcurrentRenamesAreAllKept() {
+	w.join("dan")
+	names := []string{"dan1", "dan2", "dan3"}
+	var renames sync.WaitGroup
+	for i, name := range names {
+		renames.Go(func() { w.succeeds(w.rename(w.as("dan", i), name)) })
+	}
+	renames.Wait()
+	time.Sleep(2 * time.Minute)
+	for _, name := range names {
+		w.replies(200, "", inboundGet(fingerOf(name)))
+		w.refused(409, "is taken")(w.as("", 0).SignUp(w.ctx, client.SignUp{Username: name, Password: testPassword}))
+	}
 }
 
 func (w *inboundWorld) plainTextsArriveAndLeaveUnchanged() {

@@ -182,7 +182,11 @@ func (d *derivation) noteFormerFollower(ctx context.Context, follower, member st
 	if account, err := d.get(schema.User(member)); contact.Inbox == "" || err == nil && !account.Exists() {
 		return nil
 	}
-	return d.add(ctx, schema.FormerFollower(member, follower, contact.Inbox))
+	var newest string
+	if posts, _ := d.rows.Scan(d.reads, schema.Of(schema.FamilyAuthorPost, member, "", true, 1)); len(posts) > 0 { // otherwise the time has to do
+		newest = schema.Other(posts[0].Key)
+	}
+	return d.add(ctx, schema.FormerFollower(member, follower, contact.Inbox, newest))
 }
 
 // memberPost returns a post of this partition if a member wrote it and other servers may have it.

@@ -51,7 +51,7 @@ func (c community) eachSent(ctx context.Context, r store.Range, visit func(store
 // made: the inbox of each, and that account.
 func (c community) formerFollowers(ctx context.Context, member, post string) (inboxes, accounts []string, _ error) {
 	err := c.eachSent(schema.Everyone(ctx), schema.FormerFollowers(member, chunk), func(e store.Entry, s sent) error {
-		if !e.Row.Time().Time().Before(social.TimeOf(post)) {
+		if post <= s.ID || !e.Row.Time().Time().Before(social.TimeOf(post)) {
 			inboxes, accounts = append(inboxes, s.Inbox), append(accounts, s.To...)
 		}
 		return nil

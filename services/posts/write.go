@@ -317,7 +317,7 @@ func setLanguage(p *social.Post, to *string, m *store.Mutation) (err error) {
 // setText replaces the text of p, and returns the mutations for that. The first one changes the
 // post row, and the second creates the edit row.
 func (s *Service) setText(ctx context.Context, p *social.Post, t, host string) ([]store.Mutation, error) {
-	at := s.now().UTC().Truncate(time.Millisecond)
+	at := p.NextUpdate(s.now())
 	found, users, err := s.resolveNames(ctx, t, append(s.hosts(host), text.HostsOf(p.Text, p.Entities)...), nil)
 	switch {
 	case errors.Is(err, store.ErrUnavailable):

@@ -336,3 +336,9 @@ func (p *Post) UpdatedAt() (at time.Time) {
 	}
 	return at
 }
+
+// NextUpdate returns the time for a change of a post. It follows that of the last one even if clocks differ,
+// because other servers would ignore the change otherwise.
+func (p *Post) NextUpdate(now time.Time) time.Time {
+	return time.UnixMilli(max(now.UnixMilli(), p.UpdatedAt().UnixMilli()+1)).UTC()
+}

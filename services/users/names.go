@@ -79,19 +79,28 @@ func (s *Service) IDs(ctx context.Context, names []string) ([]string, error) {
 			ids[i] = string(first.Value)
 		}
 	}
-	if !s.hasFederated(ctx) {
-		return ids, nil
+	if s.hasFederated(ctx) {
+		s.clearDeleted(ctx, ids)
 	}
+	return ids, nil
+}
+
+// clearDeleted replaces the ids of deleted accounts with "". It keeps those that cannot be read, so that a
+// mention does not fail during a split.
+func (s *Service) clearDeleted(ctx context.Context, ids []string) {
 	users, err := s.GetMany(ctx, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" }))
+	visible := map[string]bool{}
+	for _, u := range users {
+		visible[u.ID] = true
+	}
 	for i, id := range ids {
-		if err == nil && id != "" && !slices.ContainsFunc(users, func(u social.User) bool { return u.ID == id }) {
-			var deleted bool
-			if deleted, err = s.IsDeleted(ctx, id); deleted {
-				ids[i] = ""
-			}
+		if err != nil || id == "" || visible[id] {
+			continue
+		}
+		if deleted, _ := s.IsDeleted(ctx, id); deleted {
+			ids[i] = ""
 		}
 	}
-	return ids, err
 }
 
 // IsDeleted reports whether a ref names a deleted account.
@@ -149,9 +158,9 @@ func (s *Service) claimAnother(ctx context.Context, name, user string) (store.Re
 		if holder, _ := s.claimant(ctx, name); holder == user {
 			return store.Receipt{}, nil
 		}
-	} else if len(former) >= maxFormerNames {
+	} else if len(former) > maxFormerNames { // the current one is among them
 		return store.Receipt{}, &social.Error{Kind: social.Conflict, Field: "username", Detail: fmt.Sprintf(
-			"has been changed %d times, and the former names stay reserved because other servers know them; choose one of those", len(former))}
+			"has been changed %d times, and the former names stay reserved because other servers know them; choose one of those", maxFormerNames)}
 	}
 	return s.claim(ctx, name, user, "")
 }

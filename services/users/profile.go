@@ -8,7 +8,6 @@ import (
 	"strings"
 	"unicode"
 
-	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -174,8 +173,8 @@ func (s *Service) rename(ctx context.Context, u social.User, patch social.UserPa
 	}
 	ms := append(schema.Rename(u.ID, name, edit(u.ID, patch).Fields...),
 		store.Mutation{Key: schema.FormerName(u.ID, u.Username), Op: store.Put})
-	if claimed.Dot == (causal.Dot{}) {
-		ms = append(ms, store.Mutation{Key: schema.FormerName(u.ID, name), Op: store.Remove})
+	if s.hasFederated(ctx) { // the new name is kept too, in case a concurrent rename overrides this one
+		ms = append(ms, store.Mutation{Key: schema.FormerName(u.ID, name), Op: store.Put})
 	}
 	ms = append(ms, further...)
 	_, err = s.rows.Write(ctx, store.Write{Mutations: ms})

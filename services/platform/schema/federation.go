@@ -2,6 +2,7 @@ package schema
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -62,9 +63,9 @@ func Reached(member, inbox string) store.Mutation {
 }
 
 // FormerFollower returns the mutation that records that an account behind an inbox no longer follows a member. The
-// inbox may have the member's posts that are older than the row.
-func FormerFollower(member, follower, inbox string) store.Mutation {
-	return store.Mutation{Key: Sent(member, formerFollower, hashID(inbox)), Op: store.Put, Value: Document(SentActivity{To: []string{follower}, Inbox: inbox})}
+// inbox may have the member's posts that are older than the row and, since clocks differ, those up to newestPost.
+func FormerFollower(member, follower, inbox, newestPost string) store.Mutation {
+	return store.Mutation{Key: Sent(member, formerFollower, hashID(inbox)), Op: store.Put, Value: Document(SentActivity{ID: newestPost, To: []string{follower}, Inbox: inbox})}
 }
 
 // FormerFollowers selects a member's FormerFollower rows.
@@ -80,7 +81,7 @@ func Amend(p social.Post, now time.Time, fields ...store.FieldValue) []store.Mut
 	if p.LocalOnly || p.Origin != nil {
 		return []store.Mutation{Set(Post(p.ID), fields...)}
 	}
-	at := time.UnixMilli(max(now.UnixMilli(), p.UpdatedAt().UnixMilli()+1, p.CreatedAt.UnixMilli()+1)).UTC()
+	at := p.NextUpdate(slices.MaxFunc([]time.Time{now, p.CreatedAt.Add(time.Millisecond)}, time.Time.Compare))
 	return []store.Mutation{Set(Post(p.ID), append(fields, Time(FieldAmended, at))...), FederationJob{Actor: p.Author, Kind: SendEdit, Subject: p.ID}.Put()}
 }
 
