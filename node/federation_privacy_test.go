@@ -1,8 +1,11 @@
 package node_test
 
 import (
+	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -30,6 +33,16 @@ func TestFollowersAreSynchronized(t *testing.T) {
 		(*inboundWorld).aMemberWhoIsNoLongerListedStopsReading,
 		(*inboundWorld).aListThatCannotBeTrustedEndsNoFollow,
 		(*inboundWorld).aLostAcceptOrUndoIsMadeUpFor,
+	)
+}
+
+func TestFollowsEndAroundABrokenLink(t *testing.T) {
+	inboundCases(t, sharded,
+		func(w *inboundWorld) { w.net.Cut(w.nodes[1].id, w.nodes[2].id); w.settle() },
+		(*inboundWorld).privateDeliveriesCarryTheDigestOfTheirServersFollowers,
+		(*inboundWorld).aMemberWhoIsNoLongerListedStopsReading,
+		(*inboundWorld).aBannedFollowerIsRejected,
+		func(w *inboundWorld) { w.net.Heal() },
 	)
 }
 
@@ -230,7 +243,12 @@ func (w *inboundWorld) aMemberWhoIsNoLongerListedStopsReading() {
 func (w *inboundWorld) aListThatCannotBeTrustedEndsNoFollow() {
 	a, _ := w.followedByBoth()
 	other := w.stranger("other")
+	endless := a.NewID()
+	w.fedi.streams.Store(endless, func(context.Context) io.Reader {
+		return io.MultiReader(strings.NewReader(`{"type":"Collection","items":[`), rand.Reader)
+	})
 	for url, digest := range map[string]string{
+		endless:             syncDigest(),
 		listOf(a, w.adaURI): syncDigest(), listOf(other): syncDigest(), inboundRedirect(a, listOf(other)): syncDigest(),
 		a.NewID(): syncDigest(), a.URI: syncDigest(), listOf(a): "00",
 	} {
