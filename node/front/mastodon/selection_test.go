@@ -39,8 +39,10 @@ func (a *app) answer(post string, author *app) string {
 	return a.publish("@"+author.name+" yes", "in_reply_to_id", post)
 }
 
+// boost begins in a new millisecond, since the posts of different accounts are ordered by millisecond.
 func (a *app) boost(post string) string {
 	a.t.Helper()
+	time.Sleep(time.Millisecond)
 	return a.post(statuses+"/"+post+"/reblog", nil).at("id")
 }
 
