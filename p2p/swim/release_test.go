@@ -65,6 +65,8 @@ func TestANodeDoesNotStartWhileItsClusterHasOneThatIsTooOld(t *testing.T) {
 		if err := s.Meet(within(t)); !errors.Is(err, ErrClusterTooOld) || !strings.Contains(err.Error(), old.GossipAddr()) {
 			t.Errorf("got %v, want ErrClusterTooOld with the old node's address", err)
 		}
+		// While the others take it for alive, the next node would conclude that the cluster is upgraded.
+		eventually(t, "the refused node is known", func() bool { return old.Alive(s.cfg.Self) && previous.Alive(s.cfg.Self) })
 		_ = s.Close()
 		eventually(t, "the refused node is missed", func() bool { return !old.Alive(s.cfg.Self) && !previous.Alive(s.cfg.Self) })
 	}
