@@ -94,6 +94,15 @@ type Broadcaster interface {
 	Join(topic string, receive func(from NodeID, message []byte)) (Topic, error)
 }
 
+const floodPrefix = "flood/"
+
+// FloodTopic returns the name of a topic whose messages go only from their publisher to the subscribers
+// that it is connected to. None is forwarded, so none arrives twice or gets around a broken link.
+func FloodTopic(name string) string { return floodPrefix + name }
+
+// IsFloodTopic reports whether a name is from FloodTopic.
+func IsFloodTopic(name string) bool { return strings.HasPrefix(name, floodPrefix) }
+
 // Topic is a joined topic. It is safe for concurrent use.
 type Topic interface {
 	// Publish sends a message of at most MaxMessage bytes to the subscribers.

@@ -2,6 +2,7 @@ package libp2pnet
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -100,5 +101,27 @@ func BenchmarkGossipLatency(b *testing.B) {
 		}
 		<-arrived
 		<-arrived
+	}
+}
+
+// BenchmarkFloodOrMesh has each of 24 hosts publish batches of 2 KiB on a topic of its own, to which all
+// subscribe. It reports how many copies a subscriber gets of each.
+func BenchmarkFloodOrMesh(b *testing.B) {
+	for how, named := range map[string]func(string) string{"flood": p2p.FloodTopic, "mesh": strings.Clone} {
+		b.Run(how, func(b *testing.B) {
+			hosts := mesh(b, 24)
+			own, delivered := ownTopics(b, hosts, named)
+			rounds := 0
+			for b.Loop() {
+				rounds++
+				for _, topic := range own {
+					if err := topic.Publish(b.Context(), make([]byte, 2<<10)); err != nil {
+						b.Fatal(err)
+					}
+				}
+				eventually(b, "all have all", func() bool { return delivered.Load() == int64(rounds*len(hosts)*(len(hosts)-1)) })
+			}
+			b.ReportMetric(gossipSent(hosts)/float64(delivered.Load()), "copies")
+		})
 	}
 }

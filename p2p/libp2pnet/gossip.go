@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"regexp"
 	"runtime/debug"
+	"strings"
 	"time"
 
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
@@ -50,6 +51,8 @@ func newGossip(ctx context.Context, h *Host) (*pubsub.PubSub, error) {
 		// Publish to every connected subscriber: until the mesh is built, messages sent
 		// only to the mesh would be lost.
 		pubsub.WithFloodPublish(true),
+		// A topic for which no peer qualifies has no mesh and no lazy repair, which leaves the flooding.
+		pubsub.WithPeerFilter(func(_ peer.ID, topic string) bool { return !p2p.IsFloodTopic(strings.TrimPrefix(topic, topicPrefix)) }),
 		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign),
 		pubsub.WithNoAuthor(),
 		pubsub.WithMessageIdFn(contentID),

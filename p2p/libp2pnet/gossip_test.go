@@ -156,3 +156,47 @@ func TestATopicCanBeLeftAndJoinedAgain(t *testing.T) {
 		}
 	}
 }
+
+// ownTopics has all hosts join a topic for each of them. It returns each host's own, and a count of the
+// messages delivered.
+func ownTopics(t testing.TB, hosts []*Host, named func(string) string) (own []p2p.Topic, delivered *atomic.Int64) {
+	t.Helper()
+	delivered = new(atomic.Int64)
+	for _, publisher := range hosts {
+		for _, h := range hosts {
+			joined, err := h.Join(named(string(publisher.Self())), func(p2p.NodeID, []byte) { delivered.Add(1) })
+			if err != nil {
+				t.Fatal(err)
+			}
+			if h == publisher {
+				own = append(own, joined)
+			}
+		}
+	}
+	for _, joined := range own {
+		eventually(t, "subscriptions are known", func() bool { return len(joined.(*topic).topic.ListPeers()) == len(hosts)-1 })
+	}
+	return own, delivered
+}
+
+// gossipSent returns the number of published messages that hosts have sent or forwarded.
+func gossipSent(hosts []*Host) (n float64) {
+	for _, h := range hosts {
+		n += counted(h.metrics.traffic.of(gossipProtocol).sent)
+	}
+	return n
+}
+
+func TestAMessageOnAFloodTopicIsSentToEachSubscriberOnce(t *testing.T) {
+	hosts := mesh(t, 5)
+	own, delivered := ownTopics(t, hosts, p2p.FloodTopic)
+	for _, joined := range own {
+		if err := joined.Publish(within(t), []byte("hello")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	eventually(t, "all have all", func() bool { return delivered.Load() == 5*4 && gossipSent(hosts) >= 5*4 })
+	if n := gossipSent(hosts); n != 5*4 {
+		t.Errorf("%v messages were sent", n)
+	}
+}

@@ -161,8 +161,8 @@ func (s *Swim) NotifyLeave(n *memberlist.Node) {
 
 // markDeadUnlessAnswering marks a member that memberlist has declared dead as not alive, unless it
 // still answers requests. It reports whether the member was spared. A node that is short of CPU
-// time misses probes. If the others then took over its work and sent their writes by gossip, all
-// would have more to do, and miss probes too. The caller holds mu.
+// time misses probes. If the others then took over its work, all would
+// have more to do, and miss probes too. The caller holds mu.
 func (s *Swim) markDeadUnlessAnswering(m *member) (spared bool) {
 	if m.accused = s.cfg.Answered != nil && time.Since(s.cfg.Answered(m.ID)) < answerGrace; !m.accused {
 		m.Alive = false
