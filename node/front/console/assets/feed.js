@@ -10,7 +10,7 @@ const withCursor = (url, cursor) => (cursor ? `${url}${url.includes('?') ? '&' :
 // items of a page to the list.
 export function endless(path, list, nothing, show) {
   const foot = el('div', { class: 'foot' }, empty('Loading…'));
-  const near = new IntersectionObserver(([e]) => { if (e.isIntersecting) foot.querySelector('button')?.click(); }, { rootMargin: '900px' });
+  const near = new IntersectionObserver((seen) => { if (seen.at(-1).isIntersecting) foot.querySelector('button')?.click(); }, { rootMargin: '900px' });
   let following, loading; // the next page's cursor, and its request
   // next loads the next page, and returns whether there was one.
   const next = async () => Boolean(following) && (await (loading ??= more(following).finally(() => { loading = undefined; })), true);
