@@ -13,7 +13,7 @@ import (
 )
 
 // This file adds what earlier releases did not store. Under rules version 2, counts included the
-// actions of silenced and suspended accounts. Up to 76f63e4, there was no list of staff.
+// actions of silenced and suspended accounts. Up to rules version 3, there was no list of staff.
 
 // replayRetry is the pause before each attempt of Recount and ListStaff.
 const replayRetry = 5 * time.Second

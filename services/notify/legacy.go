@@ -8,7 +8,7 @@ import (
 	"grapevine/store"
 )
 
-// This file handles the stored form of release 76f63e4's only rule of a notification policy. It
+// This file handles the stored form of an earlier release's only rule of a notification policy. It
 // dropped the notifications of accounts that the user does not follow by setting preferences.
 
 // legacyDropped returns the kinds whose preferences stand for that rule, or none if it is not set.

@@ -80,7 +80,7 @@ func TestEveryNotificationKindHasACause(t *testing.T) {
 	}
 }
 
-// The bytes are those that 76f63e4 writes and reads. It fails on a code above 8.
+// The bytes are those that earlier releases stored.
 func TestNotificationsKeepTheStoredFormOfEarlierReleases(t *testing.T) {
 	t.Parallel()
 	user := social.NewID(7, at)
