@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -37,7 +38,7 @@ func (n *Node) openCache(metrics prometheus.Registerer) (err error) {
 	if n.cache, err = schema.NewCache(n.store, cacheSizesOf(n.cfg).values); err != nil {
 		return fmt.Errorf("cache: %w", err)
 	}
-	n.onChange(n.cache.Invalidate)
+	n.invalidators.add(n.cache.Invalidate)
 	return metrics.Register(cacheCollector(func() map[string]store.CacheStats {
 		all := n.cacheStats()
 		for _, name := range formerCaches {
@@ -54,19 +55,22 @@ func (n *Node) cacheStats() map[string]store.CacheStats {
 	return all
 }
 
-// onChange registers a function for changed rows. It is only for use during startup.
-func (n *Node) onChange(invalidate store.Invalidator) {
-	all := []store.Invalidator{invalidate}
-	if earlier := n.invalidators.Load(); earlier != nil {
+// callbacks are functions that the store calls. It starts before they exist.
+type callbacks[T any] struct{ all atomic.Pointer[[]func(T)] }
+
+// add registers a function. It is only for use during startup.
+func (c *callbacks[T]) add(fn func(T)) {
+	all := []func(T){fn}
+	if earlier := c.all.Load(); earlier != nil {
 		all = slices.Concat(*earlier, all)
 	}
-	n.invalidators.Store(&all)
+	c.all.Store(&all)
 }
 
-func (n *Node) invalidate(keys []store.Key) {
-	if all := n.invalidators.Load(); all != nil {
-		for _, invalidate := range *all {
-			invalidate(keys)
+func (c *callbacks[T]) call(v T) {
+	if all := c.all.Load(); all != nil {
+		for _, fn := range *all {
+			fn(v)
 		}
 	}
 }

@@ -135,7 +135,7 @@ func (r *rig) writeMany(n int, write func(i int) store.Write) {
 }
 
 func row(slot int, sort string) store.Key {
-	return store.Key{Slot: store.Slot(slot), Family: 200, Sort: sort}
+	return store.Key{Slot: store.Slot(slot), Family: 199, Sort: sort}
 }
 
 func setRow(k store.Key, value []byte) store.Write {

@@ -36,7 +36,7 @@ const keptChanges = 1 << 20
 func (n *Node) startChanges(metrics prometheus.Registerer) (changeFeed, error) {
 	waiting := make(chan []byte, helloQueue)
 	n.changes = changes.New(changes.Config{
-		Store: n.store, Rows: n.store, Nodes: changeNodes{(*liveNodes)(n)}, Now: n.deps.Now, Logger: n.log, Metrics: metrics,
+		Store: n.store, Rows: n.store, Nodes: changeNodes{(*liveRing)(n)}, Now: n.deps.Now, Logger: n.log, Metrics: metrics,
 		Announce: func(message []byte) {
 			select {
 			case waiting <- message:
@@ -91,7 +91,7 @@ func (c changeFeed) Copy(ctx context.Context, p store.Partition, f changes.Filte
 }
 
 // changeNodes implements changes.Nodes.
-type changeNodes struct{ *liveNodes }
+type changeNodes struct{ *liveRing }
 
 // Cluster implements changes.Nodes.
 func (f changeNodes) Cluster() string {
@@ -109,6 +109,25 @@ func (f changeNodes) Slots(p store.Partition) (first, last store.Slot) {
 // IsMember implements changes.Nodes.
 func (f changeNodes) IsMember(r causal.Replica) bool {
 	return slices.ContainsFunc(f.store.RingView().Members(), func(m ring.Member) bool { return m.State != ring.Gone && m.Replica == r })
+}
+
+// Hosts implements changes.Nodes.
+func (f changeNodes) Hosts(p store.Partition) []string {
+	ring, self := f.store.Ring(), f.deps.Transport.Self()
+	if ring == nil {
+		return nil
+	}
+	owners := ring.Owners(p)
+	if slices.Contains(owners, self) && !f.store.Lags(p) {
+		return []string{""}
+	}
+	var found []string
+	for _, id := range owners {
+		if id != self && f.deps.Members.Alive(id) {
+			found = append(found, string(id))
+		}
+	}
+	return found
 }
 
 // Ask implements changes.Nodes.

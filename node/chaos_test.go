@@ -57,7 +57,7 @@ func TestDerivedStateIsCorrectAfterRandomFaults(t *testing.T) {
 	}
 }
 
-// chaos is a simulation with random faults. An author with three followers is high-follower.
+// chaos is a simulation with random faults.
 type chaos struct {
 	*simulation
 	random   *rand.Rand

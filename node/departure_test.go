@@ -146,8 +146,8 @@ func (s *simulation) deleteDuringSplit(lone int) {
 	spared := replyRows(bob, s.react(lone, bob, ada.ID, made[0]))
 	s.expect(http.StatusOK, lone, ada, "PATCH", "/v1/users/@ada", map[string]string{"bio": "still here"}, nil)
 	for _, post := range late {
-		// A timeline entry may outlive its post, but is then not shown.
-		spared = append(spared, schema.Home(bob.ID, post), schema.Tagged("wine", post), schema.Tagged("wine2", post))
+		// A hashtag's entry may outlive its post, but is then not shown.
+		spared = append(spared, schema.Tagged("wine", post), schema.Tagged("wine2", post))
 	}
 	time.Sleep(time.Minute)
 	s.net.Heal()

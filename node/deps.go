@@ -19,7 +19,6 @@ import (
 	"grapevine/services/platform/delivery"
 	"grapevine/services/previews"
 	"grapevine/services/search/text"
-	"grapevine/services/timeline"
 	"grapevine/services/users"
 	"grapevine/store"
 	"grapevine/store/archive"
@@ -102,11 +101,6 @@ type Deps struct {
 	DialMail func(ctx context.Context, network, address string) (net.Conn, error)
 	// Web fetches the pages that posts link to; nil means over HTTP, if link previews are enabled.
 	Web previews.Web
-	// PushLimit is the number of followers up to which an author's posts are written to
-	// home timelines; zero means the default of fanout.Config.
-	PushLimit int
-	// HomeLimits bound what is stored of home timelines; zero means the defaults.
-	HomeLimits timeline.Limits
 }
 
 // faults implements httpapi.Faults.

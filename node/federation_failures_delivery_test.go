@@ -54,24 +54,13 @@ func TestEachSharedInboxGetsAnActivityOnce(t *testing.T) {
 		m.idle()
 		post := m.post(0, ada, "hello @"+zoe.Address)
 		m.wantGot("Create", servers...)
-
-		var fan *account
-		for i := range 3 { // above the push limit
-			fan = m.signUp(0, fmt.Sprint("fan", i))
-			m.expect(http.StatusNoContent, 0, fan, "PUT", "/v1/users/"+fan.ID+"/following/"+ada.ID, nil, nil)
-		}
-		m.idle()
-		m.post(0, ada, "crosses the limit")
-		m.merges(0, fan, ada, true)
-		m.post(0, ada, "above the limit")
-		m.wantGot("Create Create Create", servers...)
 		m.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/posts/"+post, nil, nil)
-		m.wantGot("Create Create Create Delete", servers...)
+		m.wantGot("Create Delete", servers...)
 
 		m.post(0, ada, "goodbye @"+zoe.Address)
 		m.idle()
 		m.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/"+ada.ID, nil, nil)
-		m.wantGot("Create Create Create Delete Create Delete", servers...)
+		m.wantGot("Create Delete Create Delete", servers...)
 		m.nothingRemains(ada, []string{post}, schema.Received(social.RemoteID(zoe.URI), fmt.Sprint(follow["id"])), schema.Name("ada"))
 	})
 }

@@ -232,7 +232,7 @@ func TestRemoteAccountsGetNoHomeEntriesOrNotifications(t *testing.T) {
 		m.create(0, ada, social.NewPost{Text: "psst", Visibility: social.Direct, To: []string{id}})
 		m.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/posts/"+theirs+"/like", nil, nil)
 		m.wantGot("Create Create Like", zoe.Server)
-		for _, f := range []store.Family{schema.FamilyHome, schema.FamilyMerged, schema.FamilyDirect, schema.FamilyNotification} {
+		for _, f := range []store.Family{schema.FamilyDirect, schema.FamilyNotification} {
 			if n := m.count(f, id); n > 0 {
 				t.Errorf("the remote account has %d rows of %s", n, schema.KindOf(f).Name)
 			}

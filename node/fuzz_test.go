@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"grapevine/crdt/causal"
-	"grapevine/services/fanout"
+	"grapevine/services/fanout/rules"
 	"grapevine/store"
 )
 
@@ -22,8 +22,8 @@ func FuzzDecodeSeen(f *testing.F) {
 		if len(seen) > len(message)/11 {
 			t.Errorf("%d bytes give %d writes", len(message), len(seen))
 		}
-		if rules, again, err := decodeSeen(encodeSeen(seen)); err != nil || rules != fanout.Rules || !reflect.DeepEqual(again, seen) {
-			t.Errorf("%v comes back as %v by rules %d, %v", seen, again, rules, err)
+		if version, again, err := decodeSeen(encodeSeen(seen)); err != nil || version != rules.Version || !reflect.DeepEqual(again, seen) {
+			t.Errorf("%v comes back as %v by rules %d, %v", seen, again, version, err)
 		}
 	})
 }

@@ -23,27 +23,27 @@ import (
 	"grapevine/store/badgerdb"
 )
 
-// singleNode returns a single node on a disk. A push limit of 0 means the default.
-func singleNode(b *testing.B, pushLimit ...int) *node.Node {
+// singleNode returns a single node on a disk.
+func singleNode(b *testing.B) *node.Node {
 	b.Helper()
-	return benchCluster(b, 1, append(pushLimit, 0)[0])[0]
+	return benchCluster(b, 1)[0]
 }
 
 // benchCluster returns the nodes of one cluster, each on its own disk, over a network without
 // delay.
-func benchCluster(b *testing.B, count, pushLimit int) []*node.Node {
+func benchCluster(b *testing.B, count int) []*node.Node {
 	b.Helper()
 	net := simnet.New(simnet.Options{})
 	b.Cleanup(net.Close)
 	nodes := make([]*node.Node, count)
 	for i := range nodes {
 		name := p2p.NodeID('a' + rune(i))
-		nodes[i] = onDisk(b, net, "node-"+name, i > 0, pushLimit)
+		nodes[i] = onDisk(b, net, "node-"+name, i > 0)
 	}
 	return nodes
 }
 
-func onDisk(b *testing.B, net *simnet.Network, id p2p.NodeID, joins bool, pushLimit int) *node.Node {
+func onDisk(b *testing.B, net *simnet.Network, id p2p.NodeID, joins bool) *node.Node {
 	b.Helper()
 	db, err := badgerdb.Open(b.Context(), badgerdb.Config{Dir: b.TempDir(), Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -51,11 +51,12 @@ func onDisk(b *testing.B, net *simnet.Network, id p2p.NodeID, joins bool, pushLi
 	}
 	joined := net.Join(id, p2p.Addrs{HTTP: string(id) + ":7400"})
 	cfg := config.Default("unused")
+	cfg.SignUpsPerMinute, cfg.CacheMB = 0, 500
 	if joins {
 		cfg.Join = []string{"node-a:7402"}
 	}
 	n, err := node.Assemble(cfg, node.Deps{
-		PushLimit: pushLimit, Engine: db, Transport: joined.Transport(), Broadcaster: joined.Broadcaster(), Members: joined.Members(),
+		Engine: db, Transport: joined.Transport(), Broadcaster: joined.Broadcaster(), Members: joined.Members(),
 		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
 	}, slog.New(slog.DiscardHandler))
 	if err != nil {

@@ -95,7 +95,7 @@ func TestExplainShowsWhetherHomeHasPost(t *testing.T) {
 			id + ":@bob":        "the home timeline shows it, unless",
 			id + ":@ada":        "the home timeline shows it: it is the reader's own post",
 			id + ":@eve":        "the home timeline does not show it: the reader does not follow the author",
-			direct.ID + ":@eve": "the home timeline shows it, unless",
+			direct.ID + ":@eve": "the home timeline does not show it: the reader does not follow the author",
 			direct.ID + ":@bob": "the home timeline does not show it: it is a direct post to others",
 		} {
 			if err := checkVerdict(s.explained(2, asked), want); err != nil {

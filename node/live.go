@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -14,16 +13,17 @@ import (
 	"grapevine/store"
 )
 
-// protoLive subscribes to lists on a node that owns them. The messages are defined in
-// services/live.
+// protoLive is how nodes of the previous release follow lists on a node that owns them. The messages are
+// defined in services/live.
 const protoLive = "node/live"
 
 // startLive starts the live service, which feeds the streams.
 func (n *Node) startLive(metrics prometheus.Registerer, posts live.Posts, inbox live.Inbox, timelines live.Timelines) streams {
 	n.live = live.New(live.Config{
-		Store: n.store, Nodes: (*liveNodes)(n), Posts: posts, Inbox: inbox, Timelines: timelines, Visit: n.retention.Visit,
+		Store: n.store, Ring: (*liveRing)(n), Posts: posts, Inbox: inbox, Timelines: timelines, Upgrading: n.hasOlderNode,
 		Now: n.deps.Now, MaxStreams: n.cfg.MaxStreams, Logger: n.log, Metrics: metrics,
 	})
+	n.listeners.add(n.live.Listen)
 	n.deps.Transport.Handle(protoLive, func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 		return n.live.Answer(ctx, string(from), request)
 	})
@@ -55,7 +55,7 @@ func (n *Node) followLogIns() (err error) {
 		return fmt.Errorf("login topic: %w", err)
 	}
 	n.parts.add("the login topic", n.logIns.Close)
-	n.onChange(n.live.Invalidate)
+	n.invalidators.add(n.live.Invalidate)
 	return nil
 }
 
@@ -79,37 +79,13 @@ func (s streams) Open(ctx context.Context, who social.Identity, channels []strin
 	return opened, nil
 }
 
-// liveNodes implements live.Nodes.
-type liveNodes Node
+// liveRing implements live.Ring.
+type liveRing Node
 
-// Partitions implements live.Nodes.
-func (h *liveNodes) Partitions() int { return (*Node)(h).partitions() }
+// Partitions implements live.Ring.
+func (h *liveRing) Partitions() int { return (*Node)(h).partitions() }
 
-// PartitionOf implements live.Nodes.
-func (h *liveNodes) PartitionOf(slot store.Slot) store.Partition {
+// PartitionOf implements live.Ring.
+func (h *liveRing) PartitionOf(slot store.Slot) store.Partition {
 	return h.store.Ring().PartitionOf(slot)
-}
-
-// Hosts implements live.Nodes.
-func (h *liveNodes) Hosts(p store.Partition) []string {
-	ring, self := h.store.Ring(), h.deps.Transport.Self()
-	if ring == nil {
-		return nil
-	}
-	owners := ring.Owners(p)
-	if slices.Contains(owners, self) && !h.store.Lags(p) {
-		return []string{""}
-	}
-	var found []string
-	for _, id := range owners {
-		if id != self && h.deps.Members.Alive(id) {
-			found = append(found, string(id))
-		}
-	}
-	return found
-}
-
-// Ask implements live.Nodes.
-func (h *liveNodes) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
-	return h.deps.Transport.Call(ctx, p2p.NodeID(node), protoLive, request)
 }

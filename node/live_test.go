@@ -467,7 +467,7 @@ func TestSlowClientGetsGapAndDoesNotAffectOthers(t *testing.T) {
 	})
 }
 
-func TestHomeStreamIncludesAuthorsMergedOnRead(t *testing.T) {
+func TestHomeStreamResumesWithoutRepeatsAndEndsWithAFollow(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
@@ -477,9 +477,7 @@ func TestHomeStreamIncludesAuthorsMergedOnRead(t *testing.T) {
 			s.follows(readers[i], "@ada")
 		}
 		s.post(0, ada, "before")
-		for i := range s.nodes {
-			s.merges(i, readers[2], ada, true)
-		}
+		time.Sleep(time.Second) // until all caches have it
 		var all []*listener
 		for i := range s.nodes {
 			all = append(all, s.listen(i, readers[2], "home", ""))
@@ -493,13 +491,11 @@ func TestHomeStreamIncludesAuthorsMergedOnRead(t *testing.T) {
 		s.post(2, ada, "meanwhile")
 		again := s.listen(4, readers[2], "home", all[0].last())
 		defer again.stop()
-		again.expectItems("home before", "home meanwhile", "home to many") // items from the minute before the last one are repeated
+		again.expectItems("home meanwhile")
 		s.expect(http.StatusNoContent, 0, readers[2], "DELETE", "/v1/users/"+readers[2].ID+"/following/@ada", nil, nil)
-		for i := range s.nodes {
-			s.merges(i, readers[2], ada, false)
-		}
+		s.converge()
 		s.post(3, ada, "to others")
 		s.post(3, readers[2], "mine")
-		again.expectItems("home before", "home meanwhile", "home to many", "home mine")
+		again.expectItems("home meanwhile", "home mine")
 	})
 }

@@ -38,6 +38,7 @@ import (
 	"grapevine/services/conversations"
 	"grapevine/services/emoji"
 	"grapevine/services/fanout"
+	"grapevine/services/fanout/rules"
 	"grapevine/services/federation"
 	"grapevine/services/filters"
 	"grapevine/services/graph"
@@ -55,7 +56,6 @@ import (
 	"grapevine/services/publishing"
 	"grapevine/services/social"
 	"grapevine/services/takeout"
-	"grapevine/services/timeline"
 	"grapevine/services/users"
 	"grapevine/store"
 	"grapevine/store/blocks"
@@ -86,7 +86,6 @@ type Node struct {
 	files      *files.Service
 	emoji      *emoji.Service
 	fanout     *fanout.Worker
-	retention  *timeline.Retention
 	objects    *objects.Service
 	jobs       *jobs.Service
 	mail       *mail.Service
@@ -103,8 +102,8 @@ type Node struct {
 	heat     *operator.Heat
 	tracer   *trace.Tracer
 
-	// invalidators are called when rows change. The store starts before they exist, hence the pointer.
-	invalidators atomic.Pointer[[]store.Invalidator]
+	invalidators callbacks[[]store.Key]
+	listeners    callbacks[store.Event]
 	stopping     atomic.Bool
 	draining     atomic.Bool // not ready, but still serving
 	crowded      atomic.Bool // the API has too many connections
@@ -143,7 +142,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return err
 	}
 	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, HasOlderNode: n.hasOlderNode, PublicURL: n.cfg.PublicURL}
-	n.onChange(rules.Invalidate)
+	n.invalidators.add(rules.Invalidate)
 	n.policy = rules
 	signer := n.newSigner()
 	broker := n.startJobs(metrics)
@@ -172,7 +171,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	postService = posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: n.federation, PublicURL: n.cfg.PublicURL,
-		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store,
+		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store, Upgrading: n.hasOlderNode,
 	})
 	timelines := n.startTimelines(postService)
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
@@ -322,9 +321,10 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Transport: n.deps.Transport, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members,
 		Cluster: n.network, Router: n.deps.Router, Yield: n.deps.Yield,
 		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
-		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Invalidate: n.invalidate, Coordinated: n.coordinated,
+		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Coordinated: n.coordinated,
+		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
-		Stages: fanout.Stages(), Rules: fanout.Rules,
+		Stages: fanout.Stages(), Rules: rules.Version,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})
 	if err != nil {
@@ -376,19 +376,18 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 	n.fanout = fanout.New(fanout.Config{
 		Log: n.store, Rows: n.store, Leads: n.store.Leads, Lags: n.store.Lags, Hinted: n.store.Hinted, Applied: n.store.Applied,
 		Generation:  n.store.Generation,
-		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },
+		PartitionOf: (*liveRing)(n).PartitionOf,
 		Announce:    func(done []store.Seen) { fanoutProgress.announce(done) },
 		Steady:      n.store.Steady,
 		Current:     n.store.Current,
-		Cache:       n.cache,
-		PushLimit:   n.deps.PushLimit,
-		Observe:     n.retention.Observe,
-		WantedCard:  n.wantedCard(),
 		Gather:      true,
-		HasFederated: func(ctx context.Context) (bool, error) {
-			f, err := n.policy.Federation(ctx)
-			return f.Domain != "", err
-		},
+		Rules: rules.New(rules.Config{
+			Rows: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Cache: n.cache, Upgrading: n.hasOlderNode, WantedCard: n.wantedCard(),
+			HasFederated: func(ctx context.Context) (bool, error) {
+				f, err := n.policy.Federation(ctx)
+				return f.Domain != "", err
+			},
+		}),
 		Logger: n.log, Metrics: metrics,
 	})
 	var err error

@@ -11,7 +11,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
-	"grapevine/services/fanout"
+	"grapevine/services/fanout/rules"
 	"grapevine/store"
 	"grapevine/store/ring"
 )
@@ -51,12 +51,12 @@ type progress struct {
 // the rest.
 func newProgress(deps Deps, ring func() *ring.Ring, log *slog.Logger, done func([]store.Seen)) (*progress, error) {
 	hear := func(_ p2p.NodeID, message []byte) {
-		rules, seen, err := decodeSeen(message)
+		version, seen, err := decodeSeen(message)
 		if err != nil {
 			log.Debug("malformed fan-out progress message", "error", err)
 			return
 		}
-		if rules >= fanout.Rules {
+		if version >= rules.Version {
 			done(seen)
 		}
 	}
@@ -141,8 +141,8 @@ func (p *progress) sendTo(ctx context.Context, peer p2p.NodeID, done []store.See
 const rulesEntry = store.Partition(1<<16 - 1)
 
 func encodeSeen(done []store.Seen) []byte {
-	rules := store.Seen{Partition: rulesEntry, Dot: causal.Dot{Replica: fanout.Rules, Seq: 1}}
-	b := appendSeen(make([]byte, 0, 13*(1+len(done))), rules)
+	version := store.Seen{Partition: rulesEntry, Dot: causal.Dot{Replica: rules.Version, Seq: 1}}
+	b := appendSeen(make([]byte, 0, 13*(1+len(done))), version)
 	for _, s := range done {
 		b = appendSeen(b, s)
 	}

@@ -12,7 +12,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
-	"grapevine/services/fanout"
+	"grapevine/services/fanout/rules"
 	"grapevine/store"
 	"grapevine/store/ring"
 )
@@ -154,7 +154,7 @@ func TestFailedSendDoesNotMoveLaterProgressToGossip(t *testing.T) {
 
 func TestProgressFromBuildWithOlderRulesIsIgnored(t *testing.T) {
 	withProgressCluster(t, "", func(r *progressCluster) {
-		older := appendSeen(appendSeen(nil, store.Seen{Partition: rulesEntry, Dot: causal.Dot{Replica: fanout.Rules - 1, Seq: 1}}), aWrite)
+		older := appendSeen(appendSeen(nil, store.Seen{Partition: rulesEntry, Dot: causal.Dot{Replica: rules.Version - 1, Seq: 1}}), aWrite)
 		if heard := r.receivedAfter(func() { r.net.InjectGossip("a", progressTopic, older) }); len(heard) > 0 {
 			r.t.Errorf("took %v for done", heard)
 		}

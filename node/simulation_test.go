@@ -121,7 +121,7 @@ func (s *simulation) start(i int) {
 		Engine:        n.db, Blocks: n.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Secret:   config.Secret{1},
 		Now:      func() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) },
-		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, PushLimit: 2, Webhooks: s.hooks, Web: fakeWeb{},
+		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, Webhooks: s.hooks, Web: fakeWeb{},
 	}
 	if s.backupStorage != nil {
 		deps.BackupStorage, cfg.BackupEvery, cfg.BackupKeep = s.backupStorage(i), backupEvery, 3

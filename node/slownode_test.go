@@ -110,10 +110,6 @@ func (r staticRouter) place(id p2p.NodeID) int {
 	}
 }
 
-func (r staticRouter) Best(op replica.Op, candidates []replica.Candidate) []p2p.NodeID {
-	return r.Order(op, candidates)[:min(len(candidates), 1)]
-}
-
 func (staticRouter) Begin(replica.Op, p2p.NodeID) func(replica.Outcome) {
 	return func(replica.Outcome) {}
 }

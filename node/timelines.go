@@ -4,16 +4,13 @@ import (
 	"grapevine/services/timeline"
 )
 
-// startTimelines returns the timeline service, and starts the work that bounds home timelines.
+// startTimelines returns the timeline service, and starts removing the home timelines that earlier releases stored.
 func (n *Node) startTimelines(posts timeline.Posts) *timeline.Service {
-	n.retention = timeline.NewRetention(timeline.RetentionConfig{
-		Rows: n.store, View: n.store.View, Partitions: (*liveNodes)(n).Partitions, Leads: n.store.Leads, Owners: n.ownerCount,
-		Now: n.deps.Now, Limits: n.deps.HomeLimits, Logger: n.log,
+	sweeper := &timeline.Sweeper{Rows: n.store, View: n.store.View, Partitions: n.partitions, Leads: n.store.Leads, Upgraded: n.isUpgraded, Logger: n.log}
+	n.parts.add("the removal of stored home timelines", n.onceServing(sweeper.Run))
+	timelines := timeline.New(timeline.Config{
+		Rows: n.store, Posts: posts, Cache: n.cache, Versions: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Prefetcher: n.store, HasFederated: n.policy.HasFederated,
 	})
-	n.parts.add("the trimming of home timelines", n.onceServing(n.retention.Run))
-	return timeline.New(timeline.Config{Rows: n.store, Posts: posts, Retention: n.retention, Prefetcher: n.store, HasFederated: n.policy.HasFederated})
+	n.listeners.add(timelines.Listen)
+	return timelines
 }
-
-// Retention returns what bounds the node's home timelines, so that simulations need not wait for a
-// daily sweep.
-func (n *Node) Retention() *timeline.Retention { return n.retention }

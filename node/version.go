@@ -8,14 +8,14 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/p2p"
-	"grapevine/services/fanout"
+	"grapevine/services/fanout/rules"
 	"grapevine/store/replica"
 	"grapevine/store/ring"
 )
 
 // Formats returns the format numbers of this build.
 func Formats() apitypes.Formats {
-	return apitypes.Formats{Data: DataFormat, Wire: replica.Wire, Rules: fanout.Rules}
+	return apitypes.Formats{Data: DataFormat, Wire: replica.Wire, Rules: rules.Version}
 }
 
 // Version returns the module's version and, if known, the commit it was built from.
@@ -43,6 +43,13 @@ func (n *Node) hasOlderNode() bool {
 		}
 		entry, listed := owners.View().Member(m.ID)
 		return listed && entry.State != ring.Gone
+	})
+}
+
+// isUpgraded reports whether all nodes are known to run this release. One that is down may not.
+func (n *Node) isUpgraded() bool {
+	return !n.hasOlderNode() && !slices.ContainsFunc(n.store.Ring().View().Members(), func(m ring.Member) bool {
+		return m.State != ring.Gone && !n.deps.Members.Alive(m.Node)
 	})
 }
 

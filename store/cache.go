@@ -4,7 +4,7 @@ import "context"
 
 // Invalidator is called with the keys of changed rows. For a row stored on this node, it is called
 // before the write is acknowledged, so that caches serve no older value afterwards. For other rows,
-// it is called when a subscription delivers the change. Calls may be concurrent. It must not block
+// it is called when the change stream brings the change, possibly with only a prefix of the key. Calls may be concurrent. It must not block
 // or retain the slice.
 type Invalidator func(keys []Key)
 

@@ -24,11 +24,12 @@ func trafficFlags(f *flag.FlagSet, o *options) {
 		t.Sizes, err = parseSizes(list, maxSimulated)
 		return err
 	})
-	f.IntVar(&t.Rate, "rate", 500, "requests a second, per node")
-	f.IntVar(&t.Requests, "requests", 500, "requests of the mixture per node, after the caches are warm; each kind alone gets a tenth")
+	f.IntVar(&t.Rate, "rate", 200, "requests a second, per node")
+	f.IntVar(&t.Requests, "requests", 2000, "requests of the mixture per node, after the caches are warm; each kind alone gets a tenth")
+	f.BoolVar(&t.Mastodon, "mastodon", false, "send the requests to the Mastodon API instead of /v1")
 	f.BoolVar(&t.Kinds, "kinds", true, "also count each kind of request alone")
-	f.IntVar(&t.Accounts, "accounts", 10, "accounts per node")
-	f.IntVar(&t.Follows, "follows", 15, "accounts that each follows")
+	f.IntVar(&t.Accounts, "accounts", 20, "accounts per node")
+	f.IntVar(&t.Follows, "follows", 45, "accounts that each follows")
 }
 
 // runTraffic counts messages in the test binary of package bench, which has virtual time.

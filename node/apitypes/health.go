@@ -31,7 +31,7 @@ type Health struct {
 type Formats struct {
 	Data  int `json:"data" doc:"Version of the data directory. A build opens directories of its own version and older ones."`
 	Wire  int `json:"wire" doc:"The highest version of any message between nodes."`
-	Rules int `json:"rules" doc:"Version of the rules that derive notifications, timeline entries and other rows."`
+	Rules int `json:"rules" doc:"Version of the rules that derive notifications, hashtag entries and other rows."`
 }
 
 // The values of Health.Status.

@@ -112,7 +112,7 @@ type HotPartition struct {
 
 // HotKey counts the rows written of one owner and kind.
 type HotKey struct {
-	Kind      string `json:"kind" doc:"The kind of row: posts, home entries, followers…"`
+	Kind      string `json:"kind" doc:"The kind of row: posts, follows, followers…"`
 	Owner     string `json:"owner" doc:"The user, post, name or tag that the rows belong to."`
 	Partition int    `json:"partition"`
 	Writes    int    `json:"writes"`

@@ -71,13 +71,6 @@ func (r *Router) Order(op replica.Op, candidates []replica.Candidate) []p2p.Node
 	return nodesOf(list)
 }
 
-// Best implements replica.Router.
-func (r *Router) Best(op replica.Op, candidates []replica.Candidate) []p2p.NodeID {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return nodesOf(best(r.sorted(op, candidates)))
-}
-
 func (r *Router) sorted(op replica.Op, candidates []replica.Candidate) []ranked {
 	now := r.cfg.Now()
 	list := make([]ranked, len(candidates))

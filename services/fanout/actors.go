@@ -7,6 +7,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"grapevine/crdt"
+	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -40,10 +41,7 @@ func (ds *deletionLookups) ofActors(ctx context.Context, keys []store.Key, urgen
 	var actors []string
 	var wanted []store.Key
 	for _, k := range keys {
-		if !schema.KindOf(k.Family).IsReverse() {
-			continue
-		}
-		if actor, _ := actorOf(k, crdt.Row{}); actor != "" && !ds.current(ctx, schema.Departed(actor).Slot) {
+		if actor := rules.Actor(k); actor != "" && !ds.current(ctx, schema.Departed(actor).Slot) {
 			actors, wanted = append(actors, actor), append(wanted, schema.Departed(actor))
 		}
 	}

@@ -89,8 +89,8 @@ func writeOf(c store.Change) store.Seen {
 }
 
 // needsEveryOwner reports whether a row's consequences depend on other rows that some owners may
-// not have received yet: competing claims to a name, a block and the relations it forbids, a
-// high-follower mark and the author's followers, an account's deletion and its late writes.
+// not have received yet: competing claims to a name, a block and the relations it forbids, an
+// account's deletion and its late writes.
 func needsEveryOwner(k store.Key) bool { return schema.KindOf(k.Family).ForEveryOwner() }
 
 // finish removes an item.

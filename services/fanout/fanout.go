@@ -1,8 +1,6 @@
-// Package fanout derives the consequences of writes: the reverse index row of a follow, the entries
-// of a post in home timelines, the removal of a deleted account's data. It reads this
-// node's change log from a durable cursor and derives consequences from the current rows,
-// so repeating the work is harmless. DESIGN.md describes which node does the work and how
-// others take over.
+// Package fanout is the engine that derives the consequences of writes; package rules says what they are.
+// It reads this node's change log from a durable cursor, applies the rules to each change at least once,
+// and writes the results in batches. DESIGN.md describes which node does the work and how others take over.
 package fanout
 
 import (
@@ -15,16 +13,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/services/fanout/rules"
 	"grapevine/services/platform/schema"
-	"grapevine/services/social"
 	"grapevine/store"
-	"grapevine/store/memo"
 )
-
-// Rules is the version of the rules by which this build derives consequences. It grows
-// when an action gets a new consequence. A worker accepts announcements (Done) only of
-// work done by its own rules or later ones.
-const Rules = 5
 
 // consumer is the name of the worker's cursor in the change log.
 const consumer = "fanout"
@@ -33,7 +25,7 @@ const consumer = "fanout"
 func Stages() []store.Stage {
 	return []store.Stage{
 		deriving:  {Consumer: consumer, Reads: func(f store.Family) bool { return schema.KindOf(f).HasConsequences() }},
-		reviewing: {Consumer: reviewer, Reads: isReviewed},
+		reviewing: {Consumer: reviewer, Reads: rules.IsReviewed},
 	}
 }
 
@@ -43,11 +35,12 @@ const (
 	reviewing
 )
 
-// Config holds the dependencies and limits of a Worker. Log, Rows, Leads and PartitionOf
-// are required.
+// Config holds the dependencies and limits of a Worker. Log, Rows, Rules, Leads and
+// PartitionOf are required.
 type Config struct {
-	Log  store.ChangeLog
-	Rows store.Rows
+	Log   store.ChangeLog
+	Rows  store.Rows
+	Rules *rules.Set
 	// Leads reports whether this node is the partition's first healthy owner, which processes
 	// changes immediately. It is called often and must be cheap.
 	Leads func(store.Partition) bool
@@ -74,22 +67,11 @@ type Config struct {
 	// PartitionOf returns the partition of a slot, by which mutations are grouped into
 	// writes.
 	PartitionOf func(store.Slot) store.Partition
-	// Cache holds the followers of authors. If nil, nothing is cached.
-	Cache *memo.Cache
 	// Current reports whether this node serves a slot. Nil means never.
 	Current func(context.Context, store.Slot) bool
-	// HasFederated reports whether other servers may know the community's accounts. It fails if that is
-	// not known yet. Nil means that they do not.
-	HasFederated func(context.Context) (bool, error)
 	// Announce notifies the other owners, on a best-effort basis, of the writes whose consequences
 	// are written; they pass these to Done. It must not block. Nil disables announcements.
 	Announce func(done []store.Seen)
-	// Observe, which may be nil, is called with every change that is read from the log. It must be
-	// cheap, and must not block.
-	Observe func(store.Change)
-	// WantedCard returns the link for which a new or edited post needs a card, or "". Nil means that
-	// there are no cards.
-	WantedCard func(social.Post) string
 	// Gather lets a busy worker pause between reads of the log and between rounds of writes, so
 	// that it wakes less often and consequences share writes and messages.
 	Gather bool
@@ -100,14 +82,8 @@ type Config struct {
 	MaxPending int
 	// InFlight is the maximum number of partitions processed concurrently. 0 means 64.
 	InFlight int
-	// Backfill is how many of an author's newest posts are added to a new follower's home timeline.
-	// 0 means 200.
-	Backfill int
-	// PushLimit is the maximum number of followers for which posts are written to home timelines.
-	// Posts of authors with more followers are merged in when a timeline is read. 0 means 10,000.
-	PushLimit int
-	Logger    *slog.Logger          // nil means none
-	Metrics   prometheus.Registerer // nil means none
+	Logger   *slog.Logger          // nil means none
+	Metrics  prometheus.Registerer // nil means none
 }
 
 func (c *Config) setDefaults() {
@@ -116,12 +92,6 @@ func (c *Config) setDefaults() {
 	}
 	if c.Current == nil {
 		c.Current = func(context.Context, store.Slot) bool { return false }
-	}
-	if c.HasFederated == nil {
-		c.HasFederated = func(context.Context) (bool, error) { return false, nil }
-	}
-	if c.Observe == nil {
-		c.Observe = func(store.Change) {}
 	}
 	if c.Lags == nil {
 		c.Lags = func(store.Partition) bool { return false }
@@ -147,12 +117,6 @@ func (c *Config) setDefaults() {
 	if c.InFlight == 0 {
 		c.InFlight = 64
 	}
-	if c.Backfill == 0 {
-		c.Backfill = 200
-	}
-	if c.PushLimit == 0 {
-		c.PushLimit = 10_000
-	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -168,8 +132,6 @@ const (
 type Worker struct {
 	cfg             Config
 	out             *outbox
-	hooks           operators
-	readerships     *memo.Memo[readership]
 	deletionLookups *deletionLookups
 	metrics         *metrics
 	slots           chan struct{}  // one per partition being processed
@@ -192,7 +154,6 @@ func New(cfg Config) *Worker {
 	w := &Worker{
 		cfg:             cfg,
 		slots:           make(chan struct{}, cfg.InFlight),
-		readerships:     newReaderships(cfg),
 		deletionLookups: newDeletionLookups(cfg),
 		backlog:         newBacklog(),
 		queues:          map[laneID]*lane{},
@@ -200,7 +161,6 @@ func New(cfg Config) *Worker {
 	}
 	w.metrics = newMetrics(cfg.Metrics, w.pending)
 	w.out = newOutbox(cfg, w.metrics)
-	w.hooks.rows = cfg.Rows
 	return w
 }
 

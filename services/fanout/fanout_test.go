@@ -1,6 +1,7 @@
 package fanout_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -42,9 +43,8 @@ func TestPostReachesOnlyItsAudience(t *testing.T) {
 		followers := w.post(ann, social.NewPost{Text: "@eve", Visibility: social.Followers})
 		direct := w.post(ann, social.NewPost{Text: "@eve", Visibility: social.Direct})
 		synctest.Wait()
-		wantIDs(t, "author", w.home(ann), []string{public, followers, direct})
-		wantIDs(t, "follower", w.home(bob), []string{public, followers})
-		wantIDs(t, "mentioned", w.home(eve), []string{direct})
+		wantIDs(t, "author", w.shown(ann), []string{direct, followers, public})
+		wantIDs(t, "mentioned", w.rowsOf(schema.FamilyDirect, eve), []string{direct})
 		wantIDs(t, "shown", w.shown(bob), []string{followers, public})
 	})
 }
@@ -62,20 +62,20 @@ func TestDeletedPostIsRemovedEverywhere(t *testing.T) {
 			w.must(w.posts.Delete(t.Context(), ann, id))
 		}
 		w.waitForTombstones()
-		wantIDs(t, "author", w.home(ann), []string{kept})
-		wantIDs(t, "follower", w.home(bob), []string{kept})
-		wantIDs(t, "mentioned", w.home(eve), nil)
+		wantIDs(t, "follower", w.shown(bob), []string{kept})
+		wantIDs(t, "mentions", w.rowsOf(schema.FamilyMentioned, eve), nil)
+		wantIDs(t, "conversations", w.rowsOf(schema.FamilyDirect, eve), nil)
 		wantIDs(t, "author's list", w.rowsOf(schema.FamilyAuthorPost, ann), []string{kept})
 	})
 }
 
-func TestTombstoneIsKeptUntilHomesAreClean(t *testing.T) {
+func TestTombstoneIsKeptUntilDerivedRowsAreRemoved(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(bob, ann)
 		synctest.Wait()
-		id := w.post(ann, social.NewPost{Text: "x"})
+		id := w.post(ann, social.NewPost{Text: "@bob"})
 		synctest.Wait()
 		w.rows.Fail(func(keys []store.Key, write bool) error {
 			if owner, _, _ := schema.Split(keys[0]); write && owner == bob.User {
@@ -85,11 +85,11 @@ func TestTombstoneIsKeptUntilHomesAreClean(t *testing.T) {
 		})
 		w.must(w.posts.Delete(t.Context(), ann, id))
 		time.Sleep(time.Minute)
-		wantIDs(t, "author's list while a home is out of reach", w.rowsOf(schema.FamilyAuthorPost, ann), []string{id})
+		wantIDs(t, "author's list while a mention is out of reach", w.rowsOf(schema.FamilyAuthorPost, ann), []string{id})
 		w.rows.Fail(nil)
 		time.Sleep(time.Minute)
 		wantIDs(t, "author's list", w.rowsOf(schema.FamilyAuthorPost, ann), nil)
-		wantIDs(t, "follower's home", w.home(bob), nil)
+		wantIDs(t, "mentions", w.rowsOf(schema.FamilyMentioned, bob), nil)
 	})
 }
 
@@ -99,12 +99,12 @@ func TestDeletedPostAudienceIsKeptBrieflyAcrossRestart(t *testing.T) {
 		n := w.start(l, true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(bob, ann)
-		id := w.post(ann, social.NewPost{Text: "x"})
+		id := w.post(ann, social.NewPost{Text: "@bob"})
 		w.must(w.posts.Delete(t.Context(), ann, id))
 		for range 2 {
 			time.Sleep(2 * time.Second)
 			synctest.Wait()
-			wantIDs(t, "follower's home", w.home(bob), nil)
+			wantIDs(t, "mentions", w.rowsOf(schema.FamilyMentioned, bob), nil)
 			wantIDs(t, "author's list", w.rowsOf(schema.FamilyAuthorPost, ann), []string{id})
 			n.stop()
 			n = w.start(l, true, nil)
@@ -135,56 +135,6 @@ func TestAnEditCostsNoWrite(t *testing.T) {
 	})
 }
 
-func TestFollowBackfillsPostsAndUnfollowRemovesThem(t *testing.T) {
-	inBubble(t, func(w *fixture) {
-		w.start(newLog(w), true, func(c *fanout.Config) { c.Backfill = 3 })
-		ann, bob := w.signUp("ann"), w.signUp("bob")
-		direct := w.post(ann, social.NewPost{Text: "@bob", Visibility: social.Direct})
-		var ids []string
-		for range 5 {
-			ids = append(ids, w.post(ann, social.NewPost{Text: "x"}))
-		}
-		own := w.post(bob, social.NewPost{Text: "x"})
-		w.follow(bob, ann)
-		synctest.Wait()
-		wantIDs(t, "home", w.home(bob), append([]string{direct}, append(slices.Clone(ids[2:]), own)...))
-		w.unfollow(bob, ann)
-		synctest.Wait()
-		wantIDs(t, "home after leaving", w.home(bob), []string{direct, own})
-	})
-}
-
-func TestANewFollowerGetsNoDeletedPost(t *testing.T) {
-	inBubble(t, func(w *fixture) {
-		l := newLog(w)
-		w.start(l, true, nil)
-		ann, bob := w.signUp("ann"), w.signUp("bob")
-		id := w.post(ann, social.NewPost{Text: "x"})
-		synctest.Wait()
-		l.hold(true) // so that the deletion and the follower are processed together
-		w.must(w.posts.Delete(t.Context(), ann, id))
-		follower := store.Mutation{Key: schema.Follower(ann.User, bob.User), Op: store.Put}
-		_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{follower}})
-		w.must(err)
-		synctest.Wait()
-		l.hold(false)
-		w.signUp("eve")
-		synctest.Wait()
-		wantIDs(t, "home", w.home(bob), nil)
-	})
-}
-
-func TestAPostAtTheMomentOfAFollowIsDelivered(t *testing.T) {
-	inBubble(t, func(w *fixture) {
-		w.start(newLog(w), true, nil)
-		ann, bob := w.signUp("ann"), w.signUp("bob")
-		w.follow(bob, ann)
-		id := w.post(ann, social.NewPost{Text: "x"}) // the follow may not have its follower row yet
-		synctest.Wait()
-		wantIDs(t, "home", w.home(bob), []string{id})
-	})
-}
-
 func TestDeletingAccountRemovesAllItsData(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		w.start(newLog(w), true, nil)
@@ -202,8 +152,8 @@ func TestDeletingAccountRemovesAllItsData(t *testing.T) {
 		synctest.Wait()
 		w.must(w.users.Delete(t.Context(), ann, "@ann"))
 		synctest.Wait()
-		wantIDs(t, "bob's home", w.home(bob), []string{bobs})
-		wantIDs(t, "eve's home", w.home(eve), []string{bobs})
+		wantIDs(t, "bob's home", w.shown(bob), []string{bobs})
+		wantIDs(t, "eve's home", w.shown(eve), []string{bobs})
 		wantIDs(t, "bob's followers", w.rowsOf(schema.FamilyFollower, bob), []string{eve.User})
 		wantIDs(t, "bob's following", w.rowsOf(schema.FamilyFollowing, bob), nil)
 		for f := schema.FamilyUser; f <= schema.FamilyFormerName; f++ {
@@ -243,7 +193,7 @@ func TestInterruptedAccountDeletionCompletes(t *testing.T) {
 		w.rows.Fail(nil)
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		wantIDs(t, "bob's home", w.home(bob), nil)
+		wantIDs(t, "bob's home", w.shown(bob), nil)
 		if keys := w.rows.Keys(schema.FamilyCredential); len(keys) != 1 {
 			t.Errorf("credentials %v, want bob's", keys)
 		}
@@ -262,7 +212,6 @@ func TestTwoPostsWithSameKeyAreBothKept(t *testing.T) {
 		w.rows.Concurrently(schema.Idempotency(ann.User, "k"), []byte(second))
 		w.start(newLog(w), true, nil)
 		synctest.Wait()
-		wantIDs(t, "home", w.home(ann), []string{first, second})
 		wantIDs(t, "author's list", w.rowsOf(schema.FamilyAuthorPost, ann), []string{first, second})
 	})
 }
@@ -292,14 +241,13 @@ func TestOnlyBusyWorkerBatchesChanges(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		const gather, slow, posts = 50 * time.Millisecond, 100, 600
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Gather = true })
-		ada, bob := w.signUp("ada"), w.signUp("bob")
-		w.follow(bob, ada)
+		ada := w.signUp("ada")
 		time.Sleep(time.Second)
 		deliveries, had := 0, 0
 		for i := range posts {
-			w.post(ada, social.NewPost{Text: "a grape"})
+			w.post(ada, social.NewPost{Text: "a #grape"})
 			synctest.Wait()
-			if has := len(w.home(bob)); has > had {
+			if has := len(w.tagged("grape")); has > had {
 				deliveries, had = deliveries+1, has
 			} else if i < slow {
 				t.Fatalf("post %d waits", i)
@@ -310,30 +258,31 @@ func TestOnlyBusyWorkerBatchesChanges(t *testing.T) {
 		}
 		time.Sleep(4 * gather)
 		synctest.Wait()
-		if has := len(w.home(bob)); has != posts || deliveries-slow > (posts-slow)/2 {
+		if has := len(w.tagged("grape")); has != posts || deliveries-slow > (posts-slow)/2 {
 			t.Errorf("%d of %d posts came in %d deliveries", has, posts, deliveries)
 		}
 	})
 }
 
-func TestTheFollowersOfAnAuthorAreReadAgainOnlyWhenTheyChange(t *testing.T) {
+func TestAPostCostsTheSameWithAnyNumberOfFollowers(t *testing.T) {
 	inBubble(t, func(w *fixture) {
-		n := w.start(newLog(w), true, nil)
-		ada, bob, cyd := w.signUp("ada"), w.signUp("bob"), w.signUp("cyd")
-		post := func() string {
-			synctest.Wait()
-			defer synctest.Wait()
-			return w.post(ada, social.NewPost{Text: "a grape"})
+		w.start(newLog(w), true, nil)
+		ann := w.signUp("ann")
+		cost := func() [2]int {
+			w.post(ann, social.NewPost{Text: "fills the cache"})
+			w.waitForReview()
+			reads, writes := w.rows.Counts()
+			w.post(ann, social.NewPost{Text: "x"})
+			w.waitForReview()
+			r, wr := w.rows.Counts()
+			return [2]int{r - reads, wr - writes}
 		}
-		w.follow(bob, ada)
-		ids := []string{post(), post()}
-		w.follow(cyd, ada)
-		w.unfollow(bob, ada)
-		ids = append(ids, post(), post())
-		wantIDs(t, "the home of a new follower", w.home(cyd), ids)
-		wantIDs(t, "the home of a former one", w.home(bob), nil)
-		if f := n.cache.Stats()["followers"]; f.Misses != 2 || f.Hits != 2 {
-			t.Errorf("%d posts found the followers cached and %d did not", f.Hits, f.Misses)
+		alone := cost()
+		for i := range 100 {
+			w.follow(w.signUp(fmt.Sprint("reader", i)), ann)
+		}
+		if followed := cost(); followed != alone || alone[1] != 1 {
+			t.Errorf("%v reads and writes with 100 followers, %v with none", followed, alone)
 		}
 	})
 }

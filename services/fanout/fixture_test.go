@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"grapevine/services/fanout"
+	"grapevine/services/fanout/rules"
 	"grapevine/services/graph"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
@@ -28,6 +29,7 @@ type fixture struct {
 	graph     *graph.Service
 	posts     *posts.Service
 	timelines *timeline.Service
+	upgrading atomic.Bool // a node of the previous release is in the cluster
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -39,8 +41,9 @@ func newFixture(t *testing.T) *fixture {
 	}
 	relations := graph.New(graph.Config{Rows: rows, Users: accounts})
 	postService := posts.New(posts.Config{Rows: rows, Users: accounts, Relations: relations, Cache: rows.NewCache()})
-	timelines := timeline.New(timeline.Config{Rows: rows, Posts: postService})
-	return &fixture{t, rows, accounts, relations, postService, timelines}
+	timelines := timeline.New(timeline.Config{Rows: rows, Posts: postService, Cache: rows.NewCache(), Versions: rows, PartitionOf: servicetest.PartitionOf})
+	rows.Listen(timelines.Listen)
+	return &fixture{t: t, rows: rows, users: accounts, graph: relations, posts: postService, timelines: timelines}
 }
 
 // must fails the test on an error.
@@ -76,9 +79,6 @@ func (w *fixture) post(who social.Identity, n social.NewPost) string {
 	w.must(err)
 	return p.ID
 }
-
-// home returns the ids of the rows of a home timeline, visible or not, oldest first.
-func (w *fixture) home(who social.Identity) []string { return w.rowsOf(schema.FamilyHome, who) }
 
 func (w *fixture) rowsOf(f store.Family, who social.Identity) []string {
 	var ids []string
@@ -168,13 +168,14 @@ func (w *fixture) start(l *log, leads bool, change func(*fanout.Config)) *node {
 	n := &node{log: l, cache: w.rows.NewCache(), announced: make(chan []store.Seen, 1000)}
 	n.leads.Store(leads)
 	cfg := fanout.Config{
-		Log: l, Rows: w.rows, PartitionOf: servicetest.PartitionOf, Current: w.rows.Current, Cache: n.cache,
+		Log: l, Rows: w.rows, PartitionOf: servicetest.PartitionOf, Current: w.rows.Current,
 		Leads:    func(store.Partition) bool { return n.leads.Load() },
 		Announce: func(done []store.Seen) { n.announced <- done },
 	}
 	if change != nil {
 		change(&cfg)
 	}
+	cfg.Rules = rules.New(rules.Config{Rows: cfg.Rows, PartitionOf: cfg.PartitionOf, Cache: n.cache, Upgrading: w.upgrading.Load})
 	n.Worker = fanout.New(cfg)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

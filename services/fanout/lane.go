@@ -7,8 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/crdt/hlc"
-	"grapevine/services/platform/schema"
+	"grapevine/services/fanout/rules"
 	"grapevine/store"
 )
 
@@ -80,8 +79,7 @@ func (w *Worker) accept(ctx context.Context, changes []store.Change) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, c := range changes {
-		w.hooks.note(c)
-		w.cfg.Observe(c)
+		w.cfg.Rules.Observe(c)
 		it := w.backlog.add(c, now)
 		w.pace.note(c, it != nil)
 		switch {
@@ -162,8 +160,8 @@ func (w *Worker) takeOver(ctx context.Context, now time.Time) {
 	}
 }
 
-// resume enqueues the deferred items that are due. Until then, the rows that record a deletion let
-// the live streams on every owner determine who could see the post.
+// resume enqueues the deferred items that are due. Until then, the rows that record a deletion reach
+// every owner, whose change stream tells live streams who could see the post.
 func (w *Worker) resume(ctx context.Context, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -175,10 +173,7 @@ func (w *Worker) resume(ctx context.Context, now time.Time) {
 
 // laneOf returns the lane of an item.
 func laneOf(it *item) laneID {
-	departs := func(k store.Key) bool {
-		return k.Family == schema.FamilyCredential || k.Family == schema.FamilyDeparted
-	}
-	return laneID{it.seen.Partition, slices.ContainsFunc(it.keys, departs)}
+	return laneID{it.seen.Partition, slices.ContainsFunc(it.keys, rules.TakesLong)}
 }
 
 // isBacklogged reports whether the last call to take left items in an item's lane.
@@ -284,12 +279,12 @@ func (w *Worker) process(ctx context.Context, items []*item) bool {
 			return true
 		case ctx.Err() != nil:
 			return false
-		case permanent(err) && len(items) == 1:
+		case rules.Permanent(err) && len(items) == 1:
 			w.metrics.skipped.Inc()
 			w.cfg.Logger.Error("fan-out skipped a change that it cannot process",
 				"seq", items[0].seq, "dot", items[0].seen.Dot, "keys", items[0].keys, "err", err)
 			return true
-		case permanent(err):
+		case rules.Permanent(err):
 			return w.processEach(ctx, items)
 		}
 		w.metrics.errors.Inc()
@@ -318,22 +313,8 @@ func (w *Worker) processEach(ctx context.Context, items []*item) bool {
 	return true
 }
 
-// permanent reports whether a retry cannot succeed.
-func permanent(err error) bool {
-	return errors.Is(err, schema.ErrMalformed) || errors.Is(err, store.ErrTooLarge)
-}
-
 // errLags delays work until this node can read the rows that it depends on.
 var errLags = errors.New("this node has not caught up with the partition")
-
-// derivation returns a derivation that uses the given context for reads.
-func (w *Worker) derivation(reads context.Context) *derivation {
-	return &derivation{
-		rows: w.cfg.Rows, out: w.out, backfill: w.cfg.Backfill, pushLimit: w.cfg.PushLimit, reads: reads,
-		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, tombstones: map[store.Key]bool{}, postponed: map[store.Key]bool{},
-		readerships: w.readerships, operators: w.hooks.known, wantedCard: w.cfg.WantedCard, hasFederated: w.cfg.HasFederated,
-	}
-}
 
 // attempt writes the consequences of items once.
 func (w *Worker) attempt(ctx context.Context, items []*item) error {
@@ -348,40 +329,18 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 		return ctx.Err()
 	}
 	defer func() { <-w.slots }()
-	d := w.derivation(ctx)
-	var keys, overdue []store.Key
-	named := map[store.Key]struct{}{}
-	for _, it := range items {
-		mine, err := w.keysOf(ctx, d, it)
-		if err != nil {
-			return err
-		}
-		if len(it.postponed) > 0 && time.Since(it.read) >= maxPostponement {
-			overdue = append(overdue, mine...)
-			continue
-		}
-		for _, k := range mine {
-			if _, again := named[k]; !again {
-				named[k] = struct{}{}
-				keys = append(keys, k)
-			}
-		}
+	b, backlogged := batchOf(items), w.isBacklogged(items[0])
+	b.Confirm = b.Again && !w.cfg.Leads(p)
+	b.Send = func(ctx context.Context, ms []store.Mutation, full bool) error {
+		return w.out.send(ctx, ms, full || backlogged)
 	}
-	if d.again && !w.cfg.Leads(p) {
-		// Another node leads. This one may lack rows that exist, so a majority has to
-		// confirm that a row is absent.
-		d.reads = schema.Majority(ctx)
+	if !b.Again {
+		b.DeletedAccounts = w.deletionLookups.ofActors(ctx, b.Keys, backlogged)
 	}
 	for _, it := range items {
 		it.tried = true
 	}
-	if d.backlogged = w.isBacklogged(items[0]); !d.again {
-		d.deletedAccounts = w.deletionLookups.ofActors(ctx, keys, d.backlogged)
-	}
-	err := d.derive(ctx, keys)
-	if d.overdue = len(overdue) > 0; d.overdue && err == nil {
-		err = d.derive(ctx, overdue)
-	}
+	deferred, err := w.cfg.Rules.Derive(ctx, b)
 	if err != nil {
 		return err
 	}
@@ -389,26 +348,35 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 		return errLags // another owner may have answered reads, without the changes in question
 	}
 	for _, it := range items {
-		it.tombstones, it.postponed = among(it.keys, d.tombstones), among(it.keys, d.postponed)
+		it.tombstones, it.postponed = among(it.keys, deferred.Tombstones), among(it.keys, deferred.Postponed)
 	}
 	return nil
 }
 
-// keysOf returns the keys of an item that still have to be derived, and removes its tombstones.
-func (w *Worker) keysOf(ctx context.Context, d *derivation, it *item) ([]store.Key, error) {
-	if it.due.IsZero() {
-		d.again = d.again || it.replayed || it.takenOver || it.tried
-		d.copied = d.copied || it.seen.Dot.IsZero()
-		return it.keys, nil
-	}
-	for _, k := range it.tombstones {
-		author, post, _ := schema.Split(k)
-		if err := d.removeTombstone(ctx, author, post); err != nil {
-			return nil, err
+// batchOf returns the work that is left of some items. It has each key once.
+func batchOf(items []*item) (b rules.Batch) {
+	named := map[store.Key]struct{}{}
+	for _, it := range items {
+		keys := it.keys
+		if it.due.IsZero() {
+			b.Again = b.Again || it.replayed || it.takenOver || it.tried
+			b.Copied = b.Copied || it.seen.Dot.IsZero()
+		} else {
+			keys, b.Tombstones = it.postponed, append(b.Tombstones, it.tombstones...)
+			b.Again = b.Again || len(keys) > 0
+		}
+		if len(it.postponed) > 0 && time.Since(it.read) >= rules.MaxPostponement {
+			b.Overdue = append(b.Overdue, keys...)
+			continue
+		}
+		for _, k := range keys {
+			if _, again := named[k]; !again {
+				named[k] = struct{}{}
+				b.Keys = append(b.Keys, k)
+			}
 		}
 	}
-	d.again = d.again || len(it.postponed) > 0
-	return it.postponed, nil
+	return b
 }
 
 // among returns the keys that are in set.

@@ -113,13 +113,13 @@ func (n *socialModel) remove(id string) {
 }
 
 // TestListsAndCountsMatchNaiveModel performs random actions and compares every list and count with
-// a model of the same actions. In every other run, an author with two followers is high-follower.
+// a model of the same actions.
 func TestListsAndCountsMatchNaiveModel(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			inBubble(t, func(w *fixture) {
-				w.start(newLog(w), true, pushTo(int(seed%2)))
+				w.start(newLog(w), true, nil)
 				n := &socialModel{
 					posts: map[string]social.Post{}, versions: map[string][]string{},
 					follows: map[[2]string]bool{}, likes: map[[2]string]bool{},

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"grapevine/services/fanout/rules"
 	"grapevine/store"
 )
 
@@ -194,7 +195,7 @@ func (o *outbox) finish(ctx context.Context, batches []*batch, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	p := batches[0].mutations[0].to
-	if permanent(err) && len(batches) > 1 {
+	if rules.Permanent(err) && len(batches) > 1 {
 		for _, one := range batches {
 			one.alone = true
 		}

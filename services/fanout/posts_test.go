@@ -78,13 +78,13 @@ func TestRepostReachesFollowersAndIsDeletedWithOriginal(t *testing.T) {
 		wantIDs(t, "reposters", w.under(schema.FamilyRepost, id), []string{bob.User})
 		w.must(w.posts.Unrepost(t.Context(), bob, id))
 		synctest.Wait()
-		wantIDs(t, "eve's home after the end", w.home(eve), nil)
+		wantIDs(t, "eve's home after the end", w.shown(eve), nil)
 		wantIDs(t, "reposters after the end", w.under(schema.FamilyRepost, id), nil)
 		w.must(w.posts.Repost(t.Context(), bob, id))
 		synctest.Wait()
 		w.must(w.posts.Delete(t.Context(), ann, id))
 		w.waitForTombstones()
-		wantIDs(t, "eve's home without the original", w.home(eve), nil)
+		wantIDs(t, "eve's home without the original", w.shown(eve), nil)
 		if left := w.keysContaining(id); left != nil {
 			t.Errorf("%v are left of the original", left)
 		}

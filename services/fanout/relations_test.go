@@ -272,8 +272,8 @@ func TestFollowRacingWithBlockIsRemoved(t *testing.T) {
 				} {
 					wantNone(w, f)
 				}
-				wantIDs(t, "ann's home", w.home(ann), []string{id})
-				wantIDs(t, "bob's home", w.home(bob), nil)
+				wantIDs(t, "ann's home", w.shown(ann), []string{id})
+				wantIDs(t, "bob's home", w.shown(bob), nil)
 			})
 		})
 	}

@@ -8,20 +8,17 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/fanout"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
-
-func backfillTwo(c *fanout.Config) { c.Backfill = 2 }
 
 // restore returns a new fixture with the rows of a backup, which arrive as a restore sends them:
 // first those without consequences, then the others one by one, in any order.
 func (w *fixture) restore(backup []store.Entry, random *rand.Rand) *fixture {
 	time.Sleep(time.Hour)
 	fresh := newFixture(w.t)
-	fresh.start(newLog(fresh), true, backfillTwo)
+	fresh.start(newLog(fresh), true, nil)
 	fresh.rows.Restore(schema.RestoreMarks(backup, time.Now())...)
 	var causes []store.Entry
 	for _, e := range backup {
@@ -42,7 +39,7 @@ func (w *fixture) restore(backup []store.Entry, random *rand.Rand) *fixture {
 
 func TestRestoreIsIndependentOfRowOrder(t *testing.T) {
 	inBubble(t, func(w *fixture) {
-		w.start(newLog(w), true, backfillTwo)
+		w.start(newLog(w), true, nil)
 		ann, bob, cy := w.signUp("ann"), w.signUp("bob"), w.signUp("cy")
 		then := func(err error) {
 			w.must(err)
@@ -53,10 +50,8 @@ func TestRestoreIsIndependentOfRowOrder(t *testing.T) {
 			_, err := w.graph.Befriend(t.Context(), pair[0], pair[0].User, pair[1].User)
 			then(err)
 		}
-		// A follow that backfills only some of the earlier posts.
-		for range 5 {
-			w.post(ann, social.NewPost{Text: "before"})
-		}
+		// A follow with options, between two posts.
+		w.post(ann, social.NewPost{Text: "before"})
 		then(nil)
 		then(w.graph.Follow(t.Context(), cy, cy.User, ann.User))
 		w.setAllOptions(cy, ann)
@@ -84,27 +79,20 @@ func TestRestoreIsIndependentOfRowOrder(t *testing.T) {
 func TestRestoreDerivesRowsMissingFromBackup(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		l := newLog(w)
-		w.start(l, true, backfillTwo)
+		w.start(l, true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
-		old := w.post(ann, social.NewPost{Text: "old"})
-		w.follow(bob, ann)
+		old := w.post(ann, social.NewPost{Text: "#x"})
 		time.Sleep(time.Second)
 		l.hold(true)
-		late := w.post(ann, social.NewPost{Text: "for @bob"})
+		late := w.post(ann, social.NewPost{Text: "#x for @bob"})
 
 		for seed := range uint64(8) {
 			fresh := w.restore(w.entries(nil), rand.New(rand.NewPCG(seed, 0)))
-			if home := fresh.home(bob); !slices.Equal(home, []string{old, late}) {
-				t.Errorf("seed %d: the home has %v, want %s and %s", seed, home, old, late)
+			if tagged := fresh.tagged("x"); !slices.Equal(tagged, []string{old, late}) {
+				t.Errorf("seed %d: the hashtag has %v, want %s and %s", seed, tagged, old, late)
 			}
 			if n := len(fresh.rowsOf(schema.FamilyNotification, bob)); n != 1 {
 				t.Errorf("seed %d: %d notifications, want that of the mention", seed, n)
-			}
-			cy := fresh.signUp("cy")
-			fresh.follow(cy, ann)
-			time.Sleep(time.Second)
-			if home := fresh.home(cy); len(home) != 2 {
-				t.Errorf("seed %d: a new follower gets %v, want both posts", seed, home)
 			}
 		}
 	})

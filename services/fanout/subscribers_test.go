@@ -74,25 +74,6 @@ func TestASubscriberIsNotifiedOfNewPostsAndThreadsOnly(t *testing.T) {
 	})
 }
 
-func TestSubscriptionsDoNotDependOnHomeTimelines(t *testing.T) {
-	inBubble(t, func(w *fixture) {
-		w.start(newLog(w), true, pushTo(1))
-		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
-		w.subscribe(bob, ann, true)
-		w.follow(eve, ann)
-		w.setAway(bob, true, "")
-		w.post(ann, social.NewPost{Text: "too many followers"})
-		w.wantNotifications(bob, "while away", newPostByAnn)
-		w.subscribe(eve, ann, true)
-		synctest.Wait()
-		w.post(ann, social.NewPost{Text: "merged at reading"})
-		w.wantNotifications(eve, "of a high-follower author", newPostByAnn)
-		if len(w.rows.Keys(schema.FamilyHighFollower)) != 1 {
-			t.Error("the author is not high-follower")
-		}
-	})
-}
-
 func TestAPostThatOvertakesASubscriptionNotifies(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		l := newLog(w)

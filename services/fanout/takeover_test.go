@@ -99,22 +99,22 @@ func TestNewLeaderTakesOverImmediately(t *testing.T) {
 	})
 }
 
-// A leader that was paused may process a follow before it receives a post, which another owner has
-// processed without knowing of the follow.
+// A leader that was paused may process a subscription before it receives a post, which another owner has
+// processed without knowing of the subscription.
 func TestALeaderDeliversAPostThatAnotherHasAnnounced(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		leader := w.start(newLog(w), true, func(c *fanout.Config) { c.Applied = func(store.Seen) bool { return true } })
 		ann, bob := w.signUp("ann"), w.signUp("bob")
-		w.follow(ann, bob)
+		w.subscribe(ann, bob, true)
 		w.waitForReview()
 		leader.log.hold(true)
-		post := w.postText(bob)
+		post := w.post(bob, social.NewPost{Text: "x"})
 		changes, _ := w.rows.Changes(t.Context(), w.rows.Last()-1, 1)
 		leader.Done([]store.Seen{{Partition: changes[0].Partition, Dot: changes[0].Dot}})
 		leader.log.hold(false)
 		w.signUp("cy") // makes it read the log
 		w.waitForReview()
-		wantIDs(t, "home", w.home(ann), []string{post})
+		wantIDs(t, "told", w.rowsOf(schema.FamilyPosted, ann), []string{post})
 	})
 }
 
@@ -277,7 +277,6 @@ func TestRowsOfEarlierFollowAreRewritten(t *testing.T) {
 	inBubble(t, func(w *fixture) {
 		first := w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
-		post := w.post(bob, social.NewPost{Text: "x"})
 		w.follow(ann, bob)
 		synctest.Wait()
 		first.stop()
@@ -288,10 +287,8 @@ func TestRowsOfEarlierFollowAreRewritten(t *testing.T) {
 		synctest.Wait()
 		follow, err := w.rows.Get(t.Context(), schema.Following(ann.User, bob.User))
 		w.must(err)
-		for _, k := range []store.Key{schema.Follower(bob.User, ann.User), schema.Home(ann.User, post)} {
-			if row, err := w.rows.Get(t.Context(), k); err != nil || row.Time() < follow.Time() {
-				t.Errorf("%s is of before the follow: %v", k, err)
-			}
+		if row, err := w.rows.Get(t.Context(), schema.Follower(bob.User, ann.User)); err != nil || row.Time() < follow.Time() {
+			t.Errorf("the follower row is of before the follow: %v", err)
 		}
 	})
 }
@@ -360,13 +357,13 @@ func TestPermanentlyFailingChangeIsSkipped(t *testing.T) {
 		bad := store.Mutation{Key: schema.AuthorPost(ann.User, social.NewID(1, time.Now())), Op: store.Put, Value: []byte{0xff}}
 		_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{bad}})
 		w.must(err)
-		id := w.post(ann, social.NewPost{Text: "x"})
+		id := w.post(ann, social.NewPost{Text: "#x"})
 		synctest.Wait()
 		l.hold(false)
 		w.signUp("eve")
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
-		wantIDs(t, "home", w.home(bob), []string{id})
+		wantIDs(t, "hashtag", w.tagged("x"), []string{id})
 		changes, _ := w.rows.Changes(t.Context(), 0, 1000)
 		if got, want := l.saved(), changes[len(changes)-1].Seq; got != want {
 			t.Errorf("cursor %d, want %d", got, want)
@@ -524,7 +521,7 @@ func TestNewOwnerDoesOnlyWhatPreviousOwnersLeftUnfinished(t *testing.T) {
 
 // TestHomesConvergeToTheModel runs two workers, either of which may lead, stop or fail at any time,
 // performs random actions, and compares the home timelines with ones computed naively from the
-// source rows. Authors become high-follower with two followers, with three, or never.
+// source rows.
 func TestHomesConvergeToTheModel(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(string(rune('a'+seed)), func(t *testing.T) {
@@ -535,8 +532,7 @@ func TestHomesConvergeToTheModel(t *testing.T) {
 
 func converge(w *fixture, r *rand.Rand) {
 	logs := []*log{newLog(w), newLog(w)}
-	few := pushTo(r.IntN(3))
-	nodes := []*node{w.start(logs[0], true, few), w.start(logs[1], false, few)}
+	nodes := []*node{w.start(logs[0], true, nil), w.start(logs[1], false, nil)}
 	var people []social.Identity
 	for _, name := range strings.Split("abcde", "") {
 		people = append(people, w.signUp(name))
@@ -560,7 +556,7 @@ func converge(w *fixture, r *rand.Rand) {
 		case act == 9: // a node restarts
 			i := r.IntN(2)
 			nodes[i].stop()
-			nodes[i] = w.start(logs[i], nodes[i].leads.Load(), few)
+			nodes[i] = w.start(logs[i], nodes[i].leads.Load(), nil)
 		case act == 10: // the other leads
 			nodes[0].leads.Store(!nodes[0].leads.Load())
 			nodes[1].leads.Store(!nodes[0].leads.Load())
@@ -615,10 +611,10 @@ func TestWorkIsRepeatedIfTheCopyFellBehindMeanwhile(t *testing.T) {
 		})
 		time.Sleep(time.Minute)
 		paused.Store(true)
-		post := w.post(ann, social.NewPost{Text: "just before the pause"})
+		post := w.post(ann, social.NewPost{Text: "just before the #pause"})
 		time.Sleep(time.Minute)
-		if home := w.home(bob); generation.Load() != 1 || !slices.Equal(home, []string{post}) {
-			t.Errorf("after %d pauses the follower's home has %v", generation.Load(), home)
+		if tagged := w.tagged("pause"); generation.Load() != 1 || !slices.Equal(tagged, []string{post}) {
+			t.Errorf("after %d pauses the hashtag has %v", generation.Load(), tagged)
 		}
 	})
 }

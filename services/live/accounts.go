@@ -48,7 +48,7 @@ func (a *accounts) remove(user string, w *waiter) {
 }
 
 // Recheck makes an account's streams return from Next, so that their tokens are checked again. They
-// also reload the account's followed hashtags, list members and concise timelines.
+// also reload the account's follows, followed hashtags, list members and concise timelines.
 func (s *Service) Recheck(user string) {
 	a := &s.hub.accounts
 	a.mu.Lock()
@@ -74,6 +74,7 @@ func (s *Service) RecheckVisitors() {
 // their timelines select.
 func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
+		s.hub.noteStoredHome(k)
 		switch k.Family {
 		case schema.FamilyRevoked, schema.FamilyCredential,
 			schema.FamilyFollowing, schema.FamilyFollowedTag, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute, schema.FamilyList, schema.FamilyListMember,

@@ -34,47 +34,50 @@ type change struct {
 // other posts are sent with their next change.
 const maxCounted = 1000
 
-// handlePostChanges sends events for the posts that a write changed or deleted, if streams follow
-// their partition.
-func (h *hub) handlePostChanges(ctx context.Context, c store.Change) {
-	h.mu.Lock()
-	f := h.feeds[postsOf(c.Partition)]
-	if f == nil || f.host != "" {
-		h.mu.Unlock()
-		return
+// changeOf returns the change to a post that a row of an event stands for, if any.
+func changeOf(e store.Event, row store.Entry) (c change, ok bool) {
+	post, other, _ := schema.Split(row.Key)
+	c = change{Kind: KindCounts, Post: post, Dot: e.Dot}
+	switch row.Key.Family {
+	case schema.FamilyEdit, schema.FamilyRevokedQuote:
+		c.Kind, ok = KindUpdated, true
+	case schema.FamilyAuthorPost:
+		c, ok = deletionOf(e, row)
+	case schema.FamilyReply:
+		ok = !slices.ContainsFunc(e.Rows, func(r store.Entry) bool { return r.Key == schema.Uncounted(post, other) })
+	case schema.FamilyLike, schema.FamilyRepost:
+		ok = true
 	}
-	edits, listed := h.changesOf(c)
-	h.broadcast(f, edits...)
-	h.mu.Unlock()
-	if len(listed) > 0 {
-		h.handleDeletions(ctx, c, listed)
-	}
+	return c, ok && !e.Dot.IsZero() // rows of a snapshot can be of any age
 }
 
-// changesOf returns the edits in a write, and the keys of posts that it may have deleted. It
-// records the posts whose counts changed. The caller holds h.mu.
-func (h *hub) changesOf(c store.Change) (edits []change, listed []store.Key) {
-	for _, k := range c.Keys {
-		post, other, _ := schema.Split(k)
-		switch k.Family {
-		case schema.FamilyEdit, schema.FamilyRevokedQuote:
-			edits = append(edits, change{Kind: KindUpdated, Post: post, Dot: c.Dot})
-		case schema.FamilyAuthorPost:
-			listed = append(listed, k)
-		case schema.FamilyReply:
-			if !slices.Contains(c.Keys, schema.Uncounted(post, other)) {
-				h.count(post, c.Dot)
-			}
-		case schema.FamilyLike, schema.FamilyRepost:
-			h.count(post, c.Dot)
+// deletionOf returns the deletion that an author post row records, if it does. The row says who could see the post.
+func deletionOf(e store.Event, listed store.Entry) (gone change, ok bool) {
+	if !listed.Row.Exists() || !schema.IsGone(listed.Row) {
+		return gone, false
+	}
+	author, post, _ := schema.Split(listed.Key)
+	audience, err := schema.DecodeAudience(listed.Row)
+	links, unread := schema.DecodeLinks(listed.Row)
+	gone = change{Kind: KindDeleted, Post: post, Dot: e.Dot, Author: author, Visibility: audience.Visibility, Mentions: audience.Mentions, Tags: links.Tags}
+	for _, r := range e.Rows {
+		if r.Key.Family != schema.FamilyReposted {
+			continue
 		}
+		if gone.RepostOf != "" {
+			return gone, false // several reposts are deleted at once when their originals are
+		}
+		gone.RepostOf = schema.Other(r.Key)
 	}
-	return edits, listed
+	return gone, err == nil && unread == nil
 }
 
-func (h *hub) count(post string, dot causal.Dot) {
-	if _, known := h.counted[post]; known || len(h.counted) < maxCounted {
-		h.counted[post] = dot
+// takeChange passes a change to the streams. Changed counts wait for the next tick. The caller holds h.mu.
+func (h *hub) takeChange(c change) {
+	if c.Kind != KindCounts {
+		h.broadcast(c)
+	} else if _, known := h.counted[c.Post]; known || len(h.counted) < maxCounted {
+		h.counted[c.Post] = c.Dot
 	}
 }
 
@@ -82,77 +85,16 @@ func (h *hub) count(post string, dot causal.Dot) {
 // holds h.mu.
 func (h *hub) flushCounts() {
 	for post, dot := range h.counted {
-		n, _ := social.SlotOf(post)
-		h.broadcast(h.feeds[postsOf(h.cfg.Nodes.PartitionOf(store.Slot(n)))], change{Kind: KindCounts, Post: post, Dot: dot})
+		h.broadcast(change{Kind: KindCounts, Post: post, Dot: dot})
 	}
 	clear(h.counted)
 }
 
-// handleDeletions sends events for the posts that a write deleted. The author's index row for a
-// post is kept until fan-out has removed all derived rows, and records who could see the post.
-func (h *hub) handleDeletions(ctx context.Context, c store.Change, listed []store.Key) {
-	ctx, cancel := context.WithTimeout(ctx, readTime)
-	defer cancel()
-	rows, err := h.cfg.Store.GetMany(ctx, listed)
-	if err != nil {
-		h.cfg.Logger.Debug("could not send deletions to streams", "error", err)
-		return
+// broadcast adds a change to the feed of changed. The caller holds h.mu.
+func (h *hub) broadcast(c change) {
+	if f := h.feeds[changed]; f != nil {
+		f.append([]entry{{ID: c.Post, change: &c}}, false)
 	}
-	var reposted []string
-	for _, k := range c.Keys {
-		if k.Family == schema.FamilyReposted {
-			reposted = append(reposted, schema.Other(k))
-		}
-	}
-	for i, row := range rows {
-		if !row.Exists() || !schema.IsGone(row) || len(reposted) > 1 {
-			continue // several reposts are deleted at once when their originals are
-		}
-		author, post, _ := schema.Split(listed[i])
-		gone := change{Kind: KindDeleted, Post: post, Dot: c.Dot, Author: author}
-		audience, err := schema.DecodeAudience(row)
-		links, unread := schema.DecodeLinks(row)
-		if err != nil || unread != nil {
-			continue
-		}
-		gone.Visibility, gone.Mentions, gone.Tags = audience.Visibility, audience.Mentions, links.Tags
-		if len(reposted) == 1 {
-			gone.RepostOf = reposted[0]
-		}
-		h.mu.Lock()
-		h.broadcast(h.feeds[postsOf(c.Partition)], gone)
-		h.mu.Unlock()
-	}
-}
-
-// broadcast adds changes to their partition's feed, which other nodes read, and to this node's
-// streams. The caller holds h.mu.
-func (h *hub) broadcast(f *feed, changes ...change) {
-	if f == nil || len(changes) == 0 {
-		return
-	}
-	entries := make([]entry, len(changes))
-	for i := range changes {
-		entries[i] = entry{ID: changes[i].Post, change: &changes[i]}
-	}
-	for _, to := range []*feed{f, h.feeds[changed]} {
-		if to != nil {
-			to.append(entries, false)
-			to.trim()
-		}
-	}
-}
-
-// splitEntries separates a partition's entries into new posts and changes.
-func splitEntries(entries []entry) (posts []entry, changes []change) {
-	for _, e := range entries {
-		if e.change == nil {
-			posts = append(posts, e)
-		} else {
-			changes = append(changes, *e.change)
-		}
-	}
-	return posts, changes
 }
 
 // maxNeeds is the maximum number of changes that are read together, since a request can require
@@ -191,7 +133,7 @@ func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Eve
 			continue
 		}
 		n, _ := social.SlotOf(e.change.Post)
-		need.Record(store.Receipt{Partition: st.s.cfg.Nodes.PartitionOf(store.Slot(n)), Dot: e.change.Dot})
+		need.Record(store.Receipt{Partition: st.s.cfg.Ring.PartitionOf(store.Slot(n)), Dot: e.change.Dot})
 		present = append(present, e)
 	}
 	ctx = store.WithRequest(ctx, need)

@@ -25,8 +25,8 @@ type channel struct {
 	members map[string]bool
 	// shown is set for a concise channel whose client applies deletions.
 	shown *shown
-	// sentPublic is set for a public channel. Each has its own, since they share posts.
-	sentPublic *sentSet
+	// sent is set for home and for a public channel. Each has its own, since they share posts.
+	sent *sentSet
 }
 
 // concisePrefix, before the name of a timeline's channel, selects posts as social.PostFilter.Concise does.
@@ -83,9 +83,9 @@ func parseChannel(who social.Identity, name string) (c channel, err error) {
 	switch {
 	case name == "home":
 		c.filter.Followed = true
-		c.list = listOf(schema.Home(who.User, ""))
-	case name == "direct": // each direct post is in the home timelines of its author and recipients
-		c.list, c.filter.Context = listOf(schema.Home(who.User, "")), social.InThread
+		c.list = homeOf(who.User)
+	case name == "direct":
+		c.list, c.filter.Context = listOf(schema.Direct(who.User, "")), social.InThread
 	case kind == "list" && named: // the viewer may be a member; refresh adds the others
 		c.name, c.owner, c.members = name, of, map[string]bool{}
 		c.list, c.filter.Context, c.filter.List = listOf(schema.AuthorPost(who.User, "")), social.InHome, of

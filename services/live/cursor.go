@@ -23,12 +23,12 @@ const (
 	MaxEventID = 4 << 10
 )
 
-// mark is a stream's position in one channel: the vector of what it has seen of the list,
-// and the time of the last item. For public, which has no vector, it is the posts sent.
+// mark is a stream's position in one channel: the vector of what it has seen of the list. For
+// home and public, which have no vector, it is the posts sent.
 type mark struct {
-	seen       *causal.Vector // nil when unknown
-	at         time.Time      // to the millisecond; zero when unknown
-	sentPublic *sentSet       // only for public; replaces at
+	seen *causal.Vector // nil when unknown
+	at   time.Time      // to the millisecond; for earlier releases, and otherwise zero
+	sent *sentSet       // replaces at
 }
 
 // The kinds of data after the time of a mark.
@@ -72,15 +72,15 @@ func (c cursor) encode(ranges int) []byte {
 func (m mark) append(b []byte, ranges int) []byte {
 	ms := int64(0)
 	switch {
-	case m.sentPublic != nil:
-		ms = m.sentPublic.at
+	case m.sent != nil:
+		ms = m.sent.at
 	case !m.at.IsZero():
 		ms = m.at.UnixMilli()
 	}
 	b = binary.AppendVarint(b, ms)
 	switch {
-	case m.sentPublic != nil:
-		return m.sentPublic.append(append(b, markSentSet), ranges*maxEntries/8)
+	case m.sent != nil:
+		return m.sent.append(append(b, markSentSet), ranges*maxEntries/8)
 	case m.seen != nil:
 		return abridged(m.seen, ranges).Append(append(b, markSeen))
 	}
@@ -120,7 +120,7 @@ func parseCursor(id string) (cursor, error) {
 		return nil, ErrCursor
 	}
 	n, size := binary.Uvarint(b[1:])
-	if size <= 0 || n > MaxChannels {
+	if size <= 0 || n > MaxChannels+1 { // home can have two marks
 		return nil, ErrCursor
 	}
 	c := cursor{}
@@ -155,7 +155,7 @@ func (c cursor) consume(b []byte) ([]byte, error) {
 	case markSeen:
 		m.seen, rest, err = causal.ConsumeVector(rest)
 	case markSentSet:
-		m.sentPublic, rest, err = consumeSentSet(ms, rest)
+		m.sent, rest, err = consumeSentSet(ms, rest)
 	default:
 		err = ErrCursor
 	}

@@ -16,12 +16,10 @@ const maxEntries = 200
 // feed is a list that is followed on this node. It is read once for all its followers.
 // The hub's mutex guards it.
 type feed struct {
-	list   list
-	host   string // the node that reads the list; "" is this one
-	placed bool   // host is set
-	tails  []*tail
-	pins   int       // followers besides tails
-	since  time.Time // when it began
+	list    list
+	tails   []*tail
+	since   time.Time // when it began
+	authors []string  // that a home timeline follows
 
 	// ring holds the newest entries in order of arrival, and end is the position after
 	// the last.
@@ -36,11 +34,10 @@ type feed struct {
 	busy   bool           // being read; concurrent reads could skip each other's entries
 	wakes  uint64         // number of wake-ups
 	need   *store.Request // writes that the next read must include
-	id     uint64         // in the session with its host
 }
 
 // ready reports whether new entries can be distinguished from existing ones.
-func (f *feed) ready() bool { return f.now != nil || f.list.isPosts() || f.list.spans() }
+func (f *feed) ready() bool { return f.now != nil || f.list.isHome() || f.list.spans() }
 
 // append adds new entries, oldest first. lost means that others may be missing.
 func (f *feed) append(added []entry, lost bool) {
@@ -123,6 +120,7 @@ func (t *tail) wake() {
 type delivery struct {
 	entries []entry
 	gap     bool // entries before these were left out
+	lost    bool // the feed has left them out, rather than the backlog
 	more    bool
 	next    tail
 }
@@ -143,7 +141,7 @@ func (t *tail) peek(limit int) delivery {
 	f := t.feed
 	first := f.end - uint64(len(f.ring))
 	if c.next.pos < first {
-		c.gap, c.next.pos = true, first
+		c.gap, c.lost, c.next.pos = true, true, first
 	}
 	for ; c.next.pos < f.end && len(c.entries) < limit; c.next.pos++ {
 		e := f.ring[c.next.pos-first]

@@ -7,14 +7,12 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
-	"grapevine/crdt/hlc"
-	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
 const (
 	workers      = 4           // goroutines that read lists
-	tickInterval = time.Second // between host checks and retries
+	tickInterval = time.Second // between retries, and checks of the change stream
 )
 
 // hub holds the feeds of a node and wakes their followers.
@@ -24,24 +22,22 @@ type hub struct {
 
 	mu          sync.Mutex
 	feeds       map[list]*feed
-	begun       uint64                // the end of the log when the hub last had no feeds
-	dirty       []*feed               // to be read by this node
+	homes       homes
+	dirty       []*feed               // to be read
 	failed      []*feed               // to be read again at the next tick
-	unplaced    []*feed               // without a host
 	counted     map[string]causal.Dot // posts whose counts changed, with the last write that changed them
 	rescan      bool                  // public may have missed posts
 	rescanLater bool                  // like rescan, but at the next tick
-	peers       map[string]*peer
-	avoid       map[string]time.Time // when nodes failed as hosts; kept for avoidTime
-	sessions    map[string]*session  // by the node that follows lists here
+	sessions    map[string]*session   // by the node of the previous release that follows lists here
+	flowing     chan struct{}         // closed once the change stream is followed; nil while nobody needs it
 	streams     int
 	draining    bool
 
 	accounts accounts
+	inbox    inbox
 
 	work    chan struct{} // signals dirty feeds to a worker
-	placing chan struct{} // signals feeds without a host
-	first   chan struct{} // signals that there is a feed again
+	first   chan struct{} // signals that the change stream is needed again
 	drained chan struct{} // closed when the service drains
 	running sync.WaitGroup
 }
@@ -49,9 +45,10 @@ type hub struct {
 func newHub(cfg Config, m *metrics) *hub {
 	return &hub{
 		cfg: cfg, metrics: m,
-		feeds: map[list]*feed{}, peers: map[string]*peer{}, avoid: map[string]time.Time{}, sessions: map[string]*session{},
+		feeds: map[list]*feed{}, sessions: map[string]*session{}, inbox: inbox{woken: make(chan struct{}, 1)},
+		homes:   homes{all: map[*feed]struct{}{}, byAuthor: map[uint64]map[*feed]struct{}{}},
 		counted: map[string]causal.Dot{},
-		work:    make(chan struct{}, workers), placing: make(chan struct{}, 1), first: make(chan struct{}, 1), drained: make(chan struct{}),
+		work:    make(chan struct{}, workers), first: make(chan struct{}, 1), drained: make(chan struct{}),
 	}
 }
 
@@ -69,28 +66,14 @@ func (h *hub) run(ctx context.Context) {
 	for range workers {
 		h.running.Go(func() { h.readLists(ctx) })
 	}
-	h.running.Go(func() { h.followLog(ctx) })
-	tick := time.NewTimer(untilTick())
-	defer tick.Stop()
-	for ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-h.placing:
-			h.placeNew(ctx)
-		case <-tick.C:
-			h.placeAll(ctx)
-			h.onTick()
-			h.expire()
-			tick.Reset(untilTick())
-		}
+	h.running.Go(func() { h.takeNotices(ctx) })
+	h.running.Go(func() { h.follow(ctx) })
+	for pause(ctx, untilTick()) == nil {
+		h.onTick()
 	}
 	h.drain()
 	h.running.Wait()
 }
-
-// untilTick returns the time until the next multiple of tickInterval, when an idle node also wakes
-// for other work.
-func untilTick() time.Duration { return hlc.UntilNext(time.Now(), tickInterval) }
 
 // signal sends on ch, unless a signal is already pending.
 func signal(ch chan struct{}) {
@@ -109,22 +92,11 @@ func (h *hub) join(l list, w *waiter, tag uint64, seen *causal.Vector) (t *tail,
 	return h.joinLocked(l, w, tag, seen)
 }
 
-// joinFrom is join for another node. If the list is not followed yet, the feed starts
-// from that node's vector, so that one read serves both.
-func (h *hub) joinFrom(l list, w *waiter, tag uint64, seen *causal.Vector) (t *tail, resume bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if f := h.feed(l); len(f.tails) == 0 && f.now == nil {
-		f.now = seen
-	}
-	return h.joinLocked(l, w, tag, seen)
-}
-
 func (h *hub) joinLocked(l list, w *waiter, tag uint64, seen *causal.Vector) (t *tail, resume bool) {
 	f := h.feed(l)
 	t = &tail{feed: f, w: w, tag: tag, pos: f.end, seen: f.now}
 	f.tails = append(f.tails, t)
-	if resume = seen != nil && f.now != seen; resume {
+	if resume = seen != nil && f.now != seen && !l.isHome(); resume {
 		t.seen, t.held = seen, true
 	} else if f.ready() {
 		t.wake()
@@ -139,19 +111,12 @@ func (h *hub) feed(l list) *feed {
 	if f != nil {
 		return f
 	}
-	if len(h.feeds) == 0 {
-		h.begun = h.cfg.Store.Last() // before any list is read
-		signal(h.first)
-	}
 	f = &feed{list: l, since: h.cfg.Now()}
-	h.feeds[l] = f
-	if !l.spans() {
-		h.unplaced = append(h.unplaced, f)
-		signal(h.placing)
-		return f
+	if l.isHome() {
+		return f // it is not shared
 	}
-	for p := range h.cfg.Nodes.Partitions() {
-		h.feed(postsOf(store.Partition(p))).pins++
+	if h.feeds[l] = f; !l.spans() {
+		h.markDirty(f, causal.Dot{})
 	}
 	return f
 }
@@ -169,25 +134,10 @@ func (h *hub) leaveLocked(t *tail) {
 		f.tails = slices.Delete(f.tails, i, i+1)
 	}
 	t.w.ready = slices.DeleteFunc(t.w.ready, func(r *tail) bool { return r == t })
-	h.release(f)
-}
-
-func (h *hub) release(f *feed) {
-	if len(f.tails) > 0 || f.pins > 0 || h.feeds[f.list] != f {
-		return
-	}
-	delete(h.feeds, f.list)
-	if p := h.peers[f.host]; p != nil {
-		p.drop(f)
-	}
-	if !f.list.spans() {
-		return
-	}
-	for l, part := range h.feeds {
-		if l.isPosts() && part.pins > 0 {
-			part.pins--
-			h.release(part)
-		}
+	if f.list.isHome() {
+		h.homes.set(f, f.authors, false)
+	} else if len(f.tails) == 0 && h.feeds[f.list] == f {
+		delete(h.feeds, f.list)
 	}
 }
 
@@ -217,13 +167,13 @@ func (h *hub) wakeAgain(t *tail) {
 	t.wake()
 }
 
-// markDirty queues a feed to be read by this node. The caller holds h.mu.
+// markDirty queues a feed to be read. The caller holds h.mu.
 func (h *hub) markDirty(f *feed, dot causal.Dot) {
 	if f.wakes++; !dot.IsZero() {
 		if f.need == nil {
 			f.need = &store.Request{}
 		}
-		f.need.Record(store.Receipt{Partition: h.cfg.Nodes.PartitionOf(f.list.Slot), Dot: dot})
+		f.need.Record(store.Receipt{Partition: h.cfg.Ring.PartitionOf(f.list.Slot), Dot: dot})
 	}
 	if !f.queued {
 		f.queued = true
@@ -243,6 +193,7 @@ func (h *hub) onTick() {
 	h.failed = nil
 	h.rescan, h.rescanLater = h.rescan || h.rescanLater, false
 	h.flushCounts()
+	h.expireSessions()
 	if len(h.dirty) > 0 || h.rescan {
 		signal(h.work)
 	}
@@ -301,7 +252,7 @@ func (h *hub) finish(f *feed, err error) {
 func (h *hub) read(ctx context.Context, f *feed) error {
 	h.mu.Lock()
 	seen, limit, wakes, need := f.now, maxEntries, f.wakes, f.need
-	current := h.feeds[f.list] == f && f.host == ""
+	current := h.feeds[f.list] == f
 	h.mu.Unlock()
 	if !current {
 		return nil
@@ -328,90 +279,4 @@ func (h *hub) read(ctx context.Context, f *feed) error {
 	}
 	f.setVector(now)
 	return nil
-}
-
-// followLog wakes the feeds of this node as its change log grows. While there are none, it sleeps.
-// It does not use logtail, whose durable cursor would retain and replay changes that no stream wants.
-func (h *hub) followLog(ctx context.Context) {
-	appended, stop := h.cfg.Store.Appended()
-	defer stop()
-	for after := uint64(0); ctx.Err() == nil; {
-		h.mu.Lock()
-		followed := len(h.feeds) > 0
-		after = max(after, h.begun)
-		h.mu.Unlock()
-		if !followed {
-			select {
-			case <-ctx.Done():
-			case <-h.first:
-			}
-			continue
-		}
-		changes, err := h.cfg.Store.Changes(ctx, after, logChunk)
-		var again <-chan time.Time
-		if err != nil && ctx.Err() == nil {
-			h.cfg.Logger.Warn("streams cannot read the change log", "after", after, "error", err)
-			again = time.After(logRetry)
-		}
-		if len(changes) == 0 {
-			select {
-			case <-ctx.Done():
-			case <-appended:
-			case <-again:
-			}
-			continue
-		}
-		if after > 0 && changes[0].Seq > after+1 {
-			h.wakeAll() // the changes in between were dropped
-		}
-		after = changes[len(changes)-1].Seq
-		h.handleChanges(ctx, changes)
-	}
-}
-
-const (
-	logChunk = 512         // maximum changes read at once
-	logRetry = time.Second // after a failure
-)
-
-// handleChanges wakes the feeds affected by changes.
-func (h *hub) handleChanges(ctx context.Context, changes []store.Change) {
-	var posts []store.Key
-	var dots []causal.Dot
-	h.mu.Lock()
-	for _, c := range changes {
-		for _, k := range c.Keys {
-			switch {
-			case len(h.feeds) == 0:
-			case k.Family == schema.FamilyPost && h.feeds[postsOf(c.Partition)] != nil:
-				posts, dots = append(posts, k), append(dots, c.Dot)
-			case followed(k.Family):
-				if f := h.feeds[listOf(k)]; f != nil && f.host == "" {
-					h.markDirty(f, c.Dot)
-				}
-			}
-		}
-	}
-	h.mu.Unlock()
-	if len(posts) > 0 {
-		h.handleNewPosts(ctx, posts, dots)
-	}
-	for _, c := range changes {
-		h.handlePostChanges(ctx, c)
-	}
-}
-
-// wakeAll wakes all feeds after changes were missed.
-func (h *hub) wakeAll() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.rescan = true
-	for _, f := range h.feeds {
-		switch {
-		case f.list.isPosts():
-			h.markPostsLost(f)
-		case !f.list.spans() && f.host == "":
-			h.markDirty(f, causal.Dot{})
-		}
-	}
 }

@@ -1,16 +1,13 @@
 package live
 
 import (
-	"errors"
-
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
-// list identifies a followed list: the rows of an owner in a slot and family. Two kinds
-// have no such owner: the posts of a partition, whose number is in Slot, and public, the
-// posts of all partitions.
+// list identifies a followed list: the rows of an owner in a slot and family. A home timeline,
+// public and changed have no rows.
 type list struct {
 	Slot   store.Slot   `cbor:"1,keyasint"`
 	Family store.Family `cbor:"2,keyasint"`
@@ -22,11 +19,6 @@ const everyone = "*"
 
 var public = list{Family: schema.FamilyPost, Owner: everyone}
 
-func postsOf(p store.Partition) list { return list{Slot: store.Slot(p), Family: schema.FamilyPost} }
-
-// isPosts reports whether the list is the posts of a partition.
-func (l list) isPosts() bool { return l.Family == schema.FamilyPost && l.Owner == "" }
-
 // listOf returns the list to which a two-part key belongs.
 func listOf(k store.Key) list {
 	owner, _, _ := schema.Split(k)
@@ -36,8 +28,7 @@ func listOf(k store.Key) list {
 // followed reports whether rows of a family form lists that can be followed.
 func followed(f store.Family) bool {
 	switch f {
-	case schema.FamilyHome, schema.FamilyMerged, schema.FamilyAuthorPost, schema.FamilyTagged,
-		schema.FamilyNotification, schema.FamilyChannelMessage:
+	case schema.FamilyDirect, schema.FamilyAuthorPost, schema.FamilyTagged, schema.FamilyNotification, schema.FamilyChannelMessage:
 		return true
 	}
 	return false
@@ -53,19 +44,6 @@ func (l list) newest(limit int) store.Range {
 	default:
 		return schema.Of(l.Family, l.Owner, "", true, limit)
 	}
-}
-
-var errList = errors.New("live: there is no such list")
-
-// verify returns an error unless l is a list that another node may follow in a cluster with the
-// given number of partitions.
-func (l list) verify(partitions int) error {
-	switch {
-	case l.isPosts() && int(l.Slot) < partitions,
-		followed(l.Family) && l.Owner != "" && len(l.Owner) <= store.MaxSort && l.newest(1).Slot == l.Slot:
-		return nil
-	}
-	return errList
 }
 
 // entry is a row that was added to a list: the second part of its key, and the write that

@@ -15,7 +15,6 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -33,11 +32,15 @@ type Posts interface {
 	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
 }
 
-// Timelines reads the timeline that a channel's filter selects.
+// Timelines reads timelines.
 type Timelines interface {
-	// Newest returns its first page.
+	// Followed returns the accounts that a reader follows.
+	Followed(ctx context.Context, reader string) ([]string, error)
+	// NewestFollowed returns the ids of the newest posts by these and the reader, newest first.
+	NewestFollowed(ctx context.Context, reader string, limit int) ([]string, error)
+	// Newest returns the first page of the timeline that a channel's filter selects.
 	Newest(ctx context.Context, viewer social.Identity, f social.PostFilter, limit int) (social.Page[*social.Post], error)
-	// IsRepeat reports whether it leaves out a repost because it shows the same post a little earlier.
+	// IsRepeat reports whether that leaves out a repost because it shows the same post a little earlier.
 	IsRepeat(ctx context.Context, viewer social.Identity, f social.PostFilter, repost *social.Post) (bool, error)
 }
 
@@ -51,7 +54,7 @@ type Inbox interface {
 // Store is the part of the replicated store that streams use.
 type Store interface {
 	Rows
-	store.ChangeLog
+	store.Follower
 	// ScanUnseen returns the rows among the first of r, within its limit, that were created by writes not
 	// in seen. now is the union of seen and all writes that the answering owner has applied.
 	ScanUnseen(ctx context.Context, r store.Range, seen *causal.Vector) (unseen []store.Entry, now *causal.Vector, err error)
@@ -64,32 +67,24 @@ type Rows interface {
 	ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entry, store.Coverage, error)
 }
 
-// Nodes gives access to the nodes of the cluster. Node names are opaque, and "" is this
-// node.
-type Nodes interface {
+// Ring describes the partitions of the cluster.
+type Ring interface {
 	// Partitions returns the number of partitions, 0 while it is unknown.
 	Partitions() int
 	// PartitionOf returns the partition of a slot.
 	PartitionOf(slot store.Slot) store.Partition
-	// Hosts returns the available owners of a partition, best first. This node is first if it owns
-	// the partition and has caught up.
-	Hosts(p store.Partition) []string
-	// Ask sends a request to another node, where Service.Answer handles it.
-	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
 }
 
-// Config holds the dependencies and limits of a Service. Store, Nodes, Posts and Inbox
-// are required.
+// Config holds the dependencies and limits of a Service. Store, Ring, Posts, Inbox and
+// Timelines are required.
 type Config struct {
-	Store Store
-	Nodes Nodes
-	Posts Posts
-	Inbox Inbox
-	// Timelines is required for concise channels.
+	Store     Store
+	Ring      Ring
+	Posts     Posts
+	Inbox     Inbox
 	Timelines Timelines
-	// Visit reports that a reader is following a home timeline, and returns what is stored of it. Nil
-	// means that all of it always is.
-	Visit func(ctx context.Context, reader string) (schema.StoredHome, error)
+	// Upgrading reports whether a node of the previous release is in the cluster. Nil means never.
+	Upgrading func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// MaxStreams is the maximum number of streams on this node. 0 means DefaultMaxStreams.
@@ -106,6 +101,9 @@ const DefaultMaxStreams = 16384
 func (c *Config) setDefaults() {
 	if c.Now == nil {
 		c.Now = time.Now
+	}
+	if c.Upgrading == nil {
+		c.Upgrading = func() bool { return false }
 	}
 	if c.MaxStreams == 0 {
 		c.MaxStreams = DefaultMaxStreams
@@ -133,14 +131,9 @@ func New(cfg Config) *Service {
 	return s
 }
 
-// Run follows the change log and other nodes until ctx ends, and waits for the goroutines
+// Run feeds the streams until ctx ends, and waits for the goroutines
 // it started. Call it only once.
 func (s *Service) Run(ctx context.Context) { s.hub.run(ctx) }
 
 // Drain ends all streams with ErrDraining and rejects new ones.
 func (s *Service) Drain() { s.hub.drain() }
-
-// Answer handles an encoded request of another node that follows lists here.
-func (s *Service) Answer(ctx context.Context, node string, encoded []byte) ([]byte, error) {
-	return s.hub.answer(ctx, node, encoded)
-}

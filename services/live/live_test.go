@@ -21,13 +21,13 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
+	"grapevine/services/timeline"
 	"grapevine/store"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// world is a few nodes over one store. The first one hosts all partitions unless it has
-// lost them.
+// world is a few nodes over one store. Each gets its change stream, unless that is down.
 type world struct {
 	*servicetest.Store
 	t     testing.TB
@@ -36,7 +36,8 @@ type world struct {
 	ended sync.WaitGroup
 
 	mu   sync.Mutex
-	host int             // index of the node that owns all partitions
+	down bool // the change stream
+	term uint64
 	news int             // calls of ScanUnseen
 	lags []time.Duration // delays of the next calls of ScanUnseen
 
@@ -122,48 +123,41 @@ func (w *world) ScanUnseen(ctx context.Context, r store.Range, seen *causal.Vect
 	return rows, now, err
 }
 
-// node is one of the nodes, with its view of the others.
-type node struct {
-	w    *world
-	self int
+func (*world) Partitions() int                             { return servicetest.Partitions }
+func (*world) PartitionOf(slot store.Slot) store.Partition { return servicetest.PartitionOf(slot) }
+
+func (w *world) Follow(context.Context) []uint64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.down {
+		return make([]uint64, servicetest.Partitions)
+	}
+	return slices.Repeat([]uint64{w.term + 1}, servicetest.Partitions)
 }
 
-func (n node) Partitions() int                             { return servicetest.Partitions }
-func (n node) PartitionOf(slot store.Slot) store.Partition { return servicetest.PartitionOf(slot) }
-
-func (n node) Hosts(store.Partition) []string {
-	n.w.mu.Lock()
-	defer n.w.mu.Unlock()
-	switch n.w.host {
-	case -1:
-		return nil
-	case n.self:
-		return []string{""}
-	}
-	return []string{fmt.Sprint(n.w.host)}
-}
-
-var errDown = errors.New("the node is down")
-
-func (n node) Ask(ctx context.Context, to string, request []byte) ([]byte, error) {
-	n.w.mu.Lock()
-	host := n.w.host
-	n.w.mu.Unlock()
-	if host < 0 || fmt.Sprint(host) != to {
-		return nil, errDown
-	}
-	return n.w.nodes[host].Answer(ctx, fmt.Sprint(n.self), request)
+func (w *world) setDown(down bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.down = down
+	w.term++
 }
 
 func newWorld(t testing.TB, nodes int, change func(*live.Config)) *world {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &world{Store: servicetest.New(nil), t: t, stop: cancel}
-	for i := range nodes {
-		cfg := live.Config{Store: w, Nodes: node{w, i}, Posts: w, Inbox: w}
+	for range nodes {
+		timelines := timeline.New(timeline.Config{Rows: w, Versions: w, PartitionOf: w.PartitionOf})
+		cfg := live.Config{Store: w, Ring: w, Posts: w, Inbox: w, Timelines: timelines}
 		if change != nil {
 			change(&cfg)
 		}
 		s := live.New(cfg)
+		w.OnChange(s.Invalidate)
+		w.Listen(func(e store.Event) {
+			if w.Follow(ctx)[0] != 0 {
+				s.Listen(e)
+			}
+		})
 		w.nodes = append(w.nodes, s)
 		w.ended.Go(func() { s.Run(ctx) })
 	}
@@ -282,46 +276,31 @@ func TestAGapEndsAtAnItemThatTheViewerMaySee(t *testing.T) {
 	})
 }
 
-func TestNextHostSendsEntriesMissedDuringFailover(t *testing.T) {
+func TestEntriesAreFoundWhileAndAfterTheChangeStreamIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 3, nil)
+		w := newWorld(t, 1, nil)
 		defer w.close()
-		s := w.open(2, "tag:t", "public")
+		s := w.open(0, "tag:t", "public")
 		defer s.Close()
-		last := ""
-		// received checks that the stream sends this post next. A new host may repeat the previous
-		// one, as documented for Next.
-		received := func(post string) {
-			t.Helper()
-			for found := false; !found; {
-				for _, e := range next(t, s) {
-					switch dataOf(e) {
-					case `{"id":"` + post + `"}`:
-						found = true
-					case `{"id":"` + last + `"}`:
-					default:
-						t.Fatalf("%+v, want post %s", e, post)
-					}
-				}
-			}
-			last = post
+		for _, write := range []func() string{w.publish, func() string { return w.tag("t") }} {
+			w.setDown(true)
+			wantPost(t, s, write())
+			missed := write()
+			w.setDown(false)
+			wantPost(t, s, missed)
+			wantPost(t, s, write())
 		}
-		received(w.tag("t"))
-		for i := range 20 {
-			w.mu.Lock()
-			w.host = -1
-			w.mu.Unlock()
-			tagged := w.tag("t")
-			time.Sleep(time.Duration(i) * time.Second)
-			w.mu.Lock()
-			w.host = i % 3 // including itself
-			w.mu.Unlock()
-			received(tagged)
-			received(w.tag("t"))
-			post := social.NewID(9, time.Now())
-			w.put(schema.Post(post))
-			received(post)
-		}
+	})
+}
+
+func TestListsAreReadAgainAfterMoreChangesThanTheHubQueues(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, nil)
+		defer w.close()
+		s := w.open(0, "tag:t")
+		defer s.Close()
+		w.nodes[0].Listen(store.Event{Rows: slices.Repeat([]store.Entry{{Key: schema.Tagged("other", "post")}}, 100_000)})
+		wantPost(t, s, w.tag("t"))
 	})
 }
 
@@ -389,60 +368,6 @@ func TestPublicStreamResumesOnAnotherNodeWithoutDuplicates(t *testing.T) {
 	})
 }
 
-// emptyLog is the store of a node that owns nothing, so its log is empty.
-type emptyLog struct{ live.Store }
-
-func (emptyLog) Changes(context.Context, uint64, int) ([]store.Change, error) { return nil, nil }
-
-// The log returns the change only once, so the post must be found in another way.
-func TestPostIsSentAfterHostFailedToReadIt(t *testing.T) {
-	for i, where := range []string{"on the host", "on another node"} {
-		t.Run(where, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				nodes := 0
-				w := newWorld(t, 2, func(c *live.Config) {
-					if nodes++; nodes == 2 {
-						c.Store = emptyLog{c.Store}
-					}
-				})
-				defer w.close()
-				s := w.open(i, "public")
-				defer s.Close()
-				synctest.Wait()
-				w.Fail(func(_ []store.Key, write bool) error {
-					if write {
-						return nil
-					}
-					return store.ErrUnavailable
-				})
-				post := social.NewID(9, time.Now())
-				w.put(schema.Post(post))
-				time.Sleep(10 * time.Second)
-				w.Fail(nil)
-				wantPost(t, s, post)
-			})
-		})
-	}
-}
-
-func TestHostExpiresIdleSessions(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 2, nil)
-		defer w.close()
-		s := w.open(1, "tag:t")
-		wantPost(t, s, w.tag("t"))
-		s.Close()
-		time.Sleep(2 * time.Minute)
-		synctest.Wait()
-		reads := w.news
-		w.tag("t")
-		synctest.Wait()
-		if w.news != reads {
-			t.Error("a list is read that nobody follows")
-		}
-	})
-}
-
 // seesAll returns an event id for a stream of one list that claims to have received all past and
 // future writes of a replica.
 func seesAll(channel string) string {
@@ -455,23 +380,19 @@ func seesAll(channel string) string {
 
 // Clients can forge event ids.
 func TestForgedEventIDDoesNotAffectOtherClients(t *testing.T) {
-	for i, where := range []string{"the list's host", "another node"} {
-		t.Run(where, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, 2, nil)
-				defer w.close()
-				w.tag("t")
-				liar, err := w.nodes[i].Open(t.Context(), social.Identity{}, []string{"tag:t"}, seesAll("tag:t\x00t"))
-				if err != nil {
-					t.Fatal(err)
-				}
-				defer liar.Close()
-				s := w.open(i, "tag:t")
-				defer s.Close()
-				wantPost(t, s, w.tag("t"))
-			})
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, nil)
+		defer w.close()
+		w.tag("t")
+		liar, err := w.nodes[0].Open(t.Context(), social.Identity{}, []string{"tag:t"}, seesAll("tag:t\x00t"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer liar.Close()
+		s := w.open(0, "tag:t")
+		defer s.Close()
+		wantPost(t, s, w.tag("t"))
+	})
 }
 
 func TestStreamsAreBounded(t *testing.T) {

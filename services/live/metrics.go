@@ -28,7 +28,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 			Name: "grapevine_live_gaps_total", Help: "Times that a stream fell too far behind and skipped events.",
 		}),
 		wakes: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "grapevine_live_wakes_total", Help: "List reads on this node triggered by the change log.",
+			Name: "grapevine_live_wakes_total", Help: "List reads on this node triggered by the change stream.",
 		}),
 		lag: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "grapevine_live_lag_seconds", Help: "Time from an item's creation, according to its ID, until it is sent to a stream.",

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -13,53 +12,6 @@ import (
 // overlap is how much older than the last post sent a post may be and still be sent when
 // the stream is resumed.
 const overlap = time.Minute
-
-// handleNewPosts adds the posts that these writes created to the feeds of their partitions. It
-// ignores posts that the writes only changed, and deleted ones.
-func (h *hub) handleNewPosts(ctx context.Context, keys []store.Key, dots []causal.Dot) {
-	ctx, cancel := context.WithTimeout(ctx, readTime)
-	defer cancel()
-	rows, err := h.cfg.Store.GetMany(ctx, keys)
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if err != nil {
-		for _, k := range keys {
-			h.markPostsLost(h.feeds[postsOf(h.cfg.Nodes.PartitionOf(k.Slot))])
-		}
-		return
-	}
-	for i, row := range rows {
-		born := false
-		for _, b := range row.Births {
-			born = born || b.Dot == dots[i]
-		}
-		_, imported := row.Field(schema.FieldImported)
-		f := h.feeds[postsOf(h.cfg.Nodes.PartitionOf(keys[i].Slot))]
-		if f != nil && f.host == "" && born && !imported {
-			h.takePosts(f, []entry{{ID: keys[i].Sort}}, false)
-		}
-	}
-}
-
-// takePosts adds posts to the feed of their partition, and to public. The caller
-// holds h.mu.
-func (h *hub) takePosts(f *feed, posts []entry, lost bool) {
-	f.append(posts, lost)
-	f.trim()
-	if lost && h.feeds[public] != nil {
-		h.rescan = true
-		signal(h.work)
-	}
-	h.publish(posts, false)
-}
-
-// markPostsLost makes the followers of a feed of posts, on all nodes, look for posts that the feed
-// missed. The caller holds h.mu.
-func (h *hub) markPostsLost(f *feed) {
-	if f != nil && f.host == "" {
-		h.takePosts(f, nil, true)
-	}
-}
 
 // publish adds posts that are new to public. The caller holds h.mu.
 func (h *hub) publish(posts []entry, lost bool) {
@@ -78,7 +30,7 @@ func (h *hub) publish(posts []entry, lost bool) {
 	}
 }
 
-// scanPublic looks for posts that were never announced, for instance because a host was
+// scanPublic looks for posts that were not in the change stream, for instance because a source was
 // lost.
 func (h *hub) scanPublic(ctx context.Context) {
 	h.mu.Lock()

@@ -3,7 +3,6 @@ package live
 import (
 	"context"
 	"errors"
-	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -90,7 +89,7 @@ func (st *Stream) isFiltered(ctx context.Context, p *social.Post) (bool, error) 
 	}
 	keys := []store.Key{schema.Direct(st.who.User, p.ID), schema.AcceptedSender(st.who.User, p.Author)}
 	rows, err := st.s.cfg.Store.GetMany(ctx, keys)
-	if err == nil && !rows[0].Exists() { // it is written with the home entry, which another owner may have reported
+	if err == nil && !rows[0].Exists() { // another owner may have reported it
 		rows, err = st.s.cfg.Store.GetMany(schema.Everyone(ctx), keys)
 	}
 	return err != nil || !rows[0].Exists() || schema.IsSet(rows[0], schema.FieldFiltered) && !rows[1].Exists(), err
@@ -105,74 +104,4 @@ func untyped[T any](items []*T, err error) ([]any, error) {
 		}
 	}
 	return all, err
-}
-
-const (
-	// maxAuthors is the maximum number of authors whose posts a stream merges into the home
-	// timeline.
-	maxAuthors = 200
-	// postsPerAuthor is the maximum number of posts per such author that a resumed stream examines.
-	postsPerAuthor = 20
-)
-
-// mergeAuthors follows the authors whose posts are not written to the viewer's home. If
-// since is not zero, their posts since then are sent first.
-func (st *Stream) mergeAuthors(ctx context.Context, since time.Time) error {
-	h := st.s.hub
-	if st.authors == nil {
-		st.authors = map[string]*tail{}
-		t, _ := h.join(listOf(schema.Merged(st.who.User, "")), st.w, uint64(st.home), nil)
-		st.authors[""] = t
-	}
-	rows, err := st.s.cfg.Store.Scan(ctx, schema.Of(schema.FamilyMerged, st.who.User, "", false, maxAuthors))
-	if err != nil {
-		return err
-	}
-	for _, author := range schema.Others(rows) {
-		if st.authors[author] != nil {
-			continue
-		}
-		t, _ := h.join(listOf(schema.AuthorPost(author, "")), st.w, uint64(st.home), nil)
-		st.authors[author] = t
-		if since.IsZero() {
-			continue
-		}
-		if _, err := h.known(ctx, t.feed); err != nil {
-			return err
-		}
-		posts, err := st.s.cfg.Store.Scan(ctx, schema.Of(schema.FamilyAuthorPost, author, "", true, postsPerAuthor))
-		if err != nil {
-			return err
-		}
-		st.s.hub.setBacklog(t, later(posts, since.Add(-overlap)), false)
-	}
-	return nil
-}
-
-// later returns the rows, given newest first, that are not older than a time, oldest
-// first.
-func later(rows []store.Entry, since time.Time) []entry {
-	var found []entry
-	for _, e := range entriesOf(rows) {
-		if !social.TimeOf(e.ID).Before(since) {
-			found = append(found, e)
-		}
-	}
-	return found
-}
-
-// merges reports whether the viewer's home still merges the author of a tail. If not, it
-// leaves the tail.
-func (st *Stream) merges(ctx context.Context, t *tail) (bool, error) {
-	author := t.feed.list.Owner
-	rows, err := st.s.cfg.Store.GetMany(ctx, []store.Key{schema.Merged(st.who.User, author)})
-	if err != nil {
-		return false, err
-	}
-	if !rows[0].Exists() {
-		st.s.hub.leave(t)
-		delete(st.authors, author)
-		return false, nil
-	}
-	return true, nil
 }

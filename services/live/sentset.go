@@ -15,8 +15,8 @@ import (
 // node on which a stream starts.
 const clockSlack = 2 * time.Second
 
-// sentSet records the public posts that a channel has sent, as far as needed to resume it: the
-// newest maxEntries posts that are at most overlap older than the last one.
+// sentSet records the newest maxEntries posts that a client has of a channel, so that it can be resumed.
+// For public, these are only the ones that are at most overlap older than the last.
 type sentSet struct {
 	from  int64 // Unix milliseconds: older posts are not sent
 	at    int64 // Unix milliseconds: the time of the newest post sent
@@ -55,17 +55,37 @@ func (g *sentSet) lacks(id string) bool {
 	return p.ms >= g.from && !has
 }
 
-// add records that a post was sent, and drops posts that are too old to matter.
-func (g *sentSet) add(id string) {
-	p := sentPostOf(id)
-	i, has := slices.BinarySearchFunc(g.posts, p, sentPost.compare)
-	if !has {
-		g.posts = slices.Insert(g.posts, i, p)
+// lacking returns the entries that still have to be sent, each once.
+func (g *sentSet) lacking(entries []entry) (fresh []entry) {
+	for _, e := range entries {
+		if g.lacks(e.ID) && !slices.Contains(fresh, e) {
+			fresh = append(fresh, e)
+		}
 	}
-	g.at = max(g.at, p.ms)
+	return fresh
+}
+
+// keep records that the client has a post. Posts that are older than the newest maxEntries are no longer sent.
+func (g *sentSet) keep(id string) {
+	if g.insert(id); len(g.posts) > maxEntries {
+		g.from, g.posts = max(g.from, g.posts[maxEntries].ms), g.posts[:maxEntries]
+	}
+}
+
+// add records that a public post was sent, and drops posts that are too old to matter.
+func (g *sentSet) add(id string) {
+	g.insert(id)
 	oldest := g.since().UnixMilli()
 	g.posts = slices.DeleteFunc(g.posts, func(p sentPost) bool { return p.ms < oldest })
 	g.posts = g.posts[:min(len(g.posts), maxEntries)]
+}
+
+func (g *sentSet) insert(id string) {
+	p := sentPostOf(id)
+	if i, has := slices.BinarySearchFunc(g.posts, p, sentPost.compare); !has {
+		g.posts = slices.Insert(g.posts, i, p)
+	}
+	g.at = max(g.at, p.ms)
 }
 
 // append adds the encoding of g, with the newest n of its posts, to b.

@@ -1,10 +1,8 @@
 package live
 
 import (
-	"math/rand/v2"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
@@ -26,11 +24,11 @@ func TestEventIDRecordsSentPublicPosts(t *testing.T) {
 				ids = append(ids, id)
 			}
 		}
-		c, err := parseCursor(cursor{1: {sentPublic: g}}.String())
+		c, err := parseCursor(cursor{1: {sent: g}}.String())
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := c[1].sentPublic
+		got := c[1].sent
 		if got.at != g.at || got.from != g.from || !slices.Equal(got.posts, g.posts) {
 			t.Fatalf("%+v comes back as %+v", g, got)
 		}
@@ -43,22 +41,6 @@ func TestEventIDRecordsSentPublicPosts(t *testing.T) {
 		}
 		if fresh := social.NewID(3, begun.Add(time.Hour)); !got.lacks(fresh) {
 			t.Error("a post that was never given counts as given")
-		}
-	})
-}
-
-func TestANodeThatFailedToHostIsRememberedOnlyWhileItIsAvoided(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		h := newHub(Config{Now: time.Now}, newMetrics(nil))
-		for range 1000 {
-			h.avoid[social.NewID(uint16(rand.Uint32()), time.Now())] = time.Now()
-		}
-		time.Sleep(avoidTime)
-		h.avoid["failed just now"] = time.Now()
-		h.placeAll(t.Context())
-		if len(h.avoid) != 1 || !h.failing("failed just now") {
-			t.Errorf("%d nodes are remembered, want the one that failed just now", len(h.avoid))
 		}
 	})
 }

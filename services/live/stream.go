@@ -71,8 +71,7 @@ type Stream struct {
 	mains     []*tail          // one per channel, in the same order
 	actions   []action         // already notified, oldest first
 	changes   *tail            // tail of changed, nil if the stream wants no changes
-	at        time.Time        // time of the last home item, for merged authors
-	authors   map[string]*tail // authors merged into home
+	previous  mark             // of home, for the previous release
 	sources   map[source]*tail // followed hashtags of home, and members of lists
 	refreshed time.Time        // when sources were last read
 	sent      []string         // the latest posts of home, which several sources may have
@@ -106,7 +105,7 @@ func (s *Service) Open(ctx context.Context, who social.Identity, channels []stri
 	if err := s.hub.admit(who, w, s.cfg); err != nil {
 		return nil, err
 	}
-	st := &Stream{s: s, w: w, who: who, channels: all, kinds: kinds, at: s.cfg.Now(), home: -1}
+	st := &Stream{s: s, w: w, who: who, channels: all, kinds: kinds, home: -1}
 	ctx, cancel := context.WithTimeout(ctx, openTime)
 	defer cancel()
 	if err := st.begin(ctx, from); err != nil {
@@ -153,7 +152,7 @@ func (h *hub) admit(who social.Identity, w *waiter, cfg Config) error {
 	switch {
 	case h.draining:
 		return social.Errorf(social.Unavailable, "the node is shutting down; try another node")
-	case h.cfg.Nodes.Partitions() == 0:
+	case h.cfg.Ring.Partitions() == 0:
 		return social.Errorf(social.Unavailable, "the node has not joined its cluster yet; try another node")
 	case h.streams >= cfg.MaxStreams:
 		return social.Errorf(social.Overloaded, "the node has reached its limit of open streams; try another node")
@@ -170,16 +169,13 @@ func (st *Stream) Close() {
 	for _, t := range st.mains {
 		st.s.hub.leave(t)
 	}
-	for _, t := range st.authors {
-		st.s.hub.leave(t)
-	}
 	for _, t := range st.sources {
 		st.s.hub.leave(t)
 	}
 	if st.changes != nil {
 		st.s.hub.leave(st.changes)
 	}
-	st.mains, st.authors, st.sources, st.changes = nil, nil, nil, nil
+	st.mains, st.sources, st.changes = nil, nil, nil
 	h := st.s.hub
 	h.accounts.remove(st.who.User, st.w)
 	h.mu.Lock()
@@ -191,12 +187,15 @@ func (st *Stream) Close() {
 // begin joins the lists of all channels.
 func (st *Stream) begin(ctx context.Context, from cursor) error {
 	h := st.s.hub
+	if err := h.awaitFlow(ctx); err != nil {
+		return err
+	}
 	if slices.ContainsFunc(optionalKinds, st.wants) {
 		st.changes, _ = h.join(changed, st.w, 0, nil)
 	}
 	var resumed []*tail
 	for i, c := range st.channels {
-		m := from[c.key()]
+		m := from.markOf(c)
 		t, resume := h.join(c.list, st.w, uint64(i), m.seen)
 		st.mains = append(st.mains, t)
 		if resume {
@@ -204,16 +203,16 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 		}
 		var err error
 		switch {
-		case c.list == public && m.sentPublic != nil:
-			st.channels[i].sentPublic = m.sentPublic
-			err = st.resumePublic(ctx, t, m.sentPublic)
+		case c.list == public && m.sent != nil:
+			st.channels[i].sent = m.sent
+			err = st.resumePublic(ctx, t, m.sent)
 		case c.list == public:
-			st.channels[i].sentPublic = newSentSet(st.s.cfg.Now())
-		case c.filter.Followed:
-			if st.home = i; !m.at.IsZero() {
-				st.at = m.at
+			st.channels[i].sent = newSentSet(st.s.cfg.Now())
+		case c.list.isHome():
+			st.home = i
+			if st.previous, err = st.previousMark(ctx, from[c.key()]); err == nil {
+				err = st.beginHome(ctx, m)
 			}
-			err = st.mergeAuthors(ctx, m.at)
 		}
 		if err != nil {
 			return err
@@ -225,7 +224,7 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 		}
 	}
 	for _, t := range st.mains {
-		if t.feed.list == public {
+		if t.feed.list == public || t.feed.list.isHome() {
 			continue
 		}
 		if _, err := h.known(ctx, t.feed); err != nil {
@@ -236,22 +235,17 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 		return err
 	}
 	st.beginShown(ctx)
-	gaps, err := st.absenceGaps(ctx, from)
-	if err != nil {
-		return err
-	}
-	st.queueOpenEvent(gaps)
+	st.queueOpenEvent()
 	return nil
 }
 
-// queueOpenEvent creates the first event, and queues others after it.
-func (st *Stream) queueOpenEvent(then []Event) {
+// queueOpenEvent creates the first event.
+func (st *Stream) queueOpenEvent() {
 	names := make([]string, len(st.channels))
 	for i, c := range st.channels {
 		names[i] = c.name
 	}
-	st.pending = append([]Event{{Kind: KindOpen, Data: social.StreamOpened{Channels: names}}}, then...)
-	st.pending[len(then)].ID = st.cursor()
+	st.pending = []Event{{ID: st.cursor(), Kind: KindOpen, Data: social.StreamOpened{Channels: names}}}
 }
 
 // resumePublic adds the posts made since the stream's position to the tail of public.
@@ -278,16 +272,15 @@ func (st *Stream) cursor() string {
 	c := cursor{}
 	h.mu.Lock()
 	for i, t := range st.mains {
-		m := mark{seen: t.seen}
-		switch {
-		case i == st.home:
-			m.at = st.at
-		case st.channels[i].readsHome():
-			m.at = st.s.cfg.Now()
-		case st.channels[i].list == public:
-			m.sentPublic = st.channels[i].sentPublic
+		switch ch := st.channels[i]; {
+		case i != st.home:
+			c[ch.key()] = mark{seen: t.seen, sent: ch.sent}
+		case st.previous.seen != nil:
+			c[ch.key()] = st.previous
+			fallthrough
+		default:
+			c[ch.setKey()] = mark{sent: ch.sent}
 		}
-		c[st.channels[i].key()] = m
 	}
 	h.mu.Unlock()
 	return c.String()
@@ -311,6 +304,7 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 		}
 		if st.w.recheck.Swap(false) {
 			st.refreshFromMajority(ctx)
+			st.refreshHome(ctx)
 			for _, ch := range st.channels {
 				ch.shown.invalidate()
 			}
@@ -318,7 +312,6 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 		}
 		if st.s.cfg.Now().Sub(st.refreshed) >= refreshAge {
 			st.refresh(ctx)
-			_, _ = st.visit(ctx) // repeated with the next refresh
 		}
 		if events := st.reloadStale(ctx); len(events) > 0 {
 			return events, nil
@@ -346,37 +339,28 @@ func (st *Stream) take(ctx context.Context, t *tail, c delivery) ([]Event, error
 	if t == st.changes {
 		return st.takeChanges(ctx, t, c)
 	}
-	if t.feed.list.Family == schema.FamilyMerged {
-		if err := st.mergeAuthors(ctx, st.at); err != nil {
-			return nil, st.retryLater(ctx, t, err)
-		}
-		if len(c.entries) > 0 {
-			st.channels[st.home].shown.invalidate() // the author's earlier posts appear
-		}
-		h.advance(t, c)
-		return nil, nil
-	}
 	ch := st.channels[t.tag]
 	if !st.wants(ch.kind) {
 		h.advance(t, c)
 		return nil, nil
 	}
-	entries := c.entries
-	if ch.list == public {
-		entries = slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return !ch.sentPublic.lacks(e.ID) })
-	}
-	if t.feed.list.Family == schema.FamilyAuthorPost && int(t.tag) == st.home {
-		merged, err := st.merges(ctx, t)
-		if err != nil {
+	isHome := t.feed.list.isHome()
+	if isHome && c.lost {
+		if err := st.recoverHome(ctx, t); err != nil {
 			return nil, st.retryLater(ctx, t, err)
 		}
-		if !merged {
-			return nil, nil
-		}
+		return nil, nil
 	}
-	items, err := st.render(ctx, ch, entries)
+	entries, reads := c.entries, ctx
+	if isHome || ch.list == public { // the change stream has put the posts into the cache too
+		entries, reads = ch.sent.lacking(entries), schema.Brief(ctx)
+	}
+	items, err := st.render(reads, ch, entries)
 	if err != nil {
 		return nil, st.retryLater(ctx, t, err)
+	}
+	for i := 0; isHome && i < len(entries); i++ {
+		ch.sent.keep(entries[i].ID)
 	}
 	h.advance(t, c)
 	return st.events(ch, int(t.tag), entries, items, c.gap), nil
@@ -401,7 +385,7 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 			first = cmp.Or(first, id)
 			st.s.metrics.recordSent(ch.kind, id, now)
 			if ch.list == public {
-				ch.sentPublic.add(id)
+				ch.sent.add(id)
 			}
 		}
 	}
@@ -410,9 +394,6 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 		events = slices.Insert(events, 0, gapEvent(ch, first))
 	}
 	if len(events) > 0 {
-		if at == st.home {
-			st.at = now
-		}
 		events[len(events)-1].ID = st.cursor()
 	}
 	return events

@@ -48,7 +48,7 @@ func TestPostKeepsItsPointerUntilItLooksDifferent(t *testing.T) {
 		func() error { return f.Delete(ctx, f.eve, original.ID) },
 	} {
 		before := read()
-		if f.put(t, schema.Home(f.bob.User, quoted.ID)); read()[0] != before[0] {
+		if f.put(t, schema.Mentioned(f.bob.User, quoted.ID)); read()[0] != before[0] {
 			t.Errorf("before change %d, the post is made anew", i)
 		}
 		if err := change(); err != nil {

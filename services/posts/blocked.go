@@ -117,9 +117,8 @@ func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []
 }
 
 // hideStrangers clears posts by users whom the viewer does not follow, unless they have a followed
-// hashtag. Such entries exist for two reasons: every direct post gets a home entry, so that it
-// appears if its author is followed later, and an entry written on the other side of a network
-// split can outlive the follow.
+// hashtag. A stream may still have such a post queued when a follow ends, and hears of all
+// edits and deletions.
 func (s *Service) hideStrangers(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	if s.relations == nil || viewer.Anonymous() {
 		return nil

@@ -28,8 +28,10 @@ type Directory interface {
 
 // Config holds the dependencies and limits of a Service.
 type Config struct {
-	Rows  store.Rows
-	Users Directory
+	// Upgrading, which may be nil, reports whether a node of the previous release is in the cluster.
+	Upgrading func() bool
+	Rows      store.Rows
+	Users     Directory
 	// Relations looks up blocks, mutes and follows. If nil, none are considered.
 	Relations Relations
 	// Policy checks what members write. If nil, everything is allowed.
@@ -55,6 +57,7 @@ type Service struct {
 	// These five may be nil.
 	federation Federation
 	policy     Policy
+	upgrading  func() bool // may be nil
 	relations  Relations
 	prefetcher store.Prefetcher
 	cache      *memo.Cache
@@ -73,7 +76,7 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, upgrading: cfg.Upgrading, federation: cfg.Federation, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host
 	}

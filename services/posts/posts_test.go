@@ -112,7 +112,7 @@ func TestAPostEntersItsAuthorsListAndHome(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
-	for _, k := range []store.Key{schema.AuthorPost(f.ann.User, p.ID), schema.Home(f.ann.User, p.ID)} {
+	for _, k := range []store.Key{schema.Post(p.ID), schema.AuthorPost(f.ann.User, p.ID)} {
 		if _, err := f.rows.Get(t.Context(), k); err != nil {
 			t.Errorf("%v: %v", k, err)
 		}

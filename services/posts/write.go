@@ -58,6 +58,7 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 		return social.Post{}, err
 	}
 	write := creation(p, p.ReplyToAuthor)
+	write.Mutations = append(write.Mutations, s.ownHomeEntry(p)...)
 	if isUndecided(asked, p) {
 		if p, write, err = s.undecided(asked, p); err != nil {
 			return social.Post{}, err
@@ -194,8 +195,8 @@ func (s *Service) referred(ctx context.Context, who social.Identity, field, id s
 }
 
 // creation returns the write that creates a post and its entries in the index of the author's
-// posts, in the author's home timeline and, if it is direct, in the author's conversations. All are
-// in the author's slot. A remote author has only the first two.
+// posts and, if it is direct, in the author's conversations. All are in the author's slot. A remote
+// author has only the first two.
 func creation(p social.Post, answered string) store.Write {
 	post := store.Mutation{Key: schema.Post(p.ID), Op: store.Put, Value: schema.EncodePost(p)}
 	post.Fields = schema.Named(p.Text, p.Entities)
@@ -207,7 +208,6 @@ func creation(p social.Post, answered string) store.Write {
 	if social.IsRemote(p.Author) {
 		return write
 	}
-	write.Mutations = append(write.Mutations, store.Mutation{Key: schema.Home(p.Author, p.ID), Op: store.Put})
 	if p.Visibility == social.Direct && len(p.Mentions) > 0 {
 		write.Mutations = append(write.Mutations, schema.NewDirect(p.Author, p.ID, p.Author, p.Mentions))
 	}

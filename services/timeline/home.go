@@ -3,16 +3,13 @@ package timeline
 import (
 	"context"
 	"errors"
-	"fmt"
+	"slices"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/memo"
 )
-
-// maxMerged is the maximum number of high-follower authors merged into a home timeline. If a reader
-// follows more, those with the oldest accounts are merged.
-const maxMerged = 1000
 
 // Home lists the posts of the accounts that who follows, who's own, and the public posts
 // with hashtags that who follows.
@@ -24,74 +21,109 @@ func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFi
 	return s.page(ctx, who, f, pageReq, func(ctx context.Context, u *union) error { return s.home(ctx, who, u) })
 }
 
-// home adds the entries that fan-out wrote, the posts of authors with too many followers to write
-// to each, and the posts with followed hashtags. If that reaches beyond what is stored, it adds the
-// posts of all followed accounts.
-func (s *Service) home(ctx context.Context, who social.Identity, u *union) error {
-	entries := u.of(schema.FamilyHome, who.User)
-	if s.prefetcher != nil {
-		s.prefetcher.Prefetch(ctx, append([]store.Read{store.RangeRead(entries)}, schema.ReaderRows(who.User)...))
-	}
-	if err := s.read(ctx, u, entries); err != nil {
-		return err
-	}
-	authors, err := s.mergedInto(ctx, who.User)
+// Followed returns the accounts that a reader follows. The caller must not modify them.
+func (s *Service) Followed(ctx context.Context, reader string) ([]string, error) {
+	v, err := s.views.Get(ctx, reader)
 	if err != nil {
+		return nil, err
+	}
+	return v.authors, nil
+}
+
+// NewestFollowed returns the ids of the newest posts by a reader and the accounts that the reader
+// follows, newest first. Some may be hidden from the reader.
+func (s *Service) NewestFollowed(ctx context.Context, reader string, limit int) ([]string, error) {
+	u := union{older: true, limit: limit}
+	err := s.byAuthors(ctx, reader, &u)
+	return u.ids, err
+}
+
+// home adds the posts of a home timeline.
+func (s *Service) home(ctx context.Context, who social.Identity, u *union) error {
+	if s.prefetcher != nil {
+		reads := schema.ReaderRows(who.User)
+		slices.Reverse(reads) // the first decides whether they are fetched, and others' pages cache the account
+		s.prefetcher.Prefetch(ctx, append(reads, store.RangeRead(u.of(schema.FamilyAuthorPost, who.User))))
+	}
+	if err := s.byAuthors(ctx, who.User, u); err != nil {
 		return err
 	}
 	tags, err := s.posts.FollowedTags(ctx, who)
 	if err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return err
 	}
-	lists := u.postsBy(authors)
-	for _, tag := range tags {
-		lists = append(lists, schema.TaggedWith(tag, u.after, u.older, u.limit))
+	lists := make([]store.Range, len(tags))
+	for i, tag := range tags {
+		lists[i] = schema.TaggedWith(tag, u.after, u.older, u.limit)
 	}
-	if err := s.merge(ctx, u, lists); err != nil || s.retention == nil {
-		return err
-	}
-	// This is read after the entries, because they are removed after it is written.
-	stored, err := s.retention.Visit(ctx, who.User)
-	if err != nil || stored.CompleteAfter(u.oldest()) {
-		return err
-	}
-	return s.mergeFollowed(ctx, who.User, u)
+	return s.merge(ctx, u, lists)
 }
 
-// mergeFollowed adds the posts of a reader and of all accounts that the reader follows.
-func (s *Service) mergeFollowed(ctx context.Context, reader string, u *union) error {
-	for after, authors := "", []string{reader}; ; authors = nil {
+// byAuthors adds the posts of a reader and of the accounts that the reader follows. The follows and
+// the reader's own posts are read as the request demands. Those of others may come from caches even
+// in a quorum read, which would otherwise ask several nodes about each followed account.
+func (s *Service) byAuthors(ctx context.Context, reader string, u *union) error {
+	v, err := s.views.Get(ctx, reader)
+	if err != nil {
+		return err
+	}
+	u.reader = reader
+	cached := schema.Brief(ctx)
+	if err := s.byFollowed(cached, v, u); err != nil {
+		return err
+	}
+	if r := store.RequestOf(cached); r != store.RequestOf(ctx) && r.Gaps() > 0 {
+		store.RequestOf(ctx).NoteGap()
+	}
+	return s.merge(ctx, u, u.postsBy([]string{reader}))
+}
+
+// byFollowed takes what it can from a view, and merges the rest: pages beyond the view, and the authors
+// in partitions whose changes this node is not getting.
+func (s *Service) byFollowed(ctx context.Context, v *view, u *union) error {
+	terms := s.versions.Versions(ctx, v.slots)
+	covered, err := s.readView(ctx, v, terms, u)
+	if err != nil {
+		return err
+	}
+	return s.merge(ctx, u, u.postsBy(v.authorsIn(func(group int) bool { return !covered || terms[group] == 0 })))
+}
+
+// readView brings a view up to date, and extends it if the page continues from its end. If it then covers
+// the page, it adds its ids and reports true.
+func (s *Service) readView(ctx context.Context, v *view, terms []uint64, u *union) (covered bool, _ error) {
+	select { // concurrent requests wait for one merge
+	case v.busy <- struct{}{}:
+		defer func() { <-v.busy }()
+	case <-ctx.Done():
+		return false, ctx.Err()
+	}
+	v.update(terms, &s.arrivals)
+	if ids, ok := v.page(u); ok || !v.leadsTo(u) {
+		u.addIDs(ids)
+		return ok, nil
+	}
+	more := v.below(u.limit)
+	ctx, tracked := memo.Track(ctx)
+	if err := s.merge(ctx, &more, more.postsBy(v.authorsIn(func(group int) bool { return terms[group] != 0 }))); err != nil || !tracked() {
+		return false, err // another owner has answered, and may have lacked a post that has already arrived
+	}
+	v.extend(&more, terms)
+	ids, ok := v.page(u)
+	u.addIDs(ids)
+	return ok, nil
+}
+
+// newView reads the follows of a reader.
+func (s *Service) newView(ctx context.Context, reader string) (*view, error) {
+	var authors []string
+	for after := ""; ; after = authors[len(authors)-1] {
 		follows, err := s.scan(ctx, schema.Of(schema.FamilyFollowing, reader, after, false, pageRows))
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if err := s.merge(ctx, u, u.postsBy(append(authors, schema.Others(follows)...))); err != nil || len(follows) < pageRows {
-			return err
-		}
-		after = schema.Other(follows[pageRows-1].Key)
-	}
-}
-
-// mergedInto returns the high-follower authors whose posts are merged into a reader's home timeline.
-// It leaves out authors whom the reader no longer follows, even if fan-out has not processed that yet.
-func (s *Service) mergedInto(ctx context.Context, reader string) ([]string, error) {
-	entries, err := s.scan(ctx, schema.Of(schema.FamilyMerged, reader, "", false, maxMerged))
-	if err != nil || len(entries) == 0 {
-		return nil, err
-	}
-	keys := make([]store.Key, len(entries))
-	for i, e := range entries {
-		keys[i] = schema.Following(reader, schema.Other(e.Key))
-	}
-	follows, err := s.rows.GetMany(ctx, keys)
-	if err != nil {
-		return nil, fmt.Errorf("read follows of %s: %w", reader, err)
-	}
-	var authors []string
-	for i, e := range entries {
-		if follows[i].Exists() {
-			authors = append(authors, schema.Other(e.Key))
+		if authors = append(authors, schema.Others(follows)...); len(follows) < pageRows {
+			return viewOf(reader, slices.Clip(authors), s.partitionOf), nil
 		}
 	}
-	return authors, nil
 }

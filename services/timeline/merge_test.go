@@ -10,17 +10,17 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/timeline"
 	"grapevine/store"
 )
 
-// merging makes an author whose posts are merged into the reader's home timeline.
-func (f fixture) merging(t *testing.T, slot uint16) (author string) {
+// following makes an author whom the reader follows.
+func (f fixture) following(t *testing.T, slot uint16) (author string) {
 	t.Helper()
 	author = social.NewID(slot, time.UnixMilli(2))
 	f.put(t, schema.Following(f.reader.User, author))
-	f.put(t, schema.Merged(f.reader.User, author))
 	return author
 }
 
@@ -30,7 +30,7 @@ func (f fixture) post(t *testing.T, author string, ms int) string {
 	slot, _ := social.SlotOf(author)
 	id := social.NewID(slot, time.UnixMilli(int64(ms)))
 	f.posts[id] = ""
-	f.put(t, schema.AuthorPost(author, id))
+	f.write(t, schema.NewAuthorPost(social.Post{ID: id, Author: author, Visibility: social.Public}, ""))
 	return id
 }
 
@@ -40,21 +40,17 @@ func newestFirst(ids []string) []string {
 	return slices.Compact(ids)
 }
 
-// TestHomeIsUnionOfPushedAndMergedPosts compares pages of all sizes, in both directions, with the
-// union of all posts. The authors have few or many posts, and some posts are both pushed and
-// merged.
-func TestHomeIsUnionOfPushedAndMergedPosts(t *testing.T) {
+// TestHomeIsTheUnionOfItsAuthorsPosts compares pages of all sizes, in both directions, with the
+// union of all posts. The authors have few or many posts.
+func TestHomeIsTheUnionOfItsAuthorsPosts(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {
 		f, r := newFixture(t), rand.New(rand.NewPCG(seed, 3))
 		want, _ := f.fill(t, 60)
 		for i := range uint16(5) {
-			author := f.merging(t, i*10_000)
+			author := f.following(t, i*10_000)
 			for range []int{0, 3, 50, 127, 300}[i] {
-				id := f.post(t, author, 900+r.IntN(400))
-				if want = append(want, id); r.IntN(3) == 0 {
-					f.put(t, schema.Home(f.reader.User, id))
-				}
+				want = append(want, f.post(t, author, 900+r.IntN(400)))
 			}
 		}
 		want = newestFirst(want)
@@ -111,13 +107,13 @@ func TestMergingReadsOneRowOfAuthorsWhoCannotReachThePage(t *testing.T) {
 	f, r := newFixture(t), rand.New(rand.NewPCG(1, 2))
 	var want []string
 	for i := range uint16(authors) {
-		author := f.merging(t, i*600)
+		author := f.following(t, i*600)
 		for range limit {
 			want = append(want, f.post(t, author, 1000+r.IntN(100_000)))
 		}
 	}
 	counter := &rowCounter{Rows: f.rows}
-	p, err := timeline.New(timeline.Config{Rows: counter, Posts: f.posts}).Home(t.Context(), f.reader, everything, social.PageRequest{Limit: limit})
+	p, err := timeline.New(timeline.Config{Rows: counter, Posts: f.posts, Versions: f.rows, PartitionOf: servicetest.PartitionOf}).Home(t.Context(), f.reader, everything, social.PageRequest{Limit: limit})
 	if err != nil || !slices.EqualFunc(p.Items, newestFirst(want)[:limit], func(p *social.Post, id string) bool { return p.ID == id }) {
 		t.Fatalf("%v, %v", p.Items, err)
 	}
@@ -126,29 +122,10 @@ func TestMergingReadsOneRowOfAuthorsWhoCannotReachThePage(t *testing.T) {
 	}
 }
 
-func TestUnfollowedAuthorsAreNotMerged(t *testing.T) {
+func TestAnAuthorIsSkippedOnlyWhileUnreachable(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	author := f.merging(t, 7)
-	f.post(t, author, 1000)
-	shows := func(want int) {
-		t.Helper()
-		if p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); err != nil || len(p.Items) != want {
-			t.Errorf("%d posts, %v, want %d", len(p.Items), err, want)
-		}
-	}
-	shows(1)
-	unfollow := store.Mutation{Key: schema.Following(f.reader.User, author), Op: store.Remove}
-	if _, err := f.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{unfollow}}); err != nil {
-		t.Fatal(err)
-	}
-	shows(0)
-}
-
-func TestUnreachableAuthorIsSkipped(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	near, far := f.merging(t, 1), f.merging(t, 60_000)
+	near, far := f.following(t, 1), f.following(t, 60_000)
 	kept := f.post(t, near, 1000)
 	f.post(t, far, 1001)
 	f.rows.Fail(func(keys []store.Key, _ bool) error {
@@ -160,6 +137,10 @@ func TestUnreachableAuthorIsSkipped(t *testing.T) {
 	p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{})
 	if err != nil || len(p.Items) != 1 || p.Items[0].ID != kept {
 		t.Errorf("%v, %v, want %v", p.Items, err, kept)
+	}
+	f.rows.Fail(nil)
+	if p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); err != nil || len(p.Items) != 2 {
+		t.Errorf("once it can be reached: %v, %v", p.Items, err)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/timeline"
 )
@@ -52,14 +52,14 @@ func TestRepeatedRepostsAreLeftOutWhereverPagesEnd(t *testing.T) {
 	t.Parallel()
 	f, random := newFixture(t), rand.New(rand.NewPCG(1, 2))
 	posts := &withReposts{shown: f.posts, originals: map[string]string{}}
-	s := timeline.New(timeline.Config{Rows: f.rows, Posts: posts})
+	s := timeline.New(timeline.Config{Rows: f.rows, Posts: posts, Versions: f.rows, PartitionOf: servicetest.PartitionOf})
 	var want, subjects []string // subjects has what each entry shows, "" if it is hidden
 	for i := range 400 {
 		id, subject := idAt(i), idAt(i)
 		if of := idAt(random.IntN(i+20) - 20); random.IntN(2) == 0 && posts.originals[of] == "" {
 			posts.originals[id], subject = of, of
 		}
-		f.put(t, schema.Home(f.reader.User, id))
+		f.putInHome(t, id)
 		if random.IntN(5) == 0 {
 			subject = ""
 		} else if f.posts[id] = ""; !slices.Contains(subjects[max(0, i-80):], subject) {
@@ -99,11 +99,11 @@ func TestAConcisePageReadsFewMorePostsThanItShows(t *testing.T) {
 	f := newFixture(t)
 	posts := &withReposts{shown: f.posts}
 	for i := range 200 {
-		if f.put(t, schema.Home(f.reader.User, idAt(i))); i%10 != 0 {
+		if f.putInHome(t, idAt(i)); i%10 != 0 {
 			f.posts[idAt(i)] = ""
 		}
 	}
-	page, err := timeline.New(timeline.Config{Rows: f.rows, Posts: posts}).Home(t.Context(), f.reader, social.PostFilter{Concise: true}, social.PageRequest{Limit: 20})
+	page, err := timeline.New(timeline.Config{Rows: f.rows, Posts: posts, Versions: f.rows, PartitionOf: servicetest.PartitionOf}).Home(t.Context(), f.reader, social.PostFilter{Concise: true}, social.PageRequest{Limit: 20})
 	if err != nil || len(page.Items) != 20 || posts.read > 30 {
 		t.Errorf("read %d posts to show %d: %v", posts.read, len(page.Items), err)
 	}

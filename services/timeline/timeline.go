@@ -1,9 +1,8 @@
 // Package timeline builds pages of posts by many authors: home timelines, mentions, the posts of a
 // list's members, the posts with a hashtag, and all public posts. Each is a list of references,
-// newest first, which services/posts turns into posts. Fan-out writes the entries of home
-// timelines, and Retention bounds them. What is not stored is merged in from the authors' own lists
-// when a home timeline is read: old posts, those for a reader who was away, and those by authors
-// with very many followers. So are the posts of a list's members.
+// newest first, which services/posts turns into posts. Home timelines and lists are not stored:
+// they are merged from the authors' own lists. The top of a home timeline is then kept in memory, as a
+// view that the change stream extends. DESIGN.md explains why a view has no holes.
 package timeline
 
 import (
@@ -15,6 +14,7 @@ import (
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/memo"
 )
 
 // Posts turns references into posts.
@@ -34,8 +34,11 @@ type Posts interface {
 type Config struct {
 	Rows  store.Rows
 	Posts Posts
-	// Retention says which entries of a home timeline are stored. Nil means all.
-	Retention *Retention
+	// Cache holds the views of home timelines; nil means that each page is merged. Versions is its store.
+	Cache    *memo.Cache
+	Versions memo.Versions
+	// PartitionOf returns the partition of a slot.
+	PartitionOf func(store.Slot) store.Partition
 	// Prefetcher, which may be nil, fetches the rows of a page with one request per owner.
 	Prefetcher store.Prefetcher
 	// HasFederated reports whether there may be posts of other servers. Nil means never.
@@ -44,17 +47,24 @@ type Config struct {
 
 // Service builds timelines. It is safe for concurrent use.
 type Service struct {
-	rows       store.Rows
-	posts      Posts
-	retention  *Retention       // may be nil
-	prefetcher store.Prefetcher // may be nil
+	rows        store.Rows
+	posts       Posts
+	versions    memo.Versions
+	partitionOf func(store.Slot) store.Partition
+	views       *memo.Memo[*view]
+	arrivals    arrivals
+	prefetcher  store.Prefetcher // may be nil
 
 	hasFederated func(context.Context) bool // may be nil
 }
 
-// New returns the service.
+// New returns the service. Its Listen must get the change stream.
 func New(cfg Config) *Service {
-	return &Service{rows: cfg.Rows, posts: cfg.Posts, retention: cfg.Retention, prefetcher: cfg.Prefetcher, hasFederated: cfg.HasFederated}
+	s := &Service{
+		rows: cfg.Rows, posts: cfg.Posts, versions: cfg.Versions, partitionOf: cfg.PartitionOf, prefetcher: cfg.Prefetcher, hasFederated: cfg.HasFederated,
+	}
+	s.views = memo.New(cfg.Cache, memo.Func[*view]{Name: "homes", Compute: memo.Each(s.newView), Size: (*view).size})
+	return s
 }
 
 // Mentions lists the posts that mention who, as far as who may see them.

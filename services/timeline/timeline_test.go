@@ -45,15 +45,30 @@ type fixture struct {
 func newFixture(t *testing.T) fixture {
 	t.Helper()
 	rows, posts := servicetest.New(nil), shown{}
-	s := timeline.New(timeline.Config{Rows: rows, Posts: posts})
+	s := timeline.New(timeline.Config{Rows: rows, Posts: posts, Cache: rows.NewCache(), Versions: rows, PartitionOf: servicetest.PartitionOf})
+	rows.Listen(s.Listen)
 	return fixture{s, rows, posts, social.Identity{User: social.NewID(1, time.UnixMilli(1))}}
+}
+
+func (f fixture) write(t *testing.T, ms ...store.Mutation) {
+	t.Helper()
+	if _, err := f.rows.Write(t.Context(), store.Write{Mutations: ms}); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func (f fixture) put(t *testing.T, k store.Key) {
 	t.Helper()
-	if _, err := f.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{{Key: k, Op: store.Put}}}); err != nil {
-		t.Fatal(err)
-	}
+	f.write(t, store.Mutation{Key: k, Op: store.Put})
+}
+
+// putInHome lists a post under an account in its slot, which the reader follows.
+func (f fixture) putInHome(t *testing.T, id string) {
+	t.Helper()
+	slot, _ := social.SlotOf(id)
+	author := social.DerivedID(slot, time.UnixMilli(2), "author")
+	f.put(t, schema.Following(f.reader.User, author))
+	f.write(t, schema.NewAuthorPost(social.Post{ID: id, Author: author, Visibility: social.Public}, ""))
 }
 
 // fill writes n posts to the reader's home and the index. A third is public, a third is
@@ -64,7 +79,7 @@ func (f fixture) fill(t *testing.T, n int) (home, public []string) {
 	for i := range n {
 		id := social.NewID(uint16(i*5000), time.UnixMilli(int64(1000+i)))
 		f.put(t, schema.Post(id))
-		f.put(t, schema.Home(f.reader.User, id))
+		f.putInHome(t, id)
 		switch i % 3 {
 		case 0:
 			f.posts[id] = ""
@@ -118,23 +133,6 @@ func TestHomeGivesEveryVisiblePostOnceNewestFirst(t *testing.T) {
 	}
 }
 
-func TestHomeScansEntriesAndMergedRowsOnce(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	for range 40 {
-		id := social.NewID(2, time.Now())
-		f.posts[id] = ""
-		f.put(t, schema.Home(f.reader.User, id))
-	}
-	before, _ := f.rows.Counts()
-	if p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{Limit: 40}); err != nil || len(p.Items) != 40 {
-		t.Fatalf("%d posts, %v", len(p.Items), err)
-	}
-	if after, _ := f.rows.Counts(); after-before != 2 {
-		t.Errorf("%d reads", after-before)
-	}
-}
-
 func TestPublicTimelineIsTheSameForEveryViewer(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -165,6 +163,7 @@ func TestHomeRequiresLoginAndValidCut(t *testing.T) {
 	if p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); err != nil || p.Items == nil || p.Next != "" {
 		t.Errorf("an empty home: %+v, %v", p, err)
 	}
+	f = newFixture(t)
 	f.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
 	if _, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("unreachable: %v", err)
@@ -199,7 +198,7 @@ func TestPagesGoBothWays(t *testing.T) {
 	}
 	late := social.NewID(3, time.UnixMilli(5000))
 	f.posts[late] = ""
-	f.put(t, schema.Home(f.reader.User, late))
+	f.putInHome(t, late)
 	var up []string
 	for {
 		ids, p := home(last.Prev)
@@ -227,7 +226,7 @@ func TestAPageIsBoundedByTimesInEitherDirection(t *testing.T) {
 	var want []string // posts with the times 1020 to 1039
 	for i := range 60 {
 		id := social.NewID(uint16(i*1000), time.UnixMilli(int64(1000+i)))
-		f.put(t, schema.Home(f.reader.User, id))
+		f.putInHome(t, id)
 		f.posts[id] = ""
 		if i >= 20 && i < 40 {
 			want = append([]string{id}, want...)

@@ -36,8 +36,8 @@ func Each[V any](compute func(ctx context.Context, id string) (V, error)) func(c
 	}
 }
 
-// Memo caches the results of a Func. Its values are shared, and must not be modified. It is safe
-// for concurrent use.
+// Memo caches the results of a Func. Its values are shared, and must not be modified without a
+// lock of their own. It is safe for concurrent use.
 type Memo[V any] struct {
 	table *table
 	f     Func[V]

@@ -10,7 +10,7 @@ import (
 
 // computation is a call of Func.Compute. It travels in the context.
 type computation struct {
-	table     *table
+	table     *table   // nil for Track
 	targets   []target // sorted by ID
 	untracked atomic.Bool
 }
@@ -21,7 +21,7 @@ type computationKey struct{}
 // read or invalidates its result.
 func Observe[Q any](ctx context.Context, queries []Q, asRead func(Q) store.Read) {
 	run, ok := ctx.Value(computationKey{}).(*computation)
-	if !ok || run.table.cache == nil {
+	if !ok || run.table == nil || run.table.cache == nil {
 		return
 	}
 	for _, q := range queries {
@@ -51,4 +51,11 @@ func Untracked(ctx context.Context) {
 	if run, ok := ctx.Value(computationKey{}).(*computation); ok {
 		run.untracked.Store(true)
 	}
+}
+
+// Track is for callers that keep what they read current by the change stream. It returns a context for the
+// reads, and a function that reports whether Untracked was called for none of them.
+func Track(ctx context.Context) (_ context.Context, tracked func() bool) {
+	run := &computation{}
+	return context.WithValue(ctx, computationKey{}, run), func() bool { return !run.untracked.Load() }
 }

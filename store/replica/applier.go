@@ -191,7 +191,7 @@ func (s *Store) transact(fn func(*txn) error) error {
 	return s.commit(t)
 }
 
-// finishGroup publishes the committed writes and notifies all waiting callers.
+// finishGroup replicates the committed writes and notifies all waiting callers.
 func (s *Store) finishGroup(group []work, err error) {
 	if errors.Is(err, store.ErrNoSpace) {
 		s.markMissedWrites(group)
@@ -200,7 +200,7 @@ func (s *Store) finishGroup(group []work, err error) {
 	}
 	if err == nil {
 		s.notifyCoordinated(group)
-		s.publish(group)
+		s.replicate(group)
 	}
 	for _, w := range group {
 		s.room.Release(w.size())
@@ -269,7 +269,7 @@ func (s *Store) commit(t *txn) error {
 	} else if err := s.engine.Commit(ctx, &t.batch); err != nil {
 		return err
 	}
-	s.updateCaches(t)
+	s.spread(t)
 	s.settleTxn(t)
 	if n := len(t.changes); n > 0 {
 		s.metrics.applied.Add(float64(n))

@@ -26,14 +26,13 @@ func (anyOrder) Order(_ Op, candidates []Candidate) (order []p2p.NodeID) {
 	}
 	return order
 }
-func (r anyOrder) Best(op Op, all []Candidate) []p2p.NodeID { return r.Order(op, all) }
-func (anyOrder) Begin(Op, p2p.NodeID) func(Outcome)         { return func(Outcome) {} }
-func (anyOrder) Ejected(Op, p2p.NodeID) bool                { return false }
-func (anyOrder) Stalled(p2p.NodeID) bool                    { return false }
-func (anyOrder) HedgeAfter(Op) time.Duration                { return time.Second }
-func (anyOrder) Heard(p2p.NodeID) bool                      { return true }
-func (anyOrder) WritesHere() bool                           { return false }
-func (anyOrder) Again() bool                                { return true }
+func (anyOrder) Begin(Op, p2p.NodeID) func(Outcome) { return func(Outcome) {} }
+func (anyOrder) Ejected(Op, p2p.NodeID) bool        { return false }
+func (anyOrder) Stalled(p2p.NodeID) bool            { return false }
+func (anyOrder) HedgeAfter(Op) time.Duration        { return time.Second }
+func (anyOrder) Heard(p2p.NodeID) bool              { return true }
+func (anyOrder) WritesHere() bool                   { return false }
+func (anyOrder) Again() bool                        { return true }
 
 // TestSmallEditsOfLargeRowsAreApplied uses batches that are small as messages but larger
 // than one engine batch.

@@ -46,7 +46,7 @@ func (c *cluster) readsBy(from p2p.NodeID, during func()) map[p2p.NodeID]int64 {
 	during()
 	reads := map[p2p.NodeID]int64{}
 	for flow, volume := range c.net.Traffic() {
-		if flow.From == from && slices.Contains([]string{"replica/read", "replica/lookup/2", "replica/renew/4", "replica/fill/4"}, flow.Protocol) {
+		if flow.From == from && slices.Contains([]string{"replica/read", "replica/lookup/2", "replica/renew/6", "replica/fill/6"}, flow.Protocol) {
 			reads[flow.To] += volume.Messages
 		}
 	}

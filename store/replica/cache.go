@@ -1,36 +1,16 @@
 package replica
 
 import (
-	"cmp"
 	"context"
-	"slices"
 	"sync"
-	"time"
 
-	"github.com/fxamacker/cbor/v2"
-
-	"grapevine/crdt"
-	"grapevine/crdt/causal"
-	"grapevine/p2p"
 	"grapevine/store"
-	"grapevine/store/replica/internal/subscription"
-	"grapevine/store/replica/internal/wire"
+	"grapevine/store/replica/internal/stream"
 	"grapevine/store/rowcache"
 )
 
 // defaultCacheBytes is the default of Config.CacheBytes.
 const defaultCacheBytes = 32 << 20
-
-// openCache creates the row cache and the feeds for the caches of other nodes.
-func (s *Store) openCache() {
-	s.cache = must(rowcache.New(cmp.Or(s.cfg.CacheBytes, defaultCacheBytes)))
-	s.subscriber = subscription.NewSubscriber(subscription.Config{
-		Cluster: cacheHost{s}, Cache: s.cache, Cached: s.cfg.Cached, Invalidate: s.cfg.Invalidate,
-		Spawn: func(fn func(context.Context)) { s.spawn(func() { fn(s.ctx) }) },
-	})
-	// Only the applier starts feeds, and Close is waiting for it.
-	s.publisher = subscription.NewPublisher(cacheHost{s}, func(fn func(context.Context)) { s.done.Go(func() { fn(s.ctx) }) })
-}
 
 // CacheStats returns the statistics of the row cache.
 func (s *Store) CacheStats() store.CacheStats { return s.cache.Stats() }
@@ -81,7 +61,7 @@ func (s *Store) Versions(ctx context.Context, slots []store.Slot) []uint64 {
 	versions := make([]uint64, len(slots))
 	s.eachUsable(ctx, len(slots), func(i int) (store.Slot, bool) { return slots[i], true }, func(i int, local, subscribed bool) {
 		if local {
-			versions[i] = 1 // no change is ever missed
+			versions[i] = s.localTerm(s.partitionOf(slots[i]))
 		} else if subscribed {
 			versions[i] = s.subscriber.SlotVersion(slots[i])
 		}
@@ -121,14 +101,6 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 	}.gather(ctx, missed, nil)
 }
 
-// updateCaches propagates the changes of a commit to the row cache, then to the caches derived from
-// it, and to the feeds of other nodes.
-func (s *Store) updateCaches(t *txn) {
-	rowOf := func(k store.Key) crdt.Row { return t.stage(k).row }
-	s.subscriber.Committed(t.stale, rowOf)
-	s.publisher.Append(t.stale, rowOf)
-}
-
 // afterWrite runs after a write that this node requested. It makes this node's next reads of the
 // partition renew their lease first. For a write to all owners, it also waits until no node serves
 // the old rows from its cache.
@@ -143,10 +115,10 @@ func (s *Store) afterWrite(ctx context.Context, p store.Partition, w store.Write
 	if r.Durability != store.All {
 		return
 	}
-	var groups []subscription.Group
+	var groups []stream.Group
 	for _, m := range w.Mutations {
 		if s.cfg.Cached(m.Key.Family) {
-			groups = append(groups, subscription.GroupOfKey(m.Key))
+			groups = append(groups, stream.GroupOf(m.Key))
 		}
 	}
 	if len(groups) > 0 {
@@ -154,10 +126,10 @@ func (s *Store) afterWrite(ctx context.Context, p store.Partition, w store.Write
 	}
 }
 
-// flushOwners waits until every node that caches the row groups either has all changes known to the
+// flushOwners waits until every node that may cache the row groups either has all changes known to the
 // partition's reachable owners, or has stopped using its cache.
-func (s *Store) flushOwners(ctx context.Context, p store.Partition, groups []subscription.Group) {
-	ctx, cancel := context.WithTimeout(ctx, subscription.LeaseTime)
+func (s *Store) flushOwners(ctx context.Context, p store.Partition, groups []stream.Group) {
+	ctx, cancel := context.WithTimeout(ctx, stream.LeaseTime)
 	defer cancel()
 	var owners sync.WaitGroup
 	for _, owner := range s.placement.Load().ring.Owners(p) {
@@ -170,66 +142,4 @@ func (s *Store) flushOwners(ctx context.Context, p store.Partition, groups []sub
 		}
 	}
 	owners.Wait()
-}
-
-// cacheHost implements subscription.Cluster and subscription.Node.
-type cacheHost struct{ *Store }
-
-func (h cacheHost) Stores(p store.Partition) bool           { return h.stores(p) }
-func (h cacheHost) Serves(p store.Partition) bool           { return h.serves(p) }
-func (h cacheHost) Vector(p store.Partition) *causal.Vector { return h.partitions[p].snapshot() }
-func (h cacheHost) Patience() time.Duration                 { return probeFactor * h.cfg.Router.HedgeAfter(OpRead) }
-
-// Choose takes the first of the best owners that follows this node. So a few sources feed most
-// partitions, and they share pushes, renewals and fills.
-func (h cacheHost) Choose(p store.Partition, avoid p2p.NodeID) p2p.NodeID {
-	place, now := h.placement.Load(), time.Now()
-	usable := slices.DeleteFunc(slices.Clone(place.sets[p].owners), func(node p2p.NodeID) bool {
-		return !h.linked(node) || h.refusals.recent(node, p, now)
-	})
-	if len(usable) > 1 {
-		usable = slices.DeleteFunc(usable, func(node p2p.NodeID) bool { return node == avoid })
-	}
-	best := h.cfg.Router.Best(OpRead, h.candidates(usable))
-	return place.firstOwner(p, place.owners, func(node p2p.NodeID) bool { return slices.Contains(best, node) })
-}
-
-func (h cacheHost) Healthy(node p2p.NodeID) bool {
-	return node != h.cfg.Self && h.linked(node) && !h.cfg.Router.Ejected(OpRead, node)
-}
-
-func (h cacheHost) View(fn func(subscription.Snapshot) error) error {
-	return h.engine.View(func(snapshot store.Snapshot) error { return fn(snapshotReader{h.Store, snapshot}) })
-}
-
-func (h cacheHost) Await(ctx context.Context, needs []wire.PartitionDemand) error {
-	return h.awaitDemands(ctx, needs)
-}
-
-func (h cacheHost) Renew(ctx context.Context, node p2p.NodeID, request subscription.RenewRequest) (reply subscription.RenewReply, err error) {
-	done := h.cfg.Router.Begin(OpRead, node)
-	err = h.attempt(ctx, node, protoRenew, request, &reply)
-	done(outcomeOf(err))
-	return reply, err
-}
-
-func (h cacheHost) Fill(ctx context.Context, node p2p.NodeID, request subscription.FillRequest) (reply subscription.FillReply, err error) {
-	err = h.attempt(ctx, node, protoFill, request, &reply)
-	return reply, err
-}
-
-func (h cacheHost) Push(ctx context.Context, peer p2p.NodeID, part subscription.FeedPart) error {
-	return h.links.Send(ctx, peer, protoFeed, must(cbor.Marshal(part)))
-}
-
-func (h cacheHost) Deliver(ctx context.Context, peer p2p.NodeID, part subscription.FeedPart) error {
-	return h.call(ctx, peer, protoFeed, part, new(struct{}))
-}
-
-func (s *Store) handleFill(ctx context.Context, from p2p.NodeID, request subscription.FillRequest) (reply subscription.FillReply, err error) {
-	if len(request.ID) > store.MaxRequestID {
-		return reply, wire.ErrMalformed
-	}
-	defer func(began time.Time) { s.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
-	return s.publisher.HandleFill(ctx, from, request)
 }

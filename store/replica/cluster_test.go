@@ -47,6 +47,7 @@ type cluster struct {
 	// coordinated, if set, is called for each write with its coordinator.
 	coordinated atomic.Pointer[func(by p2p.NodeID, rows []store.Entry)]
 	invalidated atomic.Pointer[func(p2p.NodeID)]
+	listening   atomic.Pointer[func(p2p.NodeID, store.Event)]
 	// indexes, if not nil, replaces the indexed families of nodes that start.
 	indexes func(store.Family) bool
 	// public is Config.Public for nodes that start.
@@ -64,6 +65,7 @@ const (
 	indexed   store.Family = 9
 	recent    store.Family = 60
 	unstamped store.Family = 61 // the key filter knows nothing of its rows
+	announced store.Family = 62 // the change stream has no values of its rows
 )
 
 // simulate runs a test on a cluster of n nodes with few partitions.
@@ -123,6 +125,17 @@ func (c *cluster) start(id p2p.NodeID) *node {
 	}
 	var err error
 	n.store, err = replica.Open(replica.Config{
+		Publication: func(k store.Key) (store.Key, store.Publication) {
+			if k.Family == announced {
+				return k, store.Announced
+			}
+			return k, store.Published
+		},
+		Listener: func(e store.Event) {
+			if listen := c.listening.Load(); listen != nil {
+				(*listen)(id, e)
+			}
+		},
 		Self: id, Engine: engine, Stages: stages, Found: found, Weight: 100, Edge: c.edges[id],
 		Transport: c.transport(net.Transport()), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),

@@ -43,7 +43,7 @@ func TestCatchUpTrafficMatchesMissedWrites(t *testing.T) {
 		}
 		var missed uint64
 		for flow, volume := range c.net.Traffic() {
-			if flow.From == id(0) && flow.To == id(1) && strings.HasPrefix(flow.Protocol, "owners/") {
+			if flow.From == id(0) && flow.To == id(1) && flow.Protocol == "replica/bundle/4" {
 				missed += uint64(volume.Bytes)
 			}
 		}
@@ -150,39 +150,6 @@ func TestChurnLeavesNoGarbage(t *testing.T) {
 	}
 }
 
-func TestBatchesUseGossipOnlyWithoutDirectLinkOrRelay(t *testing.T) {
-	t.Parallel()
-	simulate(t, 3, lan, func(c *cluster) {
-		gossips := func() (does bool) {
-			for range 15 {
-				c.net.ResetTraffic()
-				c.write(c.t.Context(), id(0), put(key(1, "k"), "v"))
-				time.Sleep(time.Second)
-			}
-			for flow := range c.net.Traffic() {
-				does = does || strings.HasPrefix(flow.Protocol, "owners/")
-			}
-			return does
-		}
-		if c.net.Sever(id(0), id(2)); gossips() || c.bytesTo(id(2), "relay/deliver/5") == 0 {
-			t.Errorf("with a relay: %v", c.net.Traffic())
-		}
-		c.net.Heal()
-		c.lacking = map[p2p.NodeID]string{id(1): "relay/"}
-		c.crash(id(1))
-		c.start(id(1))
-		c.settle()
-		for name, harm := range map[string]func(a, b p2p.NodeID){"cut": c.net.Cut, "silent": c.net.Sever} {
-			if harm(id(0), id(2)); !gossips() {
-				t.Errorf("no gossip around a link that is %s", name)
-			}
-			if c.net.Heal(); gossips() || c.bytesTo(id(2), "replica/bundle/4") == 0 || c.bytesTo(id(2), "replica/push") > 0 {
-				t.Errorf("after a link was %s: %v", name, c.net.Traffic())
-			}
-		}
-	})
-}
-
 // burst makes writes through the first node, one after another, and returns how long that took.
 func (c *cluster) burst(ctx context.Context, n int) time.Duration {
 	began := time.Now()
@@ -284,6 +251,29 @@ func TestCancelledWriteStopsWaitingForCopies(t *testing.T) {
 		receipt, err := c.on(id(0)).Write(ctx, put(key(0, "gone"), "v"))
 		if took := time.Since(began); err != nil || receipt.Copies != 1 || took > 50*time.Millisecond {
 			t.Errorf("%d copies after %s, %v", receipt.Copies, took, err)
+		}
+	})
+}
+
+func TestBatchesGoThroughARelayOnlyWhileTheirLinkIsBroken(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, lan, func(c *cluster) {
+		write := func() {
+			for range 15 {
+				c.net.ResetTraffic()
+				c.write(c.t.Context(), id(0), put(key(1, "k"), "v"))
+				time.Sleep(time.Second)
+			}
+		}
+		for name, harm := range map[string]func(a, b p2p.NodeID){"cut": c.net.Cut, "silent": c.net.Sever} {
+			harm(id(0), id(2))
+			if write(); c.bytesTo(id(2), "relay/deliver/5") == 0 {
+				t.Errorf("while a link is %s: %v", name, c.net.Traffic())
+			}
+			c.net.Heal()
+			if write(); c.bytesTo(id(2), "replica/bundle/4") == 0 || c.bytesTo(id(2), "replica/push", "relay/deliver/5") > 0 {
+				t.Errorf("after a link was %s: %v", name, c.net.Traffic())
+			}
 		}
 	})
 }

@@ -25,7 +25,7 @@
 // Four features have their own packages. Each declares its dependencies on the store as an
 // interface, which one file here implements:
 //
-//	internal/subscription  cache.go       keeps the row cache current
+//	internal/stream        stream.go      spreads changes to all nodes, and keeps the row cache current
 //	internal/membership    membership.go  adds and removes ring members
 //	internal/backup        backup.go      exports and restores rows
 //	internal/inspect       inspect.go     describes the copies on this node

@@ -2,7 +2,7 @@ package replica
 
 // fault names a deliberate fault in the protocol. A build with the tag `mutation` has
 // the fault named by GRAPEVINE_MUTATION, to prove that the simulation detects each.
-// internal/subscription has more.
+// internal/stream has more.
 type fault string
 
 const (
@@ -17,5 +17,5 @@ const (
 	trustOldDisk        fault = "trust-old-disk"         // a restored disk keeps its old replica id
 	passChange          fault = "pass-change"            // View.Changes skips the first change
 	dropUnfinished      fault = "drop-unfinished"        // a partition moves without the changes that fan-out has not finished
-	skipRelay           fault = "skip-relay"             // owners that believe each other dead do not look for a relay
+	skipRelay           fault = "skip-relay"             // owners whose link has failed do not use a relay
 )

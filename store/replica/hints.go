@@ -89,7 +89,7 @@ func (s *Store) requestHintHolders(d *delivery, missing int) bool {
 func (s *Store) chooseHintHolders(d *delivery, missing int) []p2p.NodeID {
 	var able []p2p.NodeID
 	for _, m := range s.placement.Load().ring.View().Members() {
-		if m.State == ring.Active && m.Node != s.cfg.Self && s.alive(m.Node) && !slices.Contains(d.topic.peers, m.Node) {
+		if m.State == ring.Active && m.Node != s.cfg.Self && s.alive(m.Node) && !slices.Contains(d.set.peers, m.Node) {
 			able = append(able, m.Node)
 		}
 	}

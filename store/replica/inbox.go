@@ -29,14 +29,14 @@ const (
 	protoFetch    = "replica/fetch"    // missing dots -> page
 	protoSnapshot = "replica/snapshot" // key -> page of the rows after it
 	protoProgress = "replica/progress/5"
-	protoCompare  = "replica/compare"  // digests of vector and rows -> whether they are equal
-	protoRead     = "replica/read"     // read on behalf of another node
-	protoLookup   = "replica/lookup/2" // keys or ranges of any partitions -> their rows or counts
-	protoRenew    = "replica/renew/4"  // position in a feed -> the changes since, and a lease
-	protoFill     = "replica/fill/4"   // reads of any kind -> their results; later changes are sent in the feed
-	protoFeed     = "replica/feed/4"   // one-way, unless a write waits: changes of rows that the receiver caches
-	protoFlush    = "replica/flush/4"  // row groups -> nothing, when no cache serves their old rows
-	protoRestore  = "replica/restore"  // rows of a backup
+	protoCompare  = "replica/compare"   // digests of vector and rows -> whether they are equal
+	protoRead     = "replica/read"      // read on behalf of another node
+	protoLookup   = "replica/lookup/2"  // keys or ranges of any partitions -> their rows or counts
+	protoRenew    = "replica/renew/6"   // partitions and a position in the change stream -> the changes since, and a lease
+	protoFill     = "replica/fill/6"    // reads of any kind -> their results, and the changes that the caller lacks
+	protoDeliver  = "replica/deliver/6" // changes that a write waits for -> nothing, when they are applied
+	protoFlush    = "replica/flush/4"   // row groups -> nothing, when no cache serves their old rows
+	protoRestore  = "replica/restore"   // rows of a backup
 )
 
 // writeProtocol returns the name of a version of the protocol that forwards a write to its
@@ -45,22 +45,6 @@ func writeProtocol(version int) string { return fmt.Sprintf("replica/write/%d", 
 
 // ackMark begins a message with acknowledgements. No batch has this version.
 const ackMark = 0
-
-// receiveBatch applies a batch that came by gossip.
-func (s *Store) receiveBatch(from p2p.NodeID, message []byte) {
-	if s.guard.isBanned(from, time.Now()) {
-		s.metrics.banned.Inc()
-		return
-	}
-	b, err := decodeBatch(message, s.partitionOf)
-	if err != nil {
-		_ = s.malformed(from, err) // a published message has no reply
-		return
-	}
-	if b.coordinator != s.cfg.Self {
-		s.applyBatches([]*batch{b}, true)
-	}
-}
 
 // handlePush applies a batch that was sent again. The reply, sent when the batch is
 // durable, is the kind of the acknowledgement.
@@ -149,7 +133,6 @@ func (s *Store) handleAck(_ context.Context, from p2p.NodeID, message []byte) ([
 		return nil, s.malformed(from, wire.ErrMalformed)
 	}
 	now, lags := time.Now(), message[0] == ackLagging
-	s.senders.heard(from, now)
 	if len(message) == 1 {
 		s.senders.flush(from)
 	}

@@ -46,9 +46,6 @@ func (s *Store) install(v *ring.View) error {
 		s.resetNewCopies(previous, next)
 	}
 	s.placement.Store(next)
-	if err := s.topics.follow(next); err != nil {
-		return fmt.Errorf("topics: %w", err)
-	}
 	s.noteTopologyChange()
 	s.outbox.recheck()
 	s.ringChanged.raise()
@@ -64,6 +61,7 @@ func (s *Store) resetNewCopies(previous, next *placement) {
 	for i, p := range s.partitions {
 		if next.hold[i] && !previous.hold[i] {
 			p.fallBehind()
+			p.assigned.Add(1)
 		}
 	}
 }

@@ -36,7 +36,9 @@ func (s *Store) Steady() bool {
 func (s *Store) noteTopologyChange() { s.topologyChanged.Store(int64(time.Since(s.started))) }
 
 // alive reports whether a node can be reached, directly or through a relay.
-func (s *Store) alive(id p2p.NodeID) bool { return id == s.cfg.Self || s.links.Reachable(id) }
+func (s *Store) alive(id p2p.NodeID) bool {
+	return id == s.cfg.Self || s.links.Reachable(id) && (!faulty(skipRelay) || s.links.Via(id) == "")
+}
 
 // linked reports whether a node can be reached without a relay. Client reads prefer such owners:
 // this node can relay between any two of them, so they all have the same writes within seconds.
@@ -46,5 +48,5 @@ func (s *Store) linked(id p2p.NodeID) bool { return s.alive(id) && s.links.Via(i
 // while it is believed dead.
 func (s *Store) needsRoute(id p2p.NodeID) bool {
 	place := s.placement.Load()
-	return place != nil && place.members[id] && !faulty(skipRelay)
+	return place != nil && place.members[id]
 }

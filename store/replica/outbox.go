@@ -25,7 +25,7 @@ const (
 // delivery is a batch being sent to the other owners of its partitions. It accepts more deltas
 // until it is sealed, so batches grow when publishing is slow.
 type delivery struct {
-	topic   *ownerSet
+	set     *ownerSet
 	batch   batch
 	size    int     // in bytes: an estimate while open, then the size of message
 	urgency urgency // of its most urgent write
@@ -48,7 +48,7 @@ const nudgeAfter = 50 * time.Millisecond
 
 func newDelivery(set *ownerSet, b batch, u urgency) *delivery {
 	d := &delivery{
-		topic: set, batch: b, urgency: u, sealed: make(chan struct{}),
+		set: set, batch: b, urgency: u, sealed: make(chan struct{}),
 		acked: map[p2p.NodeID]bool{}, progress: make(chan struct{}),
 	}
 	d.mu.Lock()
@@ -86,7 +86,7 @@ func (d *delivery) copies(alive func(p2p.NodeID) bool, ownersOnly bool) (have, p
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	have, possible = 1, 1
-	for _, o := range d.topic.owners {
+	for _, o := range d.set.owners {
 		counts, acked := d.acked[o]
 		switch {
 		case counts:
@@ -114,9 +114,9 @@ func (d *delivery) ack(from p2p.NodeID, counts bool) (first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	first = len(d.acked) == 0
-	if i := slices.Index(d.topic.owners, from); counts && i >= 0 && !d.copied && d.urgency != background {
+	if i := slices.Index(d.set.owners, from); counts && i >= 0 && !d.copied && d.urgency != background {
 		d.copied = true
-		d.topic.fastest.Store(&d.topic.owners[i])
+		d.set.fastest.Store(&d.set.owners[i])
 	}
 	d.acked[from] = d.acked[from] || counts
 	d.wake()
@@ -144,7 +144,7 @@ func (d *delivery) outstanding(alive func(p2p.NodeID) bool) []p2p.NodeID {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var out []p2p.NodeID
-	for _, peer := range d.topic.peers {
+	for _, peer := range d.set.peers {
 		if _, acked := d.acked[peer]; !acked && alive(peer) {
 			out = append(out, peer)
 		}
@@ -215,8 +215,8 @@ func (o *outbox) add(set *ownerSet, l *localWrite, start func() batch) (d *deliv
 func (o *outbox) seal(d *delivery, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.open[d.topic] == d {
-		delete(o.open, d.topic)
+	if o.open[d.set] == d {
+		delete(o.open, d.set)
 	}
 	o.encoded = d.batch.append(o.encoded[:0])
 	d.message, d.sent = slices.Clone(o.encoded), now
@@ -263,11 +263,11 @@ func (o *outbox) acked(number uint64, from p2p.NodeID, lags bool, pushed, now ti
 	}
 	o.latency += (now.Sub(cmp.Or(pushed, d.sent)) - o.latency) / 16
 	o.mu.Unlock()
-	expected := d.topic.fastest.Load()
+	expected := d.set.fastest.Load()
 	first, done := d.ack(from, !lags), len(d.outstanding(alive)) == 0
 	if first && o.isSlow(from) {
 		o.slow.Store(nil)
-	} else if expected != nil && expected != d.topic.fastest.Load() && now.Sub(d.sent) >= linger {
+	} else if expected != nil && expected != d.set.fastest.Load() && now.Sub(d.sent) >= linger {
 		o.slow.Store(expected)
 	}
 	o.mu.Lock()
@@ -358,10 +358,10 @@ func (o *outbox) hasRoom() bool {
 	return o.bytes <= window
 }
 
-// publish passes the writes that this node coordinated to the senders, as one batch per owner set,
-// or to the publisher if they may have to wait. It sets their deliveries before the writers are
+// replicate passes the writes that this node coordinated to the senders, as one batch per owner set,
+// or to runThrottled if they have to wait. It sets their deliveries before the writers are
 // notified that they are durable.
-func (s *Store) publish(group []work) {
+func (s *Store) replicate(group []work) {
 	place := s.placement.Load()
 	start := func() batch { return batch{coordinator: s.cfg.Self, ring: place.ring.Digest()} }
 	var fresh []*delivery
@@ -381,25 +381,25 @@ func (s *Store) publish(group []work) {
 		}
 	}
 	for _, d := range fresh {
-		if s.outbox.hasRoom() && s.direct(d.topic) {
-			s.dispatch(d, true)
+		if s.outbox.hasRoom() {
+			s.dispatch(d)
 			continue
 		}
 		select {
-		case s.publishing <- d:
+		case s.throttled <- d:
 		case <-s.ctx.Done():
 			return
 		}
 	}
 }
 
-// runPublisher publishes deliveries in order, within the window.
-func (s *Store) runPublisher() {
+// runThrottled sends deliveries in order, within the window.
+func (s *Store) runThrottled() {
 	for {
 		select {
-		case d := <-s.publishing:
+		case d := <-s.throttled:
 			s.outbox.waitWindow(s.ctx)
-			s.dispatch(d, s.direct(d.topic))
+			s.dispatch(d)
 		case <-s.ctx.Done():
 			return
 		}

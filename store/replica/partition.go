@@ -14,6 +14,8 @@ import (
 
 // partition is this node's state of one partition.
 type partition struct {
+	assigned atomic.Uint64 // how often the ring has given it to this node since the start
+
 	mu sync.Mutex
 	// vector has the dots that are applied and durable here. Only the applier modifies
 	// it, and only after the commit, so that the effects of every dot in it are in the

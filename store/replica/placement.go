@@ -1,15 +1,9 @@
 package replica
 
 import (
-	"context"
-	"encoding/hex"
-	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
-
-	"github.com/zeebo/xxh3"
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
@@ -36,7 +30,6 @@ type placement struct {
 type ownerSet struct {
 	owners []p2p.NodeID // the owners except this node
 	peers  []p2p.NodeID // owners plus the future owners
-	topic  string
 	// fastest is the owner that acknowledged the last batch first, or nil if none has yet.
 	fastest atomic.Pointer[p2p.NodeID]
 }
@@ -86,11 +79,9 @@ func (pl *placement) firstOwner(p store.Partition, order []p2p.NodeID, fit func(
 func newOwnerSet(owners, coming []p2p.NodeID, self p2p.NodeID) *ownerSet {
 	all := slices.Concat(owners, coming)
 	isSelf := func(id p2p.NodeID) bool { return id == self }
-	sum := xxh3.HashString128(joinIDs(all)).Bytes()
 	return &ownerSet{
 		owners: slices.DeleteFunc(slices.Clone(owners), isSelf),
 		peers:  slices.DeleteFunc(slices.Clone(all), isSelf),
-		topic:  "owners/" + hex.EncodeToString(sum[:]),
 	}
 }
 
@@ -113,79 +104,4 @@ func (pl *placement) shared(peer p2p.NodeID) []store.Partition {
 		}
 	}
 	return out
-}
-
-// topics has the joined topics of the owner sets that this node belongs to.
-type topics struct {
-	broadcaster p2p.Broadcaster
-	receive     func(p2p.NodeID, []byte)
-
-	mu     sync.Mutex
-	joined map[string]p2p.Topic
-}
-
-// follow joins and leaves topics to match the placement.
-func (t *topics) follow(pl *placement) error {
-	wanted := map[string]bool{}
-	for i, set := range pl.sets {
-		if pl.hold[i] && len(set.peers) > 0 {
-			wanted[set.topic] = true
-		}
-	}
-	if err := t.join(wanted); err != nil {
-		return err
-	}
-	var errs []error
-	for _, topic := range t.leave(wanted) {
-		errs = append(errs, topic.Close())
-	}
-	return errors.Join(errs...)
-}
-
-func (t *topics) join(wanted map[string]bool) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for name := range wanted {
-		if t.joined[name] != nil {
-			continue
-		}
-		topic, err := t.broadcaster.Join(name, t.receive)
-		if err != nil {
-			return err
-		}
-		t.joined[name] = topic
-	}
-	return nil
-}
-
-// leave removes the unwanted topics and returns them, to be closed without the lock:
-// Close waits for receive, which may wait for the applier, which may wait for the
-// publisher, which needs the lock.
-func (t *topics) leave(wanted map[string]bool) []p2p.Topic {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	var out []p2p.Topic
-	for name, topic := range t.joined {
-		if !wanted[name] {
-			delete(t.joined, name)
-			out = append(out, topic)
-		}
-	}
-	return out
-}
-
-func (t *topics) publish(ctx context.Context, set *ownerSet, message []byte) error {
-	t.mu.Lock()
-	topic := t.joined[set.topic]
-	t.mu.Unlock()
-	if topic == nil {
-		return p2p.ErrClosed // the ring has changed; the batch will be pushed
-	}
-	return topic.Publish(ctx, message)
-}
-
-func (t *topics) close() {
-	for _, topic := range t.leave(nil) {
-		_ = topic.Close() // nothing is lost if this fails
-	}
 }

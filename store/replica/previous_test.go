@@ -3,6 +3,7 @@ package replica_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
 	"grapevine/store"
+	"grapevine/store/replica"
 )
 
 // amongPrevious runs a test on four nodes, of which the three owners of a slot run the
@@ -77,6 +79,20 @@ func TestRowsOfUnknownFamiliesAreStoredAndReplicated(t *testing.T) {
 		for _, o := range owners[1:] {
 			if got := c.value(ctx, o, k); got != "new" {
 				t.Errorf("%s reads %q", o, got)
+			}
+		}
+	})
+}
+
+// The previous release sends a write in the lowest version that the release before it supports.
+func TestWritesThatThePreviousReleaseForwardsAreAccepted(t *testing.T) {
+	t.Parallel()
+	simulate(t, 1, simnet.Options{}, func(c *cluster) {
+		caller := c.net.Join("previous", p2p.Addrs{}).Transport()
+		for _, version := range []int{replica.Wire - 2, replica.Wire - 1} {
+			_, err := caller.Call(c.t.Context(), id(0), fmt.Sprint("replica/write/", version), nil)
+			if remote, ok := errors.AsType[*p2p.RemoteError](err); !ok || remote.Code == p2p.CodeUnsupported {
+				c.t.Errorf("version %d: %v, want it to be found malformed", version, err)
 			}
 		}
 	})

@@ -49,8 +49,6 @@ type Router interface {
 	// Order returns all candidates, best first. Those believed dead come last, since they
 	// may still answer.
 	Order(op Op, candidates []Candidate) []p2p.NodeID
-	// Best returns the candidates that Order may put first: those of about the same health and distance.
-	Best(op Op, candidates []Candidate) []p2p.NodeID
 	// WritesHere reports whether Order would put this node first for a write, among any candidates.
 	WritesHere() bool
 	// Begin records the start of a call to a node. done is called once, when the call

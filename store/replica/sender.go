@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -17,8 +16,8 @@ const (
 	maxQueuedBytes = 16 << 20
 	// senderIdleTime is the minimum time that a sender is idle before it exits.
 	senderIdleTime = time.Minute
-	// detourTime is the minimum time that a peer's batches are sent by gossip after a failure.
-	detourTime = 10 * time.Second
+	// avoidTime is how long background writes avoid a coordinator after a failure.
+	avoidTime = 10 * time.Second
 	// A node is busy once it has exceeded busyRate messages a second by more than busyBurst
 	// messages.
 	busyRate, busyBurst = 100, 32
@@ -32,15 +31,15 @@ const (
 type senders struct {
 	pace *rate.Limiter // each message takes one token
 
-	mu      sync.Mutex
-	queues  map[p2p.NodeID]*sender
-	detours map[p2p.NodeID]time.Time // when a message to each peer last failed
+	mu       sync.Mutex
+	queues   map[p2p.NodeID]*sender
+	failures map[p2p.NodeID]time.Time // when a message to each peer last failed
 }
 
 func newSenders() *senders {
 	return &senders{
 		pace:   rate.NewLimiter(busyRate, 2*busyBurst),
-		queues: map[p2p.NodeID]*sender{}, detours: map[p2p.NodeID]time.Time{},
+		queues: map[p2p.NodeID]*sender{}, failures: map[p2p.NodeID]time.Time{},
 	}
 }
 
@@ -149,40 +148,14 @@ func (s *Store) runSender(to p2p.NodeID, c *sender) {
 		used = true
 		for queue := s.senders.take(c); len(queue) > 0; {
 			bundle, n := encodeBundle(queue)
-			s.sendBundle(to, bundle, queue[:n])
+			s.senders.pace.Allow()
+			if err := s.links.Send(s.ctx, to, protoBundle, bundle); err != nil { // its batches will be pushed
+				s.log.Debug("a message was not sent", "peer", to.Short(), "error", err)
+				s.senders.failed(to, time.Now())
+			}
 			queue = queue[n:]
 		}
 	}
-}
-
-// sendBundle sends a bundle. If the peer is hard to reach, the batches go by gossip instead, and only the
-// acknowledgements are sent directly.
-func (s *Store) sendBundle(to p2p.NodeID, bundle []byte, contents []envelope) {
-	s.senders.pace.Allow()
-	if !s.avoids(to) && s.sent(to, s.links.Send(s.ctx, to, protoBundle, bundle)) {
-		return
-	}
-	var acks []envelope
-	for _, e := range contents {
-		if e.delivery == nil {
-			acks = append(acks, e)
-		} else {
-			s.gossip(e.delivery.topic, e.message)
-		}
-	}
-	if len(acks) > 0 {
-		bundle, _ = encodeBundle(acks) // they all fit, since they were in the original bundle
-		s.sent(to, s.links.Send(s.ctx, to, protoBundle, bundle))
-	}
-}
-
-// sent records the result of sending a message, and reports whether it was sent.
-func (s *Store) sent(to p2p.NodeID, err error) bool {
-	if err != nil {
-		s.log.Debug("a message was not sent", "peer", to.Short(), "error", err)
-		s.senders.failed(to, time.Now())
-	}
-	return err == nil
 }
 
 func (c *senders) retire(to p2p.NodeID) bool {
@@ -195,71 +168,35 @@ func (c *senders) retire(to p2p.NodeID) bool {
 	return true
 }
 
-// direct reports whether batches are sent directly to each of their other owners. If one of them is
-// hard to reach, they are sent by gossip, which costs more but routes around the failure.
-func (s *Store) direct(set *ownerSet) bool {
-	return !slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.avoids(peer) || !s.alive(peer) })
-}
-
-// dispatch seals a delivery and sends it. Only gossip may have to wait.
-func (s *Store) dispatch(d *delivery, direct bool) {
+// dispatch seals a delivery and sends it to the reachable owners. The others catch up by anti-entropy.
+func (s *Store) dispatch(d *delivery) {
 	s.outbox.seal(d, time.Now())
 	s.metrics.published.Add(float64(len(d.message)))
-	if !direct {
-		s.gossip(d.topic, d.message)
-		return
-	}
-	fastest := d.topic.fastest.Load()
-	for _, peer := range d.topic.peers {
+	fastest := d.set.fastest.Load()
+	for _, peer := range d.set.peers {
 		var patience time.Duration
 		switch {
+		case !s.alive(peer):
+			continue
 		case d.urgency == background:
 			patience = backgroundLinger
-		case d.urgency == onePeer && fastest != nil && peer != *fastest && !s.outbox.isSlow(*fastest):
+		case d.urgency == onePeer && fastest != nil && peer != *fastest && !s.outbox.isSlow(*fastest) && s.alive(*fastest):
 			patience = linger
 		}
 		s.send(peer, envelope{d.message, d}, patience)
 	}
 }
 
-func (s *Store) gossip(set *ownerSet, message []byte) {
-	if err := s.topics.publish(s.ctx, set, message); err != nil && s.ctx.Err() == nil {
-		s.log.Debug("publish failed; the batch will be pushed", "error", err)
-	}
-}
-
-// avoids reports whether a peer's batches are sent by gossip, because a message to it has failed
-// and no relay is known.
-func (s *Store) avoids(peer p2p.NodeID) bool {
-	return s.senders.avoid(peer) && s.links.Via(peer) == ""
-}
-
-func (c *senders) avoid(peer p2p.NodeID) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	_, avoided := c.detours[peer]
-	return avoided
-}
-
-// failedLately reports whether a message to a peer has failed within detourTime.
+// failedLately reports whether a message to a peer has failed within avoidTime.
 func (c *senders) failedLately(peer p2p.NodeID, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	since, avoided := c.detours[peer]
-	return avoided && now.Sub(since) < detourTime
+	since, failed := c.failures[peer]
+	return failed && now.Sub(since) < avoidTime
 }
 
 func (c *senders) failed(peer p2p.NodeID, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.detours[peer] = now
-}
-
-// heard records that a peer has reached this node.
-func (c *senders) heard(peer p2p.NodeID, now time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if since, avoided := c.detours[peer]; avoided && now.Sub(since) >= detourTime {
-		delete(c.detours, peer)
-	}
+	c.failures[peer] = now
 }

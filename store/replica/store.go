@@ -20,7 +20,7 @@ import (
 	"grapevine/p2p/relay"
 	"grapevine/store"
 	"grapevine/store/replica/internal/membership"
-	"grapevine/store/replica/internal/subscription"
+	"grapevine/store/replica/internal/stream"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 	"grapevine/store/rowcache"
@@ -60,8 +60,13 @@ type Config struct {
 	WriteVersion func(store.Family) int
 	// Cached reports whether brief requests may read a family from the row cache. Nil means all.
 	Cached func(store.Family) bool
+	// Publication says what the change stream carries of a row and, if it is only announced, under which
+	// key. Rows that are cached and not announced are always published. Nil means no others.
+	Publication func(store.Key) (store.Key, store.Publication)
 	// Invalidate is called with the keys of all changed rows.
 	Invalidate store.Invalidator
+	// Listener, if not nil, gets the change stream.
+	Listener store.Listener
 	// CacheBytes is the size limit of the row cache. 0 means 32 MiB.
 	CacheBytes uint64
 	// Attachments, if not nil, is other per-partition data that follows the same placement.
@@ -100,8 +105,8 @@ type noAttachments struct{}
 func (noAttachments) Ready(*ring.Ring) bool            { return true }
 func (noAttachments) HandedOver(*ring.Ring, bool) bool { return true }
 
-// Store is a node's part of the replicated store. It implements store.Rows, store.Prefetcher and
-// store.ChangeLog and is safe for concurrent use.
+// Store is a node's part of the replicated store. It implements store.Rows, store.Prefetcher,
+// store.Follower and store.ChangeLog, and is safe for concurrent use.
 type Store struct {
 	cfg     Config
 	log     *slog.Logger
@@ -117,8 +122,9 @@ type Store struct {
 	*changeLog
 	membership *membership.Manager
 	cache      *rowcache.Cache
-	subscriber *subscription.Subscriber
-	publisher  *subscription.Publisher
+	subscriber *stream.Subscriber
+	publisher  *stream.Publisher
+	record     stream.Record // scratch memory of the applier
 
 	placement  atomic.Pointer[placement] // nil before this node has joined
 	partitions []*partition              // set before placement
@@ -130,11 +136,10 @@ type Store struct {
 	keyFilter     keyFilter
 	spare         *txn // the previous transaction, whose memory the next one reuses
 	outbox        *outbox
-	publishing    chan *delivery
+	throttled     chan *delivery
 	acks          acks
 	senders       *senders
 	vectorQueries vectorQueries
-	topics        *topics
 	kicks         chan kick
 	syncing       syncing
 	guard         guard
@@ -163,19 +168,20 @@ func Open(cfg Config) (*Store, error) {
 		cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(),
 		changeLog: &changeLog{engine: cfg.Engine, keep: cfg.KeepChanges},
 		known:     make(chan struct{}), queue: make(chan queued, queueLen),
-		room: semaphore.NewWeighted(queueBytes), publishing: make(chan *delivery, 16),
+		room: semaphore.NewWeighted(queueBytes), throttled: make(chan *delivery, 16),
 		acks: acks{}, senders: newSenders(),
 		newerWarning: rate.Sometimes{Interval: newerWarningInterval}, vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
 		kicks: make(chan kick, 64),
 	}
-	s.openCache()
-	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveBatch, joined: map[string]p2p.Topic{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	if err := s.loadIdentity(); err != nil {
 		return nil, err
 	}
 	if err := s.reindex(); err != nil {
 		return nil, err
+	}
+	if err := s.openStream(); err != nil {
+		return nil, fmt.Errorf("replica: %w", err)
 	}
 	s.links = relay.New(relay.Config{Transport: cfg.Transport, Members: cfg.Members, Wanted: s.needsRoute, Changed: s.rerouted.raise, Log: cfg.Log})
 	s.metrics = newMetrics(cfg.Metrics, s)
@@ -186,15 +192,14 @@ func Open(cfg Config) (*Store, error) {
 		Transport: s.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members, Malformed: s.malformed, Log: cfg.Log,
 	})
 	if err != nil {
-		_ = s.links.Close() // it never fails
-		return nil, fmt.Errorf("replica: %w", err)
+		return nil, errors.Join(fmt.Errorf("replica: %w", err), s.links.Close(), s.publisher.Close())
 	}
 	s.register()
 	if err := s.loadView(); err != nil {
 		_ = s.Close() // keep the first error
 		return nil, fmt.Errorf("replica: %w", err)
 	}
-	for _, run := range []func(){s.runApplier, s.runPublisher, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runMaintenance, s.runHeartbeat} {
+	for _, run := range []func(){s.runApplier, s.runThrottled, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runMaintenance, s.runHeartbeat} {
 		s.done.Go(run)
 	}
 	return s, nil
@@ -209,6 +214,12 @@ func (c *Config) setDefaults() {
 	}
 	if c.Cached == nil {
 		c.Cached = func(store.Family) bool { return true }
+	}
+	if c.Publication == nil {
+		c.Publication = func(k store.Key) (store.Key, store.Publication) { return k, store.Unpublished }
+	}
+	if c.Listener == nil {
+		c.Listener = func(store.Event) {}
 	}
 	if c.Stamp == nil {
 		c.Stamp = func(store.Key) uint64 { return 0 }
@@ -232,8 +243,7 @@ func (c *Config) setDefaults() {
 func (s *Store) Close() error {
 	s.cancel()
 	s.done.Wait()
-	s.topics.close()
-	return errors.Join(s.links.Close(), s.membership.Close())
+	return errors.Join(s.subscriber.Close(), s.publisher.Close(), s.links.Close(), s.membership.Close())
 }
 
 // Replica returns the current incarnation of this node's disk.
@@ -260,9 +270,9 @@ func (s *Store) register() {
 	handle(s, protoLookup, unlessDraining(s, s.handleLookup))
 	handle(s, protoRenew, unlessDraining(s, s.publisher.HandleRenew))
 	handle(s, protoFill, unlessDraining(s, s.handleFill))
-	handle(s, protoFeed, s.subscriber.HandleFeed)
+	handle(s, protoDeliver, s.subscriber.HandleDeliver)
 	handle(s, protoFlush, s.publisher.HandleFlush)
-	for version := previousWire; version <= Wire; version++ {
+	for version := previousWire - 1; version <= Wire; version++ { // the previous release forwards most writes in the version before its own
 		handle(s, writeProtocol(version), unlessDraining(s, s.handleWrite))
 	}
 	handle(s, protoWrites, unlessDraining(s, s.handleWrites))

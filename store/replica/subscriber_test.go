@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -43,7 +44,7 @@ func brief(token string) context.Context {
 func (k cacheReader) fetches(during func()) map[p2p.NodeID]int64 {
 	reads := k.cluster.readsBy(k.node, during)
 	for flow, volume := range k.cluster.net.Traffic() {
-		if flow.From == k.node && flow.Protocol == "replica/renew/4" {
+		if flow.From == k.node && flow.Protocol == "replica/renew/6" {
 			reads[flow.To] -= volume.Messages
 		}
 	}
@@ -102,7 +103,7 @@ func subscribing(t *testing.T, options simnet.Options, test func(c *cluster, cac
 	})
 }
 
-func TestOwnersPushChangedAndNewRowsToTheNodesThatCacheThem(t *testing.T) {
+func TestChangedAndNewRowsReachCachesByGossip(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		later := key(int(k.Slot), k.Sort+"-later")
@@ -143,7 +144,7 @@ func TestScansAndCountsAreCachedAndFollowChanges(t *testing.T) {
 func TestAWriteToAllOwnersWaitsUntilNoCacheServesTheOldRow(t *testing.T) {
 	t.Parallel()
 	subscribing(t, noFailureDetection, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
-		for i := range 40 { // more than are pushed at once
+		for i := range 40 { // more than are published at once
 			c.write(everywhere(), owners[i%3], put(k, strconv.Itoa(i)))
 			cache.shows("", k, strconv.Itoa(i))
 		}
@@ -167,7 +168,7 @@ func TestNodeReadsItsForwardedWritesWithoutSession(t *testing.T) {
 func TestWritingRequestReadsLatestRowsFromSource(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, _ cacheReader, k store.Key, owners []p2p.NodeID) {
-		for i := range 40 { // more than are pushed at once
+		for i := range 40 { // more than are published at once
 			c.write(c.t.Context(), owners[0], put(k, strconv.Itoa(i)))
 			ctx := brief("")
 			store.RequestOf(ctx).Writes = true
@@ -198,31 +199,6 @@ func TestManyChangesAreBatched(t *testing.T) {
 		}
 		time.Sleep(250 * time.Millisecond)
 		cache.shows("", k, "499")
-	})
-}
-
-func TestUnreadRowsAreNoLongerPushed(t *testing.T) {
-	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
-		other := store.Key{Slot: k.Slot, Family: recent, Sort: "keeps the lease"}
-		pushes := func() (messages int64) {
-			c.net.ResetTraffic()
-			for i := range 100 {
-				c.write(c.t.Context(), owners[0], put(k, strconv.Itoa(i)))
-				_, _ = cache.read("", other)
-				time.Sleep(20 * time.Millisecond)
-			}
-			for flow, volume := range c.net.Traffic() {
-				if flow.Protocol == "replica/feed/4" {
-					messages += volume.Messages
-				}
-			}
-			return messages
-		}
-		if first, _, last := pushes(), pushes(), pushes(); first == 0 || last > 0 {
-			t.Errorf("%d pushes at first, and %d in the end", first, last)
-		}
-		cache.keeps("", k, "99")
 	})
 }
 
@@ -289,7 +265,7 @@ func TestRowsFromNonSourceOwnerAreNotCached(t *testing.T) {
 		ctx, _ := session(1, "")
 		c.write(ctx, owners[0], put(unread, "on the source alone"))
 		slow := func(_, to p2p.NodeID, protocol string) {
-			if to == owners[0] && protocol != "replica/renew/4" {
+			if to == owners[0] && protocol != "replica/renew/6" {
 				time.Sleep(200 * time.Millisecond)
 			}
 		}
@@ -322,9 +298,9 @@ func TestLeaseLimitsStalenessWhenSourceFails(t *testing.T) {
 		"hangs":   (*cluster).hang,
 		"crashes": (*cluster).crash,
 		"drains":  func(c *cluster, source p2p.NodeID) { c.on(source).Drain() },
-		"ends its feed": func(c *cluster, source p2p.NodeID) {
+		"skips changes": func(c *cluster, source p2p.NodeID) {
 			k, _, _ := c.away()
-			c.on(source).OverflowFeeds(k)
+			c.on(source).OverflowStream(k)
 		},
 		"restarts": func(c *cluster, source p2p.NodeID) { c.crash(source); c.start(source); c.settle() },
 		"leaves": func(c *cluster, source p2p.NodeID) {
@@ -366,17 +342,88 @@ func TestRowsStayCachedWhileTheirSourceIsTheBest(t *testing.T) {
 	})
 }
 
-func TestFewSourcesFeedMostPartitions(t *testing.T) {
+func TestAWriteIsPublishedOnceWhoeverCachesIt(t *testing.T) {
 	t.Parallel()
-	simulateBits(t, 6, 8, lan, func(c *cluster) {
-		cache, first := cacheReader{c, id(0)}, id(1)
-		ring := c.on(cache.node).Ring()
-		for slot := 0; slot < store.Slots; slot += store.Slots >> 6 {
-			k := key(slot, "k")
-			if p := ring.PartitionOf(k.Slot); !ring.Owns(cache.node, p) && ring.Owns(first, p) {
-				if asked := cache.fetches(func() { _, _ = cache.read("", k) }); asked[first] == 0 { // a hedge may ask another too
-					t.Errorf("partition %d is read from %v", p, asked)
+	simulate(t, 8, lan, func(c *cluster) {
+		k, owners, _ := c.away()
+		c.write(everywhere(), owners[0], put(k, "first"))
+		for _, n := range c.running() {
+			cacheReader{c, n.id}.keeps("", k, "first")
+		}
+		c.net.ResetTraffic()
+		c.write(c.t.Context(), owners[1], put(k, "second"))
+		time.Sleep(lease / 4)
+		publishers := map[p2p.NodeID]bool{}
+		for flow, volume := range c.net.Traffic() {
+			if p2p.IsFloodTopic(flow.Protocol) {
+				if publishers[flow.From] = true; volume.Messages > 1 {
+					t.Errorf("%d messages %v", volume.Messages, flow)
 				}
+			}
+		}
+		if len(publishers) != 1 {
+			t.Errorf("it was published by %v", publishers)
+		}
+		for _, n := range c.running() {
+			if !(cacheReader{c, n.id}).shows("", k, "second") {
+				t.Errorf("%s had to fetch it", n.id)
+			}
+		}
+	})
+}
+
+func TestAnAnnouncedRowStaysOffTheTopicAndIsFetchedAgain(t *testing.T) {
+	t.Parallel()
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
+		k.Family = announced
+		c.write(everywhere(), owners[0], put(k, "first"))
+		cache.keeps("", k, "first")
+		c.net.ResetTraffic()
+		secret := strings.Repeat("secret", 1000)
+		c.write(c.t.Context(), owners[0], put(k, secret))
+		time.Sleep(50 * time.Millisecond)
+		if n := c.bytesTo(id(0), p2p.FloodTopic("changes/6/"+string(owners[0]))); n == 0 || n > 100 {
+			t.Errorf("%d bytes were published", n)
+		}
+		if cache.shows("", k, secret) {
+			t.Error("it came from the cache")
+		}
+	})
+}
+
+// TestAListenerGetsEveryWriteOfATerm checks the promise of store.Follower while gossip is lost, late and repeated.
+func TestAListenerGetsEveryWriteOfATerm(t *testing.T) {
+	underFaults(t, 8, func(int) int { return 6 }, func(_ *testing.T, c *cluster, seed uint64) {
+		var mu sync.Mutex
+		heard := map[store.Key]int{}
+		listen := func(node p2p.NodeID, e store.Event) {
+			mu.Lock()
+			defer mu.Unlock()
+			if node == id(0) {
+				heard[e.Rows[0].Key]++
+			}
+		}
+		c.listening.Store(&listen)
+		follow := func() []uint64 { return c.on(id(0)).Follow(c.t.Context()) }
+		terms, random := follow(), rand.New(rand.NewPCG(seed, 5))
+		var written []store.Key
+		for i := range 100 {
+			written = append(written, key(random.IntN(store.Slots), strconv.Itoa(i)))
+			c.write(c.t.Context(), id(random.IntN(6)), put(written[i], "v"))
+			follow()
+		}
+		for range 5 {
+			time.Sleep(time.Second)
+			follow()
+		}
+		if now := follow(); !slices.Equal(now, terms) || slices.Contains(terms, 0) {
+			c.t.Fatalf("the terms were %v and are %v", terms, now)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		for _, k := range written {
+			if heard[k] != 1 {
+				c.t.Errorf("%v was heard %d times", k, heard[k])
 			}
 		}
 	})
@@ -449,7 +496,7 @@ func TestCachesStayConsistentUnderChaos(t *testing.T) {
 			}).Wait()
 		}
 		s.idle()
-		time.Sleep(lease) // the owners agree, but a push to a cache may have been lost
+		time.Sleep(lease) // the owners agree, but a batch may have been lost
 		for _, k := range ks {
 			want := c.value(c.t.Context(), c.running()[0].id, k)
 			for _, n := range c.running() {

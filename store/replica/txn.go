@@ -47,6 +47,7 @@ type staged struct {
 	existed bool // it was visible to readers before
 	marked  bool // its Removed was not empty before
 	dirty   bool
+	emitted bool // it is in the change stream
 }
 
 // part holds the transaction's changes to one partition.

@@ -22,8 +22,13 @@ func (s *Store) ScanUnseen(ctx context.Context, r store.Range, seen *causal.Vect
 		rows []store.Entry
 		now  *causal.Vector
 	}
+	order := s.orderFor(OpScan, p)
+	// Another owner may still lack a write that the listener has already been told of.
+	if at := slices.Index(order, s.subscriber.Source(p)); at > 0 && !s.stores(p) && (streamHost{s}).Healthy(order[at]) {
+		order[0], order[at] = order[at], order[0]
+	}
 	out, err := job[unseen]{
-		s: s, op: OpScan, partition: p, order: s.orderFor(OpScan, p),
+		s: s, op: OpScan, partition: p, order: order,
 		local: func(ctx context.Context) (u unseen, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				u.rows, u.now, err = s.unseenLocal(p, r, seen)

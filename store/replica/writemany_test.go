@@ -76,7 +76,7 @@ func TestBackgroundWritesAreBatchedPerPeer(t *testing.T) {
 			c.mustWriteMany(acrossRing(remove, fmt.Sprint(call))) // removes rows that some owners have not received yet
 		}
 		requests, bundles := c.messages("replica/write")/(2*calls), c.messages("replica/bundle")/(2*calls)
-		if requests > 2*(nodes-3) || bundles > 2*nodes*(nodes-1) || c.messages("replica/push", "owners/") > 0 {
+		if requests > 2*(nodes-3) || bundles > 2*nodes*(nodes-1) || c.messages("replica/push") > 0 {
 			t.Errorf("%d writes take %d messages to coordinators and %d bundles: %v", spreadWrites, requests, bundles, c.net.Traffic())
 		}
 		c.expectAcrossRing(fmt.Sprint(calls-1), false)

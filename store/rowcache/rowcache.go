@@ -153,27 +153,28 @@ func (f Fill) End(result Result, position uint64) {
 	f.cache.unlock(keyOf(f.read.Slot, f.read.Family), g)
 }
 
-// Apply applies a change. row returns the new state, and is called only if needed. Apply reports
-// whether the cache wants further changes to the family in the slot.
-func (c *Cache) Apply(k store.Key, row func() crdt.Row, version, position uint64) (wanted bool) {
+// Apply applies a change. row returns the new state, and is called only if needed.
+func (c *Cache) Apply(k store.Key, row func() crdt.Row, version, position uint64) {
 	key := keyOf(k.Slot, k.Family)
 	held, ok := c.groups.GetEntryQuietly(key)
 	if !ok || held.Value.version != version {
-		return false
+		return
 	}
 	g := held.Value.group
 	g.mu.Lock()
 	g.changed = position
-	if g.unread++; g.unread > maxUnread {
+	if g.unread++; g.unread > maxUnread || row == nil {
 		g.content = content{}
 		g.mu.Unlock()
 		c.groups.Invalidate(key)
-		return false
+		return
 	}
 	g.change(k, row)
 	c.unlock(key, g)
-	return true
 }
+
+// Drop is Apply for a change whose rows are not known. It forgets the key's family in its slot.
+func (c *Cache) Drop(k store.Key, version, position uint64) { c.Apply(k, nil, version, position) }
 
 // unlock ends a modification of a group. If the group's size has changed by an eighth, it updates
 // the group's weight in the cache.

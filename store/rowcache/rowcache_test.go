@@ -31,13 +31,13 @@ func newFixture(t rapid.TB, bytes uint64) *fixture {
 	return &fixture{cache: c, rows: map[string]crdt.Row{}}
 }
 
-// set writes a row, or removes it if value is empty, and reports whether the cache wants more changes.
-func (w *fixture) set(key, value string) bool {
+// set writes a row, or removes it if value is empty.
+func (w *fixture) set(key, value string) {
 	if delete(w.rows, key); value != "" {
 		w.rows[key] = crdt.Row{Births: []crdt.Birth{{Dot: causal.Dot{Replica: 1, Seq: 1}, Value: []byte(value)}}}
 	}
 	w.position++
-	return w.cache.Apply(store.Key{Sort: key}, func() crdt.Row { return w.rows[key] }, 0, w.position)
+	w.cache.Apply(store.Key{Sort: key}, func() crdt.Row { return w.rows[key] }, 0, w.position)
 }
 
 func (w *fixture) read(r store.Read) rowcache.Result {
@@ -151,14 +151,12 @@ func TestRowsThatChangeOftenAndAreNotReadAreDropped(t *testing.T) {
 	w := newFixture(t, 1<<20)
 	w.fill(get("k"))
 	for i := range 1000 {
-		if !w.set("k", fmt.Sprint(i)) || !w.has(get("k")) {
+		if w.set("k", fmt.Sprint(i)); !w.has(get("k")) {
 			t.Fatal("a row that is read was dropped")
 		}
 	}
-	for i := 0; w.set("k", "unread"); i++ {
-		if i > 100 {
-			t.Fatal("changes are wanted for ever")
-		}
+	for range 100 {
+		w.set("k", "unread")
 	}
 	if w.has(get("k")) {
 		t.Error("the row is still served")

@@ -162,10 +162,9 @@ func (b Backups) markWebhooks(ctx context.Context, rows []store.Entry) error {
 // isResult reports whether rows of a family are restored before the rows that they are derived
 // from, so that fan-out finds them. Webhooks are also restored early, so that they can be marked.
 // Messages come before the webhooks that subscribe to their channel, and deliveries after the
-// events that they report. The state of a home timeline comes with its entries, which would
-// otherwise count as complete.
+// events that they report.
 func isResult(f store.Family) bool {
-	return f == schema.FamilyChannelMessage || f == schema.FamilyWebhook || f == schema.FamilyHomeState ||
+	return f == schema.FamilyChannelMessage || f == schema.FamilyWebhook ||
 		!schema.KindOf(f).HasConsequences() && f != schema.FamilyWebhookDelivery
 }
 

@@ -109,23 +109,19 @@ func (e *explanation) sees(k store.Key, row crdt.Row) bool {
 	owner, other, _ := schema.Split(k)
 	own := !e.viewer.Anonymous() && owner == e.viewer.User
 	switch k.Family {
-	case schema.FamilyUser, schema.FamilyHighFollower: // profiles and their numbers of follows are public
+	case schema.FamilyUser: // profiles are public
 		return e.seesAccounts(owner)
 	case schema.FamilyFollowing, schema.FamilyFollower:
 		return e.seesAccounts(owner, other) && e.seesFollow(owner, other)
 	case schema.FamilyName:
 		claim, claimed := row.First()
 		return claimed && e.seesAccounts(string(claim.Value))
-	case schema.FamilyCredential, schema.FamilyHomeState:
+	case schema.FamilyCredential:
 		return own
-	case schema.FamilyMerged:
-		return own && e.seesAccounts(other)
 	case schema.FamilyPost:
 		return e.seesPost(owner)
 	case schema.FamilyAuthorPost:
 		return e.seesPost(other)
-	case schema.FamilyHome:
-		return own && e.seesPost(other)
 	}
 	return false
 }
@@ -265,7 +261,6 @@ func (e *explanation) pair(first, second string) error {
 	}
 	p, err := schema.DecodePost(a, post.row)
 	if err != nil {
-		e.fetch(schema.Home(b, a))
 		e.out.Verdict = append(e.out.Verdict, "the home timeline does not show it: the post is gone")
 		return nil
 	}
@@ -282,42 +277,21 @@ func (e *explanation) pair(first, second string) error {
 // home explains whether a reader's home timeline shows a post. It does not reveal whether either
 // account blocks or mutes the other, which is private.
 func (e *explanation) home(reader string, p social.Post) {
-	rows := e.fetch(schema.Home(reader, p.ID), schema.Merged(reader, p.Author), schema.Following(reader, p.Author),
-		schema.Follower(p.Author, reader), schema.HighFollower(p.Author))
-	written, merged, follows, highFollower := rows[0].row.Exists(), rows[1].row.Exists(), rows[2].row.Exists(), rows[4].row.Exists()
-	const (
-		shown  = "the home timeline shows it, unless one of the two blocks the other or the reader mutes the author: "
-		absent = "the home timeline does not show it: "
-		many   = "the author has too many followers for fan-out, so the posts are merged in when a timeline is read"
-	)
+	rows := e.fetch(schema.AuthorPost(p.Author, p.ID), schema.Following(reader, p.Author), schema.Follower(p.Author, reader))
+	const absent = "the home timeline does not show it: "
 	var verdict string
 	switch {
-	case p.Author == reader && (written || !e.storesEntry(reader, p.ID)):
+	case p.Author == reader:
 		verdict = "the home timeline shows it: it is the reader's own post"
 	case p.Visibility == social.Direct && !slices.Contains(p.Mentions, reader):
 		verdict = absent + "it is a direct post to others"
-	case p.Visibility != social.Direct && !follows:
+	case !rows[1].row.Exists():
 		verdict = absent + "the reader does not follow the author"
-	case written:
-		verdict = shown + "it was written to the timeline"
-	case merged:
-		verdict = shown + many
-	case !e.storesEntry(reader, p.ID):
-		verdict = shown + "only the newest entries of active readers are stored, and the other posts are merged in when a timeline is read"
-	case highFollower:
-		verdict = absent + many + ", and this timeline does not merge the author yet; the partition's leader normally fixes that within seconds"
 	default:
-		verdict = absent + "it was not written to the timeline. That takes a few seconds at most while the leader of the author's partition is running; of " +
-			"the posts from before the follow, only the newest are added"
+		verdict = "the home timeline shows it, unless one of the two blocks the other or the reader mutes the author: " +
+			"the reader follows the author, whose posts are merged in when the timeline is read"
 	}
 	e.out.Verdict = append(e.out.Verdict, verdict)
-}
-
-// storesEntry reports whether a post is in the stored part of a reader's home timeline.
-func (e *explanation) storesEntry(reader, post string) bool {
-	home, err := schema.DecodeStoredHome(e.fetch(schema.HomeState(reader))[0].row)
-	e.rows = e.rows[:len(e.rows)-1] // the row would reveal when the reader was last here
-	return err != nil || !home.Away && post > home.Floor
 }
 
 // conclude adds the rows that some node has a record of, the nodes that their replica ids belong

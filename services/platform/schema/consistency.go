@@ -12,21 +12,33 @@ import (
 
 // Majority returns a context in which reads query a majority of owners and still see the writes of
 // ctx's session. It is only for reads: a write would not be added to the client's session.
-func Majority(ctx context.Context) context.Context { return withConsistency(ctx, store.Quorum) }
+func Majority(ctx context.Context) context.Context {
+	return withSession(ctx, &store.Request{Consistency: store.Quorum})
+}
 
 // Everyone is like Majority, but queries all owners. It is for data that another node has reported
 // and may have before a majority does, since consequences are derived as soon as one owner has a
 // write.
-func Everyone(ctx context.Context) context.Context { return withConsistency(ctx, store.Everyone) }
+func Everyone(ctx context.Context) context.Context {
+	return withSession(ctx, &store.Request{Consistency: store.Everyone})
+}
 
-func withConsistency(ctx context.Context, owners store.Consistency) context.Context {
-	confirm := &store.Request{Consistency: owners}
+// Brief returns a context in which reads may use the cached rows of other nodes, and still see the
+// writes of ctx's session. It is only for reads, and for one short step of a longer task.
+func Brief(ctx context.Context) context.Context {
+	if store.RequestOf(ctx).AllowsSubscriptions() {
+		return ctx
+	}
+	return withSession(ctx, &store.Request{Brief: true})
+}
+
+func withSession(ctx context.Context, next *store.Request) context.Context {
 	if r := store.RequestOf(ctx); r != nil {
-		if err := confirm.Resume(r.Token()); err != nil {
+		if err := next.Resume(r.Token()); err != nil {
 			return ctx // a Request's own token is well formed
 		}
 	}
-	return store.WithRequest(ctx, confirm)
+	return store.WithRequest(ctx, next)
 }
 
 // Confirm calls read, and retries with a majority if it returns NotFound: a write that was just
@@ -88,9 +100,9 @@ const fewRows = 512
 // ReaderRows returns reads of the rows that affect how every page looks to a user, for
 // Prefetcher.Prefetch.
 func ReaderRows(user string) []store.Read {
-	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)), store.RowRead(HomeState(user)))
+	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)))
 	for _, family := range [...]store.Family{
-		FamilyFollowing, FamilyMerged, FamilyFollowedTag, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyLiked, FamilyReposted, FamilyBookmarked,
+		FamilyFollowing, FamilyFollowedTag, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyLiked, FamilyReposted, FamilyBookmarked,
 		FamilyContentFilter, FamilyMutedThread,
 	} {
 		reads = append(reads, store.RangeRead(Of(family, user, "", true, fewRows)))

@@ -130,7 +130,7 @@ const (
 	FamilyPollEnded     store.Family = 136
 	FamilyPush          store.Family = 137
 
-	// What is stored of home timelines.
+	// The stored home timelines of earlier releases.
 	FamilyHomeState      store.Family = 140
 	FamilyPaused         store.Family = 141
 	FamilyPausedFollower store.Family = 142
@@ -270,19 +270,19 @@ var kinds = [256]Kind{
 	FamilyDismissedBy:         {"dismissals by others", "user/other", reverseOf(FamilyDismissedSuggestion), withAccount, leader, notExported, private, 5},
 
 	// Posts and their indexes.
-	FamilyPost:         {"post", "post", source, withPost, nobody, imported, indexed, 1},
-	FamilyAuthorPost:   {"posts of the author", "user/post", from(FamilyPost), withPost, leader, notExported, plain, 1},
-	FamilyEdit:         {"edits", "post/edit", source, withPost, leader, imported, plain, 1},
-	FamilyHome:         {"home timeline", "user/post", from(FamilyAuthorPost, FamilyFollower), withPost, nobody, notExported, plain, 1},
-	FamilyHighFollower: {"high-follower author", "user", from(FamilyFollower), withAccount, everyOwner, notExported, plain, 2},
-	FamilyMerged:       {"authors merged at reading", "user/author", from(FamilyHighFollower, FamilyFollower), withAccount, leader, notExported, plain, 2},
-	FamilyTagged:       {"hashtag", "tag/post", from(FamilyAuthorPost, FamilyEdit), withPost, nobody, notExported, plain, 1},
-	FamilyFollowedTag:  {"followed hashtags", "user/tag", source, withAccount, leader, imported, private, 4},
-	FamilyMentioned:    {"mentions", "user/post", causedBy(FamilyAuthorPost, FamilyEdit), withPost, leader, notExported, plain, 1},
-	FamilyReply:        {"replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, notExported, plain, 1},
-	FamilyUncounted:    {"uncounted replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, notExported, plain, 2},
+	FamilyPost:        {"post", "post", source, withPost, nobody, imported, indexed, 1},
+	FamilyAuthorPost:  {"posts of the author", "user/post", from(FamilyPost), withPost, leader, notExported, plain, 1},
+	FamilyEdit:        {"edits", "post/edit", source, withPost, leader, imported, plain, 1},
+	FamilyTagged:      {"hashtag", "tag/post", from(FamilyAuthorPost, FamilyEdit), withPost, nobody, notExported, plain, 1},
+	FamilyFollowedTag: {"followed hashtags", "user/tag", source, withAccount, leader, imported, private, 4},
+	FamilyMentioned:   {"mentions", "user/post", causedBy(FamilyAuthorPost, FamilyEdit), withPost, leader, notExported, plain, 1},
+	FamilyReply:       {"replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, notExported, plain, 1},
+	FamilyUncounted:   {"uncounted replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, notExported, plain, 2},
 
-	// What is stored of a home timeline, and the follows of a reader who is away.
+	// The stored home timelines of earlier releases: see IsStoredHome.
+	FamilyHome:           {"home timeline", "user/post", from(FamilyAuthorPost, FamilyFollower), withPost, nobody, notExported, plain, 1},
+	FamilyHighFollower:   {"high-follower author", "user", from(FamilyFollower), withAccount, nobody, notExported, plain, 2},
+	FamilyMerged:         {"authors merged at reading", "user/author", from(FamilyHighFollower, FamilyFollower), withAccount, nobody, notExported, plain, 2},
 	FamilyHomeState:      {"state of the home timeline", "user/state", from(FamilyHome), withAccount, leader, notExported, private, 5},
 	FamilyPaused:         {"paused follows", "user/author", from(FamilyHomeState, FamilyFollowing), withAccount, leader, notExported, private, 5},
 	FamilyPausedFollower: {"paused followers", "user/follower", reverseOf(FamilyPaused), withAccount, leader, notExported, private, 5},

@@ -214,16 +214,3 @@ func FuzzDecodeElsewhere(f *testing.F) {
 		same(t, made, notExported, err)
 	})
 }
-
-func FuzzStoredHome(f *testing.F) {
-	f.Add(schema.StoredHome{Floor: social.NewID(1, at), Seen: at, Away: true}.Put("reader").Value)
-	f.Fuzz(func(t *testing.T, value []byte) {
-		home, err := schema.DecodeStoredHome(born(value))
-		if refused(t, err) {
-			return
-		}
-		if again, err := schema.DecodeStoredHome(born(home.Put("reader").Value)); err != nil || again.Floor != home.Floor || again.Away != home.Away || !again.Seen.Equal(home.Seen) {
-			t.Errorf("%+v is read back as %+v, %v", home, again, err)
-		}
-	})
-}

@@ -37,7 +37,7 @@ func Cached(f store.Family) bool {
 		FamilyFollowing, FamilyFollower, FamilyApplied, FamilyApplicant, FamilyAgreed, FamilyAsked, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyDomainBlock,
 		FamilySubscribed, FamilyPosted, FamilyHiddenReposts, FamilyFollowedLanguages, FamilyFeaturedAccount, FamilyAccountNote, FamilyDismissedSuggestion,
 		FamilySignUpReceived, FamilyReportReceived, FamilyWarned,
-		FamilyPost, FamilyAuthorPost, FamilyHome, FamilyHomeState, FamilyMerged, FamilyTagged, FamilyFollowedTag, FamilyMentioned, FamilyPinned,
+		FamilyPost, FamilyAuthorPost, FamilyTagged, FamilyFollowedTag, FamilyMentioned, FamilyPinned,
 		FamilyNotificationPolicy, FamilyAcceptedSender,
 		FamilyLiked, FamilyLike, FamilyReposted, FamilyRepost, FamilyBookmarked, FamilyReply, FamilyUncounted, FamilyDiscounted, FamilyVote,
 		FamilyCountedQuote, FamilyPrivatelyReposted,
@@ -58,7 +58,7 @@ func NewCache(rows memo.Versions, bytes uint64) (*memo.Cache, error) {
 // which new posts create the most rows, and 0 for others.
 func Stamp(k store.Key) (stamp uint64) {
 	const id, time = 26, 10 // characters
-	if len(k.Sort) < id || k.Family != FamilyPost && k.Family != FamilyAuthorPost && k.Family != FamilyHome && k.Family != FamilyTagged {
+	if len(k.Sort) < id || k.Family != FamilyPost && k.Family != FamilyAuthorPost && k.Family != FamilyTagged {
 		return 0
 	}
 	for _, c := range []byte(k.Sort[len(k.Sort)-id:][:time]) {

@@ -37,7 +37,7 @@ func setLegacyEntities(p *social.Post, found []text.Entity, edited bool) {
 	p.Entities = text.Resolve(found, users)
 }
 
-// Release 76f63e4 stores three kinds of notification as mentions, with the real kind in FieldKind.
+// Earlier releases stored three kinds of notification as mentions, with the real kind in FieldKind.
 // They are still written that way, and read in both forms. Never add a kind here.
 func isLegacyKind(kind social.NotificationKind) bool {
 	return kind == social.NotifyQuote || kind == social.NotifyPoll || kind == social.NotifyEdit
@@ -72,4 +72,14 @@ func legacyPreferenceName(kind social.NotificationKind) string {
 		return legacyPreferencePrefix + legacyPreferencePrefix + string(kind)
 	}
 	return string(kind)
+}
+
+// IsStoredHome reports whether a family belongs to the home timelines that releases up to rules version 4
+// stored. Nothing reads them any longer, and timeline.Sweeper removes them.
+func IsStoredHome(f store.Family) bool {
+	switch f {
+	case FamilyHome, FamilyHomeState, FamilyHighFollower, FamilyMerged, FamilyPaused, FamilyPausedFollower:
+		return true
+	}
+	return false
 }

@@ -132,7 +132,7 @@ func NewAuthorPost(p social.Post, answered string) store.Mutation {
 	return m
 }
 
-// Links describes where a post is listed, other than in home timelines.
+// Links describes where a post is listed.
 type Links struct {
 	Tags        []string
 	Mentions    []string

@@ -72,17 +72,6 @@ func Post(post string) store.Key { return single(FamilyPost, post) }
 // a deleted post until everything derived from the post is removed.
 func AuthorPost(author, post string) store.Key { return pair(FamilyAuthorPost, author, post) }
 
-// Home is the key of a post's entry in a reader's home timeline.
-func Home(reader, post string) store.Key { return pair(FamilyHome, reader, post) }
-
-// Merged is the key of an author whose later posts are missing from a reader's home
-// timeline, because the author has too many followers to write to each. They are merged
-// in when the home timeline is read.
-func Merged(reader, author string) store.Key { return pair(FamilyMerged, reader, author) }
-
-// HighFollower is the key that marks an author whose posts are not written to followers.
-func HighFollower(author string) store.Key { return single(FamilyHighFollower, author) }
-
 // Idempotency is the key of the outcome of a user's request with an Idempotency-Key.
 func Idempotency(user, key string) store.Key {
 	sum := sha256.Sum256([]byte(key))
@@ -154,6 +143,5 @@ func PostRemoval(author, post string) []store.Mutation {
 	return []store.Mutation{
 		{Key: Post(post), Op: store.Remove},
 		Gone(AuthorPost(author, post)),
-		{Key: Home(author, post), Op: store.Remove},
 	}
 }

@@ -39,6 +39,7 @@ type Store struct {
 	cursors    map[string]uint64
 	subs       []chan struct{}
 	invalidate []store.Invalidator
+	listeners  []store.Listener
 	fail       func(keys []store.Key, write bool) error
 	reads      int
 	writes     int
@@ -78,6 +79,13 @@ func (s *Store) OnChange(f store.Invalidator) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.invalidate = append(s.invalidate, f)
+}
+
+// Listen registers a listener, which gets what the change stream would tell another node.
+func (s *Store) Listen(l store.Listener) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.listeners = append(s.listeners, l)
 }
 
 // Fail makes each call return the error that f returns for it, if any. A nil f ends this.

@@ -147,6 +147,17 @@ func (s *Store) apply(dot causal.Dot, changes map[store.Key]crdt.Row) {
 	for _, invalidate := range s.invalidate {
 		invalidate(keys)
 	}
+	e := store.Event{Partition: PartitionOf(keys[0].Slot), Dot: dot}
+	for _, k := range keys {
+		if prefix, how := schema.Publication(k); how == store.Published {
+			e.Rows = append(e.Rows, store.Entry{Key: k, Row: s.rows[k]})
+		} else if how == store.Announced {
+			e.Rows = append(e.Rows, store.Entry{Key: prefix})
+		}
+	}
+	for _, listen := range s.listeners {
+		listen(e)
+	}
 	for _, sub := range s.subs {
 		select {
 		case sub <- struct{}{}:

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
-	"strings"
 	"time"
 
 	"grapevine/node"
@@ -133,12 +132,12 @@ func (c *simulated) clients() *loadgen.Nodes {
 	return nodes
 }
 
-// volumes returns the network's traffic by protocol. The topics of owner sets count as one.
+// volumes returns the network's traffic by protocol. The topics of the change stream count as one.
 func (c *simulated) volumes() map[string]simnet.Volume {
 	sums := map[string]simnet.Volume{}
 	for flow, v := range c.net.Traffic() {
-		if strings.HasPrefix(flow.Protocol, "owners/") {
-			flow.Protocol = "owners"
+		if p2p.IsFloodTopic(flow.Protocol) {
+			flow.Protocol = "gossip"
 		}
 		sum := sums[flow.Protocol]
 		sums[flow.Protocol] = simnet.Volume{Messages: sum.Messages + v.Messages, Bytes: sum.Bytes + v.Bytes}

@@ -62,7 +62,7 @@ func (t *target) start(ctx context.Context, index int) error {
 type costSeries struct {
 	*series
 	cpu       []float64 // ms per request, summed over all nodes, by round
-	sustained []float64 // requests per second, timed until their posts were in the home timelines and the search index
+	sustained []float64 // requests per second, timed until their posts were listed and in the search index
 }
 
 func (t *target) costSeries(s *series) *costSeries {

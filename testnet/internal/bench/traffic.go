@@ -33,6 +33,7 @@ type TrafficConfig struct {
 	Sizes    []int  // of the clusters
 	Rate     int    // requests per second and node
 	Requests int    // of the mixture, per node; each kind alone gets a tenth
+	Mastodon bool   // use that API instead of /v1
 	Kinds    bool   // also count each kind alone
 	Accounts int    // per node; all are readers
 	Follows  int    // of each account
@@ -77,14 +78,14 @@ func CountTraffic(ctx context.Context, cfg TrafficConfig, nodes int) (all []Traf
 	idle := m.idle()
 	all = append(all, m.traffic(idleRow, idle, nil, float64(nodes)*aftermath.Seconds(), nil))
 
-	mixture := func() []plannedRequest { return m.draw(cfg.Requests, ordinary()...) }
-	pages := m.draw(cfg.Requests/10, ordinary()[0])
+	kinds := m.kinds()
+	pages := m.draw(cfg.Requests/20, kinds[0])
 	type run struct {
 		what          string
 		warm, counted []plannedRequest
 	}
-	runs := []run{{mixtureRow, mixture(), mixture()}, {warmHomeRow, slices.Concat(pages, pages), pages}}
-	for _, k := range ordinary() {
+	runs := []run{{mixtureRow, m.draw(cfg.Requests/4, kinds...), m.draw(cfg.Requests, kinds...)}, {warmHomeRow, slices.Concat(pages, pages), pages}}
+	for _, k := range kinds {
 		if cfg.Kinds {
 			runs = append(runs, run{k.name, nil, m.draw(cfg.Requests/10, k)})
 		}
@@ -120,6 +121,14 @@ type meter struct {
 	random        *rand.Rand
 }
 
+// kinds returns the mixture in the chosen API.
+func (m *meter) kinds() []kind {
+	if m.Mastodon {
+		return throughMastodon()
+	}
+	return ordinary()
+}
+
 // plannedRequest is a member's request, and the node that receives it.
 type plannedRequest struct {
 	user, node int
@@ -144,11 +153,14 @@ func (m *meter) populate(ctx context.Context) error {
 		return err
 	}
 	time.Sleep(aftermath)
-	for _, k := range ordinary() {
+	for _, k := range m.kinds() {
 		if !k.cached {
 			continue
 		}
 		requests := make([]plannedRequest, m.Accounts*len(m.cluster.nodes))
+		if m.Mastodon { // any node forwards them to the same one
+			requests = requests[:m.Accounts]
+		}
 		for i, pair := range m.random.Perm(len(requests)) {
 			requests[i] = m.plannedRequest(pair%m.Accounts, pair/m.Accounts, k)
 		}

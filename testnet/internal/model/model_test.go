@@ -14,19 +14,11 @@ import (
 	"grapevine/testnet/testenv"
 )
 
-// pushLimits are assigned to the seeds in turn. With 2, an account becomes high-follower with its
-// third follower, so that its posts are no longer fanned out.
-var pushLimits = []int{0, 2}
-
 // play runs a test with a player on n nodes in virtual time.
 func play(t *testing.T, n int, seed uint64, test func(t *testing.T, c *nodetest.Cluster, p *model.Player, nodes *loadgen.Nodes)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := nodetest.New(t, seed)
 		defer c.Close()
-		c.PushLimit = pushLimits[seed%uint64(len(pushLimits))]
-		if seed%3 == 2 { // not always, because merged pages would hide a lost delivery
-			c.HomeLimits.Entries = 2
-		}
 		nodes := c.Connect(n)
 		p := model.NewPlayer(nodes, rand.New(rand.NewPCG(seed, 1)))
 		p.Moderate(config.Secret{1}.OperatorToken())

@@ -18,7 +18,6 @@ import (
 	"grapevine/node/ops/loadgen"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
-	"grapevine/services/timeline"
 	"grapevine/services/users"
 	"grapevine/store/memdb"
 )
@@ -26,11 +25,6 @@ import (
 // Cluster is a running cluster. It is the http.RoundTripper for requests to its nodes,
 // http://node-1 and so on, which therefore works in virtual time too.
 type Cluster struct {
-	// PushLimit is the number of followers beyond which posts are not fanned out; 0 is the
-	// default.
-	PushLimit int
-	// HomeLimits bound what is stored of home timelines; zero is the default.
-	HomeLimits timeline.Limits
 	// Before, if not nil, may answer a request instead of the node, and After may change or
 	// drop an answer. Both get the request's number, counted from 1.
 	Before func(n int, w http.ResponseWriter, r *http.Request) (answered bool)
@@ -87,7 +81,7 @@ func (c *Cluster) Start(index int) {
 	var err error
 	m.Node, err = node.Assemble(cfg, node.Deps{
 		Engine: m.db, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
-		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, PushLimit: c.PushLimit, HomeLimits: c.HomeLimits,
+		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
 	}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		c.t.Fatal(err)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -23,6 +22,7 @@ type Answers struct {
 	Known          bool              // the user exists
 	Posts          map[string]string // texts of all posts that the node lists, by id
 	Follows        map[string]bool   // by id
+	Followers      map[string]bool   // by id; fan-out derives them
 	Home           []string          // ids of the newest posts of the home timeline, newest first
 	HomeComplete   bool              // Home is the whole timeline
 	Read           map[string]bool   // whether each individually read post exists, by id
@@ -39,7 +39,7 @@ const (
 // Ask collects the answers of a node about a person and their session. It also reads the given
 // posts individually. It returns an error only if the node does not answer.
 func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Expected) (Answers, error) {
-	a := Answers{Node: n.Index, User: p.ID, Posts: map[string]string{}, Follows: map[string]bool{}, Read: map[string]bool{}, BadSounds: map[string]string{}, LeftoverSounds: map[string]bool{}}
+	a := Answers{Node: n.Index, User: p.ID, Posts: map[string]string{}, Follows: map[string]bool{}, Followers: map[string]bool{}, Read: map[string]bool{}, BadSounds: map[string]string{}, LeftoverSounds: map[string]bool{}}
 	at := n.With(client.WithToken(p.token), client.WithSession(""))
 	listed, err := loadgen.All(ctx, social.MaxPage, 0, func(pageReq social.PageRequest) (social.Page[social.Post], error) {
 		return at.UserPosts(ctx, p.ID, pageReq)
@@ -48,18 +48,20 @@ func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Expe
 		return a, nil
 	}
 	a.Known = true
-	var following []social.User
+	var following, followers []social.User
 	if err == nil {
 		following, err = loadgen.All(ctx, social.MaxPage, 0, func(pageReq social.PageRequest) (social.Page[social.User], error) {
 			return at.Following(ctx, p.ID, pageReq)
 		})
 	}
+	if err == nil {
+		followers, err = loadgen.All(ctx, social.MaxPage, 0, func(pageReq social.PageRequest) (social.Page[social.User], error) {
+			return at.Followers(ctx, p.ID, pageReq)
+		})
+	}
 	var home []social.Post
 	if err == nil {
 		home, err = loadgen.All(ctx, social.MaxPage, homeLimit, func(pageReq social.PageRequest) (social.Page[social.Post], error) {
-			if pageReq.Cursor == "" {
-				pageReq.Limit = 1 // a page that is longer than the stored entries would hide that one is missing
-			}
 			return at.Home(ctx, pageReq)
 		})
 	}
@@ -68,6 +70,9 @@ func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Expe
 	}
 	for _, u := range following {
 		a.Follows[u.ID] = true
+	}
+	for _, u := range followers {
+		a.Followers[u.ID] = true
 	}
 	for _, post := range home {
 		a.Home = append(a.Home, post.ID)
@@ -208,7 +213,6 @@ func Judge(x *Expectation, answers []Answers) *Verdict {
 	for _, a := range answers {
 		byUser[a.User] = append(byUser[a.User], a)
 	}
-	recent := x.recent()
 	for id, u := range x.Users {
 		v.Posts += len(u.Posts)
 		v.Follows += len(u.Follows)
@@ -218,7 +222,8 @@ func Judge(x *Expectation, answers []Answers) *Verdict {
 			if j.account() {
 				j.posts()
 				j.follows()
-				j.home(x, recent)
+				j.followers(x)
+				j.home(x)
 				j.agrees(byUser[id][0])
 			}
 		}
@@ -231,21 +236,6 @@ func Judge(x *Expectation, answers []Answers) *Verdict {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.User, b.User), cmp.Compare(a.Thing, b.Thing), a.Node-b.Node)
 	})
 	return v
-}
-
-// backfill is the number of newest posts of an author that a new follower is sure to receive. It is
-// half of what the product guarantees.
-const backfill = 100
-
-// recent returns, for each user, the id above which their newest backfill posts sort.
-func (x *Expectation) recent() map[string]string {
-	after := map[string]string{}
-	for id, u := range x.Users {
-		if ids := slices.Sorted(maps.Keys(u.Posts)); len(ids) > backfill {
-			after[id] = ids[len(ids)-1-backfill]
-		}
-	}
-	return after
 }
 
 // judge compares the answers of one node about one user.
@@ -332,9 +322,20 @@ func (j judge) follows() {
 	}
 }
 
+// followers compares the list of followers, where the journal permits one answer.
+func (j judge) followers(x *Expectation) {
+	for id, u := range x.Users {
+		switch f, listed := u.Follows[j.user.ID], j.got.Followers[id]; {
+		case f == nil || u.Excused || f.Exists == f.Gone:
+		case listed != f.Exists:
+			j.fault(Late, id, "is listed as a follower: %t", listed)
+		}
+	}
+}
+
 // home compares the home timeline, where the journal permits one answer: it has the posts
 // of the user and of those whom they follow.
-func (j judge) home(x *Expectation, recent map[string]string) {
+func (j judge) home(x *Expectation) {
 	shown, oldest := map[string]bool{}, ""
 	for _, id := range j.got.Home {
 		shown[id], oldest = true, id
@@ -352,7 +353,7 @@ func (j judge) home(x *Expectation, recent map[string]string) {
 			case unsure:
 			case shown[id] && !follows:
 				j.fault(Late, id, "the home timeline still has a post of @%s", u.Name)
-			case !shown[id] && !f.Gone && follows && id > max(oldest, recent[author]):
+			case !shown[id] && !f.Gone && follows && id > oldest:
 				j.fault(Late, id, "the home timeline lacks a post of @%s", u.Name)
 			}
 		}

@@ -183,6 +183,8 @@ func TestEveryNodeIsQueriedAboutEveryUser(t *testing.T) {
 			fmt.Fprint(w, `{"items":[{"id":"p","author":"u","text":"post 1 of client 0"}]}`)
 		case "/v1/users/u/following":
 			fmt.Fprint(w, `{"items":[{"id":"o"}]}`)
+		case "/v1/users/u/followers":
+			fmt.Fprint(w, `{"items":[]}`)
 		case "/v1/timelines/home":
 			fmt.Fprint(w, `{"items":[{"id":"p"}]}`)
 		case "/v1/posts/p":

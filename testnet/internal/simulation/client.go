@@ -16,7 +16,7 @@ import (
 
 const (
 	// family is a family of rows that no service uses.
-	family  store.Family = 200
+	family  store.Family = 199
 	fieldID uint8        = 1
 
 	// callTime is the timeout of a client's call; a node that has not answered after a further

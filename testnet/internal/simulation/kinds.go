@@ -47,8 +47,7 @@ var kinds = map[string]kind{
 	"unfollow":    {1, "people", "durability", nil, (*generator).pair, (*world).unfollow},
 	"post":        {8, "people", "durability", nil, (*generator).person, (*world).post},
 	"delete-post": {3, "people", "durability", nil, (*generator).person, (*world).deletePost},
-	"home":        {3, "people", "", nil, (*generator).person, (*world).home},
-	"sweep-homes": {6, "short homes", "", nil, (*generator).person, (*world).sweepHomes},
+	"home":        {8, "people", "", nil, (*generator).person, (*world).home},
 
 	"app-post":   {6, "apps", "", nil, (*generator).app, (*world).appPost},
 	"app-rename": {3, "apps", "", nil, (*generator).app, (*world).appRename},

@@ -97,11 +97,11 @@ func (w *world) garbage(a Action) {
 		cluster = n.Store().Ring().Cluster().ID
 	}
 	noise[0] = byte(a.N % 3) // the versions of formats are small
-	for _, protocol := range []string{"push", "hold", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write/5", "bundle/4"} {
+	for _, protocol := range []string{"push", "hold", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write/5", "bundle/4", "renew/6", "fill/6", "deliver/6"} {
 		w.net.Inject(w.id(a.Node), w.id(a.Peer), p2p.InCluster("replica/"+protocol, cluster), noise)
 	}
 	w.net.Inject(w.id(a.Node), w.id(a.Peer), p2p.InCluster("node/progress", cluster), noise)
-	for _, topic := range []string{"ring", "progress"} {
+	for _, topic := range []string{"ring", "progress", p2p.FloodTopic("changes/6/" + string(w.id(a.Node)))} {
 		w.net.InjectGossip(w.id(a.Node), p2p.InCluster(topic, cluster), noise)
 	}
 }

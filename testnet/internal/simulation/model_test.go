@@ -6,6 +6,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
@@ -104,5 +105,12 @@ func TestLedgerRejectsDuplicateDotsAndWrites(t *testing.T) {
 		if got != step.want {
 			t.Errorf("step %d: %q, want %q", i, got, step.want)
 		}
+	}
+}
+
+// A service that removed the rows would leave the checks nothing to compare.
+func TestNoServiceUsesTheFamilyOfTheSimulatedRows(t *testing.T) {
+	if name := schema.KindOf(family).Name; name != "" {
+		t.Errorf("family %d is now %q; give the simulation a free number", family, name)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strconv"
 	"sync"
 	"syscall"
@@ -16,7 +15,6 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/ops/loadgen"
 	"grapevine/p2p"
-	"grapevine/services/timeline"
 	"grapevine/testnet/internal/people"
 )
 
@@ -162,26 +160,8 @@ func (w *world) setFollow(a Action, follows bool) {
 // immediately.
 func (w *world) home(a Action) { w.as(a, w.crowd.ReadHome) }
 
-// homeLimits are so small in schedules with sweeps that most home timelines are trimmed, and most
-// people are away at times. Others keep the defaults, because merged pages would hide a lost delivery.
-func (s Schedule) homeLimits() timeline.Limits {
-	if !slices.ContainsFunc(s.Acts, func(a Action) bool { return a.Kind == "sweep-homes" }) {
-		return timeline.Limits{}
-	}
-	return timeline.Limits{Entries: 3, AwayAfter: 5 * time.Second}
-}
-
-// sweepHomes makes all running nodes do at once what they do to home timelines in a day.
-func (w *world) sweepHomes(a Action) {
-	for _, p := range w.peers {
-		if n, life := p.running(); n != nil {
-			w.person(a.Session).queue <- func() { _ = n.Retention().Sweep(life) } // faults make it fail
-		}
-	}
-}
-
 // judgePeople compares the API's answers with what people were promised: accounts and posts
-// immediately, home timelines within propagationTime.
+// immediately, home timelines within propagationTime. Each node has its own views of these.
 func (w *world) judgePeople() {
 	for i, p := range w.peers {
 		if !p.up() {
@@ -192,7 +172,8 @@ func (w *world) judgePeople() {
 			w.trace.fail(AcknowledgedKept, "%v", err)
 			return
 		}
-		w.blame(v.Faults)
-		return
+		if w.blame(v.Faults); len(v.Faults) > 0 {
+			return
+		}
 	}
 }

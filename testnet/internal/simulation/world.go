@@ -202,7 +202,7 @@ func (w *world) start(p *peer) {
 	net := w.net.Join(p.id, p2p.Addrs{HTTP: string(p.id) + ":7400"})
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: p.disk, Blocks: p.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
-		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, HomeLimits: w.schedule.homeLimits(),
+		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
 		RowCacheBytes: w.schedule.RowCache, Servers: servers,
 		Now:    func() time.Time { return time.Now().Add(time.Duration(p.skew.Load())) },
 		Cached: func(f store.Family) bool { return f == family || schema.Cached(f) },

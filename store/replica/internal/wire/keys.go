@@ -17,8 +17,8 @@ func ConsumeKey(b []byte) (store.Key, []byte, error) { return new(KeyList).Consu
 // KeyList encodes or decodes a sequence of keys. The zero KeyList encodes each key independently,
 // as most messages do.
 //
-// Logs and some messages pack their lists, since the keys of a write are mostly one post in many
-// home timelines, or many posts in one. In place of its length, a packed key has packedMark plus
+// Logs and some messages pack their lists, since the keys of a write are mostly one post in several
+// lists, or many posts in one. In place of its length, a packed key has packedMark plus
 // the length of the prefix that its sort key shares with the previous one; then the length of the
 // shared suffix; then the length and the bytes of the part in between.
 type KeyList struct {

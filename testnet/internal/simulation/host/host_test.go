@@ -109,25 +109,25 @@ var knownSchedules = map[string]simulation.Schedule{
 		simulation.Action{Kind: "work", Node: 2, Session: 2, Row: 1, After: time.Second}, // by a worker that disappears
 	),
 	// Nodes that own no copy have cached rows which are then removed, or which their session then changes.
-	"skip-feed":            onNodes(5, slices.Concat(putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2), eachRow("remove", 1, 1))...),
+	"skip-removals":        onNodes(5, slices.Concat(putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2), eachRow("remove", 1, 1))...),
 	"memo-ignores-changes": onNodes(5, slices.Concat(putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2), eachRow("remove", 1, 1))...),
 	"cache-ignores-session": onNodes(5, slices.Concat(
 		putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2),
 		[]simulation.Action{{Kind: "read", Node: 2, Session: 2, Row: 1, After: time.Second}},
 		writeAndRead(),
 	)...),
-	"trim-above-floor": onNodes(3, slices.Concat(
-		[]simulation.Action{{Kind: "sweep-homes"}, {Kind: "sign-up", Node: 1, Session: 1}},
-		slices.Repeat([]simulation.Action{{Kind: "post", Node: 1, Session: 1, After: time.Second}}, 5),
-	)...),
-	// A reader who is away posts twice, and returns just after a followed account has posted.
-	"skip-paused-posts": onNodes(3,
+	// Gossip is lost, or repeated and late, while cached rows change.
+	"ignore-gaps":    {Seed: 1, Nodes: 5, MaxDelay: 5 * time.Millisecond, Loss: 0.4, Acts: changeCachedRows()},
+	"replay-batches": {Seed: 1, Nodes: 5, MaxDelay: 200 * time.Millisecond, Duplicate: 0.8, Acts: changeCachedRows()},
+	"keep-views":     onNodes(5, postAfterEachRestart()...),
+	// A post from the other side of a split is older than the newest that a reader has seen.
+	"skip-late-posts": onNodes(3,
 		simulation.Action{Kind: "sign-up", Node: 1, Session: 1}, simulation.Action{Kind: "sign-up", Node: 1, Session: 2},
-		simulation.Action{Kind: "follow", Node: 1, Session: 1, Row: 2, After: 2 * time.Second},
-		simulation.Action{Kind: "sweep-homes", After: time.Second}, simulation.Action{Kind: "sweep-homes", After: 7 * time.Second},
-		simulation.Action{Kind: "post", Node: 1, Session: 1, After: 2 * time.Second}, simulation.Action{Kind: "post", Node: 1, Session: 1},
-		simulation.Action{Kind: "post", Node: 2, Session: 2, After: time.Second},
-		simulation.Action{Kind: "home", Node: 3, Session: 1, After: time.Second}, simulation.Action{Kind: "quiet", N: 3},
+		simulation.Action{Kind: "sign-up", Node: 1, Session: 3},
+		simulation.Action{Kind: "follow", Node: 2, Session: 1, Row: 2, After: 2 * time.Second}, simulation.Action{Kind: "follow", Node: 2, Session: 1, Row: 3},
+		simulation.Action{Kind: "partition", N: 1, After: 2 * time.Second}, simulation.Action{Kind: "post", Node: 1, Session: 2, After: 5 * time.Second},
+		simulation.Action{Kind: "post", Node: 2, Session: 3, After: 3 * time.Second}, simulation.Action{Kind: "home", Node: 2, Session: 1, After: time.Second},
+		simulation.Action{Kind: "heal", After: time.Second},
 	),
 	// Moderators suspend an account that follows a member.
 	"skip-rejects": {Seed: 1, Nodes: 4, Federates: true, Acts: []simulation.Action{
@@ -135,18 +135,15 @@ var knownSchedules = map[string]simulation.Schedule{
 	}},
 	"skip-relay":   onNodes(5, cutFromEachPair()...),
 	"drop-session": {Seed: 1, Nodes: 4, MaxDelay: 5 * time.Millisecond, RowCache: 1 << 10, Acts: readHomeWithEachDiskSlow()},
-	// On the only node with a disk, a post waits behind an unfollow, which needs a majority. The node hands
-	// everything over and leaves between two of its attempts.
+	// The only node with a disk runs out of space, so follows wait in fan-out. It hands everything over and leaves between
+	// two of its attempts.
 	"drop-unfinished": onNodes(3, slices.Concat(
-		[]simulation.Action{
-			{Kind: "sign-up", Node: 1, Session: 1}, {Kind: "sign-up", Node: 1, Session: 2}, {Kind: "sign-up", Node: 1, Session: 3},
-			{Kind: "follow", Node: 1, Session: 2, Row: 1, After: time.Second}, {Kind: "follow", Node: 1, Session: 3, Row: 1},
-			{Kind: "post", Node: 1, Session: 1}, {Kind: "check", After: time.Second}, {Kind: "lose-disk", Node: 2}, {Kind: "lose-disk", Node: 3},
-			{Kind: "unfollow", Node: 1, Session: 2, Row: 1, After: 5 * time.Second}, {Kind: "post", Node: 1, Session: 1, After: time.Second},
-			{Kind: "restart", Node: 2, After: 16 * time.Second}, {Kind: "restart", Node: 3}, {Kind: "quiet", N: 1},
-		},
+		signUpAll(),
+		[]simulation.Action{{Kind: "check", After: time.Second}, {Kind: "lose-disk", Node: 2}, {Kind: "lose-disk", Node: 3}, {Kind: "quiet", N: 5}},
+		followAll(),
+		[]simulation.Action{{Kind: "full-disk", Node: 1}, {Kind: "restart", Node: 2, After: 16 * time.Second}, {Kind: "restart", Node: 3}, {Kind: "quiet", N: 1}},
 		eachRow("read", 1, 1), // meanwhile the simulation notices that both are members again
-		[]simulation.Action{{Kind: "leave", Node: 1}, {Kind: "heal", After: 1500 * time.Millisecond}},
+		[]simulation.Action{{Kind: "free-disk", Node: 1}, {Kind: "leave", Node: 1}, {Kind: "heal", After: 1500 * time.Millisecond}},
 	)...),
 	// The home node has a slow disk, and another node serves a write.
 	"forget-session": inEveryOrder(func(home, second, _ int) []simulation.Action {
@@ -213,6 +210,50 @@ func readHomeWithEachDiskSlow() []simulation.Action {
 	return actions
 }
 
+// changeCachedRows returns actions in which five nodes cache all rows, which are then edited and removed in
+// quick succession.
+func changeCachedRows() []simulation.Action {
+	actions := append(putAll(1), simulation.Action{Kind: "quiet", N: 3})
+	for node := 1; node <= 5; node++ {
+		actions = slices.Concat(actions, eachRow("read", node, 2), eachRow("read", node, 2))
+	}
+	actions = append(actions, simulation.Action{Kind: "quiet", N: 20})
+	for row := 1; row <= 9; row++ {
+		actions = append(actions, simulation.Action{Kind: "edit", Node: 1, Session: 1, Row: row, N: 1}, simulation.Action{Kind: "remove", Node: 1, Session: 1, Row: row, N: 1})
+	}
+	return append(actions, simulation.Action{Kind: "quiet", N: 20})
+}
+
+// signUpAll returns actions in which five people sign up.
+func signUpAll() (actions []simulation.Action) {
+	for person := 1; person <= 5; person++ {
+		actions = append(actions, simulation.Action{Kind: "sign-up", Node: 1, Session: person})
+	}
+	return append(actions, simulation.Action{Kind: "quiet", N: 1})
+}
+
+// followAll returns actions in which they all follow each other.
+func followAll() (actions []simulation.Action) {
+	for i := range 25 {
+		actions = append(actions, simulation.Action{Kind: "follow", Node: 1, Session: 1 + i/5, Row: 1 + i%5, After: 10 * time.Millisecond})
+	}
+	return actions
+}
+
+// postAfterEachRestart returns actions in which each of five nodes in turn restarts. People who follow
+// each other post while it is down, and before anybody has subscribed to another owner.
+func postAfterEachRestart() []simulation.Action {
+	actions := slices.Concat(signUpAll(), followAll())
+	for node := 1; node <= 5; node++ {
+		actions = append(actions, simulation.Action{Kind: "check", After: time.Second}, simulation.Action{Kind: "crash", Node: node, After: time.Second})
+		for person := 1; person <= 5; person++ {
+			actions = append(actions, simulation.Action{Kind: "post", Node: node%5 + 1, Session: person, After: time.Second})
+		}
+		actions = append(actions, simulation.Action{Kind: "restart", Node: node, After: time.Second})
+	}
+	return actions
+}
+
 // putAll returns actions in which a session puts all rows through node 1, which is the only one to
 // have them at first.
 func putAll(session int) (actions []simulation.Action) {
@@ -226,18 +267,6 @@ func putAll(session int) (actions []simulation.Action) {
 func eachRow(kind string, node, session int) (actions []simulation.Action) {
 	for row := 1; row <= 9; row++ {
 		actions = append(actions, simulation.Action{Kind: kind, Node: node, Session: session, Row: row, After: 50 * time.Millisecond})
-	}
-	return actions
-}
-
-// cutFromEachPair returns actions that cut node 1 off from each pair of the four others in turn,
-// and remove a row of each partition through that pair. The remaining nodes reach both sides.
-func cutFromEachPair() (actions []simulation.Action) {
-	for a := 2; a <= 5; a++ {
-		for b := a + 1; b <= 5; b++ {
-			actions = slices.Concat(actions, []simulation.Action{{Kind: "heal"}}, putAll(1),
-				[]simulation.Action{{Kind: "cut-from", Node: 1, N: 1<<(a-1) | 1<<(b-1), After: time.Second}}, eachRow("spread", a, 2)[:3])
-		}
 	}
 	return actions
 }
@@ -279,4 +308,20 @@ func TestAbnormalExitIsAFailure(t *testing.T) {
 	if result, account := read("told\n\nresult {\"writes\":3}\nPASS\n"); result.Failure != nil || result.Writes != 3 || account != "told\n" {
 		t.Errorf("%+v, account %q", result, account)
 	}
+}
+
+// cutFromEachPair returns actions in which each of five nodes is cut off from each pair of others, and rows are
+// then removed. So for some row it is the source of the nodes that do not own it, and lacks the removal.
+func cutFromEachPair() (actions []simulation.Action) {
+	for lone := 1; lone <= 5; lone++ {
+		for a := 1; a <= 5; a++ {
+			for b := a + 1; b <= 5 && a != lone; b++ {
+				if b != lone {
+					actions = slices.Concat(actions, []simulation.Action{{Kind: "heal"}}, putAll(1),
+						[]simulation.Action{{Kind: "cut-from", Node: lone, N: 1<<(a-1) | 1<<(b-1), After: time.Second}}, eachRow("spread", a, 2)[:3])
+				}
+			}
+		}
+	}
+	return actions
 }

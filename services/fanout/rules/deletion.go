@@ -1,0 +1,174 @@
+package rules
+
+import (
+	"context"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// account checks an account's name for conflicts, and cleans up after a deleted account. The
+// clean-up releases the name first, so that it is free soon, and removes the credential last. The
+// credential records the deletion, and while it exists, the claim to the name does not count as
+// abandoned. An interrupted clean-up resumes with the remaining rows.
+func (d *derivation) account(ctx context.Context, user string, row crdt.Row) error {
+	if !row.Exists() {
+		return nil
+	}
+	credential, err := schema.DecodeCredential(row)
+	if err != nil {
+		return err
+	}
+	if !schema.IsGone(row) {
+		return d.checkName(ctx, user, credential.Username)
+	}
+	if err := d.releaseName(ctx, user, credential.Username); err != nil {
+		return err
+	}
+	if err := d.purgeAccount(ctx, user); err != nil {
+		return err
+	}
+	contact, _ := row.Field(schema.FieldContact)
+	return d.add(ctx, store.Mutation{Key: schema.Departed(user), Op: store.Put, Value: contact.Value}, present(schema.Credential(user), false))
+}
+
+// keepsNames reports whether the names of a deleted account stay claimed, because other servers may know them. In
+// doubt they do. Then they count as abandoned if the community has never federated.
+func (d *derivation) keepsNames() bool {
+	federated, err := d.hasFederated(d.reads)
+	return federated || err != nil
+}
+
+// releaseName releases the name of a deleted account. One that was never approved has had no address.
+func (d *derivation) releaseName(ctx context.Context, user, name string) error {
+	if d.keepsNames() {
+		if applicant, err := d.get(schema.NeverPublic(user)); err != nil || !applicant.Exists() {
+			return err
+		}
+	}
+	// This needs no majority: a claim that this node lacks will count as abandoned.
+	claims, err := d.get(schema.Name(name))
+	if err != nil {
+		return err
+	}
+	return d.endClaims(ctx, name, claimsOf(claims, user))
+}
+
+// purgeAccount removes all data of a deleted account that this node knows of. Notifications are
+// removed first, because removing a post scans them. Posts are next, while the subscriber rows still
+// show who was told of them.
+func (d *derivation) purgeAccount(ctx context.Context, user string) error {
+	account := schema.User(user)
+	if err := d.each(schema.FamilyNotification, account, func(e store.Entry) error { return d.removeCascading(ctx, e) }); err != nil {
+		return err
+	}
+	if err := d.purgePosts(ctx, user); err != nil {
+		return err
+	}
+	if err := d.removeChildren(ctx, account); err != nil {
+		return err
+	}
+	return d.flush(ctx)
+}
+
+// purgePosts removes an account's posts, then the rows derived from them and, once those removals
+// are acknowledged, the author post rows. Every step uses the same posts, so that a post that
+// arrives in between does not lose its author post row before it is processed.
+func (d *derivation) purgePosts(ctx context.Context, user string) error {
+	steps := []func(e store.Entry) error{
+		func(e store.Entry) error {
+			if a, err := schema.DecodeAudience(e.Row); err != nil || a.Visibility == social.Public {
+				return err
+			}
+			return d.add(ctx, present(schema.NeverPublic(schema.Other(e.Key)), true))
+		},
+		func(e store.Entry) error { return d.add(ctx, present(schema.Post(schema.Other(e.Key)), false)) },
+		func(e store.Entry) error { return d.withdraw(ctx, user, schema.Other(e.Key), e.Row) },
+		func(e store.Entry) error { return d.removeTombstone(ctx, user, schema.Other(e.Key)) },
+	}
+	return d.pages(schema.FamilyAuthorPost, schema.User(user), func(page []store.Entry) error {
+		for _, step := range steps {
+			for _, e := range page {
+				if err := step(e); err != nil {
+					return err
+				}
+			}
+			if err := d.flush(ctx); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// removeOrphans removes the remaining child rows of a deleted list, webhook or file.
+func (d *derivation) removeOrphans(ctx context.Context, parent store.Key) error {
+	if gone, err := d.gone(parent); err != nil || !gone {
+		return err
+	}
+	return d.removeChildren(ctx, parent)
+}
+
+// removeChildren removes all rows under an account, list, webhook or file.
+func (d *derivation) removeChildren(ctx context.Context, parent store.Key) error {
+	for _, family := range schema.Under(parent.Family) {
+		if err := d.each(family, parent, func(e store.Entry) error { return d.removeCascading(ctx, e) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeCascading removes a row whose account, post, list, webhook or file was deleted. It also
+// removes the other row of its pair, and any related rows elsewhere.
+func (d *derivation) removeCascading(ctx context.Context, e store.Entry) error {
+	owner, other, _ := schema.Split(e.Key)
+	switch e.Key.Family {
+	case schema.FamilyAuthorPost:
+		return nil // purgePosts removed the known ones; a late one triggers another clean-up
+	case schema.FamilyFormerName:
+		if !d.keepsNames() {
+			return d.releaseFormerName(ctx, owner, other)
+		}
+	case schema.FamilyReceived:
+		if err := d.rejectFollow(ctx, e); err != nil {
+			return err
+		}
+	case schema.FamilyBucket:
+		return d.removeBucket(ctx, e.Key)
+	case schema.FamilyObject, schema.FamilyUploadPart:
+		return d.removeContent(ctx, e.Key, e.Row.Births)
+	case schema.FamilyPostMedia, schema.FamilyProfilePicture, schema.FamilyThumbnail:
+		return d.add(ctx, schema.EndMedia(e.Key)...)
+	case schema.FamilyReported:
+		id := schema.Last(e.Key)
+		return d.add(ctx, present(schema.Report(social.ReportOpen, id), false), present(schema.Report(social.ReportResolved, id), false), present(e.Key, false))
+	case schema.FamilyJobPlace:
+		_, _, p, _ := schema.SplitPlace(e.Key)
+		return d.add(ctx, present(schema.Job(owner, p.Job), false), present(e.Key, false))
+	case schema.FamilyPublished:
+		m, err := schema.DecodePublished(owner, other, e.Row)
+		if err != nil {
+			return err
+		}
+		return d.retract(ctx, m)
+	case schema.FamilyRepost: // the post is deleted, so delete the repost too
+		reposted, err := d.getFromAnyOwner(schema.Reposted(other, owner))
+		if err != nil {
+			return err
+		}
+		return d.add(ctx, append(schema.RepostRemoval(other, owner, reposted), present(e.Key, false))...)
+	case schema.FamilyPrivateRepost:
+		reposted, err := d.getFromAnyOwner(schema.PrivatelyReposted(other, owner))
+		if err != nil {
+			return err
+		}
+		return d.add(ctx, append(schema.PrivateRepostRemoval(other, owner, reposted), present(e.Key, false))...)
+	}
+	if source, reverse, paired := schema.Pair(e.Key); paired {
+		return d.add(ctx, present(source, false), present(reverse, false))
+	}
+	return d.add(ctx, present(e.Key, false))
+}

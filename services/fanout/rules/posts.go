@@ -1,0 +1,320 @@
+package rules
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"grapevine/crdt"
+	"grapevine/crdt/hlc"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// link lists a post under its hashtags, the users that it mentions and the posts that it
+// replies to or quotes, or removes it from there if listed is false.
+func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, listed bool) error {
+	links, err := schema.DecodeLinks(row)
+	if err == nil && !links.PollEnd.IsZero() {
+		err = d.deadline(ctx, author, id, row, links, listed)
+	}
+	if err != nil || len(links.Tags)+len(links.Mentions)+len(links.ReplyTo)+len(links.Quote) == 0 {
+		return err
+	}
+	audience, err := schema.DecodeAudience(row)
+	if err != nil {
+		return err
+	}
+	if listed && len(links.Tags)+len(links.Mentions) > 0 {
+		// The post may already have been edited, for example if it comes from a restored backup.
+		if links, err = d.current(id, links); err != nil {
+			return err
+		}
+	}
+	at, err := d.notificationTime(id, row, links)
+	if err != nil {
+		return err
+	}
+	cause := schema.EncodeCause(schema.Cause{At: at, By: author, Answers: links.ReplyAuthor})
+	var ms []store.Mutation
+	for _, tag := range links.Tags {
+		ms = append(ms, store.Mutation{Key: schema.Tagged(tag, id)})
+	}
+	for _, user := range links.Mentions {
+		if user != author {
+			ms = append(ms, store.Mutation{Key: schema.Mentioned(user, id), Value: cause})
+		}
+	}
+	if links.Quote != "" {
+		quote, counted, err := d.quoteRows(author, id, row, listed)
+		if err == nil {
+			err = d.add(ctx, quote, counted)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if links.ReplyTo != "" {
+		ms = append(ms, store.Mutation{Key: schema.Reply(links.ReplyTo, id), Value: cause})
+		// An earlier release treats an unlisted reply as followers-only, and may have marked it as
+		// uncounted.
+		if !audience.Visibility.Open() || audience.Visibility == social.Unlisted && !listed {
+			ms = append(ms, store.Mutation{Key: schema.Uncounted(links.ReplyTo, id), Value: cause})
+		}
+	}
+	for i := range ms {
+		if ms[i].Op = store.Put; !listed {
+			ms[i] = present(ms[i].Key, false)
+		}
+	}
+	return d.add(ctx, ms...)
+}
+
+// notificationTime returns the time to use in notifications of a post's mentions and reply. It
+// returns 0 for an imported post, which notifies nobody.
+func (d *derivation) notificationTime(id string, listed crdt.Row, links schema.Links) (hlc.Timestamp, error) {
+	first, _ := listed.First()
+	if len(links.Mentions) == 0 && links.ReplyTo == "" && links.Quote == "" && links.PollEnd.IsZero() {
+		return first.Time, nil
+	}
+	post, err := d.get(schema.Post(id))
+	if _, imported := post.Field(schema.FieldImported); imported {
+		return 0, err
+	}
+	return first.Time, err
+}
+
+// withdraw removes the rows derived from a post, and other users' like, repost and reply rows under
+// it. The author post row and the edits identify these rows, so the caller removes them only after
+// these removals are acknowledged.
+func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.Row) error {
+	audience, err := schema.DecodeAudience(row)
+	if err != nil {
+		return err
+	}
+	if err := d.deliver(ctx, author, id, row, audience, false); err != nil {
+		return err
+	}
+	if err := d.link(ctx, author, id, row, false); err != nil {
+		return err
+	}
+	if err := d.hookGone(ctx, author, id, audience, row); err != nil {
+		return err
+	}
+	if err := d.removeNotifications(ctx, author, func(t schema.StoredNotification) bool { return t.About() == id }); err != nil {
+		return err
+	}
+	ever, err := d.revisions(id)
+	if err != nil {
+		return err
+	}
+	if err := d.add(ctx, ever.removals(author, id)...); err != nil {
+		return err
+	}
+	return d.removePostChildren(ctx, id, false)
+}
+
+// removeTombstone removes the author post row and the edits of a deleted post, which record the
+// deletion. This is the last step.
+func (d *derivation) removeTombstone(ctx context.Context, author, id string) error {
+	if err := d.removePostChildren(ctx, id, true); err != nil {
+		return err
+	}
+	return d.add(ctx, present(schema.AuthorPost(author, id), false))
+}
+
+// removeLeftovers treats any rows still under a post whose tombstone was removed as late writes. An
+// earlier build, which knows fewer kinds of row, may have removed the tombstone.
+func (d *derivation) removeLeftovers(ctx context.Context, id string) error {
+	for _, family := range schema.Under(schema.FamilyPost) {
+		err := d.each(family, schema.Post(id), func(e store.Entry) error {
+			_, _, err := d.removeIfLate(ctx, e.Key)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removePostChildren removes rows under a post: either its source rows, such as edits, or all the
+// others.
+func (d *derivation) removePostChildren(ctx context.Context, id string, sources bool) error {
+	for _, family := range schema.Under(schema.FamilyPost) {
+		if schema.KindOf(family).IsSource() != sources {
+			continue
+		}
+		if err := d.each(family, schema.Post(id), func(e store.Entry) error { return d.removeCascading(ctx, e) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// reposted makes the post's reverse index row match the user's repost. If both sides of a network
+// split created a repost, the earlier one is kept.
+func (d *derivation) reposted(ctx context.Context, k store.Key, row crdt.Row) error {
+	user, post, _ := schema.Split(k)
+	first, _ := row.First()
+	for _, birth := range row.Births {
+		if birth.Dot == first.Dot {
+			continue
+		}
+		if err := d.add(ctx, schema.PostRemoval(user, string(birth.Value))...); err != nil {
+			return err
+		}
+	}
+	if !row.Exists() {
+		if err := d.removeWithAction(ctx, schema.Edited(user, post), k); err != nil {
+			return err
+		}
+	}
+	return d.add(ctx, reverse(schema.Repost(post, user), row))
+}
+
+// revisions holds everything that the edits of a post ever linked to: hashtags, deadlines of polls, and
+// mentioned users with the time of the first edit that mentioned them.
+type revisions struct {
+	tags     map[string]bool
+	mentions map[string]hlc.Timestamp
+	polls    []store.Key
+}
+
+func (d *derivation) revisions(id string) (revisions, error) {
+	ever := revisions{tags: map[string]bool{}, mentions: map[string]hlc.Timestamp{}}
+	err := d.each(schema.FamilyEdit, schema.Post(id), func(e store.Entry) error {
+		edit, err := schema.DecodeEdit(e.Row)
+		for _, tag := range append(text.Tags(edit.Text), text.FormerTags(edit.Text)...) {
+			ever.tags[tag] = true
+		}
+		if !edit.PollEnd.IsZero() {
+			ever.polls = append(ever.polls, schema.PollDeadline(id, edit.PollEnd))
+		}
+		first, _ := e.Row.First()
+		for _, user := range edit.Mentions {
+			if at, named := ever.mentions[user]; !named || first.Time < at {
+				ever.mentions[user] = first.Time
+			}
+		}
+		return err
+	})
+	return ever, err
+}
+
+// removals returns the mutations that remove all links made by edits.
+func (r revisions) removals(author, id string) []store.Mutation {
+	var ms []store.Mutation
+	for _, deadline := range r.polls {
+		ms = append(ms, present(deadline, false), present(schema.PollEnded(author, id), false))
+	}
+	for tag := range r.tags {
+		ms = append(ms, present(schema.Tagged(tag, id), false))
+	}
+	for user := range r.mentions {
+		ms = append(ms, present(schema.Mentioned(user, id), false))
+	}
+	return ms
+}
+
+// edit derives the consequences of an edit of a post.
+func (d *derivation) edit(ctx context.Context, id, edit string, row crdt.Row) error {
+	if !row.Exists() {
+		return nil
+	}
+	post, err := d.getFromAnyOwner(schema.Post(id))
+	if err != nil || !post.Exists() {
+		return err
+	}
+	ms, err := d.revise(id, post)
+	if err != nil {
+		return err
+	}
+	if err := d.add(ctx, ms...); err != nil {
+		return err
+	}
+	p, err := schema.DecodePost(id, post)
+	if err != nil {
+		return err
+	}
+	if err := d.card(ctx, p); err != nil {
+		return err
+	}
+	if err := d.fetchIfOutdated(ctx, p); err != nil {
+		return err
+	}
+	if err := d.pages(schema.FamilyRepost, schema.Post(id), func(page []store.Entry) error { return d.edited(ctx, id, post, page...) }); err != nil {
+		return err
+	}
+	listed, err := d.get(schema.AuthorPost(p.Author, id))
+	if err != nil {
+		return err
+	}
+	links, err := schema.DecodeLinks(listed)
+	if err != nil {
+		return err
+	}
+	return d.hookPost(ctx, social.PostEdited, edit, p, append(links.Mentions, append(p.Mentions, p.Author, links.ReplyAuthor)...)...)
+}
+
+// revise returns the mutations that make the hashtags and mentions of an edited post match its
+// current text. A mention keeps the time of the post, or of the first edit that made it, so
+// nobody is notified twice about one post.
+func (d *derivation) revise(id string, row crdt.Row) ([]store.Mutation, error) {
+	p, err := schema.DecodePost(id, row)
+	if err != nil || p.Visibility == social.Direct {
+		return nil, err
+	}
+	listed, err := d.get(schema.AuthorPost(p.Author, id))
+	if err != nil || !listed.Exists() {
+		return nil, err
+	}
+	links, err := schema.DecodeLinks(listed)
+	if err != nil {
+		return nil, err
+	}
+	ever, err := d.revisions(id)
+	if err != nil {
+		return nil, err
+	}
+	first, err := d.notificationTime(id, listed, links)
+	if err != nil {
+		return nil, err
+	}
+	for _, user := range links.Mentions {
+		ever.mentions[user] = first
+	}
+	delete(ever.mentions, p.Author)
+	var ms []store.Mutation
+	for user, at := range ever.mentions {
+		m := present(schema.Mentioned(user, id), slices.Contains(p.Mentions, user))
+		if m.Op == store.Put {
+			m.Value = schema.EncodeCause(schema.Cause{At: at, By: p.Author, Answers: links.ReplyAuthor})
+		}
+		ms = append(ms, m)
+	}
+	if p.Visibility == social.Public {
+		for _, tag := range append(links.Tags, p.Tags...) {
+			ever.tags[tag] = true
+		}
+		for _, tag := range slices.Sorted(maps.Keys(ever.tags)) {
+			ms = append(ms, present(schema.Tagged(tag, id), slices.Contains(p.Tags, tag)))
+		}
+	}
+	return d.needed(ms) // most edits change few of these rows
+}
+
+// current returns the links of a post's original text that its current text still has.
+func (d *derivation) current(id string, links schema.Links) (schema.Links, error) {
+	row, err := d.get(schema.Post(id))
+	if err != nil || !row.Exists() {
+		return links, err
+	}
+	p, err := schema.DecodePost(id, row)
+	// The first release stored some hashtags in another form.
+	links.Tags = slices.DeleteFunc(links.Tags, func(tag string) bool { return !slices.Contains(p.Tags, text.FoldTag(tag)) })
+	links.Mentions = slices.DeleteFunc(links.Mentions, func(user string) bool { return !slices.Contains(p.Mentions, user) })
+	return links, err
+}

@@ -1,0 +1,149 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/stream"
+	"grapevine/store/replica/internal/wire"
+	"grapevine/store/rowcache"
+)
+
+// localTerm returns the term of a partition that this node serves. It misses changes only while it does not store it.
+func (s *Store) localTerm(p store.Partition) uint64 { return 1 + s.partitions[p].assigned.Load() }
+
+// openStream creates the row cache, and both ends of the change stream.
+func (s *Store) openStream() (err error) {
+	s.cache = must(rowcache.New(cmp.Or(s.cfg.CacheBytes, defaultCacheBytes)))
+	s.subscriber = stream.NewSubscriber(stream.Config{
+		Cluster: streamHost{s}, Gossip: s.cfg.Broadcaster, Cache: s.cache, Cached: s.cfg.Cached, Invalidate: s.cfg.Invalidate, Listener: s.cfg.Listener,
+		Spawn: func(fn func(context.Context)) { s.spawn(func() { fn(s.ctx) }) },
+	})
+	// Only the applier appends, and Close is waiting for it.
+	s.publisher, err = stream.NewPublisher(s.cfg.Self, streamHost{s}, s.cfg.Broadcaster, func(fn func(context.Context)) { s.done.Go(func() { fn(s.ctx) }) })
+	return err
+}
+
+// Follow implements store.Follower.
+func (s *Store) Follow(ctx context.Context) []uint64 {
+	if s.placement.Load() == nil {
+		return nil
+	}
+	terms := make([]uint64, len(s.partitions))
+	s.subscriber.Follow(ctx, terms)
+	for p := range terms {
+		if s.serves(store.Partition(p)) {
+			terms[p] = s.localTerm(store.Partition(p))
+		}
+	}
+	return terms
+}
+
+// spread passes the changes of a commit to the caches, and then to the listener and to other nodes.
+func (s *Store) spread(t *txn) {
+	s.subscriber.Committed(t.stale, func(k store.Key) crdt.Row { return t.stage(k).row })
+	for _, c := range t.changes {
+		s.emit(t, c.Partition, c.Dot, c.Keys)
+	}
+	for i, k := range t.stale { // rows can change without a write in the log
+		if r := t.stage(k); !r.emitted {
+			s.emit(t, s.partitionOf(k.Slot), causal.Dot{}, t.stale[i:i+1])
+		}
+	}
+}
+
+// emit adds an event for some rows to the change stream.
+func (s *Store) emit(t *txn, p store.Partition, dot causal.Dot, keys []store.Key) {
+	r := &s.record
+	r.Partition, r.Dot, r.Rows, r.Announced = p, dot, r.Rows[:0], r.Announced[:0]
+	for _, k := range keys {
+		row := t.stage(k)
+		row.emitted = true
+		switch prefix, how := s.cfg.Publication(k); {
+		case row.unread: // the change is unfinished work of a previous owner
+		case how == store.Announced:
+			r.Rows, r.Announced = append(r.Rows, store.Entry{Key: prefix}), append(r.Announced, true)
+		case how == store.Published || s.cfg.Cached(k.Family):
+			r.Rows, r.Announced = append(r.Rows, store.Entry{Key: k, Row: row.row}), append(r.Announced, false)
+		}
+	}
+	if len(r.Rows) == 0 {
+		return
+	}
+	if s.publisher.Append(r); s.stores(p) {
+		s.cfg.Listener(r.Event)
+	}
+}
+
+// streamHost implements stream.Cluster and stream.Node.
+type streamHost struct{ *Store }
+
+func (h streamHost) Stores(p store.Partition) bool           { return h.stores(p) }
+func (h streamHost) Serves(p store.Partition) bool           { return h.serves(p) }
+func (h streamHost) Vector(p store.Partition) *causal.Vector { return h.partitions[p].snapshot() }
+func (h streamHost) Patience() time.Duration                 { return probeFactor * h.cfg.Router.HedgeAfter(OpRead) }
+
+func (h streamHost) Offers(p store.Partition) bool { return h.serves(p) && !h.membership.Redirects() }
+
+// Choose takes the first owner in ring order, of the healthy ones and then of this node's zone. It ignores
+// small differences in latency, so that a zone agrees and each change is published once.
+func (h streamHost) Choose(p store.Partition, avoid p2p.NodeID) p2p.NodeID {
+	place, now := h.placement.Load(), time.Now()
+	usable := slices.DeleteFunc(slices.Clone(place.sets[p].owners), func(node p2p.NodeID) bool {
+		return !h.linked(node) || h.refusals.recent(node, p, now) || h.isOlder(node)
+	})
+	if len(usable) == 0 {
+		return ""
+	}
+	rank := func(node p2p.NodeID) int {
+		return 4*one(node == avoid) + 2*one(!h.Healthy(node)) + one(h.cfg.Zone != "" && place.ring.Zone(node) != h.cfg.Zone)
+	}
+	return slices.MinFunc(usable, func(a, b p2p.NodeID) int { return rank(a) - rank(b) })
+}
+
+// isOlder reports whether a node runs the previous release, which has no change stream.
+func (h streamHost) isOlder(node p2p.NodeID) bool {
+	return slices.ContainsFunc(h.cfg.Members.Members(), func(m p2p.Member) bool { return m.ID == node && m.Older })
+}
+
+func (h streamHost) Healthy(node p2p.NodeID) bool {
+	return node != h.cfg.Self && h.linked(node) && !h.cfg.Router.Ejected(OpRead, node)
+}
+
+func (h streamHost) View(fn func(stream.Snapshot) error) error {
+	return h.engine.View(func(snapshot store.Snapshot) error { return fn(snapshotReader{h.Store, snapshot}) })
+}
+
+func (h streamHost) Await(ctx context.Context, needs []wire.PartitionDemand) error {
+	return h.awaitDemands(ctx, needs)
+}
+
+func (h streamHost) Renew(ctx context.Context, node p2p.NodeID, request stream.RenewRequest) (reply stream.RenewReply, err error) {
+	done := h.cfg.Router.Begin(OpRead, node)
+	err = h.attempt(ctx, node, protoRenew, request, &reply)
+	done(outcomeOf(err))
+	return reply, err
+}
+
+func (h streamHost) Fill(ctx context.Context, node p2p.NodeID, request stream.FillRequest) (reply stream.FillReply, err error) {
+	err = h.attempt(ctx, node, protoFill, request, &reply)
+	return reply, err
+}
+
+func (h streamHost) Deliver(ctx context.Context, peer p2p.NodeID, part stream.Part) error {
+	return h.call(ctx, peer, protoDeliver, part, new(struct{}))
+}
+
+func (s *Store) handleFill(ctx context.Context, from p2p.NodeID, request stream.FillRequest) (reply stream.FillReply, err error) {
+	if len(request.ID) > store.MaxRequestID {
+		return reply, wire.ErrMalformed
+	}
+	defer func(began time.Time) { s.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
+	return s.publisher.HandleFill(ctx, request)
+}
