@@ -25,7 +25,7 @@ type upgradeOptions struct {
 func upgradeFlags(f *flag.FlagSet, o *options) {
 	f.StringVar(&o.upgrade.from, "from", latestRelease, "build the earlier program from this `commit`")
 	f.BoolVar(&o.upgrade.together, "together", false, "stop all nodes and upgrade them together, which works from any release")
-	f.IntVar(&o.nodes, "n", 3, "number of nodes")
+	f.IntVar(&o.nodes, "n", 5, "number of nodes; with more than three, some forward what they do not own")
 	f.DurationVar(&o.upgrade.between, "between", 10*time.Second, "how long the load runs with each mix of builds")
 	f.Float64Var(&o.torture.rate, "rate", 60, "user actions per second")
 	f.Uint64Var(&o.seed, "seed", 1, "random seed for the users' actions")
