@@ -39,20 +39,20 @@ func TestTrafficTable(t *testing.T) {
 	}
 }
 
-// TestTheTrafficOfARequestStaysWithinItsBounds is kept quick by a small community and a short run,
-// so its counts differ from those of `testnet traffic`. The bounds leave a
+// TestTheTrafficOfARequestStaysWithinItsBounds is kept quick by a small community and a light load, for
+// about two leases. So its counts are higher than those of `testnet traffic`. The bounds leave a
 // margin of a quarter or more, since scheduling changes the counts.
 func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 	for _, most := range []Traffic{
-		{Nodes: 3, Messages: 1, Bytes: 400, RoundTrips: 0.3},
-		{Nodes: 12, Messages: 8.5, Bytes: 1800, RoundTrips: 1},
-		{Nodes: 48, Messages: 24, Bytes: 7000, RoundTrips: 2.8},
+		{Nodes: 3, Messages: 1.3, Bytes: 150, RoundTrips: 0.3},
+		{Nodes: 12, Messages: 7.8, Bytes: 1300, RoundTrips: 1.2},
+		{Nodes: 48, Messages: 22, Bytes: 4000, RoundTrips: 1.9},
 	} {
 		t.Run(fmt.Sprint(most.Nodes, " nodes"), func(t *testing.T) {
 			if most.Nodes > 12 {
 				testenv.RequireLong(t)
 			}
-			all := countTraffic(t, TrafficConfig{Rate: 1000, Requests: max(600/most.Nodes, 50), Accounts: 4, Follows: 10}, most.Nodes)
+			all := countTraffic(t, TrafficConfig{Rate: 50, Requests: 120, Accounts: 4, Follows: 10}, most.Nodes)
 			idle, mixture, home := all[0], all[1], all[2]
 			if idle.Messages > 4 {
 				t.Errorf("an idle node sends %.1f messages a second", idle.Messages)
