@@ -140,6 +140,7 @@ func (w *world) write(ms ...store.Mutation) {
 func (w *world) trending(answered int) string {
 	w.t.Helper()
 	time.Sleep(5 * time.Second) // virtual time: longer than the counter's pause
+	synctest.Wait()             // its periodic work is due at the same instant
 	tags, coverage, err := w.Tags(w.t.Context(), 0)
 	if err != nil || coverage != (store.Coverage{Asked: servicetest.Partitions, Answered: answered}) {
 		w.t.Fatalf("coverage %+v: %v", coverage, err)
