@@ -33,7 +33,7 @@ func benchFlags(f *flag.FlagSet, o *options) {
 	f.Var(&o.against, "against", "compare with this `build`: a grapevine program, or a commit, after any variables for its nodes, as in 'GOGC=200 main'; may be repeated")
 	f.StringVar(&o.words, "words", "", "`DIR` with a posts.ndjson whose word frequencies the community uses (default: "+defaultWords+" if it is there, else invented words)")
 	f.StringVar(&o.reuse, "reuse", "", "keep the clusters in `DIR`, so that a run with the same flags but other programs need not load the community again")
-	f.StringVar(&o.profiles, "profile", "", "write CPU profiles of all nodes to `DIR`, from an extra round of each mixture")
+	f.StringVar(&o.profiles, "profile", "", "write CPU profiles of all nodes to `DIR`, from an extra round of each mixture and of the posts")
 	f.DurationVar(&o.duration, "duration", 5*time.Second, "length of each measurement in each round")
 	f.IntVar(&o.rounds, "rounds", 3, "number of rounds; the median is reported")
 	f.IntVar(&o.clients, "clients", 64, "number of clients, each with its own connection")

@@ -68,7 +68,7 @@ type Config struct {
 	Network  *Network      // if set, measure federation with it instead
 	Large    int           // size of the large file in MiB
 	Keys     int           // in the bucket that is listed
-	Profiles string        // directory for CPU profiles of the mixtures; empty for none
+	Profiles string        // directory for CPU profiles; empty for none
 	Say      func(string)  // called with what is being measured
 	Show     func(Report)  // called with the new lines whenever results are known; may be nil
 }

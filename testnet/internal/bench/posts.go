@@ -23,7 +23,13 @@ func (b *bench) posts(name string, clients int, people []person) *series {
 func (b *bench) durable(ctx context.Context) error {
 	var all []*costSeries
 	for _, t := range b.targets {
-		all = append(all, t.costSeries(b.httpSeries(b.label("posts", t), t.addrs(), perPerson(t.people, writePost), b.recordCopies)))
+		s := b.httpSeries(b.label("posts", t), t.addrs(), perPerson(t.people, writePost), b.recordCopies)
+		if b.Profiles != "" {
+			if err := b.profile(ctx, t, s); err != nil {
+				return err
+			}
+		}
+		all = append(all, t.costSeries(s))
 	}
 	var others []*series
 	if len(all) == 1 {
