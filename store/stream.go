@@ -18,7 +18,8 @@ const (
 // Event is a write in the change stream, in any partition of the cluster.
 type Event struct {
 	Partition Partition
-	// Dot is zero for rows that did not arrive with their write, as in a snapshot.
+	// Dot is zero for rows that did not arrive with their write, as in a snapshot. Such an event
+	// may repeat an earlier one.
 	Dot causal.Dot
 	// Rows are the changed rows, each in its current state. Those that are only announced have the
 	// announced key and a zero Row.

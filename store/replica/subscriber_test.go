@@ -399,7 +399,7 @@ func TestAListenerGetsEveryWriteOfATerm(t *testing.T) {
 		listen := func(node p2p.NodeID, e store.Event) {
 			mu.Lock()
 			defer mu.Unlock()
-			if node == id(0) {
+			if node == id(0) && !e.Dot.IsZero() { // anti-entropy may bring a row again, without its write
 				heard[e.Rows[0].Key]++
 			}
 		}
