@@ -102,8 +102,7 @@ const (
 )
 
 // Condition is checked by the coordinator against its own state, atomically with the
-// write. It therefore holds only among writes with the same coordinator; see
-// Write.Serial.
+// write. It is a short form of a transaction that reads only whether the row exists.
 type Condition uint8
 
 const (
@@ -132,12 +131,15 @@ type Mutation struct {
 	Ends   []causal.Dot
 }
 
-// Write is a set of mutations in one partition, applied atomically. Serial asks for the
-// partition's first healthy owner as coordinator, so that the conditions of concurrent
-// writes to one key are checked one after another; otherwise any owner may coordinate.
+// Write is a set of mutations in one partition, applied atomically. The partition's coordinator
+// applies writes one after another. Each zone has one, and so has each side of a split.
 type Write struct {
 	Mutations []Mutation
-	Serial    bool
+	// Serial asks for the same coordinator in all zones, as for a username or a single-use code.
+	Serial bool
+	// Independent means that its order among other writes does not matter, as for rows under a new ID. The
+	// healthiest owner then takes it. It is ignored if the write is serial, or has a condition or reads to validate.
+	Independent bool `cbor:"-"`
 }
 
 // MaxWrite is the maximum encoded size of a Write, in bytes.
@@ -151,7 +153,7 @@ type Receipt struct {
 }
 
 // Rows is the replicated store as services use it, on any node. The Request in the
-// context sets the consistency and durability of a call. Errors wrap those below.
+// context sets the consistency and durability of a call, and Transact groups calls. Errors wrap those below.
 type Rows interface {
 	// Get returns a row, or ErrNotFound if it does not exist.
 	Get(ctx context.Context, k Key) (crdt.Row, error)
@@ -231,6 +233,7 @@ var (
 	// this write.
 	ErrEarlierBuild = fmt.Errorf("%w that runs a version which supports this write", ErrUnavailable)
 	ErrOverloaded   = errors.New("store: too many writes are waiting")
+	ErrConflict     = errors.New("store: other writes have changed the rows that the transaction read")
 	ErrNoSpace      = errors.New("store: the node is low on disk space and is rejecting writes")
 	ErrBehind       = errors.New("store: no reachable owner has seen the session's writes yet")
 	ErrUncertain    = errors.New("store: the coordinator was lost; the write may or may not have been stored")

@@ -1,7 +1,6 @@
 package routing
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,8 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/zeebo/xxh3"
 
 	"grapevine/p2p"
 	"grapevine/services/social"
@@ -59,6 +56,7 @@ type homeView struct {
 	moved  []time.Time // by partition: when its owners last changed
 	peers  map[p2p.NodeID]homePeer
 	stores bool // this node owns a partition
+	older  bool // a member runs the previous release
 }
 
 type homePeer struct {
@@ -116,15 +114,15 @@ func (h *Homes) update() *homeView {
 		if m.Alive != p.Alive {
 			p.changed = now
 		}
-		p.Member = m
+		p.Member, v.older = m, v.older || m.Older
 		v.peers[m.ID] = p
 	}
-	if v.ring != old.ring && v.ring != nil {
+	if (v.ring != old.ring || v.older != old.older) && v.ring != nil {
 		v.moved, v.stores = make([]time.Time, v.ring.Partitions()), false
 		for p := range v.moved {
 			v.stores = v.stores || v.ring.Owns(h.cfg.Transport.Self(), store.Partition(p))
 			v.moved[p] = now
-			if p < len(old.moved) && sameOwners(old.ring, v.ring, store.Partition(p)) {
+			if p < len(old.moved) && v.older == old.older && sameOwners(old.ring, v.ring, store.Partition(p)) {
 				v.moved[p] = old.moved[p]
 			}
 		}
@@ -137,8 +135,8 @@ func sameOwners(a, b *ring.Ring, p store.Partition) bool {
 	return a != nil && slices.EqualFunc(a.Owners(p), b.Owners(p), func(x, y p2p.NodeID) bool { return x == y && a.Zone(x) == b.Zone(y) })
 }
 
-// Of returns the owners that may serve an account, in the order in which to try them: those in this
-// node's zone first, and otherwise by a hash of the account and the owner. homes has the first
+// Of returns the owners that may serve an account, in the order in which they coordinate its
+// writes, so that the first has its rows and decides on them. homes has the first
 // owner of each zone, so it starts with the same node as order. settled reports whether that node
 // has been first for SettleTime.
 func (h *Homes) Of(account string) (order, homes []p2p.NodeID, settled bool) {
@@ -150,17 +148,11 @@ func (h *Homes) Of(account string) (order, homes []p2p.NodeID, settled bool) {
 	if !ok || v.ring == nil {
 		return nil, nil, false
 	}
-	p, seed := v.ring.PartitionOf(store.Slot(slot)), xxh3.HashString(account)
-	score := func(node p2p.NodeID) uint64 {
-		s := xxh3.HashStringSeed(string(node), seed) >> 1
-		if h.cfg.Zone != "" && v.ring.Zone(node) == h.cfg.Zone {
-			s |= 1 << 63
-		}
-		return s
+	p := v.ring.PartitionOf(store.Slot(slot))
+	owners := v.ring.Coordinators(p, h.cfg.Zone)
+	if v.older {
+		h.previousOrder(v, account, owners)
 	}
-	owners := slices.Clone(v.ring.Owners(p))
-	slices.SortFunc(owners, func(a, b p2p.NodeID) int { return cmp.Compare(score(b), score(a)) })
-
 	settled, order = time.Since(v.moved[p]) >= SettleTime, owners[:0]
 	for _, node := range owners {
 		peer := v.peers[node]

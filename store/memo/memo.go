@@ -63,11 +63,12 @@ func (m *Memo[V]) GetMany(ctx context.Context, ids []string) ([]V, error) {
 	values := make([]V, len(ids))
 	var missing []target
 	var hits int
+	tx := store.TransactionOf(ctx) // it must see the reads
 	for _, at := range t.cache.targets(ctx, t.number, ids) {
 		if at.id == "" {
 			continue
 		}
-		if v, ok := m.cached(ctx, at); ok {
+		if v, ok := m.cached(ctx, at); ok && !tx.Covers(at.slot) {
 			values[at.index] = v
 			hits++
 		} else {

@@ -26,8 +26,8 @@ type job[T any] struct {
 	// untimed excludes the duration from the Router's statistics, since it depends on
 	// the client's request and not on the owner.
 	untimed bool
-	// serial means that order is the same on all nodes and must be kept.
-	serial bool
+	// agreed means that other nodes have the same order, so it should be kept.
+	agreed bool
 	// preferLocal marks a read without consistency requirements, or a write that no client waits
 	// for or that would not go to another owner anyway. If this node serves the partition, it runs
 	// the job without ranking the owners.
@@ -93,8 +93,8 @@ func (j job[T]) ask(ctx context.Context, nodes []p2p.NodeID) (out T, asked int, 
 	}
 	if j.op == OpWrite {
 		patience := probeFactor * j.s.cfg.Router.HedgeAfter(OpRead)
-		if j.serial {
-			patience = max(patience, serialPatience)
+		if j.agreed {
+			patience = max(patience, coordinatorPatience)
 		}
 		if err = j.s.probe(ctx, nodes[0], j.partition, patience); err == nil {
 			out, err = j.askOne(ctx, nodes[0])
@@ -131,10 +131,10 @@ func (s *Store) probe(ctx context.Context, node p2p.NodeID, p store.Partition, p
 const (
 	// probeFactor is the timeout of a probe, as a multiple of the typical read latency.
 	probeFactor = 4
-	// serialPatience is the minimum probe timeout before a serial write, which should go to the
-	// same coordinator from every node. The failure detector may consider a node alive because
+	// coordinatorPatience is the minimum probe timeout before a write that should go to the
+	// same owner from every node. The failure detector may consider a node alive because
 	// others reach it, although this node cannot.
-	serialPatience = 300 * time.Millisecond
+	coordinatorPatience = 300 * time.Millisecond
 )
 
 // askOne runs the job on one node.

@@ -59,8 +59,8 @@ func eachRow(snapshot store.Snapshot, first, last store.Slot, visit func(store.E
 
 func (h backupHost) Forward(ctx context.Context, request backup.Request) (backup.Reply, error) {
 	return job[backup.Reply]{
-		s: h.Store, op: OpWrite, partition: request.Partition, order: h.serialOrder(request.Partition),
-		serial:  true,
+		s: h.Store, op: OpWrite, partition: request.Partition, order: h.coordinatorOrder(request.Partition, true),
+		agreed:  true,
 		untimed: true, // much larger than other writes
 		local: func(ctx context.Context) (backup.Reply, error) {
 			return backup.Coordinate(ctx, h, request)

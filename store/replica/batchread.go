@@ -45,8 +45,9 @@ type batchRead[Q, A any] struct {
 	op     Op
 	asRead func(Q) store.Read
 	answer func(rowcache.Answer) A
-	local  func(*Store, []Q) ([]A, error)                                   // reads this node's rows
-	at     func(*Store, context.Context, store.Partition, []Q) ([]A, error) // reads one partition, trying each owner in turn
+	check  func(Q, A) store.Check
+	local  func(*Store, []Q) ([]A, error)                                                // reads this node's rows
+	at     func(*Store, context.Context, store.Partition, wire.Demand, []Q) ([]A, error) // reads one partition, trying each owner in turn
 	// lookup reads any number of partitions from a peer that serves them all. It may be nil.
 	lookup func(*Store, context.Context, p2p.NodeID, lookup, []Q) ([]A, error)
 }
@@ -54,21 +55,21 @@ type batchRead[Q, A any] struct {
 func (s *Store) gets() batchRead[store.Key, crdt.Row] {
 	return batchRead[store.Key, crdt.Row]{
 		s: s, op: OpRead, asRead: store.RowRead, answer: func(a rowcache.Answer) crdt.Row { return a.Row },
-		local: (*Store).getLocal, at: (*Store).getAt, lookup: (*Store).lookupRows,
+		check: store.RowCheck, local: (*Store).getLocal, at: (*Store).getAt, lookup: (*Store).lookupRows,
 	}
 }
 
 func (s *Store) counts() batchRead[store.Range, int] {
 	return batchRead[store.Range, int]{
 		s: s, op: OpScan, asRead: store.CountRead, answer: func(a rowcache.Answer) int { return a.Count },
-		local: (*Store).countLocal, at: (*Store).countAt, lookup: (*Store).lookupCounts,
+		check: store.CountCheck, local: (*Store).countLocal, at: (*Store).countAt, lookup: (*Store).lookupCounts,
 	}
 }
 
 func (s *Store) scans() batchRead[store.Range, []store.Entry] {
 	return batchRead[store.Range, []store.Entry]{
 		s: s, op: OpScan, asRead: store.RangeRead, answer: func(a rowcache.Answer) []store.Entry { return a.Entries },
-		local: (*Store).scanManyLocal, at: (*Store).scanManyAt,
+		check: store.RangeCheck, local: (*Store).scanManyLocal, at: (*Store).scanManyAt,
 	}
 }
 
@@ -81,16 +82,16 @@ func (s *Store) scanManyLocal(rs []store.Range) (found [][]store.Entry, err erro
 }
 
 // scanManyAt scans ranges of one partition concurrently, since each may take several round trips.
-func (s *Store) scanManyAt(ctx context.Context, p store.Partition, rs []store.Range) (found [][]store.Entry, err error) {
+func (s *Store) scanManyAt(ctx context.Context, p store.Partition, d wire.Demand, rs []store.Range) (found [][]store.Entry, err error) {
 	found = make([][]store.Entry, len(rs))
 	if len(rs) == 1 {
-		found[0], err = s.scanAt(ctx, p, rs[0])
+		found[0], err = s.scanAt(ctx, p, d, rs[0])
 		return found, err
 	}
 	group, ctx := groupWithLimit(ctx, maxConcurrentReads)
 	for i, r := range rs {
 		group.Go(func() (err error) {
-			found[i], err = s.scanAt(ctx, p, r)
+			found[i], err = s.scanAt(ctx, p, d, r)
 			return err
 		})
 	}
@@ -113,9 +114,10 @@ const maxConcurrentReads = 16
 
 // one is like run, for a single query.
 func (m batchRead[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
-	if qs := []Q{q}; !m.caches(ctx, qs) {
+	if qs := []Q{q}; !m.caches(ctx, qs) && !store.TransactionOf(ctx).Covers(m.slot(q)) {
 		memo.Observe(ctx, qs, m.asRead)
-		as, err := m.at(m.s, ctx, m.s.partitionOf(m.slot(q)), qs)
+		p := m.s.partitionOf(m.slot(q))
+		as, err := m.at(m.s, ctx, p, wire.DemandOf(ctx, p), qs)
 		return as, noteGap(ctx, err)
 	}
 	return m.run(ctx, []Q{q})
@@ -127,8 +129,16 @@ func (m batchRead[Q, A]) caches(ctx context.Context, qs []Q) bool {
 	return r != nil && r.Consistency == store.One && slices.ContainsFunc(qs, func(q Q) bool { return m.s.cfg.Cached(m.asRead(q).Family) })
 }
 
-// run answers a batch from the cache, and reads the rest.
+// run answers a batch.
 func (m batchRead[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
+	if t := store.TransactionOf(ctx); t != nil {
+		return m.inTransaction(ctx, t, qs)
+	}
+	return m.anywhere(ctx, qs)
+}
+
+// anywhere answers a batch from the cache, and reads the rest from the best owners.
+func (m batchRead[Q, A]) anywhere(ctx context.Context, qs []Q) ([]A, error) {
 	memo.Observe(ctx, qs, m.asRead)
 	if !m.caches(ctx, qs) {
 		return m.uncached(ctx, qs)
@@ -282,7 +292,7 @@ func (m batchRead[Q, A]) read(ctx context.Context, b *readGroup[Q], failed []p2p
 	var done bool
 	switch b.node {
 	case "":
-		return m.at(m.s, ctx, b.partitions[0], b.queries)
+		return m.at(m.s, ctx, b.partitions[0], wire.DemandOf(ctx, b.partitions[0]), b.queries)
 	case m.s.cfg.Self:
 		as, done, err = m.here(ctx, b.queries)
 	default:

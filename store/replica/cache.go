@@ -6,6 +6,7 @@ import (
 
 	"grapevine/store"
 	"grapevine/store/replica/internal/stream"
+	"grapevine/store/replica/internal/wire"
 	"grapevine/store/rowcache"
 )
 
@@ -97,7 +98,9 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 	_, _ = batchRead[store.Read, struct{}]{
 		s: s, op: OpScan, asRead: func(r store.Read) store.Read { return r }, answer: func(rowcache.Answer) (none struct{}) { return },
 		local: func(*Store, []store.Read) ([]struct{}, error) { return nil, nil },
-		at:    func(*Store, context.Context, store.Partition, []store.Read) ([]struct{}, error) { return nil, nil },
+		at: func(*Store, context.Context, store.Partition, wire.Demand, []store.Read) ([]struct{}, error) {
+			return nil, nil
+		},
 	}.gather(ctx, missed, nil)
 }
 

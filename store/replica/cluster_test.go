@@ -349,8 +349,9 @@ func key(slot int, sort string) store.Key {
 	return store.Key{Slot: store.Slot(slot), Family: indexed, Sort: sort}
 }
 
+// put returns a write that any owner may coordinate, as does remove, so that tests choose the owner.
 func put(k store.Key, value string) store.Write {
-	return store.Write{Mutations: []store.Mutation{{Key: k, Op: store.Put, Value: []byte(value)}}}
+	return store.Write{Independent: true, Mutations: []store.Mutation{{Key: k, Op: store.Put, Value: []byte(value)}}}
 }
 
 func edit(k store.Key, field uint8, value string) store.Write {
@@ -359,7 +360,7 @@ func edit(k store.Key, field uint8, value string) store.Write {
 }
 
 func remove(k store.Key) store.Write {
-	return store.Write{Mutations: []store.Mutation{{Key: k, Op: store.Remove}}}
+	return store.Write{Independent: true, Mutations: []store.Mutation{{Key: k, Op: store.Remove}}}
 }
 
 // write writes and fails the test on an error.

@@ -18,6 +18,7 @@ type metrics struct {
 	incarnations prometheus.Counter
 	banned       prometheus.Counter
 	repairs      prometheus.Counter
+	conflicts    prometheus.Counter
 	waited       prometheus.Histogram
 }
 
@@ -41,6 +42,7 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 	m.incarnations = counter("incarnations_total", "New incarnations of this node, started because its disk may have been out of date.")
 	m.banned = counter("shunned_messages_total", "Messages ignored because their sender sent too many malformed ones.")
 	m.repairs = counter("repaired_partitions_total", "Partitions whose rows differed from another owner's despite equal version vectors.")
+	m.conflicts = counter("conflicts_total", "Transactions that this node refused as their coordinator, because what they read had changed.")
 	m.waited = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: "grapevine", Subsystem: "replica", Name: "queue_seconds",
 		Help:    "Time that writes from clients and peers waited to be applied.",
@@ -62,7 +64,7 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 		Help: "Running members that this node cannot reach directly.",
 	}, func() float64 { return float64(s.links.Failing()) })
 	r.MustRegister(failing, m.applied, m.published, m.pushed, m.rounds, m.fetched, m.malformed, m.clockAhead, unacked,
-		m.fetchedBytes, m.snapshots, m.hints, m.dropped, m.incarnations, m.banned, m.repairs, m.waited)
+		m.fetchedBytes, m.snapshots, m.hints, m.dropped, m.incarnations, m.banned, m.repairs, m.conflicts, m.waited)
 	total := func(name, help string, of func(Totals) int64) {
 		r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "grapevine", Subsystem: "replica", Name: name, Help: help},
 			func() float64 { return float64(of(s.Totals())) }))

@@ -15,6 +15,7 @@ import (
 // partition is this node's state of one partition.
 type partition struct {
 	assigned atomic.Uint64 // how often the ring has given it to this node since the start
+	tookOver atomic.Uint64 // Store.livenessChanges at the last takeOver
 
 	mu sync.Mutex
 	// vector has the dots that are applied and durable here. Only the applier modifies

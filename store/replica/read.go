@@ -43,6 +43,9 @@ func (s *Store) awaitDemand(ctx context.Context, p store.Partition, d wire.Deman
 	if d.Quorum {
 		return s.fetchQuorum(ctx, p, d.Everyone)
 	}
+	if d.Coordinator {
+		return s.takeOver(ctx, p, d.Serial)
+	}
 	return nil
 }
 

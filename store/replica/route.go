@@ -35,16 +35,23 @@ func (s *Store) isLocalBackgroundRead(ctx context.Context, p store.Partition) bo
 	return store.RequestOf(ctx) == nil && s.serves(p)
 }
 
+// readOrder returns job.order for a read.
+func (s *Store) readOrder(p store.Partition, d wire.Demand) []p2p.NodeID {
+	if d.Coordinator {
+		return s.coordinatorOrder(p, d.Serial)
+	}
+	return nil
+}
+
 // getAt reads keys of one partition at its best owner.
-func (s *Store) getAt(ctx context.Context, p store.Partition, ks []store.Key) ([]crdt.Row, error) {
-	if s.isLocalBackgroundRead(ctx, p) {
+func (s *Store) getAt(ctx context.Context, p store.Partition, d wire.Demand, ks []store.Key) ([]crdt.Row, error) {
+	if d.None() && s.isLocalBackgroundRead(ctx, p) {
 		if rows, err := s.getLocal(ks); err == nil && s.serves(p) {
 			return rows, nil
 		}
 	}
-	d := wire.DemandOf(ctx, p)
 	return job[[]crdt.Row]{
-		s: s, op: OpRead, partition: p, preferLocal: d.None(),
+		s: s, op: OpRead, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
 		local: func(ctx context.Context) (rows []crdt.Row, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				rows, err = s.getLocal(ks)
@@ -68,15 +75,14 @@ func (s *Store) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) 
 }
 
 // scanAt scans a range at its best owner.
-func (s *Store) scanAt(ctx context.Context, p store.Partition, r store.Range) ([]store.Entry, error) {
-	if s.isLocalBackgroundRead(ctx, p) {
+func (s *Store) scanAt(ctx context.Context, p store.Partition, d wire.Demand, r store.Range) ([]store.Entry, error) {
+	if d.None() && s.isLocalBackgroundRead(ctx, p) {
 		if out, err := s.scanLocal(r); err == nil && s.serves(p) {
 			return out, nil
 		}
 	}
-	d := wire.DemandOf(ctx, p)
 	return job[[]store.Entry]{
-		s: s, op: OpScan, partition: p, preferLocal: d.None(),
+		s: s, op: OpScan, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
 		local: func(ctx context.Context) (out []store.Entry, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				out, err = s.scanLocal(r)
@@ -100,10 +106,9 @@ func (s *Store) Count(ctx context.Context, r store.Range) (int, error) {
 }
 
 // countAt counts ranges of one partition at its best owner.
-func (s *Store) countAt(ctx context.Context, p store.Partition, rs []store.Range) ([]int, error) {
-	d := wire.DemandOf(ctx, p)
+func (s *Store) countAt(ctx context.Context, p store.Partition, d wire.Demand, rs []store.Range) ([]int, error) {
 	return job[[]int]{
-		s: s, op: OpScan, partition: p, preferLocal: d.None(),
+		s: s, op: OpScan, partition: p, order: s.readOrder(p, d), preferLocal: d.None(),
 		local: func(ctx context.Context) (counts []int, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				counts, err = s.countLocal(rs)

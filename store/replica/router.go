@@ -119,27 +119,6 @@ func (s *Store) orderFor(op Op, p store.Partition) []p2p.NodeID {
 	return order
 }
 
-// serialOrder returns the owners in the order of the ring, reachable ones first. All
-// nodes that see the same members choose the same coordinator.
-func (s *Store) serialOrder(p store.Partition) []p2p.NodeID {
-	place := s.placement.Load()
-	if place == nil {
-		return nil
-	}
-	order := slices.Clone(place.ring.Owners(p))
-	slices.SortStableFunc(order, func(a, b p2p.NodeID) int {
-		switch aliveA, aliveB := s.alive(a), s.alive(b); {
-		case aliveA == aliveB:
-			return 0
-		case aliveA:
-			return -1
-		default:
-			return 1
-		}
-	})
-	return order
-}
-
 const (
 	// refusalTime is how long an owner that did not serve a partition is asked last.
 	refusalTime = 250 * time.Millisecond

@@ -311,10 +311,11 @@ func (s *Store) scanPages(ctx context.Context, node p2p.NodeID, after string, li
 
 // writeRequest is a client's write for the receiver to coordinate.
 type writeRequest struct {
-	Write      store.Write `cbor:"1,keyasint"`
-	Demand     wire.Demand `cbor:"2,keyasint"`
-	Durability int         `cbor:"3,keyasint"`
-	ID         string      `cbor:"4,keyasint,omitempty"`
+	Write      store.Write  `cbor:"1,keyasint"`
+	Demand     wire.Demand  `cbor:"2,keyasint"`
+	Durability int          `cbor:"3,keyasint"`
+	ID         string       `cbor:"4,keyasint,omitempty"`
+	Checks     []wire.Check `cbor:"5,keyasint,omitempty"`
 }
 
 type writeReply struct {
@@ -334,7 +335,14 @@ func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeR
 	if err != nil {
 		return writeReply{}, err
 	}
-	receipt, err := s.writeHere(ctx, p, request.Write, size, request.Demand, request.Durability)
+	checks := make([]store.Check, len(request.Checks))
+	for i, c := range request.Checks {
+		checks[i] = store.Check{Read: store.Read{Kind: c.Kind, Range: c.Span.Range()}, Digest: c.Digest}
+		if c.Kind > store.ReadCount || s.partitionOf(c.Span.Slot) != p || c.Span.Limit < 1 {
+			return writeReply{}, wire.ErrMalformed
+		}
+	}
+	receipt, err := s.writeHere(ctx, p, request.Write, checks, size, request.Demand, request.Durability)
 	reply = writeReply{
 		Partition: p, Dot: causal.AppendDot(nil, receipt.Dot), Copies: receipt.Copies,
 		TooFew: errors.Is(err, store.ErrDurability), Exists: errors.Is(err, store.ErrExists),
@@ -345,9 +353,12 @@ func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeR
 	return reply, err
 }
 
-func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write, d wire.Demand, durability int) (store.Receipt, error) {
+func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write, checks []store.Check, d wire.Demand, durability int) (store.Receipt, error) {
 	var reply writeReply
 	request := writeRequest{Write: w, Demand: d, Durability: durability, ID: store.RequestOf(ctx).Name()}
+	for _, c := range checks {
+		request.Checks = append(request.Checks, wire.Check{Kind: c.Kind, Span: wire.SpanOf(c.Range), Digest: c.Digest})
+	}
 	ctx, cancel := context.WithTimeout(ctx, writeAttempt)
 	defer cancel()
 	version := s.writeVersion(w)

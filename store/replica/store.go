@@ -147,11 +147,12 @@ type Store struct {
 	refusals      refusals
 	heartbeat     heartbeat
 
-	topologyChanged atomic.Int64 // time from the start to the last change of the ring or of reachability
-	lastLocal       atomic.Int64 // time from the start to the last client write coordinated here
-	applied         broadcast    // dots were applied
-	covered         broadcast    // this node has caught up further with a peer
-	progress        signal       // some partitions have caught up
+	topologyChanged atomic.Int64  // time from the start to the last change of the ring or of reachability
+	livenessChanges atomic.Uint64 // how often a member has become reachable or unreachable
+	lastLocal       atomic.Int64  // time from the start to the last client write coordinated here
+	applied         broadcast     // dots were applied
+	covered         broadcast     // this node has caught up further with a peer
+	progress        signal        // some partitions have caught up
 	ringChanged     signal
 	rerouted        signal // the route to a peer has changed
 

@@ -66,6 +66,9 @@ func (s *Store) runWatch() {
 				s.noteTopologyChange()
 				s.kickSync(m.Node)
 			}
+			if was != is {
+				s.livenessChanges.Add(1)
+			}
 			if relayed[m.Node] = isRelayed; !is {
 				delete(relayed, m.Node)
 			}

@@ -13,7 +13,8 @@ import (
 type localWrite struct {
 	partition    store.Partition
 	write        store.Write
-	restore      *backup.Step // rows of a backup, instead of write
+	checks       []store.Check // the reads of its transaction
+	restore      *backup.Step  // rows of a backup, instead of write
 	bytes        int64
 	urgency      urgency
 	asHint       bool          // this node does not own the partition
@@ -43,7 +44,7 @@ func (w *localWrite) size() int64 { return w.bytes }
 func (w *localWrite) add(t *txn) error {
 	w.delta, w.err = w.change(t)
 	switch {
-	case errors.Is(w.err, store.ErrExists), errors.Is(w.err, store.ErrNotFound),
+	case errors.Is(w.err, store.ErrExists), errors.Is(w.err, store.ErrNotFound), errors.Is(w.err, store.ErrConflict),
 		errors.Is(w.err, store.ErrUnavailable), errors.Is(w.err, wire.ErrNotServing):
 		return nil
 	case w.err == nil && w.asHint:
@@ -62,6 +63,9 @@ func (w *localWrite) change(t *txn) (delta, error) {
 		return delta{}, store.ErrUnavailable
 	case w.restore != nil:
 		return t.restore(w.partition, *w.restore)
+	}
+	if err := t.validate(w.checks); err != nil {
+		return delta{}, err
 	}
 	return t.coordinate(w)
 }

@@ -34,6 +34,14 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 	if err != nil {
 		return store.Receipt{}, err
 	}
+	t, slot := store.TransactionOf(ctx), w.Mutations[0].Key.Slot
+	w.Serial = w.Serial || t.Serial(slot)
+	return t.Commit(slot, func(checks []store.Check) (store.Receipt, error) {
+		return s.write(ctx, p, w, checks, size)
+	})
+}
+
+func (s *Store) write(ctx context.Context, p store.Partition, w store.Write, checks []store.Check, size int) (store.Receipt, error) {
 	request := store.RequestOf(ctx)
 	d := wire.DemandOf(ctx, p)
 	durability := store.Default
@@ -41,26 +49,28 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 		durability = request.Durability
 	}
 	var order []p2p.NodeID
-	if w.Serial {
-		order = s.serialOrder(p)
+	conditional := len(checks) > 0 || slices.ContainsFunc(w.Mutations, func(m store.Mutation) bool { return m.If != store.Always })
+	if d.Coordinator = !w.Independent || w.Serial || conditional; d.Coordinator {
+		order = s.coordinatorOrder(p, w.Serial)
 	}
 	var receipt store.Receipt
-	err = errNoOwnerReachable
+	err := errNoOwnerReachable
 	if s.anyOwner(p) {
 		receipt, err = job[store.Receipt]{
 			s: s, op: OpWrite, partition: p, order: order,
-			serial:      w.Serial,
-			preferLocal: !w.Serial && (request == nil || s.Current(ctx, w.Mutations[0].Key.Slot) && s.cfg.Router.WritesHere()),
+			agreed:      d.Coordinator,
+			preferLocal: !d.Coordinator && (request == nil || s.Current(ctx, w.Mutations[0].Key.Slot) && s.cfg.Router.WritesHere()),
 			untimed:     durability != store.Default, // the time until there are enough copies says little about the coordinator
 			local: func(ctx context.Context) (store.Receipt, error) {
-				return s.writeHere(ctx, p, w, size, d, durability)
+				return s.writeHere(ctx, p, w, checks, size, d, durability)
 			},
 			remote: func(ctx context.Context, node p2p.NodeID) (store.Receipt, error) {
-				return s.writeRemote(ctx, node, w, d, durability)
+				return s.writeRemote(ctx, node, w, checks, d, durability)
 			},
 		}.run(ctx)
 	}
-	if errors.Is(err, errNoOwnerReachable) && !s.placement.Load().own[p] && !s.membership.Leaving() && !s.cfg.Edge {
+	// A hint holder does not have the rows to validate a transaction.
+	if errors.Is(err, errNoOwnerReachable) && len(checks) == 0 && !s.placement.Load().own[p] && !s.membership.Leaving() && !s.cfg.Edge {
 		receipt, err = s.asHint(ctx, p, w, size, d, durability)
 	}
 	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
@@ -121,25 +131,29 @@ func repeats(ms []store.Mutation) bool {
 }
 
 // writeHere coordinates a write.
-func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write, size int, d wire.Demand, durability int) (store.Receipt, error) {
+func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write, checks []store.Check, size int, d wire.Demand, durability int) (store.Receipt, error) {
 	if !s.placement.Load().own[p] {
 		return store.Receipt{}, wire.ErrNotServing
 	}
 	// A row that this node has not received cannot be updated, and conditions on it would
 	// be evaluated wrongly, so wait as a read would.
-	d.Quorum = false
-	if err := s.awaitDemand(ctx, p, d); err != nil {
+	if err := s.awaitDemand(ctx, p, wire.Demand{Needs: d.Needs}); err != nil {
 		return store.Receipt{}, err
+	}
+	if d.Coordinator {
+		if err := s.takeOver(ctx, p, w.Serial); err != nil {
+			return store.Receipt{}, err
+		}
 	}
 	if err := s.awaitProof(ctx, p); err != nil {
 		return store.Receipt{}, err
 	}
 	s.lastLocal.Store(int64(time.Since(s.started)))
 	wanted := s.wantedCopies(durability)
-	local, err := s.commitHere(ctx, p, w, size, wanted)
+	local, err := s.commitHere(ctx, p, w, checks, size, wanted)
 	// The row may have been acknowledged by other owners, and still be on its way here.
 	if err == nil && errors.Is(local.err, store.ErrNotFound) && s.fetchQuorum(ctx, p, false) == nil {
-		local, err = s.commitHere(ctx, p, w, size, wanted)
+		local, err = s.commitHere(ctx, p, w, checks, size, wanted)
 	}
 	if err != nil {
 		return store.Receipt{}, err
@@ -161,9 +175,9 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 
 // commitHere hands a write to the applier, and waits for the result. Once queued, the write happens even
 // if its client gives up.
-func (s *Store) commitHere(ctx context.Context, p store.Partition, w store.Write, size, copies int) (*localWrite, error) {
+func (s *Store) commitHere(ctx context.Context, p store.Partition, w store.Write, checks []store.Check, size, copies int) (*localWrite, error) {
 	local := newLocalWrite(p, w, size)
-	if copies <= 2 {
+	if local.checks = checks; copies <= 2 {
 		local.urgency = onePeer
 	}
 	if err := s.submit(ctx, local); err != nil {

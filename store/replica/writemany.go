@@ -47,6 +47,7 @@ func (s *Store) WriteMany(ctx context.Context, ws []store.Write, urgent bool, do
 					continue
 				}
 				singles.Go(func() error {
+					w.Independent = true
 					_, err := s.Write(ctx, w)
 					done(c.places[i], err)
 					return nil

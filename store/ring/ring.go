@@ -94,6 +94,20 @@ func (r *Ring) slotBits() uint8 { return maxPartitionBits - r.view.cluster.Parti
 // the slice.
 func (r *Ring) Owners(p store.Partition) []p2p.NodeID { return r.owners[p] }
 
+// Coordinators returns the owners of p in the order in which they coordinate its writes for the nodes of a
+// zone: those in the zone first, unless it is "".
+func (r *Ring) Coordinators(p store.Partition, zone string) []p2p.NodeID {
+	order := make([]p2p.NodeID, 0, len(r.owners[p]))
+	for _, near := range [...]bool{true, false} {
+		for _, node := range r.owners[p] {
+			if near == (zone == "" || r.Zone(node) == zone) {
+				order = append(order, node)
+			}
+		}
+	}
+	return order
+}
+
 // FutureOwners returns the members, other than the owners, that may own p once the current
 // joins and leaves have ended. They receive every write of p too. The caller must not
 // modify the slice.

@@ -71,6 +71,7 @@ var causes = []struct {
 	{store.ErrBehind, Behind, true, "no reachable owner has the writes in the Grapevine-Session token yet; try again, or omit the token to read possibly stale data"},
 	{store.ErrUncertain, Uncertain, true, "the node that accepted the write failed before it responded; check whether the write was stored, or repeat it with the same Idempotency-Key"},
 	{store.ErrNoSpace, NoSpace, true, "a node is low on disk space, so it rejects files first and then all writes; free some space there, or add a node"},
+	{store.ErrConflict, Overloaded, true, "too many requests are changing the same data at once; try again later"},
 	{store.ErrOverloaded, Overloaded, true, "too many writes are waiting; try again later"},
 	{store.ErrEarlierBuild, Unavailable, true, "the owners of the data run an earlier build that does not support this; try again after the upgrade"},
 	{store.ErrUnavailable, Unavailable, true, "no owner of the data can be reached; try again later or try another node"},

@@ -153,6 +153,13 @@ func (s *Store) reading(keys ...store.Key) error {
 	return nil
 }
 
+// record adds a read to the context's transaction. The caller holds s.mu.
+func (s *Store) record(ctx context.Context, r store.Read) {
+	if t := store.TransactionOf(ctx); t.Covers(r.Slot) {
+		t.Record(s.checkOf(r))
+	}
+}
+
 // Get implements store.Rows.
 func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	memo.Observe(ctx, []store.Key{k}, store.RowRead)
@@ -161,6 +168,7 @@ func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	if err := s.reading(k); err != nil {
 		return crdt.Row{}, err
 	}
+	s.record(ctx, store.RowRead(k))
 	if row := s.rows[k]; row.Exists() {
 		return row, nil
 	}
@@ -178,6 +186,7 @@ func (s *Store) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error)
 	rows := make([]crdt.Row, len(ks))
 	for i, k := range ks {
 		rows[i] = s.rows[k]
+		s.record(ctx, store.RowRead(k))
 	}
 	return rows, nil
 }
@@ -190,6 +199,7 @@ func (s *Store) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) 
 	if err := s.reading(store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix}); err != nil {
 		return nil, err
 	}
+	s.record(ctx, store.RangeRead(r))
 	return s.scan(r), nil
 }
 
@@ -217,6 +227,7 @@ func (s *Store) ScanMany(ctx context.Context, rs ...store.Range) ([][]store.Entr
 	keys, found := make([]store.Key, len(rs)), make([][]store.Entry, len(rs))
 	for i, r := range rs {
 		keys[i], found[i] = store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix}, s.scan(r)
+		s.record(ctx, store.RangeRead(r))
 	}
 	if err := s.reading(keys...); err != nil {
 		return nil, err

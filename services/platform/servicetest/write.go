@@ -28,6 +28,12 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 	if err := ctx.Err(); err != nil {
 		return store.Receipt{}, err
 	}
+	return store.TransactionOf(ctx).Commit(w.Mutations[0].Key.Slot, func(checks []store.Check) (store.Receipt, error) {
+		return s.write(ctx, w, checks)
+	})
+}
+
+func (s *Store) write(ctx context.Context, w store.Write, checks []store.Check) (store.Receipt, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	keys := make([]store.Key, len(w.Mutations))
@@ -38,6 +44,9 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 		if err := s.fail(keys, true); err != nil {
 			return store.Receipt{}, err
 		}
+	}
+	if slices.ContainsFunc(checks, func(c store.Check) bool { return s.checkOf(c.Read) != c }) {
+		return store.Receipt{}, store.ErrConflict
 	}
 	p, err := s.check(w)
 	if err != nil {
@@ -52,6 +61,14 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 	}
 	store.RequestOf(ctx).Record(receipt)
 	return receipt, nil
+}
+
+// checkOf returns the Check that a read would get now. The caller holds s.mu.
+func (s *Store) checkOf(r store.Read) store.Check {
+	if k := (store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix}); r.Kind == store.ReadRow {
+		return store.RowCheck(k, s.rows[k])
+	}
+	return store.RangeCheck(r.Range, s.scan(r.Range)) // a count is a scan here
 }
 
 // check returns the partition of a write, or an error if the write cannot be applied. It

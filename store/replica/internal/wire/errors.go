@@ -21,6 +21,7 @@ var (
 
 // codes lists the errors that keep their identity across nodes.
 var codes = map[string]error{
+	"conflict":    store.ErrConflict,
 	"not-found":   store.ErrNotFound,
 	"exists":      store.ErrExists,
 	"too-large":   store.ErrTooLarge,

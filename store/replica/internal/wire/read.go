@@ -13,6 +13,10 @@ type Demand struct {
 	Quorum bool   `cbor:"2,keyasint,omitempty"`
 	// Everyone extends Quorum to all reachable owners.
 	Everyone bool `cbor:"3,keyasint,omitempty"`
+	// Coordinator asks for the state that the partition's coordinator decides on.
+	Coordinator bool `cbor:"4,keyasint,omitempty"`
+	// Serial selects the coordinator of serial writes.
+	Serial bool `cbor:"5,keyasint,omitempty"`
 }
 
 // DemandOf returns the Demand of the context's request on a partition.
@@ -29,7 +33,7 @@ func DemandOf(ctx context.Context, p store.Partition) Demand {
 }
 
 // None reports whether any owner can answer at once.
-func (d Demand) None() bool { return len(d.Needs) == 0 && !d.Quorum }
+func (d Demand) None() bool { return len(d.Needs) == 0 && !d.Quorum && !d.Coordinator }
 
 // Vector returns the vector of the writes that the session must see.
 func (d Demand) Vector() (*causal.Vector, error) {
@@ -73,4 +77,12 @@ func SpanOf(r store.Range) Span {
 // Range is the inverse of SpanOf.
 func (r Span) Range() store.Range {
 	return store.Range{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
+}
+
+// Check is a store.Check without the names of its fields.
+type Check struct {
+	_      struct{} `cbor:",toarray"`
+	Kind   store.ReadKind
+	Span   Span
+	Digest uint64
 }

@@ -1,0 +1,141 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/memo"
+	"grapevine/store/replica/internal/wire"
+)
+
+// coordinatorOrder returns the owners in the order in which they coordinate a partition, reachable ones
+// first. All nodes of a zone that see the same members agree on it; for serial writes, all nodes do.
+func (s *Store) coordinatorOrder(p store.Partition, serial bool) []p2p.NodeID {
+	zone := s.cfg.Zone
+	if serial {
+		zone = ""
+	}
+	order := s.placement.Load().ring.Coordinators(p, zone)
+	slices.SortStableFunc(order, func(a, b p2p.NodeID) int { return one(!s.alive(a)) - one(!s.alive(b)) })
+	return order
+}
+
+// standsIn reports whether this node believes that another one is the partition's coordinator.
+func (s *Store) standsIn(p store.Partition, serial bool) bool {
+	return s.coordinatorOrder(p, serial)[0] != s.cfg.Self
+}
+
+// failedOver reports whether an owner has failed since this node last took the partition over.
+func (s *Store) failedOver(p store.Partition) bool {
+	return s.partitions[p].tookOver.Load() != s.livenessChanges.Load() &&
+		slices.ContainsFunc(s.placement.Load().sets[p].owners, func(node p2p.NodeID) bool { return !s.alive(node) })
+}
+
+// takeOver fetches the writes that another coordinator may have acknowledged, before this node acts as a partition's
+// coordinator. It does not fail if no owner is reachable: each side of a split decides for itself.
+func (s *Store) takeOver(ctx context.Context, p store.Partition, serial bool) (err error) {
+	switch changes := s.livenessChanges.Load(); {
+	case faulty(skipTakeOver):
+	case s.standsIn(p, serial): // each time, since the coordinator may be serving others; it may also be silent
+		err = s.fetchQuorum(ctx, p, false)
+	case s.failedOver(p):
+		if err = s.fetchQuorum(ctx, p, true); err == nil && ctx.Err() == nil {
+			s.partitions[p].tookOver.Store(changes)
+		}
+	}
+	if errors.Is(err, store.ErrUnavailable) {
+		return nil
+	}
+	return err
+}
+
+// inTransaction answers a batch of which the transaction covers some reads. It sends those to the coordinator,
+// and records their results.
+func (m batchRead[Q, A]) inTransaction(ctx context.Context, t *store.Transaction, qs []Q) ([]A, error) {
+	var covered, others readGroup[Q]
+	for i, q := range qs {
+		b := &others
+		if t.Covers(m.slot(q)) {
+			b = &covered
+		}
+		b.queries, b.places = append(b.queries, q), append(b.places, i)
+	}
+	out := make([]A, len(qs))
+	for _, b := range []*readGroup[Q]{&covered, &others} {
+		read := m.anywhere
+		if len(b.queries) == 0 {
+			continue
+		} else if b == &covered {
+			read = m.atCoordinator
+		}
+		as, err := read(ctx, b.queries)
+		if err != nil {
+			return nil, err
+		}
+		for i, a := range as {
+			out[b.places[i]] = a
+		}
+	}
+	for _, i := range covered.places {
+		t.Record(m.check(qs[i], out[i]))
+	}
+	return out, nil
+}
+
+// atCoordinator reads queries of one slot from its coordinator.
+func (m batchRead[Q, A]) atCoordinator(ctx context.Context, qs []Q) ([]A, error) {
+	s, slot := m.s, m.slot(qs[0])
+	if s.placement.Load() == nil {
+		return nil, store.ErrUnavailable
+	}
+	p, serial := s.partitionOf(slot), store.TransactionOf(ctx).Serial(slot)
+	if s.Current(ctx, slot) && !s.standsIn(p, serial) && !s.failedOver(p) {
+		return m.anywhere(ctx, qs) // this node's rows, through the cache
+	}
+	memo.Observe(ctx, qs, m.asRead)
+	d := wire.DemandOf(ctx, p)
+	d.Coordinator, d.Serial = true, serial
+	as, err := m.at(s, ctx, p, d, qs)
+	return as, noteGap(ctx, err)
+}
+
+// validate returns store.ErrConflict if a read of a transaction would have another result now.
+func (t *txn) validate(checks []store.Check) error {
+	if faulty(skipValidation) {
+		return nil
+	}
+	for _, c := range checks {
+		switch holds, err := t.holds(c); {
+		case err != nil:
+			return err
+		case !holds:
+			t.s.metrics.conflicts.Inc()
+			return store.ErrConflict
+		}
+	}
+	return nil
+}
+
+func (t *txn) holds(c store.Check) (bool, error) {
+	if c.Kind == store.ReadRow {
+		k := store.Key{Slot: c.Slot, Family: c.Family, Sort: c.Prefix}
+		r, err := t.read(k)
+		return store.RowCheck(k, r.row) == c, err
+	}
+	// The snapshot lacks the writes that share this commit. Rather than merge them into the scan, count them as changes.
+	if slices.ContainsFunc(t.stale, func(k store.Key) bool {
+		return k.Slot == c.Slot && k.Family == c.Family && strings.HasPrefix(k.Sort, c.Prefix)
+	}) {
+		return false, nil
+	}
+	if c.Kind == store.ReadCount {
+		n, err := countRange(t.snapshot, c.Range)
+		return store.CountCheck(c.Range, n) == c, err
+	}
+	found, err := scanRange(t.snapshot, c.Range)
+	return store.RangeCheck(c.Range, found) == c, err
+}

@@ -1,0 +1,176 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/zeebo/xxh3"
+
+	"grapevine/crdt"
+	"grapevine/crdt/causal"
+)
+
+// A transaction runs at most maxRuns times. The pause between runs is random, and its limit grows by
+// pauseStep each time, so all pauses take about 2.5 s.
+const (
+	maxRuns   = 100
+	pauseStep = time.Millisecond
+	maxPause  = 64 * time.Millisecond
+)
+
+var errContended = fmt.Errorf("%w: %w", ErrOverloaded, ErrConflict)
+
+// Transact calls decide, which reads rows of a slot and then writes to it, as if nothing else wrote to the
+// slot in between.
+//
+// Reads of the slot with the context tx go to its coordinator, and are recorded. The first write to
+// the slot with tx commits: the coordinator applies it only if all those reads still have the same
+// results. Otherwise decide runs again, whatever it returned, so it must have no other effects before
+// that write. If it keeps conflicting, the error is both ErrConflict and ErrOverloaded.
+//
+// For other slots, and after the commit, tx is an ordinary context. A run that does not write is not
+// validated: each of its reads was current when it was made. A transaction inside another one of the same slot is
+// part of it.
+func Transact(ctx context.Context, slot Slot, decide func(tx context.Context) error) error {
+	return transact(ctx, slot, false, decide)
+}
+
+// TransactSerial is like Transact, but reads and writes through the coordinator of serial writes, which is
+// the same in all zones.
+func TransactSerial(ctx context.Context, slot Slot, decide func(tx context.Context) error) error {
+	return transact(ctx, slot, true, decide)
+}
+
+func transact(ctx context.Context, slot Slot, serial bool, decide func(tx context.Context) error) error {
+	if TransactionOf(ctx).Covers(slot) {
+		return decide(ctx)
+	}
+	for run := 1; ; run++ {
+		t := &Transaction{slot: slot, serial: serial}
+		err := decide(context.WithValue(ctx, transactionKey{}, t))
+		if !t.end() {
+			return err
+		}
+		if run == maxRuns {
+			return errContended
+		}
+		select {
+		case <-time.After(rand.N(min(time.Duration(run)*pauseStep, maxPause))):
+		case <-ctx.Done():
+			return errContended
+		}
+	}
+}
+
+// Transaction is one run of Transact, as implementations of Rows see it. It is safe for concurrent
+// use, and a nil Transaction covers no slot.
+type Transaction struct {
+	slot   Slot
+	serial bool
+
+	mu         sync.Mutex
+	checks     []Check
+	ended      bool
+	conflicted bool
+}
+
+type transactionKey struct{}
+
+// TransactionOf returns the context's Transaction, or nil.
+func TransactionOf(ctx context.Context) *Transaction {
+	t, _ := ctx.Value(transactionKey{}).(*Transaction)
+	return t
+}
+
+// Covers reports whether reads and writes of a slot are part of the transaction.
+func (t *Transaction) Covers(slot Slot) bool {
+	if t == nil || t.slot != slot {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return !t.ended
+}
+
+// Serial reports whether the transaction covers a slot and was started by TransactSerial.
+func (t *Transaction) Serial(slot Slot) bool { return t.Covers(slot) && t.serial }
+
+// Record adds a read to the transaction, if it covers the read's slot.
+func (t *Transaction) Record(c Check) {
+	if t.Covers(c.Slot) {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.checks = append(t.checks, c)
+	}
+}
+
+// Commit calls write with what a write to a slot must validate, which is nothing if the transaction does
+// not cover it. write returns ErrConflict if a check fails.
+func (t *Transaction) Commit(slot Slot, write func([]Check) (Receipt, error)) (Receipt, error) {
+	if !t.Covers(slot) {
+		return write(nil)
+	}
+	t.mu.Lock()
+	checks, conflicted := t.checks, t.conflicted
+	t.mu.Unlock()
+	if conflicted {
+		return Receipt{}, ErrConflict
+	}
+	receipt, err := write(checks)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.conflicted = errors.Is(err, ErrConflict)
+	t.ended = !t.conflicted && !errors.Is(err, ErrExists) && !errors.Is(err, ErrNotFound) // a failed condition writes nothing
+	return receipt, err
+}
+
+// end ends the run, and reports whether it had a conflict.
+func (t *Transaction) end() (conflicted bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.ended = true
+	return t.conflicted
+}
+
+// Check is a read with a digest of its result. Equal checks mean that the result has not changed.
+type Check struct {
+	Read
+	Digest uint64
+}
+
+// RowCheck returns the Check of a Get.
+func RowCheck(k Key, row crdt.Row) Check {
+	return Check{RowRead(k), xxh3.Hash(appendVersion(nil, row))}
+}
+
+// RangeCheck returns the Check of a Scan.
+func RangeCheck(r Range, found []Entry) Check {
+	var digest uint64
+	var b []byte
+	for _, e := range found {
+		b = appendVersion(append(b[:0], e.Key.Sort...), e.Row)
+		digest = xxh3.HashSeed(b, digest)
+	}
+	return Check{RangeRead(r), digest}
+}
+
+// CountCheck returns the Check of a Count.
+func CountCheck(r Range, n int) Check { return Check{CountRead(r), uint64(n)} }
+
+// appendVersion appends the dots of the writes that a reader of the row sees.
+func appendVersion(b []byte, row crdt.Row) []byte {
+	if !row.Exists() {
+		return b
+	}
+	for _, birth := range row.Births {
+		b = causal.AppendDot(b, birth.Dot)
+	}
+	for _, f := range row.Fields {
+		b = causal.AppendDot(append(b, f.ID), f.Dot)
+	}
+	return b
+}
