@@ -13,6 +13,7 @@ import (
 
 	"grapevine/p2p/simnet"
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -233,7 +234,7 @@ func TestADeletionIsSentOnceAndOnlyForAPost(t *testing.T) {
 		if slices.Sort(deleted); !slices.Equal(deleted, slices.Sorted(slices.Values(posts))) {
 			t.Errorf("%d Deletes were sent for %d posts:\n%v\n%v", len(deleted), len(posts), deleted, posts)
 		}
-		for _, e := range mustValue(m.nodes[0].Store().Scan(schema.Everyone(m.t.Context()), schema.Of(schema.FamilySent, ada.ID, "", false, 1000))) {
+		for _, e := range mustValue(m.nodes[0].Store().Scan(consistency.Everyone(m.t.Context()), schema.Of(schema.FamilySent, ada.ID, "", false, 1000))) {
 			if sent := mustValue(schema.DecodeDocument[schema.SentActivity](e.Row)); sent.Inbox == "" {
 				t.Errorf("the sent activity %s is still kept", e.Key.Sort)
 			}

@@ -12,6 +12,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/config"
 	"grapevine/p2p"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -127,7 +128,7 @@ func (m noMaster) noWork() error {
 // count returns the number of an account's or a post's rows of a family.
 func (m noMaster) count(f store.Family, owner string) int {
 	m.t.Helper()
-	n, err := m.nodes[0].Store().Count(schema.Everyone(m.t.Context()), schema.Of(f, owner, "", false, 1000))
+	n, err := m.nodes[0].Store().Count(consistency.Everyone(m.t.Context()), schema.Of(f, owner, "", false, 1000))
 	m.must(err)
 	return n
 }

@@ -21,6 +21,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -270,7 +271,7 @@ func (w *inboundWorld) response(r delivery.Request) *httptest.ResponseRecorder {
 
 // idOf returns the id under which a post is stored, by whatever author, or "".
 func (w *inboundWorld) idOf(note inboundDoc) string {
-	ctx, rows, uri := schema.Everyone(w.ctx), w.nodes[0].Store(), note["id"].(string)
+	ctx, rows, uri := consistency.Everyone(w.ctx), w.nodes[0].Store(), note["id"].(string)
 	for _, author := range schema.Others(mustValue(rows.Scan(ctx, schema.AliasesOf(uri, 10)))) {
 		if id, _ := schema.PostsOfAlias(mustValue(rows.GetMany(ctx, []store.Key{schema.Alias(author, uri)}))[0]); id != "" {
 			return id

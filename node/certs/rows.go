@@ -8,6 +8,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -52,7 +53,9 @@ func (s state) last() order {
 	return s.orders[0]
 }
 
-func (n *member) readLatest(ctx context.Context) (state, error) { return schema.Latest(ctx, n.read) }
+func (n *member) readLatest(ctx context.Context) (state, error) {
+	return consistency.Latest(ctx, n.read)
+}
 
 // read reads the rows with the consistency of ctx. It skips values that were encrypted with another secret.
 func (n *member) read(ctx context.Context) (s state, err error) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -150,7 +151,7 @@ func (n *member) claim(ctx context.Context, o order) (s state, won bool, err err
 		return state{}, false, err
 	}
 	// The condition holds only on one coordinator, and what this node read before may be out of date.
-	if s, err = n.read(schema.Everyone(ctx)); err == nil {
+	if s, err = n.read(consistency.Everyone(ctx)); err == nil {
 		n.adopt(s.certificate)
 		if last := s.last(); last.Number == o.Number && last.Node == n.Self && s.claims == 1 && !n.cfg.Now().Before(n.renewAt()) {
 			return s, true, nil

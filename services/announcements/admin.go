@@ -6,8 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -31,40 +33,44 @@ func (s *Service) Create(ctx context.Context, who social.Identity, n social.NewA
 	if err := s.Admins.CheckAdmin(ctx, who); err != nil {
 		return social.Announcement{}, err
 	}
-	once := schema.Once{Rows: s.Rows, Now: s.Now, User: social.Operators, Scope: "announcement " + who.User, Key: n.Key}
-	return schema.Perform(ctx, once, s.find, func(remember schema.Remember) (social.Announcement, error) {
+	once := txn.Once{Rows: s.Rows, Now: s.Now, User: social.Operators, Scope: "announcement " + who.User, Key: n.Key}
+	return txn.Perform(ctx, once, s.find, func(remember txn.Remember) (social.Announcement, error) {
 		a, err := s.compose(ctx, social.Announcement{ID: schema.NewAnnouncementID(s.Now())}, n)
 		if err != nil {
 			return a, err
 		}
-		switch others, err := s.Rows.Count(ctx, schema.Announcements()); {
-		case err != nil:
-			return a, fmt.Errorf("count announcements: %w", err)
-		case others >= social.MaxAnnouncements:
-			return a, social.Errorf(social.Conflict, "the limit of %d announcements has been reached; remove one first", social.MaxAnnouncements)
-		}
 		w := store.Write{Mutations: []store.Mutation{{Key: schema.Announcement(a.ID), Op: store.Put, Fields: []store.FieldValue{schema.AnnouncementField(a)}}}}
-		if err := remember(ctx, &w, a.ID); err != nil {
+		if err := remember(&w, a.ID); err != nil {
 			return a, err
 		}
-		return a, s.Admins.Administer(ctx, who, social.ActAnnounce, a.Text, w.Mutations...)
+		return a, txn.Run(ctx, social.Operators, func(tx context.Context) error {
+			switch others, err := s.Rows.Count(tx, schema.Announcements()); {
+			case err != nil:
+				return fmt.Errorf("count announcements: %w", err)
+			case others >= social.MaxAnnouncements:
+				return social.Errorf(social.Conflict, "the limit of %d announcements has been reached; remove one first", social.MaxAnnouncements)
+			}
+			return s.Admins.Administer(tx, who, social.ActAnnounce, a.Text, w.Mutations...)
+		})
 	})
 }
 
 // Replace changes the text and the times of an announcement. It keeps its reactions, and stays dismissed.
 func (s *Service) Replace(ctx context.Context, who social.Identity, id string, n social.NewAnnouncement) (social.Announcement, error) {
-	a, err := s.findAsAdmin(ctx, who, id)
-	if err != nil {
-		return a, err
-	}
-	if a, err = s.compose(ctx, a, n); err != nil {
-		return a, err
-	}
-	change := schema.Set(schema.Announcement(id), schema.AnnouncementField(a))
-	if a.Reactions, err = s.reactions(ctx, id); err != nil {
-		return a, err
-	}
-	return a, s.Admins.Administer(ctx, who, social.ActChangeAnnouncement, a.Text, change)
+	return txn.Result(ctx, social.Operators, func(tx context.Context) (social.Announcement, error) {
+		a, err := s.findAsAdmin(tx, who, id)
+		if err != nil {
+			return a, err
+		}
+		if a, err = s.compose(ctx, a, n); err != nil {
+			return a, err
+		}
+		change := schema.Set(schema.Announcement(id), schema.AnnouncementField(a))
+		if a.Reactions, err = s.reactions(ctx, id); err != nil {
+			return a, err
+		}
+		return a, s.Admins.Administer(tx, who, social.ActChangeAnnouncement, a.Text, change)
+	})
 }
 
 // Remove deletes an announcement.
@@ -101,7 +107,7 @@ func (s *Service) compose(ctx context.Context, old social.Announcement, n social
 	}
 	found := text.Entities(a.Text)
 	names := text.NamesOf(found)
-	ids, err := schema.Latest(ctx, func(ctx context.Context) ([]string, error) { return s.Users.IDs(ctx, names) })
+	ids, err := consistency.Latest(ctx, func(ctx context.Context) ([]string, error) { return s.Users.IDs(ctx, names) })
 	if err != nil {
 		return a, fmt.Errorf("resolve mentions: %w", err)
 	}

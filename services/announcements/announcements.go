@@ -14,6 +14,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -141,7 +142,7 @@ func (s *Service) find(ctx context.Context, id string) (social.Announcement, err
 	if _, ok := social.SlotOf(id); !ok {
 		return social.Announcement{}, missing(id)
 	}
-	rows, err := schema.GetConfirmed(ctx, s.Rows, schema.Announcement(id))
+	rows, err := txn.Get(ctx, s.Rows, schema.Announcement(id))
 	switch {
 	case err != nil:
 		return social.Announcement{}, fmt.Errorf("read announcement %s: %w", id, err)
@@ -168,7 +169,7 @@ func (s *Service) checkShown(ctx context.Context, who social.Identity, id string
 }
 
 func (s *Service) write(ctx context.Context, m store.Mutation) error {
-	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{m}}); err != nil {
+	if _, err := s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{m}}); err != nil {
 		return fmt.Errorf("write %s: %w", m.Key, err)
 	}
 	return nil

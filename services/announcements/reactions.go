@@ -8,6 +8,7 @@ import (
 	"github.com/forPelevin/gomoji"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -28,14 +29,16 @@ func (s *Service) React(ctx context.Context, who social.Identity, id, emoji stri
 	if _, err := gomoji.GetInfo(emoji); err != nil && !s.IsCustomEmoji(emoji) {
 		return errNoEmoji
 	}
-	used, err := s.emojiOf(ctx, id)
-	if err != nil {
-		return err
-	}
-	if len(used) >= social.MaxReactions && !slices.Contains(used, emoji) {
-		return social.Errorf(social.Conflict, "an announcement has at most %d different reactions; choose one of them", social.MaxReactions)
-	}
-	return s.write(ctx, store.Mutation{Key: schema.Reaction(id, emoji, who.User), Op: store.Put})
+	return txn.Run(ctx, id, func(tx context.Context) error {
+		used, err := s.emojiOf(tx, id)
+		if err != nil {
+			return err
+		}
+		if len(used) >= social.MaxReactions && !slices.Contains(used, emoji) {
+			return social.Errorf(social.Conflict, "an announcement has at most %d different reactions; choose one of them", social.MaxReactions)
+		}
+		return s.write(tx, store.Mutation{Key: schema.Reaction(id, emoji, who.User), Op: store.Put})
+	})
 }
 
 var errNoEmoji = social.InvalidField("emoji", "must be one emoji, or the shortcode of a custom one without colons")

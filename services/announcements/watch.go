@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"grapevine/services/platform/schema"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -111,7 +111,7 @@ func (s *Service) broadcast(ctx context.Context) {
 func (s *Service) changes(ctx context.Context) (events []Event) {
 	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, nil), watchTimeout)
 	defer cancel()
-	now, err := schema.Latest(ctx, s.current)
+	now, err := consistency.Latest(ctx, s.current)
 	if err != nil {
 		return nil // the next call catches up
 	}

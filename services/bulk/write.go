@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/crdt"
-	"grapevine/services/platform/schema"
+	"grapevine/services/platform/consistency"
 	"grapevine/store"
 )
 
@@ -132,7 +132,7 @@ func (t *importer) readConfirmed(ctx context.Context, keys []store.Key) ([]crdt.
 			missing, at = append(missing, keys[i]), append(at, i)
 		}
 	}
-	found, err := t.readNow(schema.Majority(ctx), missing)
+	found, err := t.readNow(consistency.Majority(ctx), missing)
 	if errors.Is(err, store.ErrUnavailable) {
 		return rows, nil // fall back to the first result
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -39,7 +40,7 @@ func (a *Applications) Authenticate(ctx context.Context, text string) (Key, erro
 		return Key{}, errNoKey
 	}
 	d := describe(k)
-	rows, err := schema.GetConfirmed(ctx, a.Rows, append(revocationsOf(d), schema.ApplicationKey(schema.KeyKnown, d.ID))...)
+	rows, err := consistency.GetConfirmed(ctx, a.Rows, append(revocationsOf(d), schema.ApplicationKey(schema.KeyKnown, d.ID))...)
 	if err != nil {
 		return Key{}, fmt.Errorf("check the key of %s: %w", k.Application, err)
 	}
@@ -116,7 +117,7 @@ func (a *Applications) record(ctx context.Context, d social.ApplicationKey) erro
 			ms = append(ms, store.Mutation{Key: listing(old).Key, Op: store.Remove}, store.Mutation{Key: revocationsOf(old)[0], Op: store.Remove})
 		}
 	}
-	return schema.WriteEverywhere(ctx, a.Rows, store.Write{Mutations: ms})
+	return consistency.WriteEverywhere(ctx, a.Rows, store.Write{Mutations: ms})
 }
 
 func listing(d social.ApplicationKey) store.Mutation {
@@ -174,7 +175,7 @@ func (a *Applications) Revoke(ctx context.Context, r social.KeyRevocation) ([]so
 		revoked[i].Revoked = true
 		ms = append(ms, store.Mutation{Key: revocationsOf(revoked[i])[0], Op: store.Put, Value: schema.Document(a.Now())})
 	}
-	if err := schema.WriteEverywhere(ctx, a.Rows, store.Write{Mutations: ms}); err != nil {
+	if err := consistency.WriteEverywhere(ctx, a.Rows, store.Write{Mutations: ms}); err != nil {
 		return nil, fmt.Errorf("revoke keys: %w", err)
 	}
 	return revoked, nil

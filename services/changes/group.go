@@ -178,23 +178,25 @@ func (s *Service) Acknowledge(ctx context.Context, group, cursor string) error {
 	if err != nil {
 		return err
 	}
-	had, err := s.ackedPosition(ctx, group, len(to))
-	if err != nil {
-		return err
-	}
-	var ms []store.Mutation
-	for p, m := range to {
-		if m.none || m.now || cursor != Beginning && had[p].isPast(m) {
-			continue
-		}
-		ms = append(ms, store.Mutation{Key: schema.ChangePosition(group, store.Partition(p)), Op: store.Put, Value: position{m}.append(nil)})
-	}
-	for some := range slices.Chunk(ms, maxAcked) {
-		if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: some}); err != nil {
+	return store.TransactSerial(ctx, schema.ChangePositions(group).Slot, func(tx context.Context) error {
+		had, err := s.ackedPosition(tx, group, len(to))
+		if err != nil {
 			return err
 		}
-	}
-	return nil
+		var ms []store.Mutation
+		for p, m := range to {
+			if m.none || m.now || cursor != Beginning && had[p].isPast(m) {
+				continue
+			}
+			ms = append(ms, store.Mutation{Key: schema.ChangePosition(group, store.Partition(p)), Op: store.Put, Value: position{m}.append(nil)})
+		}
+		for some := range slices.Chunk(ms, maxAcked) {
+			if _, err := s.cfg.Rows.Write(tx, store.Write{Mutations: some}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // isPast reports whether m is at or after o.

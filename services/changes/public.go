@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -93,7 +94,7 @@ func (s *Service) conceal(ctx context.Context, changes []wireChange) error {
 // it is read again from a quorum.
 func (s *Service) isPublic(ctx context.Context, post store.Entry) bool {
 	if !post.Row.Exists() {
-		if rows, err := s.cfg.Rows.GetMany(schema.Majority(ctx), []store.Key{post.Key}); err == nil {
+		if rows, err := s.cfg.Rows.GetMany(consistency.Majority(ctx), []store.Key{post.Key}); err == nil {
 			post.Row = rows[0]
 		}
 	}

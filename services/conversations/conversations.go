@@ -11,7 +11,9 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -257,11 +259,13 @@ func (s *Service) Read(ctx context.Context, who social.Identity, id, upTo string
 		upTo = newest
 	}
 	key := schema.ConversationRead(who.User, id)
-	row, err := s.rows.Get(ctx, key)
-	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		return fmt.Errorf("read the read markers of %s: %w", who.User, err)
-	}
-	return s.mark(ctx, store.Mutation{Key: key, Op: store.Put, Value: []byte(max(upTo, schema.ReadTo(row)))})
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		row, err := s.rows.Get(tx, key)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return fmt.Errorf("read the read markers of %s: %w", who.User, err)
+		}
+		return s.mark(tx, store.Mutation{Key: key, Op: store.Put, Value: []byte(max(upTo, schema.ReadTo(row)))})
+	})
 }
 
 // newest returns the newest post of a conversation that the user may see, or NotFound if there is
@@ -270,7 +274,7 @@ func (s *Service) newest(ctx context.Context, who social.Identity, id string) (s
 	if who.Anonymous() {
 		return "", anonymous()
 	}
-	return schema.Confirm(ctx, func(ctx context.Context) (string, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (string, error) {
 		for after := ""; ; {
 			ids, err := s.within(ctx, who, id, after, true, chunk)
 			if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -89,7 +90,7 @@ func (s *Service) unlisted(ctx context.Context, ms []store.Mutation) (missing []
 	for i, m := range ms {
 		keys[i] = m.Key
 	}
-	rows, err := schema.GetConfirmed(ctx, s.rows, keys...)
+	rows, err := consistency.GetConfirmed(ctx, s.rows, keys...)
 	if err != nil {
 		return nil, fmt.Errorf("read %d direct posts: %w", len(keys), err)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -58,7 +59,7 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 // EndingWith is Get for the conversation whose last post is p, a direct post that the user may see.
 func (s *Service) EndingWith(ctx context.Context, who social.Identity, p *social.Post) (social.Conversation[*social.Post], error) {
 	id := schema.ConversationID(p.Author, p.Mentions)
-	rows, err := s.rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Direct(who.User, p.ID)}) // a new row may be on one owner only
+	rows, err := s.rows.GetMany(consistency.Everyone(ctx), []store.Key{schema.Direct(who.User, p.ID)}) // a new row may be on one owner only
 	if err != nil {
 		return conversation{}, fmt.Errorf("read direct post %s: %w", p.ID, err)
 	}

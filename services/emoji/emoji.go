@@ -11,12 +11,15 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 	"unicode"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -74,7 +77,7 @@ func (s *Service) Reload() {
 func (s *Service) Run(ctx context.Context) {
 	for {
 		wait := reloadEvery
-		all, err := schema.Latest(ctx, s.read) // one owner that lags would bring back deleted emoji
+		all, err := consistency.Latest(ctx, s.read) // one owner that lags would bring back deleted emoji
 		switch last := s.Current(); {
 		case err != nil:
 			wait = retryAfter
@@ -119,9 +122,10 @@ func (s *Service) List(ctx context.Context) ([]social.Emoji, error) {
 
 // Put adds an emoji, or replaces the image of one. It requires an admin.
 func (s *Service) Put(ctx context.Context, who social.Identity, shortcode string, image io.Reader) (e social.Emoji, err error) {
-	err = s.change(ctx, who, social.ActSetEmoji, shortcode, func(row crdt.Row) ([]store.Mutation, error) {
+	upload := sync.OnceValues(func() (social.Media, error) { return s.cfg.Upload(ctx, image) })
+	err = s.change(ctx, who, social.ActSetEmoji, shortcode, func(tx context.Context, row crdt.Row) ([]store.Mutation, error) {
 		if !row.Exists() {
-			all, err := s.read(ctx)
+			all, err := s.read(tx)
 			if err != nil {
 				return nil, err
 			}
@@ -129,7 +133,7 @@ func (s *Service) Put(ctx context.Context, who social.Identity, shortcode string
 				return nil, social.Errorf(social.Conflict, "a community can have at most %d custom emoji; remove one first", social.MaxEmoji)
 			}
 		}
-		m, err := s.cfg.Upload(ctx, image)
+		m, err := upload()
 		e = schema.DecodeEmoji(shortcode, row)
 		e.URL, e.StaticURL = m.URL, m.PreviewURL
 		return append(schema.EndEmojiImages(row), schema.PutEmoji(e)...), err
@@ -140,7 +144,7 @@ func (s *Service) Put(ctx context.Context, who social.Identity, shortcode string
 // Update changes the settings of an emoji. It requires an admin. The caller must check the limits
 // in the tags of patch.
 func (s *Service) Update(ctx context.Context, who social.Identity, shortcode string, patch social.EmojiPatch) (e social.Emoji, err error) {
-	err = s.change(ctx, who, social.ActSetEmoji, shortcode, func(row crdt.Row) ([]store.Mutation, error) {
+	err = s.change(ctx, who, social.ActSetEmoji, shortcode, func(_ context.Context, row crdt.Row) ([]store.Mutation, error) {
 		if !row.Exists() {
 			return nil, none(shortcode)
 		}
@@ -164,7 +168,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, shortcode str
 
 // Remove deletes an emoji and its image. Texts then show its shortcode. It requires an admin.
 func (s *Service) Remove(ctx context.Context, who social.Identity, shortcode string) error {
-	return s.change(ctx, who, social.ActRemoveEmoji, shortcode, func(row crdt.Row) ([]store.Mutation, error) {
+	return s.change(ctx, who, social.ActRemoveEmoji, shortcode, func(_ context.Context, row crdt.Row) ([]store.Mutation, error) {
 		if !row.Exists() {
 			return nil, none(shortcode)
 		}
@@ -177,22 +181,25 @@ func none(shortcode string) error {
 }
 
 // change writes the mutations that edit returns for the row of an emoji, and tells all nodes.
-func (s *Service) change(ctx context.Context, who social.Identity, act social.Act, shortcode string, edit func(crdt.Row) ([]store.Mutation, error)) error {
+func (s *Service) change(ctx context.Context, who social.Identity, act social.Act, shortcode string, edit func(context.Context, crdt.Row) ([]store.Mutation, error)) error {
 	if err := s.cfg.Admins.CheckAdmin(ctx, who); err != nil {
 		return err
 	}
 	if !isShortcode(shortcode) {
 		return social.InvalidField("shortcode", "must have 2 to %d ASCII letters, digits or underscores, without colons", social.MaxShortcode)
 	}
-	rows, err := schema.GetConfirmed(ctx, s.cfg.Rows, schema.Emoji(shortcode))
+	err := txn.Run(ctx, social.Operators, func(tx context.Context) error {
+		rows, err := s.cfg.Rows.GetMany(tx, []store.Key{schema.Emoji(shortcode)})
+		if err != nil {
+			return fmt.Errorf("read emoji %s: %w", shortcode, err)
+		}
+		ms, err := edit(tx, rows[0])
+		if err != nil {
+			return err
+		}
+		return s.cfg.Admins.Administer(tx, who, act, ":"+shortcode+":", ms...)
+	})
 	if err != nil {
-		return fmt.Errorf("read emoji %s: %w", shortcode, err)
-	}
-	ms, err := edit(rows[0])
-	if err != nil {
-		return err
-	}
-	if err := s.cfg.Admins.Administer(ctx, who, act, ":"+shortcode+":", ms...); err != nil {
 		return err
 	}
 	s.cfg.Announce(ctx)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -50,7 +51,7 @@ func (c community) recipient(ctx context.Context, id string) (account, error) {
 	if !errors.Is(err, users.ErrDeleted) {
 		return a, err
 	}
-	rows, unread := schema.GetConfirmed(ctx, c.rows, schema.ContactRows(id)...)
+	rows, unread := consistency.GetConfirmed(ctx, c.rows, schema.ContactRows(id)...)
 	if unread != nil {
 		return a, fmt.Errorf("read the deleted account %s: %w", id, unread)
 	}

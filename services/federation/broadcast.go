@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -104,7 +105,7 @@ type inboxes struct {
 }
 
 func (c community) inboxesOf(ctx context.Context, to audience, r reach) (*inboxes, error) {
-	ctx, in := schema.Everyone(ctx), &inboxes{community: c, reach: r, wants: to.wants, named: map[string][]string{}}
+	ctx, in := consistency.Everyone(ctx), &inboxes{community: c, reach: r, wants: to.wants, named: map[string][]string{}}
 	err := errors.Join(
 		in.addListed(ctx, schema.FamilyFollowing, to.followeesOf), in.addListed(ctx, schema.FamilyRemoteReader, to.readersOf), in.addHolders(ctx, to.holdersOf))
 	for _, user := range to.followersOf {

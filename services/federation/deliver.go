@@ -10,6 +10,7 @@ import (
 
 	"grapevine/crdt/hlc"
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -67,7 +68,7 @@ func (c community) deliverOnce(ctx context.Context, host string, d schema.Activi
 // body returns what a delivery sends, and the post in it, if any.
 func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attempt) (_ []byte, p social.Post, err error) {
 	if d.Post+d.Shows != "" {
-		ctx = schema.Everyone(ctx)
+		ctx = consistency.Everyone(ctx)
 		p, err = c.postFor(ctx, d)
 	}
 	var activity Document

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -23,7 +24,7 @@ const checkedAtOnce = 1000
 // applyRules applies the rules for domains to the accounts after an id, and queues a job for the rest.
 // The daily sweep catches those that it misses because their owners are unreachable.
 func (c community) applyRules(ctx context.Context, after string) error {
-	if err := c.cfg.Rules.Refresh(schema.Everyone(ctx)); err != nil {
+	if err := c.cfg.Rules.Refresh(consistency.Everyone(ctx)); err != nil {
 		return err
 	}
 	c = c.with(c.cfg.Rules.KnownFederation())
@@ -72,7 +73,7 @@ func (c community) purge(ctx context.Context, a account) error {
 
 // endBlockedFollows ends the follows and requests between a member and the domains that the member blocks.
 func (c community) endBlockedFollows(ctx context.Context, member string) error {
-	everyone := schema.Everyone(ctx)
+	everyone := consistency.Everyone(ctx)
 	end := func(page []store.Entry) error {
 		blocked, err := c.graph.DomainBlocked(everyone, member, schema.Others(page))
 		if err != nil {

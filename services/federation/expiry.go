@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -153,7 +154,7 @@ func isPartOfProfile(f store.Family) bool {
 
 // expireAccount removes an account if it has expired. It runs as the account's job, so none of its activities does meanwhile.
 func (c community) expireAccount(ctx context.Context, id string) error {
-	ms, err := c.accountRemoval(schema.Everyone(ctx), id)
+	ms, err := c.accountRemoval(consistency.Everyone(ctx), id)
 	if err != nil || ms == nil {
 		return err
 	}

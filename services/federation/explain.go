@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -16,7 +17,7 @@ import (
 // ExplainDelivery tells an operator whether a post has been sent to the server of a remote account and, if not, why.
 func (s *Service) ExplainDelivery(ctx context.Context, p social.Post, reader string) (string, error) {
 	const notSent = "it is not sent to the reader's server: "
-	ctx = schema.Everyone(ctx)
+	ctx = consistency.Everyone(ctx)
 	c, err := s.open(ctx)
 	if errors.Is(err, ErrOff) {
 		return notSent + "federation is off", nil

@@ -16,9 +16,9 @@ import (
 	"grapevine/services/emoji"
 	"grapevine/services/graph"
 	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/ratelimit"
-	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -134,7 +134,7 @@ const confirmTimeout = 2 * time.Second
 // majority agrees, because other servers then give up, and pending work is dropped.
 func (s *Service) open(ctx context.Context) (_ community, err error) {
 	if !s.On(ctx) {
-		confirming, cancel := context.WithTimeout(schema.Majority(ctx), confirmTimeout)
+		confirming, cancel := context.WithTimeout(consistency.Majority(ctx), confirmTimeout)
 		defer cancel()
 		if failed := s.cfg.Rules.Refresh(confirming); failed != nil {
 			err = social.Errorf(social.Unavailable, "this node cannot read the community's settings; try again")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"grapevine/crdt/hlc"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -13,7 +14,7 @@ import (
 // followState reports whether one account follows another, or else since when it asks to.
 func (c community) followState(ctx context.Context, follower, followee string) (follows bool, asked hlc.Timestamp, _ error) {
 	for range 2 { // one may become the other between two reads
-		rows, err := c.rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Following(follower, followee), schema.Applied(follower, followee)})
+		rows, err := c.rows.GetMany(consistency.Everyone(ctx), []store.Key{schema.Following(follower, followee), schema.Applied(follower, followee)})
 		if err != nil {
 			return false, asked, fmt.Errorf("read a follow: %w", err)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -87,8 +88,8 @@ func (s *Service) openFor(ctx context.Context, who social.Identity, ref string) 
 }
 
 func (c community) changeMember(ctx context.Context, id string, field store.FieldValue, further ...store.Mutation) (social.User, error) {
-	if err := schema.WriteEverywhere(ctx, c.rows, store.Write{Serial: true, Mutations: append(further, schema.Set(schema.User(id), field))}); err != nil {
-		return social.User{}, fmt.Errorf("change user %s: %w", id, schema.NotFoundAsBehind(err))
+	if err := consistency.WriteEverywhere(ctx, c.rows, store.Write{Mutations: append(further, schema.Set(schema.User(id), field))}); err != nil {
+		return social.User{}, fmt.Errorf("change user %s: %w", id, err)
 	}
 	return c.users.Get(ctx, id)
 }
@@ -121,7 +122,7 @@ func (u uris) accountID(uri string) string { return cmp.Or(u.memberOf(uri), soci
 func (c community) checkMove(ctx context.Context, old social.User, uri string) (target social.User, err error) {
 	var fetched *activitypub.Object
 	if id := c.memberOf(uri); id != "" {
-		target, err = c.users.Get(schema.Everyone(ctx), id)
+		target, err = c.users.Get(consistency.Everyone(ctx), id)
 	} else if fetched, err = c.fetch(ctx, uri); err == nil {
 		c.checksMove = true
 		var a account
@@ -142,7 +143,7 @@ func (c community) checkMove(ctx context.Context, old social.User, uri string) (
 
 // sendMove tells the servers of a member's followers of the move, unless it was cancelled.
 func (c community) sendMove(ctx context.Context, j job, a attempt) error {
-	found, err := c.users.GetMany(schema.Everyone(ctx), []string{j.Actor, j.Subject})
+	found, err := c.users.GetMany(consistency.Everyone(ctx), []string{j.Actor, j.Subject})
 	if err != nil || len(found) < 2 || found[0].MovedTo != j.Subject {
 		return err
 	}
@@ -185,7 +186,7 @@ func (c community) noteMove(ctx context.Context, a account, movedTo string) erro
 
 // moveFollowers gives the members' blocks, mutes, notes, lists and follows of one account to another.
 func (c community) moveFollowers(ctx context.Context, from, to string) error {
-	everyone := schema.Everyone(ctx)
+	everyone := consistency.Everyone(ctx)
 	var err error
 	for _, f := range []store.Family{
 		schema.FamilyBlockedBy, schema.FamilyMutedBy, schema.FamilyNotedBy, schema.FamilyListed, schema.FamilyApplicant, schema.FamilyFollower,

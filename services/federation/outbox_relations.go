@@ -7,6 +7,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -16,7 +17,7 @@ import (
 
 // since returns when a row was put, or 0 if it does not exist.
 func (c community) since(ctx context.Context, k store.Key) (hlc.Timestamp, error) {
-	rows, err := c.rows.GetMany(schema.Everyone(ctx), []store.Key{k})
+	rows, err := c.rows.GetMany(consistency.Everyone(ctx), []store.Key{k})
 	if err != nil || !rows[0].Exists() {
 		return 0, err
 	}
@@ -88,7 +89,7 @@ type sent = schema.SentActivity
 
 // sent returns the activity that a member's job has sent, or NotFound.
 func (c community) sent(ctx context.Context, member string, kind schema.JobKind, subject string) (sent, error) {
-	rows, err := c.rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Sent(member, kind, subject)})
+	rows, err := c.rows.GetMany(consistency.Everyone(ctx), []store.Key{schema.Sent(member, kind, subject)})
 	switch {
 	case err != nil:
 		return sent{}, fmt.Errorf("read a sent activity: %w", err)
@@ -173,7 +174,7 @@ func (c community) hasEnded(ctx context.Context, j job) (bool, error) {
 	if j.Ended {
 		return true, nil
 	}
-	everyone := schema.Everyone(ctx)
+	everyone := consistency.Everyone(ctx)
 	rows, err := c.rows.GetMany(everyone, j.Action())
 	switch {
 	case err != nil || slices.ContainsFunc(rows, crdt.Row.Exists):

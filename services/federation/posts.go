@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -93,7 +94,7 @@ func (c community) checkWanted(ctx context.Context, author account, p social.Pos
 		return nil
 	case p.Visibility == social.Followers:
 		// A request counts too, since the post may overtake its Accept.
-		found, err := c.rows.ScanMany(schema.Everyone(ctx), schema.Of(schema.FamilyApplicant, author.ID, "", false, 1), schema.Of(schema.FamilyFollower, author.ID, "", false, 1),
+		found, err := c.rows.ScanMany(consistency.Everyone(ctx), schema.Of(schema.FamilyApplicant, author.ID, "", false, 1), schema.Of(schema.FamilyFollower, author.ID, "", false, 1),
 			schema.Of(schema.FamilyAuthorPost, author.ID, "", false, 1))
 		if err != nil || len(found[0])+len(found[1])+len(found[2]) > 0 {
 			return err

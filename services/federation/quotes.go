@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -109,7 +110,7 @@ func (in inbound) quoteAnswered(ctx context.Context, id string) error {
 	case !activitypub.SameOrigin(approval, in.actor.Origin.URI):
 		return nil
 	}
-	rows, err := in.rows.GetMany(schema.Majority(ctx), []store.Key{schema.Alias(in.actor.ID, approval)})
+	rows, err := in.rows.GetMany(consistency.Majority(ctx), []store.Key{schema.Alias(in.actor.ID, approval)})
 	if err != nil {
 		return fmt.Errorf("read an authorization: %w", err)
 	}
@@ -127,7 +128,7 @@ func (in inbound) quoteAnswered(ctx context.Context, id string) error {
 
 // withdrawApproval detaches the quote that a remote account had authorized with a URI, if there is one.
 func (c community) withdrawApproval(ctx context.Context, author, uri string) error {
-	rows, err := schema.GetConfirmed(ctx, c.rows, schema.Alias(author, approvalOf(uri)))
+	rows, err := consistency.GetConfirmed(ctx, c.rows, schema.Alias(author, approvalOf(uri)))
 	if err != nil || !rows[0].Exists() {
 		return err
 	}

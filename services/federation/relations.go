@@ -8,6 +8,7 @@ import (
 
 	"grapevine/crdt/hlc"
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -27,7 +28,7 @@ func undoKey(actor, activity string) store.Key { return schema.Received(actor, "
 // received reads such a row from a majority, so that the sides of a split do not decide differently. at is
 // zero if there is none.
 func (c community) received(ctx context.Context, k store.Key) (r received, at hlc.Timestamp, err error) {
-	row, err := c.rows.Get(schema.Majority(ctx), k)
+	row, err := c.rows.Get(consistency.Majority(ctx), k)
 	if errors.Is(err, store.ErrNotFound) {
 		return r, at, nil
 	} else if err != nil {

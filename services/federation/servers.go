@@ -8,6 +8,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -57,7 +58,7 @@ func (c community) noteServer(ctx context.Context, a account, received bool) {
 	}
 	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, &store.Request{}), time.Second)
 	defer cancel()
-	s, err := schema.Latest(ctx, func(ctx context.Context) (server, error) { return c.server(ctx, host) })
+	s, err := consistency.Latest(ctx, func(ctx context.Context) (server, error) { return c.server(ctx, host) })
 	var fields []store.FieldValue
 	if received {
 		fields = append(fields, schema.Time(schema.FieldLastReceived, now))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -77,7 +78,7 @@ func (s *Service) sweep(ctx context.Context, p store.Partition) error {
 	if !ps.Leads(p) || !s.cfg.Rules.HasFederated(ctx) {
 		return nil
 	}
-	if err := s.cfg.Rules.Refresh(schema.Majority(ctx)); err != nil { // on the smaller side of a split, members may be acting unseen
+	if err := s.cfg.Rules.Refresh(consistency.Majority(ctx)); err != nil { // on the smaller side of a split, members may be acting unseen
 		return nil
 	}
 	c := s.with(s.cfg.Rules.KnownFederation())

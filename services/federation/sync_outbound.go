@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -102,10 +103,10 @@ func (r Reader) Followers(ctx context.Context, user string) (Document, error) {
 	if err != nil {
 		return Document{}, err
 	}
-	if _, err := r.rows.GetMany(schema.Majority(ctx), []store.Key{schema.User(u.ID)}); err != nil {
+	if _, err := r.rows.GetMany(consistency.Majority(ctx), []store.Key{schema.User(u.ID)}); err != nil {
 		return Document{}, errIncomplete
 	}
-	ids, err := r.readRemoteFollowers(schema.Everyone(ctx), u.ID)
+	ids, err := r.readRemoteFollowers(consistency.Everyone(ctx), u.ID)
 	var uris []string
 	if err == nil {
 		uris, err = r.followersOn(ctx, u.ID, activitypub.Host(signer.Origin.URI), ids)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -76,7 +77,7 @@ func (c community) awaitParent(ctx context.Context, reply social.Post, parent st
 // adoptReplies joins a remote post with the replies that arrived before it.
 func (c community) adoptReplies(ctx context.Context, parent social.Post) error {
 	identifier := waitingFor(parent.Origin.URI)
-	waiting, err := schema.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) {
+	waiting, err := consistency.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) {
 		return c.rows.Scan(ctx, schema.AliasesOf(identifier, maxReplies))
 	})
 	if err != nil {
@@ -84,7 +85,7 @@ func (c community) adoptReplies(ctx context.Context, parent social.Post) error {
 	}
 	for _, author := range schema.Others(waiting) {
 		alias := schema.Alias(author, identifier)
-		rows, err := schema.GetConfirmed(ctx, c.rows, alias)
+		rows, err := consistency.GetConfirmed(ctx, c.rows, alias)
 		if err != nil {
 			return fmt.Errorf("read the replies of %s that wait: %w", author, err)
 		}

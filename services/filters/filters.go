@@ -11,7 +11,9 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -35,7 +37,7 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 
 // Find returns the user's first filter for which wanted returns true, or NotFound.
 func (s *Service) Find(ctx context.Context, who social.Identity, wanted func(social.ContentFilter) bool) (social.ContentFilter, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (social.ContentFilter, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.ContentFilter, error) {
 		stored, err := s.read(ctx, who)
 		if at := slices.IndexFunc(stored.All, wanted); err == nil && at >= 0 {
 			return stored.All[at], nil
@@ -55,44 +57,49 @@ func (s *Service) Create(ctx context.Context, who social.Identity, n social.NewC
 // CreateWith is like Create, but builds the filter by calling edit on an empty filter that warns.
 // Key, if not empty, is the Idempotency-Key.
 func (s *Service) CreateWith(ctx context.Context, who social.Identity, key string, edit func(*social.ContentFilter) error) (social.ContentFilter, error) {
-	once := schema.Once{Rows: s.Rows, Now: s.Now, User: who.User, Scope: "filter", Key: key}
-	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.ContentFilter, error) {
+	once := txn.Once{Rows: s.Rows, Now: s.Now, User: who.User, Scope: "filter", Key: key}
+	return txn.Perform(ctx, once, func(ctx context.Context, id string) (social.ContentFilter, error) {
 		return s.Get(ctx, who, id)
-	}, func(remember schema.Remember) (f social.ContentFilter, _ error) {
+	}, func(remember txn.Remember) (f social.ContentFilter, _ error) {
 		f.ID, f.Action = social.OrderedID(uint16(schema.User(who.User).Slot), s.Now()), social.FilterWarn
 		if err := edit(&f); err != nil {
 			return f, err
 		}
-		stored, err := s.latest(ctx, who)
-		if err != nil {
-			return f, err
-		}
-		return s.save(ctx, who, stored, social.ContentFilter{}, f, remember)
+		return txn.Result(ctx, who.User, func(tx context.Context) (social.ContentFilter, error) {
+			stored, err := s.read(tx, who)
+			if err != nil {
+				return f, err
+			}
+			return s.save(tx, who, stored, social.ContentFilter{}, f, remember)
+		})
 	})
 }
 
 // Import adds a filter from an export, unless the user has one with the same title and keywords.
-func (s *Service) Import(ctx context.Context, who social.Identity, f social.ContentFilter) error {
-	stored, err := s.latest(ctx, who)
-	if err != nil {
-		return err
-	}
-	var old social.ContentFilter
-	if f.MutedWords { // the words themselves are imported with the profile
-		f.ID = schema.MutedWordsFilter(who.User).ID
-		old, _ = find(stored, f.ID)
-		f.Keywords = slices.Concat(old.Keywords, slices.DeleteFunc(f.Keywords, func(k social.FilterKeyword) bool {
-			return slices.ContainsFunc(old.Keywords, func(o social.FilterKeyword) bool { return o.Keyword == k.Keyword })
-		}))
-		f.Posts = slices.Concat(old.Posts, f.Posts)
-	} else {
-		f.ID = social.OrderedID(uint16(schema.User(who.User).Slot), s.Now())
-		if slices.ContainsFunc(stored.All, func(o social.ContentFilter) bool { return alike(o, f) }) {
-			return nil
+func (s *Service) Import(ctx context.Context, who social.Identity, imported social.ContentFilter) error {
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		f := imported
+		stored, err := s.read(tx, who)
+		if err != nil {
+			return err
 		}
-	}
-	_, err = s.save(ctx, who, stored, old, f, nil)
-	return err
+		var old social.ContentFilter
+		if f.MutedWords { // the words themselves are imported with the profile
+			f.ID = schema.MutedWordsFilter(who.User).ID
+			old, _ = find(stored, f.ID)
+			f.Keywords = slices.Concat(old.Keywords, slices.DeleteFunc(slices.Clone(f.Keywords), func(k social.FilterKeyword) bool {
+				return slices.ContainsFunc(old.Keywords, func(o social.FilterKeyword) bool { return o.Keyword == k.Keyword })
+			}))
+			f.Posts = slices.Concat(old.Posts, f.Posts)
+		} else {
+			f.ID = social.OrderedID(uint16(schema.User(who.User).Slot), s.Now())
+			if slices.ContainsFunc(stored.All, func(o social.ContentFilter) bool { return alike(o, f) }) {
+				return nil
+			}
+		}
+		_, err = s.save(tx, who, stored, old, f, nil)
+		return err
+	})
 }
 
 // alike reports whether two filters have the same title and keywords.
@@ -108,20 +115,22 @@ func (s *Service) Update(ctx context.Context, who social.Identity, id string, pa
 // Edit calls edit on one of the user's filters, and stores the parts that changed. Added keywords
 // and posts need no id; the result has them in the same order, with ids.
 func (s *Service) Edit(ctx context.Context, who social.Identity, id string, edit func(*social.ContentFilter) error) (social.ContentFilter, error) {
-	stored, err := s.latest(ctx, who)
-	if err != nil {
-		return social.ContentFilter{}, err
-	}
-	old, err := find(stored, id)
-	if err != nil {
-		return old, err
-	}
-	f := old
-	f.Contexts, f.Keywords, f.Posts = slices.Clone(f.Contexts), slices.Clone(f.Keywords), slices.Clone(f.Posts)
-	if err := edit(&f); err != nil {
-		return old, err
-	}
-	return s.save(ctx, who, stored, old, f, nil)
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.ContentFilter, error) {
+		stored, err := s.read(tx, who)
+		if err != nil {
+			return social.ContentFilter{}, err
+		}
+		old, err := find(stored, id)
+		if err != nil {
+			return old, err
+		}
+		f := old
+		f.Contexts, f.Keywords, f.Posts = slices.Clone(f.Contexts), slices.Clone(f.Keywords), slices.Clone(f.Posts)
+		if err := edit(&f); err != nil {
+			return old, err
+		}
+		return s.save(tx, who, stored, old, f, nil)
+	})
 }
 
 // maxExpiry is the longest lifetime of a filter that expires, in seconds: about 60 years.
@@ -154,24 +163,26 @@ func set[T any](field, to *T) {
 
 // Delete removes one of the user's filters.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
-	stored, err := s.latest(ctx, who)
-	if err != nil {
-		return err
-	}
-	f, err := find(stored, id)
-	if err != nil {
-		return err
-	}
-	var ms []store.Mutation
-	for _, e := range stored.Rows {
-		if of, err := find(stored, schema.FilterOf(e.Key)); err != nil || of.ID == id {
-			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		stored, err := s.read(tx, who)
+		if err != nil {
+			return err
 		}
-	}
-	if f.MutedWords {
-		ms = append(ms, muting(who.User, []string{}))
-	}
-	return s.write(ctx, store.Write{Mutations: ms})
+		f, err := find(stored, id)
+		if err != nil {
+			return err
+		}
+		var ms []store.Mutation
+		for _, e := range stored.Rows {
+			if of, err := find(stored, schema.FilterOf(e.Key)); err != nil || of.ID == id {
+				ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+			}
+		}
+		if f.MutedWords {
+			ms = append(ms, muting(who.User, []string{}))
+		}
+		return s.write(tx, store.Write{Mutations: ms})
+	})
 }
 
 func (s *Service) read(ctx context.Context, who social.Identity) (schema.Filters, error) {
@@ -179,12 +190,6 @@ func (s *Service) read(ctx context.Context, who social.Identity) (schema.Filters
 		return schema.Filters{}, social.Errorf(social.Unauthenticated, "log in to use filters")
 	}
 	return schema.ReadFilters(ctx, s.Rows, who.User)
-}
-
-// latest reads the user's filters before a change. It uses a quorum if one is reachable, since the
-// client's previous change may have gone through another node.
-func (s *Service) latest(ctx context.Context, who social.Identity) (schema.Filters, error) {
-	return schema.Latest(ctx, func(ctx context.Context) (schema.Filters, error) { return s.read(ctx, who) })
 }
 
 var errNoFilter = social.Errorf(social.NotFound, "you have no such filter")

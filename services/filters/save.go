@@ -13,13 +13,14 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
 // save validates f and writes it in place of old, which is zero for a new filter. remember may be
 // nil.
-func (s *Service) save(ctx context.Context, who social.Identity, stored schema.Filters, old, f social.ContentFilter, remember schema.Remember) (social.ContentFilter, error) {
+func (s *Service) save(ctx context.Context, who social.Identity, stored schema.Filters, old, f social.ContentFilter, remember txn.Remember) (social.ContentFilter, error) {
 	if err := validate(f); err != nil {
 		return f, err
 	}
@@ -27,14 +28,14 @@ func (s *Service) save(ctx context.Context, who social.Identity, stored schema.F
 		return f, err
 	}
 	s.identify(old, &f)
-	w := store.Write{Serial: true, Mutations: changes(who.User, stored, old, f)}
+	w := store.Write{Mutations: changes(who.User, stored, old, f)}
 	if words := mutedWords(f); !slices.Equal(words, mutedWords(old)) {
 		w.Mutations = append(w.Mutations, muting(who.User, words))
 	} else if !schema.IsSet(stored.Account, schema.FieldFilters) {
 		w.Mutations = append(w.Mutations, schema.Set(schema.User(who.User), schema.Flag(schema.FieldFilters, true)))
 	}
 	if remember != nil {
-		if err := remember(ctx, &w, f.ID); err != nil {
+		if err := remember(&w, f.ID); err != nil {
 			return f, err
 		}
 	}
@@ -43,7 +44,7 @@ func (s *Service) save(ctx context.Context, who social.Identity, stored schema.F
 
 func (s *Service) write(ctx context.Context, w store.Write) error {
 	if _, err := s.Rows.Write(ctx, w); err != nil {
-		return fmt.Errorf("write a filter: %w", schema.NotFoundAsBehind(err))
+		return fmt.Errorf("write a filter: %w", err)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -54,7 +55,7 @@ func (s *Service) writeReverse(ctx context.Context, reverse store.Mutation) {
 	own := &store.Request{ID: store.RequestOf(ctx).Name()}
 	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, own), reverseTimeout)
 	defer cancel()
-	_ = schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: []store.Mutation{reverse}})
+	_ = consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{reverse}})
 }
 
 // Unblock removes a block by the authenticated user, whom ref must name. It restores nothing that

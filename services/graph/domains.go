@@ -8,6 +8,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -102,7 +103,7 @@ func (s *Service) BlockedDomains(ctx context.Context, who social.Identity, ref s
 	if err != nil {
 		return nil, err
 	}
-	return schema.Latest(ctx, func(ctx context.Context) ([]string, error) { return s.readDomains(ctx, user) })
+	return txn.Result(ctx, user, func(tx context.Context) ([]string, error) { return s.readDomains(tx, user) })
 }
 
 // BlockDomain blocks a domain for the authenticated user, whom ref must name. A job then ends the follows
@@ -112,21 +113,23 @@ func (s *Service) BlockDomain(ctx context.Context, who social.Identity, ref, dom
 	if err != nil {
 		return err
 	}
-	count, err := s.rows.Count(ctx, schema.Of(schema.FamilyDomainBlock, who.User, "", false, social.MaxDomainBlocks))
-	if err != nil {
-		return fmt.Errorf("count the blocked domains of %s: %w", who.User, err)
-	}
-	if count == social.MaxDomainBlocks {
-		if rows, err := s.between(ctx, key); err != nil || rows[0].Exists() {
-			return err
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		count, err := s.rows.Count(tx, schema.Of(schema.FamilyDomainBlock, who.User, "", false, social.MaxDomainBlocks))
+		if err != nil {
+			return fmt.Errorf("count the blocked domains of %s: %w", who.User, err)
 		}
-		return social.Errorf(social.Conflict, "you block %d domains, which is the limit; unblock one first", count)
-	}
-	err = s.changeEverywhere(ctx, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent}, schema.FederationJob{Actor: who.User, Kind: schema.EndFollows}.Put())
-	if errors.Is(err, store.ErrExists) {
-		return nil
-	}
-	return err
+		if count == social.MaxDomainBlocks {
+			if rows, err := s.between(tx, key); err != nil || rows[0].Exists() {
+				return err
+			}
+			return social.Errorf(social.Conflict, "you block %d domains, which is the limit; unblock one first", count)
+		}
+		err = s.changeEverywhere(tx, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent}, schema.FederationJob{Actor: who.User, Kind: schema.EndFollows}.Put())
+		if errors.Is(err, store.ErrExists) {
+			return nil
+		}
+		return err
+	})
 }
 
 // UnblockDomain removes the block of a domain. It restores no follows, and does nothing if there is no block.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -64,15 +65,17 @@ func (s *Service) Unfriend(ctx context.Context, who social.Identity, ref, friend
 // end removes the user's own rows. If the two accounts have any relation, it also records an
 // ending, which makes fan-out remove the other account's rows.
 func (s *Service) end(ctx context.Context, user, other string, e schema.Ending, own []store.Key, theirs ...store.Key) error {
-	ms, err := s.endings(ctx, user, other, e, own, theirs)
-	if err != nil {
-		return err
-	}
-	if len(ms) == 0 {
-		// Sent even if it changes nothing, so that the reply states the number of copies.
-		ms = []store.Mutation{{Key: own[0], Op: store.Remove}}
-	}
-	return s.change(ctx, ms...)
+	return txn.Run(ctx, user, func(tx context.Context) error {
+		ms, err := s.endings(tx, user, other, e, own, theirs)
+		if err != nil {
+			return err
+		}
+		if len(ms) == 0 {
+			// Sent even if it changes nothing, so that the reply states the number of copies.
+			ms = []store.Mutation{{Key: own[0], Op: store.Remove}}
+		}
+		return s.change(tx, ms...)
+	})
 }
 
 // endings returns the mutations of end.

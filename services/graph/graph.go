@@ -20,7 +20,9 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
@@ -88,7 +90,7 @@ func (s *Service) FollowWith(ctx context.Context, who social.Identity, follower,
 	if err != nil {
 		return err
 	}
-	isNew, err := s.follow(ctx, who.User, other)
+	isNew, err := txn.Result(ctx, who.User, func(tx context.Context) (bool, error) { return s.follow(tx, who.User, other) })
 	if err != nil || len(changes) == 0 || isNew && !slices.ContainsFunc(changes, isPut) {
 		return err
 	}
@@ -164,10 +166,8 @@ func (s *Service) Unfollow(ctx context.Context, who social.Identity, follower, f
 	return s.change(ctx, ms...)
 }
 
-// change writes serially, so that a change and its reversal sent to different nodes one
-// after the other take effect in that order.
 func (s *Service) change(ctx context.Context, ms ...store.Mutation) error {
-	if _, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil {
+	if _, err := s.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("write relation %s: %w", ms[0].Key.Sort, err)
 	}
 	return nil
@@ -176,7 +176,7 @@ func (s *Service) change(ctx context.Context, ms ...store.Mutation) error {
 // changeEverywhere is like change, for rows that control visibility. It returns once no node serves
 // the old rows.
 func (s *Service) changeEverywhere(ctx context.Context, ms ...store.Mutation) error {
-	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: ms}); err != nil {
+	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("write relation %s: %w", ms[0].Key.Sort, err)
 	}
 	return nil
@@ -202,7 +202,7 @@ func (s *Service) unlessBlocked(ctx context.Context, action, user, other string,
 	// A new block is written to all copies of its reverse index row first, and an unblock removes
 	// these last.
 	if !blocked && rows[2].Exists() {
-		block, err := schema.GetConfirmed(ctx, s.rows, schema.Block(other, user))
+		block, err := consistency.GetConfirmed(ctx, s.rows, schema.Block(other, user))
 		if err != nil {
 			return nil, fmt.Errorf("read the block of %s: %w", other, err)
 		}

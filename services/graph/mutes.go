@@ -7,6 +7,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -30,11 +31,13 @@ func (s *Service) MuteWith(ctx context.Context, who social.Identity, ref, other 
 	if len(mute.Fields) == 0 {
 		return s.muteFully(ctx, mute)
 	}
-	expired, err := s.expiredMutes(ctx, who.User, id)
-	if err != nil {
-		return err
-	}
-	return s.changeEverywhere(ctx, append(expired, mute)...)
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		expired, err := s.expiredMutes(tx, who.User, id)
+		if err != nil {
+			return err
+		}
+		return s.changeEverywhere(tx, append(expired, mute)...)
+	})
 }
 
 // muteFully writes a mute without options. If there is one already, it keeps its time.
@@ -43,7 +46,7 @@ func (s *Service) muteFully(ctx context.Context, mute store.Mutation) error {
 	if !errors.Is(err, store.ErrExists) {
 		return err
 	}
-	rows, err := schema.GetConfirmed(ctx, s.rows, mute.Key)
+	rows, err := txn.Get(ctx, s.rows, mute.Key)
 	if err != nil {
 		return fmt.Errorf("read mute %s: %w", mute.Key.Sort, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -50,7 +51,7 @@ func (s *Service) changeOptions(ctx context.Context, user string, ms []store.Mut
 	if slices.ContainsFunc(ms, func(m store.Mutation) bool { return isPut(m) && m.Key.Family != schema.FamilySubscribed }) {
 		ms = append(ms, schema.Set(schema.User(user), schema.Flag(schema.FieldFiltersFollows, true)))
 	}
-	return schema.NotFoundAsBehind(s.changeEverywhere(ctx, ms...))
+	return s.changeEverywhere(ctx, ms...)
 }
 
 // present returns the mutation that puts a row with a value, or removes it.
@@ -70,14 +71,16 @@ func (s *Service) Feature(ctx context.Context, who social.Identity, ref, other s
 	if err != nil {
 		return err
 	}
-	follow, err := schema.GetConfirmed(ctx, s.rows, schema.Following(who.User, id))
-	if err != nil {
-		return fmt.Errorf("read the follow of %s: %w", id, err)
-	}
-	if !follow[0].Exists() {
-		return social.InvalidField("other", "must be an account that you follow; follow it before you feature it")
-	}
-	return s.change(ctx, present(schema.FeaturedAccount(who.User, id), true, nil))
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		follow, err := s.rows.GetMany(tx, []store.Key{schema.Following(who.User, id)})
+		if err != nil {
+			return fmt.Errorf("read the follow of %s: %w", id, err)
+		}
+		if !follow[0].Exists() {
+			return social.InvalidField("other", "must be an account that you follow; follow it before you feature it")
+		}
+		return s.change(tx, present(schema.FeaturedAccount(who.User, id), true, nil))
+	})
 }
 
 // Unfeature undoes Feature. It does nothing if the account is not featured.

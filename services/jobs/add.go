@@ -10,13 +10,15 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-// addTries is the maximum number of attempts to add jobs while their queue, or other jobs with the
-// same keys, are concurrently created and deleted.
+// addTries is the maximum number of attempts to add jobs while other jobs with the same keys, or
+// their files, are concurrently created and deleted.
 const addTries = 8
 
 // Add adds a job to one of who's queues. If a job with the same key is waiting there, or an earlier
@@ -40,9 +42,9 @@ func (s *Service) Order(ctx context.Context, who social.Identity, in social.NewJ
 
 // Ordered returns the job that an earlier call of Order with the same Once created, or NotFound.
 func (s *Service) Ordered(ctx context.Context, who social.Identity, queue, once string) (social.Job, error) {
-	return schema.Perform(ctx, s.once(who, queue, once), func(ctx context.Context, id string) (social.Job, error) {
+	return txn.Perform(ctx, s.once(who, queue, once), func(ctx context.Context, id string) (social.Job, error) {
 		return s.Get(ctx, who, id)
-	}, func(schema.Remember) (social.Job, error) {
+	}, func(txn.Remember) (social.Job, error) {
 		return social.Job{}, social.Errorf(social.NotFound, "no job was created with the key")
 	})
 }
@@ -74,8 +76,8 @@ func first(jobs []social.Job, err error) (social.Job, error) {
 	return jobs[0], nil
 }
 
-func (s *Service) once(who social.Identity, queue, key string) schema.Once {
-	once := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "job", Key: key}
+func (s *Service) once(who social.Identity, queue, key string) txn.Once {
+	once := txn.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "job", Key: key}
 	if isBuiltin(queue) {
 		once.Scope = queue
 	}
@@ -85,7 +87,7 @@ func (s *Service) once(who social.Identity, queue, key string) schema.Once {
 // batch holds the validated jobs of one request, all for the same queue.
 type batch struct {
 	who   social.Identity
-	once  schema.Once
+	once  txn.Once
 	jobs  []social.NewJob
 	files []string // that the job needs
 }
@@ -95,7 +97,7 @@ const idSeparator = ","
 
 // add adds a batch, unless its Idempotency-Key was used before.
 func (s *Service) add(ctx context.Context, b batch) ([]social.Job, error) {
-	return schema.Perform(ctx, b.once, func(ctx context.Context, ids string) (found []social.Job, _ error) {
+	return txn.Perform(ctx, b.once, func(ctx context.Context, ids string) (found []social.Job, _ error) {
 		for id := range strings.SplitSeq(ids, idSeparator) {
 			j, err := s.Get(ctx, b.who, id)
 			if err != nil {
@@ -104,7 +106,7 @@ func (s *Service) add(ctx context.Context, b batch) ([]social.Job, error) {
 			found = append(found, j)
 		}
 		return found, nil
-	}, func(remember schema.Remember) ([]social.Job, error) {
+	}, func(remember txn.Remember) ([]social.Job, error) {
 		if err := s.capacity.take(ctx, s.cfg, b.who.User, b.jobs[0].Queue, len(b.jobs)); err != nil {
 			return nil, err
 		}
@@ -114,7 +116,7 @@ func (s *Service) add(ctx context.Context, b batch) ([]social.Job, error) {
 
 // insert writes the jobs of a batch. It first assumes that none of them exists, and only looks
 // for them when that write has failed.
-func (s *Service) insert(ctx context.Context, b batch, remember schema.Remember) ([]social.Job, error) {
+func (s *Service) insert(ctx context.Context, b batch, remember txn.Remember) ([]social.Job, error) {
 	user, queue := b.who.User, b.jobs[0].Queue
 	existing := make([]social.Job, len(b.jobs))
 	// The report on a held post reads the time of the job from its id.
@@ -133,9 +135,12 @@ func (s *Service) insert(ctx context.Context, b batch, remember schema.Remember)
 		for i, j := range jobs {
 			ids[i] = j.ID
 		}
-		err := remember(ctx, &write, strings.Join(ids, idSeparator))
+		err := remember(&write, strings.Join(ids, idSeparator))
 		if err == nil {
 			_, err = s.cfg.Rows.Write(ctx, write)
+		}
+		if errors.Is(err, store.ErrNotFound) { // the queue is new
+			err = s.inQueue(ctx, user, queue, write)
 		}
 		switch {
 		case err == nil:
@@ -143,7 +148,7 @@ func (s *Service) insert(ctx context.Context, b batch, remember schema.Remember)
 			time.Sleep(lead - time.Since(began))
 			return jobs, nil
 		case errors.Is(err, store.ErrNotFound):
-			err = s.open(ctx, user, queue)
+			err = nil
 		case errors.Is(err, store.ErrExists):
 			err = s.findExisting(ctx, b, records, existing)
 		}
@@ -242,7 +247,7 @@ func (s *Service) findExisting(ctx context.Context, b batch, records []schema.Jo
 
 // withKey returns the waiting job with a key, or the zero Job.
 func (s *Service) withKey(ctx context.Context, who social.Identity, queue, key string) (social.Job, error) {
-	majority := schema.Majority(ctx)
+	majority := consistency.Majority(ctx)
 	row, err := s.cfg.Rows.Get(majority, schema.JobKey(who.User, queue, key))
 	if errors.Is(err, store.ErrNotFound) {
 		return social.Job{}, nil

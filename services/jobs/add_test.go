@@ -11,6 +11,7 @@ import (
 	"grapevine/services/jobs"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -99,7 +100,7 @@ func TestAnIdempotencyKeyLastsTwoDaysAndAsLongAsItsJob(t *testing.T) {
 			t.Errorf("%d of %d new keys are kept", kept, many)
 		}
 		first := w.add("first", once("k"))
-		key := schema.Once{User: w.who.User, Scope: "job", Key: "k"}.Row()
+		key := txn.Once{User: w.who.User, Scope: "job", Key: "k"}.Row()
 		_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{{Key: key, Op: store.Remove}}})
 		w.must(err)
 		if again := w.add("again", once("k")); !reflect.DeepEqual(again, first) {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/logtail"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -141,7 +142,7 @@ func (w worker) run(ctx context.Context) {
 // hasMajority reports whether a majority of owners has the user's queue. Without a majority, jobs
 // wait: the other side of a split may run or have deleted them.
 func (w worker) hasMajority(ctx context.Context, user string) bool {
-	_, err := w.cfg.Rows.Get(schema.Majority(ctx), schema.Queue(user, w.queue))
+	_, err := w.cfg.Rows.Get(consistency.Majority(ctx), schema.Queue(user, w.queue))
 	return err == nil
 }
 
@@ -185,7 +186,7 @@ func (w worker) do(ctx context.Context, user string, reply leaseReply) (failed, 
 
 // attempt runs a job, and cancels it if its lease is lost.
 func (w worker) attempt(ctx context.Context, who social.Identity, job social.LeasedJob) (result []byte, err error) {
-	if _, err := w.record(schema.Majority(ctx), who, job.ID); err != nil {
+	if _, err := w.record(consistency.Majority(ctx), who, job.ID); err != nil {
 		return nil, err // it may have been deleted while this node was away
 	}
 	ctx, stop := context.WithCancel(ctx)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/logtail"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -105,7 +106,7 @@ func (b *Broker) removeOrphans(ctx context.Context, queue store.Key) error {
 				return err
 			}
 			// Read the queue after its rows: later rows may belong to a new queue of the same name.
-			if _, err := b.cfg.Rows.Get(schema.Majority(ctx), queue); !errors.Is(err, store.ErrNotFound) {
+			if _, err := b.cfg.Rows.Get(consistency.Majority(ctx), queue); !errors.Is(err, store.ErrNotFound) {
 				return err
 			}
 			var w store.Write

@@ -9,6 +9,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -113,7 +114,7 @@ func (s *Service) returnJobs(ctx context.Context, who social.Identity, jobs []le
 	ctx, cancel := context.WithTimeout(ctx, leaderWait)
 	defer cancel()
 	for _, given := range jobs {
-		j, err := s.record(schema.Majority(ctx), who, given.ID)
+		j, err := s.record(consistency.Majority(ctx), who, given.ID)
 		if err == nil {
 			_ = s.moves.step(ctx, who.User, schema.JobPlace{State: social.JobLeased, Job: j.ID, Lease: given.Lease}, &j)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -119,7 +120,7 @@ func (b *Broker) loadQueue(ctx context.Context, user, queue string) error {
 	}()
 	// Writes of the previous leader may not have arrived here. The first read queries a majority,
 	// which has every write that was acknowledged with two copies.
-	read := schema.Majority(ctx)
+	read := consistency.Majority(ctx)
 	for after := ""; ; {
 		r := schema.JobPlaces(user, queue, social.JobLeased, after, false, readChunk)
 		leased, err := b.cfg.Rows.Scan(read, r)

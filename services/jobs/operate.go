@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -176,7 +177,7 @@ type located struct {
 // locate reads a job that is about to be moved. It queries a majority, since the job may have just
 // moved.
 func (s *Service) locate(ctx context.Context, who social.Identity, id string) (located, error) {
-	read := schema.Majority(ctx)
+	read := consistency.Majority(ctx)
 	j, err := s.record(read, who, id)
 	if errors.Is(err, store.ErrUnavailable) {
 		read = ctx

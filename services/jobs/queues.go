@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -16,7 +18,7 @@ func (s *Service) Pause(ctx context.Context, who social.Identity, queue string) 
 	if err := checkUserQueue(who, queue); err != nil {
 		return err
 	}
-	return s.inQueue(ctx, who.User, queue, store.Write{Serial: true, Mutations: []store.Mutation{setPaused(who.User, queue, true)}})
+	return s.inQueue(ctx, who.User, queue, store.Write{Mutations: []store.Mutation{setPaused(who.User, queue, true)}})
 }
 
 // Resume ends a Pause. It does nothing if there is no such queue.
@@ -49,35 +51,29 @@ func (s *Service) DeleteQueue(ctx context.Context, who social.Identity, queue st
 	return nil
 }
 
-// inQueue performs a write that requires the queue to exist, creating the queue if needed.
+// inQueue performs a write whose first mutation updates a queue. It creates the queue if needed.
 func (s *Service) inQueue(ctx context.Context, user, queue string, w store.Write) error {
-	for range addTries {
-		_, err := s.cfg.Rows.Write(ctx, w)
-		if !errors.Is(err, store.ErrNotFound) {
-			return err
+	return txn.RunSerial(ctx, user, func(tx context.Context) error {
+		ms := slices.Clone(w.Mutations)
+		_, err := s.cfg.Rows.Get(tx, ms[0].Key)
+		if errors.Is(err, store.ErrNotFound) {
+			ms[0].Op, ms[0].If = store.Put, store.IfAbsent
+			err = s.checkRoomForQueue(tx, user, queue)
 		}
-		if err := s.open(ctx, user, queue); err != nil {
-			return err
+		if err == nil {
+			_, err = s.cfg.Rows.Write(tx, store.Write{Serial: true, Mutations: ms})
 		}
-	}
-	return social.Errorf(social.Overloaded, "the queue is being created and deleted concurrently; try again")
+		return err
+	})
 }
 
 // present returns a no-op mutation that makes a write fail if the queue does not exist.
 func present(user, queue string) store.Mutation { return schema.Set(schema.Queue(user, queue)) }
 
-// open creates a queue, unless it exists.
-func (s *Service) open(ctx context.Context, user, queue string) error {
+func (s *Service) checkRoomForQueue(ctx context.Context, user, queue string) error {
 	n, err := s.cfg.Rows.Count(ctx, schema.Of(schema.FamilyQueue, user, "", false, social.MaxQueues))
-	if err != nil {
-		return err
-	}
-	if n >= social.MaxQueues && !isBuiltin(queue) {
+	if err == nil && n >= social.MaxQueues && !isBuiltin(queue) {
 		return social.Errorf(social.Conflict, "you have reached the limit of %d queues; use one of them, or delete one", n)
-	}
-	_, err = s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.Queue(user, queue), Op: store.Put, If: store.IfAbsent}}})
-	if errors.Is(err, store.ErrExists) {
-		return nil
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -13,7 +14,7 @@ import (
 
 // Get returns one of who's jobs, or NotFound.
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.Job, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (social.Job, error) { return s.get(ctx, who, id) })
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.Job, error) { return s.get(ctx, who, id) })
 }
 
 func (s *Service) get(ctx context.Context, who social.Identity, id string) (social.Job, error) {
@@ -64,7 +65,7 @@ func (s *Service) record(ctx context.Context, who social.Identity, id string) (s
 
 // latest is like record, but reads from a majority of the owners if one is reachable.
 func (s *Service) latest(ctx context.Context, who social.Identity, id string) (schema.JobRecord, error) {
-	j, err := s.record(schema.Majority(ctx), who, id)
+	j, err := s.record(consistency.Majority(ctx), who, id)
 	if errors.Is(err, store.ErrUnavailable) {
 		return s.record(ctx, who, id)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -30,22 +31,22 @@ func (s *Service) SetSchedule(ctx context.Context, who social.Identity, in socia
 	if in.Zone, in.NextAt = table.zone.String(), table.next(now); in.NextAt.IsZero() {
 		return none, errNoTime
 	}
-	others, err := s.cfg.Rows.Scan(ctx, schema.Schedules(who.User, in.Queue, 2*social.MaxSchedules))
-	if err != nil {
-		return none, fmt.Errorf("read the schedules of %s: %w", in.Queue, err)
-	}
-	for _, e := range others {
-		if _, _, name := schema.SplitSchedule(e.Key); name == in.Name {
-			others = nil
-			break
+	return in, txn.RunSerial(ctx, who.User, func(tx context.Context) error {
+		others, err := s.cfg.Rows.Scan(tx, schema.Schedules(who.User, in.Queue, 2*social.MaxSchedules))
+		if err != nil {
+			return fmt.Errorf("read the schedules of %s: %w", in.Queue, err)
 		}
-	}
-	if len(others) >= social.MaxSchedules {
-		return none, social.Errorf(social.Conflict, "the queue has reached the limit of %d schedules; delete one first", len(others))
-	}
-	return in, s.inQueue(ctx, who.User, in.Queue, store.Write{Serial: true, Mutations: []store.Mutation{
-		schema.NewSchedule(who.User, in, now), present(who.User, in.Queue),
-	}})
+		for _, e := range others {
+			if _, _, name := schema.SplitSchedule(e.Key); name == in.Name {
+				others = nil
+				break
+			}
+		}
+		if len(others) >= social.MaxSchedules {
+			return social.Errorf(social.Conflict, "the queue has reached the limit of %d schedules; delete one first", len(others))
+		}
+		return s.inQueue(tx, who.User, in.Queue, store.Write{Mutations: []store.Mutation{present(who.User, in.Queue), schema.NewSchedule(who.User, in, now)}})
+	})
 }
 
 // Schedules lists the schedules of a queue of who, by name.

@@ -11,7 +11,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -57,7 +59,7 @@ func (s *Service) checkToken(ctx context.Context, who social.Identity) error {
 
 // readToken returns a valid token without its secret, or NotFound.
 func (s *Service) readToken(ctx context.Context, user, queue, id string) (social.WorkerToken, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (social.WorkerToken, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.WorkerToken, error) {
 		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.WorkerToken(user, queue, id), schema.Queue(user, queue), schema.User(user)})
 		if err != nil {
 			return social.WorkerToken{}, fmt.Errorf("read a worker token: %w", err)
@@ -80,27 +82,28 @@ func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, desc
 	if strings.ContainsFunc(description, unicode.IsControl) || utf8.RuneCountInString(description) > social.MaxKeyDescription {
 		return none, social.InvalidField("description", "must have at most %d characters, and no control characters", social.MaxKeyDescription)
 	}
-	key := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "worker token of " + queue, Key: once}
-	t, err := schema.Perform(ctx, key, func(ctx context.Context, id string) (social.WorkerToken, error) {
+	key := txn.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "worker token of " + queue, Key: once}
+	t, err := txn.Perform(ctx, key, func(ctx context.Context, id string) (social.WorkerToken, error) {
 		return s.readToken(ctx, who.User, queue, id)
-	}, func(remember schema.Remember) (social.WorkerToken, error) {
-		n, err := s.cfg.Rows.Count(ctx, tokensOf(who.User, queue))
-		if err != nil {
-			return none, fmt.Errorf("count the tokens of %s: %w", queue, err)
-		}
-		if n >= social.MaxWorkerTokens {
-			return none, social.Errorf(social.Conflict, "the queue has reached the limit of %d tokens; revoke one first", n)
-		}
+	}, func(remember txn.Remember) (social.WorkerToken, error) {
 		slot, _ := social.SlotOf(who.User)
 		id := social.OrderedID(slot, s.cfg.Now())
 		t := social.WorkerToken{ID: id, Queue: queue, Description: description, CreatedAt: social.TimeOf(id)}
-		w := store.Write{Serial: true, Mutations: []store.Mutation{
-			{Key: schema.WorkerToken(who.User, queue, id), Op: store.Put, Value: schema.Document(t)}, present(who.User, queue),
+		w := store.Write{Mutations: []store.Mutation{
+			present(who.User, queue), {Key: schema.WorkerToken(who.User, queue, id), Op: store.Put, Value: schema.Document(t)},
 		}}
-		if err := remember(ctx, &w, id); err != nil {
+		if err := remember(&w, id); err != nil {
 			return none, err
 		}
-		return t, s.inQueue(ctx, who.User, queue, w)
+		return t, txn.RunSerial(ctx, who.User, func(tx context.Context) error {
+			switch n, err := s.cfg.Rows.Count(tx, tokensOf(who.User, queue)); {
+			case err != nil:
+				return fmt.Errorf("count the tokens of %s: %w", queue, err)
+			case n >= social.MaxWorkerTokens:
+				return social.Errorf(social.Conflict, "the queue has reached the limit of %d tokens; revoke one first", n)
+			}
+			return s.inQueue(tx, who.User, queue, w)
+		})
 	})
 	if err != nil {
 		return none, err
@@ -140,7 +143,7 @@ func (s *Service) RevokeToken(ctx context.Context, who social.Identity, queue, i
 	}
 	err := store.ErrNotFound
 	if _, ok := social.SlotOf(id); ok {
-		err = schema.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Serial: true, Mutations: []store.Mutation{
+		err = consistency.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Serial: true, Mutations: []store.Mutation{
 			{Key: schema.WorkerToken(who.User, queue, id), Op: store.Remove, If: store.IfExists},
 		}})
 	}

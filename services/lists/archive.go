@@ -21,7 +21,7 @@ func (s *Service) Import(ctx context.Context, who social.Identity, l social.List
 		return false, err
 	}
 	l.ID = derived(who, l.ID)
-	_, err = s.make(ctx, who, l, func(context.Context, *store.Write, string) error { return nil })
+	_, err = s.make(ctx, who, l, func(*store.Write, string) error { return nil })
 	if errors.Is(err, store.ErrExists) {
 		return false, nil // a concurrent import created it
 	}

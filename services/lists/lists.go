@@ -12,8 +12,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -60,30 +62,32 @@ func (s *Service) Create(ctx context.Context, who social.Identity, in social.New
 	if err := s.check(who, l); err != nil {
 		return social.List{}, err
 	}
-	once := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "list", Key: in.Key}
-	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.List, error) {
+	once := txn.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "list", Key: in.Key}
+	return txn.Perform(ctx, once, func(ctx context.Context, id string) (social.List, error) {
 		return s.Get(ctx, who, id)
-	}, func(remember schema.Remember) (social.List, error) {
+	}, func(remember txn.Remember) (social.List, error) {
 		return s.make(ctx, who, l, remember)
 	})
 }
 
-func (s *Service) make(ctx context.Context, who social.Identity, l social.List, remember schema.Remember) (social.List, error) {
-	if err := s.checkLimit(ctx, schema.Of(schema.FamilyList, who.User, "", false, social.MaxLists), "lists, which is the limit; delete one first"); err != nil {
-		return social.List{}, err
-	}
-	l.CreatedAt, l.RepliesPolicy = social.TimeOf(l.ID), cmp.Or(l.RepliesPolicy, social.RepliesAll)
-	w := store.Write{Serial: true, Mutations: withFlag(who, l, store.Mutation{
-		Key: schema.UserList(who.User, l.ID), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeList(l),
-		Fields: []store.FieldValue{schema.Text(schema.FieldRepliesPolicy, string(l.RepliesPolicy)), schema.Flag(schema.FieldExclusive, l.Exclusive)},
-	})}
-	if err := remember(ctx, &w, l.ID); err != nil {
-		return l, err
-	}
-	if _, err := s.cfg.Rows.Write(ctx, w); err != nil {
-		return l, fmt.Errorf("write list %s: %w", l.ID, schema.NotFoundAsBehind(err))
-	}
-	return l, nil
+func (s *Service) make(ctx context.Context, who social.Identity, l social.List, remember txn.Remember) (social.List, error) {
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.List, error) {
+		if err := s.checkLimit(tx, schema.Of(schema.FamilyList, who.User, "", false, social.MaxLists), "lists, which is the limit; delete one first"); err != nil {
+			return social.List{}, err
+		}
+		l.CreatedAt, l.RepliesPolicy = social.TimeOf(l.ID), cmp.Or(l.RepliesPolicy, social.RepliesAll)
+		w := store.Write{Mutations: withFlag(who, l, store.Mutation{
+			Key: schema.UserList(who.User, l.ID), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeList(l),
+			Fields: []store.FieldValue{schema.Text(schema.FieldRepliesPolicy, string(l.RepliesPolicy)), schema.Flag(schema.FieldExclusive, l.Exclusive)},
+		})}
+		if err := remember(&w, l.ID); err != nil {
+			return l, err
+		}
+		if _, err := s.cfg.Rows.Write(tx, w); err != nil {
+			return l, fmt.Errorf("write list %s: %w", l.ID, err)
+		}
+		return l, nil
+	})
 }
 
 // withFlag returns a mutation of a list and, if the list is exclusive, the flag on its owner's account
@@ -100,7 +104,7 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 	if who.Anonymous() {
 		return social.List{}, anonymous()
 	}
-	return schema.Confirm(ctx, func(ctx context.Context) (social.List, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.List, error) {
 		row, err := s.cfg.Rows.Get(ctx, schema.UserList(who.User, id))
 		if errors.Is(err, store.ErrNotFound) {
 			return social.List{}, noList(id)
@@ -114,32 +118,30 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 
 // Update changes one of the user's lists.
 func (s *Service) Update(ctx context.Context, who social.Identity, id string, patch social.ListPatch) (social.List, error) {
-	l, err := schema.Latest(ctx, func(ctx context.Context) (social.List, error) { return s.Get(ctx, who, id) })
-	if err != nil {
-		return social.List{}, err
-	}
-	var fields []store.FieldValue
-	if patch.Title != nil {
-		l.Title, fields = *patch.Title, append(fields, schema.Text(schema.FieldTitle, *patch.Title))
-	}
-	if patch.RepliesPolicy != nil {
-		l.RepliesPolicy = cmp.Or(*patch.RepliesPolicy, social.RepliesAll)
-		fields = append(fields, schema.Text(schema.FieldRepliesPolicy, string(l.RepliesPolicy)))
-	}
-	if patch.Exclusive != nil {
-		l.Exclusive, fields = *patch.Exclusive, append(fields, schema.Flag(schema.FieldExclusive, *patch.Exclusive))
-	}
-	if len(fields) == 0 {
-		return social.List{}, social.InvalidField("title", "is required unless replies_policy or exclusive is given")
-	}
-	if err := s.check(who, l); err != nil {
-		return social.List{}, err
-	}
-	err = s.write(ctx, withFlag(who, l, schema.Set(schema.UserList(who.User, id), fields...))...)
-	if errors.Is(err, store.ErrNotFound) {
-		return social.List{}, noList(id)
-	}
-	return l, err
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.List, error) {
+		l, err := s.Get(tx, who, id)
+		if err != nil {
+			return social.List{}, err
+		}
+		var fields []store.FieldValue
+		if patch.Title != nil {
+			l.Title, fields = *patch.Title, append(fields, schema.Text(schema.FieldTitle, *patch.Title))
+		}
+		if patch.RepliesPolicy != nil {
+			l.RepliesPolicy = cmp.Or(*patch.RepliesPolicy, social.RepliesAll)
+			fields = append(fields, schema.Text(schema.FieldRepliesPolicy, string(l.RepliesPolicy)))
+		}
+		if patch.Exclusive != nil {
+			l.Exclusive, fields = *patch.Exclusive, append(fields, schema.Flag(schema.FieldExclusive, *patch.Exclusive))
+		}
+		if len(fields) == 0 {
+			return social.List{}, social.InvalidField("title", "is required unless replies_policy or exclusive is given")
+		}
+		if err := s.check(who, l); err != nil {
+			return social.List{}, err
+		}
+		return l, s.write(tx, withFlag(who, l, schema.Set(schema.UserList(who.User, id), fields...))...)
+	})
 }
 
 // Delete deletes one of the user's lists, with its members. It does nothing if the list does not
@@ -148,15 +150,17 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 	if who.Anonymous() {
 		return anonymous()
 	}
-	members, err := s.cfg.Rows.Scan(ctx, schema.ListMembers(who.User, id, "", 2*social.MaxListMembers))
-	if err != nil {
-		return fmt.Errorf("read members of list %s: %w", id, err)
-	}
-	ms := []store.Mutation{{Key: schema.UserList(who.User, id), Op: store.Remove}}
-	for _, e := range members {
-		ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
-	}
-	return s.write(ctx, ms...)
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		members, err := s.cfg.Rows.Scan(tx, schema.ListMembers(who.User, id, "", 2*social.MaxListMembers))
+		if err != nil {
+			return fmt.Errorf("read members of list %s: %w", id, err)
+		}
+		ms := []store.Mutation{{Key: schema.UserList(who.User, id), Op: store.Remove}}
+		for _, e := range members {
+			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+		}
+		return s.write(tx, ms...)
+	})
 }
 
 // List lists the user's lists, oldest first.
@@ -193,10 +197,8 @@ func (s *Service) checkLimit(ctx context.Context, r store.Range, what string) er
 	return nil
 }
 
-// write writes serially, so that an action and its reversal take effect in the order in which they
-// were sent, even to different nodes.
 func (s *Service) write(ctx context.Context, ms ...store.Mutation) error {
-	if _, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil {
+	if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("write list %s: %w", ms[0].Key.Sort, err)
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -101,19 +102,24 @@ func (s *Service) Add(ctx context.Context, who social.Identity, id, ref string) 
 		return social.Errorf(social.Forbidden, "cannot add to the list: one of the two accounts blocks the other")
 	}
 	key := schema.ListMember(who.User, id, member)
-	_, err = s.cfg.Rows.Get(ctx, key)
-	if errors.Is(err, store.ErrNotFound) {
-		err = s.checkLimit(ctx, schema.ListMembers(who.User, id, "", social.MaxListMembers), "accounts in the list, which is the limit; remove one first")
-	}
-	if err != nil {
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		if _, err := s.Get(tx, who, id); err != nil { // it may be deleted meanwhile
+			return err
+		}
+		_, err := s.cfg.Rows.Get(tx, key)
+		if errors.Is(err, store.ErrNotFound) {
+			err = s.checkLimit(tx, schema.ListMembers(who.User, id, "", social.MaxListMembers), "accounts in the list, which is the limit; remove one first")
+		}
+		if err != nil {
+			return err
+		}
+		// Write even if nothing changes, so that the reply can say how many copies there are.
+		err = s.write(tx, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent})
+		if errors.Is(err, store.ErrExists) {
+			return nil
+		}
 		return err
-	}
-	// Write even if nothing changes, so that the reply can say how many copies there are.
-	err = s.write(ctx, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent})
-	if errors.Is(err, store.ErrExists) {
-		return nil
-	}
-	return err
+	})
 }
 
 // Remove removes the account that ref names from one of the user's lists. It does nothing if the

@@ -6,6 +6,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
@@ -64,7 +65,7 @@ func (hs *homes) set(f *feed, authors []string, follows bool) {
 
 // refreshFollows makes the feed of home follow the authors that the viewer does, and reports whether they have changed.
 func (st *Stream) refreshFollows(ctx context.Context) (changed bool, _ error) {
-	authors, err := st.s.cfg.Timelines.Followed(schema.Brief(ctx), st.who.User)
+	authors, err := st.s.cfg.Timelines.Followed(consistency.Brief(ctx), st.who.User)
 	if err != nil {
 		return false, err
 	}
@@ -98,7 +99,7 @@ func (st *Stream) newestOfHome(ctx context.Context) ([]entry, error) {
 	if _, err := st.refreshFollows(ctx); err != nil {
 		return nil, err
 	}
-	ids, err := st.s.cfg.Timelines.NewestFollowed(schema.Brief(ctx), st.who.User, maxEntries)
+	ids, err := st.s.cfg.Timelines.NewestFollowed(consistency.Brief(ctx), st.who.User, maxEntries)
 	found := make([]entry, len(ids))
 	for i, id := range ids {
 		found[len(ids)-1-i].ID = id

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -28,7 +29,7 @@ func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]an
 	for i, at := range missing {
 		wanted[i] = ids[at]
 	}
-	found, _, err := st.load(schema.Everyone(ctx), ch, wanted)
+	found, _, err := st.load(consistency.Everyone(ctx), ch, wanted)
 	if errors.Is(err, store.ErrUnavailable) {
 		return items, nil
 	}
@@ -90,7 +91,7 @@ func (st *Stream) isFiltered(ctx context.Context, p *social.Post) (bool, error) 
 	keys := []store.Key{schema.Direct(st.who.User, p.ID), schema.AcceptedSender(st.who.User, p.Author)}
 	rows, err := st.s.cfg.Store.GetMany(ctx, keys)
 	if err == nil && !rows[0].Exists() { // another owner may have reported it
-		rows, err = st.s.cfg.Store.GetMany(schema.Everyone(ctx), keys)
+		rows, err = st.s.cfg.Store.GetMany(consistency.Everyone(ctx), keys)
 	}
 	return err != nil || !rows[0].Exists() || schema.IsSet(rows[0], schema.FieldFiltered) && !rows[1].Exists(), err
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -145,7 +146,7 @@ func (st *Stream) reload(ctx context.Context, ch channel) (events []Event, _ err
 	joining, stop := context.WithTimeout(ctx, retryWait)
 	st.awaitSources(joining) // so that a post of a new source is in the page or in its feed
 	stop()
-	ctx, cancel := context.WithTimeout(schema.Everyone(ctx), openTime)
+	ctx, cancel := context.WithTimeout(consistency.Everyone(ctx), openTime)
 	defer cancel()
 	page, err := st.s.cfg.Timelines.Newest(ctx, st.who, ch.filter, reloaded)
 	if err != nil && social.KindOf(err) != social.NotFound { // a deleted list is empty

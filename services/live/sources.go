@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -37,7 +38,7 @@ func (st *Stream) beginSources(ctx context.Context) error {
 		if _, isID := social.SlotOf(c.owner); !isID {
 			return missing
 		}
-		rows, err := st.s.cfg.Store.GetMany(schema.Everyone(ctx), []store.Key{schema.UserList(st.who.User, c.owner)})
+		rows, err := st.s.cfg.Store.GetMany(consistency.Everyone(ctx), []store.Key{schema.UserList(st.who.User, c.owner)})
 		if err != nil {
 			return err
 		}
@@ -65,7 +66,7 @@ func (st *Stream) refresh(ctx context.Context) { st.setSources(st.wantedSources(
 
 // refreshFromMajority is refresh for when the viewer may have just changed them through another node.
 func (st *Stream) refreshFromMajority(ctx context.Context) {
-	st.setSources(schema.Latest(ctx, st.wantedSources))
+	st.setSources(consistency.Latest(ctx, st.wantedSources))
 }
 
 func (st *Stream) setSources(wanted []source, err error) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/services/platform/schema"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -353,7 +353,7 @@ func (st *Stream) take(ctx context.Context, t *tail, c delivery) ([]Event, error
 	}
 	entries, reads := c.entries, ctx
 	if isHome || ch.list == public { // the change stream has put the posts into the cache too
-		entries, reads = ch.sent.lacking(entries), schema.Brief(ctx)
+		entries, reads = ch.sent.lacking(entries), consistency.Brief(ctx)
 	}
 	items, err := st.render(reads, ch, entries)
 	if err != nil {

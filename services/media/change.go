@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -19,50 +20,47 @@ func (s *Service) Describe(ctx context.Context, who social.Identity, id, descrip
 
 // Update changes one of the user's uploads, and the post that uses it.
 func (s *Service) Update(ctx context.Context, who social.Identity, id string, change social.MediaChange) (social.Media, error) {
-	m, err := s.latest(ctx, who, id)
-	if err != nil {
-		return social.Media{}, err
-	}
-	var fields []store.FieldValue
-	var ms []store.Mutation
-	if d := change.Description; d != nil {
-		err := checkDescription(*d)
-		if err == nil && m.UsedBy != "" && s.cfg.Screen != nil { // otherwise it is screened with its post
-			err = s.cfg.Screen(ctx, "description", *d)
-		}
+	return txn.Result(ctx, id, func(tx context.Context) (social.Media, error) {
+		m, err := s.own(tx, who, id)
 		if err != nil {
 			return social.Media{}, err
 		}
-		m.Description, fields = *d, append(fields, schema.Text(schema.FieldDescription, *d))
-	}
-	if f := change.Focus; f != nil {
-		if err := f.Check(); err != nil {
+		var fields []store.FieldValue
+		var ms []store.Mutation
+		if d := change.Description; d != nil {
+			err := checkDescription(*d)
+			if err == nil && m.UsedBy != "" && s.cfg.Screen != nil { // otherwise it is screened with its post
+				err = s.cfg.Screen(ctx, "description", *d)
+			}
+			if err != nil {
+				return social.Media{}, err
+			}
+			m.Description, fields = *d, append(fields, schema.Text(schema.FieldDescription, *d))
+		}
+		if f := change.Focus; f != nil {
+			if err := f.Check(); err != nil {
+				return social.Media{}, err
+			}
+			m.Focus, fields = f, append(fields, schema.FocusField(*f))
+		}
+		if change.Thumbnail != "" && (m.Thumbnail == nil || m.Thumbnail.ID != change.Thumbnail) {
+			if ms, err = s.setThumbnail(tx, who, &m.Media, change.Thumbnail); err != nil {
+				return social.Media{}, err
+			}
+			fields = append(fields, schema.ThumbnailField(m.Media))
+		}
+		if len(fields) == 0 {
+			return m.Media, nil
+		}
+		shown, err := s.updatePost(tx, m)
+		if err != nil {
 			return social.Media{}, err
 		}
-		m.Focus, fields = f, append(fields, schema.FocusField(*f))
-	}
-	if change.Thumbnail != "" && (m.Thumbnail == nil || m.Thumbnail.ID != change.Thumbnail) {
-		if ms, err = s.setThumbnail(ctx, who, &m.Media, change.Thumbnail); err != nil {
-			return social.Media{}, err
+		if _, err := s.cfg.Rows.Write(tx, store.Write{Mutations: slices.Concat(ms, shown, []store.Mutation{schema.Set(schema.File(id), fields...)})}); err != nil {
+			return social.Media{}, fmt.Errorf("change media %s: %w", id, err)
 		}
-		fields = append(fields, schema.ThumbnailField(m.Media))
-	}
-	if len(fields) == 0 {
 		return m.Media, nil
-	}
-	shown, err := s.updatePost(ctx, m)
-	if err != nil {
-		return social.Media{}, err
-	}
-	if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: slices.Concat(ms, shown, []store.Mutation{schema.Set(schema.File(id), fields...)})}); err != nil {
-		return social.Media{}, fmt.Errorf("change media %s: %w", id, schema.NotFoundAsBehind(err))
-	}
-	return m.Media, nil
-}
-
-// latest is like own, for an upload that a write is computed from.
-func (s *Service) latest(ctx context.Context, who social.Identity, id string) (schema.Medium, error) {
-	return schema.Latest(ctx, func(ctx context.Context) (schema.Medium, error) { return s.own(ctx, who, id) })
+	})
 }
 
 func checkDescription(d string) error {
@@ -81,7 +79,7 @@ func (s *Service) setThumbnail(ctx context.Context, who social.Identity, m *soci
 	if m.IsPicture() {
 		return nil, social.InvalidField("thumbnail", "is only for video and audio; an image is its own preview")
 	}
-	image, err := s.latest(ctx, who, id)
+	image, err := s.own(ctx, who, id)
 	var content Content
 	if err == nil {
 		content, err = s.open(ctx, image, original) // see files.Keep
@@ -112,18 +110,16 @@ func (s *Service) updatePost(ctx context.Context, m schema.Medium) ([]store.Muta
 	if m.UsedBy == "" || m.UsedBy == m.Owner {
 		return nil, nil
 	}
-	p, err := schema.Latest(ctx, func(ctx context.Context) (social.Post, error) {
-		row, err := s.cfg.Rows.Get(ctx, schema.Post(m.UsedBy))
-		if err != nil {
-			return social.Post{}, err
-		}
-		return schema.DecodePost(m.UsedBy, row)
-	})
+	row, err := s.cfg.Rows.Get(ctx, schema.Post(m.UsedBy))
 	if errors.Is(err, store.ErrNotFound) {
 		return nil, nil // m is a thumbnail, or is about to be deleted too
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the post of media %s: %w", m.ID, err)
+	}
+	p, err := schema.DecodePost(m.UsedBy, row)
+	if err != nil {
+		return nil, err
 	}
 	for i, shown := range p.Media {
 		if shown.ID == m.ID {

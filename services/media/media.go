@@ -19,8 +19,10 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"grapevine/services/media/pictures"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -103,7 +105,7 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 
 // confirmed is like find, but confirms NotFound with a quorum.
 func (s *Service) confirmed(ctx context.Context, id string) (schema.Medium, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) { return s.find(ctx, id) })
+	return consistency.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) { return s.find(ctx, id) })
 }
 
 // own returns one of the user's uploads.
@@ -139,17 +141,19 @@ func (s *Service) find(ctx context.Context, id string) (schema.Medium, error) {
 
 // Delete deletes one of the user's uploads that is not in use.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
-	m, err := s.own(ctx, who, id)
-	if err != nil {
-		return err
-	}
-	if m.UsedBy != "" {
-		return social.Errorf(social.Conflict, "the file is used by a post or profile; remove it there to delete it")
-	}
-	if err := schema.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Mutations: []store.Mutation{files.Remove(id)}}); err != nil {
-		return fmt.Errorf("delete media %s: %w", id, err)
-	}
-	return nil
+	return txn.Run(ctx, id, func(tx context.Context) error {
+		m, err := s.own(tx, who, id)
+		if err != nil {
+			return err
+		}
+		if m.UsedBy != "" {
+			return social.Errorf(social.Conflict, "the file is used by a post or profile; remove it there to delete it")
+		}
+		if err := consistency.WriteEverywhere(tx, s.cfg.Rows, store.Write{Mutations: []store.Mutation{files.Remove(id)}}); err != nil {
+			return fmt.Errorf("delete media %s: %w", id, err)
+		}
+		return nil
+	})
 }
 
 // version is one of the parts of a file, in the order in which they are stored.

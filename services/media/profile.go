@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -93,15 +94,19 @@ func owns(who social.Identity, user social.User) error {
 
 // setURL writes an image's URL to the profile, together with further mutations, and deletes the
 // previous image.
-func (s *Service) setURL(ctx context.Context, user social.User, place Place, url string, ms []store.Mutation) (social.User, error) {
-	ms = append(ms, store.Mutation{
-		Key: schema.User(user.ID), Op: store.Update, If: store.IfExists, Fields: []store.FieldValue{{ID: place.field, Value: []byte(url)}},
+func (s *Service) setURL(ctx context.Context, user social.User, place Place, url string, further []store.Mutation) (social.User, error) {
+	*place.url(&user) = url
+	err := txn.Run(ctx, user.ID, func(tx context.Context) error {
+		row, err := s.cfg.Rows.Get(tx, schema.User(user.ID))
+		if err != nil {
+			return err
+		}
+		ms := append(schema.EndPicture(user.ID, schema.TextOf(row, place.field)), schema.Set(schema.User(user.ID), schema.Text(place.field, url)))
+		_, err = s.cfg.Rows.Write(tx, store.Write{Mutations: append(ms, further...)})
+		return err
 	})
-	shown := place.url(&user)
-	ms = append(ms, schema.EndPicture(user.ID, *shown)...)
-	if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
+	if err != nil {
 		return user, fmt.Errorf("change the %s of %s: %w", place.Name, user.ID, err)
 	}
-	*shown = url
 	return user, nil
 }

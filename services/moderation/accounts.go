@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -97,7 +98,7 @@ func (s *Service) AccountsOf(ctx context.Context, who social.Identity, ids ...st
 			keys = append(keys, schema.User(id))
 		}
 	}
-	rows, err := schema.GetConfirmed(ctx, s.Rows, keys...)
+	rows, err := consistency.GetConfirmed(ctx, s.Rows, keys...)
 	if err != nil {
 		return nil, fmt.Errorf("read %d accounts: %w", len(keys), err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -92,8 +93,8 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 	if err != nil {
 		return social.Action{}, err
 	}
-	once := schema.Once{Rows: s.Rows, Now: s.Now, User: m.user.ID, Scope: "action " + by.id, Key: n.Key}
-	a, err := schema.Perform(ctx, once, s.action, func(remember schema.Remember) (social.Action, error) {
+	once := txn.Once{Rows: s.Rows, Now: s.Now, User: m.user.ID, Scope: "action " + by.id, Key: n.Key}
+	a, err := txn.Perform(ctx, once, s.action, func(remember txn.Remember) (social.Action, error) {
 		a := s.entryOn(by, n.Action, m.user, text.Lines(n.Reason))
 		a.Post, a.Report, a.ReportKind = m.post.ID, m.report.ID, m.decidedBy(n.Action)
 		err := s.perform(ctx, &a, n, m, remember)
@@ -181,7 +182,7 @@ func (s *Service) post(ctx context.Context, who social.Identity, n social.NewAct
 	return social.Post{ID: c.Post, Author: c.User}, true, nil
 }
 
-func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAction, m target, remember schema.Remember) (err error) {
+func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAction, m target, remember txn.Remember) (err error) {
 	var w store.Write
 	held := m.report.Kind == social.ReportHeld && m.report.State == social.ReportOpen
 	switch {
@@ -207,7 +208,7 @@ func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAct
 	if m.isToldOf(a.Action) {
 		w.Mutations = append(append(w.Mutations, schema.PutActionNotice(*a, m.excerpt(a.Action))), s.notifyUser(*a)...)
 	}
-	if err := remember(ctx, &w, a.ID); err != nil {
+	if err := remember(&w, a.ID); err != nil {
 		return err
 	}
 	if err := s.commit(ctx, *a, w.Mutations...); err != nil {

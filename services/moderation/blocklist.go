@@ -11,6 +11,7 @@ import (
 
 	"grapevine/services/platform/sheet"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -63,7 +64,13 @@ func (s *Service) ImportDomainRules(ctx context.Context, who social.Identity, fi
 			ms = append(ms, putDomainRule(rules[0]))
 			size += 2*len(ms[len(ms)-1].Value) + 100
 		}
-		if err := s.changeDomains(ctx, s.entry(by, social.ActImportDomainRules, social.Operators, count(len(ms), "domain")), ms...); err != nil {
+		err := txn.Run(ctx, social.Operators, func(tx context.Context) error {
+			if err := s.checkRoomForRules(tx, len(ms)); err != nil {
+				return err
+			}
+			return s.changeDomains(tx, s.entry(by, social.ActImportDomainRules, social.Operators, count(len(ms), "domain")), ms...)
+		})
+		if err != nil {
 			return done, err
 		}
 	}

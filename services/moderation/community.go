@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -129,25 +131,28 @@ func (s *Service) SetCommunityPicture(ctx context.Context, who social.Identity, 
 	if err != nil {
 		return social.Community{}, err
 	}
-	var change communityChange
 	var picture *social.Media
+	var use []store.Mutation
 	if file != nil {
 		m, err := s.Media.UploadCommunityPicture(ctx, file)
 		if err != nil {
 			return social.Community{}, err
 		}
-		picture, change.mutations = &m, schema.UseMedia(schema.ProfilePicture(social.Operators, m.ID))
+		picture, use = &m, schema.UseMedia(schema.ProfilePicture(social.Operators, m.ID))
 	}
-	// There is more than one to delete if two admins set a picture at the same time.
-	former, err := s.Rows.Scan(ctx, schema.Of(schema.FamilyProfilePicture, social.Operators, "", false, social.MaxPage))
-	if err != nil {
-		return social.Community{}, fmt.Errorf("list pictures of the community: %w", err)
-	}
-	for _, e := range former {
-		change.mutations = append(change.mutations, schema.EndMedia(e.Key)...)
-	}
-	change.set("picture", picture)
-	return s.changeCommunity(ctx, by, change)
+	return txn.Result(ctx, social.Operators, func(tx context.Context) (social.Community, error) {
+		change := communityChange{mutations: slices.Clone(use)}
+		// There is more than one to delete if both sides of a split have set a picture.
+		former, err := s.Rows.Scan(tx, schema.Of(schema.FamilyProfilePicture, social.Operators, "", false, social.MaxPage))
+		if err != nil {
+			return social.Community{}, fmt.Errorf("list pictures of the community: %w", err)
+		}
+		for _, e := range former {
+			change.mutations = append(change.mutations, schema.EndMedia(e.Key)...)
+		}
+		change.set("picture", picture)
+		return s.changeCommunity(tx, by, change)
+	})
 }
 
 func (s *Service) changeCommunity(ctx context.Context, by staff, c communityChange) (social.Community, error) {

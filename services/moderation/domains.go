@@ -7,6 +7,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -16,7 +17,7 @@ func (s *Service) DomainRules(ctx context.Context, who social.Identity) ([]socia
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return nil, err
 	}
-	return schema.Latest(ctx, s.Policy.DomainRules)
+	return txn.Result(ctx, social.Operators, s.Policy.DomainRules)
 }
 
 // domainActs has the entry of the audit log for each action of a rule.
@@ -34,17 +35,20 @@ func (s *Service) SetDomainRule(ctx context.Context, who social.Identity, domain
 	if err != nil {
 		return rule, err
 	}
-	switch old, err := s.domainRule(ctx, rule.Domain); {
-	case err == nil:
-		rule.CreatedAt, rule.Allowed = old.CreatedAt, rule.Allowed || old.Allowed && n.Action != social.DomainSuspend
-	case social.KindOf(err) != social.NotFound:
-		return rule, err
-	default:
-		if err := s.checkRoomForRules(ctx, 1); err != nil {
+	return txn.Result(ctx, social.Operators, func(tx context.Context) (social.DomainRule, error) {
+		rule := rule
+		switch old, err := s.domainRule(tx, rule.Domain); {
+		case err == nil:
+			rule.CreatedAt, rule.Allowed = old.CreatedAt, rule.Allowed || old.Allowed && n.Action != social.DomainSuspend
+		case social.KindOf(err) != social.NotFound:
 			return rule, err
+		default:
+			if err := s.checkRoomForRules(tx, 1); err != nil {
+				return rule, err
+			}
 		}
-	}
-	return rule, s.changeDomains(ctx, s.entry(by, domainActs[n.Action], social.Operators, rule.Domain), putDomainRule(rule))
+		return rule, s.changeDomains(tx, s.entry(by, domainActs[n.Action], social.Operators, rule.Domain), putDomainRule(rule))
+	})
 }
 
 func (s *Service) newDomainRule(domain string, n social.NewDomainRule) (rule social.DomainRule, err error) {
@@ -109,23 +113,26 @@ func (s *Service) SetDomainAllowed(ctx context.Context, who social.Identity, dom
 	if err == nil {
 		domain, err = social.ParseDomain(domain)
 	}
-	if err == nil {
-		rule, err = s.domainRule(ctx, domain)
-	}
-	switch {
-	case allowed && social.KindOf(err) == social.NotFound:
-		return s.SetDomainRule(ctx, who, domain, social.NewDomainRule{Action: social.DomainAllow})
-	case err != nil || rule.Allowed == allowed:
+	if err != nil {
 		return rule, err
-	case rule.Action == social.DomainSuspend:
-		return rule, social.Errorf(social.Conflict, "%s is suspended; remove that rule first", domain)
-	case !rule.Restricts():
-		return rule, s.RemoveDomainRule(ctx, who, domain)
-	case rule.Action == social.DomainAllow:
-		rule.Action = social.DomainNone
 	}
-	rule.Allowed = allowed
-	return rule, s.changeDomains(ctx, s.entry(by, social.ActSetDomainRule, social.Operators, domain), putDomainRule(rule))
+	return txn.Result(ctx, social.Operators, func(tx context.Context) (social.DomainRule, error) {
+		rule, err := s.domainRule(tx, domain)
+		switch {
+		case allowed && social.KindOf(err) == social.NotFound:
+			return s.SetDomainRule(tx, who, domain, social.NewDomainRule{Action: social.DomainAllow})
+		case err != nil || rule.Allowed == allowed:
+			return rule, err
+		case rule.Action == social.DomainSuspend:
+			return rule, social.Errorf(social.Conflict, "%s is suspended; remove that rule first", domain)
+		case !rule.Restricts():
+			return rule, s.RemoveDomainRule(tx, who, domain)
+		case rule.Action == social.DomainAllow:
+			rule.Action = social.DomainNone
+		}
+		rule.Allowed = allowed
+		return rule, s.changeDomains(tx, s.entry(by, social.ActSetDomainRule, social.Operators, domain), putDomainRule(rule))
+	})
 }
 
 // LiftDomainRule is RemoveDomainRule, except that a domain on the allow list stays there.

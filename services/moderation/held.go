@@ -7,6 +7,7 @@ import (
 
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -26,14 +27,16 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 	if err != nil {
 		return social.Job{}, err
 	}
-	waiting, err := s.Rows.Count(ctx, schema.Below(schema.Queue(u.ID, social.HeldQueue), schema.FamilyJobPlace, "", maxHeld))
-	if err == nil && waiting == maxHeld {
-		err = social.Errorf(social.Conflict, "%d of your posts are awaiting review; try again after a moderator has reviewed them", maxHeld)
-	}
-	if err != nil {
-		return social.Job{}, err
-	}
-	job, err := s.Jobs.Order(ctx, who, social.NewJob{Queue: social.HeldQueue, RunAt: s.Now().Add(heldFor), Once: n.Key, Payload: schema.Document(schema.PendingPost(n))}, n.Media)
+	job, err := txn.Result(ctx, u.ID, func(tx context.Context) (social.Job, error) {
+		waiting, err := s.Rows.Count(tx, schema.Below(schema.Queue(u.ID, social.HeldQueue), schema.FamilyJobPlace, "", maxHeld))
+		if err == nil && waiting == maxHeld {
+			err = social.Errorf(social.Conflict, "%d of your posts are awaiting review; try again after a moderator has reviewed them", maxHeld)
+		}
+		if err != nil {
+			return social.Job{}, err
+		}
+		return s.Jobs.Order(tx, who, social.NewJob{Queue: social.HeldQueue, RunAt: s.Now().Add(heldFor), Once: n.Key, Payload: schema.Document(schema.PendingPost(n))}, n.Media)
+	})
 	if err != nil {
 		return job, err
 	}

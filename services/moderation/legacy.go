@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -90,7 +91,7 @@ func (s *Service) touch(ctx context.Context, user string) error {
 // list from it again, which an earlier release did not do.
 func (s *Service) recordRole(ctx context.Context, user string) error {
 	_, listed, _ := schema.Pair(schema.Role(user))
-	rows, err := schema.GetConfirmed(ctx, s.Rows, schema.User(user), schema.Role(user), listed)
+	rows, err := consistency.GetConfirmed(ctx, s.Rows, schema.User(user), schema.Role(user), listed)
 	if err == nil && schema.IsSet(rows[0], schema.FieldRole) && (!rows[1].Exists() || !rows[2].Exists()) {
 		_, err = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: schema.Role(user), Op: store.Put}}})
 	}

@@ -13,7 +13,9 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -102,8 +104,8 @@ func (s *Service) entryOn(by staff, act social.Act, u social.User, reason string
 // commit writes the changes of an action and its log entry. When it returns, all reachable owners
 // have both.
 func (s *Service) commit(ctx context.Context, a social.Action, ms ...store.Mutation) error {
-	if err := schema.WriteEverywhere(ctx, s.Rows, store.Write{Serial: true, Mutations: append(ms, schema.PutAction(a))}); err != nil {
-		return fmt.Errorf("%s: %w", a.Action, schema.NotFoundAsBehind(err))
+	if err := consistency.WriteEverywhere(ctx, s.Rows, store.Write{Mutations: append(ms, schema.PutAction(a))}); err != nil {
+		return fmt.Errorf("%s: %w", a.Action, err)
 	}
 	return nil
 }
@@ -117,16 +119,18 @@ func (s *Service) action(ctx context.Context, id string) (social.Action, error) 
 	return schema.DecodeDocument[social.Action](row)
 }
 
-// first returns the first of the rows that exists, or NotFound.
+// first returns the first of some rows of one slot that exists, or NotFound.
 func (s *Service) first(ctx context.Context, keys ...store.Key) (crdt.Row, error) {
-	found, err := schema.GetConfirmed(ctx, s.Rows, keys...)
-	if err != nil {
-		return crdt.Row{}, fmt.Errorf("read %s: %w", keys[0], err)
-	}
-	if i := slices.IndexFunc(found, crdt.Row.Exists); i >= 0 {
-		return found[i], nil
-	}
-	return crdt.Row{}, missing(keys[0])
+	return consistency.Confirm(ctx, func(ctx context.Context) (crdt.Row, error) {
+		found, err := txn.Get(ctx, s.Rows, keys...)
+		if err != nil {
+			return crdt.Row{}, fmt.Errorf("read %s: %w", keys[0], err)
+		}
+		if i := slices.IndexFunc(found, crdt.Row.Exists); i >= 0 {
+			return found[i], nil
+		}
+		return crdt.Row{}, missing(keys[0])
+	})
 }
 
 func missing(k store.Key) error {

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -44,21 +45,23 @@ func (s *Service) ReceiveReport(ctx context.Context, from, about social.User, p 
 // HoldRemote queues a remote post for review. why is the error of policy.Service.VetRemote, and object is
 // what the job that releases the post gets. A post is held only once, and not if its author has too many held.
 func (s *Service) HoldRemote(ctx context.Context, author social.User, p social.Post, why error, object []byte) error {
-	if waiting, err := s.open(ctx, schema.ReportsOn(author.ID, social.ReportHeld, maxHeld)); err != nil || len(waiting) == maxHeld {
-		return err
-	}
-	at := p.CreatedAt
-	if now := s.Now(); at.After(now) || at.Unix() <= 0 {
-		at = now.Truncate(24 * time.Hour)
-	}
-	slot, _ := social.SlotOf(author.ID)
-	r := social.Report{ID: social.DerivedID(slot, at, "held", p.Origin.URI), Kind: social.ReportHeld, Reason: heldReason, Summary: policy.WhyHeld(why)}
-	attachPost(&r, p)
-	r.Media = nil // they are not stored yet
-	if _, err := s.file(ctx, author, r, []store.FieldValue{{ID: schema.FieldHeldPost, Value: object}}); !errors.Is(err, store.ErrExists) {
-		return err
-	}
-	return nil
+	return txn.Run(ctx, author.ID, func(tx context.Context) error {
+		if waiting, err := s.open(tx, schema.ReportsOn(author.ID, social.ReportHeld, maxHeld)); err != nil || len(waiting) == maxHeld {
+			return err
+		}
+		at := p.CreatedAt
+		if now := s.Now(); at.After(now) || at.Unix() <= 0 {
+			at = now.Truncate(24 * time.Hour)
+		}
+		slot, _ := social.SlotOf(author.ID)
+		r := social.Report{ID: social.DerivedID(slot, at, "held", p.Origin.URI), Kind: social.ReportHeld, Reason: heldReason, Summary: policy.WhyHeld(why)}
+		attachPost(&r, p)
+		r.Media = nil // they are not stored yet
+		if _, err := s.file(tx, author, r, []store.FieldValue{{ID: schema.FieldHeldPost, Value: object}}); !errors.Is(err, store.ErrExists) {
+			return err
+		}
+		return nil
+	})
 }
 
 // releasing returns the job that stores the remote post that a report holds.

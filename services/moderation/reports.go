@@ -11,6 +11,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -54,22 +55,24 @@ func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r 
 	if r.User, r.Post = u.ID, p.ID; p.ID != "" {
 		attachPost(&r, p)
 	}
-	earlier, err := s.open(ctx, schema.LatestDuplicate(r))
-	switch {
-	case err != nil:
-		return r, err
-	case len(earlier) > 0 && (earlier[0].Forwarded || !r.Forwarded) && (!distinct || earlier[0].Reason == r.Reason && earlier[0].Comment == r.Comment):
-		return s.describe(ctx, earlier[0]), nil
-	}
-	r.ID = s.newID(u.ID)
-	evidence, err := s.preserve(ctx, r.ID, p.Media)
-	if err != nil {
-		return r, err
-	}
-	if r.Forwarded {
-		return s.file(ctx, u, r, evidence, forwarding(r, p))
-	}
-	return s.file(ctx, u, r, evidence)
+	return txn.Result(ctx, u.ID, func(tx context.Context) (social.Report, error) {
+		earlier, err := s.open(tx, schema.LatestDuplicate(r))
+		switch {
+		case err != nil:
+			return r, err
+		case len(earlier) > 0 && (earlier[0].Forwarded || !r.Forwarded) && (!distinct || earlier[0].Reason == r.Reason && earlier[0].Comment == r.Comment):
+			return s.describe(ctx, earlier[0]), nil
+		}
+		r.ID = s.newID(u.ID)
+		evidence, err := s.preserve(ctx, r.ID, p.Media)
+		if err != nil {
+			return r, err
+		}
+		if r.Forwarded {
+			return s.file(tx, u, r, evidence, forwarding(r, p))
+		}
+		return s.file(tx, u, r, evidence)
+	})
 }
 
 // attachPost copies a post into a report, since its author may change or delete it.
@@ -88,7 +91,7 @@ func (s *Service) file(ctx context.Context, u social.User, r social.Report, fiel
 	if err != nil {
 		return r, err
 	}
-	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: slices.Concat(schema.FileReport(r, fields...), notifications, further)}); err != nil {
+	if _, err := s.Rows.Write(ctx, store.Write{Mutations: slices.Concat(schema.FileReport(r, fields...), notifications, further)}); err != nil {
 		return r, fmt.Errorf("write report %s: %w", r.ID, err)
 	}
 	return s.describe(ctx, r), nil

@@ -10,6 +10,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -22,12 +23,14 @@ func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 // Configure changes settings, and returns them all.
 func (s *Service) Configure(ctx context.Context, who social.Identity, patch social.SettingsPatch) (social.Settings, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
-	var domain []store.Mutation
 	if err == nil {
-		domain, err = s.Policy.CheckFederation(ctx, patch)
-	}
-	if err == nil {
-		err = s.commit(ctx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), append(s.Policy.PatchMutations(ctx, patch), domain...)...)
+		err = txn.Run(ctx, social.Operators, func(tx context.Context) error {
+			domain, err := s.Policy.CheckFederation(tx, patch)
+			if err != nil {
+				return err
+			}
+			return s.commit(tx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), append(s.Policy.PatchMutations(ctx, patch), domain...)...)
+		})
 	}
 	if err == nil && (patch.Federation != nil || patch.SignedFetches != nil || patch.RemoteDays != nil) {
 		err = s.Policy.Refresh(ctx)
@@ -62,30 +65,34 @@ func (s *Service) filters(ctx context.Context, who social.Identity) (staff, []so
 func (s *Service) AddFilter(ctx context.Context, who social.Identity, n social.NewFilter) (social.Filter, error) {
 	n.Phrase = strings.TrimSpace(n.Phrase)
 	f := social.Filter{ID: social.DerivedID(0, time.UnixMilli(0), text.Word(n.Phrase)), NewFilter: n}
-	by, all, err := s.filters(ctx, who)
-	switch {
-	case err != nil:
-		return f, err
-	case text.NewPhrases([]string{n.Phrase}).Len() == 0:
-		return f, social.InvalidField("phrase", "must contain a word or a URL")
-	case len(all) >= social.MaxFilters:
-		return f, social.Errorf(social.Conflict, "the limit of %d filters has been reached; remove one first", len(all))
-	}
-	return f, s.commit(ctx, s.entry(by, social.ActAddFilter, social.Operators, n.Action+": "+n.Phrase),
-		store.Mutation{Key: schema.Filter(f.ID), Op: store.Put, Value: schema.Document(f)})
+	return txn.Result(ctx, social.Operators, func(tx context.Context) (social.Filter, error) {
+		by, all, err := s.filters(tx, who)
+		switch {
+		case err != nil:
+			return f, err
+		case text.NewPhrases([]string{n.Phrase}).Len() == 0:
+			return f, social.InvalidField("phrase", "must contain a word or a URL")
+		case len(all) >= social.MaxFilters:
+			return f, social.Errorf(social.Conflict, "the limit of %d filters has been reached; remove one first", len(all))
+		}
+		return f, s.commit(tx, s.entry(by, social.ActAddFilter, social.Operators, n.Action+": "+n.Phrase),
+			store.Mutation{Key: schema.Filter(f.ID), Op: store.Put, Value: schema.Document(f)})
+	})
 }
 
 // RemoveFilter removes a filter.
 func (s *Service) RemoveFilter(ctx context.Context, who social.Identity, id string) error {
-	by, all, err := s.filters(ctx, who)
-	if err != nil {
-		return err
-	}
-	i := slices.IndexFunc(all, func(f social.Filter) bool { return f.ID == id })
-	if i < 0 {
-		return social.Errorf(social.NotFound, "there is no filter %.40q", id)
-	}
-	return s.commit(ctx, s.entry(by, social.ActRemoveFilter, social.Operators, all[i].Phrase), store.Mutation{Key: schema.Filter(id), Op: store.Remove})
+	return txn.Run(ctx, social.Operators, func(tx context.Context) error {
+		by, all, err := s.filters(tx, who)
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(all, func(f social.Filter) bool { return f.ID == id })
+		if i < 0 {
+			return social.Errorf(social.NotFound, "there is no filter %.40q", id)
+		}
+		return s.commit(tx, s.entry(by, social.ActRemoveFilter, social.Operators, all[i].Phrase), store.Mutation{Key: schema.Filter(id), Op: store.Remove})
+	})
 }
 
 // Invite creates an invitation.
@@ -99,11 +106,11 @@ func (s *Service) Invite(ctx context.Context, who social.Identity, n social.NewI
 	if !expires.After(now) || expires.After(now.AddDate(10, 0, 0)) {
 		return social.Invite{}, social.InvalidField("expires_at", "must be within the next ten years")
 	}
-	once := schema.Once{Rows: s.Rows, Now: s.Now, User: who.User, Scope: "invite", Key: n.Key}
-	return schema.Perform(ctx, once, s.Policy.Invite, func(remember schema.Remember) (social.Invite, error) {
+	once := txn.Once{Rows: s.Rows, Now: s.Now, User: who.User, Scope: "invite", Key: n.Key}
+	return txn.Perform(ctx, once, s.Policy.Invite, func(remember txn.Remember) (social.Invite, error) {
 		invite := social.Invite{Code: code, URL: "/#/join/" + code, MaxUses: cmp.Or(n.MaxUses, 1), ExpiresAt: expires.UTC()}
 		w := store.Write{Mutations: []store.Mutation{{Key: schema.Invite(code), Op: store.Put, Value: schema.Document(invite)}}}
-		if err := remember(ctx, &w, code); err != nil {
+		if err := remember(&w, code); err != nil {
 			return invite, err
 		}
 		return invite, s.commit(ctx, s.entry(by, social.ActInvite, code, terms(invite)), w.Mutations...)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -26,32 +27,34 @@ func (s *Service) removedTrends(ctx context.Context, who social.Identity) (staff
 	if err != nil {
 		return by, nil, err
 	}
-	all, err := schema.Latest(ctx, func(ctx context.Context) ([]social.RemovedTrend, error) { return schema.RemovedTrends(ctx, s.Rows) })
+	all, err := txn.Result(ctx, social.Operators, func(tx context.Context) ([]social.RemovedTrend, error) { return schema.RemovedTrends(tx, s.Rows) })
 	return by, all, err
 }
 
 // RemoveTrend keeps a post, link or hashtag out of the trends, whether or not it is trending now.
 // Nothing else about it changes, and nobody is notified.
 func (s *Service) RemoveTrend(ctx context.Context, who social.Identity, t social.Trend) (social.RemovedTrend, error) {
-	by, all, err := s.removedTrends(ctx, who)
-	if err == nil {
-		t.Subject, err = s.subjectOf(ctx, t)
-	}
-	removed := social.RemovedTrend{ID: social.TrendID(t.Kind, t.Subject), Trend: t}
-	if err != nil || slices.Contains(all, removed) {
-		return removed, err
-	}
-	var ms []store.Mutation
-	for _, old := range all { // make room: these posts can no longer trend
-		if old.Kind == social.TrendPost && s.Now().Sub(social.TimeOf(old.Subject)) > 2*social.MaxTrendAge {
-			ms = append(ms, store.Mutation{Key: schema.RemovedTrend(old.ID), Op: store.Remove})
+	return txn.Result(ctx, social.Operators, func(tx context.Context) (social.RemovedTrend, error) {
+		by, all, err := s.removedTrends(tx, who)
+		if err == nil {
+			t.Subject, err = s.subjectOf(ctx, t)
 		}
-	}
-	if len(all)-len(ms) >= social.MaxRemovedTrends {
-		return removed, social.Errorf(social.Conflict, "the limit of %d removed trends has been reached; restore one first", social.MaxRemovedTrends)
-	}
-	ms = append(ms, store.Mutation{Key: schema.RemovedTrend(removed.ID), Op: store.Put, Value: schema.Document(removed)})
-	return removed, s.commit(ctx, s.trendEntry(by, social.ActRemoveTrend, t), ms...)
+		removed := social.RemovedTrend{ID: social.TrendID(t.Kind, t.Subject), Trend: t}
+		if err != nil || slices.Contains(all, removed) {
+			return removed, err
+		}
+		var ms []store.Mutation
+		for _, old := range all { // make room: these posts can no longer trend
+			if old.Kind == social.TrendPost && s.Now().Sub(social.TimeOf(old.Subject)) > 2*social.MaxTrendAge {
+				ms = append(ms, store.Mutation{Key: schema.RemovedTrend(old.ID), Op: store.Remove})
+			}
+		}
+		if len(all)-len(ms) >= social.MaxRemovedTrends {
+			return removed, social.Errorf(social.Conflict, "the limit of %d removed trends has been reached; restore one first", social.MaxRemovedTrends)
+		}
+		ms = append(ms, store.Mutation{Key: schema.RemovedTrend(removed.ID), Op: store.Put, Value: schema.Document(removed)})
+		return removed, s.commit(tx, s.trendEntry(by, social.ActRemoveTrend, t), ms...)
+	})
 }
 
 // subjectOf checks the subject of a trend, and returns it in the form in which it is counted.
@@ -79,15 +82,17 @@ func (s *Service) subjectOf(ctx context.Context, t social.Trend) (string, error)
 
 // RestoreTrend undoes RemoveTrend, or fails with NotFound.
 func (s *Service) RestoreTrend(ctx context.Context, who social.Identity, id string) error {
-	by, all, err := s.removedTrends(ctx, who)
-	if err != nil {
-		return err
-	}
-	i := slices.IndexFunc(all, func(t social.RemovedTrend) bool { return t.ID == id })
-	if i < 0 {
-		return social.Errorf(social.NotFound, "there is no removed trend %.40q", id)
-	}
-	return s.commit(ctx, s.trendEntry(by, social.ActRestoreTrend, all[i].Trend), store.Mutation{Key: schema.RemovedTrend(id), Op: store.Remove, If: store.IfExists})
+	return txn.Run(ctx, social.Operators, func(tx context.Context) error {
+		by, all, err := s.removedTrends(tx, who)
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(all, func(t social.RemovedTrend) bool { return t.ID == id })
+		if i < 0 {
+			return social.Errorf(social.NotFound, "there is no removed trend %.40q", id)
+		}
+		return s.commit(tx, s.trendEntry(by, social.ActRestoreTrend, all[i].Trend), store.Mutation{Key: schema.RemovedTrend(id), Op: store.Remove, If: store.IfExists})
+	})
 }
 
 func (s *Service) trendEntry(by staff, act social.Act, t social.Trend) social.Action {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -30,8 +31,8 @@ func (s *Service) Clear(ctx context.Context, who social.Identity, group string) 
 
 // dismissWhere dismisses the notifications that match, including those that are hidden.
 func (s *Service) dismissWhere(ctx context.Context, who social.Identity, match func(entry) bool) error {
-	rows, err := schema.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) {
-		return s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, "", true, 2*social.MaxNotifications))
+	rows, err := txn.Result(ctx, who.User, func(tx context.Context) ([]store.Entry, error) {
+		return s.rows.Scan(tx, schema.Of(schema.FamilyNotification, who.User, "", true, 2*social.MaxNotifications))
 	})
 	if err != nil {
 		return fmt.Errorf("read notifications of %s: %w", who.User, err)
@@ -66,7 +67,6 @@ func (s *Service) dismiss(ctx context.Context, who social.Identity, ids []string
 		for _, id := range some {
 			w.Mutations = append(w.Mutations, schema.Dismissal(schema.Notification(who.User, id)))
 		}
-		w.Serial = true // the first owner derives notifications, and so has them all
 		if _, err := s.rows.Write(ctx, w); err != nil {
 			return fmt.Errorf("dismiss notifications of %s: %w", who.User, err)
 		}

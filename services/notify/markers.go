@@ -6,6 +6,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -56,15 +57,17 @@ func (s *Service) mark(ctx context.Context, who social.Identity, timeline, id st
 	case social.NotificationsMarker:
 		return s.read(ctx, who, id, rewind)
 	case social.HomeMarker:
-		before, err := schema.GetConfirmed(ctx, s.rows, schema.HomeMarker(who.User))
-		if err != nil {
-			return social.Marker{}, fmt.Errorf("read the home marker of %s: %w", who.User, err)
-		}
-		m := social.Marker{LastReadID: id, Version: schema.MarkerVersion(before[0]) + 1, UpdatedAt: s.now().UTC()}
-		if _, err := s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.PutMarker(schema.HomeMarker(who.User), []byte(id), m.Version)}}); err != nil {
-			return m, fmt.Errorf("write the home marker of %s: %w", who.User, err)
-		}
-		return m, nil
+		return txn.Result(ctx, who.User, func(tx context.Context) (social.Marker, error) {
+			before, err := s.rows.GetMany(tx, []store.Key{schema.HomeMarker(who.User)})
+			if err != nil {
+				return social.Marker{}, fmt.Errorf("read the home marker of %s: %w", who.User, err)
+			}
+			m := social.Marker{LastReadID: id, Version: schema.MarkerVersion(before[0]) + 1, UpdatedAt: s.now().UTC()}
+			if _, err := s.rows.Write(tx, store.Write{Mutations: []store.Mutation{schema.PutMarker(schema.HomeMarker(who.User), []byte(id), m.Version)}}); err != nil {
+				return m, fmt.Errorf("write the home marker of %s: %w", who.User, err)
+			}
+			return m, nil
+		})
 	}
 	return social.Marker{}, social.InvalidField("timeline", "must be home or notifications")
 }

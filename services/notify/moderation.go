@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -48,7 +49,7 @@ func (s *Service) showModeration(ctx context.Context, all items, found []shown) 
 		return nil
 	}
 	// The notification may have overtaken the rows that it is about.
-	read, err := schema.GetConfirmed(ctx, s.rows, keys...)
+	read, err := consistency.GetConfirmed(ctx, s.rows, keys...)
 	if err != nil {
 		return fmt.Errorf("read what %d notifications are about: %w", len(all), err)
 	}

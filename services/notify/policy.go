@@ -2,13 +2,12 @@ package notify
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -32,39 +31,41 @@ func (s *Service) Policy(ctx context.Context, who social.Identity) (p social.Not
 // SetPolicy changes the rules that are set in change, and returns the whole policy. It affects only
 // later notifications. If two nodes change one rule at once, the later change wins.
 func (s *Service) SetPolicy(ctx context.Context, who social.Identity, change social.NotificationPolicy) (social.NotificationPolicy, error) {
-	p, err := schema.Latest(ctx, func(ctx context.Context) (social.NotificationPolicy, error) { return s.Policy(ctx, who) })
-	if err != nil {
-		return p, err
-	}
-	var fields []store.FieldValue
-	rules := schema.PolicyRules(&p)
-	for i, rule := range schema.PolicyRules(&change) {
-		switch action := *rule.Action; action {
-		case "":
-		case social.PolicyAccept, social.PolicyFilter, social.PolicyDrop:
-			*rules[i].Action, fields = action, append(fields, schema.Text(rule.Field, string(action)))
-		default:
-			return p, social.InvalidField(rule.Name, "must be accept, filter or drop")
-		}
-	}
-	var undo []store.Mutation
-	if change.NotFollowing != "" && change.NotFollowing != social.PolicyDrop {
-		if undo, err = s.undoLegacyDrop(ctx, who.User); err != nil {
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.NotificationPolicy, error) {
+		p, err := s.Policy(tx, who)
+		if err != nil {
 			return p, err
 		}
-	}
-	write := func(m store.Mutation) error {
-		_, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: append(slices.Clip(undo), m)}) // the first owner applies it
-		return err
-	}
-	key := schema.NotificationPolicy(who.User)
-	if err = write(store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent, Fields: fields}); errors.Is(err, store.ErrExists) {
-		err = write(schema.Set(key, fields...))
-	}
-	if err != nil {
-		return p, fmt.Errorf("write the notification policy of %s: %w", who.User, schema.NotFoundAsBehind(err))
-	}
-	return p, nil
+		var fields []store.FieldValue
+		rules := schema.PolicyRules(&p)
+		for i, rule := range schema.PolicyRules(&change) {
+			switch action := *rule.Action; action {
+			case "":
+			case social.PolicyAccept, social.PolicyFilter, social.PolicyDrop:
+				*rules[i].Action, fields = action, append(fields, schema.Text(rule.Field, string(action)))
+			default:
+				return p, social.InvalidField(rule.Name, "must be accept, filter or drop")
+			}
+		}
+		var undo []store.Mutation
+		if change.NotFollowing != "" && change.NotFollowing != social.PolicyDrop {
+			if undo, err = s.undoLegacyDrop(tx, who.User); err != nil {
+				return p, err
+			}
+		}
+		m := schema.Set(schema.NotificationPolicy(who.User), fields...)
+		stored, err := s.rows.GetMany(tx, []store.Key{m.Key})
+		if err != nil {
+			return p, fmt.Errorf("read the notification policy of %s: %w", who.User, err)
+		}
+		if !stored[0].Exists() {
+			m.Op, m.If = store.Put, store.IfAbsent
+		}
+		if _, err := s.rows.Write(tx, store.Write{Mutations: append(undo, m)}); err != nil {
+			return p, fmt.Errorf("write the notification policy of %s: %w", who.User, err)
+		}
+		return p, nil
+	})
 }
 
 // AcceptedSenders lists the accounts that who's policy does not apply to.
@@ -80,7 +81,7 @@ func (s *Service) AcceptedSenders(ctx context.Context, who social.Identity, page
 // AcceptSenders exempts accounts, given by id, from who's policy, until who blocks them. Their
 // filtered notifications join the others at once.
 func (s *Service) AcceptSenders(ctx context.Context, who social.Identity, senders ...string) error {
-	w := store.Write{Serial: true}
+	var w store.Write
 	for _, sender := range senders {
 		w.Mutations = append(w.Mutations, store.Mutation{Key: schema.AcceptedSender(who.User, sender), Op: store.Put})
 	}

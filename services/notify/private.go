@@ -7,8 +7,10 @@ import (
 	"strings"
 	"unicode"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -22,22 +24,25 @@ func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, ke
 	if !text.Visible(title) || strings.ContainsFunc(title, unicode.IsControl) {
 		return social.Channel{}, social.InvalidField("title", "must be one line, and must not be blank")
 	}
-	once := schema.Once{Rows: s.rows, Now: s.now, User: who.User, Scope: "channel", Key: key}
-	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.Channel, error) {
+	once := txn.Once{Rows: s.rows, Now: s.now, User: who.User, Scope: "channel", Key: key}
+	return txn.Perform(ctx, once, func(ctx context.Context, id string) (social.Channel, error) {
 		return s.private(ctx, who, social.PrivateChannel(who.User, id))
-	}, func(remember schema.Remember) (social.Channel, error) {
+	}, func(remember txn.Remember) (social.Channel, error) {
 		id := social.NewID(uint16(schema.User(who.User).Slot), s.now())
 		w := store.Write{Mutations: []store.Mutation{
 			{Key: schema.Channel(who.User, id), Op: store.Put, Value: []byte(title)},
 			{Key: schema.ChannelMember(who.User, id, who.User), Op: store.Put},
 		}}
-		err := s.checkLimit(ctx, schema.Of(schema.FamilyChannel, who.User, "", false, social.MaxChannels))
-		if err == nil {
-			err = remember(ctx, &w, id)
+		if err := remember(&w, id); err != nil {
+			return social.Channel{}, err
 		}
-		if err == nil {
-			_, err = s.rows.Write(ctx, w)
-		}
+		err := txn.Run(ctx, who.User, func(tx context.Context) error {
+			err := s.checkLimit(tx, schema.Of(schema.FamilyChannel, who.User, "", false, social.MaxChannels))
+			if err == nil {
+				_, err = s.rows.Write(tx, w)
+			}
+			return err
+		})
 		return social.Channel{Name: social.PrivateChannel(who.User, id), Title: title, Owner: who.User}, err
 	})
 }
@@ -45,7 +50,7 @@ func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, ke
 // checkLimit fails with Conflict if a range has as many rows as its limit.
 func (s *Service) checkLimit(ctx context.Context, r store.Range) error {
 	n, err := s.rows.Count(ctx, r)
-	if err == nil && n == r.Limit {
+	if err == nil && n >= r.Limit {
 		err = social.Errorf(social.Conflict, "there can be no more than %d %s; remove one first", n, schema.KindOf(r.Family).Name)
 	}
 	return err
@@ -99,7 +104,7 @@ func (s *Service) private(ctx context.Context, who social.Identity, name string)
 	if _, _, private := social.SplitChannel(name); !private {
 		return social.Channel{}, none
 	}
-	return schema.Confirm(ctx, func(ctx context.Context) (social.Channel, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.Channel, error) {
 		found, err := s.joined(ctx, who, name)
 		switch {
 		case err != nil:
@@ -137,7 +142,7 @@ func (s *Service) DeleteChannel(ctx context.Context, who social.Identity, name s
 	if err != nil {
 		return err
 	}
-	return schema.NotFoundAsBehind(s.writeAccess(ctx, store.Mutation{Key: schema.Channel(owner, id), Op: store.Remove, If: store.IfExists}))
+	return s.writeAccess(ctx, store.Mutation{Key: schema.Channel(owner, id), Op: store.Remove, If: store.IfExists})
 }
 
 // Members lists the members of a private channel for one of them, oldest account first.
@@ -187,10 +192,12 @@ func (s *Service) AddMember(ctx context.Context, who social.Identity, name, othe
 	if blocked[member] {
 		return social.Errorf(social.Forbidden, "cannot add the member: one of the two accounts blocks the other")
 	}
-	if err := s.checkLimit(ctx, schema.Below(schema.Channel(owner, id), schema.FamilyChannelMember, "", social.MaxChannelMembers)); err != nil {
-		return err
-	}
-	return s.writeAccess(ctx, store.Mutation{Key: schema.ChannelMember(owner, id, member), Op: store.Put})
+	return txn.Run(ctx, owner, func(tx context.Context) error {
+		if err := s.checkLimit(tx, schema.Below(schema.Channel(owner, id), schema.FamilyChannelMember, "", social.MaxChannelMembers)); err != nil {
+			return err
+		}
+		return s.writeAccess(tx, store.Mutation{Key: schema.ChannelMember(owner, id, member), Op: store.Put})
+	})
 }
 
 // RemoveMember removes an account from a private channel. Members can remove themselves, and the
@@ -212,7 +219,7 @@ func (s *Service) RemoveMember(ctx context.Context, who social.Identity, name, o
 
 // writeAccess changes who may read a channel, on all reachable owners before it returns.
 func (s *Service) writeAccess(ctx context.Context, m store.Mutation) error {
-	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: []store.Mutation{m}}); err != nil {
+	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{m}}); err != nil {
 		return fmt.Errorf("write %s: %w", m.Key, err)
 	}
 	return nil

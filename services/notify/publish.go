@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -27,10 +28,10 @@ func (s *Service) Publish(ctx context.Context, who social.Identity, n social.New
 	if err != nil {
 		return m, err
 	}
-	once := schema.Once{Rows: s.rows, Now: s.now, User: m.Author, Scope: "message", Key: n.Key}
-	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.ChannelMessage, error) {
+	once := txn.Once{Rows: s.rows, Now: s.now, User: m.Author, Scope: "message", Key: n.Key}
+	return txn.Perform(ctx, once, func(ctx context.Context, id string) (social.ChannelMessage, error) {
 		return s.published(ctx, m.Author, id)
-	}, func(remember schema.Remember) (social.ChannelMessage, error) {
+	}, func(remember txn.Remember) (social.ChannelMessage, error) {
 		return m, s.publish(ctx, m, remember)
 	})
 }
@@ -60,11 +61,11 @@ func (s *Service) compose(who social.Identity, n social.NewChannelMessage) (soci
 	}, nil
 }
 
-func (s *Service) publish(ctx context.Context, m social.ChannelMessage, remember schema.Remember) error {
+func (s *Service) publish(ctx context.Context, m social.ChannelMessage, remember txn.Remember) error {
 	w := store.Write{Mutations: []store.Mutation{
 		{Key: schema.Published(m.Author, m.ID), Op: store.Put, Value: schema.EncodePublished(m)},
 	}}
-	if err := remember(ctx, &w, m.ID); err != nil {
+	if err := remember(&w, m.ID); err != nil {
 		return err
 	}
 	if _, err := s.rows.Write(ctx, w); err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -43,36 +44,38 @@ func (s *Service) Read(ctx context.Context, who social.Identity, upTo string) er
 
 // read implements Read, and returns the new marker. With rewind, notifications after upTo become unread.
 func (s *Service) read(ctx context.Context, who social.Identity, upTo string, rewind bool) (social.Marker, error) {
-	var mark schema.ReadMark
-	var markers []store.Entry
-	there, err := schema.Latest(ctx, func(ctx context.Context) (_ []store.Entry, err error) {
-		if mark, markers, err = s.marked(ctx, who.User); err != nil {
-			return nil, err
-		}
-		return s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, "", true, social.MaxNotifications))
+	// A notification that arrives later stays unread, so it need not make the write conflict.
+	there, err := txn.Result(ctx, who.User, func(tx context.Context) ([]store.Entry, error) {
+		return s.rows.Scan(tx, schema.Of(schema.FamilyNotification, who.User, "", true, social.MaxNotifications))
 	})
 	if err != nil {
 		return social.Marker{}, fmt.Errorf("read notifications of %s: %w", who.User, err)
 	}
-	var read []string
-	for _, id := range schema.Others(there) {
-		if id <= upTo || !rewind && mark.Has(id) {
-			read = append(read, id)
-		}
-	}
 	if len(there) > 0 {
 		upTo = min(upTo, schema.Other(there[0].Key))
 	}
-	m := social.Marker{LastReadID: upTo, Version: 1, UpdatedAt: s.now().UTC()}
-	for _, e := range markers {
-		if m.Version = max(m.Version, schema.MarkerVersion(e.Row)+1); !rewind {
-			m.LastReadID = max(m.LastReadID, schema.Other(e.Key))
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.Marker, error) {
+		mark, markers, err := s.marked(tx, who.User)
+		if err != nil {
+			return social.Marker{}, err
 		}
-	}
-	if _, err = s.rows.Write(ctx, store.Write{Serial: true, Mutations: marking(who.User, m, read, markers)}); err != nil {
-		return m, fmt.Errorf("mark notifications of %s: %w", who.User, err)
-	}
-	return m, nil
+		var read []string
+		for _, id := range schema.Others(there) {
+			if id <= upTo || !rewind && mark.Has(id) {
+				read = append(read, id)
+			}
+		}
+		m := social.Marker{LastReadID: upTo, Version: 1, UpdatedAt: s.now().UTC()}
+		for _, e := range markers {
+			if m.Version = max(m.Version, schema.MarkerVersion(e.Row)+1); !rewind {
+				m.LastReadID = max(m.LastReadID, schema.Other(e.Key))
+			}
+		}
+		if _, err = s.rows.Write(tx, store.Write{Mutations: marking(who.User, m, read, markers)}); err != nil {
+			return m, fmt.Errorf("mark notifications of %s: %w", who.User, err)
+		}
+		return m, nil
+	})
 }
 
 // marking returns the mutations that replace all markers by one.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -57,7 +58,7 @@ func (s *Service) requests(ctx context.Context, who social.Identity) (items, err
 
 // requestsWith returns the requests that have one of the ids.
 func (s *Service) requestsWith(ctx context.Context, who social.Identity, ids []string) (items, error) {
-	all, err := schema.Latest(ctx, func(ctx context.Context) (items, error) { return s.requests(ctx, who) })
+	all, err := txn.Result(ctx, who.User, func(tx context.Context) (items, error) { return s.requests(tx, who) })
 	return slices.DeleteFunc(all, func(request item) bool {
 		return !slices.ContainsFunc(ids, func(id string) bool {
 			return len(id) == len(request.key) && id[timeDigits:] == request.key[timeDigits:]

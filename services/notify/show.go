@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -71,7 +72,7 @@ func (s *Service) GetBetween(ctx context.Context, who social.Identity, first, la
 	if _, ok := social.SlotOf(first); !ok {
 		return nil, none
 	}
-	return schema.Confirm(ctx, func(ctx context.Context) (*shown, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (*shown, error) {
 		ids := []string{first}
 		if first != last {
 			rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, first, false, maxBetween))

@@ -13,6 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -115,7 +116,7 @@ func (s *Service) App(ctx context.Context, id string) (App, error) {
 	if _, ok := social.SlotOf(id); !ok {
 		return App{}, errNoApp
 	}
-	return schema.Confirm(ctx, func(ctx context.Context) (App, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (App, error) {
 		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.App(id), schema.NewApp(id)})
 		switch {
 		case err != nil:
@@ -189,7 +190,7 @@ func (s *Service) sweep(ctx context.Context) error {
 
 // remove removes the row of an expired app and, unless the app came into use, its revocations.
 func (s *Service) remove(ctx context.Context, id string) error {
-	used, err := s.cfg.Rows.GetMany(schema.Everyone(ctx), []store.Key{schema.App(id)})
+	used, err := s.cfg.Rows.GetMany(consistency.Everyone(ctx), []store.Key{schema.App(id)})
 	var revoked []store.Entry
 	if err == nil && !used[0].Exists() {
 		revoked, err = s.cfg.Rows.Scan(ctx, schema.Of(schema.FamilyAppRevoked, id, "", false, sweepRows))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -151,7 +152,7 @@ func (s *Service) Revoke(ctx context.Context, app App, token string) error {
 		return err
 	}
 	w := store.Write{Mutations: []store.Mutation{{Key: schema.AppRevoked(app.ID, who.TokenID), Op: store.Put}}}
-	if err := schema.WriteEverywhere(ctx, s.cfg.Rows, w); err != nil {
+	if err := consistency.WriteEverywhere(ctx, s.cfg.Rows, w); err != nil {
 		return fmt.Errorf("revoke token: %w", err)
 	}
 	return nil

@@ -9,7 +9,9 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -33,25 +35,27 @@ var (
 // CreateBucket creates a bucket for owner, or fails with ErrTaken, ErrYours or ErrBuckets. fields
 // are set on its row, as in SetBucket.
 func (s *Service) CreateBucket(ctx context.Context, owner, name string, fields []store.FieldValue) error {
-	n, err := s.cfg.Rows.Count(ctx, schema.Of(schema.FamilyBucket, owner, "", false, social.MaxBuckets))
-	if err != nil {
-		return fmt.Errorf("count buckets: %w", err)
-	}
-	if n >= social.MaxBuckets {
-		return ErrBuckets
-	}
-	if err := s.claim(ctx, owner, name); err != nil {
-		return err
-	}
-	m := store.Mutation{Key: schema.Bucket(owner, name), Op: store.Put, If: store.IfAbsent, Fields: fields}
-	_, err = s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{m}})
-	if errors.Is(err, store.ErrExists) {
-		return ErrYours
-	}
-	if err != nil {
-		return fmt.Errorf("write bucket %s: %w", name, err)
-	}
-	return nil
+	return txn.RunSerial(ctx, owner, func(tx context.Context) error {
+		n, err := s.cfg.Rows.Count(tx, schema.Of(schema.FamilyBucket, owner, "", false, social.MaxBuckets))
+		if err != nil {
+			return fmt.Errorf("count buckets: %w", err)
+		}
+		if n >= social.MaxBuckets {
+			return ErrBuckets
+		}
+		if err := s.claim(ctx, owner, name); err != nil {
+			return err
+		}
+		m := store.Mutation{Key: schema.Bucket(owner, name), Op: store.Put, If: store.IfAbsent, Fields: fields}
+		_, err = s.cfg.Rows.Write(tx, store.Write{Mutations: []store.Mutation{m}})
+		if errors.Is(err, store.ErrExists) {
+			return ErrYours
+		}
+		if err != nil {
+			return fmt.Errorf("write bucket %s: %w", name, err)
+		}
+		return nil
+	})
 }
 
 // claim claims a name for owner, unless another account has it.
@@ -100,7 +104,7 @@ func (s *Service) release(ctx context.Context, name string, claim crdt.Birth) er
 
 // Bucket returns the bucket with a name or a substitute name, or ErrNoBucket.
 func (s *Service) Bucket(ctx context.Context, name string) (social.Bucket, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (social.Bucket, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.Bucket, error) {
 		row, err := s.claims(ctx, name)
 		if err != nil {
 			return social.Bucket{}, err
@@ -173,7 +177,7 @@ func (s *Service) Buckets(ctx context.Context, owner string) ([]social.Bucket, e
 // SetBucket sets a field of a bucket's row; an empty value removes it. It waits for all reachable
 // owners, since requests read a bucket and its policy from any of them.
 func (s *Service) SetBucket(ctx context.Context, b social.Bucket, field uint8, value []byte) error {
-	err := schema.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Serial: true, Mutations: []store.Mutation{{
+	err := consistency.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Serial: true, Mutations: []store.Mutation{{
 		Key: schema.Bucket(b.Owner, b.Name), Op: store.Update, If: store.IfExists,
 		Fields: []store.FieldValue{{ID: field, Value: value}},
 	}}})
@@ -189,18 +193,17 @@ func (s *Service) SetBucket(ctx context.Context, b social.Bucket, field uint8, v
 // DeleteBucket deletes a bucket and its incomplete uploads, or fails with ErrNotEmpty. If it is
 // interrupted, fan-out releases the name.
 func (s *Service) DeleteBucket(ctx context.Context, b social.Bucket) error {
-	some, err := s.rows.Scan(ctx, schema.Objects(b.Owner, b.Name, "", "", 1))
+	err := txn.RunSerial(ctx, b.Owner, func(tx context.Context) error {
+		switch some, err := s.cfg.Rows.Scan(tx, schema.Objects(b.Owner, b.Name, "", "", 1)); {
+		case err != nil:
+			return fmt.Errorf("read bucket %s: %w", b.Name, err)
+		case len(some) > 0:
+			return ErrNotEmpty
+		}
+		return consistency.WriteEverywhere(tx, s.cfg.Rows, store.Write{Mutations: []store.Mutation{{Key: schema.Bucket(b.Owner, b.Name), Op: store.Remove}}})
+	})
 	if err != nil {
-		return fmt.Errorf("read bucket %s: %w", b.Name, err)
-	}
-	if len(some) > 0 {
-		return ErrNotEmpty
-	}
-	err = schema.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Serial: true, Mutations: []store.Mutation{
-		{Key: schema.Bucket(b.Owner, b.Name), Op: store.Remove},
-	}})
-	if err != nil {
-		return fmt.Errorf("delete bucket %s: %w", b.Name, err)
+		return err
 	}
 	row, err := s.claims(ctx, b.Name)
 	if err != nil {

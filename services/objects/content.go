@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -97,20 +98,43 @@ func (s *Service) commit(ctx context.Context, b social.Bucket, o social.Object, 
 // and removes the files that the row referred to before.
 func (s *Service) replace(ctx context.Context, put store.Mutation, file string, condition func(crdt.Row) error, rest []store.Mutation) error {
 	var refused error
-	err := s.swap(ctx, []store.Key{put.Key}, func(rows []crdt.Row) ([]store.Mutation, error) {
+	err := store.TransactSerial(ctx, put.Key.Slot, func(tx context.Context) error {
+		rows, err := s.cfg.Rows.GetMany(tx, []store.Key{put.Key})
+		if err != nil {
+			return fmt.Errorf("read %s: %w", put.Key, err)
+		}
 		if refused = condition(rows[0]); refused != nil {
-			return nil, refused
+			return refused
 		}
-		put.If = store.Always
-		if !rows[0].Exists() {
-			put.If = store.IfAbsent
+		former, err := fileRemovals(put.Key, rows[0])
+		if err == nil {
+			_, err = s.cfg.Rows.Write(tx, store.Write{Mutations: append(slices.Concat(rest, former), put)})
 		}
-		return append(slices.Clone(rest), put), nil
+		return err
 	})
-	if refused != nil || errors.Is(err, errContended) {
+	if refused != nil || errors.Is(err, store.ErrConflict) {
 		s.discard(ctx, file)
 	}
 	return err
+}
+
+// fileRemovals returns the removals of the files of an object or a part. It has several if both sides of a
+// network split wrote it.
+func fileRemovals(k store.Key, row crdt.Row) (removals []store.Mutation, _ error) {
+	for _, birth := range row.Births {
+		id, err := schema.FileIn(k.Family, birth)
+		if err != nil {
+			return nil, err
+		}
+		if m := files.Remove(id); !changes(removals, m.Key) && !faulty(leaveFormerContent) {
+			removals = append(removals, m)
+		}
+	}
+	return removals, nil
+}
+
+func changes(ms []store.Mutation, k store.Key) bool {
+	return slices.ContainsFunc(ms, func(m store.Mutation) bool { return m.Key == k })
 }
 
 // discard removes a file that nothing refers to. If that fails, the file is deleted after a day.
@@ -196,21 +220,36 @@ type Deletion struct {
 func (s *Service) Delete(ctx context.Context, b social.Bucket, all ...*Deletion) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(d *Deletion) bool { return len(d.Key) > social.MaxObjectKey })
 	for some := range slices.Chunk(all, deletedAtOnce) {
-		keys := make([]store.Key, len(some))
-		for i, d := range some {
-			keys[i] = schema.Object(b.Owner, b.Name, d.Key)
-		}
-		err := s.swap(ctx, keys, func(rows []crdt.Row) (removals []store.Mutation, _ error) {
-			for i, d := range some {
-				if d.Refused = d.May.check(d.Key, rows[i]); d.Refused == nil && rows[i].Exists() && !changes(removals, keys[i]) {
-					removals = append(removals, store.Mutation{Key: keys[i], Op: store.Remove, Ends: births(rows[i])})
-				}
-			}
-			return removals, nil
-		})
+		err := txn.RunSerial(ctx, b.Owner, func(tx context.Context) error { return s.delete(tx, b, some) })
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (s *Service) delete(ctx context.Context, b social.Bucket, all []*Deletion) error {
+	keys := make([]store.Key, len(all))
+	for i, d := range all {
+		keys[i] = schema.Object(b.Owner, b.Name, d.Key)
+	}
+	rows, err := s.cfg.Rows.GetMany(ctx, keys)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", keys[0], err)
+	}
+	var ms []store.Mutation
+	for i, d := range all {
+		if d.Refused = d.May.check(d.Key, rows[i]); d.Refused != nil || !rows[i].Exists() || changes(ms, keys[i]) {
+			continue
+		}
+		former, err := fileRemovals(keys[i], rows[i])
+		if err != nil {
+			return err
+		}
+		ms = append(append(ms, former...), store.Mutation{Key: keys[i], Op: store.Remove})
+	}
+	if len(ms) > 0 {
+		_, err = s.cfg.Rows.Write(ctx, store.Write{Mutations: ms})
+	}
+	return err
 }

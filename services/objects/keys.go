@@ -14,7 +14,9 @@ import (
 	"unicode/utf8"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -59,13 +61,19 @@ func (s *Service) NewKey(ctx context.Context, who social.Identity, ref, descript
 	if !utf8.ValidString(description) || strings.ContainsFunc(description, unicode.IsControl) || utf8.RuneCountInString(description) > social.MaxKeyDescription {
 		return social.AccessKey{}, social.InvalidField("description", "must have at most %d characters, and no control characters", social.MaxKeyDescription)
 	}
-	known := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "access key", Key: once}
-	return schema.Perform(ctx, known, func(ctx context.Context, id string) (social.AccessKey, error) {
+	known := txn.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "access key", Key: once}
+	return txn.Perform(ctx, known, func(ctx context.Context, id string) (social.AccessKey, error) {
 		k, err := s.key(ctx, who.User, id)
 		k.SecretKey = s.secret(k.AccessKey)
 		return k, err
-	}, func(remember schema.Remember) (social.AccessKey, error) {
-		n, err := s.cfg.Rows.Count(ctx, schema.Of(schema.FamilyAccessKey, who.User, "", false, social.MaxAccessKeys))
+	}, func(remember txn.Remember) (social.AccessKey, error) {
+		return s.newKey(ctx, who, description, remember)
+	})
+}
+
+func (s *Service) newKey(ctx context.Context, who social.Identity, description string, remember txn.Remember) (social.AccessKey, error) {
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.AccessKey, error) {
+		n, err := s.cfg.Rows.Count(tx, schema.Of(schema.FamilyAccessKey, who.User, "", false, social.MaxAccessKeys))
 		if err != nil {
 			return social.AccessKey{}, fmt.Errorf("count access keys: %w", err)
 		}
@@ -77,10 +85,10 @@ func (s *Service) NewKey(ctx context.Context, who social.Identity, ref, descript
 		w := store.Write{Mutations: []store.Mutation{
 			{Key: schema.AccessKey(who.User, id), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeAccessKey(k)},
 		}}
-		if err := remember(ctx, &w, id); err != nil {
+		if err := remember(&w, id); err != nil {
 			return k, err
 		}
-		if _, err := s.cfg.Rows.Write(ctx, w); err != nil {
+		if _, err := s.cfg.Rows.Write(tx, w); err != nil {
 			return k, fmt.Errorf("write access key: %w", err)
 		}
 		k.SecretKey = s.secret(k.AccessKey)
@@ -90,7 +98,7 @@ func (s *Service) NewKey(ctx context.Context, who social.Identity, ref, descript
 
 // key returns an access key without its secret, or NotFound.
 func (s *Service) key(ctx context.Context, user, id string) (social.AccessKey, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (social.AccessKey, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.AccessKey, error) {
 		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.AccessKey(user, id), schema.User(user)})
 		if err != nil {
 			return social.AccessKey{}, fmt.Errorf("read access key: %w", err)
@@ -132,7 +140,7 @@ func (s *Service) RevokeKey(ctx context.Context, who social.Identity, ref, acces
 	if !ok || len(id) != suffixLength {
 		return social.Errorf(social.NotFound, "you have no access key %.40q", accessKey)
 	}
-	return schema.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Serial: true, Mutations: []store.Mutation{
+	return consistency.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Mutations: []store.Mutation{
 		{Key: schema.AccessKey(who.User, id), Op: store.Remove},
 	}})
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/files"
-	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
@@ -50,15 +50,15 @@ type quorumRows struct{ store.Rows }
 
 // Get implements store.Rows.
 func (n quorumRows) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
-	return schema.Latest(ctx, func(ctx context.Context) (crdt.Row, error) { return n.Rows.Get(ctx, k) })
+	return consistency.Latest(ctx, func(ctx context.Context) (crdt.Row, error) { return n.Rows.Get(ctx, k) })
 }
 
 // GetMany implements store.Rows.
 func (n quorumRows) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
-	return schema.Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return n.Rows.GetMany(ctx, ks) })
+	return consistency.Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return n.Rows.GetMany(ctx, ks) })
 }
 
 // Scan implements store.Rows.
 func (n quorumRows) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
-	return schema.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) { return n.Rows.Scan(ctx, r) })
+	return consistency.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) { return n.Rows.Scan(ctx, r) })
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -207,7 +208,7 @@ func (s *Service) vetFor(ctx context.Context, author account, p social.Post, fre
 
 // Inspect returns a post regardless of its audience. It is for moderators.
 func (s *Service) Inspect(ctx context.Context, id string) (social.Post, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (social.Post, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.Post, error) {
 		views, err := s.load(ctx, []string{id})
 		switch {
 		case err != nil:

@@ -10,6 +10,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -93,19 +94,16 @@ func (s *Service) mayConcernRemote(ctx context.Context, p social.Post) bool {
 
 // AddMentions turns addresses in a member's post into mentions, given their accounts. It is not an edit.
 func (s *Service) AddMentions(ctx context.Context, id string, accounts map[string]string) error {
-	rows, err := schema.GetConfirmed(ctx, s.rows, schema.Post(id))
-	if err != nil {
-		return fmt.Errorf("read post %s: %w", id, err)
-	}
-	if !rows[0].Exists() || len(accounts) == 0 {
-		return nil
-	}
-	all := maps.Clone(accounts)
-	maps.Copy(all, schema.LateNames(rows[0]))
-	return s.amend(ctx, schema.Set(schema.Post(id), store.FieldValue{ID: schema.FieldLateNames, Value: schema.Document(all)}))
-}
-
-// amend changes a post that has just been read.
-func (s *Service) amend(ctx context.Context, ms ...store.Mutation) error {
-	return schema.NotFoundAsBehind(s.mark(ctx, ms...))
+	return txn.Run(ctx, id, func(tx context.Context) error {
+		rows, err := s.rows.GetMany(tx, []store.Key{schema.Post(id)})
+		if err != nil {
+			return fmt.Errorf("read post %s: %w", id, err)
+		}
+		if !rows[0].Exists() || len(accounts) == 0 {
+			return nil
+		}
+		all := maps.Clone(accounts)
+		maps.Copy(all, schema.LateNames(rows[0]))
+		return s.mark(tx, schema.Set(schema.Post(id), store.FieldValue{ID: schema.FieldLateNames, Value: schema.Document(all)}))
+	})
 }

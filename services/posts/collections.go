@@ -72,21 +72,23 @@ func (s *Service) Quotes(ctx context.Context, viewer social.Identity, id string,
 
 // Pin shows a post of who at the top of the profile. It fails with Conflict beyond social.MaxPins.
 func (s *Service) Pin(ctx context.Context, who social.Identity, id string) error {
-	p, err := s.own(ctx, who, id)
-	if err != nil {
-		return err
-	}
-	if p.RepostOf != "" || p.Visibility == social.Direct {
-		return social.Errorf(social.Conflict, "reposts and direct posts cannot be pinned")
-	}
-	pins, err := s.Pinned(ctx, who, who.User, social.PostFilter{}, social.PageRequest{Limit: social.MaxPins})
-	if err != nil {
-		return err
-	}
-	if len(pins.Items) == social.MaxPins && !p.Pinned {
-		return social.Errorf(social.Conflict, "you have pinned %d posts; unpin one first", social.MaxPins)
-	}
-	return s.pin(ctx, p, store.Put)
+	return s.changeOwn(ctx, who, id, func(tx context.Context, p social.Post) error {
+		if p.RepostOf != "" || p.Visibility == social.Direct {
+			return social.Errorf(social.Conflict, "reposts and direct posts cannot be pinned")
+		}
+		pins, err := s.rows.Scan(tx, schema.Of(schema.FamilyPinned, who.User, "", false, social.MaxPage))
+		if err != nil {
+			return fmt.Errorf("list pins of %s: %w", who.User, err)
+		}
+		pinned, err := s.load(tx, schema.Others(pins)) // after a split, a pin can outlive its post
+		if err != nil {
+			return err
+		}
+		if len(slices.DeleteFunc(pinned, func(v *view) bool { return v == nil })) >= social.MaxPins && !p.Pinned {
+			return social.Errorf(social.Conflict, "you have pinned %d posts; unpin one first", social.MaxPins)
+		}
+		return s.pin(tx, p, store.Put)
+	})
 }
 
 // Unpin undoes Pin.
@@ -99,9 +101,9 @@ func (s *Service) Unpin(ctx context.Context, who social.Identity, id string) err
 }
 
 func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
-	return schema.NotFoundAsBehind(s.mark(ctx,
+	return s.mark(ctx,
 		schema.Set(schema.Post(p.ID), schema.Flag(schema.FieldPinned, op == store.Put)),
-		store.Mutation{Key: schema.Pinned(p.Author, p.ID), Op: op}))
+		store.Mutation{Key: schema.Pinned(p.Author, p.ID), Op: op})
 }
 
 // listed returns a page of the posts referenced by a family's rows under a user or post, newest

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -57,7 +58,7 @@ func (s *Service) confirmedAccount(ctx context.Context, id string) (account, err
 	if all[0].defaults.Visibility != "" {
 		return all[0], nil
 	}
-	row, err := s.rows.Get(schema.Majority(ctx), schema.User(id)) // it may have just signed up
+	row, err := s.rows.Get(consistency.Majority(ctx), schema.User(id)) // it may have just signed up
 	if errors.Is(err, store.ErrNotFound) {
 		return account{}, errNoDefault
 	}

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"grapevine/services/platform/schema"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -23,7 +23,7 @@ func (s *Service) resolveNames(ctx context.Context, t string, hosts []string, ea
 	}
 	ids, err := s.users.IDs(ctx, names)
 	if err == nil && slices.Contains(ids, "") { // the name may just have been claimed through another node
-		ids, err = schema.Latest(ctx, func(ctx context.Context) ([]string, error) { return s.users.IDs(ctx, names) })
+		ids, err = consistency.Latest(ctx, func(ctx context.Context) ([]string, error) { return s.users.IDs(ctx, names) })
 	}
 	if err != nil {
 		return found, nil, fmt.Errorf("resolve mentions: %w", err)

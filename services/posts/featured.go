@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -31,14 +32,16 @@ func (s *Service) FeatureTag(ctx context.Context, who social.Identity, name stri
 	} else if err != nil {
 		return err
 	}
-	featured, err := schema.Latest(ctx, func(ctx context.Context) ([]string, error) { return s.Featuring(ctx, who) })
-	if err != nil {
-		return err
-	}
-	if len(featured) >= social.MaxFeaturedTags && !slices.Contains(featured, tag) {
-		return social.Errorf(social.Conflict, "you feature %d hashtags; remove one first", len(featured))
-	}
-	return s.mark(ctx, store.Mutation{Key: schema.FeaturedTag(who.User, tag), Op: store.Put, Fields: []store.FieldValue{schema.Text(schema.FieldSpelling, name)}})
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		featured, err := s.Featuring(tx, who)
+		if err != nil {
+			return err
+		}
+		if len(featured) >= social.MaxFeaturedTags && !slices.Contains(featured, tag) {
+			return social.Errorf(social.Conflict, "you feature %d hashtags; remove one first", len(featured))
+		}
+		return s.mark(tx, store.Mutation{Key: schema.FeaturedTag(who.User, tag), Op: store.Put, Fields: []store.FieldValue{schema.Text(schema.FieldSpelling, name)}})
+	})
 }
 
 // UnfeatureTag undoes FeatureTag. It does nothing if who does not feature the hashtag.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -49,10 +50,8 @@ func (s *Service) unmark(ctx context.Context, who social.Identity, id string, ke
 	return unseen
 }
 
-// mark writes serially, so that a like and an unlike sent to different nodes one after
-// the other take effect in that order.
 func (s *Service) mark(ctx context.Context, ms ...store.Mutation) error {
-	if _, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil {
+	if _, err := s.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("mark a post: %w", err)
 	}
 	return nil
@@ -87,7 +86,7 @@ func (s *Service) marked(ctx context.Context, who social.Identity, id string) (s
 
 // confirmed returns a post as the viewer sees it. Absence is confirmed by a majority.
 func (s *Service) confirmed(ctx context.Context, viewer social.Identity, id string) (resolved, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (resolved, error) { return s.resolveOne(ctx, viewer, id) })
+	return consistency.Confirm(ctx, func(ctx context.Context) (resolved, error) { return s.resolveOne(ctx, viewer, id) })
 }
 
 // Likes lists the users who like a post that the viewer may see, oldest account first.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -24,7 +26,7 @@ func (s *Service) media(ctx context.Context, who social.Identity, post string, i
 		if slices.Contains(ids[:i], id) {
 			return nil, social.InvalidField(field, "is listed twice")
 		}
-		m, err := schema.Latest(ctx, func(ctx context.Context) (schema.Medium, error) { return s.medium(ctx, who, id) })
+		m, err := consistency.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) { return s.medium(ctx, who, id) })
 		if social.KindOf(err) == social.NotFound {
 			return nil, social.InvalidField(field, "%v", err)
 		}
@@ -91,7 +93,9 @@ func (s *Service) replaceMedia(ctx context.Context, who social.Identity, p *soci
 	if err != nil {
 		return nil, err
 	}
-	edit[0].Fields = append(edit[0].Fields, schema.MediaFields(has)...)
+	if !reflect.DeepEqual(has, p.Media) {
+		edit[0].Fields = append(edit[0].Fields, schema.MediaFields(has)...)
+	}
 	had := p.Media
 	p.Media = has
 	return append(edit, changeMedia(p.ID, had, has)...), nil

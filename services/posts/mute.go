@@ -8,7 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -19,18 +21,20 @@ func (s *Service) MuteThread(ctx context.Context, who social.Identity, id string
 	if err != nil {
 		return err
 	}
-	muted, err := s.rows.Scan(ctx, schema.Of(schema.FamilyMutedThread, who.User, "", true, 2*social.MaxMutedThreads))
-	if err != nil {
-		return fmt.Errorf("read muted threads of %s: %w", who.User, err)
-	}
-	var ms []store.Mutation
-	if !slices.ContainsFunc(muted, func(e store.Entry) bool { return e.Key == key }) { // an existing mute keeps its time
-		ms = append(ms, store.Mutation{Key: key, Op: store.Put})
-		for _, e := range muted[min(len(muted), social.MaxMutedThreads-1):] {
-			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		muted, err := s.rows.Scan(tx, schema.Of(schema.FamilyMutedThread, who.User, "", true, 2*social.MaxMutedThreads))
+		if err != nil {
+			return fmt.Errorf("read muted threads of %s: %w", who.User, err)
 		}
-	}
-	return schema.NotFoundAsBehind(s.mark(ctx, append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldFilters, true)))...))
+		var ms []store.Mutation
+		if !slices.ContainsFunc(muted, func(e store.Entry) bool { return e.Key == key }) { // an existing mute keeps its time
+			ms = append(ms, store.Mutation{Key: key, Op: store.Put})
+			for _, e := range muted[min(len(muted), social.MaxMutedThreads-1):] {
+				ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+			}
+		}
+		return s.mark(tx, append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldFilters, true)))...)
+	})
 }
 
 // UnmuteThread undoes MuteThread. The notifications that were suppressed become visible.
@@ -116,7 +120,7 @@ func (s *Service) threadField(ctx context.Context, p social.Post) ([]store.Field
 		return nil, nil
 	}
 	// The parent may be so new that only a majority is sure to have it.
-	threads, err := schema.Confirm(ctx, func(ctx context.Context) ([]string, error) {
+	threads, err := consistency.Confirm(ctx, func(ctx context.Context) ([]string, error) {
 		parent, err := s.load(ctx, []string{p.ReplyTo})
 		if err != nil || parent[0] == nil {
 			return nil, cmp.Or(err, noPost(p.ReplyTo))

@@ -2,13 +2,13 @@ package posts
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -81,19 +81,16 @@ func (s *Service) VoteOnce(ctx context.Context, who social.Identity, id string, 
 	if err != nil {
 		return err
 	}
-	earlier, err := schema.GetConfirmed(ctx, s.rows, vote.Key)
-	switch {
-	case err != nil:
-		return fmt.Errorf("read a vote on post %s: %w", id, err)
-	case schema.Choices(earlier[0], p.Poll.Revision) != nil:
-		return errVoted
-	case !earlier[0].Exists(): // otherwise an edit has discarded it
-		vote.If = store.IfAbsent
-	}
-	if err = s.mark(ctx, vote); errors.Is(err, store.ErrExists) {
-		return errVoted
-	}
-	return err
+	return txn.Run(ctx, p.ID, func(tx context.Context) error {
+		earlier, err := s.rows.GetMany(tx, []store.Key{vote.Key})
+		switch {
+		case err != nil:
+			return fmt.Errorf("read a vote on post %s: %w", id, err)
+		case schema.Choices(earlier[0], p.Poll.Revision) != nil: // an edit may have discarded it
+			return errVoted
+		}
+		return s.mark(tx, vote)
+	})
 }
 
 // ballot returns the mutation that casts a vote, and the post with the poll.
@@ -165,7 +162,7 @@ func (s *Service) checkPollEdit(ctx context.Context, p social.Post, patch social
 	if p.Poll == nil || patch.Poll != nil || patch.RemovePoll || sameText && sameMedia {
 		return nil
 	}
-	votes, err := s.rows.Scan(schema.Majority(ctx), schema.Of(schema.FamilyVote, p.ID, "", false, 1))
+	votes, err := s.rows.Scan(ctx, schema.Of(schema.FamilyVote, p.ID, "", false, 1))
 	if err != nil {
 		return fmt.Errorf("read the votes of post %s: %w", p.ID, err)
 	}

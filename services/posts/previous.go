@@ -14,3 +14,6 @@ func (s *Service) ownHomeEntry(p social.Post) []store.Mutation {
 	}
 	return []store.Mutation{{Key: schema.Home(p.Author, p.ID), Op: store.Put}}
 }
+
+// readsEditedAt reports whether all nodes know schema.FieldEditedAt.
+func (s *Service) readsEditedAt() bool { return s.upgrading == nil || !s.upgrading() }

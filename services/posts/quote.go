@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -24,7 +25,7 @@ func (s *Service) quote(ctx context.Context, who social.Identity, n *social.NewP
 	}
 	denied, err := s.quoteDenied(ctx, who, &quoted)
 	if denied { // who may just have followed the author through another node
-		denied, err = schema.Latest(ctx, func(ctx context.Context) (bool, error) { return s.quoteDenied(ctx, who, &quoted) })
+		denied, err = consistency.Latest(ctx, func(ctx context.Context) (bool, error) { return s.quoteDenied(ctx, who, &quoted) })
 	}
 	if n.Quote = quoted.ID; denied && err == nil {
 		err = social.InvalidField("quote", "the author does not allow you to quote this post")
@@ -60,32 +61,31 @@ func quotePolicy(v social.Visibility, q social.QuotePolicy) social.QuotePolicy {
 
 // SetQuotePolicy changes who may quote a post by who. It is not an edit, and existing quotes stay.
 func (s *Service) SetQuotePolicy(ctx context.Context, who social.Identity, id string, q social.QuotePolicy) error {
-	p, err := s.own(ctx, who, id)
-	switch {
-	case err != nil:
-		return err
-	case p.RepostOf != "":
-		return social.Errorf(social.Conflict, "a repost has no quote policy")
-	case q == "":
-		return social.InvalidField("quote_policy", "is required: public, followers or nobody")
-	}
-	m := schema.Set(schema.Post(id))
-	if err := s.setQuotePolicy(&p, q, &m); err != nil {
-		return err
-	}
-	ms := []store.Mutation{m}
-	if p.Visibility.Open() && !p.LocalOnly && s.federation != nil && s.federation.On(ctx) { // fan-out does not see this change
-		ms = append(ms, schema.FederationJob{Actor: p.Author, Kind: schema.SendEdit, Subject: id}.Put())
-	}
-	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: ms}); err != nil {
-		return fmt.Errorf("set the quote policy of post %s: %w", id, schema.NotFoundAsBehind(err))
-	}
-	return nil
+	return s.changeOwn(ctx, who, id, func(tx context.Context, p social.Post) error {
+		switch {
+		case p.RepostOf != "":
+			return social.Errorf(social.Conflict, "a repost has no quote policy")
+		case q == "":
+			return social.InvalidField("quote_policy", "is required: public, followers or nobody")
+		}
+		m := schema.Set(schema.Post(id))
+		if err := s.setQuotePolicy(&p, q, &m); err != nil {
+			return err
+		}
+		ms := []store.Mutation{m}
+		if p.Visibility.Open() && !p.LocalOnly && s.federation != nil && s.federation.On(ctx) { // fan-out does not see this change
+			ms = append(ms, schema.FederationJob{Actor: p.Author, Kind: schema.SendEdit, Subject: id}.Put())
+		}
+		if err := consistency.WriteEverywhere(tx, s.rows, store.Write{Mutations: ms}); err != nil {
+			return fmt.Errorf("set the quote policy of post %s: %w", id, err)
+		}
+		return nil
+	})
 }
 
 // setQuotePolicy changes the policy of p unless q is empty, and adds that to the mutation of its row.
 func (s *Service) setQuotePolicy(p *social.Post, q social.QuotePolicy, m *store.Mutation) error {
-	if err := q.Validate(); err != nil || q == "" {
+	if err := q.Validate(); err != nil || q == "" || quotePolicy(p.Visibility, q) == p.QuotePolicy {
 		return err
 	}
 	p.QuotePolicy = quotePolicy(p.Visibility, q)

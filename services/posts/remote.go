@@ -10,8 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -40,7 +42,7 @@ const maxClaimants = 20
 
 // ByURI returns a remote post regardless of its audience, or NotFound.
 func (s *Service) ByURI(ctx context.Context, uri string) (social.Post, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (social.Post, error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.Post, error) {
 		entries, err := s.rows.Scan(ctx, schema.AliasesOf(uri, maxClaimants))
 		if err != nil {
 			return social.Post{}, fmt.Errorf("look up a URI: %w", err)
@@ -56,7 +58,7 @@ func (s *Service) ByURI(ctx context.Context, uri string) (social.Post, error) {
 
 // byAlias returns an author's post with a URI.
 func (s *Service) byAlias(ctx context.Context, author, uri string) (social.Post, error) {
-	rows, err := schema.GetConfirmed(ctx, s.rows, schema.Alias(author, uri))
+	rows, err := txn.Get(ctx, s.rows, schema.Alias(author, uri))
 	if err != nil {
 		return social.Post{}, fmt.Errorf("look up a post of %s: %w", author, err)
 	}
@@ -88,7 +90,16 @@ func (s *Service) Receive(ctx context.Context, r RemotePost) (social.Post, error
 	if err != nil {
 		return stored, err
 	}
-	return stored, s.updateRemote(ctx, stored, r)
+	if r.version(stored) > 0 { // otherwise both sides of a split could apply edits, and the older might win
+		if _, err := s.Inspect(consistency.Majority(ctx), stored.ID); err != nil {
+			return stored, err
+		}
+	}
+	err = s.change(ctx, stored.ID, func(tx context.Context, current social.Post) error { return s.updateRemote(tx, current, r) })
+	if err != nil || r.ReplyTo == "" || r.version(stored) < 0 {
+		return stored, err
+	}
+	return stored, s.SetParent(ctx, stored.ID, r.ReplyTo)
 }
 
 func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, error) {
@@ -121,8 +132,8 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 	if p.Visibility == social.Public {
 		ms = append(ms, store.Mutation{Key: schema.RemotePublic(p.ID), Op: store.Put})
 	}
-	if err := s.mark(ctx, append(ms, r.fileMutations(p.ID)...)...); err != nil {
-		return p, err
+	if _, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: append(ms, r.fileMutations(p.ID)...)}); err != nil { // it claims the URI
+		return p, fmt.Errorf("write post %s: %w", p.ID, err)
 	}
 	_, _ = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.IndexAlias(schema.PostAlias(p).Key)}}) // otherwise fan-out writes it
 	return p, nil
@@ -151,13 +162,8 @@ func (r RemotePost) fileMutations(post string) (ms []store.Mutation) {
 
 // updateRemote applies a version of a stored post. Only a later one is an edit. An equal one can still have
 // new votes, or a parent or quote that was not available before. The audience never changes.
-func (s *Service) updateRemote(ctx context.Context, stored social.Post, r RemotePost) (err error) {
+func (s *Service) updateRemote(ctx context.Context, stored social.Post, r RemotePost) error {
 	r.setID(stored.ID)
-	if r.version(stored) > 0 { // otherwise both sides of a split could apply edits, and the older might win
-		if stored, err = s.Inspect(schema.Majority(ctx), stored.ID); err != nil {
-			return err
-		}
-	}
 	ms := []store.Mutation{schema.Set(schema.Post(r.ID))}
 	switch r.version(stored) {
 	case -1:
@@ -176,13 +182,10 @@ func (s *Service) updateRemote(ctx context.Context, stored social.Post, r Remote
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldQuote, r.Quote))
 		ms = append(ms, schema.Set(schema.AuthorPost(r.Author, r.ID), schema.Text(schema.FieldQuoted, r.Quote)))
 	}
-	if len(ms[0].Fields) > 0 {
-		err = s.amend(ctx, ms...)
+	if len(ms[0].Fields) == 0 {
+		return nil
 	}
-	if err != nil || r.ReplyTo == "" {
-		return err
-	}
-	return s.SetParent(ctx, r.ID, r.ReplyTo)
+	return s.mark(ctx, ms...)
 }
 
 // version compares the time of r's last edit with that of a stored post.
@@ -255,23 +258,25 @@ func (s *Service) SetParent(ctx context.Context, id, parentID string) error {
 	if err != nil {
 		return err
 	}
-	return s.amend(ctx, schema.Set(schema.Post(id), schema.Text(schema.FieldLateParent, parentID)),
+	return s.mark(ctx, schema.Set(schema.Post(id), schema.Text(schema.FieldLateParent, parentID)),
 		schema.Set(schema.AuthorPost(p.Author, id), schema.Text(schema.FieldReplyTo, parentID), schema.Text(schema.FieldReplyAuthor, parent.Author)))
 }
 
 // Retract deletes a remote author's post by its URI. If the post arrives later, it is not stored.
 func (s *Service) Retract(ctx context.Context, author, uri string) error {
-	ms := []store.Mutation{schema.DeletedAlias(author, uri)}
-	switch p, err := s.byAlias(ctx, author, uri); {
-	case err == nil:
-		ms = append(ms, Removal(p)...)
-	case social.KindOf(err) != social.NotFound:
-		return err
-	}
-	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: ms}); err != nil {
-		return fmt.Errorf("delete a post of %s: %w", author, schema.NotFoundAsBehind(err))
-	}
-	return nil
+	return txn.RunSerial(ctx, author, func(tx context.Context) error {
+		ms := []store.Mutation{schema.DeletedAlias(author, uri)}
+		switch p, err := s.byAlias(tx, author, uri); {
+		case err == nil:
+			ms = append(ms, Removal(p)...)
+		case social.KindOf(err) != social.NotFound:
+			return err
+		}
+		if err := consistency.WriteEverywhere(tx, s.rows, store.Write{Mutations: ms}); err != nil {
+			return fmt.Errorf("delete a post of %s: %w", author, err)
+		}
+		return nil
+	})
 }
 
 // forgottenAtOnce is the number of posts that Forget removes in one write.
@@ -293,8 +298,8 @@ func (s *Service) Forget(ctx context.Context, all []social.Post) error {
 		if len(ms) == 0 {
 			continue
 		}
-		if _, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil {
-			return fmt.Errorf("remove posts of %s: %w", some[0].Author, schema.NotFoundAsBehind(err))
+		if _, err := s.rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
+			return fmt.Errorf("remove posts of %s: %w", some[0].Author, err)
 		}
 	}
 	return nil
@@ -307,16 +312,22 @@ func (s *Service) AddChoice(ctx context.Context, who social.Identity, id, option
 	if err != nil || p.Poll == nil {
 		return err
 	}
-	rows, err := s.rows.GetMany(schema.Majority(ctx), []store.Key{schema.Vote(p.ID, who.User)})
-	if err != nil {
-		return fmt.Errorf("read a vote on post %s: %w", id, err)
-	}
-	choices := schema.Choices(rows[0], p.Poll.Revision)
-	choice := slices.IndexFunc(p.Poll.Options, func(o social.PollOption) bool { return strings.TrimSpace(o.Text) == strings.TrimSpace(option) })
-	if slices.Contains(choices, choice) {
-		return nil
-	}
-	return s.Vote(ctx, who, id, append(choices, choice))
+	return txn.Run(ctx, p.ID, func(tx context.Context) error {
+		rows, err := s.rows.GetMany(tx, []store.Key{schema.Vote(p.ID, who.User)})
+		if err != nil {
+			return fmt.Errorf("read a vote on post %s: %w", id, err)
+		}
+		choices := schema.Choices(rows[0], p.Poll.Revision)
+		choice := slices.IndexFunc(p.Poll.Options, func(o social.PollOption) bool { return strings.TrimSpace(o.Text) == strings.TrimSpace(option) })
+		if slices.Contains(choices, choice) {
+			return nil
+		}
+		vote, _, err := s.ballot(ctx, who, id, append(choices, choice))
+		if err != nil {
+			return err
+		}
+		return s.mark(tx, vote)
+	})
 }
 
 // MayQuote returns an Invalid error unless who may quote a post in one with a visibility.
@@ -326,17 +337,17 @@ func (s *Service) MayQuote(ctx context.Context, who social.Identity, id string, 
 
 // ApproveQuote records the URI with which another server has approved the quote in a post.
 func (s *Service) ApproveQuote(ctx context.Context, id, approval string) error {
-	return s.amend(ctx, schema.Set(schema.Post(id), schema.Text(schema.FieldQuoteApproval, approval)))
+	return s.mark(ctx, schema.Set(schema.Post(id), schema.Text(schema.FieldQuoteApproval, approval)))
 }
 
 // DetachQuote is RevokeQuote without its checks, for a decision of the quoted author's server.
 func (s *Service) DetachQuote(ctx context.Context, quote, id string) error {
-	err := schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{
+	err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{
 		schema.Set(schema.Post(quote), schema.Text(schema.FieldQuote, ""), schema.Flag(schema.FieldQuoteRevoked, true)),
 		{Key: schema.RevokedQuote(quote, id), Op: store.Put},
 	}})
 	if err != nil {
-		return fmt.Errorf("revoke quote %s: %w", quote, schema.NotFoundAsBehind(err))
+		return fmt.Errorf("revoke quote %s: %w", quote, err)
 	}
 	return nil
 }

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -36,11 +38,6 @@ func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, 
 	if err != nil {
 		return err
 	}
-	if v == social.Followers || self.reposts { // the condition of the write covers only one of the two rows
-		if rows, err := s.repostRows(ctx, who, original.ID); err != nil || rows[0].Exists() || rows[1].Exists() {
-			return err
-		}
-	}
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)
 	p := social.Post{
@@ -59,11 +56,20 @@ func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, 
 			ms = append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldRepostsPrivately, true)))
 		}
 	}
-	err = s.mark(ctx, append(ms, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent, Value: []byte(p.ID)})...)
-	if errors.Is(err, store.ErrExists) {
-		return nil
+	ms = append(ms, store.Mutation{Key: key, Op: store.Put, If: store.IfAbsent, Value: []byte(p.ID)})
+	other := schema.PrivatelyReposted(who.User, original.ID)
+	if key == other {
+		other = schema.Reposted(who.User, original.ID)
 	}
-	return schema.NotFoundAsBehind(err)
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		if rows, err := optional(s.rows.GetMany(tx, []store.Key{other})); err != nil || slices.ContainsFunc(rows, crdt.Row.Exists) {
+			return err
+		}
+		if err := s.mark(tx, ms...); !errors.Is(err, store.ErrExists) {
+			return err
+		}
+		return nil
+	})
 }
 
 // repostable reports whether a user may repost a post with a visibility.
@@ -128,24 +134,23 @@ func (s *Service) Unrepost(ctx context.Context, who social.Identity, id string) 
 // removeReposts removes all of who's reposts of a post; there are two if both sides of a network
 // split created one. It also removes the reposts in further.
 func (s *Service) removeReposts(ctx context.Context, who social.Identity, original string, further ...string) error {
-	rows, err := s.repostRows(ctx, who, original)
-	if err == nil && !rows[0].Exists() && !rows[1].Exists() {
-		rows, err = s.repostRows(schema.Majority(ctx), who, original)
-	}
-	if err != nil && !errors.Is(err, store.ErrUnavailable) {
-		return err
-	}
-	ms := schema.RepostRemoval(who.User, original, rows[0])
-	if rows[1].Exists() {
-		ms = append(ms, schema.PrivateRepostRemoval(who.User, original, rows[1])...)
-	}
-	for _, id := range further {
-		if !slices.ContainsFunc(slices.Concat(rows[0].Births, rows[1].Births), func(b crdt.Birth) bool { return string(b.Value) == id }) {
-			ms = append(ms, schema.PostRemoval(who.User, id)...)
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		rows, err := s.repostRows(tx, who, original)
+		if err != nil && !errors.Is(err, store.ErrUnavailable) {
+			return err
 		}
-	}
-	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: ms}); err != nil {
-		return fmt.Errorf("remove repost of %s: %w", original, err)
-	}
-	return nil
+		ms := schema.RepostRemoval(who.User, original, rows[0])
+		if rows[1].Exists() {
+			ms = append(ms, schema.PrivateRepostRemoval(who.User, original, rows[1])...)
+		}
+		for _, id := range further {
+			if !slices.ContainsFunc(slices.Concat(rows[0].Births, rows[1].Births), func(b crdt.Birth) bool { return string(b.Value) == id }) {
+				ms = append(ms, schema.PostRemoval(who.User, id)...)
+			}
+		}
+		if err := consistency.WriteEverywhere(tx, s.rows, store.Write{Mutations: ms}); err != nil {
+			return fmt.Errorf("remove repost of %s: %w", original, err)
+		}
+		return nil
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -17,16 +18,18 @@ func (s *Service) FollowTag(ctx context.Context, who social.Identity, tag string
 	if err != nil {
 		return err
 	}
-	followed, err := s.FollowedTags(ctx, who)
-	if err != nil {
-		return err
-	}
-	if len(followed) >= social.MaxFollowedTags && !slices.Contains(followed, tag) {
-		return social.Errorf(social.Conflict, "you follow %d hashtags; unfollow one first", len(followed))
-	}
-	return schema.NotFoundAsBehind(s.mark(ctx,
-		schema.Set(schema.User(who.User), schema.Flag(schema.FieldFollowsTags, true)),
-		store.Mutation{Key: schema.FollowedTag(who.User, tag), Op: store.Put}))
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		followed, err := s.FollowedTags(tx, who)
+		if err != nil {
+			return err
+		}
+		if len(followed) >= social.MaxFollowedTags && !slices.Contains(followed, tag) {
+			return social.Errorf(social.Conflict, "you follow %d hashtags; unfollow one first", len(followed))
+		}
+		return s.mark(tx,
+			schema.Set(schema.User(who.User), schema.Flag(schema.FieldFollowsTags, true)),
+			store.Mutation{Key: schema.FollowedTag(who.User, tag), Op: store.Put})
+	})
 }
 
 // UnfollowTag undoes FollowTag. It does nothing if who does not follow the hashtag.

@@ -3,13 +3,14 @@ package posts
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -32,24 +33,21 @@ func (s *Service) publish(ctx context.Context, who social.Identity, n social.New
 	if err := prepare(who, &n); err != nil {
 		return social.Post{}, err
 	}
-	once := schema.Once{Rows: s.rows, Now: s.now, User: who.User, Key: n.Key}
-	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.Post, error) {
+	once := txn.Once{Rows: s.rows, Now: s.now, User: who.User, Key: n.Key}
+	return txn.Perform(ctx, once, func(ctx context.Context, id string) (social.Post, error) {
 		v, err := s.one(ctx, who, id)
 		if err != nil {
 			return social.Post{}, err
 		}
 		return s.single(ctx, who, v.post)
-	}, func(remember schema.Remember) (social.Post, error) {
+	}, func(remember txn.Remember) (social.Post, error) {
 		return s.create(ctx, who, n, check, remember)
 	})
 }
 
-func (s *Service) create(ctx context.Context, who social.Identity, n social.NewPost, check postCheck, remember schema.Remember) (social.Post, error) {
+func (s *Service) create(ctx context.Context, who social.Identity, n social.NewPost, check postCheck, remember txn.Remember) (social.Post, error) {
 	asked := n
 	p, err := s.compose(ctx, who, &n)
-	if err == nil && check != nil {
-		err = cmp.Or(validatePoll(n.Poll, p.CreatedAt), check(ctx, p))
-	}
 	if err != nil {
 		return social.Post{}, err
 	}
@@ -57,22 +55,32 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 	if err != nil {
 		return social.Post{}, err
 	}
-	write := creation(p, p.ReplyToAuthor)
-	write.Mutations = append(write.Mutations, s.ownHomeEntry(p)...)
-	if isUndecided(asked, p) {
-		if p, write, err = s.undecided(asked, p); err != nil {
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.Post, error) {
+		p, err := s.attach(tx, who, p, n.Media)
+		if err == nil && check != nil {
+			err = cmp.Or(validatePoll(n.Poll, p.CreatedAt), check(ctx, p))
+		}
+		if err != nil {
 			return social.Post{}, err
 		}
-	}
-	write.Mutations[0].Fields = append(write.Mutations[0].Fields, thread...)
-	write.Mutations[1].Fields = append(write.Mutations[1].Fields, s.federates(ctx, p)...)
-	if err := remember(ctx, &write, p.ID); err != nil {
-		return social.Post{}, err
-	}
-	if _, err := s.rows.Write(ctx, write); err != nil {
-		return social.Post{}, fmt.Errorf("write post %s: %w", p.ID, schema.NotFoundAsBehind(err))
-	}
-	return p, nil
+		write := creation(p, p.ReplyToAuthor)
+		write.Mutations = append(write.Mutations, s.ownHomeEntry(p)...)
+		if isUndecided(asked, p) {
+			if p, write, err = s.undecided(asked, p); err != nil {
+				return social.Post{}, err
+			}
+		}
+		write.Independent = true
+		write.Mutations[0].Fields = append(write.Mutations[0].Fields, thread...)
+		write.Mutations[1].Fields = append(write.Mutations[1].Fields, s.federates(ctx, p)...)
+		if err := remember(&write, p.ID); err != nil {
+			return social.Post{}, err
+		}
+		if _, err := s.rows.Write(tx, write); err != nil {
+			return social.Post{}, fmt.Errorf("write post %s: %w", p.ID, err)
+		}
+		return p, nil
+	})
 }
 
 // Check returns the error with which Create would reject a post at the given time, as far as is
@@ -84,6 +92,9 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 		return n, err
 	}
 	p, err := s.compose(ctx, who, &kept)
+	if err == nil {
+		p, err = s.attach(ctx, who, p, kept.Media)
+	}
 	switch {
 	case err != nil:
 		return n, err
@@ -121,7 +132,7 @@ func validate(n social.NewPost) error {
 	return nil
 }
 
-// compose builds the post. It checks the posts that n refers to, and resolves its visibility,
+// compose builds the post, without its media. It checks the posts that n refers to, and resolves its visibility,
 // recipients and mentions, which it also sets in n.
 func (s *Service) compose(ctx context.Context, who social.Identity, n *social.NewPost) (p social.Post, err error) {
 	var parent social.Post
@@ -159,21 +170,23 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 	if n.Visibility == social.Direct {
 		mentions, to = to, nil
 	}
-	media, err := s.media(ctx, who, "", n.Media)
-	if err != nil {
-		return p, err
-	}
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)
 	p = social.Post{
 		ID: social.OrderedID(slot, now), Author: who.User, Text: n.Text, ReplyTo: parent.ID, ReplyToAuthor: parent.Author,
 		Visibility: n.Visibility, CreatedAt: now.UTC().Truncate(time.Millisecond), Mentions: union(mentions, to), To: to,
-		Tags: text.TagsOf(found), Entities: found, Media: media,
+		Tags: text.TagsOf(found), Entities: found, Sensitive: n.Sensitive,
 		ContentWarning: n.ContentWarning, Poll: openPoll(n.Poll, now), Quote: n.Quote, Language: n.Language,
 		QuotePolicy: quotePolicy(n.Visibility, n.QuotePolicy), LocalOnly: n.LocalOnly,
 	}
-	p.Sensitive = n.Sensitive || hasMediaAndWarning(p)
 	return p, nil
+}
+
+// attach returns a new post with who's uploads.
+func (s *Service) attach(ctx context.Context, who social.Identity, p social.Post, uploads []string) (_ social.Post, err error) {
+	p.Media, err = s.media(ctx, who, "", uploads)
+	p.Sensitive = p.Sensitive || hasMediaAndWarning(p)
+	return p, err
 }
 
 // hasMediaAndWarning reports whether a post has both media and a content warning. That makes it
@@ -215,176 +228,18 @@ func creation(p social.Post, answered string) store.Write {
 	return write
 }
 
-// Revise changes a post by who. The previous text is kept. The mentions change with the text,
-// except for direct posts and while names cannot be resolved. Recipients never change. Media
-// that the post no longer has are deleted.
-func (s *Service) Revise(ctx context.Context, who social.Identity, id string, patch social.PostPatch) (social.Post, error) {
-	if patch.Text != nil {
-		patch.Text = new(text.Lines(*patch.Text))
-	} else if patch == (social.PostPatch{Host: patch.Host}) {
-		return social.Post{}, social.InvalidField("text", "is required unless you set media")
-	}
-	p, err := schema.Latest(ctx, func(ctx context.Context) (social.Post, error) { return s.own(ctx, who, id) })
-	stored := p
-	if err == nil {
-		p, err = s.single(ctx, who, p)
-	}
-	if err != nil {
-		return social.Post{}, err
-	}
-	if err := s.editable(ctx, p); err != nil {
-		return social.Post{}, err
-	}
-	if err := cmp.Or(validatePatch(stored, patch), s.checkPollEdit(ctx, p, patch)); err != nil {
-		return social.Post{}, err
-	}
-	t := p.Text
-	if patch.Text != nil {
-		t = *patch.Text
-	}
-	edit, err := s.setText(ctx, &p, t, patch.Host)
-	if err == nil && patch.Media != nil {
-		edit, err = s.replaceMedia(ctx, who, &p, *patch.Media, edit)
-	}
-	if err == nil {
-		setWarning(&p, patch, &edit[0])
-		err = cmp.Or(setLanguage(&p, patch.Language, &edit[0]), s.setQuotePolicy(&p, patch.QuotePolicy, &edit[0]))
-	}
-	if err == nil {
-		edit, err = s.replacePoll(&p, patch, edit)
-	}
-	if err == nil {
-		err = s.vet(ctx, p, false)
-	}
-	if err != nil {
-		return social.Post{}, err
-	}
-	edit[1].Fields = append(edit[1].Fields, store.FieldValue{ID: schema.FieldReplaced, Value: schema.Document(detailsOf(stored))})
-	edit[1].Fields = append(edit[1].Fields, s.federates(ctx, p)...)
-	if stored.Poll != nil || p.Poll != nil || stored.QuotePolicy != p.QuotePolicy { // the next vote or quote depends on it
-		err = schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: edit})
-	} else {
-		_, err = s.rows.Write(ctx, store.Write{Mutations: edit})
-	}
-	if err != nil {
-		return social.Post{}, fmt.Errorf("edit post %s: %w", id, schema.NotFoundAsBehind(err))
-	}
-	p.Card = p.CurrentCard()
-	if patch.Sensitive != nil || patch.Poll != nil {
-		return s.Get(ctx, who, id) // a moderator's sensitive flag still applies, and votes may
-	}
-	return p, nil
-}
-
-// validatePatch checks the texts that a post would have after a patch.
-func validatePatch(p social.Post, patch social.PostPatch) error {
-	t, hasMedia := *cmp.Or(patch.Text, &p.Text), len(p.Media) > 0
-	if patch.Media != nil {
-		hasMedia = len(*patch.Media) > 0
-	}
-	switch {
-	case t != "" || hasMedia || p.Quote != "" || p.MissingQuote != "":
-		return validateTexts(t, *cmp.Or(patch.ContentWarning, &p.ContentWarning))
-	case patch.Text != nil:
-		return blank("text")
-	}
-	return social.InvalidField("media", "a post without text needs at least one attachment; add text, or delete the post")
-}
-
-// setWarning changes the content warning and sensitive flag of p, and adds them to the mutation of
-// its row.
-func setWarning(p *social.Post, patch social.PostPatch, m *store.Mutation) {
-	if patch.ContentWarning != nil {
-		p.ContentWarning, m.Fields = *patch.ContentWarning, append(m.Fields, schema.Text(schema.FieldWarning, *patch.ContentWarning))
-	}
-	if hasMediaAndWarning(*p) {
-		patch.Sensitive = new(true)
-	}
-	if patch.Sensitive != nil {
-		p.Sensitive, m.Fields = *patch.Sensitive, append(m.Fields, schema.Flag(schema.FieldSensitive, *patch.Sensitive))
-	}
-}
-
-// setLanguage changes the language of p unless to is nil, and adds that to the mutation of its row.
-func setLanguage(p *social.Post, to *string, m *store.Mutation) (err error) {
-	if to != nil {
-		p.Language, err = social.ParseLanguage(*to)
-		m.Fields = append(m.Fields, schema.Text(schema.FieldLanguage, p.Language))
-	}
-	return err
-}
-
-// setText replaces the text of p, and returns the mutations for that. The first one changes the
-// post row, and the second creates the edit row.
-func (s *Service) setText(ctx context.Context, p *social.Post, t, host string) ([]store.Mutation, error) {
-	at := p.NextUpdate(s.now())
-	found, users, err := s.resolveNames(ctx, t, append(s.hosts(host), text.HostsOf(p.Text, p.Entities)...), nil)
-	switch {
-	case errors.Is(err, store.ErrUnavailable):
-		users = map[string]string{} // the users that the post mentioned before
-		for _, e := range p.Entities {
-			users[e.Username] = e.User
-		}
-	case err != nil:
-		return nil, err
-	}
-	users, _ = s.addAddresses(ctx, t, found, users, lookupWait(p.LocalOnly, false)) // the others are resolved later
-	found = text.ResolveAddresses(t, found, users)
-	var mentioning []store.FieldValue
-	if p.Visibility != social.Direct {
-		if err == nil {
-			p.Mentions = union(text.UsersOf(found), p.To)
-		}
-		mentioning = []store.FieldValue{{ID: schema.FieldEditMentions, Value: schema.EncodeTexts(p.Mentions)}}
-	}
-	edit := newText(p.ID, at, t, mentioning)
-	edit[0].Fields = append(edit[0].Fields, schema.Named(t, found)...)
-	p.Text, p.EditedAt, p.Tags, p.Entities = t, &at, text.TagsOf(found), found
-	return edit, nil
-}
-
-func (s *Service) editable(ctx context.Context, p social.Post) error {
-	if p.RepostOf != "" {
-		return social.Errorf(social.Conflict, "a repost has no text to edit")
-	}
-	edits, err := s.rows.Count(ctx, schema.Of(schema.FamilyEdit, p.ID, "", false, social.MaxEdits))
-	if err != nil {
-		return fmt.Errorf("count edits of post %s: %w", p.ID, err)
-	}
-	if edits == social.MaxEdits {
-		return social.Errorf(social.Conflict, "the post has reached the limit of %d edits", social.MaxEdits)
-	}
-	return nil
-}
-
-// newText returns the mutations that replace the text of a post, along with the given
-// fields, and record the edit in its history.
-func newText(id string, at time.Time, text string, with []store.FieldValue) []store.Mutation {
-	edit := schema.EncodeEdit(at, text)
-	slot, _ := social.SlotOf(id)
-	return []store.Mutation{
-		{
-			Key: schema.Post(id), Op: store.Update, If: store.IfExists,
-			Fields: append([]store.FieldValue{{ID: schema.FieldEdit, Value: edit}}, with...),
-		},
-		{Key: schema.Edit(id, social.NewID(slot, at)), Op: store.Put, Value: edit, Fields: with},
-	}
-}
-
 // Delete removes a post by who. Its entry in the index of the author's posts is hidden,
 // and stays until fan-out has removed the derived rows.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
-	p, err := s.own(ctx, who, id)
-	if err != nil {
-		return err
-	}
-	if p.RepostOf != "" {
-		return s.removeReposts(ctx, who, p.RepostOf, id)
-	}
-	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: Removal(p)}); err != nil {
-		return fmt.Errorf("delete post %s: %w", id, schema.NotFoundAsBehind(err))
-	}
-	return nil
+	return s.changeOwn(ctx, who, id, func(tx context.Context, p social.Post) error {
+		if p.RepostOf != "" {
+			return s.removeReposts(tx, who, p.RepostOf, id)
+		}
+		if err := consistency.WriteEverywhere(tx, s.rows, store.Write{Mutations: Removal(p)}); err != nil {
+			return fmt.Errorf("delete post %s: %w", id, err)
+		}
+		return nil
+	})
 }
 
 // Removal returns the mutations that delete a post that is not a repost. They fail with
@@ -407,7 +262,7 @@ func (s *Service) own(ctx context.Context, who social.Identity, id string) (soci
 	if who.Anonymous() {
 		return social.Post{}, social.Errorf(social.Unauthenticated, "log in to change your posts")
 	}
-	v, err := schema.Confirm(ctx, func(ctx context.Context) (*view, error) { return s.one(ctx, who, id) })
+	v, err := consistency.Confirm(ctx, func(ctx context.Context) (*view, error) { return s.one(ctx, who, id) })
 	if err != nil {
 		return social.Post{}, err
 	}
@@ -415,4 +270,23 @@ func (s *Service) own(ctx context.Context, who social.Identity, id string) (soci
 		return social.Post{}, social.Errorf(social.Forbidden, "only the author can change a post")
 	}
 	return v.post, nil
+}
+
+// changeOwn runs a transaction on a post written by who.
+func (s *Service) changeOwn(ctx context.Context, who social.Identity, id string, decide func(tx context.Context, p social.Post) error) error {
+	if _, err := s.own(ctx, who, id); err != nil {
+		return err
+	}
+	return s.change(ctx, id, decide)
+}
+
+// change runs a transaction on a post, whoever may see it.
+func (s *Service) change(ctx context.Context, id string, decide func(tx context.Context, p social.Post) error) error {
+	return txn.Run(ctx, id, func(tx context.Context) error {
+		p, err := s.Inspect(tx, id)
+		if err != nil {
+			return err
+		}
+		return decide(tx, p)
+	})
 }

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -159,7 +160,7 @@ func (s *Service) await(ctx context.Context, id string) (social.Preview, error) 
 // post returns a post and its preview, both zero if it is gone. It asks all owners, since fan-out can
 // write a request before a majority has the post.
 func (s *Service) post(ctx context.Context, id string) (social.Post, schema.FetchedPreview, error) {
-	rows, err := s.Rows.GetMany(schema.Everyone(ctx), []store.Key{schema.Post(id)})
+	rows, err := s.Rows.GetMany(consistency.Everyone(ctx), []store.Key{schema.Post(id)})
 	if err != nil {
 		return social.Post{}, schema.FetchedPreview{}, fmt.Errorf("read post %s: %w", id, err)
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"grapevine/services/platform/schema"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/social"
 )
 
@@ -19,7 +19,7 @@ func (s *Service) Complain(ctx context.Context, who social.Identity, c social.Co
 		return last, "", err
 	}
 	category, _ = social.CategoryOf(reason)
-	posts, err := schema.Confirm(ctx, func(ctx context.Context) ([]*social.Post, error) {
+	posts, err := consistency.Confirm(ctx, func(ctx context.Context) ([]*social.Post, error) {
 		posts, err := s.Posts.Views(ctx, who, c.Posts)
 		if err == nil && slices.ContainsFunc(posts, func(p *social.Post) bool { return p == nil || p.Author != c.User }) {
 			err = social.Errorf(social.NotFound, "the posts must be those of the account that you report")

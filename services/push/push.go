@@ -17,8 +17,10 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -80,13 +82,15 @@ func (s *Service) Subscribe(ctx context.Context, who social.Identity, token stri
 		return sub, err
 	}
 	key := schema.Push(who.User, who.TokenID)
-	ms, err := s.replaced(ctx, key, sub.Endpoint)
-	if err != nil {
-		return sub, err
-	}
 	sub.ID = social.NewID(uint16(key.Slot), s.cfg.Now())
 	record := schema.PushRecord{PushSubscription: sub, Token: s.tokens.Seal(nil, nil, []byte(token), []byte(key.Sort))}
-	return sub, s.write(ctx, append(ms, store.Mutation{Key: key, Op: store.Put, Value: schema.Document(record)})...)
+	return sub, txn.Run(ctx, who.User, func(tx context.Context) error {
+		ms, err := s.replaced(tx, key, sub.Endpoint)
+		if err != nil {
+			return err
+		}
+		return s.write(tx, append(ms, store.Mutation{Key: key, Op: store.Put, Value: schema.Document(record)})...)
+	})
 }
 
 func checkPolicy(policy string) error {
@@ -125,16 +129,19 @@ func (s *Service) Get(ctx context.Context, who social.Identity) (social.PushSubs
 // policy unchanged.
 func (s *Service) Update(ctx context.Context, who social.Identity, settings social.PushSettings) (social.PushSubscription, error) {
 	key := schema.Push(who.User, who.TokenID)
-	record, err := s.record(ctx, key)
-	if err != nil {
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.PushSubscription, error) {
+		record, err := s.record(tx, key)
+		if err != nil {
+			return record.PushSubscription, err
+		}
+		policy := cmp.Or(settings.Policy, record.Policy)
+		record.PushSettings = settings
+		record.Policy = policy
+		if err = checkPolicy(policy); err == nil {
+			err = s.write(tx, store.Mutation{Key: key, Op: store.Put, If: store.IfExists, Value: schema.Document(record.PushRecord)})
+		}
 		return record.PushSubscription, err
-	}
-	settings.Policy = cmp.Or(settings.Policy, record.Policy)
-	record.PushSettings = settings
-	if err = checkPolicy(settings.Policy); err == nil {
-		err = s.write(ctx, store.Mutation{Key: key, Op: store.Put, If: store.IfExists, Value: schema.Document(record.PushRecord)})
-	}
-	return record.PushSubscription, err
+	})
 }
 
 // Unsubscribe removes the subscription of who's token, if it has one.
@@ -149,7 +156,7 @@ type stored struct {
 }
 
 func (s *Service) record(ctx context.Context, key store.Key) (stored, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (found stored, _ error) {
+	return consistency.Confirm(ctx, func(ctx context.Context) (found stored, _ error) {
 		row, err := s.cfg.Rows.Get(ctx, key)
 		switch {
 		case errors.Is(err, store.ErrNotFound):
@@ -166,8 +173,8 @@ func (s *Service) record(ctx context.Context, key store.Key) (stored, error) {
 }
 
 func (s *Service) write(ctx context.Context, ms ...store.Mutation) error {
-	if _, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil {
-		return fmt.Errorf("write a push subscription: %w", schema.NotFoundAsBehind(err))
+	if _, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: ms}); err != nil {
+		return fmt.Errorf("write a push subscription: %w", err)
 	}
 	return nil
 }

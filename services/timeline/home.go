@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -68,7 +69,7 @@ func (s *Service) byAuthors(ctx context.Context, reader string, u *union) error 
 		return err
 	}
 	u.reader = reader
-	cached := schema.Brief(ctx)
+	cached := consistency.Brief(ctx)
 	if err := s.byFollowed(cached, v, u); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -98,8 +99,8 @@ func (s *Service) Security(ctx context.Context, who social.Identity, ref string)
 // owners.
 func (s *Service) updateCredential(ctx context.Context, user string, further []store.Mutation, fields ...store.FieldValue) error {
 	w := store.Write{Serial: true, Mutations: append(further, schema.Set(schema.Credential(user), fields...))}
-	if err := schema.WriteEverywhere(ctx, s.rows, w); err != nil {
-		return fmt.Errorf("write credential of %s: %w", user, schema.NotFoundAsBehind(err))
+	if err := consistency.WriteEverywhere(ctx, s.rows, w); err != nil {
+		return fmt.Errorf("write credential of %s: %w", user, err)
 	}
 	return nil
 }

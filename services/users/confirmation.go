@@ -53,11 +53,8 @@ func (s *Service) ResendConfirmation(ctx context.Context, who social.Identity, a
 		return err
 	}
 	if a.NewEmail != old {
-		ms := []store.Mutation{{Key: schema.Address(who.User, unconfirmed(a.NewEmail)), Op: store.Put}}
-		if k := schema.Address(who.User, unconfirmed(old)); k != ms[0].Key {
-			ms = append(ms, store.Mutation{Key: k, Op: store.Remove})
-		}
-		if err := s.updateCredential(ctx, who.User, ms, schema.Text(schema.FieldNewEmail, a.NewEmail)); err != nil {
+		indexed := store.Mutation{Key: schema.Address(who.User, unconfirmed(a.NewEmail)), Op: store.Put}
+		if err := s.setNewAddress(ctx, who.User, a.NewEmail, indexed); err != nil {
 			return err
 		}
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -16,14 +18,16 @@ func (s *Service) SetPassword(ctx context.Context, who social.Identity, ref, cur
 	if err := validatePassword("new_password", next); err != nil {
 		return err
 	}
-	if _, err := s.reauthenticate(ctx, who, ref, "current_password", current); err != nil {
-		return err
-	}
-	phc, err := s.passwords.hash(ctx, next)
-	if err != nil {
-		return err
-	}
-	return s.newGeneration(ctx, who.User, store.FieldValue{ID: schema.FieldHash, Value: []byte(phc)})
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		if _, err := s.reauthenticate(tx, who, ref, "current_password", current); err != nil {
+			return err
+		}
+		phc, err := s.passwords.hash(ctx, next)
+		if err != nil {
+			return err
+		}
+		return s.newGeneration(tx, who.User, store.FieldValue{ID: schema.FieldHash, Value: []byte(phc)})
+	})
 }
 
 // rehash replaces the hash with which an account was imported. Like Reset, it marks that hash as
@@ -54,19 +58,21 @@ func (s *Service) LogOutEverywhere(ctx context.Context, who social.Identity) err
 func (s *Service) newGeneration(ctx context.Context, user string, fields ...store.FieldValue) error {
 	err := s.revokeTokens(ctx, user, store.Write{Mutations: []store.Mutation{schema.NextGeneration(user, s.now(), fields...)}})
 	if err != nil {
-		return fmt.Errorf("write credential of %s: %w", user, schema.NotFoundAsBehind(err))
+		return fmt.Errorf("write credential of %s: %w", user, err)
 	}
 	return nil
 }
 
-// latest reads an account from a quorum, so that a password that was just changed through another
-// node no longer works. If no quorum is reachable, it falls back to an ordinary read.
+// latest reads an account from its coordinator, so that a password that was just changed through another
+// node no longer works.
 func (s *Service) latest(ctx context.Context, user string) (account, error) {
-	rows, err := schema.GetConfirmed(ctx, s.rows, schema.User(user), schema.Credential(user))
-	if err != nil {
-		return account{}, fmt.Errorf("read account %s: %w", user, err)
-	}
-	return accountOf(user, rows)
+	return consistency.Confirm(ctx, func(ctx context.Context) (account, error) {
+		rows, err := txn.Get(ctx, s.rows, schema.User(user), schema.Credential(user))
+		if err != nil {
+			return account{}, fmt.Errorf("read account %s: %w", user, err)
+		}
+		return accountOf(user, rows)
+	})
 }
 
 // ownAccount returns the account of the authenticated user, whom ref must name.

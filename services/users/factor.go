@@ -15,6 +15,7 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -67,22 +68,25 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 	if !ok {
 		return nil, errWrongCode
 	}
-	ended, err := s.recoveryRemovals(ctx, who.User)
-	if err != nil {
-		return nil, err
-	}
 	spent, err := s.useOnce(ctx, who.User, step, a.NewFactor)
 	if err != nil {
 		return nil, err
 	}
-	ms := slices.Concat(spent.Mutations, reset, ended)
+	ms := slices.Concat(spent.Mutations, reset)
 	codes := make([]string, recoveryCodes)
 	for i := range codes {
 		r := strings.ToLower(rand.Text())
 		codes[i] = r[:4] + "-" + r[4:8] + "-" + r[8:12] + "-" + r[12:16]
 		ms = append(ms, store.Mutation{Key: schema.RecoveryCode(who.User, normalizeCode(codes[i])), Op: store.Put})
 	}
-	err = s.updateCredential(ctx, who.User, ms, schema.Text(schema.FieldFactor, a.NewFactor), schema.Text(schema.FieldNewFactor, ""), schema.Time(schema.FieldFactorUsed, step))
+	err = txn.RunSerial(ctx, who.User, func(tx context.Context) error {
+		ended, err := s.recoveryRemovals(tx, who.User)
+		if err != nil {
+			return err
+		}
+		return s.updateCredential(tx, who.User, slices.Concat(ms, ended),
+			schema.Text(schema.FieldFactor, a.NewFactor), schema.Text(schema.FieldNewFactor, ""), schema.Time(schema.FieldFactorUsed, step))
+	})
 	if errors.Is(err, store.ErrExists) {
 		err = errWrongCode // a parallel request has used it
 	}
@@ -96,11 +100,13 @@ func (s *Service) DisableTwoFactor(ctx context.Context, who social.Identity, ref
 	if _, err := s.reauthenticate(ctx, who, ref, "password", password); err != nil {
 		return err
 	}
-	ms, err := s.recoveryRemovals(ctx, who.User)
-	if err != nil {
-		return err
-	}
-	return s.updateCredential(ctx, who.User, ms, schema.Text(schema.FieldFactor, ""), schema.Text(schema.FieldNewFactor, ""))
+	return txn.RunSerial(ctx, who.User, func(tx context.Context) error {
+		ms, err := s.recoveryRemovals(tx, who.User)
+		if err != nil {
+			return err
+		}
+		return s.updateCredential(tx, who.User, ms, schema.Text(schema.FieldFactor, ""), schema.Text(schema.FieldNewFactor, ""))
+	})
 }
 
 // recoveryRows selects a user's recovery codes. Each side of a network split may have created a

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -57,7 +59,7 @@ func (s *Service) CheckLogInToken(ctx context.Context, token string) (social.Ide
 	if err != nil || t.App != "" || !s.now().Before(t.Expires) {
 		return social.Identity{}, ended
 	}
-	rows, err := schema.GetConfirmed(ctx, s.rows, schema.User(t.User), schema.Credential(t.User), schema.Revoked(t.User, t.TokenID))
+	rows, err := consistency.GetConfirmed(ctx, s.rows, schema.User(t.User), schema.Credential(t.User), schema.Revoked(t.User, t.TokenID))
 	if err != nil {
 		return social.Identity{}, fmt.Errorf("check token: %w", err)
 	}
@@ -87,33 +89,28 @@ func (s *Service) unchanged(ctx context.Context, who social.Identity) (account, 
 // chooses who.TokenID, a new id. Of all calls with one id, on any nodes, one succeeds and the others
 // return ErrGranted, even after the token was revoked.
 func (s *Service) Grant(ctx context.Context, who social.Identity, app social.AuthorizedApp) (token string, _ error) {
-	if _, err := s.unchanged(ctx, who); err != nil {
-		return "", err
-	}
-	w, err := s.useOnce(ctx, who.User, social.TimeOf(who.TokenID), who.TokenID)
-	if err != nil {
-		return "", err
-	}
-	// The coordinator may be new, and lack its predecessor's latest writes.
-	spent, err := schema.GetConfirmed(ctx, s.rows, w.Mutations[0].Key)
-	if err != nil {
-		return "", fmt.Errorf("read used codes: %w", err)
-	}
-	if spent[0].Exists() {
-		return "", ErrGranted
-	}
-	surplus, err := s.surplusGrants(ctx, who, app.ID)
-	if err != nil {
-		return "", err
-	}
-	w.Mutations = append(append(w.Mutations, surplus...), store.Mutation{
-		Key: schema.Grant(who.User, who.TokenID), Op: store.Put, Value: schema.Document(schema.GrantRecord{App: app, Generation: who.Generation}),
+	err := txn.RunSerial(ctx, who.User, func(tx context.Context) error {
+		if _, err := s.unchanged(tx, who); err != nil {
+			return err
+		}
+		w, err := s.useOnce(ctx, who.User, social.TimeOf(who.TokenID), who.TokenID)
+		if err != nil {
+			return err
+		}
+		surplus, err := s.surplusGrants(tx, who, app.ID)
+		if err != nil {
+			return err
+		}
+		w.Mutations = append(append(w.Mutations, surplus...), store.Mutation{
+			Key: schema.Grant(who.User, who.TokenID), Op: store.Put, Value: schema.Document(schema.GrantRecord{App: app, Generation: who.Generation}),
+		})
+		return consistency.WriteEverywhere(tx, s.rows, w)
 	})
-	switch err := schema.WriteEverywhere(ctx, s.rows, w); {
+	switch {
 	case errors.Is(err, store.ErrExists):
 		return "", ErrGranted
 	case err != nil:
-		return "", fmt.Errorf("write grant: %w", err)
+		return "", err
 	}
 	who.App, who.Scopes, who.Expires = app.ID, social.Scopes(strings.Join(app.Scopes, " ")), never
 	return issue(s.key, who), nil
@@ -161,8 +158,8 @@ func (s *Service) CreateForApp(ctx context.Context, n social.NewUser, address st
 	}
 	who, _ := s.Claims(session.Token)
 	// The app may use its token on any node at once, so the account must reach all owners.
-	w := store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.LogIn(who.User, who.TokenID), Op: store.Remove}}}
-	if err := schema.WriteEverywhere(ctx, s.rows, w); err != nil {
+	w := store.Write{Mutations: []store.Mutation{{Key: schema.LogIn(who.User, who.TokenID), Op: store.Remove}}}
+	if err := consistency.WriteEverywhere(ctx, s.rows, w); err != nil {
 		return social.Identity{}, fmt.Errorf("remove the first login of %s: %w", who.User, err)
 	}
 	return social.Identity{User: who.User, TokenID: who.User}, nil

@@ -2,15 +2,14 @@ package users
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/store"
 )
 
@@ -72,41 +71,32 @@ func delayAfter(n int) time.Duration {
 // takeAttempt records a code attempt before the code is checked, or fails with a ratelimit.Error.
 // It returns the mutations that reset the count, for the write that accepts the code.
 //
-// The n-th consecutive attempt creates row n, on the condition that it is absent. One owner checks
-// such writes serially, so requests to different nodes cannot share a number. Each side of a
-// network split counts separately.
-func (s *Service) takeAttempt(ctx context.Context, user, purpose string) (reset []store.Mutation, _ error) {
+// The n-th consecutive attempt creates row n. Each side of a network split counts separately.
+func (s *Service) takeAttempt(ctx context.Context, user, purpose string) (reset []store.Mutation, err error) {
 	prefix := schema.CodeAttempts(user, purpose)
-	n, last, reset, err := s.attempts(ctx, prefix)
-	if err != nil {
-		return nil, fmt.Errorf("read two-factor attempts: %w", err)
-	}
-	now := s.now()
-	for {
+	err = txn.RunSerial(ctx, user, func(tx context.Context) error {
+		n, last, earlier, err := s.attempts(tx, prefix)
+		if err != nil {
+			return fmt.Errorf("read two-factor attempts: %w", err)
+		}
+		now := s.now()
 		if wait := delayAfter(n) - max(now.Sub(last), 0); wait > 0 {
-			return nil, &ratelimit.Error{Reason: "too many wrong codes", RetryAfter: wait}
+			return &ratelimit.Error{Reason: "too many wrong codes", RetryAfter: wait}
 		}
-		n, last = n+1, now
-		k := prefix
-		k.Sort += fmt.Sprintf("%09d", n)
-		oldest := reset[min(len(reset), keptAttempts):]
-		_, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: slices.Concat(oldest,
-			[]store.Mutation{{Key: k, Op: store.Put, If: store.IfAbsent, Value: schema.Document(now)}})})
-		reset = slices.Insert(reset, 0, store.Mutation{Key: k, Op: store.Remove})
-		if !errors.Is(err, store.ErrExists) { // else another request has just taken this number
-			return reset, err
-		}
-	}
+		attempt := store.Mutation{Key: prefix, Op: store.Put, If: store.IfAbsent, Value: schema.Document(now)}
+		attempt.Key.Sort += fmt.Sprintf("%09d", n+1)
+		reset = append([]store.Mutation{{Key: attempt.Key, Op: store.Remove}}, earlier...)
+		_, err = s.rows.Write(tx, store.Write{Mutations: append(earlier[min(len(earlier), keptAttempts):], attempt)})
+		return err
+	})
+	return reset, err
 }
 
 // attempts returns the number and the time of the latest attempt under a prefix, and the removals
 // of the rows of all attempts, latest first.
 func (s *Service) attempts(ctx context.Context, prefix store.Key) (n int, last time.Time, removals []store.Mutation, _ error) {
 	r := store.Range{Slot: prefix.Slot, Family: prefix.Family, Prefix: prefix.Sort, Reverse: true, Limit: 2 * keptAttempts}
-	entries, err := s.rows.Scan(schema.Majority(ctx), r)
-	if errors.Is(err, store.ErrUnavailable) {
-		entries, err = s.rows.Scan(ctx, r)
-	}
+	entries, err := s.rows.Scan(ctx, r)
 	if err != nil || len(entries) == 0 {
 		return 0, last, nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -190,7 +191,7 @@ func (s *Service) EndLogIn(ctx context.Context, who social.Identity, id string) 
 	if who.Anonymous() {
 		return errNoSession
 	}
-	granted, err := schema.Confirm(ctx, func(ctx context.Context) (bool, error) {
+	granted, err := consistency.Confirm(ctx, func(ctx context.Context) (bool, error) {
 		rows, err := s.rows.GetMany(ctx, []store.Key{schema.LogIn(who.User, id), schema.Revoked(who.User, id), schema.Grant(who.User, id)})
 		if err == nil && id != who.TokenID && !rows[0].Exists() && !rows[1].Exists() && !rows[2].Exists() {
 			err = social.Errorf(social.NotFound, "you have no login %.40q", id)
@@ -254,7 +255,7 @@ func (s *Service) revocation(ctx context.Context, user, id string) ([]store.Muta
 
 // revokeTokens performs a write that revokes tokens of an account.
 func (s *Service) revokeTokens(ctx context.Context, user string, w store.Write) error {
-	err := schema.WriteEverywhere(ctx, s.rows, w)
+	err := consistency.WriteEverywhere(ctx, s.rows, w)
 	s.ended(ctx, user)
 	return err
 }

@@ -10,7 +10,9 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -148,21 +150,29 @@ func (s *Service) claimAnother(ctx context.Context, name, user string) (store.Re
 	if !s.hasFederated(ctx) {
 		return s.claim(ctx, name, user, "")
 	}
-	former, err := schema.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) {
-		return s.rows.Scan(ctx, schema.Of(schema.FamilyFormerName, user, "", false, 2*maxFormerNames))
-	})
+	former, err := txn.Result(ctx, user, func(tx context.Context) (bool, error) { return s.isFormerName(tx, user, name) })
 	if err != nil {
 		return store.Receipt{}, err
 	}
-	if slices.Contains(schema.Others(former), name) {
+	if former {
 		if holder, _ := s.claimant(ctx, name); holder == user {
 			return store.Receipt{}, nil
 		}
-	} else if len(former) > maxFormerNames { // the current one is among them
-		return store.Receipt{}, &social.Error{Kind: social.Conflict, Field: "username", Detail: fmt.Sprintf(
-			"has been changed %d times, and the former names stay reserved because other servers know them; choose one of those", maxFormerNames)}
 	}
 	return s.claim(ctx, name, user, "")
+}
+
+// isFormerName reports whether an account has had a name. If not, it fails with Conflict if the account has had too many.
+func (s *Service) isFormerName(ctx context.Context, user, name string) (bool, error) {
+	former, err := s.rows.Scan(ctx, schema.Of(schema.FamilyFormerName, user, "", false, 2*maxFormerNames))
+	if err != nil || slices.Contains(schema.Others(former), name) {
+		return err == nil, err
+	}
+	if len(former) > maxFormerNames { // the current one is among them
+		return false, &social.Error{Kind: social.Conflict, Field: "username", Detail: fmt.Sprintf(
+			"has been changed %d times, and the former names stay reserved because other servers know them; choose one of those", maxFormerNames)}
+	}
+	return false, nil
 }
 
 // claim claims a name for a user, or fails with Conflict. An error that wraps store.ErrDurability
@@ -185,7 +195,7 @@ func (s *Service) claim(ctx context.Context, name, user, key string) (store.Rece
 // requests through. An account that is being deleted has not abandoned its claim: its credential is
 // kept until fan-out has released the name. Nor has a deleted one, if other servers may know it.
 func (s *Service) takeOver(ctx context.Context, name string, claim store.Mutation) (store.Receipt, error) {
-	confirm := schema.Majority(ctx)
+	confirm := consistency.Majority(ctx)
 	row, err := s.rows.Get(confirm, schema.Name(name))
 	if errors.Is(err, store.ErrNotFound) {
 		return store.Receipt{}, taken(name)

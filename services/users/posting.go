@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -17,7 +18,7 @@ func (s *Service) PostingDefaults(ctx context.Context, who social.Identity, ref 
 	}
 	row, err := s.rows.Get(ctx, schema.User(who.User))
 	if err != nil {
-		return social.PostingDefaults{}, fmt.Errorf("read user %s: %w", who.User, schema.NotFoundAsBehind(err))
+		return social.PostingDefaults{}, fmt.Errorf("read user %s: %w", who.User, err)
 	}
 	return schema.PostingDefaults(row), nil
 }
@@ -47,6 +48,6 @@ func (s *Service) SetPostingDefaults(ctx context.Context, who social.Identity, r
 		return social.PostingDefaults{}, err
 	}
 	// The next post must get these defaults, through whichever node.
-	err = schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{schema.Set(schema.User(who.User), fields...)}})
-	return d, schema.NotFoundAsBehind(err)
+	err = consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: []store.Mutation{schema.Set(schema.User(who.User), fields...)}})
+	return d, err
 }

@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -30,39 +33,57 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 	if err := validatePatch(patch); err != nil {
 		return social.User{}, err
 	}
-	u, err := schema.Latest(ctx, func(ctx context.Context) (social.User, error) { return s.Own(ctx, who, ref) })
+	u, err := txn.Result(ctx, who.User, func(tx context.Context) (social.User, error) { return s.Own(tx, who, ref) })
 	if err != nil {
 		return social.User{}, err
 	}
-	if who.App != "" && patch.Username != nil && *patch.Username != u.Username {
+	if patch.Username != nil && *patch.Username == u.Username {
+		patch.Username = nil
+	}
+	if who.App != "" && patch.Username != nil {
 		return social.User{}, &social.Error{Kind: social.Forbidden, Field: "username", Detail: "cannot be changed by an app; log in with the password"}
 	}
-	ended, err := pictureRemovals(u, patch)
-	if err == nil {
-		err = s.screen(ctx, patch)
-	}
-	if err != nil {
+	if err := s.screen(ctx, patch); err != nil {
 		return social.User{}, err
 	}
-	reach := reachChanges(u, patch)
-	ended = append(ended, reach...)
-	switch {
-	case patch.Username != nil && *patch.Username != u.Username:
-		if u.DisplayName == u.Username && patch.DisplayName == nil {
-			patch.DisplayName = new(string) // it follows the username
+	if patch.Username != nil {
+		return s.rename(ctx, u, patch)
+	}
+	return s.update(ctx, u.ID, patch)
+}
+
+// update writes a patch, whose username, if it has one, is new and has been claimed.
+func (s *Service) update(ctx context.Context, user string, wanted social.UserPatch) (social.User, error) {
+	return txn.Result(ctx, user, func(tx context.Context) (social.User, error) {
+		u, err := s.Get(tx, user)
+		if err != nil {
+			return u, err
 		}
-		err = s.rename(ctx, u, patch, ended)
-	case len(reach) > 0:
-		err = schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: append(ended, edit(u.ID, patch))})
-	default:
-		// Write even a patch without fields, so that the reply can say how many copies
-		// there are.
-		_, err = s.rows.Write(ctx, store.Write{Mutations: append(ended, edit(u.ID, patch))})
-	}
-	if err != nil {
-		return social.User{}, fmt.Errorf("update user %s: %w", u.ID, schema.NotFoundAsBehind(err))
-	}
-	return patched(u, patch), nil
+		patch := wanted
+		ms, err := pictureRemovals(u, patch)
+		if err != nil {
+			return u, err
+		}
+		own := []store.Mutation{edit(user, patch)} // even without fields, so that the reply can say how many copies there are
+		if patch.Username != nil {
+			if u.DisplayName == u.Username && patch.DisplayName == nil {
+				patch.DisplayName = new(string) // it follows the username
+			}
+			if own, err = s.renaming(tx, u, patch); err != nil {
+				return u, err
+			}
+		}
+		reach := reachChanges(u, patch)
+		if w := (store.Write{Mutations: slices.Concat(own, ms, reach)}); len(reach) > 0 {
+			err = consistency.WriteEverywhere(tx, s.rows, w)
+		} else {
+			_, err = s.rows.Write(tx, w)
+		}
+		if err != nil {
+			return u, fmt.Errorf("update user %s: %w", user, err)
+		}
+		return patched(u, patch), nil
+	})
 }
 
 // edit returns the mutation for the fields of a patch, except the username.
@@ -109,7 +130,7 @@ func (s *Service) MutedWords(ctx context.Context, who social.Identity, ref strin
 	}
 	row, err := s.rows.Get(ctx, schema.User(who.User))
 	if err != nil {
-		return nil, fmt.Errorf("read user %s: %w", who.User, schema.NotFoundAsBehind(err))
+		return nil, fmt.Errorf("read user %s: %w", who.User, err)
 	}
 	return schema.MutedWords(row)
 }
@@ -130,7 +151,7 @@ func (s *Service) MuteWords(ctx context.Context, who social.Identity, ref string
 	_, err := s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{
 		schema.Set(schema.User(who.User), store.FieldValue{ID: schema.FieldMutedWords, Value: schema.EncodeTexts(words)}),
 	}})
-	return schema.NotFoundAsBehind(err)
+	return err
 }
 
 // unsigned returns the path of an uploaded image without its signature, so that a client can send back
@@ -163,22 +184,27 @@ func pictureRemovals(u social.User, patch social.UserPatch) ([]store.Mutation, e
 	return ms, nil
 }
 
-// rename claims the name in a patch and writes the whole patch, together with the row
-// that records the old name, and further mutations.
-func (s *Service) rename(ctx context.Context, u social.User, patch social.UserPatch, further []store.Mutation) error {
+// rename claims the name in a patch, and then writes the patch.
+func (s *Service) rename(ctx context.Context, u social.User, patch social.UserPatch) (social.User, error) {
 	name := *patch.Username
 	claimed, err := s.claimAnother(ctx, name, u.ID)
 	if err != nil && !errors.Is(err, store.ErrDurability) {
-		return fmt.Errorf("claim name %s: %w", name, err)
+		return u, fmt.Errorf("claim name %s: %w", name, err)
 	}
-	ms := append(schema.Rename(u.ID, name, edit(u.ID, patch).Fields...),
-		store.Mutation{Key: schema.FormerName(u.ID, u.Username), Op: store.Put})
-	if s.hasFederated(ctx) { // the new name is kept too, in case a concurrent rename overrides this one
-		ms = append(ms, store.Mutation{Key: schema.FormerName(u.ID, name), Op: store.Put})
+	u, err = s.update(ctx, u.ID, patch)
+	return u, s.releaseOnFailure(ctx, name, claimed.Dot, err)
+}
+
+// renaming returns the mutations of a patch with a new username. They record the old one.
+func (s *Service) renaming(ctx context.Context, u social.User, patch social.UserPatch) ([]store.Mutation, error) {
+	name := *patch.Username
+	ms := append(schema.Rename(u.ID, name, edit(u.ID, patch).Fields...), store.Mutation{Key: schema.FormerName(u.ID, u.Username), Op: store.Put})
+	if !s.hasFederated(ctx) || name == u.Username {
+		return ms, nil
 	}
-	ms = append(ms, further...)
-	_, err = s.rows.Write(ctx, store.Write{Mutations: ms})
-	return s.releaseOnFailure(ctx, name, claimed.Dot, err)
+	_, err := s.isFormerName(ctx, u.ID, name)
+	// The new name is kept too, in case a rename on another side of a split overrides this one.
+	return append(ms, store.Mutation{Key: schema.FormerName(u.ID, name), Op: store.Put}), err
 }
 
 func patched(u social.User, patch social.UserPatch) social.User {

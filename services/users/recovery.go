@@ -11,7 +11,9 @@ import (
 	"time"
 	"unicode"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -58,11 +60,7 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 		return err
 	}
 	if strings.TrimSpace(address) == "" {
-		return s.setAddress(ctx, a, "")
-	}
-	var ms []store.Mutation
-	if a.NewEmail != "" && !strings.EqualFold(a.NewEmail, strings.TrimSpace(address)) {
-		ms = append(ms, store.Mutation{Key: schema.Address(who.User, unconfirmed(a.NewEmail)), Op: store.Remove})
+		return s.setAddress(ctx, who.User, "")
 	}
 	if a.NewEmail, err = addressOf(address); err != nil {
 		return err
@@ -73,7 +71,7 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 	if err := s.limitConfirmation(ctx, a.NewEmail); err != nil {
 		return err
 	}
-	if err := s.updateCredential(ctx, who.User, ms, schema.Text(schema.FieldNewEmail, a.NewEmail)); err != nil {
+	if err := s.setNewAddress(ctx, who.User, a.NewEmail); err != nil {
 		return err
 	}
 	return s.sendConfirmation(ctx, a)
@@ -100,23 +98,47 @@ func (s *Service) ConfirmEmail(ctx context.Context, code string) error {
 	if err != nil {
 		return err
 	}
-	return s.setAddress(ctx, a, a.NewEmail)
+	return s.setAddress(ctx, a.user.ID, a.NewEmail)
 }
 
-// setAddress replaces or removes an account's confirmed address.
-func (s *Service) setAddress(ctx context.Context, a account, address string) error {
-	var ms []store.Mutation
-	old, next := schema.Address(a.user.ID, a.Email), schema.Address(a.user.ID, address)
-	if old != next {
-		ms = append(ms, store.Mutation{Key: old, Op: store.Remove})
-	}
-	if address != "" {
-		ms = append(ms, store.Mutation{Key: next, Op: store.Put})
-	}
-	if a.NewEmail != "" {
-		ms = append(ms, store.Mutation{Key: schema.Address(a.user.ID, unconfirmed(a.NewEmail)), Op: store.Remove})
-	}
-	return s.updateCredential(ctx, a.user.ID, ms, schema.Text(schema.FieldEmail, address), schema.Text(schema.FieldNewEmail, ""))
+// setNewAddress replaces the address that awaits confirmation, and applies further mutations.
+func (s *Service) setNewAddress(ctx context.Context, user, address string, further ...store.Mutation) error {
+	return txn.RunSerial(ctx, user, func(tx context.Context) error {
+		a, err := s.latest(tx, user)
+		if err != nil {
+			return err
+		}
+		ms := slices.Clip(further)
+		if old := schema.Address(user, unconfirmed(a.NewEmail)); a.NewEmail != "" && old != schema.Address(user, unconfirmed(address)) {
+			ms = append(ms, store.Mutation{Key: old, Op: store.Remove})
+		}
+		return s.updateCredential(tx, user, ms, schema.Text(schema.FieldNewEmail, address))
+	})
+}
+
+// setAddress confirms the address that awaits confirmation or, if address is empty, removes both addresses.
+func (s *Service) setAddress(ctx context.Context, user, address string) error {
+	return txn.RunSerial(ctx, user, func(tx context.Context) error {
+		a, err := s.latest(tx, user)
+		if err != nil {
+			return err
+		}
+		if address != "" && address != a.NewEmail {
+			return errNoCode // it has just been used, or replaced
+		}
+		var ms []store.Mutation
+		old, next := schema.Address(a.user.ID, a.Email), schema.Address(a.user.ID, address)
+		if old != next {
+			ms = append(ms, store.Mutation{Key: old, Op: store.Remove})
+		}
+		if address != "" {
+			ms = append(ms, store.Mutation{Key: next, Op: store.Put})
+		}
+		if a.NewEmail != "" {
+			ms = append(ms, store.Mutation{Key: schema.Address(a.user.ID, unconfirmed(a.NewEmail)), Op: store.Remove})
+		}
+		return s.updateCredential(tx, a.user.ID, ms, schema.Text(schema.FieldEmail, address), schema.Text(schema.FieldNewEmail, ""))
+	})
 }
 
 // AskForReset requests a password reset e-mail for the account with a username, or for those with
@@ -143,7 +165,7 @@ func (s *Service) AskForReset(ctx context.Context, username, address string) (er
 
 // ResetMessages returns the e-mails for an AskForReset request, with new codes.
 func (s *Service) ResetMessages(ctx context.Context, username, address string) (messages []social.MailMessage, _ error) {
-	accounts, err := s.addressees(schema.Everyone(ctx), username, address)
+	accounts, err := s.addressees(consistency.Everyone(ctx), username, address)
 	for _, a := range accounts {
 		if a.Email != "" && (address == "" || strings.EqualFold(a.Email, address)) {
 			code := s.resetCode(a, purposeReset, mailedLife)
@@ -188,7 +210,7 @@ func (s *Service) usernames(ctx context.Context, entered string) (names []string
 		return []string{entered}, nil
 	}
 	for _, indexed := range []string{address, unconfirmed(address)} {
-		accounts, err := s.addressees(schema.Everyone(ctx), "", indexed)
+		accounts, err := s.addressees(consistency.Everyone(ctx), "", indexed)
 		if err != nil {
 			return nil, err
 		}
@@ -260,5 +282,5 @@ func (s *Service) Reset(ctx context.Context, code, password string) error {
 	if err = s.revokeTokens(ctx, a.user.ID, w); errors.Is(err, store.ErrExists) {
 		return errNoCode
 	}
-	return schema.NotFoundAsBehind(err)
+	return err
 }

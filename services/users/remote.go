@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -25,7 +26,7 @@ func (s *Service) Remote(ctx context.Context, id string) (u social.User, a schem
 	keys := []store.Key{schema.User(id), schema.Credential(id), schema.Departed(id)}
 	rows, err := s.rows.GetMany(ctx, keys[:1])
 	if err == nil && !rows[0].Exists() {
-		rows, err = schema.GetConfirmed(ctx, s.rows, keys...)
+		rows, err = consistency.GetConfirmed(ctx, s.rows, keys...)
 	}
 	switch {
 	case err != nil:
@@ -69,7 +70,7 @@ func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, 
 	}
 	_, err = s.rows.Write(ctx, store.Write{Serial: true, Mutations: append(ms, pictureChanges(old, u, pictures)...)})
 	if err != nil && !errors.Is(err, store.ErrExists) && !errors.Is(err, store.ErrDurability) { // another request may have created it
-		return u, a, fmt.Errorf("write user %s: %w", u.ID, schema.NotFoundAsBehind(err))
+		return u, a, fmt.Errorf("write user %s: %w", u.ID, err)
 	}
 	if old.Username != u.Username {
 		_, _ = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.IndexAlias(alias)}}) // otherwise fan-out writes it
@@ -120,8 +121,8 @@ func pictureChanges(old, u social.User, pictures []schema.RemoteFile) (ms []stor
 
 // DeleteRemote deletes a remote account for good.
 func (s *Service) DeleteRemote(ctx context.Context, u social.User) error {
-	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: schema.UserRemoval(u)}); err != nil {
-		return fmt.Errorf("delete user %s: %w", u.ID, schema.NotFoundAsBehind(err))
+	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: schema.UserRemoval(u)}); err != nil {
+		return fmt.Errorf("delete user %s: %w", u.ID, err)
 	}
 	return nil
 }

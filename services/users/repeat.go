@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -47,7 +48,7 @@ func (s *Service) repeated(ctx context.Context, n social.NewUser) (social.Sessio
 // none, and the context in which to read it. It uses a quorum if one is reachable, because clients
 // mostly retry when a node has failed.
 func (s *Service) claimedWith(ctx context.Context, n social.NewUser) (id string, read context.Context, err error) {
-	read = schema.Majority(ctx)
+	read = consistency.Majority(ctx)
 	row, err := s.rows.Get(read, schema.Name(n.Username))
 	if errors.Is(err, store.ErrUnavailable) {
 		read = ctx
@@ -87,7 +88,7 @@ func (s *Service) replaySignUp(ctx context.Context, n social.NewUser, a account)
 		Fields: []store.FieldValue{{ID: schema.FieldSignedUp, Value: []byte{1}}},
 	}}})
 	if err != nil {
-		return social.Session{}, false, fmt.Errorf("renew sign-up of %s: %w", a.user.ID, schema.NotFoundAsBehind(err))
+		return social.Session{}, false, fmt.Errorf("renew sign-up of %s: %w", a.user.ID, err)
 	}
 	return session, true, nil
 }

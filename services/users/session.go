@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -122,7 +124,7 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 // releaseOnFailure releases a claim if the write that it was made for has definitely failed. It
 // returns that write's error.
 func (s *Service) releaseOnFailure(ctx context.Context, name string, claim causal.Dot, err error) error {
-	if claim != (causal.Dot{}) && (errors.Is(err, store.ErrOverloaded) || errors.Is(err, store.ErrNoSpace) || social.KindOf(err) == social.Forbidden) {
+	if claim != (causal.Dot{}) && (errors.Is(err, store.ErrOverloaded) || errors.Is(err, store.ErrNoSpace) || isRefusal(err)) {
 		// Release the name even if the request has ended.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 		defer cancel()
@@ -189,7 +191,7 @@ func (s *Service) identify(ctx context.Context, name, password string) (a accoun
 // name is used.
 func (s *Service) verifyPassword(ctx context.Context, username, password string) (account, error) {
 	name, _ := cutName(username)
-	a, err := schema.Confirm(ctx, func(ctx context.Context) (account, error) { return s.account(ctx, name) })
+	a, err := consistency.Confirm(ctx, func(ctx context.Context) (account, error) { return s.account(ctx, name) })
 	if err != nil && social.KindOf(err) != social.NotFound {
 		return a, err
 	}
@@ -211,7 +213,7 @@ func (s *Service) standingError(ctx context.Context, a account) error {
 	case social.Suspended:
 		row, err := s.rows.Get(ctx, schema.Action(a.suspension))
 		if err != nil {
-			return fmt.Errorf("read the suspension of %s: %w", a.user.ID, schema.NotFoundAsBehind(err))
+			return fmt.Errorf("read the suspension of %s: %w", a.user.ID, err)
 		}
 		act, err := schema.DecodeDocument[social.Action](row)
 		if err != nil {
@@ -264,4 +266,8 @@ func accountOf(id string, rows []crdt.Row) (a account, err error) {
 	a.suspension = schema.TextOf(rows[0], schema.FieldSuspended)
 	a.CredentialRecord, err = schema.DecodeCredential(rows[1])
 	return a, err
+}
+
+func isRefusal(err error) bool {
+	return slices.Contains([]social.Kind{social.Forbidden, social.Conflict, social.Invalid}, social.KindOf(err))
 }

@@ -11,6 +11,7 @@ import (
 	"aidanwoods.dev/go-paseto"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -181,7 +182,7 @@ func (s *Service) isValid(ctx context.Context, g social.Identity) (bool, error) 
 // generation than the token's, or a suspension, it returns the local rows, which invalidate the
 // token. Otherwise it fails, since the rows that the token depends on may not have arrived here.
 func (s *Service) confirmed(ctx context.Context, g social.Identity, keys []store.Key, here []crdt.Row) ([]crdt.Row, error) {
-	rows, err := s.rows.GetMany(schema.Majority(ctx), keys)
+	rows, err := s.rows.GetMany(consistency.Majority(ctx), keys)
 	if errors.Is(err, store.ErrUnavailable) && here[0].Exists() && (g.Generation < schema.Generation(here[1]) || schema.StandingOf(here[0]).Hidden()) {
 		return here, nil
 	}

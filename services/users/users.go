@@ -29,6 +29,7 @@ import (
 
 	"aidanwoods.dev/go-paseto"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -147,7 +148,7 @@ func New(cfg Config) (*Service, error) {
 // Get returns the user that ref names, by id or @name. Here and in all lists, an account whose
 // standing is hidden is treated as nonexistent.
 func (s *Service) Get(ctx context.Context, ref string) (social.User, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (social.User, error) { return s.find(ctx, ref) })
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.User, error) { return s.find(ctx, ref) })
 }
 
 // Resolve returns the id of the user that ref names, by id or @name.
@@ -181,7 +182,7 @@ func (s *Service) find(ctx context.Context, ref string) (social.User, error) {
 // Inspect returns the user that ref names, whatever its standing, and its e-mail address. It is for
 // moderators.
 func (s *Service) Inspect(ctx context.Context, ref string) (u social.User, address string, err error) {
-	id, err := schema.Confirm(ctx, func(ctx context.Context) (string, error) { return s.lookUp(ctx, ref) })
+	id, err := consistency.Confirm(ctx, func(ctx context.Context) (string, error) { return s.lookUp(ctx, ref) })
 	if err != nil {
 		return u, "", err
 	}
@@ -310,7 +311,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) e
 		return err
 	}
 	if err := s.revokeTokens(ctx, u.ID, store.Write{Mutations: schema.UserRemoval(u)}); err != nil {
-		return fmt.Errorf("delete user %s: %w", u.ID, schema.NotFoundAsBehind(err))
+		return fmt.Errorf("delete user %s: %w", u.ID, err)
 	}
 	return nil
 }

@@ -9,8 +9,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 )
 
@@ -45,7 +45,7 @@ func validateNew(n social.NewUser) error {
 	if err := validatePassword("password", n.Password); err != nil {
 		return err
 	}
-	if err := schema.CheckKey(n.Key); err != nil {
+	if err := txn.CheckKey(n.Key); err != nil {
 		return err
 	}
 	if err := validateDevice(n.Device); err != nil {

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -18,10 +20,10 @@ func (s *Service) Test(ctx context.Context, who social.Identity, id, key string)
 	if err := s.enabled(ctx, who, id); err != nil {
 		return social.WebhookDelivery{}, err
 	}
-	once := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "test\x00" + id, Key: key}
-	return schema.Perform(ctx, once, func(ctx context.Context, delivery string) (social.WebhookDelivery, error) {
+	once := txn.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "test\x00" + id, Key: key}
+	return txn.Perform(ctx, once, func(ctx context.Context, delivery string) (social.WebhookDelivery, error) {
 		return s.tested(ctx, who, id, delivery)
-	}, func(remember schema.Remember) (social.WebhookDelivery, error) {
+	}, func(remember txn.Remember) (social.WebhookDelivery, error) {
 		return s.test(ctx, who, id, remember)
 	})
 }
@@ -39,12 +41,12 @@ func (s *Service) tested(ctx context.Context, who social.Identity, id, delivery 
 	return shown(delivery, d), nil
 }
 
-func (s *Service) test(ctx context.Context, who social.Identity, id string, remember schema.Remember) (social.WebhookDelivery, error) {
+func (s *Service) test(ctx context.Context, who social.Identity, id string, remember txn.Remember) (social.WebhookDelivery, error) {
 	slot, _ := social.SlotOf(id)
 	m := schema.NewDelivery(who.User, id, social.WebhookTest, social.NewID(slot, s.cfg.Now()))
 	_, _, delivery := schema.SplitWebhook(m.Key)
-	write := store.Write{Serial: true, Mutations: []store.Mutation{m}}
-	if err := remember(ctx, &write, delivery); err != nil {
+	write := store.Write{Mutations: []store.Mutation{m}}
+	if err := remember(&write, delivery); err != nil {
 		return social.WebhookDelivery{}, err
 	}
 	return testDelivery(delivery), s.send(ctx, write)
@@ -109,7 +111,7 @@ func (s *Service) Redeliver(ctx context.Context, who social.Identity, id, delive
 	if err := s.enabled(ctx, who, id); err != nil {
 		return none, err
 	}
-	d, err := schema.Confirm(ctx, func(ctx context.Context) (schema.Delivery, error) {
+	d, err := consistency.Confirm(ctx, func(ctx context.Context) (schema.Delivery, error) {
 		return s.delivery(ctx, who, id, delivery)
 	})
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -53,10 +54,10 @@ func (s *Service) Create(ctx context.Context, who social.Identity, in social.New
 	if err := s.check(who, &h.Webhook, in.Events); err != nil {
 		return social.Webhook{}, err
 	}
-	once := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "webhook", Key: in.Key}
-	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.Webhook, error) {
+	once := txn.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "webhook", Key: in.Key}
+	return txn.Perform(ctx, once, func(ctx context.Context, id string) (social.Webhook, error) {
 		return s.registered(ctx, who, id)
-	}, func(remember schema.Remember) (social.Webhook, error) {
+	}, func(remember txn.Remember) (social.Webhook, error) {
 		return s.register(ctx, who, h, remember)
 	})
 }
@@ -72,28 +73,30 @@ func (s *Service) registered(ctx context.Context, who social.Identity, id string
 	return h.Webhook, nil
 }
 
-func (s *Service) register(ctx context.Context, who social.Identity, h schema.Hook, remember schema.Remember) (social.Webhook, error) {
-	n, err := s.cfg.Rows.Count(ctx, schema.Of(schema.FamilyWebhook, who.User, "", false, social.MaxWebhooks))
-	if err != nil {
-		return social.Webhook{}, fmt.Errorf("count webhooks of %s: %w", who.User, err)
-	}
-	if n >= social.MaxWebhooks {
-		return social.Webhook{}, social.Errorf(social.Conflict, "you have reached the limit of %d webhooks; delete one first", n)
-	}
-	slot, _ := social.SlotOf(who.User)
-	h.ID, h.Keys.Current = social.OrderedID(slot, s.cfg.Now()), newNonce()
-	h.CreatedAt = social.TimeOf(h.ID)
-	write := store.Write{Serial: true, Mutations: []store.Mutation{
-		{Key: schema.Webhook(who.User, h.ID), Op: store.Put, Value: schema.EncodeWebhook(h)},
-	}}
-	for _, channel := range h.Channels() {
-		write.Mutations = append(write.Mutations, store.Mutation{Key: schema.WebhookChannel(who.User, h.ID, channel), Op: store.Put})
-	}
-	if err := remember(ctx, &write, h.ID); err != nil {
-		return social.Webhook{}, err
-	}
-	h.Secret = secretText(signingKey(s.cfg.Key, h.ID, h.Keys.Current))
-	return h.Webhook, s.send(ctx, write)
+func (s *Service) register(ctx context.Context, who social.Identity, h schema.Hook, remember txn.Remember) (social.Webhook, error) {
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.Webhook, error) {
+		n, err := s.cfg.Rows.Count(tx, schema.Of(schema.FamilyWebhook, who.User, "", false, social.MaxWebhooks))
+		if err != nil {
+			return social.Webhook{}, fmt.Errorf("count webhooks of %s: %w", who.User, err)
+		}
+		if n >= social.MaxWebhooks {
+			return social.Webhook{}, social.Errorf(social.Conflict, "you have reached the limit of %d webhooks; delete one first", n)
+		}
+		slot, _ := social.SlotOf(who.User)
+		h.ID, h.Keys.Current = social.OrderedID(slot, s.cfg.Now()), newNonce()
+		h.CreatedAt = social.TimeOf(h.ID)
+		write := store.Write{Mutations: []store.Mutation{
+			{Key: schema.Webhook(who.User, h.ID), Op: store.Put, Value: schema.EncodeWebhook(h)},
+		}}
+		for _, channel := range h.Channels() {
+			write.Mutations = append(write.Mutations, store.Mutation{Key: schema.WebhookChannel(who.User, h.ID, channel), Op: store.Put})
+		}
+		if err := remember(&write, h.ID); err != nil {
+			return social.Webhook{}, err
+		}
+		h.Secret = secretText(signingKey(s.cfg.Key, h.ID, h.Keys.Current))
+		return h.Webhook, s.send(tx, write)
+	})
 }
 
 // Get returns one of who's webhooks, or NotFound.
@@ -106,8 +109,8 @@ func (s *Service) hook(ctx context.Context, who social.Identity, id string) (sch
 	if who.Anonymous() {
 		return schema.Hook{}, anonymous()
 	}
-	return schema.Latest(ctx, func(ctx context.Context) (schema.Hook, error) {
-		row, err := s.cfg.Rows.Get(ctx, schema.Webhook(who.User, id))
+	return txn.Result(ctx, who.User, func(tx context.Context) (schema.Hook, error) {
+		row, err := s.cfg.Rows.Get(tx, schema.Webhook(who.User, id))
 		if errors.Is(err, store.ErrNotFound) {
 			return schema.Hook{}, noWebhook(id)
 		}
@@ -136,43 +139,45 @@ const disabledByOwner = "you disabled it"
 // Update changes one of who's webhooks. Of concurrent changes, the later one wins in each
 // field.
 func (s *Service) Update(ctx context.Context, who social.Identity, id string, patch social.WebhookPatch) (social.Webhook, error) {
-	h, err := s.hook(ctx, who, id)
-	if err != nil {
-		return social.Webhook{}, err
-	}
-	var fields []store.FieldValue
-	set := func(field uint8, value []byte) {
-		fields = append(fields, store.FieldValue{ID: field, Value: value})
-	}
-	wanted := h.Events
-	if patch.URL != nil {
-		h.URL = *patch.URL
-		set(schema.FieldWebhookURL, []byte(h.URL))
-	}
-	if patch.Events != nil {
-		wanted = *patch.Events
-	}
-	if patch.Description != nil {
-		h.Description = *patch.Description
-		set(schema.FieldWebhookDescription, []byte(h.Description))
-	}
-	if patch.Enabled != nil {
-		if h.Enabled, h.Reason = *patch.Enabled, ""; !h.Enabled {
-			h.Reason = disabledByOwner
-		}
-		set(schema.FieldWebhookDisabled, []byte(h.Reason))
-	}
-	if err := s.check(who, &h.Webhook, wanted); err != nil {
-		return social.Webhook{}, err
-	}
-	var ms []store.Mutation
-	if patch.Events != nil {
-		set(schema.FieldWebhookEvents, schema.EncodeWebhookEvents(h.Events))
-		if ms, err = s.listening(ctx, who.User, id, h.Channels()); err != nil {
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.Webhook, error) {
+		h, err := s.hook(tx, who, id)
+		if err != nil {
 			return social.Webhook{}, err
 		}
-	}
-	return h.Webhook, s.change(ctx, who, id, fields, ms...)
+		var fields []store.FieldValue
+		set := func(field uint8, value []byte) {
+			fields = append(fields, store.FieldValue{ID: field, Value: value})
+		}
+		wanted := h.Events
+		if patch.URL != nil {
+			h.URL = *patch.URL
+			set(schema.FieldWebhookURL, []byte(h.URL))
+		}
+		if patch.Events != nil {
+			wanted = *patch.Events
+		}
+		if patch.Description != nil {
+			h.Description = *patch.Description
+			set(schema.FieldWebhookDescription, []byte(h.Description))
+		}
+		if patch.Enabled != nil {
+			if h.Enabled, h.Reason = *patch.Enabled, ""; !h.Enabled {
+				h.Reason = disabledByOwner
+			}
+			set(schema.FieldWebhookDisabled, []byte(h.Reason))
+		}
+		if err := s.check(who, &h.Webhook, wanted); err != nil {
+			return social.Webhook{}, err
+		}
+		var ms []store.Mutation
+		if patch.Events != nil {
+			set(schema.FieldWebhookEvents, schema.EncodeWebhookEvents(h.Events))
+			if ms, err = s.listening(tx, who.User, id, h.Channels()); err != nil {
+				return social.Webhook{}, err
+			}
+		}
+		return h.Webhook, s.change(tx, who, id, fields, ms...)
+	})
 }
 
 // listening returns the mutations that subscribe a webhook to these channels and to no
@@ -197,13 +202,7 @@ func (s *Service) listening(ctx context.Context, user, id string, channels []str
 // change writes fields of a webhook, with more mutations in the same write. It writes
 // even if nothing changes, so that the reply can say how many copies there are.
 func (s *Service) change(ctx context.Context, who social.Identity, id string, fields []store.FieldValue, more ...store.Mutation) error {
-	err := s.write(ctx, append(more, store.Mutation{
-		Key: schema.Webhook(who.User, id), Op: store.Update, If: store.IfExists, Fields: fields,
-	})...)
-	if errors.Is(err, store.ErrNotFound) {
-		return noWebhook(id)
-	}
-	return err
+	return s.write(ctx, append(more, schema.Set(schema.Webhook(who.User, id), fields...))...)
 }
 
 // Delete deletes one of who's webhooks, which ends its deliveries. It does nothing if there is
@@ -212,39 +211,41 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 	if who.Anonymous() {
 		return anonymous()
 	}
-	ms, err := s.listening(ctx, who.User, id, nil)
-	if err != nil {
-		return err
-	}
-	return s.write(ctx, append(ms, store.Mutation{Key: schema.Webhook(who.User, id), Op: store.Remove})...)
+	return txn.Run(ctx, who.User, func(tx context.Context) error {
+		ms, err := s.listening(tx, who.User, id, nil)
+		if err != nil {
+			return err
+		}
+		return s.write(tx, append(ms, store.Mutation{Key: schema.Webhook(who.User, id), Op: store.Remove})...)
+	})
 }
 
 // Rotate replaces the secret of one of who's webhooks, and returns the webhook with the
 // new one. The former secret signs too for FormerKey, so that a receiver can switch.
 // Repeating the last rotation with the same key keeps the secret.
 func (s *Service) Rotate(ctx context.Context, who social.Identity, id, key string) (social.Webhook, error) {
-	h, err := s.hook(ctx, who, id)
-	if err == nil {
-		err = schema.CheckKey(key)
-	}
-	if err != nil {
-		return social.Webhook{}, err
-	}
-	keys := schema.WebhookKeys{Current: newNonce(), Former: h.Keys.Current, Since: s.cfg.Now()}
-	if key != "" {
-		keys.Current = signingKey(s.cfg.Key, id+"rotated", []byte(key))[:nonceBytes]
-	}
-	if bytes.Equal(keys.Current, h.Keys.Current) {
-		keys = h.Keys
-	}
-	h.Secret = secretText(signingKey(s.cfg.Key, id, keys.Current))
-	return h.Webhook, s.change(ctx, who, id, []store.FieldValue{{ID: schema.FieldWebhookKeys, Value: schema.EncodeWebhookKeys(keys)}})
+	return txn.Result(ctx, who.User, func(tx context.Context) (social.Webhook, error) {
+		h, err := s.hook(tx, who, id)
+		if err == nil {
+			err = txn.CheckKey(key)
+		}
+		if err != nil {
+			return social.Webhook{}, err
+		}
+		keys := schema.WebhookKeys{Current: newNonce(), Former: h.Keys.Current, Since: s.cfg.Now()}
+		if key != "" {
+			keys.Current = signingKey(s.cfg.Key, id+"rotated", []byte(key))[:nonceBytes]
+		}
+		if bytes.Equal(keys.Current, h.Keys.Current) {
+			keys = h.Keys
+		}
+		h.Secret = secretText(signingKey(s.cfg.Key, id, keys.Current))
+		return h.Webhook, s.change(tx, who, id, []store.FieldValue{{ID: schema.FieldWebhookKeys, Value: schema.EncodeWebhookKeys(keys)}})
+	})
 }
 
-// write writes serially, so that an action and its reversal take effect in the order in which they
-// were sent, even to different nodes.
 func (s *Service) write(ctx context.Context, ms ...store.Mutation) error {
-	return s.send(ctx, store.Write{Serial: true, Mutations: ms})
+	return s.send(ctx, store.Write{Mutations: ms})
 }
 
 func (s *Service) send(ctx context.Context, w store.Write) error {

@@ -24,6 +24,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/config"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -221,7 +222,7 @@ func TestWebPush(t *testing.T) {
 		ada.post(pushPath, p.subscription(true, mentions))
 		ada.post(pushPath, p.subscription(false, mentions))
 		stored := func() []store.Entry {
-			return must(c.nodes[0].Store().Scan(schema.Everyone(t.Context()), schema.Pushes(ada.id)))
+			return must(c.nodes[0].Store().Scan(consistency.Everyone(t.Context()), schema.Pushes(ada.id)))
 		}
 		rows := stored()
 		if len(rows) != 1 || bytes.Contains(must(schema.DecodeDocument[schema.PushRecord](rows[0].Row)).Token, []byte(ada.token)) {

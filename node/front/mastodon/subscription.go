@@ -9,6 +9,7 @@ import (
 
 	"grapevine/services/announcements"
 	"grapevine/services/live"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -158,7 +159,7 @@ func (s *subscription) filtersChanged(ctx context.Context) bool {
 		return false
 	}
 	s.filtersRead = time.Now()
-	all, err := s.f.Filters.List(schema.Majority(ctx), s.who)
+	all, err := s.f.Filters.List(consistency.Majority(ctx), s.who)
 	if err != nil {
 		return false // they are read again with the next heartbeat
 	}
@@ -171,7 +172,7 @@ func (s *subscription) forward(events []live.Event) error {
 	for _, e := range events {
 		var name string
 		// The event may reach this node before an account that it names.
-		entity, err := schema.Confirm(s.ctx, func(ctx context.Context) (entity any, err error) {
+		entity, err := consistency.Confirm(s.ctx, func(ctx context.Context) (entity any, err error) {
 			reader := *s
 			reader.ctx = ctx
 			name, entity, err = reader.translate(e)
@@ -196,7 +197,7 @@ func (s *subscription) forward(events []live.Event) error {
 // sendRemainder sends a conversation whose last post was deleted, if it has another.
 func (s *subscription) sendRemainder(gone social.PostDeleted) error {
 	reader := s.call
-	reader.ctx = schema.Everyone(s.ctx) // the deletion may have reached only one owner
+	reader.ctx = consistency.Everyone(s.ctx) // the deletion may have reached only one owner
 	rest, err := reader.conversation(gone.Conversation)
 	if social.KindOf(err) == social.NotFound || errors.Is(err, store.ErrUnavailable) {
 		return nil

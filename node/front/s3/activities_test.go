@@ -8,6 +8,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"grapevine/node/front/s3"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -44,7 +45,7 @@ func TestAnObjectCannotPassAsAnActivityOnceTheCommunityHasFederated(t *testing.T
 		t.Errorf("without federation, the type is %s", got)
 	}
 	domain := store.Mutation{Key: schema.Setting("federation_domain"), Op: store.Put, Value: []byte(`{"domain":"grapevine.example"}`)}
-	if err := schema.WriteEverywhere(ctx, g.node.Store(), store.Write{Mutations: []store.Mutation{domain}}); err != nil {
+	if err := consistency.WriteEverywhere(ctx, g.node.Store(), store.Write{Mutations: []store.Mutation{domain}}); err != nil {
 		t.Fatal(err)
 	}
 	if err := g.node.Policy().Refresh(ctx); err != nil {

@@ -18,6 +18,7 @@ import (
 	"grapevine/node/front/s3"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -77,7 +78,7 @@ func signUp(t *testing.T, n *node.Node, name string) (id string, key social.Acce
 	if err := json.Unmarshal(w.Body.Bytes(), &user); err != nil || user.ID == "" {
 		t.Fatalf("signing up: %d %s", w.Code, w.Body)
 	}
-	key, err := n.Objects().NewKey(schema.Majority(t.Context()), social.Identity{User: user.ID, TokenID: "token"}, user.ID, "", "")
+	key, err := n.Objects().NewKey(consistency.Majority(t.Context()), social.Identity{User: user.ID, TokenID: "token"}, user.ID, "", "")
 	if err != nil {
 		t.Fatal(err)
 	}

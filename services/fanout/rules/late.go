@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -93,7 +94,7 @@ func (d *derivation) parentDeleted(parent store.Key, child crdt.Row) (bool, erro
 	if child.Time() < restored && parent.Family != schema.FamilyPost && !d.overdue { // posts are restored first
 		return false, errPostponed
 	}
-	everyone := schema.Everyone(d.reads)
+	everyone := consistency.Everyone(d.reads)
 	if _, err := d.rows.Get(everyone, parent); !errors.Is(err, store.ErrNotFound) {
 		return false, err
 	}
@@ -121,7 +122,7 @@ func (d *derivation) getFromAnyOwner(k store.Key) (crdt.Row, error) {
 	if row, err = d.getFromMajority(k); err != nil || row.Exists() {
 		return row, err
 	}
-	if row, err = d.rows.Get(schema.Everyone(d.reads), k); errors.Is(err, store.ErrNotFound) {
+	if row, err = d.rows.Get(consistency.Everyone(d.reads), k); errors.Is(err, store.ErrNotFound) {
 		return crdt.Row{}, nil
 	}
 	return row, err

@@ -9,6 +9,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -85,7 +86,7 @@ func lostClaim(name crdt.Row, user string) (claim crdt.Birth, lost bool) {
 // lose its name to a released claim just because one node has not received the release. It returns
 // the zero Row if the row is absent.
 func (d *derivation) getFromMajority(k store.Key) (crdt.Row, error) {
-	row, err := d.rows.Get(schema.Majority(d.reads), k)
+	row, err := d.rows.Get(consistency.Majority(d.reads), k)
 	if errors.Is(err, store.ErrNotFound) {
 		return crdt.Row{}, nil
 	}

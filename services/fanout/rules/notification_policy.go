@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -64,7 +65,7 @@ func (d *derivation) applyPolicy(user string, n schema.StoredNotification, cause
 // whether the recipient's policy keeps it out of the conversations, since streams send it at once.
 func (d *derivation) newDirect(user, id, author string, readers []string, listed crdt.Row) (store.Mutation, error) {
 	put := schema.NewDirect(user, id, author, readers)
-	rows, err := schema.GetConfirmed(d.reads, d.rows, schema.NotificationPolicy(user), put.Key)
+	rows, err := consistency.GetConfirmed(d.reads, d.rows, schema.NotificationPolicy(user), put.Key)
 	if err != nil {
 		return put, err
 	}
@@ -113,7 +114,7 @@ func (s sender) actions(p social.NotificationPolicy) (all []social.PolicyAction)
 
 // senderOf describes the actor of a notification at a time.
 func (d *derivation) senderOf(user string, n schema.StoredNotification, at time.Time) (s sender, _ error) {
-	rows, err := schema.GetConfirmed(d.reads, d.rows,
+	rows, err := consistency.GetConfirmed(d.reads, d.rows,
 		schema.User(n.Actor), schema.AcceptedSender(user, n.Actor), schema.Following(user, n.Actor), schema.Follower(user, n.Actor))
 	if err != nil {
 		return s, err
@@ -137,7 +138,7 @@ func (d *derivation) senderOf(user string, n schema.StoredNotification, at time.
 // describeDirect completes a sender if the post of its notification is direct. The row of a direct post
 // is written before the cause of its notification, so it has arrived.
 func (d *derivation) describeDirect(s *sender, user string, n schema.StoredNotification, cause schema.Cause) error {
-	rows, err := schema.GetConfirmed(d.reads, d.rows, schema.Direct(user, n.Post))
+	rows, err := consistency.GetConfirmed(d.reads, d.rows, schema.Direct(user, n.Post))
 	if err != nil || !rows[0].Exists() {
 		return err
 	}
@@ -151,7 +152,7 @@ func (d *derivation) describeDirect(s *sender, user string, n schema.StoredNotif
 // wroteIn reports whether a user's recent direct posts include the parent of a direct reply, or one
 // in its conversation.
 func (d *derivation) wroteIn(user, conversation, parent string) (bool, error) {
-	recent, err := schema.Latest(d.reads, func(ctx context.Context) ([]store.Entry, error) {
+	recent, err := consistency.Latest(d.reads, func(ctx context.Context) ([]store.Entry, error) {
 		return d.rows.Scan(ctx, schema.Of(schema.FamilyDirect, user, "", true, pageRows))
 	})
 	return slices.ContainsFunc(recent, func(e store.Entry) bool {

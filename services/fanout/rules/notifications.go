@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -199,7 +200,7 @@ func (d *derivation) removeUncaused(ctx context.Context, user string, cause stor
 	if err != nil || len(ms) == 0 {
 		return err
 	}
-	if _, err := d.rows.Get(schema.Everyone(d.reads), cause); !errors.Is(err, store.ErrNotFound) {
+	if _, err := d.rows.Get(consistency.Everyone(d.reads), cause); !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
 	return d.add(ctx, ms...)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -89,7 +90,7 @@ func (s *Set) Review(ctx context.Context, changed []store.Key) (wrong []store.Ke
 // majority.
 func (s *Set) mismatched(ctx context.Context, items []store.Key) (mismatched []store.Key, ms []store.Mutation, unread []store.Key) {
 	mismatched, _, unread = s.compare(ctx, items)
-	mismatched, ms, unsure := s.compare(schema.Majority(ctx), mismatched)
+	mismatched, ms, unsure := s.compare(consistency.Majority(ctx), mismatched)
 	return mismatched, ms, append(unread, unsure...)
 }
 
@@ -107,7 +108,7 @@ func (s *Set) outdated(ctx context.Context, items []store.Key) (outdated []store
 		id := schema.First(k)
 		some, err := revise(ctx, id)
 		if len(some) > 0 {
-			some, err = revise(schema.Majority(ctx), id)
+			some, err = revise(consistency.Majority(ctx), id)
 		}
 		if len(some) > 0 {
 			outdated, ms = append(outdated, k), append(ms, some...)

@@ -11,6 +11,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -93,7 +94,7 @@ func (s *Set) Derive(ctx context.Context, b Batch) (Deferred, error) {
 		}
 	}
 	if b.Confirm {
-		d.reads = schema.Majority(ctx)
+		d.reads = consistency.Majority(ctx)
 	}
 	err := d.derive(ctx, b.Keys)
 	if d.overdue = len(b.Overdue) > 0; d.overdue && err == nil {

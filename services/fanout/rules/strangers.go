@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -23,7 +24,7 @@ const (
 // screenStranger returns the flags of a mention, reply or quote by a remote account. If that makes a wave, it
 // also filters the earlier notifications of the wave.
 func (d *derivation) screenStranger(ctx context.Context, user string, n schema.StoredNotification, at time.Time) (flags []uint8, _ error) {
-	rows, err := schema.GetConfirmed(d.reads, d.rows, schema.User(n.Actor), schema.Post(n.Post), schema.Following(user, n.Actor), schema.AcceptedSender(user, n.Actor))
+	rows, err := consistency.GetConfirmed(d.reads, d.rows, schema.User(n.Actor), schema.Post(n.Post), schema.Following(user, n.Actor), schema.AcceptedSender(user, n.Actor))
 	if err != nil || !rows[1].Exists() || rows[2].Exists() || rows[3].Exists() {
 		return nil, err
 	}
@@ -58,7 +59,7 @@ func (d *derivation) recentStrangers(ctx context.Context, user string, at time.T
 	if err := d.flush(ctx); err != nil { // it may have gathered some
 		return nil, actors, err
 	}
-	recent, err := schema.Latest(d.reads, func(ctx context.Context) ([]store.Entry, error) {
+	recent, err := consistency.Latest(d.reads, func(ctx context.Context) ([]store.Entry, error) {
 		return d.rows.Scan(ctx, schema.Of(schema.FamilyNotification, user, "", true, pageRows))
 	})
 	return slices.DeleteFunc(recent, func(e store.Entry) bool {

@@ -17,6 +17,9 @@ import (
 // edit. It is called for both edits and reposts, since they may arrive in either order.
 func (d *derivation) edited(ctx context.Context, id string, post crdt.Row, reposts ...store.Entry) error {
 	edit, ok := post.Field(schema.FieldEdit)
+	if other, has := post.Field(schema.FieldEditedAt); has && other.Time > edit.Time {
+		edit, ok = other, true
+	}
 	if !ok {
 		return nil
 	}

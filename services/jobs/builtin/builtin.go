@@ -15,8 +15,10 @@ import (
 	"sync"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/services/takeout"
@@ -175,7 +177,7 @@ func (s *Service) result(ctx context.Context, who social.Identity, ref, job, que
 	}
 	j, err := s.Jobs.Get(ctx, who, job)
 	if err == nil && j.State != social.JobDone { // another node may have reported it as done
-		if known, err := s.Jobs.Get(schema.Everyone(ctx), who, job); err == nil {
+		if known, err := s.Jobs.Get(consistency.Everyone(ctx), who, job); err == nil {
 			j = known
 		}
 	}
@@ -215,7 +217,7 @@ type upload struct {
 // it with takeout.Service.Import. If an import was started with the same Idempotency-Key (once), it
 // returns that job.
 func (s *Service) StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind, once string) (social.Job, error) {
-	if err := cmp.Or(s.Takeout.Check(ctx, who, ref, kind), schema.CheckKey(once)); err != nil {
+	if err := cmp.Or(s.Takeout.Check(ctx, who, ref, kind), txn.CheckKey(once)); err != nil {
 		return social.Job{}, err
 	}
 	f, err := s.Files.Create(ctx, who.User, r, math.MaxInt64)

@@ -18,6 +18,7 @@ import (
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
+	"grapevine/services/platform/txn"
 	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/services/takeout"
@@ -121,7 +122,7 @@ func TestExpiredKeySchedulesAnotherPost(t *testing.T) {
 		w.do(w.Publish, w.ada, j)
 		w.hasPosts(n + 1)
 		_, err = w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{
-			{Key: schema.Once{User: w.ada.User, Scope: social.PostsQueue, Key: "monday"}.Row(), Op: store.Remove},
+			{Key: txn.Once{User: w.ada.User, Scope: social.PostsQueue, Key: "monday"}.Row(), Op: store.Remove},
 			{Key: schema.Job(w.ada.User, j.ID), Op: store.Remove},
 		}})
 		w.must(err)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -143,7 +144,7 @@ func (s *Service) readDomains(ctx context.Context, version string) (domains, err
 	if version == "" {
 		return domains{}, nil
 	}
-	all, err := s.DomainRules(schema.Everyone(ctx)) // the owner that had the version has them too
+	all, err := s.DomainRules(consistency.Everyone(ctx)) // the owner that had the version has them too
 	return Federation{domains: domains{version: version}}.With(all...).domains, err
 }
 
@@ -204,7 +205,7 @@ func (s *Service) CheckFederation(ctx context.Context, patch social.SettingsPatc
 	if !turnsOn && (!closes || patch.Federation != nil) {
 		return nil, nil
 	}
-	now, err := schema.Latest(ctx, s.settings)
+	now, err := s.settings(ctx)
 	conflict := func(field, format string, args ...any) error {
 		return &social.Error{Kind: social.Conflict, Field: field, Detail: fmt.Sprintf(format, args...)}
 	}

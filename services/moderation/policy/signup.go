@@ -2,11 +2,12 @@ package policy
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -27,15 +28,17 @@ func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, er
 	if err != nil || invite.Code == "" {
 		return mode == social.SignUpApproval, err
 	}
-	for use := invite.Uses; use < invite.MaxUses; use++ {
-		_, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
-			{Key: schema.InviteUse(invite.Code, use), Op: store.Put, If: store.IfAbsent},
-		}})
-		if !errors.Is(err, store.ErrExists) {
-			return false, err
+	return false, txn.RunSerial(ctx, invite.Code, func(tx context.Context) error {
+		used, err := s.Rows.Count(tx, uses(invite))
+		if err != nil {
+			return fmt.Errorf("count the uses of an invitation: %w", err)
 		}
-	}
-	return false, errNoInvite
+		if used >= invite.MaxUses {
+			return errNoInvite
+		}
+		_, err = s.Rows.Write(tx, store.Write{Mutations: []store.Mutation{{Key: schema.InviteUse(invite.Code, used), Op: store.Put, If: store.IfAbsent}}})
+		return err
+	})
 }
 
 // checkSignUp returns the current sign-up mode, and the invitation if one applies.
@@ -58,7 +61,7 @@ func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (mode socia
 
 // Invite returns an invitation with its uses, or NotFound.
 func (s *Service) Invite(ctx context.Context, code string) (social.Invite, error) {
-	rows, err := schema.GetConfirmed(ctx, s.Rows, schema.Invite(strings.ToUpper(strings.TrimSpace(code))))
+	rows, err := consistency.GetConfirmed(ctx, s.Rows, schema.Invite(strings.ToUpper(strings.TrimSpace(code))))
 	if err != nil {
 		return social.Invite{}, fmt.Errorf("read an invitation: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -227,7 +228,7 @@ func (s *Service) ReadAccess(ctx context.Context) error {
 	}
 	var refuted *Access
 	if known != nil && known.replaces(a) {
-		everyone := schema.Everyone(ctx)
+		everyone := consistency.Everyone(ctx)
 		latest, err := s.storedAccess(everyone)
 		if err == nil {
 			a = latest

@@ -1,9 +1,10 @@
-package schema
+// Package consistency reads and writes with more owners than usual. It is for data of other partitions,
+// which a transaction cannot cover, and for repairs after a split.
+package consistency
 
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"grapevine/crdt"
 	"grapevine/services/social"
@@ -79,8 +80,8 @@ func WriteEverywhere(ctx context.Context, rows store.Rows, w store.Write) error 
 	return err
 }
 
-// Latest calls read with a majority of owners or, if none can be reached, with one. Use it for what
-// a write is computed from: the client's previous write may have gone through another node.
+// Latest calls read with a majority of owners or, if none can be reached, with one. Use it for
+// rows that any owner may have written a moment ago, such as derived ones.
 func Latest[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
 	v, err := read(Majority(ctx))
 	if errors.Is(err, store.ErrUnavailable) {
@@ -92,29 +93,4 @@ func Latest[T any](ctx context.Context, read func(context.Context) (T, error)) (
 // GetConfirmed reads rows from a majority or, if no majority is reachable, from one owner.
 func GetConfirmed(ctx context.Context, rows store.Rows, keys ...store.Key) ([]crdt.Row, error) {
 	return Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return rows.GetMany(ctx, keys) })
-}
-
-// fewRows is more rows than most accounts have in any of the families of ReaderRows.
-const fewRows = 512
-
-// ReaderRows returns reads of the rows that affect how every page looks to a user, for
-// Prefetcher.Prefetch.
-func ReaderRows(user string) []store.Read {
-	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)))
-	for _, family := range [...]store.Family{
-		FamilyFollowing, FamilyFollowedTag, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyLiked, FamilyReposted, FamilyBookmarked,
-		FamilyContentFilter, FamilyMutedThread,
-	} {
-		reads = append(reads, store.RangeRead(Of(family, user, "", true, fewRows)))
-	}
-	return reads
-}
-
-// NotFoundAsBehind converts store.ErrNotFound, from a write's condition on a row that was just
-// read, into store.ErrBehind: the coordinator has not received the row yet.
-func NotFoundAsBehind(err error) error {
-	if errors.Is(err, store.ErrNotFound) {
-		return fmt.Errorf("%w: %w", store.ErrBehind, err)
-	}
-	return err
 }

@@ -12,6 +12,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -77,7 +78,7 @@ func (s *Service) stat(ctx context.Context, id string) (File, error) {
 	}
 	row, err := s.cfg.Rows.Get(ctx, schema.File(id))
 	if errors.Is(err, store.ErrNotFound) { // a new file may not have reached this owner yet
-		if confirmed, again := s.cfg.Rows.Get(schema.Majority(ctx), schema.File(id)); !errors.Is(again, store.ErrUnavailable) {
+		if confirmed, again := s.cfg.Rows.Get(consistency.Majority(ctx), schema.File(id)); !errors.Is(again, store.ErrUnavailable) {
 			row, err = confirmed, again
 		}
 	}

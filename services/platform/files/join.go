@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -45,7 +46,7 @@ func (s *Service) Copy(ctx context.Context, id string, fields ...store.FieldValu
 // joined returns a draft with the pieces of the parts. If some are missing, it reads from a
 // majority.
 func (s *Service) joined(ctx context.Context, owner string, parts []string) (d *draft, f File, err error) {
-	for _, reads := range []context.Context{ctx, schema.Majority(ctx)} {
+	for _, reads := range []context.Context{ctx, consistency.Majority(ctx)} {
 		if d, err = s.draft(owner); err != nil {
 			break
 		}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -141,7 +142,7 @@ func (r *Reader) next(n int64) ([]byte, error) {
 	if r.at < r.block.offset || r.at >= r.block.offset+int64(len(r.block.data)) {
 		err := r.load()
 		if errors.Is(err, store.ErrNotFound) { // the newest pieces may not be here yet
-			r.ctx, r.pieces = schema.Majority(r.ctx), nil
+			r.ctx, r.pieces = consistency.Majority(r.ctx), nil
 			err = r.load()
 		}
 		if err != nil {

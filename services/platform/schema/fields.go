@@ -290,6 +290,7 @@ const (
 	FieldFederates     uint8 = 75 // of an author post, edit or liked row: it concerns another server
 	FieldIsRepost      uint8 = 76 // of an author post row, while the community federates
 	FieldAmended       uint8 = 77 // of a post row: see Amend
+	FieldEditedAt      uint8 = 78 // of a post row: the time of the last edit that kept the text
 
 	FieldSource uint8 = 70 // of a file row: the URL of a file on another server
 	FieldRetry  uint8 = 1  // of a federation job or delivery: see Retry
@@ -328,7 +329,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyLogIn:       {FieldExpires: "expiry"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
-		FieldPreview: "link preview", FieldAmended: "amended at",
+		FieldPreview: "link preview", FieldAmended: "amended at", FieldEditedAt: "edited at",
 
 		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldMediaDuration: "duration of media", FieldRepostOf: "repost of", FieldImported: "imported",
 		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned", FieldThread: "thread",

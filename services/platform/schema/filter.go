@@ -33,7 +33,7 @@ func MutedWord(filter, word string) social.FilterKeyword {
 	return social.FilterKeyword{ID: social.DerivedID(uint16(slot(filter)), time.UnixMilli(0), filter, word), Keyword: word, WholeWord: true}
 }
 
-// maxFilterRows leaves room for concurrent requests that exceeded the limits.
+// maxFilterRows leaves room for what both sides of a split have added.
 const maxFilterRows = 2 * (social.MaxContentFilters + social.MaxFilterEntries)
 
 // Filters is the stored state of a user's filters.

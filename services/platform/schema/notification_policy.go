@@ -55,7 +55,7 @@ func Dismissal(notification store.Key) store.Mutation {
 // ForgetSender returns the mutations that make a user's notification policy treat a sender as
 // unknown again: they end its acceptance, and dismiss the notifications that were filtered.
 func ForgetSender(ctx context.Context, rows store.Rows, user, sender string) (ms []store.Mutation, _ error) {
-	found, err := GetConfirmed(ctx, rows, NotificationPolicy(user), AcceptedSender(user, sender))
+	found, err := rows.GetMany(ctx, []store.Key{NotificationPolicy(user), AcceptedSender(user, sender)})
 	if err != nil {
 		return nil, fmt.Errorf("read the notification policy of %s: %w", user, err)
 	}
@@ -65,9 +65,7 @@ func ForgetSender(ctx context.Context, rows store.Rows, user, sender string) (ms
 	if !found[0].Exists() {
 		return ms, nil
 	}
-	inbox, err := Latest(ctx, func(ctx context.Context) ([]store.Entry, error) {
-		return rows.Scan(ctx, Of(FamilyNotification, user, "", true, social.MaxNotifications))
-	})
+	inbox, err := rows.Scan(ctx, Of(FamilyNotification, user, "", true, social.MaxNotifications))
 	if err != nil {
 		return nil, fmt.Errorf("read notifications of %s: %w", user, err)
 	}

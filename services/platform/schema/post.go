@@ -377,6 +377,9 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 	if p.Origin, err = decodeOrigin(row); err != nil {
 		return fmt.Errorf("origin of post %s: %w", p.ID, err)
 	}
+	if at := TimeOf(row, FieldEditedAt); !at.IsZero() && (p.EditedAt == nil || at.After(*p.EditedAt)) {
+		p.EditedAt = &at
+	}
 	if IsSet(row, FieldAmended) {
 		p.AmendedAt = new(TimeOf(row, FieldAmended))
 	}

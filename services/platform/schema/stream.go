@@ -49,3 +49,19 @@ func ReadersOf(listed store.Entry) Readers {
 
 // Include reports whether the post belongs in the home timeline of its author, or of a follower.
 func (r Readers) Include(reader string) bool { return r.all || slices.Contains(r.only, reader) }
+
+// fewRows is more rows than most accounts have in any of the families of ReaderRows.
+const fewRows = 512
+
+// ReaderRows returns reads of the rows that affect how every page looks to a user, for
+// Prefetcher.Prefetch.
+func ReaderRows(user string) []store.Read {
+	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)))
+	for _, family := range [...]store.Family{
+		FamilyFollowing, FamilyFollowedTag, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyLiked, FamilyReposted, FamilyBookmarked,
+		FamilyContentFilter, FamilyMutedThread,
+	} {
+		reads = append(reads, store.RangeRead(Of(family, user, "", true, fewRows)))
+	}
+	return reads
+}

@@ -1,4 +1,4 @@
-package schema
+package txn
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -36,55 +37,33 @@ type Once struct {
 // Remember adds the key's row to the write that creates the object with the given id, which
 // must be in the user's slot. Of two writes with one key the later fails with
 // store.ErrExists.
-type Remember func(ctx context.Context, w *store.Write, id string) error
+type Remember func(w *store.Write, id string) error
 
 // Perform calls act and returns the object that it creates. act must pass its write to Remember
-// before executing it. If the key was used before, Perform does not call act, and instead returns
-// the object created then, which find reads by its id using the context passed to it. The error is
+// before executing it, and have no other effects before that. If the key was used before, that write or an earlier
+// check fails. Perform then returns the object created the first time, which find reads by its id. The error is
 // social.Invalid if the key is too long, and social.Conflict if find returns social.NotFound
 // because the object has since been deleted.
 func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, id string) (T, error), act func(Remember) (T, error)) (T, error) {
 	if o.Key == "" {
-		return act(func(context.Context, *store.Write, string) error { return nil })
+		return act(func(*store.Write, string) error { return nil })
 	}
 	var none T
 	if err := CheckKey(o.Key); err != nil {
 		return none, err
 	}
-	id, read, known, err := o.find(ctx)
-	if err != nil {
-		return none, err
+	made, failure := act(func(w *store.Write, id string) error { return o.remember(ctx, w, id) })
+	if failure == nil || errors.Is(failure, store.ErrDurability) || errors.Is(failure, store.ErrUncertain) {
+		return made, failure
 	}
-	if known {
-		first, err := conflictIfDeleted(find(read, id))
-		if err == nil {
-			err = o.renew(ctx)
-		}
-		return first, err
+	id, err := o.repeat(ctx)
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		return made, failure
+	case err != nil: // the failure may be only because the action has happened
+		return none, fmt.Errorf("look up an idempotency key: %w", err)
 	}
-	made, err := act(o.remember)
-	if errors.Is(err, store.ErrExists) {
-		return concurrentResult(ctx, o, find)
-	}
-	return made, err
-}
-
-// concurrentResult returns the object that a concurrent request with the same key created. It may
-// not have reached all owners yet, so the key is renewed first, which adds it to the writes that
-// this request's reads must see.
-func concurrentResult[T any](ctx context.Context, o Once, find func(ctx context.Context, id string) (T, error)) (T, error) {
-	var none T
-	if err := o.renew(ctx); err != nil {
-		return none, err
-	}
-	id, read, known, err := o.find(ctx)
-	if err != nil {
-		return none, err
-	}
-	if !known {
-		return none, fmt.Errorf("result of an idempotency key: %w", store.ErrBehind)
-	}
-	return conflictIfDeleted(find(read, id))
+	return conflictIfDeleted(find(ctx, id))
 }
 
 // conflictIfDeleted returns the result found for a key. It turns NotFound into a Conflict that says
@@ -110,41 +89,20 @@ func CheckKey(key string) error {
 // Row returns the key of the idempotency row. Posts have no scope.
 func (o Once) Row() store.Key {
 	if o.Scope != "" {
-		return Idempotency(o.User, o.Scope+"\x00"+o.Key)
+		return schema.Idempotency(o.User, o.Scope+"\x00"+o.Key)
 	}
-	return Idempotency(o.User, o.Key)
-}
-
-// find returns the id of the object created with the key, if any, and the context in which to read
-// it. It reads from a majority, because clients retry mostly after a node has failed. If no
-// majority is reachable, it falls back to an ordinary read.
-func (o Once) find(ctx context.Context) (id string, read context.Context, known bool, err error) {
-	read = Majority(ctx)
-	row, err := o.Rows.Get(read, o.Row())
-	if errors.Is(err, store.ErrUnavailable) {
-		read = ctx
-		row, err = o.Rows.Get(read, o.Row())
-	}
-	if errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrUnavailable) {
-		return "", read, false, nil
-	}
-	if err != nil {
-		return "", read, false, fmt.Errorf("read idempotency key: %w", err)
-	}
-	last, _ := row.Last()
-	return string(last.Value), read, true, nil
+	return schema.Idempotency(o.User, o.Key)
 }
 
 // remember implements Remember.
 func (o Once) remember(ctx context.Context, w *store.Write, id string) error {
 	row := o.Row()
-	w.Serial = true
 	w.Mutations = append(w.Mutations, store.Mutation{Key: row, Op: store.Put, If: store.IfAbsent, Value: []byte(id)})
 	if rand.N(sweepOdds) != 0 {
 		return nil
 	}
 	// The key is a hash, so its neighbours are a random sample.
-	near, err := o.Rows.Scan(ctx, Of(FamilyIdempotency, o.User, Other(row), false, sweepRows))
+	near, err := o.Rows.Scan(ctx, schema.Of(schema.FamilyIdempotency, o.User, schema.Other(row), false, sweepRows))
 	if errors.Is(err, store.ErrUnavailable) {
 		return nil // a later request will sweep
 	}
@@ -168,19 +126,18 @@ func usedAt(key crdt.Birth) time.Time {
 	return key.Time.Time()
 }
 
-// renew turns a retried request into a write like the first one: it waits for as many copies as the
-// client requested, and the client's session then sees, on any node, what the first request
-// created. It leaves the row's births unchanged, since the latest one holds that object's id.
-func (o Once) renew(ctx context.Context) error {
-	_, err := o.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{
-		Key: o.Row(), Op: store.Update, If: store.IfExists,
-		Fields: []store.FieldValue{{ID: FieldRepeated, Value: []byte{1}}},
-	}}})
-	if errors.Is(err, store.ErrNotFound) {
-		err = fmt.Errorf("%w: %w", store.ErrBehind, err) // it was read just now
+// repeat returns the id of the object that was created with the key, or store.ErrNotFound. It turns a retried
+// request into a write like the first one: it waits for as many copies as the client requested, and the
+// client's session then sees, on any node, what the first request created.
+func (o Once) repeat(ctx context.Context) (id string, _ error) {
+	renewal := schema.Set(o.Row(), store.FieldValue{ID: schema.FieldRepeated, Value: []byte{1}})
+	if _, err := o.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{renewal}}); err != nil {
+		return "", err
 	}
+	rows, err := Get(ctx, o.Rows, o.Row())
 	if err != nil {
-		return fmt.Errorf("renew idempotency key: %w", err)
+		return "", err
 	}
-	return nil
+	last, _ := rows[0].Last()
+	return string(last.Value), nil
 }
