@@ -19,5 +19,4 @@ const (
 	dropUnfinished      fault = "drop-unfinished"        // a partition moves without the changes that fan-out has not finished
 	skipRelay           fault = "skip-relay"             // owners whose link has failed do not use a relay
 	skipValidation      fault = "skip-validation"        // a transaction commits although the rows that it read have changed
-	skipTakeOver        fault = "skip-take-over"         // a new coordinator decides without catching up
 )

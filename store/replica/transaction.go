@@ -39,7 +39,6 @@ func (s *Store) failedOver(p store.Partition) bool {
 // coordinator. It does not fail if no owner is reachable: each side of a split decides for itself.
 func (s *Store) takeOver(ctx context.Context, p store.Partition, serial bool) (err error) {
 	switch changes := s.livenessChanges.Load(); {
-	case faulty(skipTakeOver):
 	case s.standsIn(p, serial): // each time, since the coordinator may be serving others; it may also be silent
 		err = s.fetchQuorum(ctx, p, false)
 	case s.failedOver(p):
