@@ -146,7 +146,7 @@ func (s *session) write(a Action, m store.Mutation, serial bool) {
 	losses := l.now()
 	var receipt store.Receipt
 	replied, err := s.call(a, request, "a write", func(ctx context.Context, n *node.Node) (err error) {
-		receipt, err = n.Store().Write(ctx, store.Write{Mutations: []store.Mutation{m}, Serial: serial})
+		receipt, err = n.Store().Write(ctx, store.Write{Mutations: []store.Mutation{m}, Serial: serial, Independent: true})
 		return err
 	})
 	seen := store.Seen{Partition: receipt.Partition, Dot: receipt.Dot}

@@ -18,8 +18,8 @@ type kind struct {
 // maxSkew is the maximum clock error, in seconds.
 const maxSkew = 300
 
-// federating is the group of the kinds that only generator.federate draws.
-const federating = "federation"
+// The groups of the kinds that only take the place of other actions: see generator.federate and contend.
+const federating, contending = "federation", "transactions"
 
 // kinds lists all kinds of actions by name.
 var kinds = map[string]kind{
@@ -31,6 +31,8 @@ var kinds = map[string]kind{
 	"remove": {10, "", "durability", nil, (*generator).again, (*world).remove},
 	"read":   {14, "", "", nil, (*generator).row, (*world).read},
 	"quorum": {4, "", "", nil, (*generator).row, (*world).quorum},
+
+	"contend": {0, contending, "", nil, nil, (*world).contend},
 
 	"upload":      {6, "files", "durability", nil, (*generator).durability, (*world).upload},
 	"remove-file": {3, "files", "durability", nil, (*generator).durability, (*world).removeFile},

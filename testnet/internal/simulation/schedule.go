@@ -55,7 +55,17 @@ func NewSchedule(seed uint64) Schedule {
 	if seed%7 == 3 { // only some, because RSA is slow
 		m.federate(&s)
 	}
+	contend(&s)
 	return s
+}
+
+// contend turns about a quarter of a schedule's edits into concurrent transactions.
+func contend(s *Schedule) {
+	for i, a := range s.Acts {
+		if a.Kind == "edit" && i%4 == 0 {
+			s.Acts[i] = Action{After: a.After, Kind: "contend", Node: a.Node, Row: a.Row}
+		}
+	}
 }
 
 // federate turns some of a schedule's calls into actions of federation. It removes the loss of disks,
@@ -94,7 +104,7 @@ func (m *generator) delay() time.Duration {
 
 // swarm chooses the kinds of actions: those without a group, and those of about half the groups.
 func (m *generator) swarm() (names []string, weights []int) {
-	chosen := map[string]bool{federating: false}
+	chosen := map[string]bool{federating: false, contending: false}
 	for _, name := range Kinds() {
 		k := kinds[name]
 		if _, drawn := chosen[k.group]; !drawn {

@@ -25,6 +25,7 @@ const (
 	DeletedStaysDeleted = "deleted-stays-deleted" // rows that a write removed do not reappear
 	DotsUnique          = "dots-unique"           // no two writes share a dot
 	WritesOnce          = "writes-once"           // no client's write is made twice
+	ReadsValidated      = "reads-validated"       // no coordinator accepts two transactions that replace the same state
 	RowsEqualModel      = "rows-equal-model"      // rows equal those of the model
 	SessionMonotonic    = "session-monotonic"     // a session's reads include its writes
 	ReadsCaughtUp       = "reads-caught-up"       // no replica that lacks writes answers a read

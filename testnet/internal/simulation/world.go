@@ -56,6 +56,7 @@ type world struct {
 	faulty     bool      // the network has faults
 	disturbed  time.Time // when its last faults ended
 	ledger     *ledger
+	decisions  decisions
 	sessions   []*session
 	people     []*person
 	apps       []*app

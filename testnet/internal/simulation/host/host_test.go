@@ -53,6 +53,7 @@ var mutations = []struct {
 	seeds uint64
 }{
 	{"reuse-dot", 20},
+	{"skip-validation", 20},
 	{"ack-without-block", 30},
 	{"pass-change", 30},
 	{"skip-block-copies", 30},
