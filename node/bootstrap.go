@@ -23,7 +23,7 @@ const protoBootstrapPeers = "node/waits"
 
 const (
 	bootstrapRetry   = 200 * time.Millisecond
-	bootstrapTimeout = time.Second // for a peer's reply
+	bootstrapTimeout = 3 * time.Second // for a peer's reply, which may be far away and needs a connection first
 	// bootstrapGrace is the number of initial attempts that are skipped, which takes 3 s or, on a
 	// busy machine, longer. A cluster contacts the addresses of absent members every 2 s.
 	bootstrapGrace = 15
@@ -98,14 +98,14 @@ func (n *Node) shouldBootstrap(ctx context.Context) bool {
 }
 
 // bootstrapPeersOf returns the nodes with which a peer is waiting to bootstrap a cluster, and
-// whether it is already in one.
+// whether it is already in one, or may be because it does not answer in time.
 func (n *Node) bootstrapPeersOf(ctx context.Context, peer p2p.NodeID) (founders []string, joined bool) {
 	ctx, cancel := context.WithTimeout(ctx, bootstrapTimeout)
 	defer cancel()
 	reply, err := n.unconfined.Call(ctx, peer, protoBootstrapPeers, nil)
 	var refused *p2p.RemoteError
 	if err != nil || json.Unmarshal(reply, &founders) != nil {
-		return nil, errors.As(err, &refused) && refused.Code == inCluster
+		return nil, errors.As(err, &refused) && refused.Code == inCluster || ctx.Err() != nil
 	}
 	return founders, false
 }

@@ -19,7 +19,7 @@ const (
 	// Unix nanoseconds followed by the version of its build.
 	protoClock = "node/clock"
 	// clockTimeout is the timeout for all three round trips to one peer.
-	clockTimeout = time.Second
+	clockTimeout = 2 * time.Second
 	// clockSamples is the number of requests to each peer. The sample with the shortest
 	// round trip gives the best clock offset, since it was queued least (the clock filter
 	// of NTP, RFC 5905).

@@ -22,9 +22,9 @@ const (
 	// protoCaughtUp asks a node which partitions it owns and has caught up with. The request is
 	// empty, and the reply has one bit per partition.
 	protoCaughtUp = "node/standing"
-	// caughtUpTimeout is the timeout for a peer's reply. A probe waits for at most two rounds, so
-	// it is answered within a second.
-	caughtUpTimeout = 300 * time.Millisecond
+	// caughtUpTimeout is the timeout for a peer's reply, which may be 400 ms away. A probe waits for at most
+	// two rounds, so it is answered within a second.
+	caughtUpTimeout = 480 * time.Millisecond
 	// caughtUpInterval is the minimum time between the starts of two rounds.
 	caughtUpInterval = 100 * time.Millisecond
 	// caughtUpPeers is the maximum number of concurrent requests.
