@@ -112,8 +112,8 @@ func (s *Service) Update(ctx context.Context, who social.Identity, id string, pa
 	return s.Edit(ctx, who, id, func(f *social.ContentFilter) error { return s.Apply(f, patch) })
 }
 
-// Edit calls edit on one of the user's filters, and stores the parts that changed. Added keywords
-// and posts need no id; the result has them in the same order, with ids.
+// Edit calls edit on one of the user's filters, again if that is changed meanwhile, and stores the parts that
+// changed. Added keywords and posts need no id; the result has them in the same order, with ids.
 func (s *Service) Edit(ctx context.Context, who social.Identity, id string, edit func(*social.ContentFilter) error) (social.ContentFilter, error) {
 	return txn.Result(ctx, who.User, func(tx context.Context) (social.ContentFilter, error) {
 		stored, err := s.read(tx, who)

@@ -3,6 +3,7 @@ package filters_test
 import (
 	"slices"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -78,7 +79,7 @@ func TestConcurrentChangesMergeAndDeletionWins(t *testing.T) {
 		})
 		return err
 	}
-	err := add("wine", func() { _ = add("beer", func() {}) })
+	err := add("wine", sync.OnceFunc(func() { _ = add("beer", func() {}) }))
 	if f := must(w.Get(ctx, w.ann, id)); err != nil || len(f.Keywords) != 2 {
 		t.Errorf("keywords %v, %v", f.Keywords, err)
 	}

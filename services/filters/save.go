@@ -162,10 +162,12 @@ func changes(user string, stored schema.Filters, old, f social.ContentFilter) (m
 	before, after := parts(old), parts(f)
 	for _, id := range slices.Sorted(maps.Keys(after)) {
 		m := store.Mutation{Key: schema.FilterPart(user, f.ID, id), Op: store.Put, Fields: []store.FieldValue{{ID: schema.FieldFilterPart, Value: after[id]}}}
-		exists := slices.ContainsFunc(stored.Rows, func(e store.Entry) bool { return e.Key == m.Key })
+		at := slices.IndexFunc(stored.Rows, func(e store.Entry) bool { return e.Key == m.Key })
 		switch {
-		case !exists:
+		case at < 0:
 			ms = append(ms, m)
+		case id == f.ID && !bytes.Equal(before[id], after[id]):
+			ms = append(ms, schema.ChangeFilterRule(stored.Rows[at], old.FilterRule, f.FilterRule))
 		case !bytes.Equal(before[id], after[id]):
 			ms = append(ms, schema.Set(m.Key, m.Fields...))
 		case id == f.ID: // so that the write fails if the filter is gone, and is never empty

@@ -287,18 +287,18 @@ func TestKindsOfALaterReleaseAreSkipped(t *testing.T) {
 	}
 }
 
-// laggingOwner answers single-owner reads as if that owner had no rows yet.
+// laggingOwner answers reads that any owner may serve as if it had no rows yet.
 type laggingOwner struct{ store.Rows }
 
 func (l laggingOwner) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
-	if store.RequestOf(ctx).AllowsStale() {
+	if store.RequestOf(ctx).AllowsStale() && !store.TransactionOf(ctx).Covers(r.Slot) {
 		return nil, nil
 	}
 	return l.Rows.Scan(ctx, r)
 }
 
 func (l laggingOwner) GetMany(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
-	if store.RequestOf(ctx).AllowsStale() {
+	if store.RequestOf(ctx).AllowsStale() && !store.TransactionOf(ctx).Covers(keys[0].Slot) {
 		return make([]crdt.Row, len(keys)), nil
 	}
 	return l.Rows.GetMany(ctx, keys)

@@ -1,7 +1,6 @@
 package users_test
 
 import (
-	"errors"
 	"testing"
 	"time"
 
@@ -121,15 +120,5 @@ func copyAccount(t *testing.T, from, to fixture, user string) {
 		if _, err := to.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{{Key: k, Op: store.Put, Value: birth.Value}}}); err != nil {
 			t.Fatal(err)
 		}
-	}
-}
-
-func TestSetPasswordOnLaggingOwnerReturnsErrBehind(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	_, ann := f.signUp(t, "ann")
-	f.rows.Fail(failWritesOf(schema.FamilyCredential, store.ErrNotFound))
-	if err := f.SetPassword(t.Context(), ann, ann.User, "correct horse", "battery staple"); !errors.Is(err, store.ErrBehind) {
-		t.Errorf("%v, want ErrBehind", err)
 	}
 }

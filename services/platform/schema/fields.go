@@ -162,6 +162,14 @@ const FieldVersion uint8 = 1
 // FieldFilterPart holds the Document of a filter's rule, keyword or post.
 const FieldFilterPart uint8 = 1
 
+// The fields of a filter's rule that override members of its FieldFilterPart. See ChangeFilterRule.
+const (
+	FieldFilterTitle    uint8 = 2
+	FieldFilterContexts uint8 = 3
+	FieldFilterAction   uint8 = 4
+	FieldFilterExpiry   uint8 = 5
+)
+
 // The fields of a list row.
 const (
 	FieldTitle         uint8 = 1 // of a renamed list
@@ -350,7 +358,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyDirect:           {FieldFiltered: "filtered"},
 	FamilyNotificationRead: {FieldVersion: "version"},
 	FamilyHomeMarker:       {FieldVersion: "version"},
-	FamilyContentFilter:    {FieldFilterPart: "content"},
+	FamilyContentFilter:    {FieldFilterPart: "content", FieldFilterTitle: "title", FieldFilterContexts: "contexts", FieldFilterAction: "action", FieldFilterExpiry: "expiry"},
 	FamilyList:             {FieldTitle: "title", FieldRepliesPolicy: "replies policy", FieldExclusive: "exclusive"},
 	FamilyNotificationPolicy: {
 		FieldNotFollowing: "accounts not followed", FieldNotFollowers: "accounts not following", FieldNewAccounts: "new accounts",

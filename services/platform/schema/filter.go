@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -97,6 +98,9 @@ func decodeFilters(rows []store.Entry) (all []social.ContentFilter, _ error) {
 		switch f := &all[len(all)-1]; {
 		case part.ID == id:
 			f.FilterRule = part.FilterRule
+			if err := overrideRule(&f.FilterRule, e.Row); err != nil {
+				return nil, fmt.Errorf("filter %s: %w", e.Key, err)
+			}
 		case part.Post != "":
 			f.Posts = append(f.Posts, social.FilteredPost{ID: part.ID, Post: part.Post})
 		default:
@@ -104,6 +108,40 @@ func decodeFilters(rows []store.Entry) (all []social.ContentFilter, _ error) {
 		}
 	}
 	return slices.DeleteFunc(all, func(f social.ContentFilter) bool { return f.Action == "" }), nil
+}
+
+// ruleMembers returns pointers to the members of a rule, by their fields.
+func ruleMembers(r *social.FilterRule) map[uint8]any {
+	return map[uint8]any{FieldFilterTitle: &r.Title, FieldFilterContexts: &r.Contexts, FieldFilterAction: &r.Action, FieldFilterExpiry: &r.ExpiresAt}
+}
+
+// ChangeFilterRule returns the mutation that turns the rule in a row from old into next. Besides the whole rule, it
+// writes each member that changes to a field of its own, so that changes on two sides of a split merge.
+func ChangeFilterRule(stored store.Entry, old, next social.FilterRule) store.Mutation {
+	m, before := Set(stored.Key, store.FieldValue{ID: FieldFilterPart, Value: Document(next)}), ruleMembers(&old)
+	for id, member := range ruleMembers(&next) {
+		value := Document(member)
+		if f, has := stored.Row.Field(id); !bytes.Equal(value, Document(before[id])) || has && !bytes.Equal(value, f.Value) {
+			m.Fields = append(m.Fields, store.FieldValue{ID: id, Value: value})
+		}
+	}
+	return m
+}
+
+// overrideRule applies the fields of ChangeFilterRule, unless the rule was last written by a release that does not know them.
+func overrideRule(r *social.FilterRule, row crdt.Row) error {
+	whole, _ := row.Field(FieldFilterPart)
+	if !slices.ContainsFunc(row.Fields, func(f crdt.Field) bool { return f.ID != whole.ID && f.Time >= whole.Time }) {
+		return nil
+	}
+	for id, member := range ruleMembers(r) {
+		if f, ok := row.Field(id); ok {
+			if err := decodeDocument(f.Value, member); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // FilterOf returns the id of the filter in a key of FilterPart.
