@@ -232,7 +232,7 @@ func impostor(t *testing.T, victim *Swim) *memberlist.Memberlist {
 		members: map[p2p.NodeID]*member{}, metrics: newMetrics(nil, func(bool) float64 { return 0 }),
 	}
 	bare, err := newTransport(netip.MustParseAddrPort("127.0.0.1:0"), transportConfig{
-		ctx: t.Context(), log: liar.log, sealer: victim.transport.sealer, metrics: liar.metrics,
+		network: sockets{}, ctx: t.Context(), log: liar.log, sealer: victim.transport.sealer, metrics: liar.metrics,
 		blocked: func(memberlist.Address) bool { return false }, answerIdentity: liar.answer,
 	})
 	if err != nil {

@@ -58,7 +58,9 @@ type Swim struct {
 
 // New starts listening and joining. ctx limits only the start; the node takes part until
 // Close. New succeeds even if no other node answers yet.
-func New(ctx context.Context, cfg Config) (*Swim, error) {
+func New(ctx context.Context, cfg Config) (*Swim, error) { return newOn(ctx, cfg, sockets{}) }
+
+func newOn(ctx context.Context, cfg Config, n network) (*Swim, error) {
 	if err := cfg.verify(); err != nil {
 		return nil, err
 	}
@@ -85,7 +87,7 @@ func New(ctx context.Context, cfg Config) (*Swim, error) {
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	s.joining, s.stopJoining = context.WithCancel(s.ctx)
 	s.metrics = newMetrics(cfg.Metrics, s.count)
-	if err := s.start(ctx); err != nil {
+	if err := s.start(ctx, n); err != nil {
 		s.cancel()
 		return nil, err
 	}
@@ -95,7 +97,7 @@ func New(ctx context.Context, cfg Config) (*Swim, error) {
 	return s, nil
 }
 
-func (s *Swim) start(ctx context.Context) error {
+func (s *Swim) start(ctx context.Context, n network) error {
 	// Probes are timed from this moment. If all members are in phase, an idle node wakes only once
 	// to probe and to answer.
 	time.Sleep(hlc.UntilNext(time.Now(), probeInterval))
@@ -112,7 +114,7 @@ func (s *Swim) start(ctx context.Context) error {
 		return err
 	}
 	s.transport, err = newTransport(listen, transportConfig{
-		port: s.cfg.Port, ctx: s.ctx, log: s.log, sealer: sealer, metrics: s.metrics, blocked: s.isBlocked, answerIdentity: s.answer,
+		network: n, port: s.cfg.Port, ctx: s.ctx, log: s.log, sealer: sealer, metrics: s.metrics, blocked: s.isBlocked, answerIdentity: s.answer,
 	})
 	if err != nil {
 		return err

@@ -52,6 +52,11 @@ func identityOf(t testing.TB, seed [32]byte) (ed25519.PrivateKey, p2p.NodeID) {
 // start runs a node with default settings, modified by change.
 func start(t testing.TB, change func(*Config)) *Swim {
 	t.Helper()
+	return startOn(t, sockets{}, change)
+}
+
+func startOn(t testing.TB, n network, change func(*Config)) *Swim {
+	t.Helper()
 	key, self := identity(t)
 	cfg := Config{
 		Self: self, Key: key, Secret: secret, Listen: "127.0.0.1:0",
@@ -60,7 +65,7 @@ func start(t testing.TB, change func(*Config)) *Swim {
 	if change != nil {
 		change(&cfg)
 	}
-	s, err := New(t.Context(), cfg)
+	s, err := newOn(t.Context(), cfg, n)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,6 @@ const (
 	// bindAttempts is the maximum number of attempts to bind a free port. A port that the kernel
 	// picks for TCP may be in use for UDP.
 	bindAttempts = 10
-	packetQueue  = 2 << 20               // requested size of the kernel's receive buffer, in bytes
 	listenPause  = 50 * time.Millisecond // after a failure, such as a lack of file descriptors
 )
 
@@ -33,8 +32,8 @@ var errBlocked = errors.New("swim: peer is blocked")
 // most of the garbage of an idle node.
 type transport struct {
 	transportConfig
-	tcp       *net.TCPListener
-	udp       *net.UDPConn
+	tcp       net.Listener
+	udp       net.PacketConn
 	advertise netip.AddrPort
 	limiter   streamLimiter
 	failing   rate.Sometimes
@@ -45,6 +44,7 @@ type transport struct {
 }
 
 type transportConfig struct {
+	network        network
 	port           uint16          // Config.Port
 	ctx            context.Context // ends pending dials
 	log            *slog.Logger
@@ -79,14 +79,10 @@ func newTransport(listen netip.AddrPort, c transportConfig) (*transport, error) 
 
 // bind listens on one port for streams and packets.
 func (t *transport) bind(ip netip.Addr, port uint16) (err error) {
-	if t.tcp, err = net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, port))); err != nil {
+	if t.tcp, t.udp, err = t.network.listen(netip.AddrPortFrom(ip, port)); err != nil {
 		return err
 	}
 	t.advertise = netip.AddrPortFrom(ip, t.tcp.Addr().(*net.TCPAddr).AddrPort().Port())
-	if t.udp, err = net.ListenUDP("udp", net.UDPAddrFromAddrPort(t.advertise)); err != nil {
-		return errors.Join(err, t.tcp.Close())
-	}
-	_ = t.udp.SetReadBuffer(packetQueue) // the system's default works too
 	return nil
 }
 
@@ -163,8 +159,9 @@ func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Durati
 	if t.blocked(a) {
 		return nil, errBlocked
 	}
-	d := net.Dialer{Timeout: timeout}
-	conn, err := d.DialContext(t.ctx, "tcp", a.Addr)
+	ctx, cancel := context.WithTimeout(t.ctx, timeout)
+	defer cancel()
+	conn, err := t.network.dial(ctx, a.Addr)
 	if err != nil {
 		return nil, err
 	}
