@@ -19,8 +19,12 @@ import (
 )
 
 const (
-	// dialTimeout is the timeout of a connection attempt, including handshakes.
-	dialTimeout = time.Second
+	// connectTimeout is the timeout of TCP's handshake, which takes one round trip. It limits the
+	// wait for a host that is silent.
+	connectTimeout = time.Second
+	// dialTimeout is the timeout of a whole connection attempt, and of opening a stream. Each takes
+	// up to three round trips, and the peer may be on another continent.
+	dialTimeout = 3 * time.Second
 	// After a failed dial, the peer is not dialled again for a time that doubles with
 	// each failure from backoffMin to backoffMax, less a random part of up to a half.
 	backoffMin = 100 * time.Millisecond

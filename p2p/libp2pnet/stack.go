@@ -67,5 +67,5 @@ func newTransport(key crypto.PrivKey, psk pnet.PSK, resources network.ResourceMa
 	}
 	// Dialling from the listening port would make simultaneous and repeated dials between two
 	// nodes collide.
-	return tcp.NewTCPTransport(upgrades, resources, nil, tcp.DisableReuseport())
+	return tcp.NewTCPTransport(upgrades, resources, nil, tcp.DisableReuseport(), tcp.WithConnectionTimeout(connectTimeout))
 }
