@@ -11,8 +11,9 @@ import (
 
 const (
 	// protoID asks a node for the ID of its cluster. The reply is empty if it has none yet.
-	protoID    = "cluster/id/6"
-	askTimeout = 2 * time.Second
+	protoID = "cluster/id/6"
+	// askTimeout allows for a far node without a connection, whose answer takes five round trips.
+	askTimeout = 3 * time.Second
 	// askAgain is the time between two questions to a member that has not shown that it is in this cluster.
 	askAgain = time.Second
 )
