@@ -14,7 +14,8 @@ import (
 
 const (
 	// headStart is how long a probe gives the direct link before it tries relays, unless the link fails sooner.
-	// A peer that is only busy usually answers within it.
+	// A peer that is only busy usually answers within it. The direct ping goes on, so a far peer
+	// is relayed only if a relay is faster by this much.
 	headStart = 500 * time.Millisecond
 	// probeTimeout is the timeout of a probe. It is also how long a live peer must be unreachable
 	// to count as down; the failure detector reports a crash sooner.

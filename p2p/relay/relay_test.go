@@ -98,6 +98,25 @@ func TestTrafficIsRelayedUntilLinkRecovers(t *testing.T) {
 	})
 }
 
+func TestAFarPeerIsRelayedOnlyWhileItsLinkFails(t *testing.T) {
+	simulate(t, []p2p.NodeID{"a", "b", "c"}, func(t *testing.T, c *cluster) {
+		c.SetAll(simnet.Conditions{MinDelay: 200 * time.Millisecond, MaxDelay: 200 * time.Millisecond})
+		a := c.nodes["a"]
+		a.Watch("b")
+		for range 50 {
+			if time.Sleep(100 * time.Millisecond); a.Failing() > 0 {
+				t.Fatal("a link that works counts as failed")
+			}
+		}
+		c.sever(t)
+		time.Sleep(time.Second)
+		c.expectRoute(t, "c")
+		c.Heal()
+		time.Sleep(5 * time.Second)
+		c.expectRoute(t, "")
+	})
+}
+
 func TestAnotherRelayTakesOverFromOneThatCrashes(t *testing.T) {
 	simulate(t, []p2p.NodeID{"a", "b", "c", "d"}, func(t *testing.T, c *cluster) {
 		c.sever(t)
