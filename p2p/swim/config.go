@@ -77,9 +77,10 @@ func (c Config) verify() error {
 	return errors.Join(errs...)
 }
 
-// Failure detection. A crash is detected after about a second: up to two probe intervals
+// Failure detection on a LAN. A crash is detected after about a second: up to two probe intervals
 // until the probe, one until it fails, and two of suspicion. With Lifeguard's local
-// health awareness, a node that is itself slow takes longer to accuse others.
+// health awareness, a node that is itself slow takes longer to accuse others. Far members
+// get more time; see distance.go.
 const (
 	probeInterval = 200 * time.Millisecond
 	probeTimeout  = 100 * time.Millisecond
@@ -109,7 +110,7 @@ func (s *Swim) memberlistConfig(t memberlist.Transport) *memberlist.Config {
 	// A signature proves the claim to a name, so a node may return at another address as
 	// soon as it has been declared dead.
 	c.DeadNodeReclaimTime = time.Millisecond
-	c.Delegate, c.Events, c.Alive, c.Conflict = s, s, s, s
+	c.Delegate, c.Events, c.Alive, c.Conflict, c.Ping = s, s, s, s, s
 	c.Logger = log.New(newLogWriter(s.log), "", 0)
 	return c
 }

@@ -9,6 +9,8 @@
 // is enough to disturb failure detection by accusing other nodes, which they refute.
 // Messages of members are checked for content that would harm memberlist.
 //
+// The timing suits a LAN, and is extended for each member that is far away; see distance.go.
+//
 // If two processes run with one identity, one of them is told to end; see duplicate.go. Nodes from
 // before the previous release are refused; see release.go.
 //

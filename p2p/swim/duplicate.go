@@ -30,11 +30,12 @@ var ErrIdentityInUse = errors.New("swim: another process runs with this node's i
 var errDuplicate = errors.New("claimed for another process")
 
 const (
-	// queryTimeout is the timeout of an identity query. A process that takes longer would be
-	// considered dead by failure detection anyway.
-	queryTimeout = 500 * time.Millisecond
-	// meetTimeout is the timeout of Meet, which delays the start of a node.
-	meetTimeout = time.Second
+	// queryTimeout is the timeout of an identity query. It takes two round trips, to an address that
+	// may be far away and has not been measured.
+	queryTimeout = allowedRoundTrips * assumedRoundTrip
+	// meetTimeout is the timeout of Meet, which delays the start of a node. It allows for a state
+	// exchange and a query, of two round trips each.
+	meetTimeout = 5 * assumedRoundTrip
 	// maxTasks is the maximum number of queued tasks. Claims are repeated, so a dropped one is
 	// handled later.
 	maxTasks = 16
@@ -47,7 +48,7 @@ const (
 
 // Meet waits until this node has exchanged state with another one, if any answers, and
 // has queried every process that was claimed to run with its identity. It returns the result of
-// DisplacedBy, or ErrClusterTooOld. Unless it meets a node that is too old, it takes at most a second.
+// DisplacedBy, or ErrClusterTooOld. Unless it meets a node that is too old, it takes at most two seconds.
 func (s *Swim) Meet(ctx context.Context) error {
 	s.meet(ctx)
 	if err := s.DisplacedBy(); err != nil {

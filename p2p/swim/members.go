@@ -20,8 +20,12 @@ type member struct {
 	p2p.Member
 	description
 	meta      string
-	elsewhere string // a second address claimed for it; see NotifyConflict
-	accused   bool   // memberlist has declared it dead, but it still answers
+	elsewhere string        // a second address claimed for it; see NotifyConflict
+	roundTrip time.Duration // see distance.go
+
+	accused  bool      // memberlist has declared it dead, but it is spared
+	refuteBy time.Time // until when it is spared even if it answers no request
+	toAsk    bool      // fetchRefutation is yet to start
 }
 
 // Members implements p2p.Members. The result is ordered by ID.
@@ -151,46 +155,8 @@ func (s *Swim) NotifyLeave(n *memberlist.Node) {
 	case m.Refused:
 		m.Refused = false
 		s.changed()
-	case m.Alive && s.markDeadUnlessAnswering(m):
-		select {
-		case s.accusations <- struct{}{}:
-		default:
-		}
-	}
-}
-
-// markDeadUnlessAnswering marks a member that memberlist has declared dead as not alive, unless it
-// still answers requests. It reports whether the member was spared. A node that is short of CPU
-// time misses probes. If the others then took over its work, all would
-// have more to do, and miss probes too. The caller holds mu.
-func (s *Swim) markDeadUnlessAnswering(m *member) (spared bool) {
-	if m.accused = s.cfg.Answered != nil && time.Since(s.cfg.Answered(m.ID)) < answerGrace; !m.accused {
-		m.Alive = false
-		s.log.Info("member is not alive", "peer", m.ID)
-		s.changed()
-	}
-	return m.accused
-}
-
-// runAccusations rechecks spared members until they have refuted the accusation or stopped
-// answering.
-func (s *Swim) runAccusations() {
-	var again <-chan time.Time
-	for {
-		select {
-		case <-s.accusations:
-		case <-again:
-		case <-s.ctx.Done():
-			return
-		}
-		again = nil
-		s.mu.Lock()
-		for _, m := range s.members {
-			if m.accused && s.markDeadUnlessAnswering(m) {
-				again = time.After(probeTimeout)
-			}
-		}
-		s.mu.Unlock()
+	case m.Alive:
+		s.accuse(m)
 	}
 }
 
@@ -213,7 +179,7 @@ func (s *Swim) recordAlive(n *memberlist.Node) {
 		return
 	}
 	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: !d.tooOld(), Refused: d.tooOld(), Edge: d.edge, Older: d.release == previousRelease}
-	s.members[id] = &member{Member: known, description: d, meta: string(n.Meta)}
+	s.members[id] = &member{Member: known, description: d, meta: string(n.Meta), roundTrip: assumedRoundTrip}
 	s.names[addrs.Gossip] = id
 	if known.Refused {
 		s.log.Warn("refusing a node that is too old for this version; "+p2p.UpgradeAdvice, "peer", id, "addrs", addrs)

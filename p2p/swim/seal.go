@@ -11,8 +11,11 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"time"
 
 	"golang.org/x/crypto/chacha20poly1305"
+
+	"grapevine/p2p"
 )
 
 // All memberlist traffic is sealed (encrypted and authenticated) here, not by memberlist itself,
@@ -110,7 +113,28 @@ type sealedConn struct {
 	dialled   bool
 	request   []byte        // the head of the request, once sent or received
 	received  *bytes.Reader // the received message, once it has arrived
-	sent      bool
+	sent      time.Time     // when sending began; zero before
+
+	// Only for dialled streams:
+	peer      p2p.NodeID // "" if only its address is known
+	allowance time.Duration
+	release   func() bool // cancels closeAtStop
+}
+
+// SetDeadline implements net.Conn.
+func (c *sealedConn) SetDeadline(at time.Time) error {
+	if !at.IsZero() {
+		at = at.Add(c.allowance)
+	}
+	return c.Conn.SetDeadline(at)
+}
+
+// Close implements net.Conn.
+func (c *sealedConn) Close() error {
+	if c.dialled {
+		c.release()
+	}
+	return c.Conn.Close()
 }
 
 // Read implements net.Conn.
@@ -124,6 +148,7 @@ func (c *sealedConn) Read(p []byte) (int, error) {
 			c.transport.metrics.refused.WithLabelValues(refusedMalformed).Inc()
 			return 0, err
 		}
+		c.transport.recordRoundTrip(c.peer, time.Since(c.sent))
 		c.received = bytes.NewReader(message)
 	}
 	return c.received.Read(p)
@@ -131,10 +156,10 @@ func (c *sealedConn) Read(p []byte) (int, error) {
 
 // Write implements net.Conn. Each call must pass a whole message.
 func (c *sealedConn) Write(message []byte) (int, error) {
-	if c.sent {
+	if !c.sent.IsZero() {
 		return 0, errOneMessage
 	}
-	c.sent = true
+	c.sent = time.Now()
 	associated := requestAD()
 	if !c.dialled {
 		associated = replyAD(c.request)

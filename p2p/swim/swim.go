@@ -115,6 +115,7 @@ func (s *Swim) start(ctx context.Context, n network) error {
 	}
 	s.transport, err = newTransport(listen, transportConfig{
 		network: n, port: s.cfg.Port, ctx: s.ctx, log: s.log, sealer: sealer, metrics: s.metrics, blocked: s.isBlocked, answerIdentity: s.answer,
+		allowance: s.allowance, recordRoundTrip: s.recordRoundTrip,
 	})
 	if err != nil {
 		return err

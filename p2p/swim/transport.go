@@ -14,6 +14,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"golang.org/x/time/rate"
+
+	"grapevine/p2p"
 )
 
 const (
@@ -44,14 +46,16 @@ type transport struct {
 }
 
 type transportConfig struct {
-	network        network
-	port           uint16          // Config.Port
-	ctx            context.Context // ends pending dials
-	log            *slog.Logger
-	sealer         sealer
-	metrics        metrics
-	blocked        func(memberlist.Address) bool
-	answerIdentity func(question []byte) (answer []byte) // see duplicate.go
+	network         network
+	port            uint16          // Config.Port
+	ctx             context.Context // ends pending dials
+	log             *slog.Logger
+	sealer          sealer
+	metrics         metrics
+	blocked         func(memberlist.Address) bool
+	answerIdentity  func(question []byte) (answer []byte) // see duplicate.go
+	allowance       func(p2p.NodeID) time.Duration        // see distance.go
+	recordRoundTrip func(p2p.NodeID, time.Duration)
 }
 
 var _ memberlist.NodeAwareTransport = (*transport)(nil)
@@ -154,18 +158,21 @@ func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 	return t.WriteToAddress(b, memberlist.Address{Addr: addr})
 }
 
-// DialAddressTimeout implements memberlist.NodeAwareTransport.
+// DialAddressTimeout implements memberlist.NodeAwareTransport. The timeout, and the deadlines of the
+// stream, are extended by the member's allowance.
 func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	if t.blocked(a) {
 		return nil, errBlocked
 	}
-	ctx, cancel := context.WithTimeout(t.ctx, timeout)
+	peer := p2p.NodeID(a.Name)
+	allowance := t.allowance(peer)
+	ctx, cancel := context.WithTimeout(t.ctx, timeout+allowance)
 	defer cancel()
 	conn, err := t.network.dial(ctx, a.Addr)
 	if err != nil {
 		return nil, err
 	}
-	return &sealedConn{Conn: conn, transport: t, dialled: true}, nil
+	return &sealedConn{Conn: conn, transport: t, dialled: true, peer: peer, allowance: allowance, release: t.closeAtStop(conn)}, nil
 }
 
 // DialTimeout implements memberlist.Transport.
