@@ -7,6 +7,7 @@
 //	go run ./testnet check              wait for convergence and verify all answers
 //	go run ./testnet bench              measure it, or compare builds and sizes of clusters
 //	go run ./testnet traffic            count messages between nodes in a simulation
+//	go run ./testnet zones              count round trips between distant zones in a simulation
 //	go run ./testnet torture -netns     inject faults under load and verify the guarantees
 //	go run ./testnet upgrade            upgrade from an earlier build under load
 package main

@@ -32,8 +32,7 @@ func trafficFlags(f *flag.FlagSet, o *options) {
 	f.IntVar(&t.Follows, "follows", 45, "accounts that each follows")
 }
 
-// runTraffic counts messages in the test binary of package bench, which has virtual time.
-func runTraffic(ctx context.Context, o *options) (err error) {
+func runTraffic(ctx context.Context, o *options) error {
 	t := o.traffic
 	switch {
 	case t.Rate < 1 || t.Rate > 10_000:
@@ -43,21 +42,27 @@ func runTraffic(ctx context.Context, o *options) (err error) {
 	case t.Follows < 1 || t.Follows >= t.Accounts*slices.Min(t.Sizes):
 		return errors.New("-follows must be at least 1, and less than the accounts of the smallest cluster")
 	}
-	job, err := json.Marshal(t)
+	fmt.Fprintf(o.stdout, "Per request, with %d requests a second and %d accounts per node, which follow %d each:\n", t.Rate, t.Accounts, t.Follows)
+	return inVirtualTime(ctx, o, "TestTrafficTable", bench.TrafficVariable, t)
+}
+
+// inVirtualTime runs a test of package bench, since only tests have virtual time. The test finds
+// its configuration in an environment variable.
+func inVirtualTime(ctx context.Context, o *options, test, variable string, config any) (err error) {
+	job, err := json.Marshal(config)
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "grapevine-traffic-")
+	dir, err := os.MkdirTemp("", "grapevine-bench-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	program := filepath.Join(dir, "traffic.exe")
+	program := filepath.Join(dir, "bench.exe")
 	if out, err := exec.CommandContext(ctx, "go", "test", "-c", "-o", program, "grapevine/testnet/internal/bench").CombinedOutput(); err != nil {
 		return fmt.Errorf("building the simulation, from within the repository: %w\n%s", err, out)
 	}
-	fmt.Fprintf(o.stdout, "Per request, with %d requests a second and %d accounts per node, which follow %d each:\n", t.Rate, t.Accounts, t.Follows)
-	cmd := exec.CommandContext(ctx, program, "-test.run=^TestTrafficTable$")
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), bench.TrafficVariable+"="+string(job)), o.stdout, o.stderr
+	cmd := exec.CommandContext(ctx, program, "-test.run=^"+test+"$")
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), variable+"="+string(job)), o.stdout, o.stderr
 	return cmd.Run()
 }

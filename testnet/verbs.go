@@ -36,6 +36,7 @@ var verbs = []verb{
 	{name: "compare", about: "run the same requests on a new cluster and on a simple in-memory model, and compare every answer", flags: compareFlags, run: runCompare},
 	{name: "bench", about: "measure an ordinary mixture of requests and more, or compare builds and sizes of clusters", flags: benchFlags, run: runBench},
 	{name: "traffic", about: "count the messages, bytes and round trips of a request on simulated clusters of several sizes", flags: trafficFlags, run: runTraffic},
+	{name: "zones", about: "count the round trips that a request waits for in a simulated cluster with distant zones", flags: zonesFlags, run: runZones},
 	{name: "torture", about: "inject random faults into a new cluster under load, and check that nothing is lost", flags: tortureFlags, run: runTorture},
 	{name: "torture-apart", flags: tortureFlags, run: tortureChild},
 	{name: "upgrade", about: "upgrade a new cluster from an earlier build under load, and check that nothing is lost", flags: upgradeFlags, run: runUpgrade},
@@ -98,6 +99,7 @@ type options struct {
 	upgrade  upgradeOptions
 	simulate simulateOptions
 	traffic  bench.TrafficConfig
+	zones    bench.ZonesConfig
 }
 
 // maxNodes is the maximum number of nodes in a cluster.

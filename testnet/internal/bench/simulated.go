@@ -38,10 +38,15 @@ type simulated struct {
 func simulatedSecret() config.Secret { return config.Secret{1} }
 
 // startSimulated returns a cluster whose nodes are all members. It must be closed even after an error.
-func startSimulated(nodes int) (*simulated, error) {
+// Unless betweenZones is 0, the nodes are assigned to zones in turn, with that round-trip time between zones.
+func startSimulated(nodes int, betweenZones time.Duration) (*simulated, error) {
 	c := &simulated{net: simnet.New(simnet.Options{MinDelay: linkDelay, MaxDelay: linkDelay})}
 	cfg := config.Default("simulated")
-	disks, err := formCluster(cfg, nodes)
+	zoneOf := make([]string, nodes)
+	if betweenZones > 0 {
+		zoneOf = c.separate(nodes, betweenZones)
+	}
+	disks, err := formCluster(cfg, zoneOf)
 	if err != nil {
 		return c, err
 	}
@@ -50,6 +55,7 @@ func startSimulated(nodes int) (*simulated, error) {
 		nets = append(nets, c.net.Join(simulatedID(i), p2p.Addrs{HTTP: string(simulatedID(i)) + ":7400"}))
 	}
 	for i, net := range nets {
+		cfg.Zone = zoneOf[i]
 		n, err := node.Assemble(cfg, node.Deps{
 			Engine: disks[i], Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 			Secret: simulatedSecret(), HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
@@ -67,15 +73,28 @@ func startSimulated(nodes int) (*simulated, error) {
 	return c, nil
 }
 
+// separate delays the links between zones, and returns the zone of each node.
+func (c *simulated) separate(nodes int, roundTrip time.Duration) (zoneOf []string) {
+	for from := range nodes {
+		zoneOf = append(zoneOf, fmt.Sprint("zone-", from%zones))
+		for to := range nodes {
+			if from%zones != to%zones {
+				c.net.SetLink(simulatedID(from), simulatedID(to), simnet.Conditions{MinDelay: roundTrip / 2})
+			}
+		}
+	}
+	return zoneOf
+}
+
 func simulatedID(index int) p2p.NodeID { return p2p.NodeID(fmt.Sprint("node-", index)) }
 
 // formCluster returns the disks of an empty cluster: each node bootstraps the same cluster, and is
 // given the complete ring. Joining would take most of the time, since every node processes every
 // change of the ring.
-func formCluster(cfg config.Config, nodes int) (disks []*memdb.DB, err error) {
+func formCluster(cfg config.Config, zoneOf []string) (disks []*memdb.DB, err error) {
 	cluster := ring.Cluster{ID: "simulated", PartitionBits: uint8(cfg.PartitionBits), Copies: cfg.Copies}
 	all, transports := ring.NewView(cluster), []p2p.Transport{}
-	for i := range nodes {
+	for i, zone := range zoneOf {
 		apart := simnet.New(simnet.Options{})
 		defer apart.Close()
 		id, disk := simulatedID(i), memdb.New()
@@ -83,7 +102,7 @@ func formCluster(cfg config.Config, nodes int) (disks []*memdb.DB, err error) {
 		s, failed := replica.Open(replica.Config{
 			Self: id, Engine: disk, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 			Router: routing.New(routing.Config{Self: id, Alive: net.Members().Alive, Now: time.Now}),
-			Found:  &cluster, Weight: cfg.Weight, Indexed: schema.Indexed, Invalidate: func([]store.Key) {}, Log: slog.New(slog.DiscardHandler),
+			Found:  &cluster, Weight: cfg.Weight, Zone: zone, Indexed: schema.Indexed, Invalidate: func([]store.Key) {}, Log: slog.New(slog.DiscardHandler),
 		})
 		if failed != nil {
 			return nil, failed

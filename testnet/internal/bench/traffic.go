@@ -65,7 +65,7 @@ const aftermath = reviewTime + 2*time.Second
 
 // CountTraffic counts on a new cluster of one size. It must be called in a testing/synctest bubble.
 func CountTraffic(ctx context.Context, cfg TrafficConfig, nodes int) (all []Traffic, err error) {
-	c, err := startSimulated(nodes)
+	c, err := startSimulated(nodes, 0)
 	defer func() { err = errors.Join(err, c.close()) }()
 	if err != nil {
 		return nil, err
