@@ -15,7 +15,6 @@ import (
 	"grapevine/services/media/pictures"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 const matroska = "video/x-matroska"
@@ -165,14 +164,9 @@ func storePicture(ctx context.Context, m schema.Medium, p pictures.Picture, vide
 
 // add is the keep that stores a file in the cluster.
 func (s *Service) add(ctx context.Context, m schema.Medium, content io.Reader) (social.Media, error) {
-	f, err := s.cfg.Files.Create(ctx, m.Owner, content, contentSize(m))
+	f, err := s.cfg.Files.Create(ctx, m.Owner, content, contentSize(m), schema.EncodeMedium(m)...)
 	if err != nil {
 		return social.Media{}, err
-	}
-	fields := schema.EncodeMedium(m)
-	_, err = s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: schema.File(f.ID), Op: store.Update, If: store.IfExists, Fields: fields}}})
-	if err != nil {
-		return social.Media{}, fmt.Errorf("describe media %s: %w", f.ID, err)
 	}
 	return schema.Shown(f.ID, m), nil
 }

@@ -21,8 +21,9 @@ var ErrTooSlow = errors.New("files: the content took too long to arrive")
 // Create reads r to its end and stores the content as a file in the slot of owner, which can be any
 // id. It fails with ErrTooLarge if there are more than limit bytes. The file is deleted after a day
 // unless it is kept with Keep; Create fails with ErrTooSlow if reading r takes longer than that.
-func (s *Service) Create(ctx context.Context, owner string, r io.Reader, limit int64) (File, error) {
-	return s.create(ctx, owner, r, limit, (*draft).finish)
+// The write that completes the file also sets the given fields of its row.
+func (s *Service) Create(ctx context.Context, owner string, r io.Reader, limit int64, fields ...store.FieldValue) (File, error) {
+	return s.create(ctx, owner, r, limit, func(d *draft, ctx context.Context, f File) error { return d.finish(ctx, f, fields...) })
 }
 
 // CreateFor is like Create, for a file that is referenced immediately. The caller writes the

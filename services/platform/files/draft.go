@@ -57,11 +57,11 @@ func (d *draft) add(ctx context.Context, offset int64, block string) error {
 	return d.write(ctx, nil)
 }
 
-// finish turns the draft into a file.
-func (d *draft) finish(ctx context.Context, f File) error {
+// finish turns the draft into a file, whose row also gets the given fields.
+func (d *draft) finish(ctx context.Context, f File, fields ...store.FieldValue) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.write(ctx, d.content(f))
+	return d.write(ctx, append(d.content(f), fields...))
 }
 
 func (d *draft) content(f File) []store.FieldValue {
