@@ -78,7 +78,7 @@ func (s *searchNodes) Assign(partitions []store.Partition, tried func(node strin
 		fit = slices.DeleteFunc(append(fit[:0], ring.Owners(p)...), func(id p2p.NodeID) bool {
 			return !alive[id] || tried(string(id), p) || id == self && s.store.Lags(p)
 		})
-		return fit
+		return scatter.Nearest(fit, func(id p2p.NodeID) bool { return s.cfg.Zone != "" && ring.Zone(id) == s.cfg.Zone })
 	})
 }
 

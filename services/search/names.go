@@ -35,7 +35,7 @@ func (s *Service) UsersByName(ctx context.Context, viewer social.Identity, name 
 
 // exactFirst puts the account with a username before the others, unless it has opted out of search.
 func (s *Service) exactFirst(ctx context.Context, name string, others []social.User) ([]social.User, error) {
-	exact, err := s.cfg.Users.Get(ctx, "@"+name)
+	exact, err := s.cfg.Users.Find(ctx, "@"+name)
 	if err != nil {
 		return others, unlessNoMatch(err)
 	}

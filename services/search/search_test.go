@@ -211,8 +211,8 @@ func (w *world) Resolve(_ context.Context, ref string) (string, error) {
 	return "", social.Errorf(social.NotFound, "no %s", ref)
 }
 
-// Get implements search.Users.
-func (w *world) Get(ctx context.Context, ref string) (social.User, error) {
+// Find implements search.Users.
+func (w *world) Find(ctx context.Context, ref string) (social.User, error) {
 	id, err := w.Resolve(ctx, ref)
 	if err != nil {
 		return social.User{}, err

@@ -25,8 +25,8 @@ type Posts interface {
 type Users interface {
 	// Resolve returns the id of the user that ref names, an id or @name, or NotFound.
 	Resolve(ctx context.Context, ref string) (string, error)
-	// Get returns the user that ref names, or NotFound.
-	Get(ctx context.Context, ref string) (social.User, error)
+	// Find returns the user that ref names, or NotFound.
+	Find(ctx context.Context, ref string) (social.User, error)
 	// GetMany returns the users of the ids that exist, in their order.
 	GetMany(ctx context.Context, ids []string) ([]social.User, error)
 }

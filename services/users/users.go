@@ -148,7 +148,7 @@ func New(cfg Config) (*Service, error) {
 // Get returns the user that ref names, by id or @name. Here and in all lists, an account whose
 // standing is hidden is treated as nonexistent.
 func (s *Service) Get(ctx context.Context, ref string) (social.User, error) {
-	return consistency.Confirm(ctx, func(ctx context.Context) (social.User, error) { return s.find(ctx, ref) })
+	return consistency.Confirm(ctx, func(ctx context.Context) (social.User, error) { return s.Find(ctx, ref) })
 }
 
 // Resolve returns the id of the user that ref names, by id or @name.
@@ -157,7 +157,9 @@ func (s *Service) Resolve(ctx context.Context, ref string) (string, error) {
 	return u.ID, err
 }
 
-func (s *Service) find(ctx context.Context, ref string) (social.User, error) {
+// Find is like Get, but does not ask other owners before it reports NotFound. It is for guesses, such as
+// the words of a search, most of which name nobody.
+func (s *Service) Find(ctx context.Context, ref string) (social.User, error) {
 	id, err := s.lookUp(ctx, ref)
 	if err != nil {
 		return social.User{}, err

@@ -44,3 +44,12 @@ func Cover[Node ~string](self Node, partitions []store.Partition, candidates fun
 		}
 	}
 }
+
+// Nearest returns those of a partition's candidates that are near, or all if none is. It modifies the
+// slice. A query waits for its slowest node, so more near nodes are better than a few distant ones.
+func Nearest[Node any](candidates []Node, near func(Node) bool) []Node {
+	if !slices.ContainsFunc(candidates, near) {
+		return candidates
+	}
+	return slices.DeleteFunc(candidates, func(n Node) bool { return !near(n) })
+}

@@ -24,7 +24,7 @@ const (
 type Nodes interface {
 	// Assign assigns partitions to nodes that are likely to answer for them and have not already
 	// been tried. This node gets all that it can answer for; the rest are assigned to as few nodes
-	// as possible. A partition without any such node is left out.
+	// as possible, preferring those in its zone. A partition without any such node is left out.
 	Assign(partitions []store.Partition, tried func(node string, p store.Partition) bool) map[string][]store.Partition
 	// Partitions is the number of partitions, 0 while the ring is not known.
 	Partitions() int

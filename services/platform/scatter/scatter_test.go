@@ -76,3 +76,14 @@ func TestPartitionsAreCoveredByThisNodeAndFewOthers(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestDistantNodesCoverOnlyWhatNearOnesCannot(t *testing.T) {
+	t.Parallel()
+	n := nodes{{"far", "self"}, {"far", "a"}, {"far", "b"}, {"far"}}
+	assignment := scatter.Cover("self", []store.Partition{0, 1, 2, 3}, func(p store.Partition) []string {
+		return scatter.Nearest(n[p], func(node string) bool { return node != "far" })
+	})
+	if got := fmt.Sprint(assignment); got != "map[a:[1] b:[2] far:[3] self:[0]]" {
+		t.Error(got)
+	}
+}
