@@ -24,6 +24,8 @@ const (
 	ringCheck = time.Second
 	// minPingTimeout is the minimum time that a peer has to answer a ping.
 	minPingTimeout = 300 * time.Millisecond
+	// farPingTimeout replaces it for a peer in another zone, which may be on another continent.
+	farPingTimeout = 750 * time.Millisecond
 
 	protoPing = "node/ping"
 )
@@ -214,7 +216,11 @@ func (h *Homes) watch(call context.Context, to p2p.NodeID, c *contact, repeatabl
 
 // ping reports whether a peer answers within a few times the usual duration of a read.
 func (h *Homes) ping(ctx context.Context, to p2p.NodeID, c *contact) bool {
-	soon, cancel := context.WithTimeout(ctx, max(minPingTimeout, 4*h.cfg.Router.HedgeAfter(replica.OpRead)))
+	least := minPingTimeout
+	if r := h.view.Load().ring; r != nil && r.Zone(to) != h.cfg.Zone {
+		least = farPingTimeout
+	}
+	soon, cancel := context.WithTimeout(ctx, max(least, 4*h.cfg.Router.HedgeAfter(replica.OpRead)))
 	defer cancel()
 	_, err := h.cfg.Transport.Call(soon, to, protoPing, nil)
 	c.record(ctx, err)

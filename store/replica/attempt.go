@@ -96,6 +96,9 @@ func (j job[T]) ask(ctx context.Context, nodes []p2p.NodeID) (out T, asked int, 
 		if j.agreed {
 			patience = max(patience, coordinatorPatience)
 		}
+		if j.s.placement.Load().ring.Zone(nodes[0]) != j.s.cfg.Zone {
+			patience = max(patience, farPatience)
+		}
 		if err = j.s.probe(ctx, nodes[0], j.partition, patience); err == nil {
 			out, err = j.askOne(ctx, nodes[0])
 		}
@@ -135,6 +138,9 @@ const (
 	// same owner from every node. The failure detector may consider a node alive because
 	// others reach it, although this node cannot.
 	coordinatorPatience = 300 * time.Millisecond
+	// farPatience is the minimum probe timeout for a peer in another zone, which may be on another
+	// continent. The typical read stays within the zone, and says nothing about it.
+	farPatience = 750 * time.Millisecond
 )
 
 // askOne runs the job on one node.
