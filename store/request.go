@@ -45,6 +45,9 @@ type Request struct {
 	// Writes means that the call may write. Its decisions must be based on an owner's state at the
 	// start of the call, so it first renews the lease on cached rows.
 	Writes bool
+	// OnCommit, if not nil, is told of a write as soon as this node knows its dot, which may be before it has
+	// its copies. It may be told twice, and concurrently. It must not block.
+	OnCommit func(Seen)
 
 	missed atomic.Bool
 	gaps   atomic.Uint64
@@ -149,6 +152,13 @@ func (r *Request) Name() string {
 		return ""
 	}
 	return r.ID
+}
+
+// Committed passes a write that is on its coordinator's disk to OnCommit. r may be nil.
+func (r *Request) Committed(receipt Receipt) {
+	if r != nil && r.OnCommit != nil && !receipt.Dot.IsZero() {
+		r.OnCommit(Seen{receipt.Partition, receipt.Dot})
+	}
 }
 
 // Record adds a write to the session. Later reads in the call, and in the session, see

@@ -150,6 +150,8 @@ type Receipt struct {
 	Partition Partition
 	Dot       causal.Dot
 	Copies    int // durable copies known when the write was acknowledged
+	// Flushed means that the coordinator of a write to all owners knows that no cache serves the old rows.
+	Flushed bool
 }
 
 // Rows is the replicated store as services use it, on any node. The Request in the

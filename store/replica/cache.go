@@ -2,10 +2,8 @@ package replica
 
 import (
 	"context"
-	"sync"
 
 	"grapevine/store"
-	"grapevine/store/replica/internal/stream"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/rowcache"
 )
@@ -107,7 +105,7 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 // afterWrite runs after a write that this node requested. It makes this node's next reads of the
 // partition renew their lease first. For a write to all owners, it also waits until no node serves
 // the old rows from its cache.
-func (s *Store) afterWrite(ctx context.Context, p store.Partition, w store.Write) {
+func (s *Store) afterWrite(ctx context.Context, p store.Partition, w store.Write, receipt store.Receipt) {
 	r := store.RequestOf(ctx)
 	if r == nil {
 		return
@@ -115,34 +113,7 @@ func (s *Store) afterWrite(ctx context.Context, p store.Partition, w store.Write
 	if r.Brief && !s.stores(p) {
 		s.subscriber.Wrote(p)
 	}
-	if r.Durability != store.All {
-		return
+	if r.Durability == store.All && !receipt.Flushed {
+		s.flushOwners(ctx, p, s.cachedGroups(w))
 	}
-	var groups []stream.Group
-	for _, m := range w.Mutations {
-		if s.cfg.Cached(m.Key.Family) {
-			groups = append(groups, stream.GroupOf(m.Key))
-		}
-	}
-	if len(groups) > 0 {
-		s.flushOwners(ctx, p, groups)
-	}
-}
-
-// flushOwners waits until every node that may cache the row groups either has all changes known to the
-// partition's reachable owners, or has stopped using its cache.
-func (s *Store) flushOwners(ctx context.Context, p store.Partition, groups []stream.Group) {
-	ctx, cancel := context.WithTimeout(ctx, stream.LeaseTime)
-	defer cancel()
-	var owners sync.WaitGroup
-	for _, owner := range s.placement.Load().ring.Owners(p) {
-		switch {
-		case owner == s.cfg.Self:
-			owners.Go(func() { _, _ = s.publisher.HandleFlush(ctx, owner, groups) })
-		case s.alive(owner):
-			// If the owner fails, its subscribers' leases expire.
-			owners.Go(func() { _ = s.call(ctx, owner, protoFlush, groups, new(struct{})) })
-		}
-	}
-	owners.Wait()
 }

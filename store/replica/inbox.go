@@ -37,6 +37,8 @@ const (
 	protoDeliver  = "replica/deliver/6" // changes that a write waits for -> nothing, when they are applied
 	protoFlush    = "replica/flush/4"   // row groups -> nothing, when no cache serves their old rows
 	protoRestore  = "replica/restore"   // rows of a backup
+
+	protoFlushAfter = "replica/flush/6" // as protoFlush, once the receiver has applied a write
 )
 
 // writeProtocol returns the name of a version of the protocol that forwards a write to its

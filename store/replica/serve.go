@@ -324,6 +324,7 @@ type writeReply struct {
 	Copies    int             `cbor:"3,keyasint"`
 	TooFew    bool            `cbor:"4,keyasint"` // store.ErrDurability
 	Exists    bool            `cbor:"5,keyasint"` // store.ErrExists
+	Flushed   bool            `cbor:"6,keyasint,omitempty"`
 }
 
 func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeRequest) (reply writeReply, err error) {
@@ -344,7 +345,7 @@ func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeR
 	}
 	receipt, err := s.writeHere(ctx, p, request.Write, checks, size, request.Demand, request.Durability)
 	reply = writeReply{
-		Partition: p, Dot: causal.AppendDot(nil, receipt.Dot), Copies: receipt.Copies,
+		Partition: p, Dot: causal.AppendDot(nil, receipt.Dot), Copies: receipt.Copies, Flushed: receipt.Flushed,
 		TooFew: errors.Is(err, store.ErrDurability), Exists: errors.Is(err, store.ErrExists),
 	}
 	if reply.TooFew || reply.Exists {
@@ -378,7 +379,7 @@ func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write,
 	if err != nil {
 		return store.Receipt{}, err
 	}
-	receipt := store.Receipt{Partition: reply.Partition, Dot: dot, Copies: reply.Copies}
+	receipt := store.Receipt{Partition: reply.Partition, Dot: dot, Copies: reply.Copies, Flushed: reply.Flushed}
 	switch {
 	case reply.TooFew:
 		return receipt, store.ErrDurability

@@ -273,6 +273,7 @@ func (s *Store) register() {
 	handle(s, protoFill, unlessDraining(s, s.handleFill))
 	handle(s, protoDeliver, s.subscriber.HandleDeliver)
 	handle(s, protoFlush, s.publisher.HandleFlush)
+	handle(s, protoFlushAfter, s.handleFlushAfter)
 	for version := previousWire - 1; version <= Wire; version++ { // the previous release forwards most writes in the version before its own
 		handle(s, writeProtocol(version), unlessDraining(s, s.handleWrite))
 	}

@@ -154,6 +154,43 @@ func TestAWriteToAllOwnersWaitsUntilNoCacheServesTheOldRow(t *testing.T) {
 	})
 }
 
+func TestAWriteToAllOwnersFlushesCachesInTheSameRoundTrip(t *testing.T) {
+	t.Parallel()
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
+		const roundTrip = 100 * time.Millisecond
+		for _, from := range owners {
+			for _, to := range owners {
+				c.net.SetLink(from, to, simnet.Conditions{MinDelay: roundTrip / 2})
+			}
+		}
+		ring := c.on(id(0)).Ring()
+		began := time.Now()
+		c.write(everywhere(), ring.Owners(ring.PartitionOf(k.Slot))[0], remove(k))
+		if took := time.Since(began); took > roundTrip*3/2 {
+			t.Errorf("it took %s", took)
+		}
+		cache.shows("", k, "")
+	})
+}
+
+func TestOwnersThatCannotFlushBesideAWriteDoSoAfterIt(t *testing.T) {
+	t.Parallel()
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
+		c.lacking = map[p2p.NodeID]string{}
+		for _, o := range owners {
+			c.lacking[o] = "replica/flush/6"
+			c.crash(o)
+			c.start(o)
+			c.settle()
+		}
+		cache.keeps("", k, "first")
+		for i := range 40 { // more than are published at once
+			c.write(everywhere(), owners[i%3], put(k, strconv.Itoa(i)))
+			cache.shows("", k, strconv.Itoa(i))
+		}
+	})
+}
+
 func TestNodeReadsItsForwardedWritesWithoutSession(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, _ []p2p.NodeID) {

@@ -75,7 +75,8 @@ func (s *Store) write(ctx context.Context, p store.Partition, w store.Write, che
 	}
 	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
 		request.Record(receipt)
-		s.afterWrite(ctx, p, w)
+		request.Committed(receipt)
+		s.afterWrite(ctx, p, w, receipt)
 	}
 	return receipt, err
 }
@@ -164,6 +165,10 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 	}
 	receipt := store.Receipt{Partition: p, Dot: local.delta.dot, Copies: 1}
 	if len(local.delta.rows) > 0 {
+		store.RequestOf(ctx).Committed(receipt)
+		if durability == store.All {
+			return s.waitCopiesAndFlush(ctx, receipt, local.delivery, w)
+		}
 		return s.waitCopies(ctx, receipt, local.delivery, durability)
 	}
 	receipt.Copies = s.confirm(ctx, p, receipt.Dot, wanted)

@@ -35,6 +35,7 @@ type Exchange struct {
 	body    []byte
 	account string   // whose session the request's writes belong to, if known
 	inbound *inbound // nil unless another node has forwarded the request
+	sharing sharing
 
 	status  int   // 0 until the header is written
 	written int64 // bytes of the reply's body

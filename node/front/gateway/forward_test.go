@@ -258,6 +258,58 @@ func TestEachZoneHasAHomeNodeAndAllKnowTheSession(t *testing.T) {
 	})
 }
 
+func TestAWriteIsSharedWhileItWaitsForItsCopies(t *testing.T) {
+	onCluster(t, []string{"a", "b", "c", "a", "b"}, func(c *cluster) {
+		const roundTrip = 100 * time.Millisecond
+		c.net.SetAll(simnet.Conditions{MinDelay: roundTrip / 2})
+		for _, test := range []struct {
+			writes           int
+			copies, duration time.Duration
+			messages         int
+		}{
+			{1, roundTrip, roundTrip, 4},
+			{1, 0, roundTrip, 4}, // the reply waits for the session
+			{20, roundTrip, 21 * roundTrip, 4 * (maxEarlyRounds + 1)},
+		} {
+			var last causal.Dot
+			c.serve = func(x *Exchange) {
+				for range test.writes {
+					last = causal.Dot{Replica: 1, Seq: c.writes.Add(1)}
+					receipt := store.Receipt{Partition: 3, Dot: last, Copies: 2}
+					x.store.Committed(receipt)
+					time.Sleep(test.copies)
+					x.store.Record(receipt)
+				}
+			}
+			c.messages()
+			began := time.Now()
+			c.ask(c.owners[0], "POST /")
+			if took, n := time.Since(began).Round(time.Millisecond), c.messages(); took != test.duration || n != test.messages {
+				t.Errorf("%+v: %s and %d messages", test, took, n)
+			}
+			for _, home := range c.owners {
+				var session store.Request
+				tokens := c.nodes[home].forwarder.sessions.of(c.account)
+				resume(&session, tokens[:]...)
+				if needs := session.Needs(3); len(needs) != 1 || needs[0].Last != last.Seq {
+					t.Errorf("%+v: the session on %s needs %v", test, home, needs)
+				}
+			}
+		}
+	})
+}
+
+func TestAWriteIsForwardedToADistantZone(t *testing.T) {
+	onCluster(t, []string{"a", "b", "c", "a", "b"}, func(c *cluster) {
+		c.net.SetAll(simnet.Conditions{MinDelay: 200 * time.Millisecond})
+		via := c.others[0]
+		c.crash(c.owners[0]) // the only owner in its zone
+		time.Sleep(2 * routing.SettleTime)
+		c.expect(via, "POST /?1", c.owners[1], "[1]")
+		c.expect(via, "POST /?2", c.owners[1], "[1 2]")
+	})
+}
+
 func TestNextOwnerReplacesDecliningOrUnreachableHomeNode(t *testing.T) {
 	onCluster(t, nil, func(c *cluster) {
 		via, home, next := c.others[0], c.owners[0], c.owners[1]

@@ -20,6 +20,9 @@ const (
 	// maxSessions is the maximum number of accounts in one generation of sessions. A session has up
 	// to 16 entries of about 20 bytes each.
 	maxSessions = 1 << 16
+	// maxEarlyRounds is how many writes of a request are shared one by one. The rest go in one message
+	// before the reply.
+	maxEarlyRounds = 4
 )
 
 // sessions remembers the recent writes of accounts, as session tokens. It keeps two generations,
@@ -107,13 +110,16 @@ func (f *forwarder) callSession(ctx context.Context, home p2p.NodeID, request se
 
 // recallSession makes the request's reads reflect the recent writes of its account. A node that is
 // not the account's home fetches them from the home node. If some may be missing, the request reads
-// from all reachable owners.
+// from all reachable owners. It also arranges for the request's own writes to be shared.
 func (x *Exchange) recallSession() {
 	if x.account == "" || faulty(forgetSession) {
 		return
 	}
 	f := x.gateway.forwarder
 	_, homes, whole := f.Homes.Of(x.account)
+	if x.store.Writes && slices.ContainsFunc(homes, func(home p2p.NodeID) bool { return home != f.self }) {
+		x.store.OnCommit = x.shareEarly
+	}
 	own := f.sessions.of(x.account)
 	tokens := own[:]
 	if len(homes) > 0 && homes[0] != f.self {
@@ -130,31 +136,61 @@ func (x *Exchange) recallSession() {
 	}
 }
 
+// sharing is the state of the calls that add a request's writes to the sessions on other nodes.
+type sharing struct {
+	mu     sync.Mutex
+	sent   sessionRequest // the latest
+	rounds int            // how many have been sent
+	closed bool           // the reply has begun
+	calls  sync.WaitGroup
+}
+
+// shareEarly is the request's OnCommit. It sends a write to the home nodes while the store waits for its
+// copies, so that both take the same round trip.
+func (x *Exchange) shareEarly(write store.Seen) {
+	x.sharing.mu.Lock()
+	defer x.sharing.mu.Unlock()
+	if !x.sharing.closed && x.sharing.rounds < maxEarlyRounds {
+		x.store.Record(store.Receipt{Partition: write.Partition, Dot: write.Dot})
+		x.sendSession()
+	}
+}
+
 // shareSession adds the request's writes to the session of its account, here and on its home
 // nodes. It must return before the client gets its reply.
 func (x *Exchange) shareSession() {
-	f := x.gateway.forwarder
-	if f == nil || x.account == "" || !x.policy.Forward {
+	if x.gateway.forwarder == nil || x.account == "" || !x.policy.Forward {
 		return
 	}
-	written := x.store.Written()
-	if written == "" {
+	x.sharing.mu.Lock()
+	x.sharing.closed = true
+	x.sendSession()
+	x.sharing.mu.Unlock()
+	x.sharing.calls.Wait()
+}
+
+// sendSession starts to share the request's writes, unless it has done so since the last one. The
+// caller holds x.sharing.mu.
+func (x *Exchange) sendSession() {
+	f, request := x.gateway.forwarder, sessionRequest{x.account, x.store.Written()}
+	if request.Written == "" || request == x.sharing.sent {
 		return
 	}
-	f.sessions.add(x.account, written)
-	_, homes, _ := f.Homes.Of(x.account)
-	homes = slices.DeleteFunc(homes, func(home p2p.NodeID) bool { return home == f.self })
-	if len(homes) == 0 {
-		return
-	}
-	// An upload may have outlasted the request's timeout.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.Request.Context()), x.gateway.cfg.Timeout)
-	defer cancel()
-	var calls sync.WaitGroup
+	x.sharing.sent = request
+	x.sharing.rounds++
+	f.sessions.add(request.Account, request.Written)
+	_, homes, _ := f.Homes.Of(request.Account)
 	for _, home := range homes {
-		// The write succeeds even if this fails. If the home is down, its successor reads from all
-		// owners.
-		calls.Go(func() { _, _ = f.callSession(ctx, home, sessionRequest{x.account, written}) })
+		if home == f.self {
+			continue
+		}
+		// An upload may have outlasted the request's timeout.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(x.Request.Context()), x.gateway.cfg.Timeout)
+		x.sharing.calls.Go(func() {
+			defer cancel()
+			// The write succeeds even if this fails. If the home is down, its successor reads from all
+			// owners.
+			_, _ = f.callSession(ctx, home, request)
+		})
 	}
-	calls.Wait()
 }

@@ -65,7 +65,7 @@ func WriteEverywhere(ctx context.Context, rows store.Rows, w store.Write) error 
 	all := &store.Request{Durability: store.All, ID: asked.Name()}
 	wanted := store.Default
 	if asked != nil {
-		wanted = asked.Durability
+		wanted, all.OnCommit = asked.Durability, asked.OnCommit
 		if err := all.Resume(asked.Token()); err != nil {
 			return err
 		}

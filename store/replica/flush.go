@@ -1,0 +1,90 @@
+package replica
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/stream"
+	"grapevine/store/replica/internal/wire"
+)
+
+// cachedGroups returns the row groups of a write that nodes may cache.
+func (s *Store) cachedGroups(w store.Write) (groups []stream.Group) {
+	for _, m := range w.Mutations {
+		if s.cfg.Cached(m.Key.Family) {
+			groups = append(groups, stream.GroupOf(m.Key))
+		}
+	}
+	return groups
+}
+
+// flushRequest asks an owner to flush row groups as soon as it has applied a write.
+type flushRequest struct {
+	Groups []stream.Group       `cbor:"1,keyasint"`
+	After  wire.PartitionDemand `cbor:"2,keyasint"`
+}
+
+func (s *Store) handleFlushAfter(ctx context.Context, from p2p.NodeID, request flushRequest) (none struct{}, err error) {
+	if err := s.awaitDemands(ctx, []wire.PartitionDemand{request.After}); err != nil {
+		return none, err
+	}
+	if _, err := s.publisher.HandleFlush(ctx, from, request.Groups); err != nil {
+		return none, err
+	}
+	return none, ctx.Err() // a lease may outlast the deadline, which began before the write arrived
+}
+
+// waitCopiesAndFlush is waitCopies for a write to all owners. It asks them to flush at the same time, which
+// saves a round trip. Unless all of them do, the receipt leaves the flush to afterWrite.
+func (s *Store) waitCopiesAndFlush(ctx context.Context, receipt store.Receipt, d *delivery, w store.Write) (store.Receipt, error) {
+	written := causal.NewVector()
+	written.AddRange(receipt.Dot.Replica, causal.Range{First: receipt.Dot.Seq, Last: receipt.Dot.Seq})
+	request := flushRequest{s.cachedGroups(w), wire.PartitionDemand{Partition: receipt.Partition, Demand: wire.Demand{Needs: written.Append(nil)}}}
+	place := s.placement.Load()
+	owners := place.ring.Owners(receipt.Partition)
+	if len(request.Groups) == 0 || slices.ContainsFunc(owners, func(owner p2p.NodeID) bool { return !s.alive(owner) }) {
+		return s.waitCopies(ctx, receipt, d, store.All)
+	}
+	within, cancel := context.WithTimeout(ctx, stream.LeaseTime)
+	defer cancel()
+	var flushes errgroup.Group
+	for _, owner := range owners {
+		flushes.Go(func() error {
+			if owner != s.cfg.Self {
+				return s.call(within, owner, protoFlushAfter, request, new(struct{}))
+			}
+			_, err := s.handleFlushAfter(within, owner, request)
+			return err
+		})
+	}
+	receipt, err := s.waitCopies(ctx, receipt, d, store.All)
+	receipt.Flushed = flushes.Wait() == nil && s.placement.Load() == place // a new owner was not asked
+	return receipt, err
+}
+
+// flushOwners waits until every node that may cache the row groups either has all changes known to the
+// partition's reachable owners, or has stopped using its cache.
+func (s *Store) flushOwners(ctx context.Context, p store.Partition, groups []stream.Group) {
+	if len(groups) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, stream.LeaseTime)
+	defer cancel()
+	var owners sync.WaitGroup
+	for _, owner := range s.placement.Load().ring.Owners(p) {
+		switch {
+		case owner == s.cfg.Self:
+			owners.Go(func() { _, _ = s.publisher.HandleFlush(ctx, owner, groups) })
+		case s.alive(owner):
+			// If the owner fails, its subscribers' leases expire.
+			owners.Go(func() { _ = s.call(ctx, owner, protoFlush, groups, new(struct{})) })
+		}
+	}
+	owners.Wait()
+}
