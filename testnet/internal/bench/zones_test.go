@@ -2,9 +2,11 @@ package bench
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 func measureZones(t *testing.T, cfg ZonesConfig, nodes int) (all []Wait) {
@@ -35,5 +37,26 @@ func TestZonesTable(t *testing.T) {
 	}
 	if err := PrintZones(os.Stdout, cfg.Sizes, bySize); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// TestRequestsWaitForFewRoundTripsBetweenZones checks medians, since scheduling decides whether a
+// single request meets a conflict or a renewal.
+func TestRequestsWaitForFewRoundTripsBetweenZones(t *testing.T) {
+	most := map[string]float64{ // reads take none
+		"post": 1, "reply": 1, "post with a picture": 1, "like": 1, "boost": 1, "bookmark": 1, "follow": 1,
+		"edit": 1, "marker": 1, "delete": 1, "upload": 3, "block": 3,
+	}
+	for _, test := range []struct {
+		nodes     int
+		roundTrip time.Duration
+	}{{3, 100 * time.Millisecond}, {6, 400 * time.Millisecond}} {
+		t.Run(fmt.Sprint(test.nodes, " nodes, ", test.roundTrip), func(t *testing.T) {
+			for _, w := range measureZones(t, ZonesConfig{RoundTrip: test.roundTrip, Accounts: 7, Pause: test.roundTrip / 3}, test.nodes) {
+				if w.Median > most[w.What]+0.4 { // messages within a zone take time too
+					t.Errorf("%s takes %g round trips instead of %g", w.What, w.Median, most[w.What])
+				}
+			}
+		})
 	}
 }
