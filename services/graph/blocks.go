@@ -7,6 +7,7 @@ import (
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -18,14 +19,27 @@ func (s *Service) Block(ctx context.Context, who social.Identity, ref, other str
 	if err != nil {
 		return err
 	}
-	user := who.User
-	ms, err := s.endings(ctx, user, id, schema.EndsAll,
+	err = txn.Run(ctx, who.User, func(tx context.Context) error { return s.writeBlock(tx, who.User, id) })
+	if errors.Is(err, store.ErrExists) {
+		return nil
+	}
+	if err == nil {
+		// Write a new version of the row, so that a concurrent Unblock does not remove it. This must follow
+		// the block: an Unblock that sees this version and not the block would leave the block without it.
+		s.writeReverse(ctx, store.Mutation{Key: schema.BlockedBy(id, who.User), Op: store.Put})
+	}
+	return err
+}
+
+// writeBlock writes a block with all that it ends. The error is store.ErrExists if nothing changes.
+func (s *Service) writeBlock(tx context.Context, user, id string) error {
+	ms, err := s.endings(tx, user, id, schema.EndsAll,
 		[]store.Key{schema.Following(user, id), schema.Agreed(user, id), schema.Follower(user, id), schema.Asked(user, id), schema.Applied(user, id), schema.Applicant(user, id)},
 		[]store.Key{schema.Following(id, user), schema.Agreed(id, user), schema.Applied(id, user)})
 	if err != nil {
 		return err
 	}
-	forgotten, err := schema.ForgetSender(ctx, s.rows, user, id)
+	forgotten, err := schema.ForgetSender(tx, s.rows, user, id)
 	if err != nil {
 		return err
 	}
@@ -34,14 +48,7 @@ func (s *Service) Block(ctx context.Context, who social.Identity, ref, other str
 	if len(ms) == 0 {
 		block.If = store.IfAbsent
 	}
-	if err = s.changeEverywhere(ctx, append(ms, block)...); errors.Is(err, store.ErrExists) {
-		return nil
-	}
-	if err == nil {
-		// Write a new version of the row, so that a concurrent Unblock does not remove it.
-		s.writeReverse(ctx, store.Mutation{Key: schema.BlockedBy(id, user), Op: store.Put})
-	}
-	return err
+	return s.changeEverywhere(tx, append(ms, block)...)
 }
 
 // reverseTimeout is how long a block waits for its reverse index row to be written.
