@@ -155,7 +155,7 @@ type Receipt struct {
 }
 
 // Rows is the replicated store as services use it, on any node. The Request in the
-// context sets the consistency and durability of a call, and Transact groups calls. Errors wrap those below.
+// context sets the consistency and durability of a call, and package transact groups calls. Errors wrap those below.
 type Rows interface {
 	// Get returns a row, or ErrNotFound if it does not exist.
 	Get(ctx context.Context, k Key) (crdt.Row, error)

@@ -17,6 +17,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/transact"
 )
 
 const (
@@ -178,7 +179,7 @@ func (s *Service) Acknowledge(ctx context.Context, group, cursor string) error {
 	if err != nil {
 		return err
 	}
-	return store.TransactSerial(ctx, schema.ChangePositions(group).Slot, func(tx context.Context) error {
+	return transact.RunSerial(ctx, schema.ChangePositions(group).Slot, func(tx context.Context) error {
 		had, err := s.ackedPosition(tx, group, len(to))
 		if err != nil {
 			return err

@@ -18,6 +18,7 @@ import (
 	"grapevine/services/social"
 	"grapevine/services/users"
 	"grapevine/store"
+	"grapevine/store/transact"
 )
 
 // fixture holds the services over one store. The tests write the rows that fan-out would write.
@@ -291,14 +292,14 @@ func TestKindsOfALaterReleaseAreSkipped(t *testing.T) {
 type laggingOwner struct{ store.Rows }
 
 func (l laggingOwner) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
-	if store.RequestOf(ctx).AllowsStale() && !store.TransactionOf(ctx).Covers(r.Slot) {
+	if store.RequestOf(ctx).AllowsStale() && !transact.Of(ctx).Covers(r.Slot) {
 		return nil, nil
 	}
 	return l.Rows.Scan(ctx, r)
 }
 
 func (l laggingOwner) GetMany(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
-	if store.RequestOf(ctx).AllowsStale() && !store.TransactionOf(ctx).Covers(keys[0].Slot) {
+	if store.RequestOf(ctx).AllowsStale() && !transact.Of(ctx).Covers(keys[0].Slot) {
 		return make([]crdt.Row, len(keys)), nil
 	}
 	return l.Rows.GetMany(ctx, keys)

@@ -14,6 +14,7 @@ import (
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/transact"
 )
 
 // Condition decides whether an object may be replaced or deleted. The object is nil if
@@ -98,7 +99,7 @@ func (s *Service) commit(ctx context.Context, b social.Bucket, o social.Object, 
 // and removes the files that the row referred to before.
 func (s *Service) replace(ctx context.Context, put store.Mutation, file string, condition func(crdt.Row) error, rest []store.Mutation) error {
 	var refused error
-	err := store.TransactSerial(ctx, put.Key.Slot, func(tx context.Context) error {
+	err := transact.RunSerial(ctx, put.Key.Slot, func(tx context.Context) error {
 		rows, err := s.cfg.Rows.GetMany(tx, []store.Key{put.Key})
 		if err != nil {
 			return fmt.Errorf("read %s: %w", put.Key, err)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"grapevine/store"
+	"grapevine/store/transact"
 )
 
 // Func describes a function of IDs whose results are to be cached.
@@ -63,7 +64,7 @@ func (m *Memo[V]) GetMany(ctx context.Context, ids []string) ([]V, error) {
 	values := make([]V, len(ids))
 	var missing []target
 	var hits int
-	tx := store.TransactionOf(ctx) // it must see the reads
+	tx := transact.Of(ctx) // it must see the reads
 	for _, at := range t.cache.targets(ctx, t.number, ids) {
 		if at.id == "" {
 			continue

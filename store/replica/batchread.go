@@ -12,6 +12,7 @@ import (
 	"grapevine/store/memo"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/rowcache"
+	"grapevine/store/transact"
 )
 
 // GetMany implements store.Rows.
@@ -45,7 +46,7 @@ type batchRead[Q, A any] struct {
 	op     Op
 	asRead func(Q) store.Read
 	answer func(rowcache.Answer) A
-	check  func(Q, A) store.Check
+	check  func(Q, A) transact.Check
 	local  func(*Store, []Q) ([]A, error)                                                // reads this node's rows
 	at     func(*Store, context.Context, store.Partition, wire.Demand, []Q) ([]A, error) // reads one partition, trying each owner in turn
 	// lookup reads any number of partitions from a peer that serves them all. It may be nil.
@@ -55,21 +56,21 @@ type batchRead[Q, A any] struct {
 func (s *Store) gets() batchRead[store.Key, crdt.Row] {
 	return batchRead[store.Key, crdt.Row]{
 		s: s, op: OpRead, asRead: store.RowRead, answer: func(a rowcache.Answer) crdt.Row { return a.Row },
-		check: store.RowCheck, local: (*Store).getLocal, at: (*Store).getAt, lookup: (*Store).lookupRows,
+		check: transact.RowCheck, local: (*Store).getLocal, at: (*Store).getAt, lookup: (*Store).lookupRows,
 	}
 }
 
 func (s *Store) counts() batchRead[store.Range, int] {
 	return batchRead[store.Range, int]{
 		s: s, op: OpScan, asRead: store.CountRead, answer: func(a rowcache.Answer) int { return a.Count },
-		check: store.CountCheck, local: (*Store).countLocal, at: (*Store).countAt, lookup: (*Store).lookupCounts,
+		check: transact.CountCheck, local: (*Store).countLocal, at: (*Store).countAt, lookup: (*Store).lookupCounts,
 	}
 }
 
 func (s *Store) scans() batchRead[store.Range, []store.Entry] {
 	return batchRead[store.Range, []store.Entry]{
 		s: s, op: OpScan, asRead: store.RangeRead, answer: func(a rowcache.Answer) []store.Entry { return a.Entries },
-		check: store.RangeCheck, local: (*Store).scanManyLocal, at: (*Store).scanManyAt,
+		check: transact.RangeCheck, local: (*Store).scanManyLocal, at: (*Store).scanManyAt,
 	}
 }
 
@@ -114,7 +115,7 @@ const maxConcurrentReads = 16
 
 // one is like run, for a single query.
 func (m batchRead[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
-	if qs := []Q{q}; !m.caches(ctx, qs) && !store.TransactionOf(ctx).Covers(m.slot(q)) {
+	if qs := []Q{q}; !m.caches(ctx, qs) && !transact.Of(ctx).Covers(m.slot(q)) {
 		memo.Observe(ctx, qs, m.asRead)
 		p := m.s.partitionOf(m.slot(q))
 		as, err := m.at(m.s, ctx, p, wire.DemandOf(ctx, p), qs)
@@ -131,7 +132,7 @@ func (m batchRead[Q, A]) caches(ctx context.Context, qs []Q) bool {
 
 // run answers a batch.
 func (m batchRead[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
-	if t := store.TransactionOf(ctx); t != nil {
+	if t := transact.Of(ctx); t != nil {
 		return m.inTransaction(ctx, t, qs)
 	}
 	return m.anywhere(ctx, qs)

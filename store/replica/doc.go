@@ -13,6 +13,7 @@
 // The other topics start here:
 //
 //	route.go, batchread.go  reads
+//	transaction.go          who coordinates, and the reads and validation of transactions
 //	sync.go, snapshot.go    anti-entropy
 //	inherit.go              the progress of fan-out, which moves with a partition
 //	catchup.go              when a copy may serve reads

@@ -15,6 +15,7 @@ import (
 	"grapevine/store"
 	"grapevine/store/memo"
 	"grapevine/store/replica/internal/wire"
+	"grapevine/store/transact"
 )
 
 // readRequest is a read on behalf of another node. At most one of Keys, Range, Index and
@@ -336,9 +337,9 @@ func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeR
 	if err != nil {
 		return writeReply{}, err
 	}
-	checks := make([]store.Check, len(request.Checks))
+	checks := make([]transact.Check, len(request.Checks))
 	for i, c := range request.Checks {
-		checks[i] = store.Check{Read: store.Read{Kind: c.Kind, Range: c.Span.Range()}, Digest: c.Digest}
+		checks[i] = transact.Check{Read: store.Read{Kind: c.Kind, Range: c.Span.Range()}, Digest: c.Digest}
 		if c.Kind > store.ReadCount || s.partitionOf(c.Span.Slot) != p || c.Span.Limit < 1 {
 			return writeReply{}, wire.ErrMalformed
 		}
@@ -354,7 +355,7 @@ func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeR
 	return reply, err
 }
 
-func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write, checks []store.Check, d wire.Demand, durability int) (store.Receipt, error) {
+func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write, checks []transact.Check, d wire.Demand, durability int) (store.Receipt, error) {
 	var reply writeReply
 	request := writeRequest{Write: w, Demand: d, Durability: durability, ID: store.RequestOf(ctx).Name()}
 	for _, c := range checks {

@@ -10,6 +10,7 @@ import (
 	"grapevine/store"
 	"grapevine/store/memo"
 	"grapevine/store/replica/internal/wire"
+	"grapevine/store/transact"
 )
 
 // coordinatorOrder returns the owners in the order in which they coordinate a partition, reachable ones
@@ -54,7 +55,7 @@ func (s *Store) takeOver(ctx context.Context, p store.Partition, serial bool) (e
 
 // inTransaction answers a batch of which the transaction covers some reads. It sends those to the coordinator,
 // and records their results.
-func (m batchRead[Q, A]) inTransaction(ctx context.Context, t *store.Transaction, qs []Q) ([]A, error) {
+func (m batchRead[Q, A]) inTransaction(ctx context.Context, t *transact.Transaction, qs []Q) ([]A, error) {
 	var covered, others readGroup[Q]
 	for i, q := range qs {
 		b := &others
@@ -91,7 +92,7 @@ func (m batchRead[Q, A]) atCoordinator(ctx context.Context, qs []Q) ([]A, error)
 	if s.placement.Load() == nil {
 		return nil, store.ErrUnavailable
 	}
-	p, serial := s.partitionOf(slot), store.TransactionOf(ctx).Serial(slot)
+	p, serial := s.partitionOf(slot), transact.Of(ctx).Serial(slot)
 	if s.Current(ctx, slot) && !s.standsIn(p, serial) && !s.failedOver(p) {
 		return m.anywhere(ctx, qs) // this node's rows, through the cache
 	}
@@ -103,7 +104,7 @@ func (m batchRead[Q, A]) atCoordinator(ctx context.Context, qs []Q) ([]A, error)
 }
 
 // validate returns store.ErrConflict if a read of a transaction would have another result now.
-func (t *txn) validate(checks []store.Check) error {
+func (t *txn) validate(checks []transact.Check) error {
 	if faulty(skipValidation) {
 		return nil
 	}
@@ -119,11 +120,11 @@ func (t *txn) validate(checks []store.Check) error {
 	return nil
 }
 
-func (t *txn) holds(c store.Check) (bool, error) {
+func (t *txn) holds(c transact.Check) (bool, error) {
 	if c.Kind == store.ReadRow {
 		k := store.Key{Slot: c.Slot, Family: c.Family, Sort: c.Prefix}
 		r, err := t.read(k)
-		return store.RowCheck(k, r.row) == c, err
+		return transact.RowCheck(k, r.row) == c, err
 	}
 	// The snapshot lacks the writes that share this commit. Rather than merge them into the scan, count them as changes.
 	if slices.ContainsFunc(t.stale, func(k store.Key) bool {
@@ -133,8 +134,8 @@ func (t *txn) holds(c store.Check) (bool, error) {
 	}
 	if c.Kind == store.ReadCount {
 		n, err := countRange(t.snapshot, c.Range)
-		return store.CountCheck(c.Range, n) == c, err
+		return transact.CountCheck(c.Range, n) == c, err
 	}
 	found, err := scanRange(t.snapshot, c.Range)
-	return store.RangeCheck(c.Range, found) == c, err
+	return transact.RangeCheck(c.Range, found) == c, err
 }

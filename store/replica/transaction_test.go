@@ -17,6 +17,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
 	"grapevine/store"
+	"grapevine/store/transact"
 	"grapevine/testnet/testenv"
 )
 
@@ -25,7 +26,7 @@ func request() context.Context { return brief("") }
 
 // increment adds one to the number in a row, and returns the number that it had.
 func increment(rows store.Rows, k store.Key) (had int, err error) {
-	err = store.Transact(request(), k.Slot, func(tx context.Context) error {
+	err = transact.Run(request(), k.Slot, func(tx context.Context) error {
 		found, err := rows.GetMany(tx, []store.Key{k})
 		if err != nil {
 			return err
@@ -48,7 +49,7 @@ const shelfRoom = 3
 
 // add adds a row unless the shelf is full, and returns how many it had.
 func (s shelf) add(name string) (had int, err error) {
-	err = store.Transact(request(), s.of.Slot, func(tx context.Context) (err error) {
+	err = transact.Run(request(), s.of.Slot, func(tx context.Context) (err error) {
 		if had, err = s.rows.Count(tx, s.of); err == nil && had < shelfRoom {
 			_, err = s.rows.Write(tx, put(key(int(s.of.Slot), s.of.Prefix+name), "v"))
 		}
@@ -59,7 +60,7 @@ func (s shelf) add(name string) (had int, err error) {
 
 // take removes the first row, if there is one, and returns how many the shelf had.
 func (s shelf) take() (had int, err error) {
-	err = store.Transact(request(), s.of.Slot, func(tx context.Context) error {
+	err = transact.Run(request(), s.of.Slot, func(tx context.Context) error {
 		all, err := s.rows.Scan(tx, s.of)
 		if had = len(all); had > 0 {
 			_, err = s.rows.Write(tx, remove(all[0].Key))
@@ -133,7 +134,7 @@ func TestATransactionThatAlwaysConflictsEndsAsOverloaded(t *testing.T) {
 	simulate(t, 5, lan, func(c *cluster) {
 		k, owners, _ := c.away()
 		began, result := time.Now(), key(int(k.Slot), "result")
-		err := store.Transact(request(), k.Slot, func(tx context.Context) error {
+		err := transact.Run(request(), k.Slot, func(tx context.Context) error {
 			c.value(tx, id(0), k)
 			c.write(everywhere(), owners[1], put(k, "changed"))
 			_, _ = c.on(id(0)).Write(tx, put(result, "v")) // an ignored conflict counts too
@@ -168,7 +169,7 @@ func TestOnlyChangesToWhatATransactionReadMakeItRunAgain(t *testing.T) {
 			{"a removal in the range", remove(in("a/1")), 2},
 		} {
 			runs := 0
-			err := store.Transact(request(), k.Slot, func(tx context.Context) error {
+			err := transact.Run(request(), k.Slot, func(tx context.Context) error {
 				_, unread := c.on(id(0)).GetMany(tx, []store.Key{k, in("absent")})
 				_, unscanned := c.on(id(0)).Scan(tx, store.Range{Slot: k.Slot, Family: k.Family, Prefix: "a/", Limit: 10})
 				if runs++; runs == 1 {

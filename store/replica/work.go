@@ -7,14 +7,15 @@ import (
 	"grapevine/store"
 	"grapevine/store/replica/internal/backup"
 	"grapevine/store/replica/internal/wire"
+	"grapevine/store/transact"
 )
 
 // localWrite is a client's write that this node coordinates.
 type localWrite struct {
 	partition    store.Partition
 	write        store.Write
-	checks       []store.Check // the reads of its transaction
-	restore      *backup.Step  // rows of a backup, instead of write
+	checks       []transact.Check // the reads of its transaction
+	restore      *backup.Step     // rows of a backup, instead of write
 	bytes        int64
 	urgency      urgency
 	asHint       bool          // this node does not own the partition

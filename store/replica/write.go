@@ -11,6 +11,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
+	"grapevine/store/transact"
 )
 
 // How long a write waits for copies other than the coordinator's. Copies that are missing after
@@ -34,14 +35,14 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 	if err != nil {
 		return store.Receipt{}, err
 	}
-	t, slot := store.TransactionOf(ctx), w.Mutations[0].Key.Slot
+	t, slot := transact.Of(ctx), w.Mutations[0].Key.Slot
 	w.Serial = w.Serial || t.Serial(slot)
-	return t.Commit(slot, func(checks []store.Check) (store.Receipt, error) {
+	return t.Commit(slot, func(checks []transact.Check) (store.Receipt, error) {
 		return s.write(ctx, p, w, checks, size)
 	})
 }
 
-func (s *Store) write(ctx context.Context, p store.Partition, w store.Write, checks []store.Check, size int) (store.Receipt, error) {
+func (s *Store) write(ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size int) (store.Receipt, error) {
 	request := store.RequestOf(ctx)
 	d := wire.DemandOf(ctx, p)
 	durability := store.Default
@@ -132,7 +133,7 @@ func repeats(ms []store.Mutation) bool {
 }
 
 // writeHere coordinates a write.
-func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write, checks []store.Check, size int, d wire.Demand, durability int) (store.Receipt, error) {
+func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size int, d wire.Demand, durability int) (store.Receipt, error) {
 	if !s.placement.Load().own[p] {
 		return store.Receipt{}, wire.ErrNotServing
 	}
@@ -180,7 +181,7 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 
 // commitHere hands a write to the applier, and waits for the result. Once queued, the write happens even
 // if its client gives up.
-func (s *Store) commitHere(ctx context.Context, p store.Partition, w store.Write, checks []store.Check, size, copies int) (*localWrite, error) {
+func (s *Store) commitHere(ctx context.Context, p store.Partition, w store.Write, checks []transact.Check, size, copies int) (*localWrite, error) {
 	local := newLocalWrite(p, w, size)
 	if local.checks = checks; copies <= 2 {
 		local.urgency = onePeer

@@ -16,6 +16,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 	"grapevine/store/memo"
+	"grapevine/store/transact"
 )
 
 // Partitions is the number of partitions of a Store.
@@ -155,7 +156,7 @@ func (s *Store) reading(keys ...store.Key) error {
 
 // record adds a read to the context's transaction. The caller holds s.mu.
 func (s *Store) record(ctx context.Context, r store.Read) {
-	if t := store.TransactionOf(ctx); t.Covers(r.Slot) {
+	if t := transact.Of(ctx); t.Covers(r.Slot) {
 		t.Record(s.checkOf(r))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/store/transact"
 )
 
 // replica is the replica in all dots of a Store.
@@ -28,12 +29,12 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 	if err := ctx.Err(); err != nil {
 		return store.Receipt{}, err
 	}
-	return store.TransactionOf(ctx).Commit(w.Mutations[0].Key.Slot, func(checks []store.Check) (store.Receipt, error) {
+	return transact.Of(ctx).Commit(w.Mutations[0].Key.Slot, func(checks []transact.Check) (store.Receipt, error) {
 		return s.write(ctx, w, checks)
 	})
 }
 
-func (s *Store) write(ctx context.Context, w store.Write, checks []store.Check) (store.Receipt, error) {
+func (s *Store) write(ctx context.Context, w store.Write, checks []transact.Check) (store.Receipt, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	keys := make([]store.Key, len(w.Mutations))
@@ -45,7 +46,7 @@ func (s *Store) write(ctx context.Context, w store.Write, checks []store.Check) 
 			return store.Receipt{}, err
 		}
 	}
-	if slices.ContainsFunc(checks, func(c store.Check) bool { return s.checkOf(c.Read) != c }) {
+	if slices.ContainsFunc(checks, func(c transact.Check) bool { return s.checkOf(c.Read) != c }) {
 		return store.Receipt{}, store.ErrConflict
 	}
 	p, err := s.check(w)
@@ -64,11 +65,11 @@ func (s *Store) write(ctx context.Context, w store.Write, checks []store.Check) 
 }
 
 // checkOf returns the Check that a read would get now. The caller holds s.mu.
-func (s *Store) checkOf(r store.Read) store.Check {
+func (s *Store) checkOf(r store.Read) transact.Check {
 	if k := (store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix}); r.Kind == store.ReadRow {
-		return store.RowCheck(k, s.rows[k])
+		return transact.RowCheck(k, s.rows[k])
 	}
-	return store.RangeCheck(r.Range, s.scan(r.Range)) // a count is a scan here
+	return transact.RangeCheck(r.Range, s.scan(r.Range)) // a count is a scan here
 }
 
 // check returns the partition of a write, or an error if the write cannot be applied. It

@@ -8,17 +8,18 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/transact"
 )
 
-// Run is store.Transact for the slot of an ID. decide uses tx for its write and for the reads that the
+// Run is transact.Run for the slot of an ID. decide uses tx for its write and for the reads that the
 // write depends on. Other reads should keep the outer context: they then use caches, and cannot conflict.
 func Run(ctx context.Context, id string, decide func(tx context.Context) error) error {
-	return store.Transact(ctx, slotOf(id), decide)
+	return transact.Run(ctx, slotOf(id), decide)
 }
 
 // RunSerial is like Run, but all zones use one coordinator.
 func RunSerial(ctx context.Context, id string, decide func(tx context.Context) error) error {
-	return store.TransactSerial(ctx, slotOf(id), decide)
+	return transact.RunSerial(ctx, slotOf(id), decide)
 }
 
 // Result is like Run, and returns the result of the last run. If decide only reads, that is the
@@ -33,7 +34,7 @@ func Result[T any](ctx context.Context, id string, decide func(tx context.Contex
 
 // Get reads rows of one slot from their coordinator.
 func Get(ctx context.Context, rows store.Rows, keys ...store.Key) (found []crdt.Row, err error) {
-	err = store.Transact(ctx, keys[0].Slot, func(tx context.Context) (err error) {
+	err = transact.Run(ctx, keys[0].Slot, func(tx context.Context) (err error) {
 		found, err = rows.GetMany(tx, keys)
 		return err
 	})

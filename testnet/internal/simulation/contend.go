@@ -8,6 +8,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/node"
 	"grapevine/store"
+	"grapevine/store/transact"
 )
 
 // decision is what a transaction was based on: a state of a row at one coordinator.
@@ -52,7 +53,7 @@ func (s *session) replace(a Action, m store.Mutation) {
 	var read []crdt.Row
 	var receipt store.Receipt
 	replied, err := s.call(a, new(store.Request), "a transaction", func(ctx context.Context, n *node.Node) error {
-		return store.Transact(ctx, m.Key.Slot, func(tx context.Context) (err error) {
+		return transact.Run(ctx, m.Key.Slot, func(tx context.Context) (err error) {
 			if read, err = n.Store().GetMany(tx, []store.Key{m.Key}); err == nil {
 				receipt, err = n.Store().Write(tx, store.Write{Mutations: []store.Mutation{m}})
 			}

@@ -79,7 +79,7 @@ func (r Span) Range() store.Range {
 	return store.Range{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
 }
 
-// Check is a store.Check without the names of its fields.
+// Check is a check of a transaction, without the names of its fields.
 type Check struct {
 	_      struct{} `cbor:",toarray"`
 	Kind   store.ReadKind

@@ -1,4 +1,5 @@
-package store
+// Package transact runs optimistic transactions within one slot, on any store.Rows.
+package transact
 
 import (
 	"context"
@@ -12,6 +13,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/store"
 )
 
 // A transaction runs at most maxRuns times. The pause between runs is random, and its limit grows by
@@ -22,54 +24,54 @@ const (
 	maxPause  = 64 * time.Millisecond
 )
 
-var errContended = fmt.Errorf("%w: %w", ErrOverloaded, ErrConflict)
+var errContended = fmt.Errorf("%w: %w", store.ErrOverloaded, store.ErrConflict)
 
-// Transact calls decide, which reads rows of a slot and then writes to it, as if nothing else wrote to the
+// Run calls decide, which reads rows of a slot and then writes to it, as if nothing else wrote to the
 // slot in between.
 //
 // Reads of the slot with the context tx go to its coordinator, and are recorded. The first write to
 // the slot with tx commits: the coordinator applies it only if all those reads still have the same
 // results. Otherwise decide runs again, whatever it returned, so it must have no other effects before
-// that write. If it keeps conflicting, the error is both ErrConflict and ErrOverloaded.
+// that write. If it keeps conflicting, the error is both store.ErrConflict and store.ErrOverloaded.
 //
 // For other slots, and after the commit, tx is an ordinary context. A run that does not write is not
 // validated: each of its reads was current when it was made. A transaction inside another one of the same slot is
 // part of it.
-func Transact(ctx context.Context, slot Slot, decide func(tx context.Context) error) error {
-	return transact(ctx, slot, false, decide)
+func Run(ctx context.Context, slot store.Slot, decide func(tx context.Context) error) error {
+	return run(ctx, slot, false, decide)
 }
 
-// TransactSerial is like Transact, but reads and writes through the coordinator of serial writes, which is
+// RunSerial is like Run, but reads and writes through the coordinator of serial writes, which is
 // the same in all zones.
-func TransactSerial(ctx context.Context, slot Slot, decide func(tx context.Context) error) error {
-	return transact(ctx, slot, true, decide)
+func RunSerial(ctx context.Context, slot store.Slot, decide func(tx context.Context) error) error {
+	return run(ctx, slot, true, decide)
 }
 
-func transact(ctx context.Context, slot Slot, serial bool, decide func(tx context.Context) error) error {
-	if TransactionOf(ctx).Covers(slot) {
+func run(ctx context.Context, slot store.Slot, serial bool, decide func(tx context.Context) error) error {
+	if Of(ctx).Covers(slot) {
 		return decide(ctx)
 	}
-	for run := 1; ; run++ {
+	for n := 1; ; n++ {
 		t := &Transaction{slot: slot, serial: serial}
 		err := decide(context.WithValue(ctx, transactionKey{}, t))
 		if !t.end() {
 			return err
 		}
-		if run == maxRuns {
+		if n == maxRuns {
 			return errContended
 		}
 		select {
-		case <-time.After(rand.N(min(time.Duration(run)*pauseStep, maxPause))):
+		case <-time.After(rand.N(min(time.Duration(n)*pauseStep, maxPause))):
 		case <-ctx.Done():
 			return errContended
 		}
 	}
 }
 
-// Transaction is one run of Transact, as implementations of Rows see it. It is safe for concurrent
+// Transaction is one run of a transaction, as implementations of store.Rows see it. It is safe for concurrent
 // use, and a nil Transaction covers no slot.
 type Transaction struct {
-	slot   Slot
+	slot   store.Slot
 	serial bool
 
 	mu         sync.Mutex
@@ -80,14 +82,14 @@ type Transaction struct {
 
 type transactionKey struct{}
 
-// TransactionOf returns the context's Transaction, or nil.
-func TransactionOf(ctx context.Context) *Transaction {
+// Of returns the context's Transaction, or nil.
+func Of(ctx context.Context) *Transaction {
 	t, _ := ctx.Value(transactionKey{}).(*Transaction)
 	return t
 }
 
 // Covers reports whether reads and writes of a slot are part of the transaction.
-func (t *Transaction) Covers(slot Slot) bool {
+func (t *Transaction) Covers(slot store.Slot) bool {
 	if t == nil || t.slot != slot {
 		return false
 	}
@@ -96,8 +98,8 @@ func (t *Transaction) Covers(slot Slot) bool {
 	return !t.ended
 }
 
-// Serial reports whether the transaction covers a slot and was started by TransactSerial.
-func (t *Transaction) Serial(slot Slot) bool { return t.Covers(slot) && t.serial }
+// Serial reports whether the transaction covers a slot and was started by RunSerial.
+func (t *Transaction) Serial(slot store.Slot) bool { return t.Covers(slot) && t.serial }
 
 // Record adds a read to the transaction, if it covers the read's slot.
 func (t *Transaction) Record(c Check) {
@@ -109,8 +111,8 @@ func (t *Transaction) Record(c Check) {
 }
 
 // Commit calls write with what a write to a slot must validate, which is nothing if the transaction does
-// not cover it. write returns ErrConflict if a check fails.
-func (t *Transaction) Commit(slot Slot, write func([]Check) (Receipt, error)) (Receipt, error) {
+// not cover it. write returns store.ErrConflict if a check fails.
+func (t *Transaction) Commit(slot store.Slot, write func([]Check) (store.Receipt, error)) (store.Receipt, error) {
 	if !t.Covers(slot) {
 		return write(nil)
 	}
@@ -118,13 +120,13 @@ func (t *Transaction) Commit(slot Slot, write func([]Check) (Receipt, error)) (R
 	checks, conflicted := t.checks, t.conflicted
 	t.mu.Unlock()
 	if conflicted {
-		return Receipt{}, ErrConflict
+		return store.Receipt{}, store.ErrConflict
 	}
 	receipt, err := write(checks)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.conflicted = errors.Is(err, ErrConflict)
-	t.ended = !t.conflicted && !errors.Is(err, ErrExists) && !errors.Is(err, ErrNotFound) // a failed condition writes nothing
+	t.conflicted = errors.Is(err, store.ErrConflict)
+	t.ended = !t.conflicted && !errors.Is(err, store.ErrExists) && !errors.Is(err, store.ErrNotFound) // a failed condition writes nothing
 	return receipt, err
 }
 
@@ -138,28 +140,28 @@ func (t *Transaction) end() (conflicted bool) {
 
 // Check is a read with a digest of its result. Equal checks mean that the result has not changed.
 type Check struct {
-	Read
+	store.Read
 	Digest uint64
 }
 
 // RowCheck returns the Check of a Get.
-func RowCheck(k Key, row crdt.Row) Check {
-	return Check{RowRead(k), xxh3.Hash(appendVersion(nil, row))}
+func RowCheck(k store.Key, row crdt.Row) Check {
+	return Check{store.RowRead(k), xxh3.Hash(appendVersion(nil, row))}
 }
 
 // RangeCheck returns the Check of a Scan.
-func RangeCheck(r Range, found []Entry) Check {
+func RangeCheck(r store.Range, found []store.Entry) Check {
 	var digest uint64
 	var b []byte
 	for _, e := range found {
 		b = appendVersion(append(b[:0], e.Key.Sort...), e.Row)
 		digest = xxh3.HashSeed(b, digest)
 	}
-	return Check{RangeRead(r), digest}
+	return Check{store.RangeRead(r), digest}
 }
 
 // CountCheck returns the Check of a Count.
-func CountCheck(r Range, n int) Check { return Check{CountRead(r), uint64(n)} }
+func CountCheck(r store.Range, n int) Check { return Check{store.CountRead(r), uint64(n)} }
 
 // appendVersion appends the dots of the writes that a reader of the row sees.
 func appendVersion(b []byte, row crdt.Row) []byte {
