@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -55,7 +56,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.
 	if who.Anonymous() {
 		return page, anonymous()
 	}
-	pageReq, err := schema.Verify(pageReq)
+	pageReq, err := paging.Verify(pageReq)
 	if err == nil {
 		err = s.backfill(store.WithRequest(ctx, nil), who) // a read must not add writes to the session
 	}
@@ -213,7 +214,7 @@ func (s *Service) Posts(ctx context.Context, who social.Identity, id string, pag
 	if _, err := s.newest(ctx, who, id); err != nil {
 		return social.Page[*social.Post]{Items: []*social.Post{}}, err
 	}
-	return schema.Timeline[*social.Post]{
+	return paging.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			return s.within(ctx, who, id, after, older, limit)
 		},

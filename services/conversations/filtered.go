@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"grapevine/services/platform/schema"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/social"
 )
 
@@ -17,6 +17,6 @@ func (s *Service) unfiltered(ctx context.Context, who social.Identity, rows []en
 			senders = append(senders, e.By)
 		}
 	}
-	accepted, err := schema.AcceptedSenders(ctx, s.rows, who.User, senders)
+	accepted, err := lookup.AcceptedSenders(ctx, s.rows, who.User, senders)
 	return slices.DeleteFunc(rows, func(e entry) bool { return e.filtered && !accepted[e.By] }), err
 }

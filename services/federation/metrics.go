@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -83,7 +84,7 @@ func (s *survey) servers() (all []social.Server, _ error) {
 		all = append(all, schema.DecodeServer(e))
 		return nil
 	})
-	return all, cmp.Or(err, schema.CountServers(ctx, s.cfg.Rows, all))
+	return all, cmp.Or(err, lookup.CountServers(ctx, s.cfg.Rows, all))
 }
 
 func metricsOf(servers []social.Server) (all []prometheus.Metric) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -128,7 +129,7 @@ func (c community) sweepServer(ctx context.Context, e store.Entry) error {
 		return nil
 	}
 	counted := []social.Server{schema.DecodeServer(e)}
-	if err := schema.CountServers(ctx, c.rows, counted); err != nil || counted[0].Followers+counted[0].Following+counted[0].Backlog > 0 {
+	if err := lookup.CountServers(ctx, c.rows, counted); err != nil || counted[0].Followers+counted[0].Following+counted[0].Backlog > 0 {
 		return err
 	}
 	return c.write(ctx, schema.RemoveAsRead(e.Key, e.Row))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -189,7 +190,7 @@ func (s *Service) read(ctx context.Context, who social.Identity) (schema.Filters
 	if who.Anonymous() {
 		return schema.Filters{}, social.Errorf(social.Unauthenticated, "log in to use filters")
 	}
-	return schema.ReadFilters(ctx, s.Rows, who.User)
+	return lookup.Filters(ctx, s.Rows, who.User)
 }
 
 var errNoFilter = social.Errorf(social.NotFound, "you have no such filter")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -39,7 +40,7 @@ func (s *Service) writeBlock(tx context.Context, user, id string) error {
 	if err != nil {
 		return err
 	}
-	forgotten, err := schema.ForgetSender(tx, s.rows, user, id)
+	forgotten, err := lookup.ForgetSender(tx, s.rows, user, id)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -54,7 +55,7 @@ func (s *Service) count(ctx context.Context, user string) (counted, error) {
 	rows, err := s.rows.CountMany(ctx, ranges)
 	var discounts []store.Key
 	if err == nil && rows[2] > 0 {
-		discounts, err = schema.Discounts(ctx, s.rows, user)
+		discounts, err = lookup.Discounts(ctx, s.rows, user)
 	}
 	if err != nil {
 		return c, fmt.Errorf("count relations of %s: %w", user, err)

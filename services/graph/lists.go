@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -66,7 +67,7 @@ func (s *Service) Mutes(ctx context.Context, who social.Identity, ref string, pa
 // has fewer.
 func (s *Service) Mutuals(ctx context.Context, viewer social.Identity, ref, other string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	none := social.Page[social.User]{Items: []social.User{}}
-	if _, err := schema.Verify(pageReq); err != nil {
+	if _, err := paging.Verify(pageReq); err != nil {
 		return none, err
 	}
 	ids := make([]string, 2)
@@ -145,7 +146,7 @@ func lacking(f store.Family, answer func(user, other string) store.Key) relation
 
 // of lists a relation of the user that ref names.
 func (s *Service) of(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest, r relation) (social.Page[social.User], error) {
-	if _, err := schema.Verify(pageReq); err != nil {
+	if _, err := paging.Verify(pageReq); err != nil {
 		return social.Page[social.User]{}, err
 	}
 	user, err := s.users.Resolve(ctx, ref)
@@ -168,7 +169,7 @@ func (s *Service) private(ctx context.Context, who social.Identity, ref string, 
 }
 
 func (s *Service) list(ctx context.Context, user string, pageReq social.PageRequest, r relation) (social.Page[social.User], error) {
-	return schema.Timeline[social.User]{
+	return paging.Timeline[social.User]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			return s.candidates(ctx, user, r, after, older, limit)
 		},

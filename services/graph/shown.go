@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -23,7 +24,7 @@ func (s *Service) FollowersFor(ctx context.Context, viewer social.Identity, ref 
 
 func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest, r relation) (social.Page[social.User], error) {
 	none := social.Page[social.User]{Items: []social.User{}}
-	if _, err := schema.Verify(pageReq); err != nil {
+	if _, err := paging.Verify(pageReq); err != nil {
 		return none, err
 	}
 	user, err := s.users.Resolve(ctx, ref)

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -53,7 +54,7 @@ func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref s
 		return page, err
 	}
 	pageReq.Cursor = ""
-	if pageReq, err = schema.Verify(pageReq); err != nil {
+	if pageReq, err = paging.Verify(pageReq); err != nil {
 		return page, err
 	}
 	user, err := s.users.Resolve(ctx, ref)

@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
@@ -168,7 +169,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.
 	if who.Anonymous() {
 		return social.Page[social.List]{Items: []social.List{}}, anonymous()
 	}
-	return schema.Owned(s.cfg.Rows, schema.FamilyList, who.User, schema.DecodeList).Page(ctx, pageReq)
+	return paging.Owned(s.cfg.Rows, schema.FamilyList, who.User, schema.DecodeList).Page(ctx, pageReq)
 }
 
 // check refuses anonymous visitors and invalid lists.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -17,7 +18,7 @@ func (s *Service) Members(ctx context.Context, who social.Identity, id string, p
 	if _, err := s.Get(ctx, who, id); err != nil {
 		return social.Page[social.User]{Items: []social.User{}}, err
 	}
-	return schema.Timeline[social.User]{
+	return paging.Timeline[social.User]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			r := schema.ListMembers(who.User, id, after, limit)
 			r.Reverse = older

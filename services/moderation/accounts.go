@@ -8,6 +8,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -65,7 +66,7 @@ func (s *Service) Accounts(ctx context.Context, who social.Identity, q AccountQu
 // scanAccounts returns a page of the matching accounts of all partitions. It reads a bounded number
 // of accounts, so a page can be short or empty and still have a next one.
 func (s *Service) scanAccounts(ctx context.Context, remote bool, pageReq social.PageRequest, matches func(Account) bool) (social.Page[Account], store.Coverage, error) {
-	return schema.Index(ctx, accountIndex{s.Rows, remote}, schema.User(""), pageReq,
+	return paging.Index(ctx, accountIndex{s.Rows, remote}, schema.User(""), pageReq,
 		func(e store.Entry) (Account, error) { return decodeAccount(e.Key.Sort, e.Row) }, func(a Account) bool { return !matches(a) })
 }
 

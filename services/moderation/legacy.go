@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -53,7 +54,7 @@ func (s *Service) replay(ctx context.Context, name string, visit func(ctx contex
 	}
 	seen := map[string]bool{}
 	for pageReq := (social.PageRequest{Limit: social.MaxPage}); ; {
-		page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), pageReq, func(a social.Action) bool {
+		page, coverage, err := paging.Documents(ctx, s.Rows, schema.Action(""), pageReq, func(a social.Action) bool {
 			return !slices.Contains(acts, a.Action)
 		})
 		if err == nil && coverage.Answered < coverage.Asked {

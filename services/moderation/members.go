@@ -5,7 +5,7 @@ import (
 	"errors"
 	"strings"
 
-	"grapevine/services/platform/schema"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -21,7 +21,7 @@ func (s *Service) Members(ctx context.Context, who social.Identity, q social.Mem
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return page, store.Coverage{}, err
 	}
-	if pageReq, err = schema.Verify(pageReq); err != nil {
+	if pageReq, err = paging.Verify(pageReq); err != nil {
 		return page, store.Coverage{}, err
 	}
 	filter := AccountQuery{Active: q.State == "active", Pending: q.State == "pending", Silenced: q.State == "silenced", Suspended: q.State == "suspended"}

@@ -14,6 +14,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/posts"
@@ -142,7 +143,7 @@ func (s *Service) Log(ctx context.Context, who social.Identity, pageReq social.P
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Action]{}, store.Coverage{}, err
 	}
-	page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), pageReq, func(a social.Action) bool {
+	page, coverage, err := paging.Documents(ctx, s.Rows, schema.Action(""), pageReq, func(a social.Action) bool {
 		return a.User == who.User && (a.Action == social.ActDismiss || a.Action.OnReport())
 	})
 	for i, a := range page.Items {

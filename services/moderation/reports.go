@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
@@ -142,7 +143,7 @@ func (s *Service) reports(ctx context.Context, who social.Identity, state string
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Report]{}, store.Coverage{}, err
 	}
-	page, coverage, err := schema.Index(ctx, s.Rows, schema.Report(state, ""), pageReq,
+	page, coverage, err := paging.Index(ctx, s.Rows, schema.Report(state, ""), pageReq,
 		func(e store.Entry) (social.Report, error) { return schema.DecodeReport(e.Row) }, func(r social.Report) bool { return against(r, who) || !matches(r) })
 	rules := s.lazyRules(ctx)
 	for i, r := range page.Items {

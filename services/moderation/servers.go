@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -69,5 +70,5 @@ func (s *Service) servers(ctx context.Context, after string, limit int, matches 
 		}
 		more = len(entries) == chunk
 	}
-	return found, least, schema.CountServers(ctx, s.Rows, found)
+	return found, least, lookup.CountServers(ctx, s.Rows, found)
 }

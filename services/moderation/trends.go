@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -27,7 +28,7 @@ func (s *Service) removedTrends(ctx context.Context, who social.Identity) (staff
 	if err != nil {
 		return by, nil, err
 	}
-	all, err := txn.Result(ctx, social.Operators, func(tx context.Context) ([]social.RemovedTrend, error) { return schema.RemovedTrends(tx, s.Rows) })
+	all, err := txn.Result(ctx, social.Operators, func(tx context.Context) ([]social.RemovedTrend, error) { return lookup.RemovedTrends(tx, s.Rows) })
 	return by, all, err
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -31,7 +32,7 @@ func (s *Service) History(ctx context.Context, viewer social.Identity, channel s
 		return social.Page[social.ChannelMessage]{}, err
 	}
 	rows := map[string]crdt.Row{}
-	return schema.Timeline[social.ChannelMessage]{
+	return paging.Timeline[social.ChannelMessage]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			entries, err := s.rows.Scan(ctx, schema.InChannel(channel, after, older, limit))
 			if err != nil {

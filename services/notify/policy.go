@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/lookup"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -70,7 +72,7 @@ func (s *Service) SetPolicy(ctx context.Context, who social.Identity, change soc
 
 // AcceptedSenders lists the accounts that who's policy does not apply to.
 func (s *Service) AcceptedSenders(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.User], error) {
-	ids, err := schema.Owned(s.rows, schema.FamilyAcceptedSender, who.User, func(id string, _ crdt.Row) (string, error) { return id, nil }).Page(ctx, pageReq)
+	ids, err := paging.Owned(s.rows, schema.FamilyAcceptedSender, who.User, func(id string, _ crdt.Row) (string, error) { return id, nil }).Page(ctx, pageReq)
 	if err != nil {
 		return social.Page[social.User]{}, err
 	}
@@ -93,7 +95,7 @@ func (s *Service) AcceptSenders(ctx context.Context, who social.Identity, sender
 
 // unfilterAccepted clears filtered in the notifications whose sender the user has accepted.
 func (s *Service) unfilterAccepted(ctx context.Context, user string, all []entry) error {
-	accepted, err := schema.AcceptedSenders(ctx, s.rows, user, actorsWhere(all, func(e entry) bool { return e.filtered }))
+	accepted, err := lookup.AcceptedSenders(ctx, s.rows, user, actorsWhere(all, func(e entry) bool { return e.filtered }))
 	for i := range all {
 		all[i].filtered = all[i].filtered && !accepted[all[i].stored.Actor]
 	}

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
@@ -151,7 +152,7 @@ func (s *Service) Members(ctx context.Context, who social.Identity, name string,
 	if err != nil {
 		return social.Page[social.User]{}, err
 	}
-	return schema.List[social.User]{
+	return paging.List[social.User]{
 		Scan: func(ctx context.Context, after string, limit int) (ids []string, _ error) {
 			entries, err := s.rows.Scan(ctx, schema.Below(schema.Channel(owner, id), schema.FamilyChannelMember, schema.ChannelMember(owner, id, after).Sort, limit))
 			for _, e := range entries {

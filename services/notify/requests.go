@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -85,7 +86,7 @@ func (s *Service) Requests(ctx context.Context, who social.Identity, pageReq soc
 		return social.Page[social.NotificationRequest]{}, err
 	}
 	id := func(request item) string { return request.key }
-	return schema.Timeline[social.NotificationRequest]{
+	return paging.Timeline[social.NotificationRequest]{
 		Scan: func(_ context.Context, after string, older bool, limit int) ([]string, error) {
 			return all.scan(id, after, older, limit), nil
 		},

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -40,7 +41,7 @@ func (s *Service) Find(ctx context.Context, who social.Identity, q social.Notifi
 	}
 	all = requested(all, q)
 	items := selected(all, q)
-	page, err := schema.Timeline[shown]{
+	page, err := paging.Timeline[shown]{
 		Scan: func(_ context.Context, after string, older bool, limit int) ([]string, error) {
 			return items.scan(item.id, after, older, limit), nil
 		},

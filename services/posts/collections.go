@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -109,7 +110,7 @@ func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
 // listed returns a page of the posts referenced by a family's rows under a user or post, newest
 // first.
 func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, pageReq social.PageRequest) (social.Page[*social.Post], error) {
-	return schema.Timeline[*social.Post]{
+	return paging.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			entries, err := s.rows.Scan(ctx, schema.Of(family, user, after, older, limit))
 			if err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -53,7 +54,7 @@ func (s *Service) discount(ctx context.Context, post string, rows []int) error {
 	if rows[len(countedKinds)-1] == 0 {
 		return nil
 	}
-	keys, err := schema.Discounts(ctx, s.rows, post)
+	keys, err := lookup.Discounts(ctx, s.rows, post)
 	for _, k := range keys {
 		if i := slices.Index(countedKinds[:], k.Family); i >= 0 && rows[i] > 0 && rows[i] < social.MaxCount {
 			rows[i]--

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -60,7 +61,7 @@ func (s *Service) filtersFor(ctx context.Context, viewer social.Identity, self a
 
 func (s *Service) readFilters(ctx context.Context, user string) (viewerFilters, error) {
 	found := viewerFilters{threads: map[string]time.Time{}}
-	stored, err := schema.ReadFilters(ctx, s.rows, user)
+	stored, err := lookup.Filters(ctx, s.rows, user)
 	if err != nil {
 		return found, err
 	}

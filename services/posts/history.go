@@ -8,6 +8,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -17,7 +18,7 @@ import (
 // The viewer must be able to see the post. Versions are ordered by the store's clocks,
 // which also decide the current text.
 func (s *Service) History(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Page[social.PostVersion], error) {
-	if _, err := schema.Verify(pageReq); err != nil {
+	if _, err := paging.Verify(pageReq); err != nil {
 		return social.Page[social.PostVersion]{}, err
 	}
 	v, err := s.confirmed(ctx, s.reviewer(ctx, viewer), id)
@@ -28,7 +29,7 @@ func (s *Service) History(ctx context.Context, viewer social.Identity, id string
 	if err := h.read(ctx); err != nil {
 		return social.Page[social.PostVersion]{}, err
 	}
-	return schema.List[social.PostVersion]{
+	return paging.List[social.PostVersion]{
 		Scan:   h.scan,
 		Load:   h.load,
 		Hidden: func(v social.PostVersion) bool { return v.At.IsZero() },

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -101,7 +102,7 @@ func (s *Service) Reposts(ctx context.Context, viewer social.Identity, id string
 }
 
 func (s *Service) listMarkingUsers(ctx context.Context, viewer social.Identity, family store.Family, id string, pageReq social.PageRequest, load userLoader) (social.Page[social.User], error) {
-	if _, err := schema.Verify(pageReq); err != nil {
+	if _, err := paging.Verify(pageReq); err != nil {
 		return social.Page[social.User]{}, err
 	}
 	v, err := s.confirmed(ctx, viewer, id)
@@ -109,7 +110,7 @@ func (s *Service) listMarkingUsers(ctx context.Context, viewer social.Identity, 
 		return social.Page[social.User]{}, err
 	}
 	id = v.subject().post.ID
-	return schema.Timeline[social.User]{
+	return paging.Timeline[social.User]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			entries, err := s.rows.Scan(ctx, schema.Of(family, id, after, older, limit))
 			if err != nil {

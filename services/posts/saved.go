@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"grapevine/crdt/hlc"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -43,7 +44,7 @@ func (s *Service) Saved(ctx context.Context, who social.Identity, mark social.Ma
 		slices.Sort(positions)
 		return positions, nil
 	})
-	return schema.Timeline[*social.Post]{
+	return paging.Timeline[*social.Post]{
 		Scan: func(_ context.Context, after string, older bool, limit int) ([]string, error) {
 			positions, err := sorted()
 			return neighbours(positions, after, older, limit), err

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
@@ -28,7 +29,7 @@ const (
 // post. With pageReq.AuthorFirst, it returns a page of WholeThread.
 func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Thread[*social.Post], error) {
 	var none social.Thread[*social.Post]
-	valid, err := schema.Verify(social.PageRequest{Limit: pageReq.Limit})
+	valid, err := paging.Verify(social.PageRequest{Limit: pageReq.Limit})
 	if err != nil {
 		return none, err
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/scatter"
-	"grapevine/services/platform/schema"
 	"grapevine/services/search/text"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -129,7 +129,7 @@ func (s *Service) statistics(ctx context.Context, w params, keys []string) (text
 // verify validates a page request and returns its limit and cursor. The cursor's format differs from that of
 // other lists.
 func verify(pageReq social.PageRequest) (int, string, error) {
-	plain, err := schema.Verify(social.PageRequest{Limit: pageReq.Limit})
+	plain, err := paging.Verify(social.PageRequest{Limit: pageReq.Limit})
 	return plain.Limit, pageReq.Cursor, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/search/text"
 	"grapevine/services/social"
@@ -65,7 +66,7 @@ func (x *Indexer) index(ctx context.Context, keys []store.Key) error {
 		for i, k := range chunk {
 			if k.Family != schema.FamilyReach {
 				entries = append(entries, store.Entry{Key: k, Row: rows[i]})
-			} else if err := schema.VisitAffectedPosts(ctx, x.cfg.Rows, k, x.index); err != nil {
+			} else if err := lookup.VisitAffectedPosts(ctx, x.cfg.Rows, k, x.index); err != nil {
 				return err
 			}
 		}
@@ -103,7 +104,7 @@ func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[st
 		}
 		b.Remove = append(b.Remove, e.Key.Sort)
 	}
-	authors, err := schema.Authors(ctx, x.cfg.Rows, posts)
+	authors, err := lookup.Authors(ctx, x.cfg.Rows, posts)
 	if err != nil {
 		return err
 	}

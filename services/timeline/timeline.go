@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -193,7 +194,7 @@ func (s *Service) page(ctx context.Context, viewer social.Identity, f social.Pos
 	if err != nil {
 		return social.Page[*social.Post]{}, err
 	}
-	return schema.Timeline[*social.Post]{
+	return paging.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			u := union{after: after, older: older, limit: limit}
 			err := fill(ctx, &u)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"grapevine/services/platform/schema"
+	"grapevine/services/platform/paging"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -71,7 +71,7 @@ func (s *Service) Linking(ctx context.Context, viewer social.Identity, url strin
 
 // linking returns a page of the posts whose linkOf is link. known reports whether any post has it.
 func (s *Service) linking(ctx context.Context, viewer social.Identity, link string, pageReq social.PageRequest) (page social.Page[*social.Post], known bool, least store.Coverage, err error) {
-	page, err = schema.Timeline[*social.Post]{
+	page, err = paging.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) (ids []string, _ error) {
 			r := request{Kind: linkPosts, Tags: []string{link}, After: after, Older: older, Limit: limit}
 			coverage, err := s.query(ctx, r, func(a answer) {

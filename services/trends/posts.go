@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"grapevine/services/platform/schema"
+	"grapevine/services/platform/paging"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -64,7 +64,7 @@ func (s *Service) Posts(ctx context.Context, viewer social.Identity, pageReq soc
 // pageByRank returns a page of a ranked list. load returns the items that are shown, and the cursor
 // counts only those.
 func pageByRank[R, T any](ranked []R, pageReq social.PageRequest, load func([]R) ([]T, error)) (page social.Page[T], _ error) {
-	checked, err := schema.Verify(social.PageRequest{Limit: pageReq.Limit})
+	checked, err := paging.Verify(social.PageRequest{Limit: pageReq.Limit})
 	if err != nil {
 		return page, err
 	}

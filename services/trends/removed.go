@@ -3,8 +3,8 @@ package trends
 import (
 	"context"
 
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/scatter"
-	"grapevine/services/platform/schema"
 )
 
 // removed returns the ids of the trends that moderators have removed. While these cannot be read, the
@@ -15,7 +15,7 @@ func (s *Service) removed(ctx context.Context) map[string]bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, scatter.QueryTimeout)
 	defer cancel()
-	if all, err := schema.RemovedTrends(ctx, s.rows); err == nil {
+	if all, err := lookup.RemovedTrends(ctx, s.rows); err == nil {
 		ids := make(map[string]bool, len(all))
 		for _, t := range all {
 			ids[t.ID] = true

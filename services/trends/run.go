@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/logtail"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -37,7 +38,7 @@ func (c *Counter) handleChanges(ctx context.Context, changes []store.Change) err
 				c.touch(change.Partition, schema.First(k))
 			case k.Family != schema.FamilyPost && k.Family != schema.FamilyReach:
 			case k.Family == schema.FamilyReach && c.cfg.Serves(change.Partition):
-				if err := schema.VisitAffectedPosts(ctx, c.cfg.Rows, k, c.refresh); err != nil {
+				if err := lookup.VisitAffectedPosts(ctx, c.cfg.Rows, k, c.refresh); err != nil {
 					return err
 				}
 			case c.cfg.Serves(change.Partition):

@@ -38,6 +38,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -151,7 +152,7 @@ func (c *Counter) read(ctx context.Context, entries []store.Entry) (map[string]u
 			posts = append(posts, p)
 		}
 	}
-	authors, err := schema.Authors(ctx, c.cfg.Rows, posts)
+	authors, err := lookup.Authors(ctx, c.cfg.Rows, posts)
 	if err != nil {
 		return nil, err
 	}

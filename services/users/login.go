@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -113,7 +114,7 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, pageReq socia
 		return social.Page[social.LogIn]{}, errNoSession
 	}
 	recorded := map[string]store.Entry{}
-	return schema.List[social.LogIn]{
+	return paging.List[social.LogIn]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			found, err := s.rows.ScanMany(ctx, schema.Of(schema.FamilyLogIn, who.User, after, true, limit), schema.Of(schema.FamilyGrant, who.User, after, true, limit))
 			if err != nil {

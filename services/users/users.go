@@ -30,6 +30,7 @@ import (
 	"aidanwoods.dev/go-paseto"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -275,7 +276,7 @@ func profileSize(u *social.User) int {
 func (s *Service) List(ctx context.Context, pageReq social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	var coverage store.Coverage
 	var entries []store.Entry
-	page, err := schema.List[social.User]{
+	page, err := paging.List[social.User]{
 		Scan: func(ctx context.Context, after string, limit int) (ids []string, err error) {
 			var c store.Coverage
 			after = min(cmp.Or(after, social.RemotePrefix), social.RemotePrefix)

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -67,7 +68,7 @@ func (s *Service) Deliveries(ctx context.Context, who social.Identity, id string
 	}
 	rows := map[string]crdt.Row{}
 	oldest := s.cfg.Now().Add(-social.DeliveryRetention)
-	return schema.List[social.WebhookDelivery]{
+	return paging.List[social.WebhookDelivery]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			entries, err := s.cfg.Rows.Scan(ctx, schema.WebhookDeliveries(who.User, id, after, true, limit))
 			if err != nil {

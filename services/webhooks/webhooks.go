@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -130,7 +131,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.
 		h, err := schema.DecodeWebhook(id, row)
 		return h.Webhook, err
 	}
-	return schema.Owned(s.cfg.Rows, schema.FamilyWebhook, who.User, decode).Page(ctx, pageReq)
+	return paging.Owned(s.cfg.Rows, schema.FamilyWebhook, who.User, decode).Page(ctx, pageReq)
 }
 
 // disabledByOwner is the reason shown for a webhook that its owner disabled.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
@@ -77,7 +78,7 @@ func (s *Service) Invite(ctx context.Context, code string) (social.Invite, error
 
 // Invites lists the invitations with their uses, newest first.
 func (s *Service) Invites(ctx context.Context, pageReq social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
-	page, coverage, err := schema.Documents[social.Invite](ctx, s.Rows, schema.Invite(""), pageReq, nil)
+	page, coverage, err := paging.Documents[social.Invite](ctx, s.Rows, schema.Invite(""), pageReq, nil)
 	if err != nil {
 		return page, coverage, err
 	}

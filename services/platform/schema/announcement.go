@@ -56,7 +56,7 @@ func ReactionsWith(announcement, emoji string, limit int) store.Range {
 // one, which may be empty.
 func NextReaction(announcement, emoji string) store.Range {
 	if emoji != "" {
-		emoji += separator + maxID
+		emoji += separator + MaxID
 	}
 	return Of(FamilyReaction, announcement, emoji, false, 1)
 }

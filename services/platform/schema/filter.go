@@ -2,7 +2,6 @@ package schema
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -44,17 +43,15 @@ type Filters struct {
 	Account crdt.Row
 }
 
-// ReadFilters reads all filters of a user. The muted words, which are a field of the account, are
+// FilterRows selects the rows of a user's filters.
+func FilterRows(user string) store.Range {
+	return Of(FamilyContentFilter, user, "", false, maxFilterRows)
+}
+
+// DecodeFilters returns all filters of a user, given the account's row and its FilterRows. The muted words, which are a field of the account, are
 // keywords of the first.
-func ReadFilters(ctx context.Context, rows store.Rows, user string) (fs Filters, err error) {
-	account, err := rows.GetMany(ctx, []store.Key{User(user)})
-	if err == nil {
-		fs.Account = account[0]
-		fs.Rows, err = rows.Scan(ctx, Of(FamilyContentFilter, user, "", false, maxFilterRows))
-	}
-	if err != nil {
-		return fs, fmt.Errorf("read filters of %s: %w", user, err)
-	}
+func DecodeFilters(user string, account crdt.Row, rows []store.Entry) (fs Filters, err error) {
+	fs.Account, fs.Rows = account, rows
 	if fs.All, err = decodeFilters(fs.Rows); err != nil {
 		return fs, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
@@ -153,7 +154,7 @@ func FuzzVerifyCursor(f *testing.F) {
 	f.Add(social.DerivedID(1, at))
 	f.Add("")
 	f.Fuzz(func(t *testing.T, cursor string) {
-		pageReq, err := schema.Verify(social.PageRequest{Cursor: cursor})
+		pageReq, err := paging.Verify(social.PageRequest{Cursor: cursor})
 		if _, isID := social.SlotOf(cursor); (err == nil) != (isID || cursor == "") || pageReq.Cursor != cursor {
 			t.Errorf("%q: got %+v, %v", cursor, pageReq, err)
 		}

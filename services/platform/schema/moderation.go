@@ -2,7 +2,6 @@ package schema
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -152,48 +151,4 @@ func Address(user, address string) store.Key { return pair(FamilyAddress, user, 
 // RecoveryCode is the key of a user's unused recovery code, by its hash.
 func RecoveryCode(user, code string) store.Key {
 	return pair(FamilyRecoveryCode, user, fmt.Sprintf("%x", ClaimKey(user, code)))
-}
-
-// Documents returns a page of the documents of an indexed family whose keys end in an id, newest
-// first, and how many partitions answered. first is their key prefix, without the id. hidden, which
-// may be nil, selects documents to leave out.
-func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, pageReq social.PageRequest, hidden func(T) bool) (social.Page[T], store.Coverage, error) {
-	page, coverage, err := Index(ctx, rows, first, pageReq, func(e store.Entry) (T, error) { return DecodeDocument[T](e.Row) }, hidden)
-	page.Prev = ""
-	return page, coverage, err
-}
-
-// Index is Documents for rows that decode reads, with the cursors of a Timeline.
-func Index[T any](ctx context.Context, rows store.Rows, first store.Key, pageReq social.PageRequest, decode func(store.Entry) (T, error), hidden func(T) bool) (social.Page[T], store.Coverage, error) {
-	var least store.Coverage
-	var entries []store.Entry
-	page, err := Timeline[T]{
-		Scan: func(ctx context.Context, after string, older bool, limit int) (ids []string, err error) {
-			var coverage store.Coverage
-			entries, coverage, err = rows.ScanIndex(ctx, store.IndexRange{Family: first.Family, After: first.Sort + cmp.Or(after, maxID), Reverse: older, Limit: limit})
-			if err != nil {
-				return nil, fmt.Errorf("list rows of the kind %q: %w", KindOf(first.Family).Name, err)
-			}
-			if least.Asked == 0 || coverage.Answered < least.Answered {
-				least = coverage
-			}
-			for _, e := range entries {
-				if strings.HasPrefix(e.Key.Sort, first.Sort) {
-					ids = append(ids, Last(e.Key))
-				}
-			}
-			return ids, nil
-		},
-		Load: func(_ context.Context, ids []string) (items []T, err error) {
-			items = make([]T, len(ids))
-			for i := range ids {
-				if items[i], err = decode(entries[i]); err != nil {
-					return nil, err
-				}
-			}
-			return items, nil
-		},
-		Hidden: func(item T) bool { return hidden != nil && hidden(item) },
-	}.Page(ctx, pageReq)
-	return page, least, err
 }

@@ -1,9 +1,6 @@
 package schema
 
 import (
-	"context"
-	"fmt"
-
 	"grapevine/crdt"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -50,49 +47,4 @@ func DecodeNotificationPolicy(row crdt.Row) social.NotificationPolicy {
 // derive it again.
 func Dismissal(notification store.Key) store.Mutation {
 	return store.Mutation{Key: notification, Op: store.Update, Fields: []store.FieldValue{Flag(FieldDismissed, true)}}
-}
-
-// ForgetSender returns the mutations that make a user's notification policy treat a sender as
-// unknown again: they end its acceptance, and dismiss the notifications that were filtered.
-func ForgetSender(ctx context.Context, rows store.Rows, user, sender string) (ms []store.Mutation, _ error) {
-	found, err := rows.GetMany(ctx, []store.Key{NotificationPolicy(user), AcceptedSender(user, sender)})
-	if err != nil {
-		return nil, fmt.Errorf("read the notification policy of %s: %w", user, err)
-	}
-	if found[1].Exists() {
-		ms = append(ms, store.Mutation{Key: AcceptedSender(user, sender), Op: store.Remove})
-	}
-	if !found[0].Exists() {
-		return ms, nil
-	}
-	inbox, err := rows.Scan(ctx, Of(FamilyNotification, user, "", true, social.MaxNotifications))
-	if err != nil {
-		return nil, fmt.Errorf("read notifications of %s: %w", user, err)
-	}
-	for _, e := range inbox {
-		if n, err := DecodeNotification(e.Row); err == nil && n.Actor == sender && IsSet(e.Row, FieldFiltered) && !IsSet(e.Row, FieldDismissed) {
-			ms = append(ms, Dismissal(e.Key))
-		}
-	}
-	return ms, nil
-}
-
-// AcceptedSenders returns those of the senders that a user has accepted. It reads nothing if there are none.
-func AcceptedSenders(ctx context.Context, rows store.Rows, user string, senders []string) (map[string]bool, error) {
-	if len(senders) == 0 {
-		return nil, nil
-	}
-	keys := make([]store.Key, len(senders))
-	for i, sender := range senders {
-		keys[i] = AcceptedSender(user, sender)
-	}
-	found, err := rows.GetMany(ctx, keys)
-	if err != nil {
-		return nil, fmt.Errorf("read the accepted senders of %s: %w", user, err)
-	}
-	accepted := map[string]bool{}
-	for i, sender := range senders {
-		accepted[sender] = found[i].Exists()
-	}
-	return accepted, nil
 }

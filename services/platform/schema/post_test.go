@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
+	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -133,7 +134,7 @@ func FuzzTimeline(f *testing.F) {
 	f.Add("~"+ids[10], int64(1003), int64(1019), 3)
 	f.Add(ids[3], int64(-5), int64(1<<60), 100)
 	f.Fuzz(func(t *testing.T, cursor string, since, until int64, limit int) {
-		l := schema.Timeline[string]{
+		l := paging.Timeline[string]{
 			Scan: func(_ context.Context, after string, older bool, limit int) ([]string, error) {
 				all := slices.Clone(ids)
 				if !older {

@@ -1,5 +1,5 @@
-// Package schema defines how the domain is stored: the families of rows, their keys, the encodings
-// of their values, and the pagination of lists.
+// Package schema defines how the domain is stored: the families of rows, their keys, and the encodings
+// of their values. It reads and writes nothing.
 //
 // All of a user's data is in the user's slot, a post is in its author's slot, a claim to a username
 // is in the name's slot, and the posts with a hashtag are listed in the tag's slot. The table in
@@ -15,6 +15,9 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"strings"
+	"time"
+
+	"github.com/oklog/ulid/v2"
 
 	"grapevine/crdt"
 	"grapevine/services/social"
@@ -145,3 +148,32 @@ func PostRemoval(author, post string) []store.Mutation {
 		Gone(AuthorPost(author, post)),
 	}
 }
+
+// Others returns the second halves of the keys of entries of a two-part family.
+func Others(entries []store.Entry) []string {
+	ids := make([]string, len(entries))
+	for i, e := range entries {
+		ids[i] = Other(e.Key)
+	}
+	return ids
+}
+
+// Earliest returns the smallest id that can be made at this time or later, and "" for the
+// zero time. Ids have millisecond precision.
+func Earliest(at time.Time) string {
+	if at.IsZero() {
+		return ""
+	}
+	ms := at.UnixMilli()
+	if at.Nanosecond()%int(time.Millisecond) != 0 {
+		ms++
+	}
+	var id ulid.ULID
+	if err := id.SetTime(uint64(max(ms, 0))); err != nil {
+		return MaxID
+	}
+	return id.String()
+}
+
+// MaxID sorts after all ids.
+const MaxID = "7ZZZZZZZZZZZZZZZZZZZZZZZZZ"

@@ -1,9 +1,7 @@
 package schema
 
 import (
-	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"grapevine/crdt"
@@ -70,21 +68,11 @@ const (
 	maxServerBacklog = 100_000
 )
 
-// CountServers sets the follows and the backlog of servers.
-func CountServers(ctx context.Context, rows store.Rows, servers []social.Server) error {
-	for some := range slices.Chunk(servers, 100) {
-		var ranges []store.Range
-		for _, s := range some {
-			ranges = append(ranges, Of(FamilyServerFollow, followsOf(s.Host, FamilyFollowing), "", false, maxServerFollows),
-				Of(FamilyServerFollow, followsOf(s.Host, FamilyFollower), "", false, maxServerFollows), Of(FamilyActivityDelivery, hashID(s.Host), "", false, maxServerBacklog))
-		}
-		counts, err := rows.CountMany(ctx, ranges)
-		if err != nil {
-			return fmt.Errorf("count the follows and deliveries of servers: %w", err)
-		}
-		for i := range some {
-			some[i].Followers, some[i].Following, some[i].Backlog = counts[3*i], counts[3*i+1], counts[3*i+2]
-		}
+// ServerCounts selects a server's followers, the accounts that members follow there, and its backlog.
+func ServerCounts(host string) []store.Range {
+	return []store.Range{
+		Of(FamilyServerFollow, followsOf(host, FamilyFollowing), "", false, maxServerFollows),
+		Of(FamilyServerFollow, followsOf(host, FamilyFollower), "", false, maxServerFollows),
+		Of(FamilyActivityDelivery, hashID(host), "", false, maxServerBacklog),
 	}
-	return nil
 }

@@ -2,8 +2,6 @@ package schema
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"time"
 
 	"grapevine/crdt"
@@ -90,50 +88,4 @@ const (
 // the account's posts or followers, which they need not do for a new bio.
 func ReachChanged(user, what string) store.Mutation {
 	return store.Mutation{Key: pair(FamilyReach, user, what), Op: store.Put}
-}
-
-// affectedChunk is the maximum number of keys that VisitAffectedPosts passes at once.
-const affectedChunk = 500
-
-// VisitAffectedPosts visits the keys of the posts whose discoverability is affected by a
-// ReachChanged row.
-func VisitAffectedPosts(ctx context.Context, rows store.Rows, reach store.Key, visit func(context.Context, []store.Key) error) error {
-	user, what, _ := Split(reach)
-	for after, more := "", what != ReachLock && what != ReachFollows; more; {
-		entries, err := rows.Scan(ctx, Of(FamilyAuthorPost, user, after, false, affectedChunk))
-		if err != nil {
-			return fmt.Errorf("list posts of %s: %w", user, err)
-		}
-		keys := make([]store.Key, len(entries))
-		for i, id := range Others(entries) {
-			keys[i], after = Post(id), id
-		}
-		if err := visit(ctx, keys); err != nil {
-			return err
-		}
-		more = len(entries) == affectedChunk
-	}
-	return nil
-}
-
-// Authors returns the user rows of the authors of posts, by id.
-func Authors(ctx context.Context, rows store.Rows, posts []social.Post) (map[string]*crdt.Row, error) {
-	if len(posts) == 0 {
-		return nil, nil
-	}
-	authors, keys := make(map[string]*crdt.Row, len(posts)), make([]store.Key, 0, len(posts))
-	for i := range posts {
-		author := posts[i].Author
-		if _, wanted := authors[author]; !wanted {
-			authors[author], keys = nil, append(keys, User(author))
-		}
-	}
-	found, err := rows.GetMany(ctx, keys)
-	if err != nil {
-		return nil, fmt.Errorf("read %d authors: %w", len(keys), err)
-	}
-	for i, k := range keys {
-		authors[k.Sort] = &found[i]
-	}
-	return authors, nil
 }

@@ -1,10 +1,7 @@
 package schema
 
 import (
-	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -60,23 +57,4 @@ func Marked(target string, scan func(store.Range) ([]store.Entry, error)) (map[s
 			return keys, nil
 		}
 	}
-}
-
-// Discounts returns the existing rows under an account or post that have a marker.
-func Discounts(ctx context.Context, rows store.Rows, target string) (existing []store.Key, _ error) {
-	marked, err := Marked(target, func(r store.Range) ([]store.Entry, error) { return rows.Scan(ctx, r) })
-	if err != nil || len(marked) == 0 {
-		return nil, err
-	}
-	keys := slices.Collect(maps.Keys(marked))
-	found, err := rows.GetMany(ctx, keys)
-	if err != nil {
-		return nil, fmt.Errorf("read uncounted rows of %s: %w", target, err)
-	}
-	for i, row := range found {
-		if row.Exists() {
-			existing = append(existing, keys[i])
-		}
-	}
-	return existing, nil
 }

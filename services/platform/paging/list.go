@@ -1,4 +1,5 @@
-package schema
+// Package paging cuts lists of rows into pages, with cursors and without the items that a viewer may not see.
+package paging
 
 import (
 	"cmp"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -100,14 +102,14 @@ func Owned[T any](rows store.Rows, f store.Family, owner string, decode func(id 
 	read := map[string]crdt.Row{}
 	return List[T]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
-			entries, err := rows.Scan(ctx, Of(f, owner, after, false, limit))
+			entries, err := rows.Scan(ctx, schema.Of(f, owner, after, false, limit))
 			if err != nil {
 				return nil, fmt.Errorf("read rows of %s: %w", owner, err)
 			}
 			for _, e := range entries {
-				read[Other(e.Key)] = e.Row
+				read[schema.Other(e.Key)] = e.Row
 			}
-			return Others(entries), nil
+			return schema.Others(entries), nil
 		},
 		Load: func(_ context.Context, ids []string) ([]T, error) {
 			all := make([]T, len(ids))
@@ -121,13 +123,4 @@ func Owned[T any](rows store.Rows, f store.Family, owner string, decode func(id 
 		},
 		Hidden: func(T) bool { return false },
 	}
-}
-
-// Others returns the second halves of the keys of entries of a two-part family.
-func Others(entries []store.Entry) []string {
-	ids := make([]string, len(entries))
-	for i, e := range entries {
-		ids[i] = Other(e.Key)
-	}
-	return ids
 }

@@ -1,4 +1,4 @@
-package schema
+package paging
 
 import (
 	"cmp"
@@ -6,8 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/oklog/ulid/v2"
-
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 
@@ -81,7 +80,7 @@ func reversePage[T any](found social.Page[T], e ends, after string) social.Page[
 
 // scan is Scan limited to the time range.
 func (l Timeline[T]) scan(ctx context.Context, after string, older bool, limit int) ([]string, error) {
-	from, to := Earliest(l.Since), Earliest(l.Until) // ids in the range are >= from and < to
+	from, to := schema.Earliest(l.Since), schema.Earliest(l.Until) // ids in the range are >= from and < to
 	switch {
 	case older && to != "" && (after == "" || after > to):
 		after = to
@@ -100,26 +99,6 @@ func (l Timeline[T]) scan(ctx context.Context, after string, older bool, limit i
 	}
 	return ids, nil
 }
-
-// Earliest returns the smallest id that can be made at this time or later, and "" for the
-// zero time. Ids have millisecond precision.
-func Earliest(at time.Time) string {
-	if at.IsZero() {
-		return ""
-	}
-	ms := at.UnixMilli()
-	if at.Nanosecond()%int(time.Millisecond) != 0 {
-		ms++
-	}
-	var id ulid.ULID
-	if err := id.SetTime(uint64(max(ms, 0))); err != nil {
-		return maxID
-	}
-	return id.String()
-}
-
-// maxID sorts after all ids.
-const maxID = "7ZZZZZZZZZZZZZZZZZZZZZZZZZ"
 
 // before returns a string that sorts before an id from Earliest, and after all smaller ids.
 func before(id string) string { return id[:len(id)-1] }
