@@ -153,7 +153,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, shortcode str
 			if e.Category = strings.TrimSpace(*patch.Category); strings.ContainsFunc(e.Category, unicode.IsControl) {
 				return nil, social.InvalidField("category", "must be one line of text")
 			}
-			patch.Category = &e.Category
+			patch.Category = new(e.Category) // not &e.Category, which another run resets
 		}
 		if patch.Hidden != nil {
 			e.Hidden = *patch.Hidden
