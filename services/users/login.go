@@ -12,6 +12,7 @@ import (
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -55,15 +56,19 @@ func recorded(who social.Identity, device string) store.Mutation {
 // recordLogin writes a login's row, and removes the rows of logins that have ended. Errors are
 // ignored: the token is valid without the row, and the next renewal writes it.
 func (s *Service) recordLogin(ctx context.Context, who social.Identity, device string) {
-	ms := []store.Mutation{recorded(who, device)}
+	login := recorded(who, device)
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
-	others, err := s.rows.Scan(ctx, schema.Of(schema.FamilyLogIn, who.User, "", false, maxLogIns+sweep))
-	if err == nil {
-		others = slices.DeleteFunc(others, func(e store.Entry) bool { return e.Key == ms[0].Key })
-		ms = append(ms, s.surplus(others, who.Generation)...)
-	}
-	_, _ = s.rows.Write(ctx, store.Write{Mutations: ms})
+	_ = txn.Run(ctx, who.User, func(tx context.Context) error {
+		ms := []store.Mutation{login}
+		others, err := s.rows.Scan(tx, schema.Of(schema.FamilyLogIn, who.User, "", false, maxLogIns+sweep))
+		if err == nil {
+			others = slices.DeleteFunc(others, func(e store.Entry) bool { return e.Key == login.Key })
+			ms = append(ms, s.surplus(others, who.Generation)...)
+		}
+		_, err = s.rows.Write(tx, store.Write{Mutations: ms})
+		return err
+	})
 }
 
 // surplus returns the removals of the rows of logins that have ended and, if the account is at the
