@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -25,7 +26,8 @@ func (s *Service) repeated(ctx context.Context, n social.NewUser) (social.Sessio
 	if err != nil || id == "" {
 		return social.Session{}, false, err
 	}
-	rows, err := s.rows.GetMany(read, []store.Key{schema.User(id), schema.Credential(id), schema.Departed(id)})
+	keys := []store.Key{schema.User(id), schema.Credential(id), schema.Departed(id)}
+	rows, err := s.rows.GetMany(read, keys)
 	if err != nil {
 		return social.Session{}, false, fmt.Errorf("read account %s: %w", id, err)
 	}
@@ -33,7 +35,14 @@ func (s *Service) repeated(ctx context.Context, n social.NewUser) (social.Sessio
 	case !rows[0].Exists() && rows[1].Exists(), rows[2].Exists():
 		return social.Session{}, false, nil // it was deleted
 	case !rows[0].Exists():
-		return s.resume(ctx, n, id)
+		session, err := s.resume(ctx, n, id)
+		if !errors.Is(err, store.ErrExists) {
+			return session, err == nil, err
+		}
+		// A concurrent request with the same key has just created it.
+		if rows, err = txn.Get(ctx, s.rows, keys...); err != nil {
+			return social.Session{}, false, fmt.Errorf("read account %s: %w", id, err)
+		}
 	}
 	a, err := accountOf(id, rows)
 	// A repeated sign-up must not bypass the checks of a login. If they apply, the name is reported
@@ -93,23 +102,16 @@ func (s *Service) replaySignUp(ctx context.Context, n social.NewUser, a account)
 	return session, true, nil
 }
 
-// resume creates the account for the claim of an interrupted sign-up.
-func (s *Service) resume(ctx context.Context, n social.NewUser, id string) (social.Session, bool, error) {
+// resume creates the account for the claim of an interrupted sign-up, or fails with store.ErrExists.
+func (s *Service) resume(ctx context.Context, n social.NewUser, id string) (social.Session, error) {
 	phc, err := s.passwords.hash(ctx, n.Password)
 	if err != nil {
-		return social.Session{}, false, err
+		return social.Session{}, err
 	}
 	u := social.User{
 		ID: id, Username: n.Username, DisplayName: n.DisplayName, Bio: n.Bio,
 		CreatedAt: social.TimeOf(id).Truncate(time.Millisecond),
 	}
 	// The claim belongs to the earlier request: this one must not release it.
-	session, err := s.open(ctx, n, u, phc, causal.Dot{})
-	if errors.Is(err, store.ErrExists) {
-		err = fmt.Errorf("%w: %w", store.ErrBehind, err) // it did not exist a moment ago
-	}
-	if err != nil {
-		return social.Session{}, false, err
-	}
-	return session, true, nil
+	return s.open(ctx, n, u, phc, causal.Dot{})
 }
