@@ -86,19 +86,29 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 	if !text.Visible(n.Reason) && !optional {
 		return social.Action{}, social.InvalidField("reason", "is required, because it is shown to the user")
 	}
-	m, err := s.find(ctx, who, n)
-	if err == nil {
-		err = cmp.Or(by.checkOutranks(m.user), checkInput(n, m.user), s.checkRestorable(n, m))
+	check := func(ctx context.Context) (target, error) {
+		m, err := s.find(ctx, who, n)
+		if err != nil {
+			return m, err
+		}
+		return m, cmp.Or(by.checkOutranks(m.user), checkInput(n, m.user), s.checkRestorable(n, m))
 	}
+	m, err := check(ctx) // finds the account, whose slot has the post and the report too
 	if err != nil {
 		return social.Action{}, err
 	}
 	once := txn.Once{Rows: s.Rows, Now: s.Now, User: m.user.ID, Scope: "action " + by.id, Key: n.Key}
 	a, err := txn.Perform(ctx, once, s.action, func(remember txn.Remember) (social.Action, error) {
-		a := s.entryOn(by, n.Action, m.user, text.Lines(n.Reason))
-		a.Post, a.Report, a.ReportKind = m.post.ID, m.report.ID, m.decidedBy(n.Action)
-		err := s.perform(ctx, &a, n, m, remember)
-		return a, err
+		return txn.Result(ctx, m.user.ID, func(tx context.Context) (social.Action, error) {
+			m, err := check(tx)
+			if err != nil {
+				return social.Action{}, err
+			}
+			a := s.entryOn(by, n.Action, m.user, text.Lines(n.Reason))
+			a.Post, a.Report, a.ReportKind = m.post.ID, m.report.ID, m.decidedBy(n.Action)
+			err = s.perform(ctx, tx, &a, n, m, remember)
+			return a, err
+		})
 	})
 	if err == nil && m.isToldOf(a.Action) && !n.NoEmail {
 		s.sendMail(ctx, a, m.address) // also for a repeated request, in case the first ended before this
@@ -182,7 +192,8 @@ func (s *Service) post(ctx context.Context, who social.Identity, n social.NewAct
 	return social.Post{ID: c.Post, Author: c.User}, true, nil
 }
 
-func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAction, m target, remember txn.Remember) (err error) {
+// perform commits an action with tx. A held post is published before that, with ctx; another run finds it published.
+func (s *Service) perform(ctx, tx context.Context, a *social.Action, n social.NewAction, m target, remember txn.Remember) (err error) {
 	var w store.Write
 	held := m.report.Kind == social.ReportHeld && m.report.State == social.ReportOpen
 	switch {
@@ -200,7 +211,7 @@ func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAct
 	if err != nil {
 		return err
 	}
-	resolved, err := s.resolved(ctx, *a, m.report, n.ResolveAll)
+	resolved, err := s.resolved(tx, *a, m.report, n.ResolveAll)
 	if err != nil {
 		return err
 	}
@@ -211,7 +222,7 @@ func (s *Service) perform(ctx context.Context, a *social.Action, n social.NewAct
 	if err := remember(&w, a.ID); err != nil {
 		return err
 	}
-	if err := s.commit(ctx, *a, w.Mutations...); err != nil {
+	if err := s.commit(tx, *a, w.Mutations...); err != nil {
 		return err
 	}
 	if a.Action == social.ActSuspend || a.Action == social.ActDelete {

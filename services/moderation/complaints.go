@@ -8,6 +8,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -33,6 +34,22 @@ func (s *Service) Complaint(ctx context.Context, who social.Identity, id string)
 		return social.Report{}, missing(schema.Report(social.ReportOpen, id))
 	}
 	return s.describe(ctx, r), err
+}
+
+// ActOnComplaint performs the action, if any, that choose returns for a user's report. choose runs again if the report
+// changes meanwhile.
+func (s *Service) ActOnComplaint(ctx context.Context, who social.Identity, id string, choose func(social.Report) (social.NewAction, error)) error {
+	return txn.Run(ctx, id, func(tx context.Context) error {
+		r, err := s.Complaint(tx, who, id)
+		if err != nil {
+			return err
+		}
+		n, err := choose(r)
+		if n.Report = r.ID; err == nil && n.Action != "" {
+			_, err = s.Act(tx, who, n)
+		}
+		return err
+	})
 }
 
 // cite adds rules to a new report's reason. It stores the texts of all rules that the reason names,

@@ -83,15 +83,7 @@ func (c *call) adminReport() (any, error) {
 
 // changeReport performs the action, if any, that choose returns for the report in the path. It returns the report.
 func (c *call) changeReport(choose func(social.Report) (social.NewAction, error)) (any, error) {
-	r, err := c.f.Moderation.Complaint(c.ctx, c.who, c.id())
-	if err != nil {
-		return nil, err
-	}
-	n, err := choose(r)
-	if n.Report = r.ID; err == nil && n.Action != "" {
-		_, err = c.f.Moderation.Act(c.ctx, c.who, n)
-	}
-	if err != nil {
+	if err := c.f.Moderation.ActOnComplaint(c.ctx, c.who, c.id(), choose); err != nil {
 		return nil, err
 	}
 	return c.adminReport()
