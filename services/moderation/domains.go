@@ -51,6 +51,29 @@ func (s *Service) SetDomainRule(ctx context.Context, who social.Identity, domain
 	})
 }
 
+// EditDomainRule sets the rule that edit returns for a domain's current one, which is zero if it has none. edit runs
+// again if that changes meanwhile.
+func (s *Service) EditDomainRule(ctx context.Context, who social.Identity, domain string, edit func(social.DomainRule) (social.NewDomainRule, error)) (none social.DomainRule, _ error) {
+	err := s.CheckAdmin(ctx, who)
+	if err == nil {
+		domain, err = social.ParseDomain(domain)
+	}
+	if err != nil {
+		return none, err
+	}
+	return txn.Result(ctx, social.Operators, func(tx context.Context) (social.DomainRule, error) {
+		old, err := s.domainRule(tx, domain)
+		if err != nil && social.KindOf(err) != social.NotFound {
+			return none, err
+		}
+		n, err := edit(old)
+		if err != nil {
+			return none, err
+		}
+		return s.SetDomainRule(tx, who, domain, n)
+	})
+}
+
 func (s *Service) newDomainRule(domain string, n social.NewDomainRule) (rule social.DomainRule, err error) {
 	n.Comment, n.PublicComment = text.Lines(n.Comment), text.Lines(n.PublicComment)
 	rule = social.DomainRule{NewDomainRule: n, Allowed: n.Action == social.DomainAllow, CreatedAt: social.TimeOf(s.newID(social.Operators))}
@@ -137,12 +160,14 @@ func (s *Service) SetDomainAllowed(ctx context.Context, who social.Identity, dom
 
 // LiftDomainRule is RemoveDomainRule, except that a domain on the allow list stays there.
 func (s *Service) LiftDomainRule(ctx context.Context, who social.Identity, domain string) error {
-	rule, err := s.domainRule(ctx, domain)
-	if err != nil || !rule.Allowed {
-		return s.RemoveDomainRule(ctx, who, domain)
-	}
-	_, err = s.SetDomainRule(ctx, who, domain, social.NewDomainRule{Action: social.DomainAllow})
-	return err
+	return txn.Run(ctx, social.Operators, func(tx context.Context) error {
+		rule, err := s.domainRule(tx, domain)
+		if err != nil || !rule.Allowed {
+			return s.RemoveDomainRule(tx, who, domain)
+		}
+		_, err = s.SetDomainRule(tx, who, domain, social.NewDomainRule{Action: social.DomainAllow})
+		return err
+	})
 }
 
 func (s *Service) changeDomains(ctx context.Context, entry social.Action, ms ...store.Mutation) error {

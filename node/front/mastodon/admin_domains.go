@@ -3,6 +3,7 @@ package mastodon
 import (
 	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -54,6 +55,14 @@ var (
 	domainBlocks = ruleList{"domain_blocks", social.DomainRule.Restricts, renderDomainBlock}
 	domainAllows = ruleList{"domain_allows", func(r social.DomainRule) bool { return r.Allowed }, renderDomainAllow}
 )
+
+var (
+	errNoRule  error = social.Errorf(social.NotFound, "there is no such rule for a domain")
+	errHasRule error = social.InvalidField("domain", "has a rule already; update that")
+)
+
+// isDomainBlock reports whether a rule exists, and does more than allow its domain.
+func isDomainBlock(r social.DomainRule) bool { return r.Domain != "" && r.Restricts() }
 
 func (f *Front) adminDomainRoutes() {
 	for _, l := range []ruleList{domainBlocks, domainAllows} {
@@ -123,7 +132,7 @@ func (l ruleList) find(c *call) (social.DomainRule, error) {
 	if i := slices.IndexFunc(all, func(r social.DomainRule) bool { return ruleID(r) == c.id() }); i >= 0 {
 		return all[i], nil
 	}
-	return social.DomainRule{}, cmp.Or(err, error(social.Errorf(social.NotFound, "there is no such rule for a domain")))
+	return social.DomainRule{}, cmp.Or(err, errNoRule)
 }
 
 func (c *call) createDomainAllow() (any, error) {
@@ -144,17 +153,19 @@ func (c *call) createDomainBlock() (any, error) {
 	if err := c.bind(&in); err != nil {
 		return nil, err
 	}
-	all, err := domainBlocks.all(c)
-	if err != nil {
-		return nil, err
-	}
-	domain, _ := social.ParseDomain(in.Domain)
-	if i := slices.IndexFunc(all, func(r social.DomainRule) bool { return r.Domain == domain }); i >= 0 { // tools that sync lists then update that one
-		body, err := social.JSON(map[string]any{"error": "domain: has a rule already; update that", "existing_domain_block": renderDomainBlock(all[i])})
+	var existing social.DomainRule
+	r, err := c.f.Moderation.EditDomainRule(c.ctx, c.who, in.Domain, func(old social.DomainRule) (social.NewDomainRule, error) {
+		if existing = old; isDomainBlock(old) {
+			return old.NewDomainRule, errHasRule
+		}
+		return c.editDomainBlock(social.NewDomainRule{Action: social.DomainLimit})
+	})
+	if errors.Is(err, errHasRule) { // tools that sync lists then update that one
+		body, err := social.JSON(map[string]any{"error": errHasRule.Error(), "existing_domain_block": renderDomainBlock(existing)})
 		writeJSON(c.Exchange, http.StatusUnprocessableEntity, body)
 		return nil, err
 	}
-	return c.setDomainBlock(in.Domain, social.NewDomainRule{Action: social.DomainLimit})
+	return domainBlocks.shown(r, err)
 }
 
 func (c *call) updateDomainBlock() (any, error) {
@@ -162,11 +173,16 @@ func (c *call) updateDomainBlock() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.setDomainBlock(r.Domain, r.NewDomainRule)
+	return domainBlocks.shown(c.f.Moderation.EditDomainRule(c.ctx, c.who, r.Domain, func(old social.DomainRule) (social.NewDomainRule, error) {
+		if !isDomainBlock(old) {
+			return old.NewDomainRule, errNoRule
+		}
+		return c.editDomainBlock(old.NewDomainRule)
+	}))
 }
 
-// setDomainBlock sets a rule, with the changes that the request's parameters make.
-func (c *call) setDomainBlock(domain string, n social.NewDomainRule) (any, error) {
+// editDomainBlock returns a rule with the changes that the request's parameters make.
+func (c *call) editDomainBlock(n social.NewDomainRule) (social.NewDomainRule, error) {
 	in := struct {
 		Severity       string `param:"severity"`
 		RejectMedia    bool   `param:"reject_media"`
@@ -176,15 +192,14 @@ func (c *call) setDomainBlock(domain string, n social.NewDomainRule) (any, error
 		Obfuscate      bool   `param:"obfuscate"`
 	}{n.Action.Severity(), n.RejectMedia, n.RejectReports, n.Comment, n.PublicComment, n.Obfuscate}
 	if err := c.bind(&in); err != nil {
-		return nil, err
+		return n, err
 	}
 	n = social.NewDomainRule{
 		Action: social.ParseSeverity(in.Severity), RejectMedia: in.RejectMedia, RejectReports: in.RejectReports,
 		Comment: in.PrivateComment, PublicComment: in.PublicComment, Obfuscate: in.Obfuscate,
 	}
 	if n.Action == "" {
-		return nil, social.InvalidField("severity", "must be silence, suspend or noop")
+		return n, social.InvalidField("severity", "must be silence, suspend or noop")
 	}
-	r, err := c.f.Moderation.SetDomainRule(c.ctx, c.who, domain, n)
-	return domainBlocks.shown(r, err)
+	return n, nil
 }
