@@ -36,6 +36,7 @@ func (s *Service) removedTrends(ctx context.Context, who social.Identity) (staff
 // Nothing else about it changes, and nobody is notified.
 func (s *Service) RemoveTrend(ctx context.Context, who social.Identity, t social.Trend) (social.RemovedTrend, error) {
 	return txn.Result(ctx, social.Operators, func(tx context.Context) (social.RemovedTrend, error) {
+		t := t // for another run
 		by, all, err := s.removedTrends(tx, who)
 		if err == nil {
 			t.Subject, err = s.subjectOf(ctx, t)

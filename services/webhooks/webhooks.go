@@ -84,6 +84,7 @@ func (s *Service) register(ctx context.Context, who social.Identity, h schema.Ho
 			return social.Webhook{}, social.Errorf(social.Conflict, "you have reached the limit of %d webhooks; delete one first", n)
 		}
 		slot, _ := social.SlotOf(who.User)
+		h := h // another run must not store this one's secret
 		h.ID, h.Keys.Current = social.OrderedID(slot, s.cfg.Now()), newNonce()
 		h.CreatedAt = social.TimeOf(h.ID)
 		write := store.Write{Mutations: []store.Mutation{
