@@ -30,6 +30,7 @@ const clusterSize = 5
 // cluster is five healthy nodes with the production wiring, in virtual time.
 type cluster struct {
 	t       *testing.T
+	network *simnet.Network
 	nodes   []*node.Node
 	numbers int // how many $n has handed out
 	admin   thing
@@ -38,11 +39,10 @@ type cluster struct {
 
 func withCluster(t *testing.T, seed uint64, test func(*cluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{t: t}
-		network := simnet.New(simnet.Options{Seed: seed, MinDelay: time.Millisecond, MaxDelay: 3 * time.Millisecond})
-		defer network.Close()
+		c := &cluster{t: t, network: simnet.New(simnet.Options{Seed: seed, MinDelay: time.Millisecond, MaxDelay: 3 * time.Millisecond})}
+		defer c.network.Close()
 		for i := range clusterSize {
-			n := c.start(network, i)
+			n := c.start(i)
 			defer n.Close()
 			c.nodes = append(c.nodes, n)
 		}
@@ -51,14 +51,14 @@ func withCluster(t *testing.T, seed uint64, test func(*cluster)) {
 	})
 }
 
-func (c *cluster) start(network *simnet.Network, i int) *node.Node {
+func (c *cluster) start(i int) *node.Node {
 	cfg, id := config.Default("unused"), fmt.Sprint("node-", i)
 	cfg.PartitionBits, cfg.PublicURL = 3, "https://grapes.example"
 	cfg.SMTP, cfg.MailFrom = "smtp://localhost", "hello@grapes.example"
 	if i > 0 {
 		cfg.Join = []string{"node-0:7402"}
 	}
-	peer := network.Join(p2p.NodeID(id), p2p.Addrs{HTTP: id + ":7400"})
+	peer := c.network.Join(p2p.NodeID(id), p2p.Addrs{HTTP: id + ":7400"})
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: memdb.New(), Transport: peer.Transport(), Broadcaster: peer.Broadcaster(), Members: peer.Members(),
 		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
