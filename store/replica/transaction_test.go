@@ -239,3 +239,25 @@ func TestEachSideOfASplitDecidesForItself(t *testing.T) {
 		}
 	})
 }
+
+func TestAWriteThatItsClientGaveUpDoesNotGoToAnotherOwner(t *testing.T) {
+	t.Parallel()
+	simulate(t, 5, lan, func(c *cluster) {
+		k, owners, _ := c.away()
+		ctx, giveUp := context.WithCancel(request())
+		giveUp()
+		w := put(k, "v")
+		w.Independent = false
+		var others sync.WaitGroup
+		for slot := 0; slot < store.Slots; slot += store.Slots / 8 { // peers that have just answered are not probed first
+			others.Go(func() { _, _ = increment(c.on(owners[0]), key(slot, "other")) })
+		}
+		others.Wait()
+		if _, err := c.on(owners[0]).Write(ctx, w); err == nil {
+			t.Error("it succeeded")
+		}
+		if c.settle(); c.value(quorum(), id(0), k) != "" {
+			t.Error("another owner has written it")
+		}
+	})
+}
