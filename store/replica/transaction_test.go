@@ -18,6 +18,7 @@ import (
 	"grapevine/p2p/simnet"
 	"grapevine/store"
 	"grapevine/store/transact"
+	"grapevine/store/replica"
 	"grapevine/testnet/testenv"
 )
 
@@ -240,20 +241,22 @@ func TestEachSideOfASplitDecidesForItself(t *testing.T) {
 	})
 }
 
+// trusting is a router that probes no peer before a write.
+type trusting struct{ replica.Router }
+
+func (trusting) Heard(p2p.NodeID) bool { return true }
+
 func TestAWriteThatItsClientGaveUpDoesNotGoToAnotherOwner(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(c *cluster) {
 		k, owners, _ := c.away()
+		c.crash(owners[0])
+		c.routes = func(r replica.Router) replica.Router { return trusting{r} }
+		c.start(owners[0])
+		c.settle()
 		ctx, giveUp := context.WithCancel(request())
 		giveUp()
-		w := put(k, "v")
-		w.Independent = false
-		var others sync.WaitGroup
-		for slot := 0; slot < store.Slots; slot += store.Slots / 8 { // peers that have just answered are not probed first
-			others.Go(func() { _, _ = increment(c.on(owners[0]), key(slot, "other")) })
-		}
-		others.Wait()
-		if _, err := c.on(owners[0]).Write(ctx, w); err == nil {
+		if _, err := c.on(owners[0]).Write(ctx, store.Write{Mutations: put(k, "v").Mutations}); err == nil {
 			t.Error("it succeeded")
 		}
 		if c.settle(); c.value(quorum(), id(0), k) != "" {
