@@ -113,7 +113,7 @@ func (x *Exchange) requestID() string {
 
 // resumeSession reads the session tokens of the request.
 func (x *Exchange) resumeSession() error {
-	if !x.policy.Session || faulty(dropSession) && x.inbound != nil && x.policy.PreferHome {
+	if !x.policy.Session {
 		return nil
 	}
 	// A browser joins headers of the same name with commas. A token contains no comma.

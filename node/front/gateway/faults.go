@@ -8,5 +8,4 @@ const (
 	forwardTwice  fault = "forward-twice"  // a write whose reply was lost goes to the next owner
 	forgetSession fault = "forget-session" // a home node ignores its account's recent writes
 	trustNewHome  fault = "trust-new-home" // a node that has just become the home reads as usual
-	dropSession   fault = "drop-session"   // a home node ignores the session token of a forwarded read
 )

@@ -134,8 +134,7 @@ var knownSchedules = map[string]simulation.Schedule{
 	"skip-rejects": {Seed: 1, Nodes: 4, Federates: true, Acts: []simulation.Action{
 		{Kind: "remote-guest", Session: 1, Row: 1}, {Kind: "check"}, {Kind: "member-expel", Node: 1, Session: 1, Row: 1, N: 6},
 	}},
-	"skip-relay":   onNodes(5, cutFromEachPair()...),
-	"drop-session": {Seed: 1, Nodes: 4, MaxDelay: 5 * time.Millisecond, RowCache: 1 << 10, Acts: readHomeWithEachDiskSlow()},
+	"skip-relay": onNodes(5, cutFromEachPair()...),
 	// The only node with a disk runs out of space, so follows wait in fan-out. It hands everything over and leaves between
 	// two of its attempts.
 	"drop-unfinished": onNodes(3, slices.Concat(
@@ -146,9 +145,11 @@ var knownSchedules = map[string]simulation.Schedule{
 		eachRow("read", 1, 1), // meanwhile the simulation notices that both are members again
 		[]simulation.Action{{Kind: "free-disk", Node: 1}, {Kind: "leave", Node: 1}, {Kind: "heal", After: 1500 * time.Millisecond}},
 	)...),
-	// The home node has a slow disk, and another node serves a write.
-	"forget-session": inEveryOrder(func(home, second, _ int) []simulation.Action {
-		return []simulation.Action{{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-rename", Node: second, Peer: second}}
+	// The home node is stuck in a write, so that it hands a post to another owner.
+	"forget-session": inEveryOrder(func(home, _, _ int) []simulation.Action {
+		return append(eachRow("claim", home, 1), // so that it knows other owners to be quick
+			simulation.Action{Kind: "slow-disk", Node: home, N: 600, After: 500 * time.Millisecond}, simulation.Action{Kind: "put", Node: home, Session: 1, Row: 1},
+			simulation.Action{Kind: "app-post", Node: home, Peer: home, After: 300 * time.Millisecond})
 	}),
 	// The home node crashes after a write, which its successor has yet to commit.
 	"trust-new-home": inEveryOrder(func(home, second, third int) []simulation.Action {
@@ -193,22 +194,6 @@ func inEveryOrder(actions func(home, second, third int) []simulation.Action) sim
 		all = append(all, actions(order[0], order[1], order[2])...)
 	}
 	return onNodes(3, append(all, simulation.Action{Kind: "quiet", N: 3})...)
-}
-
-// readHomeWithEachDiskSlow returns actions in which each of four nodes in turn is slow to commit a
-// post, which its author then reads through every node.
-func readHomeWithEachDiskSlow() []simulation.Action {
-	actions := []simulation.Action{{Kind: "sign-up", Node: 1, Session: 1}}
-	for slow := 1; slow <= 4; slow++ {
-		for via := 1; via <= 4; via++ {
-			actions = append(actions,
-				simulation.Action{Kind: "slow-disk", Node: slow, N: 200, After: time.Second},
-				simulation.Action{Kind: "post", Node: via, Session: 1},
-				simulation.Action{Kind: "home", Node: via, Session: 1})
-		}
-		actions = append(actions, simulation.Action{Kind: "check", After: 3 * time.Second})
-	}
-	return actions
 }
 
 // changeCachedRows returns actions in which five nodes cache all rows, which are then edited and removed in
