@@ -45,7 +45,7 @@ type request struct {
 	Partitions []store.Partition `cbor:"1,keyasint"`
 	Tags       []string          `cbor:"2,keyasint,omitempty"` // the names of tags or links
 	Kind       kind              `cbor:"3,keyasint,omitempty"`
-	// The page of linkPosts, as in schema.Timeline.
+	// The page of linkPosts, as in paging.Timeline.
 	After string `cbor:"4,keyasint,omitempty"`
 	Older bool   `cbor:"5,keyasint,omitempty"`
 	Limit int    `cbor:"6,keyasint,omitempty"`

@@ -17,8 +17,8 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
 	"grapevine/store"
-	"grapevine/store/transact"
 	"grapevine/store/replica"
+	"grapevine/store/transact"
 	"grapevine/testnet/testenv"
 )
 

@@ -55,11 +55,11 @@ func (c *call) link(next, prev string) {
 	}
 }
 
-// newerCursor is the prefix of the cursor for the items newer than an id; see schema.Timeline.
+// newerCursor is the prefix of the cursor for the items newer than an id; see paging.Timeline.
 const newerCursor = "~"
 
 // pageByID returns the requested page of a list that is sorted by id, newest first, and uses the
-// cursors of schema.Timeline. It sets the Link header.
+// cursors of paging.Timeline. It sets the Link header.
 func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(social.PageRequest) (social.Page[T], error)) ([]T, error) {
 	p, err := c.paging(size)
 	if err != nil {
