@@ -78,11 +78,11 @@ func badID(id string) error {
 	return social.InvalidField("id", "%q is not a user ID, post ID or @name; for a pair, use POST:READER or FOLLOWER:FOLLOWEE", id)
 }
 
-// fetch reads rows from all nodes that may hold them, and merges them. The rows may be in several
-// partitions.
-func (e *explanation) fetch(keys ...store.Key) []mergedRow {
-	var out []mergedRow
-	for len(keys) > 0 {
+// fetch reads rows from all nodes that may hold them, merges them, and returns them in the order of
+// their keys. The rows may be in several partitions.
+func (e *explanation) fetch(all ...store.Key) []mergedRow {
+	out := make([]mergedRow, len(all))
+	for keys := all; len(keys) > 0; {
 		p := e.cfg.Store.Ring().PartitionOf(keys[0].Slot)
 		here := slices.DeleteFunc(slices.Clone(keys), func(k store.Key) bool { return e.cfg.Store.Ring().PartitionOf(k.Slot) != p })
 		keys = slices.DeleteFunc(slices.Clone(keys), func(k store.Key) bool { return e.cfg.Store.Ring().PartitionOf(k.Slot) == p })
@@ -93,7 +93,7 @@ func (e *explanation) fetch(keys ...store.Key) []mergedRow {
 			if seen := e.sees(k, row.row); !seen || e.viewer != nil && !row.row.Exists() {
 				row = mergedRow{key: k} // as if it had never existed
 			}
-			out = append(out, row)
+			out[slices.Index(all, k)] = row
 		}
 	}
 	e.rows = append(e.rows, out...)
