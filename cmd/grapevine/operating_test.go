@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -110,7 +111,7 @@ func (s *manualHost) start(flags string) started {
 	return startCommand(s.t, inSite, strings.Fields("--partition-bits 2 --drain-seconds 0 "+ports.ReplaceAllString(flags, ""))...)
 }
 
-// TestTheOperatorsCommandsWorkAsPrinted runs the commands of docs/operating.md. It stands in for
+// TestTheOperatorsCommandsWorkAsPrinted runs the commands of the operator's pages. It stands in for
 // systemd and for the other machines, and replaces only paths, addresses and placeholders.
 func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 	s := newManualHost(t)
@@ -121,7 +122,7 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 	s.until("grapevine status --data web-1")
 	s.run("cp web-1/secret secret")
 	var last started // by a command on the page
-	for _, command := range commandsOf(t, "operating.md") {
+	for _, command := range slices.Concat(commandsOf(t, "backups.md"), commandsOf(t, "restoring.md"), commandsOf(t, "operating.md")) {
 		data, before := "web-1", ""
 		switch {
 		case strings.Contains(command, "s3://"):
