@@ -2,12 +2,17 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/alecthomas/kong"
@@ -92,6 +97,56 @@ func TestImageIsStaticNonRootAndSetsValidVariables(t *testing.T) {
 				t.Errorf("%s is no setting", name)
 			}
 		}
+	}
+}
+
+// unitSetting returns the values of a setting of the systemd unit.
+func unitSetting(t *testing.T, name string) (values []string) {
+	t.Helper()
+	for line := range strings.Lines(packaged(t, "grapevine.service")) {
+		if value, ok := strings.CutPrefix(line, name+"="); ok {
+			values = append(values, strings.Fields(value)...)
+		}
+	}
+	return values
+}
+
+func TestSystemdRestartsACrashedNodeButNotOneWithInvalidSettings(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts processes")
+	}
+	t.Parallel()
+	service := slices.Concat([]string{"sh", "-c", `ulimit -c 0 && exec env "$@"`, "sh"}, unitSetting(t, "Environment"), []string{build(t)})
+	restarts := func(ended *os.ProcessState) bool {
+		return !ended.Success() && !slices.Contains(unitSetting(t, "RestartPreventExitStatus"), strconv.Itoa(ended.ExitCode()))
+	}
+	crashed := startCommand(t, service).cmd
+	if err := crashed.Process.Signal(syscall.SIGSEGV); err != nil { // a fatal error of the Go runtime
+		t.Fatal(err)
+	}
+	if err := crashed.Wait(); !restarts(crashed.ProcessState) {
+		t.Errorf("a node that crashes with %v stays down", err)
+	}
+	invalid := exec.Command(service[0], append(service[1:], "node", "--copies", "0")...)
+	if err := invalid.Run(); restarts(invalid.ProcessState) {
+		t.Errorf("invalid settings end with %v, and are tried again", err)
+	}
+}
+
+func TestSystemdUnitGivesRootsFilesToTheService(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 || runtime.GOOS != "linux" {
+		t.Skip("needs root on Linux")
+	}
+	const service = 61234
+	state := t.TempDir()
+	command := strings.TrimLeft(strings.Join(unitSetting(t, "ExecStartPre"), " "), "-+")
+	script := exec.Command("sh", "-ec", fmt.Sprintf(`mkdir -p private/grapevine; chown %d private/grapevine; ln -s private/grapevine .
+		mkdir grapevine/templates; touch grapevine/smtp-password grapevine/templates/reset.txt elsewhere; ln -s "$PWD/elsewhere" grapevine/link
+		%s; stat -c %%u grapevine/smtp-password grapevine/templates/reset.txt elsewhere`, service, strings.ReplaceAll(command, "%S", state)))
+	script.Dir = state
+	if out, err := script.CombinedOutput(); err != nil || string(out) != fmt.Sprintf("%d\n%[1]d\n0\n", service) {
+		t.Errorf("the owners of a password, a template and a file outside the directory: %q, %v", out, err)
 	}
 }
 
