@@ -93,7 +93,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	if cfg.Server != "" {
 		if s.server, err = newServer(cfg); err != nil {
-			return nil, fmt.Errorf("%w; fix --smtp or --smtp-password-file", err)
+			return nil, err
 		}
 	}
 	return s, nil

@@ -70,7 +70,7 @@ func (w *fixture) serve(conn net.Conn) {
 }
 
 func (w *fixture) open(cfg mail.Config) (err error) {
-	cfg.Server, cfg.From = cmp.Or(cfg.Server, "smtp://localhost"), "Town <hello@example.org>"
+	cfg.Server, cfg.From = cmp.Or(cfg.Server, "smtp://localhost"), cmp.Or(cfg.From, "Town <hello@example.org>")
 	cfg.Key, cfg.Jobs, cfg.Now, cfg.Log = make([]byte, 32), w, time.Now, slog.New(slog.DiscardHandler)
 	cfg.Resets = func(_ context.Context, _, address string) ([]social.MailMessage, error) {
 		return []social.MailMessage{{Template: social.MailReset, To: address, Username: "ada"}, {Template: social.MailReset, To: address, Username: "bob"}}, nil
@@ -179,6 +179,37 @@ func TestEHLOHasDomainAndAuthPrefersPlain(t *testing.T) {
 		withFixture(t, cfg, func(t *testing.T, w *fixture) {
 			if got := w.work(0); got != "done" || w.commands[0] != "EHLO "+domain || !strings.HasPrefix(w.commands[1], "AUTH PLAIN ") {
 				t.Errorf("with %q: %s after %q", public, got, w.commands)
+			}
+		})
+	}
+}
+
+func TestDomainsAreSentInPunycodeAndSMTPUTF8OnlyForALocalPart(t *testing.T) {
+	t.Parallel()
+	const plain, international = "250 hello", "250-hello\r\n250 SMTPUTF8"
+	for _, c := range []struct{ relay, from, to, mail, rcpt string }{
+		{international, "Bücher <a@example.org>", "bob@example.org", "<a@example.org>", "<bob@example.org>"},
+		{international, "a@example.org", "bob@müller.example", "<a@example.org>", "<bob@xn--mller-kva.example>"},
+		{plain, "a@Bücher.example", "bob@straße.example", "<a@xn--bcher-kva.example>", "<bob@xn--strae-oqa.example>"},
+		{international, "a@example.org", "jörg@müller.example", "<a@example.org> SMTPUTF8", "<jörg@xn--mller-kva.example>"},
+		{international, "grüße@example.org", "bob@example.org", "<grüße@example.org> SMTPUTF8", "<bob@example.org>"},
+		{relay: plain, to: "jörg@example.org"}, // it cannot be sent
+	} {
+		withFixture(t, mail.Config{From: c.from}, func(t *testing.T, w *fixture) {
+			w.replies = map[string]string{"EHLO": c.relay}
+			if err := w.Send(t.Context(), social.MailMessage{Template: social.MailReset, To: c.to}); err != nil {
+				t.Fatal(err)
+			}
+			outcome, said := w.work(1), strings.Join(w.commands, "\n")
+			switch {
+			case c.mail == "":
+				if outcome != "dead" || strings.Contains(said, "MAIL") {
+					t.Errorf("to %s: %s after %q", c.to, outcome, said)
+				}
+			case outcome != "done" || !strings.Contains(said, "MAIL FROM:"+c.mail+"\nRCPT TO:"+c.rcpt+"\n"):
+				t.Errorf("to %s: %s after %q", c.to, outcome, said)
+			case !strings.HasSuffix(c.mail, "SMTPUTF8") && strings.ContainsFunc(w.messages[0], func(r rune) bool { return r > 127 }):
+				t.Errorf("without SMTPUTF8, the message is not ASCII:\n%s", w.messages[0])
 			}
 		})
 	}

@@ -3,6 +3,7 @@ package mail
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	netmail "net/mail"
 	"net/netip"
@@ -11,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	gomail "github.com/wneessen/go-mail"
 	"golang.org/x/net/idna"
@@ -28,14 +30,14 @@ var errRefused = errors.New("permanently rejected")
 type server struct {
 	host    string
 	options []gomail.Option
-	from    string
+	from    *netmail.Address
 	domain  string // of this cluster
 }
 
 func newServer(cfg Config) (*server, error) {
 	u, err := url.Parse(cfg.Server)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("--smtp: %w", err)
 	}
 	port, security := gomail.DefaultPortTLS, gomail.WithTLSPolicy(gomail.TLSMandatory)
 	switch {
@@ -47,7 +49,10 @@ func newServer(cfg Config) (*server, error) {
 	if n, err := strconv.Atoi(u.Port()); err == nil {
 		port = n
 	}
-	s := &server{host: u.Hostname(), from: cfg.From, domain: domainOf(cfg)}
+	s := &server{host: u.Hostname(), domain: domainOf(cfg)}
+	if s.from, err = parseAddress(cfg.From); err != nil {
+		return nil, fmt.Errorf("--mail-from: %w", err)
+	}
 	s.options = []gomail.Option{security, gomail.WithPort(port), gomail.WithTimeout(attemptTime), gomail.WithHELO(s.domain)}
 	if cfg.Dial != nil {
 		s.options = append(s.options, gomail.WithDialContextFunc(cfg.Dial))
@@ -55,7 +60,7 @@ func newServer(cfg Config) (*server, error) {
 	if u.User != nil {
 		password, err := os.ReadFile(cfg.PasswordFile)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("--smtp-password-file: %w", err)
 		}
 		// Authentication always uses TLS. Servers often offer NTLM and CRAM-MD5 without being able
 		// to check them, so these are the last resort.
@@ -63,8 +68,10 @@ func newServer(cfg Config) (*server, error) {
 			gomail.WithOpportunisticSMTPAuth(gomail.SMTPAuthPlain, gomail.SMTPAuthSCRAMSHA256PLUS, gomail.SMTPAuthSCRAMSHA256,
 				gomail.SMTPAuthSCRAMSHA1PLUS, gomail.SMTPAuthSCRAMSHA1, gomail.SMTPAuthLogin, gomail.SMTPAuthCramMD5, gomail.SMTPAuthNTLM))
 	}
-	_, err = gomail.NewClient(s.host, s.options...)
-	return s, err
+	if _, err = gomail.NewClient(s.host, s.options...); err != nil {
+		return nil, fmt.Errorf("--smtp: %w", err)
+	}
+	return s, nil
 }
 
 // domainOf returns a fully qualified name for EHLO (RFC 5321, 4.1.4): that of the public URL, or
@@ -90,19 +97,18 @@ func domainOf(cfg Config) string {
 
 // send delivers a message. All attempts have the same id, by which a mailbox can drop a duplicate.
 func (s *server) send(ctx context.Context, id, to, subject, body string) error {
-	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
-	if err := errors.Join(m.From(s.from), m.To(to)); err != nil {
+	recipient, err := parseAddress(to)
+	if err != nil {
 		return errors.Join(errRefused, err)
 	}
+	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	m.FromMailAddress(s.from)
+	m.ToMailAddress(recipient)
 	m.SetMessageIDWithValue(id + "@" + s.domain)
 	m.Subject(subject)
 	m.SetGenHeader("Auto-Submitted", "auto-generated")
 	m.SetBodyString(gomail.TypeTextPlain, body)
-	client, err := gomail.NewClient(s.host, s.options...) // a client is mutated by authentication, so it is not shared
-	if err != nil {
-		return err
-	}
-	err = client.DialAndSendWithContext(ctx, m)
+	err = s.transmit(ctx, m, !isASCII(s.from.Address+recipient.Address))
 	if m.IsDelivered() {
 		return nil // the server has accepted it, however the connection ended
 	}
@@ -110,4 +116,43 @@ func (s *server) send(ctx context.Context, id, to, subject, body string) error {
 		return errors.Join(errRefused, err)
 	}
 	return err
+}
+
+// transmit passes a message to the server. It uses SMTPUTF8 (RFC 6531) only for a message with an
+// international address, because a relay bounces such a message if the next server lacks the extension.
+func (s *server) transmit(ctx context.Context, m *gomail.Msg, international bool) error {
+	client, err := gomail.NewClient(s.host, s.options...) // a client is mutated by authentication, so it is not shared
+	if err != nil {
+		return err
+	}
+	session, err := client.DialToSMTPClientWithContext(ctx)
+	if err != nil {
+		return fmt.Errorf("connecting to the SMTP server: %w", err)
+	}
+	defer func() { _ = client.CloseWithSMTPClient(session) }() // the outcome is known by then
+	if offered, _ := session.Extension("SMTPUTF8"); international && !offered {
+		return fmt.Errorf("%w: an address has non-ASCII characters before the @, and the SMTP server does not offer SMTPUTF8", errRefused)
+	}
+	session.SkipSMTPUTF8(!international)
+	return client.SendWithSMTPClient(session, m)
+}
+
+// parseAddress parses an address, and converts an international domain to punycode.
+func parseAddress(address string) (*netmail.Address, error) {
+	parsed, err := netmail.ParseAddress(address)
+	if err != nil {
+		return nil, err
+	}
+	at := strings.LastIndex(parsed.Address, "@") + 1
+	if domain := parsed.Address[at:]; !isASCII(domain) {
+		if domain, err = idna.Lookup.ToASCII(domain); err != nil {
+			return nil, err
+		}
+		parsed.Address = parsed.Address[:at] + domain
+	}
+	return parsed, nil
+}
+
+func isASCII(s string) bool {
+	return !strings.ContainsFunc(s, func(r rune) bool { return r > unicode.MaxASCII })
 }
