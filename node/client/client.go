@@ -93,7 +93,11 @@ func newTransport() *http.Transport {
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.MaxIdleConns = 1024
 	t.MaxIdleConnsPerHost = 256
+	// Over TLS the client speaks HTTP/1.1, so it must not offer HTTP/2 as the default transport does.
 	t.ForceAttemptHTTP2 = false
+	if t.TLSClientConfig != nil {
+		t.TLSClientConfig.NextProtos = nil
+	}
 	t.DisableCompression = true // within one site, it costs more time than it saves
 	return t
 }

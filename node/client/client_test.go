@@ -1,6 +1,7 @@
 package client
 
 import (
+	"crypto/tls"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -10,6 +11,22 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/store"
 )
+
+func TestTheClientTalksToAServerThatOffersHTTP2(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	server.TLS = &tls.Config{NextProtos: []string{"h2", "http/1.1"}}
+	server.EnableHTTP2 = true
+	server.StartTLS()
+	defer server.Close()
+	c := New(server.URL)
+	defer c.Close()
+	// This stands in for the system's authorities. TrustCA would replace the transport.
+	c.http.Transport.(*http.Transport).TLSClientConfig.RootCAs = server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
+	if err := c.Ready(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
 
 func tokenOf(p store.Partition, seq uint64) string {
 	var r store.Request
