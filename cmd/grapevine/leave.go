@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"os"
+	"os/signal"
 	"strings"
 	"time"
 
@@ -14,7 +17,8 @@ import (
 type leaveVerb struct {
 	operator    `embed:""`
 	destructive `embed:""`
-	NoWait      bool          `help:"Return immediately, and let the node leave in the background."`
+	NoWait      bool          `xor:"cancel" help:"Return immediately, and let the node leave in the background."`
+	Cancel      bool          `xor:"cancel" help:"Keep a node that is still waiting to leave."`
 	Timeout     time.Duration `default:"1h" help:"Time to wait. The node continues to leave after that. (${default})"`
 }
 
@@ -27,8 +31,12 @@ The cluster keeps serving reads and writes. To preview what would move:
   grapevine leave --data /var/lib/grapevine
   grapevine leave --node http://10.0.0.7:7400 --secret-file secret
 
-It does not rejoin if its service is restarted; with an empty --data, the machine joins as a
-new node. To remove a node that is lost, use grapevine forget.`
+Interrupting this command does not stop the node from leaving. Until its data is handed over, this does:
+
+  grapevine leave --cancel --data /var/lib/grapevine
+
+A node that has left does not rejoin if its service is restarted; with an empty --data, the machine joins
+as a new node. To remove a node that is lost, use grapevine forget.`
 }
 
 // pollEvery is the interval at which the progress of a leaving node is polled.
@@ -49,6 +57,9 @@ func (v *leaveVerb) Run(c *console) error {
 	if v.Data == "" && c.given.Node == "" && c.client.Base() != defaultNode {
 		return &hinted{errors.New("a context identifies a cluster, not which of its nodes should leave"), "specify the node with --data DIR or --node URL; `grapevine peers` lists them"}
 	}
+	if v.Cancel {
+		return cancelLeave(c, api)
+	}
 	if err := v.confirm(c, "remove node %s from its cluster for good", nameAndID(selfOf(members))); err != nil {
 		return err
 	}
@@ -57,7 +68,9 @@ func (v *leaveVerb) Run(c *console) error {
 		return c.withAdvice(err)
 	}
 	if !v.NoWait {
-		ctx, cancel := context.WithTimeout(c.ctx, v.Timeout)
+		ctx, stop := signal.NotifyContext(c.ctx, os.Interrupt)
+		defer stop()
+		ctx, cancel := context.WithTimeout(ctx, v.Timeout)
 		defer cancel()
 		w := leaveWatcher{c: c, node: d.Node, clients: clientsOf(api, members), names: health.NamesOf(members), grace: exitGrace}
 		if err := w.wait(ctx); err != nil {
@@ -74,6 +87,20 @@ func (v *leaveVerb) Run(c *console) error {
 		fmt.Fprintf(c.out, "node %s has left\n", c.nameOf(d.Node))
 	}
 	return nil
+}
+
+func cancelLeave(c *console, api *client.Client) error {
+	d, err := api.CancelLeave(c.ctx)
+	switch client.StatusOf(err) {
+	case http.StatusConflict:
+		return &hinted{err, "`grapevine ring` shows the state of each node"}
+	case http.StatusMethodNotAllowed:
+		return &hinted{err, "the node runs the previous release, which cannot cancel: upgrade it, or let it leave and join it again"}
+	}
+	if err != nil {
+		return c.withAdvice(err)
+	}
+	return c.say(d, fmt.Sprintf("node %s stays in the cluster", c.nameOf(d.Node)))
 }
 
 // nameAndID returns an unambiguous name for a member.
@@ -123,7 +150,7 @@ func (d *leaveWatcher) wait(ctx context.Context) error {
 		case <-ctx.Done():
 			return &hinted{
 				fmt.Errorf("node %s has not left yet: %w", d.c.nameOf(d.node), ctx.Err()),
-				"it continues in the background; `grapevine status` shows its progress and what it is waiting for",
+				"it continues in the background; `grapevine status` shows its progress and what it is waiting for, and `grapevine leave --cancel` keeps the node",
 			}
 		}
 	}
@@ -133,6 +160,8 @@ func (d *leaveWatcher) wait(ctx context.Context) error {
 func (d *leaveWatcher) check(ctx context.Context) (gone bool, err error) {
 	h, err := d.clients[0].Health(ctx)
 	switch {
+	case err == nil && h.Node == d.node && h.RingState == "active":
+		return false, &hinted{fmt.Errorf("node %s stays: its departure was cancelled", d.c.nameOf(d.node)), "to remove it after all, run this command again"}
 	case err == nil && h.Node == d.node:
 		d.ended = time.Time{}
 		d.printProgress(d.progress(h))

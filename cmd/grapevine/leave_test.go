@@ -72,6 +72,7 @@ func TestLeavingNodeIsWatchedThroughPeersAfterItExits(t *testing.T) {
 	}{
 		"it copies":                       {own: "leaving", others: "leaving", want: "leaving: the other nodes are copying 3 partitions\n"},
 		"it has handed over all its data": {own: "gone", others: "gone", want: "out of the ring: all partitions are handed over; waiting for the node to stop\n"},
+		"it was told to stay":             {own: "active", others: "active", want: "stays: its departure was cancelled"},
 		"it has left":                     {others: "gone", gone: true},
 		"it ended before it had left":     {others: "leaving", want: "has stopped, but is still leaving in the ring"},
 		"nobody answers":                  {want: "has stopped, and no other node is reachable from here"},
@@ -89,7 +90,7 @@ func TestLeavingNodeIsWatchedThroughPeersAfterItExits(t *testing.T) {
 			if errors.As(err, &h) {
 				text += h.Error()
 			}
-			if gone != c.gone || !strings.Contains(text, c.want) || (err != nil) != (c.own == "" && !c.gone) {
+			if gone != c.gone || !strings.Contains(text, c.want) || (err != nil) != (c.own == "" && !c.gone || c.own == "active") {
 				t.Errorf("gone %v, %q, %v", gone, text, err)
 			}
 		})

@@ -43,6 +43,12 @@ func (c *Client) CutOff(ctx context.Context, ids ...string) error {
 // Block is the former name of CutOff. To block a user, see BlockUser.
 func (c *Client) Block(ctx context.Context, ids ...string) error { return c.CutOff(ctx, ids...) }
 
+// CancelLeave keeps the node in the ring if it is still waiting to leave, and fails with 409 if it
+// has left. It needs the operator token.
+func (c *Client) CancelLeave(ctx context.Context) (out Departure, err error) {
+	return out, c.call(ctx, "DELETE", "/v1/cluster/leave", nil, &out)
+}
+
 // Leave makes the node hand its data to the others and leave the ring. Its process exits
 // when they have everything. Leave needs the operator token.
 func (c *Client) Leave(ctx context.Context) (out Departure, err error) {

@@ -410,6 +410,10 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"Locate":                   func() error { l, err := c.Locate(ctx, "@a b&c"); return got(err, l.Key == "@a b&c") },
 		"Status":                   func() error { o, err := c.Status(ctx); return got(err, o.Node == "node-a") },
 		"Ready":                    func() error { return c.Ready(ctx) },
+		"CancelLeave": func() error {
+			d, err := c.With(client.WithToken(opToken)).CancelLeave(ctx)
+			return got(err, d.State == "active")
+		},
 		"Leave": func() error {
 			d, err := c.With(client.WithToken(opToken)).Leave(ctx)
 			return got(err, d.State == "leaving")

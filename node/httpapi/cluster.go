@@ -165,6 +165,16 @@ type departureReply struct{ Body apitypes.Departure }
 func (a *api) operateRoutes() {
 	tags := []string{"cluster"}
 	register(a, operator, huma.Operation{
+		OperationID: "cancel-leave", Method: http.MethodDelete, Path: "/v1/cluster/leave", Tags: tags,
+		Summary:     "Keep this node in the ring, if it is still waiting to leave",
+		Description: "Does nothing if the node is not leaving. 409 when it has already left the ring.",
+
+		DefaultStatus: http.StatusOK, Errors: []int{http.StatusConflict},
+	}, func(ctx context.Context, _ *struct{}) (*departureReply, error) {
+		d, err := a.Cluster.CancelLeave(ctx)
+		return &departureReply{d}, err
+	})
+	register(a, operator, huma.Operation{
 		OperationID: "leave", Method: http.MethodPost, Path: "/v1/cluster/leave", Tags: tags,
 		Summary:     "Remove this node: move its data to the others, then stop it",
 		Description: "The node keeps serving until other nodes hold its data; its health shows the progress. 409 when no other node could hold the data.",

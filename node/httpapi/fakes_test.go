@@ -371,6 +371,9 @@ func (f fakeCluster) Plan(ctx context.Context, ch client.RingChanges, _ bool) (c
 	f.changes = ch
 	return client.Plan{Nodes: []client.PlanNode{}, Notes: []string{}}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
+func (f fakeCluster) CancelLeave(ctx context.Context) (client.Departure, error) {
+	return client.Departure{Node: "node-a", State: "active"}, f.do(ctx, social.Identity{}, social.PageRequest{})
+}
 func (f fakeCluster) Leave(ctx context.Context) (client.Departure, error) {
 	return client.Departure{Node: "node-a", State: "leaving"}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }

@@ -185,6 +185,8 @@ type Cluster interface {
 	Plan(ctx context.Context, ch apitypes.RingChanges, sized bool) (apitypes.Plan, error)
 	// Leave starts to remove this node from the ring.
 	Leave(ctx context.Context) (apitypes.Departure, error)
+	// CancelLeave keeps a leaving node in the ring.
+	CancelLeave(ctx context.Context) (apitypes.Departure, error)
 	// Forget removes another node, given its id or short id.
 	Forget(ctx context.Context, node string) (apitypes.Departure, error)
 	// Repair starts a round of anti-entropy with all peers.

@@ -66,6 +66,16 @@ func (c *cluster) set(i int, state ring.State) {
 	c.now = ring.New(c.view)
 }
 
+// stay makes a leaving node active again.
+func (c *cluster) stay(i int) {
+	c.nodes[i].Stay()
+	c.mu.Lock()
+	c.view = c.view.Clone()
+	c.view.Set(ring.Member{Node: c.nodes[i].id, Replica: 1, State: ring.Active, Weight: 100, Epoch: 2})
+	c.now = ring.New(c.view)
+	c.mu.Unlock()
+}
+
 func (c *cluster) ring() *ring.Ring {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -348,6 +358,20 @@ func TestBlocksMoveWhenNodesJoinAndLeave(t *testing.T) {
 		c.set(0, ring.Gone)
 		waitFor(c.T, func() bool { return c.nodes[0].HandedOver(c.ring(), true) })
 		time.Sleep(time.Hour)
+		c.checkPlacement(ids)
+	})
+}
+
+func TestANodeThatStaysKeepsItsShareOfTheBlocks(t *testing.T) {
+	inCluster(t, 5, func(c *cluster) {
+		ids := c.put(c.Context(), 0, 200)
+		c.set(0, ring.Leaving)
+		next := c.view.Clone()
+		next.Set(ring.Member{Node: "node-a", Replica: 1, State: ring.Gone, Weight: 100, Epoch: 1})
+		waitFor(c.T, func() bool { return c.nodes[0].HandedOver(ring.New(next), false) })
+		c.stay(0)
+		c.set(4, ring.Gone) // node-a gets more partitions
+		time.Sleep(2 * time.Hour)
 		c.checkPlacement(ids)
 	})
 }

@@ -110,6 +110,13 @@ func (s *Store) HandedOver(next *ring.Ring, final bool) bool {
 	return s.requestPass(passRequest{next.Digest(), final})
 }
 
+// Stay undoes HandedOver: this node keeps and fetches the blocks of the current placement again.
+func (s *Store) Stay() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.leave = nil
+}
+
 // requestPass requests a pass, and reports whether one that started after the first such request
 // has completed.
 func (s *Store) requestPass(l passRequest) bool {

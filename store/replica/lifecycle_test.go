@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -268,6 +269,46 @@ func TestANodeLeavesWithoutLoss(t *testing.T) {
 			}
 		}
 		c.quiet()
+	})
+}
+
+func TestACancelledLeaveRestoresTheRing(t *testing.T) {
+	simulate(t, 5, lan, func(c *cluster) {
+		written := c.fill(300, "v")
+		leaver := c.on(id(1))
+		before := leaver.Ring()
+		c.crash(id(4)) // a successor, for which the leaving node waits
+		if err := leaver.Leave(); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Second)
+		maps.Copy(written, c.fill(100, "meanwhile"))
+		for range 2 {
+			if err := leaver.Stay(context.Background()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.start(id(4))
+		c.settle()
+		c.serves(written)
+		c.eventually("only the earlier owners have copies", func() error {
+			for _, n := range c.running() {
+				for _, p := range c.on(n.id).Status() {
+					if !slices.Equal(p.Owners, before.Owners(p.ID)) || len(p.Coming) > 0 || p.Moved {
+						return fmt.Errorf("%s has %+v, want the owners %v", n.id, p, before.Owners(p.ID))
+					}
+				}
+			}
+			return nil
+		})
+		c.quiet()
+		if err := leaver.Leave(); err != nil {
+			t.Fatal(err)
+		}
+		<-leaver.Left()
+		if err := leaver.Stay(context.Background()); !errors.Is(err, replica.ErrGone) {
+			t.Errorf("after it has left: %v", err)
+		}
 	})
 }
 

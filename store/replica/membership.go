@@ -12,9 +12,10 @@ import (
 	"grapevine/store/ring"
 )
 
-// Errors of Leave and Forget.
+// Errors of Leave, Stay and Forget.
 var (
 	ErrLastMember    = membership.ErrLastMember
+	ErrGone          = membership.ErrGone
 	ErrAlive         = membership.ErrAlive
 	ErrUnknownMember = membership.ErrUnknownMember
 )
@@ -28,6 +29,9 @@ func (s *Store) Active() bool { return s.membership.Active() }
 
 // Leave starts to hand this node's data over to others, or returns ErrLastMember.
 func (s *Store) Leave() error { return s.membership.Leave() }
+
+// Stay cancels Leave, or returns ErrGone.
+func (s *Store) Stay(ctx context.Context) error { return s.membership.Stay(ctx) }
 
 // Left returns a channel that is closed when this node has left and the process may end.
 func (s *Store) Left() <-chan struct{} { return s.membership.Left() }

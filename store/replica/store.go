@@ -103,6 +103,7 @@ type Cluster = membership.Cluster
 type noAttachments struct{}
 
 func (noAttachments) Ready(*ring.Ring) bool            { return true }
+func (noAttachments) Stay()                            {}
 func (noAttachments) HandedOver(*ring.Ring, bool) bool { return true }
 
 // Store is a node's part of the replicated store. It implements store.Rows, store.Prefetcher,

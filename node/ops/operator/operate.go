@@ -12,6 +12,23 @@ import (
 	"grapevine/store/ring"
 )
 
+// CancelLeave implements httpapi.Cluster.
+func (s *Service) CancelLeave(ctx context.Context) (apitypes.Departure, error) {
+	if s.isEdge() {
+		return apitypes.Departure{}, social.Errorf(social.Conflict, "an edge node is not in the ring, and cannot be leaving it; pass the address of the node that is")
+	}
+	wasLeaving := s.ringState() == ring.Leaving.String()
+	switch err := s.cfg.Store.Stay(ctx); {
+	case errors.Is(err, replica.ErrGone):
+		return apitypes.Departure{}, social.Errorf(social.Conflict, "the node has already left the ring; when it has stopped, start it with an empty --data, the secret and --join")
+	case err != nil:
+		return apitypes.Departure{}, err
+	case wasLeaving:
+		s.cfg.Log.Info("staying in the ring at the operator's request")
+	}
+	return s.departure(s.self()), nil
+}
+
 // Leave implements httpapi.Cluster.
 func (s *Service) Leave(context.Context) (apitypes.Departure, error) {
 	if s.isEdge() {

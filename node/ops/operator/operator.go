@@ -97,6 +97,7 @@ type replicas interface {
 	Digest(p store.Partition) (digest uint64, rows int, err error)
 	Held(p store.Partition, keys []store.Key) ([]crdt.Row, *causal.Vector, error)
 	Leave() error
+	Stay(ctx context.Context) error
 	Forget(id p2p.NodeID) error
 	Repair()
 }

@@ -81,6 +81,8 @@ func (mg *Manager) askForView() error {
 // advance makes this node's next state transition in the ring if it is due, and returns when to
 // check again.
 func (mg *Manager) advance() (again time.Duration, err error) {
+	mg.advancing <- struct{}{}
+	defer func() { <-mg.advancing }()
 	v := mg.View()
 	m, ok := v.Member(mg.cfg.Self)
 	replica := mg.node.Replica()

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"sync"
@@ -10,9 +11,10 @@ import (
 	"grapevine/store/ring"
 )
 
-// Errors of Leave and Forget.
+// Errors of Leave, Stay and Forget.
 var (
 	ErrLastMember    = errors.New("replica: the only active member of a cluster cannot leave it")
+	ErrGone          = errors.New("replica: the node is no longer in the ring")
 	ErrAlive         = errors.New("replica: the node is alive: it can leave by itself")
 	ErrUnknownMember = errors.New("replica: no such member of the ring")
 )
@@ -29,6 +31,12 @@ func (l *leaving) begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.wanted = true
+}
+
+func (l *leaving) cancel() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.wanted = false
 }
 
 func (l *leaving) begun() bool {
@@ -66,6 +74,33 @@ func (mg *Manager) Leave() error {
 	mg.leaving.begin()
 	m.State = ring.Leaving
 	v.Set(m)
+	return mg.adopt(v)
+}
+
+// Stay cancels Leave. A leaving member still owns its partitions, so it is active again at once.
+// Stay does nothing if the node is not leaving, and returns ErrGone if it is too late.
+func (mg *Manager) Stay(ctx context.Context) error {
+	select {
+	case mg.advancing <- struct{}{}:
+		defer func() { <-mg.advancing }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	v := mg.View()
+	if v == nil {
+		return store.ErrUnavailable
+	}
+	m, ok := v.Member(mg.cfg.Self)
+	switch {
+	case !ok || m.State < ring.Leaving:
+		return nil
+	case m.State == ring.Gone:
+		return ErrGone
+	}
+	m.State, m.Epoch = ring.Active, m.Epoch+1
+	v.Set(m)
+	mg.leaving.cancel()
+	mg.cfg.Attachments.Stay()
 	return mg.adopt(v)
 }
 

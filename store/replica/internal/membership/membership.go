@@ -39,7 +39,7 @@ type Node interface {
 	HandedOver() bool
 }
 
-// Attachments is per-partition data stored outside the rows. Both methods start the necessary
+// Attachments is per-partition data stored outside the rows. Ready and HandedOver start the necessary
 // work, and are called again until they return true.
 type Attachments interface {
 	// Ready reports whether a node that has caught up with its rows can count as an owner.
@@ -47,6 +47,8 @@ type Attachments interface {
 	// HandedOver reports whether the owners in next, a placement without this node, have everything
 	// that is stored here. If final is set, next is already in effect.
 	HandedOver(next *ring.Ring, final bool) bool
+	// Stay stops the work that HandedOver has started.
+	Stay()
 }
 
 // Cluster confines a node's network to one cluster.
@@ -91,6 +93,8 @@ type Manager struct {
 	ctx   context.Context
 	topic p2p.Topic
 
+	advancing chan struct{} // held while Stay or advance decides on this node's state
+
 	adopting chan struct{} // serializes changes of the view; sending acquires it
 	installs *rate.Limiter
 	waiting  waitingViews
@@ -102,7 +106,7 @@ type Manager struct {
 // Open returns a Manager that listens for views until Close. Its work ends with ctx. The caller
 // registers Handle for Protocol, and calls LearnView and then Run.
 func Open(ctx context.Context, cfg Config) (_ *Manager, err error) {
-	mg := &Manager{cfg: cfg, node: cfg.Node, ctx: ctx, adopting: make(chan struct{}, 1), leaving: leaving{left: make(chan struct{})}}
+	mg := &Manager{cfg: cfg, node: cfg.Node, ctx: ctx, advancing: make(chan struct{}, 1), adopting: make(chan struct{}, 1), leaving: leaving{left: make(chan struct{})}}
 	mg.installs = rate.NewLimiter(installRate, installBurst)
 	if mg.topic, err = cfg.Broadcaster.Join(topic, mg.receive); err != nil {
 		return nil, err

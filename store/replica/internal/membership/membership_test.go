@@ -48,6 +48,7 @@ func (n *fakeNode) Install(v *ring.View) error {
 type fakeAttachments struct{ lagging *atomic.Bool }
 
 func (a fakeAttachments) Ready(*ring.Ring) bool          { return !a.lagging.Load() }
+func (fakeAttachments) Stay()                            {}
 func (fakeAttachments) HandedOver(*ring.Ring, bool) bool { return true }
 
 // withPair runs a test on a founder and a node that is joining and has not caught up.
