@@ -68,6 +68,8 @@ type Deps struct {
 	Admin string
 	// Certificate returns the state of the node's TLS certificate. It is nil without HTTPS.
 	Certificate func() apitypes.Certificate
+	// RenewCertificate starts to replace the certificate, and returns its state. It is nil without --acme.
+	RenewCertificate func(context.Context) apitypes.Certificate
 	// Reachable reports whether there is a connection to a peer; nil means Members.Alive.
 	Reachable func(p2p.NodeID) bool
 	// Block cuts the node off from all peers for which blocked returns true. Nil means

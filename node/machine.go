@@ -126,6 +126,9 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if deps.Certificate = m.certificate; m.certificate != nil {
 		exportExpiry(m.certificate, metrics)
 	}
+	if m.certs != nil {
+		deps.RenewCertificate = m.certs.Renew
+	}
 	if err := m.openNetwork(ctx, cfg, deps.Secret, log, metrics); err != nil {
 		return err
 	}

@@ -345,7 +345,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed, ExplainDelivery: n.federation.ExplainDelivery,
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Strangers: n.network.Strangers, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
-		History: n.deps.History, Certificate: n.deps.Certificate,
+		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate,
 		Problems:  n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics)))),
 		DigestKey: n.deps.Secret.Key("digests of what is explained"),
 		Now:       n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,

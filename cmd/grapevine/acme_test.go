@@ -319,6 +319,20 @@ func TestPublicListenersServeClientsButNotOperators(t *testing.T) {
 	}
 }
 
+func TestCertificateIsRenewedOnRequest(t *testing.T) {
+	s := newACMESite(t, 90*24*time.Hour)
+	nodes := s.start(nil)
+	s.ca.Route(nodes[0].PublicHTTP, nodes[0].PublicHTTPS)
+	old := s.awaitCertificate(nodes, nil)
+	out, err := exec.Command(s.program, "certificate", "renew", "--data", nodes[0].data).CombinedOutput()
+	if err != nil || !bytes.Contains(out, []byte(publicHost+" has a new certificate")) {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if bytes.Equal(s.served(nodes[0]).RawSubjectPublicKeyInfo, old.RawSubjectPublicKeyInfo) {
+		t.Error("the node serves the old key")
+	}
+}
+
 func TestDoctorSaysWhyThereIsNoCertificate(t *testing.T) {
 	s := newACMESite(t, time.Hour)
 	s.ca.Route("", "")

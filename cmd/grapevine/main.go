@@ -48,6 +48,7 @@ type grammar struct {
 	Leave      leaveVerb        `cmd:"" help:"Remove a running node: move its data to the others, then stop it."`
 	Forget     forgetVerb       `cmd:"" help:"Remove a node that will never come back, and restore its copies on the others."`
 	Repair     repairVerb       `cmd:"" help:"Compare a node's data with the other nodes now."`
+	Certs      certificateVerbs `cmd:"" name:"certificate" help:"Renew the TLS certificate early."`
 	Token      tokenVerb        `cmd:"" help:"Print the operator token."`
 	Apps       applicationVerbs `cmd:"" name:"applications" help:"List, create or revoke application keys for the change feed."`
 	User       userVerbs        `cmd:"" help:"Moderate an account, set its role, or reset its password."`

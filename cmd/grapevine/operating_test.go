@@ -125,6 +125,8 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 	for _, command := range slices.Concat(commandsOf(t, "backups.md"), commandsOf(t, "restoring.md"), commandsOf(t, "operating.md")) {
 		data, before := "web-1", ""
 		switch {
+		case strings.HasPrefix(command, "grapevine certificate renew"): // TestCertificateIsRenewedOnRequest has an authority
+			fallthrough
 		case strings.Contains(command, "s3://"):
 			if why := whyRejected(newParser(t), strings.TrimPrefix(command, "grapevine ")); why != "" { // there is no bucket
 				t.Errorf("%s: %s", command, why)

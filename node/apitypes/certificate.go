@@ -12,6 +12,7 @@ const (
 type Certificate struct {
 	Source    string    `json:"source" enum:"file,acme" doc:"file for --tls-cert, acme for --acme."`
 	Host      string    `json:"host,omitempty" doc:"The host that the certificate is ordered for. Only with acme."`
+	Serial    string    `json:"serial,omitempty" doc:"The serial number of the certificate, in hex. Only with acme."`
 	NotBefore time.Time `json:"not_before,omitzero" doc:"Absent if the node has no certificate."`
 	NotAfter  time.Time `json:"not_after,omitzero" doc:"When the certificate expires. Absent if the node has none."`
 	NextOrder time.Time `json:"next_order,omitzero" doc:"When the next certificate will be ordered. Only with acme, and absent during an order."`

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/hex"
 	"encoding/pem"
 	"errors"
 	"io/fs"
@@ -36,6 +37,9 @@ func (c *certificate) parse(host string) (err error) {
 
 func (c *certificate) leaf() *x509.Certificate { return c.pair.Leaf }
 
+// serial returns the serial number in hex.
+func (c *certificate) serial() string { return hex.EncodeToString(c.leaf().SerialNumber.Bytes()) }
+
 // newerThan orders certificates in the same way on all nodes; nil is the oldest. It does not
 // compare expiry dates, because an authority may shorten the lifetime of its certificates.
 func (c *certificate) newerThan(other *certificate) bool {
@@ -47,11 +51,14 @@ func (c *certificate) newerThan(other *certificate) bool {
 
 // renewAt returns when a third of the current certificate's lifetime is left, or the zero time if
 // there is none. The lifetime counts from the order: authorities backdate certificates, so a
-// short-lived one could otherwise be due on arrival.
+// short-lived one could otherwise be due on arrival. After Renew, the time is in the past.
 func (m *Manager) renewAt() time.Time {
 	c := m.current.Load()
 	if c == nil {
 		return time.Time{}
+	}
+	if c == m.unwanted.Load() {
+		return c.leaf().NotBefore
 	}
 	end := c.leaf().NotAfter
 	return end.Add(-end.Sub(c.Obtained) / 3)

@@ -68,7 +68,8 @@ type Manager struct {
 
 	adopting sync.Mutex // held while current and its file change
 	current  atomic.Pointer[certificate]
-	former   *certificate // from another authority; it is served until there is a current one
+	unwanted atomic.Pointer[certificate] // the last one that was to be renewed early
+	former   *certificate                // from another authority; it is served until there is a current one
 
 	mu        sync.Mutex
 	nextRead  chan struct{} // closed at the end of the next read that begins
@@ -163,6 +164,7 @@ func (n *member) refresh(ctx context.Context) (state, error) {
 		return state{}, err
 	}
 	n.adopt(s.certificate)
+	n.followRenewal(s.last())
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.seen = s
@@ -174,14 +176,18 @@ func (m *Manager) fresh(ctx context.Context) state {
 	m.mu.Lock()
 	done := m.nextRead
 	m.mu.Unlock()
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
+	m.wakeRun()
 	sleep(ctx, storeTimeout, done)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.seen
+}
+
+func (m *Manager) wakeRun() {
+	select {
+	case m.wake <- struct{}{}:
+	default:
+	}
 }
 
 func (m *Manager) setTrouble(err error) {

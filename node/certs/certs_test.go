@@ -175,6 +175,26 @@ func (w *world) refuse(status int, problem, retryAfter string) *atomic.Int32 {
 	return &refused
 }
 
+func TestAnEarlyRenewalGivesAllNodesANewKeyEvenIfTheAskedNodeIsLost(t *testing.T) {
+	w := newWorld(t)
+	asked, other := w.start("asked"), w.start("other").routed()
+	old := asked.servesOtherThan(nil)
+	w.advance(time.Hour)
+	w.refuse(http.StatusServiceUnavailable, "serverInternal", "1")
+	if got := asked.Renew(t.Context()).Serial; got != fmt.Sprintf("%x", old.SerialNumber.Bytes()) {
+		t.Errorf("it replaces %s, and served %x", got, old.SerialNumber)
+	}
+	other.await("the failure is known", func() bool { return other.Status().Failing })
+	asked.stop()
+	w.ca.Intercept(acmetest.NewOrder, func(http.ResponseWriter, *http.Request) bool { return true })
+	w.advance(time.Minute)
+	renewed := other.servesOtherThan(old)
+	if bytes.Equal(renewed.RawSubjectPublicKeyInfo, old.RawSubjectPublicKeyInfo) {
+		t.Error("the new certificate has the old key")
+	}
+	other.waitsFor(w.untilDue(renewed))
+}
+
 func TestOneOrderServesAllNodesAndIsRenewedWithAThirdLeft(t *testing.T) {
 	w := newWorld(t)
 	var nodes []*node

@@ -32,6 +32,8 @@ type order struct {
 	Error      string    `cbor:"10,keyasint"` // of the last failure
 	Advice     string    `cbor:"11,keyasint"`
 	RetryAfter time.Time `cbor:"12,keyasint"` // set by the authority
+
+	Replaces string `cbor:"13,keyasint,omitempty"` // the serial of a certificate that the operator wants renewed early
 }
 
 func (o order) running() bool { return o.Number > 0 && o.Ended.IsZero() }

@@ -11,7 +11,7 @@ import (
 func (m *Manager) Status() apitypes.Certificate {
 	out := apitypes.Certificate{Source: apitypes.CertificateACME, Host: m.cfg.Host}
 	if c := m.served(); c != nil {
-		out.NotBefore, out.NotAfter = c.leaf().NotBefore, c.leaf().NotAfter
+		out.Serial, out.NotBefore, out.NotAfter = c.serial(), c.leaf().NotBefore, c.leaf().NotAfter
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -131,6 +131,9 @@ func (n *member) orderAfter(last order) (o order, err error) {
 	o = last
 	o.Number, o.Host, o.Node, o.Started, o.Ended = last.Number+1, n.cfg.Host, n.Self, n.cfg.Now(), time.Time{}
 	o.RetryAfter = time.Time{} // it has passed, and may be on another node's clock
+	if c := n.unwanted.Load(); c != nil {
+		o.Replaces = c.serial()
+	}
 	if last.running() {
 		o.Failures++
 	}

@@ -49,6 +49,12 @@ func (c *Client) CancelLeave(ctx context.Context) (out Departure, err error) {
 	return out, c.call(ctx, "DELETE", "/v1/cluster/leave", nil, &out)
 }
 
+// RenewCertificate makes the cluster order a new certificate, with a new key, and returns the one
+// that will be replaced. It needs the operator token, and fails with 409 without --acme.
+func (c *Client) RenewCertificate(ctx context.Context) (out Certificate, err error) {
+	return out, c.call(ctx, "POST", "/v1/cluster/certificate/renew", nil, &out)
+}
+
 // Leave makes the node hand its data to the others and leave the ring. Its process exits
 // when they have everything. Leave needs the operator token.
 func (c *Client) Leave(ctx context.Context) (out Departure, err error) {

@@ -414,6 +414,10 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			d, err := c.With(client.WithToken(opToken)).CancelLeave(ctx)
 			return got(err, d.State == "active")
 		},
+		"RenewCertificate": func() error {
+			old, err := c.With(client.WithToken(opToken)).RenewCertificate(ctx)
+			return got(err, old.Serial == "2a")
+		},
 		"Leave": func() error {
 			d, err := c.With(client.WithToken(opToken)).Leave(ctx)
 			return got(err, d.State == "leaving")

@@ -159,11 +159,24 @@ func (a *api) inspectRoutes() {
 	})
 }
 
-type departureReply struct{ Body apitypes.Departure }
+type (
+	departureReply   struct{ Body apitypes.Departure }
+	certificateReply struct{ Body apitypes.Certificate }
+)
 
 // operateRoutes registers the operations that change the cluster.
 func (a *api) operateRoutes() {
 	tags := []string{"cluster"}
+	register(a, operator, huma.Operation{
+		OperationID: "renew-certificate", Method: http.MethodPost, Path: "/v1/cluster/certificate/renew", Tags: tags,
+		Summary:     "Order a new TLS certificate now, with a new key",
+		Description: "Returns the certificate that will be replaced. The overview shows the new one, or why the order failed. 409 when the node runs without --acme.",
+
+		DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusConflict},
+	}, func(ctx context.Context, _ *struct{}) (*certificateReply, error) {
+		c, err := a.Cluster.RenewCertificate(ctx)
+		return &certificateReply{c}, err
+	})
 	register(a, operator, huma.Operation{
 		OperationID: "cancel-leave", Method: http.MethodDelete, Path: "/v1/cluster/leave", Tags: tags,
 		Summary:     "Keep this node in the ring, if it is still waiting to leave",

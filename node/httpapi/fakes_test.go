@@ -374,6 +374,9 @@ func (f fakeCluster) Plan(ctx context.Context, ch client.RingChanges, _ bool) (c
 func (f fakeCluster) CancelLeave(ctx context.Context) (client.Departure, error) {
 	return client.Departure{Node: "node-a", State: "active"}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
+func (f fakeCluster) RenewCertificate(ctx context.Context) (client.Certificate, error) {
+	return client.Certificate{Source: "acme", Serial: "2a"}, f.do(ctx, social.Identity{}, social.PageRequest{})
+}
 func (f fakeCluster) Leave(ctx context.Context) (client.Departure, error) {
 	return client.Departure{Node: "node-a", State: "leaving"}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }

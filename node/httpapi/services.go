@@ -187,6 +187,8 @@ type Cluster interface {
 	Leave(ctx context.Context) (apitypes.Departure, error)
 	// CancelLeave keeps a leaving node in the ring.
 	CancelLeave(ctx context.Context) (apitypes.Departure, error)
+	// RenewCertificate starts to replace the certificate of --acme, and returns the present one.
+	RenewCertificate(ctx context.Context) (apitypes.Certificate, error)
 	// Forget removes another node, given its id or short id.
 	Forget(ctx context.Context, node string) (apitypes.Departure, error)
 	// Repair starts a round of anti-entropy with all peers.

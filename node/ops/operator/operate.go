@@ -75,6 +75,17 @@ func (s *Service) Repair(context.Context) error {
 	return nil
 }
 
+// RenewCertificate implements httpapi.Cluster.
+func (s *Service) RenewCertificate(ctx context.Context) (apitypes.Certificate, error) {
+	switch {
+	case s.cfg.RenewCertificate == nil:
+		return apitypes.Certificate{}, social.Errorf(social.Conflict, "this node runs without --acme, so it orders no certificates")
+	case s.cfg.Store.RingView() == nil:
+		return apitypes.Certificate{}, store.ErrUnavailable
+	}
+	return s.cfg.RenewCertificate(ctx), nil
+}
+
 // departure returns the current ring state of a member.
 func (s *Service) departure(id p2p.NodeID) apitypes.Departure {
 	m, _ := s.cfg.Store.RingView().Member(id)

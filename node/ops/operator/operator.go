@@ -25,7 +25,7 @@ import (
 	"grapevine/store/ring"
 )
 
-// Config gives a Service access to its node. All fields but History and Certificate are required.
+// Config gives a Service access to its node. All fields but History and those for certificates are required.
 type Config struct {
 	Store     replicas
 	Engine    interface{ Stats() store.EngineStats }
@@ -77,6 +77,8 @@ type Config struct {
 	Problems func() []apitypes.HealthProblem
 	// Certificate returns the state of the node's TLS certificate. It is nil without HTTPS.
 	Certificate func() apitypes.Certificate
+	// RenewCertificate starts to replace the certificate, and returns its state. It is nil without --acme.
+	RenewCertificate func(context.Context) apitypes.Certificate
 	// DigestKey is the key for the digests in explanations. It is the same on all nodes.
 	DigestKey []byte
 
