@@ -259,6 +259,10 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 	if err != nil {
 		return err
 	}
+	ownHost, err := config.Config{}.AdvertiseHost(cfg.Gossip)
+	if err != nil {
+		return err
+	}
 	var members atomic.Pointer[swim.Swim]
 	m.host, err = libp2pnet.New(ctx, libp2pnet.Config{
 		Key: key, Secret: secret, Listen: cfg.P2P, Advertise: p2pHost, Log: log, Metrics: metrics,
@@ -298,6 +302,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 	m.swim, err = swim.New(ctx, swim.Config{
 		Self: m.host.Self(), Name: cfg.NodeName(), Edge: cfg.Edge, Key: key, Secret: secret, Listen: cfg.Gossip, Port: usual.load(), Advertise: gossipHost,
 		Addrs: p2p.Addrs{P2P: m.host.Addr(), HTTP: apitypes.Address(m.scheme + httpAddr)}, Join: cfg.Join,
+		Fallback: ownHost,
 		Answered: m.host.Answered, Remembered: remembered, Save: func(addrs []string) { peers.save(addrs, log) },
 		Log: log, Metrics: metrics,
 	})

@@ -78,7 +78,7 @@ func (s *Swim) fetchRefutation(m *member) {
 		if !accused {
 			return
 		}
-		if _, err := s.list.Join([]string{addr}); err != nil {
+		if _, err := s.memberlist().Join([]string{addr}); err != nil {
 			return
 		}
 	}

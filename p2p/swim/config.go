@@ -1,6 +1,7 @@
 package swim
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/hkdf"
@@ -38,9 +39,13 @@ type Config struct {
 	Port uint16
 	// Advertise is the HOST or HOST:PORT at which others reach Listen. It is required if
 	// Listen is on all interfaces. Without a port, or with port 0, the bound port is used.
+	// The node follows a host name to its new address.
 	Advertise string
-	// Addrs are the addresses to announce, each of at most 128 bytes. New fills in
-	// Gossip.
+	// Fallback is an IP address of this machine. It stands in for an Advertise that begins with
+	// Name, until that resolves.
+	Fallback string
+	// Addrs are the addresses to announce, each of at most 128 bytes. Gossip is
+	// ignored.
 	Addrs p2p.Addrs
 	// Answered, if not nil, returns when a member last answered a request from this node, other
 	// than a probe.
@@ -110,7 +115,7 @@ func (s *Swim) memberlistConfig(t memberlist.Transport) *memberlist.Config {
 	// A signature proves the claim to a name, so a node may return at another address as
 	// soon as it has been declared dead.
 	c.DeadNodeReclaimTime = time.Millisecond
-	c.Delegate, c.Events, c.Alive, c.Conflict, c.Ping = s, s, s, s, s
+	c.Delegate, c.Alive, c.Conflict, c.Ping = s, s, s, s
 	c.Logger = log.New(newLogWriter(s.log), "", 0)
 	return c
 }
@@ -125,43 +130,30 @@ func clusterLabel(secret [32]byte) (string, error) {
 	return "grapevine-" + hex.EncodeToString(sum), nil
 }
 
-// resolve returns the first address of a HOST:PORT.
-func resolve(ctx context.Context, hostport string) (netip.AddrPort, error) {
+// resolve returns the addresses of a HOST:PORT in its preferred family, at least one. Those of the
+// other family are taken to belong to the same machines.
+func resolve(ctx context.Context, n network, hostport string) (addrs []netip.AddrPort, err error) {
 	host, port, err := net.SplitHostPort(hostport)
 	if err != nil {
-		return netip.AddrPort{}, err
+		return nil, err
 	}
-	number, err := strconv.ParseUint(port, 10, 16)
+	number, err := parsePort(port)
 	if err != nil {
-		return netip.AddrPort{}, fmt.Errorf("port %q", port)
+		return nil, err
 	}
-	if host == "" {
-		host = "0.0.0.0"
+	ips, err := n.lookup(ctx, cmp.Or(host, "0.0.0.0")) // Go listens on IPv6 too
+	for _, ip := range ips {
+		if ip.Is4() == ips[0].Is4() {
+			addrs = append(addrs, netip.AddrPortFrom(ip, number))
+		}
 	}
-	ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-	if err != nil {
-		return netip.AddrPort{}, err
-	}
-	return netip.AddrPortFrom(ips[0].Unmap(), uint16(number)), nil
+	return addrs, err
 }
 
-// advertised returns the address for other nodes: the configured one, else the bound one.
-func advertised(ctx context.Context, configured string, bound netip.AddrPort) (netip.AddrPort, error) {
-	if configured == "" {
-		if bound.Addr().IsUnspecified() {
-			return netip.AddrPort{}, errors.New("swim: Advertise is missing, and Listen names no address")
-		}
-		return bound, nil
-	}
-	if _, _, err := net.SplitHostPort(configured); err != nil {
-		configured = net.JoinHostPort(configured, "0")
-	}
-	addr, err := resolve(ctx, configured)
+func parsePort(port string) (uint16, error) {
+	number, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
-		return netip.AddrPort{}, fmt.Errorf("advertised address %q: %w", configured, err)
+		return 0, fmt.Errorf("port %q", port)
 	}
-	if addr.Port() == 0 {
-		addr = netip.AddrPortFrom(addr.Addr(), bound.Port())
-	}
-	return addr, nil
+	return uint16(number), nil
 }

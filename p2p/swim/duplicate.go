@@ -131,7 +131,7 @@ func (s *Swim) NotifyConflict(_, other *memberlist.Node) {
 		m.elsewhere = addr
 	}
 	s.mu.Unlock()
-	s.enqueue(func() { s.conflictJoinLimit.Do(func() { _, _ = s.list.Join([]string{addr}) }) })
+	s.enqueue(func() { s.conflictJoinLimit.Do(func() { _, _ = s.memberlist().Join([]string{addr}) }) })
 }
 
 // checkDuplicate queries the process at an address that was claimed for this node's name, and
@@ -199,7 +199,7 @@ func (s *Swim) ask(addr string, challenge []byte) ([]byte, error) {
 	}
 	defer func() { _ = conn.Close() }()
 	_ = conn.SetDeadline(deadline)
-	question := append(append([]byte{kindIdentity}, challenge...), s.meta...)
+	question := append(append([]byte{kindIdentity}, challenge...), s.ownMeta()...)
 	raw := conn.(*sealedConn)
 	head, err := s.transport.send(raw.Conn, question, requestAD())
 	if err != nil {
@@ -224,8 +224,9 @@ func (s *Swim) answer(question []byte) []byte {
 
 func (s *Swim) signAnswer(challenge []byte, uptime time.Duration) []byte {
 	b := binary.BigEndian.AppendUint64([]byte{kindIdentity}, uint64(uptime.Microseconds()))
-	b = append(b, ed25519.Sign(s.cfg.Key, s.signedAnswer(challenge, b[1:], s.meta))...)
-	return append(b, s.meta...)
+	meta := s.ownMeta()
+	b = append(b, ed25519.Sign(s.cfg.Key, s.signedAnswer(challenge, b[1:], meta))...)
+	return append(b, meta...)
 }
 
 func (s *Swim) verifyAnswer(b, challenge []byte) (d description, uptime time.Duration, err error) {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -60,7 +61,7 @@ func (s *Swim) rejoin() {
 // is needed.
 func (s *Swim) joinRound(wait time.Duration) (next time.Duration, again bool) {
 	addrs, memberAbsent := s.absent()
-	if len(addrs) == 0 {
+	if len(addrs) == 0 && !slices.ContainsFunc(s.cfg.Join, hasName) { // a name may get more addresses
 		return joinMin, false
 	}
 	limit := joinMaxAddress
@@ -72,7 +73,7 @@ func (s *Swim) joinRound(wait time.Duration) (next time.Duration, again bool) {
 	var calls sync.WaitGroup
 	for _, addr := range addrs[:min(len(addrs), joinWidth)] {
 		calls.Go(func() {
-			if n, err := s.list.Join([]string{addr}); err == nil && n > 0 {
+			if n, err := s.memberlist().Join([]string{addr}); err == nil && n > 0 {
 				reached.Store(true)
 				s.metOnce.Do(func() { close(s.met) })
 			}
@@ -85,6 +86,11 @@ func (s *Swim) joinRound(wait time.Duration) (next time.Duration, again bool) {
 		return joinMin, true
 	}
 	return min(2*wait, limit), true
+}
+
+func hasName(hostport string) bool {
+	_, err := netip.ParseAddrPort(hostport)
+	return err != nil
 }
 
 // absent returns the addresses (configured, remembered, or of members) at which no living
@@ -109,11 +115,10 @@ func (s *Swim) absent() (addrs []string, memberAbsent bool) {
 	}
 	s.mu.RUnlock()
 	for _, a := range s.cfg.Join {
-		// A host name may resolve to the address of a living member.
-		if at, err := resolve(s.joining, a); err == nil {
-			a = at.String()
+		found, _ := resolve(s.joining, s.transport.network, a) // the next round tries again
+		for _, at := range found {
+			candidates[at.String()] = true
 		}
-		candidates[a] = true
 	}
 	maps.DeleteFunc(candidates, func(a string, _ bool) bool { return alive[a] })
 	return slices.Collect(maps.Keys(candidates)), memberAbsent
@@ -122,22 +127,25 @@ func (s *Swim) absent() (addrs []string, memberAbsent bool) {
 // SeedAddrs returns the addresses in Config.Join plus this node's own, resolved and sorted. Nodes
 // that start with the same list get the same result, whether or not the list includes them.
 func (s *Swim) SeedAddrs(ctx context.Context) []string {
-	own := s.transport.advertise
-	listen, err := resolve(ctx, s.cfg.Listen)
-	everywhere := err == nil && listen.Addr().IsUnspecified()
+	own := s.ownAddress()
+	listen, err := resolve(ctx, s.transport.network, s.cfg.Listen)
+	everywhere := err == nil && listen[0].Addr().IsUnspecified()
 	local, _ := net.InterfaceAddrs() // without them, a name for this machine counts as another node
 	out := []string{own.String()}
 	for _, a := range s.cfg.Join {
-		at, err := resolve(ctx, a)
-		switch {
-		case err != nil:
+		found, err := resolve(ctx, s.transport.network, a)
+		if host, port, _ := net.SplitHostPort(a); err != nil && (port != strconv.Itoa(int(own.Port())) || !s.isOwnName(host)) {
 			out = append(out, a)
-		case everywhere && at.Port() == own.Port() && slices.ContainsFunc(local, func(l net.Addr) bool {
-			prefix, err := netip.ParsePrefix(l.String())
-			return err == nil && prefix.Addr().Unmap() == at.Addr()
-		}): // this node, under another of its addresses
-		default:
-			out = append(out, at.String())
+		}
+		for _, at := range found {
+			// This node may be listed under another of its addresses.
+			isOwn := everywhere && at.Port() == own.Port() && slices.ContainsFunc(local, func(l net.Addr) bool {
+				prefix, err := netip.ParsePrefix(l.String())
+				return err == nil && prefix.Addr().Unmap() == at.Addr()
+			})
+			if !isOwn {
+				out = append(out, at.String())
+			}
 		}
 	}
 	slices.Sort(out)

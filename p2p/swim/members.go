@@ -124,8 +124,10 @@ func (s *Swim) checkClaim(n *memberlist.Node) error {
 	}
 	// At the same address the claim is from this node's previous run, and memberlist
 	// refutes it.
-	if id == s.cfg.Self && d.boot != s.boot && d.addrs.Gossip != s.cfg.Addrs.Gossip {
-		s.suspectDuplicate(d)
+	if id == s.cfg.Self && d.addrs.Gossip != s.GossipAddr() {
+		if d.boot != s.boot { // or else this process has moved from there
+			s.suspectDuplicate(d)
+		}
 		return errDuplicate
 	}
 	return nil
@@ -139,15 +141,8 @@ func isCompatible(n *memberlist.Node) bool {
 	return n.PMin <= spoken && spoken <= n.PMax && n.PCur == spoken && n.DMin == 0 && n.DCur == 0
 }
 
-// NotifyJoin implements memberlist.EventDelegate.
-func (s *Swim) NotifyJoin(n *memberlist.Node) { s.recordAlive(n) }
-
-// NotifyUpdate implements memberlist.EventDelegate.
-func (s *Swim) NotifyUpdate(n *memberlist.Node) { s.recordAlive(n) }
-
-// NotifyLeave implements memberlist.EventDelegate. It is called when a node has crashed
-// or left.
-func (s *Swim) NotifyLeave(n *memberlist.Node) {
+// recordEnd records that memberlist has found a member crashed, or that it has left.
+func (s *Swim) recordEnd(n *memberlist.Node) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch m := s.members[p2p.NodeID(n.Name)]; {
@@ -190,7 +185,7 @@ func (s *Swim) recordAlive(n *memberlist.Node) {
 }
 
 // NodeMeta implements memberlist.Delegate.
-func (s *Swim) NodeMeta(int) []byte { return s.meta }
+func (s *Swim) NodeMeta(int) []byte { return s.ownMeta() }
 
 // NotifyMsg implements memberlist.Delegate. No user messages are sent.
 func (s *Swim) NotifyMsg([]byte) {}

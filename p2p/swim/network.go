@@ -15,6 +15,8 @@ type network interface {
 	// listen binds one port for streams and packets.
 	listen(at netip.AddrPort) (net.Listener, net.PacketConn, error)
 	dial(ctx context.Context, addr string) (net.Conn, error)
+	// lookup returns at least one address of a host, the preferred one first.
+	lookup(ctx context.Context, host string) ([]netip.Addr, error)
 }
 
 // sockets is the network of TCP and UDP.
@@ -36,4 +38,12 @@ func (sockets) listen(at netip.AddrPort) (net.Listener, net.PacketConn, error) {
 
 func (sockets) dial(ctx context.Context, addr string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", addr)
+}
+
+func (sockets) lookup(ctx context.Context, host string) ([]netip.Addr, error) {
+	ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	for i := range ips {
+		ips[i] = ips[i].Unmap()
+	}
+	return ips, err
 }

@@ -26,6 +26,7 @@ type world struct {
 	roundTrip time.Duration
 	loss      float64 // of packets and segments between sites
 	hosts     map[string]*host
+	names     map[string][]netip.Addr // in the DNS
 }
 
 // host is a machine in a world. It implements network.
@@ -49,7 +50,7 @@ func simulate(t *testing.T, roundTrip time.Duration, test func(*testing.T, *worl
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // until nothing is in transit
-		test(t, &world{t: t, roundTrip: roundTrip, hosts: map[string]*host{}})
+		test(t, &world{t: t, roundTrip: roundTrip, hosts: map[string]*host{}, names: map[string][]netip.Addr{}})
 	})
 }
 
@@ -103,6 +104,16 @@ func (h *host) segment(addr string) (to *host, delay time.Duration) {
 
 func (h *host) listen(netip.AddrPort) (net.Listener, net.PacketConn, error) {
 	return listener{h}, packetConn{host: h}, nil
+}
+
+func (h *host) lookup(_ context.Context, name string) (ips []netip.Addr, _ error) {
+	if ip, err := netip.ParseAddr(name); err == nil {
+		return []netip.Addr{ip}, nil
+	}
+	if h.world.change(func() { ips = h.world.names[name] }); ips == nil {
+		return nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
+	}
+	return ips, nil
 }
 
 func (h *host) dial(ctx context.Context, addr string) (net.Conn, error) {

@@ -2,9 +2,11 @@ package swim
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,11 +27,9 @@ type Swim struct {
 	log       *slog.Logger
 	logLimit  rate.Sometimes // rate-limits log entries that other nodes can trigger
 	label     string
-	meta      []byte
 	boot      uint64 // of this process
 	started   time.Time
 	transport *transport
-	list      *memberlist.Memberlist
 	metrics   metrics
 	blocked   atomic.Pointer[func(p2p.NodeID) bool]
 
@@ -40,6 +40,14 @@ type Swim struct {
 	wg          sync.WaitGroup
 	wake        chan struct{} // capacity 1: members changed
 	accusations chan struct{} // capacity 1: a member was spared
+
+	following sync.WaitGroup // of followName
+	events    *events        // of list; only followName uses it after the start
+
+	own     sync.RWMutex // guards the following, which change when the node moves; see advertise.go
+	address netip.AddrPort
+	meta    []byte
+	list    *memberlist.Memberlist
 
 	metOnce           sync.Once
 	met               chan struct{} // closed when another node has first answered a call
@@ -91,6 +99,7 @@ func newOn(ctx context.Context, cfg Config, n network) (*Swim, error) {
 		s.cancel()
 		return nil, err
 	}
+	s.following.Go(s.followName)
 	s.wg.Go(s.rejoin)
 	s.wg.Go(s.runTasks)
 	s.wg.Go(s.runAccusations)
@@ -105,7 +114,7 @@ func (s *Swim) start(ctx context.Context, n network) error {
 	if s.label, err = clusterLabel(s.cfg.Secret); err != nil {
 		return err
 	}
-	listen, err := resolve(ctx, s.cfg.Listen)
+	listen, err := resolve(ctx, n, s.cfg.Listen)
 	if err != nil {
 		return fmt.Errorf("listen address %q: %w", s.cfg.Listen, err)
 	}
@@ -113,34 +122,21 @@ func (s *Swim) start(ctx context.Context, n network) error {
 	if err != nil {
 		return err
 	}
-	s.transport, err = newTransport(listen, transportConfig{
+	s.transport, err = newTransport(listen[0], transportConfig{
 		network: n, port: s.cfg.Port, ctx: s.ctx, log: s.log, sealer: sealer, metrics: s.metrics, blocked: s.isBlocked, answerIdentity: s.answer,
 		allowance: s.allowance, recordRoundTrip: s.recordRoundTrip,
 	})
 	if err != nil {
 		return err
 	}
-	if err := s.create(ctx); err != nil {
+	at, err := s.firstAddress(ctx, s.transport.advertise)
+	if err == nil {
+		s.remembered = rememberedSet(s.cfg.Remembered, p2p.Addrs{Gossip: at.String()})
+		err = s.create(at)
+	}
+	if err != nil {
 		_ = s.transport.Shutdown()
 		return err
-	}
-	return nil
-}
-
-// create creates the memberlist on the transport, which is already bound.
-func (s *Swim) create(ctx context.Context) error {
-	t := s.transport
-	var err error
-	if t.advertise, err = advertised(ctx, s.cfg.Advertise, t.advertise); err != nil {
-		return err
-	}
-	s.cfg.Addrs.Gossip = t.advertise.String()
-	s.remembered = rememberedSet(s.cfg.Remembered, s.cfg.Addrs)
-	if s.meta, err = signMeta(s.cfg.Key, s.label, s.cfg.Self, description{s.cfg.Addrs, s.boot, s.cfg.Name, s.cfg.Edge, release}); err != nil {
-		return err
-	}
-	if s.list, err = memberlist.Create(s.memberlistConfig(t)); err != nil {
-		return fmt.Errorf("start failure detector: %w", err)
 	}
 	return nil
 }
@@ -153,9 +149,6 @@ func (s *Swim) count(alive bool) (n float64) {
 	}
 	return n
 }
-
-// GossipAddr returns the HOST:PORT at which others join this node.
-func (s *Swim) GossipAddr() string { return s.cfg.Addrs.Gossip }
 
 // Block cuts this node off from the peers for which blocked returns true, in both
 // directions, for fault injection, until Block is called again; nil removes the block.
@@ -189,11 +182,12 @@ func (s *Swim) isBlocked(a memberlist.Address) bool {
 // seconds. Call Close afterwards.
 func (s *Swim) Leave(ctx context.Context) error {
 	s.stopJoining()
+	s.following.Wait()
 	timeout := leaveTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, max(time.Until(deadline), time.Millisecond))
 	}
-	if err := s.list.Leave(timeout); err != nil {
+	if err := s.memberlist().Leave(timeout); err != nil {
 		return fmt.Errorf("leave: %w", err)
 	}
 	return nil
@@ -202,7 +196,8 @@ func (s *Swim) Leave(ctx context.Context) error {
 // Close implements p2p.Members.
 func (s *Swim) Close() error {
 	s.cancel()
-	err := s.list.Shutdown()
+	s.following.Wait()
+	err := errors.Join(s.transport.Shutdown(), s.memberlist().Shutdown())
 	s.wg.Wait()
 	return err
 }

@@ -42,6 +42,7 @@ type transport struct {
 	packets   chan *memberlist.Packet
 	streams   chan net.Conn
 	stopped   chan struct{}
+	stopOnce  sync.Once
 	wg        sync.WaitGroup
 }
 
@@ -181,9 +182,11 @@ func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 }
 
 // Shutdown implements memberlist.Transport.
-func (t *transport) Shutdown() error {
-	close(t.stopped)
-	err := errors.Join(t.tcp.Close(), t.udp.Close())
-	t.wg.Wait()
+func (t *transport) Shutdown() (err error) {
+	t.stopOnce.Do(func() {
+		close(t.stopped)
+		err = errors.Join(t.tcp.Close(), t.udp.Close())
+		t.wg.Wait()
+	})
 	return err
 }
