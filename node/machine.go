@@ -68,6 +68,9 @@ func New(ctx context.Context, cfg config.Config, log *slog.Logger) (*Machine, er
 	if cfg.CacheMB == 0 {
 		cfg.CacheMB = config.DefaultCacheMB()
 	}
+	for _, warning := range cfg.AddressWarnings() {
+		log.Warn(warning)
+	}
 	m := &Machine{log: log}
 	if err := m.open(ctx, cfg, log); err != nil {
 		return nil, errors.Join(err, m.Close())

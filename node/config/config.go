@@ -21,12 +21,12 @@ type Config struct {
 	Name   string `name:"name" placeholder:"NAME" help:"Name of this node. Defaults to the host name."`
 	HTTP   string `name:"http" default:"127.0.0.1:7400" placeholder:"HOST:PORT" help:"Address of the HTTP API. It is not encrypted unless --tls-cert is set: without that, keep it on loopback or behind a TLS proxy."`
 	Admin  string `name:"admin" placeholder:"HOST:PORT" help:"Separate API address for operators, such as 127.0.0.1:7403. Cluster operations are then served only there: /v1/cluster, /metrics, /debug and the console's cluster page. Set it if --http is publicly reachable. By default --http serves everything."`
-	P2P    string `name:"p2p" default:"0.0.0.0:7401" placeholder:"HOST:PORT" help:"Address for data between nodes, encrypted."`
+	P2P    string `name:"p2p" default:"0.0.0.0:7401" placeholder:"HOST:PORT" help:"Address for data between nodes, encrypted. 0.0.0.0 means all addresses, IPv4 and IPv6."`
 	Gossip string `name:"gossip" default:"0.0.0.0:7402" placeholder:"HOST:PORT" help:"Address for failure detection between nodes, TCP and UDP, encrypted."`
 
 	S3 string `name:"s3" placeholder:"HOST:PORT" help:"Address of the S3-compatible object store. Clients use it as their endpoint, with path-style addressing and an account's access key. It uses the certificate from --acme or --tls-cert. Off by default."`
 
-	Advertise  string   `name:"advertise" placeholder:"HOST" help:"Host name or address at which other nodes reach this one. Defaults to the listen address or, if that is 0.0.0.0, the machine's first private IPv4 address, or else its first public one."`
+	Advertise  string   `name:"advertise" placeholder:"HOST" help:"Host name or address at which other nodes reach this one. Defaults to the listen address or, if that is 0.0.0.0, the machine's first private IPv4 address, or else its first public one, or else an IPv6 address."`
 	Join       []string `name:"join" placeholder:"HOST:PORT,…" help:"Gossip addresses of existing nodes to join. Nodes that start together with the same list form a new cluster. Without it, a new node starts a new cluster."`
 	SecretFile string   `name:"secret-file" placeholder:"FILE" help:"File with the cluster secret, 64 hex digits. Defaults to DIR/secret, which the first node of a cluster creates."`
 
@@ -180,9 +180,8 @@ func (c Config) AdvertiseHost(addr string) (string, error) {
 }
 
 // externalAddr returns the address at which other machines are most likely to reach a listener
-// bound to all addresses. ipv4 means that it listens on IPv4 only, as peers do on 0.0.0.0;
-// otherwise IPv6 addresses come first. Private addresses come before public ones. A machine without
-// a network gets loopback.
+// bound to all addresses. IPv4 addresses come first if ipv4 is set, and otherwise last. Within a family,
+// private addresses come before public ones. A machine without a network gets loopback.
 func externalAddr(addrs []net.Addr, ipv4 bool) string {
 	best, least := "127.0.0.1", 4
 	for _, a := range addrs {
@@ -191,9 +190,6 @@ func externalAddr(addrs []net.Addr, ipv4 bool) string {
 			continue
 		}
 		is4, rank := n.IP.To4() != nil, 0
-		if ipv4 && !is4 {
-			continue
-		}
 		if is4 != ipv4 {
 			rank += 2
 		}

@@ -8,10 +8,15 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
+	"syscall"
 
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 )
+
+// bindAttempts is the maximum number of attempts to find a port that is free for IPv4 and IPv6.
+const bindAttempts = 10
 
 // listen starts the libp2p host, and gossip on top of it.
 func (h *Host) listen(ctx context.Context) error {
@@ -36,13 +41,47 @@ func (h *Host) listen(ctx context.Context) error {
 	if h.host, h.swarm, err = newStack(priv, psk, resources, gater{h}); err != nil {
 		return fmt.Errorf("start libp2p: %w", errors.Join(err, resources.Close()))
 	}
-	if err := h.swarm.Listen(listen); err != nil {
+	if err := h.bind(listen); err != nil {
 		return fmt.Errorf("listen on %s: %w", h.cfg.Listen, errors.Join(err, h.host.Close()))
 	}
 	if err := h.afterListen(); err != nil {
 		return errors.Join(err, h.host.Close())
 	}
 	return nil
+}
+
+// bind listens at an address. One that is unspecified means IPv4 and IPv6, as it does for the node's
+// other listeners, but libp2p needs a socket for each. IPv6 may be turned off.
+func (h *Host) bind(at *net.TCPAddr) error {
+	if !at.IP.IsUnspecified() {
+		return h.listenAt(at)
+	}
+	for attempt := 1; ; attempt++ {
+		if err := h.listenAt(&net.TCPAddr{IP: net.IPv4zero, Port: at.Port}); err != nil {
+			return err
+		}
+		v4 := h.swarm.ListenAddresses()[0]
+		bound, err := manet.ToNetAddr(v4)
+		if err != nil {
+			return err
+		}
+		err = h.listenAt(&net.TCPAddr{IP: net.IPv6unspecified, Port: bound.(*net.TCPAddr).Port})
+		switch {
+		case err == nil || !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()): // libp2p does not wrap the cause
+			return nil
+		case at.Port != 0 || attempt == bindAttempts:
+			return err
+		}
+		h.swarm.ListenClose(v4)
+	}
+}
+
+func (h *Host) listenAt(at *net.TCPAddr) error {
+	addr, err := manet.FromNetAddr(at)
+	if err != nil {
+		return err
+	}
+	return h.swarm.Listen(addr)
 }
 
 // afterListen determines the advertised address and starts gossip.
@@ -54,8 +93,8 @@ func (h *Host) afterListen() (err error) {
 	return err
 }
 
-// resolve returns the multiaddress of a HOST:PORT to listen on.
-func resolve(ctx context.Context, hostport string) (ma.Multiaddr, error) {
+// resolve returns the address of a HOST:PORT to listen on.
+func resolve(ctx context.Context, hostport string) (*net.TCPAddr, error) {
 	host, port, err := net.SplitHostPort(hostport)
 	if err != nil {
 		return nil, err
@@ -71,7 +110,7 @@ func resolve(ctx context.Context, hostport string) (ma.Multiaddr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return manet.FromNetAddr(&net.TCPAddr{IP: ips[0].IP, Zone: ips[0].Zone, Port: int(number)})
+	return &net.TCPAddr{IP: ips[0].IP, Zone: ips[0].Zone, Port: int(number)}, nil
 }
 
 // multiaddrOf returns the multiaddress of a HOST:PORT to dial. A host name is resolved at

@@ -1,7 +1,10 @@
 package libp2pnet
 
 import (
+	"context"
+	"crypto/ed25519"
 	"errors"
+	"net"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -114,6 +117,32 @@ func TestAdvertisedAddressIsAsConfiguredWithTheBoundPort(t *testing.T) {
 		first.cfg.Advertise = advertise
 		if got, err := first.advertised(); err != nil || got != want {
 			t.Errorf("%q: got %q, %v, want %q", advertise, got, err, want)
+		}
+	}
+}
+
+func TestAnUnspecifiedAddressAcceptsIPv4AndIPv6(t *testing.T) {
+	probe, err := net.Listen("tcp", "[::1]:0")
+	if err != nil {
+		t.Skip("needs IPv6")
+	}
+	probe.Close()
+	for _, listen := range []string{":0", "0.0.0.0:0", "[::]:0"} {
+		c := newCluster()
+		_, key, _ := ed25519.GenerateKey(nil)
+		h, err := New(t.Context(), Config{Key: key, Secret: c.secret, Listen: listen, Advertise: "127.0.0.1", Addr: c.addr})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer h.Close()
+		h.Handle("ping", func(context.Context, p2p.NodeID, []byte) ([]byte, error) { return nil, nil })
+		for _, ip := range []string{"127.0.0.1", "::1"} {
+			c.mu.Lock()
+			c.addrs[h.Self()] = net.JoinHostPort(ip, port(h))
+			c.mu.Unlock()
+			if _, err := c.host(t, nil).Call(t.Context(), h.Self(), "ping", nil); err != nil {
+				t.Errorf("listening on %s, at %s: %v", listen, ip, err)
+			}
 		}
 	}
 }

@@ -16,7 +16,7 @@
 # --http is publicly reachable. By default --http serves everything.
 #admin: "HOST:PORT"
 
-# Address for data between nodes, encrypted.
+# Address for data between nodes, encrypted. 0.0.0.0 means all addresses, IPv4 and IPv6.
 #p2p: "0.0.0.0:7401"
 
 # Address for failure detection between nodes, TCP and UDP, encrypted.
@@ -28,7 +28,8 @@
 #s3: "HOST:PORT"
 
 # Host name or address at which other nodes reach this one. Defaults to the listen address or,
-# if that is 0.0.0.0, the machine's first private IPv4 address, or else its first public one.
+# if that is 0.0.0.0, the machine's first private IPv4 address, or else its first public one,
+# or else an IPv6 address.
 #advertise: "HOST"
 
 # Gossip addresses of existing nodes to join. Nodes that start together with the same list
