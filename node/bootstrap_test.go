@@ -152,11 +152,19 @@ func TestFirstNodeRecordsNoProblemDuringBootstrap(t *testing.T) {
 	})
 }
 
+// foundWithAccount starts a cluster that its node does not give up for another.
+func foundWithAccount(t *testing.T, dir string) {
+	t.Helper()
+	c := client.New("http://" + machine(t, given(t, dir, "127.0.0.1:0")).HTTP)
+	defer c.Close()
+	mustValue(c.SignUp(t.Context(), client.SignUp{Username: "ada", Password: "correct horse"}))
+}
+
 func TestNodeWithOwnClusterIsNotReadyIfJoinNamesAnother(t *testing.T) {
 	t.Parallel()
 	others := machine(t, given(t, t.TempDir(), "127.0.0.1:0"))
 	dir := t.TempDir()
-	t.Run("started without --join", func(t *testing.T) { machine(t, given(t, dir, "127.0.0.1:0")) })
+	t.Run("started without --join", func(t *testing.T) { foundWithAccount(t, dir) })
 	c := client.New("http://" + machine(t, given(t, dir, "127.0.0.1:0", others.Gossip)).HTTP)
 	defer c.Close()
 	within(t, "it is not ready, and says what to do", func() error {
@@ -182,7 +190,7 @@ func TestAClusterWithTheSameSecretCannotOpenAMembersOnlyCommunity(t *testing.T) 
 		return c
 	}
 	mustValue(operatorAt(original).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
-	t.Run("the copy starts alone", func(t *testing.T) { machine(t, given(t, dir, "127.0.0.1:0")) })
+	t.Run("the copy starts alone", func(t *testing.T) { foundWithAccount(t, dir) })
 	other := machine(t, given(t, dir, "127.0.0.1:0", original.Gossip))
 	for range 4 { // each may hear from the copy first
 		if joined := machine(t, given(t, t.TempDir(), "127.0.0.1:0", original.Gossip)); clusterOf(t, joined) != clusterOf(t, original) {

@@ -17,6 +17,17 @@ func (n *Node) confineNetwork() {
 			return replica.ClusterOf(ctx, n.unconfined, peer)
 		},
 	})
+	if n.deps.Founding != nil && n.deps.Founding.Joins() != "" {
+		_ = n.network.Bind(n.deps.Founding.Joins()) // it has no cluster and no topics yet, so this cannot fail
+	}
 	n.parts.add("the network of the cluster", n.network.Close)
 	n.deps.Transport, n.deps.Broadcaster, n.deps.Members = n.network.Transport(), n.network.Broadcaster(), n.network.Members()
+}
+
+// whyClosed returns why the node does not serve the community, or "" if it does.
+func (n *Node) whyClosed() string {
+	if doubt := n.deps.Founding.Doubt(); doubt != nil && doubt.Unready {
+		return doubt.What + "; try another node. The operator finds the fix with `grapevine status`"
+	}
+	return ""
 }

@@ -15,6 +15,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/node/apitypes"
 	"grapevine/node/config"
+	"grapevine/node/founding"
 	"grapevine/p2p"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/previews"
@@ -56,6 +57,8 @@ type Deps struct {
 	// Rejoins means that this node has been a member of a cluster. With an empty disk it
 	// must then rejoin that cluster instead of creating one.
 	Rejoins bool
+	// Founding watches for signs that the node has founded its cluster by mistake. It may be nil.
+	Founding *founding.Watch
 	// SecretGiven means that this node was given a cluster secret instead of generating it.
 	SecretGiven bool
 	// Founders returns the sorted gossip addresses of the nodes that may bootstrap a cluster

@@ -50,7 +50,7 @@ type Machine struct {
 	host     *libp2pnet.Host
 	swim     *swim.Swim
 	engine   *badgerdb.DB
-	rejoins  bool // it has been a member of a cluster
+	rejoins  bool // it has met other nodes before
 	ready    config.Ready
 	scheme   string // of the API's URL: http:// or https://
 
@@ -92,6 +92,9 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 		return err
 	}
 	if err := claimFormat(cfg.Data); err != nil {
+		return err
+	}
+	if deps.Founding, err = openFounding(cfg); err != nil {
 		return err
 	}
 	db, err := badgerdb.Open(ctx, badgerdb.Config{Dir: cfg.StoreDir(), CacheBytes: cacheSizesOf(cfg).blocks, Log: log, Metrics: metrics})
@@ -136,7 +139,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 		return err
 	}
 	deps.Transport, deps.Broadcaster, deps.Members = m.host, m.host, m.swim
-	deps.Reachable, deps.Rejoins = m.host.Reachable, m.rejoins
+	deps.Reachable, deps.Rejoins = m.host.Reachable, m.rejoins && !deps.Founding.NeverHadCluster() || deps.Founding.Joins() != ""
 	if m.admin != nil {
 		deps.Admin = m.scheme + m.ready.Admin
 	}
@@ -147,6 +150,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 		return err
 	}
 	m.parts.add("the node", m.Node.Close)
+	m.watchFounding()
 	m.parts.add("load estimation", until(func(ctx context.Context) {
 		m.operator.EstimateLoad(ctx, badgerdb.DefaultMinFreeBytes)
 	}))
@@ -350,7 +354,8 @@ func (m *Machine) keepConnected(ctx context.Context) {
 //
 // The error wraps swim.ErrIdentityInUse if another process has been running for longer
 // with this node's identity, and badgerdb.ErrDamaged if a file in the data directory is
-// damaged. A write that failed midway ends the node too.
+// damaged. A write that failed midway ends the node too. It wraps ErrRestart if the node is to
+// join another cluster.
 func (m *Machine) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -362,11 +367,16 @@ func (m *Machine) Run(ctx context.Context) error {
 		case <-m.engine.Failed():
 			m.log.Error("shutting down", "error", m.engine.Err())
 			cancel(errFatal)
+		case <-m.deps.Founding.Yielded():
+			cancel(errFatal)
 		case <-watch.Done():
 		}
 	})
 	err := m.serve(ctx, m.apiListeners(), m.ready)
 	_ = watched() // never fails
+	if err == nil {
+		err = m.abandonCluster()
+	}
 	if m.Left() {
 		err = errors.Join(err, markLeft(m.cfg.Data))
 	}

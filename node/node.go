@@ -219,6 +219,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 			// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
 			PublicAddresses: n.cfg.Admin == "" && n.cfg.PublicURL == "" && len(n.cfg.Proxies()) == 0,
 		},
+		Closed:   n.whyClosed,
 		Visitors: rules, Log: n.log, Tracer: n.tracer, Metrics: metrics,
 	})
 	if err != nil {
@@ -347,6 +348,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate,
 		Problems:  n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics)))),
+		Founding:  n.deps.Founding,
 		DigestKey: n.deps.Secret.Key("digests of what is explained"),
 		Now:       n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
 	})

@@ -147,7 +147,7 @@ var rules = map[string]rule{
 	"docs": {}, "openapi.json": {}, "healthz": {aggregates: true}, "readyz": {aggregates: true}, "metrics": {aggregates: true},
 	"explain": {id: "posts and accounts", queries: []string{"", ":{other}"}}, "locate": {queries: []string{"?key=grape"}}, "plan": {queries: []string{"?add=100"}, aggregates: true},
 	"get-health": {aggregates: true}, "get-load": {aggregates: true}, "list-members": {aggregates: true}, "list-partitions": {queries: []string{"", "?digest=true"}}, "get-ring": {aggregates: true},
-	"cancel-leave": {}, "renew-certificate": {},
+	"cancel-leave": {}, "confirm-cluster": {}, "renew-certificate": {},
 
 	"get-status": {aggregates: true}, "get-links": {}, "get-overview": {}, "get-history": {}, "list-events": {}, "get-insights": {}, "export-partition": {}, "repair": {}, "backup": {}, "restore": {body: "x"}, "leave": {}, "forget": {},
 }

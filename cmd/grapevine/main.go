@@ -35,45 +35,46 @@ type grammar struct {
 	Context string `placeholder:"NAME" help:"Use this cluster, saved with grapevine context add."`
 	Output  string `short:"o" default:"table" enum:"table,json" placeholder:"FORMAT" help:"Output format: ${enum}. (${default})"`
 
-	Run        nodeVerb         `cmd:"" name:"node" help:"Start a node."`
-	Status     statusVerb       `cmd:"" help:"Show whether the cluster is healthy and, if not, what to do."`
-	Top        topVerb          `cmd:"" help:"Show live throughput, latency, backlogs and hot keys."`
-	Doctor     doctorVerb       `cmd:"" help:"Check for problems, including early warning signs."`
-	Peers      peersVerb        `cmd:"" help:"List the nodes of the cluster."`
-	RTT        rttVerb          `cmd:"" name:"rtt" help:"Show the round-trip time between all nodes."`
-	Ring       ringVerbs        `cmd:"" help:"Show how the data is distributed, or plan a change."`
-	Partitions partitionsVerb   `cmd:"" help:"List the partitions and the nodes that store them."`
-	Locate     locateVerb       `cmd:"" help:"Show which nodes store an account, a post or a name."`
-	Explain    explainVerb      `cmd:"" help:"Show what each node has stored for an account, a post or a follow, and why."`
-	Leave      leaveVerb        `cmd:"" help:"Remove a running node: move its data to the others, then stop it."`
-	Forget     forgetVerb       `cmd:"" help:"Remove a node that will never come back, and restore its copies on the others."`
-	Repair     repairVerb       `cmd:"" help:"Compare a node's data with the other nodes now."`
-	Certs      certificateVerbs `cmd:"" name:"certificate" help:"Renew the TLS certificate early."`
-	Token      tokenVerb        `cmd:"" help:"Print the operator token."`
-	Apps       applicationVerbs `cmd:"" name:"applications" help:"List, create or revoke application keys for the change feed."`
-	User       userVerbs        `cmd:"" help:"Moderate an account, set its role, or reset its password."`
-	Report     reportVerbs      `cmd:"" help:"List and resolve reports, or read the audit log."`
-	Community  communityVerbs   `cmd:"" help:"Decide who may sign up and which words and servers are kept out, and invite people."`
-	Federation federationVerb   `cmd:"" help:"List the other servers, with their followers, backlog and errors."`
-	Trends     trendVerbs       `cmd:"" help:"Remove a post, link or hashtag from the trends, or put it back."`
-	Emoji      emojiVerbs       `cmd:"" help:"List, add or remove custom emoji."`
-	Announce   announceVerbs    `cmd:"" name:"announcements" help:"Publish, change or remove announcements to all members."`
-	LogIns     logInVerbs       `cmd:"" name:"logins" help:"List or revoke an account's logins."`
-	Keys       keyVerbs         `cmd:"" help:"List, create or revoke an account's S3 access keys."`
-	Jobs       jobVerbs         `cmd:"" help:"List and manage an account's queues and jobs."`
-	Webhooks   webhookVerbs     `cmd:"" help:"Send the public events of all accounts to your own server."`
-	Bench      benchVerb        `cmd:"" help:"Measure the cluster under a small load."`
-	Bulk       bulkVerb         `cmd:"" help:"Import accounts, follows, posts and likes from another system."`
-	Export     exportVerb       `cmd:"" help:"Write accounts, posts, follows and likes to files for analysis."`
-	Insights   insightsVerb     `cmd:"" help:"Count sign-ups, active accounts and posts by day, week or month."`
-	Backup     backupVerbs      `cmd:"" help:"Back up the cluster to a file."`
-	Restore    restoreVerb      `cmd:"" help:"Restore a backup into an empty cluster."`
-	Replica    replicaVerb      `cmd:"" help:"Keep a SQL database in sync with the cluster."`
-	Contexts   contextVerbs     `cmd:"" name:"context" help:"Save clusters under short names, for --context."`
-	Config     configVerbs      `cmd:"" help:"Show the settings of a node."`
-	Version    versionVerb      `cmd:"" help:"Print the version of this program and of its formats."`
-	Completion completionVerb   `cmd:"" help:"Print a completion script for your shell."`
-	Convert    convertVerb      `cmd:"" name:"convert-picture" hidden:"" help:"Convert an image for a node."`
+	Run        nodeVerb           `cmd:"" name:"node" help:"Start a node."`
+	Status     statusVerb         `cmd:"" help:"Show whether the cluster is healthy and, if not, what to do."`
+	Top        topVerb            `cmd:"" help:"Show live throughput, latency, backlogs and hot keys."`
+	Doctor     doctorVerb         `cmd:"" help:"Check for problems, including early warning signs."`
+	Peers      peersVerb          `cmd:"" help:"List the nodes of the cluster."`
+	RTT        rttVerb            `cmd:"" name:"rtt" help:"Show the round-trip time between all nodes."`
+	Ring       ringVerbs          `cmd:"" help:"Show how the data is distributed, or plan a change."`
+	Partitions partitionsVerb     `cmd:"" help:"List the partitions and the nodes that store them."`
+	Locate     locateVerb         `cmd:"" help:"Show which nodes store an account, a post or a name."`
+	Explain    explainVerb        `cmd:"" help:"Show what each node has stored for an account, a post or a follow, and why."`
+	Leave      leaveVerb          `cmd:"" help:"Remove a running node: move its data to the others, then stop it."`
+	Forget     forgetVerb         `cmd:"" help:"Remove a node that will never come back, and restore its copies on the others."`
+	Repair     repairVerb         `cmd:"" help:"Compare a node's data with the other nodes now."`
+	Intended   confirmClusterVerb `cmd:"" name:"confirm-cluster" help:"Tell a node that its new cluster is not a mistake."`
+	Certs      certificateVerbs   `cmd:"" name:"certificate" help:"Renew the TLS certificate early."`
+	Token      tokenVerb          `cmd:"" help:"Print the operator token."`
+	Apps       applicationVerbs   `cmd:"" name:"applications" help:"List, create or revoke application keys for the change feed."`
+	User       userVerbs          `cmd:"" help:"Moderate an account, set its role, or reset its password."`
+	Report     reportVerbs        `cmd:"" help:"List and resolve reports, or read the audit log."`
+	Community  communityVerbs     `cmd:"" help:"Decide who may sign up and which words and servers are kept out, and invite people."`
+	Federation federationVerb     `cmd:"" help:"List the other servers, with their followers, backlog and errors."`
+	Trends     trendVerbs         `cmd:"" help:"Remove a post, link or hashtag from the trends, or put it back."`
+	Emoji      emojiVerbs         `cmd:"" help:"List, add or remove custom emoji."`
+	Announce   announceVerbs      `cmd:"" name:"announcements" help:"Publish, change or remove announcements to all members."`
+	LogIns     logInVerbs         `cmd:"" name:"logins" help:"List or revoke an account's logins."`
+	Keys       keyVerbs           `cmd:"" help:"List, create or revoke an account's S3 access keys."`
+	Jobs       jobVerbs           `cmd:"" help:"List and manage an account's queues and jobs."`
+	Webhooks   webhookVerbs       `cmd:"" help:"Send the public events of all accounts to your own server."`
+	Bench      benchVerb          `cmd:"" help:"Measure the cluster under a small load."`
+	Bulk       bulkVerb           `cmd:"" help:"Import accounts, follows, posts and likes from another system."`
+	Export     exportVerb         `cmd:"" help:"Write accounts, posts, follows and likes to files for analysis."`
+	Insights   insightsVerb       `cmd:"" help:"Count sign-ups, active accounts and posts by day, week or month."`
+	Backup     backupVerbs        `cmd:"" help:"Back up the cluster to a file."`
+	Restore    restoreVerb        `cmd:"" help:"Restore a backup into an empty cluster."`
+	Replica    replicaVerb        `cmd:"" help:"Keep a SQL database in sync with the cluster."`
+	Contexts   contextVerbs       `cmd:"" name:"context" help:"Save clusters under short names, for --context."`
+	Config     configVerbs        `cmd:"" help:"Show the settings of a node."`
+	Version    versionVerb        `cmd:"" help:"Print the version of this program and of its formats."`
+	Completion completionVerb     `cmd:"" help:"Print a completion script for your shell."`
+	Convert    convertVerb        `cmd:"" name:"convert-picture" hidden:"" help:"Convert an image for a node."`
 }
 
 // console holds what the verbs share: the cluster to query, and the output settings.

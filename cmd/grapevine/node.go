@@ -82,9 +82,23 @@ func (v *nodeVerb) Run(c *console) error {
 	if _, err := memlimit.Set(memlimit.WithRatio(0.8)); err != nil {
 		log.Warn("could not detect the memory limit of this service or container; set GOMEMLIMIT to four fifths of it", "error", err)
 	}
+	if os.Getenv("GOGC") == "" {
+		go paceGC(ctx)
+	}
+	for {
+		if err := runNode(ctx, c, cfg, log); !errors.Is(err, node.ErrRestart) {
+			return err
+		}
+		if ctx.Err() != nil {
+			return nil
+		}
+	}
+}
+
+// runNode starts a node, and returns when it has stopped.
+func runNode(ctx context.Context, c *console, cfg config.Config, log *slog.Logger) error {
 	n, err := node.New(ctx, cfg, log)
 	if errors.Is(err, node.ErrLeft) {
-		quiet()
 		fmt.Fprintf(c.err, "grapevine: %v\n", err) // exit with 0, or a service manager would restart it forever
 		return nil
 	}
@@ -93,9 +107,6 @@ func (v *nodeVerb) Run(c *console) error {
 	}
 	if err != nil {
 		return &hinted{fmt.Errorf("starting the node: %w", err), remedyFor(err, "fix the problem and start it again; --log-level debug shows more")}
-	}
-	if os.Getenv("GOGC") == "" {
-		go paceGC(ctx)
 	}
 	if err := n.Run(ctx); errors.Is(err, node.ErrIdentityInUse) {
 		return fmt.Errorf("running the node: %w", err)

@@ -55,6 +55,12 @@ func (c *Client) RenewCertificate(ctx context.Context) (out Certificate, err err
 	return out, c.call(ctx, "POST", "/v1/cluster/certificate/renew", nil, &out)
 }
 
+// ConfirmCluster tells a node that the cluster which it has started is intended, whatever other
+// nodes call it. It needs the operator token.
+func (c *Client) ConfirmCluster(ctx context.Context) error {
+	return c.call(ctx, "POST", "/v1/cluster/confirm", nil, nil)
+}
+
 // Leave makes the node hand its data to the others and leave the ring. Its process exits
 // when they have everything. Leave needs the operator token.
 func (c *Client) Leave(ctx context.Context) (out Departure, err error) {

@@ -181,6 +181,9 @@ func (a *api) restore(x *exchange) error {
 	if err != nil {
 		return err
 	}
+	if err := a.Cluster.ConfirmCluster(ctx); err != nil { // a restored copy may meet the original
+		return err
+	}
 	x.Header().Set("Content-Type", "application/json")
 	return encodeJSON(x, restored)
 }

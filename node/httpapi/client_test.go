@@ -418,6 +418,7 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			old, err := c.With(client.WithToken(opToken)).RenewCertificate(ctx)
 			return got(err, old.Serial == "2a")
 		},
+		"ConfirmCluster": func() error { return c.With(client.WithToken(opToken)).ConfirmCluster(ctx) },
 		"Leave": func() error {
 			d, err := c.With(client.WithToken(opToken)).Leave(ctx)
 			return got(err, d.State == "leaving")

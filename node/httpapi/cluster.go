@@ -168,6 +168,15 @@ type (
 func (a *api) operateRoutes() {
 	tags := []string{"cluster"}
 	register(a, operator, huma.Operation{
+		OperationID: "confirm-cluster", Method: http.MethodPost, Path: "/v1/cluster/confirm", Tags: tags,
+		Summary:     "Confirm that the cluster which this node has started is intended",
+		Description: "A node that sees signs of an earlier cluster is not ready, or joins that cluster. After this request it does neither.",
+
+		DefaultStatus: http.StatusNoContent,
+	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
+		return nil, a.Cluster.ConfirmCluster(ctx)
+	})
+	register(a, operator, huma.Operation{
 		OperationID: "renew-certificate", Method: http.MethodPost, Path: "/v1/cluster/certificate/renew", Tags: tags,
 		Summary:     "Order a new TLS certificate now, with a new key",
 		Description: "Returns the certificate that will be replaced. The overview shows the new one, or why the order failed. 409 when the node runs without --acme.",

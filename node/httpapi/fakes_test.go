@@ -377,6 +377,7 @@ func (f fakeCluster) CancelLeave(ctx context.Context) (client.Departure, error) 
 func (f fakeCluster) RenewCertificate(ctx context.Context) (client.Certificate, error) {
 	return client.Certificate{Source: "acme", Serial: "2a"}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
+func (f fakeCluster) ConfirmCluster(context.Context) error { return nil }
 func (f fakeCluster) Leave(ctx context.Context) (client.Departure, error) {
 	return client.Departure{Node: "node-a", State: "leaving"}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }

@@ -189,6 +189,8 @@ type Cluster interface {
 	CancelLeave(ctx context.Context) (apitypes.Departure, error)
 	// RenewCertificate starts to replace the certificate of --acme, and returns the present one.
 	RenewCertificate(ctx context.Context) (apitypes.Certificate, error)
+	// ConfirmCluster records that this node has not founded its cluster by mistake.
+	ConfirmCluster(ctx context.Context) error
 	// Forget removes another node, given its id or short id.
 	Forget(ctx context.Context, node string) (apitypes.Departure, error)
 	// Repair starts a round of anti-entropy with all peers.

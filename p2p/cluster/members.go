@@ -157,6 +157,9 @@ func (n *Network) Strangers() []p2p.Member {
 	return slices.DeleteFunc(n.cfg.Members.Members(), func(m p2p.Member) bool { return !n.isStranger(m.ID) })
 }
 
+// ClusterOf returns the ID of the cluster that a node last named, or "".
+func (n *Network) ClusterOf(id p2p.NodeID) string { return n.peer(id).cluster }
+
 type members struct{ n *Network }
 
 func (m members) Members() []p2p.Member {

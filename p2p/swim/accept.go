@@ -72,6 +72,9 @@ func (t *transport) handleStream(conn net.Conn, release func()) {
 	defer t.closeAtStop(conn)()
 	_ = conn.SetDeadline(time.Now().Add(streamTimeout))
 	message, head, err := t.receive(conn, requestAD())
+	if errors.Is(err, errSealBroken) {
+		t.noteCaller(conn)
+	}
 	release()
 	switch {
 	case errors.Is(err, errBadMessage):

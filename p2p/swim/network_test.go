@@ -143,6 +143,8 @@ type delayedConn struct {
 	from, to *host
 }
 
+func (s delayedConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(s.to.at) }
+
 func (s delayedConn) Write(b []byte) (int, error) {
 	to, delay := s.from.segment(s.to.at.String())
 	if to == nil {

@@ -34,16 +34,18 @@ var errBlocked = errors.New("swim: peer is blocked")
 // most of the garbage of an idle node.
 type transport struct {
 	transportConfig
-	tcp       net.Listener
-	udp       net.PacketConn
-	advertise netip.AddrPort
-	limiter   streamLimiter
-	failing   rate.Sometimes
-	packets   chan *memberlist.Packet
-	streams   chan net.Conn
-	stopped   chan struct{}
-	stopOnce  sync.Once
-	wg        sync.WaitGroup
+	tcp           net.Listener
+	udp           net.PacketConn
+	advertise     netip.AddrPort
+	limiter       streamLimiter
+	failing       rate.Sometimes
+	callers       callers
+	callerWarning rate.Sometimes
+	packets       chan *memberlist.Packet
+	streams       chan net.Conn
+	stopped       chan struct{}
+	stopOnce      sync.Once
+	wg            sync.WaitGroup
 }
 
 type transportConfig struct {
@@ -66,6 +68,8 @@ func newTransport(listen netip.AddrPort, c transportConfig) (*transport, error) 
 		transportConfig: c,
 		limiter:         streamLimiter{byPrefix: map[netip.Prefix]int{}},
 		failing:         rate.Sometimes{Interval: warnInterval},
+		callers:         callers{byAddr: map[netip.Addr]calls{}},
+		callerWarning:   rate.Sometimes{Interval: callerWarnInterval},
 		packets:         make(chan *memberlist.Packet),
 		streams:         make(chan net.Conn),
 		stopped:         make(chan struct{}),

@@ -64,6 +64,10 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	x.allowOrigin()
 	x.awaitBody()
+	if err := x.checkOpen(); err != nil {
+		x.Fail(err)
+		return
+	}
 	if err := x.resumeSession(); err != nil {
 		x.Fail(err)
 		return
@@ -83,6 +87,19 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	x.recallSession()
 	x.front.Serve(x)
+}
+
+// checkOpen applies Config.Closed.
+func (x *Exchange) checkOpen() error {
+	closed := x.gateway.cfg.Closed
+	if closed == nil {
+		return nil
+	}
+	why := closed()
+	if why == "" || x.policy.Exempt || x.IsOperator() || strings.HasPrefix(x.Request.URL.Path, "/v1/cluster/") {
+		return nil
+	}
+	return NewError(Unavailable, "", why)
 }
 
 // refuse fails a request before it reaches the front. If it was forwarded and this node is

@@ -42,6 +42,9 @@ type Config struct {
 	Visitors Visitors
 	// OperatorToken identifies the operator. If it is empty, nobody is the operator.
 	OperatorToken string
+	// Closed, if not nil, returns why the node refuses requests, or "". Exempt requests, the operator's
+	// and those for /v1/cluster are served anyway.
+	Closed func() string
 	// MaxInFlight limits the requests served at once and, separately, the requests whose bodies are
 	// still being read; 0 means DefaultMaxInFlight. The limit falls while requests take longer than
 	// a second.

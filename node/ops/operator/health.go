@@ -173,7 +173,16 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 			h.Status = status
 		}
 	}
-	if r := h.Readiness; !r.Ready && !slices.Contains([]string{founding, leaving, left, draining}, r.Reason) {
+	explained := []string{aboutToFound, leaving, left, draining}
+	if doubt := s.cfg.Founding.Doubt(); doubt != nil && !s.unjoined() {
+		severity := apitypes.HealthDegraded
+		if doubt.Unready {
+			severity = apitypes.HealthFailing
+		}
+		worse(severity, apitypes.HealthProblem{What: doubt.What, Do: doubt.Do})
+		explained = append(explained, doubt.What)
+	}
+	if r := h.Readiness; !r.Ready && !slices.Contains(explained, r.Reason) {
 		worse(apitypes.HealthDegraded, apitypes.HealthProblem{What: h.Readiness.Reason, Do: s.notReadyAdvice(r.Reason)})
 	}
 	if s.cfg.Edge && h.RingState != "" {

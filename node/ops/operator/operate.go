@@ -86,6 +86,17 @@ func (s *Service) RenewCertificate(ctx context.Context) (apitypes.Certificate, e
 	return s.cfg.RenewCertificate(ctx), nil
 }
 
+// ConfirmCluster implements httpapi.Cluster.
+func (s *Service) ConfirmCluster(context.Context) error {
+	if s.cfg.Store.RingView() == nil {
+		return store.ErrUnavailable
+	}
+	if s.cfg.Founding.Doubt() != nil {
+		s.cfg.Log.Info("keeping this node's new cluster at the operator's request")
+	}
+	return s.cfg.Founding.Confirm()
+}
+
 // departure returns the current ring state of a member.
 func (s *Service) departure(id p2p.NodeID) apitypes.Departure {
 	m, _ := s.cfg.Store.RingView().Member(id)

@@ -17,6 +17,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/node/apitypes"
+	"grapevine/node/founding"
 	"grapevine/node/ops/history"
 	"grapevine/p2p"
 	"grapevine/services/social"
@@ -58,6 +59,8 @@ type Config struct {
 	Joins func() bool
 	// Strangers returns the nodes that have the secret, but are in another cluster. Only Joins requires it.
 	Strangers func() []p2p.Member
+	// Founding knows whether the node may have founded its cluster by mistake. It may be nil.
+	Founding *founding.Watch
 	// Bootstraps means that a node without a cluster creates one after a short wait, unless Joins
 	// is true.
 	Bootstraps bool

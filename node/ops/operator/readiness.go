@@ -145,7 +145,7 @@ const (
 	leaving = "the node is leaving the ring; try another node"
 	left    = "the node has left the ring; try another node"
 
-	founding = "the node is about to start a new cluster; try again in a few seconds"
+	aboutToFound = "the node is about to start a new cluster; try again in a few seconds"
 
 	cutOff = "this edge node cannot reach any storage node; check that the --join nodes are running"
 
@@ -165,18 +165,20 @@ func (s *Service) ready() (bool, string) {
 
 // storeReady reports whether the node serves reads and writes, and the reason if not.
 func (s *Service) storeReady() (bool, string) {
-	switch {
+	switch doubt := s.cfg.Founding.Doubt(); {
 	case s.cfg.Draining():
 		return false, draining
 	case s.cfg.Stopping():
 		return false, "the node is stopping"
 	case s.cfg.Store.RingView() == nil && s.cfg.Bootstraps && !s.cfg.Joins():
-		return false, founding
+		return false, aboutToFound
 	case s.cfg.Store.RingView() == nil:
 		return false, "the node has not reached its cluster yet; check that one of the --join nodes is running and has the same secret, and that the first " +
 			"node was started without --join. Several nodes with the same --join list form a cluster once more than half of them are running"
 	case s.unjoined():
 		return false, "this node has its own cluster, although --join lists other nodes"
+	case doubt != nil && doubt.Unready:
+		return false, doubt.What
 	case s.isEdge() && !s.reachesOwner():
 		return false, cutOff
 	case s.isEdge():

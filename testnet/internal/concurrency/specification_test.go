@@ -562,7 +562,7 @@ func isFilterEntry(k store.Key) bool { return !isFilterRule(k) }
 
 // exempt has the routes that need no case, by reason.
 var exempt = map[string]each{
-	"it changes only the node that gets it":                           {`DELETE /v1/cluster/leave`, `POST /v1/cluster/certificate/renew`},
+	"it changes only the node that gets it":                           {`DELETE /v1/cluster/leave`, `POST /v1/cluster/confirm`, `POST /v1/cluster/certificate/renew`},
 	"it manages nodes, not data":                                      {`POST /v1/cluster/forget/{node}`, `POST /v1/cluster/leave`, `POST /v1/cluster/repair`},
 	"it loads rows that the operator provides, and applies no limits": {`POST /v1/cluster/restore`, `POST /v1/bulk`},
 	"it creates something new each time, with no limit and no Idempotency-Key": {
