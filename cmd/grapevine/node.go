@@ -106,12 +106,10 @@ func runNode(ctx context.Context, c *console, cfg config.Config, log *slog.Logge
 		return &hinted{fmt.Errorf("starting the node: %w", err), p2p.UpgradeAdvice}
 	}
 	if err != nil {
-		return &hinted{fmt.Errorf("starting the node: %w", err), remedyFor(err, "fix the problem and start it again; --log-level debug shows more")}
+		return withRemedy(fmt.Errorf("starting the node: %w", err), "check the setting or file that the message names, and start the node again; --log-level debug shows more")
 	}
-	if err := n.Run(ctx); errors.Is(err, node.ErrIdentityInUse) {
-		return fmt.Errorf("running the node: %w", err)
-	} else if err != nil {
-		return &hinted{fmt.Errorf("running the node: %w", err), remedyFor(err, "start it again; all acknowledged writes are on disk")}
+	if err := n.Run(ctx); err != nil {
+		return withRemedy(fmt.Errorf("running the node: %w", err), "start it again; all acknowledged writes are on disk")
 	}
 	if n.Left() {
 		c.event(struct {

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+	"net"
 	"strings"
 	"syscall"
 )
@@ -30,12 +32,36 @@ var remedies = []remedy{
 	{syscall.ENOSPC, "the disk is full: free space or inodes on it (df, df -i)"},
 	{syscall.EDQUOT, "the disk quota is used up: raise it or free space"},
 	{syscall.ENOMEM, "out of memory or address space: raise its limit (ulimit -v, sysctl vm.max_map_count)"},
+	{syscall.ENOENT, "that path does not exist: create or mount it, or correct the setting that names it"},
+	{syscall.ENOTDIR, "a file is in the place of a directory of that path: move it away, or correct the setting that names the path"},
+	{syscall.EISDIR, "that path is a directory: give the setting a file"},
 	{syscall.EIO, "the disk failed a read or a write: keep the data directory, check the disk (dmesg, smartctl)"},
 }
 
-// remedyFor returns advice for an error that stopped a node, or otherwise if it is not a system
-// error. It compares messages because Badger's errors do not wrap their causes.
+// withRemedy adds advice to an error that stopped a node. Errors that know their own fix give it after a
+// semicolon.
+func withRemedy(err error, otherwise string) error {
+	if what, do, ok := strings.Cut(err.Error(), "; "); ok {
+		return &hinted{reworded{err, what}, do}
+	}
+	return &hinted{err, remedyFor(err, otherwise)}
+}
+
+// reworded is an error with another message.
+type reworded struct {
+	cause   error
+	message string
+}
+
+func (r reworded) Error() string { return r.message }
+func (r reworded) Unwrap() error { return r.cause }
+
+// remedyFor returns advice for a system error, or otherwise for any other. It compares messages because
+// Badger's errors do not wrap their causes.
 func remedyFor(err error, otherwise string) string {
+	if lookup, ok := errors.AsType[*net.DNSError](err); ok {
+		return "give that flag an IP address, or make " + lookup.Name + " resolve on this machine, and start the node again"
+	}
 	known := remedies
 	if strings.Contains(err.Error(), "bind: ") {
 		known = portRemedies
@@ -44,6 +70,9 @@ func remedyFor(err error, otherwise string) string {
 		if strings.Contains(err.Error(), r.cause.Error()) {
 			return r.do + ", and start the node again"
 		}
+	}
+	if strings.Contains(err.Error(), "--tls-cert") {
+		return "give --tls-cert a PEM file with the certificate and its chain, and --tls-key the PEM file of its key, without a passphrase"
 	}
 	return otherwise
 }

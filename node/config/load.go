@@ -109,7 +109,7 @@ func readFile(path string) (map[string]entry, []error) {
 	}
 	saved, err := os.ReadFile(path)
 	if err != nil {
-		return nil, []error{fmt.Errorf("--config: %w", err)}
+		return nil, []error{fmt.Errorf("--config: %w; give it a readable file, such as one from `grapevine config example`", err)}
 	}
 	return parseFile(path, text.BytesToUTF8(saved))
 }

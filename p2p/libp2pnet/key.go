@@ -36,7 +36,7 @@ func LoadOrCreateKey(dir string) (ed25519.PrivateKey, error) {
 	}
 	key, err := parseKey(data)
 	if err != nil {
-		return nil, fmt.Errorf("node identity %s: %w", path, err)
+		return nil, fmt.Errorf("node identity %s: %w; restore the file, or start the node with an empty --data and --join, and then forget its old identity", path, err)
 	}
 	return key, nil
 }

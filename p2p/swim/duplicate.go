@@ -145,7 +145,7 @@ func (s *Swim) checkDuplicate(addr string) {
 		s.log.Debug("no process with this node's identity is running at the claimed address", "address", addr, "error", err)
 	case other.boot == s.boot: // this process itself, at another address
 	case s.mustExit(other.boot, uptime, before, after):
-		s.displace(fmt.Errorf("%w: %s has been running at %s for %s. Data directories must not be copied: start this node with an empty --data directory and "+
+		s.displace(fmt.Errorf("%w: %s has been running at %s for %s; data directories must not be copied: start this node with an empty --data directory and "+
 			"join again (--join, --secret-file), or permanently stop the other one first",
 			ErrIdentityInUse, s.cfg.Self, other.addrs.Gossip, uptime.Round(time.Second)))
 	default:
