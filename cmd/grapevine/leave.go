@@ -149,7 +149,7 @@ func (d *leaveWatcher) wait(ctx context.Context) error {
 		case <-poll.C:
 		case <-ctx.Done():
 			return &hinted{
-				fmt.Errorf("node %s has not left yet: %w", d.c.nameOf(d.node), ctx.Err()),
+				fmt.Errorf("node %s has not left yet: %w", d.c.nameOf(d.node), context.Cause(ctx)),
 				"it continues in the background; `grapevine status` shows its progress and what it is waiting for, and `grapevine leave --cancel` keeps the node",
 			}
 		}
