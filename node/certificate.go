@@ -9,8 +9,10 @@ import (
 	"encoding/pem"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -68,6 +70,15 @@ func (c *certificate) status() apitypes.Certificate {
 		out.Do = "put a matching certificate and key into the files of --tls-cert and --tls-key, readable by the node; it does not start with these"
 	}
 	return out
+}
+
+// nameFor returns a name that the certificate is valid for, or "" if that includes the host of addr.
+func (c *certificate) nameFor(addr string) string {
+	leaf := c.current.Load().Leaf
+	if host, _, _ := net.SplitHostPort(addr); leaf.VerifyHostname(host) == nil || len(leaf.DNSNames) == 0 {
+		return ""
+	}
+	return strings.Replace(leaf.DNSNames[0], "*", "node", 1)
 }
 
 // config returns a TLS configuration that serves the newest valid certificate.

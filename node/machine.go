@@ -55,6 +55,7 @@ type Machine struct {
 	scheme   string // of the API's URL: http:// or https://
 
 	certificate     func() apitypes.Certificate // nil without HTTPS
+	pair            *certificate                // nil without --tls-cert
 	certs           *certs.Manager              // nil without --acme
 	https, redirect net.Listener                // the public listeners of --acme
 }
@@ -200,7 +201,7 @@ func (m *Machine) listen(cfg config.Config, secret config.Secret, metrics promet
 			return err
 		}
 		m.parts.add("the certificate", until(pair.watch))
-		m.scheme, encrypted, m.certificate = "https://", pair.config(), pair.status
+		m.scheme, encrypted, m.certificate, m.pair = "https://", pair.config(), pair.status, pair
 	}
 	var err error
 	if m.listener, err = m.bind("--http", cfg.HTTP, encrypted); err != nil {

@@ -28,6 +28,7 @@ const (
 type Record struct {
 	URL        string           `json:"url"`                   // of the API, as reached from the node's machine
 	Admin      string           `json:"admin,omitempty"`       // the same for --admin
+	ServerName string           `json:"server_name,omitempty"` // to verify the certificate for, if it does not name those URLs
 	SecretFile string           `json:"secret_file,omitempty"` // the absolute path of --secret-file
 	Settings   []config.Setting `json:"settings"`
 	// Running is false if the record is from an earlier run.
@@ -96,6 +97,9 @@ func (m *Machine) saveRecord() (err error) {
 	if m.admin != nil {
 		r.Admin = m.localURL(m.admin, m.ready.Admin)
 	}
+	if m.pair != nil {
+		r.ServerName = cmp.Or(m.pair.nameFor(m.ready.HTTP), m.pair.nameFor(cmp.Or(m.ready.Admin, m.ready.HTTP)))
+	}
 	if m.cfg.SecretFile != "" {
 		if r.SecretFile, err = filepath.Abs(m.cfg.SecretFile); err != nil {
 			return err
@@ -133,7 +137,7 @@ func (m *Machine) settings() []config.Setting {
 }
 
 // localURL returns a listener's URL for programs on this machine, which may be unable to reach the
-// advertised address. With TLS it uses the advertised address, which the certificate has to name.
+// advertised address. With TLS it uses the advertised address, which the certificate may name.
 func (m *Machine) localURL(l net.Listener, advertised string) string {
 	if m.cfg.TLSCert != "" {
 		return m.scheme + advertised

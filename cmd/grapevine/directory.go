@@ -62,6 +62,8 @@ func (o operator) useDataDir(c *console, exactly bool) error {
 		return withDataDirAdvice(err)
 	case !record.Running:
 		return &hinted{fmt.Errorf("the node of %s is not running", o.Data), "start it; to use another node, " + withoutData}
+	case record.ServerName != "": // --node cannot express this, so advice does not get it
+		c.client = c.client.At(record.URL).With(client.WithAdmin(record.Admin), client.WithServerName(record.ServerName))
 	default:
 		c.client = c.client.At(record.URL).With(client.WithAdmin(record.Admin))
 		c.clusterFlags += " --node " + record.URL

@@ -32,3 +32,22 @@ func TrustCA(pem []byte) (Option, error) {
 		c.http = &http.Client{Transport: t, Timeout: c.http.Timeout}
 	}, nil
 }
+
+// WithServerName verifies https certificates for this name instead of the host of the URL. It is for a node
+// that is reached at an address which its certificate does not name. Apply it after TrustCA. It has no effect
+// on a client from WithHTTPClient whose transport is not an *http.Transport.
+func WithServerName(name string) Option {
+	return func(c *Client) {
+		t, ok := c.http.Transport.(*http.Transport)
+		if !ok {
+			return
+		}
+		if t = t.Clone(); t.TLSClientConfig == nil {
+			t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
+		}
+		t.TLSClientConfig.ServerName = name
+		named := *c.http
+		named.Transport = t
+		c.http = &named
+	}
+}
