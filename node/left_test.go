@@ -1,7 +1,9 @@
 package node_test
 
 import (
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -19,7 +21,9 @@ func given(t *testing.T, dir, gossip string, join ...string) config.Config {
 	t.Helper()
 	cfg := config.Default(dir)
 	cfg.SecretFile, cfg.Gossip, cfg.Join = filepath.Join(t.TempDir(), "secret"), gossip, join
-	if err := os.WriteFile(cfg.SecretFile, []byte(strings.Repeat("5a", 32)), 0o600); err != nil {
+	// Each test has its own secret, or its nodes could join another test's cluster through a reused port.
+	test, _, _ := strings.Cut(t.Name(), "/")
+	if err := os.WriteFile(cfg.SecretFile, fmt.Appendf(nil, "%x", sha256.Sum256([]byte(test))), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return cfg

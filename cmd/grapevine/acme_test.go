@@ -3,9 +3,11 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"fmt"
 	"io"
 	"io/fs"
 	"net"
@@ -48,7 +50,7 @@ func newACMESite(t *testing.T, lifetime time.Duration) *acmeSite {
 	}
 	t.Parallel()
 	s := &acmeSite{T: t, program: build(t), ca: acmetest.Start(t, lifetime), secret: filepath.Join(t.TempDir(), "secret")}
-	s.check(os.WriteFile(s.secret, []byte(strings.Repeat("5e", 32)), 0o600))
+	s.check(os.WriteFile(s.secret, fmt.Appendf(nil, "%x", sha256.Sum256([]byte(t.Name()))), 0o600))
 	return s
 }
 
