@@ -8,13 +8,16 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+
+	"grapevine/node/config"
 )
 
 // DataFormat is the format number of data directories. It is increased by changes that an earlier
-// build would misread, in the engine's keys or in the values. A directory without a number has
-// format 1. Format 2 adds the engine's journals, and format 3 adds packed keys in the logs. Data
-// written in earlier formats is read without conversion.
-const DataFormat = 3
+// build would misread or ignore: in the engine's keys, in the values, or by a new kind of row, field or
+// setting. A directory without a number has format 1. Format 2 adds the engine's journals, format 3
+// packed keys in the logs, and format 4 the keyring and encrypted second factors. Data written in
+// earlier formats is read without conversion.
+const DataFormat = 4
 
 // formatFile is the name of the file that holds the format number.
 const formatFile = "format"
@@ -23,37 +26,37 @@ const formatFile = "format"
 // error says what to do.
 var ErrLaterFormat = errors.New("node: the data directory was written by a newer version")
 
-// claimFormat returns an error if the data directory has a later format. Otherwise it
-// records this build's format. It must be called before anything in the directory is
-// opened.
-func claimFormat(dir string) error {
+// readFormat returns the format of a data directory, or an error if it is a later one. It must be
+// called before anything in the directory is opened.
+func readFormat(dir string) (int, error) {
 	path := filepath.Join(dir, formatFile)
 	b, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return writeFormat(dir, path)
+		return 1, nil
 	case err != nil:
-		return fmt.Errorf("data directory format: %w", err)
+		return 0, fmt.Errorf("data directory format: %w", err)
 	}
 	format, err := strconv.Atoi(string(bytes.TrimSpace(b)))
 	switch {
 	case err != nil || format < 1:
-		return fmt.Errorf("data directory format: %s contains %.40q, which is not a number; restore it from a backup, or write %d into it if only this version has run here", path, b, DataFormat)
+		return 0, fmt.Errorf("data directory format: %s contains %.40q, which is not a number; restore it from a backup, or write %d into it if only this version has run here", path, b, DataFormat)
 	case format > DataFormat:
-		return fmt.Errorf("%w: %s has format %d, and this version reads formats up to %d; run the newer version again or, to use this one, start it with an "+
+		return 0, fmt.Errorf("%w: %s has format %d, and this version reads formats up to %d; run the newer version again or, to use this one, start it with an "+
 			"empty --data and --join to copy the data from the other nodes", ErrLaterFormat, dir, format, DataFormat)
-	case format < DataFormat:
-		return writeFormat(dir, path)
 	}
-	return nil
+	return format, nil
 }
 
-// writeFormat records this build's format.
-func writeFormat(dir, path string) error {
+// raiseFormat records this build's format in a directory that has an earlier one.
+func raiseFormat(dir string, format int) error {
+	if format == DataFormat {
+		return nil
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("data directory format: %w", err)
 	}
-	if err := replaceFile(path, fmt.Appendf(nil, "%d\n", DataFormat)); err != nil {
+	if err := replaceFile(filepath.Join(dir, formatFile), fmt.Appendf(nil, "%d\n", DataFormat)); err != nil {
 		return fmt.Errorf("data directory format: %w", err)
 	}
 	return nil
@@ -73,5 +76,5 @@ func replaceFile(path string, content []byte) error {
 	if err != nil {
 		return errors.Join(err, os.Remove(next.Name()))
 	}
-	return nil
+	return config.SyncDir(filepath.Dir(path))
 }

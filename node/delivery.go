@@ -1,7 +1,6 @@
 package node
 
 import (
-	"fmt"
 	"net/netip"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -27,7 +26,7 @@ func (n *Node) permitted() func(netip.Addr) bool {
 
 // startDelivery starts to send webhooks, push messages, mail and activities, and to fetch previews, and returns the
 // services that manage the first two. It needs n.jobs and n.mail.
-func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker, accounts *users.Service, events content, previews delivery.Kind) (*webhooks.Service, *push.Service, error) {
+func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker, accounts *users.Service, events content, previews delivery.Kind) (*webhooks.Service, *push.Service) {
 	permitted, poster := n.permitted(), n.deps.Webhooks
 	if poster == nil {
 		overHTTP := outbound.NewPoster(permitted)
@@ -35,16 +34,13 @@ func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker,
 		poster = overHTTP
 	}
 	hooks := webhooks.New(webhooks.Config{
-		Rows: n.store, Content: events, Key: n.deps.Secret.Key("signatures of webhooks"), Permitted: permitted, Now: n.deps.Now,
+		Rows: n.store, Content: events, Secrets: n.secrets, Permitted: permitted, Now: n.deps.Now,
 	})
-	pushes, err := push.New(push.Config{
-		Rows: n.store, Users: accounts, Inbox: events.inbox, Key: n.deps.Secret.Key, Poster: poster, Now: n.deps.Now,
+	pushes := push.New(push.Config{
+		Rows: n.store, Users: accounts, Inbox: events.inbox, Secrets: n.secrets, Poster: poster, Now: n.deps.Now,
 		Payload:  func(m push.Message) any { return mastodon.PushPayload(m, events.signer) },
 		CheckURL: func(field, url string) error { return webhooks.CheckURL(field, url, permitted) },
 	})
-	if err != nil {
-		return nil, nil, fmt.Errorf("push: %w", err)
-	}
 	dispatcher := delivery.New(delivery.Config{
 		Log: n.store, Rows: n.store, Index: n.store.ScanIndexHere, Partitions: n.partitions, Generation: n.store.Generation,
 		Leads:       func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },
@@ -59,5 +55,5 @@ func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker,
 	)...)
 	n.parts.add("outbound delivery", n.onceServing(dispatcher.Run))
 	n.parts.add("the expiry of remote content", n.onceServing(n.federation.Run))
-	return hooks, pushes, nil
+	return hooks, pushes
 }

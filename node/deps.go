@@ -16,6 +16,7 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/config"
 	"grapevine/node/founding"
+	"grapevine/node/rotation"
 	"grapevine/p2p"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/previews"
@@ -37,6 +38,8 @@ type Deps struct {
 	Members     p2p.Members
 	Secret      config.Secret
 
+	// Keeper has the node's secrets; nil means that it starts with only Secret each time.
+	Keeper *rotation.Keeper
 	// Index stores the search index; nil means in memory.
 	Index text.Engine
 	// Blocks stores file blocks; nil means in memory.

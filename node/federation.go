@@ -18,25 +18,21 @@ import (
 // makeFederation creates n.federation, which calls postService and moderators only once the node serves. It needs n.policy.
 func (n *Node) makeFederation(
 	metrics prometheus.Registerer, accounts *users.Service, relations *graph.Service, postService func() *posts.Service, moderators func() federation.Moderation,
-) (err error) {
+) {
 	client := n.deps.Servers
 	if client == nil {
 		overHTTP := outbound.NewClient(n.permitted(), n.cfg.WebhookAllowPrivate)
 		n.parts.add("connections to other servers", overHTTP.Close)
 		client = overHTTP
 	}
-	n.federation, err = federation.New(federation.Config{
+	n.federation = federation.New(federation.Config{
 		Rows: n.store, Users: accounts, Graph: relations, Rules: n.policy, Posts: postService, Emoji: func() *emoji.Set { return n.emoji.Current() },
-		Client: client, Key: n.deps.Secret.Key, Version: Version(), Steady: n.store.Steady, Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
+		Client: client, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady, Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
 		Moderation: moderators, MaxInbox: n.cfg.MaxInFlight / 2,
 		Partitions: federation.Partitions{
 			Count: n.partitions, Index: n.store.ScanIndexHere, Leads: func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },
 		},
 	})
-	if err != nil {
-		return fmt.Errorf("federation: %w", err)
-	}
-	return nil
 }
 
 // Federation returns the node's part in federation, so that simulations need not wait for a daily sweep.

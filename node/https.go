@@ -15,6 +15,7 @@ import (
 
 	"grapevine/node/certs"
 	"grapevine/node/config"
+	"grapevine/services/platform/secrets"
 )
 
 // strictTransport makes browsers use only HTTPS for the host, for 180 days. It leaves subdomains
@@ -22,12 +23,12 @@ import (
 const strictTransport = "max-age=15552000"
 
 // listenPublic binds the public addresses of --acme, and returns the TLS configuration of the first.
-func (m *Machine) listenPublic(cfg config.Config, secret config.Secret, metrics prometheus.Registerer) (*tls.Config, error) {
+func (m *Machine) listenPublic(cfg config.Config, keyring *secrets.Keyring, metrics prometheus.Registerer) (*tls.Config, error) {
 	host, _ := cfg.PublicHost()
 	var err error
 	m.certs, err = certs.New(certs.Config{
 		Host: host, Directory: cfg.ACMEDirectory, Email: cfg.ACMEEmail,
-		Key: secret.Key("certificates"), File: filepath.Join(cfg.Data, "certificate"),
+		Secrets: keyring, File: filepath.Join(cfg.Data, "certificate"),
 		Client: &http.Client{Transport: http.DefaultTransport.(*http.Transport).Clone()},
 		Now:    time.Now, Log: m.log, Metrics: metrics,
 	})

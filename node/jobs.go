@@ -46,7 +46,7 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 	stopping := func() bool { return n.stopping.Load() || n.draining.Load() }
 	others := &clocks{transport: n.deps.Transport, now: n.deps.Now, known: map[p2p.NodeID]*clock{}}
 	n.jobs = jobs.New(jobs.Config{
-		Rows: n.store, Nodes: (*jobNodes)(n), TokenKey: n.deps.Secret.Key("worker tokens"),
+		Rows: n.store, Nodes: (*jobNodes)(n), Secrets: n.secrets,
 		Stopping: stopping, Now: n.deps.Now, Metrics: metrics,
 		Ahead: func(ctx context.Context, slot store.Slot) time.Duration {
 			if owners := (*jobNodes)(n).Owners(slot); len(owners) > 0 {

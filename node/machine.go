@@ -22,9 +22,11 @@ import (
 	"grapevine/node/certs"
 	"grapevine/node/config"
 	"grapevine/node/front/dns"
+	"grapevine/node/rotation"
 	"grapevine/p2p"
 	"grapevine/p2p/libp2pnet"
 	"grapevine/p2p/swim"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/search/segments"
 	"grapevine/store/archive"
 	"grapevine/store/backupstore"
@@ -92,10 +94,20 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if err := checkLeft(cfg.Data); err != nil {
 		return err
 	}
-	if err := claimFormat(cfg.Data); err != nil {
+	format, err := readFormat(cfg.Data)
+	if err != nil {
+		return err
+	}
+	if format < DataFormat && hadOtherSecret(cfg, deps.Secret) {
+		return otherSecret(cfg)
+	}
+	if err := raiseFormat(cfg.Data, format); err != nil {
 		return err
 	}
 	if deps.Founding, err = openFounding(cfg); err != nil {
+		return err
+	}
+	if deps.Keeper, err = openSecrets(cfg, deps.Secret, log); err != nil {
 		return err
 	}
 	db, err := badgerdb.Open(ctx, badgerdb.Config{Dir: cfg.StoreDir(), CacheBytes: cacheSizesOf(cfg).blocks, Log: log, Metrics: metrics})
@@ -127,7 +139,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 			return fmt.Errorf("--backup-to: %w", err)
 		}
 	}
-	if err := m.listen(cfg, deps.Secret, metrics); err != nil {
+	if err := m.listen(cfg, deps.Keeper.Keyring(), metrics); err != nil {
 		return err
 	}
 	if deps.Certificate = m.certificate; m.certificate != nil {
@@ -136,7 +148,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if m.certs != nil {
 		deps.RenewCertificate = m.certs.Renew
 	}
-	if err := m.openNetwork(ctx, cfg, deps.Secret, log, metrics); err != nil {
+	if err := m.openNetwork(ctx, cfg, deps.Keeper, log, metrics); err != nil {
 		return err
 	}
 	deps.Transport, deps.Broadcaster, deps.Members = m.host, m.host, m.swim
@@ -192,7 +204,7 @@ type listener struct {
 }
 
 // listen binds the addresses of the API, with TLS if a certificate is configured.
-func (m *Machine) listen(cfg config.Config, secret config.Secret, metrics prometheus.Registerer) error {
+func (m *Machine) listen(cfg config.Config, keyring *secrets.Keyring, metrics prometheus.Registerer) error {
 	m.scheme = "http://"
 	var encrypted *tls.Config
 	if cfg.TLSCert != "" {
@@ -213,7 +225,7 @@ func (m *Machine) listen(cfg config.Config, secret config.Secret, metrics promet
 		}
 	}
 	if cfg.ACME {
-		if encrypted, err = m.listenPublic(cfg, secret, metrics); err != nil {
+		if encrypted, err = m.listenPublic(cfg, keyring, metrics); err != nil {
 			return err
 		}
 	}
@@ -254,7 +266,7 @@ func ReadID(dir string) (p2p.NodeID, error) { return libp2pnet.ReadID(dir) }
 
 // openNetwork starts the streams and the failure detector, each of which needs
 // the other's addresses.
-func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret config.Secret, log *slog.Logger, metrics prometheus.Registerer) error {
+func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, keeper *rotation.Keeper, log *slog.Logger, metrics prometheus.Registerer) error {
 	key, err := libp2pnet.LoadOrCreateKey(cfg.Data)
 	if err != nil {
 		return err
@@ -273,7 +285,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 	}
 	var members atomic.Pointer[swim.Swim]
 	m.host, err = libp2pnet.New(ctx, libp2pnet.Config{
-		Key: key, Secret: secret, Listen: cfg.P2P, Advertise: p2pHost, Log: log, Metrics: metrics,
+		Key: key, Secrets: keeper.Access().Secrets, Listen: cfg.P2P, Advertise: p2pHost, Log: log, Metrics: metrics,
 		Addr: func(id p2p.NodeID) (string, bool) {
 			s := members.Load()
 			if s == nil {
@@ -284,7 +296,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 		},
 		Refuses: func(id p2p.NodeID) bool {
 			s := members.Load()
-			return s != nil && s.Refuses(id)
+			return keeper.IsRevoked(id) || s != nil && s.Refuses(id)
 		},
 	})
 	if err != nil {
@@ -308,7 +320,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 	m.rejoins = len(remembered) > 0
 	usual := portFile(filepath.Join(cfg.Data, "gossip-port"))
 	m.swim, err = swim.New(ctx, swim.Config{
-		Self: m.host.Self(), Name: cfg.NodeName(), Edge: cfg.Edge, Key: key, Secret: secret, Listen: cfg.Gossip, Port: usual.load(), Advertise: gossipHost,
+		Self: m.host.Self(), Name: cfg.NodeName(), Edge: cfg.Edge, Key: key, Secrets: keeper.Access().Secrets, Revoked: keeper.IsRevoked, Listen: cfg.Gossip, Port: usual.load(), Advertise: gossipHost,
 		Addrs: p2p.Addrs{P2P: m.host.Addr(), HTTP: apitypes.Address(m.scheme + httpAddr)}, Join: cfg.Join,
 		Fallback: ownHost,
 		Answered: m.host.Answered, Remembered: remembered, Save: func(addrs []string) { peers.save(addrs, log) },
@@ -320,6 +332,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 	m.parts.add("the failure detector", m.leave)
 	usual.save(m.swim.GossipAddr(), log)
 	members.Store(m.swim)
+	m.followSecrets(keeper)
 	// Detect another process with this identity, or a cluster that is too old, before this node acts.
 	if err := m.swim.Meet(ctx); err != nil {
 		return err

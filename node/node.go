@@ -29,6 +29,7 @@ import (
 	"grapevine/node/ops/operator"
 	"grapevine/node/ops/trace"
 	"grapevine/node/outbound/mail"
+	"grapevine/node/rotation"
 	"grapevine/node/routing"
 	"grapevine/p2p"
 	"grapevine/p2p/cluster"
@@ -52,6 +53,7 @@ import (
 	"grapevine/services/objects"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/posts"
 	"grapevine/services/publishing"
 	"grapevine/services/social"
@@ -80,6 +82,8 @@ type Node struct {
 	log        *slog.Logger
 	network    *cluster.Network
 	unconfined p2p.Transport // only for nodes that have no cluster yet
+	keeper     *rotation.Keeper
+	secrets    *secrets.Keyring
 	store      *replica.Store
 	cache      *memo.Cache
 	blocks     *blocks.Store
@@ -135,9 +139,13 @@ func assemble(cfg config.Config, deps Deps, log *slog.Logger, metrics *prometheu
 }
 
 func (n *Node) build(metrics *prometheus.Registry) error {
+	if err := n.attachSecrets(); err != nil {
+		return err
+	}
 	if err := n.openStore(metrics); err != nil {
 		return err
 	}
+	n.parts.add("the rotation of the secret", n.onceServing(n.keeper.Run))
 	if err := n.openCache(metrics); err != nil {
 		return err
 	}
@@ -155,20 +163,18 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	homes := n.startHomes()
 	accounts, err = users.New(users.Config{
-		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Cache: n.cache, Ended: n.logInEnded,
+		Rows: n.store, Secrets: n.secrets, HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
 		MembersOnly: rules.MembersOnly, HasFederated: rules.HasFederated,
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
 	}
+	n.sweep(accounts.EncryptFactors())
 	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache})
 	var postService *posts.Service // it asks federation for remote accounts, which in turn stores posts
 	var moderators *moderation.Service
-	err = n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })
-	if err != nil {
-		return err
-	}
+	n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })
 	postService = posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: n.federation, PublicURL: n.cfg.PublicURL,
 		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store, Upgrading: n.hasOlderNode,
@@ -183,7 +189,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	n.files = n.startFiles()
 	n.objects = objects.New(objects.Config{
-		Rows: n.store, Users: accounts, Files: n.files, Key: n.deps.Secret.Key("access keys"), Now: n.deps.Now,
+		Rows: n.store, Users: accounts, Files: n.files, Secrets: n.secrets, Now: n.deps.Now,
 	})
 	inbox := notify.New(notify.Config{
 		Rows: n.store, Posts: postService, Users: accounts, Relations: relations, Screen: rules.Screen,
@@ -204,16 +210,13 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	news := &announcements.Service{Rows: n.store, Admins: moderators, Users: accounts, Now: n.deps.Now, IsCustomEmoji: n.emoji.Has}
 	n.parts.add("the events of announcements", until(news.Run))
 	scheduler := n.startOwnJobs(broker, postService, archives, moderators)
-	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, postService, signer}, previewService.Kind())
-	if err != nil {
-		return err
-	}
+	hooks, pushes := n.startDelivery(metrics, broker, accounts, content{inbox, postService, signer}, previewService.Kind())
 	feed, err := n.startChanges(metrics)
 	if err != nil {
 		return err
 	}
 	gw, err := gateway.New(gateway.Config{
-		Users: accounts, OperatorToken: n.deps.Secret.OperatorToken(), MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
+		Users: accounts, IsOperatorToken: n.secrets.IsOperatorToken, MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
 		Cluster: &gateway.Cluster{
 			Transport: n.deps.Transport, Homes: homes, AccountOf: accounts.AccountOf, Draining: n.draining.Load, CacheFull: n.store.CacheFull,
 			// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
@@ -233,7 +236,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	n.startOperator(metrics, accounts, postService, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
 	conversationService := conversations.New(n.store, postService, accounts)
 	insightService, census := n.startInsights()
-	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Key: n.deps.Secret.Key("oauth"), Now: n.deps.Now})
+	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Secrets: n.secrets, Now: n.deps.Now})
+	restorer := n.backups()
+	restorer.Secrets = restoredSecrets{n.keeper, accounts, n.federation, pushes}
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Previews: previewService,
 		Publishing: publisher,
@@ -257,9 +262,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Takeout:       archives,
 		Insights:      insightService,
 		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: postService, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Now: n.deps.Now}),
-		Cluster:       n.operator, Inspector: n.operator, Backups: n.backups(),
-		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Now: n.deps.Now},
-		SealKey:      n.deps.Secret.Key("cursors and event ids"),
+		Cluster:       n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper,
+		Applications: &changes.Applications{Secrets: n.secrets, Rows: n.store, Now: n.deps.Now},
+		Secrets:      n.secrets,
 		Log:          n.log, Metrics: metrics, Process: n.deps.Process,
 		Gateway: gw, Encoder: httpapi.NewPostEncoder(n.cache), Apps: grants, Signer: signer,
 	}
@@ -320,7 +325,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 	n.store, err = replica.Open(replica.Config{
 		Self: n.deps.Transport.Self(), Engine: n.deps.Engine,
 		Transport: n.deps.Transport, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members,
-		Cluster: n.network, Router: n.deps.Router, Yield: n.deps.Yield,
+		Cluster: &joining{Network: n.network, keeper: n.keeper}, Router: n.deps.Router, Yield: n.deps.Yield,
 		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
 		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Coordinated: n.coordinated,
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
@@ -347,9 +352,10 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Strangers: n.network.Strangers, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate,
-		Problems:  n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics)))),
+		Problems:  n.withSecrets(n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics))))),
+		Revoke:    n.keeper.Revoke,
+		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },
 		Founding:  n.deps.Founding,
-		DigestKey: n.deps.Secret.Key("digests of what is explained"),
 		Now:       n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
 	})
 }

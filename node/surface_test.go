@@ -48,7 +48,7 @@ type attempt struct {
 }
 
 // shutdownOperations stop the node or its service, and are skipped.
-var shutdownOperations = []string{"leave", "forget"}
+var shutdownOperations = []string{"leave", "forget", "revoke-node", "rotate-secret"}
 
 func TestNoValidOrInvalidRequestBreaksTheNode(t *testing.T) {
 	t.Parallel()

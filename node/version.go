@@ -9,6 +9,7 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/services/fanout/rules"
+	"grapevine/services/platform/sweep"
 	"grapevine/store/replica"
 	"grapevine/store/ring"
 )
@@ -51,6 +52,12 @@ func (n *Node) isUpgraded() bool {
 	return !n.hasOlderNode() && !slices.ContainsFunc(n.store.Ring().View().Members(), func(m ring.Member) bool {
 		return m.State != ring.Gone && !n.deps.Members.Alive(m.Node)
 	})
+}
+
+// sweep runs a task on the rows of earlier releases, once all nodes are upgraded.
+func (n *Node) sweep(task sweep.Task) {
+	sweeper := &sweep.Sweeper{Task: task, View: n.store.View, Partitions: n.partitions, Leads: n.store.Leads, Upgraded: n.isUpgraded, Logger: n.log}
+	n.parts.add("the sweep of "+task.Name, n.onceServing(sweeper.Run))
 }
 
 // withRefusedNodes adds a problem for each running node that is too old to be a member.

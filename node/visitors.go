@@ -31,7 +31,7 @@ func (n *Node) Policy() *policy.Service { return n.policy }
 
 // newSigner returns the signer of media URLs. It needs n.policy.
 func (n *Node) newSigner() *media.Signer {
-	return &media.Signer{Key: n.deps.Secret.Key("media URLs"), Now: n.deps.Now, Required: n.policy.MembersOnly}
+	return &media.Signer{Secrets: n.secrets, Now: n.deps.Now, Required: n.policy.MembersOnly}
 }
 
 // accessSharing implements policy.AccessSharing with a file and the other nodes.

@@ -340,12 +340,14 @@ func (v *restoreVerb) Run(c *console) error {
 			return err
 		}
 	}
-	summary, err := api.RestoreAll(c.ctx, f, v.Force, c.progress("rows"))
+	var unreadable client.Unreadable
+	summary, err := api.RestoreAndCount(c.ctx, f, v.Force, c.progress("rows"), &unreadable)
 	if err != nil {
 		return v.failed(c, err)
 	}
+	warnOfUnreadable(c, unreadable)
 	if c.json {
-		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "digest": summary.Digest})
+		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "digest": summary.Digest, "unreadable": unreadable})
 	}
 	fmt.Fprintf(c.out, "Restored %d rows from %s. Timelines and follower lists are being rebuilt in the background.\n", summary.Rows, v.File)
 	return nil

@@ -28,7 +28,11 @@ func promptInput(in *os.File, errs io.Writer) io.Reader {
 // confirm prints to standard error what is about to be done, and through which node. In a terminal
 // it prompts, and fails unless the answer is yes. The format starts with a verb.
 func (d destructive) confirm(c *console, format string, args ...any) error {
-	about := fmt.Sprintf("About to %s, through %s.", fmt.Sprintf(format, args...), c.client.Base())
+	return d.ask(c, fmt.Sprintf("About to %s, through %s.", fmt.Sprintf(format, args...), c.client.Base()))
+}
+
+// ask is confirm with the whole sentence.
+func (d destructive) ask(c *console, about string) error {
 	if d.Yes || c.answers == nil {
 		if !c.json { // JSON output names the target itself
 			fmt.Fprintln(c.err, about)

@@ -126,12 +126,16 @@ func selfOf(members []client.Member) client.Member {
 }
 
 // findSecret reads the secret from file if that is set, and otherwise from the secret file of the
-// node in the data directory.
+// node in the data directory. If that node has been rotated to a later one, it returns that.
 func findSecret(file, data string) (config.Secret, error) {
 	if file == "" {
 		file = secretFileOf(data)
 	}
-	return config.Config{SecretFile: file}.FindSecret()
+	secret, err := config.Config{SecretFile: file}.FindSecret()
+	if err == nil && data != "" {
+		secret = node.CurrentSecret(data, secret)
+	}
+	return secret, err
 }
 
 // secretFileOf returns the --secret-file with which the node of a directory last started, and

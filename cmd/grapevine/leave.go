@@ -243,6 +243,7 @@ type forgetVerb struct {
 	operator    `embed:""`
 	destructive `embed:""`
 	Member      string `arg:"" name:"node" help:"The name, id or short id of the node, from grapevine peers."`
+	Revoke      bool   `help:"Also bar the node for good, even if it is running. Use this for a machine that was stolen or sold."`
 }
 
 // Help implements kong.HelpProvider.
@@ -252,6 +253,7 @@ that only the lost node had are gone; if it does come back, it joins as a new no
 
   grapevine status
   grapevine forget 7Qx3fK2a --secret-file secret
+  grapevine forget web-3 --revoke --secret-file secret
 
 To remove a running node, use grapevine leave.`
 }
@@ -272,6 +274,9 @@ func (v *forgetVerb) Run(c *console) error {
 			target = nameAndID(m)
 		}
 	}
+	if v.Revoke {
+		return v.revoke(c, target)
+	}
 	if err := v.confirm(c, "forget node %s and the writes that only it has", target); err != nil {
 		return err
 	}
@@ -289,5 +294,25 @@ func (v *forgetVerb) Run(c *console) error {
 		return c.encode(d)
 	}
 	fmt.Fprintf(c.out, "node %s is removed; `grapevine status` shows when its copies are restored\n", c.nameOf(d.Node))
+	return nil
+}
+
+func (v *forgetVerb) revoke(c *console, target string) error {
+	if err := v.confirm(c, "bar node %s for good, and forget the writes that only it has", target); err != nil {
+		return err
+	}
+	d, err := c.client.RevokeNode(c.ctx, v.Member)
+	if client.StatusOf(err) == 404 {
+		return &hinted{err, "`grapevine peers` lists the nodes; give a name, an id or a short id, and ask a node that runs this version"}
+	}
+	if err != nil {
+		return withSecretAdvice(c, err)
+	}
+	const next = "It still has the cluster secret, with which it can join under another identity: change the secret now, with `grapevine secret rotate`."
+	if c.json {
+		fmt.Fprintln(c.err, next)
+		return c.encode(d)
+	}
+	fmt.Fprintf(c.out, "node %s is removed and barred; `grapevine status` shows when its copies are restored\n%s\n", c.nameOf(d.Node), next)
 	return nil
 }

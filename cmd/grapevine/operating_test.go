@@ -122,7 +122,7 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 	s.until("grapevine status --data web-1")
 	s.run("cp web-1/secret secret")
 	var last started // by a command on the page
-	for _, command := range slices.Concat(commandsOf(t, "backups.md"), commandsOf(t, "restoring.md"), commandsOf(t, "operating.md")) {
+	for _, command := range slices.Concat(commandsOf(t, "backups.md"), commandsOf(t, "restoring.md"), commandsOf(t, "operating.md"), commandsOf(t, "secret.md")) {
 		data, before := "web-1", ""
 		switch {
 		case strings.HasPrefix(command, "grapevine certificate renew"): // TestCertificateIsRenewedOnRequest has an authority

@@ -135,6 +135,8 @@ type Restored struct {
 	Rows     int `json:"rows" doc:"Rows in the block."`
 	Restored int `json:"restored" doc:"Rows that did not exist before."`
 	Copies   int `json:"copies" doc:"The lowest number of durable copies of any of these rows; 0 when there are none."`
+
+	Unreadable Unreadable `json:"unreadable,omitzero" required:"false" doc:"Present if the backup is from a cluster with another secret."`
 }
 
 // The parts of a block that can be restored separately. RestoreResults are derived rows, such as

@@ -60,6 +60,9 @@ func (m *Manager) renewAt() time.Time {
 	if c == m.unwanted.Load() {
 		return c.leaf().NotBefore
 	}
+	if c.Obtained.Before(m.replacedAt()) {
+		return m.replacedAt()
+	}
 	end := c.leaf().NotAfter
 	return end.Add(-end.Sub(c.Obtained) / 3)
 }

@@ -5,12 +5,10 @@ package certs
 
 import (
 	"context"
-	"crypto/aes"
 	"crypto/cipher"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -20,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/p2p"
+	"grapevine/services/platform/secrets"
 	"grapevine/store"
 )
 
@@ -37,8 +36,8 @@ type Config struct {
 	Host      string // a host name in ASCII, or an IP address
 	Directory string // the URL of the authority's ACME directory
 	Email     string // the contact of the account
-	// Key encrypts the rows and File. It has 32 bytes, and is the same on all nodes.
-	Key []byte
+	// Secrets encrypts the rows and File.
+	Secrets *secrets.Keyring
 	// File holds this node's copy of the certificate.
 	File string
 	// Client sends the requests to the authority.
@@ -59,8 +58,7 @@ type Cluster struct {
 // Manager is one node's part in keeping the cluster's certificate. It is safe for concurrent use.
 type Manager struct {
 	cfg     Config
-	cipher  cipher.AEAD
-	scope   string
+	cipher  secrets.Cipher
 	started time.Time
 	wake    chan struct{} // asks Run for a read
 
@@ -82,17 +80,24 @@ type Manager struct {
 // or orders a newer one.
 func New(cfg Config) (*Manager, error) {
 	m := &Manager{cfg: cfg, started: cfg.Now(), wake: make(chan struct{}, 1), nextRead: make(chan struct{})}
-	block, err := aes.NewCipher(derive(cfg.Key, "encryption"))
-	if err == nil {
-		m.cipher, err = cipher.NewGCMWithRandomNonce(block)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("certs: %w", err)
-	}
-	m.scope = hex.EncodeToString(derive(cfg.Key, "scope "+cfg.Host+" "+cfg.Directory)[:16])
+	m.cipher = secrets.Cipher{Keyring: cfg.Secrets, Keys: secrets.Derive(keyPurpose, func(key []byte) cipher.AEAD { return secrets.GCM(derive(key, "encryption")) })}
 	m.loadFile()
 	m.registerMetrics()
 	return m, nil
+}
+
+// keyPurpose is that of the key from which the package derives its own.
+const keyPurpose = "certificates"
+
+// scope names the rows of the host and the authority. It stays the same when the secret is rotated.
+func (m *Manager) scope() string {
+	first := m.cfg.Secrets.Load().History[0].Secret
+	return hex.EncodeToString(derive(first.Key(keyPurpose), "scope "+m.cfg.Host+" "+m.cfg.Directory)[:16])
+}
+
+// replacedAt returns when the operator last had the keys replaced in a rotation, or the zero time.
+func (m *Manager) replacedAt() time.Time {
+	return m.cfg.Secrets.Load().Oldest(secrets.Certificate).Since
 }
 
 func derive(key []byte, purpose string) []byte {

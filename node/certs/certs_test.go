@@ -22,6 +22,7 @@ import (
 	"grapevine/node/certs"
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/store"
 	"grapevine/testnet/acmetest"
@@ -69,7 +70,7 @@ func (w *world) start(id p2p.NodeID, changes ...func(*certs.Config, *certs.Clust
 	w.Helper()
 	quiet := slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug)
 	n := &node{w: w, cfg: certs.Config{
-		Host: host, Directory: w.ca.Directory, Email: "admin@example.org", Key: bytes.Repeat([]byte{1}, 32), File: filepath.Join(w.TempDir(), "certificate"),
+		Host: host, Directory: w.ca.Directory, Email: "admin@example.org", Secrets: secrets.NewKeyring(secrets.Secret{1}), File: filepath.Join(w.TempDir(), "certificate"),
 		Client: w.ca.Client(""), Now: w.now, Log: slog.New(slog.NewTextHandler(w.Output(), nil)).With("node", id),
 	}}
 	cluster := certs.Cluster{Rows: w.rows, Self: id, Alive: func(id p2p.NodeID) bool {
@@ -391,7 +392,7 @@ func TestAnotherHostAuthorityOrSecretGetsANewCertificate(t *testing.T) {
 		"host":      func(c *certs.Config) { c.Host = "other.test" },
 		"address":   func(c *certs.Config) { c.Host = "127.0.0.1" },
 		"authority": func(c *certs.Config) { c.Directory += "?other" },
-		"secret":    func(c *certs.Config) { c.Key = bytes.Repeat([]byte{2}, 32) },
+		"secret":    func(c *certs.Config) { c.Secrets = secrets.NewKeyring(secrets.Secret{2}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

@@ -63,10 +63,10 @@ func (n *member) readLatest(ctx context.Context) (state, error) {
 func (n *member) read(ctx context.Context) (s state, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	key := schema.Certificate(n.scope)
+	key := schema.Certificate(n.scope())
 	found, err := n.Rows.ScanMany(ctx,
 		store.Range{Slot: key.Slot, Family: key.Family, Prefix: key.Sort, Limit: 1},
-		schema.CertificateOrders(n.scope, maxOrders), schema.CertificateOrders("", maxOrders))
+		schema.CertificateOrders(n.scope(), maxOrders), schema.CertificateOrders("", maxOrders))
 	if err != nil {
 		return state{}, err
 	}
@@ -103,7 +103,7 @@ func (n *member) share(ctx context.Context, s state) {
 	if !c.newerThan(s.certificate) {
 		return
 	}
-	put := n.put(schema.Certificate(n.scope), c)
+	put := n.put(schema.Certificate(n.scope()), c)
 	put.Ends = s.births
 	if _, err := n.write(ctx, put); err != nil {
 		n.cfg.Log.Debug("could not share the certificate; trying again later", "error", err)
@@ -121,17 +121,17 @@ func (m *Manager) put(k store.Key, value any) store.Mutation {
 }
 
 func (m *Manager) putOrder(o order) store.Mutation {
-	return m.put(schema.CertificateOrder(m.scope, o.Number), o)
+	return m.put(schema.CertificateOrder(m.scope(), o.Number), o)
 }
 
 // seal encodes and encrypts a value. It opens only under the same label.
 func (m *Manager) seal(label string, value any) []byte {
 	mode, _ := cbor.EncOptions{Time: cbor.TimeRFC3339Nano}.EncMode() // the options are valid
 	plain, _ := mode.Marshal(value)                                  // the type of every field can be encoded
-	return m.cipher.Seal(nil, nil, plain, []byte(label))
+	return m.cipher.Seal(plain, label)
 }
 
 func (m *Manager) open(label string, sealed []byte, value any) bool {
-	plain, err := m.cipher.Open(nil, nil, sealed, []byte(label))
+	plain, err := m.cipher.Open(sealed, label)
 	return err == nil && cbor.Unmarshal(plain, value) == nil
 }

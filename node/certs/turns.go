@@ -111,7 +111,7 @@ func (n *member) attempt(ctx context.Context, last order) error {
 	if err == nil {
 		n.adopt(c)
 		o.Failures, o.Error, o.Advice = 0, "", ""
-		ms = append(ms, n.put(schema.Certificate(n.scope), c))
+		ms = append(ms, n.put(schema.Certificate(n.scope()), c))
 	} else {
 		o.fail(err)
 		n.failures.Inc()
@@ -119,7 +119,7 @@ func (n *member) attempt(ctx context.Context, last order) error {
 			"retry", latest(o.Ended.Add(backoff(o.Failures)), o.RetryAfter))
 	}
 	for _, earlier := range s.orders[1:] {
-		ms = append(ms, store.Mutation{Key: schema.CertificateOrder(n.scope, earlier.Number), Op: store.Remove})
+		ms = append(ms, store.Mutation{Key: schema.CertificateOrder(n.scope(), earlier.Number), Op: store.Remove})
 	}
 	_, err = n.write(context.WithoutCancel(ctx), append(ms, n.putOrder(o))...) // even if the node is stopping
 	return err
@@ -137,7 +137,7 @@ func (n *member) orderAfter(last order) (o order, err error) {
 	if last.running() {
 		o.Failures++
 	}
-	if len(o.AccountKey) == 0 {
+	if len(o.AccountKey) == 0 || last.Started.Before(n.replacedAt()) {
 		_, o.AccountKey, err = newKey()
 	}
 	return o, err

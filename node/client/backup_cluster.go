@@ -117,6 +117,11 @@ const (
 // skipped, so an interrupted restore can be resumed. Without resume, a cluster that has users
 // refuses with 409. RestoreAll needs the operator token.
 func (c *Client) RestoreAll(ctx context.Context, file io.ReadSeeker, resume bool, progress Progress) (archive.Summary, error) {
+	return c.RestoreAndCount(ctx, file, resume, progress, new(Unreadable))
+}
+
+// RestoreAndCount is like RestoreAll, and adds to unreadable what the cluster's secret cannot decrypt.
+func (c *Client) RestoreAndCount(ctx context.Context, file io.ReadSeeker, resume bool, progress Progress, unreadable *Unreadable) (archive.Summary, error) {
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return archive.Summary{}, err
 	}
@@ -124,7 +129,7 @@ func (c *Client) RestoreAll(ctx context.Context, file io.ReadSeeker, resume bool
 	if err != nil {
 		return summary, err
 	}
-	r := &restore{c: c, progress: progress, total: summary.Rows, done: make(chan Restored)}
+	r := &restore{c: c, progress: progress, total: summary.Rows, done: make(chan Restored), unreadable: unreadable}
 	reported := make(chan struct{})
 	go r.reportProgress(reported)
 	defer func() {
@@ -142,11 +147,12 @@ func (c *Client) RestoreAll(ctx context.Context, file io.ReadSeeker, resume bool
 
 // restore is the state of RestoreAll.
 type restore struct {
-	c        *Client
-	only     string // the part being restored
-	progress Progress
-	total    int64
-	done     chan Restored
+	c          *Client
+	only       string // the part being restored
+	progress   Progress
+	total      int64
+	done       chan Restored
+	unreadable *Unreadable
 }
 
 // read sends the r.only part of each block of an archive.
@@ -192,6 +198,7 @@ func (r *restore) reportProgress(ended chan<- struct{}) {
 	defer close(ended)
 	var sent, restored int64
 	for d := range r.done {
+		r.unreadable.Add(d.Unreadable)
 		sent, restored = sent+int64(d.Rows), restored+int64(d.Restored)
 		if r.progress != nil {
 			r.progress(int(sent), int(r.total), restored)

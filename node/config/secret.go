@@ -1,10 +1,7 @@
 package config
 
 import (
-	"crypto/hkdf"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base64"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -12,21 +9,17 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/text"
 )
 
-// Secret is the key that only the nodes of a cluster share. It prints as asterisks.
-type Secret [32]byte
+// Secret is the key that only the nodes of a cluster share.
+type Secret = secrets.Secret
 
 // ErrNoSecret is returned when a required secret is missing.
 var ErrNoSecret = errors.New("no cluster secret")
-
-// String hides the secret.
-func (Secret) String() string { return "********" }
-
-// GoString hides the secret.
-func (Secret) GoString() string { return "config.Secret(********)" }
 
 // ParseSecret reads 64 hex digits; white space around them is ignored.
 func ParseSecret(text string) (Secret, error) {
@@ -43,25 +36,10 @@ func ParseSecret(text string) (Secret, error) {
 	return s, nil
 }
 
-// Key derives a key of 32 bytes. Keys for different purposes reveal nothing about each
-// other or the secret.
-func (s Secret) Key(purpose string) []byte {
-	key, err := hkdf.Key(sha256.New, s[:], nil, "grapevine "+purpose, 32)
-	if err != nil {
-		panic(err) // the length is within HKDF's limit
-	}
-	return key
-}
-
-// OperatorToken returns the token that authorizes operations on the cluster.
-func (s Secret) OperatorToken() string {
-	return "gvop_" + base64.RawURLEncoding.EncodeToString(s.Key("operator token"))
-}
-
 // FindSecret reads the secret from SecretFile or else from the data directory.
 // Without one the error is ErrNoSecret.
 func (c Config) FindSecret() (Secret, error) {
-	path := c.secretPath()
+	path := c.SecretPath()
 	file, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Secret{}, fmt.Errorf("%w: there is no %s", ErrNoSecret, path)
@@ -87,7 +65,7 @@ func (c Config) LoadSecret() (Secret, error) {
 	case c.SecretFile != "":
 		return Secret{}, fmt.Errorf("%w; copy the file from a node of the cluster, or generate one with `openssl rand -hex 32`", err)
 	case len(c.Join) > 0:
-		return Secret{}, fmt.Errorf("%w; a joining node needs the cluster secret: copy DIR/secret from a running node to %s, or pass a copy with --secret-file", err, c.secretPath())
+		return Secret{}, fmt.Errorf("%w; a joining node needs the cluster secret: copy DIR/secret from a running node to %s, or pass a copy with --secret-file", err, c.SecretPath())
 	}
 	if _, err := os.Stat(c.StoreDir()); err == nil {
 		return Secret{}, fmt.Errorf("%w, but %s contains data from a node that had one: pass it with --secret-file, or copy it there from a running node", ErrNoSecret, c.Data)
@@ -100,37 +78,99 @@ func (c Config) LoadSecret() (Secret, error) {
 // StoreDir is the directory of the node's rows.
 func (c Config) StoreDir() string { return filepath.Join(c.Data, "store") }
 
-func (c Config) secretPath() string {
+// SecretPath is the file with the cluster secret.
+func (c Config) SecretPath() string {
 	if c.SecretFile != "" {
 		return c.SecretFile
 	}
 	return filepath.Join(c.Data, "secret")
 }
 
-// makeSecret writes a new secret atomically.
+// makeSecret writes a new secret to the data directory.
 func (c Config) makeSecret() (Secret, error) {
-	var s Secret
-	rand.Read(s[:])
 	if err := os.MkdirAll(c.Data, 0o700); err != nil {
 		return Secret{}, fmt.Errorf("creating the data directory: %w", err)
 	}
-	if err := writeFile(c.secretPath(), hex.EncodeToString(s[:])+"\n"); err != nil {
+	s, err := MakeSecret(c.SecretPath())
+	if err != nil {
 		return Secret{}, fmt.Errorf("writing the cluster secret: %w", err)
 	}
 	return s, nil
 }
 
-// writeFile writes a file readable by its owner only; os.CreateTemp makes it so.
-func writeFile(path, text string) error {
+// MakeSecret writes a new secret to a file that only its owner can read.
+func MakeSecret(path string) (s Secret, _ error) {
+	rand.Read(s[:])
+	return s, writeSecret(path, s, nil)
+}
+
+// PendingSecretPath is where a new secret waits until it has replaced the one at path.
+func PendingSecretPath(path string) string { return path + ".new" }
+
+// EarlierSecretPath is where ReplaceSecret keeps the secret with an ID, for the backups that need it.
+func EarlierSecretPath(path, id string) string { return path + ".old-" + id }
+
+// ReplaceSecret puts a secret into the file at path, unless it is there already. The file keeps its
+// owner and permissions. Several processes may do this at once.
+func ReplaceSecret(path string, s Secret) error {
+	read := func(path string) (Secret, error) { return Config{SecretFile: path}.FindSecret() }
+	old, err := read(path)
+	if err != nil {
+		return err
+	}
+	if old != s {
+		target, err := filepath.EvalSymlinks(path)
+		if err != nil {
+			return err
+		}
+		like, err := os.Stat(target)
+		if err == nil && like.Mode()&0o200 == 0 {
+			err = fmt.Errorf("%s is read-only", path)
+		}
+		if err == nil {
+			err = writeSecret(EarlierSecretPath(path, old.ID()), old, like)
+		}
+		if err == nil {
+			err = writeSecret(target, s, like)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if pending, err := read(PendingSecretPath(path)); err == nil && pending == s {
+		_ = os.Remove(PendingSecretPath(path)) // it is only a copy now
+	}
+	return nil
+}
+
+// writeSecret writes a file atomically and durably, with the owner and permissions of another unless that is nil.
+func writeSecret(path string, s Secret, like fs.FileInfo) error {
 	f, err := os.CreateTemp(filepath.Dir(path), ".secret-*")
 	if err != nil {
 		return err
 	}
 	defer os.Remove(f.Name())
-	_, err = f.WriteString(text)
-	err = errors.Join(err, f.Sync(), f.Close())
+	_, err = f.WriteString(hex.EncodeToString(s[:]) + "\n")
+	if like != nil {
+		err = errors.Join(err, f.Chmod(like.Mode().Perm()))
+		if owner, ok := like.Sys().(*syscall.Stat_t); ok {
+			_ = f.Chown(int(owner.Uid), int(owner.Gid)) // only root can give a file away
+		}
+	}
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(f.Name(), path); err != nil {
+		return err
+	}
+	return SyncDir(filepath.Dir(path))
+}
+
+// SyncDir makes the renames in a directory durable.
+func SyncDir(dir string) error {
+	d, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
-	return os.Rename(f.Name(), path)
+	return errors.Join(d.Sync(), d.Close())
 }

@@ -104,7 +104,7 @@ func TestClusterActionsNeedOperatorToken(t *testing.T) {
 func TestAnAPIWithoutAnOperatorTokenHasNoOperator(t *testing.T) {
 	t.Parallel()
 	w := &fakeBackend{}
-	a, _ := newAPI(t, func(c *Config) { c.Faults = fakeCluster{w} }, func(c *gateway.Config) { c.OperatorToken = "" })
+	a, _ := newAPI(t, func(c *Config) { c.Faults = fakeCluster{w} }, func(c *gateway.Config) { c.IsOperatorToken = nil })
 	if rec := send(a, "POST", "/v1/unsafe/faults", `{"block":[]}`, "Authorization", "Bearer "); rec.Code != 401 {
 		t.Errorf("status %d", rec.Code)
 	}

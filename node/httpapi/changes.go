@@ -212,7 +212,7 @@ const keyCheck = time.Second
 // checks this before it sends anything. While revocations cannot be read, the key counts as valid.
 func (x *exchange) keyInvalid(ctx context.Context) bool {
 	if x.key == (changes.Key{}) {
-		return false
+		return !x.IsOperator() // the secret was rotated
 	}
 	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, nil), keyCheck) // the client's session must not delay the check
 	defer cancel()

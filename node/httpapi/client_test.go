@@ -427,6 +427,18 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			d, err := c.With(client.WithToken(opToken)).Forget(ctx, "a b/c")
 			return got(err, d.Node == "a b/c")
 		},
+		"RevokeNode": func() error {
+			d, err := c.With(client.WithToken(opToken)).RevokeNode(ctx, "a b/c")
+			return got(err, d.Node == "a b/c")
+		},
+		"Secret": func() error {
+			s, err := c.With(client.WithToken(opToken)).Secret(ctx)
+			return got(err, s.ID == "0123abcd")
+		},
+		"RotateSecret": func() error {
+			s, err := c.With(client.WithToken(opToken)).RotateSecret(ctx, client.NewSecret{Secret: strings.Repeat("ab", 32), Replace: []string{"logins"}})
+			return got(err, s.ID == "0123abcd")
+		},
 		"Acknowledge": func() error {
 			return got(c.With(client.WithToken(opToken)).Acknowledge(ctx, "a b", "C"), w.refs[0] == "a b" && w.changeFilter.Types[0] == "C")
 		},

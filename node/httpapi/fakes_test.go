@@ -18,6 +18,7 @@ import (
 	"grapevine/node/front/gateway"
 	"grapevine/services/changes"
 	"grapevine/services/platform/ratelimit"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/publishing"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -384,6 +385,15 @@ func (f fakeCluster) Leave(ctx context.Context) (client.Departure, error) {
 func (f fakeCluster) Forget(ctx context.Context, node string) (client.Departure, error) {
 	return client.Departure{Node: node, State: "gone"}, f.recordRefs(node).do(ctx, social.Identity{}, social.PageRequest{})
 }
+func (f fakeCluster) Revoke(ctx context.Context, node string) (client.Departure, error) {
+	return f.Forget(ctx, node)
+}
+func (f fakeCluster) Status() client.Secret {
+	return client.Secret{ID: "0123abcd", Earlier: []string{}, Revoked: []string{}}
+}
+func (f fakeCluster) Rotate(ctx context.Context, _ secrets.Secret, _ []secrets.Group) (client.Secret, error) {
+	return f.Status(), f.do(ctx, social.Identity{}, social.PageRequest{})
+}
 func (f fakeCluster) Repair(ctx context.Context) error {
 	return f.do(ctx, social.Identity{}, social.PageRequest{})
 }
@@ -401,14 +411,14 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 		Users: fakeUsers{w}, Graph: fakeGraph{w}, Posts: fakePosts{w}, Previews: fakePreviews{w}, Media: fakeMedia{w}, Timelines: fakeTimelines{w}, Live: fakeLive{w}, Changes: fakeChanges{w}, Applications: fakeApplications{w}, Lists: fakeLists{w}, Notifications: fakeNotifications{w}, Webhooks: fakeWebhooks{w}, Jobs: fakeJobs{w}, Background: fakeBackground{w}, AccessKeys: fakeAccessKeys{w}, Takeout: fakeTakeout{w}, Bulk: fakeBulk{w}, Insights: fakeInsights{w}, Search: fakeSearch{w}, Trends: fakeTrends{w},
 		Announcements: fakeAnnouncements{w},
 		Conversations: fakeConversations{w}, Filters: fakeFilters{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},
-		Cluster: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, SealKey: []byte(sealKey), Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
+		Cluster: fakeCluster{w}, Rotation: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, Secrets: secrets.NewKeyring(secrets.Secret{1}), Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	}
 	c.Emoji, c.Federation = fakeEmoji{w}, fakeFederation{w}
 	c.Publishing = &publishing.Service{Posts: fakePosts{w}, Scheduler: fakeBackground{w}, Moderation: fakeModeration{w}, Channels: fakeNotifications{w}, Media: fakeMedia{w}}
 	if change != nil {
 		change(&c)
 	}
-	g := gateway.Config{Users: c.Users, OperatorToken: opToken, Log: c.Log, Metrics: c.Metrics}
+	g := gateway.Config{Users: c.Users, IsOperatorToken: func(token string) bool { return token == opToken }, Log: c.Log, Metrics: c.Metrics}
 	for _, change := range changeGateway {
 		change(&g)
 	}

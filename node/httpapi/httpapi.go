@@ -19,6 +19,7 @@ import (
 
 	"grapevine/node/front/gateway"
 	"grapevine/services/media"
+	"grapevine/services/platform/secrets"
 )
 
 //go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent -update .
@@ -66,10 +67,10 @@ type Config struct {
 	// Pages, when not nil, describes the community at /, and answers browsers that ask for an unknown path.
 	Pages Pages
 	// Faults, when not nil, mounts POST /v1/unsafe/faults.
-	Faults Faults
-	// SealKey is the key from which the encryption key for cursors and event ids is derived. It
-	// must be the same on all nodes. Nil means a random one.
-	SealKey []byte
+	Faults   Faults
+	Rotation Rotation
+	// Secrets encrypts cursors and event ids.
+	Secrets *secrets.Keyring
 	// Log receives errors; nil means slog.Default(). Tokens, passwords and user content are never
 	// logged.
 	Log *slog.Logger
@@ -99,11 +100,7 @@ type api struct {
 // New returns the handler of a node's HTTP API.
 func New(c Config) (http.Handler, error) {
 	c.Log, c.Metrics = cmp.Or(c.Log, slog.Default()), cmp.Or(c.Metrics, prometheus.NewRegistry())
-	a := &api{Config: c, mux: http.NewServeMux(), needs: map[string]access{}}
-	var err error
-	if a.seals, err = newSeals(a.SealKey); err != nil {
-		return nil, fmt.Errorf("httpapi: %w", err)
-	}
+	a := &api{Config: c, seals: newSeals(c.Secrets), mux: http.NewServeMux(), needs: map[string]access{}}
 	exactNames()
 	a.huma = humago.New(a.mux, a.humaConfig())
 	a.setUp = sync.OnceFunc(a.routes)
@@ -164,6 +161,7 @@ func (a *api) routes() {
 	a.overviewRoutes()
 	a.insightRoutes()
 	a.operateRoutes()
+	a.secretRoutes()
 	a.backupRoutes()
 	a.probeRoutes()
 	a.profileRoutes()

@@ -2,38 +2,33 @@ package httpapi
 
 import (
 	"crypto/hkdf"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
-	"fmt"
 	"strconv"
 	"strings"
 
 	"github.com/tink-crypto/tink-go/v2/daead/subtle"
 
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 )
 
 // seals encrypts the positions in lists and streams that clients keep and send back: cursors and
 // event ids. They may reveal objects or write counts that the client must not see. Any node can
 // decrypt what another has sealed.
-type seals struct{ cipher *subtle.AESSIV }
+type seals struct {
+	keyring *secrets.Keyring
+	ciphers *secrets.Keys[*subtle.AESSIV]
+}
 
 // sealed is the prefix of a sealed string. No unsealed string from an earlier build has this
 // prefix.
 const sealed = "1."
 
-func newSeals(key []byte) (seals, error) {
-	if key == nil {
-		key = make([]byte, sha256.Size)
-		rand.Read(key)
-	}
-	long, err := hkdf.Expand(sha256.New, key, "AES-SIV", subtle.AESSIVKeySize)
-	if err != nil {
-		return seals{}, fmt.Errorf("derive the cursor key: %w", err)
-	}
-	cipher, err := subtle.NewAESSIV(long)
-	return seals{cipher}, err
+func newSeals(keyring *secrets.Keyring) seals {
+	return seals{keyring, secrets.Derive("cursors and event ids", func(key []byte) *subtle.AESSIV {
+		return secrets.Must(subtle.NewAESSIV(secrets.Must(hkdf.Expand(sha256.New, key, "AES-SIV", subtle.AESSIVKeySize))))
+	})}
 }
 
 // seal returns a string that open accepts for the same use. It is deterministic, so that a client
@@ -42,7 +37,7 @@ func (s seals) seal(text, use string) string {
 	if text == "" {
 		return text
 	}
-	b, err := s.cipher.EncryptDeterministically([]byte(text), []byte(use))
+	b, err := s.ciphers.Of(s.keyring.Load().Current()).EncryptDeterministically([]byte(text), []byte(use))
 	if err != nil {
 		panic(err) // the text is longer than any address space
 	}
@@ -60,8 +55,12 @@ func (s seals) open(text, use string) (string, bool) {
 	if err != nil {
 		return "", false
 	}
-	b, err = s.cipher.DecryptDeterministically(b, []byte(use))
-	return string(b), err == nil
+	for _, secret := range s.keyring.Load().All() {
+		if plain, err := s.ciphers.Of(secret).DecryptDeterministically(b, []byte(use)); err == nil {
+			return string(plain), true
+		}
+	}
+	return "", false
 }
 
 // pageOf returns the use for which a list's cursors are sealed. It is the same for all accounts and

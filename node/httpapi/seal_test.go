@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/client"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 )
 
@@ -35,15 +36,9 @@ func pathOf(op documented) string {
 	return strings.Join(parts, "/") + "?url=x&q=x"
 }
 
-// sealKey is the SealKey of every API in these tests.
-const sealKey = "the key that all nodes have"
-
 // sealedFor returns a cursor or event ID of a fake as a client receives it.
 func sealedFor(use, text string) string {
-	s, err := newSeals([]byte(sealKey))
-	if err != nil {
-		panic(err)
-	}
+	s := newSeals(secrets.NewKeyring(secrets.Secret{1}))
 	return s.seal(text, use)
 }
 
@@ -161,10 +156,7 @@ func TestEventIDIsOpaqueAndResumesOnAnyNode(t *testing.T) {
 
 func TestSealingIsDeterministicAndBoundToUse(t *testing.T) {
 	t.Parallel()
-	s, err := newSeals(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := newSeals(secrets.NewKeyring(secrets.Secret{1}))
 	for text := "a"; len(text) < 300; text += "a" {
 		for _, use := range []string{"one", "another"} {
 			first, again := s.seal(text, use), s.seal(text, use)

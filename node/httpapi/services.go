@@ -193,6 +193,8 @@ type Cluster interface {
 	ConfirmCluster(ctx context.Context) error
 	// Forget removes another node, given its id or short id.
 	Forget(ctx context.Context, node string) (apitypes.Departure, error)
+	// Revoke is like Forget, but also bars the node for good.
+	Revoke(ctx context.Context, node string) (apitypes.Departure, error)
 	// Repair starts a round of anti-entropy with all peers.
 	Repair(ctx context.Context) error
 }

@@ -14,8 +14,8 @@ import (
 type Config struct {
 	// Key is the node's identity; its public half is the NodeID.
 	Key ed25519.PrivateKey
-	// Secret is the cluster's secret. A node with another secret cannot connect.
-	Secret [32]byte
+	// Secrets are the cluster's secrets at the start; see SetSecrets.
+	Secrets [][32]byte
 	// Listen is the HOST:PORT to accept TCP connections on; port 0 picks a free one.
 	Listen string
 	// Advertise is the HOST or HOST:PORT that peers should dial. It is required if Listen
@@ -39,8 +39,8 @@ func (c Config) verify() error {
 	if len(c.Key) != ed25519.PrivateKeySize {
 		errs = append(errs, errors.New("libp2pnet: Key is not an Ed25519 private key"))
 	}
-	if c.Secret == [32]byte{} {
-		errs = append(errs, errors.New("libp2pnet: Secret is missing"))
+	if len(c.Secrets) == 0 {
+		errs = append(errs, errors.New("libp2pnet: Secrets is empty"))
 	}
 	if c.Listen == "" {
 		errs = append(errs, errors.New("libp2pnet: Listen is missing"))

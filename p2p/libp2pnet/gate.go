@@ -56,7 +56,8 @@ func (g gater) allows(p peer.ID) bool { return !g.h.isDenied(nodeID(p)) }
 func (g gater) InterceptPeerDial(p peer.ID) bool                 { return g.allows(p) }
 func (g gater) InterceptAddrDial(p peer.ID, _ ma.Multiaddr) bool { return g.allows(p) }
 func (g gater) InterceptAccept(network.ConnMultiaddrs) bool      { return true }
-func (g gater) InterceptSecured(_ network.Direction, p peer.ID, _ network.ConnMultiaddrs) bool {
+func (g gater) InterceptSecured(_ network.Direction, p peer.ID, conn network.ConnMultiaddrs) bool {
+	g.h.private.identified(conn, nodeID(p))
 	if g.h.offences.banned(nodeID(p)) {
 		g.h.metrics.refused.WithLabelValues(refusedBanned).Inc()
 	}

@@ -29,6 +29,7 @@ type Host struct {
 	self    p2p.NodeID
 	host    host.Host
 	swarm   *swarm.Swarm
+	private *privateNetwork
 	gossip  *pubsub.PubSub
 	addr    string
 	nonce   atomic.Uint64 // of the last message published

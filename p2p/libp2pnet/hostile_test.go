@@ -3,9 +3,7 @@ package libp2pnet
 import (
 	"bytes"
 	"context"
-	"crypto/hkdf"
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"io"
 	"log/slog"
@@ -35,15 +33,11 @@ type rogue struct {
 
 func newRogue(t *testing.T, c *cluster, member *Host) *rogue {
 	t.Helper()
-	psk, err := hkdf.Key(sha256.New, c.secret[:], nil, "grapevine libp2p private network", 32)
-	if err != nil {
-		t.Fatal(err)
-	}
 	key, _, err := crypto.GenerateEd25519Key(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, _, err := newStack(key, psk, &network.NullResourceManager{}, nil)
+	h, _, err := newStack(key, newPrivateNetwork([][32]byte{c.secret}), &network.NullResourceManager{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,8 +2,6 @@ package libp2pnet
 
 import (
 	"context"
-	"crypto/hkdf"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
@@ -24,10 +22,7 @@ func (h *Host) listen(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	psk, err := hkdf.Key(sha256.New, h.cfg.Secret[:], nil, "grapevine libp2p private network", 32)
-	if err != nil {
-		return fmt.Errorf("derive network key: %w", err)
-	}
+	h.private = newPrivateNetwork(h.cfg.Secrets)
 	listen, err := resolve(ctx, h.cfg.Listen)
 	if err != nil {
 		return fmt.Errorf("listen address %q: %w", h.cfg.Listen, err)
@@ -38,7 +33,7 @@ func (h *Host) listen(ctx context.Context) error {
 	}
 	h.self = nodeID(id)
 	logQuietly(h.log)
-	if h.host, h.swarm, err = newStack(priv, psk, resources, gater{h}); err != nil {
+	if h.host, h.swarm, err = newStack(priv, h.private, resources, gater{h}); err != nil {
 		return fmt.Errorf("start libp2p: %w", errors.Join(err, resources.Close()))
 	}
 	if err := h.bind(listen); err != nil {

@@ -50,7 +50,7 @@ func (n *cluster) host(t testing.TB, key ed25519.PrivateKey) *Host {
 		_, key, _ = ed25519.GenerateKey(rand.Reader)
 	}
 	h, err := New(t.Context(), Config{
-		Key: key, Secret: n.secret, Listen: "127.0.0.1:0", Addr: n.addr, Refuses: n.refuses, Log: n.log, Metrics: prometheus.NewRegistry(),
+		Key: key, Secrets: [][32]byte{n.secret}, Listen: "127.0.0.1:0", Addr: n.addr, Refuses: n.refuses, Log: n.log, Metrics: prometheus.NewRegistry(),
 	})
 	if err != nil {
 		t.Fatal(err)

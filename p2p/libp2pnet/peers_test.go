@@ -26,6 +26,32 @@ func TestAnotherSecretCannotConnect(t *testing.T) {
 	}
 }
 
+func TestARetiredSecretOpensNoConnectionAndKeepsOnlyTrustedOnes(t *testing.T) {
+	old, next := [32]byte{1}, [32]byte{2}
+	c := newCluster()
+	hosts := c.hosts(t, 4)
+	member, trusted, thief, early := hosts[0], hosts[1], hosts[2], hosts[3]
+	member.SetSecrets([][32]byte{old, next}, nil)
+	early.SetSecrets([][32]byte{next, old}, nil)
+	for _, h := range hosts[1:] {
+		h.Handle("echo", echo)
+		if err := errors.Join(h.Connect(within(t), member.Self()), errorOf(member.Call(within(t), h.Self(), "echo", nil))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	member.SetSecrets([][32]byte{next}, []p2p.NodeID{trusted.Self()})
+	for h, stays := range map[*Host]bool{trusted: true, early: true, thief: false} {
+		if _, err := member.Call(within(t), h.Self(), "echo", nil); (err == nil) != stays {
+			t.Errorf("the connection should stay: %v; got %v", stays, err)
+		}
+	}
+	if err := c.host(t, nil).Connect(within(t), member.Self()); !errors.Is(err, p2p.ErrUnreachable) {
+		t.Errorf("with the old secret: got %v, want ErrUnreachable", err)
+	}
+}
+
+func errorOf[T any](_ T, err error) error { return err }
+
 func TestOtherIdentityAtPeersAddressIsRejected(t *testing.T) {
 	c := newCluster()
 	hosts := c.hosts(t, 3)
@@ -130,7 +156,7 @@ func TestAnUnspecifiedAddressAcceptsIPv4AndIPv6(t *testing.T) {
 	for _, listen := range []string{":0", "0.0.0.0:0", "[::]:0"} {
 		c := newCluster()
 		_, key, _ := ed25519.GenerateKey(nil)
-		h, err := New(t.Context(), Config{Key: key, Secret: c.secret, Listen: listen, Advertise: "127.0.0.1", Addr: c.addr})
+		h, err := New(t.Context(), Config{Key: key, Secrets: [][32]byte{c.secret}, Listen: listen, Advertise: "127.0.0.1", Addr: c.addr})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
-	"github.com/libp2p/go-libp2p/core/pnet"
 	"github.com/libp2p/go-libp2p/core/sec"
 	basichost "github.com/libp2p/go-libp2p/p2p/host/basic"
 	"github.com/libp2p/go-libp2p/p2p/host/eventbus"
@@ -23,12 +22,12 @@ import (
 // newStack returns a libp2p host that does not listen yet: TCP, TLS and yamux in a private network,
 // without peer discovery, NAT traversal and connection trimming. It is assembled here because
 // libp2p.New would bring QUIC, WebRTC and WebTransport into the program.
-func newStack(key crypto.PrivKey, psk pnet.PSK, resources network.ResourceManager, gate connmgr.ConnectionGater) (host.Host, *swarm.Swarm, error) {
+func newStack(key crypto.PrivKey, private *privateNetwork, resources network.ResourceManager, gate connmgr.ConnectionGater) (host.Host, *swarm.Swarm, error) {
 	self, err := peer.IDFromPrivateKey(key)
 	if err != nil {
 		return nil, nil, err
 	}
-	transport, err := newTransport(key, psk, resources, gate)
+	transport, err := newTransport(key, private, resources, gate)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -55,17 +54,17 @@ func newStack(key crypto.PrivKey, psk pnet.PSK, resources network.ResourceManage
 	return h, connections, nil
 }
 
-func newTransport(key crypto.PrivKey, psk pnet.PSK, resources network.ResourceManager, gate connmgr.ConnectionGater) (*tcp.TcpTransport, error) {
+func newTransport(key crypto.PrivKey, private *privateNetwork, resources network.ResourceManager, gate connmgr.ConnectionGater) (*tcp.TcpTransport, error) {
 	muxers := []upgrader.StreamMuxer{{ID: yamux.ID, Muxer: yamux.DefaultTransport}}
 	tls, err := libp2ptls.New(libp2ptls.ID, key, muxers)
 	if err != nil {
 		return nil, err
 	}
-	upgrades, err := upgrader.New([]sec.SecureTransport{joinRecords(tls)}, muxers, psk, resources, gate)
+	upgrades, err := upgrader.New([]sec.SecureTransport{joinRecords(tls)}, muxers, nil, resources, gate)
 	if err != nil {
 		return nil, err
 	}
 	// Dialling from the listening port would make simultaneous and repeated dials between two
 	// nodes collide.
-	return tcp.NewTCPTransport(upgrades, resources, nil, tcp.DisableReuseport(), tcp.WithConnectionTimeout(connectTimeout))
+	return tcp.NewTCPTransport(privateUpgrader{upgrades, private}, resources, nil, tcp.DisableReuseport(), tcp.WithConnectionTimeout(connectTimeout))
 }

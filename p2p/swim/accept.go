@@ -106,7 +106,7 @@ func (t *transport) closeAtStop(conn net.Conn) (cancel func() bool) {
 
 // open replaces the content of a packet by a decrypted copy. It returns false if the packet must be dropped.
 func (t *transport) open(p *memberlist.Packet) bool {
-	plain, err := t.sealer.open(p.Buf, packetAD())
+	plain, err := t.sealer().open(p.Buf, packetAD())
 	if err != nil {
 		t.metrics.refused.WithLabelValues(refusedStranger).Inc()
 		return false

@@ -122,15 +122,12 @@ func (s *Swim) move(to netip.AddrPort) error {
 
 // create starts a memberlist that advertises an address.
 func (s *Swim) create(at netip.AddrPort) error {
-	addrs := s.cfg.Addrs
-	addrs.Gossip = at.String()
-	meta, err := signMeta(s.cfg.Key, s.label, s.cfg.Self, description{addrs, s.boot, s.cfg.Name, s.cfg.Edge, release})
-	if err != nil {
+	s.own.Lock()
+	s.address = at
+	s.own.Unlock()
+	if err := s.describe(); err != nil {
 		return err
 	}
-	s.own.Lock()
-	s.address, s.meta = at, meta
-	s.own.Unlock()
 	s.transport.advertise, s.events = at, &events{swim: s}
 	c := s.memberlistConfig(sharedTransport{s.transport})
 	c.Events = s.events
@@ -142,6 +139,16 @@ func (s *Swim) create(at netip.AddrPort) error {
 	defer s.own.Unlock()
 	s.list = list
 	return nil
+}
+
+// describe signs this node's description, with its current address and label.
+func (s *Swim) describe() (err error) {
+	s.own.Lock()
+	defer s.own.Unlock()
+	addrs := s.cfg.Addrs
+	addrs.Gossip = s.address.String()
+	s.meta, err = signMeta(s.cfg.Key, s.label(), s.cfg.Self, description{addrs, s.boot, s.cfg.Name, s.cfg.Edge, release})
+	return err
 }
 
 // GossipAddr returns the HOST:PORT at which others join this node.

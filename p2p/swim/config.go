@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/ed25519"
-	"crypto/hkdf"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"log"
@@ -31,8 +28,11 @@ type Config struct {
 	Name string
 	// Edge is announced to the others; see p2p.Member.
 	Edge bool
-	// Secret is the cluster's secret. Messages of nodes with another secret are ignored.
-	Secret [32]byte
+	// Secrets are the cluster's secrets at the start; see SetSecrets.
+	Secrets [][32]byte
+	// Revoked, if not nil, reports whether a node is barred from the cluster. It must not block. Call
+	// DropRevoked when its answers change.
+	Revoked func(p2p.NodeID) bool
 	// Listen is the HOST:PORT for both UDP and TCP; port 0 picks a free one.
 	Listen string
 	// Port is the port to prefer if Listen has port 0; 0 means any.
@@ -73,8 +73,8 @@ func (c Config) verify() error {
 	case len(c.Key) != ed25519.PrivateKeySize || !public.Equal(c.Key.Public()):
 		errs = append(errs, errors.New("swim: Key is not the key of Self"))
 	}
-	if c.Secret == [32]byte{} {
-		errs = append(errs, errors.New("swim: Secret is missing"))
+	if len(c.Secrets) == 0 {
+		errs = append(errs, errors.New("swim: Secrets is empty"))
 	}
 	if c.Listen == "" {
 		errs = append(errs, errors.New("swim: Listen is missing"))
@@ -118,16 +118,6 @@ func (s *Swim) memberlistConfig(t memberlist.Transport) *memberlist.Config {
 	c.Delegate, c.Alive, c.Conflict, c.Ping = s, s, s, s
 	c.Logger = log.New(newLogWriter(s.log), "", 0)
 	return c
-}
-
-// clusterLabel returns a public identifier of the cluster that does not reveal the
-// secret.
-func clusterLabel(secret [32]byte) (string, error) {
-	sum, err := hkdf.Key(sha256.New, secret[:], nil, "grapevine swim label", 8)
-	if err != nil {
-		return "", fmt.Errorf("derive cluster label: %w", err)
-	}
-	return "grapevine-" + hex.EncodeToString(sum), nil
 }
 
 // resolve returns the addresses of a HOST:PORT in its preferred family, at least one. Those of the

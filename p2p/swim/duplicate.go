@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -216,7 +217,7 @@ func (s *Swim) answer(question []byte) []byte {
 		return nil
 	}
 	challenge, meta := question[1:1+challengeSize], question[1+challengeSize:]
-	if d, err := verifyMeta(meta, s.label, s.cfg.Self); err == nil && d.boot != s.boot {
+	if d, err := s.verifyMeta(meta, s.cfg.Self); err == nil && d.boot != s.boot {
 		s.suspectDuplicate(d)
 	}
 	return s.signAnswer(challenge, time.Since(s.started))
@@ -225,7 +226,7 @@ func (s *Swim) answer(question []byte) []byte {
 func (s *Swim) signAnswer(challenge []byte, uptime time.Duration) []byte {
 	b := binary.BigEndian.AppendUint64([]byte{kindIdentity}, uint64(uptime.Microseconds()))
 	meta := s.ownMeta()
-	b = append(b, ed25519.Sign(s.cfg.Key, s.signedAnswer(challenge, b[1:], meta))...)
+	b = append(b, ed25519.Sign(s.cfg.Key, signedAnswer(s.label(), challenge, b[1:], meta))...)
 	return append(b, meta...)
 }
 
@@ -238,16 +239,18 @@ func (s *Swim) verifyAnswer(b, challenge []byte) (d description, uptime time.Dur
 	if err != nil {
 		return d, 0, err
 	}
-	if !ed25519.Verify(public, s.signedAnswer(challenge, up, meta), signature) {
+	if !slices.ContainsFunc(s.keys.Load().labels, func(label string) bool {
+		return ed25519.Verify(public, signedAnswer(label, challenge, up, meta), signature)
+	}) {
 		return d, 0, errForged
 	}
-	d, err = verifyMeta(meta, s.label, s.cfg.Self)
+	d, err = s.verifyMeta(meta, s.cfg.Self)
 	return d, time.Duration(binary.BigEndian.Uint64(up)) * time.Microsecond, err
 }
 
 // signedAnswer returns the bytes that an answer's signature covers. All parts but the
 // last have a fixed length or a terminator, so the encoding is unambiguous.
-func (s *Swim) signedAnswer(challenge, uptime, meta []byte) []byte {
-	b := append([]byte("grapevine swim who\x00"+s.label+"\x00"), challenge...)
+func signedAnswer(label string, challenge, uptime, meta []byte) []byte {
+	b := append([]byte("grapevine swim who\x00"+label+"\x00"), challenge...)
 	return append(append(b, uptime...), meta...)
 }

@@ -145,11 +145,12 @@ func TestReplayedClaimDisplacesNoNode(t *testing.T) {
 	nodes := cluster(t, 2)
 	victim := nodes[1]
 	liar := start(t, nil)
-	old := &Swim{cfg: victim.cfg, label: victim.label, boot: victim.boot + 1}
+	old := &Swim{cfg: victim.cfg, boot: victim.boot + 1}
+	old.keys.Store(victim.keys.Load())
 	addrs := victim.cfg.Addrs
 	addrs.Gossip = liar.GossipAddr()
 	var err error
-	if old.meta, err = signMeta(victim.cfg.Key, victim.label, victim.cfg.Self, description{addrs, old.boot, "", false, release}); err != nil {
+	if old.meta, err = signMeta(victim.cfg.Key, victim.label(), victim.cfg.Self, description{addrs, old.boot, "", false, release}); err != nil {
 		t.Fatal(err)
 	}
 	question := append(append([]byte{kindIdentity}, make([]byte, challengeSize)...), old.meta...)
@@ -198,7 +199,8 @@ func TestExactlyOneDuplicateExits(t *testing.T) {
 
 func FuzzVerifyAnswer(f *testing.F) {
 	key, self := identityOf(f, [32]byte{1})
-	s := &Swim{cfg: Config{Self: self, Key: key}, label: label}
+	s := &Swim{cfg: Config{Self: self, Key: key}}
+	s.keys.Store(&keys{labels: []string{label}})
 	var err error
 	if s.meta, err = signMeta(key, label, self, description{addrs, 7, "", false, release}); err != nil {
 		f.Fatal(err)

@@ -71,10 +71,7 @@ func TestUnauthenticatedTrafficIsCountedButNotLogged(t *testing.T) {
 	var log lockedBuffer
 	s := start(t, withLog(&log))
 	log.reset()
-	foreign, err := newSealer([32]byte{2})
-	if err != nil {
-		t.Fatal(err)
-	}
+	foreign := newSealer([32]byte{2})
 	sealed, _ := foreign.sealStream([]byte{kindPing}, requestAD())
 	for name, b := range map[string][]byte{
 		"noise":          random(1000),
@@ -137,10 +134,7 @@ func TestUnauthenticatedStreamsAreLimitedPerAddress(t *testing.T) {
 // with the reply to another one.
 func TestReplayedReplyIsRejected(t *testing.T) {
 	t.Parallel()
-	seal, err := newSealer(secret)
-	if err != nil {
-		t.Fatal(err)
-	}
+	seal := newSealer(secret)
 	_, first := seal.sealStream([]byte{kindPing}, requestAD())
 	_, second := seal.sealStream([]byte{kindPing}, requestAD())
 	reply, _ := seal.sealStream([]byte{kindAck}, replyAD(first))
@@ -158,7 +152,7 @@ func TestMalformedMessagesFromMemberAreHarmless(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 2)
 	s := nodes[0]
-	seal := s.transport.sealer
+	seal := s.transport.sealer()
 	packets := map[string][]byte{
 		"empty":                 {},
 		"compressed":            {9, 1, 2, 3},
@@ -277,10 +271,7 @@ func FuzzCheckStream(f *testing.F) {
 }
 
 func FuzzOpenStream(f *testing.F) {
-	seal, err := newSealer(secret)
-	if err != nil {
-		f.Fatal(err)
-	}
+	seal := newSealer(secret)
 	whole, _ := seal.sealStream([]byte("a message"), requestAD()) // differs in each process
 	f.Add(0, []byte(nil))
 	f.Add(5, []byte{1})
@@ -300,10 +291,7 @@ func FuzzOpenStream(f *testing.F) {
 
 // FuzzOpenSealed reads arbitrary lengths and bodies, sealed by a holder of the secret.
 func FuzzOpenSealed(f *testing.F) {
-	seal, err := newSealer(secret)
-	if err != nil {
-		f.Fatal(err)
-	}
+	seal := newSealer(secret)
 	f.Add(uint32(3), []byte("abc"))
 	f.Add(uint32(1<<32-1), []byte(nil))
 	f.Fuzz(func(t *testing.T, size uint32, body []byte) {

@@ -100,6 +100,9 @@ func (s *Swim) absent() (addrs []string, memberAbsent bool) {
 	candidates := map[string]bool{}
 	s.mu.RLock()
 	for _, m := range s.members {
+		if s.isRevoked(m.ID) {
+			continue
+		}
 		if m.Alive || m.Refused {
 			alive[m.Addrs.Gossip] = true
 		} else {
@@ -181,7 +184,7 @@ func (s *Swim) save(saved []string) []string {
 	var addrs []string
 	s.mu.RLock()
 	for id, m := range s.members {
-		if id != s.cfg.Self {
+		if id != s.cfg.Self && !s.isRevoked(id) {
 			addrs = append(addrs, m.Addrs.Gossip)
 		}
 	}

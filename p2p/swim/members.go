@@ -91,6 +91,12 @@ func signal(c chan<- struct{}) {
 // too, entry by entry, so one bad entry does not keep two halves of a cluster apart, and
 // no memberlist.MergeDelegate is needed.
 func (s *Swim) NotifyAlive(n *memberlist.Node) error {
+	if s.isRevoked(p2p.NodeID(n.Name)) {
+		s.logLimit.Do(func() {
+			s.log.Warn("ignoring a revoked node, which still has the cluster secret; run `grapevine secret rotate`", "peer", n.Name, "address", n.Address())
+		})
+		return errRevoked
+	}
 	err := s.checkClaim(n)
 	if err != nil && !errors.Is(err, errDuplicate) {
 		s.metrics.claims.Inc()
@@ -111,7 +117,7 @@ func (s *Swim) checkClaim(n *memberlist.Node) error {
 		d = known.description
 	} else {
 		var err error
-		if d, err = verifyMeta(n.Meta, s.label, id); err != nil {
+		if d, err = s.verifyMeta(n.Meta, id); err != nil {
 			return err
 		}
 	}
@@ -158,13 +164,16 @@ func (s *Swim) recordEnd(n *memberlist.Node) {
 // recordAlive records a running member. NotifyAlive has accepted its description.
 func (s *Swim) recordAlive(n *memberlist.Node) {
 	id := p2p.NodeID(n.Name)
-	d, err := verifyMeta(n.Meta, s.label, id)
+	d, err := s.verifyMeta(n.Meta, id)
 	if err != nil {
 		return
 	}
 	addrs := d.addrs
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.isRevoked(id) { // since NotifyAlive
+		return
+	}
 	if old := s.members[id]; old != nil && old.Addrs.Gossip != addrs.Gossip {
 		delete(s.names, old.Addrs.Gossip)
 		delete(s.remembered, old.Addrs.Gossip)

@@ -108,7 +108,7 @@ func TestAMemberClaimedAtAnAddressItDidNotSignIsRefused(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)
 	key, id := identity(t)
-	meta, err := signMeta(key, s.label, id, description{addrs, 7, "web-1", false, release})
+	meta, err := signMeta(key, s.label(), id, description{addrs, 7, "web-1", false, release})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ const (
 func announce(t *testing.T, s *Swim, end string) *Swim {
 	t.Helper()
 	body := slices.Concat(s.meta[:len(s.meta)-ed25519.SignatureSize-3], []byte(end))
-	s.meta = append(body, ed25519.Sign(s.cfg.Key, signed(s.label, s.cfg.Self, body))...)
+	s.meta = append(body, ed25519.Sign(s.cfg.Key, signed(s.label(), s.cfg.Self, body))...)
 	if err := s.list.UpdateNode(waitTimeout); err != nil {
 		t.Fatal(err)
 	}

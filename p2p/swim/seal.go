@@ -3,9 +3,7 @@ package swim
 import (
 	"bytes"
 	"crypto/cipher"
-	"crypto/hkdf"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -40,37 +38,34 @@ var (
 	errOneMessage = errors.New("swim: a stream carries one message each way")
 )
 
-// sealer encrypts and authenticates messages between members.
-type sealer struct{ aead cipher.AEAD }
+// sealer encrypts and authenticates messages between members. It seals with its first key, and opens with any.
+type sealer []cipher.AEAD
 
-func newSealer(secret [32]byte) (sealer, error) {
-	key, err := hkdf.Key(sha256.New, secret[:], nil, "grapevine swim encryption", chacha20poly1305.KeySize)
-	if err != nil {
-		return sealer{}, fmt.Errorf("derive gossip key: %w", err)
+func newSealer(secrets ...[32]byte) sealer {
+	s := make(sealer, len(secrets))
+	for i, secret := range secrets {
+		s[i], _ = chacha20poly1305.NewX(derive(secret, "encryption", chacha20poly1305.KeySize)) // the size is right
 	}
-	aead, err := chacha20poly1305.NewX(key)
-	if err != nil {
-		return sealer{}, fmt.Errorf("gossip cipher: %w", err)
-	}
-	return sealer{aead}, nil
+	return s
 }
 
 // seal returns the nonce and the ciphertext. open must be given the same associated data.
 func (s sealer) seal(plain, associated []byte) []byte {
 	sealed := make([]byte, nonceSize, len(plain)+sealSize)
 	rand.Read(sealed) // never fails
-	return s.aead.Seal(sealed, sealed, plain, associated)
+	return s[0].Seal(sealed, sealed, plain, associated)
 }
 
 func (s sealer) open(sealed, associated []byte) ([]byte, error) {
 	if len(sealed) < sealSize {
 		return nil, errSealBroken
 	}
-	plain, err := s.aead.Open(nil, sealed[:nonceSize], sealed[nonceSize:], associated)
-	if err != nil {
-		return nil, errSealBroken
+	for _, key := range s {
+		if plain, err := key.Open(nil, sealed[:nonceSize], sealed[nonceSize:], associated); err == nil {
+			return plain, nil
+		}
 	}
-	return plain, nil
+	return nil, errSealBroken
 }
 
 // sealStream returns the encoding of a message on a stream, and its head.
@@ -176,7 +171,7 @@ func (c *sealedConn) Write(message []byte) (int, error) {
 
 // send seals a message and writes it to a stream.
 func (t *transport) send(w io.Writer, message, associated []byte) (head []byte, err error) {
-	whole, head := t.sealer.sealStream(message, associated)
+	whole, head := t.sealer().sealStream(message, associated)
 	n, err := w.Write(whole)
 	t.metrics.sent.WithLabelValues(overStreams).Add(float64(n))
 	return head, err
@@ -184,7 +179,7 @@ func (t *transport) send(w io.Writer, message, associated []byte) (head []byte, 
 
 // receive reads a message from a stream and decrypts it.
 func (t *transport) receive(r io.Reader, associated []byte) (message, head []byte, err error) {
-	message, head, err = t.sealer.openStream(r, associated)
+	message, head, err = t.sealer().openStream(r, associated)
 	if err == nil {
 		t.metrics.received.WithLabelValues(overStreams).Add(float64(headSize + len(message) + sealSize))
 	}

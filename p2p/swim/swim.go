@@ -26,7 +26,7 @@ type Swim struct {
 	cfg       Config
 	log       *slog.Logger
 	logLimit  rate.Sometimes // rate-limits log entries that other nodes can trigger
-	label     string
+	keys      atomic.Pointer[keys]
 	boot      uint64 // of this process
 	started   time.Time
 	transport *transport
@@ -110,20 +110,13 @@ func (s *Swim) start(ctx context.Context, n network) error {
 	// Probes are timed from this moment. If all members are in phase, an idle node wakes only once
 	// to probe and to answer.
 	time.Sleep(hlc.UntilNext(time.Now(), probeInterval))
-	var err error
-	if s.label, err = clusterLabel(s.cfg.Secret); err != nil {
-		return err
-	}
+	s.keys.Store(newKeys(s.cfg.Secrets, nil))
 	listen, err := resolve(ctx, n, s.cfg.Listen)
 	if err != nil {
 		return fmt.Errorf("listen address %q: %w", s.cfg.Listen, err)
 	}
-	sealer, err := newSealer(s.cfg.Secret)
-	if err != nil {
-		return err
-	}
 	s.transport, err = newTransport(listen[0], transportConfig{
-		network: n, port: s.cfg.Port, ctx: s.ctx, log: s.log, sealer: sealer, metrics: s.metrics, blocked: s.isBlocked, answerIdentity: s.answer,
+		network: n, port: s.cfg.Port, ctx: s.ctx, log: s.log, sealer: s.sealer, metrics: s.metrics, blocked: s.isBlocked, answerIdentity: s.answer,
 		allowance: s.allowance, recordRoundTrip: s.recordRoundTrip,
 	})
 	if err != nil {

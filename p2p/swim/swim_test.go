@@ -59,7 +59,7 @@ func startOn(t testing.TB, n network, change func(*Config)) *Swim {
 	t.Helper()
 	key, self := identity(t)
 	cfg := Config{
-		Self: self, Key: key, Secret: secret, Listen: "127.0.0.1:0",
+		Self: self, Key: key, Secrets: [][32]byte{secret}, Listen: "127.0.0.1:0",
 		Addrs: p2p.Addrs{P2P: "127.0.0.1:1", HTTP: "127.0.0.1:2"},
 	}
 	if change != nil {
@@ -238,7 +238,7 @@ func TestClusterRejoinsAfterNetworkSplit(t *testing.T) {
 func TestAnotherSecretCannotJoin(t *testing.T) {
 	t.Parallel()
 	member := start(t, nil)
-	stranger := start(t, func(c *Config) { c.Secret = [32]byte{2} })
+	stranger := start(t, func(c *Config) { c.Secrets = [][32]byte{{2}} })
 	if _, err := stranger.list.Join([]string{member.GossipAddr()}); err == nil {
 		t.Error("a stranger joined")
 	}

@@ -53,7 +53,7 @@ type transportConfig struct {
 	port            uint16          // Config.Port
 	ctx             context.Context // ends pending dials
 	log             *slog.Logger
-	sealer          sealer
+	sealer          func() sealer
 	metrics         metrics
 	blocked         func(memberlist.Address) bool
 	answerIdentity  func(question []byte) (answer []byte) // see duplicate.go
@@ -152,7 +152,7 @@ func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, e
 	if err != nil {
 		return time.Time{}, err
 	}
-	sealed := t.sealer.seal(b, packetAD())
+	sealed := t.sealer().seal(b, packetAD())
 	t.metrics.sent.WithLabelValues(overPackets).Add(float64(len(sealed)))
 	_, err = t.udp.WriteTo(sealed, to)
 	return time.Now(), err

@@ -10,6 +10,7 @@ import (
 
 	"grapevine/services/announcements"
 	"grapevine/services/moderation"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -22,7 +23,7 @@ func inCommunity(t *testing.T, test func(t *testing.T, s *announcements.Service,
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		rows := servicetest.New(nil)
-		accounts := must(users.New(users.Config{Rows: rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
+		accounts := must(users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
 		ada := must(accounts.Create(t.Context(), social.NewUser{Username: "ada", Password: "a long password"})).User
 		admins := &moderation.Service{Rows: rows, Users: accounts, Now: time.Now}
 		test(t, &announcements.Service{Rows: rows, Admins: admins, Users: accounts, Now: time.Now, IsCustomEmoji: func(string) bool { return false }}, social.Identity{User: ada.ID})

@@ -13,6 +13,7 @@ import (
 
 	"grapevine/services/bulk"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -40,7 +41,7 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{t: t, rows: servicetest.New(nil)}
 	var err error
-	w.users, err = users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
+	w.users, err = users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
 	w.posts = posts.New(posts.Config{Rows: w.rows, Users: w.users})
 	w.Service = bulk.New(bulk.Config{Rows: w.rows, Users: w.users, Posts: w.posts, PartitionOf: servicetest.PartitionOf, Now: time.Now})

@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -22,9 +23,9 @@ const maxKeys = 1000
 // earlier release, is listed after its first use. All fields are required. It is safe for
 // concurrent use.
 type Applications struct {
-	Keys Keys
-	Rows store.Rows
-	Now  func() time.Time
+	Secrets *secrets.Keyring
+	Rows    store.Rows
+	Now     func() time.Time
 }
 
 var (
@@ -35,7 +36,7 @@ var (
 // Authenticate decodes and verifies a key. It fails with Unauthenticated unless the key is valid,
 // and with the store's error if revocations cannot be read.
 func (a *Applications) Authenticate(ctx context.Context, text string) (Key, error) {
-	k, ok := a.Keys.Open(text, a.Now())
+	k, ok := a.open(text)
 	if !ok {
 		return Key{}, errNoKey
 	}
@@ -48,6 +49,9 @@ func (a *Applications) Authenticate(ctx context.Context, text string) (Key, erro
 		return Key{}, errKeyRevoked
 	}
 	if !rows[2].Exists() {
+		if !a.Secrets.Load().Accepts(k.secret) { // it may have been made with a stolen secret
+			return Key{}, errNoKey
+		}
 		// The key is valid even if it is not listed, and the next use retries. The write is not
 		// part of the client's session.
 		_ = a.record(store.WithRequest(ctx, &store.Request{}), d)
@@ -55,10 +59,21 @@ func (a *Applications) Authenticate(ctx context.Context, text string) (Key, erro
 	return k, nil
 }
 
+// open decodes a key that has not expired, and whose secret was not replaced.
+func (a *Applications) open(text string) (Key, bool) {
+	for _, secret := range a.Secrets.Load().Kept(secrets.APIKeys) {
+		if k, ok := NewKeys(secret.Key(KeyPurpose)).Open(text, a.Now()); ok {
+			k.secret = secret
+			return k, true
+		}
+	}
+	return Key{}, false
+}
+
 // Check fails with Unauthenticated if a key that Authenticate accepted has since expired or been
 // revoked.
 func (a *Applications) Check(ctx context.Context, k Key) error {
-	if !a.Now().Before(k.Until) {
+	if !a.Now().Before(k.Until) || !slices.Contains(a.Secrets.Load().Kept(secrets.APIKeys), k.secret) {
 		return errKeyRevoked
 	}
 	d := describe(k)
@@ -94,7 +109,7 @@ func isRevoked(d social.ApplicationKey, rows []crdt.Row) bool {
 func (a *Applications) Create(ctx context.Context, n social.NewApplicationKey) (social.ApplicationKey, error) {
 	now := a.Now().Truncate(time.Millisecond)
 	k := Key{Application: n.Application, Public: n.PublicOnly, Issued: now, Until: now.AddDate(0, 0, n.Days).Truncate(time.Second)}
-	text, err := a.Keys.Encode(k)
+	text, err := NewKeys(a.Secrets.Load().Current().Key(KeyPurpose)).Encode(k)
 	if err != nil {
 		return social.ApplicationKey{}, social.InvalidField("application", "must be a name of 1 to %d bytes", maxApplication)
 	}
@@ -188,7 +203,7 @@ func (a *Applications) named(ctx context.Context, r social.KeyRevocation) ([]soc
 		return nil, nil, social.InvalidField("id", "give exactly one of id, key and application")
 	}
 	if r.Key != "" {
-		k, ok := a.Keys.Open(strings.TrimSpace(r.Key), a.Now())
+		k, ok := a.open(strings.TrimSpace(r.Key))
 		if !ok {
 			return nil, nil, social.InvalidField("key", "is not a key of this cluster, or has expired; check that you copied the whole key")
 		}

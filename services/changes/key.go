@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"grapevine/services/platform/secrets"
 )
 
 // Keys creates and verifies the keys with which applications read the change feed. A key contains
@@ -30,6 +32,8 @@ type Key struct {
 	Public      bool   // grants access only to what an anonymous visitor may see
 	Until       time.Time
 	Issued      time.Time // zero in keys of earlier releases
+
+	secret secrets.Secret // that signed it; set by Applications
 }
 
 // ID identifies a key without granting access.

@@ -12,6 +12,7 @@ import (
 	"grapevine/services/conversations"
 	"grapevine/services/graph"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -34,7 +35,7 @@ func inWorld(t *testing.T, test func(*world)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, ctx: t.Context(), rows: servicetest.New(nil)}
-		accounts := mustGet(users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
+		accounts := mustGet(users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
 		w.graph = graph.New(graph.Config{Rows: w.rows, Users: accounts})
 		w.posts = posts.New(posts.Config{Rows: w.rows, Users: accounts, Relations: w.graph})
 		w.Service = conversations.New(w.rows, w.posts, accounts)

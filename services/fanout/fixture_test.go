@@ -12,6 +12,7 @@ import (
 	"grapevine/services/fanout/rules"
 	"grapevine/services/graph"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -35,7 +36,7 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	rows := servicetest.New(nil)
-	accounts, err := users.New(users.Config{Rows: rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
+	accounts, err := users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/ratelimit"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -37,9 +38,8 @@ type Config struct {
 	Posts      func() *posts.Service
 	Emoji      func() *emoji.Set
 	Client     delivery.Client
-	// Key derives a key of 32 bytes from the cluster secret.
-	Key     func(purpose string) []byte
-	Version string // of the program
+	Secrets    *secrets.Keyring
+	Version    string // of the program
 	// Steady reports whether all nodes have been reachable for a while. Nil means always.
 	Steady func() bool
 	// MaxInbox is the maximum number of activities that the node receives at once.
@@ -85,16 +85,15 @@ type Service struct {
 const maxLookups = 256
 
 // New returns the service.
-func New(cfg Config) (*Service, error) {
+func New(cfg Config) *Service {
 	if cfg.Steady == nil {
 		cfg.Steady = func() bool { return true }
 	}
-	keys, err := newKeyring(cfg)
 	counter := func(name, help string) *prometheus.CounterVec {
 		return promauto.With(cfg.Metrics).NewCounterVec(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "federation", Name: name, Help: help}, []string{"outcome"})
 	}
 	s := &Service{
-		cfg: cfg, keys: keys, lookups: semaphore.NewWeighted(maxLookups), resolves: ratelimit.New(300, time.Second, "too many lookups on other servers"),
+		cfg: cfg, keys: newKeyring(cfg), lookups: semaphore.NewWeighted(maxLookups), resolves: ratelimit.New(300, time.Second, "too many lookups on other servers"),
 		admission: newAdmission(cfg.MaxInbox), signing: semaphore.NewWeighted(int64(runtime.GOMAXPROCS(0))),
 		rendered: memo.NewTable(cfg.Cache, "activitypub_documents", rendered.size), fetchedKeys: memo.NewTable(cfg.Cache, "fetched_keys", fetchedKey.size),
 		received:  counter("inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
@@ -107,7 +106,7 @@ func New(cfg Config) (*Service, error) {
 	if cfg.Metrics != nil {
 		cfg.Metrics.MustRegister(&survey{Service: s})
 	}
-	return s, err
+	return s
 }
 
 // ErrOff is returned while the community does not federate.

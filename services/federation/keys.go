@@ -2,7 +2,6 @@ package federation
 
 import (
 	"context"
-	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rsa"
 	"crypto/x509"
@@ -13,63 +12,77 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
+	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
 )
 
 const keyBits = 2048
 
-// keyring has the accounts' private keys. A key is derived from the cluster secret and the account's id,
+// keyring has the accounts' private keys. A key is derived from the account's id and the cluster secret at its creation,
 // so all nodes arrive at the same without talking to each other. That is slow, so it is also stored, encrypted.
 type keyring struct {
 	rows     store.Rows
-	derive   func(purpose string) []byte
-	cipher   cipher.AEAD
-	cached   memo.Table[*rsa.PrivateKey]
+	secrets  *secrets.Keyring
+	ciphers  *secrets.Keys[cipher.AEAD]
+	cached   memo.Table[signingKey]
 	loads    flights
 	deriving *semaphore.Weighted // so that requests for many actors take at most one core
 }
 
-func newKeyring(cfg Config) (*keyring, error) {
-	k := &keyring{
-		rows: cfg.Rows, derive: cfg.Key, deriving: semaphore.NewWeighted(1),
-		cached: memo.NewTable(cfg.Cache, "signing_keys", func(*rsa.PrivateKey) int { return 2 * keyBits }),
+type signingKey struct {
+	*rsa.PrivateKey
+	from *secrets.Set
+}
+
+func newKeyring(cfg Config) *keyring {
+	return &keyring{
+		rows: cfg.Rows, secrets: cfg.Secrets, ciphers: secrets.Derive("encryption of signing keys", secrets.GCM), deriving: semaphore.NewWeighted(1),
+		cached: memo.NewTable(cfg.Cache, "signing_keys", func(signingKey) int { return 2 * keyBits }),
 	}
-	block, err := aes.NewCipher(cfg.Key("encryption of signing keys"))
-	if err == nil {
-		k.cipher, err = cipher.NewGCMWithRandomNonce(block)
-	}
-	return k, err
 }
 
 // of returns the key of an account, even a deleted one.
 func (k *keyring) of(ctx context.Context, user string) (*rsa.PrivateKey, error) {
-	if key, ok := k.cached.Get(user); ok {
-		return key, nil
+	set := k.secrets.Load()
+	if key, ok := k.cached.Get(user); ok && key.from == set {
+		return key.PrivateKey, nil
 	}
 	return share(ctx, &k.loads, user, func() (*rsa.PrivateKey, error) {
-		key, err := k.load(ctx, user)
+		key, err := k.load(ctx, user, set.AsOf(social.TimeOf(user), secrets.FederationKeys))
 		if err == nil {
-			k.cached.Put(user, key)
+			k.cached.Put(user, signingKey{key, set})
 		}
 		return key, err
 	})
 }
 
-func (k *keyring) load(ctx context.Context, user string) (*rsa.PrivateKey, error) {
+// load returns the stored key if it is from one of these secrets, and otherwise derives it from the first. A key is
+// from an earlier secret if the node that stored it had not yet learned of a rotation.
+func (k *keyring) load(ctx context.Context, user string, from []secrets.Secret) (*rsa.PrivateKey, error) {
 	row, readErr := k.rows.Get(ctx, schema.SigningKey(user))
 	last, _ := row.Last()
-	if der, err := k.cipher.Open(nil, nil, last.Value, []byte(user)); err == nil {
-		return x509.ParsePKCS1PrivateKey(der)
+	for _, secret := range from {
+		if der, err := k.ciphers.Of(secret).Open(nil, nil, last.Value, []byte(user)); err == nil {
+			return x509.ParsePKCS1PrivateKey(der)
+		}
 	}
 	if err := k.deriving.Acquire(ctx, 1); err != nil {
 		return nil, fmt.Errorf("wait to derive a key: %w", err)
 	}
-	key, err := keygen.RSA(keyBits, k.derive("signing key of "+user))
+	key, err := keygen.RSA(keyBits, from[0].Key("signing key of "+user))
 	k.deriving.Release(1)
 	if err == nil && (readErr == nil || errors.Is(readErr, store.ErrNotFound)) { // a stored one is from another secret
-		sealed := k.cipher.Seal(nil, nil, x509.MarshalPKCS1PrivateKey(key), []byte(user))
+		sealed := k.ciphers.Of(from[0]).Seal(nil, nil, x509.MarshalPKCS1PrivateKey(key), []byte(user))
 		_, _ = k.rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: schema.SigningKey(user), Op: store.Put, Value: sealed}}}) // it can be derived again
 	}
 	return key, err
+}
+
+// CanReadKey reports whether the row of a signing key was encrypted with a secret that the cluster has or had.
+func (s *Service) CanReadKey(e store.Entry) bool {
+	last, _ := e.Row.Last()
+	_, err := secrets.Cipher{Keyring: s.keys.secrets, Keys: s.keys.ciphers}.Open(last.Value, schema.First(e.Key))
+	return err == nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/services/filters"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -32,7 +33,7 @@ func newWorld(t *testing.T) *world {
 	w := &world{at: time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)}
 	now := func() time.Time { return w.at }
 	rows := servicetest.New(now)
-	accounts := must(users.New(users.Config{Rows: rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
+	accounts := must(users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
 	w.Service, w.posts = &filters.Service{Rows: rows, Now: now}, posts.New(posts.Config{Rows: rows, Users: accounts, Now: now})
 	for name, who := range map[string]*social.Identity{"ann": &w.ann, "bob": &w.bob} {
 		who.User = must(accounts.Create(t.Context(), social.NewUser{Username: name, Password: "correct horse"})).User.ID

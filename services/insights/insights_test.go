@@ -13,6 +13,7 @@ import (
 	"grapevine/services/graph"
 	"grapevine/services/insights"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -38,7 +39,7 @@ func simulate(t *testing.T, test func(t *testing.T, w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, rows: servicetest.New(nil), down: -1}
 		var err error
-		w.users, err = users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
+		w.users, err = users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 		w.must(err)
 		w.posts = posts.New(posts.Config{Rows: w.rows, Users: w.users})
 		w.graph = graph.New(graph.Config{Rows: w.rows, Users: w.users})

@@ -14,6 +14,7 @@ import (
 
 	"grapevine/services/jobs"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -50,7 +51,7 @@ func inBubble(t *testing.T, test func(*testing.T, *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &fixture{t: t, rows: servicetest.New(nil), nodes: map[string]*jobs.Broker{}}
 		w.who.User = social.NewID(4711, time.Now())
-		w.service = jobs.New(jobs.Config{Rows: w.rows, Nodes: w, TokenKey: []byte("secret"), Now: w.now})
+		w.service = jobs.New(jobs.Config{Rows: w.rows, Nodes: w, Secrets: secrets.NewKeyring(secrets.Secret{1}), Now: w.now})
 		w.start("a")
 		w.lead("a")
 		test(t, w)

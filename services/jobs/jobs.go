@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -28,8 +29,8 @@ type Nodes interface {
 type Config struct {
 	Rows  store.Rows
 	Nodes Nodes
-	// TokenKey signs worker tokens. Without it none is valid.
-	TokenKey []byte
+	// Secrets signs worker tokens. Without it none is valid.
+	Secrets *secrets.Keyring
 	// Stopping reports whether this node is about to stop, in which case workers no longer wait for
 	// jobs here. Nil means never.
 	Stopping func() bool

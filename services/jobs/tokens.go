@@ -7,12 +7,14 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -24,9 +26,9 @@ import (
 
 var errBadToken = social.Errorf(social.Unauthenticated, "the worker token is not valid, or was revoked; create another with `grapevine jobs tokens create QUEUE`")
 
-// token returns the text of a worker token. The queue comes last because it may contain periods.
-func (s *Service) token(user, queue, id string) string {
-	mac := hmac.New(sha256.New, s.cfg.TokenKey)
+// tokenText returns the text of a worker token. The queue comes last because it may contain periods.
+func tokenText(cluster secrets.Secret, user, queue, id string) string {
+	mac := hmac.New(sha256.New, cluster.Key("worker tokens"))
 	mac.Write([]byte(schema.WorkerToken(user, queue, id).Sort))
 	return social.WorkerTokenPrefix + strings.Join([]string{user, id, base64.RawURLEncoding.EncodeToString(mac.Sum(nil)), queue}, ".")
 }
@@ -35,11 +37,13 @@ func (s *Service) token(user, queue, id string) string {
 // Unauthenticated if the token was revoked, its queue deleted, or its account deleted or suspended.
 func (s *Service) Authenticate(ctx context.Context, token string) (social.Identity, error) {
 	parts := strings.SplitN(strings.TrimPrefix(token, social.WorkerTokenPrefix), ".", 4)
-	if len(parts) != 4 || len(s.cfg.TokenKey) == 0 {
+	if len(parts) != 4 || s.cfg.Secrets == nil {
 		return social.Identity{}, errBadToken
 	}
 	who := social.Identity{User: parts[0], TokenID: parts[1], Queue: parts[3]}
-	if !hmac.Equal([]byte(token), []byte(s.token(who.User, who.Queue, who.TokenID))) {
+	if !slices.ContainsFunc(s.cfg.Secrets.Load().Kept(secrets.APIKeys), func(cluster secrets.Secret) bool {
+		return hmac.Equal([]byte(token), []byte(tokenText(cluster, who.User, who.Queue, who.TokenID)))
+	}) {
 		return social.Identity{}, errBadToken
 	}
 	if err := s.checkToken(ctx, who); err != nil {
@@ -108,7 +112,7 @@ func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, desc
 	if err != nil {
 		return none, err
 	}
-	t.Token = s.token(who.User, queue, t.ID)
+	t.Token = tokenText(s.cfg.Secrets.Load().Current(), who.User, queue, t.ID)
 	return t, nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"grapevine/services/media"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -36,7 +37,7 @@ func newWorld(t *testing.T) *world {
 	t.Parallel()
 	w := &world{T: t, rows: servicetest.New(nil)}
 	var err error
-	w.users, err = users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
+	w.users, err = users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
 	w.posts = posts.New(posts.Config{Rows: w.rows, Users: w.users, Cache: w.rows.NewCache()})
 	w.Service = media.New(media.Config{

@@ -7,12 +7,14 @@ import (
 	"encoding/base64"
 	"errors"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 )
 
@@ -29,9 +31,8 @@ const signingPeriod = 24 * time.Hour
 // Stored rows and caches hold only bare URLs, which are signed as they leave the node. A nil Signer
 // signs nothing and accepts nothing.
 type Signer struct {
-	// Key must be the same on all nodes.
-	Key []byte
-	Now func() time.Time
+	Secrets *secrets.Keyring
+	Now     func() time.Time
 	// Required reports whether the community is members-only. Otherwise URLs stay as they are.
 	Required func() bool
 }
@@ -53,12 +54,12 @@ func (s *Signer) query(path string) string {
 	if id == "" || path != social.MediaURL(id, false) && path != social.MediaURL(id, true) && path != social.VideoURL(id) {
 		return ""
 	}
-	return "?" + SignatureParam + "=" + s.signature(id, s.Now().Truncate(signingPeriod).Add(2*signingPeriod).Unix())
+	return "?" + SignatureParam + "=" + signatureOf(s.Secrets.Load().Current(), id, s.Now().Truncate(signingPeriod).Add(2*signingPeriod).Unix())
 }
 
-func (s *Signer) signature(id string, expires int64) string {
+func signatureOf(secret secrets.Secret, id string, expires int64) string {
 	until := strconv.FormatInt(expires, 10)
-	mac := hmac.New(sha256.New, s.Key)
+	mac := hmac.New(sha256.New, secret.Key("media URLs"))
 	mac.Write([]byte(id + " " + until))
 	return until + "." + base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:16])
 }
@@ -67,7 +68,9 @@ func (s *Signer) signature(id string, expires int64) string {
 func (s *Signer) Valid(id, signature string) bool {
 	until, _, _ := strings.Cut(signature, ".")
 	expires, err := strconv.ParseInt(until, 10, 64)
-	return s != nil && err == nil && s.Now().Unix() < expires && hmac.Equal([]byte(signature), []byte(s.signature(id, expires)))
+	return s != nil && err == nil && s.Now().Unix() < expires && slices.ContainsFunc(s.Secrets.Load().Accepted(), func(secret secrets.Secret) bool {
+		return hmac.Equal([]byte(signature), []byte(signatureOf(secret, id, expires)))
+	})
 }
 
 // holdsURL reports whether a JSON member of this name, in either API, can hold the URL of a file.

@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"grapevine/services/media"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 )
 
 func newSigner(now *time.Time) *media.Signer {
-	return &media.Signer{Key: []byte("key"), Now: func() time.Time { return *now }, Required: func() bool { return true }}
+	return &media.Signer{Secrets: secrets.NewKeyring(secrets.Secret{1}), Now: func() time.Time { return *now }, Required: func() bool { return true }}
 }
 
 func TestASignedURLStaysTheSameForADayAndIsValidForAnother(t *testing.T) {
@@ -25,7 +26,7 @@ func TestASignedURLStaysTheSameForADayAndIsValidForAnother(t *testing.T) {
 		t.Error("the URL expires less than a day after it was given out")
 	}
 	foreign := newSigner(&now)
-	foreign.Key = []byte("another cluster")
+	foreign.Secrets = secrets.NewKeyring(secrets.Secret{2})
 	if s.Valid(social.NewID(1, now), signature) || s.Valid(id, "9"+signature) || s.Valid(id, "") || foreign.Valid(id, signature) {
 		t.Error("a wrong signature is valid")
 	}

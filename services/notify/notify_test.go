@@ -13,6 +13,7 @@ import (
 	"grapevine/services/graph"
 	"grapevine/services/notify"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -39,7 +40,7 @@ func newFixture(t *testing.T) *fixture {
 	now := func() time.Time { return h.now }
 	h.rows = servicetest.New(now)
 	var err error
-	h.users, err = users.New(users.Config{Rows: h.rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
+	h.users, err = users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: h.rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	h.must(err)
 	h.graph = graph.New(graph.Config{Rows: h.rows, Users: h.users, Now: now})
 	h.posts = posts.New(posts.Config{Rows: h.rows, Users: h.users, Relations: h.graph, Now: now})

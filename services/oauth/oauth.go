@@ -9,10 +9,12 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"grapevine/services/platform/ratelimit"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -32,8 +34,8 @@ type Users interface {
 type Config struct {
 	Rows  store.Rows
 	Users Users
-	// Key signs codes, tickets and client tokens. It is the same on all nodes.
-	Key []byte
+	// Secrets signs codes, tickets and client tokens.
+	Secrets *secrets.Keyring
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
@@ -83,21 +85,23 @@ var encoding = base64.RawURLEncoding.Strict()
 // covers the bound values, which are not in the result, so the verifier must know them.
 func (s *Service) sign(fields []string, bound ...string) string {
 	payload := encoding.EncodeToString([]byte(strings.Join(fields, "\n")))
-	return payload + "." + s.signature(payload, bound)
+	return payload + "." + signatureOf(s.cfg.Secrets.Load().Current(), payload, bound)
 }
 
 // verify returns the fields of a result of sign, or nil.
 func (s *Service) verify(signed string, bound ...string) []string {
 	payload, signature, _ := strings.Cut(signed, ".")
 	fields, err := encoding.DecodeString(payload)
-	if err != nil || !hmac.Equal([]byte(signature), []byte(s.signature(payload, bound))) {
+	if err != nil || !slices.ContainsFunc(s.cfg.Secrets.Load().Accepted(), func(secret secrets.Secret) bool {
+		return hmac.Equal([]byte(signature), []byte(signatureOf(secret, payload, bound)))
+	}) {
 		return nil
 	}
 	return strings.Split(string(fields), "\n")
 }
 
-func (s *Service) signature(payload string, bound []string) string {
-	mac := hmac.New(sha256.New, s.cfg.Key)
+func signatureOf(secret secrets.Secret, payload string, bound []string) string {
+	mac := hmac.New(sha256.New, secret.Key("oauth"))
 	mac.Write(fmt.Appendf(nil, "%q %q", payload, bound))
 	return encoding.EncodeToString(mac.Sum(nil)[:20])
 }

@@ -15,6 +15,7 @@ import (
 	"grapevine/services/oauth"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -49,8 +50,8 @@ func newWorld(t *testing.T) *world {
 	w := &world{t: t, now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	now := func() time.Time { return w.now }
 	w.rows = servicetest.New(now)
-	w.users = must(users.New(users.Config{Rows: w.rows, Now: now, Cache: w.rows.NewCache(), HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
-	w.Service = oauth.New(oauth.Config{Rows: w.rows, Users: w.users, Key: []byte("key"), Now: now})
+	w.users = must(users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, Now: now, Cache: w.rows.NewCache(), HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
+	w.Service = oauth.New(oauth.Config{Rows: w.rows, Users: w.users, Secrets: secrets.NewKeyring(secrets.Secret{1}), Now: now})
 	w.ada = must(w.users.Authenticate(t.Context(), must(w.users.Create(t.Context(), social.NewUser{Username: "ada", Password: password})).Token))
 	w.app, w.secret = w.register()
 	return w

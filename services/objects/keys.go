@@ -16,6 +16,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -29,9 +30,9 @@ const (
 	secretLength = 40
 )
 
-// secret returns the secret of an access key.
-func (s *Service) secret(accessKey string) string {
-	mac := hmac.New(sha256.New, s.cfg.Key)
+// secretOf returns the secret of an access key.
+func secretOf(cluster secrets.Secret, accessKey string) string {
+	mac := hmac.New(sha256.New, cluster.Key("access keys"))
 	mac.Write([]byte(accessKey))
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))[:secretLength]
 }
@@ -63,9 +64,7 @@ func (s *Service) NewKey(ctx context.Context, who social.Identity, ref, descript
 	}
 	known := txn.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "access key", Key: once}
 	return txn.Perform(ctx, known, func(ctx context.Context, id string) (social.AccessKey, error) {
-		k, err := s.key(ctx, who.User, id)
-		k.SecretKey = s.secret(k.AccessKey)
-		return k, err
+		return s.key(ctx, who.User, id)
 	}, func(remember txn.Remember) (social.AccessKey, error) {
 		return s.newKey(ctx, who, description, remember)
 	})
@@ -80,10 +79,13 @@ func (s *Service) newKey(ctx context.Context, who social.Identity, description s
 		if n >= social.MaxAccessKeys {
 			return social.AccessKey{}, social.Errorf(social.Conflict, "the account has reached the limit of %d access keys; revoke one first", n)
 		}
-		id := rand.Text()[:suffixLength]
+		id, cluster := rand.Text()[:suffixLength], s.cfg.Secrets.Load().Current()
 		k := social.AccessKey{AccessKey: who.User + id, Description: description, CreatedAt: s.cfg.Now().UTC().Truncate(time.Millisecond)}
 		w := store.Write{Mutations: []store.Mutation{
-			{Key: schema.AccessKey(who.User, id), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeAccessKey(k)},
+			{
+				Key: schema.AccessKey(who.User, id), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeAccessKey(k),
+				Fields: []store.FieldValue{schema.Text(schema.FieldSecretID, cluster.ID())},
+			},
 		}}
 		if err := remember(&w, id); err != nil {
 			return k, err
@@ -91,12 +93,12 @@ func (s *Service) newKey(ctx context.Context, who social.Identity, description s
 		if _, err := s.cfg.Rows.Write(tx, w); err != nil {
 			return k, fmt.Errorf("write access key: %w", err)
 		}
-		k.SecretKey = s.secret(k.AccessKey)
+		k.SecretKey = secretOf(cluster, k.AccessKey)
 		return k, nil
 	})
 }
 
-// key returns an access key without its secret, or NotFound.
+// key returns an access key with its secret, or NotFound.
 func (s *Service) key(ctx context.Context, user, id string) (social.AccessKey, error) {
 	return consistency.Confirm(ctx, func(ctx context.Context) (social.AccessKey, error) {
 		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.AccessKey(user, id), schema.User(user)})
@@ -106,7 +108,9 @@ func (s *Service) key(ctx context.Context, user, id string) (social.AccessKey, e
 		if !rows[0].Exists() || !rows[1].Exists() || schema.StandingOf(rows[1]).Hidden() {
 			return social.AccessKey{}, social.Errorf(social.NotFound, "there is no access key %.40q", user+id)
 		}
-		return schema.DecodeAccessKey(user+id, rows[0])
+		k, err := schema.DecodeAccessKey(user+id, rows[0])
+		k.SecretKey = secretOf(s.cfg.Secrets.Load().Named(schema.TextOf(rows[0], schema.FieldSecretID), secrets.APIKeys), user+id)
+		return k, err
 	})
 }
 
@@ -151,10 +155,11 @@ func (s *Service) Authenticate(ctx context.Context, accessKey string) (user, sec
 		return "", "", social.Errorf(social.NotFound, "there is no access key %.40q", accessKey)
 	}
 	user = accessKey[:idLength]
-	if _, err := s.key(ctx, user, accessKey[idLength:]); err != nil {
+	k, err := s.key(ctx, user, accessKey[idLength:])
+	if err != nil {
 		return "", "", err
 	}
-	return user, s.secret(accessKey), nil
+	return user, k.SecretKey, nil
 }
 
 // exists reports whether a row exists, according to a quorum.

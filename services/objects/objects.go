@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/files"
+	"grapevine/services/platform/secrets"
 	"grapevine/store"
 )
 
@@ -24,8 +25,8 @@ type Config struct {
 	Rows  store.Rows
 	Users Directory
 	Files *files.Service
-	// Key is the key from which the secrets of access keys are derived.
-	Key []byte
+	// Secrets is what the secrets of access keys are derived from.
+	Secrets *secrets.Keyring
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }

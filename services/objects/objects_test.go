@@ -15,6 +15,7 @@ import (
 	"grapevine/services/objects"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -37,10 +38,10 @@ func newWorld(t *testing.T) *world {
 	w := &world{t: t, now: time.Now()}
 	w.rows = servicetest.New(func() time.Time { return w.now })
 	var err error
-	w.users, err = users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
+	w.users, err = users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
 	w.objects = objects.New(objects.Config{
-		Rows: w.rows, Users: w.users, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}}), Key: []byte("key"),
+		Rows: w.rows, Users: w.users, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}}), Secrets: secrets.NewKeyring(secrets.Secret{1}),
 		Now: func() time.Time { return w.now },
 	})
 	return w

@@ -12,6 +12,7 @@ import (
 	"grapevine/services/graph"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
 	"grapevine/services/publishing"
@@ -38,7 +39,7 @@ var names = []string{"ann", "bob", "cyd", "fan"}
 func newFixture(t *testing.T, publicURL string) *fixture {
 	t.Parallel()
 	w := &fixture{t: t, rows: servicetest.New(nil), who: map[string]social.Identity{}}
-	w.users = must(users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
+	w.users = must(users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
 	w.graph = graph.New(graph.Config{Rows: w.rows, Users: w.users})
 	w.posts = posts.New(posts.Config{
 		Rows: w.rows, Users: w.users, Relations: w.graph, Policy: w, PublicURL: publicURL,

@@ -9,8 +9,6 @@ package push
 import (
 	"cmp"
 	"context"
-	"crypto/aes"
-	"crypto/cipher"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,6 +18,7 @@ import (
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -34,8 +33,7 @@ type Config struct {
 	Inbox interface {
 		Get(ctx context.Context, who social.Identity, id string) (*social.Notification[*social.Post], error)
 	}
-	// Key returns 32 secret bytes for a purpose, the same on all nodes.
-	Key func(purpose string) []byte
+	Secrets *secrets.Keyring
 	// CheckURL rejects endpoints that are not allowed.
 	CheckURL func(field, url string) error
 	Poster   delivery.Poster
@@ -47,25 +45,13 @@ type Config struct {
 // Service manages subscriptions and sends their messages. It is safe for concurrent use.
 type Service struct {
 	cfg    Config
-	vapid  vapid
-	tokens cipher.AEAD // encrypts the tokens in subscriptions, so that disks and backups do not expose them
+	vapids *secrets.Keys[vapid]
+	tokens secrets.Cipher // encrypts the tokens in subscriptions, so that disks and backups do not expose them
 }
 
 // New returns a Service.
-func New(cfg Config) (*Service, error) {
-	v, err := newVAPID(cfg.Key("VAPID"))
-	if err != nil {
-		return nil, fmt.Errorf("derive the VAPID key: %w", err)
-	}
-	block, err := aes.NewCipher(cfg.Key("tokens in push subscriptions"))
-	if err != nil {
-		return nil, fmt.Errorf("derive the key for tokens: %w", err)
-	}
-	tokens, err := cipher.NewGCMWithRandomNonce(block)
-	if err != nil {
-		return nil, fmt.Errorf("set up the encryption of tokens: %w", err)
-	}
-	return &Service{cfg, v, tokens}, nil
+func New(cfg Config) *Service {
+	return &Service{cfg, secrets.Derive("VAPID", newVAPID), secrets.NewCipher(cfg.Secrets, "tokens in push subscriptions")}
 }
 
 // Subscribe replaces the subscription of who's token. The token argument is that token as the
@@ -83,7 +69,7 @@ func (s *Service) Subscribe(ctx context.Context, who social.Identity, token stri
 	}
 	key := schema.Push(who.User, who.TokenID)
 	sub.ID = social.NewID(uint16(key.Slot), s.cfg.Now())
-	record := schema.PushRecord{PushSubscription: sub, Token: s.tokens.Seal(nil, nil, []byte(token), []byte(key.Sort))}
+	record := schema.PushRecord{PushSubscription: sub, Token: s.tokens.Seal([]byte(token), key.Sort)}
 	return sub, txn.Run(ctx, who.User, func(tx context.Context) error {
 		ms, err := s.replaced(tx, key, sub.Endpoint)
 		if err != nil {
@@ -91,6 +77,15 @@ func (s *Service) Subscribe(ctx context.Context, who social.Identity, token stri
 		}
 		return s.write(tx, append(ms, store.Mutation{Key: key, Op: store.Put, Value: schema.Document(record)})...)
 	})
+}
+
+// CanRead reports whether the row of a subscription was encrypted with a secret that the cluster has or had.
+func (s *Service) CanRead(e store.Entry) bool {
+	record, err := schema.DecodeDocument[schema.PushRecord](e.Row)
+	if err == nil {
+		_, err = s.tokens.Open(record.Token, e.Key.Sort)
+	}
+	return err == nil
 }
 
 func checkPolicy(policy string) error {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/ecdh"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/push"
 	"grapevine/services/social"
@@ -54,13 +54,13 @@ func newFixture(t *testing.T) *fixture {
 	now := func() time.Time { return w.now }
 	w.rows, w.key, w.auth = servicetest.New(now), must(ecdh.P256().GenerateKey(rand.Reader)), []byte(rand.Text()[:16])
 	w.who, w.actor = social.Identity{User: social.NewID(1, w.now), TokenID: social.NewID(1, w.now)}, social.NewID(2, w.now)
-	w.Service = must(push.New(push.Config{
+	w.Service = push.New(push.Config{
 		Rows: w.rows, Users: w, Inbox: inbox{w}, Now: now,
-		Key:      func(purpose string) []byte { key := sha256.Sum256([]byte(purpose)); return key[:] },
+		Secrets:  secrets.NewKeyring(secrets.Secret{1}),
 		CheckURL: func(string, string) error { return nil },
 		Payload:  func(push.Message) any { return w.payload },
 		Poster:   pushService{w},
-	}))
+	})
 	return w
 }
 

@@ -88,7 +88,7 @@ func (s *Service) Send(ctx context.Context, owner social.Identity, job social.Le
 // message returns the message for a notification, as the account sees it now. It fails with
 // Unauthenticated if the subscription's token has ended, and with NotFound or Forbidden if there is nothing to send.
 func (s *Service) message(ctx context.Context, key store.Key, sub stored, notification string) (Message, error) {
-	token, err := s.tokens.Open(nil, nil, sub.Token, []byte(key.Sort))
+	token, err := s.tokens.Open(sub.Token, key.Sort)
 	if err != nil {
 		return Message{}, social.Errorf(social.Unauthenticated, "the subscription was restored from a cluster with another secret")
 	}
@@ -166,5 +166,5 @@ func (s *Service) request(sub social.PushSubscription, m Message) (header map[st
 	if body, err = to.encrypt(payload, sub.Standard, header); err != nil {
 		return nil, nil, err
 	}
-	return header, body, s.vapid.authorize(header, sub, s.cfg.Now())
+	return header, body, s.vapid().authorize(header, sub, s.cfg.Now())
 }

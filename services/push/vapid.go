@@ -10,6 +10,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 )
 
@@ -22,17 +23,19 @@ type vapid struct {
 	public []byte // an uncompressed point
 }
 
-func newVAPID(secret []byte) (v vapid, err error) {
+func newVAPID(secret []byte) vapid {
 	secret[0] &= 0x7f // below the order of the curve
-	if v.key, err = ecdsa.ParseRawPrivateKey(elliptic.P256(), secret); err == nil {
-		v.public, err = v.key.PublicKey.Bytes()
-	}
-	return v, err
+	key := secrets.Must(ecdsa.ParseRawPrivateKey(elliptic.P256(), secret))
+	return vapid{key, secrets.Must(key.PublicKey.Bytes())}
+}
+
+func (s *Service) vapid() vapid {
+	return s.vapids.Of(s.cfg.Secrets.Load().Oldest(secrets.PushKey).Secret)
 }
 
 // PublicKey returns the VAPID key with which apps subscribe, in base64url. It is derived from the
 // cluster's secret, and so the same on all nodes.
-func (s *Service) PublicKey() string { return base64.URLEncoding.EncodeToString(s.vapid.public) }
+func (s *Service) PublicKey() string { return base64.URLEncoding.EncodeToString(s.vapid().public) }
 
 // authorize adds a signature to the header of an encrypted message.
 func (v vapid) authorize(header map[string]string, sub social.PushSubscription, now time.Time) error {

@@ -18,6 +18,7 @@ import (
 	"grapevine/services/notify"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -45,7 +46,7 @@ func newWorld(t *testing.T) *world {
 	now := func() time.Time { return w.at }
 	w.rows = servicetest.New(now)
 	var err error
-	w.users, err = users.New(users.Config{Rows: w.rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
+	w.users, err = users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
 	w.posts = posts.New(posts.Config{Rows: w.rows, Users: w.users, Now: now})
 	w.graph = graph.New(graph.Config{Rows: w.rows, Users: w.users, Now: now})

@@ -7,6 +7,7 @@ import (
 	"encoding/base32"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -43,11 +45,11 @@ var codeDigits = base32.StdEncoding.WithPadding(base32.NoPadding)
 func (s *Service) newCode(a account, p purpose, expires time.Time) string {
 	user := ulid.MustParse(a.user.ID)
 	signed := binary.BigEndian.AppendUint32(append(user[:], byte(p)), uint32(expires.Unix()))
-	return codeDigits.EncodeToString(append(signed, s.signature(signed, a)...))
+	return codeDigits.EncodeToString(append(signed, signature(s.secrets.Load().Current(), signed, a)...))
 }
 
-func (s *Service) signature(signed []byte, a account) []byte {
-	mac := hmac.New(sha256.New, s.codeKey)
+func signature(secret secrets.Secret, signed []byte, a account) []byte {
+	mac := hmac.New(sha256.New, secret.Key("code key v1"))
 	mac.Write(fmt.Appendf(nil, "%x %q %q", signed, a.PHC, a.Email))
 	if purpose(signed[codeUser]) == purposeConfirm {
 		mac.Write([]byte(a.NewEmail))
@@ -66,7 +68,10 @@ func (s *Service) openCode(ctx context.Context, code string) (account, purpose, 
 		return account{}, 0, errNoCode
 	}
 	a, err := s.latest(ctx, ulid.ULID(b[:codeUser]).String())
-	if social.KindOf(err) == social.NotFound || err == nil && !hmac.Equal(b[codeSigned:], s.signature(b[:codeSigned], a)) {
+	signed := func(secret secrets.Secret) bool {
+		return hmac.Equal(b[codeSigned:], signature(secret, b[:codeSigned], a))
+	}
+	if social.KindOf(err) == social.NotFound || err == nil && !slices.ContainsFunc(s.secrets.Load().Accepted(), signed) {
 		err = errNoCode
 	}
 	return a, purpose(b[codeUser]), err

@@ -14,7 +14,8 @@ import (
 func (s *Service) AuthenticateApplicant(ctx context.Context, token string) (social.Identity, error) {
 	who, err := s.Authenticate(ctx, token)
 	if errors.Is(err, errPending) {
-		return s.decrypt(token)
+		t, err := s.decrypt(token)
+		return t.Identity, err
 	}
 	return who, err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -24,7 +25,7 @@ func TestOnlyTheTokenOfTheSignUpCorrectsAnUnconfirmedAddress(t *testing.T) {
 	t.Parallel()
 	var sent outbox
 	ctx := t.Context()
-	s, err := users.New(users.Config{Rows: servicetest.New(nil), HashCost: cheap, Mail: &sent})
+	s, err := users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: servicetest.New(nil), HashCost: cheap, Mail: &sent})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/services/users"
 	"grapevine/store"
@@ -91,7 +92,7 @@ func TestLaterGenerationTokenIsAcceptedWithoutQuorum(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	alone, err := users.New(users.Config{Rows: noMajority{behind.rows}, Now: f.clock.now, HashCost: cheap})
+	alone, err := users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: noMajority{behind.rows}, Now: f.clock.now, HashCost: cheap})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +101,7 @@ func TestLaterGenerationTokenIsAcceptedWithoutQuorum(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	alone, err = users.New(users.Config{Rows: noMajority{f.rows}, Now: f.clock.now, HashCost: cheap})
+	alone, err = users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: noMajority{f.rows}, Now: f.clock.now, HashCost: cheap})
 	if err != nil {
 		t.Fatal(err)
 	}

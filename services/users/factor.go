@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"image/png"
@@ -46,7 +47,7 @@ func (s *Service) Enrol(ctx context.Context, who social.Identity, ref, password 
 		return social.Enrolment{}, fmt.Errorf("generate a secret: %w", err)
 	}
 	return social.Enrolment{Secret: key.Secret(), URI: key.URL(), QR: qr.Bytes()},
-		s.updateCredential(ctx, who.User, nil, schema.Text(schema.FieldNewFactor, key.Secret()))
+		s.updateCredential(ctx, who.User, nil, schema.Text(schema.FieldNewFactor, s.sealFactor(who.User, key.Secret())))
 }
 
 // EnableTwoFactor verifies a code for the secret from Enrol, and then requires such a code at
@@ -57,18 +58,19 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 	if err != nil {
 		return nil, err
 	}
-	if a.NewFactor == "" {
+	secret, err := s.openFactor(who.User, a.NewFactor)
+	if secret == "" || err != nil {
 		return nil, social.Errorf(social.Conflict, "get a secret first, with POST /v1/users/me/two-factor")
 	}
 	reset, err := s.takeAttempt(ctx, who.User, forEnrolment)
 	if err != nil {
 		return nil, err
 	}
-	step, ok := s.matchPeriod(a.NewFactor, code)
+	step, ok := s.matchPeriod(secret, code)
 	if !ok {
 		return nil, errWrongCode
 	}
-	spent, err := s.useOnce(ctx, who.User, step, a.NewFactor)
+	spent, err := s.useOnce(ctx, who.User, step, secret)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +87,7 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 			return err
 		}
 		return s.updateCredential(tx, who.User, slices.Concat(ms, ended),
-			schema.Text(schema.FieldFactor, a.NewFactor), schema.Text(schema.FieldNewFactor, ""), schema.Time(schema.FieldFactorUsed, step))
+			schema.Text(schema.FieldFactor, s.sealFactor(who.User, secret)), schema.Text(schema.FieldNewFactor, ""), schema.Time(schema.FieldFactorUsed, step))
 	})
 	if errors.Is(err, store.ErrExists) {
 		err = errWrongCode // a parallel request has used it
@@ -94,6 +96,11 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 }
 
 var errWrongCode = &social.Error{Kind: social.Forbidden, Field: "code", Detail: "does not match the authenticator app; check the clock on its device"}
+
+var errLostFactor = &social.Error{
+	Kind: social.Unauthenticated, Field: "code",
+	Detail: "must be a recovery code, because the server can no longer check those of your authenticator app; if you have none, ask an admin to reset your account",
+}
 
 // DisableTwoFactor turns off two-factor login.
 func (s *Service) DisableTwoFactor(ctx context.Context, who social.Identity, ref, password string) error {
@@ -157,6 +164,9 @@ func (s *Service) checkSecondFactor(ctx context.Context, a account, code string)
 	}
 	w.Mutations = append(w.Mutations, reset...)
 	if _, err = s.rows.Write(ctx, w); errors.Is(err, store.ErrExists) || errors.Is(err, store.ErrNotFound) {
+		if _, err := s.openFactor(a.user.ID, a.Factor); err != nil {
+			return errLostFactor
+		}
 		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is wrong or already used; wait for the next code"}
 	}
 	return err
@@ -169,11 +179,34 @@ func (s *Service) consumeCode(ctx context.Context, user, code string) (store.Wri
 	if err != nil {
 		return store.Write{}, err
 	}
-	step, ok := s.matchPeriod(a.Factor, code)
-	if !ok || a.Factor == "" || !step.After(a.FactorUsed) {
+	secret, _ := s.openFactor(user, a.Factor) // without it, only recovery codes work
+	step, ok := s.matchPeriod(secret, code)
+	if !ok || secret == "" || !step.After(a.FactorUsed) {
 		return store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.RecoveryCode(user, normalizeCode(code)), Op: store.Remove, If: store.IfExists}}}, nil
 	}
-	w, err := s.useOnce(ctx, user, step, a.Factor) // only one of concurrent requests with the code succeeds
+	w, err := s.useOnce(ctx, user, step, secret) // only one of concurrent requests with the code succeeds
 	w.Mutations = append(w.Mutations, schema.Set(schema.Credential(user), schema.Time(schema.FieldFactorUsed, step)))
 	return w, err
+}
+
+// sealedFactor is the prefix of an encrypted secret. A plain one is in base 32, and cannot have it.
+const sealedFactor = "1."
+
+// sealFactor returns the stored form of an authenticator's secret. The previous release can read only plain ones.
+func (s *Service) sealFactor(user, secret string) string {
+	if s.hasOlderNode() {
+		return secret
+	}
+	return sealedFactor + base64.RawURLEncoding.EncodeToString(s.factors.Seal([]byte(secret), user))
+}
+
+// openFactor reverses sealFactor. It fails after a restore with another cluster secret.
+func (s *Service) openFactor(user, stored string) (string, error) {
+	encoded, isSealed := strings.CutPrefix(stored, sealedFactor)
+	if !isSealed {
+		return stored, nil
+	}
+	sealed, _ := base64.RawURLEncoding.DecodeString(encoded) // what is malformed does not open
+	secret, err := s.factors.Open(sealed, user)
+	return string(secret), err
 }

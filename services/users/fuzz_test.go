@@ -7,15 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 )
 
 // Only issued tokens can be decrypted.
 func FuzzOpenToken(f *testing.F) {
-	key, err := tokenKey([32]byte{1})
-	if err != nil {
-		f.Fatal(err)
-	}
+	key := newTokenKeys().Of(secrets.Secret{})
 	expires := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 	who := social.Identity{User: "01ARZ3NDEKTSV4RRFFQ69G5FAV", TokenID: "token", Expires: expires}
 	issued := []string{issue(key, who)} // they differ in each process, so they cannot be seeds

@@ -59,13 +59,13 @@ func (s *Service) CheckLogInToken(ctx context.Context, token string) (social.Ide
 	if err != nil || t.App != "" || !s.now().Before(t.Expires) {
 		return social.Identity{}, ended
 	}
-	rows, err := consistency.GetConfirmed(ctx, s.rows, schema.User(t.User), schema.Credential(t.User), schema.Revoked(t.User, t.TokenID))
+	rows, err := consistency.GetConfirmed(ctx, s.rows, schema.User(t.User), schema.Credential(t.User), schema.Revoked(t.User, t.TokenID), t.recordKey())
 	if err != nil {
 		return social.Identity{}, fmt.Errorf("check token: %w", err)
 	}
 	a, err := accountOf(t.User, rows)
 	switch {
-	case social.KindOf(err) == social.NotFound, err == nil && (a.Generation != t.Generation || rows[2].Exists()):
+	case social.KindOf(err) == social.NotFound, err == nil && (a.Generation != t.Generation || rows[2].Exists() || s.isRetired(t) && !t.isRecordedIn(rows[3])):
 		err = ended
 	case err == nil:
 		err = s.standingError(ctx, a)
@@ -88,7 +88,9 @@ func (s *Service) unchanged(ctx context.Context, who social.Identity) (account, 
 // Grant returns a token with which an app acts for an account that has just logged in. The caller
 // chooses who.TokenID, a new id. Of all calls with one id, on any nodes, one succeeds and the others
 // return ErrGranted, even after the token was revoked.
-func (s *Service) Grant(ctx context.Context, who social.Identity, app social.AuthorizedApp) (token string, _ error) {
+func (s *Service) Grant(ctx context.Context, who social.Identity, app social.AuthorizedApp) (string, error) {
+	who.App, who.Scopes, who.Expires = app.ID, social.Scopes(strings.Join(app.Scopes, " ")), never
+	token, digest := s.issue(who)
 	err := txn.RunSerial(ctx, who.User, func(tx context.Context) error {
 		if _, err := s.unchanged(tx, who); err != nil {
 			return err
@@ -103,6 +105,7 @@ func (s *Service) Grant(ctx context.Context, who social.Identity, app social.Aut
 		}
 		w.Mutations = append(append(w.Mutations, surplus...), store.Mutation{
 			Key: schema.Grant(who.User, who.TokenID), Op: store.Put, Value: schema.Document(schema.GrantRecord{App: app, Generation: who.Generation}),
+			Fields: []store.FieldValue{{ID: schema.FieldTokenDigests, Value: digest}},
 		})
 		return consistency.WriteEverywhere(tx, s.rows, w)
 	})
@@ -112,8 +115,7 @@ func (s *Service) Grant(ctx context.Context, who social.Identity, app social.Aut
 	case err != nil:
 		return "", err
 	}
-	who.App, who.Scopes, who.Expires = app.ID, social.Scopes(strings.Join(app.Scopes, " ")), never
-	return issue(s.key, who), nil
+	return token, nil
 }
 
 // surplusGrants returns the removals of grants of earlier generations. If the account is at the
@@ -144,7 +146,7 @@ func (s *Service) Claims(token string) (who social.Identity, ok bool) {
 	if err != nil {
 		return who, false
 	}
-	return t, true
+	return t.Identity, true
 }
 
 // CreateForApp is like Create, but does not log in: the caller grants access to the returned

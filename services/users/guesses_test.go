@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -31,7 +32,7 @@ func TestGuessesCountPerAccountWhicheverNameIsUsed(t *testing.T) {
 func TestARightPasswordIsRefusedIfParallelGuessesUseUpTheLimit(t *testing.T) {
 	t.Parallel()
 	counter, calls := users.NewGuessCounter(), 0
-	s, err := users.New(users.Config{Rows: servicetest.New(nil), HashCost: cheap, CountGuess: func(_ context.Context, g users.Guess) (time.Duration, error) {
+	s, err := users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: servicetest.New(nil), HashCost: cheap, CountGuess: func(_ context.Context, g users.Guess) (time.Duration, error) {
 		wait := counter.Count(g)
 		if calls++; calls == 1 { // others are counted while this one is hashed
 			for range 10 {

@@ -23,9 +23,9 @@ const (
 	maxLogIns = 100
 	// recordTimeout is the timeout for recording a login.
 	recordTimeout = 2 * time.Second
-	// sweep is the number of an account's revocations and logins that are checked for obsolete ones
+	// pruned is the number of an account's revocations and logins that are checked for obsolete ones
 	// when one is added.
-	sweep = 16
+	pruned = 16
 	// revokedFor is how long a revocation is kept. Until a network split heals, the other side may
 	// renew the login, so the revocation must also outlive the renewed tokens.
 	revokedFor = 2 * tokenLife
@@ -35,35 +35,42 @@ func validateDevice(name string) error {
 	return validateText("device", name, social.MaxDevice, unicode.IsControl)
 }
 
+// login is a login with its latest token.
+type login struct {
+	social.Identity
+	digests []byte // of that token and the one before
+}
+
 // session issues the first token of a login.
-func (s *Service) session(u social.User, generation string) (social.Session, social.Identity) {
+func (s *Service) session(u social.User, generation string) (social.Session, login) {
 	now := s.now()
 	slot, _ := social.SlotOf(u.ID)
 	who := social.Identity{User: u.ID, TokenID: social.NewID(slot, now), Expires: expiry(now), Generation: generation}
-	return social.Session{Token: issue(s.key, who), ExpiresAt: who.Expires, User: u}, who
+	token, digest := s.issue(who)
+	return social.Session{Token: token, ExpiresAt: who.Expires, User: u}, login{who, digest}
 }
 
 func expiry(issued time.Time) time.Time { return issued.Add(tokenLife).UTC().Truncate(time.Second) }
 
 // recorded returns the mutation that makes the row of a log-in.
-func recorded(who social.Identity, device string) store.Mutation {
+func recorded(who login, device string) store.Mutation {
 	return store.Mutation{
 		Key: schema.LogIn(who.User, who.TokenID), Op: store.Put, Value: schema.EncodeLogIn(device, who.Generation),
-		Fields: []store.FieldValue{{ID: schema.FieldExpires, Value: schema.EncodeTime(who.Expires)}},
+		Fields: []store.FieldValue{{ID: schema.FieldExpires, Value: schema.EncodeTime(who.Expires)}, {ID: schema.FieldTokenDigests, Value: who.digests}},
 	}
 }
 
 // recordLogin writes a login's row, and removes the rows of logins that have ended. Errors are
 // ignored: the token is valid without the row, and the next renewal writes it.
-func (s *Service) recordLogin(ctx context.Context, who social.Identity, device string) {
-	login := recorded(who, device)
+func (s *Service) recordLogin(ctx context.Context, who login, device string) {
+	put := recorded(who, device)
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
 	_ = txn.Run(ctx, who.User, func(tx context.Context) error {
-		ms := []store.Mutation{login}
-		others, err := s.rows.Scan(tx, schema.Of(schema.FamilyLogIn, who.User, "", false, maxLogIns+sweep))
+		ms := []store.Mutation{put}
+		others, err := s.rows.Scan(tx, schema.Of(schema.FamilyLogIn, who.User, "", false, maxLogIns+pruned))
 		if err == nil {
-			others = slices.DeleteFunc(others, func(e store.Entry) bool { return e.Key == login.Key })
+			others = slices.DeleteFunc(others, func(e store.Entry) bool { return e.Key == put.Key })
 			ms = append(ms, s.surplus(others, who.Generation)...)
 		}
 		_, err = s.rows.Write(tx, store.Write{Mutations: ms})
@@ -103,14 +110,16 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 		return "", time.Time{}, err
 	}
 	who.Expires = expiry(s.now())
+	token, digest := s.issue(who)
 	row, err := s.rows.Get(ctx, schema.LogIn(who.User, who.TokenID))
 	if known, unread := schema.DecodeLogIn(row); unread == nil {
 		device = known.Device
 	}
 	if err == nil || errors.Is(err, store.ErrNotFound) {
-		s.recordLogin(ctx, who, device)
+		earlier, _ := row.Field(schema.FieldTokenDigests)
+		s.recordLogin(ctx, login{who, append(digest, earlier.Value[:min(len(earlier.Value), digestSize)]...)}, device)
 	}
-	return issue(s.key, who), who.Expires, nil
+	return token, who.Expires, nil
 }
 
 // LogIns returns the user's active logins and authorized apps, newest first.
@@ -231,7 +240,7 @@ func (s *Service) revoke(ctx context.Context, user, id string, granted bool) err
 // the removals of obsolete revocations.
 func (s *Service) revocation(ctx context.Context, user, id string) ([]store.Mutation, error) {
 	ms := []store.Mutation{{Key: schema.Revoked(user, id), Op: store.Put}}
-	old, err := s.rows.Scan(ctx, schema.Of(schema.FamilyRevoked, user, "", false, sweep))
+	old, err := s.rows.Scan(ctx, schema.Of(schema.FamilyRevoked, user, "", false, pruned))
 	if err != nil {
 		return ms, fmt.Errorf("read revocations: %w", err)
 	}

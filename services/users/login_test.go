@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/services/users"
 	"grapevine/store"
@@ -179,7 +180,7 @@ func TestLoginWorksWithoutItsRow(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.signUp(t, "ann")
-	s, err := users.New(users.Config{Rows: refusesLogIns{f.rows}, Now: f.clock.now, HashCost: cheap})
+	s, err := users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: refusesLogIns{f.rows}, Now: f.clock.now, HashCost: cheap})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/services/users"
 	"grapevine/store"
@@ -79,7 +80,7 @@ func TestATokenIsRefusedWhenForgedExpiredOrOfADeletedUser(t *testing.T) {
 	f := newFixture(t)
 	session, who := f.signUp(t, "ann")
 	stranger := newFixture(t)
-	foreign, err := users.New(users.Config{Rows: f.rows, Secret: [32]byte{1}, Now: f.clock.now, HashCost: cheap})
+	foreign, err := users.New(users.Config{Rows: f.rows, Secrets: secrets.NewKeyring(secrets.Secret{2}), Now: f.clock.now, HashCost: cheap})
 	if err != nil {
 		t.Fatal(err)
 	}

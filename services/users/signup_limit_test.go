@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/ratelimit"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -16,7 +17,7 @@ func TestSignUpsAreLimitedPerClientAddress(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	clock := func() time.Time { return now }
-	s, err := users.New(users.Config{Rows: servicetest.New(clock), Now: clock, HashCost: cheap, SignUpsPerMinute: 2})
+	s, err := users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: servicetest.New(clock), Now: clock, HashCost: cheap, SignUpsPerMinute: 2})
 	if err != nil {
 		t.Fatal(err)
 	}

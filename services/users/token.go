@@ -1,11 +1,12 @@
 package users
 
 import (
+	"bytes"
 	"context"
-	"crypto/hkdf"
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"aidanwoods.dev/go-paseto"
@@ -13,6 +14,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -23,7 +25,7 @@ const (
 	tokenLife = 30 * 24 * time.Hour
 	maxToken  = 2048 // bytes; ours have about 250, and up to 1,500 with scopes
 	// identityBytes estimates the memory of a decrypted token, besides its scopes.
-	identityBytes = 256
+	identityBytes = 304
 )
 
 // Implicit assertions bind tokens to their use without being part of them. Tokens of apps have their
@@ -33,12 +35,49 @@ var (
 	implicitApp = []byte("grapevine app v1")
 )
 
-func tokenKey(secret [32]byte) (paseto.V4SymmetricKey, error) {
-	derived, err := hkdf.Key(sha256.New, secret[:], nil, "grapevine session token key v1", 32)
-	if err != nil {
-		return paseto.V4SymmetricKey{}, fmt.Errorf("derive token key: %w", err)
+func newTokenKeys() *secrets.Keys[paseto.V4SymmetricKey] {
+	return secrets.Derive("session token key v1", func(key []byte) paseto.V4SymmetricKey { return secrets.Must(paseto.V4SymmetricKeyFromBytes(key)) })
+}
+
+// claims is a decrypted token.
+type claims struct {
+	social.Identity
+	secret secrets.Secret // that it was issued with
+	digest [digestSize]byte
+}
+
+// digestSize is the size of a token's digest. The row of a login or grant has the digests of its
+// latest tokens, so that they can be told from forged ones once their secret is retired.
+const digestSize = 16
+
+func digestOf(token string) [digestSize]byte {
+	sum := sha256.Sum256([]byte(token))
+	return [digestSize]byte(sum[:])
+}
+
+// issue returns a token, and its digest.
+func (s *Service) issue(who social.Identity) (token string, digest []byte) {
+	token = issue(s.tokenKeys.Of(s.secrets.Load().Current()), who)
+	sum := digestOf(token)
+	return token, sum[:]
+}
+
+// isRetired reports whether a token is from a secret that has been rotated out.
+func (s *Service) isRetired(t claims) bool { return !s.secrets.Load().Accepts(t.secret) }
+
+// recordKey is the key of the row that lists the token's login or grant.
+func (t claims) recordKey() store.Key {
+	if t.App != "" {
+		return schema.Grant(t.User, t.TokenID)
 	}
-	return paseto.V4SymmetricKeyFromBytes(derived)
+	return schema.LogIn(t.User, t.TokenID)
+}
+
+// isRecordedIn reports whether that row shows that the cluster issued the token. A row of an earlier
+// release has no digests.
+func (t claims) isRecordedIn(row crdt.Row) bool {
+	f, _ := row.Field(schema.FieldTokenDigests)
+	return row.Exists() && (len(f.Value) == 0 || bytes.Contains(f.Value, t.digest[:]))
 }
 
 // The claims that PASETO does not define.
@@ -104,22 +143,25 @@ var errBadToken = social.Errorf(social.Unauthenticated, "the token is not valid;
 // for approval, since the token will work afterwards.
 //
 // If the account is unreachable, the token is trusted, except in a members-only community: there it
-// would let applicants and suspended accounts read everything.
+// would let applicants and suspended accounts read everything. Neither is one from a retired secret.
 func (s *Service) Authenticate(ctx context.Context, token string) (social.Identity, error) {
 	t, err := s.decrypt(token)
+	if err != nil && s.secrets.Load().Incomplete {
+		return social.Identity{}, fmt.Errorf("check token: the node has not joined its cluster: %w", store.ErrUnavailable)
+	}
 	if err != nil || !s.now().Before(t.Expires) {
 		return social.Identity{}, errBadToken
 	}
 	good, err := s.isValid(ctx, t)
 	switch {
-	case errors.Is(err, store.ErrUnavailable) && !s.membersOnly() && (t.App == "" || s.now().Sub(social.TimeOf(t.TokenID)) < tokenLife):
-		return t, nil // only recent app tokens: an older one may have been revoked long ago
+	case errors.Is(err, store.ErrUnavailable) && !s.membersOnly() && !s.isRetired(t) && (t.App == "" || s.now().Sub(social.TimeOf(t.TokenID)) < tokenLife):
+		return t.Identity, nil // only recent app tokens: an older one may have been revoked long ago
 	case err != nil:
 		return social.Identity{}, fmt.Errorf("check token: %w", err)
 	case !good:
 		return social.Identity{}, errBadToken
 	}
-	return t, nil
+	return t.Identity, nil
 }
 
 // AccountOf returns the id of the account that a token was issued to, or "". It reads no rows,
@@ -133,37 +175,38 @@ func (s *Service) AccountOf(token string) string {
 }
 
 // decrypt returns a decrypted token, from the cache if possible.
-func (s *Service) decrypt(token string) (social.Identity, error) {
-	hash := sha256.Sum256([]byte(token))
-	if g, ok := s.tokens.Get(string(hash[:])); ok {
-		return g, nil
+func (s *Service) decrypt(token string) (claims, error) {
+	set, digest := s.secrets.Load(), digestOf(token)
+	if t, ok := s.tokens.Get(string(digest[:])); ok && (set.Accepts(t.secret) || slices.Contains(set.Kept(secrets.LogIns), t.secret)) {
+		return t, nil
 	}
-	g, err := open(s.key, token)
-	if err != nil {
-		return g, err
+	for _, secret := range set.Kept(secrets.LogIns) {
+		g, err := open(s.tokenKeys.Of(secret), token)
+		if _, hasUser := social.SlotOf(g.User); err == nil && hasUser {
+			t := claims{g, secret, digest}
+			s.tokens.Put(string(digest[:]), t)
+			return t, nil
+		}
 	}
-	if _, ok := social.SlotOf(g.User); !ok {
-		return g, errors.New("token has no user")
-	}
-	s.tokens.Put(string(hash[:]), g)
-	return g, nil
+	return claims{}, errBadToken
 }
 
 // isValid reports whether the token's user exists, has not logged the token out, and has not
 // started another generation of tokens. If the user or an app's grant is missing, or the generation
 // differs, it reads from a quorum, because a new account or password may be used immediately on a
 // node that has not received it.
-func (s *Service) isValid(ctx context.Context, g social.Identity) (bool, error) {
+func (s *Service) isValid(ctx context.Context, g claims) (bool, error) {
 	keys := []store.Key{schema.User(g.User), schema.Credential(g.User), schema.Revoked(g.User, g.TokenID)}
-	if g.App != "" {
-		keys = append(keys, schema.Grant(g.User, g.TokenID))
+	retired := s.isRetired(g)
+	if g.App != "" || retired {
+		keys = append(keys, g.recordKey())
 	}
 	good := func(rows []crdt.Row) bool {
-		return rows[0].Exists() && schema.Generation(rows[1]) == g.Generation && (g.App == "" || rows[3].Exists())
+		return rows[0].Exists() && schema.Generation(rows[1]) == g.Generation && (g.App == "" || rows[3].Exists()) && (!retired || g.isRecordedIn(rows[3]))
 	}
 	rows, err := s.rows.GetMany(ctx, keys)
 	if err == nil && !good(rows) && !rows[2].Exists() {
-		rows, err = s.confirmed(ctx, g, keys, rows)
+		rows, err = s.confirmed(ctx, g.Identity, keys, rows)
 	}
 	if err != nil {
 		return false, err

@@ -21,8 +21,6 @@ package users
 import (
 	"cmp"
 	"context"
-	"crypto/hkdf"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"time"
@@ -33,6 +31,7 @@ import (
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -55,8 +54,10 @@ type Policy interface {
 // Config is what the service needs.
 type Config struct {
 	Rows store.Rows
-	// Secret is the cluster's secret; the key of the tokens is derived from it.
-	Secret [32]byte
+	// Secrets signs tokens and codes, and encrypts the secrets of authenticators.
+	Secrets *secrets.Keyring
+	// HasOlderNode reports whether a node runs the previous release. Nil means that none does.
+	HasOlderNode func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Cache holds decrypted tokens and decoded users. If nil, nothing is cached.
@@ -93,15 +94,17 @@ type Service struct {
 	ended      func(context.Context, string)
 	policy     Policy // may be nil
 	mail       Mail
-	codeKey    []byte
+	secrets    *secrets.Keyring
+	factors    secrets.Cipher
 	passwords  *hasher
-	key        paseto.V4SymmetricKey
-	tokens     memo.Table[social.Identity] // by the hash of the token
+	tokenKeys  *secrets.Keys[paseto.V4SymmetricKey]
+	tokens     memo.Table[claims] // by the hash of the token
 	profiles   *memo.Memo[*social.User]
 	limits     *limits
 	countGuess func(context.Context, Guess) (time.Duration, error)
 	signUps    *ratelimit.Limiter
 
+	hasOlderNode func() bool
 	membersOnly  func() bool
 	hasFederated func(context.Context) bool
 }
@@ -113,6 +116,9 @@ func New(cfg Config) (*Service, error) {
 	}
 	if cfg.Ended == nil {
 		cfg.Ended = func(context.Context, string) {}
+	}
+	if cfg.HasOlderNode == nil {
+		cfg.HasOlderNode = func() bool { return false }
 	}
 	if cfg.MembersOnly == nil {
 		cfg.MembersOnly = func() bool { return false }
@@ -128,18 +134,11 @@ func New(cfg Config) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := tokenKey(cfg.Secret)
-	if err != nil {
-		return nil, err
-	}
-	codeKey, err := hkdf.Key(sha256.New, cfg.Secret[:], nil, "grapevine code key v1", sha256.Size)
-	if err != nil {
-		return nil, fmt.Errorf("derive the key of codes: %w", err)
-	}
-	tokens := memo.NewTable(cfg.Cache, "tokens", func(g social.Identity) int { return identityBytes + len(g.Scopes) })
+	tokens := memo.NewTable(cfg.Cache, "tokens", func(c claims) int { return identityBytes + len(c.Scopes) })
 	s := &Service{
 		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended, membersOnly: cfg.MembersOnly, hasFederated: cfg.HasFederated,
-		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
+		secrets: cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"), hasOlderNode: cfg.HasOlderNode,
+		policy: cfg.Policy, mail: cfg.Mail, passwords: passwords, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}
 	s.profiles = memo.New(cfg.Cache, memo.Func[*social.User]{Name: "profiles", Compute: s.readProfiles, Size: profileSize})

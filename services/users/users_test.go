@@ -12,6 +12,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/users"
@@ -49,7 +50,7 @@ func newFixture(t testing.TB) fixture {
 	t.Helper()
 	c := &clock{at: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	rows := servicetest.New(c.now)
-	s, err := users.New(users.Config{Rows: rows, Now: c.now, Cache: rows.NewCache(), HashCost: cheap})
+	s, err := users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: rows, Now: c.now, Cache: rows.NewCache(), HashCost: cheap})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -266,7 +267,7 @@ func TestAnAbandonedClaimHasOneSuccessor(t *testing.T) {
 	c.pass(time.Hour)
 	m := &barrier{Rows: rows}
 	m.both.Add(2)
-	s, err := users.New(users.Config{Rows: m, Now: c.now, HashCost: cheap})
+	s, err := users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{}), Rows: m, Now: c.now, HashCost: cheap})
 	if err != nil {
 		t.Fatal(err)
 	}

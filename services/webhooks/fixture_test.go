@@ -11,13 +11,12 @@ import (
 
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/webhooks"
 	"grapevine/store"
 )
-
-var key = []byte("the key that only nodes have")
 
 // fixture is an account with a store and the content of its events.
 type fixture struct {
@@ -34,7 +33,7 @@ type fixture struct {
 func newFixture(t testing.TB) *fixture {
 	w := &fixture{t: t, rows: servicetest.New(nil), gone: map[string]bool{}, actions: map[string]string{}}
 	w.who.User = social.NewID(4711, time.Now())
-	w.service = webhooks.New(webhooks.Config{Rows: w.rows, Content: w, Key: key})
+	w.service = webhooks.New(webhooks.Config{Rows: w.rows, Content: w, Secrets: secrets.NewKeyring(secrets.Secret{1})})
 	return w
 }
 

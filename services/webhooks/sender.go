@@ -191,7 +191,7 @@ func (s *sender) send(ctx context.Context, key store.Key, h schema.Hook, p schem
 	began := s.Now()
 	limited, cancel := context.WithTimeout(ctx, delivery.Timeout)
 	defer cancel()
-	reply, failure := s.poster.Send(limited, delivery.Request{URL: h.URL, Header: signed(s.Key, h, id, body, began), Body: body})
+	reply, failure := s.poster.Send(limited, delivery.Request{URL: h.URL, Header: signed(s.Secrets, h, id, body, began), Body: body})
 	if ctx.Err() != nil {
 		return delivery.Result{}, ctx.Err() // this node is stopping: the next leader attempts it again
 	}

@@ -15,6 +15,7 @@ import (
 
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/services/webhooks"
 )
@@ -22,7 +23,7 @@ import (
 func TestInvalidWebhookErrorNamesField(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t)
-	w.service = webhooks.New(webhooks.Config{Rows: w.rows, Key: key, Permitted: func(a netip.Addr) bool { return !a.IsLoopback() }})
+	w.service = webhooks.New(webhooks.Config{Rows: w.rows, Secrets: secrets.NewKeyring(secrets.Secret{1}), Permitted: func(a netip.Addr) bool { return !a.IsLoopback() }})
 	ok, like := "https://example.com/hook?x=1", []string{"like"}
 	for _, c := range []struct {
 		name, url   string

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 )
 
 // Signatures are those of the Standard Webhooks specification, version 1
@@ -25,16 +26,26 @@ const (
 	nonceBytes = 16
 )
 
-// newNonce generates the random value from which a webhook's signing key is derived, together with
-// a key that only nodes have. Data on disks or in backups is not enough to sign.
-func newNonce() []byte {
+// newNonce generates the value from which a webhook's signing key is derived, together with a
+// cluster secret. Data on disks or in backups is not enough to sign. It consists of random bytes and,
+// except in earlier releases, the ID of that secret.
+func newNonce(cluster secrets.Secret) []byte {
 	b := make([]byte, nonceBytes)
 	rand.Read(b)
-	return b
+	return append(b, cluster.ID()...)
 }
 
-func signingKey(key []byte, webhook string, nonce []byte) []byte {
-	mac := hmac.New(sha256.New, key)
+// repeatableNonce is like newNonce, but the same for each request with one Idempotency-Key.
+func repeatableNonce(cluster secrets.Secret, webhook, key string) []byte {
+	return append(derive(cluster, webhook+"rotated", []byte(key))[:nonceBytes], cluster.ID()...)
+}
+
+func signingKey(keys *secrets.Keyring, webhook string, nonce []byte) []byte {
+	return derive(keys.Load().Named(string(nonce[min(len(nonce), nonceBytes):]), secrets.APIKeys), webhook, nonce)
+}
+
+func derive(cluster secrets.Secret, webhook string, nonce []byte) []byte {
+	mac := hmac.New(sha256.New, cluster.Key("signatures of webhooks"))
 	mac.Write([]byte(webhook)) // fixed length
 	mac.Write(nonce)
 	return mac.Sum(nil)
@@ -44,10 +55,10 @@ func signingKey(key []byte, webhook string, nonce []byte) []byte {
 func secretText(key []byte) string { return "whsec_" + base64.StdEncoding.EncodeToString(key) }
 
 // signed returns the signature headers of an attempt.
-func signed(key []byte, h schema.Hook, id string, body []byte, now time.Time) map[string]string {
+func signed(keys *secrets.Keyring, h schema.Hook, id string, body []byte, now time.Time) map[string]string {
 	timestamp := strconv.FormatInt(now.Unix(), 10)
 	signature := func(nonce []byte) string {
-		mac := hmac.New(sha256.New, signingKey(key, h.ID, nonce))
+		mac := hmac.New(sha256.New, signingKey(keys, h.ID, nonce))
 		mac.Write([]byte(id + "." + timestamp + "."))
 		mac.Write(body)
 		return "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))

@@ -16,6 +16,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -25,8 +26,8 @@ import (
 type Config struct {
 	Rows    store.Rows
 	Content Content
-	// Key is the key from which all signing keys are derived, the same on all nodes.
-	Key []byte
+	// Secrets is what all signing keys are derived from.
+	Secrets *secrets.Keyring
 	// Permitted reports whether anything may be sent to an address. Nil means always.
 	Permitted func(netip.Addr) bool
 	// Now is the wall clock. Nil means time.Now.
@@ -70,7 +71,7 @@ func (s *Service) registered(ctx context.Context, who social.Identity, id string
 	if err != nil {
 		return social.Webhook{}, err
 	}
-	h.Secret = secretText(signingKey(s.cfg.Key, id, h.Keys.Current))
+	h.Secret = secretText(signingKey(s.cfg.Secrets, id, h.Keys.Current))
 	return h.Webhook, nil
 }
 
@@ -85,7 +86,7 @@ func (s *Service) register(ctx context.Context, who social.Identity, h schema.Ho
 		}
 		slot, _ := social.SlotOf(who.User)
 		h := h // another run must not store this one's secret
-		h.ID, h.Keys.Current = social.OrderedID(slot, s.cfg.Now()), newNonce()
+		h.ID, h.Keys.Current = social.OrderedID(slot, s.cfg.Now()), newNonce(s.cfg.Secrets.Load().Current())
 		h.CreatedAt = social.TimeOf(h.ID)
 		write := store.Write{Mutations: []store.Mutation{
 			{Key: schema.Webhook(who.User, h.ID), Op: store.Put, Value: schema.EncodeWebhook(h)},
@@ -96,7 +97,7 @@ func (s *Service) register(ctx context.Context, who social.Identity, h schema.Ho
 		if err := remember(&write, h.ID); err != nil {
 			return social.Webhook{}, err
 		}
-		h.Secret = secretText(signingKey(s.cfg.Key, h.ID, h.Keys.Current))
+		h.Secret = secretText(signingKey(s.cfg.Secrets, h.ID, h.Keys.Current))
 		return h.Webhook, s.send(tx, write)
 	})
 }
@@ -234,14 +235,14 @@ func (s *Service) Rotate(ctx context.Context, who social.Identity, id, key strin
 		if err != nil {
 			return social.Webhook{}, err
 		}
-		keys := schema.WebhookKeys{Current: newNonce(), Former: h.Keys.Current, Since: s.cfg.Now()}
+		keys := schema.WebhookKeys{Current: newNonce(s.cfg.Secrets.Load().Current()), Former: h.Keys.Current, Since: s.cfg.Now()}
 		if key != "" {
-			keys.Current = signingKey(s.cfg.Key, id+"rotated", []byte(key))[:nonceBytes]
+			keys.Current = repeatableNonce(s.cfg.Secrets.Load().Current(), id, key)
 		}
 		if bytes.Equal(keys.Current, h.Keys.Current) {
 			keys = h.Keys
 		}
-		h.Secret = secretText(signingKey(s.cfg.Key, id, keys.Current))
+		h.Secret = secretText(signingKey(s.cfg.Secrets, id, keys.Current))
 		return h.Webhook, s.change(tx, who, id, []store.FieldValue{{ID: schema.FieldWebhookKeys, Value: schema.EncodeWebhookKeys(keys)}})
 	})
 }

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"crypto/subtle"
 	"strings"
 
 	"grapevine/node/apitypes"
@@ -71,9 +70,8 @@ func (x *Exchange) Revoked(ctx context.Context) bool {
 	return social.KindOf(err) == social.Unauthenticated
 }
 
-// IsOperator reports whether the request has the operator token. It takes the same time for
-// all tokens of the right length.
+// IsOperator reports whether the request has the operator token.
 func (x *Exchange) IsOperator() bool {
-	token, secret := x.bearer(), x.gateway.cfg.OperatorToken
-	return secret != "" && subtle.ConstantTimeCompare([]byte(token), []byte(secret)) == 1
+	is := x.gateway.cfg.IsOperatorToken
+	return is != nil && is(x.bearer())
 }

@@ -40,8 +40,8 @@ type Config struct {
 	Users Authenticator
 	// Visitors may be nil; then the community is public.
 	Visitors Visitors
-	// OperatorToken identifies the operator. If it is empty, nobody is the operator.
-	OperatorToken string
+	// IsOperatorToken identifies the operator. If it is nil, nobody is the operator.
+	IsOperatorToken func(token string) bool
 	// Closed, if not nil, returns why the node refuses requests, or "". Exempt requests, the operator's
 	// and those for /v1/cluster are served anyway.
 	Closed func() string

@@ -57,7 +57,8 @@ func (front) WriteError(x *Exchange, e *Error) {
 
 func newGateway(t testing.TB, cfg Config) *Gateway {
 	t.Helper()
-	cfg.Users, cfg.OperatorToken, cfg.Log = users{}, operatorToken, slog.New(slog.DiscardHandler)
+	cfg.Users, cfg.Log = users{}, slog.New(slog.DiscardHandler)
+	cfg.IsOperatorToken = func(token string) bool { return token == operatorToken }
 	g, err := New(cfg)
 	if err != nil {
 		t.Fatal(err)

@@ -67,7 +67,7 @@ func entryNode(b *testing.B, f front) http.Handler {
 	for range 2 {
 		_, key, _ := ed25519.GenerateKey(nil)
 		h, err := libp2pnet.New(b.Context(), libp2pnet.Config{
-			Key: key, Secret: [32]byte{1}, Listen: "127.0.0.1:0", Addr: func(id p2p.NodeID) (string, bool) { return addrs[id], true },
+			Key: key, Secrets: [][32]byte{{1}}, Listen: "127.0.0.1:0", Addr: func(id p2p.NodeID) (string, bool) { return addrs[id], true },
 		})
 		if err != nil {
 			b.Fatal(err)

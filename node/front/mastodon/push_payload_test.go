@@ -7,6 +7,7 @@ import (
 
 	"grapevine/node/front/mastodon"
 	"grapevine/services/media"
+	keys "grapevine/services/platform/secrets"
 	"grapevine/services/push"
 	"grapevine/services/social"
 )
@@ -32,7 +33,7 @@ func TestEveryPushPayloadFitsAfterEscaping(t *testing.T) {
 
 func TestThePushIconOfAMembersOnlyCommunityIsSigned(t *testing.T) {
 	t.Parallel()
-	signer := &media.Signer{Key: []byte("key"), Now: time.Now, Required: func() bool { return true }}
+	signer := &media.Signer{Secrets: keys.NewKeyring(keys.Secret{1}), Now: time.Now, Required: func() bool { return true }}
 	avatar := social.MediaURL(social.NewID(1, time.Now()), false)
 	payload := mastodon.PushPayload(push.Message{Origin: "https://social.example", Notification: &social.Notification[*social.Post]{
 		ID: strings.Repeat("0", 26), Kind: social.NotifyFollow, Actors: []social.User{{Avatar: avatar}},

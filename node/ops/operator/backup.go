@@ -22,6 +22,16 @@ type Backups struct {
 	Store backupStore
 	// Blocks holds the contents of files.
 	Blocks store.Blocks
+	// Secrets is needed only to restore.
+	Secrets Secrets
+}
+
+// Secrets handles the encrypted rows of a backup.
+type Secrets interface {
+	// Check counts the rows that cannot be decrypted, and encrypts in place what earlier releases did not.
+	Check(rows []store.Entry) apitypes.Unreadable
+	// Adopt gives the nodes the earlier cluster secrets among restored rows.
+	Adopt(ctx context.Context, rows []store.Entry) error
 }
 
 // backupStore is the part of the replicated store that backups use.
@@ -130,7 +140,7 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 	if only != "" {
 		rows = slices.DeleteFunc(rows, func(e store.Entry) bool { return isResult(e.Key.Family) != (only == apitypes.RestoreResults) })
 	}
-	out := apitypes.Restored{Rows: len(rows)}
+	out := apitypes.Restored{Rows: len(rows), Unreadable: b.Secrets.Check(rows)}
 	// Partitions are backed up one after another, so a follow may have ended between the
 	// backup of its partition and that of its follower row. Follower rows are derived again, and
 	// the marks of an earlier restore are replaced.
@@ -138,6 +148,9 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 		return e.Key.Family == schema.FamilyFollower || e.Key.Family == schema.FamilyRestored
 	})
 	out.Restored, out.Copies, err = b.Store.Restore(ctx, rows)
+	if err == nil {
+		err = b.Secrets.Adopt(ctx, rows)
+	}
 	if err != nil {
 		return out, err
 	}

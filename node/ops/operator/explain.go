@@ -297,7 +297,7 @@ func (e *explanation) home(reader string, p social.Post) {
 // conclude adds the rows that some node has a record of, the nodes that their replica ids belong
 // to, and the verdict.
 func (e *explanation) conclude() {
-	key := e.cfg.DigestKey
+	key := e.cfg.DigestKey()
 	for _, m := range e.rows {
 		if e.viewer == nil {
 			e.noteReplicas(m)

@@ -66,6 +66,36 @@ func (s *Service) Forget(ctx context.Context, name string) (apitypes.Departure, 
 	return s.departure(m.Node), nil
 }
 
+// Revoke implements httpapi.Cluster.
+func (s *Service) Revoke(ctx context.Context, name string) (apitypes.Departure, error) {
+	view := s.cfg.Store.RingView()
+	if view == nil {
+		return apitypes.Departure{}, store.ErrUnavailable
+	}
+	members := s.Members(ctx)
+	m, err := resolve(view, members, "node", name)
+	isStoring := err == nil
+	for _, edge := range members {
+		if id := p2p.NodeID(edge.ID); !isStoring && (name == edge.ID || name == id.Short() || name == edge.Name) {
+			m.Node, err = id, nil
+		}
+	}
+	if err == nil && m.Node == s.self() {
+		err = social.Errorf(social.Conflict, "a node cannot revoke itself; ask another node of the cluster")
+	}
+	if err == nil {
+		err = s.cfg.Revoke(ctx, m.Node)
+	}
+	if err != nil {
+		return apitypes.Departure{}, err
+	}
+	s.cfg.Log.Warn("a node was revoked at the operator's request", "node", m.Node)
+	if !isStoring {
+		return apitypes.Departure{Node: string(m.Node), State: ring.Gone.String()}, nil
+	}
+	return s.Forget(ctx, string(m.Node))
+}
+
 // Repair implements httpapi.Cluster.
 func (s *Service) Repair(context.Context) error {
 	if s.cfg.Store.RingView() == nil {

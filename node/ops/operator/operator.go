@@ -82,8 +82,10 @@ type Config struct {
 	Certificate func() apitypes.Certificate
 	// RenewCertificate starts to replace the certificate, and returns its state. It is nil without --acme.
 	RenewCertificate func(context.Context) apitypes.Certificate
-	// DigestKey is the key for the digests in explanations. It is the same on all nodes.
-	DigestKey []byte
+	// Revoke bars a node from the cluster, and makes it count as dead.
+	Revoke func(context.Context, p2p.NodeID) error
+	// DigestKey returns the key for the digests in explanations. It is the same on all nodes.
+	DigestKey func() []byte
 
 	Now     func() time.Time
 	Log     *slog.Logger

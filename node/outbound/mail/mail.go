@@ -8,8 +8,6 @@ package mail
 
 import (
 	"context"
-	"crypto/aes"
-	"crypto/cipher"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/json"
@@ -20,6 +18,7 @@ import (
 	"text/template"
 	"time"
 
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -38,7 +37,7 @@ type Jobs interface {
 	Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error)
 }
 
-// Config configures how mail is sent. Key and the fields after it are required.
+// Config configures how mail is sent. Secrets and the fields after it are required.
 type Config struct {
 	// Server is smtp://USER@HOST:PORT, which needs STARTTLS unless it is local and has no USER, or
 	// smtps://USER@HOST:PORT for implicit TLS.
@@ -50,8 +49,8 @@ type Config struct {
 	// Dial connects to the server; nil means over TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-	Key  []byte // 32 bytes, the same on all nodes
-	Jobs Jobs
+	Secrets *secrets.Keyring
+	Jobs    Jobs
 	// Resets returns the messages to send for a SendReset request.
 	Resets func(ctx context.Context, username, address string) ([]social.MailMessage, error)
 	Now    func() time.Time
@@ -63,7 +62,7 @@ type Service struct {
 	cfg       Config
 	server    *server // nil if mail is logged
 	templates map[string]*template.Template
-	cipher    cipher.AEAD
+	cipher    secrets.Cipher
 	local     chan task
 }
 
@@ -78,20 +77,14 @@ type task struct {
 
 // New returns the service. It fails if a file or a template cannot be used.
 func New(cfg Config) (*Service, error) {
-	s := &Service{cfg: cfg, templates: map[string]*template.Template{}, local: make(chan task, maxLocal)}
+	s := &Service{cfg: cfg, cipher: secrets.NewCipher(cfg.Secrets, "queued mail"), templates: map[string]*template.Template{}, local: make(chan task, maxLocal)}
 	for _, name := range []string{social.MailConfirm, social.MailReset, social.MailModerated} {
 		if err := s.load(name); err != nil {
 			return nil, fmt.Errorf("the template %s.txt: %w; fix it, or omit --mail-templates", name, err)
 		}
 	}
-	block, err := aes.NewCipher(cfg.Key)
-	if err == nil {
-		s.cipher, err = cipher.NewGCMWithRandomNonce(block)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("derive the mail key: %w", err)
-	}
 	if cfg.Server != "" {
+		var err error
 		if s.server, err = newServer(cfg); err != nil {
 			return nil, err
 		}
@@ -145,7 +138,7 @@ func (s *Service) enqueue(ctx context.Context, t task, once string) error {
 		return fmt.Errorf("encode an email: %w", err)
 	}
 	job := social.NewJob{Queue: social.MailQueue, MaxAttempts: attempts, Once: once}
-	if job.Payload, err = json.Marshal(s.cipher.Seal(nil, nil, plain, nil)); err != nil {
+	if job.Payload, err = json.Marshal(s.cipher.Seal(plain, "")); err != nil {
 		return fmt.Errorf("encode an email: %w", err)
 	}
 	// Keep the write out of the client's session. Its token would reveal how much mail was queued
@@ -159,7 +152,7 @@ func (s *Service) Work(ctx context.Context, _ social.Identity, job social.Leased
 	t, err := s.decrypt(job.Payload)
 	switch {
 	case err != nil:
-		err = fmt.Errorf("%w: it was queued with another cluster secret: %w", errRefused, err)
+		err = fmt.Errorf("%w: %w", errRefused, err)
 	case s.cfg.Now().Sub(t.At) > maxAge:
 		err = fmt.Errorf("%w: it is more than a day old", errRefused)
 	default:
@@ -178,7 +171,7 @@ func (s *Service) decrypt(payload json.RawMessage) (t task, _ error) {
 	if err := json.Unmarshal(payload, &sealed); err != nil {
 		return t, err
 	}
-	plain, err := s.cipher.Open(nil, nil, sealed, nil)
+	plain, err := s.cipher.Open(sealed, "")
 	if err != nil {
 		return t, err
 	}

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"grapevine/node/outbound/mail"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
 )
 
@@ -71,7 +72,7 @@ func (w *fixture) serve(conn net.Conn) {
 
 func (w *fixture) open(cfg mail.Config) (err error) {
 	cfg.Server, cfg.From = cmp.Or(cfg.Server, "smtp://localhost"), cmp.Or(cfg.From, "Town <hello@example.org>")
-	cfg.Key, cfg.Jobs, cfg.Now, cfg.Log = make([]byte, 32), w, time.Now, slog.New(slog.DiscardHandler)
+	cfg.Secrets, cfg.Jobs, cfg.Now, cfg.Log = secrets.NewKeyring(secrets.Secret{1}), w, time.Now, slog.New(slog.DiscardHandler)
 	cfg.Resets = func(_ context.Context, _, address string) ([]social.MailMessage, error) {
 		return []social.MailMessage{{Template: social.MailReset, To: address, Username: "ada"}, {Template: social.MailReset, To: address, Username: "bob"}}, nil
 	}

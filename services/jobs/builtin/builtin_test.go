@@ -17,6 +17,7 @@ import (
 	"grapevine/services/notify"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/platform/txn"
 	"grapevine/services/posts"
@@ -40,7 +41,7 @@ func newFixture(t *testing.T) *fixture {
 	w := &fixture{t: t, at: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	now := func() time.Time { return w.at }
 	w.rows = servicetest.New(now)
-	accounts, err := users.New(users.Config{Rows: w.rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
+	accounts, err := users.New(users.Config{Secrets: secrets.NewKeyring(secrets.Secret{1}), Rows: w.rows, Now: now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
 	w.must(err)
 	relations := graph.New(graph.Config{Rows: w.rows, Users: accounts, Now: now})
 	postService := posts.New(posts.Config{Rows: w.rows, Users: accounts, Now: now})

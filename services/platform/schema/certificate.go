@@ -31,3 +31,6 @@ func CertificateOrders(scope string, limit int) store.Range {
 	r.Prefix += partOrder + separator + scope
 	return r
 }
+
+// Keyring is the key of the secrets that came before the cluster secret with an ID. node/rotation encrypts its value.
+func Keyring(secretID string) store.Key { return pair(FamilyKeyring, social.Operators, secretID) }

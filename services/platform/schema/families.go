@@ -182,6 +182,9 @@ const (
 	// HTTPS.
 	FamilyCertificate store.Family = 125
 
+	// The cluster secret.
+	FamilyKeyring store.Family = 126
+
 	// Federation.
 	FamilyAlias            store.Family = 240
 	FamilyAliasOf          store.Family = 241
@@ -392,6 +395,9 @@ var kinds = [256]Kind{
 
 	// The certificate of --acme and the orders for it, encrypted.
 	FamilyCertificate: {"TLS certificates", "community/part/scope/number", source, never, nobody, notExported, plain, 5},
+
+	// The secrets that the cluster had before one, encrypted with that one.
+	FamilyKeyring: {"earlier cluster secrets", "community/secret", source, never, nobody, notExported, plain, 6},
 
 	// Federation. Jobs and deliveries outlive their account, whose deletion they may carry.
 	FamilyAlias:            {"remote identifiers", "user/alias", source, withAccount, everyOwner, notExported, plain, 5},

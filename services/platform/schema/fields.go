@@ -48,7 +48,7 @@ const (
 	FieldGeneration uint8 = 3
 	FieldEmail      uint8 = 5
 	FieldNewEmail   uint8 = 6 // not confirmed yet
-	FieldFactor     uint8 = 7 // the secret of an authenticator
+	FieldFactor     uint8 = 7 // the secret of an authenticator, encrypted
 	FieldNewFactor  uint8 = 8 // not confirmed yet
 	FieldFactorUsed uint8 = 9 // the time step of the latest code that was accepted
 )
@@ -67,6 +67,12 @@ const FieldClaimKey uint8 = 1
 
 // FieldExpires is the expiry time of a login's latest token.
 const FieldExpires uint8 = 1
+
+// FieldTokenDigests holds, on the row of a login or grant, the digests of its latest tokens.
+const FieldTokenDigests uint8 = 2
+
+// FieldSecretID names, on the row of an access key, the cluster secret from which its secret is derived.
+const FieldSecretID uint8 = 1
 
 // FieldSince is the time at which an imported follow or like was originally made.
 const FieldSince uint8 = 1
@@ -334,7 +340,9 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyMute:        {FieldMuteExpires: "expiry", FieldKeepNotifications: "keeps notifications"},
 	FamilyLiked:       {FieldSince: "created at the source", FieldFederates: "federates"},
 	FamilyFeaturedTag: {FieldSpelling: "spelling"},
-	FamilyLogIn:       {FieldExpires: "expiry"},
+	FamilyLogIn:       {FieldExpires: "expiry", FieldTokenDigests: "digests of tokens"},
+	FamilyGrant:       {FieldTokenDigests: "digests of tokens"},
+	FamilyAccessKey:   {FieldSecretID: "cluster secret ID"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
 		FieldPreview: "link preview", FieldAmended: "amended at", FieldEditedAt: "edited at",

@@ -1,0 +1,311 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/node"
+	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/services/platform/secrets"
+)
+
+type secretVerbs struct {
+	Show   secretVerb      `cmd:"" default:"withargs" help:"Show which secret is in use, and the progress of a rotation."`
+	Rotate rotateVerb      `cmd:"" help:"Change the secret of a running cluster."`
+	Reset  resetSecretVerb `cmd:"" help:"Let a stopped node start with another secret than it had."`
+}
+
+type secretVerb struct {
+	operator `embed:""`
+}
+
+// Help implements kong.HelpProvider.
+func (secretVerb) Help() string {
+	return `Secrets are named by IDs, which do not reveal them.
+
+  grapevine secret --data /var/lib/grapevine`
+}
+
+func (v *secretVerb) Run(c *console) (err error) {
+	if c.client, err = v.client(c); err != nil {
+		return err
+	}
+	s, err := c.client.Secret(c.ctx)
+	if err != nil {
+		return c.withAdvice(err)
+	}
+	if c.json {
+		return c.encode(s)
+	}
+	fmt.Fprintf(c.out, "secret:   %s\n", s.ID)
+	if s.Since != nil {
+		fmt.Fprintf(c.out, "since:    %s\nearlier:  %s\n", s.Since.Format(time.RFC3339), strings.Join(s.Earlier, ", "))
+	}
+	if r := s.Rotation; r != nil {
+		fmt.Fprintf(c.out, "rotation: to %s, %s; waiting for %s\n", r.To, r.Phase, orDash(c.namesOf(r.Waiting)))
+	}
+	if len(s.Revoked) > 0 {
+		fmt.Fprintf(c.out, "revoked:  %s\n", c.namesOf(s.Revoked))
+	}
+	return nil
+}
+
+type rotateVerb struct {
+	operator    `embed:""`
+	destructive `embed:""`
+
+	Replace       []string      `enum:"logins,api-keys,federation-keys,push-key,certificate,all" placeholder:"KIND" help:"Replace these too: ${enum}. With logins, everyone logs in again."`
+	NewSecretFile string        `placeholder:"FILE" help:"File with the new secret, which is generated if it does not exist. By default, the new secret replaces the one in the secret file."`
+	Timeout       time.Duration `default:"10m" help:"Time to wait. The nodes continue after that. (${default})"`
+}
+
+// Help implements kong.HelpProvider.
+func (rotateVerb) Help() string {
+	return `The cluster keeps serving. Afterwards the old secret opens no connection and makes no valid token.
+Each node writes the new secret to its secret file, and keeps the old one beside it for old backups.
+If the command or a node is interrupted, the nodes continue; run it again to follow them.
+
+  grapevine secret rotate --data /var/lib/grapevine
+  grapevine secret rotate --replace logins --data /var/lib/grapevine
+
+Logins, API keys, federation keys, push subscriptions and the certificate are kept unless you replace
+them. Whoever has both the old secret and a node's disk can work them out, so after a theft:
+
+  grapevine forget web-3 --revoke --data /var/lib/grapevine
+  grapevine secret rotate --replace all --data /var/lib/grapevine`
+}
+
+// rotated is the result of grapevine secret rotate.
+type rotated struct {
+	client.Secret
+	SecretFile    string `json:"secret_file"`
+	OldSecretFile string `json:"old_secret_file,omitempty"`
+}
+
+func (v *rotateVerb) Run(c *console) error {
+	api, err := v.client(c)
+	if err != nil {
+		return err
+	}
+	file := v.secretFile(c)
+	if file == "" && v.NewSecretFile == "" {
+		return usage{errors.New("with --token, say where the new secret goes, with --new-secret-file FILE")}
+	}
+	pending := cmp.Or(v.NewSecretFile, config.PendingSecretPath(file))
+	next, err := config.Config{SecretFile: pending}.FindSecret()
+	exists := err == nil
+	if err != nil && !errors.Is(err, config.ErrNoSecret) {
+		return &hinted{err, "the file must hold 64 hex digits; to have a secret generated, remove it"}
+	}
+	now, err := api.Secret(c.ctx)
+	if exists && client.StatusOf(err) == http.StatusUnauthorized { // the nodes have finished since an earlier run
+		api = api.With(client.WithToken(next.OperatorToken()))
+		now, err = api.Secret(c.ctx)
+	}
+	if err != nil {
+		return withSecretAdvice(c, err)
+	}
+	switch own, _ := findSecret(file, v.Data); {
+	case now.Rotation != nil && now.Rotation.To == own.ID(): // a node has replaced the file already
+		next, exists = own, true
+	case now.Rotation == nil && next == own && v.NewSecretFile == "": // it is left over from a finished rotation
+		next, exists = config.Secret{}, false
+	}
+	c.client = api
+	if now.Rotation != nil && (!exists || now.Rotation.To != next.ID()) {
+		return &hinted{
+			fmt.Errorf("the secret is already being changed to %s, which is not in %s", now.Rotation.To, pending),
+			"run the command again where it was begun; `grapevine secret --secret-file FILE` shows its progress",
+		}
+	}
+	if err := v.confirmRotation(c, now, next); err != nil {
+		return err
+	}
+	if !exists {
+		if next, err = config.MakeSecret(pending); err != nil {
+			return &hinted{fmt.Errorf("saving the new secret: %w", err), "name a file that you can write with --new-secret-file FILE"}
+		}
+	}
+	if _, err := api.RotateSecret(c.ctx, client.NewSecret{Secret: hex.EncodeToString(next[:]), Replace: v.groups()}); err != nil {
+		return withSecretAdvice(c, err)
+	}
+	c.client = api.With(client.WithToken(next.OperatorToken()))
+	if now, err = v.wait(c, pending); err != nil {
+		return err
+	}
+	return v.finish(c, now, file, pending, next)
+}
+
+// secretFile returns the file from which the operator token is derived, or "" if it is given.
+func (v *rotateVerb) secretFile(c *console) string {
+	switch {
+	case v.SecretFile != "":
+		return v.SecretFile
+	case v.Data != "":
+		return secretFileOf(v.Data)
+	}
+	return c.secret
+}
+
+func (v *rotateVerb) groups() (names []string) {
+	for _, g := range secrets.Groups() {
+		if slices.Contains(v.Replace, "all") || slices.Contains(v.Replace, string(g)) {
+			names = append(names, string(g))
+		}
+	}
+	return names
+}
+
+// confirmRotation names the nodes that get the new secret, and what else is replaced.
+func (v *rotateVerb) confirmRotation(c *console, now client.Secret, next config.Secret) error {
+	members, err := c.client.Members(c.ctx)
+	if err != nil {
+		return c.withAdvice(err)
+	}
+	c.cacheNames(members)
+	var nodes []string
+	for _, m := range members {
+		if m.Alive {
+			nodes = append(nodes, nameAndID(m))
+		}
+	}
+	switch {
+	case now.Rotation != nil:
+		return v.confirm(c, "continue giving the new secret to %s, and replacing %s", strings.Join(nodes, ", "), listOr(now.Rotation.Replaces, "nothing else"))
+	case now.ID == next.ID() && now.Since != nil:
+		fmt.Fprintln(c.err, "The nodes have already finished this rotation. Nothing else is changed now.")
+		return nil
+	}
+	return v.confirm(c, "give a new secret to %s, and replace %s", strings.Join(nodes, ", "), listOr(v.groups(), "nothing else"))
+}
+
+func listOr(items []string, none string) string { return cmp.Or(strings.Join(items, ", "), none) }
+
+// withSecretAdvice adds advice to an error of the routes that shut a machine out.
+func withSecretAdvice(c *console, err error) error {
+	switch status := client.StatusOf(err); {
+	case status == http.StatusConflict:
+		return &hinted{err, "do that, then run this command again"}
+	case status == http.StatusUnprocessableEntity:
+		return &hinted{err, "remove the file with the new secret, to have one generated"}
+	case status == http.StatusServiceUnavailable && strings.Contains(err.Error(), "upgraded"):
+		return &hinted{err, "upgrade the nodes that `grapevine status` names, then run this command again"}
+	}
+	return c.withAdvice(err)
+}
+
+// wait returns when every living node accepts only the new secret.
+func (v *rotateVerb) wait(c *console, pending string) (client.Secret, error) {
+	ctx, cancel := context.WithTimeout(c.ctx, v.Timeout)
+	defer cancel()
+	poll := time.NewTicker(pollEvery)
+	defer poll.Stop()
+	for said := ""; ; {
+		s, err := c.client.Secret(ctx)
+		switch {
+		case err == nil && s.Rotation == nil:
+			return s, nil
+		case client.StatusOf(err) == http.StatusUnauthorized:
+			return s, &hinted{errors.New("the node has dropped this rotation, as it does if another was begun at the same time"), "run `grapevine secret` with the secret file of a node"}
+		case err == nil && len(s.Rotation.Waiting) > 0 && !c.json:
+			if line := "waiting for " + c.namesOf(s.Rotation.Waiting); line != said {
+				said = line
+				fmt.Fprintln(c.err, line)
+			}
+		}
+		select { // after an error too, since the node may be restarting
+		case <-poll.C:
+		case <-ctx.Done():
+			return s, &hinted{
+				fmt.Errorf("the rotation has not finished yet: %w", cmp.Or(err, ctx.Err())),
+				"the nodes continue by themselves, and `grapevine status` says what they wait for; keep " + pending + ", and run this command again",
+			}
+		}
+	}
+}
+
+// finish replaces the secret file, unless a node has or the operator has named another, and reports the result.
+func (v *rotateVerb) finish(c *console, now client.Secret, file, pending string, next config.Secret) error {
+	out := rotated{Secret: now, SecretFile: pending}
+	if v.NewSecretFile == "" {
+		if err := config.ReplaceSecret(file, next); err != nil {
+			return &hinted{fmt.Errorf("the secret is changed, but %s is not: %w", file, err), "put the content of " + pending + " into it, and keep the old secret for old backups"}
+		}
+		out.SecretFile, out.OldSecretFile = file, config.EarlierSecretPath(file, now.Earlier[len(now.Earlier)-1])
+	}
+	if c.json {
+		return c.encode(out)
+	}
+	fmt.Fprintf(c.out, "The cluster secret is changed. The new one (%s) is in %s: keep a copy elsewhere, since backups from now on need it.\n", now.ID, out.SecretFile)
+	fmt.Fprintf(c.out, "Earlier backups need the old one%s. Programs that use the operator token need the new token, from `grapevine token`.\n", within(out.OldSecretFile))
+	return nil
+}
+
+func within(file string) string {
+	if file == "" {
+		return ""
+	}
+	return ", which is in " + file
+}
+
+type resetSecretVerb struct {
+	destructive `embed:""`
+	Data        string `required:"" placeholder:"DIR" help:"Data directory of a stopped node on this machine."`
+}
+
+// Help implements kong.HelpProvider.
+func (resetSecretVerb) Help() string {
+	return `A node refuses to start with another secret than its data is from. Use this if the cluster's secret was
+rotated without the node: it then joins with the new secret, and loses nothing.
+
+  grapevine secret reset --data /var/lib/grapevine
+
+If the secret is lost, run it on every node and give them all a new one. Then everyone logs in again,
+API keys, federation keys and push subscriptions change, and two-factor login needs a recovery code.
+To change a secret that you still have, use grapevine secret rotate.`
+}
+
+func (v *resetSecretVerb) Run(c *console) error {
+	if _, err := node.ReadID(v.Data); err != nil {
+		return &hinted{fmt.Errorf("%s is not the data directory of a node: %w", v.Data, err), "check the path, and run this as the user that the node runs as"}
+	}
+	if record, _ := node.ReadRecord(v.Data); record.Running {
+		return &hinted{fmt.Errorf("the node of %s is running", v.Data), "stop it first; to change the secret of a running cluster, use `grapevine secret rotate`"}
+	}
+	if err := v.ask(c, "About to let the node of "+v.Data+" start with any secret. Unless its cluster was rotated to that one, logins, keys and second factors stop working."); err != nil {
+		return err
+	}
+	if err := node.ResetSecret(v.Data); err != nil {
+		return &hinted{err, "run this as the user that the node runs as"}
+	}
+	return c.say(map[string]string{"data": v.Data}, "the node accepts the secret that it is given at its next start")
+}
+
+// warnOfUnreadable says what a restore could not decrypt.
+func warnOfUnreadable(c *console, u client.Unreadable) {
+	if u == (client.Unreadable{}) {
+		return
+	}
+	fmt.Fprintln(c.err, "Warning: the backup is from a cluster with another secret, so this cluster cannot read:")
+	for _, lost := range []struct {
+		count int
+		what  string
+	}{
+		{u.SecondFactors, "second factors. They stay on: these members need a recovery code to log in, or `grapevine user reset NAME --two-factor`"},
+		{u.FederationKeys, "federation keys. These accounts get new ones, which other servers must fetch"},
+		{u.PushSubscriptions, "push subscriptions. These devices get no messages until they subscribe again"},
+	} {
+		if lost.count > 0 {
+			fmt.Fprintf(c.err, "- %d %s\n", lost.count, lost.what)
+		}
+	}
+	fmt.Fprintln(c.err, "Logins, API keys and queued email are lost too.\nTo do: if you have the old secret, restore again into a new cluster that is started with it")
+}

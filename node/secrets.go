@@ -1,0 +1,103 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"grapevine/node/apitypes"
+	"grapevine/node/rotation"
+	"grapevine/p2p/cluster"
+	"grapevine/services/federation"
+	"grapevine/services/platform/schema"
+	"grapevine/services/push"
+	"grapevine/services/users"
+	"grapevine/store"
+	"grapevine/store/ring"
+)
+
+// attachSecrets connects the node's secrets to the network. It must precede openStore.
+func (n *Node) attachSecrets() (err error) {
+	if n.keeper = n.deps.Keeper; n.keeper == nil {
+		if n.keeper, err = rotation.Open(rotation.Config{Secret: n.deps.Secret, Log: n.log}); err != nil {
+			return err
+		}
+	}
+	n.secrets = n.keeper.Keyring()
+	n.keeper.Attach(rotation.Cluster{
+		Transport: n.deps.Transport, Members: n.deps.Members, HasOlderNode: n.hasOlderNode, Now: n.deps.Now,
+		Rows: func() store.Rows { return n.store }, View: func() *ring.View { return n.store.RingView() },
+	})
+	return nil
+}
+
+// joining is the network as the store sees it: a node gets no ring before it has the cluster's earlier secrets.
+type joining struct {
+	*cluster.Network
+	keeper *rotation.Keeper
+	found  atomic.Bool // otherwise the cluster is new, or the one on this node's disk
+}
+
+// Find implements replica.Cluster.
+func (j *joining) Find(ctx context.Context) error {
+	if err := j.Network.Find(ctx); err != nil {
+		return err
+	}
+	j.found.Store(true)
+	return j.keeper.Fetch(ctx)
+}
+
+// Bind implements replica.Cluster.
+func (j *joining) Bind(id string) error {
+	if j.found.Load() { // gossip can bring a ring before Find has succeeded
+		if err := j.keeper.Fetch(context.Background()); err != nil {
+			return err
+		}
+	}
+	if err := j.Network.Bind(id); err != nil {
+		return err
+	}
+	j.keeper.Joined()
+	return nil
+}
+
+// restoredSecrets implements operator.Secrets.
+type restoredSecrets struct {
+	keeper     *rotation.Keeper
+	accounts   *users.Service
+	federation *federation.Service
+	pushes     *push.Service
+}
+
+// Check implements operator.Secrets.
+func (r restoredSecrets) Check(rows []store.Entry) (unreadable apitypes.Unreadable) {
+	for i, e := range rows {
+		switch family := e.Key.Family; {
+		case family == schema.FamilyCredential:
+			var readable bool
+			if rows[i], readable = r.accounts.Restored(e); !readable {
+				unreadable.SecondFactors++
+			}
+		case family == schema.FamilySigningKey && !r.federation.CanReadKey(e):
+			unreadable.FederationKeys++
+		case family == schema.FamilyPush && !r.pushes.CanRead(e):
+			unreadable.PushSubscriptions++
+		}
+	}
+	return unreadable
+}
+
+// Adopt implements operator.Secrets.
+func (r restoredSecrets) Adopt(ctx context.Context, rows []store.Entry) error {
+	if !slices.ContainsFunc(rows, func(e store.Entry) bool { return e.Key.Family == schema.FamilyKeyring }) {
+		return nil
+	}
+	err := r.keeper.LoadRows(ctx)
+	r.keeper.Spread(ctx)
+	return err
+}
+
+// withSecrets adds the problems of a rotation to those that others reports.
+func (n *Node) withSecrets(others func() []apitypes.HealthProblem) func() []apitypes.HealthProblem {
+	return func() []apitypes.HealthProblem { return append(others(), n.keeper.Problems()...) }
+}

@@ -1,0 +1,98 @@
+// Package sweep converts or removes the rows of earlier releases in the background, once no node needs them.
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"grapevine/store"
+)
+
+const (
+	sweepRetry = time.Minute
+	// sweepEvery is the time between two complete sweeps. A later one finds the rows of a restored backup, and
+	// those of partitions that changed their leader during an earlier one.
+	sweepEvery = 24 * time.Hour
+)
+
+// pageRows is the maximum number of rows that are passed to Task.Fix at once.
+const pageRows = 500
+
+// Task is one kind of outdated row.
+type Task struct {
+	Name     string // of the rows, for the log
+	Families func(store.Family) bool
+	// Fix changes those rows of a page that need it, and returns their number. They are in one partition, and may be stale.
+	Fix func(ctx context.Context, page []store.Entry) (int, error)
+}
+
+// Sweeper runs a Task. All fields are required.
+type Sweeper struct {
+	Task
+	// View is store.Copies.View.
+	View func(ctx context.Context, fn func(store.View) error) error
+	// Partitions returns the number of partitions.
+	Partitions func() int
+	// Leads reports whether this node is the partition's first healthy owner.
+	Leads func(store.Partition) bool
+	// Upgraded reports whether every node is known to run a release that does not need the rows.
+	Upgraded func() bool
+	Logger   *slog.Logger
+}
+
+// Run sweeps until ctx ends.
+func (s *Sweeper) Run(ctx context.Context) {
+	for wait := sweepRetry; sleep(ctx, wait); {
+		if wait = sweepRetry; !s.Upgraded() {
+			continue
+		}
+		if fixed, err := s.sweep(ctx); err != nil {
+			s.Logger.Debug("could not update the rows of an earlier release; will retry", "of", s.Name, "err", err)
+		} else if wait = sweepEvery; fixed > 0 {
+			s.Logger.Info("updated the rows of an earlier release", "of", s.Name, "rows", fixed)
+		}
+	}
+}
+
+// sweep fixes the rows in the partitions that this node leads. It rests for as long as it works.
+func (s *Sweeper) sweep(ctx context.Context) (fixed int, _ error) {
+	for i := range s.Partitions() {
+		p := store.Partition(i)
+		for after := (store.Key{}); s.Leads(p); {
+			began := time.Now()
+			var page []store.Entry
+			err := s.View(ctx, func(v store.View) error {
+				return v.Rows(p, after, s.Families, func(e store.Entry) bool {
+					page, after = append(page, e), e.Key
+					return len(page) < pageRows
+				})
+			})
+			if err == nil && len(page) > 0 {
+				var n int
+				n, err = s.Fix(ctx, page)
+				fixed += n
+			}
+			if err != nil || !sleep(ctx, time.Since(began)) {
+				return fixed, fmt.Errorf("partition %d: %w", p, cmp.Or(err, ctx.Err()))
+			}
+			if len(page) < pageRows {
+				break
+			}
+		}
+	}
+	return fixed, nil
+}
+
+// sleep waits for d, and reports false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
