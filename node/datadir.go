@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"grapevine/node/config"
+	"grapevine/node/atomicfile"
 )
 
 // DataFormat is the format number of data directories. It is increased by changes that an earlier
@@ -56,25 +56,8 @@ func raiseFormat(dir string, format int) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("data directory format: %w", err)
 	}
-	if err := replaceFile(filepath.Join(dir, formatFile), fmt.Appendf(nil, "%d\n", DataFormat)); err != nil {
+	if err := atomicfile.Write(filepath.Join(dir, formatFile), fmt.Appendf(nil, "%d\n", DataFormat)); err != nil {
 		return fmt.Errorf("data directory format: %w", err)
 	}
 	return nil
-}
-
-// replaceFile writes a file atomically: after a crash, it has the old content or the new.
-func replaceFile(path string, content []byte) error {
-	next, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = next.Write(content)
-	err = errors.Join(err, next.Sync(), next.Close())
-	if err == nil {
-		err = os.Rename(next.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(next.Name()))
-	}
-	return config.SyncDir(filepath.Dir(path))
 }

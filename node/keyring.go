@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"grapevine/node/atomicfile"
 	"grapevine/node/config"
 	"grapevine/node/rotation"
 )
@@ -25,7 +26,7 @@ func openSecrets(cfg config.Config, given config.Secret, log *slog.Logger) (*rot
 		return nil, fmt.Errorf("reading the data directory: %w", err)
 	}
 	c := rotation.Config{
-		Secret: given, Saved: saved, Log: log, Save: func(b []byte) error { return replaceFile(path, b) },
+		Secret: given, Saved: saved, Log: log, Save: func(b []byte) error { return atomicfile.Write(path, b) },
 		Install: func(current config.Secret) error { return config.ReplaceSecret(cfg.SecretPath(), current) },
 	}
 	keeper, err := rotation.Open(c)

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"syscall"
 
+	"grapevine/node/atomicfile"
 	"grapevine/node/config"
 )
 
@@ -109,16 +110,7 @@ func (m *Machine) saveRecord() (err error) {
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(m.cfg.Data, recordFile)
-	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
+	return atomicfile.Write(filepath.Join(m.cfg.Data, recordFile), text)
 }
 
 // settings returns the node's settings, with the cluster's values where these take precedence.

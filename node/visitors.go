@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 
+	"grapevine/node/atomicfile"
 	"grapevine/p2p"
 	"grapevine/services/media"
 	"grapevine/services/moderation/policy"
@@ -91,7 +92,7 @@ func (s *accessSharing) Changed(a policy.Access) {
 		return
 	}
 	saved, _ := json.Marshal(a) // a flag and a number always encode
-	if err := replaceFile(s.deps.AccessFile, saved); err != nil {
+	if err := atomicfile.Write(s.deps.AccessFile, saved); err != nil {
 		_ = os.Remove(s.deps.AccessFile) // an outdated value is worse than none
 		s.log.Warn("could not save the members-only setting", "error", err)
 	}

@@ -11,6 +11,8 @@ import (
 	"io/fs"
 	"os"
 	"time"
+
+	"grapevine/node/atomicfile"
 )
 
 // certificate is a chain with its private key. Its exported fields are stored.
@@ -74,7 +76,7 @@ func (m *Manager) adopt(c *certificate) {
 	if !c.newerThan(m.current.Load()) {
 		return
 	}
-	if err := replaceFile(m.cfg.File, m.seal(m.fileLabel(), c)); err != nil {
+	if err := atomicfile.Write(m.cfg.File, m.seal(m.fileLabel(), c)); err != nil {
 		m.cfg.Log.Warn("could not save the certificate; after a restart this node needs the cluster to serve HTTPS", "error", err)
 	}
 	m.current.Store(c)
@@ -104,17 +106,4 @@ func (m *Manager) openCertificate(label string, sealed []byte) *certificate {
 		return nil
 	}
 	return &c
-}
-
-// replaceFile writes a file atomically.
-func replaceFile(path string, content []byte) error {
-	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }

@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 
+	"grapevine/node/atomicfile"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/text"
 )
@@ -143,34 +143,6 @@ func ReplaceSecret(path string, s Secret) error {
 	return nil
 }
 
-// writeSecret writes a file atomically and durably, with the owner and permissions of another unless that is nil.
 func writeSecret(path string, s Secret, like fs.FileInfo) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".secret-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	_, err = f.WriteString(hex.EncodeToString(s[:]) + "\n")
-	if like != nil {
-		err = errors.Join(err, f.Chmod(like.Mode().Perm()))
-		if owner, ok := like.Sys().(*syscall.Stat_t); ok {
-			_ = f.Chown(int(owner.Uid), int(owner.Gid)) // only root can give a file away
-		}
-	}
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
-		return err
-	}
-	return SyncDir(filepath.Dir(path))
-}
-
-// SyncDir makes the renames in a directory durable.
-func SyncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return atomicfile.WriteLike(path, []byte(hex.EncodeToString(s[:])+"\n"), like)
 }

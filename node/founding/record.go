@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"grapevine/node/atomicfile"
 )
 
 // recordFile is the name of the record in the data directory.
@@ -75,7 +77,7 @@ func setAside(dir, to string) error {
 			return err
 		}
 	}
-	return syncDir(dir)
+	return atomicfile.SyncDir(dir)
 }
 
 // save replaces the record atomically, if it has changed. The caller holds mu.
@@ -87,26 +89,9 @@ func (w *Watch) save(r record) error {
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(w.dir, recordFile)
-	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
+	if err := atomicfile.Write(filepath.Join(w.dir, recordFile), text); err != nil {
 		return err
 	}
 	w.record = r
-	return syncDir(w.dir)
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return nil
 }
