@@ -4,6 +4,7 @@ go 1.26.6
 
 require (
 	aidanwoods.dev/go-paseto v1.6.0 // session tokens that any node verifies
+	filippo.io/age v1.3.2 // encryption of backups
 	filippo.io/keygen v1.0.0 // RSA keys that every node derives alike, for ActivityPub
 	github.com/KimMachineGun/automemlimit v1.0.2 // sets Go's memory limit from the container or systemd service
 	github.com/alecthomas/kong v1.17.0 // command-line parsing, help and environment variables
@@ -237,6 +238,7 @@ require (
 
 require (
 	filippo.io/bigmod v0.1.1-0.20260103110540-f8a47775ebe5 // indirect
+	filippo.io/hpke v0.4.0 // indirect
 	github.com/blevesearch/bleve_index_api v1.4.1 // indirect
 	github.com/blevesearch/scorch_segment_api/v2 v2.4.11 // indirect
 	github.com/boombuler/barcode v1.0.1-0.20190219062509-6c824513bacc // indirect

@@ -1,7 +1,7 @@
 // Package archive reads and writes backup files. A backup contains the rows of a cluster,
 // or of one node, partition by partition, each as of one moment.
 //
-//	file      = magic header partition… trailer
+//	file      = magic header (partition shared…)… trailer
 //	partition = begin (rows | content)… end
 //
 // Everything after the magic is a frame (frame.go). A frame names its partition and its
@@ -13,6 +13,8 @@
 // memory. They do not authenticate the file: without a key, anybody who can alter it can
 // compute a valid checksum, and anybody who has the operator token can alter the cluster
 // without a file.
+//
+// A file may be encrypted as a whole, with age (encryption.go).
 package archive
 
 import (
@@ -29,8 +31,9 @@ const Magic = "GRAPEBAK"
 
 // The versions of the format. A reader refuses any other.
 const (
-	versionRows  = 1
-	versionFiles = 2 // may include file content
+	versionRows   = 1
+	versionFiles  = 2 // may include file content
+	versionShared = 3 // refers to file content that is stored outside it
 )
 
 // MediaType is the HTTP media type of archives and of parts of them.
@@ -62,6 +65,9 @@ type Header struct {
 	// read such an archive.
 	Files bool `cbor:"7,keyasint,omitempty"`
 }
+
+// Shared reports whether the file content is in blocks that the archive shares with others.
+func (h Header) Shared() bool { return h.Format == versionShared }
 
 // Partitions returns the number of partitions of the cluster.
 func (h Header) Partitions() int { return 1 << h.PartitionBits }
@@ -102,8 +108,16 @@ var (
 	ErrDamaged = errors.New("archive: the backup is damaged")
 	// ErrTruncated is wrapped, together with ErrDamaged, when the end is missing.
 	ErrTruncated = errors.New("it is truncated")
+	// ErrBlock is wrapped, together with ErrDamaged, when a shared block is missing or damaged.
+	ErrBlock = errors.New("a block of a file cannot be used")
+	// ErrShared is returned for an archive with shared blocks that is read apart from its storage.
+	ErrShared = errors.New("archive: the backup's files are stored next to it, in shared blocks")
+	// ErrReading is wrapped by errors of the disk or the network. The backup may be intact.
+	ErrReading = errors.New("archive: the backup cannot be read")
 	// ErrWriting is wrapped by errors that occur while writing the file.
 	ErrWriting = errors.New("archive: the backup cannot be written")
+	// ErrSent is wrapped when a partition is interrupted after Stream had to send a part of it.
+	ErrSent = errors.New("a large partition was interrupted, and there was no temporary file to hold it back")
 	// ErrTooLarge is returned for a row that is larger than any engine accepts.
 	ErrTooLarge = errors.New("archive: a row is too large")
 )

@@ -21,6 +21,7 @@ const (
 	kindEnd     kind = 4
 	kindTrailer kind = 5
 	kindContent kind = 6
+	kindShared  kind = 7
 )
 
 // A frame is its kind (1 byte), the partition (2), the index in the partition (4), the
@@ -79,7 +80,7 @@ func (r *frames) next() (frame, error) {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return frame{}, damagedf("%w, starting at byte %d", ErrTruncated, at)
 	case err != nil:
-		return frame{}, fmt.Errorf("archive: reading: %w", err)
+		return frame{}, reading(err)
 	}
 	size := binary.BigEndian.Uint32(head[7:])
 	if size > maxBody {
@@ -93,7 +94,7 @@ func (r *frames) next() (frame, error) {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return frame{}, damagedf("%w, starting at byte %d", ErrTruncated, at)
 	case err != nil:
-		return frame{}, fmt.Errorf("archive: reading: %w", err)
+		return frame{}, reading(err)
 	}
 	f, err := parseFrame(raw)
 	if err != nil {

@@ -20,12 +20,23 @@ type Reader struct {
 	read    Summary
 	seen    map[store.Partition]bool
 	digest  *xxh3.Hasher
+
+	stored   *Stored // the source of shared blocks, or nil
+	fetched  []Block // shared blocks that Next has yet to return
+	onlyRows bool
 }
 
-// NewReader returns a Reader that has read the header of an archive.
+// NewReader returns a Reader that has read the header of an archive. For an encrypted archive, r
+// must be a *Stored. For one with shared blocks, it can also be an *os.File.
 func NewReader(r io.Reader) (*Reader, error) {
+	in := &input{r: r}
 	var magic [len(Magic)]byte
-	if _, err := io.ReadFull(r, magic[:]); err != nil || string(magic[:]) != Magic {
+	switch _, err := io.ReadFull(in, magic[:]); {
+	case err != nil && in.failed != nil:
+		return nil, in.failed
+	case string(magic[:]) == ageMagic[:len(Magic)]:
+		return nil, ErrEncrypted
+	case string(magic[:]) != Magic:
 		return nil, ErrNoArchive
 	}
 	decoder, err := newDecoder()
@@ -33,9 +44,10 @@ func NewReader(r io.Reader) (*Reader, error) {
 		return nil, err
 	}
 	a := &Reader{
-		in: &frames{r: r, at: int64(len(magic))}, decoder: decoder,
+		in: &frames{r: in, at: int64(len(magic))}, decoder: decoder,
 		part: partitionReader{decoder: decoder}, seen: map[store.Partition]bool{}, digest: xxh3.New(),
 	}
+	a.stored = storedOf(r)
 	if err := a.header(); err != nil {
 		a.Close()
 		return nil, err
@@ -54,8 +66,8 @@ func (a *Reader) header() error {
 	if err := decode(f.body, &a.read.Header); err != nil {
 		return err
 	}
-	if f := a.read.Header.Format; f != versionRows && f != versionFiles {
-		return fmt.Errorf("%w: %d; this release reads %d and %d", ErrVersion, f, versionRows, versionFiles)
+	if f := a.read.Header.Format; f < versionRows || f > versionShared {
+		return fmt.Errorf("%w: %d; this release reads %d to %d", ErrVersion, f, versionRows, versionShared)
 	}
 	if a.read.Header.PartitionBits > 16 {
 		return damagedf("a ring of 2^%d partitions", a.read.Header.PartitionBits)
@@ -65,6 +77,9 @@ func (a *Reader) header() error {
 
 // Close releases the decoder. It does not close the underlying reader.
 func (a *Reader) Close() { a.decoder.Close() }
+
+// SkipContent makes Next return only blocks of rows. Shared blocks are then not read at all.
+func (a *Reader) SkipContent() { a.onlyRows = true }
 
 // next reads a frame. The end of the input is an error.
 func (a *Reader) next() (frame, error) {
@@ -81,16 +96,13 @@ func (a *Reader) next() (frame, error) {
 // Next returns the next block. It returns io.EOF when the whole archive has been
 // read and matches its trailer.
 func (a *Reader) Next() (Block, error) {
-	for {
+	for len(a.fetched) == 0 {
 		f, err := a.next()
 		if err != nil {
 			return Block{}, err
 		}
 		if !a.within {
-			if f.kind == kindTrailer {
-				return Block{}, a.end(f)
-			}
-			if err := a.enter(f); err != nil {
+			if err := a.between(f); err != nil {
 				return Block{}, err
 			}
 			continue
@@ -104,8 +116,24 @@ func (a *Reader) Next() (Block, error) {
 			a.read.add(a.part.read)
 			continue
 		}
-		return Block{Partition: f.partition, Rows: rows, Frame: f.raw}, nil
+		if f.kind == kindRows || !a.onlyRows {
+			return Block{Partition: f.partition, Rows: rows, Frame: f.raw}, nil
+		}
 	}
+	block := a.fetched[0]
+	a.fetched = a.fetched[1:]
+	return block, nil
+}
+
+// between handles a frame outside a partition.
+func (a *Reader) between(f frame) error {
+	switch f.kind {
+	case kindTrailer:
+		return a.end(f)
+	case kindShared:
+		return a.fetch(f)
+	}
+	return a.enter(f)
 }
 
 // add counts a partition that was read or written.
@@ -137,7 +165,9 @@ func (a *Reader) end(f frame) error {
 	if t.Partitions != a.read.Partitions || t.Rows != a.read.Rows || string(t.Frames) != string(sum[:]) {
 		return damagedf("it holds %d partitions and %d rows, and should hold %d and %d", a.read.Partitions, a.read.Rows, t.Partitions, t.Rows)
 	}
-	if _, err := a.in.next(); !errors.Is(err, io.EOF) {
+	if _, err := a.in.next(); errors.Is(err, ErrReading) {
+		return err
+	} else if !errors.Is(err, io.EOF) {
 		return damagedf("unexpected data after the end, at byte %d", a.in.at)
 	}
 	a.read.Bytes, a.read.Digest = a.in.at, fmt.Sprintf("%x", sum)

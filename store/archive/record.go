@@ -24,6 +24,12 @@ type endRecord struct {
 	Lacking int64 `cbor:"3,keyasint,omitempty"` // file blocks that were omitted
 }
 
+// sharedRecord lists shared blocks that the preceding partition uses.
+type sharedRecord struct {
+	Blocks  []Reference `cbor:"1,keyasint"`
+	Lacking int64       `cbor:"2,keyasint,omitempty"` // blocks that were omitted
+}
+
 // trailerRecord ends a file. Frames is a hash over the checksums of all frames before it,
 // which detects missing and repeated frames.
 type trailerRecord struct {

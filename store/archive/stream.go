@@ -116,6 +116,7 @@ type partitionReader struct {
 	index   uint32    // of the next frame
 	read    endRecord // counts so far, or the totals at the end
 	decoder *zstd.Decoder
+	found   func(store.Key) // called for each row; may be nil
 }
 
 // begin reads the first frame of a partition.
@@ -152,6 +153,9 @@ func (p *partitionReader) follow(f frame) (rows int, ended bool, err error) {
 		for _, e := range entries {
 			if e.Key.Slot < p.head.First || e.Key.Slot > p.head.Last {
 				return 0, false, damagedf("partition %d holds a row of slot %d", f.partition, e.Key.Slot)
+			}
+			if p.found != nil {
+				p.found(e.Key)
 			}
 		}
 		p.read.Rows += int64(len(entries))

@@ -31,39 +31,51 @@ type Writer struct {
 	out     *bufio.Writer
 	size    int64
 	written Summary
-	digest  *xxh3.Hasher // over the checksums of all frames
+	digest  *xxh3.Hasher    // over the checksums of all frames
+	sharer  *Sharer         // nil unless file content is stored outside the archive
+	used    []store.BlockID // by the partition that is being added
 }
 
 // NewWriter begins an archive in an empty file.
-func NewWriter(f File, h Header) (*Writer, error) {
-	w := &Writer{file: f, out: bufio.NewWriterSize(f, blockSize), digest: xxh3.New()}
+func NewWriter(f File, h Header) (*Writer, error) { return NewSharingWriter(f, h, nil) }
+
+// NewSharingWriter begins an archive whose file content s stores, so the streams given to Add should
+// contain only rows. If s is nil, it is NewWriter.
+func NewSharingWriter(f File, h Header, s *Sharer) (*Writer, error) {
+	w := &Writer{sharer: s, file: f, out: bufio.NewWriterSize(f, blockSize), digest: xxh3.New()}
 	h.Format, h.Taken = versionRows, h.Taken.UTC()
 	if h.Files {
 		h.Format = versionFiles
+	}
+	if s != nil {
+		h.Format, h.Files = versionShared, true
 	}
 	w.written.Header = h
 	if _, err := w.out.WriteString(Magic); err != nil {
 		return nil, writing(err)
 	}
 	w.size = int64(len(Magic))
-	return w, w.record(kindHeader, h)
+	if err := w.record(kindHeader, 0, h); err != nil {
+		return nil, err
+	}
+	return w, w.commit()
 }
 
 // Add reads a partition from a node's stream, verifies it, and writes its frames
 // unchanged. If it fails, nothing of the partition remains in the file. The stream must
 // contain the partition want and no other.
 func (w *Writer) Add(stream io.Reader, want store.Partition) (rows int64, err error) {
-	if err := w.out.Flush(); err != nil { // so that truncate drops no earlier frame
-		return 0, writing(err)
-	}
 	size, digest := w.size, *w.digest
 	read, err := w.copy(&frames{r: stream}, want)
-	if err == nil {
-		w.written.add(read)
-		return read.Rows, w.commit()
+	if err != nil {
+		*w.digest = digest
+		return 0, errors.Join(err, w.truncate(size))
 	}
-	*w.digest = digest
-	return 0, errors.Join(err, w.truncate(size))
+	w.written.add(read)
+	if err := w.share(want); err != nil {
+		return 0, err
+	}
+	return read.Rows, w.commit()
 }
 
 // commit flushes the buffer and marks the data written so far as final.
@@ -85,6 +97,14 @@ func (w *Writer) copy(in *frames, want store.Partition) (read endRecord, err err
 	}
 	defer decoder.Close()
 	p := partitionReader{decoder: decoder}
+	if w.sharer != nil {
+		w.used = w.used[:0]
+		p.found = func(row store.Key) {
+			if id, ok := w.sharer.Uses(row); ok {
+				w.used = append(w.used, id)
+			}
+		}
+	}
 	f, err := in.next()
 	if err != nil {
 		return read, unexpectedEnd(err)
@@ -125,7 +145,7 @@ func (w *Writer) truncate(size int64) error {
 // closes the file.
 func (w *Writer) Close() (Summary, error) {
 	sum := w.digest.Sum128().Bytes()
-	err := w.record(kindTrailer, trailerRecord{Partitions: w.written.Partitions, Rows: w.written.Rows, Frames: sum[:]})
+	err := w.record(kindTrailer, 0, trailerRecord{Partitions: w.written.Partitions, Rows: w.written.Rows, Frames: sum[:]})
 	if err == nil {
 		err = w.commit()
 	}
@@ -136,12 +156,12 @@ func (w *Writer) Close() (Summary, error) {
 	return w.written, nil
 }
 
-func (w *Writer) record(k kind, record any) error {
+func (w *Writer) record(k kind, p store.Partition, record any) error {
 	body, err := encode(record)
 	if err != nil {
 		return err
 	}
-	b, err := appendFrame(nil, k, 0, 0, body)
+	b, err := appendFrame(nil, k, p, 0, body)
 	if err != nil {
 		return err
 	}
