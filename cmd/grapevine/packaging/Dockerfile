@@ -15,12 +15,15 @@ RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -tags nodynamic -ldflags '-s -w' -o /out/grapevine ./cmd/grapevine \
     && go run ./.ci/notices /out/grapevine >/out/THIRD-PARTY-NOTICES.txt \
-    && mkdir -m 700 /out/data
+    && mkdir -m 700 /out/data \
+    && mkdir -p /out/root && mkdir -m 1777 /out/root/tmp
 
 FROM scratch
 COPY --from=build /out/grapevine /grapevine
 COPY --from=build /out/THIRD-PARTY-NOTICES.txt /usr/share/doc/grapevine/
 COPY --from=build --chown=65532:65532 /out/data /data
+# /tmp, for `restore -` and large partitions of a backup. COPY keeps the mode of a subdirectory.
+COPY --from=build /out/root/ /
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /usr/share/doc/ca-certificates/copyright /usr/share/doc/ca-certificates/
 USER 65532:65532
