@@ -57,6 +57,8 @@ type Deps struct {
 	AccessFile string
 	// BackupStorage stores the scheduled backups; nil disables them.
 	BackupStorage archive.Storage
+	// BackupRecipients are the keys to which scheduled backups are encrypted, if any.
+	BackupRecipients archive.Recipients
 	// Rejoins means that this node has been a member of a cluster. With an empty disk it
 	// must then rejoin that cluster instead of creating one.
 	Rejoins bool

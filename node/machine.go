@@ -133,10 +133,13 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if cfg.BackupTo != "" && !cfg.Edge {
 		at, err := archive.ParseLocation(cfg.BackupTo)
 		if err == nil {
-			deps.BackupStorage, err = backupstore.Open(at, cfg.Data)
+			deps.BackupStorage, err = backupstore.Open(at)
 		}
 		if err != nil {
 			return fmt.Errorf("--backup-to: %w", err)
+		}
+		if deps.BackupRecipients, err = archive.ParseRecipients(cfg.BackupRecipients); err != nil {
+			return fmt.Errorf("--backup-recipients: %w", err)
 		}
 	}
 	if err := m.listen(cfg, deps.Keeper.Keyring(), metrics); err != nil {

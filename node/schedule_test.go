@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,7 +32,7 @@ func newBackupDir(t *testing.T) backupDir { return backupDir{t, t.TempDir()} }
 
 // of returns the directory as a node's backup storage.
 func (v backupDir) of(int) archive.Storage {
-	d, err := backupstore.Open(archive.Location{Dir: v.dir}, "")
+	d, err := backupstore.Open(archive.Location{Dir: v.dir})
 	if err != nil {
 		v.t.Fatal(err)
 	}
@@ -132,7 +133,7 @@ func TestAnotherNodeBacksUpWhileTheFirstIsDown(t *testing.T) {
 // which another checks whether one is due.
 type slowStorage struct{ archive.Storage }
 
-func (d slowStorage) Write(ctx context.Context, name string, write func(archive.File) error) error {
+func (d slowStorage) Write(ctx context.Context, name string, write func(io.Writer) error) error {
 	time.Sleep(2 * time.Second)
 	return d.Storage.Write(ctx, name, write)
 }
@@ -172,7 +173,7 @@ type failingStorage struct {
 	broken *atomic.Bool
 }
 
-func (d failingStorage) Write(ctx context.Context, name string, write func(archive.File) error) error {
+func (d failingStorage) Write(ctx context.Context, name string, write func(io.Writer) error) error {
 	if d.broken.Load() {
 		return errors.New("no space left on device")
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -9,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -17,7 +15,6 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/store/archive"
-	"grapevine/store/backupstore"
 )
 
 // backupVerbs create and verify backups.
@@ -36,21 +33,21 @@ writes made during the backup may be only partly included.
   grapevine backup s3://BUCKET/monday.gvb --data a
   grapevine backup - --data a | ssh safe 'cat >monday.gvb'
 
-Use - for standard output or input, which is buffered in a temporary file in $TMPDIR. Bucket credentials
-come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials; for providers
-other than Amazon, add ?endpoint=URL. For scheduled backups, see grapevine node
---backup-to.
+Use - for standard output or input. Bucket credentials come from AWS_ACCESS_KEY_ID and
+AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials; for providers other than Amazon, add
+?endpoint=URL. For scheduled backups, see grapevine node --backup-to.
 
-The file is not encrypted; passwords are stored in it as hashes. Keep a copy of the cluster's secret
-(the file secret in a node's data directory) somewhere else. If you restore with the same secret, users
-stay logged in.`
+The file holds direct messages and password hashes, and is not encrypted unless you give --recipients
+a public key from age-keygen. Keep a copy of the cluster's secret (the file secret in a node's data
+directory) somewhere else. If you restore with the same secret, users stay logged in.`
 }
 
 type backupVerb struct {
 	operator     `embed:""`
-	File         string `arg:"" help:"The file to create, s3://BUCKET/NAME, or - for standard output."`
-	ThisNode     bool   `help:"Back up only this node's data. Use it when the other copies are lost."`
-	WithoutFiles bool   `help:"Exclude the contents of media and other files. They will be unreadable after a restore."`
+	File         string   `arg:"" help:"The file to create, s3://BUCKET/NAME, or - for standard output."`
+	ThisNode     bool     `help:"Back up only this node's data. Use it when the other copies are lost."`
+	WithoutFiles bool     `help:"Exclude the contents of media and other files. They will be unreadable after a restore."`
+	Recipients   []string `placeholder:"KEY,…" help:"Encrypt the backup to these age public keys (age1…)."`
 }
 
 // Help implements kong.HelpProvider.
@@ -59,6 +56,10 @@ func (backupVerb) Help() string { return backupVerbs{}.Help() }
 func (v backupVerb) onOneNode() bool { return v.ThisNode }
 
 func (v *backupVerb) Run(c *console) error {
+	recipients, err := archive.ParseRecipients(v.Recipients)
+	if err != nil {
+		return usage{fmt.Errorf("--recipients: %w", err)}
+	}
 	api, err := v.client(c)
 	if err != nil {
 		return err
@@ -73,15 +74,10 @@ func (v *backupVerb) Run(c *console) error {
 		return err
 	}
 	if v.File == stdioName {
-		f, err := newTemporary()
-		if err != nil {
-			return err
-		}
-		defer f.Close()
-		if err := take(f); err != nil {
+		if err := archive.Stream(output{c.out}, recipients, "", take); err != nil {
 			return c.withBackupAdvice(err)
 		}
-		return c.pipe(f)
+		return nil
 	}
 	kept, name, err := storageOf(v.File)
 	if err != nil {
@@ -93,105 +89,38 @@ func (v *backupVerb) Run(c *console) error {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return withStorageAdvice(err)
 	}
-	if err := kept.Write(c.ctx, name, take); err != nil {
+	err = kept.Write(c.ctx, name, func(w io.Writer) error {
+		if f, ok := w.(archive.File); ok && !recipients.Any() {
+			return take(f)
+		}
+		return archive.Stream(w, recipients, "", take)
+	})
+	if err != nil {
 		return c.withBackupAdvice(err)
 	}
 	return c.summarize(v.File, summary)
 }
 
-// storageOf returns the storage that holds a backup, and the backup's name in it.
-func storageOf(file string) (archive.Storage, string, error) {
-	at, err := archive.ParseLocation(file)
-	if err != nil {
-		return nil, "", usage{fmt.Errorf("%q %w", file, err)}
-	}
-	var name string
-	if at.Bucket == "" {
-		at.Dir, name = filepath.Dir(file), filepath.Base(file)
-	} else {
-		slash := strings.LastIndex(at.Prefix, "/")
-		at.Prefix, name = at.Prefix[:max(0, slash)], at.Prefix[slash+1:]
-	}
-	if name == "" {
-		return nil, "", usage{fmt.Errorf("%q has no file name; add one, such as s3://%s/monday.gvb", file, at.Bucket)}
-	}
-	kept, err := backupstore.Open(at, "")
-	if err != nil {
-		return nil, "", usage{err}
-	}
-	return kept, name, nil
-}
+// output reports the errors of standard output with advice.
+type output struct{ io.Writer }
 
-// withStorageAdvice adds advice to an error from backup storage.
-func withStorageAdvice(err error) error {
-	do := "choose a file in a writable directory, on a disk with free space"
-	if !errors.As(err, new(*fs.PathError)) {
-		do = "check the bucket name, the credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY and, for providers other than Amazon, ?endpoint=URL"
-	}
-	return &hinted{err, do}
-}
-
-// stdioName is the file name that stands for standard input or output.
-const stdioName = "-"
-
-// pipe writes a file to standard output.
-func (c *console) pipe(f *os.File) error {
-	_, err := f.Seek(0, io.SeekStart)
-	if err == nil {
-		_, err = io.Copy(c.out, f)
-	}
+// Write implements io.Writer.
+func (o output) Write(b []byte) (int, error) {
+	n, err := o.Writer.Write(b)
 	if err != nil {
-		return &hinted{fmt.Errorf("writing to standard output: %w", err), "check the program that reads it, or write to a file"}
+		err = &hinted{fmt.Errorf("writing to standard output: %w", err), "check the program that reads it, or write to a file"}
 	}
-	return nil
-}
-
-// newTemporary creates a temporary file that exists until it is closed.
-func newTemporary() (*os.File, error) {
-	f, err := os.CreateTemp("", "grapevine-backup-*")
-	if err != nil {
-		return nil, &hinted{err, "set TMPDIR to a writable directory"}
-	}
-	_ = os.Remove(f.Name())
-	return f, nil
-}
-
-// openBackup opens a backup file. Sources that cannot be read twice (standard input and objects in
-// a bucket) are copied first.
-func openBackup(c *console, name string) (*os.File, error) {
-	var in io.ReadCloser = os.Stdin
-	if strings.Contains(name, "://") {
-		kept, file, err := storageOf(name)
-		if err != nil {
-			return nil, err
-		}
-		if in, err = kept.Open(c.ctx, file); err != nil {
-			return nil, withStorageAdvice(err)
-		}
-		defer in.Close()
-	} else if name != stdioName {
-		f, err := os.Open(name)
-		if err != nil {
-			return nil, &hinted{err, "specify a file written by grapevine backup"}
-		}
-		return f, nil
-	}
-	f, err := newTemporary()
-	if err != nil {
-		return nil, err
-	}
-	if _, err = io.Copy(f, in); err == nil {
-		_, err = f.Seek(0, io.SeekStart)
-	}
-	if err != nil {
-		_ = f.Close()
-		return nil, &hinted{fmt.Errorf("reading %s: %w", cmp.Or(strings.TrimPrefix(name, stdioName), "standard input"), err), "check that TMPDIR has space for the backup, or use a file"}
-	}
-	return f, nil
+	return n, err
 }
 
 // withBackupAdvice adds advice to the error of a failed backup.
 func (c *console) withBackupAdvice(err error) error {
+	if h := (*hinted)(nil); errors.As(err, &h) {
+		return h
+	}
+	if errors.Is(err, archive.ErrSent) {
+		return &hinted{err, "run it again; with TMPDIR set to a directory with free space, another node can take over such a partition"}
+	}
 	if errors.As(err, new(*fs.PathError)) || errors.Is(err, archive.ErrWriting) {
 		return withStorageAdvice(err)
 	}
@@ -204,25 +133,30 @@ func (c *console) withBackupAdvice(err error) error {
 }
 
 type verifyVerb struct {
-	File string `arg:"" help:"The backup file, s3://BUCKET/NAME, or - for standard input."`
+	File     string `arg:"" help:"The backup file, s3://BUCKET/NAME, or - for standard input."`
+	Identity string `placeholder:"FILE" help:"The age private key of an encrypted backup."`
 }
 
 // Help implements kong.HelpProvider.
 func (verifyVerb) Help() string {
-	return `Exit code 0 means that the file is complete and undamaged.
+	return `Exit code 0 means that the file, and any shared blocks that it uses, are complete and undamaged.
 
-  grapevine backup verify monday.gvb`
+  grapevine backup verify monday.gvb
+  grapevine backup verify encrypted.gvb --identity backup-key.txt`
 }
 
 func (v *verifyVerb) Run(c *console) error {
-	f, err := openBackup(c, v.File)
+	f, err := openBackup(c, v.File, v.Identity)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	summary, err := archive.Verify(f)
 	if err != nil {
-		return withInvalidBackupAdvice(v.File, err)
+		if explained := withInvalidBackupAdvice(v.File, err); !errors.Is(err, explained) {
+			return explained
+		}
+		return &hinted{fmt.Errorf("%s: %w", v.File, err), "the backup may be intact; check the disk, or the network and the credentials, and run it again"}
 	}
 	return c.summarize(v.File, summary)
 }
@@ -231,6 +165,17 @@ func (v *verifyVerb) Run(c *console) error {
 // other errors unchanged.
 func withInvalidBackupAdvice(file string, err error) error {
 	switch {
+	case errors.Is(err, archive.ErrEncrypted):
+		return &hinted{fmt.Errorf("%s: %w", file, err), "add --identity FILE, with the age private key of one of its recipients"}
+	case errors.Is(err, archive.ErrIdentity):
+		return &hinted{fmt.Errorf("%s: %w", file, err), "give --identity the private key of one of the recipients that were set when the backup was made"}
+	case errors.Is(err, archive.ErrShared):
+		return &hinted{fmt.Errorf("%s: %w", file, archive.ErrShared), "specify the backup by its path or s3:// URL, in the place where it was written"}
+	case errors.Is(err, archive.ErrBlock):
+		return &hinted{fmt.Errorf("%s: %w", file, err), "if you copied the backup, copy the blocks-… folder next to it too; otherwise use another backup, " +
+			"or restore with --skip-damaged-files"}
+	case errors.Is(err, errReadOnce):
+		return &hinted{err, "set TMPDIR to a directory with space for the backup, or specify a file"}
 	case errors.Is(err, archive.ErrDamaged):
 		return &hinted{fmt.Errorf("%s: %w", file, err), "use another copy of the file, or another backup"}
 	case errors.Is(err, archive.ErrNoArchive):
@@ -271,10 +216,14 @@ func (c *console) summarize(file string, s archive.Summary) error {
 	}
 	fmt.Fprintf(c.out, "%s is a complete backup of %s, taken %s: %d of %d partitions, %d rows, %s, %d bytes, digest %s.\n",
 		file, of, r.Taken.Format(time.RFC3339), r.Partitions, r.Of, r.Rows, r.content(), r.Bytes, r.Digest)
-	if r.Lacking > 0 {
-		fmt.Fprintf(c.out, "It is missing %s of files that no node could provide; those files are incomplete.\n", count(int(r.Lacking), "block"))
-	}
+	c.reportLacking(r.Lacking)
 	return nil
+}
+
+func (c *console) reportLacking(blocks int64) {
+	if blocks > 0 {
+		fmt.Fprintf(c.out, "The backup is missing %s of files; those files are incomplete.\n", count(int(blocks), "block"))
+	}
 }
 
 // content describes the file contents that a backup includes.
@@ -308,6 +257,9 @@ type restoreVerb struct {
 
 	File  string `arg:"" help:"The backup file, s3://BUCKET/NAME, or - for standard input."`
 	Force bool   `help:"Restore into a cluster that is not empty, to continue an interrupted restore. This brings back data deleted since the backup."`
+
+	Identity         string `placeholder:"FILE" help:"The age private key of an encrypted backup."`
+	SkipDamagedFiles bool   `help:"Restore a scheduled backup although some of its shared blocks are missing or damaged. The files that use them will be unreadable."`
 }
 
 // Help implements kong.HelpProvider.
@@ -326,11 +278,12 @@ func (v *restoreVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	f, err := openBackup(c, v.File)
+	f, err := openBackup(c, v.File, v.Identity)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
+	f.SkipDamagedBlocks = v.SkipDamagedFiles
 	if v.Force {
 		ring, err := api.Ring(c.ctx)
 		if err != nil {
@@ -347,9 +300,10 @@ func (v *restoreVerb) Run(c *console) error {
 	}
 	warnOfUnreadable(c, unreadable)
 	if c.json {
-		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "digest": summary.Digest, "unreadable": unreadable})
+		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "lacking": summary.Lacking, "digest": summary.Digest, "unreadable": unreadable})
 	}
 	fmt.Fprintf(c.out, "Restored %d rows from %s. Timelines and follower lists are being rebuilt in the background.\n", summary.Rows, v.File)
+	c.reportLacking(summary.Lacking)
 	return nil
 }
 

@@ -165,6 +165,9 @@ func (r *restore) read(ctx context.Context, file io.ReadSeeker, resume bool) err
 		return err
 	}
 	defer in.Close()
+	if r.only != RestoreResults {
+		in.SkipContent() // it was restored in the first pass
+	}
 	first, err := in.Next()
 	if errors.Is(err, io.EOF) {
 		return nil
@@ -184,9 +187,6 @@ func (r *restore) read(ctx context.Context, file io.ReadSeeker, resume bool) err
 		}
 		if err != nil {
 			return errors.Join(err, group.Wait())
-		}
-		if block.Rows == 0 && r.only != RestoreResults {
-			continue // file contents were restored in the first pass
 		}
 		group.Go(func() error { return r.send(ctx, block, true) })
 	}

@@ -62,8 +62,9 @@ type Config struct {
 
 	BackupTo           string        `name:"backup-to" placeholder:"DIR" help:"Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. Use the same value on all nodes; one of them takes each backup. Bucket credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other than Amazon, add ?endpoint=URL. Off by default."`
 	BackupEvery        time.Duration `name:"backup-every" default:"24h" placeholder:"TIME" help:"Time between backups, such as 24h or 30m. The first is taken immediately."`
-	BackupKeep         int           `name:"backup-keep" default:"7" placeholder:"N" help:"Number of backups to keep; 0 keeps all. Older ones are deleted after each new one. Other files are left alone."`
+	BackupKeep         int           `name:"backup-keep" default:"7" placeholder:"N" help:"Number of backups to keep; 0 keeps all. Older ones are deleted after each new one, with the blocks that only they used. Other files are left alone."`
 	BackupWithoutFiles bool          `name:"backup-without-files" help:"Exclude the contents of media and other files from scheduled backups."`
+	BackupRecipients   []string      `name:"backup-recipients" placeholder:"KEY,…" help:"Encrypt scheduled backups to these age public keys (age1…). Restoring needs one of the private keys; the nodes do not. Use the same keys on all nodes."`
 
 	ACME          bool   `name:"acme" help:"Serve HTTPS at --public-url, on ports 443 and 80, with a certificate that the cluster gets and renews by itself. Set it on all nodes. Using it accepts the terms of service of the certificate authority."`
 	ACMEDirectory string `name:"acme-directory" default:"https://acme-v02.api.letsencrypt.org/directory" placeholder:"URL" help:"ACME directory of the certificate authority for --acme; the default is Let's Encrypt. For a private authority, name its root certificate in the environment variable SSL_CERT_FILE."`

@@ -236,6 +236,7 @@ func TestBackupSettingsAreValidated(t *testing.T) {
 		"--backup-to a --backup-every daily":                          "must be a duration such as 24h",
 		"--backup-to a --backup-every 1ms":                            "--backup-every: 1ms must be at least one second",
 		"--backup-to a --backup-keep=-1":                              "--backup-keep: -1 must be 0 to",
+		"--backup-to a --backup-recipients AGE-SECRET-KEY-1":          "--backup-recipients: key 1 is not an age public key",
 		"--backup-every 1h":                                           "no effect without --backup-to",
 	} {
 		c, err := load(t, "", nil, strings.Fields("--data d "+flags)...)

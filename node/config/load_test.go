@@ -203,7 +203,7 @@ func TestTheAnnotatedFileNamesEverySettingWithItsDefault(t *testing.T) {
 	// With its settings uncommented, the file yields the defaults.
 	var lines []string
 	for line := range strings.Lines(config.Annotated()) {
-		if name, value, ok := strings.Cut(strings.TrimPrefix(line, "#"), ": "); ok && !strings.Contains(name, " ") && name != "backup-to" && !strings.HasPrefix(name, "mail-") {
+		if name, value, ok := strings.Cut(strings.TrimPrefix(line, "#"), ": "); ok && !strings.Contains(name, " ") && name != "backup-to" && name != "backup-recipients" && !strings.HasPrefix(name, "mail-") {
 			if !strings.ContainsAny(value, "…") && value != "\"FILE\"\n" && value != "\"NAME\"\n" && value != "\"URL\"\n" && !strings.Contains(value, "HOST") && !strings.Contains(value, "CIDR") {
 				lines = append(lines, name+": "+value)
 			}

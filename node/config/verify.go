@@ -119,13 +119,15 @@ func (v *verifier) mail() {
 func (v *verifier) backups() {
 	c := v.config
 	if c.BackupTo == "" {
-		for _, name := range []string{"backup-every", "backup-keep", "backup-without-files"} {
+		for _, name := range []string{"backup-every", "backup-keep", "backup-without-files", "backup-recipients"} {
 			v.wrong(c.origins[name].place == fromFlag, name, "has no effect without --backup-to: specify a directory or s3://BUCKET/PREFIX")
 		}
 		return
 	}
 	_, err := archive.ParseLocation(c.BackupTo)
 	v.check("backup-to", err)
+	_, err = archive.ParseRecipients(c.BackupRecipients)
+	v.check("backup-recipients", err)
 	v.wrong(c.BackupEvery < time.Second, "backup-every", "%v must be at least one second; 24h is typical", c.BackupEvery)
 	v.wrong(c.BackupKeep < 0 || c.BackupKeep > maxBackups, "backup-keep", "%d must be 0 to %d; 0 keeps all", c.BackupKeep, maxBackups)
 }

@@ -5,17 +5,23 @@ import (
 	"io"
 )
 
-// Storage stores backups by name. It may contain other files too.
+// Storage stores backups and their shared blocks by name. Slashes in a name separate folders. It
+// may contain other files too, and is safe for concurrent use.
 type Storage interface {
+	Opener
 	// Prepare makes the storage ready for writing. It creates a missing directory, and removes the
-	// leftovers of unfinished Write calls for names for which ours returns true.
+	// leftovers of unfinished Write calls for names outside folders for which ours returns true.
 	Prepare(ctx context.Context, ours func(name string) bool) error
 	// Write stores the file that write produces. The name appears only once the whole file is
-	// durable, and never if anything fails.
-	Write(ctx context.Context, name string, write func(File) error) error
-	// Open opens a backup. It returns fs.ErrNotExist if the name does not exist.
-	Open(ctx context.Context, name string) (io.ReadCloser, error)
-	// List returns all names that begin with a prefix, sorted, or an error.
+	// durable, and never if write fails. The writer is a File if the storage has such files.
+	Write(ctx context.Context, name string, write func(io.Writer) error) error
+	// List returns all names outside folders that begin with a prefix, sorted, or an error.
 	List(ctx context.Context, prefix string) ([]string, error)
+	// Walk calls found for every file in a folder and its subfolders, in any order. That includes the
+	// leftovers of unfinished Write calls, whose names have a suffix.
+	Walk(ctx context.Context, folder string, found func(name string)) error
+	// Remove succeeds if the name does not exist. It returns fs.ErrPermission if it is refused.
 	Remove(ctx context.Context, name string) error
+	// CloseIdle closes unused connections. The storage stays usable.
+	CloseIdle()
 }

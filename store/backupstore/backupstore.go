@@ -6,12 +6,10 @@ import (
 	"grapevine/store/archive"
 )
 
-// Open returns the storage at a location, without accessing it yet. spool is the directory in which
-// one partition at a time is buffered before upload, if necessary; "" means the default temporary
-// directory.
-func Open(at archive.Location, spool string) (archive.Storage, error) {
+// Open returns the storage at a location, without accessing it yet.
+func Open(at archive.Location) (archive.Storage, error) {
 	if at.Bucket == "" {
 		return directory(at.Dir), nil
 	}
-	return newBucket(at, spool)
+	return newBucket(at, nil)
 }

@@ -52,10 +52,11 @@ func open(t *testing.T, location string) archive.Storage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := backupstore.Open(at, t.TempDir())
+	d, err := backupstore.Open(at)
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(d.CloseIdle)
 	return d
 }
 
@@ -83,21 +84,13 @@ func forEachStorage(t *testing.T, test func(*testing.T, archive.Storage)) {
 
 func put(t *testing.T, d archive.Storage, name, text string) {
 	t.Helper()
-	err := d.Write(t.Context(), name, func(f archive.File) error {
+	err := d.Write(t.Context(), name, func(f io.Writer) error {
 		_, err := io.WriteString(f, text)
-		return errors.Join(err, commit(f))
+		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-// commit does what archive.Writer does after each partition.
-func commit(f archive.File) error {
-	if s, ok := f.(archive.Committer); ok {
-		return s.Commit()
-	}
-	return nil
 }
 
 func names(t *testing.T, d archive.Storage, prefix string) []string {
@@ -127,12 +120,12 @@ func TestABackupAppearsWhenItIsComplete(t *testing.T) {
 	forEachStorage(t, func(t *testing.T, d archive.Storage) {
 		first := make([]byte, 33<<20) // more than one part of an upload
 		_, _ = rand.NewChaCha8([32]byte{}).Read(first)
-		err := d.Write(t.Context(), "a", func(f archive.File) error {
+		err := d.Write(t.Context(), "a", func(f io.Writer) error {
 			_, err := f.Write(first)
 			if found := names(t, d, ""); len(found) > 0 {
 				t.Errorf("before it is complete, there is %q", found)
 			}
-			return errors.Join(err, commit(f))
+			return err
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -143,44 +136,39 @@ func TestABackupAppearsWhenItIsComplete(t *testing.T) {
 	})
 }
 
-func TestTruncatedDataIsNotStored(t *testing.T) {
+func TestFoldersAreWalkedButNotListed(t *testing.T) {
 	forEachStorage(t, func(t *testing.T, d archive.Storage) {
-		err := d.Write(t.Context(), "a", func(f archive.File) error {
-			for _, s := range []string{"one ", "two "} {
-				if _, err := io.WriteString(f, s); err != nil {
-					return err
-				}
-				if err := commit(f); err != nil {
-					return err
-				}
-			}
-			_, err := io.WriteString(f, "and half")
-			if err == nil {
-				err = f.Truncate(int64(len("one two ")))
-			}
-			if err == nil {
-				_, err = f.Seek(int64(len("one two ")), io.SeekStart)
-			}
-			if err == nil {
-				_, err = io.WriteString(f, "three")
-			}
-			return errors.Join(err, commit(f))
-		})
-		if err != nil {
-			t.Fatal(err)
+		for _, name := range []string{"a", "ab/1/x", "ab/y", "abc/z"} {
+			put(t, d, name, name)
 		}
-		if got := string(content(t, d, "a")); got != "one two three" {
-			t.Errorf("got %q", got)
+		for folder, want := range map[string][]string{"ab": {"ab/1/x", "ab/y"}, "none": nil} {
+			var found []string
+			err := d.Walk(t.Context(), folder, func(name string) { found = append(found, name) })
+			if slices.Sort(found); err != nil || !slices.Equal(found, want) {
+				t.Errorf("%s has %q, %v", folder, found, err)
+			}
+		}
+		if found := names(t, d, "a"); !slices.Equal(found, []string{"a"}) {
+			t.Errorf("listed %q", found)
 		}
 	})
+}
+
+func TestANameCannotLeadOutOfTheDirectory(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	put(t, open(t, dir), "outside", "text")
+	if _, err := open(t, filepath.Join(dir, "inside")).Open(t.Context(), "blocks-x/../../outside"); !errors.Is(err, fs.ErrInvalid) {
+		t.Errorf("got %v", err)
+	}
 }
 
 func TestAWriteThatFailsLeavesNothing(t *testing.T) {
 	forEachStorage(t, func(t *testing.T, d archive.Storage) {
 		broken := errors.New("the node is gone")
-		err := d.Write(t.Context(), "a", func(f archive.File) error {
+		err := d.Write(t.Context(), "a", func(f io.Writer) error {
 			_, err := io.WriteString(f, "half")
-			return errors.Join(err, commit(f), broken)
+			return errors.Join(err, broken)
 		})
 		if !errors.Is(err, broken) {
 			t.Errorf("got %v", err)
@@ -199,8 +187,10 @@ func TestNamesAreListedByPrefixAndRemovedOneByOne(t *testing.T) {
 		for _, name := range []string{"b-2", "a-1", "b-1", "b-3"} {
 			put(t, d, name, name)
 		}
-		if err := d.Remove(t.Context(), "b-2"); err != nil {
-			t.Error(err)
+		for range 2 { // another node may have been first
+			if err := d.Remove(t.Context(), "b-2"); err != nil {
+				t.Error(err)
+			}
 		}
 		if found := names(t, d, "b-"); !slices.Equal(found, []string{"b-1", "b-3"}) {
 			t.Errorf("found %q", found)
@@ -257,9 +247,9 @@ func TestObjectStoreErrorsNameTheCause(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			_, listed := d.List(ctx, "")
-			written := d.Write(ctx, "a", func(f archive.File) error {
+			written := d.Write(ctx, "a", func(f io.Writer) error {
 				_, err := io.WriteString(f, "text")
-				return errors.Join(err, commit(f))
+				return err
 			})
 			for _, err := range []error{listed, written} {
 				if err == nil || !strings.Contains(err.Error(), c.want) {

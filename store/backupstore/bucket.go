@@ -5,11 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"net/http"
 	"net/url"
 	"os"
 	"strings"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -17,20 +18,17 @@ import (
 	"grapevine/store/archive"
 )
 
-// partSize is the size of the parts in which a backup is uploaded. Each part is buffered in memory.
-// An object has at most 10,000 parts.
-const partSize = 32 << 20
-
 // bucket is an archive.Storage in an object store.
 type bucket struct {
 	at        archive.Location
-	spool     string
 	keys      *credentials.Credentials
-	api       *minio.Client
-	closeIdle func() // closes idle connections
+	api       minio.Core
+	closeIdle func()
+	answered  atomic.Bool // the store has answered a request
 }
 
-func newBucket(at archive.Location, spool string) (*bucket, error) {
+// newBucket returns a bucket that is reached through transport; nil means the network.
+func newBucket(at archive.Location, transport http.RoundTripper) (*bucket, error) {
 	endpoint := cmp.Or(at.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
 	if err := archive.CheckEndpoint(endpoint); err != nil {
 		return nil, err
@@ -39,17 +37,21 @@ func newBucket(at archive.Location, spool string) (*bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	transport, err := minio.DefaultTransport(u.Scheme == "https")
+	network, err := minio.DefaultTransport(u.Scheme == "https")
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", at, err)
 	}
+	if transport == nil {
+		transport = network
+	}
 	b := &bucket{
-		at: at, spool: spool, closeIdle: transport.CloseIdleConnections,
+		at: at, closeIdle: network.CloseIdleConnections,
 		keys: credentials.NewChainCredentials([]credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}),
 	}
 	// Amazon, Google and Alibaba buckets use virtual-hosted addressing; all others use path style.
-	b.api, err = minio.New(u.Host, &minio.Options{
-		Creds: b.keys, Secure: u.Scheme == "https", Transport: transport, MaxRetries: 5,
+	// The client needs a second attempt to follow a bucket to its region; retry makes the others.
+	b.api.Client, err = minio.New(u.Host, &minio.Options{
+		Creds: b.keys, Secure: u.Scheme == "https", Transport: transport, MaxRetries: 2,
 		Region: cmp.Or(at.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
 	})
 	if err != nil {
@@ -90,7 +92,6 @@ func (b *bucket) checkCredentials() error {
 // Prepare implements archive.Storage. Some object stores do not list unfinished uploads, or forbid
 // listing them. That does not prevent backups from being written.
 func (b *bucket) Prepare(ctx context.Context, ours func(name string) bool) error {
-	defer b.closeIdle()
 	if err := b.checkCredentials(); err != nil {
 		return err
 	}
@@ -104,71 +105,68 @@ func (b *bucket) Prepare(ctx context.Context, ours func(name string) bool) error
 	return b.wrapError(ctx.Err())
 }
 
-// Write implements archive.Storage.
-func (b *bucket) Write(ctx context.Context, name string, write func(archive.File) error) error {
-	defer b.closeIdle()
-	if err := b.checkCredentials(); err != nil {
-		return err
-	}
-	out, in := io.Pipe()
-	waiting, err := newSpool(b.spool, in)
-	if err != nil {
-		return err
-	}
-	defer waiting.file.Close()
-	sent := make(chan error, 1)
-	go func() {
-		_, err := b.api.PutObject(ctx, b.at.Bucket, b.key(name), out, -1, minio.PutObjectOptions{PartSize: partSize, ContentType: archive.MediaType})
-		err = b.wrapError(err)
-		_ = out.CloseWithError(err) // never fails
-		sent <- err
-	}()
-	err = write(waiting)
-	_ = in.CloseWithError(err) // never fails; without an error, the object ends here
-	unsent := <-sent
-	if unsent == nil || err != nil && !errors.Is(err, archive.ErrWriting) {
-		return err
-	}
-	return fmt.Errorf("%w: %w", archive.ErrWriting, unsent)
-}
-
-// Open implements archive.Storage.
-func (b *bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	if err := b.checkCredentials(); err != nil {
-		return nil, err
-	}
-	object, err := b.api.GetObject(ctx, b.at.Bucket, b.key(name), minio.GetObjectOptions{})
-	if err != nil {
-		return nil, b.wrapError(err)
-	}
-	if _, err := object.Stat(); err != nil {
-		return nil, errors.Join(b.wrapError(err), object.Close())
-	}
-	return object, nil
-}
-
 // List implements archive.Storage.
-func (b *bucket) List(ctx context.Context, prefix string) (names []string, err error) {
-	defer b.closeIdle()
+func (b *bucket) List(ctx context.Context, prefix string) ([]string, error) {
+	names, _, err := b.list(ctx, prefix)
+	return names, err
+}
+
+// Walk implements archive.Storage. It lists one folder at a time, so that a failure repeats little,
+// and because some stores get recursive listings wrong.
+func (b *bucket) Walk(ctx context.Context, folder string, found func(name string)) error {
+	names, folders, err := b.list(ctx, folder+"/")
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		found(name)
+	}
+	for _, below := range folders {
+		if err := b.Walk(ctx, below, found); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// list returns the files and the folders whose names begin with a prefix.
+func (b *bucket) list(ctx context.Context, prefix string) (names, folders []string, err error) {
 	if err := b.checkCredentials(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	for object := range b.api.ListObjectsIter(ctx, b.at.Bucket, minio.ListObjectsOptions{Prefix: b.key(prefix)}) {
-		if object.Err != nil {
-			return nil, b.wrapError(object.Err)
+	err = b.retry(ctx, func() error {
+		names, folders = nil, nil
+		for object := range b.api.ListObjectsIter(ctx, b.at.Bucket, minio.ListObjectsOptions{Prefix: b.key(prefix)}) {
+			if object.Err != nil {
+				return object.Err
+			}
+			if name, folder := strings.CutSuffix(b.name(object.Key), "/"); !folder {
+				names = append(names, name)
+			} else if len(name) >= len(prefix) { // not the marker of the listed folder itself
+				folders = append(folders, name)
+			}
 		}
-		if !strings.HasSuffix(object.Key, "/") { // skip subdirectories
-			names = append(names, b.name(object.Key))
-		}
+		return ctx.Err() // the client ends a cancelled listing as if it were complete
+	})
+	if err != nil {
+		return nil, nil, b.wrapError(err)
 	}
-	if err := ctx.Err(); err != nil { // the client ends a cancelled listing as if it were complete
-		return nil, b.wrapError(err)
-	}
-	return names, nil
+	return names, folders, nil
 }
 
 // Remove implements archive.Storage.
 func (b *bucket) Remove(ctx context.Context, name string) error {
-	defer b.closeIdle()
-	return b.wrapError(b.api.RemoveObject(ctx, b.at.Bucket, b.key(name), minio.RemoveObjectOptions{}))
+	err := b.retry(ctx, func() error {
+		return b.api.RemoveObject(ctx, b.at.Bucket, b.key(name), minio.RemoveObjectOptions{})
+	})
+	switch reply := minio.ToErrorResponse(err); {
+	case reply.Code == minio.NoSuchKey:
+		return nil
+	case reply.StatusCode != 0 && !temporary(reply): // stores differ in how they report a lock
+		err = fmt.Errorf("removing %s: %w: %w", name, fs.ErrPermission, err)
+	}
+	return b.wrapError(err)
 }
+
+// CloseIdle implements archive.Storage.
+func (b *bucket) CloseIdle() { b.closeIdle() }

@@ -8,8 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-
-	"grapevine/store/archive"
 )
 
 // directory is an archive.Storage in a file system.
@@ -33,8 +31,15 @@ func (d directory) Prepare(_ context.Context, ours func(name string) bool) error
 }
 
 // Write implements archive.Storage.
-func (d directory) Write(_ context.Context, name string, write func(archive.File) error) error {
-	f, err := os.CreateTemp(string(d), name+part+"*")
+func (d directory) Write(ctx context.Context, name string, write func(io.Writer) error) error {
+	file, err := d.file(ctx, name)
+	if err != nil {
+		return err
+	}
+	if err := d.makeFolder(filepath.Dir(name)); err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+part+"*")
 	if err != nil {
 		return err
 	}
@@ -46,15 +51,39 @@ func (d directory) Write(_ context.Context, name string, write func(archive.File
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if err := os.Rename(f.Name(), filepath.Join(string(d), name)); err != nil {
+	if err := os.Rename(f.Name(), file); err != nil {
 		return err
 	}
-	return d.sync()
+	return syncEntries(filepath.Dir(file))
 }
 
-// sync makes changes to the directory's entries durable.
-func (d directory) sync() error {
-	f, err := os.Open(string(d))
+// file returns the path of a name, or an error if ctx has ended. Names can come from a backup, and
+// must not lead out of the directory.
+func (d directory) file(ctx context.Context, name string) (string, error) {
+	if !filepath.IsLocal(name) {
+		return "", &fs.PathError{Op: "open", Path: name, Err: fs.ErrInvalid}
+	}
+	return filepath.Join(string(d), name), ctx.Err()
+}
+
+// makeFolder durably creates a folder and those above it, but not the directory itself.
+func (d directory) makeFolder(folder string) error {
+	dir := filepath.Join(string(d), folder)
+	if _, err := os.Stat(dir); err == nil || folder == "." {
+		return nil
+	}
+	if err := d.makeFolder(filepath.Dir(folder)); err != nil {
+		return err
+	}
+	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return syncEntries(filepath.Dir(dir))
+}
+
+// syncEntries makes changes to a directory's entries durable.
+func syncEntries(dir string) error {
+	f, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
@@ -62,8 +91,12 @@ func (d directory) sync() error {
 }
 
 // Open implements archive.Storage.
-func (d directory) Open(_ context.Context, name string) (io.ReadCloser, error) {
-	return os.Open(filepath.Join(string(d), name))
+func (d directory) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	file, err := d.file(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return os.Open(file)
 }
 
 // List implements archive.Storage. A directory that does not exist yet counts as empty.
@@ -87,7 +120,43 @@ func (d directory) List(ctx context.Context, prefix string) ([]string, error) {
 	return names, nil
 }
 
-// Remove implements archive.Storage.
-func (d directory) Remove(_ context.Context, name string) error {
-	return os.Remove(filepath.Join(string(d), name))
+// Walk implements archive.Storage.
+func (d directory) Walk(ctx context.Context, folder string, found func(name string)) error {
+	dir, err := d.file(ctx, folder)
+	if err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if name := folder + "/" + e.Name(); !e.IsDir() {
+			found(name)
+		} else if err := d.Walk(ctx, name, found); err != nil {
+			return err
+		}
+	}
+	return nil
 }
+
+// Remove implements archive.Storage. The removal is durable, so that a power failure cannot bring
+// back a backup whose blocks were removed after it.
+func (d directory) Remove(ctx context.Context, name string) error {
+	file, err := d.file(ctx, name)
+	if err != nil {
+		return err
+	}
+	if err := os.Remove(file); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return syncEntries(filepath.Dir(file))
+}
+
+// CloseIdle implements archive.Storage.
+func (directory) CloseIdle() {}

@@ -133,12 +133,16 @@
 # Time between backups, such as 24h or 30m. The first is taken immediately.
 #backup-every: 24h
 
-# Number of backups to keep; 0 keeps all. Older ones are deleted after each new one. Other
-# files are left alone.
+# Number of backups to keep; 0 keeps all. Older ones are deleted after each new one, with the
+# blocks that only they used. Other files are left alone.
 #backup-keep: 7
 
 # Exclude the contents of media and other files from scheduled backups.
 #backup-without-files: false
+
+# Encrypt scheduled backups to these age public keys (age1…). Restoring needs one of the
+# private keys; the nodes do not. Use the same keys on all nodes.
+#backup-recipients: ["KEY"]
 
 # Serve HTTPS at --public-url, on ports 443 and 80, with a certificate that the cluster gets
 # and renews by itself. Set it on all nodes. Using it accepts the terms of service of the

@@ -1,35 +1,39 @@
 // Package backups takes scheduled backups of the cluster. Every node runs a Worker, and the first
 // one that is able to takes the backup, so that there is one per interval. Two concurrent backups,
-// as on both sides of a network split, do no harm.
+// as on both sides of a network split, do no harm; store/archive/DESIGN.md says why.
 package backups
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/p2p"
+	"grapevine/store"
 	"grapevine/store/archive"
 )
 
-// Config configures a Worker. All fields are required.
+// Config configures a Worker.
 type Config struct {
 	Storage  archive.Storage
 	Location string        // the storage location, for messages
 	Every    time.Duration // from the start of one backup to the start of the next
 	Keep     int           // the newest backups to keep; 0 keeps all
 
-	// Take writes a backup of the whole cluster.
-	Take func(context.Context, archive.File) (archive.Summary, error)
+	// Recipients are the keys to which backups and their blocks are encrypted, if any.
+	Recipients archive.Recipients
+	// Spool is the directory for the temporary file of archive.Stream.
+	Spool string
+
+	// Take writes the rows of the whole cluster, with archive.NewSharingWriter.
+	Take func(context.Context, archive.File, *archive.Sharer) (archive.Summary, error)
+	// Block returns a block of a file, as store.Blocks does. If it is nil, files are left out.
+	Block func(context.Context, store.BlockID) ([]byte, error)
 	// Cluster returns the id of the cluster.
 	Cluster func() string
 	// Able reports whether this node is in a state to take backups.
@@ -67,12 +71,15 @@ type answer struct {
 type Worker struct {
 	cfg   Config
 	retry time.Time // earliest time to retry after a failure
+	// unverified is the last backup, if it is written but could not be read back.
+	unverified *written
+	damaged    map[archive.SharedName]bool // shared blocks that must not be used
 
 	mu       sync.Mutex
 	busy     bool
 	idle     bool      // another node takes the backups
-	last     time.Time // when the newest known backup began
-	size     int64     // of this node's last backup, in bytes
+	last     time.Time // when the newest verified backup began
+	size     int64     // the bytes that this node's last backup stored
 	failed   error     // the error of the last attempt, or nil
 	failures int       // consecutive
 	total    int       // failures since the start
@@ -80,7 +87,7 @@ type Worker struct {
 
 // New returns a worker that already responds to other nodes. Call Run to start taking backups.
 func New(cfg Config) *Worker {
-	w := &Worker{cfg: cfg}
+	w := &Worker{cfg: cfg, damaged: map[archive.SharedName]bool{}}
 	cfg.Transport.Handle(protoBackups, w.answer)
 	cfg.Metrics.MustRegister(metrics{w})
 	return w
@@ -114,6 +121,7 @@ func (w *Worker) Run(ctx context.Context) {
 // the next step. While it backs off after a failure, it still checks whether another node has taken
 // a backup.
 func (w *Worker) step(ctx context.Context) time.Duration {
+	defer w.cfg.Storage.CloseIdle()
 	wait, err := w.due(ctx)
 	switch {
 	case err == nil && wait > 0:
@@ -154,35 +162,39 @@ func (w *Worker) recordResult(err error) time.Duration {
 	return min(checkInterval<<min(w.failures-1, 10), maxPause, w.cfg.Every)
 }
 
-// due returns the time until the next backup; 0 means that it is due. Backups dated in the future
-// by a wrong clock are ignored.
+func (w *Worker) target() target { return target{w.cfg.Storage, w.cfg.Cluster()} }
+
+// due returns the time until the next backup; 0 means that it is due. Only verified backups count,
+// and not those dated in the future by a wrong clock.
 func (w *Worker) due(ctx context.Context) (time.Duration, error) {
-	now := w.cfg.Now()
-	until := func(last time.Time) time.Duration {
-		if last.After(now) {
-			return 0
-		}
-		return max(0, last.Add(w.cfg.Every).Sub(now))
-	}
 	w.mu.Lock()
-	wait := until(w.last)
+	wait := w.until(w.last)
 	w.mu.Unlock()
 	if wait > 0 {
 		return wait, nil
 	}
-	all, err := w.list(ctx)
+	all, err := w.target().list(ctx)
 	if err != nil {
 		return 0, err
 	}
-	for _, b := range slices.Backward(all) {
-		if !b.taken.After(now) {
+	for _, e := range slices.Backward(all) {
+		if e.counts() && !e.taken.After(w.cfg.Now()) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			w.last = b.taken
-			return until(b.taken), nil
+			w.last = e.taken
+			return w.until(e.taken), nil
 		}
 	}
 	return 0, nil
+}
+
+// until returns the time that is left of the interval that began with a backup.
+func (w *Worker) until(last time.Time) time.Duration {
+	now := w.cfg.Now()
+	if last.After(now) {
+		return 0
+	}
+	return max(0, last.Add(w.cfg.Every).Sub(now))
 }
 
 // anotherNodeTakes reports whether another node takes the next backup: one that has already
@@ -213,95 +225,4 @@ func (w *Worker) ask(ctx context.Context, node p2p.NodeID, request []byte) (a an
 		err = json.Unmarshal(reply, &a)
 	}
 	return a, err
-}
-
-// take takes a backup, reads it back, and only then removes old ones.
-func (w *Worker) take(ctx context.Context) error {
-	w.setBusy(true)
-	defer w.setBusy(false)
-	began := w.cfg.Now()
-	b := backup{taken: began.Truncate(time.Second), node: w.cfg.Transport.Self().Short()}
-	name := b.name(w.cfg.Cluster())
-	unfinished := func(name string) bool {
-		left, ok := parse(name, w.cfg.Cluster())
-		return ok && left.node == b.node
-	}
-	if err := w.cfg.Storage.Prepare(ctx, unfinished); err != nil {
-		return err
-	}
-	var written archive.Summary
-	err := w.cfg.Storage.Write(ctx, name, func(f archive.File) (err error) {
-		written, err = w.cfg.Take(ctx, f)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if err := w.verify(ctx, name, written); err != nil {
-		if errors.Is(err, archive.ErrDamaged) { // otherwise it would count as a backup, and displace good ones
-			err = errors.Join(err, w.cfg.Storage.Remove(ctx, name))
-		}
-		return fmt.Errorf("reading %s back: %w", name, err)
-	}
-	w.mu.Lock()
-	w.last, w.size = b.taken, written.Bytes
-	w.mu.Unlock()
-	w.cfg.Log.Info("the cluster is backed up", "to", w.cfg.Location, "name", name, "rows", written.Rows, "bytes", written.Bytes, "took", w.cfg.Now().Sub(began))
-	if err := w.prune(ctx); err != nil {
-		return fmt.Errorf("the cluster is backed up, but old backups cannot be removed: %w", err)
-	}
-	return nil
-}
-
-func (w *Worker) setBusy(busy bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.busy = busy
-}
-
-// verify reads a backup back and checks that it matches what was written.
-func (w *Worker) verify(ctx context.Context, name string, written archive.Summary) error {
-	f, err := w.cfg.Storage.Open(ctx, name)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	read, err := archive.Verify(f)
-	if err == nil && read.Digest != written.Digest {
-		err = fmt.Errorf("%w: it is another one", archive.ErrDamaged)
-	}
-	return err
-}
-
-// prune removes all but the newest backups. Those dated in the future by a wrong clock are removed
-// first, since they would otherwise outlast every backup taken before that date.
-func (w *Worker) prune(ctx context.Context) error {
-	all, err := w.list(ctx)
-	if err != nil || w.cfg.Keep == 0 {
-		return err
-	}
-	now := w.cfg.Now()
-	if at := slices.IndexFunc(all, func(b backup) bool { return b.taken.After(now) }); at >= 0 {
-		all = slices.Concat(all[at:], all[:at])
-	}
-	for _, b := range all[:max(0, len(all)-w.cfg.Keep)] {
-		if err := w.cfg.Storage.Remove(ctx, b.name(w.cfg.Cluster())); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// list returns the backups that workers of this cluster have written, the newest last.
-func (w *Worker) list(ctx context.Context) (all []backup, err error) {
-	names, err := w.cfg.Storage.List(ctx, prefix(w.cfg.Cluster()))
-	for _, name := range names {
-		if b, ok := parse(name, w.cfg.Cluster()); ok {
-			all = append(all, b)
-		}
-	}
-	slices.SortFunc(all, func(a, b backup) int {
-		return cmp.Or(a.taken.Compare(b.taken), strings.Compare(a.node, b.node))
-	})
-	return all, err
 }

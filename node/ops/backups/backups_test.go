@@ -29,17 +29,18 @@ import (
 // and take a backup every hour.
 type cluster struct {
 	*testing.T
-	net  *simnet.Network
-	dir  string
-	ctx  context.Context
-	runs sync.WaitGroup
+	net   *simnet.Network
+	dir   string
+	ctx   context.Context
+	runs  sync.WaitGroup
+	files *files
 }
 
 func inCluster(t *testing.T, test func(*cluster)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		c := &cluster{T: t, net: simnet.New(simnet.Options{}), dir: t.TempDir(), ctx: ctx}
+		c := &cluster{T: t, net: simnet.New(simnet.Options{}), dir: t.TempDir(), ctx: ctx, files: &files{}}
 		defer c.net.Close()
 		defer c.runs.Wait()
 		defer cancel()
@@ -49,13 +50,13 @@ func inCluster(t *testing.T, test func(*cluster)) {
 
 // start runs a worker that keeps two backups, after change has altered its configuration.
 func (c *cluster) start(id p2p.NodeID, change func(*backups.Config)) *backups.Worker {
-	d, err := backupstore.Open(archive.Location{Dir: c.dir}, "")
+	d, err := backupstore.Open(archive.Location{Dir: c.dir})
 	if err != nil {
 		c.Fatal(err)
 	}
 	node := c.net.Join(id, p2p.Addrs{})
 	cfg := backups.Config{
-		Storage: d, Location: c.dir, Every: time.Hour, Keep: 2, Take: takeEmpty,
+		Storage: d, Location: c.dir, Every: time.Hour, Keep: 2, Take: c.files.take, Block: c.files.block,
 		Cluster: func() string { return "ours" }, Able: func() bool { return true },
 		Transport: node.Transport(), Members: node.Members(), Now: time.Now,
 		Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
@@ -71,30 +72,27 @@ func (c *cluster) start(id p2p.NodeID, change func(*backups.Config)) *backups.Wo
 	return w
 }
 
-func takeEmpty(_ context.Context, f archive.File) (archive.Summary, error) {
-	w, err := archive.NewWriter(f, archive.Header{Cluster: "ours", Taken: time.Now()})
-	if err != nil {
-		return archive.Summary{}, err
-	}
-	return w.Close()
-}
-
 func (c *cluster) create(names ...string) {
 	for _, name := range names {
+		if err := os.MkdirAll(filepath.Dir(filepath.Join(c.dir, name)), 0o700); err != nil {
+			c.Fatal(err)
+		}
 		if err := os.WriteFile(filepath.Join(c.dir, name), nil, 0o600); err != nil {
 			c.Fatal(err)
 		}
 	}
 }
 
-// after waits, and then checks which files exist.
+// after waits, and then checks which files exist outside folders.
 func (c *cluster) after(wait time.Duration, want ...string) {
 	c.Helper()
 	time.Sleep(wait)
 	entries, err := os.ReadDir(c.dir)
 	var got []string
 	for _, e := range entries {
-		got = append(got, e.Name())
+		if !e.IsDir() {
+			got = append(got, e.Name())
+		}
 	}
 	if slices.Sort(want); err != nil || !slices.Equal(got, want) {
 		c.Errorf("at %s there are %q, want %q; %v", time.Now().UTC().Format(time.TimeOnly), got, want, err)
@@ -116,7 +114,7 @@ func TestFirstAbleNodeBacksUpOncePerIntervalAndNewestAreKept(t *testing.T) {
 
 func TestARestartedNodeWaitsUntilTheNextBackupIsDue(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		c.create(at("0000", "b"))
+		c.create(at("0000", "b"), "catalog-ours/20000101T000000Z-b.started", "catalog-ours/20000101T000000Z-b.verified")
 		c.start("a", nil)
 		c.after(59*time.Minute, at("0000", "b"))
 		c.after(2*time.Minute, at("0000", "b"), at("0100", "a"))
@@ -149,13 +147,13 @@ func (d truncating) Open(ctx context.Context, name string) (io.ReadCloser, error
 	return io.NopCloser(bytes.NewReader(b[:len(b)-1])), err
 }
 
-func TestUnreadableBackupCountsAsFailedAndReplacesNone(t *testing.T) {
+func TestDamagedBackupCountsAsFailedAndReplacesNone(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		const good = "grapevine-ours-19990101T000000Z-a.gvb"
 		c.create(good)
 		w := c.start("a", func(cfg *backups.Config) { cfg.Keep, cfg.Storage = 1, truncating{cfg.Storage} })
 		c.after(30*time.Minute+time.Second, good)
-		if problems := w.Problems(); len(problems) != 1 || !strings.Contains(problems[0].What, "1999-01-01") {
+		if problems := w.Problems(); len(problems) != 1 || !strings.Contains(problems[0].What, "no backup yet") {
 			c.Errorf("reports %+v", problems)
 		}
 	})
@@ -167,11 +165,11 @@ func TestFailuresAreRetriedWithBackOffAndReportedUntilSuccess(t *testing.T) {
 		metrics := prometheus.NewRegistry()
 		w := c.start("a", func(cfg *backups.Config) {
 			cfg.Metrics = metrics
-			cfg.Take = func(ctx context.Context, f archive.File) (archive.Summary, error) {
+			cfg.Take = func(ctx context.Context, f archive.File, s *archive.Sharer) (archive.Summary, error) {
 				if attempts.Add(1) <= 4 { // at minutes 1, 2, 4 and 8
 					return archive.Summary{}, errors.New("a partition has no owner")
 				}
-				return takeEmpty(ctx, f)
+				return c.files.take(ctx, f, s)
 			}
 		})
 		c.after(15 * time.Minute)

@@ -1,8 +1,12 @@
 package backups
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"strings"
 	"time"
+
+	"grapevine/store/archive"
 )
 
 // backup is the parsed name of a backup. A cluster's backup names sort by time, and differ between
@@ -10,8 +14,8 @@ import (
 //
 //	grapevine-CLUSTER-20261222T030000Z-NODE.gvb
 type backup struct {
-	taken time.Time
-	node  string // its short id
+	taken time.Time // in UTC and whole seconds, so that backups can be compared with ==
+	node  string    // its short id
 }
 
 const (
@@ -21,15 +25,30 @@ const (
 
 func prefix(cluster string) string { return "grapevine-" + cluster + "-" }
 
-func (b backup) name(cluster string) string {
-	return prefix(cluster) + b.taken.UTC().Format(stamp) + "-" + b.node + suffix
+func (b backup) id() string { return b.taken.Format(stamp) + "-" + b.node }
+
+func (b backup) name(cluster string) string { return prefix(cluster) + b.id() + suffix }
+
+// batch returns the part of their names that the blocks stored for this backup have in common.
+func (b backup) batch() archive.Batch {
+	sum := sha256.Sum256([]byte(b.id()))
+	return archive.Batch(sum[:])
 }
 
-// parse parses a backup name. It only accepts names that the name method produces.
-func parse(name, cluster string) (backup, bool) {
-	rest, ok := strings.CutPrefix(strings.TrimSuffix(name, suffix), prefix(cluster))
-	at, node, _ := strings.Cut(rest, "-")
+func (b backup) compare(other backup) int {
+	return cmp.Or(b.taken.Compare(other.taken), strings.Compare(b.node, other.node))
+}
+
+// parseID only accepts what the id method produces.
+func parseID(id string) (backup, bool) {
+	at, node, _ := strings.Cut(id, "-")
 	taken, err := time.Parse(stamp, at)
-	b := backup{taken, node}
-	return b, ok && err == nil && len(node) <= 8 && b.name(cluster) == name
+	b := backup{taken.UTC(), node}
+	return b, err == nil && len(node) <= 8 && b.id() == id
+}
+
+// parse only accepts what the name method produces.
+func parse(name, cluster string) (backup, bool) {
+	b, ok := parseID(strings.TrimPrefix(strings.TrimSuffix(name, suffix), prefix(cluster)))
+	return b, ok && b.name(cluster) == name
 }

@@ -21,7 +21,7 @@ func (w *Worker) Problems() []apitypes.HealthProblem {
 	case w.last.IsZero() && w.failures == 0:
 		return nil
 	case w.last.IsZero():
-		what = "the cluster has no backup yet: it cannot be written"
+		what = "the cluster has no backup yet: it cannot be written, or cannot be read back"
 	case w.cfg.Now().Sub(w.last) <= 2*w.cfg.Every:
 		return nil
 	}
@@ -35,11 +35,11 @@ type metrics struct{ w *Worker }
 
 var (
 	lastDesc = prometheus.NewDesc("grapevine_backup_last_success_timestamp_seconds",
-		"When the newest backup known to this node started, or 0. Use the maximum over all nodes.", nil, nil)
+		"When the newest verified backup known to this node started, or 0. Use the maximum over all nodes.", nil, nil)
 	intervalDesc = prometheus.NewDesc("grapevine_backup_interval_seconds",
 		"Time from one scheduled backup to the next.", nil, nil)
 	sizeDesc = prometheus.NewDesc("grapevine_backup_size_bytes",
-		"Size of the last backup that this node made since it started, or 0.", nil, nil)
+		"Bytes stored by the last backup that this node made since it started, or 0. Blocks shared with earlier backups are not counted.", nil, nil)
 	failuresDesc = prometheus.NewDesc("grapevine_backup_failures_total",
 		"Failed scheduled backups on this node.", nil, nil)
 )

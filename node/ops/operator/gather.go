@@ -18,8 +18,8 @@ import (
 const (
 	// protoRequestPartition requests a partition from a node, for a backup. The request holds the
 	// partition id (2 bytes), a delivery number (8 bytes) and, if file contents are wanted too, the
-	// byte 1. The node sends the partition with protoPartitionChunk, and then returns an empty
-	// reply.
+	// byte 1, which only the previous release sends. The node sends the partition with
+	// protoPartitionChunk, and then returns an empty reply.
 	protoRequestPartition = "node/backup/give"
 	// protoPartitionChunk carries one chunk of a requested partition. The request holds the
 	// delivery number (8 bytes) and the next chunk. The reply is empty.
@@ -36,7 +36,6 @@ const (
 // fetches the rest from other nodes over the peer streams.
 type Gatherer struct {
 	Backups
-	files     bool
 	transport p2p.Transport
 	members   p2p.Members
 	now       func() time.Time
@@ -53,10 +52,9 @@ type delivery struct {
 	late *time.Timer // cancels the transfer if nothing arrives
 }
 
-// NewGatherer returns a Gatherer, and starts serving partitions to other nodes. If files is set,
-// its backups include file contents.
-func NewGatherer(b Backups, files bool, transport p2p.Transport, members p2p.Members, now func() time.Time) *Gatherer {
-	g := &Gatherer{Backups: b, files: files, transport: transport, members: members, now: now, deliveries: map[uint64]*delivery{}}
+// NewGatherer returns a Gatherer, and starts serving partitions to other nodes.
+func NewGatherer(b Backups, transport p2p.Transport, members p2p.Members, now func() time.Time) *Gatherer {
+	g := &Gatherer{Backups: b, transport: transport, members: members, now: now, deliveries: map[uint64]*delivery{}}
 	transport.Handle(protoRequestPartition, g.sendPartition)
 	transport.Handle(protoPartitionChunk, g.receiveChunk)
 	return g
@@ -70,16 +68,17 @@ func (g *Gatherer) Cluster() string {
 	return ""
 }
 
-// BackUp writes an archive of the whole cluster.
-func (g *Gatherer) BackUp(ctx context.Context, f archive.File) (archive.Summary, error) {
+// BackUp writes an archive of the whole cluster. File contents go to files, or are left out if that
+// is nil.
+func (g *Gatherer) BackUp(ctx context.Context, f archive.File, files *archive.Sharer) (archive.Summary, error) {
 	ring := g.Store.Ring()
 	if ring == nil {
 		return archive.Summary{}, store.ErrUnavailable
 	}
 	cluster := ring.Cluster()
-	out, err := archive.NewWriter(f, archive.Header{
-		Cluster: cluster.ID, PartitionBits: cluster.PartitionBits, Copies: cluster.Copies, Taken: g.now(), Files: g.files,
-	})
+	out, err := archive.NewSharingWriter(f, archive.Header{
+		Cluster: cluster.ID, PartitionBits: cluster.PartitionBits, Copies: cluster.Copies, Taken: g.now(),
+	}, files)
 	if err != nil {
 		return archive.Summary{}, err
 	}
@@ -112,7 +111,7 @@ func (g *Gatherer) open(ctx context.Context, node p2p.NodeID, p store.Partition)
 		defer close(s.ended)
 		var err error
 		if node == g.transport.Self() {
-			err = g.Backup(ctx, w, p, false, g.files)
+			err = g.Backup(ctx, w, p, false, false)
 		} else {
 			err = g.fetch(ctx, w, node, p)
 		}
@@ -154,9 +153,6 @@ func (g *Gatherer) fetch(ctx context.Context, w io.Writer, node p2p.NodeID, p st
 	}()
 	request := binary.BigEndian.AppendUint16(nil, uint16(p))
 	request = binary.BigEndian.AppendUint64(request, number)
-	if g.files {
-		request = append(request, 1)
-	}
 	_, err := g.transport.Call(ctx, node, protoRequestPartition, request)
 	return err
 }

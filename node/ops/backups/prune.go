@@ -1,0 +1,158 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"grapevine/store/archive"
+)
+
+// maxSkew is how far ahead of this node's clock a backup may be dated before its date is taken to be
+// wrong.
+const maxSkew = time.Hour
+
+// prune removes what a new, verified backup has made unnecessary. It goes on if a removal is
+// refused, and returns the first such error.
+func (w *Worker) prune(ctx context.Context, t target, made backup) error {
+	all, err := t.list(ctx)
+	if err != nil {
+		return err
+	}
+	var refused error
+	for _, e := range w.expired(all, made) {
+		if err := t.remove(ctx, e); errors.Is(err, fs.ErrPermission) {
+			refused = cmp.Or(refused, err)
+		} else if err != nil {
+			return err
+		}
+	}
+	cleaned := clean(ctx, t, func(left backup) bool { return w.superseded(left, made) })
+	return cmp.Or(sweep(ctx, t), refused, cleaned)
+}
+
+// expired returns the backups to remove. Those dated in the future by a wrong clock count as the
+// oldest, since they would otherwise outlast every backup taken before that date.
+func (w *Worker) expired(all []entry, made backup) (expired []entry) {
+	if at := slices.IndexFunc(all, func(e entry) bool { return w.misdated(e.backup) }); at >= 0 {
+		all = slices.Concat(all[at:], all[:at])
+	}
+	var verified, complete int // newer than e
+	for _, e := range slices.Backward(all) {
+		var remove bool
+		switch {
+		case e.counts():
+			remove = w.cfg.Keep > 0 && verified >= w.cfg.Keep
+			verified++
+			complete++
+		case e.verified: // its removal was interrupted
+			remove = true
+		case e.stored && !e.claimed: // of an earlier release, so it may never have been verified
+			remove = w.cfg.Keep > 0 && complete >= w.cfg.Keep
+			complete++
+		default:
+			remove = w.superseded(e.backup, made)
+		}
+		if remove {
+			expired = append(expired, e)
+		}
+	}
+	return expired
+}
+
+func (w *Worker) misdated(b backup) bool { return b.taken.After(w.cfg.Now().Add(maxSkew)) }
+
+// superseded reports whether an unfinished backup is given up because another was made. If its node
+// is still at work, that backup fails; nothing else depends on this guess.
+func (w *Worker) superseded(unfinished, made backup) bool {
+	return unfinished.node == made.node || made.taken.Sub(unfinished.taken) >= w.cfg.Every || w.misdated(unfinished)
+}
+
+// clean removes the partly written files of some backups.
+func clean(ctx context.Context, t target, of func(backup) bool) error {
+	return t.Prepare(ctx, func(name string) bool {
+		b, ok := parse(name, t.cluster)
+		return ok && of(b)
+	})
+}
+
+// sweep removes the blocks that no backup needs.
+func sweep(ctx context.Context, t target) error {
+	files, err := unneeded(ctx, t)
+	if err != nil {
+		return err
+	}
+	var once sync.Once
+	var refused error
+	err = forEach(ctx, len(files), func(ctx context.Context, i int) error {
+		err := t.Remove(ctx, files[i])
+		if !errors.Is(err, fs.ErrPermission) {
+			return err
+		}
+		once.Do(func() { refused = err })
+		return nil
+	})
+	return cmp.Or(err, refused)
+}
+
+// unneeded returns the files of blocks that no backup uses or can come to use, so they may be removed
+// at any later time. It returns none while a backup is unfinished. The blocks are listed first, so
+// that the claim of the backup that stored one is older than the listing of the catalog.
+func unneeded(ctx context.Context, t target) (files []string, err error) {
+	unused := map[archive.SharedName]struct{}{}
+	err = t.Walk(ctx, archive.SharedFolder(t.cluster), func(file string) {
+		if name, ok := archive.ParseSharedName(file); ok && file == name.Path(t.cluster) {
+			unused[name] = struct{}{}
+		} else if ok {
+			files = append(files, file) // partly written
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	claimed, err := settled(ctx, t)
+	if err != nil || len(claimed) == 0 {
+		return nil, err
+	}
+	for _, e := range slices.Backward(claimed) {
+		if len(unused) == 0 {
+			break
+		}
+		if err := t.readReceipt(ctx, e.backup, func(name archive.SharedName) { delete(unused, name) }); err != nil {
+			return nil, err
+		}
+	}
+	for _, name := range sorted(slices.Collect(maps.Keys(unused))) {
+		files = append(files, name.Path(t.cluster))
+	}
+	return files, nil
+}
+
+// settled returns the claimed backups, or none if one is unfinished or they are changing. A listing
+// is not atomic: it can miss both a backup that is removed and a new one that uses its blocks. So
+// two listings must agree.
+func settled(ctx context.Context, t target) ([]entry, error) {
+	var claimed [2][]entry
+	for i := range claimed {
+		all, err := t.list(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if faulty(sweepDuringBackup) {
+			all = slices.DeleteFunc(all, entry.unfinished)
+		}
+		if slices.ContainsFunc(all, entry.unfinished) {
+			return nil, nil
+		}
+		claimed[i] = slices.DeleteFunc(all, func(e entry) bool { return !e.claimed })
+	}
+	if !slices.EqualFunc(claimed[0], claimed[1], func(a, b entry) bool { return a.backup == b.backup }) {
+		return nil, nil
+	}
+	return claimed[1], nil
+}
