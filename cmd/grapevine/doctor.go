@@ -458,6 +458,7 @@ func sharedSettings() []sharedSetting {
 		{"signups-per-minute", "clients can bypass the sign-up limit on the others"},
 		{"webhook-allow-private", "whether a webhook can reach a private address depends on which node sends it"},
 		{"link-previews", "the others serve no link previews"},
+		{"backup-recipients", "the others write unencrypted backups"},
 		{"drain-seconds", "the others reject requests while they restart"},
 		{"otlp-endpoint", "traces are missing the work of the others"},
 		{"unsafe-faults", "it is only for testing network splits, and lets the operator cut these nodes off"},

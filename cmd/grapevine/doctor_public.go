@@ -50,6 +50,10 @@ func publicRisks() []publicRisk {
 		"there are no scheduled backups: replicas do not protect against mistakes, or the loss of all machines",
 		"set --backup-to s3://BUCKET/PREFIX, or a directory on other storage",
 	}, {
+		func(n publicNode) bool { return n.has("backup-to") && !n.has("backup-recipients") },
+		"scheduled backups are not encrypted: whoever can read them can read direct messages and email addresses",
+		"make a key with `age-keygen -o backup-key.txt`, keep that file away from the nodes, and set --backup-recipients to its public key",
+	}, {
 		without("signups-per-minute"),
 		"there is no sign-up limit: one client can create any number of accounts",
 		"set --signups-per-minute 10",

@@ -30,12 +30,12 @@ func wantFindings(t *testing.T, x examination, texts ...string) {
 func TestDoctorNamesWhatAPublicClusterLacks(t *testing.T) {
 	t.Parallel()
 	const url = "https://social.example.org"
-	complete := []string{"smtp", "backup-to", "signups-per-minute", "admin", "trusted-proxies"}
+	complete := []string{"smtp", "backup-to", "backup-recipients", "signups-per-minute", "admin", "trusted-proxies"}
 	wantFindings(t, publicCluster(""))
 	wantFindings(t, publicCluster(url, complete...))
 	wantFindings(t, publicCluster(url), "reset codes", "no scheduled backups", "no sign-up limit", "/metrics", "proxy is not trusted")
 	for i, setting := range complete {
-		wantFindings(t, publicCluster(url, slices.Delete(slices.Clone(complete), i, i+1)...), "→ set --"+setting)
+		wantFindings(t, publicCluster(url, slices.Delete(slices.Clone(complete), i, i+1)...), " set --"+setting)
 	}
 	wantFindings(t, publicCluster("http://social.example.org", complete...), "not HTTPS")
 	wantFindings(t, publicCluster("http://localhost:7400", complete...))
@@ -43,7 +43,7 @@ func TestDoctorNamesWhatAPublicClusterLacks(t *testing.T) {
 
 func TestDoctorKnowsThatACMEHidesMetricsAndNeedsNoProxy(t *testing.T) {
 	t.Parallel()
-	x := publicCluster("https://social.example.org", "acme", "smtp", "backup-to", "signups-per-minute")
+	x := publicCluster("https://social.example.org", "acme", "smtp", "backup-to", "backup-recipients", "signups-per-minute")
 	wantFindings(t, x)
 	x.overview.Nodes[1].Settings.Loopback = false
 	wantFindings(t, x, "on node-b, /metrics")
@@ -51,7 +51,7 @@ func TestDoctorKnowsThatACMEHidesMetricsAndNeedsNoProxy(t *testing.T) {
 
 func TestDoctorFindsNodesWithAnotherPublicURL(t *testing.T) {
 	t.Parallel()
-	x := publicCluster("https://social.example.org", "acme", "smtp", "backup-to", "signups-per-minute")
+	x := publicCluster("https://social.example.org", "acme", "smtp", "backup-to", "backup-recipients", "signups-per-minute")
 	x.overview.Nodes[2].Settings.PublicURL = "https://example.org"
 	wantFindings(t, x, "https://example.org on node-c and https://social.example.org on node-a, node-b")
 }

@@ -35,7 +35,8 @@ func TestTheManualLeadsFromEmptyMachinesToAPublicCommunity(t *testing.T) {
 	run := func(machine, script string) string {
 		t.Helper()
 		script = strings.NewReplacer("/var/lib/grapevine", machine+"/data", "/etc/grapevine", machine+"/etc", "social.example.org", publicHost,
-			"mail.example.org:587", smtp.Addr().String(), "s3://BUCKET/grapevine", bucket).Replace(script)
+			"mail.example.org:587", smtp.Addr().String(), "s3://BUCKET/grapevine", bucket,
+			"AGE-PUBLIC-KEY", "age17rscaf60kr2t20j48fs6glq6xmtn5xff6uwunf44xan88p2fzfdq653rea").Replace(script)
 		host := &manualHost{t: t, dir: machine, env: []string{"PATH=" + os.Getenv("PATH"), "XDG_CONFIG_HOME=" + machine}}
 		out, err := host.try("set -eu; apt() { mkdir etc; }; systemctl() { :; }\n" + script)
 		if err != nil {
