@@ -6,6 +6,7 @@ package backups
 import (
 	"context"
 	"encoding/json"
+	"iter"
 	"log/slog"
 	"slices"
 	"sync"
@@ -200,21 +201,30 @@ func (w *Worker) until(last time.Time) time.Duration {
 // anotherNodeTakes reports whether another node takes the next backup: one that has already
 // started, or the first by id that is able to.
 func (w *Worker) anotherNodeTakes(ctx context.Context) bool {
-	request, _ := json.Marshal(question{w.cfg.Cluster()}) // cannot fail
-	self := w.cfg.Transport.Self()
-	for _, m := range w.cfg.Members.Members() {
-		if !m.Alive || m.ID == self {
-			continue
-		}
-		a, err := w.ask(ctx, m.ID, request)
-		if err == nil && (a.Busy || a.Takes && m.ID < self) {
+	for id, a := range w.answers(ctx) {
+		if a.Busy || a.Takes && id < w.cfg.Transport.Self() {
 			w.mu.Lock()
-			defer w.mu.Unlock()
 			w.idle = true
+			w.mu.Unlock()
 			return true
 		}
 	}
 	return false
+}
+
+// answers asks the other nodes in turn, and leaves out those that do not answer.
+func (w *Worker) answers(ctx context.Context) iter.Seq2[p2p.NodeID, answer] {
+	return func(yield func(p2p.NodeID, answer) bool) {
+		request, _ := json.Marshal(question{w.cfg.Cluster()}) // cannot fail
+		for _, m := range w.cfg.Members.Members() {
+			if !m.Alive || m.ID == w.cfg.Transport.Self() {
+				continue
+			}
+			if a, err := w.ask(ctx, m.ID, request); err == nil && !yield(m.ID, a) {
+				return
+			}
+		}
+	}
 }
 
 func (w *Worker) ask(ctx context.Context, node p2p.NodeID, request []byte) (a answer, err error) {

@@ -24,21 +24,22 @@ func (w *Worker) prune(ctx context.Context, t target, made backup) error {
 	if err != nil {
 		return err
 	}
+	superseded := w.superseded(ctx, made)
 	var refused error
-	for _, e := range w.expired(all, made) {
+	for _, e := range w.expired(all, superseded) {
 		if err := t.remove(ctx, e); errors.Is(err, fs.ErrPermission) {
 			refused = cmp.Or(refused, err)
 		} else if err != nil {
 			return err
 		}
 	}
-	cleaned := clean(ctx, t, func(left backup) bool { return w.superseded(left, made) })
+	cleaned := clean(ctx, t, superseded)
 	return cmp.Or(sweep(ctx, t), refused, cleaned)
 }
 
 // expired returns the backups to remove. Those dated in the future by a wrong clock count as the
 // oldest, since they would otherwise outlast every backup taken before that date.
-func (w *Worker) expired(all []entry, made backup) (expired []entry) {
+func (w *Worker) expired(all []entry, superseded func(backup) bool) (expired []entry) {
 	if at := slices.IndexFunc(all, func(e entry) bool { return w.misdated(e.backup) }); at >= 0 {
 		all = slices.Concat(all[at:], all[:at])
 	}
@@ -56,7 +57,7 @@ func (w *Worker) expired(all []entry, made backup) (expired []entry) {
 			remove = w.cfg.Keep > 0 && complete >= w.cfg.Keep
 			complete++
 		default:
-			remove = w.superseded(e.backup, made)
+			remove = superseded(e.backup)
 		}
 		if remove {
 			expired = append(expired, e)
@@ -67,10 +68,18 @@ func (w *Worker) expired(all []entry, made backup) (expired []entry) {
 
 func (w *Worker) misdated(b backup) bool { return b.taken.After(w.cfg.Now().Add(maxSkew)) }
 
-// superseded reports whether an unfinished backup is given up because another was made. If its node
-// is still at work, that backup fails; nothing else depends on this guess.
-func (w *Worker) superseded(unfinished, made backup) bool {
-	return unfinished.node == made.node || made.taken.Sub(unfinished.taken) >= w.cfg.Every || w.misdated(unfinished)
+// superseded returns a function that reports whether an unfinished backup is given up, now that
+// another was made. If its node is still at work, that backup fails; nothing else depends on this
+// guess.
+func (w *Worker) superseded(ctx context.Context, made backup) func(unfinished backup) bool {
+	idle := map[string]bool{}
+	for id, a := range w.answers(ctx) {
+		idle[id.Short()] = !a.Busy
+	}
+	return func(b backup) bool {
+		older := made.taken.Sub(b.taken)
+		return b.node == made.node || idle[b.node] && older >= 0 || older >= w.cfg.Every || w.misdated(b)
+	}
 }
 
 // clean removes the partly written files of some backups.

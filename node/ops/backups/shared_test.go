@@ -135,7 +135,7 @@ func TestABackupThatCannotBeReadBackIsKeptButDoesNotCount(t *testing.T) {
 			}
 		}
 		denied.Store(false)
-		c.after(30*time.Minute, at("0001", "a"), at("0011", "b"))
+		c.after(30*time.Minute, at("0011", "b")) // it is read at last, and replaces the older one
 		c.expect(noKey, 1, "a")
 		if problems := append(first.Problems(), later.Problems()...); len(problems) > 0 {
 			c.Errorf("after it was read, they report %+v", problems)
@@ -219,5 +219,24 @@ func TestTheBlocksOfABackupGoAfterItsFile(t *testing.T) {
 		c.files.set("b")
 		time.Sleep(time.Hour)
 		c.expect(noKey, 1, "b")
+	})
+}
+
+func TestANodeThatAlwaysFailsHalfwayDoesNotKeepBlocksForEver(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.files.set("0")
+		c.start("a", refusing(errors.New("no space"), func(op, name string) bool { return op == "write" && strings.HasSuffix(name, ".gvb") }))
+		c.start("b", func(cfg *backups.Config) {
+			cfg.Storage = intercepted{cfg.Storage, func(_ context.Context, _, _ string, do func() error) error {
+				time.Sleep(time.Second) // so that the other node is first
+				return do()
+			}}
+		})
+		time.Sleep(30 * time.Minute)
+		for _, content := range []string{"1", "2", "3"} {
+			c.files.set(content)
+			time.Sleep(time.Hour)
+		}
+		c.expect(noKey, 2, "2", "3")
 	})
 }
