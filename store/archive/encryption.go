@@ -120,6 +120,15 @@ func (i Identities) decrypt(file io.Reader) (io.Reader, error) {
 	return d, d.explain(err)
 }
 
+// unseal reverses Recipients.Seal.
+func (i Identities) unseal(block []byte) ([]byte, error) {
+	plain, err := i.decrypt(bytes.NewReader(block))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(plain)
+}
+
 // decrypted tells damage from errors of the source.
 type decrypted struct {
 	plain  io.Reader

@@ -101,18 +101,23 @@ func (f folder) Open(_ context.Context, name string) (io.ReadCloser, error) {
 
 // block returns the content of a shared block.
 func (s *Stored) block(cluster string, r Reference) ([]byte, error) {
-	data, err := ReadShared(s.ctx, s.from, cluster, r.Name)
-	if err != nil || store.BlockIDOf(data) == r.ID {
-		return data, err
+	stored, err := ReadShared(s.ctx, s.from, cluster, r.Name)
+	if err != nil {
+		return nil, err
 	}
-	plain, err := s.identities.decrypt(bytes.NewReader(data))
-	if err == nil {
-		data, err = io.ReadAll(plain)
+	if bytes.HasPrefix(stored, []byte(ageMagic)) {
+		var data []byte
+		if data, err = s.identities.unseal(stored); err == nil && store.BlockIDOf(data) == r.ID {
+			return data, nil
+		}
 	}
-	if errors.Is(err, ErrDamaged) || err == nil && store.BlockIDOf(data) != r.ID {
-		return nil, damagedf("%w: %s has other content", ErrBlock, r.Name.Path(cluster))
+	switch {
+	case store.BlockIDOf(stored) == r.ID: // it is not encrypted, or a user has uploaded an age file
+		return stored, nil
+	case errors.Is(err, ErrEncrypted), errors.Is(err, ErrIdentity):
+		return nil, err
 	}
-	return data, err
+	return nil, damagedf("%w: %s has other content", ErrBlock, r.Name.Path(cluster))
 }
 
 // maxShared is the maximum size of a shared block as it is stored.

@@ -240,3 +240,18 @@ func TestANodeThatAlwaysFailsHalfwayDoesNotKeepBlocksForEver(t *testing.T) {
 		c.expect(noKey, 2, "2", "3")
 	})
 }
+
+func TestAFileThatAUserEncryptedComesBackUnchanged(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		recipients, key := keyPair(c.T)
+		upload, err := recipients.Seal([]byte("a diary"))
+		if err != nil {
+			c.Fatal(err)
+		}
+		c.files.set(string(upload))
+		c.start("a", nil)
+		time.Sleep(30 * time.Minute)
+		c.expect(noKey, 1, string(upload))
+		c.expect(key, 1, string(upload))
+	})
+}
