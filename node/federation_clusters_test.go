@@ -464,10 +464,6 @@ func (s twinStory) moderation() {
 	}
 	mustValue(admin.SetDomainRule(s.ctx, host, social.NewDomainRule{Action: social.DomainSuspend}))
 	s.isGone(s.cy, copied)
-	s.becomes("the follows between the clusters", "0 0", func() any {
-		server := mustValue(admin.Servers(s.ctx, social.ServerQuery{}, twinPage)).Items[0]
-		return fmt.Sprint(server.Followers, server.Following)
-	})
 	later := s.cy.posts(client.NewPost{Text: "not for the suspended"})
 	s.cy.cluster.converge()
 	s.is("the post at its URI", s.neighbour.lookUp(s.cy.uriOf(later)), "")

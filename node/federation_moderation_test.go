@@ -19,6 +19,7 @@ import (
 func TestAdminsModerateDomains(t *testing.T) {
 	inboundCases(t, sharded,
 		(*inboundWorld).aSuspensionCutsWhatItsPreviewSaysAndCanBeLifted,
+		(*inboundWorld).aSuspensionThatIsLiftedInTimeLosesNothing,
 		(*inboundWorld).aLimitedDomainReachesOnlyItsFollowers,
 		(*inboundWorld).aRuleForTheDomainOfAddressesCoversTheirHost,
 		(*inboundWorld).refusedMediaAreNeitherFetchedNorShown,
@@ -49,7 +50,7 @@ func (w *inboundWorld) aSuspensionCutsWhatItsPreviewSaysAndCanBeLifted() {
 	w.send(bad, bad.Activity("Follow", w.adaURI), inboundBoost(bad, own))
 	w.send(fan, fan.Activity("Follow", w.adaURI), fan.Activity("Like", own))
 	w.send(other, inboundBoost(other, note["id"]))
-	w.equal("{2 {2 1}}", mustValue(w.operator().DomainImpact(w.ctx, bad.Host)))
+	w.equal("{2 {2 1} 2 false}", mustValue(w.operator().DomainImpact(w.ctx, bad.Host)))
 	w.refused(403, "role")(w.ada.DomainImpact(w.ctx, bad.Host))
 
 	w.crash(2)
@@ -57,9 +58,12 @@ func (w *inboundWorld) aSuspensionCutsWhatItsPreviewSaysAndCanBeLifted() {
 	w.rule(bad.Host, social.DomainSuspend)
 	w.start(2)
 	w.settle()
-	w.lacks(note)
+	w.refused(404, "")(w.ada.GetPost(w.ctx, p.ID))
 	w.refused(404, "")(w.ada.User(w.ctx, idOf(fan)))
 	w.equal("[public] [] {0 0 0 0}", textsOn(w.ada.Home(w.ctx, firstPage)), textsOn(w.ada.UserPosts(w.ctx, idOf(other), firstPage)), *w.view(id).Counts)
+	w.sweep(social.DomainGraceDays)
+	w.logInAgain()
+	w.lacks(note)
 	w.equal("{0 0} {0 0} {1 0} suspend", w.server(bad.Host).ServerFollows, w.server(fan.Host).ServerFollows, w.server(other.Host).ServerFollows, w.server(fan.Host).Rule)
 	w.has(mustValue(w.operator().AuditLog(w.ctx, firstPage)).Items[0].Summary, "suspended the domain "+bad.Host)
 	w.refused(409, "its domain")(w.operator().Moderate(w.ctx, social.NewAction{Action: social.ActRestore, User: idOf(bad)}))
@@ -68,6 +72,38 @@ func (w *inboundWorld) aSuspensionCutsWhatItsPreviewSaysAndCanBeLifted() {
 	w.settle()
 	w.equal("false false", w.relation(bad).Following, w.relation(fan).FollowedBy)
 	w.equal(fmt.Sprint([]any{note["id"]}), w.search(note["id"]))
+}
+
+func (w *inboundWorld) aSuspensionThatIsLiftedInTimeLosesNothing() {
+	id, own := w.write(client.NewPost{Text: "public"})
+	shown := func() string {
+		return fmt.Sprint(textsOn(w.ada.Home(w.ctx, firstPage)), len(mustValue(w.ada.Conversations(w.ctx, firstPage)).Items), w.view(id).Counts.Likes,
+			len(mustValue(w.ada.Followers(w.ctx, client.Me, firstPage)).Items), len(mustValue(w.ada.Following(w.ctx, client.Me, firstPage)).Items))
+	}
+	without := shown()
+	a := w.followed("zoe")
+	w.send(a, a.Activity("Follow", w.adaURI), a.Activity("Like", own))
+	w.create(a, a.Note("for all"))
+	w.create(a, inboundWith(w.mentioning(a, "for ada"), "to", []string{w.adaURI}, "cc", []string{}))
+	w.settle()
+	before, sent := shown(), len(a.Inbox())
+	w.has(before, "for ada for all", "] 1 1 2 1")
+	for _, lift := range []func(){
+		func() { w.succeeds(w.operator().RemoveDomainRule(w.ctx, a.Host)) },
+		func() { w.rule(a.Host, social.DomainNone) },
+	} {
+		w.rule(a.Host, social.DomainSuspend)
+		w.equal(without, shown())
+		w.sweep(social.DomainGraceDays - 1) // the second suspension has a period of its own
+		w.logInAgain()
+		lift()
+		w.settle()
+		w.equal(before, shown())
+	}
+	w.sweep(social.DomainGraceDays)
+	w.logInAgain()
+	w.equal(before+" [] [follow like mention]", shown(), typesSince(a, sent), w.notified(a))
+	w.succeeds(w.ada.Unfollow(w.ctx, client.Me, idOf(a)))
 }
 
 func (w *inboundWorld) aLimitedDomainReachesOnlyItsFollowers() {
@@ -95,11 +131,13 @@ func (w *inboundWorld) aRuleForTheDomainOfAddressesCoversTheirHost() {
 		s.Handle("https://"+s.Host+"/.well-known/webfinger?resource=acct%3Azoe%40"+s.Host, finger)
 	}
 	w.send(a, a.Activity("Follow", w.adaURI))
-	w.equal("{1 {1 0}}", mustValue(w.operator().DomainImpact(w.ctx, brand.Host)))
+	w.equal("{1 {1 0} 0 false}", mustValue(w.operator().DomainImpact(w.ctx, brand.Host)))
 	w.rule(brand.Host, social.DomainSuspend)
 	note := a.Note("under another name")
 	w.send(a, a.Activity("Create", note))
 	w.lacks(note)
+	w.sweep(social.DomainGraceDays)
+	w.logInAgain()
 	w.equal("{0 0}", w.server(a.Host).ServerFollows)
 }
 
@@ -139,11 +177,12 @@ func (w *inboundWorld) aBlocklistIsImportedOnceAndExportedAgain() {
 		return fmt.Sprint(done.Added, done.Kept, done.Impact, done.Failed)
 	}
 	const failed = " [{4 sp*m.example domain: is obfuscated; ask the list's author for the full name}]"
-	w.equal("3002 1 {1 {1 0}}"+failed, load(true))
-	w.equal("3002 1 {1 {1 0}}"+failed, load(false))
-	w.equal("0 3003 {0 {0 0}}"+failed, load(false))
+	w.equal("3002 1 {1 {1 0} 0 false}"+failed, load(true))
+	w.equal("3002 1 {1 {1 0} 0 false}"+failed, load(false))
+	w.equal("0 3003 {0 {0 0} 0 false}"+failed, load(false))
 	w.settle()
-	w.equal("{0 0}", w.server(fan.Host).ServerFollows)
+	w.refused(404, "")(w.ada.User(w.ctx, idOf(fan)))
+	w.equal("{1 0}", w.server(fan.Host).ServerFollows)
 
 	var exported bytes.Buffer
 	w.succeeds(w.operator().ExportBlocklist(w.ctx, &exported))

@@ -126,6 +126,10 @@ func (w *inboundWorld) aSuspendedDomainGetsOnlyTheEndsOfFollows() {
 	w.rule(a.Host, social.DomainSuspend)
 	w.succeeds(w.ada.DeletePost(w.ctx, id))
 	w.settle()
+	w.equal("[]", typesSince(a, before))
+	w.sweep(social.DomainGraceDays)
+	w.logInAgain()
+	w.settle()
 	w.equal("[Reject Follow Undo Follow]", typesSince(a, before))
 }
 

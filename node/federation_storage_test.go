@@ -109,11 +109,13 @@ func (w *inboundWorld) sweep(days int) {
 	time.Sleep(6 * time.Second)
 }
 
-// logInAgain replaces ada's token, which expires too.
+// logInAgain replaces the members' tokens, which expire too.
 func (w *inboundWorld) logInAgain() {
-	session, _ := w.logIn(0, "ada", "a long password")
-	w.tokens["ada"] = session.Session.Token
-	w.ada = w.as("ada", 0)
+	for _, name := range []string{"ada", "bob"} {
+		session, _ := w.logIn(0, name, "a long password")
+		w.tokens[name] = session.Session.Token
+	}
+	w.ada, w.bob = w.as("ada", 0), w.as("bob", 0)
 }
 
 func (w *inboundWorld) whatMembersHaveInteractedWithStays() {

@@ -13,7 +13,7 @@ type importDomainsVerb struct {
 	staff       `embed:""`
 	destructive `embed:""`
 	File        string `arg:"" type:"existingfile" help:"A CSV file of domain blocks, or a file with one domain on each line."`
-	DryRun      bool   `help:"Only show what would be added, and how many follows that would cut."`
+	DryRun      bool   `help:"Only show what would be added, and how many follows and posts that would affect."`
 }
 
 // Help implements kong.HelpProvider.

@@ -15,7 +15,7 @@ import (
 // domainVerbs show and change the rules for other servers.
 type domainVerbs struct {
 	List    listDomainsVerb   `cmd:"" default:"withargs" help:"List the rules for domains."`
-	Suspend domainRuleVerb    `cmd:"" aliases:"block" help:"Exchange nothing with a domain, and remove its posts and follows."`
+	Suspend domainRuleVerb    `cmd:"" aliases:"block" help:"Exchange nothing with a domain, hide its posts and follows, and remove them after a week."`
 	Limit   domainRuleVerb    `cmd:"" help:"Show the accounts of a domain only to their followers."`
 	Refuse  domainRuleVerb    `cmd:"" help:"Refuse only the media or the reports of a domain."`
 	Allow   domainRuleVerb    `cmd:"" help:"Put a domain on the allow list, or exempt it from the rule of a parent domain."`
@@ -73,13 +73,14 @@ type domainRuleVerb struct {
 	RejectReports bool   `help:"Ignore its reports."`
 	Comment       string `placeholder:"TEXT" help:"A note for other moderators."`
 	PublicComment string `placeholder:"TEXT" help:"A note for those who get the exported list."`
-	DryRun        bool   `help:"Only show how many follows the rule would cut."`
+	DryRun        bool   `help:"Only show how many follows and posts the rule would affect."`
 }
 
 // Help implements kong.HelpProvider.
 func (domainRuleVerb) Help() string {
 	return `It replaces the domain's rule, if there is one, and includes its subdomains. A suspension first says how
-many follows it would cut. These are not restored if it is lifted.
+many follows and posts it affects. They are hidden at once, and removed after 7 days. Until then, they come
+back if you remove or change the rule.
 
   grapevine community domains suspend spam.example --dry-run --secret-file secret
   grapevine community domains suspend spam.example --comment "Only ads." --secret-file secret
@@ -114,16 +115,23 @@ func (v *domainRuleVerb) Run(c *console, called *kong.Context) error {
 		if err != nil {
 			return err
 		}
+		if n.Action == social.DomainSuspend && !c.json {
+			fmt.Fprintf(c.err, "To undo this, run grapevine community domains remove %s within %d days.\n", rule.Domain, social.DomainGraceDays)
+		}
 		return c.show(rule, domainRows(rule))
 	})
 }
 
 // cuts words the impact of a suspension.
 func cuts(i social.DomainImpact) string {
-	if i.Followers+i.Following == 0 {
-		return "cuts no follows"
+	if i.Followers+i.Following+i.Posts == 0 && !i.MorePosts {
+		return "cuts no follows and hides no posts"
 	}
-	return fmt.Sprintf("cuts %d of the members' follows and %d of their followers", i.Following, i.Followers)
+	posts := count(i.Posts, "post")
+	if i.MorePosts {
+		posts = "at least " + posts
+	}
+	return fmt.Sprintf("cuts %d of the members' follows and %d of their followers, and hides %s (for good after %d days)", i.Following, i.Followers, posts, social.DomainGraceDays)
 }
 
 type removeDomainVerb struct {
@@ -134,7 +142,8 @@ type removeDomainVerb struct {
 
 // Help implements kong.HelpProvider.
 func (removeDomainVerb) Help() string {
-	return `The rule of a parent domain then applies, or else the setting --federation.
+	return `The rule of a parent domain then applies, or else the setting --federation. If the domain has been suspended
+for less than 7 days, its posts and follows come back.
 
   grapevine community domains remove spam.example --secret-file secret`
 }

@@ -62,7 +62,7 @@ func (c *Client) DomainRules(ctx context.Context) (social.Page[social.DomainRule
 	return list[social.DomainRule](ctx, c, moderationPath+"domains", social.PageRequest{})
 }
 
-// DomainImpact counts the follows that suspending a domain would cut, as a moderator.
+// DomainImpact counts the follows and posts that suspending a domain would affect, as a moderator.
 func (c *Client) DomainImpact(ctx context.Context, domain string) (out social.DomainImpact, err error) {
 	return out, c.call(ctx, "GET", moderationPath+"domains/"+url.PathEscape(domain)+"/impact", nil, &out)
 }

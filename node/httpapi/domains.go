@@ -53,7 +53,7 @@ func (a *api) domainRuleRoutes() {
 		func(ctx context.Context, _ *struct{}) (*pageReply[social.DomainRule], error) {
 			return whole(a.Moderation.DomainRules(ctx, viewer(ctx)))
 		})
-	register(a, accountOrOperator, moderationOp("get-domain-impact", http.MethodGet, "domains/{domain}/impact", "Count the follows that suspending a domain would cut"),
+	register(a, accountOrOperator, moderationOp("get-domain-impact", http.MethodGet, "domains/{domain}/impact", "Count the follows and posts that suspending a domain would affect"),
 		func(ctx context.Context, in *DomainInput) (*bodyReply[social.DomainImpact], error) {
 			return with(a.Moderation.DomainImpact(ctx, viewer(ctx), in.Domain))
 		})

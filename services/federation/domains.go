@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
@@ -49,9 +50,19 @@ func (c community) applyRules(ctx context.Context, after string) error {
 	return c.queue(ctx, job{Actor: social.Operators, Kind: schema.ApplyRules, Subject: entries[len(entries)-1].Key.Sort})
 }
 
-// purge ends the follows of an account that is suspended here, because its server would go on showing it private
-// posts. If its domain is suspended, its followers, posts, likes and votes go too. The account stays, with the
-// blocks and reports that name it, until it expires.
+// isGraceOver reports whether an account has been suspended with its domain for so long that its content goes.
+// Until then it is only hidden, so that a mistake can be undone.
+func (c community) isGraceOver(a account) bool {
+	return a.DomainStanding == social.Suspended && c.ruleFor(a).Action == social.DomainSuspend &&
+		c.cfg.Now().Sub(a.DomainSince) >= social.DomainGraceDays*24*time.Hour
+}
+
+// losesFollows reports whether an account's follows of members are to be ended.
+func (c community) losesFollows(a account) bool { return a.Suspended || c.isGraceOver(a) }
+
+// purge ends the follows of an account that moderators have suspended, because its server would go on showing it
+// private posts. Once the grace period of a suspended domain is over, its followers, posts, likes and votes go too.
+// The account stays, with the blocks and reports that name it, until it expires.
 func (c community) purge(ctx context.Context, a account) error {
 	remove := func(families ...store.Family) (err error) {
 		for _, f := range families {
@@ -59,10 +70,10 @@ func (c community) purge(ctx context.Context, a account) error {
 		}
 		return err
 	}
-	if !a.SuspendedHere {
+	if !c.losesFollows(a) {
 		return nil
 	}
-	if err := remove(schema.FamilyApplied, schema.FamilyFollowing); err != nil || a.DomainStanding != social.Suspended {
+	if err := remove(schema.FamilyApplied, schema.FamilyFollowing); err != nil || !c.isGraceOver(a) {
 		return err
 	}
 	if err := remove(schema.FamilyApplicant, schema.FamilyFollower, schema.FamilyLiked, schema.FamilyVoted); err != nil {

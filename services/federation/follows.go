@@ -66,7 +66,7 @@ func (c community) answerFollow(ctx context.Context, j job, a attempt) error {
 // endIfForbidden ends a follow that was made just as the account was suspended, or the member blocked its domain.
 func (c community) endIfForbidden(ctx context.Context, follower account, member string) error {
 	blocked, err := c.graph.DomainBlocked(ctx, member, []string{follower.ID})
-	if err != nil || len(blocked) == 0 && !follower.SuspendedHere {
+	if err != nil || len(blocked) == 0 && !c.losesFollows(follower) {
 		return err
 	}
 	return c.graph.EndFollow(ctx, follower.ID, member)

@@ -72,8 +72,8 @@ func (s *Service) Sweep(ctx context.Context) (err error) {
 	return err
 }
 
-// sweep applies the rules for domains to a partition's remote accounts, removes what has expired, and sends
-// the suspensions that other servers have not been told of.
+// sweep applies the rules for domains to a partition's remote accounts, removes what has expired or has been
+// suspended for long enough, and sends the suspensions that other servers have not been told of.
 func (s *Service) sweep(ctx context.Context, p store.Partition) error {
 	ps, in := s.cfg.Partitions, []store.Partition{p}
 	if !ps.Leads(p) || !s.cfg.Rules.HasFederated(ctx) {

@@ -69,7 +69,7 @@ func (c community) followersOn(ctx context.Context, member, host string, ids []s
 		return nil, err
 	}
 	err = c.eachAccount(ctx, x.byHost[host], func(a account) {
-		if !a.SuspendedHere && !a.isDeleted && !blocked[a.ID] {
+		if !c.losesFollows(a) && !a.isDeleted && !blocked[a.ID] {
 			uris = append(uris, a.Origin.URI)
 		}
 	})

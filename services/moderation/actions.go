@@ -135,7 +135,7 @@ func (s *Service) checkRestorable(n social.NewAction, m target) error {
 	case n.Action != social.ActRestore || m.post.ID != "":
 	case standing != "" && standing == m.user.Standing:
 		return social.Errorf(social.Conflict, "@%s is %s because its domain is; change the rule for the domain first", m.user.Username, standing)
-	case m.actor.SuspendedThere && !m.actor.SuspendedHere:
+	case m.actor.SuspendedThere && !m.actor.SuspendedHere():
 		return social.Errorf(social.Conflict, "@%s is suspended by its own server, and returns when that lifts the suspension", m.user.Username)
 	}
 	return nil

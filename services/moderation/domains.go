@@ -176,34 +176,3 @@ func (s *Service) changeDomains(ctx context.Context, entry social.Action, ms ...
 	}
 	return s.Policy.Refresh(ctx)
 }
-
-// DomainImpact returns what suspending a domain would cut.
-func (s *Service) DomainImpact(ctx context.Context, who social.Identity, domain string) (social.DomainImpact, error) {
-	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
-		return social.DomainImpact{}, err
-	}
-	rule, err := s.newDomainRule(domain, social.NewDomainRule{Action: social.DomainSuspend})
-	if err != nil {
-		return social.DomainImpact{}, err
-	}
-	return s.impact(ctx, rule)
-}
-
-// impact counts the follows of the servers that new rules would suspend. It fails rather than report too few.
-func (s *Service) impact(ctx context.Context, rules ...social.DomainRule) (impact social.DomainImpact, _ error) {
-	if err := s.Policy.Refresh(ctx); err != nil {
-		return impact, err
-	}
-	before := s.Policy.KnownFederation()
-	after := before.With(rules...)
-	cut, coverage, err := s.servers(ctx, "", maxServers, func(server social.Server) bool {
-		return before.RuleFor(server.Host, server.Domain).Action != social.DomainSuspend && after.RuleFor(server.Host, server.Domain).Action == social.DomainSuspend
-	})
-	if err == nil && coverage.Answered < coverage.Asked {
-		err = social.Errorf(social.Unavailable, "the follows cannot be counted while a part of the cluster is unreachable; try again later")
-	}
-	for _, server := range cut {
-		impact.Servers, impact.Followers, impact.Following = impact.Servers+1, impact.Followers+server.Followers, impact.Following+server.Following
-	}
-	return impact, err
-}

@@ -17,7 +17,7 @@ type DomainRule struct {
 
 // NewDomainRule is the input for a DomainRule.
 type NewDomainRule struct {
-	Action        DomainAction `json:"action" enum:"suspend,limit,none,allow" doc:"suspend: nothing is exchanged with the domain, and its posts and follows are removed. limit: its accounts are silenced. none: only the options apply. allow: it is on the allow list, or exempt from the rule of a parent domain."`
+	Action        DomainAction `json:"action" enum:"suspend,limit,none,allow" doc:"suspend: nothing is exchanged with the domain, and its accounts, posts and follows are hidden. They are removed after 7 days, unless the suspension is lifted. limit: its accounts are silenced. none: only the options apply. allow: it is on the allow list, or exempt from the rule of a parent domain."`
 	RejectMedia   bool         `json:"reject_media,omitempty" doc:"Its pictures, video and audio are not fetched or shown."`
 	RejectReports bool         `json:"reject_reports,omitempty" doc:"Its reports are ignored."`
 	Comment       string       `json:"comment,omitempty" maxLength:"1000" doc:"For other moderators."`
@@ -94,10 +94,15 @@ const (
 	ActImportDomainRules Act = "import_domain_rules"
 )
 
-// DomainImpact is what suspending domains would cut.
+// DomainGraceDays is how long the posts and follows of a suspended domain are only hidden, before they are removed.
+const DomainGraceDays = 7
+
+// DomainImpact is what suspending domains would hide, and remove after DomainGraceDays.
 type DomainImpact struct {
 	Servers int `json:"servers" doc:"Known servers that are not suspended yet, and would be."`
 	ServerFollows
+	Posts     int  `json:"posts" doc:"Their posts that are stored here, including direct ones and reposts."`
+	MorePosts bool `json:"more_posts,omitempty" doc:"There may be more posts: too many remote accounts are stored to check them all."`
 }
 
 // ImportedDomainRules is the result of importing a list of domain blocks.

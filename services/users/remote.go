@@ -52,10 +52,9 @@ func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, 
 	}
 	ms := []store.Mutation{schema.Set(schema.User(u.ID), schema.RemoteUser(u, a)...)}
 	if a.DomainStanding != was.DomainStanding {
-		field, further := domainStanding(u.ID, a.DomainStanding)
-		ms[0].Fields = append(ms[0].Fields, field)
-		ms = append(ms, further...)
-	} else if a.SuspendedThere != was.SuspendedThere {
+		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldDomainStanding, string(a.DomainStanding)))
+	}
+	if a.DomainStanding != was.DomainStanding || a.SuspendedThere != was.SuspendedThere {
 		ms = append(ms, schema.ReachChanged(u.ID, schema.ReachStanding))
 	}
 	if err != nil {
@@ -78,22 +77,12 @@ func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, 
 	return s.Remote(ctx, u.ID)
 }
 
-// domainStanding returns the field and the further mutations that give an account the standing of its domain.
-func domainStanding(id string, standing social.Standing) (store.FieldValue, []store.Mutation) {
-	ms := []store.Mutation{schema.ReachChanged(id, schema.ReachStanding)}
-	if standing == social.Suspended {
-		ms = append(ms, schema.FederationJob{Actor: id, Kind: schema.PurgeAccount}.Put())
-	}
-	return schema.Text(schema.FieldDomainStanding, string(standing)), ms
-}
-
 // DomainRuleChanges returns the mutations that make a stored remote account match the rule for its domain, if any.
 func DomainRuleChanges(u social.User, a schema.Actor, rule social.NewDomainRule) []store.Mutation {
 	ms := []store.Mutation{schema.Set(schema.User(u.ID))}
 	if standing := rule.Action.Standing(); standing != a.DomainStanding {
-		field, further := domainStanding(u.ID, standing)
-		ms[0].Fields = append(ms[0].Fields, field)
-		ms = append(ms, further...)
+		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldDomainStanding, string(standing)))
+		ms = append(ms, schema.ReachChanged(u.ID, schema.ReachStanding))
 	}
 	if rule.RejectMedia && u.Avatar+u.Header != "" {
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldAvatar, ""), schema.Text(schema.FieldHeader, ""))

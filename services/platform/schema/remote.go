@@ -56,9 +56,13 @@ type Actor struct {
 	// These are not in the document.
 	FirstSeen      time.Time       `json:"-"`
 	DomainStanding social.Standing `json:"-"`
-	SuspendedHere  bool            `json:"-"` // by moderators, or with its domain
+	DomainSince    time.Time       `json:"-"` // when it got that standing
+	Suspended      bool            `json:"-"` // by moderators
 	SuspendedThere bool            `json:"-"` // by its own server
 }
+
+// SuspendedHere reports whether moderators have suspended the account, or its domain.
+func (a Actor) SuspendedHere() bool { return a.Suspended || a.DomainStanding == social.Suspended }
 
 // Contact is what stays of a remote account that moderators have deleted, so that its server can be told that its
 // follows have ended. It is the Document in FieldContact, and then that of the Departed row.
@@ -94,7 +98,10 @@ func ContactOf(user string, rows []crdt.Row) (c Contact) {
 func DecodeActor(row crdt.Row) (a Actor, err error) {
 	err = decodeOptional(row, FieldActor, &a)
 	a.FirstSeen, a.DomainStanding = FirstSeen(row), DomainStanding(row)
-	a.SuspendedHere, a.SuspendedThere = IsSet(row, FieldSuspended) || a.DomainStanding == social.Suspended, IsSet(row, FieldSuspendedThere)
+	a.Suspended, a.SuspendedThere = IsSet(row, FieldSuspended), IsSet(row, FieldSuspendedThere)
+	if standing, ok := row.Field(FieldDomainStanding); ok {
+		a.DomainSince = standing.Time.Time()
+	}
 	return a, err
 }
 

@@ -8,12 +8,14 @@ import { download, failedRows } from './transfer.js';
 
 const actions = { suspend: 'Suspend', limit: 'Limit', none: 'Only the options below', allow: 'Allow' };
 const effects = {
-  suspend: 'Nothing is exchanged with it. Its posts and follows are removed, and do not come back.', limit: 'Only their followers see its accounts’ posts.',
+  suspend: 'Nothing is exchanged with it. Its posts and follows are hidden, and removed after 7 days.', limit: 'Only their followers see its accounts’ posts.',
   none: '', allow: 'It is on the allow list, or exempt from the rule of a parent domain.',
 };
 const ruled = { suspend: 'Suspended', limit: 'Limited', allow: 'Allowed' };
 const pill = (text, kind = '') => text && [el('span', { class: `pill ${kind}` }, text), ' '];
-const cuts = ({ followers, following }) => el('p', {}, followers + following ? `This ends ${many(following, 'follow')} by members, and members lose ${many(followers, 'follower')}.` : 'This ends no follows.');
+const cuts = ({ followers, following, posts, more_posts: hasMore }) => el('p', {}, followers + following + posts || hasMore
+  ? `This hides ${many(following, 'follow')} by members, ${many(followers, 'follower')} and ${hasMore ? 'at least ' : ''}${many(posts, 'post')}. They are removed after 7 days, unless you lift the suspension.`
+  : 'This affects no follows or posts.');
 
 function settings({ federation: mode = 'off', federation_domain: domain, signed_fetches: isSigned = false, remote_days: days = 30 }) {
   async function save(f) {
