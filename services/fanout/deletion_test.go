@@ -302,8 +302,8 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 			time.Sleep(time.Minute)
 			synctest.Wait()
 			for _, e := range w.entries(before) {
-				if e.Key.Family == schema.FamilyUnreferencedFile || e.Key.Family == schema.FamilyNeverPublic {
-					continue // services/platform/files and services/changes remove them after a while
+				if e.Key.Family == schema.FamilyUnreferencedFile || e.Key.Family == schema.FamilyNeverPublic || e.Key.Family == schema.FamilyTies {
+					continue // services/platform/files, services/changes and services/restoring remove them after a while
 				}
 				if e.Key.Family == schema.FamilyFederationJob {
 					continue // services/federation runs them, also after the deletion

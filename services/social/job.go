@@ -32,7 +32,7 @@ type Job struct {
 	Progress    *JobProgress    `json:"progress,omitempty" doc:"How far an import has got, while it runs."`
 
 	CreatedAt   time.Time  `json:"created_at"`
-	RunAt       *time.Time `json:"run_at,omitempty" doc:"When a waiting job is due."`
+	RunAt       *time.Time `json:"run_at,omitempty" doc:"When a waiting job is due. In the year 3000 if it came due before a backup was restored: then it waits until it is retried, or the operator releases it."`
 	LeasedUntil *time.Time `json:"leased_until,omitempty" doc:"When the lease of a leased job expires."`
 	FinishedAt  *time.Time `json:"finished_at,omitempty"`
 }

@@ -27,6 +27,9 @@ func (d *derivation) account(ctx context.Context, user string, row crdt.Row) err
 	if err := d.releaseName(ctx, user, credential.Username); err != nil {
 		return err
 	}
+	if err := d.recordTies(ctx, user, row); err != nil {
+		return err
+	}
 	if err := d.purgeAccount(ctx, user); err != nil {
 		return err
 	}

@@ -59,7 +59,10 @@ func (d *derivation) getWithDeparted(k store.Key) (row crdt.Row, departed bool, 
 	if err != nil {
 		return row, false, err
 	}
-	return rows[0], rows[1].Exists(), nil
+	if rows[0].Exists() && rows[1].Exists() {
+		departed, err = d.stillDeparted(user)
+	}
+	return rows[0], departed, err
 }
 
 // departed reports whether an account is known to be deleted.
@@ -67,11 +70,24 @@ func (d *derivation) departed(user string) (bool, error) {
 	if user == "" {
 		return false, nil
 	}
-	if departed, known := d.deletedAccounts[user]; known {
-		return departed, nil
+	departed, known := d.deletedAccounts[user]
+	if !known {
+		row, err := d.get(schema.Departed(user))
+		if departed = row.Exists(); err != nil {
+			return false, err
+		}
 	}
-	row, err := d.get(schema.Departed(user))
-	return row.Exists(), err
+	if !departed {
+		return false, nil
+	}
+	return d.stillDeparted(user)
+}
+
+// stillDeparted asks all reachable owners whether an account is deleted. If it has been restored, its rows
+// can reach a node before the removal of its departed row does.
+func (d *derivation) stillDeparted(user string) (bool, error) {
+	rows, err := d.rows.GetMany(consistency.Everyone(d.reads), []store.Key{schema.Departed(user)})
+	return err == nil && rows[0].Exists(), err
 }
 
 // errPostponed postpones the consequences of one row.

@@ -76,7 +76,7 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 		return nil
 	case d.isHistory(cause.At.Time()):
 		return nil
-	case !exists && restored:
+	case !exists && (restored || time.Since(cause.At.Time()) > lateAge):
 		if before, err := d.notifiedBefore(user, stored, cause.At); err != nil || before {
 			return err
 		}
@@ -98,6 +98,10 @@ func (d *derivation) syncNotification(ctx context.Context, k store.Key) error {
 	}
 	return err
 }
+
+// lateAge is the age from which an action may have been restored with its account, which leaves no mark in the
+// recipient's slot.
+const lateAge = 10 * time.Second
 
 // historyAge is longer than network splits last.
 const historyAge = 7 * 24 * time.Hour

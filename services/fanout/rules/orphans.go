@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -31,6 +32,13 @@ func (s *Set) orphans(ctx context.Context, keys []store.Key) (orphaned []store.K
 		}
 	}
 	deleted := s.deleted(ctx, actors)
+	suspects := slices.DeleteFunc(slices.Clone(actors), func(id string) bool { return !deleted[id] })
+	for _, id := range suspects {
+		delete(deleted, id)
+	}
+	if len(suspects) > 0 { // one owner may not know yet that an account has been restored
+		maps.Copy(deleted, s.deleted(consistency.Everyone(ctx), suspects))
+	}
 	for i, k := range keys {
 		switch is, known := deleted[actors[i]]; {
 		case is:

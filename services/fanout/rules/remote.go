@@ -85,6 +85,9 @@ func (d *derivation) removeIfDeparted(ctx context.Context, user string, row crdt
 
 // departure cleans up after a deleted account, whose user row may have arrived first if it is remote.
 func (d *derivation) departure(ctx context.Context, user string) error {
+	if departed, err := d.stillDeparted(user); err != nil || !departed {
+		return err
+	}
 	if social.IsRemote(user) {
 		row, err := d.get(schema.User(user))
 		if err == nil {

@@ -57,6 +57,11 @@ func hooksOf(ctx context.Context, rows store.Rows, user string) ([]schema.Hook, 
 // time of the event. Webhooks in unreachable partitions are skipped, because the change to the post
 // must not wait for them.
 func (d *derivation) hookPost(ctx context.Context, event, subject string, p social.Post, concerned ...string) error {
+	if event == social.PostCreated || event == social.PostEdited {
+		if restored, err := d.restoredAt(schema.Post(p.ID).Slot); err != nil || restored != 0 && social.TimeOf(subject).Before(restored.Time()) {
+			return err
+		}
+	}
 	about := schema.EventDetails{Post: p}
 	var ms []store.Mutation
 	for i, user := range concerned {

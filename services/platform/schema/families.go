@@ -178,6 +178,8 @@ const (
 
 	// Backups.
 	FamilyRestored store.Family = 120
+	FamilyOverdue  store.Family = 121
+	FamilyTies     store.Family = 122
 
 	// HTTPS.
 	FamilyCertificate store.Family = 125
@@ -390,8 +392,12 @@ var kinds = [256]Kind{
 	FamilyCachedPreview:  {"cached link preview", "slot", from(FamilyPreviewRequest), never, nobody, notExported, plain, 5},
 	FamilyRemovedTrend:   {"removed trends", "community/trend", source, never, nobody, notExported, plain, 5},
 
-	// When a backup was restored into a slot.
+	// When a backup was restored into a slot, the work that this has held back, and what a deleted account
+	// may get back. services/restoring removes the last two.
 	FamilyRestored: {"restore mark", "slot", from(FamilyUser), never, nobody, notExported, plain, 3},
+	FamilyOverdue: {"overdue work", "state/family/row",
+		from(FamilyJob, FamilyWebhookDelivery, FamilyFederationJob, FamilyActivityDelivery), never, nobody, notExported, indexed, 6},
+	FamilyTies: {"ties of a deleted account", "name", from(FamilyCredential), never, nobody, notExported, indexed, 6},
 
 	// The certificate of --acme and the orders for it, encrypted.
 	FamilyCertificate: {"TLS certificates", "community/part/scope/number", source, never, nobody, notExported, plain, 5},

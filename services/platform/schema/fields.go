@@ -310,6 +310,13 @@ const (
 	FieldRetry  uint8 = 1  // of a federation job or delivery: see Retry
 )
 
+// The fields that a restore writes.
+const (
+	FieldOverdue    uint8 = 2   // of a federation job or delivery: it waits for the operator
+	FieldRestoring  uint8 = 121 // of a credential row, while the account is being restored
+	FieldRestoredBy uint8 = 121 // of a post row: the restore of its account that brought it back
+)
+
 // FieldPlanned holds the time from which a schedule's next run is computed.
 const FieldPlanned uint8 = 1
 
@@ -330,7 +337,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldDomainStanding: "standing of the domain", FieldAliases: "aliases", FieldMovedTo: "moved to", FieldSuspendedThere: "suspended by its server",
 	},
 	FamilyCredential: {
-		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username",
+		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username", FieldRestoring: "being restored",
 		FieldEmail: "email address", FieldNewEmail: "new email address", FieldFactor: "second factor", FieldNewFactor: "new second factor",
 		FieldFactorUsed: "last two-factor code", FieldContact: "URI and inbox",
 	},
@@ -345,7 +352,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyAccessKey:   {FieldSecretID: "cluster secret ID"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
-		FieldPreview: "link preview", FieldAmended: "amended at", FieldEditedAt: "edited at",
+		FieldPreview: "link preview", FieldAmended: "amended at", FieldEditedAt: "edited at", FieldRestoredBy: "restored by",
 
 		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldMediaDuration: "duration of media", FieldRepostOf: "repost of", FieldImported: "imported",
 		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned", FieldThread: "thread",
@@ -394,8 +401,8 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyAnnouncement: {FieldAnnouncement: "content"},
 
 	FamilyServer:           {FieldHealth: "health", FieldLastReceived: "last received", FieldAddressDomain: "domain of addresses"},
-	FamilyFederationJob:    {FieldRetry: "retry"},
-	FamilyActivityDelivery: {FieldRetry: "retry"},
+	FamilyFederationJob:    {FieldRetry: "retry", FieldOverdue: "overdue"},
+	FamilyActivityDelivery: {FieldRetry: "retry", FieldOverdue: "overdue"},
 }
 
 // FieldName returns the name of a field as shown to operators, or "" if the kind of row has no such

@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"grapevine/crdt"
@@ -23,4 +25,25 @@ func RestoreMarks(rows []store.Entry, now time.Time) []store.Entry {
 		}
 	}
 	return marks
+}
+
+// WithFields returns a row of a backup with some fields set under each of its births. Its time stays the same, so
+// fan-out still takes it for a restored row.
+func WithFields(row crdt.Row, fields ...store.FieldValue) crdt.Row {
+	row.Fields = slices.Clone(row.Fields)
+	for _, f := range fields {
+		at := row.Time()
+		row.Fields = slices.DeleteFunc(row.Fields, func(old crdt.Field) bool { return old.ID == f.ID })
+		for _, b := range row.Births {
+			row.Fields = append(row.Fields, crdt.Field{ID: f.ID, Birth: b.Dot, Dot: b.Dot, Time: at, Value: f.Value})
+		}
+	}
+	slices.SortStableFunc(row.Fields, func(a, b crdt.Field) int { return cmp.Or(cmp.Compare(a.ID, b.ID), a.Birth.Compare(b.Birth)) })
+	return row
+}
+
+// Beside returns the row that a put would create, to be restored along with a row of a backup, whose time it takes.
+func Beside(saved crdt.Row, put store.Mutation) store.Entry {
+	row := crdt.Row{Births: []crdt.Birth{{Dot: saved.Births[0].Dot, Time: saved.Time(), Value: put.Value}}}
+	return store.Entry{Key: put.Key, Row: WithFields(row, put.Fields...)}
 }

@@ -90,8 +90,8 @@ func Notice(user, notice string) store.Key { return pair(FamilyNotice, user, not
 // FormerName is the key of a name that a user had and whose claim is to be released.
 func FormerName(user, name string) store.Key { return pair(FamilyFormerName, user, name) }
 
-// Departed is the key that marks an account and all its data as deleted. The row is permanent and
-// holds only the id. It makes fan-out remove rows that arrive later from nodes that had not
+// Departed is the key that marks an account and all its data as deleted. The row holds only the id, and
+// stays unless the account is restored. It makes fan-out remove rows that arrive later from nodes that had not
 // received the deletion.
 func Departed(user string) store.Key { return single(FamilyDeparted, user) }
 

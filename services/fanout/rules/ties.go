@@ -1,0 +1,65 @@
+package rules
+
+import (
+	"context"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// recordTies writes the schema.Ties of a deleted member, before the clean-up removes the rows that they describe.
+func (d *derivation) recordTies(ctx context.Context, user string, credential crdt.Row) error {
+	deletion, _ := credential.Field(schema.FieldGone)
+	isRecorded := func() (bool, error) {
+		row, err := d.get(schema.TiesOf(user))
+		return row.Time() >= deletion.Time, err // an older row is from before a restore
+	}
+	if recorded, err := isRecorded(); err != nil || recorded || social.IsRemote(user) {
+		return err
+	}
+	ties, err := d.ties(user)
+	if err != nil {
+		return err
+	}
+	if recorded, err := isRecorded(); err != nil || recorded { // another owner may have begun the clean-up meanwhile
+		return err
+	}
+	if err := d.add(ctx, store.Mutation{Key: schema.TiesOf(user), Op: store.Put, Value: schema.EncodeTies(ties)}); err != nil {
+		return err
+	}
+	return d.flush(ctx)
+}
+
+func (d *derivation) ties(user string) (t schema.Ties, _ error) {
+	var ofAccount, ofPosts []store.Key
+	collect := func(into *[]store.Key, parent store.Key, families []store.Family) error {
+		for _, f := range families {
+			if len(*into) > schema.MaxTies {
+				break
+			}
+			err := d.each(f, parent, func(e store.Entry) error {
+				if len(*into) <= schema.MaxTies {
+					*into = append(*into, e.Key)
+				}
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if err := collect(&ofAccount, schema.User(user), schema.AccountTies()); err != nil {
+		return t, err
+	}
+	err := d.each(schema.FamilyAuthorPost, schema.User(user), func(e store.Entry) error {
+		return collect(&ofPosts, schema.Post(schema.Other(e.Key)), schema.PostTies())
+	})
+	if err != nil {
+		return t, err
+	}
+	blockers, err := d.rows.Scan(d.reads, schema.Of(schema.FamilyBlockedBy, user, "", false, schema.MaxTiedBlockers))
+	return schema.Ties{Accounts: schema.NewTieSet(ofAccount), Posts: schema.NewTieSet(ofPosts), Blockers: schema.Others(blockers)}, err
+}
