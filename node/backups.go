@@ -6,10 +6,14 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/ops/backups"
 	"grapevine/node/ops/operator"
+	"grapevine/services/restoring"
+	"grapevine/store"
 )
 
 // backups returns the service that reads and writes this node's backups.
-func (n *Node) backups() operator.Backups { return operator.Backups{Store: n.store, Blocks: n.blocks} }
+func (n *Node) backups() operator.Backups {
+	return operator.Backups{Store: n.store, Blocks: n.blocks, Hold: func(rows []store.Entry) []store.Entry { return restoring.Hold(rows, n.deps.Now()) }}
+}
 
 // startBackups serves partitions to nodes that take backups and, if backup storage is configured,
 // takes part in scheduled backups. It returns a function that reports problems with the scheduled

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/node/client"
 	"grapevine/p2p/simnet"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/consistency"
@@ -299,6 +300,60 @@ func TestOldPostsAreNotSentAndKeysSurviveARestore(t *testing.T) {
 		ada.seen = ""
 		m.post(0, ada, "after the restore")
 		m.wantGot("Create", zoe.Server)
+	})
+}
+
+func TestActivitiesThatWereDueBeforeARestoreWaitForTheOperator(t *testing.T) {
+	t.Parallel()
+	backup := mustValue(os.Create(filepath.Join(t.TempDir(), "backup")))
+	defer backup.Close()
+	var backedUp time.Time
+	layout{nodes: 2, copies: 3}.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe := m.signUp(0, "ada"), m.remote("near.example")
+		m.followedBy(ada, zoe)
+		zoe.Handle("https://near.example/inbox", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
+		m.post(0, ada, "not sent yet")
+		time.Sleep(time.Second)
+		mustValue(m.operator().BackUp(m.t.Context(), backup, false, nil))
+		backedUp = time.Now()
+	})
+	sharded.simulateNoMaster(t, func(m noMaster) {
+		zoe, ctx := m.remote("near.example"), m.t.Context()
+		time.Sleep(time.Until(backedUp) + time.Minute) // each simulation starts at the same time
+		mustValue(m.operator().RestoreAll(ctx, backup, false, nil))
+		time.Sleep(30 * time.Second)
+		if held := mustValue(m.operator().Overdue(ctx)).Items; len(held) != 1 || held[0].Kind != social.OverdueFederation || len(zoe.Inbox()) > 0 {
+			t.Fatalf("%+v is held, and %d activities were sent", held, len(zoe.Inbox()))
+		}
+		mustValue(m.operator().ReleaseOverdue(ctx, social.OverdueQuery{}))
+		m.wantGot("Create", zoe.Server)
+	})
+}
+
+func TestARestoredAccountKeepsItsKeySendsNoOldPostsAndAsksToFollowAgain(t *testing.T) {
+	t.Parallel()
+	backup := mustValue(os.Create(filepath.Join(t.TempDir(), "backup")))
+	defer backup.Close()
+	layout{nodes: 2, copies: 3}.simulateNoMaster(t, func(m noMaster) {
+		m.federate()
+		ada, zoe, ctx := m.signUp(0, "ada"), m.remote("near.example"), m.t.Context()
+		m.followedBy(ada, zoe)
+		m.post(0, ada, "for @"+zoe.Address)
+		m.idle()
+		m.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/users/me/following/"+social.RemoteID(zoe.URI), nil, nil)
+		m.wantGot("Create Follow", zoe.Server)
+		key := m.publishedKey(0, ada)
+		mustValue(m.operator().BackUp(ctx, backup, false, nil))
+		m.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/me", nil, nil)
+		m.idle()
+		sent := m.got(zoe.Server)
+
+		done := mustValue(m.operator().RestoreAccount(ctx, backup, client.AccountChoice{Account: "ada"}))
+		m.wantGot(sent+" Follow", zoe.Server)
+		if done.Posts != 1 || done.Followers != 0 || done.Requested != 1 || m.publishedKey(1, ada) != key {
+			t.Errorf("restored %+v, or the key has changed", done)
+		}
 	})
 }
 

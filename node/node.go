@@ -56,6 +56,7 @@ import (
 	"grapevine/services/platform/secrets"
 	"grapevine/services/posts"
 	"grapevine/services/publishing"
+	"grapevine/services/restoring"
 	"grapevine/services/social"
 	"grapevine/services/takeout"
 	"grapevine/services/users"
@@ -91,6 +92,7 @@ type Node struct {
 	emoji      *emoji.Service
 	fanout     *fanout.Worker
 	objects    *objects.Service
+	restoring  *restoring.Service
 	jobs       *jobs.Service
 	mail       *mail.Service
 	live       *live.Service
@@ -233,6 +235,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	searchService, indexer := n.startSearch(metrics, postService, accounts, relations)
 	trending, counter := n.startTrends(metrics, postService)
+	n.startRestoring(accounts, relations)
 	n.startOperator(metrics, accounts, postService, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
 	conversationService := conversations.New(n.store, postService, accounts)
 	insightService, census := n.startInsights()
@@ -260,6 +263,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Federation:    n.federation,
 		Trends:        trending,
 		Takeout:       archives,
+		Restoring:     n.restoring,
 		Insights:      insightService,
 		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: postService, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Now: n.deps.Now}),
 		Cluster:       n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper,
@@ -351,7 +355,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed, ExplainDelivery: n.federation.ExplainDelivery,
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Strangers: n.network.Strangers, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
-		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate,
+		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate, HasOverdue: n.restoring.HasOverdue,
 		Problems:  n.withSecrets(n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics))))),
 		Revoke:    n.keeper.Revoke,
 		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },

@@ -51,6 +51,7 @@ func TestRestoredClusterRepliesLikeOriginal(t *testing.T) {
 					if _, err := fresh.operator().RestoreAll(s.t.Context(), file, false, nil); err != nil {
 						s.t.Fatal(err)
 					}
+					mustValue(fresh.operator().ReleaseOverdue(s.t.Context(), social.OverdueQuery{}))
 					time.Sleep(time.Minute)
 					w.simulation = fresh
 					for op, what := range compare(w.answers(), before) {

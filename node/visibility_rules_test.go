@@ -108,7 +108,9 @@ var rules = map[string]rule{
 	"give-reset-code": {user: "deleted"}, "set-role": {user: "deleted", body: `{"role":"admin"}`}, "get-settings": {}, "change-settings": {body: "{}"},
 	"list-filters": {}, "add-filter": {body: `{"phrase":" ","action":"hold"}`}, "remove-filter": {id: "list-ada"}, "list-invites": {}, "invite": {body: "{}"}, "end-invite": {},
 
-	"resolve":           {queries: []string{"?q=@ada@example.org"}},
+	"resolve":         {queries: []string{"?q=@ada@example.org"}},
+	"restore-account": {body: `{"step":"finish","account":"x","taken":"2020-01-01T00:00:00Z"}`}, "list-overdue": {}, "release-overdue": {body: `{}`}, "drop-overdue": {body: `{}`},
+
 	"list-domain-rules": {}, "set-domain-rule": {body: `{"action":"suspend"}`}, "remove-domain-rule": {},
 	"list-servers": {}, "get-domain-impact": {}, "export-blocklist": {}, "import-blocklist": {body: "#domain"},
 	"list-blocked-domains": {}, "block-domain": {}, "unblock-domain": {}, "load-import-failures": {id: "list-ada"},

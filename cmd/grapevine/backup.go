@@ -256,7 +256,10 @@ type restoreVerb struct {
 	destructive `embed:""`
 
 	File  string `arg:"" help:"The backup file, s3://BUCKET/NAME, or - for standard input."`
-	Force bool   `help:"Restore into a cluster that is not empty, to continue an interrupted restore. This brings back data deleted since the backup."`
+	Force bool   `xor:"whole" help:"Restore into a cluster that is not empty, to continue an interrupted restore. This brings back data deleted since the backup."`
+
+	Account  string `env:"-" xor:"whole" placeholder:"NAME" help:"Restore only this deleted or damaged account, into a cluster in use. Its name at the time of the backup, or its ID."`
+	Username string `env:"-" placeholder:"NAME" help:"With --account: a new name for a deleted account whose name has been taken."`
 
 	Identity         string `placeholder:"FILE" help:"The age private key of an encrypted backup."`
 	SkipDamagedFiles bool   `help:"Restore a scheduled backup although some of its shared blocks are missing or damaged. The files that use them will be unreadable."`
@@ -268,12 +271,16 @@ func (restoreVerb) Help() string {
 
   grapevine node --data new --secret-file old-secret
   grapevine restore monday.gvb --data new
+  grapevine restore --account ada monday.gvb --data a
 
 With the old cluster's secret, users stay logged in. If a restore is interrupted, run it again
 with --force. Never use --force on a cluster in use: it brings back data deleted since the backup.`
 }
 
 func (v *restoreVerb) Run(c *console) error {
+	if v.Username != "" && v.Account == "" {
+		return usage{errors.New("--username needs --account")}
+	}
 	api, err := v.client(c)
 	if err != nil {
 		return err
@@ -284,6 +291,9 @@ func (v *restoreVerb) Run(c *console) error {
 	}
 	defer f.Close()
 	f.SkipDamagedBlocks = v.SkipDamagedFiles
+	if v.Account != "" {
+		return v.restoreAccount(c, api, f)
+	}
 	if v.Force {
 		ring, err := api.Ring(c.ctx)
 		if err != nil {
@@ -304,6 +314,7 @@ func (v *restoreVerb) Run(c *console) error {
 	}
 	fmt.Fprintf(c.out, "Restored %d rows from %s. Timelines and follower lists are being rebuilt in the background.\n", summary.Rows, v.File)
 	c.reportLacking(summary.Lacking)
+	c.mentionOverdue(api, v.operator)
 	return nil
 }
 

@@ -142,6 +142,7 @@ func checks() []check {
 		{"settings", examination.mismatchedSettings, true},
 		{"public access", examination.unfitForPublic, true},
 		{"federation", func(x examination) []client.Finding { return x.federation }, false},
+		{"overdue work", examination.overdue, false},
 		{"backlogs", examination.backlogs, false},
 		{"stability", examination.stuck, false},
 	}

@@ -69,7 +69,8 @@ type grammar struct {
 	Export     exportVerb         `cmd:"" help:"Write accounts, posts, follows and likes to files for analysis."`
 	Insights   insightsVerb       `cmd:"" help:"Count sign-ups, active accounts and posts by day, week or month."`
 	Backup     backupVerbs        `cmd:"" help:"Back up the cluster to a file."`
-	Restore    restoreVerb        `cmd:"" help:"Restore a backup into an empty cluster."`
+	Restore    restoreVerb        `cmd:"" help:"Restore a backup into an empty cluster, or one account into a running one."`
+	Overdue    overdueVerbs       `cmd:"" help:"Release or drop the work that came due before a restore."`
 	Replica    replicaVerb        `cmd:"" help:"Keep a SQL database in sync with the cluster."`
 	Contexts   contextVerbs       `cmd:"" name:"context" help:"Save clusters under short names, for --context."`
 	Config     configVerbs        `cmd:"" help:"Show the settings of a node."`

@@ -121,7 +121,8 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 	lost := s.start("--data web-3 --name web-3" + join)
 	s.until("grapevine status --data web-1")
 	s.run("cp web-1/secret secret")
-	var last started // by a command on the page
+	s.run(`curl -fsS ` + first.URL + `/v1/users -H 'Content-Type: application/json' -d '{"username":"ada","password":"correct horse"}'`) // to be restored
+	var last started                                                                                                                     // by a command on the page
 	for _, command := range slices.Concat(commandsOf(t, "backups.md"), commandsOf(t, "restoring.md"), commandsOf(t, "operating.md"), commandsOf(t, "secret.md")) {
 		data, before := "web-1", ""
 		switch {

@@ -24,6 +24,7 @@ type Health struct {
 	Stability     Stability         `json:"stability"`
 	Engine        store.EngineStats `json:"engine"`
 	Load          *LoadEstimate     `json:"load,omitempty" doc:"Absent in the first seconds after a node starts."`
+	Overdue       bool              `json:"overdue,omitempty" doc:"Whether it stores work that came due before a restore, and waits for the operator."`
 }
 
 // Formats are the format numbers of a build. Each is increased by changes that builds

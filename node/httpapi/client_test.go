@@ -442,6 +442,22 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"Acknowledge": func() error {
 			return got(c.With(client.WithToken(opToken)).Acknowledge(ctx, "a b", "C"), w.refs[0] == "a b" && w.changeFilter.Types[0] == "C")
 		},
+		"RestoreAccountStep": func() error {
+			done, err := c.With(client.WithToken(opToken)).RestoreAccountStep(ctx, social.AccountRestore{Step: social.RestoreFinish, Account: postID})
+			return got(err, done.Account == postID)
+		},
+		"Overdue": func() error {
+			all, err := c.With(client.WithToken(opToken)).Overdue(ctx)
+			return got(err, len(all.Items) == 1)
+		},
+		"ReleaseOverdue": func() error {
+			n, err := c.With(client.WithToken(opToken)).ReleaseOverdue(ctx, social.OverdueQuery{Kinds: social.OverdueKinds()})
+			return got(err, n == 1)
+		},
+		"DropOverdue": func() error {
+			n, err := c.With(client.WithToken(opToken)).DropOverdue(ctx, social.OverdueQuery{})
+			return got(err, n == 1)
+		},
 		"Repair": func() error { return c.With(client.WithToken(opToken)).Repair(ctx) },
 		"Plan": func() error {
 			ch := client.RingChanges{Add: []string{"100:east", "50"}, Remove: []string{"a"}, Weight: []string{"b:1"}, Zone: []string{"c:"}}

@@ -46,5 +46,8 @@ func bodyLimit(path string) int64 {
 	if path == termsPath || path == privacyPolicyPath {
 		return maxDocumentBody
 	}
+	if path == restoreAccountPath {
+		return maxRestoreAccountBody
+	}
 	return MaxBody
 }

@@ -57,6 +57,7 @@ type Config struct {
 	Insights      Insights
 	Cluster       Cluster
 	Backups       Backups
+	Restoring     Restoring
 	Inspector     Inspector
 	Gateway       *gateway.Gateway
 	Encoder       *PostEncoder
@@ -163,6 +164,7 @@ func (a *api) routes() {
 	a.operateRoutes()
 	a.secretRoutes()
 	a.backupRoutes()
+	a.restoringRoutes()
 	a.probeRoutes()
 	a.profileRoutes()
 	a.docsRoutes()

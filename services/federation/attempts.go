@@ -78,6 +78,9 @@ func oldestValue(row crdt.Row) crdt.Row {
 // schedule returns the route of a row. New rows go in the order of their creation. A time that another
 // node's fast clock has written delays nothing for long.
 func (t task[T]) schedule(ctx context.Context, e store.Entry) (*delivery.Route, error) {
+	if schema.IsSet(e.Row, schema.FieldOverdue) {
+		return nil, nil // a restore holds it back
+	}
 	row := oldestValue(e.Row)
 	v, _ := schema.DecodeDocument[T](row) // the attempt removes a malformed row
 	r, err := t.route(ctx, v)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
@@ -83,9 +84,18 @@ func (s *Service) DeleteSchedule(ctx context.Context, who social.Identity, queue
 	return err
 }
 
-// runSchedule creates the job of a due schedule. The id is derived from the time, so two nodes
-// create the same job. Missed runs are coalesced into one job. The schedule is removed after its
-// last run.
+// scheduledJob returns the job for a run of a schedule. The id is derived from the time, so two nodes
+// create the same job.
+func scheduledJob(user string, s social.JobSchedule, at time.Time) schema.JobRecord {
+	slot, _ := social.SlotOf(user)
+	return schema.JobRecord{
+		ID: social.DerivedID(slot, at, user, s.Queue, s.Name), Queue: s.Queue, Payload: s.Payload, MaxAttempts: social.DefaultJobAttempts,
+		JobStatus: schema.JobStatus{State: social.JobWaiting, At: at},
+	}
+}
+
+// runSchedule creates the job of a due schedule. Missed runs are coalesced into one job. The schedule
+// is removed after its last run.
 func (b *Broker) runSchedule(ctx context.Context, k store.Key) error {
 	row, err := b.cfg.Rows.Get(ctx, k)
 	if err != nil {
@@ -101,11 +111,7 @@ func (b *Broker) runSchedule(ctx context.Context, k store.Key) error {
 	if err != nil || at.After(now) {
 		return err
 	}
-	slot, _ := social.SlotOf(user)
-	j := schema.JobRecord{
-		ID: social.DerivedID(slot, at, user, s.Queue, s.Name), Queue: s.Queue, Payload: s.Payload, MaxAttempts: social.DefaultJobAttempts,
-		JobStatus: schema.JobStatus{State: social.JobWaiting, At: at},
-	}
+	j := scheduledJob(user, s, at)
 	planned := schema.SetPlanned(k, now)
 	if _, err := nextTime(user, s, now); err != nil {
 		planned = store.Mutation{Key: k, Op: store.Remove, If: store.IfExists, Ends: births(row)}

@@ -80,7 +80,7 @@ func (s *Service) Listen(e store.Event) {
 // isNew reports whether a write has created a post, and not by an import.
 func isNew(post crdt.Row, dot causal.Dot) bool {
 	_, imported := post.Field(schema.FieldImported)
-	return !imported && slices.ContainsFunc(post.Births, func(b crdt.Birth) bool { return b.Dot == dot })
+	return !imported && !schema.IsSet(post, schema.FieldRestoredBy) && slices.ContainsFunc(post.Births, func(b crdt.Birth) bool { return b.Dot == dot })
 }
 
 // takeNotices passes notices to their feeds until ctx ends.

@@ -43,7 +43,7 @@ func (s *Service) CreateBucket(ctx context.Context, owner, name string, fields [
 		if n >= social.MaxBuckets {
 			return ErrBuckets
 		}
-		if err := s.claim(ctx, owner, name); err != nil {
+		if err := s.Claim(ctx, owner, name); err != nil {
 			return err
 		}
 		m := store.Mutation{Key: schema.Bucket(owner, name), Op: store.Put, If: store.IfAbsent, Fields: fields}
@@ -58,8 +58,8 @@ func (s *Service) CreateBucket(ctx context.Context, owner, name string, fields [
 	})
 }
 
-// claim claims a name for owner, unless another account has it.
-func (s *Service) claim(ctx context.Context, owner, name string) error {
+// Claim claims a bucket's name for owner, who must create the bucket soon. It fails with ErrTaken if another account has it.
+func (s *Service) Claim(ctx context.Context, owner, name string) error {
 	key := schema.BucketName(name)
 	for {
 		_, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{

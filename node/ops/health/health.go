@@ -100,6 +100,11 @@ func (s Reports) notes() []string {
 		notes = append(notes, "version mix: "+strings.Join(mix, "; ")+
 			". New features may be unavailable until all nodes run the newer version: continue the upgrade, one node at a time.")
 	}
+	for _, v := range s.Nodes {
+		if v.Err == nil && v.Health.Overdue {
+			return append(notes, "work that came due before a restore is on hold: see `grapevine overdue`, then run `grapevine overdue release` or `grapevine overdue drop`.")
+		}
+	}
 	return notes
 }
 

@@ -22,6 +22,8 @@ type Backups struct {
 	Store backupStore
 	// Blocks holds the contents of files.
 	Blocks store.Blocks
+	// Hold returns the rows to restore for some rows of a backup, with the work that is due held back.
+	Hold func([]store.Entry) []store.Entry
 	// Secrets is needed only to restore.
 	Secrets Secrets
 }
@@ -147,7 +149,7 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 	rows = slices.DeleteFunc(rows, func(e store.Entry) bool {
 		return e.Key.Family == schema.FamilyFollower || e.Key.Family == schema.FamilyRestored
 	})
-	out.Restored, out.Copies, err = b.Store.Restore(ctx, rows)
+	out.Restored, out.Copies, err = b.Store.Restore(ctx, b.Hold(rows))
 	if err == nil {
 		err = b.Secrets.Adopt(ctx, rows)
 	}
@@ -175,10 +177,15 @@ func (b Backups) markWebhooks(ctx context.Context, rows []store.Entry) error {
 // isResult reports whether rows of a family are restored before the rows that they are derived
 // from, so that fan-out finds them. Webhooks are also restored early, so that they can be marked.
 // Messages come before the webhooks that subscribe to their channel, and deliveries after the
-// events that they report.
+// events that they report. Jobs come with their accounts and queues, without which they are removed.
 func isResult(f store.Family) bool {
-	return f == schema.FamilyChannelMessage || f == schema.FamilyWebhook ||
-		!schema.KindOf(f).HasConsequences() && f != schema.FamilyWebhookDelivery
+	switch f {
+	case schema.FamilyChannelMessage, schema.FamilyWebhook:
+		return true
+	case schema.FamilyWebhookDelivery, schema.FamilyJob, schema.FamilyJobPlace, schema.FamilyJobKey, schema.FamilyFederationJob:
+		return false
+	}
+	return !schema.KindOf(f).HasConsequences()
 }
 
 // empty returns an error if the cluster has users: restoring a backup of another cluster

@@ -21,6 +21,7 @@ func (s *Service) Health(ctx context.Context) apitypes.Health {
 		RingState: s.ringState(), Readiness: s.Readiness(ctx), Problems: []apitypes.HealthProblem{},
 		Transfers: []apitypes.Transfer{}, Engine: s.cfg.Engine.Stats(), Load: s.load.Load(),
 	}
+	h.Overdue = s.cfg.HasOverdue != nil && s.cfg.HasOverdue()
 	status := s.cfg.Store.Status()
 	waits := map[p2p.NodeID]int{}
 	unserved := 0

@@ -76,6 +76,8 @@ type Config struct {
 	Settings []string
 	// History is the file that stores the node's load history and events; "" means in memory.
 	History string
+	// HasOverdue, if not nil, reports whether the node stores work that a restore holds back.
+	HasOverdue func() bool
 	// Problems returns additional problems of the node.
 	Problems func() []apitypes.HealthProblem
 	// Certificate returns the state of the node's TLS certificate. It is nil without HTTPS.

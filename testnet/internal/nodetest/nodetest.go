@@ -29,6 +29,8 @@ type Cluster struct {
 	// drop an answer. Both get the request's number, counted from 1.
 	Before func(n int, w http.ResponseWriter, r *http.Request) (answered bool)
 	After  func(n int, r *http.Request, body string) (answer string, drop bool)
+	// Configure, if not nil, may change the settings and dependencies of each node that starts.
+	Configure func(*config.Config, *node.Deps)
 
 	t     testing.TB
 	net   *simnet.Network
@@ -78,11 +80,15 @@ func (c *Cluster) Start(index int) {
 	}
 	m.db = m.db.Reopen()
 	net := c.net.Join(p2p.NodeID(id), p2p.Addrs{HTTP: id + ":7400"})
-	var err error
-	m.Node, err = node.Assemble(cfg, node.Deps{
+	deps := node.Deps{
 		Engine: m.db, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
-	}, slog.New(slog.DiscardHandler))
+	}
+	if c.Configure != nil {
+		c.Configure(&cfg, &deps)
+	}
+	var err error
+	m.Node, err = node.Assemble(cfg, deps, slog.New(slog.DiscardHandler))
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -113,7 +119,7 @@ func (c *Cluster) Connect(n int) *loadgen.Nodes {
 func (c *Cluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	c.mu.Lock()
 	c.requests++
-	n, m, w := c.requests, c.nodes[r.URL.Host], httptest.NewRecorder()
+	n, m, w := c.requests, c.nodes[r.URL.Hostname()], httptest.NewRecorder()
 	answered := c.Before != nil && c.Before(n, w, r)
 	c.mu.Unlock()
 	if answered {
