@@ -276,6 +276,8 @@ func (f *surface) value(name string, s *apiSchema) string {
 	switch {
 	case name == "media":
 		return "[]" // an upload can only be attached to one post
+	case name == "rows":
+		return "[]" // only a backup has valid ones
 	case name == "options":
 		return `["red","white"]`
 	case name == "ends_at", name == "expires_at":
@@ -381,7 +383,7 @@ func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
 // restore or an import, which read their file before they check the rest, nor where one of several
 // members is required or the other account must be followed, which the document cannot express.
 func (f *surface) mustNameBrokenPart(a *attempt, field string) bool {
-	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "moderate": {"user", "reason"}}[a.op.ID], field) {
+	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "restore-account": {"account"}, "moderate": {"user", "reason"}}[a.op.ID], field) {
 		return false
 	}
 	return a.op.RequestBody == nil || f.doc.bodySchema(a.op) != nil || field != "body"

@@ -121,8 +121,9 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 	lost := s.start("--data web-3 --name web-3" + join)
 	s.until("grapevine status --data web-1")
 	s.run("cp web-1/secret secret")
-	s.run(`curl -fsS ` + first.URL + `/v1/users -H 'Content-Type: application/json' -d '{"username":"ada","password":"correct horse"}'`) // to be restored
-	var last started                                                                                                                     // by a command on the page
+	// restoring.md restores this account.
+	s.run(`curl -fsS ` + first.URL + `/v1/users -H 'Content-Type: application/json' -d '{"username":"ada","password":"correct horse"}'`)
+	var last started // by a command on the page
 	for _, command := range slices.Concat(commandsOf(t, "backups.md"), commandsOf(t, "restoring.md"), commandsOf(t, "operating.md"), commandsOf(t, "secret.md")) {
 		data, before := "web-1", ""
 		switch {
@@ -133,12 +134,14 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 				t.Errorf("%s: %s", command, why)
 			}
 			continue
-		case strings.HasPrefix(command, "grapevine leave"):
+		case strings.HasPrefix(command, "grapevine community domains remove"):
+			before = strings.NewReplacer("remove", "suspend", "DIR", data).Replace(command)
+		case strings.HasPrefix(command, "grapevine secret rotate"):
+			before = "grapevine status --data web-1"
+		case strings.HasPrefix(command, "grapevine leave --data"):
 			data = "web-2"
 		case strings.HasPrefix(command, "grapevine forget"):
-			if err := lost.cmd.Process.Kill(); err != nil {
-				t.Fatal(err)
-			}
+			_ = lost.cmd.Process.Kill() // an earlier command may have needed that too
 			before = "grapevine peers --data web-1 | grep '^web-3  *NO'"
 		case strings.Contains(command, "--edge"):
 			data, before = "edge", "mkdir edge && cp secret edge"
