@@ -73,6 +73,9 @@ func (s *Service) RestoreAccount(ctx context.Context, in social.AccountRestore) 
 	}
 	now, err := s.state(ctx, in)
 	if err == nil && in.Step == social.RestoreBegin {
+		if !now.credential.Exists() {
+			out.Notes = s.checkFactor(rows)
+		}
 		if out.Rows, err = s.begin(ctx, in, rows, now); err == nil {
 			now, err = s.state(ctx, in)
 		}
@@ -93,6 +96,20 @@ func (s *Service) RestoreAccount(ctx context.Context, in social.AccountRestore) 
 		s.Log.Info("restored an account from a backup", "account", u.ID, "taken", in.Taken)
 	}
 	return out, err
+}
+
+// checkFactor encrypts the second factor among some rows, if an earlier release has not. It returns a note if that cannot be read.
+func (s *Service) checkFactor(rows []plan.Row) (notes []string) {
+	for i, row := range rows {
+		if row.Key.Family != schema.FamilyCredential {
+			continue
+		}
+		var readable bool
+		if rows[i].Entry, readable = s.Users.Restored(row.Entry); !readable {
+			notes = append(notes, "its second factor is encrypted with a secret that this cluster never had, so its owner needs a recovery code, or a reset by an admin")
+		}
+	}
+	return notes
 }
 
 // begin makes the account exist, with its progress, and returns the number of rows that it has restored.

@@ -33,6 +33,7 @@ type Service struct {
 	Store Store
 	Users interface {
 		Reclaim(ctx context.Context, name, user string) error
+		Restored(credential store.Entry) (_ store.Entry, readable bool)
 	}
 	Graph interface {
 		Follow(ctx context.Context, who social.Identity, follower, followee string) error
