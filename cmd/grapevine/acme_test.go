@@ -335,6 +335,17 @@ func TestCertificateIsRenewedOnRequest(t *testing.T) {
 	}
 }
 
+func TestCommandsReachThePublicListener(t *testing.T) {
+	s := newACMESite(t, time.Hour)
+	n := s.start([]string{"--public-url", "https://localhost"})[0]
+	s.ca.Route(n.PublicHTTP, n.PublicHTTPS)
+	s.await("a certificate", func() bool { return s.metric(n, "grapevine_tls_certificate_expiry_timestamp_seconds") > 0 })
+	url := "https://" + strings.Replace(n.PublicHTTPS, "127.0.0.1", "localhost", 1)
+	if out, err := exec.Command("env", "SSL_CERT_FILE="+s.ca.RootFile, s.program, "emoji", "list", "--node", url, "--secret-file", s.secret).CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+}
+
 func TestDoctorSaysWhyThereIsNoCertificate(t *testing.T) {
 	s := newACMESite(t, time.Hour)
 	s.ca.Route("", "")

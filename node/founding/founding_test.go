@@ -243,3 +243,17 @@ func TestAClusterIsSetAsideOnlyIfItIsStillEmpty(t *testing.T) {
 		}
 	})
 }
+
+func TestANodeThatWasRestartedWhileWaitingMayStillFoundACluster(t *testing.T) {
+	inWorld(t, func(w world) {
+		n := w.prepare("a")
+		for _, isNew := range []bool{true, false} {
+			if waiting, err := founding.Open(n.dir, isNew); err != nil || !waiting.NeverHadCluster() {
+				w.Errorf("in a new directory (%v), it takes itself for a former member: %v", isNew, err)
+			}
+		}
+		if n.start(false); n.NeverHadCluster() {
+			w.Error("it has forgotten that it has a cluster")
+		}
+	})
+}
