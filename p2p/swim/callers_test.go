@@ -12,7 +12,7 @@ import (
 func TestANodeWithAnotherSecretIsACallerWhileItCalls(t *testing.T) {
 	simulate(t, 0, func(t *testing.T, w *world) {
 		s := w.start('a', nil)
-		other := w.start('a', func(c *Config) { c.Secret, c.Join = [32]byte{2}, []string{s.GossipAddr()} })
+		other := w.start('a', func(c *Config) { c.Secrets, c.Join = [][32]byte{{2}}, []string{s.GossipAddr()} })
 		time.Sleep(20 * time.Second)
 		for range 10 {
 			if got := s.Callers(); len(got) != 1 || got[0].Addr != other.ownAddress().Addr() {
