@@ -12,7 +12,8 @@ import (
 	"grapevine/store/archive"
 )
 
-// The types of restoring.
+// The types of restoring. Their comments are in services/social.
+
 type (
 	AccountRestore  = social.AccountRestore
 	BackupRow       = social.BackupRow
@@ -140,10 +141,7 @@ func findAccount(file io.ReadSeeker, ref string) (_ *plan.Account, taken time.Ti
 		return nil, taken, err
 	}
 	account, err := plan.Find(plan.Backup{Taken: summary.Header.Taken, Rows: func(visit func(store.Entry)) error {
-		return eachBlock(file, func(block archive.Block) error {
-			if block.Rows == 0 {
-				return nil
-			}
+		return eachBlock(file, false, func(block archive.Block) error {
 			rows, err := archive.Rows(block.Frame)
 			for _, e := range rows {
 				visit(e)
@@ -159,7 +157,7 @@ func (c *Client) restoreContents(ctx context.Context, file io.ReadSeeker, wanted
 	if len(wanted) == 0 {
 		return 0, nil
 	}
-	err := eachBlock(file, func(block archive.Block) error {
+	err := eachBlock(file, true, func(block archive.Block) error {
 		data, isContent, err := archive.Content(block.Frame)
 		name := store.BlockIDOf(data).String()
 		if !isContent || !wanted[name] {
@@ -175,7 +173,7 @@ func (c *Client) restoreContents(ctx context.Context, file io.ReadSeeker, wanted
 }
 
 // eachBlock visits the blocks of an archive, from its start.
-func eachBlock(file io.ReadSeeker, visit func(archive.Block) error) error {
+func eachBlock(file io.ReadSeeker, withContent bool, visit func(archive.Block) error) error {
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
@@ -184,6 +182,9 @@ func eachBlock(file io.ReadSeeker, visit func(archive.Block) error) error {
 		return err
 	}
 	defer in.Close()
+	if !withContent {
+		in.SkipContent()
+	}
 	for {
 		block, err := in.Next()
 		if errors.Is(err, io.EOF) {

@@ -7,7 +7,8 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// The types of the cluster secret.
+// The types of the cluster secret. Their comments are in node/apitypes.
+
 type (
 	Secret     = apitypes.Secret
 	Rotation   = apitypes.Rotation

@@ -30,9 +30,9 @@ const (
 // cluster secret. Data on disks or in backups is not enough to sign. It consists of random bytes and,
 // except in earlier releases, the ID of that secret.
 func newNonce(cluster secrets.Secret) []byte {
-	b := make([]byte, nonceBytes)
-	rand.Read(b)
-	return append(b, cluster.ID()...)
+	var b [nonceBytes]byte
+	rand.Read(b[:])
+	return append(b[:], cluster.ID()...)
 }
 
 // repeatableNonce is like newNonce, but the same for each request with one Idempotency-Key.

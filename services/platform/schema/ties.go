@@ -19,7 +19,8 @@ const (
 	// TiesRetention is how long Ties are kept.
 	TiesRetention = 30 * 24 * time.Hour
 	// MaxTies limits the fingerprints in a TieSet, and MaxTiedBlockers the blockers, so that the row fits into a write.
-	MaxTies, MaxTiedBlockers = 15_000, 1000
+	MaxTies         = 15_000
+	MaxTiedBlockers = 1000
 )
 
 // Ties describes the relations of an account at the time of its deletion.
