@@ -14,6 +14,7 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/services/social"
+	"grapevine/store/archive"
 )
 
 func TestAdminsManageEmojiWhoseImagesAreDeletedWithThem(t *testing.T) {
@@ -90,10 +91,11 @@ func TestBackupRestoresEmoji(t *testing.T) {
 		time.Sleep(backupEvery + time.Minute)
 	})
 	made := mustValue(filepath.Glob(filepath.Join(v.dir, "*.gvb")))
-	backup := mustValue(os.ReadFile(made[len(made)-1]))
+	backup := mustValue(archive.Open(t.Context(), v.of(0), filepath.Base(made[len(made)-1]), nil))
+	defer backup.Close()
 	simulate(t, 1, lan, func(s *simulation) {
 		ctx, c := s.t.Context(), operatorOf(s)
-		mustValue(c.RestoreAll(ctx, bytes.NewReader(backup), false, nil))
+		mustValue(c.RestoreAll(ctx, backup, false, nil))
 		if got := mustValue(c.Emoji(ctx)).Items; len(got) != 1 || got[0] != want {
 			t.Fatalf("the emoji are %+v, want %+v", got, want)
 		}

@@ -48,7 +48,7 @@ func hasData(cfg config.Config) bool {
 }
 
 func otherSecret(cfg config.Config) error {
-	return fmt.Errorf("%[1]s: %[2]w than the one in %[3]s; start the node with the secret that it had, and change that with `grapevine secret rotate`. "+
+	return fmt.Errorf("%[1]s: %[2]w than the one in %[3]s; start the node with the secret that it had, and change that with `grapevine secret rotate --data %[1]s`. "+
 		"If the cluster was rotated without this node, or that secret is lost, first run `grapevine secret reset --data %[1]s`", cfg.Data, rotation.ErrOtherSecret, cfg.SecretPath())
 }
 

@@ -62,7 +62,7 @@ func stringLiterals(t *testing.T, dir string) (out []string) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%s: %d files, %v", dir, len(files), err)
 	}
-	verbs := regexp.MustCompile(`%[a-z]`)
+	verbs := regexp.MustCompile(`%(\[\d\])?[a-z]`)
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") {
 			continue

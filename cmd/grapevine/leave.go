@@ -150,7 +150,7 @@ func (d *leaveWatcher) wait(ctx context.Context) error {
 		case <-ctx.Done():
 			return &hinted{
 				fmt.Errorf("node %s has not left yet: %w", d.c.nameOf(d.node), context.Cause(ctx)),
-				"it continues in the background; `grapevine status` shows its progress and what it is waiting for, and `grapevine leave --cancel` keeps the node",
+				"it continues in the background; `grapevine status` shows its progress and what it is waiting for, and the same command with --cancel keeps the node",
 			}
 		}
 	}
@@ -308,7 +308,7 @@ func (v *forgetVerb) revoke(c *console, target string) error {
 	if err != nil {
 		return withSecretAdvice(c, err)
 	}
-	const next = "It still has the cluster secret, with which it can join under another identity: change the secret now, with `grapevine secret rotate`."
+	next := c.adaptAdvice("It still has the cluster secret, with which it can join under another identity: change the secret now, with `grapevine secret rotate --secret-file FILE`.", v.operator)
 	if c.json {
 		fmt.Fprintln(c.err, next)
 		return c.encode(d)

@@ -138,6 +138,8 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 			before = strings.NewReplacer("remove", "suspend", "DIR", data).Replace(command)
 		case strings.HasPrefix(command, "grapevine secret rotate"):
 			before = "grapevine status --data web-1"
+		case strings.HasPrefix(command, "grapevine secret reset"):
+			data = "web-3" // it is stopped
 		case strings.HasPrefix(command, "grapevine leave --data"):
 			data = "web-2"
 		case strings.HasPrefix(command, "grapevine forget"):

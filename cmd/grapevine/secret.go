@@ -245,7 +245,7 @@ func (v *rotateVerb) finish(c *console, now client.Secret, file, pending string,
 		return c.encode(out)
 	}
 	fmt.Fprintf(c.out, "The cluster secret is changed. The new one (%s) is in %s: keep a copy elsewhere, since backups from now on need it.\n", now.ID, out.SecretFile)
-	fmt.Fprintf(c.out, "Earlier backups need the old one%s. Programs that use the operator token need the new token, from `grapevine token`.\n", within(out.OldSecretFile))
+	fmt.Fprintf(c.out, "Earlier backups need the old one%s. Programs that use the operator token need the new token, from `grapevine token --secret-file FILE`.\n", within(out.OldSecretFile))
 	return nil
 }
 
@@ -278,7 +278,7 @@ func (v *resetSecretVerb) Run(c *console) error {
 		return &hinted{fmt.Errorf("%s is not the data directory of a node: %w", v.Data, err), "check the path, and run this as the user that the node runs as"}
 	}
 	if record, _ := node.ReadRecord(v.Data); record.Running {
-		return &hinted{fmt.Errorf("the node of %s is running", v.Data), "stop it first; to change the secret of a running cluster, use `grapevine secret rotate`"}
+		return &hinted{fmt.Errorf("the node of %s is running", v.Data), "stop it first; to change the secret of a running cluster, use `grapevine secret rotate --data " + v.Data + "`"}
 	}
 	if err := v.ask(c, "About to let the node of "+v.Data+" start with any secret. Unless its cluster was rotated to that one, logins, keys and second factors stop working."); err != nil {
 		return err
@@ -299,7 +299,7 @@ func warnOfUnreadable(c *console, u client.Unreadable) {
 		count int
 		what  string
 	}{
-		{u.SecondFactors, "second factors. They stay on: these members need a recovery code to log in, or `grapevine user reset NAME --two-factor`"},
+		{u.SecondFactors, "second factors. They stay on: these members need a recovery code to log in, or `grapevine user reset NAME --two-factor --secret-file FILE`"},
 		{u.FederationKeys, "federation keys. These accounts get new ones, which other servers must fetch"},
 		{u.PushSubscriptions, "push subscriptions. These devices get no messages until they subscribe again"},
 	} {

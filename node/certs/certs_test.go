@@ -176,6 +176,24 @@ func (w *world) refuse(status int, problem, retryAfter string) *atomic.Int32 {
 	return &refused
 }
 
+func TestARotationOfTheSecretKeepsTheCertificateUnlessItIsToBeReplaced(t *testing.T) {
+	w := newWorld(t)
+	first := w.start("first").routed()
+	old := first.servesOtherThan(nil)
+	first.waitsFor(w.untilDue(old))
+	w.advance(time.Hour)
+	rotated := &secrets.Set{History: []secrets.Generation{{Secret: secrets.Secret{1}}, {Secret: secrets.Secret{2}, Since: w.now()}}}
+	first.cfg.Secrets.Store(rotated)
+	joined := w.start("joined", func(c *certs.Config, _ *certs.Cluster) { c.Secrets = first.cfg.Secrets })
+	if got := joined.servesOtherThan(nil); !got.Equal(old) {
+		t.Error("the rotation has replaced the certificate")
+	}
+	replacing := secrets.Generation{Secret: secrets.Secret{3}, Since: w.now(), Replaces: []secrets.Group{secrets.Certificate}}
+	first.cfg.Secrets.Store(&secrets.Set{History: append(rotated.History, replacing)})
+	renewed := joined.servesOtherThan(old)
+	joined.waitsFor(w.untilDue(renewed))
+}
+
 func TestAnEarlyRenewalGivesAllNodesANewKeyEvenIfTheAskedNodeIsLost(t *testing.T) {
 	w := newWorld(t)
 	asked, other := w.start("asked"), w.start("other").routed()

@@ -216,7 +216,11 @@ func (k *Keeper) advance(ctx context.Context) bool {
 
 // storing returns the nodes that store data, and so must not be left behind.
 func (k *Keeper) storing() (ids []p2p.NodeID) {
-	for _, m := range k.cluster.View().Members() {
+	view := k.cluster.View()
+	if view == nil {
+		return nil
+	}
+	for _, m := range view.Members() {
 		if m.State != ring.Gone && !k.IsRevoked(m.Node) {
 			ids = append(ids, m.Node)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -29,7 +30,8 @@ func passwordForms(password string) []string {
 // EncryptFactors returns the task that encrypts the secrets of authenticators.
 func (s *Service) EncryptFactors() sweep.Task {
 	return sweep.Task{
-		Name: "second factors", Families: func(f store.Family) bool { return f == schema.FamilyCredential },
+		Name: "second factors", Delay: 2 * time.Second, // until then, backups have them as they are
+		Families: func(f store.Family) bool { return f == schema.FamilyCredential },
 		Fix: func(ctx context.Context, page []store.Entry) (fixed int, _ error) {
 			for _, e := range page {
 				if len(s.sealedFactors(e)) == 0 {

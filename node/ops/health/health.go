@@ -102,7 +102,7 @@ func (s Reports) notes() []string {
 	}
 	for _, v := range s.Nodes {
 		if v.Err == nil && v.Health.Overdue {
-			return append(notes, "work that came due before a restore is on hold: see `grapevine overdue`, then run `grapevine overdue release` or `grapevine overdue drop`.")
+			return append(notes, "work that came due before a restore is on hold: see it with `grapevine overdue --secret-file FILE`, then release or drop it.")
 		}
 	}
 	return notes

@@ -3,6 +3,7 @@ package operator
 import (
 	"context"
 	"errors"
+	"time"
 
 	"grapevine/node/apitypes"
 	"grapevine/p2p"
@@ -93,8 +94,25 @@ func (s *Service) Revoke(ctx context.Context, name string) (apitypes.Departure, 
 	if !isStoring {
 		return apitypes.Departure{Node: string(m.Node), State: ring.Gone.String()}, nil
 	}
-	return s.Forget(ctx, string(m.Node))
+	// The node counts as alive until the relays to it have failed too.
+	for range revokeAttempts {
+		if err = s.cfg.Store.Forget(m.Node); !errors.Is(err, replica.ErrAlive) {
+			return s.departure(m.Node), err
+		}
+		select {
+		case <-time.After(revokePause):
+		case <-ctx.Done():
+			return apitypes.Departure{}, ctx.Err()
+		}
+	}
+	return apitypes.Departure{}, social.Errorf(social.Conflict, "node %s is barred, but a node that does not know this yet still relays its traffic; "+
+		"upgrade all nodes, and fix the links that `grapevine rtt --secret-file FILE` reports", m.Node.Short())
 }
+
+const (
+	revokeAttempts = 80
+	revokePause    = 100 * time.Millisecond
+)
 
 // Repair implements httpapi.Cluster.
 func (s *Service) Repair(context.Context) error {

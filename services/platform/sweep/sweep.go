@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	sweepRetry = time.Minute
+	sweepRetry = time.Minute // after an error
 	// sweepEvery is the time between two complete sweeps. A later one finds the rows of a restored backup, and
 	// those of partitions that changed their leader during an earlier one.
 	sweepEvery = 24 * time.Hour
@@ -23,7 +23,9 @@ const pageRows = 500
 
 // Task is one kind of outdated row.
 type Task struct {
-	Name     string // of the rows, for the log
+	Name string // of the rows, for the log
+	// Delay is the time until the first sweep, and between two checks of whether all nodes are upgraded.
+	Delay    time.Duration
 	Families func(store.Family) bool
 	// Fix changes those rows of a page that need it, and returns their number. They are in one partition, and may be stale.
 	Fix func(ctx context.Context, page []store.Entry) (int, error)
@@ -45,12 +47,13 @@ type Sweeper struct {
 
 // Run sweeps until ctx ends.
 func (s *Sweeper) Run(ctx context.Context) {
-	for wait := sweepRetry; sleep(ctx, wait); {
-		if wait = sweepRetry; !s.Upgraded() {
+	for wait := s.Delay; sleep(ctx, wait); {
+		if wait = s.Delay; !s.Upgraded() {
 			continue
 		}
 		if fixed, err := s.sweep(ctx); err != nil {
 			s.Logger.Debug("could not update the rows of an earlier release; will retry", "of", s.Name, "err", err)
+			wait = sweepRetry
 		} else if wait = sweepEvery; fixed > 0 {
 			s.Logger.Info("updated the rows of an earlier release", "of", s.Name, "rows", fixed)
 		}

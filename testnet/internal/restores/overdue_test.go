@@ -21,7 +21,7 @@ func (w *world) overdue() (all []string) {
 }
 
 func (w *world) isMentionedByStatus() bool {
-	return strings.Contains(string(must(json.Marshal(must(w.operator(4).Status(w.ctx))))), "grapevine overdue release")
+	return strings.Contains(string(must(json.Marshal(must(w.operator(4).Status(w.ctx))))), "grapevine overdue")
 }
 
 func TestWorkThatCameDueBeforeARestoreWaitsForTheOperator(t *testing.T) {

@@ -1,4 +1,5 @@
-package rotation_test
+// Package rotations_test checks each kind of key on whole nodes, across a rotation of the secret and a restore.
+package rotations_test
 
 import (
 	"bytes"
