@@ -14,7 +14,6 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/services/social"
-	"grapevine/store/archive"
 )
 
 func TestAdminsManageEmojiWhoseImagesAreDeletedWithThem(t *testing.T) {
@@ -91,7 +90,7 @@ func TestBackupRestoresEmoji(t *testing.T) {
 		time.Sleep(backupEvery + time.Minute)
 	})
 	made := mustValue(filepath.Glob(filepath.Join(v.dir, "*.gvb")))
-	backup := mustValue(archive.Open(t.Context(), v.of(0), filepath.Base(made[len(made)-1]), nil))
+	backup := mustValue(os.Open(made[len(made)-1]))
 	defer backup.Close()
 	simulate(t, 1, lan, func(s *simulation) {
 		ctx, c := s.t.Context(), operatorOf(s)

@@ -206,14 +206,19 @@ func (f front) client() *client.Client {
 	return client.New(f.url, client.WithHTTPClient(&http.Client{Transport: f.transport()}))
 }
 
-func newcomer() client.SignUp {
-	return client.SignUp{Username: strings.ToLower(rand.Text()[:16]), Password: "correct horse"}
+var signingUp sync.Mutex
+
+// signUpAlone creates an account. If all checks hashed their passwords at once, a busy machine would exceed the proxies' timeout.
+func signUpAlone(ctx context.Context, c *client.Client) (client.SignedUp, error) {
+	signingUp.Lock()
+	defer signingUp.Unlock()
+	return c.SignUp(ctx, client.SignUp{Username: strings.ToLower(rand.Text()[:16]), Password: "correct horse"})
 }
 
 // signUp returns a client with a new account.
 func (f front) signUp(ctx context.Context) (c *client.Client, token string, err error) {
 	c = f.client()
-	me, err := c.SignUp(ctx, newcomer())
+	me, err := signUpAlone(ctx, c)
 	return c.With(client.WithToken(me.Session.Token)), me.Session.Token, err
 }
 
@@ -271,7 +276,7 @@ func limitsApplyToTheClient(ctx context.Context, f front) error {
 	c := f.client().With(client.WithHTTPClient(&http.Client{Transport: forger{f.transport()}}))
 	var err error
 	for range len(f.nodes) + 1 { // each node allows one sign-up per minute
-		if _, err = c.SignUp(ctx, newcomer()); err != nil {
+		if _, err = signUpAlone(ctx, c); err != nil {
 			break
 		}
 	}
