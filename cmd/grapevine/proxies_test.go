@@ -206,13 +206,17 @@ func (f front) client() *client.Client {
 	return client.New(f.url, client.WithHTTPClient(&http.Client{Transport: f.transport()}))
 }
 
+func newcomer() client.SignUp {
+	return client.SignUp{Username: strings.ToLower(rand.Text()[:16]), Password: "correct horse"}
+}
+
 var signingUp sync.Mutex
 
 // signUpAlone creates an account. If all checks hashed their passwords at once, a busy machine would exceed the proxies' timeout.
 func signUpAlone(ctx context.Context, c *client.Client) (client.SignedUp, error) {
 	signingUp.Lock()
 	defer signingUp.Unlock()
-	return c.SignUp(ctx, client.SignUp{Username: strings.ToLower(rand.Text()[:16]), Password: "correct horse"})
+	return c.SignUp(ctx, newcomer())
 }
 
 // signUp returns a client with a new account.

@@ -185,6 +185,7 @@ var bodies = map[string]any{
 	"set-domain-rule":              social.NewDomainRule{Action: social.DomainSuspend},
 	"restore-account":              social.AccountRestore{Step: social.RestoreFinish, Account: postID},
 	"release-overdue":              social.OverdueQuery{},
+	"rotate-secret":                client.NewSecret{Secret: strings.Repeat("ab", 32)},
 	"drop-overdue":                 social.OverdueQuery{},
 	"set-aliases":                  social.Aliases{Aliases: []string{"@ada@example.org"}},
 	"move":                         social.Move{To: "@ada@example.org", Password: "correct horse"},

@@ -16,6 +16,7 @@ import (
 	"grapevine/services/jobs"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -144,7 +145,7 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 // addJobs creates a queue for a user, with a job, a token and a schedule.
 func (w *fixture) addJobs(who social.Identity) {
 	w.t.Helper()
-	kept, payload := jobs.New(jobs.Config{Rows: w.rows}), json.RawMessage("1")
+	kept, payload := jobs.New(jobs.Config{Rows: w.rows, Secrets: secrets.NewKeyring(secrets.Secret{1})}), json.RawMessage("1")
 	_, err := kept.Add(w.t.Context(), who, social.NewJob{Queue: "thumbnails", Payload: payload, Key: "one"})
 	w.must(err)
 	_, err = kept.NewToken(w.t.Context(), who, "thumbnails", "", "")

@@ -9,12 +9,15 @@ import (
 	"grapevine/services/objects"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 )
 
 func (w *fixture) objects() *objects.Service {
-	return objects.New(objects.Config{Rows: w.rows, Users: w.users, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}})})
+	return objects.New(objects.Config{
+		Rows: w.rows, Users: w.users, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}}), Secrets: secrets.NewKeyring(secrets.Secret{1}),
+	})
 }
 
 func (w *fixture) put(b social.Bucket, key, content string) social.Object {
