@@ -296,15 +296,15 @@ func warnOfUnreadable(c *console, u client.Unreadable) {
 	}
 	fmt.Fprintln(c.err, "Warning: the backup is from a cluster with another secret, so this cluster cannot read:")
 	for _, lost := range []struct {
-		count int
-		what  string
+		count        int
+		what, effect string
 	}{
-		{u.SecondFactors, "second factors. They stay on: these members need a recovery code to log in, or `grapevine user reset NAME --two-factor --secret-file FILE`"},
-		{u.FederationKeys, "federation keys. These accounts get new ones, which other servers must fetch"},
-		{u.PushSubscriptions, "push subscriptions. These devices get no messages until they subscribe again"},
+		{u.SecondFactors, "second factor", "Two-factor login stays on, and needs a recovery code, or `grapevine user reset NAME --two-factor --secret-file FILE`"},
+		{u.FederationKeys, "federation key", "These accounts get new ones, which other servers must fetch"},
+		{u.PushSubscriptions, "push subscription", "These devices get no messages until they subscribe again"},
 	} {
 		if lost.count > 0 {
-			fmt.Fprintf(c.err, "- %d %s\n", lost.count, lost.what)
+			fmt.Fprintf(c.err, "- %s. %s.\n", count(lost.count, lost.what), lost.effect)
 		}
 	}
 	fmt.Fprintln(c.err, "Logins, API keys and queued email are lost too.\nTo do: if you have the old secret, restore again into a new cluster that is started with it")
