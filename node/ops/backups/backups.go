@@ -200,16 +200,16 @@ func (w *Worker) until(last time.Time) time.Duration {
 
 // anotherNodeTakes reports whether another node takes the next backup: one that has already
 // started, or the first by id that is able to.
-func (w *Worker) anotherNodeTakes(ctx context.Context) bool {
+func (w *Worker) anotherNodeTakes(ctx context.Context) (takes bool) {
 	for id, a := range w.answers(ctx) {
-		if a.Busy || a.Takes && id < w.cfg.Transport.Self() {
-			w.mu.Lock()
-			w.idle = true
-			w.mu.Unlock()
-			return true
+		if takes = a.Busy || a.Takes && id < w.cfg.Transport.Self(); takes {
+			break
 		}
 	}
-	return false
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.idle = takes
+	return takes
 }
 
 // answers asks the other nodes in turn, and leaves out those that do not answer.
