@@ -42,7 +42,7 @@ var families = [][]string{
 }
 
 // helpers are packages for tests. Only tests and other helpers may import them.
-var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest"}
+var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest", "testnet/simcluster"}
 
 // boundary restricts an import to a few packages.
 type boundary struct {
@@ -111,7 +111,7 @@ var boundaries = []boundary{
 		"one package makes and checks tokens, so that their rules are in one place"},
 	{"golang.org/x/crypto/argon2", []string{"services/users"}, false,
 		"one package hashes passwords, so that the machine's load from it is bounded once"},
-	{"net/http", []string{"store/backupstore", "node/apitypes", "node/client", "node/ops/loadgen", "node/front/console", "node/ops/trace", "node/front/gateway", "node/httpapi", "node/outbound", "node/certs", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "node", "testnet/...", "cmd/grapevine"}, false,
+	{"net/http", []string{"store/backupstore", "node/apitypes", "node/client", "node/ops/loadgen", "node/front/console", "node/ops/trace", "node/front/gateway", "node/httpapi", "node/outbound", "node/certs", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "node", "testnet/...", "cmd/grapevine"}, true,
 		"services and store do not know that they are served over HTTP"},
 	{"log", []string{"p2p/swim"}, false,
 		"logs go to the *slog.Logger that was passed in; memberlist alone knows only the old one"},

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -31,28 +30,16 @@ type ownView struct {
 
 type textFields map[string]string
 
-func (s *simulation) logIn(i int, name, password string) (*account, int) {
-	s.t.Helper()
-	var session struct {
-		Token string  `json:"token"`
-		User  ownView `json:"user"`
-	}
-	who := &account{}
-	code := s.do(i, who, "POST", "/v1/sessions", textFields{"username": name, "password": password}, &session)
-	who.ID, who.Session.Token = session.User.ID, session.Token
-	return who, code
-}
-
 // expectEverywhere waits until every node replies to a request with this status.
 func (s *simulation) expectEverywhere(want int, who *account, method, path string) {
-	s.t.Helper()
-	for i := range s.nodes {
+	s.T.Helper()
+	for i := range s.Nodes {
 		device := &account{}
 		if who != nil {
 			device.Session = who.Session
 		}
-		s.eventually(fmt.Sprintf("%s %s is %d on node %d", method, path, want, i), func() error {
-			if code := s.do(i, device, method, path, nil, nil); code != want {
+		s.Eventually(fmt.Sprintf("%s %s is %d on node %d", method, path, want, i), func() error {
+			if code := s.Do(i, device, method, path, nil, nil); code != want {
 				return fmt.Errorf("%d", code)
 			}
 			return nil
@@ -63,11 +50,11 @@ func (s *simulation) expectEverywhere(want int, who *account, method, path strin
 func TestOneRequestFindsTheAuthorsOfAPage(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-		s.converge()
-		for i := range s.nodes {
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		s.Converge()
+		for i := range s.Nodes {
 			var found struct{ Items []ownView }
-			s.expect(http.StatusOK, i, nil, "GET", "/v1/users?ids="+bob.ID+",nobody,"+ada.ID+","+bob.ID, nil, &found)
+			s.Expect(http.StatusOK, i, nil, "GET", "/v1/users?ids="+bob.ID+",nobody,"+ada.ID+","+bob.ID, nil, &found)
 			if len(found.Items) != 3 || found.Items[0].Username != "bob" || found.Items[1].Username != "ada" {
 				t.Errorf("node %d found %+v", i, found.Items)
 			}
@@ -78,18 +65,18 @@ func TestOneRequestFindsTheAuthorsOfAPage(t *testing.T) {
 func TestProfileFieldsChangedDuringSplitMerge(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
-		s.converge()
-		s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
+		ada := s.SignUp(0, "ada")
+		s.Converge()
+		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})
 		time.Sleep(5 * time.Second)
 		device := &account{Session: ada.Session}
-		s.expect(http.StatusOK, 0, ada, "PATCH", "/v1/users/"+ada.ID, textFields{"avatar": "https://pictures.example/ada.png"}, nil)
-		s.expect(http.StatusOK, 2, device, "PATCH", "/v1/users/"+ada.ID, textFields{"bio": "counts", "display_name": "Ada"}, nil)
-		s.net.Heal()
-		s.converge()
+		s.Expect(http.StatusOK, 0, ada, "PATCH", "/v1/users/"+ada.ID, textFields{"avatar": "https://pictures.example/ada.png"}, nil)
+		s.Expect(http.StatusOK, 2, device, "PATCH", "/v1/users/"+ada.ID, textFields{"bio": "counts", "display_name": "Ada"}, nil)
+		s.Net.Heal()
+		s.Converge()
 		for i := range 3 {
 			var u ownView
-			s.expect(http.StatusOK, i, nil, "GET", "/v1/users/@ada", nil, &u)
+			s.Expect(http.StatusOK, i, nil, "GET", "/v1/users/@ada", nil, &u)
 			if u.Avatar != "https://pictures.example/ada.png" || u.Bio != "counts" || u.DisplayName != "Ada" {
 				t.Errorf("node %d: %+v", i, u)
 			}
@@ -100,27 +87,27 @@ func TestProfileFieldsChangedDuringSplitMerge(t *testing.T) {
 func TestRenamedAccountIsFoundOnlyByNewName(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
-		s.signUp(1, "bob")
-		s.expect(http.StatusConflict, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "Bob"}, nil)
-		s.expect(http.StatusUnprocessableEntity, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "adm1n"}, nil)
+		ada := s.SignUp(0, "ada")
+		s.SignUp(1, "bob")
+		s.Expect(http.StatusConflict, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "Bob"}, nil)
+		s.Expect(http.StatusUnprocessableEntity, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "adm1n"}, nil)
 		var u ownView
-		s.expect(http.StatusOK, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "Lovelace"}, &u)
+		s.Expect(http.StatusOK, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "Lovelace"}, &u)
 		if u.Username != "lovelace" || u.DisplayName != "lovelace" || u.ID != ada.ID {
 			t.Errorf("renamed to %+v", u)
 		}
-		s.expect(http.StatusNotFound, 2, ada, "GET", "/v1/users/@ada", nil, nil)
-		s.expect(http.StatusOK, 2, ada, "GET", "/v1/users/@lovelace", nil, nil)
-		if _, code := s.logIn(2, "lovelace", "a long password"); code != http.StatusCreated {
+		s.Expect(http.StatusNotFound, 2, ada, "GET", "/v1/users/@ada", nil, nil)
+		s.Expect(http.StatusOK, 2, ada, "GET", "/v1/users/@lovelace", nil, nil)
+		if _, code := s.LogIn(2, "lovelace", "a long password"); code != http.StatusCreated {
 			t.Errorf("log-in by the new name: %d", code)
 		}
-		s.eventually("the old name is free", func() error {
-			if code := s.do(2, &account{}, "POST", "/v1/users", textFields{"username": "ada", "password": "a long password"}, nil); code != http.StatusCreated {
+		s.Eventually("the old name is free", func() error {
+			if code := s.Do(2, &account{}, "POST", "/v1/users", textFields{"username": "ada", "password": "a long password"}, nil); code != http.StatusCreated {
 				return fmt.Errorf("%d", code)
 			}
 			return nil
 		})
-		s.expect(http.StatusOK, 0, ada, "GET", "/v1/users/"+ada.ID, nil, &u)
+		s.Expect(http.StatusOK, 0, ada, "GET", "/v1/users/"+ada.ID, nil, &u)
 		if u.Username != "lovelace" {
 			t.Errorf("after another took the old name: %+v", u)
 		}
@@ -130,35 +117,35 @@ func TestRenamedAccountIsFoundOnlyByNewName(t *testing.T) {
 func TestEarlierNameClaimWinsAfterSplitAndLoserIsNotified(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		eve := s.signUp(1, "eve")
-		s.converge()
-		s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
+		eve := s.SignUp(1, "eve")
+		s.Converge()
+		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})
 		time.Sleep(5 * time.Second)
-		first := s.signUp(0, "ada")
+		first := s.SignUp(0, "ada")
 		time.Sleep(time.Second)
-		second := s.signUp(1, "ada")
+		second := s.SignUp(1, "ada")
 		time.Sleep(time.Second)
 		third := &account{Session: eve.Session, ID: eve.ID} // tries to take the name, which is already taken on this side
-		s.expect(http.StatusConflict, 2, third, "PATCH", "/v1/users/@eve", textFields{"username": "ada"}, nil)
-		s.net.Heal()
-		s.converge()
+		s.Expect(http.StatusConflict, 2, third, "PATCH", "/v1/users/@eve", textFields{"username": "ada"}, nil)
+		s.Net.Heal()
+		s.Converge()
 		var lost ownView
-		s.eventually("the later account has another name", func() error {
-			second.seen = ""
-			s.expect(http.StatusOK, 0, second, "GET", "/v1/users/"+second.ID, nil, &lost)
+		s.Eventually("the later account has another name", func() error {
+			second.Seen = ""
+			s.Expect(http.StatusOK, 0, second, "GET", "/v1/users/"+second.ID, nil, &lost)
 			if lost.Username == "ada" {
 				return fmt.Errorf("both are ada")
 			}
 			return nil
 		})
-		s.converge()
+		s.Converge()
 		for i := range 3 {
 			var u ownView
-			s.expect(http.StatusOK, i, nil, "GET", "/v1/users/@ada", nil, &u)
+			s.Expect(http.StatusOK, i, nil, "GET", "/v1/users/@ada", nil, &u)
 			if u.ID != first.ID {
 				t.Errorf("node %d: @ada is %+v, want the earlier", i, u)
 			}
-			s.expect(http.StatusOK, i, nil, "GET", "/v1/users/@"+lost.Username, nil, &u)
+			s.Expect(http.StatusOK, i, nil, "GET", "/v1/users/@"+lost.Username, nil, &u)
 			if u.ID != second.ID || len(u.Notices) > 0 {
 				t.Errorf("node %d: @%s is %+v", i, lost.Username, u)
 			}
@@ -166,18 +153,18 @@ func TestEarlierNameClaimWinsAfterSplitAndLoserIsNotified(t *testing.T) {
 		if !strings.HasPrefix(lost.Username, "ada_") {
 			t.Errorf("the name %s does not tell of the lost one", lost.Username)
 		}
-		again, code := s.logIn(2, lost.Username, "a long password")
+		again, code := s.LogIn(2, lost.Username, "a long password")
 		if code != http.StatusCreated || again.ID != second.ID {
 			t.Fatalf("log-in by the new name: %d", code)
 		}
 		var own ownView
-		s.expect(http.StatusOK, 1, again, "GET", "/v1/users/"+second.ID, nil, &own)
+		s.Expect(http.StatusOK, 1, again, "GET", "/v1/users/"+second.ID, nil, &own)
 		if len(own.Notices) != 1 || own.Notices[0].Old != "ada" || own.Notices[0].New != lost.Username {
 			t.Fatalf("it is told %+v", own.Notices)
 		}
-		s.expect(http.StatusNoContent, 0, again, "DELETE", "/v1/users/"+second.ID+"/notices/"+own.Notices[0].ID, nil, nil)
+		s.Expect(http.StatusNoContent, 0, again, "DELETE", "/v1/users/"+second.ID+"/notices/"+own.Notices[0].ID, nil, nil)
 		var after ownView
-		s.expect(http.StatusOK, 2, again, "GET", "/v1/users/"+second.ID, nil, &after)
+		s.Expect(http.StatusOK, 2, again, "GET", "/v1/users/"+second.ID, nil, &after)
 		if len(after.Notices) != 0 {
 			t.Errorf("after it was dismissed: %+v", after.Notices)
 		}
@@ -187,21 +174,21 @@ func TestEarlierNameClaimWinsAfterSplitAndLoserIsNotified(t *testing.T) {
 func TestPasswordChangeRevokesAllTokensOnAllNodes(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
-		phone, _ := s.logIn(1, "ada", "a long password")
+		ada := s.SignUp(0, "ada")
+		phone, _ := s.LogIn(1, "ada", "a long password")
 		s.expectEverywhere(http.StatusOK, phone, "GET", "/v1/timelines/home")
 		path := "/v1/users/@ada/password"
 		change := textFields{"current_password": "a long guess", "new_password": "a longer password"}
-		s.expect(http.StatusForbidden, 2, ada, "PUT", path, change, nil)
+		s.Expect(http.StatusForbidden, 2, ada, "PUT", path, change, nil)
 		change["current_password"] = "a long password"
-		s.expect(http.StatusNoContent, 2, ada, "PUT", path, change, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "PUT", path, change, nil)
 		s.expectEverywhere(http.StatusUnauthorized, ada, "GET", "/v1/timelines/home")
 		s.expectEverywhere(http.StatusUnauthorized, phone, "GET", "/v1/timelines/home")
-		if _, code := s.logIn(0, "ada", "a long password"); code != http.StatusUnauthorized {
+		if _, code := s.LogIn(0, "ada", "a long password"); code != http.StatusUnauthorized {
 			t.Errorf("log-in with the old password: %d", code)
 		}
 		for i := range 3 {
-			again, code := s.logIn(i, "ada", "a longer password")
+			again, code := s.LogIn(i, "ada", "a longer password")
 			if code != http.StatusCreated {
 				t.Fatalf("log-in on node %d: %d", i, code)
 			}
@@ -213,9 +200,9 @@ func TestPasswordChangeRevokesAllTokensOnAllNodes(t *testing.T) {
 func TestLogoutEverywhereRevokesAllTokensOfTheAccount(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-		phone, _ := s.logIn(2, "ada", "a long password")
-		s.expect(http.StatusNoContent, 1, phone, "DELETE", "/v1/sessions", nil, nil)
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		phone, _ := s.LogIn(2, "ada", "a long password")
+		s.Expect(http.StatusNoContent, 1, phone, "DELETE", "/v1/sessions", nil, nil)
 		s.expectEverywhere(http.StatusUnauthorized, ada, "GET", "/v1/timelines/home")
 		s.expectEverywhere(http.StatusUnauthorized, phone, "GET", "/v1/timelines/home")
 		s.expectEverywhere(http.StatusOK, bob, "GET", "/v1/timelines/home")
@@ -228,18 +215,18 @@ func TestRevokedTokenIsRejectedOnEveryNodeAtOnce(t *testing.T) {
 	t.Parallel()
 	uneven := simnet.Options{MinDelay: time.Millisecond, MaxDelay: 300 * time.Millisecond}
 	sharded.simulate(t, uneven, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		ends := func(i int, method, path string, body any) {
-			phone, code := s.logIn(i, "ada", "a long password")
+			phone, code := s.LogIn(i, "ada", "a long password")
 			if code != http.StatusCreated {
 				t.Fatalf("log-in on node %d: %d", i, code)
 			}
-			for n := range s.nodes { // each knows the token
-				s.expect(http.StatusOK, n, phone, "GET", "/v1/timelines/home", nil, nil)
+			for n := range s.Nodes { // each knows the token
+				s.Expect(http.StatusOK, n, phone, "GET", "/v1/timelines/home", nil, nil)
 			}
-			s.expect(http.StatusNoContent, i, phone, method, path, body, nil)
-			for n := range s.nodes {
-				s.expect(http.StatusUnauthorized, n, &account{ID: ada.ID, Session: phone.Session}, "GET", "/v1/timelines/home", nil, nil)
+			s.Expect(http.StatusNoContent, i, phone, method, path, body, nil)
+			for n := range s.Nodes {
+				s.Expect(http.StatusUnauthorized, n, &account{ID: ada.ID, Session: phone.Session}, "GET", "/v1/timelines/home", nil, nil)
 			}
 		}
 		for round := range 30 {
@@ -250,44 +237,32 @@ func TestRevokedTokenIsRejectedOnEveryNodeAtOnce(t *testing.T) {
 	})
 }
 
-// send sends a body unchanged and returns the reply.
-func (s *simulation) send(i int, who *account, method, path, body string) *httptest.ResponseRecorder {
-	s.t.Helper()
-	r := httptest.NewRequest(method, path, strings.NewReader(body))
-	r.Header.Set("Authorization", "Bearer "+who.Session.Token)
-	r.Header.Set("Grapevine-Session", who.seen)
-	w := httptest.NewRecorder()
-	s.nodes[i].Handler().ServeHTTP(w, r)
-	who.seen = w.Header().Get("Grapevine-Session")
-	return w
-}
-
 func TestExportedAccountImportsIntoAnother(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-		s.expect(http.StatusNoContent, 2, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
-		s.expect(http.StatusOK, 2, ada, "PATCH", "/v1/users/@ada", textFields{"bio": "counts"}, nil)
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		s.Expect(http.StatusNoContent, 2, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
+		s.Expect(http.StatusOK, 2, ada, "PATCH", "/v1/users/@ada", textFields{"bio": "counts"}, nil)
 		var texts []string
 		for i := range 120 {
 			texts = append([]string{fmt.Sprint("post ", i)}, texts...)
-			s.post(i%3, ada, texts[0])
+			s.Post(i%3, ada, texts[0])
 		}
-		edited := s.post(0, ada, "befor")
-		s.expect(http.StatusOK, 1, ada, "PATCH", "/v1/posts/"+edited, textFields{"text": "before"}, nil)
+		edited := s.Post(0, ada, "befor")
+		s.Expect(http.StatusOK, 1, ada, "PATCH", "/v1/posts/"+edited, textFields{"text": "before"}, nil)
 		texts = append([]string{"before"}, texts...)
-		s.expect(http.StatusCreated, 1, ada, "POST", "/v1/posts", textFields{"text": "to @bob alone", "visibility": "direct"}, nil)
-		if w := s.send(0, bob, "GET", "/v1/users/@ada/export", ""); w.Code != http.StatusForbidden {
+		s.Expect(http.StatusCreated, 1, ada, "POST", "/v1/posts", textFields{"text": "to @bob alone", "visibility": "direct"}, nil)
+		if w := s.Send(0, bob, "GET", "/v1/users/@ada/export", ""); w.Code != http.StatusForbidden {
 			t.Fatalf("another's export: %d", w.Code)
 		}
-		file := s.send(2, ada, "GET", "/v1/users/@ada/export", "")
+		file := s.Send(2, ada, "GET", "/v1/users/@ada/export", "")
 		if file.Code != http.StatusOK || !strings.HasPrefix(file.Header().Get("Content-Disposition"), "attachment") {
 			t.Fatalf("export: %d %v", file.Code, file.Header())
 		}
 		archive := file.Body.String()
-		eve := s.signUp(1, "eve")
+		eve := s.SignUp(1, "eve")
 		for _, want := range []string{`"posts":122,"edits":1,"following":1,`, `"posts":0,"edits":0,"following":1,`} {
-			w := s.send(2, eve, "POST", "/v1/users/@eve/import", archive)
+			w := s.Send(2, eve, "POST", "/v1/users/@eve/import", archive)
 			if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), want) || !strings.Contains(w.Body.String(), `"complete":true`) {
 				t.Errorf("import: %d %s, want %s", w.Code, w.Body, want)
 			}
@@ -295,12 +270,12 @@ func TestExportedAccountImportsIntoAnother(t *testing.T) {
 		if got := s.postTexts(0, eve, "/v1/users/@eve/posts"); !slices.Equal(got, append([]string{"to @bob alone"}, texts...)) {
 			t.Errorf("eve sees %d posts of hers: %.3q", len(got), got)
 		}
-		bob.seen = eve.seen
+		bob.Seen = eve.Seen
 		if got := s.postTexts(0, bob, "/v1/users/@eve/posts"); !slices.Equal(got, texts) {
 			t.Errorf("bob sees %d posts of eve's: %.3q", len(got), got)
 		}
 		var profile ownView
-		s.expect(http.StatusOK, 0, eve, "GET", "/v1/users/@eve", nil, &profile)
+		s.Expect(http.StatusOK, 0, eve, "GET", "/v1/users/@eve", nil, &profile)
 		if profile.Bio != "counts" || profile.DisplayName != "eve" {
 			t.Errorf("eve's profile is %+v", profile)
 		}
@@ -309,14 +284,14 @@ func TestExportedAccountImportsIntoAnother(t *testing.T) {
 
 // postTexts reads all pages of a list of posts.
 func (s *simulation) postTexts(i int, who *account, path string) []string {
-	s.t.Helper()
+	s.T.Helper()
 	var texts []string
 	for cursor := ""; ; {
 		var p struct {
 			page
 			Next string `json:"next"`
 		}
-		s.expect(http.StatusOK, i, who, "GET", path+"?limit=50&cursor="+cursor, nil, &p)
+		s.Expect(http.StatusOK, i, who, "GET", path+"?limit=50&cursor="+cursor, nil, &p)
 		texts = append(texts, p.texts()...)
 		if cursor = p.Next; cursor == "" {
 			return texts
@@ -327,13 +302,13 @@ func (s *simulation) postTexts(i int, who *account, path string) []string {
 func TestDeletedAccountLeavesNoNamesOrNotices(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
-		s.expect(http.StatusOK, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "lovelace"}, nil)
-		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@lovelace", nil, nil)
+		ada := s.SignUp(0, "ada")
+		s.Expect(http.StatusOK, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "lovelace"}, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@lovelace", nil, nil)
 		for _, name := range []string{"ada", "lovelace"} {
 			s.expectEverywhere(http.StatusNotFound, nil, "GET", "/v1/users/@"+name)
-			s.eventually(name+" is free", func() error {
-				if code := s.do(1, &account{}, "POST", "/v1/users", textFields{"username": name, "password": "a long password"}, nil); code != http.StatusCreated {
+			s.Eventually(name+" is free", func() error {
+				if code := s.Do(1, &account{}, "POST", "/v1/users", textFields{"username": name, "password": "a long password"}, nil); code != http.StatusCreated {
 					return fmt.Errorf("%d", code)
 				}
 				return nil
@@ -361,41 +336,41 @@ func claimAtRandom(s *simulation, random *rand.Rand) {
 		switch name := names[random.IntN(len(names))]; random.IntN(8) {
 		case 0:
 			alone := random.IntN(3)
-			s.net.Partition([]p2p.NodeID{s.nodes[alone].id}, []p2p.NodeID{s.nodes[(alone+1)%3].id, s.nodes[(alone+2)%3].id})
+			s.Net.Partition([]p2p.NodeID{s.Nodes[alone].Name}, []p2p.NodeID{s.Nodes[(alone+1)%3].Name, s.Nodes[(alone+2)%3].Name})
 			time.Sleep(time.Duration(random.IntN(6)) * time.Second)
 		case 1:
-			s.net.Heal()
+			s.Net.Heal()
 			time.Sleep(time.Duration(random.IntN(6)) * time.Second)
 		case 2, 3, 4:
 			a := &account{}
-			if s.do(random.IntN(3), a, "POST", "/v1/users", textFields{"username": name, "password": "a long password"}, a) == http.StatusCreated {
+			if s.Do(random.IntN(3), a, "POST", "/v1/users", textFields{"username": name, "password": "a long password"}, a) == http.StatusCreated {
 				accounts = append(accounts, a)
 			}
 		default:
 			if len(accounts) > 0 {
 				a := accounts[random.IntN(len(accounts))]
 				device := &account{Session: a.Session}
-				s.do(random.IntN(3), device, "PATCH", "/v1/users/"+a.ID, textFields{"username": name}, nil)
+				s.Do(random.IntN(3), device, "PATCH", "/v1/users/"+a.ID, textFields{"username": name}, nil)
 			}
 		}
 	}
-	s.net.Heal()
-	s.converge()
-	s.eventually("every account has a name of its own", func() error { return s.ownNames(accounts) })
+	s.Net.Heal()
+	s.Converge()
+	s.Eventually("every account has a name of its own", func() error { return s.ownNames(accounts) })
 }
 
 // ownNames checks on every node that each account is found by its own name.
 func (s *simulation) ownNames(accounts []*account) error {
-	for i := range s.nodes {
+	for i := range s.Nodes {
 		for _, a := range accounts {
 			var own, named ownView
-			if code := s.do(i, nil, "GET", "/v1/users/"+a.ID, nil, &own); code != http.StatusOK {
+			if code := s.Do(i, nil, "GET", "/v1/users/"+a.ID, nil, &own); code != http.StatusOK {
 				return fmt.Errorf("node %d: account %s: %d", i, a.ID, code)
 			}
-			if code := s.do(i, nil, "GET", "/v1/users/@"+own.Username, nil, &named); code != http.StatusOK || named.ID != a.ID {
+			if code := s.Do(i, nil, "GET", "/v1/users/@"+own.Username, nil, &named); code != http.StatusOK || named.ID != a.ID {
 				return fmt.Errorf("node %d: %s bears the name %s, which is %d %s", i, a.ID, own.Username, code, named.ID)
 			}
-			if session, code := s.logIn(i, own.Username, "a long password"); session.ID != a.ID {
+			if session, code := s.LogIn(i, own.Username, "a long password"); session.ID != a.ID {
 				return fmt.Errorf("node %d: %s logs in as %d %s", i, own.Username, code, session.ID)
 			}
 		}
@@ -406,20 +381,20 @@ func (s *simulation) ownNames(accounts []*account) error {
 func TestTokenIdentifiesItsAccountOnEveryNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
-		s.signUp(1, "bob")
-		for i := range s.nodes {
+		ada := s.SignUp(0, "ada")
+		s.SignUp(1, "bob")
+		for i := range s.Nodes {
 			var current struct {
 				User      ownView   `json:"user"`
 				ExpiresAt time.Time `json:"expires_at"`
 			}
-			s.expect(http.StatusOK, i, ada, "GET", "/v1/sessions/current", nil, &current)
+			s.Expect(http.StatusOK, i, ada, "GET", "/v1/sessions/current", nil, &current)
 			if current.User.Username != "ada" || !current.ExpiresAt.After(time.Now()) {
 				t.Errorf("node %d says that the token is %+v", i, current)
 			}
 			var me ownView
-			s.expect(http.StatusOK, i, ada, "PATCH", "/v1/users/me", textFields{"bio": fmt.Sprint(i)}, nil)
-			s.expect(http.StatusOK, i, ada, "GET", "/v1/users/me", nil, &me)
+			s.Expect(http.StatusOK, i, ada, "PATCH", "/v1/users/me", textFields{"bio": fmt.Sprint(i)}, nil)
+			s.Expect(http.StatusOK, i, ada, "GET", "/v1/users/me", nil, &me)
 			if me.ID != ada.ID || me.Bio != fmt.Sprint(i) {
 				t.Errorf("node %d says that I am %+v", i, me)
 			}

@@ -11,85 +11,85 @@ import (
 )
 
 func (w *community) apply(node int, name, address string) {
-	w.t.Helper()
-	w.succeeds(w.as(visitor, node).SignUp(w.t.Context(), client.SignUp{Username: name, Password: testPassword, Email: address}))
+	w.T.Helper()
+	w.Succeeds(w.As(visitor, node).SignUp(w.T.Context(), client.SignUp{Username: name, Password: testPassword, Email: address}))
 }
 
 // onlyMail returns the one message since the last call, which must be to an address and contain a text.
 func (w *community) onlyMail(to, text string) mailMessage {
-	w.t.Helper()
+	w.T.Helper()
 	sent := w.mailed()
 	if len(sent) != 1 || sent[0].To != to || !strings.Contains(sent[0].Text, text) {
-		w.t.Fatalf("sent %+v, want one message to %s with %q", sent, to, text)
+		w.T.Fatalf("sent %+v, want one message to %s with %q", sent, to, text)
 	}
 	return sent[0]
 }
 
 func TestApplicantsAreToldOfTheDecisionOnce(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
-		ctx, outside, mia := w.t.Context(), w.as(visitor, 0), w.as("mia", 0)
-		w.succeeds(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
-		w.settle()
-		w.refused(422, "email")(outside.SignUp(ctx, client.SignUp{Username: "eve", Password: testPassword, Email: "a@example.org, b@example.org"}))
+		ctx, outside, mia := w.T.Context(), w.As(visitor, 0), w.As("mia", 0)
+		w.Succeeds(w.As(operator, 0).ChangeSettings(ctx, social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
+		w.Settle()
+		w.Refused(422, "email")(outside.SignUp(ctx, client.SignUp{Username: "eve", Password: testPassword, Email: "a@example.org, b@example.org"}))
 		for _, name := range []string{"eve", "rejected", "unconfirmed", "spammer"} {
 			w.apply(0, name, name+"@example.org")
 			if code := w.onlyMail(name+"@example.org", "confirm it").Code; name == "eve" || name == "rejected" {
-				w.succeeds(w.as(visitor, 1).ConfirmEmail(ctx, code))
+				w.Succeeds(w.As(visitor, 1).ConfirmEmail(ctx, code))
 			}
 		}
 		w.apply(0, "silent", "")
-		w.refused(403, "an email will go to eve@example.org")(outside.LogIn(ctx, "eve", testPassword))
-		w.refused(403, "no email address to notify")(outside.LogIn(ctx, "silent", testPassword))
+		w.Refused(403, "an email will go to eve@example.org")(outside.LogIn(ctx, "eve", testPassword))
+		w.Refused(403, "no email address to notify")(outside.LogIn(ctx, "silent", testPassword))
 
 		var moderators sync.WaitGroup
-		for node := range w.nodes {
+		for node := range w.Nodes {
 			moderators.Go(func() {
-				_, _ = w.as("mia", node).Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@eve"})
+				_, _ = w.As("mia", node).Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@eve"})
 			}) // a late one gets a 409
 		}
 		moderators.Wait()
-		w.equal("", w.onlyMail("eve@example.org", "approved your sign-up").Code)
+		w.Equal("", w.onlyMail("eve@example.org", "approved your sign-up").Code)
 
 		for range 2 {
-			w.succeeds(mia.Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@unconfirmed", Key: "repeated"}))
+			w.Succeeds(mia.Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@unconfirmed", Key: "repeated"}))
 		}
-		w.succeeds(outside.ConfirmEmail(ctx, w.onlyMail("unconfirmed@example.org", "approved your sign-up").Code))
+		w.Succeeds(outside.ConfirmEmail(ctx, w.onlyMail("unconfirmed@example.org", "approved your sign-up").Code))
 
-		w.succeeds(mia.Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@silent"}))
+		w.Succeeds(mia.Moderate(ctx, social.NewAction{Action: social.ActApprove, User: "@silent"}))
 		for _, name := range []string{"@rejected", "@spammer"} {
-			w.equal("rejected the sign-up of "+name, mustValue(mia.Moderate(ctx, social.NewAction{Action: social.ActDelete, User: name, Reason: "We are full."})).Summary)
+			w.Equal("rejected the sign-up of "+name, mustValue(mia.Moderate(ctx, social.NewAction{Action: social.ActDelete, User: name, Reason: "We are full."})).Summary)
 		}
 		w.onlyMail("rejected@example.org", "declined your sign-up. The account and your email address were deleted.\n\nWe are full.")
-		w.succeeds(outside.LogIn(ctx, "eve@example.org", testPassword))
+		w.Succeeds(outside.LogIn(ctx, "eve@example.org", testPassword))
 		w.moderate(0, social.NewAction{Action: social.ActSuspend, User: "@eve"})
-		w.succeeds(outside.Appeal(ctx, client.Appeal{Username: "eve@example.org", Password: testPassword, Text: "Sorry"}))
+		w.Succeeds(outside.Appeal(ctx, client.Appeal{Username: "eve@example.org", Password: testPassword, Text: "Sorry"}))
 	})
 }
 
 func TestEmailsToStrangersAreLimitedForTheWholeCluster(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
 		for i := range 8 {
-			w.apply(i%len(w.nodes), fmt.Sprint("one", i), fmt.Sprintf("Vic.tim+%d@example.org", i))
+			w.apply(i%len(w.Nodes), fmt.Sprint("one", i), fmt.Sprintf("Vic.tim+%d@example.org", i))
 		}
-		w.refused(429, "too many emails")(w.as("ada", 0).SetEmail(w.t.Context(), "victim@example.org", testPassword))
-		w.equal("5", len(w.mailed()))
+		w.Refused(429, "too many emails")(w.As("ada", 0).SetEmail(w.T.Context(), "victim@example.org", testPassword))
+		w.Equal("5", len(w.mailed()))
 		for i := range 25 {
-			w.apply(i%len(w.nodes), fmt.Sprint("many", i), fmt.Sprintf("stranger%d@example.org", i))
+			w.apply(i%len(w.Nodes), fmt.Sprint("many", i), fmt.Sprintf("stranger%d@example.org", i))
 		}
-		w.equal("21", len(w.mailed())) // what the nine requests above have left of the client's 30
+		w.Equal("21", len(w.mailed())) // what the nine requests above have left of the client's 30
 	})
 }
 
 func TestModeratorsListMembersThroughANodeWithoutData(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
-		ctx, mia := w.t.Context(), w.as("mia", 0)
+		ctx, mia := w.T.Context(), w.As("mia", 0)
 		for _, name := range []string{"adam", "canada"} {
-			w.join(name) // one at a time, so that their ids are in order
+			w.Join(name) // one at a time, so that their ids are in order
 		}
-		w.succeeds(w.as("bob", 1).UpdateUser(ctx, client.Me, social.UserPatch{DisplayName: new("Bob of Ádana"), Unsearchable: new(true)}))
+		w.Succeeds(w.As("bob", 1).UpdateUser(ctx, client.Me, social.UserPatch{DisplayName: new("Bob of Ádana"), Unsearchable: new(true)}))
 		w.moderate(0, social.NewAction{Action: social.ActSuspend, User: "@adam"})
 		w.moderate(0, social.NewAction{Action: social.ActSilence, User: "@canada"})
-		w.settle()
+		w.Settle()
 		for q, want := range map[client.MemberQuery]string{
 			{Name: "@ADA"}: "[ada canada adam bob]", {Name: "ada", State: "suspended"}: "[adam]", {Name: "adam", State: "active"}: "[]",
 			{State: "silenced"}: "[canada]", {Role: social.RoleModerator}: "[mia]", {Name: "no such name"}: "[]",
@@ -102,16 +102,16 @@ func TestModeratorsListMembersThroughANodeWithoutData(t *testing.T) {
 						names = append(names, u.Username)
 					}
 					if len(page.Items) > limit {
-						w.t.Errorf("%+v: a page of %d has %d accounts", q, limit, len(page.Items))
+						w.T.Errorf("%+v: a page of %d has %d accounts", q, limit, len(page.Items))
 					}
 					if pageReq.Cursor = page.Next; page.Next == "" {
 						break
 					}
 				}
-				w.equal(want, names)
+				w.Equal(want, names)
 			}
 		}
-		w.refused(403, "role")(w.as("bob", 0).InspectUsers(ctx, client.MemberQuery{}, firstPage))
-		w.refused(422, "state")(mia.InspectUsers(ctx, client.MemberQuery{State: "asleep"}, firstPage))
+		w.Refused(403, "role")(w.As("bob", 0).InspectUsers(ctx, client.MemberQuery{}, firstPage))
+		w.Refused(422, "state")(mia.InspectUsers(ctx, client.MemberQuery{State: "asleep"}, firstPage))
 	})
 }

@@ -14,7 +14,7 @@ import (
 
 func TestRevokedKeyIsRejectedEverywhereAndItsStreamsClose(t *testing.T) {
 	withCommunity(t, 5, func(w *community) {
-		ctx, keys := w.t.Context(), changes.NewKeys(config.Secret{1}.Key(changes.KeyPurpose))
+		ctx, keys := w.T.Context(), changes.NewKeys(config.Secret{1}.Key(changes.KeyPurpose))
 		earlier := func(name string, life time.Duration) string { // a key in the format of earlier releases
 			return mustValue(keys.Encode(changes.Key{Application: name, Until: time.Now().Add(life)}))
 		}
@@ -24,56 +24,56 @@ func TestRevokedKeyIsRejectedEverywhereAndItsStreamsClose(t *testing.T) {
 			r, reply := httptest.NewRequestWithContext(ctx, "GET", "/v1/changes"+query, nil), httptest.NewRecorder()
 			r.Header.Set("Authorization", "Bearer "+key)
 			go func() {
-				w.nodes[node].Handler().ServeHTTP(reply, r)
+				w.Nodes[node].Handler().ServeHTTP(reply, r)
 				ended <- reply
 			}()
 			return ended
 		}
 		everywhere := func(key string, want int) {
-			w.t.Helper()
-			for node := range w.nodes {
+			w.T.Helper()
+			for node := range w.Nodes {
 				if got := (<-follow(node, key, "?until=now")).Code; got != want {
-					w.t.Errorf("node %d answers %d, want %d", node, got, want)
+					w.T.Errorf("node %d answers %d, want %d", node, got, want)
 				}
 			}
 		}
 		listed := func() (all []string) {
-			for _, k := range mustValue(w.as(operator, 4).ApplicationKeys(ctx)).Items {
+			for _, k := range mustValue(w.As(operator, 4).ApplicationKeys(ctx)).Items {
 				all = append(all, k.Application+map[bool]string{true: "-revoked"}[k.Revoked]+k.Key)
 			}
 			return all
 		}
-		made := mustValue(w.as(operator, 0).CreateApplicationKey(ctx, client.NewApplicationKey{Application: "new"}))
+		made := mustValue(w.As(operator, 0).CreateApplicationKey(ctx, client.NewApplicationKey{Application: "new"}))
 		used, unused, lost, brief := earlier("old", time.Hour), earlier("old", 2*time.Hour), earlier("lost", time.Hour), earlier("short", 20*time.Second)
 		expiring := follow(1, brief, "")
 		everywhere(used, http.StatusOK)
 		var streams []<-chan *httptest.ResponseRecorder
-		for node := range w.nodes {
+		for node := range w.Nodes {
 			streams = append(streams, follow(node, made.Key, ""), follow(node, used, ""))
 		}
 		time.Sleep(time.Second) // the streams begin
-		w.postText("ada", 0, "before")
-		w.equal("[new old short]", listed())
+		w.PostText("ada", 0, "before")
+		w.Equal("[new old short]", listed())
 
-		w.refused(401, "operator")(w.as("mia", 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: made.ID}))
-		w.refused(404, "id")(w.as(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: "new"}))
-		w.refused(422, "one of")(w.as(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{}))
+		w.Refused(401, "operator")(w.As("mia", 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: made.ID}))
+		w.Refused(404, "id")(w.As(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: "new"}))
+		w.Refused(422, "one of")(w.As(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{}))
 		for node, r := range []client.KeyRevocation{{ID: made.ID}, {Application: "old"}, {Key: lost}} {
-			w.succeeds(w.as(operator, node).RevokeApplicationKeys(ctx, r))
+			w.Succeeds(w.As(operator, node).RevokeApplicationKeys(ctx, r))
 		}
-		w.postText("ada", 0, "afterwards")
+		w.PostText("ada", 0, "afterwards")
 		for i, ended := range append(streams, expiring) {
 			if len(ended) == 0 {
-				w.t.Fatalf("stream %d is still open", i)
+				w.T.Fatalf("stream %d is still open", i)
 			}
 			if got := (<-ended).Body.String(); i < len(streams) && (!strings.Contains(got, "before") || strings.Contains(got, "afterwards")) {
-				w.t.Errorf("stream %d had %s", i, got)
+				w.T.Errorf("stream %d had %s", i, got)
 			}
 		}
 		for _, key := range []string{made.Key, used, unused, lost} {
 			everywhere(key, http.StatusUnauthorized)
 		}
-		w.equal("[lost-revoked new-revoked old-revoked]", listed())
-		everywhere(mustValue(w.as(operator, 3).CreateApplicationKey(ctx, client.NewApplicationKey{Application: "old"})).Key, http.StatusOK)
+		w.Equal("[lost-revoked new-revoked old-revoked]", listed())
+		everywhere(mustValue(w.As(operator, 3).CreateApplicationKey(ctx, client.NewApplicationKey{Application: "old"})).Key, http.StatusOK)
 	})
 }

@@ -7,7 +7,6 @@ import (
 	"image"
 	"image/png"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -18,16 +17,16 @@ import (
 )
 
 func (s *simulation) schedule(i int, who *account, text string, in time.Duration, media ...string) (job social.Job) {
-	s.t.Helper()
-	s.expect(http.StatusAccepted, i, who, "POST", "/v1/posts", map[string]any{"text": text, "publish_at": time.Now().Add(in), "media": append([]string{}, media...)}, &job)
+	s.T.Helper()
+	s.Expect(http.StatusAccepted, i, who, "POST", "/v1/posts", map[string]any{"text": text, "publish_at": time.Now().Add(in), "media": append([]string{}, media...)}, &job)
 	return job
 }
 
 // awaitJob waits until a job is in the given state, and returns it.
 func (s *simulation) awaitJob(i int, who *account, id string, state social.JobState) (job social.Job) {
-	s.t.Helper()
-	s.eventually("the job ends", func() error {
-		if s.do(i, who, "GET", "/v1/jobs/"+id, nil, &job); job.State != state {
+	s.T.Helper()
+	s.Eventually("the job ends", func() error {
+		if s.Do(i, who, "GET", "/v1/jobs/"+id, nil, &job); job.State != state {
 			return fmt.Errorf("it is %s: %s", job.State, job.Error)
 		}
 		return nil
@@ -35,26 +34,12 @@ func (s *simulation) awaitJob(i int, who *account, id string, state social.JobSt
 	return job
 }
 
-// transfer uploads or downloads a file.
-func (s *simulation) transfer(want, i int, who *account, method, path string, file []byte, header ...string) *httptest.ResponseRecorder {
-	s.t.Helper()
-	r, w := httptest.NewRequest(method, path, bytes.NewReader(file)), httptest.NewRecorder()
-	r.Header.Set("Authorization", "Bearer "+who.Session.Token)
-	for h := range slices.Chunk(header, 2) {
-		r.Header.Set(h[0], h[1])
-	}
-	if s.nodes[i].Handler().ServeHTTP(w, r); w.Code != want {
-		s.t.Fatalf("%s %s: %d %s, want %d", method, path, w.Code, w.Body, want)
-	}
-	return w
-}
-
 // submit uploads a file, and returns the id in the reply.
 func (s *simulation) submit(want, i int, who *account, path string, file []byte) string {
-	s.t.Helper()
+	s.T.Helper()
 	var made struct{ ID string }
-	if err := json.Unmarshal(s.transfer(want, i, who, "POST", path, file).Body.Bytes(), &made); err != nil {
-		s.t.Fatal(err)
+	if err := json.Unmarshal(s.Transfer(want, i, who, "POST", path, file).Body.Bytes(), &made); err != nil {
+		s.T.Fatal(err)
 	}
 	return made.ID
 }
@@ -64,29 +49,29 @@ func TestScheduledPostAppearsOnceAndOnTimeWithAnyNodeDown(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
 			simulate(t, 3, lan, func(s *simulation) {
-				ada := s.signUp(0, "ada")
+				ada := s.SignUp(0, "ada")
 				var want []string
 				for away := range 3 { // one of them leads her queue
 					text, here := fmt.Sprint("without ", away), (away+1)%3
 					job, regretted := s.schedule(away, ada, text, 20*time.Second), s.schedule(away, ada, "regretted", 20*time.Second)
 					if how == "dead" {
-						s.crash(away)
+						s.Crash(away)
 					} else {
-						s.net.Partition([]p2p.NodeID{s.nodes[away].id}, []p2p.NodeID{s.nodes[here].id, s.nodes[(away+2)%3].id})
+						s.Net.Partition([]p2p.NodeID{s.Nodes[away].Name}, []p2p.NodeID{s.Nodes[here].Name, s.Nodes[(away+2)%3].Name})
 					}
 					time.Sleep(15 * time.Second)
-					s.expect(http.StatusNoContent, here, ada, "DELETE", "/v1/jobs/"+regretted.ID, nil, nil)
+					s.Expect(http.StatusNoContent, here, ada, "DELETE", "/v1/jobs/"+regretted.ID, nil, nil)
 					var result struct{ Post string }
 					json.Unmarshal(s.awaitJob(here, ada, job.ID, social.JobDone).Result, &result)
 					if late := social.TimeOf(result.Post).Sub(*job.RunAt); late < 0 || late > time.Second {
 						t.Errorf("post %q came %s after its time", result.Post, late)
 					}
 					time.Sleep(5 * time.Second)
-					if s.net.Heal(); how == "dead" {
-						s.start(away)
+					if s.Net.Heal(); how == "dead" {
+						s.Start(away)
 					}
-					s.converge()
-					s.expect(http.StatusOK, away, ada, "POST", "/v1/jobs/"+job.ID+"/retry", nil, nil) // as if the worker had died before reporting completion
+					s.Converge()
+					s.Expect(http.StatusOK, away, ada, "POST", "/v1/jobs/"+job.ID+"/retry", nil, nil) // as if the worker had died before reporting completion
 					time.Sleep(20 * time.Second)
 					s.awaitJob(away, ada, job.ID, social.JobDone)
 					want = slices.Insert(want, 0, text)
@@ -100,16 +85,16 @@ func TestScheduledPostAppearsOnceAndOnTimeWithAnyNodeDown(t *testing.T) {
 func TestScheduledPostIsPrivateToItsAuthor(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
-		ada, eve := s.signUp(0, "ada"), s.signUp(0, "eve")
+		ada, eve := s.SignUp(0, "ada"), s.SignUp(0, "eve")
 		job := s.schedule(0, ada, "surprise", time.Hour)
-		s.expect(http.StatusNotFound, 0, eve, "GET", "/v1/jobs/"+job.ID, nil, nil)
-		s.expect(http.StatusNotFound, 0, eve, "POST", "/v1/jobs/"+job.ID+"/retry", nil, nil)
-		s.expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/jobs/"+job.ID, nil, nil)
-		s.expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/queues/"+job.Queue, nil, nil)
+		s.Expect(http.StatusNotFound, 0, eve, "GET", "/v1/jobs/"+job.ID, nil, nil)
+		s.Expect(http.StatusNotFound, 0, eve, "POST", "/v1/jobs/"+job.ID+"/retry", nil, nil)
+		s.Expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/jobs/"+job.ID, nil, nil)
+		s.Expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/queues/"+job.Queue, nil, nil)
 		time.Sleep(5 * time.Second)
 		for _, path := range []string{"/v1/queues", "/v1/queues/" + job.Queue + "/jobs", "/v1/users/@ada/posts", "/v1/search?q=surprise"} {
 			var found page
-			if s.expect(http.StatusOK, 0, eve, "GET", path, nil, &found); len(found.Items) > 0 {
+			if s.Expect(http.StatusOK, 0, eve, "GET", path, nil, &found); len(found.Items) > 0 {
 				t.Errorf("%s shows a stranger %v", path, found)
 			}
 		}
@@ -122,71 +107,71 @@ func TestImageOfScheduledPostIsKeptUntilPublication(t *testing.T) {
 	simulate(t, 1, lan, func(s *simulation) {
 		var file bytes.Buffer
 		png.Encode(&file, image.NewGray(image.Rect(0, 0, 8, 8)))
-		ada, day := s.signUp(0, "ada"), 24*time.Hour
+		ada, day := s.SignUp(0, "ada"), 24*time.Hour
 		kept, dropped := s.submit(http.StatusCreated, 0, ada, "/v1/media", file.Bytes()), s.submit(http.StatusCreated, 0, ada, "/v1/media", file.Bytes())
 		job := s.schedule(0, ada, "next week", 7*day, kept)
-		s.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/jobs/"+s.schedule(0, ada, "never", 7*day, dropped).ID, nil, nil)
+		s.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/jobs/"+s.schedule(0, ada, "never", 7*day, dropped).ID, nil, nil)
 		for range 7 {
-			s.nodes[0].ahead.Add(int64(day))
+			s.Nodes[0].Ahead.Add(int64(day))
 			time.Sleep(5 * time.Second)
 		}
 		s.awaitJob(0, ada, job.ID, social.JobDone)
-		s.expect(http.StatusOK, 0, nil, "GET", social.MediaURL(kept, false), nil, nil)
-		s.expect(http.StatusNotFound, 0, nil, "GET", social.MediaURL(dropped, false), nil, nil)
+		s.Expect(http.StatusOK, 0, nil, "GET", social.MediaURL(kept, false), nil, nil)
+		s.Expect(http.StatusNotFound, 0, nil, "GET", social.MediaURL(dropped, false), nil, nil)
 	})
 }
 
 func TestUnpublishablePostIsRejectedOrFailsWithReason(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
-		ada, soon := s.signUp(0, "ada"), time.Now().Add(10*time.Second)
+		ada, soon := s.SignUp(0, "ada"), time.Now().Add(10*time.Second)
 		for _, post := range []map[string]any{
 			{"text": "late", "publish_at": soon.Add(-time.Hour)},
 			{"text": "early", "publish_at": soon.AddDate(2, 0, 0)},
 			{"text": "@nobody", "visibility": "direct", "publish_at": soon},
 		} {
-			s.expect(http.StatusUnprocessableEntity, 0, ada, "POST", "/v1/posts", post, nil)
+			s.Expect(http.StatusUnprocessableEntity, 0, ada, "POST", "/v1/posts", post, nil)
 		}
-		question := s.post(0, ada, "a question")
+		question := s.Post(0, ada, "a question")
 		var job social.Job
-		s.expect(http.StatusAccepted, 0, ada, "POST", "/v1/posts", map[string]any{"text": "an answer", "reply_to": question, "publish_at": soon}, &job)
-		s.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/posts/"+question, nil, nil)
+		s.Expect(http.StatusAccepted, 0, ada, "POST", "/v1/posts", map[string]any{"text": "an answer", "reply_to": question, "publish_at": soon}, &job)
+		s.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/posts/"+question, nil, nil)
 		if job = s.awaitJob(0, ada, job.ID, social.JobDead); job.Attempts != 1 || !strings.Contains(job.Error, "no such post") {
 			t.Errorf("the answer to a deleted post ended as %+v", job)
 		}
 		// A payload supplied by the client could name another account's file.
 		queue := "/v1/queues/" + social.ImportsQueue
-		s.expect(http.StatusUnprocessableEntity, 0, ada, "POST", queue+"/jobs", map[string]any{"payload": 1}, nil)
-		s.expect(http.StatusUnprocessableEntity, 0, ada, "PUT", queue+"/schedules/often", map[string]any{"cron": "* * * * *", "payload": 1}, nil)
-		s.expect(http.StatusUnprocessableEntity, 0, ada, "POST", queue+"/lease", map[string]any{}, nil)
+		s.Expect(http.StatusUnprocessableEntity, 0, ada, "POST", queue+"/jobs", map[string]any{"payload": 1}, nil)
+		s.Expect(http.StatusUnprocessableEntity, 0, ada, "PUT", queue+"/schedules/often", map[string]any{"cron": "* * * * *", "payload": 1}, nil)
+		s.Expect(http.StatusUnprocessableEntity, 0, ada, "POST", queue+"/lease", map[string]any{}, nil)
 	})
 }
 
 func TestExportAndImportSurviveNodeCrash(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		var want []string
 		for dies := range 3 { // one of them does the job
 			here := (dies + 1) % 3
 			survives := func(who *account, id string) social.Job {
 				time.Sleep(10 * time.Millisecond) // until it is leased
-				s.crash(dies)
-				defer s.converge()
-				defer s.start(dies)
+				s.Crash(dies)
+				defer s.Converge()
+				defer s.Start(dies)
 				return s.awaitJob(here, who, id, social.JobDone)
 			}
 			want = slices.Insert(want, 0, fmt.Sprint("post ", dies))
-			s.post(dies, ada, want[0])
+			s.Post(dies, ada, want[0])
 			job := survives(ada, s.submit(http.StatusAccepted, dies, ada, "/v1/users/me/exports", nil))
 			path := "/v1/users/me/exports/" + job.ID
-			file := s.transfer(http.StatusOK, here, ada, "GET", path, nil)
-			rest := s.transfer(http.StatusPartialContent, dies, ada, "GET", path, nil, "Range", "bytes=10-", "If-Range", file.Header().Get("ETag"))
+			file := s.Transfer(http.StatusOK, here, ada, "GET", path, nil)
+			rest := s.Transfer(http.StatusPartialContent, dies, ada, "GET", path, nil, "Range", "bytes=10-", "If-Range", file.Header().Get("ETag"))
 			if rest.Body.String() != file.Body.String()[10:] || file.Header().Get("Cache-Control") != "no-store" {
 				t.Errorf("the export %q, with %v, goes on as %q", file.Body, file.Header(), rest.Body)
 			}
-			s.transfer(http.StatusNotFound, here, bob, "GET", path, nil)
-			s.transfer(http.StatusNotFound, here, bob, "GET", social.MediaURL(strings.Trim(file.Header().Get("ETag"), `"`), false), nil)
+			s.Transfer(http.StatusNotFound, here, bob, "GET", path, nil)
+			s.Transfer(http.StatusNotFound, here, bob, "GET", social.MediaURL(strings.Trim(file.Header().Get("ETag"), `"`), false), nil)
 
 			job = survives(bob, s.submit(http.StatusAccepted, dies, bob, "/v1/users/me/imports", file.Body.Bytes()))
 			if !bytes.Contains(job.Result, []byte(`"complete":true`)) {

@@ -53,12 +53,12 @@ func TestBackupRestoresFilesIntoClusterOfAnotherSize(t *testing.T) {
 	}
 	simulate(t, 2, lan, func(s *simulation) {
 		operator := client.New("http://node", client.WithToken(config.Secret{1}.OperatorToken()),
-			client.WithHTTPClient(&http.Client{Transport: handlerTransport{s.nodes[0].Handler()}}))
-		if _, err := operator.RestoreAll(s.t.Context(), f, false, nil); err != nil {
+			client.WithHTTPClient(&http.Client{Transport: handlerTransport{s.Nodes[0].Handler()}}))
+		if _, err := operator.RestoreAll(s.T.Context(), f, false, nil); err != nil {
 			t.Fatal(err)
 		}
-		s.eventually("every node serves the file", func() error {
-			for i := range s.nodes {
+		s.Eventually("every node serves the file", func() error {
+			for i := range s.Nodes {
 				if got, err := s.download(i, id); err != nil || !bytes.Equal(got, data) {
 					return fmt.Errorf("node %d has %d bytes, %w", i, len(got), err)
 				}

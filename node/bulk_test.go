@@ -11,6 +11,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
 )
 
 const foreignData = `{"type":"user","id":"17","username":"ada"}
@@ -27,28 +28,28 @@ const foreignData = `{"type":"user","id":"17","username":"ada"}
 func TestImportedDataIsServedNormallyWithoutNotifications(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		carl := s.signUp(0, "carl")
-		s.converge()
+		carl := s.SignUp(0, "carl")
+		s.Converge()
 		for i, want := range []string{`"users":2,"follows":2,"posts":2,"likes":1,"unchanged":0,`, `"users":0,"follows":0,"posts":0,"likes":0,"unchanged":7,`} {
-			w := s.send(i, theOperator(), "POST", "/v1/bulk", foreignData)
+			w := s.Send(i, simcluster.TheOperator(), "POST", "/v1/bulk", foreignData)
 			if refused, done, _ := strings.Cut(w.Body.String(), "\n"); w.Code != http.StatusOK || !strings.HasPrefix(refused, `{"line":7,"field":"author"`) || !strings.Contains(done, want) || !strings.Contains(done, `"complete":true`) {
 				t.Errorf("node %d: %d %s, want %s", i, w.Code, w.Body, want)
 			}
 		}
-		for i := range s.nodes {
+		for i := range s.Nodes {
 			s.reads(i, carl, "/v1/timelines/home", "Hello @carl #grape")
 			s.reads(i, carl, "/v1/timelines/mentions", "Hello @carl #grape")
 			s.reads(i, carl, "/v1/timelines/tags/grape", "Hello @carl #grape")
 		}
 		s.everywhere(carl, "/v1/users/@ada/followers", "carl")
-		s.converge()
+		s.Converge()
 		var notifications page
-		if s.expect(http.StatusOK, 2, carl, "GET", "/v1/notifications", nil, &notifications); len(notifications.Items) > 0 {
+		if s.Expect(http.StatusOK, 2, carl, "GET", "/v1/notifications", nil, &notifications); len(notifications.Items) > 0 {
 			t.Errorf("carl is told of %+v", notifications.Items)
 		}
 
 		var figures client.Insights
-		s.expect(http.StatusOK, 1, theOperator(), "GET", "/v1/cluster/insights?by=week", nil, &figures)
+		s.Expect(http.StatusOK, 1, simcluster.TheOperator(), "GET", "/v1/cluster/insights?by=week", nil, &figures)
 		if now := figures.Periods[len(figures.Periods)-1]; now.SignUps != 3 || now.Active != 2 || now.Posts != 2 || now.Replies != 1 || figures.Coverage.Answered != figures.Coverage.Asked {
 			t.Errorf("%+v of %+v", now, figures.Coverage)
 		}
@@ -57,7 +58,7 @@ func TestImportedDataIsServedNormallyWithoutNotifications(t *testing.T) {
 
 func TestBulkImportKeepsTimesAndAddressesAndIsIdempotent(t *testing.T) {
 	withCommunity(t, 5, func(w *community) {
-		ctx, people, likes := w.t.Context(), "", ""
+		ctx, people, likes := w.T.Context(), "", ""
 		lastWeek := time.Now().AddDate(0, 0, -7).Format(time.DateTime)
 		for i := range 20 {
 			people += fmt.Sprintf(`{"type":"user","id":%d,"username":"u%[1]d","email":"u%[1]d@example.org","created_at":%[2]q}
@@ -66,26 +67,26 @@ func TestBulkImportKeepsTimesAndAddressesAndIsIdempotent(t *testing.T) {
 				{"type":"follow","user":%[1]d,"other":"@ada"}`+"\n", i, lastWeek)
 		}
 		take := func(node int, file, zone string) (social.BulkDone, error) {
-			return w.as(operator, node).BulkWith(ctx, strings.NewReader(file), client.BulkOptions{Zone: zone}, func(social.BulkLine) {})
+			return w.As(operator, node).BulkWith(ctx, strings.NewReader(file), client.BulkOptions{Zone: zone}, func(social.BulkLine) {})
 		}
-		w.refused(422, "zone")(take(0, people, "Paris"))
-		w.equal("40 20", mustValue(take(0, people, "")).Refused, mustValue(take(0, people, "UTC")).Posts)
+		w.Refused(422, "zone")(take(0, people, "Paris"))
+		w.Equal("40 20", mustValue(take(0, people, "")).Refused, mustValue(take(0, people, "UTC")).Posts)
 
 		var made atomic.Int64
 		var runs sync.WaitGroup
-		for node := range w.nodes {
+		for node := range w.Nodes {
 			runs.Go(func() { made.Add(int64(mustValue(take(node, likes, "UTC")).Likes)) })
 		}
 		runs.Wait()
-		w.equal("20", made.Load())
-		w.converge()
+		w.Equal("20", made.Load())
+		w.Converge()
 
-		days := mustValue(w.as(operator, 1).Insights(ctx, "day")).Periods
+		days := mustValue(w.As(operator, 1).Insights(ctx, "day")).Periods
 		today, then := days[len(days)-1], days[len(days)-8]
-		w.equal("0 0 20 20", today.Active, today.Likes, then.Active, then.Likes)
+		w.Equal("0 0 20 20", today.Active, today.Likes, then.Active, then.Likes)
 
-		w.succeeds(w.as(visitor, 2).AskForReset(ctx, client.LostPassword{Email: "U7@example.org"}))
-		w.succeeds(w.as(visitor, 3).ResetPassword(ctx, w.mailed()[0].Code, testPassword))
-		w.succeeds(w.as(visitor, 4).LogIn(ctx, "@u7", testPassword))
+		w.Succeeds(w.As(visitor, 2).AskForReset(ctx, client.LostPassword{Email: "U7@example.org"}))
+		w.Succeeds(w.As(visitor, 3).ResetPassword(ctx, w.mailed()[0].Code, testPassword))
+		w.Succeeds(w.As(visitor, 4).LogIn(ctx, "@u7", testPassword))
 	})
 }

@@ -13,16 +13,17 @@ import (
 	"grapevine/node"
 	"grapevine/node/config"
 	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
 )
 
-// slowWeb is a fakeWeb that takes a second, and counts its requests.
+// slowWeb is a simcluster.Web that takes a second, and counts its requests.
 type slowWeb struct{ asked atomic.Int32 }
 
 func (w *slowWeb) Get(ctx context.Context, url string) (string, io.ReadCloser, error) {
 	w.asked.Add(1)
 	select {
 	case <-time.After(time.Second):
-		return fakeWeb{}.Get(ctx, url)
+		return simcluster.Web{}.Get(ctx, url)
 	case <-ctx.Done():
 		return "", nil, ctx.Err()
 	}
@@ -33,30 +34,30 @@ func TestCardsAndTrendsSurviveCrashes(t *testing.T) {
 	sharded.simulate(t, lan, func(s *simulation) {
 		const link = "https://example.org/news"
 		web := &slowWeb{}
-		s.configure = func(_ *config.Config, deps *node.Deps) { deps.Web = web }
+		s.Configure = func(_ *config.Config, deps *node.Deps) { deps.Web = web }
 		restart := func() {
-			for i := 1; i < len(s.nodes); i++ {
-				s.crash(i)
+			for i := 1; i < len(s.Nodes); i++ {
+				s.Crash(i)
 			}
-			for i := 1; i < len(s.nodes); i++ {
-				s.start(i)
+			for i := 1; i < len(s.Nodes); i++ {
+				s.Start(i)
 			}
-			s.converge()
+			s.Converge()
 		}
 		hasCard := func(id string) {
-			s.eventually("the card arrives", func() error {
+			s.Eventually("the card arrives", func() error {
 				var p social.Post
-				if s.do(0, nil, "GET", "/v1/posts/"+id, nil, &p); p.Card == nil || p.Card.Title != link || p.EditedAt != nil {
+				if s.Do(0, nil, "GET", "/v1/posts/"+id, nil, &p); p.Card == nil || p.Card.Title != link || p.EditedAt != nil {
 					return fmt.Errorf("got %+v", p)
 				}
 				return nil
 			})
 		}
-		ada, bob := s.signUp(0, "ada"), s.signUp(0, "bob")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(0, "bob")
 		restart()
-		first := s.post(0, ada, link)
-		s.expect(http.StatusNoContent, 0, bob, "PUT", "/v1/posts/"+first+"/like", nil, nil)
-		s.eventually("the fetch begins", func() error {
+		first := s.Post(0, ada, link)
+		s.Expect(http.StatusNoContent, 0, bob, "PUT", "/v1/posts/"+first+"/like", nil, nil)
+		s.Eventually("the fetch begins", func() error {
 			if web.asked.Load() == 0 {
 				return io.ErrNoProgress
 			}
@@ -67,14 +68,14 @@ func TestCardsAndTrendsSurviveCrashes(t *testing.T) {
 
 		asked := web.asked.Load()
 		restart()
-		hasCard(s.post(0, bob, "also "+link))
+		hasCard(s.Post(0, bob, "also "+link))
 		if n := web.asked.Load() - asked; n > 0 {
 			t.Errorf("the page was fetched %d more times", n)
 		}
-		s.crash(1)
+		s.Crash(1)
 		for path, want := range map[string]string{"posts": `[{"id":"` + first, "links": `"posts":2,"authors":2`} {
-			s.eventually("the "+path+" trend", func() error {
-				if got := s.send(0, ada, "GET", "/v1/trends/"+path, "").Body.String(); !strings.Contains(got, want) {
+			s.Eventually("the "+path+" trend", func() error {
+				if got := s.Send(0, ada, "GET", "/v1/trends/"+path, "").Body.String(); !strings.Contains(got, want) {
 					return fmt.Errorf("got %s", got)
 				}
 				return nil

@@ -5,34 +5,36 @@ import (
 	"net/http"
 	"testing"
 	"time"
+
+	"grapevine/testnet/simcluster"
 )
 
 func TestOtherNodesStayReadyWhileOneIsForgottenOrLeaves(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		for i := range 200 {
-			s.post(i%5, ada, fmt.Sprint("post ", i))
+			s.Post(i%5, ada, fmt.Sprint("post ", i))
 		}
-		s.converge()
+		s.Converge()
 		ready := func(nodes ...int) {
 			t.Helper()
 			for over := time.Now().Add(20 * time.Second); time.Now().Before(over); time.Sleep(5 * time.Millisecond) {
 				for _, i := range nodes {
-					s.expect(http.StatusOK, i, nil, "GET", "/readyz", nil, nil)
+					s.Expect(http.StatusOK, i, nil, "GET", "/readyz", nil, nil)
 				}
 			}
 		}
-		s.crash(4)
-		s.eventually("the dead node is forgotten", func() error {
-			if code := s.do(0, theOperator(), "POST", "/v1/cluster/forget/node-e", nil, nil); code != http.StatusAccepted {
+		s.Crash(4)
+		s.Eventually("the dead node is forgotten", func() error {
+			if code := s.Do(0, simcluster.TheOperator(), "POST", "/v1/cluster/forget/node-e", nil, nil); code != http.StatusAccepted {
 				return fmt.Errorf("%d", code)
 			}
 			return nil
 		})
 		ready(0, 1, 2, 3)
-		s.converge()
-		s.expect(http.StatusAccepted, 3, theOperator(), "POST", "/v1/cluster/leave", nil, nil)
+		s.Converge()
+		s.Expect(http.StatusAccepted, 3, simcluster.TheOperator(), "POST", "/v1/cluster/leave", nil, nil)
 		ready(0, 1, 2)
 	})
 }
@@ -40,10 +42,10 @@ func TestOtherNodesStayReadyWhileOneIsForgottenOrLeaves(t *testing.T) {
 func TestSignUpsSucceedWithOneBrokenLink(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		s.net.Sever(s.nodes[0].id, s.nodes[1].id)
+		s.Net.Sever(s.Nodes[0].Name, s.Nodes[1].Name)
 		time.Sleep(time.Second) // let work in progress finish
 		for i := range 300 {
-			s.signUp(i%2, fmt.Sprint("user", i))
+			s.SignUp(i%2, fmt.Sprint("user", i))
 			time.Sleep(250 * time.Millisecond)
 		}
 	})

@@ -15,6 +15,7 @@ import (
 	"grapevine/p2p/simnet"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/testnet/simcluster"
 	"grapevine/testnet/testenv"
 )
 
@@ -35,9 +36,9 @@ func TestDerivedStateIsCorrectAfterRandomFaults(t *testing.T) {
 			simulate(t, 3+2*int(seed%2), uneven, func(sim *simulation) {
 				s := &chaos{simulation: sim, random: rand.New(rand.NewPCG(seed, 1))}
 				for i, name := range []string{"ada", "bob", "cyd", "dan", "eve"} {
-					s.accounts = append(s.accounts, s.join(i%len(s.nodes), name))
+					s.accounts = append(s.accounts, s.join(i%len(s.Nodes), name))
 				}
-				s.converge()
+				s.Converge()
 				for range 8 {
 					for range 12 {
 						s.act()
@@ -46,10 +47,10 @@ func TestDerivedStateIsCorrectAfterRandomFaults(t *testing.T) {
 					time.Sleep(time.Duration(s.random.IntN(8000)) * time.Millisecond)
 				}
 				s.healAll()
-				for i := range s.nodes {
+				for i := range s.Nodes {
 					if err := s.checkDerived(i); err != nil {
 						s.tell()
-						s.t.Fatalf("node %d: %v", i, err)
+						s.T.Fatalf("node %d: %v", i, err)
 					}
 				}
 			})
@@ -69,11 +70,11 @@ type chaos struct {
 // join signs up an account. It retries lost requests with another name, since the
 // previous one may be taken.
 func (s *chaos) join(on int, name string) *account {
-	s.t.Helper()
+	s.T.Helper()
 	a := &account{}
-	s.eventually(name+" signs up", func() error {
+	s.Eventually(name+" signs up", func() error {
 		name += "x"
-		if code := s.do(on, a, "POST", "/v1/users", map[string]string{"username": name, "password": "a long password"}, a); code != http.StatusCreated {
+		if code := s.Do(on, a, "POST", "/v1/users", map[string]string{"username": name, "password": "a long password"}, a); code != http.StatusCreated {
 			return fmt.Errorf("status %d", code)
 		}
 		return nil
@@ -86,8 +87,8 @@ func (s *chaos) join(on int, name string) *account {
 // may be on the other side of a split.
 func (s *chaos) act() {
 	up := []int{}
-	for i, n := range s.nodes {
-		if n.up {
+	for i, n := range s.Nodes {
+		if n.Up {
 			up = append(up, i)
 		}
 	}
@@ -117,7 +118,7 @@ func (s *chaos) session(who *account) *account { return &account{ID: who.ID, Ses
 func (s *chaos) write(on int, who *account) {
 	time.Sleep(2 * time.Millisecond) // ids are ordered only to the millisecond
 	var p struct{ ID string }
-	if s.do(on, who, "POST", "/v1/posts", map[string]string{"text": "x"}, &p) == http.StatusCreated {
+	if s.Do(on, who, "POST", "/v1/posts", map[string]string{"text": "x"}, &p) == http.StatusCreated {
 		s.posts = append(s.posts, p.ID)
 		s.note("node %d: %s posts %s", on, who.ID, p.ID)
 	}
@@ -140,23 +141,23 @@ func (s *chaos) relate(on int, who *account, method string, n int) {
 }
 
 func (s *chaos) try(on int, who *account, method, path string, body any) {
-	s.note("node %d: %s %s %s: %d", on, who.ID, method, path, s.do(on, who, method, path, body, nil))
+	s.note("node %d: %s %s %s: %d", on, who.ID, method, path, s.Do(on, who, method, path, body, nil))
 }
 
 // changeFaults injects a fault, or ends one.
 func (s *chaos) changeFaults() {
-	lone := s.random.IntN(len(s.nodes))
+	lone := s.random.IntN(len(s.Nodes))
 	switch s.random.IntN(4) {
 	case 0:
 		s.cutOff(lone)
 	case 1:
-		s.net.Heal()
+		s.Net.Heal()
 		s.note("the cut heals")
 	case 2:
-		if slices.ContainsFunc(s.nodes, func(n *simulated) bool { return !n.up }) {
+		if slices.ContainsFunc(s.Nodes, func(n *simcluster.Node) bool { return !n.Up }) {
 			return
 		}
-		s.crash(lone)
+		s.Crash(lone)
 		s.note("node %d crashes", lone)
 	default:
 		s.restart()
@@ -165,28 +166,28 @@ func (s *chaos) changeFaults() {
 
 func (s *chaos) cutOff(lone int) {
 	var rest []p2p.NodeID
-	for i, n := range s.nodes {
+	for i, n := range s.Nodes {
 		if i != lone {
-			rest = append(rest, n.id)
+			rest = append(rest, n.Name)
 		}
 	}
-	s.net.Partition([]p2p.NodeID{s.nodes[lone].id}, rest)
+	s.Net.Partition([]p2p.NodeID{s.Nodes[lone].Name}, rest)
 	s.note("node %d is cut off", lone)
 }
 
 // healAll ends all faults, and waits until fan-out is complete.
 func (s *chaos) healAll() {
 	s.restart()
-	s.net.Heal()
-	s.converge()
+	s.Net.Heal()
+	s.Converge()
 	time.Sleep(10 * time.Minute)
-	s.converge()
+	s.Converge()
 }
 
 func (s *chaos) restart() {
-	for i, n := range s.nodes {
-		if !n.up {
-			s.start(i)
+	for i, n := range s.Nodes {
+		if !n.Up {
+			s.Start(i)
 			s.note("node %d starts", i)
 		}
 	}
@@ -198,7 +199,7 @@ func (s *chaos) note(format string, args ...any) {
 
 func (s *chaos) tell() {
 	for _, line := range s.log {
-		s.t.Log(line)
+		s.T.Log(line)
 	}
 }
 
@@ -236,8 +237,8 @@ func (s *chaos) checkReverseIndexes(on int) error {
 		}
 	}
 	var rows []crdt.Row
-	s.eventually("the rows are read", func() (err error) {
-		rows, err = s.nodes[on].Store().GetMany(s.t.Context(), keys)
+	s.Eventually("the rows are read", func() (err error) {
+		rows, err = s.Nodes[on].Store().GetMany(s.T.Context(), keys)
 		return err
 	})
 	for i := 0; i < len(rows); i += 2 {
@@ -292,7 +293,7 @@ func (s *chaos) checkNotifications(on int, who *account) error {
 
 // ids returns the ids that a list shows to an account.
 func (s *chaos) ids(on int, who *account, path string) []string {
-	s.t.Helper()
+	s.T.Helper()
 	var p page
 	s.get(on, who, path, &p)
 	ids := []string{}
@@ -304,9 +305,9 @@ func (s *chaos) ids(on int, who *account, path string) []string {
 
 // get reads a page of a list as an account, and retries lost requests.
 func (s *chaos) get(on int, who *account, path string, page any) {
-	s.t.Helper()
-	s.eventually("GET "+path, func() error {
-		if code := s.do(on, s.session(who), "GET", path+"?limit=100", nil, page); code != http.StatusOK {
+	s.T.Helper()
+	s.Eventually("GET "+path, func() error {
+		if code := s.Do(on, s.session(who), "GET", path+"?limit=100", nil, page); code != http.StatusOK {
 			return fmt.Errorf("status %d", code)
 		}
 		return nil

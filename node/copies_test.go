@@ -7,17 +7,22 @@ import (
 	"image"
 	"image/png"
 	"net/http"
+	"net/url"
 	"os"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"grapevine/node"
+	"grapevine/node/config"
 	"grapevine/node/export/tables"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
+	"grapevine/testnet/simcluster"
 )
 
 // notCarried lists, for each copy of the data, the account and post fields that it omits, and why.
@@ -108,23 +113,22 @@ func extractField(t *testing.T, object []byte, field string) (values []any, rest
 // not.
 func TestEveryCopyCarriesEveryField(t *testing.T) {
 	t.Parallel()
-	withNeighbours(t, layout{nodes: 5, copies: 3}, func(w *neighbours) {
-		s := w.simulation
+	withNeighbour(t, func(s *simulation, far *fediverse.Server) {
 		live := s.follower()
-		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
-		remote := w.fillEveryOrigin(ada)
+		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "eve")
+		remote := s.fillEveryOrigin(ada, far)
 		s.fillEveryField(ada, bob, func() { live.read(3, 0) })
-		s.expect(http.StatusOK, 0, ada, "PUT", "/v1/users/me/aliases", social.Aliases{Aliases: []string{"@bob@tea.example"}}, nil)
-		s.expect(http.StatusOK, 0, bob, "PUT", "/v1/users/me/aliases", social.Aliases{Aliases: []string{"@ada@tea.example"}}, nil)
-		s.expect(http.StatusOK, 0, ada, "POST", "/v1/users/me/move", social.Move{To: "@bob@tea.example", Password: "a long password"}, nil)
-		s.converge()
+		s.Expect(http.StatusOK, 0, ada, "PUT", "/v1/users/me/aliases", social.Aliases{Aliases: []string{"@bob@tea.example"}}, nil)
+		s.Expect(http.StatusOK, 0, bob, "PUT", "/v1/users/me/aliases", social.Aliases{Aliases: []string{"@ada@tea.example"}}, nil)
+		s.Expect(http.StatusOK, 0, ada, "POST", "/v1/users/me/move", social.Move{To: "@bob@tea.example", Password: "a long password"}, nil)
+		s.Converge()
 		live.read(4, 0)
 		late := s.follower()
 		late.read(2, 0)
 
-		archive := s.send(1, ada, "GET", "/v1/users/me/export", "").Body.String()
+		archive := s.Send(1, ada, "GET", "/v1/users/me/export", "").Body.String()
 		var done social.Imported
-		if w := s.send(2, eve, "POST", "/v1/users/me/import", archive); json.Unmarshal(w.Body.Bytes(), &done) != nil || w.Code != http.StatusOK {
+		if w := s.Send(2, eve, "POST", "/v1/users/me/import", archive); json.Unmarshal(w.Body.Bytes(), &done) != nil || w.Code != http.StatusOK {
 			t.Fatalf("import: %d %s", w.Code, w.Body)
 		}
 		if done.Votes != 1 || len(done.Skipped) != 1 || done.Skipped[0].Type != "poll-votes" {
@@ -141,8 +145,8 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 		shown := func(who *account) []json.RawMessage {
 			var user json.RawMessage
 			var posts struct{ Items []json.RawMessage }
-			s.expect(http.StatusOK, 0, who, "GET", "/v1/users/me", nil, &user)
-			s.expect(http.StatusOK, 0, who, "GET", "/v1/users/me/posts", nil, &posts)
+			s.Expect(http.StatusOK, 0, who, "GET", "/v1/users/me", nil, &user)
+			s.Expect(http.StatusOK, 0, who, "GET", "/v1/users/me/posts", nil, &posts)
 			return append(posts.Items, user)
 		}
 		all, copies := shown(ada), shown(eve)
@@ -193,15 +197,39 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 	})
 }
 
+// withNeighbour runs a test on five nodes at tea.example, which federate with one other server.
+func withNeighbour(t *testing.T, test func(*simulation, *fediverse.Server)) {
+	fediverse.Key() // outside the bubble, since tests share it
+	synctest.Test(t, func(t *testing.T) {
+		var network fediverse.Network
+		s := layout{Nodes: 5}.open(t, lan, nil)
+		s.Configure = func(cfg *config.Config, deps *node.Deps) {
+			cfg.PublicURL, deps.Servers = "https://tea.example", &network
+		}
+		s.Run(func() {
+			s.Succeeds(s.Operator().ChangeSettings(t.Context(), social.SettingsPatch{Federation: new(social.FederationOpen)}))
+			test(s, network.NewServer("far.example"))
+		})
+	})
+}
+
+// resolve looks up an address or a URL.
+func (s *simulation) resolve(who *account, query any) (found social.Resolved) {
+	s.T.Helper()
+	s.Expect(http.StatusOK, 0, who, "GET", "/v1/resolve?q="+url.QueryEscape(query.(string)), nil, &found)
+	return found
+}
+
 // fillEveryOrigin returns an account and a post of another server, by type, as who sees them.
-func (w *neighbours) fillEveryOrigin(who *account) map[string]json.RawMessage {
+func (s *simulation) fillEveryOrigin(who *account, far *fediverse.Server) map[string]json.RawMessage {
 	emoji := []fediverse.Doc{{"type": "Emoji", "name": ":tea:", "icon": fediverse.Doc{"type": "Image", "url": "https://far.example/tea.png"}}}
-	author := w.far.NewAccount("carol")
+	author := far.NewAccount("carol")
 	note := author.Note("<p>:tea:</p>")
 	author.Actor["tag"], note["tag"] = emoji, emoji
-	w.far.Publish(author.Actor)
-	p := w.create(who, author, note)
-	return map[string]json.RawMessage{social.TypeUser: schema.Document(w.resolve(who, author.URI).User), social.TypePost: schema.Document(p)}
+	far.Publish(author.Actor)
+	far.Publish(note)
+	p := s.resolve(who, note["id"]).Post
+	return map[string]json.RawMessage{social.TypeUser: schema.Document(s.resolve(who, author.URI).User), social.TypePost: schema.Document(p)}
 }
 
 // fillEveryField sets every field of an account and its posts. It calls beforeVotes once the posts
@@ -209,15 +237,15 @@ func (w *neighbours) fillEveryOrigin(who *account) map[string]json.RawMessage {
 func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	type object = map[string]any
 	do := func(who *account, method, path string, body any) string {
-		s.t.Helper()
+		s.T.Helper()
 		time.Sleep(5 * time.Millisecond) // posts sort by the millisecond
 		text, isText := body.(string)
 		if !isText {
 			text = string(schema.Document(body))
 		}
-		w := s.send(3, who, method, path, text)
+		w := s.Send(3, who, method, path, text)
 		if w.Code >= http.StatusMultipleChoices {
-			s.t.Fatalf("%s %s: %d %s", method, path, w.Code, w.Body)
+			s.T.Fatalf("%s %s: %d %s", method, path, w.Code, w.Body)
 		}
 		var made struct{ ID string }
 		_ = json.Unmarshal(w.Body.Bytes(), &made) // many replies have no body
@@ -225,7 +253,7 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	}
 	var picture bytes.Buffer
 	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 3, 2))); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	do(ada, "PATCH", "/v1/users/me", object{
 		"display_name": "Ada", "bio": "counts", "avatar": "https://example.org/a", "header": "https://example.org/h",
@@ -253,12 +281,12 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	poll := do(ada, "POST", "/v1/posts", object{"text": "which?", "visibility": "unlisted", "reply_to": theirs, "quote": first, "poll": question})
 	do(ada, "POST", "/v1/posts", object{"text": "guess", "poll": object{"options": []string{"hot", "cold"}, "hide_totals": true, "ends_at": time.Now().Add(time.Hour)}})
 	other := do(bob, "POST", "/v1/posts", object{"text": "and you?", "poll": question})
-	s.converge()
+	s.Converge()
 	beforeVotes()
 	do(bob, "PUT", "/v1/posts/"+poll+"/vote", object{"choices": []int{0, 1}})
 	do(ada, "PUT", "/v1/posts/"+other+"/vote", object{"choices": []int{1}})
-	do(theOperator(), "POST", "/v1/moderation/actions", object{"action": "silence", "user": ada.ID, "reason": "loud"})
-	do(theOperator(), "PUT", "/v1/users/"+ada.ID+"/role", object{"role": "moderator"})
+	do(simcluster.TheOperator(), "POST", "/v1/moderation/actions", object{"action": "silence", "user": ada.ID, "reason": "loud"})
+	do(simcluster.TheOperator(), "PUT", "/v1/users/"+ada.ID+"/role", object{"role": "moderator"})
 	time.Sleep(5 * time.Second) // for fan-out
-	s.converge()
+	s.Converge()
 }

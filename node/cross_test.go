@@ -19,23 +19,23 @@ func TestPostReachesFollowerAddedAcrossSplit(t *testing.T) {
 			simulate(t, 3, lan, func(s *simulation) {
 				var authors, readers [12]*account
 				for i := range authors {
-					authors[i], readers[i] = s.signUp(0, fmt.Sprint("ada", i)), s.signUp(1, fmt.Sprint("bob", i))
+					authors[i], readers[i] = s.SignUp(0, fmt.Sprint("ada", i)), s.SignUp(1, fmt.Sprint("bob", i))
 				}
-				s.converge()
-				s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
+				s.Converge()
+				s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})
 				time.Sleep(5 * time.Second)
 				for i, ada := range authors {
 					bob, posts, follows := readers[i], i%2, 1-i%2
-					ada.seen, bob.seen = "", "" // their earlier writes have reached all nodes
-					s.post(posts, ada, "by ada")
-					s.expect(http.StatusNoContent, follows, bob, "PUT", "/v1/users/"+bob.ID+"/following/"+ada.ID, nil, nil)
+					ada.Seen, bob.Seen = "", "" // their earlier writes have reached all nodes
+					s.Post(posts, ada, "by ada")
+					s.Expect(http.StatusNoContent, follows, bob, "PUT", "/v1/users/"+bob.ID+"/following/"+ada.ID, nil, nil)
 					s.lists(follows, nil, "/v1/users/"+ada.ID+"/followers", fmt.Sprint("bob", i))
 				}
 				time.Sleep(lasted)
-				s.net.Heal()
-				s.converge()
+				s.Net.Heal()
+				s.Converge()
 				for _, bob := range readers {
-					bob.seen = ""
+					bob.Seen = ""
 					for i := range 3 {
 						s.homeShows(i, bob, "by ada")
 					}

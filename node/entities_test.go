@@ -24,8 +24,8 @@ func linkedParts(p social.Post) []string {
 func TestEntitiesLinkToIntendedTargets(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		writer, ada, tibor := s.signUp(0, "writer"), s.signUp(1, "ada02"), s.signUp(0, "tibor01")
-		s.signUp(1, "jos")
+		writer, ada, tibor := s.SignUp(0, "writer"), s.SignUp(1, "ada02"), s.SignUp(0, "tibor01")
+		s.SignUp(1, "jos")
 		const plot = "https://en.wikipedia.org/wiki/Dune_(novel)#Plot"
 		for _, c := range []struct {
 			text        string
@@ -46,23 +46,23 @@ func TestEntitiesLinkToIntendedTargets(t *testing.T) {
 		} {
 			id := s.publish(0, writer, c.text, "", social.Public)
 			var p social.Post
-			s.expect(http.StatusOK, 1, writer, "GET", "/v1/posts/"+id, nil, &p)
+			s.Expect(http.StatusOK, 1, writer, "GET", "/v1/posts/"+id, nil, &p)
 			if got := linkedParts(p); !slices.Equal(got, c.linkedParts) {
 				t.Errorf("%q leads to %q, want %q", c.text, got, c.linkedParts)
 			}
 			for _, tag := range c.found {
-				s.shows(1, nil, "/v1/timelines/tags/"+url.PathEscape(tag), id)
+				s.Shows(1, nil, "/v1/timelines/tags/"+url.PathEscape(tag), id)
 			}
 		}
-		s.shows(0, nil, "/v1/timelines/tags/plot")
+		s.Shows(0, nil, "/v1/timelines/tags/plot")
 
 		thanks := s.publish(1, writer, "🎉 thanks @Ada02", "", social.Public)
-		s.shows(0, ada, "/v1/timelines/mentions", thanks)
-		s.shows(0, tibor, "/v1/timelines/mentions")
-		s.expect(http.StatusOK, 0, ada, "PATCH", "/v1/users/me", map[string]string{"username": "lovelace"}, nil)
-		s.eventually("the mention has her new name", func() error {
+		s.Shows(0, ada, "/v1/timelines/mentions", thanks)
+		s.Shows(0, tibor, "/v1/timelines/mentions")
+		s.Expect(http.StatusOK, 0, ada, "PATCH", "/v1/users/me", map[string]string{"username": "lovelace"}, nil)
+		s.Eventually("the mention has her new name", func() error {
 			var p social.Post
-			s.expect(http.StatusOK, 1, nil, "GET", "/v1/posts/"+thanks, nil, &p)
+			s.Expect(http.StatusOK, 1, nil, "GET", "/v1/posts/"+thanks, nil, &p)
 			if len(p.Entities) != 1 || p.Entities[0].User != ada.ID || p.Entities[0].Username != "lovelace" || linkedParts(p)[0] != "@Ada02 "+ada.ID {
 				return fmt.Errorf("%+v", p.Entities)
 			}

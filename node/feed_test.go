@@ -44,11 +44,11 @@ func (s *simulation) publicFollower() *follower {
 
 // read consumes changes from a node for the duration d or, if d is 0, until it has caught up.
 func (f *follower) read(node int, d time.Duration) {
-	f.s.t.Helper()
+	f.s.T.Helper()
 	target := "http://node/v1/changes?after=" + f.cursor
-	ctx, cancel := context.WithTimeout(f.s.t.Context(), max(d, time.Minute))
+	ctx, cancel := context.WithTimeout(f.s.T.Context(), max(d, time.Minute))
 	if d > 0 {
-		ctx, cancel = context.WithTimeout(f.s.t.Context(), d)
+		ctx, cancel = context.WithTimeout(f.s.T.Context(), d)
 	} else {
 		target += "&until=now"
 	}
@@ -57,18 +57,18 @@ func (f *follower) read(node int, d time.Duration) {
 	r.Header.Set("Authorization", "Bearer "+f.token)
 	r.Header.Set("Accept", "application/x-ndjson")
 	w := httptest.NewRecorder()
-	f.s.nodes[node].Handler().ServeHTTP(w, r)
+	f.s.Nodes[node].Handler().ServeHTTP(w, r)
 	if w.Code != http.StatusOK {
-		f.s.t.Fatalf("node %d: %d %s", node, w.Code, w.Body)
+		f.s.T.Fatalf("node %d: %d %s", node, w.Code, w.Body)
 	}
 	if d == 0 && ctx.Err() != nil {
-		f.s.t.Fatalf("node %d never had everything to tell", node)
+		f.s.T.Fatalf("node %d never had everything to tell", node)
 	}
 	f.lines += w.Body.String()
 	for line := range bytes.Lines(w.Body.Bytes()) {
 		var c social.Change
 		if err := json.Unmarshal(line, &c); err != nil {
-			f.s.t.Fatalf("%s: %v", line, err)
+			f.s.T.Fatalf("%s: %v", line, err)
 		}
 		f.take(c)
 	}
@@ -87,7 +87,7 @@ func (f *follower) take(c social.Change) {
 	case social.OpReset:
 		var span social.Span
 		if err := json.Unmarshal(c.Object, &span); err != nil {
-			f.s.t.Fatal(err)
+			f.s.T.Fatal(err)
 		}
 		maps.DeleteFunc(f.objects, func(name, _ string) bool {
 			_, id, _ := strings.Cut(name, " ")
@@ -132,7 +132,7 @@ func TestChangeFeedConsumerConvergesWithCluster(t *testing.T) {
 		random := rand.New(rand.NewPCG(1, 2))
 		var people []*account
 		for i := range 6 {
-			people = append(people, s.signUp(i%4, fmt.Sprint("person", i)))
+			people = append(people, s.SignUp(i%4, fmt.Sprint("person", i)))
 		}
 		var acting sync.WaitGroup
 		for i, who := range people {
@@ -143,14 +143,14 @@ func TestChangeFeedConsumerConvergesWithCluster(t *testing.T) {
 		for i := range 12 {
 			switch i {
 			case 3:
-				s.crash(3)
+				s.Crash(3)
 			case 8:
-				s.start(3)
+				s.Start(3)
 			}
 			f.read(i%3, 700*time.Millisecond)
 		}
 		acting.Wait()
-		s.converge()
+		s.Converge()
 		f.read(1, 0)
 		whole := s.follower()
 		whole.read(2, 0)
@@ -177,19 +177,19 @@ func (s *simulation) actRandomly(i int, who *account, people []*account, random 
 		switch what := random.IntN(10); {
 		case what < 5 || len(posts) == 0:
 			var p social.Post
-			if s.do(at, who, "POST", "/v1/posts", client.NewPost{Text: fmt.Sprintf("%d of %d #grape", n, i)}, &p) == http.StatusCreated {
+			if s.Do(at, who, "POST", "/v1/posts", client.NewPost{Text: fmt.Sprintf("%d of %d #grape", n, i)}, &p) == http.StatusCreated {
 				posts = append(posts, p.ID)
 			}
 		case what == 5:
-			s.do(at, who, "DELETE", "/v1/posts/"+posts[random.IntN(len(posts))], nil, nil)
+			s.Do(at, who, "DELETE", "/v1/posts/"+posts[random.IntN(len(posts))], nil, nil)
 		case what == 6:
-			s.do(at, who, "PATCH", "/v1/posts/"+posts[random.IntN(len(posts))], map[string]string{"text": fmt.Sprint("edit ", n)}, nil)
+			s.Do(at, who, "PATCH", "/v1/posts/"+posts[random.IntN(len(posts))], map[string]string{"text": fmt.Sprint("edit ", n)}, nil)
 		case what == 7:
-			s.do(at, who, "PUT", "/v1/users/me/following/"+other.ID, nil, nil)
+			s.Do(at, who, "PUT", "/v1/users/me/following/"+other.ID, nil, nil)
 		case what == 8:
-			s.do(at, who, "DELETE", "/v1/users/me/following/"+other.ID, nil, nil)
+			s.Do(at, who, "DELETE", "/v1/users/me/following/"+other.ID, nil, nil)
 		default:
-			s.do(at, who, "PUT", "/v1/posts/"+posts[len(posts)-1]+"/like", nil, nil)
+			s.Do(at, who, "PUT", "/v1/posts/"+posts[len(posts)-1]+"/like", nil, nil)
 		}
 		time.Sleep(time.Duration(5+random.IntN(200)) * time.Millisecond)
 	}

@@ -20,39 +20,30 @@ import (
 
 // upload stores a file through a node, as a file that is referenced.
 func (s *simulation) upload(at int, data []byte) string {
-	s.t.Helper()
-	f, err := s.nodes[at].Files().Create(s.t.Context(), social.NewID(social.RandomSlot(), time.Now()), bytes.NewReader(data), math.MaxInt64)
+	s.T.Helper()
+	f, err := s.Nodes[at].Files().Create(s.T.Context(), social.NewID(social.RandomSlot(), time.Now()), bytes.NewReader(data), math.MaxInt64)
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	// As another request does, on another node.
-	other := s.nodes[(at+1)%len(s.nodes)]
-	ctx := store.WithRequest(s.t.Context(), &store.Request{})
+	other := s.Nodes[(at+1)%len(s.Nodes)]
+	ctx := store.WithRequest(s.T.Context(), &store.Request{})
 	if _, err = other.Files().Open(ctx, f.ID); err == nil {
 		_, err = other.Store().Write(ctx, store.Write{Mutations: []store.Mutation{files.Keep(f.ID)}})
 	}
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	return f.ID
 }
 
 func (s *simulation) download(at int, id string) ([]byte, error) {
-	r, err := s.nodes[at].Files().Open(s.t.Context(), id)
+	r, err := s.Nodes[at].Files().Open(s.T.Context(), id)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
 	return io.ReadAll(r)
-}
-
-// blocks returns how many blocks are on a node's disk.
-func (s *simulation) blocks(at int) (n int) {
-	for first := range 256 {
-		held, _ := s.nodes[at].blocks.List(byte(first))
-		n += len(held)
-	}
-	return n
 }
 
 // A node loses its disk and is then forgotten. The file is only deleted when it is explicitly
@@ -64,10 +55,10 @@ func TestFilesSurviveDiskLossUntilRemoved(t *testing.T) {
 		rand.NewChaCha8([32]byte{1}).Read(data)
 		id := s.upload(1, data)
 		same := func(when string) {
-			s.t.Helper()
-			s.eventually(when+" every node serves the file", func() error {
-				for i, n := range s.nodes {
-					if !n.up {
+			s.T.Helper()
+			s.Eventually(when+" every node serves the file", func() error {
+				for i, n := range s.Nodes {
+					if !n.Up {
 						continue
 					}
 					if got, err := s.download(i, id); err != nil || !bytes.Equal(got, data) {
@@ -78,12 +69,12 @@ func TestFilesSurviveDiskLossUntilRemoved(t *testing.T) {
 			})
 		}
 		copies := func(want int) {
-			s.t.Helper()
-			s.eventually("all owners have their blocks", func() error {
+			s.T.Helper()
+			s.Eventually("all owners have their blocks", func() error {
 				sum := 0
-				for i, n := range s.nodes {
-					if n.up {
-						sum += s.blocks(i)
+				for i, n := range s.Nodes {
+					if n.Up {
+						sum += s.BlockCount(i)
 					}
 				}
 				if sum != want {
@@ -94,32 +85,32 @@ func TestFilesSurviveDiskLossUntilRemoved(t *testing.T) {
 		}
 		same("at first")
 		copies(3 * 6)
-		s.crash(2)
-		s.nodes[2].blocks = new(blockstore.Memory)
+		s.Crash(2)
+		s.Nodes[2].Blocks = new(blockstore.Memory)
 		same("without a node")
-		s.start(2)
-		s.converge()
+		s.Start(2)
+		s.Converge()
 		copies(3 * 6)
-		s.crash(3)
+		s.Crash(3)
 		time.Sleep(time.Minute)
-		if err := s.nodes[0].Store().Forget(s.nodes[3].id); err != nil {
-			s.t.Fatal(err)
+		if err := s.Nodes[0].Store().Forget(s.Nodes[3].Name); err != nil {
+			s.T.Fatal(err)
 		}
 		copies(3 * 6)
 		same("without a node that was given up")
 
-		if _, err := s.nodes[0].Store().Write(s.t.Context(), store.Write{Mutations: []store.Mutation{files.Remove(id)}}); err != nil {
-			s.t.Fatal(err)
+		if _, err := s.Nodes[0].Store().Write(s.T.Context(), store.Write{Mutations: []store.Mutation{files.Remove(id)}}); err != nil {
+			s.T.Fatal(err)
 		}
-		s.eventually("no row uses its blocks, so that they go after a day", func() error {
-			used, _, err := files.Used(s.nodes[0].Store().ScanIndexHeld, store.BlockID{}, 10)
+		s.Eventually("no row uses its blocks, so that they go after a day", func() error {
+			used, _, err := files.Used(s.Nodes[0].Store().ScanIndexHeld, store.BlockID{}, 10)
 			if err == nil && len(used) > 0 {
 				err = fmt.Errorf("%d are used", len(used))
 			}
 			return err
 		})
 		if _, err := s.download(1, id); !errors.Is(err, store.ErrNotFound) {
-			s.t.Errorf("the removed file: %v", err)
+			s.T.Errorf("the removed file: %v", err)
 		}
 	})
 }
@@ -131,17 +122,17 @@ func TestNodeLeavesOnlyAfterHandingOverItsBlocks(t *testing.T) {
 		rand.NewChaCha8([32]byte{2}).Read(data)
 		id := s.upload(0, data)
 		for _, leaver := range []int{0, 1, 2} {
-			if err := s.nodes[leaver].Store().Leave(); err != nil {
-				s.t.Fatal(err)
+			if err := s.Nodes[leaver].Store().Leave(); err != nil {
+				s.T.Fatal(err)
 			}
-			<-s.nodes[leaver].Store().Left()
-			if left := s.blocks(leaver); left > 0 {
-				s.t.Errorf("node %d has left with %d blocks", leaver, left)
+			<-s.Nodes[leaver].Store().Left()
+			if left := s.BlockCount(leaver); left > 0 {
+				s.T.Errorf("node %d has left with %d blocks", leaver, left)
 			}
-			s.crash(leaver)
+			s.Crash(leaver)
 			time.Sleep(time.Minute)
 			if got, err := s.download(3, id); err != nil || !bytes.Equal(got, data) {
-				s.t.Errorf("when node %d has left, the file has %d bytes, %v", leaver, len(got), err)
+				s.T.Errorf("when node %d has left, the file has %d bytes, %v", leaver, len(got), err)
 			}
 		}
 	})
@@ -150,16 +141,16 @@ func TestNodeLeavesOnlyAfterHandingOverItsBlocks(t *testing.T) {
 func TestANodeShortOfSpaceRefusesUploadsBeforePosts(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, simnet.Options{}, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		sound := "ID3\x04\x00\x00\x00\x00\x00\x00la"
-		s.nodes[0].blocks.Fill(true) // files must leave free space for rows
-		if got := s.send(0, ada, "POST", "/v1/media", sound); got.Code != 507 {
-			s.t.Errorf("an upload: %d %s", got.Code, got.Body)
+		s.Nodes[0].Blocks.Fill(true) // files must leave free space for rows
+		if got := s.Send(0, ada, "POST", "/v1/media", sound); got.Code != 507 {
+			s.T.Errorf("an upload: %d %s", got.Code, got.Body)
 		}
-		s.expect(201, 0, ada, "POST", "/v1/posts", map[string]string{"text": "hello"}, nil)
-		s.nodes[0].blocks.Fill(false)
-		if got := s.send(0, ada, "POST", "/v1/media", sound); got.Code != 201 {
-			s.t.Errorf("an upload once there is space: %d %s", got.Code, got.Body)
+		s.Expect(201, 0, ada, "POST", "/v1/posts", map[string]string{"text": "hello"}, nil)
+		s.Nodes[0].Blocks.Fill(false)
+		if got := s.Send(0, ada, "POST", "/v1/media", sound); got.Code != 201 {
+			s.T.Errorf("an upload once there is space: %d %s", got.Code, got.Body)
 		}
 	})
 }
@@ -167,18 +158,18 @@ func TestANodeShortOfSpaceRefusesUploadsBeforePosts(t *testing.T) {
 func TestRevokedPolicyAppliesOnNoNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, simnet.Options{Seed: 7, MinDelay: time.Millisecond, MaxDelay: 100 * time.Millisecond}, func(s *simulation) {
-		b := social.Bucket{Owner: s.signUp(0, "ada").ID, Name: "photos"}
-		if err := s.nodes[0].Objects().CreateBucket(s.t.Context(), b.Owner, b.Name, nil); err != nil {
-			s.t.Fatal(err)
+		b := social.Bucket{Owner: s.SignUp(0, "ada").ID, Name: "photos"}
+		if err := s.Nodes[0].Objects().CreateBucket(s.T.Context(), b.Owner, b.Name, nil); err != nil {
+			s.T.Fatal(err)
 		}
 		for round := range 60 {
 			policy := []string{"everybody may read", ""}[round%2]
-			if err := s.nodes[round%3].Objects().SetBucket(s.t.Context(), b, schema.FieldBucketPolicy, []byte(policy)); err != nil {
-				s.t.Fatal(err)
+			if err := s.Nodes[round%3].Objects().SetBucket(s.T.Context(), b, schema.FieldBucketPolicy, []byte(policy)); err != nil {
+				s.T.Fatal(err)
 			}
-			for i, n := range s.nodes {
-				if got, err := n.Objects().Bucket(s.t.Context(), b.Name); err != nil || string(got.Policy) != policy {
-					s.t.Fatalf("node %d has the policy %q, %v, want %q", i, got.Policy, err, policy)
+			for i, n := range s.Nodes {
+				if got, err := n.Objects().Bucket(s.T.Context(), b.Name); err != nil || string(got.Policy) != policy {
+					s.T.Fatalf("node %d has the policy %q, %v, want %q", i, got.Policy, err, policy)
 				}
 			}
 		}

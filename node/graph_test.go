@@ -31,10 +31,10 @@ func (n listed) all() []string {
 
 // lists waits until a list on a node names exactly these users.
 func (s *simulation) lists(i int, who *account, path string, want ...string) {
-	s.t.Helper()
-	s.eventually(fmt.Sprintf("node %d lists %s", i, path), func() error {
+	s.T.Helper()
+	s.Eventually(fmt.Sprintf("node %d lists %s", i, path), func() error {
 		var got listed
-		s.expect(http.StatusOK, i, who, "GET", path, nil, &got)
+		s.Expect(http.StatusOK, i, who, "GET", path, nil, &got)
 		slices.Sort(want)
 		if !slices.Equal(got.all(), want) {
 			return fmt.Errorf("%q, want %q", got.all(), want)
@@ -45,34 +45,34 @@ func (s *simulation) lists(i int, who *account, path string, want ...string) {
 
 // everywhere is like lists, on all nodes.
 func (s *simulation) everywhere(who *account, path string, want ...string) {
-	s.t.Helper()
-	for i := range s.nodes {
+	s.T.Helper()
+	for i := range s.Nodes {
 		s.lists(i, who, path, want...)
 	}
 }
 
 func (s *simulation) befriend(i int, who *account, friend, state string) {
-	s.t.Helper()
+	s.T.Helper()
 	var reply struct {
 		State string `json:"state"`
 	}
-	s.expect(http.StatusCreated, i, who, "POST", "/v1/users/"+who.ID+"/friends", map[string]string{"friend": friend}, &reply)
+	s.Expect(http.StatusCreated, i, who, "POST", "/v1/users/"+who.ID+"/friends", map[string]string{"friend": friend}, &reply)
 	if reply.State != state {
-		s.t.Errorf("asking %s gives %q, want %q", friend, reply.State, state)
+		s.T.Errorf("asking %s gives %q, want %q", friend, reply.State, state)
 	}
 }
 
 func TestFriendRequestsWorkThroughAnyNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob, cyd := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "cyd")
+		ada, bob, cyd := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "cyd")
 		s.befriend(0, ada, "@bob", "requested")
 		s.befriend(1, ada, "@bob", "requested")
 		s.everywhere(bob, "/v1/users/@bob/friend-requests", "ada")
 		s.everywhere(ada, "/v1/users/@ada/friend-requests?direction=out", "bob")
 		s.everywhere(nil, "/v1/users/@ada/friends")
-		s.expect(http.StatusForbidden, 0, ada, "GET", "/v1/users/@bob/friend-requests", nil, nil)
-		s.expect(http.StatusUnauthorized, 0, nil, "GET", "/v1/users/@bob/friend-requests", nil, nil)
+		s.Expect(http.StatusForbidden, 0, ada, "GET", "/v1/users/@bob/friend-requests", nil, nil)
+		s.Expect(http.StatusUnauthorized, 0, nil, "GET", "/v1/users/@bob/friend-requests", nil, nil)
 
 		s.befriend(2, bob, "@ada", "friends")
 		s.everywhere(nil, "/v1/users/@ada/friends", "bob")
@@ -81,22 +81,22 @@ func TestFriendRequestsWorkThroughAnyNode(t *testing.T) {
 
 		// Removing a friend on one side ends the friendship on both. One request is declined and
 		// another withdrawn; a declined request may be sent again.
-		s.expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/users/@ada/friends/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/users/@ada/friends/@bob", nil, nil)
 		s.everywhere(nil, "/v1/users/@bob/friends")
 		s.everywhere(nil, "/v1/users/@ada/friends")
 		s.befriend(2, cyd, "@ada", "requested")
 		s.lists(0, ada, "/v1/users/@ada/friend-requests", "cyd")
-		s.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/@ada/friends/@cyd", nil, nil)
+		s.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/@ada/friends/@cyd", nil, nil)
 		s.everywhere(ada, "/v1/users/@ada/friend-requests")
 		s.everywhere(cyd, "/v1/users/@cyd/friend-requests?direction=out")
 		s.befriend(0, cyd, "@ada", "requested")
 		s.lists(1, ada, "/v1/users/@ada/friend-requests", "cyd")
-		s.expect(http.StatusNoContent, 1, cyd, "DELETE", "/v1/users/@cyd/friends/@ada", nil, nil)
+		s.Expect(http.StatusNoContent, 1, cyd, "DELETE", "/v1/users/@cyd/friends/@ada", nil, nil)
 		s.everywhere(ada, "/v1/users/@ada/friend-requests")
 
 		// Accounts that follow each other are friends too.
-		s.expect(http.StatusNoContent, 2, ada, "PUT", "/v1/users/@ada/following/@cyd", nil, nil)
-		s.expect(http.StatusNoContent, 1, cyd, "PUT", "/v1/users/@cyd/following/@ada", nil, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "PUT", "/v1/users/@ada/following/@cyd", nil, nil)
+		s.Expect(http.StatusNoContent, 1, cyd, "PUT", "/v1/users/@cyd/following/@ada", nil, nil)
 		s.everywhere(nil, "/v1/users/@ada/friends", "cyd")
 	})
 }
@@ -104,18 +104,18 @@ func TestFriendRequestsWorkThroughAnyNode(t *testing.T) {
 func TestBlockSeparatesAccountsOnEveryNodeAndUnblockRestoresNothing(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob, cyd := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "cyd")
-		s.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
-		s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
-		s.expect(http.StatusNoContent, 2, cyd, "PUT", "/v1/users/@cyd/following/@ada", nil, nil)
+		ada, bob, cyd := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "cyd")
+		s.Expect(http.StatusNoContent, 0, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
+		s.Expect(http.StatusNoContent, 2, cyd, "PUT", "/v1/users/@cyd/following/@ada", nil, nil)
 		s.befriend(2, ada, "@bob", "requested")
 		s.befriend(2, bob, "@ada", "friends")
-		adas, bobs := s.post(0, ada, "by ada"), s.post(1, bob, "by bob")
+		adas, bobs := s.Post(0, ada, "by ada"), s.Post(1, bob, "by bob")
 		s.homeShows(2, bob, "by bob", "by ada")
 		s.homeShows(2, ada, "by bob", "by ada")
 
-		s.expect(http.StatusNoContent, 2, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
-		s.expect(http.StatusNoContent, 2, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
 		s.everywhere(ada, "/v1/users/@ada/blocks", "bob")
 		for _, path := range []string{"/v1/users/@ada/following", "/v1/users/@ada/friends", "/v1/users/@bob/followers", "/v1/users/@bob/following", "/v1/users/@bob/friends"} {
 			s.everywhere(nil, path)
@@ -124,47 +124,47 @@ func TestBlockSeparatesAccountsOnEveryNodeAndUnblockRestoresNothing(t *testing.T
 		for i := range 3 {
 			s.homeShows(i, ada, "by ada")
 			s.homeShows(i, bob, "by bob")
-			s.eventually("neither sees the other's post", func() error {
-				if code := s.do(i, bob, "GET", "/v1/posts/"+adas, nil, nil); code != http.StatusNotFound {
+			s.Eventually("neither sees the other's post", func() error {
+				if code := s.Do(i, bob, "GET", "/v1/posts/"+adas, nil, nil); code != http.StatusNotFound {
 					return fmt.Errorf("bob gets ada's post: %d", code)
 				}
-				if code := s.do(i, ada, "GET", "/v1/posts/"+bobs, nil, nil); code != http.StatusNotFound {
+				if code := s.Do(i, ada, "GET", "/v1/posts/"+bobs, nil, nil); code != http.StatusNotFound {
 					return fmt.Errorf("ada gets bob's post: %d", code)
 				}
 				return nil
 			})
 			var public page
-			s.expect(http.StatusOK, i, ada, "GET", "/v1/timelines/public", nil, &public)
+			s.Expect(http.StatusOK, i, ada, "GET", "/v1/timelines/public", nil, &public)
 			if !slices.Equal(public.texts(), []string{"by ada"}) {
 				t.Errorf("node %d: public shows %q to ada", i, public.texts())
 			}
 			var theirs page
-			s.expect(http.StatusOK, i, bob, "GET", "/v1/users/@ada/posts", nil, &theirs)
+			s.Expect(http.StatusOK, i, bob, "GET", "/v1/users/@ada/posts", nil, &theirs)
 			if len(theirs.texts()) > 0 {
 				t.Errorf("node %d: ada's page shows %q to bob", i, theirs.texts())
 			}
-			s.expect(http.StatusOK, i, cyd, "GET", "/v1/posts/"+bobs, nil, nil)
-			s.expect(http.StatusForbidden, i, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
-			s.expect(http.StatusForbidden, i, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
-			s.expect(http.StatusForbidden, i, bob, "POST", "/v1/users/@bob/friends", map[string]string{"friend": "@ada"}, nil)
-			s.expect(http.StatusUnprocessableEntity, i, bob, "POST", "/v1/posts", map[string]string{"text": "to you", "reply_to": adas}, nil)
-			s.expect(http.StatusForbidden, i, bob, "GET", "/v1/users/@ada/blocks", nil, nil)
+			s.Expect(http.StatusOK, i, cyd, "GET", "/v1/posts/"+bobs, nil, nil)
+			s.Expect(http.StatusForbidden, i, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
+			s.Expect(http.StatusForbidden, i, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
+			s.Expect(http.StatusForbidden, i, bob, "POST", "/v1/users/@bob/friends", map[string]string{"friend": "@ada"}, nil)
+			s.Expect(http.StatusUnprocessableEntity, i, bob, "POST", "/v1/posts", map[string]string{"text": "to you", "reply_to": adas}, nil)
+			s.Expect(http.StatusForbidden, i, bob, "GET", "/v1/users/@ada/blocks", nil, nil)
 		}
 
-		s.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/@ada/blocks/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/users/@ada/blocks/@bob", nil, nil)
 		s.everywhere(ada, "/v1/users/@ada/blocks")
 		for i := range 3 {
-			s.expect(http.StatusOK, i, ada, "GET", "/v1/posts/"+bobs, nil, nil)
+			s.Expect(http.StatusOK, i, ada, "GET", "/v1/posts/"+bobs, nil, nil)
 			s.homeShows(i, ada, "by ada")
 			s.everywhere(nil, "/v1/users/@bob/friends")
 		}
-		s.eventually("bob sees ada's post", func() error {
-			if code := s.do(1, bob, "GET", "/v1/posts/"+adas, nil, nil); code != http.StatusOK {
+		s.Eventually("bob sees ada's post", func() error {
+			if code := s.Do(1, bob, "GET", "/v1/posts/"+adas, nil, nil); code != http.StatusOK {
 				return fmt.Errorf("%d", code)
 			}
 			return nil
 		})
-		s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
+		s.Expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
 		s.homeShows(0, bob, "by bob", "by ada")
 	})
 }
@@ -175,19 +175,19 @@ func TestDeletionsAndBlocksApplyEverywhereOnceAcknowledged(t *testing.T) {
 	for through := range 3 {
 		t.Run(fmt.Sprint("node-", through), func(t *testing.T) {
 			sharded.simulate(t, lan, func(s *simulation) {
-				ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-				deleted, blocked := s.post(0, ada, "one"), s.post(1, ada, "two")
-				s.converge()
+				ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+				deleted, blocked := s.Post(0, ada, "one"), s.Post(1, ada, "two")
+				s.Converge()
 				hidden := func(path string, reader *account) {
 					for i := range 3 {
-						s.expect(http.StatusNotFound, i, reader, "GET", path, nil, nil)
+						s.Expect(http.StatusNotFound, i, reader, "GET", path, nil, nil)
 					}
 				}
-				s.expect(http.StatusNoContent, through, ada, "DELETE", "/v1/posts/"+deleted, nil, nil)
+				s.Expect(http.StatusNoContent, through, ada, "DELETE", "/v1/posts/"+deleted, nil, nil)
 				hidden("/v1/posts/"+deleted, nil)
-				s.expect(http.StatusNoContent, through, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
+				s.Expect(http.StatusNoContent, through, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
 				hidden("/v1/posts/"+blocked, &account{Session: bob.Session})
-				s.expect(http.StatusNoContent, through, ada, "DELETE", "/v1/users/@ada", nil, nil)
+				s.Expect(http.StatusNoContent, through, ada, "DELETE", "/v1/users/@ada", nil, nil)
 				hidden("/v1/users/"+ada.ID, nil)
 			})
 		})
@@ -199,30 +199,30 @@ func TestBlockAppliesOnNodeThatWasDown(t *testing.T) {
 	for victim := range 3 {
 		t.Run(fmt.Sprint("node-", victim), func(t *testing.T) {
 			sharded.simulate(t, lan, func(s *simulation) {
-				ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-				s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
+				ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+				s.Expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
 				s.befriend(0, ada, "@bob", "requested")
 				s.befriend(0, bob, "@ada", "friends")
-				adas := s.post(0, ada, "by ada")
+				adas := s.Post(0, ada, "by ada")
 				s.homeShows(victim, bob, "by ada")
-				s.converge()
-				s.crash(victim)
-				ada.seen, bob.seen = "", ""
-				s.eventually("the block is taken", func() error {
-					if code := s.do((victim+1)%3, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil); code != http.StatusNoContent {
+				s.Converge()
+				s.Crash(victim)
+				ada.Seen, bob.Seen = "", ""
+				s.Eventually("the block is taken", func() error {
+					if code := s.Do((victim+1)%3, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil); code != http.StatusNoContent {
 						return fmt.Errorf("%d", code)
 					}
 					return nil
 				})
-				s.start(victim)
-				s.converge()
+				s.Start(victim)
+				s.Converge()
 				s.everywhere(nil, "/v1/users/@ada/followers")
 				s.everywhere(nil, "/v1/users/@bob/friends")
 				s.everywhere(nil, "/v1/users/@ada/friends")
-				for i := range s.nodes {
+				for i := range s.Nodes {
 					s.homeShows(i, bob)
-					s.expect(http.StatusNotFound, i, bob, "GET", "/v1/posts/"+adas, nil, nil)
-					s.expect(http.StatusForbidden, i, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
+					s.Expect(http.StatusNotFound, i, bob, "GET", "/v1/posts/"+adas, nil, nil)
+					s.Expect(http.StatusForbidden, i, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
 				}
 			})
 		})
@@ -242,20 +242,20 @@ func TestBlockWinsOverFollowAfterSplit(t *testing.T) {
 // accounts interact in ways that the block forbids.
 func (s *simulation) blockDuringSplit(blocker int) {
 	one, other := (blocker+1)%3, (blocker+2)%3
-	ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-	s.converge()
-	s.net.Partition([]p2p.NodeID{s.nodes[blocker].id}, []p2p.NodeID{s.nodes[one].id, s.nodes[other].id})
+	ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+	s.Converge()
+	s.Net.Partition([]p2p.NodeID{s.Nodes[blocker].Name}, []p2p.NodeID{s.Nodes[one].Name, s.Nodes[other].Name})
 	time.Sleep(5 * time.Second)
-	ada.seen, bob.seen = "", "" // new sessions, since the old ones list writes on the other side of the split
-	s.expect(http.StatusNoContent, blocker, ada, "PUT", "/v1/users/"+ada.ID+"/blocks/"+bob.ID, nil, nil)
-	s.expect(http.StatusNoContent, one, bob, "PUT", "/v1/users/"+bob.ID+"/following/"+ada.ID, nil, nil)
+	ada.Seen, bob.Seen = "", "" // new sessions, since the old ones list writes on the other side of the split
+	s.Expect(http.StatusNoContent, blocker, ada, "PUT", "/v1/users/"+ada.ID+"/blocks/"+bob.ID, nil, nil)
+	s.Expect(http.StatusNoContent, one, bob, "PUT", "/v1/users/"+bob.ID+"/following/"+ada.ID, nil, nil)
 	s.befriend(other, bob, ada.ID, "requested")
 	device := &account{ID: ada.ID, Session: ada.Session}
-	s.expect(http.StatusNoContent, one, device, "PUT", "/v1/users/"+ada.ID+"/following/"+bob.ID, nil, nil)
+	s.Expect(http.StatusNoContent, one, device, "PUT", "/v1/users/"+ada.ID+"/following/"+bob.ID, nil, nil)
 	s.lists(other, nil, "/v1/users/"+ada.ID+"/friends", "bob")
-	s.net.Heal()
-	s.converge()
-	ada.seen, bob.seen = "", ""
+	s.Net.Heal()
+	s.Converge()
+	ada.Seen, bob.Seen = "", ""
 	for _, path := range []string{"@ada/following", "@ada/followers", "@bob/following", "@bob/followers", "@ada/friends"} {
 		s.everywhere(nil, "/v1/users/"+path)
 	}
@@ -266,25 +266,25 @@ func (s *simulation) blockDuringSplit(blocker int) {
 func TestMutedAccountIsHiddenFromTimelinesButStaysFollowed(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-		s.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
-		bobs := s.post(1, bob, "by bob")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		s.Expect(http.StatusNoContent, 0, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
+		bobs := s.Post(1, bob, "by bob")
 		s.homeShows(2, ada, "by bob")
-		s.expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/mutes/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/mutes/@bob", nil, nil)
 		for i := range 3 {
 			s.homeShows(i, ada)
 			s.lists(i, ada, "/v1/users/@ada/mutes", "bob")
 			s.lists(i, ada, "/v1/users/@ada/following", "bob")
-			s.expect(http.StatusOK, i, ada, "GET", "/v1/posts/"+bobs, nil, nil)
+			s.Expect(http.StatusOK, i, ada, "GET", "/v1/posts/"+bobs, nil, nil)
 			var public, theirs page
-			s.expect(http.StatusOK, i, ada, "GET", "/v1/timelines/public", nil, &public)
-			s.expect(http.StatusOK, i, ada, "GET", "/v1/users/@bob/posts", nil, &theirs)
+			s.Expect(http.StatusOK, i, ada, "GET", "/v1/timelines/public", nil, &public)
+			s.Expect(http.StatusOK, i, ada, "GET", "/v1/users/@bob/posts", nil, &theirs)
 			if len(public.Items) != 0 || len(theirs.Items) != 1 {
 				t.Errorf("node %d: ada sees %d posts in public and %d of bob's", i, len(public.Items), len(theirs.Items))
 			}
-			s.expect(http.StatusForbidden, i, bob, "GET", "/v1/users/@ada/mutes", nil, nil)
+			s.Expect(http.StatusForbidden, i, bob, "GET", "/v1/users/@ada/mutes", nil, nil)
 		}
-		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@ada/mutes/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@ada/mutes/@bob", nil, nil)
 		s.homeShows(0, ada, "by bob")
 	})
 }
@@ -294,11 +294,11 @@ func TestGraphCountsSuggestionsAndPathsWorkOnEveryNode(t *testing.T) {
 	sharded.simulate(t, lan, func(s *simulation) {
 		who := map[string]*account{}
 		for i, name := range []string{"ada", "bob", "cyd", "dan", "eve", "fay"} {
-			who[name] = s.signUp(i%3, name)
+			who[name] = s.SignUp(i%3, name)
 		}
 		// ada → bob, cyd → dan → eve; cyd → ada; fay is alone.
 		for i, edge := range [][2]string{{"ada", "bob"}, {"ada", "cyd"}, {"bob", "dan"}, {"cyd", "dan"}, {"cyd", "ada"}, {"dan", "eve"}} {
-			s.expect(http.StatusNoContent, i%3, who[edge[0]], "PUT", "/v1/users/@"+edge[0]+"/following/@"+edge[1], nil, nil)
+			s.Expect(http.StatusNoContent, i%3, who[edge[0]], "PUT", "/v1/users/@"+edge[0]+"/following/@"+edge[1], nil, nil)
 		}
 		s.everywhere(nil, "/v1/users/@dan/followers", "bob", "cyd")
 		s.everywhere(nil, "/v1/users/@eve/followers", "dan")
@@ -309,7 +309,7 @@ func TestGraphCountsSuggestionsAndPathsWorkOnEveryNode(t *testing.T) {
 				Followers int `json:"followers_count"`
 				Friends   int `json:"friends_count"`
 			}
-			s.expect(http.StatusOK, i, nil, "GET", "/v1/users/@ada", nil, &counts)
+			s.Expect(http.StatusOK, i, nil, "GET", "/v1/users/@ada", nil, &counts)
 			if counts.Following != 2 || counts.Followers != 1 || counts.Friends != 1 {
 				t.Errorf("node %d counts %+v", i, counts)
 			}
@@ -322,7 +322,7 @@ func TestGraphCountsSuggestionsAndPathsWorkOnEveryNode(t *testing.T) {
 					}
 				}
 			}
-			s.expect(http.StatusOK, i, who["ada"], "GET", "/v1/users/@ada/suggestions", nil, &suggested)
+			s.Expect(http.StatusOK, i, who["ada"], "GET", "/v1/users/@ada/suggestions", nil, &suggested)
 			if len(suggested.Items) != 1 || suggested.Items[0].User.Username != "dan" || suggested.Items[0].Reason.Count != 2 ||
 				!slices.Equal(suggested.Items[0].Reason.Common, []string{"bob", "cyd"}) {
 				t.Errorf("node %d suggests %+v", i, suggested)
@@ -330,15 +330,15 @@ func TestGraphCountsSuggestionsAndPathsWorkOnEveryNode(t *testing.T) {
 			var found struct {
 				Path []struct{ Username string }
 			}
-			s.expect(http.StatusOK, i, nil, "GET", "/v1/users/@cyd/path/@eve", nil, &found)
+			s.Expect(http.StatusOK, i, nil, "GET", "/v1/users/@cyd/path/@eve", nil, &found)
 			if fmt.Sprint(found.Path) != "[{cyd} {dan} {eve}]" {
 				t.Errorf("node %d finds the path %v", i, found.Path)
 			}
-			s.expect(http.StatusNotFound, i, nil, "GET", "/v1/users/@eve/path/@ada", nil, nil)
-			s.expect(http.StatusNotFound, i, nil, "GET", "/v1/users/@ada/path/@fay", nil, nil)
+			s.Expect(http.StatusNotFound, i, nil, "GET", "/v1/users/@eve/path/@ada", nil, nil)
+			s.Expect(http.StatusNotFound, i, nil, "GET", "/v1/users/@ada/path/@fay", nil, nil)
 			s.lists(i, nil, "/v1/users/@bob/mutuals/@cyd", "ada")
 			var relation map[string]bool
-			s.expect(http.StatusOK, i, who["ada"], "GET", "/v1/users/@ada/relations/@cyd", nil, &relation)
+			s.Expect(http.StatusOK, i, who["ada"], "GET", "/v1/users/@ada/relations/@cyd", nil, &relation)
 			if !relation["following"] || !relation["followed_by"] || relation["friends"] || relation["blocking"] {
 				t.Errorf("node %d: %v", i, relation)
 			}
@@ -349,7 +349,7 @@ func TestGraphCountsSuggestionsAndPathsWorkOnEveryNode(t *testing.T) {
 func TestBadInputToTheGraphNamesTheField(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		for _, c := range []struct {
 			want         int
 			method, path string
@@ -367,7 +367,7 @@ func TestBadInputToTheGraphNamesTheField(t *testing.T) {
 			{http.StatusNotFound, "GET", "/v1/users/@ada/path/@nobody", nil},
 			{http.StatusNotFound, "GET", "/v1/users/@nobody/suggestions", nil},
 		} {
-			s.expect(c.want, 0, ada, c.method, c.path, c.body, nil)
+			s.Expect(c.want, 0, ada, c.method, c.path, c.body, nil)
 		}
 	})
 }

@@ -12,20 +12,20 @@ import (
 )
 
 func TestForwardedReadHasTheRepliesOfALocalOne(t *testing.T) {
-	layout{nodes: 4, copies: 3, rowCache: 1 << 10}.withCommunity(t, func(w *community) {
-		w.postText("ada", 0, "news")
-		w.settle()
+	layout{Nodes: 4, Copies: 3, RowCache: 1 << 10}.withCommunity(t, func(w *community) {
+		w.PostText("ada", 0, "news")
+		w.Settle()
 		owners, other := w.ownersOf("ada"), 0
 		for slices.Contains(owners, other) {
 			other++
 		}
 		get := func(node int, path, etag string) (reply *httptest.ResponseRecorder, hops int) {
 			r, reply := httptest.NewRequest(http.MethodGet, path, nil), httptest.NewRecorder()
-			r.Header = http.Header{"Authorization": {"Bearer " + w.tokens["ada"]}, "If-None-Match": {etag}, "Origin": {"http://page"}, client.HeaderRequestID: {"id"}}
-			w.net.ResetTraffic()
-			w.nodes[node].Handler().ServeHTTP(reply, r)
-			for flow, sent := range w.net.Traffic() {
-				if flow.From == w.nodes[node].id && flow.Protocol == "gateway/forward" {
+			r.Header = http.Header{"Authorization": {"Bearer " + w.Tokens["ada"]}, "If-None-Match": {etag}, "Origin": {"http://page"}, client.HeaderRequestID: {"id"}}
+			w.Net.ResetTraffic()
+			w.Nodes[node].Handler().ServeHTTP(reply, r)
+			for flow, sent := range w.Net.Traffic() {
+				if flow.From == w.Nodes[node].Name && flow.Protocol == "gateway/forward" {
 					hops += int(sent.Messages)
 				}
 			}
@@ -36,7 +36,7 @@ func TestForwardedReadHasTheRepliesOfALocalOne(t *testing.T) {
 		get(other, "/v1/timelines/home", "") // fills its cache
 		home := first.Header().Get(client.HeaderHome)
 		if !strings.HasPrefix(home, "http://node-") {
-			w.t.Errorf("the home node is %q", home)
+			w.T.Errorf("the home node is %q", home)
 		}
 		for _, test := range []struct {
 			path, etag   string
@@ -52,7 +52,7 @@ func TestForwardedReadHasTheRepliesOfALocalOne(t *testing.T) {
 			got, hops := get(other, test.path, test.etag)
 			if got.Code != test.status || hops != test.hops || none != 0 || got.Body.String() != want.Body.String() || got.Header().Get(client.HeaderHome) != home ||
 				!maps.EqualFunc(got.Header(), want.Header(), slices.Equal) {
-				w.t.Errorf("%s after %d hops: %d %v %s\nan owner after %d: %d %v %s", test.path, hops, got.Code, got.Header(), got.Body, none, want.Code, want.Header(), want.Body)
+				w.T.Errorf("%s after %d hops: %d %v %s\nan owner after %d: %d %v %s", test.path, hops, got.Code, got.Header(), got.Body, none, want.Code, want.Header(), want.Body)
 			}
 		}
 	})

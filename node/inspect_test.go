@@ -10,22 +10,9 @@ import (
 	"testing"
 
 	"grapevine/node/client"
-	"grapevine/node/config"
 	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
 )
-
-// explained requests an explanation from a node, as the operator.
-func (s *simulation) explained(i int, id string) client.Explanation {
-	s.t.Helper()
-	return s.explainedTo(theOperator(), i, id)
-}
-
-func (s *simulation) explainedTo(who *account, i int, id string) client.Explanation {
-	s.t.Helper()
-	var e client.Explanation
-	s.expect(http.StatusOK, i, who, "GET", "/v1/cluster/explain/"+url.PathEscape(id), nil, &e)
-	return e
-}
 
 // rowOf returns the row with a name in an explanation.
 func rowOf(t *testing.T, e client.Explanation, name string) client.ExplainedRow {
@@ -44,16 +31,16 @@ func verdict(e client.Explanation) string { return strings.Join(e.Verdict, "\n")
 func TestExplainShowsLocationAndWhyItemIsHidden(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-		id := s.post(0, ada, "to be explained")
-		s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		id := s.Post(0, ada, "to be explained")
+		s.Expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
 		s.homeShows(2, bob, "to be explained")
-		s.converge()
+		s.Converge()
 
 		for asked, kind := range map[string]string{
 			id: "post", ada.ID: "user", "@ADA": "name", "@bob:@ada": "follow", id + ":@bob": "home entry",
 		} {
-			e := s.explained(2, asked)
+			e := s.Explained(2, asked)
 			if e.Kind != kind || len(e.Rows) == 0 || len(e.Places) == 0 || len(e.Places[0].Holders) != 3 {
 				t.Errorf("%s: %+v", asked, e)
 			}
@@ -66,7 +53,7 @@ func TestExplainShowsLocationAndWhyItemIsHidden(t *testing.T) {
 				t.Errorf("%s: %s", asked, verdict(e))
 			}
 		}
-		if e := s.explained(2, "@ada:@bob"); len(e.Rows) != 0 || !strings.Contains(verdict(e), "following: no reachable node has it") {
+		if e := s.Explained(2, "@ada:@bob"); len(e.Rows) != 0 || !strings.Contains(verdict(e), "following: no reachable node has it") {
 			t.Errorf("ada follows nobody: %+v", e)
 		}
 	})
@@ -83,14 +70,14 @@ func checkVerdict(e client.Explanation, want string) error {
 func TestExplainShowsWhetherHomeHasPost(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
-		s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
-		id := s.post(0, ada, "to be explained")
+		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "eve")
+		s.Expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
+		id := s.Post(0, ada, "to be explained")
 		var direct social.Post
-		s.expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "for @eve", "visibility": "direct"}, &direct)
+		s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "for @eve", "visibility": "direct"}, &direct)
 		s.homeShows(2, bob, "to be explained")
 		s.homeShows(2, eve) // she does not follow ada
-		s.converge()
+		s.Converge()
 		for asked, want := range map[string]string{
 			id + ":@bob":        "the home timeline shows it, unless",
 			id + ":@ada":        "the home timeline shows it: it is the reader's own post",
@@ -98,7 +85,7 @@ func TestExplainShowsWhetherHomeHasPost(t *testing.T) {
 			direct.ID + ":@eve": "the home timeline does not show it: the reader does not follow the author",
 			direct.ID + ":@bob": "the home timeline does not show it: it is a direct post to others",
 		} {
-			if err := checkVerdict(s.explained(2, asked), want); err != nil {
+			if err := checkVerdict(s.Explained(2, asked), want); err != nil {
 				t.Error(err)
 			}
 		}
@@ -108,13 +95,13 @@ func TestExplainShowsWhetherHomeHasPost(t *testing.T) {
 func TestExplainShowsViewersOnlyWhatTheyMaySee(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
-		s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
+		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "eve")
+		s.Expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
 		var direct social.Post
-		s.expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "for @bob", "visibility": "direct"}, &direct)
-		public := s.post(0, ada, "for all")
+		s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "for @bob", "visibility": "direct"}, &direct)
+		public := s.Post(0, ada, "for all")
 		s.homeShows(2, bob, "for all", "for @bob")
-		s.converge()
+		s.Converge()
 		for _, c := range []struct {
 			who  *account
 			id   string
@@ -127,7 +114,7 @@ func TestExplainShowsViewersOnlyWhatTheyMaySee(t *testing.T) {
 			{eve, public + ":@bob", "home entry", 1}, {bob, public + ":@bob", "home entry", 4},
 			{nil, ada.ID, "user", 1}, {ada, ada.ID, "user", 2},
 		} {
-			e := s.explainedTo(c.who, 2, c.id)
+			e := s.ExplainedTo(c.who, 2, c.id)
 			if e.Kind != c.kind || len(e.Rows) != c.rows || len(e.Replicas) != 0 {
 				t.Errorf("%s: %+v", c.id, e)
 			}
@@ -155,20 +142,20 @@ func TestExplainShowsViewersOnlyWhatTheyMaySee(t *testing.T) {
 func TestPartitionDetailsShownToVisitorsDoNotRevealWrites(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
-		s.converge()
+		ada := s.SignUp(0, "ada")
+		s.Converge()
 		look := func(who *account) (all string) {
 			var raw json.RawMessage
-			s.expect(http.StatusOK, 0, who, "GET", "/v1/cluster/partitions?digest=true", nil, &raw)
+			s.Expect(http.StatusOK, 0, who, "GET", "/v1/cluster/partitions?digest=true", nil, &raw)
 			return string(raw)
 		}
-		visitor, operator := look(nil), look(theOperator())
-		s.expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "to myself", "visibility": "direct"}, nil)
-		s.converge()
+		visitor, operator := look(nil), look(simcluster.TheOperator())
+		s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "to myself", "visibility": "direct"}, nil)
+		s.Converge()
 		if now := look(nil); now != visitor {
 			t.Errorf("a visitor saw\n%s\nand then\n%s", visitor, now)
 		}
-		if look(theOperator()) == operator {
+		if look(simcluster.TheOperator()) == operator {
 			t.Error("the operator sees no difference")
 		}
 	})
@@ -177,12 +164,12 @@ func TestPartitionDetailsShownToVisitorsDoNotRevealWrites(t *testing.T) {
 func TestAnExplanationNamesTheOwnersThatDoNotAnswer(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
-		id := s.post(0, ada, "to be explained")
-		s.converge()
-		s.crash(2)
-		s.eventually("the dead owner is named", func() error {
-			e := s.explained(1, id)
+		ada := s.SignUp(0, "ada")
+		id := s.Post(0, ada, "to be explained")
+		s.Converge()
+		s.Crash(2)
+		s.Eventually("the dead owner is named", func() error {
+			e := s.Explained(1, id)
 			if !strings.Contains(verdict(e), "owner node node-c does not answer: it is down") {
 				return fmt.Errorf("%s", verdict(e))
 			}
@@ -201,9 +188,9 @@ func TestExplainRejectsInvalidIDs(t *testing.T) {
 			"nonsense": http.StatusUnprocessableEntity, "@": http.StatusUnprocessableEntity, ":": http.StatusUnprocessableEntity,
 			"@nobody:@noone": http.StatusNotFound, "@" + strings.Repeat("x", 127): http.StatusOK,
 		} {
-			s.expect(want, 0, nil, "GET", "/v1/cluster/explain/"+url.PathEscape(id), nil, nil)
+			s.Expect(want, 0, nil, "GET", "/v1/cluster/explain/"+url.PathEscape(id), nil, nil)
 		}
-		if e := s.explained(0, "01JCQ0M3E7ZK6V8B2N5Y4T9XWD"); e.Kind != "unknown" || len(e.Rows) != 0 || len(e.Verdict) == 0 {
+		if e := s.Explained(0, "01JCQ0M3E7ZK6V8B2N5Y4T9XWD"); e.Kind != "unknown" || len(e.Rows) != 0 || len(e.Verdict) == 0 {
 			t.Errorf("%+v", e)
 		}
 	})
@@ -213,7 +200,7 @@ func TestNodesMeasureTheirLinksAndClocks(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		var l client.Links
-		s.expect(http.StatusOK, 0, theOperator(), "GET", "/v1/cluster/links", nil, &l)
+		s.Expect(http.StatusOK, 0, simcluster.TheOperator(), "GET", "/v1/cluster/links", nil, &l)
 		if l.Node != "node-a" || len(l.Links) != 2 {
 			t.Fatalf("%+v", l)
 		}
@@ -223,9 +210,9 @@ func TestNodesMeasureTheirLinksAndClocks(t *testing.T) {
 				t.Errorf("%+v", link)
 			}
 		}
-		s.net.CutOneWay("node-b", "node-a")
-		s.eventually("the cut link is told", func() error {
-			s.expect(http.StatusOK, 0, theOperator(), "GET", "/v1/cluster/links", nil, &l)
+		s.Net.CutOneWay("node-b", "node-a")
+		s.Eventually("the cut link is told", func() error {
+			s.Expect(http.StatusOK, 0, simcluster.TheOperator(), "GET", "/v1/cluster/links", nil, &l)
 			if at := slices.IndexFunc(l.Links, func(l client.Link) bool { return l.To == "node-b" }); l.Links[at].Answers || l.Links[at].Error == "" {
 				return fmt.Errorf("%+v", l.Links[at])
 			}
@@ -234,23 +221,16 @@ func TestNodesMeasureTheirLinksAndClocks(t *testing.T) {
 	})
 }
 
-// theOperator returns an account with the operator token of simulated clusters.
-func theOperator() *account {
-	operator := &account{}
-	operator.Session.Token = config.Secret{1}.OperatorToken()
-	return operator
-}
-
 func TestLoadReportsHotKeysWithoutRevealingBlocks(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(0, "bob")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(0, "bob")
 		for range 5 {
-			s.post(0, ada, "hot")
+			s.Post(0, ada, "hot")
 		}
-		s.expect(http.StatusNoContent, 0, bob, "PUT", "/v1/users/@bob/blocks/@ada", nil, nil)
+		s.Expect(http.StatusNoContent, 0, bob, "PUT", "/v1/users/@bob/blocks/@ada", nil, nil)
 		var l client.Load
-		s.expect(http.StatusOK, 0, theOperator(), "GET", "/v1/cluster/load", nil, &l)
+		s.Expect(http.StatusOK, 0, simcluster.TheOperator(), "GET", "/v1/cluster/load", nil, &l)
 		if l.Requests.Served < 8 || l.Requests.Failed != 0 || len(l.Requests.Buckets) == 0 || l.Writes < 5 {
 			t.Errorf("%+v", l)
 		}

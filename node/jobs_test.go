@@ -28,13 +28,13 @@ type workers struct {
 // ask sends a worker's request to its node or, if that is down, to the next.
 func (c *workers) ask(i int, path string, body, out any) int {
 	who := c.who // each has a session of its own
-	i %= len(c.nodes)
+	i %= len(c.Nodes)
 	c.mu.Lock()
 	if i == c.down {
-		i = (i + 1) % len(c.nodes)
+		i = (i + 1) % len(c.Nodes)
 	}
 	c.mu.Unlock()
-	return c.do(i, &who, "POST", path, body, out)
+	return c.Do(i, &who, "POST", path, body, out)
 }
 
 func (c *workers) work(i int) {
@@ -57,7 +57,7 @@ func TestJobsRunOnceNormallyAndAtLeastOnceWhenNodesCrash(t *testing.T) {
 		t.Run(fmt.Sprint("a node dies: ", dies), func(t *testing.T) {
 			t.Parallel()
 			simulate(t, 3, lan, func(s *simulation) {
-				c := &workers{simulation: s, who: *s.signUp(0, "ada"), runs: map[string]int{}, down: -1}
+				c := &workers{simulation: s, who: *s.SignUp(0, "ada"), runs: map[string]int{}, down: -1}
 				var all sync.WaitGroup
 				for i := range 9 {
 					all.Go(func() { c.work(i % 3) })
@@ -68,7 +68,7 @@ func TestJobsRunOnceNormallyAndAtLeastOnceWhenNodesCrash(t *testing.T) {
 						c.mu.Lock()
 						c.down = n / 100
 						c.mu.Unlock()
-						s.crash(c.down)
+						s.Crash(c.down)
 					}
 					var made social.Job
 					if c.ask(n%3, "/v1/queues/thumbnails/jobs", map[string]int{"payload": n}, &made) == http.StatusCreated {
@@ -76,8 +76,8 @@ func TestJobsRunOnceNormallyAndAtLeastOnceWhenNodesCrash(t *testing.T) {
 					}
 					time.Sleep(10 * time.Millisecond)
 					if dies && n%100 == 99 {
-						s.start(c.down)
-						s.converge()
+						s.Start(c.down)
+						s.Converge()
 						c.mu.Lock()
 						c.down = -1
 						c.mu.Unlock()
@@ -102,14 +102,14 @@ func TestAWrongClockAtOneNodeNeitherDelaysJobsNorEndsLeases(t *testing.T) {
 		t.Run(wrong.String(), func(t *testing.T) {
 			t.Parallel()
 			simulate(t, 3, lan, func(s *simulation) {
-				ada := s.signUp(0, "ada")
-				for i := range s.nodes { // one of them leads the queue
-					s.nodes[i].ahead.Store(int64(wrong))
+				ada := s.SignUp(0, "ada")
+				for i := range s.Nodes { // one of them leads the queue
+					s.Nodes[i].Ahead.Store(int64(wrong))
 					time.Sleep(15 * time.Second) // until the others have noticed
-					for at := range s.nodes {
+					for at := range s.Nodes {
 						s.usesJobs(ada, at)
 					}
-					s.nodes[i].ahead.Store(0)
+					s.Nodes[i].Ahead.Store(0)
 				}
 			})
 		})
@@ -119,21 +119,21 @@ func TestAWrongClockAtOneNodeNeitherDelaysJobsNorEndsLeases(t *testing.T) {
 // usesJobs takes a job through an expired lease, a failure and lease extensions to completion. Each
 // worker must get the job promptly.
 func (s *simulation) usesJobs(who *account, at int) {
-	s.t.Helper()
+	s.T.Helper()
 	var made social.Job
-	s.expect(http.StatusCreated, at, who, "POST", "/v1/queues/q/jobs", map[string]int{"payload": 1}, &made)
+	s.Expect(http.StatusCreated, at, who, "POST", "/v1/queues/q/jobs", map[string]int{"payload": 1}, &made)
 	lease := func(seconds int) map[string]any {
-		s.t.Helper()
+		s.T.Helper()
 		var got struct{ Items []social.LeasedJob }
-		s.expect(http.StatusOK, (at+1)%3, who, "POST", "/v1/queues/q/lease", map[string]int{"seconds": seconds, "wait": 4}, &got)
+		s.Expect(http.StatusOK, (at+1)%3, who, "POST", "/v1/queues/q/lease", map[string]int{"seconds": seconds, "wait": 4}, &got)
 		if len(got.Items) != 1 || got.Items[0].ID != made.ID {
-			s.t.Fatalf("a worker got %v within 4 s, want job %s", got.Items, made.ID)
+			s.T.Fatalf("a worker got %v within 4 s, want job %s", got.Items, made.ID)
 		}
 		return map[string]any{"lease": got.Items[0].Lease}
 	}
 	say := func(verb string, body map[string]any) {
-		s.t.Helper()
-		s.expect(http.StatusOK, at, who, "POST", "/v1/jobs/"+made.ID+"/"+verb, body, nil)
+		s.T.Helper()
+		s.Expect(http.StatusOK, at, who, "POST", "/v1/jobs/"+made.ID+"/"+verb, body, nil)
 	}
 	lease(2) // and the worker dies
 	failed := lease(5)
@@ -156,7 +156,7 @@ func (s *simulation) addOnce(i int, who account, queue, job string) string {
 	r.Header.Set("Authorization", "Bearer "+who.Session.Token)
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("Idempotency-Key", queue)
-	s.nodes[i].Handler().ServeHTTP(w, r)
+	s.Nodes[i].Handler().ServeHTTP(w, r)
 	var made social.Job
 	json.Unmarshal(w.Body.Bytes(), &made)
 	return made.ID
@@ -167,22 +167,22 @@ func (s *simulation) addOnce(i int, who account, queue, job string) string {
 func TestRetriedRequestCreatesOneJobEvenOnTwoNodes(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		ada, merged := s.signUp(0, "ada"), 0
-		for away := range s.nodes { // three of them own her queues
-			here := (away + 1) % len(s.nodes)
+		ada, merged := s.SignUp(0, "ada"), 0
+		for away := range s.Nodes { // three of them own her queues
+			here := (away + 1) % len(s.Nodes)
 			scenarios := []string{"waiting", "leased", "done", "deleted", "timed-leased", "timed-done", "late-done", "late-leased"}
 			queue := func(scenario string) string { return fmt.Sprint(scenario, away) }
 			lease := func(scenario string) []social.LeasedJob {
 				var got struct{ Items []social.LeasedJob }
-				s.expect(http.StatusOK, here, ada, "POST", "/v1/queues/"+queue(scenario)+"/lease", map[string]int{"max": 5, "seconds": 3600, "wait": 3}, &got)
+				s.Expect(http.StatusOK, here, ada, "POST", "/v1/queues/"+queue(scenario)+"/lease", map[string]int{"max": 5, "seconds": 3600, "wait": 3}, &got)
 				return got.Items
 			}
 			var others []p2p.NodeID
-			for _, n := range slices.Delete(slices.Clone(s.nodes), away, away+1) {
-				others = append(others, n.id)
+			for _, n := range slices.Delete(slices.Clone(s.Nodes), away, away+1) {
+				others = append(others, n.Name)
 			}
-			s.converge()
-			s.net.Partition([]p2p.NodeID{s.nodes[away].id}, others)
+			s.Converge()
+			s.Net.Partition([]p2p.NodeID{s.Nodes[away].Name}, others)
 			time.Sleep(5 * time.Second)
 			for _, scenario := range scenarios {
 				job, duplicate := `{"payload":1}`, ""
@@ -196,11 +196,11 @@ func TestRetriedRequestCreatesOneJobEvenOnTwoNodes(t *testing.T) {
 				id := s.addOnce(here, *ada, queue(scenario), job)
 				switch {
 				case scenario == "deleted":
-					s.expect(http.StatusNoContent, here, ada, "DELETE", "/v1/jobs/"+id, nil, nil)
+					s.Expect(http.StatusNoContent, here, ada, "DELETE", "/v1/jobs/"+id, nil, nil)
 				case strings.HasSuffix(scenario, "leased"):
 					lease(scenario)
 				case strings.HasSuffix(scenario, "done"):
-					s.expect(http.StatusOK, here, ada, "POST", "/v1/jobs/"+id+"/complete", map[string]string{"lease": lease(scenario)[0].Lease}, nil)
+					s.Expect(http.StatusOK, here, ada, "POST", "/v1/jobs/"+id+"/complete", map[string]string{"lease": lease(scenario)[0].Lease}, nil)
 				}
 				if strings.HasPrefix(scenario, "late") {
 					time.Sleep(10 * time.Millisecond)
@@ -212,11 +212,11 @@ func TestRetriedRequestCreatesOneJobEvenOnTwoNodes(t *testing.T) {
 					t.Errorf("%s: the nodes made the jobs %s and %s", queue(scenario), duplicate, id)
 				}
 			}
-			s.net.Heal()
-			s.converge()
+			s.Net.Heal()
+			s.Converge()
 			time.Sleep(5 * time.Second)
 			var queues struct{ Items []social.Queue }
-			s.expect(http.StatusOK, here, ada, "GET", "/v1/queues", nil, &queues)
+			s.Expect(http.StatusOK, here, ada, "GET", "/v1/queues", nil, &queues)
 			for _, scenario := range scenarios {
 				want := map[string]int{"waiting": 1}[scenario]
 				q := queues.Items[slices.IndexFunc(queues.Items, func(q social.Queue) bool { return q.Name == queue(scenario) })]
@@ -234,10 +234,10 @@ func TestRetriedRequestCreatesOneJobEvenOnTwoNodes(t *testing.T) {
 func TestWorkerTokenWorksOnlyOnItsQueue(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		newWorker := func(queue string) (worker *account, path string) {
 			var made social.WorkerToken
-			s.expect(http.StatusCreated, 0, ada, "POST", "/v1/queues/"+queue+"/tokens", nil, &made)
+			s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/queues/"+queue+"/tokens", nil, &made)
 			worker = new(account)
 			worker.Session.Token = made.Token
 			return worker, "/v1/queues/" + queue + "/tokens/" + made.ID
@@ -245,13 +245,13 @@ func TestWorkerTokenWorksOnlyOnItsQueue(t *testing.T) {
 		lease := func(want, i int, who *account, queue string) (job social.LeasedJob) {
 			t.Helper()
 			var got struct{ Items []social.LeasedJob }
-			if s.expect(want, i, who, "POST", "/v1/queues/"+queue+"/lease", map[string]int{"wait": 4}, &got); len(got.Items) > 0 {
+			if s.Expect(want, i, who, "POST", "/v1/queues/"+queue+"/lease", map[string]int{"wait": 4}, &got); len(got.Items) > 0 {
 				job = got.Items[0]
 			}
 			return job
 		}
 		add := func(queue string) {
-			s.expect(http.StatusCreated, 0, ada, "POST", "/v1/queues/"+queue+"/jobs", map[string]int{"payload": 1}, nil)
+			s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/queues/"+queue+"/jobs", map[string]int{"payload": 1}, nil)
 		}
 		worker, revoke := newWorker("a.b")
 		add("a.b")
@@ -261,10 +261,10 @@ func TestWorkerTokenWorksOnlyOnItsQueue(t *testing.T) {
 		for i, verb := range []string{"snooze", "fail", "extend", "complete"} {
 			body := map[string]map[string]any{"snooze": {"seconds": 0}, "fail": {}, "extend": {"seconds": 1}, "complete": {}}[verb]
 			body["lease"] = other.Lease
-			s.expect(http.StatusNotFound, i, worker, "POST", "/v1/jobs/"+other.ID+"/"+verb, body, nil)
+			s.Expect(http.StatusNotFound, i, worker, "POST", "/v1/jobs/"+other.ID+"/"+verb, body, nil)
 			own := lease(http.StatusOK, i+1, worker, "a.b")
 			body["lease"] = own.Lease
-			s.expect(http.StatusOK, i, worker, "POST", "/v1/jobs/"+own.ID+"/"+verb, body, nil)
+			s.Expect(http.StatusOK, i, worker, "POST", "/v1/jobs/"+own.ID+"/"+verb, body, nil)
 		}
 		s.refusesElsewhere(worker)
 		forged := *worker
@@ -275,10 +275,10 @@ func TestWorkerTokenWorksOnlyOnItsQueue(t *testing.T) {
 		var waiting sync.WaitGroup
 		waiting.Go(func() { lease(http.StatusUnauthorized, 3, worker, "a.b") })
 		time.Sleep(time.Second)
-		s.expect(http.StatusNoContent, 1, ada, "DELETE", revoke, nil, nil)
+		s.Expect(http.StatusNoContent, 1, ada, "DELETE", revoke, nil, nil)
 		add("a.b")
 		waiting.Wait()
-		for i := range s.nodes {
+		for i := range s.Nodes {
 			lease(http.StatusUnauthorized, i, worker, "a.b")
 		}
 		if job := lease(http.StatusOK, 0, ada, "a.b"); job.Attempt != 1 {
@@ -286,8 +286,8 @@ func TestWorkerTokenWorksOnlyOnItsQueue(t *testing.T) {
 		}
 
 		worker, _ = newWorker("other")
-		s.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/queues/other", nil, nil)
-		s.converge()
+		s.Expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/queues/other", nil, nil)
+		s.Converge()
 		lease(http.StatusUnauthorized, 2, worker, "other")
 	})
 }
@@ -301,7 +301,7 @@ func (s *simulation) refusesElsewhere(worker *account) {
 			Security    []map[string][]string
 		}
 	}
-	s.expect(http.StatusOK, 0, nil, "GET", "/openapi.json", nil, &document)
+	s.Expect(http.StatusOK, 0, nil, "GET", "/openapi.json", nil, &document)
 	var taking []string
 	for path, operations := range document.Paths {
 		for method, op := range operations {
@@ -309,11 +309,11 @@ func (s *simulation) refusesElsewhere(worker *account) {
 			case strings.Contains(schemes, "worker"):
 				taking = append(taking, op.OperationID)
 			case strings.Contains(schemes, "account") || !strings.Contains(schemes, "map[]"): // the others are public
-				s.transfer(http.StatusUnauthorized, 0, worker, strings.ToUpper(method), regexp.MustCompile(`{.*?}`).ReplaceAllString(path, "a.b"), nil)
+				s.Transfer(http.StatusUnauthorized, 0, worker, strings.ToUpper(method), regexp.MustCompile(`{.*?}`).ReplaceAllString(path, "a.b"), nil)
 			}
 		}
 	}
 	if slices.Sort(taking); !slices.Equal(taking, []string{"complete-job", "extend-job", "fail-job", "lease-jobs", "snooze-job"}) {
-		s.t.Errorf("worker tokens are taken by %v", taking)
+		s.T.Errorf("worker tokens are taken by %v", taking)
 	}
 }

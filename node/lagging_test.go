@@ -17,16 +17,16 @@ import (
 func TestARequestBuildsOnTheLastWriteWithoutASessionToken(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		account := s.signUp(0, "ada")
-		s.converge()
-		for _, from := range s.nodes[:2] {
-			s.net.SetLink(from.id, s.nodes[2].id, simnet.Conditions{MinDelay: 100 * time.Millisecond, MaxDelay: 100 * time.Millisecond})
+		account := s.SignUp(0, "ada")
+		s.Converge()
+		for _, from := range s.Nodes[:2] {
+			s.Net.SetLink(from.Name, s.Nodes[2].Name, simnet.Conditions{MinDelay: 100 * time.Millisecond, MaxDelay: 100 * time.Millisecond})
 		}
 		send := func(node int, method, path string, body any) (p social.Post) {
-			s.t.Helper()
-			account.seen = ""
-			if status := s.do(node, account, method, path, body, &p); status >= http.StatusMultipleChoices {
-				s.t.Fatalf("%s %s on node %d: %d", method, path, node, status)
+			s.T.Helper()
+			account.Seen = ""
+			if status := s.Do(node, account, method, path, body, &p); status >= http.StatusMultipleChoices {
+				s.T.Fatalf("%s %s on node %d: %d", method, path, node, status)
 			}
 			return p
 		}
@@ -38,26 +38,26 @@ func TestARequestBuildsOnTheLastWriteWithoutASessionToken(t *testing.T) {
 		send(2, "GET", "/v1/posts/"+post(0, fields{}).ID+"/thread", nil)
 
 		edited := "/v1/posts/" + post(0, fields{}).ID
-		s.converge()
+		s.Converge()
 		send(0, "PATCH", edited, fields{"text": "second"})
 		if p := send(2, "PATCH", edited, fields{"content_warning": "w", "media": []string{}}); p.Text != "second" {
-			s.t.Errorf("another edit has set the text to %q", p.Text)
+			s.T.Errorf("another edit has set the text to %q", p.Text)
 		}
 
 		var picture bytes.Buffer
 		if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 3, 2))); err != nil {
-			s.t.Fatal(err)
+			s.T.Fatal(err)
 		}
 		upload := s.submit(http.StatusCreated, 0, account, "/v1/media", picture.Bytes())
-		s.converge()
+		s.Converge()
 		send(0, "PATCH", "/v1/media/"+upload, fields{"description": "grey"})
 		if p := post(2, fields{"media": []string{upload}}); p.Media[0].Description != "grey" {
-			s.t.Errorf("the image is described as %q", p.Media[0].Description)
+			s.T.Errorf("the image is described as %q", p.Media[0].Description)
 		}
 
 		send(0, "PATCH", "/v1/users/me/posting-defaults", fields{"visibility": "followers"})
 		if p := post(2, fields{}); p.Visibility != social.Followers {
-			s.t.Errorf("a post is %s, against the default", p.Visibility)
+			s.T.Errorf("a post is %s, against the default", p.Visibility)
 		}
 	})
 }

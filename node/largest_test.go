@@ -20,31 +20,32 @@ import (
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memdb"
+	"grapevine/testnet/simcluster"
 )
 
 // addEdge starts an edge node, and returns its number.
 func (s *simulation) addEdge() int {
-	s.configure = func(cfg *config.Config, _ *node.Deps) { cfg.Edge = true }
-	s.nodes = append(s.nodes, &simulated{id: "edge", db: memdb.New()})
-	edge := len(s.nodes) - 1
-	s.start(edge)
-	s.configure = nil
-	<-s.nodes[edge].Store().Serving()
+	s.Configure = func(cfg *config.Config, _ *node.Deps) { cfg.Edge = true }
+	s.Nodes = append(s.Nodes, &simcluster.Node{Name: "edge", DB: memdb.New()})
+	edge := len(s.Nodes) - 1
+	s.Start(edge)
+	s.Configure = nil
+	<-s.Nodes[edge].Store().Serving()
 	return edge
 }
 
 func TestOneAccountsLongPostsDoNotEmptyThePublicTimeline(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(0, "bob")
-		public := s.post(0, bob, "hello")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(0, "bob")
+		public := s.Post(0, bob, "hello")
 		for range 95 {
 			s.publish(0, ada, strings.Repeat("🍇", social.MaxText), "", social.Followers)
 		}
-		s.converge()
+		s.Converge()
 		for i := range s.addEdge() + 1 {
 			var page client.Gathered[social.Post]
-			s.expect(http.StatusOK, i, nil, "GET", "/v1/timelines/public", nil, &page)
+			s.Expect(http.StatusOK, i, nil, "GET", "/v1/timelines/public", nil, &page)
 			if len(page.Items) != 1 || page.Shards.Answered != page.Shards.Asked {
 				t.Errorf("node %d shows %d posts of %+v", i, len(page.Items), page.Shards)
 			}
@@ -84,17 +85,17 @@ type fields = map[string]any
 
 // accepted sends a request with compact JSON to node 0, and returns the id in the reply, if any.
 func (s *simulation) accepted(who *account, method, path string, body any) string {
-	s.t.Helper()
+	s.T.Helper()
 	var b strings.Builder
 	if encoder := json.NewEncoder(&b); body != nil {
 		encoder.SetEscapeHTML(false)
 		if err := encoder.Encode(body); err != nil {
-			s.t.Fatal(err)
+			s.T.Fatal(err)
 		}
 	}
-	w := s.send(0, who, method, path, b.String())
+	w := s.Send(0, who, method, path, b.String())
 	if w.Code >= http.StatusMultipleChoices {
-		s.t.Fatalf("%s %.80s: %d %.300s", method, path, w.Code, w.Body)
+		s.T.Fatalf("%s %.80s: %d %.300s", method, path, w.Code, w.Body)
 	}
 	var made struct{ ID string }
 	_ = json.Unmarshal(w.Body.Bytes(), &made) // many replies have no body
@@ -104,11 +105,11 @@ func (s *simulation) accepted(who *account, method, path string, body any) strin
 // hasItems reads a /v1 list through node 0, with the largest page size, until it has at least want
 // items.
 func (s *simulation) hasItems(who *account, path string, want int) {
-	s.t.Helper()
+	s.T.Helper()
 	if !strings.Contains(path, "?") {
 		path += "?"
 	}
-	s.eventually(fmt.Sprintf("%.60s is complete", path), func() error {
+	s.Eventually(fmt.Sprintf("%.60s is complete", path), func() error {
 		got := 0
 		for cursor := ""; got < want; {
 			var page struct {
@@ -116,7 +117,7 @@ func (s *simulation) hasItems(who *account, path string, want int) {
 				Next   string
 				Shards store.Coverage
 			}
-			s.expect(http.StatusOK, 0, who, "GET", path+"&limit=100&cursor="+url.QueryEscape(cursor), nil, &page)
+			s.Expect(http.StatusOK, 0, who, "GET", path+"&limit=100&cursor="+url.QueryEscape(cursor), nil, &page)
 			if got, cursor = got+len(page.Items), page.Next; page.Shards.Answered < page.Shards.Asked || cursor == "" && got < want {
 				time.Sleep(10 * time.Second) // each attempt reads megabytes
 				return fmt.Errorf("%d of %d items, %+v", got, want, page.Shards)
@@ -143,15 +144,15 @@ func TestEveryFeatureWorksWithItsLargestInputThroughANodeWithoutData(t *testing.
 }
 
 func largestPosts(s *simulation) {
-	ada := s.signUp(0, "ada")
+	ada := s.SignUp(0, "ada")
 	name := func(n int) string { return fmt.Sprintf("u%0*d", social.MaxUsername-1, n) }
-	bob := repeated(social.MaxMentions, func(n int) *account { return s.signUp(0, name(n)) })[0]
+	bob := repeated(social.MaxMentions, func(n int) *account { return s.SignUp(0, name(n)) })[0]
 	s.accepted(bob, "PUT", "/v1/users/me/following/"+ada.ID, nil)
 	list := s.accepted(bob, "POST", "/v1/lists", fields{"title": "ada"})
 	s.accepted(bob, "PUT", "/v1/lists/"+list+"/members/"+ada.ID, nil)
 	var picture bytes.Buffer
 	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 3, 2))); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	text := func(n, mentions, tags int) string {
 		links := " wine @" + strings.Join(repeated(mentions, name), " @") + " #" + strings.Join(repeated(tags, longestTag), " #")
@@ -197,7 +198,7 @@ func largestPosts(s *simulation) {
 	}
 	for _, path := range []string{"timelines/home", "timelines/public", "timelines/tag/" + tag, "notifications"} { // too large to be forwarded
 		if got := s.appSees(0, bob, "/api/v1/"+path+"?limit=40"); len(got) != 40 {
-			s.t.Errorf("%.40s has %d items", path, len(got))
+			s.T.Errorf("%.40s has %d items", path, len(got))
 		}
 	}
 	feed := s.publicFollower()
@@ -205,19 +206,19 @@ func largestPosts(s *simulation) {
 		action string
 		posts  int
 	}{{"warn", overPage}, {"suspend", 0}, {"restore", overPage}} {
-		s.accepted(theOperator(), "POST", "/v1/moderation/actions", fields{"action": step.action, "user": ada.ID, "reason": "wine"})
-		s.converge()
+		s.accepted(simcluster.TheOperator(), "POST", "/v1/moderation/actions", fields{"action": step.action, "user": ada.ID, "reason": "wine"})
+		s.Converge()
 		if feed.read(0, 0); feed.has(social.TypePost) != step.posts {
-			s.t.Errorf("after %s the change feed has %d posts, want %d", step.action, feed.has(social.TypePost), step.posts)
+			s.T.Errorf("after %s the change feed has %d posts, want %d", step.action, feed.has(social.TypePost), step.posts)
 		}
 	}
 }
 
 func largestAccounts(s *simulation) {
-	ada := s.signUp(0, "ada")
+	ada := s.SignUp(0, "ada")
 	address := "https://example.org/" + strings.Repeat("&", social.MaxAvatar-20)
 	for n := range overPage {
-		who := s.signUp(0, fmt.Sprintf("u%0*d", social.MaxUsername-1, n))
+		who := s.SignUp(0, fmt.Sprintf("u%0*d", social.MaxUsername-1, n))
 		s.accepted(who, "PATCH", "/v1/users/me", fields{
 			"display_name": longest(n, social.MaxDisplayName), "bio": longest(n, social.MaxBio), "avatar": address, "header": address,
 			"fields": repeated(social.MaxProfileFields, func(int) fields {
@@ -233,14 +234,14 @@ func largestAccounts(s *simulation) {
 	}
 	for _, path := range []string{"/api/v1/directory?", "/api/v1/accounts/" + ada.ID + "/followers?", "/api/v1/accounts/search?q=u0&"} {
 		if got := s.appSees(0, ada, path+"limit=80"); len(got) != 80 {
-			s.t.Errorf("%s has %d items", path, len(got))
+			s.T.Errorf("%s has %d items", path, len(got))
 		}
 	}
 }
 
 func largestReports(s *simulation) {
 	const reason, comment = 500, 2000 // characters
-	ada, bob, operator := s.signUp(0, "ada"), s.signUp(0, "bob"), theOperator()
+	ada, bob, operator := s.SignUp(0, "ada"), s.SignUp(0, "bob"), simcluster.TheOperator()
 	for n := range overPage {
 		post := s.accepted(ada, "POST", "/v1/posts", fields{"text": longest(n, social.MaxText), "content_warning": longest(n, social.MaxWarning)})
 		s.accepted(bob, "POST", "/v1/reports", fields{"post": post, "reason": longest(n, reason), "comment": longest(n, comment)})
@@ -255,7 +256,7 @@ func largestReports(s *simulation) {
 }
 
 func largestSettings(s *simulation) {
-	ada := s.signUp(0, "ada")
+	ada := s.SignUp(0, "ada")
 	for n := range social.MaxLists {
 		s.accepted(ada, "POST", "/v1/lists", fields{"title": longest(n, social.MaxListTitle)})
 	}
@@ -265,12 +266,12 @@ func largestSettings(s *simulation) {
 		s.accepted(ada, "POST", "/v1/filters", fields{"title": longest(n, social.MaxPhrase), "contexts": []string{"home"}, "keywords": keywords})
 	}
 	if got := s.appSees(0, ada, "/api/v2/filters"); len(got) != social.MaxContentFilters {
-		s.t.Errorf("%d filters", len(got))
+		s.T.Errorf("%d filters", len(got))
 	}
 	for n := range social.MaxFollowedTags {
 		s.accepted(ada, "PUT", "/v1/followed-tags/"+url.PathEscape(longestTag(n)), nil)
 	}
-	s.post(0, ada, "hello")
+	s.Post(0, ada, "hello")
 	s.homeShows(0, ada, "hello")
 	for n := range social.MaxWebhooks {
 		address := "https://example.org/" + strings.Repeat("&", social.MaxWebhookURL-20)
@@ -280,7 +281,7 @@ func largestSettings(s *simulation) {
 }
 
 func largestMessages(s *simulation) {
-	ada, bob := s.signUp(0, "ada"), s.signUp(0, "bob")
+	ada, bob := s.SignUp(0, "ada"), s.SignUp(0, "bob")
 	channel := strings.Repeat("c", social.MaxChannel)
 	for n := range overPage {
 		s.accepted(ada, "POST", "/v1/notifications", fields{"channel": channel, "message": strings.Repeat("<", social.MaxMessage)})
@@ -289,12 +290,12 @@ func largestMessages(s *simulation) {
 	s.hasItems(bob, "/v1/channels/"+channel, overPage)
 	var conversations page
 	s.hasItems(bob, "/v1/conversations", 1)
-	s.expect(http.StatusOK, 0, bob, "GET", "/v1/conversations", nil, &conversations)
+	s.Expect(http.StatusOK, 0, bob, "GET", "/v1/conversations", nil, &conversations)
 	s.hasItems(bob, "/v1/conversations/"+conversations.Items[0].ID+"/posts", overPage)
 }
 
 func largestJobs(s *simulation) {
-	ada := s.signUp(0, "ada")
+	ada := s.SignUp(0, "ada")
 	queue := "/v1/queues/" + strings.Repeat("q", social.MaxQueueName)
 	for n := range overPage {
 		s.accepted(ada, "POST", queue+"/jobs", fields{"payload": longestJSON(social.MaxJobPayload), "key": fmt.Sprintf("%0*d", social.MaxJobKey, n)})
@@ -302,9 +303,9 @@ func largestJobs(s *simulation) {
 	s.hasItems(ada, queue+"/jobs", overPage)
 	for done := 0; done < overPage; {
 		var leased struct{ Items []social.LeasedJob }
-		s.expect(http.StatusOK, 0, ada, "POST", queue+"/lease", fields{"max": social.MaxJobsLeased, "wait": 10}, &leased)
+		s.Expect(http.StatusOK, 0, ada, "POST", queue+"/lease", fields{"max": social.MaxJobsLeased, "wait": 10}, &leased)
 		if done += len(leased.Items); len(leased.Items) == 0 {
-			s.t.Fatalf("only %d jobs were leased", done)
+			s.T.Fatalf("only %d jobs were leased", done)
 		}
 		for _, job := range leased.Items {
 			s.accepted(ada, "POST", "/v1/jobs/"+job.ID+"/complete", fields{"lease": job.Lease, "result": longestJSON(social.MaxJobResult)})
@@ -315,10 +316,10 @@ func largestJobs(s *simulation) {
 
 func largestObjects(s *simulation) {
 	const page = 1000 // of S3
-	service, ctx := s.nodes[0].Objects(), store.WithRequest(s.t.Context(), &store.Request{})
+	service, ctx := s.Nodes[0].Objects(), store.WithRequest(s.T.Context(), &store.Request{})
 	name := strings.Repeat("b", social.MaxBucketName)
-	if err := service.CreateBucket(ctx, s.signUp(0, "ada").ID, name, nil); err != nil {
-		s.t.Fatal(err)
+	if err := service.CreateBucket(ctx, s.SignUp(0, "ada").ID, name, nil); err != nil {
+		s.T.Fatal(err)
 	}
 	bucket := mustValue(service.Bucket(ctx, name))
 	var all []*objects.Deletion
@@ -335,9 +336,9 @@ func largestObjects(s *simulation) {
 		}
 	}
 	if err := service.Delete(ctx, bucket, all...); err != nil || listed != page {
-		s.t.Errorf("%d objects were listed, and deleting them gave %v", listed, err)
+		s.T.Errorf("%d objects were listed, and deleting them gave %v", listed, err)
 	}
 	if left := mustValue(service.List(ctx, bucket, objects.Query{Limit: page})); len(left.Objects) > 0 {
-		s.t.Errorf("%d objects are left", len(left.Objects))
+		s.T.Errorf("%d objects are left", len(left.Objects))
 	}
 }

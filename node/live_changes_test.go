@@ -25,13 +25,13 @@ func (l *listener) changes() []string {
 func TestEveryNodeStreamsEditsAndDeletionsToViewers(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
+		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "eve")
 		s.follows(bob, "@ada")
 		post := s.publish(0, ada, "hello", "", social.Followers)
-		s.converge()
+		s.Converge()
 		const channels = "home,public&types=post,post.updated,post.deleted"
 		var followers []*listener
-		for i := range s.nodes {
+		for i := range s.Nodes {
 			l := s.listen(i, bob, channels, "")
 			defer l.stop()
 			followers = append(followers, l)
@@ -45,7 +45,7 @@ func TestEveryNodeStreamsEditsAndDeletionsToViewers(t *testing.T) {
 			want = append(want, event)
 			slices.Sort(want)
 			for _, l := range followers {
-				s.eventually(fmt.Sprintf("the stream on node %d tells %q", l.node, want), func() error {
+				s.Eventually(fmt.Sprintf("the stream on node %d tells %q", l.node, want), func() error {
 					if got := l.changes(); !slices.Equal(got, want) {
 						return fmt.Errorf("it tells %q", got)
 					}
@@ -53,9 +53,9 @@ func TestEveryNodeStreamsEditsAndDeletionsToViewers(t *testing.T) {
 				})
 			}
 		}
-		s.expect(http.StatusOK, 1, ada, "PATCH", "/v1/posts/"+post, map[string]string{"text": "hello again"}, nil)
+		s.Expect(http.StatusOK, 1, ada, "PATCH", "/v1/posts/"+post, map[string]string{"text": "hello again"}, nil)
 		tells("post.updated " + post + " hello again")
-		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/posts/"+post, nil, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/posts/"+post, nil, nil)
 		tells("post.deleted " + post + " ")
 		for _, l := range []*listener{stranger, usual} {
 			if got := l.changes(); len(got) > 0 {
@@ -68,11 +68,11 @@ func TestEveryNodeStreamsEditsAndDeletionsToViewers(t *testing.T) {
 func TestRepeatedActionIsOneEvent(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		post := s.publish(0, ada, "hello", "", social.Public)
-		s.converge()
+		s.Converge()
 		const url = "https://example.com/hook"
-		s.expect(http.StatusCreated, 1, ada, "POST", "/v1/webhooks", map[string]any{"url": url, "events": []string{"*"}}, nil)
+		s.Expect(http.StatusCreated, 1, ada, "POST", "/v1/webhooks", map[string]any{"url": url, "events": []string{"*"}}, nil)
 		l := s.listen(2, ada, "notifications", "")
 		defer l.stop()
 		want := 0
@@ -83,7 +83,7 @@ func TestRepeatedActionIsOneEvent(t *testing.T) {
 		} {
 			want++
 			for i, method := range []string{act[0], act[1], act[0], act[1], act[0]} {
-				s.expect(http.StatusNoContent, i%3, bob, method, act[2], nil, nil)
+				s.Expect(http.StatusNoContent, i%3, bob, method, act[2], nil, nil)
 				time.Sleep(time.Second)
 			}
 			time.Sleep(time.Minute)

@@ -43,7 +43,7 @@ func (l *listener) Write(b []byte) (int, error) {
 
 // listen opens a stream on a node. After, if not empty, is the id of the last event received.
 func (s *simulation) listen(i int, who *account, channels, after string) *listener {
-	s.t.Helper()
+	s.T.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	r := httptest.NewRequestWithContext(ctx, "GET", "/v1/stream?channels="+channels, nil)
 	if who != nil {
@@ -55,9 +55,9 @@ func (s *simulation) listen(i int, who *account, channels, after string) *listen
 	l := &listener{s: s, node: i, cancel: cancel, ended: make(chan struct{}), taking: make(chan struct{}, 1), header: http.Header{}}
 	go func() {
 		defer close(l.ended)
-		s.nodes[i].Handler().ServeHTTP(l, r)
+		s.Nodes[i].Handler().ServeHTTP(l, r)
 	}()
-	s.eventually("the stream is open", func() error {
+	s.Eventually("the stream is open", func() error {
 		if len(l.events()) == 0 {
 			return fmt.Errorf("it says %q", l.body())
 		}
@@ -103,7 +103,7 @@ func (l *listener) events() []streamEvent {
 				e.event = value
 			case "data":
 				if err := json.Unmarshal([]byte(value), &e.data); err != nil {
-					l.s.t.Errorf("%v in %q", err, line)
+					l.s.T.Errorf("%v in %q", err, line)
 				}
 			}
 		}
@@ -160,9 +160,9 @@ func formatEvents(events []streamEvent) []string {
 
 // expectItems waits until a stream has delivered exactly these items, in any order.
 func (l *listener) expectItems(want ...string) {
-	l.s.t.Helper()
+	l.s.T.Helper()
 	slices.Sort(want)
-	l.s.eventually(fmt.Sprintf("the stream on node %d tells %q", l.node, want), func() error {
+	l.s.Eventually(fmt.Sprintf("the stream on node %d tells %q", l.node, want), func() error {
 		if got := l.received(); !slices.Equal(got, want) {
 			return fmt.Errorf("it tells %q", got)
 		}
@@ -172,8 +172,8 @@ func (l *listener) expectItems(want ...string) {
 
 // expectItem waits until the stream has delivered an item, possibly among others.
 func (l *listener) expectItem(what string) {
-	l.s.t.Helper()
-	l.s.eventually(fmt.Sprintf("the stream on node %d tells %q", l.node, what), func() error {
+	l.s.T.Helper()
+	l.s.Eventually(fmt.Sprintf("the stream on node %d tells %q", l.node, what), func() error {
 		if got := l.received(); !slices.Contains(got, what) {
 			return fmt.Errorf("it tells %q", got)
 		}
@@ -183,11 +183,11 @@ func (l *listener) expectItem(what string) {
 
 // follows makes an account follow another, and waits until the other's followers show it.
 func (s *simulation) follows(who *account, other string) {
-	s.t.Helper()
-	s.expect(http.StatusNoContent, 0, who, "PUT", "/v1/users/"+who.ID+"/following/"+other, nil, nil)
-	s.eventually("the follow has its consequences", func() error {
+	s.T.Helper()
+	s.Expect(http.StatusNoContent, 0, who, "PUT", "/v1/users/"+who.ID+"/following/"+other, nil, nil)
+	s.Eventually("the follow has its consequences", func() error {
 		var followers page
-		s.expect(http.StatusOK, 0, nil, "GET", "/v1/users/"+other+"/followers", nil, &followers)
+		s.Expect(http.StatusOK, 0, nil, "GET", "/v1/users/"+other+"/followers", nil, &followers)
 		if !slices.ContainsFunc(followers.Items, func(f struct {
 			ID   string `json:"id"`
 			Text string `json:"text"`
@@ -203,18 +203,18 @@ func (s *simulation) follows(who *account, other string) {
 func TestEveryNodeStreamsEventsOfAllSubscribedChannels(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		s.follows(bob, "@ada")
 		var all []*listener
-		for i := range s.nodes {
+		for i := range s.Nodes {
 			l := s.listen(i, bob, "home,notifications,public,tag:Grapes,channel:news", "")
 			defer l.stop()
 			all = append(all, l)
 		}
 		anyone := s.listen(4, nil, "public,tag:grapes", "")
 		defer anyone.stop()
-		s.post(0, ada, "of #grapes and @bob")
-		s.expect(http.StatusAccepted, 3, ada, "POST", "/v1/notifications", map[string]string{"channel": "News", "message": "hear ye"}, nil)
+		s.Post(0, ada, "of #grapes and @bob")
+		s.Expect(http.StatusAccepted, 3, ada, "POST", "/v1/notifications", map[string]string{"channel": "News", "message": "hear ye"}, nil)
 		for _, l := range all {
 			l.expectItems("home of #grapes and @bob", "notifications mention", "public of #grapes and @bob", "tag:grapes of #grapes and @bob", "news hear ye")
 		}
@@ -225,16 +225,16 @@ func TestEveryNodeStreamsEventsOfAllSubscribedChannels(t *testing.T) {
 func TestStreamResumesOnAnotherNode(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		s.follows(bob, "@ada")
 		l := s.listen(1, bob, "home,public", "")
-		s.post(0, ada, "first")
+		s.Post(0, ada, "first")
 		l.expectItems("home first", "public first")
 		l.stop()
-		s.post(2, ada, "second")
-		s.post(3, ada, "third")
+		s.Post(2, ada, "second")
+		s.Post(3, ada, "third")
 		want := append(l.itemsAfterLastID(), "home second", "home third", "public second", "public third")
-		for i := range s.nodes {
+		for i := range s.Nodes {
 			again := s.listen(i, bob, "home,public", l.last())
 			again.expectItems(want...)
 			again.stop()
@@ -245,22 +245,22 @@ func TestStreamResumesOnAnotherNode(t *testing.T) {
 func TestLateEventsAreStreamedAfterSplitHeals(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		s.follows(bob, "@ada")
-		s.converge()
-		s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
-		ada.seen, bob.seen = "", ""
+		s.Converge()
+		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})
+		ada.Seen, bob.Seen = "", ""
 		l := s.listen(1, bob, "home,public", "")
 		defer l.stop()
 		early := s.listen(2, bob, "home", "")
-		s.post(0, ada, "from the left")
+		s.Post(0, ada, "from the left")
 		time.Sleep(2 * time.Minute)
-		ada.seen = ""
-		s.post(1, ada, "from the right")
+		ada.Seen = ""
+		s.Post(1, ada, "from the right")
 		l.expectItems("home from the right", "public from the right")
 		early.expectItems("home from the right")
 		early.stop()
-		s.net.Heal()
+		s.Net.Heal()
 		l.expectItems("home from the left", "home from the right", "public from the left", "public from the right")
 		// It sorts between items that the stream has already delivered, so resuming by time would
 		// miss it.
@@ -273,7 +273,7 @@ func TestLateEventsAreStreamedAfterSplitHeals(t *testing.T) {
 func TestStreamSurvivesCrashOfItsSourceNode(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		s.follows(bob, "@ada")
 		var all []*listener
 		for i := range 5 {
@@ -281,16 +281,16 @@ func TestStreamSurvivesCrashOfItsSourceNode(t *testing.T) {
 		}
 		want := []string{}
 		for victim := 1; victim < 4; victim++ {
-			s.crash(victim)
+			s.Crash(victim)
 			time.Sleep(20 * time.Second)
 			text := fmt.Sprint("without ", victim)
-			s.post(0, ada, text)
-			s.expect(http.StatusAccepted, 4, ada, "POST", "/v1/notifications", map[string]string{"channel": "news", "message": text}, nil)
+			s.Post(0, ada, text)
+			s.Expect(http.StatusAccepted, 4, ada, "POST", "/v1/notifications", map[string]string{"channel": "news", "message": text}, nil)
 			want = append(want, "home "+text, "public "+text, "news "+text)
 			all[0].expectItems(want...)
 			all[4].expectItems(want...)
-			s.start(victim)
-			s.converge()
+			s.Start(victim)
+			s.Converge()
 		}
 		for _, l := range all {
 			l.stop()
@@ -301,16 +301,16 @@ func TestStreamSurvivesCrashOfItsSourceNode(t *testing.T) {
 func TestStreamOmitsBlockedAndMutedAccounts(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
+		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "eve")
 		l := s.listen(2, bob, "home,public,notifications,tag:t,channel:c", "")
 		defer l.stop()
-		s.expect(http.StatusNoContent, 0, bob, "PUT", "/v1/users/@bob/blocks/@eve", nil, nil)
-		s.expect(http.StatusNoContent, 0, bob, "PUT", "/v1/users/@bob/mutes/@ada", nil, nil)
-		s.converge()
-		s.post(1, eve, "#t of @bob")
-		s.expect(http.StatusAccepted, 1, eve, "POST", "/v1/notifications", map[string]string{"channel": "c", "message": "psst"}, nil)
-		s.post(1, ada, "#t too")
-		s.post(1, bob, "my own")
+		s.Expect(http.StatusNoContent, 0, bob, "PUT", "/v1/users/@bob/blocks/@eve", nil, nil)
+		s.Expect(http.StatusNoContent, 0, bob, "PUT", "/v1/users/@bob/mutes/@ada", nil, nil)
+		s.Converge()
+		s.Post(1, eve, "#t of @bob")
+		s.Expect(http.StatusAccepted, 1, eve, "POST", "/v1/notifications", map[string]string{"channel": "c", "message": "psst"}, nil)
+		s.Post(1, ada, "#t too")
+		s.Post(1, bob, "my own")
 		l.expectItems("home my own", "public my own")
 	})
 }
@@ -318,7 +318,7 @@ func TestStreamOmitsBlockedAndMutedAccounts(t *testing.T) {
 func TestStreamSendsHeartbeats(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		l := s.listen(1, s.signUp(0, "ada"), "home", "")
+		l := s.listen(1, s.SignUp(0, "ada"), "home", "")
 		defer l.stop()
 		time.Sleep(time.Minute)
 		l.expectItems()
@@ -340,13 +340,13 @@ func TestLogoutClosesItsStreamsOnEveryNodeAtOnce(t *testing.T) {
 			{"password", "PUT", "/v1/users/me/password", map[string]string{"current_password": "a long password", "new_password": "a new password"}},
 			{"deletion", "DELETE", "/v1/users/me", nil},
 		} {
-			who := s.signUp(0, by.name)
+			who := s.SignUp(0, by.name)
 			var all []*listener
-			for i := range s.nodes {
+			for i := range s.Nodes {
 				all = append(all, s.listen(i, who, "home", ""))
 			}
 			began := time.Now()
-			s.expect(http.StatusNoContent, 2, who, by.method, by.path, by.body, nil)
+			s.Expect(http.StatusNoContent, 2, who, by.method, by.path, by.body, nil)
 			for _, l := range all {
 				<-l.ended
 				l.expectItems("closed token")
@@ -361,13 +361,13 @@ func TestLogoutClosesItsStreamsOnEveryNodeAtOnce(t *testing.T) {
 func TestStreamSurvivesLogoutOfAnotherLogin(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		l := s.listen(1, ada, "home", "")
 		defer l.stop()
 		other := *ada
-		s.expect(http.StatusCreated, 2, nil, "POST", "/v1/sessions", map[string]string{"username": "ada", "password": "a long password"}, &other.Session)
-		s.expect(http.StatusNoContent, 2, &other, "DELETE", "/v1/sessions/current", nil, nil)
-		s.post(0, ada, "still here")
+		s.Expect(http.StatusCreated, 2, nil, "POST", "/v1/sessions", map[string]string{"username": "ada", "password": "a long password"}, &other.Session)
+		s.Expect(http.StatusNoContent, 2, &other, "DELETE", "/v1/sessions/current", nil, nil)
+		s.Post(0, ada, "still here")
 		l.expectItems("home still here")
 	})
 }
@@ -375,17 +375,17 @@ func TestStreamSurvivesLogoutOfAnotherLogin(t *testing.T) {
 func TestStoppingNodeMakesStreamsReconnectElsewhere(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		l := s.listen(2, ada, "home,public", "")
-		s.post(0, ada, "before")
+		s.Post(0, ada, "before")
 		l.expectItems("home before", "public before")
-		if err := s.nodes[2].Close(); err != nil {
+		if err := s.Nodes[2].Close(); err != nil {
 			t.Error(err)
 		}
-		s.nodes[2].up = false
+		s.Nodes[2].Up = false
 		<-l.ended
 		l.expectItems("home before", "public before", "closed draining")
-		s.post(1, ada, "after")
+		s.Post(1, ada, "after")
 		again := s.listen(1, ada, "home", l.last())
 		defer again.stop()
 		again.expectItems("home after")
@@ -395,16 +395,16 @@ func TestStoppingNodeMakesStreamsReconnectElsewhere(t *testing.T) {
 func TestStreamResumedAfterLongAbsenceReportsGap(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		l := s.listen(1, ada, "home", "")
 		l.stop()
 		for i := range 230 {
-			s.post(0, ada, fmt.Sprint("post ", i))
+			s.Post(0, ada, fmt.Sprint("post ", i))
 		}
-		s.converge()
+		s.Converge()
 		again := s.listen(2, ada, "home", l.last())
 		defer again.stop()
-		s.eventually("the newest are told", func() error {
+		s.Eventually("the newest are told", func() error {
 			said := again.received()
 			if len(said) != 201 || !slices.Contains(said, "gap home") || !slices.Contains(said, "home post 229") {
 				return fmt.Errorf("%d items", len(said))
@@ -417,7 +417,7 @@ func TestStreamResumedAfterLongAbsenceReportsGap(t *testing.T) {
 func TestInvalidStreamRequestIsRejected(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		for path, want := range map[string]int{
 			"?channels=home":                http.StatusUnauthorized,
 			"?channels=home&access_token=x": http.StatusUnauthorized,
@@ -426,13 +426,13 @@ func TestInvalidStreamRequestIsRejected(t *testing.T) {
 			"?channels=tag:%23,public":      http.StatusUnprocessableEntity,
 			"?channels=public&last_event_id=AAAAAAAAAA": http.StatusBadRequest,
 		} {
-			s.expect(want, 0, nil, "GET", "/v1/stream"+path, nil, nil)
+			s.Expect(want, 0, nil, "GET", "/v1/stream"+path, nil, nil)
 		}
 		var all []*listener
 		for range 32 {
 			all = append(all, s.listen(0, ada, "home", ""))
 		}
-		s.expect(http.StatusServiceUnavailable, 0, ada, "GET", "/v1/stream?channels=home", nil, nil)
+		s.Expect(http.StatusServiceUnavailable, 0, ada, "GET", "/v1/stream?channels=home", nil, nil)
 		for _, l := range all {
 			l.stop()
 		}
@@ -442,22 +442,22 @@ func TestInvalidStreamRequestIsRejected(t *testing.T) {
 func TestSlowClientGetsGapAndDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		slow, other := s.listen(1, ada, "home", ""), s.listen(1, ada, "home", "")
 		defer slow.stop()
 		defer other.stop()
 		slow.taking <- struct{}{}
 		for i := range 300 {
-			s.post(0, ada, fmt.Sprint("post ", i))
+			s.Post(0, ada, fmt.Sprint("post ", i))
 		}
-		s.eventually("the other stream has it all", func() error {
+		s.Eventually("the other stream has it all", func() error {
 			if n := len(other.received()); n != 300 {
 				return fmt.Errorf("%d items", n)
 			}
 			return nil
 		})
 		<-slow.taking
-		s.eventually("the slow stream has the newest, and knows", func() error {
+		s.Eventually("the slow stream has the newest, and knows", func() error {
 			heard := slow.received()
 			if len(heard) > 299 || !slices.Contains(heard, "gap home") || !slices.Contains(heard, "home post 299") {
 				return fmt.Errorf("%d items", len(heard))
@@ -470,32 +470,32 @@ func TestSlowClientGetsGapAndDoesNotAffectOthers(t *testing.T) {
 func TestHomeStreamResumesWithoutRepeatsAndEndsWithAFollow(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		var readers []*account
 		for i, name := range []string{"bob", "eve", "kim"} {
-			readers = append(readers, s.signUp(i, name))
+			readers = append(readers, s.SignUp(i, name))
 			s.follows(readers[i], "@ada")
 		}
-		s.post(0, ada, "before")
+		s.Post(0, ada, "before")
 		time.Sleep(time.Second) // until all caches have it
 		var all []*listener
-		for i := range s.nodes {
+		for i := range s.Nodes {
 			all = append(all, s.listen(i, readers[2], "home", ""))
 		}
-		s.post(1, ada, "to many")
+		s.Post(1, ada, "to many")
 		for _, l := range all {
 			l.expectItems("home to many")
 			l.stop()
 		}
 		time.Sleep(2 * time.Minute)
-		s.post(2, ada, "meanwhile")
+		s.Post(2, ada, "meanwhile")
 		again := s.listen(4, readers[2], "home", all[0].last())
 		defer again.stop()
 		again.expectItems("home meanwhile")
-		s.expect(http.StatusNoContent, 0, readers[2], "DELETE", "/v1/users/"+readers[2].ID+"/following/@ada", nil, nil)
-		s.converge()
-		s.post(3, ada, "to others")
-		s.post(3, readers[2], "mine")
+		s.Expect(http.StatusNoContent, 0, readers[2], "DELETE", "/v1/users/"+readers[2].ID+"/following/@ada", nil, nil)
+		s.Converge()
+		s.Post(3, ada, "to others")
+		s.Post(3, readers[2], "mine")
 		again.expectItems("home meanwhile", "home mine")
 	})
 }

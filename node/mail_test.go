@@ -33,8 +33,8 @@ func acceptOne(conn net.Conn, inbox chan<- []byte) {
 func TestMailSurvivesNodeFailuresAndArrivesOnce(t *testing.T) {
 	withCommunity(t, 5, func(w *community) {
 		var serverUp atomic.Bool
-		ctx, inbox := w.t.Context(), make(chan []byte, 100)
-		w.configure = func(cfg *config.Config, deps *node.Deps) {
+		ctx, inbox := w.T.Context(), make(chan []byte, 100)
+		w.Configure = func(cfg *config.Config, deps *node.Deps) {
 			cfg.SMTP, cfg.MailFrom = "smtp://localhost", "hello@example.org"
 			deps.DialMail = func(context.Context, string, string) (net.Conn, error) {
 				if !serverUp.Load() {
@@ -46,26 +46,26 @@ func TestMailSurvivesNodeFailuresAndArrivesOnce(t *testing.T) {
 			}
 		}
 		restart := func() {
-			for i := range w.nodes {
-				w.crash(i)
-				w.start(i)
-				w.converge()
+			for i := range w.Nodes {
+				w.Crash(i)
+				w.Start(i)
+				w.Converge()
 			}
 		}
 		code := func() string {
 			time.Sleep(5 * time.Minute)
 			if len(inbox) != 1 {
-				w.t.Fatalf("%d messages arrived, want 1", len(inbox))
+				w.T.Fatalf("%d messages arrived, want 1", len(inbox))
 			}
 			return string(regexp.MustCompile(`[A-Z2-7]{56}`).Find(<-inbox))
 		}
 		restart()
-		w.succeeds(w.as("ada", 3).SetEmail(ctx, "ada@example.org", testPassword))
-		w.equal("[]", mustValue(w.as("ada", 3).Queues(ctx)).Items)
+		w.Succeeds(w.As("ada", 3).SetEmail(ctx, "ada@example.org", testPassword))
+		w.Equal("[]", mustValue(w.As("ada", 3).Queues(ctx)).Items)
 		restart()
 		serverUp.Store(true)
-		w.succeeds(w.as(visitor, 1).ConfirmEmail(ctx, code()))
-		w.succeeds(w.as(visitor, 4).AskForReset(ctx, client.LostPassword{Email: "ada@example.org"}))
-		w.succeeds(w.as(visitor, 2).ResetPassword(ctx, code(), "another password"))
+		w.Succeeds(w.As(visitor, 1).ConfirmEmail(ctx, code()))
+		w.Succeeds(w.As(visitor, 4).AskForReset(ctx, client.LostPassword{Email: "ada@example.org"}))
+		w.Succeeds(w.As(visitor, 2).ResetPassword(ctx, code(), "another password"))
 	})
 }

@@ -12,24 +12,25 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
 )
 
 func (w *community) moderate(node int, n social.NewAction) social.Action {
-	w.t.Helper()
+	w.T.Helper()
 	n.Reason = "the rules"
-	a, err := w.as("mia", node).Moderate(w.t.Context(), n)
-	w.succeeds(err)
+	a, err := w.As("mia", node).Moderate(w.T.Context(), n)
+	w.Succeeds(err)
 	return a
 }
 
 func (w *community) waiting(node int) []social.Report {
-	w.settle()
-	return mustValue(w.as("mia", node).Reports(w.t.Context(), social.ReportOpen, firstPage)).Items
+	w.Settle()
+	return mustValue(w.As("mia", node).Reports(w.T.Context(), social.ReportOpen, firstPage)).Items
 }
 
 // finds returns how many public posts, posts with "grapes", hashtags and trends a user finds.
 func (w *community) finds(name string, node int) []int {
-	c, ctx := w.as(name, node), w.t.Context()
+	c, ctx := w.As(name, node), w.T.Context()
 	return []int{
 		len(mustValue(c.Public(ctx, firstPage)).Items), len(mustValue(c.SearchPosts(ctx, social.Search{Query: "grapes"}, firstPage)).Items),
 		len(mustValue(c.SearchTags(ctx, social.Search{Query: "wi"}, firstPage)).Items), len(mustValue(c.TrendingTags(ctx, 10)).Items),
@@ -38,47 +39,47 @@ func (w *community) finds(name string, node int) []int {
 
 func TestAReportedPostIsRemovedWhileANodeIsDead(t *testing.T) {
 	sharded.withCommunity(t, func(w *community) {
-		ctx := w.t.Context()
-		w.join("eve")
-		post := w.postText("ada", 2, "buy grapes")
-		r := mustValue(w.as("bob", 2).Report(ctx, social.NewReport{Post: post, Reason: "spam"}))
-		w.crash(2)
-		w.settle()
-		w.equal(r.ID, mustValue(w.as("bob", 0).Report(ctx, social.NewReport{Post: post, Reason: "spam!"})).ID)
-		w.succeeds(w.as("eve", 1).Report(ctx, social.NewReport{Post: post, Reason: "an ad"}))
-		w.succeeds(w.as("ada", 0).EditPost(ctx, post, "harmless"))
+		ctx := w.T.Context()
+		w.Join("eve")
+		post := w.PostText("ada", 2, "buy grapes")
+		r := mustValue(w.As("bob", 2).Report(ctx, social.NewReport{Post: post, Reason: "spam"}))
+		w.Crash(2)
+		w.Settle()
+		w.Equal(r.ID, mustValue(w.As("bob", 0).Report(ctx, social.NewReport{Post: post, Reason: "spam!"})).ID)
+		w.Succeeds(w.As("eve", 1).Report(ctx, social.NewReport{Post: post, Reason: "an ad"}))
+		w.Succeeds(w.As("ada", 0).EditPost(ctx, post, "harmless"))
 		queue := w.waiting(1)
-		w.equal("2 ada spam buy grapes", len(queue), queue[1].Username, queue[1].Reason, queue[1].Text)
-		first := mustValue(w.as("mia", 0).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1}))
-		w.equal(r.ID, mustValue(w.as("mia", 1).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1, Cursor: first.Next})).Items[0].ID)
+		w.Equal("2 ada spam buy grapes", len(queue), queue[1].Username, queue[1].Reason, queue[1].Text)
+		first := mustValue(w.As("mia", 0).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1}))
+		w.Equal(r.ID, mustValue(w.As("mia", 1).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1, Cursor: first.Next})).Items[0].ID)
 
 		a := w.moderate(1, social.NewAction{Action: social.ActRemove, Report: r.ID})
-		w.refused(404, "")(w.as(visitor, 0).GetPost(ctx, post))
-		w.equal("0", len(w.waiting(0)))
-		w.start(2)
-		w.converge()
-		w.refused(404, "")(w.as(visitor, 2).GetPost(ctx, post))
-		resolved := mustValue(w.as("mia", 2).Reports(ctx, social.ReportResolved, firstPage)).Items
-		w.equal("2 remove", len(resolved), resolved[0].Outcome.Action, resolved[0].Text)
+		w.Refused(404, "")(w.As(visitor, 0).GetPost(ctx, post))
+		w.Equal("0", len(w.waiting(0)))
+		w.Start(2)
+		w.Converge()
+		w.Refused(404, "")(w.As(visitor, 2).GetPost(ctx, post))
+		resolved := mustValue(w.As("mia", 2).Reports(ctx, social.ReportResolved, firstPage)).Items
+		w.Equal("2 remove", len(resolved), resolved[0].Outcome.Action, resolved[0].Text)
 
-		notices := mustValue(w.as("ada", 2).Account(ctx, client.Me)).Notices
-		w.equal("1 remove the rules "+post, len(notices), notices[0].Action, notices[0].Reason, notices[0].Post)
+		notices := mustValue(w.As("ada", 2).Account(ctx, client.Me)).Notices
+		w.Equal("1 remove the rules "+post, len(notices), notices[0].Action, notices[0].Reason, notices[0].Post)
 		appeal := client.Appeal{Action: notices[0].ID, Text: "they are good"}
-		w.refused(404, "action")(w.as("bob", 0).Appeal(ctx, appeal))
-		w.succeeds(w.as("ada", 2).Appeal(ctx, appeal))
+		w.Refused(404, "action")(w.As("bob", 0).Appeal(ctx, appeal))
+		w.Succeeds(w.As("ada", 2).Appeal(ctx, appeal))
 		queue = w.waiting(0)
-		w.equal("appeal they are good "+a.ID, queue[0].Kind, queue[0].Comment, queue[0].Against)
+		w.Equal("appeal they are good "+a.ID, queue[0].Kind, queue[0].Comment, queue[0].Against)
 		w.moderate(0, social.NewAction{Action: social.ActDismiss, Report: queue[0].ID})
-		w.refused(409, "already appealed")(w.as("ada", 1).Appeal(ctx, appeal))
+		w.Refused(409, "already appealed")(w.As("ada", 1).Appeal(ctx, appeal))
 
-		w.settle()
+		w.Settle()
 		w.moderate(0, social.NewAction{Action: social.ActDelete, User: "@ada"})
-		w.settle()
+		w.Settle()
 		var log []string
-		for _, e := range mustValue(w.as("mia", 2).AuditLog(ctx, firstPage)).Items {
+		for _, e := range mustValue(w.As("mia", 2).AuditLog(ctx, firstPage)).Items {
 			log = append(log, fmt.Sprint(e.ModeratorName, ":", e.Action, ":", e.Username))
 		}
-		w.equal("[mia:delete:ada mia:dismiss:ada mia:remove:ada :role:mia] []", log, mustValue(w.as("mia", 2).Reports(ctx, social.ReportResolved, firstPage)).Items)
+		w.Equal("[mia:delete:ada mia:dismiss:ada mia:remove:ada :role:mia] []", log, mustValue(w.As("mia", 2).Reports(ctx, social.ReportResolved, firstPage)).Items)
 	})
 }
 
@@ -86,36 +87,36 @@ func TestSuspensionOverridesActionsDuringSplit(t *testing.T) {
 	for name, sides := range map[string][2]int{"the moderator is cut off": {0, 1}, "the account is": {1, 0}} {
 		t.Run(name, func(t *testing.T) {
 			withCommunity(t, 3, func(w *community) {
-				ctx, here, there := w.t.Context(), sides[0], sides[1]
-				w.postText("ada", 0, "grapes #wine")
+				ctx, here, there := w.T.Context(), sides[0], sides[1]
+				w.PostText("ada", 0, "grapes #wine")
 				heal := w.split()
-				w.succeeds(w.as("bob", here).Report(ctx, social.NewReport{User: "@ada", Reason: "spam"}))
+				w.Succeeds(w.As("bob", here).Report(ctx, social.NewReport{User: "@ada", Reason: "spam"}))
 				w.moderate(here, social.NewAction{Action: social.ActSuspend, Report: w.waiting(here)[0].ID})
-				w.refused(401, "suspended")(w.as("ada", here).CurrentSession(ctx))
+				w.Refused(401, "suspended")(w.As("ada", here).CurrentSession(ctx))
 
-				w.postText("ada", there, "more grapes for @bob")
-				w.succeeds(w.as("ada", there).SchedulePost(ctx, client.NewPost{Text: "late grapes"}, time.Now().Add(3*time.Minute)))
-				w.succeeds(w.as("ada", there).UpdateUser(ctx, client.Me, client.UserPatch{Username: new("anew")}))
-				w.succeeds(w.as("ada", there).SetPassword(ctx, client.Me, client.NewPassword{Current: testPassword, New: "another password"}))
-				w.tokens["ada"] = mustValue(w.as(visitor, there).LogIn(ctx, "anew", "another password")).Token
+				w.PostText("ada", there, "more grapes for @bob")
+				w.Succeeds(w.As("ada", there).SchedulePost(ctx, client.NewPost{Text: "late grapes"}, time.Now().Add(3*time.Minute)))
+				w.Succeeds(w.As("ada", there).UpdateUser(ctx, client.Me, client.UserPatch{Username: new("anew")}))
+				w.Succeeds(w.As("ada", there).SetPassword(ctx, client.Me, client.NewPassword{Current: testPassword, New: "another password"}))
+				w.Tokens["ada"] = mustValue(w.As(visitor, there).LogIn(ctx, "anew", "another password")).Token
 				w.moderate(there, social.NewAction{Action: social.ActRestore, User: "@anew"})
 				heal()
 				time.Sleep(3 * time.Minute)
 				for i := range 3 {
-					w.refused(401, "suspended")(w.as("ada", i).CurrentSession(ctx))
-					w.refused(403, "the rules")(w.as(visitor, i).LogIn(ctx, "anew", "another password"))
-					w.refused(404, "")(w.as("bob", i).User(ctx, "@anew"))
-					w.equal("[0 0 0 0] 0 2", w.finds("bob", i), mustValue(w.as("bob", i).UnreadNotifications(ctx)).Count, len(mustValue(w.as("bob", i).Users(ctx, firstPage)).Items))
+					w.Refused(401, "suspended")(w.As("ada", i).CurrentSession(ctx))
+					w.Refused(403, "the rules")(w.As(visitor, i).LogIn(ctx, "anew", "another password"))
+					w.Refused(404, "")(w.As("bob", i).User(ctx, "@anew"))
+					w.Equal("[0 0 0 0] 0 2", w.finds("bob", i), mustValue(w.As("bob", i).UnreadNotifications(ctx)).Count, len(mustValue(w.As("bob", i).Users(ctx, firstPage)).Items))
 				}
 
-				w.equal("suspended", mustValue(w.as("mia", 2).InspectUser(ctx, "@anew")).Standing)
-				w.refused(401, "")(w.as(visitor, 2).Appeal(ctx, client.Appeal{Username: "anew", Password: testPassword, Text: "sorry"}))
-				appeal := mustValue(w.as(visitor, 2).Appeal(ctx, client.Appeal{Username: "anew", Password: "another password", Text: "sorry"}))
+				w.Equal("suspended", mustValue(w.As("mia", 2).InspectUser(ctx, "@anew")).Standing)
+				w.Refused(401, "")(w.As(visitor, 2).Appeal(ctx, client.Appeal{Username: "anew", Password: testPassword, Text: "sorry"}))
+				appeal := mustValue(w.As(visitor, 2).Appeal(ctx, client.Appeal{Username: "anew", Password: "another password", Text: "sorry"}))
 				w.moderate(2, social.NewAction{Action: social.ActRestore, Report: appeal.ID})
-				w.settle()
-				w.equal("[2 2 1 1] 1", w.finds("bob", 0), mustValue(w.as("bob", 0).UnreadNotifications(ctx)).Count)
-				w.refused(401, "log in again")(w.as("ada", 0).CurrentSession(ctx))
-				w.succeeds(w.as(visitor, 0).LogIn(ctx, "anew", "another password"))
+				w.Settle()
+				w.Equal("[2 2 1 1] 1", w.finds("bob", 0), mustValue(w.As("bob", 0).UnreadNotifications(ctx)).Count)
+				w.Refused(401, "log in again")(w.As("ada", 0).CurrentSession(ctx))
+				w.Succeeds(w.As(visitor, 0).LogIn(ctx, "anew", "another password"))
 			})
 		})
 	}
@@ -123,11 +124,11 @@ func TestSuspensionOverridesActionsDuringSplit(t *testing.T) {
 
 func TestSuspensionAlsoDisablesMediaKeysBucketsAndWebhooks(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
-		ctx, ada, objects := w.t.Context(), w.as("ada", 0), w.nodes[0].Objects()
+		ctx, ada, objects := w.T.Context(), w.As("ada", 0), w.Nodes[0].Objects()
 		picture := mustValue(ada.Upload(ctx, strings.NewReader(onePixelGIF), ""))
 		post := mustValue(ada.Post(ctx, client.NewPost{Media: []string{picture.ID}}))
 		key := mustValue(ada.CreateAccessKey(ctx, client.NewAccessKey{}))
-		w.succeeds(objects.CreateBucket(ctx, post.Author, "wares", nil))
+		w.Succeeds(objects.CreateBucket(ctx, post.Author, "wares", nil))
 		hook := mustValue(ada.CreateWebhook(ctx, client.NewWebhook{URL: "https://example.com/ada", Events: []string{"message:news"}}))
 		public, all := w.publicFollower(), w.follower()
 		for _, step := range []struct {
@@ -138,13 +139,13 @@ func TestSuspensionAlsoDisablesMediaKeysBucketsAndWebhooks(t *testing.T) {
 			{social.ActSuspend, "false false false 2 2 0 1"}, {social.ActRestore, "true true true 3 3 1 1"},
 		} {
 			w.moderate(0, social.NewAction{Action: step.act, User: "@ada"})
-			w.settle()
-			w.succeeds(w.as("bob", 0).Publish(ctx, client.NewMessage{Channel: "news", Message: "hello"}))
+			w.Settle()
+			w.Succeeds(w.As("bob", 0).Publish(ctx, client.NewMessage{Channel: "news", Message: "hello"}))
 			time.Sleep(5 * time.Minute) // until a held delivery has been abandoned
 			public.read(0, 0)
 			all.read(0, 0)
-			w.equal(step.want, w.as(visitor, 0).LoadMedia(ctx, picture.URL, io.Discard) == nil,
-				errorOf(objects.Authenticate(ctx, key.AccessKey)) == nil, errorOf(objects.Bucket(ctx, "wares")) == nil,
+			w.Equal(step.want, w.As(visitor, 0).LoadMedia(ctx, picture.URL, io.Discard) == nil,
+				simcluster.ErrorOf(objects.Authenticate(ctx, key.AccessKey)) == nil, simcluster.ErrorOf(objects.Bucket(ctx, "wares")) == nil,
 				len(w.hooks.of(hook.URL)), public.has("user"), public.has("post"), all.has("post"))
 		}
 	})
@@ -152,9 +153,9 @@ func TestSuspensionAlsoDisablesMediaKeysBucketsAndWebhooks(t *testing.T) {
 
 func TestModeratorsCanOnlyModerateLowerRoles(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
-		ctx, forbidden := w.t.Context(), w.refused(403, "role")
-		w.succeeds(w.as(operator, 0).SetRole(ctx, "@ada", social.RoleAdmin))
-		admin, mia, bob := w.as("ada", 0), w.as("mia", 0), w.as("bob", 0)
+		ctx, forbidden := w.T.Context(), w.Refused(403, "role")
+		w.Succeeds(w.As(operator, 0).SetRole(ctx, "@ada", social.RoleAdmin))
+		admin, mia, bob := w.As("ada", 0), w.As("mia", 0), w.As("bob", 0)
 		for _, target := range []string{"@ada", "@mia"} {
 			forbidden(mia.Moderate(ctx, social.NewAction{Action: social.ActRestore, User: target}))
 			forbidden(mia.GiveResetCode(ctx, target, false))
@@ -167,15 +168,15 @@ func TestModeratorsCanOnlyModerateLowerRoles(t *testing.T) {
 		forbidden(bob.Filters(ctx))
 		forbidden(bob.Invites(ctx, firstPage))
 		forbidden(bob.Invite(ctx, social.NewInvite{}))
-		w.succeeds(bob.Report(ctx, social.NewReport{User: "@mia", Reason: "unfair"}))
-		w.equal("[] unfair", w.waiting(0), mustValue(admin.Reports(ctx, social.ReportOpen, firstPage)).Items[0].Reason)
+		w.Succeeds(bob.Report(ctx, social.NewReport{User: "@mia", Reason: "unfair"}))
+		w.Equal("[] unfair", w.waiting(0), mustValue(admin.Reports(ctx, social.ReportOpen, firstPage)).Items[0].Reason)
 
 		code := mustValue(mia.GiveResetCode(ctx, "@bob", false))
-		w.succeeds(admin.SetRole(ctx, "@bob", social.RoleAdmin))
-		w.refused(404, "code")(mia.ResetPassword(ctx, code.Code, "taken over at last"))
+		w.Succeeds(admin.SetRole(ctx, "@bob", social.RoleAdmin))
+		w.Refused(404, "code")(mia.ResetPassword(ctx, code.Code, "taken over at last"))
 		warning := social.NewAction{Action: social.ActWarn, User: "@mia", Reason: "be fair", Key: "once"}
-		w.equal(mustValue(admin.Moderate(ctx, warning)).ID, mustValue(admin.Moderate(ctx, warning)).ID)
-		w.succeeds(admin.SetRole(ctx, "@mia", social.RoleMember))
+		w.Equal(mustValue(admin.Moderate(ctx, warning)).ID, mustValue(admin.Moderate(ctx, warning)).ID)
+		w.Succeeds(admin.SetRole(ctx, "@mia", social.RoleMember))
 		forbidden(mia.AuditLog(ctx, firstPage))
 
 		post := mustValue(bob.Post(ctx, client.NewPost{Text: "by an admin"}))
@@ -184,77 +185,79 @@ func TestModeratorsCanOnlyModerateLowerRoles(t *testing.T) {
 		forbidden(admin.GiveResetCode(ctx, "@bob", true))
 		forbidden(admin.Moderate(ctx, social.NewAction{Action: social.ActSuspend, User: "@bob", Reason: "a rival"}))
 		forbidden(admin.Moderate(ctx, social.NewAction{Action: social.ActRemove, Post: post.ID, Reason: "a rival"}))
-		w.succeeds(admin.SetRole(ctx, "@bob", social.RoleAdmin)) // a repeated request
-		w.succeeds(admin.SetRole(ctx, client.Me, social.RoleModerator))
+		w.Succeeds(admin.SetRole(ctx, "@bob", social.RoleAdmin)) // a repeated request
+		w.Succeeds(admin.SetRole(ctx, client.Me, social.RoleModerator))
 		forbidden(admin.SetRole(ctx, client.Me, social.RoleAdmin))
-		w.succeeds(w.as(operator, 0).SetRole(ctx, "@bob", social.RoleMember))
+		w.Succeeds(w.As(operator, 0).SetRole(ctx, "@bob", social.RoleMember))
 	})
 }
 
 func TestWordsAreBlockedOrHeldOnEveryNode(t *testing.T) {
 	withCommunity(t, 4, func(w *community) {
-		ctx, unwanted := w.t.Context(), w.refused(422, "does not allow")
-		post := w.postText("ada", 0, "hello")
-		f := mustValue(w.as("mia", 0).AddFilter(ctx, social.NewFilter{Phrase: "spam.example", Action: "block"}))
-		w.succeeds(w.as("mia", 1).AddFilter(ctx, social.NewFilter{Phrase: "grapes", Action: "hold"}))
-		w.settle()
+		ctx, unwanted := w.T.Context(), w.Refused(422, "does not allow")
+		post := w.PostText("ada", 0, "hello")
+		f := mustValue(w.As("mia", 0).AddFilter(ctx, social.NewFilter{Phrase: "spam.example", Action: "block"}))
+		w.Succeeds(w.As("mia", 1).AddFilter(ctx, social.NewFilter{Phrase: "grapes", Action: "hold"}))
+		w.Settle()
 		const spam = "see https://www.SPAM.example/x"
 		for i := range 4 {
-			ada := w.as("ada", i)
+			ada := w.As("ada", i)
 			unwanted(ada.Post(ctx, client.NewPost{Text: spam}))
 			unwanted(ada.Post(ctx, client.NewPost{Text: "x", ContentWarning: spam}))
 			unwanted(ada.EditPost(ctx, post, spam))
 			unwanted(ada.UpdateUser(ctx, client.Me, client.UserPatch{Bio: new(spam)}))
 			unwanted(ada.Publish(ctx, client.NewMessage{Channel: "news", Message: spam}))
-			w.refused(422, "approval")(ada.EditPost(ctx, post, "grapes"))
-			w.refused(422, "approval")(ada.Post(ctx, client.NewPost{Text: "grapes @bob", Visibility: social.Direct}))
-			w.equal("true", errors.Is(errorOf(ada.Post(ctx, client.NewPost{Text: "sweet grapes", Key: "once"})), client.ErrHeld))
+			w.Refused(422, "approval")(ada.EditPost(ctx, post, "grapes"))
+			w.Refused(422, "approval")(ada.Post(ctx, client.NewPost{Text: "grapes @bob", Visibility: social.Direct}))
+			w.Equal("true", errors.Is(simcluster.ErrorOf(ada.Post(ctx, client.NewPost{Text: "sweet grapes", Key: "once"})), client.ErrHeld))
 		}
-		w.succeeds(w.as("ada", 0).SchedulePost(ctx, client.NewPost{Text: "sour grapes"}, time.Now().Add(time.Second)))
+		w.Succeeds(w.As("ada", 0).SchedulePost(ctx, client.NewPost{Text: "sour grapes"}, time.Now().Add(time.Second)))
 		held := w.waiting(2)
-		w.equal("2 held sweet grapes [1 0 0 0]", len(held), held[1].Kind, held[1].Text, w.finds("bob", 3))
+		w.Equal("2 held sweet grapes [1 0 0 0]", len(held), held[1].Kind, held[1].Text, w.finds("bob", 3))
 		w.moderate(1, social.NewAction{Action: social.ActDismiss, Report: held[0].ID})
 		a := w.moderate(2, social.NewAction{Action: social.ActApprove, Report: held[1].ID})
-		w.equal("0 sweet grapes [2 1 0 0] 2", len(w.waiting(0)), mustValue(w.as("bob", 3).GetPost(ctx, a.Post)).Text, w.finds("bob", 3), len(mustValue(w.as("ada", 0).Account(ctx, client.Me)).Notices))
-		w.equal("[]", mustValue(w.as("ada", 0).Jobs(ctx, social.HeldQueue, social.JobWaiting, firstPage)).Items)
-		w.succeeds(w.as("mia", 3).RemoveFilter(ctx, f.ID))
-		w.settle()
-		w.postText("ada", 0, spam)
+		w.Equal("0 sweet grapes [2 1 0 0] 2", len(w.waiting(0)), mustValue(w.As("bob", 3).GetPost(ctx, a.Post)).Text, w.finds("bob", 3), len(mustValue(w.As("ada", 0).Account(ctx, client.Me)).Notices))
+		w.Equal("[]", mustValue(w.As("ada", 0).Jobs(ctx, social.HeldQueue, social.JobWaiting, firstPage)).Items)
+		w.Succeeds(w.As("mia", 3).RemoveFilter(ctx, f.ID))
+		w.Settle()
+		w.PostText("ada", 0, spam)
 	})
 }
 
 func TestANewAccountIsLimitedUntilItHasAHistory(t *testing.T) {
 	withCommunity(t, 1, func(w *community) {
-		ctx, link := w.t.Context(), client.NewPost{Text: "https://example.org"}
-		w.succeeds(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{NewcomerDays: new(2), NewcomerPosts: new(2)}))
-		held := func(name string) bool { return errors.Is(errorOf(w.as(name, 0).Post(ctx, link)), client.ErrHeld) }
-		w.equal("true false", held("ada"), held("mia"))
-		w.postText("ada", 0, "one")
-		w.postText("ada", 0, "two")
-		w.refused(403, "2 times in 24 hours")(w.as("ada", 0).Post(ctx, client.NewPost{Text: "three"}))
-		w.nodes[0].ahead.Store(int64(49 * time.Hour))
-		w.succeeds(w.as("ada", 0).Post(ctx, link))
-		for range 20 {
-			w.equal("true", held("bob")) // equally old, but without a history
+		ctx, link := w.T.Context(), client.NewPost{Text: "https://example.org"}
+		w.Succeeds(w.As(operator, 0).ChangeSettings(ctx, social.SettingsPatch{NewcomerDays: new(2), NewcomerPosts: new(2)}))
+		held := func(name string) bool {
+			return errors.Is(simcluster.ErrorOf(w.As(name, 0).Post(ctx, link)), client.ErrHeld)
 		}
-		w.refused(409, "awaiting review")(w.as("bob", 0).Post(ctx, link))
+		w.Equal("true false", held("ada"), held("mia"))
+		w.PostText("ada", 0, "one")
+		w.PostText("ada", 0, "two")
+		w.Refused(403, "2 times in 24 hours")(w.As("ada", 0).Post(ctx, client.NewPost{Text: "three"}))
+		w.Nodes[0].Ahead.Store(int64(49 * time.Hour))
+		w.Succeeds(w.As("ada", 0).Post(ctx, link))
+		for range 20 {
+			w.Equal("true", held("bob")) // equally old, but without a history
+		}
+		w.Refused(409, "awaiting review")(w.As("bob", 0).Post(ctx, link))
 	})
 }
 
 func TestSignUpIsOpenByInvitationByApprovalOrClosed(t *testing.T) {
 	withCommunity(t, 3, func(w *community) {
-		ctx, mia := w.t.Context(), w.as("mia", 1)
+		ctx, mia := w.T.Context(), w.As("mia", 1)
 		set := func(mode social.SignUpMode) {
-			w.succeeds(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{SignUp: &mode}))
-			w.equal(string(mode), mustValue(w.as(visitor, 2).Settings(ctx)).SignUp)
+			w.Succeeds(w.As(operator, 0).ChangeSettings(ctx, social.SettingsPatch{SignUp: &mode}))
+			w.Equal(string(mode), mustValue(w.As(visitor, 2).Settings(ctx)).SignUp)
 		}
 		join := func(node int, name, invite string) (client.SignedUp, error) {
-			return w.as(visitor, node).SignUp(ctx, client.SignUp{Username: name, Password: testPassword, Invite: invite, Reason: "I live here"})
+			return w.As(visitor, node).SignUp(ctx, client.SignUp{Username: name, Password: testPassword, Invite: invite, Reason: "I live here"})
 		}
 		set(social.SignUpInvite)
 		invite := mustValue(mia.Invite(ctx, social.NewInvite{MaxUses: 2}))
-		w.refused(403, "is required")(join(2, "eve", ""))
-		w.refused(409, "taken")(join(2, "ada", invite.Code))
+		w.Refused(403, "is required")(join(2, "eve", ""))
+		w.Refused(409, "taken")(join(2, "ada", invite.Code))
 		var guests sync.WaitGroup
 		var admitted atomic.Int32
 		for i := range 6 {
@@ -266,26 +269,26 @@ func TestSignUpIsOpenByInvitationByApprovalOrClosed(t *testing.T) {
 		}
 		guests.Wait()
 		brief, ended := mustValue(mia.Invite(ctx, social.NewInvite{ExpiresAt: new(time.Now().Add(time.Second))})), mustValue(mia.Invite(ctx, social.NewInvite{}))
-		w.succeeds(mia.EndInvite(ctx, ended.Code))
-		w.settle()
-		w.equal("2 2", admitted.Load(), mustValue(mia.Invites(ctx, firstPage)).Items[1].Uses)
+		w.Succeeds(mia.EndInvite(ctx, ended.Code))
+		w.Settle()
+		w.Equal("2 2", admitted.Load(), mustValue(mia.Invites(ctx, firstPage)).Items[1].Uses)
 		for _, code := range []string{invite.Code, brief.Code, ended.Code, "a guess"} {
-			w.refused(403, "used up or expired")(join(0, "eve", code))
+			w.Refused(403, "used up or expired")(join(0, "eve", code))
 		}
 
 		set(social.SignUpApproval)
 		eve := mustValue(join(0, "eve", ""))
-		w.tokens["eve"] = eve.Session.Token
-		w.equal("pending I live here", eve.Standing, w.waiting(1)[0].Reason, mustValue(join(1, "dan", mustValue(mia.Invite(ctx, social.NewInvite{})).Code)).Standing)
-		w.refused(403, "pending")(w.as("eve", 1).Post(ctx, client.NewPost{Text: "hello"}))
-		w.refused(403, "approval")(w.as(visitor, 1).LogIn(ctx, "eve", testPassword))
-		w.refused(404, "")(w.as("bob", 1).User(ctx, "@eve"))
+		w.Tokens["eve"] = eve.Session.Token
+		w.Equal("pending I live here", eve.Standing, w.waiting(1)[0].Reason, mustValue(join(1, "dan", mustValue(mia.Invite(ctx, social.NewInvite{})).Code)).Standing)
+		w.Refused(403, "pending")(w.As("eve", 1).Post(ctx, client.NewPost{Text: "hello"}))
+		w.Refused(403, "approval")(w.As(visitor, 1).LogIn(ctx, "eve", testPassword))
+		w.Refused(404, "")(w.As("bob", 1).User(ctx, "@eve"))
 		w.moderate(2, social.NewAction{Action: social.ActApprove, User: "@eve"})
-		w.postText("eve", 1, "hello")
-		w.equal("0", len(w.waiting(0)))
+		w.PostText("eve", 1, "hello")
+		w.Equal("0", len(w.waiting(0)))
 
 		set(social.SignUpClosed)
 		w.split()
-		w.refused(403, "closed to new accounts")(join(0, "fay", ""))
+		w.Refused(403, "closed to new accounts")(join(0, "fay", ""))
 	})
 }

@@ -14,31 +14,31 @@ func TestChangesToAPolicyOnBothSidesOfASplitAreKept(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		const path = "/v1/notifications/policy"
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-		s.converge()
-		s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		s.Converge()
+		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})
 		time.Sleep(5 * time.Second)
 		for i, change := range []social.NotificationPolicy{{NewAccounts: social.PolicyFilter}, {PrivateMentions: social.PolicyDrop}} {
-			ada.seen = ""
-			s.expect(http.StatusOK, i, ada, "PATCH", path, change, nil)
+			ada.Seen = ""
+			s.Expect(http.StatusOK, i, ada, "PATCH", path, change, nil)
 		}
-		s.net.Heal()
-		s.converge()
+		s.Net.Heal()
+		s.Converge()
 		var p social.NotificationPolicy
-		if s.expect(http.StatusOK, 2, ada, "GET", path, nil, &p); p.NewAccounts != social.PolicyFilter || p.PrivateMentions != social.PolicyDrop {
+		if s.Expect(http.StatusOK, 2, ada, "GET", path, nil, &p); p.NewAccounts != social.PolicyFilter || p.PrivateMentions != social.PolicyDrop {
 			t.Errorf("the policy is %+v", p)
 		}
 
 		s.publish(1, bob, "@ada hello", "", social.Public)
 		var requests social.Page[social.NotificationRequest]
-		s.eventually("there is a request", func() error {
-			if s.expect(http.StatusOK, 0, ada, "GET", "/v1/notifications/requests", nil, &requests); len(requests.Items) != 1 {
+		s.Eventually("there is a request", func() error {
+			if s.Expect(http.StatusOK, 0, ada, "GET", "/v1/notifications/requests", nil, &requests); len(requests.Items) != 1 {
 				return fmt.Errorf("%+v", requests)
 			}
 			return nil
 		})
 		s.expectNotifications(ada)
-		s.expect(http.StatusNoContent, 2, ada, "POST", "/v1/notifications/requests/"+requests.Items[0].ID+"/accept", nil, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "POST", "/v1/notifications/requests/"+requests.Items[0].ID+"/accept", nil, nil)
 		s.expectNotifications(ada, "mention 1*")
 	})
 }

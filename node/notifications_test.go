@@ -18,8 +18,8 @@ import (
 // inbox returns a user's notifications on a node, newest first, as "KIND COUNT", with *
 // if unread.
 func (s *simulation) inbox(i int, who *account, query string) (items []string, p client.NotificationPage) {
-	s.t.Helper()
-	s.expect(http.StatusOK, i, who, "GET", "/v1/notifications"+query, nil, &p)
+	s.T.Helper()
+	s.Expect(http.StatusOK, i, who, "GET", "/v1/notifications"+query, nil, &p)
 	for _, n := range p.Items {
 		item := fmt.Sprintf("%s %d", n.Kind, n.Count)
 		if !n.Read {
@@ -33,13 +33,13 @@ func (s *simulation) inbox(i int, who *account, query string) (items []string, p
 // expectNotifications waits until a user has exactly these notifications, newest first, on all
 // running nodes.
 func (s *simulation) expectNotifications(who *account, want ...string) client.NotificationPage {
-	s.t.Helper()
+	s.T.Helper()
 	var page client.NotificationPage
-	for i, n := range s.nodes {
-		if !n.up {
+	for i, n := range s.Nodes {
+		if !n.Up {
 			continue
 		}
-		s.eventually(fmt.Sprintf("node %d tells", i), func() error {
+		s.Eventually(fmt.Sprintf("node %d tells", i), func() error {
 			items, p := s.inbox(i, who, "")
 			if page = p; !slices.Equal(items, want) {
 				return fmt.Errorf("%q, want %q", items, want)
@@ -56,11 +56,11 @@ func (s *simulation) expectNotifications(who *account, want ...string) client.No
 func TestAnInboxIsTheSameOnEveryNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob, cyd, dan := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "cyd"), s.signUp(0, "dan")
+		ada, bob, cyd, dan := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "cyd"), s.SignUp(0, "dan")
 		root := s.publish(0, ada, "hello", "", social.Public)
 		for i, who := range []*account{bob, cyd, dan} {
 			time.Sleep(10 * time.Millisecond)
-			s.expect(http.StatusNoContent, i, who, "PUT", "/v1/posts/"+root+"/like", nil, nil)
+			s.Expect(http.StatusNoContent, i, who, "PUT", "/v1/posts/"+root+"/like", nil, nil)
 		}
 		time.Sleep(10 * time.Millisecond)
 		s.publish(1, bob, "@ada well said", root, social.Public)
@@ -69,24 +69,24 @@ func TestAnInboxIsTheSameOnEveryNode(t *testing.T) {
 			t.Errorf("told %+v", page)
 		}
 
-		s.expect(http.StatusNoContent, 2, ada, "POST", "/v1/notifications/read", client.ReadUpTo{UpTo: page.Items[1].ID}, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "POST", "/v1/notifications/read", client.ReadUpTo{UpTo: page.Items[1].ID}, nil)
 		page = s.expectNotifications(ada, "reply 1*", "like 3")
 		var unread client.Unread
-		s.expect(http.StatusOK, 1, ada, "GET", "/v1/notifications/unread", nil, &unread)
+		s.Expect(http.StatusOK, 1, ada, "GET", "/v1/notifications/unread", nil, &unread)
 		if unread.Count != 1 || page.Unread != 1 {
 			t.Errorf("unread %d and %d, want 1", unread.Count, page.Unread)
 		}
 
-		s.crash(2)
-		s.expect(http.StatusNoContent, 0, cyd, "DELETE", "/v1/posts/"+root+"/like", nil, nil)
+		s.Crash(2)
+		s.Expect(http.StatusNoContent, 0, cyd, "DELETE", "/v1/posts/"+root+"/like", nil, nil)
 		s.expectNotifications(ada, "reply 1*", "like 2")
-		s.expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/mutes/@dan", nil, nil)
+		s.Expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/mutes/@dan", nil, nil)
 		s.expectNotifications(ada, "reply 1*", "like 1")
-		s.expect(http.StatusOK, 0, ada, "PATCH", "/v1/notifications/preferences", map[string]string{"like": "following"}, nil)
+		s.Expect(http.StatusOK, 0, ada, "PATCH", "/v1/notifications/preferences", map[string]string{"like": "following"}, nil)
 		s.expectNotifications(ada, "reply 1*")
-		s.expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
 		s.expectNotifications(ada, "reply 1*", "like 1")
-		s.expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
 		s.expectNotifications(ada)
 	})
 }
@@ -96,19 +96,19 @@ func TestAnInboxIsTheSameOnEveryNode(t *testing.T) {
 func TestLikeFromOtherSideOfSplitStaysUnread(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		ada, bob, cyd := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "cyd")
+		ada, bob, cyd := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "cyd")
 		one := s.publish(0, ada, "one", "", social.Public)
 		two := s.publish(0, ada, "two", "", social.Public)
-		s.converge()
-		s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
+		s.Converge()
+		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})
 		time.Sleep(5 * time.Second)
-		ada.seen, bob.seen, cyd.seen = "", "", ""
-		s.expect(http.StatusNoContent, 0, bob, "PUT", "/v1/posts/"+one+"/like", nil, nil)
+		ada.Seen, bob.Seen, cyd.Seen = "", "", ""
+		s.Expect(http.StatusNoContent, 0, bob, "PUT", "/v1/posts/"+one+"/like", nil, nil)
 		time.Sleep(time.Minute)
-		s.expect(http.StatusNoContent, 1, cyd, "PUT", "/v1/posts/"+two+"/like", nil, nil)
+		s.Expect(http.StatusNoContent, 1, cyd, "PUT", "/v1/posts/"+two+"/like", nil, nil)
 		var newest string
-		s.eventually("the right side tells of its like", func() error {
-			ada.seen = ""
+		s.Eventually("the right side tells of its like", func() error {
+			ada.Seen = ""
 			items, p := s.inbox(1, ada, "")
 			if !slices.Equal(items, []string{"like 1*"}) {
 				return fmt.Errorf("%q", items)
@@ -116,22 +116,22 @@ func TestLikeFromOtherSideOfSplitStaysUnread(t *testing.T) {
 			newest = p.Items[0].ID
 			return nil
 		})
-		s.expect(http.StatusNoContent, 1, ada, "POST", "/v1/notifications/read", client.ReadUpTo{UpTo: newest}, nil)
-		s.net.Heal()
-		s.converge()
-		ada.seen = ""
+		s.Expect(http.StatusNoContent, 1, ada, "POST", "/v1/notifications/read", client.ReadUpTo{UpTo: newest}, nil)
+		s.Net.Heal()
+		s.Converge()
+		ada.Seen = ""
 		s.expectNotifications(ada, "like 1", "like 1*")
-		s.converge()
+		s.Converge()
 	})
 }
 
 // expectMessages waits until a channel has exactly these messages, newest first, on all nodes.
 func (s *simulation) expectMessages(who *account, channel string, want ...string) {
-	s.t.Helper()
-	for i := range s.nodes {
-		s.eventually(fmt.Sprintf("node %d has channel %s", i, channel), func() error {
+	s.T.Helper()
+	for i := range s.Nodes {
+		s.Eventually(fmt.Sprintf("node %d has channel %s", i, channel), func() error {
 			var p social.Page[social.ChannelMessage]
-			s.expect(http.StatusOK, i, who, "GET", "/v1/channels/"+channel, nil, &p)
+			s.Expect(http.StatusOK, i, who, "GET", "/v1/channels/"+channel, nil, &p)
 			var got []string
 			for _, m := range p.Items {
 				got = append(got, m.Message)
@@ -147,17 +147,17 @@ func (s *simulation) expectMessages(who *account, channel string, want ...string
 func TestChannelMessagesAreVisibleOnEveryNode(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-		s.expect(http.StatusAccepted, 0, ada, "POST", "/v1/notifications", client.NewMessage{Channel: "News", Message: "one"}, nil)
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		s.Expect(http.StatusAccepted, 0, ada, "POST", "/v1/notifications", client.NewMessage{Channel: "News", Message: "one"}, nil)
 		time.Sleep(10 * time.Millisecond)
-		s.expect(http.StatusAccepted, 2, bob, "POST", "/v1/notifications", client.NewMessage{Channel: "news", Message: "two"}, nil)
+		s.Expect(http.StatusAccepted, 2, bob, "POST", "/v1/notifications", client.NewMessage{Channel: "news", Message: "two"}, nil)
 		s.expectMessages(ada, "news", "two", "one")
-		s.expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 1, ada, "PUT", "/v1/users/@ada/blocks/@bob", nil, nil)
 		s.expectMessages(ada, "news", "one")
 		s.expectMessages(bob, "NEWS", "two")
-		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@ada/blocks/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@ada/blocks/@bob", nil, nil)
 		s.expectMessages(ada, "news", "two", "one")
-		s.expect(http.StatusNoContent, 1, bob, "DELETE", "/v1/users/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 1, bob, "DELETE", "/v1/users/@bob", nil, nil)
 		s.expectMessages(ada, "news", "one")
 	})
 }
@@ -165,7 +165,7 @@ func TestChannelMessagesAreVisibleOnEveryNode(t *testing.T) {
 func TestBadInputToNotificationsNamesTheField(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		long := make([]byte, social.MaxMessage+1)
 		for i := range long {
 			long[i] = 'x'
@@ -193,17 +193,17 @@ func TestBadInputToNotificationsNamesTheField(t *testing.T) {
 				t.Errorf("%s %s %v: %d %+v", c.method, c.path, c.body, code, problem)
 			}
 		}
-		s.expect(http.StatusUnauthorized, 0, nil, "GET", "/v1/channels/news", nil, nil)
-		s.expect(http.StatusUnauthorized, 0, nil, "GET", "/v1/notifications", nil, nil)
+		s.Expect(http.StatusUnauthorized, 0, nil, "GET", "/v1/channels/news", nil, nil)
+		s.Expect(http.StatusUnauthorized, 0, nil, "GET", "/v1/notifications", nil, nil)
 	})
 }
 
 // refused returns the problem with which a request fails.
 func (s *simulation) refused(who *account, method, path string, body any) (code int, p client.Problem) {
-	s.t.Helper()
+	s.T.Helper()
 	b, err := json.Marshal(body)
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	r := httptest.NewRequest(method, path, bytes.NewReader(b))
 	if body == nil {
@@ -212,9 +212,9 @@ func (s *simulation) refused(who *account, method, path string, body any) (code 
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("Authorization", "Bearer "+who.Session.Token)
 	w := httptest.NewRecorder()
-	s.nodes[0].Handler().ServeHTTP(w, r)
+	s.Nodes[0].Handler().ServeHTTP(w, r)
 	if err := json.Unmarshal(w.Body.Bytes(), &p); err != nil {
-		s.t.Fatalf("%s %s: %v in %s", method, path, err, w.Body)
+		s.T.Fatalf("%s %s: %v in %s", method, path, err, w.Body)
 	}
 	return w.Code, p
 }

@@ -21,6 +21,7 @@ import (
 	"grapevine/node/config"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
 )
 
 // oauthApp is an app that is registered with a community.
@@ -41,7 +42,7 @@ func (w *community) registerOAuthApp() oauthApp {
 // sendForm sends name-value pairs to a node, with token if it is not empty. It decodes the reply
 // into out if that is not nil.
 func (w *community) sendForm(node int, token, method, path string, out any, pairs ...string) *httptest.ResponseRecorder {
-	w.t.Helper()
+	w.T.Helper()
 	form := url.Values{}
 	for pair := range slices.Chunk(pairs, 2) {
 		form.Set(pair[0], pair[1])
@@ -50,22 +51,22 @@ func (w *community) sendForm(node int, token, method, path string, out any, pair
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
-	w.nodes[node].Handler().ServeHTTP(reply, r)
+	w.Nodes[node].Handler().ServeHTTP(reply, r)
 	if out != nil && (reply.Code != http.StatusOK || json.Unmarshal(reply.Body.Bytes(), out) != nil) {
-		w.t.Fatalf("%s %s: %d %s", method, path, reply.Code, reply.Body)
+		w.T.Fatalf("%s %s: %d %s", method, path, reply.Code, reply.Body)
 	}
 	return reply
 }
 
 // post sends a form with the app's credentials.
 func (a oauthApp) post(node int, token, path string, out any, pairs ...string) *httptest.ResponseRecorder {
-	a.t.Helper()
+	a.T.Helper()
 	return a.sendForm(node, token, "POST", path, out, append(pairs, "client_id", a.ID, "client_secret", a.Secret)...)
 }
 
 // token returns the token in the reply to a form.
 func (a oauthApp) token(bearer, path string, pairs ...string) string {
-	a.t.Helper()
+	a.T.Helper()
 	var granted struct {
 		Token string `json:"access_token"`
 	}
@@ -79,9 +80,9 @@ func (a oauthApp) ownToken() string {
 
 func TestClientCannotBypassPasswordGuessLimit(t *testing.T) {
 	sharded.withCommunity(t, func(w *community) {
-		app, ctx := w.registerOAuthApp(), w.t.Context()
+		app, ctx := w.registerOAuthApp(), w.T.Context()
 		eve := app.token(app.ownToken(), "/api/v1/accounts", "username", "eve", "email", "eve@example.org", "password", testPassword, "agreement", "true")
-		w.settle()
+		w.Settle()
 		routes := []func(node int, token, name, password string) int{
 			func(node int, token, name, password string) int {
 				return app.post(node, token, "/oauth/token", nil, "grant_type", "password", "username", name, "password", password).Code
@@ -90,44 +91,44 @@ func TestClientCannotBypassPasswordGuessLimit(t *testing.T) {
 				return app.post(node, token, "/oauth/authorize", nil, "response_type", "code", "redirect_uri", oauthRedirect, "username", name, "password", password).Code
 			},
 			func(node int, _, name, password string) int {
-				return client.StatusOf(errorOf(w.as(visitor, node).LogIn(ctx, name, password)))
+				return client.StatusOf(simcluster.ErrorOf(w.As(visitor, node).LogIn(ctx, name, password)))
 			},
 		}
-		tokens := []string{"", eve, w.tokens["ada"], w.tokens["bob"], w.tokens["mia"], "no token", ""}
+		tokens := []string{"", eve, w.Tokens["ada"], w.Tokens["bob"], w.Tokens["mia"], "no token", ""}
 		names := []string{"eve", "@EVE", "Eve@example.org", "eve@example.org"}
 		checked := func(guesses int) (n int) {
 			for i := range guesses {
-				if routes[i%len(routes)](i%len(w.nodes), tokens[i%len(tokens)], names[i%len(names)], "a wrong password") != http.StatusTooManyRequests {
+				if routes[i%len(routes)](i%len(w.Nodes), tokens[i%len(tokens)], names[i%len(names)], "a wrong password") != http.StatusTooManyRequests {
 					n++
 				}
 			}
 			return n
 		}
-		w.equal("10", checked(40))
-		w.equal("429 200", routes[0](1, "", "eve", testPassword), routes[0](1, "", "ada", testPassword))
+		w.Equal("10", checked(40))
+		w.Equal("429 200", routes[0](1, "", "eve", testPassword), routes[0](1, "", "ada", testPassword))
 		time.Sleep(30 * time.Second)
-		w.equal("303", routes[1](2, "", "eve", testPassword))
+		w.Equal("303", routes[1](2, "", "eve", testPassword))
 
 		names = []string{"nobody", "@Nobody"}
-		w.equal("10", checked(20))
+		w.Equal("10", checked(20))
 	})
 }
 
 func TestLoginsWorkAndGuessesAreLimitedWhicheverNodeIsDown(t *testing.T) {
 	sharded.withCommunity(t, func(w *community) {
-		for down := 1; down < len(w.nodes); down++ {
-			w.crash(down)
-			w.succeeds(w.as(visitor, 0).LogIn(w.t.Context(), "ada", testPassword))
+		for down := 1; down < len(w.Nodes); down++ {
+			w.Crash(down)
+			w.Succeeds(w.As(visitor, 0).LogIn(w.T.Context(), "ada", testPassword))
 			name, checked := fmt.Sprint("nobody", down), 0
 			for i := range 20 {
-				if up := i % len(w.nodes); up != down && client.StatusOf(errorOf(w.as(visitor, up).LogIn(w.t.Context(), name, testPassword))) != http.StatusTooManyRequests {
+				if up := i % len(w.Nodes); up != down && client.StatusOf(simcluster.ErrorOf(w.As(visitor, up).LogIn(w.T.Context(), name, testPassword))) != http.StatusTooManyRequests {
 					checked++
 				}
 			}
-			w.equal("10", checked)
-			w.start(down)
-			w.converge()
-			w.settle() // until no node avoids it any more
+			w.Equal("10", checked)
+			w.Start(down)
+			w.Converge()
+			w.Settle() // until no node avoids it any more
 		}
 	})
 }
@@ -140,15 +141,15 @@ func TestARouteThatIgnoresTheTokenIsNotForwardedByIt(t *testing.T) {
 		for range 100 {
 			register("")
 		}
-		w.equal("429 429", register(""), register(w.tokens["ada"]))
+		w.Equal("429 429", register(""), register(w.Tokens["ada"]))
 	})
 }
 
 func TestTheTokenOfAPendingAccountIsForbiddenUntilItIsApproved(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
 		app := w.registerOAuthApp()
-		w.succeeds(w.as(operator, 0).ChangeSettings(w.t.Context(), social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
-		w.settle()
+		w.Succeeds(w.As(operator, 0).ChangeSettings(w.T.Context(), social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
+		w.Settle()
 		signUp := func(name string) string {
 			return app.token(app.ownToken(), "/api/v1/accounts", "username", name, "password", testPassword, "agreement", "true")
 		}
@@ -157,45 +158,45 @@ func TestTheTokenOfAPendingAccountIsForbiddenUntilItIsApproved(t *testing.T) {
 		}
 		eve, revoked := signUp("eve"), signUp("dan")
 		app.post(0, "", "/oauth/revoke", nil, "token", revoked)
-		w.equal("403 true 401", verify(eve).Code, strings.Contains(verify(eve).Body.String(), "approval"), verify(revoked).Code)
+		w.Equal("403 true 401", verify(eve).Code, strings.Contains(verify(eve).Body.String(), "approval"), verify(revoked).Code)
 		w.moderate(0, social.NewAction{Action: social.ActApprove, User: "@eve"})
-		w.equal("200", verify(eve).Code)
+		w.Equal("200", verify(eve).Code)
 	})
 }
 
 func TestAnAppsOwnTokenReadsWhatAVisitorReads(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
 		app := w.registerOAuthApp()
-		own, public := app.ownToken(), w.postText("ada", 0, "hello")
-		private := mustValue(w.as("ada", 0).Post(w.t.Context(), client.NewPost{Text: "psst", Visibility: social.Followers})).ID
+		own, public := app.ownToken(), w.PostText("ada", 0, "hello")
+		private := mustValue(w.As("ada", 0).Post(w.T.Context(), client.NewPost{Text: "psst", Visibility: social.Followers})).ID
 		status := func(token, path string) int { return w.sendForm(0, token, "GET", path, nil).Code }
 		for path, want := range map[string]int{
 			"/v1/timelines/public": 200, "/v1/users/@ada": 200, "/v1/posts/" + public: 200, "/v1/search?q=hello": 200,
 			"/v1/posts/" + private: 404, "/v1/timelines/home": 401, "/v1/users/me": 401,
 		} {
-			w.equal(fmt.Sprint(path, " ", want, want), path, status("", path), status(own, path))
+			w.Equal(fmt.Sprint(path, " ", want, want), path, status("", path), status(own, path))
 		}
 		app.post(0, "", "/oauth/revoke", nil, "token", own)
-		w.equal("401 401", status(own, "/v1/users/@ada"), status(own+"x", "/v1/users/@ada"))
+		w.Equal("401 401", status(own, "/v1/users/@ada"), status(own+"x", "/v1/users/@ada"))
 	})
 }
 
 func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
-		ctx, post := w.t.Context(), w.postText("ada", 0, "hello")
-		w.join("eve", "dan")
-		act := func(name, path string) { w.sendForm(0, w.tokens[name], "POST", "/api/v1/"+path, new(any)) }
-		account := func(name string) string { return "accounts/" + mustValue(w.as(visitor, 0).User(ctx, "@"+name)).ID }
+		ctx, post := w.T.Context(), w.PostText("ada", 0, "hello")
+		w.Join("eve", "dan")
+		act := func(name, path string) { w.sendForm(0, w.Tokens[name], "POST", "/api/v1/"+path, new(any)) }
+		account := func(name string) string { return "accounts/" + mustValue(w.As(visitor, 0).User(ctx, "@"+name)).ID }
 		lists := func(viewer, path, want string) {
-			w.t.Helper()
+			w.T.Helper()
 			var accounts []struct{ Username string }
-			w.sendForm(0, w.tokens[viewer], "GET", "/api/v1/"+path, &accounts)
+			w.sendForm(0, w.Tokens[viewer], "GET", "/api/v1/"+path, &accounts)
 			var names []string
 			for _, a := range accounts {
 				names = append(names, a.Username)
 			}
 			slices.Sort(names)
-			w.equal(fmt.Sprintf("%s %s [%s]", viewer, path, want), viewer, path, names)
+			w.Equal(fmt.Sprintf("%s %s [%s]", viewer, path, want), viewer, path, names)
 		}
 		ada := account("ada")
 		for _, name := range []string{"bob", "dan", "mia"} {
@@ -208,7 +209,7 @@ func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
 		act("eve", account("bob")+"/mute")
 		act("dan", account("eve")+"/block")
 		act("ada", account("bob")+"/mute")
-		w.settle()
+		w.Settle()
 		for _, path := range []string{ada + "/followers", ada + "/following", "statuses/" + post + "/favourited_by", "statuses/" + post + "/reblogged_by"} {
 			lists(visitor, path, "bob dan mia")
 			lists("eve", path, "mia")
@@ -217,17 +218,17 @@ func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
 		lists("ada", ada+"/followers", "bob dan mia")
 		lists("eve", "directory", "ada eve mia")
 		lists("eve", "accounts/search?q=bob", "bob")
-		w.equal("true", strings.Contains(w.sendForm(0, w.tokens["eve"], "GET", "/v1/posts/"+post+"/likes", nil).Body.String(), `"bob"`))
+		w.Equal("true", strings.Contains(w.sendForm(0, w.Tokens["eve"], "GET", "/v1/posts/"+post+"/likes", nil).Body.String(), `"bob"`))
 
 		familiar := func() bool {
 			path := "/api/v1/accounts/familiar_followers?id[]=" + strings.TrimPrefix(ada, "accounts/")
-			return strings.Contains(w.sendForm(0, w.tokens["eve"], "GET", path, new(any)).Body.String(), `"mia"`)
+			return strings.Contains(w.sendForm(0, w.Tokens["eve"], "GET", path, new(any)).Body.String(), `"mia"`)
 		}
-		w.equal("true", familiar())
+		w.Equal("true", familiar())
 		act("ada", account("eve")+"/block")
 		lists("eve", ada+"/followers", "")
 		lists("eve", ada+"/following", "")
-		w.equal("false", familiar())
+		w.Equal("false", familiar())
 	})
 }
 
@@ -243,22 +244,22 @@ func TestAPushMessageWaitsForRetryAfter(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s, service := scattered.open(t, lan, nil), make(busyPushService, 100)
-		s.configure = func(_ *config.Config, deps *node.Deps) { deps.Webhooks = service }
+		s.Configure = func(_ *config.Config, deps *node.Deps) { deps.Webhooks = service }
 		s.run(func(s *simulation) {
-			w := &community{s, map[string]string{}}
-			w.join("ada", "bob")
+			w := &community{s}
+			w.Join("ada", "bob")
 			key := base64.RawURLEncoding.EncodeToString(mustValue(ecdh.P256().GenerateKey(rand.Reader)).PublicKey().Bytes())
-			w.sendForm(0, w.tokens["ada"], "POST", "/api/v1/push/subscription", new(any), "subscription[endpoint]", "https://push.example/device",
+			w.sendForm(0, w.Tokens["ada"], "POST", "/api/v1/push/subscription", new(any), "subscription[endpoint]", "https://push.example/device",
 				"subscription[keys][p256dh]", key, "subscription[keys][auth]", strings.Repeat("A", 22), "data[alerts][mention]", "true")
-			w.settle()
-			w.postText("bob", 0, "hello @ada")
+			w.Settle()
+			w.PostText("bob", 0, "hello @ada")
 			var waiting struct{ Items []social.Job }
-			w.sendForm(0, w.tokens["ada"], "GET", "/v1/queues/"+social.PushQueue+"/jobs?state=waiting", &waiting)
+			w.sendForm(0, w.Tokens["ada"], "GET", "/v1/queues/"+social.PushQueue+"/jobs?state=waiting", &waiting)
 			if len(service) != 1 || len(waiting.Items) != 1 {
 				t.Fatalf("%d messages were sent, and these wait: %+v", len(service), waiting.Items)
 			}
 			job := waiting.Items[0]
-			w.equal("10m0s the push service answered 429", job.RunAt.Sub(<-service).Round(time.Second), job.Error)
+			w.Equal("10m0s the push service answered 429", job.RunAt.Sub(<-service).Round(time.Second), job.Error)
 		})
 	})
 }

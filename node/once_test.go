@@ -10,12 +10,12 @@ import (
 // signUpWith signs up with an Idempotency-Key, and returns the status, the user's id and
 // the number of copies in the reply.
 func (s *simulation) signUpWith(i int, key, name, password string) (status int, user, copies string) {
-	s.t.Helper()
+	s.T.Helper()
 	r := httptest.NewRequest("POST", "/v1/users", strings.NewReader(`{"username":"`+name+`","password":"`+password+`"}`))
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("Idempotency-Key", key)
 	w := httptest.NewRecorder()
-	s.nodes[i].Handler().ServeHTTP(w, r)
+	s.Nodes[i].Handler().ServeHTTP(w, r)
 	_, location, _ := strings.Cut(w.Header().Get("Location"), "/v1/users/")
 	return w.Code, location, w.Header().Get("Grapevine-Copies")
 }
@@ -36,7 +36,7 @@ func TestASignUpCanBeRepeatedOnAnotherNode(t *testing.T) {
 		if status, _, _ := s.signUpWith(1, strings.Repeat("k", 129), "eve", "a long password"); status != http.StatusUnprocessableEntity {
 			t.Errorf("a long key: status %d", status)
 		}
-		s.crash(0)
+		s.Crash(0)
 		if status, user, _ := s.signUpWith(2, "a key", "ada", "a long password"); status != http.StatusCreated || user != first {
 			t.Errorf("with a node less: status %d, user %q", status, user)
 		}

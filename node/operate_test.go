@@ -21,11 +21,11 @@ func root() *account {
 // restartable waits until a node reports that the next one can be restarted or, if reason
 // is not empty, that it cannot for that reason.
 func (s *simulation) restartable(i int, reason string) {
-	s.t.Helper()
-	s.eventually(fmt.Sprintf("node %d says %q", i, reason), func() error {
+	s.T.Helper()
+	s.Eventually(fmt.Sprintf("node %d says %q", i, reason), func() error {
 		var h client.Health
-		s.expect(http.StatusOK, i, nil, "GET", "/v1/cluster/health", nil, &h)
-		r, code := h.Readiness, s.do(i, nil, "GET", "/readyz?for=restart", nil, nil)
+		s.Expect(http.StatusOK, i, nil, "GET", "/v1/cluster/health", nil, &h)
+		r, code := h.Readiness, s.Do(i, nil, "GET", "/readyz?for=restart", nil, nil)
 		if r.SafeToRestartNext != (code == http.StatusOK) || r.SafeToRestartNext != (len(r.WhyNot) == 0) {
 			return fmt.Errorf("%+v, yet %d", r, code)
 		}
@@ -39,17 +39,17 @@ func (s *simulation) restartable(i int, reason string) {
 func TestNextNodeMayRestartOnceAllOwnersAreUpAndCaughtUp(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		s.restartable(0, "")
-		s.crash(2)
+		s.Crash(2)
 		s.restartable(0, "node node-c is down")
-		s.expect(http.StatusOK, 0, nil, "GET", "/readyz", nil, nil)
+		s.Expect(http.StatusOK, 0, nil, "GET", "/readyz", nil, nil)
 		for i := range 50 {
-			s.post(0, ada, fmt.Sprint("missed ", i))
+			s.Post(0, ada, fmt.Sprint("missed ", i))
 		}
-		s.start(2)
+		s.Start(2)
 		s.restartable(0, "")
-		if !s.nodes[2].Active() {
+		if !s.Nodes[2].Active() {
 			t.Error("a node may be restarted though another has not caught up")
 		}
 	})
@@ -59,10 +59,10 @@ func TestNoNodeMayBeRestartedWhileADiskIsFull(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		s.restartable(0, "")
-		s.nodes[2].db.Fill(true)
+		s.Nodes[2].DB.Fill(true)
 		s.restartable(2, "node node-c is rejecting writes: its disk is nearly full")
 		s.restartable(0, "node node-c is catching up")
-		s.nodes[2].db.Fill(false)
+		s.Nodes[2].DB.Fill(false)
 		s.restartable(2, "")
 		s.restartable(0, "")
 	})
@@ -73,7 +73,7 @@ func TestNodeThatFailedToJoinReportsBeingAlone(t *testing.T) {
 	simulate(t, 2, lan, func(s *simulation) {
 		alone := func() bool {
 			var h client.Health
-			s.expect(http.StatusOK, 1, nil, "GET", "/v1/cluster/health", nil, &h)
+			s.Expect(http.StatusOK, 1, nil, "GET", "/v1/cluster/health", nil, &h)
 			return slices.ContainsFunc(h.Problems, func(p client.HealthProblem) bool {
 				return strings.HasPrefix(p.What, "this node is alone in its cluster") && strings.Contains(p.Do, "--join")
 			})
@@ -81,12 +81,12 @@ func TestNodeThatFailedToJoinReportsBeingAlone(t *testing.T) {
 		if alone() {
 			t.Error("said of one of two")
 		}
-		s.crash(0)
+		s.Crash(0)
 		if alone() {
 			t.Error("said of one whose cluster is down")
 		}
-		s.eventually("the other is forgotten", func() error {
-			if code := s.do(1, root(), "POST", "/v1/cluster/forget/node-a", nil, nil); code != http.StatusOK && code != http.StatusAccepted {
+		s.Eventually("the other is forgotten", func() error {
+			if code := s.Do(1, root(), "POST", "/v1/cluster/forget/node-a", nil, nil); code != http.StatusOK && code != http.StatusAccepted {
 				return fmt.Errorf("forget: %d", code)
 			}
 			return nil
@@ -101,18 +101,18 @@ func TestSingleNodeIsNotSafeToRestart(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		s.restartable(0, "node node-a has the only copy of 8 partitions")
-		s.expect(http.StatusConflict, 0, root(), "POST", "/v1/cluster/leave", nil, nil)
+		s.Expect(http.StatusConflict, 0, root(), "POST", "/v1/cluster/leave", nil, nil)
 	})
 }
 
 func TestDownNodeIsReportedWithAdvice(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		s.crash(2)
-		s.signUp(0, "ada")
-		s.eventually("health names the node", func() error {
+		s.Crash(2)
+		s.SignUp(0, "ada")
+		s.Eventually("health names the node", func() error {
 			var h client.Health
-			s.expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/health", nil, &h)
+			s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/health", nil, &h)
 			for _, p := range h.Problems {
 				if strings.HasPrefix(p.What, "node node-c is down: its copies are missing, and log entries") && strings.Contains(p.Do, "grapevine forget node-c") {
 					return nil
@@ -126,7 +126,7 @@ func TestDownNodeIsReportedWithAdvice(t *testing.T) {
 // ringState returns a member's state as a node sees it.
 func (s *simulation) ringState(i int, id string) string {
 	var r client.Ring
-	s.expect(http.StatusOK, i, nil, "GET", "/v1/cluster/ring", nil, &r)
+	s.Expect(http.StatusOK, i, nil, "GET", "/v1/cluster/ring", nil, &r)
 	for _, m := range r.Members {
 		if m.ID == id {
 			return m.State
@@ -138,28 +138,28 @@ func (s *simulation) ringState(i int, id string) string {
 func TestNodeLeavesAtOperatorsRequest(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
-		ada := s.signUp(3, "ada")
-		id := s.post(3, ada, "written where it will not stay")
-		s.expect(http.StatusUnauthorized, 3, ada, "POST", "/v1/cluster/leave", nil, nil)
-		s.expect(http.StatusAccepted, 3, root(), "POST", "/v1/cluster/leave", nil, nil)
-		s.expect(http.StatusAccepted, 3, root(), "POST", "/v1/cluster/leave", nil, nil)
+		ada := s.SignUp(3, "ada")
+		id := s.Post(3, ada, "written where it will not stay")
+		s.Expect(http.StatusUnauthorized, 3, ada, "POST", "/v1/cluster/leave", nil, nil)
+		s.Expect(http.StatusAccepted, 3, root(), "POST", "/v1/cluster/leave", nil, nil)
+		s.Expect(http.StatusAccepted, 3, root(), "POST", "/v1/cluster/leave", nil, nil)
 		var p client.Plan
-		s.expect(http.StatusOK, 3, nil, "GET", "/v1/cluster/plan", nil, &p)
+		s.Expect(http.StatusOK, 3, nil, "GET", "/v1/cluster/plan", nil, &p)
 		if d := named(p, "node-d"); p.Copies == 0 || d.Gives != d.Before || d.After != 0 {
 			t.Errorf("the plan of what is under way: %+v", p)
 		}
-		s.eventually("the node has left", func() error {
-			if !s.nodes[3].Left() {
+		s.Eventually("the node has left", func() error {
+			if !s.Nodes[3].Left() {
 				return fmt.Errorf("it is %s", s.ringState(0, "node-d"))
 			}
 			return nil
 		})
-		s.crash(3)
+		s.Crash(3)
 		for i := range 3 {
 			if state := s.ringState(i, "node-d"); state != "gone" {
 				t.Errorf("node %d has it for %s", i, state)
 			}
-			s.expect(http.StatusOK, i, ada, "GET", "/v1/posts/"+id, nil, nil)
+			s.Expect(http.StatusOK, i, ada, "GET", "/v1/posts/"+id, nil, nil)
 			s.restartable(i, "")
 		}
 	})
@@ -169,29 +169,29 @@ func TestANodeIsForgottenOnlyWhenItIsDown(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
 		const forget = "/v1/cluster/forget/"
-		s.expect(http.StatusConflict, 0, root(), "POST", forget+"node-d", nil, nil)
-		s.expect(http.StatusNotFound, 0, root(), "POST", forget+"node-x", nil, nil)
-		s.crash(3)
+		s.Expect(http.StatusConflict, 0, root(), "POST", forget+"node-d", nil, nil)
+		s.Expect(http.StatusNotFound, 0, root(), "POST", forget+"node-x", nil, nil)
+		s.Crash(3)
 		s.restartable(0, "node node-d is down")
-		s.expect(http.StatusUnauthorized, 0, nil, "POST", forget+"node-d", nil, nil)
-		s.expect(http.StatusAccepted, 0, root(), "POST", forget+"node-d", nil, nil)
+		s.Expect(http.StatusUnauthorized, 0, nil, "POST", forget+"node-d", nil, nil)
+		s.Expect(http.StatusAccepted, 0, root(), "POST", forget+"node-d", nil, nil)
 		for i := range 3 {
 			s.restartable(i, "")
 		}
 		if state := s.ringState(2, "node-d"); state != "gone" {
 			t.Errorf("it is %s", state)
 		}
-		s.expect(http.StatusAccepted, 0, root(), "POST", "/v1/cluster/repair", nil, nil)
+		s.Expect(http.StatusAccepted, 0, root(), "POST", "/v1/cluster/repair", nil, nil)
 	})
 }
 
 func TestPlanReportsMovesWithoutChangingAnything(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
-		s.signUp(0, "ada")
-		s.converge()
+		s.SignUp(0, "ada")
+		s.Converge()
 		var before, after client.Ring
-		s.expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/ring", nil, &before)
+		s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/ring", nil, &before)
 		for query, want := range map[string]func(client.Plan) bool{
 			"":                 func(p client.Plan) bool { return p.Copies == 0 && len(p.Nodes) == 4 && len(p.Notes) == 0 },
 			"?add=100:east":    func(p client.Plan) bool { return p.Copies > 0 && p.Share > 0 && named(p, "new-1").Takes == p.Copies },
@@ -205,12 +205,12 @@ func TestPlanReportsMovesWithoutChangingAnything(t *testing.T) {
 			"?remove=node-c&remove=node-d": func(p client.Plan) bool { return len(p.Notes) == 1 && strings.Contains(p.Notes[0], "2 of 3 copies") },
 		} {
 			var p client.Plan
-			s.expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/plan"+query, nil, &p)
+			s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/plan"+query, nil, &p)
 			if !want(p) {
 				t.Errorf("%q: %+v", query, p)
 			}
 		}
-		s.expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/ring", nil, &after)
+		s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/ring", nil, &after)
 		if before.Digest != after.Digest {
 			t.Error("a plan changed the ring")
 		}
@@ -218,7 +218,7 @@ func TestPlanReportsMovesWithoutChangingAnything(t *testing.T) {
 			"?add=heavy": 422, "?add=100:no+zone": 422, "?add=99999": 422, "?remove=nobody": 404,
 			"?weight=node-a": 422, "?weight=node-a:heavy": 422, "?weight=nobody:1": 404, "?zone=node-a:no+zone": 422,
 		} {
-			s.expect(code, 0, nil, "GET", "/v1/cluster/plan"+query, nil, nil)
+			s.Expect(code, 0, nil, "GET", "/v1/cluster/plan"+query, nil, nil)
 		}
 	})
 }

@@ -14,7 +14,7 @@ import (
 func TestRapidWritesOfOneAccountKeepTheirOrder(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, simnet.Options{}, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		for _, c := range []struct {
 			to, member, list string
 			newestFirst      bool
@@ -26,10 +26,10 @@ func TestRapidWritesOfOneAccountKeepTheirOrder(t *testing.T) {
 			for i := range 8 {
 				time.Sleep(20 * time.Microsecond)
 				want = append(want, fmt.Sprint(i+1))
-				s.expect(http.StatusCreated, 0, ada, "POST", c.to, map[string]string{c.member: want[i]}, nil)
+				s.Expect(http.StatusCreated, 0, ada, "POST", c.to, map[string]string{c.member: want[i]}, nil)
 			}
 			var page struct{ Items []map[string]any }
-			s.expect(http.StatusOK, 0, ada, "GET", c.list, nil, &page)
+			s.Expect(http.StatusOK, 0, ada, "GET", c.list, nil, &page)
 			for _, item := range page.Items {
 				got = append(got, fmt.Sprint(item[c.member]))
 			}

@@ -9,16 +9,17 @@ import (
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/testnet/simcluster"
 )
 
 func TestOverviewListsEveryNodeAndReportsDeadOneOnce(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		operator := theOperator()
+		operator := simcluster.TheOperator()
 		var o client.Overview
-		s.expect(http.StatusUnauthorized, 0, s.signUp(0, "ada"), "GET", "/v1/cluster/overview", nil, nil)
-		s.converge()
-		s.expect(http.StatusOK, 1, operator, "GET", "/v1/cluster/overview?digest=true", nil, &o)
+		s.Expect(http.StatusUnauthorized, 0, s.SignUp(0, "ada"), "GET", "/v1/cluster/overview", nil, nil)
+		s.Converge()
+		s.Expect(http.StatusOK, 1, operator, "GET", "/v1/cluster/overview?digest=true", nil, &o)
 		if len(o.Nodes) != 3 || !o.Well || !o.SafeToRestartNext || len(o.Owners) != 8 {
 			t.Fatalf("%d nodes, %d partitions, problems %+v", len(o.Nodes), len(o.Owners), o.Problems)
 		}
@@ -27,10 +28,10 @@ func TestOverviewListsEveryNodeAndReportsDeadOneOnce(t *testing.T) {
 				t.Errorf("node %d: %+v", i, n)
 			}
 		}
-		s.crash(2)
-		s.eventually("the dead node is one problem", func() error {
+		s.Crash(2)
+		s.Eventually("the dead node is one problem", func() error {
 			var o client.Overview
-			s.expect(http.StatusOK, 0, operator, "GET", "/v1/cluster/overview", nil, &o)
+			s.Expect(http.StatusOK, 0, operator, "GET", "/v1/cluster/overview", nil, &o)
 			if len(o.Problems) != 1 || o.Problems[0].What != "node node-c is down or cut off" || o.Problems[0].Do == "" || !slices.Contains(o.Problems[0].Follows, "its copies are missing (seen by node-a, node-b)") {
 				return fmt.Errorf("%+v", o.Problems)
 			}
@@ -39,10 +40,10 @@ func TestOverviewListsEveryNodeAndReportsDeadOneOnce(t *testing.T) {
 			}
 			return nil
 		})
-		s.expect(http.StatusAccepted, 0, operator, "POST", "/v1/cluster/forget/node-c", nil, nil)
-		s.eventually("it leaves the table", func() error {
+		s.Expect(http.StatusAccepted, 0, operator, "POST", "/v1/cluster/forget/node-c", nil, nil)
+		s.Eventually("it leaves the table", func() error {
 			var o client.Overview
-			s.expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/status", nil, &o)
+			s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/status", nil, &o)
 			if len(o.Nodes) != 2 || !o.Well {
 				return fmt.Errorf("%d nodes: %+v", len(o.Nodes), o.Problems)
 			}
@@ -54,11 +55,11 @@ func TestOverviewListsEveryNodeAndReportsDeadOneOnce(t *testing.T) {
 func TestPublicStatusCoversAllNodesDespiteBrokenLink(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		s.signUp(0, "ada")
-		s.converge()
-		s.net.Sever(s.nodes[0].id, s.nodes[1].id)
+		s.SignUp(0, "ada")
+		s.Converge()
+		s.Net.Sever(s.Nodes[0].Name, s.Nodes[1].Name)
 		var o client.Overview
-		s.expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/status", nil, &o)
+		s.Expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/status", nil, &o)
 		rows := 0
 		for i, n := range o.Nodes {
 			if n.Health == nil || n.Health.Node != n.Member.ID || n.Load == nil {
@@ -78,12 +79,12 @@ func TestPublicStatusCoversAllNodesDespiteBrokenLink(t *testing.T) {
 func TestALeavingNodeNamesTheDeadOneThatItWaitsFor(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
-		s.crash(3)
+		s.Crash(3)
 		time.Sleep(10 * time.Second) // until it is declared dead
-		s.expect(http.StatusAccepted, 2, theOperator(), "POST", "/v1/cluster/leave", nil, nil)
-		s.eventually("it says who holds it up", func() error {
+		s.Expect(http.StatusAccepted, 2, simcluster.TheOperator(), "POST", "/v1/cluster/leave", nil, nil)
+		s.Eventually("it says who holds it up", func() error {
 			var h client.Health
-			s.expect(http.StatusOK, 2, nil, "GET", "/v1/cluster/health", nil, &h)
+			s.Expect(http.StatusOK, 2, nil, "GET", "/v1/cluster/health", nil, &h)
 			for _, p := range h.Problems {
 				if strings.HasPrefix(p.What, "node node-d is down") && strings.Contains(p.What, "is waiting to hand data over to it") && strings.Contains(p.Do, "grapevine forget node-d") {
 					return nil

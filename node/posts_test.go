@@ -24,40 +24,14 @@ func idsOf(posts []social.Post) []string {
 	return ids
 }
 
-// shows waits until a list of posts on a node holds exactly these, in this order.
-func (s *simulation) shows(i int, who *account, path string, want ...string) {
-	s.t.Helper()
-	s.eventually(fmt.Sprintf("node %d shows %s", i, path), func() error {
-		var p postPage
-		s.expect(http.StatusOK, i, who, "GET", path, nil, &p)
-		if got := idsOf(p.Items); !slices.Equal(got, want) && len(got)+len(want) > 0 {
-			return fmt.Errorf("%v, want %v", got, want)
-		}
-		return nil
-	})
-}
-
-// counts waits until a post on a node has these counts.
-func (s *simulation) counts(i int, who *account, id string, want social.PostCounts) {
-	s.t.Helper()
-	s.eventually(fmt.Sprintf("node %d counts %+v", i, want), func() error {
-		var p social.Post
-		s.expect(http.StatusOK, i, who, "GET", "/v1/posts/"+id, nil, &p)
-		if p.Counts == nil || *p.Counts != want {
-			return fmt.Errorf("counts are %+v", p.Counts)
-		}
-		return nil
-	})
-}
-
 func (s *simulation) publish(i int, who *account, text, replyTo string, v social.Visibility) string {
-	s.t.Helper()
+	s.T.Helper()
 	var p social.Post
 	body := map[string]string{"text": text, "visibility": string(v)}
 	if replyTo != "" {
 		body["reply_to"] = replyTo
 	}
-	s.expect(http.StatusCreated, i, who, "POST", "/v1/posts", body, &p)
+	s.Expect(http.StatusCreated, i, who, "POST", "/v1/posts", body, &p)
 	return p.ID
 }
 
@@ -66,17 +40,17 @@ func (s *simulation) publish(i int, who *account, text, replyTo string, v social
 func TestConversationWorksAcrossNodesAndSurvivesCrash(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
-		s.expect(http.StatusNoContent, 2, eve, "PUT", "/v1/users/@eve/following/@bob", nil, nil)
+		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "eve")
+		s.Expect(http.StatusNoContent, 2, eve, "PUT", "/v1/users/@eve/following/@bob", nil, nil)
 		root := s.publish(0, ada, "Hello #Grapes, says @bob", "", social.Public)
-		s.shows(1, bob, "/v1/timelines/mentions", root)
+		s.Shows(1, bob, "/v1/timelines/mentions", root)
 
 		// Repeated likes and reposts count once, and their author sees them at once on any node.
 		for i := range 3 {
-			s.expect(http.StatusNoContent, i, bob, "PUT", "/v1/posts/"+root+"/like", nil, nil)
-			s.expect(http.StatusNoContent, i, bob, "PUT", "/v1/posts/"+root+"/repost", nil, nil)
+			s.Expect(http.StatusNoContent, i, bob, "PUT", "/v1/posts/"+root+"/like", nil, nil)
+			s.Expect(http.StatusNoContent, i, bob, "PUT", "/v1/posts/"+root+"/repost", nil, nil)
 			var p social.Post
-			s.expect(http.StatusOK, (i+1)%3, bob, "GET", "/v1/posts/"+root, nil, &p)
+			s.Expect(http.StatusOK, (i+1)%3, bob, "GET", "/v1/posts/"+root, nil, &p)
 			if *p.Viewer != (social.PostViewer{Liked: true, Reposted: true}) {
 				t.Errorf("bob did %+v", *p.Viewer)
 			}
@@ -84,8 +58,8 @@ func TestConversationWorksAcrossNodesAndSurvivesCrash(t *testing.T) {
 		reply := s.publish(2, eve, "an answer", root, social.Public)
 		nested := s.publish(0, bob, "to followers", reply, social.Followers)
 		for i := range 3 {
-			s.counts(i, nil, root, social.PostCounts{Likes: 1, Reposts: 1, Replies: 1})
-			s.shows(i, nil, "/v1/timelines/tags/grapes", root)
+			s.Counts(i, nil, root, social.PostCounts{Likes: 1, Reposts: 1, Replies: 1})
+			s.Shows(i, nil, "/v1/timelines/tags/grapes", root)
 			s.markedBy(i, root, "likes", bob.ID)
 			s.markedBy(i, root, "reposts", bob.ID)
 			s.threadIs(i, eve, root, nil, reply, nested)
@@ -94,43 +68,43 @@ func TestConversationWorksAcrossNodesAndSurvivesCrash(t *testing.T) {
 		}
 		repost := s.repostIn(2, eve, root)
 
-		s.crash(1)
+		s.Crash(1)
 		left := []int{0, 2}
-		s.expect(http.StatusNoContent, 2, eve, "PUT", "/v1/posts/"+repost+"/like", nil, nil) // likes the original post
-		s.expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/posts/"+root+"/like", nil, nil)
-		s.expect(http.StatusOK, 2, ada, "PATCH", "/v1/posts/"+root, map[string]string{"text": "Hello #Wine"}, nil)
+		s.Expect(http.StatusNoContent, 2, eve, "PUT", "/v1/posts/"+repost+"/like", nil, nil) // likes the original post
+		s.Expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/posts/"+root+"/like", nil, nil)
+		s.Expect(http.StatusOK, 2, ada, "PATCH", "/v1/posts/"+root, map[string]string{"text": "Hello #Wine"}, nil)
 		for _, i := range left {
 			s.markedBy(i, root, "likes", eve.ID)
-			s.shows(i, nil, "/v1/timelines/tags/grapes")
-			s.shows(i, nil, "/v1/timelines/tags/wine", root)
+			s.Shows(i, nil, "/v1/timelines/tags/grapes")
+			s.Shows(i, nil, "/v1/timelines/tags/wine", root)
 			s.historyIs(i, root, "Hello #Wine", "Hello #Grapes, says @bob")
 		}
-		s.expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/posts/"+root+"/repost", nil, nil)
-		s.shows(2, eve, "/v1/timelines/home", nested, reply)
-		s.expect(http.StatusNoContent, 0, bob, "PUT", "/v1/posts/"+root+"/repost", nil, nil)
+		s.Expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/posts/"+root+"/repost", nil, nil)
+		s.Shows(2, eve, "/v1/timelines/home", nested, reply)
+		s.Expect(http.StatusNoContent, 0, bob, "PUT", "/v1/posts/"+root+"/repost", nil, nil)
 		s.repostIn(2, eve, root)
 
-		s.start(1)
-		s.converge()
-		s.expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/posts/"+root, nil, nil)
+		s.Start(1)
+		s.Converge()
+		s.Expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/posts/"+root, nil, nil)
 		for i := range 3 {
-			s.shows(i, eve, "/v1/timelines/home", nested, reply)
-			s.shows(i, nil, "/v1/timelines/tags/wine")
-			s.shows(i, bob, "/v1/timelines/mentions")
+			s.Shows(i, eve, "/v1/timelines/home", nested, reply)
+			s.Shows(i, nil, "/v1/timelines/tags/wine")
+			s.Shows(i, bob, "/v1/timelines/mentions")
 			s.threadIs(i, eve, nested, []string{reply})
-			s.expect(http.StatusNotFound, i, eve, "GET", "/v1/posts/"+root+"/history", nil, nil)
-			s.expect(http.StatusNotFound, i, eve, "PUT", "/v1/posts/"+root+"/like", nil, nil)
-			s.expect(http.StatusNotFound, i, eve, "GET", "/v1/posts/"+root+"/thread", nil, nil)
+			s.Expect(http.StatusNotFound, i, eve, "GET", "/v1/posts/"+root+"/history", nil, nil)
+			s.Expect(http.StatusNotFound, i, eve, "PUT", "/v1/posts/"+root+"/like", nil, nil)
+			s.Expect(http.StatusNotFound, i, eve, "GET", "/v1/posts/"+root+"/thread", nil, nil)
 		}
-		s.converge()
+		s.Converge()
 	})
 }
 
 func (s *simulation) markedBy(i int, id, list string, want ...string) {
-	s.t.Helper()
-	s.eventually(fmt.Sprintf("node %d lists %s", i, list), func() error {
+	s.T.Helper()
+	s.Eventually(fmt.Sprintf("node %d lists %s", i, list), func() error {
 		var p social.Page[social.User]
-		s.expect(http.StatusOK, i, nil, "GET", "/v1/posts/"+id+"/"+list, nil, &p)
+		s.Expect(http.StatusOK, i, nil, "GET", "/v1/posts/"+id+"/"+list, nil, &p)
 		var got []string
 		for _, u := range p.Items {
 			got = append(got, u.ID)
@@ -143,10 +117,10 @@ func (s *simulation) markedBy(i int, id, list string, want ...string) {
 }
 
 func (s *simulation) threadIs(i int, who *account, id string, above []string, below ...string) {
-	s.t.Helper()
-	s.eventually(fmt.Sprintf("node %d shows the thread", i), func() error {
+	s.T.Helper()
+	s.Eventually(fmt.Sprintf("node %d shows the thread", i), func() error {
 		var thread tree
-		s.expect(http.StatusOK, i, who, "GET", "/v1/posts/"+id+"/thread", nil, &thread)
+		s.Expect(http.StatusOK, i, who, "GET", "/v1/posts/"+id+"/thread", nil, &thread)
 		up, down := idsOf(thread.Ancestors), idsOf(thread.Descendants)
 		if thread.Post.ID != id || !slices.Equal(up, above) || !slices.Equal(down, below) {
 			return fmt.Errorf("above %v, below %v; want %v and %v", up, down, above, below)
@@ -156,10 +130,10 @@ func (s *simulation) threadIs(i int, who *account, id string, above []string, be
 }
 
 func (s *simulation) historyIs(i int, id string, want ...string) {
-	s.t.Helper()
-	s.eventually(fmt.Sprintf("node %d tells the history", i), func() error {
+	s.T.Helper()
+	s.Eventually(fmt.Sprintf("node %d tells the history", i), func() error {
 		var p social.Page[social.PostVersion]
-		s.expect(http.StatusOK, i, nil, "GET", "/v1/posts/"+id+"/history", nil, &p)
+		s.Expect(http.StatusOK, i, nil, "GET", "/v1/posts/"+id+"/history", nil, &p)
 		var got []string
 		for _, v := range p.Items {
 			got = append(got, v.Text)
@@ -174,10 +148,10 @@ func (s *simulation) historyIs(i int, id string, want ...string) {
 // repostIn waits until a home shows one repost of a post, with the post in it, and
 // returns the repost's id.
 func (s *simulation) repostIn(i int, who *account, original string) (id string) {
-	s.t.Helper()
-	s.eventually("a repost is in a home", func() error {
+	s.T.Helper()
+	s.Eventually("a repost is in a home", func() error {
 		var p postPage
-		s.expect(http.StatusOK, i, who, "GET", "/v1/timelines/home", nil, &p)
+		s.Expect(http.StatusOK, i, who, "GET", "/v1/timelines/home", nil, &p)
 		id = ""
 		for _, p := range p.Items {
 			if p.RepostOf != original {
@@ -201,7 +175,7 @@ func (s *simulation) repostIn(i int, who *account, original string) (id string) 
 func TestInvalidPostInputIsReportedOnEveryRoute(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		id := s.publish(0, ada, "x", "", social.Direct)
 		for _, c := range []struct {
 			want         int
@@ -227,7 +201,7 @@ func TestInvalidPostInputIsReportedOnEveryRoute(t *testing.T) {
 			{http.StatusOK, nil, "GET", "/v1/users/@ada/posts?tag=x&replies=false&cursor=~" + id},
 			{http.StatusUnauthorized, nil, "GET", "/v1/timelines/mentions"},
 		} {
-			if got := s.do(0, c.who, c.method, c.path, nil, nil); got != c.want {
+			if got := s.Do(0, c.who, c.method, c.path, nil, nil); got != c.want {
 				t.Errorf("%s %s: %d, want %d", c.method, c.path, got, c.want)
 			}
 		}

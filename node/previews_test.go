@@ -1,9 +1,7 @@
 package node_test
 
 import (
-	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -13,13 +11,6 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 )
-
-// fakeWeb replaces the web in simulations. Each page's title is its URL.
-type fakeWeb struct{}
-
-func (fakeWeb) Get(_ context.Context, url string) (string, io.ReadCloser, error) {
-	return "text/html", io.NopCloser(strings.NewReader("<title>" + url + "</title>")), nil
-}
 
 func TestLocalPageGetsPreviewIfOperatorAllows(t *testing.T) {
 	t.Parallel()

@@ -10,35 +10,36 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
 )
 
 // homeOf returns the posts of a user's home timeline, as a node encodes them for a request without
 // a session.
 func (w *community) homeOf(name string, node int, query string) string {
-	w.t.Helper()
+	w.T.Helper()
 	var home struct{ Items json.RawMessage }
 	who := &account{}
-	who.Session.Token = w.tokens[name]
-	w.expect(http.StatusOK, node, who, "GET", "/v1/timelines/home"+query, nil, &home)
+	who.Session.Token = w.Tokens[name]
+	w.Expect(http.StatusOK, node, who, "GET", "/v1/timelines/home"+query, nil, &home)
 	return string(home.Items)
 }
 
 // profileOf returns an account with its counts, likewise.
 func (w *community) profileOf(name string, node int, query string) string {
-	w.t.Helper()
+	w.T.Helper()
 	var profile json.RawMessage
-	w.expect(http.StatusOK, node, nil, "GET", "/v1/users/@"+name+query, nil, &profile)
+	w.Expect(http.StatusOK, node, nil, "GET", "/v1/users/@"+name+query, nil, &profile)
 	return string(profile)
 }
 
 func TestRemoteRowCacheReflectsEveryChange(t *testing.T) {
 	withCommunity(t, 6, func(w *community) {
-		ctx, ada, bob := w.t.Context(), w.as("ada", 1), w.as("bob", 2)
-		w.succeeds(ada.Follow(ctx, "me", "@bob"))
-		post, other := w.postText("bob", 3, "grapes"), w.postText("bob", 4, "olives")
+		ctx, ada, bob := w.T.Context(), w.As("ada", 1), w.As("bob", 2)
+		w.Succeeds(ada.Follow(ctx, "me", "@bob"))
+		post, other := w.PostText("bob", 3, "grapes"), w.PostText("bob", 4, "olives")
 		moderate := func(act social.Act) func() error {
 			return func() error {
-				return errorOf(w.as("mia", 5).Moderate(ctx, social.NewAction{Action: act, User: "@bob", Reason: "the rules"}))
+				return simcluster.ErrorOf(w.As("mia", 5).Moderate(ctx, social.NewAction{Action: act, User: "@bob", Reason: "the rules"}))
 			}
 		}
 		shown := func(node int, query string) string {
@@ -49,10 +50,10 @@ func TestRemoteRowCacheReflectsEveryChange(t *testing.T) {
 			name string
 			do   func() error
 		}{
-			{"a post", func() error { return errorOf(bob.Post(ctx, client.NewPost{Text: "figs"})) }},
-			{"an edit", func() error { return errorOf(bob.EditPost(ctx, post, "sour grapes")) }},
+			{"a post", func() error { return simcluster.ErrorOf(bob.Post(ctx, client.NewPost{Text: "figs"})) }},
+			{"an edit", func() error { return simcluster.ErrorOf(bob.EditPost(ctx, post, "sour grapes")) }},
 			{"a like", func() error { return ada.Like(ctx, post) }},
-			{"a like by another", func() error { return w.as("mia", 0).Like(ctx, post) }},
+			{"a like by another", func() error { return w.As("mia", 0).Like(ctx, post) }},
 			{"a bookmark", func() error { return ada.Bookmark(ctx, post) }},
 			{"a repost", func() error { return ada.Repost(ctx, post) }},
 			{"a deletion", func() error { return bob.DeletePost(ctx, other) }},
@@ -64,24 +65,24 @@ func TestRemoteRowCacheReflectsEveryChange(t *testing.T) {
 			{"a block", func() error { return ada.BlockUser(ctx, "me", "@bob") }},
 			{"its end", func() error { return ada.UnblockUser(ctx, "me", "@bob") }},
 			{"a follow", func() error { return ada.Follow(ctx, "me", "@bob") }},
-			{"a follower", func() error { return w.as("mia", 0).Follow(ctx, "me", "@ada") }},
+			{"a follower", func() error { return w.As("mia", 0).Follow(ctx, "me", "@ada") }},
 		} {
-			w.succeeds(change.do())
+			w.Succeeds(change.do())
 			time.Sleep(time.Second) // a lease
 			want := shown(0, "?consistency=quorum")
 			if want == before {
-				w.t.Errorf("%s changes nothing", change.name)
+				w.T.Errorf("%s changes nothing", change.name)
 			}
 			before = want
-			for node := range 2 * len(w.nodes) {
+			for node := range 2 * len(w.Nodes) {
 				if got := shown(node/2, ""); got != want {
-					w.t.Fatalf("after %s, node %d shows\n%s, want\n%s", change.name, node/2, got, want)
+					w.T.Fatalf("after %s, node %d shows\n%s, want\n%s", change.name, node/2, got, want)
 				}
 			}
 		}
-		w.succeeds(ada.LogOut(ctx))
-		for node := range w.nodes {
-			w.refused(http.StatusUnauthorized, "")(w.as("ada", node).Home(ctx, firstPage))
+		w.Succeeds(ada.LogOut(ctx))
+		for node := range w.Nodes {
+			w.Refused(http.StatusUnauthorized, "")(w.As("ada", node).Home(ctx, firstPage))
 		}
 	})
 }
@@ -90,24 +91,24 @@ func TestRereadingHomeTakesAtMostOneRequestPerPeer(t *testing.T) {
 	withCommunity(t, 6, func(w *community) {
 		for i := range 20 {
 			name := fmt.Sprint("author", i)
-			w.tokens[name] = w.signUp(i%6, name).Session.Token
-			w.succeeds(w.as("ada", 0).Follow(w.t.Context(), "me", "@"+name))
-			w.succeeds(w.as(name, 0).Post(w.t.Context(), client.NewPost{Text: "news"}))
+			w.Tokens[name] = w.SignUp(i%6, name).Session.Token
+			w.Succeeds(w.As("ada", 0).Follow(w.T.Context(), "me", "@"+name))
+			w.Succeeds(w.As(name, 0).Post(w.T.Context(), client.NewPost{Text: "news"}))
 		}
-		w.settle()
-		for node, n := range w.nodes {
+		w.Settle()
+		for node, n := range w.Nodes {
 			for range 5 { // rows from hedged reads are not cached
 				w.homeOf("ada", node, "")
 			}
 			time.Sleep(6 * time.Second)
-			w.net.ResetTraffic()
+			w.Net.ResetTraffic()
 			if home := w.homeOf("ada", node, ""); strings.Count(home, `"news"`) != 20 {
-				w.t.Fatalf("the home is %s", home)
+				w.T.Fatalf("the home is %s", home)
 			}
-			for flow, sent := range w.net.Traffic() {
+			for flow, sent := range w.Net.Traffic() {
 				reads := flow.Protocol == "replica/read" || flow.Protocol == "replica/lookup/2" || flow.Protocol == "replica/fill/4"
-				if flow.From == n.id && (reads || flow.Protocol == "replica/renew/4" && sent.Messages > 1) {
-					w.t.Errorf("%v: %d requests", flow, sent.Messages)
+				if flow.From == n.Name && (reads || flow.Protocol == "replica/renew/4" && sent.Messages > 1) {
+					w.T.Errorf("%v: %d requests", flow, sent.Messages)
 				}
 			}
 		}

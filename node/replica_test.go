@@ -21,6 +21,7 @@ import (
 	"grapevine/node/export/tables"
 	"grapevine/services/search/text"
 	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
 )
 
 // TestSQLReplicaMatchesCluster holds although nodes fail while the replica follows the feed, and
@@ -32,17 +33,17 @@ func TestSQLReplicaMatchesCluster(t *testing.T) {
 	rough.Loss, rough.MaxDelay = 0.05, 50*time.Millisecond
 	dir := t.TempDir()
 	simulate(t, 3, rough, func(s *simulation) {
-		if w := s.send(0, theOperator(), "POST", "/v1/bulk", historicalData()); w.Code != http.StatusOK || !strings.Contains(w.Body.String(), `"refused":0`) {
+		if w := s.Send(0, simcluster.TheOperator(), "POST", "/v1/bulk", historicalData()); w.Code != http.StatusOK || !strings.Contains(w.Body.String(), `"refused":0`) {
 			t.Fatalf("%d %s", w.Code, w.Body)
 		}
 		var people []*account
 		for i := range 6 {
-			people = append(people, s.signUp(i%3, fmt.Sprint("person", i)))
+			people = append(people, s.SignUp(i%3, fmt.Sprint("person", i)))
 		}
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-		s.expect(http.StatusCreated, 0, ada, "POST", "/v1/users/me/friends", map[string]string{"friend": "@bob"}, nil)
-		s.expect(http.StatusCreated, 0, bob, "POST", "/v1/users/me/friends", map[string]string{"friend": "@ada"}, nil)
-		s.converge()
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/users/me/friends", map[string]string{"friend": "@bob"}, nil)
+		s.Expect(http.StatusCreated, 0, bob, "POST", "/v1/users/me/friends", map[string]string{"friend": "@ada"}, nil)
+		s.Converge()
 		var acting sync.WaitGroup
 		for i, who := range people {
 			acting.Go(func() { s.randomActivity(who, people, rand.New(rand.NewPCG(uint64(i), 1))) })
@@ -51,16 +52,16 @@ func TestSQLReplicaMatchesCluster(t *testing.T) {
 		for i := range 8 {
 			switch i {
 			case 2:
-				s.crash(2)
+				s.Crash(2)
 			case 5:
-				s.start(2)
+				s.Start(2)
 			}
 			s.replicate(file, i%2, 700*time.Millisecond)
 		}
 		acting.Wait()
-		s.expect(http.StatusNoContent, 1, people[5], "DELETE", "/v1/users/me", nil, nil)
-		s.nothingRemains(people[5], nil)
-		s.converge()
+		s.Expect(http.StatusNoContent, 1, people[5], "DELETE", "/v1/users/me", nil, nil)
+		s.NothingRemains(people[5], nil)
+		s.Converge()
 		s.replicate(file, 1, 0)
 		whole := filepath.Join(dir, "whole.db")
 		s.replicate(whole, 2, 0)
@@ -73,7 +74,7 @@ func TestSQLReplicaMatchesCluster(t *testing.T) {
 		}
 		for _, by := range []string{social.ByDay, social.ByWeek, social.ByMonth} {
 			var figures client.Insights
-			s.expect(http.StatusOK, 0, theOperator(), "GET", "/v1/cluster/insights?by="+by, nil, &figures)
+			s.Expect(http.StatusOK, 0, simcluster.TheOperator(), "GET", "/v1/cluster/insights?by="+by, nil, &figures)
 			if figures.Coverage.Answered != figures.Coverage.Asked {
 				t.Fatalf("insights of %+v", figures.Coverage)
 			}
@@ -104,12 +105,12 @@ func historicalData() string {
 // rejected.
 func (s *simulation) randomActivity(who *account, people []*account, random *rand.Rand) {
 	var list struct{ ID string }
-	s.expect(http.StatusCreated, 0, who, "POST", "/v1/lists", map[string]string{"title": "friends"}, &list)
+	s.Expect(http.StatusCreated, 0, who, "POST", "/v1/lists", map[string]string{"title": "friends"}, &list)
 	posts := []string{s.publish(0, who, "a first #grape", "", social.Public)}
 	for n := range 60 {
 		a := randomActions[random.IntN(len(randomActions))]
 		fill := strings.NewReplacer("{text}", fmt.Sprintf("%d of the #grape for @person%d", n, random.IntN(5)), "{post}", posts[random.IntN(len(posts))], "{user}", people[random.IntN(len(people))].ID, "{list}", list.ID)
-		w := s.send(random.IntN(2), who, a.method, fill.Replace(a.path), fill.Replace(a.body))
+		w := s.Send(random.IntN(2), who, a.method, fill.Replace(a.path), fill.Replace(a.body))
 		var made struct{ ID string }
 		if a.path == "/v1/posts" && w.Code == http.StatusCreated && json.Unmarshal(w.Body.Bytes(), &made) == nil {
 			posts = append(posts, made.ID)
@@ -120,13 +121,13 @@ func (s *simulation) randomActivity(who *account, people []*account, random *ran
 
 // replicate makes a replica follow a node for the duration d or, if d is 0, until it has caught up.
 func (s *simulation) replicate(file string, node int, d time.Duration) {
-	s.t.Helper()
+	s.T.Helper()
 	m, err := sqlreplica.Open(context.Background(), "sqlite:"+file, true)
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	defer m.Close()
-	api := client.New("http://node", client.WithHTTPClient(&http.Client{Transport: direct{s.nodes[node].Handler()}}), client.WithToken(config.Secret{1}.OperatorToken()))
+	api := client.New("http://node", client.WithHTTPClient(&http.Client{Transport: s.Nodes[node]}), client.WithToken(config.Secret{1}.OperatorToken()))
 	err = m.Follow(context.Background(), func(ctx context.Context, f client.FeedOptions, take func(client.Change) error) error {
 		if d > 0 {
 			var cancel context.CancelFunc
@@ -136,7 +137,7 @@ func (s *simulation) replicate(file string, node int, d time.Duration) {
 		return api.Changes(ctx, f, take)
 	}, d == 0)
 	if d == 0 && err != nil {
-		s.t.Fatalf("node %d: %v", node, err)
+		s.T.Fatalf("node %d: %v", node, err)
 	}
 }
 
@@ -215,7 +216,7 @@ func (r replicaDB) hasPosts(s *simulation, who *account) {
 			Items []social.Post
 			Next  string
 		}
-		s.expect(http.StatusOK, 0, who, "GET", "/v1/users/me/posts?limit=100&cursor="+next, nil, &page)
+		s.Expect(http.StatusOK, 0, who, "GET", "/v1/users/me/posts?limit=100&cursor="+next, nil, &page)
 		for _, p := range page.Items {
 			if p.RepostOf == "" {
 				want = append(want, p.ID+" "+p.Text)

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/node/client"
-	"grapevine/node/config"
 	"grapevine/services/social"
 	"grapevine/testnet/testenv"
 )
@@ -41,44 +37,29 @@ func TestRestoredClusterRepliesLikeOriginal(t *testing.T) {
 				time.Sleep(time.Minute) // until fan-out is complete
 				before := w.answers()
 				if len(before) < 2000 {
-					s.t.Fatalf("only %d answers are compared", len(before))
+					s.T.Fatalf("only %d answers are compared", len(before))
 				}
-				if _, err := s.operator().BackUp(s.t.Context(), file, false, nil); err != nil {
-					s.t.Fatal(err)
+				if _, err := s.Operator().BackUp(s.T.Context(), file, false, nil); err != nil {
+					s.T.Fatal(err)
 				}
 
-				scattered.open(s.t, lan, nil).run(func(fresh *simulation) {
-					if _, err := fresh.operator().RestoreAll(s.t.Context(), file, false, nil); err != nil {
-						s.t.Fatal(err)
+				scattered.open(s.T, lan, nil).run(func(fresh *simulation) {
+					if _, err := fresh.Operator().RestoreAll(s.T.Context(), file, false, nil); err != nil {
+						s.T.Fatal(err)
 					}
-					mustValue(fresh.operator().ReleaseOverdue(s.t.Context(), social.OverdueQuery{}))
+					mustValue(fresh.Operator().ReleaseOverdue(s.T.Context(), social.OverdueQuery{}))
 					time.Sleep(time.Minute)
 					w.simulation = fresh
 					for op, what := range compare(w.answers(), before) {
-						s.t.Errorf("%s: %s", op, strings.NewReplacer("with what is hidden:   ", "restored:", "without what is hidden:", "before:  ").Replace(what))
+						s.T.Errorf("%s: %s", op, strings.NewReplacer("with what is hidden:   ", "restored:", "without what is hidden:", "before:  ").Replace(what))
 					}
 					for url, events := range fresh.hooks.got {
-						s.t.Errorf("%s is sent %d events again", url, len(events))
+						s.T.Errorf("%s is sent %d events again", url, len(events))
 					}
 				})
 			})
 		})
 	}
-}
-
-// direct passes a client's requests to a node without a network.
-type direct struct{ to http.Handler }
-
-func (d direct) RoundTrip(r *http.Request) (*http.Response, error) {
-	served := httptest.NewRequestWithContext(r.Context(), r.Method, r.URL.RequestURI(), r.Body)
-	served.Header, served.ContentLength = r.Header, r.ContentLength
-	w := httptest.NewRecorder()
-	d.to.ServeHTTP(w, served)
-	return w.Result(), nil
-}
-
-func (s *simulation) operator() *client.Client {
-	return client.New("http://node-a", client.WithHTTPClient(&http.Client{Transport: direct{s.nodes[0].Handler()}}), client.WithToken(config.Secret{1}.OperatorToken()))
 }
 
 // randomActions are performed by any user, or by the author of the target post.
@@ -116,7 +97,7 @@ var randomActions = []struct {
 
 // runRandomActions makes users perform random actions. Some are rejected.
 func (w *world) runRandomActions(random *rand.Rand, acts int) {
-	w.t.Helper()
+	w.T.Helper()
 	words := []string{"@ada", "@eve", "@friend", "@follower", "@mentioned", "#grape", "#hush", "#late", "a common thing", "and more"}
 	living := slices.DeleteFunc(slices.Clone(people), func(name string) bool { return name == "deleted" })
 	pick := func(from []string) string { return from[random.IntN(len(from))] }
@@ -136,8 +117,8 @@ func (w *world) runRandomActions(random *rand.Rand, acts int) {
 		if a.path != "/v1/posts" {
 			out = nil
 		}
-		if code := w.do(0, w.who[who], a.method, fill.Replace(a.path), body, out); code >= 500 {
-			w.t.Fatalf("%s %s: %d", a.method, a.path, code)
+		if code := w.Do(0, w.who[who], a.method, fill.Replace(a.path), body, out); code >= 500 {
+			w.T.Fatalf("%s %s: %d", a.method, a.path, code)
 		}
 		if made.ID != "" {
 			name := fmt.Sprint("random-", n)
@@ -154,7 +135,7 @@ var timeDependent = regexp.MustCompile(`"exported_at":"[^"]*"|"oldest_seconds":\
 // answers returns the replies that some viewers get from all read-only operations, except those
 // about the cluster.
 func (w *world) answers() []recordedReply {
-	w.t.Helper()
+	w.T.Helper()
 	var all []recordedReply
 	for _, viewer := range []string{visitor, "ada", "eve", "follower", "mentioned", "muter"} {
 		v := &viewing{world: w, viewer: viewer}

@@ -77,7 +77,7 @@ func TestOneNodeBacksUpTheClusterEachTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	simulateBackedUp(t, 4, lan, v.of, func(s *simulation) {
-		s.signUp(0, "ada")
+		s.SignUp(0, "ada")
 		time.Sleep(time.Minute)
 		v.expect("at once", "node-a")
 		time.Sleep(backupEvery)
@@ -119,11 +119,11 @@ func TestAnotherNodeBacksUpWhileTheFirstIsDown(t *testing.T) {
 	v := newBackupDir(t)
 	simulateBackedUp(t, 3, lan, v.of, func(s *simulation) {
 		time.Sleep(time.Minute)
-		s.crash(0)
+		s.Crash(0)
 		time.Sleep(backupEvery)
 		v.expect("without the first", "node-a", "node-b")
-		s.start(0)
-		s.converge()
+		s.Start(0)
+		s.Converge()
 		time.Sleep(backupEvery)
 		v.expect("with it again", "node-a", "node-b", "node-a")
 	})
@@ -143,11 +143,11 @@ func TestBothSidesOfASplitBackUpAndOneNodeAfterwards(t *testing.T) {
 	v := newBackupDir(t)
 	simulateBackedUp(t, 3, lan, func(node int) archive.Storage { return slowStorage{v.of(node)} }, func(s *simulation) {
 		time.Sleep(time.Minute)
-		s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
+		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})
 		time.Sleep(backupEvery)
 		v.expect("while split", "node-a", "node-a", "node-b")
-		s.net.Heal()
-		s.converge()
+		s.Net.Heal()
+		s.Converge()
 		time.Sleep(backupEvery)
 		v.expect("healed", "node-a", "node-b", "node-a")
 	})
@@ -160,7 +160,7 @@ func TestEachNodeMayHaveADirectoryOfItsOwn(t *testing.T) {
 		time.Sleep(backupEvery + time.Minute)
 		own[0].expect("the first", "node-a", "node-a")
 		own[1].expect("the second")
-		s.crash(0)
+		s.Crash(0)
 		time.Sleep(backupEvery)
 		own[1].expect("the second without the first", "node-b")
 		own[2].expect("the third")
@@ -201,16 +201,16 @@ func TestANodeThatCannotWriteLeavesTheBackupToAnother(t *testing.T) {
 
 // complaints returns the nodes that report backup problems.
 func (s *simulation) complaints() (by []string) {
-	s.t.Helper()
-	for i, n := range s.nodes {
-		if !n.up {
+	s.T.Helper()
+	for i, n := range s.Nodes {
+		if !n.Up {
 			continue
 		}
 		var h client.Health
-		s.expect(200, i, nil, "GET", "/v1/cluster/health", nil, &h)
+		s.Expect(200, i, nil, "GET", "/v1/cluster/health", nil, &h)
 		for _, p := range h.Problems {
 			if strings.Contains(p.What, "backup") {
-				by = append(by, fmt.Sprint(n.id, ": ", p.What))
+				by = append(by, fmt.Sprint(n.Name, ": ", p.What))
 			}
 		}
 	}

@@ -25,17 +25,17 @@ type found struct {
 }
 
 func (s *simulation) search(i int, who *account, query string, out any) {
-	s.t.Helper()
-	s.expect(http.StatusOK, i, who, "GET", "/v1/search?"+query, nil, out)
+	s.T.Helper()
+	s.Expect(http.StatusOK, i, who, "GET", "/v1/search?"+query, nil, out)
 }
 
 // finds waits until a search on a node finds exactly these texts, newest first, in
 // all partitions.
 func (s *simulation) finds(i int, who *account, q string, texts ...string) {
-	s.t.Helper()
-	s.eventually(fmt.Sprintf("node %d finds %q", i, q), func() error {
+	s.T.Helper()
+	s.Eventually(fmt.Sprintf("node %d finds %q", i, q), func() error {
 		var page found
-		if code := s.do(i, who, "GET", "/v1/search?sort=newest&q="+url.QueryEscape(q), nil, &page); code != http.StatusOK {
+		if code := s.Do(i, who, "GET", "/v1/search?sort=newest&q="+url.QueryEscape(q), nil, &page); code != http.StatusOK {
 			return fmt.Errorf("status %d", code) // no node has an index yet
 		}
 		got := []string{}
@@ -52,12 +52,12 @@ func (s *simulation) finds(i int, who *account, q string, texts ...string) {
 func TestPostIsSearchableOnAllNodesAndAfterCrash(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
-		s.expect(http.StatusNoContent, 2, bob, "PUT", "/v1/users/"+bob.ID+"/following/@ada", nil, nil)
-		first := s.post(0, ada, "The grapes of <wrath> #steinbeck")
-		s.post(1, bob, "a grape a day")
+		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "eve")
+		s.Expect(http.StatusNoContent, 2, bob, "PUT", "/v1/users/"+bob.ID+"/following/@ada", nil, nil)
+		first := s.Post(0, ada, "The grapes of <wrath> #steinbeck")
+		s.Post(1, bob, "a grape a day")
 		for text, v := range map[string]string{"grape for @eve": "direct", "grapes for followers": "followers"} {
-			s.expect(http.StatusCreated, 2, ada, "POST", "/v1/posts", map[string]string{"text": text, "visibility": v}, nil)
+			s.Expect(http.StatusCreated, 2, ada, "POST", "/v1/posts", map[string]string{"text": text, "visibility": v}, nil)
 		}
 		for i := range 3 {
 			s.finds(i, nil, "grape", "a grape a day", "The grapes of <wrath> #steinbeck")
@@ -73,22 +73,22 @@ func TestPostIsSearchableOnAllNodesAndAfterCrash(t *testing.T) {
 		}
 		s.searchUsersAndTags(ada)
 
-		s.expect(http.StatusOK, 1, ada, "PATCH", "/v1/posts/"+first, map[string]string{"text": "the raisins"}, nil)
+		s.Expect(http.StatusOK, 1, ada, "PATCH", "/v1/posts/"+first, map[string]string{"text": "the raisins"}, nil)
 		for i := range 3 {
 			s.finds(i, nil, "raisin", "the raisins")
 			s.finds(i, nil, "wrath")
 		}
-		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/posts/"+first, nil, nil)
+		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/posts/"+first, nil, nil)
 		s.finds(2, ada, "raisin")
-		s.crash(1)
-		s.post(0, bob, "a grape for those that are left")
+		s.Crash(1)
+		s.Post(0, bob, "a grape for those that are left")
 		for _, i := range []int{0, 2} {
 			s.finds(i, nil, "grape", "a grape for those that are left", "a grape a day")
 		}
-		s.start(1) // with an empty index, which it rebuilds from its rows
-		s.converge()
+		s.Start(1) // with an empty index, which it rebuilds from its rows
+		s.Converge()
 		s.finds(1, nil, "grape", "a grape for those that are left", "a grape a day")
-		s.expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/users/@bob", nil, nil)
+		s.Expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/users/@bob", nil, nil)
 		for i := range 3 {
 			s.finds(i, nil, "grape")
 		}
@@ -97,9 +97,9 @@ func TestPostIsSearchableOnAllNodesAndAfterCrash(t *testing.T) {
 
 // searchUsersAndTags searches for users and tags.
 func (s *simulation) searchUsersAndTags(ada *account) {
-	s.t.Helper()
+	s.T.Helper()
 	for i := range 3 {
-		s.eventually("users and tags are found", func() error {
+		s.Eventually("users and tags are found", func() error {
 			var users page
 			s.search(i, nil, "type=users&q=@AD", &users)
 			var tags struct {
@@ -120,20 +120,20 @@ func (s *simulation) searchUsersAndTags(ada *account) {
 func TestInvalidSearchQueryNamesTheError(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
-		s.eventually("the index is there", func() error {
-			if code := s.do(0, nil, "GET", "/v1/search?q=a", nil, nil); code != http.StatusOK {
+		s.Eventually("the index is there", func() error {
+			if code := s.Do(0, nil, "GET", "/v1/search?q=a", nil, nil); code != http.StatusOK {
 				return fmt.Errorf("status %d", code)
 			}
 			return nil
 		})
 		for _, query := range []string{"q=", "q=a&author=@nobody", "q=a&cursor=x", "type=users&q=a&tag=b", "q=%00%FF"} {
-			if code := s.do(0, nil, "GET", "/v1/search?"+query, nil, nil); code != http.StatusUnprocessableEntity && code != http.StatusBadRequest {
-				s.t.Errorf("%s: status %d", query, code)
+			if code := s.Do(0, nil, "GET", "/v1/search?"+query, nil, nil); code != http.StatusUnprocessableEntity && code != http.StatusBadRequest {
+				s.T.Errorf("%s: status %d", query, code)
 			}
 		}
 		for _, typed := range []string{"(a", `12" a`, "-a", "a OR", "a b", ":)", "a) \\", "READY OR NOT"} {
 			for _, kind := range []string{"posts", "users", "tags"} {
-				s.expect(http.StatusOK, 0, nil, "GET", "/v1/search?type="+kind+"&q="+url.QueryEscape(typed), nil, nil)
+				s.Expect(http.StatusOK, 0, nil, "GET", "/v1/search?type="+kind+"&q="+url.QueryEscape(typed), nil, nil)
 			}
 		}
 	})

@@ -13,22 +13,22 @@ import (
 func TestASubscriberIsNotifiedOnceOfAPostFromTheOtherSideOfASplit(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-		s.converge()
-		s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
+		s.Converge()
+		s.Net.Partition([]p2p.NodeID{s.Nodes[0].Name}, []p2p.NodeID{s.Nodes[1].Name, s.Nodes[2].Name})
 		time.Sleep(5 * time.Second)
-		s.post(1, bob, "before")
+		s.Post(1, bob, "before")
 		time.Sleep(time.Second)
-		s.expect(http.StatusNoContent, 0, ada, "PATCH", "/v1/users/me/following/@bob/options", social.FollowPatch{Notify: new(true)}, nil)
+		s.Expect(http.StatusNoContent, 0, ada, "PATCH", "/v1/users/me/following/@bob/options", social.FollowPatch{Notify: new(true)}, nil)
 		time.Sleep(time.Second)
-		s.post(1, bob, "after")
+		s.Post(1, bob, "after")
 		time.Sleep(time.Second)
-		s.net.Heal()
-		s.converge()
-		for i := range s.nodes {
-			s.eventually("the notification arrives", func() error {
+		s.Net.Heal()
+		s.Converge()
+		for i := range s.Nodes {
+			s.Eventually("the notification arrives", func() error {
 				var inbox social.Page[social.Notification[*social.Post]]
-				s.expect(http.StatusOK, i, ada, "GET", "/v1/notifications", nil, &inbox)
+				s.Expect(http.StatusOK, i, ada, "GET", "/v1/notifications", nil, &inbox)
 				if len(inbox.Items) != 1 || inbox.Items[0].Kind != social.NotifyNewPost || inbox.Items[0].Post.Text != "after" {
 					return fmt.Errorf("node %d has %+v", i, inbox.Items)
 				}

@@ -55,9 +55,9 @@ func TestNoValidOrInvalidRequestBreaksTheNode(t *testing.T) {
 	scattered.simulate(t, lan, func(s *simulation) {
 		f := &surface{simulation: s, random: rand.New(rand.NewPCG(*surfaceSeed, 0)), sent: map[int]int{}}
 		var raw json.RawMessage
-		s.expect(http.StatusOK, 0, nil, "GET", "/openapi.json", nil, &raw)
+		s.Expect(http.StatusOK, 0, nil, "GET", "/openapi.json", nil, &raw)
 		if err := json.Unmarshal(raw, &f.doc); err != nil {
-			s.t.Fatal(err)
+			s.T.Fatal(err)
 		}
 		f.accounts()
 		operations := f.doc.operations()
@@ -70,10 +70,10 @@ func TestNoValidOrInvalidRequestBreaksTheNode(t *testing.T) {
 				}
 			}
 		}
-		s.t.Logf("%d operations, requests by status: %v", len(operations), f.sent)
+		s.T.Logf("%d operations, requests by status: %v", len(operations), f.sent)
 		for _, status := range []int{200, 201, 204, 400, 401, 404, 413, 422} {
 			if f.sent[status] == 0 {
-				s.t.Errorf("no request came to %d: the requests are not what they are meant to be", status)
+				s.T.Errorf("no request came to %d: the requests are not what they are meant to be", status)
 			}
 		}
 	})
@@ -82,19 +82,19 @@ func TestNoValidOrInvalidRequestBreaksTheNode(t *testing.T) {
 // accounts creates new accounts to act for.
 func (f *surface) accounts() {
 	f.names += 2
-	f.ada, f.bob = f.signUp(0, fmt.Sprint("ada", f.names)), f.signUp(0, fmt.Sprint("bob", f.names))
-	f.post = f.simulation.post(0, f.ada, "a #grape")
+	f.ada, f.bob = f.SignUp(0, fmt.Sprint("ada", f.names)), f.SignUp(0, fmt.Sprint("bob", f.names))
+	f.post = f.simulation.Post(0, f.ada, "a #grape")
 }
 
 // resetRules reverts the community rules that earlier requests have set.
 func (f *surface) resetRules() {
 	var op account
 	op.Session.Token = config.Secret{1}.OperatorToken()
-	f.expect(http.StatusOK, 0, &op, "PATCH", "/v1/moderation/settings", map[string]any{"newcomer_days": 0, "members_only": false}, nil)
+	f.Expect(http.StatusOK, 0, &op, "PATCH", "/v1/moderation/settings", map[string]any{"newcomer_days": 0, "members_only": false}, nil)
 	var filters page
-	f.expect(http.StatusOK, 0, &op, "GET", "/v1/moderation/filters", nil, &filters)
+	f.Expect(http.StatusOK, 0, &op, "GET", "/v1/moderation/filters", nil, &filters)
 	for _, filter := range filters.Items {
-		f.expect(http.StatusNoContent, 0, &op, "DELETE", "/v1/moderation/filters/"+filter.ID, nil, nil)
+		f.Expect(http.StatusNoContent, 0, &op, "DELETE", "/v1/moderation/filters/"+filter.ID, nil, nil)
 	}
 }
 
@@ -265,7 +265,7 @@ func (f *surface) value(name string, s *apiSchema) string {
 	of := func(v any) string {
 		b, err := json.Marshal(v)
 		if err != nil {
-			f.t.Fatal(err)
+			f.T.Fatal(err)
 		}
 		return string(b)
 	}
@@ -314,20 +314,20 @@ func (a *attempt) String() string {
 
 // send sends a request and checks the reply.
 func (f *surface) send(a attempt) {
-	f.t.Helper()
+	f.T.Helper()
 	path := a.op.path
 	for name, value := range a.path {
 		path = strings.ReplaceAll(path, "{"+name+"}", url.PathEscape(value))
 	}
-	ctx, cancel := context.WithTimeout(f.t.Context(), 20*time.Second) // virtual
+	ctx, cancel := context.WithTimeout(f.T.Context(), 20*time.Second) // virtual
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, a.op.method, "http://node"+path+"?"+a.query.Encode(), bytes.NewReader(a.body))
 	if err != nil {
-		f.t.Fatalf("%s: %v", &a, err)
+		f.T.Fatalf("%s: %v", &a, err)
 	}
 	r.Header, r.RemoteAddr = a.header, "192.0.2.1:1234"
 	w := httptest.NewRecorder()
-	f.nodes[0].Handler().ServeHTTP(w, r)
+	f.Nodes[0].Handler().ServeHTTP(w, r)
 	f.sent[w.Code]++
 	f.checkReply(&a, w)
 	if w.Code < 300 && a.op.method != "GET" && a.header.Get("Authorization") != "" {
@@ -339,19 +339,19 @@ func (f *surface) send(a attempt) {
 // unusable.
 func (f *surface) heal() {
 	for _, who := range []*account{f.ada, f.bob} {
-		if f.do(0, who, "GET", "/v1/timelines/home", nil, nil) != http.StatusOK {
+		if f.Do(0, who, "GET", "/v1/timelines/home", nil, nil) != http.StatusOK {
 			f.accounts()
 			return
 		}
 	}
-	if f.do(0, f.ada, "GET", "/v1/posts/"+f.post, nil, nil) != http.StatusOK {
-		f.post = f.simulation.post(0, f.ada, "another #grape")
+	if f.Do(0, f.ada, "GET", "/v1/posts/"+f.post, nil, nil) != http.StatusOK {
+		f.post = f.simulation.Post(0, f.ada, "another #grape")
 	}
 }
 
 // checkReply checks that a reply is documented and well-formed.
 func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
-	f.t.Helper()
+	f.T.Helper()
 	if w.Code == http.StatusMovedPermanently || w.Code == http.StatusTemporaryRedirect || w.Code == http.StatusPermanentRedirect {
 		return // an empty segment of a path
 	}
@@ -359,23 +359,23 @@ func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
 		return p.In == "path" && (a.path[p.Name] == "" || strings.ContainsAny(a.path[p.Name], "/?#%"))
 	})
 	if a.op.Responses[fmt.Sprint(w.Code)] == nil && !pathBroken {
-		f.t.Errorf("%s: status %d is not documented: %s", a, w.Code, w.Body)
+		f.T.Errorf("%s: status %d is not documented: %s", a, w.Code, w.Body)
 	}
 	if odd := oddTimes(w.Body.String(), a.String()); odd != "" {
-		f.t.Errorf("%s: the reply has times without three decimals: %s", a, odd)
+		f.T.Errorf("%s: the reply has times without three decimals: %s", a, odd)
 	}
 	if w.Code < 400 {
 		return
 	}
 	var p client.Problem
 	if err := json.Unmarshal(w.Body.Bytes(), &p); err != nil || w.Header().Get("Content-Type") != "application/problem+json" || p.Status != w.Code || p.Detail == "" {
-		f.t.Errorf("%s: status %d is no problem: %v: %s", a, w.Code, err, w.Body)
+		f.T.Errorf("%s: status %d is no problem: %v: %s", a, w.Code, err, w.Body)
 	}
 	if w.Code >= 500 && w.Code != http.StatusServiceUnavailable {
-		f.t.Errorf("%s: status %d: %s", a, w.Code, w.Body)
+		f.T.Errorf("%s: status %d: %s", a, w.Code, w.Body)
 	}
 	if w.Code == http.StatusUnprocessableEntity && a.broken != "" && a.broken != "body" && !strings.HasPrefix(p.Field, a.broken) && f.mustNameBrokenPart(a, p.Field) {
-		f.t.Errorf("%s: %s is broken, and the problem names %q: %s", a, a.broken, p.Field, p.Detail)
+		f.T.Errorf("%s: %s is broken, and the problem names %q: %s", a, a.broken, p.Field, p.Detail)
 	}
 }
 
@@ -392,7 +392,7 @@ func (f *surface) mustNameBrokenPart(a *attempt, field string) bool {
 func TestTextRoundTripsUnchanged(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
+		ada := s.SignUp(0, "ada")
 		for _, text := range []string{
 			"<script>alert(1)</script>", `<img src=x onerror="alert('1')">`, "'; DROP TABLE users; --", `\u0041 \n "quoted" \`, "a\u0000b\u0007\u001b[31m",
 			"line\nline\u2028line", " \ttrailing \n", "\u202egnp.exe", "\ufeffmarked", "e\u0301 is not \u00e9", "\u212bngstr\u00f6m", "🍇👩‍👩‍👧‍👦", "{{.}} ${x} %s %00",
@@ -403,22 +403,22 @@ func TestTextRoundTripsUnchanged(t *testing.T) {
 				Text string `json:"text"`
 			}
 			time.Sleep(5 * time.Millisecond) // virtual time; timelines are ordered only to the millisecond
-			s.expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": text}, &posted)
-			s.expect(http.StatusOK, 0, nil, "GET", "/v1/posts/"+posted.ID, nil, &got)
+			s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": text}, &posted)
+			s.Expect(http.StatusOK, 0, nil, "GET", "/v1/posts/"+posted.ID, nil, &got)
 			var mine, thread page
-			s.expect(http.StatusOK, 0, ada, "GET", "/v1/timelines/home?limit=1", nil, &mine)
-			s.expect(http.StatusOK, 0, ada, "GET", "/v1/users/@ada/posts?limit=1", nil, &thread)
+			s.Expect(http.StatusOK, 0, ada, "GET", "/v1/timelines/home?limit=1", nil, &mine)
+			s.Expect(http.StatusOK, 0, ada, "GET", "/v1/users/@ada/posts?limit=1", nil, &thread)
 			for place, shown := range map[string]string{"the reply": posted.Text, "the post": got.Text, "home": mine.texts()[0], "the author's": thread.texts()[0]} {
 				if shown != text {
-					s.t.Errorf("%s: %.60q came back as %.60q", place, text, shown)
+					s.T.Errorf("%s: %.60q came back as %.60q", place, text, shown)
 				}
 			}
 			var u struct {
 				DisplayName string `json:"display_name"`
 				Bio         string `json:"bio"`
 			}
-			if s.do(0, ada, "PATCH", "/v1/users/@ada", map[string]string{"bio": text[:min(len(text), 100)]}, &u) == http.StatusOK && u.Bio != text[:min(len(text), 100)] {
-				s.t.Errorf("bio %q came back as %q", text, u.Bio)
+			if s.Do(0, ada, "PATCH", "/v1/users/@ada", map[string]string{"bio": text[:min(len(text), 100)]}, &u) == http.StatusOK && u.Bio != text[:min(len(text), 100)] {
+				s.T.Errorf("bio %q came back as %q", text, u.Bio)
 			}
 		}
 	})

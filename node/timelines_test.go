@@ -13,9 +13,9 @@ import (
 
 // holds waits until an account has this many rows of a family.
 func (s *simulation) holds(i int, who *account, f store.Family, want int) {
-	s.t.Helper()
-	s.eventually(schema.KindOf(f).Name, func() error {
-		n, err := s.nodes[i].Store().Count(s.t.Context(), schema.Of(f, who.ID, "", false, 100))
+	s.T.Helper()
+	s.Eventually(schema.KindOf(f).Name, func() error {
+		n, err := s.Nodes[i].Store().Count(s.T.Context(), schema.Of(f, who.ID, "", false, 100))
 		if err == nil && n != want {
 			err = fmt.Errorf("%d rows, want %d", n, want)
 		}
@@ -26,30 +26,30 @@ func (s *simulation) holds(i int, who *account, f store.Family, want int) {
 func TestEveryNodesHomeFollowsPostsFollowsAndDeletions(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob, eve := s.signUp(0, "ada"), s.signUp(0, "bob"), s.signUp(0, "eve")
+		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(0, "bob"), s.SignUp(0, "eve")
 		everywhere := func(want ...string) {
-			s.t.Helper()
-			for i := range s.nodes {
+			s.T.Helper()
+			for i := range s.Nodes {
 				s.homeShows(i, bob, want...)
 			}
 		}
-		s.post(0, eve, "before the follow")
+		s.Post(0, eve, "before the follow")
 		s.follows(bob, ada.ID)
-		first := s.post(1, ada, "first")
+		first := s.Post(1, ada, "first")
 		everywhere("first")
-		s.post(2, bob, "own")
+		s.Post(2, bob, "own")
 		s.follows(bob, eve.ID)
-		s.expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "to @eve", "visibility": "direct"}, nil)
-		s.expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "to @bob", "visibility": "direct"}, nil)
+		s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "to @eve", "visibility": "direct"}, nil)
+		s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "to @bob", "visibility": "direct"}, nil)
 		everywhere("to @bob", "own", "first", "before the follow")
 		s.holds(0, bob, schema.FamilyHome, 0)
-		if err := checkVerdict(s.explained(0, first+":@bob"), "the home timeline shows it, unless"); err != nil {
-			s.t.Error(err)
+		if err := checkVerdict(s.Explained(0, first+":@bob"), "the home timeline shows it, unless"); err != nil {
+			s.T.Error(err)
 		}
-		s.expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/posts/"+first, nil, nil)
-		s.expect(http.StatusNoContent, 2, bob, "DELETE", "/v1/users/@bob/following/@eve", nil, nil)
+		s.Expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/posts/"+first, nil, nil)
+		s.Expect(http.StatusNoContent, 2, bob, "DELETE", "/v1/users/@bob/following/@eve", nil, nil)
 		everywhere("to @bob", "own")
-		s.expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/users/@ada", nil, nil)
+		s.Expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/users/@ada", nil, nil)
 		everywhere("own")
 	})
 }
@@ -57,21 +57,21 @@ func TestEveryNodesHomeFollowsPostsFollowsAndDeletions(t *testing.T) {
 func TestAPostCostsTheSameBytesWithAnyNumberOfFollowers(t *testing.T) {
 	t.Parallel()
 	simulate(t, 6, lan, func(s *simulation) {
-		ada, followers := s.signUp(0, "ada"), 0
+		ada, followers := s.SignUp(0, "ada"), 0
 		cost := func(more int) (bytes, gossip int64) {
 			for range more {
 				followers++
-				reader := s.signUp(followers%6, fmt.Sprint("reader", followers))
-				s.expect(http.StatusNoContent, 0, reader, "PUT", "/v1/users/"+reader.ID+"/following/"+ada.ID, nil, nil)
-				s.expect(http.StatusOK, followers%6, reader, "GET", "/v1/timelines/home", nil, nil)
+				reader := s.SignUp(followers%6, fmt.Sprint("reader", followers))
+				s.Expect(http.StatusNoContent, 0, reader, "PUT", "/v1/users/"+reader.ID+"/following/"+ada.ID, nil, nil)
+				s.Expect(http.StatusOK, followers%6, reader, "GET", "/v1/timelines/home", nil, nil)
 			}
 			time.Sleep(time.Minute)
-			s.net.ResetTraffic()
+			s.Net.ResetTraffic()
 			for range 30 {
-				s.post(0, ada, "hello")
+				s.Post(0, ada, "hello")
 				time.Sleep(50 * time.Millisecond)
 			}
-			for flow, v := range s.net.Traffic() {
+			for flow, v := range s.Net.Traffic() {
 				if p2p.IsFloodTopic(flow.Protocol) {
 					gossip += v.Messages
 				}
@@ -83,9 +83,9 @@ func TestAPostCostsTheSameBytesWithAnyNumberOfFollowers(t *testing.T) {
 		}
 		few, gossip := cost(6)
 		many, _ := cost(94)
-		s.t.Logf("%d bytes with 6 followers, and %d with 100; %d messages of gossip for 30 posts", few, many, gossip)
+		s.T.Logf("%d bytes with 6 followers, and %d with 100; %d messages of gossip for 30 posts", few, many, gossip)
 		if gossip < 30 || many > few*5/4 {
-			s.t.Fail()
+			s.T.Fail()
 		}
 	})
 }
@@ -96,31 +96,31 @@ func TestHomesAndStreamsGetThePostsFromTheOtherSideOfASplit(t *testing.T) {
 		t.Run(fmt.Sprint("node ", lone, " is cut off"), func(t *testing.T) {
 			simulate(t, 5, lan, func(s *simulation) {
 				other := (lone + 1) % 5
-				ada, bob := s.signUp(0, "ada"), s.signUp(0, "bob")
+				ada, bob := s.SignUp(0, "ada"), s.SignUp(0, "bob")
 				s.follows(bob, ada.ID)
-				s.post(0, ada, "before")
-				s.converge()
-				for i := range s.nodes {
+				s.Post(0, ada, "before")
+				s.Converge()
+				for i := range s.Nodes {
 					s.homeShows(i, bob, "before")
 				}
 				open := s.listen(lone, bob, "home", "")
 				defer open.stop()
 				var rest []p2p.NodeID
 				for i := range 4 {
-					rest = append(rest, s.nodes[(other+i)%5].id)
+					rest = append(rest, s.Nodes[(other+i)%5].Name)
 				}
-				s.net.Partition([]p2p.NodeID{s.nodes[lone].id}, rest)
+				s.Net.Partition([]p2p.NodeID{s.Nodes[lone].Name}, rest)
 				time.Sleep(5 * time.Second)
 				device := &account{ID: ada.ID, Session: ada.Session}
-				s.expect(http.StatusCreated, lone, device, "POST", "/v1/posts", map[string]string{"text": "late", "visibility": "public"}, nil)
+				s.Expect(http.StatusCreated, lone, device, "POST", "/v1/posts", map[string]string{"text": "late", "visibility": "public"}, nil)
 				time.Sleep(5 * time.Minute)
 				left := s.listen(other, bob, "home", "")
-				s.post(other, ada, "early")
+				s.Post(other, ada, "early")
 				left.expectItems("home early")
 				left.stop()
-				s.net.Heal()
-				s.converge()
-				for i := range s.nodes {
+				s.Net.Heal()
+				s.Converge()
+				for i := range s.Nodes {
 					s.homeShows(i, bob, "early", "late", "before")
 				}
 				open.expectItems("home early", "home late")
@@ -135,19 +135,19 @@ func TestHomesAndStreamsGetThePostsFromTheOtherSideOfASplit(t *testing.T) {
 func TestStoredHomesAreRemovedOnceAllNodesAreKnownToBeUpgraded(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
-		ada := s.signUp(0, "ada")
-		post := s.post(0, ada, "kept")
+		ada := s.SignUp(0, "ada")
+		post := s.Post(0, ada, "kept")
 		w := store.Write{Mutations: []store.Mutation{{Key: schema.Merged(ada.ID, ada.ID), Op: store.Put}}}
 		for i := range 1200 { // more than one write removes
 			w.Mutations = append(w.Mutations, store.Mutation{Key: schema.Home(ada.ID, fmt.Sprint(post, i)), Op: store.Put})
 		}
-		if _, err := s.nodes[0].Store().Write(s.t.Context(), w); err != nil {
-			s.t.Fatal(err)
+		if _, err := s.Nodes[0].Store().Write(s.T.Context(), w); err != nil {
+			s.T.Fatal(err)
 		}
-		s.net.Partition([]p2p.NodeID{s.nodes[4].id}, []p2p.NodeID{s.nodes[0].id, s.nodes[1].id, s.nodes[2].id, s.nodes[3].id})
+		s.Net.Partition([]p2p.NodeID{s.Nodes[4].Name}, []p2p.NodeID{s.Nodes[0].Name, s.Nodes[1].Name, s.Nodes[2].Name, s.Nodes[3].Name})
 		time.Sleep(3 * time.Minute)
 		s.holds(0, ada, schema.FamilyMerged, 1)
-		s.net.Heal()
+		s.Net.Heal()
 		time.Sleep(2 * time.Minute)
 		s.holds(0, ada, schema.FamilyHome, 0)
 		s.holds(0, ada, schema.FamilyMerged, 0)

@@ -24,10 +24,10 @@ type trends struct {
 // trending waits until exactly these tags trend on a node, each as "tag posts
 // authors", counted in all partitions.
 func (s *simulation) trending(i int, want ...string) {
-	s.t.Helper()
-	s.eventually(fmt.Sprintf("node %d shows the trends", i), func() error {
+	s.T.Helper()
+	s.Eventually(fmt.Sprintf("node %d shows the trends", i), func() error {
 		var page trends
-		if code := s.do(i, nil, "GET", "/v1/trends/tags?limit=100", nil, &page); code != http.StatusOK {
+		if code := s.Do(i, nil, "GET", "/v1/trends/tags?limit=100", nil, &page); code != http.StatusOK {
 			return fmt.Errorf("status %d", code) // no node has counts yet
 		}
 		var got []string
@@ -44,32 +44,32 @@ func (s *simulation) trending(i int, want ...string) {
 func TestTagsTrendByAuthorCountOnAllNodesAndAfterCrash(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
-		first := s.post(0, ada, "one #wine of #Port")
-		s.post(1, bob, "another #Wine")
-		s.post(2, eve, "a third #wine")
+		ada, bob, eve := s.SignUp(0, "ada"), s.SignUp(1, "bob"), s.SignUp(2, "eve")
+		first := s.Post(0, ada, "one #wine of #Port")
+		s.Post(1, bob, "another #Wine")
+		s.Post(2, eve, "a third #wine")
 		for i := range 6 {
-			s.post(i%3, eve, fmt.Sprintf("loud #noise %d", i))
+			s.Post(i%3, eve, fmt.Sprintf("loud #noise %d", i))
 		}
-		s.expect(http.StatusCreated, 2, ada, "POST", "/v1/posts", map[string]string{"text": "hidden #wine", "visibility": "followers"}, nil)
+		s.Expect(http.StatusCreated, 2, ada, "POST", "/v1/posts", map[string]string{"text": "hidden #wine", "visibility": "followers"}, nil)
 		for i := range 3 {
 			s.trending(i, "wine 3 3", "noise 6 1", "port 1 1")
 		}
 
-		s.expect(http.StatusOK, 1, ada, "PATCH", "/v1/posts/"+first, map[string]string{"text": "rather #Port and #rum"}, nil)
+		s.Expect(http.StatusOK, 1, ada, "PATCH", "/v1/posts/"+first, map[string]string{"text": "rather #Port and #rum"}, nil)
 		for i := range 3 {
 			s.trending(i, "wine 2 2", "noise 6 1", "port 1 1", "rum 1 1")
 		}
-		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/posts/"+first, nil, nil)
-		s.crash(1)
+		s.Expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/posts/"+first, nil, nil)
+		s.Crash(1)
 		for _, i := range []int{0, 2} {
 			s.trending(i, "wine 2 2", "noise 6 1")
 		}
-		s.post(0, ada, "for those that are left #wine")
-		s.start(1) // with no counts; it rebuilds them from its rows
-		s.converge()
+		s.Post(0, ada, "for those that are left #wine")
+		s.Start(1) // with no counts; it rebuilds them from its rows
+		s.Converge()
 		s.trending(1, "wine 3 3", "noise 6 1")
-		s.expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/users/@eve", nil, nil)
+		s.Expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/users/@eve", nil, nil)
 		for i := range 3 {
 			s.trending(i, "wine 2 2")
 		}
@@ -81,13 +81,13 @@ func TestFailedOverPartitionIsNeverCountedTwice(t *testing.T) {
 	simulate(t, 4, lan, func(s *simulation) {
 		var authors []*account
 		for i := range 8 {
-			authors = append(authors, s.signUp(i%4, fmt.Sprintf("user%d", i)))
+			authors = append(authors, s.SignUp(i%4, fmt.Sprintf("user%d", i)))
 		}
 		for i, a := range authors {
-			s.post(i%4, a, "a #grape")
+			s.Post(i%4, a, "a #grape")
 		}
 		s.trending(0, "grape 8 8")
-		s.crash(3) // other nodes now serve its partitions
+		s.Crash(3) // other nodes now serve its partitions
 		for i := range 3 {
 			s.trending(i, "grape 8 8")
 		}

@@ -64,7 +64,7 @@ func (v *viewing) checkVisible() {
 		if !v.shows(n, v.viewer) {
 			want = http.StatusNotFound
 		}
-		if got := v.do(0, v.who[v.viewer], "GET", "/v1/posts/"+v.ids[n.name], nil, nil); got != want {
+		if got := v.Do(0, v.who[v.viewer], "GET", "/v1/posts/"+v.ids[n.name], nil, nil); got != want {
 			v.report("get-post", "%s is answered with %d, want %d", n.name, got, want)
 		}
 	}
@@ -97,7 +97,7 @@ func (v *viewing) posts(path string) []string {
 			Post     struct{ ID string }
 		}
 	}
-	v.expect(http.StatusOK, 0, v.who[v.viewer], "GET", path+join+"limit=100", nil, &page)
+	v.Expect(http.StatusOK, 0, v.who[v.viewer], "GET", path+join+"limit=100", nil, &page)
 	listed := map[string]bool{}
 	for _, item := range page.Items {
 		switch item.Kind {

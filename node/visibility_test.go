@@ -129,7 +129,7 @@ func channelsOf(viewer string) string {
 // observe records everything that a viewer can see: stream events, the lists of posts, and the
 // replies of all operations, read-only ones first.
 func (w *world) observe(viewer string) *viewing {
-	w.t.Helper()
+	w.T.Helper()
 	v := &viewing{world: w, viewer: viewer, wrong: map[string]string{}}
 	turn := begin.Add(3*time.Minute + time.Duration(slices.Index(viewers, viewer))*20*time.Second) // the same in every world
 	time.Sleep(time.Until(turn))
@@ -178,10 +178,10 @@ func (w *world) operations() []*apiOperation {
 		return w.documented
 	}
 	var raw json.RawMessage
-	w.expect(http.StatusOK, 0, nil, "GET", "/openapi.json", nil, &raw)
+	w.Expect(http.StatusOK, 0, nil, "GET", "/openapi.json", nil, &raw)
 	var doc apiDocument
 	if err := json.Unmarshal(raw, &doc); err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	w.documented = doc.operations()
 	return w.documented

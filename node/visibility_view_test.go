@@ -33,8 +33,8 @@ type viewing struct {
 // ask sends a request as the viewer and returns the reply. It records the reply under question,
 // which identifies the request in every world.
 func (v *viewing) ask(op *apiOperation, question string, q request) *httptest.ResponseRecorder {
-	v.t.Helper()
-	ctx, cancel := context.WithTimeout(v.t.Context(), 20*time.Second) // virtual
+	v.T.Helper()
+	ctx, cancel := context.WithTimeout(v.T.Context(), 20*time.Second) // virtual
 	defer cancel()
 	r := httptest.NewRequestWithContext(ctx, op.method, q.path, strings.NewReader(q.body))
 	r.RemoteAddr = fmt.Sprintf("192.0.2.%d:1234", 1+slices.Index(people, v.viewer)) // limits are by address
@@ -51,7 +51,7 @@ func (v *viewing) ask(op *apiOperation, question string, q request) *httptest.Re
 		r.Header.Set("Authorization", "Bearer "+config.Secret{1}.OperatorToken())
 	}
 	w := httptest.NewRecorder()
-	v.nodes[0].Handler().ServeHTTP(w, r)
+	v.Nodes[0].Handler().ServeHTTP(w, r)
 	if v.wrong != nil {
 		v.check(op, q.path+q.body, w)
 	}
@@ -112,7 +112,7 @@ func (v *viewing) repliedTo(n *worldPost) bool {
 
 // paginate reads a list one item at a time, forwards to its end and then one page back.
 func (v *viewing) paginate(op *apiOperation, path string) {
-	v.t.Helper()
+	v.T.Helper()
 	join := "?"
 	if strings.Contains(path, "?") {
 		join = "&"
@@ -126,7 +126,7 @@ func (v *viewing) paginate(op *apiOperation, path string) {
 			return
 		}
 		if err := json.Unmarshal(w.Body.Bytes(), &cut); err != nil {
-			v.t.Fatalf("%s: %v", path, err)
+			v.T.Fatalf("%s: %v", path, err)
 		}
 	}
 	if cut.Prev != "" {
@@ -244,7 +244,7 @@ func (v *viewing) events(question string, l *listener) {
 		if data, ok := strings.CutPrefix(line, "data: "); ok {
 			var of struct{ Channel, ID string }
 			if err := json.Unmarshal([]byte(data), &of); err != nil {
-				v.t.Errorf("%v in %q", err, line)
+				v.T.Errorf("%v in %q", err, line)
 			}
 			if kind == "post.deleted" { // not every stream learns of each deletion
 				v.mayLoseSight(of.ID)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
 )
 
 // The users of the world in which visibility is tested. Most are named after their relation to ada;
@@ -101,14 +102,14 @@ func newWorld(s *simulation, viewer string) *world {
 	time.Sleep(time.Until(begin))
 	w.spare = map[string]string{}
 	for _, name := range people {
-		w.act(nil, func() { w.who[name] = w.signUp(0, name) })
+		w.act(nil, func() { w.who[name] = w.SignUp(0, name) })
 		w.act(nil, func() {
 			var session social.Session
-			w.expect(http.StatusCreated, 0, nil, "POST", "/v1/sessions", map[string]string{"username": name, "password": testPassword}, &session)
+			w.Expect(http.StatusCreated, 0, nil, "POST", "/v1/sessions", map[string]string{"username": name, "password": testPassword}, &session)
 			w.spare[name] = session.Token
 		})
 	}
-	if w.act(among(), func() { w.who[banned] = w.signUp(0, banned) }); viewer != "" {
+	if w.act(among(), func() { w.who[banned] = w.SignUp(0, banned) }); viewer != "" {
 		w.who[banned] = &account{ID: social.NewID(1, time.Now())}
 	}
 	return w
@@ -117,7 +118,7 @@ func newWorld(s *simulation, viewer string) *world {
 // act performs an action in its own time slot, unless the viewer of this world may not know of it.
 // If known is nil, everybody may.
 func (w *world) act(known func(viewer string) bool, do func()) {
-	w.t.Helper()
+	w.T.Helper()
 	w.acts++
 	time.Sleep(time.Until(w.begun.Add(time.Duration(w.acts) * pause)))
 	if w.viewer == "" || known == nil || known(w.viewer) {
@@ -133,7 +134,7 @@ func among(viewers ...string) func(string) bool {
 func (w *world) postNamed(name string) *worldPost {
 	i := slices.IndexFunc(w.notes, func(n *worldPost) bool { return n.name == name })
 	if i < 0 {
-		w.t.Fatalf("there is no post %q", name)
+		w.T.Fatalf("there is no post %q", name)
 	}
 	return w.notes[i]
 }
@@ -162,7 +163,7 @@ func (w *world) shows(n *worldPost, viewer string) bool {
 // make creates an item and records its id. If the viewer may not know of it, it records an unused
 // id instead.
 func (w *world) make(name, owner string, known func(string) bool, do func() string) {
-	w.t.Helper()
+	w.T.Helper()
 	w.made = append(w.made, name)
 	w.act(known, func() { w.ids[name] = do() })
 	if w.owners[name] = owner; w.ids[name] == "" {
@@ -173,17 +174,17 @@ func (w *world) make(name, owner string, known func(string) bool, do func() stri
 
 // create posts body to path as a user, and returns the id of the new item.
 func (w *world) create(who, path string, body any) string {
-	w.t.Helper()
+	w.T.Helper()
 	var made struct{ ID string }
-	w.expect(http.StatusCreated, 0, w.who[who], "POST", path, body, &made)
+	w.Expect(http.StatusCreated, 0, w.who[who], "POST", path, body, &made)
 	return made.ID
 }
 
 func (w *world) does(known func(string) bool, who, method, path string, body any) {
-	w.t.Helper()
+	w.T.Helper()
 	w.act(known, func() {
-		if code := w.do(0, w.who[who], method, path, body, nil); code >= 300 {
-			w.t.Fatalf("%s: %s %s: %d", who, method, path, code)
+		if code := w.Do(0, w.who[who], method, path, body, nil); code >= 300 {
+			w.T.Fatalf("%s: %s %s: %d", who, method, path, code)
 		}
 	})
 }
@@ -191,7 +192,7 @@ func (w *world) does(known func(string) bool, who, method, path string, body any
 // write creates a post, and appends a unique word to its text. A reply to a post that the viewer
 // may not know of is a standalone post in the viewer's world.
 func (w *world) write(n worldPost) {
-	w.t.Helper()
+	w.T.Helper()
 	n.text += " " + markOf(n.name) + " https://example.org/" + markOf(n.name)
 	for _, name := range people {
 		if !n.named && strings.Contains(n.text, "@"+name) {
@@ -216,7 +217,7 @@ func markOf(name string) string { return strings.ReplaceAll(name, "-", "") + "ma
 // on performs an action on an existing post. Viewers who may know of the post may know of the
 // action.
 func (w *world) on(post, who, method, what string, body any) {
-	w.t.Helper()
+	w.T.Helper()
 	n := w.postNamed(post)
 	w.does(w.knows(n), who, method, "/v1/posts/"+w.ids[post]+what, body)
 	n.deleted = n.deleted || method == "DELETE" && what == ""
@@ -224,13 +225,13 @@ func (w *world) on(post, who, method, what string, body any) {
 
 // repost creates a repost, whose id can only be found in its author's list of posts.
 func (w *world) repost(name, who, post string) {
-	w.t.Helper()
+	w.T.Helper()
 	n := worldPost{name: name, by: who, to: social.Public, repostOf: post}
 	w.notes = append(w.notes, &n)
 	w.make(name, who, w.knows(&n), func() string {
-		w.expect(http.StatusNoContent, 0, w.who[who], "PUT", "/v1/posts/"+w.ids[post]+"/repost", nil, nil)
+		w.Expect(http.StatusNoContent, 0, w.who[who], "PUT", "/v1/posts/"+w.ids[post]+"/repost", nil, nil)
 		var posts page
-		w.expect(http.StatusOK, 0, w.who[who], "GET", "/v1/users/@"+who+"/posts?limit=1", nil, &posts)
+		w.Expect(http.StatusOK, 0, w.who[who], "GET", "/v1/users/@"+who+"/posts?limit=1", nil, &posts)
 		return posts.Items[0].ID
 	})
 }
@@ -290,7 +291,7 @@ func (w *world) ban() {
 	w.write(worldPost{name: "banned-answer", by: banned, to: social.Public, replyTo: "old-public", text: "a common insult @eve #grape"})
 	w.postNamed("banned-reposts").deleted, w.postNamed("banned-answer").deleted = true, true
 	w.act(nobody, func() {
-		w.expect(http.StatusCreated, 0, theOperator(), "POST", "/v1/moderation/actions", social.NewAction{Action: social.ActSuspend, User: "@" + banned, Reason: "insults"}, nil)
+		w.Expect(http.StatusCreated, 0, simcluster.TheOperator(), "POST", "/v1/moderation/actions", social.NewAction{Action: social.ActSuspend, User: "@" + banned, Reason: "insults"}, nil)
 	})
 }
 
@@ -306,7 +307,7 @@ func (w *world) createJobs() {
 		w.make("token-"+who, who, among(who), func() string { return w.create(who, "/v1/queues/of-"+who+"/tokens", struct{}{}) })
 		w.make("job-post-"+who, who, among(who), func() string {
 			var job social.Job
-			w.expect(http.StatusAccepted, 0, w.who[who], "POST", "/v1/posts", map[string]any{"text": "not yet, @stranger", "publish_at": begin.AddDate(0, 1, 0)}, &job)
+			w.Expect(http.StatusAccepted, 0, w.who[who], "POST", "/v1/posts", map[string]any{"text": "not yet, @stranger", "publish_at": begin.AddDate(0, 1, 0)}, &job)
 			return job.ID
 		})
 	}

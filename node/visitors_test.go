@@ -43,32 +43,16 @@ const publicTimeline = "/v1/timelines/public"
 var bareURL = regexp.MustCompile(`/v1/media/\w{26}/(original|preview|video)"`)
 
 func (w *community) setMembersOnly(node int, on bool) {
-	w.t.Helper()
-	w.succeeds(w.as(operator, node).ChangeSettings(w.t.Context(), social.SettingsPatch{MembersOnly: &on}))
-}
-
-// ask sends a request with an empty object as its body. A stream ends after a second.
-func (w *community) ask(node int, token, method, path string) *httptest.ResponseRecorder {
-	ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
-	defer cancel()
-	var body io.Reader
-	if method != "GET" && method != "HEAD" {
-		body = strings.NewReader("{}")
-	}
-	r, reply := httptest.NewRequestWithContext(ctx, method, path, body), httptest.NewRecorder()
-	if r.Header.Set("Content-Type", "application/json"); token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
-	w.nodes[node].Handler().ServeHTTP(reply, r)
-	return reply
+	w.T.Helper()
+	w.Succeeds(w.As(operator, node).ChangeSettings(w.T.Context(), social.SettingsPatch{MembersOnly: &on}))
 }
 
 // answers checks the status of a GET.
 func (w *community) answers(status, node int, token, path string) *httptest.ResponseRecorder {
-	w.t.Helper()
-	reply := w.ask(node, token, "GET", path)
+	w.T.Helper()
+	reply := w.Ask(node, token, "GET", path)
 	if reply.Code != status {
-		w.t.Errorf("GET %s on node %d: %d %.200s, want %d", path, node, reply.Code, reply.Body, status)
+		w.T.Errorf("GET %s on node %d: %d %.200s, want %d", path, node, reply.Code, reply.Body, status)
 	}
 	return reply
 }
@@ -81,43 +65,43 @@ func largePicture() io.Reader {
 }
 
 func (w *community) postPicture(name, text string) social.Post {
-	m := mustValue(w.as(name, 0).Upload(w.t.Context(), largePicture(), ""))
-	return mustValue(w.as(name, 0).Post(w.t.Context(), client.NewPost{Text: text, Media: []string{m.ID}}))
+	m := mustValue(w.As(name, 0).Upload(w.T.Context(), largePicture(), ""))
+	return mustValue(w.As(name, 0).Post(w.T.Context(), client.NewPost{Text: text, Media: []string{m.ID}}))
 }
 
 // appToken returns the token of an app that has no account.
 func (w *community) appToken() string {
 	var app, granted map[string]any
-	w.expect(200, 0, nil, "POST", "/api/v1/apps", map[string]string{"client_name": "Owl", "redirect_uris": "owl://back"}, &app)
-	w.expect(200, 0, nil, "POST", "/oauth/token", map[string]any{"grant_type": "client_credentials", "client_id": app["client_id"], "client_secret": app["client_secret"]}, &granted)
+	w.Expect(200, 0, nil, "POST", "/api/v1/apps", map[string]string{"client_name": "Owl", "redirect_uris": "owl://back"}, &app)
+	w.Expect(200, 0, nil, "POST", "/oauth/token", map[string]any{"grant_type": "client_credentials", "client_id": app["client_id"], "client_secret": app["client_secret"]}, &granted)
 	return granted["access_token"].(string)
 }
 
 // outsiders returns the tokens of all who are not members.
 func (w *community) outsiders() map[string]string {
-	ctx, admin := w.t.Context(), w.as(operator, 0)
-	w.join("suspended", "deleted")
-	w.succeeds(admin.Moderate(ctx, social.NewAction{Action: "suspend", User: "@suspended", Reason: "Spam"}))
-	w.succeeds(admin.Moderate(ctx, social.NewAction{Action: "delete", User: "@deleted", Reason: "Spam"}))
-	w.succeeds(admin.ChangeSettings(ctx, social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
-	w.join("applicant")
+	ctx, admin := w.T.Context(), w.As(operator, 0)
+	w.Join("suspended", "deleted")
+	w.Succeeds(admin.Moderate(ctx, social.NewAction{Action: "suspend", User: "@suspended", Reason: "Spam"}))
+	w.Succeeds(admin.Moderate(ctx, social.NewAction{Action: "delete", User: "@deleted", Reason: "Spam"}))
+	w.Succeeds(admin.ChangeSettings(ctx, social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
+	w.Join("applicant")
 	return map[string]string{
 		"a visitor": "", "garbage": "garbage", "an app": w.appToken(), "a forged worker": social.WorkerTokenPrefix + "a.b.c.d",
-		"suspended": w.tokens["suspended"], "deleted": w.tokens["deleted"], "an applicant": w.tokens["applicant"],
+		"suspended": w.Tokens["suspended"], "deleted": w.Tokens["deleted"], "an applicant": w.Tokens["applicant"],
 	}
 }
 
 func TestAMembersOnlyCommunityServesOnlyOpenRoutesToOutsiders(t *testing.T) {
 	sharded.withCommunity(t, func(w *community) {
-		ctx, admin := w.t.Context(), w.as(operator, 0)
-		w.join("zebedee")
+		ctx, admin := w.T.Context(), w.As(operator, 0)
+		w.Join("zebedee")
 		post := w.postPicture("zebedee", "a #gooseberry")
-		w.succeeds(w.as("zebedee", 0).SetAvatar(ctx, "me", largePicture()))
-		w.succeeds(admin.PutEmoji(ctx, "gooseberry", largePicture()))
-		w.succeeds(admin.DescribeCommunity(ctx, social.CommunityPatch{ContactUser: new("@zebedee")}))
-		outsiders, member := w.outsiders(), w.tokens["zebedee"]
+		w.Succeeds(w.As("zebedee", 0).SetAvatar(ctx, "me", largePicture()))
+		w.Succeeds(admin.PutEmoji(ctx, "gooseberry", largePicture()))
+		w.Succeeds(admin.DescribeCommunity(ctx, social.CommunityPatch{ContactUser: new("@zebedee")}))
+		outsiders, member := w.outsiders(), w.Tokens["zebedee"]
 		var doc apiDocument
-		w.succeeds(json.Unmarshal(mustValue(os.ReadFile("httpapi/openapi.json")), &doc))
+		w.Succeeds(json.Unmarshal(mustValue(os.ReadFile("httpapi/openapi.json")), &doc))
 		pathOf := func(op *apiOperation) string {
 			path := strings.NewReplacer("/v1/media/{id}", "/v1/media/"+post.Media[0].ID, "{id}", post.ID, "{user}", post.Author, "{other}", post.Author).Replace(op.path)
 			return regexp.MustCompile(`\{\w+\}`).ReplaceAllString(path, "gooseberry") + "?q=gooseberry&channels=public&key=@zebedee"
@@ -125,7 +109,7 @@ func TestAMembersOnlyCommunityServesOnlyOpenRoutesToOutsiders(t *testing.T) {
 		before := map[string]int{}
 		for _, op := range doc.operations() {
 			if op.method == "GET" {
-				before[op.ID] = w.ask(0, member, "GET", pathOf(op)).Code
+				before[op.ID] = w.Ask(0, member, "GET", pathOf(op)).Code
 			}
 		}
 
@@ -136,45 +120,45 @@ func TestAMembersOnlyCommunityServesOnlyOpenRoutesToOutsiders(t *testing.T) {
 			name := op.method + " " + op.path
 			unused = slices.DeleteFunc(unused, func(open string) bool { return open == name })
 			for who, token := range outsiders {
-				reply := w.ask(i%len(w.nodes), token, op.method, pathOf(op))
+				reply := w.Ask(i%len(w.Nodes), token, op.method, pathOf(op))
 				refused := reply.Code == http.StatusUnauthorized || reply.Code == http.StatusForbidden && who == "an applicant"
 				if isOpen := slices.Contains(openOperations, name); !isOpen && !refused || isOpen && refused && token == "" || reply.Code >= 500 {
-					w.t.Errorf("%s answers %s with %d %.200s", name, who, reply.Code, reply.Body)
+					w.T.Errorf("%s answers %s with %d %.200s", name, who, reply.Code, reply.Body)
 				}
 				for _, secret := range []string{"zebedee", "gooseberry", post.Author, post.ID, "signature="} {
 					if strings.Contains(reply.Body.String(), secret) {
-						w.t.Errorf("%s shows %s to %s", name, secret, who)
+						w.T.Errorf("%s shows %s to %s", name, secret, who)
 					}
 				}
 			}
 			if op.method != "GET" {
 				continue
 			}
-			if head := w.ask(0, "", "HEAD", pathOf(op)); (head.Code == http.StatusUnauthorized) == slices.Contains(openOperations, name) {
-				w.t.Errorf("HEAD %s answers a visitor with %d", op.path, head.Code)
+			if head := w.Ask(0, "", "HEAD", pathOf(op)); (head.Code == http.StatusUnauthorized) == slices.Contains(openOperations, name) {
+				w.T.Errorf("HEAD %s answers a visitor with %d", op.path, head.Code)
 			}
 			reply := w.answers(before[op.ID], 0, member, pathOf(op))
 			if caching := reply.Header().Get("Cache-Control"); !strings.Contains(caching, "private") && caching != "no-store" {
-				w.t.Errorf("%s has Cache-Control %q", name, caching)
+				w.T.Errorf("%s has Cache-Control %q", name, caching)
 			}
 			if bare := bareURL.FindString(reply.Body.String()); bare != "" && reply.Header().Get("Content-Type") == "application/json" {
-				w.t.Errorf("%s gives a member %s", name, bare)
+				w.T.Errorf("%s gives a member %s", name, bare)
 			}
 		}
-		w.equal("[]", unused)
+		w.Equal("[]", unused)
 		for path, status := range map[string]int{"/": 200, "/console/main.js": 200, "/docs/docs.css": 200, "/debug/pprof/": 401, "/v1/nothing": 404} {
 			w.answers(status, 0, "", path)
 		}
-		w.equal(post.Author, mustValue(w.as("ada", 0).Community(ctx)).ContactUser)
-		w.answers(200, 0, w.tokens[operator], "/v1/cluster/status")
-		w.succeeds(w.as("ada", 0).AddJob(ctx, "chores", client.NewJob{Payload: json.RawMessage("1")}))
-		worker := mustValue(w.as("ada", 0).CreateWorkerToken(ctx, "chores", client.NewWorkerToken{}))
-		w.equal("200", w.ask(0, worker.Token, "POST", "/v1/queues/chores/lease").Code)
+		w.Equal(post.Author, mustValue(w.As("ada", 0).Community(ctx)).ContactUser)
+		w.answers(200, 0, w.Tokens[operator], "/v1/cluster/status")
+		w.Succeeds(w.As("ada", 0).AddJob(ctx, "chores", client.NewJob{Payload: json.RawMessage("1")}))
+		worker := mustValue(w.As("ada", 0).CreateWorkerToken(ctx, "chores", client.NewWorkerToken{}))
+		w.Equal("200", w.Ask(0, worker.Token, "POST", "/v1/queues/chores/lease").Code)
 
 		w.setMembersOnly(1, false)
 		time.Sleep(time.Second)
-		w.equal(post.Media[0].URL, mustValue(w.as("ada", 0).GetPost(ctx, post.ID)).Media[0].URL)
-		w.equal("public, max-age=3600", w.answers(200, 0, "", post.Media[0].URL).Header().Get("Cache-Control"))
+		w.Equal(post.Media[0].URL, mustValue(w.As("ada", 0).GetPost(ctx, post.ID)).Media[0].URL)
+		w.Equal("public, max-age=3600", w.answers(200, 0, "", post.Media[0].URL).Header().Get("Cache-Control"))
 	})
 }
 
@@ -191,10 +175,10 @@ func withConfigured(t *testing.T, configure func(*config.Config, *node.Deps), te
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := sharded.open(t, lan, nil)
-		s.configure = configure
+		s.Configure = configure
 		s.run(func(s *simulation) {
-			w := &community{s, map[string]string{operator: config.Secret{1}.OperatorToken()}}
-			w.join("ada", "bob")
+			w := &community{s}
+			w.Join("ada", "bob")
 			test(w)
 		})
 	})
@@ -203,55 +187,55 @@ func withConfigured(t *testing.T, configure func(*config.Config, *node.Deps), te
 func TestMediaOfAMembersOnlyCommunityNeedsASignatureOrAToken(t *testing.T) {
 	hooks := bodyRecorder{make(chan string, 16)}
 	withConfigured(t, func(_ *config.Config, deps *node.Deps) { deps.Webhooks = hooks }, func(w *community) {
-		ctx, ada, bob := w.t.Context(), w.as("ada", 0), w.as("bob", 0)
-		cover := mustValue(w.as(operator, 0).SetCommunityPicture(ctx, largePicture())).Picture
+		ctx, ada, bob := w.T.Context(), w.As("ada", 0), w.As("bob", 0)
+		cover := mustValue(w.As(operator, 0).SetCommunityPicture(ctx, largePicture())).Picture
 		old, other := w.postPicture("ada", "before"), w.postPicture("ada", "another")
-		w.succeeds(bob.CreateWebhook(ctx, client.NewWebhook{URL: "https://hooks.example/bob", Events: []string{"mention"}}))
-		w.settle()
-		bare, tag := old.Media[0], w.answers(200, 0, w.tokens["bob"], "/v1/posts/"+old.ID).Header().Get("ETag")
+		w.Succeeds(bob.CreateWebhook(ctx, client.NewWebhook{URL: "https://hooks.example/bob", Events: []string{"mention"}}))
+		w.Settle()
+		bare, tag := old.Media[0], w.answers(200, 0, w.Tokens["bob"], "/v1/posts/"+old.ID).Header().Get("ETag")
 		stream := w.listen(2, &account{Session: struct {
 			Token string `json:"token"`
-		}{w.tokens["bob"]}}, "public", "")
+		}{w.Tokens["bob"]}}, "public", "")
 		defer stream.stop()
 
 		w.setMembersOnly(1, true)
 		time.Sleep(time.Second)
 		signed := mustValue(bob.GetPost(ctx, old.ID)).Media[0]
 		_, signature, _ := strings.Cut(signed.URL, "?")
-		for i := range w.nodes {
+		for i := range w.Nodes {
 			for _, url := range []string{bare.URL, bare.PreviewURL, signed.URL + "x", other.Media[0].URL + "?" + signature, "/v1/media/" + bare.ID + "?" + signature} {
 				w.answers(401, i, "", url)
 			}
-			for url, token := range map[string]string{signed.URL: "", signed.PreviewURL: "", bare.URL: w.tokens["bob"], cover.URL: "", cover.PreviewURL: ""} {
-				w.equal("private, max-age=3600", w.answers(200, i, token, url).Header().Get("Cache-Control"))
+			for url, token := range map[string]string{signed.URL: "", signed.PreviewURL: "", bare.URL: w.Tokens["bob"], cover.URL: "", cover.PreviewURL: ""} {
+				w.Equal("private, max-age=3600", w.answers(200, i, token, url).Header().Get("Cache-Control"))
 			}
-			w.equal(signed.URL, mustValue(w.as("ada", i).GetPost(ctx, old.ID)).Media[0].URL)
+			w.Equal(signed.URL, mustValue(w.As("ada", i).GetPost(ctx, old.ID)).Media[0].URL)
 		}
-		if w.answers(200, 0, w.tokens["bob"], "/v1/posts/"+old.ID).Header().Get("ETag") == tag {
-			w.t.Error("a cached reply with bare URLs is still current")
+		if w.answers(200, 0, w.Tokens["bob"], "/v1/posts/"+old.ID).Header().Get("ETag") == tag {
+			w.T.Error("a cached reply with bare URLs is still current")
 		}
 
-		w.equal(bare.URL, mustValue(ada.Post(ctx, client.NewPost{Text: bare.URL})).Text)
+		w.Equal(bare.URL, mustValue(ada.Post(ctx, client.NewPost{Text: bare.URL})).Text)
 		fresh := w.postPicture("ada", "for @bob")
 		w.answers(200, 3, "", fresh.Media[0].URL)
-		w.settle()
+		w.Settle()
 		for what, body := range map[string]string{"stream": stream.body(), "webhook": <-hooks.bodies} {
 			if !strings.Contains(body, fresh.Media[0].URL) {
-				w.t.Errorf("the %s lacks %s: %s", what, fresh.Media[0].URL, body)
+				w.T.Errorf("the %s lacks %s: %s", what, fresh.Media[0].URL, body)
 			}
 		}
 
 		avatar := mustValue(ada.SetAvatar(ctx, "me", largePicture())).Avatar
-		w.equal(avatar, mustValue(ada.UpdateUser(ctx, "me", client.UserPatch{Avatar: &avatar})).Avatar)
-		w.settle()
+		w.Equal(avatar, mustValue(ada.UpdateUser(ctx, "me", client.UserPatch{Avatar: &avatar})).Avatar)
+		w.Settle()
 		var session struct{ User social.User }
-		w.expect(201, 4, nil, "POST", "/v1/sessions", map[string]string{"username": "ada", "password": testPassword}, &session)
+		w.Expect(201, 4, nil, "POST", "/v1/sessions", map[string]string{"username": "ada", "password": testPassword}, &session)
 		w.answers(200, 0, "", session.User.Avatar)
-		if export := w.answers(200, 0, w.tokens["ada"], "/v1/users/me/export").Body.String(); strings.Contains(export, "signature=") {
-			w.t.Errorf("an export has URLs that expire: %s", export)
+		if export := w.answers(200, 0, w.Tokens["ada"], "/v1/users/me/export").Body.String(); strings.Contains(export, "signature=") {
+			w.T.Errorf("an export has URLs that expire: %s", export)
 		}
 
-		w.nodes[0].ahead.Store(int64(48 * time.Hour))
+		w.Nodes[0].Ahead.Store(int64(48 * time.Hour))
 		w.answers(401, 0, "", signed.URL)
 		w.answers(200, 0, "", mustValue(bob.GetPost(ctx, old.ID)).Media[0].URL)
 	})
@@ -260,28 +244,28 @@ func TestMediaOfAMembersOnlyCommunityNeedsASignatureOrAToken(t *testing.T) {
 func TestTurningMembersOnlyOnEndsWhatVisitorsHaveOpen(t *testing.T) {
 	sharded.withCommunity(t, func(w *community) {
 		key := func(public bool) string {
-			return mustValue(w.as(operator, 0).CreateApplicationKey(w.t.Context(), client.NewApplicationKey{Application: "site", PublicOnly: public, Days: 1})).Key
+			return mustValue(w.As(operator, 0).CreateApplicationKey(w.T.Context(), client.NewApplicationKey{Application: "site", PublicOnly: public, Days: 1})).Key
 		}
 		public, full := key(true), key(false)
 		var open sync.WaitGroup
-		for i := range w.nodes {
+		for i := range w.Nodes {
 			for path, token := range map[string]string{"/v1/stream?channels=public": "", "/api/v1/streaming/public": "", "/v1/changes": public} {
 				open.Go(func() {
-					ctx, cancel := context.WithTimeout(w.t.Context(), 6500*time.Millisecond)
+					ctx, cancel := context.WithTimeout(w.T.Context(), 6500*time.Millisecond)
 					defer cancel()
 					r, reply := httptest.NewRequestWithContext(ctx, "GET", path, nil), httptest.NewRecorder()
 					if token != "" {
 						r.Header.Set("Authorization", "Bearer "+token)
 					}
-					w.nodes[i].Handler().ServeHTTP(reply, r)
+					w.Nodes[i].Handler().ServeHTTP(reply, r)
 					if body := reply.Body.String(); ctx.Err() != nil || !strings.Contains(body, "for everyone") {
-						w.t.Errorf("%s on node %d ended with %v: %s", path, i, ctx.Err(), body)
+						w.T.Errorf("%s on node %d ended with %v: %s", path, i, ctx.Err(), body)
 					}
 				})
 			}
 		}
 		time.Sleep(2 * time.Second)
-		w.succeeds(w.as("ada", 0).Post(w.t.Context(), client.NewPost{Text: "for everyone"}))
+		w.Succeeds(w.As("ada", 0).Post(w.T.Context(), client.NewPost{Text: "for everyone"}))
 		time.Sleep(3 * time.Second)
 		w.setMembersOnly(1, true)
 		open.Wait()
@@ -292,10 +276,10 @@ func TestTurningMembersOnlyOnEndsWhatVisitorsHaveOpen(t *testing.T) {
 
 // settingOwners returns the nodes that store the settings, and the others.
 func (w *community) settingOwners() (owners, others []int) {
-	ring := w.nodes[0].Store().Ring()
+	ring := w.Nodes[0].Store().Ring()
 	ids := ring.Owners(ring.PartitionOf(schema.Setting("members_only").Slot))
-	for i, n := range w.nodes {
-		if slices.Contains(ids, n.id) {
+	for i, n := range w.Nodes {
+		if slices.Contains(ids, n.Name) {
 			owners = append(owners, i)
 		} else {
 			others = append(others, i)
@@ -313,11 +297,11 @@ func TestARestartedNodeFailsClosedUnlessItRemembersOrIsTold(t *testing.T) {
 				deps.AccessFile = filepath.Join(dir, string(deps.Transport.Self()))
 			}, func(w *community) {
 				restart := func(i int) {
-					w.crash(i)
-					w.start(i)
+					w.Crash(i)
+					w.Start(i)
 					time.Sleep(5 * time.Second)
 				}
-				forget := func(i int) { w.succeeds(os.Remove(filepath.Join(dir, string(w.nodes[i].id)))) }
+				forget := func(i int) { w.Succeeds(os.Remove(filepath.Join(dir, string(w.Nodes[i].Name)))) }
 				want := http.StatusOK
 				if membersOnly {
 					want = http.StatusUnauthorized
@@ -326,13 +310,13 @@ func TestARestartedNodeFailsClosedUnlessItRemembersOrIsTold(t *testing.T) {
 				}
 				owners, others := w.settingOwners()
 				for _, i := range owners {
-					w.crash(i)
+					w.Crash(i)
 				}
 				forget(0)
 				restart(0)
 				w.answers(want, 0, "", needsNoData) // from the other node
 
-				w.crash(others[1])
+				w.Crash(others[1])
 				restart(0)
 				w.answers(want, 0, "", needsNoData) // from the file
 
@@ -340,15 +324,15 @@ func TestARestartedNodeFailsClosedUnlessItRemembersOrIsTold(t *testing.T) {
 				restart(0)
 				for _, path := range []string{needsNoData, publicTimeline} {
 					if body := w.answers(503, 0, "", path).Body.String(); !strings.Contains(body, "open to visitors") {
-						w.t.Errorf("%s says %s", path, body)
+						w.T.Errorf("%s says %s", path, body)
 					}
 				}
 				w.answers(200, 0, "", "/v1/cluster/members")
 				for _, i := range owners {
-					w.start(i)
+					w.Start(i)
 				}
-				w.eventually("the node has read the setting", func() error {
-					if got := w.ask(0, "", "GET", publicTimeline).Code; got != want {
+				w.Eventually("the node has read the setting", func() error {
+					if got := w.Ask(0, "", "GET", publicTimeline).Code; got != want {
 						return fmt.Errorf("status %d", got)
 					}
 					return nil
@@ -368,24 +352,24 @@ func TestARememberedValueDoesNotOutrankTheReplicatedOne(t *testing.T) {
 				w.setMembersOnly(1, membersOnly)
 				owners, _ := w.settingOwners()
 				applies := func(want bool, nodes ...int) {
-					w.t.Helper()
+					w.T.Helper()
 					for _, i := range nodes {
 						w.answers(map[bool]int{false: 200, true: 401}[want], i, "", "/api/v1/instance/peers")
-						w.equal(fmt.Sprint(want), mustValue(w.as(operator, i).Settings(w.t.Context())).MembersOnly)
+						w.Equal(fmt.Sprint(want), mustValue(w.As(operator, i).Settings(w.T.Context())).MembersOnly)
 					}
 				}
-				w.settle()
-				w.crash(owners[0])
+				w.Settle()
+				w.Crash(owners[0])
 				for _, i := range []int{0, owners[1]} {
-					w.crash(i)
-					w.succeeds(os.WriteFile(filepath.Join(dir, string(w.nodes[i].id)), fmt.Appendf(nil, `{"members_only":%t,"version":%d}`, !membersOnly, uint64(1)<<62), 0o600))
-					w.start(i)
-					w.settle()
+					w.Crash(i)
+					w.Succeeds(os.WriteFile(filepath.Join(dir, string(w.Nodes[i].Name)), fmt.Appendf(nil, `{"members_only":%t,"version":%d}`, !membersOnly, uint64(1)<<62), 0o600))
+					w.Start(i)
+					w.Settle()
 				}
 				applies(true, 0, owners[1]) // the owner that is down may have closed it
-				w.start(owners[0])
+				w.Start(owners[0])
 				time.Sleep(time.Minute) // an owner without visitors reads that seldom
-				w.settle()
+				w.Settle()
 				applies(membersOnly, 0, 1, 2, 3, 4)
 			})
 		})
@@ -396,8 +380,8 @@ func TestAnUnreachableAccountIsNoMemberOfAMembersOnlyCommunity(t *testing.T) {
 	sharded.withCommunity(t, func(w *community) {
 		applicant := w.outsiders()["an applicant"]
 		w.setMembersOnly(0, true)
-		w.net.Partition([]p2p.NodeID{w.nodes[0].id}, []p2p.NodeID{w.nodes[1].id, w.nodes[2].id, w.nodes[3].id, w.nodes[4].id})
-		w.settle()
+		w.Net.Partition([]p2p.NodeID{w.Nodes[0].Name}, []p2p.NodeID{w.Nodes[1].Name, w.Nodes[2].Name, w.Nodes[3].Name, w.Nodes[4].Name})
+		w.Settle()
 		w.answers(503, 0, applicant, "/v1/cluster/members")
 	})
 }
@@ -405,32 +389,32 @@ func TestAnUnreachableAccountIsNoMemberOfAMembersOnlyCommunity(t *testing.T) {
 func TestVisitorsOfAPublicCommunityCostOneReadASecond(t *testing.T) {
 	sharded.withCommunity(t, func(w *community) {
 		calls := func(requests int, token string) (n int64) {
-			w.net.ResetTraffic()
+			w.Net.ResetTraffic()
 			for range requests {
 				w.answers(200, 0, token, "/v1/cluster/ring")
 				time.Sleep(4 * time.Second / time.Duration(requests))
 			}
-			for flow, sent := range w.net.Traffic() {
-				if flow.From == w.nodes[0].id && strings.HasPrefix(flow.Protocol, "replica/read") {
+			for flow, sent := range w.Net.Traffic() {
+				if flow.From == w.Nodes[0].Name && strings.HasPrefix(flow.Protocol, "replica/read") {
 					n += sent.Messages
 				}
 			}
 			return n
 		}
-		if idle, busy := calls(400, w.tokens[operator]), calls(400, ""); busy <= idle || busy > idle+5 {
-			w.t.Errorf("in four seconds, visitors raise the reads from %d to %d: %v", idle, busy, w.net.Traffic())
+		if idle, busy := calls(400, w.Tokens[operator]), calls(400, ""); busy <= idle || busy > idle+5 {
+			w.T.Errorf("in four seconds, visitors raise the reads from %d to %d: %v", idle, busy, w.Net.Traffic())
 		}
 	})
 }
 
 func TestMembersOnlyNeedsAnAdminAndIsLogged(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
-		ctx := w.t.Context()
-		w.refused(403, "admin")(w.as("mia", 0).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
+		ctx := w.T.Context()
+		w.Refused(403, "admin")(w.As("mia", 0).ChangeSettings(ctx, social.SettingsPatch{MembersOnly: new(true)}))
 		w.setMembersOnly(0, true)
 		w.answers(401, 0, "", publicTimeline)
-		if latest := mustValue(w.as(operator, 0).AuditLog(ctx, firstPage)).Items[0]; latest.Action != social.ActSettings || !strings.Contains(latest.Reason, "members") {
-			w.t.Errorf("the audit log has %+v", latest)
+		if latest := mustValue(w.As(operator, 0).AuditLog(ctx, firstPage)).Items[0]; latest.Action != social.ActSettings || !strings.Contains(latest.Reason, "members") {
+			w.T.Errorf("the audit log has %+v", latest)
 		}
 	})
 }

@@ -66,53 +66,53 @@ type delivered struct {
 func TestWebhooksAreSentBySurvivingNodes(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
-		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
+		ada, bob := s.SignUp(0, "ada"), s.SignUp(1, "bob")
 		var hook struct {
 			ID     string `json:"id"`
 			Secret string `json:"secret"`
 		}
 		const url = "https://example.com/hook"
-		s.expect(http.StatusCreated, 1, ada, "POST", "/v1/webhooks", map[string]any{"url": url, "events": []string{"*", "message:news"}}, &hook)
+		s.Expect(http.StatusCreated, 1, ada, "POST", "/v1/webhooks", map[string]any{"url": url, "events": []string{"*", "message:news"}}, &hook)
 		if hook.Secret == "" {
 			t.Error("no secret was shown")
 		}
 		path := "/v1/webhooks/" + hook.ID
-		s.expect(http.StatusUnprocessableEntity, 2, ada, "PATCH", path, map[string]any{"url": "http://127.0.0.1/"}, nil)
-		s.expect(http.StatusNoContent, 2, bob, "PUT", "/v1/users/"+bob.ID+"/following/@ada", nil, nil)
-		s.expect(http.StatusAccepted, 0, ada, "POST", path+"/test", nil, nil)
+		s.Expect(http.StatusUnprocessableEntity, 2, ada, "PATCH", path, map[string]any{"url": "http://127.0.0.1/"}, nil)
+		s.Expect(http.StatusNoContent, 2, bob, "PUT", "/v1/users/"+bob.ID+"/following/@ada", nil, nil)
+		s.Expect(http.StatusAccepted, 0, ada, "POST", path+"/test", nil, nil)
 		s.received(url, 2)
 		time.Sleep(time.Second) // until the channel's owners know of the subscription
-		s.expect(http.StatusAccepted, 1, bob, "POST", "/v1/notifications", map[string]string{"channel": "News", "message": "hello"}, nil)
+		s.Expect(http.StatusAccepted, 1, bob, "POST", "/v1/notifications", map[string]string{"channel": "News", "message": "hello"}, nil)
 		s.received(url, 3)
 
 		s.hooks.setRefuse(true)
-		s.expect(http.StatusAccepted, 0, ada, "POST", path+"/test", nil, nil)
+		s.Expect(http.StatusAccepted, 0, ada, "POST", path+"/test", nil, nil)
 		time.Sleep(2 * time.Second) // at least one attempt fails
-		s.crash(2)
+		s.Crash(2)
 		s.hooks.setRefuse(false)
 		s.received(url, 4)
 
 		for i := range 2 {
-			s.eventually(fmt.Sprintf("node %d shows what became of them", i), func() error {
+			s.Eventually(fmt.Sprintf("node %d shows what became of them", i), func() error {
 				var all delivered
-				s.expect(http.StatusOK, i, ada, "GET", path+"/deliveries?state=delivered", nil, &all)
+				s.Expect(http.StatusOK, i, ada, "GET", path+"/deliveries?state=delivered", nil, &all)
 				if len(all.Items) != 4 {
 					return fmt.Errorf("%+v", all)
 				}
 				return nil
 			})
 		}
-		s.expect(http.StatusNotFound, 0, bob, "GET", path, nil, nil)
-		s.expect(http.StatusNoContent, 0, ada, "DELETE", path, nil, nil)
-		s.expect(http.StatusNotFound, 1, ada, "GET", path, nil, nil)
-		s.expect(http.StatusNotFound, 1, ada, "GET", path+"/deliveries", nil, nil)
+		s.Expect(http.StatusNotFound, 0, bob, "GET", path, nil, nil)
+		s.Expect(http.StatusNoContent, 0, ada, "DELETE", path, nil, nil)
+		s.Expect(http.StatusNotFound, 1, ada, "GET", path, nil, nil)
+		s.Expect(http.StatusNotFound, 1, ada, "GET", path+"/deliveries", nil, nil)
 	})
 }
 
 // received waits until n distinct events have arrived at a URL.
 func (s *simulation) received(url string, n int) {
-	s.t.Helper()
-	s.eventually(fmt.Sprintf("%d events are received", n), func() error {
+	s.T.Helper()
+	s.Eventually(fmt.Sprintf("%d events are received", n), func() error {
 		if got := s.hooks.of(url); len(got) != n {
 			return fmt.Errorf("%q", got)
 		}

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"bytes"
@@ -14,6 +14,7 @@ import (
 	"grapevine/node/config"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
+	"grapevine/testnet/simcluster"
 )
 
 const day = 24 * time.Hour
@@ -30,8 +31,8 @@ func noisyPicture(side int) []byte {
 func TestRemoteMediaAreCachedOnceAndWithinALimit(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
-		dirs, configure := map[string]string{}, m.configure
-		m.configure = func(cfg *config.Config, deps *node.Deps) {
+		dirs, configure := map[string]string{}, m.Configure
+		m.Configure = func(cfg *config.Config, deps *node.Deps) {
 			configure(cfg, deps)
 			self := string(deps.Transport.Self())
 			if dirs[self] == "" {
@@ -40,15 +41,15 @@ func TestRemoteMediaAreCachedOnceAndWithinALimit(t *testing.T) {
 			cfg.RemoteMediaMB, deps.RemoteMedia = 2, dirs[self]
 		}
 		restart := func(i int) {
-			m.crash(i)
-			m.start(i)
-			m.converge()
+			m.Crash(i)
+			m.Start(i)
+			m.Converge()
 		}
-		for i := range m.nodes {
+		for i := range m.Nodes {
 			restart(i)
 		}
 		m.federate()
-		ada := m.signUp(0, "ada")
+		ada := m.SignUp(0, "ada")
 		zoe, picture := m.remote("far.example"), noisyPicture(400) // more than one piece
 		var sources []string
 		for range 4 {
@@ -61,18 +62,18 @@ func TestRemoteMediaAreCachedOnceAndWithinALimit(t *testing.T) {
 		posts := m.postsOf(0, zoe)
 		show := func(i, post, wantFetches int) []byte {
 			t.Helper()
-			body := m.transfer(200, i, ada, "GET", posts[post].Media[0].URL, nil).Body.Bytes()
+			body := m.Transfer(200, i, ada, "GET", posts[post].Media[0].URL, nil).Body.Bytes()
 			if _, err := png.Decode(bytes.NewReader(body)); err != nil || inboundFetches(zoe, sources[post]) != wantFetches {
 				t.Errorf("picture %d on node %d: %v after %d fetches, want %d", post, i, err, inboundFetches(zoe, sources[post]), wantFetches)
 			}
 			return body
 		}
 		holder, size := -1, 0
-		for i := range m.nodes {
+		for i := range m.Nodes {
 			size = len(show(i, 0, 1))
 		}
-		for i := range m.nodes {
-			if cached := m.metric(i, "grapevine_federation_media_cache_bytes"); cached > 0 && holder >= 0 || m.blocks(i) > 0 {
+		for i := range m.Nodes {
+			if cached := m.Metric(i, "grapevine_federation_media_cache_bytes"); cached > 0 && holder >= 0 || m.BlockCount(i) > 0 {
 				t.Errorf("node %d has another copy", i)
 			} else if cached >= float64(size) {
 				holder = i
@@ -83,17 +84,17 @@ func TestRemoteMediaAreCachedOnceAndWithinALimit(t *testing.T) {
 		for post := 1; post < len(posts); post++ {
 			show(0, post, 1)
 		}
-		if cached := m.metric(holder, "grapevine_federation_media_cache_bytes"); cached > 2<<20 {
+		if cached := m.Metric(holder, "grapevine_federation_media_cache_bytes"); cached > 2<<20 {
 			t.Errorf("the cache has %v bytes", cached)
 		}
 		show(0, 0, 2) // it was evicted
-		m.crash(holder)
+		m.Crash(holder)
 		show(0, 0, 3)
 	})
 }
 
 func TestRemoteContentExpires(t *testing.T) {
-	inboundCases(t, layout{nodes: 3, copies: 2, bare: true},
+	inboundCases(t, layout{Nodes: 3, Copies: 2, Bare: true},
 		(*inboundWorld).whatMembersHaveInteractedWithStays,
 		(*inboundWorld).aSteadyStreamLevelsOff,
 	)
@@ -101,10 +102,10 @@ func TestRemoteContentExpires(t *testing.T) {
 
 // sweep lets days pass, with the daily sweep after the last.
 func (w *inboundWorld) sweep(days int) {
-	w.t.Helper()
+	w.T.Helper()
 	w.advance(time.Duration(days) * day)
-	for _, n := range w.nodes {
-		w.succeeds(n.Federation().Sweep(w.ctx))
+	for _, n := range w.Nodes {
+		w.Succeeds(n.Federation().Sweep(w.ctx))
 	}
 	time.Sleep(6 * time.Second)
 }
@@ -112,10 +113,10 @@ func (w *inboundWorld) sweep(days int) {
 // logInAgain replaces the members' tokens, which expire too.
 func (w *inboundWorld) logInAgain() {
 	for _, name := range []string{"ada", "bob"} {
-		session, _ := w.logIn(0, name, "a long password")
-		w.tokens[name] = session.Session.Token
+		session, _ := w.LogIn(0, name, "a long password")
+		w.Tokens[name] = session.Session.Token
 	}
-	w.ada, w.bob = w.as("ada", 0), w.as("bob", 0)
+	w.ada, w.bob = w.As("ada", 0), w.As("bob", 0)
 }
 
 func (w *inboundWorld) whatMembersHaveInteractedWithStays() {
@@ -123,21 +124,25 @@ func (w *inboundWorld) whatMembersHaveInteractedWithStays() {
 	_, own := w.write(client.NewPost{Text: "ours"})
 	follow := fan.Activity("Follow", w.adaURI)
 	w.send(fan, follow)
-	w.succeeds(w.ada.BlockUser(w.ctx, client.Me, idOf(blocked)))
+	w.Succeeds(w.ada.BlockUser(w.ctx, client.Me, idOf(blocked)))
 	idle, removed, boosted, theirs := a.Publish(a.Note("idle")), a.Publish(a.Note("removed")), a.Note("boosted"), passing.Note("passing by")
 	w.create(passing, theirs)
 	idleID := w.create(a, idle).ID
-	w.succeeds(w.operator().Moderate(w.ctx, social.NewAction{Action: social.ActRemove, Post: w.create(a, removed).ID, Reason: "spam"}))
+	w.Succeeds(w.Operator().Moderate(w.ctx, social.NewAction{Action: social.ActRemove, Post: w.create(a, removed).ID, Reason: "spam"}))
 	kept := []social.Post{w.create(a, w.mentioning(a, "mention")), w.create(a, inboundWith(a.Note("reply"), "inReplyTo", own)), w.create(a, boosted)}
 	for _, act := range []func(id string) error{
 		func(id string) error { return w.ada.Like(w.ctx, id) },
 		func(id string) error { return w.ada.Bookmark(w.ctx, id) },
 		func(id string) error { return w.ada.Repost(w.ctx, id) },
-		func(id string) error { return errorOf(w.ada.Post(w.ctx, client.NewPost{Text: "indeed", ReplyTo: id})) },
-		func(id string) error { return errorOf(w.ada.Post(w.ctx, client.NewPost{Text: "see", Quote: id})) },
+		func(id string) error {
+			return simcluster.ErrorOf(w.ada.Post(w.ctx, client.NewPost{Text: "indeed", ReplyTo: id}))
+		},
+		func(id string) error {
+			return simcluster.ErrorOf(w.ada.Post(w.ctx, client.NewPost{Text: "see", Quote: id}))
+		},
 	} {
 		kept = append(kept, w.create(a, a.Note("acted on")))
-		w.succeeds(act(kept[len(kept)-1].ID))
+		w.Succeeds(act(kept[len(kept)-1].ID))
 	}
 	w.sweep(social.DefaultRemoteDays - 1)
 	w.find(idle)
@@ -147,17 +152,17 @@ func (w *inboundWorld) whatMembersHaveInteractedWithStays() {
 	w.logInAgain()
 
 	w.lacks(idle, theirs)
-	w.refused(404, "")(w.ada.User(w.ctx, idOf(passing)))
+	w.Refused(404, "")(w.ada.User(w.ctx, idOf(passing)))
 	for _, p := range kept {
 		w.view(p.ID)
 	}
-	w.equal("true", w.relation(blocked).Blocking)
+	w.Equal("true", w.relation(blocked).Blocking)
 	w.send(fan, fan.Activity("Undo", follow["id"]))
-	w.equal("false", w.relation(fan).FollowedBy)
+	w.Equal("false", w.relation(fan).FollowedBy)
 
 	// What has expired can come back, unlike what was deleted.
 	w.search(idle["id"])
-	w.equal(idleID+" []", w.find(idle).ID, w.search(removed["id"]))
+	w.Equal(idleID+" []", w.find(idle).ID, w.search(removed["id"]))
 	w.create(passing, passing.Note("back again"))
 }
 
@@ -178,7 +183,7 @@ func (w *inboundWorld) aSteadyStreamLevelsOff() {
 			w.replies(202, "", regular.Sign(inboundInbox, fediverse.JSON(a)))
 		}
 		w.rest()
-		w.equal("true", w.idOf(note) != "")
+		w.Equal("true", w.idOf(note) != "")
 		if w.sweep(1); n%7 == 6 {
 			n, size := w.stored()
 			rows, sizes = append(rows, n), append(sizes, size)
@@ -186,15 +191,15 @@ func (w *inboundWorld) aSteadyStreamLevelsOff() {
 	}
 	// Deletions are remembered for three weeks. The numbers in URIs and counters get longer.
 	if rows[weeks-1] > rows[3] || sizes[weeks-1] > sizes[3]*102/100 {
-		w.t.Errorf("the weeks end with %v rows and %v bytes", rows, sizes)
+		w.T.Errorf("the weeks end with %v rows and %v bytes", rows, sizes)
 	}
 	w.logInAgain()
-	w.equal(fmt.Sprint(2*(retention-1)), len(mustValue(w.ada.UserPosts(w.ctx, idOf(regular), firstPage)).Items))
+	w.Equal(fmt.Sprint(2*(retention-1)), len(mustValue(w.ada.UserPosts(w.ctx, idOf(regular), firstPage)).Items))
 }
 
 // stored returns the number and the size of all copies of all rows.
 func (w *inboundWorld) stored() (rows, size int64) {
-	for _, n := range w.nodes {
+	for _, n := range w.Nodes {
 		for _, p := range n.Store().Status() {
 			rows, size = rows+int64(p.Rows), size+p.Bytes
 		}

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"encoding/json"
@@ -16,6 +16,7 @@ import (
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
+	"grapevine/testnet/simcluster"
 )
 
 // neighbours is a community at neighbourBase that federates with one scripted server. Requests go to
@@ -31,11 +32,11 @@ func withNeighbours(t *testing.T, l layout, test func(*neighbours)) {
 	fediverse.Key() // outside the bubble, since tests share it
 	synctest.Test(t, func(t *testing.T) {
 		var network fediverse.Network
-		w := &neighbours{l.open(t, lan, nil), network.NewServer("far.example")}
-		w.configure = func(cfg *config.Config, deps *node.Deps) { cfg.PublicURL, deps.Servers = neighbourBase, &network }
-		w.run(func(s *simulation) {
-			network.Serve("tea.example", s.nodes[0].Handler())
-			s.expect(http.StatusOK, 0, theOperator(), "PATCH", "/v1/moderation/settings", textFields{"federation": "open"}, nil)
+		w := &neighbours{l.open(t), network.NewServer("far.example")}
+		w.Configure = func(cfg *config.Config, deps *node.Deps) { cfg.PublicURL, deps.Servers = neighbourBase, &network }
+		w.Run(func() {
+			network.Serve("tea.example", w.Nodes[0].Handler())
+			w.Expect(http.StatusOK, 0, simcluster.TheOperator(), "PATCH", "/v1/moderation/settings", textFields{"federation": "open"}, nil)
 			test(w)
 		})
 	})
@@ -43,26 +44,26 @@ func withNeighbours(t *testing.T, l layout, test func(*neighbours)) {
 
 // resolve looks up an address or a URL.
 func (w *neighbours) resolve(who *account, query string) (found social.Resolved) {
-	w.t.Helper()
-	w.expect(http.StatusOK, 0, who, "GET", "/v1/resolve?q="+url.QueryEscape(query), nil, &found)
+	w.T.Helper()
+	w.Expect(http.StatusOK, 0, who, "GET", "/v1/resolve?q="+url.QueryEscape(query), nil, &found)
 	return found
 }
 
 // receive has a remote account send an activity.
 func (w *neighbours) receive(from *fediverse.Account, kind string, object any) {
-	w.t.Helper()
-	if status, body := from.Send(w.t.Context(), neighbourBase+federation.InboxPath, from.Activity(kind, object)); status != http.StatusAccepted {
-		w.t.Fatalf("%s: %d %s", kind, status, body)
+	w.T.Helper()
+	if status, body := from.Send(w.T.Context(), neighbourBase+federation.InboxPath, from.Activity(kind, object)); status != http.StatusAccepted {
+		w.T.Fatalf("%s: %d %s", kind, status, body)
 	}
 }
 
 // create delivers a note, and returns its post once who can read it.
 func (w *neighbours) create(who *account, from *fediverse.Account, note fediverse.Doc) (p social.Post) {
-	w.t.Helper()
+	w.T.Helper()
 	w.receive(from, "Create", note)
-	w.eventually("the note is stored", func() error {
+	w.Eventually("the note is stored", func() error {
 		var found social.Resolved
-		if code := w.do(0, who, "GET", "/v1/resolve?q="+url.QueryEscape(note["id"].(string)), nil, &found); code != http.StatusOK {
+		if code := w.Do(0, who, "GET", "/v1/resolve?q="+url.QueryEscape(note["id"].(string)), nil, &found); code != http.StatusOK {
 			return fmt.Errorf("status %d", code)
 		}
 		p = *found.Post
@@ -74,8 +75,8 @@ func (w *neighbours) create(who *account, from *fediverse.Account, note fedivers
 
 // sent waits for an activity of a type about an object.
 func (w *neighbours) sent(kind, object string) (found *activitypub.Object) {
-	w.t.Helper()
-	w.eventually("the other server gets a "+kind, func() error {
+	w.T.Helper()
+	w.Eventually("the other server gets a "+kind, func() error {
 		for _, d := range w.far.Inbox() {
 			if found = d.Activity; found.Is(kind) && found.Object.Ref() == object {
 				return nil
@@ -88,7 +89,7 @@ func (w *neighbours) sent(kind, object string) (found *activitypub.Object) {
 
 // accept accepts the request to follow a remote account, and waits until who follows it.
 func (w *neighbours) accept(who *account, by *fediverse.Account) {
-	w.t.Helper()
+	w.T.Helper()
 	follow := w.sent("Follow", by.URI)
 	w.receive(by, "Accept", fediverse.Doc{"id": follow.ID, "type": "Follow", "actor": neighbourURI(who), "object": by.URI})
 	w.answers(who, "/v1/users/me/following", "items.username", by.Address)
@@ -99,10 +100,10 @@ func neighbourURI(who *account) string { return neighbourBase + federation.Users
 // answers waits until the values at a dotted path in a reply, joined by spaces, are the wanted ones. The
 // path leads through arrays.
 func (w *neighbours) answers(who *account, target, path string, want ...string) {
-	w.t.Helper()
-	w.eventually(target+" has "+path, func() error {
+	w.T.Helper()
+	w.Eventually(target+" has "+path, func() error {
 		var reply json.RawMessage
-		if code := w.do(0, who, "GET", target, nil, &reply); code != http.StatusOK {
+		if code := w.Do(0, who, "GET", target, nil, &reply); code != http.StatusOK {
 			return fmt.Errorf("status %d", code)
 		}
 		var v any
@@ -131,12 +132,4 @@ func neighbourValues(v any, path []string) (all []string) {
 		return neighbourValues(member, path[1:])
 	}
 	return nil
-}
-
-// rejects checks that a request fails with a status, and with a reason that contains a text.
-func (s *simulation) rejects(want int, reason string, who *account, method, path string, body any) {
-	s.t.Helper()
-	if code, p := s.refused(who, method, path, body); code != want || !strings.Contains(p.Detail, reason) {
-		s.t.Errorf("%s %s: %d %q, want %d and %q", method, path, code, p.Detail, want, reason)
-	}
 }

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"crypto/x509"
@@ -22,15 +22,15 @@ func TestAnActivityMakesOneRowWhicheverNodesGetIt(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
 		m.federate()
-		ada, zoe := m.signUp(0, "ada"), m.remote("near.example")
-		post := m.post(0, ada, "a grape")
+		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
+		post := m.Post(0, ada, "a grape")
 		repost := zoe.Activity("Announce", m.note(post))
 		repost["to"] = activitypub.Public
 		for _, a := range []fediverse.Doc{zoe.Activity("Create", zoe.Note("first")), zoe.Activity("Like", m.note(post)), repost} {
 			m.deliver(zoe, a, 0, 1, 2, 3, 4)
 		}
 		m.idle()
-		m.counts(0, nil, post, social.PostCounts{Likes: 1, Reposts: 1})
+		m.Counts(0, nil, post, social.PostCounts{Likes: 1, Reposts: 1})
 		if n := m.count(schema.FamilyAuthorPost, social.RemoteID(zoe.URI)); n != 2 {
 			t.Errorf("%d rows for a post and a repost", n)
 		}
@@ -50,12 +50,12 @@ func TestAnActivityMakesOneRowWhicheverNodesGetIt(t *testing.T) {
 		// The sides have the undated post under different ids. An edit may have gone to the one that is removed.
 		undated["content"], undated["updated"] = "edited", time.Now().UTC().Format(time.RFC3339Nano)
 		stranger.Publish(undated)
-		m.net.Heal()
+		m.Net.Heal()
 		m.idle()
-		for i := range m.nodes {
+		for i := range m.Nodes {
 			m.stores(i, stranger, "dated", "edited")
 			var u social.User
-			if m.expect(http.StatusOK, i, nil, "GET", "/v1/users/@"+stranger.Address, nil, &u); u.ID != social.RemoteID(stranger.URI) {
+			if m.Expect(http.StatusOK, i, nil, "GET", "/v1/users/@"+stranger.Address, nil, &u); u.ID != social.RemoteID(stranger.URI) {
 				t.Errorf("node %d has the address for %s", i, u.ID)
 			}
 		}
@@ -64,7 +64,7 @@ func TestAnActivityMakesOneRowWhicheverNodesGetIt(t *testing.T) {
 		}
 		for _, p := range m.postsOf(0, stranger) {
 			for _, file := range p.Media {
-				if _, err := m.nodes[0].Store().Get(m.t.Context(), schema.File(file.ID)); err != nil {
+				if _, err := m.Nodes[0].Store().Get(m.T.Context(), schema.File(file.ID)); err != nil {
 					t.Errorf("the file of the post that was kept: %v", err)
 				}
 			}
@@ -98,16 +98,16 @@ func TestADeletionOnOneSideOfASplitBeatsACreationOnTheOther(t *testing.T) {
 			m.stores(creating, leaver, "last words")
 			m.stores(creating, zoe, "doomed", "kept")
 			var u social.User
-			m.expect(http.StatusOK, creating, nil, "GET", "/v1/users/"+social.RemoteID(leaver.URI), nil, &u)
+			m.Expect(http.StatusOK, creating, nil, "GET", "/v1/users/"+social.RemoteID(leaver.URI), nil, &u)
 			posts := []social.Post{m.postsOf(creating, zoe)[0], m.postsOf(creating, leaver)[0]}
 			files := []string{posts[0].Media[0].ID, posts[1].Media[0].ID, social.MediaOf(u.Avatar)}
 
-			m.net.Heal()
+			m.Net.Heal()
 			m.idle()
-			for i := range m.nodes {
+			for i := range m.Nodes {
 				m.stores(i, zoe, "kept")
 			}
-			m.nothingRemains(&account{ID: u.ID}, slices.Concat(files, []string{posts[1].ID}))
+			m.NothingRemains(&account{ID: u.ID}, slices.Concat(files, []string{posts[1].ID}))
 			m.deliver(zoe, zoe.Activity("Create", doomed), creating)
 			m.idle()
 			m.stores(0, zoe, "kept")
@@ -121,7 +121,7 @@ func TestAnAcceptedActivitySurvivesTheDeathOfItsNode(t *testing.T) {
 		m.federate()
 		zoe := m.remote("near.example")
 		var texts []string
-		for i := range m.nodes {
+		for i := range m.Nodes {
 			// The parent is slow, so that the job cannot have finished when the node dies.
 			note, parent := zoe.Note(fmt.Sprint("through node ", i)), zoe.NewID()
 			zoe.Handle(parent, func(w http.ResponseWriter, r *http.Request) {
@@ -133,29 +133,29 @@ func TestAnAcceptedActivitySurvivesTheDeathOfItsNode(t *testing.T) {
 			})
 			note["inReplyTo"], texts = parent, append(texts, fmt.Sprint(note["content"]))
 			m.deliver(zoe, zoe.Activity("Create", note), i)
-			m.crash(i)
-			m.stores((i+1)%len(m.nodes), zoe, texts...)
-			m.start(i)
-			m.converge()
+			m.Crash(i)
+			m.stores((i+1)%len(m.Nodes), zoe, texts...)
+			m.Start(i)
+			m.Converge()
 		}
 	})
 }
 
 func TestALikeOfAPostFromTheOtherSideOfASplitCountsOnceItHeals(t *testing.T) {
 	t.Parallel()
-	layout{nodes: 3, copies: 3}.simulateNoMaster(t, func(m noMaster) {
+	layout{Nodes: 3, Copies: 3}.simulateNoMaster(t, func(m noMaster) {
 		m.federate()
-		ada, zoe := m.signUp(0, "ada"), m.remote("near.example")
+		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
 		m.followedBy(ada, zoe)
-		m.net.Cut(m.nodes[0].id, m.nodes[1].id)
-		m.net.Cut(m.nodes[0].id, m.nodes[2].id)
+		m.Net.Cut(m.Nodes[0].Name, m.Nodes[1].Name)
+		m.Net.Cut(m.Nodes[0].Name, m.Nodes[2].Name)
 		time.Sleep(10 * time.Second)
-		post := m.post(0, ada, "from the smaller side")
+		post := m.Post(0, ada, "from the smaller side")
 		m.deliver(zoe, zoe.Activity("Like", m.note(post)), 1)
 		time.Sleep(3 * time.Minute)
-		m.net.Heal()
+		m.Net.Heal()
 		m.idle()
-		m.counts(1, nil, post, social.PostCounts{Likes: 1})
+		m.Counts(1, nil, post, social.PostCounts{Likes: 1})
 	})
 }
 
@@ -163,15 +163,15 @@ func TestANodeThatMissedTheStartOfFederationAsksSendersToRetry(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
 		zoe := m.remote("near.example")
-		m.signUp(0, "ada") // so that node 0 has read the settings
-		for _, n := range m.nodes[1:] {
-			m.net.Cut(m.nodes[0].id, n.id)
+		m.SignUp(0, "ada") // so that node 0 has read the settings
+		for _, n := range m.Nodes[1:] {
+			m.Net.Cut(m.Nodes[0].Name, n.Name)
 		}
 		operator := &account{}
 		operator.Session.Token = config.Secret{1}.OperatorToken()
-		m.expect(http.StatusOK, 1, operator, "PATCH", "/v1/moderation/settings", map[string]string{"federation": "open"}, nil)
-		m.web.Serve(noMasterDomain, m.nodes[0].Handler())
-		if status, body := zoe.Send(m.t.Context(), noMasterBase+"/ap/inbox", zoe.Activity("Create", zoe.Note("hello"))); status != http.StatusServiceUnavailable {
+		m.Expect(http.StatusOK, 1, operator, "PATCH", "/v1/moderation/settings", map[string]string{"federation": "open"}, nil)
+		m.web.Serve(noMasterDomain, m.Nodes[0].Handler())
+		if status, body := zoe.Send(m.T.Context(), noMasterBase+"/ap/inbox", zoe.Activity("Create", zoe.Note("hello"))); status != http.StatusServiceUnavailable {
 			t.Errorf("%d %s", status, body)
 		}
 	})
@@ -179,11 +179,11 @@ func TestANodeThatMissedTheStartOfFederationAsksSendersToRetry(t *testing.T) {
 
 // publishedKey returns the public key of a member on a node, in PEM.
 func (m noMaster) publishedKey(i int, who *account) string {
-	m.t.Helper()
+	m.T.Helper()
 	var actor struct{ PublicKey struct{ PublicKeyPem string } }
 	status, body := m.fetch(i, m.remote("curious.example"), m.actor(who))
 	if status != http.StatusOK || json.Unmarshal([]byte(body), &actor) != nil || actor.PublicKey.PublicKeyPem == "" {
-		m.t.Fatalf("the actor on node %d: %d %s", i, status, body)
+		m.T.Fatalf("the actor on node %d: %d %s", i, status, body)
 	}
 	return actor.PublicKey.PublicKeyPem
 }
@@ -192,27 +192,27 @@ func TestAllNodesPublishOneKeyAndStoreItEncrypted(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
 		m.federate()
-		ada := m.signUp(0, "ada")
+		ada := m.SignUp(0, "ada")
 		m.split()
 		key := m.publishedKey(1, ada)
 		if m.publishedKey(4, ada) != key {
 			t.Fatal("the sides of a split publish different keys")
 		}
-		m.net.Heal()
-		m.converge()
-		for i := range m.nodes {
+		m.Net.Heal()
+		m.Converge()
+		for i := range m.Nodes {
 			if m.publishedKey(i, ada) != key {
 				t.Errorf("node %d publishes another key", i)
 			}
 		}
-		if _, err := m.nodes[0].Store().Get(m.t.Context(), schema.SigningKey(ada.ID)); err != nil {
+		if _, err := m.Nodes[0].Store().Get(m.T.Context(), schema.SigningKey(ada.ID)); err != nil {
 			t.Errorf("the key is not stored: %v", err)
 		}
 		// Every encoding of a private key has its modulus, which is also the middle of the public key.
 		block, _ := pem.Decode([]byte(key))
 		_, err := x509.ParsePKIXPublicKey(block.Bytes)
 		m.must(err)
-		if found := m.remains([]string{string(block.Bytes[100:132]), "PRIVATE KEY"}); len(found) > 0 {
+		if found := m.Remains([]string{string(block.Bytes[100:132]), "PRIVATE KEY"}); len(found) > 0 {
 			t.Errorf("the key is stored in clear: %v", found)
 		}
 	})
@@ -222,15 +222,15 @@ func TestRemoteAccountsGetNoHomeEntriesOrNotifications(t *testing.T) {
 	t.Parallel()
 	sharded.simulateNoMaster(t, func(m noMaster) {
 		m.federate()
-		ada, zoe := m.signUp(0, "ada"), m.remote("near.example")
+		ada, zoe := m.SignUp(0, "ada"), m.remote("near.example")
 		id := social.RemoteID(zoe.URI)
-		m.post(0, ada, "before the follow")
+		m.Post(0, ada, "before the follow")
 		m.deliver(zoe, zoe.Activity("Create", zoe.Note("hello")), 0)
 		m.followedBy(ada, zoe)
 		theirs := m.postsOf(0, zoe)[0].ID
 		m.create(0, ada, social.NewPost{Text: "@" + zoe.Address, ReplyTo: theirs})
 		m.create(0, ada, social.NewPost{Text: "psst", Visibility: social.Direct, To: []string{id}})
-		m.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/posts/"+theirs+"/like", nil, nil)
+		m.Expect(http.StatusNoContent, 0, ada, "PUT", "/v1/posts/"+theirs+"/like", nil, nil)
 		m.wantGot("Create Create Like", zoe.Server)
 		for _, f := range []store.Family{schema.FamilyDirect, schema.FamilyNotification} {
 			if n := m.count(f, id); n > 0 {

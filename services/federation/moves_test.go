@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"archive/zip"
@@ -38,34 +38,34 @@ func alsoKnownAs(a *fediverse.Account, uri string) {
 
 func (w *inboundWorld) membersFollowARemoteAccountThatMoves() {
 	old, next, thief := w.followed("old"), w.known("next"), w.known("thief")
-	w.succeeds(w.ada.FollowWith(w.ctx, idOf(old), client.FollowPatch{HideReposts: new(true)}))
+	w.Succeeds(w.ada.FollowWith(w.ctx, idOf(old), client.FollowPatch{HideReposts: new(true)}))
 	list := mustValue(w.ada.CreateList(w.ctx, client.NewList{Title: "friends"}))
-	w.succeeds(w.ada.AddToList(w.ctx, list.ID, idOf(old)))
-	w.succeeds(w.bob.BlockUser(w.ctx, client.Me, idOf(old)))
+	w.Succeeds(w.ada.AddToList(w.ctx, list.ID, idOf(old)))
+	w.Succeeds(w.bob.BlockUser(w.ctx, client.Me, idOf(old)))
 	alsoKnownAs(thief, old.URI)
 	w.send(thief, inboundWith(thief.Activity("Move", old.URI), "target", thief.URI))
 	w.send(old, inboundMove(old, next.URI))
-	w.equal("true 0 0", w.relation(old).Following, len(next.Inbox()), len(thief.Inbox()))
+	w.Equal("true 0 0", w.relation(old).Following, len(next.Inbox()), len(thief.Inbox()))
 
 	alsoKnownAs(next, old.URI)
 	w.send(old, inboundMove(old, next.URI))
 	w.send(next, next.Activity("Accept", w.got(next, "Follow").ID))
 	w.got(old, "Undo")
-	w.equal("false true true", w.relation(old).Following, w.relation(next).Following, w.relation(next).HideReposts)
-	w.equal("true", mustValue(w.bob.Relation(w.ctx, client.Me, idOf(next))).Blocking)
+	w.Equal("false true true", w.relation(old).Following, w.relation(next).Following, w.relation(next).HideReposts)
+	w.Equal("true", mustValue(w.bob.Relation(w.ctx, client.Me, idOf(next))).Blocking)
 	members := mustValue(w.ada.ListMembers(w.ctx, list.ID, firstPage)).Items
-	w.equal("1 "+next.Address, len(members), members[0].Username)
+	w.Equal("1 "+next.Address, len(members), members[0].Username)
 	w.has(w.appDo(200, "ada", "GET", "/api/v1/accounts/"+idOf(old), ""), `"moved":{"id":"`+idOf(next))
-	w.refused(403, "has moved")(w.ada.Follow(w.ctx, client.Me, idOf(old)))
+	w.Refused(403, "has moved")(w.ada.Follow(w.ctx, client.Me, idOf(old)))
 }
 
 func (w *inboundWorld) aRedirectAloneMovesNobody() {
 	old, next := w.followed("old"), w.stranger("next")
 	alsoKnownAs(next, old.URI)
 	w.send(old, old.Activity("Update", inboundWith(old.Actor, "movedTo", next.URI)))
-	w.equal(idOf(next)+" true 0", w.profile(old).MovedTo, w.relation(old).Following, len(next.Inbox()))
+	w.Equal(idOf(next)+" true 0", w.profile(old).MovedTo, w.relation(old).Following, len(next.Inbox()))
 	w.send(old, old.Activity("Update", old.Actor))
-	w.equal("", w.profile(old).MovedTo)
+	w.Equal("", w.profile(old).MovedTo)
 }
 
 func (w *inboundWorld) aRemoteAccountMovesToAMemberWhoNamesIt() {
@@ -73,41 +73,41 @@ func (w *inboundWorld) aRemoteAccountMovesToAMemberWhoNamesIt() {
 	uri := inboundBase + "/ap/users/" + bob.ID
 	follows := func() bool { return mustValue(w.ada.Relation(w.ctx, client.Me, bob.ID)).Following }
 	w.send(old, inboundMove(old, uri))
-	w.equal("false", follows())
-	w.refused(422, "no account was found")(w.bob.SetAliases(w.ctx, client.Me, "@nobody@"+old.Host))
-	w.refused(403, "own account")(w.ada.SetAliases(w.ctx, "@bob", "@"+old.Address))
-	w.succeeds(w.bob.SetAliases(w.ctx, client.Me, "@"+old.Address))
+	w.Equal("false", follows())
+	w.Refused(422, "no account was found")(w.bob.SetAliases(w.ctx, client.Me, "@nobody@"+old.Host))
+	w.Refused(403, "own account")(w.ada.SetAliases(w.ctx, "@bob", "@"+old.Address))
+	w.Succeeds(w.bob.SetAliases(w.ctx, client.Me, "@"+old.Address))
 	w.replies(200, `"alsoKnownAs":["`+old.URI+`"]`, inboundGet(uri))
 	w.send(old, inboundMove(old, uri))
-	w.equal("true false", follows(), w.relation(old).Following)
+	w.Equal("true false", follows(), w.relation(old).Following)
 }
 
 func (w *inboundWorld) aMemberMovesOut() {
 	fan, next := w.follower("fan"), w.stranger("ada")
-	w.succeeds(w.bob.Follow(w.ctx, client.Me, "@ada"))
+	w.Succeeds(w.bob.Follow(w.ctx, client.Me, "@ada"))
 	move := social.Move{To: "@" + next.Address, Password: "a long password"}
-	w.refused(422, "add @ada@"+inboundHost+" to the aliases")(w.ada.Move(w.ctx, client.Me, move))
+	w.Refused(422, "add @ada@"+inboundHost+" to the aliases")(w.ada.Move(w.ctx, client.Me, move))
 	alsoKnownAs(next, w.adaURI)
-	w.refused(403, "password")(w.ada.Move(w.ctx, client.Me, social.Move{To: move.To, Password: "a wrong password"}))
-	w.succeeds(w.ada.Move(w.ctx, client.Me, move))
-	w.crash(3)
-	w.settle()
+	w.Refused(403, "password")(w.ada.Move(w.ctx, client.Me, social.Move{To: move.To, Password: "a wrong password"}))
+	w.Succeeds(w.ada.Move(w.ctx, client.Me, move))
+	w.Crash(3)
+	w.Settle()
 	sent := w.got(fan, "Move")
-	w.equal(w.adaURI+" "+next.URI, sent.Object.ID, sent.Target)
+	w.Equal(w.adaURI+" "+next.URI, sent.Object.ID, sent.Target)
 	w.replies(200, `"movedTo":"`+next.URI, inboundGet(w.adaURI))
 	w.got(next, "Follow")
-	w.equal("false", mustValue(w.bob.Relation(w.ctx, client.Me, "@ada")).Following)
+	w.Equal("false", mustValue(w.bob.Relation(w.ctx, client.Me, "@ada")).Following)
 	w.got(w.follower("late"), "Reject")
 
-	w.succeeds(w.ada.CancelMove(w.ctx, client.Me))
+	w.Succeeds(w.ada.CancelMove(w.ctx, client.Me))
 	w.got(w.follower("later"), "Accept")
 }
 
 // imports runs an import job of a member, and returns it with the progress that it has shown.
 func (w *inboundWorld) imports(as *client.Client, kind string, file []byte) (job social.Job, done social.Imported, progress social.JobProgress) {
-	w.t.Helper()
+	w.T.Helper()
 	job = mustValue(as.StartImport(w.ctx, client.Me, kind, bytes.NewReader(file)))
-	w.eventually("the import ends", func() error {
+	w.Eventually("the import ends", func() error {
 		if job = mustValue(as.GetJob(w.ctx, job.ID)); job.Progress != nil {
 			progress = *job.Progress
 		}
@@ -117,17 +117,17 @@ func (w *inboundWorld) imports(as *client.Client, kind string, file []byte) (job
 }
 
 func (w *inboundWorld) csvFilesAreImportedInAJobAndExportedAgain() {
-	w.join("eve")
-	eve, far, hanging := w.as("eve", 0), w.stranger("zoe"), w.stranger("hanging")
+	w.Join("eve")
+	eve, far, hanging := w.As("eve", 0), w.stranger("zoe"), w.stranger("hanging")
 	w.fedi.Serve(hanging.Host, http.HandlerFunc(inboundHang))
 	const header = "Account address,Show boosts,Notify on new posts,Languages\n"
 	follows, failures := header+far.Address+",false,true,\"de, en\"\n", hanging.Address+",true,false,\nnonsense!,true,false,\n"
 	job, done, progress := w.imports(eve, "", []byte(follows+failures))
-	w.equal("1 2 3", done.Following, done.FailedRows, progress.Total)
-	w.equal("[{3 "+hanging.Address+" there is no such account, or its server did not answer} {4 nonsense! not an address like ada@example.org}]", done.Failed)
+	w.Equal("1 2 3", done.Following, done.FailedRows, progress.Total)
+	w.Equal("[{3 "+hanging.Address+" there is no such account, or its server did not answer} {4 nonsense! not an address like ada@example.org}]", done.Failed)
 	var file bytes.Buffer
-	w.succeeds(eve.LoadImportFailures(w.ctx, client.Me, job.ID, &file))
-	w.equal(strings.TrimSpace(header+failures), &file)
+	w.Succeeds(eve.LoadImportFailures(w.ctx, client.Me, job.ID, &file))
+	w.Equal(strings.TrimSpace(header+failures), &file)
 	w.send(far, far.Activity("Accept", w.got(far, "Follow").ID))
 
 	for kind, rows := range map[string]string{
@@ -136,8 +136,8 @@ func (w *inboundWorld) csvFilesAreImportedInAJobAndExportedAgain() {
 	} {
 		_, done, _ := w.imports(eve, kind, []byte(rows))
 		file.Reset()
-		w.succeeds(eve.ExportTable(w.ctx, client.Me, kind, &file))
-		w.equal("[] "+strings.TrimSpace(rows), done.Skipped, &file)
+		w.Succeeds(eve.ExportTable(w.ctx, client.Me, kind, &file))
+		w.Equal("[] "+strings.TrimSpace(rows), done.Skipped, &file)
 	}
 }
 
@@ -165,27 +165,27 @@ func (w *inboundWorld) anArchiveIsImportedWithoutTellingAnybody() {
 		"actor.json": fediverse.JSON(inboundWith(old.Actor, "name", "Ada L.", "icon", inboundDoc{"url": "avatar.png"})),
 		"avatar.png": noisyPicture(8), "media_attachments/files/1/original/a.png": noisyPicture(8),
 	} {
-		w.succeeds(mustValue(z.Create(name)).Write(content))
+		w.Succeeds(mustValue(z.Create(name)).Write(content))
 	}
-	w.succeeds(z.Close())
+	w.Succeeds(z.Close())
 	notified := len(mustValue(w.bob.EachNotification(w.ctx, firstPage)).Items)
 	_, done, _ := w.imports(w.ada, "", archive.Bytes())
-	w.equal("5 2 2 true true [{repost not-importable 1 6 reposting would notify the author} {like not-importable 1 1 liking would notify the author}]", done.Posts, done.Files, done.Bookmarks, done.Profile, done.Complete, done.Skipped)
-	w.settle()
+	w.Equal("5 2 2 true true [{repost not-importable 1 6 reposting would notify the author} {like not-importable 1 1 liking would notify the author}]", done.Posts, done.Files, done.Bookmarks, done.Profile, done.Complete, done.Skipped)
+	w.Settle()
 
 	posts := mustValue(w.ada.UserPosts(w.ctx, client.Me, firstPage)).Items
 	var got []string
 	for _, p := range posts {
 		got = append(got, fmt.Sprint(p.CreatedAt.Format(time.DateOnly), " ", p.Visibility, " ", p.Text))
 	}
-	w.equal("1999-03-05 direct @bob in private, 1999-03-04 followers for followers, 1999-03-03 public @"+other.Address+" an answer, 1999-03-02 unlisted second, 1999-03-01 public first", strings.Join(got, ", "))
-	w.equal(posts[4].ID+" "+w.idOf(parent)+" careful noise", posts[3].ReplyTo, posts[2].ReplyTo, posts[4].ContentWarning, posts[4].Media[0].Description)
-	w.equal(fmt.Sprint("0 ", notified), len(other.Inbox())+len(old.Inbox()), len(mustValue(w.bob.EachNotification(w.ctx, firstPage)).Items))
+	w.Equal("1999-03-05 direct @bob in private, 1999-03-04 followers for followers, 1999-03-03 public @"+other.Address+" an answer, 1999-03-02 unlisted second, 1999-03-01 public first", strings.Join(got, ", "))
+	w.Equal(posts[4].ID+" "+w.idOf(parent)+" careful noise", posts[3].ReplyTo, posts[2].ReplyTo, posts[4].ContentWarning, posts[4].Media[0].Description)
+	w.Equal(fmt.Sprint("0 ", notified), len(other.Inbox())+len(old.Inbox()), len(mustValue(w.bob.EachNotification(w.ctx, firstPage)).Items))
 	for _, d := range fan.Inbox() {
 		if !d.Activity.Is("Accept") && !d.Activity.Object.IsActor() {
-			w.t.Errorf("a follower got %s", d.Request.Body)
+			w.T.Errorf("a follower got %s", d.Request.Body)
 		}
 	}
 	_, done, _ = w.imports(w.ada, "", archive.Bytes())
-	w.equal("0 1", done.Posts, done.Files)
+	w.Equal("0 1", done.Posts, done.Files)
 }

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"bytes"
@@ -67,17 +67,17 @@ func (w *inboundWorld) aFetchedObjectMustBeAtItsOwnID() {
 	mal, vic := w.stranger("mal"), w.stranger("vic")
 	forged, genuine := vic.Note("forged"), vic.Publish(vic.Note("genuine"))
 	for _, liar := range []*fediverse.Account{mal, vic.NewAccount("neighbour")} {
-		w.equal("[]", w.search(inboundServe(liar, liar.NewID(), forged)))
-		w.equal("[]", w.search(inboundServe(liar, liar.NewID(), inboundWith(forged, "id", nil))))
-		w.equal(fmt.Sprint([]any{genuine["id"]}), w.search(inboundServe(liar, liar.NewID(), inboundWith(genuine, "content", "forged"))))
+		w.Equal("[]", w.search(inboundServe(liar, liar.NewID(), forged)))
+		w.Equal("[]", w.search(inboundServe(liar, liar.NewID(), inboundWith(forged, "id", nil))))
+		w.Equal(fmt.Sprint([]any{genuine["id"]}), w.search(inboundServe(liar, liar.NewID(), inboundWith(genuine, "content", "forged"))))
 		w.search(inboundServe(liar, liar.NewID(), inboundWith(vic.Actor, "name", "forged")))
-		w.equal("genuine vic", w.find(genuine).Text, w.profile(vic).DisplayName)
+		w.Equal("genuine vic", w.find(genuine).Text, w.profile(vic).DisplayName)
 	}
 
 	// An open redirect lends a server's URL to another, but neither its posts nor their deletion.
 	lent := vic.Note("forged")
 	vic.Handle(lent["id"].(string), http.RedirectHandler(inboundServe(mal, mal.NewID(), lent), http.StatusFound).ServeHTTP)
-	w.equal("[]", w.search(lent["id"]))
+	w.Equal("[]", w.search(lent["id"]))
 	gone := mal.NewID()
 	mal.Handle(gone, inboundStatus(http.StatusGone))
 	vic.Handle(genuine["id"].(string), http.RedirectHandler(gone, http.StatusFound).ServeHTTP)
@@ -87,7 +87,7 @@ func (w *inboundWorld) aFetchedObjectMustBeAtItsOwnID() {
 
 	moved := vic.Note("moved")
 	vic.Handle(moved["id"].(string), http.RedirectHandler(inboundServe(vic, vic.NewID(), moved), http.StatusFound).ServeHTTP)
-	w.equal(fmt.Sprint([]any{moved["id"]}), w.search(moved["id"]))
+	w.Equal(fmt.Sprint([]any{moved["id"]}), w.search(moved["id"]))
 }
 
 func (w *inboundWorld) anAuthorCannotBeClaimedThroughARedirect() {
@@ -118,13 +118,13 @@ func (w *inboundWorld) anAddressCannotBeTakenFromItsHolder() {
 	vic := w.known("vic")
 	neighbour := vic.NewAccount("neighbour")
 	w.send(neighbour, neighbour.Activity("Update", neighbour.Publish(inboundWith(neighbour.Actor, "preferredUsername", "vic"))))
-	w.equal(vic.URI, mustValue(w.ada.User(w.ctx, "@"+vic.Address)).Origin.URI)
-	w.equal("true", strings.HasPrefix(w.profile(neighbour).Username, "vic~"))
+	w.Equal(vic.URI, mustValue(w.ada.User(w.ctx, "@"+vic.Address)).Origin.URI)
+	w.Equal("true", strings.HasPrefix(w.profile(neighbour).Username, "vic~"))
 
 	for _, claimed := range []string{vic.Address, "ada@" + inboundHost} {
 		mal := w.stranger("mal")
 		inboundFinger(mal, mal.Address, claimed, mal.URI)
-		w.equal("["+mal.Address+"]", w.search(mal.URI))
+		w.Equal("["+mal.Address+"]", w.search(mal.URI))
 	}
 }
 
@@ -143,16 +143,16 @@ func (w *inboundWorld) aFileOfAnotherTypeIsNoObject() {
 	} {
 		note := vic.Note("uploaded")
 		vic.Handle(note["id"].(string), fediverse.Content(contentType, fediverse.JSON(note)))
-		w.equal(fmt.Sprint(contentType, " ", found), contentType, len(w.search(note["id"])))
+		w.Equal(fmt.Sprint(contentType, " ", found), contentType, len(w.search(note["id"])))
 	}
 }
 
 func (w *inboundWorld) ourUploadsAreNoObjects() {
 	forged := fediverse.JSON(inboundDoc{"id": inboundBase + "/ap/posts/1", "type": "Note", "attributedTo": w.adaURI})
-	w.refused(422, "")(w.bob.Upload(w.ctx, bytes.NewReader(forged), ""))
+	w.Refused(422, "")(w.bob.Upload(w.ctx, bytes.NewReader(forged), ""))
 	m := mustValue(w.bob.Upload(w.ctx, io.MultiReader(largePicture(), bytes.NewReader(forged)), ""))
 	served := w.response(inboundGet(inboundBase + m.URL))
-	w.equal("200 "+m.Type+" nosniff", served.Code, served.Header().Get("Content-Type"), served.Header().Get("X-Content-Type-Options"))
+	w.Equal("200 "+m.Type+" nosniff", served.Code, served.Header().Get("Content-Type"), served.Header().Get("X-Content-Type-Options"))
 }
 
 func (w *inboundWorld) theDigestHostPathAndDateAreChecked() {
@@ -166,10 +166,10 @@ func (w *inboundWorld) theDigestHostPathAndDateAreChecked() {
 	w.replies(401, "does not match", signedAs(w.adaURI+"/inbox", follow, time.Now()))
 	w.replies(401, "clocks", signedAs(inboundInbox, follow, time.Now().Add(-13*time.Hour)))
 	w.replies(401, "no Signature", delivery.Request{URL: inboundInbox, Body: follow})
-	w.fedi.Serve("other.example", w.nodes[0].Handler()) // which replays what it was sent
+	w.fedi.Serve("other.example", w.Nodes[0].Handler()) // which replays what it was sent
 	w.replies(401, "this server is "+inboundHost, far.Sign("https://other.example/ap/inbox", follow))
 	w.rest()
-	w.equal("false", w.relation(far).FollowedBy)
+	w.Equal("false", w.relation(far).FollowedBy)
 }
 
 func (w *inboundWorld) aKeyMustBelongToTheActor() {
@@ -190,7 +190,7 @@ func (w *inboundWorld) aKeyMustBelongToTheActor() {
 	w.rejects(401, "not the actor", mal, vic.Activity("Update", inboundWith(vic.Actor, "name", "forged")))
 	w.rejects(401, "not the actor", mal, inboundWith(mal.Activity("Block", w.adaURI), "actor", w.adaURI))
 	w.send(mal, mal.Activity("Update", inboundWith(vic.Actor, "name", "forged")), mal.Activity("Delete", vic.URI))
-	w.equal("false vic", w.relation(vic).FollowedBy, w.profile(vic).DisplayName)
+	w.Equal("false vic", w.relation(vic).FollowedBy, w.profile(vic).DisplayName)
 }
 
 func (w *inboundWorld) whatIsForwardedOrEmbeddedIsFetchedFromItsOrigin() {
@@ -204,7 +204,7 @@ func (w *inboundWorld) whatIsForwardedOrEmbeddedIsFetchedFromItsOrigin() {
 	} {
 		genuine, invented := vic.Publish(vic.Note("genuine")), vic.Note("forged")
 		w.send(mal, wrap(inboundWith(genuine, "content", "forged")), wrap(invented))
-		w.equal("genuine", w.find(genuine).Text)
+		w.Equal("genuine", w.find(genuine).Text)
 		w.lacks(invented)
 	}
 	for _, status := range []int{http.StatusGone, http.StatusNotFound} {
@@ -234,8 +234,8 @@ func (w *inboundWorld) onlyItsAuthorChangesAPost() {
 		w.send(mal, mal.Activity("Update", forged), mal.Activity("Update", inboundWith(forged, "attributedTo", mal.URI)), mal.Activity("Delete", note["id"]),
 			inboundWith(mal.Activity("Add", note["id"]), "target", mal.URI+"/featured"), mal.Activity("Undo", like), mal.Activity("Undo", like["id"]),
 			mal.Activity("Update", inboundWith(forged, "id", own, "attributedTo", mal.URI)), mal.Activity("Delete", own))
-		w.equal(p.ID+" genuine false", w.find(note).ID, w.find(note).Text, w.find(note).Pinned)
-		w.equal("mine 1", w.view(ownID).Text, w.view(ownID).Counts.Likes)
+		w.Equal(p.ID+" genuine false", w.find(note).ID, w.find(note).Text, w.find(note).Pinned)
+		w.Equal("mine 1", w.view(ownID).Text, w.view(ownID).Counts.Likes)
 	}
 }
 
@@ -263,7 +263,7 @@ func (w *inboundWorld) onlyTheQuotedAuthorApprovesAQuote() {
 	} {
 		note := mal.Note("look")
 		p := w.create(mal, inboundWith(note, "quote", quoted, "quoteAuthorization", approve(note["id"])))
-		w.equal(fmt.Sprint(name, " ", name == "genuine"), name, p.Quote != "")
+		w.Equal(fmt.Sprint(name, " ", name == "genuine"), name, p.Quote != "")
 	}
 }
 
@@ -274,7 +274,7 @@ func (w *inboundWorld) similarHostsAreDifferentServers() {
 		note := inboundWith(mal.Note("forged"), "id", vic.NewID())
 		w.send(mal, mal.Activity("Create", note))
 		w.lacks(note)
-		w.equal("vic@"+host, w.profile(mal).Username)
+		w.Equal("vic@"+host, w.profile(mal).Username)
 	}
 	for _, host := range []string{"ſ" + vic.Host[1:], vic.Host + "@other.example", vic.Host + `\.other.example`} {
 		w.rejects(400, "actor", vic, inboundWith(vic.Activity("Follow", w.adaURI), "actor", "https://"+host+"/users/vic"))
@@ -286,7 +286,7 @@ func (w *inboundWorld) onlyHTTPSIsFetchedAlsoAfterARedirect() {
 	for _, url := range []string{"http://" + other.Host + "/a", "https://a:b@" + other.Host + "/a", "ftp://" + other.Host + "/a"} {
 		w.send(mal, inboundBoost(mal, url), inboundBoost(mal, inboundRedirect(mal, url)))
 	}
-	w.equal("[]", other.Fetched())
+	w.Equal("[]", other.Fetched())
 }
 
 // inboundReader is a function that is an io.Reader.
@@ -332,15 +332,15 @@ func (w *inboundWorld) slowEndlessAndLoopingResponsesAreCutOff() {
 		for _, limit := range []time.Duration{9 * time.Second, time.Second} { // the second request does not wait
 			start := time.Now()
 			w.rejects(503, "timed out", slow, slow.Activity("Follow", w.adaURI))
-			w.equal("true", time.Since(start) < limit)
+			w.Equal("true", time.Since(start) < limit)
 		}
 	}
-	w.equal("true 4 1", read.Load() <= activitypub.MaxDocument+1, inboundFetches(mal, loop), inboundFetches(mal, a))
+	w.Equal("true 4 1", read.Load() <= activitypub.MaxDocument+1, inboundFetches(mal, loop), inboundFetches(mal, a))
 
 	outbox := mal.Publish(inboundDoc{"id": mal.URI + "/outbox", "type": "OrderedCollection", "next": mal.URI + "/outbox"})
 	w.search(mal.Address)
 	w.rest()
-	w.equal("5", inboundFetches(mal, outbox["id"]))
+	w.Equal("5", inboundFetches(mal, outbox["id"]))
 }
 
 func (w *inboundWorld) aHangingServerDoesNotHoldUpAnotherServersActor() {
@@ -358,13 +358,13 @@ func (w *inboundWorld) aHangingServerDoesNotHoldUpAnotherServersActor() {
 		far.Activity("Create", inboundWith(far.Note("mention"), "tag", inboundMention(slow.NewID()), "quote", slow.NewID())), far.Activity("Create", last))
 	time.Sleep(4 * time.Second)
 	w.find(last)
-	w.eventually("the slow posts have arrived", func() error {
+	w.Eventually("the slow posts have arrived", func() error {
 		if w.idOf(boosted) == "" || w.find(boosted).Counts.Reposts != 1 || w.find(reply).ReplyTo == "" {
 			return fmt.Errorf("fetched: %v", slow.Fetched())
 		}
 		return nil
 	})
-	w.equal("0", w.find(undone).Counts.Reposts)
+	w.Equal("0", w.find(undone).Counts.Reposts)
 }
 
 func (w *inboundWorld) everyRemoteFieldIsBounded() {
@@ -384,10 +384,10 @@ func (w *inboundWorld) everyRemoteFieldIsBounded() {
 		"tag", many(func(i int) inboundDoc {
 			return inboundDoc{"type": "Emoji", "name": fmt.Sprint(":e", i, ":"), "icon": inboundDoc{"url": mal.NewID()}}
 		})))
-	w.equal("true true 8 50 <nil> <nil> true", len(p.Text) < 25_000, len(p.ContentWarning) <= 2000, len(p.Media), len(p.Origin.Emoji), p.Poll, p.EditedAt, p.CreatedAt.Before(time.Now()))
-	w.equal("true", strings.HasSuffix(p.Text, p.Origin.URL))
+	w.Equal("true true 8 50 <nil> <nil> true", len(p.Text) < 25_000, len(p.ContentWarning) <= 2000, len(p.Media), len(p.Origin.Emoji), p.Poll, p.EditedAt, p.CreatedAt.Before(time.Now()))
+	w.Equal("true", strings.HasSuffix(p.Text, p.Origin.URL))
 	u := w.profile(mal)
-	w.equal("true true true 16 true", len(u.Username) < 100, len(u.DisplayName) <= 400, len(u.Bio) <= 6000, len(*u.Fields), len((*u.Fields)[0].Value) <= 1000)
+	w.Equal("true true true 16 true", len(u.Username) < 100, len(u.DisplayName) <= 400, len(u.Bio) <= 6000, len(*u.Fields), len((*u.Fields)[0].Value) <= 1000)
 }
 
 func (w *inboundWorld) badInputGetsAQuickRefusalThatSaysWhy() {
@@ -415,7 +415,7 @@ func (w *inboundWorld) badInputGetsAQuickRefusalThatSaysWhy() {
 	for _, path := range []string{"/ap/users/1", "/ap/posts/1", "/ap/posts/1/quotes/2", "/ap/inbox", "/ap/users/" + social.RemoteID(mal.URI), "/.well-known/webfinger?resource=acct:" + mal.Address} {
 		w.replies(404, "error", inboundGet(inboundBase+path))
 	}
-	w.equal("true", time.Since(start) < time.Second)
+	w.Equal("true", time.Since(start) < time.Second)
 }
 
 func (w *inboundWorld) noMarkupSurvivesAndNoLinkIsDisguised() {
@@ -423,14 +423,14 @@ func (w *inboundWorld) noMarkupSurvivesAndNoLinkIsDisguised() {
 	mal.Publish(inboundWith(mal.Actor, "url", "javascript:alert(1)", "summary", `<a href="https://`+mal.Host+`/@ada">@ada</a>`))
 	p := w.create(mal, inboundWith(mal.Note(`<script>alert(1)</script><img src=x onerror=alert(1)>&lt;b&gt; <a href="javascript:alert(1)">js</a> `+
 		`<a href="https://bank.example@evil.example/">https://bank.example/</a> @ada`), "url", inboundBase+"/login"))
-	w.equal("<b> js https://bank.example/ (https://evil.example/) @ada []", p.Text, p.Mentions)
+	w.Equal("<b> js https://bank.example/ (https://evil.example/) @ada []", p.Text, p.Mentions)
 	var status struct {
 		Content, URL string
 		Account      struct{ URL, Note string }
 	}
 	w.app("/api/v1/statuses/"+p.ID, &status)
-	w.equal("true false", strings.HasPrefix(status.Content, "<p>&lt;b&gt; js <a"), strings.Contains(status.Content+status.Account.Note, inboundHost))
-	w.equal(p.Origin.URI+" "+mal.URI, status.URL, status.Account.URL)
+	w.Equal("true false", strings.HasPrefix(status.Content, "<p>&lt;b&gt; js <a"), strings.Contains(status.Content+status.Account.Note, inboundHost))
+	w.Equal(p.Origin.URI+" "+mal.URI, status.URL, status.Account.URL)
 }
 
 func (w *inboundWorld) remoteFilesAreFetchedOnDemandAndCheckedLikeUploads() {
@@ -450,13 +450,13 @@ func (w *inboundWorld) remoteFilesAreFetchedOnDemandAndCheckedLikeUploads() {
 		image(good), image(file(fediverse.Content("image/png", []byte("<svg onload=alert(1)>")))), image(file(inboundStatus(404))), image(file(inboundStatus(500))), image(w.drip(far)),
 		{"type": "Document", "mediaType": "application/pdf", "url": "https://" + far.Host + "/a.pdf"},
 	}))
-	w.equal("files\n\nhttps://"+far.Host+"/a.pdf 5 grapes 0 0", p.Text, len(p.Media), p.Media[0].Description, inboundFetches(far, good), inboundFetches(far, avatar))
+	w.Equal("files\n\nhttps://"+far.Host+"/a.pdf 5 grapes 0 0", p.Text, len(p.Media), p.Media[0].Description, inboundFetches(far, good), inboundFetches(far, avatar))
 	for _, path := range []string{p.Media[0].PreviewURL, p.Media[0].URL, w.profile(far).Avatar} {
 		served := w.response(delivery.Request{URL: inboundBase + path})
-		w.equal("200 true false", served.Code, strings.HasPrefix(served.Header().Get("Content-Type"), "image/"), bytes.Contains(served.Body.Bytes(), []byte("<script>")))
+		w.Equal("200 true false", served.Code, strings.HasPrefix(served.Header().Get("Content-Type"), "image/"), bytes.Contains(served.Body.Bytes(), []byte("<script>")))
 	}
 	w.rest()
-	w.equal("200 1 1", w.ask(2, "", "GET", p.Media[0].URL).Code, inboundFetches(far, good), inboundFetches(far, avatar))
+	w.Equal("200 1 1", w.Ask(2, "", "GET", p.Media[0].URL).Code, inboundFetches(far, good), inboundFetches(far, avatar))
 	for i, status := range []int{404, 404, 503, 503} {
 		w.replies(status, "", delivery.Request{URL: inboundBase + p.Media[1+i].URL})
 	}
@@ -498,15 +498,15 @@ func (w *inboundWorld) aPrivatePostIsServedOnlyToItsAudience() {
 		for _, reader := range []*fediverse.Account{nil, fan, pen, neighbour, &forger} {
 			for _, path := range []string{"/ap/posts/%s", "/ap/posts/%s/activity", "/ap/posts/%s/replies", "/@ada/%s"} {
 				if got := look(reader, path, forFollowers); reader != nil && reader == c.audience {
-					w.equal("200private, no-store", got[:20])
+					w.Equal("200private, no-store", got[:20])
 				} else {
-					w.equal(strings.TrimSpace(look(reader, path, missing)), got)
+					w.Equal(strings.TrimSpace(look(reader, path, missing)), got)
 				}
 			}
 		}
 	}
 	w.send(fan, fan.Activity("Undo", follow))
-	w.equal("404no-store", look(fan, "/ap/posts/%s", forFollowers)[:11])
+	w.Equal("404no-store", look(fan, "/ap/posts/%s", forFollowers)[:11])
 }
 
 func (w *inboundWorld) collectionsListOnlyWhatVisitorsSee() {
@@ -518,20 +518,20 @@ func (w *inboundWorld) collectionsListOnlyWhatVisitorsSee() {
 		n.Text, n.ReplyTo = "secret @bob", root
 		id, _ := w.write(n)
 		if hidden = append(hidden, id, "secret"); n.Visibility != social.Direct {
-			w.succeeds(w.ada.Pin(w.ctx, id))
+			w.Succeeds(w.ada.Pin(w.ctx, id))
 		}
 	}
 	shown, _ := w.write(client.NewPost{Text: "shown", ReplyTo: root})
-	w.succeeds(w.ada.Pin(w.ctx, shown))
+	w.Succeeds(w.ada.Pin(w.ctx, shown))
 	w.rest()
 	for _, url := range []string{w.adaURI + "/outbox?page=first", w.adaURI + "/featured", uri + "/replies?page=first"} {
 		body := w.replies(200, shown, fan.Sign(url, nil))
-		w.equal(url+" false", url, slices.ContainsFunc(hidden, func(s string) bool { return strings.Contains(body, s) }))
+		w.Equal(url+" false", url, slices.ContainsFunc(hidden, func(s string) bool { return strings.Contains(body, s) }))
 	}
 	w.replies(200, fan.URI, inboundGet(w.adaURI+"/followers?page=first"))
-	w.succeeds(w.ada.UpdateUser(w.ctx, client.Me, client.UserPatch{PrivateFollows: new(true)}))
+	w.Succeeds(w.ada.UpdateUser(w.ctx, client.Me, client.UserPatch{PrivateFollows: new(true)}))
 	w.rest()
-	w.equal("false", strings.Contains(w.replies(200, "totalItems", inboundGet(w.adaURI+"/followers?page=first")), fan.URI))
+	w.Equal("false", strings.Contains(w.replies(200, "totalItems", inboundGet(w.adaURI+"/followers?page=first")), fan.URI))
 }
 
 func (w *inboundWorld) aHiddenPostCannotBeInteractedWith() {
@@ -542,9 +542,9 @@ func (w *inboundWorld) aHiddenPostCannotBeInteractedWith() {
 		reply := inboundWith(mal.Note("reply"), "inReplyTo", uri, "quote", uri)
 		w.send(mal, mal.Activity("Like", uri), inboundBoost(mal, uri), mal.Activity("Create", reply), inboundWith(mal.Activity("QuoteRequest", uri), "instrument", reply),
 			mal.Activity("Create", inboundWith(mal.Note(""), "inReplyTo", uri, "name", "a")))
-		w.succeeds(w.ada.EditPost(w.ctx, id, "edited"))
+		w.Succeeds(w.ada.EditPost(w.ctx, id, "edited"))
 		w.rest()
-		w.equal("{0 0 0 0} 0 0 true", *w.view(id).Counts, w.view(id).Poll.Voters, len(mal.Inbox()), w.find(reply).ReplyTo+w.find(reply).Quote == "")
+		w.Equal("{0 0 0 0} 0 0 true", *w.view(id).Counts, w.view(id).Poll.Voters, len(mal.Inbox()), w.find(reply).ReplyTo+w.find(reply).Quote == "")
 	}
 }
 
@@ -571,25 +571,25 @@ func (w *inboundWorld) aBlockedDomainIsRefusedAndNeverFetchedFrom() {
 		for _, m := range p.Media {
 			w.replies(404, "", delivery.Request{URL: inboundBase + m.URL})
 		}
-		w.equal("[] 2", p.Mentions, len(p.Media))
+		w.Equal("[] 2", p.Mentions, len(p.Media))
 		w.search(note["id"])
 		w.search("new@" + blocked.Host)
 		w.lacks(note)
-		w.equal("[]", blocked.Fetched()[before:])
+		w.Equal("[]", blocked.Fetched()[before:])
 	}
-	w.equal("4", len(mustValue(w.ada.UserPosts(w.ctx, social.RemoteID(far.URI), firstPage)).Items))
+	w.Equal("4", len(mustValue(w.ada.UserPosts(w.ctx, social.RemoteID(far.URI), firstPage)).Items))
 }
 
 func (w *inboundWorld) aSuspendedOrBlockedAccountGetsInByNoDetour() {
 	far, suspended, blocked := w.known("far"), w.known("suspended"), w.known("blocked")
-	w.succeeds(w.as(operator, 0).Moderate(w.ctx, social.NewAction{Action: social.ActSuspend, User: social.RemoteID(suspended.URI), Reason: "spam"}))
-	w.succeeds(w.ada.BlockUser(w.ctx, client.Me, social.RemoteID(blocked.URI)))
+	w.Succeeds(w.As("operator", 0).Moderate(w.ctx, social.NewAction{Action: social.ActSuspend, User: social.RemoteID(suspended.URI), Reason: "spam"}))
+	w.Succeeds(w.ada.BlockUser(w.ctx, client.Me, social.RemoteID(blocked.URI)))
 	id, own := w.write(client.NewPost{Text: "public"})
 	for _, mal := range []*fediverse.Account{suspended, blocked} {
 		note := mal.Publish(inboundWith(mal.Note("hello"), "inReplyTo", own, "quote", own, "tag", inboundMention(w.adaURI)))
 		w.send(mal, mal.Activity("Create", note), mal.Activity("Like", own), inboundBoost(mal, own), mal.Activity("Follow", w.adaURI))
 		w.send(far, mal.Activity("Create", note), inboundBoost(far, note["id"]))
-		w.equal("[] [] {0 0 0 0}", w.search(note["id"]), w.notified(mal), *w.view(id).Counts)
+		w.Equal("[] [] {0 0 0 0}", w.search(note["id"]), w.notified(mal), *w.view(id).Counts)
 	}
 	w.got(blocked, "Reject")
 	forwarded := far.Publish(far.Note("forwarded"))
@@ -608,7 +608,7 @@ func (w *inboundWorld) anAllowListAdmitsOnlyItsDomains() {
 	w.replies(403, "does not federate", other.Sign(w.adaURI, nil))
 	w.send(friend, inboundBoost(friend, note["id"]))
 	w.create(sub, sub.Note("inside"))
-	w.equal("[] []", w.search(other.Address), other.Fetched())
+	w.Equal("[] []", w.search(other.Address), other.Fetched())
 }
 
 func (w *inboundWorld) nothingIsServedWithFederationOff() {
@@ -622,7 +622,7 @@ func (w *inboundWorld) nothingIsServedWithFederationOff() {
 	}
 	for _, path := range []string{"/@ada", "/@ada/" + id, "/.well-known/webfinger?resource=acct:ada@" + inboundHost} {
 		reply := w.response(inboundGet(inboundBase + path))
-		w.equal("false false", activitypub.IsMediaType(reply.Header().Get("Content-Type")), strings.Contains(reply.Body.String(), "/ap/"))
+		w.Equal("false false", activitypub.IsMediaType(reply.Header().Get("Content-Type")), strings.Contains(reply.Body.String(), "/ap/"))
 	}
-	w.equal("[] []", w.search(far.Address), far.Fetched())
+	w.Equal("[] []", w.search(far.Address), far.Fetched())
 }

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"bytes"
@@ -48,8 +48,8 @@ func TestTwoClustersFederateInBothDirectionsWhileEachLosesANode(t *testing.T) {
 				tell(twinStory.likesAndReposts, twinStory.pins, twinStory.threads, twinStory.polls, twinStory.quotes, twinStory.deletions,
 					twinStory.profiles, twinStory.followRequests, twinStory.blocks, twinStory.reports, twinStory.moves, twinStory.accountDeletion)
 				stories[0].moderation()
-				vine.converge()
-				oak.converge()
+				vine.Converge()
+				oak.Converge()
 			})
 		})
 	})
@@ -61,7 +61,7 @@ func (s twinStory) followBringsRecentPosts() {
 	s.ada.posts(client.NewPost{Text: "for earlier followers", Visibility: social.Followers})
 	s.ada.posts(client.NewPost{Text: "stays here", LocalOnly: true})
 	s.ada.posts(client.NewPost{Text: "before the lookup"})
-	s.ada.cluster.converge()
+	s.ada.cluster.Converge()
 	s.is("the account at ada's address", s.bob.lookUp("@"+s.ada.address), s.ada.abroad)
 	s.becomes("ada's posts", "before the lookup | pinned long ago", func() any { return twinTexts(s.bob.UserPosts(s.ctx, s.ada.abroad, twinPage)) })
 	s.becomes("ada's pins", "pinned long ago", func() any { return twinTexts(s.bob.Pins(s.ctx, s.ada.abroad)) })
@@ -79,11 +79,11 @@ func (s twinStory) lookUps() {
 	s.is("the account at cy's URI", s.ada.lookUp(s.cy.uri()), s.cy.abroad)
 	s.is("cy's username", s.ada.addressOf(s.cy.abroad), s.cy.address)
 	s.is("the account at an unused address", s.ada.lookUp("@nobody@"+s.cy.cluster.host), "")
-	s.cy.cluster.converge()
+	s.cy.cluster.Converge()
 	p := s.cy.posts(client.NewPost{Text: "nobody follows me"})
 	private := s.cy.posts(client.NewPost{Text: "nor reads this", Visibility: social.Followers})
 	local := s.cy.posts(client.NewPost{Text: "nor this", LocalOnly: true})
-	s.cy.cluster.converge()
+	s.cy.cluster.Converge()
 	found := s.ada.lookUp(site + "/@cy/" + p.ID)
 	s.readsTheSame(found, p.ID)
 	s.is("the post at its URI", s.ada.lookUp(s.cy.uriOf(p)), found)
@@ -93,7 +93,7 @@ func (s twinStory) lookUps() {
 
 func (s twinStory) mentionOfAStranger() {
 	dan := s.bob.cluster.member("dan")
-	s.bob.cluster.converge()
+	s.bob.cluster.Converge()
 	p := s.neighbour.posts(client.NewPost{Text: "hello @" + dan.address})
 	s.is("the post that dan gets", dan.reads(s.arrives(s.neighbour, p, dan.Mentions)), s.neighbour.reads(p.ID))
 }
@@ -238,7 +238,7 @@ func (s twinStory) threads() {
 	below := s.neighbour.posts(client.NewPost{Text: "below", ReplyTo: hers})
 	s.neighbour.posts(client.NewPost{Text: "further below", ReplyTo: below.ID})
 	s.neighbour.posts(client.NewPost{Text: "private", ReplyTo: hers, Visibility: social.Followers})
-	s.ada.cluster.converge()
+	s.ada.cluster.Converge()
 	const whole = "root | parent | ada joins | below | further below"
 	s.becomes("the thread for bob", whole, thread(s.bob, his))
 
@@ -286,7 +286,7 @@ func (s twinStory) quotes() {
 	s.becomes("who quoted ada", s.bob.address, func() any { return s.ada.notified(social.NotifyQuote, copied) })
 	s.becomes("the approval that others are shown", "https://"+s.ada.cluster.host+"/ap/posts/"+hers+"/quotes/"+copied, func() any {
 		var note struct{ QuoteAuthorization string }
-		s.bob.cluster.expect(http.StatusOK, 0, nil, "GET", "/ap/posts/"+quote.ID, nil, &note)
+		s.bob.cluster.Expect(http.StatusOK, 0, nil, "GET", "/ap/posts/"+quote.ID, nil, &note)
 		return note.QuoteAuthorization
 	})
 	s.ok(s.ada.RevokeQuote(s.ctx, hers, copied))
@@ -415,8 +415,8 @@ func (s twinStory) reports() {
 // moves has an account move from ada's cluster to bob's, with followers in both.
 func (s twinStory) moves() {
 	old, now := s.ada.cluster.member("eve_old"), s.bob.cluster.member("eve_new")
-	s.ada.cluster.converge()
-	s.bob.cluster.converge()
+	s.ada.cluster.Converge()
+	s.bob.cluster.Converge()
 	s.ok(s.neighbour.Follow(s.ctx, s.neighbour.id, old.id))
 	s.ok(s.cy.Follow(s.ctx, s.cy.id, s.cy.lookUp("@"+old.address)))
 	s.ok(old.Follow(s.ctx, old.id, s.neighbour.id))
@@ -429,7 +429,7 @@ func (s twinStory) moves() {
 	_, err := old.Move(s.ctx, "me", move)
 	s.is("the status of a move without an alias", client.StatusOf(err), http.StatusUnprocessableEntity)
 	mustValue(now.SetAliases(s.ctx, "me", "@"+old.address))
-	s.bob.cluster.converge()
+	s.bob.cluster.Converge()
 	mustValue(old.Move(s.ctx, "me", move))
 	s.becomes("the new account's followers", "cy "+s.neighbour.address, followers(now))
 	s.becomes("the old account's followers", "", followers(old))
@@ -446,7 +446,7 @@ func (s twinStory) moderation() {
 	mustValue(admin.ChangeSettings(s.ctx, social.SettingsPatch{SignedFetches: new(true)}))
 	s.ok(s.cy.Follow(s.ctx, s.cy.id, s.neighbour.abroad))
 	theirs := s.cy.posts(client.NewPost{Text: "for those who sign"})
-	s.becomes("the status of an unsigned fetch", http.StatusUnauthorized, func() any { return s.cy.cluster.do(0, nil, "GET", "/ap/posts/"+theirs.ID, nil, nil) })
+	s.becomes("the status of an unsigned fetch", http.StatusUnauthorized, func() any { return s.cy.cluster.Do(0, nil, "GET", "/ap/posts/"+theirs.ID, nil, nil) })
 	s.becomes("a signed fetch finds the post", true, func() any { return s.neighbour.lookUp(s.cy.uriOf(theirs)) != "" })
 	s.becomes("cy follows", true, func() any { return mustValue(s.cy.Relation(s.ctx, s.cy.id, s.neighbour.abroad)).Following })
 
@@ -465,6 +465,6 @@ func (s twinStory) moderation() {
 	mustValue(admin.SetDomainRule(s.ctx, host, social.NewDomainRule{Action: social.DomainSuspend}))
 	s.isGone(s.cy, copied)
 	later := s.cy.posts(client.NewPost{Text: "not for the suspended"})
-	s.cy.cluster.converge()
+	s.cy.cluster.Converge()
 	s.is("the post at its URI", s.neighbour.lookUp(s.cy.uriOf(later)), "")
 }

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"errors"
@@ -9,29 +9,30 @@ import (
 	"grapevine/node"
 	"grapevine/node/config"
 	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
 )
 
 func TestFederationIsTurnedOnOnlyWhereItCanWork(t *testing.T) {
 	t.Parallel()
-	simulate(t, 3, lan, func(s *simulation) {
+	layout{Nodes: 3}.simulate(t, func(s *simulation) {
 		const path = "/v1/moderation/settings"
 		type patch = map[string]any
-		op, ada, open := theOperator(), s.signUp(0, "ada"), patch{"federation": "open"}
+		op, ada, open := simcluster.TheOperator(), s.SignUp(0, "ada"), patch{"federation": "open"}
 		restart := func(publicURL string) {
-			s.configure = func(cfg *config.Config, _ *node.Deps) { cfg.PublicURL = publicURL }
-			s.crash(0)
-			s.start(0)
-			s.converge()
+			s.Configure = func(cfg *config.Config, _ *node.Deps) { cfg.PublicURL = publicURL }
+			s.Crash(0)
+			s.Start(0)
+			s.Converge()
 		}
 		set := func(p patch) (now social.Settings) {
 			t.Helper()
-			s.expect(http.StatusOK, 0, op, "PATCH", path, p, &now)
+			s.Expect(http.StatusOK, 0, op, "PATCH", path, p, &now)
 			return now
 		}
 		reported := func(want bool) {
 			t.Helper()
-			s.eventually("the health is current", func() error {
-				health := s.send(0, op, "GET", "/v1/cluster/health", "").Body.String()
+			s.Eventually("the health is current", func() error {
+				health := s.Send(0, op, "GET", "/v1/cluster/health", "").Body.String()
 				if strings.Contains(health, "restart the node with --public-url https://tea.example") != want {
 					return errors.New(health)
 				}
@@ -47,8 +48,8 @@ func TestFederationIsTurnedOnOnlyWhereItCanWork(t *testing.T) {
 		s.rejects(http.StatusNotFound, "does not federate", ada, "GET", "/v1/resolve?q=@bob@far.example", nil)
 
 		s.rejects(http.StatusForbidden, "moderator", ada, "GET", "/v1/moderation/domains", nil)
-		s.expect(http.StatusOK, 0, op, "PUT", "/v1/users/@ada/role", patch{"role": "moderator"}, nil)
-		s.expect(http.StatusOK, 0, ada, "GET", "/v1/moderation/domains", nil, nil)
+		s.Expect(http.StatusOK, 0, op, "PUT", "/v1/users/@ada/role", patch{"role": "moderator"}, nil)
+		s.Expect(http.StatusOK, 0, ada, "GET", "/v1/moderation/domains", nil, nil)
 		s.rejects(http.StatusForbidden, "admin", ada, "PUT", "/v1/moderation/domains/spam.example", patch{"action": "suspend"})
 		s.rejects(http.StatusForbidden, "admin", ada, "DELETE", "/v1/moderation/domains/spam.example", nil)
 

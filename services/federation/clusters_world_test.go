@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"bytes"
@@ -34,20 +34,20 @@ type twinCluster struct {
 
 // withTwinCluster runs a test with a sharded cluster that federates on a network.
 func withTwinCluster(t *testing.T, network *fediverse.Network, host string, test func(*twinCluster)) {
-	c := &twinCluster{simulation: sharded.open(t, lan, nil), host: host}
+	c := &twinCluster{simulation: sharded.open(t), host: host}
 	var secret config.Secret
 	copy(secret[:], host)
-	c.configure = func(cfg *config.Config, deps *node.Deps) {
+	c.Configure = func(cfg *config.Config, deps *node.Deps) {
 		cfg.PublicURL, deps.Servers, deps.Secret = "https://"+host, network, secret
 	}
-	c.run(func(*simulation) {
+	c.Run(func() {
 		network.Serve(host, c)
 		defer network.Serve(host, nil)
 		c.operator = c.client(secret.OperatorToken())
 		mustValue(c.operator.ChangeSettings(t.Context(), social.SettingsPatch{Federation: new(social.FederationOpen)}))
-		c.eventually("every node federates", func() error {
-			for i := range c.nodes {
-				if status := c.do(i, nil, "GET", "/ap/actor/outbox", nil, nil); status != http.StatusOK {
+		c.Eventually("every node federates", func() error {
+			for i := range c.Nodes {
+				if status := c.Do(i, nil, "GET", "/ap/actor/outbox", nil, nil); status != http.StatusOK {
 					return fmt.Errorf("node %d answers %d", i, status)
 				}
 			}
@@ -61,7 +61,7 @@ func withTwinCluster(t *testing.T, network *fediverse.Network, host string, test
 func (c *twinCluster) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for {
 		if i := int(c.turn.Add(1)) % len(c.dead); !c.dead[i].Load() {
-			c.nodes[i].Handler().ServeHTTP(w, r)
+			c.Nodes[i].Handler().ServeHTTP(w, r)
 			return
 		}
 	}
@@ -76,7 +76,7 @@ func (c *twinCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func (c *twinCluster) kill(i int) {
 	c.dead[i].Store(true)
-	c.crash(i)
+	c.Crash(i)
 }
 
 func (c *twinCluster) client(token string) *client.Client {
@@ -92,7 +92,7 @@ type twinMember struct {
 }
 
 func (c *twinCluster) member(name string) *twinMember {
-	u := mustValue(c.client("").SignUp(c.t.Context(), client.SignUp{Username: name, Password: "a long password"}))
+	u := mustValue(c.client("").SignUp(c.T.Context(), client.SignUp{Username: name, Password: "a long password"}))
 	m := &twinMember{Client: c.client(u.Session.Token), cluster: c, id: u.ID, address: name + "@" + c.host, token: u.Session.Token}
 	m.abroad = social.RemoteID(m.uri())
 	return m
@@ -102,14 +102,14 @@ func (m *twinMember) uri() string { return "https://" + m.cluster.host + "/ap/us
 
 // lookUp searches as an app does, and returns the ids of the accounts and posts that it finds.
 func (m *twinMember) lookUp(query string) string {
-	m.cluster.t.Helper()
+	m.cluster.T.Helper()
 	r := httptest.NewRequest("GET", "https://"+m.cluster.host+"/api/v2/search?resolve=true&q="+url.QueryEscape(query), nil)
 	r.Header.Set("Authorization", "Bearer "+m.token)
 	w := httptest.NewRecorder()
 	m.cluster.ServeHTTP(w, r)
 	var found struct{ Accounts, Statuses []struct{ ID string } }
 	if err := json.Unmarshal(w.Body.Bytes(), &found); err != nil || w.Code != http.StatusOK {
-		m.cluster.t.Fatalf("search for %s: %d %s", query, w.Code, w.Body)
+		m.cluster.T.Fatalf("search for %s: %d %s", query, w.Code, w.Body)
 	}
 	var ids []string
 	for _, item := range slices.Concat(found.Accounts, found.Statuses) {
@@ -119,11 +119,11 @@ func (m *twinMember) lookUp(query string) string {
 }
 
 func (m *twinMember) posts(in client.NewPost) social.Post {
-	m.cluster.t.Helper()
+	m.cluster.T.Helper()
 	time.Sleep(5 * time.Millisecond) // timelines are ordered only to the millisecond
-	p, err := m.Post(m.cluster.t.Context(), in)
+	p, err := m.Post(m.cluster.T.Context(), in)
 	if err != nil {
-		m.cluster.t.Fatalf("%s posts %q: %v", m.address, in.Text, err)
+		m.cluster.T.Fatalf("%s posts %q: %v", m.address, in.Text, err)
 	}
 	return p
 }
@@ -138,7 +138,7 @@ func (m *twinMember) uriOf(p social.Post) string {
 
 // addressOf returns the address of an account that the member's cluster knows.
 func (m *twinMember) addressOf(id string) string {
-	u, err := m.User(m.cluster.t.Context(), id)
+	u, err := m.User(m.cluster.T.Context(), id)
 	if err != nil {
 		return err.Error()
 	}
@@ -150,7 +150,7 @@ func (m *twinMember) addressOf(id string) string {
 
 // reads describes a post as the member sees it, in words that are the same in both clusters.
 func (m *twinMember) reads(id string) string {
-	ctx := m.cluster.t.Context()
+	ctx := m.cluster.T.Context()
 	p, err := m.GetPost(ctx, id)
 	if err != nil {
 		return fmt.Sprint("status ", client.StatusOf(err))
@@ -193,7 +193,7 @@ func (m *twinMember) reads(id string) string {
 
 // notified lists who caused the member's notifications of a kind about a post, or about none.
 func (m *twinMember) notified(kind social.NotificationKind, post string) string {
-	found, err := m.EachNotification(m.cluster.t.Context(), twinPage)
+	found, err := m.EachNotification(m.cluster.T.Context(), twinPage)
 	var actors social.Page[social.User]
 	for _, n := range found.Items {
 		if n.Kind == kind && (post == "" || n.Post != nil && n.Post.ID == post) {
@@ -206,7 +206,7 @@ func (m *twinMember) notified(kind social.NotificationKind, post string) string 
 // loads describes the image at a URL of the member's own cluster.
 func (m *twinMember) loads(url string) string {
 	var file bytes.Buffer
-	if err := m.LoadMedia(m.cluster.t.Context(), url, &file); err != nil {
+	if err := m.LoadMedia(m.cluster.T.Context(), url, &file); err != nil {
 		return err.Error()
 	}
 	size, _, err := image.DecodeConfig(&file)

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"context"
@@ -38,11 +38,11 @@ func TestFollowersAreSynchronized(t *testing.T) {
 
 func TestFollowsEndAroundABrokenLink(t *testing.T) {
 	inboundCases(t, sharded,
-		func(w *inboundWorld) { w.net.Cut(w.nodes[1].id, w.nodes[2].id); w.settle() },
+		func(w *inboundWorld) { w.Net.Cut(w.Nodes[1].Name, w.Nodes[2].Name); w.Settle() },
 		(*inboundWorld).privateDeliveriesCarryTheDigestOfTheirServersFollowers,
 		(*inboundWorld).aMemberWhoIsNoLongerListedStopsReading,
 		(*inboundWorld).aBannedFollowerIsRejected,
-		func(w *inboundWorld) { w.net.Heal() },
+		func(w *inboundWorld) { w.Net.Heal() },
 	)
 }
 
@@ -56,14 +56,14 @@ func TestAnAudienceIsCheckedWhenItIsUsed(t *testing.T) {
 }
 
 func (w *inboundWorld) act(act social.Act, user string) {
-	w.t.Helper()
-	w.succeeds(w.operator().Moderate(w.ctx, social.NewAction{Action: act, User: user, Reason: "spam"}))
+	w.T.Helper()
+	w.Succeeds(w.Operator().Moderate(w.ctx, social.NewAction{Action: act, User: user, Reason: "spam"}))
 	w.rest()
 }
 
 // alsoFollowing returns another account on the same server that follows ada, and the ID of its Follow.
 func (w *inboundWorld) alsoFollowing(a *fediverse.Account, name string) (*fediverse.Account, any) {
-	w.t.Helper()
+	w.T.Helper()
 	other := a.NewAccount(name)
 	follow := other.Activity("Follow", w.adaURI)
 	w.send(other, follow)
@@ -98,39 +98,39 @@ func (w *inboundWorld) aBannedFollowerIsRejected() {
 		bad, follow := w.alsoFollowing(good, "bad")
 		w.act(act, idOf(bad))
 		rejected := w.got(bad, "Reject").Object
-		w.equal(fmt.Sprint(follow, " ", bad.URI, " ", w.adaURI), rejected.ID, rejected.Actor, rejected.Object.ID)
+		w.Equal(fmt.Sprint(follow, " ", bad.URI, " ", w.adaURI), rejected.ID, rejected.Actor, rejected.Object.ID)
 		if act == social.ActSuspend {
 			w.act(social.ActRestore, idOf(bad))
-			w.equal("false", w.relation(bad).FollowedBy)
+			w.Equal("false", w.relation(bad).FollowedBy)
 		}
-		w.equal("true [Accept Follow Accept Follow Reject Follow]", w.relation(good).FollowedBy, typesSince(good, 0))
+		w.Equal("true [Accept Follow Accept Follow Reject Follow]", w.relation(good).FollowedBy, typesSince(good, 0))
 	}
 }
 
 func (w *inboundWorld) aDeletedAccountIsUnfollowedButNotUnblocked() {
 	a := w.followed("zoe")
-	w.succeeds(w.bob.BlockUser(w.ctx, client.Me, idOf(a)))
+	w.Succeeds(w.bob.BlockUser(w.ctx, client.Me, idOf(a)))
 	w.got(a, "Block")
 	before := len(a.Inbox())
 	w.act(social.ActDelete, idOf(a))
-	w.settle()
-	w.equal("[Undo Follow]", typesSince(a, before))
+	w.Settle()
+	w.Equal("[Undo Follow]", typesSince(a, before))
 }
 
 func (w *inboundWorld) aSuspendedDomainGetsOnlyTheEndsOfFollows() {
 	a := w.followed("zoe")
 	w.send(a, a.Activity("Follow", w.adaURI))
-	w.succeeds(w.ada.Like(w.ctx, w.create(a, a.Note("liked")).ID))
+	w.Succeeds(w.ada.Like(w.ctx, w.create(a, a.Note("liked")).ID))
 	id, _ := w.write(client.NewPost{Text: "public"})
 	before := len(a.Inbox())
 	w.rule(a.Host, social.DomainSuspend)
-	w.succeeds(w.ada.DeletePost(w.ctx, id))
-	w.settle()
-	w.equal("[]", typesSince(a, before))
+	w.Succeeds(w.ada.DeletePost(w.ctx, id))
+	w.Settle()
+	w.Equal("[]", typesSince(a, before))
 	w.sweep(social.DomainGraceDays)
 	w.logInAgain()
-	w.settle()
-	w.equal("[Reject Follow Undo Follow]", typesSince(a, before))
+	w.Settle()
+	w.Equal("[Reject Follow Undo Follow]", typesSince(a, before))
 }
 
 func (w *inboundWorld) followsEndWhileEitherAccountIsSuspended() {
@@ -141,15 +141,15 @@ func (w *inboundWorld) followsEndWhileEitherAccountIsSuspended() {
 	w.send(a, a.Activity("Undo", follow), a.Activity("Reject", w.got(a, "Follow").ID))
 	w.act(social.ActRestore, "@ada")
 	w.logInAgain()
-	w.equal("false false", w.relation(a).FollowedBy, w.relation(a).Following)
+	w.Equal("false false", w.relation(a).FollowedBy, w.relation(a).Following)
 
 	w.act(social.ActSuspend, idOf(b))
 	w.send(b, b.Activity("Reject", w.got(b, "Follow").ID))
 	w.act(social.ActRestore, idOf(b))
-	w.equal("false", w.relation(b).Following)
+	w.Equal("false", w.relation(b).Following)
 
 	w.send(hidden, hidden.Activity("Update", inboundWith(hidden.Actor, "suspended", true)))
-	w.succeeds(w.ada.BlockDomain(w.ctx, client.Me, hidden.Host))
+	w.Succeeds(w.ada.BlockDomain(w.ctx, client.Me, hidden.Host))
 	w.got(hidden, "Reject")
 }
 
@@ -158,20 +158,20 @@ func (w *inboundWorld) privateDeliveriesCarryTheDigestOfTheirServersFollowers() 
 	b, _ := w.alsoFollowing(a, "xi")
 	url := w.adaURI + "/followers_synchronization"
 	lists := func(uris ...string) {
-		w.t.Helper()
+		w.T.Helper()
 		d := lastDelivery(a).Request
-		w.equal(fmt.Sprintf(`collectionId="%s/followers", url="%s", digest="%s"`, w.adaURI, url, syncDigest(uris...)), d.Header["collection-synchronization"])
+		w.Equal(fmt.Sprintf(`collectionId="%s/followers", url="%s", digest="%s"`, w.adaURI, url, syncDigest(uris...)), d.Header["collection-synchronization"])
 		w.has(d.Header["signature"], " collection-synchronization\"")
 		reply := w.response(a.NewAccount("instance").Sign(url, nil))
 		listed, _, err := activitypub.ParseIDs(reply.Body.Bytes())
-		w.equal(fmt.Sprint(slices.Sorted(slices.Values(uris)), " <nil> private, no-store"), listed, err, reply.Header().Get("Cache-Control"))
+		w.Equal(fmt.Sprint(slices.Sorted(slices.Values(uris)), " <nil> private, no-store"), listed, err, reply.Header().Get("Cache-Control"))
 	}
 	id, _ := w.write(client.NewPost{Text: "private", Visibility: social.Followers})
 	lists(a.URI, b.URI)
 	w.has(lastDelivery(elsewhere).Request.Header["collection-synchronization"], syncDigest(elsewhere.URI))
 
 	a.Handle("https://"+a.Host+"/inbox", inboundStatus(http.StatusServiceUnavailable))
-	w.succeeds(w.ada.EditPost(w.ctx, id, "edited"))
+	w.Succeeds(w.ada.EditPost(w.ctx, id, "edited"))
 	w.rest()
 	w.send(b, b.Activity("Block", w.adaURI))
 	a.Handle("https://"+a.Host+"/inbox", nil)
@@ -186,16 +186,16 @@ func (w *inboundWorld) privateDeliveriesCarryTheDigestOfTheirServersFollowers() 
 	lists(a.URI)
 
 	w.write(client.NewPost{Text: "public"})
-	w.equal("", lastDelivery(a).Request.Header["collection-synchronization"])
+	w.Equal("", lastDelivery(a).Request.Header["collection-synchronization"])
 	w.replies(401, "signed", inboundGet(url))
 	w.replies(200, `"orderedItems":[]`, w.stranger("other").Sign(url, nil))
 }
 
 // followedByBoth returns an account that ada and bob follow, and bob's URI.
 func (w *inboundWorld) followedByBoth() (a *fediverse.Account, bob string) {
-	w.t.Helper()
+	w.T.Helper()
 	a = w.followed("zoe")
-	w.succeeds(w.bob.Follow(w.ctx, client.Me, idOf(a)))
+	w.Succeeds(w.bob.Follow(w.ctx, client.Me, idOf(a)))
 	follow := w.got(a, "Follow")
 	w.send(a, a.Activity("Accept", follow.ID))
 	return a, follow.Actor
@@ -203,7 +203,7 @@ func (w *inboundWorld) followedByBoth() (a *fediverse.Account, bob string) {
 
 // sendPrivately sends a followers-only post with a Collection-Synchronization header.
 func (w *inboundWorld) sendPrivately(a *fediverse.Account, url, digest string) inboundDoc {
-	w.t.Helper()
+	w.T.Helper()
 	note := inboundWith(a.Note("private"), "to", a.Followers, "cc", nil)
 	r := a.Sign(inboundInbox, fediverse.JSON(a.Activity("Create", note)))
 	r.Header["collection-synchronization"] = fmt.Sprintf(`collectionId="%s", digest="%s", url="%s"`, a.Followers, digest, url)
@@ -224,7 +224,7 @@ func (w *inboundWorld) aMemberWhoIsNoLongerListedStopsReading() {
 	a, bob := w.followedByBoth()
 	url := listOf(a, w.adaURI, bob)
 	w.sendPrivately(a, url, syncDigest(w.adaURI, bob))
-	w.equal("0", inboundFetches(a, url))
+	w.Equal("0", inboundFetches(a, url))
 
 	listed := []string{w.adaURI}
 	for i := range 3000 { // more than any other list that is read
@@ -233,15 +233,15 @@ func (w *inboundWorld) aMemberWhoIsNoLongerListedStopsReading() {
 	last := inboundServe(a, a.NewID(), inboundDoc{"type": "CollectionPage", "items": listed[1000:]})
 	url = inboundServe(a, a.NewID(), inboundDoc{"type": "Collection", "first": inboundDoc{"type": "CollectionPage", "items": listed[:1000], "next": last}})
 	p := w.find(w.sendPrivately(a, url, syncDigest(listed...)))
-	w.refused(404, "")(w.bob.GetPost(w.ctx, p.ID))
-	w.equal("true false "+bob, w.relation(a).Following, w.bobFollows(a), w.got(a, "Undo").Actor)
+	w.Refused(404, "")(w.bob.GetPost(w.ctx, p.ID))
+	w.Equal("true false "+bob, w.relation(a).Following, w.bobFollows(a), w.got(a, "Undo").Actor)
 
 	url = a.NewID()
 	a.Handle(url, inboundStatus(http.StatusServiceUnavailable))
 	w.sendPrivately(a, url, syncDigest())
 	inboundServe(a, url, inboundDoc{"type": "OrderedCollection", "orderedItems": []string{}})
-	w.settle()
-	w.equal("false", w.relation(a).Following)
+	w.Settle()
+	w.Equal("false", w.relation(a).Following)
 }
 
 func (w *inboundWorld) aListThatCannotBeTrustedEndsNoFollow() {
@@ -258,7 +258,7 @@ func (w *inboundWorld) aListThatCannotBeTrustedEndsNoFollow() {
 	} {
 		w.find(w.sendPrivately(a, url, digest))
 	}
-	w.equal("true true", w.relation(a).Following, w.bobFollows(a))
+	w.Equal("true true", w.relation(a).Following, w.bobFollows(a))
 }
 
 func (w *inboundWorld) aLostAcceptOrUndoIsMadeUpFor() {
@@ -267,7 +267,7 @@ func (w *inboundWorld) aLostAcceptOrUndoIsMadeUpFor() {
 	bob := inboundBase + "/ap/users/" + mustValue(w.bob.User(w.ctx, "@bob")).ID
 	w.find(w.sendPrivately(a, listOf(a, w.adaURI, bob), syncDigest(w.adaURI, bob)))
 	undo := w.got(a, "Undo")
-	w.equal(fmt.Sprint("true false ", bob, " Follow ", a.URI), w.relation(a).Following, w.bobFollows(a), undo.Actor, undo.Object.Type, undo.Object.Object.ID)
+	w.Equal(fmt.Sprint("true false ", bob, " Follow ", a.URI), w.relation(a).Following, w.bobFollows(a), undo.Actor, undo.Object.Type, undo.Object.Object.ID)
 }
 
 func (w *inboundWorld) aQueuedPostIsNotSentToThoseWhoLostAccess() {
@@ -280,8 +280,8 @@ func (w *inboundWorld) aQueuedPostIsNotSentToThoseWhoLostAccess() {
 			crowd = append(crowd, a)
 		}
 	}
-	w.settle()
-	original := w.postText("bob", 0, "reposted")
+	w.Settle()
+	original := w.PostText("bob", 0, "reposted")
 	for _, a := range []*fediverse.Account{few, many, left} {
 		a.Handle("https://"+a.Host+"/inbox", inboundStatus(http.StatusServiceUnavailable))
 	}
@@ -291,7 +291,7 @@ func (w *inboundWorld) aQueuedPostIsNotSentToThoseWhoLostAccess() {
 	w.act(social.ActSuspend, idOf(few))
 	slices.SortFunc(crowd, func(a, b *fediverse.Account) int { return strings.Compare(a.Host+idOf(a), b.Host+idOf(b)) })
 	for _, a := range crowd[:len(crowd)-1] { // the one that stays is not among those that a delivery names
-		w.succeeds(w.ada.RemoveFollower(w.ctx, idOf(a)))
+		w.Succeeds(w.ada.RemoveFollower(w.ctx, idOf(a)))
 	}
 	for _, a := range []*fediverse.Account{few, many, left} {
 		a.Handle("https://"+a.Host+"/inbox", nil)
@@ -299,7 +299,7 @@ func (w *inboundWorld) aQueuedPostIsNotSentToThoseWhoLostAccess() {
 	time.Sleep(5 * time.Minute)
 	for _, a := range []*fediverse.Account{few, many, left} {
 		got, stays := typesSince(a, 0), a.Host == crowd[len(crowd)-1].Host
-		w.equal(fmt.Sprint(stays, stays), slices.Contains(got, "Create Note"), slices.Contains(got, "Announce"))
+		w.Equal(fmt.Sprint(stays, stays), slices.Contains(got, "Create Note"), slices.Contains(got, "Announce"))
 	}
 }
 
@@ -309,36 +309,34 @@ func (w *inboundWorld) aBlockedRecipientIsNoLongerAddressed() {
 	w.send(mentioned, mentioned.Activity("Update", mentioned.Actor))
 	id, uri := w.write(client.NewPost{Text: "for @" + mentioned.Address, Visibility: social.Followers, To: []string{idOf(mentioned)}})
 	w.has(w.replies(200, "", fan.Sign(uri, nil)), mentioned.URI+`"`)
-	w.succeeds(w.ada.BlockUser(w.ctx, client.Me, idOf(mentioned)))
-	w.succeeds(w.ada.EditPost(w.ctx, id, "still for @"+mentioned.Address))
+	w.Succeeds(w.ada.BlockUser(w.ctx, client.Me, idOf(mentioned)))
+	w.Succeeds(w.ada.EditPost(w.ctx, id, "still for @"+mentioned.Address))
 	for _, note := range []*activitypub.Object{w.got(fan, "Update").Object, mustValue(activitypub.Parse([]byte(w.replies(200, "", fan.Sign(uri, nil)))))} {
-		w.equal("[] []", note.CC, note.Tags)
+		w.Equal("[] []", note.CC, note.Tags)
 	}
 }
 
 func (w *inboundWorld) aDroppedDirectPostIsNotStreamed() {
 	friend, stranger := w.followed("zoe"), w.stranger("yan")
 	w.appDo(200, "ada", "PATCH", "/api/v2/notifications/policy", "for_not_following=drop")
-	stream := w.listen(2, &account{Session: struct {
-		Token string `json:"token"`
-	}{w.tokens["ada"]}}, "direct", "")
-	defer stream.stop()
-	w.succeeds(w.bob.Post(w.ctx, client.NewPost{Text: "@ada unwanted", Visibility: social.Direct}))
-	for a, text := range map[*fediverse.Account]string{stranger: "unwanted", friend: "welcome"} {
-		note := inboundWith(w.mentioning(a, text), "to", w.adaURI, "cc", nil)
-		w.send(a, a.Activity("Create", note), a.Activity("Update", inboundWith(note, "content", text+" again", "updated", inboundTime(time.Second))))
-	}
-	w.equal("true false", strings.Contains(stream.body(), "welcome"), strings.Contains(stream.body(), "unwanted"))
+	stream := w.streamed(2, w.Tokens["ada"], "direct", func() {
+		w.Succeeds(w.bob.Post(w.ctx, client.NewPost{Text: "@ada unwanted", Visibility: social.Direct}))
+		for a, text := range map[*fediverse.Account]string{stranger: "unwanted", friend: "welcome"} {
+			note := inboundWith(w.mentioning(a, text), "to", w.adaURI, "cc", nil)
+			w.send(a, a.Activity("Create", note), a.Activity("Update", inboundWith(note, "content", text+" again", "updated", inboundTime(time.Second))))
+		}
+	})
+	w.Equal("true false", strings.Contains(stream, "welcome"), strings.Contains(stream, "unwanted"))
 }
 
 func (w *inboundWorld) signedFetchesRespectBlocks() {
 	good, blocked, domain := w.known("good"), w.known("blocked"), w.stranger("domain")
 	id, uri := w.write(client.NewPost{Text: "not for all"})
 	w.appDo(200, "ada", "POST", "/api/v1/statuses/"+id+"/pin", "")
-	parent := w.postText("bob", 0, "parent")
+	parent := w.PostText("bob", 0, "parent")
 	_, reply := w.write(client.NewPost{Text: "reply", ReplyTo: parent})
-	w.succeeds(w.ada.BlockUser(w.ctx, client.Me, idOf(blocked)))
-	w.succeeds(w.ada.BlockDomain(w.ctx, client.Me, domain.Host))
+	w.Succeeds(w.ada.BlockUser(w.ctx, client.Me, idOf(blocked)))
+	w.Succeeds(w.ada.BlockDomain(w.ctx, client.Me, domain.Host))
 	w.configure(social.SettingsPatch{SignedFetches: new(true)})
 	for url, shown := range map[string]string{
 		uri: "not for all", uri + "/activity": "not for all", w.adaURI + "/outbox?page=first": id, w.adaURI + "/featured": id,
@@ -347,7 +345,7 @@ func (w *inboundWorld) signedFetchesRespectBlocks() {
 		w.replies(200, shown, good.Sign(url, nil))
 		for _, a := range []*fediverse.Account{blocked, domain} {
 			if got := w.response(a.Sign(url, nil)); strings.Contains(got.Body.String(), shown) || got.Code != 200 && got.Code != 404 {
-				w.t.Errorf("%s gets %d %s from %s", a.Address, got.Code, got.Body, url)
+				w.T.Errorf("%s gets %d %s from %s", a.Address, got.Code, got.Body, url)
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"crypto"
@@ -80,7 +80,7 @@ func (w *inboundWorld) aKeyIDMayBeAFragmentAStubOrAKeyAlone() {
 		w.create(far, far.Note("hello"))
 		before := len(far.Fetched())
 		w.create(far, far.Note("again"))
-		w.equal("Whole []", w.profile(far).DisplayName, far.Fetched()[before:])
+		w.Equal("Whole []", w.profile(far).DisplayName, far.Fetched()[before:])
 	}
 }
 
@@ -100,13 +100,13 @@ func (w *inboundWorld) followSignedOver(parameters, name, value string) activity
 
 func (w *inboundWorld) hs2019IsAcceptedAndOurAlgorithmIsNamed() {
 	ours := w.followSignedOver(`algorithm="hs2019"`, "date", time.Now().UTC().Format(http.TimeFormat))
-	w.equal("true", strings.Contains(ours.Header["signature"], `algorithm="rsa-sha256"`))
+	w.Equal("true", strings.Contains(ours.Header["signature"], `algorithm="rsa-sha256"`))
 }
 
 func (w *inboundWorld) createdIsAcceptedButWeSignTheDate() {
 	now := fmt.Sprint(time.Now().Unix())
 	ours := w.followSignedOver(`algorithm="hs2019",created=`+now, "(created)", now)
-	w.equal("true", strings.Contains(ours.Header["signature"], `headers="(request-target) host date digest`))
+	w.Equal("true", strings.Contains(ours.Header["signature"], `headers="(request-target) host date digest`))
 }
 
 func (w *inboundWorld) theQueryMayOrMayNotBeSigned() {
@@ -145,27 +145,27 @@ func (w *inboundWorld) aPropertyMayBeOneValueOrManyALinkOrAnObject() {
 		note := inboundWith(far.Note("reply"), "type", []string{"Note"}, "attributedTo", form(far.URI), "inReplyTo", form(own), "to", form(activitypub.Public), "tag", inboundMention(w.adaURI))
 		linked := far.Publish(far.Note("linked"))
 		w.send(far, inboundWith(far.Activity("Create", []any{note}), "actor", form(far.URI)), far.Activity("Create", form(linked["id"].(string))))
-		w.equal(id+" public 1 linked", w.find(note).ReplyTo, w.find(note).Visibility, len(w.find(note).Mentions), w.find(linked).Text)
+		w.Equal(id+" public 1 linked", w.find(note).ReplyTo, w.find(note).Visibility, len(w.find(note).Mentions), w.find(linked).Text)
 	}
 	var ours struct {
 		To, CC []string
 		Tag    []struct{ Type, Href string }
 	}
-	w.succeeds(json.Unmarshal([]byte(w.replies(200, "", inboundGet(own))), &ours))
-	w.equal(fmt.Sprintf("{[%s] [%s/followers %s] [{Mention %[3]s}]}", activitypub.Public, w.adaURI, far.URI), ours)
+	w.Succeeds(json.Unmarshal([]byte(w.replies(200, "", inboundGet(own))), &ours))
+	w.Equal(fmt.Sprintf("{[%s] [%s/followers %s] [{Mention %[3]s}]}", activitypub.Public, w.adaURI, far.URI), ours)
 }
 
 func (w *inboundWorld) thePublicHasThreeSpellings() {
 	far := w.stranger("far")
 	for _, public := range []string{activitypub.Public, "as:Public", "Public"} {
-		w.equal("public unlisted", w.create(far, inboundWith(far.Note("a"), "to", public)).Visibility, w.create(far, inboundWith(far.Note("b"), "to", nil, "cc", public)).Visibility)
+		w.Equal("public unlisted", w.create(far, inboundWith(far.Note("a"), "to", public)).Visibility, w.create(far, inboundWith(far.Note("b"), "to", nil, "cc", public)).Visibility)
 	}
 }
 
 func (w *inboundWorld) contextsAreNotFetchedAndURLsAndDatesMayBeIncomplete() {
 	far, contexts := w.stranger("far"), w.stranger("contexts")
 	p := w.create(far, inboundWith(far.Note("hello"), "@context", []string{contexts.URI}, "url", "/notes/1", "attributedTo", "/users/far", "published", "1999-12-31T10:00:00.5"))
-	w.equal("https://"+far.Host+"/notes/1 1999-12-31T10:00:00.5Z []", p.Origin.URL, p.CreatedAt.UTC().Format(time.RFC3339Nano), contexts.Fetched())
+	w.Equal("https://"+far.Host+"/notes/1 1999-12-31T10:00:00.5Z []", p.Origin.URL, p.CreatedAt.UTC().Format(time.RFC3339Nano), contexts.Fetched())
 }
 
 func (w *inboundWorld) onlyAMentionTagNotifiesAndOnlyUpdatedMakesAnEdit() {
@@ -173,18 +173,18 @@ func (w *inboundWorld) onlyAMentionTagNotifiesAndOnlyUpdatedMakesAnEdit() {
 	note := inboundWith(far.Note("@ada @ada@"+inboundHost), "cc", w.adaURI)
 	w.create(far, note)
 	w.send(far, far.Activity("Update", inboundWith(note, "content", "changed")))
-	w.equal("@ada @ada@"+inboundHost+" <nil> []", w.find(note).Text, w.find(note).EditedAt, w.notified(far))
+	w.Equal("@ada @ada@"+inboundHost+" <nil> []", w.find(note).Text, w.find(note).EditedAt, w.notified(far))
 	w.create(far, inboundWith(far.Note("hello"), "tag", inboundMention(w.adaURI)))
-	w.equal("[mention]", w.notified(far))
+	w.Equal("[mention]", w.notified(far))
 }
 
 func (w *inboundWorld) repliesAndUpdatesMayComeFirst() {
 	far, other := w.stranger("far"), w.stranger("other")
 	parent := other.Note("parent") // it cannot be fetched
 	reply := inboundWith(far.Note("reply"), "inReplyTo", parent["id"])
-	w.equal("", w.create(far, reply).ReplyTo)
+	w.Equal("", w.create(far, reply).ReplyTo)
 	w.send(other, other.Activity("Update", inboundWith(parent, "content", "edited", "updated", inboundTime(0))), other.Activity("Create", parent))
-	w.equal(w.idOf(parent)+" edited 1", w.find(reply).ReplyTo, w.find(parent).Text, w.find(parent).Counts.Replies)
+	w.Equal(w.idOf(parent)+" edited 1", w.find(reply).ReplyTo, w.find(parent).Text, w.find(parent).Counts.Replies)
 }
 
 func (w *inboundWorld) aKeyThatCannotBeFetchedNowGets503AndRetryAfterIsHonoured() {
@@ -208,9 +208,9 @@ func (w *inboundWorld) aKeyThatCannotBeFetchedNowGets503AndRetryAfterIsHonoured(
 	w.send(far, inboundBoost(far, note["id"]))
 	busy.Publish(note)
 	time.Sleep(25 * time.Second)
-	w.equal("1", inboundFetches(busy, note["id"]))
+	w.Equal("1", inboundFetches(busy, note["id"]))
 	time.Sleep(10 * time.Second)
-	w.equal("1", w.find(note).Counts.Reposts)
+	w.Equal("1", w.find(note).Counts.Reposts)
 }
 
 // inboundKeyAge is how long a node remembers the outcome of fetching a key.
@@ -225,7 +225,7 @@ func (w *inboundWorld) aRotatedKeyReplacesTheOldOne() {
 	for range 3 {
 		w.rejects(401, "does not match", &rotated, far.Activity("Follow", w.adaURI))
 	}
-	w.equal("2", inboundFetches(far, far.URI))
+	w.Equal("2", inboundFetches(far, far.URI))
 	time.Sleep(10 * time.Second)
 
 	rotatedActor := inboundWith(far.Actor, "publicKey", inboundWith(far.Actor["publicKey"].(inboundDoc), "publicKeyPem", activitypub.EncodeKey(&rotated.Key.PublicKey)))
@@ -246,9 +246,9 @@ func (w *inboundWorld) addressesMayBeOnAnotherDomainThanTheirActors() {
 	inboundFinger(far, far.Address, domain.Address, far.URI)
 	inboundFinger(domain, domain.Address, domain.Address, far.URI)
 	for _, query := range []string{"@" + domain.Address, far.Address, far.URI} {
-		w.equal("["+domain.Address+"]", w.search(query))
+		w.Equal("["+domain.Address+"]", w.search(query))
 	}
 	w.fedi.Serve(domain.Host, nil)
 	w.send(far, far.Activity("Update", inboundWith(far.Actor, "name", "Far")))
-	w.equal("Far "+domain.Address, w.profile(far).DisplayName, w.profile(far).Username)
+	w.Equal("Far "+domain.Address, w.profile(far).DisplayName, w.profile(far).Username)
 }

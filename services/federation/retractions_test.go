@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"fmt"
@@ -39,7 +39,7 @@ func TestPlainTextsKeepTheirWords(t *testing.T) {
 
 // formerFollower returns an account that followed ada while something happened.
 func (w *inboundWorld) formerFollower(meanwhile func()) *fediverse.Account {
-	w.t.Helper()
+	w.T.Helper()
 	a := w.stranger("former")
 	follow := a.Activity("Follow", w.adaURI)
 	w.send(a, follow)
@@ -54,65 +54,65 @@ func (w *inboundWorld) aChangeThatIsNoEditIsSentAsOne() {
 	id, uri := w.write(client.NewPost{Text: "look", Media: []string{picture.ID}})
 	last := w.got(a, "Create").Object.Published
 	becomes := func(want string) {
-		w.t.Helper()
+		w.T.Helper()
 		note := w.got(a, "Update").Object
-		w.equal(want+" true", note.Sensitive, note.Attachments[0].Name, note.Updated.After(last)) // or Mastodon would ignore it
+		w.Equal(want+" true", note.Sensitive, note.Attachments[0].Name, note.Updated.After(last)) // or Mastodon would ignore it
 		last = note.Updated
-		w.equal(fmt.Sprint(last), mustValue(activitypub.Parse([]byte(w.replies(200, "", inboundGet(uri))))).Updated)
+		w.Equal(fmt.Sprint(last), mustValue(activitypub.Parse([]byte(w.replies(200, "", inboundGet(uri))))).Updated)
 	}
-	w.succeeds(w.operator().Moderate(w.ctx, social.NewAction{Action: social.ActMarkSensitive, Post: id, Reason: "gore"}))
+	w.Succeeds(w.Operator().Moderate(w.ctx, social.NewAction{Action: social.ActMarkSensitive, Post: id, Reason: "gore"}))
 	becomes("true a cat")
-	w.succeeds(w.ada.DescribeMedia(w.ctx, picture.ID, "a dog"))
+	w.Succeeds(w.ada.DescribeMedia(w.ctx, picture.ID, "a dog"))
 	becomes("true a dog")
-	w.succeeds(w.operator().Moderate(w.ctx, social.NewAction{Action: social.ActRestore, Post: id}))
+	w.Succeeds(w.Operator().Moderate(w.ctx, social.NewAction{Action: social.ActRestore, Post: id}))
 	becomes("false a dog")
-	w.equal("<nil>", w.view(id).EditedAt)
-	w.succeeds(w.ada.RemoveFollower(w.ctx, idOf(a)))
+	w.Equal("<nil>", w.view(id).EditedAt)
+	w.Succeeds(w.ada.RemoveFollower(w.ctx, idOf(a)))
 }
 
 func (w *inboundWorld) formerFollowersHearOfWhatTheyWereSent() {
 	var public, private string
-	reposted := w.postText("bob", 0, "reposted")
+	reposted := w.PostText("bob", 0, "reposted")
 	a := w.formerFollower(func() {
 		public, _ = w.write(client.NewPost{Text: "public"})
 		private, _ = w.write(client.NewPost{Text: "private", Visibility: social.Followers})
-		w.succeeds(w.ada.Repost(w.ctx, reposted))
+		w.Succeeds(w.ada.Repost(w.ctx, reposted))
 		w.rest()
 	})
 	later, _ := w.write(client.NewPost{Text: "later"})
 	before := len(a.Inbox())
 	for _, id := range []string{public, private, later} {
-		w.succeeds(w.ada.EditPost(w.ctx, id, "edited"))
+		w.Succeeds(w.ada.EditPost(w.ctx, id, "edited"))
 		w.rest()
-		w.succeeds(w.ada.DeletePost(w.ctx, id))
+		w.Succeeds(w.ada.DeletePost(w.ctx, id))
 	}
-	w.succeeds(w.ada.Unrepost(w.ctx, reposted))
-	w.settle()
-	w.equal("[Delete Tombstone Delete Tombstone Undo Announce Update Note]", typesSince(a, before))
+	w.Succeeds(w.ada.Unrepost(w.ctx, reposted))
+	w.Settle()
+	w.Equal("[Delete Tombstone Delete Tombstone Undo Announce Update Note]", typesSince(a, before))
 }
 
 func (w *inboundWorld) aClockThatIsAheadLosesNoEditOrDeletion() {
 	whileAhead := func(do func()) {
-		w.nodes[0].ahead.Add(int64(time.Hour))
+		w.Nodes[0].Ahead.Add(int64(time.Hour))
 		do()
-		w.nodes[0].ahead.Add(-int64(time.Hour))
+		w.Nodes[0].Ahead.Add(-int64(time.Hour))
 		w.rest()
 	}
 	a := w.follower("zoe")
 	id, _ := w.write(client.NewPost{Text: "first"})
 	whileAhead(func() {
-		w.succeeds(w.as(operator, 0).Moderate(w.ctx, social.NewAction{Action: social.ActMarkSensitive, Post: id, Reason: "gore"}))
+		w.Succeeds(w.As("operator", 0).Moderate(w.ctx, social.NewAction{Action: social.ActMarkSensitive, Post: id, Reason: "gore"}))
 	})
 	marked := w.got(a, "Update").Object
-	w.succeeds(w.as("ada", 1).EditPost(w.ctx, id, "second"))
+	w.Succeeds(w.As("ada", 1).EditPost(w.ctx, id, "second"))
 	edited := w.got(a, "Update").Object
-	w.equal("<p>second</p> true", edited.Content, edited.Updated.After(marked.Updated))
-	w.succeeds(w.ada.RemoveFollower(w.ctx, idOf(a)))
+	w.Equal("<p>second</p> true", edited.Content, edited.Updated.After(marked.Updated))
+	w.Succeeds(w.ada.RemoveFollower(w.ctx, idOf(a)))
 
-	former := w.formerFollower(func() { whileAhead(func() { id = w.postText("ada", 0, "from the future") }) })
-	w.succeeds(w.ada.DeletePost(w.ctx, id))
-	w.settle()
-	w.equal("[Accept Follow Create Note Delete Tombstone]", typesSince(former, 0))
+	former := w.formerFollower(func() { whileAhead(func() { id = w.PostText("ada", 0, "from the future") }) })
+	w.Succeeds(w.ada.DeletePost(w.ctx, id))
+	w.Settle()
+	w.Equal("[Accept Follow Create Note Delete Tombstone]", typesSince(former, 0))
 }
 
 func (w *inboundWorld) anAccountThatItsServerSuspendsIsHiddenUntilThatEnds() {
@@ -120,18 +120,18 @@ func (w *inboundWorld) anAccountThatItsServerSuspendsIsHiddenUntilThatEnds() {
 	w.send(a, a.Activity("Follow", w.adaURI))
 	p := w.create(a, a.Note("spam"))
 	isShown := func(want bool) {
-		w.t.Helper()
-		_, ofPost := w.as("", 2).GetPost(w.ctx, p.ID)
-		_, ofUser := w.as("", 3).User(w.ctx, idOf(a))
-		w.equal(fmt.Sprint(want, want, want), ofPost == nil, ofUser == nil, strings.Contains(fmt.Sprint(textsOn(w.ada.Home(w.ctx, firstPage))), "spam"))
+		w.T.Helper()
+		_, ofPost := w.As("", 2).GetPost(w.ctx, p.ID)
+		_, ofUser := w.As("", 3).User(w.ctx, idOf(a))
+		w.Equal(fmt.Sprint(want, want, want), ofPost == nil, ofUser == nil, strings.Contains(fmt.Sprint(textsOn(w.ada.Home(w.ctx, firstPage))), "spam"))
 	}
 	suspension := func() inboundDoc { return a.Activity("Update", inboundWith(a.Actor, "suspended", true)) }
 	w.send(a, suspension())
 	isShown(false)
-	w.refused(409, "its own server")(w.operator().Moderate(w.ctx, social.NewAction{Action: social.ActRestore, User: idOf(a)}))
+	w.Refused(409, "its own server")(w.Operator().Moderate(w.ctx, social.NewAction{Action: social.ActRestore, User: idOf(a)}))
 	w.send(a, a.Activity("Update", a.Actor))
 	isShown(true)
-	w.equal("true true", w.relation(a).Following, w.relation(a).FollowedBy)
+	w.Equal("true true", w.relation(a).Following, w.relation(a).FollowedBy)
 
 	w.send(a, suspension())
 	w.advance(2 * time.Hour)
@@ -150,33 +150,33 @@ func (w *inboundWorld) aSuspensionThatWasNotSentIsSentByTheSweep() {
 	w.act(social.ActSuspend, "@ada")
 	w.setMode(social.FederationOpen)
 	for range 2 {
-		for _, n := range w.nodes {
-			w.succeeds(n.Federation().Sweep(w.ctx))
+		for _, n := range w.Nodes {
+			w.Succeeds(n.Federation().Sweep(w.ctx))
 		}
 		w.rest()
 	}
-	w.equal("true [Accept Follow Update Person]", w.got(a, "Update").Object.Suspended, typesSince(a, 0))
+	w.Equal("true [Accept Follow Update Person]", w.got(a, "Update").Object.Suspended, typesSince(a, 0))
 	w.act(social.ActRestore, "@ada")
 	w.logInAgain()
 }
 
 func (w *inboundWorld) everyServerThatWasSentSomethingHearsOfTheAccount() {
-	w.succeeds(w.ada.UpdateUser(w.ctx, client.Me, client.UserPatch{Bio: new("buy now")}))
+	w.Succeeds(w.ada.UpdateUser(w.ctx, client.Me, client.UserPatch{Bio: new("buy now")}))
 	mentioned, liked, banned, fan, stranger := w.stranger("mentioned"), w.known("liked"), w.follower("banned"), w.follower("fan"), w.known("stranger")
 	id, _ := w.write(client.NewPost{Text: "@" + mentioned.Address})
-	w.succeeds(w.ada.DeletePost(w.ctx, id))
+	w.Succeeds(w.ada.DeletePost(w.ctx, id))
 	post := w.create(liked, liked.Note("liked")).ID
-	w.succeeds(w.ada.Like(w.ctx, post))
+	w.Succeeds(w.ada.Like(w.ctx, post))
 	w.rest()
-	w.succeeds(w.ada.Unlike(w.ctx, post))
+	w.Succeeds(w.ada.Unlike(w.ctx, post))
 	w.act(social.ActDelete, idOf(banned))
 	holders := []*fediverse.Account{mentioned, liked, banned, fan, w.formerFollower(func() { w.write(client.NewPost{Text: "kept"}) })}
-	w.settle()
+	w.Settle()
 	allHave := func(want string, got func(*activitypub.Object) any) {
-		w.t.Helper()
-		w.settle()
+		w.T.Helper()
+		w.Settle()
 		for _, a := range holders {
-			w.equal(a.Address+" "+want, a.Address, got(lastDelivery(a).Activity))
+			w.Equal(a.Address+" "+want, a.Address, got(lastDelivery(a).Activity))
 		}
 	}
 	profile := func(a *activitypub.Object) any {
@@ -195,7 +195,7 @@ func (w *inboundWorld) everyServerThatWasSentSomethingHearsOfTheAccount() {
 
 	w.act(social.ActDelete, "@ada")
 	allHave("Delete "+w.adaURI, func(a *activitypub.Object) any { return a.Type + " " + a.Object.ID })
-	w.equal("[]", typesSince(stranger, 0))
+	w.Equal("[]", typesSince(stranger, 0))
 }
 
 func (w *inboundWorld) rename(c *client.Client, name string) (social.User, error) {
@@ -203,12 +203,12 @@ func (w *inboundWorld) rename(c *client.Client, name string) (social.User, error
 }
 
 func (w *inboundWorld) staysTaken(name string) {
-	w.t.Helper()
+	w.T.Helper()
 	time.Sleep(2 * time.Minute) // longer than an abandoned claim lasts
-	for node := range w.nodes {
-		w.refused(409, "is taken")(w.as("", node).SignUp(w.ctx, client.SignUp{Username: name, Password: testPassword}))
+	for node := range w.Nodes {
+		w.Refused(409, "is taken")(w.As("", node).SignUp(w.ctx, client.SignUp{Username: name, Password: testPassword}))
 	}
-	w.refused(409, "is taken")(w.rename(w.bob, name))
+	w.Refused(409, "is taken")(w.rename(w.bob, name))
 }
 
 func fingerOf(name string) string {
@@ -220,49 +220,49 @@ func (w *inboundWorld) aFormerNameLeadsToItsAccount() {
 	w.staysTaken("ada")
 	w.has(w.replies(200, w.adaURI, inboundGet(fingerOf("ada"))), `"subject":"acct:lovelace@`)
 	w.replies(200, `"preferredUsername":"lovelace"`, inboundGet(inboundBase+"/@ada"))
-	w.answers(200, 0, "", "/@ada")
-	w.equal(id+" ["+id+"]", mustValue(w.bob.User(w.ctx, "@ada")).ID, mustValue(w.bob.Post(w.ctx, client.NewPost{Text: "hello @ada"})).Mentions)
+	w.Equal("200", w.Ask(0, "", "GET", "/@ada").Code)
+	w.Equal(id+" ["+id+"]", mustValue(w.bob.User(w.ctx, "@ada")).ID, mustValue(w.bob.Post(w.ctx, client.NewPost{Text: "hello @ada"})).Mentions)
 
-	w.succeeds(w.rename(w.ada, "ada"))
+	w.Succeeds(w.rename(w.ada, "ada"))
 	w.staysTaken("lovelace")
 	w.has(w.replies(200, w.adaURI, inboundGet(fingerOf("lovelace"))), `"subject":"acct:ada@`)
 }
 
 func (w *inboundWorld) aDeletedAccountKeepsItsNames() {
-	w.succeeds(w.ada.DeleteUser(w.ctx, client.Me))
+	w.Succeeds(w.ada.DeleteUser(w.ctx, client.Me))
 	for _, name := range []string{"ada", "lovelace"} {
 		w.staysTaken(name)
 		w.replies(410, "", inboundGet(fingerOf(name)))
-		w.equal("[]", mustValue(w.bob.Post(w.ctx, client.NewPost{Text: "hello @" + name})).Mentions)
+		w.Equal("[]", mustValue(w.bob.Post(w.ctx, client.NewPost{Text: "hello @" + name})).Mentions)
 	}
 
 	signUp := client.SignUp{Username: "carol", Password: testPassword, Key: "once"}
-	carol := mustValue(w.as("", 0).SignUp(w.ctx, signUp))
+	carol := mustValue(w.As("", 0).SignUp(w.ctx, signUp))
 	w.act(social.ActDelete, carol.ID)
-	w.settle()
-	w.refused(409, "is taken")(w.as("", 0).SignUp(w.ctx, signUp))
+	w.Settle()
+	w.Refused(409, "is taken")(w.As("", 0).SignUp(w.ctx, signUp))
 }
 
 func (w *inboundWorld) formerNamesAreLimited() {
 	for i := range 20 {
-		w.succeeds(w.rename(w.bob, fmt.Sprint("bob", i)))
+		w.Succeeds(w.rename(w.bob, fmt.Sprint("bob", i)))
 	}
-	w.refused(409, "choose one of those")(w.rename(w.bob, "robert"))
-	w.succeeds(w.rename(w.bob, "bob"))
+	w.Refused(409, "choose one of those")(w.rename(w.bob, "robert"))
+	w.Succeeds(w.rename(w.bob, "bob"))
 }
 
 func (w *inboundWorld) namesOfConcurrentRenamesAreAllKept() {
-	w.join("dan")
+	w.Join("dan")
 	names := []string{"dan1", "dan2", "dan3"}
 	var renames sync.WaitGroup
 	for i, name := range names {
-		renames.Go(func() { w.succeeds(w.rename(w.as("dan", i), name)) })
+		renames.Go(func() { w.Succeeds(w.rename(w.As("dan", i), name)) })
 	}
 	renames.Wait()
 	time.Sleep(2 * time.Minute)
 	for _, name := range names {
 		w.replies(200, "", inboundGet(fingerOf(name)))
-		w.refused(409, "is taken")(w.as("", 0).SignUp(w.ctx, client.SignUp{Username: name, Password: testPassword}))
+		w.Refused(409, "is taken")(w.As("", 0).SignUp(w.ctx, client.SignUp{Username: name, Password: testPassword}))
 	}
 }
 
@@ -273,17 +273,17 @@ func (w *inboundWorld) plainTextsArriveAndLeaveUnchanged() {
 		p := w.create(a, inboundWith(w.mentioning(a, "hidden"), "summary", text, "name", text, "type", "Question", "oneOf", []inboundDoc{{"name": text}, {"name": "other"}},
 			"attachment", inboundDoc{"mediaType": "image/png", "url": a.NewID(), "name": text}))
 		u := w.profile(a)
-		w.equal(fmt.Sprint([]string{text, text, text, text, text}), []string{p.ContentWarning, p.Poll.Options[0].Text, p.Media[0].Description, u.DisplayName, (*u.Fields)[0].Name})
+		w.Equal(fmt.Sprint([]string{text, text, text, text, text}), []string{p.ContentWarning, p.Poll.Options[0].Text, p.Media[0].Description, u.DisplayName, (*u.Fields)[0].Name})
 
-		w.succeeds(w.ada.UpdateUser(w.ctx, client.Me, client.UserPatch{DisplayName: &text}))
+		w.Succeeds(w.ada.UpdateUser(w.ctx, client.Me, client.UserPatch{DisplayName: &text}))
 		w.write(client.NewPost{Text: "hidden", ContentWarning: text, Poll: &social.NewPoll{Options: []string{text, "other"}, EndsAt: time.Now().Add(time.Hour)}})
 		note := w.got(a, "Create").Object
-		w.equal(fmt.Sprint([]string{text, text, text}), []string{note.Summary, note.Poll.Options[0].Name, w.got(a, "Update").Object.Name})
+		w.Equal(fmt.Sprint([]string{text, text, text}), []string{note.Summary, note.Poll.Options[0].Name, w.got(a, "Update").Object.Name})
 	}
 	for _, c := range []struct {
 		want  string
 		pairs []any
 	}{{"…", []any{"summary", "\u202e"}}, {"Essen", []any{"summary", "", "summaryMap", inboundDoc{"de": "Essen"}}}, {"", []any{"summary", ""}}} {
-		w.equal(c.want, w.create(a, inboundWith(w.mentioning(a, "hidden"), c.pairs...)).ContentWarning)
+		w.Equal(c.want, w.create(a, inboundWith(w.mentioning(a, "hidden"), c.pairs...)).ContentWarning)
 	}
 }

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"context"
@@ -54,7 +54,7 @@ func (n *inboundNetwork) Do(ctx context.Context, r delivery.Request) (delivery.R
 // inboundWorld is a community that federates, with the members ada and bob. Other servers reach it through
 // node 0, which owns nothing.
 type inboundWorld struct {
-	*community
+	*simulation
 	fedi     *inboundNetwork
 	ctx      context.Context
 	ada, bob *client.Client
@@ -68,14 +68,14 @@ func inboundCases(t *testing.T, l layout, cases ...func(*inboundWorld)) {
 	t.Parallel()
 	fediverse.Key()
 	synctest.Test(t, func(t *testing.T) {
-		fedi, s := new(inboundNetwork), l.open(t, lan, nil)
-		s.configure = func(cfg *config.Config, deps *node.Deps) { cfg.PublicURL, deps.Servers = inboundBase, fedi }
-		s.run(func(s *simulation) {
-			w := &inboundWorld{community: &community{s, map[string]string{operator: config.Secret{1}.OperatorToken()}}, fedi: fedi, ctx: t.Context()}
-			w.join("ada", "bob")
-			w.ada, w.bob = w.as("ada", 0), w.as("bob", 0)
+		fedi, s := new(inboundNetwork), l.open(t)
+		s.Configure = func(cfg *config.Config, deps *node.Deps) { cfg.PublicURL, deps.Servers = inboundBase, fedi }
+		s.Run(func() {
+			w := &inboundWorld{simulation: s, fedi: fedi, ctx: t.Context()}
+			w.Join("ada", "bob")
+			w.ada, w.bob = w.As("ada", 0), w.As("bob", 0)
 			w.adaURI = inboundBase + "/ap/users/" + mustValue(w.ada.User(w.ctx, "@ada")).ID
-			fedi.Serve(inboundHost, s.nodes[0].Handler())
+			fedi.Serve(inboundHost, s.Nodes[0].Handler())
 			w.setMode(social.FederationOpen)
 			for _, test := range cases {
 				name := runtime.FuncForPC(reflect.ValueOf(test).Pointer()).Name()
@@ -99,40 +99,40 @@ func (w *inboundWorld) rule(domain string, action social.DomainAction) {
 
 // setRule sets a rule, and lets it reach the stored accounts.
 func (w *inboundWorld) setRule(domain string, n social.NewDomainRule) {
-	w.t.Helper()
-	w.succeeds(w.operator().SetDomainRule(w.ctx, domain, n))
+	w.T.Helper()
+	w.Succeeds(w.Operator().SetDomainRule(w.ctx, domain, n))
 	time.Sleep(8 * time.Second)
 }
 
 func (w *inboundWorld) configure(patch social.SettingsPatch) {
-	w.t.Helper()
-	w.succeeds(w.operator().ChangeSettings(w.ctx, patch))
+	w.T.Helper()
+	w.Succeeds(w.Operator().ChangeSettings(w.ctx, patch))
 	w.rest()
 }
 
 // advance moves all clocks forward, since simulating days takes too long.
 func (w *inboundWorld) advance(d time.Duration) {
 	w.fedi.Advance(d)
-	for _, n := range w.nodes {
-		n.ahead.Add(int64(d))
+	for _, n := range w.Nodes {
+		n.Ahead.Add(int64(d))
 	}
 	w.rest()
 }
 
 // server returns what operators are told of a server.
 func (w *inboundWorld) server(host string) social.Server {
-	w.t.Helper()
-	found := mustValue(w.operator().Servers(w.ctx, social.ServerQuery{Name: host}, firstPage)).Items
+	w.T.Helper()
+	found := mustValue(w.Operator().Servers(w.ctx, social.ServerQuery{Name: host}, firstPage)).Items
 	i := slices.IndexFunc(found, func(s social.Server) bool { return s.Host == host })
 	if i < 0 {
-		w.t.Fatalf("%s is not listed", host)
+		w.T.Fatalf("%s is not listed", host)
 	}
 	return found[i]
 }
 
 // follower returns an account on a new server that follows ada.
 func (w *inboundWorld) follower(name string) *fediverse.Account {
-	w.t.Helper()
+	w.T.Helper()
 	a := w.stranger(name)
 	w.send(a, a.Activity("Follow", w.adaURI))
 	return a
@@ -145,22 +145,22 @@ func (w *inboundWorld) mentioning(a *fediverse.Account, html string) inboundDoc 
 
 // appDo sends a form to the Mastodon API for a member, and returns the body.
 func (w *inboundWorld) appDo(status int, name, method, path, form string) string {
-	w.t.Helper()
+	w.T.Helper()
 	request, reply := httptest.NewRequest(method, inboundBase+path, strings.NewReader(form)), httptest.NewRecorder()
-	request.Header.Set("Authorization", "Bearer "+w.tokens[name])
+	request.Header.Set("Authorization", "Bearer "+w.Tokens[name])
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	if w.nodes[0].Handler().ServeHTTP(reply, request); reply.Code != status {
-		w.t.Fatalf("%s %s: %d %s, want %d", method, path, reply.Code, reply.Body, status)
+	if w.Nodes[0].Handler().ServeHTTP(reply, request); reply.Code != status {
+		w.T.Fatalf("%s %s: %d %s, want %d", method, path, reply.Code, reply.Body, status)
 	}
 	return reply.Body.String()
 }
 
 // has checks that a text contains each of some parts.
 func (w *inboundWorld) has(text any, parts ...string) {
-	w.t.Helper()
+	w.T.Helper()
 	for _, part := range parts {
 		if !strings.Contains(fmt.Sprint(text), part) {
-			w.t.Errorf("%.600v lacks %s", text, part)
+			w.T.Errorf("%.600v lacks %s", text, part)
 		}
 	}
 }
@@ -182,7 +182,7 @@ func (w *inboundWorld) stranger(name string) *fediverse.Account {
 
 // known returns an account on a new server that the community has stored.
 func (w *inboundWorld) known(name string) *fediverse.Account {
-	w.t.Helper()
+	w.T.Helper()
 	a := w.stranger(name)
 	w.send(a, a.Activity("Update", a.Actor))
 	return a
@@ -190,7 +190,7 @@ func (w *inboundWorld) known(name string) *fediverse.Account {
 
 // followed returns an account on a new server that ada follows.
 func (w *inboundWorld) followed(name string) *fediverse.Account {
-	w.t.Helper()
+	w.T.Helper()
 	a := w.known(name)
 	w.send(a, a.Activity("Accept", w.askToFollow(a)))
 	return a
@@ -198,17 +198,17 @@ func (w *inboundWorld) followed(name string) *fediverse.Account {
 
 // askToFollow returns the ID of ada's Follow.
 func (w *inboundWorld) askToFollow(a *fediverse.Account) string {
-	w.t.Helper()
-	w.succeeds(w.ada.Follow(w.ctx, client.Me, social.RemoteID(a.URI)))
+	w.T.Helper()
+	w.Succeeds(w.ada.Follow(w.ctx, client.Me, social.RemoteID(a.URI)))
 	return w.got(a, "Follow").ID
 }
 
 // got returns the last activity of a type that an account's server has received.
 func (w *inboundWorld) got(a *fediverse.Account, kind string) *activitypub.Object {
-	w.t.Helper()
+	w.T.Helper()
 	var found *activitypub.Object
 	w.rest()
-	w.eventually(a.Host+" gets "+kind, func() error {
+	w.Eventually(a.Host+" gets "+kind, func() error {
 		for _, d := range a.Inbox() {
 			if d.Activity.Is(kind) {
 				found = d.Activity
@@ -224,7 +224,7 @@ func (w *inboundWorld) got(a *fediverse.Account, kind string) *activitypub.Objec
 
 // send posts activities that must be accepted, in order, and lets them take effect.
 func (w *inboundWorld) send(from *fediverse.Account, activities ...inboundDoc) {
-	w.t.Helper()
+	w.T.Helper()
 	for _, a := range activities {
 		w.replies(http.StatusAccepted, "", from.Sign(inboundInbox, fediverse.JSON(a)))
 		time.Sleep(5 * time.Millisecond)
@@ -234,24 +234,24 @@ func (w *inboundWorld) send(from *fediverse.Account, activities ...inboundDoc) {
 
 // create sends a post, and returns it as ada sees it.
 func (w *inboundWorld) create(from *fediverse.Account, note inboundDoc) social.Post {
-	w.t.Helper()
+	w.T.Helper()
 	w.send(from, from.Activity("Create", note))
 	return w.find(note)
 }
 
 // replies checks the status of the response to a request, and that its body says something.
 func (w *inboundWorld) replies(status int, says string, r delivery.Request) string {
-	w.t.Helper()
+	w.T.Helper()
 	got, body := w.fedi.Exchange(w.ctx, r)
 	if got != status || !strings.Contains(body, says) {
-		w.t.Errorf("%s: got %d %.300s, want %d with %q", r.URL, got, body, status, says)
+		w.T.Errorf("%s: got %d %.300s, want %d with %q", r.URL, got, body, status, says)
 	}
 	return body
 }
 
 // rejects is replies for an activity.
 func (w *inboundWorld) rejects(status int, says string, from *fediverse.Account, activity inboundDoc) {
-	w.t.Helper()
+	w.T.Helper()
 	w.replies(status, says, from.Sign(inboundInbox, fediverse.JSON(activity)))
 }
 
@@ -265,13 +265,13 @@ func (w *inboundWorld) response(r delivery.Request) *httptest.ResponseRecorder {
 	for name, value := range r.Header {
 		request.Header.Set(name, value)
 	}
-	w.nodes[0].Handler().ServeHTTP(reply, request)
+	w.Nodes[0].Handler().ServeHTTP(reply, request)
 	return reply
 }
 
 // idOf returns the id under which a post is stored, by whatever author, or "".
 func (w *inboundWorld) idOf(note inboundDoc) string {
-	ctx, rows, uri := consistency.Everyone(w.ctx), w.nodes[0].Store(), note["id"].(string)
+	ctx, rows, uri := consistency.Everyone(w.ctx), w.Nodes[0].Store(), note["id"].(string)
 	for _, author := range schema.Others(mustValue(rows.Scan(ctx, schema.AliasesOf(uri, 10)))) {
 		if id, _ := schema.PostsOfAlias(mustValue(rows.GetMany(ctx, []store.Key{schema.Alias(author, uri)}))[0]); id != "" {
 			return id
@@ -282,34 +282,34 @@ func (w *inboundWorld) idOf(note inboundDoc) string {
 
 // find returns a post as ada sees it.
 func (w *inboundWorld) find(note inboundDoc) social.Post {
-	w.t.Helper()
+	w.T.Helper()
 	id := w.idOf(note)
 	if id == "" {
-		w.t.Fatalf("%s is not stored", note["id"])
+		w.T.Fatalf("%s is not stored", note["id"])
 	}
 	return w.view(id)
 }
 
 func (w *inboundWorld) view(id string) social.Post {
-	w.t.Helper()
+	w.T.Helper()
 	p, err := w.ada.GetPost(w.ctx, id)
-	w.succeeds(err)
+	w.Succeeds(err)
 	return p
 }
 
 func (w *inboundWorld) lacks(notes ...inboundDoc) {
-	w.t.Helper()
+	w.T.Helper()
 	for i, note := range notes {
 		if w.idOf(note) != "" {
-			w.t.Errorf("post %d, %s, is stored", i, note["id"])
+			w.T.Errorf("post %d, %s, is stored", i, note["id"])
 		}
 	}
 }
 
 func (w *inboundWorld) profile(a *fediverse.Account) social.User {
-	w.t.Helper()
+	w.T.Helper()
 	u, err := w.ada.User(w.ctx, social.RemoteID(a.URI))
-	w.succeeds(err)
+	w.Succeeds(err)
 	return u
 }
 
@@ -319,23 +319,23 @@ func (w *inboundWorld) relation(a *fediverse.Account) social.Relation {
 
 // write returns the id and the URI of a new post by ada.
 func (w *inboundWorld) write(n client.NewPost) (id, uri string) {
-	w.t.Helper()
+	w.T.Helper()
 	p, err := w.ada.Post(w.ctx, n)
-	w.succeeds(err)
+	w.Succeeds(err)
 	w.rest()
 	return p.ID, inboundBase + "/ap/posts/" + p.ID
 }
 
 // app decodes the response of the Mastodon API to ada.
 func (w *inboundWorld) app(path string, out any) {
-	w.t.Helper()
-	body := w.replies(http.StatusOK, "", delivery.Request{URL: inboundBase + path, Header: map[string]string{"authorization": "Bearer " + w.tokens["ada"]}})
-	w.succeeds(json.Unmarshal([]byte(body), out))
+	w.T.Helper()
+	body := w.replies(http.StatusOK, "", delivery.Request{URL: inboundBase + path, Header: map[string]string{"authorization": "Bearer " + w.Tokens["ada"]}})
+	w.Succeeds(json.Unmarshal([]byte(body), out))
 }
 
 // search returns the addresses and the URIs of posts that an app finds for an address or a URL.
 func (w *inboundWorld) search(query any) (found []string) {
-	w.t.Helper()
+	w.T.Helper()
 	var results struct {
 		Accounts []struct{ Acct string }
 		Statuses []struct{ URI string }

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"fmt"
@@ -33,28 +33,28 @@ type noMaster struct {
 // simulateNoMaster runs a test on a cluster that could federate, but does not yet.
 func (l layout) simulateNoMaster(t *testing.T, test func(noMaster)) {
 	synctest.Test(t, func(t *testing.T) {
-		m := noMaster{l.open(t, lan, nil), new(fediverse.Network)}
-		m.configure = func(cfg *config.Config, deps *node.Deps) { cfg.PublicURL, deps.Servers = noMasterBase, m.web }
-		m.run(func(*simulation) { test(m) })
+		m := noMaster{l.open(t), new(fediverse.Network)}
+		m.Configure = func(cfg *config.Config, deps *node.Deps) { cfg.PublicURL, deps.Servers = noMasterBase, m.web }
+		m.Run(func() { test(m) })
 	})
 }
 
 func (m noMaster) must(err error) {
-	m.t.Helper()
+	m.T.Helper()
 	if err != nil {
-		m.t.Fatal(err)
+		m.T.Fatal(err)
 	}
 }
 
 // federate turns federation on, and waits until all nodes know.
 func (m noMaster) federate() {
-	m.t.Helper()
-	_, err := m.operator().ChangeSettings(m.t.Context(), social.SettingsPatch{Federation: new(social.FederationOpen)})
+	m.T.Helper()
+	_, err := m.Operator().ChangeSettings(m.T.Context(), social.SettingsPatch{Federation: new(social.FederationOpen)})
 	m.must(err)
-	for _, n := range m.nodes {
-		m.eventually("federation is on", func() error {
-			if f, err := n.Policy().Federation(m.t.Context()); !f.Mode.On() {
-				return fmt.Errorf("%s: %v, %w", n.id, f.Mode, err)
+	for _, n := range m.Nodes {
+		m.Eventually("federation is on", func() error {
+			if f, err := n.Policy().Federation(m.T.Context()); !f.Mode.On() {
+				return fmt.Errorf("%s: %v, %w", n.Name, f.Mode, err)
 			}
 			return nil
 		})
@@ -68,19 +68,19 @@ func (m noMaster) remote(host string) *fediverse.Account {
 
 // deliver posts an activity to the inbox on each of some nodes.
 func (m noMaster) deliver(from *fediverse.Account, activity fediverse.Doc, nodes ...int) {
-	m.t.Helper()
+	m.T.Helper()
 	for _, i := range nodes {
-		m.web.Serve(noMasterDomain, m.nodes[i].Handler())
-		if status, body := from.Send(m.t.Context(), noMasterBase+"/ap/inbox", activity); status != http.StatusAccepted {
-			m.t.Fatalf("%s on node %d: %d %s", activity["type"], i, status, body)
+		m.web.Serve(noMasterDomain, m.Nodes[i].Handler())
+		if status, body := from.Send(m.T.Context(), noMasterBase+"/ap/inbox", activity); status != http.StatusAccepted {
+			m.T.Fatalf("%s on node %d: %d %s", activity["type"], i, status, body)
 		}
 	}
 }
 
 // fetch returns the status and the body with which a node answers an account's signed request.
 func (m noMaster) fetch(i int, by *fediverse.Account, url string) (int, string) {
-	m.web.Serve(noMasterDomain, m.nodes[i].Handler())
-	return m.web.Exchange(m.t.Context(), by.Sign(url, nil))
+	m.web.Serve(noMasterDomain, m.Nodes[i].Handler())
+	return m.web.Exchange(m.T.Context(), by.Sign(url, nil))
 }
 
 func (m noMaster) actor(who *account) string { return noMasterBase + "/ap/users/" + who.ID }
@@ -88,7 +88,7 @@ func (m noMaster) note(post string) string   { return noMasterBase + "/ap/posts/
 
 // followedBy makes remote accounts follow a member.
 func (m noMaster) followedBy(who *account, followers ...*fediverse.Account) {
-	m.t.Helper()
+	m.T.Helper()
 	for _, f := range followers {
 		m.deliver(f, f.Activity("Follow", m.actor(who)), 0)
 	}
@@ -97,18 +97,18 @@ func (m noMaster) followedBy(who *account, followers ...*fediverse.Account) {
 
 // split divides a sharded cluster so that nodes 1 and 4 are on different sides. Each side has an owner of every partition.
 func (m noMaster) split() {
-	m.converge()
-	m.net.Partition([]p2p.NodeID{m.nodes[0].id, m.nodes[1].id, m.nodes[2].id}, []p2p.NodeID{m.nodes[3].id, m.nodes[4].id})
+	m.Converge()
+	m.Net.Partition([]p2p.NodeID{m.Nodes[0].Name, m.Nodes[1].Name, m.Nodes[2].Name}, []p2p.NodeID{m.Nodes[3].Name, m.Nodes[4].Name})
 	time.Sleep(10 * time.Second)
 }
 
 // idle waits until fan-out, jobs and deliveries have nothing left to do.
 func (m noMaster) idle() {
-	m.t.Helper()
-	m.eventually("no work is left", func() error {
+	m.T.Helper()
+	m.Eventually("no work is left", func() error {
 		time.Sleep(3 * time.Second) // a deleted post's marker stays almost as long
-		for i, n := range m.nodes {
-			if n.up && m.metric(i, "grapevine_fanout_pending_changes") > 0 {
+		for i, n := range m.Nodes {
+			if n.Up && m.Metric(i, "grapevine_fanout_pending_changes") > 0 {
 				return fmt.Errorf("node %d has changes to fan out", i)
 			}
 		}
@@ -118,7 +118,7 @@ func (m noMaster) idle() {
 
 func (m noMaster) noWork() error {
 	for _, f := range []store.Family{schema.FamilyFederationJob, schema.FamilyActivityDelivery} {
-		if entries, _, err := m.nodes[0].Store().ScanIndex(m.t.Context(), store.IndexRange{Family: f, Limit: 1}); err != nil || len(entries) > 0 {
+		if entries, _, err := m.Nodes[0].Store().ScanIndex(m.T.Context(), store.IndexRange{Family: f, Limit: 1}); err != nil || len(entries) > 0 {
 			return fmt.Errorf("there are still %s: %w", schema.KindOf(f).Name, err)
 		}
 	}
@@ -127,8 +127,8 @@ func (m noMaster) noWork() error {
 
 // count returns the number of an account's or a post's rows of a family.
 func (m noMaster) count(f store.Family, owner string) int {
-	m.t.Helper()
-	n, err := m.nodes[0].Store().Count(consistency.Everyone(m.t.Context()), schema.Of(f, owner, "", false, 1000))
+	m.T.Helper()
+	n, err := m.Nodes[0].Store().Count(consistency.Everyone(m.T.Context()), schema.Of(f, owner, "", false, 1000))
 	m.must(err)
 	return n
 }
@@ -136,14 +136,14 @@ func (m noMaster) count(f store.Family, owner string) int {
 // postsOf returns a remote account's posts as a node shows them, newest first.
 func (m noMaster) postsOf(i int, author *fediverse.Account) []social.Post {
 	var p social.Page[social.Post]
-	m.do(i, nil, "GET", "/v1/users/"+social.RemoteID(author.URI)+"/posts", nil, &p)
+	m.Do(i, nil, "GET", "/v1/users/"+social.RemoteID(author.URI)+"/posts", nil, &p)
 	return p.Items
 }
 
 // stores waits until a node has exactly these posts of a remote account.
 func (m noMaster) stores(i int, author *fediverse.Account, texts ...string) {
-	m.t.Helper()
-	m.eventually(fmt.Sprint("node ", i, " has the posts of ", author.Address), func() error {
+	m.T.Helper()
+	m.Eventually(fmt.Sprint("node ", i, " has the posts of ", author.Address), func() error {
 		var got []string
 		for _, p := range m.postsOf(i, author) {
 			got = append(got, p.Text)
@@ -168,17 +168,17 @@ func (m noMaster) got(s *fediverse.Server) string {
 
 // wantGot checks got once no work is left.
 func (m noMaster) wantGot(want string, servers ...*fediverse.Server) {
-	m.t.Helper()
+	m.T.Helper()
 	m.idle()
 	for _, s := range servers {
 		if got := m.got(s); got != want {
-			m.t.Errorf("%s got %q, want %q", s.Host, got, want)
+			m.T.Errorf("%s got %q, want %q", s.Host, got, want)
 		}
 	}
 }
 
 func (m noMaster) create(i int, who *account, n social.NewPost) (p social.Post) {
-	m.t.Helper()
-	m.expect(http.StatusCreated, i, who, "POST", "/v1/posts", n, &p)
+	m.T.Helper()
+	m.Expect(http.StatusCreated, i, who, "POST", "/v1/posts", n, &p)
 	return p
 }

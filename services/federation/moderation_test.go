@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"bytes"
@@ -46,32 +46,32 @@ func (w *inboundWorld) aSuspensionCutsWhatItsPreviewSaysAndCanBeLifted() {
 	id, own := w.write(client.NewPost{Text: "public"})
 	note := bad.Publish(bad.Note("soon gone"))
 	p := w.create(bad, note)
-	w.succeeds(w.ada.Like(w.ctx, p.ID))
+	w.Succeeds(w.ada.Like(w.ctx, p.ID))
 	w.send(bad, bad.Activity("Follow", w.adaURI), inboundBoost(bad, own))
 	w.send(fan, fan.Activity("Follow", w.adaURI), fan.Activity("Like", own))
 	w.send(other, inboundBoost(other, note["id"]))
-	w.equal("{2 {2 1} 2 false}", mustValue(w.operator().DomainImpact(w.ctx, bad.Host)))
-	w.refused(403, "role")(w.ada.DomainImpact(w.ctx, bad.Host))
+	w.Equal("{2 {2 1} 2 false}", mustValue(w.Operator().DomainImpact(w.ctx, bad.Host)))
+	w.Refused(403, "role")(w.ada.DomainImpact(w.ctx, bad.Host))
 
-	w.crash(2)
-	w.settle()
+	w.Crash(2)
+	w.Settle()
 	w.rule(bad.Host, social.DomainSuspend)
-	w.start(2)
-	w.settle()
-	w.refused(404, "")(w.ada.GetPost(w.ctx, p.ID))
-	w.refused(404, "")(w.ada.User(w.ctx, idOf(fan)))
-	w.equal("[public] [] {0 0 0 0}", textsOn(w.ada.Home(w.ctx, firstPage)), textsOn(w.ada.UserPosts(w.ctx, idOf(other), firstPage)), *w.view(id).Counts)
+	w.Start(2)
+	w.Settle()
+	w.Refused(404, "")(w.ada.GetPost(w.ctx, p.ID))
+	w.Refused(404, "")(w.ada.User(w.ctx, idOf(fan)))
+	w.Equal("[public] [] {0 0 0 0}", textsOn(w.ada.Home(w.ctx, firstPage)), textsOn(w.ada.UserPosts(w.ctx, idOf(other), firstPage)), *w.view(id).Counts)
 	w.sweep(social.DomainGraceDays)
 	w.logInAgain()
 	w.lacks(note)
-	w.equal("{0 0} {0 0} {1 0} suspend", w.server(bad.Host).ServerFollows, w.server(fan.Host).ServerFollows, w.server(other.Host).ServerFollows, w.server(fan.Host).Rule)
-	w.has(mustValue(w.operator().AuditLog(w.ctx, firstPage)).Items[0].Summary, "suspended the domain "+bad.Host)
-	w.refused(409, "its domain")(w.operator().Moderate(w.ctx, social.NewAction{Action: social.ActRestore, User: idOf(bad)}))
+	w.Equal("{0 0} {0 0} {1 0} suspend", w.server(bad.Host).ServerFollows, w.server(fan.Host).ServerFollows, w.server(other.Host).ServerFollows, w.server(fan.Host).Rule)
+	w.has(mustValue(w.Operator().AuditLog(w.ctx, firstPage)).Items[0].Summary, "suspended the domain "+bad.Host)
+	w.Refused(409, "its domain")(w.Operator().Moderate(w.ctx, social.NewAction{Action: social.ActRestore, User: idOf(bad)}))
 
-	w.succeeds(w.operator().RemoveDomainRule(w.ctx, bad.Host))
-	w.settle()
-	w.equal("false false", w.relation(bad).Following, w.relation(fan).FollowedBy)
-	w.equal(fmt.Sprint([]any{note["id"]}), w.search(note["id"]))
+	w.Succeeds(w.Operator().RemoveDomainRule(w.ctx, bad.Host))
+	w.Settle()
+	w.Equal("false false", w.relation(bad).Following, w.relation(fan).FollowedBy)
+	w.Equal(fmt.Sprint([]any{note["id"]}), w.search(note["id"]))
 }
 
 func (w *inboundWorld) aSuspensionThatIsLiftedInTimeLosesNothing() {
@@ -85,25 +85,25 @@ func (w *inboundWorld) aSuspensionThatIsLiftedInTimeLosesNothing() {
 	w.send(a, a.Activity("Follow", w.adaURI), a.Activity("Like", own))
 	w.create(a, a.Note("for all"))
 	w.create(a, inboundWith(w.mentioning(a, "for ada"), "to", []string{w.adaURI}, "cc", []string{}))
-	w.settle()
+	w.Settle()
 	before, sent := shown(), len(a.Inbox())
 	w.has(before, "for ada for all", "] 1 1 2 1")
 	for _, lift := range []func(){
-		func() { w.succeeds(w.operator().RemoveDomainRule(w.ctx, a.Host)) },
+		func() { w.Succeeds(w.Operator().RemoveDomainRule(w.ctx, a.Host)) },
 		func() { w.rule(a.Host, social.DomainNone) },
 	} {
 		w.rule(a.Host, social.DomainSuspend)
-		w.equal(without, shown())
+		w.Equal(without, shown())
 		w.sweep(social.DomainGraceDays - 1) // the second suspension has a period of its own
 		w.logInAgain()
 		lift()
-		w.settle()
-		w.equal(before, shown())
+		w.Settle()
+		w.Equal(before, shown())
 	}
 	w.sweep(social.DomainGraceDays)
 	w.logInAgain()
-	w.equal(before+" [] [follow like mention]", shown(), typesSince(a, sent), w.notified(a))
-	w.succeeds(w.ada.Unfollow(w.ctx, client.Me, idOf(a)))
+	w.Equal(before+" [] [follow like mention]", shown(), typesSince(a, sent), w.notified(a))
+	w.Succeeds(w.ada.Unfollow(w.ctx, client.Me, idOf(a)))
 }
 
 func (w *inboundWorld) aLimitedDomainReachesOnlyItsFollowers() {
@@ -113,13 +113,13 @@ func (w *inboundWorld) aLimitedDomainReachesOnlyItsFollowers() {
 	loud := friend.NewAccount("loud")
 	w.send(loud, loud.Activity("Create", w.mentioning(loud, "look at me")))
 	after := w.create(friend, friend.Note("after"))
-	w.equal("[after before] []", textsOn(w.ada.Home(w.ctx, firstPage))[:2], w.notified(loud))
+	w.Equal("[after before] []", textsOn(w.ada.Home(w.ctx, firstPage))[:2], w.notified(loud))
 	for _, p := range []social.Post{before, after} {
-		w.refused(404, "")(w.bob.GetPost(w.ctx, p.ID))
+		w.Refused(404, "")(w.bob.GetPost(w.ctx, p.ID))
 	}
-	w.succeeds(w.operator().RemoveDomainRule(w.ctx, friend.Host))
-	w.settle()
-	w.succeeds(w.bob.GetPost(w.ctx, before.ID))
+	w.Succeeds(w.Operator().RemoveDomainRule(w.ctx, friend.Host))
+	w.Settle()
+	w.Succeeds(w.bob.GetPost(w.ctx, before.ID))
 }
 
 func (w *inboundWorld) aRuleForTheDomainOfAddressesCoversTheirHost() {
@@ -131,14 +131,14 @@ func (w *inboundWorld) aRuleForTheDomainOfAddressesCoversTheirHost() {
 		s.Handle("https://"+s.Host+"/.well-known/webfinger?resource=acct%3Azoe%40"+s.Host, finger)
 	}
 	w.send(a, a.Activity("Follow", w.adaURI))
-	w.equal("{1 {1 0} 0 false}", mustValue(w.operator().DomainImpact(w.ctx, brand.Host)))
+	w.Equal("{1 {1 0} 0 false}", mustValue(w.Operator().DomainImpact(w.ctx, brand.Host)))
 	w.rule(brand.Host, social.DomainSuspend)
 	note := a.Note("under another name")
 	w.send(a, a.Activity("Create", note))
 	w.lacks(note)
 	w.sweep(social.DomainGraceDays)
 	w.logInAgain()
-	w.equal("{0 0}", w.server(a.Host).ServerFollows)
+	w.Equal("{0 0}", w.server(a.Host).ServerFollows)
 }
 
 // pictured returns a new post with a picture that its server has.
@@ -160,7 +160,7 @@ func (w *inboundWorld) refusedMediaAreNeitherFetchedNorShown() {
 	note, url := pictured(a, noisyPicture(8))
 	p := w.create(a, note)
 	w.send(a, a.Activity("Update", a.Actor))
-	w.equal("0 true 0", len(p.Media), w.profile(a).Avatar == "", inboundFetches(a, url))
+	w.Equal("0 true 0", len(p.Media), w.profile(a).Avatar == "", inboundFetches(a, url))
 	w.has(p.Text, p.Origin.URL)
 }
 
@@ -173,30 +173,30 @@ func (w *inboundWorld) aBlocklistIsImportedOnceAndExportedAgain() {
 		file += fmt.Sprintf("spam-%d.example,silence,false,false,%s,false\n", i, strings.Repeat("x", 60))
 	}
 	load := func(dryRun bool) string {
-		done := mustValue(w.operator().ImportBlocklist(w.ctx, strings.NewReader(file), dryRun))
+		done := mustValue(w.Operator().ImportBlocklist(w.ctx, strings.NewReader(file), dryRun))
 		return fmt.Sprint(done.Added, done.Kept, done.Impact, done.Failed)
 	}
 	const failed = " [{4 sp*m.example domain: is obfuscated; ask the list's author for the full name}]"
-	w.equal("3002 1 {1 {1 0} 0 false}"+failed, load(true))
-	w.equal("3002 1 {1 {1 0} 0 false}"+failed, load(false))
-	w.equal("0 3003 {0 {0 0} 0 false}"+failed, load(false))
-	w.settle()
-	w.refused(404, "")(w.ada.User(w.ctx, idOf(fan)))
-	w.equal("{1 0}", w.server(fan.Host).ServerFollows)
+	w.Equal("3002 1 {1 {1 0} 0 false}"+failed, load(true))
+	w.Equal("3002 1 {1 {1 0} 0 false}"+failed, load(false))
+	w.Equal("0 3003 {0 {0 0} 0 false}"+failed, load(false))
+	w.Settle()
+	w.Refused(404, "")(w.ada.User(w.ctx, idOf(fan)))
+	w.Equal("{1 0}", w.server(fan.Host).ServerFollows)
 
 	var exported bytes.Buffer
-	w.succeeds(w.operator().ExportBlocklist(w.ctx, &exported))
+	w.Succeeds(w.Operator().ExportBlocklist(w.ctx, &exported))
 	w.has(&exported, strings.Join(strings.SplitAfter(file, "\n")[:1], ""), strings.SplitAfter(file, "\n")[1], "kept.example,silence,false,false,'=1+1,false\n", "quiet.example,noop,true,true,,true\n")
-	w.refused(403, "role")(w.ada.ImportBlocklist(w.ctx, &exported, false))
-	w.refused(422, "#domain")(w.operator().ImportBlocklist(w.ctx, strings.NewReader("Account address\nada@example.org\n"), false))
+	w.Refused(403, "role")(w.ada.ImportBlocklist(w.ctx, &exported, false))
+	w.Refused(422, "#domain")(w.Operator().ImportBlocklist(w.ctx, strings.NewReader("Account address\nada@example.org\n"), false))
 }
 
 func (w *inboundWorld) mastodonsAdminAPIManagesTheSameRules() {
 	const blocks, allows = "/api/v1/admin/domain_blocks", "/api/v1/admin/domain_allows"
 	w.appDo(403, "bob", "POST", blocks, "domain=app.example")
-	w.succeeds(w.operator().SetRole(w.ctx, "@bob", social.RoleAdmin))
+	w.Succeeds(w.Operator().SetRole(w.ctx, "@bob", social.RoleAdmin))
 	var made struct{ ID string }
-	w.succeeds(json.Unmarshal([]byte(w.appDo(200, "bob", "POST", blocks, "domain=App.example&reject_media=true&private_comment=loud")), &made))
+	w.Succeeds(json.Unmarshal([]byte(w.appDo(200, "bob", "POST", blocks, "domain=App.example&reject_media=true&private_comment=loud")), &made))
 	w.has(w.appDo(422, "bob", "POST", blocks, "domain=app.example"), `"existing_domain_block":{"id":"`+made.ID)
 	w.has(w.appDo(200, "bob", "GET", blocks+"?limit=1", ""), made.ID, `"domain":"app.example"`, `"severity":"silence"`)
 	w.has(w.appDo(200, "bob", "POST", allows, "domain=app.example"), made.ID)
@@ -205,7 +205,7 @@ func (w *inboundWorld) mastodonsAdminAPIManagesTheSameRules() {
 	w.appDo(404, "bob", "GET", blocks+"/"+made.ID, "")
 	w.has(w.appDo(200, "bob", "GET", allows, ""), "app.example")
 	w.appDo(200, "bob", "DELETE", allows+"/"+made.ID, "")
-	w.refused(404, "no rule")(w.operator().RemoveDomainRule(w.ctx, "app.example"))
+	w.Refused(404, "no rule")(w.Operator().RemoveDomainRule(w.ctx, "app.example"))
 }
 
 func (w *inboundWorld) signedFetchesKeepSuspendedServersOut() {
@@ -220,9 +220,9 @@ func (w *inboundWorld) signedFetchesKeepSuspendedServersOut() {
 		w.replies(401, "signed requests", inboundGet(url))
 		w.replies(403, "", bad.Sign(url, nil))
 		w.replies(401, "", forged.Sign(url, nil))
-		w.equal("200 private, no-store", w.response(good.Sign(url, nil)).Code, w.response(good.Sign(url, nil)).Header().Get("Cache-Control"))
+		w.Equal("200 private, no-store", w.response(good.Sign(url, nil)).Code, w.response(good.Sign(url, nil)).Header().Get("Cache-Control"))
 	}
-	w.equal("false", strings.Contains(w.replies(200, "publicKeyPem", inboundGet(w.adaURI)), "/followers"))
+	w.Equal("false", strings.Contains(w.replies(200, "publicKeyPem", inboundGet(w.adaURI)), "/followers"))
 	w.replies(200, "/followers", good.Sign(w.adaURI, nil))
 	w.replies(200, "publicKeyPem", inboundGet(inboundBase+"/ap/actor"))
 }
@@ -233,20 +233,20 @@ func (w *inboundWorld) aMembersDomainBlockAffectsOnlyThatMember() {
 	w.send(sub, sub.Activity("Follow", w.adaURI))
 	p := w.create(a, w.mentioning(a, "hello"))
 	w.appDo(200, "ada", "POST", "/api/v1/domain_blocks", "domain="+a.Host)
-	w.refused(404, "")(w.ada.GetPost(w.ctx, p.ID))
+	w.Refused(404, "")(w.ada.GetPost(w.ctx, p.ID))
 	w.got(a, "Undo")
 	w.got(sub, "Reject")
-	w.succeeds(w.bob.GetPost(w.ctx, p.ID))
-	w.refused(403, "blocks")(w.ada.Follow(w.ctx, client.Me, idOf(a)))
+	w.Succeeds(w.bob.GetPost(w.ctx, p.ID))
+	w.Refused(403, "blocks")(w.ada.Follow(w.ctx, client.Me, idOf(a)))
 
 	id, own := w.write(client.NewPost{Text: "not for them"})
 	late := a.NewAccount("late")
 	w.send(late, late.Activity("Follow", w.adaURI), late.Activity("Like", own), late.Activity("Create", w.mentioning(late, "hello")))
-	w.equal("[] [] 0", w.notified(a), w.notified(late), w.view(id).Counts.Likes)
-	w.equal("true false false", w.relation(late).DomainBlocking, w.relation(late).FollowedBy, w.relation(a).Following)
+	w.Equal("[] [] 0", w.notified(a), w.notified(late), w.view(id).Counts.Likes)
+	w.Equal("true false false", w.relation(late).DomainBlocking, w.relation(late).FollowedBy, w.relation(a).Following)
 	w.has(w.appDo(200, "ada", "GET", "/api/v1/domain_blocks", ""), `["`+a.Host+`"]`)
-	w.succeeds(w.ada.UnblockDomain(w.ctx, client.Me, a.Host))
-	w.equal("[]", mustValue(w.ada.BlockedDomains(w.ctx, client.Me)).Items)
+	w.Succeeds(w.ada.UnblockDomain(w.ctx, client.Me, a.Host))
+	w.Equal("[]", mustValue(w.ada.BlockedDomains(w.ctx, client.Me)).Items)
 	w.view(p.ID)
 }
 
@@ -254,18 +254,18 @@ func (w *inboundWorld) aReportIsForwardedOnlyOnRequestAndWithoutItsReporter() {
 	a := w.stranger("rude")
 	p := w.create(a, a.Note("rude"))
 	n := social.NewReport{Post: p.ID, Reason: "spam", Comment: "again and again"}
-	w.equal("false", mustValue(w.ada.Report(w.ctx, n)).Forwarded)
+	w.Equal("false", mustValue(w.ada.Report(w.ctx, n)).Forwarded)
 	w.rest()
-	w.equal("0", len(a.Inbox()))
+	w.Equal("0", len(a.Inbox()))
 	w.has(w.appDo(200, "ada", "POST", "/api/v1/reports", "forward=true&comment=again&account_id="+p.Author+"&status_ids[]="+p.ID), `"forwarded":true`)
 	flag := w.got(a, "Flag")
-	w.equal(fmt.Sprintf("%s/ap/actor [%s %s] again", inboundBase, a.URI, p.Origin.URI), flag.Actor, flag.Flagged, flag.Content)
-	w.equal("1 false", len(a.Inbox()), strings.Contains(fmt.Sprint(string(a.Inbox()[0].Request.Body), a.Inbox()[0].Request.Header), "/ap/users/"))
+	w.Equal(fmt.Sprintf("%s/ap/actor [%s %s] again", inboundBase, a.URI, p.Origin.URI), flag.Actor, flag.Flagged, flag.Content)
+	w.Equal("1 false", len(a.Inbox()), strings.Contains(fmt.Sprint(string(a.Inbox()[0].Request.Body), a.Inbox()[0].Request.Header), "/ap/users/"))
 }
 
 // openReports returns the open reports of a kind that name a server, or are about one of its accounts.
 func (w *inboundWorld) openReports(kind, host string) []social.Report {
-	return slices.DeleteFunc(mustValue(w.operator().Reports(w.ctx, social.ReportOpen, firstPage)).Items, func(r social.Report) bool {
+	return slices.DeleteFunc(mustValue(w.Operator().Reports(w.ctx, social.ReportOpen, firstPage)).Items, func(r social.Report) bool {
 		return r.Kind != kind || r.Server != host && !strings.HasSuffix(r.Username, "@"+host)
 	})
 }
@@ -278,16 +278,16 @@ func (w *inboundWorld) reportsOfOtherServersReachTheModerators() {
 	w.send(a, flag, flag)
 	got := w.openReports(social.ReportComplaint, a.Host)
 	if len(got) != 1 || got[0].Post != id || got[0].Comment != "a <b> & c" || got[0].Text != "objectionable" {
-		w.t.Errorf("the moderators got %+v", got)
+		w.T.Errorf("the moderators got %+v", got)
 	}
 	w.setRule(a.Host, social.NewDomainRule{Action: social.DomainNone, RejectReports: true})
 	w.send(a, a.Activity("Flag", w.adaURI))
-	w.equal("1", len(w.openReports(social.ReportComplaint, a.Host)))
+	w.Equal("1", len(w.openReports(social.ReportComplaint, a.Host)))
 }
 
 func (w *inboundWorld) filtersBlockAndHoldRemotePosts() {
-	w.succeeds(w.operator().AddFilter(w.ctx, social.NewFilter{Phrase: "casino", Action: "block"}))
-	w.succeeds(w.operator().AddFilter(w.ctx, social.NewFilter{Phrase: "lottery", Action: social.FilterHold}))
+	w.Succeeds(w.Operator().AddFilter(w.ctx, social.NewFilter{Phrase: "casino", Action: "block"}))
+	w.Succeeds(w.Operator().AddFilter(w.ctx, social.NewFilter{Phrase: "lottery", Action: social.FilterHold}))
 	w.rest()
 	a, unfollowed := w.followed("zoe"), w.known("far")
 	blocked, held, rejected, idle := a.Publish(a.Note("a <b>Casino</b>")), a.Note("the lottery"), a.Note("another lottery"), unfollowed.Note("lottery")
@@ -296,13 +296,13 @@ func (w *inboundWorld) filtersBlockAndHoldRemotePosts() {
 	w.send(unfollowed, unfollowed.Activity("Create", idle), inboundBoost(unfollowed, blocked["id"]))
 	w.lacks(blocked, held, rejected, idle, direct)
 	queue := w.openReports(social.ReportHeld, a.Host)
-	w.equal("2 0", len(queue), len(w.openReports(social.ReportHeld, unfollowed.Host)))
+	w.Equal("2 0", len(queue), len(w.openReports(social.ReportHeld, unfollowed.Host)))
 	for _, r := range queue {
-		w.succeeds(w.operator().Moderate(w.ctx, social.NewAction{Report: r.ID, Action: map[bool]social.Act{true: social.ActApprove, false: social.ActDismiss}[r.Text == "the lottery"]}))
+		w.Succeeds(w.Operator().Moderate(w.ctx, social.NewAction{Report: r.ID, Action: map[bool]social.Act{true: social.ActApprove, false: social.ActDismiss}[r.Text == "the lottery"]}))
 	}
 	w.send(a, a.Activity("Create", rejected), a.Activity("Update", inboundWith(held, "content", "now a casino", "updated", inboundTime(time.Minute))))
 	w.lacks(rejected)
-	w.equal("the lottery 0", w.find(held).Text, len(w.openReports(social.ReportHeld, a.Host)))
+	w.Equal("the lottery 0", w.find(held).Text, len(w.openReports(social.ReportHeld, a.Host)))
 }
 
 func (w *inboundWorld) newRemoteAccountsHaveTheLimitsOfNewcomers() {
@@ -327,7 +327,7 @@ func (w *inboundWorld) aWaveOfMentionsIsFiltered() {
 	w.advance(25 * time.Hour) // past the strangers of other cases
 	friend, first := w.followed("friend"), w.stranger("first")
 	w.create(first, w.mentioning(first, "hello"))
-	w.equal("[mention]", w.notified(first))
+	w.Equal("[mention]", w.notified(first))
 	wave := []*fediverse.Account{first}
 	for i := range 30 {
 		a := w.stranger(fmt.Sprint("spam", i))
@@ -339,15 +339,15 @@ func (w *inboundWorld) aWaveOfMentionsIsFiltered() {
 		wave = append(wave, a)
 	}
 	w.create(friend, w.mentioning(friend, "hello"))
-	w.settle()
+	w.Settle()
 	for _, a := range wave {
-		w.equal("[]", w.notified(a))
+		w.Equal("[]", w.notified(a))
 	}
 	requests := mustValue(w.ada.NotificationRequests(w.ctx, social.PageRequest{Limit: 100})).Items
-	w.equal("[mention] 31 0", w.notified(friend), len(requests), len(mustValue(w.ada.Conversations(w.ctx, firstPage)).Items)-1) // one is with bob
+	w.Equal("[mention] 31 0", w.notified(friend), len(requests), len(mustValue(w.ada.Conversations(w.ctx, firstPage)).Items)-1) // one is with bob
 
 	w.advance(25 * time.Hour)
 	later := w.stranger("later")
 	w.create(later, w.mentioning(later, "hello"))
-	w.equal("[mention]", w.notified(later))
+	w.Equal("[mention]", w.notified(later))
 }

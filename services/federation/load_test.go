@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"fmt"
@@ -28,7 +28,7 @@ func TestABusyNetworkCostsLittle(t *testing.T) {
 }
 
 func (w *inboundWorld) writes() (total uint64) {
-	for _, n := range w.nodes {
+	for _, n := range w.Nodes {
 		total += n.Store().Last()
 	}
 	return total
@@ -36,10 +36,10 @@ func (w *inboundWorld) writes() (total uint64) {
 
 func (w *inboundWorld) deletionsOfUnknownAccountsCostNoFetchAndNoWrite() {
 	a := w.stranger("gone")
-	w.settle()
+	w.Settle()
 	before := w.writes()
 	w.send(a, a.Activity("Delete", a.URI), a.Activity("Delete", inboundDoc{"id": a.URI, "type": "Tombstone"}))
-	w.equal("[] 0", a.Fetched(), w.writes()-before)
+	w.Equal("[] 0", a.Fetched(), w.writes()-before)
 }
 
 // flood posts a request many times, some at once, and returns how often each status came back.
@@ -52,7 +52,7 @@ func (w *inboundWorld) flood(from *fediverse.Account, activity inboundDoc, atOnc
 			for range each {
 				response := mustValue(w.fedi.Do(w.ctx, request))
 				if _ = response.Body.Close(); response.Status == http.StatusTooManyRequests && response.RetryAfter == 0 {
-					w.t.Error("a 429 has no Retry-After")
+					w.T.Error("a 429 has no Retry-After")
 				}
 				mu.Lock()
 				statuses[response.Status]++
@@ -71,8 +71,8 @@ func (w *inboundWorld) manyActivitiesThatNeedOneKeyCauseOneFetch() {
 		fediverse.Content(activitypub.MediaType, fediverse.JSON(a.Actor))(rw, r)
 	})
 	missing.Handle(missing.URI, nil)
-	w.equal("map[202:1000] 1", w.flood(a, a.Activity("View", w.adaURI), 200, 5), inboundFetches(a, a.URI))
-	w.equal("map[401:200] 1", w.flood(missing, missing.Activity("View", w.adaURI), 20, 10), inboundFetches(missing, missing.URI))
+	w.Equal("map[202:1000] 1", w.flood(a, a.Activity("View", w.adaURI), 200, 5), inboundFetches(a, a.URI))
+	w.Equal("map[401:200] 1", w.flood(missing, missing.Activity("View", w.adaURI), 20, 10), inboundFetches(missing, missing.URI))
 }
 
 func (w *inboundWorld) aFloodIsLimitedWhileOthersGetThrough() {
@@ -82,16 +82,16 @@ func (w *inboundWorld) aFloodIsLimitedWhileOthersGetThrough() {
 	var floods sync.WaitGroup
 	floods.Go(func() { stalled = w.flood(hanging, hanging.Activity("Like", w.adaURI), 600, 1) })
 	if got := w.flood(loud, loud.Activity("Like", w.adaURI), 100, 25); got[http.StatusTooManyRequests] == 0 || got[http.StatusAccepted] < 2000 {
-		w.t.Errorf("the flood got %v", got)
+		w.T.Errorf("the flood got %v", got)
 	}
 	sub := w.fedi.NewServer("a." + loud.Host).NewAccount("sub")
 	if got := w.flood(sub, sub.Activity("Like", w.adaURI), 50, 1); got[http.StatusTooManyRequests] == 0 {
-		w.t.Errorf("a subdomain got %v", got)
+		w.T.Errorf("a subdomain got %v", got)
 	}
 	w.create(quiet, quiet.Note("still heard"))
 	w.write(client.NewPost{Text: "still posting"})
 	floods.Wait()
-	w.equal("map[429:344 503:256]", stalled)
+	w.Equal("map[429:344 503:256]", stalled)
 }
 
 func (w *inboundWorld) aServerWhoseActivitiesWaitMustSlowDown() {
@@ -103,22 +103,22 @@ func (w *inboundWorld) aServerWhoseActivitiesWaitMustSlowDown() {
 		status, _ = busy.Send(w.ctx, inboundInbox, inboundBoost(busy, note))
 	}
 	if status != http.StatusTooManyRequests || accepted < 1000 {
-		w.t.Errorf("activity %d got %d", accepted, status)
+		w.T.Errorf("activity %d got %d", accepted, status)
 	}
 	w.create(quiet, quiet.Note("still heard"))
-	mustValue(w.operator().SetDomainRule(w.ctx, busy.Host, social.NewDomainRule{Action: social.DomainSuspend}))
+	mustValue(w.Operator().SetDomainRule(w.ctx, busy.Host, social.NewDomainRule{Action: social.DomainSuspend}))
 }
 
 func (w *inboundWorld) aPopularPostIsServedFromACacheUntilItChanges() {
 	id, own := w.write(client.NewPost{Text: "popular"})
-	before := w.cacheMetric(0, "hits_total", "activitypub_documents")
+	before := w.CacheMetric(0, "hits_total", "activitypub_documents")
 	for range 20 {
 		w.replies(200, "popular", inboundGet(own))
 	}
-	w.equal("19", w.cacheMetric(0, "hits_total", "activitypub_documents")-before)
-	w.succeeds(w.ada.EditPost(w.ctx, id, "edited"))
+	w.Equal("19", w.CacheMetric(0, "hits_total", "activitypub_documents")-before)
+	w.Succeeds(w.ada.EditPost(w.ctx, id, "edited"))
 	w.replies(200, "edited", inboundGet(own))
-	w.succeeds(w.ada.DeletePost(w.ctx, id))
+	w.Succeeds(w.ada.DeletePost(w.ctx, id))
 	w.replies(404, "", inboundGet(own))
 }
 
@@ -129,7 +129,7 @@ func (w *inboundWorld) explainSaysWhyAPostHasNotArrived() {
 	id, _ := w.write(client.NewPost{Text: "public"})
 	local, _ := w.write(client.NewPost{Text: "ours", LocalOnly: true})
 	explained := func(post string, reader *fediverse.Account) []string {
-		return w.explained(0, post+":@"+reader.Address).Verdict
+		return w.Explained(0, post+":@"+reader.Address).Verdict
 	}
 	w.has(explained(id, fine), "has reported no error")
 	w.has(explained(id, broken), "has not reached "+broken.Host, "status 502", "The next is due")
@@ -139,11 +139,11 @@ func (w *inboundWorld) explainSaysWhyAPostHasNotArrived() {
 	w.has(explained(local, fine), "local-only")
 
 	s := w.server(broken.Host)
-	w.equal("failing 1 1 it answered with status 502 false", s.State, s.Followers, s.Backlog, s.LastError, s.LastReceived.IsZero())
-	w.equal("up 0 false", w.server(fine.Host).State, w.server(fine.Host).Backlog, w.server(fine.Host).LastSuccess.IsZero())
-	w.equal(broken.Host, mustValue(w.operator().Servers(w.ctx, social.ServerQuery{Order: "backlog"}, firstPage)).Items[0].Host)
+	w.Equal("failing 1 1 it answered with status 502 false", s.State, s.Followers, s.Backlog, s.LastError, s.LastReceived.IsZero())
+	w.Equal("up 0 false", w.server(fine.Host).State, w.server(fine.Host).Backlog, w.server(fine.Host).LastSuccess.IsZero())
+	w.Equal(broken.Host, mustValue(w.Operator().Servers(w.ctx, social.ServerQuery{Order: "backlog"}, firstPage)).Items[0].Host)
 	w.advance(time.Minute)
-	w.equal("1", w.metric(1, `grapevine_federation_backlog{state="failing"}`)+w.metric(2, `grapevine_federation_backlog{state="failing"}`))
+	w.Equal("1", w.Metric(1, `grapevine_federation_backlog{state="failing"}`)+w.Metric(2, `grapevine_federation_backlog{state="failing"}`))
 }
 
 func (w *inboundWorld) aServerThatIsDownIsProbedAndResumed() {
@@ -157,7 +157,7 @@ func (w *inboundWorld) aServerThatIsDownIsProbedAndResumed() {
 		w.write(client.NewPost{Text: "while it fails"})
 		w.advance(8 * time.Hour)
 	}
-	w.equal("down", w.server(dead.Host).State)
+	w.Equal("down", w.server(dead.Host).State)
 	before := attempts.Load()
 	var last string
 	for i := range 12 {
@@ -165,9 +165,9 @@ func (w *inboundWorld) aServerThatIsDownIsProbedAndResumed() {
 		w.advance(20 * time.Minute)
 	}
 	if n := attempts.Load() - before; n < 3 || n > 5 {
-		w.t.Errorf("it was tried %d times in four hours", n)
+		w.T.Errorf("it was tried %d times in four hours", n)
 	}
-	w.has(w.explained(0, last+":"+idOf(dead)).Verdict, "has been down since")
+	w.has(w.Explained(0, last+":"+idOf(dead)).Verdict, "has been down since")
 
 	dead.Handle("https://"+dead.Host+"/inbox", nil)
 	w.advance(time.Hour)
@@ -176,5 +176,5 @@ func (w *inboundWorld) aServerThatIsDownIsProbedAndResumed() {
 	for _, d := range dead.Inbox() {
 		arrived += strings.Count(string(d.Request.Body), "while it is down")
 	}
-	w.equal("up 12", w.server(dead.Host).State, arrived)
+	w.Equal("up 12", w.server(dead.Host).State, arrived)
 }

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"cmp"
@@ -55,23 +55,23 @@ func TestDocumentsOfOtherSoftwareAreUnderstoodOrIgnoredForAReason(t *testing.T) 
 				reasons[name+".json"] = reason
 			}
 		}
-		w.succeeds(fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		w.Succeeds(fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() {
 				return err
 			}
 			s := w.newSample(mustValue(os.ReadFile(dir + "/" + name)))
 			before, after := s.apply()
 			outcome := cmp.Or(reasons[name], "understood")
-			w.t.Logf("%s: %s\n%s", name, outcome, strings.ReplaceAll(after, s.prefix, ""))
+			w.T.Logf("%s: %s\n%s", name, outcome, strings.ReplaceAll(after, s.prefix, ""))
 			if (before == after) != (reasons[name] != "") {
-				w.t.Errorf("%s: want %q, but it changes %q to %q", name, outcome, before, after)
+				w.T.Errorf("%s: want %q, but it changes %q to %q", name, outcome, before, after)
 			}
 			counts[outcome]++
 			delete(reasons, name)
 			return nil
 		}))
-		w.equal("map[]", reasons)
-		w.t.Log(counts)
+		w.Equal("map[]", reasons)
+		w.T.Log(counts)
 	})
 }
 
@@ -95,7 +95,7 @@ var (
 func (w *inboundWorld) newSample(file []byte) *inboundSample {
 	w.hosts++
 	s := &inboundSample{inboundWorld: w, prefix: fmt.Sprintf("s%d.", w.hosts), servers: map[string]*fediverse.Server{}, accounts: map[string]*fediverse.Account{}}
-	w.succeeds(json.Unmarshal(file, &s.doc))
+	w.Succeeds(json.Unmarshal(file, &s.doc))
 	s.rewrite(func(text string) string {
 		text = inboundDate.ReplaceAllStringFunc(text, func(date string) string {
 			return fmt.Sprint(`"`, mustValue(strconv.Atoi(date[1:5]))-28, date[5:])
@@ -113,7 +113,7 @@ func (w *inboundWorld) newSample(file []byte) *inboundSample {
 func (s *inboundSample) rewrite(change func(string) string) {
 	text := change(string(fediverse.JSON(s.doc)))
 	s.doc = nil
-	s.succeeds(json.Unmarshal([]byte(text), &s.doc))
+	s.Succeeds(json.Unmarshal([]byte(text), &s.doc))
 }
 
 func (s *inboundSample) replace(uri, with string) {
@@ -172,8 +172,8 @@ func (s *inboundSample) apply() (before, after string) {
 		s.serve(s.doc)
 		s.search(o.ID)
 		u, err := s.ada.User(s.ctx, social.RemoteID(o.ID))
-		s.succeeds(err)
-		s.equal(o.ID+" true", o.ID, len(o.Keys) == 1 && u.Origin.URI == o.ID)
+		s.Succeeds(err)
+		s.Equal(o.ID+" true", o.ID, len(o.Keys) == 1 && u.Origin.URI == o.ID)
 		return "", fmt.Sprintf("%s | %s | %s | %v", u.Username, u.DisplayName, u.Bio, u.Fields)
 	case o.IsCollection():
 		owner := s.server(o.ID).NewID()
@@ -261,7 +261,7 @@ func (s *inboundSample) seen() string {
 		}
 		for _, p := range mustValue(s.ada.UserPosts(s.ctx, id, firstPage)).Items {
 			if p.RepostOf == "" && (p.Text == "" || inboundMarkup.MatchString(p.Text)) {
-				s.t.Errorf("%s has the text %q", p.Origin.URI, p.Text)
+				s.T.Errorf("%s has the text %q", p.Origin.URI, p.Text)
 			}
 			lines = append(lines, fmt.Sprintf("[%s %s %s, %d files, pinned %t, repost %t, warning %q] %s",
 				p.CreatedAt.Format(time.DateOnly), p.Visibility, p.Language, len(p.Media), p.Pinned, p.RepostOf != "", p.ContentWarning, p.Text))
@@ -269,7 +269,7 @@ func (s *inboundSample) seen() string {
 	}
 	if s.post != "" {
 		lines = append(lines, fmt.Sprint("likes ", s.view(s.post).Counts.Likes))
-		for _, r := range mustValue(s.operator().Reports(s.ctx, "open", firstPage)).Items {
+		for _, r := range mustValue(s.Operator().Reports(s.ctx, "open", firstPage)).Items {
 			if r.Post == s.post && r.Comment != "" {
 				lines = append(lines, "reported: "+r.Comment)
 			}

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"fmt"
@@ -42,8 +42,8 @@ func TestRemoteAccountsInteractLikeMembers(t *testing.T) {
 
 // texts returns the texts of an account's posts, newest first.
 func (w *inboundWorld) texts(page social.Page[social.Post], err error) (texts []string) {
-	w.t.Helper()
-	w.succeeds(err)
+	w.T.Helper()
+	w.Succeeds(err)
 	for _, p := range page.Items {
 		texts = append(texts, p.Text)
 	}
@@ -64,16 +64,16 @@ func (w *inboundWorld) theAudienceOfAPostDecidesWhoSeesIt() {
 		{w.adaURI, nil, "direct 200 404 404"},
 	} {
 		p := w.create(far, inboundWith(far.Note(c.want), "to", c.to, "cc", c.cc))
-		seen := func(name string) int { return w.ask(1, w.tokens[name], "GET", "/v1/posts/"+p.ID).Code }
-		w.equal(c.want, p.Visibility, seen("ada"), seen("bob"), seen("visitor"))
+		seen := func(name string) int { return w.Ask(1, w.Tokens[name], "GET", "/v1/posts/"+p.ID).Code }
+		w.Equal(c.want, p.Visibility, seen("ada"), seen("bob"), seen("visitor"))
 		w.replies(404, "", far.Sign(inboundBase+"/ap/posts/"+p.ID, nil))
 	}
 	home := w.texts(w.ada.Home(w.ctx, firstPage))
-	w.equal("true true", slices.Contains(home, "followers 200 404 404"), slices.Contains(home, "public 200 200 200"))
+	w.Equal("true true", slices.Contains(home, "followers 200 404 404"), slices.Contains(home, "public 200 200 200"))
 	for query, want := range map[string]string{"": "[{public}]", "?local=true": "[]"} {
 		var timeline []struct{ Visibility string }
 		w.app("/api/v1/timelines/public"+query, &timeline)
-		w.equal(want, timeline)
+		w.Equal(want, timeline)
 	}
 
 	stranger := w.stranger("stranger")
@@ -90,20 +90,20 @@ func (w *inboundWorld) mentionsHashtagsEmojiWarningsAndLanguagesArrive() {
 		inboundMention(w.adaURI), inboundMention(third.URI), {"type": "Hashtag", "name": "#wine"}, {"type": "Hashtag", "name": "#Grapes"},
 		{"type": "Emoji", "name": ":cork:", "icon": inboundDoc{"url": far.NewID()}},
 	}))
-	w.equal("@ada and @"+third.Address+": #Wine :cork:\n\nZum Wohl\n\n#Grapes", p.Text)
-	w.equal("alcohol & more true de [wine grapes] [mention]", p.ContentWarning, p.Sensitive, p.Language, p.Tags, w.notified(far))
-	w.equal(p.ID, mustValue(w.ada.Tagged(w.ctx, "grapes", firstPage)).Items[0].ID)
+	w.Equal("@ada and @"+third.Address+": #Wine :cork:\n\nZum Wohl\n\n#Grapes", p.Text)
+	w.Equal("alcohol & more true de [wine grapes] [mention]", p.ContentWarning, p.Sensitive, p.Language, p.Tags, w.notified(far))
+	w.Equal(p.ID, mustValue(w.ada.Tagged(w.ctx, "grapes", firstPage)).Items[0].ID)
 	var status struct {
 		Content  string
 		Mentions []struct{ Acct, URL string }
 		Emojis   []struct{ Shortcode, URL string }
 	}
 	w.app("/api/v1/statuses/"+p.ID, &status)
-	w.equal(fmt.Sprintf("[{ada %s/@ada} {%s %s}]", inboundBase, third.Address, third.Actor["url"]), status.Mentions)
+	w.Equal(fmt.Sprintf("[{ada %s/@ada} {%s %s}]", inboundBase, third.Address, third.Actor["url"]), status.Mentions)
 	for _, m := range status.Mentions {
-		w.equal("true", strings.Contains(status.Content, `<a href="`+m.URL+`" class="u-url mention">@<span>ada</span></a>`))
+		w.Equal("true", strings.Contains(status.Content, `<a href="`+m.URL+`" class="u-url mention">@<span>ada</span></a>`))
 	}
-	w.equal("cork true", status.Emojis[0].Shortcode, strings.HasPrefix(status.Emojis[0].URL, inboundBase+"/"))
+	w.Equal("cork true", status.Emojis[0].Shortcode, strings.HasPrefix(status.Emojis[0].URL, inboundBase+"/"))
 }
 
 func (w *inboundWorld) articlesVideosAndEventsArePostsWithALink() {
@@ -121,7 +121,7 @@ func (w *inboundWorld) articlesVideosAndEventsArePostsWithALink() {
 		{[]any{"type", "Page", "id", page, "url", link, "summary", "Title"}, "Title\n\nBody\n\n" + link + "\n" + page, 0},
 	} {
 		p := w.create(far, inboundWith(inboundWith(far.Note("Body"), "name", "Title", "url", page), c.properties...))
-		w.equal(fmt.Sprint(c.want, " ", c.files), p.Text+p.ContentWarning, len(p.Media))
+		w.Equal(fmt.Sprint(c.want, " ", c.files), p.Text+p.ContentWarning, len(p.Media))
 	}
 }
 
@@ -133,7 +133,7 @@ func (w *inboundWorld) theLatestEditWinsInAnyOrder() {
 	third := far.Activity("Update", inboundWith(note, "content", "third", "updated", inboundTime(0), "summary", "warned", "attachment", nil, "to", activitypub.Public))
 	w.send(far, third, second, far.Activity("Create", note), third)
 	p := w.find(note)
-	w.equal("third warned 0 direct 2", p.Text, p.ContentWarning, len(p.Media), p.Visibility, len(mustValue(w.ada.PostHistory(w.ctx, p.ID, firstPage)).Items))
+	w.Equal("third warned 0 direct 2", p.Text, p.ContentWarning, len(p.Media), p.Visibility, len(mustValue(w.ada.PostHistory(w.ctx, p.ID, firstPage)).Items))
 }
 
 func (w *inboundWorld) aDeletionWinsAndADuplicateChangesNothing() {
@@ -141,12 +141,12 @@ func (w *inboundWorld) aDeletionWinsAndADuplicateChangesNothing() {
 	early, late, kept := far.Publish(far.Note("early")), far.Note("late"), inboundWith(far.Note("kept"), "tag", inboundMention(w.adaURI))
 	w.send(far, far.Activity("Delete", inboundDoc{"id": early["id"], "type": "Tombstone"}), far.Activity("Create", early),
 		far.Activity("Create", late), far.Activity("Delete", late["id"]), far.Activity("Create", late), far.Activity("Update", inboundWith(late, "updated", inboundTime(time.Second))))
-	for _, n := range slices.Backward(w.nodes) {
+	for _, n := range slices.Backward(w.Nodes) {
 		w.fedi.Serve(inboundHost, n.Handler())
 		w.rejects(202, "", far, far.Activity("Create", kept))
 	}
 	w.rest()
-	w.equal("[] [kept] [mention]", w.search(early["id"]), w.texts(w.ada.UserPosts(w.ctx, social.RemoteID(far.URI), firstPage)), w.notified(far))
+	w.Equal("[] [kept] [mention]", w.search(early["id"]), w.texts(w.ada.UserPosts(w.ctx, social.RemoteID(far.URI), firstPage)), w.notified(far))
 }
 
 func (w *inboundWorld) ancestorsAreFetchedToALimitAndNeverFormACycle() {
@@ -161,16 +161,16 @@ func (w *inboundWorld) ancestorsAreFetchedToALimitAndNeverFormACycle() {
 			chain = append(chain, far.Publish(inboundWith(far.Note("reply"), "inReplyTo", chain[i]["id"])))
 		}
 		w.send(far, far.Activity("Create", chain[30]))
-		w.settle()
-		w.equal("20", len(mustValue(w.ada.Thread(w.ctx, w.idOf(chain[30]), firstPage)).Ancestors))
+		w.Settle()
+		w.Equal("20", len(mustValue(w.ada.Thread(w.ctx, w.idOf(chain[30]), firstPage)).Ancestors))
 	}
 
 	far := w.known("far")
 	a, b, self := far.Note("a"), far.Note("b"), far.Note("self")
 	a["inReplyTo"], b["inReplyTo"], self["inReplyTo"] = b["id"], a["id"], self["id"]
 	w.send(far, far.Activity("Create", far.Publish(self)), far.Activity("Create", far.Publish(a)), far.Activity("Create", far.Publish(b)))
-	w.settle()
-	w.equal("true true", w.find(self).ReplyTo == "", (w.find(a).ReplyTo == "") != (w.find(b).ReplyTo == ""))
+	w.Settle()
+	w.Equal("true true", w.find(self).ReplyTo == "", (w.find(a).ReplyTo == "") != (w.find(b).ReplyTo == ""))
 }
 
 func (w *inboundWorld) openingAThreadFetchesItsReplies() {
@@ -182,11 +182,11 @@ func (w *inboundWorld) openingAThreadFetchesItsReplies() {
 	page := far.Publish(inboundDoc{"id": far.NewID(), "type": "CollectionPage", "items": []any{"https://dead.example/1", inboundWith(other.Publish(reply), "content", "forged")}})
 	root["replies"] = inboundDoc{"type": "Collection", "first": inboundDoc{"type": "CollectionPage", "items": []any{}, "next": page["id"]}}
 	id := w.create(far, far.Publish(root)).ID
-	w.equal("0", len(mustValue(w.ada.Thread(w.ctx, id, firstPage)).Descendants))
+	w.Equal("0", len(mustValue(w.ada.Thread(w.ctx, id, firstPage)).Descendants))
 	w.rest()
 	thread := mustValue(w.ada.Thread(w.ctx, id, firstPage))
 	w.rest()
-	w.equal("[reply nested] 1", w.texts(social.Page[social.Post]{Items: thread.Descendants}, nil), inboundFetches(far, root["id"]))
+	w.Equal("[reply nested] 1", w.texts(social.Page[social.Post]{Items: thread.Descendants}, nil), inboundFetches(far, root["id"]))
 }
 
 func (w *inboundWorld) aNewFollowBringsRecentAndPinnedPosts() {
@@ -204,10 +204,10 @@ func (w *inboundWorld) aNewFollowBringsRecentAndPinnedPosts() {
 	w.send(far, far.Activity("Accept", w.askToFollow(far)))
 	w.rest()
 	id := social.RemoteID(far.URI)
-	w.equal("21 [pinned] []", len(w.texts(w.ada.UserPosts(w.ctx, id, social.PageRequest{Limit: 50}))), w.texts(w.ada.Pins(w.ctx, id)), w.notified(far))
+	w.Equal("21 [pinned] []", len(w.texts(w.ada.UserPosts(w.ctx, id, social.PageRequest{Limit: 50}))), w.texts(w.ada.Pins(w.ctx, id)), w.notified(far))
 	w.send(far, inboundWith(far.Activity("Add", later["id"]), "target", featured), inboundWith(far.Activity("Remove", pinned["id"]), "target", featured),
 		inboundWith(far.Activity("Remove", later["id"]), "target", far.NewID()))
-	w.equal("[later]", w.texts(w.ada.Pins(w.ctx, id)))
+	w.Equal("[later]", w.texts(w.ada.Pins(w.ctx, id)))
 }
 
 func (w *inboundWorld) aGroupRepostsTopicsButNotComments() {
@@ -215,11 +215,11 @@ func (w *inboundWorld) aGroupRepostsTopicsButNotComments() {
 	topic := far.Publish(far.Note("topic"))
 	comment := far.Publish(inboundWith(far.Note("comment"), "inReplyTo", topic["id"]))
 	w.send(group, inboundBoost(group, far.Activity("Create", topic)), inboundBoost(group, far.Activity("Create", comment)), inboundBoost(group, far.Activity("Like", topic["id"])))
-	w.equal("{0 1 1 0} {0 0 0 0}", *w.find(topic).Counts, *w.find(comment).Counts)
+	w.Equal("{0 1 1 0} {0 0 0 0}", *w.find(topic).Counts, *w.find(comment).Counts)
 	far.Handle(comment["id"].(string), inboundStatus(http.StatusGone))
 	w.send(group, inboundBoost(group, far.Activity("Update", far.Publish(inboundWith(topic, "content", "edited", "updated", inboundTime(0))))),
 		inboundBoost(group, far.Activity("Delete", comment["id"])))
-	w.equal("edited", w.find(topic).Text)
+	w.Equal("edited", w.find(topic).Text)
 	w.lacks(comment)
 }
 
@@ -240,9 +240,9 @@ func (w *inboundWorld) anUndoEndsItsActivityInAnyOrder() {
 	} {
 		do := func() inboundDoc { return inboundWith(far.Activity(c.kind, c.object), "to", activitypub.Public) }
 		after := func(want bool, activities ...inboundDoc) {
-			w.t.Helper()
+			w.T.Helper()
 			w.send(far, activities...)
-			w.equal(fmt.Sprint(c.kind, " ", want), c.kind, c.holds())
+			w.Equal(fmt.Sprint(c.kind, " ", want), c.kind, c.holds())
 		}
 		overtaken, first, second := do(), do(), do()
 		after(false, far.Activity("Undo", overtaken), overtaken)
@@ -259,11 +259,11 @@ func (w *inboundWorld) onlyTheFollowedAccountAnswersAFollow() {
 	state := func() string { return fmt.Sprint(w.relation(far).FollowRequested, w.relation(far).Following) }
 	embedded := inboundDoc{"type": "Follow", "actor": w.adaURI, "object": far.URI}
 	w.send(mal, mal.Activity("Accept", follow), mal.Activity("Reject", embedded), mal.Activity("Accept", inboundWith(embedded, "object", mal.URI)))
-	w.equal("true false false", state(), w.relation(mal).Following)
+	w.Equal("true false false", state(), w.relation(mal).Following)
 	w.send(far, far.Activity("Accept", embedded))
-	w.equal("false true", state())
+	w.Equal("false true", state())
 	w.send(far, far.Activity("Reject", follow), far.Activity("Accept", follow))
-	w.equal("false false", state())
+	w.Equal("false false", state())
 }
 
 func (w *inboundWorld) votesAreCountedInBothDirections() {
@@ -278,7 +278,7 @@ func (w *inboundWorld) votesAreCountedInBothDirections() {
 			w.send(far, far.Activity("Create", vote))
 		}
 		p := w.view(id)
-		w.equal(want+" 0", p.Poll.Voters, p.Poll.Options, p.Counts.Replies)
+		w.Equal(want+" 0", p.Poll.Voters, p.Poll.Options, p.Counts.Replies)
 	}
 
 	question := inboundWith(far.Note("which?"), "type", "Question", "endTime", inboundTime(time.Hour))
@@ -286,14 +286,14 @@ func (w *inboundWorld) votesAreCountedInBothDirections() {
 		return inboundWith(question, "oneOf", []inboundDoc{{"name": "red", "replies": inboundDoc{"totalItems": red}}, {"name": "white", "replies": inboundDoc{"totalItems": white}}})
 	}
 	id := w.create(far, tally(1, 2)).ID
-	w.succeeds(w.ada.Vote(w.ctx, id, 0))
+	w.Succeeds(w.ada.Vote(w.ctx, id, 0))
 	vote := w.got(far, "Create").Object
-	w.equal(fmt.Sprint("red ", question["id"]), vote.Name, vote.InReplyTo)
+	w.Equal(fmt.Sprint("red ", question["id"]), vote.Name, vote.InReplyTo)
 	w.send(far, far.Activity("Update", tally(5, 2)), far.Activity("Update", tally(2, 2)))
 	p := w.view(id)
-	w.equal("7 [{red 5} {white 2}] [0] <nil>", p.Poll.Voters, p.Poll.Options, p.Poll.Choices, p.EditedAt)
+	w.Equal("7 [{red 5} {white 2}] [0] <nil>", p.Poll.Voters, p.Poll.Options, p.Poll.Choices, p.EditedAt)
 	w.send(far, far.Activity("Update", inboundWith(tally(5, 2), "closed", inboundTime(0))))
-	w.refused(409, "ended")(w.bob.Vote(w.ctx, id, 1))
+	w.Refused(409, "ended")(w.bob.Vote(w.ctx, id, 1))
 }
 
 func (w *inboundWorld) aMembersPolicyDecidesOnRemoteQuotes() {
@@ -304,21 +304,21 @@ func (w *inboundWorld) aMembersPolicyDecidesOnRemoteQuotes() {
 		return note
 	}
 	_, closed := w.write(client.NewPost{Text: "closed", QuotePolicy: social.QuoteFollowers})
-	w.equal("", w.find(ask(closed)).Quote)
-	w.equal(closed, w.got(far, "Reject").Object.Object.ID)
+	w.Equal("", w.find(ask(closed)).Quote)
+	w.Equal(closed, w.got(far, "Reject").Object.Object.ID)
 
 	id, open := w.write(client.NewPost{Text: "open"})
 	note := ask(open)
 	approval := w.got(far, "Accept").Result
-	w.equal(id+" look [quote]", w.find(note).Quote, w.find(note).Text, w.notified(far))
+	w.Equal(id+" look [quote]", w.find(note).Quote, w.find(note).Text, w.notified(far))
 	served := mustValue(activitypub.Parse([]byte(w.replies(200, "QuoteAuthorization", inboundGet(approval)))))
-	w.equal(fmt.Sprint(w.adaURI, " ", open, " ", note["id"]), served.Author, served.Quoted, served.Quoting)
+	w.Equal(fmt.Sprint(w.adaURI, " ", open, " ", note["id"]), served.Author, served.Quoted, served.Quoting)
 
-	w.succeeds(w.ada.RevokeQuote(w.ctx, id, w.idOf(note)))
-	w.equal(approval, w.got(far, "Delete").Object.ID)
+	w.Succeeds(w.ada.RevokeQuote(w.ctx, id, w.idOf(note)))
+	w.Equal(approval, w.got(far, "Delete").Object.ID)
 	w.send(far, far.Activity("Update", inboundWith(note, "updated", inboundTime(0), "quoteAuthorization", approval)))
 	w.replies(404, "", inboundGet(approval))
-	w.equal("", w.find(note).Quote)
+	w.Equal("", w.find(note).Quote)
 }
 
 func (w *inboundWorld) aRemoteAuthorApprovesRejectsAndRevokesQuotes() {
@@ -335,24 +335,24 @@ func (w *inboundWorld) aRemoteAuthorApprovesRejectsAndRevokesQuotes() {
 	approval := far.NewID()
 	w.send(mal, mal.Activity("Reject", request), accept(mal, request, mal.NewID()))
 	w.send(far, accept(far, request, mal.NewID()))
-	w.equal("false", strings.Contains(w.replies(200, quoted.Origin.URI, inboundGet(uri)), `"quoteAuthorization":"`))
+	w.Equal("false", strings.Contains(w.replies(200, quoted.Origin.URI, inboundGet(uri)), `"quoteAuthorization":"`))
 	w.send(far, accept(far, request, approval))
 	w.send(mal, mal.Activity("Delete", approval))
 	w.replies(200, `"quoteAuthorization":"`+approval, inboundGet(uri))
 	w.send(far, far.Activity("Delete", approval))
-	w.equal("", w.view(id).Quote)
+	w.Equal("", w.view(id).Quote)
 
 	id, _, request = quote()
 	w.send(far, far.Activity("Reject", request))
-	w.equal("", w.view(id).Quote)
+	w.Equal("", w.view(id).Quote)
 
 	id, _, request = quote()
 	approval = far.NewID()
 	w.send(far, far.Activity("Delete", approval), accept(far, request, approval))
-	w.equal("", w.view(id).Quote)
+	w.Equal("", w.view(id).Quote)
 
 	closed := w.create(far, inboundWith(far.Note("closed"), "interactionPolicy", inboundDoc{"canQuote": inboundDoc{"automaticApproval": far.URI}}))
-	w.refused(422, "")(w.ada.Post(w.ctx, client.NewPost{Text: "look", Quote: closed.ID}))
+	w.Refused(422, "")(w.ada.Post(w.ctx, client.NewPost{Text: "look", Quote: closed.ID}))
 }
 
 func (w *inboundWorld) aQuoteBetweenOtherServersNeedsAnApprovalThatStands() {
@@ -360,15 +360,15 @@ func (w *inboundWorld) aQuoteBetweenOtherServersNeedsAnApprovalThatStands() {
 	quoted := author.Publish(author.Note("quoted"))
 	for _, sender := range []*fediverse.Account{author, far} {
 		note := inboundWith(far.Note("look"), "quote", quoted["id"])
-		w.equal(fmt.Sprint("look\n\n", quoted["id"]), w.create(far, note).Text+w.find(note).Quote)
+		w.Equal(fmt.Sprint("look\n\n", quoted["id"]), w.create(far, note).Text+w.find(note).Quote)
 		approval := author.Publish(inboundApproval(author, quoted["id"], note["id"]))
 		w.send(far, far.Activity("Update", far.Publish(inboundWith(note, "quoteAuthorization", approval["id"]))))
-		w.equal(w.idOf(quoted), w.find(note).Quote)
+		w.Equal(w.idOf(quoted), w.find(note).Quote)
 		author.Handle(approval["id"].(string), nil)
 		w.send(sender, author.Activity("Delete", approval))
-		w.equal("", w.find(note).Quote)
+		w.Equal("", w.find(note).Quote)
 	}
-	w.equal(w.idOf(quoted), w.create(far, inboundWith(far.Note("software that does not ask"), "quoteUrl", quoted["id"])).Quote)
+	w.Equal(w.idOf(quoted), w.create(far, inboundWith(far.Note("software that does not ask"), "quoteUrl", quoted["id"])).Quote)
 }
 
 func (w *inboundWorld) profilesChangeAndDeletedAccountsStayDeleted() {
@@ -379,21 +379,21 @@ func (w *inboundWorld) profilesChangeAndDeletedAccountsStayDeleted() {
 	}
 	w.send(far, update("New", 0), update("Old", time.Hour))
 	u := w.profile(far)
-	w.equal("New a\n\nb true true [{Site https://a.example/}]", u.DisplayName, u.Bio, u.Bot, u.Locked, *u.Fields)
+	w.Equal("New a\n\nb true true [{Site https://a.example/}]", u.DisplayName, u.Bio, u.Bot, u.Locked, *u.Fields)
 
 	p := w.create(far, far.Note("hello"))
 	w.send(far, far.Activity("Delete", far.URI))
 	w.rejects(403, "deleted", far, far.Activity("Create", far.Note("again")))
-	w.refused(404, "")(w.ada.GetPost(w.ctx, p.ID))
-	w.equal("[]", w.search(far.Address))
+	w.Refused(404, "")(w.ada.GetPost(w.ctx, p.ID))
+	w.Equal("[]", w.search(far.Address))
 
 	unknown := w.stranger("unknown")
 	w.send(unknown, unknown.Activity("Delete", unknown.URI))
-	w.equal("[]", unknown.Fetched())
+	w.Equal("[]", unknown.Fetched())
 
 	w.replies(200, "", inboundGet(inboundBase+"/@bob"))
 	bob := mustValue(w.bob.User(w.ctx, "@bob")).ID
-	w.succeeds(w.bob.DeleteUser(w.ctx, client.Me))
+	w.Succeeds(w.bob.DeleteUser(w.ctx, client.Me))
 	w.rest()
 	w.replies(410, "deleted", inboundGet(inboundBase+"/ap/users/"+bob))
 }

@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"encoding/json"
@@ -8,19 +8,21 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/node/client"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
 )
 
 func TestImportsAskOtherServersAndNeverSpeakForThem(t *testing.T) {
 	t.Parallel()
 	withNeighbours(t, scattered, func(w *neighbours) {
-		ada, bob := w.signUp(0, "ada"), w.signUp(0, "bob")
-		w.signUp(0, "eve")
+		ada, bob := w.SignUp(0, "ada"), w.SignUp(0, "bob")
+		w.SignUp(0, "eve")
 		remote, other := w.far.NewAccount("bob"), w.far.NewAccount("carol")
 		load := func(who *account, query, file string) (done social.Imported) {
 			t.Helper()
-			if reply := w.send(0, who, "POST", "/v1/users/me/import"+query, file); json.Unmarshal(reply.Body.Bytes(), &done) != nil || reply.Code != http.StatusOK {
+			if reply := w.Send(0, who, "POST", "/v1/users/me/import"+query, file); json.Unmarshal(reply.Body.Bytes(), &done) != nil || reply.Code != http.StatusOK {
 				t.Fatalf("import: %d %s", reply.Code, reply.Body)
 			}
 			return done
@@ -38,9 +40,9 @@ func TestImportsAskOtherServersAndNeverSpeakForThem(t *testing.T) {
 		w.answers(ada, "/v1/users/me/mutes", "items.username", "eve")
 		load(ada, "?type=lists", "abroad,carol@far.example\n")
 		theirs := w.create(ada, remote, remote.Note("<p>hello</p>"))
-		w.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/posts/"+theirs.ID+"/like", nil, nil)
+		w.Expect(http.StatusNoContent, 0, ada, "PUT", "/v1/posts/"+theirs.ID+"/like", nil, nil)
 
-		archive := w.send(0, ada, "GET", "/v1/users/me/export", "").Body.String()
+		archive := w.Send(0, ada, "GET", "/v1/users/me/export", "").Body.String()
 		if want := `"username":"bob@far.example","uri":"` + remote.URI + `"`; !strings.Contains(archive, want) {
 			t.Errorf("the export lacks %s:\n%s", want, archive)
 		}
@@ -59,7 +61,7 @@ func TestImportsAskOtherServersAndNeverSpeakForThem(t *testing.T) {
 		w.answers(bob, "/v1/users/me/posts", "items.origin")
 		w.answers(bob, "/v1/users/me/posts", "items.local_only", "true", "true")
 
-		result := w.send(0, theOperator(), "POST", "/v1/bulk", fmt.Sprintf(`{"type":"post","id":"1","author":"@bob@far.example","text":"forged"}
+		result := w.Send(0, simcluster.TheOperator(), "POST", "/v1/bulk", fmt.Sprintf(`{"type":"post","id":"1","author":"@bob@far.example","text":"forged"}
 {"type":"post","id":"2","author":%[1]q,"text":"forged"}
 {"type":"follow","user":"@bob@far.example","other":"@eve"}
 {"type":"like","user":"@bob@far.example","post":%[2]q}
@@ -79,11 +81,10 @@ func TestImportsAskOtherServersAndNeverSpeakForThem(t *testing.T) {
 		w.answers(ada, "/v1/users/me/following", "items.username", remote.Address)
 
 		// Keys, jobs and aliases exist by now.
-		feed := w.follower()
-		feed.read(0, 0)
-		seen := feed.lines + archive
+		feed := w.Transfer(http.StatusOK, 0, simcluster.TheOperator(), "GET", "/v1/changes?until=now&after="+client.Beginning, nil, "Accept", "application/x-ndjson")
+		seen := feed.Body.String() + archive
 		for _, id := range []string{"@" + remote.Address, theirs.ID, ada.ID, theirs.ID + ":@" + remote.Address} {
-			e := w.explained(0, id)
+			e := w.Explained(0, id)
 			for _, row := range e.Rows {
 				for f := schema.FamilyAlias; f <= schema.FamilyDomainRule; f++ {
 					if row.Name == schema.KindOf(f).Name {

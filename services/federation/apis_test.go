@@ -1,7 +1,7 @@
-package node_test
+package federation_test
 
 import (
-	"fmt"
+	"encoding/json"
 	"net/http"
 	"net/url"
 	"slices"
@@ -13,6 +13,7 @@ import (
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
+	"grapevine/testnet/simcluster"
 )
 
 // neighbourhood has the members ada and bob, and a remote bob whom ada follows.
@@ -27,11 +28,11 @@ type neighbourhood struct {
 func TestRemoteAccountsAndPostsWorkLikeLocalOnesInBothAPIs(t *testing.T) {
 	t.Parallel()
 	withNeighbours(t, scattered, func(n *neighbours) {
-		w := &neighbourhood{neighbours: n, ada: n.signUp(0, "ada"), bob: n.signUp(0, "bob"), remote: n.far.NewAccount("bob")}
+		w := &neighbourhood{neighbours: n, ada: n.SignUp(0, "ada"), bob: n.SignUp(0, "bob"), remote: n.far.NewAccount("bob")}
 		w.remote.Actor["summary"] = "<p>friend of @ada</p>"
 		w.far.Publish(w.remote.Actor)
 		w.accountsAreFound()
-		w.expect(http.StatusNoContent, 0, w.ada, "PUT", "/v1/users/me/following/@"+w.remote.Address, nil, nil)
+		w.Expect(http.StatusNoContent, 0, w.ada, "PUT", "/v1/users/me/following/@"+w.remote.Address, nil, nil)
 		w.accept(w.ada, w.remote)
 		mine, theirs := w.timelinesDifferByOrigin()
 		w.onlyMembersAreCounted()
@@ -50,7 +51,7 @@ func (w *neighbourhood) accountsAreFound() {
 	w.answers(w.ada, search+"@bob@far.example", "accounts.acct")
 	w.answers(nil, search+"@bob@far.example&resolve=true", "accounts.acct")
 	if fetched := w.far.Fetched(); len(fetched) > 0 {
-		w.t.Errorf("without resolve or an account, the other server was asked for %q", fetched)
+		w.T.Errorf("without resolve or an account, the other server was asked for %q", fetched)
 	}
 	w.answers(w.ada, search+"@bob@far.example&resolve=true", "accounts.acct", "bob@far.example")
 	w.answers(w.ada, search+"@nobody@far.example&resolve=true", "accounts.acct")
@@ -67,24 +68,24 @@ func (w *neighbourhood) accountsAreFound() {
 	w.answers(nil, "/v1/search?type=users&q=example", "items.username")
 	w.answers(w.ada, search+neighbourURI(w.bob)+"&resolve=true", "accounts.acct", "bob")
 
-	w.expect(http.StatusOK, 0, w.bob, "PATCH", "/v1/users/me", map[string]bool{"unsearchable": true}, nil)
+	w.Expect(http.StatusOK, 0, w.bob, "PATCH", "/v1/users/me", map[string]bool{"unsearchable": true}, nil)
 	w.answers(w.ada, search+"@bob@tea.example&resolve=true", "accounts.acct", "bob@far.example")
-	w.expect(http.StatusOK, 0, w.bob, "PATCH", "/v1/users/me", map[string]bool{"unsearchable": false}, nil)
+	w.Expect(http.StatusOK, 0, w.bob, "PATCH", "/v1/users/me", map[string]bool{"unsearchable": false}, nil)
 
 	longest := "@" + strings.Repeat("x", text.MaxAddress-len("@far.example")) + "@far.example"
 	w.rejects(http.StatusNotFound, "there is no user", w.ada, "PUT", "/v1/users/me/following/"+longest, nil)
 }
 
 func (w *neighbourhood) timelinesDifferByOrigin() (mine, theirs string) {
-	stream := w.listen(0, w.ada, "home,public,public:local,public:remote,tag:tea,tag:tea:local", "")
-	defer stream.stop()
-	mine = w.post(0, w.bob, "near #tea")
-	time.Sleep(5 * time.Millisecond) // posts sort by the millisecond
-	theirs = w.create(w.ada, w.remote, w.remote.Note("<p>distant #tea</p>")).ID
+	stream := w.streamed(0, w.ada.Session.Token, "home,public,public:local,public:remote,tag:tea,tag:tea:local", func() {
+		mine = w.Post(0, w.bob, "near #tea")
+		time.Sleep(5 * time.Millisecond) // posts sort by the millisecond
+		theirs = w.create(w.ada, w.remote, w.remote.Note("<p>distant #tea</p>")).ID
+	})
 	for _, path := range []string{"/timelines/public", "/timelines/tags/tea"} {
-		w.shows(0, nil, "/v1"+path, theirs, mine)
-		w.shows(0, nil, "/v1"+path+"?origin=local", mine)
-		w.shows(0, nil, "/v1"+path+"?origin=remote", theirs)
+		w.Shows(0, nil, "/v1"+path, theirs, mine)
+		w.Shows(0, nil, "/v1"+path+"?origin=local", mine)
+		w.Shows(0, nil, "/v1"+path+"?origin=remote", theirs)
 		path = "/api/v1" + strings.Replace(path, "tags", "tag", 1)
 		w.answers(nil, path, "id", theirs, mine)
 		w.answers(nil, path+"?local=true", "id", mine)
@@ -94,38 +95,42 @@ func (w *neighbourhood) timelinesDifferByOrigin() (mine, theirs string) {
 		"home distant #tea", "public distant #tea", "public near #tea", "public:local near #tea", "public:remote distant #tea",
 		"tag:tea distant #tea", "tag:tea near #tea", "tag:tea:local near #tea",
 	}
-	w.eventually("the streams have their posts", func() error {
-		if got := stream.received(); !slices.Equal(got, want) {
-			return fmt.Errorf("%q, want %q", got, want)
+	var got []string
+	for line := range strings.Lines(stream) {
+		var event struct{ Channel, Text string }
+		if json.Unmarshal([]byte(strings.TrimPrefix(line, "data: ")), &event) == nil && event.Text != "" {
+			got = append(got, event.Channel+" "+event.Text)
 		}
-		return nil
-	})
+	}
+	if slices.Sort(got); !slices.Equal(slices.Compact(got), want) {
+		w.T.Errorf("the stream has %q, want %q", got, want)
+	}
 	return mine, theirs
 }
 
 func (w *neighbourhood) onlyMembersAreCounted() {
 	w.answers(nil, "/api/v1/directory", "acct", "bob", "ada")
-	w.lists(0, nil, "/v1/users", "ada", "bob")
+	w.answers(nil, "/v1/users", "items.username", "bob", "ada")
 	w.answers(nil, "/nodeinfo/2.0", "protocols", "activitypub")
 	w.answers(nil, "/nodeinfo/2.0", "usage.users.total", "2")
 	w.answers(nil, "/nodeinfo/2.0", "usage.localPosts", "1")
 	w.answers(nil, "/api/v1/instance", "stats.user_count", "2")
-	w.answers(theOperator(), "/v1/cluster/insights?by=month", "periods.posts", append(slices.Repeat([]string{"0"}, 11), "1")...)
+	w.answers(simcluster.TheOperator(), "/v1/cluster/insights?by=month", "periods.posts", append(slices.Repeat([]string{"0"}, 11), "1")...)
 }
 
 func (w *neighbourhood) postsAreFound(mine, theirs string) {
-	w.finds(0, w.bob, "distant", "distant #tea")
+	w.answers(w.bob, "/v1/search?q=distant", "items.post.text", "distant #tea")
 	w.answers(nil, "/v1/search?q=tea&author=@bob@far.example", "items.post.id", theirs)
 	uri := neighbourBase + federation.PostsPath + mine
 	w.answers(nil, "/api/v1/statuses/"+mine, "uri", uri)
 	for _, link := range []string{uri, neighbourBase + "/@bob/" + mine} {
 		w.answers(w.ada, "/api/v2/search?resolve=true&q="+url.QueryEscape(link), "statuses.id", mine)
 		if found := w.resolve(w.ada, link); found.Post == nil || found.Post.ID != mine {
-			w.t.Errorf("%s leads to %+v", link, found)
+			w.T.Errorf("%s leads to %+v", link, found)
 		}
 	}
 	for _, id := range []string{theirs, mine} {
-		w.expect(http.StatusNoContent, 0, w.ada, "PUT", "/v1/posts/"+id+"/like", nil, nil)
+		w.Expect(http.StatusNoContent, 0, w.ada, "PUT", "/v1/posts/"+id+"/like", nil, nil)
 	}
 	w.answers(nil, "/api/v1/trends/statuses", "id", mine)
 	w.answers(nil, "/api/v1/tags/tea", "history.uses", "1", "0", "0", "0", "0", "0", "0")
@@ -134,19 +139,19 @@ func (w *neighbourhood) postsAreFound(mine, theirs string) {
 func (w *neighbourhood) readersChooseWhatTheySee(theirs string) {
 	const federated, address = "/v1/timelines/public?origin=remote", "/@bob@far.example"
 	var list social.List
-	w.expect(http.StatusCreated, 0, w.bob, "POST", "/v1/lists", textFields{"title": "abroad"}, &list)
-	w.expect(http.StatusNoContent, 0, w.bob, "PUT", "/v1/lists/"+list.ID+"/members"+address, nil, nil)
+	w.Expect(http.StatusCreated, 0, w.bob, "POST", "/v1/lists", textFields{"title": "abroad"}, &list)
+	w.Expect(http.StatusNoContent, 0, w.bob, "PUT", "/v1/lists/"+list.ID+"/members"+address, nil, nil)
 	w.answers(w.bob, "/api/v1/timelines/list/"+list.ID, "id", theirs)
-	w.expect(http.StatusNoContent, 0, w.bob, "PUT", "/v1/users/me/following/@ada", nil, nil)
+	w.Expect(http.StatusNoContent, 0, w.bob, "PUT", "/v1/users/me/following/@ada", nil, nil)
 	w.answers(w.bob, "/v1/users/me/suggestions", "items.user.username", w.remote.Address)
 	for _, relation := range []string{"mutes", "blocks"} {
-		w.expect(http.StatusNoContent, 0, w.bob, "PUT", "/v1/users/me/"+relation+address, nil, nil)
-		w.shows(0, w.bob, federated)
+		w.Expect(http.StatusNoContent, 0, w.bob, "PUT", "/v1/users/me/"+relation+address, nil, nil)
+		w.Shows(0, w.bob, federated)
 		w.answers(w.bob, "/api/v1/"+relation, "acct", w.remote.Address)
-		w.expect(http.StatusNoContent, 0, w.bob, "DELETE", "/v1/users/me/"+relation+address, nil, nil)
-		w.shows(0, w.bob, federated, theirs)
+		w.Expect(http.StatusNoContent, 0, w.bob, "DELETE", "/v1/users/me/"+relation+address, nil, nil)
+		w.Shows(0, w.bob, federated, theirs)
 	}
-	w.expect(http.StatusOK, 0, w.bob, "POST", "/api/v2/filters", map[string]any{
+	w.Expect(http.StatusOK, 0, w.bob, "POST", "/api/v2/filters", map[string]any{
 		"title": "far", "context": []string{"public"}, "keywords_attributes": []textFields{{"keyword": "distant"}},
 	}, nil)
 	w.answers(w.bob, "/api/v1/timelines/public?remote=true", "filtered.filter.title", "far")
@@ -154,7 +159,7 @@ func (w *neighbourhood) readersChooseWhatTheySee(theirs string) {
 
 func (w *neighbourhood) directRepliesJoinTheirConversation() {
 	var question social.Post
-	w.expect(http.StatusCreated, 0, w.ada, "POST", "/v1/posts", map[string]any{"text": "tea?", "visibility": "direct", "to": []string{"@bob@far.example"}}, &question)
+	w.Expect(http.StatusCreated, 0, w.ada, "POST", "/v1/posts", map[string]any{"text": "tea?", "visibility": "direct", "to": []string{"@bob@far.example"}}, &question)
 	time.Sleep(time.Second)
 	reply := w.remote.Note("<p>yes</p>")
 	reply["to"], reply["cc"], reply["inReplyTo"] = []string{neighbourURI(w.ada)}, []string{}, neighbourBase+federation.PostsPath+question.ID
@@ -191,7 +196,7 @@ func (w *neighbourhood) appsGetPollsAndMedia() {
 
 func (w *neighbourhood) limitedQuotesAwaitApproval(unlimited string) {
 	quote := func(id string) (made social.Post) {
-		w.expect(http.StatusCreated, 0, w.ada, "POST", "/v1/posts", textFields{"text": "see", "quote": id}, &made)
+		w.Expect(http.StatusCreated, 0, w.ada, "POST", "/v1/posts", textFields{"text": "see", "quote": id}, &made)
 		return made
 	}
 	w.answers(nil, "/api/v1/statuses/"+quote(unlimited).ID, "quote.state", "accepted")
@@ -205,8 +210,8 @@ func (w *neighbourhood) limitedQuotesAwaitApproval(unlimited string) {
 	request := w.sent("QuoteRequest", limited.Origin.URI)
 	accept := w.remote.Activity("Accept", fediverse.Doc{"id": request.ID, "type": "QuoteRequest", "actor": neighbourURI(w.ada), "object": limited.Origin.URI})
 	accept["result"] = w.far.NewID()
-	if code, body := w.remote.Send(w.t.Context(), neighbourBase+federation.InboxPath, accept); code != http.StatusAccepted {
-		w.t.Fatalf("%d %s", code, body)
+	if code, body := w.remote.Send(w.T.Context(), neighbourBase+federation.InboxPath, accept); code != http.StatusAccepted {
+		w.T.Fatalf("%d %s", code, body)
 	}
 	w.answers(nil, status, "quote.quoted_status.id", limited.ID)
 	w.answers(nil, status, "quote.state", "accepted")
@@ -214,14 +219,14 @@ func (w *neighbourhood) limitedQuotesAwaitApproval(unlimited string) {
 
 func (w *neighbourhood) remoteAccountsHaveNoAccess() {
 	const elsewhere = "on another server"
-	op := theOperator()
+	op := simcluster.TheOperator()
 	for _, name := range []string{w.remote.Address, w.id} {
-		if _, code := w.logIn(0, name, "a long password"); code != http.StatusUnauthorized {
-			w.t.Errorf("a login as %s gets %d", name, code)
+		if _, code := w.LogIn(0, name, "a long password"); code != http.StatusUnauthorized {
+			w.T.Errorf("a login as %s gets %d", name, code)
 		}
 	}
 	var channel social.Channel
-	w.expect(http.StatusCreated, 0, w.ada, "POST", "/v1/channels", textFields{"title": "family"}, &channel)
+	w.Expect(http.StatusCreated, 0, w.ada, "POST", "/v1/channels", textFields{"title": "family"}, &channel)
 	w.rejects(http.StatusUnprocessableEntity, elsewhere, w.ada, "PUT", "/v1/channels/"+channel.Name+"/members/"+w.id, nil)
 	w.rejects(http.StatusUnprocessableEntity, elsewhere, op, "PATCH", "/v1/community", textFields{"contact_user": w.id})
 	w.rejects(http.StatusConflict, elsewhere, op, "PUT", "/v1/users/"+w.id+"/role", textFields{"role": "moderator"})
@@ -231,12 +236,12 @@ func (w *neighbourhood) remoteAccountsHaveNoAccess() {
 
 func (w *neighbourhood) moderatorsAct(theirs string) {
 	const members, admin, federated = "/v1/moderation/users", "/api/v2/admin/accounts", "/v1/timelines/tags/tea?origin=remote"
-	op := theOperator()
+	op := simcluster.TheOperator()
 	act := func(action, field, subject string) {
-		w.t.Helper()
-		w.expect(http.StatusCreated, 0, op, "POST", "/v1/moderation/actions", textFields{"action": action, field: subject, "reason": "loud"}, nil)
+		w.T.Helper()
+		w.Expect(http.StatusCreated, 0, op, "POST", "/v1/moderation/actions", textFields{"action": action, field: subject, "reason": "loud"}, nil)
 	}
-	w.expect(http.StatusOK, 0, op, "PUT", "/v1/users/@ada/role", textFields{"role": "admin"}, nil)
+	w.Expect(http.StatusOK, 0, op, "PUT", "/v1/users/@ada/role", textFields{"role": "admin"}, nil)
 	w.answers(op, members+"?q=bob", "items.username", "bob")
 	w.answers(op, members+"?q=bob&origin=remote", "items.username", w.remote.Address)
 	w.answers(op, members+"?q=@bob@far.example", "items.username", w.remote.Address)
@@ -248,11 +253,11 @@ func (w *neighbourhood) moderatorsAct(theirs string) {
 	}
 
 	var report struct{ Forwarded bool }
-	w.expect(http.StatusOK, 0, w.bob, "POST", "/api/v1/reports", map[string]any{
+	w.Expect(http.StatusOK, 0, w.bob, "POST", "/api/v1/reports", map[string]any{
 		"account_id": w.id, "status_ids": []string{theirs}, "forward": true, "forward_to_domains": []string{"far.example"},
 	}, &report)
 	if !report.Forwarded {
-		w.t.Error("the report is not forwarded")
+		w.T.Error("the report is not forwarded")
 	}
 	w.answers(w.ada, "/api/v1/admin/reports", "target_account.domain", "far.example")
 
@@ -260,14 +265,14 @@ func (w *neighbourhood) moderatorsAct(theirs string) {
 	w.answers(nil, "/api/v1/statuses/"+theirs, "sensitive", "true")
 	for _, action := range []string{"silence", "suspend"} {
 		act(action, "user", "@"+w.remote.Address)
-		w.shows(0, nil, federated)
+		w.Shows(0, nil, federated)
 		act("restore", "user", "@"+w.remote.Address)
-		w.shows(0, nil, federated, theirs)
+		w.Shows(0, nil, federated, theirs)
 	}
 	act("remove", "post", theirs)
-	w.shows(0, nil, federated)
+	w.Shows(0, nil, federated)
 	act("delete", "user", w.id)
-	w.shows(0, nil, "/v1/timelines/public?origin=remote")
+	w.Shows(0, nil, "/v1/timelines/public?origin=remote")
 	w.answers(w.ada, "/v1/users/me/following", "items.username")
 	w.rejects(http.StatusNotFound, "", w.ada, "GET", "/v1/resolve?q=@bob@far.example", nil)
 }

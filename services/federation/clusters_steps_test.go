@@ -1,4 +1,4 @@
-package node_test
+package federation_test
 
 import (
 	"context"
@@ -28,8 +28,8 @@ func (s twinStory) is(what string, got, want any) {
 // becomes waits until an answer is given as often in a row as there are nodes.
 func (s twinStory) becomes(what string, want any, get func() any) {
 	s.t.Helper()
-	s.ada.cluster.eventually("from "+s.ada.cluster.host+": "+what, func() error {
-		for range sharded.nodes {
+	s.ada.cluster.Eventually("from "+s.ada.cluster.host+": "+what, func() error {
+		for range sharded.Nodes {
 			if got := get(); got != want {
 				return fmt.Errorf("\n got %v\nwant %v", got, want)
 			}
@@ -57,7 +57,7 @@ func (s twinStory) arrives(from *twinMember, p social.Post, in twinTimeline) (id
 // readsTheSame waits until bob sees a post as ada does.
 func (s twinStory) readsTheSame(hers, his string) {
 	s.t.Helper()
-	s.ada.cluster.eventually("a post reads the same in both clusters", func() error {
+	s.ada.cluster.Eventually("a post reads the same in both clusters", func() error {
 		if a, b := s.ada.reads(hers), s.bob.reads(his); a != b || strings.HasPrefix(a, "status") {
 			return fmt.Errorf("\nada reads %s\nbob reads %s", a, b)
 		}
