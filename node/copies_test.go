@@ -32,7 +32,8 @@ var notCarried = map[string]map[string]string{
 		"post.counts": "follows from likes, reposts and replies", "post.viewer": "depends on the reader", "post.filtered": "depends on the reader", "post.poll.choices": "depends on the reader",
 		"post.quoted": "another post", "post.reposted": "another post", "post.reply_to_author": "of another post",
 		"post.repost_of": "reposts are copied as such", "post.entities": "follow from the text",
-		"post.card": "is fetched from the link", "user.origin.emoji.category": "other servers send none", "post.origin.emoji.category": "other servers send none",
+		"post.missing_parent": "is about what has reached this community",
+		"post.card":           "is fetched from the link", "user.origin.emoji.category": "other servers send none", "post.origin.emoji.category": "other servers send none",
 	},
 	"import": {
 		"user.id": "stays", "user.username": "stays", "user.created_at": "stays", "user.role": "is given by others", "user.standing": "is given by others",

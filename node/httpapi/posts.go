@@ -169,7 +169,7 @@ func (a *api) markRoutes() {
 		Summary: "Get a post's thread: its ancestors and replies",
 		Description: "Up to 40 ancestors, the farthest first. The items are the replies, to a depth of 20: each follows the post it replies to, " +
 			"and replies to the same post are in the order they were created. limit and cursor apply to them. " +
-			"Replies below a post that you may not see are left out.",
+			"A post that you may not see is left out, but not the posts above and below it. A muted one is left out with its replies.",
 	}), a.thread)
 	register(a, visitor, huma.Operation{
 		OperationID: "get-post-history", Method: http.MethodGet, Path: "/v1/posts/{id}/history", Tags: []string{"posts"},

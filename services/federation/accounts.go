@@ -185,7 +185,7 @@ func (c community) accountOf(o *activitypub.Object) (a account, pictures []schem
 		SuspendedThere: o.Suspended,
 	}
 	a.User = social.User{
-		ID: social.RemoteID(o.ID), Username: address, DisplayName: cmp.Or(activitypub.Truncate(activitypub.Line(o.Name), maxDisplayName), name),
+		ID: social.RemoteID(o.ID), Group: o.Is("Group"), Username: address, DisplayName: cmp.Or(activitypub.Truncate(activitypub.Line(o.Name), maxDisplayName), name),
 		Bio: plain(o.Summary, maxBio), Origin: originOf(o), Locked: o.Locked, Bot: o.Is("Service", "Application"), Undiscoverable: !o.Discoverable, Unindexed: !o.Indexable,
 	}
 	if o.Published.Before(now) {

@@ -73,11 +73,18 @@ func (in inbound) createOrUpdate(ctx context.Context) error {
 		if len(o.To)+len(o.CC) == 0 {
 			o.To, o.CC = in.activity.To, in.activity.CC
 		}
-		_, err := in.storePost(ctx, o, arrival{})
-		return err
+		// The edit of an old post that is new here must not put it at the top of timelines.
+		p, err := in.storePost(ctx, o, arrival{fetched: in.activity.Is("Update") && in.cfg.Now().Sub(o.Published) > editedAge})
+		if err != nil {
+			return err
+		}
+		return in.forward(ctx, p)
 	case (o.Type == "" || o.IsPost()) && activitypub.SameOrigin(o.ID, in.actor.Origin.URI):
-		_, _, err := in.refreshPost(ctx, o.ID, 0)
-		return err
+		p, _, err := in.fetchPost(ctx, o.ID, arrival{fetched: in.activity.Is("Update")})
+		if err != nil {
+			return err
+		}
+		return in.forward(ctx, p)
 	}
 	return nil
 }
@@ -133,7 +140,7 @@ func (in inbound) remove(ctx context.Context) error {
 	case !activitypub.SameOrigin(uri, in.actor.Origin.URI):
 		return nil
 	default:
-		return errors.Join(in.withdrawApproval(ctx, in.actor.ID, uri), in.posts.Retract(ctx, in.actor.ID, uri))
+		return errors.Join(in.withdrawApproval(ctx, in.actor.ID, uri), in.retractAndForward(ctx, uri))
 	}
 }
 

@@ -67,6 +67,10 @@ func (c community) deliverOnce(ctx context.Context, host string, d schema.Activi
 
 // body returns what a delivery sends, and the post in it, if any.
 func (c community) body(ctx context.Context, d schema.ActivityDelivery, a attempt) (_ []byte, p social.Post, err error) {
+	if d.Forwards != "" {
+		body, err := c.forwardedBody(ctx, d)
+		return body, p, err
+	}
 	if d.Post+d.Shows != "" {
 		ctx = consistency.Everyone(ctx)
 		p, err = c.postFor(ctx, d)
@@ -168,6 +172,8 @@ func (c community) postTo(ctx context.Context, d schema.ActivityDelivery, body [
 	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, 4<<10)) // so that the connection can be reused
 	switch {
 	case response.Status/100 == 2:
+		return response.Date, nil
+	case d.Forwards != "" && response.Status/100 == 4 && isRefusal(statusError(response.Reply)): // many take only what its actor has signed
 		return response.Date, nil
 	case response.Status == 401: // many servers say so if they cannot fetch the key just now
 		return response.Date, unreachable("it did not accept the signature", 0)

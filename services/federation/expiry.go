@@ -102,12 +102,7 @@ func (c community) isWanted(ctx context.Context, p social.Post, cutoff time.Time
 	}
 	return slices.ContainsFunc(found, func(actions []store.Entry) bool {
 		return len(actions) == chunk || slices.ContainsFunc(actions, func(e store.Entry) bool {
-			actor := schema.Other(e.Key)
-			if schema.KindOf(e.Key.Family).NamesActor() {
-				cause, _ := schema.DecodeCause(e.Row)
-				actor = cause.By
-			}
-			return !social.IsRemote(actor) || e.Key.Family != schema.FamilyLike && e.Row.Time().Time().After(cutoff)
+			return !social.IsRemote(actorIn(e)) || e.Key.Family != schema.FamilyLike && e.Row.Time().Time().After(cutoff)
 		})
 	}), nil
 }

@@ -91,7 +91,7 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 	if header := r.Sync(); header.Collection == signer.Followers && activitypub.SameOrigin(header.URL, signer.Origin.URI) {
 		a.Sync = header
 	}
-	j, err := c.jobFor(signer, a)
+	j, err := c.jobFor(signer, a, r.Body)
 	if err == nil {
 		err = c.admission.admitActivity(c.cfg.Now(), signer.Origin.Domain)
 	}
@@ -125,7 +125,7 @@ func (c community) accept(ctx context.Context, signer account, j job) error {
 }
 
 // jobFor returns the job for an activity with a valid signature.
-func (c community) jobFor(signer account, a *activitypub.Object) (job, error) {
+func (c community) jobFor(signer account, a *activitypub.Object, document []byte) (job, error) {
 	isOwn := a.Actor == signer.Origin.URI
 	isBarred := signer.Standing.Hidden() && (!isOwn || !appliesWhileSuspended(signer, a))
 	switch {
@@ -146,11 +146,15 @@ func (c community) jobFor(signer account, a *activitypub.Object) (job, error) {
 	case !isOwn && a.Is("Delete"): // as a group would pass it on
 		a = &activitypub.Object{Type: "Announce", Object: &activitypub.Object{Type: "Delete", Object: &activitypub.Object{ID: a.Object.ID}}}
 	case !isOwn:
-		return job{Actor: signer.ID, Kind: schema.FetchPost, Subject: a.Object.ID}, nil
+		return job{Actor: signer.ID, Kind: schema.FetchPost, Subject: a.Object.ID, Forwarded: a.Is("Create")}, nil
 	}
 	j := job{Actor: signer.ID, Kind: schema.ReceiveActivity, Activity: schema.Document(a)}
 	if len(j.Put().Value) > maxActivity {
 		return j, social.Errorf(social.TooLarge, "the activity has more than %d bytes of text, tags and recipients", maxActivity)
+	}
+	if isOwn && c.mayBeForwarded(a) {
+		a.Original = activitypub.Forwardable(document, a)
+		j.Activity = schema.Document(a)
 	}
 	return j, nil
 }

@@ -54,7 +54,7 @@ func (s *Service) routeJob(ctx context.Context, j job) (delivery.Route, error) {
 			route.Host = u.Origin.Domain
 		}
 	}
-	if isFetch(j) {
+	if isFetch(j) || j.Kind == schema.SendToGroup {
 		route.Destination, route.Host = "fetches of "+route.Destination, "fetches of "+route.Host
 	}
 	return route, nil
@@ -122,7 +122,7 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 		}
 		return c.synchronize(ctx, actor, header)
 	case schema.FetchPost:
-		_, _, err := c.refreshPost(ctx, j.Subject, j.Depth)
+		_, _, err := c.fetchPost(ctx, j.Subject, arrival{fetched: !j.Forwarded, depth: j.Depth})
 		return err
 	case schema.FetchThread:
 		return c.fetchThread(ctx, j.Subject)

@@ -18,6 +18,8 @@ func (c community) send(ctx context.Context, j job, a attempt) error {
 		return c.sendPost(ctx, j)
 	case schema.SendMentions:
 		return c.sendMentions(ctx, j, a)
+	case schema.SendToGroup:
+		return c.sendToGroup(ctx, j)
 	case schema.SendDeletion:
 		return c.sendDeletion(ctx, j)
 	case schema.SendLike:

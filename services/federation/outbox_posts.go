@@ -36,7 +36,14 @@ func (c community) sendPost(ctx context.Context, j job) error {
 			return err
 		}
 	}
-	to, err := c.audienceOf(ctx, p, j.Kind)
+	group, err := c.groupOf(ctx, p)
+	if isUnreachable(err) && j.Kind == schema.SendPost {
+		err = c.queue(ctx, job{Actor: j.Actor, Kind: schema.SendToGroup, Subject: p.ID})
+	}
+	if skipped(err) != nil {
+		return err
+	}
+	to, err := c.audienceOf(ctx, p, j.Kind, group)
 	if err != nil {
 		return err
 	}
@@ -86,7 +93,11 @@ func (c community) sendMentions(ctx context.Context, j job, a attempt) error {
 	if err != nil {
 		return err
 	}
-	to, err := c.audienceOf(ctx, p, j.Kind)
+	group, err := c.groupOf(ctx, p)
+	if skipped(err) != nil {
+		return err
+	}
+	to, err := c.audienceOf(ctx, p, j.Kind, group)
 	if err != nil {
 		return err
 	}
@@ -102,7 +113,7 @@ func (c community) sendMentions(ctx context.Context, j job, a attempt) error {
 
 // audienceOf returns who gets a version of a member's post. It first records those who are not followers,
 // so that they learn of its deletion.
-func (c community) audienceOf(ctx context.Context, p social.Post, kind schema.JobKind) (audience, error) {
+func (c community) audienceOf(ctx context.Context, p social.Post, kind schema.JobKind, group string) (audience, error) {
 	parent, err := c.related(ctx, p, p.ReplyTo)
 	if err != nil {
 		return audience{}, err
@@ -113,7 +124,13 @@ func (c community) audienceOf(ctx context.Context, p social.Post, kind schema.Jo
 	}
 	named := slices.Clone(addressees(p, parent))
 	if p.Visibility.Open() {
-		named = append(named, quoted.Author)
+		named = append(named, quoted.Author, group)
+	}
+	if kind == schema.SendPost || kind == schema.SendMentions { // later versions go to its readers
+		bystanders, err := c.bystanders(ctx, p, parent)
+		if named = append(named, bystanders...); err != nil {
+			return audience{}, err
+		}
 	}
 	if p.Visibility.Open() && kind == schema.SendEdit {
 		_, former, err := c.formerFollowers(ctx, p.Author, p.ID)

@@ -41,7 +41,15 @@ func (c community) sendLike(ctx context.Context, j job) error {
 	if err != nil {
 		return err
 	}
-	return c.begin(ctx, j, sent{To: []string{author.ID}}, c.relationTo(j, "Like", at, p.Origin.URI, author.Origin.URI))
+	to, like := []string{author.ID}, c.relationTo(j, "Like", at, p.Origin.URI, author.Origin.URI)
+	group, err := c.groupOf(ctx, p)
+	if skipped(err) != nil {
+		return err
+	}
+	if group != "" { // it counts the votes
+		to, like["audience"] = append(to, group), p.Group
+	}
+	return c.begin(ctx, j, sent{To: to}, like)
 }
 
 // remotePost returns a stored remote post and its author.

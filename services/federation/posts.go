@@ -16,12 +16,18 @@ import (
 	"grapevine/store"
 )
 
-// quietAge is the age from which a post that was fetched notifies nobody.
-const quietAge = time.Hour
+const (
+	// quietAge is the age from which a post that was fetched notifies nobody.
+	quietAge = time.Hour
+	// editedAge is the age from which a post that arrives in an Update counts as fetched.
+	editedAge = 24 * time.Hour
+	// lateAge is the age from which a delivered post is listed by its arrival even while the cluster may be split.
+	lateAge = 10 * time.Second
+)
 
 // arrival says how a post has reached the community.
 type arrival struct {
-	fetched  bool // it was not delivered by its author
+	fetched  bool // it was not delivered as a new post
 	depth    int  // the number of posts that were fetched on the way to it
 	approved bool // by a moderator
 }
@@ -39,7 +45,10 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 		return social.Post{}, social.Errorf(social.Forbidden, "the account is %s", author.Standing)
 	}
 	r := posts.RemotePost{Post: social.Post{Author: author.ID, Visibility: o.Visibility(author.Followers)}}
-	r.Quiet = how.fetched && c.cfg.Now().Sub(o.Published) > quietAge
+	age := c.cfg.Now().Sub(o.Published)
+	r.Quiet = how.fetched && age > quietAge
+	// Both sides of a split may get a post, and can agree only on an id that follows from its date.
+	r.IsNew = !how.fetched && (age > lateAge || c.cfg.Steady())
 	mentions, err := c.mentionsOf(ctx, o, r.Visibility)
 	if err != nil {
 		return r.Post, err
@@ -57,6 +66,7 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 		return r.Post, err
 	}
 	r.ReplyTo, r.ReplyToAuthor, r.Quote = parent.ID, parent.Author, quoted.ID
+	r.MissingParent, r.Group = parentErr != nil, groupIn(o, author, parent, mentions)
 	c.translate(&r, o, author, mentions)
 	if !how.approved {
 		if err := c.vet(ctx, o, author, r.Shown(), quoted); err != nil {
@@ -128,8 +138,13 @@ func (c community) admittedPost(ctx context.Context, uri string) (p social.Post,
 	return p, !isOwn && social.KindOf(err) == social.NotFound, err
 }
 
-// refreshPost fetches a post and stores it, or deletes it if its server says that it is gone.
+// refreshPost is fetchPost for a post that nobody has delivered.
 func (c community) refreshPost(ctx context.Context, uri string, depth int) (social.Post, *activitypub.Object, error) {
+	return c.fetchPost(ctx, uri, arrival{fetched: true, depth: depth})
+}
+
+// fetchPost fetches a post and stores it, or deletes it if its server says that it is gone.
+func (c community) fetchPost(ctx context.Context, uri string, how arrival) (social.Post, *activitypub.Object, error) {
 	o, err := c.fetch(ctx, uri)
 	if errors.Is(err, errGone) {
 		if p, unknown := c.posts.ByURI(ctx, uri); unknown == nil {
@@ -139,7 +154,7 @@ func (c community) refreshPost(ctx context.Context, uri string, depth int) (soci
 	if err != nil {
 		return social.Post{}, nil, err
 	}
-	p, err := c.storePost(ctx, o, arrival{fetched: true, depth: depth})
+	p, err := c.storePost(ctx, o, how)
 	return p, o, err
 }
 

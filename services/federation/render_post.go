@@ -115,7 +115,7 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 	if parent.ID != "" {
 		d["inReplyTo"] = c.objectURI(parent)
 	}
-	return d, c.addPoll(ctx, d, p)
+	return d, cmp.Or(c.addGroup(ctx, d, p), c.addPoll(ctx, d, p))
 }
 
 // addQuote adds a quote to the document of a post, and returns the URL of the quoted post's page.
@@ -189,6 +189,9 @@ func (c community) addPoll(ctx context.Context, d doc, p social.Post) error {
 // wrap returns the Create of a note or, if version is not zero, its Update.
 func wrap(note doc, version hlc.Timestamp) doc {
 	a := doc{"id": fmt.Sprint(note["id"], "/activity"), "type": "Create", "actor": note["attributedTo"], "published": note["published"], "to": note["to"], "cc": note["cc"], "object": note}
+	if group, ok := note["audience"]; ok {
+		a["audience"] = group
+	}
 	if version != 0 {
 		a["id"], a["type"], a["published"] = fmt.Sprint(note["id"], "#updates/", version), "Update", timestamp(version.Time())
 	}

@@ -77,3 +77,12 @@ func (c community) eachPosts(ctx context.Context, r store.Range, wanted func(sto
 		return visit(all)
 	})
 }
+
+// actorIn returns the account that has caused a row under a post, such as a like or a reply.
+func actorIn(e store.Entry) string {
+	if !schema.KindOf(e.Key.Family).NamesActor() {
+		return schema.Other(e.Key)
+	}
+	cause, _ := schema.DecodeCause(e.Row)
+	return cause.By
+}

@@ -127,7 +127,7 @@ func (w *inboundWorld) whatMembersHaveInteractedWithStays() {
 	w.Succeeds(w.ada.BlockUser(w.ctx, client.Me, idOf(blocked)))
 	idle, removed, boosted, theirs := a.Publish(a.Note("idle")), a.Publish(a.Note("removed")), a.Note("boosted"), passing.Note("passing by")
 	w.create(passing, theirs)
-	idleID := w.create(a, idle).ID
+	w.create(a, idle)
 	w.Succeeds(w.Operator().Moderate(w.ctx, social.NewAction{Action: social.ActRemove, Post: w.create(a, removed).ID, Reason: "spam"}))
 	kept := []social.Post{w.create(a, w.mentioning(a, "mention")), w.create(a, inboundWith(a.Note("reply"), "inReplyTo", own)), w.create(a, boosted)}
 	for _, act := range []func(id string) error{
@@ -162,7 +162,7 @@ func (w *inboundWorld) whatMembersHaveInteractedWithStays() {
 
 	// What has expired can come back, unlike what was deleted.
 	w.search(idle["id"])
-	w.Equal(idleID+" []", w.find(idle).ID, w.search(removed["id"]))
+	w.Equal("idle []", w.find(idle).Text, w.search(removed["id"]))
 	w.create(passing, passing.Note("back again"))
 }
 

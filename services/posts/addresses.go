@@ -84,12 +84,14 @@ func (s *Service) federates(ctx context.Context, p social.Post) []store.FieldVal
 	return nil
 }
 
-// mayConcernRemote reports whether a post has a quote or an unresolved address while the community federates.
+// mayConcernRemote reports whether a post has a quote or an unresolved address, or is a reply that anyone may
+// read, while the community federates. Such a reply also goes to its group, and to the followers of its parent's author.
 func (s *Service) mayConcernRemote(ctx context.Context, p social.Post) bool {
-	if p.Quote == "" && !mayHaveAddress(p.Text) || s.federation == nil || !s.federation.On(ctx) {
+	refers := p.Quote != "" || p.ReplyTo != "" && p.Visibility.Open() && (p.ReplyToAuthor != p.Author || p.Group != "")
+	if !refers && !mayHaveAddress(p.Text) || s.federation == nil || !s.federation.On(ctx) {
 		return false
 	}
-	return p.Quote != "" || len(s.Unresolved(p)) > 0
+	return refers || len(s.Unresolved(p)) > 0
 }
 
 // AddMentions turns addresses in a member's post into mentions, given their accounts. It is not an edit.

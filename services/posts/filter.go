@@ -64,7 +64,7 @@ func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []strin
 	}
 	for i, v := range seen {
 		absent[i] = absent[i] || v.absent
-		if v.view != nil && f.Replies != nil && *f.Replies != (v.original == nil && v.parent != nil) {
+		if v.view != nil && f.Replies != nil && *f.Replies != (v.original == nil && v.parent != nil || v.post.MissingParent) {
 			seen[i] = resolved{}
 		}
 	}
@@ -132,7 +132,7 @@ func passes(v resolved, f social.PostFilter) bool {
 		slices.ContainsFunc(strings.Fields(f.AllTags), func(tag string) bool { return !slices.Contains(v.subject().post.Tags, tag) }),
 		slices.ContainsFunc(strings.Fields(f.NoTags), func(tag string) bool { return slices.Contains(v.subject().post.Tags, tag) }),
 		f.Tag != "" && !slices.Contains(v.subject().post.Tags, f.Tag),
-		f.Replies != nil && *f.Replies && v.post.ReplyTo == "":
+		f.Replies != nil && *f.Replies && !v.isReply():
 		return false
 	}
 	return true

@@ -338,7 +338,6 @@ func TestThreadPagesCoverWholeThread(t *testing.T) {
 	}
 	secret := f.post(t, f.bob, social.NewPost{Text: "x", ReplyTo: root.ID, Visibility: social.Direct})
 	f.put(t, schema.Reply(root.ID, secret.ID))
-	f.put(t, schema.Reply(secret.ID, deep[3])) // replies to a hidden post are hidden
 	want = append(want, answer(root.ID, ""))
 	for _, limit := range []int{1, 7, 100} {
 		var got []string

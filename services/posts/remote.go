@@ -26,6 +26,9 @@ type RemotePost struct {
 	Files []schema.RemoteFile
 	Emoji []schema.RemoteFile
 	Quiet bool // it notifies nobody
+	// IsNew gives it an id with the time of its arrival, not of its publication. Lists are in the order of
+	// ids, so it then reaches readers who ask for what is newer than the last post that they saw.
+	IsNew bool
 }
 
 // Shown returns the post with its media, so that all its texts can be checked.
@@ -111,8 +114,13 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 		p.CreatedAt = now
 	}
 	slot, _ := social.SlotOf(p.Author)
-	r.setID(social.DerivedID(slot, p.CreatedAt, "remote post", p.Origin.URI))
-	p.ID, p.Media, p.CreatedAt = r.ID, r.Media, social.TimeOf(r.ID)
+	p.CreatedAt = p.CreatedAt.UTC().Truncate(time.Millisecond)
+	listedAt := p.CreatedAt
+	if r.IsNew {
+		listedAt = now
+	}
+	r.setID(social.DerivedID(slot, listedAt, "remote post", p.Origin.URI))
+	p.ID, p.Media = r.ID, r.Media
 	if p.Visibility == social.Followers {
 		p.To = p.Mentions
 	}
@@ -122,6 +130,9 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 	}
 	if fields = append(fields, schema.OriginField(p.Origin)); p.EditedAt != nil {
 		fields = append(fields, store.FieldValue{ID: schema.FieldEdit, Value: schema.EncodeEdit(*p.EditedAt, p.Text)})
+	}
+	if r.IsNew {
+		fields = append(fields, schema.Time(schema.FieldPublished, p.CreatedAt))
 	}
 	if r.Quiet {
 		fields = append(fields, schema.Time(schema.FieldImported, now))
@@ -161,7 +172,7 @@ func (r RemotePost) fileMutations(post string) (ms []store.Mutation) {
 }
 
 // updateRemote applies a version of a stored post. Only a later one is an edit. An equal one can still have
-// new votes, or a parent or quote that was not available before. The audience never changes.
+// new votes, or a parent, group or quote that was not available before. The audience never changes.
 func (s *Service) updateRemote(ctx context.Context, stored social.Post, r RemotePost) error {
 	r.setID(stored.ID)
 	ms := []store.Mutation{schema.Set(schema.Post(r.ID))}
@@ -177,6 +188,9 @@ func (s *Service) updateRemote(ctx context.Context, stored social.Post, r Remote
 	ms = r.withPoll(stored, ms, s.now())
 	if r.QuotePolicy != stored.QuotePolicy {
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldQuotePolicy, string(r.QuotePolicy)))
+	}
+	if stored.Group == "" && r.Group != "" {
+		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldInGroup, r.Group))
 	}
 	if stored.Quote == "" && stored.MissingQuote == "" && r.Quote != "" {
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldQuote, r.Quote))

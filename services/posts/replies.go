@@ -18,7 +18,7 @@ const maxOwnParents = 8
 // hideReplies clears the replies that f leaves out because of whom they answer. It needs the parents
 // from findParents.
 func (s *Service) hideReplies(ctx context.Context, viewer social.Identity, seen []resolved, f social.PostFilter) error {
-	if !slices.ContainsFunc(seen, func(v resolved) bool { return v.view != nil && v.post.ReplyTo != "" }) {
+	if !slices.ContainsFunc(seen, func(v resolved) bool { return v.view != nil && v.isReply() }) {
 		return nil
 	}
 	policy, err := s.repliesPolicy(ctx, viewer, f)
@@ -89,7 +89,7 @@ func (s *Service) answeredAccounts(ctx context.Context, viewer social.Identity, 
 	known := map[string]*view{} // nil if the viewer may not see the post
 	climbing := map[int]*view{} // for each undecided reply, the author's highest post above it so far
 	for i, v := range seen {
-		if v.view != nil && v.post.ReplyTo != "" {
+		if v.view != nil && v.isReply() {
 			climbing[i], known[v.post.ReplyTo] = v.view, v.parent
 		}
 	}
@@ -97,7 +97,7 @@ func (s *Service) answeredAccounts(ctx context.Context, viewer social.Identity, 
 	for range maxOwnParents {
 		var unknown []string
 		for _, v := range climbing {
-			if _, ok := known[v.post.ReplyTo]; !ok {
+			if _, ok := known[v.post.ReplyTo]; !ok && !v.post.MissingParent {
 				unknown = append(unknown, v.post.ReplyTo)
 			}
 		}
@@ -115,7 +115,7 @@ func (s *Service) answeredAccounts(ctx context.Context, viewer social.Identity, 
 			parent := known[v.post.ReplyTo]
 			if account := v.answers(parent); account != v.post.Author {
 				answered[i] = account
-			} else if parent != nil && parent.post.ReplyTo != "" {
+			} else if parent != nil && parent.isReply() {
 				climbing[i] = parent
 				continue
 			}
@@ -133,6 +133,8 @@ func (v *view) answers(parent *view) string {
 		return store.Slot(slot) == v.slot
 	}
 	switch {
+	case v.post.MissingParent:
+		return ""
 	case parent != nil:
 		return parent.post.Author
 	case isOwn(v.post.ReplyTo) && (v.thread == "" || isOwn(v.thread)):

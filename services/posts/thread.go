@@ -3,13 +3,11 @@ package posts
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"grapevine/services/platform/paging"
-	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 
@@ -23,10 +21,10 @@ const (
 	maxWhole = 1000
 )
 
-// Thread returns a post that the viewer may see, its ancestors up to the first one that
-// is hidden, and a page of its descendants, depth first with the oldest reply first.
-// Replies by users whom the viewer mutes are omitted, as is everything below a hidden
-// post. With pageReq.AuthorFirst, it returns a page of WholeThread.
+// Thread returns a post that the viewer may see, its ancestors, and a page of its
+// descendants, depth first with the oldest reply first. A post that the viewer may not see is
+// omitted, and hides no others. One that the viewer has muted is omitted with the replies below
+// it. With pageReq.AuthorFirst, it returns a page of WholeThread.
 func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string, pageReq social.PageRequest) (social.Thread[*social.Post], error) {
 	var none social.Thread[*social.Post]
 	valid, err := paging.Verify(social.PageRequest{Limit: pageReq.Limit})
@@ -49,6 +47,9 @@ func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string,
 		return none, err
 	}
 	w := walk{Service: s, viewer: viewer, filter: inThread, limit: valid.Limit, depth: maxDepth, visits: maxDescendants}
+	if from, err = w.wholePath(ctx, root.post.ID, from); err != nil {
+		return none, err
+	}
 	more, err := w.under(ctx, root.post.ID, from)
 	if err != nil {
 		return none, err
@@ -126,7 +127,7 @@ func (s *Service) showThread(ctx context.Context, viewer social.Identity, ancest
 }
 
 // A thread's cursor is the path of ids from the post down to the last descendant that was shown or,
-// after a long run of hidden ones, examined.
+// after a long run of hidden ones, examined. It omits the hidden posts on the way.
 const cursorSeparator = "."
 
 var errThreadCursor = social.InvalidField("cursor", "is not a valid cursor for this thread")
@@ -145,7 +146,7 @@ func threadCursor(cursor string) ([]string, error) {
 }
 
 // withAncestors returns a post, or the original of a repost, and up to limit posts above it, the
-// farthest first. They end at the first one that the viewer may not see.
+// farthest first. Those that the viewer may not see are omitted, but count towards the limit.
 func (s *Service) withAncestors(ctx context.Context, viewer social.Identity, id string, limit int) (post resolved, up []resolved, err error) {
 	if post, err = s.confirmed(ctx, viewer, id); err != nil {
 		return post, nil, err
@@ -154,143 +155,27 @@ func (s *Service) withAncestors(ctx context.Context, viewer social.Identity, id 
 	if post.post.Origin != nil && !viewer.Anonymous() && s.federation != nil {
 		s.federation.CompleteThread(ctx, post.post)
 	}
-	for parent := post.post.ReplyTo; parent != "" && len(up) < limit; {
-		found, err := s.resolve(ctx, viewer, []string{parent})
+	ids, err := s.above(ctx, post.post.ID, "", limit)
+	if err == nil {
+		up, err = s.resolve(ctx, viewer, ids)
+	}
+	return post, slices.DeleteFunc(up, func(v resolved) bool { return v.view == nil }), err
+}
+
+// above returns the ids of up to limit posts above one, the farthest first, whoever may see them. They begin with
+// top if it is among them.
+func (s *Service) above(ctx context.Context, id, top string, limit int) (ids []string, _ error) {
+	for len(ids) < limit && id != top {
+		views, err := s.load(ctx, []string{id})
 		if err != nil {
-			return post, nil, err
+			return nil, err
 		}
-		if found[0].view == nil {
+		if views[0] == nil || views[0].post.ReplyTo == "" {
 			break
 		}
-		up, parent = append(up, found[0]), found[0].post.ReplyTo
+		id = views[0].post.ReplyTo
+		ids = append(ids, id)
 	}
-	slices.Reverse(up)
-	return post, up, nil
-}
-
-// walk traverses the replies to a post, depth first.
-type walk struct {
-	*Service
-	viewer  social.Identity
-	filter  social.PostFilter // a reply that it excludes hides those below it
-	limit   int               // of found
-	depth   int               // limit of path
-	visits  int               // limit of visited
-	found   []resolved
-	visited int
-
-	path     []string // to the current post
-	examined []string // to the last post examined
-	last     []string // where the next page begins: to the last post found, unless visited ended the page
-}
-
-// under traverses the replies to parent, starting after the post at the path from. It
-// reports whether it stopped before the end.
-func (w *walk) under(ctx context.Context, parent string, from []string) (stopped bool, err error) {
-	if len(w.path) == w.depth {
-		return false, nil
-	}
-	after := ""
-	if len(from) > 0 {
-		after = from[0]
-		if stopped, err := w.resume(ctx, after, from[1:]); stopped || err != nil {
-			return stopped, err
-		}
-	}
-	for {
-		ids, err := w.replies(ctx, parent, after)
-		if err != nil {
-			return false, err
-		}
-		if stopped, err := w.through(ctx, ids); stopped || err != nil {
-			return stopped, err
-		}
-		if len(ids) < threadChunk {
-			return false, nil
-		}
-		after = ids[len(ids)-1]
-	}
-}
-
-// resume continues below a post that an earlier page reached, if the post is visible.
-func (w *walk) resume(ctx context.Context, id string, from []string) (stopped bool, err error) {
-	seen, err := w.wanted(ctx, []string{id})
-	if err != nil || seen[0].view == nil {
-		return false, err
-	}
-	return w.into(ctx, id, from)
-}
-
-// wanted returns replies as the viewer sees them, without those that the filter excludes.
-func (w *walk) wanted(ctx context.Context, ids []string) ([]resolved, error) {
-	seen, err := w.resolve(ctx, w.viewer, ids)
-	if err != nil {
-		return nil, err
-	}
-	return seen, w.applyFilter(ctx, w.viewer, seen, w.filter)
-}
-
-func (w *walk) into(ctx context.Context, id string, from []string) (stopped bool, err error) {
-	w.path = append(w.path, id)
-	stopped, err = w.under(ctx, id, from)
-	w.path = w.path[:len(w.path)-1]
-	return stopped, err
-}
-
-func (w *walk) replies(ctx context.Context, parent, after string) ([]string, error) {
-	entries, err := w.rows.Scan(ctx, schema.Of(schema.FamilyReply, parent, after, false, threadChunk))
-	if err != nil {
-		return nil, fmt.Errorf("read replies to post %s: %w", parent, err)
-	}
-	return schema.Others(entries), nil
-}
-
-// through visits replies to one post and everything below them.
-func (w *walk) through(ctx context.Context, ids []string) (stopped bool, err error) {
-	seen, err := w.wanted(ctx, ids)
-	if err != nil {
-		return false, err
-	}
-	leaves, err := w.leaves(ctx, seen)
-	if err != nil {
-		return false, err
-	}
-	for i, v := range seen {
-		if w.visited == w.visits {
-			w.last = w.examined
-			return true, nil
-		}
-		if len(w.found) == w.limit && v.view != nil {
-			return true, nil
-		}
-		w.visited++
-		w.examined = append(slices.Clone(w.path), ids[i])
-		if v.view == nil {
-			continue
-		}
-		w.found, w.last = append(w.found, v), w.examined
-		if leaves[ids[i]] {
-			continue
-		}
-		if stopped, err := w.into(ctx, ids[i], nil); stopped || err != nil {
-			return stopped, err
-		}
-	}
-	return false, nil
-}
-
-// leaves returns the ids of posts that are known to have no replies.
-func (w *walk) leaves(ctx context.Context, seen []resolved) (map[string]bool, error) {
-	var ids []string
-	for _, v := range seen {
-		if v.view != nil {
-			ids = append(ids, v.post.ID)
-		}
-	}
-	counts, err := optional(w.counts.GetMany(ctx, ids))
-	leaves := map[string]bool{}
-	for i, c := range counts {
-		leaves[ids[i]] = c.Replies+c.hidden == 0
-	}
-	return leaves, err
+	slices.Reverse(ids)
+	return ids, nil
 }

@@ -21,6 +21,8 @@ type view struct {
 	last, lastQuoted atomic.Pointer[shownPost]
 }
 
+func (v *view) isReply() bool { return v.post.ReplyTo != "" || v.post.MissingParent }
+
 // Estimated memory of a view with its last form, besides its texts, in bytes.
 const (
 	viewBytes   = 1280

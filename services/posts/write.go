@@ -179,6 +179,9 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 		ContentWarning: n.ContentWarning, Poll: openPoll(n.Poll, now), Quote: n.Quote, Language: n.Language,
 		QuotePolicy: quotePolicy(n.Visibility, n.QuotePolicy), LocalOnly: n.LocalOnly,
 	}
+	if p.Visibility.Open() {
+		p.Group = parent.Group
+	}
 	return p, nil
 }
 

@@ -29,6 +29,7 @@ type User struct {
 	Unindexed      bool `json:"unindexed,omitempty" doc:"Whether its posts are excluded from other people's search results. The account can still be found."`
 	PrivateFollows bool `json:"private_follows,omitempty" doc:"Whether only the account can list its followers, follows and friends. Their numbers are public."`
 	Bot            bool `json:"bot,omitempty" doc:"Whether the account says that it is automated."`
+	Group          bool `json:"group,omitempty" doc:"Whether it is a group on another server, which passes on what its members post."`
 
 	Origin *Origin `json:"origin,omitempty" doc:"Set for an account of another server. Its username is then its address, such as ada@example.org."`
 

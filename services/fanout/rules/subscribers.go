@@ -50,7 +50,7 @@ func (d *derivation) subscriberArrived(ctx context.Context, subscriber store.Ent
 // repost, or a reply to someone else. listed is its author post row.
 func (d *derivation) posted(ctx context.Context, author, id string, listed crdt.Row, subscribers ...store.Entry) error {
 	made, _ := listed.First()
-	isReplyToOther := schema.IsSet(listed, schema.FieldReplyTo) && schema.TextOf(listed, schema.FieldReplyAuthor) != author
+	isReplyToOther := (schema.IsSet(listed, schema.FieldReplyTo) || schema.IsSet(listed, schema.FieldMissingParent)) && schema.TextOf(listed, schema.FieldReplyAuthor) != author
 	if audience, err := schema.DecodeAudience(listed); err != nil || audience.Visibility == social.Direct || schema.IsGone(listed) ||
 		isReplyToOther || d.isHistory(made.Time.Time()) {
 		return err

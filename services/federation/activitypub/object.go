@@ -6,6 +6,7 @@ package activitypub
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -37,6 +38,8 @@ type Object struct {
 	Result     string   `json:"result,omitempty"`
 	Flagged    []string `json:"flagged,omitempty"` // all objects of a Flag
 	Sync       Sync     `json:"sync,omitzero"`     // from the request, not from the document
+	// Original is what Forwardable returns for the activity, if it may have to be passed on.
+	Original json.RawMessage `json:"original,omitempty"`
 
 	// Of activities, posts and actors. Content is HTML, and so is Summary except in a note.
 	To          []string     `json:"to,omitempty"`
@@ -59,6 +62,7 @@ type Object struct {
 	Direct    bool    `json:"direct,omitempty"` // whatever its audience says
 	LocalOnly bool    `json:"-"`
 	InReplyTo string  `json:"in_reply_to,omitempty"`
+	Audience  string  `json:"audience,omitempty"` // the group in which it was posted
 	Replies   *Object `json:"-"`
 	Poll      *Poll   `json:"poll,omitempty"`
 	Quote     Quote   `json:"quote,omitzero"`

@@ -239,6 +239,16 @@ func (n node) author() string {
 	return n.link("attributedTo")
 }
 
+// group returns the group that a post names as its audience (FEP-1b12), or is also attributed to.
+func (n node) group() string {
+	for _, a := range n.nodes("attributedTo") {
+		if a.kind() == "Group" && a.url() != n.author() {
+			return a.url()
+		}
+	}
+	return n.link("audience")
+}
+
 func (n node) attachment() Attachment {
 	file := n.node("url")
 	a := Attachment{
@@ -275,7 +285,7 @@ func (n node) readPost(o *Object, depth int) {
 	if kind := n.text("mediaType", maxName); kind == "text/plain" || kind == "text/markdown" {
 		o.Content = Truncate(AsHTML(o.Content), maxContent)
 	}
-	o.Direct, o.LocalOnly = n.flag("directMessage"), n.flag("localOnly")
+	o.Direct, o.LocalOnly, o.Audience = n.flag("directMessage"), n.flag("localOnly"), n.group()
 	language, _ := n.translation("content")
 	o.Language = Truncate(cmp.Or(language, n.node("language").text("identifier", maxName)), maxName)
 	o.Replies, o.Poll = n.child("replies", depth), n.poll()

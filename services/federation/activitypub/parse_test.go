@@ -19,7 +19,7 @@ var forms = map[string]string{
 	`{"published":"0001-01-01T00:00:00Z","name":7,"sensitive":"yes","tag":1,"Type":"Add"}`: `{}`,
 	`{"contentMap":{"fr":"oui","de":"ja"}}`:                                                `{"content":"ja","language":"de"}`,
 	`{"content":"a & b\nc","mediaType":"text/markdown"}`:                                   `{"content":"a \u0026amp; b\u003cbr\u003ec"}`,
-	`{"attributedTo":[{"type":"Group","id":"~/g"},{"type":"Person","id":"~/p"}]}`:          `{"author":"~/p"}`,
+	`{"attributedTo":[{"type":"Group","id":"~/g"},{"type":"Person","id":"~/p"}]}`:          `{"author":"~/p","audience":"~/g"}`,
 	`{"icon":[{"url":"~/s","width":1},{"url":"~/l","width":9},{"width":10}]}`:              `{"icon":{"url":"~/l","width":9}}`,
 	`{"anyOf":[{"name":"a\u0000","replies":{"totalItems":-1}}],"votersCount":1e99}`:        `{"poll":{"options":[{"name":"a"}],"multiple":true,"voters":1073741824}}`,
 	`{"_misskey_quote":"~/q"}`:                                               `{"quote":{"of":"~/q"}}`,

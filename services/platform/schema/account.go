@@ -101,7 +101,7 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 		}
 	}
 	if social.IsRemote(id) {
-		u.CreatedAt = Joined(id, row)
+		u.CreatedAt, u.Group = Joined(id, row), IsSet(row, 91)
 		u.Origin, err = decodeOrigin(row)
 	}
 	return u, err

@@ -103,6 +103,7 @@ const (
 	SendTally        JobKind = "tally"    // a poll with new votes
 	SendDeletion     JobKind = "deletion" // a deleted post
 	SendMentions     JobKind = "mentions" // a post with addresses that are not resolved yet
+	SendToGroup      JobKind = "group"    // a post whose group could not be fetched
 	SendLike         JobKind = "like"     // a remote post
 	SendVote         JobKind = "vote"     // a remote post
 	SendPin          JobKind = "pin"      // a post
@@ -147,6 +148,8 @@ type FederationJob struct {
 	Followers bool     `json:"followers,omitempty"`
 	// Ended is set if the job follows from the removal of a row of Action.
 	Ended bool `json:"ended,omitempty"`
+	// Forwarded is set if a third server has passed the post on as a new one.
+	Forwarded bool `json:"forwarded,omitempty"`
 	// Depth counts the posts that were fetched on the way to this one.
 	Depth    int             `json:"depth,omitempty"`
 	Activity json.RawMessage `json:"activity,omitempty"`
@@ -193,6 +196,8 @@ type ActivityDelivery struct {
 	Edited time.Time `json:"edited,omitzero"`
 	// Shows is the post or repost that Activity contains, if any.
 	Shows string `json:"shows,omitempty"`
+	// Forwards is the remote post that Activity is about, if that is another actor's. Actor only signs the request.
+	Forwards string `json:"forwards,omitempty"`
 	// For lists the first accounts behind the inbox. One there must still be allowed to see Post or Shows.
 	For []string `json:"for,omitempty"`
 }

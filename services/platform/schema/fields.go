@@ -306,6 +306,10 @@ const (
 	FieldAmended       uint8 = 77 // of a post row: see Amend
 	FieldEditedAt      uint8 = 78 // of a post row: the time of the last edit that kept the text
 
+	FieldPublished     uint8 = 100 // of a remote post's row whose id has the time of its arrival
+	FieldInGroup       uint8 = 101 // of a post row
+	FieldMissingParent uint8 = 102 // of a post row and an author post row: it arrived as a reply without its parent
+
 	FieldSource uint8 = 70 // of a file row: the URL of a file on another server
 	FieldRetry  uint8 = 1  // of a federation job or delivery: see Retry
 )
@@ -358,12 +362,13 @@ var fields = map[store.Family]map[uint8]string{
 		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned", FieldThread: "thread",
 		FieldUnlisted: "unlisted", FieldLanguage: "language", FieldTo: "recipients", FieldDecided: "audience",
 		FieldQuotePolicy: "quote policy", FieldQuoteRevoked: "quote revoked", FieldHasQuotes: "has quotes",
+		FieldPublished: "published at", FieldInGroup: "group", FieldMissingParent: "missing parent",
 		FieldMediaDetails: "details of media",
 		FieldOrigin:       "origin", FieldLocalOnly: "local-only", FieldLateParent: "late parent", FieldLateNames: "late mentions", FieldQuoteApproval: "approval of the quote",
 	},
 	FamilyEdit: {FieldEditMentions: "mentions", FieldReplaced: "replaced details", FieldPollEnd: "end of the poll", FieldFederates: "federates"},
 	FamilyAuthorPost: {
-		FieldHasLink: "has a link", FieldLocalOnly: "local-only", FieldFederates: "federates", FieldIsRepost: "repost",
+		FieldHasLink: "has a link", FieldLocalOnly: "local-only", FieldFederates: "federates", FieldIsRepost: "repost", FieldMissingParent: "missing parent",
 
 		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the parent post",
 		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",

@@ -123,6 +123,9 @@ func NewAuthorPost(p social.Post, answered string) store.Mutation {
 	if p.LocalOnly {
 		m.Fields = append(m.Fields, Flag(FieldLocalOnly, true))
 	}
+	if p.MissingParent {
+		m.Fields = append(m.Fields, Flag(FieldMissingParent, true))
+	}
 	if p.Quote != "" {
 		m.Fields = append(m.Fields, Text(FieldQuoted, p.Quote))
 	}
@@ -358,6 +361,7 @@ func Extras(p social.Post) (fields []store.FieldValue) {
 		Text(FieldWarning, p.ContentWarning), Flag(FieldSensitive, p.Sensitive), Text(FieldQuote, p.Quote),
 		Flag(FieldUnlisted, p.Visibility == social.Unlisted), Text(FieldLanguage, p.Language),
 		Text(FieldQuotePolicy, string(p.QuotePolicy)), Flag(FieldLocalOnly, p.LocalOnly),
+		Text(FieldInGroup, p.Group), Flag(FieldMissingParent, p.MissingParent),
 	} {
 		if len(f.Value) > 0 {
 			fields = append(fields, f)
@@ -374,6 +378,8 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 	p.Sensitive, p.Language = IsSet(row, FieldSensitive) || IsSet(row, FieldMarked), TextOf(row, FieldLanguage)
 	p.QuotePolicy = social.QuotePolicy(TextOf(row, FieldQuotePolicy))
 	p.LocalOnly, p.QuoteApproval, p.ReplyTo = IsSet(row, FieldLocalOnly), TextOf(row, FieldQuoteApproval), cmp.Or(p.ReplyTo, TextOf(row, FieldLateParent))
+	p.Group, p.MissingParent = TextOf(row, FieldInGroup), p.ReplyTo == "" && IsSet(row, FieldMissingParent)
+	p.CreatedAt = cmp.Or(TimeOf(row, FieldPublished), p.CreatedAt)
 	if p.Origin, err = decodeOrigin(row); err != nil {
 		return fmt.Errorf("origin of post %s: %w", p.ID, err)
 	}

@@ -74,6 +74,7 @@ function draw(p, { isFocus, isWhole, isOpen, depth, filter, mediaFilter, picked 
         shown.pinned && el('span', { class: 'pill' }, 'Pinned'),
         shown.visibility !== 'public' && el('span', { class: 'pill' }, icon(shown.visibility), audiences[shown.visibility])),
       shown.reply_to && !isFocus && depth === undefined && el('a', { class: 'note dim', href: `#/post/${part(shown.id)}` }, icon('reply'), `Replying to ${nameOf(whoIs(shown.reply_to_author))}`),
+      shown.missing_parent && el('p', { class: 'note dim' }, icon('reply'), 'Replying to a post that is not available here'),
       shown.visibility === 'direct' && shown.mentions && el('p', { class: 'note' }, `To ${namesOf(shown.mentions)}`),
       covered && cover(covered),
       (isOpen || !covered) && [body, media, poll(shown, picked), quoted(shown.quoted), preview(shown, body),

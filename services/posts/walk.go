@@ -1,0 +1,163 @@
+package posts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
+
+// walk traverses the replies to a post, depth first.
+type walk struct {
+	*Service
+	viewer  social.Identity
+	filter  social.PostFilter // a reply that it excludes hides those below it
+	limit   int               // of found
+	depth   int               // limit of level
+	visits  int               // limit of visited
+	found   []resolved
+	visited int
+
+	level    int      // of the current post
+	path     []string // to it, without hidden posts
+	examined []string // to the last post examined
+	last     []string // where the next page begins: to the last post found, unless visited ended the page
+}
+
+// wholePath adds the hidden posts to the path in a cursor.
+func (w *walk) wholePath(ctx context.Context, root string, path []string) (whole []string, _ error) {
+	for _, id := range path {
+		between, err := w.above(ctx, id, root, w.depth)
+		if err != nil {
+			return nil, err
+		}
+		if len(between) > 0 && between[0] == root { // otherwise it was deleted
+			whole = append(whole, between[1:]...)
+		}
+		whole, root = append(whole, id), id
+	}
+	return whole, nil
+}
+
+// under traverses the replies to parent, starting after the post at the path from. It
+// reports whether it stopped before the end.
+func (w *walk) under(ctx context.Context, parent string, from []string) (stopped bool, err error) {
+	if w.level == w.depth {
+		return false, nil
+	}
+	after := ""
+	if len(from) > 0 {
+		after = from[0]
+		if stopped, err := w.resume(ctx, parent, after, from[1:]); stopped || err != nil {
+			return stopped, err
+		}
+	}
+	for {
+		ids, err := w.replies(ctx, parent, after)
+		if err != nil {
+			return false, err
+		}
+		if stopped, err := w.through(ctx, ids); stopped || err != nil {
+			return stopped, err
+		}
+		if len(ids) < threadChunk {
+			return false, nil
+		}
+		after = ids[len(ids)-1]
+	}
+}
+
+// resume continues below a reply that an earlier page reached.
+func (w *walk) resume(ctx context.Context, parent, id string, from []string) (stopped bool, err error) {
+	views, err := w.load(ctx, []string{id})
+	if err != nil || views[0] == nil || views[0].post.ReplyTo != parent {
+		return false, err
+	}
+	seen, passable, err := w.wanted(ctx, []string{id})
+	if err != nil || len(passable) == 0 {
+		return false, err
+	}
+	return w.into(ctx, id, seen[0], from)
+}
+
+// wanted returns replies as the viewer sees them, without those that the filter excludes. passable has the ids of
+// those below which the walk goes on: these, and the hidden ones.
+func (w *walk) wanted(ctx context.Context, ids []string) (seen []resolved, passable []string, err error) {
+	all, err := w.resolve(ctx, w.viewer, ids)
+	if err != nil {
+		return nil, nil, err
+	}
+	seen = slices.Clone(all)
+	if err := w.applyFilter(ctx, w.viewer, seen, w.filter); err != nil {
+		return nil, nil, err
+	}
+	for i, v := range all {
+		if seen[i].view != nil || v.view == nil && !v.absent {
+			passable = append(passable, ids[i])
+		}
+	}
+	return seen, passable, nil
+}
+
+func (w *walk) into(ctx context.Context, id string, v resolved, from []string) (stopped bool, err error) {
+	path := w.path
+	if w.level++; v.view != nil {
+		w.path = append(w.path, id)
+	}
+	stopped, err = w.under(ctx, id, from)
+	w.path, w.level = path, w.level-1
+	return stopped, err
+}
+
+func (w *walk) replies(ctx context.Context, parent, after string) ([]string, error) {
+	entries, err := w.rows.Scan(ctx, schema.Of(schema.FamilyReply, parent, after, false, threadChunk))
+	if err != nil {
+		return nil, fmt.Errorf("read replies to post %s: %w", parent, err)
+	}
+	return schema.Others(entries), nil
+}
+
+// through visits replies to one post and everything below them.
+func (w *walk) through(ctx context.Context, ids []string) (stopped bool, err error) {
+	seen, passable, err := w.wanted(ctx, ids)
+	if err != nil {
+		return false, err
+	}
+	branches, err := w.branches(ctx, passable)
+	if err != nil {
+		return false, err
+	}
+	for i, v := range seen {
+		if w.visited == w.visits {
+			w.last = w.examined
+			return true, nil
+		}
+		if len(w.found) == w.limit && v.view != nil {
+			return true, nil
+		}
+		w.visited++
+		w.examined = append(slices.Clone(w.path), ids[i])
+		if v.view != nil {
+			w.found, w.last = append(w.found, v), w.examined
+		}
+		if !branches[ids[i]] {
+			continue
+		}
+		if stopped, err := w.into(ctx, ids[i], v, nil); stopped || err != nil {
+			return stopped, err
+		}
+	}
+	return false, nil
+}
+
+// branches returns the posts among ids that may have replies.
+func (w *walk) branches(ctx context.Context, ids []string) (map[string]bool, error) {
+	counts, err := optional(w.counts.GetMany(ctx, ids))
+	branches := map[string]bool{}
+	for i, id := range ids {
+		branches[id] = i >= len(counts) || counts[i].Replies+counts[i].hidden > 0
+	}
+	return branches, err
+}
