@@ -97,6 +97,8 @@ var boundaries = []boundary{
 		"Pebble is a certificate authority for tests, and must not be shipped"},
 	{"filippo.io/keygen", []string{"services/federation", "testnet/fediverse"}, false,
 		"one package derives the accounts' keys, which must never change"},
+	{"github.com/piprate/...", []string{"services/federation/activitypub"}, false,
+		"JSON-LD is processed only to sign the community's own documents, with contexts that are never fetched"},
 	{"github.com/dunglas/...", []string{"services/federation/activitypub"}, false,
 		"one package checks the signatures of other servers"},
 	{"github.com/wneessen/...", []string{"node/outbound/mail"}, false,

@@ -45,6 +45,7 @@ require (
 	github.com/oklog/ulid/v2 v2.1.2 // IDs that sort by time
 	github.com/parquet-go/parquet-go v0.31.0 // Parquet exports
 	github.com/pbnjay/memory v0.0.0-20210728143218-7b4eea64cf58 // the machine's memory, which sizes the caches
+	github.com/piprate/json-gold v0.9.1 // canonical JSON-LD, for the signatures that relays need
 	github.com/pquerna/otp v1.5.0 // TOTP codes and their QR codes
 	github.com/prometheus/client_golang v1.25.0 // metrics
 	github.com/prometheus/client_model v0.6.3 // reads the node's own metrics
@@ -242,12 +243,14 @@ require (
 	github.com/blevesearch/bleve_index_api v1.4.1 // indirect
 	github.com/blevesearch/scorch_segment_api/v2 v2.4.11 // indirect
 	github.com/boombuler/barcode v1.0.1-0.20190219062509-6c824513bacc // indirect
+	github.com/cayleygraph/quad v1.3.0 // indirect
 	github.com/ebitengine/purego v0.8.3 // indirect
 	github.com/go-jose/go-jose/v4 v4.1.8 // indirect
 	github.com/kovidgoyal/go-parallel v1.1.1 // indirect
 	github.com/letsencrypt/challtestsrv v1.4.2 // indirect
 	github.com/parquet-go/bitpack v1.0.0 // indirect
 	github.com/parquet-go/jsonlite v1.0.0 // indirect
+	github.com/pquerna/cachecontrol v0.2.0 // indirect
 	github.com/tdewolff/parse/v2 v2.25.0 // indirect
 	github.com/twpayne/go-geom v1.6.1 // indirect
 )

@@ -19,7 +19,7 @@ type doc = map[string]any
 func encode(d doc) []byte {
 	const toot, gts = "http://joinmastodon.org/ns#", "https://gotosocial.org/ns#"
 	link := func(name string) doc { return doc{"@id": name, "@type": "@id"} }
-	whole := doc{"@context": []any{activitypub.Context, "https://w3id.org/security/v1", doc{
+	whole := doc{"@context": []any{activitypub.Context, activitypub.SecurityContext, doc{
 		"toot": toot, "gts": gts, "schema": "http://schema.org#",
 		"manuallyApprovesFollowers": "as:manuallyApprovesFollowers", "sensitive": "as:sensitive", "Hashtag": "as:Hashtag",
 		"alsoKnownAs": link("as:alsoKnownAs"), "movedTo": link("as:movedTo"),

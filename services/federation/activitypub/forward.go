@@ -51,7 +51,7 @@ func mayRedefine(context any, kind string) bool {
 	switch context := context.(type) {
 	case string:
 		return !slices.Contains([]string{
-			Context, "https://w3id.org/security/v1", "https://w3id.org/identity/v1", "https://w3id.org/security/data-integrity/v1", "https://w3id.org/security/data-integrity/v2",
+			Context, SecurityContext, "https://w3id.org/identity/v1", "https://w3id.org/security/data-integrity/v1", "https://w3id.org/security/data-integrity/v2",
 		}, context)
 	case map[string]any:
 		for name := range context {
