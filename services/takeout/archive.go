@@ -125,9 +125,7 @@ func qualified(o *activitypub.Object) func(href, label string) string {
 
 // archivedFile uploads a file of an archive. It returns the zero Media for one that it reports as skipped.
 func (im *importer) archivedFile(ctx context.Context, u *unpacked, path string, a activitypub.Attachment) (m social.Media, _ error) {
-	// Its URL has whatever prefix the server's storage has.
-	path = strings.TrimPrefix(path[max(strings.Index(path, "media_attachments/"), 0):], "/")
-	file, err := u.open(path)
+	file, err := u.openMedia(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		im.skip(typeFile, social.SkipMalformed, fmt.Sprintf("the archive lacks %.200q", path), im.line)
 		return m, nil

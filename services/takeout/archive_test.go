@@ -11,6 +11,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -92,6 +93,20 @@ func TestMastodonsArchiveIsImportedHoweverItWasPacked(t *testing.T) {
 		"zip from Windows":       w.zipped(files, func(name string) string { return strings.ReplaceAll("archive/"+name, "/", `\`) }),
 		"zip with unsafe names":  w.zipped(files, below("../../")),
 		"tar with absolute name": w.tarred(files, below("/home/ann/")),
+	}
+	const stored = "media_attachments/files/1/a.png"
+	for how, c := range map[string]struct{ entry, url string }{
+		"only the file has an absolute name": {"/home/mastodon/live/public/system/" + stored, stored},
+		"a bucket in the URL":                {stored, "/bucket/" + stored},
+		"other prefixes on each side":        {"./site/" + stored, "https://files.example/bucket/" + stored + "?1614592800"},
+		"another server's folders":           {"media/2021/a b.png", "https://old.example/files/2021/a%20b.png"},
+	} {
+		moved := with(with(files, c.entry, files[stored]), "other/"+path.Base(c.entry), "another file")
+		if c.entry != stored {
+			delete(moved, stored)
+		}
+		moved["outbox.json"] = strings.Replace(files["outbox.json"], "/system/"+stored, c.url, 1)
+		archives[how+", tar"], archives[how+", zip"] = w.tarred(moved, below("")), w.zipped(moved, below(""))
 	}
 	for how, outbox := range saved(files["outbox.json"]) {
 		archives["outbox "+how] = w.zipped(with(files, "outbox.json", outbox), below(""))

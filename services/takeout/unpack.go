@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/url"
 	"os"
 	"path"
 	"strings"
@@ -41,6 +42,7 @@ func formatOf(file *bufio.Reader) string {
 // Limits of an archive, against one that is made to fill the disk or the memory.
 const (
 	maxEntries      = 200_000
+	maxAlike        = 100 // files with the same name that are searched for the best match
 	maxZipDirectory = 48 << 20
 	// Its content may have expansion times its size, and freeBytes more, up to maxUnpacked.
 	expansion, freeBytes, maxUnpacked = 40, 64 << 20, 4 << 30
@@ -52,6 +54,7 @@ var errUnpacksTooLarge = social.Errorf(social.TooLarge, "the archive unpacks to 
 type unpacked struct {
 	temporary
 	files map[string]func() (io.ReadCloser, error) // by path
+	named map[string][]string                      // the paths, by their last elements
 	root  string                                   // the folder with the outbox, with its slash
 	left  int64                                    // the bytes that may still be read from files
 }
@@ -117,6 +120,7 @@ func (u *unpacked) read(r io.Reader, format string) error {
 		return fmt.Errorf("store an archive: %w", err)
 	}
 	u.files, u.left = map[string]func() (io.ReadCloser, error){}, min(freeBytes+expansion*file.Size(), maxUnpacked)
+	u.named = map[string][]string{}
 	switch format {
 	case formatZip:
 		err = u.listZip(file)
@@ -139,10 +143,18 @@ func (u *unpacked) read(r io.Reader, format string) error {
 
 // add lists a file. People repack archives on all systems.
 func (u *unpacked) add(name string, open func() (io.ReadCloser, error)) error {
-	if u.files[strings.TrimPrefix(path.Clean("/"+strings.ReplaceAll(name, `\`, "/")), "/")] = open; len(u.files) > maxEntries {
+	name = cleanPath(name)
+	if alike := u.named[path.Base(name)]; u.files[name] == nil && len(alike) < maxAlike {
+		u.named[path.Base(name)] = append(alike, name)
+	}
+	if u.files[name] = open; len(u.files) > maxEntries {
 		return fmt.Errorf("it has more than %d files", maxEntries)
 	}
 	return nil
+}
+
+func cleanPath(name string) string {
+	return strings.TrimPrefix(path.Clean("/"+strings.ReplaceAll(name, `\`, "/")), "/")
 }
 
 // zipFile limits the reads of a zip file while its directory is loaded.
@@ -207,7 +219,50 @@ func (u *unpacked) findRoot() error {
 
 // open opens a file by its path below the root. It fails with fs.ErrNotExist if there is none.
 func (u *unpacked) open(name string) (io.ReadCloser, error) {
-	open := u.files[u.root+name]
+	return u.openPath(u.root + name)
+}
+
+// openMedia opens the file to which a document refers by a path or a URL. That has the prefix under which the
+// server published its files, and the archive may have the one under which it stored them. So the file is the
+// one whose path ends most like it. It fails with fs.ErrNotExist unless there is exactly one.
+func (u *unpacked) openMedia(ref string) (io.ReadCloser, error) {
+	name := cleanPath(ref)
+	if parsed, err := url.Parse(ref); err == nil && len(u.named[path.Base(name)]) == 0 {
+		name = cleanPath(parsed.Path)
+	}
+	inStorage := name[max(strings.LastIndex(name, storageFolder), 0):]
+	if u.files[u.root+inStorage] != nil {
+		return u.open(inStorage)
+	}
+	best, most := "", 0
+	for _, candidate := range u.named[path.Base(name)] {
+		switch n := commonEnd(name, candidate); {
+		case strings.HasPrefix(inStorage, storageFolder) && !strings.HasSuffix(candidate, inStorage): // another attachment
+		case n > most:
+			best, most = candidate, n
+		case n == most:
+			best = ""
+		}
+	}
+	if best == "" {
+		return nil, fs.ErrNotExist
+	}
+	return u.openPath(best)
+}
+
+// storageFolder begins the part of an attachment's path that is the same for every kind of Mastodon's storage.
+const storageFolder = "media_attachments/"
+
+// commonEnd counts the elements with which two paths both end.
+func commonEnd(a, b string) (n int) {
+	for ; a != "." && path.Base(a) == path.Base(b); n++ {
+		a, b = path.Dir(a), path.Dir(b)
+	}
+	return n
+}
+
+func (u *unpacked) openPath(name string) (io.ReadCloser, error) {
+	open := u.files[name]
 	if open == nil {
 		return nil, fs.ErrNotExist
 	}
