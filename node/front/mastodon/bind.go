@@ -3,7 +3,6 @@ package mastodon
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -17,7 +16,9 @@ import (
 // Fields may be strings, booleans, integers, times and structs, and pointers to, maps and slices of
 // these. An absent or null parameter leaves its field unchanged, as does an empty one unless the
 // field is a string or a slice.
-func (c *call) bind(into any) error { return assign(reflect.ValueOf(into).Elem(), "", c.params) }
+func (c *call) bind(into any) error {
+	return assign(reflect.ValueOf(into).Elem(), "", &nested{members: c.params})
+}
 
 // text is bind for one string.
 func (c *call) text(name string) (text string, err error) {
@@ -34,7 +35,7 @@ func (c *call) param(name string) string {
 // scalar returns a single value as text. If a parameter is repeated, the last value wins.
 func scalar(value any) (string, bool) {
 	switch v := value.(type) {
-	case nil, params:
+	case nil, *nested:
 		return "", false
 	case []any:
 		if len(v) == 0 {
@@ -73,14 +74,14 @@ func assign(to reflect.Value, name string, value any) error {
 }
 
 func assignObject(to reflect.Value, name string, value any) error {
-	object, ok := value.(params)
+	object, ok := value.(*nested)
 	if !ok {
 		return social.InvalidField(name, "must be an object")
 	}
 	for i := range to.NumField() {
 		field := to.Type().Field(i)
 		key := field.Tag.Get("param")
-		inner, path := object[key], key
+		inner, path := object.members[key], key
 		switch {
 		case field.Anonymous:
 			inner, path = object, name
@@ -96,14 +97,14 @@ func assignObject(to reflect.Value, name string, value any) error {
 
 // assignMap accepts an object whose members are not known in advance.
 func assignMap(to reflect.Value, name string, value any) error {
-	object, ok := value.(params)
+	object, ok := value.(*nested)
 	if !ok {
 		return social.InvalidField(name, "must be an object")
 	}
 	to.Set(reflect.MakeMap(to.Type()))
-	for _, key := range slices.Sorted(maps.Keys(object)) {
+	for _, key := range object.keys {
 		element := reflect.New(to.Type().Elem()).Elem()
-		if err := assign(element, name+"["+key+"]", object[key]); err != nil {
+		if err := assign(element, name+"["+key+"]", object.members[key]); err != nil {
 			return err
 		}
 		to.SetMapIndex(reflect.ValueOf(key), element)
@@ -118,11 +119,8 @@ func assignList(to reflect.Value, name string, value any) error {
 	switch v := value.(type) {
 	case []any:
 		items = v
-	case params:
-		byNumber := func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }
-		for _, key := range slices.SortedFunc(maps.Keys(v), byNumber) {
-			items = append(items, v[key])
-		}
+	case *nested:
+		items = v.items(to.Type().Elem().Kind() == reflect.Struct)
 	default:
 		items = []any{v}
 	}
@@ -138,6 +136,22 @@ func assignList(to reflect.Value, name string, value any) error {
 		to.Set(reflect.Append(to, element))
 	}
 	return nil
+}
+
+// items returns the list for which an object stands. As in Mastodon, records keep the order in which they
+// were sent, whatever their keys, and an object with an id is itself the only record. Plain values, which
+// Mastodon does not accept in this form, are ordered by their indexes.
+func (n *nested) items(areRecords bool) (items []any) {
+	keys := n.keys
+	if _, hasID := n.members["id"]; areRecords && hasID {
+		return []any{n}
+	} else if !areRecords {
+		keys = slices.SortedFunc(slices.Values(keys), func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) })
+	}
+	for _, key := range keys {
+		items = append(items, n.members[key])
+	}
+	return items
 }
 
 func assignText(to reflect.Value, name, text string) error {

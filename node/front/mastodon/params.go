@@ -17,8 +17,21 @@ import (
 )
 
 // params are the parameters of a request, however they were sent, in the shape of decoded
-// JSON: values are nil, strings, booleans, json.Numbers, []any and map[string]any.
+// JSON: values are nil, strings, booleans, json.Numbers, []any and *nested.
 type params = map[string]any
+
+// nested is an object within the parameters. It may stand for a list, so the order of its members matters.
+type nested struct {
+	members params
+	keys    []string // in the order in which they were first sent
+}
+
+func (n *nested) set(key string, value any) {
+	if _, ok := n.members[key]; !ok {
+		n.keys = append(n.keys, key)
+	}
+	n.members[key] = value
+}
 
 // Limits of a query or form.
 const (
@@ -56,10 +69,36 @@ func malformed(detail string) error { return gateway.NewError(gateway.BadRequest
 func parseJSON(into params, body []byte) error {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.UseNumber()
-	if !utf8.Valid(body) || d.Decode(&into) != nil || d.InputOffset() != int64(len(body)) {
+	if !utf8.Valid(body) || body[0] != '{' || !json.Valid(body) {
 		return malformed("the body must be one JSON object in UTF-8, or a form")
 	}
+	if object, ok := readJSON(d).(*nested); ok {
+		maps.Copy(into, object.members)
+	}
 	return nil
+}
+
+// readJSON reads the next value of a valid document.
+func readJSON(d *json.Decoder) any {
+	token, _ := d.Token()
+	switch token {
+	case json.Delim('{'):
+		object := &nested{members: params{}}
+		for d.More() {
+			key, _ := readJSON(d).(string)
+			object.set(key, readJSON(d))
+		}
+		_, _ = d.Token()
+		return object
+	case json.Delim('['):
+		list := []any{}
+		for d.More() {
+			list = append(list, readJSON(d))
+		}
+		_, _ = d.Token()
+		return list
+	}
+	return token
 }
 
 // parseForm does not use url.ParseQuery, which loses the order that a[][b] depends on.
@@ -137,11 +176,11 @@ func insert(tree any, keys []string, value string) any {
 		return value
 	}
 	if len(keys) > 0 && keys[0] != "" {
-		object, ok := tree.(params)
+		object, ok := tree.(*nested)
 		if !ok {
-			object = params{}
+			object = &nested{members: params{}}
 		}
-		object[keys[0]] = insert(object[keys[0]], keys[1:], value)
+		object.set(keys[0], insert(object.members[keys[0]], keys[1:], value))
 		return object
 	}
 	list, ok := tree.([]any)
@@ -152,7 +191,7 @@ func insert(tree any, keys []string, value string) any {
 		return append(list, value)
 	}
 	if n := len(list); n > 0 {
-		if last, ok := list[n-1].(params); ok && last[keys[1]] == nil {
+		if last, ok := list[n-1].(*nested); ok && last.members[keys[1]] == nil {
 			insert(last, keys[1:], value)
 			return list
 		}
