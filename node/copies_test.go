@@ -34,6 +34,7 @@ var notCarried = map[string]map[string]string{
 		"post.repost_of": "reposts are copied as such", "post.entities": "follow from the text",
 		"post.missing_parent": "is about what has reached this community",
 		"post.card":           "is fetched from the link", "user.origin.emoji.category": "other servers send none", "post.origin.emoji.category": "other servers send none",
+		"post.media.remote_url": "members' files have none", "post.media.unavailable": "members' files never are",
 	},
 	"import": {
 		"user.id": "stays", "user.username": "stays", "user.created_at": "stays", "user.role": "is given by others", "user.standing": "is given by others",
@@ -43,7 +44,7 @@ var notCarried = map[string]map[string]string{
 		"post.poll.voters": "reported as skipped", "post.poll.options.votes": "reported as skipped",
 	},
 	"tables": {"post.poll.closed": "follows from ends_at", "post.media.thumbnail": "preview_url shows it", "user.origin.emoji": "only for display", "post.origin.emoji": "only for display",
-		"user.aliases": "only for other servers, to check a move"},
+		"user.aliases": "only for other servers, to check a move", "post.media.frame_rate": "only for playing"},
 	"export": {"user.origin": "only members export", "post.origin": "only members export"},
 }
 

@@ -28,6 +28,7 @@ func (n *Node) makeFederation(
 	n.federation = federation.New(federation.Config{
 		Rows: n.store, Users: accounts, Graph: relations, Rules: n.policy, Posts: postService, Emoji: func() *emoji.Set { return n.emoji.Current() },
 		Client: client, Secrets: n.secrets, Version: Version(), Steady: n.store.Steady, Cache: n.cache, Now: n.deps.Now, Log: n.log, Metrics: metrics,
+		Media:      func() federation.Media { return n.media },
 		Moderation: moderators, MaxInbox: n.cfg.MaxInFlight / 2,
 		Partitions: federation.Partitions{
 			Count: n.partitions, Index: n.store.ScanIndexHere, Leads: func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },

@@ -28,6 +28,7 @@ func (n *Node) startMedia(metrics prometheus.Registerer, rules *policy.Service) 
 			},
 		},
 	})
+	n.media = service
 	n.deps.Transport.Handle(protoMedia, func(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) { return service.Answer(request) })
 	n.parts.add("downloads of remote media", service.Close)
 	promauto.With(metrics).NewGaugeFunc(prometheus.GaugeOpts{

@@ -46,6 +46,7 @@ import (
 	"grapevine/services/jobs"
 	"grapevine/services/lists"
 	"grapevine/services/live"
+	"grapevine/services/media"
 	"grapevine/services/moderation"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/notify"
@@ -90,6 +91,7 @@ type Node struct {
 	blocks     *blocks.Store
 	files      *files.Service
 	emoji      *emoji.Service
+	media      *media.Service
 	fanout     *fanout.Worker
 	objects    *objects.Service
 	restoring  *restoring.Service

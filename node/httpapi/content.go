@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/services/media"
+	"grapevine/services/media/rendition"
 	"grapevine/services/social"
 )
 
@@ -20,7 +21,7 @@ func (a *api) contentRoutes() {
 	for _, t := range []string{"image/jpeg", "image/png", "image/gif", "image/webp", "video/mp4", "video/webm", "audio/mpeg", "audio/ogg", "audio/mp4", "audio/webm"} {
 		types[t] = &huma.MediaType{}
 	}
-	file := func(id, name, summary string) {
+	file := func(id, name, summary string, further ...*huma.Param) {
 		a.stream(visitorOrOperator, func(x *exchange) error { return a.loadFile(x, name) }, huma.Operation{
 			OperationID: id, Method: http.MethodGet, Path: "/v1/media/{id}/" + name, Tags: []string{"media"},
 			Summary: summary,
@@ -28,13 +29,15 @@ func (a *api) contentRoutes() {
 				"for an hour; shared caches only if it belongs to a public post or a profile. With a moderator's token, you can also download the " +
 				"originals and previews of suspended accounts, and deleted files while a report on their post is open.\n\n" +
 				"A members-only community requires a token or the signature that is in its members' URLs, and allows no shared caches.",
-			Parameters: []*huma.Param{mediaID(), {
+			Parameters: append([]*huma.Param{mediaID(), {
 				Name: media.SignatureParam, In: "query", Schema: &huma.Schema{Type: huma.TypeString}, Description: "Part of the URLs that a members-only community gives to its members.",
-			}},
+			}}, further...),
 			Responses: map[string]*huma.Response{"200": {Description: "The file.", Content: types}},
 		})
 	}
-	file("get-media-original", "original", "Download an image, video or audio file")
+	file("get-media-original", "original", "Download an image, video or audio file", &huma.Param{
+		Name: rendition.Param, In: "query", Schema: &huma.Schema{Type: huma.TypeBoolean}, Description: "For an image that Mastodon would refuse, return a smaller still image that it accepts.",
+	})
 	file("get-media-preview", "preview", "Download the preview of an image or video")
 	file("get-media-video", "video", "Download an animated GIF as an MP4 video")
 }
@@ -51,6 +54,9 @@ func (a *api) loadFile(x *exchange, name string) (err error) {
 	var c media.Content
 	if name == "video" {
 		c, err = a.Media.OpenVideo(ctx, id)
+	} else if name == "original" && x.r.URL.Query().Get(rendition.Param) == "true" {
+		c, err = a.Media.OpenRendition(ctx, id)
+		id += "-" + rendition.Param // for its ETag
 	} else if c, err = a.Media.Open(ctx, id, name == "preview"); social.KindOf(err) == social.NotFound && x.HasCredentials() {
 		c, err = a.inspectFile(ctx, x, name == "preview", err)
 		caching = "no-store"

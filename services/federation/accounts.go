@@ -221,10 +221,11 @@ func keysOf(o *activitypub.Object) map[string]string {
 	return keys
 }
 
-// originOf returns the origin of an actor or a post. Its page must be on the same server.
+// originOf returns the origin of an actor or a post. As on Mastodon, only a post may have its page on another
+// server, which bridges need. In a link aggregator, such a URL is what the post is about.
 func originOf(o *activitypub.Object) *social.Origin {
 	origin := &social.Origin{URI: o.ID, URL: o.ID, Domain: activitypub.Host(o.ID)}
-	if activitypub.SameOrigin(o.URL, o.ID) {
+	if activitypub.SameOrigin(o.URL, o.ID) || o.URL != "" && o.IsPost() && !o.Is("Page") {
 		origin.URL = o.URL
 	}
 	return origin

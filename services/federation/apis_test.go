@@ -191,7 +191,7 @@ func (w *neighbourhood) appsGetPollsAndMedia() {
 	w.answers(nil, status, "media_attachments.url", files+p.Media[0].ID+"/original", files+p.Media[1].ID+"/original")
 	w.answers(nil, status, "media_attachments.preview_url", files+p.Media[0].ID+"/preview", neighbourBase+"/headers/original/missing.png")
 	w.answers(nil, status, "media_attachments.meta.original.aspect") // apps divide by it
-	w.answers(nil, status, "media_attachments.remote_url", "<nil>", "<nil>")
+	w.answers(nil, status, "media_attachments.remote_url", "https://far.example/a.png", "https://far.example/b.mp4")
 }
 
 func (w *neighbourhood) limitedQuotesAwaitApproval(unlimited string) {

@@ -33,10 +33,11 @@ type Config struct {
 	Users *users.Service
 	Graph *graph.Service
 	Rules *policy.Service
-	// Posts, Emoji and Moderation are functions because those services are created later.
+	// Posts, Emoji, Media and Moderation are functions because those services are created later.
 	Moderation func() Moderation
 	Posts      func() *posts.Service
 	Emoji      func() *emoji.Set
+	Media      func() Media
 	Client     delivery.Client
 	Secrets    *secrets.Keyring
 	Version    string // of the program

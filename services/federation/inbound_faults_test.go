@@ -442,7 +442,7 @@ func (w *inboundWorld) remoteFilesAreFetchedOnDemandAndCheckedLikeUploads() {
 		return url
 	}
 	image := func(url string) inboundDoc {
-		return inboundDoc{"type": "Document", "mediaType": "image/png", "url": url, "name": "grapes"}
+		return inboundDoc{"type": "Document", "mediaType": "image/png", "url": url, "name": "grapes", "width": 8, "height": 8}
 	}
 	good, avatar := file(fediverse.Content("text/html", picture)), file(fediverse.Content("image/png", picture))
 	far.Publish(inboundWith(far.Actor, "icon", image(avatar)))

@@ -35,7 +35,7 @@ const fetchAttempts = 6
 // isFetch reports whether a job only fetches what is nice to have.
 func isFetch(j job) bool {
 	switch j.Kind {
-	case schema.FetchPost, schema.FetchThread, schema.FetchProfile, schema.FetchOutbox, schema.FetchFollowers, schema.SendMentions, schema.CheckMove:
+	case schema.FetchMedia, schema.FetchPost, schema.FetchThread, schema.FetchProfile, schema.FetchOutbox, schema.FetchFollowers, schema.SendMentions, schema.CheckMove:
 		return true
 	}
 	return false
@@ -105,6 +105,8 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 	switch j.Kind {
 	case schema.CheckMove:
 		return c.applyMove(ctx, actor, j.Subject, false)
+	case schema.FetchMedia:
+		return c.examineFiles(ctx, j.Subject)
 	case schema.SendReport:
 		return c.sendReport(ctx, actor, j)
 	case schema.ReleasePost:

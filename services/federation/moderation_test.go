@@ -141,11 +141,11 @@ func (w *inboundWorld) aRuleForTheDomainOfAddressesCoversTheirHost() {
 	w.Equal("{0 0}", w.server(a.Host).ServerFollows)
 }
 
-// pictured returns a new post with a picture that its server has.
+// pictured returns a new post with a picture that its server has. It is fetched only when it is shown.
 func pictured(a *fediverse.Account, picture []byte) (note inboundDoc, url string) {
 	url = a.NewID()
 	a.Handle(url, fediverse.Content("image/png", picture))
-	return inboundWith(a.Note("look"), "attachment", inboundDoc{"type": "Image", "url": url}), url
+	return inboundWith(a.Note("look"), "attachment", inboundDoc{"type": "Image", "mediaType": "image/png", "width": 8, "height": 8, "url": url}), url
 }
 
 func (w *inboundWorld) refusedMediaAreNeitherFetchedNorShown() {

@@ -76,7 +76,7 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 			return r.Post, err
 		}
 	}
-	p, err := c.posts.Receive(ctx, r)
+	p, err := c.receiveWithFiles(ctx, r)
 	if err != nil {
 		return p, err
 	}

@@ -59,12 +59,3 @@ func (c community) html(accounts []social.User) text.HTML {
 		return c.profileURL(e.Username)
 	}}
 }
-
-// emojiTags returns the tags for the custom emoji in some texts.
-func (c community) emojiTags(texts ...string) []doc {
-	tags := []doc{}
-	for _, e := range c.cfg.Emoji().In(texts...) {
-		tags = append(tags, doc{"id": c.base + e.URL, "type": "Emoji", "name": ":" + e.Shortcode + ":", "icon": doc{"type": "Image", "url": c.base + e.URL}})
-	}
-	return tags
-}

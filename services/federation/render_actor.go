@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/media/rendition"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
@@ -61,10 +62,10 @@ func (c community) actor(ctx context.Context, u social.User) (doc, error) {
 	}
 	d["name"], d["summary"], d["published"] = u.DisplayName, html.Paragraphs(u.Bio, text.Entities(u.Bio)), timestamp(u.CreatedAt)
 	d["followers"], d["following"], d["featured"] = c.followersURI(u.ID), c.actorURI(u.ID)+"/following", c.featuredURI(u.ID)
-	d["discoverable"], d["indexable"], d["attachment"], d["tag"] = u.Discoverable(), u.Indexable(), fields, c.emojiTags(texts...)
+	d["discoverable"], d["indexable"], d["attachment"], d["tag"] = u.Discoverable(), u.Indexable(), fields, c.emojiTags(ctx, texts...)
 	for name, picture := range map[string]string{"icon": u.Avatar, "image": u.Header} {
 		if social.MediaOf(picture) != "" {
-			picture = c.base + picture
+			picture = c.fittedURLs(ctx, rendition.Profile, picture)[0]
 		}
 		if activitypub.Host(picture) != "" {
 			d[name] = doc{"type": "Image", "url": picture}

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/crdt/hlc"
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
 
@@ -72,7 +73,7 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 	if err != nil {
 		return nil, err
 	}
-	names, tags, uris := map[string]string{}, c.emojiTags(p.Texts()...), []string(nil)
+	names, tags, uris := map[string]string{}, c.emojiTags(ctx, p.Texts()...), []string(nil)
 	for _, u := range accounts {
 		if names[u.ID] = u.Username; slices.Contains(addressed, u.ID) {
 			name := "@" + u.Username
@@ -93,10 +94,11 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 		entities[i].Username = names[e.User]
 	}
 	id, html := c.postURI(p.ID), c.html(accounts)
-	content := html.Paragraphs(p.Text, entities)
+	attachments, originals := c.attachments(ctx, p)
+	content := html.Paragraphs(p.Text, entities) + html.Paragraphs(originals, text.Entities(originals))
 	d := doc{
 		"id": id, "type": "Note", "attributedTo": c.actorURI(p.Author), "url": c.profileURL(names[p.Author]) + "/" + p.ID, "published": timestamp(p.CreatedAt),
-		"sensitive": p.Sensitive || p.ContentWarning != "", "tag": tags, "attachment": c.attachments(p), "interactionPolicy": c.interactionPolicy(p),
+		"sensitive": p.Sensitive || p.ContentWarning != "", "tag": tags, "attachment": attachments, "interactionPolicy": c.interactionPolicy(p),
 		"replies": doc{"id": id + "/replies", "type": "Collection", "first": id + "/replies?page=first"},
 	}
 	d["to"], d["cc"] = c.address(p, uris)
@@ -142,23 +144,6 @@ func (c community) interactionPolicy(p social.Post) doc {
 		allowed = c.followersURI(p.Author)
 	}
 	return doc{"canQuote": doc{"automaticApproval": []string{allowed}}}
-}
-
-func (c community) attachments(p social.Post) []doc {
-	all := []doc{}
-	for _, m := range p.Media {
-		a := doc{"type": "Document", "mediaType": m.Type, "url": c.base + m.URL}
-		for name, value := range (doc{"name": m.Description, "blurhash": m.BlurHash, "width": m.Width, "height": m.Height}) {
-			if value != "" && value != 0 {
-				a[name] = value
-			}
-		}
-		if m.Focus != nil {
-			a["focalPoint"] = []float64{m.Focus.X, m.Focus.Y}
-		}
-		all = append(all, a)
-	}
-	return all
 }
 
 // addPoll turns the document of a post with a poll into a Question, with the current votes.

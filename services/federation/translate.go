@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -16,13 +15,15 @@ import (
 // Limits of a remote post. Those of texts are in bytes.
 const (
 	maxText, maxExcerpt, maxWarning = 24_000, 600, 2000
-	maxFiles                        = 8
 	// maxEditAhead is how far in the future an edit may be dated. A later one would outrank all real ones.
 	maxEditAhead = 24 * time.Hour
 )
 
 // translate sets the content of a post.
 func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author account, m mentions) {
+	if !o.Is("Page") && c.admit(o.URL) != nil { // it must not pass for one of our pages
+		o.URL = ""
+	}
 	r.Origin, r.CreatedAt, r.Sensitive, r.QuotePolicy = originOf(o), o.Published, o.Sensitive, o.QuotePolicy(author.Followers)
 	if o.Updated.After(o.Published) && o.Updated.Before(c.cfg.Now().Add(maxEditAhead)) {
 		r.EditedAt = &o.Updated
@@ -48,7 +49,7 @@ func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author 
 		}
 		return ""
 	}})
-	if o.Poll != nil && r.Poll == nil {
+	if o.Poll != nil && r.Poll == nil || o.MayBeCut() {
 		links = append(links, r.Origin.URL)
 	}
 	if r.Quote == "" && o.Quote.Of != "" && !strings.Contains(o.Content, "quote-inline") {
@@ -127,48 +128,6 @@ func missingHashtags(s string, tags []activitypub.Tag) string {
 		}
 	}
 	return strings.Join(missing, " ")
-}
-
-// filesOf returns the images, video and audio of a post, and the URLs of its other attachments.
-func filesOf(o *activitypub.Object, author string) (files []schema.RemoteFile, links []string) {
-	attachments := o.Attachments
-	if picture := cmp.Or(o.Image.URL, o.Icon.URL); !o.IsNote() && picture != "" && !slices.ContainsFunc(attachments, isFile) {
-		attachments = append([]activitypub.Attachment{{Type: "Image", URL: picture}}, attachments...)
-	}
-	for _, a := range attachments {
-		m := social.Media{Type: mediaTypeOf(a), Width: a.Width, Height: a.Height, Description: shorten(activitypub.Line(a.Name), 4*social.MaxDescription)}
-		if len(a.BlurHash) >= 6 && !strings.ContainsFunc(a.BlurHash, func(r rune) bool { return r <= '"' || r > '~' }) {
-			m.BlurHash = a.BlurHash
-		}
-		if len(a.Focus) == 2 && (social.Focus{X: a.Focus[0], Y: a.Focus[1]}).Check() == nil {
-			m.Focus = &social.Focus{X: a.Focus[0], Y: a.Focus[1]}
-		}
-		switch {
-		case a.URL == "" || slices.ContainsFunc(files, func(f schema.RemoteFile) bool { return f.Source == a.URL }):
-		case len(files) == maxFiles && m.Type != "" && !o.IsNote(): // its page has them
-		case m.Type == "" || len(files) == maxFiles:
-			links = append(links, a.URL)
-		default:
-			files = append(files, schema.NewRemoteFile(author, o.ID, a.URL, m))
-		}
-	}
-	return files, links
-}
-
-func isFile(a activitypub.Attachment) bool { return mediaTypeOf(a) != "" }
-
-// mediaTypeOf returns what an attachment claims to be, or "" unless that is an image, video or audio. Its
-// content is checked when it is fetched.
-func mediaTypeOf(a activitypub.Attachment) string {
-	kind, subtype, _ := strings.Cut(strings.ToLower(a.MediaType), "/")
-	fallback := map[string]string{"image": "image/jpeg", "video": "video/mp4", "audio": "audio/mpeg"}
-	switch {
-	case strings.HasPrefix(subtype, "svg"):
-		return ""
-	case fallback[kind] != "" && shortcode.MatchString(subtype):
-		return kind + "/" + subtype
-	}
-	return cmp.Or(fallback[kind], fallback[strings.ToLower(a.Type)])
 }
 
 // pollOf translates a poll. It returns nil if there is none, or if it has more options than polls here can have.

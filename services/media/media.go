@@ -163,6 +163,7 @@ const (
 	original version = iota
 	preview
 	video
+	fitted // the original, or its rendition; not stored
 )
 
 // within returns the place and the type of a version in the content of a file.
@@ -208,28 +209,35 @@ func (s *Service) openShown(ctx context.Context, id string, v version) (Content,
 	if err != nil {
 		return Content{}, err
 	}
-	hidden, public := s.audience(ctx, m)
-	if hidden {
-		return Content{}, none(id)
+	var c Content
+	hidden, public, post := s.audience(ctx, m)
+	switch {
+	case hidden:
+		err = none(id)
+	case v == fitted:
+		c, err = s.openRendition(ctx, m)
+	case m.Source != "":
+		c, err = s.openRemote(ctx, m, v, post)
+	default:
+		c, err = s.open(ctx, m, v)
 	}
-	c, err := s.open(ctx, m, v)
 	c.Public = public
 	return c, err
 }
 
 // audience reports whether m's owner is hidden, and whether m is public. Both are false if that
-// cannot be read.
-func (s *Service) audience(ctx context.Context, m schema.Medium) (hidden, public bool) {
+// cannot be read. It also returns the post that has m, or the zero post.
+func (s *Service) audience(ctx context.Context, m schema.Medium) (hidden, public bool, p social.Post) {
 	rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.User(m.Owner), schema.Post(cmp.Or(m.UsedBy, m.Owner))})
 	if err != nil {
-		return false, false
+		return false, false, p
 	}
 	standing := schema.StandingOf(rows[0])
 	if m.UsedBy == m.Owner || !rows[1].Exists() {
-		return standing.Hidden(), m.UsedBy == m.Owner
+		return standing.Hidden(), m.UsedBy == m.Owner, p
 	}
-	p, err := schema.DecodePost(m.UsedBy, rows[1])
-	return standing.Hidden(), err == nil && p.Visibility == social.Public && standing == ""
+	p, err = schema.DecodePost(m.UsedBy, rows[1])
+	return standing.Hidden(), err == nil && p.Visibility == social.Public && standing == "", p
 }
 
 // Inspect is Open for moderators: it also opens the files of hidden accounts.
@@ -243,7 +251,7 @@ func (s *Service) Inspect(ctx context.Context, id string, preview bool) (Content
 
 func (s *Service) open(ctx context.Context, m schema.Medium, v version) (Content, error) {
 	if m.Source != "" {
-		return s.openRemote(ctx, m, v)
+		return s.openRemote(ctx, m, v, social.Post{})
 	}
 	from, size, kind := v.within(m)
 	if size == 0 && v != original {

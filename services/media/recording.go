@@ -41,11 +41,45 @@ func (s *Service) storeRecording(ctx context.Context, m schema.Medium, detected 
 	}
 	m.Type, m.Size, m.Width, m.Height = typeByTracks(kind, info), size, info.Width, info.Height
 	m.Duration = float64(info.Duration.Round(time.Millisecond).Milliseconds()) / 1000
-	m.Silent = info.Video && !info.Audio
+	m.Silent, m.FrameRate = info.Video && !info.Audio, info.FrameRate
 	preview := s.videoPreview(ctx, m, file)
 	m.BlurHash, m.PreviewType, m.PreviewSize = preview.BlurHash, preview.Type, int64(len(preview.Data))
 	content := recordings.Blank(io.NewSectionReader(file, 0, size), dataTracks)
 	return add(ctx, m, io.MultiReader(content, bytes.NewReader(preview.Data)))
+}
+
+// maxProbeReads is enough for the headers of an MP4 file, but not for reading through a long video.
+const maxProbeReads = 64
+
+// FrameRate measures an uploaded video. It returns 0 if that fails, or would take long.
+func (s *Service) FrameRate(ctx context.Context, id string) float64 {
+	m, err := s.find(ctx, id)
+	if err != nil {
+		return 0
+	}
+	content, err := s.open(ctx, m, original)
+	if err != nil {
+		return 0
+	}
+	defer content.Close()
+	info, err := recordings.Probe(m.Type, &fewReads{content, maxProbeReads})
+	if err != nil {
+		return 0
+	}
+	return info.FrameRate
+}
+
+// fewReads fails after a number of reads.
+type fewReads struct {
+	io.ReadSeeker
+	left int
+}
+
+func (r *fewReads) Read(b []byte) (int, error) {
+	if r.left--; r.left < 0 {
+		return 0, errors.New("media: too many reads")
+	}
+	return r.ReadSeeker.Read(b)
 }
 
 // typeByTracks returns the media type of a recording in the container of kind.

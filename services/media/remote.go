@@ -14,7 +14,7 @@ import (
 	"grapevine/store"
 )
 
-// A file of another server has a row without content. The first request for it downloads a copy, so readers
+// A file of another server has a row without content. The first request for it, or its examination, downloads a copy, so readers
 // never contact that server. One node caches the copy, the first reachable owner of the row, and the others
 // read it from there. It is not replicated or backed up.
 
@@ -48,6 +48,7 @@ type pieceRequest struct {
 type pieceReply struct {
 	Medium      schema.Medium
 	Downloading bool        `json:",omitempty"`
+	Unfit       bool        `json:",omitempty"`
 	Kind        social.Kind `json:",omitempty"`
 	Error       string      `json:",omitempty"`
 }
@@ -60,7 +61,7 @@ func (s *Service) Answer(request []byte) ([]byte, error) {
 		return nil, errors.New("media: malformed request")
 	}
 	f, err := s.cached(r.remoteFile)
-	reply := pieceReply{Medium: f.Medium, Downloading: errors.Is(err, errDownloading)}
+	reply := pieceReply{Medium: f.Medium, Downloading: errors.Is(err, errDownloading), Unfit: errors.Is(err, errUnfit)}
 	if failure, ok := errors.AsType[*social.Error](err); ok {
 		reply.Kind, reply.Error = failure.Kind, failure.Detail
 	} else if err != nil && !reply.Downloading {
@@ -90,6 +91,8 @@ func (s *Service) ask(ctx context.Context, node string, r pieceRequest) (schema.
 		err = errNoAnswer
 	case reply.Downloading:
 		err = errDownloading
+	case reply.Unfit:
+		err = unfit(r.Source)
 	case reply.Error != "":
 		err = &social.Error{Kind: reply.Kind, Detail: reply.Error}
 	}
@@ -132,35 +135,40 @@ func (s *Service) openOn(ctx context.Context, node string, f remoteFile) (cached
 	return cachedFile{m, io.NewSectionReader(content, 0, contentSize(m)), io.NopCloser(nil)}, err
 }
 
-// openCopy opens the copy of a remote file, and waits for its download if there is none.
-func (s *Service) openCopy(ctx context.Context, m schema.Medium) (copied cachedFile, err error) {
-	if s.cfg.Remote.Fetch == nil || s.cfg.Remote.Refuses(ctx, m.Owner, m.Source) {
-		return copied, none(m.ID)
+// opener returns a function that opens the copy of a remote file. While there is none, that returns errDownloading.
+func (s *Service) opener(ctx context.Context, f remoteFile) func() (cachedFile, error) {
+	if s.cfg.Remote.Fetch == nil || s.cfg.Remote.Refuses(ctx, f.Owner, f.Source) {
+		return func() (cachedFile, error) { return cachedFile{}, none(f.ID) }
 	}
-	f, holders := remoteFile{m.ID, m.Owner, m.Source}, s.cfg.Remote.Holders(schema.File(m.ID).Slot)
-	for pause := 5 * time.Millisecond; ; pause = min(pause*3/2, 250*time.Millisecond) {
-		for err = errNoAnswer; len(holders) > 0; holders = holders[1:] {
-			if copied, err = s.openOn(ctx, holders[0], f); !errors.Is(err, errNoAnswer) || ctx.Err() != nil {
-				break
+	holders := s.cfg.Remote.Holders(schema.File(f.ID).Slot)
+	return func() (cachedFile, error) {
+		for ; len(holders) > 0; holders = holders[1:] {
+			if copied, err := s.openOn(ctx, holders[0], f); !errors.Is(err, errNoAnswer) || ctx.Err() != nil {
+				return copied, err
 			}
 		}
-		if len(holders) == 0 {
-			copied, err = s.cached(f)
-		}
-		if !errors.Is(err, errDownloading) {
-			return copied, err
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return copied, ctx.Err()
-		}
+		return s.cached(f)
 	}
 }
 
-// openRemote opens a version of a remote file. A small image is its own preview.
-func (s *Service) openRemote(ctx context.Context, m schema.Medium, v version) (Content, error) {
+// openCopy opens the copy of a remote file, and waits for its download if there is none.
+func (s *Service) openCopy(ctx context.Context, m schema.Medium) (cachedFile, error) {
+	return await(ctx, s.opener(ctx, remoteFile{ID: m.Copy, Owner: m.Owner, Source: m.Source}))
+}
+
+// openRemote opens a version of a remote file. A small image is its own preview. If the file is not what
+// post says, which may be zero, that is corrected.
+func (s *Service) openRemote(ctx context.Context, m schema.Medium, v version, post social.Post) (Content, error) {
+	at := indexOf(post, m.ID)
+	if at >= 0 && post.Media[at].Unavailable {
+		return Content{}, unfit(m.Source)
+	}
 	copied, err := s.openCopy(ctx, m)
+	if found, ok := findingOf(copied, err); ok && at >= 0 && contradicts(found, post.Media[at]) {
+		recording, cancel := context.WithTimeout(ctx, recordTimeout)
+		defer cancel()
+		_ = s.record(recording, m, found) // the next reader tries again
+	}
 	if err != nil {
 		return Content{}, err
 	}

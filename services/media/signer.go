@@ -79,7 +79,7 @@ func holdsURL(name string) bool {
 	case "url", "avatar", "avatar_static", "header", "header_static", "image", "media", "picture", "thumbnail":
 		return true
 	}
-	return strings.HasSuffix(name, "_url")
+	return strings.HasSuffix(name, "_url") && name != "remote_url" // another server chooses that
 }
 
 // isOpaque reports whether a JSON member of this name holds a client's own JSON, as those of a job do.

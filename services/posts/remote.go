@@ -138,7 +138,7 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 		fields = append(fields, schema.Time(schema.FieldImported, now))
 	}
 	ms := append(creation(p, p.ReplyToAuthor).Mutations, schema.PostAlias(p))
-	ms[0].Fields = append(ms[0].Fields, fields...)
+	ms[0].Fields = slices.Concat(ms[0].Fields, fields, schema.FindingFields(p.Media))
 	ms[1].If = store.IfAbsent // its author post row: after Forget, fan-out may still be removing it
 	if p.Visibility == social.Public {
 		ms = append(ms, store.Mutation{Key: schema.RemotePublic(p.ID), Op: store.Put})
@@ -155,7 +155,7 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 func (r *RemotePost) setID(id string) {
 	r.ID, r.Files, r.Media = id, slices.Clone(r.Files), nil
 	for i, f := range r.Files {
-		r.Files[i] = schema.NewRemoteFile(r.Author, id, f.Source, f.Media)
+		r.Files[i] = f.In(r.Author, id)
 		r.Media = append(r.Media, r.Files[i].Media)
 	}
 }

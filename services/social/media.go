@@ -19,6 +19,10 @@ type Media struct {
 	Thumbnail *Thumbnail `json:"thumbnail,omitempty" doc:"The preview that the uploader chose, for video or audio."`
 	Silent    bool       `json:"silent,omitempty" doc:"Set for a video without an audio track."`
 	VideoURL  string     `json:"video_url,omitempty" doc:"For an animated GIF: the path of the same animation as an MP4 video. Absent if the GIF is very large."`
+	FrameRate float64    `json:"frame_rate,omitempty" doc:"Of a video: its average number of frames a second, if that is known."`
+
+	RemoteURL   string `json:"remote_url,omitempty" doc:"For a file of another server: where people can open it there. Offer it as a link, and do not load it unasked. Until the file has been fetched, its size is 0, and its type and dimensions are what that server claims."`
+	Unavailable bool   `json:"unavailable,omitempty" doc:"Set for a file of another server that is too large or has an unsupported format. Show a link to remote_url instead."`
 }
 
 // Focus is a point of an image.

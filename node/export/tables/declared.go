@@ -118,7 +118,7 @@ var all = []*Table{
 			{Name: "id", Kind: Text},
 			{Name: "position", Kind: Integer, Doc: "From 0."},
 			{Name: "type", Kind: Text, Doc: "The media type, such as image/jpeg."},
-			{Name: "size", Kind: Integer, Doc: "In bytes. 0 for a file of another server."},
+			{Name: "size", Kind: Integer, Doc: "In bytes. May be 0 for a file of another server."},
 			{Name: "width", Kind: Integer, Optional: true, Doc: "In pixels, for an image or video."},
 			{Name: "height", Kind: Integer, Optional: true},
 			{Name: "url", Kind: Text, Doc: "A path on any node."},

@@ -195,6 +195,7 @@ func readRemotePosts(p *tab, bo remoteAccount) {
 	p.shows(".post .text", ":pot:") // the community's own emoji do not apply
 	p.until(`[...document.querySelectorAll('.post .text img.emoji')].filter(i => i.naturalWidth).length === 2`)
 	p.until(`document.querySelector('.picture img').naturalWidth > 0 && [...document.querySelectorAll('.media > *')].every(n => n.offsetHeight > 100)`)
+	p.shows(`.media .elsewhere[href$="/gone.png"]`, "Open it on "+farHost)
 	for _, choice := range []int{0, 2} {
 		p.click(fmt.Sprintf(`[data-choice="%d"]`, choice))
 	}
@@ -206,9 +207,7 @@ func readRemotePosts(p *tab, bo remoteAccount) {
 	p.click(".post .when")
 	p.visible(fmt.Sprintf(`.post.focus .note [href=%q]`, poll["id"]))
 	p.screenshot("remote-post", 360, 800)
-	if slices.Contains(bo.Fetched(), "https://"+farHost+"/film.mp4") {
-		p.t.Error("a video was downloaded before anyone played it")
-	}
+	p.until(`document.querySelector('.media video').preload === 'none'`)
 }
 
 func writeToAddresses(p *tab, ada *account, bo remoteAccount) {

@@ -67,10 +67,12 @@ func (c *call) attachments(media []social.Media) []attachment {
 // attachment renders media. Its URLs need no token: only viewers who may see the post learn them.
 func (c *call) attachment(m social.Media) attachment {
 	kind, _, _ := strings.Cut(m.Type, "/")
-	a := attachment{ID: m.ID, Type: kind, URL: c.base + m.URL, Description: nullable(m.Description), BlurHash: nullable(m.BlurHash)}
+	a := attachment{ID: m.ID, Type: kind, URL: c.base + m.URL, Description: nullable(m.Description), BlurHash: nullable(m.BlurHash), RemoteURL: nullable(m.RemoteURL)}
 	a.Meta.Original = dimensionsOf(m.Width, m.Height)
 	a.Meta.Original.Duration, a.Meta.Duration, a.Meta.Focus = m.Duration, m.Duration, m.Focus
 	switch {
+	case m.Unavailable: // apps then show a link to remote_url
+		a.Type = "unknown"
 	case m.PreviewURL != "":
 		width, height := m.Width, m.Height
 		if t := m.Thumbnail; t != nil {
@@ -127,7 +129,8 @@ func mediaChanges(all []mediaAttributes, attached []string) (map[string]social.M
 			return nil, err
 		}
 		if slices.Contains(attached, in.ID) {
-			changes[in.ID] = change
+			earlier := changes[in.ID]
+			changes[in.ID] = social.MediaChange{Description: cmp.Or(change.Description, earlier.Description), Focus: cmp.Or(change.Focus, earlier.Focus)}
 		}
 	}
 	return changes, nil

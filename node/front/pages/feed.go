@@ -92,7 +92,7 @@ func (v *visit) item(p *post) (item, error) {
 	}
 	if p.Warning == nil {
 		it.Categories = p.Tags
-		if len(p.Media) > 0 {
+		if len(p.Media) > 0 && !p.Media[0].Unavailable {
 			it.Enclosure = &enclosure{v.base + p.Media[0].URL, p.Media[0].Size, p.Media[0].Type}
 		}
 	}

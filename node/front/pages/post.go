@@ -3,6 +3,7 @@ package pages
 import (
 	"cmp"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -189,7 +190,19 @@ func (v *visit) results(p *social.Poll, from *social.Origin) *results {
 // attachment is a file of a post.
 type attachment struct {
 	social.Media
-	Kind string // image, video or audio
+	Kind string // image, video or audio; "" if it cannot be shown
+}
+
+// Source returns the host at which the file of another server is opened.
+func (a attachment) Source() string { return hostOf(a.RemoteURL) }
+
+// hostOf returns the host of a URL, for a link that says where it goes.
+func hostOf(link string) string {
+	u, err := url.Parse(link)
+	if err != nil {
+		return link
+	}
+	return u.Host
 }
 
 // OneLine returns the description without line breaks.
@@ -200,6 +213,9 @@ func (p *post) Attachments() []attachment {
 	all := make([]attachment, len(p.Media))
 	for i, m := range p.Media {
 		kind, _, _ := strings.Cut(m.Type, "/")
+		if m.Unavailable {
+			kind = ""
+		}
 		all[i] = attachment{m, kind}
 	}
 	return all

@@ -58,6 +58,7 @@ type templates map[string]*template.Template
 func parseTemplates() templates {
 	shared := template.Must(template.New("").Funcs(template.FuncMap{
 		"count":    count,
+		"host":     hostOf,
 		"datetime": func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
 		"date":     func(t time.Time, layout string) string { return t.UTC().Format(layout) },
 	}).ParseFS(embedded, "templates/layout.html", "templates/post.html"))

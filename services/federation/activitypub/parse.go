@@ -10,20 +10,23 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // Limits of what is read from a document. Texts are cut at these sizes in bytes, and lists at these lengths.
 const (
-	maxContent     = 64 << 10
-	maxText        = 6 << 10
-	maxName        = 400
-	maxList        = 100
-	maxAttachments = 16
-	maxKeys        = 4
-	maxLinks       = 25
-	maxNesting     = 3 // as in a collection, its page, an activity and its post
-	maxNumber      = 1 << 30
+	maxContent = 64 << 10
+	maxText    = 6 << 10
+	maxName    = 400
+	maxList    = 100
+	maxKeys    = 4
+	maxLinks   = 25
+	maxNesting = 3 // as in a collection, its page, an activity and its post
+	maxNumber  = 1 << 30
 )
+
+// MaxAttachments is the maximum number of attachments that are read.
+const MaxAttachments = 16
 
 // maxValues limits the JSON values in a document, since each may take a thousand times its size in memory.
 const maxValues = 20_000
@@ -195,7 +198,7 @@ func (n node) object(depth int) *Object {
 	o.Icon, o.Image = n.picture("icon"), n.picture("image")
 	o.Quoting, o.Quoted = n.link("interactingObject"), n.link("interactionTarget")
 	for _, a := range n.nodes("attachment") {
-		if len(o.Attachments) < maxAttachments {
+		if len(o.Attachments) < MaxAttachments {
 			o.Attachments = append(o.Attachments, a.attachment())
 		}
 	}
@@ -209,14 +212,25 @@ func (n node) object(depth int) *Object {
 	return o
 }
 
-// page returns the URL of an object's web page.
-func (n node) page() string {
+// MayBeCut reports whether an object's content has reached the limit of what is read.
+func (o *Object) MayBeCut() bool { return len(o.Content) > maxContent-utf8.UTFMax }
+
+// page returns the URL of an object's web page: a link to HTML, or else one without a type.
+func (n node) page() (untyped string) {
 	for _, link := range n.nodes("url") {
-		if kind := link.text("mediaType", maxName); kind == "" || kind == "text/html" {
+		switch kind := link.mediaType(); {
+		case strings.HasPrefix(kind, "text/html") && link.url() != "":
 			return link.url()
+		case kind == "":
+			untyped = cmp.Or(untyped, link.url())
 		}
 	}
-	return ""
+	return untyped
+}
+
+// mediaType returns the type of a file or a link. Some servers use the name from a draft of the standard.
+func (n node) mediaType() string {
+	return cmp.Or(n.text("mediaType", maxName), n.text("mimeType", maxName))
 }
 
 // picture returns the widest of the sizes in a property.
@@ -252,7 +266,7 @@ func (n node) group() string {
 func (n node) attachment() Attachment {
 	file := n.node("url")
 	a := Attachment{
-		Type: n.kind(), URL: cmp.Or(file.url(), n.url()), MediaType: cmp.Or(n.text("mediaType", maxName), file.text("mediaType", maxName)),
+		Type: n.kind(), URL: cmp.Or(file.url(), n.url()), MediaType: cmp.Or(n.mediaType(), file.mediaType()),
 		Name: cmp.Or(n.text("summary", maxText), n.text("name", maxText)), Value: n.text("value", maxText),
 		Width: n.number("width"), Height: n.number("height"), BlurHash: n.text("blurhash", maxName),
 	}

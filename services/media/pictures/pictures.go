@@ -7,6 +7,7 @@ package pictures
 
 import (
 	"bytes"
+	"cmp"
 	"compress/zlib"
 	"context"
 	"encoding/binary"
@@ -14,6 +15,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"image"
+	"image/draw"
 	"image/jpeg"
 	"image/png"
 	"io"
@@ -40,6 +42,7 @@ const PreviewSide = 800
 const (
 	quality        = 92 // for a JPEG that had to be rotated or converted
 	previewQuality = 80
+	reducedQuality = 85
 	// smallBytes is the file size up to which an image within the preview dimensions needs no
 	// preview.
 	smallBytes = 256 << 10
@@ -96,6 +99,32 @@ func (s *Processor) Prepare(ctx context.Context, kind string, file io.ReadSeeker
 	if kind == HEIC || kind == AVIF {
 		return s.prepareHEIF(ctx, kind, file, side)
 	}
+	return s.load(ctx, kind, file, func(data []byte) (Picture, error) { return prepare(kind, data, side) })
+}
+
+// Reduce returns a prepared image as a still JPEG or PNG of at most side pixels each way. A JPEG gets
+// a white background. It waits for its turn as Prepare does.
+func (s *Processor) Reduce(ctx context.Context, kind string, file io.ReadSeeker, to string, side int) (Picture, error) {
+	return s.load(ctx, kind, file, func(data []byte) (p Picture, _ error) {
+		m, err := formats[kind].decode(data)
+		c := clean(kind, data)
+		if err != nil || c == nil {
+			return p, unreadable(cmp.Or(err, io.ErrUnexpectedEOF))
+		}
+		if m = shrink(m, side); to == JPEG && !isOpaque(m) {
+			flat := image.NewRGBA(m.Bounds())
+			draw.Draw(flat, flat.Rect, image.White, image.Point{}, draw.Src)
+			draw.Draw(flat, flat.Rect, m, flat.Rect.Min, draw.Over)
+			m = flat
+		}
+		p.Width, p.Height = m.Bounds().Dx(), m.Bounds().Dy()
+		p.Data, p.Type, err = encode(m, c.space, to == PNG, reducedQuality)
+		return p, err
+	})
+}
+
+// load passes the content of an image to use, once there is memory to decode it.
+func (s *Processor) load(ctx context.Context, kind string, file io.ReadSeeker, use func([]byte) (Picture, error)) (Picture, error) {
 	m, err := measure(kind, file)
 	if err != nil {
 		return Picture{}, unreadable(err)
@@ -115,7 +144,7 @@ func (s *Processor) Prepare(ctx context.Context, kind string, file io.ReadSeeker
 	if err != nil {
 		return Picture{}, fmt.Errorf("read the image: %w", err)
 	}
-	return prepare(kind, data, side)
+	return use(data)
 }
 
 // reserve waits for memory. At most one image per CPU is processed at a time.

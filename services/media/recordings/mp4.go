@@ -101,24 +101,27 @@ func (s *source) afterTimes(header box) (at, size int64) {
 
 // mp4Track holds the timing of a track.
 type mp4Track struct {
-	perSecond, ticks float64
-	sampleTicks      int64 // default duration of a sample in a fragment
+	perSecond, ticks, samples float64
+	sampleTicks               int64 // default duration of a sample in a fragment
 }
 
 func (s *source) probeMP4() (info Info) {
 	const maxTracks = 64
 	file := box{to: s.size}
 	moov := s.child(file, "moov")
-	tracks := map[int64]*mp4Track{}
+	tracks, video := map[int64]*mp4Track{}, new(mp4Track)
+	defer func() { info.FrameRate = frameRate(video.samples, duration(video.ticks, video.perSecond)) }()
 	for trak := range s.boxes(moov) {
 		if trak.name != "trak" || len(tracks) == maxTracks {
 			continue
 		}
 		id, size := s.afterTimes(s.child(trak, "tkhd"))
+		t := new(mp4Track)
 		switch handler := s.child(trak, "mdia", "hdlr").from + 8; {
 		case s.has(handler, "soun"):
 			info.Audio = true
 		case s.has(handler, "vide") && !info.Video:
+			video = t
 			matrix := id + 8 + size + 16
 			info.Video, info.Width, info.Height = true, int(s.big(matrix+36, 2)), int(s.big(matrix+40, 2))
 			if s.big(matrix, 4) == 0 && s.big(matrix+4, 4) != 0 { // a quarter turn
@@ -128,9 +131,9 @@ func (s *source) probeMP4() (info Info) {
 			continue
 		}
 		at, size := s.afterTimes(s.child(trak, "mdia", "mdhd"))
-		tracks[s.big(id, 4)] = &mp4Track{perSecond: float64(s.big(at, 4))}
-		if s.big(s.child(trak, "mdia", "minf", "stbl", "stts").from+4, 4) > 0 { // it has samples outside of fragments
-			tracks[s.big(id, 4)].ticks = float64(s.big(at+4, size))
+		tracks[s.big(id, 4)], t.perSecond = t, float64(s.big(at, 4))
+		if tables := s.child(trak, "mdia", "minf", "stbl"); s.big(s.child(tables, "stts").from+4, 4) > 0 { // it has samples outside of fragments
+			t.ticks, t.samples = float64(s.big(at+4, size)), float64(s.big(s.child(tables, "stsz").from+8, 4))
 		}
 	}
 	mvex := s.child(moov, "mvex")
@@ -171,9 +174,11 @@ func (s *source) addFragment(traf box, tracks map[int64]*mp4Track) {
 		each = s.big(tfhd+8+8*(flags&1)+2*(flags&2), 4)
 	}
 	for run := range s.boxes(traf) {
+		if run.name != "trun" {
+			continue
+		}
 		flags, samples := s.big(run.from, 4), s.big(run.from+4, 4)
-		switch {
-		case run.name != "trun":
+		switch t.samples += float64(samples); {
 		case flags&0x100 == 0:
 			t.ticks += float64(samples) * float64(each)
 		default: // each sample has a duration, and up to three more fields

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"io"
+	"math"
 	"time"
 )
 
@@ -13,6 +14,7 @@ type Info struct {
 	Unplayable    bool // it has a Matroska track that browsers cannot play
 	Width, Height int  // as displayed: rotated, and with square pixels
 	Duration      time.Duration
+	FrameRate     float64 // the average, in frames a second
 }
 
 // Probe reads the headers of a recording, whose container is given by a media type. It decodes
@@ -45,6 +47,14 @@ func duration(ticks, perSecond float64) time.Duration {
 		return time.Duration(seconds * float64(time.Second))
 	}
 	return 0
+}
+
+// frameRate returns the frames a second, to three decimal places, or 0 if the length is unknown.
+func frameRate(frames float64, length time.Duration) float64 {
+	if length <= 0 {
+		return 0
+	}
+	return math.Round(frames/length.Seconds()*1000) / 1000
 }
 
 // source provides random access to a file. It records the first error, and returns zeros after
@@ -187,6 +197,7 @@ func (s *source) oggStream(at int64, info *Info) func(position int64) time.Durat
 	case bytes.HasPrefix(head, []byte("\x80theora")):
 		info.Video, info.Width, info.Height = true, int(s.big(at+14, 3)), int(s.big(at+17, 3))
 		perSecond, shift := float64(s.big(at+22, 4))/float64(s.big(at+26, 4)), s.big(at+40, 2)>>5&31
+		info.FrameRate = frameRate(1000, duration(1000, perSecond))
 		return func(p int64) time.Duration { return duration(float64(p>>shift+p&(1<<shift-1)), perSecond) }
 	case bytes.HasPrefix(head, []byte("\x01vorbis")):
 		rate = s.little(at+12, 4)

@@ -3,6 +3,7 @@ package recordings_test
 import (
 	"bytes"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"testing"
@@ -49,6 +50,19 @@ func TestCleanRemovesMetadataAndKeepsLength(t *testing.T) {
 		}
 		if again := clean(t, kind, bytes.NewReader(cleaned)); !bytes.Equal(again, cleaned) {
 			t.Errorf("%s changes again", name)
+		}
+	}
+}
+
+func TestTheFrameRateOfAVideoIsMeasured(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]float64{"film.mp4": 5, "film.webm": 5, "front.mp4": 5, "phone.mov": 5, "sound.m4a": 0} {
+		file, err := os.ReadFile("testdata/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if info, err := recordings.Probe(kinds[filepath.Ext(name)], bytes.NewReader(file)); err != nil || math.Abs(info.FrameRate-want) > want/10 {
+			t.Errorf("%s: %v frames a second, %v, want %v", name, info.FrameRate, err, want)
 		}
 	}
 }

@@ -92,9 +92,10 @@ func (s *source) probeWebM() (info Info) {
 		tickLength, length, codec, clusterTime               = 0x2ad7b1, 0x4489, 0x86, 0xe7
 		width, height, displayWidth, displayHeight           = 0xb0, 0xba, 0x54b0, 0x54ba
 		block, simpleBlock, projection, roll, nanosPerSecond = 0xa1, 0xa3, 0x7670, 0x7675, 1e9
+		trackNumber                                          = 0xd7
 	)
 	values := map[uint64]float64{tickLength: 1e6}
-	last := 0.0
+	var last, videoTrack, frames float64
 	for at := int64(0); at < s.size; {
 		b := s.bytes(at, 16)
 		id, idBytes := number(b)
@@ -109,22 +110,28 @@ func (s *source) probeWebM() (info Info) {
 			continue
 		case codec:
 			name := string(s.bytes(at, min(size, 32)))
+			if !info.Video {
+				videoTrack = values[trackNumber]
+			}
 			info.Video, info.Audio = info.Video || strings.HasPrefix(name, "V_"), info.Audio || strings.HasPrefix(name, "A_")
 			info.Unplayable = info.Unplayable || !slices.ContainsFunc(playable, func(p string) bool { return strings.HasPrefix(name, p) })
-		case tickLength, clusterTime, width, height, displayWidth, displayHeight:
+		case trackNumber, tickLength, clusterTime, width, height, displayWidth, displayHeight:
 			values[id] = float64(s.big(at, min(size, 8)))
 		case length, roll:
 			if values[id] = math.Float64frombits(uint64(s.big(at, 8))); size == 4 {
 				values[id] = float64(math.Float32frombits(uint32(s.big(at, 4))))
 			}
 		case block, simpleBlock: // the number of its track, then its time within the cluster
-			_, n := number(s.bytes(at, 8))
+			of, n := number(s.bytes(at, 8))
+			if info.Video && float64(of&^(1<<(7*n))) == videoTrack {
+				frames++
+			}
 			last = max(last, values[clusterTime]+float64(int16(s.big(at+int64(n), 2))))
 		}
 		at += size
 	}
 	info.Duration = duration(cmp.Or(values[length], last), nanosPerSecond/values[tickLength])
-	info.Width, info.Height = int(values[width]), int(values[height])
+	info.Width, info.Height, info.FrameRate = int(values[width]), int(values[height]), frameRate(frames, info.Duration)
 	if values[displayWidth] > 0 && values[displayHeight] > 0 {
 		info.Width = int(math.Round(values[height] * values[displayWidth] / values[displayHeight]))
 	}

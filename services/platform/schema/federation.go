@@ -128,6 +128,7 @@ const (
 	FetchThread     JobKind = "thread" // the URI of a post
 	FetchProfile    JobKind = "actor"
 	FetchOutbox     JobKind = "outbox"
+	FetchMedia      JobKind = "media" // a post
 	FetchFollowers  JobKind = "sync"
 	CheckMove       JobKind = "moved"   // the URI of the account to which it says it has moved
 	SendReport      JobKind = "report"  // the report

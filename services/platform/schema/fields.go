@@ -228,6 +228,12 @@ const (
 	FieldPlayback     uint8 = 61 // whether a video is silent, and the size of a GIF's video
 )
 
+// The fields of media of other servers.
+const (
+	FieldFindings uint8 = 85 // of a post row: see Finding
+	FieldCopy     uint8 = 85 // of a file row: see RemoteFile
+)
+
 // The fields of a custom emoji's row.
 const (
 	FieldEmojiCategory uint8 = 1
@@ -364,6 +370,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldQuotePolicy: "quote policy", FieldQuoteRevoked: "quote revoked", FieldHasQuotes: "has quotes",
 		FieldPublished: "published at", FieldInGroup: "group", FieldMissingParent: "missing parent",
 		FieldMediaDetails: "details of media",
+		FieldFindings:     "findings about media",
 		FieldOrigin:       "origin", FieldLocalOnly: "local-only", FieldLateParent: "late parent", FieldLateNames: "late mentions", FieldQuoteApproval: "approval of the quote",
 	},
 	FamilyEdit: {FieldEditMentions: "mentions", FieldReplaced: "replaced details", FieldPollEnd: "end of the poll", FieldFederates: "federates"},
@@ -391,7 +398,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyWebhookDelivery: {FieldProgress: "progress", FieldEventDetails: "matter", FieldAct: "act"},
 	FamilyFile: {
 		FieldContent: "content", FieldKept: "kept", FieldDue: "expires at", FieldHeld: "held for", FieldReport: "evidence of", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by", FieldDuration: "duration",
-		FieldFocus: "focal point", FieldThumbnail: "thumbnail", FieldPlayback: "playback", FieldSource: "source",
+		FieldFocus: "focal point", FieldThumbnail: "thumbnail", FieldPlayback: "playback", FieldSource: "source", FieldCopy: "name of the cached copy",
 	},
 	FamilyEmoji:    {FieldEmojiCategory: "category", FieldEmojiHidden: "hidden"},
 	FamilyReport:   {FieldEvidence: "evidence", FieldAssignee: "assignee", FieldReportReason: "reason", FieldHeldPost: "held post"},

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -20,6 +21,7 @@ type Medium struct {
 	PreviewSize int64
 	VideoSize   int64
 	Source      string // the URL of a file on another server
+	Copy        string // the name of that file in the cache
 	UsedBy      string // the post that it is attached to, the account if it is a profile image, or the file if it is a thumbnail
 }
 
@@ -54,8 +56,9 @@ type postMediaRecord struct {
 
 // playback is the Document in FieldPlayback.
 type playback struct {
-	Silent    bool  `json:"silent,omitzero"`
-	VideoSize int64 `json:"video_size,omitzero"`
+	Silent    bool    `json:"silent,omitzero"`
+	VideoSize int64   `json:"video_size,omitzero"`
+	FrameRate float64 `json:"frame_rate,omitzero"`
 }
 
 // thumbnail is the Document in FieldThumbnail: the image, and the preview that it gives.
@@ -86,6 +89,8 @@ type mediaDetails struct {
 	Thumbnail *thumbnail    `json:"thumbnail,omitzero"`
 	Silent    bool          `json:"silent,omitzero"`
 	Animation float64       `json:"animation,omitzero"` // the duration of a GIF's video, in seconds
+	FrameRate float64       `json:"frame_rate,omitzero"`
+	Source    string        `json:"source,omitzero"`
 }
 
 // Thumbnail is the key that attaches an image to video or audio. The image is deleted with this row.
@@ -131,7 +136,7 @@ func EncodeMedium(m Medium) []store.FieldValue {
 	if m.Focus != nil {
 		fields = append(fields, FocusField(*m.Focus))
 	}
-	if p := (playback{m.Silent, m.VideoSize}); p != (playback{}) {
+	if p := (playback{m.Silent, m.VideoSize, m.FrameRate}); p != (playback{}) {
 		fields = append(fields, store.FieldValue{ID: FieldPlayback, Value: Document(p)})
 	}
 	return fields
@@ -163,11 +168,13 @@ func DecodeMedium(file string, row crdt.Row) (m Medium, ok bool, err error) {
 	m = Medium{
 		Media: social.Media{
 			Type: rec.Type, Size: rec.Size, Width: rec.Width, Height: rec.Height, BlurHash: rec.BlurHash, Description: TextOf(row, FieldDescription),
-			Duration: parseSeconds(TextOf(row, FieldDuration)), Focus: focus, Silent: play.Silent,
+			Duration: parseSeconds(TextOf(row, FieldDuration)), Focus: focus, Silent: play.Silent, FrameRate: play.FrameRate,
 		},
 		Owner: rec.Owner, PreviewType: rec.PreviewType, PreviewSize: rec.PreviewSize, VideoSize: play.VideoSize, UsedBy: TextOf(row, FieldUsedBy), Source: TextOf(row, FieldSource),
 	}
-	m.Media = Shown(file, m)
+	if m.Media = Shown(file, m); m.Source != "" {
+		m.Copy = cmp.Or(TextOf(row, FieldCopy), file)
+	}
 	custom.showIn(&m.Media)
 	return m, true, nil
 }
@@ -196,7 +203,7 @@ func MediaFields(all []social.Media) []store.FieldValue {
 	records := make([]postMediaRecord, len(all))
 	details := map[string]mediaDetails{}
 	for i, m := range all {
-		d := mediaDetails{Focus: m.Focus, Thumbnail: thumbnailOf(m), Silent: m.Silent}
+		d := mediaDetails{Focus: m.Focus, Thumbnail: thumbnailOf(m), Silent: m.Silent, FrameRate: m.FrameRate, Source: m.RemoteURL}
 		if m.VideoURL != "" {
 			d.Animation = m.Duration
 		}
@@ -218,10 +225,11 @@ func MediaFields(all []social.Media) []store.FieldValue {
 	return fields
 }
 
-// decodeMedia reads the media of a post, given the value of its FieldMedia.
-func decodeMedia(value []byte, post crdt.Row) ([]social.Media, error) {
+// decodeMedia reads the media of a post, given the value of its FieldMedia. origin is nil for a member's post.
+func decodeMedia(value []byte, post crdt.Row, origin *social.Origin) ([]social.Media, error) {
 	var details map[string]mediaDetails
-	if err := decodeOptional(post, FieldMediaDetails, &details); err != nil {
+	var findings map[string]Finding
+	if err := errors.Join(decodeOptional(post, FieldMediaDetails, &details), decodeOptional(post, FieldFindings, &findings)); err != nil {
 		return nil, err
 	}
 	var records []postMediaRecord
@@ -236,12 +244,18 @@ func decodeMedia(value []byte, post crdt.Row) ([]social.Media, error) {
 		d := details[r.ID]
 		m := shownMedia(social.Media{
 			ID: r.ID, Type: r.Type, Size: r.Size, Width: r.Width, Height: r.Height, BlurHash: r.BlurHash, Description: r.Description,
-			Duration: parseSeconds(strings.TrimPrefix(TextOf(post, FieldMediaDuration), r.ID+" ")), Focus: d.Focus, Silent: d.Silent,
+			Duration: parseSeconds(strings.TrimPrefix(TextOf(post, FieldMediaDuration), r.ID+" ")), Focus: d.Focus, Silent: d.Silent, FrameRate: d.FrameRate,
 		}, r.HasPreview)
 		if d.Animation > 0 {
 			m.VideoURL, m.Duration = social.VideoURL(r.ID), d.Animation
 		}
 		d.Thumbnail.showIn(&m)
+		if origin != nil {
+			m.RemoteURL = cmp.Or(d.Source, origin.URL) // earlier builds wrote no source here
+		}
+		if f, ok := findings[r.ID]; ok {
+			m = f.Show(m)
+		}
 		all = append(all, m)
 	}
 	return all, nil

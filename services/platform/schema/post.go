@@ -393,7 +393,7 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 		p.MissingQuote = social.QuoteRevoked
 	}
 	if f, ok := row.Field(FieldMedia); ok {
-		if p.Media, err = decodeMedia(f.Value, row); err != nil {
+		if p.Media, err = decodeMedia(f.Value, row, p.Origin); err != nil {
 			return fmt.Errorf("media of post %s: %w", p.ID, err)
 		}
 	}

@@ -214,26 +214,6 @@ func LateNames(row crdt.Row) (names map[string]string) {
 	return names
 }
 
-// RemoteFile is a file on another server. It is fetched when somebody first asks for it.
-type RemoteFile struct {
-	social.Media
-	Source string // its URL there
-}
-
-// NewRemoteFile returns the file at a URL as a post or an account of an owner shows it. scope is the
-// URI of that post or account.
-func NewRemoteFile(owner, scope, source string, m social.Media) RemoteFile {
-	m.ID = social.DerivedID(uint16(slot(owner)), time.UnixMilli(0), "remote file", scope, source)
-	return RemoteFile{shownMedia(m, m.IsPicture()), source}
-}
-
-// Use returns the mutations that create the file's row, which has no content, and attach it. use is a
-// PostMedia or ProfilePicture key.
-func (f RemoteFile) Use(owner string, use store.Key) []store.Mutation {
-	fields := append(EncodeMedium(Medium{Media: f.Media, Owner: owner}), keepMedia(f.ID, First(use)).Fields...)
-	return []store.Mutation{{Key: File(f.ID), Op: store.Put, Fields: append(fields, Text(FieldSource, f.Source))}, {Key: use, Op: store.Put}}
-}
-
 // DomainRule is the key of the Document of a social.DomainRule.
 func DomainRule(domain string) store.Key { return pair(FamilyDomainRule, social.Operators, domain) }
 

@@ -95,14 +95,26 @@ const picture = (m) => el('a', { class: 'picture', href: m.url, target: '_blank'
   m.blurhash && m.type === 'image/jpeg' && blur(m.blurhash)); // other formats may be transparent
 
 // Width and height reserve a video's space before it loads. Only a video element shows the thumbnail of audio.
-// A remote file has no size. Preloading it would make the server download all of it.
+// Preloading a remote file would make the server download all of it.
 const player = (m) => el(m.type.startsWith('video/') || m.thumbnail ? 'video' : 'audio', {
   src: m.url, controls: true, poster: m.preview_url ?? false, width: m.width ?? false, height: m.height ?? false,
-  preload: m.size ? 'metadata' : 'none', 'aria-label': m.description || false, title: m.description || false,
+  preload: m.remote_url ? 'none' : 'metadata', 'aria-label': m.description || false, title: m.description || false,
 });
 
+// elsewhere links to a remote file on its own server.
+const elsewhere = (m) => el('a', { class: 'elsewhere', href: m.remote_url, target: '_blank', rel: 'noopener noreferrer nofollow', title: m.description || false },
+  `This file cannot be shown here. Open it on ${new URL(m.remote_url).host}`);
+
+// fileOf returns the element of a file. A remote one that fails to load gives way to its link.
+function fileOf(m) {
+  if (m.unavailable) return elsewhere(m);
+  const node = isPicture(m) ? picture(m) : player(m);
+  if (m.remote_url) node.addEventListener('error', () => node.replaceWith(elsewhere(m)), true);
+  return node;
+}
+
 // gallery shows the media of a post.
-export const gallery = (all) => all?.length > 0 && el('div', { class: `media of${all.length}` }, all.map((m) => (isPicture(m) ? picture(m) : player(m))));
+export const gallery = (all) => all?.length > 0 && el('div', { class: `media of${all.length}` }, all.map(fileOf));
 
 // thumbnails shows small previews, for use inside a link.
 export const thumbnails = (all) => all?.length > 0 && el('span', { class: `thumbnails of${all.length}` },

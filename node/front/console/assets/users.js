@@ -33,7 +33,7 @@ export const handle = (user) => user.username && el('span', { class: user.origin
 export const byline = (user) => [el('strong', { dir: 'auto' }, shownName(user)), ' ', handle(user)];
 
 // original links to a remote account or post on its own server.
-export const original = ({ origin }, label = `View the original on ${origin?.domain}`) => origin && el('a', { href: origin.url, target: '_blank', rel: 'noopener noreferrer nofollow' }, label);
+export const original = ({ origin }, label = `View the original on ${origin && new URL(origin.url).host}`) => origin && el('a', { href: origin.url, target: '_blank', rel: 'noopener noreferrer nofollow' }, label);
 
 // person links to an account.
 export const person = (user) => el('a', { class: 'person', href: `#/user/${part(user.id)}` }, byline(user));
