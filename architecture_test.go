@@ -23,7 +23,7 @@ var layers = [][]string{
 	5: {"services/fanout", "services/federation", "services/oauth", "services/media", "services/live", "services/changes", "services/bulk", "services/insights", "services/search", "services/search/segments", "services/webhooks", "services/push", "services/jobs", "services/jobs/builtin", "services/moderation", "node/outbound/mail", "services/previews", "services/objects", "node/config", "node/certs", "node/rotation", "node/founding", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/loadgen", "node/ops/health", "node/export/sqlreplica", "node/export/dump"},
 	6: {"services/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "services/restoring"},
 	7: {"node"},
-	8: {"testnet/..."},
+	8: {"testnet/...", "testnet/simcluster"},
 	9: {"cmd/grapevine"},
 }
 

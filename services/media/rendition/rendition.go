@@ -18,10 +18,11 @@ const (
 	Emoji
 )
 
-// Sizes in bytes must stay below their limits. The other limits may be reached.
+// Sizes in bytes must stay below their limits. The other limits may be reached. Those of attached pictures are
+// the lower ones of Mastodon 4.1. Later versions accept more, but keep no more than a rendition has.
 const (
-	maxPixels, maxGIFPixels, maxVideoPixels         = 7680 * 4320, 1280 * 720, 3840 * 2160
-	maxPictureBytes, maxProfileBytes, maxEmojiBytes = 16 << 20, 8 << 20, 256 << 10
+	maxPixels, maxGIFPixels, maxVideoPixels         = 4096 * 4096, 1280 * 720, 3840 * 2160
+	maxPictureBytes, maxProfileBytes, maxEmojiBytes = 10 << 20, 8 << 20, 256 << 10
 	maxRecordingBytes                               = 99 << 20
 	maxFrameRate                                    = 120
 	maxConvertedFrames                              = 36_000

@@ -13,8 +13,8 @@ func TestOnlyFilesWithinMastodonsLimitsFit(t *testing.T) {
 		use            rendition.Use
 		within, beyond social.Media
 	}{
-		{rendition.Attachment, social.Media{Type: jpeg, Width: 7680, Height: 4320}, social.Media{Type: jpeg, Width: 7680, Height: 4321}},
-		{rendition.Attachment, social.Media{Type: png, Size: 16<<20 - 1}, social.Media{Type: png, Size: 16 << 20}},
+		{rendition.Attachment, social.Media{Type: jpeg, Width: 4096, Height: 4096}, social.Media{Type: jpeg, Width: 4096, Height: 4097}},
+		{rendition.Attachment, social.Media{Type: png, Size: 10<<20 - 1}, social.Media{Type: png, Size: 10 << 20}},
 		{rendition.Attachment, social.Media{Type: gif, Width: 720, Height: 1280}, social.Media{Type: gif, Width: 1000, Height: 1000}},
 		{rendition.Attachment, social.Media{Type: mp4, Width: 3840, Height: 2160}, social.Media{Type: mp4, Width: 4096, Height: 2160}},
 		{rendition.Attachment, social.Media{Type: mp4, FrameRate: 120.5}, social.Media{Type: mp4, FrameRate: 240}},
