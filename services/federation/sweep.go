@@ -99,7 +99,8 @@ func (c community) sweepAccount(ctx context.Context, e store.Entry) (err error) 
 	if ms := users.DomainRuleChanges(a.User, a.Actor, c.ruleFor(a)); ms != nil {
 		return c.write(ctx, ms...)
 	}
-	if err := cmp.Or(c.purge(ctx, a), c.expireContent(ctx, a.ID)); err != nil {
+	// In the other order, the Follow of a purged follow would expire before its Reject is made from it.
+	if err := cmp.Or(c.expireContent(ctx, a.ID), c.purge(ctx, a)); err != nil {
 		return err
 	}
 	if ms, err := c.accountRemoval(ctx, a.ID); err != nil || ms == nil {
