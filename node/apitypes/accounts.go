@@ -37,6 +37,7 @@ type Token struct {
 type Account struct {
 	social.User
 	social.RelationCounts
+	Posts   *int            `json:"posts_count,omitempty" doc:"For an account of another server: how many posts that server reports."`
 	Notices []social.Notice `json:"notices,omitempty" nullable:"false" doc:"Notices about changes to your account, newest first, until you dismiss them."`
 }
 

@@ -19,6 +19,7 @@ import (
 	"grapevine/services/changes"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/secrets"
+	"grapevine/services/posts"
 	"grapevine/services/publishing"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -281,6 +282,7 @@ func (f fakePosts) Check(_ context.Context, _ social.Identity, in social.NewPost
 func (f fakePosts) WithDefaults(_ context.Context, _ social.Identity, in social.NewPost) (social.NewPost, error) {
 	return in, nil
 }
+func (f fakePosts) Totals(context.Context, string) (posts.Totals, error) { return posts.Totals{}, nil }
 func (f fakePosts) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
 	return &hello, f.recordRefs(id).do(ctx, viewer, social.PageRequest{})
 }

@@ -12,6 +12,7 @@ import (
 // Federation finds accounts and posts on other servers, and moves accounts between servers.
 type Federation interface {
 	Resolve(ctx context.Context, who social.Identity, query string) (social.Resolved, error)
+	RefreshAccount(viewer social.Identity, u social.User)
 	SetAliases(ctx context.Context, who social.Identity, ref string, aliases []string) (social.User, error)
 	Move(ctx context.Context, who social.Identity, ref string, in social.Move) (social.User, error)
 	CancelMove(ctx context.Context, who social.Identity, ref string) (social.User, error)

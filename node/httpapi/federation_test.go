@@ -30,6 +30,8 @@ func (f fakeModeration) RemoveDomainRule(ctx context.Context, who social.Identit
 	return f.recordRefs(domain).write(ctx, who)
 }
 
+func (f fakeFederation) RefreshAccount(social.Identity, social.User) {}
+
 func (f fakeFederation) SetAliases(ctx context.Context, who social.Identity, ref string, _ []string) (social.User, error) {
 	return alice, f.recordRefs(ref).write(ctx, who)
 }

@@ -7,6 +7,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/services/media"
+	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -101,6 +102,7 @@ type Publishing interface {
 
 // Posts manages posts, likes and reposts.
 type Posts interface {
+	Totals(ctx context.Context, author string) (posts.Totals, error)
 	View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error)
 	Revise(ctx context.Context, who social.Identity, id string, patch social.PostPatch) (social.Post, error)
 	Delete(ctx context.Context, who social.Identity, id string) error

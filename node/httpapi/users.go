@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/apitypes"
+	"grapevine/services/posts"
 	"grapevine/services/social"
 )
 
@@ -145,6 +146,12 @@ func (a *api) getUser(ctx context.Context, in *UserInput) (*accountReply, error)
 	reply := &accountReply{apitypes.Account{User: u}}
 	if err == nil {
 		reply.Body.RelationCounts, err = a.Graph.Counts(ctx, u.ID)
+	}
+	if err == nil && u.Origin != nil {
+		a.Federation.RefreshAccount(viewer(ctx), u)
+		var totals posts.Totals
+		totals, err = a.Posts.Totals(ctx, u.ID)
+		reply.Body.Posts = new(totals.Shown())
 	}
 	if err == nil && u.ID == viewer(ctx).User {
 		reply.Body.Notices, err = a.Users.Notices(ctx, viewer(ctx))

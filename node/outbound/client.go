@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/netip"
+	"strings"
 
 	"grapevine/node/apitypes"
 	"grapevine/services/platform/delivery"
@@ -51,6 +52,7 @@ func (c *Client) Do(ctx context.Context, r delivery.Request) (delivery.Response,
 		Date:        date,
 		Reply:       delivery.Reply{Status: reply.StatusCode, RetryAfter: apitypes.RetryAfter(reply.Header)},
 		ContentType: reply.Header.Get("Content-Type"), Location: reply.Header.Get("Location"), Body: reply.Body,
+		Link: strings.Join(reply.Header.Values("Link"), ", "),
 	}, nil
 }
 

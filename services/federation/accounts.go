@@ -24,8 +24,6 @@ const (
 	profileAge = 24 * time.Hour
 	// suspendedAge replaces it while its server has suspended it, since being active suggests that this has ended.
 	suspendedAge = time.Hour
-	// fingerTimeout limits the check of an address, without which the actor's own host is used.
-	fingerTimeout = 2 * time.Second
 
 	// Limits of a remote profile, in bytes. Other servers allow more than members get.
 	maxDisplayName, maxBio, maxField = 400, 6000, 1000
@@ -36,12 +34,19 @@ const (
 type account struct {
 	social.User
 	schema.Actor
-	isDeleted bool // by moderators; it has only its id, URI and inbox
+	isDeleted bool          // by moderators; it has only its id, URI and inbox
+	former    schema.Former // set by storedAt
 }
 
 // stored returns a remote account by its id, without fetching.
 func (c community) stored(ctx context.Context, id string) (a account, err error) {
 	a.User, a.Actor, err = c.users.Remote(ctx, id)
+	return a, err
+}
+
+// storedAt is like stored, for the current account at a URI. If that is unknown, it has only its id and former.
+func (c community) storedAt(ctx context.Context, uri string) (a account, err error) {
+	a.User, a.Actor, a.former, err = c.users.RemoteAt(ctx, uri)
 	return a, err
 }
 
@@ -99,93 +104,90 @@ func (c community) account(ctx context.Context, uri string) (account, error) {
 	if err := c.admit(uri); err != nil {
 		return account{}, err
 	}
-	a, err := c.stored(ctx, social.RemoteID(uri))
-	if !isUnknown(err) {
+	if a, err := c.storedAt(ctx, uri); !isUnknown(err) {
 		return a, err
 	}
+	return c.fetchAccount(ctx, uri)
+}
+
+func (c community) fetchAccount(ctx context.Context, uri string) (account, error) {
 	o, err := c.fetch(ctx, uri)
 	if err != nil {
-		return a, err
+		return account{}, err
 	}
 	return c.storeAccount(ctx, o)
 }
 
-// refreshAccount fetches a stored account again, and deletes it if its server says that it is gone.
+// refreshAccount fetches a stored account again, and deletes it if its server says that it is gone. If that fails,
+// or the account has lost its address, it asks where the address leads now.
 func (c community) refreshAccount(ctx context.Context, a account) error {
 	o, err := c.fetch(ctx, a.Origin.URI)
 	switch {
 	case errors.Is(err, errGone):
-		return c.users.DeleteRemote(ctx, a.User)
+		err = c.users.DeleteRemote(ctx, a.User, nil)
 	case err == nil && o.ID == a.Origin.URI:
-		_, err = c.storeAccount(ctx, o)
+		var now account
+		if now, err = c.storeAccount(ctx, o); err != nil || sameAddress(now.Username, a.Username) {
+			return err
+		}
 	}
+	f, unknown := c.finger(ctx, a.Username)
+	switch {
+	case errors.Is(err, errMissing) && errors.Is(unknown, errGone):
+		return c.users.DeleteRemote(ctx, a.User, nil)
+	case unknown != nil || f.Actor == a.Origin.URI:
+		return err
+	}
+	_, err = c.fetchAccount(ctx, f.Actor)
 	return err
 }
 
-// storeAccount stores an actor that came from its own server.
+// storeAccount stores an actor that came from its own server. Its numbers are fetched in the background.
 func (c community) storeAccount(ctx context.Context, o *activitypub.Object) (account, error) {
-	a, pictures, err := c.accountOf(o)
+	old, err := c.storedAt(ctx, o.ID)
+	if err != nil && !isUnknown(err) {
+		return account{}, err
+	}
+	if old.former.HasAny(keysOf(o)) {
+		return account{}, users.ErrDeleted
+	}
+	a, pictures, err := c.accountOf(old.ID, o)
 	if err != nil {
 		return a, err
 	}
-	a.Username = c.addressOf(ctx, o, a.Username)
+	a.Username = c.addressOf(ctx, o, a.Username, old.Username)
 	rule := c.ruleFor(a)
 	if a.DomainStanding = rule.Action.Standing(); rule.RejectMedia {
 		a.Avatar, a.Header, a.Origin.Emoji, pictures = "", "", nil, nil
 	}
-	if a.User, a.Actor, err = c.users.PutRemote(ctx, a.User, a.Actor, pictures); err != nil {
+	if a.User, a.Actor, err = c.users.PutRemote(ctx, a.User, a.Actor, old.former, pictures); err != nil {
 		return a, err
 	}
 	c.noteServer(ctx, a, false)
-	return a, c.noteMove(ctx, a, o.MovedTo)
-}
-
-// addressOf returns the address of an actor, given the one that it claims on its own host. A server may
-// use another domain for addresses. Then WebFinger must confirm the address on both. If WebFinger gives
-// the address to another actor, this one's name gets a suffix.
-func (c community) addressOf(ctx context.Context, o *activitypub.Object, onHost string) string {
-	asking, cancel := context.WithTimeout(ctx, fingerTimeout)
-	defer cancel()
-	name, host, _ := strings.Cut(onHost, "@")
-	id := social.RemoteID(o.ID)
-	suffixed := name + "~" + strings.ToLower(id[len(id)-8:]) + "@" + host
-	f, err := c.finger(asking, onHost)
-	if err == nil && f.Actor != o.ID {
-		if holder, err := c.fetch(asking, f.Actor); err != nil || holder.ID != o.ID { // it may have several URLs
-			return suffixed
-		}
+	if !c.fetchesTotals {
+		c.refreshTotals(a.User)
 	}
-	if address, ok := text.Address(f.Address); ok && address != onHost {
-		actor := f.Actor
-		if f, err = c.finger(asking, address); err == nil && f.Actor == actor {
-			return address
-		}
-	}
-	if err != nil && !isRefusal(err) {
-		if old, unknown := c.stored(ctx, id); unknown == nil && (old.Username == suffixed || strings.HasPrefix(old.Username, name+"@")) {
-			return old.Username
-		}
-	}
-	return onHost
+	return a, errors.Join(c.noteKeys(ctx, old, a), c.noteMove(ctx, a, o.MovedTo))
 }
 
 var notInName = regexp.MustCompile(`^[^\pL\pN_]|[^\pL\pN_.~-]`)
 
 // accountOf translates an actor. It also returns the account's pictures.
-func (c community) accountOf(o *activitypub.Object) (a account, pictures []schema.RemoteFile, _ error) {
+func (c community) accountOf(id string, o *activitypub.Object) (a account, pictures []schema.RemoteFile, _ error) {
 	host := activitypub.Host(o.ID)
-	name := cmp.Or(notInName.ReplaceAllString(activitypub.Truncate(o.Username, 64), "_"), "_")
-	address, ok := text.Address(name + "@" + host)
+	claimed, _, _ := strings.Cut(strings.TrimPrefix(o.Address, "acct:"), "@")
+	name := cmp.Or(notInName.ReplaceAllString(activitypub.Truncate(cmp.Or(o.Username, claimed), 64), "_"), "_")
+	address, ok := text.SpelledAddress(name + "@" + host)
 	if !o.IsActor() || o.Inbox == "" || !ok {
 		return a, nil, social.Errorf(social.NotFound, "%.100q is not an account with an inbox", o.ID)
 	}
 	now := c.cfg.Now().UTC()
 	a.Actor = schema.Actor{
 		Inbox: cmp.Or(o.SharedInbox, o.Inbox), Outbox: o.Outbox, Followers: o.Followers, Featured: o.Featured, Keys: keysOf(o), Updated: o.Updated, Fetched: now,
-		SuspendedThere: o.Suspended,
+		SuspendedThere: o.Suspended, Following: o.Following,
 	}
 	a.User = social.User{
-		ID: social.RemoteID(o.ID), Group: o.Is("Group"), Username: address, DisplayName: cmp.Or(activitypub.Truncate(activitypub.Line(o.Name), maxDisplayName), name),
+		ID: id, Group: o.Is("Group"), Username: address, DisplayName: cmp.Or(activitypub.Truncate(activitypub.Line(o.Name), maxDisplayName), name),
 		Bio: plain(o.Summary, maxBio), Origin: originOf(o), Locked: o.Locked, Bot: o.Is("Service", "Application"), Undiscoverable: !o.Discoverable, Unindexed: !o.Indexable,
 	}
 	if o.Published.Before(now) {

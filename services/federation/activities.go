@@ -74,7 +74,8 @@ func (in inbound) createOrUpdate(ctx context.Context) error {
 			o.To, o.CC = in.activity.To, in.activity.CC
 		}
 		// The edit of an old post that is new here must not put it at the top of timelines.
-		p, err := in.storePost(ctx, o, arrival{fetched: in.activity.Is("Update") && in.cfg.Now().Sub(o.Published) > editedAge})
+		isCreate := in.activity.Is("Create")
+		p, err := in.storePost(ctx, o, arrival{created: isCreate, fetched: !isCreate && in.cfg.Now().Sub(o.Published) > editedAge})
 		if err != nil {
 			return err
 		}
@@ -136,7 +137,7 @@ func (in inbound) updateActor(ctx context.Context) error {
 func (in inbound) remove(ctx context.Context) error {
 	switch uri := in.object.ID; {
 	case uri == in.actor.Origin.URI:
-		return in.users.DeleteRemote(ctx, in.actor.User)
+		return in.removeActor(ctx)
 	case !activitypub.SameOrigin(uri, in.actor.Origin.URI):
 		return nil
 	default:

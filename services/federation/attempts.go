@@ -112,7 +112,9 @@ func (t task[T]) attempt(ctx context.Context, k store.Key, _ int) (delivery.Resu
 	row := oldestValue(rows[0])
 	v, malformed := schema.DecodeDocument[T](row)
 	retry, attempts := schema.RetryOf(row), maxAttempts
-	if j, ok := any(v).(job); ok && isFetch(j) {
+	if j, ok := any(v).(job); ok && j.Once {
+		attempts = 1
+	} else if ok && isFetch(j) {
 		attempts = fetchAttempts
 	}
 	a := attempt{retry.Of, retry.Failures+1 >= attempts, new([]store.Mutation)}

@@ -85,9 +85,7 @@ func (c community) broadcast(ctx context.Context, to audience, topic string, d s
 		}
 		writes := make([]store.Write, len(some))
 		for i, inbox := range some {
-			if d.Inbox = inbox; d.Post+d.Shows != "" {
-				d.For = found.named[inbox]
-			}
+			d.Inbox, d.For = inbox, found.named[inbox]
 			writes[i].Mutations = []store.Mutation{d.Put(activitypub.Host(inbox), topic)}
 		}
 		err = cmp.Or(err, c.writeAll(ctx, writes))

@@ -61,6 +61,7 @@ func (c community) deliverOnce(ctx context.Context, host string, d schema.Activi
 	date, err := c.postTo(ctx, d, body, headers)
 	if err == nil || isRefusal(err) || isUnreachable(err) {
 		*a.further = c.recordOutcome(to, err, date)
+		return c.followInbox(ctx, d, err)
 	}
 	return err
 }

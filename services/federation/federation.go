@@ -79,6 +79,8 @@ type Service struct {
 	recent   recent              // what was fetched or queued lately
 	paused   recent              // hosts that have asked for a pause
 
+	refresher refresher
+
 	received, delivered *prometheus.CounterVec
 }
 
@@ -100,6 +102,7 @@ func New(cfg Config) *Service {
 		received:  counter("inbox_requests_total", "Activities that other servers posted, by outcome: accepted, ignored, refused, limited or failed."),
 		delivered: counter("delivery_attempts_total", "Attempts to deliver an activity, by outcome: delivered, retried or dropped."),
 	}
+	s.refresher = newRefresher()
 	s.followerIndexes = memo.NewTable(cfg.Cache, "follower_hosts", followerIndex.size)
 	s.remoteFollowers = memo.New(cfg.Cache, memo.Func[[]string]{
 		Name: "remote_followers", Compute: memo.Each(s.readRemoteFollowers), Size: func(ids []string) int { return 48 * len(ids) },
@@ -125,6 +128,8 @@ type community struct {
 
 	fetchUntil time.Time // set by briefly
 	checksMove bool      // the accounts that are stored start no further check of a move
+
+	fetchesTotals bool // the caller fetches the numbers of the accounts that are stored
 }
 
 // confirmTimeout limits the read that confirms that federation is off.

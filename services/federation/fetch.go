@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -65,7 +64,7 @@ func (c community) admit(uri string) error {
 
 // request sends a request, signed by an account unless that is "". The caller has admitted the target.
 func (c community) request(ctx context.Context, signer, target, accept string, body []byte, signed ...activitypub.Header) (delivery.Response, error) {
-	method, header := "GET", map[string]string{}
+	method, header, target := "GET", map[string]string{}, activitypub.ASCII(target)
 	if body != nil {
 		method = "POST"
 	}
@@ -93,7 +92,7 @@ func (c community) request(ctx context.Context, signer, target, accept string, b
 // get returns a successful response, and the URL from which it came. Every redirect must be admitted.
 func (c community) get(ctx context.Context, signer, target, accept string) (delivery.Response, string, error) {
 	for range 1 + maxRedirects {
-		target = withoutFragment(target)
+		target = location(target)
 		if err := c.admit(target); err != nil {
 			return delivery.Response{}, target, err
 		}
@@ -113,6 +112,7 @@ func (c community) get(ctx context.Context, signer, target, accept string) (deli
 // document is a fetched document.
 type document struct {
 	url, contentType string
+	link             string // the header
 	body             []byte
 }
 
@@ -165,16 +165,19 @@ func (c community) download(ctx context.Context, signer, target, accept string) 
 		if err != nil {
 			return document{}, unreachable("its response was cut off or too slow", 0)
 		}
-		return document{from, response.ContentType, body}, nil
+		return document{from, response.ContentType, response.Link, body}, nil
 	})
 }
 
 // acceptObject is the Accept header for objects.
 const acceptObject = activitypub.MediaType + `, application/ld+json; profile="` + activitypub.Context + `"`
 
+// acceptPage is that for a URL that a member has typed, which may be a web page.
+const acceptPage = acceptObject + ", text/html;q=0.1"
+
 // fetch returns the object with a URI. Its ID may be another one, but only on the same server.
 func (c community) fetch(ctx context.Context, uri string) (*activitypub.Object, error) {
-	o, err := c.locate(ctx, uri)
+	o, err := c.locate(ctx, uri, acceptObject)
 	if err == nil && !activitypub.SameOrigin(o.ID, uri) {
 		return nil, social.Errorf(social.NotFound, "%.100q leads to another server", uri)
 	}
@@ -182,11 +185,16 @@ func (c community) fetch(ctx context.Context, uri string) (*activitypub.Object, 
 }
 
 // locate returns the object to which a URL leads, on whatever server. A document that is not at its own ID
-// is only a reason to fetch that ID.
-func (c community) locate(ctx context.Context, start string) (*activitypub.Object, error) {
+// is only a reason to fetch that ID. With acceptPage, the URL may be that of a page that links to the object.
+func (c community) locate(ctx context.Context, start, accept string) (*activitypub.Object, error) {
 	target := start
 	for range 2 {
-		d, err := c.read(ctx, social.Operators, target, acceptObject)
+		d, err := c.read(ctx, social.Operators, target, accept)
+		if err == nil && accept == acceptPage && !activitypub.IsMediaType(d.contentType) {
+			if linked := activitypub.Alternate(d.url, d.link, d.contentType, d.body); linked != "" {
+				return c.locate(ctx, linked, acceptObject)
+			}
+		}
 		var o *activitypub.Object
 		if err == nil {
 			o, err = d.object()
@@ -196,10 +204,10 @@ func (c community) locate(ctx context.Context, start string) (*activitypub.Objec
 			return nil, social.Errorf(social.NotFound, "%.100q leads to another server", start)
 		case err != nil:
 			return nil, err
-		case activitypub.SameOrigin(o.ID, d.url) && (o.IsCollection() || slices.Contains([]string{d.url, withoutFragment(target)}, withoutFragment(o.ID))):
+		case activitypub.SameOrigin(o.ID, d.url) && (o.IsCollection() || slices.Contains([]string{d.url, location(target)}, location(o.ID))):
 			return o, nil
 		}
-		target = o.ID
+		target, accept = o.ID, acceptObject
 	}
 	return nil, social.Errorf(social.NotFound, "the object is not served at its own ID")
 }
@@ -228,19 +236,8 @@ func withoutFragment(uri string) string {
 	return uri
 }
 
-// finger asks the server of an address for its actor.
-func (c community) finger(ctx context.Context, address string) (activitypub.Finger, error) {
-	_, host, _ := strings.Cut(address, "@")
-	d, err := c.read(ctx, "", "https://"+host+"/.well-known/webfinger?resource="+url.QueryEscape("acct:"+address), "application/jrd+json, application/json")
-	if err != nil {
-		return activitypub.Finger{}, err
-	}
-	f, err := activitypub.ParseFinger(d.body)
-	if err != nil {
-		return f, social.Errorf(social.NotFound, "@%s: %v", address, err)
-	}
-	return f, nil
-}
+// location returns the URL that is requested for a URI.
+func location(uri string) string { return activitypub.ASCII(withoutFragment(uri)) }
 
 // FetchFile downloads an image, video or audio file of another server. The caller limits its size and the time.
 func (s *Service) FetchFile(ctx context.Context, target string) (io.ReadCloser, error) {

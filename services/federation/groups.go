@@ -47,7 +47,7 @@ func (c community) addGroup(ctx context.Context, d doc, p social.Post) error {
 	if p.Group == "" || !p.Visibility.Open() {
 		return nil
 	}
-	group, err := c.stored(ctx, social.RemoteID(p.Group))
+	group, err := c.storedAt(ctx, p.Group)
 	if err != nil || !group.Group {
 		return unlessRefused(err)
 	}

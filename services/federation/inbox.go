@@ -80,7 +80,7 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 		}
 	}
 	if a.Is("Delete") && a.Object.Ref() == a.Actor {
-		if _, err := c.stored(ctx, social.RemoteID(a.Actor)); social.KindOf(err) == social.NotFound {
+		if _, err := c.storedAt(ctx, a.Actor); social.KindOf(err) == social.NotFound {
 			return errIgnored // there is nothing to delete, and no key to fetch
 		}
 	}
@@ -148,6 +148,7 @@ func (c community) jobFor(signer account, a *activitypub.Object, document []byte
 	case !isOwn:
 		return job{Actor: signer.ID, Kind: schema.FetchPost, Subject: a.Object.ID, Forwarded: a.Is("Create")}, nil
 	}
+	notePresentKeys(a, signer)
 	j := job{Actor: signer.ID, Kind: schema.ReceiveActivity, Activity: schema.Document(a)}
 	if len(j.Put().Value) > maxActivity {
 		return j, social.Errorf(social.TooLarge, "the activity has more than %d bytes of text, tags and recipients", maxActivity)

@@ -9,6 +9,7 @@ import (
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/services/users"
 	"grapevine/store"
 )
 
@@ -94,8 +95,11 @@ func (c community) actorOf(ctx context.Context, j job, a attempt) (account, erro
 		return actor, err
 	}
 	activity, _ := schema.DecodeDocumentValue[activitypub.Object](j.Activity)
-	if c.postponement(a, missing{err}).IsZero() && social.RemoteID(activity.Actor) == j.Actor {
-		return c.account(ctx, activity.Actor)
+	if c.postponement(a, missing{err}).IsZero() && schema.IsAccountAt(j.Actor, activity.Actor) {
+		if actor, err = c.account(ctx, activity.Actor); err != nil || actor.ID == j.Actor {
+			return actor, err
+		}
+		return actor, users.ErrDeleted // the activity is of an earlier account
 	}
 	return actor, missing{err}
 }
@@ -124,12 +128,15 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 		}
 		return c.synchronize(ctx, actor, header)
 	case schema.FetchPost:
+		if j.Once && !c.recent.add("refreshed "+j.Subject, c.cfg.Now(), postRefresh.every/2) { // each node may ask
+			return nil
+		}
 		_, _, err := c.fetchPost(ctx, j.Subject, arrival{fetched: !j.Forwarded, depth: j.Depth})
 		return err
 	case schema.FetchThread:
 		return c.fetchThread(ctx, j.Subject)
 	case schema.FetchProfile:
-		return c.refreshAccount(ctx, actor)
+		return c.fetchProfile(ctx, actor, j.Subject)
 	case schema.FetchOutbox:
 		return c.fetchOutbox(ctx, actor)
 	}

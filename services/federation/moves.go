@@ -115,9 +115,6 @@ func (c community) otherAccount(ctx context.Context, member social.User, field, 
 	return u, err
 }
 
-// accountID returns the id that the account with a URI has or would have.
-func (u uris) accountID(uri string) string { return cmp.Or(u.memberOf(uri), social.RemoteID(uri)) }
-
 // checkMove returns the current state of the account with a URI, if another may move to it.
 func (c community) checkMove(ctx context.Context, old social.User, uri string) (target social.User, err error) {
 	var fetched *activitypub.Object
@@ -178,7 +175,7 @@ func (c community) noteMove(ctx context.Context, a account, movedTo string) erro
 	switch {
 	case movedTo == "" && a.MovedTo != "":
 		return c.write(ctx, schema.Set(schema.User(a.ID), schema.Text(schema.FieldMovedTo, "")))
-	case movedTo == "" || c.accountID(movedTo) == a.MovedTo || c.checksMove: // or a chain of moves would be fetched without end
+	case movedTo == "" || a.MovedTo != "" && (c.memberOf(movedTo) == a.MovedTo || schema.IsAccountAt(a.MovedTo, movedTo)) || c.checksMove: // or a chain of moves would be fetched without end
 		return nil
 	}
 	return c.queue(ctx, job{Actor: a.ID, Kind: schema.CheckMove, Subject: movedTo})

@@ -30,6 +30,7 @@ type arrival struct {
 	fetched  bool // it was not delivered as a new post
 	depth    int  // the number of posts that were fetched on the way to it
 	approved bool // by a moderator
+	created  bool // it came in its Create, so its totals are its first
 }
 
 // storePost stores or updates a post that came from its own server.
@@ -49,6 +50,7 @@ func (c community) storePost(ctx context.Context, o *activitypub.Object, how arr
 	r.Quiet = how.fetched && age > quietAge
 	// Both sides of a split may get a post, and can agree only on an id that follows from its date.
 	r.IsNew = !how.fetched && (age > lateAge || c.cfg.Steady())
+	r.Reported = posts.Reported{Likes: o.Totals.Likes, Reposts: o.Totals.Shares, Replies: o.Totals.Replies, AreFirst: how.created}
 	mentions, err := c.mentionsOf(ctx, o, r.Visibility)
 	if err != nil {
 		return r.Post, err

@@ -47,7 +47,7 @@ func (c community) quotedBy(ctx context.Context, o *activitypub.Object, p social
 func (c community) checkApproval(ctx context.Context, approval, quote string, quoted social.Post) error {
 	if activitypub.SameOrigin(approval, quoted.Origin.URI) {
 		o, err := c.fetch(ctx, approval)
-		if err != nil || o.Is("QuoteAuthorization") && social.RemoteID(o.Author) == quoted.Author && o.Quoting == quote && o.Quoted == quoted.Origin.URI {
+		if err != nil || o.Is("QuoteAuthorization") && schema.IsAccountAt(quoted.Author, o.Author) && o.Quoting == quote && o.Quoted == quoted.Origin.URI {
 			return err
 		}
 	}

@@ -1,9 +1,15 @@
 package federation
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"grapevine/crdt/hlc"
@@ -17,6 +23,8 @@ import (
 // Follows, likes, reposts and blocks can be undone, and an Undo may overtake its activity or arrive twice.
 // So each activity is remembered by its URI, and the latest also by its type and target. While a partition's
 // leader changes, an activity and its Undo may run at once. So each writes its row before it reads the other's.
+//
+// Some servers use an ID again. An activity with a known ID is a new one if its object or its date differs.
 
 // memory is how long an activity counts as a duplicate. Servers give up on a delivery sooner, and some use an ID again.
 const memory = 4 * 24 * time.Hour
@@ -38,24 +46,59 @@ func (c community) received(ctx context.Context, k store.Key) (r received, at hl
 	return r, row.Time(), err
 }
 
-// remembers reports whether there is a recent row about the activity. One without an ID has none.
-func (in inbound) remembers(ctx context.Context, key func(actor, activity string) store.Key) (bool, error) {
-	_, at, err := in.received(ctx, key(in.actor.ID, in.activity.ID))
-	return in.activity.ID != "" && in.cfg.Now().Sub(at.Time()) < memory, err
+// constantFollow matches the ID that Misskey and its forks give to every Follow between the same two accounts.
+var constantFollow = regexp.MustCompile(`^https://[^/]+/follows/\w+/\w+$`)
+
+// hasIdentity reports whether an activity's ID says anything about which one it is.
+func hasIdentity(a *activitypub.Object) bool { return a.ID != "" && !constantFollow.MatchString(a.ID) }
+
+// describe returns what is remembered of any activity.
+func describe(a *activitypub.Object) received {
+	content := *a
+	content.Sync = activitypub.Sync{}
+	sum := sha256.Sum256(schema.Document(content))
+	return received{ID: a.ID, Object: announced(a.Object).Ref(), Digest: hex.EncodeToString(sum[:12]), Published: a.Published}
+}
+
+// sameObject reports whether two activities with one ID have the same object, as far as that is known.
+func sameObject(a, b received) bool { return a.Object == "" || b.Object == "" || a.Object == b.Object }
+
+// precedes reports whether one activity is known to be older than another.
+func precedes(a, b time.Time) bool { return !a.IsZero() && a.Before(b) }
+
+func latestOf(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
+
+// remembered reads a row about the activity, and reports whether it is recent.
+func (in inbound) remembered(ctx context.Context, k store.Key) (received, bool, error) {
+	r, at, err := in.received(ctx, k)
+	return r, in.cfg.Now().Sub(at.Time()) < memory, err
+}
+
+// isUndone reports whether the activity's Undo has arrived.
+func (in inbound) isUndone(ctx context.Context) (bool, error) {
+	undo, ok, err := in.remembered(ctx, undoKey(in.actor.ID, in.activity.ID))
+	return ok && hasIdentity(in.activity) && sameObject(undo, describe(in.activity)) && !precedes(undo.Published, in.activity.Published), err
 }
 
 // once applies the activity unless it is a duplicate, and then remembers it.
 func (in inbound) once(ctx context.Context, apply func() (received, error)) error {
-	id := in.activity.ID
-	if isDuplicate, err := in.remembers(ctx, schema.Received); err != nil || isDuplicate {
+	return in.onceAs(ctx, in.activity.ID, apply)
+}
+
+// onceAs is once for an activity that is remembered under a name.
+func (in inbound) onceAs(ctx context.Context, name string, apply func() (received, error)) error {
+	r, key := describe(in.activity), schema.Received(in.actor.ID, name)
+	last, ok, err := in.remembered(ctx, key)
+	isDuplicate := last.Digest == "" || last.Digest == r.Digest || sameObject(last, r) && precedes(r.Published, last.Published)
+	if err != nil || ok && hasIdentity(in.activity) && isDuplicate {
 		return err
 	}
-	r, err := apply()
+	applied, err := apply()
 	if err != nil {
 		return err
 	}
-	r.ID = id
-	ms := []store.Mutation{{Key: schema.Received(in.actor.ID, id), Op: store.Put, Value: schema.Document(r)}}
+	r.Type, r.Target = applied.Type, applied.Target
+	ms := []store.Mutation{{Key: key, Op: store.Put, Value: schema.Document(r)}}
 	if r.Target != "" {
 		ms = append(ms, store.Mutation{Key: r.LatestKey(in.actor.ID), Op: store.Put, Value: ms[0].Value})
 	}
@@ -70,16 +113,23 @@ func (in inbound) relate(ctx context.Context) error {
 	if in.activity.Is("Announce") && in.object.Is("Update", "Delete") {
 		return in.passedOn(ctx)
 	}
-	isUndone, err := in.remembers(ctx, undoKey)
+	isUndone, err := in.isUndone(ctx)
 	if err == nil && !isUndone {
 		if err = in.once(ctx, func() (received, error) { return in.begin(ctx) }); err == nil {
-			isUndone, err = in.remembers(ctx, undoKey)
+			isUndone, err = in.isUndone(ctx)
 		}
 	}
 	if err != nil || !isUndone {
 		return err
 	}
-	return in.revert(ctx, &activitypub.Object{ID: in.activity.ID})
+	overtaken := store.Mutation{Key: schema.Received(in.actor.ID, in.activity.ID), Op: store.Put, If: store.IfAbsent}
+	r := describe(in.activity)
+	r.Overtaken = true
+	overtaken.Value = schema.Document(r)
+	if err := in.write(ctx, overtaken); !errors.Is(err, store.ErrExists) {
+		return err
+	}
+	return in.revert(ctx, in.activity, in.activity.Published)
 }
 
 func (in inbound) begin(ctx context.Context) (r received, err error) {
@@ -145,17 +195,30 @@ func (in inbound) undo(ctx context.Context) error {
 		in.activity, in.object = &activitypub.Object{Type: "Reject"}, in.object.Object
 		return in.answered(ctx)
 	}
-	return in.once(ctx, func() (received, error) {
-		if err := in.write(ctx, store.Mutation{Key: undoKey(in.actor.ID, in.object.ID), Op: store.Put, Value: schema.Document(received{})}); err != nil {
-			return received{}, err
-		}
-		return received{}, in.revert(ctx, in.object)
-	})
+	if in.activity.Published.IsZero() { // a duplicate cannot be told from the next, so its object decides
+		return in.applyUndo(ctx)
+	}
+	name := strings.Join([]string{in.activity.ID, in.object.ID, announced(in.object.Object).Ref()}, " ")
+	return in.onceAs(ctx, name, func() (received, error) { return received{}, in.applyUndo(ctx) })
 }
 
-// revert ends what an activity has begun, unless the actor has repeated it since.
-func (in inbound) revert(ctx context.Context, a *activitypub.Object) error {
-	r, isCurrent, err := in.undone(ctx, a)
+func (in inbound) applyUndo(ctx context.Context) error {
+	key, undone := undoKey(in.actor.ID, in.object.ID), describe(in.object)
+	begun, _, err := in.received(ctx, schema.Received(in.actor.ID, in.object.ID))
+	if err != nil {
+		return err
+	}
+	at := latestOf(in.activity.Published, undone.Published)
+	mark := received{Object: cmp.Or(undone.Object, begun.Object), Published: cmp.Or(at, begun.Published)}
+	if err := in.write(ctx, store.Mutation{Key: key, Op: store.Put, Value: schema.Document(mark)}); err != nil {
+		return err
+	}
+	return in.revert(ctx, in.object, at)
+}
+
+// revert ends what an activity has begun, unless the actor has repeated it since. at is the date of the Undo, if any.
+func (in inbound) revert(ctx context.Context, a *activitypub.Object, at time.Time) error {
+	r, isCurrent, err := in.undone(ctx, a, at)
 	if err != nil || !isCurrent {
 		return err
 	}
@@ -166,23 +229,35 @@ func (in inbound) revert(ctx context.Context, a *activitypub.Object) error {
 }
 
 // undone returns the type and target of an activity, and whether it is the latest with these.
-func (in inbound) undone(ctx context.Context, a *activitypub.Object) (r received, isCurrent bool, err error) {
-	if a.ID != "" {
+func (in inbound) undone(ctx context.Context, a *activitypub.Object, at time.Time) (r received, isCurrent bool, err error) {
+	if hasIdentity(a) || a.ID != "" && a.Object == nil {
 		if r, _, err = in.received(ctx, schema.Received(in.actor.ID, a.ID)); err != nil {
 			return r, false, err
 		}
 	}
-	if r.Target != "" {
-		latest, _, err := in.received(ctx, r.LatestKey(in.actor.ID))
-		return r, latest.ID == "" || latest.ID == r.ID, err
+	switch isSame := sameObject(r, describe(a)); {
+	case isSame && r.Overtaken:
+		return r, false, nil
+	case !isSame || r.Target == "":
+		if r, err = in.targetOf(ctx, a); err != nil {
+			return r, false, unlessRefused(err)
+		}
 	}
+	if r.Target == "" {
+		return r, false, nil
+	}
+	latest, _, err := in.received(ctx, r.LatestKey(in.actor.ID))
+	return r, (r.ID == "" || latest.ID == "" || latest.ID == r.ID) && !precedes(at, latest.Published), err
+}
+
+// targetOf returns the type and target of an activity that is not remembered.
+func (in inbound) targetOf(ctx context.Context, a *activitypub.Object) (received, error) {
 	target := announced(a.Object).Ref()
-	if r = (received{Type: a.Type, Target: in.memberOf(target)}); a.Is("Like", "Announce") {
-		p, err := in.knownPost(ctx, target)
-		r.Target = p.ID
-		return r, err == nil, unlessRefused(err)
+	if !a.Is("Like", "Announce") {
+		return received{Type: a.Type, Target: in.memberOf(target)}, nil
 	}
-	return r, r.Target != "", nil
+	p, err := in.knownPost(ctx, target)
+	return received{Type: a.Type, Target: p.ID}, err
 }
 
 func (in inbound) end(ctx context.Context, r received) error {

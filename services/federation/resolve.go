@@ -2,6 +2,7 @@ package federation
 
 import (
 	"context"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -15,8 +16,8 @@ import (
 const (
 	// lookupTimeout is how long a request waits for other servers. It is below the request's own timeout.
 	lookupTimeout = 8 * time.Second
-	// threadAge is how long a node does not fetch a thread again.
-	threadAge = 5 * time.Minute
+	// staleWait is how long a request waits to check an address that was not checked for profileAge.
+	staleWait = 2 * time.Second
 )
 
 // lookUp runs a function that waits for other servers during a request.
@@ -57,6 +58,7 @@ func (s *Service) Resolve(ctx context.Context, who social.Identity, query string
 		return found, err
 	}
 	var user, post string
+	c.fetchesTotals = true
 	err = c.lookUp(ctx, lookupTimeout, func(ctx context.Context) (err error) {
 		user, post, err = c.resolve(ctx, strings.TrimSpace(query))
 		return err
@@ -71,7 +73,12 @@ func (s *Service) Resolve(ctx context.Context, who social.Identity, query string
 		return found, err
 	}
 	u, err := c.users.Get(ctx, user)
-	if err == nil && u.Origin != nil && s.recent.add("outbox "+u.ID, s.cfg.Now(), profileAge) {
+	if err != nil || u.Origin == nil {
+		return social.Resolved{User: &u}, err
+	}
+	s.refresh(profileOf(u), searchRefresh)
+	_ = c.lookUp(ctx, totalsWait+time.Second, func(ctx context.Context) error { return c.awaitTotals(ctx, u.ID) }) // it is served without them
+	if s.recent.add("outbox "+u.ID, s.cfg.Now(), profileAge) {
 		err = c.queue(ctx, job{Actor: u.ID, Kind: schema.FetchOutbox})
 	}
 	return social.Resolved{User: &u}, err
@@ -79,13 +86,14 @@ func (s *Service) Resolve(ctx context.Context, who social.Identity, query string
 
 // resolve returns a reference to an account, or the id of a post.
 func (c community) resolve(ctx context.Context, query string) (user, post string, _ error) {
-	if address, ok := text.Address(query); ok {
+	if address, ok := text.SpelledAddress(query); ok {
 		if name, local := text.LocalName(address, c.Domain); local && strings.HasSuffix(address, "@"+c.Domain) {
 			return "@" + name, "", nil
 		}
 		user, err := c.accountAt(ctx, address, true)
 		return user, "", err
 	}
+	query = activitypub.ASCII(query)
 	if user, post = c.memberOf(query), c.ownPost(query); user != "" || post != "" {
 		return user, post, nil
 	}
@@ -95,13 +103,13 @@ func (c community) resolve(ctx context.Context, query string) (user, post string
 	if err := c.admit(query); err != nil {
 		return "", "", err
 	}
-	if a, err := c.stored(ctx, social.RemoteID(query)); err == nil {
+	if a, err := c.storedAt(ctx, query); err == nil {
 		return a.ID, "", nil
 	}
-	if p, err := c.posts.ByURI(ctx, query); err == nil {
+	if p, err := c.storedPost(ctx, query); err == nil {
 		return "", p.ID, nil
 	}
-	o, err := c.locate(ctx, query)
+	o, err := c.locate(ctx, query, acceptPage)
 	if err == nil && o.Is("Create") && o.Object != nil {
 		o, err = c.fetch(ctx, o.Object.ID)
 	}
@@ -112,25 +120,51 @@ func (c community) resolve(ctx context.Context, query string) (user, post string
 		a, err := c.storeAccount(ctx, o)
 		return a.ID, "", err
 	}
+	c.fetchesTotals = false // only those of an account that is looked up
 	p, err := c.storePost(ctx, o, arrival{fetched: true})
 	return "", p.ID, err
 }
 
-// accountAt returns the id of the remote account at an address. It asks its server only if mayFetch is set.
+// postPage matches the page of a post on Mastodon and GoToSocial.
+var postPage = regexp.MustCompile(`/@([\w.-]+)/(?:statuses/)?(\w+)$`)
+
+// storedPost returns the remote post with a URI or at a page. The page of a private post cannot be fetched, so
+// its URI is guessed.
+func (c community) storedPost(ctx context.Context, url string) (social.Post, error) {
+	if guess := postPage.ReplaceAllString(url, "/users/$1/statuses/$2"); guess != url {
+		if p, err := c.posts.ByURI(ctx, guess); err == nil && p.Origin.URL == url {
+			return p, nil
+		}
+	}
+	return c.posts.ByURI(ctx, url)
+}
+
+// accountAt returns the id of the remote account at an address. Only if mayFetch is set, it asks the server for
+// one that is unknown or stale.
 func (c community) accountAt(ctx context.Context, address string, mayFetch bool) (string, error) {
 	id, err := c.users.Resolve(ctx, "@"+address)
+	if err == nil && mayFetch && c.refreshIfStale(ctx, id) {
+		id, err = c.users.Resolve(ctx, "@"+address)
+	}
 	if social.KindOf(err) != social.NotFound || !mayFetch {
 		return id, err
 	}
-	f, err := c.finger(ctx, address)
-	if err != nil {
-		return "", err
-	}
-	a, err := c.account(ctx, f.Actor)
+	a, err := c.discover(ctx, address)
 	if err != nil {
 		return "", err
 	}
 	return c.users.Resolve(ctx, a.ID) // it may be suspended
+}
+
+// refreshIfStale reports whether it has tried to refresh an account, because that is older than profileAge.
+func (c community) refreshIfStale(ctx context.Context, id string) bool {
+	a, err := c.stored(ctx, id)
+	if err != nil || c.cfg.Now().Sub(a.Fetched) < profileAge || !c.mayRefresh(profileOf(a.User), searchRefresh) {
+		return false
+	}
+	c.fetchesTotals = false
+	_ = c.briefly(ctx, staleWait).refreshAccount(ctx, a) // what is stored is served then
+	return true
 }
 
 // Accounts implements posts.Federation.
@@ -193,7 +227,7 @@ func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) 
 
 // CompleteThread implements posts.Federation.
 func (s *Service) CompleteThread(ctx context.Context, p social.Post) {
-	if !p.Visibility.Open() || !s.recent.add("thread "+p.ID, s.cfg.Now(), threadAge) {
+	if !p.Visibility.Open() || !s.mayRefresh(subject{row: schema.Post(p.ID), host: p.Origin.Domain}, threadRefresh) {
 		return
 	}
 	if c, err := s.open(ctx); err == nil {

@@ -13,25 +13,33 @@ import (
 	"grapevine/services/users"
 )
 
-var errSignature = unauthenticated("the signature does not match the actor's key")
+var (
+	errSignature   = unauthenticated("the signature does not match the actor's key")
+	errDeletedHere = social.Errorf(social.Forbidden, "the account was deleted here")
+)
 
 // signer returns the account that has made a signature. likely is the URI of the account to try first, or
 // "". An account is stored only once its signature is valid.
 func (c community) signer(ctx context.Context, s activitypub.Signature, likely string) (a account, err error) {
-	var storedKey string
+	var storedKey, generation string
 	for _, uri := range []string{likely, strings.TrimSuffix(withoutFragment(s.KeyID), "/main-key")} {
 		if !activitypub.SameOrigin(uri, s.KeyID) {
 			continue
 		}
-		a, err = c.stored(ctx, social.RemoteID(uri))
+		a, err = c.storedAt(ctx, uri)
+		if a.ID != social.RemoteID(uri) {
+			generation = a.ID
+		}
 		switch storedKey = cmp.Or(a.Keys[s.KeyID], storedKey); {
 		case errors.Is(err, users.ErrDeleted):
-			return a, social.Errorf(social.Forbidden, "the account was deleted here")
+			return a, errDeletedHere
 		case err != nil && !isUnknown(err), s.Verify(a.Keys[s.KeyID]):
 			return a, err
+		case s.Verify(a.former.Keys[s.KeyID]):
+			return a, errDeletedHere
 		}
 	}
-	return c.fetchSigner(ctx, s, storedKey)
+	return c.fetchSigner(ctx, s, s.KeyID+" "+generation, storedKey)
 }
 
 // A node does not fetch a key again for keyAge or, if its server was not available, for unavailableKeyAge.
@@ -50,14 +58,14 @@ type fetchedKey struct {
 func (k fetchedKey) size() int { return 512 + 2*k.bytes }
 
 // fetchSigner is signer for a key that is not stored, or that does not match as storedKey. Any number of
-// requests share one fetch.
-func (c community) fetchSigner(ctx context.Context, s activitypub.Signature, storedKey string) (account, error) {
-	k, err := share(ctx, &c.keyFetches, s.KeyID, func() (fetchedKey, error) {
-		k, _ := c.fetchedKeys.Get(s.KeyID)
+// requests share one fetch. Its outcome is remembered under a name that changes when the account is deleted.
+func (c community) fetchSigner(ctx context.Context, s activitypub.Signature, name, storedKey string) (account, error) {
+	k, err := share(ctx, &c.keyFetches, name, func() (fetchedKey, error) {
+		k, _ := c.fetchedKeys.Get(name)
 		if k.until.After(c.cfg.Now()) && (!k.isNew || keysOf(k.owner)[s.KeyID] != storedKey) { // even a new key may have been replaced
 			return k, nil
 		}
-		return c.fetchKey(ctx, s, storedKey)
+		return c.fetchKey(ctx, s, name, storedKey)
 	})
 	switch err = cmp.Or(err, k.err); {
 	case err != nil:
@@ -75,7 +83,7 @@ func (c community) fetchSigner(ctx context.Context, s activitypub.Signature, sto
 }
 
 // fetchKey fetches the owner of a key, and remembers the outcome. An error is not remembered.
-func (c community) fetchKey(ctx context.Context, s activitypub.Signature, storedKey string) (k fetchedKey, _ error) {
+func (c community) fetchKey(ctx context.Context, s activitypub.Signature, name, storedKey string) (k fetchedKey, _ error) {
 	host := activitypub.Host(s.KeyID)
 	if c.recent.expiry("slow keys " + host).After(c.cfg.Now()) {
 		return k, errSlow
@@ -109,7 +117,7 @@ func (c community) fetchKey(ctx context.Context, s activitypub.Signature, stored
 	default:
 		return k, err
 	}
-	c.fetchedKeys.Put(s.KeyID, k)
+	c.fetchedKeys.Put(name, k)
 	return k, nil
 }
 

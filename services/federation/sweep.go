@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"grapevine/services/platform/consistency"
@@ -46,8 +47,11 @@ func (ps Partitions) each(ctx context.Context, f store.Family, after string, in 
 	return failed
 }
 
-// Run sweeps each partition that this node leads once a day, until ctx ends.
+// Run sweeps each partition that this node leads once a day, and refreshes what members look at, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
+	var refreshing sync.WaitGroup
+	defer refreshing.Wait()
+	refreshing.Go(func() { s.queueRefreshes(ctx) })
 	partitions := s.cfg.Partitions.Count()
 	turn := sweepEvery / time.Duration(partitions)
 	turns := time.NewTicker(turn)

@@ -31,7 +31,7 @@ func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author 
 	r.Language, _ = social.ParseLanguage(o.Language)
 	r.Names = map[string]string{}
 	for _, u := range m.byLink {
-		r.Names[u.Username] = u.ID
+		r.Names[strings.ToLower(u.Username)] = u.ID
 	}
 	var links []string
 	if r.Files, links = filesOf(o, author.ID); c.ruleFor(author).RejectMedia {

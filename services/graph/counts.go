@@ -1,12 +1,16 @@
 package graph
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -17,11 +21,12 @@ const MaxCount = 1_000_000
 // counted holds cached counts and the time when they were computed.
 type counted struct {
 	social.RelationCounts
-	hidden int // rows of suspended accounts
-	at     time.Time
+	hidden   int // rows of suspended accounts
+	at       time.Time
+	reported schema.AccountTotals // of a remote account
 }
 
-func (counted) size() int { return 64 }
+func (counted) size() int { return 96 }
 
 // cheap reports whether the counts are quick to recompute.
 func (c counted) cheap() bool { return c.Following+c.Followers+c.Friends+c.hidden <= cheapCount }
@@ -35,9 +40,10 @@ const (
 )
 
 // Counts returns the numbers of followers, accounts followed and friends of a user, without
-// suspended accounts.
+// suspended accounts. Those of a remote account are at least what its server has reported.
 func (s *Service) Counts(ctx context.Context, user string) (social.RelationCounts, error) {
 	c, err := s.counts.Get(ctx, user)
+	c.Followers, c.Following = max(c.Followers, c.reported.Followers.Now(c.Followers)), max(c.Following, c.reported.Following)
 	return c.RelationCounts, err
 }
 
@@ -70,8 +76,42 @@ func (s *Service) count(ctx context.Context, user string) (counted, error) {
 		}
 	}
 	c.Following, c.Followers, c.hidden = rows[0], rows[1], len(discounts)
-	c.Friends, err = s.countFriends(ctx, user, c.RelationCounts, suspended)
+	if c.Friends, err = s.countFriends(ctx, user, c.RelationCounts, suspended); err != nil || !social.IsRemote(user) {
+		return c, err
+	}
+	c.reported, _, err = s.reported(ctx, user)
 	return c, err
+}
+
+// reported returns the totals that a remote account's server has reported, and whether it was ever asked.
+func (s *Service) reported(ctx context.Context, user string) (schema.AccountTotals, bool, error) {
+	rows, err := s.rows.GetMany(ctx, []store.Key{schema.User(user)})
+	if err != nil {
+		return schema.AccountTotals{}, false, fmt.Errorf("read the totals of %s: %w", user, err)
+	}
+	return schema.TotalsOf[schema.AccountTotals](rows[0]), schema.IsSet(rows[0], schema.FieldTotals), nil
+}
+
+// SetReported records the numbers that a remote account's server has reported. One that is nil stays as it was.
+func (s *Service) SetReported(ctx context.Context, user string, followers, following, posts *int) error {
+	here, err := consistency.Latest(ctx, func(ctx context.Context) (counted, error) { return s.count(ctx, user) })
+	if err != nil {
+		return err
+	}
+	return txn.Run(ctx, user, func(tx context.Context) error {
+		old, asked, err := s.reported(tx, user)
+		next := schema.AccountTotals{
+			Followers: old.Followers.Next(followers, here.Followers), Following: *cmp.Or(following, &old.Following), Posts: *cmp.Or(posts, &old.Posts),
+		}
+		if err != nil || asked && next == old {
+			return err
+		}
+		_, err = s.rows.Write(tx, store.Write{Mutations: []store.Mutation{schema.Set(schema.User(user), schema.TotalsField(next))}})
+		if err != nil && !errors.Is(err, store.ErrNotFound) { // it may have been deleted meanwhile
+			return fmt.Errorf("write the totals of %s: %w", user, err)
+		}
+		return nil
+	})
 }
 
 // MaxFriendsScanned is the maximum number of rows scanned to count friends.

@@ -37,12 +37,18 @@ func (q AccountQuery) matches(a Account) bool {
 		(!q.Pending || a.Standing == social.Pending) && (!q.Suspended || a.Standing == social.Suspended) &&
 		(q.Roles == nil || slices.ContainsFunc(q.Roles, func(r social.Role) bool { return r.Rank() == a.Role.Rank() })) &&
 		(q.Domain == "" || a.isOn(q.Domain)) &&
-		strings.HasPrefix(a.Username, text.Username(q.Username)) && strings.HasPrefix(strings.ToLower(a.DisplayName), strings.ToLower(q.DisplayName))
+		a.hasName(q.Username) && strings.HasPrefix(strings.ToLower(a.DisplayName), strings.ToLower(q.DisplayName))
+}
+
+// hasName reports whether a username begins with a prefix, whichever way its domain is written.
+func (a Account) hasName(prefix string) bool {
+	name, prefix := strings.ToLower(a.Username), text.Username(prefix)
+	return strings.HasPrefix(name, prefix) || strings.HasPrefix(text.UnicodeAddress(name), prefix)
 }
 
 // isOn reports whether a domain is the host of a remote account, or the one in its address.
 func (a Account) isOn(domain string) bool {
-	domain = strings.ToLower(domain)
+	domain, _ = text.ASCIIHost(domain)
 	return a.Origin != nil && (a.Origin.Domain == domain || strings.HasSuffix(a.Username, "@"+domain))
 }
 

@@ -42,7 +42,7 @@ func (s *Service) Members(ctx context.Context, who social.Identity, q social.Mem
 		}
 	}
 	others, coverage, err := s.scanAccounts(ctx, q.Remote, pageReq, func(a Account) bool {
-		return a.ID != exact.ID && filter.matches(a) && (strings.Contains(a.Username, name) || strings.Contains(text.Word(a.DisplayName), name))
+		return a.ID != exact.ID && filter.matches(a) && (strings.Contains(strings.ToLower(a.Username), name) || strings.Contains(text.Word(a.DisplayName), name))
 	})
 	for _, a := range others.Items {
 		page.Items = append(page.Items, a.User)

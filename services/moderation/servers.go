@@ -9,6 +9,7 @@ import (
 
 	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -33,8 +34,11 @@ func (s *Service) Servers(ctx context.Context, who social.Identity, q social.Ser
 		wanted = maxServers
 	}
 	name := strings.ToLower(strings.TrimSpace(q.Name))
+	has := func(host string) bool {
+		return strings.Contains(host, name) || strings.Contains(text.UnicodeHost(host), name)
+	}
 	found, coverage, err := s.servers(ctx, pageReq.Cursor, wanted, func(server social.Server) bool {
-		return (q.State == "" || q.State == server.State) && (strings.Contains(server.Host, name) || strings.Contains(server.Domain, name))
+		return (q.State == "" || q.State == server.State) && (has(server.Host) || has(server.Domain))
 	})
 	if size != nil {
 		slices.SortStableFunc(found, func(a, b social.Server) int {

@@ -24,6 +24,8 @@ type Federation interface {
 	Accounts(ctx context.Context, addresses []string, wait time.Duration) (map[string]string, error)
 	// CompleteThread fetches the missing replies and parents of a remote post in the background.
 	CompleteThread(ctx context.Context, p social.Post)
+	// RefreshPost brings a remote post that a viewer looks at up to date, in the background. It must be cheap.
+	RefreshPost(viewer social.Identity, p *social.Post)
 }
 
 // How long a post waits for the account at an address that is new to this community.
@@ -53,11 +55,13 @@ func (s *Service) addAddresses(ctx context.Context, t string, found []text.Entit
 	if len(addresses) == 0 {
 		return users, nil
 	}
-	remote, err := s.federation.Accounts(ctx, addresses, wait)
+	remote, err := s.federation.Accounts(ctx, text.AsWritten(t, addresses), wait)
 	if users == nil && len(remote) > 0 {
 		users = map[string]string{}
 	}
-	maps.Copy(users, remote)
+	for address, id := range remote {
+		users[strings.ToLower(address)] = id
+	}
 	return users, err
 }
 
@@ -69,7 +73,7 @@ func (s *Service) Unresolved(p social.Post) []string {
 		return nil
 	}
 	return slices.DeleteFunc(text.Addresses(p.Text, p.Entities, s.hosts("")...), func(address string) bool {
-		return slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Username == address })
+		return slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return strings.ToLower(e.Username) == address })
 	})
 }
 

@@ -92,8 +92,8 @@ func (s *Service) addressees(ctx context.Context, refs []string, parent social.P
 		id := ref
 		if name, ok := text.LocalName(ref, hosts...); ok {
 			id = "@" + name
-		} else if _, isAddress := text.Address(ref); isAddress {
-			found, err := s.addAddresses(ctx, "@"+strings.TrimPrefix(ref, "@"), nil, nil, recipientWait)
+		} else if address, isAddress := text.SpelledAddress(ref); isAddress {
+			found, err := s.addAddresses(ctx, "@"+address, nil, nil, recipientWait)
 			if err != nil {
 				return nil, err
 			}

@@ -193,7 +193,11 @@ func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []r
 		if err != nil {
 			return err
 		}
-		seen[i].poll = r.Fill(*p.Poll, s.now())
+		poll := *p.Poll
+		if totals := v.subject().totals; totals != nil {
+			poll = r.AddLater(poll, totals.Poll, s.now().Before(poll.EndsAt))
+		}
+		seen[i].poll = r.Fill(poll, s.now())
 		polls, votes = append(polls, seen[i].poll), append(votes, schema.Vote(p.ID, viewer.User))
 	}
 	if len(polls) == 0 || viewer.Anonymous() {

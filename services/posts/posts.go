@@ -67,6 +67,7 @@ type Service struct {
 	tagUses *memo.Memo[tagUses]
 	counts  *memo.Memo[counted]
 	quotes  *memo.Memo[counted]
+	members *memo.Memo[byMembers]
 	results *memo.Memo[result]
 	filters *memo.Memo[viewerFilters]
 }
@@ -85,6 +86,7 @@ func New(cfg Config) *Service {
 	s.tagUses = memo.New(cfg.Cache, memo.Func[tagUses]{Name: "hashtag_uses", Compute: memo.Each(s.countTags), Size: tagUses.size})
 	s.counts = memo.New(cfg.Cache, memo.Func[counted]{Name: "post_counts", Compute: s.count, Size: counted.size, Tolerates: s.toleratesCounts})
 	s.quotes = memo.New(cfg.Cache, memo.Func[counted]{Name: "quote_counts", Compute: s.countQuotes, Size: counted.size, Tolerates: s.toleratesCounts})
+	s.members = memo.New(cfg.Cache, memo.Func[byMembers]{Name: "member_counts", Compute: s.countMembers, Size: byMembers.size})
 	s.results = memo.New(cfg.Cache, memo.Func[result]{Name: "polls", Compute: memo.Each(s.countVotes), Size: result.size, Tolerates: s.toleratesResult})
 	s.filters = memo.New(cfg.Cache, memo.Func[viewerFilters]{Name: "filters", Compute: memo.Each(s.readFilters), Size: viewerFilters.size})
 	return s

@@ -35,6 +35,9 @@ func (s *Service) View(ctx context.Context, viewer social.Identity, id string) (
 	if err != nil {
 		return nil, err
 	}
+	if p := &v.subject().post; p.Origin != nil && s.federation != nil {
+		s.federation.RefreshPost(viewer, p)
+	}
 	return shown[0], nil
 }
 

@@ -22,13 +22,15 @@ import (
 type RemotePost struct {
 	// Post has no id, entities, hashtags or media yet. Its Mentions include its recipients.
 	social.Post
-	Names map[string]string // the ids of the accounts that its text mentions, by name or address
+	Names map[string]string // the ids of the accounts that its text mentions, by name or address in lower case
 	Files []schema.RemoteFile
 	Emoji []schema.RemoteFile
 	Quiet bool // it notifies nobody
 	// IsNew gives it an id with the time of its arrival, not of its publication. Lists are in the order of
 	// ids, so it then reaches readers who ask for what is newer than the last post that they saw.
 	IsNew bool
+
+	Reported Reported
 }
 
 // Shown returns the post with its media, so that all its texts can be checked.
@@ -98,7 +100,7 @@ func (s *Service) Receive(ctx context.Context, r RemotePost) (social.Post, error
 			return stored, err
 		}
 	}
-	err = s.change(ctx, stored.ID, func(tx context.Context, current social.Post) error { return s.updateRemote(tx, current, r) })
+	err = s.change(ctx, stored.ID, func(tx context.Context, current social.Post) error { return s.updateRemote(ctx, tx, current, r) })
 	if err != nil || r.ReplyTo == "" || r.version(stored) < 0 {
 		return stored, err
 	}
@@ -134,7 +136,7 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 	if r.IsNew {
 		fields = append(fields, schema.Time(schema.FieldPublished, p.CreatedAt))
 	}
-	if r.Quiet {
+	if fields = append(fields, r.firstTotals()...); r.Quiet {
 		fields = append(fields, schema.Time(schema.FieldImported, now))
 	}
 	ms := append(creation(p, p.ReplyToAuthor).Mutations, schema.PostAlias(p))
@@ -172,15 +174,15 @@ func (r RemotePost) fileMutations(post string) (ms []store.Mutation) {
 }
 
 // updateRemote applies a version of a stored post. Only a later one is an edit. An equal one can still have
-// new votes, or a parent, group or quote that was not available before. The audience never changes.
-func (s *Service) updateRemote(ctx context.Context, stored social.Post, r RemotePost) error {
+// new votes and totals, or a parent, group or quote that was not available before. The audience never changes.
+func (s *Service) updateRemote(ctx, tx context.Context, stored social.Post, r RemotePost) error {
 	r.setID(stored.ID)
 	ms := []store.Mutation{schema.Set(schema.Post(r.ID))}
 	switch r.version(stored) {
 	case -1:
 		return nil
 	case 1:
-		if err := s.editable(ctx, stored); err != nil {
+		if err := s.editable(tx, stored); err != nil {
 			return err
 		}
 		ms = r.edit(stored)
@@ -196,10 +198,11 @@ func (s *Service) updateRemote(ctx context.Context, stored social.Post, r Remote
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldQuote, r.Quote))
 		ms = append(ms, schema.Set(schema.AuthorPost(r.Author, r.ID), schema.Text(schema.FieldQuoted, r.Quote)))
 	}
-	if len(ms[0].Fields) == 0 {
-		return nil
+	totals, err := s.changedTotals(ctx, tx, stored, r, ms[0].Fields)
+	if ms[0].Fields = append(ms[0].Fields, totals...); err != nil || len(ms[0].Fields) == 0 {
+		return err
 	}
-	return s.mark(ctx, ms...)
+	return s.mark(tx, ms...)
 }
 
 // version compares the time of r's last edit with that of a stored post.

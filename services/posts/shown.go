@@ -181,6 +181,9 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 	if err := s.addQuotes(ctx, viewer, seen, counts, marks); err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return nil, err
 	}
+	if err := s.addReported(ctx, seen, counts); err != nil {
+		return nil, err
+	}
 	if err := s.addPolls(ctx, viewer, seen); err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ type view struct {
 	thread string // of a reply, if its row records it
 	// hasQuotes says that the post may have quotes to count.
 	hasQuotes bool
+	totals    *schema.PostTotals // of a remote post, if its server has reported any
 	// The forms in which the post was last shown, on its own and inside a quote. Most viewers see the same.
 	last, lastQuoted atomic.Pointer[shownPost]
 }
@@ -35,7 +36,7 @@ func (v *view) size() int {
 	}
 	size := viewBytes + (len(v.post.Entities)+len(v.post.Media))*entityBytes + textBytes(&v.post)
 	if v.post.Origin != nil {
-		size += (2 + len(v.post.Origin.Emoji)) * entityBytes
+		size += (3 + len(v.post.Origin.Emoji)) * entityBytes
 	}
 	if v.post.Card != nil {
 		size += viewBytes
@@ -78,6 +79,9 @@ func (s *Service) readViews(ctx context.Context, ids []string) ([]*view, error) 
 			return nil, err
 		}
 		views[places[i]] = &view{post: p, slot: keys[i].Slot, thread: schema.TextOf(row, schema.FieldThread), hasQuotes: schema.IsSet(row, schema.FieldHasQuotes)}
+		if p.Origin != nil && schema.IsSet(row, schema.FieldTotals) {
+			views[places[i]].totals = new(schema.TotalsOf[schema.PostTotals](row))
+		}
 	}
 	return views, nil
 }

@@ -75,7 +75,7 @@ type Post struct {
 	Poll          *Poll         `json:"poll,omitempty"`
 	Quote         string        `json:"quote,omitempty" doc:"The ID of the post that this one quotes. Absent if you may not see that post, or if it was deleted."`
 	Quoted        *Post         `json:"quoted,omitempty" doc:"The quoted post, without its counts, its poll, and the posts that it replies to or quotes."`
-	Counts        *PostCounts   `json:"counts,omitempty" doc:"The same for every reader: counts include accounts that you block, and exclude suspended accounts and replies from silenced ones. They can lag briefly, or by a few seconds above 1,000."`
+	Counts        *PostCounts   `json:"counts,omitempty" doc:"The same for every reader: counts include accounts that you block, and exclude suspended accounts and replies from silenced ones. They can lag briefly, or by a few seconds above 1,000. For a post of another server, they include the totals that it reports."`
 	Viewer        *PostViewer   `json:"viewer,omitempty" doc:"Your interactions with the post."`
 	Filtered      []FilterMatch `json:"filtered,omitempty" nullable:"false" doc:"Your filters that match the post. In a list that has a context, only those for that context."`
 	Reposted      *Post         `json:"reposted,omitempty" doc:"The reposted post."`

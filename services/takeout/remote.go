@@ -50,7 +50,7 @@ func (im *importer) findRemote(ctx context.Context, people []person, ids []strin
 	}
 	own, addresses := strings.TrimPrefix(im.Federation.Base(), "https://"), map[int]string{}
 	for i, p := range people {
-		address, ok := text.Address(p.name())
+		address, ok := text.SpelledAddress(p.name())
 		if _, isMember := text.LocalName(address, own); ok && !isMember {
 			addresses[i] = address
 		}

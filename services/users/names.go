@@ -124,7 +124,7 @@ func (s *Service) IsDeleted(ctx context.Context, ref string) (bool, error) {
 // is being made or released.
 func (s *Service) checkNamed(ctx context.Context, ref string, u social.User) error {
 	name, isName := cutName(ref)
-	if !isName || name == u.Username {
+	if !isName || name == u.Username || u.Origin != nil { // an address is not a claim
 		return nil
 	}
 	if kept, err := s.keepsName(ctx, u.ID, name); err != nil || kept {

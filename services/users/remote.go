@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
@@ -15,7 +16,7 @@ import (
 // A remote account has a user row, and a credential without a password that records its deletion. Its
 // username is its address. That is an alias, not a claim, because its own server decides who has it.
 
-// ErrDeleted is returned for a remote account that was deleted here. It is never stored again.
+// ErrDeleted is returned for a remote account that was deleted here. Its id is never used again.
 var ErrDeleted = social.Errorf(social.NotFound, "the account was deleted")
 
 // maxNamesakes is the maximum number of accounts that are considered for one address.
@@ -39,8 +40,32 @@ func (s *Service) Remote(ctx context.Context, id string) (u social.User, a schem
 	return u, a, noUser(id)
 }
 
-// PutRemote creates or updates a remote account, and returns it. pictures are its avatar, header and emoji.
-func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, pictures []schema.RemoteFile) (social.User, schema.Actor, error) {
+// RemoteAt is Remote for the current account at a URI. former describes the one before it, if its server has
+// deleted one. If the account is not stored, u has the id that it would get. ErrDeleted means that there can be none.
+func (s *Service) RemoteAt(ctx context.Context, uri string) (u social.User, a schema.Actor, former schema.Former, err error) {
+	for n := range schema.MaxGenerations {
+		id := schema.GenerationID(uri, n)
+		u, a, err = s.Remote(ctx, id)
+		if u.ID = id; !errors.Is(err, ErrDeleted) {
+			return u, a, former, err
+		}
+		rows, err := consistency.GetConfirmed(ctx, s.rows, append(schema.ContactRows(id), schema.FormerActor(id))...)
+		if err != nil {
+			return u, a, former, fmt.Errorf("read the deleted account %s: %w", id, err)
+		}
+		if !rows[3].Exists() || schema.ContactOf(id, rows).URI != "" { // moderators may have deleted it at the same time
+			break
+		}
+		if former, err = schema.DecodeDocument[schema.Former](rows[3]); err != nil {
+			return u, a, former, err
+		}
+	}
+	return u, a, former, ErrDeleted
+}
+
+// PutRemote creates or updates a remote account, and returns it. pictures are its avatar, header and emoji. A new
+// one gets the standing that moderators gave to the former one.
+func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, former schema.Former, pictures []schema.RemoteFile) (social.User, schema.Actor, error) {
 	old, was, err := s.Remote(ctx, u.ID)
 	if errors.Is(err, ErrDeleted) || err != nil && social.KindOf(err) != social.NotFound {
 		return u, a, err
@@ -57,24 +82,36 @@ func (s *Service) PutRemote(ctx context.Context, u social.User, a schema.Actor, 
 	if a.DomainStanding != was.DomainStanding || a.SuspendedThere != was.SuspendedThere {
 		ms = append(ms, schema.ReachChanged(u.ID, schema.ReachStanding))
 	}
+	address, oldAddress := strings.ToLower(u.Username), strings.ToLower(old.Username)
 	if err != nil {
-		ms[0].Op, ms[0].If, ms[0].Value = store.Put, store.IfAbsent, schema.EncodeUser(social.User{Username: u.Username})
-		ms = append(ms, store.Mutation{Key: schema.Credential(u.ID), Op: store.Put, Value: schema.EncodeCredential(u.Username, "")})
+		ms[0].Op, ms[0].If, ms[0].Value = store.Put, store.IfAbsent, schema.EncodeUser(social.User{Username: address})
+		ms[0].Fields = append(ms[0].Fields, inherited(former)...)
+		ms = append(ms, store.Mutation{Key: schema.Credential(u.ID), Op: store.Put, Value: schema.EncodeCredential(address, "")})
 	} else if old.Unindexed != u.Unindexed || old.Undiscoverable != u.Undiscoverable {
 		ms = append(ms, schema.ReachChanged(u.ID, schema.ReachSearch))
 	}
-	alias := schema.Alias(u.ID, u.Username)
-	if old.Username != u.Username {
-		ms = append(ms, store.Mutation{Key: alias, Op: store.Put}, store.Mutation{Key: schema.Alias(u.ID, old.Username), Op: store.Remove})
+	alias := schema.Alias(u.ID, address)
+	if oldAddress != address {
+		ms = append(ms, store.Mutation{Key: alias, Op: store.Put}, store.Mutation{Key: schema.Alias(u.ID, oldAddress), Op: store.Remove})
 	}
 	_, err = s.rows.Write(ctx, store.Write{Serial: true, Mutations: append(ms, pictureChanges(old, u, pictures)...)})
 	if err != nil && !errors.Is(err, store.ErrExists) && !errors.Is(err, store.ErrDurability) { // another request may have created it
 		return u, a, fmt.Errorf("write user %s: %w", u.ID, err)
 	}
-	if old.Username != u.Username {
+	if oldAddress != address {
 		_, _ = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.IndexAlias(alias)}}) // otherwise fan-out writes it
 	}
 	return s.Remote(ctx, u.ID)
+}
+
+func inherited(former schema.Former) (fields []store.FieldValue) {
+	if former.Suspension != "" {
+		fields = append(fields, schema.Text(schema.FieldSuspended, former.Suspension))
+	}
+	if former.Silenced {
+		fields = append(fields, schema.Flag(schema.FieldSilenced, true))
+	}
+	return fields
 }
 
 // DomainRuleChanges returns the mutations that make a stored remote account match the rule for its domain, if any.
@@ -108,9 +145,15 @@ func pictureChanges(old, u social.User, pictures []schema.RemoteFile) (ms []stor
 	return ms
 }
 
-// DeleteRemote deletes a remote account for good.
-func (s *Service) DeleteRemote(ctx context.Context, u social.User) error {
-	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: schema.UserRemoval(u)}); err != nil {
+// DeleteRemote deletes a remote account as its server has. Another may then have its URI, but none of the keys.
+func (s *Service) DeleteRemote(ctx context.Context, u social.User, keys map[string]string) error {
+	rows, err := consistency.GetConfirmed(ctx, s.rows, schema.User(u.ID))
+	if err != nil {
+		return fmt.Errorf("read user %s: %w", u.ID, err)
+	}
+	former := schema.Former{Keys: keys, Suspension: schema.TextOf(rows[0], schema.FieldSuspended), Silenced: schema.IsSet(rows[0], schema.FieldSilenced)}
+	ms := append(schema.UserRemoval(u), store.Mutation{Key: schema.FormerActor(u.ID), Op: store.Put, Value: schema.Document(former)})
+	if err := consistency.WriteEverywhere(ctx, s.rows, store.Write{Mutations: ms}); err != nil {
 		return fmt.Errorf("delete user %s: %w", u.ID, err)
 	}
 	return nil
@@ -129,7 +172,7 @@ func (s *Service) holder(ctx context.Context, address string) (id string, _ erro
 		if err != nil && social.KindOf(err) != social.NotFound {
 			return "", err
 		}
-		if u.Username == address && a.Fetched.After(latest.Fetched) {
+		if strings.ToLower(u.Username) == address && a.Fetched.After(latest.Fetched) {
 			id, latest = candidate, a
 		}
 	}

@@ -198,8 +198,10 @@ func (s *Service) Inspect(ctx context.Context, ref string) (u social.User, addre
 // lookUp returns the id that a ref stands for, without checking that the user exists.
 func (s *Service) lookUp(ctx context.Context, ref string) (string, error) {
 	if name, isName := cutName(ref); isName {
-		if address, ok := text.Address(name); ok {
-			return s.holder(ctx, address)
+		for _, form := range []string{ref, name} { // folding may change an internationalized domain
+			if address, ok := text.Address(form); ok {
+				return s.holder(ctx, address)
+			}
 		}
 		return s.claimant(ctx, name)
 	}

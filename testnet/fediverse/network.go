@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -67,5 +68,6 @@ func (n *Network) Do(ctx context.Context, r delivery.Request) (delivery.Response
 		Date:        date,
 		Reply:       delivery.Reply{Status: reply.StatusCode, RetryAfter: apitypes.RetryAfter(reply.Header)},
 		ContentType: reply.Header.Get("Content-Type"), Location: reply.Header.Get("Location"), Body: reply.Body,
+		Link: strings.Join(reply.Header.Values("Link"), ", "),
 	}, nil
 }

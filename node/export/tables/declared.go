@@ -35,13 +35,14 @@ var all = []*Table{
 			{Name: "origin_url", Kind: Text, Optional: true, Doc: "Its web page on that server."},
 			{Name: "origin_domain", Kind: Text, Optional: true, Doc: "The host name of that server. Null for a member."},
 			{Name: "moved_to", Kind: Text, Optional: true, Doc: "The ID of the account to which this one has moved."},
+			{Name: "is_group", Kind: Boolean, Optional: true, Doc: "Whether it is a group on another server."},
 		},
 		Indexes: []string{"username", "created_at"},
 		rows: of(func(u *social.User) [][]any {
 			origin := cmp.Or(u.Origin, new(social.Origin))
 			return one(u.ID, u.Username, u.DisplayName, u.Bio, optional(u.Avatar), optional(u.Header), u.CreatedAt,
 				optional(string(u.Standing)), u.Locked, u.Unsearchable, cmp.Or(string(u.Role), "member"),
-				u.Undiscoverable, u.Unindexed, u.PrivateFollows, u.Bot, optional(origin.URI), optional(origin.URL), optional(origin.Domain), optional(u.MovedTo))
+				u.Undiscoverable, u.Unindexed, u.PrivateFollows, u.Bot, optional(origin.URI), optional(origin.URL), optional(origin.Domain), optional(u.MovedTo), u.Group)
 		}),
 	},
 	{

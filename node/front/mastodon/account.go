@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/services/federation"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -65,6 +66,7 @@ var roles = map[social.Role]accountRole{
 
 // account renders a user with current counts, for a profile.
 func (c *call) account(u social.User) (*account, error) {
+	c.f.Federation.RefreshAccount(c.who, u)
 	p := person{user: u}
 	if err := unlessUnavailable(c.count(u.ID, &p.counts)); err != nil {
 		return nil, err
@@ -126,11 +128,11 @@ func (c *call) renderAccount(p person) *account {
 		Bot: u.Bot, Discoverable: u.Discoverable(), Indexable: u.Indexable(), HidesFollows: u.PrivateFollows, Limited: u.Standing == social.Silenced,
 		CreatedAt: u.CreatedAt, Note: c.paragraphs(u.Bio, entitiesIn(u.Bio, u.Origin)), URL: address, URI: c.uriOf(federation.UsersPath, u.ID, address),
 		Avatar: avatar, AvatarStatic: avatar, Header: header, HeaderStatic: header,
-		FollowersCount: n.relations.Followers, FollowingCount: n.relations.Following, StatusesCount: n.posts.Open,
+		FollowersCount: n.relations.Followers, FollowingCount: n.relations.Following, StatusesCount: n.posts.Shown(),
 	}
 	if u.Origin != nil {
 		a.Username, _, _ = strings.Cut(u.Username, "@")
-		a.URL, a.URI = u.Origin.URL, u.Origin.URI
+		a.URL, a.URI, a.Acct, a.Group = u.Origin.URL, u.Origin.URI, text.UnicodeAddress(u.Username), u.Group
 	}
 	a.Emojis = c.accountEmojis(u)
 	if u.ID == c.who.User {

@@ -26,7 +26,7 @@ type accountCounts struct {
 }
 
 func newCountCache(c *memo.Cache) memo.Table[accountCounts] {
-	return memo.NewTable(c, "account_counts", func(accountCounts) int { return 96 })
+	return memo.NewTable(c, "account_counts", func(accountCounts) int { return 112 })
 }
 
 // countsOf returns the counts of users, in order. Counts that cannot be read now are stale or zero.
@@ -52,6 +52,9 @@ func (c *call) count(user string, into *accountCounts) (err error) {
 		return err
 	}
 	n.expires = c.f.Now().Add(min(countAge+time.Duration(n.posts.Open)*time.Second, maxCountAge))
+	if n.posts.IsPending {
+		n.expires = c.f.Now().Add(time.Second)
+	}
 	c.f.counts.Put(user, n)
 	*into = n
 	return nil

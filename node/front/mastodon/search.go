@@ -111,7 +111,8 @@ func (c *call) resolveRemote(in searchInput) (found searchResults, isFinal bool,
 		return found, false, unlessNoMatch(err)
 	case offset > 0:
 	case resolved.User != nil && cmp.Or(in.Type, "accounts") == "accounts":
-		found.Accounts, err = c.accounts([]social.User{*resolved.User})
+		found.Accounts = make([]*account, 1)
+		found.Accounts[0], err = c.account(*resolved.User)
 	case resolved.Post != nil && cmp.Or(in.Type, "statuses") == "statuses":
 		found.Statuses, err = c.statuses([]*social.Post{resolved.Post})
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
 
@@ -201,7 +202,7 @@ func (c *call) mentions(p *social.Post, people map[string]person) []mention {
 	add := func(id, name string) {
 		if name != "" && !slices.ContainsFunc(all, func(m mention) bool { return m.ID == id }) {
 			username, _, _ := strings.Cut(name, "@")
-			all = append(all, mention{ID: id, Username: username, Acct: name, URL: c.mentionURL(name, people[id].user)})
+			all = append(all, mention{ID: id, Username: username, Acct: text.UnicodeAddress(name), URL: c.mentionURL(name, people[id].user)})
 		}
 	}
 	for _, e := range p.Entities {

@@ -73,7 +73,8 @@ type profile struct {
 	Header string
 	Bio    []piece
 	Fields []field
-	Counts *social.RelationCounts // nil if they could not be read, or only another server knows them
+	Counts *social.RelationCounts // nil if they could not be read
+	Posts  int                    // as the server of a remote account reports them
 	Tabs   []link
 	Pinned []*post
 	List   list
@@ -114,8 +115,11 @@ func (t tab) page(v *visit) error {
 	}
 	path := profilePath(u.Username) + t.suffix
 	p := page{Title: t.title(u), Description: describe(u), Image: avatarOf(u), Origin: u.Origin, Content: &content}
-	if u.Origin == nil {
-		p.Feed, content.Counts = path+".rss", v.counts(u)
+	if content.Counts = v.counts(u); u.Origin == nil {
+		p.Feed = path + ".rss"
+	} else {
+		totals, err := v.f.Posts.Totals(v.ctx, u.ID)
+		content.Posts, v.partial = totals.Reported, v.partial || err != nil
 	}
 	content.List, p.Path = v.list(path, asked, found)
 	return v.show("profile", p)

@@ -67,6 +67,8 @@ type Object struct {
 	Poll      *Poll   `json:"poll,omitempty"`
 	Quote     Quote   `json:"quote,omitzero"`
 
+	Totals Totals `json:"totals,omitzero"`
+
 	// Of events.
 	Starts time.Time `json:"starts,omitzero"`
 	Place  string    `json:"place,omitempty"`
@@ -81,6 +83,8 @@ type Object struct {
 	SharedInbox  string   `json:"shared_inbox,omitempty"`
 	Outbox       string   `json:"outbox,omitempty"`
 	Followers    string   `json:"followers,omitempty"`
+	Following    string   `json:"following,omitempty"`
+	Address      string   `json:"address,omitempty"` // as it claims (FEP-2c59)
 	Featured     string   `json:"featured,omitempty"`
 	Keys         []Key    `json:"keys,omitempty"`
 	Aliases      []string `json:"aliases,omitempty"`
@@ -94,6 +98,7 @@ type Object struct {
 	Items []*Object `json:"-"`
 	First *Object   `json:"-"`
 	Next  string    `json:"-"`
+	Total *int      `json:"-"` // nil if it is hidden
 }
 
 // Tag is a Mention, a Hashtag or an Emoji.

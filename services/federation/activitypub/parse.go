@@ -205,6 +205,7 @@ func (n node) object(depth int) *Object {
 	o.Tags = n.tags()
 	n.readPost(o, depth)
 	n.readActor(o)
+	o.Totals, o.Total = n.totals(), n.total()
 	o.First, o.Next = n.child("first", depth), n.link("next")
 	for _, item := range append(n.nodes("orderedItems"), n.nodes("items")...) {
 		o.Items = append(o.Items, item.object(depth+1))
@@ -329,6 +330,7 @@ func (n node) poll() *Poll {
 func (n node) readActor(o *Object) {
 	o.Username, o.Inbox, o.SharedInbox = n.text("preferredUsername", maxName), n.link("inbox"), n.node("endpoints").link("sharedInbox")
 	o.Outbox, o.Followers, o.Featured = n.link("outbox"), n.link("followers"), n.link("featured")
+	o.Following, o.Address = n.link("following"), n.text("webfinger", maxName)
 	o.Aliases, o.MovedTo = n.links("alsoKnownAs"), n.link("movedTo")
 	o.Locked, o.Discoverable, o.Indexable, o.Suspended = n.flag("manuallyApprovesFollowers"), n.flag("discoverable"), n.flag("indexable"), n.flag("suspended")
 	for _, k := range append(n.nodes("publicKey"), n) {

@@ -56,7 +56,7 @@ func TestOnlyPlainHTTPSURLsHaveAHost(t *testing.T) {
 	for uri, want := range map[string]string{
 		"https://A.example/b": "a.example", "https://a.example:443": "a.example", "https://a.example:0443": "a.example", "https://a.example:/": "a.example",
 		"https://a.example:8443?b": "a.example:8443", "https://[2001:db8::1]": "[2001:db8::1]",
-		"http://a.example": "", "https://b@a.example": "", "https://ä.example": "", "https://%C3%A4.example": "", `https://a.example\b`: "", "https:///a": "", "https://a.example:65536": "", "//a.example": "",
+		"http://a.example": "", "https://b@a.example": "", "https://Ä.example:8443": "xn--4ca.example:8443", "https://%C3%A4.example": "xn--4ca.example", "https://\u212a.example": "", "https://ä℀.example": "", `https://a.example\b`: "", "https:///a": "", "https://a.example:65536": "", "//a.example": "",
 		"https://a.example/#\n": "", "https://a.example/\u202e": "", "https://a.example/" + strings.Repeat("a", 2048): "",
 	} {
 		if got := activitypub.Host(uri); got != want {

@@ -8,30 +8,41 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"grapevine/services/platform/text"
 )
 
 // maxURL is the maximum size of a URL, in bytes.
 const maxURL = 2048
 
-// Host returns the host of an https URL in lower case, with its port unless that is 443. It returns ""
-// for any other URL, for one with a password, and for a host that is not in ASCII: normalizing that
-// could make two hosts equal.
+// Host returns the host of an https URL in lower case and ASCII, with its port unless that is 443. It returns ""
+// for any other URL, and for one with a password. Two URLs have the same only if they lead to the same server.
 func Host(uri string) string {
 	if len(uri) > maxURL || strings.ContainsAny(uri, " \"<>\\") || strings.ContainsFunc(uri, func(r rune) bool { return !isWritten(r) }) {
 		return ""
 	}
 	u, err := url.Parse(uri)
-	if err != nil || u.Scheme != "https" || u.User != nil || u.Hostname() == "" || strings.ContainsFunc(u.Host, func(r rune) bool { return r >= utf8.RuneSelf || r == '%' }) {
+	if err != nil || u.Scheme != "https" || u.User != nil || u.Hostname() == "" || strings.Contains(u.Host, "%") {
 		return ""
 	}
-	host := strings.ToLower(strings.TrimSuffix(u.Host, ":"+u.Port()))
+	host, ok := text.ASCIIHost(strings.TrimSuffix(u.Host, ":"+u.Port()))
 	switch port, err := strconv.ParseUint(cmp.Or(u.Port(), "443"), 10, 16); {
-	case err != nil || strings.Contains(host, ":") && !strings.HasPrefix(host, "["):
+	case err != nil || !ok || strings.Contains(host, ":") && !strings.HasPrefix(host, "["):
 		return ""
 	case port != 443:
 		return host + ":" + strconv.FormatUint(port, 10)
 	}
 	return host
+}
+
+// ASCII returns an https URL with its host as it is sent in a request. It changes only an internationalized one.
+func ASCII(uri string) string {
+	rest, _ := strings.CutPrefix(uri, "https://")
+	end := strings.IndexAny(rest+"/", "/?#")
+	if !strings.ContainsFunc(rest[:end], func(r rune) bool { return r >= utf8.RuneSelf || r == '%' }) || Host(uri) == "" {
+		return uri
+	}
+	return "https://" + Host(uri) + rest[end:]
 }
 
 // SameOrigin reports whether two URLs are on one server.

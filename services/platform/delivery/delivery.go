@@ -88,6 +88,7 @@ type Poster interface {
 type Response struct {
 	Reply
 	ContentType, Location string
+	Link                  string        // all Link headers, joined by commas
 	Date                  time.Time     // by the other server's clock; zero if it does not say
 	Body                  io.ReadCloser // the caller limits what it reads, and closes it
 }

@@ -101,7 +101,7 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 		}
 	}
 	if social.IsRemote(id) {
-		u.CreatedAt, u.Group = Joined(id, row), IsSet(row, 91)
+		u.CreatedAt, u.Group, u.Username = Joined(id, row), IsSet(row, FieldGroup), spelledName(u.Username, row)
 		u.Origin, err = decodeOrigin(row)
 	}
 	return u, err

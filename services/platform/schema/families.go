@@ -202,6 +202,7 @@ const (
 	FamilyServer           store.Family = 251
 	FamilyCrossFollow      store.Family = 252
 	FamilyServerFollow     store.Family = 253
+	FamilyFormerActor      store.Family = 104
 )
 
 // kinds declares every kind of row. All code that treats families differently reads this table, so
@@ -415,6 +416,7 @@ var kinds = [256]Kind{
 	FamilyRemoteReader:     {"remote readers", "post/user", from(FamilyFederationJob), withPost, leader, notExported, private, 5},
 	FamilyFederationJob:    {"federation jobs", "actor/job", source, never, nobody, notExported, indexed, 5},
 	FamilyActivityDelivery: {"deliveries to other servers", "server/delivery", from(FamilyFederationJob), never, nobody, notExported, indexed, 5},
+	FamilyFormerActor:      {"account that its server deleted", "name", from(FamilyCredential), never, nobody, notExported, plain, 6},
 	FamilyDomainRule:       {"rules for domains", "community/domain", source, never, nobody, notExported, plain, 5},
 	FamilyDomainBlock:      {"blocked domains", "user/domain", source, withAccount, leader, imported, private, 5},
 	FamilyServer:           {"other server", "host", source, never, nobody, notExported, indexed, 5},

@@ -22,6 +22,13 @@ type ReceivedActivity struct {
 	ID     string `json:"id,omitempty"`
 	Type   string `json:"type,omitempty"`
 	Target string `json:"target,omitempty"` // the id of a member or a post
+
+	// Some servers use an ID again. These tell such activities apart.
+	Object    string    `json:"object,omitempty"` // its URI
+	Digest    string    `json:"digest,omitempty"`
+	Published time.Time `json:"published,omitzero"`
+	// Overtaken is set if the activity arrived after its Undo, and so had no effect.
+	Overtaken bool `json:"overtaken,omitempty"`
 }
 
 // LatestKey returns the key of an account's latest activity with the same type and target.
@@ -126,7 +133,7 @@ const (
 	AnswerFollow    JobKind = "answer" // the member that it follows, or asks to
 	FetchPost       JobKind = "fetch"  // the URI of a post
 	FetchThread     JobKind = "thread" // the URI of a post
-	FetchProfile    JobKind = "actor"
+	FetchProfile    JobKind = "actor"  // "", OnlyTotals or FollowAgain
 	FetchOutbox     JobKind = "outbox"
 	FetchMedia      JobKind = "media" // a post
 	FetchFollowers  JobKind = "sync"
@@ -135,6 +142,12 @@ const (
 	ReleasePost     JobKind = "release" // the report that held it
 	PurgeAccount    JobKind = "purge"
 	ExpireAccount   JobKind = "expire"
+)
+
+// The subjects of a FetchProfile job. A release that does not know them fetches the profile.
+const (
+	OnlyTotals  = "totals"  // only the sizes of the account's collections are fetched
+	FollowAgain = "follows" // the members' follows are sent again
 )
 
 // FederationJob is the Document of work to do for an account. Jobs that are equal share a row.
@@ -151,6 +164,8 @@ type FederationJob struct {
 	Ended bool `json:"ended,omitempty"`
 	// Forwarded is set if a third server has passed the post on as a new one.
 	Forwarded bool `json:"forwarded,omitempty"`
+	// Once is set for a fetch that is not retried.
+	Once bool `json:"once,omitempty"`
 	// Depth counts the posts that were fetched on the way to this one.
 	Depth    int             `json:"depth,omitempty"`
 	Activity json.RawMessage `json:"activity,omitempty"`
@@ -201,6 +216,8 @@ type ActivityDelivery struct {
 	Forwards string `json:"forwards,omitempty"`
 	// For lists the first accounts behind the inbox. One there must still be allowed to see Post or Shows.
 	For []string `json:"for,omitempty"`
+	// Redirected is set if it was meant for an inbox that has moved.
+	Redirected bool `json:"redirected,omitempty"`
 }
 
 // Key returns the key of the delivery among those for a host. A pending one of the same actor, inbox and

@@ -320,6 +320,13 @@ const (
 	FieldRetry  uint8 = 1  // of a federation job or delivery: see Retry
 )
 
+// Further fields of what other servers have.
+const (
+	FieldTotals      uint8 = 90 // of a user or post row: see AccountTotals and PostTotals
+	FieldGroup       uint8 = 91 // of a user row
+	FieldSpelledName uint8 = 92 // of a user row: FieldUsername with its capitals, if it has any
+)
+
 // The fields that a restore writes.
 const (
 	FieldOverdue    uint8 = 2   // of a federation job or delivery: it waits for the operator
@@ -343,6 +350,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldFollowsTags: "follows hashtags", FieldFiltersFollows: "filters follows", FieldExclusiveLists: "has exclusive lists",
 
 		FieldDefaultQuotePolicy: "default quote policy", FieldRepostsPrivately: "has followers-only reposts",
+		FieldTotals: "totals at the origin", FieldGroup: "group", FieldSpelledName: "username with capitals",
 		FieldOrigin: "origin", FieldActor: "endpoints and keys", FieldJoined: "created at the origin",
 		FieldDomainStanding: "standing of the domain", FieldAliases: "aliases", FieldMovedTo: "moved to", FieldSuspendedThere: "suspended by its server",
 	},
@@ -362,6 +370,8 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyAccessKey:   {FieldSecretID: "cluster secret ID"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
+		FieldTotals: "totals at the origin",
+
 		FieldPreview: "link preview", FieldAmended: "amended at", FieldEditedAt: "edited at", FieldRestoredBy: "restored by",
 
 		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldMediaDuration: "duration of media", FieldRepostOf: "repost of", FieldImported: "imported",

@@ -48,6 +48,7 @@ type Actor struct {
 	Inbox     string            `json:"inbox"` // the shared one, if there is one
 	Outbox    string            `json:"outbox,omitempty"`
 	Followers string            `json:"followers,omitempty"`
+	Following string            `json:"following,omitempty"`
 	Featured  string            `json:"featured,omitempty"`
 	Keys      map[string]string `json:"keys,omitempty"`   // in PEM, by their URIs
 	Updated   time.Time         `json:"updated,omitzero"` // by its server's clock
@@ -226,12 +227,26 @@ func RemoteUser(u social.User, a Actor) []store.FieldValue {
 	if u.Fields != nil {
 		profile = *u.Fields
 	}
+	address, spelled := strings.ToLower(u.Username), ""
+	if address != u.Username {
+		spelled = u.Username
+	}
 	return []store.FieldValue{
-		Text(FieldUsername, u.Username), Text(FieldDisplayName, u.DisplayName), Text(FieldBio, u.Bio), Text(FieldAvatar, u.Avatar), Text(FieldHeader, u.Header),
+		Text(FieldSpelledName, spelled), Flag(FieldGroup, u.Group),
+		Text(FieldUsername, address), Text(FieldDisplayName, u.DisplayName), Text(FieldBio, u.Bio), Text(FieldAvatar, u.Avatar), Text(FieldHeader, u.Header),
 		{ID: FieldProfile, Value: EncodeProfile(profile)}, {ID: FieldActor, Value: Document(a)}, OriginField(u.Origin), Time(FieldJoined, u.CreatedAt),
-		Flag(FieldLocked, u.Locked), Flag(FieldBot, u.Bot), Flag(91, u.Group), Flag(FieldUndiscoverable, u.Undiscoverable), Flag(FieldUnindexed, u.Unindexed),
+		Flag(FieldLocked, u.Locked), Flag(FieldBot, u.Bot), Flag(FieldUndiscoverable, u.Undiscoverable), Flag(FieldUnindexed, u.Unindexed),
 		Aliases(u.Aliases), Flag(FieldSuspendedThere, a.SuspendedThere),
 	}
+}
+
+// spelledName returns the address in a user row with its capitals. A release that does not know these may
+// have renamed the account since.
+func spelledName(address string, row crdt.Row) string {
+	if spelled := TextOf(row, FieldSpelledName); strings.ToLower(spelled) == address {
+		return spelled
+	}
+	return address
 }
 
 // DecodeRemoteUser reads the user row of a remote account.

@@ -66,13 +66,23 @@ func atHost(s string, hosts []string) (n int) {
 	}
 	s = s[size:]
 	for _, host := range hosts {
-		for _, h := range [...]string{host, withoutPort(host)} {
+		other := otherSpelling(host)
+		for _, h := range [...]string{host, withoutPort(host), other, withoutPort(other)} {
 			if h != "" && len(s) >= len(h) && strings.EqualFold(s[:len(h)], h) && endsHost(s[len(h):]) {
 				n = max(n, size+len(h))
 			}
 		}
 	}
 	return n
+}
+
+// otherSpelling returns an internationalized host in ASCII if it is in Unicode, and the reverse.
+func otherSpelling(host string) string {
+	if ascii(host) {
+		return UnicodeHost(host)
+	}
+	encoded, _ := ASCIIHost(host)
+	return encoded
 }
 
 // withoutPort returns a host without its port. An IPv6 address keeps its brackets.
@@ -109,20 +119,70 @@ func isLocal(address string, hosts []string) bool {
 // MaxAddress is the maximum size of an address, in bytes.
 const MaxAddress = 320
 
-// addressPattern is an address without its first @. Its host is in ASCII, and has a dot or a port.
-const addressPattern = `[\pL\pN_][\pL\pN_.~-]*@(?:[a-zA-Z0-9-]+(?:\.[a-zA-Z0-9-]+)*:\d{1,5}|[a-zA-Z0-9-]+(?:\.[a-zA-Z0-9-]*[a-zA-Z0-9])+)`
+// addressPattern is an address without its first @. Its host has a dot or a port.
+const addressPattern = `[\pL\pN_][\pL\pN_.~-]*@(?:` + hostLabel + `+(?:\.` + hostLabel + `+)*:\d{1,5}|` + hostLabel + `+(?:\.` + hostLabel + `*[\pL\pN\pM])+)`
+
+const hostLabel = `[\pL\pN\pM-]`
 
 var (
 	wholeAddress   = regexp.MustCompile(`^` + addressPattern + `$`)
 	addressMention = regexp.MustCompile(`(?:^|[^\w/=@])(@` + addressPattern + `)`)
 )
 
-// Address returns the form in which addresses are compared: in lower case and without the first @. It
+// Address returns the form in which addresses are compared: that of SpelledAddress, in lower case. It
 // returns false for anything but an address.
 func Address(s string) (string, bool) {
-	s = strings.TrimPrefix(strings.TrimFunc(s, invisible), "@")
-	lower := strings.ToLower(s) // which turns some other letters into ASCII
-	return lower, len(lower) <= MaxAddress && wholeAddress.MatchString(s)
+	spelled, ok := SpelledAddress(s)
+	lower := strings.ToLower(spelled)
+	return lower, ok && len(lower) <= MaxAddress
+}
+
+// SpelledAddress returns an address without its first @ or acct:, and with its host in ASCII. The name keeps
+// its capitals.
+func SpelledAddress(s string) (string, bool) {
+	s = strings.TrimPrefix(strings.TrimPrefix(strings.TrimFunc(s, invisible), "@"), "acct:")
+	if len(s) > MaxAddress || !wholeAddress.MatchString(s) {
+		return s, false
+	}
+	name, host, _ := strings.Cut(s, "@")
+	host, ok := ASCIIHost(host)
+	return name + "@" + host, ok && len(name)+len("@")+len(host) <= MaxAddress
+}
+
+// UnicodeAddress returns a username for display. If it is an address, its host is in Unicode.
+func UnicodeAddress(username string) string {
+	if name, host, ok := strings.Cut(username, "@"); ok && strings.Contains(host, punycodePrefix) {
+		return name + "@" + UnicodeHost(host)
+	}
+	return username
+}
+
+// AsWritten returns some of a text's Addresses as SpelledAddress would, because a server may insist on the capitals.
+func AsWritten(s string, wanted []string) []string {
+	all := slices.Clone(wanted)
+	for _, at := range addressMention.FindAllStringSubmatch(s, MaxEntities) {
+		spelled, _ := SpelledAddress(withoutNextWord(at[1]))
+		if i := slices.Index(all, strings.ToLower(spelled)); i >= 0 {
+			all[i] = spelled
+		}
+	}
+	return all
+}
+
+// withoutNextWord cuts off what follows an address in a script without spaces, as in @ada@example.orgさん.
+func withoutNextWord(mention string) string {
+	host := strings.LastIndexByte(mention, '@')
+	dot, before := host+strings.IndexByte(mention[host:], '.'), '.'
+	if dot < host {
+		return mention
+	}
+	for i, r := range mention[dot:] {
+		if unspaced(r) && before < utf8.RuneSelf && spaced(before) {
+			return mention[:dot+i]
+		}
+		before = r
+	}
+	return mention
 }
 
 // addresses returns the addresses in a text as mentions, except those within one of its links or hashtags.
@@ -132,6 +192,7 @@ func addresses(s string, found []Entity) (all []Entity) {
 	}
 	read, chars := 0, 0
 	for _, at := range addressMention.FindAllStringSubmatchIndex(s, MaxEntities) {
+		at[3] = at[2] + len(withoutNextWord(s[at[2]:at[3]]))
 		e := Entity{Type: Mention, Start: chars + utf8.RuneCountInString(s[read:at[2]])}
 		e.End = e.Start + utf8.RuneCountInString(s[at[2]:at[3]])
 		read, chars = at[3], e.End

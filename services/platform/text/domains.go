@@ -3,6 +3,7 @@ package text
 import (
 	"iter"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/net/idna"
 )
@@ -29,6 +30,32 @@ func Domain(typed string) (string, bool) {
 		port = ""
 	}
 	return ascii + port, true
+}
+
+// ASCIIHost returns a host, which may have a port, in lower case and as DNS knows it. It returns false for an
+// invalid internationalized name, and for one that only imitates a plain one, as with a full-width letter.
+func ASCIIHost(host string) (string, bool) {
+	if ascii(host) {
+		return strings.ToLower(host), true
+	}
+	name, port := splitPort(host)
+	encoded, err := domainNames.ToASCII(name)
+	return encoded + port, err == nil && utf8.ValidString(host) && ascii(port) && strings.Contains(encoded, punycodePrefix)
+}
+
+const punycodePrefix = "xn--"
+
+// UnicodeHost is the reverse of ASCIIHost, for display. It keeps a host whose Unicode form would lead elsewhere.
+func UnicodeHost(host string) string {
+	if !strings.Contains(host, punycodePrefix) {
+		return host
+	}
+	name, port := splitPort(host)
+	decoded, err := domainNames.ToUnicode(name)
+	if again, ok := ASCIIHost(decoded); err != nil || !ok || again != name {
+		return host
+	}
+	return decoded + port
 }
 
 // IsDomainName is stricter than Domain, for the cells of a file. There a stray word must not stand for a whole

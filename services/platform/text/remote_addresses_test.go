@@ -9,11 +9,12 @@ import (
 	"grapevine/services/platform/text"
 )
 
-func TestAnAddressIsANameAndAHostInASCII(t *testing.T) {
+func TestAnAddressIsANameAndAHostThatIsComparedInASCII(t *testing.T) {
 	t.Parallel()
 	for typed, want := range map[string]string{
 		" @Ada@Far.Example ": "ada@far.example", "jörg.b-c@localhost:8441": "jörg.b-c@localhost:8441",
-		"ada": "", "@ada@far": "", "ada@far.example.": "", "ada@fär.example": "", "ada@far.example/a": "", "a@b@far.example": "", "@@ada@far.example": "",
+		"ada": "", "@ada@far": "", "ada@far.example.": "", "ada@fär.example": "ada@xn--fr-via.example", "ada@far.example/a": "", "a@b@far.example": "", "@@ada@far.example": "",
+		"acct:Bob@BÜCHER.test:8443": "bob@xn--bcher-kva.test:8443", "bob@bu\u0308cher.test": "bob@xn--bcher-kva.test", "a@faß.example": "a@xn--fa-hia.example",
 		"ada@\u212aeys.example": "", strings.Repeat("a", text.MaxAddress) + "@far.example": "",
 	} {
 		if got, ok := text.Address(typed); ok != (want != "") || ok && got != want {
@@ -27,6 +28,7 @@ func TestAddressesAreFoundOnceAndNotInLinksOrOnOwnHosts(t *testing.T) {
 	for s, want := range map[string]string{
 		"@ada@far.example, (@Bob@far.example:8443) and @ADA@far.example.":    "[ada@far.example bob@far.example:8443]",
 		"@ada@here.example @ada@here.example.org":                            "[ada@here.example.org]",
+		"@ada@far.exampleさん @bob@bücher.testさん @eve@例え.テスト":                  "[ada@far.example bob@xn--bcher-kva.test eve@xn--r8jz45g.xn--zckzah]",
 		"ada@far.example a@ada@far.example":                                  "[]",
 		"https://a.example/@ada@far.example https://a.example/?@b@c.example": "[]",
 	} {
@@ -40,6 +42,22 @@ func TestAddressesAreFoundOnceAndNotInLinksOrOnOwnHosts(t *testing.T) {
 	}
 	if got := text.Addresses(many, nil); len(got) != text.MaxNames {
 		t.Errorf("got %d addresses", len(got))
+	}
+}
+
+func TestAnInternationalizedHostHasTwoSpellings(t *testing.T) {
+	t.Parallel()
+	for stored, shown := range map[string]string{
+		"Bob@xn--bcher-kva.test:8443": "Bob@bücher.test:8443", "bob@xn--keys-.test": "bob@xn--keys-.test", "bob@xn--a.test": "bob@xn--a.test", "xn--bob": "xn--bob",
+	} {
+		if got := text.UnicodeAddress(stored); got != shown {
+			t.Errorf("%s is shown as %s", stored, got)
+		}
+	}
+	for address, host := range map[string]string{"ada@bücher.test": "xn--bcher-kva.test", "ada@xn--bcher-kva.test": "bücher.test"} {
+		if name, _ := text.LocalName(address, host); name != "ada" {
+			t.Errorf("%s is not on %s", address, host)
+		}
 	}
 }
 

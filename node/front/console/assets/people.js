@@ -126,7 +126,7 @@ function head(user) {
   return [
     banner && el('img', { class: 'banner', src: banner, alt: '', onerror: ({ target }) => target.remove() }),
     el('div', { class: 'row beside' }, face(user), el('div', { class: 'grow' }, el('h1', { dir: 'auto' }, shownName(user)), handle(user),
-      [user.bot && 'Automated', roles[user.role], standings[user.standing], user.locked && 'Approves followers'].map((word) => word && [' ', el('span', { class: 'pill' }, word)]))),
+      [user.bot && 'Automated', user.group && 'Group', roles[user.role], standings[user.standing], user.locked && 'Approves followers'].map((word) => word && [' ', el('span', { class: 'pill' }, word)]))),
     isElsewhere && el('p', { class: 'dim' }, 'The images in this profile are hosted on another website, which would see your IP address. ',
       button('Show images', () => { pictures.show(true); dispatchEvent(new Event('account')); again(); }, { class: 'quiet' })),
   ];
@@ -145,7 +145,8 @@ export async function profile(ref, tab, tag) {
   await meet([user.moved_to]);
   const card = el('section', { class: 'card profile' }, head(user), user.moved_to && el('p', { id: 'moved' }, 'This account has moved to ', person(whoIs(user.moved_to))),
     user.bio && el('p', { class: 'bio', dir: 'auto' }, rich(user.bio, undefined, user.origin)), fields(user),
-    user.origin ? el('p', { class: 'dim' }, 'This account is on another server, so some posts may be missing. ', original(user)) : el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'Joined ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
+    user.origin ? [el('p', { class: 'row' }, el('span', {}, el('strong', {}, number(user.posts_count ?? 0)), user.posts_count === 1 ? ' post' : ' posts'), link('following', user.following_count), link('followers', user.followers_count, 'follower')),
+      el('p', { class: 'dim' }, 'This account is on another server, so some posts and people may be missing. ', original(user))] : el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'Joined ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
     viewer()?.id === user.id ? el('div', { class: 'row' }, el('a', { class: 'button', href: '#/settings' }, 'Edit profile'), el('a', { class: 'button', href: '#/scheduled' }, 'Scheduled posts'), copyLink(user)) : controls);
   const [tags, pins, featured] = await Promise.all(['featured-tags', 'pins', 'featured-accounts'].map(async (what) => (await get(`/v1/users/${part(user.id)}/${what}`)).items));
   const tabs = el('nav', { class: 'tabs', 'aria-label': 'Posts' }, [['', 'Posts'], ['replies', 'Posts and replies'], ...tags.map((t) => [`tagged/${part(t.tag)}`, `#${t.name}`])].map(([name, label]) => el('a', { href: `${base}${name && `/${name}`}`, 'aria-current': name === (tag ? `tagged/${part(tag)}` : tab ?? '') ? 'page' : undefined }, label)));

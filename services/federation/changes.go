@@ -1,0 +1,100 @@
+package federation
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/store"
+)
+
+// A remote account may move its inbox, lose its key, or be replaced by another at the same URI.
+
+// notePresentKeys adds the actor's keys to its Delete. By the time that is applied, the next account at the URI may
+// have been taken for this one with a new key.
+func notePresentKeys(a *activitypub.Object, actor account) {
+	if !a.Is("Delete") || a.Object.ID != actor.Origin.URI {
+		return
+	}
+	a.Keys = nil
+	for _, id := range slices.Sorted(maps.Keys(actor.Keys)) {
+		a.Keys = append(a.Keys, activitypub.Key{ID: id, PEM: actor.Keys[id]})
+	}
+}
+
+// removeActor applies the actor's Delete of itself.
+func (in inbound) removeActor(ctx context.Context) error {
+	keys := keysOf(&activitypub.Object{ID: in.actor.Origin.URI, Keys: in.activity.Keys})
+	if len(keys) == 0 { // an earlier release has accepted it
+		keys = in.actor.Keys
+	}
+	return in.users.DeleteRemote(ctx, in.actor.User, keys)
+}
+
+// noteKeys has the members' follows sent again if an account has none of its old keys. Its server may have lost
+// its data, and the follows with it.
+func (c community) noteKeys(ctx context.Context, old, now account) error {
+	if len(old.Keys) == 0 || len(now.Keys) == 0 || (schema.Former{Keys: old.Keys}).HasAny(now.Keys) {
+		return nil
+	}
+	followed, err := c.isFollowed(ctx, now.ID)
+	if err != nil || !followed || !c.recent.add("keys "+now.ID, c.cfg.Now(), time.Hour) {
+		return err
+	}
+	return c.queue(ctx, job{Actor: now.ID, Kind: schema.FetchProfile, Subject: schema.FollowAgain})
+}
+
+// followAgain repeats the Follow of each member who follows an account.
+func (c community) followAgain(ctx context.Context, a account) error {
+	return c.pages(ctx, schema.Of(schema.FamilyFollower, a.ID, "", false, chunk), func(page []store.Entry) error {
+		for _, member := range schema.Others(page) {
+			j := job{Actor: member, Kind: schema.SendFollow, Subject: a.ID}
+			follow, err := c.sent(ctx, member, j.Kind, j.Subject)
+			if err == nil {
+				err = c.broadcast(ctx, audienceOfSent(member, follow), topicOf(j), schema.ActivityDelivery{Actor: member, Activity: follow.Activity})
+			}
+			if unlessRefused(err) != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// followInbox handles the failure of a delivery, which may be nil. It asks whether the recipient still has that
+// inbox. The delivery is passed on to the recipients that have another, and has failed only if some have not.
+func (c community) followInbox(ctx context.Context, d schema.ActivityDelivery, failure error) error {
+	if failure == nil || d.Redirected || len(d.For) == 0 {
+		return failure
+	}
+	a, err := c.stored(ctx, d.For[0])
+	switch {
+	case err != nil:
+		return failure
+	case a.Inbox != d.Inbox:
+	case !isRefusal(failure): // the delivery is retried, so it need not wait
+		c.refresh(profileOf(a.User), inboxRefresh)
+	case c.mayRefresh(profileOf(a.User), refusalRefresh):
+		_ = c.briefly(ctx, referenceTimeout).refreshAccount(ctx, a) // the inbox stays the same then
+	}
+	behind := map[string][]string{}
+	if c.eachAccount(ctx, d.For, func(a account) { behind[a.Inbox] = append(behind[a.Inbox], a.ID) }) != nil {
+		return failure
+	}
+	stays, topic := len(behind[d.Inbox]) > 0, string(schema.Document(d))
+	if delete(behind, d.Inbox); len(behind) == 0 {
+		return failure
+	}
+	var writes []store.Write
+	for _, inbox := range slices.Sorted(maps.Keys(behind)) {
+		d.Inbox, d.For, d.Redirected = inbox, behind[inbox], true
+		writes = append(writes, store.Write{Mutations: []store.Mutation{d.Put(activitypub.Host(inbox), topic)}})
+	}
+	if err := c.writeAll(ctx, writes); err != nil || !stays {
+		return err
+	}
+	return failure
+}
