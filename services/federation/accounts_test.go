@@ -29,6 +29,7 @@ func TestRemoteAccountsAreFoundCountedAndCanChange(t *testing.T) {
 		(*inboundWorld).followsAreRepeatedForANewKey,
 		(*inboundWorld).anIDMayBeUsedAgain,
 		(*inboundWorld).aDeletedActorReturnsAsANewAccount,
+		(*inboundWorld).aNewAccountMayArriveBeforeTheDeletionIsApplied,
 		(*inboundWorld).decisionsOfModeratorsOutliveADeletion,
 	)
 }
@@ -136,6 +137,7 @@ func (w *inboundWorld) aPostHasTheTotalsOfItsServerAndCountsNothingTwice() {
 	w.Succeeds(w.ada.Unlike(w.ctx, id))
 	after("{49 9 3 0}")
 
+	w.rest()
 	far.Publish(inboundWith(note, "likes", sized(60), "shares", sized(9)))
 	w.advance(time.Minute)
 	w.Ask(0, "", "GET", "/v1/posts/"+id)
@@ -215,7 +217,7 @@ func (w *inboundWorld) anInternationalizedDomainWorksInBothSpellings() {
 	inboundServe(zoe, zoe.URI, inboundWith(zoe.Actor, "id", "https://bücher.test/users/zoe"))
 	w.Equal("zoe@bücher.test", w.resolved("zoe@bücher.test").Acct)
 	w.rule("bücher.test", social.DomainSuspend)
-	w.Equal(" ", w.resolved("zoe@bücher.test").ID, w.resolved("https://bücher.test/users/zoe").ID)
+	w.Equal("", w.resolved("zoe@bücher.test").ID+w.resolved("https://bücher.test/users/zoe").ID)
 }
 
 func (w *inboundWorld) hostMetaPagesAndTheWebfingerPropertyLeadToAccounts() {
@@ -354,6 +356,20 @@ func (w *inboundWorld) aDeletedActorReturnsAsANewAccount() {
 	w.Equal("true", mustValue(w.ada.Relation(w.ctx, client.Me, id)).FollowedBy)
 	w.send(next, deletion)
 	w.Refused(404, "")(w.ada.User(w.ctx, id))
+}
+
+func (w *inboundWorld) aNewAccountMayArriveBeforeTheDeletionIsApplied() {
+	old, slow := w.known("far"), w.stranger("slow")
+	w.advance(time.Minute)
+	slow.Handle(slow.URI, inboundHang)
+	for _, a := range []inboundDoc{old.Activity("Create", inboundWith(old.Note("slow"), "inReplyTo", slow.URI)), old.Activity("Delete", old.URI), old.Activity("Create", old.Note("late"))} {
+		w.rejects(202, "", old, a)
+		time.Sleep(5 * time.Millisecond)
+	}
+	next := withNewKey(old)
+	w.send(next, next.Activity("Create", next.Note("new")))
+	time.Sleep(10 * time.Second)
+	w.Equal("[new]", textsOn(w.ada.UserPosts(w.ctx, "@"+old.Address, firstPage)))
 }
 
 func (w *inboundWorld) decisionsOfModeratorsOutliveADeletion() {

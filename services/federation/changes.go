@@ -2,20 +2,25 @@ package federation
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
+	"grapevine/services/users"
 	"grapevine/store"
 )
 
 // A remote account may move its inbox, lose its key, or be replaced by another at the same URI.
 
-// notePresentKeys adds the actor's keys to its Delete. By the time that is applied, the next account at the URI may
-// have been taken for this one with a new key.
+// notePresentKeys records the actor's keys in its activity: their digest, and in its own Delete the keys themselves.
+// Until that is applied, the next account at the URI is taken for this one with a new key.
 func notePresentKeys(a *activitypub.Object, actor account) {
+	a.SignerKeys = digestOfKeys(actor.Keys)
 	if !a.Is("Delete") || a.Object.ID != actor.Origin.URI {
 		return
 	}
@@ -23,6 +28,27 @@ func notePresentKeys(a *activitypub.Object, actor account) {
 	for _, id := range slices.Sorted(maps.Keys(actor.Keys)) {
 		a.Keys = append(a.Keys, activitypub.Key{ID: id, PEM: actor.Keys[id]})
 	}
+}
+
+func digestOfKeys(keys map[string]string) string {
+	sum := sha256.Sum256([]byte(strings.Join(slices.Sorted(maps.Values(keys)), " ")))
+	return hex.EncodeToString(sum[:8])
+}
+
+// successorFor returns the account that has replaced the deleted one of a job, if the job's activity was signed by it.
+func (c community) successorFor(ctx context.Context, j job) (account, error) {
+	activity, _ := schema.DecodeDocumentValue[activitypub.Object](j.Activity)
+	if activity.SignerKeys == "" || !schema.IsAccountAt(j.Actor, activity.Actor) {
+		return account{}, users.ErrDeleted
+	}
+	next, err := c.storedAt(ctx, activity.Actor)
+	if isUnknown(err) && len(next.former.Keys) > 0 && digestOfKeys(next.former.Keys) != activity.SignerKeys {
+		next, err = c.fetchAccount(ctx, activity.Actor)
+	}
+	if err == nil && (digestOfKeys(next.Keys) != activity.SignerKeys || next.Standing.Hidden()) {
+		err = users.ErrDeleted
+	}
+	return next, err
 }
 
 // removeActor applies the actor's Delete of itself.

@@ -3,6 +3,7 @@ package federation
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 
 	"grapevine/services/federation/activitypub"
@@ -91,6 +92,9 @@ func (c community) work(ctx context.Context, j job, a attempt) error {
 // actorOf returns the remote account of a job. If that has expired just as it sent an activity, it is fetched again.
 func (c community) actorOf(ctx context.Context, j job, a attempt) (account, error) {
 	actor, err := c.stored(ctx, j.Actor)
+	if errors.Is(err, users.ErrDeleted) && j.Kind == schema.ReceiveActivity {
+		return c.successorFor(ctx, j)
+	}
 	if !isUnknown(err) {
 		return actor, err
 	}
@@ -99,7 +103,7 @@ func (c community) actorOf(ctx context.Context, j job, a attempt) (account, erro
 		if actor, err = c.account(ctx, activity.Actor); err != nil || actor.ID == j.Actor {
 			return actor, err
 		}
-		return actor, users.ErrDeleted // the activity is of an earlier account
+		return c.successorFor(ctx, j)
 	}
 	return actor, missing{err}
 }

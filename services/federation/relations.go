@@ -55,7 +55,7 @@ func hasIdentity(a *activitypub.Object) bool { return a.ID != "" && !constantFol
 // describe returns what is remembered of any activity.
 func describe(a *activitypub.Object) received {
 	content := *a
-	content.Sync = activitypub.Sync{}
+	content.Sync, content.SignerKeys = activitypub.Sync{}, ""
 	sum := sha256.Sum256(schema.Document(content))
 	return received{ID: a.ID, Object: announced(a.Object).Ref(), Digest: hex.EncodeToString(sum[:12]), Published: a.Published}
 }

@@ -36,8 +36,9 @@ type Object struct {
 	Instrument *Object  `json:"instrument,omitempty"`
 	Target     string   `json:"target,omitempty"`
 	Result     string   `json:"result,omitempty"`
-	Flagged    []string `json:"flagged,omitempty"` // all objects of a Flag
-	Sync       Sync     `json:"sync,omitzero"`     // from the request, not from the document
+	Flagged    []string `json:"flagged,omitempty"`     // all objects of a Flag
+	SignerKeys string   `json:"signer_keys,omitempty"` // a digest of the keys that its actor had when it arrived
+	Sync       Sync     `json:"sync,omitzero"`         // from the request, not from the document
 	// Original is what Forwardable returns for the activity, if it may have to be passed on.
 	Original json.RawMessage `json:"original,omitempty"`
 
