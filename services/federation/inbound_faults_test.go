@@ -338,9 +338,10 @@ func (w *inboundWorld) slowEndlessAndLoopingResponsesAreCutOff() {
 	w.Equal("true 4 1", read.Load() <= activitypub.MaxDocument+1, inboundFetches(mal, loop), inboundFetches(mal, a))
 
 	outbox := mal.Publish(inboundDoc{"id": mal.URI + "/outbox", "type": "OrderedCollection", "next": mal.URI + "/outbox"})
+	before := inboundFetches(mal, outbox["id"])
 	w.search(mal.Address)
 	w.rest()
-	w.Equal("5", inboundFetches(mal, outbox["id"]))
+	w.Equal("true", slices.Contains([]int{5, 6}, inboundFetches(mal, outbox["id"])-before)) // one may be for its size
 }
 
 func (w *inboundWorld) aHangingServerDoesNotHoldUpAnotherServersActor() {

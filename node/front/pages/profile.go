@@ -73,7 +73,7 @@ type profile struct {
 	Header string
 	Bio    []piece
 	Fields []field
-	Counts *social.RelationCounts // nil if they could not be read
+	Counts *social.RelationCounts // nil if they are not known
 	Posts  int                    // as the server of a remote account reports them
 	Tabs   []link
 	Pinned []*post
@@ -118,8 +118,7 @@ func (t tab) page(v *visit) error {
 	if content.Counts = v.counts(u); u.Origin == nil {
 		p.Feed = path + ".rss"
 	} else {
-		totals, err := v.f.Posts.Totals(v.ctx, u.ID)
-		content.Posts, v.partial = totals.Reported, v.partial || err != nil
+		v.addReported(&content)
 	}
 	content.List, p.Path = v.list(path, asked, found)
 	return v.show("profile", p)
@@ -132,6 +131,15 @@ func (v *visit) counts(u social.User) *social.RelationCounts {
 		return nil
 	}
 	return &counts
+}
+
+// addReported adds the number of a remote account's posts. If its server hides its numbers, none are shown.
+func (v *visit) addReported(p *profile) {
+	totals, err := v.f.Posts.Totals(v.ctx, p.User.ID)
+	p.Posts, v.partial = totals.Reported, v.partial || err != nil
+	if p.Posts == 0 && p.Counts != nil && *p.Counts == (social.RelationCounts{}) {
+		p.Counts = nil
+	}
 }
 
 func (v *visit) fields(u social.User) (all []field) {
