@@ -101,6 +101,8 @@ var boundaries = []boundary{
 		"JSON-LD is processed only to sign the community's own documents, with contexts that are never fetched"},
 	{"github.com/dunglas/...", []string{"services/federation/activitypub"}, false,
 		"one package checks the signatures of other servers"},
+	{"github.com/microcosm-cc/...", []string{"services/federation/activitypub"}, false,
+		"the HTML of other servers is sanitized once, when it arrives"},
 	{"github.com/wneessen/...", []string{"node/outbound/mail"}, false,
 		"services write messages, and do not know how they travel"},
 	{"modernc.org/...", []string{"node/export/sqlreplica", "testnet/internal/peers"}, false,

@@ -37,6 +37,7 @@ require (
 	github.com/libp2p/go-libp2p v0.51.0 // authenticated streams between peers
 	github.com/libp2p/go-libp2p-pubsub v0.19.0 // gossips write batches to owners
 	github.com/maypok86/otter/v2 v2.4.0 // bounded caches
+	github.com/microcosm-cc/bluemonday v1.0.27 // sanitizes the HTML of other servers
 	github.com/miekg/dns v1.1.73 // the DNS server
 	github.com/mileusna/useragent v1.3.5 // device names from User-Agent, for the list of logins
 	github.com/minio/minio-go/v7 v7.4.1 // S3 client for backups
@@ -240,12 +241,14 @@ require (
 require (
 	filippo.io/bigmod v0.1.1-0.20260103110540-f8a47775ebe5 // indirect
 	filippo.io/hpke v0.4.0 // indirect
+	github.com/aymerick/douceur v0.2.0 // indirect
 	github.com/blevesearch/bleve_index_api v1.4.1 // indirect
 	github.com/blevesearch/scorch_segment_api/v2 v2.4.11 // indirect
 	github.com/boombuler/barcode v1.0.1-0.20190219062509-6c824513bacc // indirect
 	github.com/cayleygraph/quad v1.3.0 // indirect
 	github.com/ebitengine/purego v0.8.3 // indirect
 	github.com/go-jose/go-jose/v4 v4.1.8 // indirect
+	github.com/gorilla/css v1.0.1 // indirect
 	github.com/kovidgoyal/go-parallel v1.1.1 // indirect
 	github.com/letsencrypt/challtestsrv v1.4.2 // indirect
 	github.com/parquet-go/bitpack v1.0.0 // indirect

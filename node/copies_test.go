@@ -40,12 +40,14 @@ var notCarried = map[string]map[string]string{
 		"user.id": "stays", "user.username": "stays", "user.created_at": "stays", "user.role": "is given by others", "user.standing": "is given by others",
 		"post.mentions": "an import notifies nobody", "post.to": "an import addresses nobody",
 		"user.aliases": "an alias lets followers move, so the owner must name it", "user.moved_to": "is about the old account",
+		"user.bio_html": "members write no HTML", "user.fields_html": "members write no HTML", "post.html": "members write no HTML",
 		"user.group": "only members import", "user.origin": "only members import", "post.origin": "only members import",
 		"post.poll.voters": "reported as skipped", "post.poll.options.votes": "reported as skipped",
 	},
 	"tables": {"post.poll.closed": "follows from ends_at", "post.media.thumbnail": "preview_url shows it", "user.origin.emoji": "only for display", "post.origin.emoji": "only for display",
 		"user.aliases": "only for other servers, to check a move", "post.media.frame_rate": "only for playing"},
-	"export": {"user.group": "only members export", "user.origin": "only members export", "post.origin": "only members export"},
+	"export": {"user.group": "only members export", "user.origin": "only members export", "post.origin": "only members export",
+		"user.bio_html": "members write no HTML", "user.fields_html": "members write no HTML", "post.html": "members write no HTML"},
 }
 
 // reassigned lists the fields that get new values on import.
@@ -161,7 +163,7 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 				last := len(all) - 1 // the account
 				originals, imported := all[:last], copies[:last]
 				switch {
-				case strings.HasPrefix(field, kind+".origin."), field == "user.group":
+				case strings.HasPrefix(field, kind+".origin."), strings.HasSuffix(field, "html"), field == "user.group":
 					originals = []json.RawMessage{remote[kind]}
 				case kind == social.TypeUser:
 					originals, imported = all[last:], copies[last:]
@@ -226,7 +228,8 @@ func (s *simulation) resolve(who *account, query any) (found social.Resolved) {
 func (s *simulation) fillEveryOrigin(who *account, far *fediverse.Server) map[string]json.RawMessage {
 	emoji := []fediverse.Doc{{"type": "Emoji", "name": ":tea:", "icon": fediverse.Doc{"type": "Image", "url": "https://far.example/tea.png"}}}
 	author := far.NewAccount("carol")
-	note := author.Note("<p>:tea:</p>")
+	note := author.Note("<p><b>:tea:</b></p>")
+	author.Actor["summary"], author.Actor["attachment"] = "<b>Carol</b>", fediverse.Doc{"type": "PropertyValue", "name": "Tea", "value": "<i>green</i>"}
 	author.Actor["type"], author.Actor["tag"], note["tag"] = "Group", emoji, emoji
 	far.Publish(author.Actor)
 	far.Publish(note)

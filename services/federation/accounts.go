@@ -188,18 +188,13 @@ func (c community) accountOf(id string, o *activitypub.Object) (a account, pictu
 	}
 	a.User = social.User{
 		ID: id, Group: o.Is("Group"), Username: address, DisplayName: cmp.Or(activitypub.Truncate(activitypub.Line(o.Name), maxDisplayName), name),
-		Bio: plain(o.Summary, maxBio), Origin: originOf(o), Locked: o.Locked, Bot: o.Is("Service", "Application"), Undiscoverable: !o.Discoverable, Unindexed: !o.Indexable,
+		Origin: originOf(o), Locked: o.Locked, Bot: o.Is("Service", "Application"), Undiscoverable: !o.Discoverable, Unindexed: !o.Indexable,
 	}
 	if o.Published.Before(now) {
 		a.CreatedAt = o.Published
 	}
-	var fields []social.ProfileField
-	for _, f := range o.Attachments {
-		if f.Type == "PropertyValue" && f.Name != "" && len(fields) < maxFields {
-			fields = append(fields, social.ProfileField{Name: activitypub.Truncate(activitypub.Line(f.Name), maxField), Value: activitypub.Line(plain(f.Value, maxField))})
-		}
-	}
-	a.Fields, a.Aliases = &fields, new(o.Aliases[:min(len(o.Aliases), social.MaxAliases)])
+	c.describe(&a.User, o)
+	a.Aliases = new(o.Aliases[:min(len(o.Aliases), social.MaxAliases)])
 	a.Origin.Emoji, pictures = emojiOf(a.ID, o)
 	picture := func(source activitypub.Attachment, scope string) string {
 		if source.URL == "" {

@@ -32,7 +32,7 @@ type Media interface {
 // filesOf returns the images, video and audio of a post, and links to its other attachments. If those are too
 // many, or one has no usable URL, the links include the post's page.
 func filesOf(o *activitypub.Object, author string) (files []schema.RemoteFile, links []string) {
-	attachments, isIncomplete := o.Attachments, len(o.Attachments) == activitypub.MaxAttachments
+	attachments, isIncomplete := o.Attachments, false
 	if picture := cmp.Or(o.Image.URL, o.Icon.URL); !o.IsNote() && picture != "" && !slices.ContainsFunc(attachments, isFile) {
 		attachments = append([]activitypub.Attachment{{Type: "Image", URL: picture}}, attachments...)
 	}

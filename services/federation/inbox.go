@@ -149,6 +149,7 @@ func (c community) jobFor(signer account, a *activitypub.Object, document []byte
 		return job{Actor: signer.ID, Kind: schema.FetchPost, Subject: a.Object.ID, Forwarded: a.Is("Create")}, nil
 	}
 	notePresentKeys(a, signer)
+	a.Narrow(signer.Followers, c.isMemberLink)
 	j := job{Actor: signer.ID, Kind: schema.ReceiveActivity, Activity: schema.Document(a)}
 	if len(j.Put().Value) > maxActivity {
 		return j, social.Errorf(social.TooLarge, "the activity has more than %d bytes of text, tags and recipients", maxActivity)

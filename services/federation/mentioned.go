@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	maxMentions = 50
+	// maxMentions is the number of accounts beyond which only members are added to a post, up to maxRecipients.
+	maxMentions, maxRecipients = 50, 200
 	// mentionTimeout limits the fetching of all accounts that a post mentions.
 	mentionTimeout = 3 * time.Second
 )
@@ -20,7 +21,27 @@ const (
 // mentions are the accounts that a post mentions or is addressed to.
 type mentions struct {
 	ids    []string
-	byLink map[string]social.User // by URI, by URL, and by name as the post writes it
+	byLink map[string]social.User // by URI, by URL, and by nameKey
+}
+
+// nameKey identifies a name as a post writes it, in a link to the server of a URL.
+func nameKey(name, url string) string { return strings.ToLower(name) + " " + activitypub.Host(url) }
+
+// textOf returns the text for a link that is one of the mentions, and otherwise "".
+func (m mentions) textOf(href, label string) string {
+	if u := cmp.Or(m.byLink[href], m.byLink[nameKey(label, href)]); u.ID != "" {
+		return "@" + u.Username
+	}
+	return ""
+}
+
+// names returns the ids of the accounts by their usernames.
+func (m mentions) names() map[string]string {
+	ids := map[string]string{}
+	for _, u := range m.byLink {
+		ids[u.Username] = u.ID
+	}
+	return ids
 }
 
 // mentionsOf finds the accounts in a post's tags and, unless it is for everyone, the members in its audience.
@@ -34,12 +55,18 @@ func (c community) mentionsOf(ctx context.Context, o *activitypub.Object, v soci
 			tags = append(tags, activitypub.Tag{Href: uri})
 		}
 	}
+	asked := map[bool]int{} // for members, and for others
 	for _, t := range tags {
+		isMember := c.isMemberLink(t.Href)
+		if len(m.ids) == maxRecipients || asked[isMember] == 2*maxRecipients || !isMember && (len(m.ids) >= maxMentions || asked[false] == 2*maxMentions) {
+			continue
+		}
+		asked[isMember]++
 		u, err := c.mentioned(ctx, t.Href)
 		if skipped(err) != nil {
 			return m, err
 		}
-		if err != nil || len(m.ids) == maxMentions {
+		if err != nil {
 			continue
 		}
 		if !slices.Contains(m.ids, u.ID) {
@@ -49,10 +76,18 @@ func (c community) mentionsOf(ctx context.Context, o *activitypub.Object, v soci
 		if u.Origin != nil {
 			page = u.Origin.URL
 		}
-		m.byLink[t.Href], m.byLink[page], m.byLink[strings.ToLower(t.Name)] = u, u, u
+		m.byLink[t.Href], m.byLink[page] = u, u
+		if name, _, _ := strings.Cut(strings.TrimPrefix(t.Name, "@"), "@"); name != "" {
+			m.byLink[nameKey(t.Name, t.Href)], m.byLink[nameKey("@"+name, t.Href)] = u, u
+		}
 	}
 	delete(m.byLink, "")
 	return m, nil
+}
+
+// isMemberLink reports whether a URL has the form of a member's URI or page.
+func (c community) isMemberLink(uri string) bool {
+	return c.memberOf(uri) != "" || strings.HasPrefix(uri, c.base+"/@")
 }
 
 // mentioned returns the member or the remote account with a URI.

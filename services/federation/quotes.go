@@ -43,6 +43,23 @@ func (c community) quotedBy(ctx context.Context, o *activitypub.Object, p social
 	return quoted, false, nil
 }
 
+// quoteLinks returns the URLs under which a remote post may link to the post that it quotes, with consent or not.
+// They are unknown if that post is not stored.
+func (c community) quoteLinks(ctx context.Context, o *activitypub.Object, quoted social.Post) []string {
+	if o.Quote.Of != "" && quoted.ID == "" {
+		quoted, _ = c.knownPost(ctx, o.Quote.Of) // without it, the link is recognized by its host
+	}
+	if quoted.Origin != nil {
+		return []string{quoted.Origin.URI, quoted.Origin.URL}
+	}
+	if quoted.ID != "" {
+		if author, err := c.users.Get(ctx, quoted.Author); err == nil {
+			return []string{c.postURI(quoted.ID), c.profileURL(author.Username) + "/" + quoted.ID}
+		}
+	}
+	return nil
+}
+
 // checkApproval fails unless the author of a remote post has authorized a quote of it.
 func (c community) checkApproval(ctx context.Context, approval, quote string, quoted social.Post) error {
 	if activitypub.SameOrigin(approval, quoted.Origin.URI) {

@@ -2,12 +2,12 @@ package federation
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/platform/text"
 	"grapevine/services/posts"
 	"grapevine/services/social"
 )
@@ -15,12 +15,13 @@ import (
 // Limits of a remote post. Those of texts are in bytes.
 const (
 	maxText, maxExcerpt, maxWarning = 24_000, 600, 2000
+	maxLinks                        = 2500 // the URLs that are added to its text
 	// maxEditAhead is how far in the future an edit may be dated. A later one would outrank all real ones.
 	maxEditAhead = 24 * time.Hour
 )
 
-// translate sets the content of a post.
-func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author account, m mentions) {
+// translate sets the content of a post. quoteLinks are the URLs of the post that it quotes, if that is known.
+func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author account, m mentions, quoteLinks []string) {
 	if !o.Is("Page") && c.admit(o.URL) != nil { // it must not pass for one of our pages
 		o.URL = ""
 	}
@@ -29,10 +30,6 @@ func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author 
 		r.EditedAt = &o.Updated
 	}
 	r.Language, _ = social.ParseLanguage(o.Language)
-	r.Names = map[string]string{}
-	for _, u := range m.byLink {
-		r.Names[strings.ToLower(u.Username)] = u.ID
-	}
 	var links []string
 	if r.Files, links = filesOf(o, author.ID); c.ruleFor(author).RejectMedia {
 		if len(r.Files) > 0 {
@@ -43,50 +40,51 @@ func (c community) translate(r *posts.RemotePost, o *activitypub.Object, author 
 		r.Origin.Emoji, r.Emoji = emojiOf(author.ID, o)
 	}
 	r.Poll = pollOf(o.Poll, c.cfg.Now())
-	content := activitypub.Text(o.Content, activitypub.TextOptions{HasQuote: r.Quote != "", Mention: func(href, label string) string {
-		if u := cmp.Or(m.byLink[href], m.byLink[strings.ToLower(label)]); u.ID != "" {
-			return "@" + u.Username
-		}
-		return ""
-	}})
-	if o.Poll != nil && r.Poll == nil || o.MayBeCut() {
+	if o.Poll != nil && r.Poll == nil || o.IsCut {
 		links = append(links, r.Origin.URL)
 	}
-	if r.Quote == "" && o.Quote.Of != "" && !strings.Contains(o.Content, "quote-inline") {
-		links = append(links, o.Quote.Of)
+	options := activitypub.TextOptions{Mention: m.textOf, Names: m.names(), Tags: o.Tags, Base: r.Origin.URL}
+	if o.Quote.Of != "" {
+		if options.HasQuote, options.QuoteLinks = true, append([]string{o.Quote.Of}, quoteLinks...); len(quoteLinks) == 0 {
+			options.QuoteHost = activitypub.Host(o.Quote.Of)
+		}
 	}
-	r.Text, r.ContentWarning = textOf(o, content, links)
+	w := activitypub.Writer{Links: new(c.html(slices.Collect(maps.Values(m.byLink))))}
+	r.QuoteLine = writePost(&w, o, options, links)
+	if r.Text, r.HTML, r.Entities = w.Result(); o.IsNote() {
+		r.ContentWarning = shorten(o.Warning(), maxWarning)
+	}
 }
 
-// textOf returns the text and the warning of a post, given its content and links to add. Anything but a
-// note is shown as its title, an excerpt and a link.
-func textOf(o *activitypub.Object, content string, links []string) (s, warning string) {
-	title, summary, page := shorten(activitypub.Line(o.Name), maxExcerpt), plain(o.Summary, maxWarning), originOf(o).URL
-	if summary == title {
-		summary = ""
+// writePost writes a post with some further links, and returns the line that stands for its quote. Anything but a
+// note is shown as its title, its summary or an excerpt, and a link.
+func writePost(w *activitypub.Writer, o *activitypub.Object, options activitypub.TextOptions, links []string) (quoteLine string) {
+	title, content, limit := activitypub.Line(o.Name), activitypub.Read(o.Content, options), maxText
+	if !o.IsNote() {
+		summary := activitypub.Read(o.Summary, options)
+		if s := summary.Text(); s != "" && s != title {
+			content = summary
+		} else {
+			limit = maxExcerpt
+		}
 	}
+	if title != "" && !strings.HasPrefix(content.Text(), title) {
+		w.Add(activitypub.Plain("h2", title), maxExcerpt)
+	}
+	w.Add(activitypub.Plain("p", whenAndWhere(o)), maxExcerpt)
+	isWhole := w.Add(content, limit)
 	if o.Is("Page") && o.URL != "" { // in a link aggregator, what the post is about
 		links = append(links, o.URL)
 	}
-	if !o.IsNote() || len(content) > maxText {
-		links = append(links, page)
+	page := []string{originOf(o).URL}
+	if !isWhole || !o.IsNote() {
+		links = append(links, page...)
 	}
-	if o.IsNote() {
-		warning = shorten(o.Warning(), maxWarning)
-	} else {
-		content = shorten(cmp.Or(summary, content), maxExcerpt)
+	if !w.AddLinks(links, maxLinks) {
+		w.AddLinks(page, maxLinks)
 	}
-	if strings.HasPrefix(content, title) {
-		title = ""
-	}
-	s = paragraphs(title, whenAndWhere(o), shorten(content, maxText))
-	var missing []string
-	for _, link := range links {
-		if !strings.Contains(s, link) && !slices.Contains(missing, link) {
-			missing = append(missing, link)
-		}
-	}
-	return paragraphs(s, strings.Join(missing, "\n"), missingHashtags(s, o.Tags)), warning
+	w.AddHashtags(o.Tags)
+	return content.QuoteLine
 }
 
 // whenAndWhere returns the line with the beginning and the place of an event, or "".
@@ -97,9 +95,29 @@ func whenAndWhere(o *activitypub.Object) string {
 	return strings.TrimSuffix(o.Starts.Format("2006-01-02 15:04 UTC, ")+activitypub.Line(o.Place), ", ")
 }
 
-// plain converts HTML to a text of at most limit bytes.
-func plain(html string, limit int) string {
-	return shorten(activitypub.Text(html, activitypub.TextOptions{}), limit)
+// profileText returns a part of an actor's profile as a text of about limit bytes at most, and as markup.
+func (c community) profileText(o *activitypub.Object, source string, isField bool, limit int) (s, markup string) {
+	w := activitypub.Writer{Links: new(c.html(nil))}
+	w.Add(activitypub.Read(source, activitypub.TextOptions{Tags: o.Tags, Undeclared: true, Base: originOf(o).URL, Inline: isField}), limit)
+	s, markup, _ = w.Result()
+	return s, markup
+}
+
+// describe sets the bio and the profile fields of an account.
+func (c community) describe(u *social.User, o *activitypub.Object) {
+	u.Bio, u.BioHTML = c.profileText(o, o.Summary, false, maxBio)
+	var fields []social.ProfileField
+	var markups []string
+	for _, f := range o.Attachments {
+		if f.Type == "PropertyValue" && f.Name != "" && len(fields) < maxFields {
+			value, markup := c.profileText(o, f.Value, true, maxField)
+			fields = append(fields, social.ProfileField{Name: activitypub.Truncate(activitypub.Line(f.Name), maxField), Value: activitypub.Line(value)})
+			markups = append(markups, markup)
+		}
+	}
+	if u.Fields = &fields; slices.ContainsFunc(markups, func(s string) bool { return s != "" }) {
+		u.FieldsHTML = &markups
+	}
 }
 
 // shorten returns at most limit bytes of a text. It cuts between words if it can, and never within a link,
@@ -113,21 +131,6 @@ func shorten(s string, limit int) string {
 		s = s[:i]
 	}
 	return strings.TrimSpace(strings.TrimSpace(s) + " …")
-}
-
-func paragraphs(all ...string) string {
-	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "\n\n")
-}
-
-// missingHashtags returns the hashtags that a post lists, but does not have in its text.
-func missingHashtags(s string, tags []activitypub.Tag) string {
-	has, missing := text.Tags(s), []string{}
-	for _, t := range tags {
-		if tag := text.FoldTag(t.Name); t.Type == "Hashtag" && tag != "" && !slices.Contains(has, tag) && len(has) < text.MaxTags {
-			has, missing = append(has, tag), append(missing, "#"+strings.TrimLeft(t.Name, "#＃﹟"))
-		}
-	}
-	return strings.Join(missing, " ")
 }
 
 // pollOf translates a poll. It returns nil if there is none, or if it has more options than polls here can have.

@@ -76,9 +76,17 @@ func (s *Service) complain(ctx context.Context, u social.User, p social.Post, r 
 	})
 }
 
+// maxEvidenceHTML is the size in bytes up to which a report keeps a post's HTML. It must fit in one write with the
+// text and, for a held post, the whole document.
+const maxEvidenceHTML = 12 << 10
+
 // attachPost copies a post into a report, since its author may change or delete it.
 func attachPost(r *social.Report, p social.Post) {
 	r.Text = strings.TrimSpace(strings.Join(p.Texts(), "\n"))
+	if p.HTML != "" && len(p.HTML) <= maxEvidenceHTML {
+		attached := social.Post{Media: p.Media, Poll: p.Poll}.OtherTexts()
+		r.HTML = text.HTML{}.Paragraphs(p.ContentWarning, nil) + p.HTML + text.HTML{}.Paragraphs(strings.TrimSpace(strings.Join(attached, "\n")), nil)
+	}
 	for _, m := range p.Media {
 		r.Media = append(r.Media, social.MediaURL(m.ID, false))
 	}
@@ -119,7 +127,7 @@ func (s *Service) open(ctx context.Context, under store.Range) (found []social.R
 
 // resolution returns the mutations that resolve a report and delete its copy of the post.
 func resolution(r social.Report, by social.Action) []store.Mutation {
-	r.State, r.Outcome, r.Text, r.Media = social.ReportResolved, &by, "", nil
+	r.State, r.Outcome, r.Text, r.HTML, r.Media = social.ReportResolved, &by, "", "", nil
 	return []store.Mutation{
 		{Key: schema.Report(social.ReportOpen, r.ID), Op: store.Remove},
 		{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Put, Value: schema.Document(r)},

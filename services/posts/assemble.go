@@ -20,7 +20,8 @@ type additions struct {
 // shownPost is a post as some viewers see it.
 type shownPost struct {
 	additions
-	post social.Post
+	entities []text.Entity // without the link that stands for a quote
+	post     social.Post
 }
 
 // assemble returns the post as its viewer sees it, given the names of the mentioned users. counts and
@@ -59,15 +60,17 @@ func (v *view) show(a additions, entities []text.Entity, poll *social.Poll, filt
 	if !a.hasCounts && a.reposted == nil {
 		kept = &v.lastQuoted
 	}
-	if last := kept.Load(); shared && last != nil && last.additions == a && slices.Equal(last.post.Entities, entities) {
+	if last := kept.Load(); shared && last != nil && last.additions == a && slices.Equal(last.entities, entities) {
 		return &last.post
 	}
-	shown := &shownPost{a, v.post}
+	shown := &shownPost{a, entities, v.post}
 	p := &shown.post
 	p.ReplyTo, p.ReplyToAuthor, p.Reposted, p.Quote, p.Quoted = a.replyTo, a.replyToAuthor, a.reposted, "", a.quoted
 	p.Entities, p.Poll, p.Filtered = entities, poll, filtered
 	if a.quoted != nil {
 		p.Quote = a.quoted.ID
+	} else {
+		p.LinkQuote()
 	}
 	if a.noQuote {
 		p.MissingQuote = social.QuoteDeleted
@@ -90,6 +93,7 @@ func textBytes(p *social.Post) (size int) {
 		for _, t := range p.Texts() {
 			size += len(t)
 		}
+		size += len(p.HTML)
 	}
 	return size
 }

@@ -144,7 +144,7 @@ func (h *history) load(ctx context.Context, ids []string) ([]social.PostVersion,
 
 func detailsOf(p social.Post) *schema.Details {
 	return &schema.Details{
-		ContentWarning: p.ContentWarning, Sensitive: p.Sensitive, Poll: withoutVotes(p.Poll), Media: mediaIDs(social.ArchivedPost{Post: p}),
+		ContentWarning: p.ContentWarning, Sensitive: p.Sensitive, Poll: withoutVotes(p.Poll), Media: mediaIDs(social.ArchivedPost{Post: p}), HTML: p.HTML,
 	}
 }
 
@@ -157,7 +157,7 @@ func (h *history) addDetails(v *social.PostVersion, id string) {
 		}
 		d = cmp.Or(e.replaced, d)
 	}
-	v.ContentWarning, v.Sensitive, v.Poll = d.ContentWarning, d.Sensitive, d.Poll
+	v.ContentWarning, v.Sensitive, v.Poll, v.HTML = d.ContentWarning, d.Sensitive, d.Poll, d.HTML
 	media := slices.DeleteFunc(slices.Clone(h.post.Media), func(m social.Media) bool { return !slices.Contains(d.Media, m.ID) })
 	if len(media) > 0 {
 		// A moderator may have marked them since.

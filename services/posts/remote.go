@@ -20,9 +20,8 @@ import (
 
 // RemotePost is a post of another server, as far as the caller has verified it.
 type RemotePost struct {
-	// Post has no id, entities, hashtags or media yet. Its Mentions include its recipients.
+	// Post has no id, hashtags or media yet. Its Mentions include its recipients.
 	social.Post
-	Names map[string]string // the ids of the accounts that its text mentions, by name or address in lower case
 	Files []schema.RemoteFile
 	Emoji []schema.RemoteFile
 	Quiet bool // it notifies nobody
@@ -35,7 +34,9 @@ type RemotePost struct {
 
 // Shown returns the post with its media, so that all its texts can be checked.
 func (r RemotePost) Shown() social.Post {
-	r.setID("")
+	if r.setID(""); r.Quote == "" {
+		r.LinkQuote()
+	}
 	return r.Post
 }
 
@@ -81,8 +82,7 @@ func (s *Service) byAlias(ctx context.Context, author, uri string) (social.Post,
 // Receive stores a remote post, or brings it up to date, and returns it. Versions may arrive in any
 // order and more than once.
 func (s *Service) Receive(ctx context.Context, r RemotePost) (social.Post, error) {
-	r.Entities = text.Entities(r.Text)
-	r.Tags, r.Entities = text.TagsOf(r.Entities), text.ResolveAddresses(r.Text, r.Entities, r.Names)
+	r.Tags = text.TagsOf(r.Entities)
 	r.setID("")
 	r.Sensitive, r.QuotePolicy = r.Sensitive || hasMediaAndWarning(r.Post), quotePolicy(r.Visibility, r.QuotePolicy)
 	stored, err := s.byAlias(ctx, r.Author, r.Origin.URI)
@@ -132,6 +132,9 @@ func (s *Service) createRemote(ctx context.Context, r RemotePost) (social.Post, 
 	}
 	if fields = append(fields, schema.OriginField(p.Origin)); p.EditedAt != nil {
 		fields = append(fields, store.FieldValue{ID: schema.FieldEdit, Value: schema.EncodeEdit(*p.EditedAt, p.Text)})
+	}
+	if markup := schema.MarkupField(p); len(markup.Value) > 0 {
+		fields = append(fields, markup)
 	}
 	if r.IsNew {
 		fields = append(fields, schema.Time(schema.FieldPublished, p.CreatedAt))
@@ -220,9 +223,10 @@ func (r RemotePost) edit(stored social.Post) []store.Mutation {
 	ms := newText(r.ID, *r.EditedAt, r.Text, mentioning)
 	ms[0].Fields = slices.Concat(ms[0].Fields, schema.Named(r.Text, r.Entities), schema.MediaFields(r.Media), []store.FieldValue{
 		schema.Text(schema.FieldWarning, r.ContentWarning), schema.Flag(schema.FieldSensitive, r.Sensitive),
-		schema.Text(schema.FieldLanguage, r.Language), schema.OriginField(r.Origin),
+		schema.Text(schema.FieldLanguage, r.Language), schema.OriginField(r.Origin), schema.MarkupField(r.Post),
 	})
-	ms[1].Fields = append(ms[1].Fields, store.FieldValue{ID: schema.FieldReplaced, Value: schema.Document(detailsOf(stored))})
+	ms[1].Fields = append(ms[1].Fields, store.FieldValue{ID: schema.FieldReplaced, Value: schema.Document(detailsOf(stored))},
+		schema.Text(schema.FieldReplacedMarkup, stored.HTML), store.FieldValue{ID: schema.FieldEditTags, Value: schema.EncodeTexts(r.Tags)})
 	for _, m := range stored.Media {
 		if !slices.ContainsFunc(r.Media, func(kept social.Media) bool { return kept.ID == m.ID }) {
 			ms = append(ms, schema.EndMedia(schema.PostMedia(r.ID, m.ID))...)

@@ -138,6 +138,8 @@ func (s *Service) single(ctx context.Context, viewer social.Identity, p social.P
 	p.ReplyTo, p.ReplyToAuthor, p.Quote, p.Poll = "", "", "", seen[0].poll
 	if quoted := seen[0].quoted; quoted != nil {
 		p.Quote = quoted.post.ID
+	} else {
+		p.LinkQuote()
 	}
 	if parent := seen[0].parent; parent != nil {
 		p.ReplyTo, p.ReplyToAuthor = parent.post.ID, parent.post.Author

@@ -101,6 +101,8 @@ type Report struct {
 	Assignee  string    `json:"assignee,omitempty" doc:"The ID of the moderator who has taken it on."`
 	Outcome   *Action   `json:"outcome,omitempty" doc:"The action that resolved it."`
 
+	HTML string `json:"html,omitempty" doc:"The text as sanitized HTML, if the post had html and is not very long."`
+
 	Server    string `json:"server,omitempty" doc:"The other server that has sent the report. reporter is then the account with which it signs."`
 	Forwarded bool   `json:"forwarded,omitempty" doc:"Whether the report was passed on to the account's server."`
 

@@ -49,6 +49,10 @@ type Post struct {
 	RepostOf   string     `json:"repost_of,omitempty" doc:"The ID of the reposted post; text is empty then."`
 	Media      []Media    `json:"media,omitempty" nullable:"false" doc:"Images, or one video or audio file."`
 
+	HTML string `json:"html,omitempty" doc:"For a post of another server: the text as sanitized HTML, with its formatting. Absent if that would add nothing. The link of a mention has the user's ID in data-user, and that of a hashtag has its name in data-tag."`
+	// QuoteLine stands for the quote of a remote post while that cannot be shown. It ends with a URL. See LinkQuote.
+	QuoteLine string `json:"-"`
+
 	Card *Preview `json:"card,omitempty" doc:"A preview of the first link that is written with its scheme and leads to another site, unless the post has media or a quote. It is added shortly after the post or its edit, if the operator has enabled link-previews."`
 
 	ContentWarning string `json:"content_warning,omitempty" doc:"Show this in place of the post until the reader expands it."`
@@ -261,6 +265,7 @@ type PostPatch struct {
 type PostVersion struct {
 	Text string    `json:"text"`
 	At   time.Time `json:"at" doc:"When this version was written."`
+	HTML string    `json:"html,omitempty" doc:"As in a post."`
 
 	ContentWarning string   `json:"content_warning,omitempty"`
 	Sensitive      bool     `json:"sensitive,omitempty"`

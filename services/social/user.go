@@ -20,6 +20,10 @@ type User struct {
 	Fields    *[]ProfileField `json:"fields,omitempty" nullable:"false" doc:"Extra profile fields, such as a website or pronouns, in the user's order. Plain text, not HTML."`
 	CreatedAt time.Time       `json:"created_at"`
 
+	BioHTML string `json:"bio_html,omitempty" doc:"For an account of another server: the bio as sanitized HTML, like the html of a post. Absent if that would add nothing."`
+	// FieldsHTML is nil if no field has any.
+	FieldsHTML *[]string `json:"fields_html,omitempty" nullable:"false" doc:"The same for the value of each of fields, in their order. An item is empty if it would add nothing."`
+
 	Locked       bool     `json:"locked,omitempty" doc:"Whether new followers must be approved."`
 	Unsearchable bool     `json:"unsearchable,omitempty" doc:"Whether the account and its posts are excluded from search."`
 	Role         Role     `json:"role,omitempty" enum:"admin,moderator,member" doc:"Absent means member."`
@@ -36,6 +40,14 @@ type User struct {
 	// Aliases is nil if there are none.
 	Aliases *[]string `json:"aliases,omitempty" nullable:"false" doc:"The ActivityPub IDs of the owner's other accounts, which may move their followers to this one."`
 	MovedTo string    `json:"moved_to,omitempty" doc:"The ID of the account to which this one has moved. It takes no new followers."`
+}
+
+// FieldHTML returns the HTML of the value of a profile field, or "" if it has none.
+func (u User) FieldHTML(i int) string {
+	if u.FieldsHTML == nil || i >= len(*u.FieldsHTML) {
+		return ""
+	}
+	return (*u.FieldsHTML)[i]
 }
 
 // Discoverable reports whether the account may be recommended to strangers.

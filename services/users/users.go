@@ -261,8 +261,10 @@ func profileSize(u *social.User) int {
 		return 0
 	}
 	size := 256 + len(u.DisplayName) + len(u.Bio) + len(u.Avatar) + len(u.Header)
-	if u.Fields != nil {
-		size += 256 * len(*u.Fields)
+	if size += len(u.BioHTML); u.Fields != nil {
+		for i := range *u.Fields {
+			size += 256 + len(u.FieldHTML(i))
+		}
 	}
 	if u.Aliases != nil {
 		size += 256 * len(*u.Aliases)

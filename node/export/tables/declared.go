@@ -36,22 +36,24 @@ var all = []*Table{
 			{Name: "origin_domain", Kind: Text, Optional: true, Doc: "The host name of that server. Null for a member."},
 			{Name: "moved_to", Kind: Text, Optional: true, Doc: "The ID of the account to which this one has moved."},
 			{Name: "is_group", Kind: Boolean, Optional: true, Doc: "Whether it is a group on another server."},
+			{Name: "bio_html", Kind: Text, Optional: true, Doc: "The bio as sanitized HTML, for an account of another server. Null if that would add nothing."},
 		},
 		Indexes: []string{"username", "created_at"},
 		rows: of(func(u *social.User) [][]any {
 			origin := cmp.Or(u.Origin, new(social.Origin))
 			return one(u.ID, u.Username, u.DisplayName, u.Bio, optional(u.Avatar), optional(u.Header), u.CreatedAt,
 				optional(string(u.Standing)), u.Locked, u.Unsearchable, cmp.Or(string(u.Role), "member"),
-				u.Undiscoverable, u.Unindexed, u.PrivateFollows, u.Bot, optional(origin.URI), optional(origin.URL), optional(origin.Domain), optional(u.MovedTo), u.Group)
+				u.Undiscoverable, u.Unindexed, u.PrivateFollows, u.Bot, optional(origin.URI), optional(origin.URL), optional(origin.Domain), optional(u.MovedTo), u.Group, optional(u.BioHTML))
 		}),
 	},
 	{
 		Name: "user_fields", Doc: "Extra profile fields, such as a website.", Type: social.TypeUser, ID: 1, Key: 2,
-		Columns: []Column{owner("user_id"), {Name: "position", Kind: Integer, Doc: "From 0."}, {Name: "name", Kind: Text}, {Name: "value", Kind: Text}},
+		Columns: []Column{owner("user_id"), {Name: "position", Kind: Integer, Doc: "From 0."}, {Name: "name", Kind: Text}, {Name: "value", Kind: Text},
+			{Name: "value_html", Kind: Text, Optional: true, Doc: "The value as sanitized HTML, for an account of another server. Null if that would add nothing."}},
 		rows: of(func(u *social.User) (rows [][]any) {
 			if u.Fields != nil {
 				for i, f := range *u.Fields {
-					rows = append(rows, []any{u.ID, int64(i), f.Name, f.Value})
+					rows = append(rows, []any{u.ID, int64(i), f.Name, f.Value, optional(u.FieldHTML(i))})
 				}
 			}
 			return rows
@@ -82,13 +84,14 @@ var all = []*Table{
 			{Name: "origin_url", Kind: Text, Optional: true, Doc: "Its web page on that server."},
 			{Name: "origin_domain", Kind: Text, Optional: true, Doc: "The host name of that server. Null for a member's post."},
 			{Name: "local_only", Kind: Boolean, Optional: true, Doc: "Whether the post is kept from other servers."},
+			{Name: "html", Kind: Text, Optional: true, Doc: "The current text as sanitized HTML, for a post of another server. Null if that would add nothing."},
 		},
 		Indexes: []string{"author_id", "created_at", "reply_to_id", "quote_id"},
 		rows: of(func(p *social.Post) [][]any {
 			origin := cmp.Or(p.Origin, new(social.Origin))
 			return one(p.ID, p.Author, p.Text, string(p.Visibility), optional(p.ReplyTo), p.CreatedAt, when(p.EditedAt), when(p.ImportedAt),
 				optional(p.Quote), optional(p.ContentWarning), p.Sensitive, p.Pinned, optional(p.Language), optional(string(p.QuotePolicy)),
-				optional(origin.URI), optional(origin.URL), optional(origin.Domain), p.LocalOnly)
+				optional(origin.URI), optional(origin.URL), optional(origin.Domain), p.LocalOnly, optional(p.HTML))
 		}),
 	},
 	{

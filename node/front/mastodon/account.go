@@ -126,7 +126,7 @@ func (c *call) renderAccount(p person) *account {
 	a := &account{
 		ID: u.ID, Username: u.Username, Acct: u.Username, DisplayName: u.DisplayName, Locked: u.Locked,
 		Bot: u.Bot, Discoverable: u.Discoverable(), Indexable: u.Indexable(), HidesFollows: u.PrivateFollows, Limited: u.Standing == social.Silenced,
-		CreatedAt: u.CreatedAt, Note: c.paragraphs(u.Bio, entitiesIn(u.Bio, u.Origin)), URL: address, URI: c.uriOf(federation.UsersPath, u.ID, address),
+		CreatedAt: u.CreatedAt, Note: c.html(nil).Content(u.Bio, u.BioHTML, entitiesIn(u.Bio, u.Origin)), URL: address, URI: c.uriOf(federation.UsersPath, u.ID, address),
 		Avatar: avatar, AvatarStatic: avatar, Header: header, HeaderStatic: header,
 		FollowersCount: n.relations.Followers, FollowingCount: n.relations.Following, StatusesCount: n.posts.Shown(),
 	}
@@ -145,8 +145,12 @@ func (c *call) renderAccount(p person) *account {
 		a.Roles = []accountRole{role}
 	}
 	if u.Fields != nil {
-		for _, f := range *u.Fields {
-			a.Fields = append(a.Fields, profileField{Name: f.Name, Value: c.html(nil).Inline(f.Value, entitiesIn(f.Value, u.Origin))})
+		for i, f := range *u.Fields {
+			value := c.html(nil).Markup(u.FieldHTML(i), nil)
+			if value == "" {
+				value = c.html(nil).Inline(f.Value, entitiesIn(f.Value, u.Origin))
+			}
+			a.Fields = append(a.Fields, profileField{Name: f.Name, Value: value})
 		}
 	}
 	return a

@@ -170,7 +170,7 @@ func (c *call) reportedPosts(found []social.Report) ([]*social.Post, error) {
 		if posts[i] == nil && r.Text != "" {
 			posts[i] = &social.Post{
 				ID: r.Post, Author: r.User, CreatedAt: social.TimeOf(r.Post), Visibility: social.Followers,
-				Text: r.Text, Entities: text.Resolve(text.Entities(r.Text), nil),
+				Text: r.Text, HTML: r.HTML, Entities: text.Resolve(text.Entities(r.Text), nil),
 			}
 		}
 	}

@@ -161,7 +161,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 		ID: p.ID, CreatedAt: p.CreatedAt, EditedAt: p.EditedAt, InReplyToID: nullable(p.ReplyTo), InReplyToAccountID: nullable(p.ReplyToAuthor),
 		Sensitive: p.Sensitive || p.ContentWarning != "", SpoilerText: p.ContentWarning, Visibility: visibilityName(p.Visibility), Language: languageCode(p.Language),
 		URI: uri, URL: url, LocalOnly: p.LocalOnly,
-		Pinned: p.Pinned && p.Author == c.who.User, Content: c.html(people).Paragraphs(p.Text, p.Entities), Account: author,
+		Pinned: p.Pinned && p.Author == c.who.User, Content: c.html(people).Content(p.Text, p.HTML, p.Entities), Account: author,
 		MediaAttachments: c.attachments(p.Media), Mentions: c.mentions(p, people), Poll: c.renderPoll(p), QuoteApproval: c.approvalOf(p),
 	}
 	s.Card = c.card(p.Card)
@@ -183,7 +183,9 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 		if p.AwaitsQuoteApproval() {
 			s.Quote = &quote{State: "pending"}
 		}
-		s.Content += c.html(nil).QuoteLink(quoted.URL)
+		if p.Origin == nil || !slices.ContainsFunc(p.Entities, func(e social.Entity) bool { return e.URL == quoted.URL || e.URL == quoted.URI }) {
+			s.Content += c.html(nil).QuoteLink(quoted.URL)
+		}
 	} else if p.MissingQuote != "" {
 		s.Quote = &quote{State: string(p.MissingQuote)}
 	}

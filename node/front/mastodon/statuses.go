@@ -84,7 +84,7 @@ func (f *Front) getHistory(c *call) (any, error) {
 	var edits []statusEdit
 	for _, v := range slices.Backward(versions.Items) {
 		edits = append(edits, statusEdit{
-			Content: c.paragraphs(v.Text, entitiesIn(v.Text, p.Origin)), CreatedAt: v.At, Emojis: c.postEmojis(p.Origin, v.ContentWarning, v.Text, v.Poll.Poll()),
+			Content: c.html(nil).Content(v.Text, v.HTML, entitiesIn(v.Text, p.Origin)), CreatedAt: v.At, Emojis: c.postEmojis(p.Origin, v.ContentWarning, v.Text, v.Poll.Poll()),
 			SpoilerText: v.ContentWarning, Sensitive: v.Sensitive || v.ContentWarning != "", Account: s.Account,
 			Poll: c.formerPoll(p, v.Poll), MediaAttachments: c.attachments(*cmp.Or(v.Media, new([]social.Media))),
 		})

@@ -145,6 +145,9 @@ func (v *visit) post(p *social.Post) *post {
 		Post: p, By: v.person(author), Path: postPath(author.Username, p.ID), Warning: v.withEmoji(warningOf(p), p.Origin),
 		Body: v.pieces(p.Text, p.Entities, p.Origin), Results: v.results(p.Poll, p.Origin), Quoting: v.post(p.Quoted),
 	}
+	if p.HTML != "" {
+		shown.Body = v.marked(p.HTML, p.Entities, p.Origin)
+	}
 	if parent, ok := v.people[p.ReplyToAuthor]; ok {
 		shown.Answering = v.person(parent)
 	}

@@ -110,6 +110,9 @@ func (t tab) page(v *visit) error {
 	content := profile{
 		User: u, Person: v.person(u), Header: uploaded(u.Header), Bio: v.linked(u.Bio, u.Origin), Fields: v.fields(u), Tabs: v.tabs(u, t), Pinned: v.posts(pinned.Items),
 	}
+	if u.BioHTML != "" {
+		content.Bio = v.marked(u.BioHTML, nil, u.Origin)
+	}
 	for _, p := range content.Pinned {
 		p.IsPinned = true
 	}
@@ -146,8 +149,11 @@ func (v *visit) fields(u social.User) (all []field) {
 	if u.Fields == nil {
 		return nil
 	}
-	for _, f := range *u.Fields {
+	for n, f := range *u.Fields {
 		value := v.linked(f.Value, u.Origin)
+		if markup := u.FieldHTML(n); markup != "" {
+			value = v.marked(markup, nil, u.Origin)
+		}
 		for i := range value {
 			if u.Origin == nil {
 				value[i].Rel = strings.TrimSpace("me " + value[i].Rel) // with which other sites verify a link back to the profile

@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"html/template"
 	"iter"
 	"slices"
 	"strings"
@@ -12,13 +13,14 @@ import (
 	"grapevine/services/social"
 )
 
-// piece is a part of a text: plain, a link or an emoji.
+// piece is a part of a text: plain, a link, an emoji or a tag of sanitized HTML.
 type piece struct {
 	Text  string
 	Path  string // of a link to a page
 	URL   string // of a link to another site
 	Rel   string // of that link
 	Emoji *social.Emoji
+	Tag   template.HTML
 }
 
 // linkRel keeps members' links from passing on the community's rank or the reader's page.
@@ -31,20 +33,44 @@ func (v *visit) pieces(s string, entities []text.Entity, from *social.Origin) (a
 		if e.Start < at || e.End <= e.Start || e.End > len(runes) {
 			continue
 		}
-		link := piece{Text: string(runes[e.Start:e.End])}
-		switch {
-		case e.Type == text.Link:
-			link.URL, link.Rel = e.URL, linkRel
-		case e.Type == text.Tag:
-			link.Path = tagPath(e.Tag)
-		case v.people[e.User].Origin != nil:
-			link.URL, link.Rel = v.people[e.User].Origin.URL, linkRel
-		case e.Username != "":
-			link.Path = profilePath(e.Username)
-		}
-		all, at = append(append(all, v.withEmoji(string(runes[at:e.Start]), from)...), link), e.End
+		all, at = append(append(all, v.withEmoji(string(runes[at:e.Start]), from)...), v.link(e, string(runes[e.Start:e.End]))), e.End
 	}
 	return append(all, v.withEmoji(string(runes[at:]), from)...)
+}
+
+// link returns the piece for an entity.
+func (v *visit) link(e text.Entity, label string) piece {
+	link := piece{Text: label}
+	switch {
+	case e.Type == text.Tag:
+		link.Path = tagPath(e.Tag)
+	case v.people[e.User].Origin != nil:
+		link.URL, link.Rel = v.people[e.User].Origin.URL, linkRel
+	case e.Username != "":
+		link.Path = profilePath(e.Username)
+	case e.URL != "":
+		link.URL, link.Rel = e.URL, linkRel
+	}
+	return link
+}
+
+// marked splits the markup of another server's text, which was sanitized when it arrived.
+func (v *visit) marked(markup string, entities []text.Entity, from *social.Origin) (all []piece) {
+	code := 0 // open elements in which a shortcode is no emoji
+	for p := range text.Parts(markup, entities) {
+		switch {
+		case p.Entity.Type != "":
+			all = append(all, v.link(p.Entity, p.Text))
+		case p.Text == "":
+			code += strings.Count(p.Markup, "<code") + strings.Count(p.Markup, "<pre") - strings.Count(p.Markup, "</code") - strings.Count(p.Markup, "</pre")
+			all = append(all, piece{Tag: template.HTML(strings.Replace(p.Markup, ` rel="nofollow noopener noreferrer"`, ` rel="`+linkRel+`"`, 1))})
+		case code > 0:
+			all = append(all, piece{Text: p.Text})
+		default:
+			all = append(all, v.withEmoji(p.Text, from)...)
+		}
+	}
+	return all
 }
 
 // linked splits a text that is stored without entities, such as a bio.

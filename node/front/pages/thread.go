@@ -106,7 +106,7 @@ func historyPage(v *visit) error {
 	for _, version := range versions.Items {
 		// A warning that was added later covers the earlier versions too.
 		p := &social.Post{
-			ID: current.ID, Author: current.Author, Origin: current.Origin, CreatedAt: version.At, Text: version.Text, Poll: version.Poll.Poll(),
+			ID: current.ID, Author: current.Author, Origin: current.Origin, CreatedAt: version.At, Text: version.Text, HTML: version.HTML, Poll: version.Poll.Poll(),
 			ContentWarning: cmp.Or(version.ContentWarning, current.ContentWarning), Sensitive: version.Sensitive || current.Sensitive,
 		}
 		if version.Media != nil {

@@ -187,7 +187,7 @@ func (d *derivation) revisions(id string) (revisions, error) {
 	ever := revisions{tags: map[string]bool{}, mentions: map[string]hlc.Timestamp{}}
 	err := d.each(schema.FamilyEdit, schema.Post(id), func(e store.Entry) error {
 		edit, err := schema.DecodeEdit(e.Row)
-		for _, tag := range append(text.Tags(edit.Text), text.FormerTags(edit.Text)...) {
+		for _, tag := range slices.Concat(edit.Tags, text.Tags(edit.Text), text.FormerTags(edit.Text)) {
 			ever.tags[tag] = true
 		}
 		if !edit.PollEnd.IsZero() {

@@ -1,5 +1,5 @@
 // Package activitypub reads and signs what ActivityPub servers exchange. It does no I/O, and treats all
-// input as hostile: every text and list that it returns is bounded.
+// input as hostile: every text and list that it returns is bounded, if only by the size of a document.
 //
 // Documents are read as plain JSON, with the names that Mastodon uses. Contexts are never fetched.
 package activitypub
@@ -58,6 +58,7 @@ type Object struct {
 	// Of posts.
 	Author    string  `json:"author,omitempty"`
 	Content   string  `json:"content,omitempty"`
+	IsCut     bool    `json:"is_cut,omitempty"` // it has more content or attachments than were read
 	Language  string  `json:"language,omitempty"`
 	Sensitive bool    `json:"sensitive,omitempty"`
 	Direct    bool    `json:"direct,omitempty"` // whatever its audience says

@@ -15,18 +15,17 @@ import (
 
 // Limits of what is read from a document. Texts are cut at these sizes in bytes, and lists at these lengths.
 const (
-	maxContent = 64 << 10
-	maxText    = 6 << 10
-	maxName    = 400
-	maxList    = 100
-	maxKeys    = 4
-	maxLinks   = 25
-	maxNesting = 3 // as in a collection, its page, an activity and its post
-	maxNumber  = 1 << 30
+	maxContent     = 64 << 10
+	maxSummary     = 20 << 10
+	maxText        = 6 << 10
+	maxName        = 400
+	maxList        = 100
+	maxAttachments = 32
+	maxKeys        = 4
+	maxLinks       = 25
+	maxNesting     = 3 // as in a collection, its page, an activity and its post
+	maxNumber      = 1 << 30
 )
-
-// MaxAttachments is the maximum number of attachments that are read.
-const MaxAttachments = 16
 
 // maxValues limits the JSON values in a document, since each may take a thousand times its size in memory.
 const maxValues = 20_000
@@ -67,12 +66,16 @@ type node struct {
 	base   string
 }
 
-// values returns the values of a property, which may be one value or an array.
+// values returns the values of a property, which may be one value or an array. Recipients and tags are not cut,
+// because the one that decides who may read a post can come last. Narrow shortens them.
 func (n node) values(name string) []any {
 	switch v := n.fields[name].(type) {
 	case nil:
 		return nil
 	case []any:
+		if name == "to" || name == "cc" || name == "tag" || name == "automaticApproval" {
+			return v
+		}
 		return v[:min(len(v), maxList)]
 	default:
 		return []any{v}
@@ -194,11 +197,11 @@ func (n node) object(depth int) *Object {
 		o.Flagged = n.links("object")
 	}
 	o.To, o.CC, o.Published, o.Updated = n.audience("to"), n.audience("cc"), n.time("published"), n.time("updated")
-	o.Name, o.Summary, o.URL = n.text("name", maxText), n.text("summary", maxText), n.page()
+	o.Name, o.Summary, o.URL = n.text("name", maxText), n.text("summary", maxSummary), n.page()
 	o.Icon, o.Image = n.picture("icon"), n.picture("image")
 	o.Quoting, o.Quoted = n.link("interactingObject"), n.link("interactionTarget")
 	for _, a := range n.nodes("attachment") {
-		if len(o.Attachments) < MaxAttachments {
+		if len(o.Attachments) < maxAttachments {
 			o.Attachments = append(o.Attachments, a.attachment())
 		}
 	}
@@ -212,9 +215,6 @@ func (n node) object(depth int) *Object {
 	}
 	return o
 }
-
-// MayBeCut reports whether an object's content has reached the limit of what is read.
-func (o *Object) MayBeCut() bool { return len(o.Content) > maxContent-utf8.UTFMax }
 
 // page returns the URL of an object's web page: a link to HTML, or else one without a type.
 func (n node) page() (untyped string) {
@@ -279,17 +279,44 @@ func (n node) attachment() Attachment {
 	return a
 }
 
+// tags returns all mentions, and the first emoji and hashtags.
 func (n node) tags() (all []Tag) {
+	counts := map[string]int{}
 	for _, t := range n.nodes("tag") {
-		switch tag := (Tag{t.kind(), t.text("name", maxName), t.url()}); tag.Type {
-		case "Emoji":
+		tag := Tag{t.kind(), t.text("name", maxName), t.url()}
+		if tag.Type == "Emoji" {
 			tag.Href = t.node("icon").attachment().URL
-			all = append(all, tag)
-		case "Mention", "Hashtag":
+		}
+		if counts[tag.Type]++; tag.Type == "Mention" || (tag.Type == "Emoji" || tag.Type == "Hashtag") && counts[tag.Type] <= maxList {
 			all = append(all, tag)
 		}
 	}
 	return all
+}
+
+// Narrow shortens the recipients and mentions of an object, which may be nil, and of those in it. It keeps the
+// first ones, Public, the collection of its author's followers, and a larger number of members.
+func (o *Object) Narrow(followers string, isMember func(uri string) bool) {
+	if o == nil {
+		return
+	}
+	surplus := func() func(string) bool {
+		counts, seen := map[bool]int{}, map[string]bool{}
+		return func(uri string) bool {
+			if seen[uri] {
+				return true
+			}
+			seen[uri] = true
+			member := isMember(uri)
+			counts[member]++
+			return uri != Public && uri != followers && (counts[member] > 2*maxList || !member && counts[false] > maxList)
+		}
+	}
+	o.To, o.CC, o.Quote.Allowed = slices.DeleteFunc(o.To, surplus()), slices.DeleteFunc(o.CC, surplus()), slices.DeleteFunc(o.Quote.Allowed, surplus())
+	isSurplus := surplus()
+	o.Tags = slices.DeleteFunc(o.Tags, func(t Tag) bool { return t.Type == "Mention" && isSurplus(t.Href) })
+	o.Object.Narrow(followers, isMember)
+	o.Instrument.Narrow(followers, isMember)
 }
 
 // AsHTML returns the HTML that shows a plain text.
@@ -300,6 +327,7 @@ func (n node) readPost(o *Object, depth int) {
 	if kind := n.text("mediaType", maxName); kind == "text/plain" || kind == "text/markdown" {
 		o.Content = Truncate(AsHTML(o.Content), maxContent)
 	}
+	o.IsCut = len(o.Content) > maxContent-utf8.UTFMax || len(n.values("attachment")) > maxAttachments
 	o.Direct, o.LocalOnly, o.Audience = n.flag("directMessage"), n.flag("localOnly"), n.group()
 	language, _ := n.translation("content")
 	o.Language = Truncate(cmp.Or(language, n.node("language").text("identifier", maxName)), maxName)

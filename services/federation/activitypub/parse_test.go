@@ -110,8 +110,14 @@ func TestLongTextsAndListsAreCut(t *testing.T) {
 	t.Parallel()
 	long, many := strings.Repeat("€", 30_000), "["+strings.Repeat(`"~",`, 500)+"1]"
 	document := `{"content":"` + long + `","name":"` + long + `","to":` + many + `,"items":` + many + `,"attachment":` + many + `,"oneOf":` + many + "}"
-	checkBounds(t, reflect.ValueOf(must(activitypub.Parse([]byte(expand(document))))))
+	o := must(activitypub.Parse([]byte(expand(document))))
+	o.Narrow("", noMember)
+	if checkBounds(t, reflect.ValueOf(o)); !o.IsCut {
+		t.Error("the post does not say that it was cut")
+	}
 }
+
+func noMember(string) bool { return false }
 
 func FuzzParse(f *testing.F) {
 	for document := range forms {
@@ -122,6 +128,7 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			return
 		}
+		o.Narrow("", noMember)
 		checkBounds(t, reflect.ValueOf(o))
 		for _, uri := range append(o.To, o.ID, o.Actor, o.Author, o.URL, o.InReplyTo, o.Inbox, o.Icon.URL, o.Object.Ref()) {
 			if uri != "" && activitypub.Host(uri) == "" {

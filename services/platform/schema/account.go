@@ -87,6 +87,9 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 			return social.User{}, fmt.Errorf("profile of user %s: %w", id, err)
 		}
 	}
+	if err := setProfileMarkup(&u, row); err != nil {
+		return social.User{}, fmt.Errorf("profile of user %s: %w", id, err)
+	}
 	u.Locked, u.Unsearchable = IsSet(row, FieldLocked), IsSet(row, FieldUnsearchable)
 	u.Undiscoverable, u.Unindexed = IsSet(row, FieldUndiscoverable), IsSet(row, FieldUnindexed)
 	u.PrivateFollows, u.Bot = IsSet(row, FieldPrivateFollows), IsSet(row, FieldBot)

@@ -327,6 +327,13 @@ const (
 	FieldSpelledName uint8 = 92 // of a user row: FieldUsername with its capitals, if it has any
 )
 
+// The fields for the HTML of other servers.
+const (
+	FieldMarkup         uint8 = 80 // of a post row: see MarkupField. Of a user row: see profileMarkup
+	FieldReplacedMarkup uint8 = 81 // of an edit row: the HTML that the post had before
+	FieldEditTags       uint8 = 82 // of an edit row: the hashtags that were declared for its text
+)
+
 // The fields that a restore writes.
 const (
 	FieldOverdue    uint8 = 2   // of a federation job or delivery: it waits for the operator
@@ -341,6 +348,8 @@ const FieldPlanned uint8 = 1
 // used twice within a kind does not compile.
 var fields = map[store.Family]map[uint8]string{
 	FamilyUser: {
+		FieldMarkup: "HTML of the profile",
+
 		FieldDisplayName: "display name", FieldBio: "bio", FieldAvatar: "avatar", FieldUsername: "username",
 		FieldSignedUp: "sign-up repeated", FieldHeader: "header", FieldProfile: "profile fields",
 		FieldLocked: "locked", FieldUnsearchable: "unsearchable", FieldMutedWords: "muted words", FieldFilters: "has filters",
@@ -370,7 +379,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyAccessKey:   {FieldSecretID: "cluster secret ID"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
-		FieldTotals: "totals at the origin",
+		FieldTotals: "totals at the origin", FieldMarkup: "HTML and entities",
 
 		FieldPreview: "link preview", FieldAmended: "amended at", FieldEditedAt: "edited at", FieldRestoredBy: "restored by",
 
@@ -383,7 +392,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldFindings:     "findings about media",
 		FieldOrigin:       "origin", FieldLocalOnly: "local-only", FieldLateParent: "late parent", FieldLateNames: "late mentions", FieldQuoteApproval: "approval of the quote",
 	},
-	FamilyEdit: {FieldEditMentions: "mentions", FieldReplaced: "replaced details", FieldPollEnd: "end of the poll", FieldFederates: "federates"},
+	FamilyEdit: {FieldEditMentions: "mentions", FieldReplaced: "replaced details", FieldPollEnd: "end of the poll", FieldFederates: "federates", FieldReplacedMarkup: "replaced HTML", FieldEditTags: "hashtags"},
 	FamilyAuthorPost: {
 		FieldHasLink: "has a link", FieldLocalOnly: "local-only", FieldFederates: "federates", FieldIsRepost: "repost", FieldMissingParent: "missing parent",
 

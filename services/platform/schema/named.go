@@ -41,6 +41,9 @@ func MayHaveTags(row crdt.Row) bool {
 // setEntities sets the hashtags and entities of a post whose text and mentions are already set.
 // Each mention has the name used in the text.
 func setEntities(p *social.Post, row crdt.Row) error {
+	if declared, err := setMarkup(p, row); declared || err != nil {
+		return err
+	}
 	edit, edited := row.Field(FieldEdit)
 	named, ok := row.Field(FieldNamed)
 	if !ok || edited && named.Dot != edit.Dot {

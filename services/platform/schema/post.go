@@ -167,6 +167,8 @@ type Revision struct {
 	// Mentions are the users that the text mentions, if the row records them.
 	Mentions []string
 	PollEnd  time.Time // zero unless the edit sets a poll
+	// Tags are the hashtags that another server has declared for the text.
+	Tags []string
 }
 
 // Details are the parts of a version of a post other than its text.
@@ -175,12 +177,16 @@ type Details struct {
 	Sensitive      bool            `json:"sensitive,omitempty"`
 	Media          []string        `json:"media,omitempty"` // their ids
 	Poll           *social.NewPoll `json:"poll,omitempty"`
+	HTML           string          `json:"-"` // in FieldReplacedMarkup, since JSON could triple its size
 }
 
 // Replaced returns the Details that an edit replaced, or nil if its row does not record them.
 func Replaced(edit crdt.Row) (d *Details, err error) {
 	if f, ok := edit.Field(FieldReplaced); ok {
 		err = decodeDocument(f.Value, &d)
+	}
+	if d != nil {
+		d.HTML = TextOf(edit, FieldReplacedMarkup)
 	}
 	return d, err
 }
@@ -193,6 +199,9 @@ func DecodeEdit(row crdt.Row) (Revision, error) {
 	}
 	r := Revision{PollEnd: TimeOf(row, FieldPollEnd)}
 	if r.PostVersion, err = decodeEdit(value); err != nil {
+		return Revision{}, err
+	}
+	if r.Tags, err = decodeTexts(row, FieldEditTags); err != nil {
 		return Revision{}, err
 	}
 	r.Mentions, err = decodeTexts(row, FieldEditMentions)
@@ -341,7 +350,9 @@ func DecodePost(id string, row crdt.Row) (social.Post, error) {
 		}
 		p.ImportedAt = &at
 	}
-	err = decodeExtras(&p, row)
+	if err = decodeExtras(&p, row); p.Quote == "" {
+		p.LinkQuote()
+	}
 	setCard(&p, row)
 	return p, err
 }

@@ -234,7 +234,7 @@ func RemoteUser(u social.User, a Actor) []store.FieldValue {
 	return []store.FieldValue{
 		Text(FieldSpelledName, spelled), Flag(FieldGroup, u.Group),
 		Text(FieldUsername, address), Text(FieldDisplayName, u.DisplayName), Text(FieldBio, u.Bio), Text(FieldAvatar, u.Avatar), Text(FieldHeader, u.Header),
-		{ID: FieldProfile, Value: EncodeProfile(profile)}, {ID: FieldActor, Value: Document(a)}, OriginField(u.Origin), Time(FieldJoined, u.CreatedAt),
+		{ID: FieldProfile, Value: EncodeProfile(profile)}, profileMarkup(u), {ID: FieldActor, Value: Document(a)}, OriginField(u.Origin), Time(FieldJoined, u.CreatedAt),
 		Flag(FieldLocked, u.Locked), Flag(FieldBot, u.Bot), Flag(FieldUndiscoverable, u.Undiscoverable), Flag(FieldUnindexed, u.Unindexed),
 		Aliases(u.Aliases), Flag(FieldSuspendedThere, a.SuspendedThere),
 	}

@@ -7,7 +7,7 @@ import { composer, writeMessage } from './composer.js';
 import { endless } from './feed.js';
 import { gallery } from './media.js';
 import { meetAuthors } from './posts.js';
-import { filteredBy, gist, namesOf, readersOf, rich, warning } from './text.js';
+import { filteredBy, gist, namesOf, prose, readersOf, warning } from './text.js';
 import { face, fullName } from './users.js';
 
 const path = (id) => `/v1/conversations/${part(id)}`;
@@ -37,7 +37,7 @@ export function conversations() {
 
 function message(p) {
   const isMine = p.author === viewer().id, href = `#/post/${part(p.id)}`;
-  const content = [p.text && el('p', { class: 'text', dir: 'auto' }, rich(p.text, p.entities ?? [], p.origin)), gallery(p.media), (p.poll || p.quote) && el('p', {}, el('a', { href }, p.poll ? 'View poll' : 'View quote'))];
+  const content = [p.text && prose({ class: 'text' }, { entities: [], ...p }), gallery(p.media), (p.poll || p.quote) && el('p', {}, el('a', { href }, p.poll ? 'View poll' : 'View quote'))];
   return el('div', { class: `said${isMine ? ' mine' : ''}`, 'data-id': p.id }, !isMine && face(whoIs(p.author)),
     el('div', {}, warning(p) || filteredBy(p, 'warn') ? el('details', {}, el('summary', { class: 'text', dir: 'auto' }, gist(p)), content) : content,
       el('span', { class: 'dim' }, !isMine && readersOf(p).length > 1 && `${namesOf([p.author])} · `, el('a', { class: 'dim', href }, ago(p.created_at)))));

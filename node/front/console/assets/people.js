@@ -7,11 +7,13 @@ import { report } from './notices.js';
 import { menu } from './menus.js';
 import { card as postCard, meetAuthors } from './posts.js';
 import { emojify } from './emoji.js';
-import { rich } from './text.js';
+import { formatted, prose, rich } from './text.js';
 import { face, handle, nameOf, original, person, picture, pictures, roles, shownName, standings } from './users.js';
 import { endless, feed } from './feed.js';
 
-export const userItem = (u) => el('div', { class: 'row beside grow' }, face(u), el('div', {}, person(u), u.bio && el('p', { class: 'dim bio short', dir: 'auto' }, rich(u.bio, undefined, u.origin))));
+const bio = (u, classes) => prose({ class: classes }, { text: u.bio, html: u.bio_html, origin: u.origin });
+
+export const userItem = (u) => el('div', { class: 'row beside grow' }, face(u), el('div', {}, person(u), u.bio && bio(u, 'dim bio short')));
 
 const item = (u, act) => el('li', { class: 'item row beside', 'data-id': u.id }, userItem(u), act?.(u));
 
@@ -132,7 +134,7 @@ function head(user) {
   ];
 }
 
-const fields = (user) => user.fields?.length > 0 && el('dl', { class: 'fields' }, user.fields.map((f) => el('div', {}, el('dt', { dir: 'auto' }, emojify(f.name, user.origin)), el('dd', { dir: 'auto' }, rich(f.value, undefined, user.origin)))));
+const fields = (user) => user.fields?.length > 0 && el('dl', { class: 'fields' }, user.fields.map((f, i) => el('div', {}, el('dt', { dir: 'auto' }, emojify(f.name, user.origin)), el('dd', { dir: 'auto' }, user.fields_html?.[i] ? formatted(user.fields_html[i], user.origin) : rich(f.value, undefined, user.origin)))));
 
 export async function profile(ref, tab, tag) {
   const user = await findUser(ref);
@@ -144,7 +146,7 @@ export async function profile(ref, tab, tag) {
   const controls = viewer() && viewer().id !== user.id && await relations(user);
   await meet([user.moved_to]);
   const card = el('section', { class: 'card profile' }, head(user), user.moved_to && el('p', { id: 'moved' }, 'This account has moved to ', person(whoIs(user.moved_to))),
-    user.bio && el('p', { class: 'bio', dir: 'auto' }, rich(user.bio, undefined, user.origin)), fields(user),
+    user.bio && bio(user, 'bio'), fields(user),
     user.origin ? [el('p', { class: 'row' }, el('span', {}, el('strong', {}, number(user.posts_count ?? 0)), user.posts_count === 1 ? ' post' : ' posts'), link('following', user.following_count), link('followers', user.followers_count, 'follower')),
       el('p', { class: 'dim' }, 'This account is on another server, so some posts and people may be missing. ', original(user))] : el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'Joined ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
     viewer()?.id === user.id ? el('div', { class: 'row' }, el('a', { class: 'button', href: '#/settings' }, 'Edit profile'), el('a', { class: 'button', href: '#/scheduled' }, 'Scheduled posts'), copyLink(user)) : controls);

@@ -9,7 +9,7 @@ import { gallery, thumbnails } from './media.js';
 import { menu } from './menus.js';
 import { report } from './notices.js';
 import { looker, preview } from './previews.js';
-import { audiences, filteredBy, gist, namesOf, rich, warning } from './text.js';
+import { audiences, filteredBy, gist, namesOf, prose, warning } from './text.js';
 import { byline, face, nameOf, original, person } from './users.js';
 
 const isLong = (text) => text.length > 1000 || text.split('\n').length > 15;
@@ -61,7 +61,7 @@ function draw(p, { isFocus, isWhole, isOpen, depth, filter, mediaFilter, picked 
   const media = mediaFilter && !covered && shown.media?.length ? [cover(mediaFilter), isOpen && gallery(shown.media)] : gallery(shown.media);
   const body = p.repost_of && !p.reposted
     ? el('p', { class: 'dim' }, 'The original post is no longer available.')
-    : el('p', { class: `text${isLong(shown.text) && !isFocus && !isWhole ? ' short' : ''}`, dir: 'auto', lang: shown.language }, rich(shown.text, shown.entities ?? [], shown.origin));
+    : prose({ class: `text${isLong(shown.text) && !isFocus && !isWhole ? ' short' : ''}`, lang: shown.language }, { entities: [], ...shown });
   return el('article', { class: `post${isFocus ? ' focus' : ''}${depth ? ` deep${depth}` : ''}`, 'data-id': p.id, 'data-post': shown.id, tabindex: '-1', 'aria-label': `Post by ${nameOf(author)}` },
     face(author),
     el('div', { class: 'body' },

@@ -6,7 +6,7 @@ import { get, part } from './api.js';
 const asked = new Map(), known = new Map(); // by the address of the page
 const maxAsked = 500;
 
-const linkIn = (node) => node.querySelector('a[target]')?.href;
+const linkIn = (node) => node.querySelector('a[target][href^=http]')?.href;
 const mayHaveCard = (post) => !post.media?.length && !post.quote;
 
 // linkCard shows a preview. Its image is a copy on this server.

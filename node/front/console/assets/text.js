@@ -5,10 +5,13 @@ import { federation, part, viewer, whoIs } from './api.js';
 import { emojify } from './emoji.js';
 import { fullName } from './users.js';
 
+const outward = (href, ...label) => el('a', { href, target: '_blank', rel: 'noopener noreferrer nofollow', title: href }, label);
+
 function link(address, piece) {
   if (!URL.canParse(address)) return piece;
   const short = piece.replace(/^https?:\/\/(www\.)?/i, '').replace(/\/$/, '');
-  return el('a', { href: address, target: '_blank', rel: 'noopener noreferrer nofollow', title: address }, short.length > 40 ? `${short.slice(0, 38)}…` : short);
+  const most = Math.max(38, `${short}/`.indexOf('/') + 1); // a part of a host could pass for another
+  return outward(address, short.length > most + 2 ? `${short.slice(0, most)}…` : short);
 }
 
 const leads = {
@@ -30,6 +33,40 @@ export function rich(text, entities, origin) {
   }
   return [...pieces, ...emojify(chars.slice(at).join(''), origin)];
 }
+
+const elements = /^(p|br|span|abbr|del|s|pre|blockquote|code|b|strong|u|sub|sup|i|em|h[1-5]|ul|ol|li|ruby|rt|rp)$/;
+const schemes = /^(https?|dat|dweb|ipfs|ipns|ssb|gopher|xmpp|magnet|gemini):/i;
+const unescaped = (s) => s.replace(/&(?:#(\d+)|(amp|lt|gt));/g, (_, code, name) => (code ? String.fromCharCode(code) : { amp: '&', lt: '<', gt: '>' }[name]));
+
+function opened(name, a, label) {
+  if (a['data-tag']) return leads.tag({ tag: a['data-tag'] });
+  if ('data-user' in a) return leads.mention({ user: a['data-user'] || label });
+  if (name === 'a' && schemes.test(a.href)) return outward(a.href);
+  const node = el(elements.test(name) ? name : 'span', { lang: a.lang, title: a.title, start: a.start, reversed: a.reversed, class: /^(invisible|ellipsis)$/.exec(a.class)?.[0] });
+  if (a.value) node.setAttribute('value', a.value);
+  return node;
+}
+
+// formatted builds the nodes for the HTML of another server. The server has sanitized it and gives it one spelling.
+// All the same, only the elements and attributes above are created, and the browser parses nothing.
+export function formatted(html, origin) {
+  const open = [el('div')];
+  for (const [, end, name, attributes, text] of html.matchAll(/(?:<(\/?)(\w+)([^>]*)>|^)([^<]*)/g)) {
+    if (end) open.length = Math.max(1, open.length - 1);
+    else if (name) {
+      const node = opened(name, Object.fromEntries([...attributes.matchAll(/([\w-]+)="([^"]*)"/g)].map((m) => [m[1], unescaped(m[2])])), text);
+      open.at(-1).append(node);
+      if (name !== 'br') open.push(node);
+    }
+    if (text) open.at(-1).append(...emojify(unescaped(text), open.at(-1).closest('pre, code') ? {} : origin ?? {}));
+  }
+  return [...open[0].childNodes];
+}
+
+// prose returns the element for the text of a post or a profile, which is formatted if it has html.
+export const prose = (attributes, { text, html, entities, origin }) => (html
+  ? el('div', { dir: 'auto', ...attributes, class: `${attributes.class} formatted` }, formatted(html, origin))
+  : el('p', { dir: 'auto', ...attributes }, rich(text, entities, origin)));
 
 // linked finds URLs, mentions and hashtags in text that has no entities, such as a bio. A URL does not end
 // in punctuation or in a bracket that it did not open. Without a scheme, it needs www or a common domain.

@@ -3,7 +3,7 @@
 import { ago, button, el, empty, icon } from './dom.js';
 import { get, part, viewer } from './api.js';
 import { arrange, meetAuthors, perform } from './posts.js';
-import { rich } from './text.js';
+import { prose } from './text.js';
 import { people } from './people.js';
 
 const deepest = 3; // levels of replies that are indented
@@ -60,5 +60,5 @@ export const reposts = who('Reposted by', 'reposts');
 export async function versions(id) {
   const [{ items }, { origin }] = await Promise.all([get(`/v1/posts/${part(id)}/history?limit=100`), get(`/v1/posts/${part(id)}`)]);
   return el('div', {}, el('h1', {}, 'Edit history'), el('ol', { class: 'plain feed' },
-    items.map((v) => el('li', { class: 'item' }, el('span', { class: 'dim' }, ago(v.at)), el('p', { class: 'text', dir: 'auto' }, rich(v.text, undefined, origin))))));
+    items.map((v) => el('li', { class: 'item' }, el('span', { class: 'dim' }, ago(v.at)), prose({ class: 'text' }, { ...v, origin })))));
 }
