@@ -35,7 +35,7 @@ func TestRemoteAccountsAndPostsAreShownAsCopies(t *testing.T) {
 		far.Publish(bo.Actor)
 		answer := bo.Note(`Green:cup::cup: :pot: #tea, says <a class="mention" href="` + cy.URI + `">@cy</a>`)
 		answer["type"], answer["url"], answer["inReplyTo"] = "Question", "https://far.example/@bo/1", home+federation.PostsPath+question
-		answer["tag"], answer["oneOf"] = []any{cup, fediverse.Doc{"type": "Mention", "href": cy.URI}}, []fediverse.Doc{{"name": "Yes"}, {"name": "No"}}
+		answer["tag"], answer["oneOf"] = []any{cup, fediverse.Doc{"type": "Mention", "href": cy.URI}, fediverse.Doc{"type": "Hashtag", "name": "#tea"}}, []fediverse.Doc{{"name": "Yes"}, {"name": "No"}}
 		if status, body := bo.Send(ctx, home+federation.InboxPath, bo.Activity("Create", answer)); status != http.StatusAccepted {
 			s.t.Fatal(status, body)
 		}

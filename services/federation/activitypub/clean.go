@@ -64,7 +64,8 @@ type cleaner struct {
 	TextOptions
 	// Mastodon shows the spaces that an author has typed, so they are kept, unless the source is laid out in lines.
 	keepsSpaces bool
-	hashtags    map[string]Tag // by folded name
+	hashtags    map[string]Tag  // by folded name
+	mentioned   map[string]bool // the addresses in the tags
 	quoteLine   string
 }
 

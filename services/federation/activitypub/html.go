@@ -17,7 +17,7 @@ type TextOptions struct {
 	Mention func(href, label string) string
 	// Names has the ids of the mentioned accounts, by username.
 	Names map[string]string
-	// Tags has the hashtags that the server has declared.
+	// Tags has the hashtags and mentions that the server has declared.
 	Tags []Tag
 	// Undeclared also takes for a mention or a hashtag what only looks like one, as profiles need.
 	Undeclared bool
@@ -42,7 +42,7 @@ type Content struct {
 
 // Read reads HTML, in time proportional to its size.
 func Read(source string, options TextOptions) Content {
-	c := cleaner{TextOptions: options, keepsSpaces: !strings.Contains(source, "\n"), hashtags: declared(options.Tags)}
+	c := cleaner{TextOptions: options, keepsSpaces: !strings.Contains(source, "\n"), hashtags: declared(options.Tags), mentioned: mentioned(options.Tags)}
 	root := parseTree(strings.ToValidUTF8(source, ""))
 	if options.Inline {
 		return Content{elements: c.tidy(c.children(root, place{inline: true}))}

@@ -23,7 +23,8 @@ import (
 var options = activitypub.TextOptions{
 	Mention: func(href, _ string) string { return map[string]string{"https://a.example/known": "@ada"}[href] },
 	Names:   map[string]string{"ada": "1"}, Base: "https://a.example/post",
-	Tags:     []activitypub.Tag{{Type: "Hashtag", Name: "#Tea", Href: "https://a.example/tags/tea"}, {Type: "Hashtag", Name: "#3d-print"}, {Type: "Hashtag", Name: "#482"}},
+	Tags: []activitypub.Tag{{Type: "Hashtag", Name: "#Tea", Href: "https://a.example/tags/tea"}, {Type: "Hashtag", Name: "#3d-print"}, {Type: "Hashtag", Name: "#482"},
+		{Type: "Mention", Name: "@eve@down.example", Href: "https://down.example/users/eve"}},
 	HasQuote: true, QuoteLinks: []string{"https://q.example/1", "https://q.example/@q/one"},
 }
 
@@ -75,6 +76,7 @@ var conversions = [][3]string{
 
 	{`<a href="https://a.example/tags/tea">#<b>TEA</b></a> #tea (<a href="https://a.example/known">Ada</a>) @ada`, "#TEA #tea (@ada) @ada", ""},
 	{`#<a href="/t">3d-print</a> @<span><a href="https://a.example/known">ada</a></span> <a href="https://a.example/known">my friend</a>`, "#3dprint @ada my friend (@ada)", ""},
+	{`<a class="mention" href="https://down.example/@eve">@eve</a>`, "@eve@down.example", `<p><a href="https://down.example/@eve" class="u-url mention" data-user="">@eve@down.example</a></p>`},
 	{`#coffee #tea`, "#coffee #tea", `<p>#coffee <a href="https://own.example/tea" class="mention hashtag" rel="tag" data-tag="tea">#tea</a></p>`},
 }
 
@@ -233,7 +235,7 @@ func TestNoWordOfRealDocumentsIsLost(t *testing.T) {
 
 // checkWords checks that the text of a source has its words and the targets of its links.
 func checkWords(t *testing.T, source string) {
-	s, _, _ := convert(source, 24_000)
+	s := activitypub.Read(source, options).Text()
 	for n := range must(html.Parse(strings.NewReader(source))).Descendants() {
 		var want []string
 		if n.Type == html.TextNode {

@@ -208,7 +208,7 @@ func (c *cleaner) mention(n *html.Node, href, label string, to target) []*elemen
 	if c.Mention != nil {
 		e.text = c.Mention(href, label)
 	}
-	if name := strings.TrimSuffix(label, "@"+to.host); e.text == "" && c.Undeclared && to.isWeb() && hasWord(n, "class", "mention") &&
+	if name := strings.TrimSuffix(label, "@"+to.host); e.text == "" && to.isWeb() && hasWord(n, "class", "mention") && (c.Undeclared || c.declares(name, to)) &&
 		shortMention.MatchString(name) && (strings.HasSuffix(to.url, "/"+name) || strings.HasSuffix(to.url, "/"+name[1:])) {
 		e.text, e.href = name+"@"+to.host, to.url // without the host, it would name a member
 	}
@@ -222,6 +222,22 @@ func (c *cleaner) mention(n *html.Node, href, label string, to target) []*elemen
 		return []*element{plain(label + " ("), e, plain(")")}
 	}
 	return []*element{e}
+}
+
+// declares reports whether the tags have a mention of a name on the server of a link. Its account may be unknown,
+// since that server need not have answered.
+func (c *cleaner) declares(name string, to target) bool {
+	return c.mentioned[strings.ToLower(name)+"@"+Host(to.url)]
+}
+
+func mentioned(tags []Tag) map[string]bool {
+	all := map[string]bool{}
+	for _, t := range tags {
+		if name, _, _ := strings.Cut(strings.TrimPrefix(t.Name, "@"), "@"); t.Type == "Mention" && t.Href != "" {
+			all["@"+strings.ToLower(name)+"@"+Host(t.Href)] = true
+		}
+	}
+	return all
 }
 
 // Hashtag returns a hashtag's name as it is written and as it is compared, or "" for an invalid one. Like Mastodon,
