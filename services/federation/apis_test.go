@@ -80,7 +80,7 @@ func (w *neighbourhood) timelinesDifferByOrigin() (mine, theirs string) {
 	stream := w.streamed(0, w.ada.Session.Token, "home,public,public:local,public:remote,tag:tea,tag:tea:local", func() {
 		mine = w.Post(0, w.bob, "near #tea")
 		time.Sleep(5 * time.Millisecond) // posts sort by the millisecond
-		theirs = w.create(w.ada, w.remote, w.remote.Note("<p>distant #tea</p>")).ID
+		theirs = w.create(w.ada, w.remote, inboundWith(w.remote.Note("<p>distant #tea</p>"), "tag", declaredTag("tea"))).ID
 	})
 	for _, path := range []string{"/timelines/public", "/timelines/tags/tea"} {
 		w.Shows(0, nil, "/v1"+path, theirs, mine)

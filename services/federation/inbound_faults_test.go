@@ -405,7 +405,7 @@ func (w *inboundWorld) badInputGetsAQuickRefusalThatSaysWhy() {
 		{400, "object", fediverse.JSON(inboundWith(like, "object", nil))},
 		{400, "id must be on the actor's server", fediverse.JSON(inboundWith(like, "id", "https://other.example/1"))},
 		{400, "values", fediverse.JSON(inboundWith(like, "items", make([]string, 100_000)))},
-		{413, "bytes", fediverse.JSON(inboundWith(like, "to", slices.Repeat([]string{mal.URI + strings.Repeat("a", 2000)}, 100), "content", strings.Repeat("a", 60_000)))},
+		{413, "bytes", fediverse.JSON(inboundWith(like, "tag", slices.Repeat([]inboundDoc{{"type": "Hashtag", "href": mal.URI + strings.Repeat("a", 2000)}}, 100), "content", strings.Repeat("a", 60_000)))},
 		{413, "", fediverse.JSON(inboundWith(like, "content", strings.Repeat("a", activitypub.MaxDocument)))},
 		{202, "", fediverse.JSON(inboundWith(like, "type", "Unheard"))},
 	} {
@@ -430,7 +430,7 @@ func (w *inboundWorld) noMarkupSurvivesAndNoLinkIsDisguised() {
 		Account      struct{ URL, Note string }
 	}
 	w.app("/api/v1/statuses/"+p.ID, &status)
-	w.Equal("true false", strings.HasPrefix(status.Content, "<p>&lt;b&gt; js <a"), strings.Contains(status.Content+status.Account.Note, inboundHost))
+	w.Equal("true false", strings.HasPrefix(status.Content, "<p>&lt;b&gt; js https://bank.example/ (<a"), strings.Contains(status.Content+status.Account.Note, inboundHost))
 	w.Equal(p.Origin.URI+" "+mal.URI, status.URL, status.Account.URL)
 }
 

@@ -161,6 +161,9 @@ func (c *cleaner) structure(n *html.Node, at place) []*element {
 		return c.table(n, at)
 	}
 	blocks := c.blocks(c.children(n, at))
+	if n.Data == "p" {
+		c.indent(n, blocks)
+	}
 	for _, b := range blocks {
 		if len(b.attrs) == 0 {
 			b.attrs = attributes("p", n)

@@ -51,6 +51,9 @@ func Read(source string, options TextOptions) Content {
 	if options.HasQuote {
 		blocks = c.withoutQuote(blocks)
 	}
+	if len(blocks) > 0 && blocks[0].name == "p" { // no text begins with a space
+		blocks[0].children = c.tidy(blocks[0].children)
+	}
 	return Content{blocks, c.quoteLine}
 }
 

@@ -40,7 +40,7 @@ func convert(source string, limit int) (s, markup string, entities []text.Entity
 // is the same as the source.
 var conversions = [][3]string{
 	{"<p> a\n b </p><p>c<br>d<br/><br><br>e</p>", "a b\n\nc\nd\n\ne", ""},
-	{"<p>a  b <br>   c</p> <p>d</p>", "a  b\n   c\n\nd", ""},
+	{"<p> a  b <br>   c</p> <p> d</p>", "a  b\n   c\n\n d", ""},
 	{"a<script>b</script><style>c</style><svg><svg></svg>d</svg><!--e-->\x00\x1b\u202eb", "ab", ""},
 	{`<p>&lt;b&gt; &amp;amp; <b>bo</b>ld <del>not</del></p>`, "<b> &amp; bold ~~not~~", "="},
 	{`<b onclick="a" style="b" class="c" lang="de">a<i>b</b>c</i></p><p>d<p>e`, "abc\n\nd\n\ne", `<p><b lang="de">a<i>b</i></b>c</p><p>d</p><p>e</p>`},
@@ -65,7 +65,7 @@ var conversions = [][3]string{
 	{`<a href="/c">two<br>lines </a>more`, "two lines (https://a.example/c) more", `<p><a href="https://a.example/c">two lines</a> more</p>`},
 	{`<a href="https://evil.example/">https://bank.example/</a>`, "https://bank.example/ (https://evil.example/)", `<p>https://bank.example/ (<a href="https://evil.example/">https://evil.example/</a>)</p>`},
 	{"<a href=\"https://evil.example/\">Ｂank。\u200bcom</a>", "Ｂank。\u200bcom (https://evil.example/)", ""},
-	{`<a href="https://bank.example@evil.example/">bank.example</a>`, "https://evil.example/", `<p><a href="https://evil.example/"><span class="invisible">https://</span><span>evil.example/</span></a></p>`},
+	{`<a href="https://bank.example@evil.example/">bank.example</a>`, "bank.example (https://evil.example/)", `<p>bank.example (<a href="https://evil.example/">https://evil.example/</a>)</p>`},
 	{`https://bank.example@evil.example/`, "https://bank.example@evil.example/", "<p>https://bank.example@evil.example/</p>"},
 	{`<a href="https://bank.example.of.the.whole.world.evil.example/in"><span class="invisible">https://</span><span class="ellipsis">bank.example</span><span class="invisible">.of.the.whole.world.evil.example/in</span></a>`,
 		"https://bank.example.of.the.whole.world.evil.example/in",

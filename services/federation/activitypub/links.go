@@ -134,7 +134,7 @@ func (c *cleaner) anchor(n *html.Node, children []*element) []*element {
 		return children
 	case !to.isAllowed():
 		return append(children, plain(" ("+to.url+")"))
-	case label == "" || abbreviates(label, href) || abbreviates(label, to.url):
+	case label == "" || isFrank(href) && abbreviates(label, href) || abbreviates(label, to.url):
 		e := address(to.url)
 		if label == href && isPlainLink(label, to.url) {
 			e = address(label)

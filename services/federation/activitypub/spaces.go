@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/net/html"
+
 	"grapevine/services/platform/text"
 )
 
@@ -87,6 +89,17 @@ func (c *cleaner) tidy(run []*element) []*element {
 		}
 	}
 	return pruned(run)
+}
+
+// indent restores the spaces that an author has typed at the beginning of a paragraph.
+func (c *cleaner) indent(p *html.Node, blocks []*element) {
+	first := p.FirstChild
+	if !c.keepsSpaces || len(blocks) == 0 || blocks[0].name != "p" || first.Type != html.TextNode {
+		return
+	}
+	if n := len(first.Data) - len(strings.TrimLeft(first.Data, " ")); n > 0 {
+		blocks[0].children = slices.Insert(blocks[0].children, 0, plain(first.Data[:n]))
+	}
 }
 
 // trimLines removes the empty lines around preformatted text.
