@@ -291,7 +291,9 @@ func (s twinStory) quotes() {
 	})
 	s.ok(s.ada.RevokeQuote(s.ctx, hers, copied))
 	s.becomes("what bob's post quotes", "", func() any { return mustValue(s.bob.GetPost(s.ctx, quote.ID)).Quote })
-	s.readsTheSame(copied, quote.ID)
+	s.becomes("the copy, which keeps the link that it came with", "well said\n\nRE: https://"+s.ada.cluster.host+"/@ada/"+hers, func() any {
+		return mustValue(s.ada.GetPost(s.ctx, copied)).Text
+	})
 
 	original := s.neighbour.posts(client.NewPost{Text: "a neighbour's words"})
 	s.shares(client.NewPost{Text: "look", Quote: original.ID})
