@@ -46,11 +46,12 @@ func (c community) received(ctx context.Context, k store.Key) (r received, at hl
 	return r, row.Time(), err
 }
 
-// constantFollow matches the ID that Misskey and its forks give to every Follow between the same two accounts.
-var constantFollow = regexp.MustCompile(`^https://[^/]+/follows/\w+/\w+$`)
+// constantID matches the IDs that follow from an activity's actor and object alone: of a Follow on Misskey and its
+// forks, and of a Like or an Announce on NodeBB.
+var constantID = regexp.MustCompile(`^https://[^/]+/follows/\w+/\w+$|#activity/(like/[^/]+|announce/uid/\d+)$`)
 
 // hasIdentity reports whether an activity's ID says anything about which one it is.
-func hasIdentity(a *activitypub.Object) bool { return a.ID != "" && !constantFollow.MatchString(a.ID) }
+func hasIdentity(a *activitypub.Object) bool { return a.ID != "" && !constantID.MatchString(a.ID) }
 
 // describe returns what is remembered of any activity.
 func describe(a *activitypub.Object) received {

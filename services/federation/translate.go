@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/posts"
@@ -62,13 +63,17 @@ func writePost(w *activitypub.Writer, o *activitypub.Object, options activitypub
 	title, content, limit := activitypub.Line(o.Name), activitypub.Read(o.Content, options), maxText
 	if !o.IsNote() {
 		summary := activitypub.Read(o.Summary, options)
-		if s := summary.Text(); s != "" && s != title {
-			content = summary
-		} else {
+		switch s := summary.Text(); {
+		case s == "" || s == title:
 			limit = maxExcerpt
+		case beginAlike(s, content.Text()): // NodeBB's excerpts have broken links
+			limit = min(max(len(s), maxExcerpt), maxText)
+		default:
+			content = summary
 		}
 	}
-	if title != "" && !strings.HasPrefix(content.Text(), title) {
+	isTopic := o.IsNote() && o.InReplyTo != "" && content.Text() != "" // forums repeat its title in every reply
+	if title != "" && !isTopic && !strings.HasPrefix(content.Text(), title) {
 		w.Add(activitypub.Plain("h2", title), maxExcerpt)
 	}
 	w.Add(activitypub.Plain("p", whenAndWhere(o)), maxExcerpt)
@@ -85,6 +90,15 @@ func writePost(w *activitypub.Writer, o *activitypub.Object, options activitypub
 	}
 	w.AddHashtags(o.Tags)
 	return content.QuoteLine
+}
+
+// beginAlike reports whether two texts have the same first letters.
+func beginAlike(a, b string) bool {
+	const compared = 24
+	letters := func(s string) string {
+		return activitypub.Truncate(strings.Join(strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsLetter(r) }), ""), compared)
+	}
+	return letters(a) == letters(b)
 }
 
 // whenAndWhere returns the line with the beginning and the place of an event, or "".

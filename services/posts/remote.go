@@ -176,7 +176,7 @@ func (r RemotePost) fileMutations(post string) (ms []store.Mutation) {
 	return ms
 }
 
-// updateRemote applies a version of a stored post. Only a later one is an edit. An equal one can still have
+// updateRemote applies a version of a stored post. Only a later one with other content is an edit. Others can still have
 // new votes and totals, or a parent, group or quote that was not available before. The audience never changes.
 func (s *Service) updateRemote(ctx, tx context.Context, stored social.Post, r RemotePost) error {
 	r.setID(stored.ID)
@@ -188,7 +188,11 @@ func (s *Service) updateRemote(ctx, tx context.Context, stored social.Post, r Re
 		if err := s.editable(tx, stored); err != nil {
 			return err
 		}
-		ms = r.edit(stored)
+		if r.differsFrom(stored) {
+			ms = r.edit(stored)
+		} else { // its time still outdates earlier edits
+			ms[0].Fields = append(ms[0].Fields, schema.Time(schema.FieldAmended, *r.EditedAt))
+		}
 	}
 	ms = r.withPoll(stored, ms, s.now())
 	if r.QuotePolicy != stored.QuotePolicy {
@@ -210,8 +214,19 @@ func (s *Service) updateRemote(ctx, tx context.Context, stored social.Post, r Re
 
 // version compares the time of r's last edit with that of a stored post.
 func (r RemotePost) version(stored social.Post) int {
-	never := new(time.Time)
-	return cmp.Or(r.EditedAt, never).Truncate(time.Millisecond).Compare(*cmp.Or(stored.EditedAt, never))
+	return cmp.Or(r.EditedAt, new(time.Time)).Truncate(time.Millisecond).Compare(stored.UpdatedAt())
+}
+
+// differsFrom reports whether r has other content than a stored post. Some servers date a post anew when only its totals change.
+func (r RemotePost) differsFrom(stored social.Post) bool {
+	content := func(p social.Post) []byte {
+		parts := []any{p.Text, p.HTML, p.QuoteLine, p.Language, p.Origin, detailsOf(p), slices.Sorted(slices.Values(p.Mentions)), slices.Sorted(slices.Values(p.Tags))}
+		for _, m := range p.Media {
+			parts = append(parts, m.Description, m.Focus)
+		}
+		return schema.Document(parts)
+	}
+	return !bytes.Equal(content(r.Post), content(stored))
 }
 
 // edit returns the mutations that replace the content of a stored post. The first two are those of newText.
