@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -10,15 +11,18 @@ import (
 	"grapevine/services/emoji"
 	"grapevine/services/federation"
 	"grapevine/services/graph"
+	"grapevine/services/moderation"
+	"grapevine/services/platform/delivery"
 	"grapevine/services/posts"
 	"grapevine/services/users"
 	"grapevine/store"
 )
 
-// makeFederation creates n.federation, which calls postService and moderators only once the node serves. It needs n.policy.
+// makeFederation creates n.federation, which calls postService and moderators only once the node serves. It needs n.policy,
+// and returns the client for other servers.
 func (n *Node) makeFederation(
 	metrics prometheus.Registerer, accounts *users.Service, relations *graph.Service, postService func() *posts.Service, moderators func() federation.Moderation,
-) {
+) delivery.Client {
 	client := n.deps.Servers
 	if client == nil {
 		overHTTP := outbound.NewClient(n.permitted(), n.cfg.WebhookAllowPrivate)
@@ -34,6 +38,18 @@ func (n *Node) makeFederation(
 			Count: n.partitions, Index: n.store.ScanIndexHere, Leads: func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },
 		},
 	})
+	return client
+}
+
+// checkBlocklists starts the scheduled checks of the block lists that the community subscribes to.
+func (n *Node) checkBlocklists(moderators *moderation.Service) {
+	leads := func(slot store.Slot) bool {
+		p := n.store.Ring().PartitionOf(slot)
+		return n.store.Leads(p) && !n.store.Lags(p)
+	}
+	n.parts.add("the checks of block lists", n.onceServing(func(ctx context.Context) {
+		moderators.CheckBlocklists(ctx, leads, func(err error) { n.log.Warn("could not check a block list; will retry within an hour", "err", err) })
+	}))
 }
 
 // Federation returns the node's part in federation, so that simulations need not wait for a daily sweep.

@@ -178,7 +178,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	relations := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Cache: n.cache})
 	var postService *posts.Service // it asks federation for remote accounts, which in turn stores posts
 	var moderators *moderation.Service
-	n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })
+	servers := n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })
 	postService = posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: n.federation, PublicURL: n.cfg.PublicURL,
 		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store, Upgrading: n.hasOlderNode,
@@ -206,8 +206,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	archives := takeout.New(accounts, postService, relations, listService, filterService, uploads, inbox, n.deps.Now)
 	archives.Federation, archives.Dir = n.federation, n.deps.Uploads
 	moderators = &moderation.Service{
-		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Now: n.deps.Now,
+		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Web: servers, Ended: n.logInEnded, Now: n.deps.Now,
 	}
+	n.checkBlocklists(moderators)
 	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
 	n.makeEmoji(uploads, moderators)
 	n.parts.add("the list of staff after an upgrade", n.onceServing(moderators.ListStaff))
@@ -396,7 +397,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Current:     n.store.Current,
 		Gather:      true,
 		Rules: rules.New(rules.Config{
-			Rows: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Cache: n.cache, Upgrading: n.hasOlderNode, WantedCard: n.wantedCard(),
+			Rows: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Cache: n.cache, Upgrading: n.hasOlderNode, WantedCard: n.wantedCard(), HasRelays: n.policy.HasRelays,
 			HasFederated: func(ctx context.Context) (bool, error) {
 				f, err := n.policy.Federation(ctx)
 				return f.Domain != "", err

@@ -113,6 +113,9 @@ var rules = map[string]rule{
 
 	"list-domain-rules": {}, "set-domain-rule": {body: `{"action":"suspend"}`}, "remove-domain-rule": {},
 	"list-servers": {}, "get-domain-impact": {}, "export-blocklist": {}, "import-blocklist": {body: "#domain"},
+	"list-relays": {}, "add-relay": {body: `{"url":"x"}`}, "remove-relay": {id: "list-ada"},
+	"list-blocklist-subscriptions": {}, "subscribe-to-blocklist": {body: `{"url":"x"}`}, "set-blocklist-mode": {id: "list-ada", body: `{"automatic":true}`},
+	"preview-blocklist": {id: "list-ada"}, "apply-blocklist": {id: "list-ada", body: `{"token":"x"}`}, "unsubscribe-from-blocklist": {id: "list-ada"},
 	"list-blocked-domains": {}, "block-domain": {}, "unblock-domain": {}, "load-import-failures": {id: "list-ada"},
 	"set-aliases": {body: `{"aliases":[]}`}, "move": {body: `{"to":"@ada@example.org","password":"x"}`}, "cancel-move": {},
 

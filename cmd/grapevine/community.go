@@ -15,15 +15,17 @@ import (
 
 // communityVerbs show and change the rules of the community.
 type communityVerbs struct {
-	Show     rulesVerb    `cmd:"" default:"withargs" help:"Show the settings, the filters and the newest invitations."`
-	Set      setRulesVerb `cmd:"" help:"Change who can read and sign up, federation, and the limits for new accounts."`
-	Describe describeVerb `cmd:"" help:"Show or change the name, description, rules, contact, picture, terms and privacy policy."`
-	Block    filterVerb   `cmd:"" help:"Reject text that contains certain words or links."`
-	Hold     filterVerb   `cmd:"" help:"Hold posts that contain certain words or links for review."`
-	Allow    endRuleVerb  `cmd:"" help:"Remove a filter."`
-	Domains  domainVerbs  `cmd:"" help:"Suspend, limit and allow other servers."`
-	Invite   inviteVerb   `cmd:"" help:"Create an invitation and print its link."`
-	Uninvite endRuleVerb  `cmd:"" help:"Revoke an invitation."`
+	Show       rulesVerb      `cmd:"" default:"withargs" help:"Show the settings, the filters and the newest invitations."`
+	Set        setRulesVerb   `cmd:"" help:"Change who can read and sign up, federation, and the limits for new accounts."`
+	Describe   describeVerb   `cmd:"" help:"Show or change the name, description, rules, contact, picture, terms and privacy policy."`
+	Block      filterVerb     `cmd:"" help:"Reject text that contains certain words or links."`
+	Hold       filterVerb     `cmd:"" help:"Hold posts that contain certain words or links for review."`
+	Allow      endRuleVerb    `cmd:"" help:"Remove a filter."`
+	Domains    domainVerbs    `cmd:"" help:"Suspend, limit and allow other servers."`
+	Blocklists blocklistVerbs `cmd:"" help:"Subscribe to block lists, and review their changes."`
+	Relays     relayVerbs     `cmd:"" help:"Exchange public posts with many servers through relays."`
+	Invite     inviteVerb     `cmd:"" help:"Create an invitation and print its link."`
+	Uninvite   endRuleVerb    `cmd:"" help:"Revoke an invitation."`
 }
 
 type rulesVerb struct {

@@ -59,6 +59,9 @@ func domainRows(rules ...social.DomainRule) *rows {
 		if r.Allowed && r.Action != social.DomainAllow {
 			rule += ", allowed"
 		}
+		if r.Subscription != "" {
+			rule += ", by list " + r.Subscription
+		}
 		t.add(r.Domain, rule, orDash(strings.Join(refuses, ", ")), minute(r.CreatedAt), orDash(excerpt(cmp.Or(r.Comment, r.PublicComment))))
 	}
 	return t

@@ -165,6 +165,16 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 	}
 }
 
+// These need other servers. services/federation tests what they do.
+func TestTheCommandsForSubscriptionsAreValid(t *testing.T) {
+	t.Parallel()
+	for _, command := range commandsOf(t, "subscriptions.md") {
+		if why := whyRejected(newParser(t), strings.TrimPrefix(command, "grapevine ")); why != "" {
+			t.Errorf("%s: %s", command, why)
+		}
+	}
+}
+
 func TestTheModeratorsCommandsWorkAsPrinted(t *testing.T) {
 	s := newManualHost(t)
 	api := client.New(s.start("--data node").URL)

@@ -147,6 +147,16 @@ type (
 	Move                = social.Move
 	JobProgress         = social.JobProgress
 
+	Relay                    = social.Relay
+	NewRelay                 = social.NewRelay
+	RelayHandshake           = social.RelayHandshake
+	RelayState               = social.RelayState
+	BlocklistSubscription    = social.BlocklistSubscription
+	NewBlocklistSubscription = social.NewBlocklistSubscription
+	BlocklistMode            = social.BlocklistMode
+	BlocklistPreview         = social.BlocklistPreview
+	DomainRuleChange         = social.DomainRuleChange
+
 	Imported = social.Imported
 	BulkDone = social.BulkDone
 	BulkLine = social.BulkLine
@@ -278,6 +288,19 @@ const (
 	ActImportDomainRules = social.ActImportDomainRules
 	ActAllowDomain       = social.ActAllowDomain
 	ActRemoveDomainRule  = social.ActRemoveDomainRule
+
+	ActAddRelay             = social.ActAddRelay
+	ActRemoveRelay          = social.ActRemoveRelay
+	ActSubscribeBlocklist   = social.ActSubscribeBlocklist
+	ActChangeBlocklist      = social.ActChangeBlocklist
+	ActApplyBlocklist       = social.ActApplyBlocklist
+	ActUnsubscribeBlocklist = social.ActUnsubscribeBlocklist
+
+	RelayMastodon = social.RelayMastodon
+	RelayLitePub  = social.RelayLitePub
+	RelayPending  = social.RelayPending
+	RelayAccepted = social.RelayAccepted
+	RelayRejected = social.RelayRejected
 
 	JobWaiting = social.JobWaiting
 	JobLeased  = social.JobLeased

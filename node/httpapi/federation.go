@@ -11,6 +11,8 @@ import (
 
 // Federation finds accounts and posts on other servers, and moves accounts between servers.
 type Federation interface {
+	Relays
+
 	Resolve(ctx context.Context, who social.Identity, query string) (social.Resolved, error)
 	RefreshAccount(viewer social.Identity, u social.User)
 	SetAliases(ctx context.Context, who social.Identity, ref string, aliases []string) (social.User, error)
@@ -57,4 +59,6 @@ func (a *api) federationRoutes() {
 		})
 	a.domainBlockRoutes()
 	a.domainRuleRoutes()
+	a.relayRoutes()
+	a.blocklistSubscriptionRoutes()
 }

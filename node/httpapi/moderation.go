@@ -16,6 +16,7 @@ import (
 type Moderation interface {
 	TrendModeration
 	DomainModeration
+	BlocklistSubscriptions
 
 	Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error)
 	Reports(ctx context.Context, who social.Identity, state string, pageReq social.PageRequest) (social.Page[social.Report], store.Coverage, error)

@@ -96,7 +96,7 @@ func checksPassword(r *http.Request) bool {
 
 // asksOtherServers reports whether a request may wait for another server.
 func asksOtherServers(path string) bool {
-	return path == resolvePath || strings.HasSuffix(path, "/aliases")
+	return path == resolvePath || strings.HasSuffix(path, "/aliases") || path == relaysPath || strings.HasPrefix(path, subscriptionsPath)
 }
 
 // isUpload reports whether a request's body has limits of its own.

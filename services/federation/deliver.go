@@ -19,7 +19,7 @@ import (
 
 // routeDelivery keeps the activities of one actor for one inbox in order.
 func routeDelivery(_ context.Context, d schema.ActivityDelivery) (delivery.Route, error) {
-	return delivery.Route{Destination: d.Inbox + " " + d.Actor, Host: activitypub.Host(d.Inbox)}, nil
+	return delivery.Route{Destination: d.Inbox + " " + d.Actor, Host: activitypub.Host(d.Inbox), Due: d.Due}, nil
 }
 
 // deliver makes an attempt at a delivery.
@@ -45,7 +45,7 @@ func (c community) deliver(ctx context.Context, d schema.ActivityDelivery, a att
 func (c community) deliverOnce(ctx context.Context, host string, d schema.ActivityDelivery, a attempt) error {
 	to, err := c.server(ctx, host)
 	if err == nil {
-		err = cmp.Or(c.admitFor(reachOf(d), d.Inbox), c.holdBack(to, a))
+		err = cmp.Or(c.admitFor(reachOf(d), d.Inbox), c.checkRelay(ctx, d), c.holdBack(to, a))
 	}
 	if err != nil {
 		return err

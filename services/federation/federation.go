@@ -57,6 +57,8 @@ type Config struct {
 type Moderation interface {
 	ReceiveReport(ctx context.Context, from, about social.User, p social.Post, comment string) error
 	HoldRemote(ctx context.Context, author social.User, p social.Post, why error, object []byte) error
+	CheckAdmin(ctx context.Context, who social.Identity) error
+	Administer(ctx context.Context, who social.Identity, act social.Act, reason string, ms ...store.Mutation) error
 }
 
 // Service is one node's part in federation. It is safe for concurrent use.
@@ -161,6 +163,9 @@ func (s *Service) with(f policy.Federation) community {
 func (s *Service) On(ctx context.Context) bool {
 	return s.cfg.Rules.HasFederated(ctx) && s.cfg.Rules.KnownFederation().Mode.On()
 }
+
+// HasRelays reports whether the members' public posts may be sent to a relay. It is as cheap as On.
+func (s *Service) HasRelays(ctx context.Context) bool { return s.cfg.Rules.HasRelays(ctx) }
 
 // IsOff reports whether the community does not federate, as far as this node can find out at once.
 func (s *Service) IsOff(ctx context.Context) bool {

@@ -76,6 +76,9 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 	}
 	for _, uri := range []string{signature.KeyID, a.Actor} {
 		if err := c.admit(uri); err != nil && activitypub.Host(uri) != c.Domain {
+			if uri != signature.KeyID && c.isRelayHost(signature.KeyID) {
+				return errIgnored // the relay would take a refusal for its own
+			}
 			return err
 		}
 	}
@@ -86,6 +89,9 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 	}
 	signer, err := c.signer(ctx, signature, a.Actor)
 	if err != nil {
+		return err
+	}
+	if taken, err := c.receiveFromRelay(ctx, signer, a); taken {
 		return err
 	}
 	if header := r.Sync(); header.Collection == signer.Followers && activitypub.SameOrigin(header.URL, signer.Origin.URI) {
@@ -106,15 +112,15 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 
 // accept stores the job for an activity.
 func (c community) accept(ctx context.Context, signer account, j job) error {
-	backlog, err := c.rows.Count(ctx, schema.Of(schema.FamilyFederationJob, signer.ID, "", false, maxBacklog))
+	backlog, err := c.rows.Count(ctx, schema.Of(schema.FamilyFederationJob, j.Actor, "", false, backlogOf(j)))
 	switch {
 	case err != nil:
 		return fmt.Errorf("count the jobs of %s: %w", signer.ID, err)
-	case backlog == maxBacklog:
+	case backlog == backlogOf(j):
 		return &ratelimit.Error{Reason: "too many activities of this actor are waiting", RetryAfter: time.Minute}
 	}
 	ms := []store.Mutation{j.Put()}
-	if c.cfg.Now().Sub(signer.Fetched) > profileAge && c.recent.add("actor "+signer.ID, c.cfg.Now(), profileAge) {
+	if j.Actor == signer.ID && c.cfg.Now().Sub(signer.Fetched) > profileAge && c.recent.add("actor "+signer.ID, c.cfg.Now(), profileAge) {
 		ms = append(ms, job{Actor: signer.ID, Kind: schema.FetchProfile}.Put())
 	}
 	if err := c.write(ctx, ms...); err != nil {

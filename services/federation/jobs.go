@@ -39,6 +39,8 @@ func isFetch(j job) bool {
 	switch j.Kind {
 	case schema.FetchMedia, schema.FetchPost, schema.FetchThread, schema.FetchProfile, schema.FetchOutbox, schema.FetchFollowers, schema.SendMentions, schema.CheckMove:
 		return true
+	case schema.FetchRelayed, schema.RefreshRelayed:
+		return true
 	}
 	return false
 }
@@ -46,6 +48,9 @@ func isFetch(j job) bool {
 // routeJob runs an account's jobs one at a time, in order. What waits for a slow server must not delay
 // its activities, so fetches have a queue of their own.
 func (s *Service) routeJob(ctx context.Context, j job) (delivery.Route, error) {
+	if isRelayed(j) {
+		return routeRelayed(j), nil
+	}
 	route := delivery.Route{Destination: j.Actor, Host: j.Actor, Due: j.Due}
 	if social.IsRemote(j.Actor) {
 		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.User(j.Actor)})
@@ -137,6 +142,8 @@ func (c community) workFor(ctx context.Context, actor account, j job) error {
 		}
 		_, _, err := c.fetchPost(ctx, j.Subject, arrival{fetched: !j.Forwarded, depth: j.Depth})
 		return err
+	case schema.FetchRelayed, schema.RefreshRelayed, schema.CheckRelayed:
+		return c.fetchRelayed(ctx, actor, j)
 	case schema.FetchThread:
 		return c.fetchThread(ctx, j.Subject)
 	case schema.FetchProfile:

@@ -146,6 +146,9 @@ func (c community) sendMove(ctx context.Context, j job, a attempt) error {
 	}
 	move := c.relationTo(j, "Move", a.created, c.actorURI(j.Actor), c.followersURI(j.Actor))
 	move["target"] = c.userURI(found[1])
+	if err := c.toRelays(ctx, "move", literal(j.Actor, move)); err != nil {
+		return err
+	}
 	return c.broadcast(ctx, audience{followersOf: []string{j.Actor}}, "move", literal(j.Actor, move))
 }
 

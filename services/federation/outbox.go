@@ -42,6 +42,9 @@ func (c community) send(ctx context.Context, j job, a attempt) error {
 		return c.endBlockedFollows(ctx, j.Actor)
 	case schema.SendAccountEnded:
 		deletion := c.activity("Delete", j.Actor, c.actorURI(j.Actor)+"#delete", c.actorURI(j.Actor), activitypub.Public)
+		if j.Relays {
+			return c.toRelays(ctx, "delete", literal(j.Actor, deletion))
+		}
 		return c.broadcast(ctx, audience{accounts: j.To, inboxes: j.Inboxes}, "delete", literal(j.Actor, deletion))
 	}
 	return fmt.Errorf("%w: job of the kind %q", schema.ErrMalformed, j.Kind)

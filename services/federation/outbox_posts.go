@@ -36,6 +36,11 @@ func (c community) sendPost(ctx context.Context, j job) error {
 			return err
 		}
 	}
+	if len(pending) == 0 || j.Kind != schema.SendPost { // or a relay could bring it to those servers without
+		if err := c.relayPost(ctx, p, j.Kind != schema.SendPost); err != nil {
+			return err
+		}
+	}
 	group, err := c.groupOf(ctx, p)
 	if isUnreachable(err) && j.Kind == schema.SendPost {
 		err = c.queue(ctx, job{Actor: j.Actor, Kind: schema.SendToGroup, Subject: p.ID})
@@ -90,6 +95,9 @@ func (c community) sendMentions(ctx context.Context, j job, a attempt) error {
 		return err
 	}
 	p, err := c.posts.Inspect(consistency.Everyone(ctx), j.Subject)
+	if err == nil && len(rest.To) == 0 {
+		err = c.relayPost(ctx, p, false)
+	}
 	if err != nil {
 		return err
 	}
@@ -177,8 +185,11 @@ func (c community) sendDeletion(ctx context.Context, j job) error {
 		return err
 	}
 	id := c.postURI(j.Subject)
-	return c.retract(ctx, j, sent{To: j.To, Followers: j.Followers}, "delete "+j.Subject,
-		c.activity("Delete", j.Actor, id+"#delete", doc{"id": id, "type": "Tombstone"}, activitypub.Public))
+	deletion := c.activity("Delete", j.Actor, id+"#delete", doc{"id": id, "type": "Tombstone"}, activitypub.Public)
+	if j.Relays {
+		return c.toRelays(ctx, "delete "+j.Subject, literal(j.Actor, deletion))
+	}
+	return c.retract(ctx, j, sent{To: j.To, Followers: j.Followers}, "delete "+j.Subject, deletion)
 }
 
 // sendVote sends a member's choices to the author of a remote poll, one activity each.

@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -56,7 +57,7 @@ func (c community) sendProfile(ctx context.Context, j job, a attempt) error {
 	}
 	update := c.activity("Update", j.Actor, fmt.Sprintf("%s#updates/%d", c.actorURI(j.Actor), a.created), actor, activitypub.Public)
 	update["published"], actor["updated"] = timestamp(a.created.Time()), timestamp(a.created.Time())
-	if err := c.broadcast(ctx, to, "profile", literal(j.Actor, update)); err != nil {
+	if err := cmp.Or(c.toRelays(ctx, "profile", literal(j.Actor, update)), c.broadcast(ctx, to, "profile", literal(j.Actor, update))); err != nil {
 		return err
 	}
 	return record(version)

@@ -38,6 +38,7 @@ func (c community) keyHolder(ctx context.Context, u social.User) (doc, error) {
 	}
 	if u.ID == social.Operators {
 		d["type"], d["url"] = "Application", c.base+"/about"
+		d["followers"], d["following"] = c.followersURI(u.ID), id+"/following" // LitePub addresses its posts to the first
 	} else if u.Bot {
 		d["type"] = "Service"
 	}

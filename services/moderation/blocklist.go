@@ -83,6 +83,21 @@ func (s *Service) newRulesOf(list blocklist, existing []social.DomainRule, done 
 	for _, r := range existing {
 		taken[r.Domain] = true
 	}
+	s.eachRule(list, done, func(rule social.DomainRule) error {
+		if taken[rule.Domain] {
+			done.Kept++
+		} else {
+			rules, taken[rule.Domain] = append(rules, rule), true
+		}
+		return nil
+	}, func(string) {})
+	done.Added = len(rules)
+	return rules
+}
+
+// eachRule visits the rules of a list. It reports the rows that cannot be read or that visit refuses, and calls failed
+// with their domains.
+func (s *Service) eachRule(list blocklist, done *social.ImportedDomainRules, visit func(social.DomainRule) error, failed func(domain string)) {
 	done.Failed, done.SkippedColumns = []social.FailedRow{}, list.unknown
 	for i, row := range list.Rows {
 		if strings.Join(row, "") == "" || strings.HasPrefix(row[0], "#") {
@@ -93,19 +108,17 @@ func (s *Service) newRulesOf(list blocklist, existing []social.DomainRule, done 
 		if err == nil {
 			rule, err = s.newDomainRule(domain, n)
 		}
-		switch {
-		case err != nil:
-			if done.FailedRows++; len(done.Failed) < social.MaxFailedRows {
-				done.Failed = append(done.Failed, social.FailedRow{Line: list.Lines[i], Value: fmt.Sprintf("%.255s", domain), Reason: err.Error()})
-			}
-		case taken[rule.Domain]:
-			done.Kept++
-		default:
-			rules, taken[rule.Domain] = append(rules, rule), true
+		if err == nil {
+			err = visit(rule)
+		}
+		if err == nil {
+			continue
+		}
+		failed(domain)
+		if done.FailedRows++; len(done.Failed) < social.MaxFailedRows {
+			done.Failed = append(done.Failed, social.FailedRow{Line: list.Lines[i], Value: fmt.Sprintf("%.255s", domain), Reason: err.Error()})
 		}
 	}
-	done.Added = len(rules)
-	return rules
 }
 
 // blocklist is a block list without its header.

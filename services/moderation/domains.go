@@ -115,7 +115,7 @@ func (s *Service) checkRoomForRules(ctx context.Context, more int) error {
 	return nil
 }
 
-// RemoveDomainRule removes the rule for a domain, as an admin.
+// RemoveDomainRule removes the rule for a domain, as an admin. If a block list has made it, no list makes it again.
 func (s *Service) RemoveDomainRule(ctx context.Context, who social.Identity, domain string) error {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
 	if err != nil {
@@ -124,10 +124,15 @@ func (s *Service) RemoveDomainRule(ctx context.Context, who social.Identity, dom
 	if domain, err = social.ParseDomain(domain); err != nil {
 		return err
 	}
-	if _, err := s.domainRule(ctx, domain); err != nil {
+	rule, err := s.domainRule(ctx, domain)
+	var ms []store.Mutation
+	if rule.Subscription != "" {
+		ms, err = s.overrule(ctx, domain)
+	}
+	if err != nil {
 		return err
 	}
-	return s.changeDomains(ctx, s.entry(by, social.ActRemoveDomainRule, social.Operators, domain), store.Mutation{Key: schema.DomainRule(domain), Op: store.Remove})
+	return s.changeDomains(ctx, s.entry(by, social.ActRemoveDomainRule, social.Operators, domain), append(ms, store.Mutation{Key: schema.DomainRule(domain), Op: store.Remove})...)
 }
 
 // SetDomainAllowed puts a domain on the allow list or takes it off, as an admin, and keeps the rest of its rule.
@@ -153,7 +158,7 @@ func (s *Service) SetDomainAllowed(ctx context.Context, who social.Identity, dom
 		case rule.Action == social.DomainAllow:
 			rule.Action = social.DomainNone
 		}
-		rule.Allowed = allowed
+		rule.Allowed, rule.Subscription = allowed, ""
 		return rule, s.changeDomains(tx, s.entry(by, social.ActSetDomainRule, social.Operators, domain), putDomainRule(rule))
 	})
 }

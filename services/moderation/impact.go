@@ -32,9 +32,15 @@ func (s *Service) DomainImpact(ctx context.Context, who social.Identity, domain 
 }
 
 // impact counts the follows and posts of the servers that new rules would suspend. It fails rather than miss a partition.
-func (s *Service) impact(ctx context.Context, rules ...social.DomainRule) (impact social.DomainImpact, _ error) {
+func (s *Service) impact(ctx context.Context, rules ...social.DomainRule) (social.DomainImpact, error) {
+	impact, _, err := s.impactByServer(ctx, rules...)
+	return impact, err
+}
+
+// impactByServer is impact, and also returns those servers.
+func (s *Service) impactByServer(ctx context.Context, rules ...social.DomainRule) (impact social.DomainImpact, _ []social.Server, _ error) {
 	if err := s.Policy.Refresh(ctx); err != nil {
-		return impact, err
+		return impact, nil, err
 	}
 	before := s.Policy.KnownFederation()
 	after := before.With(rules...)
@@ -43,16 +49,16 @@ func (s *Service) impact(ctx context.Context, rules ...social.DomainRule) (impac
 	}
 	cut, coverage, err := s.servers(ctx, "", maxServers, func(server social.Server) bool { return isAffected(server.Host, server.Domain) })
 	if err != nil {
-		return impact, err
+		return impact, nil, err
 	}
 	if coverage.Answered < coverage.Asked {
-		return impact, errUncounted
+		return impact, nil, errUncounted
 	}
 	for _, server := range cut {
 		impact.Servers, impact.Followers, impact.Following = impact.Servers+1, impact.Followers+server.Followers, impact.Following+server.Following
 	}
 	impact.Posts, impact.MorePosts, err = s.countRemotePosts(ctx, isAffected)
-	return impact, err
+	return impact, cut, err
 }
 
 // countRemotePosts counts the posts of the remote accounts whose domains match. more is set if the time has run out.

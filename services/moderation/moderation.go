@@ -14,6 +14,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
@@ -47,6 +48,7 @@ type Service struct {
 	Jobs   Jobs
 	Media  Media
 	Mail   users.Mail
+	Web    delivery.Client // downloads block lists
 	// Ended is called after an account's tokens were revoked.
 	Ended func(ctx context.Context, user string)
 	Now   func() time.Time

@@ -52,6 +52,13 @@ var summaries = map[social.Act]string{
 	social.ActAnnounce:           "made an announcement",
 	social.ActChangeAnnouncement: "edited an announcement",
 	social.ActRemoveAnnouncement: "removed an announcement",
+
+	social.ActAddRelay:             "subscribed to the relay {value}",
+	social.ActRemoveRelay:          "left the relay {value}",
+	social.ActSubscribeBlocklist:   "subscribed to the block list {value}",
+	social.ActChangeBlocklist:      "changed the subscription to the block list {value}",
+	social.ActApplyBlocklist:       "applied the block list {value}",
+	social.ActUnsubscribeBlocklist: "unsubscribed from the block list {value}",
 }
 
 // rejections has the summaries of actions that turn down a request, by the kind of its report.
@@ -98,6 +105,8 @@ func describeAction(a social.Action) social.Action {
 		if a.Details = "Text that contains it is blocked."; action == social.FilterHold {
 			a.Details = "Posts that contain it are held for review."
 		}
+	case social.ActSubscribeBlocklist, social.ActChangeBlocklist, social.ActApplyBlocklist, social.ActUnsubscribeBlocklist:
+		value, a.Details, _ = strings.Cut(a.Reason, " ")
 	case social.ActInvite, social.ActEndInvite:
 		a.Details = describeTerms(a)
 	case social.ActRemoveTrend, social.ActRestoreTrend:

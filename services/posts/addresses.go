@@ -19,6 +19,8 @@ import (
 type Federation interface {
 	// On reports whether the community federates. It must be cheap.
 	On(ctx context.Context) bool
+	// HasRelays reports whether public posts may be sent to a relay. It must be cheap.
+	HasRelays(ctx context.Context) bool
 	// Accounts returns the ids of the accounts at some addresses. It asks their servers for those that
 	// are not stored, for at most wait. If some cannot be found out, it returns the others, and Unavailable.
 	Accounts(ctx context.Context, addresses []string, wait time.Duration) (map[string]string, error)
@@ -82,7 +84,8 @@ func (s *Service) Unresolved(p social.Post) []string {
 func (s *Service) federates(ctx context.Context, p social.Post) []store.FieldValue {
 	namesRemote := social.IsRemote(p.ReplyToAuthor) || slices.ContainsFunc(p.Mentions, social.IsRemote) ||
 		slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return social.IsRemote(e.User) })
-	if namesRemote || s.mayConcernRemote(ctx, p) {
+	isRelayed := p.Visibility == social.Public && !p.LocalOnly && s.federation != nil && s.federation.HasRelays(ctx)
+	if namesRemote || isRelayed || s.mayConcernRemote(ctx, p) {
 		return []store.FieldValue{schema.Flag(schema.FieldFederates, true)}
 	}
 	return nil

@@ -13,6 +13,8 @@ type DomainRule struct {
 	NewDomainRule
 	Allowed   bool      `json:"allowed,omitempty" doc:"Whether the domain is on the allow list. It stays there if its action changes to limit or none."`
 	CreatedAt time.Time `json:"created_at"`
+	// Subscription is cleared when a moderator changes the rule.
+	Subscription string `json:"subscription,omitempty" doc:"The ID of the subscription to a block list that has made the rule. Rules without one take precedence, even if they are for a parent domain."`
 }
 
 // NewDomainRule is the input for a DomainRule.

@@ -41,6 +41,7 @@ func New(gw *gateway.Gateway, service *federation.Service) *Front {
 	f.serve(federation.InstancePath, actor)
 	for path, name := range map[string]string{
 		user + "/outbox": "outbox", user + "/featured": "featured", user + "/followers": "followers", user + "/following": "following", federation.InstancePath + "/outbox": "outbox",
+		federation.InstancePath + "/followers": "followers", federation.InstancePath + "/following": "following",
 	} {
 		f.serve(path, func(ctx context.Context, from federation.Reader, r *http.Request) (federation.Document, error) {
 			return from.Collection(ctx, actorOf(r), name, r.URL.Query().Get("page"))

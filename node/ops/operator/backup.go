@@ -10,6 +10,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/node/apitypes"
+	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -153,10 +154,27 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 	if err == nil {
 		err = b.Secrets.Adopt(ctx, rows)
 	}
+	if err == nil {
+		err = b.reloadRules(ctx, rows)
+	}
 	if err != nil {
 		return out, err
 	}
 	return out, b.markWebhooks(ctx, rows)
+}
+
+// reloadRules makes the nodes read restored relays and rules for domains. They may have read them when the settings
+// were restored, with an earlier block.
+func (b Backups) reloadRules(ctx context.Context, rows []store.Entry) error {
+	if !slices.ContainsFunc(rows, func(e store.Entry) bool {
+		return e.Key.Family == schema.FamilyRelay || e.Key.Family == schema.FamilyDomainRule
+	}) {
+		return nil
+	}
+	if _, err := b.Store.Write(ctx, store.Write{Mutations: []store.Mutation{policy.Reload()}}); err != nil {
+		return fmt.Errorf("announce the restored rules for domains: %w", err)
+	}
+	return nil
 }
 
 // markWebhooks records when webhooks were restored, so that earlier events are not sent to them

@@ -35,6 +35,7 @@ type derivation struct {
 	operators       func(context.Context) []schema.Hook
 	wantedCard      func(social.Post) string
 	hasFederated    func(context.Context) (bool, error)
+	hasRelays       func(context.Context) bool
 	readerships     *memo.Memo[readership]
 	upgrading       func() bool
 	tombstones      map[store.Key]bool // author post rows of deleted posts, to be removed later

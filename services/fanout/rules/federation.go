@@ -136,7 +136,7 @@ func (d *derivation) profileJobs(user string, row crdt.Row) ([]job, error) {
 		return nil, nil
 	}
 	remote, err := d.hasRemote(user, schema.FamilyFollower, schema.FamilyFollowing)
-	return when(remote, job{Actor: user, Kind: schema.SendProfile}), err
+	return when(remote || row.Exists() && d.hasRelays(d.reads), job{Actor: user, Kind: schema.SendProfile}), err
 }
 
 // postJobs returns the jobs for a member's new or deleted post, given its author post row.
@@ -160,7 +160,12 @@ func (d *derivation) postJobs(author, id string, listed crdt.Row) ([]job, error)
 	if err != nil {
 		return nil, err
 	}
-	return d.deletionJobs(job{Actor: author, Kind: schema.SendDeletion, Subject: id, Followers: followed}, listed)
+	jobs, err := d.deletionJobs(job{Actor: author, Kind: schema.SendDeletion, Subject: id, Followers: followed}, listed)
+	if err != nil || !d.hasRelays(d.reads) {
+		return jobs, err
+	}
+	audience, err := schema.DecodeAudience(listed)
+	return append(jobs, when(audience.Visibility == social.Public, job{Actor: author, Kind: schema.SendDeletion, Subject: id, Relays: true})...), err
 }
 
 // hasHadRemoteFollower reports whether an account on another server follows a member, or once did.

@@ -106,7 +106,11 @@ func (d *derivation) accountDeletionJobs(user string) ([]job, error) {
 		}
 		jobs[next].Inboxes = append(jobs[next].Inboxes, inbox)
 	}
-	return jobs, err
+	if err != nil || !d.hasRelays(d.reads) {
+		return jobs, err
+	}
+	applicant, err := d.get(schema.NeverPublic(user))
+	return append(jobs, when(!applicant.Exists(), job{Actor: user, Kind: schema.SendAccountEnded, Relays: true})...), err
 }
 
 // rejectFollow adds the job that rejects a deleted account's activity, if that is a follow and moderators have

@@ -30,6 +30,8 @@ type Config struct {
 	// HasFederated reports whether other servers may know the community's accounts. It fails if that is
 	// not known yet. Nil means that they do not.
 	HasFederated func(context.Context) (bool, error)
+	// HasRelays reports whether deletions and changed profiles may be sent to a relay. Nil means never.
+	HasRelays func(context.Context) bool
 	// WantedCard returns the link for which a new or edited post needs a card, or "". Nil means that
 	// there are no cards.
 	WantedCard func(social.Post) string
@@ -48,6 +50,9 @@ type Set struct {
 func New(cfg Config) *Set {
 	if cfg.HasFederated == nil {
 		cfg.HasFederated = func(context.Context) (bool, error) { return false, nil }
+	}
+	if cfg.HasRelays == nil {
+		cfg.HasRelays = func(context.Context) bool { return false }
 	}
 	if cfg.Upgrading == nil {
 		cfg.Upgrading = func() bool { return false }
@@ -108,7 +113,7 @@ func (s *Set) derivation(reads context.Context) *derivation {
 	return &derivation{
 		rows: s.cfg.Rows, partitionOf: s.cfg.PartitionOf, reads: reads, upgrading: sync.OnceValue(s.cfg.Upgrading),
 		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, tombstones: map[store.Key]bool{}, postponed: map[store.Key]bool{},
-		readerships: s.readerships, operators: s.hooks.known, wantedCard: s.cfg.WantedCard, hasFederated: s.cfg.HasFederated,
+		readerships: s.readerships, operators: s.hooks.known, wantedCard: s.cfg.WantedCard, hasFederated: s.cfg.HasFederated, hasRelays: s.cfg.HasRelays,
 	}
 }
 

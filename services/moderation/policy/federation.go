@@ -21,7 +21,7 @@ import (
 const (
 	// ownDomainSetting names the row of social.Settings.FederationDomain.
 	ownDomainSetting = "federation_domain"
-	// domainsSetting names a row that is written with every rule for a domain. Nodes read the rules,
+	// domainsSetting names a row that is written with every rule for a domain, and every relay. Nodes read the rules,
 	// which may be many, only when it has changed.
 	domainsSetting = "domains_changed"
 )
@@ -36,23 +36,39 @@ type Federation struct {
 	domains       domains
 }
 
-// domains holds the rules for domains, without their comments.
+// domains holds the rules for domains, without their comments, and the relays.
 type domains struct {
 	version string
 	rules   map[string]domainRule
+	relays  []schema.Relay
 }
 
 // domainRule is the effect of a social.DomainRule.
 type domainRule struct {
 	Action                              social.DomainAction
 	RejectMedia, RejectReports, Allowed bool
+	listed                              bool // a subscription has made it
 }
 
-// covering yields the rules that cover a host, the most specific first.
+// covering yields the rules that cover a host, the most specific first. Those of block lists count only if moderators
+// have set none.
 func (f Federation) covering(host string) iter.Seq[domainRule] {
 	return func(yield func(domainRule) bool) {
+		var listed []domainRule
+		byHand := false
 		for domain := range text.Domains(host) {
-			if rule, ok := f.domains.rules[domain]; ok && !yield(rule) {
+			switch rule, ok := f.domains.rules[domain]; {
+			case !ok:
+			case rule.listed:
+				listed = append(listed, rule)
+			case !yield(rule):
+				return
+			default:
+				byHand = true
+			}
+		}
+		for _, rule := range listed {
+			if byHand || !yield(rule) {
 				return
 			}
 		}
@@ -91,7 +107,7 @@ func (f Federation) With(rules ...social.DomainRule) Federation {
 	all := make(map[string]domainRule, len(f.domains.rules)+len(rules))
 	maps.Copy(all, f.domains.rules)
 	for _, r := range rules {
-		all[r.Domain] = domainRule{r.Action, r.RejectMedia, r.RejectReports, r.Allowed}
+		all[r.Domain] = domainRule{r.Action, r.RejectMedia, r.RejectReports, r.Allowed, r.Subscription != ""}
 	}
 	f.domains.rules = all
 	return f
@@ -145,7 +161,11 @@ func (s *Service) readDomains(ctx context.Context, version string) (domains, err
 		return domains{}, nil
 	}
 	all, err := s.DomainRules(consistency.Everyone(ctx)) // the owner that had the version has them too
-	return Federation{domains: domains{version: version}}.With(all...).domains, err
+	if err != nil {
+		return domains{}, err
+	}
+	relays, err := s.Relays(consistency.Everyone(ctx))
+	return Federation{domains: domains{version: version, relays: relays}}.With(all...).domains, err
 }
 
 // DomainRules returns the rules for domains, ordered by domain.
@@ -175,7 +195,12 @@ const applyDelay = 2 * maxAge
 // the rules, and start a job that applies them to the stored accounts.
 func (s *Service) DomainsChanged() []store.Mutation {
 	apply := schema.FederationJob{Actor: social.Operators, Kind: schema.ApplyRules, Due: s.Now().Truncate(time.Second).Add(applyDelay).UTC()}
-	return []store.Mutation{{Key: schema.Setting(domainsSetting), Op: store.Put, Value: []byte("{}")}, apply.Put()}
+	return []store.Mutation{Reload(), apply.Put()}
+}
+
+// Reload returns the mutation that makes the nodes read the rules for domains and the relays again.
+func Reload() store.Mutation {
+	return store.Mutation{Key: schema.Setting(domainsSetting), Op: store.Put, Value: []byte("{}")}
 }
 
 // OwnDomain returns the host of this node's public URL, or "" unless that is an https URL.

@@ -115,6 +115,11 @@ const (
 	FamilyChannelMember store.Family = 96
 	FamilyJoined        store.Family = 97
 
+	// Relays and block lists.
+	FamilyRelay          store.Family = 107
+	FamilyBlocklist      store.Family = 108
+	FamilyBlocklistEntry store.Family = 109
+
 	// OAuth.
 	FamilyApp        store.Family = 115
 	FamilyAppRevoked store.Family = 116
@@ -422,6 +427,11 @@ var kinds = [256]Kind{
 	FamilyServer:           {"other server", "host", source, never, nobody, notExported, indexed, 5},
 	FamilyCrossFollow:      {"follows between servers", "user/member/server", from(FamilyFollowing, FamilyFollower), withAccount, leader, notExported, private, 5},
 	FamilyServerFollow:     {"follows of the server", "server/user/member", reverseOf(FamilyCrossFollow), withAccount, leader, notExported, private, 5},
+
+	// What the community subscribes to.
+	FamilyRelay:          {"relays", "community/relay", source, never, nobody, notExported, plain, 6},
+	FamilyBlocklist:      {"subscriptions to block lists", "community/subscription", source, never, nobody, notExported, plain, 6},
+	FamilyBlocklistEntry: {"entries of block lists", "community/subscription/domain", source, never, nobody, notExported, plain, 6},
 
 	// Readers of the change feed.
 	FamilyChangePosition: {"consumer group positions", "group/partition", source, never, nobody, notExported, plain, 3},

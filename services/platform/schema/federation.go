@@ -142,6 +142,11 @@ const (
 	ReleasePost     JobKind = "release" // the report that held it
 	PurgeAccount    JobKind = "purge"
 	ExpireAccount   JobKind = "expire"
+
+	// For a relay. The subject is the URI of a post.
+	FetchRelayed   JobKind = "relayed"          // it is new
+	RefreshRelayed JobKind = "relayed-update"   // it is new, or has changed
+	CheckRelayed   JobKind = "relayed-deletion" // it is said to be deleted
 )
 
 // The subjects of a FetchProfile job. A release that does not know them fetches the profile.
@@ -160,6 +165,8 @@ type FederationJob struct {
 	To        []string `json:"to,omitempty"`
 	Inboxes   []string `json:"inboxes,omitempty"`
 	Followers bool     `json:"followers,omitempty"`
+	// Relays is set in the job that sends a deletion to the relays, and to nobody else.
+	Relays bool `json:"relays,omitempty"`
 	// Ended is set if the job follows from the removal of a row of Action.
 	Ended bool `json:"ended,omitempty"`
 	// Forwarded is set if a third server has passed the post on as a new one.
@@ -218,6 +225,9 @@ type ActivityDelivery struct {
 	For []string `json:"for,omitempty"`
 	// Redirected is set if it was meant for an inbox that has moved.
 	Redirected bool `json:"redirected,omitempty"`
+	// Relay is the id of the relay behind the inbox, if the activity is sent only while the community subscribes to it.
+	Relay string    `json:"relay,omitempty"`
+	Due   time.Time `json:"due,omitzero"`
 }
 
 // Key returns the key of the delivery among those for a host. A pending one of the same actor, inbox and

@@ -568,6 +568,11 @@ var exempt = map[string]each{
 	"it needs a backup; testnet/internal/restores sends it through several nodes at once": {
 		`POST /v1/cluster/restore/account`, `POST /v1/cluster/overdue/release`, `POST /v1/cluster/overdue/drop`,
 	},
+	"it needs another server; services/federation sends it through several nodes at once": {
+		`POST /v1/moderation/relays`, `DELETE /v1/moderation/relays/{id}`, `POST /v1/moderation/blocklist-subscriptions`,
+		`PUT /v1/moderation/blocklist-subscriptions/{id}/mode`, `POST /v1/moderation/blocklist-subscriptions/{id}/preview`,
+		`POST /v1/moderation/blocklist-subscriptions/{id}/apply`, `DELETE /v1/moderation/blocklist-subscriptions/{id}`,
+	},
 	"it creates something new each time, with no limit and no Idempotency-Key": {
 		`POST /v1/media`, `POST /api/v1/media`, `POST /api/v2/media`, `POST /api/v1/apps`, `POST /v1/cluster/application-keys`,
 	},

@@ -59,7 +59,7 @@ export async function manageFederation(domain) {
   const now = (await loadCommunity()).settings;
   return [!domain && settings(now), newRule(now.federation === 'allow-list' ? 'allow' : 'suspend', domain), !domain && blocklist(),
     listed('domains', 'No rules.', (r) => removable(`domains/${part(r.domain)}`, 'Remove', [pill(ruled[r.action]), pill(r.allowed && r.action !== 'allow' && 'Allowed'),
-      pill(r.reject_media && 'No media'), pill(r.reject_reports && 'No reports'), r.domain, el('span', { class: 'dim line' }, r.comment ?? r.public_comment)]))];
+      pill(r.reject_media && 'No media'), pill(r.reject_reports && 'No reports'), pill(r.subscription && 'From a list'), r.domain, el('span', { class: 'dim line' }, r.comment ?? r.public_comment)]))];
 }
 
 const states = { up: ['Up', ''], failing: ['Failing', 'degraded'], down: ['Down', 'failing'] };
