@@ -97,7 +97,7 @@ func (v *removeRelayVerb) Run(c *console) error {
 		}
 		i := slices.IndexFunc(all.Items, func(r social.Relay) bool { return r.ID == v.Relay || r.URL == v.Relay })
 		if i < 0 {
-			return &hinted{fmt.Errorf("there is no relay %q", v.Relay), "use a URL or an id from `grapevine community relays`"}
+			return &hinted{fmt.Errorf("there is no relay %q", v.Relay), "use a URL or an id from `grapevine community relays --secret-file FILE`"}
 		}
 		if err := v.confirm(c, "leave the relay %s", all.Items[i].URL); err != nil {
 			return err

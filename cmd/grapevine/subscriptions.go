@@ -44,9 +44,9 @@ func (s subscribed) with(c *console, act func(*client.Client, social.BlocklistSu
 		}
 		i := slices.IndexFunc(all.Items, func(sub social.BlocklistSubscription) bool { return sub.ID == s.List || sub.URL == s.List })
 		if i < 0 {
-			return &hinted{fmt.Errorf("there is no subscription %q", s.List), "use a URL or an id from `grapevine community blocklists`"}
+			return &hinted{fmt.Errorf("there is no subscription %q", s.List), "use a URL or an id from `grapevine community blocklists --secret-file FILE`"}
 		}
-		return refusedWith(act(as, all.Items[i]), "see where it stands with `grapevine community blocklists preview "+all.Items[i].ID+"`")
+		return refusedWith(act(as, all.Items[i]), "see where it stands with `grapevine community blocklists preview "+all.Items[i].ID+" --secret-file FILE`")
 	})
 }
 
@@ -100,7 +100,7 @@ func (v *subscribeVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
 		p, err := as.SubscribeToBlocklist(c.ctx, social.NewBlocklistSubscription{URL: v.URL, Automatic: v.Automatic})
 		if err != nil {
-			return refusedWith(err, "check the URL; `grapevine community blocklists` lists the subscriptions that there are")
+			return refusedWith(err, "check the URL; `grapevine community blocklists --secret-file FILE` lists the subscriptions that there are")
 		}
 		return c.showPreview(p)
 	})
