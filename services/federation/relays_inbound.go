@@ -172,7 +172,7 @@ func (c community) relayedJob(ctx context.Context, r relay, signer account, a *a
 	case c.admit(j.Subject) != nil:
 		return j, errIgnored
 	case a.Is("Update", "Delete", "Move") && j.Subject == a.Actor:
-		known, err := c.stored(ctx, social.RemoteID(a.Actor))
+		known, err := c.storedAt(ctx, a.Actor)
 		if isRefusal(err) {
 			err = errIgnored
 		}
@@ -228,6 +228,6 @@ func (c community) fetchRelayed(ctx context.Context, from account, j job) error 
 	case err != nil || !o.Visibility("").Open():
 		return err
 	}
-	_, err = c.storePost(ctx, o, arrival{})
+	_, err = c.storePost(ctx, o, arrival{fetched: j.Kind == schema.RefreshRelayed && c.cfg.Now().Sub(o.Published) > editedAge})
 	return err
 }

@@ -1,6 +1,7 @@
 package federation_test
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
 	"slices"
@@ -191,7 +192,7 @@ func (w *inboundWorld) relaysAreSentOnlyWhatIsPublic() {
 		id, _ := w.write(n)
 		hidden = append(hidden, id)
 	}
-	id, uri := w.write(client.NewPost{Text: "for all"})
+	id, uri := w.write(client.NewPost{Text: "for all, #tea", Language: "en", ContentWarning: "tea", Media: []string{mustValue(w.ada.Upload(w.ctx, largePicture(), "a cup")).ID}})
 	w.Succeeds(w.bob.Repost(w.ctx, id))
 	for _, id := range append(hidden, id) {
 		w.Succeeds(w.ada.EditPost(w.ctx, id, "edited, @bob"))
@@ -208,6 +209,9 @@ func (w *inboundWorld) relaysAreSentOnlyWhatIsPublic() {
 	rest := fmt.Sprintf("Update %s Delete %[1]s Update %s Delete %[2]s]", uri, actor)
 	w.Equal("[Create "+uri+" "+rest, relayed(mastodon))
 	w.Equal("[Announce "+uri+" "+rest, relayed(litePub))
+	for _, d := range mastodon.Inbox() {
+		w.Equal(d.Activity.Type+" true", d.Activity.Type, d.Activity.Actor == instanceActor || bytes.Contains(d.Request.Body, []byte("RsaSignature2017")))
+	}
 	announce := w.got(litePub, "Announce")
 	w.Equal(fmt.Sprint(instanceActor, " ", []string{instanceActor + "/followers", litePub.URI}), announce.Actor, announce.To)
 	w.replies(http.StatusOK, "OrderedCollection", inboundGet(instanceActor+"/followers"))
