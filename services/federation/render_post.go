@@ -102,6 +102,7 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 		"replies": doc{"id": id + "/replies", "type": "Collection", "first": id + "/replies?page=first"},
 	}
 	d["to"], d["cc"] = c.address(p, uris)
+	d["actor"] = d["attributedTo"] // as in Pleroma; Activity-Relay looks for the author there
 	if quoted.ID != "" {
 		content += html.QuoteLink(c.addQuote(d, p, quoted, names[quoted.Author]))
 	}
