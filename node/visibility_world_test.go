@@ -366,7 +366,7 @@ func (w *world) postAndReact() {
 	w.write(worldPost{name: "public-to-direct", by: "mentioned", to: social.Public, replyTo: "ada-direct", text: "a common answer"})
 	w.write(worldPost{name: "followers-to-public", by: "eve", to: social.Followers, replyTo: "ada-public", text: "a common answer, unseen"})
 	w.write(worldPost{name: "direct-to-public", by: "eve", to: social.Direct, replyTo: "ada-public", text: "a common answer to @mentioned, unseen"})
-	w.write(worldPost{name: "below-followers", by: "follower", to: social.Public, replyTo: "followers-to-public", text: "a common answer below"})
+	w.write(worldPost{name: "below-followers", by: "eve", to: social.Followers, replyTo: "followers-to-public", text: "a common answer below"})
 	w.write(worldPost{name: "blocked-to-public", by: "blocked", to: social.Public, replyTo: "eve-public", text: "a common answer"})
 	w.write(worldPost{name: "muted-to-public", by: "muted", to: social.Public, replyTo: "ada-public", text: "a common answer"})
 	w.write(worldPost{name: "stranger-to-public", by: "stranger", to: social.Public, replyTo: "ada-public", text: "a common answer"})

@@ -80,8 +80,9 @@ func (n *socialModel) replies(to string) []string {
 func (n *socialModel) below(viewer, id string) (ids []string) {
 	for _, reply := range n.replies(id) {
 		if n.sees(viewer, n.posts[reply]) {
-			ids = append(append(ids, reply), n.below(viewer, reply)...)
+			ids = append(ids, reply)
 		}
+		ids = append(ids, n.below(viewer, reply)...)
 	}
 	return ids
 }

@@ -141,7 +141,10 @@ func (w *inboundWorld) aRelayBringsPostsFromTheirOriginsWhileItIsAccepted() {
 	for _, handshake := range []social.RelayHandshake{social.RelayMastodon, social.RelayLitePub} {
 		relay, remove := w.relay(handshake)
 		ann, tag := w.stranger("ann"), "#"+string(handshake)
-		announced, forwarded := ann.Publish(ann.Note("relayed "+tag)), ann.Publish(ann.Note("relayed "+tag))
+		note := func() inboundDoc {
+			return ann.Publish(inboundWith(ann.Note("relayed "+tag), "tag", declaredTag(tag[1:])))
+		}
+		announced, forwarded := note(), note()
 		invented := ann.Note("invented")
 		own, ownURI := w.write(client.NewPost{Text: "ours"})
 		w.send(relay, inboundBoost(relay, announced["id"]), ann.Activity("Create", inboundWith(forwarded, "content", "forged")), ann.Activity("Create", invented),
@@ -153,7 +156,7 @@ func (w *inboundWorld) aRelayBringsPostsFromTheirOriginsWhileItIsAccepted() {
 		w.Equal("2", len(textsOn(w.ada.Tagged(w.ctx, tag[1:], firstPage, social.PostFilter{}))))
 		w.Equal("true true []", *w.find(announced).Counts == social.PostCounts{}, *w.view(own).Counts == social.PostCounts{}, w.notified(relay))
 
-		edited := ann.Publish(inboundWith(forwarded, "content", "edited", "updated", inboundTime(0)))
+		edited := ann.Publish(inboundWith(forwarded, "content", "edited", "tag", nil, "updated", inboundTime(0)))
 		ann.Handle(announced["id"].(string), nil)
 		renamed := ann.Publish(inboundWith(ann.Actor, "name", "Renamed"))
 		w.send(relay, ann.Activity("Update", inboundWith(edited, "content", "forged")), ann.Activity("Delete", announced["id"]), ann.Activity("Update", inboundWith(renamed, "name", "Forged")))

@@ -25,7 +25,7 @@ func TestEveryFileThatARealMastodonExportsIsImported(t *testing.T) {
 		t.Skip("set MASTODON_EXPORTS to the directory with the files")
 	}
 	w := newWorld(t)
-	w.Dir = t.TempDir()
+	w.Dir, w.at = t.TempDir(), w.at.AddDate(1, 0, 0) // after the export
 	me, friend := w.signUp("a10"), w.signUp("a11")
 	for _, name := range []string{"a2", "a4", "b3"} {
 		w.signUp(name)
@@ -38,8 +38,8 @@ func TestEveryFileThatARealMastodonExportsIsImported(t *testing.T) {
 	}{
 		"archive.tar.gz":         {"", social.Imported{Profile: true, Posts: 12, Files: 6, Bookmarks: 1}, "like repost"},
 		"blocked_accounts.csv":   {"blocks", social.Imported{Blocks: 1}, ""},
-		"blocked_domains.csv":    {"", social.Imported{Domains: 1}, ""},
-		"bookmarks.csv":          {"", social.Imported{Bookmarks: 1}, ""},
+		"blocked_domains.csv":    {"domains", social.Imported{Domains: 1}, ""},
+		"bookmarks.csv":          {"bookmarks", social.Imported{Bookmarks: 1}, ""},
 		"following_accounts.csv": {"", social.Imported{Following: 2}, ""},
 		"lists.csv":              {"", social.Imported{Lists: 1, Members: 2}, ""},
 		"muted_accounts.csv":     {"", social.Imported{Mutes: 1}, ""},
@@ -66,7 +66,7 @@ func TestEveryFileThatARealMastodonExportsIsImported(t *testing.T) {
 			attached = append(attached, fmt.Sprint(m.Description, " ", m.Type, " ", m.Width, " ", m.Silent))
 		}
 	}
-	want := []string{"alt of a.mp3 audio/mpeg 0 false", "alt of small.png image/png 320 false", "alt of sound.mp4 video/mp4 320 false", "alt of tiny.gif video/mp4 32 true"}
+	want := []string{"alt of a.mp3 audio/mpeg 0 false", "alt of small.png image/png 320 false", "alt of sound.mp4 video/mp4 320 false", "alt of tiny.gif video/mp4 31 true"}
 	if slices.Sort(attached); !slices.Equal(attached, want) {
 		t.Errorf("the posts have the files %q", attached)
 	}

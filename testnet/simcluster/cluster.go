@@ -5,6 +5,7 @@ package simcluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -20,6 +21,7 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/platform/delivery"
 	"grapevine/services/users"
 	"grapevine/store/blocks"
 	"grapevine/store/memdb"
@@ -129,7 +131,7 @@ func (c *Cluster) Start(i int) {
 		Engine:        n.DB, Blocks: n.Blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Secret:   config.Secret{1},
 		Now:      func() time.Time { return time.Now().Add(time.Duration(n.Ahead.Load())) },
-		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, Web: Web{},
+		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, Web: Web{}, Servers: nobody{}, Webhooks: nobody{},
 	}
 	if c.Defaults != nil {
 		c.Defaults(i, &cfg, &deps)
@@ -150,6 +152,19 @@ type Web struct{}
 
 func (Web) Get(_ context.Context, url string) (string, io.ReadCloser, error) {
 	return "text/html", io.NopCloser(strings.NewReader("<title>" + url + "</title>")), nil
+}
+
+// nobody replaces other servers, so that no test reaches the real network.
+type nobody struct{}
+
+var errNobody = errors.New("no such host in the simulation")
+
+func (nobody) Do(context.Context, delivery.Request) (delivery.Response, error) {
+	return delivery.Response{}, errNobody
+}
+
+func (nobody) Send(context.Context, delivery.Request) (delivery.Reply, error) {
+	return delivery.Reply{}, errNobody
 }
 
 // Close stops all nodes.
