@@ -150,6 +150,7 @@ func (c *Cluster) Start(i int) {
 // Web replaces the web. Each page's title is its URL.
 type Web struct{}
 
+// Get implements previews.Web.
 func (Web) Get(_ context.Context, url string) (string, io.ReadCloser, error) {
 	return "text/html", io.NopCloser(strings.NewReader("<title>" + url + "</title>")), nil
 }
