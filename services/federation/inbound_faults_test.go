@@ -341,7 +341,9 @@ func (w *inboundWorld) slowEndlessAndLoopingResponsesAreCutOff() {
 	before := inboundFetches(mal, outbox["id"])
 	w.search(mal.Address)
 	w.rest()
-	w.Equal("true", slices.Contains([]int{5, 6}, inboundFetches(mal, outbox["id"])-before)) // one may be for its size
+	if n := inboundFetches(mal, outbox["id"]) - before; n < 5 || n > 7 { // the lookup and a refresh may each ask for its size
+		w.T.Errorf("the outbox was fetched %d times", n)
+	}
 }
 
 func (w *inboundWorld) aHangingServerDoesNotHoldUpAnotherServersActor() {
