@@ -335,8 +335,12 @@ func removedIfLate(k store.Key, bob social.Identity) bool {
 // with one of these.
 func TestNothingOutlivesItsPostListOrWebhook(t *testing.T) {
 	for parent, remove := range map[store.Family]func(w *fixture, ann social.Identity, id string){
-		schema.FamilyAuthorPost: func(w *fixture, ann social.Identity, id string) { w.must(w.posts.Delete(w.t.Context(), ann, id)) },
-		schema.FamilyList:       func(w *fixture, ann social.Identity, id string) { w.must(w.lists().Delete(w.t.Context(), ann, id)) },
+		schema.FamilyAuthorPost: func(w *fixture, ann social.Identity, id string) {
+			if err := w.posts.Delete(w.t.Context(), ann, id); social.KindOf(err) != social.NotFound { // a repost may have gone with its original
+				w.must(err)
+			}
+		},
+		schema.FamilyList: func(w *fixture, ann social.Identity, id string) { w.must(w.lists().Delete(w.t.Context(), ann, id)) },
 		schema.FamilyWebhook: func(w *fixture, ann social.Identity, id string) {
 			w.write(store.Mutation{Key: schema.Webhook(ann.User, id), Op: store.Remove})
 		},
