@@ -84,23 +84,28 @@ func (m *Model) searchPosts(viewer, word string) []string {
 	return ids
 }
 
-// ancestors returns the posts above a post in its thread, the most distant first. It stops at the
-// first one that the viewer may not see.
+// ancestors returns the posts above a post in its thread that the viewer may see, the most distant
+// first. It stops at a deleted one.
 func (m *Model) ancestors(viewer, id string) []string {
 	var up []string
-	for p := m.posts[id]; p.replyTo != "" && m.sees(viewer, p.replyTo); p = m.posts[p.replyTo] {
-		up = append(up, p.replyTo)
+	for p := m.posts[m.posts[id].replyTo]; p != nil; p = m.posts[p.replyTo] {
+		if m.sees(viewer, p.id) {
+			up = append(up, p.id)
+		}
 	}
 	slices.Reverse(up)
 	return up
 }
 
 // descendants returns the replies to a post and to its replies, depth first. It omits replies that
-// the viewer may not or does not want to see, with everything below them.
+// the viewer may not see, and muted ones with everything below them.
 func (m *Model) descendants(viewer, id string) []string {
 	var down []string
 	for _, reply := range m.replies(id) {
-		if m.sees(viewer, reply) && m.unmuted(viewer, reply) {
+		switch {
+		case !m.sees(viewer, reply):
+			down = append(down, m.descendants(viewer, reply)...)
+		case m.unmuted(viewer, reply):
 			down = append(append(down, reply), m.descendants(viewer, reply)...)
 		}
 	}
