@@ -29,6 +29,13 @@ func (r *remote) inbox(w http.ResponseWriter, request *http.Request) {
 		r.f.w.trace.fail(ServersAgree, "%s cannot read or verify %s: %v", r.Host, d.Request.Body, err)
 		return
 	}
+	if a := d.Activity; r.isForwarded(a) {
+		if activitypub.Host(a.Actor) == r.Host || !a.Is("Delete") && !a.Object.Visibility("").Open() {
+			r.f.w.trace.fail(ServersAgree, "%s is passed its own or a private activity: %s", r.Host, d.Request.Body)
+		}
+		w.WriteHeader(http.StatusUnauthorized) // as many servers do
+		return
+	}
 	fault := -1
 	r.f.locked(func() {
 		if r.checkPrivacy(string(d.Request.Body)); r.failures[d.Activity.ID] < maxFailures && r.f.rng.IntN(3) == 0 {
@@ -54,10 +61,18 @@ func (r *remote) inbox(w http.ResponseWriter, request *http.Request) {
 	}
 }
 
-// isSigned reports whether an activity has the signature of the key that its actor first published.
+// isSigned reports whether an activity has the signature of the key that its actor first published, or of any
+// member's if it is forwarded.
 func (r *remote) isSigned(d fediverse.Delivery) bool {
 	signature, err := d.Request.Signature(r.Host, time.Now())
-	return err == nil && slices.ContainsFunc(r.f.members, func(m *member) bool { return m.uri == d.Activity.Actor && signature.Verify(m.key) })
+	return err == nil && slices.ContainsFunc(r.f.members, func(m *member) bool {
+		return (m.uri == d.Activity.Actor || r.isForwarded(d.Activity)) && signature.Verify(m.key)
+	})
+}
+
+// isForwarded reports whether an activity is that of an account on another server than the community's.
+func (r *remote) isForwarded(a *activitypub.Object) bool {
+	return !activitypub.SameOrigin(a.Actor, r.f.members[0].uri)
 }
 
 // apply changes the server's state as Mastodon would: it ignores an activity that it has seen or that was
