@@ -2,6 +2,9 @@ module grapevine
 
 go 1.26.6
 
+// Some npm packages contain Go files.
+ignore ./node/front/console/web/node_modules
+
 require (
 	aidanwoods.dev/go-paseto v1.6.0 // session tokens that any node verifies
 	filippo.io/age v1.3.2 // encryption of backups
@@ -55,7 +58,6 @@ require (
 	github.com/rogpeppe/go-internal v1.16.0 // tests: CLI scripts (testscript)
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests: validates responses against Mastodon's API schema
 	github.com/schollz/progressbar/v3 v3.19.1 // progress bars in the testnet
-	github.com/tdewolff/minify/v2 v2.25.0 // minifies the scripts of the console
 	github.com/tetratelabs/wazero v1.12.0 // runs simulations deterministically, in WebAssembly
 	github.com/tidwall/btree v1.8.2 // ordered maps for the memory engine and the write buffers
 	github.com/tink-crypto/tink-go/v2 v2.9.0 // AES-SIV encryption of cursors
@@ -254,6 +256,5 @@ require (
 	github.com/parquet-go/bitpack v1.0.0 // indirect
 	github.com/parquet-go/jsonlite v1.0.0 // indirect
 	github.com/pquerna/cachecontrol v0.2.0 // indirect
-	github.com/tdewolff/parse/v2 v2.25.0 // indirect
 	github.com/twpayne/go-geom v1.6.1 // indirect
 )

@@ -32,8 +32,12 @@ var preamble string
 // heic is the module with the LGPL decoders. The preamble describes this version of it.
 const heic, heicVersion = "github.com/gen2brain/heic", "v0.4.5"
 
-// uplot is the only third-party file in the repository. Its first comment is its licence.
-const uplot = "node/front/console/assets/uplot.js"
+// The third-party code in the repository: uplot, whose first comment is its licence, and the npm packages
+// in the console's bundle, whose build lists theirs.
+const (
+	uplot          = "node/front/console/assets/uplot.js"
+	bundleLicences = "node/front/console/bundle/licenses.txt"
+)
 
 var licenceFile = regexp.MustCompile(`^(LICEN[CS]E|UNLICENSE|COPYING|COPYRIGHT|NOTICE|PATENTS)([-_.].*)?$|^(?i:licen[cs]e(\.md|\.txt)?)$`)
 
@@ -83,6 +87,11 @@ func run(binary string) error {
 	}
 	licence, _, _ := strings.Cut(strings.TrimPrefix(string(script), "/*! "), "*/")
 	all.add("uPlot, in the web console", licence)
+	bundled, err := os.ReadFile(bundleLicences)
+	if err != nil {
+		return err
+	}
+	all.add("npm packages, in the web console", string(bundled))
 
 	_, err = fmt.Print(preamble, all.String())
 	return err

@@ -17,32 +17,33 @@ type Pages interface {
 	NotFound(x *gateway.Exchange)
 }
 
-// consoleRoutes registers the console at / and its assets.
+// consoleRoutes registers the console's files. See noRoute for its other paths than /.
 func (a *api) consoleRoutes() {
-	files, err := console.New()
+	files, err := console.Files()
 	if err != nil {
 		panic(err) // they are embedded
 	}
-	var index console.Index
-	a.mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) {
-		frame := console.Frame{Apart: adminOf(r.Context()) != ""}
-		if a.Pages != nil {
-			frame.Head, frame.Intro = a.Pages.Introduce(exchangeOf(r.Context()).Exchange)
-		}
-		index.Serve(w, r, frame)
-	})
+	a.mux.HandleFunc("GET /{$}", a.serveConsole)
 	for path, file := range files {
-		if strings.HasPrefix(path, console.Prefix) {
-			a.mux.Handle("GET "+path, file)
-		}
+		a.mux.Handle("GET "+path, file)
 	}
 }
 
-// isConsole reports whether a request is for the console's files. They bypass admission,
+func (a *api) serveConsole(w http.ResponseWriter, r *http.Request) {
+	frame := console.Frame{Apart: adminOf(r.Context()) != ""}
+	if a.Pages != nil {
+		frame.Head, frame.Intro = a.Pages.Introduce(exchangeOf(r.Context()).Exchange)
+	}
+	a.consolePage.Serve(w, r, frame)
+}
+
+// isConsole reports whether a request is for the console's page or files. They bypass admission,
 // because operators need the console most when the node is busy.
-func isConsole(path string) bool { return path == "/" || strings.HasPrefix(path, console.Prefix) }
+func isConsole(path string) bool { return console.IsView(path) || console.IsFile(path) }
+
+func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
 
 // wantsPage reports whether a browser has navigated to a path outside the API.
 func wantsPage(r *http.Request) bool {
-	return (r.Method == http.MethodGet || r.Method == http.MethodHead) && !isVersioned(r.URL.Path+"/") && strings.Contains(r.Header.Get("Accept"), "text/html")
+	return isRead(r) && !isVersioned(r.URL.Path+"/") && strings.Contains(r.Header.Get("Accept"), "text/html")
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
 	"grapevine/services/media"
 	"grapevine/services/platform/secrets"
@@ -96,6 +97,8 @@ type api struct {
 	openapi   func() ([]byte, error) // generated on first use
 	profiling sync.Mutex             // held while a profile is recorded
 	seals     seals
+
+	consolePage console.Index
 }
 
 // New returns the handler of a node's HTTP API.
@@ -175,9 +178,13 @@ func (a *api) routes() {
 	a.mux.HandleFunc("/", a.noRoute)
 }
 
-// noRoute handles requests that match no other pattern: a CORS preflight, 405 if the path accepts
-// other methods, and 404 otherwise.
-func (a *api) noRoute(_ http.ResponseWriter, r *http.Request) {
+// noRoute handles requests that match no other pattern: a view of the console, a CORS preflight, 405 if
+// the path accepts other methods, and 404 otherwise.
+func (a *api) noRoute(w http.ResponseWriter, r *http.Request) {
+	if isRead(r) && console.IsView(r.URL.Path) {
+		a.serveConsole(w, r)
+		return
+	}
 	x, allowed := exchangeOf(r.Context()), strings.Join(a.methods(r), ", ")
 	if allowed == "" && a.Pages != nil && wantsPage(r) {
 		a.Pages.NotFound(x.Exchange)

@@ -54,7 +54,7 @@ var diagnostics = map[string]bool{
 // admit refuses visitors of a members-only community, unless the route is open. Every request passes it.
 func (x *exchange) admit() error {
 	_, pattern := x.api.mux.Handler(x.r)
-	if openRoutes[pattern] || strings.HasPrefix(pattern, "GET "+console.Prefix) || x.IsOperator() || x.mustProveIdentity(x.api.needs[pattern]) {
+	if openRoutes[pattern] || console.IsFile(strings.TrimPrefix(pattern, "GET ")) || x.IsOperator() || x.mustProveIdentity(x.api.needs[pattern]) {
 		return nil
 	}
 	var file string

@@ -244,10 +244,20 @@ func (p *tab) visible(selector string) {
 	p.until(fmt.Sprintf("Boolean(document.querySelector(%q)?.checkVisibility())", selector))
 }
 
-// goTo shows another view of the page.
-func (p *tab) goTo(hash string) {
+// goTo follows a link to another view, and waits until the view before it is gone.
+func (p *tab) goTo(path string) {
 	p.t.Helper()
-	p.run(fmt.Sprintf("location.hash = %q", hash))
+	p.visible("#main")
+	p.run(fmt.Sprintf(`window.left = history.state.key;
+		(a => (a.click(), a.remove()))(document.body.appendChild(Object.assign(document.createElement('a'), { href: %q })))`, path))
+	p.until(`history.state.key !== left && Boolean(document.querySelector('#main').dataset.path)`)
+}
+
+// reload loads the page again, and waits until the new one has a view.
+func (p *tab) reload() {
+	p.t.Helper()
+	p.run(`window.isOld = true; location.reload()`)
+	p.until(`!window.isOld && Boolean(document.querySelector('#main')?.dataset.path)`)
 }
 
 func (p *tab) run(script string) {
@@ -303,7 +313,7 @@ func (p *tab) checkAccessible(what string) {
 	if isLoaded, _ := chromedp.Run(p.ctx, chromedp.Evaluate[bool](`'axe' in window`)); !isLoaded {
 		p.run(string(program))
 	}
-	p.until(`!document.querySelector('main[aria-busy]')`) // a view that is being replaced fades
+	p.until(`!document.querySelector('main .loading')`)
 	p.run(`delete window.violations; axe.run({ resultTypes: ['violations'] }).then(r => { window.violations = r.violations })`)
 	p.until(`Boolean(window.violations)`)
 	found, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`violations.map(v => v.help + ': ' + v.nodes.map(n => n.html).join(', ')).join('\n')`))

@@ -1,13 +1,12 @@
-// Package console serves the web app at / of every node, for members, moderators and operators.
-// It is embedded HTML, CSS and ES modules that use the public API of the node that served them.
-// It loads nothing from other sites except profile images, and those only if the reader opts in.
+// Package console serves the web app of every node, for members, moderators and operators. It uses
+// the public API of the node that served it, and loads nothing from other sites except profile images,
+// and those only if the reader opts in. Its source is in web, and DESIGN.md describes it.
 package console
 
 import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
-	"embed"
 	"encoding/hex"
 	"fmt"
 	"io/fs"
@@ -16,17 +15,17 @@ import (
 	"path"
 	"strings"
 	"sync"
-
-	"github.com/tdewolff/minify/v2"
-	"github.com/tdewolff/minify/v2/css"
-	"github.com/tdewolff/minify/v2/js"
 )
 
-//go:embed assets
-var embedded embed.FS
+const (
+	// Prefix is the path prefix of the app's files.
+	Prefix = "/console/"
+	// WorkerPath is that of the service worker, which can control only the pages below its own path.
+	WorkerPath = "/sw.js"
 
-// Prefix is the path prefix of the page's assets.
-const Prefix = "/console/"
+	// hashedDir has the files that are named after their content.
+	hashedDir = "hashed/"
+)
 
 // policy allows the page to run its own modules, to call its own node and to show images, and
 // nothing else. With trusted types, browsers refuse to parse strings as markup, so user content
@@ -34,58 +33,50 @@ const Prefix = "/console/"
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' https: data: blob:; media-src 'self' blob:; " +
 	"manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// asset is an embedded file, plain and compressed. It is minified and compressed on first use,
-// not at node startup.
+// asset is an embedded file, plain and compressed. It is compressed on first use, not at node startup.
 type asset struct {
-	contentType, tag string
-	plain, packed    func() []byte
+	contentType, tag, caching string
+	plain                     []byte
+	packed                    func() []byte
 }
 
-// New returns the handlers of / and of the assets under Prefix, by path. It fails only if
-// the embedded files cannot be read.
-func New() (map[string]http.Handler, error) {
+// Files returns the handlers of the app's files, by path. It fails only if they cannot be read.
+func Files() (map[string]http.Handler, error) { return files() }
+
+var files = sync.OnceValues(func() (map[string]http.Handler, error) {
 	h := map[string]http.Handler{}
-	err := fs.WalkDir(embedded, "assets", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
+	err := fs.WalkDir(bundle, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || name == indexFile {
 			return err
 		}
-		content, err := embedded.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		if name == indexFile {
-			h["/"] = newAsset(name, Frame{}.fill(content))
+		content, err := fs.ReadFile(bundle, name)
+		if "/"+name == WorkerPath {
+			h[WorkerPath] = newAsset(name, content)
 		} else {
-			h[Prefix+path.Base(name)] = newAsset(name, content)
+			h[Prefix+name] = newAsset(name, content)
 		}
-		return nil
+		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("console: reading the embedded files: %w", err)
 	}
 	return h, nil
-}
+})
+
+// IsFile reports whether a path is where the app has its files.
+func IsFile(path string) bool { return path == WorkerPath || strings.HasPrefix(path, Prefix) }
 
 // Asset returns a handler that serves a static file in the same way as the console's own. The
 // extension of name determines its type.
-func Asset(name string, source []byte) http.Handler { return newAsset(name, source) }
+func Asset(name string, content []byte) http.Handler { return newAsset(name, content) }
 
-func newAsset(name string, source []byte) asset {
-	sum := sha256.Sum256(source)
-	plain := sync.OnceValue(func() []byte { return minified(name, source) })
-	packed := sync.OnceValue(func() []byte { return pack(plain()) })
-	return asset{mime.TypeByExtension(path.Ext(name)), hex.EncodeToString(sum[:12]), plain, packed}
-}
-
-// minified returns a script or style sheet in its shortest form, with its licenses, and other files
-// as they are. A file that it cannot parse is left to the browser.
-func minified(name string, source []byte) []byte {
-	var out bytes.Buffer
-	shorten := map[string]minify.MinifierFunc{".js": js.Minify, ".css": css.Minify}[path.Ext(name)]
-	if shorten == nil || shorten(minify.New(), &out, bytes.NewReader(source), nil) != nil {
-		return source
+func newAsset(name string, content []byte) asset {
+	sum, caching := sha256.Sum256(content), "no-cache"
+	if strings.HasPrefix(name, hashedDir) {
+		caching = "public, max-age=31536000, immutable"
 	}
-	return out.Bytes()
+	packed := sync.OnceValue(func() []byte { return pack(content) })
+	return asset{mime.TypeByExtension(path.Ext(name)), hex.EncodeToString(sum[:12]), caching, content, packed}
 }
 
 func pack(content []byte) []byte {
@@ -96,20 +87,20 @@ func pack(content []byte) []byte {
 	return packed.Bytes()
 }
 
-// ServeHTTP implements http.Handler. Browsers revalidate each time, and get a short 304
-// if their copy is current.
+// ServeHTTP implements http.Handler. Browsers revalidate a file that is not named after its
+// content each time, and get a short 304 if their copy is current.
 func (a asset) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header, content, tag := w.Header(), a.plain, `"`+a.tag+`"`
 	if acceptsGzip(r) {
 		header.Set("Content-Encoding", "gzip")
-		content, tag = a.packed, `"`+a.tag+`-gzip"`
+		content, tag = a.packed(), `"`+a.tag+`-gzip"`
 	}
 	header.Set("Vary", "Accept-Encoding")
 	header.Set("Content-Type", a.contentType)
 	header.Set("Content-Security-Policy", policy)
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Referrer-Policy", "no-referrer")
-	header.Set("Cache-Control", "no-cache")
+	header.Set("Cache-Control", a.caching)
 	header.Set("ETag", tag)
 	if Matches(r.Header.Get("If-None-Match"), tag) {
 		header.Del("Content-Encoding")
@@ -117,7 +108,7 @@ func (a asset) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.Method != http.MethodHead {
-		w.Write(content()) //nolint:errcheck // the client went away
+		w.Write(content) //nolint:errcheck // the client went away
 	}
 }
 

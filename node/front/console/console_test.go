@@ -46,11 +46,11 @@ func TestEveryViewIsAccessibleAtAllWidths(t *testing.T) {
 	p.visible("#signup")
 	p.checkLayout("welcome")
 	p.signUp("ada", "Ada")
-	p.goTo("#/home")
+	p.goTo("/home")
 	p.post("To be read by @ada #aloud")
 	operator := &account{t: t, url: v.urls[0], token: config.Secret{1}.OperatorToken()}
 	operator.call("PUT", "/v1/users/@ada/role", map[string]string{"role": "admin"})
-	p.run(`location.reload()`)
+	p.reload()
 	p.shows("#nav", "Moderation")
 	p.run(`sessionStorage.setItem('operator-token', '` + config.Secret{1}.OperatorToken() + `')`)
 	p.run(`window.shownAt = location.hash; addEventListener('shown', () => { window.shownAt = location.hash })`)

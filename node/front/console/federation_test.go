@@ -6,10 +6,7 @@ import (
 	"image"
 	"image/png"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -34,7 +31,7 @@ func TestMembersTalkWithOtherServers(t *testing.T) {
 	if _, err := client.New(ada.url, client.WithToken(ada.token)).PutEmoji(t.Context(), "pot", bytes.NewReader(blackPicture(t))); err != nil {
 		t.Fatal(err)
 	}
-	p := s.page(ada, "#/public")
+	p := s.page(ada, "/public")
 	bo := newRemoteAccount(t, s.v.servers.NewServer(farHost))
 
 	turnOnFederation(p)
@@ -45,7 +42,7 @@ func TestMembersTalkWithOtherServers(t *testing.T) {
 	reportAndBlock(p, bo)
 	manageServers(p, bo)
 
-	p.goTo("#/moderation/user/@" + bo.Address)
+	p.goTo("/moderation/user/@" + bo.Address)
 	p.shows("main .card", "View the original")
 	p.lacks("main", "Reset password", "Role", "Warn")
 	p.checkNothingClipped("remote account for moderators")
@@ -56,17 +53,6 @@ func TestMembersTalkWithOtherServers(t *testing.T) {
 	visitor := open(s.browser, t, ada.url+"/@"+bo.Address)
 	visitor.shows("#original", farHost)
 	visitor.checkLayout("remote-page")
-}
-
-// lacks fails the test if an element has one of the texts now.
-func (p *tab) lacks(selector string, texts ...string) {
-	p.t.Helper()
-	shown := p.read(selector)
-	for _, text := range texts {
-		if strings.Contains(shown, text) {
-			p.t.Errorf("%s has %q: %s", selector, text, shown)
-		}
-	}
 }
 
 type remoteAccount struct {
@@ -117,7 +103,7 @@ func turnOnFederation(p *tab) {
 	p.lacks(".tabs", "Federated")
 	p.until(`document.querySelector('[title="Local only"]').hidden`)
 	p.shows("#nav", "Moderation")
-	p.goTo("#/moderation/federation")
+	p.goTo("/moderation/federation")
 	p.fill("#federation select", "open")
 	p.click("#federation [type=submit]")
 	p.shows("dialog strong", ownHost)
@@ -150,16 +136,16 @@ func findAndFollow(p *tab, bo remoteAccount) {
 		}
 		w.WriteHeader(http.StatusServiceUnavailable)
 	})
-	p.goTo("#/search?q=https://" + farHost + "/slow")
+	p.goTo("/search?q=https://" + farHost + "/slow")
 	p.shows("#resolved", "Asking the other server")
 	close(answer)
 	p.shows("#resolved", "not answering")
-	p.goTo("#/search?q=@nobody@" + farHost)
+	p.goTo("/search?q=@nobody@" + farHost)
 	p.shows("#resolved", "No account or post")
 	p.screenshot("resolve-nothing", 360, 800)
-	p.goTo("#/search?q=" + bo.Publish(bo.Note("Found by its URL"))["id"].(string))
+	p.goTo("/search?q=" + bo.Publish(bo.Note("Found by its URL"))["id"].(string))
 	p.shows("#resolved .post", "Found by its URL")
-	p.goTo("#/search?q=" + bo.Address)
+	p.goTo("/search?q=" + bo.Address)
 	p.shows("#resolved .item", "@"+bo.Address)
 	p.checkLayout("resolve")
 
@@ -174,12 +160,12 @@ func findAndFollow(p *tab, bo remoteAccount) {
 	bo.send("Accept", bo.gets(`"Follow"`).ID)
 	p.refreshed(`document.querySelector('#follow').textContent === 'Unfollow'`)
 
-	p.goTo("#/user/@" + bo.NewAccount("unknown").Address)
+	p.goTo("/user/@" + bo.NewAccount("unknown").Address)
 	p.shows(".profile", "@unknown@"+farHost)
 }
 
 func readRemotePosts(p *tab, bo remoteAccount) {
-	p.goTo("#/public/all")
+	p.goTo("/public/all")
 	p.shows("h1", "Federated")
 	p.shows(".post", "Found by its URL")
 	poll := bo.Note("Which tea:cup::cup: is in the :pot:?")
@@ -212,12 +198,12 @@ func readRemotePosts(p *tab, bo remoteAccount) {
 
 func writeToAddresses(p *tab, ada *account, bo remoteAccount) {
 	p.do(chromedp.EmulateViewport(1280, 800)) // phones have no composer above the timeline
-	p.goTo("#/public")
+	p.goTo("/public")
 	p.shows("h1", "Local")
 	p.shows(".foot", "No public posts")
 	p.fill("#post-text", "Between us")
 	p.click(`[title="Local only"]`)
-	p.redraw()
+	p.reload()
 	p.visible(`[title="Local only"][aria-pressed=true]`)
 	p.click(".composer .main")
 	p.shows(".post .pill", "Local only")
@@ -236,11 +222,11 @@ func writeToAddresses(p *tab, ada *account, bo remoteAccount) {
 	bo.gets("Hello")
 
 	bo.send("Like", "https://"+ownHost+federation.PostsPath+ada.newest().ID)
-	p.goTo("#/notifications")
-	p.redrawn(".notice .address")
+	p.goTo("/notifications")
+	p.reloaded(".notice .address")
 	p.checkNothingClipped("notification from an address")
 
-	p.goTo("#/messages")
+	p.goTo("/messages")
 	p.press("New message")
 	p.fill("dialog [name=to]", "@"+bo.NewAccount("stranger").Address)
 	p.run(`document.querySelector('dialog [name=to]').dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter' }))`)
@@ -254,19 +240,9 @@ func writeToAddresses(p *tab, ada *account, bo remoteAccount) {
 	p.checkNothingClipped("conversation with an address")
 }
 
-// choose puts a file with a content into a file input.
-func (p *tab) choose(selector, content string) {
-	p.t.Helper()
-	name := filepath.Join(p.t.TempDir(), "list.csv")
-	if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
-		p.t.Fatal(err)
-	}
-	p.do(chromedp.SetUploadFiles(selector, []string{name}))
-}
-
 func moveIn(p *tab, bo remoteAccount) {
 	old, friend := remoteAccount{bo.NewAccount("ada"), p.t}, remoteAccount{bo.NewAccount("friend"), p.t}
-	p.goTo("#/settings")
+	p.goTo("/settings")
 	p.visible("#import")
 	p.choose("#archive", "Account address,Show boosts\n"+friend.Address+",true\nnobody@"+farHost+",true\n")
 	p.click("#import [type=submit]")
@@ -288,7 +264,7 @@ func moveIn(p *tab, bo remoteAccount) {
 }
 
 func reportAndBlock(p *tab, bo remoteAccount) {
-	p.goTo("#/user/@" + bo.Address)
+	p.goTo("/user/@" + bo.Address)
 	p.shows(".profile", "@"+bo.Address)
 	p.press("Report")
 	p.fill("dialog [name=reason]", "spam")
@@ -298,7 +274,7 @@ func reportAndBlock(p *tab, bo remoteAccount) {
 	p.click("dialog [type=submit]")
 	bo.gets("Look at this")
 
-	p.goTo("#/settings/domains")
+	p.goTo("/settings/domains")
 	p.send("#block-domain", "domain", "Loud."+farHost)
 	p.shows("li.item", "loud."+farHost)
 	p.checkNothingClipped("blocked domains")
@@ -307,12 +283,12 @@ func reportAndBlock(p *tab, bo remoteAccount) {
 }
 
 func manageServers(p *tab, bo remoteAccount) {
-	p.goTo("#/moderation/servers")
+	p.goTo("/moderation/servers")
 	p.shows(".item", bo.Host+" Up")
 	p.shows(".item", "1 followed")
 	p.checkLayout("servers")
 
-	p.goTo("#/moderation/federation")
+	p.goTo("/moderation/federation")
 	p.visible("#import-blocklist")
 	p.choose("#blocklist", "#domain,#severity\nads.example,suspend\n"+bo.Host+",suspend\nb*d.example,suspend\n")
 	p.click("#import-blocklist [type=submit]")

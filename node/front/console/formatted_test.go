@@ -22,7 +22,7 @@ func TestRemotePostsAndProfilesKeepTheirFormatting(t *testing.T) {
 	note["tag"] = []fediverse.Doc{remoteEmoji, {"type": "Hashtag", "name": "#green"}, {"type": "Mention", "href": "https://" + ownHost + "/@ada"}}
 	bo.Publish(note)
 
-	p := s.page(ada, "#/search?q="+note["id"].(string))
+	p := s.page(ada, "/search?q="+note["id"].(string))
 	p.shows(".post .text h2", "Tea & <b>")
 	p.shows(`.post ol[start="3"] a[href="https://n.test/482"][target]`, "#482")
 	p.shows(`.post li[value="9"]`, "it's")

@@ -3,14 +3,30 @@ package console
 import (
 	"cmp"
 	"html/template"
+	"io/fs"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 )
 
-const indexFile = "assets/index.html"
+const indexFile = "index.html"
 
-// Frame is what varies in the page at /.
+// sections are the first segments of the app's paths, which web/src/shell/routes.ts lists in full.
+// Profiles, posts and hashtags have public pages, from which a script takes members on to the app.
+var sections = []string{
+	"", "blocked", "bookmarks", "channel", "cluster", "confirm", "filters", "followers", "following", "friends", "home", "jobs", "join",
+	"likes", "list", "lists", "login", "me", "mentions", "menu", "messages", "moderation", "muted", "notifications", "post", "public",
+	"reset", "scheduled", "search", "settings", "share", "tags", "user", "welcome",
+}
+
+// IsView reports whether the page of the app is served at a path.
+func IsView(path string) bool {
+	section, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	return slices.Contains(sections, section)
+}
+
+// Frame is what varies in the app's page.
 type Frame struct {
 	// Apart omits the operator views, for a listener without operator routes.
 	Apart bool
@@ -31,7 +47,7 @@ func (f Frame) fill(page []byte) []byte {
 	).Replace(string(page)))
 }
 
-// Index serves the page at /. It keeps the latest one, so that it is rarely compressed. The zero
+// Index serves the app's page. It keeps the latest one, so that it is rarely compressed. The zero
 // Index is ready to use.
 type Index struct{ last atomic.Pointer[framed] }
 
@@ -44,7 +60,7 @@ type framed struct {
 func (i *Index) Serve(w http.ResponseWriter, r *http.Request, f Frame) {
 	last := i.last.Load()
 	if last == nil || last.Frame != f {
-		source, _ := embedded.ReadFile(indexFile) // it is embedded
+		source, _ := fs.ReadFile(bundle, indexFile) // it is embedded
 		last = &framed{f, newAsset(indexFile, f.fill(source))}
 		i.last.Store(last)
 	}

@@ -7,14 +7,14 @@ import (
 )
 
 // clipped returns the labels that are cut off: by a box, by the window, or by their own control. Tables
-// may scroll, and names and excerpts may end in an ellipsis.
+// and tabs may scroll, and names and excerpts may end in an ellipsis.
 const clipped = `(() => {
   dispatchEvent(new Event('resize')); // the browser's own may come later
   const bad = [], isSeen = (n) => n.checkVisibility({ opacityProperty: true, visibilityProperty: true });
   const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), range = document.createRange();
   texts: while (walker.nextNode()) {
     const text = walker.currentNode, parent = text.parentElement;
-    if (!text.data.trim() || !isSeen(parent) || parent.closest('.scroll, .short, .skip, .face, select, textarea, svg, .uplot, .picker .tool')) continue;
+    if (!text.data.trim() || !isSeen(parent) || parent.closest('.scroll, .tabs, .short, .skip, .face, select, textarea, svg, .uplot, .picker .tool')) continue;
     range.selectNode(text);
     const at = range.getBoundingClientRect();
     let isCut = at.left < -1 || at.right > document.documentElement.clientWidth + 1;

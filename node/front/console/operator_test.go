@@ -112,7 +112,7 @@ func TestOperatorDashboardShowsClusterState(t *testing.T) {
 	p.screenshot("cluster-down", 1440, 1000)
 	p.do(chromedp.Reload())
 	p.until(earlier("node-c 42")) // from the other nodes' history
-	p.goTo("#/cluster/nodes")
+	p.goTo("/cluster/nodes")
 	p.shows("th", "Load")
 	p.shows("tbody tr", "unreachable")
 	// The refresh every two seconds keeps the focus.
@@ -136,12 +136,12 @@ func TestNodePageAndExplorerShowNodeData(t *testing.T) {
 	p.shows("#events li", "this node started")
 	p.shows(".chart .now", "node-b")
 	p.until(`!document.querySelector('.chart .now').textContent.includes('node-a')`)
-	p.goTo("#/cluster/node/nobody")
+	p.goTo("/cluster/node/nobody")
 	p.shows("#operator", "No node has this ID")
-	p.goTo("#/cluster/community")
+	p.goTo("/cluster/community")
 	p.shows("#community .now", "active")
 	p.shows("#community th", "Signed up")
-	p.goTo("#/cluster/explain")
+	p.goTo("/cluster/explain")
 	p.fill("#explain-id", "@nobody")
 	p.click("form .main")
 	p.until(`document.querySelector('#explained .card, #explained .wrong') !== null`)
@@ -197,7 +197,7 @@ func TestPublicListenerPageOmitsOperatorViews(t *testing.T) {
 	p.signUp("ada", "Ada")
 	p.until(`document.querySelector('#nav a') && !document.querySelector('[href="#/cluster"]')`)
 	p.until(`document.querySelector('#lost').hidden && !document.querySelector('#node').textContent`)
-	p.goTo("#/cluster")
+	p.goTo("/cluster")
 	p.shows("#main", "--admin address")
 	p.checkNoErrors()
 	if n := refused.Load(); n > 0 {
@@ -218,8 +218,8 @@ func TestNothingStaysGreenWhenServingNodeDies(t *testing.T) {
 	p.shows("#lost-node", "node-a, which serves this page, is not responding.")
 	p.until(`document.querySelector('#lost-node a').href === 'http://node-b:7400/#/cluster'`)
 	p.until(`document.querySelector('#operator').matches('.old') && !document.querySelector('#verdict.ok')`)
-	p.goTo("#/public")
-	p.goTo("#/cluster/traffic") // its modules must be loaded too
+	p.goTo("/public")
+	p.goTo("/cluster/traffic") // its modules must be loaded too
 
 	var listen net.ListenConfig
 	listener, err := listen.Listen(t.Context(), "tcp", address)

@@ -5,7 +5,16 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 )
+
+func TestPublicPages(t *testing.T) {
+	t.Parallel()
+	runCases(t, cases{
+		"public pages lead members on, and visitors to the login":       publicPages,
+		"a visitor on the way to a page is asked to log in, not thrown": visitors,
+	})
+}
 
 // publicPages has a cluster of its own, since it writes the community's terms.
 func publicPages(t *testing.T, s *fixture) {
@@ -14,10 +23,10 @@ func publicPages(t *testing.T, s *fixture) {
 	public := ada.post("for all #tea")
 	private := ada.call("POST", "/v1/posts", map[string]string{"text": "for followers", "visibility": "followers"})["id"].(string)
 
-	member := s.page(ada, "#/moderation/community")
+	member := s.page(ada, "/moderation/community")
 	member.send("#terms", "text", "Be <b>good</b>.")
 	member.shows("#say", "saved")
-	member.goTo("#/about")
+	member.goTo("/about")
 	member.visible(`main [href="/terms-of-service"]`)
 	for path, view := range map[string]string{
 		"/@ada": "#/user/@ada", "/@ada/with_replies": "#/user/@ada/replies", "/tags/tea": "#/tag/tea", "/about": "#/about", "/settings/profile": "#/settings",
@@ -46,4 +55,27 @@ func publicPages(t *testing.T, s *fixture) {
 	visitor.send("#login", "username", "ada", "password", "a long password")
 	visitor.shows(".post.focus", "for followers")
 	visitor.checkNoErrors()
+}
+
+func visitors(t *testing.T, s *fixture) {
+	id := s.join(t, "visited").post("for all #visited")
+	p := open(s.browser, t, s.v.urls[1]+"/@visited/"+id)
+	p.shows(".post.focus", "for all")
+	p.do(chromedp.Navigate(s.v.urls[0] + "/@visited"))
+	p.shows(".profile h1", "VISITED")
+	p.do(chromedp.Navigate(s.v.urls[0] + "/tags/visited"))
+	p.do(chromedp.KeyEvent(kb.Tab))
+	p.until(`document.activeElement.className === 'skip'`)
+	p.do(chromedp.KeyEvent(kb.Enter))
+	p.until(`document.activeElement.id === 'main'`)
+	p.shows("h1", "#visited")
+	p.do(chromedp.Navigate(s.v.urls[0] + "/#/tag/visited"))
+	p.visible(".post .like")
+	p.do(chromedp.KeyEvent(kb.Tab))
+	p.until(`document.activeElement.className === 'skip'`)
+	p.do(chromedp.KeyEvent(kb.Enter))
+	p.until(`document.activeElement.id === 'main'`)
+	p.shows("h1", "#visited") // rather than "there is no such page"
+	p.click(".post .like")
+	p.visible("#login")
 }

@@ -3,6 +3,8 @@ package pages
 import (
 	"net/url"
 	"strings"
+
+	"grapevine/node/front/console"
 )
 
 // accountRedirects are Mastodon's pages below an account that only the console has.
@@ -20,66 +22,58 @@ func accountRedirects() []route {
 // their place. They read nothing, and members need them to log in.
 func redirectRoutes() []route {
 	return append(redirects(everyone, [][2]string{
-		{"/auth/sign_in", "/#/login"},
-		{"/auth/sign_up", "/#/"},
-		{"/auth/password/{rest...}", "/#/reset"},
-		{"/auth/{rest...}", "/#/settings"}, // the password, the email address, sessions and logging out
-		{"/invite/{code}", "/#/join/{code}"},
-		{"/settings/aliases", "/#/settings/move"},
-		{"/settings/migration", "/#/settings/move"},
-		{"/domain_blocks", "/#/settings/domains"},
-		{"/settings/{rest...}", "/#/settings"},
-		{"/oauth/authorized_applications", "/#/settings"},
-		{"/disputes/{rest...}", "/#/settings"}, // it begins with the moderators' notices
-		{"/statuses_cleanup", "/#/settings"},
-		{"/filters/{rest...}", "/#/filters"},
-		{"/relationships", "/#/login/following/me"},
-		{"/severed_relationships/{rest...}", "/#/login/following/me"},
-		{"/follow_requests", "/#/login/followers/me"},
-		{"/blocks", "/#/blocked"},
-		{"/mutes", "/#/muted"},
+		{"/auth/sign_in", "/login"},
+		{"/auth/sign_up", "/"},
+		{"/auth/password/{rest...}", "/reset"},
+		{"/auth/{rest...}", "/settings"}, // the password, the email address, sessions and logging out
+		{"/invite/{code}", "/join#{code}"},
+		{"/settings/aliases", "/settings/move"},
+		{"/settings/migration", "/settings/move"},
+		{"/domain_blocks", "/settings/domains"},
+		{"/oauth/authorized_applications", "/settings"},
+		{"/disputes/{rest...}", "/settings"}, // it begins with the moderators' notices
+		{"/statuses_cleanup", "/settings"},
+		{"/filters/{id}/{rest...}", "/filters"},
+		{"/relationships", "/login/following/me"},
+		{"/severed_relationships/{rest...}", "/login/following/me"},
+		{"/follow_requests", "/login/followers/me"},
+		{"/blocks", "/blocked"},
+		{"/mutes", "/muted"},
 
-		{"/invites", "/#/moderation/joining"},
-		{"/admin/invites", "/#/moderation/joining"},
-		{"/admin/settings/registrations", "/#/moderation/joining"},
-		{"/admin/settings/{rest...}", "/#/moderation/community"},
-		{"/admin/rules/{rest...}", "/#/moderation/community"},
-		{"/admin/terms_of_service/{rest...}", "/#/moderation/community"},
-		{"/admin/accounts", "/#/moderation/user"},
-		{"/admin/accounts/{account}/statuses/{id}", "/#/moderation/post/{id}"},
-		{"/admin/accounts/{id}/{rest...}", "/#/moderation/user/{id}"},
-		{"/admin/action_logs", "/#/moderation/log"},
-		{"/admin/announcements/{rest...}", "/#/moderation/announcements"},
-		{"/admin/custom_emojis/{rest...}", "/#/moderation/emoji"},
-		{"/admin/instances/{rest...}", "/#/moderation/servers"},
-		{"/admin/domain_blocks/{rest...}", "/#/moderation/federation"},
-		{"/admin/domain_allows/{rest...}", "/#/moderation/federation"},
-		{"/admin/trends/{rest...}", "/#/moderation/trends"},
-		{"/admin/{rest...}", "/#/moderation/open"}, // reports, appeals and the dashboard
+		{"/invites", "/moderation/joining"},
+		{"/admin/invites", "/moderation/joining"},
+		{"/admin/settings/registrations", "/moderation/joining"},
+		{"/admin/settings/{rest...}", "/moderation/community"},
+		{"/admin/rules/{rest...}", "/moderation/community"},
+		{"/admin/terms_of_service/{rest...}", "/moderation/community"},
+		{"/admin/accounts", "/moderation/user"},
+		{"/admin/accounts/{account}/statuses/{id}", "/moderation/post/{id}"},
+		{"/admin/accounts/{id}/{rest...}", "/moderation/user/{id}"},
+		{"/admin/action_logs", "/moderation/log"},
+		{"/admin/announcements/{rest...}", "/moderation/announcements"},
+		{"/admin/custom_emojis/{rest...}", "/moderation/emoji"},
+		{"/admin/instances/{rest...}", "/moderation/servers"},
+		{"/admin/domain_blocks/{rest...}", "/moderation/federation"},
+		{"/admin/domain_allows/{rest...}", "/moderation/federation"},
+		{"/admin/trends/{rest...}", "/moderation/trends"},
+		{"/admin/{rest...}", "/moderation/open"}, // reports, appeals and the dashboard
 
-		{"/home", "/#/home"},
-		{"/getting-started", "/#/home"},
-		{"/public/remote", "/#/public/all"},
-		{"/public/{rest...}", "/#/public"},
-		{"/explore/{rest...}", "/#/search"},
-		{"/directory", "/#/search"},
-		{"/search", "/#/search{query}"},
-		{"/authorize_interaction", "/#/login/search{query}"}, // other servers send a member here to follow or reply
-		{"/share", "/#/share{query}"},
-		{"/publish", "/#/share"},
-		{"/notifications/requests/{rest...}", "/#/notifications/requests"},
-		{"/notifications", "/#/notifications"},
-		{"/conversations", "/#/messages"},
-		{"/bookmarks", "/#/bookmarks"},
-		{"/favourites", "/#/likes"},
-		{"/followed_tags", "/#/tags"},
-		{"/lists", "/#/lists"},
-		{"/lists/{id}", "/#/list/{id}"},
-		{"/timelines/home", "/#/home"},
-		{"/timelines/public/{rest...}", "/#/public"},
+		{"/getting-started", "/home"},
+		{"/public/remote", "/public/all"},
+		{"/public/local", "/public"},
+		{"/explore/{rest...}", "/search"},
+		{"/directory", "/search"},
+		{"/authorize_interaction", "/login/search{query}"}, // other servers send a member here to follow or reply
+		{"/publish", "/share"},
+		{"/notifications/requests/{id}", "/notifications/requests"},
+		{"/conversations", "/messages"},
+		{"/favourites", "/likes"},
+		{"/followed_tags", "/tags"},
+		{"/timelines/home", "/home"},
+		{"/timelines/public/{rest...}", "/public"},
 		{"/timelines/tag/{tag}", "/tags/{tag}"},
-		{"/statuses/{id}", "/#/post/{id}"},
-		{"/accounts/{id}", "/#/user/{id}"},
+		{"/statuses/{id}", "/post/{id}"},
+		{"/accounts/{id}", "/user/{id}"},
 		{"/users/{name}", "/@{name}"},
 		{"/users/{name}/statuses/{id}", "/@{name}/{id}"},
 
@@ -110,7 +104,7 @@ func redirects(who access, table [][2]string) []route {
 
 // withoutPrefix serves the prefixes under which Mastodon's web app has all its views again.
 func withoutPrefix(v *visit) error {
-	if route, _ := v.f.match(v.values["rest"]); route == nil {
+	if route, _ := v.f.match(v.values["rest"]); route == nil && (v.values["rest"] == "" || !console.IsView(v.values["rest"])) {
 		return v.redirect("/")
 	}
 	return v.redirect(v.values["rest"] + v.query())

@@ -27,7 +27,14 @@ const figures = {
 const spans = [['1h', 'Hour'], ['24h', 'Day'], ['7d', 'Week']];
 const high = 150;
 
-const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
+// colour resolves a variable for the current theme, which a canvas cannot do.
+function colour(name) {
+  const probe = document.body.appendChild(el('span', { hidden: true }));
+  probe.style.color = `var(${name})`;
+  const { color } = getComputedStyle(probe);
+  probe.remove();
+  return color;
+}
 const nodeColour = (index) => colour(`--c${index % 8}`);
 const theme = () => colour('--ink');
 

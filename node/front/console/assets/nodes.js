@@ -15,7 +15,7 @@ export function pageOf(n) {
   return isLocal(url.hostname) && !isLocal(location.hostname) ? '' : `${url.origin}/#/cluster`;
 }
 
-export const linkTo = (n) => el('a', { href: `#/cluster/node/${encodeURIComponent(n.member.id)}`, title: n.member.id }, called(n));
+export const linkTo = (n) => el('a', { href: `/cluster/node/${encodeURIComponent(n.member.id)}`, title: n.member.id }, called(n));
 export const two = (figure, note) => [figure, el('small', {}, note)];
 const mean = (seconds, count) => (count ? `${number((1000 * seconds) / count, 2)} ms` : '–');
 const percent = (share) => `${number(100 * share)} %`;

@@ -1,7 +1,7 @@
 // The views for operators. They follow GET /v1/cluster/overview while the page is visible.
 // Nothing here changes the cluster.
 
-import { button, el, empty, field, guard, icon, many, morph } from './dom.js';
+import { age, button, el, empty, field, form, icon, many, morph } from './dom.js';
 import { asOperator, operatorToken } from './api.js';
 import { called } from './copies.js';
 import { overview } from './overview.js';
@@ -27,34 +27,24 @@ const views = {
 };
 
 export function operator(view = '') {
-  if (!operatorToken.get()) return askForToken();
+  if (!operatorToken.get()) return { node: askForToken() };
   const [name, id] = view.split('/');
   const verdict = el('p', { id: 'verdict', role: 'status' });
   const lost = el('div', { id: 'lost-node', role: 'alert' });
   const body = el('div', { id: 'operator' });
-  const node = el('div', {}, el('div', { class: 'row title' }, el('h1', { class: 'grow' }, 'Cluster'), verdict, button([icon('leave'), el('span', {}, 'Forget token')], () => { operatorToken.set(''); dispatchEvent(new Event('hashchange')); }, { class: 'quiet forget', title: 'Forget token' })),
-    el('nav', { class: 'tabs', 'aria-label': 'Cluster' }, tabs.map(([to, label]) => el('a', { href: `#/cluster${to && '/'}${to}`, 'aria-current': to === name || (to === 'nodes' && id) ? 'page' : undefined }, label))), lost, body);
-  return { node, channels: [], close: follow((views[name] ?? overview)(id && decodeURIComponent(id)), { body, verdict, lost }) };
+  const node = el('div', {}, el('div', { class: 'row title' }, el('h1', { class: 'grow' }, 'Cluster'), verdict, button([icon('leave'), el('span', {}, 'Forget token')], () => operatorToken.set(''), { class: 'quiet forget', title: 'Forget token' })),
+    el('nav', { class: 'tabs', 'aria-label': 'Cluster' }, tabs.map(([to, label]) => el('a', { href: `/cluster${to && '/'}${to}`, 'aria-current': to === name || (to === 'nodes' && id) ? 'page' : undefined }, label))), lost, body);
+  return { node, close: follow((views[name] ?? overview)(id && decodeURIComponent(id)), { body, verdict, lost }) };
 }
 
 function askForToken() {
   const input = el('input', { id: 'operator-token', type: 'password', required: true, autocomplete: 'off' });
-  const wrong = el('p', { class: 'wrong', role: 'alert' });
-  const send = el('button', { type: 'submit', class: 'main' }, 'Open dashboard');
-  const form = el('form', { class: 'card narrow', 'aria-label': 'Operator token' }, el('h1', {}, 'Cluster'),
-    el('p', {}, 'The operator dashboard shows nodes, load, problems and how to fix them.'),
-    field('Operator token', input, 'Run “grapevine token” to print it. Your browser forgets it when you close the last tab of this site.'), wrong, send);
-  form.addEventListener('submit', guard(send, async () => {
+  return form({ class: 'card narrow', 'aria-label': 'Operator token' }, async () => {
+    await asOperator('/v1/cluster/overview', input.value.trim());
     operatorToken.set(input.value.trim());
-    try {
-      await asOperator('/v1/cluster/overview');
-      dispatchEvent(new Event('hashchange'));
-    } catch (error) {
-      operatorToken.set('');
-      wrong.textContent = error.message;
-    }
-  }));
-  return form;
+  }, el('h1', {}, 'Cluster'), el('p', {}, 'The operator dashboard shows nodes, load, problems and how to fix them.'),
+  field('Operator token', input, 'Run “grapevine token” to print it. Your browser forgets it when you close the last tab of this site.'),
+  el('button', { type: 'submit', class: 'main' }, 'Open dashboard'));
 }
 
 // follow keeps the parts of a view up to date, and returns a function that stops it.
@@ -76,9 +66,10 @@ function follow(parts, { body, verdict, lost }) {
         body.classList.remove('old');
         lost.replaceChildren();
         draw(o);
+        age(body);
       } catch (error) {
         if (closed) return;
-        if (error.status === 401) operatorToken.set(''), dispatchEvent(new Event('hashchange'));
+        if (error.status === 401) operatorToken.set('');
         else miss(error, last, heard, { body, verdict, lost });
       }
     }

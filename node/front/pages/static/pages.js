@@ -1,21 +1,10 @@
 // Takes a member from a public page to the same view in the console. It runs before the page is
 // drawn, and on error pages too: a member may be allowed to see what a visitor is not.
 (() => {
-  const views = [
-    [/^\/@([^/]+)\/(followers|following)$/, '/$2/@$1'],
-    [/^\/@([^/]+)\/with_replies$/, '/user/@$1/replies'],
-    [/^\/@([^/]+)(\/tagged\/[^/]+)$/, '/user/@$1$2'],
-    [/^\/@([^/]+)(\/media|\/featured)?$/, '/user/@$1'],
-    [/^\/@[^/]+\/([^/]+)\/history$/, '/post/$1/history'],
-    [/^\/@[^/]+\/([^/]+)(\/.*)?$/, '/post/$1'],
-    [/^\/tags\/([^/]+)$/, '/tag/$1'],
-    [/^\/about$/, '/about'],
-  ];
   const isHere = (host) => [location.host, location.hostname].includes(host.toLowerCase());
   const path = location.pathname.replaceAll('%40', '@').replace(/(\.rss)?\/?$/, '')
     .replace(/^(\/@[^/@]+)@([^/]*)/, (address, name, host) => (isHere(host) ? name : address));
-  const [pattern, target] = views.find(([p]) => p.test(path)) ?? [];
-  const view = pattern && path.replace(pattern, target);
+  const view = /^\/(@[^/]+|tags\/[^/]+|about$)/.test(path) && path;
 
   const stored = (name) => {
     try {
@@ -30,7 +19,7 @@
 
   addEventListener('DOMContentLoaded', () => {
     for (const link of document.querySelectorAll('[data-login]')) {
-      if (isMember) Object.assign(link, { href: '/#/home', textContent: 'Home' });
+      if (isMember) Object.assign(link, { href: '/home', textContent: 'Home' });
       else if (view) link.href += view;
     }
     for (const time of document.querySelectorAll('time[data-local]')) {

@@ -1,0 +1,108 @@
+// Requests to the node that served the page.
+
+import { signal } from '@preact/signals';
+import { plural, t } from './i18n';
+import { endSession, seen, token } from './session';
+import type { Schemas } from './types';
+
+/** False from a request that found no server until one that does. */
+export const isReachable = signal(true);
+
+/** Rewords the errors of schema validation. */
+function plain(text: string) {
+  const [, sign, digits] = /^expected length ([<>])= (\d+)$/.exec(text) ?? [];
+  const n = Number(digits);
+  if (sign === '<') return plural(n, 'Enter at most {count} character', 'Enter at most {count} characters');
+  if (sign === '>')
+    return n === 1 ? t('This field is required') : plural(n, 'Enter at least {count} character', 'Enter at least {count} characters');
+  return text.replace(/^expected string to be /, 'This must be ');
+}
+
+/** A failed request. Its status is 0 if there was no response. */
+export class Problem extends Error {
+  readonly field: string | undefined;
+  /** The message without the name of the field. */
+  readonly text: string;
+
+  constructor(
+    readonly status: number,
+    problem: Partial<Schemas['Problem']>,
+  ) {
+    const text = plain(problem.detail || problem.title || t('The server returned status {status}', { status: String(status) }));
+    super(problem.field ? `${problem.field}: ${text}` : text);
+    this.text = text;
+    this.field = problem.field;
+  }
+
+  /** True if the same request may succeed later. */
+  get isTemporary() {
+    return this.status === 0 || this.status === 429 || this.status >= 500;
+  }
+}
+
+export const hasStatus = (error: unknown, status: number) => error instanceof Problem && error.status === status;
+export const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
+
+/** Is the handler for a failure that the page can live with. Say why where it is used. */
+export const ignore = () => undefined;
+
+export interface Options {
+  /** The Idempotency-Key. Repeat it in a retry. */
+  key?: string;
+  /** The token to send instead of the member's; '' sends none. */
+  token?: string;
+  signal?: AbortSignal;
+}
+
+function headers(bearer = token.peek()): Record<string, string> {
+  return { ...(bearer && { Authorization: `Bearer ${bearer}` }), ...(seen.peek() && { 'Grapevine-Session': seen.peek() }) };
+}
+
+const unreachable = () => new Problem(0, { detail: t('Cannot reach the server. Check your connection and try again.') });
+
+/** Returns the response to a request, or throws a Problem. */
+export async function send(method: string, url: string, options: Options & { type?: string; body?: BodyInit } = {}) {
+  const { key, type, body, signal } = options;
+  const [asker, before] = [token.peek(), seen.peek()];
+  const all = { ...headers(options.token), ...(key && { 'Idempotency-Key': key }), ...(type && { 'Content-Type': type }) };
+  const response = await fetch(url, { method, headers: all, body, signal }).catch(ignore);
+  if (!response && signal?.aborted) throw unreachable();
+  isReachable.value = Boolean(response) && response?.status !== 502 && response?.status !== 504; // those are a proxy's
+  if (!response) throw unreachable();
+  const isMember = options.token === undefined && asker !== '' && asker === token.peek();
+  // A read that started before a write must not overwrite the write's newer position.
+  const session = response.headers.get('Grapevine-Session');
+  if (session && isMember && (method !== 'GET' || seen.peek() === before)) seen.value = session;
+  if (response.ok) return response;
+  if (response.status === 401 && isMember) endSession();
+  throw new Problem(response.status, await response.json().catch(() => ({})));
+}
+
+/** Sends JSON, and returns the JSON of the response. */
+export async function call(method: string, url: string, body?: unknown, options?: Options): Promise<unknown> {
+  const content = body === undefined ? {} : { type: 'application/json', body: JSON.stringify(body) };
+  const response = await send(method, url, { ...options, ...content });
+  const text = await response.text().catch(() => Promise.reject(unreachable()));
+  return text ? JSON.parse(text) : undefined;
+}
+
+/** Sends a file and reports progress from 0 to 1, which fetch cannot do. */
+export function upload<T>(method: 'POST' | 'PUT', url: string, file: Blob, progress?: (done: number) => void) {
+  return new Promise<T>((resolve, reject) => {
+    const request = new XMLHttpRequest();
+    request.open(method, url);
+    request.responseType = 'json';
+    for (const [name, value] of Object.entries(headers())) request.setRequestHeader(name, value);
+    request.upload.onprogress = ({ loaded, total }) => progress?.(loaded / total);
+    request.onerror = () => reject(new Problem(0, { detail: t('The upload was interrupted.') }));
+    request.onload = () => {
+      if (request.status >= 300) return reject(new Problem(request.status, request.response ?? {}));
+      seen.value = request.getResponseHeader('Grapevine-Session') ?? seen.peek();
+      resolve(request.response);
+    };
+    request.send(file);
+  });
+}
+
+/** Returns an idempotency key. crypto.randomUUID is missing on plain HTTP. */
+export const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join('-');

@@ -1,0 +1,37 @@
+// Logging in and out.
+
+import { batch } from '@preact/signals';
+import { api } from './api';
+import { claimDrafts, clearDrafts } from './drafts';
+import { endSession, seen, token, viewer } from './session';
+import type { Schemas, User } from './types';
+
+function begin(newToken: string, user: User) {
+  claimDrafts(user.id);
+  batch(() => {
+    token.value = newToken;
+    seen.value = '';
+    viewer.value = user;
+  });
+}
+
+/** Returns false if the new account is awaiting approval. */
+export async function signUp(body: Schemas['SignUp']) {
+  const { session, ...user } = await api.post('/v1/users', { body }, { token: '' });
+  if (!user.standing) begin(session.token, user);
+  return !user.standing;
+}
+
+export async function logIn(body: Schemas['Login']) {
+  const session = await api.post('/v1/sessions', { body }, { token: '' });
+  begin(session.token, session.user);
+}
+
+export async function logOut(everywhere = false) {
+  try {
+    await api.delete(everywhere ? '/v1/sessions' : '/v1/sessions/current');
+  } finally {
+    endSession();
+    clearDrafts();
+  }
+}

@@ -1,0 +1,67 @@
+// Starts the app.
+
+import './styles/index.css';
+import { effect } from '@preact/signals';
+import { render } from 'preact';
+import { api } from './core/api';
+import { ignore } from './core/http';
+import { loadCatalog, number } from './core/i18n';
+import { goLive } from './core/live';
+import { followLinks } from './core/router';
+import { onViewerChange, viewer, viewerID } from './core/session';
+import { announceNotifications } from './notifications/announce';
+import { startOffline } from './offline/start';
+import { App } from './shell/app';
+import { onKey } from './shell/keys';
+import { match } from './shell/routes';
+import { applyTheme } from './shell/theme';
+import { community, isShutOut, loadCommunity } from './store/community';
+import { loadEmoji } from './store/emoji';
+import { loadPostingDefaults } from './store/posting';
+import { recount, unread } from './store/unread';
+import { closeDialogs } from './ui/dialog';
+import { pageTitle } from './ui/page';
+
+const hour = 3_600_000;
+
+/** Reads what may have changed on another device, and the URLs of images, which may expire. What is stored stays in use if that fails. */
+async function loadShared() {
+  const id = viewerID.peek();
+  if (id) {
+    void recount();
+    void loadPostingDefaults();
+    api.get('/v1/sessions/current').then(({ user }) => {
+      if (id === viewerID.peek() && JSON.stringify(user) !== JSON.stringify(viewer.peek())) viewer.value = user;
+    }, ignore);
+  }
+  await loadCommunity();
+  if (!isShutOut.peek()) await loadEmoji().catch(ignore);
+}
+
+async function start() {
+  applyTheme();
+  const shared = loadShared();
+  // A first visit must learn whether the community is for members only. Later ones have that stored.
+  const isKnown = viewerID.peek() || 'members_only' in community.peek().settings;
+  await Promise.all([loadCatalog(), isKnown || Promise.race([shared, new Promise((resolve) => setTimeout(resolve, 2000))])]);
+
+  render(<App />, document.getElementById('app') ?? document.body);
+  effect(() => {
+    const [{ name }, title, count] = [community.value, pageTitle.value, unread.notifications.count.value];
+    document.title = `${count ? `(${number(count)}) ` : ''}${title && title !== name ? `${title} · ` : ''}${name}`;
+  });
+  followLinks((path) => match(path) !== undefined);
+  goLive();
+  announceNotifications();
+  startOffline();
+  addEventListener('keydown', onKey);
+  addEventListener('visibilitychange', () => document.hidden || loadPostingDefaults());
+  setInterval(loadShared, hour);
+  onViewerChange(() => {
+    closeDialogs();
+    void recount();
+    void loadShared();
+  });
+}
+
+void start();

@@ -1,0 +1,231 @@
+// A list of posts of any length. It is cut into blocks: those near the window are drawn, those further away
+// keep only their height, and those far away also give up their posts, to read them again when they return.
+
+import { batch, type Signal, signal } from '@preact/signals';
+import type { Post } from '../core/types';
+import { type Entry, expectPosts, holdPosts } from '../store/posts';
+
+export interface Query {
+  cursor?: string;
+  until?: string;
+  limit: number;
+}
+
+export interface Source {
+  /** Names the list, with all that read depends on. */
+  key: string;
+  read(query: Query): Promise<{ items: Post[]; next?: string; prev?: string }>;
+  /** True for a timeline: it is sorted by ID, and read takes until. */
+  isTimeline?: boolean;
+}
+
+export interface Block {
+  readonly key: number;
+  ids: string[];
+  /** That of the page which brought it. */
+  readonly cursor?: string;
+  /** Undefined while it is far away. */
+  readonly entries: Signal<Entry[] | undefined>;
+  readonly isNear: Signal<boolean>;
+  /** In pixels, when it was last drawn. */
+  height: number;
+}
+
+/** An entry, and its distance from the top of the window. */
+export interface Position {
+  id: string;
+  offset?: number;
+}
+
+const limit = 20;
+const blockSize = 5; // small enough to draw within a frame
+const keptBlocks = 30; // on each side of the reader
+const maxWaiting = 100;
+
+const crockford = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
+
+/** Returns the value of until that includes the post with an ID, which is a ULID. */
+const justAfter = (id: string) => new Date([...id.slice(0, 10)].reduce((time, c) => time * 32 + crockford.indexOf(c), 0) + 1).toISOString();
+
+let blockCount = 0;
+
+function cut(entries: Entry[], cursor?: string): Block[] {
+  return Array.from({ length: Math.ceil(entries.length / blockSize) }, (_, i) => {
+    const some = entries.slice(i * blockSize, (i + 1) * blockSize);
+    return { key: ++blockCount, ids: some.map((e) => e.id), cursor, entries: signal(some), isNear: signal(true), height: 0 };
+  });
+}
+
+export class Feed {
+  /** Undefined until the first page is there. */
+  readonly blocks = signal<Block[]>();
+  readonly error = signal<unknown>();
+  /** The cursors of what lies beyond the blocks, if anything does. */
+  readonly older = signal<string>();
+  readonly newer = signal<string>();
+  /** New posts that the reader has not asked for yet. */
+  readonly waiting = signal<Entry[]>([]);
+  /** Where the window must be after the next drawing. */
+  target: Position | undefined;
+
+  /** The cursor of what is newer than the last read of the top. */
+  private head: string | undefined;
+  /** Counts the calls of open. A response from before one belongs to another list. */
+  private opened = 0;
+  private rereading: Promise<unknown> = Promise.resolve();
+
+  constructor(private readonly source: Source) {}
+
+  private async read(query: Partial<Query>) {
+    const [store, opened] = [expectPosts(), this.opened];
+    const { items, next, prev } = await this.source.read({ limit, ...query });
+    const entries = await store(items);
+    return opened === this.opened ? { entries, next, prev } : undefined;
+  }
+
+  private all = () => this.blocks.peek() ?? [];
+
+  private unseen(entries: Entry[]) {
+    const known = new Set([...this.all().flatMap((b) => b.ids), ...this.waiting.peek().map((e) => e.id)]);
+    return entries.filter((e) => !known.has(e.id));
+  }
+
+  /** Reads the list from its top or, in a timeline, from a position. */
+  async open(at?: Position) {
+    this.opened++;
+    const position = this.source.isTimeline && /^[0-7][0-9A-Z]{25}$/.test(at?.id ?? '') ? at : undefined;
+    try {
+      const top = await this.read({});
+      const isFurther = position && top?.next && (top.entries.at(-1)?.id ?? '') > position.id;
+      const there = isFurther ? await this.read({ until: justAfter(position.id) }) : top;
+      const page = there?.entries.length === 0 ? top : there;
+      if (!page) return;
+      // A reader who has missed next to nothing starts at the top.
+      const index = position ? page.entries.findIndex((e) => e.id <= position.id) : -1;
+      const entry = page.entries[index];
+      this.target = entry && (page !== top || index > 2 || position?.offset !== undefined) ? { ...position, id: entry.id } : undefined;
+      this.head = page.prev;
+      batch(() => {
+        this.blocks.value = cut(page.entries);
+        this.older.value = page.next;
+        this.newer.value = page === top ? undefined : page.prev;
+        this.waiting.value = [];
+        this.error.value = undefined;
+      });
+    } catch (error) {
+      this.error.value = error;
+    }
+  }
+
+  async loadOlder() {
+    const cursor = this.older.peek();
+    const page = cursor && (await this.read({ cursor }));
+    if (!page || cursor !== this.older.peek()) return;
+    batch(() => {
+      this.blocks.value = [...this.all(), ...cut(this.unseen(page.entries), cursor)];
+      this.older.value = page.next;
+    });
+  }
+
+  /** Puts what waits, or else the next newer page, above the blocks. keep says where the window must stay. */
+  async loadNewer(keep: () => Position | undefined) {
+    const cursor = this.newer.peek();
+    const page = cursor && (await this.read({ cursor }));
+    if (cursor !== this.newer.peek() || (page === undefined) !== (cursor === undefined)) return;
+    const entries = page ? this.unseen(page.entries) : this.waiting.peek().toSorted((a, b) => (a.id < b.id ? 1 : -1));
+    if (page) this.head = page.prev ?? this.head;
+    this.target = keep();
+    batch(() => {
+      this.blocks.value = [...cut(entries), ...this.all()];
+      this.newer.value = page && page.entries.length > 0 ? page.prev : undefined;
+      this.waiting.value = [];
+    });
+  }
+
+  private offer(entries: Entry[]) {
+    if (!this.blocks.peek() || this.newer.peek()) return;
+    const waiting = [...this.waiting.peek(), ...this.unseen(entries)];
+    if (waiting.length > maxWaiting) this.fallBehind();
+    else if (waiting.length > this.waiting.peek().length) this.waiting.value = waiting;
+  }
+
+  private fallBehind() {
+    batch(() => {
+      this.waiting.value = [];
+      this.newer.value = this.head;
+    });
+  }
+
+  /** Takes a post that has just been published. */
+  async add(post: Post) {
+    this.offer(await holdPosts([post]));
+  }
+
+  private keepOnly(block: Block, isKept: (id: string) => boolean) {
+    if (block.ids.every(isKept)) return;
+    block.ids = block.ids.filter(isKept);
+    block.entries.value = block.entries.peek()?.filter((e) => isKept(e.id));
+  }
+
+  /** Takes an entry out of this list alone. */
+  remove(id: string) {
+    for (const block of this.all()) this.keepOnly(block, (each) => each !== id);
+    this.waiting.value = this.waiting.peek().filter((e) => e.id !== id);
+  }
+
+  /** Reads the page that starts with a block, or the top. It updates the blocks that this covers, and returns them. */
+  private async reread(from?: Block) {
+    const { isTimeline } = this.source;
+    const newest = from?.ids.toSorted().at(-1);
+    const known = new Set(this.all().flatMap((b) => b.ids)); // what comes meanwhile cannot be in the response
+    const page = await this.read(isTimeline && newest ? { until: justAfter(newest) } : { cursor: from?.cursor });
+    if (!page) return undefined;
+    const found = new Map(page.entries.map((e) => [e.id, e]));
+    const oldest = page.next ? (page.entries.at(-1)?.id ?? '~') : '';
+    const isCovered = (id: string) => known.has(id) && (isTimeline ? id >= oldest && id <= (newest ?? '~') : !from?.cursor && !page.next);
+    const covered = this.all().filter((block) => block === from || block.ids.every((id) => found.has(id) || isCovered(id)));
+    for (const block of this.all()) this.keepOnly(block, (id) => found.has(id) || !isCovered(id));
+    for (const block of covered) {
+      const had = block.entries.peek();
+      const now = block.ids.flatMap((id) => found.get(id) ?? had?.find((e) => e.id === id) ?? []);
+      const filters = (entries?: Entry[]) => JSON.stringify(entries?.map((e) => e.filtered));
+      if (filters(now) !== filters(had)) block.entries.value = now;
+    }
+    return { ...page, covered };
+  }
+
+  /** Notes that a block has come near the window or left it. */
+  setNear(block: Block, isNear: boolean) {
+    block.isNear.value = isNear;
+    if (!isNear) return;
+    const at = this.all().indexOf(block);
+    this.all().forEach((other, i) => {
+      if (Math.abs(i - at) > keptBlocks && !other.isNear.peek()) other.entries.value = undefined;
+    });
+    // One read restores several blocks. If it fails, the next refresh tries again.
+    const restore = async () => block.isNear.peek() && !block.entries.peek() && this.reread(block);
+    if (!block.entries.peek()) this.rereading = this.rereading.then(restore, restore).catch(() => undefined);
+  }
+
+  /** Brings what is new, and what has changed near the window. */
+  async refresh() {
+    if (!this.blocks.peek()) return this.error.peek() ? this.open() : undefined;
+    const first = this.all().flatMap((b) => b.ids)[0];
+    const top = await this.reread();
+    if (!top) return;
+    if (!first && top.entries.length > 0 && this.all().every((b) => b.ids.length === 0)) return this.open();
+    if (this.source.isTimeline && !this.newer.peek()) {
+      const fresh = this.unseen(top.entries);
+      if (top.next && fresh.length > 0 && fresh.length === top.entries.length) this.fallBehind();
+      else {
+        this.head = top.prev ?? this.head;
+        this.offer(fresh.filter((e) => e.id > (first ?? '')));
+      }
+    }
+    const done = new Set(top.covered);
+    for (const block of this.all()) {
+      if (!block.isNear.peek() || done.has(block) || block.ids.length === 0) continue;
+      for (const covered of (await this.reread(block))?.covered ?? []) done.add(covered);
+    }
+  }
+}

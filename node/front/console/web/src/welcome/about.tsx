@@ -1,0 +1,3 @@
+// PLACEHOLDER: replace this file. Keep its exports' names and props.
+import { Page } from '../ui/page';
+export const About = () => <Page title={String(1)} />;
