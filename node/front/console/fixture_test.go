@@ -59,11 +59,16 @@ func (a *account) call(method, path string, body any) map[string]any {
 	if err != nil {
 		a.t.Fatal(err)
 	}
+	return a.send(method, path, "application/json", content)
+}
+
+func (a *account) send(method, path, contentType string, content []byte) map[string]any {
+	a.t.Helper()
 	r, err := http.NewRequestWithContext(a.t.Context(), method, a.url+path, bytes.NewReader(content))
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set("Content-Type", contentType)
 	if a.token != "" {
 		r.Header.Set("Authorization", "Bearer "+a.token)
 	}

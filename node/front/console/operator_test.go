@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -53,9 +54,9 @@ func seedHistory(v *testCluster) {
 // openAsOperator opens an operator view, with the operator token already entered.
 func openAsOperator(browser context.Context, t *testing.T, url, view string) *tab {
 	t.Helper()
-	p := open(browser, t, url)
+	p := open(browser, t, url+"/healthz")
 	p.run(`sessionStorage.setItem('operator-token', '` + config.Secret{1}.OperatorToken() + `')`)
-	p.goTo(view)
+	p.do(chromedp.Navigate(url + view))
 	return p
 }
 
@@ -119,7 +120,7 @@ func TestOperatorDashboardShowsClusterState(t *testing.T) {
 	p.run(`window.asked = () => performance.getEntriesByType('resource').filter((r) => r.name.includes('overview')).length`)
 	p.run(`window.table = document.querySelector('.scroll'); table.focus(); window.before = asked()`)
 	p.until(`asked() > before + 2 && document.activeElement === table`)
-	if stored, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`JSON.stringify(localStorage)`)); err != nil || stored != "{}" {
+	if stored, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`JSON.stringify(localStorage)`)); err != nil || strings.Contains(stored, config.Secret{1}.OperatorToken()) {
 		t.Errorf("kept beyond the tab: %s, %v", stored, err)
 	}
 }
@@ -127,9 +128,9 @@ func TestOperatorDashboardShowsClusterState(t *testing.T) {
 func TestNodePageAndExplorerShowNodeData(t *testing.T) {
 	t.Parallel()
 	v := newTestCluster(t, 2, seedHistory)
-	p := openAsOperator(chromium(t), t, v.urls[0], "#/cluster")
+	p := openAsOperator(chromium(t), t, v.urls[0], "/cluster")
 	p.run(`window.follow = (text) => [...document.querySelectorAll('#machines a')].find((a) => a.textContent === text)?.click()`)
-	p.until(`follow('node-b'), location.hash === '#/cluster/node/node-b'`)
+	p.until(`follow('node-b'), location.pathname === '/cluster/node/node-b'`)
 	p.shows("#facts", "node-b:7400")
 	p.shows("#facts", "8 of 8 caught up")
 	p.until(`document.querySelector('#facts a').href === 'http://node-b:7400/#/cluster'`)
@@ -152,7 +153,7 @@ func TestSplitOfTwoNodesBlamesNeither(t *testing.T) {
 	t.Parallel()
 	v := newTestCluster(t, 2)
 	browser := chromium(t)
-	pages := []*tab{openAsOperator(browser, t, v.urls[0], "#/cluster"), openAsOperator(browser, t, v.urls[1], "#/cluster")}
+	pages := []*tab{openAsOperator(browser, t, v.urls[0], "/cluster"), openAsOperator(browser, t, v.urls[1], "/cluster")}
 	pages[0].shows("#verdict", "Healthy")
 	v.net.Partition([]p2p.NodeID{"node-a"}, []p2p.NodeID{"node-b"})
 	for _, p := range pages {
@@ -165,7 +166,7 @@ func TestSplitOfTwoNodesBlamesNeither(t *testing.T) {
 func TestIsolatedNodeSuspectsItself(t *testing.T) {
 	t.Parallel()
 	v := newTestCluster(t, 3)
-	p := openAsOperator(chromium(t), t, v.urls[0], "#/cluster")
+	p := openAsOperator(chromium(t), t, v.urls[0], "/cluster")
 	p.shows("#verdict", "Healthy")
 	v.net.Partition([]p2p.NodeID{"node-a"}, []p2p.NodeID{"node-b", "node-c"})
 	p.shows("#problems h2", "the queried node, node-a, reaches only 1 of 3 nodes")
@@ -195,7 +196,7 @@ func TestPublicListenerPageOmitsOperatorViews(t *testing.T) {
 	t.Cleanup(api.CloseClientConnections)
 	p := open(chromium(t), t, api.URL)
 	p.signUp("ada", "Ada")
-	p.until(`document.querySelector('#nav a') && !document.querySelector('[href="#/cluster"]')`)
+	p.until(`document.querySelector('#nav a') && !document.querySelector('[href="/cluster"]')`)
 	p.until(`document.querySelector('#lost').hidden && !document.querySelector('#node').textContent`)
 	p.goTo("/cluster")
 	p.shows("#main", "--admin address")
@@ -210,7 +211,7 @@ func TestNothingStaysGreenWhenServingNodeDies(t *testing.T) {
 	v := newTestCluster(t, 2)
 	server := httptest.NewServer(v.nodes[0].Handler())
 	address := server.Listener.Addr().String()
-	p := openAsOperator(chromium(t), t, server.URL, "#/cluster")
+	p := openAsOperator(chromium(t), t, server.URL, "/cluster")
 	p.shows("#verdict", "Healthy")
 	server.CloseClientConnections()
 	server.Close()

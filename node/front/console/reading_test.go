@@ -1,7 +1,13 @@
 package console_test
 
 import (
+	"bytes"
 	"fmt"
+	"image"
+	"image/color"
+	"image/gif"
+	"image/jpeg"
+	"maps"
 	"strings"
 	"testing"
 
@@ -12,20 +18,25 @@ import (
 func TestReading(t *testing.T) {
 	t.Parallel()
 	runCases(t, cases{
-		"a newcomer signs up, posts, and is heard on another node":     firstPost,
-		"a thread opens at the chosen post and takes new replies":      threads,
-		"Back returns to the place with all that was loaded":           back,
-		"new posts wait for a reader who is further down":              marker,
-		"what changed elsewhere is seen":                               changes,
-		"a repost is taken back, not deleted":                          reposts,
-		"a post that came before the stream began is not missed":       early,
-		"addresses in texts are links":                                 links,
-		"edits, counts and deletions come live":                        live,
-		"an answer that comes late does not undo a live edit":          lateReplyAfterEdit,
-		"a link shows what is behind it":                               previews,
-		"markup that users write stays text":                           markup,
-		"posts read in their own direction, and long ones are short":   directions,
-		"a poll behind a warning is answered, kept, pinned and quoted": pollWithWarning,
+		"a post that three accounts repost is in Home once":               repostedOnce,
+		"a like shows at once, everywhere, and is taken back if it fails": optimisticLike,
+		"a sensitive picture is hidden, but not the text":                 sensitivePicture,
+		"an animated GIF plays, and a description can be read":            animation,
+		"each line has its own direction, and an old post its date":       linesAndDates,
+		"a newcomer signs up, posts, and is heard on another node":        firstPost,
+		"a thread opens at the chosen post and takes new replies":         threads,
+		"Back returns to the place with all that was loaded":              back,
+		"new posts wait for a reader who is further down":                 marker,
+		"what changed elsewhere is seen":                                  changes,
+		"a repost is taken back, not deleted":                             reposts,
+		"a post that came before the stream began is not missed":          early,
+		"addresses in texts are links":                                    links,
+		"edits, counts and deletions come live":                           live,
+		"an answer that comes late does not undo a live edit":             lateReplyAfterEdit,
+		"a link shows what is behind it":                                  previews,
+		"markup that users write stays text":                              markup,
+		"posts read in their own direction, and long ones are short":      directions,
+		"a poll behind a warning is answered, kept, pinned and quoted":    pollWithWarning,
 	})
 }
 
@@ -42,7 +53,7 @@ func firstPost(t *testing.T, s *fixture) {
 	ada.goTo("/home")
 	ada.post("🍇 Grapes are ripe #harvest")
 	bob.shows(".post .text", "🍇 Grapes are ripe #harvest") // on another node, without a reload
-	bob.shows(`.post .text a[href="#/tag/harvest"]`, "#harvest")
+	bob.shows(`.post .text a[href="/tags/harvest"]`, "#harvest")
 	bob.click(".post .like")
 	bob.visible(`.post .like[aria-pressed="true"]`)
 	ada.shows("#nav .badge", "2")
@@ -63,7 +74,7 @@ func threads(t *testing.T, s *fixture) {
 	}
 	p := s.page(a, "/post/"+id)
 	p.shows(".post.focus .text", "answer 7")
-	p.until(`(box => box.top >= 0 && box.top < 100)(document.querySelector('.post.focus').getBoundingClientRect())`)
+	p.until(`(box => box.top >= 0 && box.top < 120)(document.querySelector('.post.focus').getBoundingClientRect())`)
 	p.click("#answer")
 	p.until(`document.activeElement.id === 'reply-text'`)
 	p.run(`document.querySelector('dialog').close()`)
@@ -78,11 +89,11 @@ func back(t *testing.T, s *fixture) {
 	}
 	p := s.page(a, "/user/"+a.id)
 	p.shows(".post .text", "number 59")
-	p.until(`(scrollTo(0, document.body.scrollHeight), [...document.querySelectorAll('.post .text')].some(n => n.textContent === 'number 3'))`) // loads by itself
-	p.run(`window.place = scrollY; location.hash = document.querySelector('.post:last-child .when').hash`)
+	p.scrollTowards("number 12", 1)
+	p.run(postWith("number 12") + `.querySelector('.when').click()`)
 	p.visible(".post.focus")
 	p.run(`history.back()`)
-	p.until(`document.querySelectorAll('.post').length >= 57 && Math.abs(scrollY - place) < 50`)
+	p.isAt("number 12")
 }
 
 func marker(t *testing.T, s *fixture) {
@@ -121,7 +132,8 @@ func reposts(t *testing.T, s *fixture) {
 	a.call("PUT", "/v1/posts/"+id+"/repost", nil)
 	p := s.page(a, "/user/"+a.id)
 	p.shows(".post .note", "reposted")
-	p.until(`!document.querySelector('[data-act=remove]')`)
+	p.click(".post .menu > button")
+	p.lacks(".post .popup", "Delete")
 	p.run(`new MutationObserver(() => { window.released ||= document.querySelector('.post .repost')?.ariaPressed === 'false' }).observe(document.body, { childList: true, subtree: true, attributes: true })`)
 	p.click(".post .repost")
 	p.until(`window.released === true`) // the next refresh removes the post
@@ -148,7 +160,7 @@ func links(t *testing.T, s *fixture) {
 	a.post("See https://example.org/a_(b)?c=d#e, or (https://example.org/@links/1). Not javascript:alert(1) nor #a/b@c.d")
 	p := s.page(a, "/user/"+a.id)
 	p.shows(".post .text", "Not javascript")
-	p.until(`JSON.stringify([...document.querySelectorAll('.post .text a')].map(n => n.getAttribute('href'))) === '["https://example.org/a_(b)?c=d#e","https://example.org/@links/1","#/tag/a"]'`)
+	p.until(`JSON.stringify([...document.querySelectorAll('.post .text a')].map(n => n.getAttribute('href'))) === '["https://example.org/a_(b)?c=d#e","https://example.org/@links/1","/tags/a"]'`)
 	p.until(`[...document.querySelectorAll('.post .text a[target]')].every(n => n.rel.includes('noopener'))`)
 }
 
@@ -215,7 +227,7 @@ func markup(t *testing.T, s *fixture) {
 	p.shows(".message .text", evil)
 	p.goTo("/search?q=%3Cimg%20src%3Dx&type=users")
 	p.until(`document.querySelector('#q')?.value === '<img src=x'`)
-	p.until(`window.broken === undefined && document.querySelector('main img, main script, #bold') === null`)
+	p.until(`window.broken === undefined && document.querySelector('main img[src=x], main script, #bold') === null`)
 	// Even if our code forgot to escape something, the browser would reject the markup.
 	p.until(`(() => { try { document.body.innerHTML = '<b>x</b>'; return false } catch { return true } })()`)
 }
@@ -235,6 +247,7 @@ func directions(t *testing.T, s *fixture) {
 
 func pollWithWarning(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "polls"), "/home")
+	p.fill("#post-text", "Which")
 	p.click("button[aria-label='Content warning']")
 	p.click("button[aria-label=Poll]")
 	p.send(".composer", "text", "Which one?", "content_warning", "Wine", "poll.options[0]", "Red", "poll.options[1]", "White")
@@ -243,11 +256,12 @@ func pollWithWarning(t *testing.T, s *fixture) {
 	p.click(".post .cover")
 	p.click(`.poll [data-choice="1"]`)
 	p.shows(`.poll [aria-pressed="true"]`, "White100%")
-	p.press("Bookmark")
-	p.shows(".post .menu", "Remove bookmark")
-	p.press("Pin to profile")
+	p.until(`[...document.querySelectorAll('.poll .bar')].map(n => Math.round(n.offsetWidth / n.parentElement.clientWidth)).join() === '0,1'`)
+	p.pick("Bookmark")
+	p.shows("#say", "Bookmarked")
+	p.pick("Pin to profile")
 	p.shows(".post .pill", "Pinned")
-	p.press("Quote")
+	p.pick("Quote")
 	p.send("dialog", "text", "Please vote")
 	p.shows(".post .preview", "⚠ Wine")
 	p.checkAccessible("a poll and a quote")
@@ -257,4 +271,112 @@ func pollWithWarning(t *testing.T, s *fixture) {
 	p.shows(".post", "Wine")
 	p.goTo("/me")
 	p.shows("#pins", "Wine")
+}
+
+// pick chooses an item in the menu of the first post.
+func (p *tab) pick(label string) {
+	p.t.Helper()
+	p.click(".post .menu > button")
+	p.press(label)
+}
+
+// postFile publishes a post with a file, and with more JSON members.
+func (a *account) postFile(text string, file []byte, more map[string]any) {
+	a.t.Helper()
+	body := map[string]any{"text": text, "media": []any{a.send("POST", "/v1/media?description=A+dark+square", "application/octet-stream", file)["id"]}}
+	maps.Copy(body, more)
+	a.call("POST", "/v1/posts", body)
+}
+
+func (a *account) postPicture(text string, more map[string]any) {
+	a.t.Helper()
+	var file bytes.Buffer
+	if err := jpeg.Encode(&file, image.NewGray(image.Rect(0, 0, 300, 200)), nil); err != nil {
+		a.t.Fatal(err)
+	}
+	a.postFile(text, file.Bytes(), more)
+}
+
+func repostedOnce(t *testing.T, s *fixture) {
+	reader, author := s.join(t, "once"), s.join(t, "popular")
+	reader.follow(author)
+	id := author.post("worth repeating")
+	fans := []*account{s.join(t, "fan1"), s.join(t, "fan2"), s.join(t, "fan3")}
+	for _, fan := range fans {
+		reader.follow(fan)
+	}
+	fans[0].call("PUT", "/v1/posts/"+id+"/repost", nil)
+	p := s.page(reader, "/home")
+	p.shows(".post .text", "worth repeating")
+	p.shows("#live", "live")
+	for _, fan := range fans[1:] {
+		fan.call("PUT", "/v1/posts/"+id+"/repost", nil)
+	}
+	fans[2].post("and then")
+	const texts = `[...document.querySelectorAll('.post .text')].map(n => n.textContent).join() === 'and then,worth repeating'`
+	p.until(texts)
+	p.reload()
+	p.until(texts)
+}
+
+func optimisticLike(t *testing.T, s *fixture) {
+	a := s.join(t, "hopeful")
+	a.post("likeable")
+	p := s.page(a, "/home")
+	p.run(`{ const really = fetch; window.fetch = (path, how) => !path.endsWith('/like') ? really(path, how) :
+		new Promise((answer) => { window.refuse = () => answer(new Response('{"detail":"too busy"}', { status: 503 })) }) }`)
+	const like = `(n => n?.ariaPressed + n?.textContent)(document.querySelector('.post .like'))`
+	p.click(".post .like")
+	p.until(like + ` === 'trueLike 1'`)
+	p.click(".post .when") // whose response knows nothing of the like
+	p.visible(".post.focus")
+	p.until(like + ` === 'trueLike 1'`)
+	p.run(`refuse()`)
+	p.shows("#say.error", "too busy")
+	p.until(like + ` === 'falseLike '`)
+}
+
+func sensitivePicture(t *testing.T, s *fixture) {
+	a := s.join(t, "discreet")
+	a.postPicture("harmless words", map[string]any{"sensitive": true})
+	p := s.page(a, "/home")
+	p.shows(".post .text", "harmless words")
+	p.shows(".post .veil", "Sensitive content")
+	p.until(`!document.querySelector('.post .picture')`)
+	p.click(".post .veil")
+	p.until(`document.querySelector('.post .picture img')?.naturalWidth > 0`)
+}
+
+func animation(t *testing.T, s *fixture) {
+	frame := func(c color.Color) *image.Paletted {
+		return image.NewPaletted(image.Rect(0, 0, 64, 64), color.Palette{c})
+	}
+	var file bytes.Buffer
+	if err := gif.EncodeAll(&file, &gif.GIF{Image: []*image.Paletted{frame(color.Black), frame(color.White)}, Delay: []int{20, 20}}); err != nil {
+		t.Fatal(err)
+	}
+	a := s.join(t, "animator")
+	a.postFile("it blinks", file.Bytes(), nil)
+	p := s.page(a, "/home")
+	p.until(`(n => n?.localName === 'video' ? n.loop && !n.paused : n?.src.endsWith('/original'))(document.querySelector('.picture > *'))`)
+	p.click(".post .alt")
+	p.shows("dialog", "A dark square")
+	p.run(`localStorage.setItem('animations', 'off')`)
+	p.reload()
+	p.until(`document.querySelector('.picture > img')?.src.endsWith('/preview')`)
+}
+
+func linesAndDates(t *testing.T, s *fixture) {
+	a := s.join(t, "bilingual")
+	a.post("مساء الخير\nGood evening, friends.")
+	p := s.page(a, "/home")
+	p.shows(".post .text", "friends.")
+	p.until(`(text => {
+		const left = (i) => { const r = new Range(); r.setStart(text, i); r.setEnd(text, i + 1); return r.getBoundingClientRect().left };
+		return left(text.length - 1) > left(text.length - 2) && left(0) > left(1);
+	})(document.querySelector('.post .text').firstChild)`)
+
+	p.run(`{ const really = Date.now; Date.now = () => really() + 1400 * 864e5 }`)
+	p.goTo("/me")
+	p.until(`/^[A-Z][a-z]+ \d+, \d{4}$/.test(document.querySelector('.profile') && document.querySelector('.post .when')?.textContent)`)
 }

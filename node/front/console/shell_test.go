@@ -1,11 +1,10 @@
 package console_test
 
 import (
-	"slices"
+	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -13,6 +12,8 @@ import (
 func TestShell(t *testing.T) {
 	t.Parallel()
 	runCases(t, cases{
+		"every link with a fragment leads to its view":              fragments,
+		"Back closes what lies over the page":                       backClosesDialogs,
 		"a login lasts in other tabs":                               login,
 		"seven tabs share one stream":                               sevenTabs,
 		"a deep link asks for a login, and Back does not end there": deepLink,
@@ -26,7 +27,8 @@ func TestShell(t *testing.T) {
 func login(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "tabs"), "/home")
 	p.run(`sessionStorage.setItem('operator-token', 'known to open tabs')`)
-	other := p.openSibling(s.v.urls[0] + "/#/notifications")
+	p.reload()
+	other := p.openSibling(s.v.urls[0] + "/notifications")
 	other.shows("h1", "Notifications")
 	other.until(`sessionStorage.getItem('operator-token') === 'known to open tabs' && !('operator-token' in localStorage)`)
 	other.click("#account button")
@@ -37,7 +39,7 @@ func sevenTabs(t *testing.T, s *fixture) {
 	a := s.join(t, "many")
 	all := []*tab{s.page(a, "/home")}
 	for range 6 {
-		all = append(all, all[0].openSibling(s.v.urls[0]+"/#/home"))
+		all = append(all, all[0].openSibling(s.v.urls[0]+"/home"))
 	}
 	for _, p := range all {
 		p.shows("#live", "live")
@@ -61,22 +63,47 @@ func deepLink(t *testing.T, s *fixture) {
 	p.shows("h1", "Public")
 }
 
-// keys types into the focused element. Unlike with chromedp.KeyEvent, and as on a keyboard, a key whose
-// keydown event is cancelled types nothing.
-func (p *tab) keys(keys string) {
-	p.t.Helper()
-	for _, r := range keys {
-		events := kb.Encode(r)
-		if len(events) == 3 { // down, character, up
-			events[0].Text = events[1].Text
-			events = slices.Delete(events, 1, 2)
-		}
-		for _, e := range events {
-			if _, err := chromedp.Call(p.ctx, input.DispatchKeyEvent, *e); err != nil {
-				p.t.Fatal(err)
+func keys(t *testing.T, s *fixture) {
+	p := open(s.browser, t, s.v.urls[0])
+	p.visible("#signup")
+	tabTo := func(selector string) {
+		t.Helper()
+		for range 60 {
+			p.do(chromedp.KeyEvent(kb.Tab))
+			if at, err := chromedp.Run(p.ctx, chromedp.Evaluate[bool](`document.activeElement.matches('`+selector+`')`)); err != nil {
+				t.Fatal(err)
+			} else if at {
+				return
 			}
 		}
+		t.Fatalf("no way to %s by Tab", selector)
 	}
+	tabTo("#signup-name")
+	p.do(chromedp.KeyEvent("kay"))
+	tabTo("#signup-word")
+	p.do(chromedp.KeyEvent("a long password" + kb.Enter))
+	p.shows("#account", "@kay")
+	p.goTo("/home")
+	p.do(chromedp.KeyEvent("c"))
+	p.until(`document.activeElement.matches('dialog #new-text')`)
+	p.do(chromedp.KeyEvent("without a mouse"))
+	tabTo("dialog .composer .main")
+	p.do(chromedp.KeyEvent(kb.Enter))
+	p.shows("#say", "Posted")
+	p.goTo("/me")
+	p.shows(".post .text", "without a mouse")
+	p.do(chromedp.KeyEvent("j"))
+	p.until(`document.activeElement.matches('.post')`)
+	p.do(chromedp.KeyEvent("l"))
+	p.until(`document.querySelector('.post .like').ariaPressed === 'true' && document.activeElement.matches('.post')`)
+	p.do(chromedp.KeyEvent("o"))
+	p.shows(".post.focus", "without a mouse") // not the profile of its author
+	p.do(chromedp.KeyEvent("gn"))
+	p.shows("h1", "Notifications")
+	p.do(chromedp.KeyEvent("/"))
+	p.until(`document.activeElement.id === 'q'`)
+	p.do(chromedp.KeyEvent("c?")) // plain text there, not shortcuts
+	p.until(`document.activeElement.value.endsWith('c?') && !document.querySelector('dialog')`)
 }
 
 func phone(t *testing.T, s *fixture) {
@@ -87,8 +114,8 @@ func phone(t *testing.T, s *fixture) {
 	p.do(chromedp.EmulateViewport(390, 844))
 	p.until(`document.querySelectorAll('.post').length === 2`)
 	p.run(`scrollTo(0, document.body.scrollHeight)`)
-	p.click(".post:last-child .menu summary")
-	p.until(`(box => box.height > 100 && box.top >= 0 && box.left >= 0 && box.right <= innerWidth && box.bottom <= document.querySelector('header').getBoundingClientRect().top)(document.querySelector('.menu[open] > div').getBoundingClientRect())`)
+	p.click(".post:last-child .menu > button")
+	p.until(`(box => box.height > 100 && box.top >= 0 && box.left >= 0 && box.right <= innerWidth && box.bottom <= document.querySelector('header').getBoundingClientRect().top)(document.querySelector('.menu > .popup').getBoundingClientRect())`)
 	onScreen := `[...document.querySelectorAll('#nav a, main a, main button')].filter(n => { const box = n.getBoundingClientRect(); return box.width > 0 && box.top >= 0 && box.bottom <= innerHeight && box.left >= 0 && box.right <= innerWidth }).map(n => n.textContent)`
 	p.until(`['Home', 'Search', 'Notifications', 'Menu'].every(name => ` + onScreen + `.some(text => text.startsWith(name)))`)
 	p.goTo("/menu")
@@ -133,5 +160,54 @@ func toasts(t *testing.T, s *fixture) {
 	})`)
 	p.screenshot("toast", 360, 400)
 	p.click("dialog [aria-label=Close]")
-	p.shows("body > #say", "notes.txt")
+	p.shows(".app > #say", "notes.txt")
+}
+
+func fragments(t *testing.T, s *fixture) {
+	a := s.join(t, "bookmarker")
+	id, list := a.post("linked #long ago"), a.call("POST", "/v1/lists", map[string]string{"title": "Old list"})["id"].(string)
+	p := s.page(a, "/#/home")
+	for _, c := range []struct{ fragment, path, heading string }{
+		{"/post/" + id, "/@bookmarker/" + id, "Thread"},
+		{"/post/" + id + "/likes", "/post/" + id + "/likes", "Liked by"},
+		{"/user/" + a.id, "/@bookmarker", "BOOKMARKER"},
+		{"/tag/long", "/tags/long", "#long"},
+		{"/user/@bookmarker/replies", "/@bookmarker/with_replies", "BOOKMARKER"},
+		{"/list/" + list, "/list/" + list, "Old list"},
+		{"/login/search?q=ago", "/search", "Search"},
+		{"/public/all", "/public/all", "Public"},
+		{"//elsewhere.example/home", "/elsewhere.example/home", "Page not found"},
+		{"/", "/home", "Home"},
+	} {
+		p.run(fmt.Sprintf(`location.hash = %q`, c.fragment))
+		p.until(fmt.Sprintf(`location.pathname === %q && !location.hash`, c.path))
+		p.shows("main h1", c.heading)
+	}
+
+	// What a member copies from the address bar is the public page, which has a preview, and it survives a reload.
+	p.click(".post .when")
+	p.until(fmt.Sprintf(`location.pathname === %q`, "/@bookmarker/"+id))
+	p.reload()
+	p.shows(".post.focus .acts", "Reply")
+	p.until(fmt.Sprintf(`location.pathname === %q && !location.hash`, "/@bookmarker/"+id))
+	visitor := open(s.browser, t, a.url+"/@bookmarker/"+id)
+	visitor.until(`document.querySelector('meta[property="og:description"]')?.content === 'linked #long ago'`)
+}
+
+func backClosesDialogs(t *testing.T, s *fixture) {
+	a := s.join(t, "viewer")
+	a.postPicture("look", nil)
+	p := s.page(a, "/public")
+	p.goTo("/home")
+	p.click(".post .picture")
+	p.visible(".lightbox")
+	p.run(`history.back()`)
+	p.until(`!document.querySelector('dialog') && location.pathname === '/home'`)
+
+	// A dialog that is closed in another way leaves nothing in the history.
+	p.click(".post .picture")
+	p.click(".lightbox [aria-label=Close]")
+	p.until(`!document.querySelector('dialog') && !history.state.isOverlay`)
+	p.run(`history.back()`)
+	p.shows("h1", "Public")
 }

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"testing"
 
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -31,52 +32,35 @@ func (p *tab) send(form string, fields ...string) {
 func (p *tab) read(selector string) string {
 	p.t.Helper()
 	p.visible(selector)
-	text, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](fmt.Sprintf("document.querySelector(%q).textContent", selector)))
+	return p.evaluate(fmt.Sprintf("document.querySelector(%q).textContent", selector))
+}
+
+// evaluate returns the text that an expression gives.
+func (p *tab) evaluate(expression string) string {
+	p.t.Helper()
+	text, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](expression))
 	if err != nil {
 		p.t.Fatal(err)
 	}
 	return text
 }
 
-func keys(t *testing.T, s *fixture) {
-	p := open(s.browser, t, s.v.urls[0])
-	p.visible("#signup")
-	tabTo := func(selector string) {
-		t.Helper()
-		for range 60 {
-			p.do(chromedp.KeyEvent(kb.Tab))
-			if at, err := chromedp.Run(p.ctx, chromedp.Evaluate[bool](`document.activeElement.matches('`+selector+`')`)); err != nil {
-				t.Fatal(err)
-			} else if at {
-				return
+// keys types into the focused element. Unlike with chromedp.KeyEvent, and as on a keyboard, a key whose
+// keydown event is cancelled types nothing.
+func (p *tab) keys(keys string) {
+	p.t.Helper()
+	for _, r := range keys {
+		events := kb.Encode(r)
+		if len(events) == 3 { // down, character, up
+			events[0].Text = events[1].Text
+			events = slices.Delete(events, 1, 2)
+		}
+		for _, e := range events {
+			if _, err := chromedp.Call(p.ctx, input.DispatchKeyEvent, *e); err != nil {
+				p.t.Fatal(err)
 			}
 		}
-		t.Fatalf("no way to %s by Tab", selector)
 	}
-	tabTo("#signup-name")
-	p.do(chromedp.KeyEvent("kay"))
-	tabTo("#signup-word")
-	p.do(chromedp.KeyEvent("a long password" + kb.Enter))
-	p.shows("#account", "@kay")
-	p.shows("h1", "Home")
-	p.do(chromedp.KeyEvent("c"))
-	p.until(`document.activeElement.matches('dialog #new-text')`)
-	p.do(chromedp.KeyEvent("without a mouse"))
-	tabTo("dialog .composer .main")
-	p.do(chromedp.KeyEvent(kb.Enter))
-	p.shows("#say", "Posted")
-	p.goTo("/me")
-	p.shows(".post .text", "without a mouse")
-	p.do(chromedp.KeyEvent("j"))
-	p.until(`document.activeElement.matches('.post')`)
-	p.do(chromedp.KeyEvent("l"))
-	p.until(`document.querySelector('.post .like').ariaPressed === 'true' && document.activeElement.matches('.post')`)
-	p.do(chromedp.KeyEvent("gn"))
-	p.shows("h1", "Notifications")
-	p.do(chromedp.KeyEvent("/"))
-	p.until(`document.activeElement.id === 'q'`)
-	p.do(chromedp.KeyEvent("c?")) // plain text there, not shortcuts
-	p.until(`document.activeElement.value.endsWith('c?') && !document.querySelector('dialog')`)
 }
 
 // focused waits until the focused element matches a selector.

@@ -105,8 +105,6 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
     async function start() {
       if (feed.blocks.peek()) {
         feed.target = left;
-        for (const block of feed.blocks.peek() ?? [])
-          block.isNear.value = block.ids.includes(left?.id ?? '') || (!left && block.isNear.peek());
         if (!(await follow())) await feed.refresh();
       } else if (!(await follow())) await feed.open(left);
       later();
@@ -114,7 +112,7 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
     function note() {
       const at = firstInView(list.current);
       if (!at || feed.target) return;
-      if (source.isTimeline || isResumed) save(sessionStorage, name, scrollY < topZone ? undefined : JSON.stringify(at));
+      save(sessionStorage, name, scrollY < topZone ? undefined : JSON.stringify(at));
       marker?.rest(at.id);
     }
     function later() {
@@ -171,16 +169,17 @@ function FeedView(props: FeedProps) {
 
   useLayoutEffect(() => {
     const { target } = feed;
-    const card = target && list.current?.querySelector(`[data-id="${CSS.escape(target.id)}"]`);
-    if (!card) return;
+    if (!target) return;
     feed.target = undefined;
+    const block = list.current?.children[blocks.peek()?.findIndex((b) => b.ids.includes(target.id)) ?? -1];
+    const card = block?.querySelector(`[data-id="${CSS.escape(target.id)}"]`) ?? block; // it may be deleted
+    if (!card) return;
     claimScroll();
     scrollBy(0, card.getBoundingClientRect().top - topEdge() - (target.offset ?? 0));
   });
 
-  const isAtTop = () => scrollY < topZone && !feed.target;
   useLayoutEffect(() => {
-    if (waiting.value.length > 0 && isAtTop()) void feed.loadNewer(() => undefined);
+    if (waiting.value.length > 0 && scrollY < topZone) void feed.loadNewer(() => undefined);
   });
 
   async function showNewest() {
