@@ -267,13 +267,16 @@ func (p *tab) run(script string) {
 	}
 }
 
+// signUp creates an account, and skips the welcome.
 func (p *tab) signUp(name, shown string) {
 	p.t.Helper()
 	p.fill("#signup-name", name)
 	p.fill("#display", shown)
 	p.fill("#signup-word", "a long password")
 	p.click("#signup button")
+	p.click("#skip-welcome")
 	p.shows("#account", "@"+name)
+	p.shows("h1", "Home")
 }
 
 func (p *tab) post(text string) {

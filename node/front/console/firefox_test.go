@@ -40,6 +40,8 @@ const visit = `(async () => {
   find('#signup-name').value = 'fox';
   find('#signup-word').value = 'a long password';
   find('#signup [type=submit]').click();
+  wrong += await until(() => find('#skip-welcome'));
+  find('#skip-welcome').click();
   wrong += await until(() => find('#post-text') && find('#live').textContent === 'live');
   find('#post-text').value = 'seen in #firefox';
   find('.composer .main').click();

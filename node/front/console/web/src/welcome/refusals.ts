@@ -1,0 +1,53 @@
+// The server's errors are English. These are the common ones of logging in and signing up, in the reader's language.
+
+import { Problem } from '../core/http';
+import { t } from '../core/i18n';
+
+/** Returns the reason of a suspension, if that is why a login was refused. Only the message tells it from a pending approval. */
+export function suspensionOf(error: unknown) {
+  const isSuspended = error instanceof Problem && error.status === 403 && error.text.includes('/v1/appeals');
+  return isSuspended ? { reason: /“(.*)”/s.exec(error.text)?.[1] ?? '' } : undefined;
+}
+
+/** Returns the wording for a problem, if it has one. */
+type Wording = (problem: Problem) => string | undefined;
+
+function anywhere({ status, field }: Problem) {
+  if (status === 429) return t('Too many attempts. Wait a few minutes and try again.');
+  if (status === 503) return t('The server is busy. Try again in a moment.');
+  if (status === 404 && field === 'code') return t('This code is invalid, used or expired. Request a new one.');
+  return undefined;
+}
+
+/** Returns a handler that throws an error again, reworded if it is a known one. */
+export const reworded = (wording?: Wording) => (error: unknown) => {
+  if (!(error instanceof Problem)) throw error;
+  const detail = wording?.(error) ?? anywhere(error);
+  throw detail ? new Problem(error.status, { detail, field: error.field }) : error;
+};
+
+export function ofLogin(problem: Problem) {
+  const { status, field, text } = problem;
+  if (status === 401 && !field) return t('The username or the password is wrong.');
+  if (status === 401 && text.startsWith('is wrong')) return t('This code is wrong or already used. Wait for the next one.');
+  const suspension = suspensionOf(problem);
+  if (suspension?.reason) return t('This account is suspended: “{reason}”', suspension);
+  if (suspension) return t('This account is suspended.');
+  if (status !== 403 || !text.includes('approval')) return undefined;
+  const email = /will go to (\S+)/.exec(text)?.[1];
+  return email
+    ? t('This account is waiting for a moderator’s approval. An email will go to {email} when it is approved.', { email })
+    : t('This account is waiting for a moderator’s approval. Try logging in again later.');
+}
+
+export const ofSignUp =
+  (name: string): Wording =>
+  ({ status, field, text }) => {
+    if (field === 'username' && status === 409) return t('The username {name} is taken. Choose another.', { name });
+    if (field === 'username' && text.includes('reserved')) return t('The username {name} is reserved. Choose another.', { name });
+    if (field === 'email' && text.startsWith('must be')) return t('Enter a single email address.');
+    if (field === 'invite' && text.startsWith('is required')) return t('You need an invite code to sign up. Ask a moderator for one.');
+    if (field === 'invite') return t('This invite code is invalid, used up or expired. Ask for a new one.');
+    if (status === 403 && text.includes('closed')) return t('This community is not accepting new members right now.');
+    return undefined;
+  };
