@@ -29,7 +29,8 @@ const isDrawn = `![...document.querySelectorAll('.block:empty')].map(n => n.getB
 func (p *tab) scrollTowards(line string, by int) {
 	p.t.Helper()
 	p.until(fmt.Sprintf(`Boolean(%s) || (`+isDrawn+` && scrollBy(0, %d * 1200), false)`, postWith(line), by))
-	p.run(`scrollBy(0, ` + belowHeading + `(` + postWith(line) + `))`)
+	// What follows the post may not be loaded yet.
+	p.until(`(by => Math.abs(by) < 1 || (scrollBy(0, by), false))(` + belowHeading + `(` + postWith(line) + `))`)
 }
 
 // isAt waits until a post is the first in view.
