@@ -25,7 +25,7 @@ const (
 // target is the subject of an action. post and report may be zero.
 type target struct {
 	user    social.User
-	address string
+	mailbox social.Mailbox
 	actor   schema.Actor // of a remote account
 	post    social.Post
 	deleted bool // the author has deleted the post, so only its id and author are known
@@ -111,7 +111,7 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 		})
 	})
 	if err == nil && m.isToldOf(a.Action) && !n.NoEmail {
-		s.sendMail(ctx, a, m.address) // also for a repeated request, in case the first ended before this
+		s.sendMail(ctx, a, m.mailbox) // also for a repeated request, in case the first ended before this
 	}
 	return describeAction(a), err
 }
@@ -166,7 +166,7 @@ func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAct
 	if ref == "" {
 		return m, social.InvalidField("user", "is required unless you set post or report")
 	}
-	switch m.user, m.address, err = s.Users.Inspect(ctx, ref); {
+	switch m.user, m.mailbox, err = s.Users.Inspect(ctx, ref); {
 	case err != nil:
 	case n.Post != "" && m.post.Author != m.user.ID:
 		err = social.InvalidField("post", "is not by @%s; omit user", m.user.Username)

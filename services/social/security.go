@@ -35,8 +35,16 @@ type MailMessage struct {
 	Reason   string
 	// About is what the Action applied to: ReportSignUp, ReportHeld, ReportAppeal, "post", or "" for the account.
 	About string
+	// Languages are those of the recipient.
+	Languages Languages
 	// Once, if not empty, makes the cluster send only the first of the messages with this value.
 	Once string `json:"-"`
+}
+
+// Mailbox is where an account gets e-mail, and in which languages. Address is empty unless it is confirmed.
+type Mailbox struct {
+	Address   string
+	Languages Languages
 }
 
 // The templates of e-mail.

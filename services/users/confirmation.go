@@ -59,7 +59,7 @@ func (s *Service) ResendConfirmation(ctx context.Context, who social.Identity, a
 			return err
 		}
 	}
-	return s.sendConfirmation(ctx, a)
+	return s.sendConfirmation(ctx, a, social.RequestLanguages(ctx))
 }
 
 // SendToUnconfirmed sends a message to the address that awaits an account's confirmation, if there is

@@ -31,7 +31,8 @@ const (
 type Mail interface {
 	// Send queues a message for sending.
 	Send(ctx context.Context, m social.MailMessage) error
-	// SendReset queues a reset. The messages are created later, by ResetMessages.
+	// SendReset queues a reset. The messages are created later, by ResetMessages, and are
+	// sent in the languages of the request if possible.
 	SendReset(ctx context.Context, username, address string) error
 }
 
@@ -74,12 +75,12 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 	if err := s.setNewAddress(ctx, who.User, a.NewEmail); err != nil {
 		return err
 	}
-	return s.sendConfirmation(ctx, a)
+	return s.sendConfirmation(ctx, a, social.RequestLanguages(ctx))
 }
 
-// sendConfirmation mails a code to an account's new address.
-func (s *Service) sendConfirmation(ctx context.Context, a account) error {
-	return s.mail.Send(ctx, s.toNewAddress(a, social.MailMessage{Template: social.MailConfirm, Username: a.user.Username}))
+// sendConfirmation mails a code to an account's new address, if possible in the languages that were asked for.
+func (s *Service) sendConfirmation(ctx context.Context, a account, asked social.Languages) error {
+	return s.mail.Send(ctx, s.toNewAddress(a, social.MailMessage{Template: social.MailConfirm, Username: a.user.Username, Languages: asked.Then(a.languages)}))
 }
 
 // toNewAddress addresses a message to an account's new address, with a code that confirms it.
@@ -112,8 +113,18 @@ func (s *Service) setNewAddress(ctx context.Context, user, address string, furth
 		if old := schema.Address(user, unconfirmed(a.NewEmail)); a.NewEmail != "" && old != schema.Address(user, unconfirmed(address)) {
 			ms = append(ms, store.Mutation{Key: old, Op: store.Remove})
 		}
-		return s.updateCredential(tx, user, ms, schema.Text(schema.FieldNewEmail, address))
+		return s.updateCredential(tx, user, ms, newAddressFields(address, social.RequestLanguages(ctx))...)
 	})
+}
+
+// newAddressFields returns the credential's fields for an address that awaits confirmation. The languages
+// are kept for the mail that others cause, such as moderators.
+func newAddressFields(address string, languages social.Languages) []store.FieldValue {
+	fields := []store.FieldValue{schema.Text(schema.FieldNewEmail, address)}
+	if languages != "" {
+		fields = append(fields, schema.Text(schema.FieldMailLanguages, string(languages)))
+	}
+	return fields
 }
 
 // setAddress confirms the address that awaits confirmation or, if address is empty, removes both addresses.
@@ -169,7 +180,9 @@ func (s *Service) ResetMessages(ctx context.Context, username, address string) (
 	for _, a := range accounts {
 		if a.Email != "" && (address == "" || strings.EqualFold(a.Email, address)) {
 			code := s.resetCode(a, purposeReset, mailedLife)
-			messages = append(messages, social.MailMessage{Template: social.MailReset, To: a.Email, Username: a.user.Username, Code: code.Code, Path: code.URL})
+			messages = append(messages, social.MailMessage{
+				Template: social.MailReset, To: a.Email, Username: a.user.Username, Code: code.Code, Path: code.URL, Languages: a.languages,
+			})
 		}
 	}
 	if social.KindOf(err) == social.NotFound {

@@ -104,8 +104,9 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 	if n.Language != "" {
 		ms[0].Fields = append(ms[0].Fields, schema.Text(schema.FieldDefaultLanguage, n.Language))
 	}
+	languages := social.Languages(n.Language).Then(social.RequestLanguages(ctx))
 	if n.Email != "" {
-		ms[1].Fields = []store.FieldValue{schema.Text(schema.FieldNewEmail, n.Email)}
+		ms[1].Fields = newAddressFields(n.Email, languages)
 		ms = append(ms, store.Mutation{Key: schema.Address(u.ID, unconfirmed(n.Email)), Op: store.Put})
 	}
 	session, who := s.session(patched(u, social.UserPatch{}), "")
@@ -116,7 +117,7 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 	// The account does not depend on the email: a member can ask for another code, and an applicant
 	// gets one with the approval.
 	if n.Email != "" && s.mail != nil && s.limitConfirmation(ctx, n.Email) == nil {
-		_ = s.sendConfirmation(ctx, account{user: u, CredentialRecord: schema.CredentialRecord{PHC: phc, NewEmail: n.Email}})
+		_ = s.sendConfirmation(ctx, account{user: u, CredentialRecord: schema.CredentialRecord{PHC: phc, NewEmail: n.Email}}, languages)
 	}
 	return session, nil
 }
@@ -235,6 +236,8 @@ var (
 type account struct {
 	user       social.User
 	suspension string // the id of the action, if it is suspended
+	// languages are those of its mail: the ones in which its address was entered, then that of its posts.
+	languages social.Languages
 	schema.CredentialRecord
 }
 
@@ -264,6 +267,7 @@ func accountOf(id string, rows []crdt.Row) (a account, err error) {
 		return a, err
 	}
 	a.suspension = schema.TextOf(rows[0], schema.FieldSuspended)
+	a.languages = social.Languages(schema.TextOf(rows[1], schema.FieldMailLanguages)).Then(social.Languages(schema.PostingDefaults(rows[0]).Language))
 	a.CredentialRecord, err = schema.DecodeCredential(rows[1])
 	return a, err
 }

@@ -181,18 +181,17 @@ func (s *Service) Find(ctx context.Context, ref string) (social.User, error) {
 	return u, nil
 }
 
-// Inspect returns the user that ref names, whatever its standing, and its e-mail address. It is for
-// moderators.
-func (s *Service) Inspect(ctx context.Context, ref string) (u social.User, address string, err error) {
+// Inspect returns the user that ref names, whatever its standing, and its mailbox. It is for moderators.
+func (s *Service) Inspect(ctx context.Context, ref string) (u social.User, box social.Mailbox, err error) {
 	id, err := consistency.Confirm(ctx, func(ctx context.Context) (string, error) { return s.lookUp(ctx, ref) })
 	if err != nil {
-		return u, "", err
+		return u, box, err
 	}
 	a, err := s.latest(ctx, id)
 	if err == nil {
 		err = s.checkNamed(ctx, ref, a.user)
 	}
-	return a.user, a.Email, err
+	return a.user, social.Mailbox{Address: a.Email, Languages: a.languages}, err
 }
 
 // lookUp returns the id that a ref stands for, without checking that the user exists.

@@ -13,14 +13,15 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/ops/trace"
 	"grapevine/services/platform/ratelimit"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
 // Exchange is one request and its reply. As the http.ResponseWriter, it adds the session
 // token and the number of copies just before the header is sent.
 type Exchange struct {
-	// Request has the timeout, the trace, the store.Request and the client's address in its
-	// context. A front that routes a copy of it stores the copy here, so that logs and metrics get
+	// Request has the timeout, the trace, the store.Request, and the client's address and languages
+	// in its context. A front that routes a copy of it stores the copy here, so that logs and metrics get
 	// its Pattern.
 	Request *http.Request
 
@@ -55,6 +56,7 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	if _, traced := trace.Of(ctx); !traced { // otherwise the forwarding call already has a span
 		ctx, x.span = cfg.Tracer.Serve(ctx, r.Header.Get("Traceparent"), x.ID())
 	}
+	ctx = social.WithAcceptLanguage(ctx, r.Header.Get("Accept-Language"))
 	x.Request = r.WithContext(ratelimit.WithClient(store.WithRequest(ctx, &x.store), x.ClientAddress()))
 	defer x.finish()
 

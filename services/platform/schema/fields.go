@@ -51,6 +51,8 @@ const (
 	FieldFactor     uint8 = 7 // the secret of an authenticator, encrypted
 	FieldNewFactor  uint8 = 8 // not confirmed yet
 	FieldFactorUsed uint8 = 9 // the time step of the latest code that was accepted
+
+	FieldMailLanguages uint8 = 115 // the social.Languages of the request that entered the address
 )
 
 // The fields of a notice of a moderator's action.
@@ -366,7 +368,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyCredential: {
 		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username", FieldRestoring: "being restored",
 		FieldEmail: "email address", FieldNewEmail: "new email address", FieldFactor: "second factor", FieldNewFactor: "new second factor",
-		FieldFactorUsed: "last two-factor code", FieldContact: "URI and inbox",
+		FieldFactorUsed: "last two-factor code", FieldContact: "URI and inbox", FieldMailLanguages: "languages of email",
 	},
 	FamilyNotice:      {FieldNoticeAct: "act", FieldNoticeReason: "reason", FieldNoticePost: "post", FieldNoticeText: "excerpt"},
 	FamilyName:        {FieldClaimKey: "sign-up key"},

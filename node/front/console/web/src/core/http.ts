@@ -1,7 +1,7 @@
 // Requests to the node that served the page.
 
 import { signal } from '@preact/signals';
-import { plural, t } from './i18n';
+import { language, plural, t } from './i18n';
 import { endSession, seen, token } from './session';
 import type { Schemas } from './types';
 
@@ -55,7 +55,11 @@ export interface Options {
 }
 
 function headers(bearer = token.peek()): Record<string, string> {
-  return { ...(bearer && { Authorization: `Bearer ${bearer}` }), ...(seen.peek() && { 'Grapevine-Session': seen.peek() }) };
+  return {
+    'Accept-Language': language, // of the emails that a request causes
+    ...(bearer && { Authorization: `Bearer ${bearer}` }),
+    ...(seen.peek() && { 'Grapevine-Session': seen.peek() }),
+  };
 }
 
 const unreachable = () => new Problem(0, { detail: t('Cannot reach the server. Check your connection and try again.') });
