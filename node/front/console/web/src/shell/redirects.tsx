@@ -9,3 +9,5 @@ export function Redirect({ to }: { to: string }) {
 
 /** Leads on to a path, or to Home. A visitor is shown the login first, as for every view of members. */
 export const AfterLogin = ({ to = '' }: { to?: string }) => <Redirect to={`/${to.replace(/^[/\\]+/, '') || 'home'}${location.search}`} />;
+
+export const ToFilters = () => <Redirect to="/settings/filters" />;

@@ -5,7 +5,7 @@ import { Likes, Reposts, Thread, Versions } from '../posts/thread';
 import { FollowedTags, Tagged } from '../timelines/tags';
 import * as timelines from '../timelines/timelines';
 import { MenuPage } from './navigation';
-import { AfterLogin } from './redirects';
+import { AfterLogin, ToFilters } from './redirects';
 
 /** A view gets the values of its pattern's wildcards as props. */
 export type View = ComponentType<never>;
@@ -193,14 +193,7 @@ export const routes: Route[] = [
     ),
     'settings',
   ),
-  route(
-    'members',
-    '/filters',
-    lazy(
-      () => import('../settings/filters'),
-      (m) => m.Filters,
-    ),
-  ),
+  route('members', '/filters', ToFilters),
   route(
     'members',
     '/jobs/{path...}',

@@ -53,7 +53,7 @@ export function Reset() {
 async function confirmAddress({ code = '' }: Values) {
   await api.post('/v1/email-confirmations/{code}', { code: code.trim() }, anonymous).catch(reworded());
   say(t('Email address confirmed'));
-  navigate(viewerID.value ? '/settings' : '/login', { replace: true });
+  navigate(viewerID.value ? '/settings/account' : '/login', { replace: true });
 }
 
 /** It waits for a click, because email scanners open links. */

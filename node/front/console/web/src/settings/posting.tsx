@@ -1,0 +1,51 @@
+import { api } from '../core/api';
+import { t } from '../core/i18n';
+import { useLoad } from '../core/load';
+import { audienceNames } from '../posts/summary';
+import { setPostingDefaults } from '../store/posting';
+import { Check, Editor, Select, type Values } from '../ui/form';
+import { Await } from '../ui/page';
+import { postLanguages } from './languages';
+import { Group } from './parts';
+
+const visibilities = ['public', 'unlisted', 'followers', 'direct'] as const;
+const quotePolicies = ['public', 'followers', 'nobody'] as const;
+
+export function Posting() {
+  const defaults = useLoad('posting defaults', () => api.get('/v1/users/{user}/posting-defaults', { user: 'me' }));
+  async function save(values: Values) {
+    const body = {
+      visibility: visibilities.find((one) => one === values.visibility),
+      quote_policy: quotePolicies.find((one) => one === values.quote_policy),
+      language: values.language ?? '',
+      sensitive: Boolean(values.sensitive),
+    };
+    const now = await api.patch('/v1/users/{user}/posting-defaults', { user: 'me', body });
+    defaults.set(now);
+    setPostingDefaults(now);
+  }
+  return (
+    <Group help={t('New posts start with these choices, here and in your apps.')}>
+      <Await value={defaults}>
+        {({ visibility, language, quote_policy = 'public', sensitive }) => (
+          <Editor id="posting" label={t('Posting defaults')} onSubmit={save}>
+            <Select name="visibility" label={t('Visibility')} options={audienceNames()} defaultValue={visibility} />
+            <Select
+              name="language"
+              label={t('Language')}
+              options={{ '': t('Not set'), ...postLanguages(language) }}
+              defaultValue={language}
+            />
+            <Select
+              name="quote_policy"
+              label={t('Who may quote your posts')}
+              options={{ public: t('Anyone'), followers: t('Your followers'), nobody: t('Only you') }}
+              defaultValue={quote_policy}
+            />
+            <Check name="sensitive" label={t('Mark media as sensitive')} defaultChecked={sensitive} />
+          </Editor>
+        )}
+      </Await>
+    </Group>
+  );
+}
