@@ -10,12 +10,21 @@ import (
 func manifest(v *visit) error {
 	type object = map[string]any
 	c := v.community(communityWait)
+	shortcut := func(name, path string) object {
+		return object{"name": name, "url": path, "icons": []object{{"src": iconPath, "sizes": "192x192", "type": "image/png"}}}
+	}
 	body, err := json.Marshal(object{
 		"id": "/", "name": c.Name, "short_name": c.Name, "description": summary(c),
-		"start_url": "/", "scope": "/", "display": "standalone", "background_color": "#f6f5f9", "theme_color": "#6d2fa8",
+		"start_url": "/", "scope": "/", "display": "standalone",
+		"background_color": "#f7f3ef", "theme_color": "#ffffff", // --ground and --card in theme.css
 		"icons": []object{
 			{"src": iconPath, "sizes": "192x192", "type": "image/png"},
 			{"src": largeIconPath, "sizes": "512x512", "type": "image/png"},
+			// It is opaque, and its drawing is within the circle that every mask keeps.
+			{"src": largeIconPath, "sizes": "512x512", "type": "image/png", "purpose": "maskable"},
+		},
+		"shortcuts": []object{
+			shortcut("New post", "/share"), shortcut("Notifications", "/notifications"), shortcut("Messages", "/messages"), shortcut("Search", "/search"),
 		},
 		"share_target": object{
 			"action": "/share", "method": "GET", "enctype": "application/x-www-form-urlencoded",
