@@ -4,6 +4,7 @@ import { basename, dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 import { catalogs } from './catalogs';
+import { serviceWorker } from './worker';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const outDir = process.argv[2] ?? `${root}../bundle`;
@@ -18,7 +19,7 @@ await build({
   base: '/console/',
   configFile: false,
   logLevel: 'warn',
-  plugins: [catalogs],
+  plugins: [serviceWorker(root, outDir), catalogs],
   worker: { format: 'es', rolldownOptions: { output: { entryFileNames: hashed } } },
   build: {
     outDir,

@@ -27,6 +27,8 @@ export class Problem extends Error {
   constructor(
     readonly status: number,
     problem: Partial<Schemas['Problem']>,
+    /** How many milliseconds the server asks to wait before another attempt. */
+    readonly retryAfter = 0,
   ) {
     const text = plain(problem.detail || problem.title || t('The server returned status {status}', { status: String(status) }));
     super(problem.field ? `${problem.field}: ${text}` : text);
@@ -64,6 +66,12 @@ function headers(bearer = token.peek()): Record<string, string> {
 
 const unreachable = () => new Problem(0, { detail: t('Cannot reach the server. Check your connection and try again.') });
 
+/** Reads Retry-After, which is a number of seconds or, from some proxies, a date. */
+function retryAfter({ headers }: Response) {
+  const value = headers.get('Retry-After') ?? '0';
+  return (/^\d+$/.test(value) ? 1000 * Number(value) : Date.parse(value) - Date.now()) || 0;
+}
+
 /** Returns the response to a request, or throws a Problem. */
 export async function send(method: string, url: string, options: Options & { type?: string; body?: BodyInit } = {}) {
   const { key, type, body, signal } = options;
@@ -79,7 +87,7 @@ export async function send(method: string, url: string, options: Options & { typ
   if (session && isMember && (method !== 'GET' || seen.peek() === before)) seen.value = session;
   if (response.ok) return response;
   if (response.status === 401 && isMember) endSession();
-  throw new Problem(response.status, await response.json().catch(() => ({})));
+  throw new Problem(response.status, await response.json().catch(() => ({})), retryAfter(response));
 }
 
 /** Sends JSON, and returns the JSON of the response. */

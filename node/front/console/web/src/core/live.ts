@@ -20,6 +20,8 @@ export interface Events {
   'post.counts': Schemas['PostCounted'];
   /** This tab has published a post. It comes before the stream's event, if there is one. */
   posted: Post;
+  /** A post, or all posts of an account, have been taken out of every view. */
+  removed: { id: string };
   /** Anything may have changed. A handler reads again what is in view, and returns its promise. */
   refresh: undefined;
 }

@@ -27,7 +27,20 @@ export async function logIn(body: Schemas['Login']) {
   begin(session.token, session.user);
 }
 
+interface Leaver {
+  /** Resolves to false if the member would rather stay. */
+  confirm(): Promise<boolean>;
+  forget(): Promise<unknown>;
+}
+
+const leavers: Leaver[] = [];
+
+/** Is for what outlasts an expired session, and is deleted only when the member logs out. */
+export const onLogOut = (leaver: Leaver) => void leavers.push(leaver);
+
 export async function logOut(everywhere = false) {
+  for (const { confirm } of leavers) if (!(await confirm())) return;
+  for (const { forget } of leavers) await forget();
   try {
     await api.delete(everywhere ? '/v1/sessions' : '/v1/sessions/current');
   } finally {

@@ -1,5 +1,6 @@
 import { t } from '../core/i18n';
 import { section } from '../core/router';
+import { OutboxNotice } from '../offline/outbox-view';
 import { Dialogs } from '../ui/dialog';
 import { Header } from './navigation';
 import { Sidebar } from './sidebar';
@@ -21,6 +22,7 @@ export const App = () => (
     <CurrentView />
     <Sidebar />
     <Lost />
+    <OutboxNotice />
     <Dialogs />
   </div>
 );

@@ -7,6 +7,7 @@ import { profilePath } from '../core/links';
 import { logOut } from '../core/login';
 import { place, section } from '../core/router';
 import { isStaff, viewer } from '../core/session';
+import { InstallButton } from '../offline/install';
 import { community, isShutOut } from '../store/community';
 import { unread } from '../store/unread';
 import { nameOf } from '../store/users';
@@ -138,6 +139,7 @@ export const MenuPage = () => (
     <div class="card row">
       <Button onClick={switchTheme}>{t('Switch theme')}</Button>
       <Button onClick={showShortcuts}>{t('Keyboard shortcuts')}</Button>
+      <InstallButton />
     </div>
   </Page>
 );

@@ -3,7 +3,7 @@
 import { type Signal, signal } from '@preact/signals';
 import { api } from '../core/api';
 import { hasStatus } from '../core/http';
-import { on } from '../core/live';
+import { emit, on } from '../core/live';
 import { Recent } from '../core/recent';
 import { onViewerChange } from '../core/session';
 import type { Post, Schemas } from '../core/types';
@@ -50,15 +50,14 @@ function hold({ reposted, quoted, filtered, ...post }: Post, askedAt: number): H
   return held;
 }
 
-const accountsOf = (p?: Post): (string | undefined)[] =>
+export const accountsOf = (p?: Post): (string | undefined)[] =>
   p ? [p.author, p.reply_to_author, ...((p.visibility === 'direct' && p.mentions) || []), ...accountsOf(p.reposted), p.quoted?.author] : [];
 
 /**
  * Call it before a request for posts. The function that it returns stores them, except those that have
  * changed since, and resolves once their authors are known.
  */
-export function expectPosts() {
-  const askedAt = performance.now();
+export function expectPosts(askedAt = performance.now()) {
   return async (all: Post[]): Promise<Entry[]> => {
     const entries = all
       .filter((p) => !p.repost_of || p.reposted)
@@ -91,6 +90,7 @@ export function changePost(id: string, how: (post: Post) => Partial<Post>) {
 /** Takes a post out of every view. Unless it is deleted, a later response can bring it back. */
 export function removePost(id: string, isDeleted = true) {
   if (isDeleted) deleted.set(id, true);
+  void emit('removed', { id });
   const held = posts.get(id);
   if (!held) return;
   held.changedAt = performance.now();
@@ -99,6 +99,7 @@ export function removePost(id: string, isDeleted = true) {
 
 /** Takes the posts of an account out of every view, as after a block. */
 export function removePostsBy(author: string) {
+  void emit('removed', { id: author });
   for (const held of posts.values()) if (held.post.peek()?.author === author) removePost(held.id, false);
 }
 

@@ -30,6 +30,16 @@ export function holdUsers(all: User[]) {
   }
 }
 
+/** Lets stored accounts stand in for those that are not known, until they can be read. */
+export function holdStoredUsers(all: User[]) {
+  for (const user of all) {
+    const one = held(user.id);
+    if (one.user.peek()) continue;
+    Object.assign(one, { reading: undefined, readAt: Date.now() - maxAge + retryAfter });
+    one.user.value = user;
+  }
+}
+
 const unnamed = (id: string, name: string): User => ({ id, username: '', display_name: name, bio: '', created_at: '' });
 
 /** The accounts that will be read together, once the current task has named them all. */

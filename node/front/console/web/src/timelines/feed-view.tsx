@@ -15,6 +15,7 @@ import { Empty, Failure, Loading, LoadMore, topEdge } from '../ui/page';
 import { type Block, Feed, type Position, type Source } from './feed';
 
 const nearMargin = '1500px';
+const patience = 4000; // milliseconds, after which a stored copy stands in for a server that does not answer
 const topZone = 80; // pixels: a reader who has scrolled less sees new posts at once
 
 /** The lists that the reader may return to. */
@@ -129,6 +130,7 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
 
     if (left) claimScroll();
     start().catch(() => undefined); // the next refresh tries again
+    const late = setTimeout(() => feed.openCopy(left), patience);
     const ended = new AbortController();
     addEventListener('scroll', later, { signal: ended.signal, passive: true });
     addEventListener('pagehide', note, { signal: ended.signal });
@@ -137,6 +139,7 @@ function usePosition(feed: Feed, list: { current: Element | null }, { source, ma
     return () => {
       ended.abort();
       stop();
+      clearTimeout(late);
       clearTimeout(timer);
     };
   }, [feed]);
@@ -165,7 +168,7 @@ function FeedView(props: FeedProps) {
   useEvent('post', (post) => post.channel === channel && feed.add(post));
   useEvent('posted', (post) => (has ? has(post) && feed.add(post) : feed.refresh()));
   useEvent('post.deleted', (gone) => (gone.channel === channel || !gone.channel.startsWith('concise:')) && feed.remove(gone.id));
-  useEvent('refresh', () => feed.refresh());
+  useEvent('refresh', () => (feed.isCopy.peek() ? feed.open(scrollY < topZone ? undefined : firstInView(list.current)) : feed.refresh()));
 
   useLayoutEffect(() => {
     const { target } = feed;
@@ -207,6 +210,7 @@ function FeedView(props: FeedProps) {
           load={() => feed.loadNewer(() => firstInView(list.current))}
         />
       )}
+      {feed.isCopy.value && <p class="stored-copy dim">{t('These posts were saved for reading offline.')}</p>}
       <div ref={list} class="feed">
         {blocks.value?.map((block) => (
           <BlockView key={block.key} feed={feed} block={block} lastRead={lastRead} />

@@ -2,6 +2,7 @@
 // keep only their height, and those far away also give up their posts, to read them again when they return.
 
 import { batch, type Signal, signal } from '@preact/signals';
+import { Problem } from '../core/http';
 import type { Post } from '../core/types';
 import { type Entry, expectPosts, holdPosts } from '../store/posts';
 
@@ -17,6 +18,8 @@ export interface Source {
   read(query: Query): Promise<{ items: Post[]; next?: string; prev?: string }>;
   /** True for a timeline: it is sorted by ID, and read takes until. */
   isTimeline?: boolean;
+  /** Returns the posts that are stored for reading offline. */
+  readCopy?(): Promise<Post[]>;
 }
 
 export interface Block {
@@ -65,6 +68,8 @@ export class Feed {
   readonly newer = signal<string>();
   /** New posts that the reader has not asked for yet. */
   readonly waiting = signal<Entry[]>([]);
+  /** True while the blocks are the stored copy. That has no cursors, so the list must be opened again. */
+  readonly isCopy = signal(false);
   /** Where the window must be after the next drawing. */
   target: Position | undefined;
 
@@ -111,10 +116,24 @@ export class Feed {
         this.newer.value = page === top ? undefined : page.prev;
         this.waiting.value = [];
         this.error.value = undefined;
+        this.isCopy.value = false;
       });
     } catch (error) {
+      if (error instanceof Problem && error.isTemporary) await this.openCopy(at);
       this.error.value = error;
     }
+  }
+
+  /** Shows the stored copy, if there is one and nothing better. */
+  async openCopy(at?: Position) {
+    const posts = (!this.blocks.peek() && (await this.source.readCopy?.())) || [];
+    const entries = await expectPosts(0)(posts);
+    if (this.blocks.peek() || entries.length === 0) return;
+    this.target = entries.some((e) => e.id === at?.id) ? at : undefined;
+    batch(() => {
+      this.blocks.value = cut(entries);
+      this.isCopy.value = true;
+    });
   }
 
   async loadOlder() {

@@ -6,6 +6,7 @@ import { t, tc } from '../core/i18n';
 import { homeChannel } from '../core/live';
 import { viewerID } from '../core/session';
 import type { Post } from '../core/types';
+import { withCopy } from '../offline/home-copy';
 import { Suggestions } from '../people/suggestions';
 import { isFederating } from '../store/community';
 import { Empty, Page, Tabs } from '../ui/page';
@@ -30,7 +31,11 @@ export function TimelineTabs() {
   );
 }
 
-const home = { key: 'home', isTimeline: true, read: (query: Query) => api.get('/v1/timelines/home', { ...query, concise: true }) };
+const home = withCopy({
+  key: 'home',
+  isTimeline: true,
+  read: (query: Query) => api.get('/v1/timelines/home', { ...query, concise: true }),
+});
 
 export function Home() {
   const nothing = (
