@@ -16,6 +16,7 @@ type Lists interface {
 	Update(ctx context.Context, who social.Identity, id string, patch social.ListPatch) (social.List, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
 	List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.List], error)
+	Containing(ctx context.Context, who social.Identity, ref string) ([]social.List, error)
 	Members(ctx context.Context, who social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error)
 	Add(ctx context.Context, who social.Identity, id, ref string) error
 	Remove(ctx context.Context, who social.Identity, id, ref string) error
@@ -57,7 +58,13 @@ func (a *api) listRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "list-lists", Method: http.MethodGet, Path: "/v1/lists", Tags: tags,
 		Summary: "List your lists, oldest first",
-	}, func(ctx context.Context, in *Paging) (*pageReply[social.List], error) {
+	}, func(ctx context.Context, in *struct {
+		Paging
+		Member string `query:"member" maxLength:"321" doc:"Only the lists that contain this account, all on one page: an ID, @name or @name@host."`
+	}) (*pageReply[social.List], error) {
+		if in.Member != "" {
+			return whole(a.Lists.Containing(ctx, viewer(ctx), in.Member))
+		}
 		return page(a.Lists.List(ctx, viewer(ctx), in.pageRequest()))
 	})
 	register(a, account, huma.Operation{

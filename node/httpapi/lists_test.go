@@ -28,6 +28,9 @@ func (f fakeLists) Delete(ctx context.Context, who social.Identity, id string) e
 func (f fakeLists) List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.List], error) {
 	return social.Page[social.List]{Items: []social.List{friendsList}, Next: "more"}, f.do(ctx, who, pageReq)
 }
+func (f fakeLists) Containing(ctx context.Context, who social.Identity, ref string) ([]social.List, error) {
+	return []social.List{friendsList}, f.recordRefs(ref).do(ctx, who, social.PageRequest{})
+}
 func (f fakeLists) Members(ctx context.Context, who social.Identity, id string, pageReq social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.recordRefs(id).do(ctx, who, pageReq)
 }

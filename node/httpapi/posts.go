@@ -58,8 +58,11 @@ func (a *api) postRoutes() {
 		UserInput
 		PostSpan
 		TagFilter
+		OnlyMedia bool `query:"only_media" doc:"Only the account's own posts that have images, video or audio."`
 	}) (*rawReply, error) {
-		return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), in.User, in.filter("", in.Tag), in.pageRequest()))
+		f := in.filter("", in.Tag)
+		f.WithMedia, f.NoReposts = in.OnlyMedia, in.OnlyMedia
+		return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), in.User, f, in.pageRequest()))
 	})
 }
 
