@@ -22,7 +22,7 @@ export const focusStyle = ({ focus }: Media) => focus && { objectPosition: `${50
 const blurSide = 12;
 
 /** Draws a BlurHash, which stands in for an image. */
-function Blur({ hash }: { hash: string }) {
+export function Blur({ hash }: { hash: string }) {
   const ref = useRef<HTMLCanvasElement>(null);
   useEffect(() => {
     if (!isBlurhashValid(hash).result) return;

@@ -5,7 +5,7 @@ import { api } from '../core/api';
 import { ignore } from '../core/http';
 import { refresh } from '../core/live';
 import { onViewerChange, viewerID } from '../core/session';
-import type { Relation, User } from '../core/types';
+import type { Relation, Schemas, User } from '../core/types';
 import { removePostsBy } from './posts';
 import { Registry } from './registry';
 
@@ -85,11 +85,23 @@ export function setFollowing(user: User, isOn: boolean) {
   );
 }
 
-async function bar(id: string, isOn: boolean, change: Partial<Relation>, what: 'mutes' | 'blocks') {
-  await changeRelation(id, change, () => api.set(`/v1/users/{user}/${what}/{other}`, { user: 'me', other: id }, isOn));
+async function bar(id: string, isOn: boolean, change: Partial<Relation>, request: () => Promise<unknown>) {
+  await changeRelation(id, change, request);
   if (isOn) removePostsBy(id);
   void refresh();
 }
 
-export const setMuting = (id: string, isOn: boolean) => bar(id, isOn, { muting: isOn }, 'mutes');
-export const setBlocking = (id: string, isOn: boolean) => bar(id, isOn, { blocking: isOn }, 'blocks');
+/** Muting again replaces the options. */
+export function setMuting(other: string, isOn: boolean, options: Schemas['MuteOptions'] = {}) {
+  return bar(other, isOn, { muting: isOn, mute: options }, () =>
+    isOn
+      ? api.put('/v1/users/{user}/mutes/{other}/options', { user: 'me', other, body: options })
+      : api.delete('/v1/users/{user}/mutes/{other}', { user: 'me', other }),
+  );
+}
+
+/** A block also ends follows and friendship. */
+export function setBlocking(other: string, isOn: boolean) {
+  const ended = isOn && { following: false, followed_by: false, friends: false };
+  return bar(other, isOn, { ...ended, blocking: isOn }, () => api.set('/v1/users/{user}/blocks/{other}', { user: 'me', other }, isOn));
+}

@@ -39,6 +39,7 @@ const drawings = {
   plus: 'M12 5v14M5 12h14',
   next: 'M9 5l7 7-7 7',
   up: 'M12 20V5M6 11l6-6 6 6',
+  copy: 'M9 9h11v11H9zM15 5.5V4H4v11h1.5',
   link: 'M10 14a4 4 0 0 0 5.7 0l3.3-3.3A4 4 0 0 0 13.3 5L12 6.3M14 10a4 4 0 0 0-5.7 0L5 13.3A4 4 0 0 0 10.7 19l1.3-1.3',
   external: 'M13 4h7v7M20 4l-9 9M17 14v6H4V7h6',
   trash: 'M4.5 7h15M9 7V4h6v3M6.5 7l1 13h9l1-13M10 11v5.5M14 11v5.5',
