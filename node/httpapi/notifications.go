@@ -13,7 +13,6 @@ import (
 // Notifications manages notifications and channels.
 type Notifications interface {
 	NotificationPolicies
-	List(ctx context.Context, who social.Identity, grouped bool, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error)
 	Unread(ctx context.Context, who social.Identity) (int, error)
 	Read(ctx context.Context, who social.Identity, upTo string) error
 	Dismiss(ctx context.Context, who social.Identity, id string) error
@@ -157,9 +156,17 @@ type (
 
 func (a *api) notifications(ctx context.Context, in *struct {
 	Paging
-	Grouped bool `query:"grouped" default:"true" doc:"Whether similar notifications are combined into one item."`
+	Grouped bool                   `query:"grouped" default:"true" doc:"Whether similar notifications are combined into one item."`
+	Kinds   []notificationKindEnum `query:"kinds" maxItems:"100" doc:"Only these kinds, comma-separated. sign_up, report and warning are listed only if they are named here."`
 }) (*rawReply, error) {
-	p, err := a.Notifications.List(ctx, viewer(ctx), in.Grouped, in.pageRequest())
+	var q social.NotificationQuery
+	if in.Grouped {
+		q.Grouped = social.NotificationKinds()
+	}
+	for _, kind := range in.Kinds {
+		q.Kinds = append(q.Kinds, social.NotificationKind(kind))
+	}
+	p, err := a.Notifications.Find(ctx, viewer(ctx), q, in.pageRequest())
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,16 +14,19 @@ import (
 
 type fakeNotifications struct{ *fakeBackend }
 
-func (f fakeNotifications) List(ctx context.Context, who social.Identity, grouped bool, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error) {
+func (f fakeNotifications) Find(ctx context.Context, who social.Identity, q social.NotificationQuery, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error) {
 	n := social.Notification[*social.Post]{
 		ID: postID, Kind: social.NotifyLike, Actors: []social.User{alice}, Count: 1, Post: &hello, CreatedAt: madeAt,
 	}
-	if grouped {
+	if q.Grouped != nil {
 		n.Count, n.GroupKey = 4, "like:"+postID
 	}
 	p := social.NotificationPage[*social.Post]{Unread: 3}
 	p.Next = "more"
 	p.Items = []social.Notification[*social.Post]{n, {ID: postID, Kind: social.NotifyFollow, Actors: []social.User{alice}, Count: 1}}
+	if q.Kinds != nil {
+		p.Items = slices.DeleteFunc(p.Items, func(n social.Notification[*social.Post]) bool { return !slices.Contains(q.Kinds, n.Kind) })
+	}
 	return p, f.do(ctx, who, pageReq)
 }
 func (f fakeNotifications) Unread(ctx context.Context, who social.Identity) (int, error) {
@@ -55,9 +59,6 @@ func (f fakeNotifications) Policy(ctx context.Context, who social.Identity) (soc
 func (f fakeNotifications) SetPolicy(ctx context.Context, who social.Identity, change social.NotificationPolicy) (social.NotificationPolicy, error) {
 	return change, f.write(ctx, who)
 }
-func (f fakeNotifications) Find(ctx context.Context, who social.Identity, _ social.NotificationQuery, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error) {
-	return f.List(ctx, who, false, pageReq)
-}
 func (f fakeNotifications) Requests(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.NotificationRequest], error) {
 	request := social.NotificationRequest{ID: postID, From: alice, Count: 1, LastPost: &hello, CreatedAt: madeAt, UpdatedAt: madeAt}
 	return social.Page[social.NotificationRequest]{Items: []social.NotificationRequest{request}, Next: "more"}, f.do(ctx, who, pageReq)
@@ -89,6 +90,23 @@ func TestNotificationsIncludePostAndAreGroupedByDefault(t *testing.T) {
 			page.Items[0].Post == nil || page.Items[0].Post.Text != hello.Text || page.Items[1].Post != nil {
 			t.Errorf("%s: %s", query, rec.Body)
 		}
+	}
+}
+
+func TestNotificationsCanBeLimitedToKinds(t *testing.T) {
+	t.Parallel()
+	a, _ := newAPI(t, nil)
+	for kinds, want := range map[string]int{"": 2, "follow": 1, "like,follow": 2, "mention,reply": 0} {
+		var page client.NotificationPage
+		rec := send(a, "GET", "/v1/notifications?kinds="+kinds, "", "Authorization", "Bearer "+aliceToken)
+		if err := json.Unmarshal(rec.Body.Bytes(), &page); err != nil || rec.Code != http.StatusOK || len(page.Items) != want {
+			t.Errorf("%q: %v: %s", kinds, err, rec.Body)
+		}
+	}
+	var problem client.Problem
+	rec := send(a, "GET", "/v1/notifications?kinds=like,poke", "", "Authorization", "Bearer "+aliceToken)
+	if err := json.Unmarshal(rec.Body.Bytes(), &problem); err != nil || rec.Code/100 != 4 || !strings.HasPrefix(problem.Field, "kinds") {
+		t.Errorf("an unknown kind: %v: %s", err, rec.Body)
 	}
 }
 
