@@ -159,6 +159,7 @@ export const routes: Route[] = [
       () => import('../notifications/notifications'),
       (m) => m.Notifications,
     ),
+    'notifications',
   ),
   route(
     'members',
