@@ -4,6 +4,7 @@ import { basename, dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 import { catalogs } from './catalogs';
+import { emoji, emojiLanguageOf } from './emoji';
 import { serviceWorker } from './worker';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -11,15 +12,18 @@ const outDir = process.argv[2] ?? `${root}../bundle`;
 
 // Files with a hash in their name are in a directory of their own, which browsers cache for ever.
 const hashed = 'hashed/[name]-[hash].js';
-const chunkFileNames = ({ facadeModuleId: file }: { facadeModuleId?: string | null }) =>
-  file?.endsWith('.po') ? `hashed/locale-${basename(dirname(file))}-[hash].js` : hashed;
+function chunkFileNames({ facadeModuleId: file }: { facadeModuleId?: string | null }) {
+  if (file?.endsWith('.po')) return `hashed/locale-${basename(dirname(file))}-[hash].js`;
+  const language = file && emojiLanguageOf(file);
+  return language ? `hashed/emoji-data-${language}-[hash].js` : hashed;
+}
 
 await build({
   root,
   base: '/console/',
   configFile: false,
   logLevel: 'warn',
-  plugins: [serviceWorker(root, outDir), catalogs],
+  plugins: [serviceWorker(root, outDir), catalogs, emoji],
   worker: { format: 'es', rolldownOptions: { output: { entryFileNames: hashed } } },
   build: {
     outDir,

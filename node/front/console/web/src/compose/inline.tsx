@@ -1,9 +1,33 @@
-// PLACEHOLDER: replace this file. Keep its exports' names and props.
-import type { Post } from '../core/types';
+// The composers that are a part of a view.
 
-/** The composer above a timeline. */
-export const InlineComposer = (_: { start?: string }) => null;
+import { useEffect, useState } from 'preact/hooks';
+import type { Post } from '../core/types';
+import { Composer } from './composer';
+import type { Task } from './draft';
+import { postTask, replyTask } from './open';
+import { Unfinished } from './unfinished';
+
+/** The composer above a timeline. Phones have a button instead. */
+export const InlineComposer = ({ start }: { start?: string }) => (
+  <div class="inline-composer wide-only">
+    <Unfinished />
+    <Composer key={start} id="post" task={postTask(start)} startsCompact />
+  </div>
+);
+
 /** A composer for a reply, in place, as under a notification. */
-export const InlineReply = (_: { post: Post; onDone: () => void }) => null;
+export function InlineReply({ post, onDone }: { post: Post; onDone: () => void }) {
+  const [task, setTask] = useState<Task>();
+  useEffect(() => void replyTask(post).then(setTask), [post.id]);
+  if (!task) return null;
+  return (
+    <div class="inline-reply">
+      <Composer key={task.name} id={`reply-${post.id}`} task={task} takesFocus onSent={onDone} onDiscarded={onDone} />
+    </div>
+  );
+}
+
 /** The composer below a conversation. last is its newest message. */
-export const ChatComposer = (_: { conversation: string; last: Post }) => null;
+export const ChatComposer = ({ conversation, last }: { conversation: string; last: Post }) => (
+  <Composer key={conversation} id="message" task={{ name: `message ${conversation}`, replyTo: last, isChat: true }} />
+);

@@ -10,6 +10,9 @@ export const draft = <T extends object>(name: string, storage = sessionStorage) 
   set: (value: Partial<T> = {}) => save(storage, prefix + name, Object.keys(value).length > 0 ? JSON.stringify(value) : undefined),
 });
 
+/** Returns the names of the drafts in localStorage. */
+export const draftNames = () => Object.keys(localStorage).flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length) : []));
+
 export function clearDrafts(storages = [localStorage, sessionStorage]) {
   for (const storage of storages) {
     for (const name of Object.keys(storage)) if (name.startsWith(prefix)) storage.removeItem(name);

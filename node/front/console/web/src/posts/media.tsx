@@ -17,7 +17,7 @@ export const isPicture = (m: Media) => m.type.startsWith('image/');
 const isLoop = (m: Media) => m.type.startsWith('video/') && m.silent && (m.duration ?? 0) <= 60;
 
 /** The style that keeps an image's focal point in view when it is cropped. */
-export const focusStyle = ({ focus }: Media) => focus && { objectPosition: `${50 + 50 * focus.x}% ${50 - 50 * focus.y}%` };
+export const focusStyle = ({ focus }: Pick<Media, 'focus'>) => focus && { objectPosition: `${50 + 50 * focus.x}% ${50 - 50 * focus.y}%` };
 
 const blurSide = 12;
 

@@ -1,3 +1,4 @@
+import { postLanguages } from '../compose/languages';
 import { api } from '../core/api';
 import { t } from '../core/i18n';
 import { useLoad } from '../core/load';
@@ -5,7 +6,6 @@ import { audienceNames } from '../posts/summary';
 import { setPostingDefaults } from '../store/posting';
 import { Check, Editor, Select, type Values } from '../ui/form';
 import { Await } from '../ui/page';
-import { postLanguages } from './languages';
 import { Group } from './parts';
 
 const visibilities = ['public', 'unlisted', 'followers', 'direct'] as const;

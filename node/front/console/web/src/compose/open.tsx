@@ -1,0 +1,40 @@
+// Each of these opens the composer in a dialog.
+
+import { t } from '../core/i18n';
+import { segment } from '../core/links';
+import { navigate } from '../core/router';
+import type { Post } from '../core/types';
+import { nameOf, userOf } from '../store/users';
+import { mentionsFor } from './audience';
+import { openComposer } from './dialog';
+import type { Task } from './draft';
+import { Unfinished } from './unfinished';
+
+/** The composers above timelines and the dialog share the draft of a new post. */
+export const postTask = (start = ''): Task => ({ name: start || 'post', start });
+
+export const replyTask = async (post: Post): Promise<Task> => ({ name: `reply ${post.id}`, replyTo: post, start: await mentionsFor(post) });
+
+export async function writePost(start = '') {
+  openComposer(t('New post'), { id: 'new', task: postTask(start) }, (close) => <Unfinished onLeave={close} />);
+}
+
+/** Writes a direct message, and then shows its conversation. */
+export async function writeMessage(...to: string[]) {
+  const onSent = (post?: Post) => post && navigate(`/messages/post/${segment(post.id)}`);
+  openComposer(t('New message'), { id: 'new', task: { name: `new to ${to}`, to }, onSent });
+}
+
+export async function replyTo(post: Post) {
+  openComposer(t('Reply to {name}', { name: nameOf(userOf(post.author)) }), { id: 'reply', task: await replyTask(post) });
+}
+
+export async function quotePost(post: Post) {
+  openComposer(t('Quote post'), { id: 'quote', task: { name: `quote ${post.id}`, quote: post } });
+}
+
+export async function editPost(post: Post) {
+  openComposer(t('Edit post'), { id: 'save', task: { name: `edit ${post.id}`, edit: post } });
+}
+
+export const redraftPost = async (post: Post) => (await import('./redraft')).redraft(post);

@@ -1,0 +1,127 @@
+// Publishing a draft, or saving an edit.
+
+import { api } from '../core/api';
+import { ignore } from '../core/http';
+import { dateTime, t } from '../core/i18n';
+import type { Post, Schemas } from '../core/types';
+import { type Outgoing, publish } from '../offline/outbox';
+import { isPost } from '../offline/steps';
+import { applyEdit, changePost, heldPost, reloadPost } from '../store/posts';
+import { say } from '../ui/toast';
+import { readersOf } from './audience';
+import type { Part } from './draft';
+import { isSaved, saveAttachment } from './uploads';
+import type { Writing } from './writing';
+
+const unreachable = () => new Error(t('Cannot reach the server. Check your connection and try again.'));
+
+/** Splits attachments into those that the server has, and files for the outbox to upload, and keeps their order. */
+function mediaOf(writing: Writing, { attachments }: Part) {
+  const media: string[] = [];
+  const files: NonNullable<Outgoing['files']> = [];
+  for (const attachment of attachments) {
+    const { id, description, focus } = attachment;
+    const blob = writing.files.get(id)?.file;
+    if (attachment.media && isSaved(attachment) && !(blob && files.length > 0)) media.push(attachment.media.id);
+    else if (blob) files.push({ blob, description, focus });
+    else throw unreachable();
+  }
+  return { media, files };
+}
+
+function contentOf(writing: Writing, part: Part) {
+  const { text, warning = '', poll } = part;
+  const { time } = writing.draft;
+  const endsIn = (minutes: number) => new Date((time ? Date.parse(time) : Date.now()) + minutes * 60_000).toISOString();
+  return {
+    text: text || undefined,
+    content_warning: warning.trim(),
+    sensitive: writing.isSensitive(part),
+    language: writing.language,
+    poll: poll && {
+      options: poll.options.map((option) => option.trim()),
+      multiple: poll.multiple,
+      hide_totals: poll.hideTotals || undefined,
+      ends_at: (poll.minutes === 0 && writing.task.edit?.poll?.ends_at) || endsIn(poll.minutes),
+    },
+  };
+}
+
+/** Only a followers-only post takes recipients from its text. */
+function audienceOf({ task, draft, visibility }: Writing): Schemas['NewPost'] {
+  if (visibility === 'direct') return { visibility, to: task.isChat && task.replyTo ? readersOf(task.replyTo) : draft.to };
+  if (visibility === 'followers') return { visibility, to: draft.also.length > 0 ? draft.also : undefined, to_mentions: true };
+  return { visibility, quote_policy: draft.quotePolicy };
+}
+
+async function saveEdit(writing: Writing, { id, poll }: Post) {
+  const [part] = writing.draft.parts;
+  const { media, files } = mediaOf(writing, part);
+  if (files.length > 0) throw unreachable();
+  const edited = await api.patch('/v1/posts/{id}', { id, body: { ...contentOf(writing, part), media, remove_poll: poll && !part.poll } });
+  applyEdit(edited);
+  if (edited.poll) reloadPost(id).catch(ignore); // for the member's vote, which may be gone; a refresh brings it otherwise
+  writing.discard();
+  say(t('Changes saved'));
+  return edited;
+}
+
+/** Returns a function that counts one more reply to a post, unless the stream has done so by then. */
+function replyCounter(id: string) {
+  const before = heldPost(id)?.post.peek()?.counts?.replies ?? 0;
+  return () =>
+    changePost(id, ({ counts }) => ({ counts: { likes: 0, reposts: 0, ...counts, replies: Math.max(counts?.replies ?? 0, before + 1) } }));
+}
+
+function successText({ task, draft, visibility }: Writing) {
+  if (draft.time) return t('Scheduled for {time}', { time: dateTime(draft.time) });
+  if (task.isChat) return undefined;
+  if (visibility === 'direct') return t('Message sent');
+  if (draft.parts.length > 1) return t('Thread posted');
+  return task.replyTo ? t('Reply posted') : t('Posted');
+}
+
+async function publishDraft(writing: Writing) {
+  const parts = writing.seal();
+  const { time, after } = writing.draft;
+  const { replyTo, quote } = writing.task;
+  const success = successText(writing);
+  const countReply = replyTo && !after ? replyCounter(replyTo.id) : undefined;
+  const thread = parts.map((part, i): Outgoing => {
+    const { media, files } = mediaOf(writing, part);
+    const body = {
+      ...contentOf(writing, part),
+      ...audienceOf(writing),
+      ...(i === 0 && (after ? { reply_to: after } : { reply_to: replyTo?.id, quote: quote?.id })),
+      media,
+      local_only: writing.isLocal || undefined,
+      publish_at: time ? new Date(time).toISOString() : undefined,
+    };
+    return { key: part.key, body, files };
+  });
+
+  const posts: Post[] = [];
+  let isHeld = false;
+  const outcome = await publish(thread, (accepted) => {
+    if (!isPost(accepted)) isHeld = !time;
+    else if (posts.push(accepted) === 1) countReply?.();
+    const part = parts.shift();
+    if (part) writing.takeOut(part, parts.length > 0 ? (posts.at(-1)?.id ?? after) : undefined);
+  }).catch((error) => {
+    throw isHeld
+      ? new Error(t('A post of this thread will be published when a moderator approves it. The rest has not been sent.'))
+      : error;
+  });
+  for (const part of parts) writing.takeOut(part); // the outbox has them
+
+  if (outcome === 'queued') say(t('Your post will be sent when the connection is back'));
+  else if (isHeld) say(t('Your post will be published when a moderator approves it'));
+  else if (success) say(success);
+  return posts[0];
+}
+
+/** Resolves to the first post, if there is one yet. What the server refuses stays in the draft. */
+export async function send(writing: Writing) {
+  await Promise.all(writing.attachments.map(({ id }) => saveAttachment(writing, id)));
+  return writing.task.edit ? saveEdit(writing, writing.task.edit) : publishDraft(writing);
+}
