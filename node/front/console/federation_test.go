@@ -101,7 +101,9 @@ func (a remoteAccount) gets(text string) *activitypub.Object {
 func turnOnFederation(p *tab) {
 	p.shows("h1", "Public")
 	p.lacks(".tabs", "Federated")
-	p.until(`document.querySelector('[title="Local only"]').hidden`)
+	p.fill("#post-text", "A draft") // it opens the composer
+	p.until(`Boolean(document.querySelector('#post-visibility')) && !document.querySelector('[title="Local only"]')`)
+	p.fill("#post-text", "")
 	p.shows("#nav", "Moderation")
 	p.goTo("/moderation/federation")
 	p.fill("#federation select", "open")
@@ -121,7 +123,8 @@ func turnOnFederation(p *tab) {
 	p.click("#domain [type=submit]")
 	p.shows("dialog", "This affects no follows or posts")
 	p.click("dialog [type=submit]")
-	p.shows(".item", "Suspended spam."+farHost+"Sends spam")
+	p.shows(".item", "spam."+farHost+"Sends spam")
+	p.shows(".item .pill", "Suspended")
 	p.checkLayout("moderation-federation")
 	p.press("Remove")
 	p.shows(".foot", "No rules")
@@ -191,7 +194,7 @@ func readRemotePosts(p *tab, bo remoteAccount) {
 	bo.gets("White")
 	p.until(`document.querySelectorAll('.poll :disabled').length === 3 && !document.querySelector('[data-act=cast]')`)
 	p.click(".post .when")
-	p.visible(fmt.Sprintf(`.post.focus .note [href=%q]`, poll["id"]))
+	p.visible(fmt.Sprintf(`.post.focus .details [href=%q]`, poll["id"]))
 	p.screenshot("remote-post", 360, 800)
 	p.until(`document.querySelector('.media video').preload === 'none'`)
 }
@@ -216,7 +219,7 @@ func writeToAddresses(p *tab, ada *account, bo remoteAccount) {
 	ada.finds("users", "bo")
 	p.fill("#post-text", "Hello @bo@soc")
 	p.visible(".offers li")
-	p.run(`document.querySelector('.offers li').dispatchEvent(new Event('pointerdown'))`)
+	p.click(".offers li")
 	p.has("#post-text", "Hello @"+bo.Address+" ")
 	p.click(".composer .main")
 	bo.gets("Hello")
@@ -236,13 +239,13 @@ func writeToAddresses(p *tab, ada *account, bo remoteAccount) {
 	p.screenshot("to-address", 360, 800)
 	p.click("dialog [type=submit]")
 	bo.gets("In private")
-	p.shows(".chat h1", "@stranger@"+farHost)
+	p.shows("h1 .chat-title", "@stranger@"+farHost)
 	p.checkNothingClipped("conversation with an address")
 }
 
 func moveIn(p *tab, bo remoteAccount) {
 	old, friend := remoteAccount{bo.NewAccount("ada"), p.t}, remoteAccount{bo.NewAccount("friend"), p.t}
-	p.goTo("/settings")
+	p.goTo("/settings/import")
 	p.visible("#import")
 	p.choose("#archive", "Account address,Show boosts\n"+friend.Address+",true\nnobody@"+farHost+",true\n")
 	p.click("#import [type=submit]")
@@ -251,9 +254,9 @@ func moveIn(p *tab, bo remoteAccount) {
 	p.checkNothingClipped("result of an import")
 	friend.gets(friend.URI)
 
-	p.click(`[href="#/settings/move"]`)
+	p.click(`[href="/settings/move"]`)
 	p.send("#alias", "aliases", "@"+old.Address)
-	p.shows("li.setting", old.URI)
+	p.shows("li.settings-row", old.URI)
 	p.checkLayout("move")
 	p.press("Move followers")
 	p.fill("dialog [name=to]", "@"+friend.Address)
@@ -266,7 +269,8 @@ func moveIn(p *tab, bo remoteAccount) {
 func reportAndBlock(p *tab, bo remoteAccount) {
 	p.goTo("/user/@" + bo.Address)
 	p.shows(".profile", "@"+bo.Address)
-	p.press("Report")
+	p.click(".profile .menu > button")
+	p.click(".profile [data-act=report]")
 	p.fill("dialog [name=reason]", "spam")
 	p.fill("dialog [name=comment]", "Look at this")
 	p.click("dialog [name=forward]")
@@ -276,7 +280,7 @@ func reportAndBlock(p *tab, bo remoteAccount) {
 
 	p.goTo("/settings/domains")
 	p.send("#block-domain", "domain", "Loud."+farHost)
-	p.shows("li.item", "loud."+farHost)
+	p.shows("#blocked-domains li", "loud."+farHost)
 	p.checkNothingClipped("blocked domains")
 	p.press("Unblock")
 	p.shows("main", "You have not blocked any domain")

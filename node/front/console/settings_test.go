@@ -155,12 +155,13 @@ func timelineFilters(t *testing.T, s *fixture) {
 	newest := writer.post("the finale was good #curated")
 	p.goTo("/home")
 	p.refreshed(`document.querySelector('.post .cover')?.textContent.includes('Filtered: Spoilers') && !document.querySelector('main').textContent.includes('was good')`)
-	p.shows(".post[data-read]", "seen on the phone")
+	p.shows(".post.last-read", "seen on the phone")
 	p.click(".post .cover")
 	p.shows(".post .text", "was good")
 	p.pick("Mute thread")
 	p.click(".post .menu > button")
 	p.shows(".post .menu", "Unmute thread")
+	p.run(`scrollTo(0, 0)`)
 	p.until(fmt.Sprintf(`(fetch('/v1/markers', { headers: { Authorization: 'Bearer %s' } }).then(r => r.json()).then(m => { window.marked = m.home.last_read_id }), window.marked === %q)`, reader.token, newest))
 
 	p.send(".composer", "text", "nur für euch", "visibility", "unlisted", "language", "de")
@@ -188,7 +189,7 @@ func settingsSections(t *testing.T, s *fixture) {
 	p.click("main [aria-label=Back]")
 	p.shows("h1", "Settings")
 
-	for _, section := range [][2]string{{"posting", "#posting"}, {"account", "#email"}, {"blocks", "a.setting"}, {"delete", "#confirm"}} {
+	for _, section := range [][2]string{{"posting", "#posting"}, {"account", "#email"}, {"blocks", "a.settings-row"}, {"delete", "#confirm"}} {
 		p.goTo("/settings/" + section[0])
 		p.visible(section[1])
 		p.checkNothingClipped(section[0])

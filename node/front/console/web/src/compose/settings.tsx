@@ -2,7 +2,7 @@
 
 import { useMemo } from 'preact/hooks';
 import { plural, t } from '../core/i18n';
-import { audienceNames } from '../posts/summary';
+import { audienceNames, quotePolicyNames } from '../posts/summary';
 import { isFederating } from '../store/community';
 import { postingDefaults } from '../store/posting';
 import { IconButton } from '../ui/button';
@@ -71,7 +71,7 @@ function Language({ id, writing }: Props) {
 }
 
 function Quoting({ id, writing }: Props) {
-  const names = { public: t('Anyone'), followers: t('Your followers'), nobody: t('Only you') };
+  const names = quotePolicyNames();
   const policy = writing.draft.quotePolicy ?? postingDefaults.value.quote_policy ?? 'public';
   return (
     <Dropdown<QuotePolicy>

@@ -62,7 +62,7 @@ function RelationPills({ r }: { r: Relation }) {
       />
       {r.blocking && <span class="pill failing">{t('Blocked')}</span>}
       {r.domain_blocking && (
-        <a class="pill failing" href="/settings/domains">
+        <a class="pill failing" href="/settings/blocks">
           {t('Domain blocked')}
         </a>
       )}

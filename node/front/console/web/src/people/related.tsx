@@ -137,7 +137,7 @@ function Barred({ what, title, nothing, controls }: BarredProps) {
     ['/blocked', t('Blocked accounts')],
   ];
   return (
-    <Page title={title} back="/settings" tabs={<Tabs label={t('People')} links={links} />}>
+    <Page title={title} back="/settings/blocks" tabs={<Tabs label={t('People')} links={links} />}>
       <AccountList pages={pages} nothing={nothing} controls={controls} />
     </Page>
   );

@@ -10,6 +10,8 @@ export const audienceNames = (): Record<Visibility, string> => ({
   direct: t('Direct message'),
 });
 
+export const quotePolicyNames = () => ({ public: t('Anyone'), followers: t('Your followers'), nobody: t('Only you') });
+
 export const isShareable = (post: Post) => post.visibility === 'public' || post.visibility === 'unlisted';
 
 export const mediaKind = (m: Media) =>

@@ -1,10 +1,10 @@
 // What an import has brought, and what it has skipped.
 
 import { urlOf } from '../core/api';
+import { download } from '../core/download';
 import { fill, list, number, plural, t } from '../core/i18n';
 import type { Schemas } from '../core/types';
 import { Button } from '../ui/button';
-import { download } from './download';
 import { listNames } from './importing';
 
 type Imported = Schemas['Imported'];

@@ -47,7 +47,7 @@ const isOffered = (kind: Kind) => isStaff.value || (kind !== 'sign_up' && kind !
 function Senders({ kind, label, stored = 'all' }: { kind: Kind; label: string; stored?: string }) {
   const [chosen, change] = useSetting(stored, (value) => api.patch('/v1/notifications/preferences', { body: { [kind]: value } }));
   return (
-    <div class="setting wrapping">
+    <div class="settings-row wrapping">
       <label class="grow" for={`about-${kind}`}>
         {label}
       </label>

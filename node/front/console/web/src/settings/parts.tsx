@@ -39,7 +39,7 @@ export const Row = ({
   detail?: ComponentChildren;
   children?: ComponentChildren;
 }) => (
-  <li class="setting">
+  <li class="settings-row">
     <div class="grow">
       {title}
       {detail && <div class="dim">{detail}</div>}
@@ -49,7 +49,7 @@ export const Row = ({
 );
 
 export const LinkRow = ({ href, icon, label, help }: { href: string; icon: IconName; label: string; help?: string }) => (
-  <a class="setting" href={href}>
+  <a class="settings-row" href={href}>
     <Icon name={icon} />
     <span class="grow">
       {label}
@@ -69,12 +69,18 @@ interface SwitchProps {
 
 /** A setting that applies at once. */
 export const Switch = ({ id, label, help, isOn, onChange }: SwitchProps) => (
-  <label class="setting">
+  <label class="settings-row">
     <span class="grow">
       {label}
       {help && <small class="line">{help}</small>}
     </span>
-    <input id={id} type="checkbox" class="switch" checked={isOn} onChange={({ currentTarget }) => onChange(currentTarget.checked)} />
+    <input
+      id={id}
+      type="checkbox"
+      class="settings-switch"
+      checked={isOn}
+      onChange={({ currentTarget }) => onChange(currentTarget.checked)}
+    />
   </label>
 );
 

@@ -2,7 +2,7 @@ import { postLanguages } from '../compose/languages';
 import { api } from '../core/api';
 import { t } from '../core/i18n';
 import { useLoad } from '../core/load';
-import { audienceNames } from '../posts/summary';
+import { audienceNames, quotePolicyNames } from '../posts/summary';
 import { setPostingDefaults } from '../store/posting';
 import { Check, Editor, Select, type Values } from '../ui/form';
 import { Await } from '../ui/page';
@@ -36,12 +36,7 @@ export function Posting() {
               options={{ '': t('Not set'), ...postLanguages(language) }}
               defaultValue={language}
             />
-            <Select
-              name="quote_policy"
-              label={t('Who may quote your posts')}
-              options={{ public: t('Anyone'), followers: t('Your followers'), nobody: t('Only you') }}
-              defaultValue={quote_policy}
-            />
+            <Select name="quote_policy" label={t('Who may quote your posts')} options={quotePolicyNames()} defaultValue={quote_policy} />
             <Check name="sensitive" label={t('Mark media as sensitive')} defaultChecked={sensitive} />
           </Editor>
         )}

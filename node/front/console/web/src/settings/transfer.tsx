@@ -1,7 +1,7 @@
 import { urlOf } from '../core/api';
+import { download } from '../core/download';
 import { t } from '../core/i18n';
 import { Form, Select, Submit, type Values } from '../ui/form';
-import { download } from './download';
 import { ImportForm } from './import';
 import { listNames } from './importing';
 import { Group } from './parts';

@@ -1,4 +1,4 @@
-import { send } from '../core/http';
+import { send } from './http';
 
 /** Saves a file of the API. A link could not send the token. */
 export async function download(url: string, name: string) {
