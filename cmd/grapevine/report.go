@@ -14,7 +14,7 @@ import (
 // reportVerbs process the moderation queue.
 type reportVerbs struct {
 	List    reportsVerb `cmd:"" default:"withargs" help:"List reports, appeals, held posts and pending sign-ups, newest first."`
-	Resolve resolveVerb `cmd:"" help:"Resolve a report with an action."`
+	Resolve resolveVerb `cmd:"" help:"Resolve reports with an action, or assign them."`
 	Post    postVerb    `cmd:"" help:"Act on a post, whether or not it was reported."`
 	Log     logVerb     `cmd:"" help:"List the audit log, newest first."`
 }
@@ -39,6 +39,11 @@ func newest[T any](c *console, limit int, list func(context.Context, social.Page
 	return all, nil
 }
 
+// ungathered adapts a page of one partition to newest.
+func ungathered[T any](page social.Page[T], err error) (client.Gathered[T], error) {
+	return client.Gathered[T]{Page: page}, err
+}
+
 // excerpt returns the start of a user's text, on one line and without terminal control characters.
 func excerpt(s string) string { return oneLine(s, 60) }
 
@@ -54,6 +59,7 @@ func oneLine(s string, most int) string {
 type reportsVerb struct {
 	staff `embed:""`
 	State string `default:"open" enum:"open,resolved" help:"List those in this state: ${enum}. (${default})"`
+	User  string `placeholder:"ACCOUNT" help:"List only those about this account."`
 	Limit int    `default:"100" help:"Maximum number of reports to list. (${default})"`
 }
 
@@ -67,6 +73,9 @@ func (reportsVerb) Help() string {
 func (v *reportsVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
 		all, err := newest(c, v.Limit, func(ctx context.Context, pageReq social.PageRequest) (client.Gathered[social.Report], error) {
+			if v.User != "" {
+				return ungathered(as.ReportsAbout(ctx, accountRef(v.User), v.State, pageReq))
+			}
 			return as.Reports(ctx, v.State, pageReq)
 		})
 		if err != nil {
@@ -98,20 +107,52 @@ func reasonOf(r social.Report) string {
 
 type resolveVerb struct {
 	staff       `embed:""`
-	ID          string     `arg:"" help:"The id of the report, from grapevine report."`
+	ID          string     `arg:"" help:"The id of the report, from grapevine report, or up to 100 with commas between them."`
 	Action      social.Act `arg:"" enum:"dismiss,approve,warn,remove,mark_sensitive,silence,suspend,restore,delete,assign,unassign,reopen" help:"One of ${enum}."`
+	Assignee    string     `placeholder:"ACCOUNT" help:"With assign: the moderator who takes the report on. By default, you."`
 	actionFlags `embed:""`
 }
 
 // Help implements kong.HelpProvider.
 func (resolveVerb) Help() string {
 	return `remove and mark_sensitive apply to the reported post; silence, suspend, restore and delete to the account.
+silence and suspend also resolve all other users' reports about the account, and remove those about the post.
 
   grapevine report resolve 01JCQ0M3E7ZK6V8B2N5Y4T9XWD remove --reason "spam" --secret-file secret`
 }
 
 func (v *resolveVerb) Run(c *console) error {
-	return v.moderate(c, v.destructive, social.NewAction{Action: v.Action, Report: v.ID, Reason: v.Reason})
+	n := social.NewAction{Action: v.Action, Report: v.ID, Reason: v.Reason}
+	if v.Assignee != "" {
+		n.Assignee = accountRef(v.Assignee)
+	}
+	if !strings.Contains(v.ID, ",") {
+		return v.moderate(c, v.destructive, n)
+	}
+	return v.confirmed(c, v.destructive, n, func(as *client.Client) error {
+		out, err := as.ModerateReports(c.ctx, social.NewBulkAction{Action: n.Action, Reports: strings.Split(v.ID, ","), Reason: n.Reason, Assignee: n.Assignee})
+		if err != nil {
+			return err
+		}
+		return showResults(c, out.Results)
+	})
+}
+
+// showResults prints what was done with each report, and fails if nothing was done with one.
+func showResults(c *console, all []client.ReportResult) error {
+	t, failed := head("report", "result"), 0
+	for _, r := range all {
+		if r.Problem != nil {
+			failed++
+			t.add(excerpt(r.Report), "failed: "+oneLine(strings.TrimSpace(r.Problem.Field+" "+r.Problem.Detail), maxWorded))
+		} else {
+			t.add(r.Report, oneLine(r.Action.Summary, maxWorded))
+		}
+	}
+	if err := c.show(all, t); err != nil || failed == 0 {
+		return err
+	}
+	return &hinted{fmt.Errorf("it failed for %d of %d reports", failed, len(all)), "see which are still open with `grapevine report`"}
 }
 
 type postVerb struct {
@@ -157,14 +198,18 @@ func (v *logVerb) Run(c *console) error {
 func logRows(all ...social.Action) *rows {
 	t := head("when", "by", "action", "post", "details")
 	for _, a := range all {
-		by := a.Moderator
-		if a.ModeratorName != "" {
-			by = "@" + a.ModeratorName
-		}
 		if a.Summary == "" {
 			a.Summary, a.Details = string(a.Action)+" "+a.Username, a.Reason
 		}
-		t.add(minute(a.CreatedAt), by, oneLine(a.Summary, maxWorded), orDash(a.Post), oneLine(a.Details, maxWorded))
+		t.add(minute(a.CreatedAt), moderatorName(a.Moderator, a.ModeratorName), oneLine(a.Summary, maxWorded), orDash(a.Post), oneLine(a.Details, maxWorded))
 	}
 	return t
+}
+
+// moderatorName returns a moderator's @name or, for the operator, who has none, the id.
+func moderatorName(id, name string) string {
+	if name == "" {
+		return id
+	}
+	return "@" + name
 }

@@ -43,23 +43,30 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 	return &hinted{err, "check the names and ids: `grapevine --help` shows the commands that list them"}
 }
 
-// moderate performs an action. It asks for confirmation if the action deletes something or logs
-// someone out.
+// moderate performs an action, and prints its entry of the audit log.
 func (s staff) moderate(c *console, d destructive, n social.NewAction) error {
+	return s.confirmed(c, d, n, func(as *client.Client) error {
+		a, err := as.Moderate(c.ctx, n)
+		if err != nil {
+			return err
+		}
+		return c.show(a, logRows(a))
+	})
+}
+
+// confirmed is do for an action. It asks for confirmation if the action deletes something or logs someone out.
+func (s staff) confirmed(c *console, d destructive, n social.NewAction, act func(*client.Client) error) error {
 	return s.do(c, func(as *client.Client) error {
 		if loss := describeLoss(n); loss != "" {
 			if err := d.confirm(c, "%s", loss); err != nil {
 				return err
 			}
 		}
-		a, err := as.Moderate(c.ctx, n)
-		if p, ok := errors.AsType[*client.Problem](err); ok && p.Field == "reason" {
-			return usage{errors.New("--reason " + strings.TrimPrefix(p.Detail, "reason "))}
+		err := act(as)
+		if p, ok := errors.AsType[*client.Problem](err); ok && (p.Field == "reason" || p.Field == "assignee") {
+			return usage{errors.New("--" + p.Field + " " + strings.TrimPrefix(p.Detail, p.Field+" "))}
 		}
-		if err != nil {
-			return err
-		}
-		return c.show(a, logRows(a))
+		return err
 	})
 }
 
@@ -86,6 +93,8 @@ func describeLoss(n social.NewAction) string {
 type userVerbs struct {
 	List    listUsersVerb `cmd:"" help:"List or search all accounts, newest first."`
 	Show    showUserVerb  `cmd:"" help:"Show an account's role and standing."`
+	History historyVerb   `cmd:"" help:"List the actions on an account, newest first."`
+	Notes   notesVerbs    `cmd:"" help:"List, add or remove the moderators' notes on an account."`
 	Role    roleVerb      `cmd:"" help:"Make an account an admin, a moderator or a member."`
 	Reset   resetVerb     `cmd:"" help:"Print a password reset code."`
 	Warn    actionVerb    `cmd:"" help:"Send it a warning."`
@@ -102,12 +111,14 @@ type subject struct {
 	User  string `arg:"" help:"The account: its @name or its id."`
 }
 
-// ref returns the API's reference to the account. The @ is optional because some shells drop it.
-func (s subject) ref() string {
-	if _, isID := social.SlotOf(s.User); isID {
-		return s.User
+func (s subject) ref() string { return accountRef(s.User) }
+
+// accountRef returns the API's reference to an account. The @ is optional because some shells drop it.
+func accountRef(given string) string {
+	if _, isID := social.SlotOf(given); isID {
+		return given
 	}
-	return "@" + strings.TrimPrefix(s.User, "@")
+	return "@" + strings.TrimPrefix(given, "@")
 }
 
 // show prints the account that get returns.

@@ -11,6 +11,18 @@ type Gathered[T any] struct {
 	Shards store.Coverage `json:"shards" doc:"How many partitions answered."`
 }
 
+// ReportResults is the reply to an action on several reports.
+type ReportResults struct {
+	Results []ReportResult `json:"results" nullable:"false" doc:"One for each report, in the order of the request."`
+}
+
+// ReportResult has either the action on a report, or the reason why there was none.
+type ReportResult struct {
+	Report  string         `json:"report" doc:"The ID of the report."`
+	Action  *social.Action `json:"action,omitempty"`
+	Problem *Problem       `json:"problem,omitempty"`
+}
+
 // NewRole is the body of PUT /v1/users/{user}/role.
 type NewRole struct {
 	Role social.Role `json:"role" enum:"admin,moderator,member"`

@@ -104,6 +104,8 @@ type (
 	Overview      = apitypes.Overview
 	Lack          = apitypes.Lack
 	NodeReport    = apitypes.NodeReport
+	ReportResult  = apitypes.ReportResult
+	ReportResults = apitypes.ReportResults
 	Contact       = apitypes.Contact
 	Certificate   = apitypes.Certificate
 	NodeSettings  = apitypes.NodeSettings

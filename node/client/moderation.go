@@ -34,6 +34,45 @@ func (c *Client) Moderate(ctx context.Context, in social.NewAction) (out social.
 	return out, c.call(ctx, "POST", moderationPath+"actions", in, &out, HeaderIdempotency, in.Key)
 }
 
+// ModerateReports acts on up to 100 reports. It can fail for some of them without returning an error.
+func (c *Client) ModerateReports(ctx context.Context, in social.NewBulkAction) (out ReportResults, err error) {
+	return out, c.call(ctx, "POST", moderationPath+"reports/actions", in, &out, HeaderIdempotency, in.Key)
+}
+
+// Staff lists the moderators and admins, all on one page.
+func (c *Client) Staff(ctx context.Context) (social.Page[social.User], error) {
+	return list[social.User](ctx, c, moderationPath+"staff", social.PageRequest{})
+}
+
+func inspectedPath(ref string) string { return moderationPath + "users/" + url.PathEscape(ref) }
+
+// ReportsAbout is like Reports, for one account.
+func (c *Client) ReportsAbout(ctx context.Context, ref, state string, page social.PageRequest) (out social.Page[social.Report], err error) {
+	q := pageValues(page)
+	q.Set("state", state)
+	return out, c.call(ctx, "GET", inspectedPath(ref)+"/reports?"+q.Encode(), nil, &out)
+}
+
+// AuditLogOf is like AuditLog, for the actions on one account.
+func (c *Client) AuditLogOf(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.Action], error) {
+	return list[social.Action](ctx, c, inspectedPath(ref)+"/log", page)
+}
+
+// ModerationNotes lists the moderators' notes on an account, newest first, all on one page.
+func (c *Client) ModerationNotes(ctx context.Context, ref string) (social.Page[social.ModerationNote], error) {
+	return list[social.ModerationNote](ctx, c, inspectedPath(ref)+"/notes", social.PageRequest{})
+}
+
+// AddModerationNote adds a note on an account.
+func (c *Client) AddModerationNote(ctx context.Context, ref string, in social.NewModerationNote) (out social.ModerationNote, err error) {
+	return out, c.call(ctx, "POST", inspectedPath(ref)+"/notes", in, &out, HeaderIdempotency, in.Key)
+}
+
+// RemoveModerationNote deletes a note on an account.
+func (c *Client) RemoveModerationNote(ctx context.Context, ref, id string) error {
+	return c.call(ctx, "DELETE", inspectedPath(ref)+"/notes/"+url.PathEscape(id), nil, nil)
+}
+
 // AuditLog lists moderation actions, newest first.
 func (c *Client) AuditLog(ctx context.Context, page social.PageRequest) (out Gathered[social.Action], err error) {
 	return out, c.call(ctx, "GET", moderationPath+"log"+pageQuery(page), nil, &out)
@@ -55,12 +94,12 @@ func (c *Client) InspectUsers(ctx context.Context, in social.MemberQuery, page s
 
 // InspectUser returns an account, even if it is suspended or awaiting approval.
 func (c *Client) InspectUser(ctx context.Context, ref string) (out social.User, err error) {
-	return out, c.call(ctx, "GET", moderationPath+"users/"+url.PathEscape(ref), nil, &out)
+	return out, c.call(ctx, "GET", inspectedPath(ref), nil, &out)
 }
 
 // InspectPosts lists the posts of an account, even if it is silenced or suspended.
 func (c *Client) InspectPosts(ctx context.Context, ref string, page social.PageRequest) (social.Page[social.Post], error) {
-	return list[social.Post](ctx, c, moderationPath+"users/"+url.PathEscape(ref)+"/posts", page)
+	return list[social.Post](ctx, c, inspectedPath(ref)+"/posts", page)
 }
 
 // SetRole gives an account a role.
@@ -71,7 +110,7 @@ func (c *Client) SetRole(ctx context.Context, ref string, role social.Role) (out
 // GiveResetCode returns a code for ResetPassword. With twoFactor, using the code also disables
 // two-factor login.
 func (c *Client) GiveResetCode(ctx context.Context, ref string, twoFactor bool) (out social.ResetCode, err error) {
-	return out, c.call(ctx, "POST", moderationPath+"users/"+url.PathEscape(ref)+"/reset?two_factor="+strconv.FormatBool(twoFactor), nil, &out)
+	return out, c.call(ctx, "POST", inspectedPath(ref)+"/reset?two_factor="+strconv.FormatBool(twoFactor), nil, &out)
 }
 
 // Settings returns the sign-up policy and the restrictions on new accounts.

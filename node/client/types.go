@@ -122,6 +122,11 @@ type (
 	Act           = social.Act
 	Action        = social.Action
 	NewAction     = social.NewAction
+	NewBulkAction = social.NewBulkAction
+
+	ModerationNote    = social.ModerationNote
+	NewModerationNote = social.NewModerationNote
+
 	Settings      = social.Settings
 	SettingsPatch = social.SettingsPatch
 	SignUpMode    = social.SignUpMode

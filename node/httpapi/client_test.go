@@ -271,6 +271,21 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		},
 		"UnreadConversations": func() error { n, err := c.UnreadConversations(ctx); return got(err, n.Count == 2) },
 		"OpenReports":         func() error { _, err := c.OpenReports(ctx); return err },
+		"ModerateReports": func() error {
+			out, err := c.ModerateReports(ctx, client.NewBulkAction{Action: "dismiss", Reports: []string{postID, aliceID}})
+			return got(err, len(out.Results) == 2 && out.Results[0].Problem == nil && out.Results[1].Action == nil && out.Results[1].Problem.Kind() == "conflict")
+		},
+		"an account's history": func() error {
+			_, err1 := c.Staff(ctx)
+			_, err2 := c.AuditLogOf(ctx, "@alice", pageReq)
+			p, err := c.ReportsAbout(ctx, "@alice", client.ReportOpen, pageReq)
+			return got(errors.Join(err1, err2, err), len(p.Items) == 1 && w.cut == pageReq)
+		},
+		"moderation notes": func() error {
+			_, err1 := c.ModerationNotes(ctx, "@alice")
+			note, err := c.AddModerationNote(ctx, "@alice", client.NewModerationNote{Text: "x"})
+			return got(errors.Join(err1, err, c.RemoveModerationNote(ctx, "@alice", postID)), note.Text == "x")
+		},
 		"Conversations": func() error {
 			p, err := c.Conversations(ctx, pageReq)
 			return got(err, p.Items[0].LastPost.ID == postID && p.Items[0].Unread && w.cut == pageReq)

@@ -114,6 +114,27 @@ func (f fakeModeration) Reports(ctx context.Context, who social.Identity, state 
 func (f fakeModeration) Act(ctx context.Context, who social.Identity, in social.NewAction) (social.Action, error) {
 	return social.Action{}, f.write(ctx, who)
 }
+func (f fakeModeration) ActOnReports(ctx context.Context, who social.Identity, _ social.NewBulkAction) ([]social.BulkOutcome, error) {
+	return []social.BulkOutcome{{Report: postID}, {Report: aliceID, Err: social.Errorf(social.Conflict, "it is resolved")}}, f.write(ctx, who)
+}
+func (f fakeModeration) Staff(ctx context.Context, who social.Identity) ([]social.User, error) {
+	return []social.User{alice}, f.do(ctx, who, social.PageRequest{})
+}
+func (f fakeModeration) ReportsAbout(ctx context.Context, who social.Identity, ref, _ string, pageReq social.PageRequest) (social.Page[social.Report], error) {
+	return social.Page[social.Report]{Items: []social.Report{complaint}, Next: "more"}, f.recordRefs(ref).do(ctx, who, pageReq)
+}
+func (f fakeModeration) LogOf(ctx context.Context, who social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Action], error) {
+	return social.Page[social.Action]{Next: "more"}, f.recordRefs(ref).do(ctx, who, pageReq)
+}
+func (f fakeModeration) Notes(ctx context.Context, who social.Identity, ref string) ([]social.ModerationNote, error) {
+	return nil, f.recordRefs(ref).do(ctx, who, social.PageRequest{})
+}
+func (f fakeModeration) AddNote(ctx context.Context, who social.Identity, ref string, in social.NewModerationNote) (social.ModerationNote, error) {
+	return social.ModerationNote{Text: in.Text}, f.recordRefs(ref).write(ctx, who)
+}
+func (f fakeModeration) RemoveNote(ctx context.Context, who social.Identity, ref, _ string) error {
+	return f.recordRefs(ref).write(ctx, who)
+}
 func (f fakeModeration) Log(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Action], store.Coverage, error) {
 	return social.Page[social.Action]{Next: "more"}, store.Coverage{}, f.do(ctx, who, pageReq)
 }

@@ -119,6 +119,7 @@ func (a *api) routes() {
 	a.recoveryRoutes()
 	a.factorRoutes()
 	a.reportRoutes()
+	a.caseworkRoutes()
 	a.ruleRoutes()
 	a.communityRoutes()
 	a.documentRoutes()

@@ -14,6 +14,7 @@ import (
 
 // Moderation handles reports and moderator actions. It checks the caller's role.
 type Moderation interface {
+	Casework
 	TrendModeration
 	DomainModeration
 	BlocklistSubscriptions

@@ -58,9 +58,9 @@ var scopeOperations = map[social.Scope]string{
 		publish create-channel delete-channel add-channel-member remove-channel-member`,
 
 	"admin:read":          "list-actions list-filters list-servers list-domain-rules get-domain-impact export-blocklist list-relays list-blocklist-subscriptions list-removed-trends list-all-announcements",
-	"admin:read:accounts": "inspect-users inspect-user inspect-posts",
-	"admin:read:reports":  "list-reports count-reports",
-	"admin:write":         "moderate remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter set-domain-rule remove-domain-rule import-blocklist add-relay remove-relay subscribe-to-blocklist set-blocklist-mode preview-blocklist apply-blocklist unsubscribe-from-blocklist list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
+	"admin:read:accounts": "inspect-users inspect-user inspect-posts list-staff list-user-actions list-moderation-notes",
+	"admin:read:reports":  "list-reports count-reports list-user-reports",
+	"admin:write":         "moderate moderate-reports add-moderation-note remove-moderation-note remove-trend restore-trend create-announcement replace-announcement remove-announcement add-filter remove-filter set-domain-rule remove-domain-rule import-blocklist add-relay remove-relay subscribe-to-blocklist set-blocklist-mode preview-blocklist apply-blocklist unsubscribe-from-blocklist list-invites invite end-invite change-settings set-role describe-community set-terms set-privacy-policy set-community-picture remove-community-picture put-emoji update-emoji remove-emoji",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor

@@ -128,7 +128,7 @@ func (w *fixture) populate(l *log) (ann, bob social.Identity, before []store.Ent
 		schema.Channel(ann.User, notice.ID), schema.ChannelMember(ann.User, notice.ID, bob.User),
 		schema.Role(ann.User), schema.SignUpSent(ann.User, bob.User), schema.Warned(social.Action{ID: notice.ID, User: ann.User}),
 		schema.ReportSent(social.Report{ID: notice.ID, User: ann.User, Reporter: eve.User}, bob.User),
-		schema.Reaction(announcement, "🍵", ann.User), schema.AnnouncementRead(ann.User, announcement),
+		schema.Reaction(announcement, "🍵", ann.User), schema.AnnouncementRead(ann.User, announcement), schema.ModerationNote(ann.User, notice.ID),
 	} {
 		w.write(store.Mutation{Key: k, Op: store.Put})
 	}

@@ -16,20 +16,15 @@ import (
 	"grapevine/store"
 )
 
-// Limits on the related reports that an action also resolves.
-const (
-	maxRelated      = 200
-	maxRelatedBytes = store.MaxWrite / 2
-)
-
 // target is the subject of an action. post and report may be zero.
 type target struct {
-	user    social.User
-	mailbox social.Mailbox
-	actor   schema.Actor // of a remote account
-	post    social.Post
-	deleted bool // the author has deleted the post, so only its id and author are known
-	report  social.Report
+	user     social.User
+	mailbox  social.Mailbox
+	actor    schema.Actor // of a remote account
+	post     social.Post
+	deleted  bool // the author has deleted the post, so only its id and author are known
+	report   social.Report
+	selected []string // as in order
 }
 
 // maxExcerpt is the number of characters of a removed post that are quoted in the notice to its
@@ -75,23 +70,51 @@ func (m target) isToldOf(act social.Act) bool {
 
 // Act performs a moderation action on an account, a post or a report, and notifies the owner.
 func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewAction) (social.Action, error) {
-	by, err := s.staff(ctx, who, social.RoleModerator)
-	if err != nil {
-		return social.Action{}, err
-	}
 	if n.Action == social.ActDelete && n.Post != "" {
 		n.Action = social.ActRemove
 	}
-	optional := n.ReasonOptional || n.Action.OnReport() || slices.Contains([]social.Act{social.ActRestore, social.ActApprove, social.ActDismiss}, n.Action)
-	if !text.Visible(n.Reason) && !optional {
-		return social.Action{}, social.InvalidField("reason", "is required, because it is shown to the user")
+	o, err := s.authorize(ctx, who, n)
+	if err != nil {
+		return social.Action{}, err
 	}
+	return s.act(ctx, o)
+}
+
+// order is a request for an action, by someone who may moderate.
+type order struct {
+	social.NewAction
+	who          social.Identity
+	by, assignee staff
+	// selected has the reports of a bulk action that this one is for, including Report.
+	selected []string
+}
+
+// authorize checks what does not depend on an action's target.
+func (s *Service) authorize(ctx context.Context, who social.Identity, n social.NewAction) (order, error) {
+	by, err := s.staff(ctx, who, social.RoleModerator)
+	o := order{NewAction: n, who: who, by: by, assignee: by}
+	optional := n.ReasonOptional || n.Action.OnReport() || slices.Contains([]social.Act{social.ActRestore, social.ActApprove, social.ActDismiss}, n.Action)
+	switch {
+	case err != nil:
+	case !text.Visible(n.Reason) && !optional:
+		err = social.InvalidField("reason", "is required, because it is shown to the user")
+	case n.Assignee != "" && n.Action != social.ActAssign:
+		err = social.InvalidField("assignee", "must be empty unless the action is assign")
+	case n.Assignee != "":
+		o.assignee, err = s.assignee(ctx, n.Assignee)
+	}
+	return o, err
+}
+
+func (s *Service) act(ctx context.Context, o order) (social.Action, error) {
+	by, n := o.by, o.NewAction
 	check := func(ctx context.Context) (target, error) {
-		m, err := s.find(ctx, who, n)
+		m, err := s.find(ctx, o.who, n)
 		if err != nil {
 			return m, err
 		}
-		return m, cmp.Or(by.checkOutranks(m.user), checkInput(n, m.user), s.checkRestorable(n, m))
+		m.selected = o.selected
+		return m, cmp.Or(by.checkOutranks(m.user), o.assignee.checkCanHandle(m.user), checkInput(n, m.user), s.checkRestorable(n, m))
 	}
 	m, err := check(ctx) // finds the account, whose slot has the post and the report too
 	if err != nil {
@@ -101,11 +124,17 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 	a, err := txn.Perform(ctx, once, s.action, func(remember txn.Remember) (social.Action, error) {
 		return txn.Result(ctx, m.user.ID, func(tx context.Context) (social.Action, error) {
 			m, err := check(tx)
+			if err == nil && o.selected != nil && n.Action != social.ActReopen {
+				err = checkOpen(m.report)
+			}
 			if err != nil {
 				return social.Action{}, err
 			}
 			a := s.entryOn(by, n.Action, m.user, text.Lines(n.Reason))
 			a.Post, a.Report, a.ReportKind = m.post.ID, m.report.ID, m.decidedBy(n.Action)
+			if o.assignee.id != by.id {
+				a.Assignee, a.AssigneeName = o.assignee.id, o.assignee.name
+			}
 			err = s.perform(ctx, tx, &a, n, m, remember)
 			return a, err
 		})
@@ -211,11 +240,12 @@ func (s *Service) perform(ctx, tx context.Context, a *social.Action, n social.Ne
 	if err != nil {
 		return err
 	}
-	resolved, err := s.resolved(tx, *a, m.report, n.ResolveAll)
+	scope := scopeOf(*a, m, n.ResolveAll)
+	resolved, err := s.resolve(tx, scope, m.report)
 	if err != nil {
 		return err
 	}
-	w.Mutations = append(w.Mutations, resolved...)
+	w.Mutations = append(w.Mutations, resolved.mutations...)
 	if m.isToldOf(a.Action) {
 		w.Mutations = append(append(w.Mutations, schema.PutActionNotice(*a, m.excerpt(a.Action))), s.notifyUser(*a)...)
 	}
@@ -228,9 +258,7 @@ func (s *Service) perform(ctx, tx context.Context, a *social.Action, n social.Ne
 	if a.Action == social.ActSuspend || a.Action == social.ActDelete {
 		s.Ended(ctx, a.User)
 	}
-	if held && m.report.Job != "" {
-		_ = s.Jobs.Delete(ctx, social.Identity{User: a.User}, m.report.Job) // otherwise it expires
-	}
+	s.finishResolving(ctx, scope, resolved)
 	return nil
 }
 
@@ -293,38 +321,4 @@ func (s *Service) effect(ctx context.Context, a social.Action, m target, only so
 		return nil, nil
 	}
 	return nil, social.InvalidField("action", "is not a valid moderation action")
-}
-
-// resolved returns the mutations that resolve the report that an action names, and related reports:
-// those on a removed post, a suspended account or an approved sign-up or, with all, every complaint
-// about the account.
-func (s *Service) resolved(ctx context.Context, a social.Action, named social.Report, all bool) (ms []store.Mutation, _ error) {
-	if a.Action.OnReport() {
-		return nil, nil
-	}
-	if named.State == social.ReportOpen {
-		ms = resolution(named, a)
-	}
-	subject := map[social.Act]string{social.ActRemove: a.Post, social.ActSuspend: social.ReportComplaint, social.ActApprove: social.ReportSignUp}[a.Action]
-	var related []social.Report
-	var err error
-	switch {
-	case all:
-		_, err = s.complaint(ctx, social.Identity{}, a.User, func(c complaint) bool {
-			if c.User == a.User {
-				related = append(related, c.Report)
-			}
-			return len(related) == maxRelated
-		})
-	case subject != "":
-		related, err = s.open(ctx, schema.ReportsOn(a.User, subject, maxRelated))
-	}
-	size := 0
-	for _, r := range related {
-		end := resolution(r, a)
-		if size += len(end[1].Value); r.ID != named.ID && size <= maxRelatedBytes {
-			ms = append(ms, end...)
-		}
-	}
-	return ms, err
 }

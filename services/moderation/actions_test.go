@@ -35,6 +35,13 @@ func TestMembersHaveNoAccessToModeration(t *testing.T) {
 		forbidden(w.AddFilter(w.ctx, w.bob, social.NewFilter{Phrase: "spam", Action: "block"}))
 		forbidden(w.Invite(w.ctx, w.bob, social.NewInvite{}))
 		forbidden(w.Invites(w.ctx, w.bob, firstPage))
+		forbidden(w.Staff(w.ctx, w.bob))
+		forbidden(w.LogOf(w.ctx, w.bob, "@bob", firstPage))
+		forbidden(w.ReportsAbout(w.ctx, w.bob, "@eve", social.ReportOpen, firstPage))
+		forbidden(w.Notes(w.ctx, w.bob, "@eve"))
+		forbidden(w.AddNote(w.ctx, w.bob, "@eve", social.NewModerationNote{Text: "x"}))
+		forbidden(w.RemoveNote(w.ctx, w.bob, "@eve", w.eve.User))
+		forbidden(w.ActOnReports(w.ctx, w.bob, social.NewBulkAction{Action: social.ActDismiss, Reports: []string{w.eve.User}}))
 		// These require an admin.
 		forbidden(w.SetRole(w.ctx, w.mia, "@bob", social.RoleModerator))
 		forbidden(w.Configure(w.ctx, w.mia, social.SettingsPatch{NewcomerDays: new(1)}))
@@ -54,15 +61,6 @@ func TestSilenceAndSuspensionHideAnAccountUntilItIsRestored(t *testing.T) {
 			_, noUser := w.Users.Get(w.ctx, "@bob")
 			w.wantText(step.want, noPost == nil, noUser == nil, len(w.ended))
 		}
-	})
-}
-
-func TestASuspensionClosesTheReportsOnTheAccountAndNotThoseOnItsPosts(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.report(w.eve, social.NewReport{User: "@bob", Reason: "rude"})
-		w.report(w.eve, social.NewReport{Post: w.post(w.bob, "buy grapes"), Reason: "spam"})
-		mustGet(w.act(w.mia, social.NewAction{Action: social.ActSuspend, User: "@bob"}))
-		w.wantText("[spam] [rude]", w.queue(w.mia, social.ReportOpen), w.queue(w.mia, social.ReportResolved))
 	})
 }
 

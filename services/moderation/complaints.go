@@ -1,6 +1,7 @@
 package moderation
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -144,7 +145,7 @@ func (s *Service) changeReport(a social.Action, r social.Report) ([]store.Mutati
 	field := schema.Text(schema.FieldAssignee, "")
 	switch {
 	case a.Action == social.ActAssign:
-		field = schema.Text(schema.FieldAssignee, a.Moderator)
+		field = schema.Text(schema.FieldAssignee, cmp.Or(a.Assignee, a.Moderator))
 	case a.Action == social.ActUnassign:
 	case !text.Visible(a.Reason) || len([]rune(a.Reason)) > maxReason:
 		return nil, social.InvalidField("reason", "must have 1 to %d characters", maxReason)

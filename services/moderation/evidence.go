@@ -55,6 +55,13 @@ const complaintsAtOnce = 100
 // complaint returns the first matching open complaint that the user may read, among those in the
 // slot of a post or a file, which may be deleted. It returns the zero complaint if there is none.
 func (s *Service) complaint(ctx context.Context, who social.Identity, relatedID string, matches func(complaint) bool) (complaint, error) {
+	return s.firstOpen(ctx, relatedID, func(c complaint) bool {
+		return c.Kind == social.ReportComplaint && !against(c.Report, who) && matches(c)
+	})
+}
+
+// firstOpen is like complaint, for open reports of every kind. It tries the oldest first.
+func (s *Service) firstOpen(ctx context.Context, relatedID string, matches func(complaint) bool) (complaint, error) {
 	if _, ok := social.SlotOf(relatedID); !ok {
 		return complaint{}, nil
 	}
@@ -68,7 +75,7 @@ func (s *Service) complaint(ctx context.Context, who social.Identity, relatedID 
 			if c.Report, err = schema.DecodeReport(e.Row); err == nil {
 				c.copies, err = schema.Evidence(e.Row)
 			}
-			if err != nil || c.Kind == social.ReportComplaint && !against(c.Report, who) && matches(c) {
+			if err != nil || matches(c) {
 				return c, err
 			}
 			after = c.ID

@@ -145,16 +145,24 @@ func (s *Service) Log(ctx context.Context, who social.Identity, pageReq social.P
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Action]{}, store.Coverage{}, err
 	}
-	page, coverage, err := paging.Documents(ctx, s.Rows, schema.Action(""), pageReq, func(a social.Action) bool {
-		return a.User == who.User && (a.Action == social.ActDismiss || a.Action.OnReport())
-	})
-	for i, a := range page.Items {
+	page, coverage, err := paging.Documents(ctx, s.Rows, schema.Action(""), pageReq, func(a social.Action) bool { return revealsReport(a, who) })
+	describeLog(page.Items, who)
+	return page, coverage, err
+}
+
+// revealsReport reports whether an entry of the audit log says only that the user was reported.
+func revealsReport(a social.Action, who social.Identity) bool {
+	return a.User == who.User && (a.Action == social.ActDismiss || a.Action.OnReport())
+}
+
+// describeLog words entries of the audit log for a user, and omits the ids of reports about that user.
+func describeLog(entries []social.Action, who social.Identity) {
+	for i, a := range entries {
 		if a.User == who.User {
 			a.Report = ""
 		}
-		page.Items[i] = describeAction(a)
+		entries[i] = describeAction(a)
 	}
-	return page, coverage, err
 }
 
 // User returns an account, even if it is hidden from everyone else.

@@ -125,15 +125,6 @@ func (s *Service) open(ctx context.Context, under store.Range) (found []social.R
 	return found, err
 }
 
-// resolution returns the mutations that resolve a report and delete its copy of the post.
-func resolution(r social.Report, by social.Action) []store.Mutation {
-	r.State, r.Outcome, r.Text, r.HTML, r.Media = social.ReportResolved, &by, "", "", nil
-	return []store.Mutation{
-		{Key: schema.Report(social.ReportOpen, r.ID), Op: store.Remove},
-		{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Put, Value: schema.Document(r)},
-	}
-}
-
 // against reports whether r is a complaint about the user. It is hidden from that user, whatever
 // their role, because its text may identify the reporter.
 func against(r social.Report, who social.Identity) bool {

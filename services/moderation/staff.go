@@ -25,6 +25,35 @@ func (s *Service) listStaff(ctx context.Context, user string) {
 	_, _ = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: listed, Op: store.Put}}})
 }
 
+// Staff lists the moderators and admins who can log in.
+func (s *Service) Staff(ctx context.Context, who social.Identity) ([]social.User, error) {
+	accounts, err := s.AccountsOf(ctx, who, s.Policy.Staff(ctx)...)
+	all := []social.User{}
+	for _, a := range accounts {
+		if a.Role.Rank() > 0 && !a.Standing.Hidden() { // the list may be behind
+			all = append(all, a.User)
+		}
+	}
+	return all, err
+}
+
+// assignee returns the moderator that ref names.
+func (s *Service) assignee(ctx context.Context, ref string) (staff, error) {
+	u, _, err := s.Users.Inspect(ctx, ref)
+	if social.KindOf(err) == social.NotFound || err == nil && (u.Role.Rank() == 0 || u.Standing.Hidden()) {
+		err = social.InvalidField("assignee", "must be the ID or @name of a moderator or an admin")
+	}
+	return staff{u.ID, u.Username, u.Role.Rank()}, err
+}
+
+// checkCanHandle fails with Invalid unless an assignee may act on the account.
+func (by staff) checkCanHandle(u social.User) error {
+	if by.checkOutranks(u) != nil {
+		return social.InvalidField("assignee", "@%s cannot act on @%s; choose someone with a higher role", by.name, u.Username)
+	}
+	return nil
+}
+
 // notifyStaff returns the mutations that notify the staff of a new report. As in Mastodon, there are none
 // while another complaint about the account is open.
 func (s *Service) notifyStaff(ctx context.Context, r social.Report) (ms []store.Mutation, _ error) {

@@ -85,6 +85,10 @@ func describeAction(a social.Action) social.Action {
 		if a.Post != "" {
 			summary = "unmarked a post by {user} as sensitive"
 		}
+	case social.ActAssign:
+		if a.Assignee != "" {
+			summary = "assigned a report about {user} to @" + a.AssigneeName
+		}
 	case social.ActClassify:
 		a.Details = DescribeCategory(a.Reason)
 	case social.ActRole:

@@ -155,19 +155,52 @@ const (
 
 // NewAction is the input for a moderator action. Key, when not empty, is the Idempotency-Key.
 type NewAction struct {
-	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen,classify" doc:"warn: send a warning. remove, mark_sensitive: act on a post. silence, suspend: act on an account, or on a post's author. restore: undo a silence or suspension or, with post, its sensitive mark. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action. assign, unassign: take on a user's report, or give it up. reopen: put it back in the queue. classify: replace its reason."`
+	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen,classify" doc:"warn: send a warning. remove, mark_sensitive: act on a post. silence, suspend: act on an account, or on a post's author, and resolve all users' reports about it. restore: undo a silence or suspension or, with post, its sensitive mark. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action. assign, unassign: take on a user's report, or give it up. reopen: put it back in the queue. classify: replace its reason."`
 	User   string `json:"user,omitempty" maxLength:"321" doc:"An ID, @name or @name@host."`
 	Post   string `json:"post,omitempty" maxLength:"64"`
 	Report string `json:"report,omitempty" maxLength:"64" doc:"The report to resolve. Without user and post, the action applies to the report's subject."`
 	Reason string `json:"reason,omitempty" maxLength:"2000" doc:"Shown to the user. Optional only for restore, approve, dismiss, assign, unassign and reopen."`
 	Key    string `json:"-"`
 
+	Assignee string `json:"assignee,omitempty" maxLength:"321" doc:"With assign: the moderator who takes the report on, by ID or @name. Defaults to you."`
+
 	// If Standing is set, restore lifts only that one, and if it is Suspended or Pending,
 	// the action fails with Forbidden unless the account has it.
 	Standing       Standing `json:"-"`
 	ReasonOptional bool     `json:"-"`
 	NoEmail        bool     `json:"-"` // the user gets only the notice
-	ResolveAll     bool     `json:"-"` // it resolves the account's other reports too
+	ResolveAll     bool     `json:"-"` // it resolves all users' reports about the account, as silence and suspend always do
+}
+
+// NewBulkAction is the input for an action on several reports. Key, when not empty, is the Idempotency-Key.
+type NewBulkAction struct {
+	Action   Act      `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen" doc:"As in a single action. An account or a post is acted on once, however many of the reports are about it."`
+	Reports  []string `json:"reports" minItems:"1" maxItems:"100" nullable:"false" doc:"The IDs of the reports."`
+	Reason   string   `json:"reason,omitempty" maxLength:"2000" doc:"Shown to each user. Optional only for restore, approve, dismiss, assign, unassign and reopen."`
+	Assignee string   `json:"assignee,omitempty" maxLength:"321" doc:"With assign: the moderator who takes the reports on, by ID or @name. Defaults to you."`
+	Key      string   `json:"-"`
+}
+
+// BulkOutcome is what a NewBulkAction did with one report: Action, unless Err is set.
+type BulkOutcome struct {
+	Report string
+	Action Action
+	Err    error
+}
+
+// NewModerationNote is the input for a ModerationNote. Key, when not empty, is the Idempotency-Key.
+type NewModerationNote struct {
+	Text string `json:"text" minLength:"1" maxLength:"2000"`
+	Key  string `json:"-"`
+}
+
+// ModerationNote is what a moderator has written about an account, for other moderators. It is deleted with the account.
+type ModerationNote struct {
+	ID            string    `json:"id"`
+	CreatedAt     time.Time `json:"created_at"`
+	Moderator     string    `json:"moderator" doc:"The ID of its author, or \"operator\"."`
+	ModeratorName string    `json:"moderator_name,omitempty" doc:"Its author's username at the time."`
+	Text          string    `json:"text"`
 }
 
 // Action is an entry of the audit log. It is kept permanently.
@@ -186,6 +219,9 @@ type Action struct {
 	ReportKind string `json:"report_kind,omitempty" enum:"held,sign_up,appeal" doc:"Set if the action approved or rejected a held post, a sign-up or an appeal. Entries of earlier releases lack it."`
 	Summary    string `json:"summary,omitempty" doc:"What the moderator did, worded for people, such as \"made @ada an admin\"."`
 	Details    string `json:"details,omitempty" doc:"The reason or the values that were set, worded for people, unless the summary has them."`
+
+	Assignee     string `json:"assignee,omitempty" doc:"The ID of the moderator to whom another has assigned a report."`
+	AssigneeName string `json:"assignee_name,omitempty" doc:"Its username at the time."`
 }
 
 // SignUpMode says who may sign up.
@@ -263,6 +299,8 @@ const (
 	MaxFilters    = 1000
 	MaxMutedWords = 100
 	MaxPhrase     = 100 // characters
+	// MaxModerationNotes is the number of notes on one account.
+	MaxModerationNotes = 100
 	// NewcomerMentions is the number of accounts that a new account may mention without review.
 	NewcomerMentions = 5
 )

@@ -246,7 +246,6 @@ func (c *call) actOnAccount() (any, error) {
 	}
 	_, err = c.f.Moderation.Act(c.ctx, c.who, social.NewAction{
 		Action: act, User: target.ID, Report: in.Report, Reason: in.Text, ReasonOptional: true, NoEmail: !in.Email,
-		ResolveAll: act != social.ActWarn, // as in Mastodon, a warning resolves only the report that it names
 	})
 	return nil, err
 }

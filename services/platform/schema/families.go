@@ -97,6 +97,8 @@ const (
 	FamilyInvite    store.Family = 85
 	FamilyInviteUse store.Family = 86
 
+	FamilyModerationNote store.Family = 110
+
 	// Exclusions from counts and from the public change feed.
 	FamilyWithheld    store.Family = 87
 	FamilyDiscounted  store.Family = 88
@@ -365,6 +367,8 @@ var kinds = [256]Kind{
 	FamilyFilter:    {"community filters", "community/filter", source, never, nobody, notExported, plain, 3},
 	FamilyInvite:    {"invitation", "invite", source, never, nobody, notExported, indexed, 3},
 	FamilyInviteUse: {"invitation uses", "invite/number", source, never, nobody, notExported, plain, 3},
+
+	FamilyModerationNote: {"notes of moderators", "user/note", source, withAccount, leader, notExported, private, 6},
 
 	// Who moderates, and the causes of notifications of moderation.
 	FamilyRole:           {"role", "user/community", from(FamilyUser), withAccount, leader, notExported, plain, 5},

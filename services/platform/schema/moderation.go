@@ -28,6 +28,11 @@ func OpenReportsInSlot(id, after string, limit int) store.Range {
 	return r
 }
 
+// ReportsInSlot selects the reports of a state in an account's slot, newest first.
+func ReportsInSlot(user, state, after string, limit int) store.Range {
+	return ofIn(slot(user), FamilyReport, state, after, true, limit)
+}
+
 // DecodeReport reads the row of a report, with the changes that moderators have made to it.
 func DecodeReport(row crdt.Row) (social.Report, error) {
 	r, err := DecodeDocument[social.Report](row)
@@ -85,6 +90,14 @@ func Last(k store.Key) string { return k.Sort[strings.LastIndex(k.Sort, separato
 
 // Action is the key of an entry of the audit log.
 func Action(id string) store.Key { return single(FamilyAction, id) }
+
+// ActionsInSlot selects the entries of the audit log in an account's slot, newest first. They include all about it.
+func ActionsInSlot(user, after string, limit int) store.Range {
+	return store.Range{Slot: slot(user), Family: FamilyAction, After: after, Reverse: true, Limit: limit}
+}
+
+// ModerationNote is the key of a note on an account. Its value is a Document of a social.ModerationNote.
+func ModerationNote(user, id string) store.Key { return pair(FamilyModerationNote, user, id) }
 
 // PutAction returns the mutation that adds an entry to the audit log.
 func PutAction(a social.Action) store.Mutation {

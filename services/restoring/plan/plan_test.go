@@ -20,7 +20,7 @@ var leftOut = map[string][]store.Family{
 		schema.FamilyIdempotency, schema.FamilyReach, schema.FamilyEnded, schema.FamilyPublished, schema.FamilyUpload, schema.FamilyUploadPart,
 	},
 	"they follow from the job":           {schema.FamilyJobPlace},
-	"they belong to the moderators":      {schema.FamilyReport, schema.FamilyReported, schema.FamilySignUpSent, schema.FamilyReportSent},
+	"they belong to the moderators":      {schema.FamilyReport, schema.FamilyReported, schema.FamilySignUpSent, schema.FamilyReportSent, schema.FamilyModerationNote},
 	"they describe other servers' state": {schema.FamilyAlias, schema.FamilyReceived, schema.FamilySent},
 }
 

@@ -53,6 +53,7 @@ var recipes = map[string]recipe{
 	"invite":              from("code", `admin: POST /v1/moderation/invites {"max_uses":2}`),
 	"report":              from("id", `POST /v1/reports {"user":"$other","reason":"spam"}`),
 	"warning":             from("id", `admin: POST /v1/moderation/actions {"action":"warn","user":"$me","reason":"be kind"}`),
+	"staff_note":          from("items.0.id", `admin: GET /v1/moderation/users/$other/notes`),
 	"held":                from("id", `POST /v1/posts {"text":"dubious"}`),
 	"notice":              from("notices.0.id", `GET /v1/users/$me`),
 	"latest_invite":       from("items.0.code", `admin: GET /v1/moderation/invites`),

@@ -440,6 +440,15 @@ var moderation = []check{
 		send: each{`admin: POST /v1/moderation/actions {"action":"warn","user":"$me","reason":"be kind"}`}, undo: each{`DELETE /v1/users/$me/notices/$notice`},
 		read: `GET /v1/users/$me`, shows: `{"notices":[{}]}`,
 	},
+	repeat{
+		send: each{`admin: POST /v1/moderation/reports/actions {"action":"suspend","reports":["$report"],"reason":"spam"}`},
+		read: `admin: GET /v1/moderation/users/$other/log`, shows: one,
+	},
+	repeat{
+		send: each{addStaffNote}, undo: each{`admin: DELETE /v1/moderation/users/$other/notes/$staff_note`},
+		read: `admin: GET /v1/moderation/users/$other/notes`, shows: one,
+	},
+	limit{most: social.MaxModerationNotes, family: schema.FamilyModerationNote, rows: `$other/*`, send: each{addStaffNote}},
 	exactly{times: 1, send: each{`POST /v1/appeals {"action":"$warning","text":"I was"}`}},
 	repeat{
 		send: each{adminAccount + `/action {"type":"silence"}`}, undo: each{adminAccount + `/unsilence`},
@@ -548,6 +557,7 @@ const (
 	newFilter         = `POST /v1/filters {"title":"a","contexts":["home"]}`
 	newMastodonFilter = `POST /api/v2/filters {"title":"a","context":["home"]}`
 	newWebhook        = `POST /v1/webhooks {"url":"https://hooks.example/","events":["like"]}`
+	addStaffNote      = `admin: POST /v1/moderation/users/$other/notes {"text":"warned by email"}`
 	holdDubious       = `admin: POST /v1/moderation/filters {"action":"hold","phrase":"dubious"}`
 	federate          = `admin: PATCH /v1/moderation/settings {"federation":"open"}`
 	adminAccount      = `admin: POST /api/v1/admin/accounts/$other`

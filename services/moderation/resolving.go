@@ -1,0 +1,111 @@
+package moderation
+
+import (
+	"context"
+	"slices"
+
+	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/txn"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Limits on the reports that an action resolves. Those that do not fit in its own write follow in others.
+const (
+	maxResolved       = 200
+	maxResolvedBytes  = store.MaxWrite / 2
+	maxResolvedWrites = 100
+)
+
+// scope says which open reports an action resolves.
+type scope struct {
+	action social.Action
+	// covers selects among the account's reports. It is nil if the action resolves at most the one that it names.
+	covers func(social.Report) bool
+}
+
+// scopeOf follows Mastodon: a restriction of an account answers all complaints about it, and a warning only the one
+// that it names. Appeals and held posts need decisions of their own.
+func scopeOf(a social.Action, m target, allComplaints bool) scope {
+	var related func(social.Report) bool
+	switch {
+	case a.Action.OnReport():
+		return scope{action: a}
+	case a.Action == social.ActDelete: // fan-out deletes them, but they should leave the queue now
+		related = func(social.Report) bool { return true }
+	case a.Action == social.ActSilence, a.Action == social.ActSuspend, allComplaints:
+		related = func(r social.Report) bool { return r.Kind == social.ReportComplaint }
+	case a.Action == social.ActRemove && a.Post != "":
+		related = func(r social.Report) bool { return r.Kind == social.ReportComplaint && r.Post == a.Post }
+	case a.Action == social.ActApprove && a.ReportKind == social.ReportSignUp:
+		related = func(r social.Report) bool { return r.Kind == social.ReportSignUp }
+	case len(m.selected) < 2:
+		return scope{action: a}
+	}
+	return scope{a, func(r social.Report) bool { return slices.Contains(m.selected, r.ID) || related != nil && related(r) }}
+}
+
+// resolutions is the part of a write that resolves reports.
+type resolutions struct {
+	mutations    []store.Mutation
+	count, bytes int
+	jobs         []string // of held posts
+	isPartial    bool     // further reports are left
+}
+
+// add resolves a report and deletes its copy of the post, unless the write is full.
+func (w *resolutions) add(r social.Report, by social.Action) {
+	r.State, r.Outcome, r.Text, r.HTML, r.Media = social.ReportResolved, &by, "", "", nil
+	resolved := schema.Document(r)
+	if w.count == maxResolved || w.count > 0 && w.bytes+len(resolved) > maxResolvedBytes {
+		w.isPartial = true
+		return
+	}
+	w.count, w.bytes = w.count+1, w.bytes+len(resolved)
+	w.mutations = append(w.mutations,
+		store.Mutation{Key: schema.Report(social.ReportOpen, r.ID), Op: store.Remove},
+		store.Mutation{Key: schema.Report(social.ReportResolved, r.ID), Op: store.Put, Value: resolved})
+	if r.Job != "" {
+		w.jobs = append(w.jobs, r.Job)
+	}
+}
+
+// resolve returns what resolves the named report, which may be zero, and as many others as fit in a write. Since it reads
+// them in the write's transaction, it misses none that is filed meanwhile, and resolves none twice.
+func (s *Service) resolve(tx context.Context, in scope, named social.Report) (w resolutions, err error) {
+	if named.State == social.ReportOpen && !in.action.Action.OnReport() {
+		w.add(named, in.action)
+	}
+	if in.covers != nil {
+		_, err = s.firstOpen(tx, in.action.User, func(c complaint) bool {
+			if c.User == in.action.User && c.ID != named.ID && in.covers(c.Report) {
+				w.add(c.Report, in.action)
+			}
+			return w.isPartial
+		})
+	}
+	return w, err
+}
+
+// finishResolving follows the write of an action. It returns no error, because the action is done: a report that it
+// fails to resolve stays in the queue, and the job of a held post expires.
+func (s *Service) finishResolving(ctx context.Context, in scope, written resolutions) {
+	for writes := 1; ; writes++ {
+		for _, job := range written.jobs {
+			_ = s.Jobs.Delete(ctx, social.Identity{User: in.action.User}, job)
+		}
+		if !written.isPartial || writes == maxResolvedWrites {
+			return
+		}
+		err := txn.Run(ctx, in.action.User, func(tx context.Context) (err error) {
+			if written, err = s.resolve(tx, in, social.Report{}); err != nil || written.count == 0 {
+				return err
+			}
+			return consistency.WriteEverywhere(tx, s.Rows, store.Write{Mutations: written.mutations})
+		})
+		if err != nil {
+			return
+		}
+	}
+}
