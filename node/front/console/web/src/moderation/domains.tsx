@@ -2,10 +2,10 @@
 
 import { useState } from 'preact/hooks';
 import { api, urlOf } from '../core/api';
+import { download } from '../core/download';
 import { send } from '../core/http';
 import { plural, t } from '../core/i18n';
 import type { Schemas } from '../core/types';
-import { download } from '../settings/download';
 import { Button } from '../ui/button';
 import { ask } from '../ui/dialog';
 import { Check, Form, Input, Select, Submit, type Values } from '../ui/form';
