@@ -210,6 +210,7 @@ func writeToAddresses(p *tab, ada *account, bo remoteAccount) {
 	p.visible(`[title="Local only"][aria-pressed=true]`)
 	p.click(".composer .main")
 	p.shows(".post .pill", "Local only")
+	p.fill("#post-text", "For all")
 	p.visible(`[title="Local only"][aria-pressed=false]`)
 	p.click(".post [data-act=reply]")
 	p.visible(`dialog [title="Local only"][aria-pressed=true]:disabled`)

@@ -90,7 +90,7 @@ func settings(t *testing.T, s *fixture) {
 	p.shows("#removal .wrong", "Type leaver to confirm")
 	p.fill("#confirm", "leaver")
 	p.click("[aria-label='Delete account'] button")
-	p.visible("#login")
+	p.until(`location.pathname === '/'`)
 	p.fill("#login-name", "leaver")
 	p.fill("#login-word", "a longer password")
 	p.click("#login [type=submit]")

@@ -48,3 +48,10 @@ export async function logOut(everywhere = false) {
     clearDrafts();
   }
 }
+
+/** Is like logOut, for an account that has been deleted with its sessions. There is nothing to stay for. */
+export async function forgetAccount() {
+  await Promise.allSettled(leavers.map(({ forget }) => forget()));
+  endSession();
+  clearDrafts();
+}

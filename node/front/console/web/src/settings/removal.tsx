@@ -1,7 +1,6 @@
 import { api } from '../core/api';
-import { ignore } from '../core/http';
 import { t } from '../core/i18n';
-import { logOut } from '../core/login';
+import { forgetAccount } from '../core/login';
 import { navigate } from '../core/router';
 import { viewer } from '../core/session';
 import { Form, Input, Submit, type Values } from '../ui/form';
@@ -11,7 +10,7 @@ async function deleteAccount({ confirm }: Values) {
   const username = viewer.peek()?.username ?? '';
   if (confirm !== username) throw new Error(t('Type {username} to confirm.', { username }));
   await api.delete('/v1/users/{user}', { user: 'me' });
-  await logOut().catch(ignore); // the token was deleted with the account
+  await forgetAccount();
   navigate('/', { replace: true });
 }
 
