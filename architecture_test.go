@@ -16,7 +16,7 @@ import (
 // import any layer.
 var layers = [][]string{
 	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest"},
-	1: {"store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "services/media/rendition", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
+	1: {"store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "services/media/rendition", "node/export/tables", "node/locales", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/rowcache", "store/memo", "store/transact", "store/storetest", "store/archive", "store/replica/internal/wire", "node/apitypes", "services/platform/consistency", "services/platform/sweep"},
 	3: {"store/replica", "store/replica/internal/stream", "store/replica/internal/membership", "store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks", "services/platform/schema", "services/platform/txn", "services/platform/paging", "services/platform/lookup", "services/platform/scatter", "services/platform/logtail", "services/restoring/plan"},
 	4: {"node/client", "services/fanout/rules", "node/ops/trace", "services/users", "services/moderation/policy", "services/emoji", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/filters", "services/announcements", "services/platform/files", "services/platform/delivery", "services/search/text", "services/platform/servicetest"},
@@ -103,6 +103,8 @@ var boundaries = []boundary{
 		"one package checks the signatures of other servers"},
 	{"github.com/microcosm-cc/...", []string{"services/federation/activitypub"}, false,
 		"the HTML of other servers is sanitized once, when it arrives"},
+	{"github.com/leonelquinteros/...", []string{"node/locales"}, false,
+		"one package reads the catalogues, so that every message is found and translated"},
 	{"github.com/wneessen/...", []string{"node/outbound/mail"}, false,
 		"services write messages, and do not know how they travel"},
 	{"modernc.org/...", []string{"node/export/sqlreplica", "testnet/internal/peers"}, false,

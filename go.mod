@@ -36,6 +36,7 @@ require (
 	github.com/jedib0t/go-pretty/v6 v6.8.3 // tables in the terminal
 	github.com/klauspost/compress v1.20.1 // compression of backups and responses
 	github.com/kovidgoyal/imaging v1.9.0 // ICC colour profiles, and JPEG with unusual chroma subsampling
+	github.com/leonelquinteros/gotext v1.7.2 // reads gettext catalogues and their plural rules
 	github.com/letsencrypt/pebble/v2 v2.10.3 // tests: an ACME certificate authority
 	github.com/libp2p/go-libp2p v0.51.0 // authenticated streams between peers
 	github.com/libp2p/go-libp2p-pubsub v0.19.0 // gossips write batches to owners
@@ -73,7 +74,7 @@ require (
 	golang.org/x/sync v0.24.0 // bounded groups and weighted semaphores
 	golang.org/x/sys v0.50.0 // free disk space; namespaces for the torture test
 	golang.org/x/term v0.47.0 // detects a terminal
-	golang.org/x/text v0.43.0 // Unicode normalization of searches, names, hashtags and passwords
+	golang.org/x/text v0.43.0 // Unicode normalization of searches, names, hashtags and passwords; language tags and numbers by locale
 	golang.org/x/time v0.16.0 // rate limits
 	google.golang.org/grpc v1.83.2 // etcd client, for comparative benchmarks
 	google.golang.org/protobuf v1.36.12 // validates Badger's manifest before Badger opens it
