@@ -73,6 +73,8 @@ type task struct {
 	Message  *social.MailMessage `json:",omitempty"`
 	Username string              `json:",omitempty"`
 	Address  string              `json:",omitempty"`
+	// Languages are those of the request for a reset.
+	Languages social.Languages `json:",omitempty"`
 }
 
 // New returns the service. It fails if a file or a template cannot be used.
@@ -107,9 +109,9 @@ func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
 }
 
 // SendReset queues a request to send the messages that Config.Resets returns. That is called later,
-// so the caller cannot tell whether there are any.
+// so the caller cannot tell whether there are any. The languages of the request come before the account's.
 func (s *Service) SendReset(ctx context.Context, username, address string) error {
-	return s.submit(ctx, task{Username: username, Address: address})
+	return s.submit(ctx, task{Username: username, Address: address, Languages: social.RequestLanguages(ctx)})
 }
 
 // submit queues a task. If mail is only logged, this node handles the task itself.
@@ -212,6 +214,7 @@ func (s *Service) do(ctx context.Context, t task, next func(task) error) error {
 	}
 	messages, err := s.cfg.Resets(ctx, t.Username, t.Address)
 	for _, m := range messages {
+		m.Languages = t.Languages.Then(m.Languages)
 		err = errors.Join(err, next(task{ID: t.ID + "." + m.Username, At: t.At, Message: &m}))
 	}
 	return err

@@ -241,3 +241,34 @@ func TestInvalidConfigIsRejectedAtStartup(t *testing.T) {
 		}
 	}
 }
+
+func TestMessagesAreTranslatedAndEncoded(t *testing.T) {
+	t.Parallel()
+	own := filepath.Dir(fileWith(t, "confirm.txt", "Hello {{.Username}}\n\nOur own words"))
+	for _, c := range []struct {
+		m             social.MailMessage
+		subject, text string
+	}{
+		{social.MailMessage{Template: social.MailReset, Languages: "ko"}, "Reset the password for @ada", "by opening this link:\n\n    https://example.org/x\n"},
+		{social.MailMessage{Template: social.MailReset, Languages: "ko,ja-JP"}, "@ada のパスワードの再設定", "ください：\n\n    https://example.org/x\n"},
+		{social.MailMessage{Template: social.MailReset, Languages: "ar"}, "إعادة تعيين كلمة المرور للحساب \u2068@ada\u2069", "الرابط:\n\n    https://example.org/x\n"},
+		{social.MailMessage{Template: social.MailModerated, Languages: "fr", Action: social.ActWarn, Reason: "{name} 100%"}, "Avis de modération pour @ada", "modération.\n\n{name} 100%\n"},
+		{social.MailMessage{Template: social.MailConfirm, Languages: "de"}, "Hello ada", "Our own words"},
+	} {
+		withFixture(t, mail.Config{PublicURL: "https://example.org", Templates: own}, func(t *testing.T, w *fixture) {
+			c.m.To, c.m.Username, c.m.Path = "ada@example.org", "ada", "/x"
+			if err := w.Send(t.Context(), c.m); err != nil || w.work(1) != "done" {
+				t.Fatalf("%+v was not sent: %v", c.m, err)
+			}
+			m, err := netmail.ReadMessage(strings.NewReader(w.messages[0]))
+			if err != nil || strings.ContainsFunc(w.messages[0], func(r rune) bool { return r > 127 }) {
+				t.Fatalf("the message is not ASCII: %v\n%s", err, w.messages[0])
+			}
+			subject, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject"))
+			body, _ := io.ReadAll(quotedprintable.NewReader(m.Body))
+			if subject != c.subject || !strings.Contains(string(body), c.text) {
+				t.Errorf("in %s: got %q and %q", c.m.Languages, subject, body)
+			}
+		})
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"text/template"
 
+	"grapevine/node/locales"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
@@ -27,7 +28,7 @@ func (s *Service) load(name string) error {
 		}
 	}
 	if err == nil {
-		s.templates[name], err = template.New(name).Parse(text.Lines(string(source)))
+		s.templates[name], err = template.New(name).Funcs(locales.English().Funcs()).Parse(text.Lines(string(source)))
 	}
 	if err == nil {
 		_, _, err = s.render(social.MailMessage{Template: name})
@@ -35,7 +36,7 @@ func (s *Service) load(name string) error {
 	return err
 }
 
-// render fills in the template of a message, whose first line is the subject.
+// render fills in the template of a message in its recipient's language. The first line is the subject.
 func (s *Service) render(m social.MailMessage) (subject, body string, err error) {
 	data := struct {
 		social.MailMessage
@@ -44,8 +45,12 @@ func (s *Service) render(m social.MailMessage) (subject, body string, err error)
 	if s.cfg.PublicURL != "" {
 		data.URL = strings.TrimSuffix(s.cfg.PublicURL, "/") + m.Path
 	}
+	translated, err := s.templates[m.Template].Clone()
+	if err != nil {
+		return "", "", err
+	}
 	var b strings.Builder
-	err = s.templates[m.Template].Execute(&b, data)
+	err = translated.Funcs(locales.Match(m.Languages).Funcs()).Execute(&b, data)
 	subject, body, _ = strings.Cut(b.String(), "\n")
 	return subject, strings.TrimSpace(body) + "\n", err
 }
