@@ -12,9 +12,9 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 
 	"grapevine/node/front/gateway"
+	"grapevine/node/locales"
 	"grapevine/services/oauth"
 	"grapevine/services/social"
 )
@@ -26,7 +26,14 @@ var responseModes = []string{"query", "fragment"}
 //go:embed consent.html
 var consentHTML string
 
-var consentTemplate = sync.OnceValue(func() *template.Template { return template.Must(template.New("").Parse(consentHTML)) })
+var consentTemplate = locales.Once(func(l *locales.Locale) *template.Template {
+	return template.Must(template.New("").Funcs(l.Funcs()).Parse(consentHTML))
+})
+
+// locale returns the language of the page. As in Mastodon, the app may choose it.
+func (c *call) locale() *locales.Locale {
+	return locales.Match(social.AcceptedLanguages(c.param("lang")).Then(social.RequestLanguages(c.ctx)))
+}
 
 // consentPage is the template data of consent.html, which shows the form if App is set, a code if
 // Code is, and otherwise only the message.
@@ -34,10 +41,12 @@ type consentPage struct {
 	Community, Host string
 	Nonce           string // of the style sheet and the script
 	Message         string
+	Detail          string // the English original of a Message that says less
 
 	App         string
 	Website     string
-	Destination string // where the browser goes next; empty if the code is shown instead
+	Destination string // the host to which the browser goes next, if any
+	Scheme      string // of the link that opens the app instead
 	Permissions []string
 	Hidden      map[string]string
 	Username    string
@@ -77,7 +86,7 @@ func (f *Front) submitConsentForm(c *call) (any, error) {
 	}
 	if c.param("deny") != "" {
 		denial := url.Values{"error": {oauth.AccessDenied}, "error_description": {"The user denied the request."}}
-		return nil, c.answerApp(a, denial, consentPage{Message: a.App.Name + " was not given access. You can close this page."})
+		return nil, c.answerApp(a, denial, consentPage{Message: c.locale().T("{app} was not given access. You can close this page.", "app", a.App.Name)})
 	}
 	var consent oauth.Consent
 	if token := c.param("login_token"); token != "" && !c.forcesLogin() {
@@ -113,7 +122,7 @@ func (f *Front) authorization(c *call) (oauth.Authorization, error) {
 
 func (c *call) consentForm(a oauth.Authorization) consentPage {
 	page := consentPage{App: a.App.Name, Website: a.App.Website, Username: c.param("username"), Hidden: map[string]string{"scope": string(a.Scopes)}}
-	for _, name := range []string{"response_type", "response_mode", "client_id", "redirect_uri", "state", "code_challenge", "code_challenge_method", "force_login"} {
+	for _, name := range []string{"response_type", "response_mode", "client_id", "redirect_uri", "state", "code_challenge", "code_challenge_method", "force_login", "lang"} {
 		if value := c.param(name); value != "" {
 			page.Hidden[name] = value
 		}
@@ -123,10 +132,11 @@ func (c *call) consentForm(a oauth.Authorization) consentPage {
 	case to.Scheme == "http" || to.Scheme == "https":
 		page.Destination = to.Host
 	default:
-		page.Destination = "the app that opens " + to.Scheme + ": links"
+		page.Scheme = to.Scheme + ":"
 	}
+	l := c.locale()
 	for _, scope := range a.Scopes.List() {
-		page.Permissions = append(page.Permissions, social.Scope(scope).Meaning())
+		page.Permissions = append(page.Permissions, l.Scope(social.Scope(scope)))
 	}
 	return page
 }
@@ -153,15 +163,37 @@ func (c *call) answerApp(a oauth.Authorization, result url.Values, outOfBand con
 
 // showProblem shows a page with the message of an error.
 func (c *call) showProblem(page consentPage, err error) error {
+	l := c.locale()
 	if wrong, ok := errors.AsType[*oauth.Error](err); ok {
-		page.Message = "The app sent a request that is not valid: " + wrong.Description + " (" + wrong.Code + ")."
+		page.Message = l.T("The app sent a request that is not valid: {problem}.", "problem", wrong.Description+" ("+wrong.Code+")")
 		return c.show(http.StatusBadRequest, page)
 	}
 	e := c.Classify(err)
 	maps.Copy(c.Header(), e.Header)
 	page.Message = strings.TrimSpace(e.Field + " " + strings.Replace(e.Detail, "with POST /v1/appeals", "on the community's login page", 1))
 	page.Message = strings.ToUpper(page.Message[:1]) + page.Message[1:] + "."
+	if l != locales.English() {
+		page.Message, page.Detail = c.paraphrase(l, e, page.Message)
+	}
 	return c.show(e.Status, page)
+}
+
+// paraphrase translates an error by its kind, since the services word theirs in English. It keeps the
+// original if that may say more.
+func (c *call) paraphrase(l *locales.Locale, e *gateway.Error, original string) (message, detail string) {
+	switch {
+	case e.Class == gateway.Unauthorized && e.Field == "code":
+		return l.T("The code is wrong or already used. Wait for the next one, or enter a recovery code."), ""
+	case e.Class == gateway.Unauthorized && c.param("ticket")+c.param("login_token") != "":
+		return l.T("Your login has expired. Enter your password again."), ""
+	case e.Class == gateway.Unauthorized:
+		return l.T("The username or the password is wrong."), ""
+	case e.Class == gateway.RateLimited:
+		return l.T("There were too many attempts. Try again later."), original
+	case e.Status >= http.StatusInternalServerError:
+		return l.T("The server cannot answer right now. Try again in a moment."), original
+	}
+	return l.T("The app cannot be authorized."), original
 }
 
 // show sends a page that runs no script but its own, and cannot be framed.
@@ -170,11 +202,14 @@ func (c *call) show(status int, page consentPage) error {
 	community, _ := c.f.Moderation.Community(c.ctx) // optional for the page
 	page.Nonce, page.Community = rand.Text(), cmp.Or(community.Name, social.DefaultCommunityName)
 	var body bytes.Buffer
-	if err := consentTemplate().Execute(&body, page); err != nil {
+	l := c.locale()
+	if err := consentTemplate(l).Execute(&body, page); err != nil {
 		return err
 	}
 	h := c.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
+	h.Set("Content-Language", l.Language)
+	h.Add("Vary", "Accept-Language")
 	// Omit form-action, which browsers also apply to the redirect to the app.
 	policy := "default-src 'none'; img-src data:; style-src 'nonce-" + page.Nonce + "'; base-uri 'none'; frame-ancestors 'none'"
 	if page.OffersLogin {

@@ -154,7 +154,8 @@ func (f *Front) limits() object {
 	}
 }
 
-// languages are those of the console.
+// languages has the default language, as in Mastodon. Apps and directories take it for the one that the
+// community speaks, so it does not list the translations.
 var languages = []string{"en"}
 
 func (c *call) instanceV1(about community) (any, error) {

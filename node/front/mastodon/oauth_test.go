@@ -158,6 +158,30 @@ func TestTheConsentPageIsSafe(t *testing.T) {
 	}
 }
 
+func TestTheConsentPageIsTranslated(t *testing.T) {
+	t.Parallel()
+	ada, c := signUp(t, "ada"), registerClient(t)
+	says := func(page reply, language string, parts ...string) reply {
+		t.Helper()
+		if page.header.Get("Content-Language") != language || !slices.Contains(page.header.Values("Vary"), "Accept-Language") {
+			t.Errorf("want %s, got the headers %v", language, page.header)
+		}
+		for _, part := range append(parts, `<html lang="`+language) {
+			if !strings.Contains(string(page.body), part) {
+				t.Errorf("the page lacks %q:\n%s", part, page.body)
+			}
+		}
+		return page
+	}
+	english := says(c.consentPage(callback), "en", "Write, edit and delete your posts", "the app that opens owl: links", `href="/reset"`)
+	path := "/oauth/authorize?" + filledIn(english).Encode()
+	says(c.try("GET", path, nil, "Accept-Language", "de-CH, en;q=0.5"), "de", "&lt;/b&gt;</bdi> autorisieren?", "Deine Beiträge schreiben")
+	says(c.try("GET", path, nil, "Accept-Language", "ar"), "ar", `dir="rtl"`)
+	chosen := says(c.try("GET", path+"&lang=es", nil, "Accept-Language", "de"), "es", "Contraseña")
+	says(c.submit(chosen, "username", ada.name, "password", "wrong").is(401), "es", "la contraseña son incorrectos")
+	says(c.try("POST", "/oauth/authorize", filledIn(chosen), "Origin", "https://other.example").is(403), "es", "No se puede autorizar", `lang="en" dir="ltr">This form was sent`)
+}
+
 func TestTheConsentPageAsksForTheSecondFactor(t *testing.T) {
 	t.Parallel()
 	ada, c := signUp(t, "ada"), registerClient(t)
