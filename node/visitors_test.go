@@ -146,7 +146,7 @@ func TestAMembersOnlyCommunityServesOnlyOpenRoutesToOutsiders(t *testing.T) {
 			}
 		}
 		w.Equal("[]", unused)
-		for path, status := range map[string]int{"/": 200, "/console/main.js": 200, "/docs/docs.css": 200, "/debug/pprof/": 401, "/v1/nothing": 404} {
+		for path, status := range map[string]int{"/": 200, "/settings/profile": 200, "/console/console.css": 200, "/sw.js": 200, "/docs/docs.css": 200, "/debug/pprof/": 401, "/v1/nothing": 404} {
 			w.answers(status, 0, "", path)
 		}
 		w.Equal(post.Author, mustValue(w.As("ada", 0).Community(ctx)).ContactUser)

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"html/template"
 	"net/http"
 	"strings"
 
@@ -11,8 +10,8 @@ import (
 
 // Pages is what this front needs of node/front/pages.
 type Pages interface {
-	// Introduce returns the parts of a console.Frame that describe the community.
-	Introduce(x *gateway.Exchange) (head, intro template.HTML)
+	// Introduce returns a frame that describes the community, in the request's language.
+	Introduce(x *gateway.Exchange) console.Frame
 	// NotFound answers with a 404 in HTML.
 	NotFound(x *gateway.Exchange)
 }
@@ -30,10 +29,11 @@ func (a *api) consoleRoutes() {
 }
 
 func (a *api) serveConsole(w http.ResponseWriter, r *http.Request) {
-	frame := console.Frame{Apart: adminOf(r.Context()) != ""}
+	var frame console.Frame
 	if a.Pages != nil {
-		frame.Head, frame.Intro = a.Pages.Introduce(exchangeOf(r.Context()).Exchange)
+		frame = a.Pages.Introduce(exchangeOf(r.Context()).Exchange)
 	}
+	frame.Apart = adminOf(r.Context()) != ""
 	a.consolePage.Serve(w, r, frame)
 }
 

@@ -35,9 +35,9 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect
 
 // asset is an embedded file, plain and compressed. It is compressed on first use, not at node startup.
 type asset struct {
-	contentType, tag, caching string
-	plain                     []byte
-	packed                    func() []byte
+	contentType, tag, caching, vary string
+	plain                           []byte
+	packed                          func() []byte
 }
 
 // Files returns the handlers of the app's files, by path. It fails only if they cannot be read.
@@ -76,7 +76,7 @@ func newAsset(name string, content []byte) asset {
 		caching = "public, max-age=31536000, immutable"
 	}
 	packed := sync.OnceValue(func() []byte { return pack(content) })
-	return asset{mime.TypeByExtension(path.Ext(name)), hex.EncodeToString(sum[:12]), caching, content, packed}
+	return asset{mime.TypeByExtension(path.Ext(name)), hex.EncodeToString(sum[:12]), caching, "Accept-Encoding", content, packed}
 }
 
 func pack(content []byte) []byte {
@@ -95,7 +95,7 @@ func (a asset) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		header.Set("Content-Encoding", "gzip")
 		content, tag = a.packed(), `"`+a.tag+`-gzip"`
 	}
-	header.Set("Vary", "Accept-Encoding")
+	header.Set("Vary", a.vary)
 	header.Set("Content-Type", a.contentType)
 	header.Set("Content-Security-Policy", policy)
 	header.Set("X-Content-Type-Options", "nosniff")

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync/atomic"
+	"sync"
 )
 
 const indexFile = "index.html"
@@ -30,39 +30,56 @@ func IsView(path string) bool {
 type Frame struct {
 	// Apart omits the operator views, for a listener without operator routes.
 	Apart bool
+	// Language and Direction are the lang and dir of Head and Intro; the default is English. The app
+	// replaces them with its own.
+	Language, Direction string
 	// Head has the title and the tags for previews. Intro is shown by browsers without JavaScript.
 	// Both have defaults.
 	Head, Intro template.HTML
 }
 
 func (f Frame) fill(page []byte) []byte {
-	root := "<html"
+	root := `<html lang="` + f.Language + `" dir="` + f.Direction + `"`
 	if f.Apart {
 		root += " data-apart"
 	}
 	return []byte(strings.NewReplacer(
-		"<html", root,
+		`<html lang="en"`, root,
 		"<!--head-->", string(cmp.Or(f.Head, "<title>Grapevine</title>")),
 		"<!--intro-->", string(cmp.Or(f.Intro, `<p class="empty">This site needs JavaScript.</p>`)),
 	).Replace(string(page)))
 }
 
-// Index serves the app's page. It keeps the latest one, so that it is rarely compressed. The zero
-// Index is ready to use.
-type Index struct{ last atomic.Pointer[framed] }
+// maxFrames is the number of pages that an Index keeps: enough for each language on each listener.
+const maxFrames = 32
 
-type framed struct {
-	Frame
-	page asset
+// Index serves the app's page. It keeps the latest ones, so that they are rarely compressed. The zero
+// Index is ready to use.
+type Index struct {
+	mu    sync.Mutex
+	pages map[Frame]asset
 }
 
 // Serve answers a request with the page in a frame.
 func (i *Index) Serve(w http.ResponseWriter, r *http.Request, f Frame) {
-	last := i.last.Load()
-	if last == nil || last.Frame != f {
-		source, _ := fs.ReadFile(bundle, indexFile) // it is embedded
-		last = &framed{f, newAsset(indexFile, f.fill(source))}
-		i.last.Store(last)
+	f.Language, f.Direction = cmp.Or(f.Language, "en"), cmp.Or(f.Direction, "ltr")
+	w.Header().Set("Content-Language", f.Language)
+	i.page(f).ServeHTTP(w, r)
+}
+
+func (i *Index) page(f Frame) asset {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	page, ok := i.pages[f]
+	if ok {
+		return page
 	}
-	last.page.ServeHTTP(w, r)
+	if i.pages == nil || len(i.pages) >= maxFrames {
+		i.pages = map[Frame]asset{}
+	}
+	source, _ := fs.ReadFile(bundle, indexFile) // it is embedded
+	page = newAsset(indexFile, f.fill(source))
+	page.vary += ", Accept-Language"
+	i.pages[f] = page
+	return page
 }

@@ -3,6 +3,7 @@ package pages
 import (
 	"maps"
 	"net/http"
+	"strings"
 
 	"grapevine/node/front/gateway"
 	"grapevine/services/social"
@@ -12,8 +13,9 @@ var errNotFound = social.Errorf(social.NotFound, "there is no such page")
 
 // problem is the content of an error page.
 type problem struct {
-	Text  string
-	LogIn bool // a member may be able to see more
+	Text   string
+	Detail string // in English, as the APIs give it
+	LogIn  bool   // a member may be able to see more
 }
 
 // NotFound answers a request of another front with the 404 page.
@@ -37,18 +39,18 @@ func (f *Front) WriteError(x *gateway.Exchange, e *gateway.Error) {
 	p := page{Community: f.lastCommunity()}
 	switch {
 	case status == http.StatusNotFound:
-		p.Title, p.Content = "Page not found", problem{"This page does not exist, has been deleted, or is not public.", true}
+		p.Title, p.Content = v.T("Page not found"), problem{Text: v.T("This page does not exist, has been deleted, or is not public."), LogIn: true}
 	case status == http.StatusUnauthorized:
-		p.Title, p.Content = "Members only", problem{"Only members can read this community. Log in to continue.", true}
+		p.Title, p.Content = v.T("Members only"), problem{Text: v.T("Only members can read this community. Log in to continue."), LogIn: true}
 	case status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests:
-		p.Title, p.Content = "Temporarily unavailable", problem{Text: "This page cannot be shown right now. Try again in a moment."}
+		p.Title, p.Content = v.T("Temporarily unavailable"), problem{Text: v.T("This page cannot be shown right now. Try again in a moment.")}
 	case status >= http.StatusInternalServerError:
-		p.Title, p.Content = "Something went wrong", problem{Text: "If this happens again, tell the admins the request ID " + x.ID() + "."}
+		p.Title, p.Content = v.T("Something went wrong"), problem{Text: v.T("If this happens again, tell the admins the request ID {id}.", "id", x.ID())}
 	default:
 		if e.Class == gateway.Invalid {
 			status = http.StatusBadRequest
 		}
-		p.Title, p.Content = "Bad request", problem{Text: e.Field + " " + e.Detail + "."}
+		p.Title, p.Content = v.T("Bad request"), problem{Text: v.T("Something is wrong with this link or form."), Detail: strings.TrimSpace(e.Field+" "+e.Detail) + "."}
 	}
 	body, err := v.render("error", "page", p)
 	if err != nil {

@@ -65,6 +65,8 @@ func TestRemoteAccountsAndPostsAreShownAsCopies(t *testing.T) {
 				has(`href="https://far.example` + original + `" rel="nofollow noopener noreferrer ugc">View the original on far.example`)
 		}
 		s.get(200, account).has("Not your @ada", `href="https://bo.example/"`).lacks(`href="/@ada"`, `rel="me`, "follower", "Joined")
+		s.submit(303, account+"/follow", home, "near.example").header("Location", "https://near.example/authorize_interaction?uri=https%3A%2F%2Ffar.example%2F%40bo")
+		s.submit(303, post+"/reply", home, "near.example").header("Location", "https://near.example/authorize_interaction?uri=https%3A%2F%2Ffar.example%2F%40bo%2F1")
 		fetched := len(far.Fetched())
 		for _, path := range []string{account + ".rss", account + "/media.rss", account + "/tagged/tea.rss", "/@unknown@far.example"} {
 			s.get(404, path)
@@ -73,7 +75,7 @@ func TestRemoteAccountsAndPostsAreShownAsCopies(t *testing.T) {
 			s.t.Errorf("a visitor made the node fetch %v", asked)
 		}
 		s.get(302, "/@ada/"+copied.ID).header("Location", post)
-		s.get(302, "/authorize_interaction?uri=https://far.example/").header("Location", "/#/login/search?uri=https%3A%2F%2Ffar.example%2F")
+		s.get(302, "/authorize_interaction?uri=https://far.example/").header("Location", "/login/search?uri=https%3A%2F%2Ffar.example%2F")
 
 		for _, path := range []string{"/@ada/" + kept, "/@ada", "/tags/tea"} {
 			s.get(200, path).has("between us", "Local only")

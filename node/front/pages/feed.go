@@ -81,18 +81,18 @@ func (v *visit) sendFeed(title, description, path string, posts []*social.Post) 
 	return v.send(http.StatusOK, rssType+"; charset=utf-8", append([]byte(xml.Header), body...))
 }
 
-// item leaves out all that a warning covers, because feed readers cannot keep it closed.
+// item leaves out all that a warning covers, and sensitive media, because feed readers cannot keep them closed.
 func (v *visit) item(p *post) (item, error) {
 	content, err := v.render("thread", "item", page{Content: p})
 	it := item{
-		Title: gist(p.Post, titleLength), Link: p.Link(v.base), GUID: guid{ID: p.ID}, Published: p.CreatedAt.UTC().Format(time.RFC1123Z),
+		Title: v.gist(p.Post, titleLength), Link: p.Link(v.base), GUID: guid{ID: p.ID}, Published: p.CreatedAt.UTC().Format(time.RFC1123Z),
 		Creator: titleOf(v.people[p.Author]),
 		// The template writes no line breaks of its own.
 		Description: strings.ReplaceAll(string(content), "\n", "<br>"),
 	}
 	if p.Warning == nil {
 		it.Categories = p.Tags
-		if len(p.Media) > 0 && !p.Media[0].Unavailable {
+		if len(p.Media) > 0 && !p.Sensitive && !p.Media[0].Unavailable {
 			it.Enclosure = &enclosure{v.base + p.Media[0].URL, p.Media[0].Size, p.Media[0].Type}
 		}
 	}

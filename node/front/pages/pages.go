@@ -2,18 +2,20 @@
 // JavaScript. It is mounted on node/front/gateway.
 //
 // It calls the services as a visitor and never reads a token or a cookie, so a page is the same for
-// everybody and proxies may cache it. A script takes members on to the console. Templates get plain
-// strings, never markup, so html/template escapes everything that people wrote.
+// everybody who reads a language, and proxies may cache it. A script takes members on to the console.
+// Templates get plain strings, never markup, so html/template escapes everything that people wrote.
 package pages
 
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 
 	"grapevine/node/front/gateway"
+	"grapevine/node/locales"
 	"grapevine/services/emoji"
 	"grapevine/services/graph"
 	"grapevine/services/moderation"
@@ -49,7 +51,7 @@ type Front struct {
 	Config
 	routes    []route
 	mounted   http.Handler
-	templates func() templates // parsed on first use, not at node startup
+	templates func(*locales.Locale) templates // parsed on first use, not at node startup
 
 	community   atomic.Pointer[social.Community] // the latest that was read
 	introducing sync.Mutex                       // held while Introduce reads the community
@@ -61,7 +63,7 @@ var visitor social.Identity
 // New returns the front.
 func New(cfg Config) *Front {
 	cfg.PublicURL = strings.TrimSuffix(cfg.PublicURL, "/")
-	f := &Front{Config: cfg, routes: routes(), templates: sync.OnceValue(parseTemplates)}
+	f := &Front{Config: cfg, routes: routes(), templates: locales.Once(parseTemplates)}
 	f.mounted = cfg.Gateway.Mount(f)
 	return f
 }
@@ -80,6 +82,9 @@ func (f *Front) Before(next http.Handler) http.Handler {
 // Policy implements gateway.Front.
 func (f *Front) Policy(r *http.Request) gateway.Policy {
 	p := gateway.Policy{Session: true, Compress: true}
+	if r.Method == http.MethodPost {
+		p.MaxBody = maxForm
+	}
 	if before, _, hasCode := strings.Cut(r.URL.Path, "/invite/"); hasCode {
 		p.LogPath = before + "/invite/{code}"
 	}
@@ -91,11 +96,18 @@ func (f *Front) Serve(x *gateway.Exchange) {
 	v := f.newVisit(x)
 	route, values := f.match(x.Request.URL.EscapedPath())
 	v.values, x.Request.Pattern = values, "GET "+route.pattern
+	if x.Request.Method == http.MethodPost && slices.Contains(route.methods, http.MethodPost) {
+		x.Request.Pattern = "POST " + route.pattern
+	}
+	if strings.HasSuffix(route.pattern, ".rss") { // a feed is the same for all who subscribe
+		v.Locale = locales.English()
+	}
 	var err error
 	switch {
-	case x.Request.Method != http.MethodGet && x.Request.Method != http.MethodHead:
-		x.Header().Set("Allow", "GET, HEAD")
-		err = gateway.NewError(gateway.WrongMethod, "", "this path allows GET, HEAD")
+	case !slices.Contains(route.methods, x.Request.Method):
+		allowed := strings.Join(route.methods, ", ")
+		x.Header().Set("Allow", allowed)
+		err = gateway.NewError(gateway.WrongMethod, "", "this path allows "+allowed)
 	case route.access == visitors:
 		err = f.Rules.AdmitVisitor(v.ctx)
 	}

@@ -131,18 +131,26 @@ func TestWarningsStayClosedAndOutOfPreviews(t *testing.T) {
 		ada := s.join("ada")
 		images := []string{ada.upload("hidden alt"), ada.upload("hidden alt")}
 		warned := ada.write(client.NewPost{Text: "hidden text #film", ContentWarning: "The ending", Media: images[:1]})
-		sensitive := ada.write(client.NewPost{Text: "hidden text #film", Sensitive: true, Media: images[1:]})
+		sensitive := ada.write(client.NewPost{Text: "plain text #film", Sensitive: true, Media: images[1:]})
 		late := ada.write(client.NewPost{Text: "hidden text https://film.example/", Poll: &social.NewPoll{Options: []string{"hidden 1", "hidden 2"}, EndsAt: time.Now().Add(time.Hour)}})
 		must(ada.RevisePost(s.t.Context(), late, client.PostPatch{ContentWarning: new("Added later")}))
 		quote := ada.write(client.NewPost{Text: "Look", Quote: warned, ReplyTo: sensitive})
 		s.settle()
 		for _, path := range []string{"/@ada", "/@ada/media", "/tags/film", "/@ada/" + warned, "/@ada/" + sensitive, "/@ada/" + late, "/@ada/" + late + "/history", "/@ada/" + quote} {
-			s.get(ok, path).has("hidden text").uncovered().lacks("hidden text", "hidden alt", "hidden card", "hidden 1", images[0], images[1])
+			s.get(ok, path).has("hidden ").uncovered().lacks("hidden text", "hidden alt", "hidden card", "hidden 1", images[0], images[1])
 		}
 		s.get(ok, "/@ada/"+warned).meta("og:description", "Content warning: The ending", "twitter:card", "summary")
 		for _, path := range []string{"/@ada.rss", "/tags/film.rss"} {
-			s.get(ok, path).has("<title>Content warning: The ending</title>", "<title>Sensitive content</title>").lacks("hidden", "<category>", images[0], images[1])
+			s.get(ok, path).has("<title>Content warning: The ending</title>", "<title>plain text #film</title>", "Sensitive content").lacks("hidden", "<enclosure", images[0], images[1])
 		}
+		if n := strings.Count(s.get(ok, "/@ada.rss").text, "<category>"); n != 1 {
+			s.t.Errorf("the feed has %d categories, want only that of the post without a warning", n)
+		}
+
+		// A sensitive picture hides only itself.
+		s.get(ok, "/@ada/"+sensitive).meta("og:description", "plain text #film", "twitter:card", "summary").uncovered().has(">plain text ", "Sensitive content")
+		wordless := ada.write(client.NewPost{Sensitive: true, Media: []string{ada.upload("hidden alt")}})
+		s.get(ok, "/@ada/"+wordless).meta("og:description", "Sensitive content").uncovered().lacks("hidden alt")
 	})
 }
 

@@ -106,7 +106,9 @@ type post struct {
 	Answering  *person // the author of its parent, unless that is shown above it
 	Depth      int     // of its indentation
 	IsFocus    bool
+	IsAncestor bool
 	IsPinned   bool
+	IsVersion  bool // in an edit history
 }
 
 // Link returns the URL of a remote post's original, or else base followed by the path of its page.
@@ -117,13 +119,8 @@ func (p *post) Link(base string) string {
 	return base + p.Path
 }
 
-// warningOf returns what covers a post, or "".
-func warningOf(p *social.Post) string {
-	if p.ContentWarning == "" && p.Sensitive {
-		return "Sensitive content"
-	}
-	return p.ContentWarning
-}
+// IsVeiled reports whether the post's media need a cover of their own, as they have no warning above them.
+func (p *post) IsVeiled() bool { return p.Sensitive && p.ContentWarning == "" }
 
 // post returns nil if there is nothing to show. Call meet first.
 func (v *visit) post(p *social.Post) *post {
@@ -142,7 +139,7 @@ func (v *visit) post(p *social.Post) *post {
 		return original
 	}
 	shown := &post{
-		Post: p, By: v.person(author), Path: postPath(author.Username, p.ID), Warning: v.withEmoji(warningOf(p), p.Origin),
+		Post: p, By: v.person(author), Path: postPath(author.Username, p.ID), Warning: v.withEmoji(p.ContentWarning, p.Origin),
 		Body: v.pieces(p.Text, p.Entities, p.Origin), Results: v.results(p.Poll, p.Origin), Quoting: v.post(p.Quoted),
 	}
 	if p.HTML != "" {
@@ -177,6 +174,7 @@ func (r *results) HasEnd() bool { return r.EndsAt.Year() < 9999 }
 type option struct {
 	Text    []piece
 	Percent int
+	Leads   bool
 }
 
 func (v *visit) results(p *social.Poll, from *social.Origin) *results {
@@ -184,8 +182,12 @@ func (v *visit) results(p *social.Poll, from *social.Origin) *results {
 		return nil
 	}
 	r, voters := &results{Voters: p.Voters, EndsAt: p.EndsAt, Closed: p.Closed, IsHidden: p.HideTotals && !p.Closed}, max(p.Voters, 1)
+	most := 1
 	for _, o := range p.Options {
-		r.Options = append(r.Options, option{v.withEmoji(o.Text, from), (100*o.Votes + voters/2) / voters})
+		most = max(most, o.Votes)
+	}
+	for _, o := range p.Options {
+		r.Options = append(r.Options, option{v.withEmoji(o.Text, from), (100*o.Votes + voters/2) / voters, !r.IsHidden && o.Votes == most})
 	}
 	return r
 }
@@ -208,6 +210,12 @@ func hostOf(link string) string {
 	return u.Host
 }
 
+// IsGIF reports whether the file may be animated, which its preview is not.
+func (a attachment) IsGIF() bool { return a.Type == "image/gif" }
+
+// IsLoop reports whether the file is a short video without sound, which other servers make of a GIF.
+func (a attachment) IsLoop() bool { return a.Kind == "video" && a.Silent && a.Duration <= 60 }
+
 // OneLine returns the description without line breaks.
 func (a attachment) OneLine() string { return excerpt(a.Description, social.MaxDescription) }
 
@@ -225,21 +233,21 @@ func (p *post) Attachments() []attachment {
 }
 
 // gist describes a post where a warning cannot be opened: in titles and previews.
-func gist(p *social.Post, most int) string {
+func (v *visit) gist(p *social.Post, most int) string {
 	switch {
 	case p.ContentWarning != "":
-		return "Content warning: " + excerpt(p.ContentWarning, most)
+		return v.T("Content warning: {warning}", "warning", excerpt(p.ContentWarning, most))
+	case strings.TrimSpace(p.Text) != "" || len(p.Media) == 0:
+		return excerpt(p.Text, most)
 	case p.Sensitive:
-		return warningOf(p)
-	case strings.TrimSpace(p.Text) == "" && len(p.Media) > 0:
-		return cmp.Or(excerpt(p.Media[0].Description, most), count(len(p.Media), "attachment", "attachments"))
+		return v.T("Sensitive content")
 	}
-	return excerpt(p.Text, most)
+	return cmp.Or(excerpt(p.Media[0].Description, most), v.Plural(len(p.Media), "{count} attachment", "{count} attachments"))
 }
 
 // pictureOf returns a post's image for previews, or nil.
 func pictureOf(p *social.Post) *image {
-	if warningOf(p) != "" || len(p.Media) == 0 || p.Media[0].PreviewURL == "" {
+	if p.ContentWarning != "" || p.Sensitive || len(p.Media) == 0 || p.Media[0].PreviewURL == "" {
 		return nil
 	}
 	return &image{p.Media[0].PreviewURL, p.Media[0].Description, true}

@@ -12,15 +12,16 @@ import (
 
 // tab is a selection of an account's posts.
 type tab struct {
-	label, suffix string
-	filter        social.PostFilter
+	hashtag string // with its #, for the tab of one
+	suffix  string
+	filter  social.PostFilter
 }
 
 var (
 	// SelfReplies would also leave out a reply to a hidden post, and so tell that there is one.
-	postsTab   = tab{"Posts", "", social.PostFilter{Replies: new(false)}}
-	repliesTab = tab{"Posts and replies", "/with_replies", social.PostFilter{}}
-	mediaTab   = tab{"Media", "/media", social.PostFilter{WithMedia: true, NoReposts: true}}
+	postsTab   = tab{filter: social.PostFilter{Replies: new(false)}}
+	repliesTab = tab{suffix: "/with_replies"}
+	mediaTab   = tab{suffix: "/media", filter: social.PostFilter{WithMedia: true, NoReposts: true}}
 )
 
 func tagTab(name, tag string) tab {
@@ -38,12 +39,24 @@ func withTag(serve func(tab, *visit) error) func(*visit) error {
 	}
 }
 
+func (v *visit) label(t tab) string {
+	switch t {
+	case postsTab:
+		return v.T("Posts")
+	case repliesTab:
+		return v.T("Posts and replies")
+	case mediaTab:
+		return v.T("Media")
+	}
+	return t.hashtag
+}
+
 // title names the tab of an account.
-func (t tab) title(u social.User) string {
+func (v *visit) title(t tab, u social.User) string {
 	if t == postsTab {
 		return titleOf(u)
 	}
-	return titleOf(u) + ": " + t.label
+	return titleOf(u) + ": " + v.label(t)
 }
 
 // account returns the account in the path, which may have this server's domain. An account of another
@@ -63,21 +76,23 @@ func (v *visit) account() (social.User, error) {
 	return u, err
 }
 
-func describe(u social.User) string {
-	return cmp.Or(excerpt(u.Bio, descriptionLength), "Public posts by @"+u.Username)
+func (v *visit) describe(u social.User) string {
+	return cmp.Or(excerpt(u.Bio, descriptionLength), v.T("Public posts by {name}", "name", "@"+u.Username))
 }
 
 type profile struct {
-	User   social.User
-	Person *person
-	Header string
-	Bio    []piece
-	Fields []field
-	Counts *social.RelationCounts // nil if they are not known
-	Posts  int                    // as the server of a remote account reports them
-	Tabs   []link
-	Pinned []*post
-	List   list
+	User    social.User
+	Person  *person
+	Address string
+	Follow  string // the path of the page for following from another server, if that is possible
+	Header  string
+	Bio     []piece
+	Fields  []field
+	Counts  *social.RelationCounts // nil if they are not known
+	Posts   int                    // as the server of a remote account reports them
+	Tabs    []link
+	Pinned  []*post
+	List    list
 }
 
 type field struct{ Name, Value []piece }
@@ -110,6 +125,10 @@ func (t tab) page(v *visit) error {
 	content := profile{
 		User: u, Person: v.person(u), Header: uploaded(u.Header), Bio: v.linked(u.Bio, u.Origin), Fields: v.fields(u), Tabs: v.tabs(u, t), Pinned: v.posts(pinned.Items),
 	}
+	host, federates := v.home()
+	if content.Address = addressOf(u, host); federates {
+		content.Follow = profilePath(u.Username) + followSuffix
+	}
 	if u.BioHTML != "" {
 		content.Bio = v.marked(u.BioHTML, nil, u.Origin)
 	}
@@ -117,7 +136,7 @@ func (t tab) page(v *visit) error {
 		p.IsPinned = true
 	}
 	path := profilePath(u.Username) + t.suffix
-	p := page{Title: t.title(u), Description: describe(u), Image: avatarOf(u), Origin: u.Origin, Content: &content}
+	p := page{Title: v.title(t, u), Description: v.describe(u), Image: avatarOf(u), Origin: u.Origin, Content: &content}
 	if content.Counts = v.counts(u); u.Origin == nil {
 		p.Feed = path + ".rss"
 	} else {
@@ -176,7 +195,7 @@ func (v *visit) tabs(u social.User, current tab) (links []link) {
 		all = append(all, current)
 	}
 	for _, t := range all {
-		links = append(links, link{t.label, profilePath(u.Username) + t.suffix, t.suffix == current.suffix})
+		links = append(links, link{v.label(t), profilePath(u.Username) + t.suffix, t.suffix == current.suffix})
 	}
 	return links
 }
@@ -195,7 +214,7 @@ func (t tab) feed(v *visit) error {
 	if err != nil {
 		return err
 	}
-	return v.sendFeed(t.title(u), describe(u), profilePath(u.Username)+t.suffix, found.Items)
+	return v.sendFeed(v.title(t, u), v.describe(u), profilePath(u.Username)+t.suffix, found.Items)
 }
 
 func (v *visit) byAuthor(u social.User, filter social.PostFilter, asked social.PageRequest) (social.Page[*social.Post], error) {

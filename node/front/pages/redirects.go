@@ -10,11 +10,11 @@ import (
 // accountRedirects are Mastodon's pages below an account that only the console has.
 func accountRedirects() []route {
 	return redirects(visitors, [][2]string{
-		{"/@{name}/followers", "/#/followers/@{name}"},
-		{"/@{name}/following", "/#/following/@{name}"},
+		{"/@{name}/followers", "/followers/@{name}"},
+		{"/@{name}/following", "/following/@{name}"},
 		{"/@{name}/featured", "/@{name}"},
-		{"/@{name}/{id}/favourites", "/#/post/{id}/likes"},
-		{"/@{name}/{id}/reblogs", "/#/post/{id}/reposts"},
+		{"/@{name}/{id}/favourites", "/post/{id}/likes"},
+		{"/@{name}/{id}/reblogs", "/post/{id}/reposts"},
 	})
 }
 

@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -23,10 +24,17 @@ type route struct {
 	access   access
 	serve    func(*visit) error
 	segments []string
+	methods  []string
 }
 
 func newRoute(pattern string, who access, serve func(*visit) error) route {
-	return route{pattern, who, serve, strings.Split(pattern[1:], "/")}
+	return route{pattern, who, serve, strings.Split(pattern[1:], "/"), []string{http.MethodGet, http.MethodHead}}
+}
+
+// withForm lets a route take the form of its page.
+func (r route) withForm() route {
+	r.methods = append(r.methods, http.MethodPost)
+	return r
 }
 
 // routes returns the route table. The first match applies.
@@ -40,16 +48,18 @@ func routes() []route {
 		newRoute("/@{name}/media", visitors, mediaTab.page),
 		newRoute("/@{name}/tagged/{tag}.rss", visitors, withTag(tab.feed)),
 		newRoute("/@{name}/tagged/{tag}", visitors, withTag(tab.page)),
+		newRoute("/@{name}"+followSuffix, visitors, followPage).withForm(),
 		newRoute("/@{name}/{id}", visitors, threadPage),
 		newRoute("/@{name}/{id}/history", visitors, historyPage),
+		newRoute("/@{name}/{id}"+replySuffix, visitors, replyPage).withForm(),
 		newRoute("/@{name}/{rest...}", visitors, func(*visit) error { return errNotFound }),
 		newRoute("/tags/{tag}.rss", visitors, tagFeed),
 		newRoute("/tags/{tag}", visitors, tagPage),
 
 		newRoute("/about", everyone, aboutPage),
-		newRoute(termsPath, everyone, documentPage(social.Terms, "Terms of service", termsPath)),
-		newRoute("/terms", everyone, documentPage(social.Terms, "Terms of service", termsPath)),
-		newRoute(privacyPath, everyone, documentPage(social.PrivacyPolicy, "Privacy policy", privacyPath)),
+		newRoute(termsPath, everyone, documentPage(social.Terms, termsPath)),
+		newRoute("/terms", everyone, documentPage(social.Terms, termsPath)),
+		newRoute(privacyPath, everyone, documentPage(social.PrivacyPolicy, privacyPath)),
 		newRoute("/robots.txt", everyone, robots),
 		newRoute("/manifest.webmanifest", everyone, manifest),
 	}, staticRoutes(), redirectRoutes())
@@ -113,6 +123,7 @@ func (r *route) match(segments []string) (values map[string]string, ok bool) {
 // The paths of pages. They are Mastodon's, by which apps recognize links.
 
 const (
+	loginPath   = "/login" // followed by the path that it leads on to
 	termsPath   = "/terms-of-service"
 	privacyPath = "/privacy-policy"
 )

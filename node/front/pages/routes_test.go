@@ -49,6 +49,24 @@ func TestMembersOnlyCommunityShowsNothingOnAnyRoute(t *testing.T) {
 	})
 }
 
+func TestTheAppIsServedAtItsPathsEvenForMembersOnly(t *testing.T) {
+	withSite(t, nil, func(s *site) {
+		for _, membersOnly := range []bool{false, true} {
+			must(s.operator.ChangeSettings(s.t.Context(), social.SettingsPatch{MembersOnly: &membersOnly}))
+			s.settle()
+			for _, path := range []string{"/", "/home", "/public", "/login/@ada", "/join", "/reset", "/tags", "/settings/profile", "/filters/", "/share?text=a", "/post/7/likes", "/cluster"} {
+				s.get(ok, path, "Accept", "text/html").has(`id="app"`, "<title>Tea Club</title>")
+			}
+			for _, path := range []string{"/sw.js", "/console/console.css", "/console/icon.svg"} {
+				s.get(ok, path)
+			}
+			for _, path := range []string{"/nothing", "/homes", "/nothing/home", "/console/hashed/nothing.js"} {
+				s.get(missing, path, "Accept", "text/html").lacks(`id="app"`)
+			}
+		}
+	})
+}
+
 func TestOldLinksAndMastodonsPathsLeadToTheRightView(t *testing.T) {
 	withSite(t, nil, func(s *site) {
 		ada := s.join("ada")
@@ -57,14 +75,14 @@ func TestOldLinksAndMastodonsPathsLeadToTheRightView(t *testing.T) {
 		s.settle()
 		for path, want := range map[string]string{
 			"/@ada/" + id: "/@lady/" + id, "/@unknown/" + id + "/": "/@lady/" + id, "/users/lady/statuses/" + id: "/@lady/" + id,
-			"/@lady/followers": "/#/followers/@lady",
+			"/@lady/followers": "/followers/@lady",
 
-			"/settings": "/#/settings", "/settings/profile": "/#/settings", "/settings/preferences/appearance": "/#/settings", "/auth/edit": "/#/settings",
-			"/auth/password/new": "/#/reset", "/auth/sign_in": "/#/login", "/auth/sign_up": "/#/", "/invite/abc": "/#/join/abc", "/disputes/strikes/1": "/#/settings",
-			"/oauth/authorized_applications": "/#/settings", "/filters/": "/#/filters", "/invites": "/#/moderation/joining", "/about/more": "/about",
-			"/admin/reports/1": "/#/moderation/open", "/admin/accounts/7": "/#/moderation/user/7", "/share?text=a%20b%26c": "/#/share?text=a+b%26c",
+			"/auth/edit":         "/settings",
+			"/auth/password/new": "/reset", "/auth/sign_in": "/login", "/auth/sign_up": "/", "/invite/abc": "/join#abc", "/disputes/strikes/1": "/settings",
+			"/oauth/authorized_applications": "/settings/sessions", "/filters/7/edit": "/settings/filters", "/invites": "/moderation/joining", "/about/more": "/about",
+			"/admin/reports/1": "/moderation/open", "/admin/accounts/7": "/moderation/user/7",
 
-			"/web": "/", "/web/statuses/7": "/statuses/7", "/statuses/7": "/#/post/7", "/deck/@lady": "/@lady", "/web/share?text=a": "/share?text=a",
+			"/web": "/", "/web/statuses/7": "/statuses/7", "/statuses/7": "/post/7", "/deck/@lady": "/@lady", "/web/share?text=a": "/share?text=a",
 			"/web/%2Fevil.example": "/", "/web/%5Cevil.example": "/", "/web/evil.example": "/", "/users/%2F%2Fevil.example": "/@%2F%2Fevil.example",
 		} {
 			s.get(found, path).header("Location", want)

@@ -15,7 +15,9 @@ func (v *visit) tag() (name, folded string, err error) {
 	return name, folded, err
 }
 
-func describeTag(name string) string { return "Public posts tagged #" + name }
+func (v *visit) describeTag(name string) string {
+	return v.T("Public posts tagged {hashtag}", "hashtag", "#"+name)
+}
 
 func tagPage(v *visit) error {
 	name, tag, err := v.tag()
@@ -34,7 +36,7 @@ func tagPage(v *visit) error {
 		return err
 	}
 	v.noIndex = len(found.Items) == 0 // there is such a page for every word
-	p := page{Title: "#" + name, Description: describeTag(name), Feed: tagPath(tag) + ".rss"}
+	p := page{Title: "#" + name, Description: v.describeTag(name), Feed: tagPath(tag) + ".rss"}
 	p.Content, p.Path = v.list(tagPath(tag), asked, found)
 	return v.show("tag", p)
 }
@@ -48,7 +50,7 @@ func tagFeed(v *visit) error {
 	if err != nil {
 		return err
 	}
-	return v.sendFeed("#"+name, describeTag(name), tagPath(tag), found.Items)
+	return v.sendFeed("#"+name, v.describeTag(name), tagPath(tag), found.Items)
 }
 
 func (v *visit) tagged(name string, asked social.PageRequest) (social.Page[*social.Post], error) {

@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"net/http"
 	"path"
-	"strconv"
 	"strings"
 	"time"
 
 	"grapevine/node/front/console"
+	"grapevine/node/locales"
 	"grapevine/services/social"
 )
 
@@ -23,7 +23,7 @@ type page struct {
 	Title       string // without the community's name; empty for the community itself
 	Headline    string // replaces Title in previews
 	Description string // for previews and search results
-	Path        string // canonical; empty for an error
+	Path        string // canonical; empty for an error or a form
 	Feed        string // the path of its RSS feed, if any
 	Image       *image // for previews; nil means the community's
 	Published   time.Time
@@ -55,26 +55,16 @@ func (p page) Preview() image {
 // templates has the templates of each kind of page, by the name of its file.
 type templates map[string]*template.Template
 
-func parseTemplates() templates {
-	shared := template.Must(template.New("").Funcs(template.FuncMap{
-		"count":    count,
-		"host":     hostOf,
-		"datetime": func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
-		"date":     func(t time.Time, layout string) string { return t.UTC().Format(layout) },
-	}).ParseFS(embedded, "templates/layout.html", "templates/post.html"))
+func parseTemplates(l *locales.Locale) templates {
+	shared := template.Must(template.New("").Funcs(l.Funcs()).Funcs(template.FuncMap{
+		"host": hostOf,
+		"iso":  func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
+	}).ParseFS(embedded, "templates/layout.html", "templates/parts.html", "templates/post.html", "templates/media.html"))
 	all := templates{}
-	for _, name := range []string{"about", "document", "error", "history", "profile", "tag", "thread"} {
+	for _, name := range []string{"about", "document", "error", "history", "interact", "profile", "tag", "thread"} {
 		all[name] = template.Must(template.Must(shared.Clone()).ParseFS(embedded, "templates/"+name+".html"))
 	}
 	return all
-}
-
-// count returns a number with the right form of its noun.
-func count(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return strconv.Itoa(n) + " " + many
 }
 
 const (

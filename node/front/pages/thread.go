@@ -21,6 +21,7 @@ type thread struct {
 	Earlier   string // the path of the post above the first ancestor, if any
 	Ancestors []*post
 	Post      *post
+	Reply     string // the path of the page for replying from another server, if that is possible
 	Replies   []*post
 	More      string // the path of the next page of replies, if any
 }
@@ -50,10 +51,13 @@ func threadPage(v *visit) error {
 	focus.IsFocus, focus.Answering = true, nil
 	content := thread{Ancestors: v.posts(above), Post: focus, Replies: v.posts(t.Descendants)}
 	for _, p := range content.Ancestors {
-		p.Answering = nil
+		p.Answering, p.IsAncestor = nil, true
 	}
 	if len(above) < len(t.Ancestors) && len(content.Ancestors) > 0 {
 		content.Earlier = content.Ancestors[0].Path
+	}
+	if _, federates := v.home(); federates && !focus.LocalOnly {
+		content.Reply = focus.Path + replySuffix
 	}
 	indent(focus, content.Replies)
 	if t.Next != "" {
@@ -78,7 +82,7 @@ func (v *visit) pageOf(p *post, content any) page {
 	author := v.people[p.Author]
 	v.noIndex = v.noIndex || p.Visibility == social.Unlisted || p.Origin != nil
 	return page{
-		Title: titleOf(author) + ": " + gist(p.Post, titleLength), Headline: titleOf(author), Description: gist(p.Post, descriptionLength), Path: p.Path,
+		Title: titleOf(author) + ": " + v.gist(p.Post, titleLength), Headline: titleOf(author), Description: v.gist(p.Post, descriptionLength), Path: p.Path,
 		Image: cmp.Or(pictureOf(p.Post), avatarOf(author)), Published: p.CreatedAt, Origin: p.Origin, Content: content,
 	}
 }
@@ -113,6 +117,7 @@ func historyPage(v *visit) error {
 			p.Media = *version.Media
 		}
 		shown := v.post(p)
+		shown.IsVersion = true
 		if shown.Results != nil {
 			shown.Results.IsHidden, shown.Results.EndsAt = true, time.Time{}
 		}
@@ -120,6 +125,6 @@ func historyPage(v *visit) error {
 	}
 	v.noIndex = true // what the author has corrected must not turn up in searches
 	p := v.pageOf(content.Post, content)
-	p.Title, p.Path = "Edit history · "+p.Title, p.Path+"/history"
+	p.Title, p.Path = v.T("Edit history")+" · "+p.Title, p.Path+"/history"
 	return v.show("history", p)
 }

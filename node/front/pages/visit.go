@@ -12,6 +12,7 @@ import (
 
 	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
+	"grapevine/node/locales"
 	"grapevine/services/emoji"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -24,7 +25,7 @@ const (
 	// policy lets a page load its own files and the community's media, and nothing from other sites,
 	// which would learn who reads it.
 	policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; media-src 'self'; manifest-src 'self'; " +
-		"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
+		"base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
 	// communityWait is how long a page waits for the community's name.
 	communityWait = 2 * time.Second
@@ -33,6 +34,7 @@ const (
 // visit is one request and its reply.
 type visit struct {
 	*gateway.Exchange
+	*locales.Locale
 	f      *Front
 	ctx    context.Context
 	base   string            // the prefix of absolute URLs
@@ -42,10 +44,12 @@ type visit struct {
 	people  map[string]social.User // by id; see meet
 	noIndex bool                   // the reply has something that search engines must not index
 	partial bool                   // the reply lacks something that could not be read
+	hasForm bool                   // which leads to another server
 }
 
 func (f *Front) newVisit(x *gateway.Exchange) *visit {
 	v := &visit{Exchange: x, f: f, ctx: x.Request.Context(), base: f.PublicURL, emoji: f.Emoji.Current()}
+	v.Locale = locales.Match(social.RequestLanguages(v.ctx))
 	if v.base == "" {
 		v.base = x.Origin()
 	}
@@ -82,7 +86,9 @@ func (f *Front) lastCommunity() social.Community {
 }
 
 // show answers with a page.
-func (v *visit) show(name string, p page) error {
+func (v *visit) show(name string, p page) error { return v.showWith(http.StatusOK, name, p) }
+
+func (v *visit) showWith(status int, name string, p page) error {
 	if p.Community.Name == "" {
 		p.Community = v.community(communityWait)
 	}
@@ -90,7 +96,7 @@ func (v *visit) show(name string, p page) error {
 	if err != nil {
 		return err
 	}
-	return v.send(http.StatusOK, htmlType, body)
+	return v.send(status, htmlType, body)
 }
 
 const htmlType = "text/html; charset=utf-8"
@@ -99,15 +105,24 @@ const htmlType = "text/html; charset=utf-8"
 func (v *visit) render(file, name string, p page) ([]byte, error) {
 	p.Base, p.NoIndex = v.base, v.noIndex
 	var body bytes.Buffer
-	err := v.f.templates()[file].ExecuteTemplate(&body, name, p)
+	err := v.f.templates(v.Locale)[file].ExecuteTemplate(&body, name, p)
 	return body.Bytes(), err
 }
 
 // send writes a whole reply. Only a complete and successful one may be cached.
 func (v *visit) send(status int, contentType string, body []byte) error {
 	h := v.Header()
-	h.Set("Content-Security-Policy", policy)
-	h.Set("Referrer-Policy", "no-referrer")
+	formAction, referrer := "'none'", "no-referrer"
+	if v.hasForm {
+		// Browsers apply form-action to the redirect too, and send the form's Origin only with a referrer.
+		formAction, referrer = "'self' https:", "same-origin"
+	}
+	h.Set("Content-Security-Policy", policy+"; form-action "+formAction)
+	h.Set("Referrer-Policy", referrer)
+	if contentType == htmlType {
+		h.Set("Content-Language", v.Language)
+		h.Add("Vary", "Accept-Language")
+	}
 	if v.noIndex {
 		h.Set("X-Robots-Tag", "noindex")
 	}

@@ -2,7 +2,7 @@
 // drawn, and on error pages too: a member may be allowed to see what a visitor is not.
 (() => {
   const isHere = (host) => [location.host, location.hostname].includes(host.toLowerCase());
-  const path = location.pathname.replaceAll('%40', '@').replace(/(\.rss)?\/?$/, '')
+  const path = location.pathname.replaceAll('%40', '@').replace(/(\.rss)?\/?$/, '').replace(/^(\/@[^/]+)\/follow$|^(\/@[^/]+\/\w{26})\/reply$/, '$1$2')
     .replace(/^(\/@[^/@]+)@([^/]*)/, (address, name, host) => (isHere(host) ? name : address));
   const view = /^\/(@[^/]+|tags\/[^/]+|about$)/.test(path) && path;
 
@@ -17,13 +17,46 @@
   if (isMember && view) return location.replace(`/#${view}`);
   if (stored('theme')) document.documentElement.dataset.theme = stored('theme');
 
+  /** Shows times in the reader's time zone, in the page's language and the reader's region. */
+  function localizeTimes() {
+    const { lang } = document.documentElement;
+    const locale = navigator.languages.find((tag) => tag.startsWith(`${lang}-`) && /^[a-z]+(-[a-z\d]{2,4})*$/i.test(tag)) ?? lang;
+    const format = (options) => new Intl.DateTimeFormat(locale, options).format;
+    const whole = format({ dateStyle: 'medium', timeStyle: 'short' });
+    const [day, thisYear, today] = [{ dateStyle: 'medium' }, { day: 'numeric', month: 'short' }, { timeStyle: 'short' }].map(format);
+    const now = new Date();
+    const short = (at) => (day(at) === day(now) ? today : at.getFullYear() === now.getFullYear() ? thisYear : day)(at);
+    for (const time of document.querySelectorAll('time[data-local]')) {
+      const at = new Date(time.dateTime);
+      Object.assign(time, time.dataset.local ? { textContent: short(at), title: whole(at) } : { textContent: whole(at) });
+    }
+  }
+
+  /** Plays the videos that stand for animated GIFs while they are in view. */
+  function playLoops() {
+    if (matchMedia('(prefers-reduced-motion: reduce)').matches) return;
+    const observer = new IntersectionObserver((changes) => {
+      for (const { target, isIntersecting } of changes) {
+        if (isIntersecting) target.play().catch(() => {}); // its controls still work
+        else target.pause();
+      }
+    });
+    for (const video of document.querySelectorAll('video[loop]')) observer.observe(video);
+  }
+
   addEventListener('DOMContentLoaded', () => {
     for (const link of document.querySelectorAll('[data-login]')) {
-      if (isMember) Object.assign(link, { href: '/home', textContent: 'Home' });
+      if (isMember && link.dataset.home) Object.assign(link, { href: '/home', textContent: link.dataset.home });
       else if (view) link.href += view;
     }
-    for (const time of document.querySelectorAll('time[data-local]')) {
-      time.textContent = new Date(time.dateTime).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
+    for (const button of navigator.clipboard ? document.querySelectorAll('[data-copy]') : []) {
+      button.hidden = false;
+      button.addEventListener('click', async () => {
+        await navigator.clipboard.writeText(document.getElementById(button.dataset.copy).textContent);
+        button.textContent = button.dataset.done;
+      });
     }
+    localizeTimes();
+    playLoops();
   });
 })();
