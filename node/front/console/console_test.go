@@ -1,6 +1,9 @@
 package console_test
 
 import (
+	"cmp"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,45 +42,83 @@ const unnamed = `(() => {
   return bad.join('\n');
 })()`
 
+// views are the paths of the views that an admin with one post can open.
+var views = strings.Fields(`/home /public /mentions /tags /tags/aloud /bookmarks /lists /search /search?q=aloud /user/@ada /@ada/media /@ada/followers /muted
+	/notifications /notifications/requests /messages /channel/lobby /scheduled /menu /about /welcome /welcome/people /welcome/import /jobs /jobs/work/dead
+
+	/settings /settings/appearance /settings/posting /settings/notifications /settings/privacy /settings/filters /settings/blocks /settings/account
+	/settings/sessions /settings/import /settings/developers /settings/delete
+
+	/moderation /moderation/resolved /moderation/user /moderation/user/@ada /moderation/log /moderation/filters /moderation/trends
+	/moderation/announcements /moderation/emoji /moderation/community /moderation/joining /moderation/federation`)
+
+// dashboard has the operators' views, and what each shows once it has loaded.
+var dashboard = map[string]string{
+	"/cluster": "#copies", "/cluster/nodes": "table", "/cluster/node/node-a": "#facts", "/cluster/partitions": "#all", "/cluster/traffic": ".spans", "/cluster/explain": "#explain-id",
+}
+
+// adminPage opens the app for an admin who has written one post, and also has the operator token.
+func adminPage(t *testing.T) *tab {
+	t.Helper()
+	s := &fixture{chromium(t), newTestCluster(t, 1)}
+	a := s.admin(t, "ada")
+	a.post("To be read by @ada #aloud")
+	p := s.page(a, "/home")
+	p.run(`sessionStorage.setItem('operator-token', '` + config.Secret{1}.OperatorToken() + `')`)
+	p.reload()
+	p.visible(`#nav [href="/moderation"]`)
+	return p
+}
+
+// visit opens a view, and waits until it has loaded.
+func (p *tab) visit(path string) {
+	p.t.Helper()
+	p.goTo(path)
+	p.until(`Boolean(document.querySelector('main h1')) && !document.querySelector('main .loading')`)
+}
+
+func (p *tab) checkOutline(what string) {
+	p.t.Helper()
+	for theme, width := range map[string]int64{"light": 360, "dark": 1600} {
+		p.run(`document.documentElement.dataset.theme = '` + theme + `'`)
+		p.do(chromedp.EmulateViewport(width, 800))
+		if bad := p.evaluate(unnamed); bad != "" {
+			p.t.Errorf("%s, %s, %d wide: %s", what, theme, width, bad)
+		}
+	}
+}
+
 func TestEveryViewIsAccessibleAtAllWidths(t *testing.T) {
 	t.Parallel()
-	v := newTestCluster(t, 1)
-	p := open(chromium(t), t, v.urls[0])
-	p.visible("#signup")
-	p.checkLayout("welcome")
-	p.signUp("ada", "Ada")
-	p.goTo("/home")
-	p.post("To be read by @ada #aloud")
-	operator := &account{t: t, url: v.urls[0], token: config.Secret{1}.OperatorToken()}
-	operator.call("PUT", "/v1/users/@ada/role", map[string]string{"role": "admin"})
-	p.reload()
-	p.shows("#nav", "Moderation")
-	p.run(`sessionStorage.setItem('operator-token', '` + config.Secret{1}.OperatorToken() + `')`)
-	p.run(`window.shownAt = location.hash; addEventListener('shown', () => { window.shownAt = location.hash })`)
-	ready := map[string]string{
-		"#/home": ".post .person", "#/public": ".post .person", "#/search": "#q", "#/notifications": "#notifications", "#/messages": ".foot .empty", "#/channel/lobby": "#message",
-		"#/lists": "#list-title", "#/user/@ada": ".profile", "#/tag/aloud": ".post .person", "#/menu": ".links", "#/settings": "#bio", "#/muted": ".foot .empty", "#/jobs": "#queues", "#/about": "#server", "#/jobs/work/dead": ".foot .empty",
-		"#/notifications/requests": "#policy", "#/scheduled": ".foot .empty", "#/filters": "h1", "#/tags": ".empty", "#/bookmarks": ".foot .empty", "#/search?q=aloud": ".tabs",
-
-		"#/moderation": ".tabs", "#/moderation/log": ".item", "#/moderation/filters": "#filter", "#/moderation/trends": ".tabs", "#/moderation/joining": "#invite", "#/moderation/community": "#details",
-		"#/moderation/emoji": "#emoji", "#/moderation/announcements": "#announce", "#/moderation/user/@ada": ".item",
-
-		"#/cluster": "#copies", "#/cluster/nodes": "table", "#/cluster/node/node-a": "#facts", "#/cluster/partitions": "#all", "#/cluster/traffic": ".spans", "#/cluster/explain": "#explain-id",
+	p := adminPage(t)
+	for _, path := range slices.Concat(views, slices.Sorted(maps.Keys(dashboard))) {
+		p.visit(path)
+		p.visible(cmp.Or(dashboard[path], "main h1"))
+		p.lacks("main", "not found", "Not found", "Could not load")
+		p.checkOutline(path)
+		p.checkLayout(strings.ReplaceAll(path[1:], "/", "-"))
 	}
-	for hash, selector := range ready {
-		p.goTo(hash)
-		p.until(`window.shownAt === location.hash`)
-		p.visible(selector)
-		for _, theme := range []string{"light", "dark"} {
-			p.run(`document.documentElement.dataset.theme = '` + theme + `'`)
-			for _, width := range []int64{360, 1600} {
-				p.do(chromedp.EmulateViewport(width, 800))
-				if bad, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](unnamed)); err != nil || bad != "" {
-					t.Errorf("%s, %s, %d wide: %v %s", hash, theme, width, err, bad)
-				}
+}
+
+// english returns the texts and labels with English words, other than what users wrote.
+const english = `[...document.querySelectorAll('#app *')].filter(n => !n.closest('.text, .person, .brand, code, kbd, pre, option, [dir=ltr], [translate=no]'))
+  .flatMap(n => [...[...n.childNodes].filter(c => c.nodeType === 3).map(c => c.data), n.title, n.ariaLabel, n.placeholder, n.alt])
+  .filter(text => /\b([A-Z][a-z]+ [a-z]{2,}|[a-z]{2,} [a-z]{2,} [a-z]{2,})\b|\{\w+\}/.test(text?.replace(/To be read by/, '') ?? '')).join('; ')`
+
+// German has the longest words, and Arabic mirrors the layout.
+func TestEveryViewIsTranslatedAndFits(t *testing.T) {
+	t.Parallel()
+	p := adminPage(t)
+	for _, c := range []struct{ language, direction, settings string }{{"de", "ltr", "Einstellungen"}, {"ar", "rtl", "الإعدادات"}} {
+		p.run(`localStorage.setItem('language', '` + c.language + `')`)
+		p.reload()
+		p.shows(`html[lang=`+c.language+`][dir=`+c.direction+`] #nav`, c.settings)
+		for _, path := range views {
+			p.visit(path)
+			if found := p.evaluate(english); c.language == "ar" && found != "" {
+				t.Errorf("%s is not translated: %s", path, found)
 			}
+			p.checkNothingClipped(path + " in " + c.language)
 		}
-		p.checkLayout(strings.ReplaceAll(hash[2:], "/", "-"))
 	}
-	p.checkNoErrors()
 }

@@ -33,23 +33,27 @@ const visit = `(async () => {
       if (test()) return '';
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
-    return test + ' never came about at ' + location.hash + '; ';
+    return test + ' never came about at ' + location.pathname + '; ';
   };
   const find = (selector) => document.querySelector(selector);
   let wrong = await until(() => find('#signup'));
-  find('#signup-name').value = 'fox';
-  find('#signup-word').value = 'a long password';
+  const fill = (selector, value) => Object.assign(find(selector), { value }).dispatchEvent(new Event('input', { bubbles: true }));
+  fill('#signup-name', 'fox');
+  fill('#signup-word', 'a long password');
   find('#signup [type=submit]').click();
+  wrong += await until(() => location.pathname === '/welcome');
+  location.hash = '#/home';
   wrong += await until(() => find('#skip-welcome'));
   find('#skip-welcome').click();
   wrong += await until(() => find('#post-text') && find('#live').textContent === 'live');
-  find('#post-text').value = 'seen in #firefox';
+  fill('#post-text', 'seen in #firefox');
+  wrong += await until(() => find('.composer .main:enabled'));
   find('.composer .main').click();
   wrong += await until(() => find('.post .text')?.textContent === 'seen in #firefox');
-  for (const [hash, title] of Object.entries({ public: 'Public', 'tag/firefox': '#firefox', me: 'fox', notifications: 'Notifications', messages: 'Messages', 'search?q=seen': 'Search', 'channel/lobby': 'Channel lobby',
-    lists: 'Lists', settings: 'Settings', menu: 'Menu', muted: 'Muted accounts', blocked: 'Blocked accounts', filters: 'Filters', scheduled: 'Scheduled posts', about: 'Grapevine', cluster: 'Cluster' })) {
+  for (const [hash, title] of Object.entries({ public: 'Public', 'tag/firefox': '#firefox', me: 'fox', notifications: 'Notifications', messages: 'Messages', 'search?q=seen': 'Search', 'channel/lobby': 'lobby',
+    lists: 'Lists', 'settings/privacy': 'Privacy', menu: 'Menu', muted: 'Muted accounts', blocked: 'Blocked accounts', filters: 'Filters', scheduled: 'Scheduled posts', about: 'Grapevine', cluster: 'Cluster' })) {
     location.hash = '#/' + hash;
-    wrong += await until(() => find('main h1')?.textContent === title && !find('main').ariaBusy);
+    wrong += await until(() => find('main h1')?.textContent.includes(title) && !find('main .loading'));
   }
   return wrong;
 })()`

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -128,6 +129,28 @@ func TestServerKnowsEveryRouteOfTheApp(t *testing.T) {
 		for section := range strings.SplitSeq(m[1]+m[2], "|") {
 			if isPublicPage := section == "@.+" || section == "about"; !isPublicPage && !console.IsView("/"+section) {
 				t.Errorf("sections in index.go lacks %q", section)
+			}
+		}
+	}
+}
+
+// The check of the web app finds more, but needs Node.js.
+func TestEveryMessageOfTheAppIsInTheCatalogue(t *testing.T) {
+	t.Parallel()
+	template, err := os.ReadFile("../../locales/app.pot")
+	files, _ := filepath.Glob("web/src/*/*.ts*") // the pattern is valid
+	if err != nil || len(files) == 0 {
+		t.Fatalf("%d files: %v", len(files), err)
+	}
+	message := regexp.MustCompile(`\b(?:t\(|tc\('[^']+',|plural\([^,']+,)\s*'([^'\\]+)'`)
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range message.FindAllStringSubmatch(string(source), -1) {
+			if !strings.Contains(string(template), `msgid "`+strings.ReplaceAll(m[1], `"`, `\"`)+`"`) {
+				t.Errorf("%s: %q is not in the catalogue; run `npm run messages`", file, m[1])
 			}
 		}
 	}
