@@ -22,6 +22,7 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/platform/delivery"
 	"grapevine/services/users"
 	"grapevine/store/memdb"
 	"grapevine/testnet/fediverse"
@@ -51,6 +52,7 @@ type testCluster struct {
 	stopRecording []func()
 	publicURL     string
 	servers       fediverse.Network // other ActivityPub servers
+	poster        delivery.Poster   // takes webhooks and push messages; nil sends them
 }
 
 // newTestCluster starts n nodes. Prepare runs first, and can write their history files.
@@ -84,7 +86,7 @@ func (v *testCluster) start(id p2p.NodeID) {
 	net := v.net.Join(id, p2p.Addrs{HTTP: string(id) + ":7400"})
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: memdb.New(), Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
-		History: filepath.Join(v.historyDir, string(id)), Web: fakeWeb{}, Servers: &v.servers,
+		History: filepath.Join(v.historyDir, string(id)), Web: fakeWeb{}, Servers: &v.servers, Webhooks: v.poster,
 		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
 	}, slog.New(slog.DiscardHandler))
 	if err != nil {

@@ -68,7 +68,7 @@ func load(t *testing.T, seen map[string]bool, name string) int {
 	}
 	seen[name] = true
 	size := serve(t, name, "Accept-Encoding", "gzip").Body.Len()
-	for _, m := range regexp.MustCompile(`(?:src|href)="(/console/[^"]+)"|(?:from|import)"\./([^"]+)"`).FindAllStringSubmatch(serve(t, name).Body.String(), -1) {
+	for _, m := range regexp.MustCompile(`(?:src|href)="(/console/[^"?]+)|(?:from|import)"\./([^"]+)"`).FindAllStringSubmatch(serve(t, name).Body.String(), -1) {
 		size += load(t, seen, cmp.Or(m[1], path.Join(path.Dir(name), m[2])))
 	}
 	return size

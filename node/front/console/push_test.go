@@ -1,0 +1,199 @@
+package console_test
+
+import (
+	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/ecdh"
+	"crypto/hkdf"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/cdproto/serviceworker"
+	"github.com/chromedp/chromedp"
+
+	"grapevine/services/platform/delivery"
+)
+
+// pushService stands in for a browser's push service, which Chromium lacks here. It has one subscription.
+type pushService struct {
+	key      *ecdh.PrivateKey
+	auth     []byte
+	messages chan []byte
+}
+
+func (s *pushService) Send(_ context.Context, r delivery.Request) (delivery.Reply, error) {
+	s.messages <- r.Body
+	return delivery.Reply{Status: http.StatusCreated}, nil
+}
+
+// script replaces the page's PushManager.
+func (s *pushService) script() string {
+	encode := base64.RawURLEncoding.EncodeToString
+	return fmt.Sprintf(`{
+		const endpoint = 'https://push.example/one', keys = { p256dh: %q, auth: %q };
+		const current = () => localStorage.subscribed ? {
+			endpoint, toJSON: () => ({ endpoint, keys }), unsubscribe: async () => delete localStorage.subscribed,
+			options: { applicationServerKey: new Uint8Array(localStorage.subscribed.split(',')).buffer },
+		} : null;
+		PushManager.prototype.getSubscription = async () => current();
+		PushManager.prototype.subscribe = async ({ applicationServerKey }) => (localStorage.subscribed = applicationServerKey, current());
+	}`, encode(s.key.PublicKey().Bytes()), encode(s.auth))
+}
+
+// next waits for a message, and decrypts it as in RFC 8291.
+func (s *pushService) next(t *testing.T) string {
+	t.Helper()
+	var body []byte
+	select {
+	case body = <-s.messages:
+	case <-time.After(waitTimeout):
+		t.Fatal("no push message was sent")
+	}
+	salt, sender, sealed := body[:16], body[21:86], body[86:]
+	public, err1 := ecdh.P256().NewPublicKey(sender)
+	shared, err2 := s.key.ECDH(public)
+	secret, err3 := hkdf.Key(sha256.New, shared, s.auth, "WebPush: info\x00"+string(s.key.PublicKey().Bytes())+string(sender), 32)
+	key, err4 := hkdf.Key(sha256.New, secret, salt, "Content-Encoding: aes128gcm\x00", 16)
+	nonce, err5 := hkdf.Key(sha256.New, secret, salt, "Content-Encoding: nonce\x00", 12)
+	block, err6 := aes.NewCipher(key)
+	gcm, err7 := cipher.NewGCM(block)
+	record, err8 := gcm.Open(nil, nonce, sealed, nil)
+	if err := errors.Join(err1, err2, err3, err4, err5, err6, err7, err8); err != nil {
+		t.Fatal(err)
+	}
+	return strings.TrimSuffix(string(record), "\x02")
+}
+
+// runFirst runs a script in this page, and before the app in each one after it.
+func (p *tab) runFirst(script string) {
+	p.t.Helper()
+	if _, err := chromedp.Call(p.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: script, RunImmediately: new(true)}); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+func (p *tab) permitNotifications(origin string, setting browser.PermissionSetting) {
+	p.t.Helper()
+	params := browser.SetPermissionParams{Permission: &browser.PermissionDescriptor{Name: "notifications"}, Setting: setting, Origin: origin}
+	if _, err := chromedp.CallBrowser(p.ctx, browser.SetPermission, params); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// pusher returns a function that hands a message to the service worker of an origin.
+func (p *tab) pusher(origin string) func(message string) {
+	p.t.Helper()
+	ctx, cancel := context.WithTimeout(p.ctx, waitTimeout)
+	defer cancel()
+	updates := chromedp.Events(ctx, serviceworker.WorkerRegistrationUpdated)
+	if _, err := chromedp.Call(ctx, serviceworker.Enable, cdp.Empty{}); err != nil {
+		p.t.Fatal(err)
+	}
+	for update := range updates {
+		if len(update.Registrations) == 0 {
+			continue
+		}
+		return func(message string) {
+			params := serviceworker.DeliverPushMessageParams{Origin: origin, RegistrationID: update.Registrations[0].RegistrationID, Data: message}
+			if _, err := chromedp.Call(p.ctx, serviceworker.DeliverPushMessage, params); err != nil {
+				p.t.Fatal(err)
+			}
+		}
+	}
+	p.t.Fatal("there is no service worker")
+	return nil
+}
+
+// inWorker runs a script in the service worker.
+func (p *tab) inWorker(script string) {
+	p.t.Helper()
+	targets, err := chromedp.Targets(p.ctx)
+	for _, target := range targets {
+		if target.Type == "service_worker" && strings.HasSuffix(target.URL, "/sw.js") {
+			ctx, cancel := chromedp.NewContext(p.ctx, chromedp.WithTargetID(target.TargetID))
+			p.t.Cleanup(cancel)
+			(&tab{t: p.t, ctx: ctx}).run(script)
+			return
+		}
+	}
+	p.t.Fatal("there is no service worker:", err)
+}
+
+const shownNotifications = `(await (await navigator.serviceWorker.ready).getNotifications())`
+
+func (p *tab) isNotified(title, body, path string) {
+	p.t.Helper()
+	p.eventually(fmt.Sprintf(`return %s.some(n => n.title.replace(/[\u2068\u2069]/g, '') === %q && n.body === %q && n.data === %q)`, shownNotifications, title, body, path))
+}
+
+func TestPushMessagesAreShownAndLeadToTheirViews(t *testing.T) {
+	t.Parallel()
+	key, err := ecdh.P256().GenerateKey(rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	service := &pushService{key, []byte("sixteen bytes ok"), make(chan []byte, 100)}
+	s := &fixture{chromium(t), newTestCluster(t, 1, func(v *testCluster) { v.poster = service })}
+	ada, bo := s.join(t, "ada"), s.join(t, "bo")
+	p, x := s.ownProfile(ada, "/settings/notifications")
+	p.runFirst(service.script())
+
+	p.permitNotifications(x.URL, browser.PermissionSettingDenied)
+	p.refreshed(`document.querySelector('#push')?.textContent.includes('are blocked')`)
+	p.permitNotifications(x.URL, browser.PermissionSettingGranted)
+	p.refreshed(`Boolean(document.querySelector('#push-switch'))`)
+	p.click("#push-switch")
+	p.click("#push [name=follow]")
+	p.shows("#say", "Changes saved")
+	p.checkLayout("push")
+	push := p.pusher(x.URL)
+
+	bo.follow(ada) // which is turned off
+	id := bo.post("hello @ada")
+	mention := service.next(t)
+	push(mention)
+	p.isNotified("BO mentioned you", "hello @ada", "/@bo/"+id)
+	p.inWorker(`registration.getNotifications().then(([notification]) => {
+		dispatchEvent(Object.assign(new NotificationEvent('notificationclick', { notification }), { waitUntil: (done) => done.catch(() => {}) }));
+	})`)
+	p.shows(".post .text", "hello @ada")
+
+	// A subscription ends with its login, and resumes with the next.
+	ada.call("DELETE", "/v1/sessions", nil)
+	p.goTo("/home")
+	p.refreshed(`!localStorage.token && !localStorage.subscribed`)
+	p.logInAs(ada)
+	p.until(`JSON.parse(localStorage.push).tokenEnd === localStorage.token.slice(-8)`)
+	id = bo.post("@ada, in private", "visibility", "direct")
+	push(service.next(t))
+	p.isNotified("BO sent you a direct message", "@ada, in private", "/messages/post/"+id)
+
+	// The token of this one has ended, so its details cannot be read.
+	push(mention)
+	p.isNotified("New notification", "hello @ada", "/notifications")
+
+	p.goTo("/settings/notifications")
+	p.press("Turn off push notifications")
+	p.eventually(`return !localStorage.subscribed && (await fetch('/api/v1/push/subscription', { headers: { Authorization: 'Bearer ' + localStorage.token } })).status === 404`)
+	p.press("Turn on push notifications")
+	p.visible("#push [name=follow]")
+	p.click("#account button")
+	p.eventually(`return !localStorage.subscribed && !localStorage.push && ` + shownNotifications + `.length === 0`)
+
+	p.logInAs(bo)
+	p.runFirst(`delete window.PushManager`)
+	p.refreshed(`document.querySelector('#push')?.textContent.includes('does not support')`)
+	p.run(`Object.defineProperties(navigator, { standalone: { value: false }, maxTouchPoints: { value: 5 } })`)
+	p.refreshed(`document.querySelector('#push').textContent.includes('Add to Home Screen')`)
+}
