@@ -46,7 +46,7 @@ func opensOffline(t *testing.T, s *fixture) {
 	p.run(`localStorage.setItem('language', 'de')`)
 	p.reload()
 	p.awaitWorker()
-	p.eventually(`const rare = ` + storedFiles + `.filter(url => /locale-|cluster-|\.json$/.test(url)); return rare.length === 1 && rare[0].includes('locale-de')`)
+	p.eventually(`const rare = ` + storedFiles + `.filter(url => /locale-|cluster-|emoji-data-/.test(url)); return rare.length === 1 && rare[0].includes('locale-de')`)
 	p.goOffline(x)
 	for path, selector := range map[string]string{"/": "h1", "/settings/notifications": "#push", "/tags/grapes": "h1", "/@opener": "h1"} {
 		p.do(chromedp.Navigate(x.URL + path))

@@ -9,8 +9,9 @@ import type { Bundle } from '../src/offline/worker/bundle';
 const base = '/console/';
 const sheet = 'console.css';
 
-/** The sources of what few readers need: each language, the emoji data and the dashboard. */
-const rare = /\.po$|emoji-picker-element-data|emoji-data|\/src\/cluster\/|\/console\/assets\//;
+/** What few readers need: each language and its emoji by their file names, and the dashboard by its sources. */
+const rareFiles = /\/(locale|emoji-data)-/;
+const rareSources = /\/src\/cluster\/|\/console\/assets\//;
 
 const digest = (content: string | Buffer) => createHash('sha256').update(content).digest();
 const shortDigest = (content: string | Buffer) => digest(content).toString('hex').slice(0, 12);
@@ -31,7 +32,7 @@ function describe(root: string, outDir: string, optional: Set<string>): Bundle {
 
   const hashed = readdirSync(join(outDir, 'hashed')).map((name) => `hashed/${name}`);
   const names = [sheet, 'icon.svg', ...hashed.sort()];
-  const isOptional = (name: string) => optional.has(name) || (hashed.includes(name) && !name.endsWith('.js'));
+  const isOptional = (name: string) => optional.has(name) || rareFiles.test(name) || (hashed.includes(name) && !name.endsWith('.js'));
   const integrities = names.map((name): [string, string] => [name, `sha256-${digest(read(name)).toString('base64')}`]);
   return {
     version: shortDigest(page + integrities.join()),
@@ -51,7 +52,7 @@ export function serviceWorker(root: string, outDir: string): Plugin {
       for (const file of Object.values(files)) {
         if (file.type !== 'chunk') continue;
         const sources = file.facadeModuleId ? [file.facadeModuleId] : file.moduleIds;
-        if (sources.length > 0 && sources.every((source) => rare.test(source))) optional.add(file.fileName);
+        if (sources.length > 0 && sources.every((source) => rareSources.test(source))) optional.add(file.fileName);
       }
     },
     async writeBundle() {
