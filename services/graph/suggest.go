@@ -43,10 +43,12 @@ func (c candidate) before(o candidate) int {
 }
 
 // Suggestions lists accounts that the user named by ref does not follow, but that the user's
-// followees do. Those with the most such followers come first, and silenced and undiscoverable
-// accounts are omitted. Private follows do not count.
-// Accounts that the user blocks, is blocked by, mutes or has dismissed are omitted only if the viewer
-// is the user, since others must not learn of them.
+// followees do. Those with the most such followers come first. Private follows do not count, and
+// accounts that have moved, are undiscoverable or are limited by moderators are omitted.
+//
+// If the viewer is the user, active members follow, with a count of 0, so that a newcomer has
+// suggestions too. Only then are the accounts omitted that others must not learn of: those that the
+// user blocks, is blocked by, mutes, has asked to follow or has dismissed, and those with an open report.
 func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Suggestion], error) {
 	page := social.Page[social.Suggestion]{Items: []social.Suggestion{}}
 	after, err := parseRank(pageReq.Cursor)
@@ -64,18 +66,42 @@ func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref s
 	if hidden, err := s.hidesFollows(ctx, viewer, user); err != nil || hidden {
 		return page, err
 	}
-	ranked, err := s.rank(ctx, user, viewer.User == user)
+	own := viewer.User == user
+	ranked, err := s.rank(ctx, user, own)
 	if err != nil {
 		return page, err
 	}
-	if after.id != "" {
-		from := slices.IndexFunc(ranked, func(c candidate) bool { return c.before(after) > 0 })
-		if from < 0 {
-			return page, nil
-		}
-		ranked = ranked[from:]
+	// One more than the page holds: there is a next cursor only if another candidate can be shown, since
+	// the cursor would otherwise reveal a hidden account.
+	found, err := s.fill(ctx, user, own, rankedAfter(ranked, after), pageReq.Limit+1)
+	if err != nil {
+		return page, err
 	}
-	return s.fill(ctx, user, viewer.User == user, ranked, pageReq.Limit)
+	if missing := pageReq.Limit + 1 - len(found); own && missing > 0 {
+		active, err := s.suggestActive(ctx, user, ranked, after, missing)
+		if err != nil {
+			return page, err
+		}
+		found = append(found, active...)
+	}
+	if len(found) > pageReq.Limit {
+		found = found[:pageReq.Limit]
+		last := found[len(found)-1]
+		page.Next = candidate{id: last.User.ID, count: last.Reason.Count}.cursor()
+	}
+	page.Items = append(page.Items, found...)
+	return page, nil
+}
+
+// rankedAfter returns the candidates that come after a cursor's.
+func rankedAfter(ranked []candidate, after candidate) []candidate {
+	if after.id == "" {
+		return ranked
+	}
+	if from := slices.IndexFunc(ranked, func(c candidate) bool { return c.before(after) > 0 }); from >= 0 {
+		return ranked[from:]
+	}
+	return nil
 }
 
 // DismissSuggestion stops suggesting an account to the authenticated user, whom ref must name.
@@ -92,48 +118,30 @@ func (s *Service) DismissedSuggestions(ctx context.Context, who social.Identity,
 	return s.private(ctx, who, ref, pageReq, relation{families: []store.Family{schema.FamilyDismissedSuggestion}})
 }
 
-// fill returns a page of the first candidates that can be shown. It sets a next cursor only if
-// another candidate can be shown, since the cursor would otherwise reveal a hidden account.
-func (s *Service) fill(ctx context.Context, user string, own bool, ranked []candidate, limit int) (social.Page[social.Suggestion], error) {
-	page := social.Page[social.Suggestion]{Items: []social.Suggestion{}}
-	var last candidate
-	for len(ranked) > 0 {
-		chunk := ranked[:min(social.MaxPage, len(ranked))]
+// fill returns the first limit candidates that can be shown.
+func (s *Service) fill(ctx context.Context, user string, own bool, ranked []candidate, limit int) (found []social.Suggestion, _ error) {
+	// Most candidates can be shown, so the first chunk is usually the only one.
+	for size := 2 * limit; len(ranked) > 0 && len(found) < limit; size = min(2*size, social.MaxPage) {
+		chunk := ranked[:min(size, social.MaxPage, len(ranked))]
 		ranked = ranked[len(chunk):]
 		shown, err := s.suggestions(ctx, user, own, chunk)
 		if err != nil {
-			return page, err
+			return nil, err
 		}
-		for i, item := range shown {
-			if item.User.ID == "" {
-				continue
-			}
-			if len(page.Items) == limit {
-				page.Next = last.cursor()
-				return page, nil
-			}
-			page.Items, last = append(page.Items, item), chunk[i]
-		}
+		found = append(found, shown...)
 	}
-	return page, nil
+	return found[:min(limit, len(found))], nil
 }
 
-// suggestions loads candidates, with a zero Suggestion for one that must not be shown.
-func (s *Service) suggestions(ctx context.Context, user string, own bool, chunk []candidate) ([]social.Suggestion, error) {
+// suggestions loads the candidates that can be shown.
+func (s *Service) suggestions(ctx context.Context, user string, own bool, chunk []candidate) (out []social.Suggestion, _ error) {
 	ids := make([]string, len(chunk))
 	var wanted []string
 	for i, c := range chunk {
 		ids[i] = c.id
 		wanted = append(append(wanted, c.id), c.common...)
 	}
-	known, err := s.among(ctx, user, relation{
-		keys:  []func(user, other string) store.Key{schema.Following, schema.DismissedSuggestion},
-		holds: func(rows []crdt.Row) bool { return rows[0].Exists() || own && rows[1].Exists() },
-	}, ids)
-	if err != nil {
-		return nil, err
-	}
-	hidden, err := s.unwanted(ctx, user, own, ids)
+	omitted, err := s.omitted(ctx, user, own, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -146,13 +154,67 @@ func (s *Service) suggestions(ctx context.Context, user string, own bool, chunk 
 	for _, u := range found {
 		users[u.ID] = u
 	}
-	out := make([]social.Suggestion, len(chunk))
-	for i, c := range chunk {
-		if u, ok := users[c.id]; ok && u.Standing != social.Silenced && !u.Undiscoverable && !hidden[c.id] && !slices.Contains(known, c.id) {
-			out[i] = social.Suggestion{User: u, Reason: c.reason(users)}
+	for _, c := range chunk {
+		if u, ok := users[c.id]; ok && c.suits(u) && !omitted[c.id] {
+			out = append(out, social.Suggestion{User: u, Reason: c.reason(users)})
 		}
 	}
 	return out, nil
+}
+
+// suits reports whether the candidate's account may be suggested. One that has opted out of search is
+// suggested only through its followers.
+func (c candidate) suits(u social.User) bool {
+	return u.Standing == "" && u.MovedTo == "" && !u.Undiscoverable && (c.count > 0 || u.Discoverable())
+}
+
+// omitted returns the ids that are not suggested to a user, whatever their profiles say.
+func (s *Service) omitted(ctx context.Context, user string, own bool, ids []string) (map[string]bool, error) {
+	all, err := s.unwanted(ctx, user, own, ids)
+	if err != nil {
+		return nil, err
+	}
+	known, err := s.among(ctx, user, relation{
+		keys:  []func(user, other string) store.Key{schema.Following, schema.DismissedSuggestion, schema.Applied},
+		holds: func(rows []crdt.Row) bool { return rows[0].Exists() || own && (rows[1].Exists() || rows[2].Exists()) },
+	}, ids)
+	if err != nil {
+		return nil, err
+	}
+	var reported []string
+	if own {
+		if reported, err = s.underReview(ctx, ids); err != nil {
+			return nil, err
+		}
+	}
+	for _, id := range slices.Concat(known, reported) {
+		all[id] = true
+	}
+	return all, nil
+}
+
+// maxOpenReports is the number of open reports that are read in an account's slot, which few accounts share.
+const maxOpenReports = 50
+
+// underReview returns the accounts that users have reported, until moderators resolve the reports.
+func (s *Service) underReview(ctx context.Context, ids []string) (reported []string, _ error) {
+	ranges := make([]store.Range, len(ids))
+	for i, id := range ids {
+		ranges[i] = schema.OpenReportsInSlot(id, "", maxOpenReports)
+	}
+	found, err := s.rows.ScanMany(ctx, ranges...)
+	if err != nil {
+		return nil, fmt.Errorf("read the reports on suggested accounts: %w", err)
+	}
+	for i, id := range ids {
+		if slices.ContainsFunc(found[i], func(e store.Entry) bool {
+			r, err := schema.DecodeReport(e.Row)
+			return err == nil && r.Kind == social.ReportComplaint && r.User == id
+		}) {
+			reported = append(reported, id)
+		}
+	}
+	return reported, nil
 }
 
 func (c candidate) reason(users map[string]social.User) social.SuggestionCause {
@@ -200,15 +262,15 @@ func (s *Service) rank(ctx context.Context, user string, own bool) ([]candidate,
 	return tally(user, followees, theirs), nil
 }
 
-// unwanted returns the ids that a user blocks, is blocked by or mutes. It returns none if
-// own is false, since others must not learn of them.
+// unwanted returns the ids that a user blocks, is blocked by or mutes, also by their domain. It returns
+// none if own is false, since others must not learn of them.
 func (s *Service) unwanted(ctx context.Context, user string, own bool, ids []string) (map[string]bool, error) {
 	all := map[string]bool{}
 	if !own {
 		return all, nil
 	}
-	for _, k := range []kind{blocks, mutes} {
-		found, err := s.named(ctx, user, ids, k)
+	for _, hidden := range []func(context.Context, string, []string) (map[string]bool, error){s.Blocked, s.Muted} {
+		found, err := hidden(ctx, user, ids)
 		if err != nil {
 			return nil, err
 		}

@@ -24,18 +24,18 @@ func TestDiscoverableAndIndexableAreSeparateSettings(t *testing.T) {
 	ada.do("PATCH", credentials, object{"discoverable": true, "indexable": false, "bot": true}).has("discoverable", true, "source.indexable", false, "bot", true)
 	bob.get(search).has("statuses.#", 0)
 	ada.await(search, "statuses.*.id", post)
-	cy.await("/api/v1/suggestions", "*.id", ada.id)
+	cy.await("/api/v1/suggestions", "0.id", ada.id)
 
 	ada.do("PATCH", credentials, object{"discoverable": false, "indexable": true}).has("discoverable", false, "indexable", true, "bot", true)
 	cy.await(search, "statuses.*.id", post)
-	cy.get("/api/v1/suggestions").has("#", 0)
+	cy.isNotSuggested(ada)
 	cy.get(accounts+"search?q="+ada.name).has("0.id", ada.id)
 
 	must(ada.v1().UpdateUser(t.Context(), ada.id, social.UserPatch{Unsearchable: new(true), Undiscoverable: new(false)}))
 	ada.do("PATCH", credentials, object{"discoverable": false, "indexable": false})
-	cy.get("/api/v1/suggestions").has("#", 0)
+	cy.isNotSuggested(ada)
 	cy.get("/v1/users/"+ada.id).has("unsearchable", true)
-	cy.await("/v1/users/me/suggestions", "items.*.user.id", ada.id)
+	cy.await("/v1/users/me/suggestions", "items.0.user.id", ada.id)
 	ada.do("PATCH", credentials, object{"discoverable": true}).has("discoverable", true, "indexable", false)
 }
 
@@ -71,7 +71,6 @@ func TestHiddenFollowsAreRevealedToNobodyElse(t *testing.T) {
 		{visitor(t), accounts + ada.id + "/following", "#", 1},
 		{cy, accounts + "familiar_followers?id=" + ada.id, "0.accounts.#", 2},
 		{dan, accounts + "familiar_followers?id=" + bob.id, "0.accounts.#", 1},
-		{dan, "/api/v1/suggestions", "#", 1},
 		{visitor(t), users + ada.id + "/followers", "items.#", 2},
 		{cy, users + ada.id + "/following", "items.#", 1},
 		{cy, users + ada.id + "/friends", "items.#", 1},
@@ -83,6 +82,7 @@ func TestHiddenFollowsAreRevealedToNobodyElse(t *testing.T) {
 	for _, v := range views {
 		v.viewer.await(v.address, v.path, v.count)
 	}
+	dan.await("/api/v1/suggestions", "0.id", bob.id)
 	cy.await(paths[0], "path.#", 3)
 	cy.await(explain, "rows.*.exists", "true true")
 
@@ -90,6 +90,7 @@ func TestHiddenFollowsAreRevealedToNobodyElse(t *testing.T) {
 	for _, v := range views {
 		v.viewer.get(v.address).has(v.path, 0)
 	}
+	dan.isNotSuggested(bob)
 	for _, path := range paths {
 		cy.try("GET", path, nil).is(404)
 	}

@@ -93,15 +93,35 @@ func TestNotesArePrivateAndFeaturedAccountsArePublic(t *testing.T) {
 	ada.get("/api/v1/endorsements").has("#", 0)
 }
 
+// isNotSuggested checks for one account, because those of other tests are suggested too.
+func (a *app) isNotSuggested(other *app) {
+	a.t.Helper()
+	if ids := a.get("/api/v1/suggestions").at("*.id"); strings.Contains(ids, other.id) {
+		a.t.Errorf("%s is suggested to %s", other.name, a.name)
+	}
+}
+
+func TestANewcomerIsSuggestedActiveMembersWhoAreNotReported(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, nil)
+	defer c.close()
+	ada, spammer, newcomer := c.signUp(t, "ada"), c.signUp(t, "spammer"), c.signUp(t, "newcomer")
+	ada.publish("hello")
+	spammer.publish("cheap watches")
+	newcomer.await("/api/v2/suggestions", "*.sources.0", "most_followed most_followed")
+	ada.post("/api/v1/reports", object{"account_id": spammer.id, "category": "spam"})
+	newcomer.await("/api/v1/suggestions", "*.id", ada.id)
+}
+
 func TestADismissedSuggestionIsHiddenOnlyFromItsAccount(t *testing.T) {
 	t.Parallel()
 	ada, bob, eve := signUp(t, "ada"), signUp(t, "bob"), signUp(t, "eve")
 	ada.post(accounts+bob.id+"/follow", nil)
 	bob.post(accounts+eve.id+"/follow", nil)
-	ada.await("/api/v2/suggestions", "*.account.id", eve.id)
+	ada.await("/api/v2/suggestions", "0.account.id", eve.id).has("0.sources.0", "friends_of_friends")
 	ada.do("DELETE", "/api/v1/suggestions/"+eve.id, nil)
 	ada.do("DELETE", "/api/v1/suggestions/1", nil)
-	ada.get("/api/v2/suggestions").has("#", 0)
+	ada.isNotSuggested(eve)
 	bob.await("/v1/users/"+ada.id+"/suggestions", "items.*.user.id", eve.id)
 }
 

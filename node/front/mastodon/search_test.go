@@ -26,7 +26,7 @@ func TestSearchFindsAccountsStatusesAndHashtags(t *testing.T) {
 	ada.post(accounts+bob.id+"/follow", nil)
 	bob.post(accounts+cy.id+"/follow", nil)
 	ada.await(accounts+"search?q=sough&following=true", "*.id", bob.id)
-	ada.await("/api/v2/suggestions", "*.account.id", cy.id)
+	ada.await("/api/v2/suggestions", "0.account.id", cy.id)
 	ada.await("/api/v1/directory?limit=2&offset=1", "#", 2)
 	visitor(t).get("/api/v1/trends/tags")
 }

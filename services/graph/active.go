@@ -1,0 +1,95 @@
+package graph
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Limits on the search for active members: public posts examined, their authors, and followers counted
+// of each.
+const (
+	activePosts     = 300
+	activeMembers   = 40
+	activeFollowers = 1000
+)
+
+// suggestActive returns up to limit active members as suggestions for a user, without those that
+// are ranked already. If a cursor's candidate is one of them, it continues after that one.
+func (s *Service) suggestActive(ctx context.Context, user string, ranked []candidate, after candidate, limit int) ([]social.Suggestion, error) {
+	ids, err := s.active(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if after.id != "" && after.count == 0 {
+		at := slices.Index(ids, after.id)
+		if at < 0 { // starting again could repeat for ever
+			return nil, nil
+		}
+		ids = ids[at+1:]
+	}
+	var rest []candidate
+	for _, id := range ids {
+		if id != user && !slices.ContainsFunc(ranked, func(c candidate) bool { return c.id == id }) {
+			rest = append(rest, candidate{id: id})
+		}
+	}
+	return s.fill(ctx, user, true, rest, limit)
+}
+
+// active returns the authors of the latest public posts, most followed and then oldest first. So posting
+// a lot does not put a new account at the top.
+func (s *Service) active(ctx context.Context) ([]string, error) {
+	ids, err := s.latestAuthors(ctx)
+	if err != nil || len(ids) == 0 {
+		return nil, err
+	}
+	ranges := make([]store.Range, len(ids))
+	for i, id := range ids {
+		ranges[i] = schema.Of(schema.FamilyFollower, id, "", false, activeFollowers)
+	}
+	counts, err := s.rows.CountMany(ctx, ranges)
+	if err != nil {
+		return nil, fmt.Errorf("count the followers of active members: %w", err)
+	}
+	followers := make(map[string]int, len(ids))
+	for i, id := range ids {
+		followers[id] = counts[i]
+	}
+	slices.SortFunc(ids, func(a, b string) int { return cmp.Or(cmp.Compare(followers[b], followers[a]), cmp.Compare(a, b)) })
+	return ids, nil
+}
+
+// latestAuthors returns members who have recently posted in public, each once.
+func (s *Service) latestAuthors(ctx context.Context) (authors []string, _ error) {
+	posts, _, err := s.rows.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyPost, Reverse: true, Limit: activePosts, Public: true, KeysOnly: true})
+	if err != nil {
+		return nil, fmt.Errorf("list public posts: %w", err)
+	}
+	// A post is in its author's slot, so one post of each slot finds nearly every author.
+	var keys []store.Key
+	for _, e := range posts {
+		k := schema.Post(schema.First(e.Key))
+		if len(keys) < activeMembers && !slices.ContainsFunc(keys, func(o store.Key) bool { return o.Slot == k.Slot }) {
+			keys = append(keys, k)
+		}
+	}
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	rows, err := s.rows.GetMany(ctx, keys)
+	if err != nil {
+		return nil, fmt.Errorf("read public posts: %w", err)
+	}
+	for i, row := range rows {
+		if p, err := schema.DecodePost(schema.First(keys[i]), row); err == nil && row.Exists() && p.Visibility == social.Public {
+			authors = append(authors, p.Author)
+		}
+	}
+	return authors, nil
+}
