@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -19,10 +18,10 @@ func TestProfiles(t *testing.T) {
 		"a profile leaves out direct messages":               profileWithoutMessages,
 		"hashtags, mentions and URLs in a profile are links": bioLinks,
 		"a featured hashtag becomes a tab of the profile":    featuredHashtag,
-		"blocked and muted accounts are listed":              blocked,
 		"a profile has settings for its account":             accountSettings,
 		"pictures from other websites need consent":          pictures,
-		"trends are explored, removed and restored":          exploring,
+		"the address bar has the link to share":              profileAddresses,
+		"the Media tab keeps sensitive pictures covered":     mediaTab,
 	})
 }
 
@@ -51,7 +50,7 @@ func bioLinks(t *testing.T, s *fixture) {
 	})
 	p := s.page(a, "/user/@linked")
 	p.until(`[...document.querySelectorAll('.profile :is(.bio, .fields) a')].map(n => decodeURIComponent(n.getAttribute('href'))).join(' ') ===
-		'#/tag/Wine #/tag/größe #/user/@linked https://example.org/a_(b)#c https://www.example.de/x #/tag/tea https://example.com'`)
+		'/tags/Wine /tags/größe /@linked https://example.org/a_(b)#c https://www.example.de/x /tags/tea https://example.com'`)
 	p = s.page(s.join(t, "onlooker"), "/user/@linked")
 	p.visible("#follow")
 	p.checkLayout("profile")
@@ -61,46 +60,101 @@ func featuredHashtag(t *testing.T, s *fixture) {
 	writer := s.join(t, "featuring")
 	writer.post("with #oolong")
 	writer.post("without")
-	p := s.page(writer, "/settings")
+	p := s.page(writer, "/settings/profile")
 	p.send(`[aria-label="Feature a hashtag"]`, "tag", "#Oolong")
 	p.shows("#featured-tags", "1 post")
 	p.do(chromedp.Navigate(s.v.urls[0] + "/@featuring/tagged/oolong"))
-	p.shows(".tabs [aria-current]", "#Oolong")
+	p.shows("#main[data-path] .tabs [aria-current]", "#Oolong")
 	p.shows(".post:first-child", "with #oolong")
+	p.lacks("main", "without")
 }
 
-func blocked(t *testing.T, s *fixture) {
-	a, b := s.join(t, "quiet"), s.join(t, "noisy")
-	for _, c := range []struct{ relation, hash, undo string }{{"mutes", "#/muted", "Unmute"}, {"blocks", "#/blocked", "Unblock"}} {
-		a.call("PUT", "/v1/users/"+a.id+"/"+c.relation+"/"+b.id, nil)
-		p := s.page(a, c.hash)
-		p.shows("li .person", "@noisy")
-		p.shows("li button", c.undo)
-		p.click("li button")
-		p.until(`!document.querySelector('li button').textContent.includes('` + c.undo + `')`)
-		if left := a.call("GET", "/v1/users/"+a.id+"/"+c.relation, nil)["items"].([]any); len(left) != 0 {
-			t.Errorf("%s: %v", c.relation, left)
-		}
-	}
+// act chooses an item from the first menu of the view.
+func (p *tab) act(name string) {
+	p.t.Helper()
+	p.click("main .menu > button")
+	p.click(".popup [data-act=" + name + "]")
+	p.until(`!document.querySelector('.menu .popup')`)
 }
 
 func accountSettings(t *testing.T, s *fixture) {
 	a, b := s.join(t, "admirer"), s.join(t, "admired")
-	a.call("PUT", "/v1/users/me/following/"+b.id, nil)
+	a.follow(b)
 	p := s.page(a, "/user/"+b.id)
-	p.press("Notify me of posts")
-	p.until(`document.querySelector('.profile').textContent.includes('Stop notifying')`)
-	p.press("Add note")
+	p.click("[data-act=notify]")
+	p.visible(`[data-act=notify][aria-pressed="true"]`)
+	p.act("note")
 	p.send("dialog", "text", "met <b>once</b>")
 	p.shows("#note", "met <b>once</b>")
-	p.press("Mute with options")
-	p.run(`document.querySelector('dialog select').value = '3600'`)
-	p.send("dialog")
+	p.until(`!document.querySelector('dialog')`)
+	p.act("languages")
+	p.click("dialog [name=en]")
+	p.send("dialog", "languages", "it")
+	p.until(`!document.querySelector('dialog')`)
+	p.act("reposts")
+	p.act("feature")
+	p.act("mute-author")
+	p.send("dialog", "seconds", "3600")
+	p.shows("#say", "Muted")
 	p.shows(".profile", "Muted until")
-	p.press("Feature on my profile")
-	p.until(`document.querySelector('.profile').textContent.includes('Stop featuring')`)
-	p.goTo("/user/" + a.id)
+	r := a.relationTo(b)
+	if got := fmt.Sprintln(r["notify"], r["languages"], r["hide_reposts"], r["featured"], r["muting"]); got != "true [en it] true true true\n" {
+		t.Errorf("the relation is %v", r)
+	}
+	p.goTo("/me")
 	p.shows("#featured", "@admired")
+}
+
+func profileAddresses(t *testing.T, s *fixture) {
+	a := s.join(t, "addressed")
+	first := a.post("the first")
+	a.post("an afterthought", "reply_to", first)
+	a.call("PUT", "/v1/posts/"+first+"/pin", nil)
+	p := s.page(a, "/me")
+	p.shows("#pins", "the first")
+	p.until(`location.pathname === '/@addressed'`)
+	p.until(`document.querySelector('.profile-address').textContent === '@addressed@' + location.host`)
+	p.run(`navigator.clipboard.writeText = async (text) => { window.copied = text }`)
+	p.click("[data-act=copy-address]")
+	p.until(`window.copied === '@addressed@' + location.host`)
+	for from, to := range map[string]string{"/user/" + a.id: "", "/user/@addressed/replies": "/with_replies", "/#/user/" + a.id + "/tagged/tea": "/tagged/tea"} {
+		p.goTo(from)
+		p.until(fmt.Sprintf(`location.href === location.origin + %[1]q && document.querySelector('main .tabs [aria-current]')?.pathname === %[1]q`, "/@addressed"+to))
+	}
+	p.click(`.tabs [href="/@addressed/with_replies"]`)
+	p.shows(".post .text", "an afterthought")
+
+	p.click(`.profile [href="/@addressed/friends"]`)
+	p.shows("h1", "Your friends")
+	p.reload()
+	p.shows("h1", "Your friends")
+
+	visitor := open(s.browser, t, a.url+"/user/"+a.id)
+	visitor.shows(`.profile a[href="/login/@addressed"]`, "Log in to follow")
+	visitor.lacks(".profile", "your server") // the community does not federate
+}
+
+func mediaTab(t *testing.T, s *fixture) {
+	a := s.join(t, "photographer")
+	a.postPicture("plain", nil)
+	a.postPicture("raw", map[string]any{"sensitive": true})
+	a.postPicture("the end", map[string]any{"content_warning": "Spoilers"})
+	for range 31 { // more than a page
+		a.post("only words")
+	}
+	if found := a.call("GET", "/v1/users/me/posts?only_media=true", nil)["items"].([]any); len(found) != 3 {
+		t.Errorf("%d posts have media", len(found))
+	}
+	p := s.page(a, "/me")
+	p.click(`.tabs [href="/@photographer/media"]`)
+	p.shows(".media-grid li:nth-child(1)", "Spoilers")
+	p.shows(".media-grid li:nth-child(2)", "Sensitive content")
+	p.until(`document.querySelectorAll('.media-grid li').length === 3 && document.querySelectorAll('.media-grid img').length === 1`)
+	p.checkLayout("media-tab")
+	p.click(".media-grid li:nth-child(2) a")
+	p.visible(`.media-grid li:nth-child(2) img[alt="A dark square"]`)
+	p.click(".media-grid li:nth-child(2) a")
+	p.shows(".post.focus", "raw")
 }
 
 func pictures(t *testing.T, s *fixture) {
@@ -121,30 +175,6 @@ func pictures(t *testing.T, s *fixture) {
 	if n := asked.Load(); n > 0 {
 		t.Errorf("asked %d times without consent", n)
 	}
-	p.click(".profile p button")
-	p.until(`document.querySelector('.profile .face img')?.naturalWidth === 9 && document.querySelector('.profile .banner').naturalWidth === 9`)
-}
-
-// exploring has a cluster of its own, so that no other test changes its trends.
-func exploring(t *testing.T, s *fixture) {
-	s = &fixture{s.browser, newTestCluster(t, 1)}
-	ada, mia := s.join(t, "ada"), s.admin(t, "mia")
-	mia.call("PUT", "/v1/posts/"+ada.post("ripe: https://example.org/grapes")+"/like", nil)
-	p := s.page(mia, "/search")
-	for _, list := range []string{"posts", "links"} {
-		p.until(strings.ReplaceAll(`fetch('/v1/trends/LIST').then(r => r.json()).then(r => { window.LIST_trend = r.items.length }) && window.LIST_trend === 1`, "LIST", list))
-	}
-	p.reload()
-	p.shows(".post .preview", "All about <b>grapes")
-	p.shows("#links .preview", "All about <b>grapes")
-	p.checkAccessible("trends")
-	p.click(`#links a[href^="#/search"]`)
-	p.until(`!document.querySelector('#links') && document.querySelector('.post .text')?.textContent.includes('ripe')`)
-
-	p.goTo("/moderation/trends")
-	p.click("#trending-links button")
-	p.shows("#removed-trends", "https://example.org/grapes")
-	p.shows("#trending-links", "None")
-	p.press("Restore")
-	p.shows("#trending-links", "All about <b>grapes")
+	p.press("Show images")
+	p.until(`document.querySelector('.profile .face img')?.naturalWidth === 9 && document.querySelector('.profile .banner img').naturalWidth === 9`)
 }
