@@ -12,6 +12,8 @@ func accountRedirects() []route {
 	return redirects(visitors, [][2]string{
 		{"/@{name}/followers", "/followers/@{name}"},
 		{"/@{name}/following", "/following/@{name}"},
+		{"/@{name}/friends", "/friends/@{name}"},
+		{"/@{name}/common", "/user/@{name}/common"},
 		{"/@{name}/featured", "/@{name}"},
 		{"/@{name}/{id}/favourites", "/post/{id}/likes"},
 		{"/@{name}/{id}/reblogs", "/post/{id}/reposts"},
