@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { api } from '../core/api';
-import { dateTime, fill, plural, t, tc } from '../core/i18n';
+import { dateTime, plural, t, tc } from '../core/i18n';
 import { profilePath } from '../core/links';
 import { useLoad } from '../core/load';
 import { viewerID } from '../core/session';
@@ -29,12 +29,11 @@ const ownTitles = () => ({
   common: t('Your followers'),
 });
 
-/** Each has a {name}. */
-const titles = () => ({
-  following: t('People {name} follows'),
-  followers: t('Followers of {name}'),
-  friends: t('Friends of {name}'),
-  common: t('People who follow you and {name}'),
+const titles = (name: string) => ({
+  following: t('People {name} follows', { name }),
+  followers: t('Followers of {name}', { name }),
+  friends: t('Friends of {name}', { name }),
+  common: t('People who follow you and {name}', { name }),
 });
 
 function Requests({ kind, onAnswer }: { kind: 'friend' | 'follow'; onAnswer: () => unknown }) {
@@ -111,10 +110,9 @@ export function Related({ user: ref, what }: { user: string; what: What }) {
   ];
   if (!user.origin) links.push([`${path}/friends`, t('Friends')]);
   if (viewerID.value && !isOwn) links.push([`${path}/common`, t('Mutual followers')]);
-  const title = isOwn ? ownTitles()[what] : titles()[what];
   return (
     <Page
-      title={fill(title, { name: `\u2068${nameOf(user)}\u2069` }).join('')}
+      title={isOwn ? ownTitles()[what] : titles(`\u2068${nameOf(user)}\u2069`)[what]}
       back={path}
       tabs={<Tabs label={t('People')} links={links} current={`${path}/${what}`} />}
     >
@@ -129,6 +127,13 @@ export function Related({ user: ref, what }: { user: string; what: What }) {
   );
 }
 
+interface BarredProps {
+  what: 'blocks' | 'mutes';
+  title: string;
+  nothing: string;
+  controls: (user: User) => ComponentChildren;
+}
+
 /** An account stays in the list after its button is pressed, so that the reader can undo that. */
 function Barred({ what, title, nothing, controls }: BarredProps) {
   const pages = useAccounts(what, (cursor) => api.get(`/v1/users/{user}/${what}`, { user: 'me', cursor }));
@@ -141,13 +146,6 @@ function Barred({ what, title, nothing, controls }: BarredProps) {
       <AccountList pages={pages} nothing={nothing} controls={controls} />
     </Page>
   );
-}
-
-interface BarredProps {
-  what: 'blocks' | 'mutes';
-  title: string;
-  nothing: string;
-  controls: (user: User) => ComponentChildren;
 }
 
 function BlockButton({ user }: { user: User }) {
