@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/chromedp/chromedp"
 )
 
 func TestSearch(t *testing.T) {
@@ -83,6 +85,7 @@ func suggesting(t *testing.T, s *fixture) {
 	p.until(`!document.querySelector('.suggestions [data-id="` + bo.id + `"]')`)
 	p.click(`main [data-id="` + ada.id + `"] .follow`)
 	p.goTo("/lists")
+	p.do(chromedp.EmulateViewport(1400, 900)) // wide enough for the sidebar
 	p.visible("aside .suggestions")
 	p.shows("aside .suggestions .follow", "Unfollow")
 	p.checkAccessible("sidebar")
