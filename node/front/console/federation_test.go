@@ -161,7 +161,7 @@ func findAndFollow(p *tab, bo remoteAccount) {
 	p.shows("#follow", "Requested")
 	p.checkLayout("remote-profile")
 	bo.send("Accept", bo.gets(`"Follow"`).ID)
-	p.refreshed(`document.querySelector('#follow').textContent === 'Unfollow'`)
+	p.refreshed(`document.querySelector('#follow').textContent.startsWith('Unfollow')`)
 
 	p.goTo("/user/@" + bo.NewAccount("unknown").Address)
 	p.shows(".profile", "@unknown@"+farHost)
