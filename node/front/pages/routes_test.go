@@ -77,7 +77,7 @@ func TestOldLinksAndMastodonsPathsLeadToTheRightView(t *testing.T) {
 			"/@ada/" + id: "/@lady/" + id, "/@unknown/" + id + "/": "/@lady/" + id, "/users/lady/statuses/" + id: "/@lady/" + id,
 			"/@lady/followers": "/followers/@lady",
 
-			"/auth/edit":         "/settings",
+			"/auth/edit": "/settings/account", "/auth/sign_out": "/settings/sessions", "/domain_blocks": "/settings/blocks",
 			"/auth/password/new": "/reset", "/auth/sign_in": "/login", "/auth/sign_up": "/", "/invite/abc": "/join#abc", "/disputes/strikes/1": "/settings",
 			"/oauth/authorized_applications": "/settings/sessions", "/filters/7/edit": "/settings/filters", "/invites": "/moderation/joining", "/about/more": "/about",
 			"/admin/reports/1": "/moderation/open", "/admin/accounts/7": "/moderation/user/7",
