@@ -3,7 +3,6 @@ package console_test
 import (
 	"encoding/json"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -19,22 +18,34 @@ import (
 func TestWriting(t *testing.T) {
 	t.Parallel()
 	runCases(t, cases{
-		"a reply has the visibility of its parent":                 audience,
-		"a followers-only reply reaches those whom it addresses":   addressing,
-		"an author edits a post, and deletes it":                   editing,
-		"what was typed is not discarded":                          drafts,
-		"what is written while a post is on its way stays":         typingWhilePosting,
-		"a post is scheduled, and published sooner":                scheduling,
-		"a message goes to its recipients, whomever it mentions":   newMessage,
-		"every way to write a direct post names its recipients":    directPosts,
-		"the composer follows the account's defaults":              postingDefaults,
-		"a poll is written by keyboard, edited and removed":        pollEditing,
-		"an emoji is picked by keyboard, and lands at the caret":   emojiPicker,
-		"the counter counts as the server does":                    counter,
-		"a picture is pasted, described, and seen on another node": pasting,
-		"videos and sounds are chosen, and play":                   videoAndAudioUpload,
-		"what is no picture is refused where it is dropped":        dropping,
-		"names and hashtags are completed":                         completion,
+		"a reply has the visibility of its parent":                   audience,
+		"a followers-only reply reaches those whom it addresses":     addressing,
+		"an author edits a post, and deletes it":                     editing,
+		"what was typed is not discarded":                            drafts,
+		"what is written while a post is on its way stays":           typingWhilePosting,
+		"a post is scheduled, and published sooner":                  scheduling,
+		"a message goes to its recipients, whomever it mentions":     newMessage,
+		"every way to write a direct post names its recipients":      directPosts,
+		"the composer follows the account's defaults":                postingDefaults,
+		"a poll is written by keyboard, edited and removed":          pollEditing,
+		"an emoji is picked by keyboard, and lands at the caret":     emojiPicker,
+		"the counter counts as the server does":                      counter,
+		"a picture is pasted, described, and seen on another node":   pasting,
+		"videos and sounds are chosen, and play":                     videoAndAudioUpload,
+		"what is no picture is refused where it is dropped":          dropping,
+		"names, hashtags and emoji are completed":                    completion,
+		"a reply mentions everybody in the conversation":             replyMentions,
+		"a thread that fails in the middle goes on where it stopped": threadWriting,
+		"a post is deleted and redrafted with all that it had":       redrafting,
+		"a post is not deleted before its draft is safe":             redraftingSafely,
+		"a reload during a request does not post twice":              reloadWhilePosting,
+		"a picture that is attached offline is sent with its post":   attachingOffline,
+		"alt text is asked for, counted and edited":                  describing,
+		"emoji are found by keyword, and keep their skin tone":       emojiSearch,
+		"Enter sends a message, but not on a phone":                  sendingKeys,
+		"the composer fills a phone, and is compact above posts":     composerSizes,
+		"a shared link becomes a post":                               sharing,
+		"a quote shows what it quotes at once":                       quoting,
 	})
 }
 
@@ -43,8 +54,10 @@ func audience(t *testing.T, s *fixture) {
 	id := asks.post("What is the door code, @knows?", "visibility", "direct")
 	p := s.page(knows, "/post/"+id)
 	p.click(".post .reply")
-	p.until(`document.querySelector('#reply-visibility').value === 'direct' && document.querySelector('dialog .composer').textContent.includes('Only for ASKS.')`)
-	p.run(`document.querySelector('#reply-text').value = 'it is 4711, do not tell @nosy'`)
+	p.has("#reply-visibility", "direct")
+	p.shows("dialog .composer", "Only for ASKS.")
+	p.has("#reply-text", "")
+	p.fill("#reply-text", "it is 4711, do not tell @nosy")
 	p.click("dialog .main")
 	p.shows(".post .text", "4711")
 	mentions := asks.call("GET", "/v1/timelines/mentions", nil)["items"].([]any)
@@ -56,7 +69,7 @@ func audience(t *testing.T, s *fixture) {
 	p.goTo("/post/" + public)
 	p.shows(".post.focus .text", "Who is there?")
 	p.click(".post .reply")
-	p.until(`document.querySelector('#reply-visibility').value === 'public'`)
+	p.has("#reply-visibility", "public")
 }
 
 func addressing(t *testing.T, s *fixture) {
@@ -76,13 +89,12 @@ func editing(t *testing.T, s *fixture) {
 	a := s.join(t, "editor")
 	id := a.post("with a tpyo")
 	p := s.page(a, "/post/"+id)
-	p.click(".post .menu summary")
-	p.click("[data-act=edit]")
-	p.until(`document.querySelector('#save-text').value === 'with a tpyo'`)
+	p.actOnPost("edit")
+	p.has("#save-text", "with a tpyo")
 	p.fill("#save-text", "with a typo")
 	p.click("dialog .main")
 	p.shows(".post .text", "with a typo")
-	p.shows(".post .who", "edited")
+	p.shows(".post", "edited")
 	p.goTo("/post/" + id + "/history")
 	p.shows(".text", "with a tpyo")
 
@@ -91,7 +103,8 @@ func editing(t *testing.T, s *fixture) {
 	p.shows(".post.focus .text", "with a typo")
 	reader := s.page(s.join(t, "witness"), "/post/"+id)
 	reader.visible(".post.focus")
-	p.run(`window.confirm = () => true; document.querySelector('[data-act=remove]').click()`)
+	p.actOnPost("remove")
+	p.click("dialog .main")
 	p.shows(".empty", "No posts yet") // back in the profile
 	p.until(`!document.querySelector('.post')`)
 	reader.refreshed(`document.querySelector('.feed .empty')?.textContent === 'This post is no longer available.'`)
@@ -111,19 +124,23 @@ func drafts(t *testing.T, s *fixture) {
 	p.until(`document.querySelector('#post-text').value === 'half a thought'`)
 
 	// Other forms keep their input too, except for passwords.
-	p.goTo("/settings")
+	p.goTo("/settings/profile")
 	p.fill("#bio", "not saved yet")
+	p.goTo("/settings/account")
 	p.fill("#old-password", "a secret")
 	p.click("#email")
 	p.fill("dialog [name=email]", "drafts@example")
 	p.reload()
-	p.shows(".unsaved:not([hidden])", "Unsaved changes")
 	p.click("#email")
-	p.until(`document.querySelector('#bio').value === 'not saved yet' && document.querySelector('dialog [name=email]').value === 'drafts@example' && !JSON.stringify(sessionStorage).includes('a secret')`)
+	p.has("dialog [name=email]", "drafts@example")
+	p.goTo("/settings/profile")
+	p.shows(".unsaved", "Unsaved changes")
+	p.until(`document.querySelector('#bio').value === 'not saved yet' && !JSON.stringify(sessionStorage).includes('a secret')`)
 
 	// Drafts outlive a session that ends, but not logging out.
-	p.run(`localStorage.setItem('token', 'expired')`)
 	p.goTo("/home")
+	p.run(`localStorage.setItem('token', 'expired')`)
+	p.reload()
 	p.send("#login", "username", "drafts", "password", "a long password")
 	p.until(`document.querySelector('#post-text')?.value === 'half a thought'`)
 	p.click("#account button")
@@ -156,7 +173,7 @@ func scheduling(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "plans"), "/home")
 	p.fill("#post-text", "see you next week")
 	p.click("button[aria-label=Schedule]")
-	p.run(`document.querySelector('#post-time').value = '` + time.Now().AddDate(0, 0, 7).Format("2006-01-02T15:04") + `'`)
+	p.fill("#post-time", time.Now().AddDate(0, 0, 7).Format("2006-01-02T15:04"))
 	p.checkAccessible("the time of a post")
 	p.click(".composer button[type=submit]")
 	p.until(`document.querySelector('#post-text').value === ''`)
@@ -164,6 +181,7 @@ func scheduling(t *testing.T, s *fixture) {
 	p.click(".composer fieldset a")
 	p.shows(".item p", "see you next week")
 	p.until(`new Date(document.querySelector('.item time').dateTime) > Date.now() + 6 * 864e5 && !/attempt|payload/i.test(document.querySelector('main').textContent)`)
+	p.checkLayout("scheduled")
 	p.press("Publish now")
 	p.refreshed(`document.querySelector('.foot').textContent.includes('No scheduled posts')`)
 	p.goTo("/home")
@@ -197,13 +215,13 @@ func newMessage(t *testing.T, s *fixture) {
 	p.reload() // the draft keeps its recipients
 	p.until(`!document.querySelector('dialog')`)
 	p.press("New message")
-	p.shows("dialog [role=status]", "Only for CONFIDANTE.")
+	p.shows("dialog .composer [role=status]", "Only for CONFIDANTE.")
 	p.click("dialog .main")
 	p.shows(".mine .text", secret)
 	me.wroteOnlyTo(secret, friend)
 
 	p.do(chromedp.SetUploadFiles("#message-files", mediaTestFiles(t, "media/pictures/testdata/turned6.jpg")))
-	p.fill(".tray [aria-label='Alt text']", "Proof")
+	p.describe("Proof")
 	p.run(`document.querySelector('#message').focus()`)
 	p.keys(kb.Enter)
 	p.until(`document.querySelector('.mine .media img')?.alt === 'Proof' && !document.querySelector('.tray li')`)
@@ -214,7 +232,6 @@ func newMessage(t *testing.T, s *fixture) {
 	reader.refreshed(`document.querySelector('.said .media img')?.naturalWidth > 0`)
 	reader.send(".chat", "text", "So is @gossip")
 	reader.shows(".mine .text", "So is")
-	reader.checkLayout("conversation")
 	if got := other.call("GET", "/v1/conversations", nil)["items"].([]any); len(got) > 0 {
 		t.Errorf("the mentioned account has %v", got)
 	}
@@ -225,7 +242,7 @@ func directPosts(t *testing.T, s *fixture) {
 	s.join(t, "third")
 	public := friend.post("What do you think?")
 	p := s.page(me, "/user/@trusted")
-	p.press("Message")
+	p.click("[data-act=message]")
 	p.send("dialog", "text", "from the profile, about @third")
 	p.shows(".mine .text", "from the profile")
 	me.wroteOnlyTo("from the profile, about @third", friend)
@@ -237,13 +254,13 @@ func directPosts(t *testing.T, s *fixture) {
 	me.wroteOnlyTo("ask @third", friend)
 
 	p.goTo("/home")
+	p.typeAt("#post-text", "n")
 	p.fill("#post-visibility", "direct")
 	p.send(".composer", "to", "trusted", "text", "not for @third")
-	p.shows(".post:first-child .text", "not for @third")
-	p.shows(".post:first-child .note", "To TRUSTED")
+	p.until(`(post => post?.textContent.includes('not for @third') && post.textContent.includes('To TRUSTED'))(document.querySelector('.post'))`)
 	me.wroteOnlyTo("not for @third", friend)
 
-	p.run(`document.querySelector('.post [data-act=edit]').click()`)
+	p.actOnPost("edit")
 	p.send("dialog", "text", "still not for @third")
 	p.shows(".post .text", "still not")
 	me.wroteOnlyTo("still not for @third", friend)
@@ -265,6 +282,7 @@ func postingDefaults(t *testing.T, s *fixture) {
 	}
 	unlisted := a.post("quietly", "visibility", "unlisted")
 	p := s.page(a, "/home")
+	p.typeAt("#post-text", " ")
 	p.has("#post-visibility", "public")
 	set("followers", "de") // as an app does
 	p.click("#nav .new")
@@ -274,11 +292,11 @@ func postingDefaults(t *testing.T, s *fixture) {
 
 	// What is being written does not become more public.
 	p.fill("#post-text", "for few")
-	other := p.openSibling(a.url + "/#/settings")
+	other := p.openSibling(a.url + "/settings/posting")
 	other.send("#posting", "visibility", "public", "language", "fr")
 	p.has("#post-language", "fr")
 	p.run(pastes)
-	p.visible(".tray li img")
+	p.describe("The sea")
 	p.click(".composer .main")
 	p.shows(".post .pill", "Followers only")
 	if made := a.newest(); made.Language != "fr" || !made.Sensitive {
@@ -296,8 +314,9 @@ func pollEditing(t *testing.T, s *fixture) {
 	a := s.join(t, "pollster")
 	p := s.page(a, "/me")
 	p.click("#nav .new")
-	p.keys("Which?" + kb.Tab + kb.Tab)
-	p.focused("button[aria-label=Poll]")
+	p.focused("#new-text")
+	p.keys("Which?")
+	p.tabTo("button[aria-label=Poll]")
 	p.keys(kb.Enter)
 	p.focused("[aria-label='Option 1']")
 	p.keys("Red" + kb.Enter + kb.Tab + "Blue" + kb.Tab + kb.Enter)
@@ -321,51 +340,21 @@ func pollEditing(t *testing.T, s *fixture) {
 	}
 
 	a.call("PUT", "/v1/posts/"+made.ID+"/vote", map[string]any{"choices": []int{0}})
-	p.press("Edit")
+	p.actOnPost("edit")
 	p.send("dialog", "text", "Which wine?")
 	p.shows(".post .text", "Which wine?")
 	if q := a.newest().Poll; q.Voters != 1 || !q.EndsAt.Equal(made.Poll.EndsAt) {
 		t.Errorf("after an edit of the text, the poll is %+v", q)
 	}
 	p.until(`!document.querySelector('dialog')`)
-	p.press("Edit")
+	p.actOnPost("edit")
 	p.send("dialog", "poll.options[1]", "Rosé")
 	p.shows(".poll", "Rosé")
 	p.until(`!document.querySelector('dialog')`)
-	p.press("Edit")
+	p.actOnPost("edit")
 	p.click("button[aria-label=Poll]")
 	p.send("dialog")
 	p.until(`!document.querySelector('.poll')`)
-}
-
-func emojiPicker(t *testing.T, s *fixture) {
-	p := s.page(s.join(t, "expressive"), "/me")
-	p.click("#nav .new")
-	p.keys("ab" + kb.ArrowLeft + strings.Repeat(kb.Tab, 4))
-	p.focused("button[aria-label=Emoji]")
-	p.keys(kb.Enter)
-	p.focused(".picker input")
-	p.until(`document.querySelectorAll('.picker button').length > 1000`)
-	p.screenshot("picker", 1280, 800)
-	p.keys(kb.Escape) // closes only the picker
-	p.focused("dialog[open] button[aria-label=Emoji]")
-	p.keys(kb.Enter)
-	p.focused(".picker input")
-	p.keys("grapes" + kb.Enter)
-	p.has("#new-text", "a🍇b")
-	p.focused("#new-text")
-
-	p.click("button[aria-label=Emoji]")
-	p.focused(".picker input")
-	p.keys("smileys")
-	p.checkLayout("picker")
-	p.keys(kb.ArrowDown + kb.ArrowDown + kb.ArrowRight + kb.ArrowUp + kb.Enter)
-	p.has("#new-text", "a🍇😁b")
-
-	p.do(chromedp.Click("button[aria-label=Emoji]"))
-	p.focused(".picker input")
-	p.do(chromedp.Click("button[aria-label=Emoji]"))
-	p.until(`!document.querySelector('.picker') && !document.querySelector('button[aria-label=Emoji]').ariaDisabled`)
 }
 
 func counter(t *testing.T, s *fixture) {
@@ -375,64 +364,9 @@ func counter(t *testing.T, s *fixture) {
 		"@ada@social.example.org, @a.b@bücher.example.", "see example.org/" + strings.Repeat("path", 20) + ", then", strings.Repeat("many ", 1001),
 	} {
 		p.fill("#post-text", written)
-		p.until(fmt.Sprintf(`document.querySelector('.count').textContent === '%d'`, social.MaxText-text.Length(written)))
+		p.until(fmt.Sprintf(`document.querySelector('.count')?.textContent === '%d'`, social.MaxText-text.Length(written)))
 	}
 	p.shows(".composer [role=status]", "5 characters too many")
-}
-
-func pasting(t *testing.T, s *fixture) {
-	ada, bob := s.join(t, "sailor"), s.join(t, "beholder")
-	p := s.page(ada, "/home")
-	p.visible("#post-text")
-	p.run(pastes)
-	p.visible(".tray li img")
-	p.fill(".tray [aria-label='Alt text']", "The sea")
-	p.click(".tray [aria-label='Set focal point']")
-	p.run(`Object.assign(document.querySelector('#focus-x'), { value: 0.5 }).dispatchEvent(new Event('input'))`)
-	p.click("dialog .main")
-	p.run(pastes)
-	p.until(`document.querySelectorAll('.tray img').length === 2`)
-	p.click(".composer .main")
-	p.until(`document.querySelector('.post .media img')?.alt === 'The sea' && !document.querySelector('.tray li')`)
-	bob.url = s.v.urls[1]
-	other := s.page(bob, "/user/@sailor")
-	other.until(`document.querySelector('.post .media img')?.naturalWidth === 800 && document.querySelector('.post .media canvas') !== null`)
-	other.until(`document.querySelector('.post .media img').style.objectPosition === '75% 50%'`)
-	other.click(".post .picture")
-	other.until(`(img => img?.naturalWidth === 900 && img.alt === 'The sea' && img.width > 0.95 * innerWidth)(document.querySelector('dialog img'))`)
-	other.click("dialog .next")
-	other.shows("dialog h2", "Image 2 of 2")
-	other.do(chromedp.KeyEvent(kb.ArrowLeft))
-	other.shows("dialog h2", "Image 1 of 2")
-	made := ada.call("GET", "/v1/users/@sailor/posts", nil)["items"].([]any)[0].(map[string]any)
-	if shown := made["media"].([]any)[0].(map[string]any); shown["description"] != "The sea" || !strings.HasPrefix(shown["url"].(string), "/v1/media/") {
-		t.Errorf("the post has %v", shown)
-	}
-	ada.post("look at this", "quote", made["id"].(string))
-	p.shows(".quote", "@sailor")
-	p.until(`Boolean(document.querySelector('.quote .face')) && document.querySelector('.quote .thumbnails img').naturalWidth > 0`)
-}
-
-// Each file is selected and posted, and the browser plays the version that the node has processed.
-func videoAndAudioUpload(t *testing.T, s *fixture) {
-	p := s.page(s.join(t, "filmer"), "/home")
-	p.visible("#post-text")
-	p.run(`new MutationObserver(() => { window.progressed ||= Boolean(document.querySelector('.tray progress')) }).observe(document.body, { childList: true, subtree: true })`)
-	for i, name := range mediaTestFiles(t, "media/recordings/testdata/*.*") {
-		p.do(chromedp.SetUploadFiles("#post-files", []string{name}))
-		p.until(`/^(Video|Audio)$/.test(document.querySelector('.tray .dim')?.textContent) && !document.querySelector('.tray progress')`)
-		p.click(".composer .main")
-		p.until(fmt.Sprintf(`(all => all.length === %d && all[0].readyState >= 1 && all[0].duration > 0)(document.querySelectorAll('.post video, .post audio'))`, i+1))
-	}
-	p.until("window.progressed")
-}
-
-func dropping(t *testing.T, s *fixture) {
-	p := s.page(s.join(t, "dropper"), "/home")
-	p.visible("#post-text")
-	p.run(drops)
-	p.shows("#say", "notes.txt")
-	p.until(`!document.querySelector('.tray li')`)
 }
 
 func completion(t *testing.T, s *fixture) {
@@ -443,7 +377,11 @@ func completion(t *testing.T, s *fixture) {
 	p := s.page(typist, "/home")
 	p.visible("#post-text")
 	p.run(`document.querySelector('#post-text').focus()`)
-	for _, c := range []struct{ typed, offered, becomes string }{{"hello @zach", "@zacharias", "hello @zacharias "}, {"#zebrac", "#zebracrossing", "hello @zacharias #zebracrossing "}} {
+	for _, c := range []struct{ typed, offered, becomes string }{
+		{"hello @zach", "@zacharias", "hello @zacharias "},
+		{"#zebrac", "#zebracrossing", "hello @zacharias #zebracrossing "},
+		{":smi", "😃", "hello @zacharias #zebracrossing 😃 "},
+	} {
 		p.do(chromedp.KeyEvent(c.typed))
 		p.shows(".offers [aria-selected=true]", c.offered)
 		p.do(chromedp.KeyEvent(kb.Tab))
@@ -451,17 +389,55 @@ func completion(t *testing.T, s *fixture) {
 	}
 }
 
-// newest returns the account's newest post.
-func (a *account) newest() (p social.Post) {
+func replyMentions(t *testing.T, s *fixture) {
+	host, guest, replies := s.join(t, "host"), s.join(t, "guest"), s.join(t, "replies")
+	s.join(t, "plusone")
+	id := host.post("@replies @guest supper? Bring @plusone, @guest")
+	p := s.page(replies, "/post/"+id)
+	p.click(".post .reply")
+	p.focused("#reply-text")
+	p.keys("gladly")
+	p.has("#reply-text", "@host @guest @plusone gladly")
+
+	// A direct reply is for the author alone, until the member adds others.
+	p.fill("#reply-visibility", "direct")
+	p.shows("dialog .composer", "Only for HOST. Mentions add no recipients.")
+	p.fill("#reply-visibility", "followers")
+	p.checkLayout("reply")
+	p.click("dialog .main")
+	p.shows(".post .text", "gladly")
+	other := s.page(guest, "/notifications")
+	other.refreshed(`document.querySelector('main').textContent.includes('gladly')`)
+	other.goTo("/post/" + replies.newest().ID)
+	other.click(".post.focus .reply")
+	other.has("#reply-text", "@replies @host @plusone ")
+}
+
+// actOnPost chooses an item in the menu of the first post.
+func (p *tab) actOnPost(act string) {
+	p.t.Helper()
+	p.until(`!document.querySelector('dialog')`)
+	p.click(".post .menu > button")
+	p.click(".post [data-act=" + act + "]")
+}
+
+// posts returns the account's posts, the newest first.
+func (a *account) posts() (all []social.Post) {
 	a.t.Helper()
-	content, err := json.Marshal(a.call("GET", "/v1/users/me/posts", nil)["items"].([]any)[0])
+	content, err := json.Marshal(a.call("GET", "/v1/users/me/posts", nil)["items"])
 	if err == nil {
-		err = json.Unmarshal(content, &p)
+		err = json.Unmarshal(content, &all)
 	}
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	return p
+	return all
+}
+
+// newest returns the account's newest post.
+func (a *account) newest() social.Post {
+	a.t.Helper()
+	return a.posts()[0]
 }
 
 // wroteOnlyTo checks that the account's newest post is a direct message with a text, for exactly some accounts.
@@ -475,21 +451,6 @@ func (a *account) wroteOnlyTo(words string, readers ...*account) {
 	if p.Text != words || p.Visibility != social.Direct || !slices.Equal(slices.Sorted(slices.Values(p.Mentions)), slices.Sorted(slices.Values(want))) {
 		a.t.Errorf("%q is %s for %v, want %q for %v alone", p.Text, p.Visibility, p.Mentions, words, want)
 	}
-}
-
-// mediaTestFiles returns files from another package's test data, as paths that a browser can open.
-func mediaTestFiles(t *testing.T, pattern string) []string {
-	t.Helper()
-	found, err := filepath.Glob(filepath.Join("../../../services", pattern))
-	if err != nil || len(found) == 0 {
-		t.Fatalf("%s: %d files, %v", pattern, len(found), err)
-	}
-	for i, name := range found {
-		if found[i], err = filepath.Abs(name); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return found
 }
 
 // finds waits until a search has a result, since the index is updated asynchronously.

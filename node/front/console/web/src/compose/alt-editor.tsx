@@ -18,14 +18,20 @@ type Focus = Schemas['Focus'];
 const centre: Focus = { x: 0, y: 0 };
 
 function Aim({ src, focus, onMove }: { src: string | undefined; focus: Focus; onMove: (focus: Focus) => void }) {
-  function aim({ currentTarget, clientX, clientY }: PointerEvent & { currentTarget: Element }) {
+  function aim({ currentTarget, pointerId, clientX, clientY }: PointerEvent & { currentTarget: Element }) {
+    if (!currentTarget.hasPointerCapture(pointerId)) return;
     const { left, top, width, height } = currentTarget.getBoundingClientRect();
     const axis = (share: number) => Math.round(Math.max(-1, Math.min(1, 2 * share - 1)) * 100) / 100;
     onMove({ x: axis((clientX - left) / width), y: axis(1 - (clientY - top) / height) });
   }
   // A finger that moves scrolls the dialog, so only a mouse drags the point.
   return (
-    <div class="focal" onPointerUp={aim} onPointerMove={(event) => event.pointerType === 'mouse' && event.buttons === 1 && aim(event)}>
+    <div
+      class="focal"
+      onPointerDown={({ currentTarget, pointerId }) => currentTarget.setPointerCapture(pointerId)}
+      onPointerMove={(event) => event.pointerType === 'mouse' && aim(event)}
+      onPointerUp={aim}
+    >
       <img src={src} alt="" draggable={false} />
       <span style={{ left: `${50 + 50 * focus.x}%`, top: `${50 - 50 * focus.y}%` }} />
     </div>

@@ -33,6 +33,7 @@ function minutesOf({ poll, created_at }: Post) {
 
 async function draftOf(post: Post): Promise<Draft> {
   const part = partOf(post);
+  const answered = post.reply_to_author && post.reply_to_author !== post.author ? [post.reply_to_author] : [];
   const copies = await Promise.all(post.media?.map(copyOf) ?? []);
   return {
     parts: [{ ...part, attachments: copies.map(attachmentOf), poll: part.poll && { ...part.poll, minutes: minutesOf(post) } }],
@@ -40,8 +41,8 @@ async function draftOf(post: Post): Promise<Draft> {
     language: post.language ?? '',
     quotePolicy: post.quote_policy ?? 'public',
     isLocal: post.local_only,
-    to: post.visibility === 'direct' ? readersOf(post) : [],
-    also: post.to ?? [],
+    to: post.visibility === 'direct' ? readersOf(post) : answered,
+    also: post.to ?? answered,
     targets: { replyTo: post.reply_to, quote: post.quote },
   };
 }
