@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/emulation"
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
@@ -169,7 +168,7 @@ func sendingKeys(t *testing.T, s *fixture) {
 	a, friend := s.join(t, "thumbs"), s.join(t, "penpal")
 	p := s.page(a, "/home")
 	p.typeAt("#post-text", "one"+kb.Enter+"two")
-	p.do(chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(input.ModifierCtrl)))
+	p.do(chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
 	p.shows(".post .text", "one\ntwo")
 
 	p.goTo("/messages/post/" + friend.post("hello, @thumbs", "visibility", "direct"))

@@ -117,7 +117,9 @@ async function publishDraft(writing: Writing) {
   if (outcome === 'queued') say(t('Your post will be sent when the connection is back'));
   else if (isHeld) say(t('Your post will be published when a moderator approves it'));
   else if (success) say(success);
-  return posts[0];
+  const [first] = posts;
+  if (first?.quote) reloadPost(first.id).catch(ignore); // the response lacks the quoted post; a refresh brings it otherwise
+  return first;
 }
 
 /** Resolves to the first post, if there is one yet. What the server refuses stays in the draft. */
