@@ -22,7 +22,11 @@ func (w *fixture) notify() *notify.Service {
 // count if it differs from the number of names, and * if unread.
 func (w *fixture) notificationsOf(who social.Identity, grouped bool) []string {
 	w.t.Helper()
-	page, err := w.notify().List(w.t.Context(), who, grouped, social.PageRequest{Limit: social.MaxPage})
+	var q social.NotificationQuery
+	if grouped {
+		q.Grouped = social.NotificationKinds()
+	}
+	page, err := w.notify().Find(w.t.Context(), who, q, social.PageRequest{Limit: social.MaxPage})
 	w.must(err)
 	var all []string
 	for _, n := range page.Items {
@@ -266,7 +270,7 @@ func TestRepeatedActionCreatesOneNewNotification(t *testing.T) {
 		time.Sleep(time.Second)
 		w.follow(bob, ann) // wakes the worker
 		w.wantNotifications(ann, "liked again", "follow by bob*", "like by bob*")
-		page, err := w.notify().List(w.t.Context(), ann, false, social.PageRequest{})
+		page, err := w.notify().Find(w.t.Context(), ann, social.NotificationQuery{}, social.PageRequest{})
 		w.must(err)
 		if page.Items[1].ID <= before[0] {
 			t.Error("the second like is told as the first")
@@ -286,7 +290,7 @@ func TestAnInboxKeepsTheNewest(t *testing.T) {
 		if n := len(w.rowsOf(schema.FamilyNotification, ann)); n < social.MaxNotifications || n > social.MaxNotifications+400 {
 			t.Errorf("%d rows are kept", n)
 		}
-		page, err := w.notify().List(w.t.Context(), ann, true, social.PageRequest{Limit: 1})
+		page, err := w.notify().Find(w.t.Context(), ann, social.NotificationQuery{Grouped: social.NotificationKinds()}, social.PageRequest{Limit: 1})
 		w.must(err)
 		if len(page.Items) != 1 {
 			t.Errorf("%+v", page)

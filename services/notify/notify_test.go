@@ -94,7 +94,11 @@ func (h *fixture) post(who social.Identity, text string, v social.Visibility) st
 
 func (h *fixture) page(grouped bool, pageReq social.PageRequest) social.NotificationPage[*social.Post] {
 	h.t.Helper()
-	p, err := h.List(h.t.Context(), h.ada, grouped, pageReq)
+	var q social.NotificationQuery
+	if grouped {
+		q.Grouped = social.NotificationKinds()
+	}
+	p, err := h.Find(h.t.Context(), h.ada, q, pageReq)
 	h.must(err)
 	return p
 }
@@ -414,7 +418,7 @@ func TestNotificationsRequireLogin(t *testing.T) {
 	t.Parallel()
 	h := newFixture(t)
 	nobody := social.Identity{}
-	_, list := h.List(t.Context(), nobody, true, social.PageRequest{})
+	_, list := h.Find(t.Context(), nobody, social.NotificationQuery{}, social.PageRequest{})
 	_, unread := h.Unread(t.Context(), nobody)
 	_, each := h.Notifications(t.Context(), nobody, nil)
 	_, messages := h.Messages(t.Context(), nobody, "news", nil)

@@ -19,17 +19,8 @@ type shown = social.Notification[*social.Post]
 // notified selects the posts that notifications show.
 var notified = social.PostFilter{Unmuted: true, Context: social.InNotifications}
 
-// List returns a page of who's notifications, newest first. If grouped, likes or reposts
-// of one post, and follows on one day, become one item each, with the id of the newest.
-func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error) {
-	var q social.NotificationQuery
-	if grouped {
-		q.Grouped = social.NotificationKinds()
-	}
-	return s.Find(ctx, who, q, pageReq)
-}
-
-// Find is List for the notifications that q selects. The page counts all that are unread.
+// Find returns a page of the notifications of who that q selects, newest first. A group is one item,
+// with the id of its newest. The page counts all that are unread.
 func (s *Service) Find(ctx context.Context, who social.Identity, q social.NotificationQuery, pageReq social.PageRequest) (social.NotificationPage[*social.Post], error) {
 	none := social.NotificationPage[*social.Post]{}
 	if err := loggedIn(who, "see your notifications"); err != nil {
