@@ -224,7 +224,7 @@ func markup(t *testing.T, s *fixture) {
 	p.goTo("/channel/lobby")
 	p.fill("#message", evil)
 	p.click("[aria-label='Write a message'] .main")
-	p.shows(".message .text", evil)
+	p.shows(".said .text", evil)
 	p.goTo("/search?q=%3Cimg%20src%3Dx&type=users")
 	p.until(`document.querySelector('#q')?.value === '<img src=x'`)
 	p.until(`window.broken === undefined && document.querySelector('main img[src=x], main script, #bold') === null`)

@@ -14,16 +14,21 @@ import (
 func TestArriving(t *testing.T) {
 	t.Parallel()
 	runCases(t, cases{
-		"a lost password is set anew, behind a second factor": passwordReset,
-		"a refused value is explained at its field":           refusals,
-		"a members-only community asks visitors to log in":    membersOnly,
-		"an app is authorized with the console's login":       authorizing,
-		"an announcement is made, answered and dismissed":     announcing,
+		"a lost password is set anew, behind a second factor":                 passwordReset,
+		"a refused value is explained at its field":                           refusals,
+		"a members-only community asks visitors to log in":                    membersOnly,
+		"an app is authorized with the console's login":                       authorizing,
+		"an announcement is made, answered and dismissed":                     announcing,
+		"a new member is welcomed":                                            welcoming,
+		"the welcome leads back to the link that was opened":                  welcomeAfterLink,
+		"an empty account is offered the welcome":                             welcomeOffer,
+		"an applicant and a suspended member are told why they cannot log in": barredLogins,
+		"a visitor chooses a language":                                        choosingLanguage,
 	})
 }
 
 func passwordReset(t *testing.T, s *fixture) {
-	p := s.page(s.join(t, "forgets"), "/settings")
+	p := s.page(s.join(t, "forgets"), "/settings/account")
 	p.click("#email")
 	p.send("dialog", "email", "forgets@example.org", "password", "a long password")
 	p.shows("main", "sent to forgets@example.org")
@@ -45,6 +50,9 @@ func passwordReset(t *testing.T, s *fixture) {
 	p = open(s.browser, t, admin.read("main .secret pre"))
 	p.send("#reset", "new_password", "another password")
 	p.send("#login", "username", "forgets", "password", "another password")
+	p.focused("#login [name=code]")
+	p.send("#login", "code", "000000")
+	p.shows("#login .field:has([aria-invalid]) .wrong", "This code is wrong")
 	p.send("#login", "code", recovery)
 	p.shows("#account", "@forgets")
 	p.checkNoErrors()
@@ -56,12 +64,17 @@ func refusals(t *testing.T, s *fixture) {
 	p.fill("#signup-name", "taken")
 	p.fill("#signup-word", "a long password")
 	p.click("#signup [type=submit]")
-	p.shows("#signup .field:has([aria-invalid]) .wrong", "taken is taken; choose another")
+	p.shows("#signup .field:has([aria-invalid]) .wrong", "The username taken is taken. Choose another.")
 	p.fill("#login-name", "taken")
 	p.fill("#login-word", "short")
 	p.click("#login [type=submit]")
-	p.shows("#login .wrong", "the username or the password is wrong")
+	p.shows("#login .wrong", "The username or the password is wrong.")
 	p.until(`!document.body.textContent.includes('expected')`)
+	p.checkLayout("front-door")
+	p.goTo("/confirm#unheard-of")
+	p.has("#confirmation [name=code]", "unheard-of")
+	p.click("#confirmation [type=submit]")
+	p.shows("#confirmation .wrong", "This code is invalid, used or expired.")
 }
 
 // membersOnly has a cluster of its own, since it closes the community.
@@ -73,7 +86,7 @@ func membersOnly(t *testing.T, s *fixture) {
 	admin := s.page(mia, "/moderation/joining")
 	choose := func(name, value string) {
 		admin.visible("#rules")
-		admin.run(`(s => { s.value = '` + value + `'; s.dispatchEvent(new Event('change', { bubbles: true })) })(document.querySelector('#rules [name=` + name + `]'))`)
+		admin.run(`(s => { s.value = '` + value + `'; s.dispatchEvent(new Event('input', { bubbles: true })) })(document.querySelector('#rules [name=` + name + `]'))`)
 	}
 	choose("sign_up", "invite")
 	admin.shows("#rules", "Anyone can still read")
@@ -83,14 +96,14 @@ func membersOnly(t *testing.T, s *fixture) {
 	admin.send("#rules")
 	admin.shows("#say", "Changes saved")
 	admin.screenshot("members-only-settings", 1280, 900)
-	admin.goTo("/settings")
+	admin.goTo("/settings/profile")
 	admin.visible("#bio")
 	admin.do(chromedp.SetUploadFiles("#avatar-file", mediaTestFiles(t, "media/pictures/testdata/turned6.jpg")))
 	admin.until(`document.querySelector('.sample.avatar img')?.naturalWidth === 32`)
 
 	p := open(s.browser, t, mia.url+"/#/public")
-	for _, hash := range []string{"#/search", "#/user/" + mia.id, "#/post/" + post} {
-		p.goTo(hash)
+	for _, path := range []string{"/search", "/user/" + mia.id, "/post/" + post} {
+		p.goTo(path)
 		p.shows("main", "Only members can read this community")
 	}
 	p.shows("main", "All about tea.")
@@ -98,7 +111,7 @@ func membersOnly(t *testing.T, s *fixture) {
 	p.checkAccessible("members-only")
 	p.screenshot("members-only-visitor", 1280, 900)
 	p.screenshot("members-only-phone", 390, 800)
-	p.until(`!document.querySelector('#nav [href="#/public"], #nav [href="#/search"]') && performance.getEntriesByType('resource').every(r => r.responseStatus < 400)`)
+	p.until(`!document.querySelector('#nav [href="/public"], #nav [href="/search"]') && performance.getEntriesByType('resource').every(r => r.responseStatus < 400)`)
 	p.send("#login", "username", "mia", "password", "a long password")
 	p.shows(".post .text", "a secret blend")
 	p.until(`document.querySelector('.post .face img')?.naturalWidth === 32 && document.querySelector('#account img')?.naturalWidth === 32`)
@@ -192,4 +205,88 @@ func announcing(t *testing.T, s *fixture) {
 	ada.until(`!document.querySelector('.announcement')`)
 	ada.goTo("/about")
 	ada.shows(".announcement", "Tea at <six>")
+	ada.checkLayout("about")
+}
+
+// welcoming has a cluster of its own, so that it knows who is suggested.
+func welcoming(t *testing.T, s *fixture) {
+	s = &fixture{s.browser, newTestCluster(t, 1)}
+	known := s.join(t, "wellknown")
+	known.post("something to read")
+	p := open(s.browser, t, s.v.urls[0])
+	p.send("#signup", "username", "newcomer", "password", "a long password")
+	p.shows("h1", "Welcome to Grapevine")
+	p.fill("#bio", "Grows figs")
+	p.do(chromedp.SetUploadFiles("#avatar-file", mediaTestFiles(t, "media/pictures/testdata/turned6.jpg")))
+	p.until(`document.querySelector('.sample.avatar img')?.naturalWidth === 32`)
+	p.checkLayout("welcome")
+	p.send("#introduction", "display_name", "New Comer")
+	p.shows("#account", "New Comer")
+
+	p.shows("[aria-current=step]", "People")
+	p.click(`main .suggestions [data-id="` + known.id + `"] button.follow`)
+	p.shows("main .suggestions button.follow", "Unfollow")
+	p.click("#onward")
+	p.visible("#import")
+	p.click("#onward")
+	p.shows("h1", "Home")
+	p.refreshed(`document.querySelector('main').textContent.includes('something to read')`)
+	if me := known.call("GET", "/v1/users/@newcomer", nil); me["bio"] != "Grows figs" {
+		t.Errorf("the profile is %v", me)
+	}
+	p.checkNoErrors()
+}
+
+func welcomeAfterLink(t *testing.T, s *fixture) {
+	p := open(s.browser, t, s.v.urls[0]+"/bookmarks")
+	p.send("#signup", "username", "linked", "password", "a long password")
+	p.click("#introduction a") // skips the step
+	p.shows("[aria-current=step]", "People")
+	p.click("#skip-welcome")
+	p.shows("h1", "Bookmarks")
+	p.goTo("/welcome?next=//example.org/")
+	p.until(`document.querySelector('#skip-welcome')?.href === location.origin + '/home'`)
+}
+
+func welcomeOffer(t *testing.T, s *fixture) {
+	p := s.page(s.join(t, "latecomer"), "/home")
+	p.click("#welcome-offer a")
+	p.click("#skip-welcome")
+	p.shows("h1", "Home")
+	p.shows("main .empty", "Nothing here yet")
+	p.lacks("main", "Make yourself at home")
+
+	settled := s.join(t, "settled")
+	p = s.page(settled, "/home")
+	p.visible("#welcome-offer")
+	settled.call("PATCH", "/v1/users/me", map[string]string{"bio": "Here to stay"})
+	p.refreshed(`!document.querySelector('#welcome-offer')`)
+}
+
+// barredLogins has a cluster of its own, since it changes who can sign up.
+func barredLogins(t *testing.T, s *fixture) {
+	s = &fixture{s.browser, newTestCluster(t, 1)}
+	mia, loud := s.admin(t, "mia"), s.join(t, "loud")
+	mia.call("POST", "/v1/moderation/actions", map[string]string{"action": "suspend", "user": loud.id, "reason": "Too loud"})
+	mia.call("PATCH", "/v1/moderation/settings", map[string]string{"sign_up": "approval"})
+	p := open(s.browser, t, mia.url)
+	p.send("#signup", "reason", "I live here", "username", "eve", "password", "a long password")
+	p.shows("main :focus", "You gave no email address")
+	p.send("#login", "username", "eve", "password", "a long password")
+	p.shows("#login .wrong", "waiting for a moderator’s approval")
+
+	p.send("#login", "username", "loud")
+	p.shows("#login .wrong", "This account is suspended: “Too loud”")
+	p.press("Appeal this decision")
+	p.send("dialog", "text", "I will whisper")
+	p.shows("#say", "Appeal sent to the moderators")
+	p.checkNoErrors()
+}
+
+func choosingLanguage(t *testing.T, s *fixture) {
+	p := open(s.browser, t, s.v.urls[0])
+	p.visible("#language")
+	p.run(`(n => { n.value = 'ar'; n.dispatchEvent(new Event('change', { bubbles: true })) })(document.querySelector('#language'))`)
+	p.until(`document.documentElement.lang === 'ar' && document.dir === 'rtl'`)
+	p.has("#language", "ar")
 }

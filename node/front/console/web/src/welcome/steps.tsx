@@ -4,7 +4,6 @@ import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { api, urlOf } from '../core/api';
 import { fill, number, t } from '../core/i18n';
-import { refresh } from '../core/live';
 import { navigate, place } from '../core/router';
 import { viewer, viewerID } from '../core/session';
 import { Suggestions } from '../people/suggestions';
@@ -27,8 +26,8 @@ const pathOf = (step: Step) => `/welcome/${step}${location.search}`;
 
 /** The view that the member wanted before signing up, or Home. */
 function exit() {
-  const url = URL.parse(place.value.query.get('next') ?? '/home', location.origin);
-  return url?.origin === location.origin ? url.href : '/home';
+  const next = place.value.query.get('next');
+  return next && URL.canParse(next, location.origin) && new URL(next, location.origin).origin === location.origin ? next : '/home';
 }
 
 async function reloadViewer() {
@@ -96,7 +95,9 @@ const ImportStep = () => (
     <Intro title={t('Coming from another server?')}>
       {t('Bring the accounts that you follow there. You can also do this later, in Settings.')}
     </Intro>
-    <ImportForm />
+    <div class="padded">
+      <ImportForm />
+    </div>
     <Onward href={exit()}>{t('Finish')}</Onward>
   </>
 );
@@ -106,10 +107,7 @@ export function WelcomeSteps({ step: asked }: { step: string }) {
   const at = steps.indexOf(step);
   const Current = { profile: ProfileStep, people: PeopleStep, import: ImportStep }[step];
   useTitle(t('Welcome'));
-  useEffect(() => {
-    noteWelcomed(viewerID.peek());
-    return () => void refresh(); // the sidebar suggests accounts that are followed by now
-  }, []);
+  useEffect(() => noteWelcomed(viewerID.peek()), []);
   return (
     <div class="welcome">
       <div class="banner vineyard" />
