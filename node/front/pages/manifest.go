@@ -15,7 +15,7 @@ func manifest(v *visit) error {
 	}
 	body, err := json.Marshal(object{
 		"id": "/", "name": c.Name, "short_name": c.Name, "description": summary(c),
-		"start_url": "/", "scope": "/", "display": "standalone",
+		"lang": v.Language, "start_url": "/", "scope": "/", "display": "standalone",
 		"background_color": "#f7f3ef", "theme_color": "#ffffff", // --ground and --card in theme.css
 		"icons": []object{
 			{"src": iconPath, "sizes": "192x192", "type": "image/png"},
@@ -24,7 +24,8 @@ func manifest(v *visit) error {
 			{"src": largeIconPath, "sizes": "512x512", "type": "image/png", "purpose": "maskable"},
 		},
 		"shortcuts": []object{
-			shortcut("New post", "/share"), shortcut("Notifications", "/notifications"), shortcut("Messages", "/messages"), shortcut("Search", "/search"),
+			shortcut(v.T("New post"), "/share"), shortcut(v.T("Notifications"), "/notifications"),
+			shortcut(v.T("Messages"), "/messages"), shortcut(v.T("Search"), "/search"),
 		},
 		"share_target": object{
 			"action": "/share", "method": "GET", "enctype": "application/x-www-form-urlencoded",
@@ -34,5 +35,6 @@ func manifest(v *visit) error {
 	if err != nil {
 		return err
 	}
+	v.Header().Add("Vary", "Accept-Language")
 	return v.send(http.StatusOK, "application/manifest+json", body)
 }
