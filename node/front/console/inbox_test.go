@@ -25,7 +25,7 @@ func TestInbox(t *testing.T) {
 		"Enter sends to a channel, except on a phone":            enterInChannel,
 		"a channel opens at its end, and has its older messages": longChannel,
 		"a channel is private":                                   privateChannel,
-		"requests are answered where they are announced":         answeringRequests,
+		"requests are answered where they are announced":         requestsInNotifications,
 		"a filtered mention waits until its request is accepted": notificationRequests,
 		"looking at notifications reads them":                    reading,
 		"tabs show some kinds, and leave the others unread":      notificationTabs,
@@ -247,7 +247,7 @@ func privateChannel(t *testing.T, s *fixture) {
 	owner.shows("h1", "Channel lobby")
 }
 
-func answeringRequests(t *testing.T, s *fixture) {
+func requestsInNotifications(t *testing.T, s *fixture) {
 	a, b, c := s.join(t, "asked"), s.join(t, "asker"), s.join(t, "applies")
 	relation := func(other *account) map[string]any { return a.call("GET", "/v1/users/me/relations/"+other.id, nil) }
 	b.call("POST", "/v1/users/"+b.id+"/friends", map[string]string{"friend": a.id})
