@@ -146,6 +146,7 @@ func homeIsKept(t *testing.T, s *fixture) {
 	p.lacks("main", "soon regretted")
 	p.until(`['.post .face img', '.post .media img'].every(s => document.querySelector(s)?.naturalWidth > 0)`)
 	p.checkLayout("offline")
+	p.do(chromedp.EmulateViewport(1400, 900)) // wide enough for the button that logs out
 
 	p.click("#account button")
 	p.keeps(false, reader.id, "keeper", "keptwriter", "a grey day", picture)

@@ -157,6 +157,7 @@ func TestPushMessagesAreShownAndLeadToTheirViews(t *testing.T) {
 	p.click("#push [name=follow]")
 	p.shows("#say", "Changes saved")
 	p.checkLayout("push")
+	p.do(chromedp.EmulateViewport(1400, 900)) // wide enough for the button that logs out
 	push := p.pusher(x.URL)
 
 	bo.follow(ada) // which is turned off
