@@ -68,7 +68,7 @@ func pasting(t *testing.T, s *fixture) {
 // Each file is selected and posted, and the browser plays the version that the node has processed.
 func videoAndAudioUpload(t *testing.T, s *fixture) {
 	p := s.page(s.join(t, "filmer"), "/home")
-	p.visible("#post-text")
+	p.typeAt("#post-text", "A")
 	p.run(`new MutationObserver(() => { window.progressed ||= Boolean(document.querySelector('.tray progress')) }).observe(document.body, { childList: true, subtree: true })`)
 	for i, name := range mediaTestFiles(t, "media/recordings/testdata/*.*") {
 		p.do(chromedp.SetUploadFiles("#post-files", []string{name}))

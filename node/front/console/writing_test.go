@@ -166,6 +166,7 @@ func typingWhilePosting(t *testing.T, s *fixture) {
 	p.do(chromedp.KeyEvent("c"))
 	p.fill("#new-text", "the third")
 	p.click("dialog .composer .main")
+	p.press("Post anyway")
 	p.shows(".post .text", "the third")
 }
 
@@ -230,7 +231,7 @@ func newMessage(t *testing.T, s *fixture) {
 	reader.refreshed(`Boolean(document.querySelector('li a.person'))`)
 	reader.click("li a.person")
 	reader.refreshed(`document.querySelector('.said .media img')?.naturalWidth > 0`)
-	reader.send(".chat", "text", "So is @gossip")
+	reader.send(".composer", "text", "So is @gossip")
 	reader.shows(".mine .text", "So is")
 	if got := other.call("GET", "/v1/conversations", nil)["items"].([]any); len(got) > 0 {
 		t.Errorf("the mentioned account has %v", got)
