@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -80,6 +82,32 @@ func TestAReportedPostIsRemovedWhileANodeIsDead(t *testing.T) {
 			log = append(log, fmt.Sprint(e.ModeratorName, ":", e.Action, ":", e.Username))
 		}
 		w.Equal("[mia:delete:ada mia:dismiss:ada mia:remove:ada :role:mia] []", log, mustValue(w.As("mia", 2).Reports(ctx, social.ReportResolved, firstPage)).Items)
+	})
+}
+
+func TestASuspensionResolvesTheReportsFiledThroughEveryNode(t *testing.T) {
+	sharded.withCommunity(t, func(w *community) {
+		ctx := w.T.Context()
+		var ids []string
+		for i := range 14 {
+			post := w.PostText("ada", i%3, fmt.Sprint("buy grapes ", i))
+			w.Settle()
+			ids = append(ids, mustValue(w.As("bob", (i+1)%3).Report(ctx, social.NewReport{Post: post, Reason: "spam"})).ID)
+		}
+		w.Equal("14", len(mustValue(w.As("mia", 0).ReportsAbout(ctx, "@ada", social.ReportOpen, firstPage)).Items))
+		var both sync.WaitGroup
+		for i, as := range []*client.Client{w.As("mia", 0), w.Operator()} {
+			both.Go(func() {
+				w.Succeeds(as.Moderate(ctx, social.NewAction{Action: social.ActSuspend, Report: ids[i], Reason: "ads"}))
+			})
+		}
+		both.Wait()
+		outcomes := map[string]int{}
+		for _, r := range mustValue(w.As("mia", 0).ReportsAbout(ctx, "@ada", social.ReportResolved, firstPage)).Items {
+			outcomes[r.Outcome.ID]++
+		}
+		w.Equal("[14] 0", slices.Collect(maps.Values(outcomes)), len(w.waiting(2)))
+		w.Equal("2", len(mustValue(w.As("mia", 0).AuditLogOf(ctx, "@ada", firstPage)).Items))
 	})
 }
 

@@ -152,7 +152,7 @@ func showResults(c *console, all []client.ReportResult) error {
 	if err := c.show(all, t); err != nil || failed == 0 {
 		return err
 	}
-	return &hinted{fmt.Errorf("it failed for %d of %d reports", failed, len(all)), "see which are still open with `grapevine report`"}
+	return &hinted{fmt.Errorf("it failed for %d of %d reports", failed, len(all)), "the results say why; repeat the command with the reports that are still open"}
 }
 
 type postVerb struct {
