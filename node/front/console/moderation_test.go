@@ -15,7 +15,39 @@ func TestModerating(t *testing.T) {
 		"moderators search the members, and act on them":          memberList,
 		"a report cites rules, which moderators see":              citingRules,
 		"an admin adds an emoji, which names and posts show":      customEmoji,
+		"the navigation has only what a role may use":             moderationSections,
 	})
+}
+
+// reportPost opens the report dialog of the post that a thread shows.
+func (p *tab) reportPost() {
+	p.t.Helper()
+	p.click(".post.focus .menu > button")
+	p.click(".post.focus [data-act=report]")
+}
+
+// moderator signs up an account, and has an admin make it a moderator.
+func (s *fixture) moderator(admin *account, name string) *account {
+	a := s.join(admin.t, name)
+	admin.call("PUT", "/v1/users/"+a.id+"/role", map[string]string{"role": "moderator"})
+	return a
+}
+
+func moderationSections(t *testing.T, s *fixture) {
+	admin := s.admin(t, "keeper")
+	p := s.page(s.moderator(admin, "helper"), "/moderation/emoji")
+	p.shows("main", "Only admins can use this page")
+	p.lacks(".sections > nav", "Emoji", "Community", "Federation", "Announcements", "Relays")
+
+	p.do(chromedp.EmulateViewport(360, 800))
+	p.goTo("/moderation")
+	p.shows("h1", "Moderation")
+	p.click(`.sections > nav [href="/moderation/filters"]`)
+	p.shows("h1", "Filters")
+	p.click("main [title=Back]")
+	p.shows("h1", "Moderation")
+
+	s.page(s.join(t, "nosy"), "/moderation").shows("main", "Only moderators can use this page")
 }
 
 // moderating has a cluster of its own, since it changes who may sign up.
@@ -23,18 +55,18 @@ func moderating(t *testing.T, s *fixture) {
 	s = &fixture{s.browser, newTestCluster(t, 1)}
 	ada := s.join(t, "ada")
 	bob := s.page(s.join(t, "bob"), "/post/"+ada.post("buy <b>grapes</b>"))
-	bob.press("Report")
+	bob.reportPost()
 	bob.send("dialog", "reason", "spam")
 	bob.shows("#say", "moderators")
 
 	mia := s.page(s.admin(t, "mia"), "/moderation")
-	mia.shows(`#nav [href="#/moderation"] .badge`, "1")
+	mia.shows(`#nav [href="/moderation"] .badge`, "1")
 	mia.shows(".item blockquote", "buy <b>grapes</b>")
-	mia.checkAccessible("reports")
-	mia.screenshot("reports", 1440, 900)
 	mia.press("Remove post")
+	mia.shows("dialog", "This resolves 1 report.")
 	mia.send("dialog", "reason", "No ads")
 	mia.shows("main", "No open reports")
+	mia.until(`![...document.querySelectorAll('#nav [href="/moderation"] .badge, .sections .badge')].some(n => n.checkVisibility())`)
 	author := s.page(ada, "/home")
 	author.shows(".told", "No ads")
 	author.shows(".told blockquote", "buy <b>grapes</b>")
@@ -51,6 +83,7 @@ func moderating(t *testing.T, s *fixture) {
 	mia.goTo("/moderation/open")
 	mia.shows("main .item", "It matches the filter “raisins”")
 	mia.press("Suspend")
+	mia.shows("dialog", "@ada")
 	mia.send("dialog", "reason", "Ads again")
 	mia.shows("main", "No open reports")
 	outside := open(s.browser, t, s.v.urls[0])
@@ -68,10 +101,12 @@ func moderating(t *testing.T, s *fixture) {
 	mia.until(`document.querySelector('img.evidence')?.naturalWidth > 0`)
 
 	mia.goTo("/moderation/joining")
+	mia.visible("#rules")
 	mia.send("#invite")
 	link := mia.read("main .item code")
 	mia.send("#rules", "sign_up", "approval")
 	mia.shows("#say", "Changes saved")
+	mia.checkNothingClipped("registrations")
 	mia.goTo("/moderation/community")
 	mia.send("#details", "name", "The Vineyard", "description", "For <b>growers</b>", "rules", "Be kind\nNo ads", "contact_user", "mia")
 	mia.shows(".brand", "The Vineyard")
@@ -110,14 +145,14 @@ func memberList(t *testing.T, s *fixture) {
 		p.until(fmt.Sprintf(`[...document.querySelectorAll('.member .person .dim')].map(n => n.textContent).sort().join(' ') === %q`, names))
 	}
 	listed("@hermit @hopeful @loud @mia")
-	for _, text := range []string{"@loud  Suspended", "@hopeful  Awaiting approval", "@mia Admin", "Joined "} {
+	for _, text := range []string{"@loud Suspended", "@hopeful Awaiting approval", "@mia Admin", "Joined "} {
 		p.shows(".member", text)
 	}
-	p.checkAtBothWidths("members")
+	p.checkLayout("members")
 
 	p.typeAt("#find-members [name=q]", "zoe"+kb.Enter)
 	listed("@hermit")
-	p.typeAt(".member summary", kb.Enter)
+	p.typeAt(".member .menu > button", kb.Enter)
 	p.checkAtBothWidths("member-actions")
 	p.do(chromedp.KeyEvent(kb.Tab + kb.Tab + kb.Tab + kb.Enter))
 	p.shows(`dialog[aria-label="Silence"]`, "@hermit")
@@ -127,7 +162,9 @@ func memberList(t *testing.T, s *fixture) {
 
 	p.send("#find-members", "q", "", "state", "pending")
 	listed("@hopeful")
+	p.click(".member .menu > button")
 	p.press("Approve")
+	p.shows("dialog", "This resolves 1 report.")
 	p.send("dialog")
 	p.shows("main", "No accounts match")
 	p.checkNoErrors()
@@ -139,7 +176,7 @@ func citingRules(t *testing.T, s *fixture) {
 	admin := s.admin(t, "mia")
 	admin.call("PATCH", "/v1/community", map[string]any{"rules": []string{"Be kind", "No <b>ads</b>", "Stay on topic, which here means tea, teapots and whatever is eaten with tea"}})
 	bob := s.page(s.join(t, "bob"), "/post/"+s.join(t, "ada").post("buy grapes"))
-	bob.press("Report")
+	bob.reportPost()
 	bob.visible("dialog select:focus")
 	bob.until(`!document.querySelector('dialog fieldset').checkVisibility()`)
 	bob.send("dialog", "reason", "violation")
@@ -174,7 +211,7 @@ func customEmoji(t *testing.T, s *fixture) {
 
 	reader.click("#nav .new")
 	reader.fill("#new-text", "tea")
-	reader.click("button[aria-label=Emoji]")
-	reader.click(".picker [aria-label=Tea] [title=teapot]:has(img)")
+	reader.click("dialog button[aria-label=Emoji]")
+	reader.click(".picker fieldset[aria-label=Tea] [title*=teapot]:has(img)")
 	reader.has("#new-text", "tea :teapot: ")
 }

@@ -40,12 +40,19 @@ export function labelOf(act: Act, target: Target) {
   }[act];
 }
 
-const effects = (): Partial<Record<Act, string>> => ({
-  silence: t('Only followers will see this account’s posts.'),
-  suspend: t('The account is logged out, and its profile and posts are hidden until you restore it.'),
-  remove: t('This cannot be undone.'),
-  delete: t('This cannot be undone.'),
-});
+function effectOf(act: Act, target: Target) {
+  const isOne = accountsOf(target).length === 1;
+  const held = reportsOf(target).filter((r) => r.kind === 'held').length;
+  if (act === 'remove' || act === 'delete') return t('This cannot be undone.');
+  if (act === 'silence')
+    return isOne ? t('Only followers will see this account’s posts.') : t('Only followers will see these accounts’ posts.');
+  if (act === 'suspend') {
+    return isOne
+      ? t('The account is logged out, and its profile and posts are hidden until you restore it.')
+      : t('The accounts are logged out, and their profiles and posts are hidden until you restore them.');
+  }
+  return act === 'dismiss' && held > 0 && plural(held, '{count} held post is discarded.', '{count} held posts are discarded.');
+}
 
 const needsReason = (act: Act) => !['restore', 'approve', 'dismiss', 'reopen'].includes(act);
 const isSevere = (act: Act) => ['suspend', 'remove', 'delete'].includes(act);
@@ -96,7 +103,7 @@ export async function askToAct(action: Act, target: Target) {
   const resolved = await resolvedBy(action, target);
   const key = newKey();
   const about = 'user' in target ? [target.user.id, target.post] : target.reports.map((r) => r.id).slice(0, 3);
-  const effect = effects()[action];
+  const effect = effectOf(action, target);
   async function act({ reason }: { reason?: string }) {
     if ('reports' in target) return actOnReports(target.reports, { action, reason }, key);
     await api.post('/v1/moderation/actions', { body: { action, reason, user: target.user.id, post: target.post } }, { key });

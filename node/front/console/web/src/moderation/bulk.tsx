@@ -51,7 +51,7 @@ function showFailures(failures: Failure[], total: number) {
           <li key={key}>
             <AccountLink id={report.user} name={report.username} />{' '}
             <span class="dim">{plural(count, '{count} report', '{count} reports')}</span>
-            <p class="wrong" dir="auto">
+            <p class="danger" dir="auto">
               {problem.text}
             </p>
           </li>

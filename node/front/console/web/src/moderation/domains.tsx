@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { api, urlOf } from '../core/api';
 import { download } from '../core/download';
 import { send } from '../core/http';
-import { plural, t } from '../core/i18n';
+import { fill, plural, t } from '../core/i18n';
 import type { Schemas } from '../core/types';
 import { Button } from '../ui/button';
 import { ask } from '../ui/dialog';
@@ -62,7 +62,7 @@ export const FailedRows = ({
       <ul class="plain failures">
         {failed.slice(0, 20).map(({ line, value, reason }) => (
           <li key={line}>
-            {t('Line {line}: {value}', { line, value })}
+            {fill(t('Line {line}: {value}', { line }), { value: <bdi>{value}</bdi> })}
             <bdi class="dim line">{reason}</bdi>
           </li>
         ))}

@@ -114,7 +114,7 @@ export function Queue() {
     <Section
       title={t('Reports')}
       tabs={<Tabs label={t('Reports')} links={links} current={pathOf(view)} />}
-      actions={selectable.length > 1 && <SelectBox reports={selectable} selection={selection} label={t('Select all')} />}
+      actions={selectable.length > 1 && <SelectBox reports={selectable} selection={selection} label={t('Select all')} showsLabel />}
     >
       <Await value={pages}>
         {({ next }) => (

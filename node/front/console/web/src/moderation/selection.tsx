@@ -27,11 +27,19 @@ export function useSelection(listed: Report[]): Selection {
   };
 }
 
+interface BoxProps {
+  reports: Report[];
+  selection: Selection;
+  label: string;
+  showsLabel?: boolean;
+}
+
 /** Selects some reports, or none of them. */
-export function SelectBox({ reports, selection, label }: { reports: Report[]; selection: Selection; label: string }) {
+export function SelectBox({ reports, selection, label, showsLabel }: BoxProps) {
   const count = reports.filter(selection.has).length;
   return (
     <label class="select-box" title={label}>
+      {showsLabel && <span class="dim">{label}</span>}
       <input
         type="checkbox"
         aria-label={label}
