@@ -132,8 +132,8 @@ func (f fakeModeration) Notes(ctx context.Context, who social.Identity, ref stri
 func (f fakeModeration) AddNote(ctx context.Context, who social.Identity, ref string, in social.NewModerationNote) (social.ModerationNote, error) {
 	return social.ModerationNote{Text: in.Text}, f.recordRefs(ref).write(ctx, who)
 }
-func (f fakeModeration) RemoveNote(ctx context.Context, who social.Identity, ref, _ string) error {
-	return f.recordRefs(ref).write(ctx, who)
+func (f fakeModeration) RemoveNote(ctx context.Context, who social.Identity, ref, id string) error {
+	return f.recordRefs(ref, id).write(ctx, who)
 }
 func (f fakeModeration) Log(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Action], store.Coverage, error) {
 	return social.Page[social.Action]{Next: "more"}, store.Coverage{}, f.do(ctx, who, pageReq)

@@ -176,6 +176,8 @@ var bodies = map[string]any{
 	"create-channel":               client.NewChannel{Title: "family"},
 	"report":                       social.NewReport{Post: postID, Reason: "spam"},
 	"appeal":                       client.Appeal{Action: postID, Text: "it was a joke"},
+	"moderate-reports":             social.NewBulkAction{Action: social.ActDismiss, Reports: []string{postID}},
+	"add-moderation-note":          social.NewModerationNote{Text: "x"},
 	"moderate":                     social.NewAction{Action: social.ActWarn},
 	"create-announcement":          social.NewAnnouncement{Text: "Tea at five."},
 	"replace-announcement":         social.NewAnnouncement{Text: "Tea at six."},
