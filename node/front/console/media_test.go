@@ -67,15 +67,17 @@ func pasting(t *testing.T, s *fixture) {
 
 // Each file is selected and posted, and the browser plays the version that the node has processed.
 func videoAndAudioUpload(t *testing.T, s *fixture) {
-	p := s.page(s.join(t, "filmer"), "/home")
+	a := s.join(t, "filmer")
+	p := s.page(a, "/home")
 	p.typeAt("#post-text", "A")
 	p.run(`new MutationObserver(() => { window.progressed ||= Boolean(document.querySelector('.tray progress')) }).observe(document.body, { childList: true, subtree: true })`)
-	for i, name := range mediaTestFiles(t, "media/recordings/testdata/*.*") {
+	for _, name := range mediaTestFiles(t, "media/recordings/testdata/*.*") {
 		p.do(chromedp.SetUploadFiles("#post-files", []string{name}))
 		p.until(`/^(Video|Audio)$/.test(document.querySelector('.tray .dim')?.textContent) && !document.querySelector('.tray progress')`)
 		p.click(".composer .main")
 		p.press("Post anyway")
-		p.until(fmt.Sprintf(`(all => all.length === %d && all[0].readyState >= 1 && all[0].duration > 0)(document.querySelectorAll('.post video, .post audio'))`, i+1))
+		p.until(`!document.querySelector('.tray')`)
+		p.until(fmt.Sprintf(`(n => n?.src.includes(%q) && n.readyState >= 1 && n.duration > 0)(document.querySelector('.post video, .post audio'))`, a.newest().Media[0].ID))
 	}
 	p.until("window.progressed")
 }
