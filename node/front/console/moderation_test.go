@@ -73,6 +73,7 @@ func moderating(t *testing.T, s *fixture) {
 	author.run(pastes)
 	author.visible(".tray li img")
 	author.send(".composer", "text", "my stall")
+	author.press("Post anyway")
 	author.shows(".post .text", "my stall")
 
 	mia.goTo("/moderation/filters")
