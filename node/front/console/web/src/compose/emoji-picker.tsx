@@ -22,7 +22,7 @@ const maxFound = 160;
 function groupsOf(all: Choice[]): Group[] {
   const titles: Record<number, string> = {
     0: t('Smileys'),
-    1: t('People'),
+    1: tc('emoji', 'People'),
     3: t('Animals and nature'),
     4: t('Food and drink'),
     5: t('Travel and places'),

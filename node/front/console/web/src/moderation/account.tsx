@@ -35,7 +35,7 @@ const Summary = ({ user }: { user: User }) => (
         <StatePills user={user} />
         <Pill text={!user.standing && t('In good standing')} tone="ok" />
         <Facts>
-          {!user.origin && t('Joined {date}', { date: date(user.created_at) })}
+          {!user.origin && t('Joined on {date}', { date: date(user.created_at) })}
           {user.standing !== 'suspended' && user.standing !== 'pending' && <a href={profilePath(user)}>{t('View profile')}</a>}
           {user.origin && <Outward href={user.origin.url}>{t('View the original on {host}', { host: user.origin.domain })}</Outward>}
         </Facts>

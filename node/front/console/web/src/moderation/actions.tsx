@@ -2,7 +2,7 @@
 
 import { api } from '../core/api';
 import { newKey } from '../core/http';
-import { plural, t } from '../core/i18n';
+import { plural, t, tc } from '../core/i18n';
 import { viewerID } from '../core/session';
 import type { Schemas, User } from '../core/types';
 import { nameOf } from '../store/users';
@@ -35,7 +35,7 @@ export function labelOf(act: Act, target: Target) {
     restore: 'user' in target && target.post ? t('Unmark as sensitive') : t('Restore'),
     delete: isRequest ? t('Reject') : t('Delete account'),
     approve: t('Approve'),
-    dismiss: isRequest ? t('Reject') : t('Dismiss'),
+    dismiss: isRequest ? t('Reject') : tc('report', 'Dismiss'),
     reopen: t('Reopen'),
   }[act];
 }

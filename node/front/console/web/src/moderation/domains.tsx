@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { api, urlOf } from '../core/api';
 import { download } from '../core/download';
 import { send } from '../core/http';
-import { fill, plural, t } from '../core/i18n';
+import { fill, plural, t, tc } from '../core/i18n';
 import type { Schemas } from '../core/types';
 import { Button } from '../ui/button';
 import { ask } from '../ui/dialog';
@@ -18,7 +18,7 @@ type Rule = Schemas['DomainRule'];
 
 /** What a rule does to a domain. It is nothing for one that has only options. */
 export function ActionPill({ action }: { action: string | undefined }) {
-  if (action === 'suspend') return <Pill text={t('Suspended')} tone="failing" />;
+  if (action === 'suspend') return <Pill text={tc('domain', 'Suspended')} tone="failing" />;
   if (action === 'limit') return <Pill text={t('Limited')} tone="degraded" />;
   return <Pill text={action === 'allow' && t('Allowed')} tone="ok" />;
 }

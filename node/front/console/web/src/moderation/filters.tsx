@@ -1,7 +1,7 @@
 // The words and links that are blocked or held for review.
 
 import { api } from '../core/api';
-import { t } from '../core/i18n';
+import { t, tc } from '../core/i18n';
 import { Input, Select, type Values } from '../ui/form';
 import { PagedList } from '../ui/page';
 import { useList } from './data';
@@ -9,7 +9,7 @@ import { AddForm, Change, chosen, Pill, Row, Section } from './parts';
 
 export function WordFilters() {
   const pages = useList('filters', () => api.get('/v1/moderation/filters'));
-  const actions = { hold: t('Held for review'), block: t('Blocked') };
+  const actions = { hold: t('Held for review'), block: tc('post', 'Blocked') };
   const add = ({ phrase = '', action }: Values) =>
     api.post('/v1/moderation/filters', { body: { phrase, action: chosen(actions, action) ?? 'hold' } });
   return (

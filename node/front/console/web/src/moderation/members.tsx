@@ -25,7 +25,7 @@ const Member = ({ user }: { user: User }) => (
     <Avatar user={user} />
     <div class="grow">
       <Byline user={user} /> <StatePills user={user} />
-      <span class="dim line">{t('Joined {date}', { date: date(user.created_at) })}</span>
+      <span class="dim line">{t('Joined on {date}', { date: date(user.created_at) })}</span>
     </div>
     <Menu class="tool" label={t('Actions for {name}', { name: `@${user.username}` })}>
       <MenuLink href={accountPath(user.id)}>{t('History, notes and posts')}</MenuLink>
