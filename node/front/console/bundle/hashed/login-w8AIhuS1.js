@@ -1,1 +1,0 @@
-import{a,l as t}from"./index-C-TWAfX7.js";var n=()=>t(a,{title:`1`}),r=()=>t(a,{title:`1`}),i=()=>t(a,{title:`1`}),e=()=>t(a,{title:`1`});export{e as Confirmation,r as Join,n as Login,i as Reset};

@@ -1,1 +1,0 @@
-import{a as e,l as t}from"./index-C-TWAfX7.js";var n=n=>t(e,{title:`1`});export{n as Notifications};

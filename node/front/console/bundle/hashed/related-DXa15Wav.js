@@ -1,1 +1,0 @@
-import{a as e,l as t}from"./index-C-TWAfX7.js";var n=n=>t(e,{title:`1`}),r=()=>t(e,{title:`1`}),i=()=>t(e,{title:`1`});export{r as Blocked,i as Muted,n as Related};

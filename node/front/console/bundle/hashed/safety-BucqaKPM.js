@@ -1,1 +1,0 @@
-async function e(e){}async function t(e){}async function n(e,t){}export{t as askToBlock,e as askToMute,n as askToReport};
