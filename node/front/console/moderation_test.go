@@ -119,7 +119,7 @@ func moderating(t *testing.T, s *fixture) {
 	outside.shows("main :focus", "once a moderator has approved your account.")
 	outside.shows("main :focus", "You will be told by email.")
 	outside.send("#login", "username", "eve", "password", "a long password")
-	outside.shows("#login .wrong", "an email will go to eve@example.org")
+	outside.shows("#login .wrong", "An email will go to eve@example.org")
 	outside.checkAtBothWidths("applied")
 	mia.goTo("/moderation/log")
 	mia.shows("main .item", "Sign-ups need approval or an invitation.")
