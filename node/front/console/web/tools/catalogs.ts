@@ -4,10 +4,11 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { po } from 'gettext-parser';
 import type { Plugin } from 'vite';
+import { messageKey } from '../src/core/message-key';
 
 export const localesDir = fileURLToPath(new URL('../../../../locales/', import.meta.url));
 
-/** Lets the app import a PO file as a map from messages to their translations. Fuzzy and incomplete entries are left out. */
+/** Lets the app import a PO file as a map from the keys of messages to their translations. Fuzzy and incomplete entries are left out. */
 export const catalogs: Plugin = {
   name: 'catalogs',
   load(file) {
@@ -15,7 +16,9 @@ export const catalogs: Plugin = {
     const entries = Object.values(po.parse(readFileSync(file)).translations)
       .flatMap((context) => Object.values(context))
       .filter((e) => e.msgid && e.msgstr.every(Boolean) && !e.comments?.flag?.includes('fuzzy'))
-      .map((e) => [e.msgctxt ? `${e.msgctxt}\x04${e.msgid}` : e.msgid, e.msgid_plural ? e.msgstr : e.msgstr[0]]);
+      .map((e) => [messageKey(e.msgid, e.msgctxt), e.msgid_plural ? e.msgstr : e.msgstr[0]]);
+    if (new Set(entries.map(([key]) => key)).size < entries.length)
+      throw new Error(`two messages in ${file} have the same key; reword the new one`);
     return { code: `export default ${JSON.stringify(Object.fromEntries(entries))}`, moduleType: 'js' };
   },
 };

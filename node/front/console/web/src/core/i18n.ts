@@ -1,9 +1,10 @@
 // Translation, and numbers and dates by locale. Messages are English, and are looked up in gettext catalogues.
 
 import type { ComponentChildren } from 'preact';
+import { messageKey } from './message-key';
 import { preferences } from './preferences';
 
-type Catalog = Record<string, string | string[]>;
+type Catalog = Record<number, string | string[]>;
 type Values = Record<string, string | number>;
 
 const files = import.meta.glob<Catalog>('../../../../../locales/*/app.po', { import: 'default' });
@@ -43,16 +44,16 @@ function format(text: string, values: Values = {}) {
   });
 }
 
-function lookUp(key: string, message: string) {
-  const found = Object.hasOwn(catalog, key) && catalog[key];
+function lookUp(message: string, context?: string) {
+  const found = catalog[messageKey(message, context)];
   return typeof found === 'string' ? found : message;
 }
 
 /** Translates a message, and fills in its {placeholders}. Those without a value stay, for fill. */
-export const t = (message: string, values?: Values) => format(lookUp(message, message), values);
+export const t = (message: string, values?: Values) => format(lookUp(message), values);
 
 /** Is like t, for a message that has several meanings, such as "Post". */
-export const tc = (context: string, message: string, values?: Values) => format(lookUp(`${context}\x04${message}`, message), values);
+export const tc = (context: string, message: string, values?: Values) => format(lookUp(message, context), values);
 
 const formats = new Map<string, unknown>();
 
@@ -64,7 +65,7 @@ function cached<T>(key: string, create: () => T) {
 
 /** Translates a message that depends on a number, which is its {count}. */
 export function plural(count: number, one: string, other: string, values?: Values) {
-  const forms = Object.hasOwn(catalog, one) && catalog[one];
+  const forms = catalog[messageKey(one)];
   let text = count === 1 ? one : other;
   if (Array.isArray(forms)) {
     // Catalogues have their forms in the order of Unicode's categories. Many omit one for millions, and end with "other".
