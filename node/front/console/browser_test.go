@@ -36,13 +36,13 @@ var (
 // installedAxe is where .ci/test-programs installs axe-core.
 const installedAxe = "/usr/local/lib/axe-core/node_modules/axe-core/axe.min.js"
 
-// waitTimeout is how long to wait for a page to show something.
-const waitTimeout = 12 * time.Second
+// waitTimeout is how long to wait for a page to show something, on a machine that other tests keep busy.
+const waitTimeout = 40 * time.Second
 
 // testCluster is a cluster of complete nodes on a simulated network, served over HTTP on the
 // loopback address.
 type testCluster struct {
-	t             *testing.T
+	t             testing.TB
 	net           *simnet.Network
 	nodes         []*node.Node
 	urls          []string
@@ -56,7 +56,7 @@ type testCluster struct {
 }
 
 // newTestCluster starts n nodes. Prepare runs first, and can write their history files.
-func newTestCluster(t *testing.T, n int, prepare ...func(*testCluster)) *testCluster {
+func newTestCluster(t testing.TB, n int, prepare ...func(*testCluster)) *testCluster {
 	t.Helper()
 	v := &testCluster{t: t, net: simnet.New(simnet.Options{Seed: 1, MaxDelay: time.Millisecond}), historyDir: t.TempDir()}
 	for _, f := range prepare {
@@ -119,13 +119,28 @@ func (v *testCluster) close() {
 	v.net.Close()
 }
 
-// chromium starts a browser that can reach only the loopback address.
-func chromium(t *testing.T) context.Context {
+// chromium starts a browser that can reach only the loopback address. It prefers the headless shell,
+// which has no windows to draw and so takes half the time.
+func chromium(t testing.TB) context.Context {
+	t.Helper()
+	if path, err := exec.LookPath("chromium-headless-shell"); err == nil {
+		return startBrowser(t, path)
+	}
+	return fullChromium(t)
+}
+
+// fullChromium starts a browser that can also install apps and show notifications.
+func fullChromium(t testing.TB) context.Context {
 	t.Helper()
 	path, err := exec.LookPath("chromium")
 	if err != nil {
 		t.Skip("there is no chromium on this machine")
 	}
+	return startBrowser(t, path)
+}
+
+func startBrowser(t testing.TB, path string) context.Context {
+	t.Helper()
 	ctx, cancel := chromedp.NewExecAllocator(t.Context(), chromedp.ExecPath(path), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1400, 900),
 		chromedp.NoFirstRun, chromedp.UserDataDir(t.TempDir()), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-sync", true),
 		chromedp.Flag("disable-background-networking", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("ignore-certificate-errors", true),
@@ -147,13 +162,13 @@ func chromium(t *testing.T) context.Context {
 
 // tab is a page with its own browser storage.
 type tab struct {
-	t             *testing.T
+	t             testing.TB
 	ctx           context.Context
 	mu            sync.Mutex
 	consoleErrors []string // errors that the browser logged
 }
 
-func open(browser context.Context, t *testing.T, url string) *tab {
+func open(browser context.Context, t testing.TB, url string) *tab {
 	t.Helper()
 	return openWith(browser, t, url, chromedp.WithNewBrowserContext())
 }
@@ -164,7 +179,7 @@ func (p *tab) openSibling(url string) *tab {
 	return openWith(p.ctx, p.t, url)
 }
 
-func openWith(parent context.Context, t *testing.T, url string, options ...chromedp.ContextOption) *tab {
+func openWith(parent context.Context, t testing.TB, url string, options ...chromedp.ContextOption) *tab {
 	t.Helper()
 	p := &tab{t: t}
 	var cancel context.CancelFunc

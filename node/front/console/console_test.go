@@ -103,7 +103,7 @@ func TestEveryViewIsAccessibleAtAllWidths(t *testing.T) {
 // english returns the texts and labels with English words, other than what users wrote.
 const english = `[...document.querySelectorAll('#app *')].filter(n => !n.closest('.text, .person, .brand, code, kbd, pre, option, [dir=ltr], [translate=no]'))
   .flatMap(n => [...[...n.childNodes].filter(c => c.nodeType === 3).map(c => c.data), n.title, n.ariaLabel, n.placeholder, n.alt])
-  .filter(text => /\b([A-Z][a-z]+ [a-z]{2,}|[a-z]{2,} [a-z]{2,} [a-z]{2,})\b|\{\w+\}/.test(text?.replace(/To be read by/, '') ?? '')).join('; ')`
+  .filter(text => /\b([A-Z][a-z]+ [a-z]{2,}|[a-z]{2,} [a-z]{2,} [a-z]{2,})\b|\{\w+\}/.test(String(text ?? '').replace('To be read by', ''))).join('; ')`
 
 // German has the longest words, and Arabic mirrors the layout.
 func TestEveryViewIsTranslatedAndFits(t *testing.T) {

@@ -57,7 +57,7 @@ func TestMembersTalkWithOtherServers(t *testing.T) {
 
 type remoteAccount struct {
 	*fediverse.Account
-	t *testing.T
+	t testing.TB
 }
 
 var remoteEmoji = fediverse.Doc{"type": "Emoji", "name": ":cup:", "icon": fediverse.Doc{"url": "https://" + farHost + "/picture.png"}}

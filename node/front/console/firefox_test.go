@@ -42,7 +42,6 @@ const visit = `(async () => {
   fill('#signup-word', 'a long password');
   find('#signup [type=submit]').click();
   wrong += await until(() => location.pathname === '/welcome');
-  location.hash = '#/home';
   wrong += await until(() => find('#skip-welcome'));
   find('#skip-welcome').click();
   wrong += await until(() => find('#post-text') && find('#live').textContent === 'live');

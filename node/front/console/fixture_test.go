@@ -39,13 +39,13 @@ func runCases(t *testing.T, all cases) {
 
 // account is a user who acts through the API.
 type account struct {
-	t               *testing.T
+	t               testing.TB
 	url             string
 	id, name, token string
 }
 
 // join signs up an account. The name must be unique to the test, because tests share the cluster.
-func (s *fixture) join(t *testing.T, name string) *account {
+func (s *fixture) join(t testing.TB, name string) *account {
 	t.Helper()
 	a := &account{t: t, url: s.v.urls[0], name: name}
 	made := a.call("POST", "/v1/users", map[string]any{"username": name, "display_name": strings.ToUpper(name), "password": "a long password"})

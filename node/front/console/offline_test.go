@@ -203,7 +203,7 @@ func (p *tab) logInAs(a *account) {
 
 func installable(t *testing.T, s *fixture) {
 	a := s.join(t, "installer")
-	p, _ := s.ownProfile(a, "/menu")
+	p, _ := (&fixture{fullChromium(t), s.v}).ownProfile(a, "/menu")
 	p.shows("h1", "Menu")
 	found, err := chromedp.Call(p.ctx, page.GetInstallabilityErrors, cdp.Empty{})
 	if err != nil {

@@ -25,12 +25,10 @@ const belowHeading = `(n => n?.getBoundingClientRect().top - document.querySelec
 // isDrawn is true while no part of the window shows an empty block of posts.
 const isDrawn = `![...document.querySelectorAll('.block:empty')].map(n => n.getBoundingClientRect()).some(b => b.height > 0 && b.bottom > -300 && b.top < innerHeight + 300)`
 
-// scrollTowards scrolls in steps until a post is drawn, and then to that. by is 1 for down and -1 for up.
+// scrollTowards scrolls in steps until a post is the first in view. by is 1 for down and -1 for up.
 func (p *tab) scrollTowards(line string, by int) {
 	p.t.Helper()
-	p.until(fmt.Sprintf(`Boolean(%s) || (`+isDrawn+` && scrollBy(0, %d * 1200), false)`, postWith(line), by))
-	// What follows the post may not be loaded yet.
-	p.until(`(by => Math.abs(by) < 1 || (scrollBy(0, by), false))(` + belowHeading + `(` + postWith(line) + `))`)
+	p.until(fmt.Sprintf(`(left => Math.abs(left) < 1 || (%s && scrollBy(0, Number.isNaN(left) ? %d * 1200 : left), false))(%s(%s))`, isDrawn, by, belowHeading, postWith(line)))
 }
 
 // isAt waits until a post is the first in view.

@@ -30,7 +30,7 @@ type proxy struct {
 // fault answers a request, which it can pass on to a node.
 type fault func(w http.ResponseWriter, r *http.Request, node http.Handler)
 
-func newProxy(t *testing.T, node string) *proxy {
+func newProxy(t testing.TB, node string) *proxy {
 	x := &proxy{}
 	x.leadTo(node)
 	forward := &httputil.ReverseProxy{

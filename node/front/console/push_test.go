@@ -144,7 +144,7 @@ func TestPushMessagesAreShownAndLeadToTheirViews(t *testing.T) {
 		t.Fatal(err)
 	}
 	service := &pushService{key, []byte("sixteen bytes ok"), make(chan []byte, 100)}
-	s := &fixture{chromium(t), newTestCluster(t, 1, func(v *testCluster) { v.poster = service })}
+	s := &fixture{fullChromium(t), newTestCluster(t, 1, func(v *testCluster) { v.poster = service })}
 	ada, bo := s.join(t, "ada"), s.join(t, "bo")
 	p, x := s.ownProfile(ada, "/settings/notifications")
 	p.runFirst(service.script())

@@ -54,11 +54,11 @@ func deepLink(t *testing.T, s *fixture) {
 	a := s.join(t, "deep")
 	p := open(s.browser, t, a.url+"/#/public")
 	p.shows("h1", "Public")
-	p.goTo("/settings")
+	p.goTo("/bookmarks")
 	p.fill("#login-name", "deep")
 	p.fill("#login-word", "a long password")
 	p.click("#login [type=submit]")
-	p.shows("h1", "Settings") // the page that was requested
+	p.shows("h1", "Bookmarks") // the page that was requested
 	p.run(`history.back()`)
 	p.shows("h1", "Public")
 }
@@ -119,7 +119,7 @@ func phone(t *testing.T, s *fixture) {
 	p.run(`scrollTo(0, document.body.scrollHeight)`)
 	p.click(".post:last-child .menu > button")
 	p.until(`(box => box.height > 100 && box.top >= 0 && box.left >= 0 && box.right <= innerWidth && box.bottom <= document.querySelector('header').getBoundingClientRect().top)(document.querySelector('.menu > .popup').getBoundingClientRect())`)
-	onScreen := `[...document.querySelectorAll('#nav a, main a, main button')].filter(n => { const box = n.getBoundingClientRect(); return box.width > 0 && box.top >= 0 && box.bottom <= innerHeight && box.left >= 0 && box.right <= innerWidth }).map(n => n.textContent)`
+	onScreen := `[...document.querySelectorAll('#nav a, main a, main button')].filter(n => { const box = n.getBoundingClientRect(); return box.width > 0 && box.top >= 0 && box.bottom <= innerHeight && box.left >= 0 && box.right <= innerWidth }).map(n => n.textContent || n.ariaLabel)`
 	p.until(`['Home', 'Search', 'Notifications', 'Menu'].every(name => ` + onScreen + `.some(text => text.startsWith(name)))`)
 	p.goTo("/menu")
 	p.until(`['Channels', 'Lists', 'Profile', 'Settings', 'About', 'Log out'].every(name => ` + onScreen + `.includes(name))`)

@@ -1,9 +1,8 @@
 // Whom a post is for.
 
-import { list } from '../core/i18n';
 import { viewerID } from '../core/session';
 import type { Post, Visibility } from '../core/types';
-import { fullName, loadUsers, userOf } from '../store/users';
+import { loadUsers, userOf } from '../store/users';
 
 const narrowToWide: Visibility[] = ['direct', 'followers', 'unlisted', 'public'];
 
@@ -19,8 +18,6 @@ export function readersOf(post: Post) {
   const others = othersIn(post);
   return others.length > 0 ? others : [post.author];
 }
-
-export const namesOf = (ids: string[]) => list(ids.map((id) => fullName(userOf(id))));
 
 /**
  * Returns what a reply starts with: mentions of the author and of everybody whom the post mentions, so that they are

@@ -8,6 +8,7 @@ import { useLoad } from '../core/load';
 import type { Schemas } from '../core/types';
 import { Thumbnails } from '../posts/media';
 import { audienceNames } from '../posts/summary';
+import { namesOf } from '../store/users';
 import { Button } from '../ui/button';
 import { confirmAction } from '../ui/dialog';
 import { Icon } from '../ui/icon';
@@ -15,7 +16,6 @@ import { Await, Empty, Page } from '../ui/page';
 import { Prose } from '../ui/text';
 import { DateTime } from '../ui/time';
 import { say } from '../ui/toast';
-import { namesOf } from './audience';
 import './scheduled.css';
 
 type Job = Schemas['Job'];

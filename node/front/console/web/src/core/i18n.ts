@@ -7,8 +7,12 @@ import { preferences } from './preferences';
 type Catalog = Record<number, string | string[]>;
 type Values = Record<string, string | number>;
 
-const files = import.meta.glob<Catalog>('../../../../../locales/*/app.po', { import: 'default' });
-const loaders = new Map(Object.entries(files).map(([path, load]) => [path.split('/').at(-2) ?? '', load]));
+const byLanguage = (files: Record<string, () => Promise<Catalog>>) =>
+  new Map(Object.entries(files).map(([path, load]) => [path.split('/').at(-2) ?? '', load]));
+const loaders = byLanguage(import.meta.glob<Catalog>('../../../../../locales/*/app.po', { import: 'default' }));
+const moderationLoaders = byLanguage(
+  import.meta.glob<Catalog>('../../../../../locales/*/app.po', { import: 'default', query: '?moderation' }),
+);
 
 /** The languages of the app. */
 export const languages = ['en', ...loaders.keys()];
@@ -33,6 +37,16 @@ export async function loadCatalog() {
   }
   document.documentElement.lang = language;
   document.documentElement.dir = isRightToLeft() ? 'rtl' : 'ltr';
+}
+
+/** Adds the messages that only moderators see, which are a third of all. They are in English if that fails. */
+export async function loadModerationCatalog() {
+  Object.assign(
+    catalog,
+    await moderationLoaders
+      .get(language)?.()
+      .catch(() => undefined),
+  );
 }
 
 export const isRightToLeft = () => ['ar', 'fa', 'he', 'ur'].includes(language);

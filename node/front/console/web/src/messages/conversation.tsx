@@ -16,13 +16,13 @@ import { PostMenu } from '../posts/post-menu';
 import { Redirect } from '../shell/redirects';
 import { type Entry, expectPosts, holdPosts } from '../store/posts';
 import { unread } from '../store/unread';
-import { fullName, userOf } from '../store/users';
+import { fullName, namesOf, userOf } from '../store/users';
 import { Menu, MenuItem, MenuLink } from '../ui/menu';
 import { Page, Pending } from '../ui/page';
 import { say } from '../ui/toast';
 import { Avatar } from '../ui/user';
 import { Bubble, Clock, Log, pageSize, useMessages } from './chat';
-import { namesOf, participantsOf } from './participants';
+import { participantsOf } from './participants';
 
 function DirectMessage({ entry, post }: { entry: Entry; post: Post }) {
   const note = (

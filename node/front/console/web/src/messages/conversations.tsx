@@ -8,14 +8,13 @@ import { usePages } from '../core/load';
 import { viewerID } from '../core/session';
 import { gist } from '../posts/summary';
 import { type Entry, expectPosts } from '../store/posts';
-import { holdUsers, userOf } from '../store/users';
+import { holdUsers, namesOf, userOf } from '../store/users';
 import { Button } from '../ui/button';
 import { classes } from '../ui/classes';
 import { emojify } from '../ui/emoji';
 import { Page, PagedList } from '../ui/page';
 import { Ago } from '../ui/time';
 import { Avatar } from '../ui/user';
-import { namesOf } from './participants';
 import './conversations.css';
 
 export { Conversation, ConversationOf } from './conversation';

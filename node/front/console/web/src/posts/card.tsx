@@ -2,13 +2,13 @@
 
 import type { ComponentChildren } from 'preact';
 import { replyTo } from '../compose/open';
-import { compact, fill, languageName, list, plural, t, tc } from '../core/i18n';
+import { compact, fill, languageName, plural, t, tc } from '../core/i18n';
 import { profilePath } from '../core/links';
 import { navigate } from '../core/router';
 import type { Post } from '../core/types';
 import { isFederating } from '../store/community';
 import type { Entry, HeldPost } from '../store/posts';
-import { fullName, nameOf, userOf } from '../store/users';
+import { nameOf, namesOf, userOf } from '../store/users';
 import { attempt } from '../ui/button';
 import { classes } from '../ui/classes';
 import { Icon, type IconName } from '../ui/icon';
@@ -165,9 +165,7 @@ export function PostCard({ entry, isFocus, isInThread, class: name, onReply = re
             </Note>
           )}
           {post.missing_parent && <Note icon="reply">{t('Replying to a post that is not available here')}</Note>}
-          {post.visibility === 'direct' && post.mentions && (
-            <p class="note">{t('To {names}', { names: list(post.mentions.map((id) => fullName(userOf(id)))) })}</p>
-          )}
+          {post.visibility === 'direct' && post.mentions && <p class="note">{t('To {names}', { names: namesOf(post.mentions) })}</p>}
           <Marks post={post} />
         </div>
         <PostContent entry={entry} isWhole={isFocus} />

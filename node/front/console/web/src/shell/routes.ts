@@ -1,6 +1,7 @@
 // The views by their paths. The server's list of the first segments is in index.go.
 
 import type { ComponentType } from 'preact';
+import { loadModerationCatalog } from '../core/i18n';
 import { Likes, Reposts, Thread, Versions } from '../posts/thread';
 import { FollowedTags, Tagged } from '../timelines/tags';
 import * as timelines from '../timelines/timelines';
@@ -207,8 +208,8 @@ export const routes: Route[] = [
     'members',
     '/moderation/{path...}',
     lazy(
-      () => import('../moderation/moderation'),
-      (m) => m.Moderation,
+      () => Promise.all([import('../moderation/moderation'), loadModerationCatalog()]),
+      ([m]) => m.Moderation,
     ),
     'moderation',
   ),

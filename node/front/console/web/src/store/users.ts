@@ -3,7 +3,7 @@
 import { effect, type Signal, signal } from '@preact/signals';
 import { api } from '../core/api';
 import { ignore } from '../core/http';
-import { t } from '../core/i18n';
+import { list, t } from '../core/i18n';
 import { viewer } from '../core/session';
 import type { User } from '../core/types';
 import { Registry } from './registry';
@@ -80,6 +80,8 @@ export const nameOf = (user: User) => user.display_name || user.username;
 
 /** Adds the address of a remote account, whose name could be that of a member. */
 export const fullName = (user: User) => nameOf(user) + (user.origin ? ` (@${user.username})` : '');
+
+export const namesOf = (ids: string[]) => list(ids.map((id) => fullName(userOf(id))));
 
 effect(() => {
   if (viewer.value) holdUsers([viewer.value]);

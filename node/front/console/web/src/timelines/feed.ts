@@ -42,6 +42,7 @@ export interface Position {
 
 const limit = 20;
 const blockSize = 5; // small enough to draw within a frame
+const usualHeight = 800; // pixels, of a block that has not been drawn yet
 const keptBlocks = 30; // on each side of the reader
 const maxWaiting = 100;
 
@@ -52,10 +53,11 @@ const justAfter = (id: string) => new Date([...id.slice(0, 10)].reduce((time, c)
 
 let blockCount = 0;
 
+/** Blocks with a cursor go below the reader, so they can wait to be drawn until they come near. */
 function cut(entries: Entry[], cursor?: string): Block[] {
   return Array.from({ length: Math.ceil(entries.length / blockSize) }, (_, i) => {
     const some = entries.slice(i * blockSize, (i + 1) * blockSize);
-    return { key: ++blockCount, ids: some.map((e) => e.id), cursor, entries: signal(some), isNear: signal(true), height: 0 };
+    return { key: ++blockCount, ids: some.map((e) => e.id), cursor, entries: signal(some), isNear: signal(!cursor), height: usualHeight };
   });
 }
 

@@ -12,7 +12,7 @@ export function noteWelcomed(id = '') {
   welcomed.value = id;
 }
 
-const isEmpty = (a: Schemas['Account']) => !a.bio && !a.avatar && !a.following_count && !a.posts_count;
+const isEmpty = (a: Schemas['Account']) => !a.bio && !a.avatar && !a.following_count;
 
 export function WelcomeOffer({ account }: { account: Schemas['Account'] }) {
   if (welcomed.value === account.id || !isEmpty(account)) return null;
