@@ -144,7 +144,7 @@ Every node is also an S3-compatible object store. With an account's access key:
     sed 's/.*"access_key":"\([^"]*\)","secret_key":"\([^"]*\)".*/export AWS_ACCESS_KEY_ID=\1 AWS_SECRET_ACCESS_KEY=\2/')
   aws --endpoint-url http://%[8]s --region us-east-1 s3 mb s3://my-bucket
 
-To see the cluster in the console, open /#/cluster and enter the operator token:
+To see the cluster in the console, open /cluster and enter the operator token:
 
   go run ./cmd/grapevine token --secret-file %[6]s/secret
 

@@ -164,6 +164,7 @@ func refusedIsKept(t *testing.T, s *fixture) {
 	p.shows("#unsent", "1 post was not sent")
 	p.click("#unsent")
 	p.shows("#outbox .wrong", "there is no such post")
+	p.until(`document.querySelectorAll('#outbox > li').length === 1`) // the reload may have come before the other was marked as sent
 	p.screenshot("outbox-refused", 390, 800)
 	p.run(`navigator.clipboard.writeText = async (text) => { window.copied = text }`)
 	p.press("Copy text")

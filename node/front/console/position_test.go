@@ -22,8 +22,8 @@ func postWith(line string) string {
 
 const belowHeading = `(n => n?.getBoundingClientRect().top - document.querySelector('main .top').getBoundingClientRect().bottom)`
 
-// isDrawn is true while no part of the window shows an empty block of posts.
-const isDrawn = `![...document.querySelectorAll('.block:empty')].map(n => n.getBoundingClientRect()).some(b => b.height > 0 && b.bottom > -300 && b.top < innerHeight + 300)`
+// isDrawn is true while no part of the window shows an unfinished block of posts.
+const isDrawn = `![...document.querySelectorAll('.block[style*=height]')].map(n => n.getBoundingClientRect()).some(b => b.height > 0 && b.bottom > -300 && b.top < innerHeight + 300)`
 
 // scrollTowards scrolls in steps until a post is the first in view. by is 1 for down and -1 for up.
 func (p *tab) scrollTowards(line string, by int) {

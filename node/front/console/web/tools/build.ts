@@ -34,6 +34,7 @@ await build({
     modulePreload: { polyfill: false },
     license: { fileName: 'licenses.txt' },
     rolldownOptions: {
+      checks: { pluginTimings: false },
       output: {
         entryFileNames: hashed,
         chunkFileNames,

@@ -41,7 +41,7 @@ export interface Position {
 }
 
 const limit = 20;
-const blockSize = 5; // small enough to draw within a frame
+const blockSize = 5;
 const usualHeight = 800; // pixels, of a block that has not been drawn yet
 const keptBlocks = 30; // on each side of the reader
 const maxWaiting = 100;

@@ -1,3 +1,0 @@
-import{Er as e,Rn as t,kn as n,q as r,z as i,zn as a}from"./index-DmkDgO_P.js";function o(){let{query:o}=a.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return n(i,{title:e(`Share`),back:`/home`,children:n(`div`,{class:`inline-composer`,children:n(r,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>t(`/home`,{replace:!0})},s)})})}export{o as Share};
