@@ -54,7 +54,7 @@ func (a *api) followRoutes() {
 	})
 	register(a, visitor, huma.Operation{
 		OperationID: "list-suggestions", Method: http.MethodGet, Path: "/v1/users/{user}/suggestions", Tags: tags,
-		Summary:     "List follow suggestions for an account, with reasons",
+		Summary: "List follow suggestions for an account, with reasons",
 		Description: "Suggests accounts followed by the accounts that this one follows, most common first, unless they have moved, are undiscoverable or are limited by moderators. " +
 			"Your own suggestions continue with members who have posted publicly of late, most followed first, whose `count` is 0. " +
 			"They exclude accounts that you block, mute, have asked to follow or have dismissed, that block you, or that moderators have yet to review.",
