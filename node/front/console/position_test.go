@@ -82,8 +82,12 @@ func otherDevice(t *testing.T, s *fixture) {
 	rested(desktop, "number 25")
 	phone.run(`document.dispatchEvent(new Event('visibilitychange', { bubbles: true }))`)
 	phone.isAt("number 25")
-	phone.click(".marker button")
-	phone.until(`scrollY === 0 && Boolean(` + postWith("number 49") + `)`)
+	atTop := `scrollY === 0 && Boolean(` + postWith("number 49") + `)`
+	desktop.click(".marker button")
+	desktop.until(atTop)
+	rested(desktop, "number 49")
+	phone.run(`document.dispatchEvent(new Event('visibilitychange', { bubbles: true }))`)
+	phone.until(atTop)
 }
 
 func longTimeline(t *testing.T, s *fixture) {

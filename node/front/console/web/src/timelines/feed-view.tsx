@@ -184,6 +184,7 @@ function FeedView(props: FeedProps) {
     const { target } = feed;
     if (!target) return;
     feed.target = undefined;
+    if (target === 'top') return scrollTo(0, 0);
     const block = list.current?.children[blocks.peek()?.findIndex((b) => b.ids.includes(target.id)) ?? -1];
     const card = block?.querySelector(`[data-id="${CSS.escape(target.id)}"]`) ?? block; // it may be deleted
     if (!card) return;
@@ -192,11 +193,11 @@ function FeedView(props: FeedProps) {
   });
 
   useLayoutEffect(() => {
-    if (waiting.value.length > 0 && scrollY < topZone) void feed.loadNewer(() => undefined);
+    if (waiting.value.length > 0 && scrollY < topZone) void feed.showNewest();
   });
 
   async function showNewest() {
-    await (newer.peek() ? feed.open() : feed.loadNewer(() => undefined));
+    await feed.showNewest();
     scrollTo(0, 0);
   }
 

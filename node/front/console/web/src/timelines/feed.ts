@@ -45,6 +45,7 @@ const blockSize = 5;
 const usualHeight = 800; // pixels, of a block that has not been drawn yet
 const keptBlocks = 30; // on each side of the reader
 const maxWaiting = 100;
+const maxBlocks = 500; // that new posts may pile up to
 
 const crockford = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 
@@ -73,7 +74,7 @@ export class Feed {
   /** True while the blocks are the stored copy. That has no cursors, so the list must be opened again. */
   readonly isCopy = signal(false);
   /** Where the window must be after the next drawing. */
-  target: Position | undefined;
+  target: Position | 'top' | undefined;
 
   /** The cursor of what is newer than the last read of the top. */
   private head: string | undefined;
@@ -110,7 +111,8 @@ export class Feed {
       // A reader who has missed next to nothing starts at the top.
       const index = position ? page.entries.findIndex((e) => e.id <= position.id) : -1;
       const entry = page.entries[index];
-      this.target = entry && (page !== top || index > 2 || position?.offset !== undefined) ? { ...position, id: entry.id } : undefined;
+      const isAtTop = !entry || (page === top && index <= 2 && position?.offset === undefined);
+      this.target = position && (isAtTop ? 'top' : { ...position, id: entry.id });
       this.head = page.prev;
       batch(() => {
         this.blocks.value = cut(page.entries);
@@ -161,6 +163,13 @@ export class Feed {
       this.newer.value = page && page.entries.length > 0 ? page.prev : undefined;
       this.waiting.value = [];
     });
+  }
+
+  /** Shows the newest posts, for a reader who is at the top or wants to be. */
+  showNewest() {
+    if (!this.newer.peek() && this.all().length < maxBlocks) return this.loadNewer(() => undefined);
+    this.waiting.value = [];
+    return this.open();
   }
 
   private offer(entries: Entry[]) {
