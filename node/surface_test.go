@@ -252,8 +252,8 @@ func (f *surface) members(schema *apiSchema, broken, value string) []member {
 		if name == broken {
 			m.value = value
 		}
-		// "to" is only valid with one visibility, and a report's "rules" with one reason.
-		dependent := name == "to" || name == "rules" && schema.Properties["reason"] != nil
+		// "to" is only valid with one visibility, "assignee" with one action, and a report's "rules" with one reason.
+		dependent := name == "to" || name == "assignee" || name == "rules" && schema.Properties["reason"] != nil
 		if name == broken || slices.Contains(schema.Required, name) || name == "text" || f.random.IntN(3) == 0 && !dependent {
 			all = append(all, m)
 		}
@@ -383,7 +383,7 @@ func (f *surface) checkReply(a *attempt, w *httptest.ResponseRecorder) {
 // restore or an import, which read their file before they check the rest, nor where one of several
 // members is required or the other account must be followed, which the document cannot express.
 func (f *surface) mustNameBrokenPart(a *attempt, field string) bool {
-	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "restore-account": {"account"}, "subscribe-to-blocklist": {"url"}, "moderate": {"user", "reason"}}[a.op.ID], field) {
+	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "feature-account": {"other"}, "report": {"post"}, "restore-account": {"account"}, "subscribe-to-blocklist": {"url"}, "moderate": {"user", "reason"}, "moderate-reports": {"reason"}}[a.op.ID], field) {
 		return false
 	}
 	return a.op.RequestBody == nil || f.doc.bodySchema(a.op) != nil || field != "body"

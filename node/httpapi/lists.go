@@ -56,7 +56,7 @@ func (a *api) listRoutes() {
 		return &createListReply{"/v1/lists/" + l.ID, l}, err
 	})
 	register(a, account, huma.Operation{
-		OperationID: "list-lists", Method: http.MethodGet, Path: "/v1/lists", Tags: tags,
+		OperationID: "list-lists", Method: http.MethodGet, Path: "/v1/lists", Tags: tags, Errors: []int{http.StatusNotFound},
 		Summary: "List your lists, oldest first",
 	}, func(ctx context.Context, in *struct {
 		Paging
