@@ -158,13 +158,21 @@ func refusedIsKept(t *testing.T, s *fixture) {
 	p.shows("#unsent", "1 post is waiting")
 	p.queue("unaffected", 2)
 	other.call("DELETE", "/v1/posts/"+id, nil)
+	x.onPost(func(n int, w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if n != 2 {
+			node.ServeHTTP(w, r)
+			return
+		}
+		node.ServeHTTP(httptest.NewRecorder(), r) // the reload interrupts its first attempt
+		<-r.Context().Done()
+	})
 	x.mend()
 	p.shows(".post .text", "unaffected")
 	p.reload()
 	p.shows("#unsent", "1 post was not sent")
 	p.click("#unsent")
 	p.shows("#outbox .wrong", "there is no such post")
-	p.until(`document.querySelectorAll('#outbox > li').length === 1`) // the reload may have come before the other was marked as sent
+	p.until(`document.querySelectorAll('#outbox > li').length === 1`)
 	p.screenshot("outbox-refused", 390, 800)
 	p.run(`navigator.clipboard.writeText = async (text) => { window.copied = text }`)
 	p.press("Copy text")

@@ -121,7 +121,8 @@ export function startSending() {
   tabs.onmessage = ({ data }: MessageEvent<News>) => hear(data);
   effect(() => {
     const next = head();
-    const timer = next && setTimeout(flush, dueAt(next) - Date.now() + 10); // a timer may fire a moment early
+    // A timer may fire a moment early. Its delay has 32 bits, so one from 1970 could wrap around to weeks.
+    const timer = next && setTimeout(flush, Math.max(0, dueAt(next) - Date.now()) + 10);
     return () => clearTimeout(timer);
   });
   effect(() => {
