@@ -83,7 +83,7 @@ func (w *inboundWorld) anAccountHasTheNumbersOfItsServer() {
 	w.Equal("5200 310 870", w.resolved(far.Address).numbers())
 	a := mustValue(w.ada.Account(w.ctx, idOf(far)))
 	w.Equal("5200 310 870", a.Followers, a.Following, *a.Posts)
-	w.has(w.appDo(200, "visitor", "GET", "/@"+far.Address, ""), "<strong>5200</strong>", "<strong>870</strong>")
+	w.has(w.appDo(200, "visitor", "GET", "/@"+far.Address, ""), "<strong>5,200</strong>", "<strong>870</strong>")
 
 	w.send(far, far.Activity("Accept", w.askToFollow(far)))
 	w.Equal("5201 310 870", w.lookAtAccount(idOf(far)).numbers())
