@@ -49,7 +49,7 @@ func TestSuggestionsContinueWithActiveMembersMostFollowedFirst(t *testing.T) {
 	})
 }
 
-func TestAReportedAccountIsNotSuggestedUntilTheReportIsResolved(t *testing.T) {
+func TestAnAccountThatSeveralHaveReportedIsNotSuggestedUntilThatIsResolved(t *testing.T) {
 	scattered.withCommunity(t, func(w *community) {
 		ctx := w.T.Context()
 		w.Join("eve", "newcomer")
@@ -58,12 +58,18 @@ func TestAReportedAccountIsNotSuggestedUntilTheReportIsResolved(t *testing.T) {
 		w.Succeeds(w.As("ada", 1).Follow(ctx, client.Me, "@bob"))
 		w.Equal("bob bob", w.suggested("eve", "eve"), w.suggested("newcomer", "newcomer"))
 
+		// One member's reports affect only that member's suggestions.
+		w.Succeeds(w.As("eve", 2).Report(ctx, social.NewReport{Post: post, Reason: "spam"}))
+		w.Succeeds(w.As("eve", 2).Report(ctx, social.NewReport{User: "@bob", Reason: "spam"}))
+		w.Equal("", w.suggested("eve", "eve"))
+		w.Equal("bob", w.suggested("newcomer", "newcomer"))
+
 		report := mustValue(w.As("ada", 2).Report(ctx, social.NewReport{Post: post, Reason: "spam"}))
 		w.Equal("", w.suggested("eve", "eve")+w.suggested("newcomer", "newcomer"))
 		// The reported account cannot find out from the suggestions of others.
 		w.Equal("bob bob", w.suggested("bob", "eve"), w.suggested(visitor, "eve"))
 
 		w.moderate(1, social.NewAction{Action: social.ActDismiss, Report: report.ID})
-		w.Equal("bob bob", w.suggested("eve", "eve"), w.suggested("newcomer", "newcomer"))
+		w.Equal("bob", w.suggested("newcomer", "newcomer"))
 	})
 }

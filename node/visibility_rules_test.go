@@ -75,9 +75,8 @@ var rules = map[string]rule{
 	"export-user":  {}, "import-user": {user: others, body: "{}"}, "bulk": {body: "{}"},
 	"start-export": {user: others}, "load-export": {id: "list-ada"}, "start-import": {user: others, body: "{}"},
 
-	"list-followers": {}, "list-following": {}, "list-friends": {}, "list-mutuals": {}, "get-path": {},
-	"list-suggestions": {user: others}, // a member's own leave out accounts that anybody has reported, on purpose
-	"get-relation":     {}, "list-relations": {queries: []string{"?ids={other}"}}, "list-friend-requests": {queries: []string{"?direction=in", "?direction=out"}}, "list-blocks": {}, "list-mutes": {},
+	"list-followers": {}, "list-following": {}, "list-friends": {}, "list-mutuals": {}, "get-path": {}, "list-suggestions": {},
+	"get-relation": {}, "list-relations": {queries: []string{"?ids={other}"}}, "list-friend-requests": {queries: []string{"?direction=in", "?direction=out"}}, "list-blocks": {}, "list-mutes": {},
 	"follow": {user: others}, "unfollow": {user: others}, "befriend": {user: others, body: `{"friend":"@ada"}`}, "unfriend": {user: others},
 	"list-featured-accounts": {}, "feature-account": {user: others}, "unfeature-account": {user: others},
 	"set-follow-options": {user: others, body: `{"notify":true}`}, "set-mute-options": {user: others, body: "{}"},

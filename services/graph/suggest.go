@@ -48,7 +48,7 @@ func (c candidate) before(o candidate) int {
 //
 // If the viewer is the user, active members follow, with a count of 0, so that a newcomer has
 // suggestions too. Only then are the accounts omitted that others must not learn of: those that the
-// user blocks, is blocked by, mutes, has asked to follow or has dismissed, and those with an open report.
+// user blocks, is blocked by, mutes, has asked to follow or has dismissed, and those that are under review.
 func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref string, pageReq social.PageRequest) (social.Page[social.Suggestion], error) {
 	page := social.Page[social.Suggestion]{Items: []social.Suggestion{}}
 	after, err := parseRank(pageReq.Cursor)
@@ -183,7 +183,7 @@ func (s *Service) omitted(ctx context.Context, user string, own bool, ids []stri
 	}
 	var reported []string
 	if own {
-		if reported, err = s.underReview(ctx, ids); err != nil {
+		if reported, err = s.underReview(ctx, user, ids); err != nil {
 			return nil, err
 		}
 	}
@@ -196,8 +196,9 @@ func (s *Service) omitted(ctx context.Context, user string, own bool, ids []stri
 // maxOpenReports is the number of open reports that are read in an account's slot, which few accounts share.
 const maxOpenReports = 50
 
-// underReview returns the accounts that users have reported, until moderators resolve the reports.
-func (s *Service) underReview(ctx context.Context, ids []string) (reported []string, _ error) {
+// underReview returns the accounts with an open report by the user, or with open reports by several others.
+// One report by somebody else has no effect: it stays secret, and nobody can hide an account from everyone.
+func (s *Service) underReview(ctx context.Context, user string, ids []string) (reported []string, _ error) {
 	ranges := make([]store.Range, len(ids))
 	for i, id := range ids {
 		ranges[i] = schema.OpenReportsInSlot(id, "", maxOpenReports)
@@ -207,10 +208,13 @@ func (s *Service) underReview(ctx context.Context, ids []string) (reported []str
 		return nil, fmt.Errorf("read the reports on suggested accounts: %w", err)
 	}
 	for i, id := range ids {
-		if slices.ContainsFunc(found[i], func(e store.Entry) bool {
-			r, err := schema.DecodeReport(e.Row)
-			return err == nil && r.Kind == social.ReportComplaint && r.User == id
-		}) {
+		reporters := map[string]bool{}
+		for _, e := range found[i] {
+			if r, err := schema.DecodeReport(e.Row); err == nil && r.Kind == social.ReportComplaint && r.User == id {
+				reporters[r.Reporter] = true
+			}
+		}
+		if reporters[user] || len(reporters) > 1 {
 			reported = append(reported, id)
 		}
 	}

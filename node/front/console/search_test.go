@@ -73,7 +73,9 @@ func suggesting(t *testing.T, s *fixture) {
 	ada, bo, spammer := s.join(t, "ada"), s.join(t, "bo"), s.join(t, "spammer")
 	ada.post("hello")
 	bo.post("hello")
-	ada.call("POST", "/v1/reports", map[string]string{"post": spammer.post("cheap watches"), "reason": "spam"})
+	report := map[string]string{"post": spammer.post("cheap watches"), "reason": "spam"}
+	ada.call("POST", "/v1/reports", report)
+	bo.call("POST", "/v1/reports", report)
 	newcomer := s.join(t, "newcomer")
 	p := s.page(newcomer, "/home")
 	p.shows("main .suggestions", "@ada")

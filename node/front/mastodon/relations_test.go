@@ -110,6 +110,7 @@ func TestANewcomerIsSuggestedActiveMembersWhoAreNotReported(t *testing.T) {
 	spammer.publish("cheap watches")
 	newcomer.await("/api/v2/suggestions", "*.sources.0", "most_followed most_followed")
 	ada.post("/api/v1/reports", object{"account_id": spammer.id, "category": "spam"})
+	c.signUp(t, "bo").post("/api/v1/reports", object{"account_id": spammer.id, "category": "spam"})
 	newcomer.await("/api/v1/suggestions", "*.id", ada.id)
 }
 
