@@ -325,7 +325,7 @@ func optimisticLike(t *testing.T, s *fixture) {
 	p := s.page(a, "/home")
 	p.run(`{ const really = fetch; window.fetch = (path, how) => !path.endsWith('/like') ? really(path, how) :
 		new Promise((answer) => { window.refuse = () => answer(new Response('{"detail":"too busy"}', { status: 503 })) }) }`)
-	const like = `(n => n?.ariaPressed + n?.textContent)(document.querySelector('.post .like'))`
+	const like = `(n => n?.ariaPressed + n?.ariaLabel)(document.querySelector('.post .like'))`
 	p.click(".post .like")
 	p.until(like + ` === 'trueLike 1'`)
 	p.click(".post .when") // whose response knows nothing of the like
@@ -333,7 +333,7 @@ func optimisticLike(t *testing.T, s *fixture) {
 	p.until(like + ` === 'trueLike 1'`)
 	p.run(`refuse()`)
 	p.shows("#say.error", "too busy")
-	p.until(like + ` === 'falseLike '`)
+	p.until(like + ` === 'falseLike'`)
 }
 
 func sensitivePicture(t *testing.T, s *fixture) {

@@ -1,35 +1,63 @@
 package console_test
 
 import (
+	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/heapprofiler"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/cdproto/tracing"
 	"github.com/chromedp/chromedp"
 )
 
-// scrollOn scrolls at 3,000 pixels a second, a fast flick, until the post with a number is drawn. It
-// gives the milliseconds between frames.
-const scrollOn = `new Promise((done) => {
-  const frames = [];
+// watchGaps adds up the milliseconds in which the window has shown a gap: posts that are not drawn or not loaded yet.
+const watchGaps = `(() => {
+  const inView = (n) => (({ top, bottom }) => top < innerHeight && bottom > 0)(n.getBoundingClientRect());
+  window.gaps = 0;
   let last = performance.now();
   requestAnimationFrame(function step(now) {
-    frames.push(now - last);
-    scrollBy(0, 3 * Math.min(now - last, 50));
+    if (document.elementFromPoint(200, innerHeight / 2).matches('.block:empty') || [...document.querySelectorAll('.feed + .foot')].some(inView)) gaps += now - last;
     last = now;
-    const texts = document.querySelectorAll('.post .text');
-    if (Number(texts[texts.length - 1]?.textContent.match(/\d+/)[0]) <= %d) done(frames);
-    else requestAnimationFrame(step);
+    requestAnimationFrame(step);
   });
-})`
+})()`
+
+// lastDrawn is the number of the oldest post that is drawn.
+const lastDrawn = `Number([...document.querySelectorAll('.post .text')].at(-1)?.textContent.match(/\d+/)[0] ?? 1e9)`
+
+// frameCounter counts the events of a trace by name.
+type frameCounter struct {
+	mu       sync.Mutex
+	count    map[string]float64
+	complete chan struct{}
+}
+
+func (c *frameCounter) onEvent(event any) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch e := event.(type) {
+	case *tracing.EventDataCollected:
+		for _, raw := range e.Value {
+			var named struct{ Name string }
+			if json.Unmarshal(raw, &named) == nil {
+				c.count[named.Name]++
+			}
+		}
+	case *tracing.EventTracingComplete:
+		c.complete <- struct{}{}
+	}
+}
 
 // BenchmarkScrolling scrolls through a home timeline of 2,000 posts, a fifth of them with a picture,
-// in a phone's window and on a CPU that is throttled four times.
+// in a phone's window and on a CPU that is throttled four times. It scrolls with the browser's own
+// gesture, at the 3,000 pixels a second of a fast flick.
 func BenchmarkScrolling(b *testing.B) {
 	const posts = 2000
 	s := &fixture{chromium(b), newTestCluster(b, 1)}
@@ -43,26 +71,45 @@ func BenchmarkScrolling(b *testing.B) {
 		}
 	}
 	for b.Loop() {
+		frames := &frameCounter{count: map[string]float64{}, complete: make(chan struct{}, 1)}
 		p := s.page(a, "/public")
+		if err := chromedp.Listen(p.ctx, frames.onEvent); err != nil {
+			b.Fatal(err)
+		}
 		p.do(chromedp.EmulateViewport(390, 844))
 		p.visible(".post")
 		command(p, emulation.SetCPUThrottlingRate, emulation.SetCPUThrottlingRateParams{Rate: 4})
-		var frames []float64
+		p.run(watchGaps)
+		var scrolled time.Duration
 		for _, read := range []int{posts / 4, posts} {
-			more, err := chromedp.Run(p.ctx, chromedp.Evaluate[[]float64](fmt.Sprintf(scrollOn, posts-read), chromedp.EvalAwaitPromise))
-			if err != nil {
-				b.Fatal(err)
+			for flicks := 0; p.number(lastDrawn) > float64(posts-read); flicks++ {
+				if flicks == 100 {
+					b.Fatalf("the list ends before post %d: %s", read, p.text())
+				}
+				command(p, tracing.Start, tracing.StartParams{TraceConfig: &tracing.TraceConfig{IncludedCategories: []string{"disabled-by-default-devtools.timeline.frame"}, ExcludedCategories: []string{"*"}}})
+				begun := time.Now()
+				command(p, input.SynthesizeScrollGesture, input.SynthesizeScrollGestureParams{X: 200, Y: 400, YDistance: -15_000, Speed: 3000, GestureSourceType: input.GestureSourceTypeMouse})
+				scrolled += time.Since(begun)
+				command(p, tracing.End, cdp.Empty{})
+				<-frames.complete
 			}
-			frames = append(frames, more...)
 			command(p, heapprofiler.CollectGarbage, cdp.Empty{})
 			heap := command(p, runtime.GetHeapUsage, cdp.Empty{})
 			b.ReportMetric((heap.UsedSize+heap.EmbedderHeapUsedSize)/1e6, fmt.Sprintf("MB-after-%d", read))
 		}
-		slices.Sort(frames)
-		for _, percentile := range []int{50, 95, 99} {
-			b.ReportMetric(frames[len(frames)*percentile/100], fmt.Sprintf("ms/frame-p%d", percentile))
-		}
+		b.ReportMetric(frames.count["DrawFrame"]/scrolled.Seconds(), "frames/s")
+		b.ReportMetric(100*p.number("gaps")/float64(scrolled.Milliseconds()), "%-with-gaps")
 	}
+}
+
+// number evaluates an expression.
+func (p *tab) number(expression string) float64 {
+	p.t.Helper()
+	n, err := chromedp.Run(p.ctx, chromedp.Evaluate[float64](expression))
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return n
 }
 
 // command sends a command of the DevTools protocol to a tab.

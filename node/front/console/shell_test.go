@@ -191,7 +191,7 @@ func fragments(t *testing.T, s *fixture) {
 	p.click(".post .when")
 	p.until(fmt.Sprintf(`location.pathname === %q`, "/@bookmarker/"+id))
 	p.reload()
-	p.shows(".post.focus .acts", "Reply")
+	p.visible(".post.focus .acts [aria-label^=Reply]")
 	p.until(fmt.Sprintf(`location.pathname === %q && !location.hash`, "/@bookmarker/"+id))
 	visitor := open(s.browser, t, a.url+"/@bookmarker/"+id)
 	visitor.until(`document.querySelector('meta[property="og:description"]')?.content === 'linked #long ago'`)

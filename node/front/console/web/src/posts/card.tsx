@@ -36,12 +36,12 @@ const Act = ({ name, label, count, isOn, disabled, act }: ActProps) => (
     class={`act ${name}`}
     data-act={name}
     title={label}
+    aria-label={count ? `${label} ${compact(count)}` : label}
     aria-pressed={isOn}
     disabled={disabled}
     onClick={() => attempt(() => asMember(act))}
   >
     <Icon name={name} />
-    <span class="visually-hidden">{label} </span>
     {count ? compact(count) : null}
   </button>
 );

@@ -50,19 +50,9 @@ function BlockView({ feed, block, lastRead }: { feed: Feed; block: Block; lastRe
     return () => near.disconnect();
   }, [feed, block]);
   const entries = block.isNear.value ? block.entries.value : undefined;
-
-  // A block that comes near draws one post in each frame, since a slow phone has time for no more.
-  const [drawn, setDrawn] = useState(entries?.length ?? 0);
-  const isWhole = entries && drawn >= entries.length;
-  useLayoutEffect(() => {
-    if (!entries) setDrawn(0);
-    const frame = entries && !isWhole && requestAnimationFrame(() => setDrawn(drawn + 1));
-    return () => cancelAnimationFrame(frame || 0);
-  }, [entries, isWhole, drawn]);
-
   return (
-    <div ref={ref} class="block" style={isWhole ? undefined : { height: `${block.height}px` }}>
-      {entries?.slice(0, drawn).map((e) => (
+    <div ref={ref} class="block" style={entries ? undefined : { height: `${block.height}px` }}>
+      {entries?.map((e) => (
         <PostCard key={e.id} entry={e} class={e.id === lastRead ? 'last-read' : undefined} />
       ))}
     </div>

@@ -5,6 +5,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { hasStatus, messageOf } from '../core/http';
 import { t } from '../core/i18n';
+import { useEvent } from '../core/live';
 import type { Loaded, Pages } from '../core/load';
 import { goBack, place } from '../core/router';
 import { Button, IconButton } from './button';
@@ -144,6 +145,7 @@ export function LoadMore({
     return () => near.disconnect();
   }, [margin]);
   const run = () => load().then(() => setError(undefined), setError);
+  useEvent('refresh', () => error && run());
   return (
     <div ref={ref} class="foot">
       {error ? (
