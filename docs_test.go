@@ -49,7 +49,7 @@ func brokenLinks(t *testing.T, tree fs.FS) []string {
 	t.Helper()
 	var broken []string
 	err := fs.WalkDir(tree, ".", func(page string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && (page == ".git" || page == "dist") {
+		if err == nil && d.IsDir() && (page == ".git" || page == "dist" || d.Name() == "node_modules") {
 			return fs.SkipDir
 		}
 		if err != nil || path.Ext(page) != ".md" {
