@@ -1,0 +1,97 @@
+// Package pgtest starts Debian's PostgreSQL for tests.
+package pgtest
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// Start starts a server that stops when the test ends, and returns a connection to it. It skips the test if
+// PostgreSQL is not installed.
+func Start(t *testing.T) *pgx.Conn {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("starts PostgreSQL")
+	}
+	programs, err := filepath.Glob("/usr/lib/postgresql/*/bin") // Debian's location
+	if err != nil || len(programs) == 0 {
+		t.Skip("there is no PostgreSQL on this machine")
+	}
+	dir, err := os.MkdirTemp("", "grapevine-postgres-") // must be accessible to another user
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	port := l.Addr().(*net.TCPAddr).Port
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	initdb := exec.CommandContext(t.Context(), programs[0]+"/initdb", "-D", dir, "-U", "tester", "-A", "trust", "-E", "UTF8", "--locale", "C", "--no-sync")
+	serve := exec.Command(programs[0]+"/postgres", "-D", dir, "-h", "127.0.0.1", "-p", strconv.Itoa(port), "-k", "", "-F")
+	for _, cmd := range []*exec.Cmd{initdb, serve} {
+		if cmd.Dir = dir; os.Geteuid() == 0 {
+			notRoot(t, cmd, dir)
+		}
+	}
+	if out, err := initdb.CombinedOutput(); err != nil {
+		t.Fatalf("initdb: %v: %s", err, out)
+	}
+	if err := serve.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = serve.Process.Signal(syscall.SIGINT) // it closes its connections and exits
+		_ = serve.Wait()
+	})
+	for {
+		conn, err := pgx.Connect(t.Context(), url(port, "postgres"))
+		if err == nil {
+			t.Cleanup(func() { _ = conn.Close(context.Background()) })
+			return conn
+		}
+		select {
+		case <-t.Context().Done():
+			t.Fatal(err)
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}
+
+// URL returns the URL of a database on the server that Start returned a connection to.
+func URL(server *pgx.Conn, database string) string { return url(int(server.Config().Port), database) }
+
+func url(port int, database string) string {
+	return fmt.Sprintf("postgres://tester@127.0.0.1:%d/%s?sslmode=disable", port, database)
+}
+
+// notRoot makes a program run as nobody: PostgreSQL refuses to run as root.
+func notRoot(t *testing.T, cmd *exec.Cmd, dir string) {
+	t.Helper()
+	nobody, err := user.Lookup("nobody")
+	if err != nil {
+		t.Skip(err)
+	}
+	id, err := strconv.Atoi(nobody.Uid)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(id), Gid: uint32(id)}}
+	if err := os.Chown(dir, id, id); err != nil {
+		t.Fatal(err)
+	}
+}
