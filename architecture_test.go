@@ -15,14 +15,14 @@ import (
 // log. Tests in the package itself may also import its own layer; tests in package x_test may
 // import any layer.
 var layers = [][]string{
-	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest"},
+	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest", "testnet/pgtest"},
 	1: {"store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "services/media/rendition", "node/export/tables", "node/locales", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/rowcache", "store/memo", "store/transact", "store/storetest", "store/archive", "store/replica/internal/wire", "node/apitypes", "services/platform/consistency", "services/platform/sweep"},
 	3: {"store/replica", "store/replica/internal/stream", "store/replica/internal/membership", "store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks", "services/platform/schema", "services/platform/txn", "services/platform/paging", "services/platform/lookup", "services/platform/scatter", "services/platform/logtail", "services/restoring/plan"},
-	4: {"node/client", "services/fanout/rules", "node/ops/trace", "services/users", "services/moderation/policy", "services/emoji", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/filters", "services/announcements", "services/platform/files", "services/platform/delivery", "services/search/text", "services/platform/servicetest"},
+	4: {"node/client", "services/fanout/rules", "node/ops/trace", "services/users", "services/moderation/policy", "services/foreign", "services/emoji", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/filters", "services/announcements", "services/platform/files", "services/platform/delivery", "services/search/text", "services/platform/servicetest"},
 	5: {"services/fanout", "services/federation", "services/oauth", "services/media", "services/live", "services/changes", "services/bulk", "services/insights", "services/search", "services/search/segments", "services/webhooks", "services/push", "services/jobs", "services/jobs/builtin", "services/moderation", "node/outbound/mail", "services/previews", "services/objects", "node/config", "node/certs", "node/rotation", "node/founding", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/loadgen", "node/ops/health", "node/export/sqlreplica", "node/export/dump"},
-	6: {"services/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "services/restoring"},
-	7: {"node"},
+	6: {"services/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "services/restoring", "services/takeover"},
+	7: {"node", "node/migrate"},
 	8: {"testnet/...", "testnet/simcluster"},
 	9: {"cmd/grapevine"},
 }
@@ -42,7 +42,7 @@ var families = [][]string{
 }
 
 // helpers are packages for tests. Only tests and other helpers may import them.
-var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest", "testnet/simcluster"}
+var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest", "testnet/testenv", "testnet/acmetest", "testnet/pgtest", "testnet/simcluster"}
 
 // boundary restricts an import to a few packages.
 type boundary struct {

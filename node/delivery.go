@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"net/netip"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -37,9 +38,10 @@ func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker,
 		Rows: n.store, Content: events, Secrets: n.secrets, Permitted: permitted, Now: n.deps.Now,
 	})
 	pushes := push.New(push.Config{
-		Rows: n.store, Users: accounts, Inbox: events.inbox, Secrets: n.secrets, Poster: poster, Now: n.deps.Now,
-		Payload:  func(m push.Message) any { return mastodon.PushPayload(m, events.signer) },
-		CheckURL: func(field, url string) error { return webhooks.CheckURL(field, url, permitted) },
+		Rows: n.store, Users: n.foreign.Accepting(accounts), Inbox: events.inbox, Secrets: n.secrets, Poster: poster, Now: n.deps.Now,
+		ImportedKey: func() []byte { return n.foreign.Takeover(context.Background()).PushKey },
+		Payload:     func(m push.Message) any { return mastodon.PushPayload(m, events.signer) },
+		CheckURL:    func(field, url string) error { return webhooks.CheckURL(field, url, permitted) },
 	})
 	dispatcher := delivery.New(delivery.Config{
 		Log: n.store, Rows: n.store, Index: n.store.ScanIndexHere, Partitions: n.partitions, Generation: n.store.Generation,

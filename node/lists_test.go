@@ -116,11 +116,11 @@ func TestInvalidListRequestNamesTheError(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.SignUp(0, "ada")
-		for _, title := range []string{"", " ", "\t", "a\x00b", strings.Repeat("ü", 101)} {
+		for _, title := range []string{"", " ", "\t", "a\x00b", strings.Repeat("ü", 257)} {
 			s.Expect(http.StatusUnprocessableEntity, 0, ada, "POST", "/v1/lists", map[string]string{"title": title}, nil)
 		}
 		var list struct{ ID string }
-		s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/lists", map[string]string{"title": strings.Repeat("ü", 100)}, &list)
+		s.Expect(http.StatusCreated, 0, ada, "POST", "/v1/lists", map[string]string{"title": strings.Repeat("ü", 256)}, &list)
 		s.Expect(http.StatusNotFound, 0, ada, "PUT", "/v1/lists/"+list.ID+"/members/@nobody", nil, nil)
 		s.Expect(http.StatusNotFound, 0, ada, "PUT", "/v1/lists/"+ada.ID+"/members/@ada", nil, nil)
 		s.Expect(http.StatusNotFound, 0, ada, "GET", "/v1/lists/%2F", nil, nil)

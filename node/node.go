@@ -34,7 +34,6 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/cluster"
 	"grapevine/services/announcements"
-	"grapevine/services/bulk"
 	"grapevine/services/changes"
 	"grapevine/services/conversations"
 	"grapevine/services/emoji"
@@ -42,6 +41,7 @@ import (
 	"grapevine/services/fanout/rules"
 	"grapevine/services/federation"
 	"grapevine/services/filters"
+	"grapevine/services/foreign"
 	"grapevine/services/graph"
 	"grapevine/services/jobs"
 	"grapevine/services/lists"
@@ -100,6 +100,7 @@ type Node struct {
 	live       *live.Service
 	changes    *changes.Service
 	policy     *policy.Service
+	foreign    *foreign.Map
 	federation *federation.Service
 	logIns     p2p.Topic
 	handler    http.Handler
@@ -155,7 +156,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, HasOlderNode: n.hasOlderNode, PublicURL: n.cfg.PublicURL}
 	n.invalidators.add(rules.Invalidate)
-	n.policy = rules
+	n.policy, n.foreign = rules, foreign.New(n.store, rules, n.cache)
 	signer := n.newSigner()
 	broker := n.startJobs(metrics)
 	var accounts *users.Service // it sends mail, and also builds the password reset messages
@@ -181,7 +182,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	servers := n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })
 	postService = posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: n.federation, PublicURL: n.cfg.PublicURL,
-		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store, Upgrading: n.hasOlderNode,
+		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store, Upgrading: n.hasOlderNode, HandleDomain: func() string { return n.foreign.Known().HandleDomain },
 	})
 	timelines := n.startTimelines(postService)
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
@@ -221,9 +222,10 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return err
 	}
 	gw, err := gateway.New(gateway.Config{
-		Users: accounts, IsOperatorToken: n.secrets.IsOperatorToken, MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
+		Users: n.foreign.Accepting(accounts), IsOperatorToken: n.secrets.IsOperatorToken, MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
 		Cluster: &gateway.Cluster{
-			Transport: n.deps.Transport, Homes: homes, AccountOf: accounts.AccountOf, Draining: n.draining.Load, CacheFull: n.store.CacheFull,
+			Transport: n.deps.Transport, Homes: homes, Draining: n.draining.Load, CacheFull: n.store.CacheFull,
+			AccountOf: func(token string) string { return accounts.AccountOf(n.foreign.KnownToken(token)) },
 			// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
 			PublicAddresses: n.cfg.Admin == "" && n.cfg.PublicURL == "" && len(n.cfg.Proxies()) == 0,
 		},
@@ -245,6 +247,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Secrets: n.secrets, Now: n.deps.Now})
 	restorer := n.backups()
 	restorer.Secrets = restoredSecrets{n.keeper, accounts, n.federation, pushes}
+	imports, takeovers := n.makeImports(accounts, postService, grants, pushes, moderators)
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Previews: previewService,
 		Publishing: publisher,
@@ -268,8 +271,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Takeout:       archives,
 		Restoring:     n.restoring,
 		Insights:      insightService,
-		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: postService, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Now: n.deps.Now}),
-		Cluster:       n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper,
+		Bulk:          imports, Takeover: takeovers, Foreign: n.foreign,
+		Cluster: n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper,
 		Applications: &changes.Applications{Secrets: n.secrets, Rows: n.store, Now: n.deps.Now},
 		Secrets:      n.secrets,
 		Log:          n.log, Metrics: metrics, Process: n.deps.Process,
@@ -286,7 +289,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	site := pages.New(pages.Config{
 		Gateway: gw, PublicURL: n.cfg.PublicURL, Rules: rules,
-		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Moderation: moderators, Emoji: n.emoji,
+		Users: accounts, Graph: relations, Posts: postService, Timelines: timelines, Moderation: moderators, Emoji: n.emoji, Foreign: n.foreign,
 	})
 	api.Pages = site
 	v1, err := httpapi.New(api)
@@ -302,9 +305,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Users:         accounts, Graph: relations, Posts: postService, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: listService,
 		Notifications: inbox, Search: searchService, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: scheduler,
 		Filters: filterService, Conversations: conversationService, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
-		Cache: n.cache, Signer: signer,
+		Cache: n.cache, Signer: signer, Foreign: n.foreign,
 	})
-	n.handler = activitypub.New(gw, n.federation).Before(site.Before(apps.Before(v1)))
+	n.handler = activitypub.New(gw, n.federation, takeovers.IsEmpty).Before(site.Before(apps.Before(v1)))
 	n.parts.add("forwarded requests", gw.AcceptForwarded(n.handler))
 	return nil
 }

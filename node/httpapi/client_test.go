@@ -175,6 +175,10 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			done, err := c.With(client.WithToken(opToken)).Bulk(ctx, strings.NewReader("{}\n{}\n"), "a b", true, func(l social.BulkLine) { refused = l })
 			return got(err, done.Complete && refused.Line == 2 && w.refs[0] == "a b")
 		},
+		"Takeover": func() error {
+			reply, err := c.With(client.WithToken(opToken)).Takeover(ctx, []byte("a step "), strings.NewReader("and a file"))
+			return got(err, string(reply) == "a step and a file")
+		},
 		"ExportPartition": func() error {
 			var objects []string
 			err := c.With(client.WithToken(opToken)).ExportPartition(ctx, 7, madeAt, true, func(l client.Change) error {

@@ -44,6 +44,10 @@ func (a *api) Serve(g *gateway.Exchange) {
 	ctx := ratelimit.WithReport(g.Request.Context(), x.reportQuota)
 	x.r = g.Request.WithContext(context.WithValue(ctx, exchangeKey{}, x))
 	g.Request = x.r
+	if err := x.useOwnPath(); err != nil {
+		x.Fail(err)
+		return
+	}
 	if err := x.check(); err != nil {
 		x.Fail(err)
 		return

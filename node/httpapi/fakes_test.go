@@ -154,6 +154,16 @@ func (f fakeTakeout) Import(ctx context.Context, r io.Reader, who social.Identit
 	return social.Imported{Skipped: []social.Skip{}}, f.recordRefs(ref).write(ctx, who)
 }
 
+// fakeTakeover replies with the request.
+type fakeTakeover struct{ *fakeBackend }
+
+func (f fakeTakeover) Step(ctx context.Context, request io.Reader) ([]byte, error) {
+	if err := f.write(ctx, social.Identity{}); err != nil {
+		return nil, err
+	}
+	return io.ReadAll(request)
+}
+
 type fakeBulk struct{ *fakeBackend }
 
 func (f fakeBulk) Import(ctx context.Context, file io.Reader, source string, _ *time.Location, ids bool, onBatch func([]social.BulkLine) error) (social.BulkDone, error) {
@@ -415,7 +425,7 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 		Conversations: fakeConversations{w}, Filters: fakeFilters{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},
 		Cluster: fakeCluster{w}, Rotation: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, Secrets: secrets.NewKeyring(secrets.Secret{1}), Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	}
-	c.Restoring = fakeRestoring{}
+	c.Restoring, c.Takeover = fakeRestoring{}, fakeTakeover{w}
 	c.Emoji, c.Federation = fakeEmoji{w}, fakeFederation{w}
 	c.Publishing = &publishing.Service{Posts: fakePosts{w}, Scheduler: fakeBackground{w}, Moderation: fakeModeration{w}, Channels: fakeNotifications{w}, Media: fakeMedia{w}}
 	if change != nil {

@@ -19,6 +19,7 @@ import (
 
 	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
+	"grapevine/services/foreign"
 	"grapevine/services/media"
 	"grapevine/services/platform/secrets"
 )
@@ -55,6 +56,7 @@ type Config struct {
 	AccessKeys    AccessKeys
 	Takeout       Takeout
 	Bulk          Bulk
+	Takeover      Takeover
 	Insights      Insights
 	Cluster       Cluster
 	Backups       Backups
@@ -64,6 +66,8 @@ type Config struct {
 	Encoder       *PostEncoder
 	// Apps, when not nil, lets an app's own token, which has no account, read public data.
 	Apps Apps
+	// Foreign, when not nil, translates the paths of a server that the community has taken over.
+	Foreign *foreign.Map
 	// Signer, when not nil, signs the media URLs of a members-only community.
 	Signer *media.Signer
 	// Pages, when not nil, describes the community at /, and answers browsers that ask for an unknown path.
@@ -127,6 +131,7 @@ func (a *api) routes() {
 	a.takeoutRoutes()
 	a.backgroundRoutes()
 	a.bulkRoutes()
+	a.takeoverRoutes()
 	a.followRoutes()
 	a.friendRoutes()
 	a.blockRoutes()

@@ -48,7 +48,7 @@ func (f fakeTimelines) List(ctx context.Context, who social.Identity, list strin
 func TestListNeedsValidTitle(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
-	for _, body := range []string{`{}`, `{"title":""}`, `{"title":7}`, `{"title":"` + strings.Repeat("x", 101) + `"}`} {
+	for _, body := range []string{`{}`, `{"title":""}`, `{"title":7}`, `{"title":"` + strings.Repeat("x", 257) + `"}`} {
 		rec := send(a, "POST", "/v1/lists", body, "Authorization", "Bearer "+aliceToken)
 		if rec.Code != http.StatusUnprocessableEntity || !strings.Contains(rec.Body.String(), "title") {
 			t.Errorf("%s: %d %s", body, rec.Code, rec.Body)

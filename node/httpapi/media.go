@@ -37,7 +37,7 @@ func (a *api) mediaRoutes() {
 		return &huma.MediaType{Schema: a.huma.OpenAPI().Components.Schemas.Schema(t, true, "")}
 	}
 	binary := &huma.Schema{Type: huma.TypeString, Format: "binary"}
-	description := &huma.Schema{Type: huma.TypeString, Description: "Alt text, up to 1,500 characters."}
+	description := &huma.Schema{Type: huma.TypeString, Description: "Alt text, up to 10,000 characters."}
 	a.stream(account, a.uploadMedia, huma.Operation{
 		OperationID: "upload-media", Method: http.MethodPost, Path: "/v1/media", Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary: "Upload an image, video or audio file for a post",

@@ -101,5 +101,5 @@ func asksOtherServers(path string) bool {
 
 // isUpload reports whether a request's body has limits of its own.
 func isUpload(r *http.Request) bool {
-	return r.URL.Path == restorePath || r.URL.Path == bulkPath || r.URL.Path == blocklistPath || isImport(r) || isMediaUpload(r)
+	return r.URL.Path == restorePath || r.URL.Path == bulkPath || r.URL.Path == takeoverPath || r.URL.Path == blocklistPath || isImport(r) || isMediaUpload(r)
 }

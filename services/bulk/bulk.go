@@ -18,6 +18,8 @@ import (
 	"io"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"grapevine/services/platform/text"
 	"grapevine/services/posts"
 	"grapevine/services/social"
@@ -40,23 +42,28 @@ const (
 	maxCachedIDs = 50_000
 )
 
-// Config is what the service needs. All fields are required.
+// Config is what the service needs. All fields but Backlog are required.
 type Config struct {
 	Rows        store.Rows
 	Users       *users.Service
 	Posts       *posts.Service
 	PartitionOf func(store.Slot) store.Partition
-	Now         func() time.Time
+	// Backlog returns the number of writes whose consequences fan-out has yet to derive.
+	Backlog func() float64
+	Now     func() time.Time
 }
 
 // Service imports files. It is safe for concurrent use.
 type Service struct {
 	Config
-	files chan struct{}
+	files   chan struct{}
+	writing *semaphore.Weighted // rows
 }
 
 // New returns the service.
-func New(cfg Config) *Service { return &Service{cfg, make(chan struct{}, atOnce)} }
+func New(cfg Config) *Service {
+	return &Service{cfg, make(chan struct{}, atOnce), semaphore.NewWeighted(maxWriting)}
+}
 
 // Import imports a whole file. Source is the namespace of the file's ids: equal ids from different
 // sources are unrelated. Zone, which may be nil, is the time zone for times without one. After each

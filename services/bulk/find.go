@@ -154,7 +154,7 @@ func (t *importer) findPosts(ctx context.Context, batch []*line) (kept map[strin
 		}
 	}
 	kept = map[string]string{}
-	if err := t.lookUp(ctx, own, t.read, kept); err != nil { // most are new, so skip the quorum read
+	if err := t.lookUp(ctx, own, t.Read, kept); err != nil { // most are new, so skip the quorum read
 		return nil, err
 	}
 	return kept, t.lookUp(ctx, others, t.readConfirmed, kept)

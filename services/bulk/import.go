@@ -104,7 +104,7 @@ func (t *importer) actions(ctx context.Context, batch []*line, kept map[string]s
 			keys[i] = schema.Following(t.users[a.line.follow.User].id, t.users[a.line.follow.Other].id)
 		}
 	}
-	rows, err := t.read(ctx, keys)
+	rows, err := t.Read(ctx, keys)
 	for i, row := range rows {
 		if !row.Exists() {
 			actions = append(actions, relations[i])

@@ -30,7 +30,7 @@ func (t *importer) makeUsers(ctx context.Context, batch []*line) error {
 			mine, keys = append(mine, l), append(keys, schema.Imported(t.source, ofUser, l.user.ID))
 		}
 	}
-	rows, err := t.read(ctx, keys)
+	rows, err := t.Read(ctx, keys)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (t *importer) claimAndCreate(ctx context.Context, fresh []*newAccount) erro
 	for i, n := range fresh {
 		claims[i] = n.name.mutations[0].Key
 	}
-	rows, err := t.read(ctx, claims)
+	rows, err := t.Read(ctx, claims)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,8 @@ func (t *importer) claimAndCreate(ctx context.Context, fresh []*newAccount) erro
 	}
 	// A claimed name may be free again, or may belong to this same account.
 	group, within := errgroup.WithContext(ctx)
-	group.SetLimit(writers)
+	const claimsAtOnce = 64
+	group.SetLimit(claimsAtOnce)
 	for _, n := range fresh {
 		if n.taken || n.name.exists {
 			group.Go(func() error { return t.claim(within, n) })

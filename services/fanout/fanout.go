@@ -159,7 +159,7 @@ func New(cfg Config) *Worker {
 		queues:          map[laneID]*lane{},
 		waiting:         map[store.Partition]*watch{},
 	}
-	w.metrics = newMetrics(cfg.Metrics, w.pending)
+	w.metrics = newMetrics(cfg.Metrics, w.Pending)
 	w.out = newOutbox(cfg, w.metrics)
 	return w
 }
@@ -256,8 +256,8 @@ func (w *Worker) read(ctx context.Context) (more bool) {
 	return true
 }
 
-// pending returns the number of changes that are unread or not known to be done.
-func (w *Worker) pending() float64 {
+// Pending returns the number of changes that are unread or not known to be done.
+func (w *Worker) Pending() float64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	left := float64(w.backlog.len())

@@ -51,6 +51,9 @@ func (c community) deliverOnce(ctx context.Context, host string, d schema.Activi
 		return err
 	}
 	body, p, err := c.body(ctx, d, a)
+	if err == nil && d.Forwards == "" {
+		body, err = c.outward(ctx, body)
+	}
 	if err == nil && d.Relay != "" && d.Actor != social.Operators {
 		body, err = c.signDocument(ctx, d.Actor, body)
 	}

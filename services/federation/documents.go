@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -77,14 +78,14 @@ func public(d doc, err error) (Document, error) {
 	return Document{JSON: encode(d), Page: page}, nil
 }
 
-func instanceActor() social.User {
-	return social.User{ID: social.Operators, Username: InstanceName, Locked: true}
+func (r Reader) instanceActor() social.User {
+	return social.User{ID: social.Operators, Username: cmp.Or(r.Foreign.InstanceName, InstanceName), Locked: true}
 }
 
 // member returns a member by id or @name, or the instance actor. It may be suspended.
 func (r Reader) member(ctx context.Context, ref string) (social.User, error) {
-	if ref == social.Operators || ref == "@"+InstanceName {
-		return instanceActor(), nil
+	if instance := r.instanceActor(); ref == social.Operators || ref == "@"+InstanceName || ref == "@"+instance.Username {
+		return instance, nil
 	}
 	u, err := r.publicUser(ctx, ref)
 	if social.KindOf(err) == social.NotFound && !social.IsRemote(ref) {
@@ -100,9 +101,13 @@ func (r Reader) member(ctx context.Context, ref string) (social.User, error) {
 
 // WebFinger returns the document for an address, a URI or a profile's URL.
 func (r Reader) WebFinger(ctx context.Context, resource string) (Document, error) {
+	resource, err := r.cfg.Foreign.URI(ctx, r.base, resource)
+	if err != nil {
+		return Document{}, err
+	}
 	handle := strings.TrimPrefix(strings.TrimPrefix(resource, "acct:"), "@")
 	ref := "@" + handle
-	if name, ok := text.LocalName(handle, r.Domain); ok {
+	if name, ok := text.LocalName(handle, r.Domain, r.handleDomain()); ok {
 		ref = "@" + name
 	}
 	if name, ok := strings.CutPrefix(resource, r.base+"/@"); ok {
@@ -121,7 +126,7 @@ func (r Reader) WebFinger(ctx context.Context, resource string) (Document, error
 		page = r.base + "/about"
 	}
 	return Document{JSON: schema.Document(doc{
-		"subject": "acct:" + u.Username + "@" + r.Domain, "aliases": []string{page, r.actorURI(u.ID)},
+		"subject": "acct:" + u.Username + "@" + r.handleDomain(), "aliases": []string{page, r.actorURI(u.ID)},
 		"links": []doc{
 			{"rel": "http://webfinger.net/rel/profile-page", "type": "text/html", "href": page},
 			{"rel": "self", "type": activitypub.MediaType, "href": r.actorURI(u.ID)},
@@ -232,7 +237,11 @@ func collection(id string, total int, page string, read func(social.PageRequest)
 		d["first"] = pageURI(firstPage)
 		return public(d, nil)
 	}
-	items, next, err := read(social.PageRequest{Cursor: strings.TrimPrefix(page, firstPage), Limit: pageSize})
+	cursor := page
+	if slices.Contains([]string{firstPage, "true", "1"}, page) { // the others are Mastodon's
+		cursor = ""
+	}
+	items, next, err := read(social.PageRequest{Cursor: cursor, Limit: pageSize})
 	d["id"], d["type"], d["partOf"], d["orderedItems"] = pageURI(page), "OrderedCollectionPage", id, append([]any{}, items...)
 	if next != "" {
 		d["next"] = pageURI(next)

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"grapevine/services/emoji"
+	"grapevine/services/foreign"
 	"grapevine/services/graph"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/consistency"
@@ -27,12 +28,13 @@ import (
 	"grapevine/store/memo"
 )
 
-// Config holds the dependencies of a Service. Only Steady, Cache and Metrics are optional.
+// Config holds the dependencies of a Service. Only Foreign, Steady, Cache and Metrics are optional.
 type Config struct {
-	Rows  store.Rows
-	Users *users.Service
-	Graph *graph.Service
-	Rules *policy.Service
+	Rows    store.Rows
+	Users   *users.Service
+	Graph   *graph.Service
+	Rules   *policy.Service
+	Foreign *foreign.Map
 	// Posts, Emoji, Media and Moderation are functions because those services are created later.
 	Moderation func() Moderation
 	Posts      func() *posts.Service
@@ -148,7 +150,9 @@ func (s *Service) open(ctx context.Context) (_ community, err error) {
 		}
 	}
 	f := s.cfg.Rules.KnownFederation()
-	if err == nil && (!f.Mode.On() || f.Domain == "") {
+	if f.Foreign.Copying {
+		err = social.ErrCopying
+	} else if err == nil && (!f.Mode.On() || f.Domain == "") {
 		err = ErrOff
 	}
 	return s.with(f), err
@@ -170,7 +174,7 @@ func (s *Service) HasRelays(ctx context.Context) bool { return s.cfg.Rules.HasRe
 // IsOff reports whether the community does not federate, as far as this node can find out at once.
 func (s *Service) IsOff(ctx context.Context) bool {
 	f, err := s.cfg.Rules.Federation(ctx)
-	return err == nil && (!f.Mode.On() || f.Domain == "")
+	return err == nil && !f.Foreign.Copying && (!f.Mode.On() || f.Domain == "")
 }
 
 // Base returns the beginning of the community's URIs, or "" unless this node knows that it federates. It

@@ -69,12 +69,12 @@ func (c community) request(ctx context.Context, signer, target, accept string, b
 		method = "POST"
 	}
 	if signer != "" {
-		key, err := c.keys.of(ctx, signer)
+		key, name, err := c.signingKey(ctx, signer)
 		if err == nil {
 			err = c.signing.Acquire(ctx, 1)
 		}
 		if err == nil {
-			header, err = activitypub.Sign(method, target, body, c.keyURI(signer), key, c.cfg.Now(), signed...)
+			header, err = activitypub.Sign(method, target, body, name, key, c.cfg.Now(), signed...)
 			c.signing.Release(1)
 		}
 		if err != nil {
@@ -198,6 +198,9 @@ func (c community) locate(ctx context.Context, start, accept string) (*activityp
 		var o *activitypub.Object
 		if err == nil {
 			o, err = d.object()
+		}
+		if err == nil {
+			err = c.inward(ctx, o)
 		}
 		switch {
 		case (errors.Is(err, errGone) || errors.Is(err, errMissing)) && !activitypub.SameOrigin(d.url, start):

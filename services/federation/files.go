@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	maxFiles = 8 // of a remote post
+	maxFiles       = 8    // of a remote post
+	maxDescription = 6000 // bytes, of each
 	// filesWait is how long a new post waits for its files.
 	filesWait = time.Second
 )
@@ -57,7 +58,7 @@ func filesOf(o *activitypub.Object, author string) (files []schema.RemoteFile, l
 
 // claimsOf returns what an attachment says about its file.
 func claimsOf(a activitypub.Attachment) social.Media {
-	m := social.Media{Type: mediaTypeOf(a), Width: a.Width, Height: a.Height, Description: shorten(activitypub.Line(a.Name), 4*social.MaxDescription)}
+	m := social.Media{Type: mediaTypeOf(a), Width: a.Width, Height: a.Height, Description: shorten(activitypub.Line(a.Name), maxDescription)}
 	if len(a.BlurHash) >= 6 && !strings.ContainsFunc(a.BlurHash, func(r rune) bool { return r <= '"' || r > '~' }) {
 		m.BlurHash = a.BlurHash
 	}

@@ -91,6 +91,9 @@ func (c community) receive(ctx context.Context, r activitypub.Request) error {
 	if err != nil {
 		return err
 	}
+	if err := c.inward(ctx, a); err != nil {
+		return err
+	}
 	if taken, err := c.receiveFromRelay(ctx, signer, a); taken {
 		return err
 	}

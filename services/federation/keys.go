@@ -11,6 +11,7 @@ import (
 	"filippo.io/keygen"
 	"golang.org/x/sync/semaphore"
 
+	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
@@ -22,6 +23,7 @@ const keyBits = 2048
 
 // keyring has the accounts' private keys. A key is derived from the account's id and the cluster secret at its creation,
 // so all nodes arrive at the same without talking to each other. That is slow, so it is also stored, encrypted.
+// The keys of a server that the community has taken over are only stored.
 type keyring struct {
 	rows     store.Rows
 	secrets  *secrets.Keyring
@@ -34,6 +36,7 @@ type keyring struct {
 type signingKey struct {
 	*rsa.PrivateKey
 	from *secrets.Set
+	run  int // of a takeover
 }
 
 func newKeyring(cfg Config) *keyring {
@@ -43,26 +46,57 @@ func newKeyring(cfg Config) *keyring {
 	}
 }
 
+// signingKey returns the key of an account, and its URI.
+func (c community) signingKey(ctx context.Context, user string) (*rsa.PrivateKey, string, error) {
+	name, err := c.published(ctx, c.keyURI(user))
+	if err != nil {
+		return nil, "", err
+	}
+	key, err := c.keys.of(ctx, user, c.Foreign)
+	return key, name[0], err
+}
+
 // of returns the key of an account, even a deleted one.
-func (k *keyring) of(ctx context.Context, user string) (*rsa.PrivateKey, error) {
+func (k *keyring) of(ctx context.Context, user string, t schema.Takeover) (*rsa.PrivateKey, error) {
 	set := k.secrets.Load()
-	if key, ok := k.cached.Get(user); ok && key.from == set {
+	if key, ok := k.cached.Get(user); ok && key.from == set && key.run == t.Run {
 		return key.PrivateKey, nil
 	}
 	return share(ctx, &k.loads, user, func() (*rsa.PrivateKey, error) {
-		key, err := k.load(ctx, user, set.AsOf(social.TimeOf(user), secrets.FederationKeys))
+		key, err := k.load(ctx, user, secretsOf(set, user), t.Exists() && (social.IsForeign(user) || user == social.Operators))
 		if err == nil {
-			k.cached.Put(user, signingKey{key, set})
+			k.cached.Put(user, signingKey{key, set, t.Run})
 		}
 		return key, err
 	})
 }
 
+func secretsOf(set *secrets.Set, user string) []secrets.Secret {
+	return set.AsOf(social.TimeOf(user), secrets.FederationKeys)
+}
+
+// ImportedKey returns the mutations that give an account, or the instance actor, a private key in PKCS #1. The first
+// row outlives the account, whose Delete must be signed.
+func (s *Service) ImportedKey(user string, der []byte) []store.Mutation {
+	sealed := s.keys.ciphers.Of(secretsOf(s.keys.secrets.Load(), user)[0]).Seal(nil, nil, der, []byte(user))
+	return []store.Mutation{schema.PutForeign(schema.ForeignKey, user, schema.ForeignEntry{Sealed: sealed}), {Key: schema.SigningKey(user), Op: store.Put, Value: sealed}}
+}
+
 // load returns the stored key if it is from one of these secrets, and otherwise derives it from the first. A key is
 // from an earlier secret if the node that stored it had not yet learned of a rotation.
-func (k *keyring) load(ctx context.Context, user string, from []secrets.Secret) (*rsa.PrivateKey, error) {
+func (k *keyring) load(ctx context.Context, user string, from []secrets.Secret, isForeign bool) (*rsa.PrivateKey, error) {
 	row, readErr := k.rows.Get(ctx, schema.SigningKey(user))
 	last, _ := row.Last()
+	if isForeign && !row.Exists() { // another key would cut the account off from other servers
+		rows, err := consistency.GetConfirmed(ctx, k.rows, schema.Foreign(schema.ForeignKey, user))
+		if err != nil {
+			return nil, fmt.Errorf("read the key of %s: %w", user, err)
+		}
+		e, err := schema.DecodeForeign(rows[0])
+		if last.Value = e.Sealed; err != nil {
+			return nil, err
+		}
+	}
 	for _, secret := range from {
 		if der, err := k.ciphers.Of(secret).Open(nil, nil, last.Value, []byte(user)); err == nil {
 			return x509.ParsePKCS1PrivateKey(der)

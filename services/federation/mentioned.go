@@ -69,20 +69,25 @@ func (c community) mentionsOf(ctx context.Context, o *activitypub.Object, v soci
 		if err != nil {
 			continue
 		}
-		if !slices.Contains(m.ids, u.ID) {
-			m.ids = append(m.ids, u.ID)
-		}
-		page := c.profileURL(u.Username)
-		if u.Origin != nil {
-			page = u.Origin.URL
-		}
-		m.byLink[t.Href], m.byLink[page] = u, u
-		if name, _, _ := strings.Cut(strings.TrimPrefix(t.Name, "@"), "@"); name != "" {
-			m.byLink[nameKey(t.Name, t.Href)], m.byLink[nameKey("@"+name, t.Href)] = u, u
-		}
+		m.add(c.uris, u, t)
+	}
+	return m, nil
+}
+
+// add adds the account that a tag names.
+func (m *mentions) add(own uris, u social.User, t activitypub.Tag) {
+	if !slices.Contains(m.ids, u.ID) {
+		m.ids = append(m.ids, u.ID)
+	}
+	page := own.profileURL(u.Username)
+	if u.Origin != nil {
+		page = u.Origin.URL
+	}
+	m.byLink[t.Href], m.byLink[page] = u, u
+	if name, _, _ := strings.Cut(strings.TrimPrefix(t.Name, "@"), "@"); name != "" {
+		m.byLink[nameKey(t.Name, t.Href)], m.byLink[nameKey("@"+name, t.Href)] = u, u
 	}
 	delete(m.byLink, "")
-	return m, nil
 }
 
 // isMemberLink reports whether a URL has the form of a member's URI or page.

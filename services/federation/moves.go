@@ -133,7 +133,7 @@ func (c community) checkMove(ctx context.Context, old social.User, uri string) (
 	case target.MovedTo != "" || fetched != nil && fetched.MovedTo != "":
 		err = social.InvalidField("to", "has moved itself; cancel the move of @%s first", target.Username)
 	case target.Aliases == nil || !slices.Contains(*target.Aliases, c.userURI(old)):
-		err = social.InvalidField("to", "does not list this account; add @%s@%s to the aliases of @%s first", old.Username, c.Domain, target.Username)
+		err = social.InvalidField("to", "does not list this account; add @%s@%s to the aliases of @%s first", old.Username, c.handleDomain(), target.Username)
 	}
 	return target, err
 }

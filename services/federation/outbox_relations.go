@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
@@ -168,7 +169,11 @@ func (c community) undo(ctx context.Context, j job) error {
 	if err != nil {
 		return err
 	}
-	undo := c.activity("Undo", j.Actor, s.ID+"#undo", original)
+	suffix := "#undo"
+	if strings.Contains(s.ID, "#") { // Mastodon has sent it
+		suffix = "/undo"
+	}
+	undo := c.activity("Undo", j.Actor, s.ID+suffix, original)
 	undo["to"] = original["to"]
 	if err := c.retract(ctx, j, s, topicOf(j), undo); err != nil {
 		return err

@@ -71,7 +71,7 @@ func (c community) checkRelay(ctx context.Context, d schema.ActivityDelivery) er
 
 // signDocument adds a member's signature to an activity, without which Mastodon drops it when a relay passes it on.
 func (c community) signDocument(ctx context.Context, member string, activity []byte) ([]byte, error) {
-	key, err := c.keys.of(ctx, member)
+	key, name, err := c.signingKey(ctx, member)
 	if err == nil {
 		err = c.signing.Acquire(ctx, 1)
 	}
@@ -79,7 +79,7 @@ func (c community) signDocument(ctx context.Context, member string, activity []b
 		return nil, err
 	}
 	defer c.signing.Release(1)
-	signed, err := activitypub.SignDocument(activity, c.keyURI(member), key, c.cfg.Now())
+	signed, err := activitypub.SignDocument(activity, name, key, c.cfg.Now())
 	if err != nil {
 		c.cfg.Log.Warn("sending an activity to a relay without its signature", "err", err)
 		return activity, nil

@@ -26,7 +26,7 @@ func (c community) publicUser(ctx context.Context, ref string) (social.User, err
 
 // keyHolder returns the part of an actor that other servers need to check its signatures.
 func (c community) keyHolder(ctx context.Context, u social.User) (doc, error) {
-	key, err := c.keys.of(ctx, u.ID)
+	key, err := c.keys.of(ctx, u.ID, c.Foreign)
 	if err != nil {
 		return nil, err
 	}

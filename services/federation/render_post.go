@@ -78,7 +78,7 @@ func (c community) note(ctx context.Context, p social.Post) (doc, error) {
 		if names[u.ID] = u.Username; slices.Contains(addressed, u.ID) {
 			name := "@" + u.Username
 			if u.Origin == nil {
-				name += "@" + c.Domain
+				name += "@" + c.handleDomain()
 			}
 			tags, uris = append(tags, doc{"type": "Mention", "href": c.userURI(u), "name": name}), append(uris, c.userURI(u))
 		}

@@ -87,13 +87,16 @@ func (s *Service) Resolve(ctx context.Context, who social.Identity, query string
 // resolve returns a reference to an account, or the id of a post.
 func (c community) resolve(ctx context.Context, query string) (user, post string, _ error) {
 	if address, ok := text.SpelledAddress(query); ok {
-		if name, local := text.LocalName(address, c.Domain); local && strings.HasSuffix(address, "@"+c.Domain) {
+		if name, local := text.LocalName(address, c.Domain, c.handleDomain()); local && (strings.HasSuffix(address, "@"+c.Domain) || strings.HasSuffix(address, "@"+c.handleDomain())) {
 			return "@" + name, "", nil
 		}
 		user, err := c.accountAt(ctx, address, true)
 		return user, "", err
 	}
-	query = activitypub.ASCII(query)
+	query, err := c.cfg.Foreign.URI(ctx, c.base, activitypub.ASCII(query))
+	if err != nil {
+		return "", "", err
+	}
 	if user, post = c.memberOf(query), c.ownPost(query); user != "" || post != "" {
 		return user, post, nil
 	}
@@ -209,6 +212,10 @@ func (s *Service) Posts(ctx context.Context, uris []string, wait time.Duration) 
 	for i, uri := range uris {
 		lookups.Go(func() {
 			_ = c.lookUp(ctx, 2*wait, func(ctx context.Context) error { // the caller reports what is missing
+				uri, err := c.cfg.Foreign.URI(ctx, c.base, uri)
+				if err != nil {
+					return err
+				}
 				p, err := c.briefly(ctx, wait).referred(ctx, uri, maxDepth)
 				if err == nil {
 					ids[i] = p.ID

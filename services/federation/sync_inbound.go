@@ -40,10 +40,15 @@ func (c community) synchronizeBriefly(ctx context.Context, actor account, header
 func (c community) synchronize(ctx context.Context, actor account, header activitypub.Sync) error {
 	ours := map[string]string{} // by URI; read first, so that a follow that is accepted meanwhile stays
 	err := c.pages(ctx, schema.Of(schema.FamilyFollower, actor.ID, "", false, chunk), func(page []store.Entry) error {
-		for _, member := range schema.Others(page) {
-			ours[c.actorURI(member)] = member
+		members, uris := schema.Others(page), make([]string, len(page))
+		for i, member := range members {
+			uris[i] = c.actorURI(member)
 		}
-		return nil
+		uris, err := c.published(ctx, uris...)
+		for i, member := range members {
+			ours[uris[i]] = member
+		}
+		return err
 	})
 	if err != nil || activitypub.SyncDigest(slices.Collect(maps.Keys(ours))) == header.Digest {
 		return err
@@ -54,8 +59,14 @@ func (c community) synchronize(ctx context.Context, actor account, header activi
 	}
 	var extra []string
 	for _, uri := range theirs {
-		if member := c.memberOf(uri); member != "" && ours[uri] == "" {
-			extra = append(extra, member)
+		if ours[uri] == "" {
+			own, err := c.cfg.Foreign.URI(ctx, c.base, uri)
+			if err != nil {
+				return err
+			}
+			if member := c.memberOf(own); member != "" {
+				extra = append(extra, member)
+			}
 		}
 		delete(ours, uri)
 	}

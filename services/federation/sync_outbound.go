@@ -87,7 +87,11 @@ func (c community) syncHeader(ctx context.Context, member, host string) []activi
 	if err != nil {
 		return nil
 	}
-	return []activitypub.Header{activitypub.Sync{Collection: c.followersURI(member), URL: c.syncURI(member), Digest: activitypub.SyncDigest(uris)}.Header()}
+	own, err := c.published(ctx, c.followersURI(member), c.syncURI(member))
+	if err != nil {
+		return nil
+	}
+	return []activitypub.Header{activitypub.Sync{Collection: own[0], URL: own[1], Digest: activitypub.SyncDigest(uris)}.Header()}
 }
 
 var errIncomplete = social.Errorf(social.Unavailable, "this node cannot read all followers just now; try again")

@@ -7,13 +7,13 @@ import (
 	"grapevine/services/social"
 )
 
-// The paths of ActivityPub. Other servers store them for good, so they never change.
+// The paths of ActivityPub.
 const (
-	PathPrefix   = "/ap/"
-	UsersPath    = PathPrefix + "users/" // followed by the id
-	PostsPath    = PathPrefix + "posts/"
-	InboxPath    = PathPrefix + "inbox"
-	InstancePath = PathPrefix + "actor"
+	PathPrefix   = social.ActivityPubPath
+	UsersPath    = social.ActorsPath
+	PostsPath    = social.ObjectsPath
+	InboxPath    = social.InboxPath
+	InstancePath = social.InstancePath
 	SyncSuffix   = "/followers_synchronization" // follows the path of a member
 )
 

@@ -50,7 +50,7 @@ func (s *Service) write(ctx context.Context, w store.Write) error {
 }
 
 func validate(f social.ContentFilter) error {
-	if err := validateLine("title", f.Title); err != nil {
+	if err := validateLine("title", f.Title, social.MaxFilterTitle); err != nil {
 		return err
 	}
 	unknown := func(in social.FilterContext) bool { return !slices.Contains(social.FilterContexts(), in) }
@@ -64,7 +64,11 @@ func validate(f social.ContentFilter) error {
 	}
 	for i, k := range f.Keywords {
 		field := fmt.Sprintf("keywords[%d].keyword", i)
-		if err := validateLine(field, k.Keyword); err != nil {
+		limit := social.MaxKeyword
+		if f.MutedWords && k.WholeWord {
+			limit = social.MaxPhrase
+		}
+		if err := validateLine(field, k.Keyword, limit); err != nil {
 			return err
 		}
 		if k.WholeWord && text.NewPhrases([]string{k.Keyword}).Len() == 0 {
@@ -79,9 +83,9 @@ func validate(f social.ContentFilter) error {
 	return nil
 }
 
-func validateLine(field, s string) error {
-	if !utf8.ValidString(s) || !text.Visible(s) || utf8.RuneCountInString(s) > social.MaxPhrase || strings.ContainsFunc(s, unicode.IsControl) {
-		return social.InvalidField(field, "must be one line of 1 to %d characters", social.MaxPhrase)
+func validateLine(field, s string, limit int) error {
+	if !utf8.ValidString(s) || !text.Visible(s) || utf8.RuneCountInString(s) > limit || strings.ContainsFunc(s, unicode.IsControl) {
+		return social.InvalidField(field, "must be one line of 1 to %d characters", limit)
 	}
 	return nil
 }

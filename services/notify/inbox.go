@@ -190,5 +190,8 @@ func (k relatedRows) isCurrent(user string, e entry) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	if cause.At == 0 { // it notified nobody here, but may have on the server that it came from
+		return social.IsForeign(e.id), nil
+	}
 	return e.stored.ID(user, cause.At) == e.id, nil
 }

@@ -76,6 +76,12 @@ func (s *Service) Register(ctx context.Context, n NewApp) (app App, secret strin
 	return app, secret, nil
 }
 
+// Imported returns the mutation that stores an app that is in use, and whose client secret is known.
+func Imported(app App, secret string) store.Mutation {
+	app.SecretHash = hash(secret)
+	return store.Mutation{Key: schema.App(app.ID), Op: store.Put, Value: schema.Document(app)}
+}
+
 func validate(n NewApp) (app App, err error) {
 	app = App{Name: strings.TrimSpace(n.Name), Website: strings.TrimSpace(n.Website), RedirectURIs: strings.Fields(strings.Join(n.RedirectURIs, " "))}
 	if app.Name == "" || utf8.RuneCountInString(app.Name) > maxName || !printable(app.Name) {

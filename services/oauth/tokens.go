@@ -95,7 +95,12 @@ func (s *Service) ClientGrant(app App, scope string) (Token, error) {
 	if err != nil {
 		return Token{}, err
 	}
-	return s.token(social.ClientTokenPrefix+s.sign([]string{app.ID, s.newID(app.ID), string(scopes)}, "client"), "", scopes), nil
+	return s.token(s.ClientToken(social.Identity{App: app.ID, TokenID: s.newID(app.ID), Scopes: scopes}), "", scopes), nil
+}
+
+// ClientToken returns the client token for an identity, without any check.
+func (s *Service) ClientToken(who social.Identity) string {
+	return social.ClientTokenPrefix + s.sign([]string{who.App, who.TokenID, string(who.Scopes)}, "client")
 }
 
 // claims returns the identity in a token of any kind, and false if the cluster did not issue it.

@@ -52,11 +52,14 @@ func (s *Service) resolveNames(ctx context.Context, t string, hosts []string, ea
 
 // hosts returns the hosts on which an address counts as a mention: the host of the public URL or,
 // if there is none, the host of the request.
-func (s *Service) hosts(reached string) []string {
+func (s *Service) hosts(reached string) (hosts []string) {
 	if host := cmp.Or(s.host, reached); host != "" {
-		return []string{host}
+		hosts = append(hosts, host)
 	}
-	return nil
+	if s.handleDomain != nil && s.handleDomain() != "" {
+		hosts = append(hosts, s.handleDomain())
+	}
+	return hosts
 }
 
 // mentioned appends to ids the users whose names are needed for a post's entities.

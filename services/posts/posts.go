@@ -38,6 +38,8 @@ type Config struct {
 	Policy Policy
 	// Federation finds what other servers have. If nil, there are none.
 	Federation Federation
+	// HandleDomain, if not nil, returns a further domain of members' addresses, or "".
+	HandleDomain func() string
 	// PublicURL is the cluster's address. If it is set, @name@host is a mention only for its host.
 	PublicURL string
 	// Now is the wall clock. Nil means time.Now.
@@ -55,12 +57,13 @@ type Service struct {
 	now   func() time.Time
 	host  string // of Config.PublicURL
 	// These five may be nil.
-	federation Federation
-	policy     Policy
-	upgrading  func() bool // may be nil
-	relations  Relations
-	prefetcher store.Prefetcher
-	cache      *memo.Cache
+	federation   Federation
+	handleDomain func() string
+	policy       Policy
+	upgrading    func() bool // may be nil
+	relations    Relations
+	prefetcher   store.Prefetcher
+	cache        *memo.Cache
 
 	views   *memo.Memo[*view]
 	authors *memo.Memo[account]
@@ -77,7 +80,7 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, upgrading: cfg.Upgrading, federation: cfg.Federation, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, upgrading: cfg.Upgrading, federation: cfg.Federation, handleDomain: cfg.HandleDomain, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host
 	}

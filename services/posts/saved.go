@@ -66,7 +66,7 @@ func position(e store.Entry) string {
 	birth, _ := e.Row.First()
 	at := birth.Time
 	if imported := schema.TimeOf(e.Row, schema.FieldSince); imported.UnixMilli() > 0 {
-		at = hlc.At(imported)
+		return schema.SavedPosition(e.Key, imported)
 	}
 	return social.DerivedID(uint16(at-hlc.At(at.Time())), at.Time(), e.Key.Sort)
 }

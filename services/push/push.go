@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"grapevine/crdt/causal"
@@ -24,7 +25,7 @@ import (
 	"grapevine/store"
 )
 
-// Config holds the dependencies of a Service. All are required.
+// Config holds the dependencies of a Service. All but ImportedKey are required.
 type Config struct {
 	Rows  store.Rows
 	Users interface {
@@ -34,6 +35,8 @@ type Config struct {
 		Get(ctx context.Context, who social.Identity, id string) (*social.Notification[*social.Post], error)
 	}
 	Secrets *secrets.Keyring
+	// ImportedKey returns the result of SealKey if the community has taken over another server's VAPID key.
+	ImportedKey func() []byte
 	// CheckURL rejects endpoints that are not allowed.
 	CheckURL func(field, url string) error
 	Poster   delivery.Poster
@@ -44,14 +47,15 @@ type Config struct {
 
 // Service manages subscriptions and sends their messages. It is safe for concurrent use.
 type Service struct {
-	cfg    Config
-	vapids *secrets.Keys[vapid]
-	tokens secrets.Cipher // encrypts the tokens in subscriptions, so that disks and backups do not expose them
+	cfg      Config
+	vapids   *secrets.Keys[vapid]
+	tokens   secrets.Cipher // encrypts the tokens in subscriptions, so that disks and backups do not expose them
+	imported atomic.Pointer[importedKey]
 }
 
 // New returns a Service.
 func New(cfg Config) *Service {
-	return &Service{cfg, secrets.Derive("VAPID", newVAPID), secrets.NewCipher(cfg.Secrets, "tokens in push subscriptions")}
+	return &Service{cfg: cfg, vapids: secrets.Derive("VAPID", newVAPID), tokens: secrets.NewCipher(cfg.Secrets, "tokens in push subscriptions")}
 }
 
 // Subscribe replaces the subscription of who's token. The token argument is that token as the
@@ -69,14 +73,19 @@ func (s *Service) Subscribe(ctx context.Context, who social.Identity, token stri
 	}
 	key := schema.Push(who.User, who.TokenID)
 	sub.ID = social.NewID(uint16(key.Slot), s.cfg.Now())
-	record := schema.PushRecord{PushSubscription: sub, Token: s.tokens.Seal([]byte(token), key.Sort)}
 	return sub, txn.Run(ctx, who.User, func(tx context.Context) error {
 		ms, err := s.replaced(tx, key, sub.Endpoint)
 		if err != nil {
 			return err
 		}
-		return s.write(tx, append(ms, store.Mutation{Key: key, Op: store.Put, Value: schema.Document(record)})...)
+		return s.write(tx, append(ms, s.Put(who, token, sub))...)
 	})
+}
+
+// Put returns the mutation that stores the subscription of who's token, without any check.
+func (s *Service) Put(who social.Identity, token string, sub social.PushSubscription) store.Mutation {
+	key := schema.Push(who.User, who.TokenID)
+	return store.Mutation{Key: key, Op: store.Put, Value: schema.Document(schema.PushRecord{PushSubscription: sub, Token: s.tokens.Seal([]byte(token), key.Sort)})}
 }
 
 // CanRead reports whether the row of a subscription was encrypted with a secret that the cluster has or had.

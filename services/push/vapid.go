@@ -1,6 +1,7 @@
 package push
 
 import (
+	"bytes"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"encoding/base64"
@@ -25,16 +26,51 @@ type vapid struct {
 
 func newVAPID(secret []byte) vapid {
 	secret[0] &= 0x7f // below the order of the curve
-	key := secrets.Must(ecdsa.ParseRawPrivateKey(elliptic.P256(), secret))
+	return vapidOf(secret)
+}
+
+func vapidOf(raw []byte) vapid {
+	key := secrets.Must(ecdsa.ParseRawPrivateKey(elliptic.P256(), raw))
 	return vapid{key, secrets.Must(key.PublicKey.Bytes())}
 }
 
+// importedKey is the VAPID key of another server, to which its apps' subscriptions are bound.
+type importedKey struct {
+	vapid
+	sealed []byte
+	from   *secrets.Set
+}
+
+const importedLabel = "VAPID key"
+
+// SealKey encrypts a private VAPID key for Config.ImportedKey.
+func (s *Service) SealKey(raw []byte) ([]byte, error) {
+	if _, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), raw); err != nil {
+		return nil, social.Errorf(social.Invalid, "the VAPID key is not a private key on the curve P-256")
+	}
+	return s.tokens.Seal(raw, importedLabel), nil
+}
+
 func (s *Service) vapid() vapid {
-	return s.vapids.Of(s.cfg.Secrets.Load().Oldest(secrets.PushKey).Secret)
+	set := s.cfg.Secrets.Load()
+	var sealed []byte
+	if s.cfg.ImportedKey != nil {
+		sealed = s.cfg.ImportedKey()
+	}
+	if known := s.imported.Load(); known != nil && bytes.Equal(known.sealed, sealed) && known.from == set {
+		return known.vapid
+	}
+	for _, secret := range set.Kept(secrets.PushKey) { // a rotation can retire it, like a derived one
+		if raw, err := s.tokens.Keys.Of(secret).Open(nil, nil, sealed, []byte(importedLabel)); err == nil {
+			s.imported.Store(&importedKey{vapidOf(raw), sealed, set})
+			return vapidOf(raw)
+		}
+	}
+	return s.vapids.Of(set.Oldest(secrets.PushKey).Secret)
 }
 
 // PublicKey returns the VAPID key with which apps subscribe, in base64url. It is derived from the
-// cluster's secret, and so the same on all nodes.
+// cluster's secret, or imported, and so the same on all nodes.
 func (s *Service) PublicKey() string { return base64.URLEncoding.EncodeToString(s.vapid().public) }
 
 // authorize adds a signature to the header of an encrypted message.

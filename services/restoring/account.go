@@ -135,7 +135,7 @@ func (s *Service) begin(ctx context.Context, in social.AccountRestore, rows []pl
 		}
 		return 0, err
 	}
-	name := saved.Username
+	name := saved.Name()
 	if in.Username != "" {
 		name = social.FoldName(in.Username)
 	}
@@ -193,10 +193,10 @@ func (s *Service) resume(ctx context.Context, in social.AccountRestore, saved so
 	if err != nil {
 		return err
 	}
-	if in.Username != "" && social.FoldName(in.Username) != u.Username {
+	if in.Username != "" && social.FoldName(in.Username) != u.Name() {
 		return social.InvalidField("username", "applies only to a deleted account, and this one exists as @%s; omit it", u.Username)
 	}
-	if err := s.Users.Reclaim(ctx, u.Username, u.ID); err != nil {
+	if err := s.Users.Reclaim(ctx, u.Name(), u.ID); err != nil {
 		return err
 	}
 	var fields []store.FieldValue

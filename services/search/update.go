@@ -89,7 +89,7 @@ func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[st
 		case e.Key.Family == schema.FamilyUser:
 			var u social.User
 			if u, err = schema.DecodeUser(e.Key.Sort, e.Row); err == nil && searchable(u) {
-				b.Put = append(b.Put, text.User{ID: u.ID, Name: u.Username, DisplayName: u.DisplayName, Partition: x.partitionOf(u.ID)}.Document())
+				b.Put = append(b.Put, text.User{ID: u.ID, Name: u.Name(), DisplayName: u.DisplayName, Partition: x.partitionOf(u.ID)}.Document())
 				continue
 			}
 		default:

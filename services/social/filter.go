@@ -57,7 +57,7 @@ type ContentFilter struct {
 // FilterKeyword is a word or phrase that a ContentFilter looks for.
 type FilterKeyword struct {
 	ID        string `json:"id,omitempty" maxLength:"64" doc:"Omit it for a new keyword."`
-	Keyword   string `json:"keyword" minLength:"1" maxLength:"100"`
+	Keyword   string `json:"keyword" minLength:"1" maxLength:"512"`
 	WholeWord bool   `json:"whole_word" required:"false" doc:"If false, it also matches inside longer words."`
 }
 
@@ -76,7 +76,7 @@ type FilterMatch struct {
 
 // NewContentFilter is the input for creating a filter. Key, when not empty, is the Idempotency-Key.
 type NewContentFilter struct {
-	Title     string          `json:"title" minLength:"1" maxLength:"100"`
+	Title     string          `json:"title" minLength:"1" maxLength:"256"`
 	Contexts  []FilterContext `json:"contexts" minItems:"1" nullable:"false" enum:"home,notifications,public,thread,account" doc:"Where the filter applies. home includes lists, public includes hashtags and search, thread includes conversations, and account is a profile."`
 	Action    FilterAction    `json:"action,omitempty" enum:"hide,warn,blur" doc:"hide removes the post from the results. With warn, the default, clients show a warning in place of the post; with blur, they blur its media."`
 	ExpiresIn int             `json:"expires_in,omitempty" minimum:"0" maximum:"2000000000" doc:"Seconds until the filter expires. By default it never does."`
@@ -87,13 +87,16 @@ type NewContentFilter struct {
 
 // ContentFilterPatch changes the fields of a filter that are not nil.
 type ContentFilterPatch struct {
-	Title     *string          `json:"title,omitempty" minLength:"1" maxLength:"100"`
+	Title     *string          `json:"title,omitempty" minLength:"1" maxLength:"256"`
 	Contexts  *[]FilterContext `json:"contexts,omitempty" minItems:"1" enum:"home,notifications,public,thread,account"`
 	Action    *FilterAction    `json:"action,omitempty" enum:"hide,warn,blur"`
 	ExpiresIn *int             `json:"expires_in,omitempty" minimum:"0" maximum:"2000000000" doc:"Seconds from now until the filter expires; 0 means never."`
 	Keywords  *[]FilterKeyword `json:"keywords,omitempty" doc:"Replaces all keywords."`
 	Posts     *[]FilteredPost  `json:"posts,omitempty" doc:"Replaces all posts."`
 }
+
+// Limits of a filter's texts, in characters.
+const MaxFilterTitle, MaxKeyword = 256, 512
 
 // Limits per account. Concurrent requests can exceed them.
 const (

@@ -34,7 +34,7 @@ func (p RepliesPolicy) Validate() error {
 // NewList is the input for making a list, and the body of POST /v1/lists. Key, when not empty, is the
 // Idempotency-Key.
 type NewList struct {
-	Title         string        `json:"title" minLength:"1" maxLength:"100"`
+	Title         string        `json:"title" minLength:"1" maxLength:"256"`
 	Key           string        `json:"-"`
 	RepliesPolicy RepliesPolicy `json:"replies_policy,omitempty" enum:"all,followed,list,none" doc:"Which replies the timeline has. Defaults to all."`
 	Exclusive     bool          `json:"exclusive,omitempty" doc:"Leaves the members' posts out of your home timeline."`
@@ -42,14 +42,14 @@ type NewList struct {
 
 // ListPatch changes the fields of a list that are not nil.
 type ListPatch struct {
-	Title         *string        `json:"title,omitempty" minLength:"1" maxLength:"100"`
+	Title         *string        `json:"title,omitempty" minLength:"1" maxLength:"256"`
 	RepliesPolicy *RepliesPolicy `json:"replies_policy,omitempty" enum:"all,followed,list,none"`
 	Exclusive     *bool          `json:"exclusive,omitempty"`
 }
 
 // Limits of lists. Concurrent requests can exceed the limits on counts.
 const (
-	MaxListTitle   = 100 // characters
+	MaxListTitle   = 256 // characters
 	MaxLists       = 100 // of an account
-	MaxListMembers = 200
+	MaxListMembers = 1000
 )

@@ -48,7 +48,7 @@ type Thumbnail struct {
 
 // MediaChange changes the fields of an upload that are not nil or empty.
 type MediaChange struct {
-	Description *string `json:"description,omitempty" maxLength:"1500" doc:"Alt text. Empty for none."`
+	Description *string `json:"description,omitempty" maxLength:"10000" doc:"Alt text. Empty for none."`
 	Focus       *Focus  `json:"focus,omitempty"`
 	Thumbnail   string  `json:"thumbnail,omitempty" maxLength:"26" doc:"For video or audio: the ID of an image that you uploaded and have not used. It becomes the preview, and is deleted with the file."`
 }
@@ -59,7 +59,7 @@ func (m Media) IsPicture() bool { return strings.HasPrefix(m.Type, "image/") }
 // Limits of media. MaxDescription is in characters.
 const (
 	MaxPictures    = 4 // per post; or one video or audio file
-	MaxDescription = 1500
+	MaxDescription = 10_000
 )
 
 // MediaPath is where the API serves media.

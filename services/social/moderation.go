@@ -244,6 +244,7 @@ type Settings struct {
 
 	Federation       FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"With which other servers the community exchanges posts: none, all that are not suspended, or those that are allowed. Absent means off."`
 	FederationDomain string         `json:"federation_domain,omitempty" doc:"The host by which other servers know the community. It is recorded when federation is first turned on, and never changes."`
+	HandleDomain     string         `json:"handle_domain,omitempty" doc:"The domain in members' addresses, if it is not federation_domain. Only a community that has taken over another server can have one."`
 	SignedFetches    bool           `json:"signed_fetches,omitempty" doc:"Other servers must sign their requests for posts and profiles, so that suspended ones are refused."`
 	RemoteDays       int            `json:"remote_days,omitempty" doc:"After how many days the posts and accounts of other servers expire, unless members have interacted with them. Absent means 30."`
 }

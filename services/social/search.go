@@ -59,7 +59,7 @@ const (
 )
 
 // MaxFollowedTags is the maximum number of hashtags that an account can follow.
-const MaxFollowedTags = 100
+const MaxFollowedTags = 500
 
 // FollowedTag is a hashtag whose public posts appear in an account's home timeline.
 type FollowedTag struct {

@@ -42,6 +42,9 @@ type User struct {
 	MovedTo string    `json:"moved_to,omitempty" doc:"The ID of the account to which this one has moved. It takes no new followers."`
 }
 
+// Name returns the username as it is claimed and compared. One that came from another server may have capitals.
+func (u User) Name() string { return strings.ToLower(u.Username) }
+
 // FieldHTML returns the HTML of the value of a profile field, or "" if it has none.
 func (u User) FieldHTML(i int) string {
 	if u.FieldsHTML == nil || i >= len(*u.FieldsHTML) {
@@ -62,7 +65,7 @@ func (u User) HidesFollowsFrom(viewer string) bool { return u.PrivateFollows && 
 
 // ProfileField is a custom field that a user adds to the profile, such as a website.
 type ProfileField struct {
-	Name  string `json:"name" minLength:"1" maxLength:"64"`
+	Name  string `json:"name" minLength:"1" maxLength:"255"`
 	Value string `json:"value" minLength:"1" maxLength:"255"`
 }
 
@@ -136,7 +139,7 @@ const (
 	MaxAvatar      = 500 // bytes; also applies to the header
 
 	MaxProfileFields = 4
-	MaxFieldName     = 64
+	MaxFieldName     = 255
 	MaxFieldValue    = 255
 )
 

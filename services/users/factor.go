@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"image/png"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -182,11 +183,36 @@ func (s *Service) consumeCode(ctx context.Context, user, code string) (store.Wri
 	secret, _ := s.openFactor(user, a.Factor) // without it, only recovery codes work
 	step, ok := s.matchPeriod(secret, code)
 	if !ok || secret == "" || !step.After(a.FactorUsed) {
-		return store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.RecoveryCode(user, normalizeCode(code)), Op: store.Remove, If: store.IfExists}}}, nil
+		key, err := s.recoveryCode(ctx, user, code)
+		return store.Write{Serial: true, Mutations: []store.Mutation{{Key: key, Op: store.Remove, If: store.IfExists}}}, err
 	}
 	w, err := s.useOnce(ctx, user, step, secret) // only one of concurrent requests with the code succeeds
 	w.Mutations = append(w.Mutations, schema.Set(schema.Credential(user), schema.Time(schema.FieldFactorUsed, step)))
 	return w, err
+}
+
+// hashedCode matches the recovery codes of Mastodon, of which only bcrypt hashes are known.
+var hashedCode = regexp.MustCompile(`^[0-9a-f]{16}$`)
+
+// recoveryCode returns the key that a recovery code has if it is one of the user's. The row of an imported one has its hash.
+func (s *Service) recoveryCode(ctx context.Context, user, code string) (store.Key, error) {
+	code = normalizeCode(code)
+	key, lower := schema.RecoveryCode(user, code), strings.ToLower(code)
+	if !hashedCode.MatchString(lower) {
+		return key, nil
+	}
+	entries, err := s.rows.Scan(ctx, recoveryRows(user))
+	if err != nil {
+		return key, fmt.Errorf("read recovery codes: %w", err)
+	}
+	for _, e := range entries {
+		if last, _ := e.Row.Last(); isBcrypt(string(last.Value)) {
+			if ok, err := s.passwords.matches(ctx, lower, string(last.Value)); ok || err != nil {
+				return e.Key, err
+			}
+		}
+	}
+	return key, nil
 }
 
 // sealedFactor is the prefix of an encrypted secret. A plain one is in base 32, and cannot have it.

@@ -89,8 +89,8 @@ func (s *Service) unchanged(ctx context.Context, who social.Identity) (account, 
 // chooses who.TokenID, a new id. Of all calls with one id, on any nodes, one succeeds and the others
 // return ErrGranted, even after the token was revoked.
 func (s *Service) Grant(ctx context.Context, who social.Identity, app social.AuthorizedApp) (string, error) {
-	who.App, who.Scopes, who.Expires = app.ID, social.Scopes(strings.Join(app.Scopes, " ")), never
-	token, digest := s.issue(who)
+	who.Expires = never
+	token, put := s.grant(who, app)
 	err := txn.RunSerial(ctx, who.User, func(tx context.Context) error {
 		if _, err := s.unchanged(tx, who); err != nil {
 			return err
@@ -103,10 +103,7 @@ func (s *Service) Grant(ctx context.Context, who social.Identity, app social.Aut
 		if err != nil {
 			return err
 		}
-		w.Mutations = append(append(w.Mutations, surplus...), store.Mutation{
-			Key: schema.Grant(who.User, who.TokenID), Op: store.Put, Value: schema.Document(schema.GrantRecord{App: app, Generation: who.Generation}),
-			Fields: []store.FieldValue{{ID: schema.FieldTokenDigests, Value: digest}},
-		})
+		w.Mutations = append(append(w.Mutations, surplus...), put)
 		return consistency.WriteEverywhere(tx, s.rows, w)
 	})
 	switch {
@@ -116,6 +113,16 @@ func (s *Service) Grant(ctx context.Context, who social.Identity, app social.Aut
 		return "", err
 	}
 	return token, nil
+}
+
+// grant returns a token for an app, and the mutation that makes it valid.
+func (s *Service) grant(who social.Identity, app social.AuthorizedApp) (string, store.Mutation) {
+	who.App, who.Scopes = app.ID, social.Scopes(strings.Join(app.Scopes, " "))
+	token, digest := s.issue(who)
+	return token, store.Mutation{
+		Key: schema.Grant(who.User, who.TokenID), Op: store.Put, Value: schema.Document(schema.GrantRecord{App: app, Generation: who.Generation}),
+		Fields: []store.FieldValue{{ID: schema.FieldTokenDigests, Value: digest}},
+	}
 }
 
 // surplusGrants returns the removals of grants of earlier generations. If the account is at the

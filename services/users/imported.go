@@ -1,6 +1,7 @@
 package users
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -68,6 +69,22 @@ func ImportedCredentials(user string, credential crdt.Row, hash, address string)
 		}
 	}
 	return fields, ms, nil
+}
+
+// ImportedFactor returns the field that gives a credential the secret of an authenticator. An empty one closes
+// the account: no code matches, and only a recovery code or an admin's reset opens it.
+func (s *Service) ImportedFactor(user, secret string) store.FieldValue {
+	if secret == "" {
+		return schema.Text(schema.FieldFactor, sealedFactor)
+	}
+	return schema.Text(schema.FieldFactor, s.sealFactor(user, secret))
+}
+
+// ImportedGrant returns a token for the access that an account gave to an app, and the mutation that makes it valid.
+// It lasts until it is revoked, unless who has an expiry.
+func (s *Service) ImportedGrant(who social.Identity, app social.AuthorizedApp) (string, store.Mutation) {
+	who.Expires = cmp.Or(who.Expires, never)
+	return s.grant(who, app)
 }
 
 // Claim claims a username for an account that is about to be created. It also succeeds if an

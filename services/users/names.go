@@ -124,7 +124,7 @@ func (s *Service) IsDeleted(ctx context.Context, ref string) (bool, error) {
 // is being made or released.
 func (s *Service) checkNamed(ctx context.Context, ref string, u social.User) error {
 	name, isName := cutName(ref)
-	if !isName || name == u.Username || u.Origin != nil { // an address is not a claim
+	if !isName || name == u.Name() || u.Origin != nil { // an address is not a claim
 		return nil
 	}
 	if kept, err := s.keepsName(ctx, u.ID, name); err != nil || kept {
@@ -237,7 +237,7 @@ func holdsName(user, name string, account []crdt.Row) (bool, error) {
 		return account[1].Exists(), nil
 	}
 	u, err := schema.DecodeUser(user, account[0])
-	return u.Username == name, err
+	return u.Name() == name, err
 }
 
 // release removes a claim for which no account was created. Other users' claims are kept.

@@ -37,7 +37,7 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 	if err != nil {
 		return social.User{}, err
 	}
-	if patch.Username != nil && *patch.Username == u.Username {
+	if patch.Username != nil && *patch.Username == u.Name() {
 		patch.Username = nil
 	}
 	if who.App != "" && patch.Username != nil {
@@ -198,8 +198,8 @@ func (s *Service) rename(ctx context.Context, u social.User, patch social.UserPa
 // renaming returns the mutations of a patch with a new username. They record the old one.
 func (s *Service) renaming(ctx context.Context, u social.User, patch social.UserPatch) ([]store.Mutation, error) {
 	name := *patch.Username
-	ms := append(schema.Rename(u.ID, name, edit(u.ID, patch).Fields...), store.Mutation{Key: schema.FormerName(u.ID, u.Username), Op: store.Put})
-	if !s.hasFederated(ctx) || name == u.Username {
+	ms := append(schema.Rename(u.ID, name, edit(u.ID, patch).Fields...), store.Mutation{Key: schema.FormerName(u.ID, u.Name()), Op: store.Put})
+	if !s.hasFederated(ctx) || name == u.Name() {
 		return ms, nil
 	}
 	_, err := s.isFormerName(ctx, u.ID, name)

@@ -252,7 +252,7 @@ func (s *Service) account(ctx context.Context, name string) (account, error) {
 		return account{}, fmt.Errorf("read account %s: %w", id, err)
 	}
 	a, err := accountOf(id, rows)
-	if err == nil && a.user.Username != name {
+	if err == nil && a.user.Name() != name {
 		return account{}, noUser("@" + name)
 	}
 	return a, err

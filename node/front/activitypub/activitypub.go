@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"sync/atomic"
 
 	"grapevine/node/front/gateway"
 	"grapevine/services/federation"
@@ -22,14 +23,17 @@ type Front struct {
 	federation *federation.Service
 	mux        *http.ServeMux
 	mounted    http.Handler
+
+	isEmpty    func(context.Context) (bool, error)
+	hasMembers atomic.Bool
 }
 
 // read returns the document for a request.
 type read func(ctx context.Context, from federation.Reader, r *http.Request) (federation.Document, error)
 
-// New returns the front.
-func New(gw *gateway.Gateway, service *federation.Service) *Front {
-	f := &Front{federation: service, mux: http.NewServeMux()}
+// New returns the front. isEmpty reports whether the community has no members.
+func New(gw *gateway.Gateway, service *federation.Service, isEmpty func(context.Context) (bool, error)) *Front {
+	f := &Front{federation: service, isEmpty: isEmpty, mux: http.NewServeMux()}
 	user, post := federation.UsersPath+"{id}", federation.PostsPath+"{id}"
 	for _, path := range []string{federation.InboxPath, federation.InstancePath + "/inbox", user + "/inbox"} {
 		f.handle("POST "+path, f.receive)
@@ -102,7 +106,7 @@ func (f *Front) Before(next http.Handler) http.Handler {
 			w.Header().Add("Vary", "Accept")
 		}
 		shared := isRead && (path == webFingerPath || isPage && asksForActivityPub(r))
-		if strings.HasPrefix(path, federation.PathPrefix) || shared && !f.federation.IsOff(r.Context()) {
+		if strings.HasPrefix(path, federation.PathPrefix) || shared && !f.federation.IsOff(r.Context()) || f.isForeign(r) {
 			f.mounted.ServeHTTP(w, r)
 			return
 		}
@@ -125,7 +129,14 @@ func (f *Front) Policy(r *http.Request) gateway.Policy {
 }
 
 // Serve implements gateway.Front.
-func (f *Front) Serve(x *gateway.Exchange) { f.mux.ServeHTTP(x, x.Request) }
+func (f *Front) Serve(x *gateway.Exchange) {
+	r, err := f.withOwnPath(x.Request)
+	if err != nil {
+		x.Fail(err)
+		return
+	}
+	f.mux.ServeHTTP(x, r)
+}
 
 func (f *Front) handle(pattern string, serve func(*gateway.Exchange) error) {
 	f.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -141,7 +152,7 @@ func (f *Front) handle(pattern string, serve func(*gateway.Exchange) error) {
 
 func requestOf(x *gateway.Exchange) activitypub.Request {
 	_, host, _ := strings.Cut(x.Origin(), "://")
-	return activitypub.NewRequest(x.Request.Method, host, x.Request.URL.RequestURI(), x.Request.Header, x.Body())
+	return activitypub.NewRequest(x.Request.Method, host, targetOf(x.Request), x.Request.Header, x.Body())
 }
 
 func (f *Front) receive(x *gateway.Exchange) error {
@@ -160,6 +171,9 @@ func (f *Front) serve(path string, document read) {
 			return err
 		}
 		d, err := document(ctx, from, x.Request)
+		if err == nil {
+			d, err = from.Publish(ctx, d)
+		}
 		if err != nil {
 			return err
 		}

@@ -63,7 +63,7 @@ func (c *call) profileOf(ref string) (*account, error) {
 func (c *call) localName(handle string) string {
 	handle = strings.TrimPrefix(strings.TrimSpace(handle), "@")
 	name, domain, _ := strings.Cut(handle, "@")
-	if base, err := url.Parse(c.base); err == nil && (domain == "" || strings.EqualFold(domain, base.Host) || strings.EqualFold(domain, base.Hostname())) {
+	if base, err := url.Parse(c.base); err == nil && (domain == "" || strings.EqualFold(domain, base.Host) || strings.EqualFold(domain, base.Hostname()) || strings.EqualFold(domain, c.handleDomain())) {
 		return name
 	}
 	return handle

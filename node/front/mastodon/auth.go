@@ -22,6 +22,9 @@ func (c *call) authorize(rt *route) error {
 		return nil
 	}
 	token, err := c.Token()
+	if err == nil {
+		token, err = c.f.Foreign.Token(c.ctx, token)
+	}
 	switch {
 	case err != nil:
 	case rt.need == applicant:

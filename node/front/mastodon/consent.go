@@ -114,8 +114,12 @@ func (f *Front) authorization(c *call) (oauth.Authorization, error) {
 	if !slices.Contains(responseModes, cmp.Or(c.param("response_mode"), "query")) {
 		return oauth.Authorization{}, &oauth.Error{Code: oauth.InvalidRequest, Description: "response_mode must be query or fragment"}
 	}
+	client, err := f.Foreign.Client(c.ctx, c.param("client_id"))
+	if err != nil {
+		return oauth.Authorization{}, err
+	}
 	return f.OAuth.Authorize(c.ctx, oauth.AuthorizationRequest{
-		ResponseType: c.param("response_type"), ClientID: c.param("client_id"), RedirectURI: c.param("redirect_uri"), Scope: c.scope(),
+		ResponseType: c.param("response_type"), ClientID: client, RedirectURI: c.param("redirect_uri"), Scope: c.scope(),
 		CodeChallenge: c.param("code_challenge"), CodeChallengeMethod: c.param("code_challenge_method"),
 	})
 }

@@ -85,7 +85,7 @@ func (c *call) conversations(items []socialConversation) ([]*conversation, error
 	}
 	all := make([]*conversation, len(items))
 	for i, t := range items {
-		all[i] = &conversation{ID: t.ID, Unread: t.Unread, LastStatus: c.renderStatus(t.LastPost, people)}
+		all[i] = &conversation{ID: c.f.Foreign.Shown(c.ctx, c.who.User, t.ID), Unread: t.Unread, LastStatus: c.renderStatus(t.LastPost, people)}
 		for _, u := range t.People {
 			if a := c.renderAccount(people[u.ID]); a != nil {
 				all[i].Accounts = append(all[i].Accounts, a)

@@ -47,7 +47,7 @@ func (c *call) featuredTags(ref string) ([]featuredTag, error) {
 	featured, err := c.f.Posts.FeaturedTags(c.ctx, c.who, u.ID)
 	all := make([]featuredTag, len(featured))
 	for i, t := range featured {
-		all[i] = featuredTag{ID: t.Tag, Name: t.Name, URL: c.profileURL(u.Username) + "/tagged/" + url.PathEscape(t.Tag), StatusesCount: strconv.Itoa(t.Posts)}
+		all[i] = featuredTag{ID: c.f.Foreign.Shown(c.ctx, u.ID, t.Tag), Name: t.Name, URL: c.profileURL(u.Username) + "/tagged/" + url.PathEscape(t.Tag), StatusesCount: strconv.Itoa(t.Posts)}
 		if t.LastPostAt != nil {
 			all[i].LastStatusAt = new(t.LastPostAt.Format(time.DateOnly))
 		}
@@ -67,7 +67,7 @@ func (f *Front) featureTag(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	at := slices.IndexFunc(all, func(t featuredTag) bool { return t.ID == social.FoldTag(name) })
+	at := slices.IndexFunc(all, func(t featuredTag) bool { return social.FoldTag(t.Name) == social.FoldTag(name) })
 	if at < 0 {
 		return nil, social.Errorf(social.Conflict, "the hashtag was removed meanwhile; feature it again")
 	}

@@ -35,6 +35,9 @@ func (c *call) mentionURL(username string, u social.User) string {
 // uriOf returns the ActivityPub ID of a member's account or post, or else its page if the community does
 // not federate. path is federation.UsersPath or federation.PostsPath.
 func (c *call) uriOf(path, id, page string) string {
+	if social.IsForeign(id) { // it had one, whether or not the community federates now
+		return c.base + path + id
+	}
 	if base := c.f.Federation.Base(); base != "" {
 		return base + path + id
 	}
@@ -50,5 +53,8 @@ func (c *call) locate(p *social.Post, author social.User) (uri, url string) {
 	if author.Origin != nil || p.LocalOnly {
 		return url, url
 	}
-	return c.uriOf(federation.PostsPath, p.ID, url), url
+	if uri = c.uriOf(federation.PostsPath, p.ID, url); p.RepostOf != "" && social.IsForeign(p.ID) {
+		return uri + "/activity", uri + "/activity"
+	}
+	return uri, url
 }

@@ -162,7 +162,7 @@ func (c *call) instanceV1(about community) (any, error) {
 	contact, totals, err := c.members(about)
 	site := c.site()
 	return object{
-		"uri": site.Host, "title": about.Name, "version": c.f.compatibleVersion(), "languages": languages,
+		"uri": c.handleDomain(), "title": about.Name, "version": c.f.compatibleVersion(), "languages": languages,
 		"short_description": about.summary(), "description": c.paragraphs(about.Description, text.Entities(about.Description)),
 		"email": about.email(site), "contact_account": contact, "thumbnail": c.thumbnail(about)["url"], "rules": about.rules(),
 		"registrations": about.open(), "approval_required": about.signUp == social.SignUpApproval, "invites_enabled": false,
@@ -182,7 +182,7 @@ func (c *call) instanceV2(about community) (any, error) {
 	configuration["vapid"] = object{"public_key": c.f.Push.PublicKey()}
 	configuration["translation"] = object{"enabled": false}
 	return object{
-		"domain": site.Host, "title": about.Name, "description": about.summary(), "languages": languages,
+		"domain": c.handleDomain(), "title": about.Name, "description": about.summary(), "languages": languages,
 		"version": c.f.compatibleVersion(), "api_versions": object{"mastodon": apiVersion}, "source_url": c.base + "/docs",
 		"thumbnail": c.thumbnail(about), "icon": none{}, "rules": about.rules(), "configuration": configuration,
 		"usage":         object{"users": object{"active_month": totals.Active}},

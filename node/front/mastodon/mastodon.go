@@ -18,6 +18,7 @@ import (
 	"grapevine/services/emoji"
 	"grapevine/services/federation"
 	"grapevine/services/filters"
+	"grapevine/services/foreign"
 	"grapevine/services/graph"
 	"grapevine/services/insights"
 	"grapevine/services/jobs"
@@ -39,7 +40,7 @@ import (
 	"grapevine/store/memo"
 )
 
-// Config holds the services that the front calls. Only PublicURL, PostLimit and Signer are optional.
+// Config holds the services that the front calls. Only PublicURL, PostLimit, Foreign and Signer are optional.
 type Config struct {
 	Gateway *gateway.Gateway
 	// PublicURL is the prefix of all absolute URLs. If it is empty, the request's address is used.
@@ -61,6 +62,7 @@ type Config struct {
 	Signer        *media.Signer
 	Emoji         *emoji.Service
 	Federation    *federation.Service
+	Foreign       *foreign.Map
 	Timelines     *timeline.Service
 	Lists         *lists.Service
 	Notifications *notify.Service

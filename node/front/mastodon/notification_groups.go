@@ -11,6 +11,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"grapevine/services/foreign"
 	"grapevine/services/social"
 )
 
@@ -67,7 +68,7 @@ const ungrouped = "ungrouped-"
 // groupKey returns a key that needs no escaping in a path.
 func groupKey(e inboxItem) string {
 	if e.GroupKey == "" {
-		return ungrouped + e.ID
+		return ungrouped + foreign.Numbered(e.ID)
 	}
 	return strings.Replace(e.GroupKey, ":", "-", 1)
 }
@@ -197,6 +198,9 @@ func (c *call) notificationGroups(items []inboxItem) (all groupedNotifications, 
 const numberBits = 11
 
 func notificationNumber(id string) uint64 {
+	if number := social.NumberOf(id); number != 0 {
+		return uint64(number)
+	}
 	u, _ := ulid.Parse(id) // it comes from the service
 	return u.Time()<<numberBits | binary.BigEndian.Uint64(u[8:])>>(64-numberBits)
 }

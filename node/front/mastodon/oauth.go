@@ -78,6 +78,10 @@ func (f *Front) verifyApp(c *call) (any, error) {
 func (f *Front) forClient(serve func(*call, oauth.App) (any, error)) handler {
 	return func(c *call) (reply any, _ error) {
 		id, secret := c.clientCredentials()
+		id, err := f.Foreign.Client(c.ctx, id)
+		if err != nil {
+			return nil, err
+		}
 		app, err := f.OAuth.Client(c.ctx, id, secret)
 		if err == nil {
 			reply, err = serve(c, app)
@@ -140,7 +144,11 @@ func (c *call) credentials() oauth.Credentials {
 }
 
 func (f *Front) revokeToken(c *call, app oauth.App) (any, error) {
-	return nil, f.OAuth.Revoke(c.ctx, app, c.param("token"))
+	token, err := f.Foreign.Token(c.ctx, c.param("token"))
+	if err != nil {
+		return nil, err
+	}
+	return nil, f.OAuth.Revoke(c.ctx, app, token)
 }
 
 // userInfo answers with the claims of OpenID Connect.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"grapevine/services/foreign"
 	"grapevine/services/social"
 )
 
@@ -42,6 +43,9 @@ func (c *call) link(next, prev string) {
 	address := c.base + c.Request.URL.EscapedPath() + "?"
 	if len(query) > 0 {
 		address += query.Encode() + "&"
+	}
+	if c.isNumbered() {
+		next, prev = foreign.Numbered(next), foreign.Numbered(prev)
 	}
 	var links []string
 	if next != "" {

@@ -58,7 +58,7 @@ func (c *call) renderPoll(p *social.Post) *poll {
 		return nil
 	}
 	out := &poll{
-		ID: p.ID, ExpiresAt: expiry(in.EndsAt), Expired: in.Closed, Multiple: in.Multiple,
+		ID: c.pollID(p.ID), ExpiresAt: expiry(in.EndsAt), Expired: in.Closed, Multiple: in.Multiple,
 		VotesCount: in.HiddenVotes, VotersCount: in.Voters, Voted: len(in.Choices) > 0 || p.Author == c.who.User, OwnVotes: in.Choices,
 	}
 	out.Emojis = c.postEmojis(p.Origin, "", "", in)

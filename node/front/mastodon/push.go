@@ -101,7 +101,7 @@ func everyAlert(given map[string]bool) map[string]bool {
 
 func (c *call) pushSubscription(s social.PushSubscription, err error) (any, error) {
 	return pushSubscription{
-		ID:       int32(crc32.ChecksumIEEE([]byte(s.ID))%math.MaxInt32) + 1, // no route takes it
+		ID:       subscriptionNumber(s.ID),
 		Endpoint: s.Endpoint, Standard: s.Standard, Alerts: everyAlert(s.Alerts), Policy: s.Policy, ServerKey: c.f.Push.PublicKey(),
 	}, err
 }
@@ -143,4 +143,12 @@ func PushPayload(m push.Message, signer *media.Signer) any {
 		}
 	}
 	return payload
+}
+
+// subscriptionNumber returns the id that apps see of a subscription. No route takes it.
+func subscriptionNumber(id string) int32 {
+	if n := social.NumberOf(id); n > 0 && n <= math.MaxInt32 {
+		return int32(n)
+	}
+	return int32(crc32.ChecksumIEEE([]byte(id))%math.MaxInt32) + 1
 }

@@ -16,7 +16,7 @@ import (
 
 // maxBody is the maximum size of a request body in bytes, except for uploads. The longest post with
 // all its descriptions fits, even as a form, which takes 12 bytes for an emoji.
-const maxBody = 256 << 10
+const maxBody = 640 << 10
 
 // handler answers a request. What it returns is sent as JSON, and nil as {}, unless it has
 // written the reply itself.
@@ -138,6 +138,9 @@ func (rt *route) run(c *call) (any, error) {
 	if c.params, err = parseParams(c.Request.URL.RawQuery, c.Request.Header.Get("Content-Type"), c.Body()); err != nil {
 		return nil, err
 	}
+	if err := c.useOwnIDs(rt); err != nil {
+		return nil, err
+	}
 	return rt.serve(c)
 }
 
@@ -147,7 +150,7 @@ func (c *call) id() string { return c.Request.PathValue("id") }
 // reply sends a value as JSON.
 func (c *call) reply(status int, v any) {
 	if body, encoded := v.(rawJSON); encoded {
-		writeJSON(c.Exchange, status, c.signMedia(body))
+		writeJSON(c.Exchange, status, c.forApp(body))
 		return
 	}
 	body, err := social.JSON(v)
@@ -155,7 +158,7 @@ func (c *call) reply(status int, v any) {
 		c.Fail(err)
 		return
 	}
-	writeJSON(c.Exchange, status, c.signMedia(body))
+	writeJSON(c.Exchange, status, c.forApp(body))
 }
 
 func writeJSON(x *gateway.Exchange, status int, body []byte) {

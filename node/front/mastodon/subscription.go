@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"grapevine/services/announcements"
+	"grapevine/services/foreign"
 	"grapevine/services/live"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
@@ -95,6 +96,12 @@ func (c *connection) subscribe(ctx context.Context, t topic) (*subscription, err
 		return nil, err
 	case len(c.subscriptions) >= maxSubscriptions:
 		return nil, social.Errorf(social.Invalid, "a connection has at most %d subscriptions; unsubscribe from one first", maxSubscriptions)
+	}
+	if t.List != "" { // events name the list as the client did
+		list, err := c.f.Foreign.ID(ctx, schema.ForeignList, t.List)
+		if channels, _ = (topic{Stream: t.Stream, List: list}).channels(c.who); err != nil {
+			return nil, err
+		}
 	}
 	stream, err := c.f.Live.Open(ctx, c.who, channels, "", string(live.KindPost), string(live.KindUpdated), string(live.KindDeleted), string(live.KindNotification), string(live.KindModeration))
 	if err != nil {
@@ -212,7 +219,7 @@ func (s *subscription) sendRemainder(gone social.PostDeleted) error {
 func (s *subscription) translate(e live.Event) (name string, entity any, err error) {
 	switch data := e.Data.(type) {
 	case social.PostDeleted:
-		return "delete", data.ID, nil
+		return "delete", foreign.Numbered(data.ID), nil
 	case *inboxItem:
 		entity, err = s.notification(data)
 		return "notification", entity, err
@@ -253,7 +260,7 @@ func (s *subscription) send(name string, entity any) error {
 		if err != nil {
 			return err
 		}
-		payload = string(s.conn.signMedia(encoded))
+		payload = string(s.forApp(encoded))
 	}
 	if err := s.conn.shutOut(s.ctx); err != nil {
 		return err

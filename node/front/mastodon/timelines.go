@@ -23,7 +23,12 @@ func postID(p *social.Post) string { return p.ID }
 
 // timeline answers with a page of a list of posts that is sorted by id.
 func (c *call) timeline(fetch func(social.PageRequest) (postPage, error)) (rawJSON, error) {
-	posts, err := pageByID(c, statusPage, postID, fetch)
+	for _, name := range [...]string{"max_id", "min_id", "since_id"} {
+		if bound := c.param(name); social.IsForeign(bound) {
+			c.params[name] = rank(bound)
+		}
+	}
+	posts, err := pageByID(c, statusPage, postRank, c.byRank(fetch))
 	if err != nil {
 		return nil, err
 	}

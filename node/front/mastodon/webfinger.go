@@ -35,10 +35,9 @@ func (f *Front) webFinger(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, host, _ := strings.Cut(c.base, "://")
 	profile := c.profileURL(u.Username)
 	body, err := social.JSON(object{
-		"subject": "acct:" + u.Username + "@" + host, "aliases": []string{profile},
+		"subject": "acct:" + u.Username + "@" + c.handleDomain(), "aliases": []string{profile},
 		"links": []object{{"rel": "http://webfinger.net/rel/profile-page", "type": "text/html", "href": profile}},
 	})
 	if err == nil {

@@ -85,7 +85,7 @@ func (v *visit) sendFeed(title, description, path string, posts []*social.Post) 
 func (v *visit) item(p *post) (item, error) {
 	content, err := v.render("thread", "item", page{Content: p})
 	it := item{
-		Title: v.gist(p.Post, titleLength), Link: p.Link(v.base), GUID: guid{ID: p.ID}, Published: p.CreatedAt.UTC().Format(time.RFC1123Z),
+		Title: v.gist(p.Post, titleLength), Link: p.Link(v.base), GUID: guidOf(p, v.base), Published: p.CreatedAt.UTC().Format(time.RFC1123Z),
 		Creator: titleOf(v.people[p.Author]),
 		// The template writes no line breaks of its own.
 		Description: strings.ReplaceAll(string(content), "\n", "<br>"),
@@ -97,4 +97,12 @@ func (v *visit) item(p *post) (item, error) {
 		}
 	}
 	return it, err
+}
+
+// guidOf returns what identifies a post to feed readers. They know one from a server that was taken over by its page.
+func guidOf(p *post, base string) guid {
+	if social.IsForeign(p.ID) {
+		return guid{ID: p.Link(base)}
+	}
+	return guid{ID: p.ID}
 }

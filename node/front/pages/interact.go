@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"strings"
@@ -32,7 +33,7 @@ type interaction struct {
 	IsWrong bool
 }
 
-// home returns the host in the addresses of members, and whether other servers can reach them.
+// home returns the host in the URLs of members, and whether other servers can reach them.
 func (v *visit) home() (host string, federates bool) {
 	settings, err := v.f.Moderation.Settings(v.ctx)
 	v.partial = v.partial || err != nil
@@ -44,11 +45,11 @@ func (v *visit) home() (host string, federates bool) {
 }
 
 // addressOf returns an account's @name@host.
-func addressOf(u social.User, home string) string {
+func (v *visit) addressOf(u social.User, home string) string {
 	if u.Origin != nil {
 		return "@" + u.Username
 	}
-	return "@" + u.Username + "@" + text.UnicodeHost(home)
+	return "@" + u.Username + "@" + text.UnicodeHost(cmp.Or(v.f.Foreign.Takeover(v.ctx).HandleDomain, home))
 }
 
 func followPage(v *visit) error {
@@ -61,7 +62,7 @@ func followPage(v *visit) error {
 	if !federates {
 		return v.redirect(loginPath + path)
 	}
-	content := interaction{Person: v.person(u), Path: path, URL: "https://" + host + path, Search: addressOf(u, host), Action: path + followSuffix}
+	content := interaction{Person: v.person(u), Path: path, URL: "https://" + host + path, Search: v.addressOf(u, host), Action: path + followSuffix}
 	if u.Origin != nil {
 		content.URL = u.Origin.URL
 	}

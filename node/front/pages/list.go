@@ -1,6 +1,9 @@
 package pages
 
-import "grapevine/services/social"
+import (
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
 
 // pageSize is the number of posts on a page of a list, and in a feed.
 const pageSize = 20
@@ -13,7 +16,10 @@ type list struct {
 
 // pageRequest returns the page of a list that the request asks for.
 func (v *visit) pageRequest() (social.PageRequest, error) {
-	before := v.Request.URL.Query().Get("max_id")
+	before, err := v.f.Foreign.Bound(v.ctx, schema.ForeignPost, v.Request.URL.Query().Get("max_id"))
+	if err != nil {
+		return social.PageRequest{}, err
+	}
 	if _, isID := social.SlotOf(before); before != "" && !isID {
 		return social.PageRequest{}, social.InvalidField("max_id", "must be the ID of a post; remove it to see the newest posts")
 	}

@@ -17,15 +17,17 @@ import (
 	"grapevine/node/front/gateway"
 	"grapevine/node/locales"
 	"grapevine/services/emoji"
+	"grapevine/services/foreign"
 	"grapevine/services/graph"
 	"grapevine/services/moderation"
+	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/services/timeline"
 	"grapevine/services/users"
 )
 
-// Config holds the services that the front calls. Only PublicURL is optional.
+// Config holds the services that the front calls. Only PublicURL and Foreign are optional.
 type Config struct {
 	Gateway *gateway.Gateway
 	// PublicURL is the prefix of all absolute URLs. If it is empty, the request's address is used.
@@ -38,6 +40,7 @@ type Config struct {
 	Timelines  *timeline.Service
 	Moderation *moderation.Service
 	Emoji      *emoji.Service
+	Foreign    *foreign.Map
 }
 
 // Rules is what the front needs of services/moderation/policy.
@@ -110,6 +113,9 @@ func (f *Front) Serve(x *gateway.Exchange) {
 		err = gateway.NewError(gateway.WrongMethod, "", "this path allows "+allowed)
 	case route.access == visitors:
 		err = f.Rules.AdmitVisitor(v.ctx)
+	}
+	if id := values["id"]; err == nil && id != "" && strings.HasPrefix(route.pattern, "/@") {
+		values["id"], err = f.Foreign.ID(v.ctx, schema.ForeignPost, id)
 	}
 	if err == nil {
 		err = route.serve(v)

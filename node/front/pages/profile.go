@@ -64,7 +64,7 @@ func (v *visit) title(t tab, u social.User) string {
 func (v *visit) account() (social.User, error) {
 	name := v.values["name"]
 	if site, err := url.Parse(v.base); err == nil {
-		if local, ok := text.LocalName(name, site.Host, site.Hostname()); ok {
+		if local, ok := text.LocalName(name, site.Host, site.Hostname(), cmp.Or(v.f.Foreign.Known().HandleDomain, site.Host)); ok {
 			name = local
 		}
 	}
@@ -126,7 +126,7 @@ func (t tab) page(v *visit) error {
 		User: u, Person: v.person(u), Header: uploaded(u.Header), Bio: v.linked(u.Bio, u.Origin), Fields: v.fields(u), Tabs: v.tabs(u, t), Pinned: v.posts(pinned.Items),
 	}
 	host, federates := v.home()
-	if content.Address = addressOf(u, host); federates {
+	if content.Address = v.addressOf(u, host); federates {
 		content.Follow = profilePath(u.Username) + followSuffix
 	}
 	if u.BioHTML != "" {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"grapevine/services/foreign"
 	"grapevine/services/social"
 )
 
@@ -130,6 +131,6 @@ const (
 
 func profilePath(username string) string { return "/@" + url.PathEscape(username) }
 
-func postPath(username, id string) string { return profilePath(username) + "/" + id }
+func postPath(username, id string) string { return profilePath(username) + "/" + foreign.Numbered(id) }
 
 func tagPath(tag string) string { return "/tags/" + url.PathEscape(tag) }

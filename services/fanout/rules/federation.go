@@ -26,6 +26,9 @@ type job = schema.FederationJob
 
 // federate adds the jobs that tell other servers of a change.
 func (d *derivation) federate(ctx context.Context, k store.Key, row crdt.Row) error {
+	if schema.IsQuiet(row) {
+		return nil
+	}
 	jobs, err := d.federationJobs(k, row)
 	if err != nil || len(jobs) == 0 {
 		return err
@@ -80,8 +83,7 @@ func (d *derivation) federationJobs(k store.Key, row crdt.Row) ([]job, error) {
 	case schema.FamilyRevokedQuote:
 		return d.revocationJobs(owner, other, row)
 	case schema.FamilyPinned:
-		r, err := d.readership(owner)
-		return when(r.remote, job{Actor: owner, Kind: schema.SendPin, Subject: other}), err
+		return d.pinJobs(owner, other)
 	case schema.FamilyUser:
 		return d.profileJobs(owner, row)
 	case schema.FamilyReach:
@@ -102,6 +104,16 @@ func when(wanted bool, j job) []job {
 		return nil
 	}
 	return []job{j}
+}
+
+// pinJobs returns the job for a pin, or for its end. Both write to the post's row.
+func (d *derivation) pinJobs(user, post string) ([]job, error) {
+	r, err := d.readership(user)
+	if err != nil || !r.remote {
+		return nil, err
+	}
+	row, err := d.get(schema.Post(post))
+	return when(!schema.IsQuiet(row), job{Actor: user, Kind: schema.SendPin, Subject: post}), err
 }
 
 // likeJobs returns the job for a like of a remote post, or for its end.

@@ -103,7 +103,7 @@ func (d *derivation) replaceLostName(ctx context.Context, name string, claim crd
 		return err
 	}
 	u, err := schema.DecodeUser(user, row)
-	if err != nil || u.Username != name {
+	if err != nil || u.Name() != name {
 		return err
 	}
 	substitute, err := d.substitute(ctx, name, user)
@@ -144,7 +144,7 @@ func (d *derivation) endLostClaim(ctx context.Context, name string, claim crdt.B
 		if err != nil {
 			return err
 		}
-		if u.Username == name {
+		if u.Name() == name {
 			return errNameUnchanged
 		}
 	}

@@ -24,7 +24,7 @@ func reverse(k store.Key, source crdt.Row) store.Mutation {
 	m := present(k, source.Exists())
 	if first, ok := source.First(); ok {
 		cause := schema.Cause{At: first.Time}
-		if bytes.Equal(first.Value, schema.Quiet) {
+		if bytes.Equal(first.Value, schema.Quiet) || schema.IsQuiet(source) {
 			cause.At = 0
 		}
 		m.Value = schema.EncodeCause(cause)

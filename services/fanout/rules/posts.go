@@ -249,7 +249,7 @@ func (d *derivation) edit(ctx context.Context, id, edit string, row crdt.Row) er
 		return err
 	}
 	listed, err := d.get(schema.AuthorPost(p.Author, id))
-	if err != nil {
+	if err != nil || schema.IsQuiet(row) {
 		return err
 	}
 	links, err := schema.DecodeLinks(listed)

@@ -20,7 +20,7 @@ func (d *derivation) edited(ctx context.Context, id string, post crdt.Row, repos
 	if other, has := post.Field(schema.FieldEditedAt); has && other.Time > edit.Time {
 		edit, ok = other, true
 	}
-	if !ok {
+	if !ok || schema.IsQuietField(post, edit) {
 		return nil
 	}
 	p, err := schema.DecodePost(id, post)

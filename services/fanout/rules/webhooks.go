@@ -106,7 +106,7 @@ func (d *derivation) hookNew(ctx context.Context, author, id string, a schema.Au
 // account does not send an event for each post.
 func (d *derivation) hookGone(ctx context.Context, author, id string, a schema.Audience, row crdt.Row) error {
 	mark, gone := row.Field(schema.FieldGone)
-	if !gone {
+	if !gone || schema.IsQuiet(row) {
 		return nil
 	}
 	links, err := schema.DecodeLinks(row)

@@ -220,3 +220,26 @@ func (o *Object) Visibility(followers string) social.Visibility {
 	}
 	return social.Direct
 }
+
+// EachURI visits the URIs in an object, and in those that it embeds, which may name something of the receiver.
+func (o *Object) EachURI(visit func(*string)) {
+	if o == nil {
+		return
+	}
+	for _, uri := range []*string{&o.ID, &o.Actor, &o.Author, &o.Target, &o.Result, &o.InReplyTo, &o.MovedTo, &o.Quoting, &o.Quoted, &o.Quote.Of, &o.Quote.Authorization} {
+		visit(uri)
+	}
+	for _, uris := range [][]string{o.To, o.CC, o.Flagged, o.Aliases} {
+		for i := range uris {
+			visit(&uris[i])
+		}
+	}
+	for i := range o.Tags {
+		if o.Tags[i].Type == "Mention" {
+			visit(&o.Tags[i].Href)
+		}
+	}
+	for _, inner := range append([]*Object{o.Object, o.Instrument, o.First}, o.Items...) {
+		inner.EachURI(visit)
+	}
+}

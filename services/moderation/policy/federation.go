@@ -33,6 +33,7 @@ type Federation struct {
 	SignedFetches bool
 	Retention     time.Duration // of remote content that no member has interacted with
 	NewcomerAge   time.Duration // 0 if no account counts as new
+	Foreign       schema.Takeover
 	domains       domains
 }
 
@@ -115,7 +116,7 @@ func (f Federation) With(rules ...social.DomainRule) Federation {
 
 func (r *rules) federation() Federation {
 	return Federation{
-		Mode: r.Settings.Federation, Domain: r.FederationDomain, SignedFetches: r.SignedFetches, domains: r.domains,
+		Mode: r.Settings.Federation, Domain: r.FederationDomain, SignedFetches: r.SignedFetches, domains: r.domains, Foreign: r.takeover,
 		Retention: time.Duration(cmp.Or(r.RemoteDays, social.DefaultRemoteDays)) * day, NewcomerAge: time.Duration(r.NewcomerDays) * day,
 	}
 }
@@ -129,8 +130,8 @@ func (s *Service) Federation(ctx context.Context) (Federation, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
 	defer cancel()
-	if now, err := s.settings(ctx); err == nil && !now.Federation.On() { // without reading and compiling the filters
-		return Federation{Mode: now.Federation, Domain: now.FederationDomain}, nil
+	if now, further, err := s.readSettings(ctx); err == nil && !now.Federation.On() { // without reading and compiling the filters
+		return Federation{Mode: now.Federation, Domain: now.FederationDomain, Foreign: further.takeover}, nil
 	}
 	r, err := s.read(ctx)
 	if err != nil {
@@ -216,6 +217,11 @@ type ownDomain struct {
 	Domain string `json:"domain"`
 }
 
+// RecordDomain returns the mutation that makes OwnDomain the domain by which other servers know the community.
+func (s *Service) RecordDomain() store.Mutation {
+	return store.Mutation{Key: schema.Setting(ownDomainSetting), Op: store.Put, Value: schema.Document(ownDomain{s.OwnDomain()})}
+}
+
 // ownDomainOf returns the domain that was recorded first.
 func ownDomainOf(row crdt.Row) (string, error) {
 	first, _ := row.First()
@@ -246,7 +252,7 @@ func (s *Service) CheckFederation(ctx context.Context, patch social.SettingsPatc
 	case domain == "":
 		return nil, conflict("federation", "needs an https address; start all nodes with --public-url https://DOMAIN")
 	case now.FederationDomain == "":
-		return []store.Mutation{{Key: schema.Setting(ownDomainSetting), Op: store.Put, Value: schema.Document(ownDomain{domain})}}, nil
+		return []store.Mutation{s.RecordDomain()}, nil
 	case now.FederationDomain != domain:
 		return nil, conflict("federation", "other servers know this community as %s; start all nodes with --public-url https://%[1]s", now.FederationDomain)
 	}

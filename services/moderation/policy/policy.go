@@ -50,6 +50,7 @@ type rules struct {
 	social.Settings
 	block, hold text.Phrases
 	domains     domains
+	takeover    schema.Takeover
 	changes     uint64 // the change count before the rules were read
 }
 
@@ -105,11 +106,12 @@ func (s *Service) cached(ctx context.Context) *rules {
 
 func (s *Service) read(ctx context.Context) (r *rules, err error) {
 	r = &rules{changes: s.changes.Load()}
-	var domainsVersion string
-	if r.Settings, domainsVersion, err = s.readSettings(ctx); err != nil {
+	var further unpublished
+	if r.Settings, further, err = s.readSettings(ctx); err != nil {
 		return nil, err
 	}
-	if r.domains, err = s.readDomains(ctx, domainsVersion); err != nil {
+	r.takeover = further.takeover
+	if r.domains, err = s.readDomains(ctx, further.domainsVersion); err != nil {
 		return nil, err
 	}
 	filters, err := s.Filters(ctx)
@@ -177,19 +179,29 @@ func (s *Service) settings(ctx context.Context) (social.Settings, error) {
 	return all, err
 }
 
-// readSettings also returns a text that changes whenever a rule for a domain does.
-func (s *Service) readSettings(ctx context.Context) (all social.Settings, domainsVersion string, _ error) {
+// unpublished has what is stored with the settings, but is not shown with them.
+type unpublished struct {
+	domainsVersion string // it changes whenever a rule for a domain does
+	takeover       schema.Takeover
+}
+
+func (s *Service) readSettings(ctx context.Context) (all social.Settings, further unpublished, _ error) {
 	all = social.Settings{SignUp: social.SignUpOpen, NewcomerPosts: 20}
 	entries, err := scan(ctx, s.Rows, schema.FamilySetting)
 	for _, e := range entries {
 		switch p, err := schema.DecodeDocument[social.SettingsPatch](e.Row); {
 		case err != nil:
-			return all, "", err
+			return all, further, err
 		case e.Key == schema.Setting(domainsSetting):
-			domainsVersion = fmt.Sprint(e.Row.Births)
+			further.domainsVersion = fmt.Sprint(e.Row.Births)
+		case e.Key == schema.TakeoverSetting():
+			if further.takeover, err = schema.DecodeDocument[schema.Takeover](e.Row); err != nil {
+				return all, further, err
+			}
+			all.HandleDomain = further.takeover.HandleDomain
 		case e.Key == schema.Setting(ownDomainSetting):
 			if all.FederationDomain, err = ownDomainOf(e.Row); err != nil {
-				return all, "", err
+				return all, further, err
 			}
 		case p.Federation != nil:
 			all.Federation = *p.Federation
@@ -206,7 +218,7 @@ func (s *Service) readSettings(ctx context.Context) (all social.Settings, domain
 		case p.MembersOnly != nil:
 			a, err := accessOf(e.Row)
 			if err != nil {
-				return all, "", err
+				return all, further, err
 			}
 			all.MembersOnly = a.MembersOnly
 		}
@@ -214,7 +226,7 @@ func (s *Service) readSettings(ctx context.Context) (all social.Settings, domain
 	if all.MembersOnly && all.Federation.On() { // the sides of a split have set both
 		all.Federation = social.FederationOff
 	}
-	return all, domainsVersion, err
+	return all, further, err
 }
 
 // Filters returns all filters.

@@ -46,6 +46,8 @@ func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, er
 func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (mode social.SignUpMode, invite social.Invite, err error) {
 	settings, err := s.Settings(ctx)
 	switch mode = settings.SignUp; {
+	case s.Takeover(ctx).Copying: // the name may be one that has not been copied yet
+		return mode, invite, social.ErrCopying
 	case err != nil, mode == social.SignUpOpen, mode == social.SignUpApproval && n.Invite == "":
 		return mode, invite, err
 	case mode == social.SignUpClosed:
@@ -62,7 +64,12 @@ func (s *Service) checkSignUp(ctx context.Context, n social.NewUser) (mode socia
 
 // Invite returns an invitation with its uses, or NotFound.
 func (s *Service) Invite(ctx context.Context, code string) (social.Invite, error) {
-	rows, err := consistency.GetConfirmed(ctx, s.Rows, schema.Invite(strings.ToUpper(strings.TrimSpace(code))))
+	code = strings.TrimSpace(code)
+	key := schema.Invite(strings.ToUpper(code))
+	if _, isOurs := social.SlotOf(key.Sort); !isOurs {
+		key = schema.Invite(schema.ForeignInvite(code))
+	}
+	rows, err := consistency.GetConfirmed(ctx, s.Rows, key)
 	if err != nil {
 		return social.Invite{}, fmt.Errorf("read an invitation: %w", err)
 	}

@@ -23,30 +23,40 @@ var ErrTooSlow = errors.New("files: the content took too long to arrive")
 // unless it is kept with Keep; Create fails with ErrTooSlow if reading r takes longer than that.
 // The write that completes the file also sets the given fields of its row.
 func (s *Service) Create(ctx context.Context, owner string, r io.Reader, limit int64, fields ...store.FieldValue) (File, error) {
-	return s.create(ctx, owner, r, limit, func(d *draft, ctx context.Context, f File) error { return d.finish(ctx, f, fields...) })
+	d, err := s.draft(owner)
+	if err != nil {
+		return File{}, err
+	}
+	return s.create(ctx, d, r, limit, func(ctx context.Context, f File) error { return d.finish(ctx, f, fields...) })
+}
+
+// CreateAs is like Create, for a file whose id is given. Its fields may depend on its size.
+func (s *Service) CreateAs(ctx context.Context, id string, r io.Reader, limit int64, fields func(File) []store.FieldValue) (File, error) {
+	d := &draft{s: s, id: id}
+	return s.create(ctx, d, r, limit, func(ctx context.Context, f File) error { return d.finish(ctx, f, fields(f)...) })
 }
 
 // CreateFor is like Create, for a file that is referenced immediately. The caller writes the
 // returned mutations together with the row that refers to the file. They complete the file and mark
 // it as kept.
 func (s *Service) CreateFor(ctx context.Context, owner string, r io.Reader, limit int64) (f File, rest []store.Mutation, err error) {
-	f, err = s.create(ctx, owner, r, limit, func(d *draft, _ context.Context, f File) error {
+	d, err := s.draft(owner)
+	if err != nil {
+		return File{}, nil, err
+	}
+	f, err = s.create(ctx, d, r, limit, func(_ context.Context, f File) error {
 		rest = d.finalMutations(f)
 		return nil
 	})
 	return f, rest, err
 }
 
-func (s *Service) create(ctx context.Context, owner string, r io.Reader, limit int64, finish func(*draft, context.Context, File) error) (File, error) {
+func (s *Service) create(ctx context.Context, d *draft, r io.Reader, limit int64, finish func(context.Context, File) error) (File, error) {
 	ctx, cancel := context.WithTimeoutCause(withSession(ctx), UnreferencedTTL, ErrTooSlow)
 	defer cancel()
-	d, err := s.draft(owner)
-	if err != nil {
-		return File{}, err
-	}
 	f, err := s.fill(ctx, d, r, limit)
 	if err == nil {
-		err = finish(d, ctx, f)
+		err = finish(ctx, f)
 	}
 	if err != nil {
 		d.abandon(ctx)

@@ -79,6 +79,7 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 	if f, ok := row.Field(FieldUsername); ok {
 		u.Username = string(f.Value)
 	}
+	u.Username = spelledName(u.Username, row)
 	if f, ok := row.Field(FieldHeader); ok {
 		u.Header = string(f.Value)
 	}
@@ -104,7 +105,7 @@ func DecodeUser(id string, row crdt.Row) (social.User, error) {
 		}
 	}
 	if social.IsRemote(id) {
-		u.CreatedAt, u.Group, u.Username = Joined(id, row), IsSet(row, FieldGroup), spelledName(u.Username, row)
+		u.CreatedAt, u.Group = Joined(id, row), IsSet(row, FieldGroup)
 		u.Origin, err = decodeOrigin(row)
 	}
 	return u, err

@@ -117,6 +117,10 @@ const (
 	FamilyChannelMember store.Family = 96
 	FamilyJoined        store.Family = 97
 
+	// The takeover of another server.
+	FamilyForeign store.Family = 111
+	FamilyCopied  store.Family = 112
+
 	// Relays and block lists.
 	FamilyRelay          store.Family = 107
 	FamilyBlocklist      store.Family = 108
@@ -431,6 +435,10 @@ var kinds = [256]Kind{
 	FamilyServer:           {"other server", "host", source, never, nobody, notExported, indexed, 5},
 	FamilyCrossFollow:      {"follows between servers", "user/member/server", from(FamilyFollowing, FamilyFollower), withAccount, leader, notExported, private, 5},
 	FamilyServerFollow:     {"follows of the server", "server/user/member", reverseOf(FamilyCrossFollow), withAccount, leader, notExported, private, 5},
+
+	// The names that things had on a server that the community has taken over, and what was copied from there.
+	FamilyForeign: {"foreign name", "name", source, never, nobody, notExported, plain, 6},
+	FamilyCopied:  {"copied records", "table/chunk", source, never, nobody, notExported, plain, 6},
 
 	// What the community subscribes to.
 	FamilyRelay:          {"relays", "community/relay", source, never, nobody, notExported, plain, 6},

@@ -24,7 +24,7 @@ func TestEveryKindOfRowIsDeclaredInFull(t *testing.T) {
 				t.Errorf("family %d, %s: %s is left open", f, k.Name, v.Type().Field(i).Name)
 			}
 		}
-		if owner, _, _ := strings.Cut(k.Key, "/"); !slices.Contains([]string{"user", "post", "name", "tag", "channel", "file", "block", "group", "address", "state", "action", "community", "invite", "slot", "deadline", "app", "announcement", "alias", "actor", "server", "host"}, owner) {
+		if owner, _, _ := strings.Cut(k.Key, "/"); !slices.Contains([]string{"user", "post", "name", "tag", "channel", "file", "block", "group", "address", "state", "action", "community", "invite", "slot", "deadline", "app", "announcement", "alias", "actor", "server", "host", "table"}, owner) {
 			t.Errorf("family %d, %s: the key %q does not say in whose slot the rows lie", f, k.Name, k.Key)
 		}
 	}

@@ -1,6 +1,10 @@
 package schema
 
-import "grapevine/store"
+import (
+	"slices"
+
+	"grapevine/store"
+)
 
 // The fields of each kind of row. Their numbers are on disk and never change meaning.
 
@@ -343,6 +347,9 @@ const (
 	FieldRestoredBy uint8 = 121 // of a post row: the restore of its account that brought it back
 )
 
+// FieldQuiet marks a write that is announced to nobody: see Quietly. Several kinds of row have it.
+const FieldQuiet uint8 = 120
+
 // FieldPlanned holds the time from which a schedule's next run is computed.
 const FieldPlanned uint8 = 1
 
@@ -440,4 +447,9 @@ var fields = map[store.Family]map[uint8]string{
 
 // FieldName returns the name of a field as shown to operators, or "" if the kind of row has no such
 // field.
-func FieldName(f store.Family, field uint8) string { return fields[f][field] }
+func FieldName(f store.Family, field uint8) string {
+	if field == FieldQuiet && slices.Contains(quietFamilies, f) {
+		return "not announced"
+	}
+	return fields[f][field]
+}

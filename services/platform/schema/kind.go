@@ -33,7 +33,7 @@ func Indexed(f store.Family) bool { return kinds[f].Trait == indexed }
 // pages and profiles are built from. Others are rarely read twice, or determine what a write does.
 func Cached(f store.Family) bool {
 	switch f {
-	case FamilyUser, FamilyCredential, FamilyRevoked, FamilyGrant, FamilyName, FamilyFeaturedTag,
+	case FamilyUser, FamilyCredential, FamilyRevoked, FamilyGrant, FamilyName, FamilyFeaturedTag, FamilyForeign,
 		FamilyFollowing, FamilyFollower, FamilyApplied, FamilyApplicant, FamilyAgreed, FamilyAsked, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyDomainBlock,
 		FamilySubscribed, FamilyPosted, FamilyHiddenReposts, FamilyFollowedLanguages, FamilyFeaturedAccount, FamilyAccountNote, FamilyDismissedSuggestion,
 		FamilySignUpReceived, FamilyReportReceived, FamilyWarned,

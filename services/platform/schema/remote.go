@@ -240,10 +240,9 @@ func RemoteUser(u social.User, a Actor) []store.FieldValue {
 	}
 }
 
-// spelledName returns the address in a user row with its capitals. A release that does not know these may
-// have renamed the account since.
+// spelledName returns the username in a user row with its capitals, unless the account was renamed since.
 func spelledName(address string, row crdt.Row) string {
-	if spelled := TextOf(row, FieldSpelledName); strings.ToLower(spelled) == address {
+	if spelled := TextOf(row, FieldSpelledName); spelled != "" && strings.ToLower(spelled) == address {
 		return spelled
 	}
 	return address

@@ -44,7 +44,7 @@ func Find(b Backup, ref string) (*Account, error) {
 	var slot []store.Entry // accounts are the first rows of their slot
 	err := b.Rows(func(e store.Entry) {
 		if e.Key.Family == schema.FamilyUser && !social.IsRemote(e.Key.Sort) {
-			if u, err := schema.DecodeUser(e.Key.Sort, e.Row); err == nil && (u.ID == ref || u.Username == name) {
+			if u, err := schema.DecodeUser(e.Key.Sort, e.Row); err == nil && (u.ID == ref || u.Name() == name) {
 				found = append(found, u)
 			}
 		}

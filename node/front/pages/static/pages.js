@@ -2,7 +2,7 @@
 // drawn, and on error pages too: a member may be allowed to see what a visitor is not.
 (() => {
   const isHere = (host) => [location.host, location.hostname].includes(host.toLowerCase());
-  const path = location.pathname.replaceAll('%40', '@').replace(/(\.rss)?\/?$/, '').replace(/^(\/@[^/]+)\/follow$|^(\/@[^/]+\/\w{26})\/reply$/, '$1$2')
+  const path = location.pathname.replaceAll('%40', '@').replace(/(\.rss)?\/?$/, '').replace(/^(\/@[^/]+)\/follow$|^(\/@[^/]+\/\w+)\/reply$/, '$1$2')
     .replace(/^(\/@[^/@]+)@([^/]*)/, (address, name, host) => (isHere(host) ? name : address));
   const view = /^\/(@[^/]+|tags\/[^/]+|about$)/.test(path) && path;
 

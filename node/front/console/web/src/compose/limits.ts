@@ -3,7 +3,7 @@
 export const maxText = 5000;
 export const maxOptions = 10;
 export const maxAttachments = 4;
-export const maxDescription = 1500;
+export const maxDescription = 10_000;
 const maxWarning = 500;
 const linkLength = 23;
 

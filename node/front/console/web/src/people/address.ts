@@ -4,7 +4,10 @@ import type { User } from '../core/types';
 import { community } from '../store/community';
 
 /** The host in the addresses of members. */
-export const ownHost = () => community.value.settings.federation_domain ?? location.host;
+export function ownHost() {
+  const { handle_domain, federation_domain } = community.value.settings;
+  return handle_domain ?? federation_domain ?? location.host;
+}
 
 /** Returns @name@host. The username of a remote account has its host already. */
 export const addressOf = (user: User) => (user.origin ? `@${user.username}` : `@${user.username}@${ownHost()}`);

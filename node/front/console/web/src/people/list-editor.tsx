@@ -95,7 +95,7 @@ export function editList(list: List, onSaved: () => unknown) {
     { title: t('List settings'), verb: t('Save'), about: list.id },
     save,
     <>
-      <Input id="list-title" label={t('Title')} name="title" required maxLength={100} defaultValue={list.title} />
+      <Input id="list-title" label={t('Title')} name="title" required maxLength={256} defaultValue={list.title} />
       <Select label={t('Show replies to')} name="replies_policy" options={policyNames()} defaultValue={list.replies_policy} />
       <Check name="exclusive" label={t('Hide the members’ posts from Home')} defaultChecked={list.exclusive} />
     </>,

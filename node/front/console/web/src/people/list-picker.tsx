@@ -30,7 +30,7 @@ export function NewList({ help, onMade }: { help?: string; onMade: (list: List) 
         await onMade(list);
       }}
     >
-      <Input id="list-title" label={t('New list')} name="title" maxLength={100} required autocomplete="off" help={help} />
+      <Input id="list-title" label={t('New list')} name="title" maxLength={256} required autocomplete="off" help={help} />
       <Submit>{t('Create list')}</Submit>
     </Form>
   );

@@ -25,7 +25,7 @@ export function lookupOf(q: string): Lookup | undefined {
   const [, name, host] = /^@?([^\s@/]+)@([^\s@/]+)$/.exec(q) ?? [];
   if (host?.toLowerCase() === ownHost()) return account(`@${name}`);
   const path = q.startsWith(`${location.origin}/`) ? q.slice(location.origin.length) : '';
-  const [, user, id] = /^\/(@[^/?#]+)(?:\/(\w{20,}))?/.exec(path) ?? [];
+  const [, user, id] = /^\/(@[^/?#]+)(?:\/(\w{20,}|\d+))?/.exec(path) ?? [];
   if (id) return { read: async () => ({ post: await api.get('/v1/posts/{id}', { id }) }) };
   if (user) return account(user);
   if (canResolve(q)) return { read: () => api.get('/v1/resolve', { q }), isRemote: true };

@@ -56,7 +56,7 @@ export function editFilter(was: Filter | undefined, done: () => unknown) {
     { title: was ? t('Edit filter') : t('Add filter'), verb: t('Save filter'), about: was?.id ?? '' },
     save,
     <>
-      <Input label={t('Title')} name="title" defaultValue={was?.title} maxLength={100} required />
+      <Input label={t('Title')} name="title" defaultValue={was?.title} maxLength={256} required />
       <TextArea
         label={t('Keywords or phrases, one per line')}
         name="keywords"

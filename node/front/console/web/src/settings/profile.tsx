@@ -88,7 +88,7 @@ function ExtraFields({ fields = [] }: Pick<User, 'fields'>) {
       <small>{t('Your website, pronouns, or anything else that you want on your profile.')}</small>
       {fieldIndexes.map((i) => (
         <div key={i} class="settings-pair">
-          {input(i, 'name', t('Label {number}', { number: i + 1 }), t('Label'), 64)}
+          {input(i, 'name', t('Label {number}', { number: i + 1 }), t('Label'), 255)}
           {input(i, 'value', t('Content {number}', { number: i + 1 }), t('Content'), 255)}
         </div>
       ))}
