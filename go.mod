@@ -32,7 +32,7 @@ require (
 	github.com/gomodule/redigo v1.9.3 // Redis client, for comparative benchmarks
 	github.com/hashicorp/go-msgpack/v2 v2.1.5 // decodes memberlist's messages, to reject harmful ones
 	github.com/hashicorp/memberlist v0.7.0 // membership and failure detection (SWIM)
-	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL client, for SQL replicas and comparative benchmarks
+	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL client, for SQL replicas, takeovers and comparative benchmarks
 	github.com/jedib0t/go-pretty/v6 v6.8.3 // tables in the terminal
 	github.com/klauspost/compress v1.20.1 // compression of backups and responses
 	github.com/kovidgoyal/imaging v1.9.0 // ICC colour profiles, and JPEG with unusual chroma subsampling
@@ -58,7 +58,8 @@ require (
 	github.com/rclone/gofakes3 v0.0.12 // tests: an in-process S3 server
 	github.com/rogpeppe/go-internal v1.16.0 // tests: CLI scripts (testscript)
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests: validates responses against Mastodon's API schema
-	github.com/schollz/progressbar/v3 v3.19.1 // progress bars in the testnet
+	github.com/schollz/progressbar/v3 v3.19.1 // progress bars of a takeover and in the testnet
+	github.com/subosito/gotenv v1.6.0 // reads Mastodon's environment file
 	github.com/tetratelabs/wazero v1.12.0 // runs simulations deterministically, in WebAssembly
 	github.com/tidwall/btree v1.8.2 // ordered maps for the memory engine and the write buffers
 	github.com/tink-crypto/tink-go/v2 v2.9.0 // AES-SIV encryption of cursors
@@ -67,7 +68,7 @@ require (
 	github.com/wneessen/go-mail v0.8.1 // email encoding and SMTP
 	github.com/zeebo/xxh3 v1.1.0 // fast hashes for placement, digests and message IDs
 	go.uber.org/goleak v1.3.0 // tests: detects leaked goroutines
-	go.yaml.in/yaml/v3 v3.0.5 // the config file, with line numbers in errors
+	go.yaml.in/yaml/v3 v3.0.5 // the config file, with line numbers in errors, and Mastodon's settings
 	golang.org/x/crypto v0.58.0 // argon2id, bcrypt for imported passwords, and the ACME client
 	golang.org/x/image v0.47.0 // WebP and thumbnails
 	golang.org/x/net v0.61.0 // HTML parsing and charsets for link previews, IDNA, header validation, connection limits

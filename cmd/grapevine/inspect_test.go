@@ -266,7 +266,7 @@ func TestEveryVerbHasAnExample(t *testing.T) {
 	t.Parallel()
 	for _, verb := range []string{
 		"node", "status", "top", "doctor", "peers", "rtt", "ring show", "ring plan", "partitions", "locate", "explain",
-		"leave", "forget", "repair", "secret show", "secret rotate", "secret reset", "token", "logins list", "logins end", "bench", "backup make", "backup verify", "restore", "context list",
+		"leave", "forget", "repair", "secret show", "secret rotate", "secret reset", "token", "logins list", "logins end", "bench", "backup make", "backup verify", "restore", "migrate mastodon", "context list",
 		"context add", "context use", "context remove", "config print", "config example", "completion", "version",
 	} {
 		var out bytes.Buffer

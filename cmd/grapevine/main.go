@@ -66,6 +66,7 @@ type grammar struct {
 	Webhooks   webhookVerbs       `cmd:"" help:"Send the public events of all accounts to your own server."`
 	Bench      benchVerb          `cmd:"" help:"Measure the cluster under a small load."`
 	Bulk       bulkVerb           `cmd:"" help:"Import accounts, follows, posts and likes from another system."`
+	Migrate    migrateVerbs       `cmd:"" help:"Take over a Mastodon server."`
 	Export     exportVerb         `cmd:"" help:"Write accounts, posts, follows and likes to files for analysis."`
 	Insights   insightsVerb       `cmd:"" help:"Count sign-ups, active accounts and posts by day, week or month."`
 	Backup     backupVerbs        `cmd:"" help:"Back up the cluster to a file."`

@@ -41,12 +41,18 @@ func (m cleanupRunner) Run() int {
 // example. GRAPEVINE_INSTALLED may name an installed program to run instead of the code under test.
 func TestTheCommandDoesAsItsManualSays(t *testing.T) {
 	t.Parallel()
+	runScripts(t, "testdata/script")
+}
+
+// runScripts runs the scripts in a directory. env has further variables, as NAME=VALUE.
+func runScripts(t *testing.T, dir string, env ...string) {
 	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
+		Dir:                 dir,
 		RequireExplicitExec: true,
 		Setup: func(e *testscript.Env) error {
 			e.Values[processes{}] = map[string]*process{}
 			e.Values[writing{}] = new(writer)
+			e.Vars = append(e.Vars, env...)
 			if program := os.Getenv("GRAPEVINE_INSTALLED"); program != "" {
 				e.Setenv("PATH", filepath.Dir(program)+string(os.PathListSeparator)+e.Getenv("PATH"))
 			}

@@ -1,0 +1,65 @@
+package migrate
+
+import "context"
+
+// absent lists what Mastodon has and Grapevine lacks. rows follows FROM in a query for them.
+var absent = []struct{ needs, rows, text string }{
+	{"identities", "identities", "left out: links to single sign-on"},
+	{"webauthn_credentials", "webauthn_credentials", "left out: security keys"},
+	{"ip_blocks", "ip_blocks", "left out: blocks of IP addresses; put them in your proxy or firewall"},
+	{"email_domain_blocks", "email_domain_blocks", "left out: blocks of email domains"},
+	{"canonical_email_blocks", "canonical_email_blocks", "left out: blocks of email addresses"},
+	{"username_blocks", "username_blocks", "left out: blocks of usernames; filters can replace them"},
+	{"relays", "relays where state = 2", "left out: relays; subscribe again with `grapevine community relays add`"},
+	{"webhooks", "webhooks", "left out: webhooks of admins"},
+	{"appeals", "appeals where approved_at is null and rejected_at is null", "left out: open appeals; their members can appeal again"},
+	{"admin_action_logs", "admin_action_logs", "left out: entries of the audit log, other than warnings and suspensions"},
+	{"account_warning_presets", "account_warning_presets", "left out: presets for warnings"},
+	{"account_statuses_cleanup_policies", "account_statuses_cleanup_policies where enabled", "left out: members' rules for deleting their old posts automatically"},
+	{"users", "users where chosen_languages is not null", "left out: members' choices of languages for the public timelines"},
+	{"collections", "collections", "left out: collections of accounts"},
+	{"preview_cards", "preview_cards", "left out: link previews of old posts"},
+	{"account_deletion_requests", "account_deletion_requests", "suspended accounts that Mastodon would have deleted stay suspended until a moderator deletes them"},
+	{"accounts", "accounts where sensitized_at is not null", "accounts whose media is always sensitive keep that only for their old posts, and as a default"},
+	{"notifications", "{{floors}}", "members with more than 1,000 notifications keep the newest"},
+	{"list_accounts", "(select from list_accounts group by list_id having count(*) > 1000) lists", "lists with more than 1,000 accounts show only 1,000"},
+	{"tag_follows", "(select from tag_follows group by account_id having count(*) > 1000) members", "members who follow more than 1,000 hashtags get the posts of only 1,000"},
+	{"statuses", "statuses where visibility > 3 and deleted_at is null", "limited posts become direct posts to their audience"},
+	{"media_attachments", "media_attachments where remote_url <> '' and file_file_name is not null", "copies of other servers' media are not copied; they are fetched again when somebody looks at them"},
+	{"statuses", "statuses where not local", "posts of other servers expire like any other, unless a member has interacted with them; see `grapevine community set --remote-days`"},
+	{
+		"settings", `settings where var = 'timeline_preview' and value ~ 'false' or var ~ '_feed_access$' and value !~ 'public'`,
+		"visitors can read the public timelines here, unless the community is members-only",
+	},
+}
+
+// listLeftOut adds to the report what no record says.
+func (m *Migration) listLeftOut(ctx context.Context) error {
+	for _, a := range absent {
+		n := Note{Text: a.text}
+		if m.source.has(a.needs) {
+			if err := m.source.one(ctx, "select count(*) from "+a.rows, &n.Count); err != nil {
+				return err
+			}
+		}
+		if n.Count > 0 {
+			m.report.Notes = addNotes(m.report.Notes, n)
+		}
+	}
+	env := m.cfg.Env
+	for _, setting := range []struct {
+		applies bool
+		text    string
+	}{
+		{env.isLimited, "with LIMITED_FEDERATION_MODE the community becomes members-only, and does not federate; to federate with the allow list, open it to visitors"},
+		{env.isOn("DISALLOW_UNAUTHENTICATED_API_ACCESS"), "left out: DISALLOW_UNAUTHENTICATED_API_ACCESS; visitors can read public posts through the API, unless the community is members-only"},
+		{env.isOn("LDAP_ENABLED") || env.isOn("PAM_ENABLED") || env.isOn("OIDC_ENABLED") || env.isOn("SAML_ENABLED") || env.isOn("CAS_ENABLED"), "left out: single sign-on"},
+		{env.isOn("S3_ENABLED") || env.all["CDN_HOST"] != "", "old posts on other servers link to the bucket or CDN; keep it readable, or point its host at /system/ here"},
+		{env.pushKey == nil, "without VAPID_PRIVATE_KEY, apps get no push messages until they subscribe again"},
+	} {
+		if setting.applies {
+			m.report.Notes = addNotes(m.report.Notes, Note{Text: setting.text})
+		}
+	}
+	return nil
+}
