@@ -124,7 +124,8 @@ func (m *Migration) checkSecrets(ctx context.Context) error {
 	if err := m.source.one(ctx, query, &hasLegacy, &hasEncrypted, &key); err != nil {
 		return err
 	}
-	env, missing := m.cfg.Env, ""
+	var missing string
+	env := m.cfg.Env
 	m.columnKeys = env.columnKeys()
 	_, err := m.decrypt(key)
 	switch {

@@ -96,7 +96,10 @@ type ContentFilterPatch struct {
 }
 
 // Limits of a filter's texts, in characters.
-const MaxFilterTitle, MaxKeyword = 256, 512
+const (
+	MaxFilterTitle = 256
+	MaxKeyword     = 512
+)
 
 // Limits per account. Concurrent requests can exceed them.
 const (

@@ -13,7 +13,10 @@ import (
 // whose random bits hold ForeignMark and the number that it had. services/foreign explains why.
 
 // ForeignMark is in every foreign id, ForeignMarkAt characters from its start.
-const ForeignMark, ForeignMarkAt = "TAKEN", 14
+const (
+	ForeignMark   = "TAKEN"
+	ForeignMarkAt = 14
+)
 
 // The last 64 bits of a foreign id are the mark, a form of 3 bits, and 32 bits that depend on the form.
 const (
