@@ -107,6 +107,11 @@ func redraftingSafely(t *testing.T, s *fixture) {
 	a.call("POST", "/v1/posts", map[string]any{"text": "about @bystander", "visibility": "direct", "to": []string{friend.id}})
 	id := a.newest().ID
 	p := s.page(a, "/post/"+id)
+	p.actOnPost("redraft")
+	p.visible("dialog .main")
+	p.run(`for (const button of ['.main', '.quiet']) document.querySelector('dialog ' + button).click()`) // cancels it on its way
+	p.until(`performance.getEntriesByName(location.origin + '/v1/posts/` + id + `').length > 0`)
+
 	p.run(`window.setItem = Storage.prototype.setItem; Storage.prototype.setItem = () => { throw new DOMException('full', 'QuotaExceededError') }`)
 	p.actOnPost("redraft")
 	p.click("dialog .main")
@@ -173,6 +178,10 @@ func sendingKeys(t *testing.T, s *fixture) {
 
 	p.goTo("/messages/post/" + friend.post("hello, @thumbs", "visibility", "direct"))
 	p.typeAt("#message", "at a desk")
+	const endsWord = `new KeyboardEvent('keydown', { key: 'Enter', keyCode: 229, cancelable: true })` // as in Safari
+	if p.evaluate(`String(document.querySelector('#message').dispatchEvent(`+endsWord+`))`) != "true" {
+		t.Error("the composer took the Enter of an input method")
+	}
 	p.keys(kb.Enter)
 	p.shows(".mine .text", "at a desk")
 	p.has("#message", "")

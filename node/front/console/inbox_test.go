@@ -88,6 +88,14 @@ func chatting(t *testing.T, s *fixture) {
 	p.goTo("/channel/chats")
 	p.shows("h1", "Channel chats")
 	typesOn()
+
+	// A message whose response is lost is sent again with its key.
+	p.run(`{ const really = fetch; window.sent = []; window.fetch = (path, how) =>
+		how?.method === 'POST' && path === '/v1/notifications' && sent.push(how.headers['Idempotency-Key']) === 1 ? Promise.reject() : really(path, how) }`)
+	p.click(".channel-form .main:not([aria-disabled])")
+	p.visible(".channel-form .wrong")
+	p.click(".channel-form .main:not([aria-disabled])")
+	p.until(`sent.length === 2 && sent[0] === sent[1]`)
 }
 
 func messages(t *testing.T, s *fixture) {

@@ -83,11 +83,27 @@ func videoAndAudioUpload(t *testing.T, s *fixture) {
 }
 
 func dropping(t *testing.T, s *fixture) {
-	p := s.page(s.join(t, "dropper"), "/home")
+	a := s.join(t, "dropper")
+	p := s.page(a, "/home")
 	p.visible("#post-text")
 	p.run(drops)
 	p.shows("#say", "notes.txt")
 	p.until(`!document.querySelector('.tray li')`)
+
+	// From here on, an upload lasts until it is aborted.
+	p.run(`void Object.assign(XMLHttpRequest.prototype, { send() {}, abort() { this.onabort() } })`)
+	p.run(strings.Replace(drops, "['no picture']", "Array(101).fill(new Blob([new Uint8Array(1 << 20)]))", 1))
+	p.shows("#say", "The file is too large")
+	p.fill("#post-text", "second thoughts")
+	p.run(drops)
+	p.click(".composer .main")
+	p.press("Post anyway")
+	p.click("[aria-label='Remove attachment']")
+	p.shows(".composer .wrong", "The upload was interrupted")
+	p.has("#post-text", "second thoughts")
+	if all := a.posts(); len(all) > 0 {
+		t.Errorf("the account has %+v", all)
+	}
 }
 
 func describing(t *testing.T, s *fixture) {

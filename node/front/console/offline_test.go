@@ -105,9 +105,11 @@ func upgraded(w http.ResponseWriter, r *http.Request, node http.Handler) {
 func upgradeSparesTabs(t *testing.T, s *fixture) {
 	p, x := s.behind(s.join(t, "upgrader"), "/home")
 	p.awaitWorker()
+	p.eventually(`return Boolean(await caches.open('mastodon-web'))`)
 	x.inject(upgraded)
 	p.run(`window.old = navigator.serviceWorker.controller; navigator.serviceWorker.ready.then(r => r.update())`)
 	p.until(`navigator.serviceWorker.controller !== old`)
+	p.eventually(`return !await caches.has('mastodon-web')`)
 	p.awaitWorker()
 	p.goOffline(x)
 	p.goTo("/settings/notifications")

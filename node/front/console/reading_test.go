@@ -376,7 +376,8 @@ func linesAndDates(t *testing.T, s *fixture) {
 		return left(text.length - 1) > left(text.length - 2) && left(0) > left(1);
 	})(document.querySelector('.post .text').firstChild)`)
 
-	p.run(`{ const really = Date.now; Date.now = () => really() + 1400 * 864e5 }`)
+	p.run(`{ const really = Headers.prototype.get; Headers.prototype.get = function (name) {
+		return name === 'Date' ? new Date(Date.now() + 1400 * 864e5).toUTCString() : really.call(this, name) } }`)
 	p.goTo("/me")
 	p.until(`/^[A-Z][a-z]+ \d+, \d{4}$/.test(document.querySelector('.profile') && document.querySelector('.post .when')?.textContent)`)
 }

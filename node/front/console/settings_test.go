@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"grapevine/services/platform/sheet"
 )
 
 func TestSettings(t *testing.T) {
@@ -88,7 +90,7 @@ func settings(t *testing.T, s *fixture) {
 	p.goTo("/settings/delete")
 	p.send("#removal", "confirm", "somebody")
 	p.shows("#removal .wrong", "Type leaver to confirm")
-	p.fill("#confirm", "leaver")
+	p.fill("#confirm", "Leaver")
 	p.click("[aria-label='Delete account'] button")
 	p.until(`location.pathname === '/'`)
 	p.fill("#login-name", "leaver")
@@ -297,6 +299,7 @@ func importedFiles(t *testing.T, s *fixture) {
 	for name, content := range map[string]string{
 		"following_accounts.csv":   "Account address,Show boosts,Notify on new posts,Languages\noldfriend@old.example,true,false,\nlost@old.example,true,false,\n",
 		"blocked_accounts (1).csv": "oldfoe@old.example\n", // only its name says what it is
+		"lists.csv":                strings.Repeat("x", sheet.MaxBytes+1),
 		"bookmarks.csv":            "",
 		"people.csv":               "oldfriend@old.example\n",
 	} {
@@ -312,7 +315,7 @@ func importedFiles(t *testing.T, s *fixture) {
 	p.click("#import [type=submit]")
 	p.goTo("/home") // the imports go on
 	p.goTo("/settings/import")
-	for _, outcome := range []string{"Imported 1 follow.", "Line 3: lost@old.example", "Imported 1 block.", "The file is empty", "does not say what it lists"} {
+	for _, outcome := range []string{"Imported 1 follow.", "Line 3: lost@old.example", "Imported 1 block.", "The file is empty", "The file is too large", "does not say what it lists"} {
 		p.shows("#imported", outcome)
 	}
 	if blocks := fmt.Sprint(a.call("GET", "/v1/users/me/blocks", nil)); !strings.Contains(blocks, rude.id) {

@@ -25,14 +25,32 @@ func TestShell(t *testing.T) {
 }
 
 func login(t *testing.T, s *fixture) {
-	p := s.page(s.join(t, "tabs"), "/home")
+	a, next := s.join(t, "tabs"), s.join(t, "nextintabs")
+	a.call("POST", "/v1/lists", map[string]string{"title": "Crushes"})
+	p := s.page(a, "/home")
 	p.run(`sessionStorage.setItem('operator-token', 'known to open tabs')`)
 	p.reload()
 	other := p.openSibling(s.v.urls[0] + "/notifications")
 	other.shows("h1", "Notifications")
 	other.until(`sessionStorage.getItem('operator-token') === 'known to open tabs' && !('operator-token' in localStorage)`)
+	p.run(`{ const really = fetch; window.held = []; window.fetch = async (path, how) => {
+		const reply = await really(path, how);
+		if (path.startsWith('/v1/lists')) { const text = await reply.text(); reply.text = () => new Promise((done) => held.push(() => done(text))) }
+		return reply;
+	} }`)
+	p.goTo("/lists")
+	p.until(`held.length > 0`)
 	other.click("#account button")
 	p.visible("#login") // here, too
+
+	// A late response does not reach the next account.
+	p.send("#login", "username", next.name, "password", "a long password")
+	p.shows("h1", "Lists")
+	p.run(`held[0]()`)
+	p.goTo("/menu")
+	p.run(`history.back()`)
+	p.shows("h1", "Lists")
+	p.lacks("main", "Crushes")
 }
 
 func sevenTabs(t *testing.T, s *fixture) {

@@ -32,7 +32,7 @@ func TestWriting(t *testing.T) {
 		"the counter counts as the server does":                      counter,
 		"a picture is pasted, described, and seen on another node":   pasting,
 		"videos and sounds are chosen, and play":                     videoAndAudioUpload,
-		"what is no picture is refused where it is dropped":          dropping,
+		"a wrong, huge or discarded file is not posted":              dropping,
 		"names, hashtags and emoji are completed":                    completion,
 		"a reply mentions everybody in the conversation":             replyMentions,
 		"a thread that fails in the middle goes on where it stopped": threadWriting,
@@ -314,6 +314,7 @@ func postingDefaults(t *testing.T, s *fixture) {
 func pollEditing(t *testing.T, s *fixture) {
 	a := s.join(t, "pollster")
 	p := s.page(a, "/me")
+	p.run(`{ const really = Date.now; Date.now = () => really() - 3600e3 }`) // the device's clock is wrong
 	p.click("#nav .new")
 	p.focused("#new-text")
 	p.keys("Which?")

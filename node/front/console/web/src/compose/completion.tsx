@@ -6,6 +6,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { api } from '../core/api';
 import { t } from '../core/i18n';
 import type { User } from '../core/types';
+import { isComposing } from '../ui/composing';
 import { EmojiImage } from '../ui/emoji';
 import { placePopup } from '../ui/popup';
 import { Avatar, Handle, Name } from '../ui/user';
@@ -62,8 +63,8 @@ async function find(sign: string, word: string): Promise<Offer[]> {
   if (found.type !== 'users') return [];
   const name = word.toLowerCase();
   return found.items
-    .filter(({ username }) => !name.includes('@') || username.startsWith(name))
-    .sort((a, b) => Number(b.username === name) - Number(a.username === name))
+    .filter(({ username }) => !name.includes('@') || username.toLowerCase().startsWith(name))
+    .sort((a, b) => Number(b.username.toLowerCase() === name) - Number(a.username.toLowerCase() === name))
     .map((user) => ({ text: `@${user.username}`, user, shown: <Account user={user} /> }));
 }
 
@@ -167,7 +168,7 @@ export function useCompletion(id: string, pick?: (user: User) => void) {
 
   /** Returns whether it has handled the key. */
   function onKeyDown(event: KeyboardEvent) {
-    if (!isOpen || event.ctrlKey || event.metaKey || event.isComposing) return false;
+    if (!isOpen || event.ctrlKey || event.metaKey || isComposing(event)) return false;
     // Suggestions for an earlier word may name someone else.
     const accept = asked.current.isAnswered || !pick ? () => take(offers[at]) : undefined;
     const move = (by: number) => () => setAt((now) => (now + by + offers.length) % offers.length);

@@ -1,5 +1,6 @@
 // The emoji picker. Arrows move, Enter chooses, Escape closes.
 
+import { isComposing } from '../ui/composing';
 import './emoji-picker.css';
 import { render } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -142,7 +143,7 @@ function Picker({ anchor, finish }: { anchor: Element; finish: (choice?: Choice)
     };
     const acts: Record<string, (() => void) | undefined> = { Escape: () => finish(), ...inSearch, ...inList };
     const act = acts[event.key];
-    if (!act || event.isComposing) return;
+    if (!act || isComposing(event)) return;
     event.preventDefault();
     act();
   }

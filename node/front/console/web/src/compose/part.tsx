@@ -5,6 +5,7 @@ import { t, tc } from '../core/i18n';
 import { isTouch } from '../core/preferences';
 import { viewer } from '../core/session';
 import { IconButton } from '../ui/button';
+import { isComposing } from '../ui/composing';
 import { confirmAction } from '../ui/dialog';
 import { Check } from '../ui/form';
 import { Icon } from '../ui/icon';
@@ -56,7 +57,7 @@ function Text({ id, writing, part, index }: Props) {
 
   function onKeyDown(event: KeyboardEvent & { currentTarget: HTMLTextAreaElement }) {
     // A phone has no Shift key, and its Enter is the only way to a new line.
-    const sends = isChat && event.key === 'Enter' && !event.shiftKey && !event.isComposing && !isTouch();
+    const sends = isChat && event.key === 'Enter' && !event.shiftKey && !isComposing(event) && !isTouch();
     if (completion.onKeyDown(event) || !sends) return;
     event.preventDefault();
     event.stopPropagation();

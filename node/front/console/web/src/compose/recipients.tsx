@@ -7,6 +7,7 @@ import type { User } from '../core/types';
 import { findUser } from '../store/resolve';
 import { holdUsers, userOf } from '../store/users';
 import { IconButton } from '../ui/button';
+import { isComposing } from '../ui/composing';
 import { sayError } from '../ui/toast';
 import { Account, useCompletion } from './completion';
 import { useField } from './fields';
@@ -52,7 +53,7 @@ export function Recipients({ id, writing }: { id: string; writing: Writing }) {
   }
 
   function onKeyDown(event: KeyboardEvent) {
-    if (completion.onKeyDown(event) || event.isComposing) return;
+    if (completion.onKeyDown(event) || isComposing(event)) return;
     if (event.key === 'Enter') addTyped(writing).catch((problem) => sayError(problem instanceof Problem ? problem.text : problem));
     if (event.key === 'Backspace' && !writing.typedName.peek()) remove(to.at(-1));
   }

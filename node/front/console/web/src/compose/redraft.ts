@@ -63,14 +63,16 @@ function open(task: Task) {
 }
 
 /** Stores a post as a draft, and only then deletes it. */
-async function turnIntoDraft(id: string) {
+async function turnIntoDraft(id: string, cancelled: AbortSignal) {
   const name = `redraft ${id}`;
   const stored = storedDraft<Draft>(name, localStorage);
   // After an attempt whose response was lost, the post may be gone and its draft there.
   const draft = await api
     .get('/v1/posts/{id}', { id })
     .then(draftOf, (error) => (hasStatus(error, 404) && stored.get().parts ? undefined : Promise.reject(error)));
-  const writing = writingOf(await taskOf(name, (draft ?? stored.get()).targets));
+  const task = await taskOf(name, (draft ?? stored.get()).targets);
+  if (cancelled.aborted) return undefined; // copying a video takes long enough for that
+  const writing = writingOf(task);
   if (draft) writing.keep(draft);
   if (!stored.get().parts) throw new Error(t('This browser has no room for the draft, so the post was not deleted.'));
   await api.delete('/v1/posts/{id}', { id }).catch((error) => {
@@ -79,20 +81,21 @@ async function turnIntoDraft(id: string) {
     throw error;
   });
   removePost(id);
-  return writing.task;
+  return task;
 }
 
 export function redraft({ id }: Post) {
   let task: Task | undefined;
+  const closed = new AbortController();
   ask(
     { title: t('Delete and redraft?'), verb: t('Delete and redraft'), about: id, isDangerous: true },
     async () => {
-      task = await turnIntoDraft(id);
+      task = await turnIntoDraft(id, closed.signal);
     },
     t(
       'The post is deleted, and you can write it anew. It loses its likes, reposts and votes, and its replies are no longer attached to it.',
     ),
-    () => task && open(task),
+    () => (task ? open(task) : closed.abort()),
   );
 }
 

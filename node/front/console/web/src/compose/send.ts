@@ -1,8 +1,10 @@
 // Publishing a draft, or saving an edit.
 
 import { api } from '../core/api';
-import { ignore } from '../core/http';
+import { serverNow } from '../core/clock';
+import { ignore, interrupted } from '../core/http';
 import { dateTime, t } from '../core/i18n';
+import { viewerID } from '../core/session';
 import type { Post, Schemas } from '../core/types';
 import { type Outgoing, publish } from '../offline/outbox';
 import { isPost } from '../offline/steps';
@@ -32,7 +34,7 @@ function mediaOf(writing: Writing, { attachments }: Part) {
 function contentOf(writing: Writing, part: Part) {
   const { text, warning = '', poll } = part;
   const { time } = writing.draft;
-  const endsIn = (minutes: number) => new Date((time ? Date.parse(time) : Date.now()) + minutes * 60_000).toISOString();
+  const endsIn = (minutes: number) => new Date((time ? Date.parse(time) : serverNow()) + minutes * 60_000).toISOString();
   return {
     text: text || undefined,
     content_warning: warning.trim(),
@@ -124,6 +126,10 @@ async function publishDraft(writing: Writing) {
 
 /** Resolves to the first post, if there is one yet. What the server refuses stays in the draft. */
 export async function send(writing: Writing) {
-  await Promise.all(writing.attachments.map(({ id }) => saveAttachment(writing, id)));
+  const ids = writing.attachments.map(({ id }) => id);
+  await Promise.all(ids.map((id) => saveAttachment(writing, id)));
+  // That can take minutes, in which the member may log out, discard the draft or remove a file.
+  if (writing.owner !== viewerID.peek()) throw new Error(t('Log in again to post.'));
+  if (!ids.every((id) => writing.attachments.some((a) => a.id === id))) throw interrupted();
   return writing.task.edit ? saveEdit(writing, writing.task.edit) : publishDraft(writing);
 }

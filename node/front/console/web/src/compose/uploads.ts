@@ -2,6 +2,7 @@
 
 import { signal } from '@preact/signals';
 import { api } from '../core/api';
+import { checkMediaSize } from '../core/file-size';
 import { hasStatus, ignore, messageOf, newKey, Problem, upload } from '../core/http';
 import { t } from '../core/i18n';
 import type { Media } from '../core/types';
@@ -17,16 +18,23 @@ const isDisconnected = (error: unknown) => [0, 502, 503, 504].some((status) => h
 export const isSaved = ({ media, description, focus }: Attachment) =>
   media?.description === description && media.focus?.x === focus?.x && media.focus?.y === focus?.y;
 
-async function uploadFile(writing: Writing, id: string, { file, progress }: LocalFile) {
+async function uploadFile(writing: Writing, id: string, { file, progress, dropped }: LocalFile) {
   progress.value = 0;
   try {
-    const media = await upload<Media>('POST', '/v1/media', file, (done) => {
-      progress.value = done;
-    });
+    await checkMediaSize(file, dropped.signal);
+    const media = await upload<Media>(
+      'POST',
+      '/v1/media',
+      file,
+      (done) => {
+        progress.value = done;
+      },
+      dropped.signal,
+    );
     writing.changeAttachment(id, { media });
   } catch (error) {
     if (isDisconnected(error)) throw error;
-    writing.changeAttachment(id);
+    if (!(error instanceof Problem && error.isTemporary)) writing.changeAttachment(id);
     throw new Error(`${file.name}: ${error instanceof Problem ? error.text : messageOf(error)}`);
   } finally {
     progress.value = undefined;
@@ -62,7 +70,7 @@ export function attach(writing: Writing, partID: string, files: Iterable<File>) 
       return sayError(t('You can attach up to {count} images, or one video or audio file', { count: maxAttachments }));
     }
     const id = newKey();
-    writing.files.set(id, { file, progress: signal(0) });
+    writing.files.set(id, { file, progress: signal(0), dropped: new AbortController() });
     writing.change(partID, ({ attachments }) => ({ attachments: [...attachments, { id, description: '' }] }));
     saveAttachment(writing, id).catch(sayError);
   }

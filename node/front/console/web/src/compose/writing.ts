@@ -25,6 +25,8 @@ export interface LocalFile {
   file: File;
   /** From 0 to 1 during the upload. */
   progress: Signal<number | undefined>;
+  /** Aborted once the file is no longer wanted. */
+  dropped: AbortController;
 }
 
 const storedRedrafts = () => draftNames().filter((name) => name.startsWith('redraft '));
@@ -43,7 +45,7 @@ export class Writing {
   readonly typedName = signal('');
   /** By the ID of the attachment. */
   readonly files = new Map<string, LocalFile>();
-  private readonly owner = viewerID.peek();
+  readonly owner = viewerID.peek();
   private readonly stored;
   private readonly changed = signal<Draft | undefined>(undefined);
 
@@ -110,13 +112,22 @@ export class Writing {
     this.changed.value = { ...draft, within };
     this.stored.set(isWorthKeeping ? this.changed.peek() : {});
     listRedrafts();
-    for (const id of this.files.keys()) if (!this.attachments.some((a) => a.id === id)) this.files.delete(id);
+    this.dropFiles(this.attachments);
+  }
+
+  /** Forgets all files but those of some attachments, and ends their uploads. */
+  dropFiles(kept: Attachment[] = []) {
+    for (const [id, { dropped }] of this.files) {
+      if (kept.some((a) => a.id === id)) continue;
+      this.files.delete(id);
+      dropped.abort();
+    }
   }
 
   discard() {
     this.changed.value = undefined;
     this.typedName.value = '';
-    this.files.clear();
+    this.dropFiles();
     this.stored.set();
     listRedrafts();
   }
@@ -198,6 +209,7 @@ export function writingOf(task: Task) {
 }
 
 onViewerChange(() => {
+  for (const writing of writings.values()) writing.dropFiles();
   writings.clear();
   queueMicrotask(listRedrafts); // a login deletes the drafts of another account
 });

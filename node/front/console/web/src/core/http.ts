@@ -1,8 +1,9 @@
 // Requests to the node that served the page.
 
 import { signal } from '@preact/signals';
+import { serverNow, setClock } from './clock';
 import { language, plural, t } from './i18n';
-import { endSession, seen, token } from './session';
+import { endSession, seen, token, viewerID } from './session';
 import type { Schemas } from './types';
 
 /** False from a request that found no server until one that does. */
@@ -69,18 +70,19 @@ const unreachable = () => new Problem(0, { detail: t('Cannot reach the server. C
 /** Reads Retry-After, which is a number of seconds or, from some proxies, a date. */
 function retryAfter({ headers }: Response) {
   const value = headers.get('Retry-After') ?? '0';
-  return (/^\d+$/.test(value) ? 1000 * Number(value) : Date.parse(value) - Date.now()) || 0;
+  return (/^\d+$/.test(value) ? 1000 * Number(value) : Date.parse(value) - serverNow()) || 0;
 }
 
 /** Returns the response to a request, or throws a Problem. */
 export async function send(method: string, url: string, options: Options & { type?: string; body?: BodyInit } = {}) {
   const { key, type, body, signal } = options;
-  const [asker, before] = [token.peek(), seen.peek()];
+  const [asker, before, askedAt] = [token.peek(), seen.peek(), Date.now()];
   const all = { ...headers(options.token), ...(key && { 'Idempotency-Key': key }), ...(type && { 'Content-Type': type }) };
   const response = await fetch(url, { method, headers: all, body, signal }).catch(ignore);
   if (!response && signal?.aborted) throw unreachable();
   isReachable.value = Boolean(response) && response?.status !== 502 && response?.status !== 504; // those are a proxy's
   if (!response) throw unreachable();
+  setClock(response, askedAt);
   const isMember = options.token === undefined && asker !== '' && asker === token.peek();
   // A read that started before a write must not overwrite the write's newer position.
   const session = response.headers.get('Grapevine-Session');
@@ -93,23 +95,31 @@ export async function send(method: string, url: string, options: Options & { typ
 /** Sends JSON, and returns the JSON of the response. */
 export async function call(method: string, url: string, body?: unknown, options?: Options): Promise<unknown> {
   const content = body === undefined ? {} : { type: 'application/json', body: JSON.stringify(body) };
+  const reader = viewerID.peek();
   const response = await send(method, url, { ...options, ...content });
   const text = await response.text().catch(() => Promise.reject(unreachable()));
+  // The stores were emptied when that account left, and are now another's.
+  if (method === 'GET' && reader && reader !== viewerID.peek()) throw new Problem(401, {});
   return text ? JSON.parse(text) : undefined;
 }
 
+export const interrupted = () => new Problem(0, { detail: t('The upload was interrupted.') });
+
 /** Sends a file and reports progress from 0 to 1, which fetch cannot do. */
-export function upload<T>(method: 'POST' | 'PUT', url: string, file: Blob, progress?: (done: number) => void) {
+export function upload<T>(method: 'POST' | 'PUT', url: string, file: Blob, progress?: (done: number) => void, signal?: AbortSignal) {
   return new Promise<T>((resolve, reject) => {
+    if (signal?.aborted) return reject(interrupted());
+    const asker = token.peek();
     const request = new XMLHttpRequest();
     request.open(method, url);
     request.responseType = 'json';
     for (const [name, value] of Object.entries(headers())) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded, total }) => progress?.(loaded / total);
-    request.onerror = () => reject(new Problem(0, { detail: t('The upload was interrupted.') }));
+    request.onerror = request.onabort = () => reject(interrupted());
+    signal?.addEventListener('abort', () => request.abort());
     request.onload = () => {
       if (request.status >= 300) return reject(new Problem(request.status, request.response ?? {}));
-      seen.value = request.getResponseHeader('Grapevine-Session') ?? seen.peek();
+      if (asker === token.peek()) seen.value = request.getResponseHeader('Grapevine-Session') ?? seen.peek();
       resolve(request.response);
     };
     request.send(file);

@@ -1,6 +1,7 @@
 // The member's queues, with their numbers of jobs.
 
 import { api } from '../core/api';
+import { serverNow } from '../core/clock';
 import { fill, number, t, tc } from '../core/i18n';
 import { segment } from '../core/links';
 import { useLoad } from '../core/load';
@@ -30,7 +31,7 @@ const QueueRow = ({ queue }: { queue: Schemas['Queue'] }) => (
     {states.map((state) => (
       <td key={state}>{queue[state] ? <a href={queuePath(queue.name, state)}>{number(queue[state])}</a> : number(0)}</td>
     ))}
-    <td>{queue.oldest_seconds ? <Ago at={new Date(Date.now() - queue.oldest_seconds * 1000).toISOString()} /> : '–'}</td>
+    <td>{queue.oldest_seconds ? <Ago at={new Date(serverNow() - queue.oldest_seconds * 1000).toISOString()} /> : '–'}</td>
   </tr>
 );
 

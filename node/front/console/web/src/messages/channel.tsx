@@ -4,10 +4,12 @@ import { api } from '../core/api';
 import { t, tc } from '../core/i18n';
 import { useChannel, useEvent } from '../core/live';
 import { useLoad } from '../core/load';
+import { useSendOnce } from '../core/once';
 import { isTouch } from '../core/preferences';
 import type { Schemas } from '../core/types';
 import { loadUsers } from '../store/users';
 import { IconButton } from '../ui/button';
+import { isComposing } from '../ui/composing';
 import { Form, Submit, type Values } from '../ui/form';
 import { Icon } from '../ui/icon';
 import { Loading, Page, Pending, Tabs } from '../ui/page';
@@ -19,18 +21,19 @@ type ChannelMessage = Schemas['ChannelMessage'];
 
 /** A phone's keyboard has no other way to start a new line. */
 function sendOnEnter(event: KeyboardEvent & { currentTarget: HTMLTextAreaElement }) {
-  if (event.key !== 'Enter' || event.shiftKey || event.isComposing || (isTouch() && !event.ctrlKey && !event.metaKey)) return;
+  if (event.key !== 'Enter' || event.shiftKey || isComposing(event) || (isTouch() && !event.ctrlKey && !event.metaKey)) return;
   event.preventDefault();
   if (event.currentTarget.value.trim()) event.currentTarget.form?.requestSubmit();
 }
 
 function Composer({ channel, onSent }: { channel: string; onSent: (message: ChannelMessage) => unknown }) {
+  const sendOnce = useSendOnce();
   async function send(_: Values, form: HTMLFormElement) {
     const field = form.querySelector('textarea');
     if (!field) return;
     const message = field.value;
     field.focus(); // which keeps a phone's keyboard open
-    onSent(await api.post('/v1/notifications', { body: { channel, message } }));
+    onSent(await sendOnce(message, (key) => api.post('/v1/notifications', { body: { channel, message } }, { key })));
     if (field.value.startsWith(message)) field.value = field.value.slice(message.length); // what was typed meanwhile stays
     field.dispatchEvent(new Event('input', { bubbles: true }));
   }

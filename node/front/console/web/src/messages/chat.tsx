@@ -2,6 +2,7 @@
 
 import { type ComponentChildren, Fragment } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { serverNow } from '../core/clock';
 import { date, dateTime, t } from '../core/i18n';
 import { profilePath } from '../core/links';
 import { type Page, usePages } from '../core/load';
@@ -39,7 +40,7 @@ export function useMessages<T extends { id: string }>(key: string, read: (cursor
 
 const dayOf = (at: string | number) => new Date(at).toDateString();
 
-const dayName = (at: string) => (dayOf(at) === dayOf(Date.now()) ? t('Today') : date(at, { dateStyle: 'full' }));
+const dayName = (at: string) => (dayOf(at) === dayOf(serverNow()) ? t('Today') : date(at, { dateStyle: 'full' }));
 
 export const Clock = ({ at }: { at: string }) => (
   <time dateTime={at} title={dateTime(at)}>

@@ -1,6 +1,7 @@
 // Writing announcements.
 
 import { api } from '../core/api';
+import { serverNow } from '../core/clock';
 import { date, dateTime, number, t } from '../core/i18n';
 import type { Schemas } from '../core/types';
 import { Button } from '../ui/button';
@@ -14,7 +15,7 @@ import { AddForm, Pill, Section } from './parts';
 
 type Announcement = Schemas['Announcement'];
 
-const isFuture = (at: string | undefined) => at !== undefined && Date.parse(at) > Date.now();
+const isFuture = (at: string | undefined) => at !== undefined && Date.parse(at) > serverNow();
 
 /** Returns a time as the value of a datetime-local input. */
 const local = (at: string) => new Date(Date.parse(at) - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);

@@ -2,6 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { api } from '../core/api';
+import { serverNow } from '../core/clock';
 import { date, plural, t } from '../core/i18n';
 import { isAdmin } from '../core/session';
 import type { Schemas } from '../core/types';
@@ -95,7 +96,7 @@ function Invite({ invite: { code, url, uses, max_uses: most, expires_at: expiry 
 
 const invite = ({ uses, days }: Values) =>
   api.post('/v1/moderation/invites', {
-    body: { max_uses: Number(uses), expires_at: new Date(Date.now() + Number(days) * day).toISOString() },
+    body: { max_uses: Number(uses), expires_at: new Date(serverNow() + Number(days) * day).toISOString() },
   });
 
 export function Joining() {

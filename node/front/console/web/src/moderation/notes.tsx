@@ -1,9 +1,8 @@
 // The moderators' notes on an account.
 
-import { useRef } from 'preact/hooks';
 import { api } from '../core/api';
-import { newKey } from '../core/http';
 import { t } from '../core/i18n';
+import { useSendOnce } from '../core/once';
 import { isAdmin, viewerID } from '../core/session';
 import type { Schemas } from '../core/types';
 import { IconButton } from '../ui/button';
@@ -37,10 +36,9 @@ function Note({ user, note }: { user: string; note: Schemas['ModerationNote'] })
 
 export function Notes({ user }: { user: string }) {
   const notes = useList(`notes ${user}`, () => api.get('/v1/moderation/users/{user}/notes', { user }), { isLive: true });
-  const key = useRef(newKey());
+  const sendOnce = useSendOnce();
   async function add({ text = '' }: Values) {
-    await api.post('/v1/moderation/users/{user}/notes', { user, body: { text } }, { key: key.current });
-    key.current = newKey();
+    await sendOnce(text, (key) => api.post('/v1/moderation/users/{user}/notes', { user, body: { text } }, { key }));
   }
   return (
     <section class="card" id="notes">

@@ -73,12 +73,12 @@ export function ReviewedPost({ id }: { id: string }) {
                   <Byline user={author} /> <StatePills user={author} />
                   <Facts>
                     <Ago at={post.created_at} />
-                    {!author.standing && <a href={postPath(author, id)}>{t('View thread')}</a>}
+                    {!author.standing && <a href={postPath(author, post.id)}>{t('View thread')}</a>}
                   </Facts>
                 </div>
               </div>
               <Content post={post} />
-              <div class="row answers">{canActOn(author) && <ActButtons acts={acts} target={{ user: author, post: id }} />}</div>
+              <div class="row answers">{canActOn(author) && <ActButtons acts={acts} target={{ user: author, post: post.id }} />}</div>
             </section>
           );
         }}

@@ -59,4 +59,6 @@ export async function settleMember() {
   last = id;
   if (before && before !== id) await forgetRead(before);
   if (id) await Promise.all([set('member', describe(id), memberStore), forgetOthers(id)]);
+  // Mastodon's web app may have subscribed before a takeover, even for another account.
+  if (id && !before && !pushWish.peek()) await endNotifications();
 }

@@ -1,5 +1,6 @@
 // Publishing. A post is stored before it is sent, so that neither a reload nor a lost connection loses or repeats it.
 
+import { serverNow } from '../core/clock';
 import { Problem } from '../core/http';
 import { t } from '../core/i18n';
 import { emit } from '../core/live';
@@ -40,7 +41,7 @@ export async function publish(posts: Outgoing[], onSent?: (accepted: Accepted) =
   if (!id) return 'sent';
   if (!user) throw loggedOut();
   if (waiting.peek().length >= maxThreads) throw new Error(t('Too many posts are waiting to be sent. Discard some of them first.'));
-  const thread: Waiting = { id, user, posts, writtenAt: Date.now(), uploaded: [], failures: 0, retryAt: 0, notBefore: 0 };
+  const thread: Waiting = { id, user, posts, writtenAt: serverNow(), uploaded: [], failures: 0, retryAt: 0, notBefore: 0 };
 
   watchers.set(id, (accepted) => onSent?.(accepted));
   try {

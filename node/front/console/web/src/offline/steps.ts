@@ -1,6 +1,7 @@
 // The requests that publish a thread, one at a time.
 
 import { api } from '../core/api';
+import { checkMediaSize } from '../core/file-size';
 import { Problem, send } from '../core/http';
 import { t } from '../core/i18n';
 import type { Media, Post, Schemas } from '../core/types';
@@ -26,6 +27,7 @@ async function upload({ blob, description, focus }: NonNullable<Outgoing['files'
   if (description) body.append('description', description);
   body.append('file', blob);
   const signal = AbortSignal.timeout(Math.ceil(2 * requestLimit + (blob.size / slowUpload) * Math.min(1 + failures, maxUploadFactor)));
+  await checkMediaSize(blob, signal);
   const { id }: Media = await (await send('POST', '/v1/media', { body, signal })).json();
   if (focus) await api.patch('/v1/media/{id}', { id, body: { focus } }, { signal });
   return id;

@@ -3,6 +3,7 @@
 import { api } from '../core/api';
 import { plural, t } from '../core/i18n';
 import { useLoad } from '../core/load';
+import { messageKey } from '../core/message-key';
 import { navigate } from '../core/router';
 import { holdUsers } from '../store/users';
 import type { Query } from '../timelines/feed';
@@ -64,7 +65,8 @@ export function List({ id }: { id: string }) {
   const [list, members] = loaded.data;
   const showMembers = () => editMembers(list, members, loaded.reload);
   const source = {
-    key: `list ${id} ${list.replies_policy} ${members}`, // other members make another timeline, down to its oldest post
+    // Other members make another timeline, down to its oldest post. They are hashed, because the key is stored.
+    key: `list ${id} ${list.replies_policy} ${messageKey(members.join())}`,
     isTimeline: true,
     read: (query: Query) => api.get('/v1/timelines/lists/{id}', { ...query, id, concise: true }),
   };

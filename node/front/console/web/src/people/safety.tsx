@@ -2,6 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { api } from '../core/api';
+import { serverNow } from '../core/clock';
 import { duration, number, t } from '../core/i18n';
 import { refresh } from '../core/live';
 import type { Post, User } from '../core/types';
@@ -43,7 +44,7 @@ const muteLengths = () => ({
 export function askToMute(user: User) {
   const name = atName(user.username);
   async function mute({ seconds, keep }: Values) {
-    const end = Number(seconds) ? new Date(Date.now() + Number(seconds) * 1000) : undefined;
+    const end = Number(seconds) ? new Date(serverNow() + Number(seconds) * 1000) : undefined;
     await setMuting(user.id, true, { keep_notifications: Boolean(keep), expires_at: end?.toISOString() });
     say(t('Muted {name}', { name }));
   }

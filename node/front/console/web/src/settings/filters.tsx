@@ -1,6 +1,7 @@
 // Filters, which hide posts or put them behind a warning, and muted words.
 
 import { api } from '../core/api';
+import { serverNow } from '../core/clock';
 import { dateTime, fill, list, t } from '../core/i18n';
 import { useLoad } from '../core/load';
 import { Button } from '../ui/button';
@@ -11,7 +12,7 @@ import { actionNames, contextNames, editFilter, type Filter, linesOf } from './f
 import { Group, LinkRow } from './parts';
 
 const expiry = (at: string) =>
-  Date.parse(at) < Date.now() ? t('Expired {date}', { date: dateTime(at) }) : t('Expires {date}', { date: dateTime(at) });
+  Date.parse(at) < serverNow() ? t('Expired {date}', { date: dateTime(at) }) : t('Expires {date}', { date: dateTime(at) });
 
 function FilterItem({ filter, reload }: { filter: Filter; reload: () => Promise<void> }) {
   async function remove() {

@@ -2,6 +2,7 @@
 
 import { type Signal, signal } from '@preact/signals';
 import { api, urlOf } from '../core/api';
+import { checkSize } from '../core/file-size';
 import { messageOf, Problem, upload } from '../core/http';
 import { t } from '../core/i18n';
 import { onViewerChange } from '../core/session';
@@ -28,6 +29,8 @@ const typesByName = new Map([
 
 /** Browsers number repeated downloads, as in "lists (2).csv". */
 const typeOf = (file: File) => typesByName.get(/^(\D+?)[ ()\d-]*\.csv$/.exec(file.name.toLowerCase())?.[1] ?? '');
+
+const maxListBytes = 4 << 20;
 
 export type Step =
   | { is: 'uploading'; share: number }
@@ -73,6 +76,7 @@ async function watch(one: Import, started: Schemas['Job']) {
 }
 
 async function send(one: Import, type = typeOf(one.file)) {
+  if (/\.(csv|txt)$/i.test(one.file.name)) checkSize(one.file, maxListBytes);
   const job = await upload<Schemas['Job']>('POST', urlOf('/v1/users/{user}/imports', { user: 'me', type }), one.file, (share) => {
     one.step.value = { is: 'uploading', share };
   });

@@ -21,7 +21,7 @@ function changesOf(user: User, values: Values): Schemas['UserPatch'] {
   const changed = <T,>(now: T, before: T) => (JSON.stringify(now) === JSON.stringify(before) ? undefined : now);
   const fields = fieldIndexes.map((i) => ({ name: value(`fields[${i}].name`), value: value(`fields[${i}].value`) }));
   return {
-    username: changed(value('username').toLowerCase(), user.username),
+    username: changed(value('username').toLowerCase(), user.username.toLowerCase()),
     display_name: changed(value('display_name'), user.display_name),
     bio: changed(value('bio'), user.bio),
     avatar: changed(value('avatar'), external(user.avatar)),

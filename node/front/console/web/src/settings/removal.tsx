@@ -8,7 +8,7 @@ import { Group, LinkRow } from './parts';
 
 async function deleteAccount({ confirm }: Values) {
   const username = viewer.peek()?.username ?? '';
-  if (confirm !== username) throw new Error(t('Type {username} to confirm.', { username }));
+  if (confirm?.toLowerCase() !== username.toLowerCase()) throw new Error(t('Type {username} to confirm.', { username }));
   await api.delete('/v1/users/{user}', { user: 'me' });
   await forgetAccount();
   navigate('/', { replace: true });

@@ -1,4 +1,8 @@
+import { Signal } from '@preact/signals';
 import { Recent } from '../core/recent';
+
+/** A view may refer only to a signal that it has read. This keeps the signal's object for as long. */
+const holders = new WeakMap<Signal, object>();
 
 /**
  * Holds one object for each ID, for as long as a view refers to it or it is among the latest. So what
@@ -22,6 +26,7 @@ export class Registry<T extends object> {
     let value = this.get(id);
     if (!value) {
       value = create();
+      for (const member of Object.values(value)) if (member instanceof Signal) holders.set(member, value);
       this.all.set(id, new WeakRef(value));
       this.collected.register(value, id);
     }

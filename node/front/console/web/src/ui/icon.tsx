@@ -58,7 +58,6 @@ const drawings = {
   send: 'M4 4.5l17 7.5-17 7.5 2.5-7.5zM6.5 12H13',
   trend: 'M3.5 17l5.5-6 4 4 7.5-8M15.5 7h5v5',
   phone: 'M7 3h10v18H7zM11 18h2',
-  keyboard: 'M3 6.5h18v11H3zM7 10.5h.01M11 10.5h.01M15 10.5h.01M8 14h8',
 };
 
 export type IconName = keyof typeof drawings;

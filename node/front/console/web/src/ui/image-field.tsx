@@ -1,4 +1,5 @@
 import { useId } from 'preact/hooks';
+import { checkMediaSize } from '../core/file-size';
 import { call, upload } from '../core/http';
 import { t } from '../core/i18n';
 import { attempt, Button } from './button';
@@ -30,7 +31,7 @@ export function ImageField({ label, name, url, current, onChange }: Props) {
   }
   async function take(input: HTMLInputElement) {
     const [file] = input.files ?? [];
-    if (file) await attempt(() => change(upload('PUT', url, file), t('Image updated')));
+    if (file) await attempt(() => checkMediaSize(file).then(() => change(upload('PUT', url, file), t('Image updated'))));
     input.value = '';
   }
   return (

@@ -1,15 +1,20 @@
 import { signal } from '@preact/signals';
+import { serverNow } from '../core/clock';
 import { age, dateTime } from '../core/i18n';
 
-const now = signal(Date.now());
-setInterval(() => {
-  now.value = Date.now();
-}, 20_000);
+const ticks = signal(0);
+setInterval(() => ticks.value++, 20_000);
+
+/** A component that calls it is drawn again at each tick. */
+function now() {
+  void ticks.value;
+  return serverNow();
+}
 
 /** How long ago something was. It stays current. */
 export const Ago = ({ at }: { at: string }) => (
   <time dateTime={at} title={dateTime(at)} dir="auto">
-    {age(at, Math.max(now.value, Date.now()))}
+    {age(at, now())}
   </time>
 );
 

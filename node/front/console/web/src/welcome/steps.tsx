@@ -8,6 +8,7 @@ import { navigate, place } from '../core/router';
 import { viewer, viewerID } from '../core/session';
 import { Suggestions } from '../people/suggestions';
 import { ImportForm } from '../settings/import';
+import { remember } from '../settings/own';
 import { community } from '../store/community';
 import { classes } from '../ui/classes';
 import { Form, Input, Submit, TextArea, type Values } from '../ui/form';
@@ -45,7 +46,7 @@ function ProfileStep() {
   const me = viewer.value;
   if (!me) return null;
   async function save({ display_name = '', bio = '' }: Values) {
-    viewer.value = await api.patch('/v1/users/{user}', { user: 'me', body: { display_name, bio } });
+    remember(await api.patch('/v1/users/{user}', { user: 'me', body: { display_name, bio } }));
     navigate(pathOf('people'));
   }
   return (

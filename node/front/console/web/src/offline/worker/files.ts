@@ -74,6 +74,11 @@ export async function prune() {
   }
 }
 
+/** Deletes what Mastodon's worker has left from before a takeover. Its copy of the page has the member's token. */
+export async function dropMastodonCaches() {
+  for (const name of await caches.keys()) if (/^(m?mastodon|workbox)-/.test(name)) await caches.delete(name);
+}
+
 async function storedOrFetched(event: FetchEvent, url: string) {
   const found = await stored(url);
   if (found) return found;

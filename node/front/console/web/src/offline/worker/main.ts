@@ -1,7 +1,7 @@
 // The service worker. It answers only for the app's page, its files and pictures; all other requests pass it by.
 
 import { isPicturePath, picturesCache, type Started } from '../shared';
-import { answerFile, install, keepLoaded, prune, retireOthers } from './files';
+import { answerFile, dropMastodonCaches, install, keepLoaded, prune, retireOthers } from './files';
 import { showMessage, showView } from './notifications';
 import { answerPage, isView } from './pages';
 import { networkOr, worker } from './scope';
@@ -19,7 +19,9 @@ function answer(event: FetchEvent) {
 
 worker.addEventListener('install', (event) => event.waitUntil(install().then(() => worker.skipWaiting())));
 
-worker.addEventListener('activate', (event) => event.waitUntil(Promise.all([retireOthers().then(prune), worker.clients.claim()])));
+worker.addEventListener('activate', (event) =>
+  event.waitUntil(Promise.all([retireOthers().then(prune), dropMastodonCaches(), worker.clients.claim()])),
+);
 
 worker.addEventListener('fetch', (event) => {
   const response = answer(event);

@@ -31,9 +31,13 @@ async function read<T>(path: string, token: string): Promise<T | undefined> {
 }
 
 /** Tells apart what the Mastodon API calls a mention. */
-function kindOf({ type, status }: Details, member: string) {
+async function kindOf({ type, status }: Details, member: string, token: string) {
   if (type !== 'mention') return type;
-  return status?.visibility === 'direct' ? 'direct' : status?.in_reply_to_account_id === member ? 'reply' : type;
+  if (status?.visibility === 'direct') return 'direct';
+  const id = status?.in_reply_to_account_id ?? '';
+  // After a takeover, that API shows Mastodon's numbers.
+  const answered = /^\d+$/.test(id) ? await read<{ id: string }>(`/v1/users/${id}`, token) : { id };
+  return answered?.id === member ? 'reply' : type;
 }
 
 function pathOf({ type, account, status }: Details) {
@@ -55,7 +59,7 @@ export async function showMessage(message: Message) {
   ]);
   // The isolates keep a name in its own direction.
   const name = () => `\u2068${details?.account.display_name || details?.account.acct}\u2069`;
-  const title = details && member.titles[kindOf(details, member.id)]?.replace('{name}', name);
+  const title = details && member.titles[await kindOf(details, member.id, message.access_token)]?.replace('{name}', name);
   await worker.registration.showNotification(title ?? member.otherTitle, {
     body: message.body,
     icon: message.icon.startsWith(`${location.origin}/`) ? message.icon : appIcon, // another site would learn the member's IP address

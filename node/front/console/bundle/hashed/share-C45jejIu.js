@@ -1,3 +1,0 @@
-import{Er as e,On as t,Rn as n,q as r,z as i,zn as a}from"./index-CANPDqsz.js";function o(){let{query:o}=a.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return t(i,{title:e(`Share`),back:`/home`,children:t(`div`,{class:`inline-composer`,children:t(r,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>n(`/home`,{replace:!0})},s)})})}export{o as Share};
