@@ -23,7 +23,7 @@ func Imported(u social.User, now time.Time) (ms []store.Mutation, username strin
 	patch := social.UserPatch{
 		Username: &u.Username, DisplayName: &u.DisplayName, Bio: &u.Bio, Avatar: &u.Avatar, Header: &u.Header, Fields: u.Fields,
 	}
-	if err := validatePatch(patch); err != nil {
+	if err := cmp.Or(validateName(u.Username), validatePatch(patch)); err != nil {
 		return nil, "", err
 	}
 	if _, err := pictureRemovals(social.User{}, patch); err != nil {

@@ -38,7 +38,12 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 		return social.User{}, err
 	}
 	if patch.Username != nil && *patch.Username == u.Name() {
-		patch.Username = nil
+		patch.Username = nil // it may be an imported one that nobody could choose
+	}
+	if patch.Username != nil {
+		if err := validateName(*patch.Username); err != nil {
+			return social.User{}, err
+		}
 	}
 	if who.App != "" && patch.Username != nil {
 		return social.User{}, &social.Error{Kind: social.Forbidden, Field: "username", Detail: "cannot be changed by an app; log in with the password"}

@@ -118,11 +118,6 @@ func isIDRune(r rune) bool {
 }
 
 func validatePatch(p social.UserPatch) error {
-	if p.Username != nil {
-		if err := validateName(*p.Username); err != nil {
-			return err
-		}
-	}
 	if p.Avatar != nil {
 		if err := validatePicture("avatar", *p.Avatar); err != nil {
 			return err
