@@ -16,6 +16,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/services/federation"
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/foreign"
 	"grapevine/services/social"
 )
 
@@ -68,7 +69,7 @@ func (s *selfCheck) send(method, url string, header map[string]string, body []by
 // visit fetches WebFinger and the instance actor, and posts to the inbox. It stops at the first problem.
 func (s *selfCheck) visit() []client.Finding {
 	base := "https://" + s.domain
-	const passOn = "have the proxy or CDN in front of the nodes pass /.well-known/ and /ap/ on, without a log-in, a challenge or a redirect"
+	passOn := "have the proxy or CDN in front of the nodes pass /.well-known/ and /ap/ on, without a log-in, a challenge or a redirect"
 	fingerURL, actorURL := base+"/.well-known/webfinger?resource=acct:"+federation.InstanceName+"@"+s.domain, base+federation.InstancePath
 	status, body, err := s.send(http.MethodGet, fingerURL, nil, nil)
 	if err != nil {
@@ -77,14 +78,17 @@ func (s *selfCheck) visit() []client.Finding {
 			Do:   "check its DNS record, the firewall and the certificate; for a private authority, add --ca FILE",
 		}}
 	}
-	if f, _ := activitypub.ParseFinger(body); f.Actor != actorURL {
+	inboxURL := base + federation.InboxPath
+	if f, _ := activitypub.ParseFinger(body); f.Actor == base+foreign.InstancePath { // the community has taken over Mastodon
+		actorURL, inboxURL, passOn = f.Actor, base+foreign.InboxPath, strings.Replace(passOn, "/.well-known/ and /ap/", "all paths", 1)
+	} else if f.Actor != actorURL {
 		return []client.Finding{{What: fmt.Sprintf("other servers cannot find members: %s answers with status %d, and not with the community's WebFinger", fingerURL, status), Do: passOn}}
 	}
 	status, body, _ = s.send(http.MethodGet, actorURL, nil, nil)
 	if actor, _ := activitypub.Parse(body); actor.Ref() != actorURL || len(actor.Keys) == 0 {
 		return []client.Finding{{What: fmt.Sprintf("other servers cannot check signatures: %s answers with status %d, and not with the actor and its key", actorURL, status), Do: passOn}}
 	}
-	return s.post(base+federation.InboxPath, actorURL, passOn)
+	return s.post(inboxURL, actorURL, passOn)
 }
 
 // post sends a signed request without an activity. The inbox checks all of a signature but its key before it
