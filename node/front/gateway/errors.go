@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -116,6 +117,10 @@ func (x *Exchange) Fail(err error) {
 	x.front.WriteError(x, e)
 }
 
+// foreignID matches an id for which a client may have sent a number of a server that was taken over. Errors leave it
+// out, because it tells when a hidden post was written, and the slot of its author.
+var foreignID = regexp.MustCompile(`"?\b\w{14}` + social.ForeignMark + `\w{7}\b"?`)
+
 // Classify converts any error to the Error that the client gets. An unknown error is a bug in
 // Grapevine: it is logged under the request's id, and its text is not sent.
 func (x *Exchange) Classify(err error) *Error {
@@ -139,7 +144,7 @@ func (x *Exchange) Classify(err error) *Error {
 	case entry >= 0 && causes[entry].specific:
 		return NewError(causes[entry].class, "", x.fill(causes[entry].detail))
 	case errors.As(err, &serviceErr) && serviceErr.Kind != social.Internal:
-		return NewError(kinds[serviceErr.Kind], serviceErr.Field, serviceErr.Detail)
+		return NewError(kinds[serviceErr.Kind], serviceErr.Field, foreignID.ReplaceAllString(serviceErr.Detail, "with this ID"))
 	case entry >= 0:
 		return NewError(causes[entry].class, "", causes[entry].detail)
 	}
