@@ -113,7 +113,7 @@ func (a *api) listMemberRoutes(tags []string) {
 		register(a, account, huma.Operation{
 			OperationID: action.id, Method: action.method, Path: "/v1/lists/{id}/members/{user}", Tags: tags,
 			Summary: action.summary, DefaultStatus: http.StatusNoContent,
-			Description: "A list can have at most 200 members (409). The account is not notified.",
+			Description: "A list can have at most 1,000 members (409). The account is not notified.",
 		}, func(ctx context.Context, in *ListMemberInput) (*struct{}, error) {
 			return nil, action.do(ctx, viewer(ctx), in.ID, in.User)
 		})

@@ -126,7 +126,7 @@ func (a *api) followedTagRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "follow-tag", Method: http.MethodPut, Path: path + "/{tag}", Tags: tags, DefaultStatus: http.StatusNoContent,
-		Summary: "Follow a hashtag", Description: "Its public posts appear in your home timeline. You can follow up to 100 hashtags; nobody else sees which.",
+		Summary: "Follow a hashtag", Description: "Its public posts appear in your home timeline. You can follow up to 500 hashtags; nobody else sees which.",
 	}, func(ctx context.Context, in *TagInput) (*struct{}, error) {
 		return nil, a.Posts.FollowTag(ctx, viewer(ctx), in.Tag)
 	})

@@ -28,12 +28,15 @@ const keyColumn = `{{if has "keypairs.local_fragment"}} coalesce((select row_to_
 		where k.account_id = a.id and k.type = 0 and not k.revoked and coalesce(k.expires_at > {{now}}, true) order by k.id limit 1), row_to_json(row(a.private_key)))
 	{{else}} row(a.private_key) {{end}} as key`
 
+// memberKeys are the keys of a table with a record for each member.
+const memberKeys = `(select account_id as id from users) members`
+
 func accountTables() []table {
 	return []table{{
 		name: "instance actor", needs: "accounts", keys: `(select 1 as id) one`, hasSecrets: true, build: from((*Migration).instanceActor),
 		query: `select 1 as id, ` + keyColumn + ` from accounts a where a.id = -99 and {{chunk "1::bigint"}}`,
 	}, {
-		name: "members", needs: "users", keys: `(select account_id as id from users) members`, hasSecrets: true, build: from((*Migration).member),
+		name: "members", needs: "users", keys: memberKeys, hasSecrets: true, build: from((*Migration).member),
 		query: `select ` + profileColumns + `, ` + keyColumn + `, a.hide_collections, a.memorial, a.sensitized_at is not null as sensitized,
 				u.email, u.encrypted_password, u.confirmed_at is not null as confirmed, u.approved, u.disabled, u.otp_required_for_login, u.otp_backup_codes, u.consumed_timestep,
 				{{column "u" "users" "otp_secret" "null"}} as otp_secret, {{column "u" "users" "encrypted_otp_secret" "null"}} as encrypted_otp_secret,

@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -55,31 +56,44 @@ ACTIVE_RECORD_ENCRYPTION_KEY_DERIVATION_SALT="a salt"
 `
 )
 
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // many short-lived clusters
+	m.Run()
+}
+
 var oldKey = sync.OnceValue(func() *rsa.PrivateKey { return fediverse.NewKey("the key of the old server") })
 
 // fixture is a Mastodon's database and files, a sharded cluster for it, and another server. Requests go to node 0, which owns nothing.
 type fixture struct {
 	*simcluster.Cluster
-	database, env, media string
-	eve                  *fediverse.Account
-	network              fediverse.Network
+	site, database, env, media string
+	eve                        *fediverse.Account
+	network                    fediverse.Network
 
 	mu     sync.Mutex
 	pushed []delivery.Request
 }
 
+// simulate runs a test with Mastodon's tables, which are empty.
 func simulate(t *testing.T, test func(*fixture)) {
+	simulateAt(t, site, func(f *fixture) {
+		f.load("mastodon-4.1.sql")
+		test(f)
+	})
+}
+
+// simulateAt runs a test with a database that has no tables.
+func simulateAt(t *testing.T, site string, test func(*fixture)) {
 	t.Parallel()
-	f, now := &fixture{database: pgtest.URL(pgtest.Start(t), "postgres"), env: environment, media: t.TempDir()}, time.Now()
+	f, now := &fixture{site: site, database: pgtest.URL(pgtest.Start(t), "postgres"), env: environment, media: t.TempDir()}, time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(now)) // to the database's time
 		f.Cluster, f.eve = simcluster.New(t, simcluster.Sharded, simcluster.LAN), f.network.NewServer("far.example").NewAccount("eve")
 		f.Configure = func(cfg *config.Config, deps *node.Deps) {
 			cfg.PublicURL, deps.Servers, deps.Webhooks = site, &f.network, f
 		}
-		f.load("mastodon-4.1.sql")
 		f.Run(func() {
-			f.network.Serve("old.example", f.Nodes[0].Handler())
+			f.network.Serve(strings.TrimPrefix(site, "https://"), f.Nodes[0].Handler())
 			test(f)
 		})
 	})
@@ -195,7 +209,7 @@ func token(name string) string { return name + strings.Repeat("_", 43-len(name))
 func (f *fixture) ask(who, request string) *httptest.ResponseRecorder {
 	method, rest, _ := strings.Cut(request, " ")
 	path, body, _ := strings.Cut(rest, " ")
-	r, reply := httptest.NewRequest(method, site+path, strings.NewReader(body)), httptest.NewRecorder()
+	r, reply := httptest.NewRequest(method, f.site+path, strings.NewReader(body)), httptest.NewRecorder()
 	if r.Header.Set("Content-Type", "application/json"); who == server {
 		r.Header.Set("Accept", activitypub.MediaType)
 	} else if who != visitor {
@@ -227,6 +241,11 @@ func (f *fixture) values(who, request, paths string) string {
 	}
 	var doc any
 	f.Succeeds(json.Unmarshal(reply.Body.Bytes(), &doc))
+	return valuesOf(doc, paths)
+}
+
+// valuesOf returns the values at several paths.
+func valuesOf(doc any, paths string) string {
 	var all []string
 	for path := range strings.FieldsSeq(paths) {
 		all = append(all, valuesAt(doc, path)...)

@@ -64,14 +64,14 @@ func markTables() []table {
 }
 
 // addSaved adds a like or a bookmark. Its number is a bound of the member's list of them.
-func (r *record) addSaved(kind schema.ForeignKind, k store.Key, in mark) {
-	if r.put(k, nil, schema.Time(schema.FieldSince, in.Created.Time)); !in.Account.isRemote() {
+func (r *record) addSaved(kind schema.ForeignKind, k store.Key, in mark, fields ...store.FieldValue) {
+	if r.put(k, nil, append(fields, schema.Time(schema.FieldSince, in.Created.Time))...); !in.Account.isRemote() {
 		r.numbers(kind, schema.SavedPosition(k, in.Created.Time))
 	}
 }
 
 func (m *Migration) like(in mark, user, post string, r *record) error {
-	r.addSaved(schema.ForeignLike, schema.Liked(user, post), in)
+	r.addSaved(schema.ForeignLike, schema.Liked(user, post), in, r.position())
 	r.addReader(in.Post, in.Account)
 	if author := in.Post.Author; author.isRemote() && !in.Account.isRemote() {
 		sent := m.translator.Sent("Like", user, "#likes/"+r.name(), in.Post.URI, author.URI)
@@ -90,14 +90,15 @@ func (m *Migration) repost(in mark, user, original string, r *record) error {
 	if err := usable(p.ID); err != nil {
 		return err
 	}
-	ms, key := posts.Whole(posts.RemotePost{Post: p}, nil, m.began), schema.Reposted(user, original)
+	ms := posts.Whole(posts.RemotePost{Post: p}, nil, m.began)
 	ms[1].Fields = append(ms[1].Fields, schema.Flag(schema.FieldIsRepost, true))
 	r.undoWith(schema.PostRemoval(user, p.ID)...)
 	if r.addPostRows(p, ms); p.Visibility == social.Followers {
-		key = schema.PrivatelyReposted(user, original)
+		r.put(schema.PrivatelyReposted(user, original), []byte(p.ID))
 		r.flag(user, schema.FieldRepostsPrivately)
+	} else {
+		r.put(schema.Reposted(user, original), []byte(p.ID), r.position())
 	}
-	r.put(key, []byte(p.ID))
 	r.add(schema.PutForeign(schema.ForeignPost, r.name(), self.entry()))
 	r.addReader(in.Post, in.Account)
 	switch object, author := m.translator.PostURI(original), in.Post.Author; {

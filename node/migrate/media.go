@@ -117,7 +117,8 @@ func (r *record) addUpload(owner, usedBy string, a attachment) social.Media {
 func (r *record) addMedia(p *posts.RemotePost, in post) {
 	for i, f := range p.Files {
 		a := in.Media[slices.IndexFunc(in.Media, func(a attachment) bool { return a.RemoteURL == f.RemoteURL })]
-		p.Files[i] = withID(f, idWith(p.Author, a.Number, a.Created))
+		p.Files[i] = f.In(p.Author, p.ID) // with any other id, the post's next update would replace it
+		r.add(schema.PutForeign(schema.ForeignNumber, p.Files[i].ID, schema.ForeignEntry{Number: a.Number}))
 		p.Files[i].Silent = a.Kind == typeGIF
 		if p.Media = append(p.Media, p.Files[i].Media); a.Name != "" { // apps know the URLs of Mastodon's copy
 			original, preview := a.paths()

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"grapevine/services/federation/activitypub"
+	"grapevine/services/foreign"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -38,12 +39,19 @@ func (*Migration) domainRule(in domainRule, r *record) error {
 		return leftOut("that are no domains")
 	}
 	action := pick(in.Severity, social.DomainLimit, social.DomainSuspend, social.DomainNone, social.DomainAllow)
-	r.put(schema.DomainRule(domain), schema.Document(social.DomainRule{
+	rule := social.DomainRule{
 		Domain: domain, Allowed: action == social.DomainAllow, CreatedAt: in.Created.Time,
 		NewDomainRule: social.NewDomainRule{
 			Action: action, RejectMedia: in.RejectMedia, RejectReports: in.RejectReports, Comment: in.PrivateComment, PublicComment: in.PublicComment, Obfuscate: in.Obfuscate,
 		},
-	}))
+	}
+	id, kind := schema.DomainRuleID(rule), schema.ForeignDomainBlock
+	if rule.Allowed {
+		kind = schema.ForeignDomainAllow
+	}
+	r.put(schema.DomainRule(domain), schema.Document(rule))
+	r.add(foreign.PutShown(social.Operators, id, r.number))
+	r.numbers(kind, id)
 	return nil
 }
 

@@ -16,13 +16,24 @@ import (
 	"grapevine/store"
 )
 
+// reportedColumn has the likes and reposts that another server has reported for its post s, and how many of each are members'.
+const reportedColumn = `{{if has "status_stats.untrusted_favourites_count"}} (select json_build_object(
+		'likes', json_build_object('reported', untrusted_favourites_count,
+			'members', (select count(*) from favourites join users using (account_id) where status_id = s.id)),
+		'reposts', json_build_object('reported', untrusted_reblogs_count,
+			'members', (select count(*) from statuses where reblog_of_id = s.id and local and visibility < 2 and deleted_at is null)))
+	from status_stats where status_id = s.id and a.domain is not null and (untrusted_favourites_count > 0 or untrusted_reblogs_count > 0)) {{else}} null {{end}} as reported`
+
 var postQuery = `select s.id, {{post "s" "a"}} as post, s.text, s.spoiler_text as warning, s.sensitive, a.sensitized_at is not null as marked, s.visibility, s.language,
-		s.url, s.edited_at as edited, s.reply, {{column "s" "statuses" "local_only" "null"}} as local_only, {{column "s" "statuses" "quote_approval_policy" "null"}} as quote_policy,
-		s.ordered_media_attachment_ids as media_order, media.all as media, mentions.all as mentions, edits.all as edits, pin.at as pinned,
+		s.url, s.edited_at as edited, s.reply and s.in_reply_to_account_id is distinct from a.id as answers_other,
+		{{column "s" "statuses" "local_only" "null"}} as local_only, {{column "s" "statuses" "quote_approval_policy" "null"}} as quote_policy,
+		s.ordered_media_attachment_ids as media_order, media.all as media, mentions.all as mentions, edits.all as edits, pin.at as pinned, hashtags.all as hashtags,
 		case when p.id is not null then {{post "p" "pa"}} end as parent,
 		{{if has "quotes"}} case when qs.id is not null then row(q.id, q.approval_uri, {{post "qs" "qa"}}) end {{else}} null {{end}} as quote,
 		case when poll.id is not null then row(poll.id, poll.options, poll.multiple, poll.hide_totals, poll.expires_at,
-			case when a.domain is not null then poll.cached_tallies end, case when a.domain is not null then poll.voters_count end) end as poll,
+			case when a.domain is not null then poll.cached_tallies end, case when a.domain is not null then poll.voters_count end,
+			case when a.domain is not null then (select json_agg(row(account_id, choice) order by id) from poll_votes where poll_id = poll.id) end) end as poll,
+		` + reportedColumn + `,
 		` + emojiIn(`s.text || ' ' || s.spoiler_text`) + `
 	from statuses s join accounts a on a.id = s.account_id left join polls poll on poll.id = s.poll_id
 		left join statuses p on p.id = s.in_reply_to_id and p.deleted_at is null and p.reblog_of_id is null left join accounts pa on pa.id = p.account_id
@@ -32,6 +43,8 @@ var postQuery = `select s.id, {{post "s" "a"}} as post, s.text, s.spoiler_text a
 			where {{chunk "status_id"}} group by 1) mentions on mentions.status_id = s.id
 		left join (select status_id, json_agg(row(created_at, text, spoiler_text, sensitive, ordered_media_attachment_ids, poll_options) order by id) as all from status_edits
 			where {{chunk "status_id"}} group by 1) edits on edits.status_id = s.id
+		left join (select status_id, json_agg(coalesce(nullif(t.display_name, ''), t.name) order by t.id) as all from statuses_tags join tags t on t.id = tag_id
+			where {{chunk "status_id"}} group by 1) hashtags on hashtags.status_id = s.id and a.domain is not null
 		{{if has "quotes"}} left join quotes q on q.status_id = s.id and q.state = 1
 			left join statuses qs on qs.id = q.quoted_status_id and qs.deleted_at is null left join accounts qa on qa.id = qs.account_id {{end}}
 	where s.deleted_at is null and s.reblog_of_id is null and {{chunk "s.id"}}`
@@ -88,19 +101,22 @@ type version struct {
 }
 
 type post struct {
-	Post, Parent             postRef
-	Text, Warning            string
-	Sensitive, Marked, Reply bool
-	Visibility               int
-	Language, URL            string
-	Edited, Pinned           stamp
-	LocalOnly                bool    `json:"local_only"` // in some forks
-	QuotePolicy              *int    `json:"quote_policy"`
-	MediaOrder               []int64 `json:"media_order"`
-	Media                    []attachment
-	Edits                    []version // all versions, if there are several
-	Emoji                    remoteEmoji
-	Mentions                 []struct {
+	Post, Parent      postRef
+	Text, Warning     string
+	Sensitive, Marked bool
+	AnswersOther      bool     `json:"answers_other"`
+	Hashtags          []string // that a remote post declares
+	Visibility        int
+	Language, URL     string
+	Edited, Pinned    stamp
+	LocalOnly         bool    `json:"local_only"` // in some forks
+	QuotePolicy       *int    `json:"quote_policy"`
+	MediaOrder        []int64 `json:"media_order"`
+	Media             []attachment
+	Edits             []version // all versions, if there are several
+	Emoji             remoteEmoji
+	Reported          schema.PostTotals
+	Mentions          []struct {
 		Account accountRef `json:"f1"`
 		URL     string     `json:"f2"`
 		Silent  bool       `json:"f3"`
@@ -118,7 +134,27 @@ type post struct {
 		Expires    stamp    `json:"f5"`
 		Votes      []int    `json:"f6"`
 		Voters     int      `json:"f7"`
+		// Ballots are members' votes in a remote poll.
+		Ballots []struct {
+			Voter  int64 `json:"f1"`
+			Choice int   `json:"f2"`
+		} `json:"f8"`
 	}
+}
+
+// totals returns what the server of a remote post has reported, so that members' later actions are added to it.
+func (in post) totals(p social.Post) schema.PostTotals {
+	t := in.Reported
+	if p.Origin != nil && p.Poll != nil {
+		voters := map[int64]bool{}
+		for _, b := range in.Poll.Ballots {
+			if voters[b.Voter] = true; b.Choice >= 0 && b.Choice < social.MaxOptions {
+				t.Poll.Votes[b.Choice]++
+			}
+		}
+		t.Poll.IsKnown, t.Poll.Voters = true, schema.Total{Reported: p.Poll.Voters, Members: len(voters)}
+	}
+	return t
 }
 
 func (in post) isLinked() bool { return in.Parent.Number != 0 || in.Quote.Post.Number != 0 }
@@ -156,7 +192,7 @@ func (m *Migration) post(in post, r *record) (listed store.Mutation, _ error) {
 	p.ID, p.Author, p.Visibility, p.LocalOnly = id, author.id(), visibilityOf(in.Visibility), in.LocalOnly
 	p.CreatedAt, p.EditedAt = cmp.Or(in.Post.Created.Time, social.TimeOf(id)), in.Edited.orNil()
 	p.ReplyTo, p.Quote, p.QuoteApproval = in.Parent.id(), in.Quote.Post.id(), in.Quote.Approval
-	if p.MissingParent = in.Reply && p.ReplyTo == "" && author.isRemote(); p.ReplyTo != "" {
+	if p.MissingParent = in.AnswersOther && p.ReplyTo == ""; p.ReplyTo != "" {
 		p.ReplyToAuthor = in.Parent.Author.id()
 	}
 	if p.Language, _ = social.ParseLanguage(in.Language); in.QuotePolicy != nil || !author.isRemote() {
@@ -177,6 +213,9 @@ func (m *Migration) post(in post, r *record) (listed store.Mutation, _ error) {
 	ms = slices.Delete(ms, 1, 2)
 	if in.Marked && len(p.Media) > 0 {
 		ms[0].Fields = append(ms[0].Fields, schema.Flag(schema.FieldMarked, true))
+	}
+	if totals := in.totals(*p); totals != (schema.PostTotals{}) {
+		ms[0].Fields = append(ms[0].Fields, schema.TotalsField(totals))
 	}
 	if !in.Pinned.IsZero() {
 		ms[0].Fields = append(ms[0].Fields, schema.Flag(schema.FieldPinned, true))
@@ -258,6 +297,9 @@ func (m *Migration) remoteVersion(in post, v version) posts.RemotePost {
 	o := &activitypub.Object{
 		ID: in.Post.URI, Type: "Note", Author: in.Post.Author.URI, URL: https(in.URL), Content: v.Text, Summary: v.Warning, Sensitive: v.Sensitive, Tags: in.Emoji.tags(),
 	}
+	for _, name := range in.Hashtags {
+		o.Tags = append(o.Tags, activitypub.Tag{Type: "Hashtag", Name: name})
+	}
 	if in.Quote.Post.id() != "" {
 		o.Quote.Of = in.Quote.Post.URI
 	}
@@ -295,7 +337,9 @@ func (m *Migration) earlierVersions(in post, current social.Post) (all []social.
 			p.Poll = (&social.NewPoll{Options: v.PollOptions, Multiple: current.Poll.Multiple, EndsAt: current.Poll.EndsAt}).Poll()
 		}
 		p.Media = slices.DeleteFunc(slices.Clone(current.Media), func(kept social.Media) bool {
-			return v.MediaOrder != nil && !slices.Contains(v.MediaOrder, social.NumberOf(kept.ID))
+			return v.MediaOrder != nil && !slices.ContainsFunc(ordered(in.Media, v.MediaOrder), func(a attachment) bool {
+				return a.Number == social.NumberOf(kept.ID) || a.RemoteURL != "" && a.RemoteURL == kept.RemoteURL
+			})
 		})
 		all = append(all, p)
 	}

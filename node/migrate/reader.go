@@ -1,10 +1,10 @@
 package migrate
 
 import (
-	"slices"
 	"strings"
 	"time"
 
+	"grapevine/services/foreign"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -69,7 +69,7 @@ func readerTables() []table {
 	return []table{
 		ownedTable("lists", "lists", `, r.title, r.replies_policy, {{column "r" "lists" "exclusive" "false"}} as exclusive`, "", (*Migration).list),
 		partTable("members of lists", "list_accounts", "lists", "list_id", `, {{account "m"}} as member`, `join accounts m on m.id = r.account_id`, func(in part, user string, r *record) error {
-			r.put(schema.ListMember(user, idWith(user, in.Parent.Number, in.Parent.Created), in.Member.id()), nil)
+			r.put(schema.ListMember(user, idWith(user, in.Parent.Number, in.Parent.Created), in.Member.id()), nil, schema.ForeignPosition(in.Member.Number))
 			return usable(in.Member.id())
 		}),
 		ownedTable("filters", "custom_filters", `, r.phrase, r.context, r.action, r.expires_at`, "", (*Migration).filter),
@@ -93,22 +93,17 @@ func readerTables() []table {
 			return usable(in.Post.id())
 		}),
 		ownedTable("followed hashtags", "tag_follows", `, t.name`, tag, func(_ *Migration, in hashtag, r *record) error {
-			r.put(schema.FollowedTag(in.Account.id(), social.FoldTag(in.Name)), nil)
+			r.put(schema.FollowedTag(in.Account.id(), social.FoldTag(in.Name)), nil, r.position())
 			r.flag(in.Account.id(), schema.FieldFollowsTags)
 			return in.check()
 		}),
 		ownedTable("featured hashtags", "featured_tags", `, coalesce(r.name, t.display_name, t.name) as name`, tag, func(_ *Migration, in hashtag, r *record) error {
 			user, folded := in.Account.id(), social.FoldTag(in.Name)
 			r.put(schema.FeaturedTag(user, folded), nil, schema.Text(schema.FieldSpelling, strings.TrimPrefix(in.Name, "#")))
-			r.own(schema.PutForeign(schema.ForeignNumber, user+" "+folded, schema.ForeignEntry{Number: r.number}))
+			r.own(foreign.PutShown(user, folded, r.number))
 			r.numbers(schema.ForeignFeaturedTag, folded)
 			return in.check()
 		}),
-		ownedTable("conversations", "account_conversations", `, r.unread, {{post "s" "sa"}} as post,
-			(select json_agg({{account "m"}} order by m.id) from accounts m where m.id = any (r.participant_account_ids)) as others,
-			not exists (select from account_conversations later where later.account_id = r.account_id and later.participant_account_ids = r.participant_account_ids
-				and (later.last_status_id, later.id) > (r.last_status_id, r.id)) as latest`,
-			`join statuses s on s.id = r.last_status_id join accounts sa on sa.id = s.account_id`, (*Migration).conversation),
 		scheduledTable(), uploadTable(),
 	}
 }
@@ -159,30 +154,4 @@ func (*Migration) filter(in filter, r *record) error {
 	r.addFilterPart(schema.ForeignFilter, user, rule.ID, rule.ID, rule)
 	r.flag(user, schema.FieldFilters)
 	return nil
-}
-
-type conversation struct {
-	owned
-	Unread, Latest bool
-	Post           postRef
-	Others         []accountRef
-}
-
-// conversation adds the number and the read marker of a conversation. All that have the same participants are one here.
-func (*Migration) conversation(in conversation, r *record) error {
-	user, others := in.Account.id(), []string{}
-	for _, a := range in.Others {
-		others = append(others, a.id())
-	}
-	id := schema.ConversationID(user, slices.DeleteFunc(others, func(id string) bool { return id == "" }))
-	if r.numbers(schema.ForeignConversation, id); in.Latest {
-		r.add(schema.PutForeign(schema.ForeignNumber, user+" "+id, schema.ForeignEntry{Number: r.number}))
-	}
-	// The marker moves back if the conversation has become unread, so it is written either way.
-	if read := in.Post.id(); in.Latest && in.Unread {
-		r.add(store.Mutation{Key: schema.ConversationRead(user, id), Op: store.Put, Value: []byte(schema.Earliest(social.TimeOf(read)))})
-	} else if in.Latest {
-		r.add(store.Mutation{Key: schema.ConversationRead(user, id), Op: store.Put, Value: []byte(read)})
-	}
-	return usable(in.Post.id())
 }

@@ -34,7 +34,8 @@ type table struct {
 
 // tables returns all kinds of record. Each comes after those that it refers to.
 func tables() []table {
-	return slices.Concat(domainTables(), accountTables(), appTables(), relationTables(), postTables(), markTables(), readerTables(), moderationTables(), communityTables(), notificationTables())
+	return slices.Concat(domainTables(), accountTables(), appTables(), relationTables(), postTables(), markTables(), readerTables(),
+		conversationTables(), moderationTables(), communityTables(), notificationTables())
 }
 
 // from returns the build function for records that are decoded as a T.
@@ -113,6 +114,9 @@ func (r *record) undoWith(ms ...store.Mutation) {
 func (r *record) numbers(kind schema.ForeignKind, id string) {
 	r.add(schema.PutForeign(kind, r.name(), schema.ForeignEntry{ID: id}))
 }
+
+// position returns the field that keeps a row's place in Mastodon's lists.
+func (r *record) position() store.FieldValue { return schema.ForeignPosition(r.number) }
 
 // flag sets one of the addedFields of an account.
 func (r *record) flag(user string, field uint8) {

@@ -48,26 +48,29 @@ func relationTables() []table {
 	const target, options = "target_account_id", ", r.uri, r.show_reblogs, r.notify, r.languages"
 	return []table{
 		relationTable("blocks", "blocks", target, ", r.uri", func(m *Migration, in relation, user, other string, r *record) {
-			r.put(schema.Block(user, other), nil)
+			r.put(schema.Block(user, other), nil, r.position())
 			m.addActivity(r, "Block", schema.SendBlock, in, "#blocks/")
 		}),
 		relationTable("follows", "follows", target, options, func(m *Migration, in relation, user, other string, r *record) {
-			r.put(schema.Following(user, other), schema.Quiet, schema.Time(schema.FieldSince, in.Created.Time))
+			r.put(schema.Following(user, other), schema.Quiet, schema.Time(schema.FieldSince, in.Created.Time), r.position())
 			m.addFollow(r, in)
 		}),
 		relationTable("follow requests", "follow_requests", target, options, func(m *Migration, in relation, user, other string, r *record) {
-			r.put(schema.Applied(user, other), nil)
+			r.put(schema.Applied(user, other), nil, r.position())
 			m.addFollow(r, in)
 		}),
 		relationTable("mutes", "mutes", target, ", r.hide_notifications, r.expires_at", func(_ *Migration, in relation, user, other string, r *record) {
-			r.own(schema.PutMute(user, other, social.MuteOptions{ExpiresAt: in.Expires.orNil(), KeepNotifications: !in.HideNotifications}))
+			mute := schema.PutMute(user, other, social.MuteOptions{ExpiresAt: in.Expires.orNil(), KeepNotifications: !in.HideNotifications})
+			r.put(mute.Key, mute.Value, append(mute.Fields, r.position())...)
 		}),
 		relationTable("notes on accounts", "account_notes", target, ", r.comment", func(_ *Migration, in relation, user, other string, r *record) {
 			if in.Comment != "" {
 				r.put(schema.AccountNote(user, other), []byte(in.Comment))
 			}
 		}),
-		relationTable("featured accounts", "account_pins", target, "", plainRelation(schema.FeaturedAccount)),
+		relationTable("featured accounts", "account_pins", target, "", func(_ *Migration, in relation, user, other string, r *record) {
+			r.put(schema.FeaturedAccount(user, other), nil, schema.ForeignPosition(in.Target.Number))
+		}),
 		relationTable("dismissed suggestions", "follow_recommendation_mutes", target, "", plainRelation(schema.DismissedSuggestion)),
 		relationTable("accepted senders", "notification_permissions", "from_account_id", "", plainRelation(schema.AcceptedSender)),
 		ownedTable("blocked domains", "account_domain_blocks", ", r.domain", "", func(_ *Migration, in struct {
@@ -79,7 +82,7 @@ func relationTables() []table {
 			if !ok {
 				return leftOut("that are no domains")
 			}
-			r.put(schema.DomainBlock(in.Account.id(), domain), nil)
+			r.put(schema.DomainBlock(in.Account.id(), domain), nil, r.position())
 			return nil
 		}),
 	}

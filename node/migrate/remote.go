@@ -3,8 +3,6 @@ package migrate
 import (
 	"cmp"
 	"maps"
-	"strings"
-	"time"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
@@ -45,8 +43,10 @@ func remoteAccountTable() table {
 		query: `select ` + profileColumns + `, a.url, a.inbox_url, a.shared_inbox_url, a.outbox_url, a.followers_url, a.featured_collection_url, a.public_key,
 				{{column "a" "accounts" "following_url" "null"}} as following_url, a.suspension_origin = 1 as suspended_there,
 				a.suspended_at in (select created_at from domain_blocks) as domain_suspended, a.silenced_at in (select created_at from domain_blocks) as domain_silenced,
+				stats.followers_count, stats.following_count, stats.statuses_count, followers.count as local_followers,
 				{{if has "keypairs"}} keys.keys {{else}} null {{end}} as keys, ` + emojiIn(`concat(a.display_name, ' ', a.note, ' ', a.fields)`) + `
-			from accounts a left join accounts moved on moved.id = a.moved_to_account_id
+			from accounts a left join accounts moved on moved.id = a.moved_to_account_id left join account_stats stats on stats.account_id = a.id
+				left join (select target_account_id, count(*) from follows where {{chunk "target_account_id"}} group by 1) followers on followers.target_account_id = a.id
 				{{if has "keypairs"}} left join (select account_id, json_object_agg(uri, public_key order by id) as keys from keypairs
 					where type = 0 and not revoked and uri is not null and {{chunk "account_id"}} group by 1) keys on keys.account_id = a.id {{end}}
 			where a.domain is not null and {{chunk "a.id"}}`,
@@ -65,6 +65,10 @@ type remoteAccount struct {
 	PublicKey       string `json:"public_key"`
 	Keys            map[string]string
 	Emoji           remoteEmoji
+	FollowerCount   int  `json:"followers_count"`
+	FollowingCount  int  `json:"following_count"`
+	PostCount       int  `json:"statuses_count"`
+	LocalFollowers  int  `json:"local_followers"`
 	SuspendedThere  bool `json:"suspended_there"`
 	DomainSuspended bool `json:"domain_suspended"` // Mastodon gives such accounts the time of the domain's block
 	DomainSilenced  bool `json:"domain_silenced"`
@@ -117,9 +121,9 @@ func (m *Migration) remoteAccount(in remoteAccount, r *record) error {
 	for _, f := range pictures {
 		switch f.URL {
 		case u.Avatar:
-			u.Avatar = r.addRemotePicture(u.ID, "accounts/avatars", in.Avatar, f)
+			r.addRemotePicture(u.ID, "accounts/avatars", in.Avatar, f)
 		case u.Header:
-			u.Header = r.addRemotePicture(u.ID, "accounts/headers", in.Header, f)
+			r.addRemotePicture(u.ID, "accounts/headers", in.Header, f)
 		default:
 			r.add(f.Use(u.ID, schema.ProfilePicture(u.ID, f.ID))...)
 		}
@@ -136,26 +140,21 @@ func (m *Migration) remoteAccount(in remoteAccount, r *record) error {
 	}
 	fields := append(schema.RemoteUser(u, actor), set(schema.Text(schema.FieldDomainStanding, string(domain)), schema.Text(schema.FieldMovedTo, in.MovedTo.id()))...)
 	fields = append(fields, r.addStanding(in.profile, "")...)
+	if in.FollowerCount+in.FollowingCount+in.PostCount > 0 {
+		fields = append(fields, schema.TotalsField(schema.AccountTotals{
+			Followers: schema.Total{Reported: in.FollowerCount, Members: in.LocalFollowers}, Following: in.FollowingCount, Posts: in.PostCount,
+		}))
+	}
 	r.Rows[0].Fields = fields
 	return nil
 }
 
-// addRemotePicture adds an avatar or a header that is fetched when somebody looks at it, and returns its URL.
-func (r *record) addRemotePicture(user, folder string, p picture, f schema.RemoteFile) string {
+// addRemotePicture adds an avatar or a header that is fetched when somebody looks at it.
+func (r *record) addRemotePicture(user, folder string, p picture, f schema.RemoteFile) {
 	if p.Name != "" { // apps know the URL of Mastodon's copy
-		original := pathOf(cached(folder, p.StorageVersion), r.number, "original", p.Name)
-		f = withID(f, social.UnnumberedID(slotOf(user), time.Time{}, original))
-		r.nameFile(f.ID, original, "")
+		r.nameFile(f.ID, pathOf(cached(folder, p.StorageVersion), r.number, "original", p.Name), "")
 	}
 	r.own(f.Use(user, schema.ProfilePicture(user, f.ID))...)
-	return f.URL
-}
-
-// withID returns a file of another server under another id.
-func withID(f schema.RemoteFile, id string) schema.RemoteFile {
-	f.URL, f.PreviewURL = strings.Replace(f.URL, f.ID, id, 1), strings.Replace(f.PreviewURL, f.ID, id, 1)
-	f.ID = id
-	return f
 }
 
 // serverTable lists the servers that members have to do with. The others are listed when they are next heard of.

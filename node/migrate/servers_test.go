@@ -3,6 +3,7 @@ package migrate_test
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -80,6 +81,23 @@ func TestOtherServersGoOnAtTheOldInboxes(t *testing.T) {
 			{"ada", "GET /api/v1/statuses/" + teaPost + "/context", "descendants.content", "<p>Still here</p>"},
 			{"ada", "GET /api/v1/accounts/relationships?id[]=" + eve, "following followed_by", "true false"},
 		})
+	})
+}
+
+func TestFilesOfOtherServersKeepTheirNamesWhenTheseSendAnUpdate(t *testing.T) {
+	withCommunity(t, func(f *fixture) {
+		f.takeOver()
+		const request, names = "GET /api/v1/statuses/" + remotePost, "media_attachments.id media_attachments.url account.avatar"
+		before, actor, note := f.values("ada", request, names), maps.Clone(f.eve.Actor), f.eve.Note("<p>Edited</p>")
+		actor["name"], actor["icon"] = "Renamed", fediverse.Doc{"type": "Image", "url": "https://far.example/eve.png"}
+		note["id"], note["published"], note["updated"] = "https://far.example/posts/1", "2023-09-04T00:00:00Z", note["published"]
+		note["attachment"] = fediverse.Doc{"type": "Document", "mediaType": "image/png", "url": "https://far.example/far.png"}
+		for _, changed := range []fediverse.Doc{note, actor} {
+			status, _ := f.eve.Send(f.T.Context(), site+"/inbox", f.eve.Activity("Update", changed))
+			f.Equal("202", status)
+			f.Settle()
+		}
+		f.answers([]exchange{{"ada", request, "content account.display_name " + names, "<p>Edited</p> Renamed " + before}})
 	})
 }
 

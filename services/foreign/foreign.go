@@ -4,8 +4,10 @@
 package foreign
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"strconv"
 	"time"
 
@@ -15,10 +17,11 @@ import (
 	"grapevine/store/memo"
 )
 
-// Rules is what a Map needs of services/moderation/policy. Both methods return cached settings.
+// Rules is what a Map needs of services/moderation/policy. It caches the settings.
 type Rules interface {
 	Takeover(ctx context.Context) schema.Takeover
 	KnownTakeover() schema.Takeover
+	IsLoaded() bool
 }
 
 // Map translates names. It reads no row unless the community has taken over a server. A nil Map is that of
@@ -151,15 +154,33 @@ func (m *Map) Notification(ctx context.Context, user, s string) (string, error) 
 	return social.ForeignID(slot, number, social.TimeOf(below)), nil
 }
 
+// Positions returns the schema.ForeignPosition of each row. A row without one is newer than all others.
+func (m *Map) Positions(ctx context.Context, keys []store.Key) ([]int64, error) {
+	rows, err := m.rows.GetMany(ctx, keys)
+	if err != nil {
+		return nil, fmt.Errorf("read the positions of %d rows: %w", len(keys), err)
+	}
+	all := make([]int64, len(rows))
+	for i, row := range rows {
+		all[i] = cmp.Or(Number(schema.TextOf(row, schema.FieldPosition)), math.MaxInt64)
+	}
+	return all, nil
+}
+
 // Shown returns the number that something had whose id has no room for it, or else the id. owner tells
 // apart what has the same id for several accounts.
 func (m *Map) Shown(ctx context.Context, owner, id string) string {
-	if social.IsForeign(owner) {
+	if social.IsForeign(owner) || owner == social.Operators {
 		if e, _ := m.Lookup(ctx, schema.ForeignNumber, owner+" "+id); e.Number != 0 { // the id works too
 			return strconv.FormatInt(e.Number, 10)
 		}
 	}
 	return id
+}
+
+// PutShown returns the mutation that gives Shown its number.
+func PutShown(owner, id string, number int64) store.Mutation {
+	return schema.PutForeign(schema.ForeignNumber, owner+" "+id, schema.ForeignEntry{Number: number})
 }
 
 // Numbered returns the number in an id, or else the id.

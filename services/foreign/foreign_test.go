@@ -28,6 +28,13 @@ var (
 	oldToken = strings.Repeat("t", 43)
 )
 
+func (*rules) IsLoaded() bool { return true }
+
+// unloaded is the rules of a node that has started, and cannot reach the settings.
+type unloaded struct{ rules }
+
+func (*unloaded) IsLoaded() bool { return false }
+
 func newMap(t *testing.T, state schema.Takeover) (*foreign.Map, *servicetest.Store) {
 	rows := servicetest.New(nil)
 	for _, m := range []store.Mutation{
@@ -83,5 +90,8 @@ func TestATokenThatMayStillComeIsNotCalledInvalid(t *testing.T) {
 	}
 	if _, err := names.Token(t.Context(), strings.Repeat("u", 43)); !errors.Is(err, social.ErrCopying) {
 		t.Errorf("another: %v", err)
+	}
+	if _, err := foreign.New(nil, new(unloaded), nil).Token(t.Context(), oldToken); !errors.Is(err, store.ErrUnavailable) {
+		t.Errorf("without the settings: %v", err)
 	}
 }

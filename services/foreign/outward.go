@@ -16,8 +16,11 @@ import (
 // idLength is the number of characters in an id.
 const idLength = 26
 
+// undated is how the id of another server's file begins. It is a hash, like that of an account there.
+const undated = "0000000000"
+
 // Show returns a JSON document with the names of the other server in place of ours. It replaces only whole
-// strings: the values of members whose names end with id or ids, and URLs that begin with base. After an error, the
+// strings: the values of members that hold ids, and URLs that begin with base. After an error, the
 // document has our names for some things; they work too, but other servers must not learn them.
 func (m *Map) Show(ctx context.Context, base string, doc []byte) ([]byte, error) {
 	spans := find(doc, base)
@@ -73,7 +76,7 @@ func translate(base, s string, entry func(schema.ForeignKind, string) schema.For
 		return base + translatePath(p, entry)
 	case len(s) != idLength:
 		return s
-	case social.IsRemote(s):
+	case social.IsRemote(s), strings.HasPrefix(s, undated):
 		if e := entry(schema.ForeignNumber, s); e.Number != 0 {
 			return strconv.FormatInt(e.Number, 10)
 		}
@@ -90,6 +93,9 @@ func translatePath(p string, entry func(schema.ForeignKind, string) schema.Forei
 			rest = cmp.Or(entry(schema.ForeignAccount, social.Operators).KeyName, rest)
 		}
 		return InstancePath + rest
+	}
+	if file, ok := strings.CutPrefix(p, social.MediaPath); ok {
+		return cmp.Or(translateFile(file, entry), p)
 	}
 	at := strings.Index(p, social.ForeignMark) - social.ForeignMarkAt
 	if at < 0 || len(p) < at+idLength || !social.IsForeign(p[at:at+idLength]) {
@@ -111,14 +117,18 @@ func translatePath(p string, entry func(schema.ForeignKind, string) schema.Forei
 			return cmp.Or(entry(schema.ForeignPost, Numbered(quote)).Approval, post)
 		}
 		return post
-	case before == social.MediaPath:
-		e := entry(schema.ForeignFile, id)
-		version, _, _ := strings.Cut(rest, "?")
-		return orElse(map[string]string{"/original": e.Path, "/preview": e.Preview}[version], rest[len(version):], p)
 	case strings.HasPrefix(before, "/@"):
 		return before + Numbered(id) + rest
 	}
 	return p
+}
+
+// translateFile returns the other server's path for the id of a file and what follows it in a URL, or "".
+func translateFile(file string, entry func(schema.ForeignKind, string) schema.ForeignEntry) string {
+	id, rest, _ := strings.Cut(file, "/")
+	version, _, _ := strings.Cut(rest, "?")
+	e := entry(schema.ForeignFile, id)
+	return orElse(map[string]string{"original": e.Path, "preview": e.Preview}[version], rest[len(version):], "")
 }
 
 // span is the content of a string in a JSON document.
@@ -127,7 +137,7 @@ type span struct{ start, end int }
 // find returns, in order, the strings of a document that may have to be translated. For most documents of a
 // community without a takeover, that takes a few searches that find nothing.
 func find(doc []byte, base string) (spans []span) {
-	for _, sign := range [...]string{social.ForeignMark, social.RemotePrefix, social.InstancePath, social.InboxPath} {
+	for _, sign := range [...]string{social.ForeignMark, social.RemotePrefix, undated, social.InstancePath, social.InboxPath} {
 		for at := 0; ; {
 			i := bytes.Index(doc[at:], []byte(sign))
 			if i < 0 {
@@ -159,6 +169,6 @@ func isName(doc []byte, s span, base string) bool {
 	if bytes.HasSuffix(before, []byte(`id":`)) {
 		return true
 	}
-	list := bytes.LastIndexAny(before, "[]")
-	return list >= 0 && bytes.HasSuffix(before[:list+1], []byte(`ids":[`)) || bytes.HasPrefix(doc[s.start:s.end], []byte(base+"/"))
+	list := before[:bytes.LastIndexAny(before, "[]")+1]
+	return bytes.HasSuffix(list, []byte(`ids":[`)) || bytes.HasSuffix(list, []byte(`"status_matches":[`)) || bytes.HasPrefix(doc[s.start:s.end], []byte(base+"/"))
 }

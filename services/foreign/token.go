@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/cipher"
 	"crypto/sha256"
+	"fmt"
 	"strings"
 
 	"grapevine/services/platform/schema"
@@ -38,14 +39,18 @@ func open(token string, e schema.ForeignEntry) string {
 }
 
 // Token returns our token for one of the other server. It returns anything else unchanged. One that may not have
-// been copied yet is not called invalid, since an app would then log out.
+// been copied yet, or cannot be looked up, is not called invalid, since an app would then log out.
 func (m *Map) Token(ctx context.Context, token string) (string, error) {
-	if !isTheirs(token) {
+	if m == nil || !isTheirs(token) {
 		return token, nil
 	}
 	e, err := m.Lookup(ctx, schema.ForeignToken, token)
-	if err == nil && e.Sealed == nil && m.Known().Copying {
+	switch {
+	case err != nil || e.Sealed != nil:
+	case m.Known().Copying:
 		err = social.ErrCopying
+	case !m.rules.IsLoaded():
+		err = fmt.Errorf("read the settings: %w", store.ErrUnavailable)
 	}
 	return open(token, e), err
 }

@@ -75,7 +75,7 @@ type Post struct {
 	Entities      []Entity      `json:"entities,omitempty" nullable:"false" doc:"The mentions, hashtags and links in the text, in order and without overlaps. Offsets count code points, not bytes or UTF-16 units. An entity's text is [...text].slice(start, end).join('') in JavaScript, String(String.UnicodeScalarView(Array(text.unicodeScalars)[start..<end])) in Swift, text.substring(text.offsetByCodePoints(0, start), text.offsetByCodePoints(0, end)) in Java, string([]rune(text)[start:end]) in Go and text[start:end] in Python."`
 	ReplyTo       string        `json:"reply_to,omitempty" doc:"The ID of the post that this is a reply to. Absent if you may not see that post, or if it was deleted."`
 	ReplyToAuthor string        `json:"reply_to_author,omitempty" doc:"The user ID of the author of that post. Absent if reply_to is."`
-	MissingParent bool          `json:"missing_parent,omitempty" doc:"Whether this post of another server is a reply to one that could not be fetched. reply_to is absent then."`
+	MissingParent bool          `json:"missing_parent,omitempty" doc:"Whether this post came from another server as a reply to one that could not be fetched. reply_to is absent then."`
 	Poll          *Poll         `json:"poll,omitempty"`
 	Quote         string        `json:"quote,omitempty" doc:"The ID of the post that this one quotes. Absent if you may not see that post, or if it was deleted."`
 	Quoted        *Post         `json:"quoted,omitempty" doc:"The quoted post, without its counts, its poll, and the posts that it replies to or quotes."`

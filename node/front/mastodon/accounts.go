@@ -21,6 +21,9 @@ type userPage = social.Page[social.User]
 
 // accountList answers with a page of a list of accounts, newest account first.
 func (c *call) accountList(fetch func(social.PageRequest) (userPage, error)) ([]*account, error) {
+	if c.hasPosition() {
+		return c.accountsByPosition(fetch)
+	}
 	users, err := pageByID(c, accountPage, func(u social.User) string { return u.ID }, func(pageReq social.PageRequest) (userPage, error) {
 		pageReq.NewestFirst = true
 		return fetch(pageReq)

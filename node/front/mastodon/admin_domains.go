@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 
@@ -33,13 +34,13 @@ type domainBlock struct {
 	Obfuscate      bool    `json:"obfuscate"`
 }
 
-func ruleID(r social.DomainRule) string { return social.DerivedID(0, r.CreatedAt, "rule", r.Domain) }
+func renderDomainAllow(id string, r social.DomainRule) any {
+	return domainAllow{id, r.Domain, r.CreatedAt}
+}
 
-func renderDomainAllow(r social.DomainRule) any { return domainAllow{ruleID(r), r.Domain, r.CreatedAt} }
-
-func renderDomainBlock(r social.DomainRule) any {
+func renderDomainBlock(id string, r social.DomainRule) any {
 	return domainBlock{
-		domainAllow: domainAllow{ruleID(r), r.Domain, r.CreatedAt}, Digest: fmt.Sprintf("%x", sha256.Sum256([]byte(r.Domain))), Severity: r.Action.Severity(),
+		domainAllow: domainAllow{id, r.Domain, r.CreatedAt}, Digest: fmt.Sprintf("%x", sha256.Sum256([]byte(r.Domain))), Severity: r.Action.Severity(),
 		RejectMedia: r.RejectMedia, RejectReports: r.RejectReports, PrivateComment: nullable(r.Comment), PublicComment: nullable(r.PublicComment), Obfuscate: r.Obfuscate,
 	}
 }
@@ -48,7 +49,7 @@ func renderDomainBlock(r social.DomainRule) any {
 type ruleList struct {
 	name   string
 	has    func(social.DomainRule) bool
-	render func(social.DomainRule) any
+	entity func(id string, r social.DomainRule) any
 }
 
 var (
@@ -68,7 +69,10 @@ func (f *Front) adminDomainRoutes() {
 	for _, l := range []ruleList{domainBlocks, domainAllows} {
 		path, read := " /api/v1/admin/"+l.name, "admin:read:"+l.name
 		f.handle("GET"+path, member, read, l.page)
-		f.handle("GET"+path+"/{id}", member, read, func(c *call) (any, error) { return l.shown(l.find(c)) })
+		f.handle("GET"+path+"/{id}", member, read, func(c *call) (any, error) {
+			r, err := l.find(c)
+			return l.shown(c, r, err)
+		})
 	}
 	const blocks, allows = " /api/v1/admin/domain_blocks", " /api/v1/admin/domain_allows"
 	f.handle("POST"+blocks, member, "admin:write:domain_blocks", (*call).createDomainBlock)
@@ -91,11 +95,15 @@ func (f *Front) adminDomainRoutes() {
 	})
 }
 
-func (l ruleList) shown(r social.DomainRule, err error) (any, error) {
+func (l ruleList) render(c *call, r social.DomainRule) any {
+	return l.entity(c.f.Foreign.Shown(c.ctx, social.Operators, schema.DomainRuleID(r)), r)
+}
+
+func (l ruleList) shown(c *call, r social.DomainRule, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.render(r), nil
+	return l.render(c, r), nil
 }
 
 func (l ruleList) all(c *call) ([]social.DomainRule, error) {
@@ -114,14 +122,14 @@ func (l ruleList) page(c *call) (any, error) {
 	}
 	withIDs, id := make([]listed, len(all)), func(r listed) string { return r.id }
 	for i, r := range all {
-		withIDs[i] = listed{ruleID(r), r}
+		withIDs[i] = listed{schema.DomainRuleID(r), r}
 	}
 	page, err := pageByID(c, domainPage, id, func(pageReq social.PageRequest) (social.Page[listed], error) {
 		return slicePage(withIDs, id, pageReq), nil
 	})
 	rendered := make([]any, len(page))
 	for i, r := range page {
-		rendered[i] = l.render(r.DomainRule)
+		rendered[i] = l.render(c, r.DomainRule)
 	}
 	return rendered, err
 }
@@ -129,7 +137,7 @@ func (l ruleList) page(c *call) (any, error) {
 // find returns the rule in the path.
 func (l ruleList) find(c *call) (social.DomainRule, error) {
 	all, err := l.all(c)
-	if i := slices.IndexFunc(all, func(r social.DomainRule) bool { return ruleID(r) == c.id() }); i >= 0 {
+	if i := slices.IndexFunc(all, func(r social.DomainRule) bool { return schema.DomainRuleID(r) == c.id() }); i >= 0 {
 		return all[i], nil
 	}
 	return social.DomainRule{}, cmp.Or(err, errNoRule)
@@ -143,7 +151,7 @@ func (c *call) createDomainAllow() (any, error) {
 		return nil, err
 	}
 	r, err := c.f.Moderation.SetDomainAllowed(c.ctx, c.who, in.Domain, true)
-	return domainAllows.shown(r, err)
+	return domainAllows.shown(c, r, err)
 }
 
 func (c *call) createDomainBlock() (any, error) {
@@ -161,11 +169,11 @@ func (c *call) createDomainBlock() (any, error) {
 		return c.editDomainBlock(social.NewDomainRule{Action: social.DomainLimit})
 	})
 	if errors.Is(err, errHasRule) { // tools that sync lists then update that one
-		body, err := social.JSON(map[string]any{"error": errHasRule.Error(), "existing_domain_block": renderDomainBlock(existing)})
+		body, err := social.JSON(map[string]any{"error": errHasRule.Error(), "existing_domain_block": domainBlocks.render(c, existing)})
 		writeJSON(c.Exchange, http.StatusUnprocessableEntity, body)
 		return nil, err
 	}
-	return domainBlocks.shown(r, err)
+	return domainBlocks.shown(c, r, err)
 }
 
 func (c *call) updateDomainBlock() (any, error) {
@@ -173,12 +181,13 @@ func (c *call) updateDomainBlock() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return domainBlocks.shown(c.f.Moderation.EditDomainRule(c.ctx, c.who, r.Domain, func(old social.DomainRule) (social.NewDomainRule, error) {
+	r, err = c.f.Moderation.EditDomainRule(c.ctx, c.who, r.Domain, func(old social.DomainRule) (social.NewDomainRule, error) {
 		if !isDomainBlock(old) {
 			return old.NewDomainRule, errNoRule
 		}
 		return c.editDomainBlock(old.NewDomainRule)
-	}))
+	})
+	return domainBlocks.shown(c, r, err)
 }
 
 // editDomainBlock returns a rule with the changes that the request's parameters make.

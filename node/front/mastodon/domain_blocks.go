@@ -23,6 +23,9 @@ func (c *call) blockedDomains() (any, error) {
 		return nil, err
 	}
 	all, err := c.f.Graph.BlockedDomains(c.ctx, c.who, c.who.User)
+	if err == nil && c.hasPosition() {
+		return c.namesByPosition(domainPage, all)
+	}
 	all = slices.DeleteFunc(all, func(domain string) bool {
 		return domain <= p.MaxID || p.MinID != "" && domain >= p.MinID || p.SinceID != "" && domain >= p.SinceID
 	})

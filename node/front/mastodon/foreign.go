@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"grapevine/services/foreign"
 	"grapevine/services/platform/schema"
@@ -26,7 +25,7 @@ var kindsByPath = map[string]schema.ForeignKind{
 	"/lists": schema.ForeignList, "/list": schema.ForeignList, "/notifications": notificationKind, "/conversations": schema.ForeignConversation,
 	"/v1/filters": schema.ForeignKeyword, "/v2/filters": schema.ForeignFilter, "/keywords": schema.ForeignKeyword, "/filters/statuses": schema.ForeignFilteredPost,
 	"/scheduled_statuses": schema.ForeignScheduled, "/announcements": schema.ForeignAnnouncement, "/reports": schema.ForeignReport,
-	"/featured_tags": schema.ForeignFeaturedTag,
+	"/featured_tags": schema.ForeignFeaturedTag, "/admin/domain_blocks": schema.ForeignDomainBlock, "/admin/domain_allows": schema.ForeignDomainAllow,
 }
 
 func kindAfter(path string) (kind schema.ForeignKind) {
@@ -47,7 +46,7 @@ var kindsByParam = map[string]schema.ForeignKind{
 	"report_id": schema.ForeignReport, "home": schema.ForeignPost, "notifications": notificationKind,
 }
 
-// boundKind returns what the bounds of a list's pages are. It is "" if Mastodon's are those of rows that we lack, such as follows.
+// boundKind returns what the bounds of a list's pages are. It is "" if they have no ids here, as in positionRows.
 func boundKind(path string) schema.ForeignKind {
 	switch {
 	case strings.HasSuffix(path, "/favourites"):
@@ -58,15 +57,15 @@ func boundKind(path string) schema.ForeignKind {
 		return schema.ForeignPost
 	case strings.Contains(path, "/notifications") && !strings.HasSuffix(path, "/requests"):
 		return notificationKind
-	case strings.Contains(path, "/lists/"), strings.Contains(path, "/admin/"), strings.HasSuffix(path, "statuses"), strings.HasSuffix(path, "/quotes"):
+	case strings.Contains(path, "/admin/"), strings.HasSuffix(path, "statuses"), strings.HasSuffix(path, "/quotes"):
 		return kindAfter(path)
 	}
 	return ""
 }
 
 // useOwnIDs replaces the numbers in the path and the parameters of a request with our ids.
-func (c *call) useOwnIDs(rt *route) (err error) {
-	_, path, _ := strings.Cut(rt.pattern, " ")
+func (c *call) useOwnIDs() (err error) {
+	path := c.routePath()
 	for _, name := range [...]string{"id", "quote"} {
 		value := c.Request.PathValue(name)
 		number := strings.TrimPrefix(value, ungrouped)
@@ -95,7 +94,7 @@ func (c *call) useOwnBound(name, path string, failed *error) {
 	}
 	if kind := boundKind(path); kind != "" {
 		c.params[name] = c.ownID(kind, bound, failed)
-	} else {
+	} else if positionRows[path] == nil {
 		delete(c.params, name) // the list begins again, which is better than ending early
 	}
 }
@@ -159,72 +158,13 @@ func (c *call) handleDomain() string {
 	return cmp.Or(c.f.Foreign.Takeover(c.ctx).HandleDomain, c.site().Host)
 }
 
-// The posts of one millisecond are in the order of their slots here, and were in that of their numbers. Posts
-// from other servers often share one. So that no page repeats or skips any, timelines are sorted by rank.
-
-// rank returns an id without its slot, if its time is part of its number.
-func rank(id string) string {
-	if n := social.NumberOf(id); n >= 1<<32 {
-		return social.ForeignID(0, n, time.Time{})
-	}
-	return id
-}
-
-func postRank(p *social.Post) string { return rank(p.ID) }
-
-// tiedPosts is how many further posts are read to find the end of a millisecond.
-const tiedPosts = 4
-
-// byRank returns the pages of a timeline in the order of ranks.
-func (c *call) byRank(fetch func(social.PageRequest) (postPage, error)) func(social.PageRequest) (postPage, error) {
-	return func(asked social.PageRequest) (page postPage, err error) {
-		if !c.f.Foreign.Known().Exists() {
-			return fetch(asked)
-		}
-		bound, newer := strings.CutPrefix(asked.Cursor, newerCursor)
-		prefix, wide := strings.TrimSuffix(asked.Cursor, bound), asked
-		if wide.Limit = min(asked.Limit+tiedPosts, social.MaxPage); social.IsForeign(bound) {
-			wide.Cursor = prefix + beyondTies(bound, newer)
-		}
-		var all []*social.Post
-		var kept postPage
-		for range maxPages {
-			if page, err = fetch(wide); err != nil {
-				return page, err
-			}
-			all = append(all, page.Items...)
-			if kept = slicePage(all, postRank, asked); len(page.Items) < wide.Limit {
-				break
-			}
-			edge := farthest(page.Items, newer)
-			if len(kept.Items) == asked.Limit && !(social.IsForeign(edge) && social.TimeOf(edge).Equal(social.TimeOf(farthest(kept.Items, newer)))) {
-				break
-			}
-			wide.Cursor = prefix + edge
-		}
-		page.Items, page.Next = kept.Items, cmp.Or(page.Next, kept.Next)
-		return page, nil
-	}
-}
-
-// beyondTies returns a bound that includes all posts with the time of an id.
-func beyondTies(id string, newer bool) string {
-	if newer {
-		return schema.Earliest(social.TimeOf(id))
-	}
-	return schema.Earliest(social.TimeOf(id).Add(time.Millisecond))
-}
-
-// farthest returns the id of the post of a page that is farthest from its bound.
-func farthest(page []*social.Post, newer bool) string {
-	if newer {
-		return page[0].ID
-	}
-	return page[len(page)-1].ID
-}
-
 // isNumbered reports whether the Link header of a list has the numbers of its items, as Mastodon's has.
 func (c *call) isNumbered() bool {
+	return !slices.Contains([]schema.ForeignKind{"", schema.ForeignLike, schema.ForeignBookmark}, boundKind(c.routePath()))
+}
+
+// routePath returns the pattern of the request's route, without its method.
+func (c *call) routePath() string {
 	_, path, _ := strings.Cut(c.Request.Pattern, " ")
-	return !slices.Contains([]schema.ForeignKind{"", schema.ForeignLike, schema.ForeignBookmark}, boundKind(path))
+	return path
 }

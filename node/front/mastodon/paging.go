@@ -26,6 +26,9 @@ type paging struct {
 	SinceID string `param:"since_id"` // the top of the list, down to this item
 }
 
+// bounds names the parameters that bound a page.
+var bounds = [...]string{"max_id", "min_id", "since_id"}
+
 // paging returns the paging of a request. As in Mastodon, a limit out of range is no error.
 func (c *call) paging(size pageSize) (paging, error) {
 	var p paging

@@ -138,7 +138,7 @@ func (rt *route) run(c *call) (any, error) {
 	if c.params, err = parseParams(c.Request.URL.RawQuery, c.Request.Header.Get("Content-Type"), c.Body()); err != nil {
 		return nil, err
 	}
-	if err := c.useOwnIDs(rt); err != nil {
+	if err := c.useOwnIDs(); err != nil {
 		return nil, err
 	}
 	return rt.serve(c)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"grapevine/services/federation"
+	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )
@@ -81,6 +82,9 @@ func (f *Front) search(c *call) (any, error) {
 func (c *call) resolve(path, wanted string) (found searchResults, err error) {
 	if name, id, _ := strings.Cut(path, "/"); id != "" && cmp.Or(wanted, "statuses") == "statuses" {
 		var s *status
+		if id, err = c.f.Foreign.ID(c.ctx, schema.ForeignPost, id); err != nil {
+			return found, err
+		}
 		if s, err = c.statusByID(id); err == nil {
 			found.Statuses = []*status{s}
 		}

@@ -91,6 +91,12 @@ func (f *Front) followedTags(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.hasPosition() {
+		if names, err = c.namesByPosition(social.MaxFollowedTags, names); err != nil {
+			return nil, err
+		}
+		return c.tags(names)
+	}
 	before := cmp.Or(p.MinID, p.SinceID)
 	names = slices.DeleteFunc(names, func(name string) bool { return name <= p.MaxID || before != "" && name >= before })
 	more := len(names) > p.Limit

@@ -23,12 +23,16 @@ func postID(p *social.Post) string { return p.ID }
 
 // timeline answers with a page of a list of posts that is sorted by id.
 func (c *call) timeline(fetch func(social.PageRequest) (postPage, error)) (rawJSON, error) {
-	for _, name := range [...]string{"max_id", "min_id", "since_id"} {
+	for _, name := range bounds {
 		if bound := c.param(name); social.IsForeign(bound) {
 			c.params[name] = rank(bound)
 		}
 	}
-	posts, err := pageByID(c, statusPage, postRank, c.byRank(fetch))
+	return c.statusList(postRank, c.byRank(fetch))
+}
+
+func (c *call) statusList(id func(*social.Post) string, fetch func(social.PageRequest) (postPage, error)) (rawJSON, error) {
+	posts, err := pageByID(c, statusPage, id, fetch)
 	if err != nil {
 		return nil, err
 	}
@@ -143,10 +147,12 @@ func (f *Front) accountTimeline(c *call) (any, error) {
 		Concise: true, Context: social.InAccount, WithMedia: in.OnlyMedia, Tag: in.Tagged,
 		SelfReplies: in.ExcludeReplies, NoReposts: in.ExcludeReblogs || in.Tagged != "", NoDirect: in.ExcludeDirect,
 	}
-	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
-		if in.Pinned {
+	if in.Pinned { // they keep the order in which they were pinned
+		return c.statusList(postID, func(pageReq social.PageRequest) (postPage, error) {
 			return f.Posts.Pinned(c.ctx, c.who, c.id(), filter, pageReq)
-		}
+		})
+	}
+	return c.timeline(func(pageReq social.PageRequest) (postPage, error) {
 		return f.Posts.ByAuthor(c.ctx, c.who, c.id(), filter, pageReq)
 	})
 }

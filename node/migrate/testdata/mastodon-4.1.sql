@@ -7,6 +7,7 @@ create table account_domain_blocks (id bigserial primary key, domain varchar, cr
 create table account_moderation_notes (id bigserial primary key, content text, account_id bigint, target_account_id bigint, created_at timestamp default '2023-01-01');
 create table account_notes (id bigserial primary key, account_id bigint, target_account_id bigint, comment text, created_at timestamp default '2023-01-01');
 create table account_pins (id bigserial primary key, account_id bigint, target_account_id bigint, created_at timestamp default '2023-01-01');
+create table account_stats (id bigserial primary key, account_id bigint, statuses_count bigint, following_count bigint, followers_count bigint);
 create table account_statuses_cleanup_policies (id bigserial primary key, account_id bigint, enabled bool, created_at timestamp default '2023-01-01');
 create table account_warning_presets (id bigserial primary key, text text default '', created_at timestamp default '2023-01-01', title varchar);
 create table account_warnings (id bigserial primary key, account_id bigint, target_account_id bigint, action int, text text default '', created_at timestamp default
@@ -86,7 +87,8 @@ create table status_edits (id bigserial primary key, status_id bigint, account_i
 create table status_pins (id bigserial primary key, account_id bigint, status_id bigint, created_at timestamp default '2023-01-01');
 create table statuses (id bigserial primary key, uri varchar, text text default '', created_at timestamp default '2023-01-01', in_reply_to_id bigint, reblog_of_id bigint,
   url varchar, sensitive bool, visibility int default 0, spoiler_text text default '', reply bool, language varchar, conversation_id bigint, local bool, account_id
-  bigint, application_id bigint, poll_id bigint, deleted_at timestamp, edited_at timestamp, ordered_media_attachment_ids bigint[]);
+  bigint, application_id bigint, poll_id bigint, deleted_at timestamp, edited_at timestamp, ordered_media_attachment_ids bigint[], in_reply_to_account_id bigint);
+create table statuses_tags (status_id bigint, tag_id bigint, primary key (status_id, tag_id));
 create table tag_follows (id bigserial primary key, tag_id bigint, account_id bigint, created_at timestamp default '2023-01-01');
 create table tags (id bigserial primary key, name varchar, created_at timestamp default '2023-01-01', usable bool, display_name varchar default '');
 create table user_invite_requests (id bigserial primary key, user_id bigint, text text default '', created_at timestamp default '2023-01-01');

@@ -21,3 +21,5 @@ alter table web_push_subscriptions add standard bool;
 create table notification_policies (id bigserial primary key, account_id bigint, for_limited_accounts int, for_new_accounts int, for_not_followers int,
   for_not_following int, for_private_mentions int);
 insert into notification_policies (account_id, for_not_following, for_new_accounts) values (110000000000000003, 2, 1);
+create table status_stats (id bigserial primary key, status_id bigint, untrusted_favourites_count bigint, untrusted_reblogs_count bigint);
+insert into status_stats (status_id, untrusted_favourites_count) values (111008000000000002, 40);

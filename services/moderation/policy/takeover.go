@@ -18,6 +18,9 @@ func (s *Service) KnownTakeover() schema.Takeover {
 	return schema.Takeover{}
 }
 
+// IsLoaded reports whether this node has read the settings since it started.
+func (s *Service) IsLoaded() bool { return s.last.Load() != nil }
+
 // AwaitNodes waits until all nodes that can reach an owner apply the settings that were just written.
 func AwaitNodes(ctx context.Context) error {
 	select {

@@ -347,8 +347,11 @@ const (
 	FieldRestoredBy uint8 = 121 // of a post row: the restore of its account that brought it back
 )
 
-// FieldQuiet marks a write that is announced to nobody: see Quietly. Several kinds of row have it.
-const FieldQuiet uint8 = 120
+// The fields that a takeover adds to several kinds of row.
+const (
+	FieldQuiet    uint8 = 120 // marks a write that is announced to nobody: see Quietly
+	FieldPosition uint8 = 121 // see ForeignPosition
+)
 
 // FieldPlanned holds the time from which a schedule's next run is computed.
 const FieldPlanned uint8 = 1
@@ -450,6 +453,9 @@ var fields = map[store.Family]map[uint8]string{
 func FieldName(f store.Family, field uint8) string {
 	if field == FieldQuiet && slices.Contains(quietFamilies, f) {
 		return "not announced"
+	}
+	if field == FieldPosition && slices.Contains(positionedFamilies, f) {
+		return "position on the former server"
 	}
 	return fields[f][field]
 }

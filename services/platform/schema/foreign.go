@@ -55,6 +55,8 @@ const (
 	ForeignReport       ForeignKind = "report"
 	ForeignConversation ForeignKind = "conversation"
 	ForeignFeaturedTag  ForeignKind = "featured hashtag"
+	ForeignDomainBlock  ForeignKind = "domain block"
+	ForeignDomainAllow  ForeignKind = "allowed domain"
 
 	ForeignClient ForeignKind = "client" // named by a client_id, and has the ID
 	ForeignPath   ForeignKind = "path"   // named by a path of the other server, and has our Path
@@ -152,6 +154,15 @@ func IsQuiet(row crdt.Row) bool {
 func IsQuietField(row crdt.Row, f crdt.Field) bool {
 	quiet, ok := row.Field(FieldQuiet)
 	return ok && f.Time <= quiet.Time
+}
+
+// ForeignPosition returns the field with the number by which the other server sorted a follow, a like or a similar row in its lists.
+func ForeignPosition(number int64) store.FieldValue {
+	return Text(FieldPosition, strconv.FormatInt(number, 10))
+}
+
+var positionedFamilies = []store.Family{
+	FamilyFollowing, FamilyApplied, FamilyBlock, FamilyMute, FamilyLiked, FamilyReposted, FamilyListMember, FamilyFeaturedAccount, FamilyFollowedTag, FamilyDomainBlock,
 }
 
 // SavedPosition returns an id that sorts like a like, bookmark or pin that has a FieldSince.

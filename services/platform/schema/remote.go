@@ -218,6 +218,11 @@ func LateNames(row crdt.Row) (names map[string]string) {
 // DomainRule is the key of the Document of a social.DomainRule.
 func DomainRule(domain string) store.Key { return pair(FamilyDomainRule, social.Operators, domain) }
 
+// DomainRuleID returns the id of a rule, for APIs that do not name it by its domain.
+func DomainRuleID(r social.DomainRule) string {
+	return social.DerivedID(0, r.CreatedAt, "rule", r.Domain)
+}
+
 // DomainBlock is the key that records that a member blocks a domain and its subdomains.
 func DomainBlock(user, domain string) store.Key { return pair(FamilyDomainBlock, user, domain) }
 
