@@ -168,7 +168,7 @@ func TestErrorsHaveMastodonsStatusesAndNames(t *testing.T) {
 		}
 	}
 	ada.try("POST", statuses, []byte("{")).is(400)
-	ada.try("POST", statuses, make([]byte, 300<<10)).is(413)
+	ada.try("POST", statuses, make([]byte, 641<<10)).is(413)
 	ada.try("POST", "/api/v2/media", object{}).is(422)
 	ada.try("POST", "/api/v1/collections", object{"name": "x"}).is(422)
 	ada.try("PATCH", statuses, nil).is(405)
