@@ -104,6 +104,8 @@ func (p *tab) pusher(origin string) func(message string) {
 		if len(update.Registrations) == 0 {
 			continue
 		}
+		// An idle worker is stopped, and cannot be attached to.
+		command(p, serviceworker.StartWorker, serviceworker.StartWorkerParams{ScopeURL: origin + "/"})
 		return func(message string) {
 			params := serviceworker.DeliverPushMessageParams{Origin: origin, RegistrationID: update.Registrations[0].RegistrationID, Data: message}
 			if _, err := chromedp.Call(p.ctx, serviceworker.DeliverPushMessage, params); err != nil {
@@ -115,20 +117,32 @@ func (p *tab) pusher(origin string) func(message string) {
 	return nil
 }
 
-// inWorker runs a script in the service worker.
-func (p *tab) inWorker(script string) {
+// serviceWorker attaches to the service worker, to run scripts in it.
+func (p *tab) serviceWorker() *tab {
 	p.t.Helper()
-	targets, err := chromedp.Targets(p.ctx)
-	for _, target := range targets {
-		if target.Type == "service_worker" && strings.HasSuffix(target.URL, "/sw.js") {
-			ctx, cancel := chromedp.NewContext(p.ctx, chromedp.WithTargetID(target.TargetID))
-			p.t.Cleanup(cancel)
-			(&tab{t: p.t, ctx: ctx}).run(script)
-			return
+	for begun := time.Now(); time.Since(begun) < waitTimeout; p.do(chromedp.Sleep(50 * time.Millisecond)) {
+		targets, _ := chromedp.Targets(p.ctx) // then there is none
+		for _, target := range targets {
+			if target.Type == "service_worker" && strings.HasSuffix(target.URL, "/sw.js") {
+				ctx, cancel := chromedp.NewContext(p.ctx, chromedp.WithTargetID(target.TargetID))
+				p.t.Cleanup(cancel)
+				if err := chromedp.Do(ctx); err != nil { // it lives as long as the context of its first action
+					p.t.Fatal(err)
+				}
+				return &tab{t: p.t, ctx: ctx}
+			}
 		}
 	}
-	p.t.Fatal("there is no service worker:", err)
+	p.t.Fatal("the service worker is not running")
+	return nil
 }
+
+// watchShown makes the worker set isShown after each notification, and wait for its details however busy the machine is.
+const watchShown = `{
+  const show = registration.showNotification.bind(registration);
+  registration.showNotification = (...args) => show(...args).then(() => { self.isShown = true; });
+  AbortSignal.timeout = () => undefined;
+}`
 
 const shownNotifications = `(await (await navigator.serviceWorker.ready).getNotifications())`
 
@@ -158,14 +172,20 @@ func TestPushMessagesAreShownAndLeadToTheirViews(t *testing.T) {
 	p.shows("#say", "Changes saved")
 	p.checkLayout("push")
 	p.do(chromedp.EmulateViewport(1400, 900)) // wide enough for the button that logs out
-	push := p.pusher(x.URL)
+	deliver, worker := p.pusher(x.URL), p.serviceWorker()
+	worker.run(watchShown)
+	push := func(message string) {
+		worker.run("self.isShown = false")
+		deliver(message)
+		worker.until("isShown") // Chromium can drop a notification if they are listed while it is being shown
+	}
 
 	bo.follow(ada) // which is turned off
 	id := bo.post("hello @ada")
 	mention := service.next(t)
 	push(mention)
 	p.isNotified("BO mentioned you", "hello @ada", "/@bo/"+id)
-	p.inWorker(`registration.getNotifications().then(([notification]) => {
+	worker.run(`registration.getNotifications().then(([notification]) => {
 		dispatchEvent(Object.assign(new NotificationEvent('notificationclick', { notification }), { waitUntil: (done) => done.catch(() => {}) }));
 	})`)
 	p.shows(".post .text", "hello @ada")
