@@ -15,9 +15,9 @@ import (
 // DataFormat is the format number of data directories. It is increased by changes that an earlier
 // build would misread or ignore: in the engine's keys, in the values, or by a new kind of row, field or
 // setting. A directory without a number has format 1. Format 2 adds the engine's journals, format 3
-// packed keys in the logs, and format 4 the keyring and encrypted second factors. Data written in
-// earlier formats is read without conversion.
-const DataFormat = 4
+// packed keys in the logs, format 4 the keyring and encrypted second factors, and format 5 fields and a
+// setting that restrict access. Data written in earlier formats is read without conversion.
+const DataFormat = 5
 
 // formatFile is the name of the file that holds the format number.
 const formatFile = "format"

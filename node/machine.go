@@ -98,7 +98,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if err != nil {
 		return err
 	}
-	if format < DataFormat && hadOtherSecret(cfg, deps.Secret) {
+	if format < keyringFormat && hadOtherSecret(cfg, deps.Secret) {
 		return otherSecret(cfg)
 	}
 	if err := raiseFormat(cfg.Data, format); err != nil {

@@ -68,6 +68,7 @@ func ruleRows(s social.Settings) *rows {
 	t := head("rule", "value", "id")
 	t.add("sign-up", s.SignUp, "-")
 	t.add("members-only", s.MembersOnly, "-")
+	t.add("restrict-moderators", s.RestrictModerators, "-")
 	t.add("federation", cmp.Or(s.Federation, social.FederationOff), "-")
 	if s.FederationDomain != "" {
 		t.add("federation-domain", s.FederationDomain, "-")
@@ -88,6 +89,8 @@ type setRulesVerb struct {
 	RemoteDays    *int                   `placeholder:"N" help:"Keep remote posts and accounts for this many days, unless a member has interacted with them."`
 	NewcomerDays  *int                   `placeholder:"N" help:"An account is new until its first post is this many days old; 0 turns the restrictions off."`
 	NewcomerPosts *int                   `placeholder:"N" help:"How many posts a new account can make in 24 hours."`
+
+	RestrictModerators *bool `negatable:"" help:"Let only admins reset passwords and delete accounts."`
 }
 
 // Help implements kong.HelpProvider.
@@ -112,7 +115,7 @@ func (v *setRulesVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
 		patch := social.SettingsPatch{
 			SignUp: v.SignUp, MembersOnly: v.MembersOnly, NewcomerDays: v.NewcomerDays, NewcomerPosts: v.NewcomerPosts,
-			Federation: v.Federation, SignedFetches: v.SignedFetches, RemoteDays: v.RemoteDays,
+			Federation: v.Federation, SignedFetches: v.SignedFetches, RemoteDays: v.RemoteDays, RestrictModerators: v.RestrictModerators,
 		}
 		s, err := as.ChangeSettings(c.ctx, patch)
 		if err != nil {

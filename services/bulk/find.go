@@ -60,7 +60,8 @@ func (t *importer) findUsers(ctx context.Context, batch []*line) error {
 	}
 	for i, ref := range refs {
 		if rows[i].Exists() {
-			t.users[ref] = entity{id: ids[i], visibility: schema.PostingDefaults(rows[i]).Visibility}
+			defaults := schema.PostingDefaults(rows[i])
+			t.users[ref] = entity{id: ids[i], visibility: defaults.Visibility, localOnly: defaults.LocalOnly}
 		}
 	}
 	return nil

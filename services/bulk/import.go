@@ -136,7 +136,7 @@ func (t *importer) newPost(l *line, kept string, called map[string]string) ([]st
 		}
 		made.ReplyTo, made.ReplyToAuthor = parent.id, parent.author
 	}
-	made.LocalOnly = p.LocalOnly || parent.localOnly
+	made.LocalOnly = p.LocalOnly || parent.localOnly || t.users[p.Author].localOnly
 	if made.Visibility == "" {
 		made.Visibility = t.users[p.Author].visibility.Narrower(parent.visibility)
 		if parent.id != "" && !made.Visibility.Open() {

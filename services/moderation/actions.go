@@ -108,13 +108,15 @@ func (s *Service) authorize(ctx context.Context, who social.Identity, n social.N
 
 func (s *Service) act(ctx context.Context, o order) (social.Action, error) {
 	by, n := o.by, o.NewAction
-	check := func(ctx context.Context) (target, error) {
-		m, err := s.find(ctx, o.who, n)
+	check := func(tx context.Context) (target, error) {
+		m, err := s.find(tx, o.who, n)
 		if err != nil {
 			return m, err
 		}
-		m.selected = o.selected
-		return m, cmp.Or(by.checkOutranks(m.user), o.assignee.checkCanHandle(m.user), checkInput(n, m.user), s.checkRestorable(n, m))
+		if m.selected = o.selected; n.Action == social.ActDelete && m.user.Standing != social.Pending {
+			err = s.checkUnrestricted(ctx, by)
+		}
+		return m, cmp.Or(by.checkOutranks(m.user), err, o.assignee.checkCanHandle(m.user), checkInput(n, m.user), s.checkRestorable(n, m))
 	}
 	m, err := check(ctx) // finds the account, whose slot has the post and the report too
 	if err != nil {

@@ -4,6 +4,7 @@
 package moderation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -83,6 +84,18 @@ func (by staff) checkOutranks(u social.User) error {
 		return social.Errorf(social.Forbidden, "@%s has the %s role; ask someone with a higher role, or the operator", u.Username, u.Role)
 	}
 	return nil
+}
+
+// checkUnrestricted fails with Forbidden for a moderator, if the community leaves resets and deletions to admins.
+func (s *Service) checkUnrestricted(ctx context.Context, by staff) error {
+	if by.rank >= social.RoleAdmin.Rank() {
+		return nil
+	}
+	settings, err := s.Settings(ctx)
+	if err == nil && settings.RestrictModerators {
+		err = social.Errorf(social.Forbidden, "in this community only admins can reset passwords and delete accounts; ask an admin")
+	}
+	return err
 }
 
 // newID returns an id in the slot of another.
@@ -216,7 +229,7 @@ func (s *Service) Reset(ctx context.Context, who social.Identity, ref string, un
 	}
 	by, u, err := s.staffAndUser(ctx, who, least, ref)
 	if err == nil {
-		err = by.checkOutranks(u)
+		err = cmp.Or(by.checkOutranks(u), s.checkUnrestricted(ctx, by))
 	}
 	if err != nil {
 		return social.ResetCode{}, err

@@ -45,8 +45,6 @@ func (s *Service) AddNote(ctx context.Context, who social.Identity, ref string, 
 		return none, social.Errorf(social.Forbidden, "notes on your own account are hidden from you; ask another moderator to add it")
 	case !text.Visible(n.Text):
 		return none, social.InvalidField("text", "must not be blank")
-	case s.Policy.HasOlderNode != nil && s.Policy.HasOlderNode(): // it would keep the note when it deletes the account
-		return none, social.ErrUpgrading
 	}
 	find := func(ctx context.Context, id string) (social.ModerationNote, error) { return s.note(ctx, u.ID, id) }
 	once := txn.Once{Rows: s.Rows, Now: s.Now, User: u.ID, Scope: "note " + by.id, Key: n.Key}

@@ -23,6 +23,9 @@ func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 // Configure changes settings, and returns them all.
 func (s *Service) Configure(ctx context.Context, who social.Identity, patch social.SettingsPatch) (social.Settings, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
+	if err == nil && patch.RestrictModerators != nil && *patch.RestrictModerators && s.Policy.Upgrading() {
+		err = social.ErrUpgrading
+	}
 	if err == nil {
 		err = txn.Run(ctx, social.Operators, func(tx context.Context) error {
 			domain, err := s.Policy.CheckFederation(tx, patch)
@@ -32,7 +35,7 @@ func (s *Service) Configure(ctx context.Context, who social.Identity, patch soci
 			return s.commit(tx, s.entry(by, social.ActSettings, social.Operators, string(schema.Document(patch))), append(s.Policy.PatchMutations(ctx, patch), domain...)...)
 		})
 	}
-	if err == nil && (patch.Federation != nil || patch.SignedFetches != nil || patch.RemoteDays != nil) {
+	if err == nil && (patch.Federation != nil || patch.SignedFetches != nil || patch.RemoteDays != nil || patch.RestrictModerators != nil) {
 		err = s.Policy.Refresh(ctx)
 	}
 	if err == nil && patch.MembersOnly != nil {

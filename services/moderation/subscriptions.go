@@ -115,8 +115,6 @@ func (s *Service) SubscribeToBlocklist(ctx context.Context, who social.Identity,
 		return none, err
 	case activitypub.Host(n.URL) == "":
 		return none, social.InvalidField("url", "must be an https URL without a password, such as https://lists.example/blocks.csv")
-	case s.Policy.HasOlderNode != nil && s.Policy.HasOlderNode(): // it would let a list's rule override a moderator's
-		return none, social.ErrUpgrading
 	}
 	var sub subscription
 	sub.ID, sub.NewBlocklistSubscription = s.newID(social.Operators), n

@@ -153,6 +153,12 @@ func describeSettings(stored string) string {
 	case only != nil:
 		said = append(said, "Visitors can see public posts and profiles.")
 	}
+	switch restricted := patch.RestrictModerators; {
+	case restricted != nil && *restricted:
+		said = append(said, "Only admins can reset passwords and delete accounts.")
+	case restricted != nil:
+		said = append(said, "Moderators can reset passwords and delete accounts.")
+	}
 	if patch.Federation != nil {
 		said = append(said, map[social.FederationMode]string{
 			social.FederationOff: "Federation is off.", social.FederationOpen: "The community federates with all servers that are not suspended.",

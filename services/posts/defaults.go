@@ -22,7 +22,7 @@ func (s *Service) CreateWithDefaults(ctx context.Context, who social.Identity, n
 }
 
 // WithDefaults fills in what a post leaves to its author's defaults. If they cannot be read, the post
-// gets no other defaults, but its visibility is never guessed.
+// gets no other defaults, but its visibility is never guessed, nor whether it is local-only.
 func (s *Service) WithDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.NewPost, error) {
 	n, _, err := s.applyDefaults(ctx, who, n)
 	return n, err
@@ -45,7 +45,19 @@ func (s *Service) applyDefaults(ctx context.Context, who social.Identity, n soci
 	}
 	n.QuotePolicy = cmp.Or(n.QuotePolicy, author.defaults.QuotePolicy)
 	n.Sensitive = n.Sensitive || author.defaults.Sensitive && !n.NotSensitive
+	n.DefaultLocalOnly = author.defaults.LocalOnly
 	return n, author, err
+}
+
+// takesLocalDefault reports whether its author's default decides if a post is local-only. Most apps cannot override
+// the default, so it leaves out what may be written for somebody on another server. answered is the parent's author.
+func takesLocalDefault(n social.NewPost, answered string) bool {
+	return !n.LocalOnly && !n.NotLocalOnly && n.Visibility != social.Direct && !social.IsRemote(answered)
+}
+
+// mayBeLocal reports whether a composed post could reach other servers against a default that could not be read.
+func (s *Service) mayBeLocal(ctx context.Context, n social.NewPost, p social.Post) bool {
+	return n.DefaultUnknown && takesLocalDefault(n, p.ReplyToAuthor) && s.federation != nil && s.federation.On(ctx)
 }
 
 // confirmedAccount returns an account that must exist. It fails with store.ErrUnavailable if the

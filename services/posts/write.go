@@ -73,6 +73,9 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 		write.Independent = true
 		write.Mutations[0].Fields = append(write.Mutations[0].Fields, thread...)
 		write.Mutations[1].Fields = append(write.Mutations[1].Fields, s.federates(ctx, p)...)
+		if s.mayBeLocal(ctx, n, p) {
+			write.Mutations[1].Fields = append(write.Mutations[1].Fields, schema.Flag(schema.FieldMayBeLocal, true))
+		}
 		if err := remember(&write, p.ID); err != nil {
 			return social.Post{}, err
 		}
@@ -98,7 +101,7 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 	switch {
 	case err != nil:
 		return n, err
-	case isUndecided(n, p):
+	case isUndecided(n, p), s.mayBeLocal(ctx, kept, p):
 		return n, errNoDefault
 	}
 	if len(kept.Names) == 0 {
@@ -152,6 +155,7 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 			return p, err
 		}
 	}
+	n.LocalOnly = n.LocalOnly || n.DefaultLocalOnly && takesLocalDefault(*n, parent.Author)
 	found, err := s.mentionsIn(ctx, n)
 	if err != nil {
 		return p, err

@@ -242,6 +242,8 @@ type Settings struct {
 	NewcomerPosts int        `json:"newcomer_posts" doc:"How many posts a new account can make in 24 hours. Posts with a link or more than five mentions are held for review."`
 	MembersOnly   bool       `json:"members_only" doc:"Without an account, nothing is served but the community's description, log-in and sign-up."`
 
+	RestrictModerators bool `json:"restrict_moderators,omitempty" doc:"Only admins can reset passwords and delete accounts. Moderators can still reject sign-ups."`
+
 	Federation       FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"With which other servers the community exchanges posts: none, all that are not suspended, or those that are allowed. Absent means off."`
 	FederationDomain string         `json:"federation_domain,omitempty" doc:"The host by which other servers know the community. It is recorded when federation is first turned on, and never changes."`
 	HandleDomain     string         `json:"handle_domain,omitempty" doc:"The domain in members' addresses, if it is not federation_domain. Only a community that has taken over another server can have one."`
@@ -255,6 +257,8 @@ type SettingsPatch struct {
 	NewcomerDays  *int        `json:"newcomer_days,omitempty" minimum:"0" maximum:"365"`
 	NewcomerPosts *int        `json:"newcomer_posts,omitempty" minimum:"1" maximum:"1000"`
 	MembersOnly   *bool       `json:"members_only,omitempty"`
+
+	RestrictModerators *bool `json:"restrict_moderators,omitempty"`
 
 	Federation    *FederationMode `json:"federation,omitempty" enum:"off,open,allow-list" doc:"Needs an https --public-url, and excludes members_only."`
 	SignedFetches *bool           `json:"signed_fetches,omitempty"`

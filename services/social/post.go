@@ -130,14 +130,16 @@ type NewPost struct {
 
 	// The node sets the remaining fields. They are not part of a request.
 
-	// NotSensitive and NoLanguage record the author's explicit choice, which overrides the
+	// NotSensitive, NotLocalOnly and NoLanguage record the author's explicit choice, which overrides the
 	// account's defaults.
 	NotSensitive bool `json:"-"`
+	NotLocalOnly bool `json:"-"`
 	NoLanguage   bool `json:"-"`
-	// Default is the account's default visibility; empty means Public. DefaultUnknown says that it
-	// could not be read. services/posts sets both.
-	Default        Visibility `json:"-"`
-	DefaultUnknown bool       `json:"-"`
+	// Default is the account's default visibility; empty means Public. DefaultUnknown says that the
+	// defaults could not be read. services/posts sets all three.
+	Default          Visibility `json:"-"`
+	DefaultLocalOnly bool       `json:"-"`
+	DefaultUnknown   bool       `json:"-"`
 	// Host is the host at which the author reached the cluster, so that @name@host is a mention.
 	Host string `json:"-"`
 	// Names has the ids of the accounts that the text mentioned when the post was scheduled or held.
@@ -168,6 +170,7 @@ type PostingDefaults struct {
 	Sensitive  bool       `json:"sensitive"`
 
 	QuotePolicy QuotePolicy `json:"quote_policy,omitempty" enum:"followers,nobody" doc:"Who may quote your posts. Absent means everyone."`
+	LocalOnly   bool        `json:"local_only,omitempty" doc:"Keeps your posts from other servers, except direct posts and replies to their accounts."`
 }
 
 // PostingDefaultsPatch changes the PostingDefaults that are not nil.
@@ -177,6 +180,7 @@ type PostingDefaultsPatch struct {
 	Sensitive  *bool       `json:"sensitive,omitempty"`
 
 	QuotePolicy *QuotePolicy `json:"quote_policy,omitempty" enum:"public,followers,nobody"`
+	LocalOnly   *bool        `json:"local_only,omitempty"`
 }
 
 // Validate returns an Invalid error unless v is one of the visibilities.

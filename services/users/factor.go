@@ -218,11 +218,8 @@ func (s *Service) recoveryCode(ctx context.Context, user, code string) (store.Ke
 // sealedFactor is the prefix of an encrypted secret. A plain one is in base 32, and cannot have it.
 const sealedFactor = "1."
 
-// sealFactor returns the stored form of an authenticator's secret. The previous release can read only plain ones.
+// sealFactor returns the stored form of an authenticator's secret.
 func (s *Service) sealFactor(user, secret string) string {
-	if s.hasOlderNode() {
-		return secret
-	}
 	return sealedFactor + base64.RawURLEncoding.EncodeToString(s.factors.Seal([]byte(secret), user))
 }
 

@@ -32,7 +32,7 @@ type statusInput struct {
 	Poll        pollInput         `param:"poll"`
 
 	AllowedMentions []string `param:"allowed_mentions"`
-	LocalOnly       bool     `param:"local_only"` // as in GoToSocial and Hometown
+	LocalOnly       *bool    `param:"local_only"` // as in GoToSocial and Hometown
 }
 
 func (f *Front) createStatus(c *call) (any, error) {
@@ -70,7 +70,8 @@ func (c *call) newPost(in statusInput, at time.Time) (n social.NewPost, err erro
 	n = social.NewPost{
 		Text: in.Status, ContentWarning: in.SpoilerText, Sensitive: in.Sensitive != nil && *in.Sensitive, Language: in.Language,
 		ReplyTo: in.InReplyToID, Quote: in.QuotedID, Media: in.MediaIDs, Key: c.Request.Header.Get(apitypes.HeaderIdempotency),
-		NotSensitive: in.Sensitive != nil && !*in.Sensitive, Host: c.postingHost(), LocalOnly: in.LocalOnly,
+		NotSensitive: in.Sensitive != nil && !*in.Sensitive, Host: c.postingHost(),
+		LocalOnly: in.LocalOnly != nil && *in.LocalOnly, NotLocalOnly: in.LocalOnly != nil && !*in.LocalOnly,
 		ToMentions: in.Visibility == "" || in.Visibility == private, // apps have no other way to address a post
 	}
 	n.Poll, n.QuotePolicy, n.NarrowToQuote, n.AllowedMentions = in.Poll.opening(at), social.QuotePolicy(in.QuotePolicy), true, in.AllowedMentions

@@ -168,6 +168,9 @@ func (d *derivation) post(ctx context.Context, author, id string, row crdt.Row) 
 		d.tombstones[schema.AuthorPost(author, id)] = true
 		return d.withdraw(ctx, author, id, row)
 	}
+	if schema.IsSet(row, schema.FieldMayBeLocal) {
+		return d.decideLocalOnly(ctx, author, id)
+	}
 	if widest := schema.Undecided(row); widest != "" {
 		return d.decide(ctx, author, id, row, widest)
 	}

@@ -153,7 +153,7 @@ func (d *derivation) profileJobs(user string, row crdt.Row) ([]job, error) {
 
 // postJobs returns the jobs for a member's new or deleted post, given its author post row.
 func (d *derivation) postJobs(author, id string, listed crdt.Row) ([]job, error) {
-	if !listed.Exists() || schema.IsSet(listed, schema.FieldLocalOnly) || schema.Undecided(listed) != "" {
+	if !listed.Exists() || schema.IsSet(listed, schema.FieldLocalOnly) || schema.IsSet(listed, schema.FieldMayBeLocal) && !schema.IsGone(listed) || schema.Undecided(listed) != "" {
 		return nil, nil
 	}
 	r, err := d.readership(author)

@@ -41,3 +41,15 @@ func (d *derivation) decide(ctx context.Context, author, id string, listed crdt.
 	}
 	return d.add(ctx, schema.Decide(p)...)
 }
+
+// decideLocalOnly is like decide, for a post with schema.FieldMayBeLocal.
+func (d *derivation) decideLocalOnly(ctx context.Context, author, id string) error {
+	account, err := d.getFromAnyOwner(schema.User(author))
+	switch {
+	case err != nil:
+		return err
+	case !account.Exists() && !d.overdue:
+		return errPostponed
+	}
+	return d.add(ctx, schema.DecideLocalOnly(author, id, !account.Exists() || schema.PostingDefaults(account).LocalOnly)...)
+}

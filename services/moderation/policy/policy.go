@@ -165,6 +165,7 @@ func (s *Service) PatchMutations(ctx context.Context, patch social.SettingsPatch
 	set("sign_up", social.SettingsPatch{SignUp: patch.SignUp})
 	set("newcomer_days", social.SettingsPatch{NewcomerDays: patch.NewcomerDays})
 	set("newcomer_posts", social.SettingsPatch{NewcomerPosts: patch.NewcomerPosts})
+	set("restrict_moderators", social.SettingsPatch{RestrictModerators: patch.RestrictModerators})
 	set("federation", social.SettingsPatch{Federation: patch.Federation})
 	set("signed_fetches", social.SettingsPatch{SignedFetches: patch.SignedFetches})
 	set("remote_days", social.SettingsPatch{RemoteDays: patch.RemoteDays})
@@ -209,6 +210,8 @@ func (s *Service) readSettings(ctx context.Context) (all social.Settings, furthe
 			all.SignedFetches = *p.SignedFetches
 		case p.RemoteDays != nil:
 			all.RemoteDays = *p.RemoteDays
+		case p.RestrictModerators != nil:
+			all.RestrictModerators = *p.RestrictModerators
 		case p.SignUp != nil:
 			all.SignUp = *p.SignUp
 		case p.NewcomerDays != nil:

@@ -36,6 +36,7 @@ const (
 	FieldDefaultLanguage   uint8 = 21
 	FieldDefaultSensitive  uint8 = 22
 	FieldFollowsTags       uint8 = 23 // the account has followed a hashtag at some time
+	FieldDefaultLocalOnly  uint8 = 24
 	FieldFilters           uint8 = 30 // the account has had filters or muted threads at some time
 
 	FieldUndiscoverable uint8 = 51
@@ -142,6 +143,7 @@ const (
 	FieldQuoted      uint8 = 30
 	FieldPollEnd     uint8 = 31
 	FieldUndecided   uint8 = 24 // see Undecided
+	FieldMayBeLocal  uint8 = 25 // the post gets its author's default for local-only, which could not be read
 )
 
 // The fields of link previews.
@@ -370,7 +372,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldDefaultVisibility: "default visibility", FieldDefaultLanguage: "default language", FieldDefaultSensitive: "sensitive by default",
 		FieldFollowsTags: "follows hashtags", FieldFiltersFollows: "filters follows", FieldExclusiveLists: "has exclusive lists",
 
-		FieldDefaultQuotePolicy: "default quote policy", FieldRepostsPrivately: "has followers-only reposts",
+		FieldDefaultQuotePolicy: "default quote policy", FieldDefaultLocalOnly: "local-only by default", FieldRepostsPrivately: "has followers-only reposts",
 		FieldTotals: "totals at the origin", FieldGroup: "group", FieldSpelledName: "username with capitals",
 		FieldOrigin: "origin", FieldActor: "endpoints and keys", FieldJoined: "created at the origin",
 		FieldDomainStanding: "standing of the domain", FieldAliases: "aliases", FieldMovedTo: "moved to", FieldSuspendedThere: "suspended by its server",
@@ -410,7 +412,7 @@ var fields = map[store.Family]map[uint8]string{
 
 		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the parent post",
 		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",
-		FieldUnlisted: "unlisted", FieldUndecided: "widest visibility", FieldDecided: "audience",
+		FieldUnlisted: "unlisted", FieldUndecided: "widest visibility", FieldMayBeLocal: "awaits the default for local-only", FieldDecided: "audience",
 	},
 	FamilyNotification:     {FieldKind: "kind", FieldDismissed: "dismissed", FieldFiltered: "filtered", FieldAdmitted: "from a silenced account", FieldStranger: "from a new remote account"},
 	FamilyDirect:           {FieldFiltered: "filtered"},

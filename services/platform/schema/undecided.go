@@ -19,6 +19,7 @@ func PostingDefaults(row crdt.Row) social.PostingDefaults {
 		Visibility: cmp.Or(social.Visibility(TextOf(row, FieldDefaultVisibility)), social.Public),
 		Language:   TextOf(row, FieldDefaultLanguage),
 		Sensitive:  IsSet(row, FieldDefaultSensitive),
+		LocalOnly:  IsSet(row, FieldDefaultLocalOnly),
 
 		QuotePolicy: social.QuotePolicy(TextOf(row, FieldDefaultQuotePolicy)),
 	}
@@ -45,6 +46,14 @@ func Decide(p social.Post) []store.Mutation {
 	return []store.Mutation{
 		{Key: Post(p.ID), Op: store.Update, Fields: []store.FieldValue{decided}},
 		{Key: AuthorPost(p.Author, p.ID), Op: store.Update, Fields: append(NewAuthorPost(p, "").Fields, decided)},
+	}
+}
+
+// DecideLocalOnly returns the mutations that give a post with FieldMayBeLocal its author's default.
+func DecideLocalOnly(author, id string, localOnly bool) []store.Mutation {
+	return []store.Mutation{
+		{Key: Post(id), Op: store.Update, Fields: []store.FieldValue{Flag(FieldLocalOnly, localOnly)}},
+		{Key: AuthorPost(author, id), Op: store.Update, Fields: []store.FieldValue{Flag(FieldLocalOnly, localOnly), Flag(FieldMayBeLocal, false)}},
 	}
 }
 
