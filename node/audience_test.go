@@ -9,7 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/node"
 	"grapevine/node/client"
+	"grapevine/node/config"
 	"grapevine/services/social"
 )
 
@@ -88,5 +90,34 @@ func TestPostGetsDefaultLaterIfAccountIsUnreadable(t *testing.T) {
 		w.Succeeds(w.As("ada", 0).DeletePost(ctx, private.ID))
 		w.Settle()
 		w.Equal("", texts(mustValue(w.As("mia", 0).Home(ctx, firstPage)).Items))
+	})
+}
+
+func TestPostsStayLocalByDefaultEvenIfAccountIsUnreadable(t *testing.T) {
+	sharded.withCommunity(t, func(w *community) {
+		ctx := w.T.Context()
+		w.Configure = func(cfg *config.Config, _ *node.Deps) { cfg.PublicURL = "https://tea.example" }
+		for i := range w.Nodes {
+			w.Crash(i)
+			w.Start(i)
+			w.Converge()
+		}
+		w.Succeeds(w.Operator().ChangeSettings(ctx, social.SettingsPatch{Federation: new(social.FederationOpen)}))
+		carol := w.SignUp(0, "carol")
+		w.Expect(http.StatusOK, 0, carol, "PATCH", "/v1/users/me/posting-defaults", map[string]bool{"local_only": true}, nil)
+		for path, text := range map[string]string{"/v1/posts": "text", "/api/v1/statuses": "status"} {
+			isLocal := func(more string) bool {
+				reply := w.Send(0, carol, "POST", path, `{"`+text+`":"x"`+more+`}`)
+				w.Equal("2", reply.Code/100)
+				return strings.Contains(reply.Body.String(), `"local_only":true`)
+			}
+			w.Equal("true false false", isLocal(""), isLocal(`,"local_only":false`), isLocal(`,"visibility":"direct"`))
+		}
+
+		w.Succeeds(w.As("ada", 1).SetPostingDefaults(ctx, social.PostingDefaultsPatch{LocalOnly: new(true)}))
+		heal, public := w.split(), client.NewPost{Text: "x", Visibility: social.Public}
+		hers, his := mustValue(w.As("ada", 0).Post(ctx, public)), mustValue(w.As("bob", 0).Post(ctx, public))
+		heal()
+		w.Equal("true false", mustValue(w.As("mia", 0).GetPost(ctx, hers.ID)).LocalOnly, mustValue(w.As("mia", 0).GetPost(ctx, his.ID)).LocalOnly)
 	})
 }

@@ -75,7 +75,7 @@ func TestEveryNewKindOfStoredDataRaisesTheDataFormat(t *testing.T) {
 			known = append(known, f.Name)
 		}
 	}
-	const want = "format 4 has e06a0e7f"
+	const want = "format 5 has 94786278"
 	if got := fmt.Sprintf("format %d has %.4x", DataFormat, sha256.Sum256(fmt.Append(nil, known))); got != want {
 		t.Errorf("got %q, want %q: raise DataFormat, unless no release has this one yet, and put the result into this test", got, want)
 	}

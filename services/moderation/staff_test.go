@@ -49,3 +49,21 @@ func TestWorkOnAReportIsHiddenFromTheModeratorWhomItIsAbout(t *testing.T) {
 		w.wantText("the rules unfair "+w.ada.User, r.Reason, r.Comment, r.Assignee)
 	})
 }
+
+func TestRestrictedModeratorsNeitherResetNorDeleteButRejectSignUps(t *testing.T) {
+	inWorld(t, func(w *world) {
+		patch := social.SettingsPatch{RestrictModerators: new(true), SignUp: new(social.SignUpApproval)}
+		w.Policy.HasOlderNode = func() bool { return true }
+		w.fails(social.Unavailable)(w.Configure(w.ctx, w.ada, patch))
+		w.Policy.HasOlderNode = nil
+		mustGet(w.Reset(w.ctx, w.mia, "@bob", false))
+		mustGet(w.Configure(w.ctx, w.ada, patch))
+
+		deletion := social.NewAction{Action: social.ActDelete, User: "@bob"}
+		w.fails(social.Forbidden)(w.Reset(w.ctx, w.mia, "@bob", false))
+		w.fails(social.Forbidden)(w.act(w.mia, deletion))
+		mustGet(w.act(w.mia, social.NewAction{Action: social.ActDelete, User: w.signUp("applicant").User}))
+		mustGet(w.Reset(w.ctx, w.ada, "@bob", false))
+		mustGet(w.act(w.ada, deletion))
+	})
+}
