@@ -155,7 +155,7 @@ const (
 
 // NewAction is the input for a moderator action. Key, when not empty, is the Idempotency-Key.
 type NewAction struct {
-	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen,classify" doc:"warn: send a warning. remove, mark_sensitive: act on a post. silence, suspend: act on an account, or on a post's author, and resolve all users' reports about it. restore: undo a silence or suspension or, with post, its sensitive mark. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action. assign, unassign: take on a user's report, or give it up. reopen: put it back in the queue. classify: replace its reason."`
+	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss,assign,unassign,reopen,classify" doc:"warn: send a warning. remove, mark_sensitive: act on a post. silence, suspend: act on an account, or on a post's author, and resolve all users' reports about it. restore: undo all silences and suspensions; with post, its sensitive mark; with the report of an appeal, only the appealed action. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action. assign, unassign: take on a user's report, or give it up. reopen: put it back in the queue. classify: replace its reason."`
 	User   string `json:"user,omitempty" maxLength:"321" doc:"An ID, @name or @name@host."`
 	Post   string `json:"post,omitempty" maxLength:"64"`
 	Report string `json:"report,omitempty" maxLength:"64" doc:"The report to resolve. Without user and post, the action applies to the report's subject."`
@@ -222,6 +222,8 @@ type Action struct {
 
 	Assignee     string `json:"assignee,omitempty" doc:"The ID of the moderator to whom another has assigned a report."`
 	AssigneeName string `json:"assignee_name,omitempty" doc:"Its username at the time."`
+
+	Undoes string `json:"undoes,omitempty" doc:"If it granted an appeal: the ID of the appealed action."`
 }
 
 // SignUpMode says who may sign up.

@@ -34,6 +34,7 @@ type MailMessage struct {
 	Action   Act    // of MailModerated
 	Reason   string
 	// About is what the Action applied to: ReportSignUp, ReportHeld, ReportAppeal, "post", or "" for the account.
+	// For MailSecurity it is what has changed.
 	About string
 	// Languages are those of the recipient.
 	Languages Languages
@@ -52,6 +53,7 @@ const (
 	MailConfirm   = "confirm"
 	MailReset     = "reset"
 	MailModerated = "moderated"
+	MailSecurity  = "security"
 )
 
 // ApplicationKey describes a key with which an application reads the change feed.

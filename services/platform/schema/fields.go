@@ -28,8 +28,8 @@ const (
 	// The account's owner never writes these, so the owner's writes during a split cannot undo
 	// them.
 	FieldRole      uint8 = 11
-	FieldSilenced  uint8 = 12
-	FieldSuspended uint8 = 13 // the id of the action
+	FieldSilenced  uint8 = 12 // see Sanction
+	FieldSuspended uint8 = 13 // see Sanction
 	FieldPending   uint8 = 14
 
 	FieldDefaultVisibility uint8 = 20
@@ -57,8 +57,19 @@ const (
 	FieldNewFactor  uint8 = 8 // not confirmed yet
 	FieldFactorUsed uint8 = 9 // the time step of the latest code that was accepted
 
+	FieldReset        uint8 = 10 // identifies the latest password reset: see IsAuthorized
+	FieldEmailChanged uint8 = 11 // when FieldEmail was confirmed, unless it is the address of the sign-up
+	FieldLastSettings uint8 = 12 // of a deleted account: see MemberRemoval
+
 	FieldMailLanguages uint8 = 115 // the social.Languages of the request that entered the address
 )
+
+// FieldAuthorized holds, on a row that gives access to an account, the FieldReset under which its owner enabled it.
+// On a credential row it applies to the email address.
+const FieldAuthorized uint8 = 116
+
+// FieldSanctions holds, on an entry of the audit log, the sanctions that it imposes or lifts. See Sanctions.
+const FieldSanctions uint8 = 1
 
 // The fields of a notice of a moderator's action.
 const (
@@ -381,6 +392,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username", FieldRestoring: "being restored",
 		FieldEmail: "email address", FieldNewEmail: "new email address", FieldFactor: "second factor", FieldNewFactor: "new second factor",
 		FieldFactorUsed: "last two-factor code", FieldContact: "URI and inbox", FieldMailLanguages: "languages of email",
+		FieldReset: "latest reset", FieldEmailChanged: "address changed at", FieldLastSettings: "last settings", FieldAuthorized: "authorized after",
 	},
 	FamilyNotice:      {FieldNoticeAct: "act", FieldNoticeReason: "reason", FieldNoticePost: "post", FieldNoticeText: "excerpt"},
 	FamilyName:        {FieldClaimKey: "sign-up key"},
@@ -390,7 +402,9 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyFeaturedTag: {FieldSpelling: "spelling"},
 	FamilyLogIn:       {FieldExpires: "expiry", FieldTokenDigests: "digests of tokens"},
 	FamilyGrant:       {FieldTokenDigests: "digests of tokens"},
-	FamilyAccessKey:   {FieldSecretID: "cluster secret ID"},
+	FamilyAccessKey:   {FieldSecretID: "cluster secret ID", FieldAuthorized: "authorized after"},
+	FamilyWorkerToken: {FieldAuthorized: "authorized after"},
+	FamilyAction:      {FieldSanctions: "sanctions"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
 		FieldTotals: "totals at the origin", FieldMarkup: "HTML and entities",
@@ -426,7 +440,7 @@ var fields = map[store.Family]map[uint8]string{
 	},
 	FamilyWebhook: {
 		FieldWebhookURL: "address", FieldWebhookEvents: "events", FieldWebhookDescription: "description",
-		FieldWebhookKeys: "keys", FieldWebhookDisabled: "disabled", FieldWebhookRestored: "restored",
+		FieldWebhookKeys: "keys", FieldWebhookDisabled: "disabled", FieldWebhookRestored: "restored", FieldAuthorized: "authorized after",
 	},
 	FamilyWebhookDelivery: {FieldProgress: "progress", FieldEventDetails: "matter", FieldAct: "act"},
 	FamilyFile: {
@@ -439,7 +453,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyObject:   {FieldObjectTags: "tags", FieldObjectPublic: "public", FieldObjectPartSums: "checksums of the parts"},
 	FamilyUpload:   {FieldObjectPublic: "public"},
 	FamilyQueue:    {FieldPaused: "paused"},
-	FamilyJob:      {FieldJobStatus: "status", FieldResult: "result", FieldJobErrors: "errors", FieldJobProgress: "progress", FieldJobOrigin: "origin"},
+	FamilyJob:      {FieldJobStatus: "status", FieldResult: "result", FieldJobErrors: "errors", FieldJobProgress: "progress", FieldJobOrigin: "origin", FieldAuthorized: "authorized after"},
 	FamilyJobPlace: {FieldUntil: "leased until"},
 	FamilySchedule: {FieldPlanned: "planned up to"},
 

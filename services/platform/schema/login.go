@@ -55,3 +55,17 @@ func DecodeLogIn(row crdt.Row) (LogInRecord, error) {
 	}
 	return LogInRecord{Device: rec.Device, Generation: rec.Generation, Renewed: f.Time.Time(), Expires: expires}, nil
 }
+
+// IsAuthorized reports whether the owner of an account has created or enabled a row since the account's latest
+// password reset. It compares no times, so a reset also disables what the other side of a split creates later.
+func IsAuthorized(row, credential crdt.Row) bool {
+	return TextOf(row, FieldAuthorized) == TextOf(credential, FieldReset)
+}
+
+// ResetAddress returns the email address of a credential if it may get reset codes, and otherwise "".
+func ResetAddress(credential crdt.Row) string {
+	if !IsAuthorized(credential, credential) {
+		return ""
+	}
+	return TextOf(credential, FieldEmail)
+}

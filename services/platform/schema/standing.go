@@ -67,6 +67,11 @@ func StandingOf(row crdt.Row) social.Standing {
 	return DomainStanding(row)
 }
 
+// SetStanding returns the mutations that change fields on which StandingOf depends.
+func SetStanding(user string, fields ...store.FieldValue) []store.Mutation {
+	return []store.Mutation{Set(User(user), fields...), ReachChanged(user, ReachStanding)}
+}
+
 // DomainStanding reads the standing that the rule for its domain gives to a remote account.
 func DomainStanding(row crdt.Row) social.Standing {
 	return social.Standing(TextOf(row, FieldDomainStanding))

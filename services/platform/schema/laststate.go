@@ -1,0 +1,235 @@
+package schema
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// A backup does not know what an account's owner has closed since. So a deletion leaves the account's LastState: its
+// restrictions as they are, and fingerprints of what grants access. It has no secret and nothing that the owner wrote.
+
+const (
+	lastStateVersion = 1
+	// These let a LastState fit into a write.
+	maxGrants           = 10_000
+	maxRestrictionBytes = 180 << 10
+)
+
+// lastSettings has the fields of a user row that decide who sees the account, and what it may do.
+var lastSettings = []uint8{
+	FieldLocked, FieldUnsearchable, FieldUndiscoverable, FieldUnindexed, FieldPrivateFollows, FieldMovedTo,
+	FieldDefaultVisibility, FieldDefaultSensitive, FieldDefaultQuotePolicy, FieldDefaultLocalOnly,
+	FieldRole, FieldSilenced, FieldSuspended, FieldPending,
+}
+
+// RestrictingFamilies returns the families under an account whose rows a LastState keeps, the most important first.
+func RestrictingFamilies() []store.Family {
+	return []store.Family{FamilyNotificationPolicy, FamilyBlock, FamilyDomainBlock, FamilyMute}
+}
+
+// GrantingFamilies returns the families under an account of whose rows a LastState has fingerprints, the largest last.
+func GrantingFamilies() []store.Family {
+	return []store.Family{FamilyRecoveryCode, FamilyWebhook, FamilyBucket, FamilyChannelMember, FamilyAcceptedSender, FamilyJob, FamilyObject}
+}
+
+// terms has the fields that say whom a row grants what.
+var terms = map[store.Family][]uint8{
+	FamilyWebhook: {FieldWebhookURL, FieldWebhookEvents, FieldWebhookKeys, FieldWebhookDisabled, FieldAuthorized},
+	FamilyBucket:  {FieldBucketPolicy, FieldBucketCORS, FieldBucketPublic, FieldBucketNoACLs},
+	FamilyObject:  {FieldObjectPublic},
+	FamilyJob:     {FieldJobStatus, FieldAuthorized},
+}
+
+// LastState describes who had access to an account when it was deleted. The zero value is one that is not known.
+type LastState struct {
+	_        struct{} `cbor:",toarray"`
+	Version  uint8
+	Settings fieldValues
+	Rows     []restriction
+	Posts    map[uint32]PostLimits // by the fingerprint of the post
+	Grants   []uint32              // ascending, once encoded
+	// IsPartial says that not all Rows and Posts have fitted.
+	IsPartial bool
+
+	bytes int
+}
+
+type restriction struct {
+	_      struct{} `cbor:",toarray"`
+	Family store.Family
+	Other  string
+	Value  []byte
+	Fields fieldValues
+}
+
+// PostLimits has the restrictions that a post can get after it was published.
+type PostLimits struct {
+	_                                       struct{} `cbor:",toarray"`
+	HasWarning, IsSensitive, IsQuoteRevoked bool
+	QuotePolicy                             social.QuotePolicy
+}
+
+type fieldValues map[uint8][]byte
+
+func valuesOf(row crdt.Row, fields ...uint8) fieldValues {
+	values := fieldValues{}
+	for _, id := range fields {
+		values[id] = []byte(TextOf(row, id))
+	}
+	return values
+}
+
+// Fields returns the values in the form in which they are written.
+func (v fieldValues) Fields() (fields []store.FieldValue) {
+	for _, id := range slices.Sorted(maps.Keys(v)) {
+		fields = append(fields, store.FieldValue{ID: id, Value: v[id]})
+	}
+	return fields
+}
+
+// MemberRemoval is UserRemoval for an account that can be restored. It saves the settings of its row, which is gone
+// when fan-out calls NewLastState.
+func MemberRemoval(u social.User, row crdt.Row) []store.Mutation {
+	ms := UserRemoval(u)
+	ms[1].Fields = append(ms[1].Fields, store.FieldValue{ID: FieldLastSettings, Value: encode(valuesOf(row, lastSettings...))})
+	return ms
+}
+
+// NewLastState begins the LastState of a deleted account.
+func NewLastState(user string, credential crdt.Row) (LastState, error) {
+	s := LastState{Posts: map[uint32]PostLimits{}}
+	c, err := DecodeCredential(credential)
+	if f, saved := credential.Field(FieldLastSettings); saved && err == nil {
+		err = decoding.Unmarshal(f.Value, &s.Settings)
+	}
+	for field, value := range map[uint8]string{FieldHash: c.PHC, FieldFactor: c.Factor, FieldEmail: ResetAddress(credential)} {
+		s.Grants = append(s.Grants, digest(Credential(user), field, value))
+	}
+	return s, err
+}
+
+// digest returns the fingerprint of a row with some values.
+func digest(k store.Key, values ...any) uint32 {
+	sum := sha256.Sum256(encode(append(values, k.Family, []byte(k.Sort))))
+	return binary.BigEndian.Uint32(sum[:])
+}
+
+func termsOf(e store.Entry) uint32 {
+	last, _ := e.Row.Last()
+	return digest(e.Key, string(last.Value), valuesOf(e.Row, terms[e.Key.Family]...))
+}
+
+// AddGrant adds a row of GrantingFamilies. One that does not fit is not known.
+func (s *LastState) AddGrant(e store.Entry) {
+	switch {
+	case len(s.Grants) >= maxGrants, e.Key.Family == FamilyObject && !IsSet(e.Row, FieldObjectPublic), e.Key.Family == FamilyJob && !IsScheduledPost(e):
+	case terms[e.Key.Family] == nil:
+		s.Grants = append(s.Grants, digest(e.Key))
+	default:
+		s.Grants = append(s.Grants, digest(e.Key), termsOf(e))
+	}
+}
+
+// IsScheduledPost reports whether the row of a job is one of social.PostsQueue.
+func IsScheduledPost(job store.Entry) bool {
+	j, _ := DecodeJob(Other(job.Key), job.Row) // a malformed one has no queue
+	return j.Queue == social.PostsQueue
+}
+
+// AddRestriction adds a row of RestrictingFamilies.
+func (s *LastState) AddRestriction(e store.Entry) {
+	last, _ := e.Row.Last()
+	r := restriction{Family: e.Key.Family, Other: Other(e.Key), Value: last.Value, Fields: fieldValues{}}
+	for _, f := range e.Row.Fields {
+		r.Fields[f.ID] = []byte(TextOf(e.Row, f.ID))
+	}
+	if s.fits(r) {
+		s.Rows = append(s.Rows, r)
+	}
+}
+
+// AddPost adds the limits of a post, unless every backup of it has them.
+func (s *LastState) AddPost(e store.Entry) {
+	isChanged := slices.ContainsFunc(e.Row.Fields, func(f crdt.Field) bool {
+		return f.ID == FieldRestoredBy || f.Dot != f.Birth && slices.Contains([]uint8{FieldWarning, FieldSensitive, FieldQuoteRevoked, FieldQuotePolicy}, f.ID)
+	})
+	limits := PostLimits{
+		HasWarning: IsSet(e.Row, FieldWarning), IsSensitive: IsSet(e.Row, FieldSensitive), IsQuoteRevoked: IsSet(e.Row, FieldQuoteRevoked),
+		QuotePolicy: social.QuotePolicy(TextOf(e.Row, FieldQuotePolicy)),
+	}
+	if isChanged && limits != (PostLimits{}) && s.fits([]any{digest(e.Key), limits}) {
+		s.Posts[digest(e.Key)] = limits
+	}
+}
+
+func (s *LastState) fits(v any) bool {
+	s.bytes += len(encode(v))
+	s.IsPartial = s.bytes > maxRestrictionBytes
+	return !s.IsPartial
+}
+
+// IsKnown reports whether the state was recorded.
+func (s LastState) IsKnown() bool { return s.Version != 0 }
+
+func (s LastState) has(grant uint32) bool {
+	_, found := slices.BinarySearch(s.Grants, grant)
+	return found
+}
+
+// HadCredential reports whether FieldHash, FieldFactor or FieldEmail is known to have had a value.
+func (s LastState) HadCredential(user string, field uint8, value string) bool {
+	return s.has(digest(Credential(user), field, value))
+}
+
+// Had reports whether a row of GrantingFamilies is known to have existed.
+func (s LastState) Had(k store.Key) bool { return s.has(digest(k)) }
+
+// Lacked reports whether it is known to have been removed.
+func (s LastState) Lacked(k store.Key) bool {
+	return s.IsKnown() && len(s.Grants) < maxGrants && !s.Had(k)
+}
+
+// HadUnchanged reports whether it is known to have granted what it does in a backup.
+func (s LastState) HadUnchanged(e store.Entry) bool { return s.has(termsOf(e)) }
+
+// LimitsOf returns the limits that a post has got since it was published.
+func (s LastState) LimitsOf(post store.Key) PostLimits { return s.Posts[digest(post)] }
+
+// Restrictions returns the puts of the account's rows of RestrictingFamilies.
+func (s LastState) Restrictions(user string) (puts []store.Mutation) {
+	for _, r := range s.Rows {
+		puts = append(puts, store.Mutation{Key: pair(r.Family, user, r.Other), Op: store.Put, Value: r.Value, Fields: r.Fields.Fields()})
+	}
+	return puts
+}
+
+// LastStateOf is the key of an account's LastState. Like its Ties, it does not reveal the account, and expires.
+func LastStateOf(user string) store.Key {
+	return single(FamilyTies, social.DerivedID(uint16(slot(user)), time.UnixMilli(0), "last state", user))
+}
+
+// EncodeLastState returns the value of a LastStateOf row.
+func EncodeLastState(s LastState) []byte {
+	s.Version, s.Grants = lastStateVersion, slices.Sorted(slices.Values(s.Grants))
+	return encode(s)
+}
+
+// DecodeLastState reads a LastStateOf row.
+func DecodeLastState(row crdt.Row) (s LastState, _ error) {
+	value, err := birthValue(row)
+	if err == nil {
+		err = decode(value, &s, &s.Version, lastStateVersion)
+	}
+	if err != nil {
+		return LastState{}, fmt.Errorf("last state of an account: %w", err)
+	}
+	return s, nil
+}
