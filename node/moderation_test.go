@@ -111,6 +111,30 @@ func TestASuspensionResolvesTheReportsFiledThroughEveryNode(t *testing.T) {
 	})
 }
 
+func TestStandingFollowsFromTheActionsOfBothSidesOfASplit(t *testing.T) {
+	withCommunity(t, 3, func(w *community) {
+		ctx := w.T.Context()
+		appealed := func(name string, node int) social.NewAction {
+			silence := mustValue(w.As("mia", node).Moderate(ctx, social.NewAction{Action: social.ActSilence, User: "@" + name, Reason: "ads"}))
+			return social.NewAction{Action: social.ActRestore, Report: mustValue(w.As(name, node).Appeal(ctx, client.Appeal{Action: silence.ID, Text: "sorry"})).ID}
+		}
+		hers, his := appealed("ada", 0), []social.NewAction{appealed("bob", 0), appealed("bob", 0)}
+		w.Settle()
+		heal := w.split()
+		appealed("ada", 0)
+		w.Settle()
+		w.moderate(1, hers) // later, and unaware of the second silence
+		for node, grant := range his {
+			w.moderate(node, grant)
+		}
+		heal()
+		w.Settle()
+		for i := range 3 {
+			w.Equal("silenced true", mustValue(w.As("mia", i).InspectUser(ctx, "@ada")).Standing, mustValue(w.As("mia", i).InspectUser(ctx, "@bob")).Standing == "")
+		}
+	})
+}
+
 func TestSuspensionOverridesActionsDuringSplit(t *testing.T) {
 	for name, sides := range map[string][2]int{"the moderator is cut off": {0, 1}, "the account is": {1, 0}} {
 		t.Run(name, func(t *testing.T) {

@@ -116,6 +116,7 @@ type resolveVerb struct {
 // Help implements kong.HelpProvider.
 func (resolveVerb) Help() string {
 	return `remove and mark_sensitive apply to the reported post; silence, suspend, restore and delete to the account.
+For an appeal, restore undoes only the appealed action.
 silence and suspend also resolve all other users' reports about the account, and remove those about the post.
 
   grapevine report resolve 01JCQ0M3E7ZK6V8B2N5Y4T9XWD remove --reason "spam" --secret-file secret`

@@ -55,7 +55,7 @@ func (m target) excerpt(act social.Act) string {
 func (m target) decidedBy(act social.Act) string {
 	switch kind := m.report.Kind; {
 	case kind == social.ReportHeld && (act == social.ActApprove || act == social.ActDismiss || act == social.ActRemove && m.post.ID == ""),
-		kind == social.ReportAppeal && act == social.ActDismiss:
+		kind == social.ReportAppeal && (act == social.ActDismiss || act == social.ActRestore):
 		return kind
 	case m.user.Standing == social.Pending && (act == social.ActApprove || act == social.ActDelete):
 		return social.ReportSignUp
@@ -134,6 +134,9 @@ func (s *Service) act(ctx context.Context, o order) (social.Action, error) {
 			}
 			a := s.entryOn(by, n.Action, m.user, text.Lines(n.Reason))
 			a.Post, a.Report, a.ReportKind = m.post.ID, m.report.ID, m.decidedBy(n.Action)
+			if a.Action == social.ActRestore {
+				a.Undoes = m.report.Against
+			}
 			if o.assignee.id != by.id {
 				a.Assignee, a.AssigneeName = o.assignee.id, o.assignee.name
 			}
@@ -181,8 +184,10 @@ func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAct
 		if n.Action == social.ActRemove || n.Action == social.ActMarkSensitive {
 			n.Post = cmp.Or(n.Post, m.report.Post)
 		}
-		if n.Action == social.ActRestore && n.User == "" && m.report.Kind == social.ReportAppeal {
-			n.Post = cmp.Or(n.Post, m.report.Post) // restore the appealed post, not the account's standing
+		if n.Action == social.ActRestore && m.report.Kind == social.ReportAppeal {
+			if n.Post, err = s.appealedPost(ctx, m.report); err != nil {
+				return m, err
+			}
 		}
 	}
 	if n.Post != "" {
@@ -227,7 +232,10 @@ func (s *Service) post(ctx context.Context, who social.Identity, n social.NewAct
 func (s *Service) perform(ctx, tx context.Context, a *social.Action, n social.NewAction, m target, remember txn.Remember) (err error) {
 	var w store.Write
 	held := m.report.Kind == social.ReportHeld && m.report.State == social.ReportOpen
-	switch {
+	var logged []store.FieldValue
+	switch sanctions := sanctionsOf(*a, n.Standing); {
+	case sanctions != nil:
+		w.Mutations, logged, err = s.sanction(ctx, tx, *a, m, sanctions)
 	case a.Action.OnReport():
 		w.Mutations, err = s.changeReport(*a, m.report)
 	case held && a.Action == social.ActApprove && social.IsRemote(a.User):
@@ -237,7 +245,7 @@ func (s *Service) perform(ctx, tx context.Context, a *social.Action, n social.Ne
 	case held && a.Action == social.ActRemove && a.Post == "": // its job is deleted below
 	case m.deleted && a.Action == social.ActRemove: // only its reports remain to be resolved
 	default:
-		w.Mutations, err = s.effect(ctx, *a, m, n.Standing)
+		w.Mutations, err = s.effect(tx, *a, m)
 	}
 	if err != nil {
 		return err
@@ -254,7 +262,7 @@ func (s *Service) perform(ctx, tx context.Context, a *social.Action, n social.Ne
 	if err := remember(&w, a.ID); err != nil {
 		return err
 	}
-	if err := s.commit(tx, *a, w.Mutations...); err != nil {
+	if err := s.commitWith(tx, *a, logged, w.Mutations); err != nil {
 		return err
 	}
 	if a.Action == social.ActSuspend || a.Action == social.ActDelete {
@@ -264,17 +272,8 @@ func (s *Service) perform(ctx, tx context.Context, a *social.Action, n social.Ne
 	return nil
 }
 
-// effect returns the mutations that an action applies to its account or post. If only is set, restore
-// lifts no other standing.
-func (s *Service) effect(ctx context.Context, a social.Action, m target, only social.Standing) ([]store.Mutation, error) {
-	standing := func(fields ...store.FieldValue) []store.Mutation {
-		return []store.Mutation{schema.Set(schema.User(a.User), fields...), schema.ReachChanged(a.User, schema.ReachStanding)}
-	}
-	mark := schema.Flag(schema.FieldMarked, a.Action == social.ActMarkSensitive)
-	marked := []store.Mutation{schema.Set(schema.Post(a.Post), mark)}
-	if s.Policy.HasFederated(ctx) {
-		marked = schema.Amend(m.post, a.CreatedAt, mark)
-	}
+// effect returns the mutations that any other action than a sanction applies to its account or post.
+func (s *Service) effect(tx context.Context, a social.Action, m target) ([]store.Mutation, error) {
 	if a.Post == "" && (a.Action == social.ActRemove || a.Action == social.ActMarkSensitive) {
 		return nil, social.InvalidField("post", "is required for %s", a.Action)
 	}
@@ -283,39 +282,17 @@ func (s *Service) effect(ctx context.Context, a social.Action, m target, only so
 		return nil, nil
 	case social.ActRemove:
 		return posts.Removal(m.post), nil
-	case social.ActMarkSensitive:
-		return marked, nil
-	case social.ActSilence:
-		return standing(schema.Flag(schema.FieldSilenced, true)), nil
-	case social.ActSuspend:
-		ms := append(standing(schema.Text(schema.FieldSuspended, a.ID)), schema.NextGeneration(a.User, a.CreatedAt))
-		if m.user.Origin != nil {
-			ms = append(ms, schema.FederationJob{Actor: a.User, Kind: schema.PurgeAccount}.Put())
-		}
-		return ms, nil
-	case social.ActRestore:
-		switch {
-		case a.Post != "":
-			return marked, nil
-		case m.user.Standing != social.Suspended || only == social.Silenced: // keep a suspension that has not reached this node
-			return standing(schema.Flag(schema.FieldSilenced, false)), nil
-		}
-		lifted := []store.FieldValue{schema.Flag(schema.FieldSuspended, false)}
-		if only == "" {
-			lifted = append(lifted, schema.Flag(schema.FieldSilenced, false))
-		}
-		// Also end logins from the other side of a network split.
-		return append(standing(lifted...), schema.NextGeneration(a.User, a.CreatedAt)), nil
 	case social.ActDelete:
 		if m.user.Origin != nil {
 			return schema.RemoteRemoval(m.user, m.actor), nil
 		}
-		return schema.UserRemoval(m.user), nil
+		row, err := s.Rows.Get(tx, schema.User(a.User))
+		return schema.MemberRemoval(m.user, row), err
 	case social.ActApprove:
 		if m.user.Standing != social.Pending {
 			return nil, social.Errorf(social.Conflict, "nothing is awaiting approval; specify a pending account, or the open report of a held post")
 		}
-		return standing(schema.Flag(schema.FieldPending, false)), nil
+		return schema.SetStanding(a.User, schema.Flag(schema.FieldPending, false)), nil
 	case social.ActDismiss:
 		if m.report.ID == "" || m.report.Kind == social.ReportSignUp {
 			return nil, social.InvalidField("report", "must be the report to dismiss; to reject a sign-up, use delete")

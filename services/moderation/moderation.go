@@ -120,7 +120,14 @@ func (s *Service) entryOn(by staff, act social.Act, u social.User, reason string
 // commit writes the changes of an action and its log entry. When it returns, all reachable owners
 // have both.
 func (s *Service) commit(ctx context.Context, a social.Action, ms ...store.Mutation) error {
-	if err := consistency.WriteEverywhere(ctx, s.Rows, store.Write{Mutations: append(ms, schema.PutAction(a))}); err != nil {
+	return s.commitWith(ctx, a, nil, ms)
+}
+
+// commitWith is commit with fields for the log entry.
+func (s *Service) commitWith(ctx context.Context, a social.Action, logged []store.FieldValue, ms []store.Mutation) error {
+	entry := schema.PutAction(a)
+	entry.Fields = logged
+	if err := consistency.WriteEverywhere(ctx, s.Rows, store.Write{Mutations: append(ms, entry)}); err != nil {
 		return fmt.Errorf("%s: %w", a.Action, err)
 	}
 	return nil

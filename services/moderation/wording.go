@@ -84,6 +84,8 @@ func describeAction(a social.Action) social.Action {
 	case social.ActRestore:
 		if a.Post != "" {
 			summary = "unmarked a post by {user} as sensitive"
+		} else if a.Undoes != "" {
+			summary = "granted an appeal by {user}"
 		}
 	case social.ActAssign:
 		if a.Assignee != "" {

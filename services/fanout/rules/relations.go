@@ -48,7 +48,7 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 		return d.reverseUnlessBlocked(ctx, user, other, row, k, schema.Applicant(other, user))
 	case schema.FamilyReach:
 		if other == schema.ReachStanding {
-			return d.withholdAll(ctx, user)
+			return d.standing(ctx, user, row)
 		}
 		if other != schema.ReachLock {
 			return nil
