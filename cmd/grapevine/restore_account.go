@@ -38,7 +38,7 @@ func (v *restoreVerb) restoreAccount(c *console, api *client.Client, file io.Rea
 		fmt.Fprintf(c.out, "It has asked again to follow %s, locked or on other servers.\n", count(done.Requested, "account"))
 	}
 	if done.Deleted {
-		fmt.Fprintln(c.out, "Its owner logs in with the password and second factor of that time, and authorizes apps and creates keys again.")
+		fmt.Fprintln(c.out, "Its logins, apps and keys are not restored. Posts and files that its owner deleted or edited after the backup are back as they were.")
 	}
 	for _, note := range done.Notes {
 		fmt.Fprintf(c.out, "Note: %s.\n", note)

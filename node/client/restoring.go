@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"grapevine/services/restoring/plan"
@@ -99,6 +100,7 @@ func (c *Client) RestoreAccount(ctx context.Context, file io.ReadSeeker, r Accou
 			done, err := c.RestoreAccountStep(ctx, in)
 			if err == nil {
 				sum.Account, sum.Username, sum.Deleted = done.Account, done.Username, sum.Deleted || done.Deleted
+				done.Notes = slices.DeleteFunc(done.Notes, func(note string) bool { return slices.Contains(sum.Notes, note) })
 				sum.Rows, sum.Posts, sum.Notes = sum.Rows+done.Rows, sum.Posts+done.Posts, append(sum.Notes, done.Notes...)
 				sum.Following, sum.Followers, sum.Requested = sum.Following+done.Following, sum.Followers+done.Followers, sum.Requested+done.Requested
 			}

@@ -11,6 +11,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
 	"grapevine/services/restoring/plan"
@@ -28,6 +29,8 @@ type progress struct {
 	// Run is written to the posts that the restore brings back.
 	Run     string `json:"run"`
 	Deleted bool   `json:"deleted,omitempty"`
+	// Notes says what the first step has closed.
+	Notes []string `json:"notes,omitempty"`
 }
 
 func (p progress) field() store.FieldValue {
@@ -38,13 +41,14 @@ func (p progress) field() store.FieldValue {
 type state struct {
 	id                         string
 	user, credential, departed crdt.Row
-	progress                   progress    // zero unless a restore is under way
-	ties                       schema.Ties // zero unless it was deleted after the backup
+	progress                   progress         // zero unless a restore is under way
+	ties                       schema.Ties      // zero unless it was deleted after the backup
+	last                       schema.LastState // zero unless it is deleted, or this restore began when it was
 }
 
 func (s *Service) state(ctx context.Context, in social.AccountRestore) (now state, _ error) {
 	id := in.Account
-	rows, err := s.Store.GetMany(consistency.Majority(ctx), []store.Key{schema.User(id), schema.Credential(id), schema.Departed(id), schema.TiesOf(id)})
+	rows, err := s.Store.GetMany(consistency.Majority(ctx), []store.Key{schema.User(id), schema.Credential(id), schema.Departed(id), schema.TiesOf(id), schema.LastStateOf(id)})
 	if err != nil {
 		return now, fmt.Errorf("read account %s: %w", id, err)
 	}
@@ -55,6 +59,9 @@ func (s *Service) state(ctx context.Context, in social.AccountRestore) (now stat
 	if err == nil && rows[3].Exists() && rows[3].Time().Time().After(in.Taken) {
 		now.ties, err = schema.DecodeTies(rows[3])
 	}
+	if err == nil && rows[4].Exists() && (now.progress.Deleted || !now.user.Exists()) {
+		now.last, err = schema.DecodeLastState(rows[4])
+	}
 	return now, err
 }
 
@@ -64,7 +71,7 @@ func (s *Service) RestoreAccount(ctx context.Context, in social.AccountRestore) 
 	if _, isID := social.SlotOf(in.Account); !isID || social.IsRemote(in.Account) {
 		return out, social.InvalidField("account", "must be the ID of a member")
 	}
-	if s.Upgrading() { // the previous release takes the end of a deletion for another deletion
+	if s.Upgrading() { // the previous release would use the webhooks and the address that this disables
 		return out, social.Errorf(social.Conflict, "an account can be restored only after all nodes are upgraded; finish the upgrade first")
 	}
 	rows, err := plan.Decode(in.Rows)
@@ -89,8 +96,10 @@ func (s *Service) RestoreAccount(ctx context.Context, in social.AccountRestore) 
 	}
 	out.Account, out.Username, out.Deleted = u.ID, u.Username, now.progress.Deleted
 	switch in.Step {
+	case social.RestoreBegin:
+		out.Notes = append(out.Notes, now.progress.Notes...)
 	case social.RestoreRows:
-		err = s.restoreRows(ctx, account{s, now, u, in.Taken}, rows, &out)
+		err = s.restoreRows(ctx, account{Service: s, state: now, User: u}, rows, &out)
 	case social.RestoreFinish:
 		err = s.write(ctx, schema.Set(schema.Credential(u.ID), schema.Flag(schema.FieldRestoring, false)))
 		s.Log.Info("restored an account from a backup", "account", u.ID, "taken", in.Taken)
@@ -153,13 +162,14 @@ func (s *Service) begin(ctx context.Context, in social.AccountRestore, rows []pl
 
 // revive undoes the deletion of an account, and restores its user row and its credential.
 func (s *Service) revive(ctx context.Context, in social.AccountRestore, user, credential store.Entry, name string, now state, run progress) (int, error) {
-	actions, err := s.actionsSince(ctx, in.Account, in.Taken)
+	history, err := lookup.History(consistency.Majority(ctx), s.Store, in.Account)
 	if err != nil {
 		return 0, err
 	}
 	named := schema.Text(schema.FieldUsername, name)
-	user.Row = schema.WithFields(user.Row, append(standingAfter(actions), named)...)
-	credential.Row = schema.WithFields(credential.Row, schema.NextGeneration(in.Account, s.Now(), named, run.field()).Fields...)
+	closed, canLogIn := now.closeCredential(credential.Row, name, &run)
+	user.Row = schema.WithFields(now.closeUser(user.Row, history, in.Taken, canLogIn, &run), named)
+	credential.Row = schema.WithFields(credential.Row, schema.NextGeneration(in.Account, s.Now(), append(closed, named, run.field())...).Fields...)
 
 	// Until every owner has this, fan-out would remove what is restored.
 	undo := store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.Departed(in.Account), Op: store.Remove}}}
@@ -175,6 +185,15 @@ func (s *Service) revive(ctx context.Context, in social.AccountRestore, user, cr
 	}
 	if err := group.Wait(); err != nil {
 		return 0, fmt.Errorf("restore the blocks of %s by others: %w", in.Account, err)
+	}
+	for puts := range slices.Chunk(now.last.Restrictions(in.Account), social.MaxRestoredRows) {
+		var rows []store.Entry
+		for _, put := range puts {
+			rows = append(rows, schema.Beside(user.Row, put))
+		}
+		if _, _, err := s.Store.Restore(ctx, rows); err != nil {
+			return 0, fmt.Errorf("restore the blocks and mutes of %s: %w", in.Account, err)
+		}
 	}
 	rows := []store.Entry{user, credential}
 	if schema.IsSet(user.Row, schema.FieldRole) {
@@ -247,46 +266,4 @@ func (s *Service) markRestored(ctx context.Context, in social.AccountRestore, us
 		return fmt.Errorf("mark the rows of %s as restored: %w", in.Account, err)
 	}
 	return nil
-}
-
-// actionsSince returns what moderators have done to an account since a backup began, oldest first. The audit log
-// outlives the account.
-func (s *Service) actionsSince(ctx context.Context, id string, taken time.Time) (actions []social.Action, _ error) {
-	r := store.Range{Slot: schema.User(id).Slot, Family: schema.FamilyAction, After: schema.Earliest(taken.Add(-time.Minute)), Limit: 500} // clocks differ
-	for {
-		page, err := s.Store.Scan(consistency.Majority(ctx), r)
-		if err != nil {
-			return nil, fmt.Errorf("read the audit log: %w", err)
-		}
-		for _, e := range page {
-			if a, err := schema.DecodeDocument[social.Action](e.Row); err == nil && a.User == id {
-				actions = append(actions, a)
-			}
-			r.After = e.Key.Sort
-		}
-		if len(page) < r.Limit {
-			return actions, nil
-		}
-	}
-}
-
-// standingAfter returns the fields of a user row that some actions have set, in order.
-func standingAfter(actions []social.Action) (fields []store.FieldValue) {
-	for _, a := range actions {
-		switch {
-		case a.Action == social.ActSuspend:
-			fields = append(fields, schema.Text(schema.FieldSuspended, a.ID))
-		case a.Action == social.ActSilence:
-			fields = append(fields, schema.Flag(schema.FieldSilenced, true))
-		case a.Action == social.ActRestore && a.Post == "":
-			fields = append(fields, schema.Flag(schema.FieldSuspended, false), schema.Flag(schema.FieldSilenced, false))
-		case a.Action == social.ActApprove && a.Post == "":
-			fields = append(fields, schema.Flag(schema.FieldPending, false))
-		case a.Action == social.ActRole && a.Reason == string(social.RoleMember):
-			fields = append(fields, schema.Text(schema.FieldRole, ""))
-		case a.Action == social.ActRole:
-			fields = append(fields, schema.Text(schema.FieldRole, a.Reason))
-		}
-	}
-	return fields
 }

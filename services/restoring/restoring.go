@@ -55,7 +55,7 @@ type Service struct {
 // sweepEvery is the time between two looks for expired schema.Ties.
 const sweepEvery = 6 * time.Hour
 
-// Run removes the expired schema.Ties of deleted accounts until ctx ends.
+// Run removes the expired schema.Ties and schema.LastState of deleted accounts until ctx ends.
 func (s *Service) Run(ctx context.Context) {
 	for {
 		select {

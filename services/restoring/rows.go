@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/crdt"
 	"grapevine/services/objects"
 	"grapevine/services/platform/consistency"
+	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/restoring/plan"
 	"grapevine/services/social"
@@ -24,7 +24,7 @@ type account struct {
 	*Service
 	state
 	social.User
-	taken time.Time // when the backup began
+	history schema.History // read only for posts
 }
 
 // verdict is what becomes of a row of a backup.
@@ -45,17 +45,18 @@ func restoredIf(ok bool) verdict {
 }
 
 // restoreRows restores those of some rows that may come back, and counts them in out.
-func (s *Service) restoreRows(ctx context.Context, a account, rows []plan.Row, out *social.RestoredAccount) error {
-	rows, err := a.withoutRemovedPosts(ctx, rows)
-	if err != nil {
-		return err
+func (s *Service) restoreRows(ctx context.Context, a account, rows []plan.Row, out *social.RestoredAccount) (err error) {
+	if slices.ContainsFunc(rows, func(r plan.Row) bool { return r.Key.Family == schema.FamilyPost }) {
+		if a.history, err = lookup.History(consistency.Majority(ctx), s.Store, a.id); err != nil {
+			return err
+		}
 	}
-	verdicts, existed := make([]verdict, len(rows)), make([]bool, len(rows))
+	outcomes := make([]outcome, len(rows))
 	group, judging := errgroup.WithContext(ctx)
 	group.SetLimit(atOnce)
 	for i, row := range rows {
 		group.Go(func() (err error) {
-			verdicts[i], existed[i], err = a.judge(judging, row)
+			outcomes[i], err = a.decide(judging, row)
 			return err
 		})
 	}
@@ -63,16 +64,16 @@ func (s *Service) restoreRows(ctx context.Context, a account, rows []plan.Row, o
 		return err
 	}
 	var entries []store.Entry
-	for i, row := range rows {
-		switch verdicts[i] {
-		case requested:
+	for _, o := range outcomes {
+		if o.verdict == requested {
 			out.Requested++
-		case nameTaken:
-			out.Notes = append(out.Notes, fmt.Sprintf("the bucket %s and its objects were left out, because another account has that name now", schema.Other(row.Key)))
-		case restored:
-			entries = append(entries, a.marked(row.Entry))
-			if !existed[i] {
-				a.count(row, out)
+		}
+		if o.note != "" && !o.existed && !slices.Contains(out.Notes, o.note) {
+			out.Notes = append(out.Notes, o.note)
+		}
+		for _, e := range o.rows {
+			if entries = append(entries, a.marked(e)); !o.existed {
+				a.count(e, out)
 			}
 		}
 	}
@@ -82,15 +83,25 @@ func (s *Service) restoreRows(ctx context.Context, a account, rows []plan.Row, o
 	return nil
 }
 
-// withoutRemovedPosts leaves out the posts that moderators have removed since the backup.
-func (a account) withoutRemovedPosts(ctx context.Context, rows []plan.Row) ([]plan.Row, error) {
-	if !slices.ContainsFunc(rows, func(r plan.Row) bool { return r.Key.Family == schema.FamilyPost }) {
-		return rows, nil
+// outcome is a verdict with the rows to write for it.
+type outcome struct {
+	verdict verdict
+	existed bool
+	rows    []store.Entry
+	note    string
+}
+
+func (a account) decide(ctx context.Context, row plan.Row) (o outcome, err error) {
+	switch o.verdict, o.existed, err = a.judge(ctx, row); {
+	case err != nil:
+	case o.verdict == nameTaken:
+		o.note = fmt.Sprintf("the bucket %s and its objects were left out, because another account has that name now", schema.Other(row.Key))
+	case o.verdict == restored && o.existed && row.Key.Family == schema.FamilyFollowing: // it must not get a request as well
+		o.rows = []store.Entry{row.Entry}
+	case o.verdict == restored:
+		o.rows, o.note, err = a.close(ctx, row.Entry)
 	}
-	actions, err := a.actionsSince(ctx, a.id, a.taken)
-	return slices.DeleteFunc(rows, func(r plan.Row) bool {
-		return slices.ContainsFunc(actions, func(act social.Action) bool { return act.Action == social.ActRemove && schema.Post(act.Post) == r.Key })
-	}), err
+	return o, err
 }
 
 // marked returns a row with the fields that say that it was restored.
@@ -104,7 +115,7 @@ func (a account) marked(e store.Entry) store.Entry {
 	return e
 }
 
-func (a account) count(row plan.Row, out *social.RestoredAccount) {
+func (a account) count(row store.Entry, out *social.RestoredAccount) {
 	out.Rows++
 	switch isOwn := schema.First(row.Key) == a.id; {
 	case row.Key.Family == schema.FamilyAuthorPost && isOwn:

@@ -33,6 +33,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/text"
+	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memo"
@@ -315,7 +316,14 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) e
 	if err != nil {
 		return err
 	}
-	if err := s.revokeTokens(ctx, u.ID, store.Write{Mutations: schema.UserRemoval(u)}); err != nil {
+	err = txn.Run(ctx, u.ID, func(tx context.Context) error {
+		row, err := s.rows.Get(tx, schema.User(u.ID))
+		if err != nil {
+			return err
+		}
+		return s.revokeTokens(tx, u.ID, store.Write{Mutations: schema.MemberRemoval(u, row)})
+	})
+	if err != nil {
 		return fmt.Errorf("delete user %s: %w", u.ID, err)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"context"
 
 	"grapevine/crdt"
@@ -9,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// recordTies writes the schema.Ties of a deleted member, before the clean-up removes the rows that they describe.
+// recordTies writes the schema.Ties and the schema.LastState of a deleted member, before the clean-up removes the rows that they describe.
 func (d *derivation) recordTies(ctx context.Context, user string, credential crdt.Row) error {
 	deletion, _ := credential.Field(schema.FieldGone)
 	isRecorded := func() (bool, error) {
@@ -23,13 +24,41 @@ func (d *derivation) recordTies(ctx context.Context, user string, credential crd
 	if err != nil {
 		return err
 	}
+	last, err := d.lastState(user, credential)
+	if err != nil {
+		return err
+	}
 	if recorded, err := isRecorded(); err != nil || recorded { // another owner may have begun the clean-up meanwhile
 		return err
 	}
-	if err := d.add(ctx, store.Mutation{Key: schema.TiesOf(user), Op: store.Put, Value: schema.EncodeTies(ties)}); err != nil {
-		return err
+	for _, put := range []store.Mutation{ // each can fill a write
+		{Key: schema.LastStateOf(user), Op: store.Put, Value: schema.EncodeLastState(last)},
+		{Key: schema.TiesOf(user), Op: store.Put, Value: schema.EncodeTies(ties)},
+	} {
+		d.since[put.Key] = deletion.Time
+		if err := cmp.Or(d.add(ctx, put), d.flush(ctx)); err != nil {
+			return err
+		}
 	}
-	return d.flush(ctx)
+	return nil
+}
+
+func (d *derivation) lastState(user string, credential crdt.Row) (schema.LastState, error) {
+	last, err := schema.NewLastState(user, credential)
+	collect := func(families []store.Family, add func(store.Entry)) {
+		for _, f := range families {
+			err = cmp.Or(err, d.each(f, schema.User(user), func(e store.Entry) error { add(e); return nil }))
+		}
+	}
+	collect(schema.GrantingFamilies(), last.AddGrant)
+	collect(schema.RestrictingFamilies(), last.AddRestriction)
+	err = cmp.Or(err, d.each(schema.FamilyAuthorPost, schema.User(user), func(e store.Entry) (err error) {
+		post := store.Entry{Key: schema.Post(schema.Other(e.Key))}
+		post.Row, err = d.get(post.Key)
+		last.AddPost(post)
+		return err
+	}))
+	return last, err
 }
 
 func (d *derivation) ties(user string) (t schema.Ties, _ error) {

@@ -44,7 +44,7 @@ type Rule struct {
 // keys and grants are left out, because the backup cannot know which were revoked since.
 var rules = map[store.Family]Rule{
 	schema.FamilyBlock: {phase: settings}, schema.FamilyDomainBlock: {phase: settings}, schema.FamilyMute: {phase: settings},
-	schema.FamilyContentFilter: {phase: settings}, schema.FamilyMutedThread: {phase: settings}, schema.FamilyAcceptedSender: {phase: settings},
+	schema.FamilyContentFilter: {phase: settings}, schema.FamilyMutedThread: {phase: settings},
 	schema.FamilyNotificationPolicy: {phase: settings}, schema.FamilyNotifyPreference: {phase: settings},
 	schema.FamilyFeaturedTag: {phase: settings}, schema.FamilyFollowedTag: {phase: settings},
 	schema.FamilyAccountNote: {phase: settings}, schema.FamilyDismissedSuggestion: {phase: settings},
@@ -52,7 +52,7 @@ var rules = map[store.Family]Rule{
 
 	schema.FamilyNotificationRead: {settings, true, false}, schema.FamilyConversationRead: {settings, true, false},
 	schema.FamilyHomeMarker: {settings, true, false}, schema.FamilyAnnouncementRead: {settings, true, false},
-	schema.FamilyNotice: {settings, true, false}, schema.FamilyFormerName: {settings, true, false},
+	schema.FamilyNotice: {settings, true, false}, schema.FamilyFormerName: {settings, true, false}, schema.FamilyAcceptedSender: {settings, true, false},
 	schema.FamilyAddress: {settings, true, false}, schema.FamilyRecoveryCode: {settings, true, false}, schema.FamilySigningKey: {settings, true, false},
 	schema.FamilyWebhook: {settings, true, false}, schema.FamilyQueue: {settings, true, false}, schema.FamilyChannel: {settings, true, false},
 

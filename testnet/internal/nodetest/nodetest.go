@@ -97,6 +97,9 @@ func (c *Cluster) Start(index int) {
 	}
 }
 
+// Node returns a node that is running.
+func (c *Cluster) Node(index int) *node.Node { return c.nodes[name(index)].Node }
+
 // Crash stops a node as a power failure would.
 func (c *Cluster) Crash(index int) {
 	m := c.nodes[name(index)]
