@@ -33,6 +33,7 @@ import (
 	"grapevine/node/routing"
 	"grapevine/p2p"
 	"grapevine/p2p/cluster"
+	"grapevine/services/access"
 	"grapevine/services/announcements"
 	"grapevine/services/changes"
 	"grapevine/services/conversations"
@@ -270,6 +271,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Trends:        trending,
 		Takeout:       archives,
 		Restoring:     n.restoring,
+		AccessList:    access.Service{Rows: n.store},
 		Insights:      insightService,
 		Bulk:          imports, Takeover: takeovers, Foreign: n.foreign,
 		Cluster: n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper,

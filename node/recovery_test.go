@@ -44,6 +44,7 @@ func TestPasswordResetUsesCodeSentToConfirmedAddress(t *testing.T) {
 		}
 		w.Refused(401, "")(ada.CurrentSession(ctx))
 		w.Tokens["ada"] = mustValue(anybody.LogIn(ctx, "ada", "another password")).Token
+		w.mailed() // the alert
 
 		ask(client.LostPassword{Username: "ada@example.org"})
 		code := w.mailed()[0].Code

@@ -136,7 +136,7 @@ var rules = map[string]rule{
 	"add-to-list": {id: "others' lists", user: "ada"}, "remove-from-list": {id: "others' lists", user: "ada"},
 
 	"list-application-keys": {}, "create-application-key": {body: `{"application":"x"}`}, "revoke-application-keys": {body: `{"application":"x"}`},
-	"list-access-keys": {}, "create-access-key": {user: others}, "revoke-access-key": {user: others},
+	"list-access": {}, "enable-access": {}, "list-access-keys": {}, "create-access-key": {user: others}, "revoke-access-key": {user: others},
 
 	"list-webhooks": {}, "get-webhook": {id: "webhooks"}, "list-webhook-deliveries": {id: "webhooks"},
 	"create-webhook": {body: `{"url":"https://example.com/another","events":["like"]}`},
@@ -191,7 +191,7 @@ func (v *viewing) requests(op *apiOperation) []request {
 		values []string
 	}{
 		{"id", ids}, {"user", v.persons(r.user)}, {"other", []string{"@ada", "@eve", v.who["blocker"].ID, v.who[banned].ID}}, {"tag", strings.Fields(cmp.Or(r.tag, "grape hush late"))},
-		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"access_key", []string{"a-guess"}}, {"node", []string{"node-a"}},
+		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"access_key", []string{"a-guess"}}, {"access", []string{"webhook~a-guess"}}, {"node", []string{"node-a"}},
 		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}}, {"timeline", []string{"home"}},
 		{"quote", ids[:min(1, len(ids))]},
 		{"shortcode", []string{"tea"}}, {"domain", []string{"not_a_domain"}},

@@ -38,9 +38,9 @@ func (v *keysVerb) Run(c *console) error {
 	if err != nil {
 		return withKeyAdvice(c, err)
 	}
-	t := head("access key", "since", "description")
+	t := head("access key", "since", "description", "state")
 	for _, k := range page.Items {
-		t.add(k.AccessKey, minute(k.CreatedAt), orDash(k.Description))
+		t.add(k.AccessKey, minute(k.CreatedAt), orDash(k.Description), accessState(!k.Disabled))
 	}
 	return c.show(page.Items, t)
 }

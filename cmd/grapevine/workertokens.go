@@ -33,9 +33,9 @@ func (v *listWorkerTokensVerb) Run(c *console) error {
 	if err != nil {
 		return withAccountAdvice(c, err)
 	}
-	t := head("id", "created", "description")
+	t := head("id", "created", "description", "state")
 	for _, token := range page.Items {
-		t.add(token.ID, minute(token.CreatedAt), orDash(token.Description))
+		t.add(token.ID, minute(token.CreatedAt), orDash(token.Description), accessState(!token.Disabled))
 	}
 	return c.show(page.Items, t)
 }

@@ -47,3 +47,13 @@ func (c *Client) LogOutEverywhere(ctx context.Context) error {
 func (c *Client) CurrentSession(ctx context.Context) (out CurrentSession, err error) {
 	return out, c.call(ctx, "GET", "/v1/sessions/current", nil, &out)
 }
+
+// Access lists what can read or act for the client's account without a login.
+func (c *Client) Access(ctx context.Context, page social.PageRequest) (social.Page[social.Access], error) {
+	return list[social.Access](ctx, c, "/v1/access", page)
+}
+
+// EnableAccess enables an entry of that list, which a password reset has disabled.
+func (c *Client) EnableAccess(ctx context.Context, id string) error {
+	return c.call(ctx, "PUT", "/v1/access/"+url.PathEscape(id)+"/enabled", nil, nil)
+}

@@ -60,6 +60,8 @@ type (
 	Visibility  = social.Visibility
 	FollowedTag = social.FollowedTag
 
+	Access               = social.Access
+	AccessKind           = social.AccessKind
 	PostingDefaults      = social.PostingDefaults
 	PostingDefaultsPatch = social.PostingDefaultsPatch
 	Community            = social.Community
@@ -328,4 +330,13 @@ const (
 	DeliveryPending   = social.DeliveryPending
 	DeliveryDelivered = social.DeliveryDelivered
 	DeliveryDead      = social.DeliveryDead
+)
+
+// The kinds of Access.
+const (
+	AccessEmail         = social.AccessEmail
+	AccessWebhook       = social.AccessWebhook
+	AccessS3Key         = social.AccessS3Key
+	AccessWorkerToken   = social.AccessWorkerToken
+	AccessScheduledPost = social.AccessScheduledPost
 )

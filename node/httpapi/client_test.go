@@ -461,6 +461,11 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"Acknowledge": func() error {
 			return got(c.With(client.WithToken(opToken)).Acknowledge(ctx, "a b", "C"), w.refs[0] == "a b" && w.changeFilter.Types[0] == "C")
 		},
+		"Access": func() error {
+			all, err := c.Access(ctx, social.PageRequest{})
+			return got(err, len(all.Items) == 1)
+		},
+		"EnableAccess": func() error { return c.EnableAccess(ctx, "email") },
 		"RestoreAccountStep": func() error {
 			done, err := c.With(client.WithToken(opToken)).RestoreAccountStep(ctx, social.AccountRestore{Step: social.RestoreFinish, Account: postID})
 			return got(err, done.Account == postID)

@@ -61,6 +61,7 @@ type Config struct {
 	Cluster       Cluster
 	Backups       Backups
 	Restoring     Restoring
+	AccessList    AccessList
 	Inspector     Inspector
 	Gateway       *gateway.Gateway
 	Encoder       *PostEncoder
@@ -162,6 +163,7 @@ func (a *api) routes() {
 	a.workerTokenRoutes()
 	a.queueRoutes()
 	a.keyRoutes()
+	a.accessListRoutes()
 	a.searchRoutes()
 	a.federationRoutes()
 	a.trendRoutes()

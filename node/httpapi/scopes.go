@@ -64,7 +64,7 @@ var scopeOperations = map[social.Scope]string{
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor
-		create-access-key list-access-keys revoke-access-key
+		create-access-key list-access-keys revoke-access-key list-access enable-access
 		export-user start-export load-export import-user start-import load-import-failures set-aliases move cancel-move
 		create-webhook list-webhooks get-webhook update-webhook delete-webhook rotate-webhook-secret test-webhook list-webhook-deliveries redeliver
 		add-job add-jobs get-job list-jobs retry-job delete-job lease-jobs complete-job fail-job snooze-job extend-job

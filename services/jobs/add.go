@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
+	"grapevine/services/access"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
@@ -37,7 +38,15 @@ func (s *Service) Order(ctx context.Context, who social.Identity, in social.NewJ
 	if err := s.check(who, &in); err != nil {
 		return social.Job{}, err
 	}
-	return first(s.add(ctx, batch{who: who, once: s.once(who, in.Queue, in.Once), jobs: []social.NewJob{in}, files: files}))
+	b := batch{who: who, once: s.once(who, in.Queue, in.Once), jobs: []social.NewJob{in}, files: files}
+	if actsForAccount(in.Queue) {
+		authorized, err := access.Authorize(ctx, s.cfg.Rows, who)
+		if err != nil {
+			return social.Job{}, err
+		}
+		b.fields = append(b.fields, authorized)
+	}
+	return first(s.add(ctx, b))
 }
 
 // Ordered returns the job that an earlier call of Order with the same Once created, or NotFound.
@@ -86,10 +95,11 @@ func (s *Service) once(who social.Identity, queue, key string) txn.Once {
 
 // batch holds the validated jobs of one request, all for the same queue.
 type batch struct {
-	who   social.Identity
-	once  txn.Once
-	jobs  []social.NewJob
-	files []string // that the job needs
+	who    social.Identity
+	once   txn.Once
+	jobs   []social.NewJob
+	files  []string           // that the job needs
+	fields []store.FieldValue // further ones for the row of each job
 }
 
 // idSeparator joins the ids of a batch in the row of its Idempotency-Key.
@@ -208,7 +218,9 @@ func (b batch) write(records []schema.JobRecord, existing []social.Job) (jobs []
 		}
 		jobs[i] = shown(j, time.Time{})
 		made++
-		w.Mutations = append(w.Mutations, schema.NewJob(user, j), store.Mutation{Key: j.Place().Key(user, j.Queue), Op: store.Put})
+		put := schema.NewJob(user, j)
+		put.Fields = append(put.Fields, b.fields...)
+		w.Mutations = append(w.Mutations, put, store.Mutation{Key: j.Place().Key(user, j.Queue), Op: store.Put})
 		if j.Keyed {
 			w.Mutations = append(w.Mutations, claim(user, j))
 		}

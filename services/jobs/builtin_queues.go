@@ -30,6 +30,11 @@ type Work = func(ctx context.Context, who social.Identity, job social.LeasedJob)
 
 func isBuiltin(queue string) bool { return strings.HasPrefix(queue, social.BuiltinQueuePrefix) }
 
+// actsForAccount reports whether the jobs of a queue post or follow as their account, so that a password reset disables them.
+func actsForAccount(queue string) bool {
+	return queue == social.PostsQueue || queue == social.ImportsQueue
+}
+
 // checkUserQueue is like checkQueue, but also rejects built-in queues, whose jobs programs may not
 // add or lease.
 func checkUserQueue(who social.Identity, queue string) error {
@@ -184,10 +189,23 @@ func (w worker) do(ctx context.Context, user string, reply leaseReply) (failed, 
 	return failed, err
 }
 
+// checkWanted fails if a job has been deleted or disabled, even while this node was away.
+func (w worker) checkWanted(ctx context.Context, user, job string) error {
+	switch rows, err := w.cfg.Rows.GetMany(consistency.Majority(ctx), []store.Key{schema.Job(user, job), schema.Credential(user)}); {
+	case err != nil:
+		return fmt.Errorf("read job %s: %w", job, err)
+	case !rows[0].Exists():
+		return noJob(job)
+	case actsForAccount(w.queue) && !schema.IsAuthorized(rows[0], rows[1]):
+		return social.Errorf(social.Forbidden, "%s; retry this one if it is yours", social.DisabledByRecovery)
+	}
+	return nil
+}
+
 // attempt runs a job, and cancels it if its lease is lost.
 func (w worker) attempt(ctx context.Context, who social.Identity, job social.LeasedJob) (result []byte, err error) {
-	if _, err := w.record(consistency.Majority(ctx), who, job.ID); err != nil {
-		return nil, err // it may have been deleted while this node was away
+	if err := w.checkWanted(ctx, who.User, job.ID); err != nil {
+		return nil, err
 	}
 	ctx, stop := context.WithCancel(ctx)
 	var keeping sync.WaitGroup

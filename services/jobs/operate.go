@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/services/access"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -34,7 +35,7 @@ func (s *Service) Reschedule(ctx context.Context, who social.Identity, id string
 	})
 }
 
-// requeue moves a job that no worker has to the place of its changed record.
+// requeue moves a job that no worker has to the place of its changed record. That enables one that a reset has disabled.
 func (s *Service) requeue(ctx context.Context, who social.Identity, id string, change func(schema.JobRecord) (schema.JobRecord, error)) (social.Job, error) {
 	for range moveTries {
 		at, err := s.locate(ctx, who, id)
@@ -48,7 +49,12 @@ func (s *Service) requeue(ctx context.Context, who social.Identity, id string, c
 		if err != nil {
 			return social.Job{}, err
 		}
-		err = s.moves.step(ctx, who.User, at.Place(), &j)
+		if actsForAccount(j.Queue) {
+			err = access.Renew(ctx, s.cfg.Rows, who, schema.Job(who.User, id))
+		}
+		if err == nil {
+			err = s.moves.step(ctx, who.User, at.Place(), &j)
+		}
 		if err == nil {
 			return shown(j, time.Time{}), nil
 		}

@@ -12,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"grapevine/services/access"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
@@ -24,7 +25,7 @@ import (
 // is valid while its row exists; the row holds no secret. It shares nothing with login tokens, so
 // no other code can mistake it for one.
 
-var errBadToken = social.Errorf(social.Unauthenticated, "the worker token is not valid, or was revoked; create another with `grapevine jobs tokens create QUEUE`")
+var errBadToken = social.Errorf(social.Unauthenticated, "the worker token is not valid, was revoked, or was disabled by a password reset; create another with `grapevine jobs tokens create QUEUE`")
 
 // tokenText returns the text of a worker token. The queue comes last because it may contain periods.
 func tokenText(cluster secrets.Secret, user, queue, id string) string {
@@ -34,7 +35,7 @@ func tokenText(cluster secrets.Secret, user, queue, id string) string {
 }
 
 // Authenticate returns the identity of a worker token, whose Queue is set. It fails with
-// Unauthenticated if the token was revoked, its queue deleted, or its account deleted or suspended.
+// Unauthenticated if the token was revoked, its queue deleted, or its account deleted, suspended or reset.
 func (s *Service) Authenticate(ctx context.Context, token string) (social.Identity, error) {
 	parts := strings.SplitN(strings.TrimPrefix(token, social.WorkerTokenPrefix), ".", 4)
 	if len(parts) != 4 || s.cfg.Secrets == nil {
@@ -64,11 +65,11 @@ func (s *Service) checkToken(ctx context.Context, who social.Identity) error {
 // readToken returns a valid token without its secret, or NotFound.
 func (s *Service) readToken(ctx context.Context, user, queue, id string) (social.WorkerToken, error) {
 	return consistency.Confirm(ctx, func(ctx context.Context) (social.WorkerToken, error) {
-		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.WorkerToken(user, queue, id), schema.Queue(user, queue), schema.User(user)})
+		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.WorkerToken(user, queue, id), schema.Queue(user, queue), schema.User(user), schema.Credential(user)})
 		if err != nil {
 			return social.WorkerToken{}, fmt.Errorf("read a worker token: %w", err)
 		}
-		if !rows[0].Exists() || !rows[1].Exists() || !rows[2].Exists() || schema.StandingOf(rows[2]).Hidden() {
+		if !rows[0].Exists() || !rows[1].Exists() || !rows[2].Exists() || schema.StandingOf(rows[2]).Hidden() || !schema.IsAuthorized(rows[0], rows[3]) {
 			return social.WorkerToken{}, social.Errorf(social.NotFound, "the queue has no such token")
 		}
 		return schema.DecodeDocument[social.WorkerToken](rows[0])
@@ -90,11 +91,15 @@ func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, desc
 	t, err := txn.Perform(ctx, key, func(ctx context.Context, id string) (social.WorkerToken, error) {
 		return s.readToken(ctx, who.User, queue, id)
 	}, func(remember txn.Remember) (social.WorkerToken, error) {
+		authorized, err := access.Authorize(ctx, s.cfg.Rows, who)
+		if err != nil {
+			return none, err
+		}
 		slot, _ := social.SlotOf(who.User)
 		id := social.OrderedID(slot, s.cfg.Now())
 		t := social.WorkerToken{ID: id, Queue: queue, Description: description, CreatedAt: social.TimeOf(id)}
 		w := store.Write{Mutations: []store.Mutation{
-			present(who.User, queue), {Key: schema.WorkerToken(who.User, queue, id), Op: store.Put, Value: schema.Document(t)},
+			present(who.User, queue), {Key: schema.WorkerToken(who.User, queue, id), Op: store.Put, Value: schema.Document(t), Fields: []store.FieldValue{authorized}},
 		}}
 		if err := remember(&w, id); err != nil {
 			return none, err
@@ -129,11 +134,16 @@ func (s *Service) Tokens(ctx context.Context, who social.Identity, queue string)
 	if err != nil {
 		return nil, fmt.Errorf("read the tokens of %s: %w", queue, err)
 	}
+	credential, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.Credential(who.User)})
+	if err != nil {
+		return nil, fmt.Errorf("read the credential of %s: %w", who.User, err)
+	}
 	tokens := make([]social.WorkerToken, len(rows))
 	for i, e := range rows {
 		if tokens[i], err = schema.DecodeDocument[social.WorkerToken](e.Row); err != nil {
 			return nil, err
 		}
+		tokens[i].Disabled = !schema.IsAuthorized(e.Row, credential[0])
 	}
 	return tokens, nil
 }

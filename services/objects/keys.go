@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"grapevine/crdt"
+	"grapevine/services/access"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
@@ -79,12 +80,16 @@ func (s *Service) newKey(ctx context.Context, who social.Identity, description s
 		if n >= social.MaxAccessKeys {
 			return social.AccessKey{}, social.Errorf(social.Conflict, "the account has reached the limit of %d access keys; revoke one first", n)
 		}
+		authorized, err := access.Authorize(tx, s.cfg.Rows, who)
+		if err != nil {
+			return social.AccessKey{}, err
+		}
 		id, cluster := rand.Text()[:suffixLength], s.cfg.Secrets.Load().Current()
 		k := social.AccessKey{AccessKey: who.User + id, Description: description, CreatedAt: s.cfg.Now().UTC().Truncate(time.Millisecond)}
 		w := store.Write{Mutations: []store.Mutation{
 			{
 				Key: schema.AccessKey(who.User, id), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeAccessKey(k),
-				Fields: []store.FieldValue{schema.Text(schema.FieldSecretID, cluster.ID())},
+				Fields: []store.FieldValue{schema.Text(schema.FieldSecretID, cluster.ID()), authorized},
 			},
 		}}
 		if err := remember(&w, id); err != nil {
@@ -101,11 +106,11 @@ func (s *Service) newKey(ctx context.Context, who social.Identity, description s
 // key returns an access key with its secret, or NotFound.
 func (s *Service) key(ctx context.Context, user, id string) (social.AccessKey, error) {
 	return consistency.Confirm(ctx, func(ctx context.Context) (social.AccessKey, error) {
-		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.AccessKey(user, id), schema.User(user)})
+		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.AccessKey(user, id), schema.User(user), schema.Credential(user)})
 		if err != nil {
 			return social.AccessKey{}, fmt.Errorf("read access key: %w", err)
 		}
-		if !rows[0].Exists() || !rows[1].Exists() || schema.StandingOf(rows[1]).Hidden() {
+		if !rows[0].Exists() || !rows[1].Exists() || schema.StandingOf(rows[1]).Hidden() || !schema.IsAuthorized(rows[0], rows[2]) {
 			return social.AccessKey{}, social.Errorf(social.NotFound, "there is no access key %.40q", user+id)
 		}
 		k, err := schema.DecodeAccessKey(user+id, rows[0])
@@ -124,11 +129,16 @@ func (s *Service) Keys(ctx context.Context, who social.Identity, ref string) (so
 	if err != nil {
 		return page, fmt.Errorf("read access keys: %w", err)
 	}
+	credential, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.Credential(who.User)})
+	if err != nil {
+		return page, fmt.Errorf("read the credential of %s: %w", who.User, err)
+	}
 	for _, e := range entries {
 		k, err := schema.DecodeAccessKey(who.User+schema.Other(e.Key), e.Row)
 		if err != nil {
 			return page, err
 		}
+		k.Disabled = !schema.IsAuthorized(e.Row, credential[0])
 		page.Items = append(page.Items, k)
 	}
 	return page, nil

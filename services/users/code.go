@@ -28,9 +28,10 @@ import (
 type purpose byte
 
 const (
-	purposeConfirm purpose = iota + 1 // confirms an e-mail address
-	purposeReset                      // resets the password
-	purposeUnlock                     // resets the password and removes the second factor
+	purposeConfirm    purpose = iota + 1 // confirms an e-mail address
+	purposeReset                         // resets the password
+	purposeUnlock                        // like purposeStaffReset, and removes the second factor
+	purposeStaffReset                    // resets the password, with a code that was not mailed
 )
 
 // The parts of a code, in bytes.

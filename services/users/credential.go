@@ -18,8 +18,9 @@ func (s *Service) SetPassword(ctx context.Context, who social.Identity, ref, cur
 	if err := validatePassword("new_password", next); err != nil {
 		return err
 	}
-	return txn.Run(ctx, who.User, func(tx context.Context) error {
-		if _, err := s.reauthenticate(tx, who, ref, "current_password", current); err != nil {
+	var before account
+	err := txn.Run(ctx, who.User, func(tx context.Context) (err error) {
+		if before, err = s.reauthenticate(tx, who, ref, "current_password", current); err != nil {
 			return err
 		}
 		phc, err := s.passwords.hash(ctx, next)
@@ -28,6 +29,7 @@ func (s *Service) SetPassword(ctx context.Context, who social.Identity, ref, cur
 		}
 		return s.newGeneration(tx, who.User, store.FieldValue{ID: schema.FieldHash, Value: []byte(phc)})
 	})
+	return s.alert(ctx, before, alertPassword, err)
 }
 
 // rehash replaces the hash with which an account was imported. Like Reset, it marks that hash as

@@ -93,7 +93,7 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 	if errors.Is(err, store.ErrExists) {
 		err = errWrongCode // a parallel request has used it
 	}
-	return codes, err
+	return codes, s.alert(ctx, a, alertFactor, err)
 }
 
 var errWrongCode = &social.Error{Kind: social.Forbidden, Field: "code", Detail: "does not match the authenticator app; check the clock on its device"}
@@ -105,16 +105,21 @@ var errLostFactor = &social.Error{
 
 // DisableTwoFactor turns off two-factor login.
 func (s *Service) DisableTwoFactor(ctx context.Context, who social.Identity, ref, password string) error {
-	if _, err := s.reauthenticate(ctx, who, ref, "password", password); err != nil {
+	a, err := s.reauthenticate(ctx, who, ref, "password", password)
+	if err != nil {
 		return err
 	}
-	return txn.RunSerial(ctx, who.User, func(tx context.Context) error {
+	err = txn.RunSerial(ctx, who.User, func(tx context.Context) error {
 		ms, err := s.recoveryRemovals(tx, who.User)
 		if err != nil {
 			return err
 		}
 		return s.updateCredential(tx, who.User, ms, schema.Text(schema.FieldFactor, ""), schema.Text(schema.FieldNewFactor, ""))
 	})
+	if a.Factor == "" {
+		return err
+	}
+	return s.alert(ctx, a, alertFactorOff, err)
 }
 
 // recoveryRows selects a user's recovery codes. Each side of a network split may have created a

@@ -3,6 +3,7 @@ package users
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/mail"
@@ -25,6 +26,8 @@ const (
 	// maxAddressees is the maximum number of accounts with one address that are sent a code.
 	// Addresses are not unique, because a stranger could otherwise find out whether one is taken.
 	maxAddressees = 10
+	// suspectAddressAge is the age up to which a changed address may be an intruder's.
+	suspectAddressAge = 30 * 24 * time.Hour
 )
 
 // Mail sends e-mail.
@@ -129,9 +132,9 @@ func newAddressFields(address string, languages social.Languages) []store.FieldV
 
 // setAddress confirms the address that awaits confirmation or, if address is empty, removes both addresses.
 func (s *Service) setAddress(ctx context.Context, user, address string) error {
-	return txn.RunSerial(ctx, user, func(tx context.Context) error {
-		a, err := s.latest(tx, user)
-		if err != nil {
+	var a account
+	err := txn.RunSerial(ctx, user, func(tx context.Context) (err error) {
+		if a, err = s.latest(tx, user); err != nil {
 			return err
 		}
 		if address != "" && address != a.NewEmail {
@@ -148,8 +151,22 @@ func (s *Service) setAddress(ctx context.Context, user, address string) error {
 		if a.NewEmail != "" {
 			ms = append(ms, store.Mutation{Key: schema.Address(a.user.ID, unconfirmed(a.NewEmail)), Op: store.Remove})
 		}
-		return s.updateCredential(tx, a.user.ID, ms, schema.Text(schema.FieldEmail, address), schema.Text(schema.FieldNewEmail, ""))
+		fields := []store.FieldValue{
+			schema.Text(schema.FieldEmail, address), schema.Text(schema.FieldNewEmail, ""),
+			schema.Text(schema.FieldAuthorized, schema.TextOf(a.credential, schema.FieldReset)),
+		}
+		if a.Email != "" || s.now().Sub(a.user.CreatedAt) > codeLife {
+			fields = append(fields, schema.Time(schema.FieldEmailChanged, s.now()))
+		}
+		return s.updateCredential(tx, a.user.ID, ms, fields...)
 	})
+	switch {
+	case strings.EqualFold(address, a.Email):
+		return err
+	case address == "":
+		return s.alert(ctx, a, alertEmailRemoved, err)
+	}
+	return s.alert(ctx, a, alertEmail, err)
 }
 
 // AskForReset requests a password reset e-mail for the account with a username, or for those with
@@ -178,7 +195,7 @@ func (s *Service) AskForReset(ctx context.Context, username, address string) (er
 func (s *Service) ResetMessages(ctx context.Context, username, address string) (messages []social.MailMessage, _ error) {
 	accounts, err := s.addressees(consistency.Everyone(ctx), username, address)
 	for _, a := range accounts {
-		if a.Email != "" && (address == "" || strings.EqualFold(a.Email, address)) {
+		if schema.ResetAddress(a.credential) != "" && (address == "" || strings.EqualFold(a.Email, address)) {
 			code := s.resetCode(a, purposeReset, mailedLife)
 			messages = append(messages, social.MailMessage{
 				Template: social.MailReset, To: a.Email, Username: a.user.Username, Code: code.Code, Path: code.URL, Languages: a.languages,
@@ -254,16 +271,16 @@ func (s *Service) ResetCode(ctx context.Context, u social.User, unlock bool) (so
 	}
 	a, err := s.latest(ctx, u.ID)
 	a.user.Role = u.Role
-	switch {
+	switch err = s.alert(ctx, a, alertResetCode, err); {
 	case err != nil:
 		return social.ResetCode{}, err
 	case unlock:
 		return s.resetCode(a, purposeUnlock, codeLife), nil
 	}
-	return s.resetCode(a, purposeReset, codeLife), nil
+	return s.resetCode(a, purposeStaffReset, codeLife), nil
 }
 
-// Reset sets a password with a code, and ends all sessions of its account.
+// Reset sets a password with a code. It ends all sessions of its account, and disables all other access to it.
 func (s *Service) Reset(ctx context.Context, code, password string) error {
 	if err := validatePassword("new_password", password); err != nil {
 		return err
@@ -283,7 +300,7 @@ func (s *Service) Reset(ctx context.Context, code, password string) error {
 	if err != nil {
 		return err
 	}
-	fields := []store.FieldValue{schema.Text(schema.FieldHash, phc)}
+	fields := append(s.endAccess(a, p), schema.Text(schema.FieldHash, phc))
 	if p == purposeUnlock {
 		ended, err := s.recoveryRemovals(ctx, a.user.ID)
 		if err != nil {
@@ -295,5 +312,20 @@ func (s *Service) Reset(ctx context.Context, code, password string) error {
 	if err = s.revokeTokens(ctx, a.user.ID, w); errors.Is(err, store.ErrExists) {
 		return errNoCode
 	}
-	return err
+	return s.alert(ctx, a, alertReset, err)
+}
+
+// endAccess returns the fields with which a reset disables what services/access lists, and ends the changes that
+// await confirmation. The address stays enabled if the code went there, or if it is too old to be an intruder's.
+func (s *Service) endAccess(a account, p purpose) []store.FieldValue {
+	reset := rand.Text()
+	fields := []store.FieldValue{schema.Text(schema.FieldReset, reset), schema.Text(schema.FieldNewFactor, "")}
+	if a.Email != "" { // otherwise the unconfirmed address is the one with which its owner logs in
+		fields = append(fields, schema.Text(schema.FieldNewEmail, ""))
+	}
+	if schema.ResetAddress(a.credential) != "" && (p == purposeReset || s.now().Sub(schema.TimeOf(a.credential, schema.FieldEmailChanged)) > suspectAddressAge) {
+		// Writing the address too overrides one that the other side of a split has confirmed before.
+		fields = append(fields, schema.Text(schema.FieldAuthorized, reset), schema.Text(schema.FieldEmail, a.Email))
+	}
+	return fields
 }

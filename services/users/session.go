@@ -239,6 +239,7 @@ type account struct {
 	// languages are those of its mail: the ones in which its address was entered, then that of its posts.
 	languages social.Languages
 	schema.CredentialRecord
+	credential crdt.Row
 }
 
 // account returns the account that holds a name.
@@ -268,6 +269,7 @@ func accountOf(id string, rows []crdt.Row) (a account, err error) {
 	}
 	a.suspension = schema.TextOf(rows[0], schema.FieldSuspended)
 	a.languages = social.Languages(schema.TextOf(rows[1], schema.FieldMailLanguages)).Then(social.Languages(schema.PostingDefaults(rows[0]).Language))
+	a.credential = rows[1]
 	a.CredentialRecord, err = schema.DecodeCredential(rows[1])
 	return a, err
 }

@@ -104,7 +104,7 @@ func (s *sender) route(ctx context.Context, row store.Entry) (*delivery.Route, e
 // attempt sends a delivery according to its current row and content, and records the outcome.
 func (s *sender) attempt(ctx context.Context, key store.Key, waiting int) (done delivery.Result, _ error) {
 	user, webhook, id := schema.SplitWebhook(key)
-	rows, err := s.Rows.GetMany(ctx, []store.Key{key, schema.Webhook(user, webhook)})
+	rows, err := s.Rows.GetMany(ctx, []store.Key{key, schema.Webhook(user, webhook), schema.Credential(user)})
 	if err != nil || !rows[0].Exists() {
 		return done, err
 	}
@@ -114,7 +114,7 @@ func (s *sender) attempt(ctx context.Context, key store.Key, waiting int) (done 
 	}
 	var h schema.Hook // zero if it is gone
 	if rows[1].Exists() {
-		if h, err = schema.DecodeWebhook(webhook, rows[1]); err != nil {
+		if h, err = schema.DecodeWebhookOf(rows[2], webhook, rows[1]); err != nil {
 			return done, err
 		}
 	}

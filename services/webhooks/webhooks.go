@@ -7,13 +7,13 @@ package webhooks
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/access"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
@@ -84,12 +84,16 @@ func (s *Service) register(ctx context.Context, who social.Identity, h schema.Ho
 		if n >= social.MaxWebhooks {
 			return social.Webhook{}, social.Errorf(social.Conflict, "you have reached the limit of %d webhooks; delete one first", n)
 		}
+		authorized, err := access.Authorize(tx, s.cfg.Rows, who)
+		if err != nil {
+			return social.Webhook{}, err
+		}
 		slot, _ := social.SlotOf(who.User)
 		h := h // another run must not store this one's secret
 		h.ID, h.Keys.Current = social.OrderedID(slot, s.cfg.Now()), newNonce(s.cfg.Secrets.Load().Current())
 		h.CreatedAt = social.TimeOf(h.ID)
 		write := store.Write{Mutations: []store.Mutation{
-			{Key: schema.Webhook(who.User, h.ID), Op: store.Put, Value: schema.EncodeWebhook(h)},
+			{Key: schema.Webhook(who.User, h.ID), Op: store.Put, Value: schema.EncodeWebhook(h), Fields: []store.FieldValue{authorized}},
 		}}
 		for _, channel := range h.Channels() {
 			write.Mutations = append(write.Mutations, store.Mutation{Key: schema.WebhookChannel(who.User, h.ID, channel), Op: store.Put})
@@ -113,14 +117,14 @@ func (s *Service) hook(ctx context.Context, who social.Identity, id string) (sch
 		return schema.Hook{}, anonymous()
 	}
 	return txn.Result(ctx, who.User, func(tx context.Context) (schema.Hook, error) {
-		row, err := s.cfg.Rows.Get(tx, schema.Webhook(who.User, id))
-		if errors.Is(err, store.ErrNotFound) {
-			return schema.Hook{}, noWebhook(id)
-		}
+		rows, err := s.cfg.Rows.GetMany(tx, []store.Key{schema.Credential(who.User), schema.Webhook(who.User, id)})
 		if err != nil {
 			return schema.Hook{}, fmt.Errorf("read webhook %s: %w", id, err)
 		}
-		return schema.DecodeWebhook(id, row)
+		if !rows[1].Exists() {
+			return schema.Hook{}, noWebhook(id)
+		}
+		return schema.DecodeWebhookOf(rows[0], id, rows[1])
 	})
 }
 
@@ -129,8 +133,12 @@ func (s *Service) List(ctx context.Context, who social.Identity, pageReq social.
 	if who.Anonymous() {
 		return social.Page[social.Webhook]{Items: []social.Webhook{}}, anonymous()
 	}
+	credential, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.Credential(who.User)})
+	if err != nil {
+		return social.Page[social.Webhook]{}, fmt.Errorf("read the credential of %s: %w", who.User, err)
+	}
 	decode := func(id string, row crdt.Row) (social.Webhook, error) {
-		h, err := schema.DecodeWebhook(id, row)
+		h, err := schema.DecodeWebhookOf(credential[0], id, row)
 		return h.Webhook, err
 	}
 	return paging.Owned(s.cfg.Rows, schema.FamilyWebhook, who.User, decode).Page(ctx, pageReq)
@@ -167,7 +175,11 @@ func (s *Service) Update(ctx context.Context, who social.Identity, id string, pa
 			if h.Enabled, h.Reason = *patch.Enabled, ""; !h.Enabled {
 				h.Reason = disabledByOwner
 			}
-			set(schema.FieldWebhookDisabled, []byte(h.Reason))
+			authorized, err := access.Authorize(tx, s.cfg.Rows, who)
+			if err != nil {
+				return social.Webhook{}, err
+			}
+			fields = append(fields, authorized, schema.Text(schema.FieldWebhookDisabled, h.Reason))
 		}
 		if err := s.check(who, &h.Webhook, wanted); err != nil {
 			return social.Webhook{}, err

@@ -48,6 +48,8 @@ type Config struct {
 	PublicURL    string // the console's public URL; without it, messages have codes but no links
 	// Dial connects to the server; nil means over TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Upgrading reports whether a node of the previous release is in the cluster. Nil means never.
+	Upgrading func() bool
 
 	Secrets *secrets.Keyring
 	Jobs    Jobs
@@ -80,7 +82,7 @@ type task struct {
 // New returns the service. It fails if a file or a template cannot be used.
 func New(cfg Config) (*Service, error) {
 	s := &Service{cfg: cfg, cipher: secrets.NewCipher(cfg.Secrets, "queued mail"), templates: map[string]*template.Template{}, local: make(chan task, maxLocal)}
-	for _, name := range []string{social.MailConfirm, social.MailReset, social.MailModerated} {
+	for _, name := range []string{social.MailConfirm, social.MailReset, social.MailModerated, social.MailSecurity} {
 		if err := s.load(name); err != nil {
 			return nil, fmt.Errorf("the template %s.txt: %w; fix it, or omit --mail-templates", name, err)
 		}
@@ -102,6 +104,9 @@ func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
 	// Only the queue knows what other nodes have sent. If it is out of reach, this node sends the
 	// message, and the recipient's mailbox can drop a duplicate by its ID.
 	t := task{ID: fmt.Sprintf("%.16x", sha256.Sum256([]byte(m.Once))), At: s.cfg.Now(), Message: &m}
+	if m.Template == social.MailSecurity && s.cfg.Upgrading != nil && s.cfg.Upgrading() { // the queue's node may lack the template
+		return s.keep(t)
+	}
 	if err := s.enqueue(ctx, t, t.ID); !errors.Is(err, store.ErrUnavailable) {
 		return err
 	}

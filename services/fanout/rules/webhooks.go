@@ -36,12 +36,16 @@ func (d *derivation) hook(ctx context.Context, user, event, notification string)
 // hooksOf returns the enabled webhooks of a user.
 func hooksOf(ctx context.Context, rows store.Rows, user string) ([]schema.Hook, error) {
 	found, err := rows.Scan(ctx, schema.Of(schema.FamilyWebhook, user, "", false, pageRows))
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	credential, err := rows.GetMany(ctx, []store.Key{schema.Credential(user)})
 	if err != nil {
 		return nil, err
 	}
 	var hooks []schema.Hook
 	for _, e := range found {
-		h, err := schema.DecodeWebhook(schema.Other(e.Key), e.Row)
+		h, err := schema.DecodeWebhookOf(credential[0], schema.Other(e.Key), e.Row)
 		if err != nil {
 			return nil, err
 		}

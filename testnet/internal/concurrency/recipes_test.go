@@ -13,6 +13,7 @@ var recipes = map[string]recipe{
 	"factor":          from("secret", `POST /v1/users/$me/two-factor {"password":"$password"}`),
 	"recovery_code":   from("recovery_codes.0", `PUT /v1/users/$me/two-factor {"code":"$totp"}`),
 	"application_key": from("id", `operator: POST /v1/cluster/application-keys {"application":"owl","days":1}`),
+	"access":          from("items.0.id", `GET /v1/access`),
 	"access_key":      from("access_key", `POST /v1/users/$me/keys {}`),
 
 	"app":       from("client_id", `visitor: POST /api/v1/apps {"client_name":"Owl","redirect_uris":"owl://back","scopes":"read write"}`),

@@ -325,6 +325,10 @@ var deliveries = []check{
 	limit{most: social.MaxChannelMembers, family: schema.FamilyChannelMember, rows: `$me/*/*`, send: each{`PUT /v1/channels/$channel/members/$new_other`}},
 
 	repeat{send: each{newWebhook}, read: `GET /v1/webhooks`, shows: one},
+	repeat{
+		given: each{`PATCH /v1/webhooks/$webhook {"enabled":false}`}, send: each{`PUT /v1/access/$access/enabled`},
+		read: `GET /v1/webhooks/$webhook`, shows: `{"enabled":true}`,
+	},
 	repeat{send: each{`DELETE /v1/webhooks/$webhook`}, read: `GET /v1/webhooks`, shows: none},
 	repeat{send: each{`POST /v1/webhooks/$webhook/test`}, read: `GET /v1/webhooks/$webhook/deliveries`, shows: one},
 	repeat{send: each{`POST /v1/webhooks/$webhook/secret`, `POST /v1/webhooks/$webhook/deliveries/$delivery/redeliver`}},

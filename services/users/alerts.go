@@ -1,0 +1,40 @@
+package users
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"time"
+
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// The changes of which an account's owner is told by email. The template has them as About.
+const (
+	alertPassword     = "password"
+	alertReset        = "reset"
+	alertResetCode    = "reset_code"
+	alertEmail        = "email"
+	alertEmailRemoved = "email_removed"
+	alertFactor       = "two_factor"
+	alertFactorOff    = "two_factor_off"
+)
+
+// alertTimeout is the timeout for queueing an alert.
+const alertTimeout = 5 * time.Second
+
+// alert follows a change of an account's credentials, and returns its error. If the change was or may have been made,
+// it tells the address that the account had before. Hanging up does not cancel that.
+func (s *Service) alert(ctx context.Context, before account, about string, changeErr error) error {
+	if before.Email == "" || changeErr != nil && !errors.Is(changeErr, store.ErrDurability) && !errors.Is(changeErr, store.ErrUncertain) {
+		return changeErr
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), alertTimeout)
+	defer cancel()
+	_ = s.mail.Send(ctx, social.MailMessage{ // the change stands without it
+		Template: social.MailSecurity, About: about, To: before.Email, Username: before.user.Username, Languages: before.languages,
+		Path: "/settings/sessions", Once: rand.Text(),
+	})
+	return changeErr
+}
