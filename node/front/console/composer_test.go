@@ -275,3 +275,52 @@ func (p *tab) tabTo(selector string) {
 	}
 	p.t.Fatalf("no way to %s by Tab", selector)
 }
+
+func typedInFull(t *testing.T, s *fixture) {
+	s.join(t, "quo")
+	s.join(t, "quoris").post("#quorums")
+	s.join(t, "quor").call("PATCH", "/v1/users/me", map[string]bool{"unsearchable": true})
+	a := s.join(t, "hasty")
+	a.finds("users", "quori")
+	a.finds("tags", "quorum")
+	p := s.page(a, "/home")
+	for _, c := range []struct{ typed, offered, then, becomes string }{
+		{"@quo", "@quoris", "ris", "@quoris"},                                          // the list is that of an earlier word
+		{"@quor", "@quoris", "", "@quor"},                                              // search leaves the account out
+		{"#quorum", "#quorums", "", "#quorum"},                                         // it is a new hashtag
+		{"#quorum", "#quorums", kb.ArrowDown, "#quorums"},                              // unless the other is chosen
+		{"@hasty @quori", "@quoris", strings.Repeat(kb.ArrowLeft, 7), "@hasty @quori"}, // the caret has left the word
+	} {
+		p.fill("#post-text", "")
+		p.typeAt("#post-text", c.typed)
+		p.shows(".offers", c.offered)
+		p.visible(".offers [aria-selected=true]")
+		p.keys(c.then + kb.Enter)
+		p.until(`!document.querySelector('.offers li')`)
+		if got := strings.Join(strings.Fields(p.evaluate(`document.querySelector('#post-text').value`)), " "); got != c.becomes {
+			t.Errorf("%q, %q and Enter became %q, want %q", c.typed, c.then, got, c.becomes)
+		}
+	}
+}
+
+func editedElsewhere(t *testing.T, s *fixture) {
+	a := s.join(t, "twodevices")
+	id := a.post("first")
+	p := s.page(a, "/post/"+id)
+	p.actOnPost("edit")
+	p.fill("#save-text", "abandoned")
+	p.click("dialog [title=Close]")
+	a.call("PATCH", "/v1/posts/"+id, map[string]string{"text": "second", "content_warning": "Spoilers"})
+	p.reload()
+	p.actOnPost("edit")
+	p.has("#save-text", "second")
+	p.shows("#say", "edited elsewhere")
+
+	p.fill("#save-text", "third")
+	a.call("PATCH", "/v1/posts/"+id, map[string]any{"content_warning": "Worse spoilers", "sensitive": true})
+	p.click("dialog .main")
+	p.shows("#say", "Changes saved")
+	if now := a.newest(); now.Text != "third" || now.ContentWarning != "Worse spoilers" || !now.Sensitive {
+		t.Errorf("the post is %+v", now)
+	}
+}

@@ -7,9 +7,11 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
+	"grapevine/node/config"
 	"grapevine/services/platform/sheet"
 )
 
@@ -25,11 +27,57 @@ func TestSettings(t *testing.T) {
 		"Mastodon's files are imported together":                        importedFiles,
 		"an access key is shown once, and revoked":                      accessKeys,
 		"an app is revoked, and another session logged out":             devices,
+		"one page lists all that has access":                            otherAccess,
+		"logging out forgets the operator token in every tab":           operatorLogsOut,
 		"a profile gets its pictures":                                   profileImages,
 		"settings change the password, export and delete the account":   settings,
 		"a dead job is retried":                                         jobs,
 		"hashtags, filters, markers and muted threads shape a timeline": timelineFilters,
 	})
+}
+
+func otherAccess(t *testing.T, s *fixture) {
+	a := s.join(t, "burgled")
+	hook := fmt.Sprint("/v1/webhooks/", a.call("POST", "/v1/webhooks", map[string]any{"url": "https://hooks.example/a/rather/long/path/that/has/to/fit/a/phone", "events": []string{"like"}})["id"])
+	a.call("PATCH", hook, map[string]bool{"enabled": false})
+	a.call("POST", "/v1/users/me/keys", map[string]string{"description": "laptop"})
+	a.call("POST", "/v1/queues/resize/tokens", map[string]string{})
+	a.post("tomorrow's news", "publish_at", time.Now().Add(24*time.Hour).Format(time.RFC3339))
+	p := s.page(a, "/settings/sessions")
+	for _, text := range []string{"hooks.example", "Disabled", "laptop", "resize", "tomorrow's news"} {
+		p.shows("#access", text)
+	}
+	p.checkAtBothWidths("access")
+	p.click("#access [data-act=enable]")
+	p.until(`!document.querySelector('#access .pill')`)
+	if h := a.call("GET", hook, nil); h["enabled"] != true {
+		t.Errorf("the webhook is %v", h)
+	}
+	for left := 3; left >= 0; left-- {
+		p.click("#access [data-act=delete]")
+		p.click("dialog [type=submit]")
+		p.until(fmt.Sprintf(`document.querySelectorAll('#access li').length === %d`, left))
+	}
+}
+
+func operatorLogsOut(t *testing.T, s *fixture) {
+	p := s.page(s.join(t, "oncall"), "/cluster")
+	p.fill("#operator-token", config.Secret{1}.OperatorToken())
+	p.click("form .main")
+	p.visible("#operator")
+	origin := p.evaluate("location.origin")
+	p.do(chromedp.Navigate(origin + "/healthz")) // this tab misses what follows
+	other := p.openSibling(origin + "/cluster")
+	other.fill("#operator-token", config.Secret{1}.OperatorToken())
+	other.click("form .main")
+	other.visible("#operator")
+	other.goTo("/settings/sessions")
+	other.click("#leave")
+	other.until(`!localStorage.getItem('me')`)
+	for _, tab := range []*tab{other, p} {
+		tab.do(chromedp.Navigate(origin + "/cluster"))
+		tab.until(`document.querySelector('#operator-token') !== null`)
+	}
 }
 
 func devices(t *testing.T, s *fixture) {

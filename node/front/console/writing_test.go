@@ -34,6 +34,8 @@ func TestWriting(t *testing.T) {
 		"videos and sounds are chosen, and play":                     videoAndAudioUpload,
 		"a wrong, huge or discarded file is not posted":              dropping,
 		"names, hashtags and emoji are completed":                    completion,
+		"completion leaves alone what was typed in full":             typedInFull,
+		"an edit keeps what was changed elsewhere":                   editedElsewhere,
 		"a reply mentions everybody in the conversation":             replyMentions,
 		"a thread that fails in the middle goes on where it stopped": threadWriting,
 		"a post is deleted and redrafted with all that it had":       redrafting,

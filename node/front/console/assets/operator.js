@@ -43,7 +43,7 @@ function askForToken() {
     await asOperator('/v1/cluster/overview', input.value.trim());
     operatorToken.set(input.value.trim());
   }, el('h1', {}, 'Cluster'), el('p', {}, 'The operator dashboard shows nodes, load, problems and how to fix them.'),
-  field('Operator token', input, 'Run “grapevine token” to print it. Your browser forgets it when you close the last tab of this site.'),
+  field('Operator token', input, 'Run “grapevine token” to print it. Your browser forgets it when you log in or out, or close the last tab of this site.'),
   el('button', { type: 'submit', class: 'main' }, 'Open dashboard'));
 }
 

@@ -4,6 +4,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { api } from '../core/api';
+import { hasStatus } from '../core/http';
 import { t } from '../core/i18n';
 import type { User } from '../core/types';
 import { isComposing } from '../ui/composing';
@@ -17,6 +18,8 @@ interface Offer {
   shown: ComponentChildren;
   user?: User;
   onTaken?: () => void;
+  /** What was typed may be complete as it is, so Enter takes this offer only if it was chosen with the arrows. */
+  isGuess?: boolean;
 }
 
 const mentionOrTag = /(?<![\p{L}\p{N}_/])([@#])([\p{L}\p{N}_]+(?:[\w.-]*@[\w.:-]*)?)$/u;
@@ -52,21 +55,36 @@ async function findEmoji(word: string): Promise<Offer[]> {
     }));
 }
 
-/**
- * Puts the account of exactly that name first. An address gets only accounts that begin with it, so that Enter
- * cannot replace it with one on another server.
- */
-async function find(sign: string, word: string): Promise<Offer[]> {
-  if (sign === ':') return findEmoji(word);
-  const found = await api.get('/v1/search', { q: word, type: sign === '#' ? 'tags' : 'users', limit });
-  if (found.type === 'tags') return found.items.map(({ tag }) => ({ text: `#${tag}`, shown: <bdi>#{tag}</bdi> }));
-  if (found.type !== 'users') return [];
-  const name = word.toLowerCase();
-  return found.items
-    .filter(({ username }) => !name.includes('@') || username.toLowerCase().startsWith(name))
-    .sort((a, b) => Number(b.username.toLowerCase() === name) - Number(a.username.toLowerCase() === name))
-    .map((user) => ({ text: `@${user.username}`, user, shown: <Account user={user} /> }));
+/** A hashtag that exists as it was typed comes first, and keeps its capitals. Any other may be meant as a new one. */
+async function findTags(word: string): Promise<Offer[]> {
+  const found = await api.get('/v1/search', { q: word, type: 'tags', limit });
+  const tags = found.type === 'tags' ? found.items.map(({ tag }) => tag) : [];
+  const others = tags.filter((tag) => tag.toLowerCase() !== word.toLowerCase());
+  return (others.length < tags.length ? [word, ...others] : others).map((tag) => ({
+    text: `#${tag}`,
+    shown: <bdi>#{tag}</bdi>,
+    isGuess: tag !== word,
+  }));
 }
+
+/** The account of exactly that name comes first, even if search leaves it out. An address may be that of one which is not known here. */
+async function findAccounts(word: string): Promise<Offer[]> {
+  const name = word.toLowerCase();
+  const found = await api.get('/v1/search', { q: word, type: 'users', limit });
+  const users = found.type === 'users' ? found.items.filter((u) => !name.includes('@') || u.username.toLowerCase().startsWith(name)) : [];
+  if (users.length === 0) return [];
+  const exact =
+    users.find((u) => u.username.toLowerCase() === name) ??
+    (await api.get('/v1/users/{user}', { user: `@${word}` }).catch((error) => (hasStatus(error, 404) ? undefined : Promise.reject(error))));
+  return [...(exact ? [exact] : []), ...users.filter((u) => u.id !== exact?.id)].map((user) => ({
+    text: `@${user === exact ? word : user.username}`,
+    user,
+    shown: <Account user={user} />,
+    isGuess: user !== exact && /@.+\../.test(name),
+  }));
+}
+
+const find = (sign: string, word: string) => (sign === ':' ? findEmoji : sign === '#' ? findTags : findAccounts)(word);
 
 interface OffersProps {
   id: string;
@@ -120,13 +138,14 @@ function Offers({ id, offers, at, anchor, take }: OffersProps) {
  */
 export function useCompletion(id: string, pick?: (user: User) => void) {
   const field = useRef<TextField | null>(null);
-  const asked = useRef<{ timer?: ReturnType<typeof setTimeout>; isAnswered?: boolean }>({});
+  const asked = useRef<{ word?: string; timer?: ReturnType<typeof setTimeout>; isAnswered?: boolean; isChosen?: boolean }>({});
   const [offers, setOffers] = useState<Offer[]>([]);
   const [at, setAt] = useState(0);
   const isOpen = offers.length > 0;
 
   function word() {
     const before = field.current?.value.slice(0, field.current.selectionStart ?? 0) ?? '';
+    if (/^[\w@]/.test(field.current?.value.slice(before.length) ?? '')) return []; // the caret is within a word
     return (pick ? wholeName.exec(before) : (mentionOrTag.exec(before) ?? shortcode.exec(before))) ?? [];
   }
 
@@ -143,7 +162,7 @@ export function useCompletion(id: string, pick?: (user: User) => void) {
 
   function take(offer: Offer | undefined) {
     const [whole] = word();
-    if (offer && whole && field.current) {
+    if (offer && whole && whole === asked.current.word && field.current) {
       if (pick && offer.user) pick(offer.user);
       else insert(field.current, `${offer.text} `, (field.current.selectionStart ?? 0) - whole.length);
       offer.onTaken?.();
@@ -153,15 +172,18 @@ export function useCompletion(id: string, pick?: (user: User) => void) {
 
   function onInput(target: TextField) {
     field.current = target;
-    const [, sign = '', begun] = word();
+    const [whole, sign = '', begun] = word();
     if (!begun) return dismiss();
     outdate();
     const mine = asked.current;
+    mine.word = whole;
+    setAt(-1);
     mine.timer = setTimeout(async () => {
       const found = await find(sign, begun).catch(() => []); // typing goes on without them
       if (mine !== asked.current) return;
       mine.isAnswered = true;
-      setOffers(word()[0] ? found : []);
+      mine.isChosen = false;
+      setOffers(word()[0] === whole ? found : []);
       setAt(0);
     }, pause);
   }
@@ -169,9 +191,18 @@ export function useCompletion(id: string, pick?: (user: User) => void) {
   /** Returns whether it has handled the key. */
   function onKeyDown(event: KeyboardEvent) {
     if (!isOpen || event.ctrlKey || event.metaKey || isComposing(event)) return false;
-    // Suggestions for an earlier word may name someone else.
-    const accept = asked.current.isAnswered || !pick ? () => take(offers[at]) : undefined;
-    const move = (by: number) => () => setAt((now) => (now + by + offers.length) % offers.length);
+    const now = asked.current;
+    // Suggestions for an earlier word, or for another place in the text, may name someone else.
+    const isMeant = word()[0] === now.word && (now.isChosen || (now.isAnswered && !(event.key === 'Enter' && offers[at]?.isGuess)));
+    if (!isMeant && (event.key === 'Enter' || event.key === 'Tab')) {
+      dismiss();
+      return false;
+    }
+    const accept = () => take(offers[at]);
+    const move = (by: number) => () => {
+      now.isChosen = true;
+      setAt((was) => (Math.max(was + by, -1) + offers.length) % offers.length);
+    };
     const act = { ArrowDown: move(1), ArrowUp: move(-1), Enter: accept, Tab: accept, Escape: dismiss }[event.key];
     if (!act) return false;
     event.preventDefault();
@@ -186,7 +217,7 @@ export function useCompletion(id: string, pick?: (user: User) => void) {
     autocomplete: 'off',
     'aria-autocomplete': 'list',
     'aria-controls': `${id}-offers`,
-    'aria-activedescendant': isOpen ? `${id}-offers-${at}` : undefined,
+    'aria-activedescendant': isOpen && at >= 0 ? `${id}-offers-${at}` : undefined,
     onBlur: dismiss,
   } as const;
 

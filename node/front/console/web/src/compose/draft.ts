@@ -67,6 +67,8 @@ export interface Draft extends Settings {
   parts: [Part, ...Part[]];
   /** The narrowest that its visibility has been. A change of the default must not widen what is being written. */
   within?: Visibility;
+  /** The version of a post from which its edit began. */
+  base?: Version;
   /** The last post that was published of a thread that then failed. */
   after?: string;
   /** What a post that was deleted for redrafting replied to and quoted. */
@@ -87,6 +89,20 @@ export const partOf = ({ text, content_warning, sensitive = false, media = [], p
   poll: poll && { options: poll.options.map((o) => o.text), minutes: 0, multiple: poll.multiple, hideTotals: poll.hide_totals },
 });
 
+/** Returns what an edit can change, in a form that can be compared. */
+export const versionOf = ({ text, warning = '', sensitive = false, attachments, poll }: Part, language = '') => ({
+  text,
+  warning,
+  sensitive,
+  language,
+  attachments: attachments.map(({ id }) => id).join(),
+  poll: JSON.stringify(poll ?? null),
+});
+
+type Version = ReturnType<typeof versionOf>;
+
+export const versionOfPost = (post: Post) => versionOf(partOf(post), post.language);
+
 const inheritedWarning = ({ replyTo, isChat }: Task) => (isChat ? undefined : replyTo?.content_warning);
 
 export function blankDraft(task: Task, viewer: string | undefined): Draft {
@@ -97,7 +113,7 @@ export function blankDraft(task: Task, viewer: string | undefined): Draft {
     parts: [edit ? partOf(edit) : { id: 'first', text: start, warning: inheritedWarning(task), attachments: [] }],
     to: task.to ?? (subject?.visibility === 'direct' ? readersOf(subject) : also),
     also,
-    ...(edit && { visibility: edit.visibility, language: edit.language ?? '' }),
+    ...(edit && { visibility: edit.visibility, language: edit.language ?? '', base: versionOfPost(edit) }),
   };
 }
 

@@ -1,14 +1,17 @@
 // Each of these opens the composer in a dialog.
 
+import { api } from '../core/api';
 import { t } from '../core/i18n';
 import { segment } from '../core/links';
 import { navigate } from '../core/router';
 import type { Post } from '../core/types';
 import { nameOf, userOf } from '../store/users';
+import { say } from '../ui/toast';
 import { mentionsFor } from './audience';
 import { openComposer } from './dialog';
-import type { Task } from './draft';
+import { type Task, versionOfPost } from './draft';
 import { Unfinished } from './unfinished';
+import { writingOf } from './writing';
 
 /** The composers above timelines and the dialog share the draft of a new post. */
 export const postTask = (start = ''): Task => ({ name: start || 'post', start });
@@ -33,8 +36,15 @@ export async function quotePost(post: Post) {
   openComposer(t('Quote post'), { id: 'quote', task: { name: `quote ${post.id}`, quote: post } });
 }
 
-export async function editPost(post: Post) {
-  openComposer(t('Edit post'), { id: 'save', task: { name: `edit ${post.id}`, edit: post } });
+/** Edits a post as it is now. The draft of an earlier version would undo what was changed elsewhere. */
+export async function editPost({ id }: Post) {
+  const task = { name: `edit ${id}`, edit: await api.get('/v1/posts/{id}', { id }) };
+  const writing = writingOf(task);
+  const { base } = writing.draft;
+  const isOutdated = base ? JSON.stringify(base) !== JSON.stringify(versionOfPost(task.edit)) : task.edit.edited_at;
+  if (isOutdated) writing.discard();
+  openComposer(t('Edit post'), { id: 'save', task });
+  if (isOutdated) say(t('This post was edited elsewhere, so your earlier draft was discarded.'));
 }
 
 export const redraftPost = async (post: Post) => (await import('./redraft')).redraft(post);

@@ -40,7 +40,7 @@ async function draftOf(post: Post): Promise<Draft> {
     visibility: post.visibility,
     language: post.language ?? '',
     quotePolicy: post.quote_policy ?? 'public',
-    isLocal: post.local_only,
+    isLocal: Boolean(post.local_only),
     to: post.visibility === 'direct' ? readersOf(post) : answered,
     also: post.to ?? answered,
     targets: { replyTo: post.reply_to, quote: post.quote },

@@ -11,7 +11,7 @@ import { isPost } from '../offline/steps';
 import { applyEdit, changePost, heldPost, reloadPost } from '../store/posts';
 import { say } from '../ui/toast';
 import { readersOf } from './audience';
-import type { Part } from './draft';
+import { type Part, partOf, versionOf, versionOfPost } from './draft';
 import { isSaved, saveAttachment } from './uploads';
 import type { Writing } from './writing';
 
@@ -31,7 +31,7 @@ function mediaOf(writing: Writing, { attachments }: Part) {
   return { media, files };
 }
 
-function contentOf(writing: Writing, part: Part) {
+function contentOf(writing: Writing, part: Part, edited?: Post) {
   const { text, warning = '', poll } = part;
   const { time } = writing.draft;
   const endsIn = (minutes: number) => new Date((time ? Date.parse(time) : serverNow()) + minutes * 60_000).toISOString();
@@ -44,7 +44,7 @@ function contentOf(writing: Writing, part: Part) {
       options: poll.options.map((option) => option.trim()),
       multiple: poll.multiple,
       hide_totals: poll.hideTotals || undefined,
-      ends_at: (poll.minutes === 0 && writing.task.edit?.poll?.ends_at) || endsIn(poll.minutes),
+      ends_at: (poll.minutes === 0 && edited?.poll?.ends_at) || endsIn(poll.minutes),
     },
   };
 }
@@ -56,11 +56,19 @@ function audienceOf({ task, draft, visibility }: Writing): Schemas['NewPost'] {
   return { visibility, quote_policy: draft.quotePolicy };
 }
 
-async function saveEdit(writing: Writing, { id, poll }: Post) {
-  const [part] = writing.draft.parts;
+/** What the member has not touched stays as the post has it now, since that may have been edited elsewhere meanwhile. */
+async function saveEdit(writing: Writing, opened: Post) {
+  const { id } = opened;
+  const { parts, base = versionOfPost(opened) } = writing.draft;
+  const written = versionOf(parts[0], writing.language);
+  const current = await api.get('/v1/posts/{id}', { id });
+  const touched = (['text', 'warning', 'sensitive', 'attachments', 'poll'] as const).filter((name) => written[name] !== base[name]);
+  const part: Part = { ...partOf(current), ...Object.fromEntries(touched.map((name) => [name, parts[0][name]])) };
   const { media, files } = mediaOf(writing, part);
-  if (files.length > 0) throw unreachable();
-  const edited = await api.patch('/v1/posts/{id}', { id, body: { ...contentOf(writing, part), media, remove_poll: poll && !part.poll } });
+  if (files.length > 0 || !parts[0].attachments.every(isSaved)) throw unreachable();
+  const language = written.language === base.language ? undefined : written.language;
+  const body = { ...contentOf(writing, part, current), language, media, remove_poll: current.poll && !part.poll };
+  const edited = await api.patch('/v1/posts/{id}', { id, body });
   applyEdit(edited);
   if (edited.poll) reloadPost(id).catch(ignore); // for the member's vote, which may be gone; a refresh brings it otherwise
   writing.discard();
@@ -96,7 +104,7 @@ async function publishDraft(writing: Writing) {
       ...audienceOf(writing),
       ...(i === 0 && (after ? { reply_to: after } : { reply_to: replyTo?.id, quote: quote?.id })),
       media,
-      local_only: writing.isLocal || undefined,
+      local_only: writing.isLocal || (writing.draft.isLocal === false ? false : undefined),
       publish_at: time ? new Date(time).toISOString() : undefined,
     };
     return { key: part.key, body, files };

@@ -83,7 +83,8 @@ export class Writing {
   }
 
   get isLocal() {
-    return this.visibility !== 'direct' && (this.staysLocal || Boolean(this.draft.isLocal));
+    const byDefault = Boolean(postingDefaults.value.local_only) && !this.task.replyTo?.origin;
+    return this.visibility !== 'direct' && (this.staysLocal || (this.draft.isLocal ?? byDefault));
   }
 
   get attachments() {
@@ -101,7 +102,7 @@ export class Writing {
     const usable = (part: Part) => ({ ...part, attachments: part.attachments.filter((a) => a.media || this.files.has(a.id)) });
     const [first, ...rest] = parts?.map(usable) ?? (text === undefined ? [] : [partOfFlat(flat)]);
     const time = settings.time || undefined;
-    this.changed.value = first && { ...blankDraft(this.task, this.owner), ...settings, time, parts: [first, ...rest] };
+    this.changed.value = first && { ...blankDraft(this.task, this.owner), ...settings, base: settings.base, time, parts: [first, ...rest] };
   }
 
   /** Replaces the draft, and stores it if that is worthwhile. */

@@ -32,10 +32,10 @@ export function WorkerTokens({ queue }: { queue: string }) {
         </Button>
       </div>
       <PagedList pages={tokens} nothing={t('No worker tokens.')} icon="key">
-        {({ id, description, created_at }) => (
+        {({ id, description, created_at, disabled }) => (
           <li key={id} class="item row job">
             <div class="grow">
-              <bdi>{description ?? id}</bdi>
+              <bdi>{description ?? id}</bdi> {disabled && <span class="pill">{t('Disabled')}</span>}
               <div class="dim">{t('Created {date}', { date: dateTime(created_at) })}</div>
             </div>
             <Button onClick={() => api.delete('/v1/queues/{queue}/tokens/{id}', { queue, id }).then(tokens.reload)}>{t('Revoke')}</Button>

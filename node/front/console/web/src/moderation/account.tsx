@@ -8,6 +8,7 @@ import { profilePath } from '../core/links';
 import { type Pages, useLoad } from '../core/load';
 import { isAdmin, viewer, viewerID } from '../core/session';
 import type { User } from '../core/types';
+import { managesAccounts } from '../store/community';
 import { Button } from '../ui/button';
 import { Secret } from '../ui/clipboard';
 import { Editor, Select, type Values } from '../ui/form';
@@ -119,6 +120,7 @@ function Password({ user }: { user: string }) {
     setLink(location.origin + url);
     await reloadAll();
   }
+  if (!managesAccounts.value) return null;
   return (
     <section class="card" id="password">
       <h2>{t('Password')}</h2>

@@ -5,6 +5,7 @@ import { newKey } from '../core/http';
 import { plural, t, tc } from '../core/i18n';
 import { viewerID } from '../core/session';
 import type { Schemas, User } from '../core/types';
+import { managesAccounts } from '../store/community';
 import { nameOf } from '../store/users';
 import { Button } from '../ui/button';
 import { classes } from '../ui/classes';
@@ -32,7 +33,7 @@ export function labelOf(act: Act, target: Target) {
     mark_sensitive: t('Mark as sensitive'),
     silence: t('Silence'),
     suspend: t('Suspend'),
-    restore: 'user' in target && target.post ? t('Unmark as sensitive') : t('Restore'),
+    restore: 'reports' in target ? t('Grant appeal') : target.post ? t('Unmark as sensitive') : t('Restore'),
     delete: isRequest ? t('Reject') : t('Delete account'),
     approve: t('Approve'),
     dismiss: isRequest ? t('Reject') : tc('report', 'Dismiss'),
@@ -179,7 +180,8 @@ export function remediesFor(user: User): Act[] {
     silenced: ['warn', 'restore', 'suspend', 'delete'],
     suspended: ['restore', 'delete'],
   } satisfies Record<string, Act[]>;
-  return canActOn(user) ? possibleFor(user, byStanding[user.standing ?? 'good']) : [];
+  const isAllowed = (act: Act) => act !== 'delete' || user.standing === 'pending' || managesAccounts.value;
+  return canActOn(user) ? possibleFor(user, byStanding[user.standing ?? 'good']).filter(isAllowed) : [];
 }
 
 /** The actions that decide an open report. */

@@ -29,6 +29,7 @@ function Rules({ settings, save }: { settings: Settings; save: SaveSettings }) {
     save({
       sign_up: chosen(modes, values.sign_up),
       members_only: values.members_only === 'true',
+      restrict_moderators: values.restrict_moderators === 'true',
       newcomer_days: Number(values.newcomer_days),
       newcomer_posts: Number(values.newcomer_posts),
     });
@@ -68,6 +69,12 @@ function Rules({ settings, save }: { settings: Settings; save: SaveSettings }) {
         value={settings.newcomer_posts}
         min={1}
         max={1000}
+      />
+      <Select
+        label={t('Who can reset passwords and delete accounts')}
+        name="restrict_moderators"
+        options={{ false: t('Moderators and admins'), true: t('Only admins') }}
+        defaultValue={String(settings.restrict_moderators)}
       />
     </Editor>
   );

@@ -8,7 +8,14 @@ import { loadCommunity } from '../store/community';
 export type Settings = Required<Schemas['Settings']>;
 export type SaveSettings = (wanted: Schemas['SettingsPatch']) => Promise<void>;
 
-const defaults = { federation: 'off', federation_domain: '', handle_domain: '', signed_fetches: false, remote_days: 30 } as const;
+const defaults = {
+  federation: 'off',
+  federation_domain: '',
+  handle_domain: '',
+  signed_fetches: false,
+  remote_days: 30,
+  restrict_moderators: false,
+} as const;
 
 /** Returns the current settings, and a function that saves. It sends only changes, so that an outdated page does not undo another admin's. */
 export function useSettings() {

@@ -25,7 +25,11 @@ function accountSentences(deed: Deed): Record<string, string | undefined> {
     mark_sensitive: t('{moderator} marked a post by {user} as sensitive'),
     silence: t('{moderator} silenced {user}'),
     suspend: t('{moderator} suspended {user}'),
-    restore: deed.post ? t('{moderator} unmarked a post by {user} as sensitive') : t('{moderator} restored {user}'),
+    restore: deed.post
+      ? t('{moderator} unmarked a post by {user} as sensitive')
+      : deed.undoes
+        ? t('{moderator} granted an appeal by {user}')
+        : t('{moderator} restored {user}'),
     delete: rejection ?? t('{moderator} deleted the account {user}'),
     approve:
       deed.post || deed.report_kind === 'held'

@@ -47,7 +47,7 @@ function AccessKeys() {
                   key={key.access_key}
                   title={
                     <>
-                      <bdi>{key.description}</bdi> <code>{key.access_key}</code>
+                      <bdi>{key.description}</bdi> <code>{key.access_key}</code> {key.disabled && <span class="pill">{t('Disabled')}</span>}
                     </>
                   }
                   detail={t('Created {date}', { date: date(key.created_at) })}

@@ -1,12 +1,13 @@
-// The account's logins, and the apps that it has authorized.
+// All that has access to the account: its logins, the apps that it has authorized, and the rest.
 
 import { api } from '../core/api';
 import { date, fill, t } from '../core/i18n';
-import { useLoad } from '../core/load';
+import { usePages } from '../core/load';
 import { logOut } from '../core/login';
 import type { Schemas } from '../core/types';
 import { Button } from '../ui/button';
-import { Await } from '../ui/page';
+import { PagedList } from '../ui/page';
+import { OtherAccess } from './access';
 import { Group, Row } from './parts';
 
 function Session({ session: { id, device, app, current, created_at }, reload }: { session: Schemas['LogIn']; reload: () => unknown }) {
@@ -39,19 +40,13 @@ function Session({ session: { id, device, app, current, created_at }, reload }: 
 }
 
 export function Sessions() {
-  const sessions = useLoad('sessions', () => api.get('/v1/sessions', { limit: 100 }));
+  const sessions = usePages('sessions', (cursor) => api.get('/v1/sessions', { cursor, limit: 100 }));
   return (
     <>
       <Group help={t('If you lose a device, log it out here and change your password.')}>
-        <Await value={sessions}>
-          {({ items }) => (
-            <ul id="devices" class="plain">
-              {items.map((session) => (
-                <Session key={session.id} session={session} reload={sessions.reload} />
-              ))}
-            </ul>
-          )}
-        </Await>
+        <PagedList id="devices" pages={sessions} nothing="">
+          {(session) => <Session key={session.id} session={session} reload={sessions.reload} />}
+        </PagedList>
       </Group>
       <Group>
         <div class="row">
@@ -63,6 +58,7 @@ export function Sessions() {
           </Button>
         </div>
       </Group>
+      <OtherAccess />
     </>
   );
 }

@@ -3,7 +3,7 @@
 import { computed } from '@preact/signals';
 import { api } from '../core/api';
 import { ignore } from '../core/http';
-import { viewerID } from '../core/session';
+import { isAdmin, viewerID } from '../core/session';
 import { storedJSON } from '../core/stored';
 import type { Schemas } from '../core/types';
 
@@ -16,6 +16,9 @@ export const community = computed<Community>(
 );
 
 export const isFederating = computed(() => (community.value.settings.federation ?? 'off') !== 'off');
+
+/** Says whether a member of the staff can reset passwords and delete accounts. */
+export const managesAccounts = computed(() => isAdmin.value || !community.value.settings.restrict_moderators);
 
 /** True for a visitor of a members-only community. */
 export const isShutOut = computed(() => Boolean(community.value.settings.members_only) && !viewerID.value);

@@ -30,7 +30,8 @@ const appealable = (): Partial<Record<string, string>> => ({
 
 function titleOf({ kind, action = '', post, excerpt }: Notice) {
   if (kind === 'renamed') return t('Your username has changed');
-  if (action === 'restore') return post ? t('Your post is no longer marked as sensitive') : t('Your account was restored');
+  if (action === 'restore')
+    return post ? t('Your post is no longer marked as sensitive') : t('A moderation action against you was reversed');
   if (action === 'approve') return post ? t('Your post was approved') : t('Your account was approved');
   if (action === 'dismiss') return excerpt ? t('Your post was not approved') : t('Your appeal was rejected');
   return appealable()[action] ?? t('Notice from the moderators');

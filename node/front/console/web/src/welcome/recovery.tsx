@@ -44,6 +44,11 @@ export function Reset() {
       <Form key={code} id="reset" class="card" label={t('Set new password')} onSubmit={setPassword}>
         <Input name="code" label={t('Reset code')} defaultValue={code} autocomplete="one-time-code" required />
         <Input name="new_password" type="password" label={t('New password')} autocomplete="new-password" minLength={8} required />
+        <p class="dim">
+          {t(
+            'This logs out all devices and apps. Webhooks, access keys, worker tokens and scheduled posts stop until you enable them in Settings, under “Sessions and apps”.',
+          )}
+        </p>
         <Submit>{t('Set new password')}</Submit>
       </Form>
     </Page>

@@ -1,3 +1,0 @@
-import{Hn as e,Vn as t,jn as n,kr as r,q as i,z as a}from"./index-Of7wngUB.js";function o(){let{query:o}=e.value,s=[...new Set([`title`,`text`,`url`].map(e=>o.get(e)))].filter(Boolean).join(`
-
-`);return n(a,{title:r(`Share`),back:`/home`,children:n(`div`,{class:`inline-composer`,children:n(i,{id:`share`,task:{name:`share ${s}`,start:s,isForTab:!0},takesFocus:!0,onSent:()=>t(`/home`,{replace:!0})},s)})})}export{o as Share};
