@@ -72,7 +72,7 @@ type Imported struct {
 
 // Skip counts the lines of an archive that were skipped for one reason.
 type Skip struct {
-	Type   string `json:"type" doc:"The type of the skipped lines; or reply, quote or poll-votes for posts that were imported without that part."`
+	Type   string `json:"type" doc:"The type of the skipped lines; or reply, quote, visibility or poll-votes for posts that were imported without that part."`
 	Reason string `json:"reason" enum:"exists,deleted,future,invalid,malformed,no-such-list,no-such-post,no-such-user,not-importable,repeated,unknown,yourself"`
 	Count  int    `json:"count"`
 	Line   int    `json:"line" doc:"The first of these lines, counted from 1."`

@@ -291,10 +291,14 @@ func (im *importer) setProfile(ctx context.Context, l profileLine) error {
 		l.DisplayName = "" // it follows the username
 	}
 	_, err := im.users.Update(ctx, im.who, im.who.User, social.UserPatch{
-		DisplayName: &l.DisplayName, Bio: &l.Bio, Avatar: externalURL(l.Avatar), Header: externalURL(l.Header), Fields: cmp.Or(l.Fields, &[]social.ProfileField{}),
 		Locked: enableOnly(l.Locked), Unsearchable: enableOnly(l.Unsearchable),
 		Undiscoverable: enableOnly(l.Undiscoverable), Unindexed: enableOnly(l.Unindexed), PrivateFollows: enableOnly(l.PrivateFollows), Bot: enableOnly(l.Bot),
 	})
+	if err == nil { // apart from the above, so that a bio that is refused does not leave the account open
+		_, err = im.users.Update(ctx, im.who, im.who.User, social.UserPatch{
+			DisplayName: &l.DisplayName, Bio: &l.Bio, Avatar: externalURL(l.Avatar), Header: externalURL(l.Header), Fields: cmp.Or(l.Fields, &[]social.ProfileField{}),
+		})
+	}
 	if err == nil && len(l.MutedWords) > 0 {
 		err = im.muteWords(ctx, l.MutedWords)
 	}

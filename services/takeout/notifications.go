@@ -3,6 +3,7 @@ package takeout
 import (
 	"context"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 
@@ -42,9 +43,20 @@ func (s *Service) exportPolicy(ctx context.Context, out *writer, who social.Iden
 	})
 }
 
+// policy loosens no rule that the account has tightened.
 func (im *importer) policy(ctx context.Context, b []byte) error {
 	return importOne(im, typePolicy, b, func(p social.NotificationPolicy) error {
-		_, err := im.notifications.SetPolicy(ctx, im.who, p)
+		now, err := im.notifications.Policy(ctx, im.who)
+		if err != nil {
+			return err
+		}
+		current, initial := schema.PolicyRules(&now), schema.PolicyRules(new(social.DefaultNotificationPolicy()))
+		for i, rule := range schema.PolicyRules(&p) {
+			if is := *current[i].Action; is != *initial[i].Action && (is == social.PolicyDrop || *rule.Action == social.PolicyAccept) {
+				*rule.Action = is
+			}
+		}
+		_, err = im.notifications.SetPolicy(ctx, im.who, p)
 		return err
 	})
 }

@@ -33,9 +33,21 @@ func (s *Service) exportPreferences(ctx context.Context, out *writer, who social
 	}, func(tag string) any { return tagLine{typeTag, social.FollowedTag{Tag: tag}} })
 }
 
+// postingDefaults widens no default, since the account may have narrowed it after the export.
 func (im *importer) postingDefaults(ctx context.Context, b []byte) error {
 	return importOne(im, typeDefaults, b, func(patch social.PostingDefaultsPatch) error {
-		_, err := im.users.SetPostingDefaults(ctx, im.who, im.who.User, patch)
+		now, err := im.users.PostingDefaults(ctx, im.who, im.who.User)
+		if err != nil {
+			return err
+		}
+		if patch.Visibility != nil && patch.Visibility.Validate() == nil {
+			patch.Visibility = new(now.Visibility.Narrower(*patch.Visibility))
+		}
+		if patch.QuotePolicy != nil && (patch.QuotePolicy.Limit() == "" || now.QuotePolicy == social.QuoteNobody) {
+			patch.QuotePolicy = nil
+		}
+		patch.Sensitive, patch.LocalOnly = enableOnly(patch.Sensitive != nil && *patch.Sensitive), enableOnly(patch.LocalOnly != nil && *patch.LocalOnly)
+		_, err = im.users.SetPostingDefaults(ctx, im.who, im.who.User, patch)
 		return err
 	})
 }
