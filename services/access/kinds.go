@@ -2,6 +2,7 @@ package access
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -80,5 +81,5 @@ func scheduledPost(k store.Key, row crdt.Row) (social.Access, error) {
 		return social.Access{}, err
 	}
 	p, err := schema.DecodePendingPost(j.ID, j.Payload)
-	return social.Access{Target: j.ID, Name: p.Text, CreatedAt: j.CreatedAt}, err
+	return social.Access{Target: j.ID, Name: fmt.Sprintf("%.140s", p.Text), CreatedAt: j.CreatedAt}, err
 }

@@ -20,7 +20,7 @@ type Access struct {
 	Kind      AccessKind `json:"kind" enum:"email,webhook,access_key,worker_token,scheduled_post" doc:"email is the address that can get reset codes."`
 	Target    string     `json:"target,omitempty" doc:"The ID by which the routes of its kind know it."`
 	Queue     string     `json:"queue,omitempty" doc:"Of a worker token."`
-	Name      string     `json:"name" doc:"The address, the URL, the description, or the text of the post."`
+	Name      string     `json:"name" doc:"The address, the URL, the description, or the beginning of the post."`
 	CreatedAt time.Time  `json:"created_at"`
 	Enabled   bool       `json:"enabled"`
 }

@@ -32,6 +32,7 @@ const skippedNames = (): Record<string, string> => ({
   reply: t('Replies'),
   repost: t('Reposts'),
   quote: t('Quotes'),
+  visibility: t('Visibility'),
   like: t('Likes'),
   file: t('Media'),
   follower: t('Followers'),
