@@ -1,11 +1,7 @@
 package node
 
 import (
-	"context"
-
-	"grapevine/p2p"
 	"grapevine/p2p/cluster"
-	"grapevine/store/replica"
 )
 
 // confineNetwork replaces the network in n.deps with one that reaches only the nodes of this node's cluster.
@@ -13,9 +9,6 @@ func (n *Node) confineNetwork() {
 	n.unconfined = n.deps.Transport
 	n.network = cluster.New(cluster.Config{
 		Transport: n.unconfined, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members, Seeds: n.deps.Seeds, Log: n.log,
-		AskOlder: func(ctx context.Context, peer p2p.NodeID) (string, error) {
-			return replica.ClusterOf(ctx, n.unconfined, peer)
-		},
 	})
 	if n.deps.Founding != nil && n.deps.Founding.Joins() != "" {
 		_ = n.network.Bind(n.deps.Founding.Joins()) // it has no cluster and no topics yet, so this cannot fail

@@ -56,7 +56,7 @@ func (m *Machine) abandonCluster() error {
 
 func (m *Machine) watched() founding.Node {
 	return founding.Node{
-		Transport: m.unconfined, Strangers: m.network.Strangers, ClusterOf: m.network.ClusterOf, Log: m.log,
+		Transport: m.unconfined, Strangers: m.network.Strangers, Log: m.log,
 		Cluster: m.ownCluster, Empty: m.hasNoAccounts, Callers: m.callers,
 	}
 }

@@ -13,20 +13,13 @@ import (
 	"grapevine/store"
 )
 
-// protoLive is how nodes of the previous release follow lists on a node that owns them. The messages are
-// defined in services/live.
-const protoLive = "node/live"
-
 // startLive starts the live service, which feeds the streams.
 func (n *Node) startLive(metrics prometheus.Registerer, posts live.Posts, inbox live.Inbox, timelines live.Timelines) streams {
 	n.live = live.New(live.Config{
-		Store: n.store, Ring: (*liveRing)(n), Posts: posts, Inbox: inbox, Timelines: timelines, Upgrading: n.hasOlderNode,
+		Store: n.store, Ring: (*liveRing)(n), Posts: posts, Inbox: inbox, Timelines: timelines,
 		Now: n.deps.Now, MaxStreams: n.cfg.MaxStreams, Logger: n.log, Metrics: metrics,
 	})
 	n.listeners.add(n.live.Listen)
-	n.deps.Transport.Handle(protoLive, func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
-		return n.live.Answer(ctx, string(from), request)
-	})
 	n.parts.add("live streams", until(func(ctx context.Context) {
 		select {
 		case <-n.store.Serving():

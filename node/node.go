@@ -183,7 +183,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	servers := n.makeFederation(metrics, accounts, relations, func() *posts.Service { return postService }, func() federation.Moderation { return moderators })
 	postService = posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Federation: n.federation, PublicURL: n.cfg.PublicURL,
-		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store, Upgrading: n.hasOlderNode, HandleDomain: func() string { return n.foreign.Known().HandleDomain },
+		Now: n.deps.Now, Cache: n.cache, Prefetcher: n.store, HandleDomain: func() string { return n.foreign.Known().HandleDomain },
 	})
 	timelines := n.startTimelines(postService)
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
@@ -402,7 +402,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Current:     n.store.Current,
 		Gather:      true,
 		Rules: rules.New(rules.Config{
-			Rows: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Cache: n.cache, Upgrading: n.hasOlderNode, WantedCard: n.wantedCard(), HasRelays: n.policy.HasRelays,
+			Rows: n.store, PartitionOf: (*liveRing)(n).PartitionOf, Cache: n.cache, WantedCard: n.wantedCard(), HasRelays: n.policy.HasRelays,
 			HasFederated: func(ctx context.Context) (bool, error) {
 				f, err := n.policy.Federation(ctx)
 				return f.Domain != "", err

@@ -25,7 +25,7 @@ func (n *Node) attachSecrets() (err error) {
 	}
 	n.secrets = n.keeper.Keyring()
 	n.keeper.Attach(rotation.Cluster{
-		Transport: n.deps.Transport, Members: n.deps.Members, HasOlderNode: n.hasOlderNode, Now: n.deps.Now,
+		Transport: n.deps.Transport, Members: n.deps.Members, Now: n.deps.Now,
 		Rows: func() store.Rows { return n.store }, View: func() *ring.View { return n.store.RingView() },
 	})
 	return nil

@@ -137,7 +137,9 @@ func TestStoredHomesAreRemovedOnceAllNodesAreKnownToBeUpgraded(t *testing.T) {
 	simulate(t, 5, lan, func(s *simulation) {
 		ada := s.SignUp(0, "ada")
 		post := s.Post(0, ada, "kept")
-		w := store.Write{Mutations: []store.Mutation{{Key: schema.Merged(ada.ID, ada.ID), Op: store.Put}}}
+		merged := schema.Home(ada.ID, ada.ID)
+		merged.Family = schema.FamilyMerged
+		w := store.Write{Mutations: []store.Mutation{{Key: merged, Op: store.Put}}}
 		for i := range 1200 { // more than one write removes
 			w.Mutations = append(w.Mutations, store.Mutation{Key: schema.Home(ada.ID, fmt.Sprint(post, i)), Op: store.Put})
 		}

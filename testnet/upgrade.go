@@ -13,7 +13,7 @@ import (
 )
 
 // latestRelease is the commit from which clusters are upgraded to this build, unless -from names another.
-const latestRelease = "881e6b1dab73"
+const latestRelease = "4a6723c0bc23"
 
 // upgradeOptions are the flags of the verb upgrade.
 type upgradeOptions struct {

@@ -91,11 +91,8 @@ func (v *leaveVerb) Run(c *console) error {
 
 func cancelLeave(c *console, api *client.Client) error {
 	d, err := api.CancelLeave(c.ctx)
-	switch client.StatusOf(err) {
-	case http.StatusConflict:
+	if client.StatusOf(err) == http.StatusConflict {
 		return &hinted{err, "`grapevine ring` shows the state of each node"}
-	case http.StatusMethodNotAllowed:
-		return &hinted{err, "the node runs the previous release, which cannot cancel: upgrade it, or let it leave and join it again"}
 	}
 	if err != nil {
 		return c.withAdvice(err)
@@ -303,7 +300,7 @@ func (v *forgetVerb) revoke(c *console, target string) error {
 	}
 	d, err := c.client.RevokeNode(c.ctx, v.Member)
 	if client.StatusOf(err) == 404 {
-		return &hinted{err, "`grapevine peers` lists the nodes; give a name, an id or a short id, and ask a node that runs this version"}
+		return &hinted{err, "`grapevine peers` lists the nodes; give a name, an id or a short id"}
 	}
 	if err != nil {
 		return withSecretAdvice(c, err)

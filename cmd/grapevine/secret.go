@@ -191,13 +191,11 @@ func listOr(items []string, none string) string { return cmp.Or(strings.Join(ite
 
 // withSecretAdvice adds advice to an error of the routes that shut a machine out.
 func withSecretAdvice(c *console, err error) error {
-	switch status := client.StatusOf(err); {
-	case status == http.StatusConflict:
+	switch client.StatusOf(err) {
+	case http.StatusConflict:
 		return &hinted{err, "do that, then run this command again"}
-	case status == http.StatusUnprocessableEntity:
+	case http.StatusUnprocessableEntity:
 		return &hinted{err, "remove the file with the new secret, to have one generated"}
-	case status == http.StatusServiceUnavailable && strings.Contains(err.Error(), "upgraded"):
-		return &hinted{err, "upgrade the nodes that `grapevine status` names, then run this command again"}
 	}
 	return c.withAdvice(err)
 }

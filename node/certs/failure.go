@@ -11,7 +11,6 @@ import (
 	"golang.org/x/crypto/acme"
 
 	"grapevine/node/apitypes"
-	"grapevine/store"
 )
 
 const (
@@ -59,8 +58,6 @@ func problemOf(err error) string {
 
 func adviceFor(err error, host string) string {
 	switch problem := problemOf(err); {
-	case errors.Is(err, store.ErrEarlierBuild):
-		return "finish the upgrade: the nodes that store the certificate run the previous release"
 	case is[storeError](err):
 		return "start the nodes that are down, or fix the network to them"
 	case errors.Is(err, errExpired):

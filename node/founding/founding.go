@@ -36,9 +36,8 @@ type Node struct {
 	Cluster func() (id string, alone bool)
 	// Empty reports whether the cluster certainly has no accounts.
 	Empty func(context.Context) bool
-	// Strangers returns the nodes that have the secret, but are in another cluster, and ClusterOf its ID.
+	// Strangers returns the nodes that have the secret, but are in another cluster.
 	Strangers func() []p2p.Member
-	ClusterOf func(p2p.NodeID) string
 	// Callers returns the addresses from which nodes with another secret keep calling, and when the first began.
 	Callers func() (from []netip.Addr, since time.Time)
 	Log     *slog.Logger

@@ -55,9 +55,8 @@ func (w world) prepare(id p2p.NodeID) *node {
 	n := &node{w: w, dir: w.TempDir(), stop: func() {}}
 	n.seen = founding.Node{
 		Transport: w.net.Join(id, p2p.Addrs{}).Transport(), Log: slog.New(slog.DiscardHandler),
-		Cluster:   func() (string, bool) { return string(id), !n.members.Load() },
-		Empty:     func(context.Context) bool { return !n.accounts.Load() },
-		ClusterOf: func(peer p2p.NodeID) string { return string(peer) },
+		Cluster: func() (string, bool) { return string(id), !n.members.Load() },
+		Empty:   func(context.Context) bool { return !n.accounts.Load() },
 		Strangers: func() []p2p.Member {
 			if id := n.stranger.Load(); id != nil {
 				return []p2p.Member{{ID: *id, Alive: true}}
@@ -182,14 +181,6 @@ func TestADirectoryOfAnEarlierReleaseIsNeverDoubtedAndCountsAsEarlier(t *testing
 		upgraded.call()
 		n.meet(upgraded)
 		upgraded.is("ready")
-		n.is("joining")
-	})
-}
-
-func TestANodeOfThePreviousReleaseCountsAsEarlier(t *testing.T) {
-	inWorld(t, func(w world) {
-		n := w.found("a")
-		n.meet(w.prepare("b"))
 		n.is("joining")
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"time"
 
 	"grapevine/p2p"
@@ -44,9 +43,7 @@ func originOf(ctx context.Context, n Node, peer p2p.NodeID) (o origin, err error
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	reply, err := n.Transport.Call(ctx, peer, protoOrigin, nil)
-	if remote, ok := errors.AsType[*p2p.RemoteError](err); ok && remote.Code == p2p.CodeUnsupported { // the previous release
-		return origin{Cluster: n.ClusterOf(peer)}, nil
-	} else if err != nil {
+	if err != nil {
 		return origin{}, err
 	}
 	err = json.Unmarshal(reply, &o)

@@ -32,10 +32,9 @@ type Cluster struct {
 	Transport p2p.Transport
 	Members   p2p.Members
 	// Rows returns the store, and View its ring view, which is nil until the node has joined.
-	Rows         func() store.Rows
-	View         func() *ring.View
-	HasOlderNode func() bool
-	Now          func() time.Time
+	Rows func() store.Rows
+	View func() *ring.View
+	Now  func() time.Time
 }
 
 // Attach makes the Keeper answer other nodes. Call it before the methods below.
@@ -85,18 +84,14 @@ func (k *Keeper) exchange(ctx context.Context, peer p2p.NodeID) (state, error) {
 	return k.receive(peer, reply)
 }
 
-// peers returns the living members that keep secrets, and whether others run the previous release.
-func (k *Keeper) peers() (ids []p2p.NodeID, older bool) {
+// peers returns the other living members.
+func (k *Keeper) peers() (ids []p2p.NodeID) {
 	for _, m := range k.cluster.Members.Members() {
-		switch {
-		case !m.Alive || m.ID == k.cluster.Transport.Self() || k.IsRevoked(m.ID):
-		case m.Older:
-			older = true
-		default:
+		if m.Alive && m.ID != k.cluster.Transport.Self() && !k.IsRevoked(m.ID) {
 			ids = append(ids, m.ID)
 		}
 	}
-	return ids, older
+	return ids
 }
 
 // Fetch gets the earlier secrets from a member, unless this node has joined already. A node must not
@@ -105,17 +100,13 @@ func (k *Keeper) Fetch(ctx context.Context) error {
 	if !k.keyring.Load().Incomplete {
 		return nil
 	}
-	peers, older := k.peers()
+	peers := k.peers()
 	err := errors.New("no member is alive")
 	for _, peer := range peers {
 		if _, err = k.exchange(ctx, peer); err == nil {
 			k.Joined()
 			return nil
 		}
-	}
-	if older { // such a cluster has had only one secret
-		k.Joined()
-		return nil
 	}
 	return fmt.Errorf("fetching the cluster's earlier secrets: %w", err)
 }
@@ -172,8 +163,7 @@ func (k *Keeper) persist() bool {
 // whether all have answered.
 func (k *Keeper) spread(ctx context.Context, known map[p2p.NodeID]state) bool {
 	s := *k.state.Load()
-	peers, _ := k.peers()
-	peers = slices.DeleteFunc(peers, func(id p2p.NodeID) bool {
+	peers := slices.DeleteFunc(k.peers(), func(id p2p.NodeID) bool {
 		theirs, ok := known[id]
 		return ok && theirs.equal(s.shownTo(id))
 	})

@@ -22,14 +22,11 @@ func (k *Keeper) Rotate(_ context.Context, secret secrets.Secret, replace []secr
 	if view == nil {
 		return apitypes.Secret{}, store.ErrUnavailable
 	}
-	if k.cluster.HasOlderNode() {
-		return apitypes.Secret{}, social.ErrUpgrading
-	}
 	storing := k.storing()
 	if !slices.Contains(storing, k.cluster.Transport.Self()) { // see state.isAfter
 		return apitypes.Secret{}, social.Errorf(social.Conflict, "this node stores no data; begin the rotation on one that does")
 	}
-	peers, _ := k.peers()
+	peers := k.peers()
 	_, err := k.update(func(s state) (state, error) {
 		down := slices.IndexFunc(storing, func(id p2p.NodeID) bool { return !k.cluster.Members.Alive(id) })
 		switch at := s.index(secret); {

@@ -99,7 +99,7 @@ func (w *world) start(m *machine) {
 	k.Watch(func(a Access) { w.uses(m, a) })
 	k.Attach(Cluster{
 		Transport: node.Transport(), Members: node.Members(), Now: time.Now,
-		Rows: func() store.Rows { return w.rows }, View: w.view.Clone, HasOlderNode: func() bool { return false },
+		Rows: func() store.Rows { return w.rows }, View: w.view.Clone,
 	})
 	k.Joined()
 	ctx, cancel := context.WithCancel(context.Background())

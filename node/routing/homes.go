@@ -58,7 +58,6 @@ type homeView struct {
 	moved  []time.Time // by partition: when its owners last changed
 	peers  map[p2p.NodeID]homePeer
 	stores bool // this node owns a partition
-	older  bool // a member runs the previous release
 }
 
 type homePeer struct {
@@ -116,15 +115,15 @@ func (h *Homes) update() *homeView {
 		if m.Alive != p.Alive {
 			p.changed = now
 		}
-		p.Member, v.older = m, v.older || m.Older
+		p.Member = m
 		v.peers[m.ID] = p
 	}
-	if (v.ring != old.ring || v.older != old.older) && v.ring != nil {
+	if v.ring != old.ring && v.ring != nil {
 		v.moved, v.stores = make([]time.Time, v.ring.Partitions()), false
 		for p := range v.moved {
 			v.stores = v.stores || v.ring.Owns(h.cfg.Transport.Self(), store.Partition(p))
 			v.moved[p] = now
-			if p < len(old.moved) && v.older == old.older && sameOwners(old.ring, v.ring, store.Partition(p)) {
+			if p < len(old.moved) && sameOwners(old.ring, v.ring, store.Partition(p)) {
 				v.moved[p] = old.moved[p]
 			}
 		}
@@ -152,9 +151,6 @@ func (h *Homes) Of(account string) (order, homes []p2p.NodeID, settled bool) {
 	}
 	p := v.ring.PartitionOf(store.Slot(slot))
 	owners := v.ring.Coordinators(p, h.cfg.Zone)
-	if v.older {
-		h.previousOrder(v, account, owners)
-	}
 	settled, order = time.Since(v.moved[p]) >= SettleTime, owners[:0]
 	for _, node := range owners {
 		peer := v.peers[node]

@@ -4,9 +4,6 @@
 // A Network wraps the three interfaces of p2p. Every protocol and topic gets the cluster's ID in its name, so
 // a node of another cluster has no handler or subscription for it. Such a node is not listed as a member either.
 // A node without a cluster can only ask others for theirs.
-//
-// The previous release uses names without an ID. They are used with a node of that release once it has shown
-// that it is in no other cluster.
 package cluster
 
 import (
@@ -29,9 +26,7 @@ type Config struct {
 	Members     p2p.Members
 	// Seeds returns the gossip addresses of the nodes that answer at the addresses that this one was told to join.
 	Seeds func() []string
-	// AskOlder returns the cluster of a node of the previous release, or "" if it has none yet.
-	AskOlder func(context.Context, p2p.NodeID) (string, error)
-	Log      *slog.Logger
+	Log   *slog.Logger
 }
 
 // Network is a node's network within its cluster. It is safe for concurrent use.
@@ -99,7 +94,7 @@ func (n *Network) Bind(id string) error {
 		return fmt.Errorf("this node is in the cluster %s, and cannot join %s", bound, id)
 	}
 	for protocol, h := range n.handlers {
-		n.serve(id, protocol, h)
+		n.cfg.Transport.Handle(p2p.InCluster(protocol, id), h)
 	}
 	n.id.Store(&id)
 	signal(n.wake)

@@ -18,18 +18,17 @@ import (
 
 // world has nodes that share a network, as those with one secret do. Each serves "note" and is in the topic "news".
 type world struct {
-	t     *testing.T
-	net   *simnet.Network
-	older sync.Map // the clusters of the nodes of the previous release, by node
+	t   *testing.T
+	net *simnet.Network
 
 	mu    sync.Mutex
 	heard []string
 }
 
 type node struct {
-	*cluster.Network // nil for the previous release
-	transport        p2p.Transport
-	news             p2p.Topic
+	*cluster.Network
+	transport p2p.Transport
+	news      p2p.Topic
 }
 
 func simulate(t *testing.T, test func(*world)) {
@@ -43,32 +42,12 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-type members = p2p.Members // the interface has a method with the same name
-
-// releases adds to the members which of them run the previous release.
-type releases struct {
-	members
-	w *world
-}
-
-func (r releases) Members() []p2p.Member {
-	all := r.members.Members()
-	for i, m := range all {
-		_, all[i].Older = r.w.older.Load(m.ID)
-	}
-	return all
-}
-
 // network starts a Network, in a cluster unless that is "".
 func (w *world) network(id p2p.NodeID, in string, seeds ...string) *cluster.Network {
 	raw := w.net.Join(id, p2p.Addrs{Gossip: string(id)})
 	n := cluster.New(cluster.Config{
-		Transport: raw.Transport(), Broadcaster: raw.Broadcaster(), Members: releases{raw.Members(), w}, Log: slog.New(slog.DiscardHandler),
+		Transport: raw.Transport(), Broadcaster: raw.Broadcaster(), Members: raw.Members(), Log: slog.New(slog.DiscardHandler),
 		Seeds: func() []string { return seeds },
-		AskOlder: func(ctx context.Context, peer p2p.NodeID) (string, error) {
-			reply, err := raw.Transport().Call(ctx, peer, "ring", nil)
-			return string(reply), err
-		},
 	})
 	w.t.Cleanup(func() { n.Close() })
 	if in != "" {
@@ -79,20 +58,7 @@ func (w *world) network(id p2p.NodeID, in string, seeds ...string) *cluster.Netw
 
 func (w *world) start(id p2p.NodeID, in string, seeds ...string) node {
 	n := w.network(id, in, seeds...)
-	return w.serve(n, n.Transport(), n.Broadcaster())
-}
-
-func (w *world) startOlder(id p2p.NodeID, in string) node {
-	w.older.Store(id, in)
-	raw := w.net.Join(id, p2p.Addrs{Gossip: string(id)})
-	raw.Transport().Handle("ring", func(context.Context, p2p.NodeID, []byte) ([]byte, error) {
-		in, _ := w.older.Load(id)
-		return []byte(in.(string)), nil
-	})
-	return w.serve(nil, raw.Transport(), raw.Broadcaster())
-}
-
-func (w *world) serve(n *cluster.Network, t p2p.Transport, b p2p.Broadcaster) node {
+	t, b := n.Transport(), n.Broadcaster()
 	hear := func(p2p.NodeID, []byte) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -197,32 +163,11 @@ func TestANodeIsAMemberAgainOnceItHasJoinedWithAnEmptyDisk(t *testing.T) {
 	})
 }
 
-func TestThePreviousReleaseWorksOnlyWithItsOwnCluster(t *testing.T) {
-	simulate(t, func(w *world) {
-		a, _, restored := w.start("a", "original"), w.start("b", "original"), w.startOlder("copy", "restored")
-		w.reaches(restored, "[]", "a", "b")
-		w.reaches(a, "[b]", "b", "copy")
-		w.lists(a, "[a b]")
-
-		w.net.Crash("copy")
-		old := w.startOlder("old", "")
-		if _, err := old.transport.Call(w.t.Context(), "a", "note", nil); err != nil {
-			w.t.Errorf("a node that is about to join: %v", err)
-		}
-		w.older.Store(p2p.NodeID("old"), "original")
-		w.reaches(old, "[a b]", "a", "b")
-		w.reaches(a, "[b old]", "b", "old")
-
-		old.news.Close() // it would hear the copy, as that release does
-		w.reaches(w.startOlder("copy", "restored"), "[]", "a", "b")
-	})
-}
-
 func TestANewNodeJoinsTheClusterOfMostSeeds(t *testing.T) {
 	simulate(t, func(w *world) {
 		w.start("copy", "restored")
 		w.start("a", "original")
-		w.startOlder("b", "original")
+		w.start("b", "original")
 		for i, c := range []struct {
 			seeds []string
 			want  string

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -47,27 +46,12 @@ func (n *Network) isStranger(id p2p.NodeID) bool {
 	return theirs != "" && ours != "" && theirs != ours
 }
 
-// hasOlder reports whether a node of the previous release is alive in this cluster.
-func (n *Network) hasOlder() bool {
-	n.mu.RLock()
-	defer n.mu.RUnlock()
-	for _, p := range n.peers {
-		if p.Older && p.Alive && p.cluster == n.ID() {
-			return true
-		}
-	}
-	return false
-}
-
 // ask asks a node for its cluster, and remembers the answer.
 func (n *Network) ask(ctx context.Context, id p2p.NodeID) (theirs string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	reply, err := n.cfg.Transport.Call(ctx, id, protoID, nil)
 	theirs = string(reply)
-	if remote, ok := errors.AsType[*p2p.RemoteError](err); ok && remote.Code == p2p.CodeUnsupported {
-		theirs, err = n.cfg.AskOlder(ctx, id)
-	}
 	if err != nil {
 		return "", err
 	}
@@ -117,7 +101,6 @@ func (n *Network) readMembers() (changed bool) {
 			p.Member, p.confirmed, p.stranger = m, p.confirmed && p.Member == m, stranger
 		})
 	}
-	n.joinTopics()
 	return changed
 }
 
@@ -156,9 +139,6 @@ func (n *Network) Members() p2p.Members { return members{n} }
 func (n *Network) Strangers() []p2p.Member {
 	return slices.DeleteFunc(n.cfg.Members.Members(), func(m p2p.Member) bool { return !n.isStranger(m.ID) })
 }
-
-// ClusterOf returns the ID of the cluster that a node last named, or "".
-func (n *Network) ClusterOf(id p2p.NodeID) string { return n.peer(id).cluster }
 
 type members struct{ n *Network }
 

@@ -108,7 +108,7 @@ func (t *Transport) probe(peer p2p.NodeID) (via p2p.NodeID, answered bool) {
 // ping reports whether a peer answers on the direct link.
 func (t *Transport) ping(ctx context.Context, peer p2p.NodeID) bool {
 	_, err := t.cfg.Transport.Call(ctx, peer, protoPing, nil)
-	var remote *p2p.RemoteError // the previous release has no ping; its error counts as an answer
+	var remote *p2p.RemoteError // a starting peer has no handler yet; its error counts as an answer
 	return err == nil || errors.As(err, &remote)
 }
 

@@ -98,8 +98,7 @@ func TestAFarMemberAddsNoAllowanceToNearOnes(t *testing.T) {
 	})
 }
 
-// A node of the previous release declares far members dead all the time, and lost packets can
-// make any node do so.
+// Lost packets can make a node declare a far member dead.
 func TestAFalseVerdictFromAfarIsRefutedInTime(t *testing.T) {
 	simulate(t, farRoundTrip, func(t *testing.T, w *world) {
 		nodes, deaths := w.cluster("aab")

@@ -15,9 +15,9 @@ const (
 	ofFirstRelease    = ""
 	ofSecondRelease   = "\x03web"
 	ofSecondAsEdge    = "\x03web\x01"
-	ofThirdRelease    = "\x03web\x00\x03"
-	ofPreviousRelease = "\x03web\x00\x04"
-	ofThisRelease     = "\x03web\x00\x05"
+	ofFourthRelease   = "\x03web\x00\x04"
+	ofPreviousRelease = "\x03web\x00\x05"
+	ofThisRelease     = "\x03web\x00\x06"
 )
 
 // announce makes a node, which has not met another yet, pass for one of some release.
@@ -42,8 +42,8 @@ func TestOnlyNodesFromBeforeThePreviousReleaseAreRefused(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)
 	for end, want := range map[string]struct{ refused, older bool }{
-		ofFirstRelease: {refused: true}, ofSecondRelease: {refused: true}, ofSecondAsEdge: {refused: true}, ofThirdRelease: {refused: true},
-		ofPreviousRelease: {older: true}, ofThisRelease: {}, "\x03web\x00\x06": {},
+		ofFirstRelease: {refused: true}, ofSecondRelease: {refused: true}, ofSecondAsEdge: {refused: true}, ofFourthRelease: {refused: true},
+		ofPreviousRelease: {older: true}, ofThisRelease: {}, "\x03web\x00\x07": {},
 	} {
 		other := announce(t, start(t, nil), end)
 		id := other.cfg.Self

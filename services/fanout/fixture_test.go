@@ -30,7 +30,6 @@ type fixture struct {
 	graph     *graph.Service
 	posts     *posts.Service
 	timelines *timeline.Service
-	upgrading atomic.Bool // a node of the previous release is in the cluster
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -176,7 +175,7 @@ func (w *fixture) start(l *log, leads bool, change func(*fanout.Config)) *node {
 	if change != nil {
 		change(&cfg)
 	}
-	cfg.Rules = rules.New(rules.Config{Rows: cfg.Rows, PartitionOf: cfg.PartitionOf, Cache: n.cache, Upgrading: w.upgrading.Load})
+	cfg.Rules = rules.New(rules.Config{Rows: cfg.Rows, PartitionOf: cfg.PartitionOf, Cache: n.cache})
 	n.Worker = fanout.New(cfg)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

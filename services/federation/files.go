@@ -135,7 +135,7 @@ func (c community) receiveWithFiles(ctx context.Context, r posts.RemotePost) (so
 	isPending := slices.ContainsFunc(unclear, func(f *schema.RemoteFile) bool {
 		return !slices.ContainsFunc(p.Media, func(m social.Media) bool { return m.RemoteURL == f.RemoteURL && !isUnclear(m) })
 	})
-	if err != nil || !isPending || c.cfg.Rules.Upgrading() { // it would not know the job; the first reader makes up for it
+	if err != nil || !isPending {
 		return p, err
 	}
 	return p, c.queue(ctx, job{Actor: p.Author, Kind: schema.FetchMedia, Subject: p.ID})

@@ -80,8 +80,6 @@ func (s *Service) AddRelay(ctx context.Context, who social.Identity, n social.Ne
 		return social.Relay{}, social.Errorf(social.Conflict, "relays need federation; turn it on with `grapevine community set --federation open`")
 	case err != nil:
 		return social.Relay{}, err
-	case s.cfg.Rules.HasOlderNode != nil && s.cfg.Rules.HasOlderNode():
-		return social.Relay{}, social.ErrUpgrading
 	}
 	found, err := c.findRelay(ctx, n)
 	if err != nil {

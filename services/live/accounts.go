@@ -74,7 +74,6 @@ func (s *Service) RecheckVisitors() {
 // their timelines select.
 func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
-		s.hub.noteStoredHome(k)
 		switch k.Family {
 		case schema.FamilyRevoked, schema.FamilyCredential,
 			schema.FamilyFollowing, schema.FamilyFollowedTag, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute, schema.FamilyList, schema.FamilyListMember,

@@ -20,14 +20,14 @@ func (l list) spans() bool { return l == public || l == changed }
 
 // change is a change to a post. For a deleted post, it records who could see it.
 type change struct {
-	Kind       Kind              `cbor:"1,keyasint"`
-	Post       string            `cbor:"2,keyasint"`
-	Dot        causal.Dot        `cbor:"3,keyasint"`
-	Author     string            `cbor:"4,keyasint,omitempty"`
-	Visibility social.Visibility `cbor:"5,keyasint,omitempty"`
-	Mentions   []string          `cbor:"6,keyasint,omitempty"`
-	Tags       []string          `cbor:"7,keyasint,omitempty"`
-	RepostOf   string            `cbor:"8,keyasint,omitempty"`
+	Kind       Kind
+	Post       string
+	Dot        causal.Dot
+	Author     string
+	Visibility social.Visibility
+	Mentions   []string
+	Tags       []string
+	RepostOf   string
 }
 
 // maxCounted is the maximum number of posts whose changed counts are sent at once. The counts of

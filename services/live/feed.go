@@ -76,7 +76,7 @@ func (f *feed) has(id string) bool {
 	return slices.ContainsFunc(f.ring, func(e entry) bool { return e.ID == id })
 }
 
-// waiter is woken for new entries. It belongs to a stream, or to another node's session.
+// waiter is woken for new entries. It belongs to a stream.
 type waiter struct {
 	woken   chan struct{} // capacity 1
 	ready   []*tail

@@ -28,7 +28,6 @@ type hub struct {
 	counted     map[string]causal.Dot // posts whose counts changed, with the last write that changed them
 	rescan      bool                  // public may have missed posts
 	rescanLater bool                  // like rescan, but at the next tick
-	sessions    map[string]*session   // by the node of the previous release that follows lists here
 	flowing     chan struct{}         // closed once the change stream is followed; nil while nobody needs it
 	streams     int
 	draining    bool
@@ -45,7 +44,7 @@ type hub struct {
 func newHub(cfg Config, m *metrics) *hub {
 	return &hub{
 		cfg: cfg, metrics: m,
-		feeds: map[list]*feed{}, sessions: map[string]*session{}, inbox: inbox{woken: make(chan struct{}, 1)},
+		feeds: map[list]*feed{}, inbox: inbox{woken: make(chan struct{}, 1)},
 		homes:   homes{all: map[*feed]struct{}{}, byAuthor: map[uint64]map[*feed]struct{}{}},
 		counted: map[string]causal.Dot{},
 		work:    make(chan struct{}, workers), first: make(chan struct{}, 1), drained: make(chan struct{}),
@@ -89,10 +88,6 @@ func signal(ch chan struct{}) {
 func (h *hub) join(l list, w *waiter, tag uint64, seen *causal.Vector) (t *tail, resume bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.joinLocked(l, w, tag, seen)
-}
-
-func (h *hub) joinLocked(l list, w *waiter, tag uint64, seen *causal.Vector) (t *tail, resume bool) {
 	f := h.feed(l)
 	t = &tail{feed: f, w: w, tag: tag, pos: f.end, seen: f.now}
 	f.tails = append(f.tails, t)
@@ -125,10 +120,6 @@ func (h *hub) feed(l list) *feed {
 func (h *hub) leave(t *tail) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.leaveLocked(t)
-}
-
-func (h *hub) leaveLocked(t *tail) {
 	f := t.feed
 	if i := slices.Index(f.tails, t); i >= 0 {
 		f.tails = slices.Delete(f.tails, i, i+1)
@@ -193,7 +184,6 @@ func (h *hub) onTick() {
 	h.failed = nil
 	h.rescan, h.rescanLater = h.rescan || h.rescanLater, false
 	h.flushCounts()
-	h.expireSessions()
 	if len(h.dirty) > 0 || h.rescan {
 		signal(h.work)
 	}

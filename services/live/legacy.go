@@ -11,7 +11,7 @@ import (
 // Releases up to rules version 4 stored home timelines. In their event IDs, the mark of home is the vector of
 // the reader's partition and the time of the last event.
 
-// setKey returns the key under which a cursor has the posts that home has sent. The previous release ignores it.
+// setKey returns the key under which a cursor has the posts that home has sent.
 func (c channel) setKey() uint64 { return c.key() + 1 }
 
 // markOf returns a channel's position in a cursor.

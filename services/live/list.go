@@ -9,9 +9,9 @@ import (
 // list identifies a followed list: the rows of an owner in a slot and family. A home timeline,
 // public and changed have no rows.
 type list struct {
-	Slot   store.Slot   `cbor:"1,keyasint"`
-	Family store.Family `cbor:"2,keyasint"`
-	Owner  string       `cbor:"3,keyasint,omitempty"`
+	Slot   store.Slot
+	Family store.Family
+	Owner  string
 }
 
 // everyone is the owner of public. No id, tag or channel has this name.

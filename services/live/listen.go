@@ -171,7 +171,7 @@ func (h *hub) awaitTick(ctx context.Context) bool {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.streams+len(h.sessions) == 0 {
+	if h.streams == 0 {
 		h.flowing = nil
 		h.inbox.open.Store(false)
 	}
@@ -179,7 +179,7 @@ func (h *hub) awaitTick(ctx context.Context) bool {
 }
 
 // awaitFlow waits until the change stream is being followed. A list that is read afterwards misses no change.
-// The caller has a stream or a session.
+// The caller has a stream.
 func (h *hub) awaitFlow(ctx context.Context) error {
 	h.mu.Lock()
 	if h.flowing == nil {

@@ -83,8 +83,6 @@ type Config struct {
 	Posts     Posts
 	Inbox     Inbox
 	Timelines Timelines
-	// Upgrading reports whether a node of the previous release is in the cluster. Nil means never.
-	Upgrading func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// MaxStreams is the maximum number of streams on this node. 0 means DefaultMaxStreams.
@@ -101,9 +99,6 @@ const DefaultMaxStreams = 16384
 func (c *Config) setDefaults() {
 	if c.Now == nil {
 		c.Now = time.Now
-	}
-	if c.Upgrading == nil {
-		c.Upgrading = func() bool { return false }
 	}
 	if c.MaxStreams == 0 {
 		c.MaxStreams = DefaultMaxStreams

@@ -439,17 +439,3 @@ func TestInvalidChannelsAreRejected(t *testing.T) {
 		}
 	}
 }
-
-// FuzzAnswer: any request of another node leads to a valid answer or an error.
-func FuzzAnswer(f *testing.F) {
-	w := newWorld(f, 1, nil)
-	f.Cleanup(w.close)
-	f.Add([]byte{0xa2, 1, 1, 2, 0xf5})
-	f.Fuzz(func(t *testing.T, request []byte) {
-		ctx, cancel := context.WithCancel(t.Context())
-		cancel()
-		if _, err := w.nodes[0].Answer(ctx, "x", request); err != nil && err.Error() == "" {
-			t.Error("an error that says nothing")
-		}
-	})
-}

@@ -71,7 +71,6 @@ type Stream struct {
 	mains     []*tail          // one per channel, in the same order
 	actions   []action         // already notified, oldest first
 	changes   *tail            // tail of changed, nil if the stream wants no changes
-	previous  mark             // of home, for the previous release
 	sources   map[source]*tail // followed hashtags of home, and members of lists
 	refreshed time.Time        // when sources were last read
 	sent      []string         // the latest posts of home, which several sources may have
@@ -210,9 +209,7 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 			st.channels[i].sent = newSentSet(st.s.cfg.Now())
 		case c.list.isHome():
 			st.home = i
-			if st.previous, err = st.previousMark(ctx, from[c.key()]); err == nil {
-				err = st.beginHome(ctx, m)
-			}
+			err = st.beginHome(ctx, m)
 		}
 		if err != nil {
 			return err
@@ -272,13 +269,9 @@ func (st *Stream) cursor() string {
 	c := cursor{}
 	h.mu.Lock()
 	for i, t := range st.mains {
-		switch ch := st.channels[i]; {
-		case i != st.home:
+		if ch := st.channels[i]; i != st.home {
 			c[ch.key()] = mark{seen: t.seen, sent: ch.sent}
-		case st.previous.seen != nil:
-			c[ch.key()] = st.previous
-			fallthrough
-		default:
+		} else {
 			c[ch.setKey()] = mark{sent: ch.sent}
 		}
 	}

@@ -179,7 +179,6 @@ func (s *Service) undecided(n social.NewPost, p social.Post) (social.Post, store
 	widest := p.Visibility
 	p.Visibility, p.Mentions, p.To = social.Direct, nil, nil
 	write := creation(p, p.ReplyToAuthor)
-	write.Mutations = append(write.Mutations, s.ownHomeEntry(p)...)
 	write.Mutations[1].Fields = append(write.Mutations[1].Fields, schema.Text(schema.FieldUndecided, string(widest)))
 	return p, write, nil
 }

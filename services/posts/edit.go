@@ -68,7 +68,7 @@ func (s *Service) applyPatch(tx context.Context, who social.Identity, stored soc
 	if err != nil {
 		return nil, err
 	}
-	if p.Text == stored.Text && slices.Equal(p.Entities, stored.Entities) && slices.Equal(p.Mentions, stored.Mentions) && s.readsEditedAt() {
+	if p.Text == stored.Text && slices.Equal(p.Entities, stored.Entities) && slices.Equal(p.Mentions, stored.Mentions) {
 		edit[0].Fields = []store.FieldValue{schema.Time(schema.FieldEditedAt, *p.EditedAt)}
 	}
 	if patch.Media != nil {

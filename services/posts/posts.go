@@ -28,10 +28,8 @@ type Directory interface {
 
 // Config holds the dependencies and limits of a Service.
 type Config struct {
-	// Upgrading, which may be nil, reports whether a node of the previous release is in the cluster.
-	Upgrading func() bool
-	Rows      store.Rows
-	Users     Directory
+	Rows  store.Rows
+	Users Directory
 	// Relations looks up blocks, mutes and follows. If nil, none are considered.
 	Relations Relations
 	// Policy checks what members write. If nil, everything is allowed.
@@ -60,7 +58,6 @@ type Service struct {
 	federation   Federation
 	handleDomain func() string
 	policy       Policy
-	upgrading    func() bool // may be nil
 	relations    Relations
 	prefetcher   store.Prefetcher
 	cache        *memo.Cache
@@ -80,7 +77,7 @@ func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, upgrading: cfg.Upgrading, federation: cfg.Federation, handleDomain: cfg.HandleDomain, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, federation: cfg.Federation, handleDomain: cfg.HandleDomain, now: cfg.Now, prefetcher: cfg.Prefetcher, cache: cfg.Cache}
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host
 	}

@@ -44,7 +44,7 @@ func (s *Service) RepostAs(ctx context.Context, who social.Identity, id string, 
 		ID: social.OrderedID(slot, now), Author: who.User, Visibility: v,
 		CreatedAt: now.UTC().Truncate(time.Millisecond), RepostOf: original.ID, LocalOnly: original.LocalOnly,
 	}
-	ms, key := append(creation(p, "").Mutations, s.ownHomeEntry(p)...), schema.Reposted(who.User, original.ID)
+	ms, key := creation(p, "").Mutations, schema.Reposted(who.User, original.ID)
 	if social.IsRemote(original.Author) {
 		ms[1].Fields = append(ms[1].Fields, schema.Flag(schema.FieldFederates, true))
 	}

@@ -64,7 +64,6 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 			return social.Post{}, err
 		}
 		write := creation(p, p.ReplyToAuthor)
-		write.Mutations = append(write.Mutations, s.ownHomeEntry(p)...)
 		if isUndecided(asked, p) {
 			if p, write, err = s.undecided(asked, p); err != nil {
 				return social.Post{}, err

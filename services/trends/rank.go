@@ -57,7 +57,7 @@ type answer struct {
 	Unanswered []store.Partition `cbor:"1,keyasint,omitempty"`
 	Tags       []tagCount        `cbor:"2,keyasint,omitempty"`
 	More       bool              `cbor:"3,keyasint,omitempty"`
-	Kind       kind              `cbor:"4,keyasint,omitempty"` // the previous release answers every request with tagCounts
+	Kind       kind              `cbor:"4,keyasint,omitempty"` // of the request
 	Posts      []postCount       `cbor:"5,keyasint,omitempty"`
 }
 

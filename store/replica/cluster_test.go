@@ -34,7 +34,7 @@ type cluster struct {
 	routes func(replica.Router) replica.Router
 	// engines, if not nil, wraps the engine of nodes that start.
 	engines func(store.Engine) store.Engine
-	// previous has the nodes that start without the protocols that the previous release lacks.
+	// previous has the nodes that start as a release that does not know the family recent.
 	previous map[p2p.NodeID]bool
 	// lacking has, by node, part of the names of protocols that it starts without.
 	lacking map[p2p.NodeID]string
@@ -149,7 +149,7 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		},
 		WriteVersion: func(f store.Family) int {
 			if f == recent {
-				return replica.Wire
+				return replica.Wire + 1
 			}
 			return 1
 		},
@@ -183,8 +183,8 @@ func (c *cluster) indexed(f store.Family) bool {
 // transport wraps the transport of a node as its build requires.
 func (c *cluster) transport(t p2p.Transport) p2p.Transport {
 	t = recordingTransport{t, c}
-	if c.previous[t.Self()] {
-		return lackingTransport{t, fmt.Sprint("/", replica.Wire)}
+	if !c.previous[t.Self()] {
+		t = upgradedTransport{t}
 	}
 	if part := c.lacking[t.Self()]; part != "" {
 		return lackingTransport{t, part}

@@ -15,7 +15,7 @@ import (
 const Wire = 6
 
 // previousWire is the Wire of the previous release, which every peer supports.
-const previousWire = 5
+const previousWire = 6
 
 // The protocol names of this package, except membership.Protocol and writeProtocol.
 const (

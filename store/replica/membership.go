@@ -2,13 +2,11 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/replica/internal/membership"
-	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 )
 
@@ -44,21 +42,6 @@ func (s *Store) Drain() { s.membership.Drain() }
 
 // RingView returns a copy of this node's ring view, or nil before it has joined.
 func (s *Store) RingView() *ring.View { return s.membership.View() }
-
-// ClusterOf returns the ID of a peer's cluster by asking for its ring view, or "" if it has none yet.
-func ClusterOf(ctx context.Context, t p2p.Transport, peer p2p.NodeID) (string, error) {
-	reply, err := t.Call(ctx, peer, membership.Protocol, nil)
-	if errors.Is(wire.FromRemote(err), store.ErrUnavailable) {
-		return "", nil
-	} else if err != nil {
-		return "", err
-	}
-	v, _, err := ring.ConsumeView(reply)
-	if err != nil {
-		return "", err
-	}
-	return v.Cluster().ID, nil
-}
 
 // unlessDraining refuses requests that another owner can serve.
 func unlessDraining[In, Out any](s *Store, h func(context.Context, p2p.NodeID, In) (Out, error)) func(context.Context, p2p.NodeID, In) (Out, error) {

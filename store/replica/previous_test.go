@@ -14,6 +14,16 @@ import (
 	"grapevine/store/replica"
 )
 
+// upgradedTransport also serves the next version of writes, as a release that adds a family does.
+type upgradedTransport struct{ p2p.Transport }
+
+func (t upgradedTransport) Handle(protocol string, h p2p.Handler) {
+	t.Transport.Handle(protocol, h)
+	if protocol == fmt.Sprint("replica/write/", replica.Wire) {
+		t.Transport.Handle(fmt.Sprint("replica/write/", replica.Wire+1), h)
+	}
+}
+
 // amongPrevious runs a test on four nodes, of which the three owners of a slot run the
 // previous release.
 func amongPrevious(t *testing.T, test func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID)) {
@@ -89,7 +99,7 @@ func TestWritesThatThePreviousReleaseForwardsAreAccepted(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, simnet.Options{}, func(c *cluster) {
 		caller := c.net.Join("previous", p2p.Addrs{}).Transport()
-		for _, version := range []int{replica.Wire - 2, replica.Wire - 1} {
+		for _, version := range []int{replica.PreviousWire - 1, replica.PreviousWire} {
 			_, err := caller.Call(c.t.Context(), id(0), fmt.Sprint("replica/write/", version), nil)
 			if remote, ok := errors.AsType[*p2p.RemoteError](err); !ok || remote.Code == p2p.CodeUnsupported {
 				c.t.Errorf("version %d: %v, want it to be found malformed", version, err)

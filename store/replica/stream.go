@@ -96,7 +96,7 @@ func (h streamHost) Offers(p store.Partition) bool { return h.serves(p) && !h.me
 func (h streamHost) Choose(p store.Partition, avoid p2p.NodeID) p2p.NodeID {
 	place, now := h.placement.Load(), time.Now()
 	usable := slices.DeleteFunc(slices.Clone(place.sets[p].owners), func(node p2p.NodeID) bool {
-		return !h.linked(node) || h.refusals.recent(node, p, now) || h.isOlder(node)
+		return !h.linked(node) || h.refusals.recent(node, p, now)
 	})
 	if len(usable) == 0 {
 		return ""
@@ -105,11 +105,6 @@ func (h streamHost) Choose(p store.Partition, avoid p2p.NodeID) p2p.NodeID {
 		return 4*one(node == avoid) + 2*one(!h.Healthy(node)) + one(h.cfg.Zone != "" && place.ring.Zone(node) != h.cfg.Zone)
 	}
 	return slices.MinFunc(usable, func(a, b p2p.NodeID) int { return rank(a) - rank(b) })
-}
-
-// isOlder reports whether a node runs the previous release, which has no change stream.
-func (h streamHost) isOlder(node p2p.NodeID) bool {
-	return slices.ContainsFunc(h.cfg.Members.Members(), func(m p2p.Member) bool { return m.ID == node && m.Older })
 }
 
 func (h streamHost) Healthy(node p2p.NodeID) bool {

@@ -17,8 +17,7 @@ import (
 
 const (
 	// protoRequestPartition requests a partition from a node, for a backup. The request holds the
-	// partition id (2 bytes), a delivery number (8 bytes) and, if file contents are wanted too, the
-	// byte 1, which only the previous release sends. The node sends the partition with
+	// partition id (2 bytes) and a delivery number (8 bytes). The node sends the partition with
 	// protoPartitionChunk, and then returns an empty reply.
 	protoRequestPartition = "node/backup/give"
 	// protoPartitionChunk carries one chunk of a requested partition. The request holds the
@@ -177,7 +176,7 @@ var errNoDelivery = &p2p.RemoteError{Code: "unawaited", Message: "this node is n
 
 // sendPartition sends a partition to the node that requested it.
 func (g *Gatherer) sendPartition(ctx context.Context, to p2p.NodeID, request []byte) ([]byte, error) {
-	if len(request) != 10 && len(request) != 11 {
+	if len(request) != 10 {
 		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is from a different version"}
 	}
 	pieces := bufio.NewWriterSize(chunkWriter(func(piece []byte) error {
@@ -186,7 +185,7 @@ func (g *Gatherer) sendPartition(ctx context.Context, to p2p.NodeID, request []b
 		_, err := g.transport.Call(ctx, to, protoPartitionChunk, append(request[2:10:10], piece...))
 		return err
 	}), chunkSize)
-	err := g.Backup(ctx, pieces, store.Partition(binary.BigEndian.Uint16(request)), false, len(request) == 11)
+	err := g.Backup(ctx, pieces, store.Partition(binary.BigEndian.Uint16(request)), false, false)
 	if err == nil {
 		err = pieces.Flush()
 	}

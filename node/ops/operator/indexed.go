@@ -2,7 +2,6 @@ package operator
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -27,14 +26,9 @@ type indexWait struct {
 	over  atomic.Bool
 }
 
-// askIndexed asks a peer what it has indexed. One of the previous release can only say what it
-// has caught up with.
+// askIndexed asks a peer what it has indexed.
 func (s *Service) askIndexed(ctx context.Context, peer p2p.NodeID) ([]byte, error) {
-	reply, err := s.cfg.Transport.Call(ctx, peer, protoIndexed, nil)
-	if remote, ok := errors.AsType[*p2p.RemoteError](err); ok && remote.Code == p2p.CodeUnsupported {
-		return s.askCaughtUp(ctx, peer)
-	}
-	return reply, err
+	return s.cfg.Transport.Call(ctx, peer, protoIndexed, nil)
 }
 
 // answerIndexed is the handler of protoIndexed.

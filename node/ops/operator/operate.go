@@ -106,7 +106,7 @@ func (s *Service) Revoke(ctx context.Context, name string) (apitypes.Departure, 
 		}
 	}
 	return apitypes.Departure{}, social.Errorf(social.Conflict, "node %s is barred, but a node that does not know this yet still relays its traffic; "+
-		"upgrade all nodes, and fix the links that `grapevine rtt --secret-file FILE` reports", m.Node.Short())
+		"fix the links that `grapevine rtt --secret-file FILE` reports", m.Node.Short())
 }
 
 const (

@@ -37,7 +37,6 @@ type derivation struct {
 	hasFederated    func(context.Context) (bool, error)
 	hasRelays       func(context.Context) bool
 	readerships     *memo.Memo[readership]
-	upgrading       func() bool
 	tombstones      map[store.Key]bool // author post rows of deleted posts, to be removed later
 	postponed       map[store.Key]bool // rows that returned errPostponed, to be derived again
 	overdue         bool               // the rows have been postponed for MaxPostponement
@@ -70,9 +69,6 @@ func (d *derivation) one(ctx context.Context, k store.Key) error {
 	}
 	if err := d.applyRule(ctx, k, row); err != nil {
 		return fmt.Errorf("fan out %s: %w", k, err)
-	}
-	if err := d.storeHomes(ctx, k, row); err != nil {
-		return fmt.Errorf("add %s to the home timelines of the previous release: %w", k, err)
 	}
 	if err := d.withhold(ctx, store.Entry{Key: k, Row: row}); err != nil {
 		return fmt.Errorf("check whether %s is counted: %w", k, err)

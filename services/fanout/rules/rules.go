@@ -7,7 +7,6 @@ package rules
 import (
 	"context"
 	"errors"
-	"sync"
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
@@ -35,8 +34,6 @@ type Config struct {
 	// WantedCard returns the link for which a new or edited post needs a card, or "". Nil means that
 	// there are no cards.
 	WantedCard func(social.Post) string
-	// Upgrading reports whether a node of the previous release is in the cluster. Nil means never.
-	Upgrading func() bool
 }
 
 // Set is all rules. It is safe for concurrent use.
@@ -53,9 +50,6 @@ func New(cfg Config) *Set {
 	}
 	if cfg.HasRelays == nil {
 		cfg.HasRelays = func(context.Context) bool { return false }
-	}
-	if cfg.Upgrading == nil {
-		cfg.Upgrading = func() bool { return false }
 	}
 	return &Set{cfg: cfg, hooks: operators{rows: cfg.Rows}, readerships: newReaderships(cfg.Rows, cfg.Cache)}
 }
@@ -111,7 +105,7 @@ func (s *Set) Derive(ctx context.Context, b Batch) (Deferred, error) {
 // derivation returns a derivation that uses the given context for reads.
 func (s *Set) derivation(reads context.Context) *derivation {
 	return &derivation{
-		rows: s.cfg.Rows, partitionOf: s.cfg.PartitionOf, reads: reads, upgrading: sync.OnceValue(s.cfg.Upgrading),
+		rows: s.cfg.Rows, partitionOf: s.cfg.PartitionOf, reads: reads,
 		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, tombstones: map[store.Key]bool{}, postponed: map[store.Key]bool{},
 		readerships: s.readerships, operators: s.hooks.known, wantedCard: s.cfg.WantedCard, hasFederated: s.cfg.HasFederated, hasRelays: s.cfg.HasRelays,
 	}

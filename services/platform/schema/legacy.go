@@ -9,8 +9,8 @@ import (
 	"grapevine/store"
 )
 
-// This file handles the stored forms of older releases: posts without a current FieldNamed, and
-// notifications stored as mentions.
+// This file handles the stored forms of older releases: posts without a current FieldNamed,
+// notifications stored as mentions, and stored home timelines.
 
 // setLegacyEntities is setEntities for a text that an earlier build parsed. The post keeps the
 // hashtags and mentions found then. If it is not known which user a name referred to, the mention
@@ -83,3 +83,6 @@ func IsStoredHome(f store.Family) bool {
 	}
 	return false
 }
+
+// Home is the key of a post's entry in a home timeline that an earlier release has stored.
+func Home(reader, post string) store.Key { return pair(FamilyHome, reader, post) }

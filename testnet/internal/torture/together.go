@@ -15,7 +15,7 @@ import (
 )
 
 // previousWire is the wire format of the previous release. Builds with a lower one are refused.
-const previousWire = 5
+const previousWire = 6
 
 // together stops all nodes under load, and starts them all with the later build. If the earlier build
 // is too old for a rolling upgrade, it also checks that neither build can join a cluster of the other.
