@@ -24,3 +24,6 @@ func (n *Node) whyClosed() string {
 	}
 	return ""
 }
+
+// isRevoked reports whether the node knows that it is barred from its cluster.
+func (n *Node) isRevoked() bool { return isClosed(n.deps.Revoked) }

@@ -40,6 +40,8 @@ type Deps struct {
 
 	// Keeper has the node's secrets; nil means that it starts with only Secret each time.
 	Keeper *rotation.Keeper
+	// Revoked is closed when the node has learned that it is revoked; nil means never.
+	Revoked <-chan struct{}
 	// Index stores the search index; nil means in memory.
 	Index text.Engine
 	// Blocks stores file blocks; nil means in memory.
@@ -192,5 +194,14 @@ func until(fn func(context.Context)) func() error {
 		cancel()
 		<-done
 		return nil
+	}
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
 	}
 }

@@ -37,10 +37,10 @@ func (m *Machine) listenPublic(cfg config.Config, keyring *secrets.Keyring, metr
 	}
 	m.certificate = m.certs.Status
 	encrypted := m.certs.TLSConfig()
-	if m.https, err = m.bind("--public-https", cfg.HTTPSAddr(), encrypted); err != nil {
+	if m.https, err = m.bind(&m.parts, "--public-https", cfg.HTTPSAddr(), encrypted); err != nil {
 		return nil, err
 	}
-	m.redirect, err = m.bind("--public-http", cfg.PublicHTTP, nil)
+	m.redirect, err = m.bind(&m.parts, "--public-http", cfg.PublicHTTP, nil)
 	return encrypted, err
 }
 

@@ -56,7 +56,7 @@ func otherSecret(cfg config.Config) error {
 func (m *Machine) followSecrets(keeper *rotation.Keeper) {
 	keeper.Watch(func(a rotation.Access) {
 		m.host.SetSecrets(a.Secrets, a.Holders)
-		m.swim.SetSecrets(a.Secrets)
+		m.swim.SetSecrets(a.Secrets, a.Retired...)
 		m.swim.DropRevoked()
 	})
 }
@@ -74,6 +74,9 @@ func CurrentSecret(dir string, given config.Secret) config.Secret {
 
 // ResetSecret makes the stopped node in dir accept whichever secret it is given next.
 func ResetSecret(dir string) error {
+	if err := checkRevoked(dir); err != nil {
+		return err
+	}
 	for _, name := range []string{keyringFile, recordFile} {
 		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

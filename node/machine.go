@@ -46,6 +46,7 @@ type Machine struct {
 	*Node
 	log      *slog.Logger
 	parts    closers
+	base     closers      // closed after parts; a revoked node keeps them open
 	listener net.Listener // of the API
 	admin    net.Listener // for operators; nil if the API serves them
 	s3       net.Listener // for S3 clients; nil without --s3
@@ -94,6 +95,9 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if err := checkLeft(cfg.Data); err != nil {
 		return err
 	}
+	if err := checkRevoked(cfg.Data); err != nil {
+		return err
+	}
 	format, err := readFormat(cfg.Data)
 	if err != nil {
 		return err
@@ -114,7 +118,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if err != nil {
 		return err
 	}
-	m.parts.add("the engine", db.Close)
+	m.base.add("the engine", db.Close)
 	m.engine, deps.Engine = db, db
 	if cfg.FileCache > 0 {
 		if deps.Cache, err = blocks.OpenCache(filepath.Join(cfg.Data, "cache"), int64(cfg.FileCache)<<20); err != nil {
@@ -128,7 +132,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if err != nil {
 		return err
 	}
-	m.parts.add("the search index files", index.Close)
+	m.base.add("the search index files", index.Close)
 	deps.Index = index
 	if cfg.BackupTo != "" && !cfg.Edge {
 		at, err := archive.ParseLocation(cfg.BackupTo)
@@ -160,7 +164,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 		deps.Admin = m.scheme + m.ready.Admin
 	}
 	deps.Founders = func() []string { return m.swim.SeedAddrs(ctx) }
-	deps.Seeds = m.swim.Seeds
+	deps.Seeds, deps.Revoked = m.swim.Seeds, m.swim.Revoked()
 	m.Node, err = assemble(cfg, deps, log, metrics)
 	if err != nil {
 		return err
@@ -215,15 +219,15 @@ func (m *Machine) listen(cfg config.Config, keyring *secrets.Keyring, metrics pr
 		if err != nil {
 			return err
 		}
-		m.parts.add("the certificate", until(pair.watch))
+		m.base.add("the certificate", until(pair.watch))
 		m.scheme, encrypted, m.certificate, m.pair = "https://", pair.config(), pair.status, pair
 	}
 	var err error
-	if m.listener, err = m.bind("--http", cfg.HTTP, encrypted); err != nil {
+	if m.listener, err = m.bind(&m.base, "--http", cfg.HTTP, encrypted); err != nil {
 		return err
 	}
 	if cfg.Admin != "" {
-		if m.admin, err = m.bind("--admin", cfg.Admin, encrypted); err != nil {
+		if m.admin, err = m.bind(&m.base, "--admin", cfg.Admin, encrypted); err != nil {
 			return err
 		}
 	}
@@ -239,11 +243,11 @@ func (m *Machine) listen(cfg config.Config, keyring *secrets.Keyring, metrics pr
 		encrypted = encrypted.Clone()
 		encrypted.NextProtos = []string{"http/1.1"} // the only protocol that the S3 server supports
 	}
-	m.s3, err = m.bind("--s3", cfg.S3, encrypted)
+	m.s3, err = m.bind(&m.parts, "--s3", cfg.S3, encrypted)
 	return err
 }
 
-func (m *Machine) bind(flag, addr string, encrypted *tls.Config) (net.Listener, error) {
+func (m *Machine) bind(owner *closers, flag, addr string, encrypted *tls.Config) (net.Listener, error) {
 	var plain net.ListenConfig
 	plain.SetMultipathTCP(false) // multipath sockets do not support the filter that quiesce needs
 	tcp, err := plain.Listen(context.Background(), "tcp", addr)
@@ -254,7 +258,7 @@ func (m *Machine) bind(flag, addr string, encrypted *tls.Config) (net.Listener, 
 	if encrypted != nil {
 		l.Listener = tls.NewListener(tcp, encrypted)
 	}
-	m.parts.add("the listener of "+flag, func() error {
+	owner.add("the listener of "+flag, func() error {
 		if err := l.Close(); !errors.Is(err, net.ErrClosed) { // the HTTP server has usually closed it already
 			return err
 		}
@@ -325,7 +329,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, keeper *ro
 	m.swim, err = swim.New(ctx, swim.Config{
 		Self: m.host.Self(), Name: cfg.NodeName(), Edge: cfg.Edge, Key: key, Secrets: keeper.Access().Secrets, Revoked: keeper.IsRevoked, Listen: cfg.Gossip, Port: usual.load(), Advertise: gossipHost,
 		Addrs: p2p.Addrs{P2P: m.host.Addr(), HTTP: apitypes.Address(m.scheme + httpAddr)}, Join: cfg.Join,
-		Fallback: ownHost,
+		Fallback: ownHost, Retired: keeper.Access().Retired, Connected: m.host.Reachable,
 		Answered: m.host.Answered, Remembered: remembered, Save: func(addrs []string) { peers.save(addrs, log) },
 		Log: log, Metrics: metrics,
 	})
@@ -336,9 +340,13 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, keeper *ro
 	usual.save(m.swim.GossipAddr(), log)
 	members.Store(m.swim)
 	m.followSecrets(keeper)
-	// Detect another process with this identity, or a cluster that is too old, before this node acts.
+	// Detect another process with this identity, a cluster that is too old, or a revocation, before this node acts.
 	if err := m.swim.Meet(ctx); err != nil {
 		return err
+	}
+	if isClosed(m.swim.Revoked()) {
+		m.markRevoked(cfg.Data)
+		return fmt.Errorf("%s: %w", cfg.Data, ErrRevoked)
 	}
 	m.parts.add("the connections", until(m.keepConnected))
 	m.ready = config.Ready{HTTP: httpAddr, URL: m.scheme + httpAddr, Admin: adminAddr, P2P: m.host.Addr(), Gossip: m.swim.GossipAddr(), ID: string(m.host.Self())}
@@ -386,6 +394,8 @@ func (m *Machine) Run(ctx context.Context) error {
 			cancel(errFatal)
 		case <-m.deps.Founding.Yielded():
 			cancel(errFatal)
+		case <-m.swim.Revoked():
+			m.stopRevoked()
 		case <-watch.Done():
 		}
 	})
@@ -417,7 +427,7 @@ func (m *Machine) apiListeners() []apiListener {
 }
 
 // Close stops the node and releases its resources.
-func (m *Machine) Close() error { return m.parts.close() }
+func (m *Machine) Close() error { return errors.Join(m.parts.close(), m.base.close()) }
 
 // leave announces that this node stops, so that the others need not detect it.
 func (m *Machine) leave() error {

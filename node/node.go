@@ -230,7 +230,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 			// Without --admin, anybody can list the members. The other two flags mean that clients use another address.
 			PublicAddresses: n.cfg.Admin == "" && n.cfg.PublicURL == "" && len(n.cfg.Proxies()) == 0,
 		},
-		Closed:   n.whyClosed,
+		Closed: n.whyClosed, Revoked: n.isRevoked,
 		Visitors: rules, Log: n.log, Tracer: n.tracer, Metrics: metrics,
 	})
 	if err != nil {
@@ -364,8 +364,8 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Strangers: n.network.Strangers, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate, HasOverdue: n.restoring.HasOverdue,
-		Problems:  n.withSecrets(n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics))))),
-		Revoke:    n.keeper.Revoke,
+		Problems: n.withSecrets(n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics))))),
+		Revoke:   n.keeper.Revoke, Revoked: n.isRevoked,
 		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },
 		Founding:  n.deps.Founding,
 		Now:       n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
@@ -472,14 +472,7 @@ func (n *Node) Close() error {
 
 // Left reports whether the node has left the ring at an operator's request. The others then hold
 // all its data.
-func (n *Node) Left() bool {
-	select {
-	case <-n.store.Left():
-		return true
-	default:
-		return false
-	}
-}
+func (n *Node) Left() bool { return isClosed(n.store.Left()) }
 
 // apiListener is a listener of the node's HTTP server.
 type apiListener struct {
@@ -517,6 +510,10 @@ func (n *Node) serve(ctx context.Context, listeners []apiListener, ready config.
 	var err error
 	select {
 	case err = <-failed:
+		if n.isRevoked() { // it has closed its public listeners
+			err = nil
+			<-ctx.Done()
+		}
 	case <-n.store.Left():
 		n.log.Info("left the ring: the other nodes have all of this node's data")
 		err = n.linger(ctx, listeners, failed)
@@ -544,13 +541,13 @@ var errFatal = errors.New("fatal error; stopping the node")
 
 // linger keeps serving for DrainSeconds while the node reports itself as not ready, so that load
 // balancers, DNS and peers switch to other nodes before requests are refused. It returns early if
-// the server fails. It does not wait if no other node is alive, or after a fatal error.
+// the server fails. It does not wait if no other node is alive, if the node is revoked, or after a fatal error.
 //
 // An http.Server drops requests that arrive while it shuts down, and proxies do not retry a POST.
 // So linger first closes the listeners, and serves the connections already accepted.
 func (n *Node) linger(ctx context.Context, listeners []apiListener, failed <-chan error) error {
 	alone := !slices.ContainsFunc(n.deps.Members.Members(), func(m p2p.Member) bool { return m.Alive && m.ID != n.ID() })
-	if n.cfg.DrainSeconds == 0 || alone || errors.Is(context.Cause(ctx), errFatal) {
+	if n.cfg.DrainSeconds == 0 || alone || n.isRevoked() || errors.Is(context.Cause(ctx), errFatal) {
 		return nil
 	}
 	n.draining.Store(true)
@@ -575,10 +572,10 @@ func (n *Node) linger(ctx context.Context, listeners []apiListener, failed <-cha
 	return nil
 }
 
-// answer serves a request. While the node drains, or has too many connections, it closes the
+// answer serves a request. While the node drains, is revoked or has too many connections, it closes the
 // connection after the reply, so that the client's next request does not fail on it.
 func (n *Node) answer(w http.ResponseWriter, r *http.Request) {
-	if n.draining.Load() || n.crowded.Load() {
+	if n.draining.Load() || n.crowded.Load() || n.isRevoked() {
 		w.Header().Set("Connection", "close")
 	}
 	r.Context().Value(handlerKey{}).(http.Handler).ServeHTTP(w, r)

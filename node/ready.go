@@ -27,7 +27,7 @@ func (n *Node) announceReady(ctx context.Context, ready config.Ready) {
 	n.warnOfIgnoredSettings(n.store.Ring().Cluster())
 	n.awaitActive(ctx, settleTime)
 	pollUntil(ctx, n.operator.Indexed)
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || n.isRevoked() {
 		return
 	}
 	n.log.Info("serving", "http", ready.HTTP, "p2p", ready.P2P, "gossip", ready.Gossip, "id", ready.ID)

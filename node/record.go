@@ -88,7 +88,7 @@ func (m *Machine) lockRecord() error {
 	if err != nil {
 		return err
 	}
-	m.parts.add("the lock of the record", lock.Close)
+	m.base.add("the lock of the record", lock.Close)
 	// The engine's lock keeps other nodes out, so this can only wait briefly for a ReadRecord call.
 	return syscall.Flock(int(lock.Fd()), syscall.LOCK_EX)
 }

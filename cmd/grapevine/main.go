@@ -242,6 +242,8 @@ func (c *console) withAdvice(err error) error {
 		case p.Kind() == client.KindAdminOnly:
 			do = "pass that address with --node URL, or pass the cluster secret with --secret-file FILE to find it automatically. If it is a loopback address, " +
 				"run this command on the node's machine"
+		case p.Kind() == client.KindRevoked:
+			do = revokedAdvice
 		case p.RetryAfter > 0:
 			do = "try again in a moment, or try another node with --node URL"
 		case p.Detail == social.ErrMembersOnly.Error():

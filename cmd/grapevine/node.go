@@ -102,6 +102,9 @@ func runNode(ctx context.Context, c *console, cfg config.Config, log *slog.Logge
 		fmt.Fprintf(c.err, "grapevine: %v\n", err) // exit with 0, or a service manager would restart it forever
 		return nil
 	}
+	if errors.Is(err, node.ErrRevoked) {
+		return &hinted{fmt.Errorf("starting the node: %w", err), revokedAdvice}
+	}
 	if errors.Is(err, node.ErrClusterTooOld) {
 		return &hinted{fmt.Errorf("starting the node: %w", err), p2p.UpgradeAdvice}
 	}

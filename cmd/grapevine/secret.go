@@ -17,6 +17,9 @@ import (
 	"grapevine/services/platform/secrets"
 )
 
+// revokedAdvice says what to do with a revoked node.
+const revokedAdvice = "disable its service, and take it out of DNS and load balancers; to use the machine again, start it with an empty --data, the current secret and --join"
+
 type secretVerbs struct {
 	Show   secretVerb      `cmd:"" default:"withargs" help:"Show which secret is in use, and the progress of a rotation."`
 	Rotate rotateVerb      `cmd:"" help:"Change the secret of a running cluster."`
@@ -281,7 +284,9 @@ func (v *resetSecretVerb) Run(c *console) error {
 	if err := v.ask(c, "About to let the node of "+v.Data+" start with any secret. Unless its cluster was rotated to that one, logins, keys and second factors stop working."); err != nil {
 		return err
 	}
-	if err := node.ResetSecret(v.Data); err != nil {
+	if err := node.ResetSecret(v.Data); errors.Is(err, node.ErrRevoked) {
+		return &hinted{err, revokedAdvice}
+	} else if err != nil {
 		return &hinted{err, "run this as the user that the node runs as"}
 	}
 	return c.say(map[string]string{"data": v.Data}, "the node accepts the secret that it is given at its next start")

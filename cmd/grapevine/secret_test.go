@@ -5,21 +5,22 @@ import (
 	"testing"
 )
 
+func (s *manualHost) refuses(command, why string) {
+	s.t.Helper()
+	if out, err := s.try(command); err == nil || !strings.Contains(string(out), why) {
+		s.t.Fatalf("%s: %v, want a failure with %q\n%s", command, err, why, out)
+	}
+}
+
+// lose ends a node, and waits until web-1 has noticed.
+func (s *manualHost) lose(n started, name string) {
+	s.t.Helper()
+	s.kill(n)
+	s.until("grapevine peers --data web-1 | grep '^" + name + "  *NO'")
+}
+
 func TestAStolenMachineIsShutOut(t *testing.T) {
 	s := newManualHost(t)
-	refuses := func(command, why string) {
-		t.Helper()
-		if out, err := s.try(command); err == nil || !strings.Contains(string(out), why) {
-			t.Fatalf("%s: %v, want a failure with %q\n%s", command, err, why, out)
-		}
-	}
-	stop := func(n started, name string) {
-		t.Helper()
-		if err := n.cmd.Process.Kill(); err != nil {
-			t.Fatal(err)
-		}
-		s.until("grapevine peers --data web-1 | grep '^" + name + "  *NO'")
-	}
 	first := s.start("--data web-1 --name web-1")
 	s.run("cp web-1/secret old && cp old stolen && cp old fixed && chmod 400 fixed")
 	join := " --join " + first.Gossip
@@ -32,24 +33,55 @@ func TestAStolenMachineIsShutOut(t *testing.T) {
 	s.until("grapevine status --data web-1")
 	s.until("grapevine secret rotate --data web-1")
 	s.run("! cmp old web-1/secret && cmp old web-1/secret.old-* && cmp old stolen && cmp old fixed")
-	refuses("grapevine secret --secret-file old --node "+second.URL, "401")
-	refuses("grapevine status --data web-2", "still has the old secret")
+	s.refuses("grapevine secret --secret-file old --node "+second.URL, "401")
+	s.refuses("grapevine status --data web-2", "still has the old secret")
 
 	// A node whose secret file is out of date still starts, but not with a secret that the cluster never had.
-	stop(second, "web-2")
-	refuses("grapevine secret rotate --data web-1", "is down")
+	s.lose(second, "web-2")
+	s.refuses("grapevine secret rotate --data web-1", "is down")
 	s.run("printf %064d 7 > other")
-	refuses("grapevine node --data web-2 --secret-file other --http :0 --p2p :0 --gossip :0", "grapevine secret rotate")
+	s.refuses("grapevine node --data web-2 --secret-file other --http :0 --p2p :0 --gossip :0", "grapevine secret rotate")
 	second = s.start("--data web-2 --name web-2 --secret-file fixed" + join)
 	s.until("grapevine peers --data web-1 | grep '^web-2  *yes  *yes'")
 
 	// A node that missed a rotation returns with the new secret.
-	stop(second, "web-2")
+	s.lose(second, "web-2")
 	s.until("grapevine forget web-2 --data web-1")
 	s.run("grapevine secret rotate --replace all --data web-1")
-	refuses("grapevine node --data web-2 --secret-file web-1/secret --http :0 --p2p :0 --gossip :0", "grapevine secret reset")
+	s.refuses("grapevine node --data web-2 --secret-file web-1/secret --http :0 --p2p :0 --gossip :0", "grapevine secret reset")
 	s.run("grapevine secret reset --data web-2")
 	s.start("--data web-2 --name web-2 --secret-file web-1/secret" + join)
 	s.until(`test "$(grapevine secret --data web-2 -o json)" = "$(grapevine secret --data web-1 -o json)"`)
 	s.until("grapevine status --data web-1")
+}
+
+func TestARevokedNodeStopsServingForGood(t *testing.T) {
+	s := newManualHost(t)
+	first := s.start("--data web-1 --name web-1")
+	s.run("cp web-1/secret old")
+	join := " --secret-file old --join " + first.Gossip
+	running := s.start("--data running --name running --s3 127.0.0.1:0" + join)
+	s.lose(s.start("--data down --name down --edge"+join), "down")
+
+	s.run("grapevine forget running --revoke --data web-1")
+	s.until("curl -s " + running.URL + "/readyz | grep revoked")
+	s.refuses("curl -fsS "+running.URL+`/v1/users -H 'Content-Type: application/json' -d '{"username":"ada","password":"correct horse"}'`, "503")
+	s.until("! curl -s " + running.S3)
+	for _, path := range []string{"/readyz", "/", "/@ada", "/v1/timelines/public", "/api/v1/instance", "/ap/inbox -d {}"} {
+		s.refuses("curl -fsS "+running.URL+path, "503")
+	}
+	s.run("curl -fsS " + running.URL + "/metrics")
+	for _, verb := range []string{"status", "doctor", "secret rotate", "forget web-1 --revoke"} {
+		s.refuses("grapevine "+verb+" --data running", "was revoked")
+	}
+
+	const restart = "grapevine node --secret-file old --http 127.0.0.1:0 --p2p 127.0.0.1:0 --gossip 127.0.0.1:0 --data "
+	s.run("grapevine forget down --revoke --data web-1 && grapevine secret rotate --data web-1")
+	s.refuses(restart+"down --edge --join "+first.Gossip, "was revoked")
+
+	// They remember it when no member answers.
+	s.lose(running, "running")
+	s.kill(first)
+	s.refuses(restart+"running", "was revoked")
+	s.refuses("grapevine secret reset --data down", "was revoked")
 }

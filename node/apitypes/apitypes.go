@@ -26,6 +26,9 @@ const (
 // only on its --admin address.
 const KindAdminOnly = "served-apart"
 
+// KindRevoked is the Kind of the problem with which a revoked node refuses requests.
+const KindRevoked = "node-revoked"
+
 // IsForOperators reports whether a path shows or changes the cluster. A node with --admin
 // serves it only there.
 func IsForOperators(path string) bool {

@@ -145,6 +145,7 @@ const (
 	HeaderRequestID   = apitypes.HeaderRequestID
 	HeaderAdmin       = apitypes.HeaderAdmin
 	KindAdminOnly     = apitypes.KindAdminOnly
+	KindRevoked       = apitypes.KindRevoked
 
 	RestoreResults = apitypes.RestoreResults
 	RestoreCauses  = apitypes.RestoreCauses

@@ -35,6 +35,7 @@ type Config struct {
 // Access says who may connect to a node, besides Keeper.IsRevoked.
 type Access struct {
 	Secrets [][32]byte   // the accepted ones; the node itself uses the first
+	Retired [][32]byte   // the earlier ones, which a revoked node may still use
 	Holders []p2p.NodeID // known to have the latest, even if they connected with an earlier one
 }
 
@@ -90,6 +91,11 @@ func (k *Keeper) Access() (a Access) {
 	s := k.state.Load()
 	for _, secret := range s.set().Accepted() {
 		a.Secrets = append(a.Secrets, secret)
+	}
+	for _, g := range s.History {
+		if !slices.Contains(a.Secrets, [32]byte(g.Secret)) {
+			a.Retired = append(a.Retired, g.Secret)
+		}
 	}
 	for id, p := range s.Nodes {
 		if p > listed {

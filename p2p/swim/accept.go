@@ -66,17 +66,19 @@ func (t *transport) acceptStreams() {
 	}
 }
 
-// handleStream reads the request on a stream. It answers kindIdentity itself and passes all other
-// kinds on to memberlist.
+// handleStream reads the request on a stream. It answers kindIdentity and questions about revocations itself,
+// and passes all others on to memberlist.
 func (t *transport) handleStream(conn net.Conn, release func()) {
 	defer t.closeAtStop(conn)()
 	_ = conn.SetDeadline(time.Now().Add(streamTimeout))
 	message, head, err := t.receive(conn, requestAD())
-	if errors.Is(err, errSealBroken) {
+	answered := errors.Is(err, errSealBroken) && t.answerRevoked(conn, head)
+	if errors.Is(err, errSealBroken) && !answered {
 		t.noteCaller(conn)
 	}
 	release()
 	switch {
+	case answered:
 	case errors.Is(err, errBadMessage):
 		t.metrics.refused.WithLabelValues(refusedMalformed).Inc()
 	case err != nil:

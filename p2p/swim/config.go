@@ -28,11 +28,13 @@ type Config struct {
 	Name string
 	// Edge is announced to the others; see p2p.Member.
 	Edge bool
-	// Secrets are the cluster's secrets at the start; see SetSecrets.
-	Secrets [][32]byte
+	// Secrets and Retired are the cluster's secrets at the start; see SetSecrets.
+	Secrets, Retired [][32]byte
 	// Revoked, if not nil, reports whether a node is barred from the cluster. It must not block. Call
 	// DropRevoked when its answers change.
 	Revoked func(p2p.NodeID) bool
+	// Connected reports whether there is a connection to a member. If it is nil, the node never asks whether it is revoked.
+	Connected func(p2p.NodeID) bool
 	// Listen is the HOST:PORT for both UDP and TCP; port 0 picks a free one.
 	Listen string
 	// Port is the port to prefer if Listen has port 0; 0 means any.

@@ -12,7 +12,7 @@
 // The timing suits a LAN, and is extended for each member that is far away; see distance.go.
 //
 // If two processes run with one identity, one of them is told to end; see duplicate.go. Nodes from
-// before the previous release are refused; see release.go.
+// before the previous release are refused; see release.go. A revoked node finds out that it is; see revocation.go.
 //
 // memberlist itself gives up on members that are absent for long, so after a long network
 // split the two halves would never rejoin. This package keeps calling the addresses of

@@ -47,11 +47,15 @@ const (
 	answerHeader = 1 + 8 + ed25519.SignatureSize
 )
 
-// Meet waits until this node has exchanged state with another one, if any answers, and
+// Meet waits until this node has exchanged state with another one, if any answers, has asked whether it is revoked, and
 // has queried every process that was claimed to run with its identity. It returns the result of
-// DisplacedBy, or ErrClusterTooOld. Unless it meets a node that is too old, it takes at most two seconds.
+// DisplacedBy, or ErrClusterTooOld. Unless it is revoked or meets a node that is too old, it takes about two seconds at most.
 func (s *Swim) Meet(ctx context.Context) error {
 	s.meet(ctx)
+	select {
+	case <-s.checked:
+	case <-ctx.Done():
+	}
 	if err := s.DisplacedBy(); err != nil {
 		return err
 	}
@@ -193,21 +197,25 @@ func (s *Swim) queryIdentity(addr string) (d description, uptime time.Duration, 
 
 // ask returns the answer of the process at an address to a challenge.
 func (s *Swim) ask(addr string, challenge []byte) ([]byte, error) {
+	answer, _, err := s.query(addr, slices.Concat([]byte{kindIdentity}, challenge, s.ownMeta()), requestAD())
+	return answer, err
+}
+
+// query sends a question that bypasses memberlist, and returns the answer and the head of the question.
+func (s *Swim) query(addr string, question, associated []byte) (answer, head []byte, err error) {
 	deadline := time.Now().Add(queryTimeout)
 	conn, err := s.transport.DialTimeout(addr, queryTimeout)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer func() { _ = conn.Close() }()
 	_ = conn.SetDeadline(deadline)
-	question := append(append([]byte{kindIdentity}, challenge...), s.ownMeta()...)
 	raw := conn.(*sealedConn)
-	head, err := s.transport.send(raw.Conn, question, requestAD())
-	if err != nil {
-		return nil, err
+	if head, err = s.transport.send(raw.Conn, question, associated); err != nil {
+		return nil, nil, err
 	}
-	answer, _, err := s.transport.receive(raw.Conn, replyAD(head))
-	return answer, err
+	answer, _, err = s.transport.receive(raw.Conn, replyAD(head))
+	return answer, head, err
 }
 
 // answer returns the reply to a query for this node's identity. If the querying process

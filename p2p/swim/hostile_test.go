@@ -227,7 +227,7 @@ func impostor(t *testing.T, victim *Swim) *memberlist.Memberlist {
 	}
 	bare, err := newTransport(netip.MustParseAddrPort("127.0.0.1:0"), transportConfig{
 		network: sockets{}, ctx: t.Context(), log: liar.log, sealer: victim.transport.sealer, metrics: liar.metrics,
-		blocked: func(memberlist.Address) bool { return false }, answerIdentity: liar.answer,
+		blocked: func(memberlist.Address) bool { return false }, answerIdentity: liar.answer, answerRevoked: victim.answerRevoked,
 		allowance: liar.allowance, recordRoundTrip: liar.recordRoundTrip,
 	})
 	if err != nil {

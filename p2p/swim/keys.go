@@ -15,14 +15,15 @@ var errRevoked = errors.New("swim: the node is revoked")
 
 // keys is what a node derives from the cluster's secrets. It is never modified.
 type keys struct {
-	sealer sealer
+	sealer  sealer
+	retired sealer // see revocation.go
 	// labels are public identifiers of the secrets, which the signature of a description covers. This node signs
 	// with the first. Those of retired secrets are kept, since gossip may still carry what was signed with them.
 	labels []string
 }
 
-func newKeys(secrets [][32]byte, earlier []string) *keys {
-	k := &keys{sealer: newSealer(secrets...)}
+func newKeys(secrets, retired [][32]byte, earlier []string) *keys {
+	k := &keys{sealer: newSealer(secrets...), retired: newSealer(retired...)}
 	for _, secret := range secrets {
 		k.labels = append(k.labels, "grapevine-"+hex.EncodeToString(derive(secret, "label", 8)))
 	}
@@ -54,28 +55,13 @@ func (s *Swim) verifyMeta(meta []byte, id p2p.NodeID) (d description, err error)
 }
 
 // SetSecrets makes the node send with the first secret, and ignore messages that have none of them.
-// Calls must not overlap.
-func (s *Swim) SetSecrets(secrets [][32]byte) {
+// A node that has a retired secret can only learn of a revocation. Calls must not overlap.
+func (s *Swim) SetSecrets(secrets [][32]byte, retired ...[32]byte) {
 	before := s.keys.Load()
-	after := newKeys(secrets, before.labels)
+	after := newKeys(secrets, retired, before.labels)
 	s.keys.Store(after)
 	if after.labels[0] != before.labels[0] { // nodes that join from now on know only the new label
 		_ = s.describe()                                // it succeeded at the start
 		_ = s.memberlist().UpdateNode(time.Millisecond) // it is gossiped even if that takes longer
 	}
-}
-
-func (s *Swim) isRevoked(id p2p.NodeID) bool { return s.cfg.Revoked != nil && s.cfg.Revoked(id) }
-
-// DropRevoked makes the members that Config.Revoked names count as dead.
-func (s *Swim) DropRevoked() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for id, m := range s.members {
-		if id != s.cfg.Self && s.isRevoked(id) {
-			m.Alive, m.Refused, m.accused = false, false, false
-			delete(s.remembered, m.Addrs.Gossip)
-		}
-	}
-	s.changed()
 }

@@ -74,7 +74,7 @@ func (s sealer) sealStream(message, associated []byte) (whole, head []byte) {
 	return append(bytes.Clone(head), s.seal(message, head)...), head
 }
 
-// openStream reads a message from a stream, and returns it with its head.
+// openStream reads a message from a stream, and returns it with its head. It also returns a head that does not open.
 func (s sealer) openStream(r io.Reader, associated []byte) (message, head []byte, err error) {
 	head = make([]byte, headSize)
 	if _, err := io.ReadFull(r, head); err != nil {
@@ -82,7 +82,7 @@ func (s sealer) openStream(r io.Reader, associated []byte) (message, head []byte
 	}
 	length, err := s.open(head, associated)
 	if err != nil || len(length) != 4 {
-		return nil, nil, errSealBroken
+		return nil, head, errSealBroken
 	}
 	size := binary.BigEndian.Uint32(length)
 	if size == 0 || size > maxStreamMessage {

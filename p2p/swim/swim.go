@@ -57,6 +57,11 @@ type Swim struct {
 	displaced         chan struct{}
 	displacedBy       error // valid once displaced is closed
 
+	prompted    chan struct{} // capacity 1: a member hints that this node is revoked
+	promptLimit *rate.Limiter
+	checked     chan struct{} // closed when the node has first asked whether it is
+	revoked     chan struct{}
+
 	mu          sync.RWMutex
 	members     map[p2p.NodeID]*member
 	names       map[string]p2p.NodeID // members by gossip address
@@ -88,6 +93,10 @@ func newOn(ctx context.Context, cfg Config, n network) (*Swim, error) {
 		tasks:             make(chan func(), maxTasks),
 		conflictJoinLimit: rate.Sometimes{Interval: joinMin},
 		displaced:         make(chan struct{}),
+		prompted:          make(chan struct{}, 1),
+		promptLimit:       rate.NewLimiter(rate.Every(askInterval), joinWidth),
+		checked:           make(chan struct{}),
+		revoked:           make(chan struct{}),
 		members:           map[p2p.NodeID]*member{},
 		names:             map[string]p2p.NodeID{},
 		subscribers:       map[chan struct{}]struct{}{},
@@ -102,6 +111,7 @@ func newOn(ctx context.Context, cfg Config, n network) (*Swim, error) {
 	s.following.Go(s.followName)
 	s.wg.Go(s.rejoin)
 	s.wg.Go(s.runTasks)
+	s.wg.Go(s.watchRevocation)
 	s.wg.Go(s.runAccusations)
 	return s, nil
 }
@@ -110,14 +120,14 @@ func (s *Swim) start(ctx context.Context, n network) error {
 	// Probes are timed from this moment. If all members are in phase, an idle node wakes only once
 	// to probe and to answer.
 	time.Sleep(hlc.UntilNext(time.Now(), probeInterval))
-	s.keys.Store(newKeys(s.cfg.Secrets, nil))
+	s.keys.Store(newKeys(s.cfg.Secrets, s.cfg.Retired, nil))
 	listen, err := resolve(ctx, n, s.cfg.Listen)
 	if err != nil {
 		return fmt.Errorf("listen address %q: %w", s.cfg.Listen, err)
 	}
 	s.transport, err = newTransport(listen[0], transportConfig{
 		network: n, port: s.cfg.Port, ctx: s.ctx, log: s.log, sealer: s.sealer, metrics: s.metrics, blocked: s.isBlocked, answerIdentity: s.answer,
-		allowance: s.allowance, recordRoundTrip: s.recordRoundTrip,
+		answerRevoked: s.answerRevoked, allowance: s.allowance, recordRoundTrip: s.recordRoundTrip,
 	})
 	if err != nil {
 		return err

@@ -57,6 +57,7 @@ type transportConfig struct {
 	metrics         metrics
 	blocked         func(memberlist.Address) bool
 	answerIdentity  func(question []byte) (answer []byte) // see duplicate.go
+	answerRevoked   func(conn net.Conn, head []byte) bool // see revocation.go
 	allowance       func(p2p.NodeID) time.Duration        // see distance.go
 	recordRoundTrip func(p2p.NodeID, time.Duration)
 }

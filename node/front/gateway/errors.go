@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"grapevine/node/apitypes"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -43,6 +44,7 @@ var (
 	Behind          = Class{http.StatusServiceUnavailable, "behind", "Your writes have not arrived yet", true}
 	UnderReplicated = Class{http.StatusServiceUnavailable, "durability", "Fewer copies than requested", false}
 	Uncertain       = Class{http.StatusServiceUnavailable, "uncertain", "Outcome unknown", true}
+	Revoked         = Class{http.StatusServiceUnavailable, apitypes.KindRevoked, "Node revoked", false}
 	NoSpace         = Class{http.StatusInsufficientStorage, "no-space", "Out of disk space", false}
 )
 

@@ -91,8 +91,13 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	x.front.Serve(x)
 }
 
-// checkOpen applies Config.Closed.
+// checkOpen applies Config.Revoked and Config.Closed.
 func (x *Exchange) checkOpen() error {
+	if revoked := x.gateway.cfg.Revoked; revoked != nil && revoked() {
+		if path := x.Request.URL.Path; path != "/healthz" && path != "/readyz" && path != "/metrics" {
+			return NewError(Revoked, "", "this node was revoked, and no longer serves the community; try another node")
+		}
+	}
 	closed := x.gateway.cfg.Closed
 	if closed == nil {
 		return nil

@@ -86,6 +86,8 @@ type Config struct {
 	RenewCertificate func(context.Context) apitypes.Certificate
 	// Revoke bars a node from the cluster, and makes it count as dead.
 	Revoke func(context.Context, p2p.NodeID) error
+	// Revoked reports whether this node knows that it is barred.
+	Revoked func() bool
 	// DigestKey returns the key for the digests in explanations. It is the same on all nodes.
 	DigestKey func() []byte
 

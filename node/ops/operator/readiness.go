@@ -168,6 +168,8 @@ func (s *Service) storeReady() (bool, string) {
 	switch doubt := s.cfg.Founding.Doubt(); {
 	case s.cfg.Draining():
 		return false, draining
+	case s.cfg.Revoked():
+		return false, "the node was revoked, and is barred from its cluster for good"
 	case s.cfg.Stopping():
 		return false, "the node is stopping"
 	case s.cfg.Store.RingView() == nil && s.cfg.Bootstraps && !s.cfg.Joins():
