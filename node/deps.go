@@ -55,6 +55,8 @@ type Deps struct {
 	RemoteMedia string
 	// History is the file that stores the node's load history and events; "" means in memory.
 	History string
+	// RosterFile is the file that remembers former members across restarts; "" means none.
+	RosterFile string
 	// AccessFile is the file that remembers the members-only setting across restarts; "" means none.
 	AccessFile string
 	// BackupStorage stores the scheduled backups; nil disables them.

@@ -27,6 +27,7 @@ import (
 	"grapevine/node/front/pages"
 	"grapevine/node/httpapi"
 	"grapevine/node/ops/operator"
+	"grapevine/node/ops/roster"
 	"grapevine/node/ops/trace"
 	"grapevine/node/outbound/mail"
 	"grapevine/node/rotation"
@@ -358,6 +359,10 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 
 // startOperator starts serving operators, and other nodes that query this one on their behalf.
 func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Service, postService *posts.Service, indexed func(store.Partition) bool) {
+	members := roster.Open(roster.Config{Transport: n.deps.Transport, Members: n.deps.Members, Strangers: n.network.Strangers, File: n.deps.RosterFile, Log: n.log})
+	if n.deps.RosterFile != "" {
+		n.parts.add("the list of members", n.onceServing(members.Run))
+	}
 	n.operator = operator.New(operator.Config{
 		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: postService, Users: accounts,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed, ExplainDelivery: n.federation.ExplainDelivery,
@@ -365,7 +370,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate, HasOverdue: n.restoring.HasOverdue,
 		Problems: n.withSecrets(n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics))))),
-		Revoke:   n.keeper.Revoke, Revoked: n.isRevoked,
+		Revoke:   n.keeper.Revoke, Roster: members, Revoked: n.isRevoked,
 		DigestKey: func() []byte { return n.secrets.Load().Current().Key("digests of what is explained") },
 		Founding:  n.deps.Founding,
 		Now:       n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,

@@ -240,7 +240,7 @@ type forgetVerb struct {
 	operator    `embed:""`
 	destructive `embed:""`
 	Member      string `arg:"" name:"node" help:"The name, id or short id of the node, from grapevine peers."`
-	Revoke      bool   `help:"Also bar the node for good, even if it is running. Use this for a machine that was stolen or sold."`
+	Revoke      bool   `help:"Also bar the node for good, even if it is running or has left. Use this for a machine that was stolen or sold."`
 }
 
 // Help implements kong.HelpProvider.
@@ -305,7 +305,8 @@ func (v *forgetVerb) revoke(c *console, target string) error {
 	if err != nil {
 		return withSecretAdvice(c, err)
 	}
-	next := c.adaptAdvice("It still has the cluster secret, with which it can join under another identity: change the secret now, with `grapevine secret rotate --secret-file FILE`.", v.operator)
+	next := c.adaptAdvice("Take it out of DNS and load balancers. Unless the secret was changed without it, it can join under another identity: "+
+		"change the secret now, with `grapevine secret rotate --replace all --secret-file FILE`.", v.operator)
 	if c.json {
 		fmt.Fprintln(c.err, next)
 		return c.encode(d)

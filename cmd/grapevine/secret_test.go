@@ -85,3 +85,23 @@ func TestARevokedNodeStopsServingForGood(t *testing.T) {
 	s.refuses(restart+"running", "was revoked")
 	s.refuses("grapevine secret reset --data down", "was revoked")
 }
+
+func TestAnyFormerMemberCanBeRevokedAfterARestart(t *testing.T) {
+	s := newManualHost(t)
+	first := s.start("--data web-1 --name web-1")
+	join := " --secret-file web-1/secret --join " + first.Gossip
+	s.start("--data sold --name sold" + join)
+	s.until("grapevine leave --data sold")
+	edge := s.start("--data edge --name edge --edge" + join)
+	s.refuses("grapevine forget web-1 --revoke --data edge", "the only one that stores data")
+	s.lose(edge, "edge")
+	s.kill(first)
+	first = s.start("--data web-1 --name web-1")
+
+	for _, name := range []string{"sold", "edge", edge.ID, "sold"} {
+		s.run("grapevine forget " + name + " --revoke --data web-1")
+	}
+	s.refuses("grapevine forget nobody --revoke --data web-1", "no present or former member")
+	s.start("--data replacement --name edge --edge --secret-file web-1/secret --join " + first.Gossip)
+	s.refuses("grapevine forget edge --revoke --data web-1", edge.ID+" (not alive)")
+}

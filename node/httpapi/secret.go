@@ -25,11 +25,11 @@ func (a *api) secretRoutes() {
 	register(a, operator, huma.Operation{
 		OperationID: "revoke-node", Method: http.MethodPost, Path: "/v1/cluster/revoke/{node}", Tags: tags,
 		Summary:     "Forget a node, and bar its identity for good",
-		Description: "The node may be running, or forgotten already. It still has the cluster secret, so rotate that next. 409 for the node that is asked.",
+		Description: "The node may be running, or any former member. It still has the cluster secret, so rotate that next. 409 for the node that is asked, the only storage node, or a name that several nodes have had.",
 
 		DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusConflict},
 	}, func(ctx context.Context, in *struct {
-		Node string `path:"node" maxLength:"128" doc:"The node's ID, or its short ID if that is unique."`
+		Node string `path:"node" maxLength:"128" doc:"The node's ID, or its name or short ID if that is unique."`
 	}) (*departureReply, error) {
 		d, err := a.Cluster.Revoke(ctx, in.Node)
 		return &departureReply{d}, err

@@ -29,7 +29,7 @@ func (s *Service) Members(context.Context) []apitypes.Member {
 		for _, m := range view.Members() {
 			inRing[m.Node] = m
 			if _, ok := known[m.Node]; !ok {
-				known[m.Node] = p2p.Member{ID: m.Node}
+				known[m.Node] = p2p.Member{ID: m.Node, Name: s.cfg.Roster.Name(m.Node)}
 			}
 		}
 	}

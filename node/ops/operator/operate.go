@@ -3,7 +3,6 @@ package operator
 import (
 	"context"
 	"errors"
-	"time"
 
 	"grapevine/node/apitypes"
 	"grapevine/p2p"
@@ -66,53 +65,6 @@ func (s *Service) Forget(ctx context.Context, name string) (apitypes.Departure, 
 	s.cfg.Log.Warn("a node was forgotten at the operator's request", "node", m.Node)
 	return s.departure(m.Node), nil
 }
-
-// Revoke implements httpapi.Cluster.
-func (s *Service) Revoke(ctx context.Context, name string) (apitypes.Departure, error) {
-	view := s.cfg.Store.RingView()
-	if view == nil {
-		return apitypes.Departure{}, store.ErrUnavailable
-	}
-	members := s.Members(ctx)
-	m, err := resolve(view, members, "node", name)
-	isStoring := err == nil
-	for _, edge := range members {
-		if id := p2p.NodeID(edge.ID); !isStoring && (name == edge.ID || name == id.Short() || name == edge.Name) {
-			m.Node, err = id, nil
-		}
-	}
-	if err == nil && m.Node == s.self() {
-		err = social.Errorf(social.Conflict, "a node cannot revoke itself; ask another node of the cluster")
-	}
-	if err == nil {
-		err = s.cfg.Revoke(ctx, m.Node)
-	}
-	if err != nil {
-		return apitypes.Departure{}, err
-	}
-	s.cfg.Log.Warn("a node was revoked at the operator's request", "node", m.Node)
-	if !isStoring {
-		return apitypes.Departure{Node: string(m.Node), State: ring.Gone.String()}, nil
-	}
-	// The node counts as alive until the relays to it have failed too.
-	for range revokeAttempts {
-		if err = s.cfg.Store.Forget(m.Node); !errors.Is(err, replica.ErrAlive) {
-			return s.departure(m.Node), err
-		}
-		select {
-		case <-time.After(revokePause):
-		case <-ctx.Done():
-			return apitypes.Departure{}, ctx.Err()
-		}
-	}
-	return apitypes.Departure{}, social.Errorf(social.Conflict, "node %s is barred, but a node that does not know this yet still relays its traffic; "+
-		"fix the links that `grapevine rtt --secret-file FILE` reports", m.Node.Short())
-}
-
-const (
-	revokeAttempts = 80
-	revokePause    = 100 * time.Millisecond
-)
 
 // Repair implements httpapi.Cluster.
 func (s *Service) Repair(context.Context) error {

@@ -19,6 +19,7 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/founding"
 	"grapevine/node/ops/history"
+	"grapevine/node/ops/roster"
 	"grapevine/p2p"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -32,6 +33,7 @@ type Config struct {
 	Engine    interface{ Stats() store.EngineStats }
 	Transport p2p.Transport
 	Members   p2p.Members
+	Roster    *roster.Roster
 	// Posts decides which posts a viewer may see.
 	Posts interface {
 		Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error)
