@@ -89,6 +89,7 @@ them. Whoever has both the old secret and a node's disk can work them out, so af
 // rotated is the result of grapevine secret rotate.
 type rotated struct {
 	client.Secret
+	Changed       bool   `json:"changed"` // false if the cluster had this secret already
 	SecretFile    string `json:"secret_file"`
 	OldSecretFile string `json:"old_secret_file,omitempty"`
 }
@@ -117,9 +118,10 @@ func (v *rotateVerb) Run(c *console) error {
 		return withSecretAdvice(c, err)
 	}
 	switch own, _ := findSecret(file, v.Data); {
+	case v.NewSecretFile != "":
 	case now.Rotation != nil && now.Rotation.To == own.ID(): // a node has replaced the file already
 		next, exists = own, true
-	case now.Rotation == nil && next == own && v.NewSecretFile == "": // it is left over from a finished rotation
+	case now.Rotation == nil && next == own: // it is left over from a finished rotation
 		next, exists = config.Secret{}, false
 	}
 	c.client = api
@@ -141,10 +143,11 @@ func (v *rotateVerb) Run(c *console) error {
 		return withSecretAdvice(c, err)
 	}
 	c.client = api.With(client.WithToken(next.OperatorToken()))
-	if now, err = v.wait(c, pending); err != nil {
+	out := rotated{SecretFile: pending, Changed: now.Rotation != nil || now.ID != next.ID()}
+	if out.Secret, err = v.wait(c, pending); err != nil {
 		return err
 	}
-	return v.finish(c, now, file, pending, next)
+	return v.finish(c, out, file, next)
 }
 
 // secretFile returns the file from which the operator token is derived, or "" if it is given.
@@ -184,8 +187,7 @@ func (v *rotateVerb) confirmRotation(c *console, now client.Secret, next config.
 	case now.Rotation != nil:
 		return v.confirm(c, "continue giving the new secret to %s, and replacing %s", strings.Join(nodes, ", "), listOr(now.Rotation.Replaces, "nothing else"))
 	case now.ID == next.ID() && now.Since != nil:
-		fmt.Fprintln(c.err, "The nodes have already finished this rotation. Nothing else is changed now.")
-		return nil
+		return nil // the nodes have finished this rotation
 	}
 	return v.confirm(c, "give a new secret to %s, and replace %s", strings.Join(nodes, ", "), listOr(v.groups(), "nothing else"))
 }
@@ -234,18 +236,26 @@ func (v *rotateVerb) wait(c *console, pending string) (client.Secret, error) {
 }
 
 // finish replaces the secret file, unless a node has or the operator has named another, and reports the result.
-func (v *rotateVerb) finish(c *console, now client.Secret, file, pending string, next config.Secret) error {
-	out := rotated{Secret: now, SecretFile: pending}
+func (v *rotateVerb) finish(c *console, out rotated, file string, next config.Secret) error {
+	again := "run this command with a --new-secret-file that does not exist yet"
 	if v.NewSecretFile == "" {
 		if err := config.ReplaceSecret(file, next); err != nil {
-			return &hinted{fmt.Errorf("the secret is changed, but %s is not: %w", file, err), "put the content of " + pending + " into it, and keep the old secret for old backups"}
+			return &hinted{fmt.Errorf("the cluster has the new secret, but %s does not: %w", file, err), "put the content of " + out.SecretFile + " into it, and keep the old secret for old backups"}
 		}
-		out.SecretFile, out.OldSecretFile = file, config.EarlierSecretPath(file, now.Earlier[len(now.Earlier)-1])
+		out.SecretFile, out.OldSecretFile = file, config.EarlierSecretPath(file, out.Earlier[len(out.Earlier)-1])
+		again = "run this command again"
 	}
-	if c.json {
+	switch {
+	case len(out.ExposedTo) > 0:
+		return &hinted{fmt.Errorf("the cluster uses the secret in %s, which %s got before being revoked", out.SecretFile, c.namesOf(out.ExposedTo)), "to rotate once more, " + again}
+	case c.json:
 		return c.encode(out)
+	case !out.Changed:
+		fmt.Fprintf(c.out, "Nothing was changed or replaced now: the nodes had already finished the rotation to the secret in %s (%s), begun at %s.\nTo rotate once more, %s.\n",
+			out.SecretFile, out.ID, out.Since.Format(time.RFC3339), again)
+		return nil
 	}
-	fmt.Fprintf(c.out, "The cluster secret is changed. The new one (%s) is in %s: keep a copy elsewhere, since backups from now on need it.\n", now.ID, out.SecretFile)
+	fmt.Fprintf(c.out, "The cluster secret is changed. The new one (%s) is in %s: keep a copy elsewhere, since backups from now on need it.\n", out.ID, out.SecretFile)
 	fmt.Fprintf(c.out, "Earlier backups need the old one%s. Programs that use the operator token need the new token, from `grapevine token --secret-file FILE`.\n", within(out.OldSecretFile))
 	return nil
 }

@@ -105,3 +105,21 @@ func TestAnyFormerMemberCanBeRevokedAfterARestart(t *testing.T) {
 	s.start("--data replacement --name edge --edge --secret-file web-1/secret --join " + first.Gossip)
 	s.refuses("grapevine forget edge --revoke --data web-1", edge.ID+" (not alive)")
 }
+
+func TestRotateClaimsOnlyWhatItHasDone(t *testing.T) {
+	s := newManualHost(t)
+	first := s.start("--data web-1 --name web-1")
+	s.run("cp web-1/secret mine && cp mine stolen")
+	s.start("--data edge --name edge --edge --secret-file stolen --join " + first.Gossip)
+	const rotate = "grapevine secret rotate --replace all --new-secret-file next --data web-1"
+	s.run(rotate + " | grep 'secret is changed'")
+	s.run(rotate + " > said && ! grep 'secret is changed' said && grep 'Nothing was changed' said")
+	s.run(rotate + ` -o json | grep '"changed": *false'`)
+
+	// As after a command that was interrupted on another machine.
+	s.run("cp next mine.new && grapevine secret rotate --secret-file mine --node " + first.URL + " && cmp mine next")
+
+	s.run("grapevine forget edge --revoke --data web-1")
+	s.refuses(rotate, "which edge got before being revoked")
+	s.run("rm next && " + rotate + " | grep 'secret is changed'")
+}

@@ -4,11 +4,12 @@ import "time"
 
 // Secret is the reply of GET /v1/cluster/secret. A secret is named by an ID, which does not reveal it.
 type Secret struct {
-	ID       string     `json:"id" doc:"The secret that this node uses."`
-	Since    *time.Time `json:"since,omitempty" doc:"When the rotation to it began."`
-	Earlier  []string   `json:"earlier" nullable:"false" doc:"The secrets that the cluster had before, oldest first."`
-	Rotation *Rotation  `json:"rotation,omitempty" doc:"Present while the secret is being changed."`
-	Revoked  []string   `json:"revoked" nullable:"false" doc:"The IDs of the nodes that are barred from the cluster."`
+	ID        string     `json:"id" doc:"The secret that this node uses."`
+	Since     *time.Time `json:"since,omitempty" doc:"When the rotation to it began."`
+	Earlier   []string   `json:"earlier" nullable:"false" doc:"The secrets that the cluster had before, oldest first."`
+	Rotation  *Rotation  `json:"rotation,omitempty" doc:"Present while the secret is being changed."`
+	Revoked   []string   `json:"revoked" nullable:"false" doc:"The IDs of the nodes that are barred from the cluster."`
+	ExposedTo []string   `json:"exposed_to,omitempty" nullable:"false" doc:"Those of them that got the secret of the latest rotation before they were revoked."`
 }
 
 // Rotation is a change of the cluster secret.

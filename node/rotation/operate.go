@@ -31,7 +31,7 @@ func (k *Keeper) Rotate(_ context.Context, secret secrets.Secret, replace []secr
 		down := slices.IndexFunc(storing, func(id p2p.NodeID) bool { return !k.cluster.Members.Alive(id) })
 		switch at := s.index(secret); {
 		case at > 0 && slices.ContainsFunc(replace, func(g secrets.Group) bool { return !slices.Contains(s.History[at].Replaces, g) }):
-			return s, social.Errorf(social.Conflict, "the rotation to this secret was begun without replacing all of that; let it finish, and rotate to another")
+			return s, social.Errorf(social.Conflict, "the rotation to this secret was begun without replacing all of that; once it has finished, rotate to another secret")
 		case at == len(s.History)-1 && s.Phase == announced:
 			return s.with(listed, peers...), nil
 		case at == len(s.History)-1 && at > 0:
@@ -78,6 +78,11 @@ func (k *Keeper) Status() apitypes.Secret {
 	out := apitypes.Secret{ID: current.Secret.ID(), Earlier: []string{}, Revoked: texts(s.Revoked)}
 	for _, g := range set.History[:len(set.History)-1] {
 		out.Earlier, out.Since = append(out.Earlier, g.Secret.ID()), &current.Since
+	}
+	for _, id := range s.Revoked {
+		if s.Nodes[id] > listed {
+			out.ExposedTo = append(out.ExposedTo, string(id))
+		}
 	}
 	if awaited := k.awaited(s); s.Phase != done || len(awaited) > 0 {
 		out.Rotation = &apitypes.Rotation{
