@@ -18,7 +18,7 @@ import (
 )
 
 // Version grows when an action gets a new consequence.
-const Version = 5
+const Version = 6
 
 // Config holds the dependencies of the rules. Rows and PartitionOf are required.
 type Config struct {
