@@ -59,7 +59,6 @@ require (
 	github.com/rogpeppe/go-internal v1.16.0 // tests: CLI scripts (testscript)
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests: validates responses against Mastodon's API schema
 	github.com/schollz/progressbar/v3 v3.19.1 // progress bars of a takeover and in the testnet
-	github.com/subosito/gotenv v1.6.0 // reads Mastodon's environment file
 	github.com/tetratelabs/wazero v1.12.0 // runs simulations deterministically, in WebAssembly
 	github.com/tidwall/btree v1.8.2 // ordered maps for the memory engine and the write buffers
 	github.com/tink-crypto/tink-go/v2 v2.9.0 // AES-SIV encryption of cursors

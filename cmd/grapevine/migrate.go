@@ -97,7 +97,11 @@ func (v *migrateMastodonVerb) config(c *console) (cfg migrate.Config, err error)
 	}
 	defer file.Close()
 	if cfg.Env, err = migrate.ParseEnv(file); err != nil {
-		return cfg, &hinted{fmt.Errorf("%s %w", v.Env, err), giveEnv}
+		do := giveEnv
+		if e, ok := errors.AsType[*migrate.Error](err); ok {
+			do = e.Do
+		}
+		return cfg, &hinted{fmt.Errorf("%s %w", v.Env, err), do}
 	}
 	at, err := archive.ParseLocation(v.Media)
 	if err == nil {

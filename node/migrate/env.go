@@ -1,15 +1,13 @@
 package migrate
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
-
-	"github.com/subosito/gotenv"
 
 	"grapevine/services/platform/text"
 )
@@ -23,46 +21,62 @@ type Env struct {
 	otpSecret, primaryKey, keySalt string
 
 	isLimited, signsFetches bool
-	all                     map[string]string
+	all                     variables
 }
 
 // maxEnv is the maximum size of an environment file, in bytes.
 const maxEnv = 1 << 20
 
-// ParseEnv reads a file such as .env.production.
+// limitedModes are the two names of the variable that closes a server.
+var limitedModes = []string{"LIMITED_FEDERATION_MODE", "WHITELIST_MODE"}
+
+// neededVariables returns those that decide what a takeover does. No other can make it fail.
+func neededVariables() []string {
+	return append([]string{
+		"LOCAL_DOMAIN", "WEB_DOMAIN", "VAPID_PRIVATE_KEY", "OTP_SECRET", primaryKeyName, keySaltName, "S3_KEY_PREFIX",
+		"AUTHORIZED_FETCH", "SINGLE_USER_MODE", "OMNIAUTH_ONLY", "EMAIL_DOMAIN_ALLOWLIST",
+	}, limitedModes...)
+}
+
+// ParseEnv reads a file such as .env.production. If a value that is needed cannot be resolved, it returns an Error with the line.
 func ParseEnv(r io.Reader) (e Env, _ error) {
-	file, err := io.ReadAll(text.ToUTF8(io.LimitReader(r, maxEnv)))
+	file, err := io.ReadAll(io.LimitReader(text.ToUTF8(r), maxEnv+1))
 	if err != nil {
 		return e, err
 	}
-	for line := range bytes.Lines(file) { // one by one, so that a line that we do not need cannot make it fail
-		values, _ := gotenv.StrictParse(bytes.NewReader(line))
-		for name, value := range values {
-			if e.all == nil {
-				e.all = map[string]string{}
+	if len(file) > maxEnv {
+		return e, errors.New("is larger than 1 MiB")
+	}
+	e.all = parseDotenv(string(file))
+	for _, name := range neededVariables() {
+		if v := e.all[name]; v.problem != "" {
+			return e, &Error{
+				fmt.Errorf("line %d: %s %s", v.line, name, v.problem),
+				fmt.Sprintf("in a copy of the file, write that line as %s='VALUE', with the value that Mastodon runs with", name),
 			}
-			e.all[name] = value
 		}
 	}
 	var ok bool
-	if e.handleDomain, ok = text.Domain(e.all["LOCAL_DOMAIN"]); !ok {
+	if e.handleDomain, ok = text.Domain(e.value("LOCAL_DOMAIN")); !ok {
 		return e, errors.New("has no line LOCAL_DOMAIN=DOMAIN")
 	}
-	if e.Domain, ok = text.Domain(cmp.Or(e.all["WEB_DOMAIN"], e.handleDomain)); !ok {
-		return e, fmt.Errorf("has a WEB_DOMAIN that is no domain: %.80q", e.all["WEB_DOMAIN"])
+	if e.Domain, ok = text.Domain(cmp.Or(e.value("WEB_DOMAIN"), e.handleDomain)); !ok {
+		return e, fmt.Errorf("has a WEB_DOMAIN that is no domain: %.80q", e.value("WEB_DOMAIN"))
 	}
-	if key := e.all["VAPID_PRIVATE_KEY"]; key != "" {
+	if key := e.value("VAPID_PRIVATE_KEY"); key != "" {
 		raw, err := base64.RawURLEncoding.DecodeString(strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(key))
 		if err != nil || len(raw) > 32 {
 			return e, errors.New("has a VAPID_PRIVATE_KEY that is not 32 bytes in Base64")
 		}
 		e.pushKey = append(make([]byte, 32-len(raw)), raw...) // Mastodon leaves out leading zeros
 	}
-	e.otpSecret, e.primaryKey, e.keySalt = e.all["OTP_SECRET"], e.all[primaryKeyName], e.all[keySaltName]
-	e.isLimited, e.signsFetches = e.isOn("LIMITED_FEDERATION_MODE") || e.isOn("WHITELIST_MODE"), e.isOn("AUTHORIZED_FETCH")
+	e.otpSecret, e.primaryKey, e.keySalt = e.value("OTP_SECRET"), e.value(primaryKeyName), e.value(keySaltName)
+	e.isLimited, e.signsFetches = slices.ContainsFunc(limitedModes, e.isOn), e.isOn("AUTHORIZED_FETCH")
 	return e, nil
 }
 
 const primaryKeyName, keySaltName = "ACTIVE_RECORD_ENCRYPTION_PRIMARY_KEY", "ACTIVE_RECORD_ENCRYPTION_KEY_DERIVATION_SALT"
 
-func (e Env) isOn(name string) bool { return e.all[name] == "true" }
+func (e Env) isOn(name string) bool { return e.value(name) == "true" }
+
+func (e Env) value(name string) string { return e.all[name].value }

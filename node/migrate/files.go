@@ -106,7 +106,7 @@ func (m *Migration) findMedia(ctx context.Context) (*mediaStore, error) {
 	if err != nil || len(paths) == 0 {
 		return &mediaStore{Opener: m.cfg.Media}, err
 	}
-	for _, prefix := range []string{"", "system/", "public/system/", m.cfg.Env.all["S3_KEY_PREFIX"] + "/"} {
+	for _, prefix := range []string{"", "system/", "public/system/", m.cfg.Env.value("S3_KEY_PREFIX") + "/"} {
 		s := &mediaStore{m.cfg.Media, prefix}
 		for _, p := range paths {
 			if f, err := s.open(ctx, p); err == nil {

@@ -70,7 +70,7 @@ func (m *Migration) listLeftOut(ctx context.Context) error {
 		{env.isLimited, "with LIMITED_FEDERATION_MODE the community becomes members-only, and does not federate; to federate with the allow list, open it to visitors"},
 		{env.isOn("DISALLOW_UNAUTHENTICATED_API_ACCESS"), "left out: DISALLOW_UNAUTHENTICATED_API_ACCESS; visitors can read public posts through the API, unless the community is members-only"},
 		{env.isOn("LDAP_ENABLED") || env.isOn("PAM_ENABLED") || env.isOn("OIDC_ENABLED") || env.isOn("SAML_ENABLED") || env.isOn("CAS_ENABLED"), "left out: single sign-on"},
-		{env.isOn("S3_ENABLED") || env.all["CDN_HOST"] != "", "old posts on other servers link to the bucket or CDN; keep it readable, or point its host at /system/ here"},
+		{env.isOn("S3_ENABLED") || env.value("CDN_HOST") != "", "old posts on other servers link to the bucket or CDN; keep it readable, or point its host at /system/ here"},
 		{env.pushKey == nil, "without VAPID_PRIVATE_KEY, apps get no push messages until they subscribe again"},
 	} {
 		if setting.applies {

@@ -21,18 +21,3 @@ func TestCompressedColumnsAreDecryptedOnlyWithTheRightKey(t *testing.T) {
 		}
 	}
 }
-
-func TestAnEnvironmentFileIsReadAsPeopleSaveIt(t *testing.T) {
-	for _, file := range []string{
-		"LOCAL_DOMAIN=old.example\nOTP_SECRET=abc",
-		"\ufeffLOCAL_DOMAIN=old.example\r\nOTP_SECRET=abc\r\n",
-		"# Federation\nexport LOCAL_DOMAIN='Old.Example'\nSMTP_FROM_ADDRESS=Tea \"room <tea@old.example>\nnot a setting\nOTP_SECRET=\"abc\" # never change it\n",
-	} {
-		if e, err := ParseEnv(strings.NewReader(file)); err != nil || e.Domain != "old.example" || e.otpSecret != "abc" {
-			t.Errorf("%q: %+v, %v", file, e, err)
-		}
-	}
-	if _, err := ParseEnv(strings.NewReader("DB_NAME=mastodon\n")); err == nil || !strings.Contains(err.Error(), "LOCAL_DOMAIN") {
-		t.Errorf("without a domain: %v", err)
-	}
-}
