@@ -2,24 +2,13 @@ package migrate
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"strings"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/takeover"
 	"grapevine/store"
 )
-
-// siteSettings is a query for the server's settings, by name.
-const siteSettings = `select coalesce(json_object_agg(var, value order by var), '{}') from settings s where {{column "s" "settings" "thing_id" "null"}} is null`
-
-// settings has values in YAML.
-type settings map[string]string
-
-func (s settings) text(name string) string { return strings.TrimSpace(textOf(fromYAML(s[name]))) }
 
 func communityTables() []table {
 	const announcement = `join announcements n on n.id = r.announcement_id and (n.published or n.scheduled_at is not null)`
@@ -139,27 +128,4 @@ type reaction struct {
 
 func (in reaction) announcement() string {
 	return idWith(social.Operators, in.Parent.Number, in.Parent.Created)
-}
-
-// finish gives the community Mastodon's settings, and opens it.
-func (m *Migration) finish(ctx context.Context) error {
-	var stored []byte
-	if err := m.source.one(ctx, "select ("+siteSettings+")::text", &stored); err != nil {
-		return err
-	}
-	var s settings
-	if err := json.Unmarshal(stored, &s); err != nil {
-		return err
-	}
-	// Unless it is set, Mastodon lets only invited people in; before 4.2.8 it let anybody.
-	signUp := cmp.Or(map[string]social.SignUpMode{"open": social.SignUpOpen, "approved": social.SignUpApproval}[s.text("registrations_mode")], social.SignUpInvite)
-	patch := social.SettingsPatch{SignUp: &signUp}
-	if env := m.cfg.Env; !env.isLimited {
-		patch.Federation, patch.SignedFetches = new(social.FederationOpen), new(env.signsFetches || fromYAML(s["authorized_fetch"]) == true)
-	}
-	if days, _ := fromYAML(s["content_cache_retention_period"]).(int); days > 0 {
-		patch.RemoteDays = new(min(days, 36500))
-	}
-	_, err := m.target.step(ctx, takeover.Request{Finish: &takeover.Finish{Settings: patch}}, nil)
-	return err
 }

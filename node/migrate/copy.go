@@ -16,7 +16,7 @@ import (
 )
 
 // conversion is raised when records become other rows than before, so that the next run writes them again.
-const conversion = 1
+const conversion = 2
 
 // chunkSize is the number of records in a new chunk. One that has grown to twice that is cut.
 const chunkSize = 5000

@@ -30,12 +30,23 @@ const maxEnv = 1 << 20
 // limitedModes are the two names of the variable that closes a server.
 var limitedModes = []string{"LIMITED_FEDERATION_MODE", "WHITELIST_MODE"}
 
+// switches returns the variables that restrict something if they are true.
+func switches() []string {
+	all := []string{"AUTHORIZED_FETCH"}
+	for _, r := range restrictions {
+		all = append(all, r.on...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
 // neededVariables returns those that decide what a takeover does. No other can make it fail.
 func neededVariables() []string {
-	return append([]string{
-		"LOCAL_DOMAIN", "WEB_DOMAIN", "VAPID_PRIVATE_KEY", "OTP_SECRET", primaryKeyName, keySaltName, "S3_KEY_PREFIX",
-		"AUTHORIZED_FETCH", "SINGLE_USER_MODE", "OMNIAUTH_ONLY", "EMAIL_DOMAIN_ALLOWLIST",
-	}, limitedModes...)
+	all := append(switches(), "LOCAL_DOMAIN", "WEB_DOMAIN", "VAPID_PRIVATE_KEY", "OTP_SECRET", primaryKeyName, keySaltName, "S3_KEY_PREFIX")
+	for _, r := range restrictions {
+		all = append(all, r.set...)
+	}
+	return all
 }
 
 // ParseEnv reads a file such as .env.production. If a value that is needed cannot be resolved, it returns an Error with the line.

@@ -42,8 +42,9 @@ func markTables() []table {
 		from poll_votes v join poll_votes other using (poll_id, account_id) join polls poll on poll.id = v.poll_id
 		where {{chunk "v.id"}} group by 1, 2, 3, 4 having v.id = min(other.id))`
 	return []table{
-		markTable("reposts", "statuses", reposts, `(select id, created_at, account_id, reblog_of_id as status_id, uri, visibility from `+reposts+`)`,
-			`, r.uri, r.visibility, {{column "s" "statuses" "local_only" "null"}} as local_only`, (*Migration).repost),
+		markTable("reposts", "statuses", reposts, `(select id, created_at, account_id, reblog_of_id as status_id, uri, visibility,
+				{{column "statuses" "statuses" "local_only" "false"}} as local_only from `+reposts+`)`,
+			`, r.uri, r.visibility, r.local_only or {{column "s" "statuses" "local_only" "false"}} as local_only`, (*Migration).repost),
 		markTable("likes", "favourites", "favourites", "favourites", "", (*Migration).like),
 		markTable("bookmarks", "bookmarks", "bookmarks", "bookmarks", "", func(_ *Migration, in mark, user, post string, r *record) error {
 			r.addSaved(schema.ForeignBookmark, schema.Bookmarked(user, post), in)
@@ -83,7 +84,7 @@ func (m *Migration) like(in mark, user, post string, r *record) error {
 
 func (m *Migration) repost(in mark, user, original string, r *record) error {
 	self := postRef{Number: r.number, Created: in.Created, URI: in.URI, Author: in.Account}
-	p := social.Post{ID: self.id(), Author: user, RepostOf: original, Visibility: visibilityOf(in.Visibility), CreatedAt: in.Created.Time, LocalOnly: in.LocalOnly}
+	p := social.Post{ID: self.id(), Author: user, RepostOf: original, Visibility: r.narrow(visibilityOf(in.Visibility), in.LocalOnly), CreatedAt: in.Created.Time, LocalOnly: in.LocalOnly}
 	if p.Visibility == social.Direct {
 		return leftOut("that are direct")
 	}

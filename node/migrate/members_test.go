@@ -261,7 +261,12 @@ func TestNothingBecomesMoreOpen(t *testing.T) {
 func TestTheSchemaOfTheCurrentReleaseIsRead(t *testing.T) {
 	withCommunity(t, func(f *fixture) {
 		f.load("mastodon-4.7.sql")
-		f.Equal("4.7", f.takeOver().Mastodon)
+		f.exec(`update users set settings = '{"default_privacy": "public", "interactions.must_be_follower": true}' where id = 3`)
+		f.takeOver(copyOnly, oneChunk)
+		f.exec("update users set settings = replace(settings, 'public', 'unlisted')") // which must not replace the notification policy
+		report := f.takeOver()
+		f.Equal("4.7 false", report.Mastodon, strings.Contains(fmt.Sprint(report.Notes), "unknown"))
+		f.announces(report, "invitations whose guests would need approval")
 		f.answers(copied)
 		f.answers([]exchange{
 			{server, "GET /ap/users/" + bob, "id publicKey.id", fmt.Sprintf("%s/ap/users/%s %[1]s/ap/users/%[2]s#key-1", site, bob)},
@@ -271,6 +276,7 @@ func TestTheSchemaOfTheCurrentReleaseIsRead(t *testing.T) {
 			{"ada", "POST /api/v1/statuses/111008000000000002/favourite", "favourites_count", "41"},
 			{"bob", "GET /api/v1/accounts/verify_credentials", "source.privacy", "unlisted"},
 			{"bob", "GET /api/v2/notifications/policy", "for_not_following for_new_accounts", "drop filter"},
+			{"ada", "GET /api/v2/notifications/policy", "for_private_mentions", "filter"},
 		})
 		f.Equal("401 201", f.logIn("bob", password, ""), f.logIn("bob", password, must(totp.GenerateCode(totpSecret, time.Now()))))
 	})

@@ -42,6 +42,9 @@ type Migration struct {
 
 	columnKeys [][]byte
 
+	site         settings
+	restrictions takeover.Restrictions
+
 	began      time.Time // the first run's start, so that every run makes the same rows
 	translator federation.Translator
 
@@ -73,6 +76,9 @@ func Open(ctx context.Context, cfg Config) (_ *Migration, err error) {
 	if m.media, err = m.findMedia(ctx); err != nil {
 		return nil, err
 	}
+	if err := m.chooseSettings(ctx); err != nil {
+		return nil, err
+	}
 	_, err = m.begin(ctx, true)
 	return m, err
 }
@@ -85,7 +91,7 @@ func (m *Migration) Mastodon() string { return m.source.release }
 
 func (m *Migration) begin(ctx context.Context, dryRun bool) (schema.Takeover, error) {
 	env := m.cfg.Env
-	b := takeover.Begin{DryRun: dryRun, Domain: env.Domain, PushKey: env.pushKey, MembersOnly: env.isLimited}
+	b := takeover.Begin{DryRun: dryRun, Domain: env.Domain, PushKey: env.pushKey}
 	if env.handleDomain != env.Domain {
 		b.HandleDomain = env.handleDomain
 	}
@@ -101,8 +107,14 @@ func (m *Migration) begin(ctx context.Context, dryRun bool) (schema.Takeover, er
 func (m *Migration) Run(ctx context.Context) (Report, error) {
 	started := time.Now()
 	state, err := m.begin(ctx, m.cfg.DryRun)
+	if err == nil && !m.cfg.DryRun {
+		err = m.restrict(ctx) // before anything arrives that they protect
+	}
 	if err != nil {
 		return m.report, err
+	}
+	if state.HasEnded {
+		m.note(Note{Text: "an earlier run has opened the cluster, so its settings change only where Mastodon's have become stricter since; see `grapevine community`"})
 	}
 	m.began, m.translator = state.Began, federation.NewTranslator(m.cfg.Env.Domain, state.Began)
 	// Removals come first: a follow that was ended and made again is two records with one row.

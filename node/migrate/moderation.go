@@ -3,6 +3,7 @@ package migrate
 import (
 	"cmp"
 	"strconv"
+	"time"
 
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/foreign"
@@ -18,7 +19,8 @@ func domainTables() []table {
 		query: `select id, created_at, domain, severity, reject_media, reject_reports, private_comment, public_comment, obfuscate from domain_blocks where {{chunk "id"}}`,
 	}, {
 		name: "allowed domains", needs: "domain_allows", keys: `domain_allows`, build: from((*Migration).domainRule),
-		query: `select id, created_at, domain, 3 as severity from domain_allows where domain not in (select domain from domain_blocks) and {{chunk "id"}}`,
+		query: `select id, created_at, domain, 3 as severity, exists (select from domain_blocks b where ` + withinBlock("b") + `) as exempts
+			from domain_allows a where domain not in (select domain from domain_blocks) and {{chunk "id"}}`,
 	}}
 }
 
@@ -31,12 +33,16 @@ type domainRule struct {
 	PrivateComment string `json:"private_comment"`
 	PublicComment  string `json:"public_comment"`
 	Obfuscate      bool
+	Exempts        bool // from the block of a parent domain, as an allowed domain does only here
 }
 
 func (*Migration) domainRule(in domainRule, r *record) error {
 	domain, ok := text.Domain(in.Domain)
 	if !ok {
 		return leftOut("that are no domains")
+	}
+	if in.Exempts {
+		return leftOut("below a blocked domain")
 	}
 	action := pick(in.Severity, social.DomainLimit, social.DomainSuspend, social.DomainNone, social.DomainAllow)
 	rule := social.DomainRule{
@@ -89,8 +95,16 @@ func moderationTables() []table {
 			`'On report ' || r.report_id || ': ' || r.content as text`, "", (*Migration).moderationNote),
 		{
 			name: "invitations", needs: "invites", keys: `invites`, build: from((*Migration).invite),
-			query: `select r.id, r.code, r.expires_at, r.max_uses - r.uses as left from invites r join users u on u.id = r.user_id join accounts a on a.id = u.account_id
-				where coalesce(r.expires_at > {{now}}, true) and coalesce(r.uses < r.max_uses, true) and not u.disabled and a.suspended_at is null and {{chunk "r.id"}}`,
+			query: `select r.id, r.code, r.expires_at, r.max_uses - r.uses as left,
+					{{if after 20260319000000}} not exists (select from ` + siteRows("registrations_mode", "open") + `) and not exists (select from user_roles
+						where id in (-99, u.role_id) and permissions & ` + strconv.Itoa(administrator|inviteBypassApproval) + ` <> 0) {{else}} false {{end}} as needs_approval
+				from invites r join users u on u.id = r.user_id join accounts a on a.id = u.account_id
+				where coalesce(r.expires_at > {{now}}, true) and coalesce(r.uses < r.max_uses, true) and not u.disabled and u.approved and u.confirmed_at is not null
+					and a.suspended_at is null and {{column "a" "accounts" "requested_deletion_at" "null"}} is null and not a.memorial and a.moved_to_account_id is null and {{chunk "r.id"}}`,
+		},
+		{
+			name: "banned hashtags", needs: "tags", keys: `tags where not usable`, build: from((*Migration).bannedHashtag),
+			query: `select * from (select id, name, row_number() over (order by id) > ` + strconv.Itoa(social.MaxFilters) + ` as excess from tags where not usable) banned where {{chunk "id"}}`,
 		},
 	}
 }
@@ -171,15 +185,35 @@ func (*Migration) moderationNote(in casework, r *record) error {
 	return usable(user)
 }
 
+func (*Migration) bannedHashtag(in struct {
+	Name   string
+	Excess bool
+}, r *record,
+) error {
+	if in.Excess {
+		return leftOut("beyond the limit of 1,000 word filters")
+	}
+	phrase := "#" + in.Name
+	f := social.Filter{ID: social.DerivedID(0, time.UnixMilli(0), text.Word(phrase)), NewFilter: social.NewFilter{Phrase: phrase, Action: "block"}}
+	r.put(schema.Filter(f.ID), schema.Document(f))
+	r.isShared = true // filters ignore accents
+	r.notes = append(r.notes, noteOn(phrase, "stricter: bans of hashtags become word filters, which also apply to other servers' posts, but not to moderators'"))
+	return nil
+}
+
 // maxInviteUses stands in for an invitation's unlimited uses.
 const maxInviteUses = 1000
 
 func (m *Migration) invite(in struct {
-	Code    string
-	Expires stamp `json:"expires_at"`
-	Left    int
+	Code          string
+	Expires       stamp `json:"expires_at"`
+	Left          int
+	NeedsApproval bool `json:"needs_approval"` // possible since 4.6
 }, r *record,
 ) error {
+	if in.NeedsApproval {
+		return leftOut("whose guests would need approval")
+	}
 	code := schema.ForeignInvite(in.Code)
 	r.own(store.Mutation{Key: schema.Invite(code), Op: store.Put, Value: schema.Document(social.Invite{
 		Code: code, URL: "/#/join/" + code, MaxUses: min(cmp.Or(in.Left, maxInviteUses), maxInviteUses), ExpiresAt: cmp.Or(in.Expires.Time, m.began.AddDate(10, 0, 0)),

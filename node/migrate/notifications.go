@@ -28,7 +28,10 @@ func notificationTables() []table {
 					case when p.id is not null then {{post "p" "a"}} end as answers,
 					case when subject.id is not null then {{account "subject"}} end as subject, coalesce(report.created_at, warning.created_at) as recorded_at,
 					case n.type when 'update' then not exists (select from statuses where reblog_of_id = s.id and account_id = a.id and deleted_at is null)
-						when 'status' then not exists (select from follows where account_id = a.id and target_account_id = actor.id and notify) end as undone
+						when 'status' then not exists (select from follows where account_id = a.id and target_account_id = actor.id and notify) end as undone,
+					n.activity_type = 'Status' and n.type is distinct from 'status' and exists (select from statuses repost where reblog_of_id = s.id and deleted_at is null
+						and account_id = case n.type when 'update' then a.id else actor.id end
+						and (visibility > 1 or {{column "repost" "statuses" "local_only" "false"}} or {{column "s" "statuses" "local_only" "false"}})) as private
 				from ` + keptNotifications + ` n join accounts a on a.id = n.account_id join accounts actor on actor.id = n.from_account_id
 					left join mentions m on n.activity_type = 'Mention' and m.id = n.activity_id
 					left join favourites f on n.activity_type = 'Favourite' and f.id = n.activity_id
@@ -87,6 +90,7 @@ type notification struct {
 	Activity       int64 `json:"activity_id"`
 	Filtered       bool
 	Undone         bool // its cause, which Mastodon does not mind
+	Private        bool // its cause is a repost that is followers-only here, and so notifies nobody
 	Actor, Subject accountRef
 	Post, Answers  postRef
 	Recorded       stamp `json:"recorded_at"` // of a report or a warning
@@ -101,6 +105,9 @@ func (*Migration) notification(in notification, r *record) error {
 	}
 	if in.Undone {
 		return leftOut("of edits or new posts, if the member has since undone the repost or turned the bell off")
+	}
+	if in.Private {
+		return leftOut("that come from a followers-only or local-only repost")
 	}
 	var cause store.Mutation
 	quiet := schema.EncodeCause(schema.Cause{By: n.Actor})

@@ -23,7 +23,7 @@ import (
 
 func TestADryRunChangesNothingAndSaysWhatWillCome(t *testing.T) {
 	withCommunity(t, func(f *fixture) {
-		dry := f.takeOver(func(cfg *migrate.Config) { cfg.DryRun = true })
+		dry := f.takeOver(dryRun)
 		f.Equal("[]", f.Remains([]string{"old.example", "Ada", "tea"}))
 		actual := f.takeOver()
 		f.Equal(fmt.Sprint(changes(actual), actual.Files, actual.FileBytes, len(actual.Notes)), fmt.Sprint(changes(dry), dry.Files, dry.FileBytes, len(dry.Notes)))

@@ -164,9 +164,21 @@ func visibilityOf(n int) social.Visibility {
 	return pick(n+1, social.Direct, social.Public, social.Unlisted, social.Followers)
 }
 
-// visibilityNamed returns the visibility with a name, or "".
+// visibilityNamed is like visibilityOf for a name. Without one, it returns "".
 func visibilityNamed(name string) social.Visibility {
-	return map[string]social.Visibility{"public": social.Public, "unlisted": social.Unlisted, "private": social.Followers, "direct": social.Direct, "limited": social.Direct}[name]
+	if name == "" {
+		return ""
+	}
+	return visibilityOf(slices.Index([]string{"public", "unlisted", "private"}, name))
+}
+
+// narrow returns the visibility that a post gets. glitch-soc and Hometown hide a local-only post from visitors, and we do not.
+func (r *record) narrow(v social.Visibility, isLocalOnly bool) social.Visibility {
+	if !isLocalOnly || !v.Open() {
+		return v
+	}
+	r.notes = append(r.notes, noteOn(r.name(), "stricter: public and unlisted posts with local_only become followers-only, so that visitors cannot read them; they stay local-only"))
+	return social.Followers
 }
 
 // quotePolicyOf reads who may quote without approval.
@@ -189,7 +201,7 @@ func (m *Migration) post(in post, r *record) (listed store.Mutation, _ error) {
 	r.undoWith(schema.PostRemoval(author.id(), id)...)
 	current := m.version(in, version{Text: in.Text, Warning: in.Warning, Sensitive: in.Sensitive})
 	p := &current.Post
-	p.ID, p.Author, p.Visibility, p.LocalOnly = id, author.id(), visibilityOf(in.Visibility), in.LocalOnly
+	p.ID, p.Author, p.Visibility, p.LocalOnly = id, author.id(), r.narrow(visibilityOf(in.Visibility), in.LocalOnly), in.LocalOnly
 	p.CreatedAt, p.EditedAt = cmp.Or(in.Post.Created.Time, social.TimeOf(id)), in.Edited.orNil()
 	p.ReplyTo, p.Quote, p.QuoteApproval = in.Parent.id(), in.Quote.Post.id(), in.Quote.Approval
 	if p.MissingParent = in.AnswersOther && p.ReplyTo == ""; p.ReplyTo != "" {
@@ -224,7 +236,9 @@ func (m *Migration) post(in post, r *record) (listed store.Mutation, _ error) {
 	r.addPostRows(*p, append(ms, attached.Rows...))
 	r.files, r.undo = attached.files, append(r.undo, attached.undo...)
 	for _, mention := range in.Mentions {
-		r.addReader(in.Post, mention.Account)
+		if !in.LocalOnly {
+			r.addReader(in.Post, mention.Account)
+		}
 	}
 	r.namePost(in)
 	return listed, nil

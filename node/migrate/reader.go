@@ -67,7 +67,7 @@ func (r *record) addFilterPart(kind schema.ForeignKind, user, filter, id string,
 func readerTables() []table {
 	const tag = `join tags t on t.id = r.tag_id`
 	return []table{
-		ownedTable("lists", "lists", `, r.title, r.replies_policy, {{column "r" "lists" "exclusive" "false"}} as exclusive`, "", (*Migration).list),
+		ownedTable("lists", "lists", `, r.title, r.replies_policy, {{column "r" "lists" "exclusive" "false"}} or {{column "r" "lists" "is_exclusive" "false"}} as exclusive`, "", (*Migration).list),
 		partTable("members of lists", "list_accounts", "lists", "list_id", `, {{account "m"}} as member`, `join accounts m on m.id = r.account_id`, func(in part, user string, r *record) error {
 			r.put(schema.ListMember(user, idWith(user, in.Parent.Number, in.Parent.Created), in.Member.id()), nil, schema.ForeignPosition(in.Member.Number))
 			return usable(in.Member.id())

@@ -52,7 +52,7 @@ func TestAppsAndServersGetWhatARealMastodonAnswered(t *testing.T) {
 			f.env += fmt.Sprintf("%s=%s\n", name, value)
 		}
 		f.exec(string(tables) + "update scheduled_statuses set scheduled_at = now() + interval '1 day'")
-		f.takeOver()
+		f.Equal("false", strings.Contains(fmt.Sprint(f.takeOver().Notes), "unknown"))
 
 		for _, name := range []string{"admin", "Alice"} {
 			f.Equal("true", len(answers[name+"@old.test"]) > 10)

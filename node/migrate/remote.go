@@ -37,15 +37,44 @@ func https(url string) string {
 	return url
 }
 
+// withinBlock returns the condition that the domain of a is that of a block, or below it.
+func withinBlock(block string) string {
+	return `right('.' || lower(a.domain), length(` + block + `.domain) + 1) = '.' || lower(` + block + `.domain)`
+}
+
+// strictestQuery returns a strictest for each URI in a chunk. The count makes a record change when another row with its URI goes.
+// If an account is limited or suspended with its domain, Mastodon gives it the time of the block.
+var strictestQuery = `select uri, count(*), bool_or(locked) as locked, bool_or(hide_collections) as hide_collections,
+		bool_and(discoverable is true) as discoverable, bool_and({{column "a" "accounts" "indexable" "false"}} is true) as indexable,
+		min(silenced_at) filter (where not domain_silenced) as silenced_at, bool_or(domain_silenced) as domain_silenced,
+		min(suspended_at) filter (where not domain_suspended and suspension_origin is distinct from 1) as suspended_at, bool_or(domain_suspended) as domain_suspended,
+		bool_or(suspended_at is not null and suspension_origin = 1) as suspended_there
+	from (select a.*, limited.id is not null as domain_silenced, suspended.id is not null as domain_suspended from accounts a
+		left join domain_blocks limited on limited.created_at = a.silenced_at and limited.severity = 0 and ` + withinBlock("limited") + `
+		left join domain_blocks suspended on suspended.created_at = a.suspended_at and suspended.severity = 1 and ` + withinBlock("suspended") + `
+		where a.domain is not null and uri in (select uri from accounts where uri <> '' and {{chunk "id"}})) a group by uri`
+
+// strictest has the restrictions of all rows with one URI. They are one account here, and any of them may be written last.
+type strictest struct {
+	Locked, Discoverable, Indexable bool
+
+	HideCollections bool  `json:"hide_collections"`
+	SilencedAt      stamp `json:"silenced_at"`
+	SuspendedAt     stamp `json:"suspended_at"`
+	SuspendedThere  bool  `json:"suspended_there"`
+	DomainSuspended bool  `json:"domain_suspended"`
+	DomainSilenced  bool  `json:"domain_silenced"`
+}
+
 func remoteAccountTable() table {
 	return table{
 		name: "accounts of other servers", needs: "accounts", keys: `accounts where domain is not null`, build: from((*Migration).remoteAccount),
 		query: `select ` + profileColumns + `, a.url, a.inbox_url, a.shared_inbox_url, a.outbox_url, a.followers_url, a.featured_collection_url, a.public_key,
-				{{column "a" "accounts" "following_url" "null"}} as following_url, a.suspension_origin = 1 as suspended_there,
-				a.suspended_at in (select created_at from domain_blocks) as domain_suspended, a.silenced_at in (select created_at from domain_blocks) as domain_silenced,
+				{{column "a" "accounts" "following_url" "null"}} as following_url, row_to_json(strictest) as strictest,
 				stats.followers_count, stats.following_count, stats.statuses_count, followers.count as local_followers,
 				{{if has "keypairs"}} keys.keys {{else}} null {{end}} as keys, ` + emojiIn(`concat(a.display_name, ' ', a.note, ' ', a.fields)`) + `
 			from accounts a left join accounts moved on moved.id = a.moved_to_account_id left join account_stats stats on stats.account_id = a.id
+				left join (` + strictestQuery + `) strictest on strictest.uri = a.uri
 				left join (select target_account_id, count(*) from follows where {{chunk "target_account_id"}} group by 1) followers on followers.target_account_id = a.id
 				{{if has "keypairs"}} left join (select account_id, json_object_agg(uri, public_key order by id) as keys from keypairs
 					where type = 0 and not revoked and uri is not null and {{chunk "account_id"}} group by 1) keys on keys.account_id = a.id {{end}}
@@ -55,33 +84,31 @@ func remoteAccountTable() table {
 
 type remoteAccount struct {
 	profile
-	URL             string
-	Inbox           string `json:"inbox_url"`
-	SharedInbox     string `json:"shared_inbox_url"`
-	Outbox          string `json:"outbox_url"`
-	Followers       string `json:"followers_url"`
-	Following       string `json:"following_url"`
-	Featured        string `json:"featured_collection_url"`
-	PublicKey       string `json:"public_key"`
-	Keys            map[string]string
-	Emoji           remoteEmoji
-	FollowerCount   int  `json:"followers_count"`
-	FollowingCount  int  `json:"following_count"`
-	PostCount       int  `json:"statuses_count"`
-	LocalFollowers  int  `json:"local_followers"`
-	SuspendedThere  bool `json:"suspended_there"`
-	DomainSuspended bool `json:"domain_suspended"` // Mastodon gives such accounts the time of the domain's block
-	DomainSilenced  bool `json:"domain_silenced"`
+	URL            string
+	Inbox          string `json:"inbox_url"`
+	SharedInbox    string `json:"shared_inbox_url"`
+	Outbox         string `json:"outbox_url"`
+	Followers      string `json:"followers_url"`
+	Following      string `json:"following_url"`
+	Featured       string `json:"featured_collection_url"`
+	PublicKey      string `json:"public_key"`
+	Keys           map[string]string
+	Emoji          remoteEmoji
+	FollowerCount  int `json:"followers_count"`
+	FollowingCount int `json:"following_count"`
+	PostCount      int `json:"statuses_count"`
+	LocalFollowers int `json:"local_followers"`
+	Strictest      strictest
 }
 
 // actor returns the document from which Mastodon would have made an account.
 func (in remoteAccount) actor() *activitypub.Object {
-	a := in.Account
+	a, s := in.Account, in.Strictest
 	o := &activitypub.Object{
 		ID: a.URI, Type: cmp.Or(in.ActorType, "Person"), Username: a.Username, Name: in.DisplayName, Summary: in.Note, URL: https(in.URL), Published: a.Created.Time,
 		Inbox: cmp.Or(https(in.Inbox), a.URI+"/inbox"), SharedInbox: https(in.SharedInbox), Outbox: https(in.Outbox), Followers: https(in.Followers),
 		Following: https(in.Following), Featured: https(in.Featured), Aliases: in.Aliases, Tags: in.Emoji.tags(),
-		Locked: in.Locked, Discoverable: in.Discoverable, Indexable: in.Indexable, Suspended: in.SuspendedThere && !in.SuspendedAt.IsZero(),
+		Locked: s.Locked, Discoverable: s.Discoverable && !in.Unrecommended, Indexable: s.Indexable, Suspended: s.SuspendedThere,
 		Icon: activitypub.Attachment{URL: https(in.Avatar.RemoteURL)}, Image: activitypub.Attachment{URL: https(in.Header.RemoteURL)},
 	}
 	keys := map[string]string{}
@@ -129,16 +156,16 @@ func (m *Migration) remoteAccount(in remoteAccount, r *record) error {
 		}
 	}
 	var domain social.Standing
-	if in.DomainSilenced {
-		domain, in.SilencedAt = social.Silenced, stamp{}
-	}
-	if in.DomainSuspended {
+	s := in.Strictest
+	if s.DomainSuspended {
 		domain = social.Suspended
+	} else if s.DomainSilenced {
+		domain = social.Silenced
 	}
-	if in.DomainSuspended || in.SuspendedThere {
-		in.SuspendedAt = stamp{}
-	}
-	fields := append(schema.RemoteUser(u, actor), set(schema.Text(schema.FieldDomainStanding, string(domain)), schema.Text(schema.FieldMovedTo, in.MovedTo.id()))...)
+	in.SilencedAt, in.SuspendedAt = s.SilencedAt, s.SuspendedAt
+	fields := append(schema.RemoteUser(u, actor), set(
+		schema.Text(schema.FieldDomainStanding, string(domain)), schema.Text(schema.FieldMovedTo, in.MovedTo.id()), schema.Flag(schema.FieldPrivateFollows, s.HideCollections),
+	)...)
 	fields = append(fields, r.addStanding(in.profile, "")...)
 	if in.FollowerCount+in.FollowingCount+in.PostCount > 0 {
 		fields = append(fields, schema.TotalsField(schema.AccountTotals{

@@ -54,6 +54,12 @@ func addNotes(all []Note, more ...Note) []Note {
 	return all
 }
 
+func (m *Migration) note(more ...Note) { m.report.Notes = addNotes(m.report.Notes, more...) }
+
+func (r *record) noteAccount(a accountRef, text string) {
+	r.notes = append(r.notes, noteOn("@"+a.address(), text))
+}
+
 func noteOn(example, text string) Note {
 	return Note{Text: text, Count: 1, Examples: []string{example}}
 }

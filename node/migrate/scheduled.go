@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"grapevine/services/foreign"
@@ -17,15 +18,21 @@ func scheduledTable() table {
 		return `left join statuses ` + alias + ` on ` + alias + `.id = substring(r.params->>'` + param + `' from '^\d{1,18}$')::bigint
 			left join accounts ` + alias + `a on ` + alias + `a.id = ` + alias + `.account_id `
 	}
-	t := ownedTable("scheduled posts", "scheduled_statuses", `, r.scheduled_at, r.params, {{post "p" "pa"}} as parent, {{post "q" "qa"}} as quoted, media.all as media`,
+	t := ownedTable("scheduled posts", "scheduled_statuses", `, r.scheduled_at, r.params, {{post "p" "pa"}} as parent, {{post "q" "qa"}} as quoted, media.all as media,
+			u.disabled or a.memorial as frozen, {{column "p" "statuses" "local_only" "false"}} or {{column "q" "statuses" "local_only" "false"}} as inherits_local_only, `+preferenceColumns,
 		referred("p", "in_reply_to_id")+referred("q", "quoted_status_id")+`left join (select scheduled_status_id, json_agg(`+mediaColumn+` order by m.id) as all
-			from media_attachments m where {{chunk "scheduled_status_id"}} group by 1) media on media.scheduled_status_id = r.id`, (*Migration).scheduled)
+			from media_attachments m where {{chunk "scheduled_status_id"}} group by 1) media on media.scheduled_status_id = r.id
+			left join users u on u.account_id = a.id`+preferenceJoin, (*Migration).scheduled)
 	t.isLive = true
 	return t
 }
 
 type scheduled struct {
 	owned
+	storedPreferences
+	Frozen            bool
+	InheritsLocalOnly bool `json:"inherits_local_only"`
+
 	At             stamp `json:"scheduled_at"`
 	Parent, Quoted postRef
 	Media          []attachment
@@ -33,6 +40,7 @@ type scheduled struct {
 		Text, Visibility, Language string
 		Warning                    string `json:"spoiler_text"`
 		Sensitive                  loose
+		LocalOnly                  loose   `json:"local_only"`
 		QuotePolicy                *int    `json:"quote_approval_policy"`
 		MediaOrder                 []loose `json:"media_ids"`
 		Poll                       *struct {
@@ -44,11 +52,24 @@ type scheduled struct {
 	}
 }
 
+// isLocalOnly reports whether glitch-soc or Hometown might publish a post as local-only. Each has an emoji for apps that lack the option.
+func (m *Migration) isLocalOnly(in scheduled) bool {
+	p := in.Params
+	hasEmoji := strings.Contains(p.Text, ":local_only:") || strings.HasSuffix(strings.TrimRight(p.Text, "\ufe0f \r\n"), "👁")
+	return p.LocalOnly.isTrue() || p.LocalOnly == "" && in.preferences().isLocalOnly() || in.InheritsLocalOnly || hasEmoji && m.source.has("statuses.local_only")
+}
+
 func (m *Migration) scheduled(in scheduled, r *record) error {
+	if in.Frozen {
+		return leftOut("of accounts that are frozen or memorials")
+	}
 	user, p := in.Account.id(), in.Params
 	n := social.NewPost{
 		Text: p.Text, ContentWarning: p.Warning, Sensitive: p.Sensitive.isTrue(), Visibility: visibilityNamed(p.Visibility), ReplyTo: in.Parent.id(), Quote: in.Quoted.id(),
 		ToMentions: p.Visibility == "" || p.Visibility == "private", Host: m.cfg.Env.Domain,
+	}
+	if m.isLocalOnly(in) {
+		n.LocalOnly, n.Visibility = true, r.narrow(cmp.Or(n.Visibility, in.preferences().visibility(), social.Public), true)
 	}
 	if n.Language, _ = social.ParseLanguage(p.Language); p.QuotePolicy != nil {
 		n.QuotePolicy = quotePolicyOf(*p.QuotePolicy)

@@ -21,6 +21,7 @@ type source struct {
 	conns   []*pgx.Conn
 	columns map[string]bool // TABLE and TABLE.COLUMN
 	release string
+	last    int64 // its latest migration
 	now     time.Time
 	floors  string // see notificationFloors
 }
@@ -56,7 +57,7 @@ func openSource(ctx context.Context, url string) (_ *source, err error) {
 	}
 	var name string
 	err = s.each(ctx, `select distinct unnest(array[relname::text, relname || '.' || attname]) from pg_class c join pg_attribute on attrelid = c.oid
-		where relkind in ('r', 'p') and attnum > 0 and not attisdropped and pg_table_is_visible(c.oid)`, nil, []any{&name}, func() error {
+		where relkind in ('r', 'p') and attnum > 0 and not attisdropped and pg_table_is_visible(c.oid) and relnamespace <> 'pg_catalog'::regnamespace`, nil, []any{&name}, func() error {
 		s.columns[name] = true
 		return nil
 	})
@@ -101,6 +102,7 @@ func (s *source) checkSchema(ctx context.Context) error {
 	if err := s.one(ctx, `select coalesce(max(version::bigint), 0) from schema_migrations where version ~ '^\d{1,18}$'`, &last); err != nil {
 		return err
 	}
+	s.last = last
 	for _, r := range releases {
 		if s.release = r.name; last >= r.migration {
 			break
@@ -150,6 +152,7 @@ func (s *source) expand(query string) (string, error) {
 		}, // a postRef
 		"chunk":  func(id string) string { return id + " > $1::bigint and " + id + " <= $2::bigint" },
 		"now":    func() string { return "timestamp '" + s.now.UTC().Format(time.DateTime) + "'" },
+		"after":  func(migration int64) bool { return s.last > migration },
 		"floors": func() string { return s.floors },
 	}).Parse(query)
 	var expanded strings.Builder

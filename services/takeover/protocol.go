@@ -15,12 +15,13 @@ type Request struct {
 	Release string
 	Run     int // from the reply to Begin
 
-	Begin  *Begin       `cbor:",omitempty"`
-	Read   []store.Key  `cbor:",omitempty"`
-	Scan   *store.Range `cbor:",omitempty"`
-	Write  []Record     `cbor:",omitempty"`
-	File   *File        `cbor:",omitempty"` // its content follows the request
-	Finish *Finish      `cbor:",omitempty"`
+	Begin    *Begin        `cbor:",omitempty"`
+	Restrict *Restrictions `cbor:",omitempty"`
+	Read     []store.Key   `cbor:",omitempty"`
+	Scan     *store.Range  `cbor:",omitempty"`
+	Write    []Record      `cbor:",omitempty"`
+	File     *File         `cbor:",omitempty"` // its content follows the request
+	Finish   *Finish       `cbor:",omitempty"`
 }
 
 // Reply is the result of a step.
@@ -38,7 +39,6 @@ type Begin struct {
 	Source       string
 	InstanceName string
 	PushKey      []byte // the private VAPID key, if there is one
-	MembersOnly  bool
 }
 
 // Finish ends a run, and applies settings if it is the first to do so.

@@ -71,6 +71,8 @@ func (s *Service) step(ctx context.Context, r Request, rest io.Reader) (reply Re
 		return reply, err
 	}
 	switch {
+	case r.Restrict != nil:
+		err = s.restrict(ctx, *r.Restrict)
 	case r.Write != nil:
 		err = s.Bulk.Write(ctx, s.actions(r.Write))
 	case r.Read != nil:
@@ -116,22 +118,16 @@ func (s *Service) begin(ctx context.Context, b Begin) (schema.Takeover, error) {
 	if err != nil {
 		return t, err
 	}
-	isFirst := !t.Exists()
 	if t.PushKey = nil; b.PushKey != nil {
 		if t.PushKey, err = s.Push.SealKey(b.PushKey); err != nil {
 			return t, err
 		}
 	}
-	if isFirst {
+	if !t.Exists() {
 		t.Began = s.Now().UTC().Truncate(time.Millisecond)
 	}
 	if b.DryRun {
 		return t, nil
-	}
-	if isFirst && b.MembersOnly {
-		if err := s.configure(ctx, social.SettingsPatch{Federation: new(social.FederationOff), MembersOnly: new(true)}); err != nil {
-			return t, err
-		}
 	}
 	t.Run, t.Copying, t.Source, t.InstanceName, t.HandleDomain = t.Run+1, true, b.Source, b.InstanceName, b.HandleDomain
 	return t, s.save(ctx, t, s.Policy.RecordDomain())
