@@ -70,18 +70,23 @@ func isOff(setting any) bool { return setting != nil && !isOn(setting) }
 func (p preferences) isLocalOnly() bool { return isOff(p["default_federation"]) }
 
 // visibility returns the default for new posts, or "" if the member has none.
-func (p preferences) visibility() social.Visibility {
-	return visibilityNamed(textOf(p["default_privacy"]))
+func (p preferences) visibility(isLocked bool) social.Visibility {
+	chosen := visibilityNamed(textOf(p["default_privacy"]))
+	if chosen == "" && isLocked {
+		return social.Followers
+	}
+	return chosen
+}
+
+func (p preferences) quotePolicy() social.QuotePolicy {
+	return social.QuotePolicy(textOf(p["default_quote_policy"])).Limit()
 }
 
 // postingDefaults returns the fields with a member's defaults for new posts.
 func (r *record) postingDefaults(in member, p preferences) []store.FieldValue {
-	visibility := p.visibility()
+	visibility := p.visibility(in.Locked)
 	if visibility == social.Direct && p["default_privacy"] != "direct" {
 		r.noteAccount(in.Account, "stricter: members with an unknown default_privacy write direct posts by default")
-	}
-	if in.Locked {
-		visibility = cmp.Or(visibility, social.Followers)
 	}
 	if p.isLocalOnly() && cmp.Or(visibility, social.Public).Open() {
 		visibility = social.Followers
@@ -91,7 +96,7 @@ func (r *record) postingDefaults(in member, p preferences) []store.FieldValue {
 	return set(
 		schema.Text(schema.FieldDefaultVisibility, string(visibility)), schema.Text(schema.FieldDefaultLanguage, language),
 		schema.Flag(schema.FieldDefaultSensitive, isOn(p["default_sensitive"]) || in.Sensitized), schema.Flag(schema.FieldDefaultLocalOnly, p.isLocalOnly()),
-		schema.Text(schema.FieldDefaultQuotePolicy, string(social.QuotePolicy(textOf(p["default_quote_policy"])).Limit())),
+		schema.Text(schema.FieldDefaultQuotePolicy, string(p.quotePolicy())),
 	)
 }
 

@@ -35,7 +35,8 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 			{visitor, "GET /api/v1/statuses/" + repost, "", "404"},
 			{visitor, "GET /api/v1/statuses/" + teaPost + "/history", "", "404"},
 			{visitor, "GET /api/v1/accounts/" + ada + "/statuses?pinned=true", "id", ""},
-			{"bob", "GET /api/v1/scheduled_statuses", "params.visibility", "private private private"},
+			{"bob", "GET /api/v1/scheduled_statuses", "params.visibility", "private private private private"},
+			{"admin", "GET /api/v1/scheduled_statuses", "params.visibility", "private"},
 			{"ada", "GET /api/v1/scheduled_statuses", "params.visibility", "private"},
 			{"ada", `POST /api/v1/statuses {"status": "Hello"}`, "visibility local_only", "private true"},
 			// Other settings.
@@ -58,6 +59,12 @@ func TestRestrictionsAreKeptOrAnnouncedEvenIfTheyAppearBetweenRuns(t *testing.T)
 		}
 		f.Settle()
 		f.Equal("[]", f.eve.Inbox())
+
+		// A suspension is one action, although the log also has Mastodon's entry for it.
+		var appeal social.Report
+		f.Do(0, nil, "POST", "/v1/appeals", map[string]string{"username": "spam", "password": password, "text": "Sorry."}, &appeal)
+		f.Succeeds(f.Operator().Moderate(f.T.Context(), social.NewAction{Action: social.ActRestore, Report: appeal.ID}))
+		f.Equal("201", f.logIn("spam", password, ""))
 	})
 }
 

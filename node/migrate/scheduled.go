@@ -19,7 +19,7 @@ func scheduledTable() table {
 			left join accounts ` + alias + `a on ` + alias + `a.id = ` + alias + `.account_id `
 	}
 	t := ownedTable("scheduled posts", "scheduled_statuses", `, r.scheduled_at, r.params, {{post "p" "pa"}} as parent, {{post "q" "qa"}} as quoted, media.all as media,
-			u.disabled or a.memorial as frozen, {{column "p" "statuses" "local_only" "false"}} or {{column "q" "statuses" "local_only" "false"}} as inherits_local_only, `+preferenceColumns,
+			u.disabled or a.memorial as frozen, a.locked, {{column "p" "statuses" "local_only" "false"}} or {{column "q" "statuses" "local_only" "false"}} as inherits_local_only, `+preferenceColumns,
 		referred("p", "in_reply_to_id")+referred("q", "quoted_status_id")+`left join (select scheduled_status_id, json_agg(`+mediaColumn+` order by m.id) as all
 			from media_attachments m where {{chunk "scheduled_status_id"}} group by 1) media on media.scheduled_status_id = r.id
 			left join users u on u.account_id = a.id`+preferenceJoin, (*Migration).scheduled)
@@ -30,7 +30,7 @@ func scheduledTable() table {
 type scheduled struct {
 	owned
 	storedPreferences
-	Frozen            bool
+	Frozen, Locked    bool
 	InheritsLocalOnly bool `json:"inherits_local_only"`
 
 	At             stamp `json:"scheduled_at"`
@@ -68,8 +68,12 @@ func (m *Migration) scheduled(in scheduled, r *record) error {
 		Text: p.Text, ContentWarning: p.Warning, Sensitive: p.Sensitive.isTrue(), Visibility: visibilityNamed(p.Visibility), ReplyTo: in.Parent.id(), Quote: in.Quoted.id(),
 		ToMentions: p.Visibility == "" || p.Visibility == "private", Host: m.cfg.Env.Domain,
 	}
+	// Mastodon applies the author's defaults when it publishes a post, and we when it is scheduled.
+	chosen := in.preferences()
+	n.Visibility, n.QuotePolicy = cmp.Or(n.Visibility, chosen.visibility(in.Locked)), chosen.quotePolicy()
+	n.Sensitive = n.Sensitive || p.Sensitive == "" && isOn(chosen["default_sensitive"])
 	if m.isLocalOnly(in) {
-		n.LocalOnly, n.Visibility = true, r.narrow(cmp.Or(n.Visibility, in.preferences().visibility(), social.Public), true)
+		n.LocalOnly, n.Visibility = true, r.narrow(cmp.Or(n.Visibility, social.Public), true)
 	}
 	if n.Language, _ = social.ParseLanguage(p.Language); p.QuotePolicy != nil {
 		n.QuotePolicy = quotePolicyOf(*p.QuotePolicy)

@@ -7,6 +7,7 @@ insert into scheduled_statuses (id, account_id, scheduled_at, params) select id,
   (4, 110000000000000003, '{"text": "Marked", "visibility": "public", "local_only": "true"}'),
   (5, 110000000000000003, '{"text": "An emoji :local_only:", "visibility": "public"}'),
   (6, 110000000000000003, '{"text": "A reply", "visibility": "public", "in_reply_to_id": 111010000000000000}'),
+  (8, 110000000000000003, '{"text": "Of a locked account", "visibility": null}'), (9, 2, '{"text": "Private by default"}'),
   (7, 110000000000000005, '{"text": "Frozen"}')) posts (id, account, params);
 update users set disabled = true where id = 5;
 alter table lists add is_exclusive bool default true;

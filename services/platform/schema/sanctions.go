@@ -72,6 +72,8 @@ func (h History) InForce(s Sanction, row crdt.Row) []string {
 		case act == social.ActRestore && e.Post == s.Post: // the row shows what it has left
 			imposed, legacy = nil, nil
 		case act != s.Act || s.Post != "" && e.Post != s.Post:
+		case e.IsLegacy && social.NumberOf(e.ID) != 0: // Mastodon keeps its entries when it lifts a sanction
+			lastLegacy = e.ID
 		case e.IsLegacy:
 			legacy, lastLegacy = append(legacy, e.ID), e.ID
 		default:
