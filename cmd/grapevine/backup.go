@@ -281,7 +281,7 @@ Never use --force on a cluster in use: it brings back data deleted since the bac
 // undoneByRestore is said after every restore of a cluster, since a backup cannot know what came after it.
 const undoneByRestore = "whatever was revoked after the backup is valid again, and later blocks, suspensions and password changes are undone. " +
 	"If the secret was rotated or a node was revoked since, the old secret and its operator token open this cluster: " +
-	"run `grapevine secret rotate --replace all` before you make it reachable"
+	"run `grapevine secret rotate --replace all --secret-file FILE` before you make it reachable"
 
 func (v *restoreVerb) Run(c *console) error {
 	if v.Username != "" && v.Account == "" {
@@ -315,9 +315,10 @@ func (v *restoreVerb) Run(c *console) error {
 		return v.failed(c, err)
 	}
 	warnOfUnreadable(c, unreadable)
-	fmt.Fprintf(c.err, "Warning: %s.\n", undoneByRestore)
+	undone := c.adaptAdvice(undoneByRestore, v.operator)
+	fmt.Fprintf(c.err, "Warning: %s.\n", undone)
 	if c.json {
-		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "lacking": summary.Lacking, "digest": summary.Digest, "unreadable": unreadable, "notes": []string{undoneByRestore}})
+		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "lacking": summary.Lacking, "digest": summary.Digest, "unreadable": unreadable, "notes": []string{undone}})
 	}
 	fmt.Fprintf(c.out, "Restored %d rows from %s. Timelines and follower lists are being rebuilt in the background.\n", summary.Rows, v.File)
 	c.reportLacking(summary.Lacking)

@@ -146,7 +146,7 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 			_ = lost.cmd.Process.Kill() // an earlier command may have needed that too
 			before = "grapevine peers --data web-1 | grep '^web-3  *NO'"
 		case strings.Contains(command, "--edge"):
-			data, before = "edge", "mkdir edge && cp secret edge"
+			data, before = "edge", "mkdir edge && cp web-1/secret edge"
 		}
 		if before != "" {
 			s.until(before)

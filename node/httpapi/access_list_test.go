@@ -7,10 +7,12 @@ import (
 )
 
 // fakeAccessList has one address.
-type fakeAccessList struct{}
+type fakeAccessList struct{ *fakeBackend }
 
-func (fakeAccessList) List(context.Context, social.Identity, social.PageRequest) (social.Page[social.Access], error) {
-	return social.Page[social.Access]{Items: []social.Access{{ID: "email", Kind: social.AccessEmail}}}, nil
+func (f fakeAccessList) List(ctx context.Context, who social.Identity, pageReq social.PageRequest) (social.Page[social.Access], error) {
+	return social.Page[social.Access]{Items: []social.Access{{ID: "email", Kind: social.AccessEmail}}, Next: "more"}, f.do(ctx, who, pageReq)
 }
 
-func (fakeAccessList) Enable(context.Context, social.Identity, string) error { return nil }
+func (f fakeAccessList) Enable(ctx context.Context, who social.Identity, id string) error {
+	return f.recordRefs(id).write(ctx, who)
+}

@@ -425,7 +425,7 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 		Conversations: fakeConversations{w}, Filters: fakeFilters{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},
 		Cluster: fakeCluster{w}, Rotation: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, Secrets: secrets.NewKeyring(secrets.Secret{1}), Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	}
-	c.Restoring, c.Takeover, c.AccessList = fakeRestoring{}, fakeTakeover{w}, fakeAccessList{}
+	c.Restoring, c.Takeover, c.AccessList = fakeRestoring{}, fakeTakeover{w}, fakeAccessList{w}
 	c.Emoji, c.Federation = fakeEmoji{w}, fakeFederation{w}
 	c.Publishing = &publishing.Service{Posts: fakePosts{w}, Scheduler: fakeBackground{w}, Moderation: fakeModeration{w}, Channels: fakeNotifications{w}, Media: fakeMedia{w}}
 	if change != nil {

@@ -280,7 +280,7 @@ func typedInFull(t *testing.T, s *fixture) {
 	s.join(t, "quo")
 	s.join(t, "quoris").post("#quorums")
 	s.join(t, "quor").call("PATCH", "/v1/users/me", map[string]bool{"unsearchable": true})
-	a := s.join(t, "hasty")
+	a := s.join(t, "swift")
 	a.finds("users", "quori")
 	a.finds("tags", "quorum")
 	p := s.page(a, "/home")
@@ -289,7 +289,7 @@ func typedInFull(t *testing.T, s *fixture) {
 		{"@quor", "@quoris", "", "@quor"},                                              // search leaves the account out
 		{"#quorum", "#quorums", "", "#quorum"},                                         // it is a new hashtag
 		{"#quorum", "#quorums", kb.ArrowDown, "#quorums"},                              // unless the other is chosen
-		{"@hasty @quori", "@quoris", strings.Repeat(kb.ArrowLeft, 7), "@hasty @quori"}, // the caret has left the word
+		{"@swift @quori", "@quoris", strings.Repeat(kb.ArrowLeft, 7), "@swift @quori"}, // the caret has left the word
 	} {
 		p.fill("#post-text", "")
 		p.typeAt("#post-text", c.typed)
