@@ -15,7 +15,7 @@ import (
 // log. Tests in the package itself may also import its own layer; tests in package x_test may
 // import any layer.
 var layers = [][]string{
-	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest", "testnet/pgtest"},
+	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "store/fault", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest", "testnet/pgtest"},
 	1: {"store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "services/media/rendition", "node/export/tables", "node/locales", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/rowcache", "store/memo", "store/transact", "store/storetest", "store/archive", "store/replica/internal/wire", "node/apitypes", "services/platform/consistency", "services/platform/sweep"},
 	3: {"store/replica", "store/replica/internal/stream", "store/replica/internal/membership", "store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks", "services/platform/schema", "services/platform/txn", "services/platform/paging", "services/platform/lookup", "services/platform/scatter", "services/platform/logtail", "services/restoring/plan"},

@@ -35,7 +35,7 @@ func simulateFlags(f *flag.FlagSet, o *options) {
 	f.Int64Var(&s.seed, "seed", -1, "run this seed alone")
 	f.BoolVar(&s.trace, "trace", false, "print the trace of the run of -seed")
 	f.BoolVar(&s.verbose, "verbose", false, "include the logs of the nodes")
-	f.StringVar(&s.mutation, "mutation", "", "break the protocol on purpose: a `NAME` from any faults.go")
+	f.StringVar(&s.mutation, "mutation", "", "break the protocol on purpose: a `NAME` from store/fault")
 	f.IntVar(&s.shrink, "shrink", 400, "maximum number of runs used to shrink a failure")
 	f.StringVar(&s.schedule, "schedule", "", "run the schedule in `FILE`, as written for a failure")
 	f.BoolVar(&s.native, "native", false, "run faster with nondeterministic scheduling: a failure may not be reproducible")

@@ -15,6 +15,7 @@ import (
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/ring"
 )
 
@@ -190,7 +191,7 @@ func (k *Keeper) advance(ctx context.Context) bool {
 	if s.Phase == done {
 		return true
 	}
-	if len(k.awaited(s)) > 0 && !faulty(switchEarly) {
+	if len(k.awaited(s)) > 0 && !fault.SwitchEarly.IsOn() {
 		return false
 	}
 	if s.Phase == announced { // from now on, a backup may hold what the new secret has encrypted

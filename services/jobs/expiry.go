@@ -10,6 +10,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 const (
@@ -69,7 +70,7 @@ func (b *Broker) expire(ctx context.Context, place store.Key) error {
 	if err != nil || !rows[0].Exists() {
 		return err
 	}
-	if faulty(keepLease) {
+	if fault.KeepLease.IsOn() {
 		return store.ErrNotFound
 	}
 	now := b.cfg.Now()

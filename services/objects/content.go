@@ -14,6 +14,7 @@ import (
 	"grapevine/services/platform/txn"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/transact"
 )
 
@@ -127,7 +128,7 @@ func fileRemovals(k store.Key, row crdt.Row) (removals []store.Mutation, _ error
 		if err != nil {
 			return nil, err
 		}
-		if m := files.Remove(id); !changes(removals, m.Key) && !faulty(leaveFormerContent) {
+		if m := files.Remove(id); !changes(removals, m.Key) && !fault.LeaveFormerContent.IsOn() {
 			removals = append(removals, m)
 		}
 	}

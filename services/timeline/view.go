@@ -10,6 +10,7 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 const (
@@ -81,7 +82,7 @@ func (v *view) authorsIn(selected func(group int) bool) (authors []string) {
 func (v *view) update(terms []uint64, log *arrivals) {
 	news, end, complete := log.since(v.position)
 	for group, term := range terms {
-		complete = complete && (term == 0 || term == v.terms[group] || faulty(keepViews))
+		complete = complete && (term == 0 || term == v.terms[group] || fault.KeepViews.IsOn())
 	}
 	if v.position = end; !complete || v.floor == top {
 		v.floor, v.ids = top, v.ids[:0]
@@ -100,7 +101,7 @@ func (v *view) apply(a *arrival) {
 	case has && !listed:
 		v.ids = slices.Delete(v.ids, at, at+1)
 	case has || !listed || compareTo(a.id, v.floor) < 0:
-	case faulty(skipLatePosts) && at < len(v.ids):
+	case fault.SkipLatePosts.IsOn() && at < len(v.ids):
 	case len(v.ids) < maxEntries:
 		v.ids = slices.Insert(v.ids, at, a.id)
 	default: // the oldest makes room, which may be the new one

@@ -17,6 +17,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/ring"
 )
 
@@ -115,7 +116,7 @@ func (s *Store) alive(n p2p.NodeID) bool { return n == s.self || s.cfg.Alive(n) 
 
 // putLocal stores a block on this node's disk.
 func (s *Store) putLocal(id store.BlockID, data []byte) error {
-	if faulty(ackWithoutBlock) {
+	if fault.AckWithoutBlock.IsOn() {
 		return nil
 	}
 	had := s.cfg.Disk.Has(id)

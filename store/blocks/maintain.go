@@ -12,6 +12,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/ring"
 )
 
@@ -286,7 +287,7 @@ func (w *walk) fetch(ctx context.Context, id store.BlockID) error {
 
 // obtain fetches a block from another node and stores it locally.
 func (s *Store) obtain(ctx context.Context, id store.BlockID) error {
-	if faulty(skipBlockCopies) {
+	if fault.SkipBlockCopies.IsOn() {
 		return nil
 	}
 	data, err := s.fetch(ctx, id)

@@ -22,6 +22,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 const (
@@ -113,7 +114,7 @@ func (c *Cache) Invalidate(keys []store.Key) {
 }
 
 func (c *Cache) increment(memos, hash uint64) {
-	for ; memos != 0 && !faulty(ignoreChanges); memos &= memos - 1 {
+	for ; memos != 0 && !fault.IgnoreChanges.IsOn(); memos &= memos - 1 {
 		c.counter(bits.TrailingZeros64(memos), hash).Add(1)
 	}
 }

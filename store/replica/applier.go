@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 // work is a change to the engine. The applier calls its methods in this order.
@@ -264,7 +265,7 @@ func (s *Store) commit(t *txn) error {
 	}
 	// A commit must not be cancelled halfway, since it must be known whether its dots were used.
 	ctx := context.WithoutCancel(s.ctx)
-	if faulty(ackBeforeFsync) {
+	if fault.AckBeforeFsync.IsOn() {
 		s.done.Go(func() { _ = s.engine.Commit(ctx, &t.batch) })
 	} else if err := s.engine.Commit(ctx, &t.batch); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -150,7 +151,7 @@ func nextFamily(key []byte, families func(store.Family) bool) []byte {
 
 // Changes implements store.View.
 func (l snapshotReader) Changes(after uint64, visit func(store.Change) bool) error {
-	if faulty(passChange) {
+	if fault.PassChange.IsOn() {
 		after++
 	}
 	return l.changes(changeKey(after+1), false, func(changes []store.Change) bool {

@@ -9,6 +9,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -18,7 +19,7 @@ func (s *Store) dropProved(ids []store.Partition) error {
 	proofs, err := s.proofs(ids)
 	for _, id := range ids {
 		hint := s.partitions[id].record().hinted > 0
-		if hint && faulty(dropHint) || !hint && faulty(dropCopyEarly) {
+		if hint && fault.DropHint.IsOn() || !hint && fault.DropCopyEarly.IsOn() {
 			proofs[id] = s.partitions[id].snapshot()
 		}
 		if proofs[id] == nil {

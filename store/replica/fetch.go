@@ -9,6 +9,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -213,7 +214,7 @@ func (s *Store) handleFetch(_ context.Context, _ p2p.NodeID, request fetchReques
 		return fetchReply{}, err
 	}
 	p := s.partitions[request.Partition]
-	if !p.record().base.Intersect(wanted).Empty() && !faulty(skipStability) {
+	if !p.record().base.Intersect(wanted).Empty() && !fault.SkipStability.IsOn() {
 		return fetchReply{Pruned: true}, nil
 	}
 	mine, generation := p.context()

@@ -13,6 +13,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 )
@@ -135,7 +136,7 @@ func (w *incarnationWork) add(t *txn) error {
 // used: either another process uses the same incarnation, or this disk is in an older
 // state.
 func (s *Store) rolledBack(of causal.Replica, peer p2p.NodeID, p store.Partition) {
-	if faulty(trustOldDisk) || s.identity.now().replica != of {
+	if fault.TrustOldDisk.IsOn() || s.identity.now().replica != of {
 		return
 	}
 	s.log.Warn("this disk is missing writes that a peer has seen from it: it was restored or copied", "peer", peer.Short(), "partition", p)

@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -49,7 +50,7 @@ func (s *Store) handleProgress(_ context.Context, _ p2p.NodeID, id store.Partiti
 			return err
 		}
 		reply = progressReply{Vector: vector.Append(nil), Rules: s.cfg.Rules}
-		if len(changes) > 0 && !faulty(dropUnfinished) {
+		if len(changes) > 0 && !fault.DropUnfinished.IsOn() {
 			reply.Unfinished = appendChanges(nil, changes)
 		}
 		return nil

@@ -6,6 +6,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/ring"
 )
 
@@ -37,7 +38,7 @@ func (s *Store) noteTopologyChange() { s.topologyChanged.Store(int64(time.Since(
 
 // alive reports whether a node can be reached, directly or through a relay.
 func (s *Store) alive(id p2p.NodeID) bool {
-	return id == s.cfg.Self || s.links.Reachable(id) && (!faulty(skipRelay) || s.links.Via(id) == "")
+	return id == s.cfg.Self || s.links.Reachable(id) && (!fault.SkipRelay.IsOn() || s.links.Via(id) == "")
 }
 
 // linked reports whether a node can be reached without a relay. Client reads prefer such owners:

@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -22,7 +23,7 @@ const sessionWait = 250 * time.Millisecond
 func (s *Store) serves(p store.Partition) bool {
 	s.checkPause()
 	place := s.placement.Load()
-	return place != nil && place.own[p] && (s.partitions[p].ready() || faulty(serveBeforeCaughtUp))
+	return place != nil && place.own[p] && (s.partitions[p].ready() || fault.ServeBeforeCaughtUp.IsOn())
 }
 
 // awaitDemand waits until this node meets the requirements of a read, or returns why it cannot.

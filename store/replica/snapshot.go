@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/inspect"
 	"grapevine/store/replica/internal/wire"
 )
@@ -219,7 +220,7 @@ func (w *snapshotPage) add(t *txn) error {
 		if isAfter(key, reached) {
 			break
 		}
-		if done = key; faulty(snapshotKeepsAbsent) && e.Row.IsZero() {
+		if done = key; fault.SnapshotKeepsAbsent.IsOn() && e.Row.IsZero() {
 			continue
 		}
 		if !stored {

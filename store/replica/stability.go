@@ -8,6 +8,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 const (
@@ -86,7 +87,7 @@ func (s *Store) stable(id store.Partition) *causal.Vector {
 		}
 		common = common.Intersect(theirs)
 	}
-	if faulty(skipStability) {
+	if fault.SkipStability.IsOn() {
 		return p.vector.Clone()
 	}
 	return common.Clone()

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/memo"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/transact"
@@ -105,7 +106,7 @@ func (m batchRead[Q, A]) atCoordinator(ctx context.Context, qs []Q) ([]A, error)
 
 // validate returns store.ErrConflict if a read of a transaction would have another result now.
 func (t *txn) validate(checks []transact.Check) error {
-	if faulty(skipValidation) {
+	if fault.SkipValidation.IsOn() {
 		return nil
 	}
 	for _, c := range checks {

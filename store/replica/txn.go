@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -64,7 +65,7 @@ const fewRows = 256
 // newTxn begins a transaction, reusing the memory of the previous one.
 func (s *Store) newTxn(snapshot store.Snapshot) *txn {
 	t := s.spare
-	if t == nil || faulty(ackBeforeFsync) {
+	if t == nil || fault.AckBeforeFsync.IsOn() {
 		t = &txn{rows: map[uint64]*staged{}}
 		s.spare = t
 	}
@@ -340,14 +341,14 @@ func changeOf(row crdt.Row, m *store.Mutation, dot causal.Dot, now hlc.Timestamp
 // already have used the next dots.
 func (t *txn) nextDot(p store.Partition) causal.Dot {
 	exhausted := t.context(p).next(t.identity.replica) == math.MaxUint64 // possible only if a peer invented a dot
-	if (!t.identity.proven || exhausted) && !faulty(trustOldDisk) {
+	if (!t.identity.proven || exhausted) && !fault.TrustOldDisk.IsOn() {
 		t.renew()
 	}
 	d := causal.Dot{Replica: t.identity.replica, Seq: t.context(p).next(t.identity.replica)}
 	if last := t.peek(p).last; last.Replica == d.Replica {
 		d.Seq = max(d.Seq, last.Seq+1)
 	}
-	if faulty(reuseDot) && d.Seq > 1 {
+	if fault.ReuseDot.IsOn() && d.Seq > 1 {
 		d.Seq--
 	}
 	return d
@@ -385,7 +386,7 @@ func (t *txn) applyTo(rows []*staged, d *delta) {
 func (t *txn) applyPage(pg *page) error {
 	ctx := t.context(pg.partition)
 	for _, d := range pg.dots {
-		if ctx.Contains(d.dot) || faulty(dropMarksEarly) {
+		if ctx.Contains(d.dot) || fault.DropMarksEarly.IsOn() {
 			continue
 		}
 		for _, r := range d.inPage() {

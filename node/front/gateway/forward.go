@@ -18,6 +18,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 const (
@@ -149,7 +150,7 @@ func (x *Exchange) forward() bool {
 		return false
 	}
 	order, _, settled := f.Homes.Of(x.account)
-	repeatable := x.reads() || faulty(forwardTwice)
+	repeatable := x.reads() || fault.ForwardTwice.IsOn()
 	for _, node := range order {
 		if node == f.self || r.Context().Err() != nil {
 			break

@@ -10,6 +10,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 const (
@@ -112,7 +113,7 @@ func (f *forwarder) callSession(ctx context.Context, home p2p.NodeID, request se
 // not the account's home fetches them from the home node. If some may be missing, the request reads
 // from all reachable owners. It also arranges for the request's own writes to be shared.
 func (x *Exchange) recallSession() {
-	if x.account == "" || faulty(forgetSession) {
+	if x.account == "" || fault.ForgetSession.IsOn() {
 		return
 	}
 	f := x.gateway.forwarder
@@ -131,7 +132,7 @@ func (x *Exchange) recallSession() {
 	if slices.ContainsFunc(tokens, func(token string) bool { return token != "" }) {
 		resume(&x.store, append(tokens, x.store.Token())...) // a full session keeps the last token, which is the client's own
 	}
-	if (!whole || x.inbound != nil && x.inbound.request.Unsettled) && !x.policy.Stream && !faulty(trustNewHome) {
+	if (!whole || x.inbound != nil && x.inbound.request.Unsettled) && !x.policy.Stream && !fault.TrustNewHome.IsOn() {
 		x.store.Consistency = store.Everyone
 	}
 }

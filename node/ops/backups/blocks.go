@@ -14,6 +14,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 	"grapevine/store/archive"
+	"grapevine/store/fault"
 )
 
 const (
@@ -67,7 +68,7 @@ func (p *pool) load(ctx context.Context, damaged map[archive.SharedName]bool) er
 			return
 		}
 		present[name] = struct{}{}
-		if unfinished[name.Batch()] || faulty(reuseAnyBlock) {
+		if unfinished[name.Batch()] || fault.ReuseAnyBlock.IsOn() {
 			p.blocks[name.Key()] = pooled{name: name}
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"grapevine/store/archive"
+	"grapevine/store/fault"
 )
 
 // maxSkew is how far ahead of this node's clock a backup may be dated before its date is taken to be
@@ -152,7 +153,7 @@ func settled(ctx context.Context, t target) ([]entry, error) {
 		if err != nil {
 			return nil, err
 		}
-		if faulty(sweepDuringBackup) {
+		if fault.SweepDuringBackup.IsOn() {
 			all = slices.DeleteFunc(all, entry.unfinished)
 		}
 		if slices.ContainsFunc(all, entry.unfinished) {

@@ -10,6 +10,7 @@ import (
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 // A change that concerns another server gets a job for services/federation, which sends the activity.
@@ -61,7 +62,7 @@ func (d *derivation) federationJobs(k store.Key, row crdt.Row) ([]job, error) {
 	owner, other, _ := schema.Split(k)
 	if social.IsRemote(owner) {
 		isFollow := k.Family == schema.FamilyFollowing || k.Family == schema.FamilyApplied
-		return when(isFollow && (row.Exists() || !faulty(skipRejects)), job{Actor: owner, Kind: schema.AnswerFollow, Subject: other}), nil
+		return when(isFollow && (row.Exists() || !fault.SkipRejects.IsOn()), job{Actor: owner, Kind: schema.AnswerFollow, Subject: other}), nil
 	}
 	switch k.Family {
 	case schema.FamilyFollowing, schema.FamilyApplied:

@@ -8,6 +8,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -56,7 +57,7 @@ func (r *Record) append(b []byte) []byte {
 		switch {
 		case r.Announced[i]:
 			b = append(keys.Append(b, e.Key), 0)
-		case e.Row.Exists() || !faulty(skipRemovals):
+		case e.Row.Exists() || !fault.SkipRemovals.IsOn():
 			b = e.Row.Append(append(keys.Append(b, e.Key), 1))
 		}
 	}

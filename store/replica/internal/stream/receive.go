@@ -8,6 +8,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 )
 
 // receive applies a published batch, which extends the lease. After a gap, a renewal fetches what is missing.
@@ -18,7 +19,7 @@ func (s *Subscriber) receive(from *source, message []byte) {
 	}
 	from.applying.Lock()
 	defer from.applying.Unlock()
-	if faulty(ignoreGaps) && b.Part.Log == from.log.Load() {
+	if fault.IgnoreGaps.IsOn() && b.Part.Log == from.log.Load() {
 		from.next.Store(max(from.next.Load(), b.Part.From))
 	}
 	if !s.applyLocked(from, b.Part) {
@@ -58,7 +59,7 @@ func (s *Subscriber) applyLocked(from *source, part Part) bool {
 	if part.Log == 0 || part.Log != from.log.Load() || part.From > next {
 		return false
 	}
-	if faulty(replayBatches) && end < next {
+	if fault.ReplayBatches.IsOn() && end < next {
 		defer from.next.Store(next)
 		next = part.From
 	}

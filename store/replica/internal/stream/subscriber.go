@@ -12,6 +12,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 	"grapevine/store/rowcache"
@@ -235,7 +236,7 @@ func (s *Subscriber) subscribed(ctx context.Context, slot store.Slot) (bool, *re
 	}
 	l, began := &s.subscriptions[p], r.Began(s.clock.Load())
 	from, has, needs := l.from.Load(), l.vector.Load(), r.Needs(p)
-	lacks := len(needs) > 0 && (has == nil || !has.Covers(wire.VectorOf(needs))) && !faulty(cacheIgnoresSession)
+	lacks := len(needs) > 0 && (has == nil || !has.Covers(wire.VectorOf(needs))) && !fault.CacheIgnoresSession.IsOn()
 	if from != nil && !lacks && s.leased(from, l, r) {
 		return true, nil
 	}

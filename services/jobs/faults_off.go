@@ -1,6 +1,0 @@
-//go:build !mutation
-
-package jobs
-
-// faulty always returns false in normal builds, and the compiler removes its uses.
-func faulty(fault) bool { return false }

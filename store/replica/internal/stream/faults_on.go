@@ -1,9 +1,0 @@
-//go:build mutation
-
-package stream
-
-import "os"
-
-var active = fault(os.Getenv("GRAPEVINE_MUTATION"))
-
-func faulty(f fault) bool { return f == active }
