@@ -15,14 +15,14 @@ import (
 // log. Tests in the package itself may also import its own layer; tests in package x_test may
 // import any layer.
 var layers = [][]string{
-	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "store/fault", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest", "testnet/pgtest"},
-	1: {"store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "services/media/rendition", "node/export/tables", "node/locales", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
+	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "store/fault", "services/social", "services/platform/text", "services/platform/ratelimit", "services/platform/secrets", "services/content/media/h264", "node/atomicfile", "testnet/testenv", "testnet/acmetest", "testnet/pgtest"},
+	1: {"store", "services/platform/sheet", "services/federation/activitypub", "services/text", "store/badgerdb/internal/workaround", "services/content/media/pictures", "services/content/media/recordings", "services/content/media/rendition", "node/transfer/tables", "node/locales", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/cluster", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/rowcache", "store/memo", "store/transact", "store/storetest", "store/archive", "store/replica/internal/wire", "node/apitypes", "services/platform/consistency", "services/platform/sweep"},
-	3: {"store/replica", "store/replica/internal/stream", "store/replica/internal/membership", "store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks", "services/platform/schema", "services/platform/txn", "services/platform/paging", "services/platform/lookup", "services/platform/scatter", "services/platform/logtail", "services/restoring/plan"},
-	4: {"node/client", "services/fanout/rules", "node/ops/trace", "services/access", "services/users", "services/moderation/policy", "services/foreign", "services/emoji", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/filters", "services/announcements", "services/platform/files", "services/platform/delivery", "services/search/text", "services/platform/servicetest"},
-	5: {"services/fanout", "services/federation", "services/oauth", "services/media", "services/live", "services/changes", "services/bulk", "services/insights", "services/search", "services/search/segments", "services/webhooks", "services/push", "services/jobs", "services/jobs/builtin", "services/moderation", "node/outbound/mail", "services/previews", "services/objects", "node/config", "node/certs", "node/rotation", "node/founding", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/roster", "node/ops/loadgen", "node/ops/health", "node/export/sqlreplica", "node/export/dump"},
-	6: {"services/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "services/restoring", "services/takeover"},
-	7: {"node", "node/migrate"},
+	3: {"store/replica", "store/replica/internal/stream", "store/replica/internal/membership", "store/replica/internal/backup", "store/replica/internal/inspect", "store/backupstore", "store/blocks", "services/platform/schema", "services/platform/txn", "services/platform/paging", "services/platform/lookup", "services/platform/scatter", "services/platform/logtail", "services/transfer/restore/plan"},
+	4: {"node/client", "services/fanout/rules", "node/ops/trace", "services/accounts/access", "services/accounts/users", "services/moderation/policy", "services/transfer/takeover/oldids", "services/content/emoji", "services/accounts/graph", "services/content/posts", "services/feeds/timeline", "services/feeds/lists", "services/transfer/accountarchive", "services/discovery/trends", "services/feeds/notify", "services/feeds/conversations", "services/feeds/filters", "services/content/announcements", "services/platform/files", "services/platform/delivery", "services/discovery/search/text", "services/platform/servicetest"},
+	5: {"services/fanout", "services/federation", "services/accounts/oauth", "services/content/media", "services/feeds/live", "services/integrations/changes", "services/transfer/bulkimport", "services/discovery/insights", "services/discovery/search", "services/discovery/search/segments", "services/integrations/webhooks", "services/feeds/push", "services/integrations/jobs", "services/integrations/jobs/builtin", "services/moderation", "node/outbound/mail", "services/content/previews", "services/integrations/objects", "node/config", "node/certs", "node/rotation", "node/founding", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/roster", "node/ops/loadgen", "node/ops/health", "node/transfer/sqlreplica", "node/transfer/dump"},
+	6: {"services/content/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "services/transfer/restore", "services/transfer/takeover"},
+	7: {"node", "node/transfer/frommastodon"},
 	8: {"testnet/...", "testnet/simcluster"},
 	9: {"cmd/grapevine"},
 }
@@ -37,7 +37,7 @@ var families = [][]string{
 	{"services/platform/txn", "services/platform/schema"},
 	{"services/platform/paging", "services/platform/schema"},
 	{"services/platform/lookup", "services/platform/schema"},
-	{"services/restoring/plan", "services/platform/schema"},
+	{"services/transfer/restore/plan", "services/platform/schema"},
 	{"testnet/..."},
 }
 
@@ -69,9 +69,9 @@ var boundaries = []boundary{
 		"Badger stays behind store.Engine; the benchmark measures it bare as its baseline"},
 	{"github.com/tidwall/btree", []string{"store/memdb", "store/badgerdb"}, false,
 		"an ordered map outside an engine would duplicate stored data"},
-	{"github.com/blevesearch/...", []string{"services/search/segments"}, false,
+	{"github.com/blevesearch/...", []string{"services/discovery/search/segments"}, false,
 		"a test compares with bleve's ranking; the ranking itself is ours, so that it is the same on all nodes"},
-	{"github.com/blevesearch/snowballstem/...", []string{"services/search/text"}, false,
+	{"github.com/blevesearch/snowballstem/...", []string{"services/discovery/search/text"}, false,
 		"one package tokenizes text for search"},
 	{"mvdan.cc/xurls/...", []string{"services/platform/text"}, false,
 		"one package finds links in text, so that pages, notifications and search agree"},
@@ -86,7 +86,7 @@ var boundaries = []boundary{
 	{"github.com/minio/minio-go/v7/pkg/signer", []string{"node/front/s3", "testnet/internal/bench"}, false,
 		"one package knows the signatures of S3; the benchmark signs as a client"},
 	{"github.com/versity/...", []string{"node/front/s3", "testnet/internal/peers"}, false,
-		"the protocol of S3 stays behind services/objects; the library has state of its own, so simulated nodes cannot have it"},
+		"the protocol of S3 stays behind services/integrations/objects; the library has state of its own, so simulated nodes cannot have it"},
 	{"github.com/gen2brain/...", []string{"cmd/grapevine"}, false,
 		"these decoders can be neither interrupted nor bounded, so they run in a process of their own"},
 	{"github.com/miekg/...", []string{"node/front/dns", "testnet/acmetest"}, false,
@@ -107,21 +107,21 @@ var boundaries = []boundary{
 		"one package reads the catalogues, so that every message is found and translated"},
 	{"github.com/wneessen/...", []string{"node/outbound/mail"}, false,
 		"services write messages, and do not know how they travel"},
-	{"modernc.org/...", []string{"node/export/sqlreplica", "testnet/internal/peers"}, false,
+	{"modernc.org/...", []string{"node/transfer/sqlreplica", "testnet/internal/peers"}, false,
 		"one package writes to external databases; the benchmark prepares GoToSocial's; a cluster itself needs none"},
 	{"github.com/danielgtaylor/huma/...", []string{"node/httpapi"}, false,
 		"services do not know that they are served over HTTP"},
 	{"github.com/alecthomas/kong", []string{"cmd/grapevine", "node/config"}, false,
 		"only the command line parses flags; everywhere else, configuration is a struct"},
-	{"aidanwoods.dev/...", []string{"services/users"}, false,
+	{"aidanwoods.dev/...", []string{"services/accounts/users"}, false,
 		"one package makes and checks tokens, so that their rules are in one place"},
-	{"golang.org/x/crypto/argon2", []string{"services/users"}, false,
+	{"golang.org/x/crypto/argon2", []string{"services/accounts/users"}, false,
 		"one package hashes passwords, so that the machine's load from it is bounded once"},
 	{"net/http", []string{"store/backupstore", "node/apitypes", "node/client", "node/ops/loadgen", "node/front/console", "node/ops/trace", "node/front/gateway", "node/httpapi", "node/outbound", "node/certs", "node/front/s3", "node/front/mastodon", "node/front/pages", "node/front/activitypub", "node", "testnet/...", "cmd/grapevine"}, true,
 		"services and store do not know that they are served over HTTP"},
 	{"log", []string{"p2p/swim"}, false,
 		"logs go to the *slog.Logger that was passed in; memberlist alone knows only the old one"},
-	{"grapevine/node/client", []string{"node/ops/loadgen", "node/export/sqlreplica", "testnet/...", "cmd/grapevine"}, true,
+	{"grapevine/node/client", []string{"node/ops/loadgen", "node/transfer/sqlreplica", "testnet/...", "cmd/grapevine"}, true,
 		"only code that calls a node over HTTP needs the client; servers take the API's types from node/apitypes"},
 	{"grapevine/store/replica", []string{"node", "node/ops/operator", "node/routing", "testnet/internal/bench"}, true,
 		"other packages use store.Rows and store.ChangeLog; node alone builds it, node/routing implements its Router, node/ops/operator shows the state of its copies, and the benchmark prepares the disks of large clusters"},
@@ -140,7 +140,7 @@ var boundaries = []boundary{
 // pure packages only compute: they do no I/O, start no goroutines and do not read the
 // clock.
 var pure = []string{
-	"crdt", "crdt/hlc", "crdt/causal", "p2p", "store", "store/ring", "services/social", "services/platform/text", "services/platform/schema", "node/export/tables",
+	"crdt", "crdt/hlc", "crdt/causal", "p2p", "store", "store/ring", "services/social", "services/platform/text", "services/platform/schema", "node/transfer/tables",
 }
 
 func TestArchitectureRulesHold(t *testing.T) {
@@ -155,7 +155,7 @@ func TestArchitectureCheckerReportsViolations(t *testing.T) {
 	for _, c := range []struct{ name, path, source, want string }{
 		{"a package in no layer", "store/extra/p.go", doc, "is in no layer"},
 		{"an import of a higher layer", "store/p.go", doc + `import _ "grapevine/store/ring"`, "strictly lower layers"},
-		{"an import of the same layer", "services/users/p.go", doc + `import _ "grapevine/services/posts"`, "never import one another"},
+		{"an import of the same layer", "services/accounts/users/p.go", doc + `import _ "grapevine/services/content/posts"`, "never import one another"},
 		{"an import within a family upwards", "crdt/causal/p.go", doc + `import _ "grapevine/crdt"`, "strictly lower layers"},
 		{"an import of a package that is not there", "node/p.go", doc + `import _ "grapevine/gone"`, "is in no layer"},
 		{"a test that imports a higher layer", "store/p_test.go", "package p\n" + `import _ "grapevine/store/ring"`, "a test within a package"},
@@ -163,10 +163,10 @@ func TestArchitectureCheckerReportsViolations(t *testing.T) {
 		{"a technology outside its adapter", "store/replica/p.go", doc + `import _ "github.com/dgraph-io/badger/v4"`, "Badger stays behind"},
 		{"a technology's part beyond what is allowed", "p2p/swim/p.go", doc + `import _ "github.com/libp2p/go-libp2p/core/host"`, "stays behind p2p's ports"},
 		{"a part of a technology that nobody needs", "p2p/libp2pnet/p.go", doc + `import _ "github.com/libp2p/go-libp2p"`, "brings QUIC"},
-		{"HTTP in a service", "services/posts/p.go", doc + `import _ "net/http"`, "served over HTTP"},
+		{"HTTP in a service", "services/content/posts/p.go", doc + `import _ "net/http"`, "served over HTTP"},
 		{"the client in a server", "node/httpapi/p.go", doc + `import _ "grapevine/node/client"`, "node/apitypes"},
 		{"a second wiring", "node/httpapi/p.go", doc + `import _ "grapevine/store/replica"`, "node alone builds it"},
-		{"a service that knows the network", "services/posts/p.go", doc + `import _ "grapevine/p2p"`, "ports of the store"},
+		{"a service that knows the network", "services/content/posts/p.go", doc + `import _ "grapevine/p2p"`, "ports of the store"},
 		{"a goroutine in a pure package", "crdt/p.go", doc + "func f() { go f() }", "starts a goroutine"},
 		{"a clock in a pure package", "crdt/p.go", doc + "import \"time\"\nvar _ = time.Now()", "reads the clock"},
 		{"a file in a pure package", "crdt/p.go", doc + `import _ "os"`, "does I/O"},

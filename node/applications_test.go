@@ -9,7 +9,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/services/changes"
+	"grapevine/services/integrations/changes"
 )
 
 func TestRevokedKeyIsRejectedEverywhereAndItsStreamsClose(t *testing.T) {

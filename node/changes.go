@@ -11,14 +11,14 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/node/httpapi"
 	"grapevine/p2p"
-	"grapevine/services/changes"
+	"grapevine/services/integrations/changes"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/ring"
 )
 
 // protoChanges requests the changes to some partitions from their owner. The messages are defined
-// in services/changes.
+// in services/integrations/changes.
 const protoChanges = "node/changes"
 
 // readersTopic is the topic on which nodes announce readers that share the change feed. helloQueue

@@ -18,7 +18,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/config"
-	"grapevine/node/export/tables"
+	"grapevine/node/transfer/tables"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/fediverse"
@@ -275,10 +275,10 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	})
 	const wav = "RIFF\x2c\x01\x00\x00WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x40\x1f\x00\x00\x01\x00\x08\x00data\x08\x01\x00\x00" // 264 samples
 	do(ada, "POST", "/v1/posts", object{"media": []string{do(ada, "POST", "/v1/media", wav+strings.Repeat("\x80", 264))}})
-	film := do(ada, "POST", "/v1/media", string(mustValue(os.ReadFile("../services/media/testdata/red.m4v"))))
+	film := do(ada, "POST", "/v1/media", string(mustValue(os.ReadFile("../services/content/media/testdata/red.m4v"))))
 	do(ada, "PATCH", "/v1/media/"+film, object{"focus": object{"x": 0.5, "y": -1}, "thumbnail": do(ada, "POST", "/v1/media", picture.String())})
 	do(ada, "POST", "/v1/posts", object{"media": []string{film}})
-	do(ada, "POST", "/v1/posts", object{"media": []string{do(ada, "POST", "/v1/media", string(mustValue(os.ReadFile("../services/media/pictures/testdata/moving.gif"))))}})
+	do(ada, "POST", "/v1/posts", object{"media": []string{do(ada, "POST", "/v1/media", string(mustValue(os.ReadFile("../services/content/media/pictures/testdata/moving.gif"))))}})
 	do(ada, "PATCH", "/v1/posts/"+first, object{"text": "more #tea for @bob"})
 	do(ada, "PUT", "/v1/posts/"+first+"/pin", "")
 	do(ada, "POST", "/v1/posts", object{"text": "for some", "visibility": "followers", "to": []string{"@bob"}})

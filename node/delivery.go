@@ -8,12 +8,12 @@ import (
 
 	"grapevine/node/front/mastodon"
 	"grapevine/node/outbound"
-	"grapevine/services/jobs"
+	"grapevine/services/accounts/users"
+	"grapevine/services/feeds/push"
+	"grapevine/services/integrations/jobs"
+	"grapevine/services/integrations/webhooks"
 	"grapevine/services/platform/delivery"
-	"grapevine/services/push"
 	"grapevine/services/social"
-	"grapevine/services/users"
-	"grapevine/services/webhooks"
 	"grapevine/store"
 )
 

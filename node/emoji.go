@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
-	"grapevine/services/emoji"
-	"grapevine/services/media"
+	"grapevine/services/content/emoji"
+	"grapevine/services/content/media"
 	"grapevine/services/moderation"
 	"grapevine/services/social"
 )

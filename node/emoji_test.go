@@ -18,7 +18,7 @@ import (
 
 func TestAdminsManageEmojiWhoseImagesAreDeletedWithThem(t *testing.T) {
 	sharded.withCommunity(t, func(w *community) {
-		ctx, admin, moving := w.T.Context(), w.As(operator, 0), mustValue(os.ReadFile("../services/media/pictures/testdata/moving.webp"))
+		ctx, admin, moving := w.T.Context(), w.As(operator, 0), mustValue(os.ReadFile("../services/content/media/pictures/testdata/moving.webp"))
 		put := func(c *client.Client, shortcode string, image []byte) int {
 			_, err := c.PutEmoji(ctx, shortcode, bytes.NewReader(image))
 			return client.StatusOf(err)

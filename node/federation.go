@@ -8,13 +8,13 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/node/outbound"
-	"grapevine/services/emoji"
+	"grapevine/services/accounts/graph"
+	"grapevine/services/accounts/users"
+	"grapevine/services/content/emoji"
+	"grapevine/services/content/posts"
 	"grapevine/services/federation"
-	"grapevine/services/graph"
 	"grapevine/services/moderation"
 	"grapevine/services/platform/delivery"
-	"grapevine/services/posts"
-	"grapevine/services/users"
 	"grapevine/store"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/services/changes"
+	"grapevine/services/integrations/changes"
 	"grapevine/services/social"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/p2p"
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/platform/files"
 	"grapevine/store"
 	"grapevine/store/blocks"

@@ -16,9 +16,9 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/accounts/users"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/store"
 	"grapevine/store/badgerdb"
 )

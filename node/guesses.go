@@ -11,7 +11,7 @@ import (
 
 	"grapevine/node/routing"
 	"grapevine/p2p"
-	"grapevine/services/users"
+	"grapevine/services/accounts/users"
 )
 
 // protoGuesses sends a users.Guess to the node that counts it. The reply is how long the client

@@ -4,13 +4,13 @@ import (
 	"context"
 
 	"grapevine/p2p"
-	"grapevine/services/insights"
+	"grapevine/services/discovery/insights"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
 // protoInsights requests a node's statistics for some partitions. The messages are defined in
-// services/insights.
+// services/discovery/insights.
 const protoInsights = "node/insights"
 
 // startInsights starts computing the statistics that other nodes and operators request. It returns

@@ -8,18 +8,18 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/p2p"
-	"grapevine/services/jobs"
-	"grapevine/services/jobs/builtin"
+	"grapevine/services/content/posts"
+	"grapevine/services/integrations/jobs"
+	"grapevine/services/integrations/jobs/builtin"
 	"grapevine/services/moderation"
 	"grapevine/services/platform/schema"
-	"grapevine/services/posts"
 	"grapevine/services/social"
-	"grapevine/services/takeout"
+	"grapevine/services/transfer/accountarchive"
 	"grapevine/store"
 )
 
 // protoJobs requests jobs from the node that leads a queue. The messages are defined in
-// services/jobs.
+// services/integrations/jobs.
 const protoJobs = "node/jobs"
 
 // startJobs starts dispatching jobs to workers, for the partitions that this node leads.
@@ -60,7 +60,7 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 
 // startOwnJobs starts running the built-in jobs, such as those that the returned service and
 // moderation enqueue.
-func (n *Node) startOwnJobs(broker *jobs.Broker, postService *posts.Service, archives *takeout.Service, moderators *moderation.Service) *builtin.Service {
+func (n *Node) startOwnJobs(broker *jobs.Broker, postService *posts.Service, archives *accountarchive.Service, moderators *moderation.Service) *builtin.Service {
 	scheduler := &builtin.Service{Jobs: n.jobs, Posts: postService, Takeout: archives, Files: n.files, Hold: moderators.Hold, Now: n.deps.Now}
 	n.parts.add("built-in jobs", until(func(ctx context.Context) {
 		n.jobs.Serve(ctx, broker, map[string]jobs.Work{

@@ -16,7 +16,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/memdb"

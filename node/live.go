@@ -8,7 +8,7 @@ import (
 
 	"grapevine/node/httpapi"
 	"grapevine/p2p"
-	"grapevine/services/live"
+	"grapevine/services/feeds/live"
 	"grapevine/services/social"
 	"grapevine/store"
 )

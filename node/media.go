@@ -8,12 +8,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"grapevine/p2p"
-	"grapevine/services/media"
+	"grapevine/services/content/media"
 	"grapevine/services/moderation/policy"
 	"grapevine/store"
 )
 
-// protoMedia reads the copy of a remote file from the node that caches it. The messages are defined in services/media.
+// protoMedia reads the copy of a remote file from the node that caches it. The messages are defined in services/content/media.
 const protoMedia = "node/media/5"
 
 func (n *Node) startMedia(metrics prometheus.Registerer, rules *policy.Service) *media.Service {

@@ -34,35 +34,35 @@ import (
 	"grapevine/node/routing"
 	"grapevine/p2p"
 	"grapevine/p2p/cluster"
-	"grapevine/services/access"
-	"grapevine/services/announcements"
-	"grapevine/services/changes"
-	"grapevine/services/conversations"
-	"grapevine/services/emoji"
+	"grapevine/services/accounts/access"
+	"grapevine/services/accounts/graph"
+	"grapevine/services/accounts/oauth"
+	"grapevine/services/accounts/users"
+	"grapevine/services/content/announcements"
+	"grapevine/services/content/emoji"
+	"grapevine/services/content/media"
+	"grapevine/services/content/posts"
+	"grapevine/services/content/publishing"
 	"grapevine/services/fanout"
 	"grapevine/services/fanout/rules"
 	"grapevine/services/federation"
-	"grapevine/services/filters"
-	"grapevine/services/foreign"
-	"grapevine/services/graph"
-	"grapevine/services/jobs"
-	"grapevine/services/lists"
-	"grapevine/services/live"
-	"grapevine/services/media"
+	"grapevine/services/feeds/conversations"
+	"grapevine/services/feeds/filters"
+	"grapevine/services/feeds/lists"
+	"grapevine/services/feeds/live"
+	"grapevine/services/feeds/notify"
+	"grapevine/services/integrations/changes"
+	"grapevine/services/integrations/jobs"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/moderation"
 	"grapevine/services/moderation/policy"
-	"grapevine/services/notify"
-	"grapevine/services/oauth"
-	"grapevine/services/objects"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
-	"grapevine/services/posts"
-	"grapevine/services/publishing"
-	"grapevine/services/restoring"
 	"grapevine/services/social"
-	"grapevine/services/takeout"
-	"grapevine/services/users"
+	"grapevine/services/transfer/accountarchive"
+	"grapevine/services/transfer/restore"
+	"grapevine/services/transfer/takeover/oldids"
 	"grapevine/store"
 	"grapevine/store/blocks"
 	"grapevine/store/memo"
@@ -96,13 +96,13 @@ type Node struct {
 	media      *media.Service
 	fanout     *fanout.Worker
 	objects    *objects.Service
-	restoring  *restoring.Service
+	restoring  *restore.Service
 	jobs       *jobs.Service
 	mail       *mail.Service
 	live       *live.Service
 	changes    *changes.Service
 	policy     *policy.Service
-	foreign    *foreign.Map
+	foreign    *oldids.Map
 	federation *federation.Service
 	logIns     p2p.Topic
 	handler    http.Handler
@@ -158,7 +158,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, HasOlderNode: n.hasOlderNode, PublicURL: n.cfg.PublicURL}
 	n.invalidators.add(rules.Invalidate)
-	n.policy, n.foreign = rules, foreign.New(n.store, rules, n.cache)
+	n.policy, n.foreign = rules, oldids.New(n.store, rules, n.cache)
 	signer := n.newSigner()
 	broker := n.startJobs(metrics)
 	var accounts *users.Service // it sends mail, and also builds the password reset messages
@@ -206,7 +206,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	uploads := n.startMedia(metrics, rules)
 	previewService := n.makePreviews(postService, uploads)
 	filterService := &filters.Service{Rows: n.store, Now: n.deps.Now}
-	archives := takeout.New(accounts, postService, relations, listService, filterService, uploads, inbox, n.deps.Now)
+	archives := accountarchive.New(accounts, postService, relations, listService, filterService, uploads, inbox, n.deps.Now)
 	archives.Federation, archives.Dir = n.federation, n.deps.Uploads
 	moderators = &moderation.Service{
 		Rows: n.store, Users: accounts, Posts: postService, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Web: servers, Ended: n.logInEnded, Now: n.deps.Now,

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"grapevine/node/outbound"
-	"grapevine/services/previews"
+	"grapevine/services/content/previews"
 	"grapevine/services/social"
 )
 

@@ -11,7 +11,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/services/search/text"
+	"grapevine/services/discovery/search/text"
 	"grapevine/services/social"
 )
 

@@ -17,9 +17,9 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/node/export/sqlreplica"
-	"grapevine/node/export/tables"
-	"grapevine/services/search/text"
+	"grapevine/node/transfer/sqlreplica"
+	"grapevine/node/transfer/tables"
+	"grapevine/services/discovery/search/text"
 	"grapevine/services/social"
 	"grapevine/testnet/simcluster"
 )

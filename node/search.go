@@ -8,13 +8,13 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
+	"grapevine/services/discovery/search"
+	"grapevine/services/discovery/search/text"
 	"grapevine/services/platform/scatter"
-	"grapevine/services/search"
-	"grapevine/services/search/text"
 	"grapevine/store"
 )
 
-// protoSearch asks a node to search some partitions. Its messages are those of services/search.
+// protoSearch asks a node to search some partitions. Its messages are those of services/discovery/search.
 const protoSearch = "node/search/2"
 
 // startSearch starts the indexer and returns it with the service that searches all nodes.

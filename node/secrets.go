@@ -8,10 +8,10 @@ import (
 	"grapevine/node/apitypes"
 	"grapevine/node/rotation"
 	"grapevine/p2p/cluster"
+	"grapevine/services/accounts/users"
 	"grapevine/services/federation"
+	"grapevine/services/feeds/push"
 	"grapevine/services/platform/schema"
-	"grapevine/services/push"
-	"grapevine/services/users"
 	"grapevine/store"
 	"grapevine/store/ring"
 )

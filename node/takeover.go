@@ -1,18 +1,18 @@
 package node
 
 import (
-	"grapevine/services/bulk"
+	"grapevine/services/accounts/oauth"
+	"grapevine/services/accounts/users"
+	"grapevine/services/content/posts"
+	"grapevine/services/feeds/push"
 	"grapevine/services/moderation"
-	"grapevine/services/oauth"
-	"grapevine/services/posts"
-	"grapevine/services/push"
-	"grapevine/services/takeover"
-	"grapevine/services/users"
+	"grapevine/services/transfer/bulkimport"
+	"grapevine/services/transfer/takeover"
 )
 
 // makeImports returns the services that import what other programs have stored. It needs n.fanout, n.files and n.federation.
-func (n *Node) makeImports(accounts *users.Service, postService *posts.Service, grants *oauth.Service, pushes *push.Service, moderators *moderation.Service) (*bulk.Service, *takeover.Service) {
-	imports := bulk.New(bulk.Config{
+func (n *Node) makeImports(accounts *users.Service, postService *posts.Service, grants *oauth.Service, pushes *push.Service, moderators *moderation.Service) (*bulkimport.Service, *takeover.Service) {
+	imports := bulkimport.New(bulkimport.Config{
 		Rows: n.store, Users: accounts, Posts: postService, PartitionOf: (*liveRing)(n).PartitionOf, Backlog: n.fanout.Pending, Now: n.deps.Now,
 	})
 	return imports, &takeover.Service{

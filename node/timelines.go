@@ -1,7 +1,7 @@
 package node
 
 import (
-	"grapevine/services/timeline"
+	"grapevine/services/feeds/timeline"
 )
 
 // startTimelines returns the timeline service, and starts removing the home timelines that earlier releases stored.

@@ -6,14 +6,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/p2p"
+	"grapevine/services/content/posts"
+	"grapevine/services/discovery/trends"
 	"grapevine/services/platform/schema"
-	"grapevine/services/posts"
-	"grapevine/services/trends"
 	"grapevine/store"
 )
 
 // protoTrends requests a node's counts for some partitions. The messages are defined in
-// services/trends.
+// services/discovery/trends.
 const protoTrends = "node/trends"
 
 // startTrends starts counting trends, and returns the service that combines the counts

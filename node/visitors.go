@@ -13,7 +13,7 @@ import (
 
 	"grapevine/node/atomicfile"
 	"grapevine/p2p"
-	"grapevine/services/media"
+	"grapevine/services/content/media"
 	"grapevine/services/moderation/policy"
 	"grapevine/store"
 )

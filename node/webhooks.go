@@ -4,9 +4,9 @@ import (
 	"context"
 	"encoding/json"
 
-	"grapevine/services/media"
-	"grapevine/services/notify"
-	"grapevine/services/posts"
+	"grapevine/services/content/media"
+	"grapevine/services/content/posts"
+	"grapevine/services/feeds/notify"
 	"grapevine/services/social"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/gen2brain/avif"
 	"github.com/gen2brain/heic"
 
-	"grapevine/services/media/pictures"
+	"grapevine/services/content/media/pictures"
 )
 
 // convertVerb is the subprocess that a node starts to convert an image; see pictures.New.

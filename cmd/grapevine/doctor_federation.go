@@ -16,8 +16,8 @@ import (
 	"grapevine/node/client"
 	"grapevine/services/federation"
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/foreign"
 	"grapevine/services/social"
+	"grapevine/services/transfer/takeover/oldids"
 )
 
 // maxClockError is the error of a clock from which some servers refuse its signatures.
@@ -79,8 +79,8 @@ func (s *selfCheck) visit() []client.Finding {
 		}}
 	}
 	inboxURL := base + federation.InboxPath
-	if f, _ := activitypub.ParseFinger(body); f.Actor == base+foreign.InstancePath { // the community has taken over Mastodon
-		actorURL, inboxURL, passOn = f.Actor, base+foreign.InboxPath, strings.Replace(passOn, "/.well-known/ and /ap/", "all paths", 1)
+	if f, _ := activitypub.ParseFinger(body); f.Actor == base+oldids.InstancePath { // the community has taken over Mastodon
+		actorURL, inboxURL, passOn = f.Actor, base+oldids.InboxPath, strings.Replace(passOn, "/.well-known/ and /ap/", "all paths", 1)
 	} else if f.Actor != actorURL {
 		return []client.Finding{{What: fmt.Sprintf("other servers cannot find members: %s answers with status %d, and not with the community's WebFinger", fingerURL, status), Do: passOn}}
 	}

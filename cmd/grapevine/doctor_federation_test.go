@@ -13,7 +13,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/config"
 	"grapevine/services/social"
-	"grapevine/services/takeover"
+	"grapevine/services/transfer/takeover"
 )
 
 func TestDoctorNamesWhatKeepsOtherServersOut(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
-	"grapevine/services/users"
+	"grapevine/services/accounts/users"
 	"grapevine/store"
 	"grapevine/store/memdb"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/export/dump"
+	"grapevine/node/transfer/dump"
 )
 
 type exportVerb struct {

@@ -56,7 +56,7 @@ func runScripts(t *testing.T, dir string, env ...string) {
 			if program := os.Getenv("GRAPEVINE_INSTALLED"); program != "" {
 				e.Setenv("PATH", filepath.Dir(program)+string(os.PathListSeparator)+e.Getenv("PATH"))
 			}
-			picture, err := filepath.Abs("../../services/media/pictures/testdata/moving.gif")
+			picture, err := filepath.Abs("../../services/content/media/pictures/testdata/moving.gif")
 			e.Setenv("PICTURE", picture)
 			return err
 		},

@@ -16,7 +16,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/client"
-	"grapevine/node/migrate"
+	"grapevine/node/transfer/frommastodon"
 	"grapevine/store/archive"
 	"grapevine/store/backupstore"
 )
@@ -56,7 +56,7 @@ func (v *migrateMastodonVerb) Run(c *console) error {
 	if !c.json {
 		cfg.Progress = meter.show
 	}
-	m, err := migrate.Open(c.ctx, cfg)
+	m, err := frommastodon.Open(c.ctx, cfg)
 	if err != nil {
 		return withMigrationAdvice(c, err)
 	}
@@ -85,8 +85,8 @@ func (v *migrateMastodonVerb) Run(c *console) error {
 	return err
 }
 
-func (v *migrateMastodonVerb) config(c *console) (cfg migrate.Config, err error) {
-	cfg = migrate.Config{Database: v.Database, Release: node.Version(), DryRun: v.DryRun}
+func (v *migrateMastodonVerb) config(c *console) (cfg frommastodon.Config, err error) {
+	cfg = frommastodon.Config{Database: v.Database, Release: node.Version(), DryRun: v.DryRun}
 	if cfg.Node, err = v.client(c); err != nil {
 		return cfg, err
 	}
@@ -96,9 +96,9 @@ func (v *migrateMastodonVerb) config(c *console) (cfg migrate.Config, err error)
 		return cfg, &hinted{err, giveEnv}
 	}
 	defer file.Close()
-	if cfg.Env, err = migrate.ParseEnv(file); err != nil {
+	if cfg.Env, err = frommastodon.ParseEnv(file); err != nil {
 		do := giveEnv
-		if e, ok := errors.AsType[*migrate.Error](err); ok {
+		if e, ok := errors.AsType[*frommastodon.Error](err); ok {
 			do = e.Do
 		}
 		return cfg, &hinted{fmt.Errorf("%s %w", v.Env, err), do}
@@ -134,7 +134,7 @@ func isMastodonAt(ctx context.Context, domain string) bool {
 }
 
 func withMigrationAdvice(c *console, err error) error {
-	if e, ok := errors.AsType[*migrate.Error](err); ok {
+	if e, ok := errors.AsType[*frommastodon.Error](err); ok {
 		return &hinted{err, e.Do}
 	}
 	if p, ok := errors.AsType[*client.Problem](err); ok && p.Status == http.StatusConflict {
@@ -173,7 +173,7 @@ func (m *migrationMeter) close() {
 	}
 }
 
-func printMigration(out io.Writer, r migrate.Report, domain string) error {
+func printMigration(out io.Writer, r frommastodon.Report, domain string) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if r.DryRun {
 		fmt.Fprintf(w, "RECORDS\tIN MASTODON %s\tWILL COME\n", r.Mastodon)
@@ -206,7 +206,7 @@ func printMigration(out io.Writer, r migrate.Report, domain string) error {
 	return w.Flush()
 }
 
-func printNotes(w io.Writer, title string, notes []migrate.Note) {
+func printNotes(w io.Writer, title string, notes []frommastodon.Note) {
 	if len(notes) > 0 {
 		fmt.Fprintf(w, "\n%s:\n", title)
 	}

@@ -13,7 +13,7 @@ func TestMigrateTakesOverAGeneratedServer(t *testing.T) {
 	t.Parallel()
 	db, sql := pgtest.Start(t), "set grapevine.posts = 1000;"
 	for _, file := range []string{"mastodon-4.1.sql", "generate.sql"} {
-		text, err := os.ReadFile("../../node/migrate/testdata/" + file)
+		text, err := os.ReadFile("../../node/transfer/frommastodon/testdata/" + file)
 		if err != nil {
 			t.Fatal(err)
 		}

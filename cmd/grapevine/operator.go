@@ -8,7 +8,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/services/changes"
+	"grapevine/services/integrations/changes"
 )
 
 // operator has the flags that supply the operator token or its source. It is embedded by verbs that

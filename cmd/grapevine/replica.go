@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/export/sqlreplica"
+	"grapevine/node/transfer/sqlreplica"
 )
 
 type replicaVerb struct {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/services/restoring/plan"
 	"grapevine/services/social"
+	"grapevine/services/transfer/restore/plan"
 	"grapevine/store"
 	"grapevine/store/archive"
 )

@@ -8,7 +8,7 @@ import (
 )
 
 // Takeover performs a step of taking over another server, and returns the reply. Both are in the internal format
-// of services/takeover. content, if not nil, follows the request; only steps without it find the node's --admin
+// of services/transfer/takeover. content, if not nil, follows the request; only steps without it find the node's --admin
 // address by themselves. It needs the operator token.
 func (c *Client) Takeover(ctx context.Context, request []byte, content io.Reader) ([]byte, error) {
 	const path = "/v1/cluster/takeover"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/services/changes"
+	"grapevine/services/integrations/changes"
 	"grapevine/services/social"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/front/gateway"
-	"grapevine/services/bulk"
 	"grapevine/services/social"
+	"grapevine/services/transfer/bulkimport"
 )
 
 const bulkPath = "/v1/bulk"
@@ -76,7 +76,7 @@ func (a *api) bulk(x *exchange) error {
 	var zone *time.Location
 	if name := query.Get("zone"); name != "" {
 		var ok bool
-		if zone, ok = bulk.Zone(strings.ReplaceAll(name, " ", "+")); !ok { // a + in a query arrives as a space
+		if zone, ok = bulkimport.Zone(strings.ReplaceAll(name, " ", "+")); !ok { // a + in a query arrives as a space
 			return gateway.NewError(gateway.Invalid, "zone", "must be a time zone such as UTC or Europe/Paris, or an offset such as +02:00")
 		}
 	}

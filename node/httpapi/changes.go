@@ -14,7 +14,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
-	"grapevine/services/changes"
+	"grapevine/services/integrations/changes"
 	"grapevine/services/social"
 	"grapevine/store"
 )

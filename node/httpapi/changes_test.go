@@ -16,7 +16,7 @@ import (
 	"github.com/coder/websocket"
 
 	"grapevine/node/client"
-	"grapevine/services/changes"
+	"grapevine/services/integrations/changes"
 	"grapevine/services/social"
 	"grapevine/store"
 )

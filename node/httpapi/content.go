@@ -11,10 +11,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/services/foreign"
-	"grapevine/services/media"
-	"grapevine/services/media/rendition"
+	"grapevine/services/content/media"
+	"grapevine/services/content/media/rendition"
 	"grapevine/services/social"
+	"grapevine/services/transfer/takeover/oldids"
 )
 
 func (a *api) contentRoutes() {
@@ -93,7 +93,7 @@ func (a *api) inspectFile(ctx context.Context, x *exchange, preview bool, absent
 // isContent reports whether a request is for a file.
 func isContent(path string) bool {
 	return strings.HasPrefix(path, "/v1/media/") && (strings.HasSuffix(path, "/original") || strings.HasSuffix(path, "/preview") || strings.HasSuffix(path, "/video")) ||
-		strings.HasPrefix(path, "/v1/users/") && strings.Contains(path, "/exports/") || strings.HasPrefix(path, foreign.FilesPath)
+		strings.HasPrefix(path, "/v1/users/") && strings.Contains(path, "/exports/") || strings.HasPrefix(path, oldids.FilesPath)
 }
 
 // serveContent sends an image, video or audio file. Nothing in it can run in the API's origin, and

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"grapevine/services/media"
+	"grapevine/services/content/media"
 	"grapevine/store"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/services/live"
+	"grapevine/services/feeds/live"
 	"grapevine/services/social"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/queryparam"
 
 	"grapevine/node/front/gateway"
-	"grapevine/services/changes"
+	"grapevine/services/integrations/changes"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
 	"grapevine/store"

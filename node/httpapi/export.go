@@ -11,7 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/front/gateway"
-	"grapevine/services/changes"
+	"grapevine/services/integrations/changes"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -19,9 +19,9 @@ import (
 
 	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
-	"grapevine/services/foreign"
-	"grapevine/services/media"
+	"grapevine/services/content/media"
 	"grapevine/services/platform/secrets"
+	"grapevine/services/transfer/takeover/oldids"
 )
 
 //go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent -update .
@@ -68,7 +68,7 @@ type Config struct {
 	// Apps, when not nil, lets an app's own token, which has no account, read public data.
 	Apps Apps
 	// Foreign, when not nil, translates the paths of a server that the community has taken over.
-	Foreign *foreign.Map
+	Foreign *oldids.Map
 	// Signer, when not nil, signs the media URLs of a members-only community.
 	Signer *media.Signer
 	// Pages, when not nil, describes the community at /, and answers browsers that ask for an unknown path.

@@ -13,7 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/front/gateway"
-	"grapevine/services/media"
+	"grapevine/services/content/media"
 	"grapevine/services/social"
 )
 

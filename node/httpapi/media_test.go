@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"grapevine/services/media"
+	"grapevine/services/content/media"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/apitypes"
-	"grapevine/services/search"
+	"grapevine/services/discovery/search"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/services/search"
+	"grapevine/services/discovery/search"
 	"grapevine/services/social"
 	"grapevine/store"
 )

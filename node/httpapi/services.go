@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"grapevine/node/apitypes"
-	"grapevine/services/media"
-	"grapevine/services/posts"
+	"grapevine/services/content/media"
+	"grapevine/services/content/posts"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -15,7 +15,7 @@ import (
 
 	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
-	"grapevine/services/live"
+	"grapevine/services/feeds/live"
 	"grapevine/services/social"
 	"grapevine/store"
 )

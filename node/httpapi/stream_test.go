@@ -20,7 +20,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/front/gateway"
-	"grapevine/services/live"
+	"grapevine/services/feeds/live"
 	"grapevine/services/social"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/services/foreign"
 	"grapevine/services/platform/schema"
+	"grapevine/services/transfer/takeover/oldids"
 )
 
 const takeoverPath, cborType = "/v1/cluster/takeover", "application/cbor"
@@ -52,12 +52,12 @@ var numberedKinds = map[string]schema.ForeignKind{"posts": schema.ForeignPost, "
 // useOwnPath replaces a file's path or a number of a server that the community has taken over with ours.
 func (x *exchange) useOwnPath() (err error) {
 	ctx, path := x.r.Context(), x.r.URL.Path
-	if strings.HasPrefix(path, foreign.FilesPath) {
+	if strings.HasPrefix(path, oldids.FilesPath) {
 		path, err = x.api.Foreign.Path(ctx, path)
 	} else if rest, ok := strings.CutPrefix(path, "/v1/"); ok {
 		noun, rest, _ := strings.Cut(rest, "/")
 		number, _, _ := strings.Cut(rest, "/")
-		if kind := numberedKinds[noun]; kind != "" && foreign.Number(number) != 0 {
+		if kind := numberedKinds[noun]; kind != "" && oldids.Number(number) != 0 {
 			var id string
 			id, err = x.api.Foreign.ID(ctx, kind, number)
 			path = "/v1/" + noun + "/" + id + rest[len(number):]

@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/apitypes"
-	"grapevine/services/posts"
+	"grapevine/services/content/posts"
 	"grapevine/services/social"
 )
 

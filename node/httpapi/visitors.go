@@ -8,7 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/queryparam"
 
 	"grapevine/node/front/console"
-	"grapevine/services/media"
+	"grapevine/services/content/media"
 	"grapevine/services/social"
 )
 

@@ -19,6 +19,7 @@ import (
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
 	"grapevine/store"
+	"grapevine/store/fault"
 	"grapevine/store/ring"
 	"grapevine/testnet/testenv"
 )
@@ -238,7 +239,7 @@ func TestAnyScheduleOfFaultsEndsWithOneSecretAndCutsNoNodeOff(t *testing.T) {
 func TestTheSimulationDetectsARotationThatDoesNotWait(t *testing.T) {
 	testenv.RequireLong(t)
 	cmd := exec.CommandContext(t.Context(), "go", "test", "-tags", "mutation", "-run", "TestAnySchedule", "-failfast", ".")
-	cmd.Env = append(os.Environ(), "GRAPEVINE_MUTATION="+string(switchEarly))
+	cmd.Env = append(os.Environ(), "GRAPEVINE_MUTATION="+string(fault.SwitchEarly))
 	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), "are cut off from each other") {
 		t.Errorf("the fault was not noticed:\n%s", out)
 	}

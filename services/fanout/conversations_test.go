@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/conversations"
+	"grapevine/services/feeds/conversations"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"

@@ -13,7 +13,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/fanout"
-	"grapevine/services/jobs"
+	"grapevine/services/integrations/jobs"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
@@ -304,7 +304,7 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 			synctest.Wait()
 			for _, e := range w.entries(before) {
 				if e.Key.Family == schema.FamilyUnreferencedFile || e.Key.Family == schema.FamilyNeverPublic || e.Key.Family == schema.FamilyTies {
-					continue // services/platform/files, services/changes and services/restoring remove them after a while
+					continue // services/platform/files, services/integrations/changes and services/transfer/restore remove them after a while
 				}
 				if e.Key.Family == schema.FamilyFederationJob {
 					continue // services/federation runs them, also after the deletion

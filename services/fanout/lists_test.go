@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/lists"
+	"grapevine/services/feeds/lists"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/notify"
+	"grapevine/services/feeds/notify"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/accounts/users"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/store"
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/accounts/users"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
-	"grapevine/services/users"
 	"grapevine/store"
 )
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/accounts/users"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/store"
 )
 

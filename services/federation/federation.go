@@ -13,17 +13,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"golang.org/x/sync/semaphore"
 
-	"grapevine/services/emoji"
-	"grapevine/services/foreign"
-	"grapevine/services/graph"
+	"grapevine/services/accounts/graph"
+	"grapevine/services/accounts/users"
+	"grapevine/services/content/emoji"
+	"grapevine/services/content/posts"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/secrets"
-	"grapevine/services/posts"
 	"grapevine/services/social"
-	"grapevine/services/users"
+	"grapevine/services/transfer/takeover/oldids"
 	"grapevine/store"
 	"grapevine/store/memo"
 )
@@ -34,7 +34,7 @@ type Config struct {
 	Users   *users.Service
 	Graph   *graph.Service
 	Rules   *policy.Service
-	Foreign *foreign.Map
+	Foreign *oldids.Map
 	// Posts, Emoji, Media and Moderation are functions because those services are created later.
 	Moderation func() Moderation
 	Posts      func() *posts.Service

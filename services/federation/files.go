@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
-	"grapevine/services/posts"
 	"grapevine/services/social"
 )
 
@@ -23,7 +23,7 @@ const (
 	filesWait = time.Second
 )
 
-// Media is what the service needs of services/media.
+// Media is what the service needs of services/content/media.
 type Media interface {
 	Examine(ctx context.Context, owner string, files []*schema.RemoteFile)
 	ExamineStored(ctx context.Context, id string) error

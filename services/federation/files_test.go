@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/services/content/media/h264"
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/media/h264"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"

@@ -5,10 +5,10 @@ import (
 	"context"
 	"time"
 
+	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/schema"
-	"grapevine/services/posts"
 	"grapevine/services/social"
 )
 

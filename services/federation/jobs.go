@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 
+	"grapevine/services/accounts/users"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/store"
 )
 

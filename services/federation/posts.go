@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
+	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
-	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/store"
 )

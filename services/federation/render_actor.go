@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
+	"grapevine/services/content/media/rendition"
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/media/rendition"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )

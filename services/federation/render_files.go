@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"grapevine/services/media/rendition"
+	"grapevine/services/content/media/rendition"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/accounts/users"
 	"grapevine/services/federation/activitypub"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/services/users"
 )
 
 var (

@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"grapevine/services/accounts/users"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/lookup"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/store"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 	"unicode"
 
+	"grapevine/services/content/posts"
 	"grapevine/services/federation/activitypub"
-	"grapevine/services/posts"
 	"grapevine/services/social"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"grapevine/services/content/posts"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/platform/txn"
-	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/store"
 )

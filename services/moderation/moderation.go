@@ -13,26 +13,26 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/accounts/users"
+	"grapevine/services/content/posts"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/paging"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/txn"
-	"grapevine/services/posts"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/store"
 )
 
-// Jobs is the part of services/jobs used to store held posts.
+// Jobs is the part of services/integrations/jobs used to store held posts.
 type Jobs interface {
 	Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.Job, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
 }
 
-// Media is the part of services/media used to store the evidence of reports and the community's
+// Media is the part of services/content/media used to store the evidence of reports and the community's
 // image.
 type Media interface {
 	UploadCommunityPicture(ctx context.Context, r io.Reader) (social.Media, error)

@@ -8,14 +8,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/jobs"
+	"grapevine/services/accounts/users"
+	"grapevine/services/content/posts"
+	"grapevine/services/integrations/jobs"
 	"grapevine/services/moderation"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/platform/servicetest"
-	"grapevine/services/posts"
 	"grapevine/services/social"
-	"grapevine/services/users"
 )
 
 // world is a community with the admin ada, the moderator mia, and the members bob and eve.

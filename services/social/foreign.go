@@ -10,7 +10,7 @@ import (
 )
 
 // A community may have taken over another server. What came from there has a foreign id: an ordinary id
-// whose random bits hold ForeignMark and the number that it had. services/foreign explains why.
+// whose random bits hold ForeignMark and the number that it had. services/transfer/takeover/oldids explains why.
 
 // ForeignMark is in every foreign id, ForeignMarkAt characters from its start.
 const (

@@ -136,7 +136,7 @@ type NewPost struct {
 	NotLocalOnly bool `json:"-"`
 	NoLanguage   bool `json:"-"`
 	// Default is the account's default visibility; empty means Public. DefaultUnknown says that the
-	// defaults could not be read. services/posts sets all three.
+	// defaults could not be read. services/content/posts sets all three.
 	Default          Visibility `json:"-"`
 	DefaultLocalOnly bool       `json:"-"`
 	DefaultUnknown   bool       `json:"-"`

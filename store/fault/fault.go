@@ -37,13 +37,13 @@ const (
 	// In services/fanout/rules.
 	SkipRejects Name = "skip-rejects" // other servers are not told that a follow has ended
 
-	// In services/jobs.
+	// In services/integrations/jobs.
 	KeepLease Name = "keep-lease" // a job whose lease has expired is not requeued
 
-	// In services/objects.
+	// In services/integrations/objects.
 	LeaveFormerContent Name = "leave-former-content" // the former content of an object is not removed
 
-	// In services/timeline.
+	// In services/feeds/timeline.
 	KeepViews     Name = "keep-views"      // a view is used although the node may have missed posts
 	SkipLatePosts Name = "skip-late-posts" // a view ignores a post that arrives after a newer one
 

@@ -21,8 +21,8 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/accounts/users"
 	"grapevine/services/platform/delivery"
-	"grapevine/services/users"
 	"grapevine/store/blocks"
 	"grapevine/store/memdb"
 )

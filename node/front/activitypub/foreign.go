@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"strings"
 
-	"grapevine/services/foreign"
 	"grapevine/services/social"
+	"grapevine/services/transfer/takeover/oldids"
 )
 
 // A community that has taken over a Mastodon server also serves other servers at that one's paths.
@@ -15,7 +15,7 @@ import (
 // because its sender would give up after a 404.
 func (f *Front) isForeign(r *http.Request) bool {
 	path := strings.TrimSuffix(r.URL.Path, ".json")
-	if !foreign.IsActivityPub(path) || path == r.URL.Path && leadsToPage(path) && !asksForActivityPub(r) {
+	if !oldids.IsActivityPub(path) || path == r.URL.Path && leadsToPage(path) && !asksForActivityPub(r) {
 		return false
 	}
 	return f.federation.Takeover(r.Context()).Exists() || r.Method == http.MethodPost && f.mayTakeOver(r.Context())
@@ -47,7 +47,7 @@ func (f *Front) withOwnPath(r *http.Request) (*http.Request, error) {
 	}
 	theirs := strings.TrimSuffix(r.URL.Path, ".json")
 	path, err := f.federation.OwnPath(r.Context(), theirs)
-	if path == theirs && r.Method == http.MethodPost && foreign.IsActivityPub(path) && strings.HasSuffix(path, foreign.InboxPath) {
+	if path == theirs && r.Method == http.MethodPost && oldids.IsActivityPub(path) && strings.HasSuffix(path, oldids.InboxPath) {
 		path = social.InboxPath // all inboxes do the same
 	}
 	if err != nil || path == theirs {

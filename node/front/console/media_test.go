@@ -170,7 +170,7 @@ func (p *tab) describe(text string) {
 // mediaTestFiles returns files from another package's test data, as paths that a browser can open.
 func mediaTestFiles(t *testing.T, pattern string) []string {
 	t.Helper()
-	found, err := filepath.Glob(filepath.Join("../../../services", pattern))
+	found, err := filepath.Glob(filepath.Join("../../../services/content", pattern))
 	if err != nil || len(found) == 0 {
 		t.Fatalf("%s: %d files, %v", pattern, len(found), err)
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/services/announcements"
+	"grapevine/services/content/announcements"
 	"grapevine/services/social"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"grapevine/node/front/gateway"
 	"grapevine/node/locales"
-	"grapevine/services/oauth"
+	"grapevine/services/accounts/oauth"
 	"grapevine/services/social"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"grapevine/services/posts"
+	"grapevine/services/content/posts"
 	"grapevine/services/social"
 	"grapevine/store/memo"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"grapevine/services/emoji"
+	"grapevine/services/content/emoji"
 	"grapevine/services/social"
 	"grapevine/store/memo"
 )

@@ -6,15 +6,15 @@ import (
 	"strconv"
 	"strings"
 
-	"grapevine/services/foreign"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/services/transfer/takeover/oldids"
 )
 
 // If the community has taken over a Mastodon server, apps know that server's numbers. Requests are translated
 // before a handler sees them, and replies after it has made them.
 
-// notificationKind stands for notifications, which have no rows in services/foreign.
+// notificationKind stands for notifications, which have no rows in services/transfer/takeover/oldids.
 const notificationKind schema.ForeignKind = "notification"
 
 // kindsByPath says what the {id} after the end of a path is. The longest match applies.
@@ -69,7 +69,7 @@ func (c *call) useOwnIDs() (err error) {
 	for _, name := range [...]string{"id", "quote"} {
 		value := c.Request.PathValue(name)
 		number := strings.TrimPrefix(value, ungrouped)
-		if foreign.Number(number) != 0 {
+		if oldids.Number(number) != 0 {
 			before, _, _ := strings.Cut(path, "/{"+name+"}")
 			c.Request.SetPathValue(name, value[:len(value)-len(number)]+c.ownID(kindAfter(before), number, &err))
 		}
@@ -89,7 +89,7 @@ func (c *call) useOwnIDs() (err error) {
 
 func (c *call) useOwnBound(name, path string, failed *error) {
 	bound := c.param(name)
-	if foreign.Number(bound) == 0 || !c.f.Foreign.Takeover(c.ctx).Exists() {
+	if oldids.Number(bound) == 0 || !c.f.Foreign.Takeover(c.ctx).Exists() {
 		return
 	}
 	if kind := boundKind(path); kind != "" {
@@ -116,7 +116,7 @@ func (c *call) ownIDs(kind schema.ForeignKind, value any, failed *error) any {
 			}
 		}
 	default:
-		if text, _ := scalar(v); foreign.Number(text) != 0 {
+		if text, _ := scalar(v); oldids.Number(text) != 0 {
 			return c.ownID(kind, text, failed)
 		}
 	}
@@ -129,7 +129,7 @@ func (c *call) ownID(kind schema.ForeignKind, number string, failed *error) (id 
 	case kind == "" || *failed != nil:
 	case kind == notificationKind:
 		id, *failed = c.f.Foreign.Notification(c.ctx, c.who.User, number)
-	case kind == schema.ForeignPoll && foreign.Number(number) >= 1<<32: // see pollID
+	case kind == schema.ForeignPoll && oldids.Number(number) >= 1<<32: // see pollID
 		id, *failed = c.f.Foreign.ID(c.ctx, schema.ForeignPost, number)
 	default:
 		id, *failed = c.f.Foreign.Bound(c.ctx, kind, number)
@@ -146,7 +146,7 @@ func (c *call) forApp(doc []byte) []byte {
 // pollID returns the id of a post's poll. That is the post's, unless the poll had a number that can be read.
 func (c *call) pollID(post string) string {
 	if social.IsForeign(post) {
-		if e, _ := c.f.Foreign.Lookup(c.ctx, schema.ForeignPost, foreign.Numbered(post)); e.Number != 0 {
+		if e, _ := c.f.Foreign.Lookup(c.ctx, schema.ForeignPost, oldids.Numbered(post)); e.Number != 0 {
 			return strconv.FormatInt(e.Number, 10)
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/services/foreign"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/services/transfer/takeover/oldids"
 	"grapevine/store"
 )
 
@@ -99,7 +99,7 @@ var positionRows = map[string]func(user, id, item string) store.Key{
 
 // hasPosition reports whether a request for one of these lists has a bound of Mastodon.
 func (c *call) hasPosition() bool {
-	return foreign.Number(cmp.Or(c.param("max_id"), c.param("min_id"), c.param("since_id"))) != 0 && c.f.Foreign.Known().Exists()
+	return oldids.Number(cmp.Or(c.param("max_id"), c.param("min_id"), c.param("since_id"))) != 0 && c.f.Foreign.Known().Exists()
 }
 
 // pageByPosition returns the requested page of such a list, given all its items. It sets the Link header.
@@ -113,7 +113,7 @@ func pageByPosition[T any](c *call, size pageSize, all []T, name func(T) string)
 		keys[i] = positionRows[c.routePath()](c.who.User, c.id(), name(item))
 	}
 	positions, err := c.f.Foreign.Positions(c.ctx, keys)
-	above, below := foreign.Number(cmp.Or(p.MinID, p.SinceID)), foreign.Number(p.MaxID)
+	above, below := oldids.Number(cmp.Or(p.MinID, p.SinceID)), oldids.Number(p.MaxID)
 	var within []int
 	for i, at := range positions {
 		if at > above && (below == 0 || at < below) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/services/insights"
+	"grapevine/services/discovery/insights"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 )

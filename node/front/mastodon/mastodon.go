@@ -13,30 +13,30 @@ import (
 	"time"
 
 	"grapevine/node/front/gateway"
-	"grapevine/services/announcements"
-	"grapevine/services/conversations"
-	"grapevine/services/emoji"
+	"grapevine/services/accounts/graph"
+	"grapevine/services/accounts/oauth"
+	"grapevine/services/accounts/users"
+	"grapevine/services/content/announcements"
+	"grapevine/services/content/emoji"
+	"grapevine/services/content/media"
+	"grapevine/services/content/posts"
+	"grapevine/services/discovery/insights"
+	"grapevine/services/discovery/search"
+	"grapevine/services/discovery/trends"
 	"grapevine/services/federation"
-	"grapevine/services/filters"
-	"grapevine/services/foreign"
-	"grapevine/services/graph"
-	"grapevine/services/insights"
-	"grapevine/services/jobs"
-	"grapevine/services/jobs/builtin"
-	"grapevine/services/lists"
-	"grapevine/services/live"
-	"grapevine/services/media"
+	"grapevine/services/feeds/conversations"
+	"grapevine/services/feeds/filters"
+	"grapevine/services/feeds/lists"
+	"grapevine/services/feeds/live"
+	"grapevine/services/feeds/notify"
+	"grapevine/services/feeds/push"
+	"grapevine/services/feeds/timeline"
+	"grapevine/services/integrations/jobs"
+	"grapevine/services/integrations/jobs/builtin"
 	"grapevine/services/moderation"
-	"grapevine/services/notify"
-	"grapevine/services/oauth"
 	"grapevine/services/platform/ratelimit"
-	"grapevine/services/posts"
-	"grapevine/services/push"
-	"grapevine/services/search"
 	"grapevine/services/social"
-	"grapevine/services/timeline"
-	"grapevine/services/trends"
-	"grapevine/services/users"
+	"grapevine/services/transfer/takeover/oldids"
 	"grapevine/store/memo"
 )
 
@@ -62,7 +62,7 @@ type Config struct {
 	Signer        *media.Signer
 	Emoji         *emoji.Service
 	Federation    *federation.Service
-	Foreign       *foreign.Map
+	Foreign       *oldids.Map
 	Timelines     *timeline.Service
 	Lists         *lists.Service
 	Notifications *notify.Service
@@ -80,7 +80,7 @@ type Config struct {
 	Cache         *memo.Cache
 }
 
-// Publishing is what the front needs of services/publishing.
+// Publishing is what the front needs of services/content/publishing.
 type Publishing interface {
 	Post(ctx context.Context, who social.Identity, in social.NewPost, at *time.Time) (*social.Post, *social.Job, error)
 	RepostAs(ctx context.Context, who social.Identity, id string, v social.Visibility) error

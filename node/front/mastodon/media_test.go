@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	mediaData   = "../../../services/media/"
+	mediaData   = "../../../services/content/media/"
 	movingGIF   = mediaData + "pictures/testdata/moving.gif" // 32 × 16
 	silentVideo = mediaData + "testdata/red.m4v"             // 64 × 48
 	sound       = mediaData + "testdata/voice.mp3"

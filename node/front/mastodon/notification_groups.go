@@ -11,8 +11,8 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"grapevine/services/foreign"
 	"grapevine/services/social"
+	"grapevine/services/transfer/takeover/oldids"
 )
 
 // groupedNotifications is Mastodon's GroupedNotificationsResults.
@@ -68,7 +68,7 @@ const ungrouped = "ungrouped-"
 // groupKey returns a key that needs no escaping in a path.
 func groupKey(e inboxItem) string {
 	if e.GroupKey == "" {
-		return ungrouped + foreign.Numbered(e.ID)
+		return ungrouped + oldids.Numbered(e.ID)
 	}
 	return strings.Replace(e.GroupKey, ":", "-", 1)
 }

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"strings"
 
-	"grapevine/services/oauth"
+	"grapevine/services/accounts/oauth"
 	"grapevine/services/social"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"grapevine/node/front/mastodon"
-	"grapevine/services/oauth"
+	"grapevine/services/accounts/oauth"
 	"grapevine/services/social"
 )
 

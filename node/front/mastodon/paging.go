@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"grapevine/services/foreign"
 	"grapevine/services/social"
+	"grapevine/services/transfer/takeover/oldids"
 )
 
 // pageSize is the default number of items on a page. Apps may ask for twice as many.
@@ -48,7 +48,7 @@ func (c *call) link(next, prev string) {
 		address += query.Encode() + "&"
 	}
 	if c.isNumbered() {
-		next, prev = foreign.Numbered(next), foreign.Numbered(prev)
+		next, prev = oldids.Numbered(next), oldids.Numbered(prev)
 	}
 	var links []string
 	if next != "" {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"io"
 
-	"grapevine/services/media"
+	"grapevine/services/content/media"
 	"grapevine/services/social"
 )
 

@@ -7,8 +7,8 @@ import (
 	"math"
 	"strings"
 
-	"grapevine/services/media"
-	"grapevine/services/push"
+	"grapevine/services/content/media"
+	"grapevine/services/feeds/push"
 	"grapevine/services/social"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"grapevine/node/front/mastodon"
-	"grapevine/services/media"
+	"grapevine/services/content/media"
+	"grapevine/services/feeds/push"
 	keys "grapevine/services/platform/secrets"
-	"grapevine/services/push"
 	"grapevine/services/social"
 )
 

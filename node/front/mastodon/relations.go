@@ -127,7 +127,7 @@ func (c *call) relate(change relationChange) (relationship, error) {
 	return all[0], nil
 }
 
-// relationParams maps the fields in the errors of services/graph to Mastodon's parameters.
+// relationParams maps the fields in the errors of services/accounts/graph to Mastodon's parameters.
 var relationParams = map[string]string{"other": "id", "text": "comment", "expires_at": "duration"}
 
 func (f *Front) follow(c *call) (any, error) {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"grapevine/services/jobs/builtin"
+	"grapevine/services/integrations/jobs/builtin"
 	"grapevine/services/social"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/accounts/users"
 	"grapevine/services/social"
-	"grapevine/services/users"
 )
 
 func (f *Front) signUpRoutes() {

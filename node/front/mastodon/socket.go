@@ -10,7 +10,7 @@ import (
 	"github.com/coder/websocket"
 
 	"grapevine/node/front/gateway"
-	"grapevine/services/live"
+	"grapevine/services/feeds/live"
 	"grapevine/services/social"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"grapevine/node/front/gateway"
-	"grapevine/services/live"
+	"grapevine/services/feeds/live"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -21,14 +21,14 @@ const (
 	// heartbeat is the keep-alive interval. The token is rechecked at the same interval.
 	heartbeat = 15 * time.Second
 	// maxSubscriptions is the maximum number of subscriptions per connection. Each also counts
-	// against the limits of services/live, as does the connection itself.
+	// against the limits of services/feeds/live, as does the connection itself.
 	maxSubscriptions = 16
 )
 
 func (f *Front) streamingRoutes() {
 	f.handle("GET "+streamingPath+"/health", anyone, "", healthy)
 	for _, path := range []string{streamingPath, streamingPath + "/{stream...}"} {
-		rt := f.handle("GET "+path, visitor, "", f.stream) // services/live checks the scopes
+		rt := f.handle("GET "+path, visitor, "", f.stream) // services/feeds/live checks the scopes
 		rt.policy.Stream, rt.policy.Compress, rt.token = true, false, streamingToken
 	}
 }

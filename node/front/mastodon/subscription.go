@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/services/announcements"
-	"grapevine/services/foreign"
-	"grapevine/services/live"
+	"grapevine/services/content/announcements"
+	"grapevine/services/feeds/live"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/services/transfer/takeover/oldids"
 	"grapevine/store"
 )
 
@@ -43,7 +43,7 @@ func (t topic) name() []string {
 	return []string{t.Stream}
 }
 
-// channels returns the channels of services/live that make up the topic.
+// channels returns the channels of services/feeds/live that make up the topic.
 func (t topic) channels(who social.Identity) ([]string, error) {
 	switch t.Stream {
 	case "user":
@@ -71,7 +71,7 @@ func (t topic) channels(who social.Identity) ([]string, error) {
 	return nil, malformed("stream must be user, user:notification, public, public:local, hashtag, list or direct")
 }
 
-// subscription turns a stream of services/live into the events of a topic.
+// subscription turns a stream of services/feeds/live into the events of a topic.
 type subscription struct {
 	call   // a copy, whose context ends with the subscription
 	topic  topic
@@ -219,7 +219,7 @@ func (s *subscription) sendRemainder(gone social.PostDeleted) error {
 func (s *subscription) translate(e live.Event) (name string, entity any, err error) {
 	switch data := e.Data.(type) {
 	case social.PostDeleted:
-		return "delete", foreign.Numbered(data.ID), nil
+		return "delete", oldids.Numbered(data.ID), nil
 	case *inboxItem:
 		entity, err = s.notification(data)
 		return "notification", entity, err

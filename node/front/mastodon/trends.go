@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/services/discovery/trends"
 	"grapevine/services/social"
-	"grapevine/services/trends"
 )
 
 func (f *Front) trendRoutes() {

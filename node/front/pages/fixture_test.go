@@ -22,8 +22,8 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/accounts/users"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/store/blocks"
 	"grapevine/store/memdb"
 )

@@ -16,15 +16,15 @@ import (
 
 	"grapevine/node/front/gateway"
 	"grapevine/node/locales"
-	"grapevine/services/emoji"
-	"grapevine/services/foreign"
-	"grapevine/services/graph"
+	"grapevine/services/accounts/graph"
+	"grapevine/services/accounts/users"
+	"grapevine/services/content/emoji"
+	"grapevine/services/content/posts"
+	"grapevine/services/feeds/timeline"
 	"grapevine/services/moderation"
 	"grapevine/services/platform/schema"
-	"grapevine/services/posts"
 	"grapevine/services/social"
-	"grapevine/services/timeline"
-	"grapevine/services/users"
+	"grapevine/services/transfer/takeover/oldids"
 )
 
 // Config holds the services that the front calls. Only PublicURL and Foreign are optional.
@@ -40,7 +40,7 @@ type Config struct {
 	Timelines  *timeline.Service
 	Moderation *moderation.Service
 	Emoji      *emoji.Service
-	Foreign    *foreign.Map
+	Foreign    *oldids.Map
 }
 
 // Rules is what the front needs of services/moderation/policy.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"grapevine/services/foreign"
 	"grapevine/services/social"
+	"grapevine/services/transfer/takeover/oldids"
 )
 
 // access says who is served by a route.
@@ -131,6 +131,6 @@ const (
 
 func profilePath(username string) string { return "/@" + url.PathEscape(username) }
 
-func postPath(username, id string) string { return profilePath(username) + "/" + foreign.Numbered(id) }
+func postPath(username, id string) string { return profilePath(username) + "/" + oldids.Numbered(id) }
 
 func tagPath(tag string) string { return "/tags/" + url.PathEscape(tag) }

@@ -13,7 +13,7 @@ import (
 	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
 	"grapevine/node/locales"
-	"grapevine/services/emoji"
+	"grapevine/services/content/emoji"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/versity/versitygw/metrics"
 	"github.com/versity/versitygw/s3err"
 
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/social"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 )
 
 // maxDeleted is the maximum number of keys that one request deletes.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/versity/versitygw/s3err"
 
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/platform/files"
 	"grapevine/services/social"
 	"grapevine/store"

@@ -1,6 +1,6 @@
 // Package s3 serves the object store over the S3 protocol. The versitygw library parses requests,
 // checks signatures and policies, and writes replies; this package decides which requests are
-// supported, and serves them from services/objects. The library has global state, so a process can
+// supported, and serves them from services/integrations/objects. The library has global state, so a process can
 // have only one gateway.
 package s3
 
@@ -22,7 +22,7 @@ import (
 	"golang.org/x/net/netutil"
 
 	"grapevine/node/front/gateway"
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 )
 
 // Region is the region that clients must specify, if they specify one.

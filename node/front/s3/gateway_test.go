@@ -18,10 +18,10 @@ import (
 	"grapevine/node/front/s3"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/accounts/users"
 	"grapevine/services/platform/consistency"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/store/blocks"
 	"grapevine/store/memdb"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"grapevine/p2p/simnet"
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"

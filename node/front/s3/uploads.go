@@ -12,7 +12,7 @@ import (
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/social"
 	"grapevine/store"
 )

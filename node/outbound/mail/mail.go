@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	attempts = 10 // about three hours with the backoff of services/jobs
+	attempts = 10 // about three hours with the backoff of services/integrations/jobs
 	// maxAge is the age at which mail is dropped, because it waited too long or was restored from a
 	// backup.
 	maxAge = 24 * time.Hour
@@ -32,7 +32,7 @@ const (
 	maxLocal = 1024
 )
 
-// Jobs is the part of services/jobs that this service uses.
+// Jobs is the part of services/integrations/jobs that this service uses.
 type Jobs interface {
 	Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error)
 }

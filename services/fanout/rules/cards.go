@@ -24,7 +24,7 @@ func (d *derivation) firstCard(ctx context.Context, id string, listed crdt.Row) 
 	return d.card(ctx, p)
 }
 
-// card asks services/previews for the card that a post lacks.
+// card asks services/content/previews for the card that a post lacks.
 func (d *derivation) card(ctx context.Context, p social.Post) error {
 	if d.wantedCard == nil {
 		return nil

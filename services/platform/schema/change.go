@@ -11,7 +11,7 @@ import (
 )
 
 // ChangePosition is the key of a consumer group's position in the changes of a partition.
-// services/changes defines its value.
+// services/integrations/changes defines its value.
 func ChangePosition(group string, p store.Partition) store.Key {
 	return store.Key{Slot: groupSlot(group), Family: FamilyChangePosition, Sort: fmt.Sprintf("%s%s%05d", group, separator, p)}
 }

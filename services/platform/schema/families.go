@@ -401,13 +401,13 @@ var kinds = [256]Kind{
 	FamilyWebhookDelivery: {"webhook deliveries", "user/webhook/delivery",
 		from(FamilyNotification, FamilyChannelMessage), withWebhook, nobody, notExported, plain, 2},
 
-	// Link previews and trends. services/previews removes a request once it has handled it.
+	// Link previews and trends. services/content/previews removes a request once it has handled it.
 	FamilyPreviewRequest: {"requests for a link preview", "name/post", from(FamilyAuthorPost, FamilyEdit), never, nobody, notExported, indexed, 5},
 	FamilyCachedPreview:  {"cached link preview", "slot", from(FamilyPreviewRequest), never, nobody, notExported, plain, 5},
 	FamilyRemovedTrend:   {"removed trends", "community/trend", source, never, nobody, notExported, plain, 5},
 
 	// When a backup was restored into a slot, the work that this has held back, and what a deleted account
-	// may get back. services/restoring removes the last two.
+	// may get back. services/transfer/restore removes the last two.
 	FamilyRestored: {"restore mark", "slot", from(FamilyUser), never, nobody, notExported, plain, 3},
 	FamilyOverdue: {"overdue work", "state/family/row",
 		from(FamilyJob, FamilyWebhookDelivery, FamilyFederationJob, FamilyActivityDelivery), never, nobody, notExported, indexed, 6},
@@ -470,7 +470,7 @@ var kinds = [256]Kind{
 	FamilyThumbnail:      {"thumbnails", "file/image", source, withFile, leader, notExported, plain, 5},
 	FamilyEmoji:          {"custom emoji", "community/shortcode", source, never, nobody, notExported, plain, 5},
 
-	// Jobs. They change often, and only services/jobs acts on the changes. A job is deleted with
+	// Jobs. They change often, and only services/integrations/jobs acts on the changes. A job is deleted with
 	// its JobPlace row.
 	FamilyQueue:       {"queues", "user/queue", source, withQueue, leader, notExported, indexed, 3},
 	FamilyJob:         {"jobs", "user/job", source, withAccount, nobody, notExported, plain, 3},

@@ -19,8 +19,8 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/accounts/users"
 	"grapevine/services/platform/delivery"
-	"grapevine/services/users"
 	"grapevine/store"
 	"grapevine/store/memdb"
 )

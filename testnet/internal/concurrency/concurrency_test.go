@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"grapevine/node"
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/testnet/testenv"

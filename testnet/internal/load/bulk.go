@@ -12,8 +12,8 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/ops/loadgen"
+	"grapevine/services/accounts/users"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/testnet/internal/dataset"
 )
 

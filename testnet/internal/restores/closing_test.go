@@ -8,7 +8,7 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"grapevine/node/client"
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"

@@ -26,11 +26,11 @@ import (
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
-	"grapevine/services/changes"
+	"grapevine/services/accounts/users"
+	"grapevine/services/integrations/changes"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/secrets"
 	"grapevine/services/social"
-	"grapevine/services/users"
 	"grapevine/store"
 	"grapevine/store/memdb"
 )

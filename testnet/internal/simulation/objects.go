@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"grapevine/node"
-	"grapevine/services/objects"
+	"grapevine/services/integrations/objects"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"

@@ -45,7 +45,7 @@ func TestRunIsDeterministic(t *testing.T) {
 	}
 }
 
-// mutations are the deliberate faults of store/replica, store/blocks and services/objects, with the
+// mutations are the deliberate faults of store/replica, store/blocks and services/integrations/objects, with the
 // number of seeds within which each must be detected. That is ten times what is needed on average,
 // because native runs leave interleavings to chance.
 var mutations = []struct {

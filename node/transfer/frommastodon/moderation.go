@@ -1,0 +1,222 @@
+package frommastodon
+
+import (
+	"cmp"
+	"strconv"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/services/transfer/takeover/oldids"
+	"grapevine/store"
+)
+
+func domainTables() []table {
+	return []table{{
+		name: "rules for domains", needs: "domain_blocks", keys: `domain_blocks`, build: from((*Migration).domainRule),
+		query: `select id, created_at, domain, severity, reject_media, reject_reports, private_comment, public_comment, obfuscate from domain_blocks where {{chunk "id"}}`,
+	}, {
+		name: "allowed domains", needs: "domain_allows", keys: `domain_allows`, build: from((*Migration).domainRule),
+		query: `select id, created_at, domain, 3 as severity, exists (select from domain_blocks b where ` + withinBlock("b") + `) as exempts
+			from domain_allows a where domain not in (select domain from domain_blocks) and {{chunk "id"}}`,
+	}}
+}
+
+type domainRule struct {
+	Created        stamp `json:"created_at"`
+	Domain         string
+	Severity       int
+	RejectMedia    bool   `json:"reject_media"`
+	RejectReports  bool   `json:"reject_reports"`
+	PrivateComment string `json:"private_comment"`
+	PublicComment  string `json:"public_comment"`
+	Obfuscate      bool
+	Exempts        bool // from the block of a parent domain, as an allowed domain does only here
+}
+
+func (*Migration) domainRule(in domainRule, r *record) error {
+	domain, ok := text.Domain(in.Domain)
+	if !ok {
+		return leftOut("that are no domains")
+	}
+	if in.Exempts {
+		return leftOut("below a blocked domain")
+	}
+	action := pick(in.Severity, social.DomainLimit, social.DomainSuspend, social.DomainNone, social.DomainAllow)
+	rule := social.DomainRule{
+		Domain: domain, Allowed: action == social.DomainAllow, CreatedAt: in.Created.Time,
+		NewDomainRule: social.NewDomainRule{
+			Action: action, RejectMedia: in.RejectMedia, RejectReports: in.RejectReports, Comment: in.PrivateComment, PublicComment: in.PublicComment, Obfuscate: in.Obfuscate,
+		},
+	}
+	id, kind := schema.DomainRuleID(rule), schema.ForeignDomainBlock
+	if rule.Allowed {
+		kind = schema.ForeignDomainAllow
+	}
+	r.put(schema.DomainRule(domain), schema.Document(rule))
+	r.add(oldids.PutShown(social.Operators, id, r.number))
+	r.numbers(kind, id)
+	return nil
+}
+
+// numberedRules are the community's rules with their positions, which are their ids here.
+const numberedRules = `(select id, text, row_number() over (order by priority, id) as position from rules where deleted_at is null) rules`
+
+// casework is a record about an account, by a reporter or a moderator.
+type casework struct {
+	Created    stamp `json:"created_at"`
+	By, Target accountRef
+	Text       string
+}
+
+// moderator returns the id and the name of who has acted.
+func moderator(a accountRef) (id, name string) { return cmp.Or(a.id(), social.Operators), a.Username }
+
+// caseworkTable returns the table of records r about accounts t that still exist.
+func caseworkTable[T any](name, source, rows, columns, joins string, build func(*Migration, T, *record) error) table {
+	return table{
+		name: name, needs: source, keys: source, build: from(build),
+		query: `select r.id, r.created_at, {{account "a"}} as by, {{account "t"}} as target, ` + columns + ` from ` + rows + ` r join accounts t on t.id = r.target_account_id
+			left join accounts a on a.id = r.account_id ` + joins + ` where (t.domain is not null or t.id in (select account_id from users)) and {{chunk "r.id"}}`,
+	}
+}
+
+func moderationTables() []table {
+	return []table{
+		caseworkTable("reports", "reports", "reports", `r.comment as text, r.category, r.forwarded, r.action_taken_at, {{account "resolver"}} as resolver, {{account "assignee"}} as assignee,
+			(select json_agg(json_build_object('number', position, 'text', text) order by position) from `+numberedRules+` where id = any (r.rule_ids)) as rules,
+			(select json_agg(row({{post "s" "t"}}, left(s.text, 10000)) order by s.id) from statuses s where s.id = any (r.status_ids)) as posts`,
+			`left join accounts resolver on resolver.id = r.action_taken_by_account_id left join accounts assignee on assignee.id = r.assigned_account_id`, (*Migration).complaint),
+		caseworkTable("warnings", "account_warnings", "account_warnings", `r.text, r.action`, "", (*Migration).warning),
+		caseworkTable("notes of moderators", "account_moderation_notes", "account_moderation_notes", `r.content as text`, "", (*Migration).moderationNote),
+		caseworkTable("notes on reports", "report_notes", `(select n.*, target_account_id from report_notes n join reports on reports.id = n.report_id)`,
+			`'On report ' || r.report_id || ': ' || r.content as text`, "", (*Migration).moderationNote),
+		{
+			name: "invitations", needs: "invites", keys: `invites`, build: from((*Migration).invite),
+			query: `select r.id, r.code, r.expires_at, r.max_uses - r.uses as left,
+					{{if after 20260319000000}} not exists (select from ` + siteRows("registrations_mode", "open") + `) and not exists (select from user_roles
+						where id in (-99, u.role_id) and permissions & ` + strconv.Itoa(administrator|inviteBypassApproval) + ` <> 0) {{else}} false {{end}} as needs_approval
+				from invites r join users u on u.id = r.user_id join accounts a on a.id = u.account_id
+				where coalesce(r.expires_at > {{now}}, true) and coalesce(r.uses < r.max_uses, true) and not u.disabled and u.approved and u.confirmed_at is not null
+					and a.suspended_at is null and {{column "a" "accounts" "requested_deletion_at" "null"}} is null and not a.memorial and a.moved_to_account_id is null and {{chunk "r.id"}}`,
+		},
+		{
+			name: "banned hashtags", needs: "tags", keys: `tags where not usable`, build: from((*Migration).bannedHashtag),
+			query: `select * from (select id, name, row_number() over (order by id) > ` + strconv.Itoa(social.MaxFilters) + ` as excess from tags where not usable) banned where {{chunk "id"}}`,
+		},
+	}
+}
+
+type report struct {
+	casework
+	Category           int
+	Forwarded          bool
+	Resolved           stamp `json:"action_taken_at"`
+	Resolver, Assignee accountRef
+	Rules              []social.CitedRule
+	Posts              []reportedPost
+}
+
+type reportedPost struct {
+	Post postRef `json:"f1"`
+	Text string  `json:"f2"`
+}
+
+// complaint adds a report. One about several posts becomes one for each, as it would if it were filed here.
+func (*Migration) complaint(in report, r *record) error {
+	user := in.Target.id()
+	complaint := social.Complaint{Category: map[int]string{1000: "spam", 1500: "legal", 2000: "violation"}[in.Category]}
+	for _, rule := range in.Rules {
+		complaint.Rules = append(complaint.Rules, strconv.Itoa(rule.Number))
+	}
+	reason, _ := complaint.Reason()
+	filed := social.Report{
+		ID: r.idWith(user, in.Created), Kind: social.ReportComplaint, State: social.ReportOpen, CreatedAt: in.Created.Time, User: user, Username: in.Target.address(),
+		Reporter: in.By.id(), Server: in.By.Domain, Reason: cmp.Or(reason, "violation"), Comment: in.Text, Forwarded: in.Forwarded, Assignee: in.Assignee.id(), Rules: in.Rules,
+	}
+	if len(in.Posts) == 0 {
+		in.Posts = []reportedPost{{}}
+	}
+	first := filed.ID
+	for i, p := range in.Posts[:min(len(in.Posts), social.MaxComplained)] {
+		if filed.Post, filed.Text = p.Post.id(), p.Text; in.Target.isRemote() {
+			filed.Text = activitypub.Text(p.Text, activitypub.TextOptions{})
+		}
+		if i > 0 {
+			filed.ID = social.DerivedID(slotOf(user), in.Created.Time, first, filed.Post)
+		}
+		if !in.Resolved.IsZero() {
+			filed.State, filed.Text = social.ReportResolved, ""
+			filed.Outcome = &social.Action{ID: filed.ID, Action: social.ActDismiss, CreatedAt: in.Resolved.Time, User: user, Username: filed.Username, Report: filed.ID, Reason: "Resolved on Mastodon."}
+			filed.Outcome.Moderator, filed.Outcome.ModeratorName = moderator(in.Resolver)
+		}
+		ms := schema.FileReport(filed)
+		ms[0].Key = schema.Report(filed.State, filed.ID)
+		r.own(ms...)
+	}
+	r.numbers(schema.ForeignReport, first)
+	return usable(user)
+}
+
+// warningActs maps the actions of Mastodon's warnings to ours. The others only warn.
+var warningActs = map[int]social.Act{1250: social.ActMarkSensitive, 1500: social.ActRemove, 3000: social.ActSilence, 4000: social.ActSuspend}
+
+func (*Migration) warning(in struct {
+	casework
+	Action int
+}, r *record,
+) error {
+	user := in.Target.id()
+	a := social.Action{ID: r.idWith(user, in.Created), Action: cmp.Or(warningActs[in.Action], social.ActWarn), CreatedAt: in.Created.Time, User: user, Username: in.Target.address(), Reason: in.Text}
+	a.Moderator, a.ModeratorName = moderator(in.By)
+	if r.own(schema.PutAction(a)); !in.Target.isRemote() {
+		r.own(schema.PutActionNotice(a, ""))
+	}
+	return usable(user)
+}
+
+func (*Migration) moderationNote(in casework, r *record) error {
+	user := in.Target.id()
+	note := social.ModerationNote{ID: social.DerivedID(slotOf(user), in.Created.Time, r.name(), in.Text), CreatedAt: in.Created.Time, Text: in.Text}
+	note.Moderator, note.ModeratorName = moderator(in.By)
+	r.put(schema.ModerationNote(user, note.ID), schema.Document(note))
+	return usable(user)
+}
+
+func (*Migration) bannedHashtag(in struct {
+	Name   string
+	Excess bool
+}, r *record,
+) error {
+	if in.Excess {
+		return leftOut("beyond the limit of 1,000 word filters")
+	}
+	phrase := "#" + in.Name
+	f := social.Filter{ID: social.DerivedID(0, time.UnixMilli(0), text.Word(phrase)), NewFilter: social.NewFilter{Phrase: phrase, Action: "block"}}
+	r.put(schema.Filter(f.ID), schema.Document(f))
+	r.isShared = true // filters ignore accents
+	r.notes = append(r.notes, noteOn(phrase, "stricter: bans of hashtags become word filters, which also apply to other servers' posts, but not to moderators'"))
+	return nil
+}
+
+// maxInviteUses stands in for an invitation's unlimited uses.
+const maxInviteUses = 1000
+
+func (m *Migration) invite(in struct {
+	Code          string
+	Expires       stamp `json:"expires_at"`
+	Left          int
+	NeedsApproval bool `json:"needs_approval"` // possible since 4.6
+}, r *record,
+) error {
+	if in.NeedsApproval {
+		return leftOut("whose guests would need approval")
+	}
+	code := schema.ForeignInvite(in.Code)
+	r.own(store.Mutation{Key: schema.Invite(code), Op: store.Put, Value: schema.Document(social.Invite{
+		Code: code, URL: "/#/join/" + code, MaxUses: min(cmp.Or(in.Left, maxInviteUses), maxInviteUses), ExpiresAt: cmp.Or(in.Expires.Time, m.began.AddDate(10, 0, 0)),
+	})})
+	return nil
+}

@@ -1,0 +1,246 @@
+package frommastodon
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"grapevine/services/federation/activitypub"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/services/transfer/bulkimport"
+	"grapevine/services/transfer/takeover"
+	"grapevine/store"
+)
+
+// table is one kind of record. Its SQL is a template: see source.expand.
+type table struct {
+	name  string // for the operator, and on disk
+	needs string // a table of Mastodon, without which there are none
+	keys  string // what follows FROM in a query for the id of at least every record
+	query string // for the records in a chunk. Its column id has their numbers
+	build func(m *Migration, json []byte, r *record) error
+
+	hasSecrets bool // its rows depend on the environment's secrets
+	isLive     bool // its records take effect by themselves, so they wait until Mastodon has stopped
+
+	chunks []*chunk
+	count  Count
+}
+
+// tables returns all kinds of record. Each comes after those that it refers to.
+func tables() []table {
+	return slices.Concat(domainTables(), accountTables(), appTables(), relationTables(), postTables(), markTables(), readerTables(),
+		conversationTables(), moderationTables(), communityTables(), notificationTables())
+}
+
+// from returns the build function for records that are decoded as a T.
+func from[T any](build func(*Migration, T, *record) error) func(*Migration, []byte, *record) error {
+	return func(m *Migration, data []byte, r *record) error {
+		var in T
+		if err := json.Unmarshal(data, &in); err != nil {
+			return err
+		}
+		return build(m, in, r)
+	}
+}
+
+// record is what one of Mastodon's records becomes.
+type record struct {
+	takeover.Record
+	number    int64
+	undo      []removal
+	files     []file
+	notes     []Note
+	isLeftOut bool
+	isShared  bool // the cluster or another record may change its first row
+}
+
+// leftOut is the error for a record that cannot come. It says which records, and why.
+type leftOut string
+
+func (l leftOut) Error() string { return string(l) }
+
+const errUnusable = leftOut("that involve an account or a post without an https URI")
+
+// maxRow is the size of the largest row that fits in a write.
+const maxRow = store.MaxWrite - 8<<10
+
+func (m *Migration) convert(t *table, in row) (*record, error) {
+	r := &record{number: in.number}
+	err := t.build(m, in.json, r)
+	if err == nil && slices.ContainsFunc(r.Rows, func(m store.Mutation) bool { return bulkimport.Size(m) > maxRow }) {
+		err = leftOut("that are larger than 250 KB")
+	}
+	if why, ok := errors.AsType[leftOut](err); ok {
+		return &record{isLeftOut: true, notes: []Note{noteOn(r.name(), "left out: "+t.name+" "+string(why))}}, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("convert number %d of the %s: %w", in.number, t.name, err)
+	}
+	return r, nil
+}
+
+// name returns the number as a text.
+func (r *record) name() string { return strconv.FormatInt(r.number, 10) }
+
+// add adds mutations that are not undone, or are undone with another row.
+func (r *record) add(ms ...store.Mutation) { r.Rows = append(r.Rows, ms...) }
+
+// own adds mutations whose rows are removed with the record.
+func (r *record) own(ms ...store.Mutation) {
+	for _, m := range ms {
+		r.add(m)
+		r.undoWith(store.Mutation{Key: m.Key, Op: store.Remove})
+	}
+}
+
+// put is own for a new row.
+func (r *record) put(k store.Key, value []byte, fields ...store.FieldValue) {
+	r.own(store.Mutation{Key: k, Op: store.Put, Value: value, Fields: fields})
+}
+
+func (r *record) undoWith(ms ...store.Mutation) {
+	for _, m := range ms {
+		r.undo = append(r.undo, removalOf(m))
+	}
+}
+
+// numbers makes the record's number stand for an id.
+func (r *record) numbers(kind schema.ForeignKind, id string) {
+	r.add(schema.PutForeign(kind, r.name(), schema.ForeignEntry{ID: id}))
+}
+
+// position returns the field that keeps a row's place in Mastodon's lists.
+func (r *record) position() store.FieldValue { return schema.ForeignPosition(r.number) }
+
+// flag sets one of the addedFields of an account.
+func (r *record) flag(user string, field uint8) {
+	r.add(schema.Set(schema.User(user), schema.Flag(field, true)))
+}
+
+// idWith returns the record's id, in the slot of another.
+func (r *record) idWith(owner string, created stamp) string { return idWith(owner, r.number, created) }
+
+func idWith(owner string, number int64, created stamp) string {
+	return social.ForeignID(slotOf(owner), number, created.Time)
+}
+
+func slotOf(id string) uint16 {
+	slot, _ := social.SlotOf(id)
+	return slot
+}
+
+// set returns the fields that have a value.
+func set(fields ...store.FieldValue) []store.FieldValue {
+	return slices.DeleteFunc(fields, func(f store.FieldValue) bool { return len(f.Value) == 0 })
+}
+
+// stamp is a time in the database, to the millisecond. It is zero if it is null, or not between the years 1970 and 9999.
+type stamp struct{ time.Time }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (s *stamp) UnmarshalJSON(data []byte) error {
+	if at, err := time.Parse(`"2006-01-02T15:04:05"`, string(data)); err == nil && at.Unix() > 0 {
+		s.Time = at.Truncate(time.Millisecond)
+	}
+	return nil
+}
+
+func (s stamp) orNil() *time.Time {
+	if s.IsZero() {
+		return nil
+	}
+	return &s.Time
+}
+
+// loose is a value that Mastodon has stored as an app sent it: as a string, a number or a boolean.
+type loose string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (l *loose) UnmarshalJSON(data []byte) error {
+	if json.Unmarshal(data, (*string)(l)) != nil {
+		*l = loose(data)
+	}
+	return nil
+}
+
+func (l loose) isTrue() bool {
+	return !slices.Contains([]string{"", "0", "f", "false", "off"}, strings.ToLower(string(l)))
+}
+
+// accountRef is what the template function account returns. It is zero after an outer join.
+type accountRef struct {
+	Number   int64  `json:"f1"`
+	Created  stamp  `json:"f2"`
+	Username string `json:"f3"`
+	Domain   string `json:"f4"`
+	URI      string `json:"f5"`
+	Scheme   int    `json:"f6"` // 1 if a member's URI has the number, not the name
+}
+
+func (a accountRef) isRemote() bool { return a.Domain != "" }
+
+// id returns the account's id, or "" if it cannot come.
+func (a accountRef) id() string {
+	switch {
+	case a.isRemote() && activitypub.Host(a.URI) != "":
+		return social.RemoteID(a.URI)
+	case a.isRemote() || a.Number <= 0:
+		return ""
+	}
+	return social.ForeignID(social.NameSlot(strconv.FormatInt(a.Number, 10)), a.Number, a.Created.Time)
+}
+
+// path returns the path of a member's URI.
+func (a accountRef) path() string {
+	if a.Scheme == 1 {
+		return social.ActorsPath + strconv.FormatInt(a.Number, 10)
+	}
+	return "/users/" + a.Username
+}
+
+// address returns the username that the account has here.
+func (a accountRef) address() string {
+	if a.isRemote() {
+		return a.Username + "@" + strings.ToLower(a.Domain)
+	}
+	return a.Username
+}
+
+// postRef is what the template function post returns.
+type postRef struct {
+	Number  int64      `json:"f1"`
+	Created stamp      `json:"f2"`
+	URI     string     `json:"f3"`
+	Author  accountRef `json:"f4"`
+}
+
+// id returns the post's id, or "" if it cannot come.
+func (p postRef) id() string {
+	author := p.Author.id()
+	if author == "" || p.Number <= 0 || p.Author.isRemote() && activitypub.Host(p.URI) == "" {
+		return ""
+	}
+	return idWith(author, p.Number, p.Created)
+}
+
+// usable fails unless all of some ids exist.
+func usable(ids ...string) error {
+	if slices.Contains(ids, "") {
+		return errUnusable
+	}
+	return nil
+}
+
+// pick returns the value that a number of one of Mastodon's enumerations stands for, or the first if it is unknown.
+func pick[T any](n int, values ...T) T {
+	if n < 0 || n >= len(values) {
+		n = 0
+	}
+	return values[n]
+}

@@ -1,0 +1,237 @@
+package frommastodon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"text/template"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// workers is the number of chunks that are read, converted and written at once.
+const workers = 3
+
+// source is Mastodon's database as it was at one moment. It can only be read.
+type source struct {
+	idle    chan pgx.Tx
+	conns   []*pgx.Conn
+	columns map[string]bool // TABLE and TABLE.COLUMN
+	release string
+	last    int64 // its latest migration
+	now     time.Time
+	floors  string // see notificationFloors
+}
+
+// releases has the last migration of each release of Mastodon, newest first.
+var releases = []struct {
+	migration int64
+	name      string
+}{
+	{newestMigration, "4.7"}, {20260611150940, "4.6"}, {20251023210145, "4.5"}, {20250627132728, "4.4"}, {20241007071624, "4.3"}, {20230907150100, "4.2"},
+	{oldestMigration, "4.1"}, {20221104133904, "4.0"}, {20220316233212, "3.5"}, {0, "3.4 or older"},
+}
+
+// The schemas that are known.
+const oldestMigration, newestMigration = 20221206114142, 20260805130216
+
+func openSource(ctx context.Context, url string) (_ *source, err error) {
+	cfg, err := pgx.ParseConfig(url)
+	if err != nil {
+		return nil, &Error{errors.New("--database is not a PostgreSQL URL"), "write it as postgres://USER@HOST/DATABASE, and put the password in PGPASSWORD"}
+	}
+	cfg.DefaultQueryExecMode = pgx.QueryExecModeExec // so that each range gets its own plan
+	s := &source{idle: make(chan pgx.Tx, workers), columns: map[string]bool{}}
+	defer func() {
+		if err != nil {
+			s.close()
+		}
+	}()
+	for snapshot := ""; len(s.conns) < workers; {
+		if snapshot, err = s.connect(ctx, cfg, snapshot); err != nil {
+			return nil, &Error{fmt.Errorf("connect to the database: %w", err), "check --database; the password can be in PGPASSWORD"}
+		}
+	}
+	var name string
+	err = s.each(ctx, `select distinct unnest(array[relname::text, relname || '.' || attname]) from pg_class c join pg_attribute on attrelid = c.oid
+		where relkind in ('r', 'p') and attnum > 0 and not attisdropped and pg_table_is_visible(c.oid) and relnamespace <> 'pg_catalog'::regnamespace`, nil, []any{&name}, func() error {
+		s.columns[name] = true
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkSchema(ctx); err != nil {
+		return nil, err
+	}
+	return s, s.one(ctx, notificationFloors, &s.floors)
+}
+
+// connect adds a connection that sees a snapshot or, if that is "", makes one.
+func (s *source) connect(ctx context.Context, cfg *pgx.ConnConfig, snapshot string) (string, error) {
+	conn, err := pgx.ConnectConfig(ctx, cfg)
+	if err != nil {
+		return "", err
+	}
+	s.conns = append(s.conns, conn)
+	tx, err := conn.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly})
+	if err != nil {
+		return "", err
+	}
+	if snapshot == "" {
+		err = tx.QueryRow(ctx, "select pg_export_snapshot(), now()").Scan(&snapshot, &s.now)
+	} else {
+		_, err = tx.Exec(ctx, "set transaction snapshot '"+snapshot+"'")
+	}
+	if err == nil { // it waits for the cluster at times, and must leave the processors to Mastodon
+		_, err = tx.Exec(ctx, `select set_config(name, '0', true) from pg_settings
+			where name in ('idle_in_transaction_session_timeout', 'statement_timeout', 'transaction_timeout', 'jit', 'max_parallel_workers_per_gather')`)
+	}
+	s.idle <- tx
+	return snapshot, err
+}
+
+func (s *source) checkSchema(ctx context.Context) error {
+	if !s.has("schema_migrations") || !s.has("accounts.username") || !s.has("statuses") {
+		return &Error{errors.New("the database is not Mastodon's"), "give --database the one in Mastodon's DB_NAME, such as postgres://mastodon@localhost/mastodon_production"}
+	}
+	var last int64
+	if err := s.one(ctx, `select coalesce(max(version::bigint), 0) from schema_migrations where version ~ '^\d{1,18}$'`, &last); err != nil {
+		return err
+	}
+	s.last = last
+	for _, r := range releases {
+		if s.release = r.name; last >= r.migration {
+			break
+		}
+	}
+	switch {
+	case last > newestMigration:
+		return &Error{
+			fmt.Errorf("the database has migration %d, which is newer than Mastodon %s; this release knows the schemas of 4.1 to %[2]s", last, s.release),
+			"use a newer release of Grapevine",
+		}
+	case last < oldestMigration:
+		return &Error{
+			fmt.Errorf("the database is that of Mastodon %s (migration %d); this release knows the schemas of 4.1 to %s", s.release, last, releases[0].name),
+			"upgrade Mastodon to 4.1 or later first",
+		}
+	}
+	return nil
+}
+
+func (s *source) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	for _, conn := range s.conns {
+		_ = conn.Close(ctx) // nothing was written
+	}
+}
+
+// has reports whether there is a table, or a TABLE.COLUMN.
+func (s *source) has(name string) bool { return s.columns[name] }
+
+// expand fills in a query, which is a template. That hides the differences between releases.
+func (s *source) expand(query string) (string, error) {
+	column := func(alias, table, name, otherwise string) string {
+		if s.has(table + "." + name) {
+			return alias + "." + name
+		}
+		return otherwise
+	}
+	account := func(a string) string { // an accountRef
+		return fmt.Sprintf("row(%[1]s.id, %[1]s.created_at, %[1]s.username, %[1]s.domain, %[1]s.uri, %[2]s)", a, column(a, "accounts", "id_scheme", "0"))
+	}
+	t, err := template.New("").Funcs(template.FuncMap{
+		"has": s.has, "column": column, "account": account,
+		"post": func(p, author string) string {
+			return fmt.Sprintf("row(%[1]s.id, %[1]s.created_at, %[1]s.uri, %[2]s)", p, account(author))
+		}, // a postRef
+		"chunk":  func(id string) string { return id + " > $1::bigint and " + id + " <= $2::bigint" },
+		"now":    func() string { return "timestamp '" + s.now.UTC().Format(time.DateTime) + "'" },
+		"after":  func(migration int64) bool { return s.last > migration },
+		"floors": func() string { return s.floors },
+	}).Parse(query)
+	var expanded strings.Builder
+	if err == nil {
+		err = t.Execute(&expanded, nil)
+	}
+	return expanded.String(), err
+}
+
+// each runs a query, and calls visit after scanning each row.
+func (s *source) each(ctx context.Context, query string, args, into []any, visit func() error) error {
+	query, err := s.expand(query)
+	if err != nil {
+		return err
+	}
+	select {
+	case tx := <-s.idle:
+		defer func() { s.idle <- tx }()
+		rows, _ := tx.Query(ctx, query, args...) // ForEachRow returns the error
+		if _, err := pgx.ForEachRow(rows, into, visit); err != nil {
+			return &Error{fmt.Errorf("read the database: %w", err), "correct that, and run the command again; it goes on where it stopped"}
+		}
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// one runs a query that has one row.
+func (s *source) one(ctx context.Context, query string, into ...any) error {
+	return s.each(ctx, query, nil, into, func() error { return nil })
+}
+
+// row is a record as the database returns it.
+type row struct {
+	number int64
+	hash   int64 // never 0
+	json   []byte
+}
+
+// hashed returns a query for the number, the hash and the JSON of a table's records. The hashes of a chunk can be added up.
+func hashed(t *table, salt int64) string {
+	return `select id, (hashtextextended(json, ` + strconv.FormatInt(salt, 10) + `) >> 24) | 1 as hash, json
+		from (select id::bigint, row_to_json(record)::text as json from (` + t.query + `) record offset 0) records`
+}
+
+// digest returns the number of records in a chunk, and the sum of their hashes.
+func (s *source) digest(ctx context.Context, t *table, salt int64, c *chunk) (count int, sum int64, err error) {
+	err = s.each(ctx, `select count(*), coalesce(sum(hash), 0)::bigint from (`+hashed(t, salt)+`) chunk`, []any{c.After, c.last}, []any{&count, &sum}, func() error { return nil })
+	return count, sum, err
+}
+
+// rows returns the records of a chunk. rest is the end of the query, such as a limit.
+func (s *source) rows(ctx context.Context, t *table, salt int64, c *chunk, rest string) (all []row, err error) {
+	var r row
+	err = s.each(ctx, hashed(t, salt)+rest, []any{c.After, c.last}, []any{&r.number, &r.hash, &r.json}, func() error {
+		all = append(all, r)
+		return nil
+	})
+	return all, err
+}
+
+// numbers returns the numbers of the records in a chunk.
+func (s *source) numbers(ctx context.Context, t *table, c *chunk) (map[int64]bool, error) {
+	all, n := map[int64]bool{}, int64(0)
+	return all, s.each(ctx, `select id::bigint from (`+t.query+`) record`, []any{c.After, c.last}, []any{&n}, func() error {
+		all[n] = true
+		return nil
+	})
+}
+
+// cuts returns the numbers after which a chunk has to be cut, so that each piece has up to size records.
+func (s *source) cuts(ctx context.Context, t *table, c *chunk, size int) (all []int64, err error) {
+	var n int64
+	query := `select id::bigint from (select id, row_number() over (order by id) as n, lead(id) over (order by id) as next
+		from (select id from ` + t.keys + `) keys where {{chunk "id"}}) numbered where n % ` + strconv.Itoa(size) + ` = 0 and next is not null order by id`
+	err = s.each(ctx, query, []any{c.After, c.last}, []any{&n}, func() error {
+		all = append(all, n)
+		return nil
+	})
+	return all, err
+}

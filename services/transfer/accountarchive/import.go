@@ -1,0 +1,401 @@
+package accountarchive
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"unicode/utf8"
+
+	"grapevine/services/platform/sheet"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+)
+
+// Import reads an export, Mastodon's archive or a CSV file from r into the authenticated user's account,
+// which ref must name. The type of a CSV file (following, blocks, mutes, lists, bookmarks or domains) comes
+// from the file or else from kind.
+//
+// From an export it imports the display name, bio, images and fields; posts with their files, as
+// the account's own; marks on posts that exist here; relations to accounts with the same id here
+// or, failing that, the same name; and lists. Friends get a friend request as usual, and followed
+// accounts of other servers, which are found by their addresses, a follow request.
+//
+// It fails with Invalid if the file is not an export. A line that cannot be imported is skipped and
+// reported. Data imported before a failure is kept.
+func (s *Service) Import(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Imported, error) {
+	done, _, err := s.ImportWith(ctx, r, who, ref, kind, func(int, int) {})
+	return done, err
+}
+
+// ImportWith is Import for a job. It calls progress often, with a total of 0 if that is not known. It also
+// returns the rows of a CSV file that were skipped, as a file, or nil.
+func (s *Service) ImportWith(ctx context.Context, r io.Reader, who social.Identity, ref, kind string, progress func(done, total int)) (_ social.Imported, failures []byte, _ error) {
+	if err := s.Check(ctx, who, ref, kind); err != nil {
+		return social.Imported{}, nil, err
+	}
+	im := &importer{Service: s, who: who, progress: progress, skips: map[[2]string]int{}, files: map[string]social.Media{}}
+	defer func() { _ = im.endFile(errCutOff) }() // in case the import failed or the file is truncated
+	im.done.Skipped = []social.Skip{}
+	im.relations = im.newRelations()
+	err := im.read(ctx, bufio.NewReader(r), kind)
+	if err == nil {
+		err = im.flush(ctx)
+	}
+	failures = im.reportFailures()
+	return im.done, failures, err
+}
+
+// read imports a file of any format, except for its last batches.
+func (im *importer) read(ctx context.Context, raw *bufio.Reader, kind string) error {
+	format, file := formatOf(raw), bufio.NewReader(raw)
+	if format == "" {
+		file = bufio.NewReader(sheet.Normalize(raw))
+	}
+	switch {
+	case format == "" && !isExport(file):
+		t, err := readTable(file, kindOf[kind])
+		if err != nil {
+			return err
+		}
+		return im.importTable(ctx, t)
+	case kind != "":
+		return social.InvalidField("type", "is %s, but the file is the export of a whole account; omit type to import all of it", kind)
+	case format != "":
+		return im.importArchive(ctx, file, format)
+	}
+	lines := bufio.NewScanner(file)
+	lines.Buffer(make([]byte, 0, 64<<10), MaxLine)
+	for lines.Scan() {
+		im.progress(im.line, 0)
+		im.line++
+		if err := im.importLine(ctx, lines.Bytes()); err != nil {
+			return err
+		}
+	}
+	switch err := lines.Err(); {
+	case errors.Is(err, bufio.ErrTooLong):
+		return social.InvalidField("body", "line %d is longer than %d bytes", im.line+1, MaxLine)
+	case err != nil:
+		return fmt.Errorf("read export: %w", err)
+	}
+	return nil
+}
+
+// isExport reports whether a file begins like an export.
+func isExport(file *bufio.Reader) bool {
+	begin, _ := file.Peek(512) // a read error recurs on the next read
+	return bytes.HasPrefix(bytes.TrimSpace(begin), []byte("{"))
+}
+
+var errNoFile = social.InvalidField("body",
+	`must be an export, whose first line is {"type":%q,"version":%d,…}; Mastodon's archive, as zip or tar.gz; or a CSV file with addresses like ada@example.org, URLs or domains`, typeHeader, version)
+
+// maxDetail is the maximum size in bytes of the reported names of unknown accounts.
+const maxDetail = 4 << 10
+
+// importer is the state of an import. It collects items of one kind and imports them in batches.
+type importer struct {
+	*Service
+	who   social.Identity
+	line  int  // the current one
+	begun bool // the first line was read
+	done  social.Imported
+	skips map[[2]string]int // type and reason → index in done.Skipped
+
+	progress func(done, total int)
+	lookups  int       // of accounts and posts on other servers
+	table    *table    // nil unless the file is CSV
+	failures []failure // of table
+
+	currentFile *fileImport             // nil if no file is being imported
+	files       map[string]social.Media // by id in the export; a rejected file has no local id
+
+	pendingPosts     pending[social.ArchivedPost]
+	pendingEdits     pending[social.ArchivedEdit]
+	pendingMarks     [len(marks)]pending[string]
+	relations        []*relation
+	pendingMembers   pending[member]
+	pendingBookmarks pending[postURL]
+	titled           map[string]string // ids of lists by title, for a list of accounts; nil until needed
+}
+
+// pending is a batch of items, with their line numbers.
+type pending[T any] struct {
+	items []T
+	lines []int
+}
+
+// waiting returns the number of rows of a table that are read, but not imported yet.
+func (im *importer) waiting() int {
+	n := len(im.pendingMembers.items) + len(im.pendingBookmarks.items)
+	for _, r := range im.relations {
+		n += len(r.pending.items)
+	}
+	return n
+}
+
+// finishBatch counts the imported items, reports the skipped ones, and empties w.
+func finishBatch[T any](im *importer, w *pending[T], kind string, skipped []string, taken *int) {
+	for i, reason := range skipped {
+		if reason == "" {
+			*taken++
+		} else {
+			detail := ""
+			if p, ok := any(w.items[i]).(interface{ name() string }); ok {
+				detail = p.name()
+			}
+			im.skip(kind, reason, detail, w.lines[i])
+		}
+	}
+	w.items, w.lines = w.items[:0], w.lines[:0]
+}
+
+// queueLine decodes a line and adds it to w. It reports whether the batch is full.
+func queueLine[T, L any](im *importer, w *pending[T], kind string, b []byte, toItem func(L) T) (enough bool) {
+	var l L
+	if err := json.Unmarshal(b, &l); err != nil {
+		im.skip(kind, social.SkipMalformed, "", im.line)
+		return false
+	}
+	return queueItem(im, w, toItem(l))
+}
+
+// queueItem adds an item from the current line to w. It reports whether the batch is full.
+func queueItem[T any](im *importer, w *pending[T], item T) (enough bool) {
+	w.items, w.lines = append(w.items, item), append(w.lines, im.line)
+	return len(w.items) == batch
+}
+
+func (im *importer) skip(kind, reason, detail string, line int) {
+	if im.table != nil {
+		im.noteFailure(reason, detail, line)
+	}
+	i, known := im.skips[[2]string{kind, reason}]
+	if !known {
+		i = len(im.done.Skipped)
+		im.skips[[2]string{kind, reason}] = i
+		im.done.Skipped = append(im.done.Skipped, social.Skip{Type: kind, Reason: reason, Line: line, Detail: detail})
+	}
+	s := &im.done.Skipped[i]
+	if s.Count++; known && reason == social.SkipNoSuchUser && len(s.Detail) < maxDetail {
+		s.Detail += ", " + detail
+	}
+}
+
+// importLine handles one line.
+func (im *importer) importLine(ctx context.Context, b []byte) error {
+	if len(bytes.TrimSpace(b)) == 0 {
+		return nil
+	}
+	var l struct {
+		Type    string `json:"type"`
+		Version int    `json:"version"`
+	}
+	err := json.Unmarshal(b, &l)
+	if !im.begun {
+		if im.begun = true; err != nil || l.Type != typeHeader || l.Version != version {
+			return errNoFile
+		}
+		return nil
+	}
+	if !utf8.Valid(b) {
+		im.skip(typeUnknown, social.SkipMalformed, "not UTF-8: save the file in UTF-8", im.line)
+		return nil
+	}
+	if err != nil {
+		im.skip(typeUnknown, social.SkipMalformed, "not a JSON object", im.line)
+		return nil
+	}
+	if l.Type != typeFile {
+		if err := im.endFile(errCutOff); err != nil {
+			return err
+		}
+	}
+	switch l.Type {
+	case typeFile:
+		return im.file(ctx, b)
+	case typeProfile:
+		return im.profile(ctx, b)
+	case typePost:
+		if queueLine(im, &im.pendingPosts, typePost, b, func(l postLine) social.ArchivedPost {
+			l.Text, l.OriginalText, l.Media = text.Lines(l.Text), text.Lines(l.OriginalText), im.importedMedia(l.Media)
+			return l.ArchivedPost
+		}) {
+			return im.flushPosts(ctx)
+		}
+	case typeEdit:
+		if queueLine(im, &im.pendingEdits, typeEdit, b, func(l editLine) social.ArchivedEdit {
+			l.Text = text.Lines(l.Text)
+			return l.ArchivedEdit
+		}) {
+			return im.flushEdits(ctx)
+		}
+	case string(social.MarkLike), string(social.MarkBookmark), string(social.MarkPin), string(social.MarkThread):
+		if queueLine(im, &im.pendingMarks[slices.Index(marks[:], social.MarkKind(l.Type))], l.Type, b, func(l markLine) string { return l.Post }) {
+			return im.flushMarks(ctx)
+		}
+	case typeDomain:
+		return im.domain(ctx, b)
+	case typeVote:
+		return im.vote(ctx, b)
+	case typeDefaults:
+		return im.postingDefaults(ctx, b)
+	case typeTag:
+		return im.followedTag(ctx, b)
+	case typeFeaturedTag:
+		return im.featuredTag(ctx, b)
+	case typeFollowing, typeFriend, typeBlock, typeMute, typeFeatured, typeNote, typeDismissed:
+		return im.relate(ctx, l.Type, b)
+	case typeList:
+		return im.list(ctx, b)
+	case typeFilter:
+		return im.filter(ctx, b)
+	case typePolicy:
+		return im.policy(ctx, b)
+	case typeSender:
+		return im.acceptedSender(ctx, b)
+	case typeMember:
+		if queueLine(im, &im.pendingMembers, typeMember, b, func(l memberLine) member { return member{l.List, l.person} }) {
+			return im.flushMembers(ctx)
+		}
+	case typeFollower:
+		im.skip(typeFollower, social.SkipNotImportable, "", im.line)
+	case typeEnd:
+		im.done.Complete = true
+	default:
+		im.skip(typeUnknown, social.SkipUnknown, fmt.Sprintf("%.40q", l.Type), im.line)
+	}
+	return nil
+}
+
+// typeUnknown stands for the type of a line that has none, or one from a later release.
+const typeUnknown = "unknown"
+
+func (im *importer) profile(ctx context.Context, b []byte) error {
+	var l profileLine
+	if err := json.Unmarshal(b, &l); err != nil {
+		im.skip(typeProfile, social.SkipMalformed, "", im.line)
+		return nil
+	}
+	return im.setProfile(ctx, l)
+}
+
+func (im *importer) setProfile(ctx context.Context, l profileLine) error {
+	if l.DisplayName == l.Username {
+		l.DisplayName = "" // it follows the username
+	}
+	_, err := im.users.Update(ctx, im.who, im.who.User, social.UserPatch{
+		Locked: enableOnly(l.Locked), Unsearchable: enableOnly(l.Unsearchable),
+		Undiscoverable: enableOnly(l.Undiscoverable), Unindexed: enableOnly(l.Unindexed), PrivateFollows: enableOnly(l.PrivateFollows), Bot: enableOnly(l.Bot),
+	})
+	if err == nil { // apart from the above, so that a bio that is refused does not leave the account open
+		_, err = im.users.Update(ctx, im.who, im.who.User, social.UserPatch{
+			DisplayName: &l.DisplayName, Bio: &l.Bio, Avatar: externalURL(l.Avatar), Header: externalURL(l.Header), Fields: cmp.Or(l.Fields, &[]social.ProfileField{}),
+		})
+	}
+	if err == nil && len(l.MutedWords) > 0 {
+		err = im.muteWords(ctx, l.MutedWords)
+	}
+	if social.KindOf(err) == social.Invalid {
+		im.skip(typeProfile, social.SkipInvalid, err.Error(), im.line)
+		return nil
+	}
+	if im.done.Profile = err == nil; err != nil {
+		return err
+	}
+	return im.pictures(ctx, l.User)
+}
+
+// muteWords adds to the words that the account mutes.
+func (im *importer) muteWords(ctx context.Context, more []string) error {
+	words, err := im.users.MutedWords(ctx, im.who, im.who.User)
+	if err != nil {
+		return err
+	}
+	more = slices.DeleteFunc(more, func(w string) bool { return slices.Contains(words, w) })
+	return im.users.MuteWords(ctx, im.who, im.who.User, append(words, more...))
+}
+
+// enableOnly returns a patch value for a protection that the exported account had. An import never
+// disables one.
+func enableOnly(on bool) *bool {
+	if on {
+		return &on
+	}
+	return nil
+}
+
+// externalURL returns the URL of an image unless it was uploaded to the exporting cluster.
+func externalURL(picture string) *string {
+	if social.MediaOf(picture) != "" {
+		return nil
+	}
+	return &picture
+}
+
+func (im *importer) flush(ctx context.Context) error {
+	if err := im.flushEdits(ctx); err != nil {
+		return err
+	}
+	if err := im.flushMarks(ctx); err != nil {
+		return err
+	}
+	for _, r := range im.relations {
+		if err := im.flushPeople(ctx, r); err != nil {
+			return err
+		}
+	}
+	if err := im.flushBookmarks(ctx); err != nil {
+		return err
+	}
+	return im.flushMembers(ctx)
+}
+
+func (im *importer) flushPosts(ctx context.Context) error {
+	results, err := im.posts.Import(ctx, im.who, im.pendingPosts.items)
+	skipped := make([]string, len(results))
+	for i, r := range results {
+		skipped[i] = r.Skipped
+		for _, part := range r.Lost {
+			im.skip(part.Type, part.Reason, part.Detail, im.pendingPosts.lines[i])
+		}
+	}
+	finishBatch(im, &im.pendingPosts, typePost, skipped, &im.done.Posts)
+	return err
+}
+
+// vote imports a vote after the pending posts, one of which may contain its poll.
+func (im *importer) vote(ctx context.Context, b []byte) error {
+	var l voteLine
+	if err := json.Unmarshal(b, &l); err != nil {
+		im.skip(typeVote, social.SkipMalformed, "", im.line)
+		return nil
+	}
+	if err := im.flushPosts(ctx); err != nil {
+		return err
+	}
+	err := im.posts.ImportVote(ctx, im.who, l.ArchivedVote)
+	reason, failed := skipReason(err, social.SkipNoSuchPost)
+	if reason != "" {
+		im.skip(typeVote, reason, err.Error(), im.line)
+	} else if err == nil {
+		im.done.Votes++
+	}
+	return failed
+}
+
+// flushEdits imports edits after the posts that they belong to.
+func (im *importer) flushEdits(ctx context.Context) error {
+	if err := im.flushPosts(ctx); err != nil {
+		return err
+	}
+	skipped, err := im.posts.ImportEdits(ctx, im.who, im.pendingEdits.items)
+	finishBatch(im, &im.pendingEdits, typeEdit, skipped, &im.done.Edits)
+	return err
+}

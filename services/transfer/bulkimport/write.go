@@ -1,0 +1,217 @@
+package bulkimport
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/consistency"
+	"grapevine/store"
+)
+
+const (
+	// maxWriting is the maximum number of rows that all imports through a node write at once. Concurrent writes
+	// share a commit on each owner, so a low limit would make them wait for one commit after another, and a high
+	// one would make the commits long, which also delays other clients.
+	maxWriting = 2400
+	writeRows  = 400
+	writeBytes = store.MaxWrite / 4 // estimated
+	rowBytes   = 128                // overhead of a row beyond its key and value
+	readRows   = 1000
+	// retryTimeout is how long an import waits for unreachable owners, and busyTimeout for busy ones.
+	retryTimeout, busyTimeout = 30 * time.Second, 10 * time.Minute
+
+	// A write waits while fan-out has more than maxBacklog writes to process, since those of members would queue
+	// behind them. It waits at most for maxPause, so that members alone cannot stop an import.
+	maxBacklog, maxPause = 100, 5 * time.Second
+)
+
+// action is the mutations of one line, all in one slot.
+type action struct {
+	line      *line
+	mutations []store.Mutation
+	exists    bool // a row that must be absent already existed
+}
+
+// Write writes groups of mutations without conditions, each in one slot. It slows down while the cluster is busy.
+func (s *Service) Write(ctx context.Context, groups [][]store.Mutation) error {
+	actions := make([]*action, len(groups))
+	for i, ms := range groups {
+		actions[i] = &action{mutations: ms}
+	}
+	return s.writeAll(ctx, actions)
+}
+
+// write is writeAll, except that a second action on the same row is marked as existing.
+func (t *importer) write(ctx context.Context, actions []*action) error {
+	seen := map[store.Key]bool{}
+	return t.writeAll(ctx, slices.DeleteFunc(slices.Clone(actions), func(a *action) bool {
+		k := a.mutations[0].Key
+		a.exists, seen[k] = seen[k], true
+		return a.exists
+	}))
+}
+
+// writeAll writes actions, grouped by partition. One owner checks all writes of a partition, so only
+// one of two imports of a file creates a given row.
+func (s *Service) writeAll(ctx context.Context, actions []*action) error {
+	group, ctx := errgroup.WithContext(ctx)
+	for _, together := range s.pack(actions) {
+		var rows int64
+		for _, a := range together {
+			rows = min(rows+int64(len(a.mutations)), maxWriting)
+		}
+		s.yield(ctx)
+		if err := s.writing.Acquire(ctx, rows); err != nil {
+			return cmp.Or(group.Wait(), err)
+		}
+		group.Go(func() error {
+			defer s.writing.Release(rows)
+			return s.writeTogether(ctx, together)
+		})
+	}
+	return group.Wait()
+}
+
+// yield waits for fan-out to catch up.
+func (s *Service) yield(ctx context.Context) {
+	const interval = 5 * time.Millisecond
+	for waited := time.Duration(0); s.Backlog != nil && s.Backlog() > maxBacklog && waited < maxPause && ctx.Err() == nil; waited += interval {
+		time.Sleep(interval)
+	}
+}
+
+// pack groups actions into writes, none of which names a row twice.
+func (s *Service) pack(actions []*action) (writes [][]*action) {
+	type openWrite struct{ at, rows, bytes int }
+	open := map[store.Partition]*openWrite{}
+	named := map[store.Key]*openWrite{}
+	for _, a := range actions {
+		partition := s.PartitionOf(a.mutations[0].Key.Slot)
+		p, size := open[partition], 0
+		for _, m := range a.mutations {
+			if size += Size(m) + rowBytes; named[m.Key] == p {
+				p = nil
+			}
+		}
+		if p == nil || p.rows+len(a.mutations) > writeRows || p.bytes+size > writeBytes {
+			p = &openWrite{at: len(writes)}
+			open[partition], writes = p, append(writes, nil)
+		}
+		for _, m := range a.mutations {
+			named[m.Key] = p
+		}
+		writes[p.at] = append(writes[p.at], a)
+		p.rows, p.bytes = p.rows+len(a.mutations), p.bytes+size
+	}
+	return writes
+}
+
+// Size returns the number of bytes in the key and the values of a mutation.
+func Size(m store.Mutation) int {
+	size := len(m.Key.Sort) + len(m.Value)
+	for _, f := range m.Fields {
+		size += len(f.Value)
+	}
+	return size
+}
+
+// writeTogether writes actions of one partition. If a row already exists, it finds the responsible
+// action by bisection. An action that is too large for one write is written in parts, in order.
+func (s *Service) writeTogether(ctx context.Context, actions []*action) error {
+	w := store.Write{Serial: true}
+	for _, a := range actions {
+		w.Mutations = append(w.Mutations, a.mutations...)
+	}
+	err := withRetry(ctx, func() error {
+		_, err := s.Rows.Write(ctx, w)
+		return err
+	})
+	switch half := len(w.Mutations) / 2; {
+	case errors.Is(err, store.ErrTooLarge) && len(actions) == 1 && half > 0 && actions[0].line == nil:
+		actions = []*action{{mutations: w.Mutations[:half]}, {mutations: w.Mutations[half:]}}
+	case !errors.Is(err, store.ErrExists):
+		return err
+	case len(actions) == 1:
+		actions[0].exists = true
+		return nil
+	}
+	half := len(actions) / 2
+	if err := s.writeTogether(ctx, actions[:half]); err != nil {
+		return err
+	}
+	return s.writeTogether(ctx, actions[half:])
+}
+
+// Read returns the rows of keys, in their order. Like Write, it waits for busy owners.
+func (s *Service) Read(ctx context.Context, keys []store.Key) (rows []crdt.Row, err error) {
+	err = withRetry(ctx, func() (err error) {
+		rows, err = s.readNow(ctx, keys)
+		return err
+	})
+	return rows, err
+}
+
+func (s *Service) readNow(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
+	rows := make([]crdt.Row, 0, len(keys))
+	for some := range slices.Chunk(keys, readRows) {
+		found, err := s.Rows.GetMany(ctx, some)
+		if err != nil {
+			return nil, err
+		}
+		rows = append(rows, found...)
+	}
+	return rows, nil
+}
+
+// readConfirmed is like Read, but rereads missing rows from a quorum, because they may have just
+// been written through another node.
+func (t *importer) readConfirmed(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
+	rows, err := t.Read(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
+	var missing []store.Key
+	var at []int
+	for i, row := range rows {
+		if !row.Exists() {
+			missing, at = append(missing, keys[i]), append(at, i)
+		}
+	}
+	found, err := t.readNow(consistency.Majority(ctx), missing)
+	if errors.Is(err, store.ErrUnavailable) {
+		return rows, nil // fall back to the first result
+	}
+	for i, row := range found {
+		rows[at[i]] = row
+	}
+	return rows, err
+}
+
+// withRetry retries do while it fails because owners are unreachable or busy.
+func withRetry(ctx context.Context, do func() error) error {
+	began := time.Now()
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		err := do()
+		var timeout time.Duration
+		switch {
+		case errors.Is(err, store.ErrOverloaded), errors.Is(err, context.DeadlineExceeded):
+			timeout = busyTimeout
+		case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrBehind), errors.Is(err, store.ErrUncertain):
+			timeout = retryTimeout
+		}
+		if time.Since(began) >= timeout || ctx.Err() != nil {
+			return err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
