@@ -1,0 +1,79 @@
+package schema_test
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/services/transfer/restore/plan"
+	"grapevine/store"
+)
+
+var update = flag.Bool("update", false, "rewrite testdata/families.txt")
+
+// Numbers and keys are stored, and nodes of two releases must agree on most traits. So a change must show in a review.
+func TestDeclarationsMatchTheGoldenList(t *testing.T) {
+	t.Parallel()
+	const path = "testdata/families.txt"
+	var list strings.Builder
+	for f, k := range schema.Kinds() {
+		fmt.Fprintf(&list, "%d %s: %v; %s\n", f, k.Name, k.Key, strings.Join(traits(f), ", "))
+		var fields []string
+		for id := range 256 {
+			if name := schema.FieldName(f, uint8(id)); name != "" {
+				fields = append(fields, fmt.Sprint(id, " ", name))
+			}
+		}
+		for line := range slices.Chunk(fields, 8) {
+			fmt.Fprintf(&list, "\t%s\n", strings.Join(line, ", "))
+		}
+	}
+	if *update {
+		os.WriteFile(path, []byte(list.String()), 0o644)
+	}
+	want, err := os.ReadFile(path)
+	if err != nil || string(want) != list.String() {
+		t.Errorf("%s differs (%v); run go test ./services/platform/schema -update, and review the diff", path, err)
+	}
+}
+
+// traits describes how the rows of a family are treated.
+func traits(f store.Family) (all []string) {
+	add := func(applies bool, trait ...any) {
+		if applies {
+			all = append(all, fmt.Sprint(trait...))
+		}
+	}
+	k, key := schema.KindOf(f), store.Key{Family: f, Sort: "a/b/c/d"}
+	source, reverse, isPaired := schema.Pair(key)
+	parent, hasParent := schema.Parent(key)
+	_, publication := schema.Publication(key)
+	notification := schema.NotificationOf(key, schema.Cause{})
+	rule, isRestored := plan.RuleOf(f)
+	add(k.IsSource(), "source")
+	add(isPaired, "pair ", source, " and ", reverse)
+	add(k.NamesActor(), "names its actor")
+	add(true, "lifetime ", k.Lifetime)
+	add(schema.Account(key) != "", "under an account")
+	add(hasParent, "under ", parent)
+	add(k.HasConsequences(), "has consequences")
+	add(k.ForEveryOwner(), "for every owner")
+	add(notification.Kind != "", "notifies of ", notification.Kind)
+	add(schema.Indexed(f), "indexed")
+	add(k.IsPrivate(), "private")
+	add(schema.Cached(f), "cached")
+	add(publication == store.Published, "published")
+	add(publication == store.Announced, "announced")
+	add(slices.Contains(schema.ReaderRows(social.Operators), store.RangeRead(schema.Of(f, social.Operators, "", true, 512))), "prefetched")
+	add(slices.Contains(slices.Concat(schema.AccountTies(), schema.PostTies()), f), "tie")
+	add(slices.Contains(schema.GrantingFamilies(), f), "grant in the last state")
+	add(slices.Contains(schema.RestrictingFamilies(), f), "restriction in the last state")
+	add(k.IsImported(), "imported")
+	add(isRestored, "restored ", rule, " with ", plan.Named(key))
+	return all
+}
