@@ -1,18 +1,11 @@
 package node
 
 import (
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
-
-	"grapevine/services/platform/schema"
-	"grapevine/services/social"
-	"grapevine/store"
 )
 
 func TestDataDirectoryOfLaterFormatIsRejectedUnchanged(t *testing.T) {
@@ -55,28 +48,5 @@ func TestInvalidFormatNumberIsRejectedWithAdvice(t *testing.T) {
 		if _, err := readFormat(dir); err == nil || !strings.Contains(err.Error(), "into it if only") {
 			t.Errorf("%q: got %v", content, err)
 		}
-	}
-}
-
-// A build ignores the rows, fields and settings that it does not know, and one of those may be what keeps
-// something private. So it must refuse the directory of a build that knows more.
-func TestEveryNewKindOfStoredDataRaisesTheDataFormat(t *testing.T) {
-	t.Parallel()
-	var known []string
-	for family := range 256 {
-		for field := range 256 {
-			if schema.KindOf(store.Family(family)).Name != "" && (field == 0 || schema.FieldName(store.Family(family), uint8(field)) != "") {
-				known = append(known, fmt.Sprint(family, "/", field))
-			}
-		}
-	}
-	for _, settings := range []any{social.Settings{}, social.DomainRule{}} {
-		for _, f := range reflect.VisibleFields(reflect.TypeOf(settings)) {
-			known = append(known, f.Name)
-		}
-	}
-	const want = "format 5 has 94786278"
-	if got := fmt.Sprintf("format %d has %.4x", DataFormat, sha256.Sum256(fmt.Append(nil, known))); got != want {
-		t.Errorf("got %q, want %q: raise DataFormat, unless no release has this one yet, and put the result into this test", got, want)
 	}
 }

@@ -68,7 +68,7 @@ func (h *Heat) Record(p store.Partition, rows []store.Entry) {
 			n++
 		}
 		once := k.Family == schema.FamilyPost && rows[0].Row.Exists() // a new post would only evict keys that may be hot
-		if rows = rows[n:]; !once && !schema.KindOf(k.Family).IsPrivate() {
+		if rows = rows[n:]; !once && !schema.KindOf(k.Family).Private {
 			h.current.count(heatKey{k.Family, owner, p}, n)
 		}
 	}

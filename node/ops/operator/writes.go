@@ -163,7 +163,7 @@ func (m mergedRow) birth(b crdt.Birth, key []byte) apitypes.ExplainedWrite {
 }
 
 func (m mergedRow) field(f crdt.Field, key []byte) apitypes.ExplainedWrite {
-	w := m.write(cmp.Or(schema.FieldName(m.key.Family, f.ID), fmt.Sprintf("field %d", f.ID)), f.Dot, f.Time, f.Value, key, func(r crdt.Row) bool {
+	w := m.write(cmp.Or(schema.KindOf(m.key.Family).Field(f.ID).Name, fmt.Sprintf("field %d", f.ID)), f.Dot, f.Time, f.Value, key, func(r crdt.Row) bool {
 		return slices.ContainsFunc(r.Fields, func(o crdt.Field) bool { return o.Dot == f.Dot && o.ID == f.ID })
 	})
 	top, ok := m.row.Field(f.ID)

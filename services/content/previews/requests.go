@@ -13,7 +13,7 @@ import (
 
 // Kind returns the requests for previews as a kind of delivery. Each request is its own parent.
 func (s *Service) Kind() delivery.Kind {
-	const family = schema.FamilyPreviewRequest
+	family := schema.FamilyPreviewRequest
 	return delivery.Kind{
 		Name: "previews", Limits: delivery.Limits{Total: 32, PerHost: 4, PerDestination: 1}, Family: family, Parent: family,
 		Under: func(k store.Key) (store.Range, bool) {

@@ -111,7 +111,7 @@ const historyAge = 7 * 24 * time.Hour
 func (d *derivation) isHistory(at time.Time) bool { return d.copied && time.Since(at) > historyAge }
 
 // notifies reports whether notifications are derived from a row.
-func notifies(k store.Key) bool { return schema.KindOf(schema.FamilyNotification).From(k.Family) }
+func notifies(k store.Key) bool { return len(schema.KindOf(k.Family).Notifies) > 0 }
 
 // trimInboxes removes the oldest notifications from inboxes that are too long. It runs
 // after the derived rows are written, once per inbox.

@@ -50,8 +50,8 @@ func (d *derivation) lastState(user string, credential crdt.Row) (schema.LastSta
 			err = cmp.Or(err, d.each(f, schema.User(user), func(e store.Entry) error { add(e); return nil }))
 		}
 	}
-	collect(schema.GrantingFamilies(), last.AddGrant)
-	collect(schema.RestrictingFamilies(), last.AddRestriction)
+	collect(schema.LastStateFamilies(schema.Grants), last.AddGrant)
+	collect(schema.LastStateFamilies(schema.Restricts), last.AddRestriction)
 	err = cmp.Or(err, d.each(schema.FamilyAuthorPost, schema.User(user), func(e store.Entry) (err error) {
 		post := store.Entry{Key: schema.Post(schema.Other(e.Key))}
 		post.Row, err = d.get(post.Key)
@@ -63,8 +63,8 @@ func (d *derivation) lastState(user string, credential crdt.Row) (schema.LastSta
 
 func (d *derivation) ties(user string) (t schema.Ties, _ error) {
 	var ofAccount, ofPosts []store.Key
-	collect := func(into *[]store.Key, parent store.Key, families []store.Family) error {
-		for _, f := range families {
+	collect := func(into *[]store.Key, parent store.Key) error {
+		for _, f := range schema.TiesUnder(parent.Family) {
 			if len(*into) > schema.MaxTies {
 				break
 			}
@@ -80,11 +80,11 @@ func (d *derivation) ties(user string) (t schema.Ties, _ error) {
 		}
 		return nil
 	}
-	if err := collect(&ofAccount, schema.User(user), schema.AccountTies()); err != nil {
+	if err := collect(&ofAccount, schema.User(user)); err != nil {
 		return t, err
 	}
 	err := d.each(schema.FamilyAuthorPost, schema.User(user), func(e store.Entry) error {
-		return collect(&ofPosts, schema.Post(schema.Other(e.Key)), schema.PostTies())
+		return collect(&ofPosts, schema.Post(schema.Other(e.Key)))
 	})
 	if err != nil {
 		return t, err

@@ -3,6 +3,7 @@ package changes
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,38 +13,28 @@ import (
 	"grapevine/store"
 )
 
-// kind describes how the rows of a family are converted to feed objects.
-type kind struct {
-	of string // the type of the objects
-	// public is set if an anonymous visitor may see the objects.
-	public bool
-	// object returns the object of an existing row, nil if it has none.
-	object func(v *view, k store.Key, row crdt.Row) (any, error)
-}
-
-// kinds lists the families that the feed reports. Derived rows are excluded, except for Asked,
-// which is half of a friendship.
-var kinds = map[store.Family]kind{
-	schema.FamilyUser:       {social.TypeUser, true, userOf},
-	schema.FamilyFollowing:  {social.TypeFollow, true, tieOf},
-	schema.FamilyAgreed:     {social.TypeFriend, false, friendOf}, // a request would be reported as the end of a friendship
-	schema.FamilyAsked:      {social.TypeFriend, false, friendOf},
-	schema.FamilyBlock:      {social.TypeBlock, false, tieOf},
-	schema.FamilyMute:       {social.TypeMute, false, tieOf},
-	schema.FamilyPost:       {social.TypePost, true, postOf},
-	schema.FamilyLiked:      {social.TypeLike, false, reactionOf},
-	schema.FamilyReposted:   {social.TypeRepost, true, reactionOf},
-	schema.FamilyList:       {social.TypeList, false, listOf},
-	schema.FamilyListMember: {social.TypeListMember, false, listingOf},
+// converters has, for each family with a schema.Feed, the function that returns the object of an existing row, or
+// nil if it has none.
+var converters = map[store.Family]func(*view, store.Key, crdt.Row) (any, error){
+	schema.FamilyUser:       userOf,
+	schema.FamilyFollowing:  tieOf,
+	schema.FamilyAgreed:     friendOf,
+	schema.FamilyAsked:      friendOf,
+	schema.FamilyBlock:      tieOf,
+	schema.FamilyMute:       tieOf,
+	schema.FamilyPost:       postOf,
+	schema.FamilyLiked:      reactionOf,
+	schema.FamilyReposted:   reactionOf,
+	schema.FamilyList:       listOf,
+	schema.FamilyListMember: listingOf,
 }
 
 // Types returns the types of objects, in the order in which a snapshot has them. Those that are
 // not public are left out if public is set.
 func Types(public bool) (types []string) {
-	for f := range 256 {
-		k, ok := kinds[store.Family(f)]
-		if ok && f != int(schema.FamilyAsked) && (k.public || !public) {
-			types = append(types, k.of)
+	for _, k := range schema.Kinds() {
+		if k.Feed.Type != "" && k.IsSource() && (k.Feed.Public || !public) {
+			types = append(types, k.Feed.Type)
 		}
 	}
 	return types
@@ -155,12 +146,9 @@ type view struct {
 
 func newView(f Filter, now func() time.Time) *view {
 	v := &view{filter: f, now: now}
-	for family, k := range kinds {
-		wanted := len(f.Types) == 0
-		for _, t := range f.Types {
-			wanted = wanted || t == k.of
-		}
-		v.families[family] = wanted && (k.public || !f.Public)
+	for family, k := range schema.Kinds() {
+		wanted := k.Feed.Type != "" && (len(f.Types) == 0 || slices.Contains(f.Types, k.Feed.Type))
+		v.families[family] = wanted && (k.Feed.Public || !f.Public)
 	}
 	v.families[schema.FamilyVote] = v.families[schema.FamilyPost] // a vote changes its post
 	v.families[schema.FamilyReach] = f.Public                     // it changes what a visitor sees
@@ -236,8 +224,7 @@ func (v *view) parentRow(k store.Key) (crdt.Row, error) {
 // change returns the current state of a row, and its parent's key and row, if any. ok is false if
 // there is nothing to send.
 func (v *view) change(k store.Key, row crdt.Row) (c social.Change, above store.Entry, ok bool, err error) {
-	of := kinds[k.Family]
-	c = social.Change{Op: social.OpDelete, Type: of.of, ID: idOf(k)}
+	c = social.Change{Op: social.OpDelete, Type: schema.KindOf(k.Family).Feed.Type, ID: idOf(k)}
 	if private, err := v.privateFollow(k); private || err != nil {
 		return c, above, false, err
 	}
@@ -248,7 +235,7 @@ func (v *view) change(k store.Key, row crdt.Row) (c social.Change, above store.E
 	if hidden, err := v.hides(k, row); hidden || err != nil {
 		return c, above, err == nil && v.retracting, err
 	}
-	object, err := of.object(v, k, row)
+	object, err := converters[k.Family](v, k, row)
 	switch {
 	case errors.Is(err, schema.ErrMalformed):
 		return c, above, false, nil // the API does not show it either

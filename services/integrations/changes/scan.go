@@ -431,7 +431,7 @@ func childRanges(k store.Key) (ranges []store.Range) {
 	case schema.FamilyUser:
 		ranges = append(ranges, schema.Below(k, schema.FamilyAuthorPost, "", maxChildren))
 		for _, f := range schema.Under(schema.FamilyUser) {
-			if _, reported := kinds[f]; reported {
+			if schema.KindOf(f).Feed.Type != "" {
 				ranges = append(ranges, schema.Below(k, f, "", maxChildren))
 			}
 		}

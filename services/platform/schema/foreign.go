@@ -132,15 +132,10 @@ func CopiedPart(table string, after int64, part int) store.Key {
 
 // Quietly returns a mutation with FieldQuiet, if fan-out would otherwise tell anybody of it.
 func Quietly(m store.Mutation) store.Mutation {
-	if m.Op != store.Remove && slices.Contains(quietFamilies, m.Key.Family) {
+	if m.Op != store.Remove && KindOf(m.Key.Family).Field(FieldQuiet).Name != "" {
 		m.Fields = append(slices.Clip(m.Fields), Flag(FieldQuiet, true))
 	}
 	return m
-}
-
-var quietFamilies = []store.Family{
-	FamilyUser, FamilyCredential, FamilyReach, FamilyFollowing, FamilyApplied, FamilyBlock, FamilyPost, FamilyAuthorPost, FamilyEdit,
-	FamilyLiked, FamilyReposted, FamilyVote, FamilyPinned, FamilySignUpSent, FamilyReportSent,
 }
 
 // IsQuiet reports whether the last write to a row had FieldQuiet. Whoever must know of it does so already.
@@ -159,10 +154,6 @@ func IsQuietField(row crdt.Row, f crdt.Field) bool {
 // ForeignPosition returns the field with the number by which the other server sorted a follow, a like or a similar row in its lists.
 func ForeignPosition(number int64) store.FieldValue {
 	return Text(FieldPosition, strconv.FormatInt(number, 10))
-}
-
-var positionedFamilies = []store.Family{
-	FamilyFollowing, FamilyApplied, FamilyBlock, FamilyMute, FamilyLiked, FamilyReposted, FamilyListMember, FamilyFeaturedAccount, FamilyFollowedTag, FamilyDomainBlock,
 }
 
 // SavedPosition returns an id that sorts like a like, bookmark or pin that has a FieldSince.

@@ -10,7 +10,6 @@ import (
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/services/transfer/restore/plan"
 	"grapevine/store"
 )
 
@@ -25,7 +24,7 @@ func TestDeclarationsMatchTheGoldenList(t *testing.T) {
 		fmt.Fprintf(&list, "%d %s: %v; %s\n", f, k.Name, k.Key, strings.Join(traits(f), ", "))
 		var fields []string
 		for id := range 256 {
-			if name := schema.FieldName(f, uint8(id)); name != "" {
+			if name := k.Field(uint8(id)).Name; name != "" {
 				fields = append(fields, fmt.Sprint(id, " ", name))
 			}
 		}
@@ -54,7 +53,6 @@ func traits(f store.Family) (all []string) {
 	parent, hasParent := schema.Parent(key)
 	_, publication := schema.Publication(key)
 	notification := schema.NotificationOf(key, schema.Cause{})
-	rule, isRestored := plan.RuleOf(f)
 	add(k.IsSource(), "source")
 	add(isPaired, "pair ", source, " and ", reverse)
 	add(k.NamesActor(), "names its actor")
@@ -65,15 +63,20 @@ func traits(f store.Family) (all []string) {
 	add(k.ForEveryOwner(), "for every owner")
 	add(notification.Kind != "", "notifies of ", notification.Kind)
 	add(schema.Indexed(f), "indexed")
-	add(k.IsPrivate(), "private")
+	add(k.Private, "private")
 	add(schema.Cached(f), "cached")
 	add(publication == store.Published, "published")
 	add(publication == store.Announced, "announced")
 	add(slices.Contains(schema.ReaderRows(social.Operators), store.RangeRead(schema.Of(f, social.Operators, "", true, 512))), "prefetched")
-	add(slices.Contains(slices.Concat(schema.AccountTies(), schema.PostTies()), f), "tie")
-	add(slices.Contains(schema.GrantingFamilies(), f), "grant in the last state")
-	add(slices.Contains(schema.RestrictingFamilies(), f), "restriction in the last state")
-	add(k.IsImported(), "imported")
-	add(isRestored, "restored ", rule, " with ", plan.Named(key))
+	add(slices.Contains(slices.Concat(schema.TiesUnder(schema.FamilyUser), schema.TiesUnder(schema.FamilyPost)), f), "tie")
+	add(k.InLastState(schema.Grants), "grant in the last state")
+	add(k.InLastState(schema.Restricts), "restriction in the last state")
+	add(k.Access == schema.Grants, "grants access")
+	add(k.Access == schema.Restricts, "restricts access")
+	add(k.Feed.Type != "", "fed as ", k.Feed.Type)
+	add(k.Feed.Public, "in the public feed")
+	add(k.Export.Exported && !k.Export.Imported, "exported")
+	add(k.Export.Imported, "imported")
+	add(k.Restore.Phase != 0, "restored {", k.Restore.Phase, k.Restore.OnlyDeleted, k.Restore.Received, "} with ", schema.References(key))
 	return all
 }

@@ -23,29 +23,17 @@ const (
 	maxRestrictionBytes = 180 << 10
 )
 
-// lastSettings has the fields of a user row that decide who sees the account, and what it may do.
-var lastSettings = []uint8{
-	FieldLocked, FieldUnsearchable, FieldUndiscoverable, FieldUnindexed, FieldPrivateFollows, FieldMovedTo,
-	FieldDefaultVisibility, FieldDefaultSensitive, FieldDefaultQuotePolicy, FieldDefaultLocalOnly,
-	FieldRole, FieldSilenced, FieldSuspended, FieldPending,
+// InLastState reports whether a LastState covers the family: it keeps rows that restrict access, and has
+// fingerprints of those that grant it.
+func (k *Kind) InLastState(a Access) bool {
+	return k.Access == a && k.Restore.Phase != 0 && !k.Tie && k.under(FamilyUser)
 }
 
-// RestrictingFamilies returns the families under an account whose rows a LastState keeps, the most important first.
-func RestrictingFamilies() []store.Family {
-	return []store.Family{FamilyNotificationPolicy, FamilyBlock, FamilyDomainBlock, FamilyMute}
-}
-
-// GrantingFamilies returns the families under an account of whose rows a LastState has fingerprints, the largest last.
-func GrantingFamilies() []store.Family {
-	return []store.Family{FamilyRecoveryCode, FamilyWebhook, FamilyBucket, FamilyChannelMember, FamilyAcceptedSender, FamilyJob, FamilyObject}
-}
-
-// terms has the fields that say whom a row grants what.
-var terms = map[store.Family][]uint8{
-	FamilyWebhook: {FieldWebhookURL, FieldWebhookEvents, FieldWebhookKeys, FieldWebhookDisabled, FieldAuthorized},
-	FamilyBucket:  {FieldBucketPolicy, FieldBucketCORS, FieldBucketPublic, FieldBucketNoACLs},
-	FamilyObject:  {FieldObjectPublic},
-	FamilyJob:     {FieldJobStatus, FieldAuthorized},
+// LastStateFamilies returns the families for which InLastState is true, by their priority.
+func LastStateFamilies(a Access) []store.Family {
+	all := familiesWhere(func(k *Kind) bool { return k.InLastState(a) })
+	slices.SortStableFunc(all, func(x, y store.Family) int { return kinds[y].Priority - kinds[x].Priority })
+	return all
 }
 
 // LastState describes who had access to an account when it was deleted. The zero value is one that is not known.
@@ -79,10 +67,13 @@ type PostLimits struct {
 
 type fieldValues map[uint8][]byte
 
-func valuesOf(row crdt.Row, fields ...uint8) fieldValues {
+// accessFields returns the fields of a row that decide access.
+func accessFields(of store.Family, row crdt.Row) fieldValues {
 	values := fieldValues{}
-	for _, id := range fields {
-		values[id] = []byte(TextOf(row, id))
+	for _, f := range kinds[of].fields {
+		if f.DecidesAccess {
+			values[f.Number] = []byte(TextOf(row, f.Number))
+		}
 	}
 	return values
 }
@@ -99,7 +90,7 @@ func (v fieldValues) Fields() (fields []store.FieldValue) {
 // when fan-out calls NewLastState.
 func MemberRemoval(u social.User, row crdt.Row) []store.Mutation {
 	ms := UserRemoval(u)
-	ms[1].Fields = append(ms[1].Fields, store.FieldValue{ID: FieldLastSettings, Value: encode(valuesOf(row, lastSettings...))})
+	ms[1].Fields = append(ms[1].Fields, store.FieldValue{ID: FieldLastSettings, Value: encode(accessFields(FamilyUser, row))})
 	return ms
 }
 
@@ -124,14 +115,14 @@ func digest(k store.Key, values ...any) uint32 {
 
 func termsOf(e store.Entry) uint32 {
 	last, _ := e.Row.Last()
-	return digest(e.Key, string(last.Value), valuesOf(e.Row, terms[e.Key.Family]...))
+	return digest(e.Key, string(last.Value), accessFields(e.Key.Family, e.Row))
 }
 
-// AddGrant adds a row of GrantingFamilies. One that does not fit is not known.
+// AddGrant adds a row that grants access. One that does not fit is not known.
 func (s *LastState) AddGrant(e store.Entry) {
 	switch {
 	case len(s.Grants) >= maxGrants, e.Key.Family == FamilyObject && !IsSet(e.Row, FieldObjectPublic), e.Key.Family == FamilyJob && !IsScheduledPost(e):
-	case terms[e.Key.Family] == nil:
+	case len(accessFields(e.Key.Family, e.Row)) == 0:
 		s.Grants = append(s.Grants, digest(e.Key))
 	default:
 		s.Grants = append(s.Grants, digest(e.Key), termsOf(e))
@@ -144,7 +135,7 @@ func IsScheduledPost(job store.Entry) bool {
 	return j.Queue == social.PostsQueue
 }
 
-// AddRestriction adds a row of RestrictingFamilies.
+// AddRestriction adds a row that restricts access.
 func (s *LastState) AddRestriction(e store.Entry) {
 	last, _ := e.Row.Last()
 	r := restriction{Family: e.Key.Family, Other: Other(e.Key), Value: last.Value, Fields: fieldValues{}}
@@ -189,7 +180,7 @@ func (s LastState) HadCredential(user string, field uint8, value string) bool {
 	return s.has(digest(Credential(user), field, value))
 }
 
-// Had reports whether a row of GrantingFamilies is known to have existed.
+// Had reports whether a row that grants access is known to have existed.
 func (s LastState) Had(k store.Key) bool { return s.has(digest(k)) }
 
 // Lacked reports whether it is known to have been removed.
@@ -203,7 +194,7 @@ func (s LastState) HadUnchanged(e store.Entry) bool { return s.has(termsOf(e)) }
 // LimitsOf returns the limits that a post has got since it was published.
 func (s LastState) LimitsOf(post store.Key) PostLimits { return s.Posts[digest(post)] }
 
-// Restrictions returns the puts of the account's rows of RestrictingFamilies.
+// Restrictions returns the puts of the account's rows that restrict access.
 func (s LastState) Restrictions(user string) (puts []store.Mutation) {
 	for _, r := range s.Rows {
 		puts = append(puts, store.Mutation{Key: pair(r.Family, user, r.Other), Op: store.Put, Value: r.Value, Fields: r.Fields.Fields()})

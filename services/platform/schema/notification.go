@@ -3,7 +3,6 @@ package schema
 import (
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -125,38 +124,11 @@ type notificationRecord struct {
 	Answers string
 }
 
-// causeFamilies has, for each kind of notification, the family of the rows from which it is derived. They lie
-// in the recipient's slot, and the kind's Subject determines their key: see StoredNotification.Cause.
-var causeFamilies = map[social.NotificationKind]store.Family{
-	social.NotifyMention:       FamilyMentioned,
-	social.NotifyReply:         FamilyReply,
-	social.NotifyLike:          FamilyLike,
-	social.NotifyRepost:        FamilyRepost,
-	social.NotifyFollow:        FamilyFollower,
-	social.NotifyFriendRequest: FamilyAsked,
-	social.NotifyFriendAccept:  FamilyAsked,
-	social.NotifyFollowRequest: FamilyApplicant,
-	social.NotifyQuote:         FamilyQuote,
-	social.NotifyPoll:          FamilyPollEnded,
-	social.NotifyEdit:          FamilyEdited,
-	social.NotifyNewPost:       FamilyPosted,
-
-	social.NotifySignUp:  FamilySignUpReceived,
-	social.NotifyReport:  FamilyReportReceived,
-	social.NotifyWarning: FamilyWarned,
-}
-
-// notificationCauses is the Origin of notifications.
-var notificationCauses = from(slices.Compact(slices.Sorted(maps.Values(causeFamilies)))...)
-
 // NotificationOf returns the notification that is derived from a row: the inverse of StoredNotification.Cause. If kinds share
 // the row's family, it has the first of them. It is zero if the family causes no notification.
 func NotificationOf(k store.Key, cause Cause) StoredNotification {
 	first, second, _ := Split(k)
-	for _, kind := range social.NotificationKinds() {
-		if causeFamilies[kind] != k.Family {
-			continue
-		}
+	for _, kind := range kinds[k.Family].Notifies {
 		switch social.NotificationInfo(kind).Subject {
 		case social.SubjectAccount:
 			return StoredNotification{Kind: kind, Actor: second}
@@ -183,7 +155,7 @@ func (t StoredNotification) ID(user string, at hlc.Timestamp) string {
 // Cause returns the key of the reverse index row in the user's slot from which the notification
 // is derived. It is zero for an unknown kind.
 func (t StoredNotification) Cause(user string) store.Key {
-	family := causeFamilies[t.Kind]
+	family := causes[t.Kind]
 	switch social.NotificationInfo(t.Kind).Subject {
 	case social.SubjectAccount:
 		return pair(family, user, t.Actor)

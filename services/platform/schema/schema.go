@@ -2,8 +2,8 @@
 // of their values. It reads and writes nothing.
 //
 // All of a user's data is in the user's slot, a post is in its author's slot, a claim to a username
-// is in the name's slot, and the posts with a hashtag are listed in the tag's slot. The table in
-// families.go declares every kind of row, and fields.go the fields of each.
+// is in the name's slot, and the posts with a hashtag are listed in the tag's slot. The files
+// families_*.go declare every family with its fields; Kind explains a declaration.
 //
 // A source row records a user's action. A reverse index row repeats it in the slot of the target
 // account, post or channel; its value, a Cause, records when the source was written. All other rows

@@ -2,30 +2,20 @@ package schema
 
 import (
 	"slices"
+	"sync"
 
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-// Publication says what the change stream tells every node about a row. Rows that many accounts read are
-// published. Of those that only their account reads, and of the lists that live streams follow, it
-// announces only whose rows have changed.
+// Publication says what the change stream tells every node about a row: see Kind.Stream. An announcement
+// says only whose rows have changed.
 func Publication(k store.Key) (store.Key, store.Publication) {
-	switch k.Family {
-	case FamilyUser, FamilyName, FamilyFeaturedTag, FamilyFeaturedAccount, FamilyFollowing, FamilyFollower, FamilyPinned,
-		FamilyPost, FamilyAuthorPost, FamilyTagged, FamilyLike, FamilyReposted, FamilyRepost, FamilyReply, FamilyUncounted, FamilyDiscounted,
-		FamilyVote, FamilyCountedQuote, FamilyQuote:
-		return k, store.Published
-	case FamilyEdit, FamilyRevokedQuote, FamilyDirect, FamilyChannelMessage, FamilyList, FamilyListMember:
-	default:
-		if !Cached(k.Family) {
-			return k, store.Unpublished
-		}
-	}
-	if first, _, more := Split(k); more {
+	how := kinds[k.Family].Stream
+	if first, _, more := Split(k); more && how == store.Announced {
 		k.Sort = k.Sort[:len(first)+len(separator)]
 	}
-	return k, store.Announced
+	return k, how
 }
 
 // Readers says in whose home timelines a post belongs, among its author and the author's followers. The
@@ -53,14 +43,13 @@ func (r Readers) Include(reader string) bool { return r.all || slices.Contains(r
 // fewRows is more rows than most accounts have in any of the families of ReaderRows.
 const fewRows = 512
 
+var prefetched = sync.OnceValue(func() []store.Family { return familiesWhere(func(k *Kind) bool { return k.Prefetched }) })
+
 // ReaderRows returns reads of the rows that affect how every page looks to a user, for
 // Prefetcher.Prefetch.
 func ReaderRows(user string) []store.Read {
 	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)))
-	for _, family := range [...]store.Family{
-		FamilyFollowing, FamilyFollowedTag, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyLiked, FamilyReposted, FamilyBookmarked,
-		FamilyContentFilter, FamilyMutedThread,
-	} {
+	for _, family := range prefetched() {
 		reads = append(reads, store.RangeRead(Of(family, user, "", true, fewRows)))
 	}
 	return reads

@@ -27,8 +27,8 @@ const (
 type Ties struct {
 	_        struct{} `cbor:",toarray"`
 	Version  uint8
-	Accounts TieSet   // of AccountTies
-	Posts    TieSet   // of PostTies
+	Accounts TieSet   // under the account
+	Posts    TieSet   // under its posts
 	Blockers []string // they may be newer than any backup
 }
 
@@ -39,17 +39,9 @@ type TieSet struct {
 	Fingerprints []uint32 // ascending
 }
 
-// AccountTies returns the families under an account whose source rows are recorded.
-func AccountTies() []store.Family {
-	return []store.Family{
-		FamilyFollowing, FamilyFollower, FamilyApplied, FamilyApplicant, FamilyAgreed, FamilyAsked,
-		FamilyBlockedBy, FamilyMutedBy, FamilyNotedBy, FamilyDismissedBy, FamilyAcceptedBy, FamilyListed, FamilyJoined,
-	}
-}
-
-// PostTies returns the families under a post whose source rows are recorded.
-func PostTies() []store.Family {
-	return []store.Family{FamilyLike, FamilyRepost, FamilyPrivateRepost, FamilyBookmark}
+// TiesUnder returns the families under an account (FamilyUser) or a post whose source rows are recorded.
+func TiesUnder(parent store.Family) []store.Family {
+	return familiesWhere(func(k *Kind) bool { return k.Tie && k.under(parent) })
 }
 
 func fingerprint(k store.Key) uint32 {

@@ -101,11 +101,11 @@ func (s *Store) check(w store.Write) (store.Partition, error) {
 func declared(m store.Mutation) error {
 	kind := schema.KindOf(m.Key.Family)
 	if kind.Name == "" {
-		return fmt.Errorf("servicetest: declare family %d in the table of services/platform/schema/families.go", m.Key.Family)
+		return fmt.Errorf("servicetest: declare family %d in services/platform/schema", m.Key.Family)
 	}
 	for _, f := range m.Fields {
-		if schema.FieldName(m.Key.Family, f.ID) == "" {
-			return fmt.Errorf("servicetest: declare field %d of %s in services/platform/schema/fields.go", f.ID, kind.Name)
+		if kind.Field(f.ID).Name == "" {
+			return fmt.Errorf("servicetest: declare field %d of %s in services/platform/schema", f.ID, kind.Name)
 		}
 	}
 	return nil

@@ -267,8 +267,8 @@ func TestImportCoversTheFamiliesDeclaredInSchema(t *testing.T) {
 	w.importFile(me, old.export(ann))
 	for f, kind := range schema.Kinds() {
 		got := len(w.rows.Keys(f)) > before[f] || f == schema.FamilyUser                    // its fields were imported
-		if kind.IsSource() && got != kind.IsImported() && f != schema.FamilyFederationJob { // blocking a domain queues one
-			t.Errorf("family %d, %s: taken %v, declared %v", f, kind.Name, got, kind.IsImported())
+		if kind.IsSource() && got != kind.Export.Imported && f != schema.FamilyFederationJob { // blocking a domain queues one
+			t.Errorf("family %d, %s: taken %v, declared %v", f, kind.Name, got, kind.Export.Imported)
 		}
 	}
 }

@@ -128,7 +128,7 @@ func (a account) close(ctx context.Context, e store.Entry) (_ []store.Entry, not
 		return nil, fmt.Sprintf(noteLeftOut, "memberships of private channels"), nil
 	case f == schema.FamilyAcceptedSender && schema.Account(e.Key) != a.id && !a.ties.Accounts.Has(e.Key):
 		return nil, "", nil // its next mention asks again
-	case schema.Account(e.Key) != a.id, !slices.Contains(schema.GrantingFamilies(), f), f == schema.FamilyJob && !schema.IsScheduledPost(e):
+	case schema.Account(e.Key) != a.id, !schema.KindOf(f).InLastState(schema.Grants), f == schema.FamilyJob && !schema.IsScheduledPost(e):
 	case f == schema.FamilyBucket:
 		if (schema.IsSet(e.Row, schema.FieldBucketPolicy) || schema.IsSet(e.Row, schema.FieldBucketPublic)) && !a.last.HadUnchanged(e) {
 			return with(schema.Text(schema.FieldBucketPolicy, ""), schema.Flag(schema.FieldBucketPublic, false)), notePrivate, nil

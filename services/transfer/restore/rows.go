@@ -143,11 +143,11 @@ func (a account) isBack(post crdt.Row) bool {
 
 // judge decides on a row, and reports whether it exists already. Nothing comes back without what it refers to.
 func (a account) judge(ctx context.Context, row plan.Row) (_ verdict, exists bool, _ error) {
-	rule, known := plan.RuleOf(row.Key.Family)
-	if !known || rule.OnlyDeleted && !a.progress.Deleted {
+	rule := schema.KindOf(row.Key.Family).Restore
+	if rule.Phase == 0 || rule.OnlyDeleted && !a.progress.Deleted {
 		return leftOut, false, nil
 	}
-	named := plan.Named(row.Key)
+	named := schema.References(row.Key)
 	found, err := a.read(ctx, slices.Concat([]store.Key{row.Key}, named, needs(row))...)
 	if exists = found[0].Exists(); err != nil || slices.ContainsFunc(found[1:], func(r crdt.Row) bool { return !r.Exists() }) {
 		return leftOut, exists, err
@@ -196,7 +196,7 @@ func needs(row plan.Row) (keys []store.Key) {
 }
 
 // actorOf returns the account whose action or data a row is.
-func (a account) actorOf(k store.Key, rule plan.Rule) string {
+func (a account) actorOf(k store.Key, rule schema.Restore) string {
 	switch {
 	case k.Family == schema.FamilyVote || k.Family == schema.FamilyReaction:
 		return schema.Last(k)

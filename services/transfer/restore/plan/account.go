@@ -173,8 +173,8 @@ func RepostIn(e store.Entry) string {
 
 // wants reports whether a row belongs to the account, or refers to it or to one of its posts.
 func (a *Account) wants(e store.Entry) bool {
-	rule, ok := rules[e.Key.Family]
-	if !ok {
+	rule := schema.KindOf(e.Key.Family).Restore
+	if rule.Phase == 0 {
 		return false
 	}
 	switch e.Key.Family {
@@ -186,21 +186,21 @@ func (a *Account) wants(e store.Entry) bool {
 		n, _ := schema.DecodeNotification(e.Row) // a malformed one names nobody
 		return n.Actor == a.User.ID || schema.First(e.Key) == a.User.ID
 	}
-	named := Named(e.Key)
+	named := schema.References(e.Key)
 	if rule.Received {
 		named = named[:min(1, len(named))] // what others received is derived again
 	}
 	return slices.ContainsFunc(named, func(k store.Key) bool { return a.owns[k] })
 }
 
-func (r Row) phase() phase {
+func (r Row) phase() schema.Phase {
 	switch {
 	case r.Key.Family == schema.FamilyPost && schema.IsSet(r.Row, schema.FieldRepostOf):
-		return uses
+		return schema.PhaseUses
 	case r.Needs.Family == schema.FamilyThumbnail:
-		return thumbnailFiles
+		return schema.PhaseThumbnailFiles
 	}
-	return rules[r.Key.Family].phase
+	return schema.KindOf(r.Key.Family).Restore.Phase
 }
 
 // Step returns the input for a step. That of social.RestoreRows lacks its rows.

@@ -1,0 +1,100 @@
+package schema
+
+import (
+	"slices"
+
+	"grapevine/crdt"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+const (
+	// Version is the cluster version once an upgrade to this build is finalized.
+	Version = 5
+	// PreviousVersion is that of the previous release.
+	PreviousVersion = 4
+)
+
+// Feature is something that the previous release does not know. The zero value is one that it knows.
+type Feature struct {
+	Name    string // as operators see it
+	Version int    // the cluster version that enables it
+	// Before says what happens to its rows and fields until then.
+	Before Fallback
+}
+
+// Fallback is the treatment of a row or field whose Feature is not enabled yet.
+type Fallback uint8
+
+const (
+	refused Fallback = iota // the write fails with social.ErrUpgrading
+	omitted                 // the rest is written, so the action does what it did in the previous release
+	written                 // the previous release ignores it, and nothing depends on its being there
+)
+
+// The features of Version.
+var (
+	ResetEndsAccess    = feature(Feature{Name: "password resets that also disable keys, webhooks and scheduled posts", Version: 5, Before: omitted})
+	SecurityAlerts     = feature(Feature{Name: "security alerts by email", Version: 5})
+	LocalOnlyDefault   = feature(Feature{Name: "local-only as a posting default", Version: 5})
+	RestrictModerators = feature(Feature{Name: "the setting restrict-moderators", Version: 5})
+	AccountRestore     = feature(Feature{Name: "restoring an account", Version: 5})
+	ServerTakeover     = feature(Feature{Name: "taking over a Mastodon server", Version: 5})
+
+	safeAdditions = Feature{Version: 5, Before: written}
+)
+
+var features []Feature
+
+// feature adds a feature to those that operators are told about.
+func feature(f Feature) Feature {
+	features = append(features, f)
+	return f
+}
+
+// ClusterVersion returns the version of the cluster, which never decreases. Nil stands for Version.
+type ClusterVersion func() int
+
+// Enables reports whether a feature may be used.
+func (v ClusterVersion) Enables(f Feature) bool { return v == nil || v() >= f.Version }
+
+// Pending returns the names of the features that are not enabled yet.
+func (v ClusterVersion) Pending() (names []string) {
+	for _, f := range features {
+		if !v.Enables(f) {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
+// Accepts reports whether a row of a backup needs no feature that is not enabled yet.
+func (v ClusterVersion) Accepts(e store.Entry) bool {
+	k, lacks := KindOf(e.Key.Family), func(f Feature) bool { return f.Before != written && !v.Enables(f) }
+	if lacks(k.Feature) || lacks(RestrictModerators) && e.Key == Setting("restrict_moderators") {
+		return false
+	}
+	return !slices.ContainsFunc(e.Row.Fields, func(f crdt.Field) bool { return len(f.Value) > 0 && lacks(k.Field(f.ID).Feature) })
+}
+
+// Admit returns the mutations of a write without what must be omitted in this version, or social.ErrUpgrading.
+// Removing a row and clearing a field are never refused. It does not change ms.
+func (v ClusterVersion) Admit(ms []store.Mutation) (admitted []store.Mutation, err error) {
+	version := v() // once, so that a write has all of a feature or none of it
+	if version >= Version {
+		return ms, nil
+	}
+	omits := func(f Feature, isRemoval bool) bool {
+		if f.Version > version && f.Before == refused && !isRemoval {
+			err = social.ErrUpgrading
+		}
+		return f.Version > version && f.Before == omitted
+	}
+	for _, m := range ms {
+		if k := KindOf(m.Key.Family); !omits(k.Feature, m.Op == store.Remove) {
+			m.Fields = slices.DeleteFunc(slices.Clone(m.Fields), func(f store.FieldValue) bool { return omits(k.Field(f.ID).Feature, len(f.Value) == 0) })
+			admitted = append(admitted, m)
+		}
+	}
+	return admitted, err
+}
