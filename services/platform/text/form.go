@@ -23,7 +23,15 @@ func Name(s string) string {
 		return strings.ToLower(s)
 	}
 	// Folding may undo the composition, and composition may produce characters that fold.
-	s = cases.Fold().String(norm.NFKC.String(s))
+	s = norm.NFKC.String(cases.Fold().String(norm.NFKC.String(s)))
+	if unified := unify(s); unified != s {
+		return unify(unified) // a letter and its accent compose once the invisible characters between them are gone
+	}
+	return s
+}
+
+// unify replaces look-alike characters, and drops invisible ones.
+func unify(s string) string {
 	before := ' '
 	s = strings.Map(func(r rune) rune {
 		if r = canonicalRune(r); before == 'i' && r == '\u0307' {
@@ -33,7 +41,7 @@ func Name(s string) string {
 			before = r
 		}
 		return r
-	}, norm.NFKC.String(s))
+	}, s)
 	return norm.NFKC.String(yiddish.Replace(s))
 }
 
@@ -81,6 +89,8 @@ func canonicalRune(r rune) rune {
 	switch {
 	case r < utf8.RuneSelf:
 		return r
+	case unicode.Is(unicode.Cherokee, r): // cases.Fold swaps its two cases
+		return unicode.ToLower(r)
 	case unicode.Is(unicode.Nd, r):
 		return '0' + digit(r)
 	case invisible(r) && !unicode.IsSpace(r):
@@ -116,4 +126,6 @@ func stripAccent(r rune) rune {
 
 // replaced maps letters without a removable accent to their common alternative spellings.
 var replaced = strings.NewReplacer("æ", "ae", "œ", "oe", "ø", "o", "đ", "d", "ð", "d", "þ", "th", "ł", "l", "ħ", "h", "ŧ", "t", "ə", "e",
-	"ٱ", "ا", "ة", "ه", "ۃ", "ه", "ے", "ي", "ھ", "ه", "ґ", "г")
+	"ٱ", "ا", "ة", "ه", "ۃ", "ه", "ے", "ي", "ھ", "ه", "ґ", "г",
+	"ہ", "ه", "ە", "ه", // as in canonicalRune, for what is left of ۂ and ۀ
+)

@@ -62,7 +62,7 @@ func TestWordIgnoresSpellingVariants(t *testing.T) {
 
 // A form is a fixed point, so that it can be stored and compared again.
 func FuzzForms(f *testing.F) {
-	for _, s := range []string{"a", "ΐ", "İı", "ßẞ", "ﷺ", "´", "ｶﾞ", "\u0345", "ᾳ", "ײ\u05B7", "i\u0307\u0307", "i\u0323\u0307", "क़"} {
+	for _, s := range []string{"a", "\u06C2", "\u06C0", "\u13A0", "\uAB70", "s\u200D\u0326", "ΐ", "İı", "ßẞ", "ﷺ", "´", "ｶﾞ", "\u0345", "ᾳ", "ײ\u05B7", "i\u0307\u0307", "i\u0323\u0307", "क़"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
