@@ -10,14 +10,17 @@ import (
 	"strconv"
 
 	"grapevine/node/atomicfile"
+	"grapevine/node/config"
+	"grapevine/services/platform/schema"
 )
 
-// DataFormat is the format number of data directories. It is increased by changes that an earlier
+// DataFormat is the highest format number of data directories. A directory has that of its cluster
+// version, which is increased by changes that an earlier
 // build would misread or ignore: in the engine's keys, in the values, or by a new kind of row, field or
 // setting. A directory without a number has format 1. Format 2 adds the engine's journals, format 3
 // packed keys in the logs, format 4 the keyring and encrypted second factors, and format 5 fields and a
 // setting that restrict access. Data written in earlier formats is read without conversion.
-const DataFormat = 5
+const DataFormat = schema.Version
 
 // formatFile is the name of the file that holds the format number.
 const formatFile = "format"
@@ -40,23 +43,29 @@ func readFormat(dir string) (int, error) {
 	format, err := strconv.Atoi(string(bytes.TrimSpace(b)))
 	switch {
 	case err != nil || format < 1:
-		return 0, fmt.Errorf("data directory format: %s contains %.40q, which is not a number; restore it from a backup, or write %d into it if only this version has run here", path, b, DataFormat)
+		return 0, fmt.Errorf("data directory format: %s contains %.40q, which is not a number; restore it from a backup, or write %d into it if only this version has run here", path, b, schema.PreviousVersion)
 	case format > DataFormat:
-		return 0, fmt.Errorf("%w: %s has format %d, and this version reads formats up to %d; run the newer version again or, to use this one, start it with an "+
-			"empty --data and --join to copy the data from the other nodes", ErrLaterFormat, dir, format, DataFormat)
+		return 0, fmt.Errorf("%w: %s has format %d, and this version reads formats up to %d; run the newer version again or, to use this one, restore a "+
+			"backup from before the upgrade was finalized", ErrLaterFormat, dir, format, DataFormat)
 	}
 	return format, nil
 }
 
-// raiseFormat records this build's format in a directory that has an earlier one.
-func raiseFormat(dir string, format int) error {
-	if format == DataFormat {
-		return nil
+// startingVersion returns the cluster version of a directory with the given format, and records it. One without data
+// belongs to no cluster yet, so it must not bring a version along.
+func startingVersion(cfg config.Config, format int) (int, error) {
+	version := max(format, schema.PreviousVersion)
+	if _, err := os.Stat(cfg.StoreDir()); errors.Is(err, fs.ErrNotExist) {
+		version = schema.PreviousVersion
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("data directory format: %w", err)
+	if version == format {
+		return version, nil
 	}
-	if err := atomicfile.Write(filepath.Join(dir, formatFile), fmt.Appendf(nil, "%d\n", DataFormat)); err != nil {
+	return version, writeFormat(cfg.Data, version)
+}
+
+func writeFormat(dir string, format int) error {
+	if err := atomicfile.Write(filepath.Join(dir, formatFile), fmt.Appendf(nil, "%d\n", format)); err != nil {
 		return fmt.Errorf("data directory format: %w", err)
 	}
 	return nil

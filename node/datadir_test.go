@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"grapevine/node/config"
+	"grapevine/services/platform/schema"
 )
 
 func TestDataDirectoryOfLaterFormatIsRejectedUnchanged(t *testing.T) {
@@ -24,17 +27,25 @@ func TestDataDirectoryOfLaterFormatIsRejectedUnchanged(t *testing.T) {
 	}
 }
 
-func TestDataDirectoryWithoutFormatIsAccepted(t *testing.T) {
+func TestAStartRaisesTheFormatOnlyToThatOfThePreviousRelease(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(t.TempDir(), "data") // a new directory, or one from a build that wrote no format number
-	for range 2 {
-		format, err := readFormat(dir)
-		if err = errors.Join(err, raiseFormat(dir, format)); err != nil {
-			t.Fatal(err)
+	const previous = schema.PreviousVersion
+	for _, c := range []struct {
+		hasData      bool
+		format, want int
+	}{{true, 1, previous}, {true, previous, previous}, {true, DataFormat, DataFormat}, {false, 1, previous}, {false, DataFormat, previous}} {
+		cfg := config.Default(t.TempDir())
+		if c.hasData {
+			os.Mkdir(cfg.StoreDir(), 0o700)
 		}
-	}
-	if there, err := os.ReadDir(dir); err != nil || len(there) != 1 || there[0].Name() != formatFile {
-		t.Errorf("it holds %v, %v", there, err)
+		if c.format > 1 { // the first has no file
+			writeFormat(cfg.Data, c.format)
+		}
+		before, _ := readFormat(cfg.Data)
+		version, err := startingVersion(cfg, before)
+		if after, _ := readFormat(cfg.Data); err != nil || before != c.format || version != c.want || after != c.want {
+			t.Errorf("%+v: format %d became %d, with version %d: %v", c, before, after, version, err)
+		}
 	}
 }
 

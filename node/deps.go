@@ -40,6 +40,10 @@ type Deps struct {
 
 	// Keeper has the node's secrets; nil means that it starts with only Secret each time.
 	Keeper *rotation.Keeper
+	// Version is the cluster version that the node has saved; zero means that of this build.
+	Version int
+	// SaveVersion makes a higher one durable. It may be nil.
+	SaveVersion func(int) error
 	// Revoked is closed when the node has learned that it is revoked; nil means never.
 	Revoked <-chan struct{}
 	// Index stores the search index; nil means in memory.

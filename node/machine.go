@@ -106,10 +106,20 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if format < keyringFormat && hadOtherSecret(cfg, deps.Secret) {
 		return otherSecret(cfg)
 	}
-	if err := raiseFormat(cfg.Data, format); err != nil {
-		return err
+	if err := os.MkdirAll(cfg.Data, 0o700); err != nil {
+		return fmt.Errorf("data directory: %w", err)
 	}
 	if deps.Founding, err = openFounding(cfg); err != nil {
+		return err
+	}
+	if deps.Version, err = startingVersion(cfg, format); err != nil {
+		return err
+	}
+	deps.SaveVersion = func(version int) error {
+		err := writeFormat(cfg.Data, version)
+		if err == nil {
+			m.swim.RefusePrevious()
+		}
 		return err
 	}
 	if deps.Keeper, err = openSecrets(cfg, deps.Secret, log); err != nil {
@@ -158,6 +168,9 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	}
 	if err := m.openNetwork(ctx, cfg, deps.Keeper, log, metrics); err != nil {
 		return err
+	}
+	if deps.Version == DataFormat {
+		m.swim.RefusePrevious()
 	}
 	deps.Transport, deps.Broadcaster, deps.Members = m.host, m.host, m.swim
 	deps.Reachable, deps.Rejoins = m.host.Reachable, m.rejoins && !deps.Founding.NeverHadCluster() || deps.Founding.Joins() != ""

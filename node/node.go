@@ -32,6 +32,7 @@ import (
 	"grapevine/node/outbound/mail"
 	"grapevine/node/rotation"
 	"grapevine/node/routing"
+	"grapevine/node/upgrade"
 	"grapevine/p2p"
 	"grapevine/p2p/cluster"
 	"grapevine/services/accounts/access"
@@ -87,6 +88,8 @@ type Node struct {
 	network    *cluster.Network
 	unconfined p2p.Transport // only for nodes that have no cluster yet
 	keeper     *rotation.Keeper
+	upgrade    *upgrade.Tracker
+	version    schema.ClusterVersion
 	secrets    *secrets.Keyring
 	store      *replica.Store
 	cache      *memo.Cache
@@ -149,14 +152,16 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err := n.attachSecrets(); err != nil {
 		return err
 	}
+	n.trackVersion(metrics)
 	if err := n.openStore(metrics); err != nil {
 		return err
 	}
 	n.parts.add("the rotation of the secret", n.onceServing(n.keeper.Run))
+	n.parts.add("the upgrade", n.onceServing(n.upgrade.Run))
 	if err := n.openCache(metrics); err != nil {
 		return err
 	}
-	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, HasOlderNode: n.hasOlderNode, PublicURL: n.cfg.PublicURL}
+	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now, Version: n.version, PublicURL: n.cfg.PublicURL}
 	n.invalidators.add(rules.Invalidate)
 	n.policy, n.foreign = rules, oldids.New(n.store, rules, n.cache)
 	signer := n.newSigner()
@@ -170,7 +175,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	homes := n.startHomes()
 	accounts, err = users.New(users.Config{
-		Rows: n.store, Secrets: n.secrets, HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Cache: n.cache, Ended: n.logInEnded,
+		Rows: n.store, Secrets: n.secrets, Now: n.deps.Now, Cache: n.cache, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
 		MembersOnly: rules.MembersOnly, HasFederated: rules.HasFederated,
 	})
@@ -275,7 +280,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		AccessList:    access.Service{Rows: n.store},
 		Insights:      insightService,
 		Bulk:          imports, Takeover: takeovers, Foreign: n.foreign,
-		Cluster: n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper,
+		Cluster: n.operator, Inspector: n.operator, Backups: restorer, Rotation: n.keeper, Upgrade: n.upgrade,
 		Applications: &changes.Applications{Secrets: n.secrets, Rows: n.store, Now: n.deps.Now},
 		Secrets:      n.secrets,
 		Log:          n.log, Metrics: metrics, Process: n.deps.Process,
@@ -340,7 +345,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Transport: n.deps.Transport, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members,
 		Cluster: &joining{Network: n.network, keeper: n.keeper}, Router: n.deps.Router, Yield: n.deps.Yield,
 		Found: initialCluster(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
-		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, Coordinated: n.coordinated,
+		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, Admit: n.version.Admit, Coordinated: n.coordinated,
 		Publication: schema.Publication, Invalidate: n.invalidators.call, Listener: n.listeners.call,
 		Public: schema.Public, Attachments: n.blocks, KeepChanges: keptChanges, CacheBytes: cmp.Or(n.deps.RowCacheBytes, cacheSizesOf(n.cfg).rows),
 		Stages: fanout.Stages(), Rules: rules.Version,
@@ -366,7 +371,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, accounts *users.Servi
 	n.operator = operator.New(operator.Config{
 		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: postService, Users: accounts,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed, ExplainDelivery: n.federation.ExplainDelivery,
-		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Strangers: n.network.Strangers, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
+		Version: Version(), Formats: Formats(), Upgrade: n.upgrade, Started: n.started, Joins: n.joins, Strangers: n.network.Strangers, Bootstraps: n.mayBootstrap(), Edge: n.cfg.Edge,
 		Settings: n.cfg.Common(), Admin: n.deps.Admin, PublicURL: strings.TrimSuffix(n.cfg.PublicURL, "/"), Loopback: apitypes.OnLoopback(apitypes.URL(n.cfg.HTTP)),
 		History: n.deps.History, Certificate: n.deps.Certificate, RenewCertificate: n.deps.RenewCertificate, HasOverdue: n.restoring.HasOverdue,
 		Problems: n.withSecrets(n.withWrongDomain(n.withRefusedNodes(n.problems(n.startBackups(metrics))))),

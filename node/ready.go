@@ -27,6 +27,7 @@ func (n *Node) announceReady(ctx context.Context, ready config.Ready) {
 	n.warnOfIgnoredSettings(n.store.Ring().Cluster())
 	n.awaitActive(ctx, settleTime)
 	pollUntil(ctx, n.operator.Indexed)
+	pollUntil(ctx, n.upgrade.IsKnown)
 	if ctx.Err() != nil || n.isRevoked() {
 		return
 	}

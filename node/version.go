@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"runtime/debug"
-	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/node/apitypes"
+	"grapevine/node/upgrade"
 	"grapevine/p2p"
 	"grapevine/services/fanout/rules"
+	"grapevine/services/platform/schema"
 	"grapevine/services/platform/sweep"
 	"grapevine/store/replica"
 	"grapevine/store/ring"
@@ -34,29 +37,21 @@ func Version() string {
 	return v
 }
 
-// hasOlderNode reports whether a node of the previous release is alive, or is down and may return
-// with its partitions.
-func (n *Node) hasOlderNode() bool {
-	return slices.ContainsFunc(n.deps.Members.Members(), func(m p2p.Member) bool {
-		owners := n.store.Ring()
-		if !m.Older || m.Alive || owners == nil {
-			return m.Older
-		}
-		entry, listed := owners.View().Member(m.ID)
-		return listed && entry.State != ring.Gone
+// trackVersion must precede openStore.
+func (n *Node) trackVersion(metrics prometheus.Registerer) {
+	n.upgrade = upgrade.New(upgrade.Config{
+		Transport: n.deps.Transport, Members: n.deps.Members, View: func() *ring.View { return n.store.RingView() },
+		Version: cmp.Or(n.deps.Version, schema.Version), Save: n.deps.SaveVersion, Hold: n.cfg.HoldUpgrade, Log: n.log,
 	})
+	n.version = n.upgrade.Version
+	metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "grapevine_cluster_version", Help: "The cluster version, which rises when an upgrade is finalized.",
+	}, func() float64 { return float64(n.version()) }))
 }
 
-// isUpgraded reports whether all nodes are known to run this release. One that is down may not.
-func (n *Node) isUpgraded() bool {
-	return !n.hasOlderNode() && !slices.ContainsFunc(n.store.Ring().View().Members(), func(m ring.Member) bool {
-		return m.State != ring.Gone && !n.deps.Members.Alive(m.Node)
-	})
-}
-
-// sweep runs a task on the rows of earlier releases, once all nodes are upgraded.
+// sweep runs a task on the rows of earlier releases.
 func (n *Node) sweep(task sweep.Task) {
-	sweeper := &sweep.Sweeper{Task: task, View: n.store.View, Partitions: n.partitions, Leads: n.store.Leads, Upgraded: n.isUpgraded, Logger: n.log}
+	sweeper := &sweep.Sweeper{Task: task, View: n.store.View, Partitions: n.partitions, Leads: n.store.Leads, Logger: n.log}
 	n.parts.add("the sweep of "+task.Name, n.onceServing(sweeper.Run))
 }
 
@@ -68,7 +63,7 @@ func (n *Node) withRefusedNodes(others func() []apitypes.HealthProblem) func() [
 			if m.Refused {
 				problems = append(problems, apitypes.HealthProblem{
 					What: fmt.Sprintf("node %s at %s is too old for this version, and is refused", cmp.Or(m.Name, m.ID.Short()), m.Addrs.Gossip),
-					Do:   p2p.UpgradeAdvice, Severity: apitypes.HealthDegraded,
+					Do:   p2p.RefusedAdvice, Severity: apitypes.HealthDegraded,
 				})
 			}
 		}

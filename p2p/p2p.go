@@ -125,13 +125,14 @@ type Member struct {
 	Addrs Addrs
 	Alive bool
 	Edge  bool // it announces that it stores no data
-	// Older means that the node runs the previous release.
-	Older bool
-	// Refused means that the node is running a release before the previous one. It is not Alive.
+	// Refused means that the node is running a release that is too old for the cluster. It is not Alive.
 	Refused bool
 }
 
-// UpgradeAdvice tells an operator what to do about a Refused member.
+// RefusedAdvice tells an operator what to do about a Refused member.
+const RefusedAdvice = "restart it with the version that the other nodes run"
+
+// UpgradeAdvice tells an operator what to do about a whole cluster that is too old.
 const UpgradeAdvice = "upgrade through the previous release, or stop all nodes and upgrade them together"
 
 // MaxName is the maximum length of a node's name, in bytes.

@@ -57,7 +57,7 @@ func (o operator) useDataDir(c *console, exactly bool) error {
 	}
 	record, err := node.ReadRecord(o.Data)
 	switch {
-	case c.named, errors.Is(err, fs.ErrNotExist): // the previous release writes no record, and may be at the usual address
+	case c.named, errors.Is(err, fs.ErrNotExist): // a node that is starting has no record yet
 	case err != nil:
 		return withDataDirAdvice(err)
 	case !record.Running:

@@ -50,6 +50,7 @@ type grammar struct {
 	Repair     repairVerb         `cmd:"" help:"Compare a node's data with the other nodes now."`
 	Intended   confirmClusterVerb `cmd:"" name:"confirm-cluster" help:"Tell a node that its new cluster is not a mistake."`
 	Certs      certificateVerbs   `cmd:"" name:"certificate" help:"Renew the TLS certificate early."`
+	Upgrade    upgradeVerbs       `cmd:"" help:"Show or finalize an upgrade."`
 	Secret     secretVerbs        `cmd:"" help:"Show or change the cluster secret."`
 	Token      tokenVerb          `cmd:"" help:"Print the operator token."`
 	Apps       applicationVerbs   `cmd:"" name:"applications" help:"List, create or revoke application keys for the change feed."`

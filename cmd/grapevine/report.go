@@ -90,8 +90,7 @@ func (v *reportsVerb) Run(c *console) error {
 	})
 }
 
-// maxWorded is the width of a column that the node has worded. Nodes of the previous release word
-// nothing, so these columns fall back to the stored values.
+// maxWorded is the width of a column that the node has worded.
 const maxWorded = 160
 
 // reasonOf returns the reason of a report, with the rules that it cites.

@@ -49,6 +49,9 @@ func (v *statusVerb) once(c *console) error {
 	for i := range r.Problems {
 		r.Problems[i].Do = c.adaptAdvice(r.Problems[i].Do, v.operator)
 	}
+	for i := range r.Notes {
+		r.Notes[i] = c.adaptAdvice(r.Notes[i], v.operator)
+	}
 	if c.json {
 		err = c.encode(r)
 	} else {
@@ -172,6 +175,9 @@ func (r statusReport) print(c *console) {
 	}
 	for _, n := range r.Notes {
 		fmt.Fprintf(c.out, "\nNote: %s\n", n)
+	}
+	if u := r.Upgrade; u != nil && u.Finalized {
+		fmt.Fprintf(c.out, "\nCluster version: %d, finalized", u.Version)
 	}
 	if r.SafeToRestartNext {
 		fmt.Fprintf(c.out, "\nSafe to restart the next node: yes\n")

@@ -223,8 +223,11 @@ func (v *resetVerb) Run(c *console) error {
 		if err != nil {
 			return err
 		}
+		if code.Warning != "" && !c.json {
+			fmt.Fprintf(c.err, "Warning: %s.\n", code.Warning)
+		}
 		if !c.json {
-			fmt.Fprintf(c.err, "Enter this code on the console's password reset page. It works once, until %s:\n", minute(code.ExpiresAt))
+			fmt.Fprintf(c.err, "Enter this code on the web app's password reset page. It works once, until %s:\n", minute(code.ExpiresAt))
 		}
 		return c.say(code, code.Code)
 	})

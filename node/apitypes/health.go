@@ -13,6 +13,7 @@ type Health struct {
 	Name          string            `json:"name,omitempty" doc:"The node's name, as in the list of members."`
 	Version       string            `json:"version"`
 	Formats       Formats           `json:"formats" doc:"The formats of the node's build. All 0 for builds that predate these numbers."`
+	Upgrade       *Upgrade          `json:"upgrade,omitempty" doc:"Absent for builds that predate the cluster version."`
 	StartedAt     time.Time         `json:"started_at"`
 	UptimeSeconds float64           `json:"uptime_s"`
 	RingState     string            `json:"ring_state" doc:"joining, active, leaving or gone; empty when it is not in the ring."`

@@ -76,6 +76,7 @@ type ClusterHealth struct {
 	Problems []Finding `json:"problems" nullable:"false" doc:"Each problem once, the most serious first."`
 	Notes    []string  `json:"notes" nullable:"false" doc:"Informational notes."`
 	UnderWay []string  `json:"under_way" nullable:"false" doc:"What the nodes are doing in the background."`
+	Upgrade  *Upgrade  `json:"upgrade,omitempty" doc:"As the node with the highest cluster version sees it."`
 
 	SafeToRestartNext bool     `json:"safe_to_restart_next" doc:"Whether it is safe to restart the next node."`
 	WhyNot            []string `json:"why_not" nullable:"false" doc:"Why it is not safe."`

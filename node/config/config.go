@@ -39,7 +39,8 @@ type Config struct {
 	MaxInFlight   int `name:"max-in-flight" default:"2048" placeholder:"N" help:"Maximum number of concurrent requests; more are asked to retry later."`
 	MaxStreams    int `name:"max-streams" default:"16384" placeholder:"N" help:"Maximum number of open live streams; more are sent to other nodes."`
 
-	DrainSeconds int `name:"drain-seconds" default:"2" placeholder:"N" help:"How long a stopping node keeps serving while /readyz and DNS report it as not ready, so that clients can move to other nodes. Set it higher than your load balancer's health check interval. A node without peers stops immediately."`
+	DrainSeconds int  `name:"drain-seconds" default:"2" placeholder:"N" help:"How long a stopping node keeps serving while /readyz and DNS report it as not ready, so that clients can move to other nodes. Set it higher than your load balancer's health check interval. A node without peers stops immediately."`
+	HoldUpgrade  bool `name:"hold-upgrade" help:"Do not finalize an upgrade until grapevine upgrade finalize is run. Until then any node can go back to the previous release, and new features stay off."`
 
 	CacheMB   int `name:"cache-mb" default:"0" placeholder:"N" help:"Memory for all caches together, in MiB. A busy node with full caches takes about twice as much, plus 200 MiB. 0 means a quarter of the memory that the machine, container or service allows."`
 	FileCache int `name:"file-cache" default:"1024" placeholder:"MIB" help:"Disk space for caching files that are stored on other nodes, in MiB. 0 disables the cache."`

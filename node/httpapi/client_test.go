@@ -454,6 +454,10 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			s, err := c.With(client.WithToken(opToken)).Secret(ctx)
 			return got(err, s.ID == "0123abcd")
 		},
+		"FinalizeUpgrade": func() error {
+			_, err := c.With(client.WithToken(opToken)).FinalizeUpgrade(ctx)
+			return err
+		},
 		"RotateSecret": func() error {
 			s, err := c.With(client.WithToken(opToken)).RotateSecret(ctx, client.NewSecret{Secret: strings.Repeat("ab", 32), Replace: []string{"logins"}})
 			return got(err, s.ID == "0123abcd")

@@ -406,6 +406,9 @@ func (f fakeCluster) Status() client.Secret {
 func (f fakeCluster) Rotate(ctx context.Context, _ secrets.Secret, _ []secrets.Group) (client.Secret, error) {
 	return f.Status(), f.do(ctx, social.Identity{}, social.PageRequest{})
 }
+func (f fakeCluster) Finalize(ctx context.Context) (client.Upgrade, error) {
+	return client.Upgrade{Finalized: true}, f.do(ctx, social.Identity{}, social.PageRequest{})
+}
 func (f fakeCluster) Repair(ctx context.Context) error {
 	return f.do(ctx, social.Identity{}, social.PageRequest{})
 }
@@ -423,7 +426,7 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 		Users: fakeUsers{w}, Graph: fakeGraph{w}, Posts: fakePosts{w}, Previews: fakePreviews{w}, Media: fakeMedia{w}, Timelines: fakeTimelines{w}, Live: fakeLive{w}, Changes: fakeChanges{w}, Applications: fakeApplications{w}, Lists: fakeLists{w}, Notifications: fakeNotifications{w}, Webhooks: fakeWebhooks{w}, Jobs: fakeJobs{w}, Background: fakeBackground{w}, AccessKeys: fakeAccessKeys{w}, Takeout: fakeTakeout{w}, Bulk: fakeBulk{w}, Insights: fakeInsights{w}, Search: fakeSearch{w}, Trends: fakeTrends{w},
 		Announcements: fakeAnnouncements{w},
 		Conversations: fakeConversations{w}, Filters: fakeFilters{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},
-		Cluster: fakeCluster{w}, Rotation: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, Secrets: secrets.NewKeyring(secrets.Secret{1}), Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
+		Cluster: fakeCluster{w}, Rotation: fakeCluster{w}, Upgrade: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, Secrets: secrets.NewKeyring(secrets.Secret{1}), Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	}
 	c.Restoring, c.Takeover, c.AccessList = fakeRestoring{}, fakeTakeover{w}, fakeAccessList{w}
 	c.Emoji, c.Federation = fakeEmoji{w}, fakeFederation{w}

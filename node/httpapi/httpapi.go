@@ -76,6 +76,7 @@ type Config struct {
 	// Faults, when not nil, mounts POST /v1/unsafe/faults.
 	Faults   Faults
 	Rotation Rotation
+	Upgrade  Upgrade
 	// Secrets encrypts cursors and event ids.
 	Secrets *secrets.Keyring
 	// Log receives errors; nil means slog.Default(). Tokens, passwords and user content are never
@@ -174,6 +175,7 @@ func (a *api) routes() {
 	a.insightRoutes()
 	a.operateRoutes()
 	a.secretRoutes()
+	a.upgradeRoutes()
 	a.backupRoutes()
 	a.restoringRoutes()
 	a.probeRoutes()

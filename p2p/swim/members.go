@@ -182,11 +182,11 @@ func (s *Swim) recordAlive(n *memberlist.Node) {
 		old.accused = false // the same process has refuted it
 		return
 	}
-	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: !d.tooOld(), Refused: d.tooOld(), Edge: d.edge, Older: d.release == previousRelease}
+	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: !s.tooOld(d), Refused: s.tooOld(d), Edge: d.edge}
 	s.members[id] = &member{Member: known, description: d, meta: string(n.Meta), roundTrip: assumedRoundTrip}
 	s.names[addrs.Gossip] = id
 	if known.Refused {
-		s.log.Warn("refusing a node that is too old for this version; "+p2p.UpgradeAdvice, "peer", id, "addrs", addrs)
+		s.log.Warn("refusing a node that is too old for this version; "+p2p.RefusedAdvice, "peer", id, "addrs", addrs)
 	} else {
 		s.log.Info("member is alive", "peer", id, "addrs", addrs)
 	}

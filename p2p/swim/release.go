@@ -22,14 +22,30 @@ const (
 // ErrClusterTooOld means that a starting node has met nodes from before the previous release.
 var ErrClusterTooOld = errors.New("the cluster has nodes that are too old for this version")
 
-func (d description) tooOld() bool { return d.release < previousRelease }
+// tooOld needs mu.
+func (s *Swim) tooOld(d description) bool {
+	return d.release < previousRelease || s.finalized && d.release < release
+}
 
-// Refuses reports whether a node was last seen with a release before the previous one.
+// RefusePrevious makes the previous release too old as well. It is for a cluster whose upgrade is finalized.
+func (s *Swim) RefusePrevious() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.finalized = true
+	for _, m := range s.members {
+		if m.Alive && s.tooOld(m.description) {
+			m.Alive, m.Refused, m.accused = false, true, false
+		}
+	}
+	s.changed()
+}
+
+// Refuses reports whether a node was last seen with a release that is too old.
 func (s *Swim) Refuses(id p2p.NodeID) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	m := s.members[id]
-	return m != nil && m.tooOld()
+	return m != nil && s.tooOld(m.description)
 }
 
 // checkReleases returns ErrClusterTooOld if a node that is too old is running, unless another node of
@@ -57,7 +73,7 @@ func (s *Swim) blockers() (addrs []string) {
 		switch {
 		case m.Refused:
 			addrs = append(addrs, m.Addrs.Gossip)
-		case m.Alive && !m.Older && id != s.cfg.Self:
+		case m.Alive && m.release >= release && id != s.cfg.Self:
 			return nil
 		}
 	}

@@ -38,18 +38,21 @@ func join(t *testing.T, s, other *Swim) {
 	}
 }
 
-func TestOnlyNodesFromBeforeThePreviousReleaseAreRefused(t *testing.T) {
+func TestThePreviousReleaseIsRefusedOnlyOnceTheUpgradeIsFinalized(t *testing.T) {
 	t.Parallel()
-	s := start(t, nil)
 	for end, want := range map[string]struct{ refused, older bool }{
 		ofFirstRelease: {refused: true}, ofSecondRelease: {refused: true}, ofSecondAsEdge: {refused: true}, ofFourthRelease: {refused: true},
 		ofPreviousRelease: {older: true}, ofThisRelease: {}, "\x03web\x00\x07": {},
 	} {
-		other := announce(t, start(t, nil), end)
+		s, other := start(t, nil), announce(t, start(t, nil), end)
 		id := other.cfg.Self
 		s.recordAlive(&memberlist.Node{Name: string(id), Meta: other.meta})
-		if m, _ := s.Member(id); m.Refused != want.refused || s.Refuses(id) != want.refused || m.Alive == want.refused || m.Older != want.older {
+		if m, _ := s.Member(id); m.Refused != want.refused || s.Refuses(id) != want.refused || m.Alive == want.refused {
 			t.Errorf("a node that announces %q is %+v", end, m)
+		}
+		s.RefusePrevious()
+		if refused := want.refused || want.older; s.Refuses(id) != refused || s.Alive(id) == refused || s.Refuses(s.cfg.Self) {
+			t.Errorf("after finalizing, a node that announces %q is refused: %t", end, s.Refuses(id))
 		}
 	}
 }

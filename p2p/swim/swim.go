@@ -67,6 +67,7 @@ type Swim struct {
 	names       map[string]p2p.NodeID // members by gossip address
 	remembered  map[string]bool       // gossip addresses of earlier runs
 	subscribers map[chan struct{}]struct{}
+	finalized   bool // see RefusePrevious
 }
 
 // New starts listening and joining. ctx limits only the start; the node takes part until

@@ -23,7 +23,7 @@ func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 // Configure changes settings, and returns them all.
 func (s *Service) Configure(ctx context.Context, who social.Identity, patch social.SettingsPatch) (social.Settings, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
-	if err == nil && patch.RestrictModerators != nil && *patch.RestrictModerators && s.Policy.Upgrading() {
+	if err == nil && patch.RestrictModerators != nil && *patch.RestrictModerators && !s.Policy.Version.Enables(schema.RestrictModerators) {
 		err = social.ErrUpgrading
 	}
 	if err == nil {

@@ -53,9 +53,6 @@ func TestWorkOnAReportIsHiddenFromTheModeratorWhomItIsAbout(t *testing.T) {
 func TestRestrictedModeratorsNeitherResetNorDeleteButRejectSignUps(t *testing.T) {
 	inWorld(t, func(w *world) {
 		patch := social.SettingsPatch{RestrictModerators: new(true), SignUp: new(social.SignUpApproval)}
-		w.Policy.HasOlderNode = func() bool { return true }
-		w.fails(social.Unavailable)(w.Configure(w.ctx, w.ada, patch))
-		w.Policy.HasOlderNode = nil
 		mustGet(w.Reset(w.ctx, w.mia, "@bob", false))
 		mustGet(w.Configure(w.ctx, w.ada, patch))
 

@@ -59,7 +59,7 @@ func KindOf(err error) Kind {
 }
 
 // ErrUpgrading refuses what nodes of the previous release would not respect.
-var ErrUpgrading = Errorf(Unavailable, "this is available only after all nodes are upgraded")
+var ErrUpgrading = Errorf(Unavailable, "this is available only after all nodes are upgraded and the upgrade is finalized")
 
 // ErrMembersOnly refuses a visitor without an account in a members-only community.
 var ErrMembersOnly = Errorf(Unauthenticated, "this community is for members only; log in first")

@@ -22,6 +22,7 @@ type ResetCode struct {
 	Code      string    `json:"code"`
 	URL       string    `json:"url" doc:"The path of the password reset page, on any node."`
 	ExpiresAt time.Time `json:"expires_at"`
+	Warning   string    `json:"warning,omitempty" doc:"Present while a reset would end less than usual."`
 }
 
 // MailMessage is an e-mail to the owner of an account. Its fields are what templates can use.

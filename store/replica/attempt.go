@@ -76,7 +76,7 @@ func (j job[T]) round(ctx context.Context) (T, error) {
 		switch {
 		case j.agreed && (ctx.Err() != nil || isOneOf(err, store.ErrOverloaded, p2p.ErrOverloaded)):
 			return none, store.ErrOverloaded // the coordinator still decides for others, so a second one must not
-		case errors.Is(err, store.ErrEarlierBuild), errors.Is(err, store.ErrBehind), errors.Is(err, store.ErrOverloaded), errors.Is(err, store.ErrNoSpace):
+		case errors.Is(err, store.ErrBehind), errors.Is(err, store.ErrOverloaded), errors.Is(err, store.ErrNoSpace):
 			result = err // more specific than "no owner is reachable"
 		case result == errNoOwnerReachable && !errors.Is(err, p2p.ErrUnreachable): //nolint:errorlint // this very error
 			result = store.ErrUnavailable

@@ -34,8 +34,6 @@ type cluster struct {
 	routes func(replica.Router) replica.Router
 	// engines, if not nil, wraps the engine of nodes that start.
 	engines func(store.Engine) store.Engine
-	// previous has the nodes that start as a release that does not know the family recent.
-	previous map[p2p.NodeID]bool
 	// lacking has, by node, part of the names of protocols that it starts without.
 	lacking map[p2p.NodeID]string
 	// edges has the nodes that start as edge nodes.
@@ -147,12 +145,6 @@ func (c *cluster) start(id p2p.NodeID) *node {
 			}
 			return uint64(len(k.Sort)) + uint64(k.Slot%4)
 		},
-		WriteVersion: func(f store.Family) int {
-			if f == recent {
-				return replica.Wire + 1
-			}
-			return 1
-		},
 		Invalidate: func([]store.Key) {
 			if told := c.invalidated.Load(); told != nil {
 				(*told)(id)
@@ -183,9 +175,6 @@ func (c *cluster) indexed(f store.Family) bool {
 // transport wraps the transport of a node as its build requires.
 func (c *cluster) transport(t p2p.Transport) p2p.Transport {
 	t = recordingTransport{t, c}
-	if !c.previous[t.Self()] {
-		t = upgradedTransport{t}
-	}
 	if part := c.lacking[t.Self()]; part != "" {
 		return lackingTransport{t, part}
 	}

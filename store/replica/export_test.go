@@ -19,6 +19,3 @@ func (s *Store) OverflowStream(k store.Key) {
 // Paused makes the store believe that its process has just resumed after a pause. Virtual time cannot
 // stop the goroutines of one node.
 func (s *Store) Paused(pause time.Duration) { s.heartbeat.last.Add(-int64(pause)) }
-
-// PreviousWire is the Wire of the previous release.
-const PreviousWire = previousWire

@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 	"time"
 
 	"grapevine/p2p"
@@ -14,12 +13,11 @@ import (
 // end in a number has version 1.
 const Wire = 6
 
-// previousWire is the Wire of the previous release, which every peer supports.
-const previousWire = 6
-
-// The protocol names of this package, except membership.Protocol and writeProtocol.
+// The protocol names of this package, except membership.Protocol.
 const (
 	protoBundle   = "replica/bundle/4" // one-way: batches and acknowledgements, see encodeBundle
+	protoWrite    = "replica/write/6"  // a write for its coordinator -> receipt
+	protoWrite5   = "replica/write/5"  // the same, as the previous release sends most writes
 	protoWrites   = "replica/writes/4" // writes of any partitions -> which were applied
 	protoPush     = "replica/push"     // batch -> nothing, when durable
 	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners
@@ -40,10 +38,6 @@ const (
 
 	protoFlushAfter = "replica/flush/6" // as protoFlush, once the receiver has applied a write
 )
-
-// writeProtocol returns the name of a version of the protocol that forwards a write to its
-// coordinator. All versions have the same messages; see writeVersion for their purpose.
-func writeProtocol(version int) string { return fmt.Sprintf("replica/write/%d", version) }
 
 // ackMark begins a message with acknowledgements. No batch has this version.
 const ackMark = 0

@@ -363,11 +363,7 @@ func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write,
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeAttempt)
 	defer cancel()
-	version := s.writeVersion(w)
-	if err := s.call(ctx, node, writeProtocol(version), request, &reply); err != nil {
-		if version > previousWire && errors.Is(err, wire.ErrNotServing) {
-			err = store.ErrEarlierBuild
-		}
+	if err := s.call(ctx, node, protoWrite, request, &reply); err != nil {
 		unsent := errors.Is(err, p2p.ErrUnreachable) && !errors.Is(err, p2p.ErrLost) // also if connecting took too long
 		if !unsent && (interrupted(err) || errors.Is(err, context.DeadlineExceeded)) {
 			// No other owner may be tried: the row could get two births, and a removal
@@ -388,19 +384,6 @@ func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write,
 		return receipt, store.ErrExists
 	}
 	return receipt, nil
-}
-
-// writeVersion returns the version of writeProtocol for a write. A coordinator derives the effects
-// of new rows, so a put in a family that the previous release does not know gets a version that the
-// previous release does not support.
-func (s *Store) writeVersion(w store.Write) int {
-	version := previousWire
-	for _, m := range w.Mutations {
-		if m.Op == store.Put {
-			version = max(version, s.cfg.WriteVersion(m.Key.Family))
-		}
-	}
-	return version
 }
 
 // traceServed logs a request served for a peer, with the id of the client's request.

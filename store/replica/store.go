@@ -54,10 +54,9 @@ type Config struct {
 	// Stamp returns a number that depends on a key alone and is mostly higher for newer rows, such
 	// as a time in the key, or 0. New rows that have one are written faster. Nil means 0 for all.
 	Stamp func(store.Key) uint64
-	// WriteVersion returns the version of the replica/write protocol used to send a Put in a family
-	// to its coordinator. A family that earlier builds do not know needs a later version, since
-	// those builds would not derive its effects. Versions below previousWire are raised to it.
-	WriteVersion func(store.Family) int
+	// Admit returns the mutations to apply for those of a caller of Write or WriteMany, or an error that refuses
+	// them. Nil admits all.
+	Admit func([]store.Mutation) ([]store.Mutation, error)
 	// Cached reports whether brief requests may read a family from the row cache. Nil means all.
 	Cached func(store.Family) bool
 	// Publication says what the change stream carries of a row and, if it is only announced, under which
@@ -211,8 +210,8 @@ func (c *Config) setDefaults() {
 	if c.SyncEvery == 0 {
 		c.SyncEvery = time.Second
 	}
-	if c.WriteVersion == nil {
-		c.WriteVersion = func(store.Family) int { return 1 }
+	if c.Admit == nil {
+		c.Admit = func(ms []store.Mutation) ([]store.Mutation, error) { return ms, nil }
 	}
 	if c.Cached == nil {
 		c.Cached = func(store.Family) bool { return true }
@@ -275,9 +274,8 @@ func (s *Store) register() {
 	handle(s, protoDeliver, s.subscriber.HandleDeliver)
 	handle(s, protoFlush, s.publisher.HandleFlush)
 	handle(s, protoFlushAfter, s.handleFlushAfter)
-	for version := previousWire - 1; version <= Wire; version++ { // the previous release forwards most writes in the version before its own
-		handle(s, writeProtocol(version), unlessDraining(s, s.handleWrite))
-	}
+	handle(s, protoWrite, unlessDraining(s, s.handleWrite))
+	handle(s, protoWrite5, unlessDraining(s, s.handleWrite))
 	handle(s, protoWrites, unlessDraining(s, s.handleWrites))
 	handle(s, protoRestore, backupHost{s}.handleRestore)
 }

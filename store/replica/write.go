@@ -31,7 +31,7 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 	if s.placement.Load() == nil {
 		return store.Receipt{}, store.ErrUnavailable
 	}
-	p, size, err := s.checkWrite(w)
+	p, size, err := s.admit(&w)
 	if err != nil {
 		return store.Receipt{}, err
 	}
@@ -80,6 +80,16 @@ func (s *Store) write(ctx context.Context, p store.Partition, w store.Write, che
 		s.afterWrite(ctx, p, w, receipt)
 	}
 	return receipt, err
+}
+
+// admit is checkWrite for a write of this node's services, which Config.Admit may change.
+func (s *Store) admit(w *store.Write) (store.Partition, int, error) {
+	admitted, err := s.cfg.Admit(w.Mutations)
+	if err != nil {
+		return 0, 0, err
+	}
+	w.Mutations = admitted
+	return s.checkWrite(*w)
 }
 
 // checkWrite returns the partition and the approximate size of a write, or an error if it

@@ -63,7 +63,7 @@ func (s *Store) groupWrites(ws []store.Write) (all []*writeGroup) {
 	coordinator, open := s.coordinators(), map[p2p.NodeID]*writeGroup{}
 	for i, w := range ws {
 		var node p2p.NodeID
-		p, size, err := s.checkWrite(w)
+		p, size, err := s.admit(&w)
 		if err == nil && !w.Serial {
 			node = coordinator(p)
 		}

@@ -71,6 +71,10 @@
 # interval. A node without peers stops immediately.
 #drain-seconds: 2
 
+# Do not finalize an upgrade until grapevine upgrade finalize is run. Until then any node can
+# go back to the previous release, and new features stay off.
+#hold-upgrade: false
+
 # Memory for all caches together, in MiB. A busy node with full caches takes about twice as
 # much, plus 200 MiB. 0 means a quarter of the memory that the machine, container or service
 # allows.

@@ -76,7 +76,6 @@ var causes = []struct {
 	{store.ErrNoSpace, NoSpace, true, "a node is low on disk space, so it rejects files first and then all writes; free some space there, or add a node"},
 	{store.ErrConflict, Overloaded, true, "too many requests are changing the same data at once; try again later"},
 	{store.ErrOverloaded, Overloaded, true, "too many writes are waiting; try again later"},
-	{store.ErrEarlierBuild, Unavailable, true, "the owners of the data run an earlier build that does not support this; try again after the upgrade"},
 	{store.ErrUnavailable, Unavailable, true, "no owner of the data can be reached; try again later or try another node"},
 	{store.ErrNotFound, NotFound, false, "not found"},
 	{store.ErrExists, Conflict, false, "it already exists"},

@@ -71,7 +71,7 @@ func InRing(m apitypes.Member) bool { return m.RingState != Gone && m.RingState 
 
 // Of returns the health of a cluster. Its lists are never nil.
 func Of(s Reports) apitypes.ClusterHealth {
-	v := apitypes.ClusterHealth{Problems: []apitypes.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), WhyNot: s.restartBlockers()}
+	v := apitypes.ClusterHealth{Problems: []apitypes.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), Upgrade: s.upgrade(), WhyNot: s.restartBlockers()}
 	v.Problems = append(v.Problems, slices.Concat(s.silent(), s.foreignNodes(), s.brokenLinks(), s.ringMismatch(), s.complaints(), s.underReplicated())...)
 	for i := range v.Problems {
 		v.Problems[i].Severity = cmp.Or(v.Problems[i].Severity, apitypes.HealthDegraded)
@@ -99,6 +99,9 @@ func (s Reports) notes() []string {
 	if mix := s.Mixed(); len(mix) > 0 {
 		notes = append(notes, "version mix: "+strings.Join(mix, "; ")+
 			". New features may be unavailable until all nodes run the newer version: continue the upgrade, one node at a time.")
+	}
+	if u := s.upgrade(); u != nil && !u.Finalized {
+		notes = append(notes, upgradeNote(*u))
 	}
 	for _, v := range s.Nodes {
 		if v.Err == nil && v.Health.Overdue {

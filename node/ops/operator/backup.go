@@ -27,6 +27,7 @@ type Backups struct {
 	Hold func([]store.Entry) []store.Entry
 	// Secrets is needed only to restore.
 	Secrets Secrets
+	Version schema.ClusterVersion
 }
 
 // Secrets handles the encrypted rows of a backup.
@@ -130,6 +131,9 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 		if err := b.empty(ctx); err != nil {
 			return apitypes.Restored{}, err
 		}
+	}
+	if slices.ContainsFunc(rows, func(e store.Entry) bool { return !b.Version.Accepts(e) }) {
+		return apitypes.Restored{}, social.Errorf(social.Conflict, "the backup has data that the previous release would mishandle; finalize this cluster's upgrade, and continue the restore with --force")
 	}
 	if isContent {
 		_, err := b.Blocks.Put(ctx, data)

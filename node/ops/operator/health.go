@@ -16,7 +16,7 @@ import (
 // Health implements httpapi.Cluster.
 func (s *Service) Health(ctx context.Context) apitypes.Health {
 	h := apitypes.Health{
-		Status: apitypes.HealthOK, Node: string(s.self()), Name: s.name(ctx), Version: s.cfg.Version, Formats: s.cfg.Formats,
+		Status: apitypes.HealthOK, Node: string(s.self()), Name: s.name(ctx), Version: s.cfg.Version, Formats: s.cfg.Formats, Upgrade: new(s.cfg.Upgrade.Status()),
 		StartedAt: s.cfg.Started.UTC(), UptimeSeconds: s.cfg.Now().Sub(s.cfg.Started).Seconds(),
 		RingState: s.ringState(), Readiness: s.Readiness(ctx), Problems: []apitypes.HealthProblem{},
 		Transfers: []apitypes.Transfer{}, Engine: s.cfg.Engine.Stats(), Load: s.load.Load(),

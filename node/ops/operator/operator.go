@@ -20,6 +20,7 @@ import (
 	"grapevine/node/founding"
 	"grapevine/node/ops/history"
 	"grapevine/node/ops/roster"
+	"grapevine/node/upgrade"
 	"grapevine/p2p"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -56,6 +57,7 @@ type Config struct {
 
 	Version string // of the build
 	Formats apitypes.Formats
+	Upgrade *upgrade.Tracker
 	Started time.Time
 	// Joins reports whether the node is configured to join others.
 	Joins func() bool

@@ -157,6 +157,9 @@ const (
 // ready reports whether every route works on this node, and the reason if not.
 func (s *Service) ready() (bool, string) {
 	ready, reason := s.storeReady()
+	if ready && !s.cfg.Upgrade.IsKnown() {
+		return false, "the node is asking the others for the cluster version"
+	}
 	if ready && !s.Indexed() {
 		return false, indexing
 	}

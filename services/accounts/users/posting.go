@@ -41,9 +41,6 @@ func (s *Service) SetPostingDefaults(ctx context.Context, who social.Identity, r
 		d.Sensitive, fields = *patch.Sensitive, append(fields, schema.Flag(schema.FieldDefaultSensitive, *patch.Sensitive))
 	}
 	if patch.LocalOnly != nil {
-		if *patch.LocalOnly && s.hasOlderNode() {
-			return social.PostingDefaults{}, social.ErrUpgrading
-		}
 		d.LocalOnly, fields = *patch.LocalOnly, append(fields, schema.Flag(schema.FieldDefaultLocalOnly, *patch.LocalOnly))
 	}
 	if patch.QuotePolicy != nil {

@@ -57,8 +57,6 @@ type Config struct {
 	Rows store.Rows
 	// Secrets signs tokens and codes, and encrypts the secrets of authenticators.
 	Secrets *secrets.Keyring
-	// HasOlderNode reports whether a node runs the previous release. Nil means that none does.
-	HasOlderNode func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Cache holds decrypted tokens and decoded users. If nil, nothing is cached.
@@ -105,7 +103,6 @@ type Service struct {
 	countGuess func(context.Context, Guess) (time.Duration, error)
 	signUps    *ratelimit.Limiter
 
-	hasOlderNode func() bool
 	membersOnly  func() bool
 	hasFederated func(context.Context) bool
 }
@@ -117,9 +114,6 @@ func New(cfg Config) (*Service, error) {
 	}
 	if cfg.Ended == nil {
 		cfg.Ended = func(context.Context, string) {}
-	}
-	if cfg.HasOlderNode == nil {
-		cfg.HasOlderNode = func() bool { return false }
 	}
 	if cfg.MembersOnly == nil {
 		cfg.MembersOnly = func() bool { return false }
@@ -138,7 +132,7 @@ func New(cfg Config) (*Service, error) {
 	tokens := memo.NewTable(cfg.Cache, "tokens", func(c claims) int { return identityBytes + len(c.Scopes) })
 	s := &Service{
 		rows: cfg.Rows, now: cfg.Now, ended: cfg.Ended, membersOnly: cfg.MembersOnly, hasFederated: cfg.HasFederated,
-		secrets: cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"), hasOlderNode: cfg.HasOlderNode,
+		secrets: cfg.Secrets, tokenKeys: newTokenKeys(), factors: secrets.NewCipher(cfg.Secrets, "second factors"),
 		policy: cfg.Policy, mail: cfg.Mail, passwords: passwords, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}

@@ -25,15 +25,14 @@ const (
 	refreshTimeout = 250 * time.Millisecond // how long a post waits for newer rules
 )
 
-// Service applies the rules. All its fields but HasOlderNode, PublicURL and Sharing are required. It is safe for concurrent use.
+// Service applies the rules. All its fields but Version, PublicURL and Sharing are required. It is safe for concurrent use.
 type Service struct {
 	Rows store.Rows
 	// Current reports whether Invalidate was called for every change of a slot that ctx's session
 	// must see.
 	Current func(ctx context.Context, slot store.Slot) bool
 	Now     func() time.Time
-	// HasOlderNode reports whether a node of the previous release is in the cluster.
-	HasOlderNode func() bool
+	Version schema.ClusterVersion
 	// PublicURL is this node's address for the public, or "".
 	PublicURL string
 	Sharing   AccessSharing

@@ -6,9 +6,6 @@ import (
 	"grapevine/services/platform/schema"
 )
 
-// Upgrading reports whether a node of the previous release is in the cluster.
-func (s *Service) Upgrading() bool { return s.HasOlderNode != nil && s.HasOlderNode() }
-
 // Staff returns the ids of the moderators and admins to notify: the last known ones if they cannot be
 // read. Some may have lost their role. Callers must not modify the result.
 func (s *Service) Staff(ctx context.Context) []string {

@@ -1,4 +1,5 @@
-// Package sweep converts or removes the rows of earlier releases in the background, once no node needs them.
+// Package sweep converts or removes the rows of earlier releases in the background. The previous release must be
+// able to read the result.
 package sweep
 
 import (
@@ -24,7 +25,7 @@ const pageRows = 500
 // Task is one kind of outdated row.
 type Task struct {
 	Name string // of the rows, for the log
-	// Delay is the time until the first sweep, and between two checks of whether all nodes are upgraded.
+	// Delay is the time until the first sweep.
 	Delay    time.Duration
 	Families func(store.Family) bool
 	// Fix changes those rows of a page that need it, and returns their number. They are in one partition, and may be stale.
@@ -39,18 +40,13 @@ type Sweeper struct {
 	// Partitions returns the number of partitions.
 	Partitions func() int
 	// Leads reports whether this node is the partition's first healthy owner.
-	Leads func(store.Partition) bool
-	// Upgraded reports whether every node is known to run a release that does not need the rows.
-	Upgraded func() bool
-	Logger   *slog.Logger
+	Leads  func(store.Partition) bool
+	Logger *slog.Logger
 }
 
 // Run sweeps until ctx ends.
 func (s *Sweeper) Run(ctx context.Context) {
 	for wait := s.Delay; sleep(ctx, wait); {
-		if wait = s.Delay; !s.Upgraded() {
-			continue
-		}
 		if fixed, err := s.sweep(ctx); err != nil {
 			s.Logger.Debug("could not update the rows of an earlier release; will retry", "of", s.Name, "err", err)
 			wait = sweepRetry

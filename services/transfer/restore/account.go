@@ -59,7 +59,8 @@ func (s *Service) state(ctx context.Context, in social.AccountRestore) (now stat
 	if err == nil && rows[3].Exists() && rows[3].Time().Time().After(in.Taken) {
 		now.ties, err = schema.DecodeTies(rows[3])
 	}
-	if err == nil && rows[4].Exists() && (now.progress.Deleted || !now.user.Exists()) {
+	isOutdated := rows[3].Time().Time().Sub(rows[4].Time().Time()) > 5*time.Minute // a release without it has deleted the account again
+	if err == nil && rows[4].Exists() && !isOutdated && (now.progress.Deleted || !now.user.Exists()) {
 		now.last, err = schema.DecodeLastState(rows[4])
 	}
 	return now, err
@@ -71,8 +72,8 @@ func (s *Service) RestoreAccount(ctx context.Context, in social.AccountRestore) 
 	if _, isID := social.SlotOf(in.Account); !isID || social.IsRemote(in.Account) {
 		return out, social.InvalidField("account", "must be the ID of a member")
 	}
-	if s.Upgrading() { // the previous release would use the webhooks and the address that this disables
-		return out, social.Errorf(social.Conflict, "an account can be restored only after all nodes are upgraded; finish the upgrade first")
+	if !s.Version.Enables(schema.AccountRestore) { // the previous release would use the webhooks and the address that this disables
+		return out, social.Errorf(social.Conflict, "an account can be restored only after the upgrade is finalized; finalize it first")
 	}
 	rows, err := plan.Decode(in.Rows)
 	if err != nil {

@@ -45,11 +45,10 @@ type Service struct {
 		EndHold(ctx context.Context, job store.Key, due time.Time, drop bool) (bool, error)
 	}
 	// Leads reports whether this node is the leader for a slot.
-	Leads func(store.Slot) bool
-	// Upgrading reports whether a node of the previous release is in the cluster.
-	Upgrading func() bool
-	Now       func() time.Time
-	Log       *slog.Logger
+	Leads   func(store.Slot) bool
+	Version schema.ClusterVersion
+	Now     func() time.Time
+	Log     *slog.Logger
 }
 
 // sweepEvery is the time between two looks for expired schema.Ties.

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+
+	"grapevine/node/client"
+)
+
+type upgradeVerbs struct {
+	Show     upgradeVerb  `cmd:"" default:"withargs" help:"Show the cluster version, and what an upgrade waits for."`
+	Finalize finalizeVerb `cmd:"" help:"Enable the new release's features. No node can go back afterwards."`
+}
+
+type upgradeVerb struct {
+	operator `embed:""`
+}
+
+// Help implements kong.HelpProvider.
+func (upgradeVerb) Help() string {
+	return `Until an upgrade is finalized, any node can go back to the previous release.
+
+  grapevine upgrade --data /var/lib/grapevine`
+}
+
+func (v *upgradeVerb) Run(c *console) error {
+	u, err := fetchUpgrade(v.withOptionalToken(c))
+	if err != nil {
+		return err
+	}
+	return printUpgrade(c, u)
+}
+
+type finalizeVerb struct {
+	operator    `embed:""`
+	destructive `embed:""`
+}
+
+// Help implements kong.HelpProvider.
+func (finalizeVerb) Help() string {
+	return `It is needed only if a node runs with --hold-upgrade. All nodes must be upgraded and running.
+
+  grapevine upgrade finalize --data /var/lib/grapevine`
+}
+
+func (v *finalizeVerb) Run(c *console) (err error) {
+	if c.client, err = v.client(c); err != nil {
+		return err
+	}
+	u, err := fetchUpgrade(c)
+	if err == nil && !u.Finalized {
+		err = v.confirm(c, "finalize the upgrade, after which no node can go back to the previous release")
+	}
+	if err != nil {
+		return err
+	}
+	if u, err = c.client.FinalizeUpgrade(c.ctx); err != nil {
+		return c.withAdvice(err)
+	}
+	return printUpgrade(c, u)
+}
+
+func fetchUpgrade(c *console) (client.Upgrade, error) {
+	switch h, err := c.client.Health(c.ctx); {
+	case err != nil:
+		return client.Upgrade{}, c.withAdvice(err)
+	case h.Upgrade == nil:
+		return client.Upgrade{}, &hinted{errors.New("this node still runs the previous release"), "upgrade it, or ask an upgraded node with --node URL"}
+	default:
+		return *h.Upgrade, nil
+	}
+}
+
+func printUpgrade(c *console, u client.Upgrade) error {
+	switch {
+	case c.json:
+		return c.encode(u)
+	case u.Finalized:
+		fmt.Fprintf(c.out, "Cluster version %d is finalized.\n", u.Version)
+	default:
+		fmt.Fprintf(c.out, "The upgrade from cluster version %d to %d is not finalized, so any node can go back to the previous release.\n", u.Version, u.Target)
+	}
+	if len(u.WaitingFor) > 0 {
+		fmt.Fprintf(c.out, "Not upgraded, or not answering: %s\n", c.namesOf(u.WaitingFor))
+	}
+	if len(u.HeldBy) > 0 {
+		fmt.Fprintf(c.out, "Held by --hold-upgrade on: %s\n", c.namesOf(u.HeldBy))
+	}
+	if len(u.Pending) > 0 {
+		fmt.Fprintln(c.out, "Finalizing enables:")
+	}
+	for _, feature := range u.Pending {
+		fmt.Fprintf(c.out, "- %s\n", feature)
+	}
+	return nil
+}

@@ -1,0 +1,209 @@
+package upgrade_test
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"grapevine/node"
+	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/p2p"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/testnet/simcluster"
+)
+
+const previous, current = schema.PreviousVersion, schema.Version
+
+// build is how a node is started.
+type build int
+
+const (
+	upgraded build = iota
+	holding
+	old // it does not speak the protocol
+)
+
+type oldTransport struct{ p2p.Transport }
+
+func (t oldTransport) Handle(protocol string, h p2p.Handler) {
+	if !strings.HasPrefix(protocol, "upgrade/") {
+		t.Transport.Handle(protocol, h)
+	}
+}
+
+type cluster struct {
+	*simcluster.Cluster
+	builds   [6]build
+	saved    [6]atomic.Int64
+	diskFull [6]atomic.Bool
+}
+
+// run starts five nodes of one build.
+func run(t *testing.T, b build, test func(*cluster)) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &cluster{Cluster: simcluster.New(t, simcluster.Sharded, simcluster.LAN), builds: [6]build{b, b, b, b, b}}
+		c.Defaults = func(i int, cfg *config.Config, deps *node.Deps) {
+			c.saved[i].CompareAndSwap(0, previous)
+			cfg.HoldUpgrade, deps.Version = c.builds[i] == holding, int(c.saved[i].Load())
+			deps.SaveVersion = func(version int) error {
+				if c.diskFull[i].Load() {
+					return errors.New("the disk is full")
+				}
+				c.saved[i].Store(int64(version))
+				return nil
+			}
+			if c.builds[i] == old {
+				deps.Transport = oldTransport{deps.Transport}
+			}
+		}
+		c.Run(func() { test(c) })
+	})
+}
+
+// RoundTrip sends a request to the node that its host names.
+func (c *cluster) RoundTrip(r *http.Request) (*http.Response, error) {
+	return c.Nodes[r.URL.Host[len("node-")]-'a'].RoundTrip(r)
+}
+
+func (c *cluster) restart(b build, nodes ...int) {
+	for _, i := range nodes {
+		if c.Nodes[i].Up {
+			c.Crash(i)
+		}
+		c.builds[i] = b
+		c.Start(i)
+		c.Settle()
+	}
+}
+
+func (c *cluster) status(i int) client.Upgrade {
+	return *must(c.As("operator", i).Health(c.T.Context())).Upgrade
+}
+
+func (c *cluster) wantVersion(want int) {
+	c.T.Helper()
+	for i, n := range c.Nodes {
+		if saved := int(c.saved[i].Load()); saved != want || n.Up && c.status(i).Version != want {
+			c.T.Fatalf("node %d has saved version %d, and should have and use %d", i, saved, want)
+		}
+	}
+}
+
+func (c *cluster) wantRefusal(at int, naming string) {
+	c.T.Helper()
+	if _, err := c.As("operator", at).FinalizeUpgrade(c.T.Context()); client.StatusOf(err) != http.StatusConflict || !strings.Contains(err.Error(), naming) {
+		c.T.Errorf("got %v, want a conflict that names %s", err, naming)
+	}
+	c.wantVersion(previous)
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func TestAnUpgradeIsFinalizedWhenAllNodesAreUpgradedAndRunning(t *testing.T) {
+	t.Parallel()
+	run(t, old, func(c *cluster) {
+		c.restart(upgraded, 0, 1, 2, 3)
+		if s := c.status(0); !slices.Equal(s.WaitingFor, []string{"node-e"}) || len(s.Pending) == 0 {
+			t.Errorf("the status is %+v", s)
+		}
+		c.wantRefusal(0, "node-e")
+		c.Crash(1) // it may be going back
+		c.restart(upgraded, 4)
+		c.wantRefusal(4, "node-b")
+		c.restart(upgraded, 1)
+		c.wantVersion(current)
+	})
+}
+
+func TestOneNodeHoldsTheUpgradeThroughJoinsAndSplits(t *testing.T) {
+	t.Parallel()
+	run(t, holding, func(c *cluster) {
+		c.restart(upgraded, 0, 1, 2, 3)
+		c.Add()
+		c.Converge()
+		c.Net.Partition([]p2p.NodeID{"node-a", "node-b", "node-c", "node-d", "node-f"}, []p2p.NodeID{"node-e"})
+		c.Settle()
+		c.wantRefusal(5, "node-e")
+		c.wantRefusal(4, "node-f")
+		c.Net.Heal()
+		c.Settle()
+		c.wantVersion(previous)
+		must(c.Operator().FinalizeUpgrade(c.T.Context()))
+		c.wantVersion(current)
+	})
+}
+
+func TestANodeUsesAVersionOnlyOnceItIsSavedAndLearnsOneThatItMissed(t *testing.T) {
+	t.Parallel()
+	run(t, holding, func(c *cluster) {
+		c.diskFull[2].Store(true)
+		if s := must(c.Operator().FinalizeUpgrade(c.T.Context())); !s.Finalized || !slices.Equal(s.WaitingFor, []string{"node-c"}) || c.status(2).Finalized {
+			t.Errorf("got %+v, and the node with the full disk says %+v", s, c.status(2))
+		}
+		c.Crash(0)
+		c.diskFull[2].Store(false)
+		c.Settle()
+		c.wantVersion(current)
+	})
+}
+
+func TestNewFeaturesWaitUntilTheUpgradeIsFinalized(t *testing.T) {
+	t.Parallel()
+	run(t, holding, func(c *cluster) {
+		ctx := c.T.Context()
+		c.Join("ann")
+		must(c.As("ann", 0).CreateAccessKey(ctx, client.NewAccessKey{}))
+		for _, isFinalized := range []bool{false, true} {
+			must(c.As("ann", 0).SetPostingDefaults(ctx, social.PostingDefaultsPatch{LocalOnly: new(false)}))
+			_, field := c.As("ann", 0).SetPostingDefaults(ctx, social.PostingDefaultsPatch{LocalOnly: new(true)})
+			_, setting := c.Operator().ChangeSettings(ctx, social.SettingsPatch{RestrictModerators: new(true)})
+			for _, err := range []error{field, setting} {
+				if (err == nil) != isFinalized || err != nil && (client.StatusOf(err) != http.StatusServiceUnavailable || !strings.Contains(err.Error(), "finalized")) {
+					t.Errorf("finalized: %t, and a new feature gets %v", isFinalized, err)
+				}
+			}
+
+			code := must(c.Operator().GiveResetCode(ctx, "@ann", false))
+			must(0, c.As("nobody", 1).ResetPassword(ctx, code.Code, "a new password"))
+			c.Settle()
+			c.Tokens["ann"] = must(c.As("nobody", 2).LogIn(ctx, "ann", "a new password")).Token
+			if key := must(c.As("ann", 0).AccessKeys(ctx)).Items[0]; key.Disabled != isFinalized || (code.Warning == "") != isFinalized {
+				t.Errorf("finalized: %t, and a reset leaves %+v, with the warning %q", isFinalized, key, code.Warning)
+			}
+			must(c.Operator().FinalizeUpgrade(ctx))
+		}
+	})
+}
+
+func TestABackupThatUsesNewFeaturesIsRestoredOnlyAfterFinalizing(t *testing.T) {
+	t.Parallel()
+	file := must(os.Create(filepath.Join(t.TempDir(), "backup")))
+	defer file.Close()
+	run(t, upgraded, func(c *cluster) {
+		c.Join("ann")
+		must(c.As("ann", 0).SetPostingDefaults(c.T.Context(), social.PostingDefaultsPatch{LocalOnly: new(true)}))
+		must(c.Operator().With(client.WithHTTPClient(&http.Client{Transport: c})).At("http://node-a:7400").BackUp(c.T.Context(), file, false, nil))
+	})
+	run(t, holding, func(c *cluster) {
+		for _, want := range []int{http.StatusConflict, 0} {
+			must(file.Seek(0, 0))
+			if _, err := c.Operator().RestoreAll(c.T.Context(), file, true, nil); client.StatusOf(err) != want || want == 0 && err != nil {
+				t.Errorf("got %v, want status %d", err, want)
+			}
+			must(c.Operator().FinalizeUpgrade(c.T.Context()))
+		}
+	})
+}
