@@ -9,7 +9,7 @@
 //	go run ./testnet traffic            count messages between nodes in a simulation
 //	go run ./testnet zones              count round trips between distant zones in a simulation
 //	go run ./testnet torture -netns     inject faults under load and verify the guarantees
-//	go run ./testnet upgrade            upgrade from an earlier build under load
+//	go run ./testnet upgrade            upgrade from an earlier build under load, go back, and upgrade again
 package main
 
 import (

@@ -39,19 +39,19 @@ type expectation struct {
 }
 
 // useNewFeatures uses the later build while some nodes still run the earlier one. New features are
-// used at the most recently upgraded node, and other features at the node that is upgraded last.
+// used at the most recently restarted node, and other features at the node that is restarted last.
 // Several pairs of people do the same, since the owners of their partitions run different mixes of
 // builds.
 //
 // It returns the actions to run a while later, when the first ones have taken effect.
-func (u *upgrade) useNewFeatures(ctx context.Context, later int) (rest []func()) {
-	if later == 0 {
+func (u *upgrade) useNewFeatures(ctx context.Context, restarted int) (rest []func()) {
+	if restarted == 0 {
 		return nil
 	}
 	all := u.load.nodes.All()
-	n := &featureUser{u, ctx, all[later-1], all[len(all)-1]}
+	n := &featureUser{u, ctx, all[restarted-1], all[len(all)-1]}
 	for i := range pairs {
-		ann, ben := fmt.Sprintf("ann_%d_%d", later, i+1), fmt.Sprintf("ben_%d_%d", later, i+1)
+		ann, ben := fmt.Sprintf("ann_%d_%d", u.mixes, i+1), fmt.Sprintf("ben_%d_%d", u.mixes, i+1)
 		rest = append(rest, func() { n.exercisePair(ann, ben) }, n.postSound(ann+"s_band"), n.postSound(ben+"s_band"))
 	}
 	return rest
@@ -202,11 +202,13 @@ func (n *featureUser) fault(at *loadgen.Node, who, what string, err error) {
 	n.load.Fault(people.Fault{Kind: people.Lost, Node: at.Index, User: who, Thing: what, Detail: err.Error()})
 }
 
+func passwordOf(guest string) string { return "upgrade-" + guest }
+
 // signUp creates an account at a node. If that fails, it records a fault and returns nil.
 func (n *featureUser) signUp(at *loadgen.Node, name string) *guest {
 	one := loadgen.Connect(requestTimeout, at.Base())
 	defer one.Close()
-	a, err := load.SignUp(n.ctx, one, client.SignUp{Username: name, Password: "upgrade-" + name})
+	a, err := load.SignUp(n.ctx, one, client.SignUp{Username: name, Password: passwordOf(name)})
 	if err != nil {
 		n.fault(at, name, "an account", err)
 		return nil

@@ -46,6 +46,7 @@ const (
 // run is a run in progress.
 type run struct {
 	Config
+	env            []string // further variables for the nodes
 	cluster        *cluster.Cluster
 	lab            *lab.Lab
 	rig            *rig
@@ -83,6 +84,7 @@ func (r *run) perform(ctx context.Context, script func(context.Context) error) (
 	if err != nil {
 		return nil, err
 	}
+	r.cluster.Env = r.env
 	defer func() { err = errors.Join(err, r.close()) }()
 	if err := r.open(); err != nil {
 		return nil, err

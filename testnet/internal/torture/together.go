@@ -18,7 +18,7 @@ import (
 const previousWire = 6
 
 // together stops all nodes under load, and starts them all with the later build. If the earlier build
-// is too old for a rolling upgrade, it also checks that neither build can join a cluster of the other.
+// is too old for a rolling upgrade, it also checks that the later one does not start beside it.
 func (u *upgrade) together(ctx context.Context) error {
 	health, err := u.load.nodes.All()[0].Health(ctx)
 	if err != nil {
@@ -47,10 +47,7 @@ func (u *upgrade) together(ctx context.Context) error {
 	if err := starts.Wait(); err != nil {
 		return err
 	}
-	if err := u.mix(ctx, u.Nodes); err != nil || !tooOld {
-		return err
-	}
-	return u.expectRefusedJoin(ctx)
+	return u.finish(ctx)
 }
 
 // expectRefusedStart starts node 1 with the later build while the others run the earlier one. It must
@@ -90,7 +87,7 @@ func (u *upgrade) checkRefusal(ctx context.Context) error {
 	for _, n := range u.load.nodes.All() {
 		err := u.rig.until(ctx, forgetWithin, func(ctx context.Context) error {
 			health, err := n.Health(ctx)
-			if err == nil && !slices.ContainsFunc(health.Problems, func(p client.HealthProblem) bool { return p.Do == p2p.UpgradeAdvice }) {
+			if err == nil && !slices.ContainsFunc(health.Problems, func(p client.HealthProblem) bool { return p.Do == p2p.RefusedAdvice }) {
 				err = fmt.Errorf("its problems are %v", health.Problems)
 			}
 			return err

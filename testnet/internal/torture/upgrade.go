@@ -31,10 +31,13 @@ type upgrade struct {
 	to             string
 	between        time.Duration
 	featureResults featureResults
+	mixes          int // so far
+	factors        []*secondFactor
+	peer           *remoteServer // nil if the nodes are upgraded together
 }
 
 // Upgrade starts a cluster of one build and, under load, restarts its nodes with a later
-// build: together, or one after another when the cluster reports that this is safe.
+// build: together, or one after another when the cluster reports that this is safe, and then back and forward again.
 // With every mix of builds, all owners must converge
 // and all answers must match the journal. New features of the later build are used during
 // the upgrade, and their results must be complete at the end. All nodes have ended when
@@ -46,12 +49,19 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 	restart := u.roll
 	if cfg.Together {
 		restart = u.together
+	} else {
+		var err error
+		if u.peer, err = newRemoteServer(cfg.Dir); err != nil {
+			return nil, fmt.Errorf("torture: %w", err)
+		}
+		defer u.peer.Close()
+		u.env = append(u.peer.env(), "GRAPEVINE_HOLD_UPGRADE=true")
 	}
 	return u.perform(ctx, func(ctx context.Context) error {
 		if err := u.keepTokens(ctx); err != nil {
 			return fmt.Errorf("torture: tokens of the earlier build: %w", err)
 		}
-		if err := u.mix(ctx, 0); err != nil || !u.report.OK() {
+		if err := u.mix(ctx, 0, false); err != nil || !u.report.OK() {
 			return err
 		}
 		if err := u.cluster.Use(u.to); err != nil {
@@ -64,56 +74,94 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 	})
 }
 
-// roll upgrades the nodes one by one, and checks each mix of builds.
+// roll upgrades the nodes one by one, takes them back, upgrades them again and finalizes. It checks each mix of builds.
 func (u *upgrade) roll(ctx context.Context) error {
-	for index := 1; index <= u.Nodes && u.report.OK(); index++ {
-		if err := u.upgradeNode(ctx, index); err != nil {
-			return fmt.Errorf("torture: upgrade node %d: %w", index, err)
+	for _, step := range []struct{ name, binary string }{{"is upgraded", u.to}, {"goes back", u.Binary}, {"is upgraded again", u.to}} {
+		if err := u.cluster.Use(step.binary); err != nil {
+			return err
 		}
-		if err := u.mix(ctx, index); err != nil {
+		for index := 1; index <= u.Nodes; index++ {
+			u.say("node %d %s", index, step.name)
+			if err := u.restartNode(ctx, index); err != nil {
+				return fmt.Errorf("torture: node %d %s: %w", index, step.name, err)
+			}
+			if err := u.mix(ctx, index, index == u.Nodes); err != nil || !u.report.OK() {
+				return err
+			}
+		}
+	}
+	err := u.rig.as(1, func(c *client.Client) error {
+		_, err := c.FinalizeUpgrade(ctx)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("torture: finalize: %w", err)
+	}
+	return u.finish(ctx)
+}
+
+// finish waits until the upgrade is finalized, checks the cluster once more, and then that the earlier build cannot join it.
+func (u *upgrade) finish(ctx context.Context) error {
+	for _, n := range u.load.nodes.All() {
+		err := u.rig.until(ctx, forgetWithin, func(ctx context.Context) error {
+			health, err := n.Health(ctx)
+			if err == nil && (health.Upgrade == nil || !health.Upgrade.Finalized) {
+				err = fmt.Errorf("torture: node %d is not finalized: %+v", n.Index, health.Upgrade)
+			}
+			return err
+		})
+		if err != nil {
 			return err
 		}
 	}
-	return nil
+	u.say("the upgrade is finalized")
+	if err := u.mix(ctx, u.Nodes, true); err != nil {
+		return err
+	}
+	return u.expectRefusedJoin(ctx)
 }
 
-// upgradeNode restarts a node with the later build, once all nodes report that this is safe.
-func (u *upgrade) upgradeNode(ctx context.Context, index int) error {
+// restartNode restarts a node, once all nodes report that this is safe.
+func (u *upgrade) restartNode(ctx context.Context, index int) error {
 	for _, n := range u.load.nodes.All() {
 		err := u.rig.until(ctx, settleWithin, func(ctx context.Context) error { return n.ReadyForRestart(ctx) })
 		if err != nil {
 			return err
 		}
 	}
-	u.say("node %d is restarted with the later build", index)
 	if err := u.rig.stop(index); err != nil {
 		return err
 	}
 	return u.rig.start(ctx, index)
 }
 
-// mix continues the load for a while with the given number of nodes on the later build,
-// and then compares all answers.
-func (u *upgrade) mix(ctx context.Context, later int) error {
+// mix continues the load for a while after a node was restarted, if any, and then compares the answers: all of
+// them if inFull is set.
+func (u *upgrade) mix(ctx context.Context, restarted int, inFull bool) error {
+	u.mixes++
 	if err := u.findUploads(ctx); err != nil {
 		return err
 	}
-	rest := u.useNewFeatures(ctx, later)
+	if at := u.load.nodes.All()[max(restarted, 1)-1]; u.peer != nil {
+		visitor := &featureUser{u, ctx, at, at}
+		visitor.useSecondFactors()
+		visitor.federate()
+	}
+	rest := u.useNewFeatures(ctx, restarted)
 	if err := u.wait(ctx, time.Since(u.begun)-u.paused+u.between); err != nil {
 		return err
 	}
 	for _, act := range rest {
 		act()
 	}
-	u.say("%d of %d nodes run the later build", later, u.Nodes)
-	if err := u.settle(ctx, later == u.Nodes); err != nil {
+	if err := u.settle(ctx, inFull); err != nil {
 		return err
 	}
 	u.checkUnlisted(ctx)
 	if err := u.checkDoctor(ctx); err != nil {
 		return err
 	}
-	if later == u.Nodes {
+	if inFull {
 		u.awaitResults(ctx)
 	}
 	return nil
