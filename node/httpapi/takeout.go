@@ -25,10 +25,10 @@ func (a *api) takeoutRoutes() {
 		OperationID: "export-user", Method: http.MethodGet, Path: "/v1/users/{user}/export", Tags: tags,
 		Summary: "Export your account",
 		Description: "One JSON object per line. Its type is one of: grapevine-export (first), file (a chunk of a media file, before the line that uses it), " +
-			"profile, post, edit, like, bookmark, pin, vote, following, follower, friend (also requested), block, mute, featured-account, " +
-			"account-note, dismissed-suggestion, blocked-domain, list, list-member, end " +
-			"(last). A file without an end line is incomplete. Notifications, channel messages, login settings, webhooks, jobs and buckets are " +
-			"not exported.",
+			"profile, email, post, edit, scheduled-post, like, bookmark, pin, muted-thread, vote, posting-defaults, followed-tag, featured-tag, following, follower, " +
+			"follow-request, received-follow-request, received-friend-request, friend (also requested), block, mute, featured-account, account-note, " +
+			"dismissed-suggestion, blocked-domain, list, list-member, filter, notification-preferences, notification-policy, accepted-sender, end (last). " +
+			"The end line counts the others, and names what the account has that is not exported, such as notifications, webhooks and buckets.",
 		Parameters: []*huma.Param{userParam(), tableParam("Export only this list, as the CSV file that Mastodon and GoToSocial import.")},
 		Responses:  map[string]*huma.Response{"200": {Description: "The account as a file, or one of its lists.", Content: map[string]*huma.MediaType{ndjson: {}, csvType: {}}}},
 		Errors:     []int{http.StatusForbidden},
@@ -37,8 +37,8 @@ func (a *api) takeoutRoutes() {
 	a.stream(account, a.importAccount, takesImport(huma.Operation{
 		OperationID: "import-user", Method: http.MethodPost, Path: "/v1/users/{user}/import", Tags: tags,
 		Summary: "Import an exported account, Mastodon's archive, or a CSV file into your account",
-		Description: "Imports the profile, posts (with their files, polls and quotes), likes, bookmarks, pins, votes, follows, friends, blocks, mutes and " +
-			"lists. Your username, role and standing are unchanged. Posts keep their original time, are marked with imported_at, and mention " +
+		Description: "Imports the profile, settings, published and scheduled posts (with their versions, files, polls and quotes), likes, bookmarks, pins, votes, follows, friends, blocks, mutes and " +
+			"lists. Your username, email address, role and standing are unchanged. Posts keep their original time, are marked with imported_at, and mention " +
 			"nobody; direct posts are visible only to you. Other accounts are matched by ID or name, and friends receive a request. Likes are " +
 			"restored for posts that exist here, and votes for polls that are still open. `skipped` also lists posts that were imported " +
 			"without their poll's votes, or without the post that they reply to or quote. Repeating an import adds nothing. The limit is 2 " +

@@ -13,6 +13,16 @@ type ArchivedEdit struct {
 	Post string    `json:"post"`
 	At   time.Time `json:"at"`
 	Text string    `json:"text"`
+	// Replaced describes the version before this one. It is nil if that is not known.
+	Replaced *ArchivedDetails `json:"replaced,omitempty"`
+}
+
+// ArchivedDetails are the parts of a version of a post other than its text.
+type ArchivedDetails struct {
+	ContentWarning string   `json:"content_warning,omitempty"`
+	Sensitive      bool     `json:"sensitive,omitempty"`
+	Poll           *NewPoll `json:"poll,omitempty"`
+	Media          []int    `json:"media,omitempty"` // positions among the post's media, from 0
 }
 
 // ArchivedVote is an account's vote in the poll of a post.
@@ -61,9 +71,13 @@ type Imported struct {
 	Tags         int    `json:"followed_tags" doc:"Hashtags now followed, including those that already were."`
 	FeaturedTags int    `json:"featured_tags,omitempty" doc:"Hashtags now featured, including those that already were."`
 	Domains      int    `json:"blocked_domains,omitempty" doc:"Domains now blocked, including those that already were."`
+	Requests     int    `json:"follow_requests,omitempty" doc:"Pending follow requests that were sent again, including those that already were."`
+	Scheduled    int    `json:"scheduled_posts,omitempty" doc:"Posts scheduled."`
 	Files        int    `json:"files" doc:"Media files uploaded."`
 	Skipped      []Skip `json:"skipped" nullable:"false" doc:"What was skipped, and why."`
-	Complete     bool   `json:"complete" doc:"Whether the archive has its end line. If not, part of it is missing."`
+	Complete     bool   `json:"complete" doc:"Whether the archive has all its lines. Then everything that the account had was imported, or is named in skipped or omitted."`
+
+	Omitted []string `json:"omitted,omitempty" nullable:"false" doc:"The kinds of data that the exported account had and that an export does not bring, such as webhooks."`
 
 	SkippedColumns []string    `json:"skipped_columns,omitempty" doc:"The columns of a CSV file that are unknown and were not imported, by name or else by number."`
 	Failed         []FailedRow `json:"failed,omitempty" nullable:"false" doc:"The first rows of a CSV file that were skipped."`
@@ -72,7 +86,7 @@ type Imported struct {
 
 // Skip counts the lines of an archive that were skipped for one reason.
 type Skip struct {
-	Type   string `json:"type" doc:"The type of the skipped lines; or reply, quote, visibility or poll-votes for posts that were imported without that part."`
+	Type   string `json:"type" doc:"The type of the skipped lines; or reply, quote, recipients, media, visibility or poll-votes for posts that were imported without that part."`
 	Reason string `json:"reason" enum:"exists,deleted,future,invalid,malformed,no-such-list,no-such-post,no-such-user,not-importable,repeated,unknown,yourself"`
 	Count  int    `json:"count"`
 	Line   int    `json:"line" doc:"The first of these lines, counted from 1."`
