@@ -1,5 +1,7 @@
 package schema
 
+import "slices"
+
 // This file has the part of a declaration that says what happens to a row when data is copied.
 
 // Export says whether the archive of an account has the rows, and whether importing it brings them back.
@@ -12,6 +14,9 @@ var imported = Export{Exported: true, Imported: true}
 
 func notImported(why string) Export { return Export{Exported: true, WhyNot: why} }
 func notExported(why string) Export { return Export{WhyNot: why} }
+
+// IsReported reports whether an export names the rows as omitted, if the account has any. It never reveals what moderators keep.
+func (e Export) IsReported() bool { return !e.Exported && isLoss(e.WhyNot) && e.WhyNot != ofModerators }
 
 // Restore says how the rows come back when one account is restored from a backup. Fan-out derives most
 // rows that are not a source again.
@@ -26,6 +31,17 @@ type Restore struct {
 }
 
 func notRestored(why string) Restore { return Restore{WhyNot: why} }
+
+// IsRestored reports whether the rows come back with a deleted account.
+func (r Restore) IsRestored() bool { return r.Phase != 0 || r.WhyNot == firstStep }
+
+// IsReported reports whether a restore says that it has left the rows out, if the backup has any under the account.
+func (r Restore) IsReported() bool { return isLoss(r.WhyNot) }
+
+// isLoss reports whether an account lacks anything without the rows that a copy leaves out for a reason.
+func isLoss(why string) bool {
+	return !slices.Contains([]string{"", ofCommunity, ofOtherServers, temporary, redundant, firstStep, inParent}, why)
+}
 
 // Phase orders a restore. A row comes after those that it refers to, and after those that fan-out
 // must find when it derives the row's consequences.
@@ -76,6 +92,8 @@ const (
 	temporary      = "they are temporary"
 	secret         = "they are credentials"
 	revocable      = "they may have been revoked since"
+	maybeResolved  = "they may have been resolved since"
+	notifiesAgain  = "repeating them would notify the authors"
 	redundant      = "they follow from other rows"
 	readMarker     = "they only mark what was read on this server"
 	firstStep      = "the restore writes them itself, after its checks"

@@ -52,7 +52,7 @@ var (
 
 	FamilyCredential = family(Kind{Number: 2, Name: "credential", Key: Parts{userID("user")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true,
-		Export: notExported(secret), Restore: notRestored(firstStep), Feed: notFed(secret), Access: Grants})
+		Export: notImported("only the email address is exported, and setting it needs the password"), Restore: notRestored(firstStep), Feed: notFed(secret), Access: Grants})
 	FieldGone          = field(Field{Number: 1, Name: "deleted"}, FamilyCredential, FamilyAuthorPost) // see Gone
 	FieldHash          = field(Field{Number: 2, Name: "password hash"}, FamilyCredential)
 	FieldGeneration    = field(Field{Number: 3, Name: "generation"}, FamilyCredential)
@@ -80,7 +80,7 @@ var (
 		Export: notExported(temporary), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(temporary), Access: Neutral})
 	FamilyNotice = family(Kind{Number: 11, Name: "notices", Key: Parts{userID("user"), label("notice")},
 		Origin: from(FamilyName), Lifetime: withAccount, Handler: leader,
-		Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}})
+		Export: notExported(ofOthers), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}})
 	FieldNoticeAct    = field(Field{Number: 1, Name: "act"}, FamilyNotice)
 	FieldNoticeReason = field(Field{Number: 2, Name: "reason"}, FamilyNotice)
 	FieldNoticePost   = field(Field{Number: 3, Name: "post"}, FamilyNotice)
@@ -88,7 +88,7 @@ var (
 
 	FamilyRevoked = family(Kind{Number: 10, Name: "revoked tokens", Key: Parts{userID("user"), label("token")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true, Cached: true,
-		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Restricts})
+		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(secret), Access: Restricts})
 	FamilyLogIn = family(Kind{Number: 14, Name: "log-ins", Key: Parts{userID("user"), label("token")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
 		Export: notExported(secret), Restore: notRestored(revocable), Feed: notFed(secret), Access: Grants})

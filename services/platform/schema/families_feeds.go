@@ -19,7 +19,7 @@ var (
 var (
 	FamilyNotification = family(Kind{Number: 40, Name: "notifications", Key: Parts{userID("user"), label("notification")},
 		Origin: from(), Lifetime: withPost, Handler: nobody, Cached: true,
-		Restore: Restore{Phase: PhaseUses}})
+		Export: notExported(ofOthers), Restore: Restore{Phase: PhaseUses}})
 	FieldKind      = field(Field{Number: 1, Name: "kind"}, FamilyNotification) // see legacy.go
 	FieldDismissed = field(Field{Number: 2, Name: "dismissed"}, FamilyNotification)
 	FieldFiltered  = field(Field{Number: 35, Name: "filtered"}, FamilyNotification, FamilyDirect)    // by the recipient's policy, or in a wave of strangers. The row of a direct post has it if that filtered or dropped its notification
@@ -36,7 +36,7 @@ var (
 		Export: imported, Restore: Restore{Phase: PhaseSettings}, Feed: notFed(personal), Access: Neutral})
 	FamilyPublished = family(Kind{Number: 49, Name: "messages in channels", Key: Parts{userID("user"), label("message")},
 		Origin: source, Lifetime: withAccount, Handler: leader,
-		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
+		Export: notExported(ofPrograms), Restore: notRestored("subscribers would receive them again"), Feed: notFed(temporary), Access: Neutral})
 	FamilyChannelMessage = family(Kind{Number: 43, Name: "channel", Key: Parts{channelName("channel"), label("message")},
 		Origin: from(FamilyPublished), Lifetime: withAccount, Handler: leader, Stream: store.Announced})
 	FamilyChannel = family(Kind{Number: 95, Name: "private channels", Key: Parts{userID("user"), label("private")},
@@ -46,7 +46,8 @@ var (
 		Origin: source, Lifetime: withChannel, Handler: leader, Private: true,
 		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Grants})
 	FamilyJoined = family(Kind{Number: 97, Name: "channels joined", Key: Parts{userID("user"), userID("owner"), label("private")},
-		Origin: reverseOf(FamilyChannelMember), Lifetime: withChannel, Handler: leader, Private: true, Tie: true})
+		Origin: reverseOf(FamilyChannelMember), Lifetime: withChannel, Handler: leader, Private: true, Tie: true,
+		Export: notExported(ofOthers)})
 )
 
 // A reader's filters and read markers.
@@ -103,7 +104,8 @@ var (
 		Origin: causedBy(FamilyEdit), Lifetime: withPost, Handler: leader, Cached: true,
 		Notifies: []social.NotificationKind{social.NotifyEdit}, Restore: Restore{Phase: PhaseActions, OnlyDeleted: true, Received: true}})
 	FamilyPollDeadline = family(Kind{Number: 135, Name: "deadline of a poll", Key: Parts{label("deadline"), postID("post")},
-		Origin: from(FamilyAuthorPost), Lifetime: withPost, Handler: leader, Indexed: true})
+		Origin: from(FamilyAuthorPost), Lifetime: withPost, Handler: leader, Indexed: true,
+		Restore: Restore{Phase: PhaseActions}})
 	FamilyPollEnded = family(Kind{Number: 136, Name: "ended polls", Key: Parts{userID("user"), postID("post")},
 		Origin: causedBy(FamilyPollDeadline), Lifetime: withPost, Handler: leader, Private: true, Cached: true,
 		Notifies: []social.NotificationKind{social.NotifyPoll}, Restore: Restore{Phase: PhaseActions, OnlyDeleted: true, Received: true}})

@@ -20,14 +20,15 @@ var (
 		Export: imported, Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: notFed(personal), Access: Neutral})
 	FamilyApplicant = family(Kind{Number: 38, Name: "follow requests received", Key: Parts{userID("user"), userID("follower")},
 		Origin: reverseOf(FamilyApplied), Lifetime: withAccount, Handler: leader, Cached: true, Tie: true,
-		Notifies: []social.NotificationKind{social.NotifyFollowRequest}})
+		Notifies: []social.NotificationKind{social.NotifyFollowRequest},
+		Export:   notImported(ofOthers)})
 	// Friendships are not in the public feed, where a request would appear as the end of one.
 	FamilyAgreed = family(Kind{Number: 30, Name: "friends", Key: Parts{userID("user"), userID("other")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Cached: true, Tie: true,
 		Export: imported, Restore: Restore{Phase: PhaseActions, OnlyDeleted: true}, Feed: Feed{Type: social.TypeFriend}, Access: Grants})
 	FamilyAsked = family(Kind{Number: 31, Name: "friend requests", Key: Parts{userID("user"), userID("other")},
 		Origin: reverseOf(FamilyAgreed), Lifetime: withAccount, Handler: leader, Cached: true, Tie: true,
-		Notifies: []social.NotificationKind{social.NotifyFriendRequest, social.NotifyFriendAccept}, Feed: Feed{Type: social.TypeFriend}})
+		Notifies: []social.NotificationKind{social.NotifyFriendRequest, social.NotifyFriendAccept}, Export: notImported(ofOthers), Feed: Feed{Type: social.TypeFriend}})
 	FamilyEnded = family(Kind{Number: 32, Name: "ended friendships", Key: Parts{userID("user"), userID("other"), label("act")},
 		Origin: source, Lifetime: withAccount, Handler: leader,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Restricts})

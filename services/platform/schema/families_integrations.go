@@ -18,7 +18,8 @@ var (
 	FamilyWebhookListener = family(Kind{Number: 53, Name: "webhooks of the channel", Key: Parts{channelName("channel"), userID("user"), label("webhook")},
 		Origin: reverseOf(FamilyWebhookChannel), Lifetime: withWebhook, Handler: leader})
 	FamilyWebhookDelivery = family(Kind{Number: 51, Name: "webhook deliveries", Key: Parts{userID("user"), label("webhook"), label("delivery")},
-		Origin: from(FamilyNotification, FamilyChannelMessage), Lifetime: withWebhook, Handler: nobody})
+		Origin: from(FamilyNotification, FamilyChannelMessage), Lifetime: withWebhook, Handler: nobody,
+		Restore: notRestored("they may have been sent since")})
 	FieldProgress     = field(Field{Number: 1, Name: "progress"}, FamilyWebhookDelivery) // a single register, so that a state is never combined with the times of another
 	FieldEventDetails = field(Field{Number: 2, Name: "matter"}, FamilyWebhookDelivery)   // see EventDetails
 	FieldAct          = field(Field{Number: 3, Name: "act"}, FamilyWebhookDelivery)      // the action that an accepted delivery reported
@@ -64,7 +65,7 @@ var (
 
 	FamilyUpload = family(Kind{Number: 78, Name: "multipart uploads", Key: Parts{userID("user"), label("bucket"), label("upload")},
 		Origin: source, Lifetime: withBucket, Handler: leader, Indexed: true,
-		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
+		Export: notExported(temporary), Restore: notRestored("they may have been completed or aborted since"), Feed: notFed(temporary), Access: Neutral})
 	FamilyUploadPart = family(Kind{Number: 79, Name: "upload parts", Key: Parts{userID("user"), label("bucket"), label("upload"), label("part")},
 		Origin: source, Lifetime: withUpload, Handler: leader,
 		Export: notExported(temporary), Restore: notRestored(temporary), Feed: notFed(temporary), Access: Neutral})
@@ -80,7 +81,7 @@ var (
 
 	FamilyJob = family(Kind{Number: 71, Name: "jobs", Key: Parts{userID("user"), label("job")},
 		Origin: source, Lifetime: withAccount, Handler: nobody,
-		Export: notExported(ofPrograms), Restore: Restore{Phase: PhaseUses, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Grants, Priority: -1})
+		Export: imported /* the scheduled posts */, Restore: Restore{Phase: PhaseUses, OnlyDeleted: true}, Feed: notFed(ofPrograms), Access: Grants, Priority: -1})
 	FieldJobStatus   = field(Field{Number: 1, Name: "status", DecidesAccess: true}, FamilyJob) // a single register, so that a state is never combined with the time of another
 	FieldResult      = field(Field{Number: 2, Name: "result"}, FamilyJob)
 	FieldJobErrors   = field(Field{Number: 3, Name: "errors"}, FamilyJob)
@@ -89,7 +90,7 @@ var (
 
 	FamilyJobPlace = family(Kind{Number: 72, Name: "job index", Key: Parts{userID("user"), label("queue"), label("place")},
 		Origin: source, Lifetime: withQueue, Handler: nobody,
-		Export: notExported(redundant), Restore: notRestored(redundant), Feed: notFed(redundant), Access: Neutral})
+		Export: imported, Restore: notRestored(firstStep), Feed: notFed(redundant), Access: Neutral})
 	FieldUntil = field(Field{Number: 1, Name: "leased until"}, FamilyJobPlace)
 
 	FamilyJobKey = family(Kind{Number: 73, Name: "keys of waiting jobs", Key: Parts{userID("user"), label("queue"), label("key")},

@@ -10,7 +10,7 @@ import (
 var (
 	FamilyReport = family(Kind{Number: 80, Name: "report", Key: Parts{label("state"), label("report")},
 		Origin: source, Lifetime: withAccount, Handler: nobody, Indexed: true,
-		Export: notExported(ofModerators), Restore: notRestored(ofModerators), Feed: notFed(ofModerators), Access: Neutral})
+		Export: notExported(ofModerators), Restore: notRestored(maybeResolved), Feed: notFed(ofModerators), Access: Neutral})
 	FieldEvidence     = field(Field{Number: 1, Name: "evidence"}, FamilyReport) // maps the IDs of the post's media to those of their copies
 	FieldAssignee     = field(Field{Number: 62, Name: "assignee"}, FamilyReport)
 	FieldReportReason = field(Field{Number: 63, Name: "reason"}, FamilyReport)
@@ -18,7 +18,7 @@ var (
 
 	FamilyReported = family(Kind{Number: 81, Name: "reports on the account", Key: Parts{userID("user"), label("subject"), label("reporter"), label("report")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
-		Export: notExported(ofModerators), Restore: notRestored(ofModerators), Feed: notFed(ofModerators), Access: Neutral})
+		Export: notExported(ofModerators), Restore: notRestored(maybeResolved), Feed: notFed(ofModerators), Access: Neutral})
 	FamilyAction = family(Kind{Number: 82, Name: "moderator actions", Key: Parts{label("action")},
 		Origin: source, Lifetime: never, Handler: nobody, Indexed: true,
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
@@ -38,7 +38,7 @@ var (
 		Export: notExported(ofCommunity), Restore: notRestored(ofCommunity), Feed: notFed(ofCommunity), Access: Restricts})
 	FamilyModerationNote = family(Kind{Number: 110, Name: "notes of moderators", Key: Parts{userID("user"), label("note")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
-		Export: notExported(ofModerators), Restore: notRestored(ofModerators), Feed: notFed(ofModerators), Access: Neutral})
+		Export: notExported(ofModerators), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(ofModerators), Access: Neutral})
 )
 
 // Who moderates, and the causes of notifications of moderation.
@@ -49,13 +49,13 @@ var (
 		Origin: reverseOf(FamilyRole), Lifetime: withAccount, Handler: leader})
 	FamilySignUpSent = family(Kind{Number: 226, Name: "moderators told of the sign-up", Key: Parts{userID("user"), userID("moderator")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
-		Export: notExported(ofModerators), Restore: notRestored(ofModerators), Feed: notFed(ofModerators), Access: Neutral})
+		Export: notExported(ofModerators), Restore: notRestored(temporary), Feed: notFed(ofModerators), Access: Neutral})
 	FamilySignUpReceived = family(Kind{Number: 227, Name: "sign-ups received", Key: Parts{userID("user"), userID("other")},
 		Origin: reverseOf(FamilySignUpSent), Lifetime: withAccount, Handler: leader, Private: true, Cached: true,
 		Notifies: []social.NotificationKind{social.NotifySignUp}})
 	FamilyReportSent = family(Kind{Number: 228, Name: "moderators told of reports", Key: Parts{userID("user"), label("report"), label("reporter"), userID("moderator")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
-		Export: notExported(ofModerators), Restore: notRestored(ofModerators), Feed: notFed(ofModerators), Access: Neutral})
+		Export: notExported(ofModerators), Restore: notRestored(temporary), Feed: notFed(ofModerators), Access: Neutral})
 	FamilyReportReceived = family(Kind{Number: 229, Name: "reports received", Key: Parts{userID("user"), userID("other"), label("report"), label("reporter")},
 		Origin: reverseOf(FamilyReportSent), Lifetime: withAccount, Handler: leader, Private: true, Cached: true,
 		Notifies: []social.NotificationKind{social.NotifyReport}})
@@ -73,9 +73,10 @@ var (
 
 	FamilyReaction = family(Kind{Number: 221, Name: "reactions", Key: Parts{label("announcement"), label("emoji"), userID("user")},
 		Origin: source, Lifetime: withAnnouncement, Handler: leader, Private: true,
-		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: notFed(noType), Access: Neutral})
+		Export: notExported(ofCommunity), Restore: Restore{Phase: PhaseActions}, Feed: notFed(noType), Access: Neutral})
 	FamilyReacted = family(Kind{Number: 222, Name: "reactions given", Key: Parts{userID("user"), label("announcement"), label("emoji")},
-		Origin: reverseOf(FamilyReaction), Lifetime: withAnnouncement, Handler: leader, Private: true})
+		Origin: reverseOf(FamilyReaction), Lifetime: withAnnouncement, Handler: leader, Private: true,
+		Export: notExported("announcements stay with their community")})
 	FamilyAnnouncementRead = family(Kind{Number: 223, Name: "announcements read", Key: Parts{userID("user"), label("announcement")},
 		Origin: source, Lifetime: withAccount, Handler: leader, Private: true,
 		Export: notExported(readMarker), Restore: Restore{Phase: PhaseSettings, OnlyDeleted: true}, Feed: notFed(readMarker), Access: Neutral})

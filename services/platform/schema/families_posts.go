@@ -97,7 +97,7 @@ var (
 		Notifies: []social.NotificationKind{social.NotifyLike}})
 	FamilyReposted = family(Kind{Number: 22, Name: "reposts made", Key: Parts{userID("user"), postID("post")},
 		Origin: source, Lifetime: withPost, Handler: leader, Cached: true, Prefetched: true, Stream: store.Published,
-		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: Feed{Type: social.TypeRepost, Public: true}, Access: Neutral})
+		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions}, Feed: Feed{Type: social.TypeRepost, Public: true}, Access: Neutral})
 	FamilyRepost = family(Kind{Number: 23, Name: "reposts", Key: Parts{postID("post"), userID("user")},
 		Origin: reverseOf(FamilyReposted), Lifetime: withPost, Handler: leader, Cached: true, Stream: store.Published, Tie: true,
 		Notifies: []social.NotificationKind{social.NotifyRepost}})
@@ -123,14 +123,14 @@ var (
 		Restore: Restore{Phase: PhaseActions, Received: true}})
 	FamilyRevokedQuote = family(Kind{Number: 166, Name: "revoked quotes", Key: Parts{postID("post"), label("quoted")},
 		Origin: source, Lifetime: withPost, Handler: leader, Stream: store.Announced,
-		Export: imported, Restore: Restore{Phase: PhaseUses}, Feed: notFed(inParent), Access: Restricts})
+		Export: notExported(inParent), Restore: Restore{Phase: PhaseUses}, Feed: notFed(inParent), Access: Restricts})
 )
 
 // Followers-only reposts, which are not counted, listed or notified.
 var (
 	FamilyPrivatelyReposted = family(Kind{Number: 167, Name: "followers-only reposts made", Key: Parts{userID("user"), postID("post")},
 		Origin: source, Lifetime: withPost, Handler: leader, Private: true, Cached: true,
-		Export: imported, Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Neutral})
+		Export: notExported(notifiesAgain), Restore: Restore{Phase: PhaseActions}, Feed: notFed(personal), Access: Neutral})
 	FamilyPrivateRepost = family(Kind{Number: 168, Name: "followers-only reposts", Key: Parts{postID("post"), userID("user")},
 		Origin: reverseOf(FamilyPrivatelyReposted), Lifetime: withPost, Handler: leader, Private: true, Tie: true})
 )
