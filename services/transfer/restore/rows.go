@@ -94,14 +94,32 @@ type outcome struct {
 func (a account) decide(ctx context.Context, row plan.Row) (o outcome, err error) {
 	switch o.verdict, o.existed, err = a.judge(ctx, row); {
 	case err != nil:
+	case o.verdict == leftOut:
+		o.note = a.whyLeftOut(row.Key)
 	case o.verdict == nameTaken:
 		o.note = fmt.Sprintf("the bucket %s and its objects were left out, because another account has that name now", schema.Other(row.Key))
 	case o.verdict == restored && o.existed && row.Key.Family == schema.FamilyFollowing: // it must not get a request as well
 		o.rows = []store.Entry{row.Entry}
 	case o.verdict == restored:
-		o.rows, o.note, err = a.close(ctx, row.Entry)
+		if o.rows, o.note, err = a.close(ctx, row.Entry); len(o.rows) == 0 && o.note == "" {
+			o.note = a.whyLeftOut(row.Key)
+		}
 	}
 	return o, err
+}
+
+// whyLeftOut returns the note for a missing row that does not come back, or "" if nobody would miss it.
+func (a account) whyLeftOut(k store.Key) string {
+	switch kind := schema.KindOf(k.Family); {
+	case kind.Restore.IsReported() && a.progress.Deleted:
+		return fmt.Sprintf("its %q were not restored, because %s", kind.Name, kind.Restore.WhyNot)
+	case !kind.IsSource() || kind.Restore.Phase == 0:
+		return ""
+	case k.Family == schema.FamilyFollowing && a.progress.Deleted && social.IsRemote(schema.First(k)):
+		return "its followers on other servers must follow it again, because those were told of the deletion"
+	default:
+		return fmt.Sprintf("some rows of %q were left out, because they may have been removed on purpose, or what they refer to is gone", kind.Name)
+	}
 }
 
 // marked returns a row with the fields that say that it was restored.
@@ -144,13 +162,16 @@ func (a account) isBack(post crdt.Row) bool {
 // judge decides on a row, and reports whether it exists already. Nothing comes back without what it refers to.
 func (a account) judge(ctx context.Context, row plan.Row) (_ verdict, exists bool, _ error) {
 	rule := schema.KindOf(row.Key.Family).Restore
-	if rule.Phase == 0 || rule.OnlyDeleted && !a.progress.Deleted {
+	if rule.Phase == 0 {
 		return leftOut, false, nil
 	}
 	named := schema.References(row.Key)
 	found, err := a.read(ctx, slices.Concat([]store.Key{row.Key}, named, needs(row))...)
 	if exists = found[0].Exists(); err != nil || slices.ContainsFunc(found[1:], func(r crdt.Row) bool { return !r.Exists() }) {
 		return leftOut, exists, err
+	}
+	if rule.OnlyDeleted && !a.progress.Deleted {
+		return leftOut, exists, nil
 	}
 	if exists && row.Key.Family != schema.FamilyJob { // a job's place may be missing
 		return restored, true, nil // so may the second of two births
@@ -263,6 +284,8 @@ func (a account) judgeOwn(ctx context.Context, row plan.Row, post crdt.Row) (ver
 		return restoredIf(other == social.MediaOf(a.Avatar) || other == social.MediaOf(a.Header)), nil
 	case schema.FamilyPostMedia, schema.FamilyEdit, schema.FamilyPinned, schema.FamilyRevokedQuote, schema.FamilyReply, schema.FamilyUncounted, schema.FamilyRemoteReader:
 		return restoredIf(a.isBack(post)), nil // a post that has stayed has all that it should
+	case schema.FamilyPollDeadline: // the voters may have been notified of one that has passed
+		return restoredIf(a.isBack(post) && schema.Deadline(row.Key).After(a.Now())), nil
 	case schema.FamilyQuote, schema.FamilyCountedQuote:
 		revoked, err := a.read(ctx, schema.RevokedQuote(other, first))
 		return restoredIf(a.isBack(post) && !revoked[0].Exists()), err

@@ -186,7 +186,7 @@ func TestWhatOthersHaveEndedSinceTheBackupStaysEnded(t *testing.T) {
 		w.settle()
 		w.do(gone.DeleteUser(ctx, client.Me))
 		for range 2 {
-			w.restore(backup, "ada")
+			w.notes(w.restore(backup, "ada"), `"following" were left out`, `"post" were left out`)
 			ada := w.logIn("ada")
 			w.equal("[cy eve] [bob eve]", names(ada.Followers(ctx, client.Me, page)), names(ada.Following(ctx, client.Me, page)))
 			w.equal("[ada] [] []", names(dan.Blocks(ctx, client.Me, page)), names(c.bob.ListMembers(ctx, c.theirs, page)), names(c.cy.FollowRequests(ctx, page)))

@@ -130,11 +130,15 @@ func (a *Account) Blocks() map[string]bool { return maps.Clone(a.blocks) }
 func (a *Account) Gather() error {
 	a.rows = nil
 	var slot store.Slot
+	reported := map[store.Family]bool{}
 	others := map[store.Key]store.Entry{} // the posts in the current slot, which come before the rows that show them to be reposts
 	err := a.backup.Rows(func(e store.Entry) {
 		if e.Key.Slot != slot {
 			slot = e.Key.Slot
 			clear(others)
+		}
+		if f := e.Key.Family; !reported[f] && schema.KindOf(f).Restore.IsReported() && schema.Account(e.Key) == a.User.ID {
+			reported[f], a.rows = true, append(a.rows, Row{Entry: e}) // one is enough for the node to say that they are left out
 		}
 		if !a.wants(e) {
 			if e.Key.Family == schema.FamilyPost || e.Key.Family == schema.FamilyAuthorPost {
